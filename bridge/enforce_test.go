@@ -136,7 +136,7 @@ func TestRuleWithoutInput(t *testing.T) {
 	r.await("ignoring", "blind: laser:0 is silent")
 	r.dark.Store(false)
 	r.await("scan", "clear")
-	r.await("door", "blind limiting: no custom")
+	r.await("door", "blind limiting: no custom device (nothing has published custom.open)")
 	r.puppets.stop()
 	r.await("scan", "blind limiting: the robot is away")
 }

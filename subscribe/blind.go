@@ -58,7 +58,7 @@ func (s *Subscription) lack(sight view.Sight) condition.Lack {
 			}
 		}
 		if !present {
-			return condition.Lack{Cause: condition.NoDevice, Of: k.String()}
+			return s.absenceOf(k)
 		}
 		later = cmp.Or(later, s.deviceLack(sight, k))
 	}
@@ -69,6 +69,21 @@ func (s *Subscription) lack(sight view.Sight) condition.Lack {
 		return condition.Lack{Cause: condition.NoPose}
 	}
 	return later
+}
+
+// absenceOf returns the lack of a robot that has no device of a kind.
+func (s *Subscription) absenceOf(kind view.Kind) condition.Lack {
+	lack := condition.Lack{Cause: condition.NoDevice, Of: kind.String()}
+	var fields []string
+	for _, need := range s.program.Needs() {
+		if name := "custom." + need.Field; kind == view.KindCustom && need.Kind == kind && !slices.Contains(fields, name) {
+			fields = append(fields, name)
+		}
+	}
+	if fields != nil {
+		lack.Why = "nothing has published " + strings.Join(fields, " or ")
+	}
+	return lack
 }
 
 // deviceLack returns what the condition lacks of a robot's devices of one kind.

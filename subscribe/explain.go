@@ -144,7 +144,7 @@ func (s *Subscription) faultOf(sight view.Sight, kinds view.Kinds) condition.Lac
 			continue
 		}
 		if !slices.ContainsFunc(sight.Devices, func(d view.Source) bool { return d.Kind == kind.String() }) {
-			return condition.Lack{Cause: condition.NoDevice, Of: kind.String()}
+			return s.absenceOf(kind)
 		}
 		if lack := s.deviceLack(sight, kind); lack.Cause == condition.Silent || lack.Cause == condition.Stale {
 			return lack

@@ -1,6 +1,9 @@
 package condition
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // Cause is why a condition lacks an input.
 type Cause string
@@ -30,6 +33,11 @@ type Lack struct {
 	Why   string `json:",omitempty"` // with OtherRobot: why a fleet function has no value of that robot; else the remedy
 }
 
+// deviceNames has the interfaces whose names alone would suggest another fault, as "no power" does.
+var deviceNames = map[string]string{
+	"power": "battery (power device)", "custom": "custom device", "health": "health device", "speech": "speech device",
+}
+
 // String describes the lack for people, such as "no bumper".
 func (l Lack) String() string {
 	if l == Unmounted(l.Of) {
@@ -40,7 +48,7 @@ func (l Lack) String() string {
 	}
 	switch l.Cause {
 	case NoDevice:
-		return "no " + l.Of
+		return "no " + cmp.Or(deviceNames[l.Of], l.Of)
 	case NoReading:
 		return "no reading of " + l.Of
 	case Silent:
