@@ -64,13 +64,14 @@ var siblings = map[string]map[string]string{
 		"push/foxglove":       "attach push/ros push/rosgraph",
 		"push/rosbridge":      "attach push/ros push/rosgraph",
 		"push/rosgraph":       "attach internal/guide push/ros robots",
-		"robots":              "clip config internal/annotate internal/blind internal/clipwriter internal/fair internal/guide internal/layout internal/ledger internal/members internal/motion internal/owed internal/pilot internal/poses internal/published internal/redial overlay shadow why",
+		"robots":              "clip config internal/annotate internal/blind internal/clipwriter internal/explain internal/fair internal/guide internal/layout internal/ledger internal/members internal/motion internal/owed internal/pilot internal/poses internal/published internal/redial overlay shadow why",
 		"internal/clipwriter": "clip clip/folder config",
 		"internal/guide":      "internal/motion",
 		"internal/layout":     "internal/guide",
 		"internal/ledger":     "internal/layout internal/owed",
-		"internal/pilot":      "config internal/guide internal/layout internal/ledger internal/motion internal/transit why",
-		"why":                 "internal/motion",
+		"internal/pilot":      "config internal/explain internal/guide internal/layout internal/ledger internal/motion internal/transit",
+		"internal/explain":    "internal/motion why",
+		"search":              "internal/explain why",
 		"internal/poses":      "internal/members link/frame",
 		"record":              "config internal/annotate internal/redial",
 		"internal/annotate":   "config internal/guide",
@@ -159,7 +160,7 @@ var shared = map[string]string{
 }
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
-var pure = []string{"player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/blind", "bridge/internal/fair", "bridge/internal/layout", "bridge/internal/motion", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
+var pure = []string{"player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/blind", "bridge/internal/explain", "bridge/internal/fair", "bridge/internal/layout", "bridge/internal/motion", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
 
 // impure are the packages that a pure room may not import.
 var impure = []string{"net", "os", "sync", "net/http", "log", "log/slog", "math/rand", "context"}

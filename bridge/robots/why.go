@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/internal/explain"
 	"callboard/bridge/internal/pilot"
 	"callboard/bridge/why"
 	"callboard/subscribe"
@@ -45,14 +46,14 @@ func (r *Robots) Why(ctx context.Context, q why.Question, allowed []string) (why
 }
 
 // facts gathers what is known of the robot's motion.
-func (r *robot) facts() why.Facts {
+func (r *robot) facts() explain.Facts {
 	listed := r.describe(1)
-	facts := why.Facts{Robot: r.name, WorldPaused: listed.Paused}
+	facts := explain.Facts{Robot: r.name, WorldPaused: listed.Paused}
 	if listed.State != protocol.RobotUp {
 		facts.Absence = cmp.Or(strings.TrimPrefix(listed.Error, "client: "), "it is not connected")
 	}
 	for _, s := range listed.Rules {
-		facts.Rules = append(facts.Rules, why.Rule{Name: s.Name, Holds: s.State == RuleActive, Lack: s.Cause, Seconds: r.session.now() - s.Since})
+		facts.Rules = append(facts.Rules, explain.Rule{Name: s.Name, Holds: s.State == RuleActive, Lack: s.Cause, Seconds: r.session.now() - s.Since})
 	}
 	if r.session.client != nil && !r.session.owner.config.Recorded {
 		pilot.AddFacts(r.pilot, &facts)
@@ -83,25 +84,25 @@ type explanation struct {
 	robot   *robot
 	allowed []string
 	book    *rulebook
-	facts   why.Facts
+	facts   explain.Facts
 	worked  time.Duration // with the testing lock
 }
 
 func (e *explanation) motion() (why.Answer, error) {
-	answer := why.ExplainMotion(e.facts)
-	for _, name := range answer.Rules() {
+	answer := explain.Motion(e.facts)
+	for _, name := range explain.RulesOf(answer) {
 		terms, withheld, err := e.ruleTerms(name)
 		if err != nil {
 			return why.Answer{}, err
 		}
-		answer.Terms = append(answer.Terms, why.TermsOf(name, terms)...)
+		answer.Terms = append(answer.Terms, explain.TermsOf(name, terms)...)
 		answer.Reasons = append(answer.Reasons, withheld...)
 	}
 	return answer, nil
 }
 
 func (e *explanation) rule(name string) (why.Answer, error) {
-	i := slices.IndexFunc(e.facts.Rules, func(r why.Rule) bool { return r.Name == name })
+	i := slices.IndexFunc(e.facts.Rules, func(r explain.Rule) bool { return r.Name == name })
 	if i < 0 {
 		return why.Answer{}, fail(protocol.NotFound, "rule %q does not select %s", name, e.robot.name)
 	}
@@ -111,7 +112,7 @@ func (e *explanation) rule(name string) (why.Answer, error) {
 	}
 	state := e.facts.Rules[i]
 	state.For = e.book.rules[e.indexOf(name)].For
-	answer := why.ExplainRule(e.robot.name, state, terms)
+	answer := explain.RuleState(e.robot.name, state, terms)
 	answer.Reasons = append(answer.Reasons, withheld...)
 	return answer, nil
 }
@@ -136,7 +137,7 @@ func (e *explanation) ruleTerms(name string) (terms subscribe.Explanation, withh
 	if problem != nil {
 		return terms, nil, problem
 	}
-	if slices.ContainsFunc(e.facts.Rules, func(r why.Rule) bool { return r.Name == name && r.Lack == "" }) {
+	if slices.ContainsFunc(e.facts.Rules, func(r explain.Rule) bool { return r.Name == name && r.Lack == "" }) {
 		x = x.WithCurrentInputs()
 	}
 	e.betweenReadings(func(isOverdue func() bool) { terms, _ = query.ExplainRule(e.robot.core, x, isOverdue) })
@@ -155,7 +156,7 @@ func (e *explanation) condition(q why.Question) (why.Answer, error) {
 		return why.Answer{}, fail(protocol.Forbidden, "this condition reveals other robots, so it needs a token for all robots")
 	}
 	if e.facts.Absence != "" {
-		return why.ExplainMotion(e.facts), nil
+		return explain.Motion(e.facts), nil
 	}
 	x, problem := matcher.NewExplainer(sub)
 	if problem != nil {
@@ -163,7 +164,7 @@ func (e *explanation) condition(q why.Question) (why.Answer, error) {
 	}
 	var terms subscribe.Explanation
 	e.betweenReadings(func(isOverdue func() bool) { terms = e.robot.matching.Explain(x, isOverdue) })
-	return why.ExplainCondition(e.robot.name, terms), nil
+	return explain.Condition(e.robot.name, terms), nil
 }
 
 // betweenReadings calls work while the robot's readings wait.

@@ -1,8 +1,14 @@
-// Package why explains why a robot does not move, or why a condition is not true. It only words what
-// the robot core and the motion owner know, and is pure. Programs decode an Answer from POST /api/why.
+// Package why has the question and answer of POST /api/why, which explains why a robot does not move,
+// or why a condition is not true.
 package why
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+)
 
 // Question is the body of POST /api/why.
 type Question struct {
@@ -80,4 +86,38 @@ type Term struct {
 type Operand struct {
 	Text  string          `json:"text"`
 	Value json.RawMessage `json:"value"`
+}
+
+// ValueText returns "true", "false" or "unknown".
+func ValueText(value *bool) string {
+	if value == nil {
+		return "unknown"
+	}
+	return strconv.FormatBool(*value)
+}
+
+// Velocity is a velocity in the robot's frame.
+type Velocity struct {
+	Forward  float64 `json:"forward"`  // m/s
+	Sideways float64 `json:"sideways"` // m/s, to the left
+	Turn     float64 `json:"turn"`     // rad/s
+}
+
+// String describes the parts that are not 0, such as "0.50 m/s and 0.20 rad/s".
+func (v Velocity) String() string {
+	var parts []string
+	for _, part := range []struct {
+		value float64
+		unit  string
+	}{{v.Forward, "m/s"}, {v.Sideways, "m/s sideways"}, {v.Turn, "rad/s"}} {
+		if math.Abs(part.value) >= 0.005 {
+			parts = append(parts, fmt.Sprintf("%.2f %s", part.value, part.unit))
+		} else if math.Abs(part.value) >= 0.0005 {
+			parts = append(parts, fmt.Sprintf("%.3f %s", part.value, part.unit))
+		}
+	}
+	if parts == nil {
+		return "0"
+	}
+	return strings.Join(parts, " and ")
 }

@@ -1,4 +1,4 @@
-package why
+package explain
 
 import (
 	"fmt"
@@ -6,11 +6,12 @@ import (
 
 	"callboard/bridge/internal/motion"
 	"callboard/bridge/internal/sender"
+	"callboard/bridge/why"
 )
 
 const sendAgain = "Send the command again."
 
-var stall = Reason{Code: Stall, Message: "it reports a stall", Remedy: "Check for an obstacle, and back away from it."}
+var stall = why.Reason{Code: why.Stall, Message: "it reports a stall", Remedy: "Check for an obstacle, and back away from it."}
 
 func nameOf(s sender.Sender) string {
 	if s.Name == "" {
@@ -20,21 +21,21 @@ func nameOf(s sender.Sender) string {
 }
 
 // endReasons explains a robot without a motion.
-func (f *Facts) endReasons() []Reason {
+func (f *Facts) endReasons() []why.Reason {
 	account := &f.Live.Account
 	switch account.Kind {
 	case motion.Other:
-		return []Reason{{Code: NoCommand, Message: "this broker has sent it no command", Remedy: fmt.Sprintf("For example: callboard send %s velocity 0.2 0 0 2", f.Robot)}}
+		return []why.Reason{{Code: why.NoCommand, Message: "this broker has sent it no command", Remedy: fmt.Sprintf("For example: callboard send %s velocity 0.2 0 0 2", f.Robot)}}
 	case motion.Stop:
 		ago := formatSeconds(f.Live.Now.Sub(account.Since).Seconds())
-		stopped := Reason{Code: Stopped, Message: fmt.Sprintf("%s stopped it %s ago", nameOf(account.From), ago)}
+		stopped := why.Reason{Code: why.Stopped, Message: fmt.Sprintf("%s stopped it %s ago", nameOf(account.From), ago)}
 		return append(f.rivalReasons(), stopped)
 	}
-	return []Reason{f.endingReason()}
+	return []why.Reason{f.endingReason()}
 }
 
 // endingReason explains a motion that has ended without a command.
-func (f *Facts) endingReason() Reason {
+func (f *Facts) endingReason() why.Reason {
 	account := &f.Live.Account
 	what := "the velocity of " + nameOf(account.From)
 	if account.Kind == motion.Goal {
@@ -44,13 +45,13 @@ func (f *Facts) endingReason() Reason {
 	var cause string
 	switch account.Ended.Reason {
 	case "":
-		return Reason{Code: Ended, Message: fmt.Sprintf("it reached %s %s", what, ago)}
+		return why.Reason{Code: why.Ended, Message: fmt.Sprintf("it reached %s %s", what, ago)}
 	case motion.Deadline:
-		return Reason{Code: Expired, Message: fmt.Sprintf("%s expired %s", what, ago), Remedy: "Repeat the command, or give it a longer duration."}
+		return why.Reason{Code: why.Expired, Message: fmt.Sprintf("%s expired %s", what, ago), Remedy: "Repeat the command, or give it a longer duration."}
 	case motion.Timeout:
-		return Reason{Code: Expired, Message: fmt.Sprintf("%s expired %s, by command_timeout", what, ago), Remedy: "Repeat the command, or give it a duration."}
+		return why.Reason{Code: why.Expired, Message: fmt.Sprintf("%s expired %s, by command_timeout", what, ago), Remedy: "Repeat the command, or give it a duration."}
 	case motion.Limited, motion.Unknown:
-		return Reason{Code: EarlierLimit, Message: fmt.Sprintf("a limit of %s ended %s %s", nameRules(account.Ended.Rules), what, ago), Remedy: "Send the command again once no limit forbids it."}
+		return why.Reason{Code: why.EarlierLimit, Message: fmt.Sprintf("a limit of %s ended %s %s", nameRules(account.Ended.Rules), what, ago), Remedy: "Send the command again once no limit forbids it."}
 	case motion.Held:
 		cause = "of a hold"
 	case motion.Disconnect:
@@ -58,42 +59,42 @@ func (f *Facts) endingReason() Reason {
 	case motion.Reconnect:
 		cause = "the connection to the robot was lost"
 	case motion.Failure:
-		return Reason{Code: Ended, Message: fmt.Sprintf("%s failed %s", what, ago), Remedy: "Its sender, or the broker's log, has the error."}
+		return why.Reason{Code: why.Ended, Message: fmt.Sprintf("%s failed %s", what, ago), Remedy: "Its sender, or the broker's log, has the error."}
 	default:
 		cause = "of an automatic stop (" + string(account.Ended.Reason) + ")"
 	}
-	return Reason{Code: Ended, Message: fmt.Sprintf("%s ended %s because %s", what, ago, cause), Remedy: sendAgain}
+	return why.Reason{Code: why.Ended, Message: fmt.Sprintf("%s ended %s because %s", what, ago, cause), Remedy: sendAgain}
 }
 
-func (f *Facts) rivalReasons() []Reason {
+func (f *Facts) rivalReasons() []why.Reason {
 	account := &f.Live.Account
 	if !account.IsFight {
 		return nil
 	}
-	return []Reason{{
-		Code:    OtherSender,
+	return []why.Reason{{
+		Code:    why.OtherSender,
 		Message: fmt.Sprintf("%s and %s keep replacing each other's commands", nameOf(account.From), nameOf(*account.Rival)),
 		Remedy:  "End one of them.",
 	}}
 }
 
-func (f *Facts) motorReasons() []Reason {
+func (f *Facts) motorReasons() []why.Reason {
 	if !f.Live.MotorsOff {
 		return nil
 	}
-	return []Reason{{Code: MotorsOff, Message: "a client has switched its motors off", Remedy: fmt.Sprintf("callboard send %s motor_power on", f.Robot)}}
+	return []why.Reason{{Code: why.MotorsOff, Message: "a client has switched its motors off", Remedy: fmt.Sprintf("callboard send %s motor_power on", f.Robot)}}
 }
 
 // baseReasons explains a robot that was sent a motion, and does not show it.
-func (f *Facts) baseReasons() []Reason {
+func (f *Facts) baseReasons() []why.Reason {
 	account := &f.Live.Account
-	var known []Reason
+	var known []why.Reason
 	if f.Base != nil && f.Base.Stall { // first, because simulators ignore motor power
 		known = append(known, stall)
 	}
 	known = append(known, f.motorReasons()...)
 	if account.IsInDoubt {
-		known = append(known, Reason{Code: Ended, Message: "it may have lost its command when its connection failed", Remedy: sendAgain})
+		known = append(known, why.Reason{Code: why.Ended, Message: "it may have lost its command when its connection failed", Remedy: sendAgain})
 	}
 	known = slices.Concat(known, f.rivalReasons())
 	sent := velocityOf(account.Sent)
@@ -101,16 +102,16 @@ func (f *Facts) baseReasons() []Reason {
 	case known != nil || f.WorldPaused:
 		return known
 	case f.Base == nil:
-		return []Reason{{Code: Unknown, Message: "it has a command, but whether it follows that is not known"}}
+		return []why.Reason{{Code: why.Unknown, Message: "it has a command, but whether it follows that is not known"}}
 	case account.Kind == motion.Velocity && sent.Sideways != 0 && sent.Forward == 0 && sent.Turn == 0:
-		return []Reason{{Code: Sideways, Message: "it was sent only a sideways velocity, which most bases cannot follow", Remedy: "To turn, use the third value of velocity."}}
+		return []why.Reason{{Code: why.Sideways, Message: "it was sent only a sideways velocity, which most bases cannot follow", Remedy: "To turn, use the third value of velocity."}}
 	case f.Live.Now.Sub(account.Since) < startTime:
-		return []Reason{{Code: Starting, Message: "it has only just been sent a command"}}
+		return []why.Reason{{Code: why.Starting, Message: "it has only just been sent a command"}}
 	case account.Kind == motion.Goal:
-		return []Reason{{Code: Unknown, Message: "the cause is not known; it was sent to a pose", Remedy: "It may have arrived. Otherwise, check that its motors are on and that its driver follows goals."}}
+		return []why.Reason{{Code: why.Unknown, Message: "the cause is not known; it was sent to a pose", Remedy: "It may have arrived. Otherwise, check that its motors are on and that its driver follows goals."}}
 	}
-	return []Reason{{
-		Code:    Unknown,
+	return []why.Reason{{
+		Code:    why.Unknown,
 		Message: fmt.Sprintf("the cause is not known; it was sent %s", sent),
 		Remedy:  "Check that its motors are on, that its base can drive that way, and that no other program commands it.",
 	}}

@@ -1,4 +1,4 @@
-package why
+package explain
 
 import (
 	"cmp"
@@ -8,25 +8,26 @@ import (
 	"strings"
 
 	"callboard/bridge/internal/motion"
+	"callboard/bridge/why"
 )
 
 // limitReason describes a limit in force. verb is "limits", or another form of it.
-func (f *Facts) limitReason(l motion.Limit, verb string) Reason {
+func (f *Facts) limitReason(l motion.Limit, verb string) why.Reason {
 	var duration string
 	if i := slices.IndexFunc(f.Rules, func(r Rule) bool { return r.Name == l.Rule }); i >= 0 {
 		duration = " (for " + formatSeconds(f.Rules[i].Seconds) + ")"
 	}
 	if l.Blind == "" {
-		return Reason{Code: Limit, Rule: l.Rule, Message: fmt.Sprintf("rule %q %s %s%s", l.Rule, verb, describeBounds(l), duration)}
+		return why.Reason{Code: why.Limit, Rule: l.Rule, Message: fmt.Sprintf("rule %q %s %s%s", l.Rule, verb, describeBounds(l), duration)}
 	}
-	blind := Reason{Code: Blind, Rule: l.Rule, Message: fmt.Sprintf("rule %q is blind%s and %s %s: %s", l.Rule, duration, verb, describeBounds(l), l.Blind)}
+	blind := why.Reason{Code: why.Blind, Rule: l.Rule, Message: fmt.Sprintf("rule %q is blind%s and %s %s: %s", l.Rule, duration, verb, describeBounds(l), l.Blind)}
 	if !strings.HasSuffix(l.Blind, "still filling") { // that only takes time
 		blind.Remedy = "Restore that input. If the rule is not meant for this robot, set its robots."
 	}
 	return blind
 }
 
-func (f *Facts) limitReasons(limits []motion.Limit) (all []Reason) {
+func (f *Facts) limitReasons(limits []motion.Limit) (all []why.Reason) {
 	for _, l := range limits {
 		all = append(all, f.limitReason(l, "limits"))
 	}
@@ -34,7 +35,7 @@ func (f *Facts) limitReasons(limits []motion.Limit) (all []Reason) {
 }
 
 // reductionReasons explains why the velocity that was sent is lower than the one asked for.
-func (f *Facts) reductionReasons() []Reason {
+func (f *Facts) reductionReasons() []why.Reason {
 	account := &f.Live.Account
 	if account.LimitedBy == nil {
 		return nil
@@ -42,7 +43,7 @@ func (f *Facts) reductionReasons() []Reason {
 	allowedBy := func(l motion.Limit) motion.Twist { return motion.Within(account.Asked, []motion.Limit{l}) }
 	binding := slices.DeleteFunc(slices.Clone(account.Limits), func(l motion.Limit) bool { return allowedBy(l) == account.Asked })
 	slices.SortStableFunc(binding, func(a, b motion.Limit) int {
-		return cmp.Compare(velocityOf(allowedBy(a)).rate(), velocityOf(allowedBy(b)).rate())
+		return cmp.Compare(rateOf(velocityOf(allowedBy(a))), rateOf(velocityOf(allowedBy(b))))
 	})
 	reasons := f.limitReasons(binding)
 	allowed := velocityOf(motion.Within(account.Asked, binding))
@@ -50,22 +51,22 @@ func (f *Facts) reductionReasons() []Reason {
 	if allowed.String() == sent.String() {
 		return reasons
 	}
-	earlier := Reason{
-		Code:    EarlierLimit,
+	earlier := why.Reason{
+		Code:    why.EarlierLimit,
 		Message: fmt.Sprintf("an earlier limit of %s reduced its velocity to %s, and a velocity never rises by itself", nameRules(account.LimitedBy), sent),
 		Remedy:  "Send the velocity again.",
 	}
-	return append([]Reason{earlier}, reasons...)
+	return append([]why.Reason{earlier}, reasons...)
 }
 
-func (f *Facts) pauseReasons() []Reason {
+func (f *Facts) pauseReasons() []why.Reason {
 	account := &f.Live.Account
-	pause := Reason{
-		Code:    PausedGoal,
+	pause := why.Reason{
+		Code:    why.PausedGoal,
 		Message: fmt.Sprintf("its goal is paused by %s", nameRules(account.PausedBy)),
 		Remedy:  fmt.Sprintf("It resumes by itself if the limit ends within %.0f s.", motion.LongestPause.Seconds()),
 	}
-	return append([]Reason{pause}, f.limitReasons(account.Limits)...)
+	return append([]why.Reason{pause}, f.limitReasons(account.Limits)...)
 }
 
 // nameRules returns a phrase such as `rules "a" and "b"`.

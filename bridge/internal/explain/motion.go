@@ -1,4 +1,6 @@
-package why
+// Package explain words why a robot does not move, or why a condition is not true. It only uses what
+// the robot core and the motion owner know, and is pure.
+package explain
 
 import (
 	"fmt"
@@ -6,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/internal/motion"
+	"callboard/bridge/why"
 	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
@@ -36,18 +39,18 @@ type Live struct {
 	MotorsOff bool   // a client has switched them off
 }
 
-// ExplainMotion says why a robot stands, or moves differently from its command. The terms of the
-// answer's Rules are left to the caller.
-func ExplainMotion(f Facts) Answer {
-	a := Answer{Robot: f.Robot, Terms: []Term{}}
+// Motion says why a robot stands, or moves differently from its command. The terms of the
+// RulesOf the answer are left to the caller.
+func Motion(f Facts) why.Answer {
+	a := why.Answer{Robot: f.Robot, Terms: []why.Term{}}
 	if f.Absence != "" {
-		a.Reasons = []Reason{{Code: Absent, Message: f.Absence, Remedy: "Check that its server runs and can be reached; callboard status shows the address."}}
+		a.Reasons = []why.Reason{{Code: why.Absent, Message: f.Absence, Remedy: "Check that its server runs and can be reached; callboard status shows the address."}}
 		a.Summary = fmt.Sprintf("%s is absent: %s.", f.Robot, f.Absence)
 		return a
 	}
 	f.addVelocities(&a)
 	isMoving := a.Moving != nil && *a.Moving
-	a.Reasons = append([]Reason{}, f.reasons(isMoving)...)
+	a.Reasons = append([]why.Reason{}, f.reasons(isMoving)...)
 	switch {
 	case a.Moving == nil:
 		a.Summary = f.Robot + " reports no current velocity"
@@ -66,8 +69,8 @@ func ExplainMotion(f Facts) Answer {
 	return a
 }
 
-// Rules returns the rules that the reasons name, each once.
-func (a *Answer) Rules() (names []string) {
+// RulesOf returns the rules that an answer's reasons name, each once.
+func RulesOf(a why.Answer) (names []string) {
 	for _, reason := range a.Reasons {
 		if reason.Rule != "" && !slices.Contains(names, reason.Rule) {
 			names = append(names, reason.Rule)
@@ -76,7 +79,7 @@ func (a *Answer) Rules() (names []string) {
 	return names
 }
 
-func (f *Facts) addVelocities(a *Answer) {
+func (f *Facts) addVelocities(a *why.Answer) {
 	threshold := visibleRate
 	if f.Live != nil && f.Live.Account.Kind != motion.Other {
 		account := &f.Live.Account
@@ -85,13 +88,13 @@ func (f *Facts) addVelocities(a *Answer) {
 			a.Asked = new(velocityOf(account.Asked))
 			a.Sent = new(velocityOf(account.Sent))
 		}
-		if a.Sent != nil && a.Sent.rate() > 0 {
-			threshold = min(threshold, a.Sent.rate()/2)
+		if a.Sent != nil && rateOf(*a.Sent) > 0 {
+			threshold = min(threshold, rateOf(*a.Sent)/2)
 		}
 	}
 	if f.Base != nil {
-		a.Measured = &Velocity{Forward: f.Base.VX, Sideways: f.Base.VY, Turn: f.Base.VYaw}
-		a.Moving = new(max(a.Measured.rate(), f.Base.Speed) >= threshold && !f.Base.Stall) // a stalled base may report its command
+		a.Measured = &why.Velocity{Forward: f.Base.VX, Sideways: f.Base.VY, Turn: f.Base.VYaw}
+		a.Moving = new(max(rateOf(*a.Measured), f.Base.Speed) >= threshold && !f.Base.Stall) // a stalled base may report its command
 	}
 	if f.WorldPaused {
 		a.Moving = new(false)
@@ -99,10 +102,10 @@ func (f *Facts) addVelocities(a *Answer) {
 }
 
 // reasons returns the causes, from the one that would still stop the robot without the others.
-func (f *Facts) reasons(isMoving bool) []Reason {
-	var all []Reason
+func (f *Facts) reasons(isMoving bool) []why.Reason {
+	var all []why.Reason
 	if f.WorldPaused {
-		all = append(all, Reason{Code: PausedWorld, Message: "its world is paused", Remedy: "Resume the simulator or the replay."})
+		all = append(all, why.Reason{Code: why.PausedWorld, Message: "its world is paused", Remedy: "Resume the simulator or the replay."})
 	}
 	if f.Live == nil {
 		return append(all, f.uncommandedReasons(isMoving)...)
@@ -118,12 +121,12 @@ func (f *Facts) reasons(isMoving bool) []Reason {
 }
 
 // uncommandedReasons explains a robot whose commands are not known.
-func (f *Facts) uncommandedReasons(isMoving bool) (all []Reason) {
+func (f *Facts) uncommandedReasons(isMoving bool) (all []why.Reason) {
 	if f.Base != nil && f.Base.Stall {
 		all = append(all, stall)
 	}
 	for _, rule := range f.Latches {
-		all = append(all, Reason{Code: Latch, Rule: rule, Message: fmt.Sprintf("rule %q has latched, and would hold it until a release", rule)})
+		all = append(all, why.Reason{Code: why.Latch, Rule: rule, Message: fmt.Sprintf("rule %q has latched, and would hold it until a release", rule)})
 	}
 	for _, limit := range f.Limits {
 		all = append(all, f.limitReason(motion.Limit(limit), "would limit"))
@@ -132,35 +135,35 @@ func (f *Facts) uncommandedReasons(isMoving bool) (all []Reason) {
 		return all
 	}
 	if f.Rules == nil {
-		return []Reason{{Code: Unknown, Message: "the cause is not known; its commands are not examined, and no rule selects it", Remedy: "If it ran under rules, give them with --config."}}
+		return []why.Reason{{Code: why.Unknown, Message: "the cause is not known; its commands are not examined, and no rule selects it", Remedy: "If it ran under rules, give them with --config."}}
 	}
-	return []Reason{{Code: Unknown, Message: "the cause is not known; its commands are not examined, and no rule limits it"}}
+	return []why.Reason{{Code: why.Unknown, Message: "the cause is not known; its commands are not examined, and no rule limits it"}}
 }
 
-func (f *Facts) holdReasons() (all []Reason) {
+func (f *Facts) holdReasons() (all []why.Reason) {
 	release := fmt.Sprintf("callboard send %s release", f.Robot)
 	for _, rule := range f.Latches {
-		all = append(all, Reason{Code: Latch, Rule: rule, Message: fmt.Sprintf("rule %q has latched, and holds it", rule), Remedy: "When it is safe: " + release})
+		all = append(all, why.Reason{Code: why.Latch, Rule: rule, Message: fmt.Sprintf("rule %q has latched, and holds it", rule), Remedy: "When it is safe: " + release})
 	}
 	if f.Live.Holds != "" {
-		all = append(all, Reason{Code: Hold, Message: "it is held by " + f.Live.Holds, Remedy: "When it is safe: " + release})
+		all = append(all, why.Reason{Code: why.Hold, Message: "it is held by " + f.Live.Holds, Remedy: "When it is safe: " + release})
 	}
 	return all
 }
 
 // movingReasons explains how a moving robot differs from its command.
-func (f *Facts) movingReasons(holds []Reason) []Reason {
+func (f *Facts) movingReasons(holds []why.Reason) []why.Reason {
 	account := &f.Live.Account
 	isDriven := account.Kind == motion.Goal && account.PausedBy == nil || account.Kind == motion.Velocity && account.Sent != motion.Twist{}
 	if isDriven && account.Ended.At.IsZero() {
 		return slices.Concat(f.reductionReasons(), f.rivalReasons())
 	}
-	unexplained := Reason{Code: OtherSender, Message: "no command of this broker drives it, so it is still braking, or something else drives it, such as another program"}
-	return slices.Concat([]Reason{unexplained}, holds, f.limitReasons(account.Limits))
+	unexplained := why.Reason{Code: why.OtherSender, Message: "no command of this broker drives it, so it is still braking, or something else drives it, such as another program"}
+	return slices.Concat([]why.Reason{unexplained}, holds, f.limitReasons(account.Limits))
 }
 
 // restReasons explains a robot at rest that no hold keeps from moving.
-func (f *Facts) restReasons() []Reason {
+func (f *Facts) restReasons() []why.Reason {
 	account := &f.Live.Account
 	switch {
 	case account.PausedBy != nil:

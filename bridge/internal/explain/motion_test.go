@@ -1,4 +1,4 @@
-package why
+package explain
 
 import (
 	"math"
@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/internal/motion"
 	"callboard/bridge/internal/sender"
+	"callboard/bridge/why"
 	"callboard/player"
 	"callboard/subscribe/view"
 )
@@ -56,44 +57,44 @@ func (r *rig) settle() {
 func TestReasonsOfARobotAtRest(t *testing.T) {
 	for name, test := range map[string]struct {
 		steps func(*rig)
-		want  []Code
+		want  []why.Code
 	}{
 		"a stop by another client": {func(r *rig) {
 			r.send("a", motion.Velocity, 0.5)
 			r.send("b", motion.Stop, 0)
-		}, []Code{Stopped}},
+		}, []why.Code{why.Stopped}},
 		"two clients that fight": {func(r *rig) {
 			for range 2 {
 				r.send("a", motion.Velocity, 0.5)
 				r.send("b", motion.Stop, 0)
 			}
-		}, []Code{OtherSender, Stopped}},
+		}, []why.Code{why.OtherSender, why.Stopped}},
 		"a paused goal": {func(r *rig) {
 			r.send("a", motion.Goal, 0)
 			r.limit(true)
-		}, []Code{PausedGoal, Limit}},
+		}, []why.Code{why.PausedGoal, why.Limit}},
 		"a goal that a limit has ended": {func(r *rig) {
 			r.send("a", motion.Goal, 0)
 			r.limit(false)
-		}, []Code{EarlierLimit, Limit}},
-		"a new velocity": {func(r *rig) { r.send("a", motion.Velocity, 0.5) }, []Code{Starting}},
+		}, []why.Code{why.EarlierLimit, why.Limit}},
+		"a new velocity": {func(r *rig) { r.send("a", motion.Velocity, 0.5) }, []why.Code{why.Starting}},
 		"a velocity without effect, that a limit allows": {func(r *rig) {
 			r.limit(false)
 			r.send("a", motion.Velocity, -0.5)
 			r.now = r.now.Add(time.Minute)
-		}, []Code{Unknown}},
+		}, []why.Code{why.Unknown}},
 		"a lost connection": {func(r *rig) {
 			r.send("a", motion.Velocity, 0.5)
 			r.Disconnected()
 			r.Connected([]player.Addr{base})
-		}, []Code{Ended}},
+		}, []why.Code{why.Ended}},
 	} {
 		r := &rig{now: time.Unix(1000, 0)}
 		r.Connected([]player.Addr{base})
 		r.AtRest()
 		test.steps(r)
-		answer := ExplainMotion(Facts{Robot: "r0", Base: &view.Position{}, Live: &Live{Now: r.now, Account: r.Account(r.now)}})
-		var got []Code
+		answer := Motion(Facts{Robot: "r0", Base: &view.Position{}, Live: &Live{Now: r.now, Account: r.Account(r.now)}})
+		var got []why.Code
 		for _, reason := range answer.Reasons {
 			got = append(got, reason.Code)
 		}

@@ -1,4 +1,4 @@
-package why
+package explain
 
 import (
 	"encoding/json"
@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"callboard/bridge/why"
 	"callboard/subscribe"
 )
 
@@ -18,12 +19,12 @@ type Rule struct {
 	Seconds float64 // for which it has been clear, active or blind
 }
 
-// ExplainCondition words the explanation of a condition.
-func ExplainCondition(robot string, x subscribe.Explanation) Answer {
-	a := Answer{Robot: robot, Summary: ValueText(x.Value), Value: x.Value, Reasons: []Reason{}, Terms: TermsOf("", x)}
+// Condition words the explanation of a condition.
+func Condition(robot string, x subscribe.Explanation) why.Answer {
+	a := why.Answer{Robot: robot, Summary: why.ValueText(x.Value), Value: x.Value, Reasons: []why.Reason{}, Terms: TermsOf("", x)}
 	for _, term := range a.Terms {
 		if x.Value == nil && term.Value == nil {
-			a.Reasons = append(a.Reasons, Reason{Code: Blind, Message: term.Lack})
+			a.Reasons = append(a.Reasons, why.Reason{Code: why.Blind, Message: term.Lack})
 		}
 	}
 	if len(a.Reasons) > 0 {
@@ -32,20 +33,20 @@ func ExplainCondition(robot string, x subscribe.Explanation) Answer {
 	return a
 }
 
-// ExplainRule words the state of a rule, which the robot core has decided, and its terms.
-func ExplainRule(robot string, rule Rule, x subscribe.Explanation) Answer {
-	a := Answer{Robot: robot, Value: &rule.Holds, Reasons: []Reason{}, Terms: TermsOf(rule.Name, x)}
+// RuleState words the state of a rule, which the robot core has decided, and its terms.
+func RuleState(robot string, rule Rule, x subscribe.Explanation) why.Answer {
+	a := why.Answer{Robot: robot, Value: &rule.Holds, Reasons: []why.Reason{}, Terms: TermsOf(rule.Name, x)}
 	state := "clear"
 	switch {
 	case rule.Lack != "":
 		state = "blind"
 		a.Value = nil
-		a.Reasons = append(a.Reasons, Reason{Code: Blind, Rule: rule.Name, Message: rule.Lack})
+		a.Reasons = append(a.Reasons, why.Reason{Code: why.Blind, Rule: rule.Name, Message: rule.Lack})
 	case rule.Holds:
 		state = "active"
 	case rule.For > 0 && x.Value != nil && *x.Value:
 		message := fmt.Sprintf("its condition has not been true for %s s yet", formatNumber(rule.For))
-		a.Reasons = append(a.Reasons, Reason{Code: Waiting, Rule: rule.Name, Message: message})
+		a.Reasons = append(a.Reasons, why.Reason{Code: why.Waiting, Rule: rule.Name, Message: message})
 	}
 	a.Summary = fmt.Sprintf("rule %q is %s on %s (for %s)", rule.Name, state, robot, formatSeconds(rule.Seconds))
 	if len(a.Reasons) > 0 {
@@ -55,19 +56,11 @@ func ExplainRule(robot string, rule Rule, x subscribe.Explanation) Answer {
 	return a
 }
 
-// ValueText returns "true", "false" or "unknown".
-func ValueText(value *bool) string {
-	if value == nil {
-		return "unknown"
-	}
-	return strconv.FormatBool(*value)
-}
-
 // TermsOf words the terms of a rule, or with "" of a condition.
-func TermsOf(rule string, x subscribe.Explanation) []Term {
-	terms := []Term{}
+func TermsOf(rule string, x subscribe.Explanation) []why.Term {
+	terms := []why.Term{}
 	for _, t := range x.Terms {
-		term := Term{Text: t.Text, Value: t.Value, Device: t.Device, Lack: lackOf(t), Rule: rule}
+		term := why.Term{Text: t.Text, Value: t.Value, Device: t.Device, Lack: lackOf(t), Rule: rule}
 		if t.Device != "" {
 			term.Age = &t.Age
 		}
@@ -76,7 +69,7 @@ func TermsOf(rule string, x subscribe.Explanation) []Term {
 			if !json.Valid(value) { // a number that is not finite
 				value = json.RawMessage("null")
 			}
-			term.Operands = append(term.Operands, Operand{Text: operand.Text, Value: value})
+			term.Operands = append(term.Operands, why.Operand{Text: operand.Text, Value: value})
 		}
 		term.Detail = detailOf(t)
 		terms = append(terms, term)

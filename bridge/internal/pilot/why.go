@@ -3,17 +3,17 @@ package pilot
 import (
 	"time"
 
+	"callboard/bridge/internal/explain"
 	"callboard/bridge/internal/holds"
-	"callboard/bridge/why"
 )
 
 // AddFacts adds what the pilot knows of the robot's motion.
-func AddFacts(p *Pilot, facts *why.Facts) {
+func AddFacts(p *Pilot, facts *explain.Facts) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()
 	state := p.machine.HoldState()
-	facts.Live = &why.Live{Now: now, Account: p.machine.Account(now), IsTaken: state.Taken, MotorsOff: p.motorsOff.Load()}
+	facts.Live = &explain.Live{Now: now, Account: p.machine.Account(now), IsTaken: state.Taken, MotorsOff: p.motorsOff.Load()}
 	for _, hold := range state.Holds {
 		if hold.Rule != "" {
 			facts.Latches = append(facts.Latches, hold.Rule)

@@ -3,6 +3,7 @@ package robottest
 import (
 	"slices"
 
+	"callboard/bridge/internal/explain"
 	"callboard/bridge/internal/holds"
 	"callboard/bridge/why"
 	"callboard/subscribe/query"
@@ -15,7 +16,7 @@ func (w *world) checkReason(robot int) {
 	if w.server.bodies[robot].velocity != 0 || c.sentAt == 0 || w.active.link == nil {
 		return
 	}
-	answer := why.ExplainMotion(w.factsAtRest(robot))
+	answer := explain.Motion(w.factsAtRest(robot))
 	if len(answer.Reasons) == 0 {
 		w.fail("%s", answer.Summary)
 	}
@@ -27,10 +28,10 @@ func (w *world) checkReason(robot int) {
 	}
 }
 
-func (w *world) factsAtRest(robot int) why.Facts {
+func (w *world) factsAtRest(robot int) explain.Facts {
 	r := w.active.robots[robot]
-	facts := why.Facts{Robot: w.server.bodies[robot].name, Base: &view.Position{}, WorldPaused: r.clients.Inputs().Paused()}
-	facts.Live = &why.Live{Now: w.clock(), Account: r.machine.Account(w.clock())}
+	facts := explain.Facts{Robot: w.server.bodies[robot].name, Base: &view.Position{}, WorldPaused: r.clients.Inputs().Paused()}
+	facts.Live = &explain.Live{Now: w.clock(), Account: r.machine.Account(w.clock())}
 	for _, hold := range r.machine.HoldState().Holds {
 		if hold.Rule != "" {
 			facts.Latches = append(facts.Latches, hold.Rule)

@@ -1,0 +1,93 @@
+package search
+
+import (
+	"fmt"
+	"slices"
+
+	"callboard/bridge/internal/explain"
+	"callboard/bridge/why"
+	"callboard/subscribe/query"
+)
+
+// Moment answers a question about the end of a search. The query has the Rules, and the
+// question's condition, if any, as its first subscription.
+type Moment struct {
+	Question why.Question
+	Rules    []query.Rule
+
+	limits  []query.Limit
+	latches []string
+	time    float64 // s, of the robot's last message
+}
+
+// Sink is for Config.Sink. It follows the limits and latches of the robot in question.
+func (m *Moment) Sink(robot string) query.Sink {
+	if robot != m.Question.Robot {
+		return query.Sink{}
+	}
+	decided := func(ready *query.Ready) {
+		if ready.LimitsChanged {
+			m.limits = ready.Limits
+		}
+		for _, event := range ready.Events {
+			if event.Kind == query.Latched && !slices.Contains(m.latches, m.Rules[event.Rule].Name) {
+				m.latches = append(m.latches, m.Rules[event.Rule].Name)
+			}
+		}
+	}
+	return query.Sink{Decided: decided, End: func(at float64) { m.time = at }}
+}
+
+// Explain answers the question, given its robot after the search has run.
+func (m *Moment) Explain(robot *query.Robot) (why.Answer, error) {
+	q := m.Question
+	facts := m.facts(robot)
+	if q.Condition == "" || facts.Absence != "" {
+		return m.explainMotion(robot, facts)
+	}
+	index := m.indexOf(q.Condition)
+	if index < 0 {
+		terms, err := robot.ExplainCondition(0)
+		return explain.Condition(q.Robot, terms), err
+	}
+	for _, state := range facts.Rules {
+		if state.Name == q.Condition {
+			terms, err := robot.ExplainRule(index)
+			return explain.RuleState(q.Robot, state, terms), err
+		}
+	}
+	return why.Answer{}, fmt.Errorf("rule %q does not select %s", q.Condition, q.Robot)
+}
+
+func (m *Moment) facts(robot *query.Robot) explain.Facts {
+	facts := explain.Facts{Robot: m.Question.Robot, Limits: m.limits, Latches: m.latches}
+	for _, status := range robot.Core().Statuses() {
+		rule := m.Rules[status.Rule]
+		facts.Rules = append(facts.Rules, explain.Rule{
+			Name: rule.Name, For: rule.For, Holds: status.State.Holds, Lack: status.State.Lack.String(), Seconds: m.time - status.Since,
+		})
+	}
+	if base, ok := robot.BaseReading(); ok {
+		facts.Base = &base
+	}
+	if !robot.IsUp() {
+		facts.Absence = "it was not connected at that time"
+	}
+	return facts
+}
+
+func (m *Moment) explainMotion(robot *query.Robot, facts explain.Facts) (why.Answer, error) {
+	answer := explain.Motion(facts)
+	for _, name := range explain.RulesOf(answer) {
+		terms, err := robot.ExplainRule(m.indexOf(name))
+		if err != nil {
+			return why.Answer{}, err
+		}
+		answer.Terms = append(answer.Terms, explain.TermsOf(name, terms)...)
+	}
+	return answer, nil
+}
+
+func (m *Moment) indexOf(rule string) int {
+	return slices.IndexFunc(m.Rules, func(r query.Rule) bool { return r.Name == rule })
+}
