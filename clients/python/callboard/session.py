@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import logging
+import sys
 import secrets
 from typing import Any, Callable
 
@@ -27,6 +28,14 @@ from .subscription import Change, Subscription
 from .tasks import Tasks
 
 log = logging.getLogger("callboard")
+
+
+def _warn(text: str) -> None:
+    """Logs a mistake in the program, and prints it if the program has not set up logging."""
+    log.warning("%s", text)
+    handlers = [*log.handlers, *logging.getLogger().handlers]
+    if log.isEnabledFor(logging.WARNING) and all(isinstance(h, logging.NullHandler) for h in handlers):
+        sys.stderr.write(text + "\n")
 
 MAX_FIRST = 64 << 10  # bytes that a hello may have of a client whose token is not known yet
 MAX_SOURCES = 1 << 16  # that a broker may name
@@ -346,7 +355,7 @@ class Session:
         fields = (m["id"], m.get("sources") or [], int(m.get("robots") or 0), m.get("warning"))
         if s.change and not s.listed:
             if m.get("warning"):
-                log.warning("callboard: subscription %r: %s", m["id"], m["warning"])
+                _warn(f"callboard: subscription {m['id']!r}: {m['warning']}")
             s.answered(Subscribed(*fields))
             return
         s.listed = False  # it answers the hello, not an update that follows it

@@ -172,6 +172,11 @@ class Defaults(unittest.TestCase):
             client.subscribe("never", "false")
         self.assertIn("it is never true", "".join(logged.output))
 
+    def test_a_warning_is_printed_without_logging(self) -> None:
+        with Client(Broker().url) as client, mock.patch("sys.stderr") as stderr:
+            client.subscribe("false")
+        self.assertIn("it is never true", repr(stderr.write.call_args_list))
+
     def test_the_default_address(self) -> None:
         with mock.patch.dict(os.environ, CALLBOARD_URL=""), mock.patch("callboard.client._Config", side_effect=LookupError) as config:
             self.assertRaises(LookupError, callboard.Client)
