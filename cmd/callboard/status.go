@@ -27,7 +27,9 @@ func (p *program) status() command {
 		about: `Shows the state of a running broker and all brokers reachable from it: links, robots,
 task queues, clients, pending notifications and subscriptions. Each robot and client
 is listed with the broker that it is connected to. Robots on which a rule has the
-same state share a row under Rules; select one with ROBOT or --robot.`,
+same state share a row under Rules; select one with ROBOT or --robot.
+
+On a terminal, it shows the problems first, and the first rows of each table.`,
 		examples: []string{
 			"callboard status",
 			"callboard status r0",
@@ -37,6 +39,7 @@ same state share a row under Rules; select one with ROBOT or --robot.`,
 		},
 		flags: slices.Concat(connectFlags(), []cli.Flag{
 			&cli.StringFlag{Name: "robot", Usage: "show only robots that match `PATTERN`, and their subscriptions"},
+			&cli.BoolFlag{Name: "all", Usage: "on a terminal, show every row instead of a summary"},
 			&cli.BoolFlag{Name: "routes", Usage: "also show notification routes between brokers"},
 			&cli.BoolFlag{Name: "watch", Usage: "refresh continuously until q or Ctrl-C"},
 			&cli.GenericFlag{Name: "interval", Value: period, Usage: "`TIME` between updates (default 1s)"},
@@ -64,7 +67,7 @@ same state share a row under Rules; select one with ROBOT or --robot.`,
 				if c.Bool("json") {
 					return printObject(p.stdout, l)
 				}
-				return p.printStatus(l, shown{robots: pattern != "", routes: c.Bool("routes")})
+				return p.printStatus(l, shown{robots: pattern != "", routes: c.Bool("routes"), all: c.Bool("all")})
 			}
 			client, err := dialToAsk(ctx, config)
 			if err != nil {
@@ -192,6 +195,7 @@ func (l lists) decode() (n network, err error) {
 type shown struct {
 	robots bool // only robots and what asks for them
 	routes bool // the ways that notifications take, too
+	all    bool // no summary, even on a terminal
 }
 
 // printStatus prints the lists for people.
@@ -203,47 +207,50 @@ func (p *program) printStatus(l lists, show shown) error {
 	now := time.Now()
 	clients := clientsOf(n.brokers, n.subscriptions)
 	sums := sumUp(n, clients)
-	parts := []part{{"robot", "Robots", robotTable(n.robots, now)}, {"subscription", "Subscriptions", subscriptionTable(n.subscriptions)}}
+	if p.terminal(p.stdout) {
+		n.brokers = withListedClients(n.brokers, clients)
+	}
+	parts := []part{{kind: "robot", title: "Robots", table: robotTable(n.robots, now)}, {kind: "subscription", title: "Subscriptions", table: subscriptionTable(n.subscriptions)}}
 	if !show.robots {
-		parts = []part{{"broker", "Brokers", brokerTable(n.brokers)}, {"link", "Links", linkTable(n.brokers, now)},
-			parts[0], {"queue", "Queues", queueTable(n.brokers)}, {"client", "Clients", clientTable(clients)}, parts[1]}
+		parts = []part{{kind: "broker", title: "Brokers", table: brokerTable(n.brokers)}, {kind: "link", title: "Links", table: linkTable(n.brokers, now)},
+			parts[0], {kind: "queue", title: "Queues", table: queueTable(n.brokers)}, {kind: "client", title: "Clients", table: clientTable(clients)}, parts[1]}
 	}
 	named := 0 // a program that reads the lines gets every name
 	if p.terminal(p.stdout) {
-		named = 5
+		named = summaryNames
 	}
 	if rules := ruleTable(n.robots, named); len(rules.rows) > 0 {
-		parts = append(parts, part{"rule", "Rules", rules})
+		parts = append(parts, part{kind: "rule", title: "Rules", table: rules})
 	}
 	if blind := blindTable(n.subscriptions); len(blind.rows) > 0 {
-		parts = append(parts, part{"blind", "Blind", blind})
+		parts = append(parts, part{kind: "blind", title: "Blind", table: blind})
 	}
 	if poses := poseTable(n.robots); len(poses.rows) > 0 {
-		parts = append(parts, part{"pose", "Poses", poses})
+		parts = append(parts, part{kind: "pose", title: "Poses", table: poses})
 	}
 	if topics := topicTable(n.robots); len(topics.rows) > 0 {
-		parts = append(parts, part{"topic", "ROS topics", topics})
+		parts = append(parts, part{kind: "topic", title: "ROS topics", table: topics})
 	}
 	if holds := holdTable(n.robots); len(holds.rows) > 0 {
-		parts = append(parts, part{"hold", "Holds", holds})
+		parts = append(parts, part{kind: "hold", title: "Holds", table: holds})
 	}
 	if standing := standingTable(n.brokers); len(standing.rows) > 0 {
-		parts = append(parts, part{"standing", "Standing holds", standing})
+		parts = append(parts, part{kind: "standing", title: "Standing holds", table: standing})
 	}
 	if paused := pauseTable(n.robots); len(paused.rows) > 0 {
-		parts = append(parts, part{"paused", "Paused goals", paused})
+		parts = append(parts, part{kind: "paused", title: "Paused goals", table: paused})
 	}
 	if drivers := driverTable(n.robots); len(drivers.rows) > 0 {
-		parts = append(parts, part{"driver", "Drivers", drivers})
+		parts = append(parts, part{kind: "driver", title: "Drivers", table: drivers})
 	}
 	if warnings := warningTable(n.brokers, n.robots); len(warnings.rows) > 0 {
-		parts = append(parts, part{"warning", "Warnings", warnings})
+		parts = append(parts, part{kind: "warning", title: "Warnings", table: warnings})
 	}
 	if show.routes {
-		parts = append(parts, part{"route", "Routes", routeTable(n.brokers)})
+		parts = append(parts, part{kind: "route", title: "Routes", table: routeTable(n.brokers)})
 		if unlisted := unlistedRouteTable(n.brokers); len(unlisted.rows) > 0 {
 			parts[len(parts)-1].title = "First routes"
-			parts = append(parts, part{"more_routes", "Brokers with more routes", unlisted})
+			parts = append(parts, part{kind: "more_routes", title: "Brokers with more routes", table: unlisted})
 		}
 	}
 	if !p.terminal(p.stdout) {
@@ -255,6 +262,9 @@ func (p *program) printStatus(l lists, show shown) error {
 		}
 		return nil
 	}
+	if !show.robots && !show.all {
+		parts = summarize(n, parts)
+	}
 	p.printParts(parts, sums, show)
 	return nil
 }
@@ -263,6 +273,7 @@ func (p *program) printStatus(l lists, show shown) error {
 type part struct {
 	kind, title string
 	table       table
+	most        int // rows that a terminal shows; 0: all
 }
 
 // printParts prints the tables on a terminal, a summary before them.
@@ -277,8 +288,16 @@ func (p *program) printParts(parts []part, s sums, show shown) {
 			continue // it has no neighbours; nobody serves anything
 		}
 		fmt.Fprintf(safetext.Raw(p.stdout), "\n%s (%d)\n", style.bold(part.title), len(part.table.rows))
+		omitted := 0
+		if part.most > 0 && len(part.table.rows) > part.most+1 {
+			omitted = len(part.table.rows) - part.most
+			part.table.rows = part.table.rows[:part.most]
+		}
 		if len(part.table.rows) > 0 {
 			left = append(left, p.printTable(&part.table)...)
+		}
+		if omitted > 0 {
+			fmt.Fprintln(safetext.Raw(p.stdout), style.dim(fmt.Sprintf("… and %d more; use --all", omitted)))
 		}
 	}
 	if len(left) > 0 {

@@ -29,11 +29,7 @@ func holdTable(robots []node.Robot) table {
 		if hold.Unstored != "" {
 			stored = "no: " + hold.Unstored
 		}
-		all := []protocol.HoldEntry{{By: hold.By, Rule: hold.Rule, Since: hold.Since}}
-		if hold.All != nil {
-			all = *hold.All
-		}
-		for _, e := range all {
+		for _, e := range holdsOf(r) {
 			holder := dash(e.By)
 			if e.Rule != "" {
 				holder = "rule " + e.Rule
@@ -44,6 +40,14 @@ func holdTable(robots []node.Robot) table {
 	}
 	t.sort()
 	return t
+}
+
+// holdsOf returns the holds of a held robot. An older broker lists only one.
+func holdsOf(r node.Robot) []protocol.HoldEntry {
+	if r.Hold.All != nil {
+		return *r.Hold.All
+	}
+	return []protocol.HoldEntry{{By: r.Hold.By, Rule: r.Hold.Rule, Since: r.Hold.Since}}
 }
 
 // standingTable shows the holds on patterns that any broker knows.

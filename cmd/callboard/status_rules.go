@@ -3,14 +3,12 @@ package main
 import (
 	"cmp"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 
 	"callboard/bridge/config"
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
-	"callboard/cmd/callboard/internal/phrase"
 )
 
 // ruleTable lists the rules' states. Robots that agree on a rule share a row, which names
@@ -40,13 +38,7 @@ func ruleTable(robots []node.Robot, most int) table {
 	}
 	t := table{headings: []string{"RULE", "STATE", "LIMITING", "LIMIT", "EVENTS", "COUNT", "ROBOTS", "CAUSE"}, right: numbers(4, 5), spare: []int{4, 3}}
 	for k, all := range names {
-		slices.SortFunc(all, phrase.Compare)
-		named := all[:min(len(all), cmp.Or(most, len(all)))]
-		list := strings.Join(named, ",")
-		if len(named) < len(all) {
-			list += ",…"
-		}
-		t.add(k.rule, k.state, dash(k.limiting), dash(k.limit), strconv.FormatUint(events[k], 10), strconv.Itoa(len(all)), list, dash(k.cause))
+		t.add(k.rule, k.state, dash(k.limiting), dash(k.limit), strconv.FormatUint(events[k], 10), strconv.Itoa(len(all)), listFirst(all, most), dash(k.cause))
 	}
 	t.sort()
 	return t

@@ -219,9 +219,9 @@ func (l load) tables() []part {
 	for _, s := range l.Subscriptions {
 		subscriptions.add(dash(s.Client), s.ID, strconv.Itoa(s.Matching), s.Condition)
 	}
-	parts := []part{{"robot", "Robots", robots}, {"client", "Clients", clients}, {"subscription", "Subscriptions", subscriptions}}
+	parts := []part{{kind: "robot", title: "Robots", table: robots}, {kind: "client", title: "Clients", table: clients}, {kind: "subscription", title: "Subscriptions", table: subscriptions}}
 	if len(l.Skipped) > 0 {
-		parts = slices.Insert(parts, 0, part{"skipped", "Clients skipped because matching fell behind", l.skippedTable()})
+		parts = slices.Insert(parts, 0, part{kind: "skipped", title: "Clients skipped because matching fell behind", table: l.skippedTable()})
 	}
 	return parts
 }
