@@ -42,10 +42,19 @@ func (f *Facts) endingReason() why.Reason {
 		what = "the goal of " + nameOf(account.From)
 	}
 	ago := formatSeconds(f.Live.Now.Sub(account.Ended.At).Seconds()) + " ago"
+	if account.Ended.IsReached {
+		return why.Reason{Code: why.Ended, Message: fmt.Sprintf("it reached %s, which ended %s", what, ago)}
+	}
+	if account.Ended.WasPaused {
+		message := fmt.Sprintf("%s was paused by %s %s, and ended before it could resume", what, nameRules(account.Ended.Rules), ago)
+		return why.Reason{Code: why.EarlierLimit, Message: message, Remedy: sendAgain}
+	}
 	var cause string
 	switch account.Ended.Reason {
-	case "":
-		return why.Reason{Code: why.Ended, Message: fmt.Sprintf("it reached %s %s", what, ago)}
+	case motion.Requested:
+		return why.Reason{Code: why.Stopped, Message: fmt.Sprintf("a client cancelled %s %s", what, ago)}
+	case motion.Preempted, motion.BeforeGoal:
+		return why.Reason{Code: why.Ended, Message: fmt.Sprintf("%s ended %s to make way for another command", what, ago)}
 	case motion.Deadline:
 		return why.Reason{Code: why.Expired, Message: fmt.Sprintf("%s expired %s", what, ago), Remedy: "Repeat the command, or give it a longer duration."}
 	case motion.Timeout:

@@ -77,6 +77,17 @@ func TestReasonsOfARobotAtRest(t *testing.T) {
 			r.send("a", motion.Goal, 0)
 			r.limit(false)
 		}, []why.Code{why.EarlierLimit, why.Limit}},
+		"a cancelled goal": {func(r *rig) {
+			r.send("a", motion.Goal, 0)
+			r.Submit(r.now, &motion.Command{From: sender.Sender{ID: "b", GoalsOnly: true}, Kind: motion.Stop, Device: base, Expires: r.now.Add(time.Second)})
+			r.settle()
+		}, []why.Code{why.Stopped}},
+		"a goal that was accepted as paused, and never resumed": {func(r *rig) {
+			r.limit(true)
+			r.send("a", motion.Goal, 0)
+			r.now = r.now.Add(2 * motion.LongestPause)
+			r.settle()
+		}, []why.Code{why.EarlierLimit, why.Limit}},
 		"a new velocity": {func(r *rig) { r.send("a", motion.Velocity, 0.5) }, []why.Code{why.Starting}},
 		"a velocity without effect, that a limit allows": {func(r *rig) {
 			r.limit(false)

@@ -1,6 +1,7 @@
 package motion
 
 import (
+	"cmp"
 	"time"
 
 	"callboard/bridge/internal/sender"
@@ -31,8 +32,11 @@ type Account struct {
 // Ending is the end of a motion without a command.
 type Ending struct {
 	At     time.Time // zero: it has not ended
-	Reason Reason    // "": its guide has reached the goal
-	Rules  []string  // whose limits were in force then
+	Reason Reason
+	Rules  []string // whose limits ended or paused it, if any did
+
+	IsReached bool // its guide had reached the goal before
+	WasPaused bool // the goal began to wait At that time, and has not resumed
 }
 
 // diary is what an Account needs of the past.
@@ -42,6 +46,7 @@ type diary struct {
 	since   time.Time
 	sentAt  time.Time
 	ended   Ending
+	reached *Command // the latest goal that a guide has reached
 	rival   *sender.Sender
 	rivalAt time.Time
 	isFight bool
@@ -67,9 +72,23 @@ func (d *diary) noteStart(now time.Time, c *Command) {
 
 // noteEnding takes the end of a device's motion.
 func (m *Machine) noteEnding(now time.Time, before device) {
-	if before.motion != nil && before.motion == m.diary.latest {
-		m.diary.ended = Ending{At: now, Reason: before.due, Rules: rulesOf(m.limits)}
+	if before.motion == nil || before.motion != m.diary.latest {
+		return
 	}
+	if m.paused != nil {
+		m.notePause(now)
+		return
+	}
+	limits := m.limits
+	if ending := m.endingLimits(); before.motion.Kind == Goal && len(ending) > 0 {
+		limits = ending
+	}
+	m.diary.ended = Ending{At: now, Reason: cmp.Or(before.due, Preempted), Rules: rulesOf(limits), IsReached: m.diary.reached == before.motion}
+}
+
+// notePause takes the beginning of a pause. An Account shows it only if the goal never resumes.
+func (m *Machine) notePause(now time.Time) {
+	m.diary.ended = Ending{At: now, Reason: Limited, Rules: rulesOf(m.paused.limits), WasPaused: true}
 }
 
 // Account returns what explains the robot's motion or rest.

@@ -141,6 +141,9 @@ func (m *Machine) Parked() { m.parking = false }
 
 // Finished reports that a guide has reached the goal c, or has refused it with err after Sent.
 func (m *Machine) Finished(now time.Time, c *Command, err error) {
+	if err == nil {
+		m.diary.reached = c
+	}
 	switch d := m.device(c.Device); {
 	case d.motion != c:
 	case err != nil:

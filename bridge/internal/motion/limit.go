@@ -102,7 +102,7 @@ func (c *Command) LimitedBy() []string { return c.limitedBy }
 
 // refuse rejects or pauses c if it cannot be kept within the limits, and reports whether it did. A
 // streaming sender does not learn of that, so its earlier motion is stopped.
-func (m *Machine) refuse(c *Command) bool {
+func (m *Machine) refuse(now time.Time, c *Command) bool {
 	unbounded := m.limits
 	if len(m.limits) == 0 || !limitable(c.Device) || !c.moves() && !c.Opaque {
 		return false
@@ -112,7 +112,7 @@ func (m *Machine) refuse(c *Command) bool {
 		}
 	} else if c.Kind == Goal {
 		if unbounded = m.endingLimits(); len(unbounded) == 0 {
-			return m.acceptPaused(c)
+			return m.acceptPaused(now, c)
 		}
 	}
 	for _, d := range m.devices {

@@ -113,7 +113,7 @@ func (m *Machine) work(now time.Time) Action {
 	if c := m.resumable(); c != nil {
 		return m.prepare(now, c)
 	}
-	if c := m.runnable(); c != nil && c.Kind == Stop && (c.From.GoalsOnly || c.Device == player.Addr{}) {
+	if c := m.runnable(now); c != nil && c.Kind == Stop && (c.From.GoalsOnly || c.Device == player.Addr{}) {
 		m.stopWithoutMessage(c)
 		return m.work(now)
 	} else if c != nil {
@@ -145,7 +145,7 @@ func (m *Machine) halt(now time.Time, d *device, why Reason) Action {
 
 // runnable returns the oldest command that waits neither for another of its sender nor
 // for an operation in flight.
-func (m *Machine) runnable() *Command {
+func (m *Machine) runnable(now time.Time) *Command {
 	blocked := map[string]bool{}
 	for _, c := range m.awaited {
 		blocked[c.From.ID] = true
@@ -163,7 +163,7 @@ func (m *Machine) runnable() *Command {
 			blocked[c.From.ID] = blocked[c.From.ID] || c.Opaque || c.MovesArm // a stop replaces only a known motion
 			continue
 		}
-		if ready && !blocked[c.From.ID] && m.refuse(c) {
+		if ready && !blocked[c.From.ID] && m.refuse(now, c) {
 			return nil
 		}
 		if c.guided = c.Kind == Goal && m.isGuide(c.Device); c.bounded() && m.recording || m.waitsForRecall(c) {

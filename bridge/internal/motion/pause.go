@@ -61,7 +61,7 @@ func (m *Machine) followsGoal() bool {
 
 // acceptPaused answers a queued goal that must wait, and reports whether it must. A sender
 // that repeats or amends its goal stays in the same pause.
-func (m *Machine) acceptPaused(c *Command) bool {
+func (m *Machine) acceptPaused(now time.Time, c *Command) bool {
 	var earlier pause
 	if p := m.paused; p != nil && p.goal.From.ID == c.From.ID && (c.Streamed || c.From.Amend) {
 		earlier = *p
@@ -79,6 +79,8 @@ func (m *Machine) acceptPaused(c *Command) bool {
 	}
 	m.beginPause(c, pausing)
 	m.paused.until = earlier.until
+	m.diary.noteStart(now, c)
+	m.notePause(now)
 	m.reply(c, nil)
 	return true
 }
