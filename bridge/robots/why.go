@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/internal/pilot"
 	"callboard/bridge/why"
 	"callboard/subscribe"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
 )
@@ -34,7 +35,12 @@ func (r *Robots) Why(ctx context.Context, q why.Question, allowed []string) (why
 	case <-ctx.Done():
 		return why.Answer{}, fail(protocol.Overloaded, "the broker is busy with other explanations")
 	}
-	e := &explanation{owner: r, robot: one, allowed: allowed, book: r.rulebook.Load(), facts: one.facts()}
+	e := &explanation{owner: r, robot: one, allowed: allowed, book: r.rulebook.Load()}
+	listed := one.describe(1)
+	e.facts = one.facts(listed)
+	if !e.allowsAll() {
+		hideOtherRobots(&e.facts, listed.Rules)
+	}
 	defer func() { time.AfterFunc(explainRest*e.worked, func() { <-r.explaining }) }()
 	if q.Condition == "" {
 		return e.motion()
@@ -46,8 +52,7 @@ func (r *Robots) Why(ctx context.Context, q why.Question, allowed []string) (why
 }
 
 // facts gathers what is known of the robot's motion.
-func (r *robot) facts() explain.Facts {
-	listed := r.describe(1)
+func (r *robot) facts(listed Robot) explain.Facts {
 	facts := explain.Facts{Robot: r.name, WorldPaused: listed.Paused}
 	if listed.State != protocol.RobotUp {
 		facts.Absence = cmp.Or(strings.TrimPrefix(listed.Error, "client: "), "it is not connected")
@@ -66,6 +71,38 @@ func (r *robot) facts() explain.Facts {
 		facts.Base = &base
 	}
 	return facts
+}
+
+// hideOtherRobots removes what the list of robots hides from a token for some robots. The facts
+// have one rule for each state.
+func hideOtherRobots(facts *explain.Facts, states []RuleState) {
+	unplaced := condition.Lack{Cause: condition.OtherRobot, Of: "another robot"}.String()
+	causes := map[string]string{}
+	for i, state := range states {
+		rule := &facts.Rules[i]
+		rule.IsPrivate = state.Computed != nil // a bound may be another robot's distance
+		if state.Code == string(condition.OtherRobot) {
+			rule.Lack = unplaced
+		}
+		causes[rule.Name] = rule.Lack
+	}
+	causeOf := func(rule, blind string) string {
+		if blind == "" {
+			return ""
+		}
+		return cmp.Or(causes[rule], "it has only just lacked an input")
+	}
+	for i, limit := range facts.Limits {
+		facts.Limits[i].Blind = causeOf(limit.Rule, limit.Blind)
+	}
+	if facts.Live == nil {
+		return
+	}
+	limits := slices.Clone(facts.Live.Account.Limits)
+	for i, limit := range limits {
+		limits[i].Blind = causeOf(limit.Rule, limit.Blind)
+	}
+	facts.Live.Account.Limits = limits
 }
 
 // wouldLimit returns the limits that apply, even if they are passive.

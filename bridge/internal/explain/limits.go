@@ -14,13 +14,17 @@ import (
 // limitReason describes a limit in force. verb is "limits", or another form of it.
 func (f *Facts) limitReason(l motion.Limit, verb string) why.Reason {
 	var duration string
+	bounds := describeBounds(l)
 	if i := slices.IndexFunc(f.Rules, func(r Rule) bool { return r.Name == l.Rule }); i >= 0 {
 		duration = " (for " + formatSeconds(f.Rules[i].Seconds) + ")"
+		if f.Rules[i].IsPrivate {
+			bounds = "its velocity"
+		}
 	}
 	if l.Blind == "" {
-		return why.Reason{Code: why.Limit, Rule: l.Rule, Message: fmt.Sprintf("rule %q %s %s%s", l.Rule, verb, describeBounds(l), duration)}
+		return why.Reason{Code: why.Limit, Rule: l.Rule, Message: fmt.Sprintf("rule %q %s %s%s", l.Rule, verb, bounds, duration)}
 	}
-	blind := why.Reason{Code: why.Blind, Rule: l.Rule, Message: fmt.Sprintf("rule %q is blind%s and %s %s: %s", l.Rule, duration, verb, describeBounds(l), l.Blind)}
+	blind := why.Reason{Code: why.Blind, Rule: l.Rule, Message: fmt.Sprintf("rule %q is blind%s and %s %s: %s", l.Rule, duration, verb, bounds, l.Blind)}
 	if !strings.HasSuffix(l.Blind, "still filling") { // that only takes time
 		blind.Remedy = "Restore that input. If the rule is not meant for this robot, set its robots."
 	}

@@ -12,11 +12,12 @@ import (
 
 // Rule is the state of one rule on a robot.
 type Rule struct {
-	Name    string
-	Holds   bool
-	Lack    string  // the input that it lacks; "": it is not blind
-	For     float64 // s for which its condition must be true
-	Seconds float64 // for which it has been clear, active or blind
+	Name      string
+	Holds     bool
+	Lack      string  // the input that it lacks; "": it is not blind
+	For       float64 // s for which its condition must be true
+	IsPrivate bool    // its bounds must not be shown
+	Seconds   float64 // for which it has been clear, active or blind
 }
 
 // Condition words the explanation of a condition.
