@@ -81,6 +81,11 @@ On a terminal, it shows the problems first, and the first rows of each table.`,
 			if err != nil {
 				return err
 			}
+			if n, err := l.decode(); err == nil && pattern != "" && len(n.robots) > 0 { // print reports an error
+				if hint := patternHint(n.robots, []string{pattern}); hint != "" {
+					fmt.Fprintln(p.stderr, "callboard status:", safetext.Line(strings.TrimPrefix(hint, "--robot ")))
+				}
+			}
 			return print(p, l, time.Now())
 		},
 	}

@@ -31,12 +31,17 @@ func (w *watcher) hint(ctx context.Context, client *callboard.Client) {
 		w.note("%s", safetext.Line(line))
 		return
 	}
-	if answer, ok := w.explain(ctx, robots); ok && isFalseWithAllInputs(answer) {
+	answer, ok := w.explain(ctx, robots)
+	if ok && isFalseWithAllInputs(answer) {
 		w.note("the condition cannot become true, given the robots' names and the ranges of their devices; for %s:", safetext.Line(answer.Robot))
 		_ = printTerms(w.p.stderr, answer) // as for any note
 		return
 	}
-	for _, line := range robotHints(robots, w.subscription.Condition) {
+	condition := w.subscription.Condition
+	if ok && strings.Contains(answer.Summary, "no device ") { // the patterns of --device are the cause, whatever the condition names
+		condition = ""
+	}
+	for _, line := range robotHints(robots, condition) {
 		w.note("%s", line)
 	}
 }

@@ -173,8 +173,10 @@ class Defaults(unittest.TestCase):
         self.assertIn("it is never true", "".join(logged.output))
 
     def test_a_warning_is_printed_without_logging(self) -> None:
-        with Client(Broker().url) as client, mock.patch("sys.stderr") as stderr:
-            client.subscribe("false")
+        broker = Broker()
+        self.addCleanup(broker.end)
+        with Client(broker.url) as client, mock.patch("sys.stderr") as stderr:
+            client.subscribe("never", "false")
         self.assertIn("it is never true", repr(stderr.write.call_args_list))
 
     def test_the_default_address(self) -> None:
