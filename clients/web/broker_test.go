@@ -51,6 +51,8 @@ type broker struct {
 	listed map[string]object // further fields of each robot in the list
 	result any               // of each command
 
+	why http.HandlerFunc // answers /api/why; nil: a fixed answer
+
 	replay   *replaying       // /api/replay; nil: not told of
 	searched []map[string]any // by it
 
@@ -128,6 +130,7 @@ func newBroker(t *testing.T, crew ...robot) *broker {
 			}{condition.Vocabulary(), map[string][][2]float64{"dock": {{-5, -3}, {-3, -3}, {-3, -1}, {-5, -1}}}, extras})
 		})
 	})
+	mux.HandleFunc("POST /api/why", b.serveWhy)
 	b.serveReplay(mux)
 	mux.HandleFunc("GET /api/clips", func(w http.ResponseWriter, _ *http.Request) { b.answer(w, []object{}) })
 	for name, give := range map[string]func() any{"roam": func() any { return b.tally }, "adhoc": func() any { return b.field }, "standby": func() any { return b.standby }} {

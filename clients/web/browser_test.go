@@ -117,6 +117,9 @@ func (p *page) listen(event any) {
 		}
 	case *log.EventEntryAdded:
 		// A lost connection is the tests' doing.
+		if strings.HasSuffix(e.Entry.URL, "/api/why") && strings.Contains(e.Entry.Text, "net::ERR_") {
+			return
+		}
 		if e.Entry.Level == log.EntryLevelError && !strings.Contains(e.Entry.Text, "WebSocket connection to") && !strings.HasSuffix(e.Entry.URL, "?diagnose") {
 			p.problems = append(p.problems, e.Entry.Text)
 		}

@@ -3,6 +3,7 @@ package web_test
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -94,5 +95,27 @@ func testPlotModel(t *testing.T, chromium context.Context) {
 		if got := value[string](p, fmt.Sprintf(setup, script)); got != want {
 			t.Errorf("%s = %s, want %s", script, got, want)
 		}
+	}
+}
+
+// testSharedPlot plots a number and a boolean together, live.
+func testSharedPlot(t *testing.T, chromium context.Context) {
+	p := open(t, chromium, crowd(t, 2).URL)
+	p.look(1440, 900, 1, false)
+	p.click("#plot-open")
+	p.plot("laser.min, lasr.max")
+	p.says("#plot-error", "column 12: ")
+	p.plot("1, 2, 3, 4, 5")
+	p.says("#plot-error", "At most 4")
+	p.plot("min(laser.min, 9), int(position.time * 2) % 2, position.stall")
+	p.until(`callboard.plot?.lines.length === 6 && callboard.plot.lines.every((l) => l.samples.length > 2)`)
+	p.says("#plot-legend", "r1 min(laser.min, 9) (m)")
+	p.says("#plot-legend", "r0 position.stall: 0")
+	p.until(`new Set([...document.querySelectorAll("#plot-legend li")].map((li) => li.dataset.colour + li.dataset.dash)).size === 6`)
+	p.shot("plot-shared")
+	p.do(`URL.createObjectURL = (blob) => { window.exported = blob; return ""; }; HTMLAnchorElement.prototype.click = () => {}`)
+	p.click("#plot-export")
+	if got := value[string](p, `exported.text()`); !strings.Contains(got, ",position.stall\n") || !strings.Contains(got, ",r0,position2d:0,,,0\n") {
+		t.Errorf("the export lacks a column for position.stall: %.300q", got)
 	}
 }

@@ -60,3 +60,42 @@ func testTopics(t *testing.T, chromium context.Context) {
 	p.says("#rules", "in breach")
 	p.shot("topic-rule")
 }
+
+// testTopicList starts a condition and a shared plot from a bag's first screen.
+func testTopicList(t *testing.T, chromium context.Context) {
+	bag, err := filepath.Abs("../../testdata/bags/topics.mcap")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := open(t, chromium, command(t, built(t), 1, "view", bag, "--listen", "127.0.0.1:0")[0])
+	p.look(1440, 900, 1, false)
+	p.says("#topics", "cmd_vel")
+	p.shot("topic-list")
+	p.accessible("topics")
+	p.click(`#topics [data-topic="odom"] .word`)
+	p.run(chromedp.KeyEvent(kb.Escape))
+	p.click(`#topics [data-topic="lift"] .word`)
+	p.until(`document.activeElement.value === 'topic("lift").'`)
+	p.says("#condition-completion", "height")
+	p.fill("#condition", `topic("lift").height > 1`)
+	p.says("#terms li", `topic("lift").height > 1`)
+	p.click(`#topics [data-topic="cmd_vel"] .quiet`)
+	p.says("#plot-expression-completion", "linear")
+
+	p.plot(`topic("cmd_vel").linear.x, topic("lift").height > 1, position.speed`)
+	const shared = `window.callboard?.plot?.rows?.length === 1 && callboard.plot.rows[0].thresholds.join() === "1" &&
+		callboard.plot.rows[0].lines.filter((l) => l.samples.length > 1).map((l) => l.held).join() === "true,true,false"`
+	p.until(shared)
+	p.says("#plot-rows ul", `r1 topic("lift").height`)
+	p.shot("topic-shared")
+	p.until(`location.hash.includes("plot=")`)
+	p.run(chromedp.Reload())
+	p.until(shared)
+
+	// A range without a message still has the value of the previous one.
+	p.run(chromedp.Focus(chromedp.CSS(".plot-area")))
+	for range 6 {
+		p.key("+")
+	}
+	p.until(`((plot) => !plot.following && !plot.loading && ((samples) => samples.length < 4 && samples[0]?.at < plot.from - (plot.to - plot.from) / 20)(plot.rows[0].lines[1].samples))(callboard.plot)`)
+}

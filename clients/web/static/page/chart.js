@@ -1,8 +1,10 @@
 import uPlot from "../lib/uplot/uPlot.esm.js";
+import { colourOf, dashes, isDiscrete } from "./linestyle.js";
 import { timeAxis } from "./timeaxis.js";
 
 /** @import { Trace } from "./trace.js" */
-/** @typedef {{lines: {trace: Trace, colour: number, commanded?: boolean}[], thresholds: number[], unit: string, marks?: () => {at: number, colour: string}[]}} Content marks are vertical lines in a theme colour */
+/** @typedef {{robot: string, trace: Trace, colour: number, valueIndex: number, commanded?: boolean}} Line */
+/** @typedef {{lines: Line[], thresholds: number[], unit: string, marks?: () => {at: number, colour: string}[]}} Content marks are vertical lines in a theme colour */
 
 /** @param {number} v */
 const label = (v) => (Math.abs(v) >= 1e9 ? v.toExponential(3) : String(Number(v.toPrecision(9)))).replace("-", "−");
@@ -74,7 +76,7 @@ export class Chart {
     const { from, to } = this.#axis.range;
     const tables = content.lines.map(({ trace }) => trace.columns(from, to));
     this.#dots = tables.flatMap(([times, values], line) => values.flatMap((value, i) => (
-      value !== null && (values[i - 1] ?? values[i + 1] ?? null) === null ? [{ at: times[i], value, colour: content.lines[line].colour }] : [])));
+      value !== null && (values[i - 1] ?? values[i + 1] ?? null) === null ? [{ at: times[i], value, colour: colourOf(content.lines[line], content.lines) }] : [])));
     // The first series is invisible, and keeps the axes and thresholds in view without data.
     const library = /** @type {any} */ (uPlot);
     const data = library.join([[[from, to], [null, null]], ...tables]);
@@ -111,8 +113,23 @@ export class Chart {
           size: (/** @type {unknown} */ _, /** @type {string[] | null} */ labels) => Math.max(this.#seek ? 58 : 46, ...(labels ?? []).map((l) => 7 * l.length + 5)),
         },
       ],
-      series: [{}, {}, ...this.#content.lines.map(({ colour, commanded }) => ({ stroke: commanded ? theme.ink : theme.colour(colour), dash: commanded ? [4 * devicePixelRatio, 2 * devicePixelRatio] : [], width: 1.5, points: { show: false } }))],
+      series: [{}, {}, ...this.#content.lines.map((line) => this.#series(line))],
       hooks: { draw: [() => this.#overlay()] },
+    };
+  }
+
+  /** @param {Line} line */
+  #series(line) {
+    const { commanded, valueIndex, trace } = line;
+    const dash = commanded && valueIndex === 0 ? [4, 2] : dashes[valueIndex];
+    const stepped = isDiscrete(trace); // also a key of the result, because the comparison of options skips functions
+    return {
+      stroke: commanded ? this.#theme.ink : this.#theme.colour(colourOf(line, this.#content.lines)),
+      dash: dash.map((length) => length * devicePixelRatio),
+      width: 1.5,
+      points: { show: false },
+      stepped,
+      ...(stepped && { paths: /** @type {any} */ (uPlot).paths.stepped({ align: 1 }) }),
     };
   }
 

@@ -23,6 +23,7 @@ export class Draft extends Emitter {
   #sampled = null; // ends the sample that counts the firings of a flood
   #timer = 0;
   #spec = null; // what is tried, or is to be
+  #accepted = null; // the latest spec that the broker accepted
   #step = Promise.resolve();
   #live = []; // subscriptions
   #states = new Map(); // robot → whether the condition holds
@@ -62,6 +63,9 @@ export class Draft extends Emitter {
   get warning() {
     return this.running && this.#spec && this.#live[0]?.spec.condition === this.#spec.condition ? this.#live[0].warning : "";
   }
+
+  /** @returns {object | null} the current draft, once the broker has accepted it */
+  get accepted() { return this.running && this.#accepted === this.#spec ? this.#spec : null; }
 
   /** How many robots match now, and of how many that is known. */
   get matching() {
@@ -127,6 +131,7 @@ export class Draft extends Emitter {
         }
         this.#since = performance.now();
         this.running = true;
+        this.#accepted = spec;
         this.#lookBack(spec);
       } catch (error) {
         if (spec === this.#spec) this.error = error;

@@ -118,3 +118,12 @@ export function compared(source) {
     .filter((side) => !side.some((t, i) => t.text === "#" || (t.text === "." && !/^[)\]]$/.test(side[i - 1]?.text ?? ""))) || /^(?:count|sum|len|max|min|mean)$/.test(side[0].text));
   return [...new Set(values.map((side) => slice(source, side)))];
 }
+
+/**
+ * Splits a list of expressions at its commas. Each keeps its place, after spaces, so that the column of an error refers to the list.
+ * @param {string} source @returns {string[]}
+ */
+export function splitValues(source) {
+  const commas = tokenize(source).filter((t) => t.text === "," && t.depth === 0).map((t) => t.from);
+  return [-1, ...commas].map((comma, i) => " ".repeat([...source.slice(0, comma + 1)].length) + source.slice(comma + 1, commas[i]));
+}

@@ -4,6 +4,7 @@ import { text } from "./text.js";
 /** @typedef {"breach" | "exceeded" | "held" | "blind" | "limited"} Mark */
 
 const spriteSize = 16; // units of the paths below
+const labelHeight = 13; // px, as the mark of a limit without its tail
 const crowdSize = 12; // px, of a mark among many robots
 
 /** Each mark has a shape of its own, so it can be read without its colour. Most urgent first. */
@@ -12,7 +13,7 @@ const looks = {
   exceeded: { colour: "danger", shape: "M8 0l8 15H0z", sign: "M8 5v5m0 1.2v2" },
   held: { colour: "c3", shape: "M2 2h12v12H2z", sign: "M6 4.5v7m4-7v7" },
   blind: { colour: "c4", shape: "M8 0l8 8-8 8-8-8z", sign: "M4 8h8" },
-  limited: { colour: "c1", shape: "M1 2h14L8 15z", sign: "" },
+  limited: { colour: "c1", shape: "M0 0h16v13h-5l-3 3-3-3H0z", sign: "M12 2L5 4.7l7 2.6M4 10.5h8" },
 };
 const kinds = /** @type {Mark[]} */ (Object.keys(looks));
 
@@ -74,8 +75,22 @@ export class Marks {
         const count = crowded ? 1 : marks.length;
         const left = o.x - (size * count) / 2;
         for (let i = 0; i < count; i++) c.drawImage(this.#entries[marks[i]].sprite, left + i * size, o.y - radius - size, size, size);
+        if (!crowded && marks.at(-1) === "limited") this.#paintLimitLabel(c, left + count * size, o.y - radius - size);
       }
     }
+  }
+
+  /** Extends the mark of a limit into a label, which cannot be taken for a robot. @param {CanvasRenderingContext2D} c @param {number} left @param {number} top */
+  #paintLimitLabel(c, left, top) {
+    const { theme } = this.#parts;
+    const label = text.marks.names.limited;
+    c.font = `600 10px ${theme.font}`;
+    c.textAlign = "left";
+    c.textBaseline = "middle";
+    c.fillStyle = theme[looks.limited.colour];
+    c.fillRect(left - 1, top, c.measureText(label).width + 4, labelHeight);
+    c.fillStyle = theme.floor;
+    c.fillText(label, left, top + labelHeight / 2 + 0.5);
   }
 
   #paintSprites() {

@@ -3,21 +3,22 @@ import { Completion, offersIn } from "./completion.js";
 import { offsetOf, wordEnd } from "./condition.js";
 import { downloadCSV } from "./csv.js";
 import { byId, h, setText, throttled } from "./dom.js";
-import { comparisons, thresholds, unitOf } from "./expression.js";
+import { comparisons, splitValues, thresholds, unitOf } from "./expression.js";
 import { exactly } from "./feed.js";
 import { value as formatValue } from "./format.js";
+import { colourOf, commonUnit, dashes, readsEvents } from "./linestyle.js";
 import { byName, message, PlotFeed } from "./plotfeed.js";
 import { RecordedPlots } from "./recordedplots.js";
+import { Steps } from "./steps.js";
 import { text } from "./text.js";
-import { colours } from "./theme.js";
 import { timeAxis } from "./timeaxis.js";
 import { Trace } from "./trace.js";
 
 /** @import { Client, Notification } from "../callboard.js" */
-/** @typedef {{robot: string, devices: Map<string, number>, colour: number, trace: Trace}} Line devices maps an interface to its index */
+/** @typedef {{robot: string, devices: Map<string, number>, colour: number, valueIndex: number, trace: Trace}} Line devices maps an interface to its index; valueIndex is that of its feed */
 /** @typedef {{client: () => Client, robots: any, watches: any, words: any, theme: any, replay: any, paths: any}} Parts */
 
-const maxLines = 16;
+const maxLines = 16; // of one value
 
 /** The plot panel: its form, lines, legend and export. In a recording, RecordedPlots draws instead. Event: change (of `sources`). */
 export class Plot extends Emitter {
@@ -26,10 +27,10 @@ export class Plot extends Emitter {
   #parts;
   #source = /** @type {HTMLInputElement} */ (byId("plot-expression"));
   #robots = /** @type {HTMLInputElement} */ (byId("plot-robots"));
-  /** @type {PlotFeed | null} */
-  #feed = null;
-  /** @type {PlotFeed | null} replaces #feed once the broker accepts it */
-  #pending = null;
+  /** @type {PlotFeed[]} one for each value */
+  #feeds = [];
+  /** @type {PlotFeed[]} they replace #feeds once the broker accepts them all */
+  #pending = [];
   /** @type {import("./chart.js").Chart | null} */
   #chart = null;
   /** @type {Line[]} */
@@ -57,7 +58,7 @@ export class Plot extends Emitter {
       e.preventDefault();
       this.show(this.#source.value, this.#robots.value);
     });
-    parts.robots.on("select", () => this.#feed?.choose());
+    parts.robots.on("select", () => this.#feeds.forEach((feed) => feed.choose()));
     parts.theme.on("change", this.#draw);
     timeAxis.on("range", this.#draw);
     timeAxis.on("cursor", this.#draw); // the timeline repaints too, with the current range
@@ -70,7 +71,8 @@ export class Plot extends Emitter {
   /** The state, for tests. */
   get view() {
     if (this.#recorded) return this.#recorded.view;
-    return this.#feed && { ...this.#content(), lines: this.#lines.map((l) => ({ name: this.#name(l), samples: l.trace.samples })) };
+    if (!this.#feeds.length) return null;
+    return { ...this.#content(), lines: this.#lines.map((l) => ({ name: this.#name(l), samples: l.trace.samples, held: l.trace instanceof Steps })) };
   }
 
   /** The plotted expressions, for the address. @returns {string[]} */
@@ -90,8 +92,8 @@ export class Plot extends Emitter {
   async #enterRecording() {
     const { replay } = this.#parts;
     const restored = this.#restored;
-    this.#pending?.close();
-    this.#use(null, null);
+    this.#cancelPending();
+    this.#use([], null);
     this.#source.required = false;
     this.#recording = this.#library().then((Chart) => new RecordedPlots({ ...this.#parts, Chart, unit: (e) => this.#unit(e), conditions: () => this.#conditions() }));
     this.#recorded = await this.#recording;
@@ -114,24 +116,39 @@ export class Plot extends Emitter {
     }
   }
 
-  /** Plots an expression. After an error, the previous plot continues. @param {string} source @param {string} robots patterns */
+  /** Plots expressions, separated by commas. After an error, the previous plot continues. @param {string} source @param {string} robots patterns */
   async show(source, robots) {
     this.#reveal(true);
     this.#source.value = source;
     this.#robots.value = robots;
     this.#report("");
+    const values = splitValues(source);
+    if (values.length > dashes.length) return this.#report(text.plot.tooManyValues(dashes.length));
     if (this.#recording) return this.#addRecorded(source, robots);
-    this.#pending?.close();
-    const feed = this.#pending = new PlotFeed(this.#parts.client(), () => this.#parts.robots.selected);
-    feed.on("problem", (/** @type {string} */ problem) => this.#report(problem));
+    this.#cancelPending();
+    const feeds = values.map(() => new PlotFeed(this.#parts.client(), () => this.#parts.robots.selected));
+    this.#pending = feeds;
+    for (const feed of feeds) feed.on("problem", (/** @type {string} */ problem) => this.#report(problem));
     try {
       await this.#load();
-      await feed.start(source, robots.split(/[\s,]+/).filter(Boolean));
-      if (this.#pending === feed) this.#use(feed, { source, robots });
+      await Promise.all(feeds.map((feed, i) => feed.start(values[i], robots.split(/[\s,]+/).filter(Boolean))));
+      if (this.#pending === feeds) this.#use(feeds, { source, robots });
     } catch (error) {
-      feed.close();
-      if (this.#pending === feed) this.#reject(/** @type {Error} */ (error));
+      for (const feed of feeds) feed.close();
+      if (this.#pending === feeds) this.#reject(/** @type {Error} */ (error));
     }
+  }
+
+  /** Opens the form for a new expression. A list that awaits its next value is continued. */
+  prepare() {
+    this.#reveal(true);
+    this.#report("");
+    if (!/,\s*(?:topic\("[^"]*"\)\.)?$/.test(this.#source.value)) this.#source.value = "";
+  }
+
+  #cancelPending() {
+    for (const feed of this.#pending) feed.close();
+    this.#pending = [];
   }
 
   /** Loads the chart module and its style sheet. */
@@ -146,18 +163,22 @@ export class Plot extends Emitter {
     this.#chart ??= new Chart(byId("plot-chart"), this.#parts.theme);
   }
 
-  /** @param {PlotFeed | null} feed @param {Plot["query"]} query */
-  #use(feed, query) {
-    this.#feed?.close();
-    this.#feed = feed;
-    this.#pending = null;
+  /** @param {PlotFeed[]} feeds @param {Plot["query"]} query */
+  #use(feeds, query) {
+    for (const feed of this.#feeds) feed.close();
+    this.#feeds = feeds;
+    this.#pending = [];
     this.#lines = [];
     this.#incomplete = false;
     this.query = query;
-    feed?.on("value", (/** @type {{notification: Notification, value: unknown}} */ e) => this.#add(e.notification, e.value));
-    feed?.on("robots", () => { this.#lines = this.#lines.filter((l) => feed.plotted.has(l.robot)); });
-    feed?.on("gap", () => { this.#incomplete = true; });
-    for (const id of ["plot-body", "plot-status", "plot-export"]) byId(id).hidden = !feed;
+    feeds.forEach((feed, valueIndex) => {
+      feed.on("value", (/** @type {{notification: Notification, value: unknown}} */ e) => this.#add(valueIndex, e.notification, e.value));
+      feed.on("robots", () => { this.#lines = this.#lines.filter((l) => l.valueIndex !== valueIndex || feed.plotted.has(l.robot)); });
+      feed.on("gap", () => { this.#incomplete = true; });
+      feed.deliver();
+    });
+    byId("plot-body").classList.toggle("shared", feeds.length > 1);
+    for (const id of ["plot-body", "plot-status", "plot-export"]) byId(id).hidden = !feeds.length;
     this.emit("change", query);
     this.#paint();
   }
@@ -173,8 +194,8 @@ export class Plot extends Emitter {
   #close() {
     this.#restored = [];
     this.#recorded?.clear();
-    this.#pending?.close();
-    this.#use(null, null);
+    this.#cancelPending();
+    this.#use([], null);
     this.#reveal(false);
     byId("plot-open").focus();
   }
@@ -201,31 +222,48 @@ export class Plot extends Emitter {
     this.#source.setSelectionRange(from, wordEnd(this.#source.value, from));
   }
 
-  /** A robot has one line, and another for each further device of the same interface. @param {Notification} n @param {unknown} value */
-  #add(n, value) {
+  /**
+   * A robot has one line for each value, and another for each further device of the same interface.
+   * @param {number} valueIndex @param {Notification} n @param {unknown} received
+   */
+  #add(valueIndex, n, received) {
+    const value = typeof received === "boolean" ? Number(received) : received;
     if (typeof value !== "number" && value !== null) this.#report(text.plot.notNumeric); // a published field can have any type
     const index = n.interface === "topic" ? 0 : n.index; // the topics of one expression share a line
-    let line = this.#lines.find((l) => l.robot === n.robot && (l.devices.get(n.interface) ?? index) === index);
+    const lines = this.#lines.filter((l) => l.valueIndex === valueIndex);
+    let line = lines.find((l) => l.robot === n.robot && (l.devices.get(n.interface) ?? index) === index);
     if (!line) {
-      if (this.#lines.length === maxLines) {
+      if (lines.length === maxLines) {
         this.#incomplete = true;
         return;
       }
-      let colour = 0;
-      while (this.#lines.some((l) => l.colour === colour)) colour++;
-      line = { robot: n.robot, devices: new Map(), colour, trace: new Trace() };
-      this.#lines = [...this.#lines, line].sort((a, b) => byName(a.robot, b.robot));
+      const trace = readsEvents(this.#feeds[valueIndex].expression, this.#parts.words.topics) ? new Steps() : new Trace();
+      line = { robot: n.robot, devices: new Map(), colour: this.#freeColour(n.robot, valueIndex), valueIndex, trace };
+      this.#lines = [...this.#lines, line].sort((a, b) => byName(a.robot, b.robot) || a.valueIndex - b.valueIndex);
     }
     line.devices.set(n.interface, index);
     line.trace.add({ at: timeAxis.at(n, "plot"), time: n.time ?? NaN, device: `${n.interface}:${n.index}`, value: typeof value === "number" ? value : NaN });
     this.#draw();
   }
 
+  /** Returns the first colour that neither another robot nor another line of this value has. @param {string} robot @param {number} valueIndex */
+  #freeColour(robot, valueIndex) {
+    const taken = new Set(this.#lines.filter((l) => l.robot !== robot || l.valueIndex === valueIndex).map((l) => l.colour));
+    let colour = this.#lines.find((l) => l.robot === robot && !taken.has(l.colour))?.colour ?? 0;
+    while (taken.has(colour)) colour++;
+    return colour;
+  }
+
   /** @param {Line} line */
   #name(line) {
-    const several = this.#lines.some((l) => l !== line && l.robot === line.robot);
-    return several ? [line.robot, ...[...line.devices].map((d) => d.join(":"))].join(" ") : line.robot;
+    const several = this.#lines.some((l) => l !== line && l.robot === line.robot && l.valueIndex === line.valueIndex);
+    const devices = several ? [...line.devices].map((d) => d.join(":")) : [];
+    const quantity = this.#feeds.length > 1 ? [`${this.#quantity(this.#feeds[line.valueIndex])}:`] : [];
+    return [line.robot, ...devices, ...quantity].join(" ");
   }
+
+  /** @param {PlotFeed} feed @returns {string} */
+  #quantity({ expression }) { return text.plot.quantity({ expression, unit: this.#unit(expression) }); }
 
   /** @returns {string[]} */
   #conditions() { return this.#parts.watches.all.map((/** @type {{spec: {condition: string}}} */ w) => w.spec.condition); }
@@ -242,12 +280,18 @@ export class Plot extends Emitter {
   }
 
   #content() {
-    const expression = this.#feed?.expression ?? "";
-    return { expression, unit: this.#unit(expression), lines: this.#lines, thresholds: thresholds(expression, [this.query?.source ?? "", ...this.#conditions()]) };
+    const expressions = this.#feeds.map((feed) => feed.expression);
+    const conditions = [this.query?.source ?? "", ...this.#conditions()];
+    return {
+      expression: expressions.join(", "),
+      unit: commonUnit(expressions.map((e) => this.#unit(e))),
+      lines: this.#lines,
+      thresholds: expressions.flatMap((e) => thresholds(e, conditions)),
+    };
   }
 
   #paint() {
-    if (!this.#feed || document.hidden) return;
+    if (!this.#feeds.length || document.hidden) return;
     const content = this.#content();
     this.#chart?.draw(content);
     byId("plot-chart").setAttribute("aria-label", text.plot.chart(content));
@@ -257,18 +301,20 @@ export class Plot extends Emitter {
 
   /** Shows the values at the cursor, or at the right edge. @param {boolean} announce to screen readers */
   #legend(announce) {
-    if (!this.#feed) return;
+    if (!this.#feeds.length) return;
     const at = timeAxis.cursor ?? timeAxis.range.to;
-    const rows = this.#lines.map((l) => ({ name: this.#name(l), colour: l.colour % colours, value: formatValue(l.trace.valueAt(at)) }));
-    byId("plot-legend").replaceChildren(...rows.map((r) => h("li", { "data-colour": r.colour }, h("span", {}, r.name), " ", r.value)));
-    const { plotted, available } = this.#feed;
+    const rows = this.#lines.map((l) => ({ name: this.#name(l), colour: colourOf(l, this.#lines), dash: l.valueIndex, value: formatValue(l.trace.valueAt(at)) }));
+    byId("plot-legend").replaceChildren(...rows.map((r) => h("li", { "data-colour": r.colour, "data-dash": r.dash }, h("span", {}, r.name), " ", r.value)));
+    const plotted = new Set(this.#feeds.flatMap((feed) => [...feed.plotted.keys()]));
+    const available = new Set(this.#feeds.flatMap((feed) => [...feed.available]));
     const time = timeAxis.format(at, 2);
     setText(byId("plot-status"), text.plot.status(text.plot.quantity(this.#content()), time, plotted.size, available.size, this.#incomplete));
     if (announce && document.activeElement === byId("plot-chart")) setText(byId("plot-said"), [time, ...rows.map((r) => `${r.name} ${r.value}`)].join(", "));
   }
 
   #export() {
-    const samples = this.#lines.flatMap(({ robot, trace }) => trace.samples.map((s) => ({ ...s, robot }))).sort((a, b) => a.at - b.at);
-    downloadCSV("callboard-plot.csv", [["time", "robot", "device", text.plot.quantity(this.#content())], ...samples.map((s) => [s.time, s.robot, s.device, s.value])]);
+    const samples = this.#lines.flatMap(({ robot, valueIndex, trace }) => trace.samples.map((s) => ({ ...s, robot, valueIndex }))).sort((a, b) => a.at - b.at);
+    const rows = samples.map((s) => [s.time, s.robot, s.device, ...this.#feeds.map((_, i) => (i === s.valueIndex ? s.value : NaN))]);
+    downloadCSV("callboard-plot.csv", [["time", "robot", "device", ...this.#feeds.map((feed) => this.#quantity(feed))], ...rows]);
   }
 }

@@ -14,6 +14,7 @@ export const byName = new Intl.Collator("en", { numeric: true }).compare;
  */
 export class PlotFeed extends Emitter {
   expression = "";
+  #numeric = ""; // expression as a number
   /** @type {Set<string>} the robots that have sent the readings that the expression needs */
   available = new Set();
   /** @type {Map<string, Promise<Subscription | void>>} by robot */
@@ -21,6 +22,7 @@ export class PlotFeed extends Emitter {
   #client;
   #selected;
   #closed = false;
+  #delivering = false;
   #error = (/** @type {Error} */ error) => { if (!this.#closed) this.emit("problem", message(error)); };
 
   /** @param {Client} client @param {() => string | null} selected the robot to prefer */
@@ -33,7 +35,7 @@ export class PlotFeed extends Emitter {
   }
 
   /**
-   * @param {string} source a numeric expression, or a condition that compares one with a constant
+   * @param {string} source a numeric expression or a condition. One that compares a number with a constant gives that number.
    * @param {string[]} robots patterns
    * @throws {Error} with the position in source, if it has one
    */
@@ -47,8 +49,11 @@ export class PlotFeed extends Emitter {
       choose();
     };
     const outside = comparisons(source).map((c) => c.expression).find((e) => !e.startsWith("#"));
-    for (const expression of outside ? [source, outside] : [source]) {
-      this.expression = expression;
+    const candidates = (outside ? [source, outside] : [source]).map((expression) => ({ expression, numeric: expression }));
+    candidates.push({ expression: source, numeric: `(${source}\n) ? 1 : 0` });
+    for (const { expression, numeric } of candidates) {
+      this.expression = expression.trim();
+      this.#numeric = numeric;
       try {
         await this.#client.subscribe({ ...this.#spec(robots), trigger: "rising" }, { notify, error: this.#error });
         return;
@@ -59,9 +64,15 @@ export class PlotFeed extends Emitter {
     throw new Error(text.plot.notNumeric);
   }
 
+  /** Starts the value events. Until then, the feed only finds its robots, so that no first value is lost. */
+  deliver() {
+    this.#delivering = true;
+    this.choose();
+  }
+
   /** Subscribes to the selected robot and the first others by name. */
   choose() {
-    if (this.#closed) return;
+    if (this.#closed || !this.#delivering) return;
     const selected = this.#selected();
     const wanted = [...this.available].sort((a, b) => Number(b === selected) - Number(a === selected) || byName(a, b)).slice(0, maxRobots);
     for (const [robot, subscription] of this.plotted) {
@@ -92,7 +103,7 @@ export class PlotFeed extends Emitter {
    * @param {string[]} robots
    */
   #spec(robots) {
-    return { condition: `true || (${this.expression}\n) > 0`, select: { value: this.expression }, robots, initial: true };
+    return { condition: `true || (${this.#numeric}\n) > 0`, select: { value: this.#numeric }, robots, initial: true };
   }
 }
 

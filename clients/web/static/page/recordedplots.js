@@ -1,21 +1,22 @@
 import { Emitter } from "../emitter.js";
 import { downloadCSV } from "./csv.js";
 import { byId, h, icon, setText } from "./dom.js";
-import { compared, isCondition, thresholds } from "./expression.js";
+import { compared, isCondition, splitValues, thresholds } from "./expression.js";
 import { value as formatValue } from "./format.js";
+import { colourOf, commonUnit, readsEvents, topicsOf } from "./linestyle.js";
 import { Steps } from "./steps.js";
 import { text } from "./text.js";
 import { RecordingAxis } from "./timeaxis.js";
 import { Trace } from "./trace.js";
 
-/** @typedef {{robot: string, colour: number, trace: Trace, reduced: boolean, commanded?: boolean, missing?: string}} Line */
-/** @typedef {{expression: string, source: string, lines: Line[], element: HTMLElement, legend: HTMLElement, problem: HTMLElement, chart: import("./chart.js").Chart}} Row */
-/** @typedef {{replay: any, paths: any, robots: any, theme: any, Chart: any, unit: (expression: string) => string, conditions: () => string[]}} Parts */
+/** @typedef {{robot: string, colour: number, valueIndex: number, expression: string, label: string, trace: Trace, reduced: boolean, commanded?: boolean, missing?: string}} Line */
+/** @typedef {{expression: string, values: string[], source: string, lines: Line[], element: HTMLElement, legend: HTMLElement, problem: HTMLElement, chart: import("./chart.js").Chart}} Row expression lists its values */
+/** @typedef {{replay: any, paths: any, robots: any, words: any, theme: any, Chart: any, unit: (expression: string) => string, conditions: () => string[]}} Parts */
 
-const maxRows = 8;
+const maxRows = 8; // and values in all rows
 const settle = 250; // ms after a pan or zoom until the visible range is fetched
 
-/** Plots over a whole recording, one row per expression. The viewer computes the values. Event: change (of `sources`). */
+/** Plots over a whole recording, one row per expression or list of them. The viewer computes the values. Event: change (of `sources`). */
 export class RecordedPlots extends Emitter {
   /** @type {Row[]} */
   #rows = [];
@@ -49,28 +50,36 @@ export class RecordedPlots extends Emitter {
   }
 
   /** What to enter for the same rows: a single comparison keeps its threshold, and parentheses keep a condition whole. */
-  get sources() { return this.#rows.map((r) => (isCondition(r.source) && compared(r.source).length === 1 && r.source !== r.expression ? r.source : `(${r.expression})`)); }
+  get sources() {
+    return this.#rows.map(({ source, expression, values }) => {
+      const keepsThreshold = isCondition(source) && compared(source).length === 1 && source !== expression;
+      return values.length > 1 || keepsThreshold ? source : `(${expression})`;
+    });
+  }
 
   /** The state, for tests. */
   get view() {
-    return { ...this.#axis.range, loading: this.#loading !== null, rows: this.#rows.map((r) => ({ ...this.#content(r), marks: null, lines: r.lines.map((l) => ({ name: text.recorded.line(l), samples: l.trace.samples })) })) };
+    return { ...this.#axis.range, loading: this.#loading !== null, rows: this.#rows.map((r) => ({ ...this.#content(r), marks: null, lines: r.lines.map((l) => ({ name: text.recorded.line(l), samples: l.trace.samples, held: l.trace instanceof Steps })) })) };
   }
 
-  get #plotted() { return this.#rows.find((r) => r.lines.length)?.lines.filter((l) => !l.commanded).map((l) => l.robot) ?? []; }
+  get #plotted() { return this.#rows.find((r) => r.lines.length)?.lines.filter((l) => !l.commanded && l.valueIndex === 0).map((l) => l.robot) ?? []; }
 
   /**
-   * Adds what a user has entered. A condition adds the values that it compares.
+   * Adds what a user has entered. A condition adds the values that it compares. A list shares one row.
    * @param {string} source may be empty, to change only the robots
    * @param {string} patterns
    * @throws {Error} with the position in source, if it has one
    */
   async add(source, patterns) {
     if (source.trim()) {
-      const { plots: [{ problem }] } = await this.#parts.replay.ask("replay/plots", { expressions: [source], check: true });
+      const listed = splitValues(source);
+      /** @type {{plots: {problem?: {message: string, position?: object}}[]}} */
+      const { plots } = await this.#parts.replay.ask("replay/plots", { expressions: listed, check: true });
+      const problem = plots.find((plot) => plot.problem)?.problem;
       if (problem) throw Object.assign(new Error(problem.message), { position: problem.position });
-      const values = isCondition(source) ? compared(source) : [];
-      const added = values.length ? values : [source.trim().replace(/^\(([^]*)\)$/, (all, inner) => (balanced(inner) ? inner : all))];
-      if (new Set([...this.#rows.map((r) => r.expression), ...added]).size > maxRows) throw new Error(text.recorded.tooMany(maxRows));
+      const added = listed.length > 1 ? [listed.map(sharedValue).join(", ")] : plottedValues(source);
+      const rows = new Set([...this.#rows.map((r) => r.expression), ...added]);
+      if ([...rows].flatMap(splitValues).length > maxRows) throw new Error(text.recorded.tooMany(maxRows));
       for (const expression of added) this.#addRow(expression, source);
       byId("plot-rows").scrollTop = byId("plot-rows").scrollHeight;
     }
@@ -90,7 +99,7 @@ export class RecordedPlots extends Emitter {
   }
 
   export() {
-    const rows = this.#rows.flatMap((r) => r.lines.flatMap((l) => l.trace.samples.map((s) => [s.time, l.robot, l.commanded ? text.recorded.commanded(r.expression) : r.expression, s.value])));
+    const rows = this.#rows.flatMap((r) => r.lines.flatMap((l) => l.trace.samples.map((s) => [s.time, l.robot, l.commanded ? text.recorded.commanded(l.expression) : l.expression, s.value])));
     downloadCSV("callboard-plot.csv", [["time", "robot", "expression", "value"], ...rows]);
   }
 
@@ -104,7 +113,8 @@ export class RecordedPlots extends Emitter {
     const label = text.recorded.remove(expression);
     const remove = h("button", { class: "icon", type: "button", title: label, "aria-label": label, onclick: () => { this.#remove(row); byId("plot-expression").focus(); } }, icon("close"));
     const element = h("li", {}, h("div", { class: "plot-name" }, h("code", {}, expression), legend, remove), problem, area);
-    const row = { expression, source, lines: [], element, legend, problem, chart: new Chart(area, theme, this.#axis, (/** @type {number} */ at) => replay.seek(at / 1000)) };
+    const values = splitValues(expression).map((value) => value.trim());
+    const row = { expression, values, source, lines: [], element, legend, problem, chart: new Chart(area, theme, this.#axis, (/** @type {number} */ at) => replay.seek(at / 1000)) };
     this.#rows.push(row);
     byId("plot-rows").append(element);
   }
@@ -138,11 +148,11 @@ export class RecordedPlots extends Emitter {
     this.#legends();
     try {
       const answer = await replay.ask("replay/plots", {
-        expressions: rows.map((r) => r.expression), robots: this.patterns.split(/[\s,]+/).filter(Boolean),
+        expressions: rows.flatMap((r) => r.values), robots: this.patterns.split(/[\s,]+/).filter(Boolean),
         prefer: robots.selected ?? "", range: following ? null : [(from - margin) / 1000, (to + margin) / 1000],
       }, loading.signal);
       this.#answer = answer;
-      rows.forEach((row, i) => take(row, answer.plots[i]));
+      for (const row of rows) take(row, answer.plots.splice(0, row.values.length), this.#parts);
       this.#parts.paths.plotted = this.#plotted;
     } catch (error) {
       if (!loading.signal.aborted) this.#error = /** @type {Error} */ (error).message;
@@ -152,12 +162,13 @@ export class RecordedPlots extends Emitter {
   }
 
   /** @param {Row} row */
-  #content({ expression, source, lines }) {
+  #content({ expression, values, source, lines }) {
     const { replay, unit, conditions, paths } = this.#parts;
     const { failure } = replay.view;
     for (const line of lines) line.colour = paths.colour(line.robot) ?? 0;
     const marks = () => [...(failure?.times ?? []).map((/** @type {number} */ t) => ({ at: t * 1000, colour: "danger" })), { at: replay.time * 1000, colour: "ink-2" }];
-    return { expression, unit: unit(expression), lines, marks, thresholds: thresholds(expression, [source, failure?.when ?? "", ...conditions()]) };
+    const comparing = [source, failure?.when ?? "", ...conditions()];
+    return { expression, unit: commonUnit(values.map(unit)), lines, marks, thresholds: values.flatMap((value) => thresholds(value, comparing)) };
   }
 
   #paint() {
@@ -170,7 +181,7 @@ export class RecordedPlots extends Emitter {
     const { replay } = this.#parts;
     const at = this.#axis.cursor ?? replay.time * 1000;
     for (const { legend, lines } of this.#rows) {
-      legend.replaceChildren(...lines.filter((l) => !l.missing).map((l) => h("li", { "data-colour": l.colour, class: l.commanded ? "commanded" : null }, `${text.recorded.line(l)} ${l.reduced ? "≈ " : ""}${formatValue(l.trace.valueAt(at))}`)));
+      legend.replaceChildren(...lines.filter((l) => !l.missing).map((l) => h("li", { "data-colour": colourOf(l, lines), "data-dash": l.valueIndex, class: l.commanded ? "commanded" : null }, `${text.recorded.line(l)} ${l.reduced ? "≈ " : ""}${formatValue(l.trace.valueAt(at))}`)));
     }
     for (const id of ["plot-status", "plot-export"]) byId(id).hidden = !this.#rows.length;
     byId("plot-all").hidden = this.#axis.range.following;
@@ -183,6 +194,18 @@ export class RecordedPlots extends Emitter {
   }
 }
 
+/** Returns the values that a condition compares, or else the expression itself. @param {string} source */
+function plottedValues(source) {
+  const values = isCondition(source) ? compared(source) : [];
+  return values.length ? values : [source.trim().replace(/^\(([^]*)\)$/, (all, inner) => (balanced(inner) ? inner : all))];
+}
+
+/** Returns the one value that a member of a list adds. @param {string} source */
+function sharedValue(source) {
+  const values = plottedValues(source);
+  return values.length === 1 ? values[0] : source.trim();
+}
+
 /** Reports whether no closing parenthesis comes before its opening one. @param {string} source */
 function balanced(source) {
   let depth = 0;
@@ -192,12 +215,20 @@ function balanced(source) {
 /** Reports whether points are events, between which a sloping line would show false values. @param {[number, number | null][]} points */
 function isSparse(points) { return points.length === 1 || (points.length > 1 && points[points.length - 1][0] - points[0][0] > 0.5 * points.length); }
 
-/** Stores the viewer's answer for a row. @param {Row} row @param {{problem?: {message: string}, failure?: string, lines: any[]}} plot */
-function take(row, { problem, failure, lines }) {
-  row.lines = lines.map(({ robot, points, reduced, commanded, missing }) => {
-    const trace = commanded || (/\btopic\s*\(/.test(row.expression) && isSparse(points)) ? new Steps() : new Trace();
-    trace.samples = points.map((/** @type {[number, number | null]} */ [time, value]) => ({ at: time * 1000, time, device: "", value: value ?? NaN }));
-    return { robot, colour: 0, trace, reduced, commanded, missing };
-  });
-  setText(row.problem, [problem?.message, failure, text.recorded.missing(row.lines.filter((l) => l.missing))].filter(Boolean).join(" · "));
+/**
+ * Stores the viewer's answers for the values of a row.
+ * @param {Row} row @param {{problem?: {message: string}, failure?: string, lines: any[]}[]} plots @param {Parts} parts
+ */
+function take(row, plots, { words, unit }) {
+  row.lines = plots.flatMap(({ lines }, valueIndex) => lines.map(({ robot, before, points, reduced, commanded, missing }) => {
+    const expression = row.values[valueIndex];
+    const label = plots.length > 1 ? `${text.plot.quantity({ expression, unit: unit(expression) })}:` : "";
+    const isEvents = readsEvents(expression, words.topics) || (topicsOf(expression).length > 0 && isSparse(points));
+    const trace = commanded || isEvents ? new Steps() : new Trace();
+    const shown = isEvents && before ? [before, ...points] : points;
+    trace.samples = shown.map((/** @type {[number, number | null]} */ [time, value]) => ({ at: time * 1000, time, device: "", value: value ?? NaN }));
+    return { robot, colour: 0, valueIndex, expression, label, trace, reduced, commanded, missing };
+  }));
+  const problems = plots.flatMap(({ problem, failure }) => [problem?.message, failure]);
+  setText(row.problem, [...problems, text.recorded.missing(row.lines.filter((l) => l.missing))].filter(Boolean).join(" · "));
 }

@@ -1,7 +1,7 @@
 import { byId, h, setText } from "./dom.js";
 import { count } from "./format.js";
 import { inBreach } from "./marks.js";
-import { StateTimeline } from "./statetimeline.js";
+import { knownRange, StateTimeline } from "./statetimeline.js";
 import { text } from "./text.js";
 
 const maxGroups = 8; // of one rule
@@ -132,13 +132,13 @@ export class Rules {
     byId("states-key").hidden = recorded;
     const listed = (Date.now() - (performance.now() - this.#robots.listedAt)) / 1000;
     const to = byRule.flat().reduce((latest, { rule }) => Math.max(latest, rule.since), listed); // a broker's clock may be ahead
-    const from = to - Number(/** @type {HTMLSelectElement} */ (byId("states-span")).value);
+    const span = /** @type {HTMLSelectElement} */ (byId("states-span")).value;
     byId("rules").querySelectorAll("ul").forEach((lines, i) => {
       const timeline = this.#timelines.get(lines) ?? this.#newTimeline();
       this.#timelines.set(lines, timeline);
       if (!timeline.element.isConnected) lines.before(timeline.element);
       timeline.element.hidden = recorded;
-      timeline.show(byRule[i], { from, to });
+      timeline.show(byRule[i], span === "all" ? knownRange(byRule[i], to) : { from: to - Number(span), to });
     });
   }
 

@@ -10,7 +10,10 @@ import { text } from "./text.js";
  */
 
 const maxRows = 3; // of single robots
-const columns = 150;
+const minColumns = 150;
+const screenColumn = 3; // CSS pixels
+const minSpan = 10; // s
+const maxSpan = 86_400; // s
 const columnWidth = 4; // canvas pixels
 const rowHeight = 32;
 const clipSlots = 8; // so that links do not overlap on a phone
@@ -26,8 +29,14 @@ function lastEvent(member) {
   return history.at(-2)?.[1] === "active" || history.length > 2 ? member.rule.since : 0; // every rule starts blind
 }
 
+/** Returns the range from the members' oldest known state until a time. @param {Member[]} members @param {number} to @returns {Range} */
+export function knownRange(members, to) {
+  const oldest = members.reduce((time, member) => Math.min(time, historyOf(member)[0]?.[0] ?? to), to - minSpan);
+  return { from: Math.max(oldest, to - maxSpan), to };
+}
+
 /** Counts the states. However short a state was, it fills a column. @param {Member[]} members @param {Range} range @returns {Tally} */
-export function tally(members, { from, to }) {
+export function tally(members, { from, to }, columns = minColumns) {
   const counts = Object.fromEntries(["clear", "active", "blind"].map((state) => [state, new Uint32Array(columns)]));
   const columnAt = (/** @type {number} */ time) => Math.min(columns - 1, Math.floor(((time - from) / (to - from)) * columns));
   for (const history of members.map(historyOf)) {
@@ -68,16 +77,18 @@ export class StateTimeline {
     if (members.length > maxRows) rows.unshift({ label: text.states.all(members.length), members });
     while (this.#rows.children.length > rows.length) this.#rows.lastChild.remove();
     while (this.#rows.children.length < rows.length) {
-      this.#rows.append(h("div", { class: "state-row" }, h("span"), h("canvas", { role: "img", width: columns * columnWidth, height: rowHeight })));
+      this.#rows.append(h("div", { class: "state-row" }, h("span"), h("canvas", { role: "img", height: rowHeight })));
     }
     rows.forEach((row, i) => {
       const [label, canvas] = this.#rows.children[i].children;
-      const counts = tally(row.members, range);
+      const columns = Math.max(minColumns, Math.round(canvas.clientWidth / screenColumn));
+      const counts = tally(row.members, range, columns);
       const describe = (/** @type {number} */ column) => text.states.at(clock(1000 * (range.from + ((range.to - range.from) * column) / columns)), Object.entries(counts).map(([state, n]) => [state, n[column]]));
       setText(label, row.label);
       label.title = row.label;
       canvas.setAttribute("aria-label", text.states.row(row.label, Object.keys(counts).filter((state) => counts[state].some(Boolean))));
       canvas.onpointermove = (/** @type {PointerEvent} */ e) => { canvas.title = describe(Math.floor((e.offsetX / canvas.clientWidth) * columns)); };
+      canvas.setAttribute("width", String(columns * columnWidth));
       this.#paint(canvas.getContext("2d"), counts, row.members);
     });
     this.#ticks.forEach((tick, i) => setText(tick, clock(1000 * (range.from + ((range.to - range.from) * i) / 2))));
@@ -88,6 +99,7 @@ export class StateTimeline {
   #paint(c, { clear, active, blind }, members) {
     const theme = this.#theme;
     const heightOf = (/** @type {number} */ robots) => (robots ? rowHeight * (0.35 + (0.65 * robots) / members.length) : 0);
+    const columns = clear.length;
     c.clearRect(0, 0, columns * columnWidth, rowHeight);
     for (let column = 0; column < columns; column++) {
       const left = column * columnWidth;

@@ -10,7 +10,8 @@ const fleetCommands = { hold: "Hold all", release: "End Hold all" };
 
 export const text = {
   plot: {
-    notNumeric: "The expression must be a number, such as laser.min, or compare one with a constant. For a boolean, write position.stall ? 1 : 0.",
+    notNumeric: "The expression must be a number, such as laser.min, or a condition.",
+    tooManyValues: (most) => `At most ${most} values can share a plot.`,
     quantity: ({ expression, unit }) => (unit ? `${expression} (${unit})` : expression),
     chart: (content) => `Plot of ${text.plot.quantity(content)}${content.thresholds.map((t) => `, threshold ${t}`).join("")}`,
     status: (quantity, time, shown, all, incomplete) => [
@@ -19,6 +20,14 @@ export const text = {
       incomplete && "some values were dropped",
     ].filter(Boolean).join(" · "),
   },
+  why: {
+    oldBroker: "No explanation: this broker is too old. Upgrade it.",
+    refused: (message) => `The broker refused to explain: ${message}`,
+    noAnswer: "No explanation: the broker that served the web UI did not answer.",
+    value: (value) => String(value ?? "unknown"),
+    terms: (robot, selected, covered) => `Terms for ${robot}${selected ? "" : "; select a robot to see another"}${covered ? "" : ", which the option Robots excludes"}`,
+  },
+  topics: { condition: (name) => `Start a condition on ${name}`, plot: "Plot" },
   recorded: {
     failure: ({ clip, rule, robot, times, message, notes }) => [
       clip ? `Rule ${rule} became true for ${robot} at ${fixed(times[0], 3)} s${times.length > 1 ? ` (first of ${times.length} events)` : ""}` : `Run failed: ${message}`,
@@ -26,7 +35,10 @@ export const text = {
     ].join(" · "),
     other: ({ robot, distance }) => ` · Other robot: ${robot}, ${fixed(distance, 2)} m away`,
     commanded: (what) => `${what} commanded`,
-    line: (line) => (line.commanded ? text.recorded.commanded(line.robot) : line.robot),
+    line: (line) => {
+      const name = line.commanded ? text.recorded.commanded(line.robot) : line.robot;
+      return line.label ? `${name} ${line.label}` : name;
+    },
     seek: (time) => `Go to ${time}`,
     reading: (share) => `Reading the recording…${share < 1 ? ` ${Math.floor(100 * share)} %` : ""}`,
     noPaths: (why) => `Cannot draw the paths: ${why}`,

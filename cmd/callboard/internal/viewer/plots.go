@@ -57,6 +57,8 @@ type line struct {
 	Points  [][2]float64 `json:"points"`            // time and value; null is a gap
 	Reduced bool         `json:"reduced"`           // only the extremes of short intervals are given
 	Missing string       `json:"missing,omitempty"` // why the whole recording has no value
+	// Before is the latest point before the range, whose value an event topic still has.
+	Before *[2]float64 `json:"before,omitempty"`
 	// Commanded marks the velocity that the robot was sent. Each point then lasts until the next.
 	Commanded bool `json:"commanded,omitempty"`
 	kept      extremes
@@ -94,8 +96,7 @@ func (v *Viewer) plots(ctx context.Context, body []byte) (any, error) {
 		measured = append(measured, p)
 		measures = append(measures, query.Measure{Name: fmt.Sprint(i), Expression: expression, Robots: literal(names), Sample: func(robot string, time, value float64) {
 			if i := slices.Index(names, robot); i >= 0 {
-				p.Lines[i].kept.add(point{time - offsets[robot], value})
-				p.Lines[i].valued = p.Lines[i].valued || !math.IsNaN(value)
+				p.Lines[i].add(time-offsets[robot], value)
 			}
 		}})
 	}
@@ -183,6 +184,19 @@ func literal(names []string) (patterns []string) {
 		patterns = append(patterns, wildcards.Replace(name))
 	}
 	return patterns
+}
+
+func (l *line) add(time, value float64) {
+	l.kept.add(point{time, value})
+	l.valued = l.valued || !math.IsNaN(value)
+	if time >= l.kept.from {
+		return
+	}
+	if l.Before == nil {
+		l.Before = &[2]float64{time, value}
+	} else if time >= l.Before[0] {
+		*l.Before = [2]float64{time, value}
+	}
 }
 
 // finish fills in the line of a robot that never had some inputs.
