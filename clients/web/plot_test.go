@@ -82,15 +82,21 @@ func testPlotModel(t *testing.T, chromium context.Context) {
 		const { thresholds, unitOf } = await import("./page/expression.js"), { Trace } = await import("./page/trace.js");
 		const units = (...all) => all.map((e) => unitOf(e, (name) => ({ x: "m", v: "m/s" })[name] ?? ""));
 		const trace = (...times) => { const t = new Trace(); times.forEach((at, value) => t.add({ at, value, device: "d" })); return t; };
+		const { TopicSteps } = await import("./page/steps.js"), { readsEvents } = await import("./page/linestyle.js");
+		const topic = (...times) => Object.assign(new TopicSteps(), { samples: trace(...times).samples });
 		return JSON.stringify(%s); })()`
 	for script, want := range map[string]string{
-		`thresholds("x", ["x<1 and -2e1 <= (x)", "once(x > .5, 3)", "3 < x < 4", "x < deg(180)"])`:         `[1,-20,0.5,3,4,3.141592653589793]`,
-		`thresholds("x", ["2 * x < 1", "x < 1 + v", "prev.x < 1", "r == 'x < 1' // x < 1", "abs(x) < 1"])`: `[]`,
-		`units("prev.x - x + 1", "avg_over(-v, 2)", "age(laser)", "x * 100", "x + v", "max(x, v)", "")`:    `["m","m/s","s","","","",""]`,
-		`trace(0, 100, 200, 300, 100).columns(0, 999)`:                                                     `[[0,100],[0,4]]`,
-		`trace(0, 100, 200, 9000).columns(0, 9999)[1]`:                                                     `[0,1,2,null,3]`,
-		`[-1, 99.9999, 150, 5000].map((at) => trace(0, 100, 200, 9000).valueAt(at))`:                       `[null,1,1,null]`,
-		`trace(...Array(10_005).keys()).samples[0].at`:                                                     `5`,
+		`thresholds("x", ["x<1 and -2e1 <= (x)", "once(x > .5, 3)", "3 < x < 4", "x < deg(180)"])`:             `[1,-20,0.5,3,4,3.141592653589793]`,
+		`thresholds("x", ["2 * x < 1", "x < 1 + v", "prev.x < 1", "r == 'x < 1' // x < 1", "abs(x) < 1"])`:     `[]`,
+		`units("prev.x - x + 1", "avg_over(-v, 2)", "age(laser)", "x * 100", "x + v", "max(x, v)", "")`:        `["m","m/s","s","","","",""]`,
+		`trace(0, 100, 200, 300, 100).columns(0, 999)`:                                                         `[[0,100],[0,4]]`,
+		`trace(0, 100, 200, 9000).columns(0, 9999)[1]`:                                                         `[0,1,2,null,3]`,
+		`[-1, 99.9999, 150, 5000].map((at) => trace(0, 100, 200, 9000).valueAt(at))`:                           `[null,1,1,null]`,
+		`[550, 9000].map((at) => topic(0, 100, 200, 300, 400, 500).valueAt(at))`:                               `[5,null]`,
+		`topic(0, 100, 200, 300, 400, 500, 9000).columns(450, 9100)[1]`:                                        `[4,4,5,null,6,6]`,
+		`topic(0, 100, 3000, 3500, 9000, 9100).valueAt(99000)`:                                                 `5`,
+		`['topic("a.b").x.y', 'position.vx - topic("a").x', 'age(topic("a"))'].map((e) => readsEvents(e, []))`: `[true,false,false]`,
+		`trace(...Array(10_005).keys()).samples[0].at`:                                                         `5`,
 	} {
 		if got := value[string](p, fmt.Sprintf(setup, script)); got != want {
 			t.Errorf("%s = %s, want %s", script, got, want)

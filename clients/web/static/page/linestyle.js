@@ -8,17 +8,22 @@ export const dashes = [[], [7, 3], [2, 2], [8, 2, 2, 2]];
 
 const sensorType = /^sensor_msgs\/|^nav_msgs\/(?:msg\/)?Odometry$/;
 
+// A field of another reading, or a function whose value changes between messages.
+const otherInput = /(?<![.\w])[a-z_]\w*\s*\.|\b(?:age|\w+_over|delta|moved|elapsed)\s*\(/;
+
 /** @param {string} expression @returns {string[]} the names of the topics that it reads */
-export function topicsOf(expression) {
+function topicsOf(expression) {
   return [...expression.matchAll(/\btopic\s*\(\s*["']([^"']+)["']/g)].map((call) => call[1]);
 }
 
 /**
- * Reports whether an expression reads a command or event topic, whose value lasts until the next message.
+ * Reports whether an expression reads only topics that are no sensors, so that its value lasts until the next message.
  * @param {string} expression @param {import("./topics.js").Topic[]} topics
  */
 export function readsEvents(expression, topics) {
-  return topicsOf(expression).some((name) => {
+  const names = topicsOf(expression);
+  if (!names.length || otherInput.test(expression.replace(/"[^"]*"|'[^']*'/g, ""))) return false;
+  return names.every((name) => {
     const topic = topics.find((t) => t.name === name) ?? topics.find((t) => name.endsWith(`/${t.name}`));
     return !sensorType.test(topic?.type ?? "");
   });

@@ -9,7 +9,7 @@ import { value as formatValue } from "./format.js";
 import { colourOf, commonUnit, dashes, readsEvents } from "./linestyle.js";
 import { byName, message, PlotFeed } from "./plotfeed.js";
 import { RecordedPlots } from "./recordedplots.js";
-import { Steps } from "./steps.js";
+import { Steps, TopicSteps } from "./steps.js";
 import { text } from "./text.js";
 import { timeAxis } from "./timeaxis.js";
 import { Trace } from "./trace.js";
@@ -237,7 +237,7 @@ export class Plot extends Emitter {
         this.#incomplete = true;
         return;
       }
-      const trace = readsEvents(this.#feeds[valueIndex].expression, this.#parts.words.topics) ? new Steps() : new Trace();
+      const trace = readsEvents(this.#feeds[valueIndex].expression, this.#parts.words.topics) ? new TopicSteps() : new Trace();
       line = { robot: n.robot, devices: new Map(), colour: this.#freeColour(n.robot, valueIndex), valueIndex, trace };
       this.#lines = [...this.#lines, line].sort((a, b) => byName(a.robot, b.robot) || a.valueIndex - b.valueIndex);
     }

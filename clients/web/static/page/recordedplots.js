@@ -3,8 +3,8 @@ import { downloadCSV } from "./csv.js";
 import { byId, h, icon, setText } from "./dom.js";
 import { compared, isCondition, splitValues, thresholds } from "./expression.js";
 import { value as formatValue } from "./format.js";
-import { colourOf, commonUnit, readsEvents, topicsOf } from "./linestyle.js";
-import { Steps } from "./steps.js";
+import { colourOf, commonUnit, readsEvents } from "./linestyle.js";
+import { Steps, TopicSteps } from "./steps.js";
 import { text } from "./text.js";
 import { RecordingAxis } from "./timeaxis.js";
 import { Trace } from "./trace.js";
@@ -212,8 +212,12 @@ function balanced(source) {
   return [...source].every((c) => (depth += Number(c === "(") - Number(c === ")")) >= 0);
 }
 
-/** Reports whether points are events, between which a sloping line would show false values. @param {[number, number | null][]} points */
-function isSparse(points) { return points.length === 1 || (points.length > 1 && points[points.length - 1][0] - points[0][0] > 0.5 * points.length); }
+/** Returns an empty line of a topic. A narrow range does not show its rate, so it keeps that of the line it replaces. @param {Trace | undefined} earlier */
+function newTopicSteps(earlier) {
+  const steps = new TopicSteps();
+  if (earlier) steps.silence = earlier.maxInterval();
+  return steps;
+}
 
 /**
  * Stores the viewer's answers for the values of a row.
@@ -223,8 +227,9 @@ function take(row, plots, { words, unit }) {
   row.lines = plots.flatMap(({ lines }, valueIndex) => lines.map(({ robot, before, points, reduced, commanded, missing }) => {
     const expression = row.values[valueIndex];
     const label = plots.length > 1 ? `${text.plot.quantity({ expression, unit: unit(expression) })}:` : "";
-    const isEvents = readsEvents(expression, words.topics) || (topicsOf(expression).length > 0 && isSparse(points));
-    const trace = commanded || isEvents ? new Steps() : new Trace();
+    const isEvents = !reduced && readsEvents(expression, words.topics);
+    let trace = commanded ? new Steps() : new Trace();
+    if (isEvents) trace = newTopicSteps(row.lines.find((l) => l.robot === robot && l.valueIndex === valueIndex)?.trace);
     const shown = isEvents && before ? [before, ...points] : points;
     trace.samples = shown.map((/** @type {[number, number | null]} */ [time, value]) => ({ at: time * 1000, time, device: "", value: value ?? NaN }));
     return { robot, colour: 0, valueIndex, expression, label, trace, reduced, commanded, missing };

@@ -26,12 +26,12 @@ export class Trace {
   /** @param {number} at @returns {number} the latest value at that time; NaN in a gap */
   valueAt(at) {
     const sample = this.samples[this.#index(at + 0.001)]; // a replay's position is rounded
-    return sample && at - sample.at <= this.#maxInterval() ? sample.value : NaN;
+    return sample && at - sample.at <= this.maxInterval() ? sample.value : NaN;
   }
 
   /** @param {number} from @param {number} to @returns {[number[], (number | null)[]]} times and values; null breaks the line */
   columns(from, to) {
-    const limit = this.#maxInterval();
+    const limit = this.maxInterval();
     const times = [];
     const values = [];
     let previous = Infinity;
@@ -51,7 +51,7 @@ export class Trace {
   #index(at) { return this.samples.findLastIndex((s) => s.at <= at); }
 
   /** The longest silence that is not a gap: five usual intervals, and at least a second. */
-  #maxInterval() {
+  maxInterval() {
     const recent = this.samples.slice(-200);
     const intervals = recent.slice(1).map((s, i) => s.at - recent[i].at).sort((a, b) => a - b);
     return Math.max(1000, 5 * (intervals[Math.floor((intervals.length - 1) * 0.75)] ?? Infinity));

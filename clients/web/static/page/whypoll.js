@@ -58,10 +58,13 @@ export class WhyPoll {
     if (!question) return;
     const request = new AbortController();
     this.#inFlight = request;
-    const result = await ask(question, AbortSignal.any([request.signal, AbortSignal.timeout(timeout)]));
+    const key = this.#key;
+    const deadline = setTimeout(() => request.abort(), timeout);
+    const result = await ask(question, request.signal);
+    clearTimeout(deadline);
     this.update();
     this.#inFlight = null;
-    const outdated = request.signal.aborted;
+    const outdated = key !== this.#key;
     if (!outdated) this.#show(result);
     this.#timer = window.setTimeout(() => this.#poll(), outdated ? 0 : period);
   }
