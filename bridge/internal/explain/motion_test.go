@@ -88,6 +88,12 @@ func TestReasonsOfARobotAtRest(t *testing.T) {
 			r.now = r.now.Add(2 * motion.LongestPause)
 			r.settle()
 		}, []why.Code{why.EarlierLimit, why.Limit}},
+		"a paused goal that is cancelled": {func(r *rig) {
+			r.send("a", motion.Goal, 0)
+			r.limit(true)
+			r.Submit(r.now, &motion.Command{From: sender.Sender{ID: "b", GoalsOnly: true}, Kind: motion.Stop, Device: base, Expires: r.now.Add(time.Second)})
+			r.settle()
+		}, []why.Code{why.Stopped, why.Limit}},
 		"a new velocity": {func(r *rig) { r.send("a", motion.Velocity, 0.5) }, []why.Code{why.Starting}},
 		"a velocity without effect, that a limit allows": {func(r *rig) {
 			r.limit(false)

@@ -72,7 +72,7 @@ func (d *diary) noteStart(now time.Time, c *Command) {
 
 // noteEnding takes the end of a device's motion.
 func (m *Machine) noteEnding(now time.Time, before device) {
-	if before.motion == nil || before.motion != m.diary.latest {
+	if before.motion == nil || before.motion != m.diary.latest || m.diary.ended.Reason == Requested {
 		return
 	}
 	if m.paused != nil {

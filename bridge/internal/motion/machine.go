@@ -147,7 +147,11 @@ func (m *Machine) Submit(now time.Time, c *Command) {
 		return
 	}
 	if c.Kind == Stop { // even if it cannot be sent
+		wasPaused := m.paused != nil
 		m.replacePause(c)
+		if wasPaused && m.paused == nil {
+			m.diary.ended = Ending{At: now, Reason: Requested}
+		}
 	}
 	if c.Kind == Velocity && (c.Until.IsZero() || c.Untimed) && m.CommandTimeout > 0 {
 		c.latest = now.Add(m.CommandTimeout)
