@@ -38,9 +38,12 @@ type baseState struct {
 	deaf      bool    // it ignores all commands
 	input     float64 // m/s that a controller publishes on /cmd_vel, unless 0
 
+	wall float64 // m; unless 0, the base is on a treadmill at this distance from a wall
+
 	clockStep time.Duration // of the odometry's stamps
 
 	x, speed float64
+	distance float64   // m, also on a treadmill
 	obeyed   []float64 // m/s
 	stamp    int64     // of the latest TwistStamped
 	steps    int
@@ -94,11 +97,16 @@ func (b *lossyBase) step() {
 	}
 	b.pending = b.arrived
 	b.arrived = nil
-	b.x += b.speed * baseStep.Seconds()
+	b.distance += b.speed * baseStep.Seconds()
+	ahead := b.wall + 0.001*math.Sin(float64(b.steps)) // equal scans would count as frozen
+	if b.wall == 0 {
+		b.x += b.speed * baseStep.Seconds()
+		ahead = baseWall - b.x
+	}
 	b.steps++
 
 	now := time.Now().UnixNano() + baseClock
-	b.Publish("/scan", b.Scan(now, "base_link", slices.Repeat([]float32{float32(baseWall - b.x)}, 9)...))
+	b.Publish("/scan", b.Scan(now, "base_link", slices.Repeat([]float32{float32(ahead)}, 9)...))
 	if b.input != 0 {
 		b.Publish("/cmd_vel", b.Twist(b.input, 0))
 	}
