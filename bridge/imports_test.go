@@ -18,27 +18,29 @@ import (
 // way, so that the folders are the architecture. The longest prefix counts. What
 // may import what within a room, siblings says.
 var rooms = map[string][]string{
-	"cmd":                     {"bridge", "clients", "sim", "subscribe", "player", "worlds"},
-	"bridge":                  {"subscribe", "player", "bridge/few"},
-	"bridge/few":              {},
-	"bridge/overlay":          {"subscribe/protocol", "bridge/few"},
-	"bridge/attach":           {"subscribe/protocol"},
-	"bridge/push/callboardv1": {"subscribe/protocol"},
-	"bridge/push/ros":         {"subscribe/protocol", "player"},
-	"bridge/push/rosbridge":   {"subscribe/protocol", "player"},
-	"bridge/push/foxglove":    {"subscribe/protocol"},
-	"clients/go":              {"subscribe/protocol", "player/deadline"},
-	"clients/conformance":     {},
-	"clients/js":              {},
-	"clients/python":          {},
-	"clients/web":             {"clients/js"},
-	"sim":                     {"player/problem"},
-	"sim/simdriver":           {"player"},
-	"sim/simtest":             {"player", "worlds"},
-	"subscribe":               {"player"},
-	"subscribe/protocol":      {"player/problem"},
-	"player":                  {},
-	"worlds":                  {},
+	"cmd":                      {"bridge", "clients", "sim", "subscribe", "player", "worlds", "internal/setup"},
+	"internal/setup":           {"bridge/config", "subscribe", "player"},
+	"bridge/internal/annotate": {"bridge", "internal/setup", "subscribe", "player"},
+	"bridge":                   {"subscribe", "player", "bridge/few"},
+	"bridge/few":               {},
+	"bridge/overlay":           {"subscribe/protocol", "bridge/few"},
+	"bridge/attach":            {"subscribe/protocol"},
+	"bridge/push/callboardv1":  {"subscribe/protocol"},
+	"bridge/push/ros":          {"subscribe/protocol", "player"},
+	"bridge/push/rosbridge":    {"subscribe/protocol", "player"},
+	"bridge/push/foxglove":     {"subscribe/protocol"},
+	"clients/go":               {"subscribe/protocol", "player/deadline"},
+	"clients/conformance":      {},
+	"clients/js":               {},
+	"clients/python":           {},
+	"clients/web":              {"clients/js"},
+	"sim":                      {"player/problem"},
+	"sim/simdriver":            {"player"},
+	"sim/simtest":              {"player", "worlds"},
+	"subscribe":                {"player"},
+	"subscribe/protocol":       {"player/problem"},
+	"player":                   {},
+	"worlds":                   {},
 }
 
 // siblings says which packages of its own room a package may import, beside
@@ -160,7 +162,7 @@ var shared = map[string]string{
 }
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
-var pure = []string{"player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/blind", "bridge/internal/explain", "bridge/internal/fair", "bridge/internal/layout", "bridge/internal/motion", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
+var pure = []string{"internal/setup", "player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/blind", "bridge/internal/explain", "bridge/internal/fair", "bridge/internal/layout", "bridge/internal/motion", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
 
 // impure are the packages that a pure room may not import.
 var impure = []string{"net", "os", "sync", "net/http", "log", "log/slog", "math/rand", "context"}

@@ -237,10 +237,11 @@ func (d *demoRun) cluster(s *simulation, data string, patrols bool) (*demo.Clust
 	if err != nil {
 		return nil, fmt.Errorf("drawing the floor plan: %w", err)
 	}
+	floor := scenario.Floor(s.file)
 	c := demo.Config{
 		World: world, FloorPlan: plan, Brokers: d.brokers, Registry: d.registry, Dir: data, Logger: d.logger, ViewClip: clipViewer(d.logger),
 		Settings: func(change func(*config.Config)) (*config.Config, error) {
-			return d.settings(change, s.driver.Robots())
+			return d.settings(change, s.driver.Robots(), floor)
 		},
 	}
 	switch {

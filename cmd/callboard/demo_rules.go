@@ -4,10 +4,11 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
+	"callboard/internal/setup"
 )
 
 // settings returns the configuration of one broker. Its rules may select any of the demo's robots.
-func (d *demoRun) settings(change func(*config.Config), robots []string) (*config.Config, error) {
+func (d *demoRun) settings(change func(*config.Config), robots []string, floor setup.Floor) (*config.Config, error) {
 	in := brokerInputs(d.c, change)
 	in.OtherRobots = true
 	resolved, err := d.p.resolve(in)
@@ -15,6 +16,7 @@ func (d *demoRun) settings(change func(*config.Config), robots []string) (*confi
 		return nil, err
 	}
 	c := resolved.Config
-	warnings := c.UnusedRules(slices.Concat(robots, c.RobotNames()))
+	facts := setup.Facts{Config: c, Robots: slices.Concat(robots, c.RobotNames()), Floors: []setup.Floor{floor}}
+	warnings := slices.Concat(c.UnusedRules(facts.Robots), floor.Warnings(), setup.Warnings(facts))
 	return c, d.p.problems(d.p.fresh(warnings))
 }

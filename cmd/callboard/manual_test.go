@@ -97,7 +97,7 @@ func exampleKeyPair(t *testing.T) map[string]string {
 	}
 }
 
-// TestManualSnippets passes every configuration and condition to callboard check.
+// TestManualSnippets passes every configuration and condition to callboard check, which must not even warn.
 func TestManualSnippets(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.CopyFS(filepath.Join(dir, "worlds"), os.DirFS("../../worlds")); err != nil {
@@ -115,7 +115,7 @@ func TestManualSnippets(t *testing.T) {
 		check := func(b manualBlock, args ...string) {
 			cmd := exec.CommandContext(t.Context(), "callboard", append([]string{"check"}, args...)...)
 			cmd.Dir = dir
-			if out, err := cmd.CombinedOutput(); err != nil {
+			if out, err := cmd.CombinedOutput(); err != nil || strings.Contains(string(out), "warning: ") {
 				t.Errorf("%s:%d: %v\n%s", page, b.line, err, out)
 			}
 		}

@@ -93,8 +93,10 @@ func (q *querier) begin(ctx context.Context) (first float64, err error) {
 			first = t
 		}
 	}
-	q.scenario, err = q.p.resolve(in)
-	return first, err
+	if q.scenario, err = q.p.resolve(in); err != nil {
+		return 0, err
+	}
+	return first, q.warnOfSetup(ctx, in.Recordings)
 }
 
 // filesAndCondition returns what is missing in the arguments of a query.

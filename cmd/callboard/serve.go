@@ -125,6 +125,9 @@ func (p *program) serveConfiguration(c *cli.Context, logger *slog.Logger) (*conf
 	if err != nil {
 		return nil, nil, err
 	}
+	if err := p.problems(servedWarnings(s)); err != nil {
+		return nil, nil, err
+	}
 	plans, err := worldmap.OfScenario(s, logger)
 	return s.Config, &plans, err
 }

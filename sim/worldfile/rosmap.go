@@ -68,6 +68,9 @@ func loadROSMap(open Open, name string, text []byte) (*World, problem.List) {
 		p.Place = problem.Place{File: name} // lines of the generated text mean nothing to the user
 		problems = append(problems, p)
 	}
+	if w != nil && box.Solid == 0 {
+		w.MissingObstacles.Errorf(m.imageAt, "image %q has no occupied cell", problem.Short(m.image))
+	}
 	return w, problems
 }
 

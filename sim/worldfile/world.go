@@ -78,7 +78,7 @@ type World struct {
 
 	Warnings problem.List // those that Load returned with the world
 	// MissingObstacles has an error for each obstacle, such as a floor plan, whose bitmap
-	// could not be read. The world loads without them, and Warnings lists them too.
+	// could not be read or has no solid pixel. The world loads without them, and Warnings lists them too.
 	MissingObstacles problem.List
 }
 

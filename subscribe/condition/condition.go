@@ -108,6 +108,8 @@ type Program struct {
 	zones    []*namedZone // that inside() names
 	custom   *[]string    // see CustomFields; a pointer keeps other programs small
 
+	patterns *[]string // see RobotPatterns
+
 	topics  *topicInputs  // nil without topics
 	fleet   *[]*FleetCall // nil without fleet functions
 	past    *past         // nil without temporal operators
@@ -200,6 +202,9 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 	}
 	if names := k.custom.requiredNames(); names != nil {
 		p.custom = &names
+	}
+	if k.fleet.patterns != nil {
+		p.patterns = new(k.fleet.patterns)
 	}
 	p.reads = c.shareNeeds(k.findNeeds(tree.Node))
 	c.findPartial(k, p, tree.Node, condition)

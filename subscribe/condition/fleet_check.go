@@ -38,6 +38,7 @@ type fleetUses struct {
 	found    bool
 	resolved []*FleetCall
 	warnings []Warning // of the arguments
+	patterns []string  // see Program.RobotPatterns
 }
 
 // uncheckedCall is the value of the constant that replaces an argument.

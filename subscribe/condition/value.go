@@ -21,6 +21,7 @@ type Value struct {
 	read      floatFunc
 	stored    bool // in the view, so reading it costs less than keeping it
 	mayFail   bool
+	absOf     string // the key of the schema's value of which this is the abs, if any
 }
 
 // Key names the value: values with the same key are the same.
@@ -220,7 +221,7 @@ func (b *builder) valueOf(n node) (int, bool) {
 	if s.isPrivate || s.readsTopics || s.readsZones {
 		return 0, false
 	}
-	v := Value{key: string(s.key), now: s.now, prev: s.prev, high: 8}
+	v := Value{key: string(s.key), now: s.now, prev: s.prev, high: 8, absOf: b.absOperand(n)}
 	if number, ok := schemaNumbers[v.key]; ok {
 		return number, true
 	}

@@ -70,6 +70,7 @@ func (l *linter) Visit(at *node) {
 	case *ast.MemberNode:
 		l.diagnostics(n)
 	case *ast.CallNode:
+		l.notePattern(n)
 		for _, a := range n.Arguments {
 			l.argument(n.Callee.String(), a)
 		}

@@ -7,13 +7,12 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"callboard/bridge/config"
 	"callboard/bridge/internal/guide"
+	"callboard/internal/setup"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -47,6 +46,7 @@ type Annotator struct {
 	requests sync.WaitGroup
 	polls    sync.Map          // robot name → *poll, for its atomic fields
 	guesses  map[string]*guess // by robot
+	warned   map[string]bool   // the keys that warnUnused has logged
 
 	session
 
@@ -85,6 +85,7 @@ func New(c Config) (*Annotator, error) {
 	a := &Annotator{Handler: c.Client.Handler, config: c, log: cmp.Or(c.Client.Logger, slog.New(slog.DiscardHandler))}
 	c.Client.Handler, c.Client.Silent, c.Client.Annotations, c.Client.Passive = a, a.silent, true, true
 	a.guesses = map[string]*guess{}
+	a.warned = map[string]bool{}
 	c.Client.WatchGroups = true
 	if gateway, ok := c.Client.Relay.(client.AnnotationRelay); ok {
 		a.gateway, c.Client.Relay = gateway, &relay{AnnotationRelay: gateway, annotator: a}
@@ -258,26 +259,6 @@ func (d *device) described() *player.Device {
 	return &player.Device{Addr: d.Addr, Geometry: d.Geometry, Annotation: d.Annotation}
 }
 
-// namesDevice reports whether a key of a robot's settings applies to one of its devices.
-func (a *Annotator) namesDevice(robot, name string) bool {
-	isAlias := func(d *device) bool {
-		alias, ok := d.settingsAlias()
-		return ok && alias.Interf.String() == name
-	}
-	if r := a.robots[robot]; r != nil && slices.ContainsFunc(r.devices, isAlias) {
-		return true
-	}
-	if name == player.InterfaceLaser.String() || name == player.InterfaceSonar.String() { // a twin is listed, but not read
-		r := a.robots[robot]
-		return r != nil && slices.ContainsFunc(r.devices, func(d *device) bool {
-			return d.Interf.String() == name || strings.Contains(d.Annotation.Unopened, name+":")
-		})
-	}
-	return slices.ContainsFunc(a.listed, func(l player.Addr) bool {
-		return (l.String() == name || l.Interf.String() == name) && a.config.Client.Group(l) == robot
-	})
-}
-
 // refresh reports a device if its annotation has changed.
 func (a *Annotator) refresh(d *device) {
 	before := d.reported
@@ -286,13 +267,24 @@ func (a *Annotator) refresh(d *device) {
 	}
 }
 
-// warnUnused logs settings for devices that their robot does not read.
+// warnUnused logs settings for devices that their robot does not read, once for all connections.
 func (a *Annotator) warnUnused() {
-	for name, settings := range a.config.Robots {
-		for _, device := range append(slices.Sorted(maps.Keys(settings.Devices)), settings.Base) {
-			if device != "" && !a.namesDevice(name, device) {
-				a.log.Warn("the configuration names a device that the robot does not have", "robot", name, "device", device)
-			}
+	facts := setup.Facts{Config: &config.Config{Robots: a.config.Robots}, Devices: map[string][]*player.Device{}}
+	for name, r := range a.robots {
+		for _, d := range r.devices {
+			facts.Devices[name] = append(facts.Devices[name], d.described())
+		}
+	}
+	for _, addr := range a.listed {
+		mayBeTwin := addr.Interf == player.InterfaceLaser || addr.Interf == player.InterfaceSonar // listed, but never read
+		if name := a.config.Client.Group(addr); a.devices[key(addr)] == nil && !mayBeTwin {
+			facts.Devices[name] = append(facts.Devices[name], &player.Device{Addr: addr})
+		}
+	}
+	for _, warning := range setup.Warnings(facts) {
+		if !a.warned[warning.Key] {
+			a.warned[warning.Key] = true
+			a.log.Warn(warning.Message, "key", warning.Key)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/scenario"
+	"callboard/internal/setup"
 	"callboard/player/problem"
 	"callboard/player/run"
 	"callboard/subscribe/condition"
@@ -41,6 +42,7 @@ type Checker struct {
 
 	ownCache         scenario.Cache
 	errors, warnings int
+	setupWarnings    problem.List         // those that warnOfSetup has reported
 	bags             map[string]*run.File // see JoinBags
 }
 
@@ -96,6 +98,7 @@ func (k *Checker) Conditions(settings *config.Config, texts []string) error {
 		return err
 	}
 	topics := sync.OnceValue(k.bagTopics)
+	var withPatterns []setup.Condition
 	for i, text := range texts {
 		name := "condition"
 		if len(texts) > 1 {
@@ -109,9 +112,15 @@ func (k *Checker) Conditions(settings *config.Config, texts []string) error {
 			k.pointAt(text, problem.Problem{Place: problem.Place{File: name, Line: wrong.Line, Column: wrong.Column}, Message: wrong.Message})
 			continue
 		}
+		if len(compiled.RobotPatterns()) > 0 {
+			withPatterns = append(withPatterns, setup.Condition{Label: name, Text: text})
+		}
 		for _, w := range compiled.Warnings() {
 			k.pointAt(text, problem.Problem{Place: problem.Place{File: name, Line: w.Line, Column: w.Column}, Warning: true, Message: w.Message})
 		}
+	}
+	if len(withPatterns) > 0 {
+		k.warnOfSetup(settings, withPatterns)
 	}
 	return nil
 }

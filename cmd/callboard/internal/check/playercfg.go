@@ -66,5 +66,6 @@ func (k *Checker) models(f *playercfg.File) {
 	_, planned := simdriver.NewPlan(f, w)
 	k.report(planned...)
 	k.warnOfEmptyRangers(w)
+	k.warnOfStarts(w)
 	k.odometry(f.Name, w)
 }

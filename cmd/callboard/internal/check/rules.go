@@ -31,12 +31,14 @@ func (k *Checker) loadedConfiguration(c *config.Config, problems problem.List) {
 	if problems.Err() != nil || len(c.Rules) == 0 {
 		if k.report(problems...); problems.Err() == nil {
 			k.report(c.Advice()...)
+			k.warnOfSetup(c, nil)
 		}
 		return
 	}
 	k.report(scenario.WithoutUnusedRules(problems)...)
 	k.report(c.Advice()...)
 	k.rules(c)
+	k.warnOfSetup(c, nil)
 }
 
 // reportWorldWarnings reports the warnings of the worlds that c's Player configurations name.
@@ -50,6 +52,7 @@ func (k *Checker) reportWorldWarnings(c *config.Config) {
 		if w, _ := worldfile.Load(scenario.ReadFile, p.WorldFile); w != nil {
 			k.report(w.Warnings...)
 			k.warnOfEmptyRangers(w)
+			k.warnOfStarts(w)
 		}
 	}
 }

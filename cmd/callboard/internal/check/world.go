@@ -78,5 +78,6 @@ func (k *Checker) world(name string) {
 	w, problems := worldfile.Load(bundled.Resolve(k.Open, name))
 	k.report(problems...)
 	k.warnOfEmptyRangers(w)
+	k.warnOfStarts(w)
 	k.odometry(name, w)
 }

@@ -103,9 +103,14 @@ func newExperiment(c Config, team int) (*Experiment, error) {
 	if err := e.checkFaults(); err != nil {
 		return nil, err
 	}
+	var allRobots []string
 	if !c.mayPublish() { // else see checkSelection
-		e.warnings = append(e.warnings, unusedRules(&c, simulation.Robots())...)
+		allRobots = simulation.Robots()
+		e.warnings = append(e.warnings, unusedRules(&c, allRobots)...)
 	}
+	floor := scenario.FloorOf(world)
+	floor.Starts = floor.Starts[:len(floor.Starts)-copies] // each trial places the copies
+	e.warnings = append(e.warnings, setupWarnings(&c, floor, allRobots)...)
 	if len(c.Robots) > 0 && len(c.Scenario.Config.Rules) > 0 {
 		e.warnings = append(e.warnings, "--robot does not apply to the rules of --config; set robots in each rule")
 	}

@@ -88,14 +88,11 @@ func (t *trial) checkSelection(r *Result) error {
 	}
 	names := t.robotNames()
 	r.Warnings = append(r.Warnings, unusedRules(t.config, names)...)
+	r.Warnings = append(r.Warnings, patternWarnings(t.config, names)...)
 	return checkPatterns(t.config, names)
 }
 
 // unusedRules warns of each pattern of the scenario's rules that matches no robot.
-func unusedRules(c *Config, robots []string) (warnings []string) {
-	for _, unused := range c.Scenario.Config.UnusedRules(robots) {
-		unused.Warning = false // the caller adds the word
-		warnings = append(warnings, unused.Error())
-	}
-	return warnings
+func unusedRules(c *Config, robots []string) []string {
+	return warningTexts(c.Scenario.Config.UnusedRules(robots))
 }

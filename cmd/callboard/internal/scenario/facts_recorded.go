@@ -1,0 +1,84 @@
+package scenario
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"callboard/internal/setup"
+	"callboard/player"
+	"callboard/player/problem"
+	"callboard/player/run"
+	"callboard/sim/worldfile"
+)
+
+// RecordedFloor returns the floor of a recording's world. It is empty unless one world file describes all robots.
+func RecordedFloor(f *run.File) setup.Floor {
+	recorded, err := f.World()
+	if err != nil || recorded == nil || !HasCommonWorld(recorded) {
+		return setup.Floor{}
+	}
+	world, _ := worldfile.Load(recorded.Open, recorded.File()) // Resolve reports the problems
+	if world == nil {
+		return setup.Floor{}
+	}
+	return Floor(world)
+}
+
+// RecordedWarnings returns setup.Warnings for the facts together with the robots of recordings. It
+// reads them to the end only if their beginnings lack a robot or a device, which may yet appear.
+func RecordedWarnings(ctx context.Context, facts setup.Facts, recordings []Recording) problem.List {
+	withoutRobots := facts
+	withoutRobots.Robots = nil
+	withoutRobots.Devices = nil
+	certain := setup.Warnings(withoutRobots)
+	readAll := func(f *run.File) (devices []*player.Device, err error) {
+		survey, err := f.Survey(ctx, nil)
+		if err != nil {
+			return nil, err
+		}
+		for _, robot := range survey.Robots {
+			devices = append(devices, robot.Devices...)
+		}
+		return devices, nil
+	}
+	var warnings problem.List
+	for _, read := range []func(*run.File) ([]*player.Device, error){(*run.File).Begins, readAll} {
+		all, err := withRecorded(facts, recordings, read)
+		if err != nil {
+			return certain // the command reports the error when it reads the file
+		}
+		warnings = setup.Warnings(all)
+		if len(warnings) == len(certain) {
+			break
+		}
+	}
+	return warnings
+}
+
+// withRecorded returns the facts with the robots and devices that read finds in each recording.
+func withRecorded(facts setup.Facts, recordings []Recording, read func(*run.File) ([]*player.Device, error)) (setup.Facts, error) {
+	recorded := map[string][]*player.Device{}
+	for _, r := range recordings {
+		devices, err := read(r.File)
+		if err != nil {
+			return facts, err
+		}
+		for _, d := range devices {
+			robot := d.Robot
+			if r.Name != nil {
+				robot = r.Name(robot)
+			}
+			isKnown := slices.ContainsFunc(recorded[robot], func(other *player.Device) bool { return other.Interf == d.Interf && other.Index == d.Index })
+			if !isKnown {
+				recorded[robot] = append(recorded[robot], d)
+			}
+		}
+	}
+	facts.Robots = slices.AppendSeq(slices.Clone(facts.Robots), maps.Keys(recorded))
+	devices := map[string][]*player.Device{}
+	maps.Copy(devices, facts.Devices)
+	maps.Copy(devices, recorded)
+	facts.Devices = devices
+	return facts, nil
+}

@@ -1,0 +1,61 @@
+package main
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/internal/setup"
+	"callboard/player/problem"
+)
+
+// startWarnings returns the warnings about the start poses on some floors.
+func startWarnings(floors []setup.Floor) (warnings problem.List) {
+	for _, floor := range floors {
+		warnings = append(warnings, floor.Warnings()...)
+	}
+	return warnings
+}
+
+// servedWarnings returns the warnings about a broker's set-up. They depend only on its files, not on
+// the robots that have connected. The broker itself checks each robot's devices once it knows them.
+func servedWarnings(s *scenario.Scenario) problem.List {
+	facts := setup.Facts{Config: s.Config}
+	floors, isComplete := scenario.ServerFloors(s.Config, s.World)
+	if isComplete {
+		facts.Floors = floors
+	}
+	if setup.KnowsAllRobots(s.Config) {
+		facts.Robots = s.Config.RobotNames()
+	}
+	return slices.Concat(startWarnings(floors), setup.Warnings(facts))
+}
+
+// warnOfSetup prints the warnings about the set-up of the current run.
+func (q *querier) warnOfSetup(ctx context.Context, recordings []scenario.Recording) error {
+	facts := setup.Facts{Config: q.scenario.Config}
+	for _, sub := range q.asked {
+		facts.Conditions = append(facts.Conditions, setup.Condition{Label: "condition", Text: sub.Condition})
+		for _, name := range slices.Sorted(maps.Keys(sub.Select)) {
+			facts.Conditions = append(facts.Conditions, setup.Condition{Label: "--select " + name, Text: sub.Select[name]})
+		}
+	}
+	for _, rule := range q.flagRules {
+		facts.Conditions = append(facts.Conditions, setup.Condition{Label: "--" + string(rule.Expect), Text: rule.When})
+	}
+	if q.measures != nil {
+		for _, measure := range q.measures.asked {
+			facts.Conditions = append(facts.Conditions, setup.Condition{Label: "--measure " + measure.Name, Text: measure.Expression})
+		}
+	}
+	if q.inputs.World != "" {
+		facts.Floors = []setup.Floor{scenario.Floor(q.scenario.World)}
+	} else {
+		for _, r := range recordings {
+			facts.Floors = append(facts.Floors, scenario.RecordedFloor(r.File))
+		}
+	}
+	warnings := slices.Concat(startWarnings(facts.Floors), scenario.RecordedWarnings(ctx, facts, recordings))
+	return q.p.problems(q.p.fresh(warnings))
+}

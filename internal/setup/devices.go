@@ -1,0 +1,63 @@
+package setup
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"callboard/player"
+	"callboard/player/problem"
+)
+
+// missingDevices warns of the settings for devices that their robot lacks.
+func (f Facts) missingDevices() (warnings problem.List) {
+	for _, robot := range slices.Sorted(maps.Keys(f.Devices)) {
+		devices := f.Devices[robot]
+		settings := f.Config.Robot(robot)
+		warn := func(name string, key ...string) {
+			if len(devices) == 0 || namesDevice(name, devices) {
+				return
+			}
+			text := fmt.Sprintf("robot %s has no device %s, so this setting has no effect; its devices are %s", robot, name, listNames(deviceNames(devices)))
+			warnings = append(warnings, f.Config.Warning(text, append([]string{"robot", robot}, key...)...))
+		}
+		for _, name := range slices.Sorted(maps.Keys(settings.Devices)) {
+			warn(name, "device", name)
+		}
+		if settings.Base != "" {
+			warn(settings.Base, "base")
+		}
+	}
+	return warnings
+}
+
+// namesDevice reports whether an address or interface in a robot's settings applies to one of its devices.
+func namesDevice(name string, devices []*player.Device) bool {
+	for _, address := range deviceNames(devices) {
+		if address == name || strings.HasPrefix(address, name+":") {
+			return true
+		}
+	}
+	isScanner := name == player.InterfaceLaser.String() || name == player.InterfaceSonar.String()
+	return isScanner && slices.ContainsFunc(devices, func(d *player.Device) bool {
+		if d.Interf == player.InterfaceRanger && d.Geometry == nil {
+			return true // its geometry will decide
+		}
+		alias, hasAlias := d.SettingsAlias(devices)
+		return hasAlias && alias.Interf.String() == name
+	})
+}
+
+// deviceNames returns the addresses of a robot's devices, including those that are not open yet.
+func deviceNames(devices []*player.Device) (names []string) {
+	for _, d := range devices {
+		names = append(names, d.Addr.String())
+		for name := range strings.FieldsSeq(d.Annotation.Unopened) {
+			if !strings.HasPrefix(name, player.ExcludedMark) {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
