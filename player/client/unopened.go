@@ -21,7 +21,8 @@ func (s *session) findUnopened() {
 	s.findExcludedRangers()
 }
 
-// findExcludedRangers notes the rangers that are not wanted, in each group whose laser or sonar may mirror one.
+// findExcludedRangers notes the rangers that are not wanted, in each group whose laser or sonar
+// may mirror one of those instead of a wanted one.
 func (s *session) findExcludedRangers() {
 	for _, addr := range s.listed {
 		if addr.Interf != player.InterfaceRanger || s.cfg.Open(addr) {
@@ -30,11 +31,15 @@ func (s *session) findExcludedRangers() {
 		name := player.ExcludedMark + addr.String()
 		for _, d := range s.devices {
 			isScanner := d.Interf == player.InterfaceLaser || d.Interf == player.InterfaceSonar
-			if isScanner && d.wanted && !slices.Contains(s.setup.unopened[d.group], name) {
+			if isScanner && d.wanted && s.wantsRanger(d.group) && !slices.Contains(s.setup.unopened[d.group], name) {
 				s.setup.unopened[d.group] = append(s.setup.unopened[d.group], name)
 			}
 		}
 	}
+}
+
+func (s *session) wantsRanger(group string) bool {
+	return slices.ContainsFunc(s.devices, func(d *device) bool { return d.Interf == player.InterfaceRanger && d.wanted && d.group == group })
 }
 
 // noteOpened removes a device from the unopened ones, and reports the others of its group again.
