@@ -18,29 +18,27 @@ import (
 // way, so that the folders are the architecture. The longest prefix counts. What
 // may import what within a room, siblings says.
 var rooms = map[string][]string{
-	"cmd":                      {"bridge", "clients", "sim", "subscribe", "player", "worlds", "internal/setup"},
-	"internal/setup":           {"bridge/config", "subscribe", "player"},
-	"bridge/internal/annotate": {"bridge", "internal/setup", "subscribe", "player"},
-	"bridge":                   {"subscribe", "player", "bridge/few"},
-	"bridge/few":               {},
-	"bridge/overlay":           {"subscribe/protocol", "bridge/few"},
-	"bridge/attach":            {"subscribe/protocol"},
-	"bridge/push/callboardv1":  {"subscribe/protocol"},
-	"bridge/push/ros":          {"subscribe/protocol", "player"},
-	"bridge/push/rosbridge":    {"subscribe/protocol", "player"},
-	"bridge/push/foxglove":     {"subscribe/protocol"},
-	"clients/go":               {"subscribe/protocol", "player/deadline"},
-	"clients/conformance":      {},
-	"clients/js":               {},
-	"clients/python":           {},
-	"clients/web":              {"clients/js"},
-	"sim":                      {"player/problem"},
-	"sim/simdriver":            {"player"},
-	"sim/simtest":              {"player", "worlds"},
-	"subscribe":                {"player"},
-	"subscribe/protocol":       {"player/problem"},
-	"player":                   {},
-	"worlds":                   {},
+	"cmd":                     {"bridge", "clients", "sim", "subscribe", "player", "worlds"},
+	"bridge":                  {"subscribe", "player", "bridge/few"},
+	"bridge/few":              {},
+	"bridge/overlay":          {"subscribe/protocol", "bridge/few"},
+	"bridge/attach":           {"subscribe/protocol"},
+	"bridge/push/callboardv1": {"subscribe/protocol"},
+	"bridge/push/ros":         {"subscribe/protocol", "player"},
+	"bridge/push/rosbridge":   {"subscribe/protocol", "player"},
+	"bridge/push/foxglove":    {"subscribe/protocol"},
+	"clients/go":              {"subscribe/protocol", "player/deadline"},
+	"clients/conformance":     {},
+	"clients/js":              {},
+	"clients/python":          {},
+	"clients/web":             {"clients/js"},
+	"sim":                     {"player/problem"},
+	"sim/simdriver":           {"player"},
+	"sim/simtest":             {"player", "worlds"},
+	"subscribe":               {"player"},
+	"subscribe/protocol":      {"player/problem"},
+	"player":                  {},
+	"worlds":                  {},
 }
 
 // siblings says which packages of its own room a package may import, beside
@@ -105,18 +103,18 @@ var siblings = map[string]map[string]string{
 		"web":                "js",
 	},
 	"cmd": {
-		"callboard":                     "callboard/internal/fault callboard/bench callboard/internal/sessionfile callboard/internal/authority callboard/internal/netplan callboard/internal/brokerfeed callboard/internal/bundled callboard/internal/chart callboard/internal/check callboard/internal/clips callboard/internal/cores callboard/internal/demo callboard/internal/experiment callboard/internal/limiting callboard/internal/phrase callboard/internal/picture callboard/internal/procgroup callboard/internal/readingtext callboard/internal/runs callboard/internal/safetext callboard/internal/scanmap callboard/internal/scenario callboard/internal/stagecfg callboard/internal/taskbody callboard/internal/viewer callboard/internal/worldmap callboard/relay",
+		"callboard":                     "callboard/internal/setup callboard/internal/fault callboard/bench callboard/internal/sessionfile callboard/internal/authority callboard/internal/netplan callboard/internal/brokerfeed callboard/internal/bundled callboard/internal/chart callboard/internal/check callboard/internal/clips callboard/internal/cores callboard/internal/demo callboard/internal/experiment callboard/internal/limiting callboard/internal/phrase callboard/internal/picture callboard/internal/procgroup callboard/internal/readingtext callboard/internal/runs callboard/internal/safetext callboard/internal/scanmap callboard/internal/scenario callboard/internal/stagecfg callboard/internal/taskbody callboard/internal/viewer callboard/internal/worldmap callboard/relay",
 		"callboard/internal/netplan":    "callboard/internal/authority",
 		"callboard/internal/demo":       "callboard/bench/twins",
 		"callboard/internal/bundled":    "callboard/internal/stagecfg",
 		"callboard/internal/chart":      "callboard/internal/phrase callboard/internal/scanmap",
-		"callboard/internal/check":      "callboard/internal/bundled callboard/internal/phrase callboard/internal/safetext callboard/internal/scenario",
+		"callboard/internal/check":      "callboard/internal/setup callboard/internal/bundled callboard/internal/phrase callboard/internal/safetext callboard/internal/scenario",
 		"callboard/internal/clips":      "callboard/internal/scenario",
-		"callboard/internal/experiment": "callboard/internal/fault callboard/internal/clips callboard/internal/cores callboard/internal/limiting callboard/internal/lockstep callboard/internal/phrase callboard/internal/safetext callboard/internal/scenario callboard/internal/worldmap",
+		"callboard/internal/experiment": "callboard/internal/setup callboard/internal/fault callboard/internal/clips callboard/internal/cores callboard/internal/limiting callboard/internal/lockstep callboard/internal/phrase callboard/internal/safetext callboard/internal/scenario callboard/internal/worldmap",
 		"callboard/internal/brokerfeed": "callboard/internal/scenario",
 		"callboard/internal/viewer":     "callboard/internal/scenario",
 		"callboard/internal/worldmap":   "callboard/internal/scenario",
-		"callboard/internal/scenario":   "callboard/internal/bundled",
+		"callboard/internal/scenario":   "callboard/internal/setup callboard/internal/bundled",
 		"callboard/internal/lockstep":   "callboard/internal/procgroup",
 		"callboard/relay":               "callboard/internal/taskbody",
 		"callboard/bench":               "callboard/bench/lan callboard/bench/network callboard/bench/twins callboard/internal/cores",
@@ -162,7 +160,7 @@ var shared = map[string]string{
 }
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
-var pure = []string{"internal/setup", "player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/blind", "bridge/internal/explain", "bridge/internal/fair", "bridge/internal/layout", "bridge/internal/motion", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
+var pure = []string{"cmd/callboard/internal/setup", "player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/blind", "bridge/internal/explain", "bridge/internal/fair", "bridge/internal/layout", "bridge/internal/motion", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
 
 // impure are the packages that a pure room may not import.
 var impure = []string{"net", "os", "sync", "net/http", "log", "log/slog", "math/rand", "context"}

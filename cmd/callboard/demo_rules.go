@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/internal/setup"
+	"callboard/cmd/callboard/internal/setup"
 )
 
 // settings returns the configuration of one broker. Its rules may select any of the demo's robots.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"callboard/cmd/callboard/internal/scenario"
-	"callboard/internal/setup"
+	"callboard/cmd/callboard/internal/setup"
 	"callboard/player/problem"
 )
 

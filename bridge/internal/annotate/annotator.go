@@ -12,7 +12,6 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/internal/guide"
-	"callboard/internal/setup"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -269,19 +268,20 @@ func (a *Annotator) refresh(d *device) {
 
 // warnUnused logs settings for devices that their robot does not read, once for all connections.
 func (a *Annotator) warnUnused() {
-	facts := setup.Facts{Config: &config.Config{Robots: a.config.Robots}, Devices: map[string][]*player.Device{}}
+	devices := map[string][]*player.Device{}
 	for name, r := range a.robots {
 		for _, d := range r.devices {
-			facts.Devices[name] = append(facts.Devices[name], d.described())
+			devices[name] = append(devices[name], d.described())
 		}
 	}
 	for _, addr := range a.listed {
 		mayBeTwin := addr.Interf == player.InterfaceLaser || addr.Interf == player.InterfaceSonar // listed, but never read
 		if name := a.config.Client.Group(addr); a.devices[key(addr)] == nil && !mayBeTwin {
-			facts.Devices[name] = append(facts.Devices[name], &player.Device{Addr: addr})
+			devices[name] = append(devices[name], &player.Device{Addr: addr})
 		}
 	}
-	for _, warning := range setup.Warnings(facts) {
+	settings := &config.Config{Robots: a.config.Robots}
+	for _, warning := range settings.MissingDevices(devices) {
 		if !a.warned[warning.Key] {
 			a.warned[warning.Key] = true
 			a.log.Warn(warning.Message, "key", warning.Key)

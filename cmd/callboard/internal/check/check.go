@@ -13,7 +13,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/scenario"
-	"callboard/internal/setup"
+	"callboard/cmd/callboard/internal/setup"
 	"callboard/player/problem"
 	"callboard/player/run"
 	"callboard/subscribe/condition"

@@ -12,7 +12,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/scenario"
-	"callboard/internal/setup"
+	"callboard/cmd/callboard/internal/setup"
 	"callboard/player"
 	"callboard/player/playercfg"
 	"callboard/player/regular"

@@ -1,4 +1,4 @@
-package setup
+package config
 
 import (
 	"fmt"
@@ -10,17 +10,17 @@ import (
 	"callboard/player/problem"
 )
 
-// missingDevices warns of the settings for devices that their robot lacks.
-func (f Facts) missingDevices() (warnings problem.List) {
-	for _, robot := range slices.Sorted(maps.Keys(f.Devices)) {
-		devices := f.Devices[robot]
-		settings := f.Config.Robot(robot)
+// MissingDevices warns of the settings for devices that their robot lacks, given all devices of some robots.
+func (c *Config) MissingDevices(byRobot map[string][]*player.Device) (warnings problem.List) {
+	for _, robot := range slices.Sorted(maps.Keys(byRobot)) {
+		devices := byRobot[robot]
+		settings := c.Robot(robot)
 		warn := func(name string, key ...string) {
 			if len(devices) == 0 || namesDevice(name, devices) {
 				return
 			}
-			text := fmt.Sprintf("robot %s has no device %s, so this setting has no effect; its devices are %s", robot, name, listNames(deviceNames(devices)))
-			warnings = append(warnings, f.Config.Warning(text, append([]string{"robot", robot}, key...)...))
+			text := fmt.Sprintf("robot %s has no device %s, so this setting has no effect; its devices are %s", robot, name, strings.Join(deviceNames(devices), ", "))
+			warnings = append(warnings, c.Warning(text, append([]string{"robot", robot}, key...)...))
 		}
 		for _, name := range slices.Sorted(maps.Keys(settings.Devices)) {
 			warn(name, "device", name)
@@ -59,5 +59,6 @@ func deviceNames(devices []*player.Device) (names []string) {
 			}
 		}
 	}
-	return names
+	slices.Sort(names)
+	return slices.Compact(names)
 }

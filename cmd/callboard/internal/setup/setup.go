@@ -34,7 +34,7 @@ type Condition struct {
 
 // Warnings returns the warnings about a set-up. For those about a world alone, see Floor.Warnings.
 func Warnings(f Facts) problem.List {
-	return slices.Concat(f.missingDevices(), f.strayZones(), f.expressionWarnings())
+	return slices.Concat(f.Config.MissingDevices(f.Devices), f.strayZones(), f.expressionWarnings())
 }
 
 // HasDeviceSettings reports whether Warnings has any use for Facts.Devices.
