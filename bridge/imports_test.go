@@ -115,6 +115,7 @@ var siblings = map[string]map[string]string{
 		"callboard/internal/viewer":     "callboard/internal/scenario",
 		"callboard/internal/worldmap":   "callboard/internal/scenario",
 		"callboard/internal/scenario":   "callboard/internal/setup callboard/internal/bundled",
+		"callboard/internal/setup":      "callboard/internal/phrase",
 		"callboard/internal/lockstep":   "callboard/internal/procgroup",
 		"callboard/relay":               "callboard/internal/taskbody",
 		"callboard/bench":               "callboard/bench/lan callboard/bench/network callboard/bench/twins callboard/internal/cores",

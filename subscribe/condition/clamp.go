@@ -2,19 +2,23 @@ package condition
 
 import (
 	"math"
+	"slices"
 
 	"github.com/expr-lang/expr/ast"
 )
 
 // ClampFalsifies reports whether a true condition can become false only because a value of the
 // schema, such as "position.vx", is clamped between low and high. It considers comparisons of that
-// value, or of its abs, with constants.
+// value, or of its abs, with constants. If the value is only used otherwise, as in a sum, it assumes
+// so, unless the condition has a temporal function.
 func (p *Program) ClampFalsifies(name string, low, high float64) bool {
+	isCompared := false
 	for i := range p.tests {
 		t := &p.tests[i]
 		if _, compares := p.outcomeFor(t, name, 0); !compares {
 			continue
 		}
+		isCompared = true
 		for _, edge := range []float64{t.lo, t.hi, math.Nextafter(t.lo, math.Inf(-1)), math.Nextafter(t.hi, math.Inf(1))} {
 			for _, before := range []float64{edge, -edge} {
 				if before < 0 && name == "position.speed" {
@@ -27,7 +31,8 @@ func (p *Program) ClampFalsifies(name string, low, high float64) bool {
 			}
 		}
 	}
-	return false
+	isRead := slices.ContainsFunc(p.Needs(), func(n Need) bool { return !n.prev && n.Kind.String()+"."+n.Field == name })
+	return isRead && !isCompared && p.Operators() == nil
 }
 
 // absOperand returns the key of x if a node is abs(x) for a value x of the schema, or else "".

@@ -212,10 +212,11 @@ function balanced(source) {
   return [...source].every((c) => (depth += Number(c === "(") - Number(c === ")")) >= 0);
 }
 
-/** Returns an empty line of a topic. A narrow range does not show its rate, so it keeps that of the line it replaces. @param {Trace | undefined} earlier */
-function newTopicSteps(earlier) {
+/** Returns an empty line of a topic. A narrow range does not show its rate, so it keeps that of the line it replaces. @param {Trace | undefined} earlier @param {boolean} isReduced */
+function newTopicSteps(earlier, isReduced) {
   const steps = new TopicSteps();
-  if (earlier) steps.silence = earlier.maxInterval();
+  steps.isReduced = isReduced;
+  if (earlier instanceof TopicSteps) steps.silence = earlier.maxInterval();
   return steps;
 }
 
@@ -227,9 +228,9 @@ function take(row, plots, { words, unit }) {
   row.lines = plots.flatMap(({ lines }, valueIndex) => lines.map(({ robot, before, points, reduced, commanded, missing }) => {
     const expression = row.values[valueIndex];
     const label = plots.length > 1 ? `${text.plot.quantity({ expression, unit: unit(expression) })}:` : "";
-    const isEvents = !reduced && readsEvents(expression, words.topics);
+    const isEvents = readsEvents(expression, words.topics);
     let trace = commanded ? new Steps() : new Trace();
-    if (isEvents) trace = newTopicSteps(row.lines.find((l) => l.robot === robot && l.valueIndex === valueIndex)?.trace);
+    if (isEvents) trace = newTopicSteps(row.lines.find((l) => l.robot === robot && l.valueIndex === valueIndex)?.trace, reduced);
     const shown = isEvents && before ? [before, ...points] : points;
     trace.samples = shown.map((/** @type {[number, number | null]} */ [time, value]) => ({ at: time * 1000, time, device: "", value: value ?? NaN }));
     return { robot, colour: 0, valueIndex, expression, label, trace, reduced, commanded, missing };

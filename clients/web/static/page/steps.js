@@ -3,6 +3,7 @@ import { Trace } from "./trace.js";
 /** @import { Sample } from "./trace.js" */
 
 const edge = 0.01; // ms that a step takes, because a plot's times must differ
+const denseSamples = 200; // a topic of events leaves fewer extremes
 
 /** A line whose every value lasts until the next, as a command does. */
 export class Steps extends Trace {
@@ -41,9 +42,12 @@ export class Steps extends Trace {
 export class TopicSteps extends Steps {
   /** The longest silence that is not a gap, in ms. */
   silence = Infinity;
+  /** The samples are only the extremes of many, so their intervals do not show the rate. */
+  isReduced = false;
 
   maxInterval() {
-    if (isSteady(this.samples)) this.silence = Trace.prototype.maxInterval.call(this);
+    const isDense = this.isReduced && this.samples.length >= denseSamples;
+    if (isDense || isSteady(this.samples)) this.silence = Trace.prototype.maxInterval.call(this);
     return this.silence;
   }
 }

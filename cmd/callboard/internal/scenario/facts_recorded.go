@@ -14,6 +14,9 @@ import (
 
 // RecordedFloor returns the floor of a recording's world. It is empty unless one world file describes all robots.
 func RecordedFloor(f *run.File) setup.Floor {
+	if f.Format() == run.Bag { // it has no world file, and finding its map is slow
+		return setup.Floor{}
+	}
 	recorded, err := f.World()
 	if err != nil || recorded == nil || !HasCommonWorld(recorded) {
 		return setup.Floor{}
@@ -32,6 +35,9 @@ func RecordedWarnings(ctx context.Context, facts setup.Facts, recordings []Recor
 	withoutRobots.Robots = nil
 	withoutRobots.Devices = nil
 	certain := setup.Warnings(withoutRobots)
+	if !facts.DependsOnRobots() {
+		return certain
+	}
 	readAll := func(f *run.File) (devices []*player.Device, err error) {
 		survey, err := f.Survey(ctx, nil)
 		if err != nil {

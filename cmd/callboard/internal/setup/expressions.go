@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player/problem"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -58,7 +59,7 @@ func (f Facts) unmatchedPatterns(compiler *condition.Compiler, expression string
 	for _, pattern := range program.RobotPatterns() {
 		matches := func(robot string) bool { return subscribe.MatchesAny([]string{pattern}, robot) }
 		if !slices.ContainsFunc(f.Robots, matches) {
-			texts = append(texts, fmt.Sprintf("the pattern %q matches no robot, unless a program publishes one; the robots are %s", problem.Short(pattern), listNames(f.Robots)))
+			texts = append(texts, fmt.Sprintf("the pattern %q matches no robot, unless a program publishes one; the robots are %s", problem.Short(pattern), phrase.List(slices.Clone(f.Robots))))
 		}
 	}
 	return texts

@@ -53,7 +53,7 @@ func (f Floor) hasPlan(extent box) bool {
 	if width < minPlanSide || height < minPlanSide {
 		return false
 	}
-	if f.HasPicture {
+	if f.HasPicture && slices.ContainsFunc(f.Obstacles, isAsLargeAsAPlan) { // a small picture may be a robot's body
 		return true
 	}
 	var walls []box
@@ -70,6 +70,11 @@ func (f Floor) hasPlan(extent box) bool {
 		}
 	}
 	return true
+}
+
+func isAsLargeAsAPlan(model []Outline) bool {
+	extent := Floor{Obstacles: [][]Outline{model}}.extent()
+	return min(extent.high[0]-extent.low[0], extent.high[1]-extent.low[1]) >= minPlanSide
 }
 
 // Warnings warns of the robots that start in a wall or outside the floor plan.

@@ -3,16 +3,14 @@
 package setup
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"callboard/bridge/config"
 	"callboard/player"
 	"callboard/player/problem"
 )
 
-// maxListed bounds the names in one warning, and the warnings about start poses.
+// maxListed bounds the warnings about start poses.
 const maxListed = 10
 
 // Facts is what a command knows of a set-up. A fact that is left out causes no warning.
@@ -37,6 +35,14 @@ func Warnings(f Facts) problem.List {
 	return slices.Concat(f.Config.MissingDevices(f.Devices), f.strayZones(), f.expressionWarnings())
 }
 
+// DependsOnRobots reports whether the robots and their devices can change the warnings.
+func (f Facts) DependsOnRobots() bool {
+	f.Robots = nil
+	withoutRobots := f.expressionWarnings()
+	f.Robots = []string{""} // only a pattern that matches every name matches this
+	return HasDeviceSettings(f.Config) || len(f.expressionWarnings()) > len(withoutRobots)
+}
+
 // HasDeviceSettings reports whether Warnings has any use for Facts.Devices.
 func HasDeviceSettings(c *config.Config) bool {
 	for _, settings := range c.Scenario().Robots {
@@ -54,13 +60,4 @@ func KnowsAllRobots(c *config.Config) bool { return !c.FindsRobots() && IsStanda
 // IsStandalone reports whether a broker has no other brokers, whose robots and worlds it would share.
 func IsStandalone(c *config.Config) bool {
 	return c.Fleet == nil && c.Adhoc == nil && len(c.Neighbours) == 0 && c.Broker.Links == ""
-}
-
-// listNames joins the first names in order, without duplicates.
-func listNames(names []string) string {
-	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	if len(names) <= maxListed {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), len(names)-maxListed)
 }

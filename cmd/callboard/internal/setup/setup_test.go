@@ -43,7 +43,9 @@ func TestOscillation(t *testing.T) {
 		{"abs(position.vx) > 1", "backward = 0.5", "position.vx"},
 		{"position.speed != 0 && laser.min < 1", "forward = 0", "position.speed"},
 		{"position.speed > 0.5 && nearest.distance < 1", "speed = 0.2", "position.speed"},
+		{"laser.min < 0.3 + position.speed", "speed = 0", "position.speed"},
 
+		{"max_over(position.speed, 5) < 0.01", "speed = 0", ""},
 		{"position.speed > 0.1", "speed = 0.3", ""},
 		{"position.speed < 0.5 && laser.min < 1", "speed = 0.3", ""},
 		{"position.speed == 0", "speed = 0", ""},
