@@ -134,7 +134,9 @@ func (q *querier) tell(r *search.Result) {
 			fmt.Fprintf(q.p.stderr, "%s: warning: %s\n", s.File.Name(), check.ObjectsOnly(topic))
 		}
 	}
-	q.unmatchedRobots(r)
+	if unmatched := q.unmatchedRobots(r); unmatched > 0 && unmatched == len(q.robots) { // the warnings have the cause
+		return
+	}
 	if tested == 0 {
 		note("the condition was never evaluated; it needs %s of %s; %s", strings.Join(q.reads(), ", "), q.robotsAsked(), q.there())
 	} else if patterns := q.devices; r.Notifications == 0 && !q.anyDevice(patterns) {
@@ -260,13 +262,19 @@ func (f *faults) end(p *program) {
 }
 
 // unmatchedRobots warns of each --robot pattern that matches no robot.
-func (q *querier) unmatchedRobots(r *search.Result) {
+func (q *querier) unmatchedRobots(r *search.Result) (count int) {
 	for _, pattern := range q.robots {
 		if !slices.ContainsFunc(r.Robots, func(t query.Tally) bool {
 			matches, _ := path.Match(pattern, t.Robot) // the flag was validated
 			return matches
 		}) {
-			fmt.Fprintf(q.p.stderr, "callboard query: warning: --robot %s matches no robot; %s\n", pattern, q.there())
+			count++
+			remedy := q.there()
+			if strings.Contains(pattern, ",") {
+				remedy = "for several robots, repeat --robot"
+			}
+			fmt.Fprintf(q.p.stderr, "callboard query: warning: --robot %s matches no robot; %s\n", pattern, remedy)
 		}
 	}
+	return count
 }

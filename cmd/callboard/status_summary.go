@@ -139,7 +139,6 @@ func holdProblems(r node.Robot) (problems []string) {
 	return problems
 }
 
-// ruleProblems leaves out a limit that works as intended.
 func ruleProblems(r node.Robot) (problems []string) {
 	if d := r.Driver; d != nil && d.PausedBy != nil {
 		problems = append(problems, "its goal is paused by rule "+strings.Join(*d.PausedBy, ", "))
@@ -150,6 +149,9 @@ func ruleProblems(r node.Robot) (problems []string) {
 		}
 		if s.State == robots.RuleBlind && r.State != protocol.RobotAway {
 			problems = append(problems, "rule "+s.Name+" is blind: "+s.Cause)
+		}
+		if s.State == robots.RuleActive && s.Limiting {
+			problems = append(problems, "limited by rule "+s.Name)
 		}
 		if s.State == robots.RuleActive && s.Expect == "never" {
 			problems = append(problems, "rule "+s.Name+" is violated")

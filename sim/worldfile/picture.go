@@ -59,7 +59,7 @@ func (in *interpreter) bitmap(m *Model, e *Entity) []shape {
 	case pic.info.Solid == 0:
 		in.Warnf(p.Pos, "bitmap %q has no solid pixel (first channel 127 or less); %s has no body", problem.Short(name), m.Name)
 		if m.Obstacle {
-			in.world.MissingObstacles.Errorf(p.Pos, "bitmap %q of %s has no solid pixel; draw walls in black", name, m.Name)
+			in.world.MissingObstacles.Errorf(p.Pos, "bitmap %q of %s has no solid pixel; draw walls in black, or remove the model for an open floor", name, m.Name)
 		}
 	}
 	for _, s := range pic.shapes {
