@@ -18,7 +18,7 @@ func (b *broker) serveWhy(w http.ResponseWriter, r *http.Request) {
 		scripted(w, r)
 		return
 	}
-	fmt.Fprint(w, `{"summary": "<b>It</b> stands.", "reasons": [{}, {"remedy": "Drive it."}], "terms": [{"text": "x < 1", "value": null, "detail": "no x"}]}`)
+	fmt.Fprint(w, `{"summary": "<b>It</b> stands.", "reasons": [{"message": "stands"}, {"message": "it is held", "remedy": "Release it."}], "terms": [{"text": "x < 1", "value": null, "detail": "no x"}]}`)
 }
 
 // testWhy diagnoses a limited robot and a draft at a real broker.
@@ -69,7 +69,7 @@ func testWhyFails(t *testing.T, chromium context.Context) {
 	p.click("#tab-robot")
 	p.until(`callboard.robots.length === 3 && asked === 0`)
 	p.choose("r0")
-	p.says("#robot-why", "<b>It</b> stands.Drive it.")
+	p.says("#robot-why", "<b>It</b> stands.Also, it is held.")
 
 	const hide = `(() => { const before = asked; Object.defineProperty(document, "hidden", {value: %v, configurable: true});
 		document.dispatchEvent(new Event("visibilitychange")); return asked - before + document.querySelector("#robot-why").textContent; })()`

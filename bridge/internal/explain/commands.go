@@ -47,7 +47,7 @@ func (f *Facts) endingReason() why.Reason {
 	}
 	if account.Ended.WasPaused {
 		message := fmt.Sprintf("%s was paused by %s %s, and ended before it could resume", what, nameRules(account.Ended.Rules), ago)
-		return why.Reason{Code: why.EarlierLimit, Message: message, Remedy: sendAgain}
+		return why.Reason{Code: why.EarlierLimit, Message: message, Remedy: "Send the command again once no limit forbids it."}
 	}
 	var cause string
 	switch account.Ended.Reason {

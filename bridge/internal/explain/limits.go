@@ -68,7 +68,7 @@ func (f *Facts) pauseReasons() []why.Reason {
 	pause := why.Reason{
 		Code:    why.PausedGoal,
 		Message: fmt.Sprintf("its goal is paused by %s", nameRules(account.PausedBy)),
-		Remedy:  fmt.Sprintf("It resumes by itself if the limit ends within %.0f s.", motion.LongestPause.Seconds()),
+		Remedy:  fmt.Sprintf("It resumes by itself if the limit ends within %.0f s of the start of the pause.", motion.LongestPause.Seconds()),
 	}
 	return append([]why.Reason{pause}, f.limitReasons(account.Limits)...)
 }

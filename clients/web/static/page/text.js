@@ -21,6 +21,7 @@ export const text = {
     ].filter(Boolean).join(" · "),
   },
   why: {
+    also: (message) => `Also, ${message}.`,
     oldBroker: "No explanation: this broker is too old. Upgrade it.",
     refused: (message) => `The broker refused to explain: ${message}`,
     noAnswer: "No explanation: the broker that served the web UI did not answer.",

@@ -3,7 +3,7 @@ import { text } from "./text.js";
 
 /** @typedef {{robot: string, condition?: string}} Question */
 /** @typedef {{text: string, value: boolean | null, detail: string}} Term */
-/** @typedef {{summary: string, reasons: {remedy?: string}[] | null, terms: Term[] | null}} Answer */
+/** @typedef {{summary: string, reasons: {message?: string, remedy?: string}[] | null, terms: Term[] | null}} Answer */
 /** @typedef {{question: Question, answer?: Answer, problem?: string}} Result it has an answer or a problem */
 
 const period = 1000; // ms from an answer to the next request
