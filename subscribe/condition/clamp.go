@@ -10,7 +10,7 @@ import (
 // ClampFalsifies reports whether a true condition can become false only because a value of the
 // schema, such as "position.vx", is clamped between low and high. It considers comparisons of that
 // value, or of its abs, with constants. If the value is only used otherwise, as in a sum, it assumes
-// so, unless the condition has a temporal function.
+// so for a stop, unless the condition has a temporal function.
 func (p *Program) ClampFalsifies(name string, low, high float64) bool {
 	isCompared := false
 	for i := range p.tests {
@@ -32,7 +32,7 @@ func (p *Program) ClampFalsifies(name string, low, high float64) bool {
 		}
 	}
 	isRead := slices.ContainsFunc(p.Needs(), func(n Need) bool { return !n.prev && n.Kind.String()+"."+n.Field == name })
-	return isRead && !isCompared && p.Operators() == nil
+	return high == 0 && isRead && !isCompared && p.Operators() == nil
 }
 
 // absOperand returns the key of x if a node is abs(x) for a value x of the schema, or else "".

@@ -110,9 +110,6 @@ func newExperiment(c Config, team int) (*Experiment, error) {
 	}
 	floor := scenario.FloorOf(world)
 	floor.Starts = floor.Starts[:len(floor.Starts)-copies] // each trial places the copies
-	if c.Scatter {
-		floor.Starts = nil
-	}
 	e.warnings = append(e.warnings, setupWarnings(&c, floor, allRobots)...)
 	if len(c.Robots) > 0 && len(c.Scenario.Config.Rules) > 0 {
 		e.warnings = append(e.warnings, "--robot does not apply to the rules of --config; set robots in each rule")

@@ -45,6 +45,8 @@ func TestOscillation(t *testing.T) {
 		{"position.speed > 0.5 && nearest.distance < 1", "speed = 0.2", "position.speed"},
 		{"laser.min < 0.3 + position.speed", "speed = 0", "position.speed"},
 
+		{"position.speed * 3.6 > 1", "speed = 0.5", ""},
+		{"laser.front < 2 * position.vx", "backward = 0", ""},
 		{"max_over(position.speed, 5) < 0.01", "speed = 0", ""},
 		{"position.speed > 0.1", "speed = 0.3", ""},
 		{"position.speed < 0.5 && laser.min < 1", "speed = 0.3", ""},
