@@ -27,6 +27,7 @@ const queryID = "query"
 
 func (p *program) query() command {
 	minInterval, hold, from, to, coverage := seconds(), seconds(), point(), point(), fraction()
+	warmUp := seconds()
 	return command{
 		name: "query", summary: "search recordings with a condition", args: "FILE… CONDITION",
 		about: `Evaluates a condition over recordings (Player, CARMEN, ROS bag or MCAP) and prints
@@ -35,8 +36,9 @@ are in recording order, regardless of the number of CPUs. Problems in a file are
 reported on stderr, and the search continues.
 
 Multiple files are merged by timestamp. If two cover the same time of one robot, each
-is searched by itself, and results name the file. NAME=FILE renames the robot in a file,
-or adds the prefix NAME- if the file has several robots. Data before --from is still read.
+is searched by itself, and results name the file; --per-file does that for any files.
+NAME=FILE renames the robot in a file, or adds the prefix NAME- if the file has several
+robots. Data before --from is still read.
 
 Without --select, --csv prints the latest values of each interface in the condition.
 --summary reports how often and how long the condition was true. --episodes lists each
@@ -60,6 +62,7 @@ Run callboard help conditions for the condition language.`,
 			"callboard query run.log 'laser.min < 0.5' --select laser.min --episodes",
 			"callboard query run.log --never 'position.speed > 2'",
 			"callboard query run.log --measure speed=position.speed --per-robot",
+			"callboard query trial-*.bag --measure speed=position.speed --per-file --warm-up 5",
 			"callboard query run.mcap --config rules.toml --clips",
 		},
 		flags: slices.Concat([]cli.Flag{
@@ -69,6 +72,8 @@ Run callboard help conditions for the condition language.`,
 			minCoverageFlag(coverage),
 			repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
 			&cli.BoolFlag{Name: "per-robot", Usage: "print each robot's distance, collisions, measures and --eventually times"},
+			warmUpFlag(warmUp),
+			&cli.BoolFlag{Name: "per-file", Usage: "treat each recording as a run of its own, instead of merging them"},
 			&cli.BoolFlag{Name: "allow-damaged", Usage: "let rules pass on a recording that lacks over 1 %, or an unknown amount"},
 		}, optionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "accepted for compatibility with watch (all or latest); has no effect"},
@@ -116,6 +121,14 @@ Run callboard help conditions for the condition language.`,
 				if err := q.askMeasures(c); err != nil {
 					return err
 				}
+			}
+			if warmUp.set && !c.IsSet("measure") {
+				return errWarmUpWithoutMeasure()
+			}
+			q.warmUp = warmUp.v
+			q.perFile = c.Bool("per-file")
+			if q.perFile && q.plot != "" {
+				return usagef("--per-file cannot be combined with --plot, which draws one run")
 			}
 			q.allowDamaged = c.Bool("allow-damaged")
 			if q.allowDamaged && !judges {
@@ -175,6 +188,8 @@ type querier struct {
 
 	allowDamaged bool
 	noTotal      bool
+	perFile      bool
+	warmUp       time.Duration
 	measures     *queryMeasures // nil without --measure and --per-robot
 
 	// These belong to the run that is being searched.
@@ -252,11 +267,15 @@ func (q *querier) run(ctx context.Context, files []string) error {
 	if err != nil {
 		return err
 	}
-	q.several, q.apart = len(q.files) > 1, len(all) > 1
+	q.several = len(q.files) > 1 || q.perFile
+	q.apart = len(all) > 1 || q.perFile
 	if q.apart && q.plot != "" {
 		return usagef("--plot draws one run, and these files cover the same time of a robot; rename the robots with NAME=FILE")
-	} else if q.apart {
+	} else if q.apart && !q.perFile {
 		fmt.Fprintf(q.p.stderr, "callboard query: the files cover the same time of a robot, so they are searched as %d separate runs\n", len(all))
+	}
+	if pooled := len(all[0].Recordings()); pooled > 1 && q.measures != nil {
+		q.p.say(q.p.stderr, "callboard query: the %d recordings are pooled as one run; add --per-file to measure each by itself", pooled)
 	}
 	for q.number, q.current = range all {
 		if err := q.search(ctx); err != nil && q.apart {
@@ -337,6 +356,9 @@ func (q *querier) search(ctx context.Context) error {
 	if err := q.worlds.check(q.from, result.Last); err != nil {
 		return err
 	}
+	if err := q.checkWarmUp(result.Last); err != nil {
+		return err
+	}
 	if damaged && q.judges {
 		endProgress := q.p.progress("measuring", true, func(time.Duration) string { return "the damage" })
 		err := result.ApplyDamage(q.current.Sources, q.allowDamaged, q.minCoverage)
@@ -382,6 +404,7 @@ func (q *querier) compile(ctx context.Context) (err error) {
 	}
 	if q.measures != nil {
 		c.Measures = q.measures.compiled(q.robots)
+		c.MeasureFrom = q.measureFrom(ctx)
 	}
 	kind := printNothing
 	switch {

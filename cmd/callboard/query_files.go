@@ -33,8 +33,10 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 		q.files = append(q.files, scenario.Recording{File: f})
 		names, byName[name] = append(names, name), append(byName[name], f)
 	}
-	for _, files := range byName {
-		run.Join(files...)
+	if !q.perFile { // separate trials must not share their mounts
+		for _, files := range byName {
+			run.Join(files...)
+		}
 	}
 	var sources []search.Source
 	for i, name := range names {
@@ -56,7 +58,11 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 	}
 	var scanned atomic.Int64
 	defer q.p.progress("scanning", true, func(time.Duration) string { return fmt.Sprintf("%d of %d files", scanned.Load(), len(sources)) })()
-	return runs.Split(ctx, sources, func() { scanned.Add(1) })
+	all, err := runs.Split(ctx, sources, func() { scanned.Add(1) })
+	if q.perFile && len(all) == 1 {
+		return all[0].Recordings(), nil
+	}
+	return all, err
 }
 
 // hasFile reports whether a path is one of the open files.

@@ -211,6 +211,7 @@ func (q *querier) printMeasured() error {
 			cells = append(cells, row.Cells(m.asked, m.rules)...)
 		} else {
 			cells = append(cells, row.Cells(m.asked, nil)[1:]...) // without the robot
+			cells = append(cells, experiment.ArrivalCells(experiment.Goals(m.rules), row.rules)...)
 		}
 		if err := out.add(row.record(m.perRobot), cells); err != nil {
 			return err

@@ -101,18 +101,22 @@ func readWorldSpans(ctx context.Context, file *run.File, whole bool) (map[string
 	return spans, ctx.Err()
 }
 
+// searchedSpans returns the span of each world, after a search whose highest time was last.
+func (w *worldTimes) searchedSpans(last float64) map[string]worldSpan {
+	if len(w.spans) < 2 {
+		return map[string]worldSpan{"": {w.first, last}}
+	}
+	return w.spans
+}
+
 // check follows a search whose highest time was last. It fails if a file could not
 // be read, or if from is past the end of every world.
 func (w *worldTimes) check(from replay.Point, last float64) error {
 	if w.err != nil || !from.Set {
 		return w.err
 	}
-	spans := w.spans
-	if len(spans) < 2 {
-		spans = map[string]worldSpan{"": {w.first, last}}
-	}
 	length := 0.0
-	for _, span := range spans {
+	for _, span := range w.searchedSpans(last) {
 		if !(*momentOf(from, span.first) > span.last) {
 			return nil
 		}

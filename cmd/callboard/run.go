@@ -22,6 +22,7 @@ import (
 func (p *program) runCommand() command {
 	duration, timeout, jobs, port := seconds(), seconds(), count(), count()
 	coverage := fraction()
+	warmUp := seconds()
 	seeds := &flagValue[[]uint64]{parse: experiment.ParseSeeds}
 	teams := &flagValue[[]int]{parse: experiment.ParseTeams}
 	return command{
@@ -50,6 +51,8 @@ or sends NaN (invalid). Collisions are counted by the simulator, whatever the se
 
 --team and --vary make a sweep: every combination of their values runs on every seed.
 --summary then prints means and 95 % confidence intervals for each combination.
+The time to an --eventually is that of a run's last robot. Its mean is over the runs that
+arrived; the others are counted apart.
 
 Exits with status 0 only if all runs pass. Each failure is printed with the command
 that repeats it.`,
@@ -82,6 +85,7 @@ that repeats it.`,
 			repeated("eventually", "fail unless `CONDITION` has held for each robot (repeatable)"),
 			minCoverageFlag(coverage),
 			repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
+			warmUpFlag(warmUp),
 			repeated("robot", "limit rules and measures to robots that match `PATTERN` (repeatable)"),
 			repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
 			&cli.StringFlag{Name: "record", Usage: "keep a recording of every run in `DIR`"},
@@ -89,6 +93,7 @@ that repeats it.`,
 			&cli.BoolFlag{Name: "summary", Usage: "print one row for each combination, with confidence intervals"},
 			&cli.BoolFlag{Name: "per-robot", Usage: "print one row for each run and robot"},
 			&cli.StringFlag{Name: "plot", Usage: "draw the summary in `FILE.png` or FILE.svg"},
+			&cli.StringFlag{Name: "plot-x", Usage: "put `NAME`, team or a variable of --vary, on the plot's x axis\n(default the first with several values)"},
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per row"},
 			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
 			&cli.StringFlag{Name: "junit", Usage: "also write a JUnit XML report to `FILE`"},
@@ -118,6 +123,10 @@ that repeats it.`,
 			if plan.Measures, err = measureFlags(c); err != nil {
 				return err
 			}
+			if warmUp.set && len(plan.Measures) == 0 {
+				return errWarmUpWithoutMeasure()
+			}
+			plan.WarmUp = warmUp.v
 			if err := sweepFlags(c, teams.v, &plan); err != nil {
 				return err
 			}
@@ -136,6 +145,9 @@ that repeats it.`,
 			}
 			if plan.Duration = lasting(duration, plan.Scenario.World); plan.Duration <= 0 {
 				plan.Duration = time.Minute
+			}
+			if plan.WarmUp >= plan.Duration {
+				return usagef("--warm-up %g s leaves nothing to measure; expected less than the run's %g s, or a longer --duration", plan.WarmUp.Seconds(), plan.Duration.Seconds())
 			}
 			return p.runExperiment(ctx, c, plan)
 		},

@@ -47,6 +47,9 @@ func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experim
 			r.Repeat += shellFlag(name, text)
 		}
 	}
+	if plan.WarmUp > 0 {
+		r.Repeat += shellFlag("warm-up", plan.WarmUp.String())
+	}
 	if plan.MinCoverage > 0 {
 		r.Repeat += shellFlag("min-coverage", fmt.Sprint(plan.MinCoverage))
 	}

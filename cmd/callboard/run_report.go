@@ -21,6 +21,7 @@ type runReport struct {
 	flags *cli.Context
 	plan  *experiment.Config
 	rules []query.Rule // those of --config, then those of flags
+	goals []string     // the names of the Eventually rules
 	rows  *resultRows
 
 	tally     *experiment.Tally // of the current combination; nil unless summaries are wanted
@@ -36,7 +37,7 @@ type runReport struct {
 	clips        table
 }
 
-// ruleTotal sums up a rule of --config over the runs that reached their end.
+// ruleTotal sums up a rule over the runs that reached their end.
 type ruleTotal struct {
 	runs, passed int
 	lowest       query.Coverage
@@ -47,6 +48,7 @@ func (p *program) newRunReport(c *cli.Context, plan *experiment.Config) (*runRep
 	rules, err := plan.Scenario.Rules(plan.Rules)
 	return &runReport{
 		p: p, flags: c, plan: plan, rules: rules,
+		goals: experiment.Goals(rules),
 		rows:  p.newResultRows(c.Bool("json"), c.Bool("csv")),
 		noted: map[experiment.Outcome]bool{},
 		clips: table{headings: []string{"SEED", "TIME", "CLIP", "NOTE"}, right: numbers(1)},
@@ -99,7 +101,7 @@ func (o *runReport) count(r *experiment.Result) {
 }
 
 func (o *runReport) countRules(r *experiment.Result) {
-	for i, rule := range r.Rules[:min(len(r.Rules), len(o.plan.Scenario.Config.Rules))] {
+	for i, rule := range r.Rules {
 		if i == len(o.ruleTotals) {
 			o.ruleTotals = append(o.ruleTotals, ruleTotal{lowest: query.Coverage{Share: 1}})
 		}
@@ -158,6 +160,7 @@ func (o *runReport) tableCells(r *experiment.Result) []experiment.Cell {
 			heading("driven", formatted(fmt.Sprintf("%.1f m", r.Distance))),
 			heading("collisions", r.Collisions),
 		},
+		experiment.ArrivalCells(o.goals, r.Rules),
 	)
 }
 
@@ -169,7 +172,7 @@ func (o *runReport) blankCells() []experiment.Cell {
 	}
 	switch {
 	case o.flags.Bool("summary"):
-		return (&experiment.Summary{Combination: r.Combination}).Cells(o.plan.Measures)
+		return (&experiment.Summary{Combination: r.Combination}).Cells(o.plan.Measures, o.goals)
 	case o.plan.PerRobot:
 		return o.robotCells(&r, &experiment.RobotResult{})
 	}
@@ -183,7 +186,7 @@ func (o *runReport) end() error {
 	if o.rows.isTable() {
 		notes = o.p.stdout
 		if len(o.summaries) > 0 && o.flags.Bool("summary") {
-			o.p.say(notes, "\nBrackets hold 95 %% confidence intervals.")
+			o.printSummaryLegend()
 		}
 		o.printRuleTotals()
 	}
@@ -217,9 +220,9 @@ func (o *runReport) printNotes(to io.Writer) {
 	}
 }
 
-// printRuleTotals prints a line for each rule of --config.
+// printRuleTotals prints a line for each rule, if --config has any.
 func (o *runReport) printRuleTotals() {
-	if len(o.ruleTotals) == 0 {
+	if len(o.ruleTotals) == 0 || len(o.plan.Scenario.Config.Rules) == 0 {
 		return
 	}
 	t := &table{headings: []string{"RULE", "PASSED", "COVERAGE", "LIMIT ACTED"}, right: numbers(1, 2)}
@@ -232,4 +235,8 @@ func (o *runReport) printRuleTotals() {
 	}
 	fmt.Fprintln(o.p.stdout)
 	t.print(o.p.stdout, style{o.p.colours(o.p.stdout)}, 0)
+	o.p.say(o.p.stdout, "\nPASSED counts the runs in which that one rule passed, of those that reached their end.")
+	if slices.ContainsFunc(o.rules, func(rule query.Rule) bool { return rule.Expect == "" }) {
+		o.p.say(o.p.stdout, "A rule without expect cannot be broken.")
+	}
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"callboard/cmd/callboard/internal/chart"
 	"callboard/cmd/callboard/internal/experiment"
@@ -26,20 +27,26 @@ func sweepFlags(c *cli.Context, teams []int, plan *experiment.Config) error {
 		return usagef("--summary and --per-robot cannot be combined")
 	case quick && c.Bool("summary"):
 		return fmt.Errorf("--summary is %w", errLeftOut)
+	case c.IsSet("plot-x") && !c.IsSet("plot"):
+		return usagef("--plot-x needs --plot FILE")
 	case !c.IsSet("plot"):
 		return nil
 	case quick:
 		return fmt.Errorf("--plot is %w", errLeftOut)
 	}
 	axes := plan.Axes()
+	along := plottedAxis(c, axes)
+	if along < 0 {
+		return unknownAxisError(c.String("plot-x"), axes)
+	}
 	series := 1.0 // an integer could overflow
 	for i, axis := range axes {
-		if i != plottedAxis(axes) {
+		if i != along {
 			series *= float64(len(axis.Values))
 		}
 	}
 	if series > chart.MaxSeries {
-		return usagef("--plot would draw %.0f lines against %s; expected at most %d, or --summary --csv and a plot of your own", series, axes[plottedAxis(axes)].Name, chart.MaxSeries)
+		return usagef("--plot would draw %.0f lines against %s; expected at most %d, or --summary --csv and a plot of your own", series, axes[along].Name, chart.MaxSeries)
 	}
 	return checkPlotFile(c.String("plot"))
 }
@@ -53,7 +60,7 @@ func (o *runReport) summarise(r *experiment.Result) error {
 		if err := o.endCombination(); err != nil {
 			return err
 		}
-		o.tally = experiment.NewTally(r, o.plan.Measures)
+		o.tally = experiment.NewTally(r, o.plan.Measures, o.goals)
 	}
 	o.tally.Add(r)
 	return nil
@@ -70,12 +77,12 @@ func (o *runReport) endCombination() error {
 	case !o.flags.Bool("summary"):
 		return nil
 	case o.rows.isTable():
-		return o.rows.add(s, summaryTableCells(&s, o.plan.Measures))
+		return o.rows.add(s, summaryTableCells(&s, o.plan.Measures, o.goals))
 	}
-	return o.rows.add(s, s.Cells(o.plan.Measures))
+	return o.rows.add(s, s.Cells(o.plan.Measures, o.goals))
 }
 
-func summaryTableCells(s *experiment.Summary, measures []experiment.Measure) []experiment.Cell {
+func summaryTableCells(s *experiment.Summary, measures []experiment.Measure, goals []string) []experiment.Cell {
 	cells := append(s.Combination.Cells(),
 		heading("runs", s.Runs),
 		heading("passed", s.Passed),
@@ -92,14 +99,30 @@ func summaryTableCells(s *experiment.Summary, measures []experiment.Measure) []e
 			experiment.Cell{Name: m.Name + experiment.SkippedSuffix, Value: e.Skipped},
 		)
 	}
+	for _, goal := range goals {
+		e := s.Eventually[goal]
+		cells = append(cells,
+			experiment.Cell{Name: goal + ".time", Value: estimateText(e.Estimate, 2)},
+			heading("arrived", e.Runs),
+			heading("never", e.Never),
+		)
+	}
 	return cells
 }
 
-func passRate(s *experiment.Summary) experiment.Estimate {
-	if s.Runs == 0 {
-		return experiment.Estimate{}
+// printSummaryLegend explains the table of --summary.
+func (o *runReport) printSummaryLegend() {
+	o.p.say(o.p.stdout, "\nBrackets hold 95 %% confidence intervals.")
+	if len(o.goals) > 0 {
+		o.p.say(o.p.stdout, "A .time is when the last robot met that rule, in s: the mean of the ARRIVED runs, without the NEVER runs.")
 	}
-	return experiment.Estimate{Mean: new(float64(s.Passed) / float64(s.Runs)), Interval: s.PassInterval}
+	if o.plan.WarmUp > 0 {
+		o.p.say(o.p.stdout, "Measures leave out the first %g s. The other columns cover the whole run.", o.plan.WarmUp.Seconds())
+	}
+}
+
+func passRate(s *experiment.Summary) experiment.Estimate {
+	return experiment.EstimateShare(s.Passed, s.Runs)
 }
 
 func estimateText(e experiment.Estimate, decimals int) formatted {
@@ -112,9 +135,24 @@ func estimateText(e experiment.Estimate, decimals int) formatted {
 	return formatted(fmt.Sprintf("%.*f [%.*f, %.*f]", decimals, *e.Mean, decimals, e.Interval[0], decimals, e.Interval[1]))
 }
 
-// plottedAxis returns the index of the parameter along x: the first that has several values.
-func plottedAxis(axes []experiment.Variable) int {
+// plottedAxis returns the index of the parameter along x: that of --plot-x, or else the first that has
+// several values. It returns -1 if --plot-x names no parameter.
+func plottedAxis(c *cli.Context, axes []experiment.Variable) int {
+	if c.IsSet("plot-x") {
+		return slices.IndexFunc(axes, func(axis experiment.Variable) bool { return axis.Name == c.String("plot-x") })
+	}
 	return max(0, slices.IndexFunc(axes, func(axis experiment.Variable) bool { return len(axis.Values) > 1 }))
+}
+
+func unknownAxisError(name string, axes []experiment.Variable) error {
+	if len(axes) == 0 {
+		return usagef("--plot-x needs a sweep; add --team or --vary")
+	}
+	var names []string
+	for _, axis := range axes {
+		names = append(names, axis.Name)
+	}
+	return usagef("--plot-x %q is not a parameter of this sweep; expected %s", name, strings.Join(names, " or "))
 }
 
 // sweepChart returns the chart of the summaries.
@@ -124,8 +162,11 @@ func (o *runReport) sweepChart() *chart.Sweep {
 		Axis:  "world",
 		Ticks: []string{o.plan.Scenario.Name},
 	}
+	if o.plan.WarmUp > 0 {
+		c.Title += fmt.Sprintf("; measures from %g s", o.plan.WarmUp.Seconds())
+	}
 	axes := o.plan.Axes()
-	along := plottedAxis(axes)
+	along := plottedAxis(o.flags, axes)
 	if len(axes) > 0 {
 		c.Axis = axes[along].Name
 		c.Ticks = axes[along].Values
@@ -160,5 +201,16 @@ func (o *runReport) sweepChart() *chart.Sweep {
 	for _, m := range o.plan.Measures {
 		addPanel(chart.SweepPanel{Name: m.Name}, func(s *experiment.Summary) experiment.Estimate { return s.Measures[m.Name].Estimate })
 	}
+	for _, goal := range o.goals {
+		timeOf := func(s *experiment.Summary) experiment.Estimate { return s.Eventually[goal].Estimate }
+		neverOf := func(s *experiment.Summary) experiment.Estimate { return neverArrived(s.Eventually[goal]) }
+		addPanel(chart.SweepPanel{Name: "time (s) of runs that arrived: " + goal}, timeOf)
+		addPanel(chart.SweepPanel{Name: "share that never arrived: " + goal, Share: true}, neverOf)
+	}
 	return c
+}
+
+// neverArrived returns the share of the runs that never met a goal.
+func neverArrived(e experiment.ArrivalEstimate) experiment.Estimate {
+	return experiment.EstimateShare(e.Never, e.Runs+e.Never)
 }

@@ -52,6 +52,10 @@ type Config struct {
 	// WorldStart returns the time of a world's first reading, in s. Relative bounds
 	// require it. It may be called from several goroutines.
 	WorldStart func(world string) float64
+	// MeasureFrom returns the reading time, in s, at which Measures start to sample in a world. Earlier
+	// readings still count for their history and for Rules. It may be called from several goroutines.
+	// Default: they sample from the start.
+	MeasureFrom func(world string) float64
 	// Bare leaves readings out of notifications: nobody wants them.
 	Bare bool
 	// Also are kinds of readings that Sink.Observe is to be told, beside those

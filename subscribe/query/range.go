@@ -37,6 +37,9 @@ func (r *Robot) setRange(world string) {
 	}
 	r.hasRange = true
 	r.searched.from, r.searched.to = r.query.Range(world)
+	if measureFrom := r.query.config.MeasureFrom; measureFrom != nil {
+		r.judged.MeasureFrom(measureFrom(world))
+	}
 	relative := newTimeRange(0, r.query.config.RelativeFrom, r.query.config.RelativeTo)
 	if !math.IsInf(relative.to, 1) {
 		r.judged.SetCutoff(r.searched.to, relative.to-max(0, relative.from))

@@ -120,6 +120,7 @@ type meter struct {
 	min, sum, max, last float64
 	count               int64 // of finite values
 	samples             int64
+	isWarm              bool // the warm-up has ended, even if the clock is reset later
 	failure             string
 	machine             condition.Machine
 	text                []byte
@@ -145,6 +146,9 @@ func samples(p *condition.Program, a *view.Arrival) bool {
 	return p.Named().Has(a.Kind.Set()) || p.Named() == 0 && a.IsBase()
 }
 
+// MeasureFrom makes measures take no samples before a reading time in s.
+func (r *Robot) MeasureFrom(time float64) { r.measureFrom = round(time) }
+
 // measure samples a reading or tick that the monitor has observed.
 func (r *Robot) measure(a *view.Arrival) {
 	for i := range r.criteria.measures {
@@ -156,6 +160,10 @@ func (r *Robot) measure(a *view.Arrival) {
 		if subscribe.FacesElsewhere(m.program, a, &r.env.State) {
 			continue
 		}
+		if !r.meters[i].isWarm && round(a.Time) < r.measureFrom {
+			continue
+		}
+		r.meters[i].isWarm = true
 		r.env.History = nil
 		isBlind := false
 		if m.probe != nil {

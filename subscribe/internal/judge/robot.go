@@ -22,6 +22,8 @@ type Robot struct {
 	scanners *view.Scanners // for env; nil until the robot has several
 	presence presence
 
+	measureFrom float64 // s, the end of the warm-up
+
 	unwatched  instant // the time of a robot that has no session
 	lastExpiry float64 // s from its end until its slowest device would have been silent
 }
@@ -44,6 +46,8 @@ func (c *Criteria) NewWatchedRobot(name string, changed func(rule int, s State, 
 		findings:  make([]finding, len(c.rules)),
 		meters:    make([]meter, len(c.measures)),
 		unwatched: instant{shown: math.NaN()},
+
+		measureFrom: math.Inf(-1),
 	}
 }
 

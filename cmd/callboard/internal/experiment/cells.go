@@ -112,7 +112,8 @@ func (r *Result) Cells(c *Config) []Cell {
 		cells = append(cells, r.limitCells(i, &c.Scenario.Config.Rules[i])...)
 	}
 	cells = append(cells, Cell{"collisions", r.Collisions}, Cell{"world", r.World})
-	return slices.Concat(cells, r.Combination.Cells(), r.SkippedCells(c.Measures))
+	rules, _ := c.Scenario.Rules(c.Rules) // New has checked them
+	return slices.Concat(cells, r.Combination.Cells(), r.SkippedCells(c.Measures), ArrivalCells(Goals(rules), r.Rules))
 }
 
 // limitCells returns how often a configured rule restricted the robots. The cells are empty if the

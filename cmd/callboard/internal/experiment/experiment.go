@@ -46,7 +46,8 @@ type Config struct {
 	Rules       []query.Rule // beside those of the scenario
 	MinCoverage float64      // of a rule that is to pass
 	Measures    []Measure
-	Robots      []string // the patterns of --robot, each of which must match a robot
+	WarmUp      time.Duration // simulated time before which Measures take no samples
+	Robots      []string      // the patterns of --robot, each of which must match a robot
 
 	RecordFailures string // folder for recordings of trials that do not pass; default none
 	RecordPasses   bool   // trials that pass are kept there too

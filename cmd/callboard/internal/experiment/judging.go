@@ -41,9 +41,14 @@ func compile(c *Config) (*query.Query, error) {
 	if slices.ContainsFunc(rules, func(r query.Rule) bool { return r.Limits }) {
 		odometry = []view.Kind{view.KindPosition}
 	}
+	var measureFrom func(world string) float64
+	if c.WarmUp > 0 {
+		measureFrom = func(string) float64 { return c.WarmUp.Seconds() }
+	}
 	m := c.matching()
 	return query.New(query.Config{
-		Rules: rules, Measures: c.Measures, MinCoverage: c.MinCoverage, Stepped: true, Bare: true, Also: odometry,
+		MeasureFrom: measureFrom,
+		Rules:       rules, Measures: c.Measures, MinCoverage: c.MinCoverage, Stepped: true, Bare: true, Also: odometry,
 		Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity,
 	})
 }

@@ -113,7 +113,7 @@ func (r *RobotResult) Cells(measures []Measure, rules []query.Rule) []Cell {
 	cells = slices.Concat(cells, r.ValueCells(measures), r.SkippedCells(measures))
 	for _, rule := range rules {
 		if rule.Expect == query.Eventually {
-			cells = append(cells, Cell{rule.Name + ".time", r.Eventually[rule.Name]})
+			cells = append(cells, Cell{rule.Name + timeSuffix, r.Eventually[rule.Name]})
 		}
 	}
 	return cells

@@ -87,6 +87,8 @@ type RuleResult struct {
 	Blind    []query.Blind    `json:"blind"`
 	Latch    bool             `json:"latch,omitempty"`
 	Limit    *limiting.Report `json:"limit,omitempty"` // nil for a rule without a limit or a latch
+	// Time is the time in s by which an Eventually rule had held for each robot; nil unless such a rule passed.
+	Time *float64 `json:"time,omitempty"`
 }
 
 // RuleResults returns the outcomes as run and query print them. The verdict's first rules are
@@ -95,6 +97,7 @@ func RuleResults(v query.Verdict, configured []config.Rule, robots []*limiting.R
 	all := make([]RuleResult, len(v.Rules))
 	for i, r := range v.Rules {
 		all[i] = RuleResult{Name: r.Rule.Name, Rule: r.Rule.String(), Outcome: r.Outcome, Coverage: r.Coverage.Share, Blind: append([]query.Blind{}, r.Coverage.Blind...)}
+		all[i].Time = arrivalTime(v, r)
 		if i < len(configured) && configured[i].Restricts() {
 			all[i].Limit = limiting.NewReport(i, robots)
 			all[i].Latch = configured[i].Latch

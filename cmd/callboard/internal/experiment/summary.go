@@ -14,6 +14,7 @@ type Summary struct {
 	Collisions   Estimate                   `json:"collisions"`
 	Distance     Estimate                   `json:"distance"`
 	Measures     map[string]MeasureEstimate `json:"measures"`
+	Eventually   map[string]ArrivalEstimate `json:"eventually"` // by rule
 }
 
 // Interval is a 95 % confidence interval: its lower and its upper bound.
@@ -24,6 +25,14 @@ type Estimate struct {
 	Mean     *float64  `json:"mean"`     // nil without runs
 	SD       *float64  `json:"sd"`       // of the sample; nil with fewer than two runs
 	Interval *Interval `json:"interval"` // of the mean; likewise
+}
+
+// EstimateShare returns the share that count has of runs, with its Wilson interval.
+func EstimateShare(count, runs int) Estimate {
+	if runs == 0 {
+		return Estimate{}
+	}
+	return Estimate{Mean: new(float64(count) / float64(runs)), Interval: wilsonInterval(count, runs)}
 }
 
 // MeasureEstimate describes the means that a measure had in each run.
@@ -39,6 +48,7 @@ type Tally struct {
 	collisions []float64
 	distances  []float64
 	measures   []measureTally
+	arrivals   []arrivalTally
 }
 
 type measureTally struct {
@@ -47,11 +57,14 @@ type measureTally struct {
 	samples, counted int64
 }
 
-// NewTally returns an empty tally for the combination of a result.
-func NewTally(r *Result, measures []Measure) *Tally {
+// NewTally returns an empty tally for the combination of a result. goals names the Eventually rules.
+func NewTally(r *Result, measures []Measure, goals []string) *Tally {
 	t := &Tally{summary: Summary{World: r.World, Parameters: r.Parameters, Combination: r.Combination}}
 	for _, m := range measures {
 		t.measures = append(t.measures, measureTally{name: m.Name})
+	}
+	for _, goal := range goals {
+		t.arrivals = append(t.arrivals, arrivalTally{goal: goal})
 	}
 	return t
 }
@@ -71,6 +84,9 @@ func (t *Tally) Add(r *Result) {
 	}
 	t.collisions = append(t.collisions, float64(r.Collisions))
 	t.distances = append(t.distances, r.Distance)
+	for i := range t.arrivals {
+		t.arrivals[i].add(r.Rules)
+	}
 	for i := range t.measures {
 		m := &t.measures[i]
 		m.samples += r.Samples[m.name]
@@ -95,11 +111,15 @@ func (t *Tally) Summary() Summary {
 		}
 		s.Measures[m.name] = e
 	}
+	s.Eventually = map[string]ArrivalEstimate{}
+	for _, arrivals := range t.arrivals {
+		s.Eventually[arrivals.goal] = arrivals.estimate()
+	}
 	return s
 }
 
 // Cells returns the columns of a summary in CSV.
-func (s *Summary) Cells(measures []Measure) []Cell {
+func (s *Summary) Cells(measures []Measure, goals []string) []Cell {
 	counts := []Cell{{"runs", s.Runs}, {"passed", s.Passed}, {"errors", s.Errors}}
 	cells := slices.Concat([]Cell{{"world", s.World}}, s.Combination.Cells(), counts, s.PassInterval.cells("pass_interval"))
 	cells = slices.Concat(cells, s.Collisions.cells("collisions"), s.Distance.cells("distance"))
@@ -111,6 +131,9 @@ func (s *Summary) Cells(measures []Measure) []Cell {
 		e := s.Measures[m.Name]
 		cells = append(cells, e.cells(name)...)
 		cells = append(cells, Cell{name + ".runs", e.Runs}, Cell{name + SkippedSuffix, e.Skipped})
+	}
+	for _, goal := range goals {
+		cells = append(cells, s.Eventually[goal].cells(goal)...)
 	}
 	return cells
 }

@@ -53,8 +53,18 @@ func Split(ctx context.Context, sources []search.Source, scanned func()) ([]Run,
 		files = append(files, f)
 		scanned()
 	}
+	merged := Run{sources, files}
 	if !overlap(files) {
-		return []Run{{sources, files}}, nil
+		return []Run{merged}, nil
+	}
+	return merged.Recordings(), nil
+}
+
+// Recordings returns a run for each of r's recordings, with its rotated parts.
+func (r Run) Recordings() []Run {
+	files := r.files
+	if files == nil {
+		return []Run{r}
 	}
 	var all []Run
 	taken := map[*file]bool{}
@@ -65,7 +75,7 @@ func Split(ctx context.Context, sources []search.Source, scanned func()) ([]Run,
 			}
 		}
 	}
-	return all, nil
+	return all
 }
 
 // withParts returns the run of a file and the parts that follow it.
