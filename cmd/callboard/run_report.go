@@ -160,7 +160,6 @@ func (o *runReport) tableCells(r *experiment.Result) []experiment.Cell {
 			heading("driven", formatted(fmt.Sprintf("%.1f m", r.Distance))),
 			heading("collisions", r.Collisions),
 		},
-		experiment.ArrivalCells(o.goals, r.Rules),
 	)
 }
 
