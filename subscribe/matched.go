@@ -101,7 +101,11 @@ func (s *Session) emitFound(a *view.Arrival, inputLost bool) {
 	if messages && !s.config.Bare {
 		m.Messages = slices.Clone(a.Messages)
 	}
-	s.config.Emit(m)
+	if s.first.isOpen() {
+		s.first.hold(s, m, matches)
+	} else {
+		s.config.Emit(m)
+	}
 	s.startLap()
 }
 

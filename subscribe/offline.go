@@ -14,7 +14,11 @@ type Offline struct {
 	// Patient holds back each world's first tick, in case further robots appear later
 	// in the input. Set it before the first NewSession.
 	Patient bool
+	// CompleteFirst holds back notifications until the first Settle, and then fills in selected
+	// values whose devices had not reported yet. Set it before the first NewSession.
+	CompleteFirst bool
 
+	first    firstRound
 	matcher  *Matcher
 	worlds   []*offlineWorld
 	sessions int
@@ -47,6 +51,9 @@ func (o *Offline) NewSession(c SessionConfig) *Session {
 	}
 	s := o.matcher.NewSession(c)
 	s.offline = true
+	if o.CompleteFirst && !o.first.ended {
+		s.first = &o.first
+	}
 	at := sort.Search(len(w.sessions), func(i int) bool { return w.sessions[i].config.Robot > c.Robot })
 	w.sessions = slices.Insert(w.sessions, at, s)
 	o.sessions++
@@ -96,6 +103,7 @@ func (o *Offline) Settle() {
 		}
 		w.stage.Settle()
 	}
+	o.first.end()
 	o.Advance()
 }
 

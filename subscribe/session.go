@@ -120,6 +120,8 @@ type Session struct {
 	buffer      []byte
 	payers      []Key // see charge
 
+	first *firstRound // nil without Offline.CompleteFirst
+
 	retester   retester
 	selections *scannerSelections // nil until the robot has several scanners
 

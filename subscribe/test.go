@@ -11,6 +11,9 @@ import (
 // test tests one reading against all that it may match.
 func (s *Session) test(a *view.Arrival) {
 	s.startLap()
+	if s.first.isOpen() {
+		s.first.supersede(s, a.Device.Addr)
+	}
 	if s.ticker != nil {
 		if a.Back {
 			s.epoch++
