@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/limiting"
-	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/query"
 
 	"github.com/urfave/cli/v2"
@@ -29,7 +27,7 @@ type runReport struct {
 	cases     []experiment.Result // for --junit
 
 	runs, passed int
-	failures     []string // a note for each run that did not pass; with --summary, for the first of each outcome
+	failures     failureNotes // a note for each run that did not pass; with --summary, for the first of each outcome
 	noted        map[experiment.Outcome]bool
 	unrecorded   bool   // a rule was broken in a run without a recording
 	firstView    string // the command that opens the first recording
@@ -96,8 +94,7 @@ func (o *runReport) count(r *experiment.Result) {
 		}
 		o.noted[r.Outcome] = true
 	}
-	title := safetext.Line(fmt.Sprintf("%s: %s: %s", r.Name(), r.Outcome, r.Message))
-	o.failures = append(o.failures, title+"\n  "+strings.Join(r.Details(), "\n  "))
+	o.failures.add(*r)
 }
 
 func (o *runReport) countRules(r *experiment.Result) {
@@ -202,10 +199,10 @@ func (o *runReport) end() error {
 }
 
 func (o *runReport) printNotes(to io.Writer) {
-	for _, failure := range o.failures {
+	for _, failure := range o.failures.notes {
 		o.p.say(to, "\n%s", failure)
 	}
-	if more := o.runs - o.passed - len(o.failures); more > 0 {
+	if more := o.runs - o.passed - o.failures.runs; more > 0 {
 		o.p.say(to, "\n%d more did not pass. Leave out --summary to list all.", more)
 	}
 	if o.firstView != "" && o.plan.RecordPasses {
