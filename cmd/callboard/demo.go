@@ -54,6 +54,11 @@ WORLD, or --world, is a world file or the name of a bundled world: cave, office,
 patrol, swarm or warehouse. The warehouse has 100 robots, zones and example
 conditions. In the office, each robot has a planner that drives to a goal.
 
+With --controller, the robots do not wander. COMMAND starts once they are up, with
+CALLBOARD_URL in its environment, and may be an event loop or use steps(). The demo
+shows its output, and continues after it exits. If it failed, the demo's exit status
+is 1. It cannot be combined with --brokers, --roam, --segment, --adhoc or --standby.
+
 With --brokers, several linked brokers share the robots. With --roam, each broker
 also covers part of the floor. A client steers each robot from its sensor readings
 and hands over to the next broker when the robot enters that broker's coverage.
@@ -79,6 +84,7 @@ and exits with status 1 if there were any.`,
 			"callboard demo --robots 20 --listen 127.0.0.1:0",
 			"callboard demo --world warehouse",
 			"callboard demo office",
+			"callboard demo cave --controller 'python3 avoid.py' --config rules.toml",
 			"callboard demo --brokers 6 --roam",
 			"callboard demo --segment",
 			"callboard demo --adhoc --robots 12 --range 5",
@@ -90,6 +96,7 @@ and exits with status 1 if there were any.`,
 			playerPortFlag(" (default 6665, or free ones if it is in use)"),
 			&cli.GenericFlag{Name: "robots", Value: robots, Usage: "use a bundled world with `N` robots"},
 			&cli.StringFlag{Name: "world", Usage: "world `FILE`, or bundled world, to simulate in real time, ignoring its speed and time limit"},
+			&cli.StringFlag{Name: "controller", Usage: "shell `COMMAND` that drives the robots in place of wandering"},
 			&cli.GenericFlag{Name: "brokers", Value: brokers, Usage: "run `N` linked brokers (default 1, with --roam 6, with --segment 4)"},
 			&cli.StringFlag{Name: "registry", Usage: "registry `MODE`: one (at one broker, the default) or every (at every broker)"},
 			&cli.BoolFlag{Name: "roam", Usage: "hand clients over between brokers as their robots move"},
@@ -140,6 +147,9 @@ type demoRun struct {
 // check completes what the flags say, and refuses what contradicts itself.
 func (d *demoRun) check() (err error) {
 	if d.logger, err = d.p.logger(d.c); err != nil {
+		return err
+	}
+	if err := d.checkController(); err != nil {
 		return err
 	}
 	if d.segment {
@@ -198,7 +208,7 @@ func (d *demoRun) run(ctx context.Context) error {
 	}
 	s, err := newSimulation(simulationConfig{
 		file: file, planners: d.planners, listen: withPlayerPort(d.c, "127.0.0.1:6665"), other: !d.c.IsSet("player-port"), logger: d.logger,
-		driver: simdriver.Config{Speed: 1, Wander: !patrols},
+		driver: simdriver.Config{Speed: 1, Wander: !patrols && d.controller() == ""},
 	})
 	if err != nil {
 		return err
@@ -217,7 +227,8 @@ func (d *demoRun) run(ctx context.Context) error {
 	if d.roam {
 		d.p.showCounts(running, n)
 	}
-	err = group.Wait()
+	controllerErr := d.runController(running, n)
+	err = errors.Join(group.Wait(), controllerErr)
 	if d.roam {
 		return errors.Join(err, d.p.summary(n))
 	}

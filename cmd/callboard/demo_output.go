@@ -32,6 +32,9 @@ func (d *demoRun) announce(n *demo.Cluster, s *simulation) {
 		robots += len(port.robots)
 	}
 	switch {
+	case d.controller() != "":
+		p.say(p.stderr, "The controller starts when the broker has connected to %s in %s. Open the address above in a browser, or watch from another terminal:",
+			plural(robots, "robot"), s.file.Name)
 	case d.roam:
 		p.say(p.stderr, "%s drive through the coverage of %s in %s; their programs hand over. Open an address above in a browser, or watch them from another terminal:",
 			plural(robots, "robot"), plural(len(n.Brokers()), "broker"), s.file.Name)

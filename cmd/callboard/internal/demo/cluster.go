@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"syscall"
+	"time"
 
 	"callboard/bridge"
 	"callboard/bridge/config"
@@ -213,6 +214,28 @@ func (n *Cluster) Run(ctx context.Context) error {
 		group.Go(func() error { return n.field.run(ctx) })
 	}
 	return group.Wait()
+}
+
+// AwaitRobots waits until all robots are up, and their first readings and stops are past.
+// It reports false if ctx ends first.
+func (n *Cluster) AwaitRobots(ctx context.Context) bool {
+	ticker := time.NewTicker(limitPeriod)
+	defer ticker.Stop()
+	for allUp := false; !allUp; {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-ticker.C:
+		}
+		up, _ := n.restrictions(ctx) // it never fails
+		allUp = len(up) == len(n.robots)
+	}
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(firstStopTime): // the demo's world runs in real time
+		return true
+	}
 }
 
 // close releases brokers that were never run.

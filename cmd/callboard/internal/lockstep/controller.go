@@ -7,7 +7,7 @@
 //
 // The caller's goroutine handles all messages, in order and between steps, so a run
 // depends only on what the controller sends. Unless Config.Pace is set, the wall clock only
-// detects a controller that hangs or is slow.
+// detects a controller that hangs or is slow. With it, a controller need not send steps.
 package lockstep
 
 import (
@@ -119,6 +119,7 @@ type Controller struct {
 	answeredAt time.Time // when the last stepped message was sent
 	endSent    bool      // that message ended the run
 	responses  responseTimes
+	eventLoop  eventLoop
 }
 
 // Start opens the endpoint and starts the process. The caller must call Close.
@@ -147,6 +148,7 @@ func open(cfg Config) (*Controller, error) {
 		config: cfg, matcher: matcher, offline: matcher.NewOffline(), blind: node.NewLocalBlindness(matcher),
 		byName: map[string]*robot{}, clients: map[overlay.Conn]*client{}, keys: map[subscribe.Key]*client{},
 	}
+	c.offline.CompleteFirst = true // at a broker, robots have readings before a client subscribes
 	c.publishing = node.LocalPublishing{Robots: &c.motion, World: cfg.World, Memory: cfg.Limits.Memory}
 	for i, name := range cfg.Stepper.Robots() {
 		r := c.addRobot(name, cfg.World, cfg.Stepper.Devices(i))
@@ -259,7 +261,9 @@ func (c *Controller) Stepped(now float64, last bool) {
 	c.motion.Advance(c.now)
 	c.refusals.advance(now, last)
 	c.stepped.Op, c.stepped.Time, c.stepped.Done = protocol.OpStepped, now, last
-	c.stepped.Step++
+	if c.stepper != nil { // a paced world may have started earlier, but the first step is number 1
+		c.stepped.Step++
+	}
 	c.blind.Send(c.now, func(conn uint64, m *protocol.Blind) { c.clients[overlay.Conn(conn)].out.Send(m) })
 	if c.stepping { // a paced world also advances unasked
 		c.sendStepped()
@@ -295,10 +299,14 @@ func (c *Controller) Warnings() []string {
 }
 
 // Await serves the controller and applies its commands until it asks for a step. After
-// the last step, it waits for the process to exit. The error is a *Failure or that of ctx.
+// the last step, it waits for the process to exit, unless that is an event loop. The error is
+// a *Failure or that of ctx.
 func (c *Controller) Await(ctx context.Context) error {
-	if c.config.Pace != nil && c.stepped.Step > 0 && !c.stepped.Done {
+	if c.config.Pace != nil && c.now > 0 && !c.stepped.Done {
 		return c.serveUntilDue(ctx)
+	}
+	if c.isEventLoop() && c.stepped.Done {
+		return c.endEventLoop()
 	}
 	timer := time.NewTimer(c.config.Timeout)
 	defer timer.Stop()
@@ -306,7 +314,11 @@ func (c *Controller) Await(ctx context.Context) error {
 		select {
 		case call := <-c.endpoint.calls:
 			c.serveCall(call)
-			if c.stepping {
+			if c.stepping || c.isEventLoop() && c.eventLoop.acted {
+				return nil
+			}
+		case <-c.eventLoop.firstStepDue:
+			if c.isEventLoop() {
 				return nil
 			}
 		case <-c.process.exited:
@@ -327,19 +339,20 @@ func (c *Controller) Close() {
 
 const (
 	connectHint = "it must connect to the address in CALLBOARD_URL"
-	stepHint    = "the world advances only when the controller uses its library's lockstep loop (see docs/experiments.md)"
+	stepHint    = "the world advances only when the controller uses its library's lockstep loop; for an event loop, use --realtime"
+	startHint   = "the clock starts when it subscribes, commands, publishes or steps"
 )
 
 func (c *Controller) exited() error {
 	state := c.process.cmd.ProcessState
-	if state.Success() && c.stepped.Done {
+	if state.Success() && (c.stepped.Done || c.isEventLoop()) {
 		return nil
 	}
 	message := "the controller " + ending(state)
 	switch {
 	case c.stepped.Done:
 		message += " after the last step"
-	case c.stepper != nil:
+	case c.stepper != nil || c.now > 0:
 		message += fmt.Sprintf(" at %.6g s, before the end of the run", c.stepped.Time)
 	case !state.Success():
 		message += " before its first step"
@@ -358,6 +371,8 @@ func (c *Controller) hung() error {
 		message = fmt.Sprintf("the controller did not exit within %v of the last step", limit)
 	case !c.welcomed:
 		message = fmt.Sprintf("the controller did not connect within %v; %s", limit, connectHint)
+	case c.isEventLoop():
+		message = fmt.Sprintf("the controller connected but did nothing within %v; %s", limit, startHint)
 	case c.stepper == nil:
 		message = fmt.Sprintf("the controller connected but sent no step within %v; %s", limit, stepHint)
 	case c.clients[c.stepper.conn] == nil:

@@ -155,7 +155,7 @@ func TestFailures(t *testing.T) {
 		{as("stranger"), "status 2 at 0.2 s", `no robot is named "nobody"`, false},
 		{as("json") + "; false", "status 1 after the last step", "", false},
 		{"echo waiting >&2; wait", "did not connect", "waiting", true},
-		{as("idle"), "lockstep loop", "", true},
+		{as("idle"), "lockstep loop; for an event loop, use --realtime", "", true},
 		{as("hang"), "hung at 0.1 s", "", true},
 		{as("json") + "; wait", "did not exit", "", true},
 	} {
@@ -194,4 +194,14 @@ func TestKilledParentLeavesNoProcess(t *testing.T) {
 	<-started
 	must(0, parent.Process.Kill())
 	_ = parent.Wait()
+}
+
+func TestRunLiveReportsTheExit(t *testing.T) {
+	var out strings.Builder
+	if err := RunLive(t.Context(), "echo $CALLBOARD_URL", "ws://broker/ws", &out); err != nil || out.String() != "ws://broker/ws\n" {
+		t.Errorf("got error %v and output %q", err, &out)
+	}
+	if err := RunLive(t.Context(), "exit 3", "", &out); err == nil || err.Error() != "the controller exited with status 3" {
+		t.Errorf("got %v, want status 3", err)
+	}
 }

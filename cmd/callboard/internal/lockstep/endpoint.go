@@ -151,7 +151,10 @@ func (e *endpoint) Task(_ context.Context, conn uint64, m any) error {
 }
 
 func (e *endpoint) Command(ctx context.Context, _ attach.Grant, m protocol.Command) (any, error) {
-	return e.ask(func() (any, error) { return e.controller.motion.Command(robots.ConnectionOf(ctx), m) })
+	return e.ask(func() (any, error) {
+		e.controller.eventLoop.acted = true
+		return e.controller.motion.Command(robots.ConnectionOf(ctx), m)
+	})
 }
 
 func (e *endpoint) List(_ context.Context, what string, _ attach.Grant) (any, error) {

@@ -28,6 +28,8 @@ func startProcess(line string, output io.Writer, varied []string, env ...string)
 	p.cmd.Env = slices.Concat(os.Environ(), varied, env)
 	p.cmd.Stderr = &p.stderr
 	if output != nil {
+		// Python would hold back what it prints to a pipe, and lose it when killed. A later entry overrides this one.
+		p.cmd.Env = slices.Insert(p.cmd.Env, 0, "PYTHONUNBUFFERED=1")
 		p.cmd.Stdout = lockedWriter{&p.writing, output}
 		p.cmd.Stderr = io.MultiWriter(&p.stderr, p.cmd.Stdout)
 	}

@@ -21,6 +21,7 @@ type Published struct {
 func (e *endpoint) Publish(_ context.Context, conn uint64, m *protocol.Publish) error {
 	return e.with(conn, func(from *client) error {
 		c := e.controller
+		c.eventLoop.acted = true
 		if answer := c.publishing.Accept(c.overlay.SessionName(from.conn), m); answer != nil {
 			c.send(from, answer)
 		}

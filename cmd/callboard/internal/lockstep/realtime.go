@@ -35,14 +35,18 @@ func (p *Programs) serveUntilDue(ctx context.Context) error {
 // serveUntilDue is Await between two steps of a paced run.
 func (c *Controller) serveUntilDue(ctx context.Context) error {
 	due := time.After(time.Until(c.config.Pace.due))
+	exited := c.process.exited
 	for {
 		select {
 		case call := <-c.endpoint.calls:
 			c.serveCall(call)
-		case <-c.process.exited:
-			return cmp.Or(ctx.Err(), c.exited())
+		case <-exited:
+			if err := cmp.Or(ctx.Err(), c.exited()); err != nil {
+				return err
+			}
+			exited = nil // an event loop has finished, and the run continues
 		case <-due:
-			if !c.stepping && time.Since(c.answeredAt) > c.config.Timeout {
+			if c.stepper != nil && !c.stepping && time.Since(c.answeredAt) > c.config.Timeout {
 				return c.hung()
 			}
 			return nil

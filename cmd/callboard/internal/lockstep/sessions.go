@@ -107,6 +107,7 @@ func (c *Controller) send(to *client, message any) {
 			to.sequence = m.Sources[0]
 		}
 		c.track(to, m.ID)
+		c.expectFirstStep()
 	}
 	c.refusals.note(message)
 	to.out.Send(message)
@@ -137,6 +138,7 @@ func keyed(conn overlay.Conn, m *protocol.Command) overlay.Input {
 
 // execute carries out the task of a command with a key.
 func (c *Controller) execute(from *client, task *overlay.Execute) *overlay.Executed {
+	c.eventLoop.acted = true
 	var m protocol.Command
 	var result any
 	err := json.Unmarshal(task.Body, &m)
