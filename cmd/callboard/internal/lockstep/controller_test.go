@@ -52,6 +52,13 @@ func control(role string) {
 	if role == "idle" {
 		<-c.Done()
 	}
+	if role == "late" { // its command starts a paced world
+		must(c.Command(ctx, callboard.Command{Robot: "r0", Name: "stop"}))
+		for step, err := range c.Steps(ctx) {
+			fmt.Println(must(step, err).Number, step.Time > 0.1)
+		}
+		return
+	}
 	s := must(c.Subscribe(ctx, callboard.Subscription{ID: "x", Condition: "pose.x > -9", Select: map[string]string{"cm": "int(pose.x * 100 + 0.5)"}}))
 	fmt.Println(os.Getenv("CALLBOARD_SEED"), s.Robots, strings.Contains(string(must(c.List(ctx, "robots"))), `"robot":"r0"`))
 	for step, err := range c.Steps(ctx) {
@@ -95,6 +102,9 @@ func run(ctx context.Context, config Config) error {
 			return err
 		}
 		stepper.Step(receiver{c})
+		if config.Pace != nil {
+			config.Pace.Stepped(time.Now())
+		}
 		c.Stepped(world.Time().Seconds(), i == 7)
 	}
 	return c.Await(ctx)
@@ -203,5 +213,13 @@ func TestRunLiveReportsTheExit(t *testing.T) {
 	}
 	if err := RunLive(t.Context(), "exit 3", "", &out); err == nil || err.Error() != "the controller exited with status 3" {
 		t.Errorf("got %v, want status 3", err)
+	}
+}
+
+func TestFirstStepOfAStartedWorldHasNumberOne(t *testing.T) {
+	var out strings.Builder
+	err := run(t.Context(), Config{Command: as("late"), Pace: NewPace(250 * time.Millisecond), Output: &out})
+	if err != nil || !strings.HasPrefix(out.String(), "1 true\n") {
+		t.Errorf("got error %v and output %q", err, &out)
 	}
 }
