@@ -84,6 +84,7 @@ func TestSummaryCountsErrorsApart(t *testing.T) {
 		Runs: 3, Passed: 1, Errors: 2, PassInterval: wilsonInterval(1, 3),
 		Collisions: estimate([]float64{0, 6, 3}),
 		Distance:   estimate([]float64{0, 0, 0}),
+		Eventually: map[string]ArrivalEstimate{},
 		Measures:   map[string]MeasureEstimate{"v": {Estimate: estimate([]float64{1, 2}), Runs: 2, Skipped: new(0.5)}},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
