@@ -103,9 +103,10 @@ var siblings = map[string]map[string]string{
 		"web":                "js",
 	},
 	"cmd": {
-		"callboard":                     "callboard/internal/setup callboard/internal/fault callboard/bench callboard/internal/sessionfile callboard/internal/authority callboard/internal/netplan callboard/internal/brokerfeed callboard/internal/bundled callboard/internal/chart callboard/internal/check callboard/internal/clips callboard/internal/cores callboard/internal/demo callboard/internal/experiment callboard/internal/limiting callboard/internal/phrase callboard/internal/picture callboard/internal/procgroup callboard/internal/readingtext callboard/internal/runs callboard/internal/safetext callboard/internal/scanmap callboard/internal/scenario callboard/internal/stagecfg callboard/internal/taskbody callboard/internal/viewer callboard/internal/worldmap callboard/relay",
+		"callboard":                     "callboard/internal/setup callboard/internal/fault callboard/bench callboard/internal/sessionfile callboard/internal/authority callboard/internal/netplan callboard/internal/brokerfeed callboard/internal/building callboard/internal/bundled callboard/internal/chart callboard/internal/check callboard/internal/clips callboard/internal/cores callboard/internal/demo callboard/internal/experiment callboard/internal/limiting callboard/internal/phrase callboard/internal/picture callboard/internal/procgroup callboard/internal/readingtext callboard/internal/runs callboard/internal/safetext callboard/internal/scanmap callboard/internal/scenario callboard/internal/stagecfg callboard/internal/taskbody callboard/internal/viewer callboard/internal/worldmap callboard/relay",
 		"callboard/internal/netplan":    "callboard/internal/authority",
 		"callboard/internal/demo":       "callboard/bench/twins",
+		"callboard/internal/building":   "callboard/internal/experiment callboard/internal/picture callboard/internal/stagecfg",
 		"callboard/internal/bundled":    "callboard/internal/stagecfg",
 		"callboard/internal/chart":      "callboard/internal/phrase callboard/internal/scanmap",
 		"callboard/internal/check":      "callboard/internal/setup callboard/internal/bundled callboard/internal/phrase callboard/internal/safetext callboard/internal/scenario",

@@ -23,7 +23,7 @@ import (
 
 func (p *program) initCommand() command {
 	return command{
-		name: "init", summary: "create a broker or Player configuration file", args: "[FILE | DIR]",
+		name: "init", summary: "create a broker or Player configuration, or a world from a floor plan", args: "[FILE | DIR]",
 		about: `Writes a commented configuration for callboard serve --config to FILE (default
 callboard.toml). With --player, it queries a running Player server, names its robots,
 and lists the name to use for each device in conditions. With --ros, it does the same
@@ -36,7 +36,11 @@ links follow. The servers of --player, --player-cfg and --ros go to the brokers 
 Given host names, it also writes certificates and a token, and uses only the port of --listen.
 
 With --world, it writes a Player configuration instead (default WORLD.cfg), which serves
-all robots of a Stage world, from --player-port upward.`,
+all robots of a Stage world, from --player-port upward.
+
+With --plan, it turns a floor plan into a world with robots, rules and a controller, in
+the folder DIR (default: the plan's name). The plan is a PNG, JPEG or PGM picture, which
+needs --scale, or the YAML file of a ROS map. No file is overwritten.`,
 		examples: []string{
 			"callboard init",
 			"callboard init --player localhost:6665",
@@ -46,21 +50,28 @@ all robots of a Stage world, from --player-port upward.`,
 			"callboard init site --brokers lab1,lab2,lab3",
 			"callboard worlds export cave && callboard init --player-cfg cave.cfg",
 			"callboard worlds export patrol && callboard init lab.cfg --world patrol.world",
+			"callboard worlds export office && callboard init lab --plan office.png --scale 0.05 --robots 4",
 		},
-		flags: []cli.Flag{
+		flags: append([]cli.Flag{
 			repeated("player", "a running Player server to query, `[NAME=]HOST:PORT` (repeatable)"),
 			playerCfgFlag("read"),
 			rosFlag("query"),
 			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; a non-loopback address also gets an access token"},
 			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs (default none)"},
 			&cli.StringFlag{Name: "world", Usage: "write a Player configuration for the Stage world `FILE.world`"},
-			playerPortFlag(" (with --world; default 6665)"),
+			playerPortFlag(" (with --world or --plan; default 6665)"),
 			&cli.StringFlag{Name: "brokers", Usage: "write a network of brokers: `N|HOST,...` is their number on this machine, or their hosts"},
 			&cli.BoolFlag{Name: "force", Usage: "overwrite an existing file"},
-		},
+		}, floorPlanFlags()...),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args, err := arguments(c, 0, 1, "")
 			if err != nil {
+				return err
+			}
+			if c.IsSet("plan") {
+				return p.initFromFloorPlan(c, args)
+			}
+			if err := refuseFloorPlanFlags(c); err != nil {
 				return err
 			}
 			if c.IsSet("world") {

@@ -127,7 +127,7 @@ func (p *program) worldArgument(c *cli.Context, robots int) (*worldfile.World, *
 	case err != nil:
 		return nil, nil, err
 	case len(args) == 1 && robots > 0:
-		return nil, nil, usagef("FILE and --robots cannot be combined")
+		return nil, nil, usagef("FILE and --robots cannot be combined; to put robots on a picture or a ROS map, use callboard init DIR --plan FILE --robots N")
 	case len(args) == 1 && strings.EqualFold(filepath.Ext(args[0]), ".cfg"):
 		if _, moved := playerPort(c); moved {
 			return p.loadPlayerPlan(args[0], "") // as a broker reads it, so that the offsets agree

@@ -90,7 +90,7 @@ func newSimulation(c simulationConfig) (*simulation, error) {
 func (s *simulation) listenRobots(c simulationConfig) error {
 	robots := s.driver.Robots()
 	if len(robots) == 0 {
-		return fmt.Errorf("%s has no robot: expected a position model at the top level", c.file.File)
+		return fmt.Errorf("%s has no robot: expected a position model at the top level; callboard init DIR --plan FILE puts robots on a ROS map", c.file.File)
 	}
 	beside := []server.Driver{s.driver.World()}
 	if c.plan {

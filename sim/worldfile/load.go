@@ -24,6 +24,11 @@ func Load(open Open, name string) (*World, problem.List) {
 		}
 		return w, problems
 	}
+	if err == nil {
+		if problems := refuseOtherFile(name, text); problems != nil {
+			return nil, problems
+		}
+	}
 	return loadStage(func(file string) ([]byte, error) {
 		if file == name {
 			return text, err

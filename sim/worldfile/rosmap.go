@@ -16,17 +16,8 @@ const maxMapCorners = 200_000
 
 // loadROSMap loads a map_server map as a world with one model: its occupied cells.
 func loadROSMap(open Open, name string, text []byte) (*World, problem.List) {
-	m, problems := parseROSMap(name, text)
+	m, data, problems := openROSMap(open, name, text)
 	if problems.First() != nil {
-		return nil, problems
-	}
-	var data []byte
-	_, err := locate(name, m.image, m.imageAt, &problems, func(try string) (err error) {
-		data, err = open(try)
-		return err
-	})
-	if err != nil {
-		problems.Errorf(m.imageAt, "image %q: %s", problem.Short(m.image), problem.OfFile(err))
 		return nil, problems
 	}
 	cells, err := m.decode(data)
@@ -72,6 +63,23 @@ func loadROSMap(open Open, name string, text []byte) (*World, problem.List) {
 		w.MissingObstacles.Errorf(m.imageAt, "image %q has no occupied cell", problem.Short(m.image))
 	}
 	return w, problems
+}
+
+// openROSMap parses a map's description and reads the file of its image.
+func openROSMap(open Open, name string, text []byte) (rosMap, []byte, problem.List) {
+	m, problems := parseROSMap(name, text)
+	if problems.First() != nil {
+		return m, nil, problems
+	}
+	var data []byte
+	_, err := locate(name, m.image, m.imageAt, &problems, func(try string) (err error) {
+		data, err = open(try)
+		return err
+	})
+	if err != nil {
+		problems.Errorf(m.imageAt, "image %q: %s", problem.Short(m.image), problem.OfFile(err))
+	}
+	return m, data, problems
 }
 
 // decode returns the occupied cells of the map's image.

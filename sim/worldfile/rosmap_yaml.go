@@ -34,6 +34,7 @@ type rosMap struct {
 	resolution float64    // m per pixel
 	origin     [3]float64 // x, y and yaw of the lower left corner
 	threshold  float64    // occupied_thresh
+	free       float64    // free_thresh
 	negate     bool
 	mode       string
 }
@@ -55,6 +56,7 @@ func parseROSMap(name string, text []byte) (m rosMap, problems problem.List) {
 		}
 	}
 	m.threshold = 0.65
+	m.free = 0.196
 	read("image", "a file name", func(n *yaml.Node) bool {
 		m.image, m.imageAt = yamlText(n), problem.Place{File: name, Line: n.Line, Column: n.Column}
 		return m.image != ""
@@ -70,7 +72,7 @@ func parseROSMap(name string, text []byte) (m rosMap, problems problem.List) {
 			(noYaw || yamlNumber(n.Content[2], &m.origin[2], -math.MaxFloat64, math.MaxFloat64))
 	})
 	read("occupied_thresh", "a number from 0 to 1", func(n *yaml.Node) bool { return yamlNumber(n, &m.threshold, 0, 1) })
-	read("free_thresh", "a number from 0 to 1", func(n *yaml.Node) bool { return yamlNumber(n, new(float64), 0, 1) })
+	read("free_thresh", "a number from 0 to 1", func(n *yaml.Node) bool { return yamlNumber(n, &m.free, 0, 1) })
 	read("negate", "0, 1, false or true", func(n *yaml.Node) bool {
 		var err error
 		m.negate, err = strconv.ParseBool(yamlText(n))

@@ -1,12 +1,15 @@
 package check
 
 import (
+	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player/problem"
+	"callboard/sim"
 	"callboard/sim/worldfile"
 )
 
@@ -73,10 +76,39 @@ func (k *Checker) warnOfEmptyRangers(w *worldfile.World) {
 	k.report(problem.Problem{Place: empty[0].Pos, Warning: true, Message: names + advice})
 }
 
+// describeWorld notes a world's size and robots.
+func (k *Checker) describeWorld(name string, file *worldfile.World) {
+	if file == nil {
+		return
+	}
+	w, err := sim.New(sim.Config{World: file})
+	if err != nil {
+		k.wrong(name, err.Error())
+		return
+	}
+	if len(w.Outlines()) == 0 { // such as a file of definitions
+		return
+	}
+	var names []string
+	for _, robot := range w.Robots() {
+		names = append(names, robot.Name())
+	}
+	robots := phrase.Plural(len(names), "robot")
+	if len(names) > maxListed {
+		names = append(names[:maxListed], fmt.Sprintf("and %d more", len(names)-maxListed))
+	}
+	if len(names) > 0 {
+		robots += ": " + strings.Join(names, ", ")
+	}
+	low, high := w.Bounds()
+	k.note(name, "a world of %.2f × %.2f m (x %.2f to %.2f, y %.2f to %.2f) with %s", high.X-low.X, high.Y-low.Y, low.X, high.X, low.Y, high.Y, robots)
+}
+
 // world checks a world file or a bundled world.
 func (k *Checker) world(name string) {
 	w, problems := worldfile.Load(bundled.Resolve(k.Open, name))
 	k.report(problems...)
+	k.describeWorld(name, w)
 	k.warnOfEmptyRangers(w)
 	k.warnOfStarts(w)
 	k.odometry(name, w)

@@ -128,6 +128,21 @@ func (f *floor) flood(start int, passage, radius float64) *area {
 	return a
 }
 
+// ScatterWithin moves the robots of a new world to random poses that they can reach and
+// that allowed accepts. They keep gap metres more between them than --scatter does.
+func ScatterWithin(w *sim.World, seed uint64, gap float64, allowed func(x, y float64) bool) error {
+	f := newFloor(w)
+	filtered := map[*area]bool{}
+	for i, robot := range f.robots {
+		f.robots[i].radius += gap / 2
+		if !filtered[robot.area] {
+			filtered[robot.area] = true
+			robot.area.roomy = slices.DeleteFunc(robot.area.roomy, func(cell int) bool { return !allowed(f.centre(cell)) })
+		}
+	}
+	return f.scatter(w, seed)
+}
+
 type circle struct{ x, y, radius float64 }
 
 // scatter moves the robots of a new world to random poses.

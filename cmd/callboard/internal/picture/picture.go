@@ -31,6 +31,20 @@ func Save(w *sim.World, name string) error {
 		return err
 	}
 	c.grid()
+	c.world(w)
+	file, err := os.Create(name)
+	if err != nil {
+		return err
+	}
+	if err := png.Encode(file, c); err != nil {
+		file.Close()
+		return fmt.Errorf("writing %s: %w", name, err)
+	}
+	return file.Close()
+}
+
+// world draws all models, and the headings of the robots.
+func (c *canvas) world(w *sim.World) {
 	byModel := map[*sim.Model][]sim.Outline{}
 	for _, o := range w.Outlines() {
 		byModel[o.Model] = append(byModel[o.Model], o)
@@ -43,15 +57,6 @@ func Save(w *sim.World, name string) error {
 			c.heading(m.Global())
 		}
 	}
-	file, err := os.Create(name)
-	if err != nil {
-		return err
-	}
-	if err := png.Encode(file, c); err != nil {
-		file.Close()
-		return fmt.Errorf("writing %s: %w", name, err)
-	}
-	return file.Close()
 }
 
 func newCanvas(low, high sim.Point) (*canvas, error) {
