@@ -37,11 +37,7 @@ func (w *watcher) hint(ctx context.Context, client *callboard.Client) {
 		_ = printTerms(w.p.stderr, answer) // as for any note
 		return
 	}
-	condition := w.subscription.Condition
-	if ok && strings.Contains(answer.Summary, "no device ") { // the patterns of --device are the cause, whatever the condition names
-		condition = ""
-	}
-	for _, line := range robotHints(robots, condition) {
+	for _, line := range robotHints(robots, w.subscription.Condition) {
 		w.note("%s", line)
 	}
 }
