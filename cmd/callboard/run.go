@@ -40,7 +40,8 @@ CALLBOARD_PLAYER_PORT, and all ports in CALLBOARD_PLAYER_PORTS. The world advanc
 when every program waits for data, and the programs are ended with the run.
 
 The world waits for a controller that sleeps or computes. With --realtime it follows the
-clock instead, as a real robot does; such a run is not exactly repeatable.
+clock instead, as a real robot does; such a run is not exactly repeatable. The controller
+may then be an event loop, which may exit early with status 0.
 
 The [[rule]] tables of --config apply too: expect decides the outcome, and a limit
 restricts the controller's commands and --wander.

@@ -232,6 +232,9 @@ func (c *Controller) step(from *client, commands iter.Seq2[protocol.Command, err
 	if c.config.Pace == nil && c.stepped.Step > 0 {
 		c.responses.add(time.Since(c.answeredAt), c.config.Interval)
 	}
+	if c.stepper == nil {
+		c.noteFirstStep()
+	}
 	c.stepper, c.stepping = from, true
 	i := 0
 	for m, err := range commands {
@@ -292,9 +295,9 @@ func (c *Controller) serveCall(call call) {
 	call.done <- err
 }
 
-// Warnings reports a controller that is too slow for a real robot, or that published too late.
+// Warnings reports a controller that is too slow for a real robot, that published too late, or that may not have worked.
 func (c *Controller) Warnings() []string {
-	all := []string{c.responses.warning("the controller", c.config.Interval), c.undeliveredWarning()}
+	all := []string{c.responses.warning("the controller", c.config.Interval), c.undeliveredWarning(), c.eventLoop.warning}
 	return slices.DeleteFunc(all, func(text string) bool { return text == "" })
 }
 
@@ -345,7 +348,7 @@ const (
 
 func (c *Controller) exited() error {
 	state := c.process.cmd.ProcessState
-	if state.Success() && (c.stepped.Done || c.isEventLoop()) {
+	if state.Success() && (c.stepped.Done || c.isEventLoop() && c.eventLoop.hasBegun()) {
 		return nil
 	}
 	message := "the controller " + ending(state)
@@ -358,6 +361,8 @@ func (c *Controller) exited() error {
 		message += " before its first step"
 	case !c.welcomed:
 		message += " without connecting; " + connectHint
+	case c.isEventLoop():
+		message += " without subscribing, commanding, publishing or stepping"
 	default:
 		message += " before its first step; " + stepHint
 	}
