@@ -126,7 +126,7 @@ func (q *querier) addMeasured(result *search.Result, states *ruleStates) error {
 			m.rows = append(m.rows, measuredRow{recordedRun: identity, RobotResult: robot})
 		}
 	} else {
-		m.rows = append(m.rows, measuredRow{identity, total, experiment.RuleResults(*v, states.rules, states.limits)})
+		m.rows = append(m.rows, measuredRow{identity, total, q.ruleResults(*v, states)})
 	}
 	q.noteRulesAndMeasures(v)
 	return q.warnOfUnusedRules(result)

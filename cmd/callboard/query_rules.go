@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"os"
 	"slices"
 	"time"
@@ -128,7 +129,7 @@ func (q *querier) verdicts(result *search.Result, states *ruleStates) error {
 	var more []string
 	err := q.warnOfUnusedRules(result)
 	v := result.Verdict
-	all := experiment.RuleResults(v, states.rules, states.limits)
+	all := q.ruleResults(v, states)
 	if slices.ContainsFunc(all, func(r experiment.RuleResult) bool { return r.Limit != nil }) {
 		more = limitColumns
 	}
@@ -158,4 +159,16 @@ func (q *querier) verdicts(result *search.Result, states *ruleStates) error {
 		q.printClips()
 	}
 	return err
+}
+
+// ruleResults returns the outcomes of the current run's rules. The time to a goal counts from the run's start.
+func (q *querier) ruleResults(v query.Verdict, states *ruleStates) []experiment.RuleResult {
+	results := experiment.RuleResults(v, states.rules, states.limits)
+	for i, result := range results {
+		if result.Time != nil {
+			elapsed := *result.Time - q.warmUpStart(q.worlds.first, q.isSimulated())
+			results[i].Time = new(math.Round(elapsed*1e6) / 1e6)
+		}
+	}
+	return results
 }

@@ -60,7 +60,7 @@ func (o *runReport) summarise(r *experiment.Result) error {
 		if err := o.endCombination(); err != nil {
 			return err
 		}
-		o.tally = experiment.NewTally(r, o.plan.Measures, o.goals)
+		o.tally = experiment.NewTally(r, o.plan.Measures, o.goals, o.plan.MinCoverage)
 	}
 	o.tally.Add(r)
 	return nil

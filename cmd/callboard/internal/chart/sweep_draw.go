@@ -166,8 +166,10 @@ func (b errorBars) Plot(c draw.Canvas, p *plot.Plot) {
 			c.StrokeLine2(line, x-px(4), toY(bound), x+px(4), toY(bound))
 		}
 	}
-	if b.joined && len(means) > 1 {
-		c.StrokeLines(line, c.ClipLinesXY(means)...)
+	for i := 1; b.joined && i < len(means); i++ {
+		if ticks := b.points[i].Tick - b.points[i-1].Tick; max(ticks, -ticks) == 1 { // a setting without a value breaks the line
+			c.StrokeLines(line, c.ClipLinesXY(means[i-1:i+1])...)
+		}
 	}
 	for _, mean := range means {
 		c.DrawGlyph(b.glyph(), mean)

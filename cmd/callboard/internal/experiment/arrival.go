@@ -58,16 +58,17 @@ type ArrivalEstimate struct {
 
 // arrivalTally collects the results of one Eventually rule.
 type arrivalTally struct {
-	goal  string
-	times []float64
-	never int
+	goal        string
+	minCoverage float64
+	times       []float64
+	never       int
 }
 
 func (t *arrivalTally) add(results []RuleResult) {
 	switch result := findRule(results, t.goal); {
 	case result.Time != nil:
 		t.times = append(t.times, *result.Time)
-	case result.Outcome == query.Fail:
+	case result.Outcome == query.Fail && result.Coverage >= t.minCoverage: // with less, an arrival would not count either
 		t.never++
 	}
 }

@@ -73,7 +73,7 @@ func TestSummaryCountsErrorsApart(t *testing.T) {
 	result := func(outcome Outcome, collisions int, v *query.Statistics) *Result {
 		return &Result{Outcome: outcome, Collisions: collisions, Measured: NewMeasured([]query.MeasureSummary{{Name: "v", Statistics: v, Samples: 10}})}
 	}
-	tally := NewTally(&Result{}, []Measure{{Name: "v"}}, nil)
+	tally := NewTally(&Result{}, []Measure{{Name: "v"}}, nil, 0)
 	tally.Add(result(Pass, 0, &query.Statistics{Mean: 1, Count: 10}))
 	tally.Add(result(Fail, 6, &query.Statistics{Mean: 2, Count: 5}))
 	tally.Add(result(Fail, 3, nil))

@@ -58,13 +58,13 @@ type measureTally struct {
 }
 
 // NewTally returns an empty tally for the combination of a result. goals names the Eventually rules.
-func NewTally(r *Result, measures []Measure, goals []string) *Tally {
+func NewTally(r *Result, measures []Measure, goals []string, minCoverage float64) *Tally {
 	t := &Tally{summary: Summary{World: r.World, Parameters: r.Parameters, Combination: r.Combination}}
 	for _, m := range measures {
 		t.measures = append(t.measures, measureTally{name: m.Name})
 	}
 	for _, goal := range goals {
-		t.arrivals = append(t.arrivals, arrivalTally{goal: goal})
+		t.arrivals = append(t.arrivals, arrivalTally{goal: goal, minCoverage: minCoverage})
 	}
 	return t
 }
@@ -74,6 +74,9 @@ func (t *Tally) Covers(r *Result) bool { return slices.Equal(t.summary.Combinati
 
 // Add counts a result.
 func (t *Tally) Add(r *Result) {
+	for i := range t.arrivals { // another rule's error says nothing about the goal
+		t.arrivals[i].add(r.Rules)
+	}
 	if !r.Judged() {
 		t.summary.Errors++
 		return
@@ -84,9 +87,6 @@ func (t *Tally) Add(r *Result) {
 	}
 	t.collisions = append(t.collisions, float64(r.Collisions))
 	t.distances = append(t.distances, r.Distance)
-	for i := range t.arrivals {
-		t.arrivals[i].add(r.Rules)
-	}
 	for i := range t.measures {
 		m := &t.measures[i]
 		m.samples += r.Samples[m.name]
