@@ -147,7 +147,12 @@ func (p *program) describeBuilding(b *building.Building, plan building.Plan, rob
 	if !b.Enclosed {
 		p.say(p.stderr, "note:     the walls enclose no building, so all space between them counts as floor")
 	}
-	if b.HasExit {
+	if b.ClosedArea > b.Area/4 && !b.StartsOutside {
+		p.say(p.stderr, "note:     another %.1f m² cannot be reached from there; if the picture has a frame or door symbols, erase them, because they count as walls", b.ClosedArea)
+	}
+	if b.StartsOutside {
+		p.say(p.stderr, "note:     the point of --start is outside the walls")
+	} else if b.HasExit {
 		p.say(p.stderr, "note:     the walls have gaps: robots can leave this area, and run --scatter may start them outside it")
 	}
 }

@@ -33,6 +33,8 @@ type Building struct {
 	Area          float64 // m² in which a robot's centre can start
 	Enclosed      bool    // the walls have an inside; otherwise all between them counts as floor
 	HasExit       bool    // robots can drive out of the building, or into unknown cells
+	StartsOutside bool    // the plan's Start is outside the walls
+	ClosedArea    float64 // m² inside the walls that are not connected to the start area
 
 	plan  Plan
 	box   image.Rectangle // of the wall pixels
@@ -101,6 +103,7 @@ func (b *Building) chooseStartArea() error {
 			return fmt.Errorf("--start %g,%g: expected a point in the building's free space, at least %g m from the walls", start[0], start[1], startClearance)
 		}
 		if !inside[cell] {
+			b.StartsOutside = true
 			inside = f.withinBox()
 		}
 		f.selectArea(inside, []int{cell})
@@ -116,6 +119,8 @@ func (b *Building) chooseStartArea() error {
 	}
 	b.Area = float64(len(f.area)) * f.cell * f.cell
 	b.HasExit = f.hasExit(inside)
+	free := f.cells(func(cell int) bool { return inside[cell] && f.hasRoom(cell) })
+	b.ClosedArea = float64(len(free)-len(f.area)) * f.cell * f.cell
 	return nil
 }
 

@@ -180,6 +180,23 @@ func TestStartChoosesTheArea(t *testing.T) {
 	}
 }
 
+func TestRobotsStartInsideNarrowWings(t *testing.T) {
+	img := image.NewNRGBA(image.Rect(0, 0, 420, 420))
+	paint := func(c color.Color, x0, y0, x1, y1 int) {
+		draw.Draw(img, image.Rect(x0, y0, x1, y1), image.NewUniform(c), image.Point{}, draw.Src)
+	}
+	paint(color.Black, 10, 10, 60, 410)
+	paint(color.Black, 10, 360, 410, 410)
+	paint(color.White, 14, 14, 56, 406)
+	paint(color.White, 14, 364, 406, 406)
+	plan, _ := readPlan(map[string][]byte{"plan": encodePNG(img)}, "plan")
+	for _, robot := range simulate(t, plan, 4).Robots() {
+		if at := robot.Global(); at.X > 3 && at.Y > 3 {
+			t.Errorf("%s starts at %v, in the yard", robot.Name(), at)
+		}
+	}
+}
+
 func TestRefusedPlans(t *testing.T) {
 	good := encodePNG(drawL(color.Black, color.White, color.White))
 	for _, c := range []struct{ name, data, want string }{

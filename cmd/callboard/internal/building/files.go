@@ -189,14 +189,14 @@ func Write(dir string, files []File) (err error) {
 		}
 	}()
 	for _, folder := range missingFolders(filepath.Clean(dir)) {
-		if err := os.Mkdir(folder, 0o755); err != nil {
+		if err := os.Mkdir(folder, 0o777); err != nil {
 			return err
 		}
 		created = append(created, folder)
 	}
 	for _, f := range files {
 		path := filepath.Join(dir, f.Name)
-		out, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+		out, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 		if errors.Is(err, fs.ErrExist) {
 			return fmt.Errorf("%s: file already exists; choose another folder", path)
 		}

@@ -1,6 +1,7 @@
 package building
 
 import (
+	"image"
 	"math"
 	"slices"
 )
@@ -10,9 +11,10 @@ const (
 	maxCells       = 1500 // along a side
 	startClearance = 0.45 // m from a robot's centre to the walls at the start
 	passClearance  = 0.2  // m that a robot's centre needs to drive through a gap
-	// minInsideShare is how much of the walls' box an inside covers at least. Less is
-	// taken for hollow obstacles on an open floor.
+	// An inside covers minInsideShare of the walls' box, or has one part whose own box covers
+	// minSpanShare of it, as a narrow wing does. Less is taken for hollow obstacles on an open floor.
 	minInsideShare = 0.3
+	minSpanShare   = 0.5
 )
 
 // doorRadii are half the widths of the gaps in an outer wall that count as doors, in
@@ -163,11 +165,29 @@ func (f *floor) inside() (cells []bool, enclosed bool) {
 				hasRoom = hasRoom || f.hasRoom(cell)
 			}
 		}
-		if hasRoom && float64(count) >= minInsideShare*float64(boxCells) {
+		isLarge := float64(count) >= minInsideShare*float64(boxCells) || float64(f.widestSpan(inside)) >= minSpanShare*float64(boxCells)
+		if hasRoom && isLarge {
 			return inside, true
 		}
 	}
 	return box, false
+}
+
+// widestSpan returns the number of cells in the largest box around a connected part of the inside that has room for a robot.
+func (f *floor) widestSpan(inside []bool) (widest int) {
+	reached := make([]bool, len(inside))
+	isInside := func(cell int) bool { return inside[cell] }
+	for seed := range inside {
+		if reached[seed] || !inside[seed] || !f.hasRoom(seed) {
+			continue
+		}
+		var span image.Rectangle
+		for _, cell := range f.flood(seed, reached, isInside) {
+			span = span.Union(image.Rect(cell%f.width, cell/f.width, cell%f.width+1, cell/f.width+1))
+		}
+		widest = max(widest, span.Dx()*span.Dy())
+	}
+	return widest
 }
 
 // selectArea sets the start area to the largest connected one that has a cell of seeds.

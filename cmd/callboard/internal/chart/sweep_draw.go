@@ -167,7 +167,8 @@ func (b errorBars) Plot(c draw.Canvas, p *plot.Plot) {
 		}
 	}
 	for i := 1; b.joined && i < len(means); i++ {
-		if ticks := b.points[i].Tick - b.points[i-1].Tick; max(ticks, -ticks) == 1 { // a setting without a value breaks the line
+		isSkipped := func(x float64) bool { return b.xs[b.points[i-1].Tick] < x && x < b.xs[b.points[i].Tick] }
+		if !slices.ContainsFunc(b.xs, isSkipped) { // a setting without a value breaks the line
 			c.StrokeLines(line, c.ClipLinesXY(means[i-1:i+1])...)
 		}
 	}
