@@ -197,6 +197,16 @@ func TestRobotsStartInsideNarrowWings(t *testing.T) {
 	}
 }
 
+func TestAnOpenHallIsAllFloor(t *testing.T) {
+	img := image.NewNRGBA(image.Rect(0, 0, 420, 420))
+	draw.Draw(img, image.Rect(10, 10, 410, 410), image.Black, image.Point{}, draw.Src)
+	draw.Draw(img, image.Rect(16, 10, 404, 404), image.White, image.Point{}, draw.Src)
+	plan, _ := readPlan(map[string][]byte{"plan": encodePNG(img)}, "plan")
+	if b, err := New(plan); err != nil || b.Area < 300 {
+		t.Errorf("got %+v and %v; want the whole hall as the start area", b, err)
+	}
+}
+
 func TestRefusedPlans(t *testing.T) {
 	good := encodePNG(drawL(color.Black, color.White, color.White))
 	for _, c := range []struct{ name, data, want string }{

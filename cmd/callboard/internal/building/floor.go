@@ -176,7 +176,7 @@ func (f *floor) inside() (cells []bool, enclosed bool) {
 // widestSpan returns the number of cells in the largest box around a connected part of the inside that has room for a robot.
 func (f *floor) widestSpan(inside []bool) (widest int) {
 	reached := make([]bool, len(inside))
-	isInside := func(cell int) bool { return inside[cell] }
+	isInside := func(cell int) bool { return inside[cell] && f.clearance[cell] > passClearance } // a wall connects nothing
 	for seed := range inside {
 		if reached[seed] || !inside[seed] || !f.hasRoom(seed) {
 			continue
