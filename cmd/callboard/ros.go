@@ -150,10 +150,6 @@ func topicTable(robots []node.Robot) table {
 			if topic.Device != "" {
 				use = topic.Device
 			}
-			if use == "skipped" && topic.Reason == "unsupported type" { // it is no sensor
-				use = "topic()"
-				topic.Reason = ""
-			}
 			t.add(r.Robot.Robot, topic.Topic, dash(topic.Type), use, dash(topic.Reason))
 		}
 	}
