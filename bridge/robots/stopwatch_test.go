@@ -15,7 +15,9 @@ func TestMeteringBeginsWithinALongReading(t *testing.T) {
 		{"short", -time.Hour, false},
 		{"long", time.Second, true},
 	} {
-		w := stopwatch{fairness: newFairness(nil), robot: &robot{session: new(session)}}
+		owner := new(Robots)
+		owner.rulebook.Store(new(rulebook))
+		w := stopwatch{fairness: newFairness(owner), robot: &robot{session: new(session)}}
 		w.startedAt = w.fairness.now() - test.age
 		for range 100 {
 			w.Lap()

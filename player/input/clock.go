@@ -102,7 +102,8 @@ func (r *Record) align(in *Input, stamp, arrival float64) (steady float64, reset
 	in.reading = r.readings
 	if in.isForeign && r.hasOwnInput() {
 		hasOwnClock := r.hasOwnClock()
-		isOnOtherClock := first && !r.isOnTime(in, stamp, arrival)
+		isOnTime := r.isOnTime(in, stamp, arrival)
+		isOnOtherClock := first && !isOnTime
 		if (isOnOtherClock || hasOwnClock) && steady+in.offset-r.clock > MaxLag {
 			in.offset = r.clock - steady
 		}
