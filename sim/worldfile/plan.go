@@ -127,7 +127,9 @@ func refuseOtherFile(name string, data []byte) (problems problem.List) {
 func isPicture(data []byte) bool {
 	if len(data) > 2 && data[0] == 'P' && data[1] >= '1' && data[1] <= '6' {
 		header := &pnm{data: data, at: 2}
-		return header.number() > 0 && header.number() > 0
+		width := header.number()
+		height := header.number()
+		return width > 0 && height > 0
 	}
 	_, format, err := image.DecodeConfig(bytes.NewReader(data))
 	if format == "bmp" { // its signature is only two letters
