@@ -98,10 +98,10 @@ func (k *Checker) describeWorld(name string, file *worldfile.World) {
 		names = append(names[:maxListed], fmt.Sprintf("and %d more", len(names)-maxListed))
 	}
 	if len(names) > 0 {
-		robots += ": " + strings.Join(names, ", ")
+		robots += " (" + strings.Join(names, ", ") + ")"
 	}
 	low, high := w.Bounds()
-	k.note(name, "a world of %.2f × %.2f m (x %.2f to %.2f, y %.2f to %.2f) with %s", high.X-low.X, high.Y-low.Y, low.X, high.X, low.Y, high.Y, robots)
+	k.note(name, "%s in a world of %.2f × %.2f m (x %.2f to %.2f, y %.2f to %.2f)", robots, high.X-low.X, high.Y-low.Y, low.X, high.X, low.Y, high.Y)
 }
 
 // world checks a world file or a bundled world.
