@@ -58,7 +58,7 @@ func (l *Laser) beams() beams {
 
 // meet checks a need for valid beams.
 func (b *beams) meet(n *Need) Finding {
-	if n.onlyCoverage && !b.isBlindedSideways() {
+	if n.onlyCoverage && !b.isBlindedSideways(n.look) {
 		return b.checkCoverage(n.look)
 	}
 	if b.Unmounted && n.directed {
@@ -67,14 +67,23 @@ func (b *beams) meet(n *Need) Finding {
 	return b.check(n.look)
 }
 
-// isBlindedSideways reports whether the whole scan has too few valid beams, and the need for the sector
-// ahead cannot report that. The edges of a healthy rear scanner are often masked.
-func (b *beams) isBlindedSideways() bool {
+// isBlindedSideways reports whether a sector has too few valid beams, and the need for the sector
+// ahead cannot report that.
+func (b *beams) isBlindedSideways(look sector) bool {
 	if len(b.Invalid) == 0 || b.Unmounted {
 		return false
 	}
+	if b.facesBackwards() { // the robot's body often masks its edges
+		look = sector{width: turn}
+	}
 	ahead, _ := newSector(-30, 30)
-	return b.check(sector{width: turn}) == Invalid && b.check(ahead) == Elsewhere
+	return b.check(look) == Invalid && b.check(ahead) == Elsewhere
+}
+
+// facesBackwards reports whether the middle beam points within 30° of straight behind.
+func (b *beams) facesBackwards() bool {
+	behind, _ := newSector(150, -150)
+	return axes{b.Yaw, b.UpsideDown}.sensor(behind).has(b.bearing(b.Count / 2))
 }
 
 // checkCoverage reports whether the field of view reaches into a sector. The term's other needs

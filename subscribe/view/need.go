@@ -48,7 +48,7 @@ func SectorNeed(k Kind, from, to float64) Need {
 }
 
 // CoverageNeed returns the need for a laser that faces some of a sector. The term then depends on
-// each laser that does. Invalid beams count only in a blinded laser that has none in the sector ahead.
+// each laser that does. Invalid beams count only in a laser that has no beam in the sector ahead.
 func CoverageNeed(from, to float64) Need {
 	need := SectorNeed(KindLaser, from, to)
 	need.onlyCoverage = true
