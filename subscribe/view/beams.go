@@ -70,7 +70,7 @@ func (b *beams) meet(n *Need) Finding {
 // isBlindedSideways reports whether a sector has too few valid beams, and the need for the sector
 // ahead cannot report that.
 func (b *beams) isBlindedSideways(look sector) bool {
-	if len(b.Invalid) == 0 || b.Unmounted {
+	if b.Count <= 0 || len(b.Invalid) == 0 || b.Unmounted {
 		return false
 	}
 	if b.facesBackwards() { // the robot's body often masks its edges
@@ -80,9 +80,9 @@ func (b *beams) isBlindedSideways(look sector) bool {
 	return b.check(look) == Invalid && b.check(ahead) == Elsewhere
 }
 
-// facesBackwards reports whether the middle beam points within 30° of straight behind.
+// facesBackwards reports whether the middle beam points within 60° of straight behind.
 func (b *beams) facesBackwards() bool {
-	behind, _ := newSector(150, -150)
+	behind, _ := newSector(120, -120)
 	return axes{b.Yaw, b.UpsideDown}.sensor(behind).has(b.bearing(b.Count / 2))
 }
 

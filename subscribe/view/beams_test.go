@@ -16,7 +16,8 @@ func TestInvalidBeamsAcrossTheStrip(t *testing.T) {
 		{"side scanner, blinded toward the strip", 90, 110, [][2]int{{0, 55}}, Invalid},
 		{"the same on the right", -90, 110, [][2]int{{55, 110}}, Invalid},
 		{"side scanner, blinded toward the rear", 90, 110, [][2]int{{55, 110}}, Valid},
-		{"corner scanner, blinded toward the strip", 135, 180, [][2]int{{0, 45}}, Invalid},
+		{"side scanner turned a little back, blinded toward the strip", 110, 120, [][2]int{{0, 40}}, Invalid},
+		{"rear corner scanner with masked edges", 135, 120, [][2]int{{0, 15}, {105, 120}}, Valid},
 		{"rear scanner with masked edges", 180, 270, [][2]int{{0, 45}, {225, 270}}, Valid},
 		{"the same, mounted at -180", -180, 240, [][2]int{{0, 30}, {210, 240}}, Valid},
 		{"blinded rear scanner", 180, 270, [][2]int{{0, 270}}, Invalid},
@@ -32,5 +33,28 @@ func TestInvalidBeamsAcrossTheStrip(t *testing.T) {
 		if got := scan.meet(&need); got != c.want {
 			t.Errorf("%s: finding %d, want %d", c.name, got, c.want)
 		}
+	}
+}
+
+func TestAnUpsideDownScannerFacesWhereItsBeamsPoint(t *testing.T) {
+	scan := beams{Count: 111, First: 35 * degree, Step: degree, Yaw: math.Pi / 2}
+	if !scan.facesBackwards() {
+		t.Error("the upright scanner does not face backwards")
+	}
+	scan.UpsideDown = true
+	if scan.facesBackwards() {
+		t.Error("the upside-down scanner faces backwards")
+	}
+}
+
+func TestANegativeCountOfAnotherBrokerIsInvalid(t *testing.T) {
+	scan := beams{Count: -2, Bearings: []float64{0}, Invalid: beamSet{1}}
+	across := CoverageNeed(-85, 85)
+	if got := scan.meet(&across); got == Elsewhere {
+		t.Error("corridor does not depend on the scan")
+	}
+	ahead := SectorNeed(KindLaser, -30, 30)
+	if got := scan.meet(&ahead); got != Invalid {
+		t.Errorf("finding %d, want Invalid", got)
 	}
 }
