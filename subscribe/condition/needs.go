@@ -133,7 +133,7 @@ func fieldNeeds(k view.Kind, names ...string) (needs []view.Need) {
 			needs = append(needs, need)
 		}
 		if k == view.KindLaser && name == "front" { // the edges of that sector do not show the way ahead
-			needs = append(needs, view.CoverageNeed(-5, 5))
+			needs = append(needs, view.HeadingNeed())
 		}
 	}
 	return needs

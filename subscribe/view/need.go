@@ -22,6 +22,7 @@ type Need struct {
 	directed bool  // it depends on where the sensor points
 
 	onlyCoverage bool // see CoverageNeed
+	isHeading    bool // see HeadingNeed
 }
 
 // Finding says whether a reading meets a Need.
@@ -52,6 +53,14 @@ func SectorNeed(k Kind, from, to float64) Need {
 func CoverageNeed(from, to float64) Need {
 	need := SectorNeed(KindLaser, from, to)
 	need.onlyCoverage = true
+	return need
+}
+
+// HeadingNeed returns the need for a laser that sees straight ahead. One that is mounted off the
+// robot's centre line must also see that line.
+func HeadingNeed() Need {
+	need := CoverageNeed(-5, 5)
+	need.isHeading = true
 	return need
 }
 
