@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/clients/js"
+
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -49,6 +51,13 @@ func TestInstalledPackage(t *testing.T) {
 		dir := t.TempDir()
 		tarball := runIn(t, ".", "npm", "pack", "--silent", "--pack-destination", dir)
 		checkInstall(t, tsc, filepath.Join(dir, tarball), ".")
+	})
+	t.Run("exported", func(t *testing.T) {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, js.Package); err != nil {
+			t.Fatal(err)
+		}
+		checkInstall(t, tsc, dir, ".")
 	})
 	t.Run("git", func(t *testing.T) {
 		repo := t.TempDir() // a copy, so that uncommitted changes are tested

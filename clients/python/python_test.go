@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	library "callboard/clients/python"
 )
 
 // python returns a Python that has what the library needs.
@@ -61,19 +63,15 @@ func TestPython(t *testing.T) {
 
 func TestOptions(t *testing.T) { run(t, python(t), "testdata/options_test.py") }
 
-// TestInstalls: pip takes the folder as it is.
+// TestInstalls: pip takes the files that the program exports.
 func TestInstalls(t *testing.T) {
 	program := python(t)
 	if exec.Command(program, "-c", "import setuptools, wheel, pip").Run() != nil {
 		t.Skip("this Python has no pip, setuptools and wheel: apt-get install python3-pip python3-wheel")
 	}
 	source, target := filepath.Join(t.TempDir(), "source"), t.TempDir()
-	for _, part := range []string{"callboard", "pyproject.toml", "README.md", "LICENSE"} { // pip builds where it is told to install from
-		to := filepath.Join(source, part)
-		if err := os.MkdirAll(source, 0o777); err != nil {
-			t.Fatal(err)
-		}
-		run(t, "cp", "-r", part, to)
+	if err := os.CopyFS(source, library.Package); err != nil {
+		t.Fatal(err)
 	}
 	run(t, program, "-m", "pip", "install", "--quiet", "--no-index", "--no-deps", "--no-build-isolation", "--target", target, source)
 	if out := run(t, program, "-c", "import sys; sys.path.insert(0, sys.argv[1]); import callboard, callboard.blocking; print(callboard.__file__)", target); !strings.HasPrefix(out, target) {

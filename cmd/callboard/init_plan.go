@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/building"
+	"callboard/cmd/callboard/internal/newfiles"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/stagecfg"
@@ -77,7 +78,7 @@ func (p *program) initFromFloorPlan(c *cli.Context, args []string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", source, err)
 	}
-	if err := building.Write(dir, files); err != nil {
+	if err := newfiles.Create(dir, files); err != nil {
 		return err
 	}
 	for _, f := range files {
@@ -174,10 +175,10 @@ func (p *program) suggestWorldCommands(dir, world string, robots int) {
 	}
 	common := shellPath(world) + " --config rules.toml --controller 'python3 controller.py'"
 	p.say(p.stderr, `
-Install the Python library (Python 3.11 or later) from Callboard's source:
+Install the Python library (Python 3.11 or later):
   cd %[1]s
   python3 -m venv venv && . venv/bin/activate
-  pip install /path/to/callboard/clients/python
+  %[2]s library python && pip install ./callboard-python
 Watch the controller:
   %[2]s demo %[3]s
 Test it:

@@ -71,7 +71,7 @@ func (p *program) commands() []command {
 		p.watch(), p.send(), p.publish(), p.status(), p.why(), p.top(), p.standby(), p.fleet(),
 		p.record(), p.query(),
 		p.request(), p.work(), p.relay(),
-		p.check(), p.bench(), p.help(), p.completion(), p.versionCommand(),
+		p.libraryCommand(), p.check(), p.bench(), p.help(), p.completion(), p.versionCommand(),
 	}
 }
 

@@ -1,7 +1,7 @@
 // Package building turns a floor plan into a world with robots, rules and a controller.
 //
 // walls.go decides which pixels are walls, floor.go where the inside is, and files.go
-// generates and writes the files.
+// generates the files.
 package building
 
 import (

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/cmd/callboard/internal/newfiles"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 )
@@ -81,7 +82,7 @@ func simulate(t *testing.T, plan Plan, robots int) *sim.World {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	if err := Write(dir, files); err != nil {
+	if err := newfiles.Create(dir, files); err != nil {
 		t.Fatal(err)
 	}
 	file, problems := worldfile.Load(os.ReadFile, filepath.Join(dir, "lab.world"))
@@ -226,13 +227,5 @@ func TestRefusedPlans(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("got %v, want %q", err, c.want)
 		}
-	}
-}
-
-func TestFailedWriteLeavesNothing(t *testing.T) {
-	root := t.TempDir()
-	err := Write(filepath.Join(root, "a", "b"), []File{{"first", nil}, {"first", nil}})
-	if left, _ := os.ReadDir(root); err == nil || len(left) > 0 {
-		t.Errorf("got %v, and %v is left", err, left)
 	}
 }

@@ -3,17 +3,16 @@ package building
 import (
 	"bytes"
 	"embed"
-	"errors"
 	"fmt"
 	"io/fs"
 	"math"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"text/template"
 
 	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/newfiles"
 	"callboard/cmd/callboard/internal/picture"
 	"callboard/cmd/callboard/internal/stagecfg"
 	"callboard/sim"
@@ -32,12 +31,6 @@ var robotColours = []string{"firebrick", "RoyalBlue", "ForestGreen", "DarkOrange
 //go:embed templates
 var templates embed.FS
 
-// File is a generated file.
-type File struct {
-	Name string
-	Data []byte
-}
-
 // robot is a line of the world file.
 type robot struct {
 	Name, Colour string
@@ -54,11 +47,11 @@ type project struct {
 	ZoneName      string
 	Zone          [][2]float64
 
-	files []File
+	files []newfiles.File
 }
 
 // Files generates NAME.world with so many robots, and all that goes with it.
-func (b *Building) Files(name string, robots, firstPort int) ([]File, error) {
+func (b *Building) Files(name string, robots, firstPort int) ([]newfiles.File, error) {
 	walls, err := b.wallsPNG()
 	if err != nil {
 		return nil, err
@@ -72,7 +65,7 @@ func (b *Building) Files(name string, robots, firstPort int) ([]File, error) {
 	p := &project{
 		Name: name, Scale: b.plan.Scale, Width: b.Width, Height: b.Height, Centre: b.toWorld(b.Width/2, b.Height/2),
 		ZoneName: zoneName, Zone: square(middle, min(maxZoneHalf, (radius+startClearance/2)/math.Sqrt2)),
-		files: []File{{"walls.png", walls}, {"rover.inc", rover}},
+		files: []newfiles.File{{Name: "walls.png", Data: walls}, {Name: "rover.inc", Data: rover}},
 	}
 	for i := range robots {
 		p.Robots = append(p.Robots, robot{Name: fmt.Sprintf("r%d", i), Colour: robotColours[i%len(robotColours)], Pose: middle})
@@ -104,14 +97,14 @@ func (b *Building) spreadRobots(p *project) error {
 }
 
 // load generates the world file, and reads it as the simulator will.
-func (p *project) load() (File, *sim.World, error) {
+func (p *project) load() (newfiles.File, *sim.World, error) {
 	text, err := p.render("building.world")
 	if err != nil {
-		return File{}, nil, err
+		return newfiles.File{}, nil, err
 	}
-	generated := File{p.Name + ".world", text}
+	generated := newfiles.File{Name: p.Name + ".world", Data: text}
 	file, problems := worldfile.Load(func(name string) ([]byte, error) {
-		for _, f := range append([]File{generated}, p.files...) {
+		for _, f := range append([]newfiles.File{generated}, p.files...) {
 			if f.Name == filepath.Base(name) {
 				return f.Data, nil
 			}
@@ -119,14 +112,14 @@ func (p *project) load() (File, *sim.World, error) {
 		return nil, fs.ErrNotExist
 	}, generated.Name)
 	if len(problems) > 0 {
-		return File{}, nil, fmt.Errorf("the plan cannot be simulated: %s", problems[0].Message)
+		return newfiles.File{}, nil, fmt.Errorf("the plan cannot be simulated: %s", problems[0].Message)
 	}
 	world, err := sim.New(sim.Config{World: file})
 	return generated, world, err
 }
 
 // finish returns all files, the world first.
-func (p *project) finish(firstPort int) ([]File, error) {
+func (p *project) finish(firstPort int) ([]newfiles.File, error) {
 	worldFile, world, err := p.load()
 	if err != nil {
 		return nil, err
@@ -135,19 +128,19 @@ func (p *project) finish(firstPort int) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
-	files := []File{worldFile, {p.Name + ".cfg", playerConfig}}
+	files := []newfiles.File{worldFile, {Name: p.Name + ".cfg", Data: playerConfig}}
 	for _, name := range []string{"rules.toml", "controller.py"} {
 		text, err := p.render(name)
 		if err != nil {
 			return nil, err
 		}
-		files = append(files, File{name, text})
+		files = append(files, newfiles.File{Name: name, Data: text})
 	}
 	overview, err := picture.Overview(world, map[string][][2]float64{p.ZoneName: p.Zone})
 	if err != nil {
 		return nil, err
 	}
-	files = append(files, File{"overview.png", overview})
+	files = append(files, newfiles.File{Name: "overview.png", Data: overview})
 	return append(files, p.files...), nil
 }
 
@@ -175,47 +168,4 @@ func square(centre worldfile.Pose, half float64) [][2]float64 {
 		{centre.X - half, centre.Y - half}, {centre.X + half, centre.Y - half},
 		{centre.X + half, centre.Y + half}, {centre.X - half, centre.Y + half},
 	}
-}
-
-// Write creates the files in dir, and dir if it is missing. It overwrites nothing, and
-// after a failure it removes all that it has created.
-func Write(dir string, files []File) (err error) {
-	var created []string
-	defer func() {
-		if err != nil {
-			for _, path := range slices.Backward(created) {
-				err = errors.Join(err, os.Remove(path))
-			}
-		}
-	}()
-	for _, folder := range missingFolders(filepath.Clean(dir)) {
-		if err := os.Mkdir(folder, 0o777); err != nil {
-			return err
-		}
-		created = append(created, folder)
-	}
-	for _, f := range files {
-		path := filepath.Join(dir, f.Name)
-		out, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
-		if errors.Is(err, fs.ErrExist) {
-			return fmt.Errorf("%s: file already exists; choose another folder", path)
-		}
-		if err != nil {
-			return err
-		}
-		created = append(created, path)
-		_, err = out.Write(f.Data)
-		if err := errors.Join(err, out.Close()); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// missingFolders returns dir and those of its parents that do not exist, the outermost first.
-func missingFolders(dir string) []string {
-	if _, err := os.Lstat(dir); !errors.Is(err, fs.ErrNotExist) || dir == filepath.Dir(dir) {
-		return nil
-	}
-	return append(missingFolders(filepath.Dir(dir)), dir)
 }

@@ -1,17 +1,14 @@
 package bundled
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"callboard/cmd/callboard/internal/newfiles"
 	"callboard/cmd/callboard/internal/stagecfg"
-	"callboard/player/regular"
 	"callboard/player/run"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
@@ -25,27 +22,14 @@ func Export(b worlds.Bundle, dir string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	var paths, conflicts []string
-	var missing []run.WorldFile
+	var paths []string
+	var exported []newfiles.File
 	for _, f := range files {
-		f.Name = filepath.Join(dir, f.Name)
-		paths = append(paths, f.Name)
-		if _, err := os.Lstat(f.Name); err != nil {
-			missing = append(missing, f)
-		} else if data, err := regular.Read(f.Name, int64(len(f.Data))); err != nil || !bytes.Equal(data, f.Data) {
-			conflicts = append(conflicts, f.Name)
-		}
+		paths = append(paths, filepath.Join(dir, f.Name))
+		exported = append(exported, newfiles.File(f))
 	}
-	if conflicts != nil {
-		return nil, fmt.Errorf("exporting would overwrite %s; choose another directory", strings.Join(conflicts, ", "))
-	}
-	if err := os.MkdirAll(dir, 0o777); err != nil {
+	if err := newfiles.Export(dir, exported); err != nil {
 		return nil, err
-	}
-	for _, f := range missing {
-		if err := create(f.Name, f.Data); err != nil {
-			return nil, err
-		}
 	}
 	return paths, nil
 }
@@ -63,19 +47,6 @@ func exportedFiles(b worlds.Bundle) (*worldfile.World, []run.WorldFile, error) {
 	}
 	files = append(files, cfg)
 	return world, append(files, configurations(b)...), err
-}
-
-// create writes a new file, and removes it if it is incomplete.
-func create(name string, data []byte) error {
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err = errors.Join(err, f.Close()); err != nil {
-		return errors.Join(err, os.Remove(name))
-	}
-	return nil
 }
 
 // configurations returns a world's broker configuration, rules, configuration for real Stage and zones, if it has any.
