@@ -12,10 +12,11 @@ type beams struct {
 	Step       float64   `json:"step,omitempty"`     // rad
 	Bearings   []float64 `json:"bearings,omitempty"` // rad; they replace First and Step
 	Yaw        float64   `json:"yaw,omitempty"`      // rad, of the sensor
-	Offset     float64   `json:"offset,omitempty"`   // m, of the sensor, to the left of the centre line
 	UpsideDown bool      `json:"upside_down,omitempty"`
 	Unmounted  bool      `json:"unmounted,omitempty"` // the sensor's direction is unknown
 	Invalid    beamSet   `json:"invalid,omitempty"`
+
+	isOffCentre bool // see missesCentreLine; other brokers learn this from Directions
 }
 
 // beamSet has one bit for each beam. It ends with its last member.
@@ -51,7 +52,7 @@ func (s *Sonar) beams() beams {
 func (l *Laser) beams() beams {
 	b := beams{Count: l.Count, First: l.AngleMin, Step: l.Resolution, Yaw: l.axes.yaw, UpsideDown: l.axes.upsideDown, Invalid: l.unseen}
 	b.Unmounted = l.unmounted
-	b.Offset = l.plane.origin.y
+	b.isOffCentre = l.plane.origin.y != 0 && missesCentreLine(l.field(), l.plane.origin.y)
 	if len(l.angles) == l.Count {
 		b.Bearings = l.angles
 	}
@@ -60,7 +61,7 @@ func (l *Laser) beams() beams {
 
 // meet checks a need for valid beams.
 func (b *beams) meet(n *Need) Finding {
-	if n.isHeading && b.missesCentreLine(n.look) {
+	if n.isHeading && b.isOffCentre {
 		return Elsewhere
 	}
 	if n.onlyCoverage && !b.isBlindedSideways(n.look) {
@@ -70,16 +71,6 @@ func (b *beams) meet(n *Need) Finding {
 		return Invalid
 	}
 	return b.check(n.look)
-}
-
-// missesCentreLine reports whether the scan has no beam in a sector that is turned from straight
-// ahead toward the robot's centre line, which it meets after 1 m.
-func (b *beams) missesCentreLine(look sector) bool {
-	if b.Offset == 0 {
-		return false
-	}
-	look.from -= math.Atan(b.Offset)
-	return b.checkCoverage(look) == Elsewhere
 }
 
 // isBlindedSideways reports whether a sector has too few valid beams, and the need for the sector
@@ -164,7 +155,7 @@ func (b *beams) bearing(i int) float64 {
 
 // portable returns a copy that JSON can hold. Beams without finite bearings are left out.
 func (b beams) portable() *beams {
-	sum := b.First + b.Step + b.Yaw + b.Offset
+	sum := b.First + b.Step + b.Yaw
 	for _, bearing := range b.Bearings {
 		sum += bearing
 	}

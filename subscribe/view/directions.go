@@ -5,8 +5,22 @@ import "math"
 const degree = math.Pi / 180
 
 // Directions is a field of view: one bit for each degree, counter-clockwise from the robot's
-// heading. The zero value means that it is not known.
+// heading, and then offCentreBit. The zero value means that it is not known.
 type Directions [6]uint64
+
+// offCentreBit, in the last word of Directions, marks a scanner that misses the centre line.
+const offCentreBit = 1 << (360 % 64)
+
+// missesCentreLine reports whether a scanner's field of view passes more than 5° beside the point of
+// the robot's centre line that is 1 m ahead of it. offset is the scanner's distance to the left of
+// that line, in m. A single beam has no field of view, and is not judged.
+func missesCentreLine(field sector, offset float64) bool {
+	if offset == 0 || field.width == 0 {
+		return false
+	}
+	towardLine := sector{from: -math.Atan(offset) - 5*degree, width: 10 * degree, edge: coarseEdge}
+	return !field.overlaps(towardLine)
+}
 
 // degreeBit returns the place of a whole number of degrees in Directions.
 func degreeBit(degrees int) (word int, bit uint64) {
@@ -36,6 +50,9 @@ func (d *Directions) add(from, width float64) {
 func (d Directions) Cover(n *Need) bool {
 	if !n.IsScan() || n.look.width >= turn || d == (Directions{}) {
 		return true
+	}
+	if n.isHeading && d[len(d)-1]&offCentreBit != 0 {
+		return false
 	}
 	last := int(math.Ceil((n.look.from + n.look.width - edge) / degree))
 	for i := int(math.Floor((n.look.from + edge) / degree)); i <= last; i++ {
@@ -81,6 +98,9 @@ func (v *device) directions() (d Directions) {
 	}
 	if a != (aperture{}) {
 		d.add(v.axes.yaw+a.low, a.high-a.low)
+	}
+	if missesCentreLine(sector{from: v.axes.yaw + a.low, width: a.high - a.low}, v.plane.origin.y) {
+		d[len(d)-1] |= offCentreBit
 	}
 	return d
 }
