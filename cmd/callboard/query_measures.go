@@ -135,7 +135,10 @@ func (q *querier) addMeasured(result *search.Result, states *ruleStates) error {
 // identifyRun returns what the rows of the current run share, and the motion of each robot that has
 // one. The simulator's counts apply only to the whole recording.
 func (q *querier) identifyRun(v *query.Verdict) (recordedRun, map[string]reportedMotion) {
-	identity := recordedRun{File: q.current.Name(), World: q.scenario.Name, Parameters: map[string]any{}, Outcome: query.Pass, Source: fromReadings}
+	identity := recordedRun{File: q.current.Name(), World: q.scenario.Name, Parameters: map[string]any{}, Outcome: query.Skip, Source: fromReadings}
+	if slices.ContainsFunc(v.Rules, func(r query.Result) bool { return r.Rule.Expect != "" }) {
+		identity.Outcome = query.Pass
+	}
 	if decisive := v.Decisive(); decisive != nil {
 		identity.Outcome = decisive.Outcome
 		q.broken = true
