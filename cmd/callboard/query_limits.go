@@ -31,7 +31,8 @@ func (s *ruleStates) sink(robot string) query.Sink {
 var limitColumns = []string{"from", "to", "state", "cause"}
 
 // printLimits prints when each limit would have acted. JSON has that among the rules.
-func (q *querier) printLimits(rules []experiment.RuleResult) {
+// With a goal, CSV has a last column for its time.
+func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool) {
 	t := &table{headings: q.withFile(q.several, "FILE", "LIMIT", "ROBOT", "FROM", "TO", "DURATION", "STATE"), right: numbers(2, 3, 4)}
 	var totals []string
 	rows := 0
@@ -44,7 +45,11 @@ func (q *querier) printLimits(rules []experiment.RuleResult) {
 			file, state := q.fileOf(i.Robot, i.From), i.State
 			if q.csv {
 				cells := q.withFile(q.several, safetext.Cell(file), safetext.Cell(rule.Rule), "limit", safetext.Cell(i.Robot), "", "")
-				q.csvRow(append(cells, numberCell(&i.From), numberCell(&i.To), state, safetext.Cell(i.Cause))...)
+				cells = append(cells, numberCell(&i.From), numberCell(&i.To), state, safetext.Cell(i.Cause))
+				if hasGoal {
+					cells = append(cells, "")
+				}
+				q.csvRow(cells...)
 				continue
 			}
 			if state == limiting.Held { // for people, only a hold or a latch holds a robot

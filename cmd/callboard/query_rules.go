@@ -133,8 +133,13 @@ func (q *querier) verdicts(result *search.Result, states *ruleStates) error {
 	if slices.ContainsFunc(all, func(r experiment.RuleResult) bool { return r.Limit != nil }) {
 		more = limitColumns
 	}
+	hasGoal := slices.ContainsFunc(v.Rules, func(r query.Result) bool { return r.Rule.Expect == query.Eventually })
 	if q.csv && q.number == 0 {
-		q.csvRow(append(q.withFile(q.several, "file", "rule", "outcome", "robot", "time", "coverage"), more...)...)
+		header := append(q.withFile(q.several, "file", "rule", "outcome", "robot", "time", "coverage"), more...)
+		if hasGoal {
+			header = append(header, "arrival")
+		}
+		q.csvRow(header...)
 	}
 	q.broken = q.broken || v.Decisive() != nil
 	for i := range v.Rules {
@@ -148,14 +153,18 @@ func (q *querier) verdicts(result *search.Result, states *ruleStates) error {
 				err = cmp.Or(err, q.jsonRow(row))
 			case q.csv:
 				cells := q.withFile(q.several, safetext.Cell(row.File), safetext.Cell(row.Rule), string(row.Outcome), safetext.Cell(row.Robot), numberCell(row.Time), numberCell(&row.Coverage))
-				q.csvRow(append(cells, make([]string, len(more))...)...)
+				cells = append(cells, make([]string, len(more))...)
+				if hasGoal {
+					cells = append(cells, numberCell(all[i].Time))
+				}
+				q.csvRow(cells...)
 			default:
 				fmt.Fprintln(q.p.stdout, safetext.Line(row.line(v.Rules[i].Coverage)))
 			}
 		}
 	}
 	if !q.json {
-		q.printLimits(all)
+		q.printLimits(all, hasGoal)
 		q.printClips()
 	}
 	return err
