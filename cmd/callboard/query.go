@@ -377,9 +377,9 @@ func (q *querier) search(ctx context.Context) error {
 	if drawn != nil {
 		return drawn.Save(q.plot, result.First, result.Last)
 	} else if q.measures != nil {
-		return q.addMeasured(result, states)
+		return q.addMeasured(ctx, result, states)
 	} else if q.judges {
-		return q.verdicts(result, states)
+		return q.verdicts(ctx, result, states)
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -84,7 +85,7 @@ func (m *queryMeasures) compiled(robots []string) []query.Measure {
 }
 
 // addMeasured adds the rows of the run that has been searched.
-func (q *querier) addMeasured(result *search.Result, states *ruleStates) error {
+func (q *querier) addMeasured(ctx context.Context, result *search.Result, states *ruleStates) error {
 	m := q.measures
 	v := &result.Verdict
 	identity, motions := q.identifyRun(v)
@@ -126,7 +127,11 @@ func (q *querier) addMeasured(result *search.Result, states *ruleStates) error {
 			m.rows = append(m.rows, measuredRow{recordedRun: identity, RobotResult: robot})
 		}
 	} else {
-		m.rows = append(m.rows, measuredRow{identity, total, q.ruleResults(*v, states)})
+		rules, err := q.ruleResults(ctx, *v, states)
+		if err != nil {
+			return err
+		}
+		m.rows = append(m.rows, measuredRow{identity, total, rules})
 	}
 	q.noteRulesAndMeasures(v)
 	return q.warnOfUnusedRules(result)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math"
 	"os"
@@ -125,11 +126,14 @@ func (q *querier) warnOfUnusedRules(result *search.Result) error {
 }
 
 // verdicts prints the outcome of each rule, and when each limit would have acted.
-func (q *querier) verdicts(result *search.Result, states *ruleStates) error {
+func (q *querier) verdicts(ctx context.Context, result *search.Result, states *ruleStates) error {
 	var more []string
-	err := q.warnOfUnusedRules(result)
 	v := result.Verdict
-	all := q.ruleResults(v, states)
+	all, err := q.ruleResults(ctx, v, states)
+	if err != nil {
+		return err
+	}
+	err = q.warnOfUnusedRules(result)
 	if slices.ContainsFunc(all, func(r experiment.RuleResult) bool { return r.Limit != nil }) {
 		more = limitColumns
 	}
@@ -170,14 +174,18 @@ func (q *querier) verdicts(result *search.Result, states *ruleStates) error {
 	return err
 }
 
-// ruleResults returns the outcomes of the current run's rules. The time to a goal counts from the run's start.
-func (q *querier) ruleResults(v query.Verdict, states *ruleStates) []experiment.RuleResult {
-	results := experiment.RuleResults(v, states.rules, states.limits)
-	for i, result := range results {
-		if result.Time != nil {
-			elapsed := *result.Time - q.warmUpStart(q.worlds.first, q.isSimulated())
-			results[i].Time = new(math.Round(elapsed*1e6) / 1e6)
+// ruleResults returns the outcomes of the current run's rules. Each robot's time to a goal counts
+// from the start of its own world.
+func (q *querier) ruleResults(ctx context.Context, v query.Verdict, states *ruleStates) ([]experiment.RuleResult, error) {
+	v.Robots = slices.Clone(v.Robots)
+	isSimulated := q.isSimulated()
+	for i, robot := range v.Robots {
+		elapsed := map[string]float64{}
+		for goal, at := range robot.FirstHeld {
+			start := q.warmUpStart(q.worlds.start(ctx, robot.World), isSimulated)
+			elapsed[goal] = math.Round((at-start)*1e6) / 1e6
 		}
+		v.Robots[i].FirstHeld = elapsed
 	}
-	return results
+	return experiment.RuleResults(v, states.rules, states.limits), q.worlds.err
 }

@@ -46,6 +46,7 @@ type Verdict struct {
 // RobotVerdict is one robot's part of a Verdict.
 type RobotVerdict struct {
 	Name     string
+	World    string
 	Measures []Summary
 	// FirstHeld has, by name, the reading time in s at which readings first proved each Eventually
 	// rule. It lacks those that they never did.
@@ -78,7 +79,7 @@ func (c *Criteria) Verdict(robots []*Robot, end float64) Verdict {
 }
 
 func (c *Criteria) robotVerdict(r *Robot) RobotVerdict {
-	v := RobotVerdict{Name: r.name, FirstHeld: map[string]float64{}}
+	v := RobotVerdict{Name: r.name, World: r.presence.world, FirstHeld: map[string]float64{}}
 	for i := range c.measures {
 		v.Measures = append(v.Measures, c.summarise(i, []*Robot{r}))
 	}
