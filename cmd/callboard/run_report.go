@@ -94,7 +94,11 @@ func (o *runReport) count(r *experiment.Result) {
 		}
 		o.noted[r.Outcome] = true
 	}
-	o.failures.add(*r)
+	failure := *r
+	if o.plan.Output != nil { // the controller's stderr has been shown as it came
+		failure.Stderr = ""
+	}
+	o.failures.add(failure)
 }
 
 func (o *runReport) countRules(r *experiment.Result) {
