@@ -3,6 +3,7 @@ package experiment
 import (
 	"fmt"
 	"hash/crc64"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -49,6 +50,7 @@ func (w *warnings) add(combination int, e *Experiment, r *Result) {
 		}
 		switch {
 		case slices.Contains(w.ofTrials, text) || slices.Contains(w.ofWorld, text):
+		case w.mergeFilling(text):
 		case len(w.ofTrials) < maxWarnings:
 			w.ofTrials = append(w.ofTrials, text)
 		default:
@@ -73,6 +75,26 @@ func (w *warnings) add(combination int, e *Experiment, r *Result) {
 		text += " " + cell.Text()
 	}
 	trace.checksum = crc64.Update(trace.checksum, crc64.MakeTable(crc64.ISO), []byte(text))
+}
+
+// fillingWarning matches a warning about a window. Its groups are the text before the robots, and the duration.
+var fillingWarning = regexp.MustCompile(`^(.* is still filling) \([^;]*; (?:up to )?(\S+ s)\)$`)
+
+// mergeFilling merges a warning about a window into an earlier one that differs only in its robots,
+// as it does for each team size. It reports whether there was one.
+func (w *warnings) mergeFilling(text string) bool {
+	const general = "$1 (several robots; up to $2)"
+	if !fillingWarning.MatchString(text) {
+		return false
+	}
+	merged := fillingWarning.ReplaceAllString(text, general)
+	for i, earlier := range w.ofTrials {
+		if fillingWarning.ReplaceAllString(earlier, general) == merged {
+			w.ofTrials[i] = merged
+			return true
+		}
+	}
+	return false
 }
 
 func (w *warnings) list() []string {
