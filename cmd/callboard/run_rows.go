@@ -85,6 +85,8 @@ func tableText(cell experiment.Cell) string {
 		return fmt.Sprintf("%.3f", *v)
 	case *v == 0:
 		return noneSkipped
+	case *v > 0.999 && *v < 1: // it must not be rounded to 100
+		return "99.9 %"
 	}
 	return fmt.Sprintf("%.3g %%", 100**v)
 }

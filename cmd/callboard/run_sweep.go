@@ -87,7 +87,7 @@ func summaryTableCells(s *experiment.Summary, measures []experiment.Measure, goa
 		heading("runs", s.Runs),
 		heading("passed", s.Passed),
 		heading("errors", s.Errors),
-		heading("pass rate", estimateText(passRate(s), 2)),
+		heading("pass rate", passRateText(s)),
 		heading("collisions", estimateText(s.Collisions, 1)),
 		heading("distance", estimateText(s.Distance, 1)),
 	)
@@ -123,6 +123,16 @@ func (o *runReport) printSummaryLegend() {
 
 func passRate(s *experiment.Summary) experiment.Estimate {
 	return experiment.EstimateShare(s.Passed, s.Runs)
+}
+
+// passRateText rounds the pass rate, to 1 only if all runs passed and to 0 only if none did.
+func passRateText(s *experiment.Summary) formatted {
+	e := passRate(s)
+	if s.Passed > 0 && s.Passed < s.Runs {
+		e.Mean = new(float64(roundedPercent(s.Passed, s.Runs)) / 100)
+		e.Interval = &experiment.Interval{min(e.Interval[0], *e.Mean), max(e.Interval[1], *e.Mean)}
+	}
+	return estimateText(e, 2)
 }
 
 func estimateText(e experiment.Estimate, decimals int) formatted {
@@ -193,8 +203,8 @@ func (o *runReport) sweepChart() *chart.Sweep {
 		}
 		c.Panels = append(c.Panels, panel)
 	}
-	addPanel(chart.SweepPanel{Name: "collisions per run"}, func(s *experiment.Summary) experiment.Estimate { return s.Collisions })
-	addPanel(chart.SweepPanel{Name: "distance per run (m)"}, func(s *experiment.Summary) experiment.Estimate { return s.Distance })
+	addPanel(chart.SweepPanel{Name: "collisions per run", NonNegative: true}, func(s *experiment.Summary) experiment.Estimate { return s.Collisions })
+	addPanel(chart.SweepPanel{Name: "distance per run (m)", NonNegative: true}, func(s *experiment.Summary) experiment.Estimate { return s.Distance })
 	if len(o.rules) > 0 {
 		addPanel(chart.SweepPanel{Name: "pass rate", Share: true}, passRate)
 	}
@@ -204,7 +214,7 @@ func (o *runReport) sweepChart() *chart.Sweep {
 	for _, goal := range o.goals {
 		timeOf := func(s *experiment.Summary) experiment.Estimate { return s.Eventually[goal].Estimate }
 		neverOf := func(s *experiment.Summary) experiment.Estimate { return neverArrived(s.Eventually[goal]) }
-		addPanel(chart.SweepPanel{Name: "time (s) of runs that arrived: " + goal}, timeOf)
+		addPanel(chart.SweepPanel{Name: "time (s) of runs that arrived: " + goal, NonNegative: true}, timeOf)
 		addPanel(chart.SweepPanel{Name: "share that never arrived: " + goal, Share: true}, neverOf)
 	}
 	return c

@@ -25,6 +25,8 @@ type SweepPanel struct {
 	Name   string
 	Share  bool // its values lie between 0 and 1
 	Points []SweepPoint
+
+	NonNegative bool // its axis and its intervals end at 0
 }
 
 // SweepPoint is a mean and its confidence interval.

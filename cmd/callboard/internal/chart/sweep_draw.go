@@ -90,6 +90,9 @@ func (s *Sweep) plot(panel SweepPanel) *plot.Plot {
 	for i := range s.Series {
 		bars := errorBars{series: i, xs: xs, joined: numeric, shift: px(spacing * (float64(i) - float64(len(s.Series)-1)/2))}
 		for _, point := range panel.Points {
+			if panel.NonNegative && point.Interval != nil {
+				point.Interval = &[2]float64{max(point.Interval[0], 0), point.Interval[1]}
+			}
 			if point.Series == i {
 				bars.points = append(bars.points, point)
 			}
@@ -132,6 +135,9 @@ func (p SweepPanel) valueRange() (low, high float64) {
 	margin := 0.06 * (high - low)
 	if size := max(math.Abs(low), math.Abs(high)); margin <= 1e-9*size { // the values are equal but for rounding
 		margin = cmp.Or(0.1*size, 1)
+	}
+	if p.NonNegative {
+		return max(low-margin, -0.05*(high+margin)), high + margin // a point at 0 needs room too
 	}
 	return low - margin, high + margin
 }
