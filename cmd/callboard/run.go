@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"callboard/cmd/callboard/internal/experiment"
@@ -188,6 +189,13 @@ func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experi
 	}
 	if isSingleRun { // several controllers would mix their output
 		plan.Output = safetext.Raw(p.stderr) // the user's own program may use colours
+	}
+	var hinted sync.Once
+	plan.Hint = func(text string) {
+		hinted.Do(func() {
+			p.clearLine()
+			p.say(safetext.Raw(p.stderr), "warning: %s", text)
+		})
 	}
 	e, err := experiment.New(plan)
 	if bad, ok := errors.AsType[*query.RuleProblem](err); ok {

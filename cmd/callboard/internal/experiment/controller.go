@@ -38,6 +38,7 @@ func (t *trial) startController(e *Experiment) (controller, error) {
 		Command: t.config.Controller, Seed: t.seed, Env: t.config.combination.environment(), Timeout: t.config.Timeout, Output: t.config.Output,
 		Matching: t.config.matching(), World: t.config.Scenario.Name, Interval: t.world.Interval(), Pace: t.pace,
 		Settings: t.config.Scenario.Robot, Limits: t.config.Scenario.Config.Limits, Stepper: t.stepper, Sent: t.judge.sent, Share: t.share,
+		Hint: t.config.Hint,
 	}
 	if p := t.config.Player; p != nil {
 		return started(lockstep.StartPrograms(lockstep.PlayerConfig{

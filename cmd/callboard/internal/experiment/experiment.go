@@ -42,6 +42,8 @@ type Config struct {
 	Player     *Player       // set if Controller is a Player program
 	Timeout    time.Duration // wall time that the controller may take for a step
 	Output     io.Writer     // receives what the controller prints; needs one trial at a time; default none
+	// Hint takes advice about a controller that seems stuck. Trials call it concurrently. Default: nobody does.
+	Hint func(text string)
 
 	Rules       []query.Rule // beside those of the scenario
 	MinCoverage float64      // of a rule that is to pass

@@ -34,6 +34,9 @@ import (
 // DefaultTimeout is the default of Config.Timeout.
 const DefaultTimeout = 30 * time.Second
 
+// stepHintWait is how long a connected controller may go without a first step before Config.Hint is called.
+const stepHintWait = 3 * time.Second
+
 // Config describes a controller and its world.
 type Config struct {
 	Command  string             // a shell command line
@@ -53,6 +56,8 @@ type Config struct {
 	// Share offers a robot's core the session of the controller's subscriptions. If it reports
 	// true, the core passes on the robot's readings. Default: the Controller does.
 	Share func(robot string, devices []*player.Device, clients *subscribe.Session) bool
+	// Hint takes advice about a controller that seems stuck, before Timeout ends it. Default: nobody does.
+	Hint func(text string)
 	// Limits bounds the controller's messages and subscriptions. The zero value means the defaults.
 	Limits config.Limits
 }
@@ -313,6 +318,7 @@ func (c *Controller) Await(ctx context.Context) error {
 	}
 	timer := time.NewTimer(c.config.Timeout)
 	defer timer.Stop()
+	var hintDue <-chan time.Time
 	for {
 		select {
 		case call := <-c.endpoint.calls:
@@ -320,6 +326,12 @@ func (c *Controller) Await(ctx context.Context) error {
 			if c.stepping || c.isEventLoop() && c.eventLoop.acted {
 				return nil
 			}
+			needsFirstStep := c.config.Pace == nil && c.welcomed && c.stepper == nil
+			if needsFirstStep && hintDue == nil && c.config.Hint != nil {
+				hintDue = time.After(stepHintWait)
+			}
+		case <-hintDue:
+			c.config.Hint(fmt.Sprintf("the controller has sent no step for %v; %s", stepHintWait, stepHint))
 		case <-c.eventLoop.firstStepDue:
 			if c.isEventLoop() {
 				return nil
