@@ -140,9 +140,10 @@ func (q *querier) addMeasured(ctx context.Context, result *search.Result, states
 // identifyRun returns what the rows of the current run share, and the motion of each robot that has
 // one. The simulator's counts apply only to the whole recording.
 func (q *querier) identifyRun(v *query.Verdict) (recordedRun, map[string]reportedMotion) {
-	identity := recordedRun{File: q.current.Name(), World: q.scenario.Name, Parameters: map[string]any{}, Outcome: query.Skip, Source: fromReadings}
-	if slices.ContainsFunc(v.Rules, func(r query.Result) bool { return r.Rule.Expect != "" }) {
-		identity.Outcome = query.Pass
+	identity := recordedRun{File: q.current.Name(), World: q.scenario.Name, Parameters: map[string]any{}, Outcome: query.Pass, Source: fromReadings}
+	isJudged := slices.ContainsFunc(v.Rules, func(r query.Result) bool { return r.Rule.Expect != "" })
+	if q.perFile && !isJudged { // pass would be taken for the trial's own outcome
+		identity.Outcome = query.Skip
 	}
 	if decisive := v.Decisive(); decisive != nil {
 		identity.Outcome = decisive.Outcome

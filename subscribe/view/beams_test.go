@@ -58,3 +58,22 @@ func TestANegativeCountOfAnotherBrokerIsInvalid(t *testing.T) {
 		t.Errorf("finding %d, want Invalid", got)
 	}
 }
+
+func TestMissingTheCentreLine(t *testing.T) {
+	for _, c := range []struct {
+		name             string
+		from, to, offset float64 // degrees, and m to the left
+		want             bool
+	}{
+		{"left corner, ends at the heading", 0, 90, 0.22, true},
+		{"right corner, ends at the heading", -90, 0, -0.22, true},
+		{"left corner, looks across", -90, 0, 0.22, false},
+		{"nearly central", 0, 90, 0.05, false},
+		{"single beam", 0, 0, 0.22, false},
+	} {
+		field, _ := newSector(c.from, c.to)
+		if got := missesCentreLine(field, c.offset); got != c.want {
+			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
+		}
+	}
+}

@@ -13,7 +13,7 @@ const offCentreBit = 1 << (360 % 64)
 
 // missesCentreLine reports whether a scanner's field of view passes more than 5° beside the point of
 // the robot's centre line that is 1 m ahead of it. offset is the scanner's distance to the left of
-// that line, in m. A single beam has no field of view, and is not judged.
+// that line, in m. A single beam is not judged: it never shows a lane, wherever it is mounted.
 func missesCentreLine(field sector, offset float64) bool {
 	if offset == 0 || field.width == 0 {
 		return false
