@@ -51,6 +51,13 @@ var limitCauses = map[string]limitCause{
 	"lane": {change: enterZone, inputs: func(l *limitTrial) {
 		l.publish("r1", "position", func() map[string]any { return map[string]any{"x": 2.5, "y": 1, "yaw": 0} })
 	}},
+	"obstacle": {change: wallAt(0.9)},
+	"slow-near-robots": {change: enterZone, inputs: func(l *limitTrial) {
+		l.publish("r1", "position", func() map[string]any { return map[string]any{"x": 2.5, "y": 1, "yaw": 0} })
+	}},
+	"low-battery": {inputs: func(l *limitTrial) {
+		l.publish("r0", "power", func() map[string]any { return map[string]any{"percent": 6 - l.twoIfCaused()} })
+	}},
 	"emergency": {inputs: func(l *limitTrial) { l.publish("r0", "custom", l.button) }},
 	"stop-all":  {inputs: func(l *limitTrial) { l.publish("button", "custom", l.button) }},
 	"driver-error": {inputs: func(l *limitTrial) {
