@@ -17,7 +17,7 @@ var taskMutants = []mutanttest.Mutant{
 	{Rule: "an acknowledgement cancels the task's copies", In: "tasks.taskEdge.ack",
 		From: "e.cancelCopies(p, w)", To: ""},
 	{Rule: "also a copy that is still in transit", In: "tasks.taskHome.onPoll",
-		From: "h.barCopy(taskKey{m.Client, key}, m.Attachment)", To: ""},
+		From: "h.barred.add(taskKey{m.Client, key}, bar{m.Attachment, h.Lease()})", To: ""},
 	{Rule: "a broker that does not know the queues yet cannot say that a repeated task is cancelled", In: "tasks.taskEdge.cancel",
 		From: "w.repeated && !e.directory.settled():", To: "w.repeated && e.Now() < 0:"},
 	{Rule: "first in, first out", In: "taskqueue.Queue.Take",

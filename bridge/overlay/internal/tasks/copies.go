@@ -1,10 +1,6 @@
 package tasks
 
-import (
-	"maps"
-
-	"callboard/bridge/overlay/internal/api"
-)
+import "callboard/bridge/overlay/internal/api"
 
 // mayRepeat reports whether an earlier connection may have sent a task's request too. Clients repeat
 // their requests when they connect.
@@ -22,21 +18,4 @@ func (e *taskEdge) cancelCopies(p *taskClient, w *taskWait) {
 			e.network.Route(id, &api.TaskPoll{Client: p.client, Attachment: p.attachment, Keys: keys, Cancelled: keys})
 		}
 	}
-}
-
-// bar stops a cancelled request that is still in transit from an earlier connection. Unlike a
-// tombstone, it lets the client use the key again.
-type bar struct {
-	attachment uint64 // of the connection that cancelled it
-	until      api.Instant
-}
-
-// barCopy bars the requests with a key from connections before attachment, for a lease.
-func (h *taskHome) barCopy(key taskKey, attachment uint64) {
-	digest := key.digest()
-	h.barred[digest] = bar{attachment: max(attachment, h.barred[digest].attachment), until: h.Lease()}
-}
-
-func (h *taskHome) expireBars() {
-	maps.DeleteFunc(h.barred, func(_ keyDigest, b bar) bool { return b.until <= h.Now() })
 }

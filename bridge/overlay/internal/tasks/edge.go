@@ -317,6 +317,9 @@ func (e *taskEdge) onAnswer(from api.BrokerID, m *api.TaskAnswer) {
 	if p == nil {
 		return
 	}
+	if m.Refused && m.Attachment != p.attachment { // this connection's own request may be accepted
+		return
+	}
 	w := p.waits[m.Key]
 	if w == nil || w.replied || m.Refused && w.accepted {
 		return

@@ -28,7 +28,7 @@ type taskHome struct {
 	holders  map[string]*taskHolder // by client
 	draining []*taskQueue
 	tombs    taskqueue.Tombstones
-	barred   map[keyDigest]bar
+	barred   bars
 	timers   taskqueue.Timers[*task]
 
 	last  uint64 // number that was given
@@ -91,7 +91,7 @@ func newTaskHome(s env.Env, source Source, network Network, registry Registry) *
 	return &taskHome{
 		Env: s, source: source, network: network, registry: registry,
 		queues: map[string]*taskQueue{}, tasks: map[uint64]*task{}, byKey: map[keyDigest]*task{}, holders: map[string]*taskHolder{},
-		barred: map[keyDigest]bar{},
+		barred: newBars(),
 	}
 }
 
@@ -110,13 +110,7 @@ func (h *taskHome) onRequest(from api.BrokerID, m *api.TaskRequest) {
 		}
 		return
 	}
-	if m.Attachment < h.barred[key].attachment {
-		return
-	}
-	q, refusal := h.admit(m)
-	if h.tombs.Has(key, h.Now()) {
-		refusal = &outcome{code: protocol.Conflict, message: "the task with this key has been answered, and the answer was acknowledged"}
-	}
+	q, refusal := h.admit(m, key)
 	if refusal != nil {
 		h.count.Refused++
 		h.network.Route(from, &api.TaskAnswer{Client: m.Client, Attachment: m.Attachment, Key: m.Key, ID: m.ID, Refused: true, Code: refusal.code, Message: refusal.message})
@@ -174,13 +168,19 @@ func (h *taskHome) isReader(from api.BrokerID, m *api.TaskRequest) bool {
 }
 
 // admit returns the queue that takes a task, or why none does.
-func (h *taskHome) admit(m *api.TaskRequest) (*taskQueue, *outcome) {
+func (h *taskHome) admit(m *api.TaskRequest, key keyDigest) (*taskQueue, *outcome) {
+	if h.tombs.Has(key, h.Now()) {
+		return nil, &outcome{code: protocol.Conflict, message: "the task with this key has been answered, and the answer was acknowledged"}
+	}
 	size := int64(len(m.Body) + taskOverhead)
 	if h.bytes+size > h.Config.Memory/4 {
 		return nil, &outcome{code: protocol.Overloaded, message: "the tasks at broker " + string(h.Config.ID) + " have reached their memory limit"}
 	}
 	if m.Robot != "" && h.source.CameWithin(m.Robot, m.Age) {
 		return nil, &outcome{code: protocol.Unknown, message: "the robot has moved to another broker; the previous broker may have executed the command"}
+	}
+	if refusal := h.barred.refusal(m, key); refusal != nil {
+		return nil, refusal
 	}
 	q := h.queues[m.Queue]
 	if m.Robot != "" {
@@ -302,7 +302,7 @@ func (h *taskHome) onPoll(from api.BrokerID, m *api.TaskPoll) {
 		if t == nil {
 			out.Unknown = append(out.Unknown, key)
 			if slices.Contains(m.Cancelled, key) {
-				h.barCopy(taskKey{m.Client, key}, m.Attachment)
+				h.barred.add(taskKey{m.Client, key}, bar{m.Attachment, h.Lease()})
 			}
 			continue
 		}
@@ -402,7 +402,7 @@ func (h *taskHome) due() api.Instant {
 // pass takes tasks back from servers that nobody has heard of for three periods.
 func (h *taskHome) pass() {
 	h.tombs.Expire(h.Now())
-	h.expireBars()
+	h.barred.expire(h.Now())
 	h.releaseDrained()
 	if len(h.holders) == 0 {
 		return
