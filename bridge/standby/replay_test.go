@@ -43,10 +43,17 @@ func TestModel(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		schedules, events := replay(t, text)
-		t.Logf("%s: %d schedules, %d inputs", name, schedules, events)
+		schedules, cutShort, events := replay(t, text)
+		t.Logf("%s: %d schedules, %d cut short, %d inputs", name, schedules, cutShort, events)
+		if schedules == 0 || 100*cutShort > maxCutShortPercent*schedules {
+			t.Errorf("%s: %d of %d schedules were not compared to their end, want at most %d %%", name, cutShort, schedules, maxCutShortPercent)
+		}
 	}
 }
+
+// maxCutShortPercent bounds the share of a file's schedules in which the code leaves the model (L1).
+// The rest of such a schedule is not compared, so a fault that cut many short would otherwise pass.
+const maxCutShortPercent = 5
 
 // modelled is a schedule of the model, as it is done again.
 type modelled struct {
@@ -63,7 +70,7 @@ type modelled struct {
 	parted  bool              // the rest of the schedule is not compared
 }
 
-func replay(t *testing.T, text io.Reader) (schedules, events int) {
+func replay(t *testing.T, text io.Reader) (schedules, cutShort, events int) {
 	var r *modelled
 	var at *Machine
 	var want []string
@@ -119,6 +126,9 @@ func replay(t *testing.T, text io.Reader) (schedules, events int) {
 		r.claimed = open != nil && at.claim != nil
 		// L1: the model repeats a refused takeover for ever, even after TakeOverAfter.
 		r.parted = r.claimed && open.kind == TakeOver && open.refused && at.claim.silence
+		if r.parted {
+			cutShort++
+		}
 		for _, o := range at.out {
 			switch o := o.(type) {
 			case *Write:
@@ -134,7 +144,7 @@ func replay(t *testing.T, text io.Reader) (schedules, events int) {
 	if err := lines.Err(); err != nil {
 		t.Fatal(err)
 	}
-	return schedules, events
+	return schedules, cutShort, events
 }
 
 // askWitness returns the witness's answer and vote, as the model writes them.
