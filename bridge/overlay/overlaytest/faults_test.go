@@ -28,9 +28,8 @@ func (s *schedule) fault() {
 	case u < 80 && s.kind == OldStore && s.allCurrent():
 		s.crash(s.older)
 	case s.kind == OldStore && !s.allCurrent():
-		// Without cursors: once it has gone back, only those who live on know what it has given
-		// before. Of a broker that is killed too, or another process with the
-		// client's id that had less, nobody could tell.
+		// A client without cursors is promised its gap only after a single rollback, with no further
+		// restart and no second process with its id (docs/guarantees.md#restored-data).
 		if !s.wasBack {
 			s.crash(s.older)
 		}

@@ -157,3 +157,22 @@ func TestEndedStatesOfTwoLivesShareAReading(t *testing.T) {
 		t.Errorf("%d sequences ended, want 1\n%s", s.marks["ends"], &s.out)
 	}
 }
+
+// An edge that knows fewer numbers than the client renews first, so the restored source sends numbers
+// that it has reused. Only the client's cursor can then reveal the rollback (docs/guarantees.md#restored-data).
+func TestRollbackIsRevealedByCursorAlone(t *testing.T) {
+	for name, commands := range map[string]string{
+		"the client has left its edge": "cut b1 b2, roam c b1, publish b1 2, settle, detach c, restore",
+		"the edge restarts":            "silent c, publish b1 2, settle, detach c, restore, kill b2",
+	} {
+		t.Run(name, func(t *testing.T) {
+			var s backupScript
+			s.play(t, "network 2 b1 every, attach c b2, subscribe c a 1, settle, publish b1 2, settle, period, backup")
+			s.play(t, commands)
+			s.play(t, "publish b1 4, heal b1 b2, settle, period, attach c b1, settle, period, period")
+			if s.marks["ends"] != 1 {
+				t.Errorf("%d sequences ended, want 1\n%s", s.marks["ends"], &s.out)
+			}
+		})
+	}
+}

@@ -16,8 +16,11 @@ type truth struct {
 	newest  overlay.Epoch // that the source had when its store went back
 	inForce overlay.Epoch // of a set that has tested a number, the newest
 
-	over    bool // it has ended, with its session
-	unknown bool // and only its client may know of it: nobody can tell
+	over bool // it has ended, with its session
+
+	// unknown is set if a move or a change of route lets the source send reused numbers before it hears
+	// of its rollback. Only a client's cursor can then reveal it (docs/guarantees.md#restored-data).
+	unknown bool
 }
 
 // life is what a key's source has given since its store went back last. What it
