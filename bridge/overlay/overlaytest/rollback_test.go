@@ -176,3 +176,18 @@ func TestRollbackIsRevealedByCursorAlone(t *testing.T) {
 		})
 	}
 }
+
+// A second restore brings back a newer backup, whose numbers reach beyond the client's.
+// Again only the cursor shows that they belong to another history.
+func TestRollbackIsUndoneByNewerBackup(t *testing.T) {
+	var s backupScript
+	s.play(t, "network 2 b1 every, attach c b1, subscribe c a 1, settle, publish b1 2, settle, period, detach c")
+	s.play(t, "backup, publish b1 6, settle")
+	newer := slices.Clone(s.brokers[0].records)
+	s.play(t, "restore, attach c b1, settle, publish b1 2, settle, period, detach c")
+	s.start(0, newer, false)
+	s.play(t, "attach c b1, settle")
+	if s.marks["ends"] != 1 {
+		t.Errorf("%d sequences ended, want 1\n%s", s.marks["ends"], &s.out)
+	}
+}
