@@ -44,12 +44,14 @@ func TestInstall(t *testing.T) {
 
 	t.Run("version", func(t *testing.T) {
 		got := says(t, nil, program, "--version")
-		want := "callboard .* " + regexp.QuoteMeta(runtime.Version()) + "\n"
+		want := regexp.QuoteMeta("callboard " + releaseVersion + " " + runtime.Version())
 		if info, err := os.Stat("../../.git"); err == nil && info.IsDir() { // go reads the commit only there
 			commit := says(t, nil, "git", "rev-parse", "--short=12", "HEAD")
-			want = "callboard .*-" + strings.TrimSpace(commit) + `(\+dirty)? ` + regexp.QuoteMeta(runtime.Version()) + "\n"
+			want += ` \(commit ` + strings.TrimSpace(commit) + `(, modified)?\)`
+		} else {
+			want += `( \(commit .*\))?` // of a repository around the checkout
 		}
-		if !regexp.MustCompile("^" + want + "$").MatchString(got) {
+		if !regexp.MustCompile("^" + want + "\n$").MatchString(got) {
 			t.Errorf("--version prints %q, expected %s", got, want)
 		}
 	})
@@ -131,6 +133,14 @@ func testDebian(t *testing.T, dir, program string) {
 		t.Skip("this is no Debian")
 	}
 	says(t, nil, "make", "deb", "BIN="+program, "DEB="+filepath.Join(dir, "callboard.deb"))
+	t.Run("version", func(t *testing.T) {
+		got := strings.TrimSpace(says(t, nil, "dpkg-deb", "--field", filepath.Join(dir, "callboard.deb"), "Version"))
+		if got != releaseVersion {
+			t.Errorf("the package has version %q, expected %s", got, releaseVersion)
+		}
+		const packageOfRelease05 = "0~20261230065530.b60bbd7c2053"
+		says(t, nil, "dpkg", "--compare-versions", got, "gt", packageOfRelease05)
+	})
 	t.Run("lintian", func(t *testing.T) {
 		t.Log(says(t, nil, tooltest.Find(t, "../..", "lintian"), "--fail-on", "error", filepath.Join(dir, "callboard.deb")))
 	})

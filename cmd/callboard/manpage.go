@@ -12,7 +12,7 @@ import (
 // manPage prints the man page, made of the commands' definitions, as roff.
 func (p *program) manPage() error {
 	var m manWriter
-	m.line(`.TH CALLBOARD 1 "" "callboard ` + roff(version()) + `" "Callboard"`)
+	m.line(`.TH CALLBOARD 1 "" "callboard ` + roff(releaseVersion) + `" "Callboard"`)
 	m.section("NAME")
 	m.text("callboard - subscribe to conditions on robot sensor readings")
 	m.section("SYNOPSIS")

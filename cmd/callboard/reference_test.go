@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var updateReference = flag.Bool("update", false, "rewrite docs/reference")
+var updateReference = flag.Bool("update", false, "rewrite docs/reference and the copies of the version")
 
 const referenceCommand = "go test ./cmd/callboard -run TestReference -update"
 

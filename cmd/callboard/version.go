@@ -9,6 +9,10 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
+// releaseVersion is the only source of the version number. The Debian package reads it from
+// the binary, and TestVersionCopies writes it into the packages of the client libraries.
+const releaseVersion = "0.6.0"
+
 func (p *program) versionCommand() command {
 	return command{
 		name: "version", summary: "print the version and exit",
@@ -24,7 +28,10 @@ func (p *program) versionCommand() command {
 }
 
 func (p *program) printVersion() error {
-	text := "callboard " + version() + " " + runtime.Version()
+	text := "callboard " + releaseVersion + " " + runtime.Version()
+	if info, ok := debug.ReadBuildInfo(); ok {
+		text += commitNote(info.Settings)
+	}
 	if quick {
 		text += " (quick build)"
 	}
@@ -32,10 +39,19 @@ func (p *program) printVersion() error {
 	return err
 }
 
-// version is the module's version, or the commit it was built from.
-func version() string {
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
-		return info.Main.Version
+// commitNote names the commit of a build, or returns "" if the build did not record one.
+func commitNote(settings []debug.BuildSetting) string {
+	var commit, modified string
+	for _, setting := range settings {
+		if setting.Key == "vcs.revision" {
+			commit = setting.Value
+		}
+		if setting.Key == "vcs.modified" && setting.Value == "true" {
+			modified = ", modified"
+		}
 	}
-	return "(devel)"
+	if commit == "" {
+		return ""
+	}
+	return fmt.Sprintf(" (commit %.12s%s)", commit, modified)
 }

@@ -1,0 +1,67 @@
+//go:build !quick
+
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime/debug"
+	"testing"
+)
+
+// TestVersionCopies checks that the packages of the client libraries have the binary's version.
+func TestVersionCopies(t *testing.T) {
+	const command = "go test ./cmd/callboard -run TestVersionCopies -update"
+	inJSON := regexp.MustCompile(`(?m)^(  "version": ")([^"]*)`)
+	inTOML := regexp.MustCompile(`(?m)^(version = ")([^"]*)`)
+	for name, field := range map[string]*regexp.Regexp{
+		"package.json":                  inJSON,
+		"clients/js/package.json":       inJSON,
+		"clients/python/pyproject.toml": inTOML,
+	} {
+		path := filepath.Join("../..", name)
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if *updateReference {
+			text = field.ReplaceAll(text, []byte("${1}"+releaseVersion))
+			if err := os.WriteFile(path, text, 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		found := field.FindAllSubmatch(text, -1)
+		if len(found) != 1 {
+			t.Errorf("%s has %d version fields, expected 1", name, len(found))
+			continue
+		}
+		if got := string(found[0][2]); got != releaseVersion {
+			t.Errorf("%s has version %s, expected %s; run `%s`", name, got, releaseVersion, command)
+		}
+	}
+}
+
+func TestVersionHasAChangelogSection(t *testing.T) {
+	changelog, err := os.ReadFile("../../CHANGELOG.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	newest := string(regexp.MustCompile(`(?m)^## \d.*`).Find(changelog))
+	if want := "## " + releaseVersion; newest != want {
+		t.Errorf("the newest release in CHANGELOG.md is %q, expected %q", newest, want)
+	}
+}
+
+func TestVersionCommitNote(t *testing.T) {
+	revision := debug.BuildSetting{Key: "vcs.revision", Value: "0123456789abcdef0123456789abcdef01234567"}
+	for want, settings := range map[string][]debug.BuildSetting{
+		"":                                 {{Key: "GOOS", Value: "linux"}},
+		" (commit 0123456789ab)":           {revision, {Key: "vcs.modified", Value: "false"}},
+		" (commit 0123456789ab, modified)": {revision, {Key: "vcs.modified", Value: "true"}},
+	} {
+		if got := commitNote(settings); got != want {
+			t.Errorf("commitNote(%v) = %q, expected %q", settings, got, want)
+		}
+	}
+}
