@@ -81,9 +81,9 @@ test: setup build lint ## everything CI runs: install the tools, lint, run all t
 	@$(MAKE) --no-print-directory race
 
 setup: ## install the programs that the tests need (apt)
-	@.ci/setup gcc libc6-dev chromium nodejs npm python3 python3-websockets python3-pip python3-wheel mypy lintian nginx promtool
+	@.ci/setup gcc libc6-dev chromium nodejs npm python3 python3-websockets python3-pip python3-venv python3-wheel mypy lintian iproute2 nginx promtool
 
-lint: ## gofmt and go vet; staticcheck, ruff, mypy, ESLint and tsc on new files
+lint: ## gofmt and go vet; staticcheck, ruff, mypy, ESLint and tsc on new files; actionlint
 	@out=$$(gofmt -l .); if [ -n "$$out" ]; then echo "not formatted (run gofmt -w):"; echo "$$out"; exit 1; fi
 	GOGC=400 $(GO) vet ./...
 	@GOGC=200 .ci/lint/run
