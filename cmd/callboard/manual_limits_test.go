@@ -40,7 +40,6 @@ func enterZone(s *baseState) { s.x = 2 }
 
 // limitCauses has an entry for the name of each rule with a limit in the manual.
 var limitCauses = map[string]limitCause{
-	"clear":   {change: wallAt(0.9)},
 	"stop":    {change: wallAt(0.9)},
 	"wall":    {change: wallAt(0.5)},
 	"brake":   {change: wallAt(0.9), computed: 0.4},
