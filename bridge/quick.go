@@ -14,5 +14,5 @@ func (b *Bridge) newCandidate() error {
 }
 
 func (b *life) newMember() (func(context.Context) error, error) {
-	return nil, errors.New("[fleet] is not in the quick build of make demo; run make build for the full binary")
+	return nil, errors.New("[pool] is not in the quick build of make demo; run make build for the full binary")
 }

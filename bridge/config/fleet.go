@@ -7,12 +7,37 @@ import (
 	"callboard/player/problem"
 )
 
-// Fleet is the table [fleet]: brokers of one name share out the Player servers that a
+// Fleet is the table [pool]: brokers of one name share out the Player servers that a
 // bucket of NATS lists.
 type Fleet struct {
 	NATS            // default: as in [store]
 	Name     string // required
 	Replicas int    // how many servers keep the bucket, if it is made; default: as in [store], else 1
+}
+
+// The table's name, and the old name that still works.
+const (
+	poolTable    = "pool"
+	oldPoolTable = "fleet"
+)
+
+// pool reads the table under either name, after [store].
+func (r *reader) pool(document *table, c *Config) {
+	document.sub(poolTable, func(t *table) { c.Fleet = r.fleet(t, c.Store) })
+	document.sub(oldPoolTable, func(t *table) {
+		if c.Fleet != nil {
+			r.problem(oldPoolTable, "is the old name of [pool], which is also set; expected only [pool]")
+		}
+		c.Fleet = r.fleet(t, c.Store)
+	})
+}
+
+// poolKey returns the table's name as the file has it.
+func (c *Config) poolKey() string {
+	if c.Sets(oldPoolTable) {
+		return oldPoolTable
+	}
+	return poolTable
 }
 
 // fleet reads the table. store is nil if there is none.
@@ -33,26 +58,27 @@ func (k *checks) fleet() {
 	if f == nil {
 		return
 	}
-	k.say("fleet.name", FleetNameProblem(f.Name))
+	key := k.c.poolKey()
+	k.say(key+".name", FleetNameProblem(f.Name))
 	switch {
 	case store != nil && sameConnection(f.NATS, store.NATS): // what is wrong with it has been said
-		k.say("fleet.max_bytes", NATSMaxBytesProblem(f.MaxBytes))
+		k.say(key+".max_bytes", NATSMaxBytesProblem(f.MaxBytes))
 	case f.Servers == nil:
-		k.say("fleet", "names no server; expected nats = [\"nats://HOST:PORT\"], here or in [store]")
+		k.say(key, "names no server; expected nats = [\"nats://HOST:PORT\"], here or in [store]")
 	default:
-		k.nats("fleet", f.NATS)
+		k.nats(key, f.NATS)
 	}
 	if store == nil || f.Replicas != store.Replicas {
-		k.within("fleet.replicas", f.Replicas, 1, maxReplicas, "servers")
+		k.within(key+".replicas", f.Replicas, 1, maxReplicas, "servers")
 	}
 	if k.c.Standby.Side != "" {
-		k.say("fleet", "conflicts with [standby]: both sides of a pair read the same robots; expected only one of them")
+		k.say(key, "conflicts with [standby]: both sides of a pair read the same robots; expected only one of them")
 	}
 	if k.c.Gateway.Listen != "" {
-		k.warn("fleet", "its robots have no port at the gateway, since they move; expected [[player]] for robots that Player programs use")
+		k.warn(key, "its robots have no port at the gateway, since they move; expected [[player]] for robots that Player programs use")
 	}
 	if len(k.c.Neighbours) > 0 && k.c.Registry.Mode == RegistryOne {
-		k.warn("fleet", fmt.Sprintf("programs do not find robots that move while broker %s is down; expected registry.mode = %q", k.c.Registry.Broker, RegistryEvery))
+		k.warn(key, fmt.Sprintf("programs do not find robots that move while broker %s is down; expected registry.mode = %q", k.c.Registry.Broker, RegistryEvery))
 	}
 }
 
@@ -64,7 +90,7 @@ func sameConnection(a, b NATS) bool {
 // FleetNameProblem returns what is wrong with the name of a fleet; "" if nothing is.
 func FleetNameProblem(name string) string {
 	if !isBucketName(name) {
-		return fmt.Sprintf("%q is not a valid fleet name; expected up to %d letters, digits, - and _", problem.Short(name), maxStreamName)
+		return fmt.Sprintf("%q is not a valid pool name; expected up to %d letters, digits, - and _", problem.Short(name), maxStreamName)
 	}
 	return ""
 }

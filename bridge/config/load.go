@@ -236,7 +236,7 @@ func (r *reader) document(t *table, c *Config) {
 		}
 	})
 	t.sub("store", func(t *table) { c.Store = r.store(t) })
-	t.sub("fleet", func(t *table) { c.Fleet = r.fleet(t, c.Store) })
+	r.pool(t, c)
 	t.sub("gateway", func(t *table) {
 		t.text("listen", &c.Gateway.Listen)
 		t.text("player_version", &c.Gateway.PlayerVersion)

@@ -27,7 +27,15 @@ func (c *Config) Reloaded(file *Config) (next *Config, restart []string) {
 	if c.TLS.ClientCA != "" && file.TLS.ClientCA != "" {
 		n.TLS.ClientCA = file.TLS.ClientCA
 	}
-	return &n, slices.Compact(changedKeys("", reflect.ValueOf(n), reflect.ValueOf(*file)))
+	restart = slices.Compact(changedKeys("", reflect.ValueOf(n), reflect.ValueOf(*file)))
+	if c.poolKey() == poolTable && file.poolKey() == poolTable {
+		for i, key := range restart {
+			if rest, found := strings.CutPrefix(key, oldPoolTable); found { // named after Config.Fleet
+				restart[i] = poolTable + rest
+			}
+		}
+	}
+	return &n, restart
 }
 
 // RobotNames returns the robots of all Player servers in configuration order.

@@ -118,7 +118,7 @@ func (b *Board) admits(players []config.Player) error {
 	for _, p := range players {
 		for _, name := range p.Names() {
 			if other, taken := at[name]; taken {
-				return fmt.Errorf("the fleet has a robot %s at %s; expected another name for that at %s", name, other, p.Address)
+				return fmt.Errorf("the pool has a robot %s at %s; expected another name for that at %s", name, other, p.Address)
 			}
 			at[name] = p.Address
 		}

@@ -38,7 +38,7 @@ type Bucket struct {
 }
 
 // ErrNoFleet says that nobody has made the fleet's bucket.
-var ErrNoFleet = errors.New("there is no such fleet")
+var ErrNoFleet = errors.New("there is no such pool")
 
 func bucketName(fleet string) string { return "callboard-fleet-" + fleet }
 

@@ -19,7 +19,7 @@ const (
 	retryEach  = 10 * time.Millisecond
 )
 
-var errMoved = errors.New("another broker of the fleet has taken over the robot")
+var errMoved = errors.New("another broker of the pool has taken over the robot")
 
 // sentBeat is a beat that the bucket has stored.
 type sentBeat struct {

@@ -67,7 +67,7 @@ func (m *Member) dropHolds(c claim) []string {
 		if h.Detail != "" {
 			continue
 		}
-		m.log.Warn("a held robot has left the fleet for this broker's configuration; check that it is still held", "robot", h.Robot, "player", h.Address)
+		m.log.Warn("a held robot has left the pool for this broker's configuration; check that it is still held", "robot", h.Robot, "player", h.Address)
 	}
 	maps.Copy(keys, owed.HoldChanges(nil, holds))
 	return keys.List()
@@ -80,7 +80,7 @@ func (m *Member) warnAbandonedHolds() {
 		for _, h := range owed.NewKeys(m.board.claims[key].Owed).Holds() {
 			warned[h] = true
 			if h.Detail == "" && !m.warnedHolds[h] {
-				m.log.Warn("a hold is stored for a Player server that was removed from the fleet; it applies again when the robot is added", "robot", h.Robot, "player", h.Address)
+				m.log.Warn("a hold is stored for a Player server that was removed from the pool; it applies again when the robot is added", "robot", h.Robot, "player", h.Address)
 			}
 		}
 	}

@@ -24,9 +24,9 @@ func (m *Member) compareLimits(ctx context.Context, brokers []string) error {
 		return id == m.config.Broker || m.board.limits[engine.Key(id)] == own
 	})
 	if len(others) > 0 && !slices.Equal(others, m.differing) {
-		m.log.Warn("other brokers of the fleet enforce different limits; give all the same [[rule]] tables and zones", "brokers", others)
+		m.log.Warn("other brokers of the pool enforce different limits; give all the same [[rule]] tables and zones", "brokers", others)
 	} else if len(others) == 0 && len(m.differing) > 0 {
-		m.log.Info("all brokers of the fleet enforce the same limits")
+		m.log.Info("all brokers of the pool enforce the same limits")
 	}
 	m.differing = others
 	m.differ.Set(float64(len(others)))

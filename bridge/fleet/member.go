@@ -102,10 +102,10 @@ func New(c Config) *Member {
 	const p = "callboard_fleet_"
 	m := &Member{
 		config: c, log: c.Logger.With("fleet", c.Fleet.Name), board: newBoard(), reads: map[string]Share{},
-		up:      c.Metrics.Gauge(p+"up", "1 while the fleet's bucket can be written."),
-		brokers: c.Metrics.Gauge(p+"brokers", "Live brokers in the fleet."),
-		servers: c.Metrics.Gauge(p+"servers", "Player servers of the fleet that this broker reads."),
-		differ:  c.Metrics.Gauge(p+"limits_differ", "Live brokers in the fleet whose rules set other limits than this broker's."),
+		up:      c.Metrics.Gauge(p+"up", "1 while the pool's bucket can be written."),
+		brokers: c.Metrics.Gauge(p+"brokers", "Live brokers in the pool."),
+		servers: c.Metrics.Gauge(p+"servers", "Player servers of the pool that this broker reads."),
+		differ:  c.Metrics.Gauge(p+"limits_differ", "Live brokers in the pool whose rules set other limits than this broker's."),
 		added:   c.Metrics.Counter(p+"added_total", "Player servers that this broker has started to read."),
 		removed: c.Metrics.Counter(p+"removed_total", "Player servers that this broker has released or lost."),
 	}
@@ -130,7 +130,7 @@ func (m *Member) SetOwn(players []config.Player) {
 func (m *Member) Run(ctx context.Context) error {
 	c := m.config.Fleet
 	conn, err := engine.Connect(ctx, c.NATS, engine.Options{
-		Name: "callboard fleet " + m.config.Broker, Logger: m.log,
+		Name: "callboard pool " + m.config.Broker, Logger: m.log,
 		Waits: func() { m.trouble(fmt.Errorf("no NATS server answers at %s", c.NATS)) },
 	})
 	if err == nil {
@@ -141,7 +141,7 @@ func (m *Member) Run(ctx context.Context) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("fleet %s: %w", c.Name, err)
+		return fmt.Errorf("pool %s: %w", c.Name, err)
 	}
 	var beating sync.WaitGroup
 	defer beating.Wait()
@@ -168,9 +168,9 @@ func (m *Member) open(ctx context.Context, conn *nats.Conn) (err error) {
 func (m *Member) trouble(err error) {
 	switch {
 	case err != nil && !m.failing:
-		m.log.Warn("the fleet's bucket cannot be used; this broker keeps its current Player servers", "error", err)
+		m.log.Warn("the pool's bucket cannot be used; this broker keeps its current Player servers", "error", err)
 	case err == nil && m.failing:
-		m.log.Info("the fleet's bucket can be used again")
+		m.log.Info("the pool's bucket can be used again")
 	}
 	m.failing = err != nil
 }
@@ -195,7 +195,7 @@ func (m *Member) beat(ctx context.Context) {
 			m.beaten.Store(ack.Sequence)
 		case !told && !engine.Passes(err) && ctx.Err() == nil:
 			told = true
-			m.log.Error("this broker cannot write the fleet's bucket; expected one whose keys may have a TTL, as callboard makes it", "error", err)
+			m.log.Error("this broker cannot write the pool's bucket; expected one whose keys may have a TTL, as callboard makes it", "error", err)
 		}
 	}
 }
@@ -313,7 +313,7 @@ func (m *Member) read(changes map[string]claim) {
 	m.config.Reader.Remove(remove)
 	m.updateHoldings(remove, add)
 	if err := m.config.Reader.Add(add); err != nil {
-		m.log.Error("Player servers of the fleet cannot be read; remove them with callboard fleet remove", "error", err)
+		m.log.Error("Player servers of the pool cannot be read; remove them with callboard pool remove", "error", err)
 	}
 	m.added.Add(len(add))
 	m.removed.Add(len(remove))

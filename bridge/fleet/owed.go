@@ -76,7 +76,7 @@ func (m *Member) warnAbandoned(brokers []string) {
 		}
 		m.warned[key] = c.Turn
 		for _, s := range owed.NewKeys(c.Owed).Stops(addressOf(key)) {
-			m.log.Warn("a stop is owed to a Player server that was removed from the fleet; check that its robot is not moving, or add it again to stop it",
+			m.log.Warn("a stop is owed to a Player server that was removed from the pool; check that its robot is not moving, or add it again to stop it",
 				"robot", s.Robot, "player", s.Address)
 		}
 	}
@@ -135,7 +135,7 @@ func (h *Holding) changeDebt(ctx context.Context, key string, d debt, change fun
 		stale, err = h.writeOwed(ctx, key, d, change)
 	}
 	if err != nil {
-		return fmt.Errorf("updating the fleet's claim to %s: %w", d.address, err)
+		return fmt.Errorf("updating the pool's claim to %s: %w", d.address, err)
 	}
 	return nil
 }

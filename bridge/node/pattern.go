@@ -55,7 +55,7 @@ func (p *patternParts) add(broker overlay.BrokerID, part patternPart, err error)
 func (p *patternParts) addUnread(command string) {
 	for _, name := range p.fleet {
 		if p.isUnread(name) {
-			why := name + ": no broker of its fleet reads it at the moment; send the " + command + " again"
+			why := name + ": no broker of its pool reads it at the moment; send the " + command + " again"
 			p.robots[name] = protocol.NewRobotResult(name, nil, &protocol.Problem{Code: protocol.Unavailable, Message: why})
 		}
 	}

@@ -119,7 +119,7 @@ const filesFollow = ":files\n"
 // and what it is for; or filesFollow.
 func (p *program) complete(words []string) string {
 	app := p.app()
-	at := command{subcommands: p.commands(), flags: app.Flags}
+	at := command{subcommands: p.acceptedCommands(), flags: app.Flags}
 	table := tableOf(app.Flags)
 	addFlags(table, app.Commands) // flags may stand before their command
 	var before []string           // the command's arguments
@@ -159,7 +159,9 @@ func (p *program) complete(words []string) string {
 	}
 	var b strings.Builder
 	for _, sub := range at.subcommands {
-		offer(&b, sub.name, word, sub.summary)
+		if !sub.hidden {
+			offer(&b, sub.name, word, sub.summary)
+		}
 	}
 	if at.words != nil {
 		for _, name := range at.words(before) {

@@ -162,11 +162,15 @@ func TestFleetCommands(t *testing.T) {
 			t.Errorf("%q ends with %d: %s; expected %d and %q", args, c.ProcessState.ExitCode(), out, code, want)
 		}
 	}
-	expect(exitFailed, "there is no fleet lab", "list")
+	expect(exitFailed, "there is no pool lab", "list")
 	expect(exitUsage, "HOST:PORT missing", "add")
 	expect(exitOK, "added 127.0.0.9:6666 r1", "add", "--player-cfg", "../../worlds/cave.cfg", "--host", "127.0.0.9")
 	expect(exitOK, "127.0.0.9:6666\tr1\tcave\t-\twaiting", "list")
-	expect(exitFailed, "the fleet has a robot r1 at 127.0.0.9:6666", "add", "r1=localhost:1")
+	listed, err := exec.CommandContext(t.Context(), "callboard", "pool", "list", "--name", "lab", "--nats", server.URL()).Output()
+	if err != nil || !strings.Contains(string(listed), "127.0.0.9:6666\tr1") {
+		t.Errorf("pool list does not show what fleet add has added: %v: %s", err, listed)
+	}
+	expect(exitFailed, "the pool has a robot r1 at 127.0.0.9:6666", "add", "r1=localhost:1")
 	expect(exitFailed, `no robot or Player server "r9"`, "remove", "r9")
 	expect(exitOK, "removed 127.0.0.9:6666 r1", "remove", "r0", "127.0.0.9:6666", "r2")
 

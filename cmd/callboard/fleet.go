@@ -22,19 +22,20 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-func (p *program) fleet() command {
+// pool is the command of that name, or of its old name.
+func (p *program) pool(name string) command {
 	asJSON := func() []cli.Flag {
 		return []cli.Flag{&cli.BoolFlag{Name: "json", Usage: "print one JSON object per Player server"}}
 	}
 	all := []command{{
-		name: "add", summary: "add Player servers to the fleet", args: "[NAME=]HOST:PORT…", run: p.fleetAdd,
-		about: `Adds Player servers to the fleet, creating the fleet if necessary. NAME is the robot
-name. An existing entry for the server is replaced. Every broker of the fleet
+		name: "add", summary: "add Player servers to the pool", args: "[NAME=]HOST:PORT…", run: p.fleetAdd,
+		about: `Adds Player servers to the pool, creating the pool if necessary. NAME is the robot
+name. An existing entry for the server is replaced. Every broker of the pool
 must be able to reach the address. The [robot.NAME] tables of --config are stored
 with the robots; a broker's own tables take precedence.`,
 		examples: []string{
-			"callboard fleet add r0=lab:6665 r1=lab:6666 --name lab",
-			"callboard worlds export cave && callboard fleet add --player-cfg cave.cfg --host lab --config callboard.toml",
+			"callboard pool add r0=lab:6665 r1=lab:6666 --name lab",
+			"callboard worlds export cave && callboard pool add --player-cfg cave.cfg --host lab --config callboard.toml",
 		},
 		flags: []cli.Flag{
 			repeated("player", "a Player server, `[NAME=]HOST:PORT`, as for serve (repeatable)"),
@@ -43,38 +44,38 @@ with the robots; a broker's own tables take precedence.`,
 			&cli.StringFlag{Name: "world", Usage: "`NAME` of the world that the robots are in"},
 			repeated("device", "`PATTERN` of the devices to open, such as laser or ranger:0 (repeatable; default all)"),
 			&cli.GenericFlag{Name: "open-timeout", Value: seconds(), Usage: "maximum `TIME` to wait for a device to open (default 60)"},
-			&cli.IntFlag{Name: "replicas", Usage: "create a new fleet with `N` NATS replicas, 1 to 5", Value: 1},
-			&cli.StringFlag{Name: "max-bytes", Usage: "limit the bucket of a new fleet to `SIZE`, such as 10MB"},
+			&cli.IntFlag{Name: "replicas", Usage: "create a new pool with `N` NATS replicas, 1 to 5", Value: 1},
+			&cli.StringFlag{Name: "max-bytes", Usage: "limit the bucket of a new pool to `SIZE`, such as 10MB"},
 		},
 	}, {
-		name: "remove", summary: "remove Player servers from the fleet", args: "ROBOT|HOST:PORT…", run: p.fleetRemove,
-		about: `Removes Player servers from the fleet. Specify each by its address, or by robot name
+		name: "remove", summary: "remove Player servers from the pool", args: "ROBOT|HOST:PORT…", run: p.fleetRemove,
+		about: `Removes Player servers from the pool. Specify each by its address, or by robot name
 if it has only one robot. Clients are notified that the robots are away.`,
-		examples: []string{"callboard fleet remove r0 lab:6666 --name lab"},
+		examples: []string{"callboard pool remove r0 lab:6666 --name lab"},
 	}, {
 		name: "list", summary: "list Player servers and the brokers that read them", run: p.fleetList, flags: asJSON(),
-		about: `Lists the fleet's Player servers. Each is claimed by a broker, waiting for a broker,
+		about: `Lists the pool's Player servers. Each is claimed by a broker, waiting for a broker,
 or configured (listed in a broker's own configuration, so it never moves).`,
-		examples: []string{"callboard fleet list --name lab", "callboard fleet list --config callboard.toml --json"},
+		examples: []string{"callboard pool list --name lab", "callboard pool list --config callboard.toml --json"},
 	}, {
 		name: "watch", summary: "list Player servers, then print each change", run: p.fleetWatch, flags: asJSON(),
 		about: `Prints a line for each Player server, then another whenever one is added, removed,
 or moved to another broker.`,
-		examples: []string{"callboard fleet watch --name lab"},
+		examples: []string{"callboard pool watch --name lab"},
 	}}
 	for i := range all {
-		all[i].parent = "fleet"
+		all[i].parent = name
 		all[i].flags = slices.Concat([]cli.Flag{
-			&cli.StringFlag{Name: "name", Aliases: []string{"fleet"}, Usage: "`NAME` of the fleet"},
-			repeated("config", "broker configuration `FILE` with the fleet name and NATS address in [fleet] (repeatable)"),
+			&cli.StringFlag{Name: "name", Aliases: []string{"fleet"}, Usage: "`NAME` of the pool"},
+			repeated("config", "broker configuration `FILE` with the pool name and NATS address in [pool] (repeatable)"),
 		}, all[i].flags, natsFlags(), logFlags("error"))
 	}
 	return command{
-		name: "fleet", summary: "manage Player servers shared among brokers", args: "add|remove|list|watch",
-		about: `Brokers with the same [fleet] configuration share the Player servers listed in a NATS
+		name: name, summary: "manage Player servers shared among brokers", args: "add|remove|list|watch",
+		about: `Brokers with the same [pool] configuration share the Player servers listed in a NATS
 bucket. One broker reads each server. When a broker fails or joins, as few servers
 as possible are reassigned.`,
-		examples: []string{"callboard fleet add r0=lab:6665 --name lab", "callboard fleet list --name lab"},
+		examples: []string{"callboard pool add r0=lab:6665 --name lab", "callboard pool list --name lab"},
 		run: func(_ context.Context, c *cli.Context) error {
 			if c.NArg() == 0 {
 				return usagef("missing subcommand; expected add, remove, list or watch")
@@ -94,7 +95,7 @@ func (p *program) fleetOf(c *cli.Context) (config.Fleet, error) {
 			return f, err
 		}
 		if settings.Fleet == nil {
-			return f, fmt.Errorf("%s has no [fleet] section; add one or use --name", files)
+			return f, fmt.Errorf("%s has no [pool] section; add one or use --name", files)
 		}
 		f = *settings.Fleet
 	}
@@ -103,7 +104,7 @@ func (p *program) fleetOf(c *cli.Context) (config.Fleet, error) {
 	}
 	switch f.Name = cmp.Or(c.String("name"), f.Name); {
 	case f.Name == "":
-		return f, usagef("missing fleet name; expected --name NAME or --config FILE")
+		return f, usagef("missing pool name; expected --name NAME or --config FILE")
 	case config.FleetNameProblem(f.Name) != "":
 		return f, usagef("--name %s", config.FleetNameProblem(f.Name))
 	case f.Replicas < 1 || f.Replicas > 5:
@@ -130,9 +131,9 @@ func (p *program) withFleet(ctx context.Context, c *cli.Context, create bool, do
 	waiting, cancel := context.WithTimeout(ctx, natsWait)
 	defer cancel()
 	conn, err := engine.Connect(waiting, f.NATS, engine.Options{
-		Name: "callboard fleet", Logger: logger,
+		Name: "callboard pool", Logger: logger,
 		Waits: func() {
-			fmt.Fprintf(p.stderr, "callboard fleet: no NATS server answers at %s; waiting for it\n", f.NATS)
+			fmt.Fprintf(p.stderr, "callboard pool: no NATS server answers at %s; waiting for it\n", f.NATS)
 		},
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -145,7 +146,7 @@ func (p *program) withFleet(ctx context.Context, c *cli.Context, create bool, do
 		bucket, err := fleet.OpenConfigured(ctx, conn, f)
 		if errors.Is(err, fleet.ErrNoFleet) {
 			if !create {
-				return fmt.Errorf("there is no fleet %s at %s; callboard fleet add creates it", f.Name, f.NATS)
+				return fmt.Errorf("there is no pool %s at %s; callboard pool add creates it", f.Name, f.NATS)
 			}
 			bucket, err = fleet.CreateConfigured(ctx, conn, f)
 		}
@@ -265,7 +266,7 @@ func namedServers(all []fleet.Server, words []string) (named []fleet.Server, err
 		s, known := by[word]
 		switch {
 		case !known:
-			return nil, fmt.Errorf("the fleet has no robot or Player server %q; callboard fleet list shows its members", word)
+			return nil, fmt.Errorf("the pool has no robot or Player server %q; callboard pool list shows its members", word)
 		case word != s.Address && len(s.Robots) > 1:
 			return nil, fmt.Errorf("%s is one of %d robots of a Player server; expected %s, which removes all of them", word, len(s.Robots), s.Address)
 		}
@@ -298,7 +299,7 @@ func (p *program) fleetList(ctx context.Context, c *cli.Context) error {
 			shares = append(shares, fmt.Sprintf("%s %d", id, robots[id]))
 		}
 		if shares == nil {
-			fmt.Fprintln(p.stderr, "callboard fleet: no broker of this fleet is running; start one with [fleet] in its configuration")
+			fmt.Fprintln(p.stderr, "callboard pool: no broker of this pool is running; start one with [pool] in its configuration")
 		} else if p.terminal(p.stdout) {
 			fmt.Fprintln(p.stdout, "\n"+p.wrapped("robots by broker: "+strings.Join(shares, ", ")))
 		}
@@ -315,7 +316,7 @@ func (p *program) fleetWatch(ctx context.Context, c *cli.Context) error {
 		for failing := false; ctx.Err() == nil; deadline.Pause(ctx, 250*time.Millisecond) {
 			board, err := b.Read(ctx)
 			if err != nil && !failing && ctx.Err() == nil {
-				fmt.Fprintf(p.stderr, "callboard fleet: %v; trying again\n", err)
+				fmt.Fprintf(p.stderr, "callboard pool: %v; trying again\n", err)
 			}
 			if failing = err != nil; failing {
 				continue

@@ -21,7 +21,9 @@ Usage: callboard COMMAND [ARGUMENT…] [FLAG…]
 Commands:
 `)
 	for _, c := range commands {
-		fmt.Fprintf(&b, "  %-10s %s\n", c.name, c.summary)
+		if !c.hidden {
+			fmt.Fprintf(&b, "  %-10s %s\n", c.name, c.summary)
+		}
 	}
 	b.WriteString(`
 Flags can appear anywhere before --. Times are in seconds (20, 0.5) or have a unit
@@ -181,7 +183,7 @@ func (p *program) helpOn(args []string) (string, error) {
 		}
 		return "", usagef("no help on conditions %q, expected one of %s", args[1], strings.Join(parts, ", "))
 	}
-	found, rest := command{subcommands: p.commands()}.find(args)
+	found, rest := command{subcommands: p.acceptedCommands()}.find(args)
 	switch {
 	case found.name == "":
 		return "", usagef("no help on %q%s", name, suggest("", name, p.helpTopics()))

@@ -40,6 +40,7 @@ type command struct {
 	args     string   // "CONDITION", "FILE…"
 	about    string   // a paragraph or two, wrapped at 80
 	examples []string // each was run
+	hidden   bool     // an old name: it works, but is not listed or suggested
 	flags    []cli.Flag
 	run      func(ctx context.Context, c *cli.Context) error
 
@@ -68,11 +69,19 @@ func (c command) fullName() string { return strings.TrimPrefix(c.parent+" "+c.na
 func (p *program) commands() []command {
 	return []command{
 		p.demo(), p.serve(), p.initCommand(), p.sim(), p.worldsCommand(), p.runCommand(), p.replay(), p.view(),
-		p.watch(), p.send(), p.publish(), p.status(), p.why(), p.top(), p.standby(), p.fleet(),
+		p.watch(), p.send(), p.publish(), p.status(), p.why(), p.top(), p.standby(), p.pool("pool"),
 		p.record(), p.query(),
 		p.request(), p.work(), p.relay(),
 		p.libraryCommand(), p.check(), p.bench(), p.help(), p.completion(), p.versionCommand(),
 	}
+}
+
+// acceptedCommands lists the subcommands, followed by their old names.
+func (p *program) acceptedCommands() []command {
+	fleet := p.pool("fleet")
+	fleet.hidden = true
+	fleet.about = "This is the old name of callboard pool.\n\n" + fleet.about
+	return append(p.commands(), fleet)
 }
 
 // app makes the urfave/cli application.
@@ -95,7 +104,7 @@ func (p *program) app() *cli.App {
 			return usagef("no command given; callboard --help lists them")
 		},
 	}
-	commands := p.commands()
+	commands := p.acceptedCommands()
 	for _, c := range commands {
 		app.Commands = append(app.Commands, c.cli())
 	}
@@ -106,7 +115,7 @@ func (p *program) app() *cli.App {
 // cli makes the urfave/cli command.
 func (c command) cli() *cli.Command {
 	made := &cli.Command{
-		Name: c.name, Usage: c.summary, ArgsUsage: c.args, Flags: c.flags,
+		Name: c.name, Usage: c.summary, ArgsUsage: c.args, Flags: c.flags, Hidden: c.hidden,
 		HideHelpCommand:    true,
 		CustomHelpTemplate: template(c.help()),
 		OnUsageError: func(_ *cli.Context, err error, _ bool) error {

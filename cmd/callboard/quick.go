@@ -19,8 +19,8 @@ func (p *program) relay() command {
 	return leftOut("relay", "CONDITION", "publish notifications to NATS")
 }
 
-func (p *program) fleet() command {
-	return leftOut("fleet", "add|remove|list|watch", "manage Player servers shared among brokers")
+func (p *program) pool(name string) command {
+	return leftOut(name, "add|remove|list|watch", "manage Player servers shared among brokers")
 }
 
 // leftOut is a command that this build lacks.

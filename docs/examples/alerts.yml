@@ -96,4 +96,4 @@ groups:
         expr: callboard_fleet_up == 0
         for: 1m
         labels: {severity: warning}
-        annotations: {summary: "The NATS bucket of the fleet is unavailable."}
+        annotations: {summary: "The NATS bucket of the pool is unavailable."}

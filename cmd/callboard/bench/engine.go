@@ -19,7 +19,7 @@ import (
 func engine() Workload {
 	return Workload{
 		Name:    "engine",
-		Summary: "brokers on NATS JetStream: latency, throughput, takeovers, a fleet",
+		Summary: "brokers on NATS JetStream: latency, throughput, takeovers, a pool",
 		About: `Runs brokers and NATS servers as separate local processes. Requires nats-server 2.11
 or later, next to this binary or in PATH. Cases:
 
@@ -41,7 +41,7 @@ clients are notified that the robot was away.`,
 			{"beams", "number `N` of ranges per scan", 180},
 			{"kills", "number `N` of kills per case", 4},
 			{"lease", "broker lease `TIME`", 3 * time.Second},
-			{"robots", "number `N` of robots in the fleet", 1000},
+			{"robots", "number `N` of robots in the pool", 1000},
 		},
 		Run: runEngine,
 	}

@@ -200,7 +200,7 @@ tests:
         eval_time: 20m
         exp_alerts:
           - exp_labels: {job: callboard, instance: bad, severity: warning}
-            exp_annotations: {summary: "The NATS bucket of the fleet is unavailable."}
+            exp_annotations: {summary: "The NATS bucket of the pool is unavailable."}
   - interval: 1m
     input_series:
       - {series: 'callboard_rule_blind{job="callboard",instance="bad",rule="clear",robot="r0",cause="silent"}', values: '1+0x20'}

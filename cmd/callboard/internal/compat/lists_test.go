@@ -63,7 +63,9 @@ func TestBinary(t *testing.T) {
 		run(t, "go", "build", "-C", *release, "-ldflags=-s -w", "-o", binaries[*release], "./cmd/callboard")
 	}
 	for name, list := range map[string]func(*testing.T, string) []string{
-		"flags":   func(t *testing.T, tree string) []string { return flags(t, binaries[tree]) },
+		"flags": func(t *testing.T, tree string) []string {
+			return append(flags(t, binaries[tree]), flags(t, binaries[tree], "fleet")...) // an old name, which the help does not list
+		},
 		"keys":    func(t *testing.T, tree string) []string { return keys(t, binaries[tree], "", "%s") },
 		"routes":  func(t *testing.T, tree string) []string { return routes(t, binaries[tree]) },
 		"metrics": func(t *testing.T, tree string) []string { return metrics(t, binaries[tree], tree) },
