@@ -213,7 +213,7 @@ func addFlags(table flagTable, commands []*cli.Command) {
 // commandNames lists the commands, for suggestions.
 func commandNames(app *cli.App) []string {
 	var names []string
-	for _, c := range app.Commands {
+	for _, c := range app.VisibleCommands() {
 		names = append(names, c.Name)
 	}
 	return names

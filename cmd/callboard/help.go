@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"callboard/bridge/config"
 	"callboard/subscribe/condition"
 
 	"github.com/urfave/cli/v2"
@@ -26,6 +27,11 @@ Commands:
 		}
 	}
 	b.WriteString(`
+More help:
+  callboard help conditions   the condition language
+  callboard help rules        rules that slow, stop or test robots
+  callboard help config       a commented configuration file with every key
+
 Flags can appear anywhere before --. Times are in seconds (20, 0.5) or have a unit
 (20s). Results go to stdout, and logs and errors to stderr. The exit status is
 0 (success), 1 (failure) or 2 (usage error).
@@ -33,7 +39,6 @@ Flags can appear anywhere before --. Times are in seconds (20, 0.5) or have a un
 Examples:
   callboard demo
   callboard watch 'laser.min < 1'
-  callboard help conditions
 `)
 	return b.String()
 }
@@ -123,14 +128,17 @@ func template(text string) string {
 // help is the command of that name.
 func (p *program) help() command {
 	return command{
-		name: "help", summary: "show help for a command or the condition language", args: "[COMMAND|conditions [PART]]",
+		name: "help", summary: "show help for a command, conditions, rules or the configuration", args: "[COMMAND|conditions [PART]|rules|config]",
 		about: `Shows help for a command or for the condition language. PART selects one section:
 an interface (such as laser or position), reading, functions, operators, differences or
-examples. --man prints all help as a man page.`,
+examples. The topic rules explains rules and their keys. The topic config prints a valid
+configuration file that describes every key. --man prints all help as a man page.`,
 		examples: []string{
 			"callboard help watch",
 			"callboard help conditions",
 			"callboard help conditions laser",
+			"callboard help rules",
+			"callboard help config > callboard.toml",
 			"callboard help --man > callboard.1",
 		},
 		flags: []cli.Flag{&cli.BoolFlag{Name: "man", Usage: "print the man page"}},
@@ -183,6 +191,12 @@ func (p *program) helpOn(args []string) (string, error) {
 		}
 		return "", usagef("no help on conditions %q, expected one of %s", args[1], strings.Join(parts, ", "))
 	}
+	if text, isTopic := map[string]func() string{"rules": rulesHelp, "config": config.Reference}[name]; isTopic {
+		if len(args) > 1 {
+			return "", usagef("unexpected argument %q", args[1])
+		}
+		return text(), nil
+	}
 	found, rest := command{subcommands: p.acceptedCommands()}.find(args)
 	switch {
 	case found.name == "":
@@ -199,5 +213,5 @@ func (p *program) helpTopics() []string {
 	for _, c := range p.commands() {
 		names = append(names, c.name)
 	}
-	return append(names, "conditions")
+	return append(names, "conditions", "rules", "config")
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"callboard/bridge/config"
 	"callboard/subscribe/condition"
 
 	"github.com/urfave/cli/v2"
@@ -25,6 +26,10 @@ Flags can appear anywhere before --. Times are in seconds (20, 0.5) or have a un
 	m.commands(p.commands())
 	m.section("CONDITIONS")
 	m.verbatim(condition.Help())
+	m.section("RULES")
+	m.verbatim(rulesHelp())
+	m.section("CONFIGURATION")
+	m.verbatim(config.Reference())
 	m.section("EXIT STATUS")
 	m.text("0 (success), 1 (failure) or 2 (usage error). Logs and errors go to stderr, results to stdout.")
 	_, err := fmt.Fprint(p.stdout, m.String())

@@ -67,10 +67,14 @@ func apart(t *testing.T, page string) {
 	if err := os.WriteFile(hosts, []byte("127.0.0.1 localhost\n127.0.1.1 lab\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if strings.Contains(readMarkdown(t, page), "go tool nats-server") {
-		if out, err := exec.CommandContext(t.Context(), "go", "tool", "-n", "nats-server").CombinedOutput(); err != nil { // it needs a network
+	path := os.Getenv("PATH")
+	if strings.Contains(readMarkdown(t, page), "nats-server --") {
+		out, err := exec.CommandContext(t.Context(), "go", "tool", "-n", "nats-server").CombinedOutput() // it needs a network
+		if err != nil {
 			t.Fatalf("building nats-server: %v\n%s", err, out)
 		}
+		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
+		path += ":" + filepath.Dir(lines[len(lines)-1])
 	}
 	args := []string{"--net", "--mount"}
 	if os.Getuid() != 0 {
@@ -81,7 +85,7 @@ func apart(t *testing.T, page string) {
 	}
 	const enter = `mount --bind "$HOSTS" /etc/hosts && ip link set lo up && exec "$0" "$@"`
 	cmd := exec.CommandContext(t.Context(), "unshare", append(args, "--", "sh", "-c", enter, os.Args[0], "-test.run=^TestReadme$/^"+regexp.QuoteMeta(filepath.Base(page))+"$", "-test.v")...)
-	cmd.Env = append(os.Environ(), insideReadme+"=1", "HOSTS="+hosts)
+	cmd.Env = append(os.Environ(), insideReadme+"=1", "HOSTS="+hosts, "PATH="+path)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s", out)

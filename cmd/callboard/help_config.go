@@ -1,0 +1,66 @@
+package main
+
+import (
+	"strings"
+
+	"callboard/bridge/config"
+)
+
+// configSection is one titled part of config.Reference.
+type configSection struct{ title, text string }
+
+// configSections cuts config.Reference at its titles. The first section has none.
+func configSections() []configSection {
+	parts := strings.Split(config.Reference(), "\n### ")
+	sections := []configSection{{text: parts[0]}}
+	for _, part := range parts[1:] {
+		title, text, _ := strings.Cut(part, "\n\n")
+		sections = append(sections, configSection{title, text})
+	}
+	return sections
+}
+
+const rulesIntroduction = `A rule is a condition with a consequence: it slows, stops or holds a robot, records a clip, or
+fails a test. The same file of rules works on live robots, in simulation and on recordings.
+
+On each robot, a rule is clear (its condition is false), active (it is true) or blind (an input
+is missing or late). By default, a limit also applies while its rule is blind.
+
+Rules are not a certified safety function. A limit acts only while its broker reaches the robot,
+and it cannot see programs that connect directly to Player. Keep the robot's own watchdog on.
+
+This rule stops forward motion when an obstacle is within 1 m, in a strip 0.6 m wide:
+
+`
+
+const exampleRule = `  [[rule]]
+  name = "obstacle-ahead"
+  when = "corridor(laser, 0.6) < 1"
+  limit = { forward = 0 }
+`
+
+const rulesUsage = `
+Save it as rules.toml, and pass --config rules.toml to serve, demo, run or query.
+
+These are all the keys of a rule. Times are in seconds. A value that is not marked "default" is
+an example. The key limit.forward = 0 means the same as limit = { forward = 0 }.
+
+`
+
+// rulesHelp is the text of callboard help rules.
+func rulesHelp() string {
+	var b strings.Builder
+	b.WriteString(rulesIntroduction + exampleRule + rulesUsage)
+	for _, section := range configSections() {
+		if section.title != "Rules" {
+			continue
+		}
+		for line := range strings.Lines(section.text) {
+			if !strings.HasPrefix(line, "# ") {
+				line = strings.TrimPrefix(line, "#")
+			}
+			b.WriteString("  " + line)
+		}
+	}
+	return b.String()
+}

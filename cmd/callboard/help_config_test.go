@@ -1,0 +1,63 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// The output of help config, and the example and the keys of help rules, pass callboard check.
+func TestHelpTopicsAreValid(t *testing.T) {
+	_, configuration, _ := runProgram(t.Context(), "help", "config")
+	_, rules, _ := runProgram(t.Context(), "help", "rules")
+	_, ruleKeys, _ := strings.Cut(rules, rulesUsage)
+	for _, c := range []struct{ name, text, want string }{
+		{"configuration", configuration, "\n#[pool]\n"},
+		{"example", exampleRule, "[[rule]]"},
+		{"keys", ruleKeys, "\n  record.keep = "},
+	} {
+		if !strings.Contains(c.text, c.want) {
+			t.Errorf("%s lacks %q:\n%s", c.name, c.want, c.text)
+		}
+		file := filepath.Join(t.TempDir(), c.name+".toml")
+		if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if code, stdout, stderr := runProgram(t.Context(), "check", file); code != exitOK || strings.Contains(stdout+stderr, "warning: ") {
+			t.Errorf("%s: status %d: %s%s", c.name, code, stdout, stderr)
+		}
+	}
+}
+
+func TestHelpTopicsAreOffered(t *testing.T) {
+	for _, c := range []struct{ command, want string }{
+		{"completion bash -- help ru", "\nrules\n"},
+		{"completion bash -- help con", "\nconfig\n"},
+		{"help", "callboard help rules"},
+		{"help", "callboard help config"},
+		{"help --man", ".SH RULES\n.nf\nA rule is"},
+		{"help --man", ".SH CONFIGURATION\n.nf\n# Callboard configuration"},
+	} {
+		if _, stdout, _ := runProgram(t.Context(), strings.Fields(c.command)...); !strings.Contains(stdout, c.want) {
+			t.Errorf("callboard %s does not print %q", c.command, c.want)
+		}
+	}
+}
+
+// The old name of pool works, but is not offered.
+func TestOldCommandName(t *testing.T) {
+	for _, command := range []string{"help", "help --man", "completion bash -- fl", "completion bash -- help fl", "flet"} {
+		_, stdout, stderr := runProgram(t.Context(), strings.Fields(command)...)
+		for _, offer := range []string{"fleet      manage", "callboard fleet", "\nfleet\t", "\nfleet\n", "mean fleet"} {
+			if strings.Contains("\n"+stdout+stderr, offer) {
+				t.Errorf("callboard %s prints %q", command, offer)
+			}
+		}
+	}
+	for _, command := range []string{"help fleet", "fleet --help"} {
+		if _, stdout, _ := runProgram(t.Context(), strings.Fields(command)...); !strings.HasPrefix(stdout, "callboard fleet - ") {
+			t.Errorf("callboard %s prints %q", command, stdout)
+		}
+	}
+}
