@@ -18,7 +18,7 @@ import (
 // way, so that the folders are the architecture. The longest prefix counts. What
 // may import what within a room, siblings says.
 var rooms = map[string][]string{
-	"cmd":                     {"bridge", "clients", "sim", "subscribe", "player", "worlds"},
+	"cmd":                     {"bridge", "clients", "sim", "subscribe", "player", "worlds", "internal"},
 	"bridge":                  {"subscribe", "player", "bridge/few"},
 	"bridge/few":              {},
 	"bridge/overlay":          {"subscribe/protocol", "bridge/few"},
@@ -37,7 +37,8 @@ var rooms = map[string][]string{
 	"sim/simtest":             {"player", "worlds"},
 	"subscribe":               {"player"},
 	"subscribe/protocol":      {"player/problem"},
-	"player":                  {},
+	"player":                  {"internal"},
+	"internal":                {},
 	"worlds":                  {},
 }
 
@@ -120,6 +121,9 @@ var siblings = map[string]map[string]string{
 		"callboard/internal/lockstep":   "callboard/internal/procgroup",
 		"callboard/relay":               "callboard/internal/taskbody",
 		"callboard/bench":               "callboard/bench/lan callboard/bench/network callboard/bench/twins callboard/internal/cores",
+	},
+	"internal": {
+		"tempdir": "filelock",
 	},
 	"player": {
 		"client":    "deadline iface internal/checkpoint",
@@ -336,7 +340,7 @@ var wallClock = map[string]string{
 func TestWallClock(t *testing.T) {
 	taken := regexp.MustCompile(`\.((UnixNano|UnixMicro|UnixMilli|Unix)\(\)|Round\(0\))`)
 	seen := map[string]bool{}
-	for _, room := range []string{"bridge", "player", "clients/go", "subscribe", "sim", "cmd"} {
+	for _, room := range []string{"bridge", "player", "clients/go", "subscribe", "sim", "cmd", "internal"} {
 		err := filepath.WalkDir(filepath.Join("..", room), func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
 				return err

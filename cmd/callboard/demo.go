@@ -18,6 +18,7 @@ import (
 	"callboard/cmd/callboard/internal/demo"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/worldmap"
+	"callboard/internal/tempdir"
 	"callboard/sim"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
@@ -193,11 +194,11 @@ func (d *demoRun) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	data, err := os.MkdirTemp("", "callboard-demo-")
+	data, removeData, err := tempdir.Make("", "demo")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(data)
+	defer removeData()
 	if d.adhoc {
 		if d.brokers = carriers(file); d.brokers > maxBrokers {
 			return usagef("%s has %d robots; with --adhoc each carries a broker, and the demo runs %d at most", file.File, d.brokers, maxBrokers)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/viewer"
 	"callboard/cmd/callboard/internal/worldmap"
+	"callboard/internal/tempdir"
 	"callboard/player/replay"
 	"callboard/subscribe/query"
 
@@ -93,11 +93,11 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			if c.String("world") != "" {
 				plans = nil
 			}
-			data, err := os.MkdirTemp("", "callboard-view-")
+			data, removeData, err := tempdir.Make("", "view")
 			if err != nil {
 				return err
 			}
-			defer os.RemoveAll(data)
+			defer removeData()
 			servers, err := replayServers(r, maps, "127.0.0.1:0", logger)
 			if err != nil {
 				return err

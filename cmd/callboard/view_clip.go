@@ -17,6 +17,7 @@ import (
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/viewer"
 	"callboard/cmd/callboard/internal/worldmap"
+	"callboard/internal/tempdir"
 	"callboard/player/listener"
 	"callboard/player/server"
 
@@ -66,11 +67,11 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 			pipes[address] = pipe
 			servers = append(servers, robotPort{server: made, address: address, robots: port.Robots, devices: port.RobotDevices()})
 		}
-		data, err := os.MkdirTemp("", "callboard-clip-")
+		data, removeData, err := tempdir.Make("", "clip")
 		if err != nil {
 			return err
 		}
-		defer os.RemoveAll(data)
+		defer removeData()
 		settings, err := p.load(nil, func(s *config.Config) {
 			s.Broker.ID, s.Broker.Data, s.Beacon.Announce = "clip", data, false
 			s.Players = servers.players("")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/internal/tempdir"
 )
 
 func direct() Workload {
@@ -54,11 +55,11 @@ func runDirect(ctx context.Context, v Values, report func(Result)) error {
 
 // measureDirect starts the processes and programs of one case, and measures them.
 func measureDirect(ctx context.Context, v Values, way string, report func(Result)) (err error) {
-	dir, err := os.MkdirTemp("", "callboard-bench-")
+	dir, removeDir, err := tempdir.Make("", "bench")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer removeDir()
 	players, simulator, err := startSwarm(v.Int("robots"))
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/engine/enginetest"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/bench/network"
+	"callboard/internal/tempdir"
 )
 
 func engine() Workload {
@@ -73,12 +74,12 @@ func runEngine(ctx context.Context, v Values, report func(Result)) error {
 		return errors.New("nats-server was not found next to this binary or in PATH; in a checkout, run make build/nats-server")
 	}
 	for _, name := range names {
-		dir, err := os.MkdirTemp("", "callboard-bench-")
+		dir, removeDir, err := tempdir.Make("", "bench")
 		if err != nil {
 			return err
 		}
 		e := &engineRun{Values: v, report: report, program: program, dir: dir}
-		if err := errors.Join(cases[name](e, ctx), e.end(), os.RemoveAll(dir)); err != nil {
+		if err := errors.Join(cases[name](e, ctx), e.end(), removeDir()); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}

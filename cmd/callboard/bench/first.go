@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"slices"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"callboard/bridge/benchtest"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/bench/network"
+	"callboard/internal/tempdir"
 	"callboard/subscribe/protocol"
 )
 
@@ -68,11 +68,11 @@ func runFirst(ctx context.Context, v Values, command func(config string) (*exec.
 }
 
 func firstIn(ctx context.Context, v Values, every bool, command func(config string) (*exec.Cmd, error), report func(Result)) (err error) {
-	dir, err := os.MkdirTemp("", "callboard-bench-")
+	dir, removeDir, err := tempdir.Make("", "bench")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer removeDir()
 	n, err := network.Start(ctx, network.Config{Dir: dir, Brokers: sources + 1, Sources: []int{0, 1, 2}, Mixed: true, Direct: true, Every: every, Command: command})
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"callboard/internal/tempdir"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/mcap"
@@ -111,11 +112,16 @@ func rangerScans(beams int) *scans {
 
 // measureRecording writes a file and reads it.
 func measureRecording(ctx context.Context, v Values, format recordingCase, s *scans, report func(Result)) error {
-	file, err := os.CreateTemp(v.Text("dir"), "callboard-bench-")
+	dir, removeDir, err := tempdir.Make(v.Text("dir"), "bench")
 	if err != nil {
 		return err
 	}
-	defer func() { _ = file.Close(); _ = os.Remove(file.Name()) }()
+	defer removeDir()
+	file, err := os.CreateTemp(dir, "scans-")
+	if err != nil {
+		return err
+	}
+	defer file.Close()
 	n := v.Int("messages")
 	name := fmt.Sprintf("%s %d, %s", s.device.Interf, v.Int("beams"), format.name)
 	tell := func(metric string, value float64, unit string) {

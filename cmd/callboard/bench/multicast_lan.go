@@ -8,17 +8,18 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/bench/lan"
+	"callboard/internal/tempdir"
 
 	"golang.org/x/sync/errgroup"
 )
 
 // multicastOnLAN measures parts that have real sockets.
 func multicastOnLAN(ctx context.Context, v Values, report func(Result), parts ...string) error {
-	dir, err := os.MkdirTemp("", "callboard-bench-")
+	dir, removeDir, err := tempdir.Make("", "bench")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer removeDir()
 	systems, err := lanSystems(ctx, dir)
 	if err != nil {
 		return err

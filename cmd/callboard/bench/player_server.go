@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/internal/tempdir"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/listener"
@@ -112,7 +113,7 @@ func startOwn(_ context.Context, rate int) (*scanServer, error) {
 
 // startReal has a program start a real Player server.
 func startReal(ctx context.Context, program string, rate int) (*scanServer, error) {
-	dir, err := os.MkdirTemp("", "callboard-bench-")
+	dir, removeDir, err := tempdir.Make("", "bench")
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +132,7 @@ func startReal(ctx context.Context, program string, rate int) (*scanServer, erro
 		return nil, fmt.Errorf("starting a real server: %w", err)
 	}
 	stop := func() error {
-		return errors.Join(terminate(process), os.RemoveAll(dir))
+		return errors.Join(terminate(process), removeDir())
 	}
 	for end := time.Now().Add(10 * time.Second); ; {
 		conn, err := net.Dial("tcp", address)

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
+	"callboard/internal/tempdir"
 )
 
 // push measures a whole broker.
@@ -96,11 +96,11 @@ func runPush(ctx context.Context, v Values, report func(Result)) error {
 
 // withBroker runs a broker that reads the fleet in this process while f runs.
 func withBroker(ctx context.Context, fleet *benchtest.Fleet, f func(*benchtest.Broker) error, rules ...config.Rule) error {
-	dir, err := os.MkdirTemp("", "callboard-bench-")
+	dir, removeDir, err := tempdir.Make("", "bench")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer removeDir()
 	b, err := benchtest.StartWith(ctx, fleet, dir, rules)
 	if err != nil {
 		return err

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/internal/tempdir"
 )
 
 // warmUpTime is how long the systems run before they are measured: until the
@@ -117,11 +117,11 @@ var besides = []struct {
 
 // measureLatency measures brokers, and mosquitto in turn with them.
 func measureLatency(ctx context.Context, v Values, brokers []build, report func(Result)) (err error) {
-	dir, err := os.MkdirTemp("", "callboard-bench-")
+	dir, removeDir, err := tempdir.Make("", "bench")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer removeDir()
 	c := crowding{v.Int("latency-robots"), v.Int("latency-subscribers"), v.Int("beams")}
 	time0 := clock{time.Now()}
 	var all []*measured

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/internal/tempdir"
 	"callboard/subscribe/protocol"
 )
 
@@ -23,11 +23,11 @@ func runSubscribe(ctx context.Context, v Values, report func(Result)) error {
 
 // measureSubscribe grows one client's set, and times single additions just below each size.
 func measureSubscribe(ctx context.Context, v Values, b build, report func(Result)) (err error) {
-	dir, err := os.MkdirTemp("", "callboard-bench-")
+	dir, removeDir, err := tempdir.Make("", "bench")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer removeDir()
 	s, err := newCallboard(ctx, crowding{v.Int("latency-robots"), 1, v.Int("beams")}, v.Switch("lasting"), dir, b.start, clock{time.Now()}, new(delays))
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/search"
+	"callboard/internal/tempdir"
 	"callboard/player/run"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
@@ -54,11 +55,11 @@ var queryCases = []queryCase{
 }
 
 func runQuery(ctx context.Context, v Values, report func(Result)) error {
-	dir, err := os.MkdirTemp(v.Text("dir"), "callboard-query-")
+	dir, removeDir, err := tempdir.Make(v.Text("dir"), "query")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer removeDir()
 	name := filepath.Join(dir, "run.log")
 	lines, err := writeQueryLog(ctx, name, int64(v.Int("size"))*1e6, int64(v.Int("seed")))
 	if err != nil {

@@ -8,12 +8,12 @@ import (
 	"math"
 	"math/rand/v2"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
+	"callboard/internal/tempdir"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -64,11 +64,11 @@ func runReplaying(ctx context.Context, v Values, report func(Result)) error {
 	if err := measureSpacing(ctx, v, report); err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "callboard-bench-")
+	dir, removeDir, err := tempdir.Make("", "bench")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer removeDir()
 	name := filepath.Join(dir, "run.log")
 	if _, err := writeQueryLog(ctx, name, int64(v.Int("size"))<<20, int64(v.Int("seed"))); err != nil {
 		return err

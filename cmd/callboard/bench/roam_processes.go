@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"callboard/bridge/benchtest"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/bench/network"
+	"callboard/internal/tempdir"
 )
 
 // runRoamProcesses runs cases through brokers in processes.
@@ -24,11 +24,11 @@ func runRoamProcesses(ctx context.Context, v Values, report func(Result)) error 
 
 // roamThrough runs cases through processes that command makes; nil: this program.
 func roamThrough(ctx context.Context, v Values, command func(config string) (*exec.Cmd, error), cases []roamCase, report func(Result)) (err error) {
-	dir, err := os.MkdirTemp("", "callboard-bench-")
+	dir, removeDir, err := tempdir.Make("", "bench")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer removeDir()
 	n, err := network.Start(ctx, network.Config{
 		Dir: dir, Brokers: v.Int("brokers"), Sources: []int{0, 0}, Delay: v.Duration("delay"), Command: command,
 		ConnectTimeout: 30 * time.Second, // longer than any absence: no pause delays a hand-over

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"callboard/internal/tempdir"
 )
 
 // stageProgram returns real Stage's program, "" if there is none or none is wanted.
@@ -32,11 +34,11 @@ const stageThreads = 2
 // besideStage takes turns with real Stage in the same world, so that what else the
 // machine does meets both, and reports medians.
 func (c crowd) besideStage(ctx context.Context, program string, v Values, ours func(time.Duration, func(Result)) error, report func(Result)) error {
-	dir, err := os.MkdirTemp("", "callboard-bench-")
+	dir, removeDir, err := tempdir.Make("", "bench")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer removeDir()
 	turns := max(v.Int("turns"), 1)
 	length := v.Duration("time") / time.Duration(turns)
 	steps, err := c.stageSteps(ctx, program, dir, length)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
 	"runtime"
 	"slices"
@@ -17,6 +16,7 @@ import (
 	"callboard/bridge/config"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/bench/twins"
+	"callboard/internal/tempdir"
 	"callboard/player/deadline"
 	"callboard/subscribe/protocol"
 )
@@ -29,12 +29,13 @@ type pairRig struct {
 	results func(Result)
 
 	*twins.Twins
-	dir      string
-	fleets   []*benchtest.Fleet // of a robot each
-	programs []*twins.Program
-	rests    atomic.Bool // r0 sends nothing
-	stop     context.CancelFunc
-	running  sync.WaitGroup
+	dir       string
+	removeDir func() error
+	fleets    []*benchtest.Fleet // of a robot each
+	programs  []*twins.Program
+	rests     atomic.Bool // r0 sends nothing
+	stop      context.CancelFunc
+	running   sync.WaitGroup
 
 	mu     sync.Mutex
 	sent   map[float64]time.Time // by the reading's time; nil: delays are not noted
@@ -50,7 +51,7 @@ var everyReading = protocol.Subscription{ID: "all", Condition: "laser.min < 100"
 // start starts all, and waits until it goes its way. close must follow, also after an error.
 func (r *pairRig) start(ctx context.Context, v Values) (err error) {
 	ctx, r.stop = context.WithCancel(ctx)
-	if r.dir, err = os.MkdirTemp("", "callboard-bench-"); err != nil {
+	if r.dir, r.removeDir, err = tempdir.Make("", "bench"); err != nil {
 		return err
 	}
 	c := twins.Config{Dir: r.dir, Heartbeat: v.Duration("heartbeat"), Witness: v.Switch("witness") && !r.single, Single: r.single, Command: brokerCommand}
@@ -106,7 +107,9 @@ func (r *pairRig) close() {
 	}
 	r.stop()
 	r.running.Wait()
-	_ = os.RemoveAll(r.dir)
+	if r.removeDir != nil {
+		_ = r.removeDir()
+	}
 }
 
 // send has r0 send readings, numbered by their time.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/internal/tempdir"
 )
 
 // tasks measures requests that one program does for another.
@@ -154,11 +154,11 @@ func measureTasks(ctx context.Context, v Values, start startTasks, report func(R
 			return fmt.Errorf("--%s is %d, expected at least 1", name, v.Int(name))
 		}
 	}
-	dir, err := os.MkdirTemp("", "callboard-bench-")
+	dir, removeDir, err := tempdir.Make("", "bench")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer removeDir()
 	all, stop, err := startTaskSystems(ctx, dir, start)
 	defer func() { err = errors.Join(err, stop()) }()
 	if err != nil {

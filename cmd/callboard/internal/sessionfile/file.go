@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 
 	callboard "callboard/clients/go"
+	"callboard/internal/filelock"
 	"callboard/subscribe/protocol"
 )
 
@@ -37,7 +38,7 @@ type envelope struct {
 type File struct {
 	name    string // as the user gave it
 	path    string // without symbolic links
-	unlock  func()
+	lock    *filelock.Lock
 	state   callboard.State
 	written []byte
 	err     error
@@ -65,7 +66,10 @@ func (f *File) load() (err error) {
 			return errForeign
 		}
 	}
-	f.unlock, err = lock(f.sibling("lock"))
+	f.lock, err = filelock.Acquire(f.sibling("lock"))
+	if errors.Is(err, filelock.ErrLocked) {
+		return errInUse
+	}
 	if err != nil {
 		return err
 	}
@@ -97,8 +101,8 @@ func (f *File) Err() error { return f.err }
 
 // Close releases the lock.
 func (f *File) Close() {
-	if f.unlock != nil {
-		f.unlock()
+	if f.lock != nil {
+		f.lock.Release()
 	}
 }
 
