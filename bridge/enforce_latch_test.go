@@ -122,7 +122,8 @@ func TestReleasedLatchAtTakeover(t *testing.T) {
 func TestComputedLimitIsListedAndExceeded(t *testing.T) {
 	const exceeded = `callboard_rule_exceeded{rule="slow",robot="r0"}`
 	limit := &config.Limit{Computed: config.Computed{Turn: "2 - position.x / 4", Speed: "9 ** (9999 + position.x)"}}
-	r := newRuled(t, config.Rule{Name: "slow", When: "laser.min > 0", Robots: []string{"r0"}, Limit: limit})
+	r := newRuled(t, config.Rule{Name: "slow", When: "laser.min > 0", Robots: []string{"r0"}, Limit: limit},
+		config.Rule{Name: "far", When: "position.x > 6.5", Robots: []string{"r0"}, Expect: "never"})
 	r.awaitMetric(exceeded, 0)
 	r.x[0].Store(6)
 	if s := r.await("slow", "active"); !s.Exceeded || s.Limit.String() != "turn = 0.5" || *s.Computed != limit.Computed {
@@ -132,6 +133,17 @@ func TestComputedLimitIsListedAndExceeded(t *testing.T) {
 	r.awaitLog(`rule=slow robot=r0 limit="turn = 0.5"`)
 	r.x[0].Store(4)
 	r.await("slow", "active limiting")
+
+	// The second time is no warning. A broken rule is logged after it.
+	r.x[0].Store(6)
+	r.awaitMetric(exceeded, 1)
+	r.x[0].Store(7)
+	r.awaitLog(`msg="rule broken"`)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if n := strings.Count(r.log.String(), "robot exceeds"); n != 1 {
+		t.Errorf("%d warnings, want 1:\n%s", n, &r.log)
+	}
 }
 
 func TestSilentOdometryPausesGoal(t *testing.T) {

@@ -61,7 +61,18 @@ func (s *session) Hello(ctx context.Context, m protocol.Hello) {
 	}
 	s.hello.Store(true)
 	s.client, s.listens = m.Client, m.Standby && s.server.config.Pair != nil
-	s.server.log.Info("client attached", s.identity()...)
+	s.logConnection("client attached", false)
+}
+
+// logConnection logs at the info level for a fault, and for the use of a token, which an audit
+// needs. Other clients come and go at the debug level.
+func (s *session) logConnection(message string, isFault bool, attrs ...any) {
+	attrs = append(s.identity(), attrs...)
+	if isFault || s.grant.Token != "" {
+		s.server.log.Info(message, attrs...)
+		return
+	}
+	s.server.config.Logger.Debug(message, attrs...)
 }
 
 // identity returns who the client is, for the log.

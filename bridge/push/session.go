@@ -195,7 +195,7 @@ func (s *session) end() {
 	end := s.outbox.ended()
 	s.server.metrics.closed.Of(end.reason).Inc()
 	if s.hello.Load() {
-		s.server.log.Info("client disconnected", append(s.identity(), "reason", end.reason)...)
+		s.logConnection("client disconnected", end.reason != byClient, "reason", end.reason)
 	}
 	s.server.config.Broker.Disconnect(s.conn, attach.Ending{Closed: end.reason == byClient, Goodbye: s.goodbye})
 	s.server.metrics.sessions.Dec()

@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/internal/clipwriter"
 	"callboard/bridge/internal/motion"
 	"callboard/bridge/internal/pilot"
+	"callboard/bridge/internal/repeats"
 	"callboard/bridge/lograte"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/query"
@@ -35,10 +36,11 @@ type guard struct {
 
 	deadline atomic.Uint64 // the bits of the core's
 
-	mu     sync.Mutex // taken after session.testing, and before the locks of pilot and clips
-	rules  []config.Rule
-	named  map[string][]string // see rulebook
-	limits []query.Limit
+	mu       sync.Mutex // taken after session.testing, and before the locks of pilot and clips
+	rules    []config.Rule
+	named    map[string][]string // see rulebook
+	limits   []query.Limit
+	excesses *repeats.Log // by rule
 }
 
 func (g *guard) Lock() { g.mu.Lock() }
@@ -56,6 +58,7 @@ func (g *guard) setRules(book *rulebook) {
 	g.core.SetRules(book.compiled, func() {
 		g.rules = book.rules
 		g.named = book.named
+		g.excesses.Reset()
 		g.clips.SetRules(clip.Rules(book.rules, book.compares, g.robot))
 	})
 }
@@ -91,7 +94,7 @@ func (g *guard) handle(rule *config.Rule, event query.Event) {
 	case query.Latched:
 		g.log.Warn("rule latched; the robot is held until it is released", "rule", rule.Name, "robot", g.robot)
 	case query.Exceeded:
-		g.log.Warn("robot exceeds a rule's limit; another program may be driving it", "rule", rule.Name, "robot", g.robot, "limit", g.limitOf(rule).String())
+		g.excesses.Warn(rule.Name, "robot exceeds a rule's limit; another program may be driving it", "rule", rule.Name, "robot", g.robot, "limit", g.limitOf(rule).String())
 	case query.Blinded:
 		g.log.Warn("rule is blind", "rule", rule.Name, "robot", g.robot, "cause", g.causeOf(rule, event.State.Lack), "limiting", rule.Limits(event.State))
 	case query.Sighted:

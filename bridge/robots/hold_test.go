@@ -225,8 +225,8 @@ func (l logLines) Write(line []byte) (int, error) {
 }
 
 func TestHeldProgramIsLoggedAsHeld(t *testing.T) {
-	var hints, reduced atomic.Int32
-	log := logLines{"does not move": &hints, `of a Player program" rule=clear`: &reduced}
+	var hints, reduced, warned atomic.Int32
+	log := logLines{"does not move": &hints, `of a Player program" rule=clear`: &reduced, `WARN msg="a rule reduced`: &warned}
 	inBubbleWith(t, baseWith(), func(d *driven) {
 		d.forward("a", 1, 0, nil)
 		d.at(0, goes)
@@ -240,7 +240,12 @@ func TestHeldProgramIsLoggedAsHeld(t *testing.T) {
 		if hints.Load() != 0 || reduced.Load() != 2 {
 			t.Errorf("in 15 s, %d hints and %d reductions were logged, expected 0 and 2", hints.Load(), reduced.Load())
 		}
-	}, func(c *robots.Config) { c.Logger = slog.New(slog.NewTextHandler(log, nil)) })
+		if warned.Load() != 1 {
+			t.Errorf("%d reductions were warnings, expected only the first", warned.Load())
+		}
+	}, func(c *robots.Config) {
+		c.Logger = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	})
 }
 
 func TestLocalLimits(t *testing.T) {

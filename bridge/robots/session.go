@@ -17,6 +17,7 @@ import (
 	"callboard/bridge/internal/pilot"
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/internal/redial"
+	"callboard/bridge/internal/repeats"
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/player/client"
@@ -413,6 +414,7 @@ func (r *Robots) addCore(one *robot) {
 	}
 	one.core = query.NewCore(config)
 	one.guard = guard{core: one.core, robot: one.name, pilot: one.pilot, clips: one.clips, log: r.ruleLog, isAway: s.isAway}
+	one.guard.excesses = repeats.New(r.ruleLog, r.log)
 	one.guard.deadline.Store(math.Float64bits(math.Inf(1)))
 	one.core.Follow(subscribe.SessionConfig{
 		Robot: one.name, World: s.server.World, Bare: true, Clock: s.now, Arrival: s.arrival,

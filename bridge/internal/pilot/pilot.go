@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/internal/guide"
 	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/repeats"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -48,6 +49,7 @@ type Pilot struct {
 	driven     map[player.Addr]bool // devices that were sent a motion or a stop
 	failing    bool                 // the last stop failed
 	logged     map[string]limitLine // by message
+	reductions *repeats.Log         // by rule
 	arms       arms
 
 	mu        sync.Mutex
@@ -64,14 +66,15 @@ type Pilot struct {
 func New(c Config) *Pilot {
 	p := &Pilot{
 		config: c, name: c.Name, robot: c.Robot, server: c.Server, drive: c.Drive,
-		limits:  newLimits(c.Settings),
-		machine: newMachine(c.Settings),
-		wake:    make(chan struct{}, 1),
-		started: make(chan struct{}),
-		ending:  make(chan struct{}),
-		driven:  map[player.Addr]bool{},
-		logged:  map[string]limitLine{},
-		counts:  Counts{map[motion.Reason]uint64{}, map[string]uint64{}, map[string]uint64{}},
+		limits:     newLimits(c.Settings),
+		machine:    newMachine(c.Settings),
+		wake:       make(chan struct{}, 1),
+		started:    make(chan struct{}),
+		ending:     make(chan struct{}),
+		driven:     map[player.Addr]bool{},
+		logged:     map[string]limitLine{},
+		reductions: repeats.New(c.RuleLog, c.Logger),
+		counts:     Counts{map[motion.Reason]uint64{}, map[string]uint64{}, map[string]uint64{}},
 	}
 	p.ForgetGuides()
 	p.machine.HoldClock = p.now

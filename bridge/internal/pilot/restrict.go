@@ -52,7 +52,7 @@ func (p *Pilot) wrote(a motion.Action, subtype uint8, body any) {
 	}
 	p.mu.Unlock()
 	if c.Streamed {
-		p.logLimit("a rule reduced the velocity of "+streamerOf(c), c, a.LimitedBy)
+		p.logReduction(c, a.LimitedBy)
 	}
 }
 
@@ -75,8 +75,9 @@ func (p *Pilot) noteRefusal(c *motion.Command, err error) {
 		rules = append(rules, l.Rule)
 	}
 	p.mu.Unlock()
-	if c.Streamed {
-		p.logLimit("a rule refused a command of "+streamerOf(c), c, rules)
+	message := "a rule refused a command of " + streamerOf(c)
+	if c.Streamed && p.isLineDue(message, c, rules) {
+		p.config.RuleLog.Warn(message, "rule", strings.Join(rules, ","), "robot", p.name, "program", c.From.Name)
 	}
 }
 
@@ -88,20 +89,36 @@ func streamerOf(c *motion.Command) string {
 	return "a Player program"
 }
 
-// limitLine is the last line that logLimit logged with some message.
+// logReduction warns of each rule that begins to limit a program. After that, it is the rule's ordinary work.
+func (p *Pilot) logReduction(c *motion.Command, rules []string) {
+	message := "a rule reduced the velocity of " + streamerOf(c)
+	if p.logged[message].program != c.From.ID {
+		p.reductions.Reset()
+	}
+	if !p.isLineDue(message, c, rules) {
+		return
+	}
+	for _, rule := range rules {
+		p.reductions.Warn(rule, message, "rule", rule, "robot", p.name, "program", c.From.Name)
+	}
+}
+
+// limitLine is the last line that isLineDue allowed with some message.
 type limitLine struct {
 	program string
 	rules   []string
 	at      time.Time
 }
 
-// logLimit tells the operator what a Player program cannot be told. A program repeats its
-// command all the time, so a line that says the same is logged only once in limitLogEach.
-func (p *Pilot) logLimit(message string, c *motion.Command, rules []string) {
-	if last := p.logged[message]; last.program != c.From.ID || !slices.Equal(last.rules, rules) || time.Since(last.at) >= limitLogEach {
-		p.logged[message] = limitLine{c.From.ID, rules, time.Now()}
-		p.config.RuleLog.Warn(message, "rule", strings.Join(rules, ","), "robot", p.name, "program", c.From.Name)
+// isLineDue reports whether to log what a Player program cannot be told, and records the line if so. A
+// program repeats its command all the time, so a line that says the same is due only once in limitLogEach.
+func (p *Pilot) isLineDue(message string, c *motion.Command, rules []string) bool {
+	last := p.logged[message]
+	if last.program == c.From.ID && slices.Equal(last.rules, rules) && time.Since(last.at) < limitLogEach {
+		return false
 	}
+	p.logged[message] = limitLine{c.From.ID, rules, time.Now()}
+	return true
 }
 
 // noteCommand notifies the robot of a motion or stop.
