@@ -11,7 +11,7 @@ SOAK_TIME ?= 60m
 SEEDS_FOR ?= 60s
 SEED     ?= 1
 BIN     := build/callboard
-SOURCES := Makefile go.mod go.sum bridge clients cmd internal player sim subscribe worlds
+SOURCES := Makefile go.mod go.sum bridge clients cmd player sim subscribe worlds
 
 .DEFAULT_GOAL := help
 PLATFORMS := linux/amd64 linux/arm64 linux/arm windows/amd64 darwin/arm64 darwin/amd64

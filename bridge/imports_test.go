@@ -18,7 +18,7 @@ import (
 // way, so that the folders are the architecture. The longest prefix counts. What
 // may import what within a room, siblings says.
 var rooms = map[string][]string{
-	"cmd":                     {"bridge", "clients", "sim", "subscribe", "player", "worlds", "internal"},
+	"cmd":                     {"bridge", "clients", "sim", "subscribe", "player", "worlds"},
 	"bridge":                  {"subscribe", "player", "bridge/few"},
 	"bridge/few":              {},
 	"bridge/overlay":          {"subscribe/protocol", "bridge/few"},
@@ -37,8 +37,7 @@ var rooms = map[string][]string{
 	"sim/simtest":             {"player", "worlds"},
 	"subscribe":               {"player"},
 	"subscribe/protocol":      {"player/problem"},
-	"player":                  {"internal"},
-	"internal":                {},
+	"player":                  {},
 	"worlds":                  {},
 }
 
@@ -122,9 +121,6 @@ var siblings = map[string]map[string]string{
 		"callboard/relay":               "callboard/internal/taskbody",
 		"callboard/bench":               "callboard/bench/lan callboard/bench/network callboard/bench/twins callboard/internal/cores",
 	},
-	"internal": {
-		"tempdir": "filelock",
-	},
 	"player": {
 		"client":    "deadline iface internal/checkpoint",
 		"floorplan": "iface server",
@@ -137,9 +133,10 @@ var siblings = map[string]map[string]string{
 		"roslive":   "deadline iface internal/rosmsg rosdef server",
 		"run":       "floorplan foxglove iface internal/carmen internal/rosbag internal/rosmsg mcap playerlog regular rosdef",
 		"server":    "deadline iface listener",
+		"tempdir":   "filelock",
 
 		"internal/rosmsg": "iface rosdef",
-		"internal/rosbag": "internal/sparse mcap regular",
+		"internal/rosbag": "internal/sparse mcap regular tempdir",
 	},
 	"sim": {
 		".":            "worldfile",
@@ -340,7 +337,7 @@ var wallClock = map[string]string{
 func TestWallClock(t *testing.T) {
 	taken := regexp.MustCompile(`\.((UnixNano|UnixMicro|UnixMilli|Unix)\(\)|Round\(0\))`)
 	seen := map[string]bool{}
-	for _, room := range []string{"bridge", "player", "clients/go", "subscribe", "sim", "cmd", "internal"} {
+	for _, room := range []string{"bridge", "player", "clients/go", "subscribe", "sim", "cmd"} {
 		err := filepath.WalkDir(filepath.Join("..", room), func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
 				return err

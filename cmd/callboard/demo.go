@@ -18,7 +18,7 @@ import (
 	"callboard/cmd/callboard/internal/demo"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/worldmap"
-	"callboard/internal/tempdir"
+	"callboard/player/tempdir"
 	"callboard/sim"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"

@@ -15,8 +15,8 @@ import (
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/viewer"
 	"callboard/cmd/callboard/internal/worldmap"
-	"callboard/internal/tempdir"
 	"callboard/player/replay"
+	"callboard/player/tempdir"
 	"callboard/subscribe/query"
 
 	"github.com/urfave/cli/v2"

@@ -17,9 +17,9 @@ import (
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/viewer"
 	"callboard/cmd/callboard/internal/worldmap"
-	"callboard/internal/tempdir"
 	"callboard/player/listener"
 	"callboard/player/server"
+	"callboard/player/tempdir"
 
 	"golang.org/x/sync/errgroup"
 )

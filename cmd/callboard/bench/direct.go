@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/internal/tempdir"
+	"callboard/player/tempdir"
 )
 
 func direct() Workload {

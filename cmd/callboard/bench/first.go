@@ -12,7 +12,7 @@ import (
 	"callboard/bridge/benchtest"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/bench/network"
-	"callboard/internal/tempdir"
+	"callboard/player/tempdir"
 	"callboard/subscribe/protocol"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/bench/lan"
-	"callboard/internal/tempdir"
+	"callboard/player/tempdir"
 
 	"golang.org/x/sync/errgroup"
 )

@@ -8,7 +8,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
-	"callboard/internal/tempdir"
+	"callboard/player/tempdir"
 )
 
 // push measures a whole broker.

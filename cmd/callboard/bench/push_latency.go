@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/internal/tempdir"
+	"callboard/player/tempdir"
 )
 
 // warmUpTime is how long the systems run before they are measured: until the

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/internal/tempdir"
+	"callboard/player/tempdir"
 	"callboard/subscribe/protocol"
 )
 

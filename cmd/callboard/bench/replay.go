@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"callboard/internal/tempdir"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -21,6 +20,7 @@ import (
 	"callboard/player/replay"
 	"callboard/player/run"
 	"callboard/player/server"
+	"callboard/player/tempdir"
 
 	"golang.org/x/sync/errgroup"
 )

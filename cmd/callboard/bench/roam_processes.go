@@ -14,7 +14,7 @@ import (
 	"callboard/bridge/benchtest"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/bench/network"
-	"callboard/internal/tempdir"
+	"callboard/player/tempdir"
 )
 
 // runRoamProcesses runs cases through brokers in processes.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/internal/tempdir"
+	"callboard/player/tempdir"
 )
 
 // stageProgram returns real Stage's program, "" if there is none or none is wanted.

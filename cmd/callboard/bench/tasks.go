@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/internal/tempdir"
+	"callboard/player/tempdir"
 )
 
 // tasks measures requests that one program does for another.

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"callboard/internal/tempdir"
 	"callboard/player/regular"
+	"callboard/player/tempdir"
 )
 
 // scratch is a temporary folder, created on first use.

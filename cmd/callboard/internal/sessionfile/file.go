@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 
 	callboard "callboard/clients/go"
-	"callboard/internal/filelock"
+	"callboard/player/filelock"
 	"callboard/subscribe/protocol"
 )
 

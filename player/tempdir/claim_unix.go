@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"callboard/internal/filelock"
+	"callboard/player/filelock"
 )
 
 // shareWithChildren makes child processes inherit the lock. They may outlive a killed parent and

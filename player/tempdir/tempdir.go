@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"callboard/internal/filelock"
+	"callboard/player/filelock"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"callboard/internal/filelock"
+	"callboard/player/filelock"
 )
 
 const roleVariable = "TEMPDIR_TEST_ROLE"
