@@ -11,6 +11,7 @@ import (
 const (
 	negligible = 50 * time.Microsecond  // shorter matching is not reported, so that it takes no lock
 	quantum    = 100 * time.Microsecond // short laps are charged together, to the one that completes this much
+	shortLap   = 250 * time.Microsecond // the longest lap that counts without a look at the thread's CPU time
 
 	lapsPerCheck = 16 // between two looks at the clock while laps are not timed
 )
@@ -34,7 +35,9 @@ type stopwatch struct {
 	lapAt       time.Duration // when the current lap began
 	lap         time.Duration // the length of the last one
 	earlier     time.Duration // the sum of the uncharged laps before that
-	cpu         cpuTime       // runs while isMetering
+
+	cpu      cpuTime       // runs while isMetering, if laps have been long
+	cpuUntil time.Duration // for which readings it is started
 }
 
 // noteReading takes the arrival of a reading.
@@ -66,8 +69,10 @@ func (w *stopwatch) start(r *robot, l *lane, at time.Time) {
 		w.nextReview = 0
 	}
 	if w.isMetering {
-		w.cpu.start()
 		w.reviewSharing(w.startedAt)
+	}
+	if w.isMetering && w.startedAt < w.cpuUntil {
+		w.cpu.start()
 	}
 	r.applySkips()
 }
@@ -147,12 +152,31 @@ func (w *stopwatch) Lap() bool {
 
 // Charge implements subscribe.Meter.
 func (w *stopwatch) Charge(payers []subscribe.Key) {
-	lap, earlier := w.cpu.limit(w.lap, w.earlier)
+	lap, earlier := w.usedTime()
 	w.reviewSharing(w.lapAt)
 	w.fairness.charge(w.lane, fair.Work{From: w.reportedAt, To: w.lapAt, Lap: lap, Earlier: earlier, Payers: payers}, w.isShared)
 	w.reportedAt = w.lapAt
 	w.robot.takeSkips()
 	w.Start()
+}
+
+// usedTime returns how much of the last lap and the laps before it was work. Reading the thread's CPU
+// time costs more than most readings do, so it begins only after a long lap. That lap counts as
+// a short one, because the thread may have waited for a CPU.
+func (w *stopwatch) usedTime() (lap, earlier time.Duration) {
+	lap, earlier = w.cpu.limit(w.lap, w.earlier)
+	if lap <= shortLap {
+		return lap, earlier
+	}
+	w.cpuUntil = max(w.cpuUntil, w.lapAt+fair.MeteringAfter(lap))
+	if w.cpu.isRunning {
+		return lap, earlier
+	}
+	w.cpu.start()
+	if !w.cpu.isRunning { // the system does not report it
+		return lap, earlier
+	}
+	return shortLap, earlier
 }
 
 // takeSkips passes the keys that the policy skips to the robot's session. A replay that waits skips none.

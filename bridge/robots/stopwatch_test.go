@@ -28,3 +28,21 @@ func TestMeteringBeginsWithinALongReading(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyALongLapStartsTheCPUClock(t *testing.T) {
+	if _, known := threadTime(); !known {
+		t.Skip("this system does not report the CPU time of a thread")
+	}
+	w := stopwatch{lap: shortLap}
+	defer w.cpu.stop()
+	if lap, _ := w.usedTime(); lap != shortLap || w.cpu.isRunning || w.cpuUntil != 0 {
+		t.Errorf("a short lap cost %v, and left %+v until %v", lap, w.cpu, w.cpuUntil)
+	}
+	w.lap = time.Second
+	if lap, _ := w.usedTime(); lap != shortLap || !w.cpu.isRunning {
+		t.Errorf("the first long lap cost %v, and left %+v", lap, w.cpu)
+	}
+	if w.cpuUntil < time.Minute {
+		t.Errorf("the next reading of a slow device is measured only until %v", w.cpuUntil)
+	}
+}

@@ -11,8 +11,8 @@ import (
 
 // When matching is measured.
 const (
-	Suspicious      = 5 * time.Millisecond // a stretch of matching that starts the metering
-	meteringTime    = 2 * time.Second      // for which that lasts at least
+	Suspicious      = 20 * time.Millisecond // a stretch of matching that starts the metering; a fleet's ordinary burst is shorter
+	meteringTime    = 2 * time.Second       // for which that lasts at least
 	longestMetering = 2 * time.Minute
 )
 

@@ -321,7 +321,7 @@ func TestMeteringStartsWithALongStretch(t *testing.T) {
 	if q.MeteredUntil() != 0 || p.MeteredUntil() != 0 {
 		t.Fatal("a queue that keeps up is metered")
 	}
-	p.Observe(&q, time.Second, time.Second+8*ms)
+	p.Observe(&q, time.Second, time.Second+Suspicious*3/2)
 	if q.MeteredUntil() < 2*time.Second || p.MeteredUntil() != 0 {
 		t.Errorf("metered until %v at the queue, %v everywhere; want only the first", q.MeteredUntil(), p.MeteredUntil())
 	}

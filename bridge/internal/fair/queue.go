@@ -61,13 +61,13 @@ func (q *Queue) observe(from, to time.Duration, contended bool) {
 	q.span.extend(from, to, to-from, q.servers, contended)
 	if q.span.length > Suspicious {
 		q.span.length = min(q.span.length, 2*Suspicious) // a long overload must not prolong the metering
-		q.meteredUntil = max(q.meteredUntil, to+meteringAfter(to-from))
+		q.meteredUntil = max(q.meteredUntil, to+MeteringAfter(to-from))
 	}
 }
 
-// meteringAfter returns how long to meter after a span of matching. That must reach the next reading
+// MeteringAfter returns how long to meter after a span of matching. That must reach the next reading
 // of a slow device, if such spans can take more than the share of the time that may be late.
-func meteringAfter(span time.Duration) time.Duration {
+func MeteringAfter(span time.Duration) time.Duration {
 	return min(max(meteringTime, lateShare*span), longestMetering)
 }
 
