@@ -19,6 +19,7 @@ type fairness struct {
 
 	skipped      atomic.Pointer[[]subscribe.Key] // the policy's
 	meteredUntil atomic.Int64                    // likewise
+	cpuUntil     atomic.Int64                    // up to which metered work is limited to its thread's CPU time
 
 	mu     sync.Mutex // guards the policy and all its queues
 	policy *fair.Policy
@@ -42,6 +43,13 @@ func newFairness(owner *Robots) *fairness {
 }
 
 func (f *fairness) now() time.Duration { return time.Since(f.began) }
+
+// measureCPUUntil extends cpuUntil.
+func (f *fairness) measureCPUUntil(end time.Duration) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.cpuUntil.Store(max(f.cpuUntil.Load(), int64(end)))
+}
 
 // Installing is called before the subscriptions of a key change.
 func (r *Robots) Installing(key subscribe.Key) {

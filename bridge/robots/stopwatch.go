@@ -35,9 +35,7 @@ type stopwatch struct {
 	lapAt       time.Duration // when the current lap began
 	lap         time.Duration // the length of the last one
 	earlier     time.Duration // the sum of the uncharged laps before that
-
-	cpu      cpuTime       // runs while isMetering, if laps have been long
-	cpuUntil time.Duration // for which readings it is started
+	cpu         cpuTime       // runs while isMetering, if laps have been long
 }
 
 // noteReading takes the arrival of a reading.
@@ -71,7 +69,7 @@ func (w *stopwatch) start(r *robot, l *lane, at time.Time) {
 	if w.isMetering {
 		w.reviewSharing(w.startedAt)
 	}
-	if w.isMetering && w.startedAt < w.cpuUntil {
+	if w.isMetering && int64(w.startedAt) < w.fairness.cpuUntil.Load() {
 		w.cpu.start()
 	}
 	r.applySkips()
@@ -168,8 +166,13 @@ func (w *stopwatch) usedTime() (lap, earlier time.Duration) {
 	if lap <= shortLap {
 		return lap, earlier
 	}
-	w.cpuUntil = max(w.cpuUntil, w.lapAt+fair.MeteringAfter(lap))
-	if w.cpu.isRunning {
+	wasMeasured := w.cpu.isRunning
+	if wasMeasured || lap > fair.Suspicious {
+		w.fairness.measureCPUUntil(w.lapAt + fair.MeteringAfter(lap))
+	} else { // if such laps overload the CPUs, the next one begins within this time
+		w.fairness.measureCPUUntil(w.lapAt + lap)
+	}
+	if wasMeasured {
 		return lap, earlier
 	}
 	w.cpu.start()

@@ -29,20 +29,32 @@ func TestMeteringBeginsWithinALongReading(t *testing.T) {
 	}
 }
 
-func TestOnlyALongLapStartsTheCPUClock(t *testing.T) {
+func TestOnlyLongLapsKeepTheCPUClockRunning(t *testing.T) {
 	if _, known := threadTime(); !known {
 		t.Skip("this system does not report the CPU time of a thread")
 	}
-	w := stopwatch{lap: shortLap}
-	defer w.cpu.stop()
-	if lap, _ := w.usedTime(); lap != shortLap || w.cpu.isRunning || w.cpuUntil != 0 {
-		t.Errorf("a short lap cost %v, and left %+v until %v", lap, w.cpu, w.cpuUntil)
-	}
-	w.lap = time.Second
-	if lap, _ := w.usedTime(); lap != shortLap || !w.cpu.isRunning {
-		t.Errorf("the first long lap cost %v, and left %+v", lap, w.cpu)
-	}
-	if w.cpuUntil < time.Minute {
-		t.Errorf("the next reading of a slow device is measured only until %v", w.cpuUntil)
+	const long = 4 * time.Millisecond
+	for _, test := range []struct {
+		name       string
+		lap        time.Duration
+		isMeasured bool
+		wantCost   time.Duration
+		wantUntil  time.Duration
+	}{
+		{"short", shortLap, false, shortLap, 0},
+		{"perhaps a wait for a CPU", long, false, shortLap, long},
+		{"measured work", long, true, long, 2 * time.Second},
+		{"a slow device's only lap", time.Second, false, shortLap, 100 * time.Second},
+	} {
+		w := stopwatch{fairness: newFairness(new(Robots)), lap: test.lap}
+		if test.isMeasured {
+			w.cpu.start()
+			w.cpu.readAt -= test.lap
+		}
+		cost, _ := w.usedTime()
+		w.cpu.stop()
+		if until := time.Duration(w.fairness.cpuUntil.Load()); cost != test.wantCost || until != test.wantUntil {
+			t.Errorf("%s: costs %v, and all connections measure until %v; want %v and %v", test.name, cost, until, test.wantCost, test.wantUntil)
+		}
 	}
 }
