@@ -1,7 +1,5 @@
 package subscribe
 
-import "slices"
-
 // Meter measures what each key's subscriptions cost a session. The session divides its work into
 // laps: one value, condition, sample or notification each. The meter has the clock.
 type Meter interface {
@@ -34,9 +32,11 @@ func ServeSeveralKeys(sessions []*Session) bool {
 			}
 			return visits < maxVisits && (s.skips(e) || e.key == first.key)
 		}
-		for _, index := range slices.Concat(s.indexes[:]...) {
-			if !index.all(isOfFirstKey) {
-				return true
+		for _, ofKind := range &s.indexes {
+			for _, index := range ofKind {
+				if !index.all(isOfFirstKey) {
+					return true
+				}
 			}
 		}
 	}

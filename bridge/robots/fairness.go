@@ -70,9 +70,8 @@ func (f *fairness) publish() {
 	}
 }
 
-// sampleRunnable gives the policy the length of the scheduler's queue, now and then. It requires mu.
-func (f *fairness) sampleRunnable(now time.Duration) {
-	const interval = 2 * time.Millisecond
+// sampleRunnable gives the policy the length of the scheduler's queue, once in an interval. It requires mu.
+func (f *fairness) sampleRunnable(now, interval time.Duration) {
 	if now-f.sampledAt >= interval {
 		f.sampledAt = now
 		metrics.Read(f.runnable[:])
@@ -97,7 +96,7 @@ func (f *fairness) advance() {
 func (f *fairness) observe(l *lane, from, to time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.sampleRunnable(to)
+	f.sampleRunnable(to, fair.Suspicious/2)
 	f.policy.Observe(&l.queue, from, to)
 	l.meteredUntil.Store(int64(l.queue.MeteredUntil()))
 	f.publish()
@@ -112,7 +111,7 @@ func (f *fairness) stalled(now, gap time.Duration) {
 func (f *fairness) charge(l *lane, w fair.Work, isShared bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.sampleRunnable(w.To)
+	f.sampleRunnable(w.To, 2*time.Millisecond)
 	hasOtherClients := f.owner.config.Matcher.Keys()-len(f.policy.Skipped()) > 1
 	hasRules := len(f.owner.rulebook.Load().rules) > 0
 	audience := fair.Audience{Anywhere: hasOtherClients || hasRules}

@@ -14,10 +14,11 @@ import (
 type rulebook struct {
 	rules    []config.Rule
 	compiled *query.Rulebook
+	onTicks  []bool              // by index: the rule compares robots
 	named    map[string][]string // by rule: the robots that its condition needs by name
 }
 
-func (b *rulebook) compares(rule int) bool { return b.compiled.Subscriptions()[rule].OnTicks() }
+func (b *rulebook) compares(rule int) bool { return b.onTicks[rule] }
 
 // reads reports whether any rule applies to a robot, or may compare another with it.
 func (b *rulebook) reads(robot string) bool {
@@ -55,6 +56,7 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 	}
 	next := &rulebook{rules: rules, compiled: compiled, named: map[string][]string{}}
 	for i, sub := range compiled.Subscriptions()[:len(rules)] {
+		next.onTicks = append(next.onTicks, sub.OnTicks())
 		if !sub.OnTicks() {
 			continue
 		}

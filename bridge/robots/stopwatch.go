@@ -66,9 +66,6 @@ func (w *stopwatch) start(r *robot, l *lane, at time.Time) {
 	if r.skipsChanged {
 		w.nextReview = 0
 	}
-	if w.isMetering {
-		w.reviewSharing(w.startedAt)
-	}
 	if w.isMetering && int64(w.startedAt) < w.fairness.cpuUntil.Load() {
 		w.cpu.start()
 	}
@@ -124,7 +121,6 @@ func (w *stopwatch) meterIfLong() {
 		w.isMetering = true
 		w.lapAt = now
 		w.cpu.start()
-		w.reviewSharing(now)
 	}
 }
 

@@ -297,6 +297,9 @@ func (r *Record) hasSameStamp(in, peer *Input, now float64) bool {
 }
 
 func (r *Record) choosePeer(in *Input) {
+	if len(r.inputs) == 1 {
+		return
+	}
 	if former := r.Find(in.peerName); former != nil && in.peerName != "" {
 		in.peer = former
 		return

@@ -59,6 +59,11 @@ func (l *Laser) beams() beams {
 	return b
 }
 
+// meetsAtOnce is a quick, sufficient test of a need for the whole scan.
+func (l *Laser) meetsAtOnce(n *Need) bool {
+	return n.look.width >= turn && !n.directed && l.Count > 0 && len(l.unseen) == 0 && l.group == nil
+}
+
 // meet checks a need for valid beams.
 func (b *beams) meet(n *Need) Finding {
 	if n.isHeading && b.isOffCentre {

@@ -100,6 +100,8 @@ func (n *Need) LacksDirection(s *State) bool { return n.directed && beamsOf(s, n
 // Check examines a state, which must have a reading of the need's kind.
 func (n *Need) Check(s *State) Finding {
 	switch {
+	case n.Kind == KindLaser && n.IsScan() && s.Laser.meetsAtOnce(n):
+		return Valid
 	case n.IsScan():
 		b := beamsOf(s, n.Kind)
 		if g := groupOf(s, n.Kind); g != nil {
@@ -224,13 +226,12 @@ func (v *Validity) LacksDirection(n *Need) bool {
 
 // Validities yields the name of each device that has a reading, and that reading's validity.
 func (r *Robot) Validities(yield func(string, Validity) bool) {
-	var s State
 	for _, v := range r.sorted {
 		if v.latest == nil {
 			continue
 		}
-		s.set(v.kind, v.latest)
-		if !yield(v.name, validityOf(&s, v.kind)) {
+		r.sampled.set(v.kind, v.latest)
+		if !yield(v.name, validityOf(&r.sampled, v.kind)) {
 			return
 		}
 	}

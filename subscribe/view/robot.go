@@ -72,6 +72,8 @@ type Robot struct {
 	byKind  [AllKinds][]*device // those that give readings, by index, then interface
 	arrival Arrival
 	rebased Arrival
+
+	sampled State // spares Validities an allocation
 }
 
 // NewRobot makes a Robot that hands its readings to give, in order.
