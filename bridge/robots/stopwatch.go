@@ -13,7 +13,8 @@ const (
 	quantum    = 100 * time.Microsecond // short laps are charged together, to the one that completes this much
 	shortLap   = 250 * time.Microsecond // the longest lap that counts without a look at the thread's CPU time
 
-	lapsPerCheck = 16 // between two looks at the clock while laps are not timed
+	lapsPerCheck = 16  // between two looks at the clock while laps are not timed
+	lapsPerCycle = 100 // a lap that recurs less often than once in so many of its lengths is under 1 % of its connection's time
 )
 
 // stopwatch times the matching of a connection's robots for the fairness policy. It is their
@@ -35,7 +36,9 @@ type stopwatch struct {
 	lapAt       time.Duration // when the current lap began
 	lap         time.Duration // the length of the last one
 	earlier     time.Duration // the sum of the uncharged laps before that
-	cpu         cpuTime       // runs while isMetering, if laps have been long
+
+	cpu      cpuTime       // runs while isMetering, if laps have been long
+	cpuUntil time.Duration // like that of fairness, for this connection alone
 }
 
 // noteReading takes the arrival of a reading.
@@ -66,7 +69,7 @@ func (w *stopwatch) start(r *robot, l *lane, at time.Time) {
 	if r.skipsChanged {
 		w.nextReview = 0
 	}
-	if w.isMetering && int64(w.startedAt) < w.fairness.cpuUntil.Load() {
+	if w.isMetering && w.needsCPUTime() {
 		w.cpu.start()
 	}
 	r.applySkips()
@@ -154,6 +157,11 @@ func (w *stopwatch) Charge(payers []subscribe.Key) {
 	w.Start()
 }
 
+// needsCPUTime reports whether a recent long lap may recur in the reading that begins.
+func (w *stopwatch) needsCPUTime() bool {
+	return w.startedAt < max(w.cpuUntil, time.Duration(w.fairness.cpuUntil.Load()))
+}
+
 // usedTime returns how much of the last lap and the laps before it was work. Reading the thread's CPU
 // time costs more than most readings do, so it begins only after a long lap. That lap counts as
 // a short one, because the thread may have waited for a CPU.
@@ -167,6 +175,7 @@ func (w *stopwatch) usedTime() (lap, earlier time.Duration) {
 		w.fairness.measureCPUUntil(w.lapAt + fair.MeteringAfter(lap))
 	} else { // if such laps overload the CPUs, the next one begins within this time
 		w.fairness.measureCPUUntil(w.lapAt + lap)
+		w.cpuUntil = max(w.cpuUntil, w.lapAt+lapsPerCycle*lap)
 	}
 	if wasMeasured {
 		return lap, earlier

@@ -58,3 +58,26 @@ func TestOnlyLongLapsKeepTheCPUClockRunning(t *testing.T) {
 		}
 	}
 }
+
+func TestTheNextReadingsAfterALongLapAreMeasured(t *testing.T) {
+	const lap = 4 * time.Millisecond
+	shared := newFairness(new(Robots))
+	own := stopwatch{fairness: shared, lap: lap}
+	other := stopwatch{fairness: shared}
+	own.usedTime()
+	own.cpu.stop()
+	for _, test := range []struct {
+		after              time.Duration
+		wantOwn, wantOther bool
+	}{
+		{lap / 2, true, true},
+		{20 * lap, true, false},
+		{time.Second, false, false},
+	} {
+		own.startedAt = test.after
+		other.startedAt = test.after
+		if own.needsCPUTime() != test.wantOwn || other.needsCPUTime() != test.wantOther {
+			t.Errorf("after %v, its connection measures: %t; another: %t", test.after, own.needsCPUTime(), other.needsCPUTime())
+		}
+	}
+}
