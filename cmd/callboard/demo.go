@@ -223,8 +223,13 @@ func (d *demoRun) run(ctx context.Context) error {
 	}
 	d.announce(n, s)
 	group, running := errgroup.WithContext(ctx)
-	group.Go(func() error { return s.run(running) })
-	group.Go(func() error { return n.Run(running) })
+	// The simulator outlasts the brokers, which stop their robots when they end.
+	simulating, stopSimulator := context.WithCancel(context.WithoutCancel(running))
+	group.Go(func() error { return s.run(simulating) })
+	group.Go(func() error {
+		defer stopSimulator()
+		return n.Run(running)
+	})
 	if d.roam {
 		d.p.showCounts(running, n)
 	}
