@@ -332,10 +332,13 @@ func (e *eventInputs) maySilence(in *input.Input, kind view.Kind) bool {
 }
 
 // beganAsStream reports whether a device's readings are too few to show a rate, but came in quick
-// succession and not from a switch.
+// succession and not from a switch. A program may send any message twice, so only Player's devices count.
 func (in *eventInput) beganAsStream() bool {
 	const leastRegular = 4 // readings
-	return !in.Topic && (in.toggles.failed || in.toggles.repeated) && in.toggles.readings < leastRegular && isQuick(in.Input)
+	if in.Topic || in.Published {
+		return false
+	}
+	return (in.toggles.failed || in.toggles.repeated) && in.toggles.readings < leastRegular && isQuick(in.Input)
 }
 
 // isQuick reports whether an input's readings have come in quick succession, however few they are.

@@ -183,6 +183,20 @@ func TestDoorWithoutPose(t *testing.T) {
 	w.is(false, "door: the robot is away")
 }
 
+// A program may well publish its state at the start, and again with its first event.
+func TestDoorThatRepeatsItselfKeepsItsValue(t *testing.T) {
+	for repeats := 2; repeats <= 3; repeats++ {
+		w := newDoorWorld(t, `other("door", custom.open)`)
+		w.run(3, 2)
+		for range repeats {
+			w.setOpen(1)
+			w.run(1, 2)
+		}
+		w.run(100, 2)
+		w.is(true, "")
+	}
+}
+
 func TestFleetFunctionIsBlindForAnyRobotThatCounts(t *testing.T) {
 	w := newDoorWorld(t, `!(fleet_min(laser.min) < 1)`)
 	w.run(5, 2)
