@@ -2,6 +2,7 @@ package robots
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -116,8 +117,8 @@ func (r *robot) advance(now float64) {
 	}
 	r.post()
 	r.session.stopwatch.stop()
-	if paused := r.matching.Inputs().Paused(); paused != r.paused.Load() {
-		r.paused.Store(paused)
+	if until := math.Float64bits(r.matching.Inputs().PausedUntil()); until != r.pausedUntil.Load() {
+		r.pausedUntil.Store(until)
 	}
 	if !r.session.simulated.Load() { // a simulation may only be paused
 		r.clips.EndIfQuiet()

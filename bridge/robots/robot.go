@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -48,7 +49,7 @@ type robot struct {
 	topics      map[uint16]*player.Topic // by index; written with the testing lock and mu
 	namedTopics []string                 // see reviewTopics
 
-	paused         atomic.Bool
+	pausedUntil    atomic.Uint64 // the bits of input.Record.PausedUntil
 	warnedOfClocks bool
 	mirrorWarning  string // the latest that was logged
 	loggedJumps    int
@@ -227,7 +228,7 @@ func (r *robot) describe(listed int) Robot {
 		Readings: stats.Readings, Matched: stats.Matched, Failures: stats.Failures, Skipped: stats.Skipped, Rules: rules,
 	}
 	out.Hold = hold
-	out.Paused = r.paused.Load()
+	out.Paused = r.session.now() < math.Float64frombits(r.pausedUntil.Load())
 	out.WorldFromMap = out.World != r.session.server.World
 	for i, d := range r.devices {
 		out.Devices[i] = newDevice(d, r.devices)

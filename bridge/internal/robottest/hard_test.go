@@ -74,6 +74,9 @@ var hardSchedules = map[string]schedule{
 	"a start before a slow first reply":             {simulated: true, pace: 2, faults: []fault{throttled(16.82, 22.1, 0.5), during(newWorld, 16.28, 17.78)}},
 	"a start on a congested link":                   {simulated: true, pace: 2, faults: []fault{throttled(11.31, 16.68, 0.3), during(newWorld, 11.09, 12.59)}},
 	"a fast simulator seems to catch up":            {simulated: true, pace: 2, faults: []fault{during(stall, 15.76, 17.86), throttled(16.52, 21.02, 0.3)}},
+	"a pause ends during a stall":                   {simulated: true, faults: []fault{during(pause, 5.52, 8.14), during(stall, 7.89, 10.5)}},
+	"a pause ends on a congested link":              {simulated: true, faults: []fault{during(pause, 11.81, 16.14), throttled(14.11, 19.87, 0.3)}},
+	"a pause ends while clients are busy":           {simulated: true, faults: []fault{during(pause, 3.51, 10.63), during(slowClients, 7.9, 13.82)}},
 	"a fast simulator's backlog":                    {simulated: true, pace: 2, faults: []fault{throttled(13.26, 21.13, 0.8)}},
 	"a fast simulator's late scanner":               {simulated: true, pace: 2, scanners: 2, faults: []fault{lag(6.68, 4), during(disconnect, 10.72, 11.02)}},
 }

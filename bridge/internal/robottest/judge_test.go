@@ -204,10 +204,14 @@ func (w *world) hasNoEvidence(robot int) bool {
 	})
 }
 
+func (w *world) isListedAsPaused(robot int) bool {
+	return epoch+w.now < w.active.robots[robot].clients.Inputs().PausedUntil()
+}
+
 // checkPause: a robot is listed as paused exactly while its simulator is.
 func (w *world) checkPause(robot int) {
 	j := &w.judges[robot]
-	paused := w.active.robots[robot].clients.Inputs().Paused()
+	paused := w.isListedAsPaused(robot)
 	f, pauses := w.current(pause, -1, w.now)
 	switch {
 	case pauses && w.now > f.from+2 && !paused:

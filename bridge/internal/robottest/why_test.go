@@ -30,7 +30,7 @@ func (w *world) checkReason(robot int) {
 
 func (w *world) factsAtRest(robot int) explain.Facts {
 	r := w.active.robots[robot]
-	facts := explain.Facts{Robot: w.server.bodies[robot].name, Base: &view.Position{}, WorldPaused: r.clients.Inputs().Paused()}
+	facts := explain.Facts{Robot: w.server.bodies[robot].name, Base: &view.Position{}, WorldPaused: w.isListedAsPaused(robot)}
 	facts.Live = &explain.Live{Now: w.clock(), Account: r.machine.Account(w.clock())}
 	for _, hold := range r.machine.HoldState().Holds {
 		if hold.Rule != "" {
