@@ -103,7 +103,7 @@ var siblings = map[string]map[string]string{
 		"web":                "js",
 	},
 	"cmd": {
-		"callboard":                     "callboard/internal/lockstep callboard/internal/setup callboard/internal/fault callboard/bench callboard/internal/sessionfile callboard/internal/authority callboard/internal/netplan callboard/internal/newfiles callboard/internal/brokerfeed callboard/internal/building callboard/internal/bundled callboard/internal/chart callboard/internal/check callboard/internal/clips callboard/internal/cores callboard/internal/demo callboard/internal/experiment callboard/internal/limiting callboard/internal/phrase callboard/internal/picture callboard/internal/procgroup callboard/internal/readingtext callboard/internal/runs callboard/internal/safetext callboard/internal/scanmap callboard/internal/scenario callboard/internal/stagecfg callboard/internal/taskbody callboard/internal/viewer callboard/internal/worldmap callboard/relay",
+		"callboard":                     "callboard/internal/lockstep callboard/internal/setup callboard/internal/fault callboard/bench callboard/internal/sessionfile callboard/internal/authority callboard/internal/netplan callboard/internal/newfiles callboard/internal/brokerfeed callboard/internal/building callboard/internal/bundled callboard/internal/chart callboard/internal/check callboard/internal/clips callboard/internal/cores callboard/internal/demo callboard/internal/experiment callboard/internal/limiting callboard/internal/phrase callboard/internal/picture callboard/internal/procgroup callboard/internal/readingtext callboard/internal/runs callboard/internal/safetext callboard/internal/scanmap callboard/internal/scenario callboard/internal/stagecfg callboard/internal/taskbody callboard/internal/tempdir callboard/internal/viewer callboard/internal/worldmap callboard/relay",
 		"callboard/internal/netplan":    "callboard/internal/authority",
 		"callboard/internal/demo":       "callboard/bench/twins",
 		"callboard/internal/building":   "callboard/internal/experiment callboard/internal/newfiles callboard/internal/picture callboard/internal/stagecfg",
@@ -119,7 +119,10 @@ var siblings = map[string]map[string]string{
 		"callboard/internal/setup":      "callboard/internal/phrase",
 		"callboard/internal/lockstep":   "callboard/internal/procgroup",
 		"callboard/relay":               "callboard/internal/taskbody",
-		"callboard/bench":               "callboard/bench/lan callboard/bench/network callboard/bench/twins callboard/internal/cores",
+		"callboard/bench":               "callboard/bench/lan callboard/bench/network callboard/bench/twins callboard/internal/cores callboard/internal/tempdir",
+
+		"callboard/internal/sessionfile": "callboard/internal/filelock",
+		"callboard/internal/tempdir":     "callboard/internal/filelock",
 	},
 	"player": {
 		"client":    "deadline iface internal/checkpoint",
@@ -133,10 +136,9 @@ var siblings = map[string]map[string]string{
 		"roslive":   "deadline iface internal/rosmsg rosdef server",
 		"run":       "floorplan foxglove iface internal/carmen internal/rosbag internal/rosmsg mcap playerlog regular rosdef",
 		"server":    "deadline iface listener",
-		"tempdir":   "filelock",
 
 		"internal/rosmsg": "iface rosdef",
-		"internal/rosbag": "internal/sparse mcap regular tempdir",
+		"internal/rosbag": "internal/sparse mcap regular",
 	},
 	"sim": {
 		".":            "worldfile",

@@ -86,6 +86,7 @@ type playback struct {
 	from, to *flagValue[replay.Point]
 	bags     bagSettings
 	paused   *bool
+	tempDir  string // for the temporary files of bags; "": the system's
 }
 
 func newPlayback() playback {
@@ -103,7 +104,7 @@ func (b playback) flags() []cli.Flag {
 
 // openReplay makes the replay of some files. The sources are to be closed, after an error too.
 func (p *program) openReplay(ctx context.Context, files []string, b playback, loop bool, logger *slog.Logger) (*replay.Replay, []replay.Source, error) {
-	sources, err := p.openRuns(ctx, files, b.bags)
+	sources, err := p.openRuns(ctx, files, b.bags, b.tempDir)
 	if err != nil {
 		return nil, sources, err
 	}
@@ -115,12 +116,12 @@ func (p *program) openReplay(ctx context.Context, files []string, b playback, lo
 }
 
 // openRuns opens recorded runs and looks at what is in them.
-func (p *program) openRuns(ctx context.Context, args []string, bags bagSettings) ([]replay.Source, error) {
+func (p *program) openRuns(ctx context.Context, args []string, bags bagSettings, tempDir string) ([]replay.Source, error) {
 	var sources []replay.Source
 	byName := map[string][]*run.File{}
 	for _, arg := range args {
 		name, path := namedFile(arg)
-		file, err := run.Open(path)
+		file, err := run.OpenWithTempDir(path, tempDir)
 		if err != nil {
 			return sources, fileError(path, err)
 		}

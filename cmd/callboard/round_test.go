@@ -167,7 +167,7 @@ func replayedRun(t *testing.T, name string, n int) []string {
 func replayedFor(t *testing.T, name string, asked []protocol.Subscription, n int) []string {
 	t.Helper()
 	p := &program{stdout: t.Output(), stderr: t.Output(), getenv: func(string) string { return "" }}
-	sources, err := p.openRuns(t.Context(), []string{name}, bagSettings{})
+	sources, err := p.openRuns(t.Context(), []string{name}, bagSettings{}, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,10 +13,10 @@ import (
 	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/tempdir"
 	"callboard/cmd/callboard/internal/viewer"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player/replay"
-	"callboard/player/tempdir"
 	"callboard/subscribe/query"
 
 	"github.com/urfave/cli/v2"
@@ -61,6 +61,12 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			if play.bags, err = p.readBagSettings(c); err != nil {
 				return err
 			}
+			data, removeData, err := tempdir.Make("", "view")
+			if err != nil {
+				return err
+			}
+			defer removeData()
+			play.tempDir = data
 			r, sources, err := p.openReplay(ctx, args, play, !c.Bool("once"), logger)
 			defer closeRuns(sources)
 			if err != nil {
@@ -93,11 +99,6 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			if c.String("world") != "" {
 				plans = nil
 			}
-			data, removeData, err := tempdir.Make("", "view")
-			if err != nil {
-				return err
-			}
-			defer removeData()
 			servers, err := replayServers(r, maps, "127.0.0.1:0", logger)
 			if err != nil {
 				return err

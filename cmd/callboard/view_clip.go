@@ -15,11 +15,11 @@ import (
 	"callboard/bridge/config"
 	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/tempdir"
 	"callboard/cmd/callboard/internal/viewer"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player/listener"
 	"callboard/player/server"
-	"callboard/player/tempdir"
 
 	"golang.org/x/sync/errgroup"
 )

@@ -25,14 +25,15 @@ const Bag Format = "bag"
 
 // bag is what all readers of a ROS bag share.
 type bag struct {
-	name   string
-	size   int64
-	ctx    context.Context
-	idle   atomic.Pointer[rosbag.Reader] // kept, because opening a bag counts its messages
-	listed []*rosbag.Topic
-	sent   map[string][]*rosbag.Topic // those with messages, by name
-	plan   func() (*World, error)
-	group  *bagGroup
+	name    string
+	size    int64
+	tempDir string
+	ctx     context.Context
+	idle    atomic.Pointer[rosbag.Reader] // kept, because opening a bag counts its messages
+	listed  []*rosbag.Topic
+	sent    map[string][]*rosbag.Topic // those with messages, by name
+	plan    func() (*World, error)
+	group   *bagGroup
 
 	settings  BagSettings
 	full      *bagView // after the group's survey
@@ -98,12 +99,12 @@ func hasROSChannels(in io.ReaderAt, size int64) (found bool) {
 	return found
 }
 
-func openBag(name string, size int64) (*File, error) {
-	in, err := rosbag.Open(name)
+func openBag(name string, size int64, tempDir string) (*File, error) {
+	in, err := rosbag.OpenWithTempDir(name, tempDir)
 	if err != nil {
 		return nil, err
 	}
-	b := &bag{name: name, size: size, ctx: context.Background(), listed: in.Topics(), types: map[topicKey]func() (*rosdef.Type, error){}}
+	b := &bag{name: name, size: size, tempDir: tempDir, ctx: context.Background(), listed: in.Topics(), types: map[topicKey]func() (*rosdef.Type, error){}}
 	defer b.release(in)
 	b.plan = sync.OnceValues(b.readPlan)
 	b.frameless = sync.OnceValue(b.surveyStart)
@@ -123,7 +124,7 @@ func (b *bag) acquire() (*rosbag.Reader, error) {
 	if in := b.idle.Swap(nil); in != nil {
 		return in, nil
 	}
-	return rosbag.Open(b.name)
+	return rosbag.OpenWithTempDir(b.name, b.tempDir)
 }
 
 func (b *bag) release(in *rosbag.Reader) {

@@ -64,9 +64,13 @@ var mcapMagic = []byte("\x89MCAP0\r\n")
 
 // Open opens a file by its path. What it is is told by its bytes, not by its
 // name.
-func Open(name string) (*File, error) {
+func Open(name string) (*File, error) { return OpenWithTempDir(name, "") }
+
+// OpenWithTempDir is Open with a folder for temporary files; "" is os.TempDir. Only a
+// compressed or damaged ROS bag needs them, but they can be as large as the bag's content.
+func OpenWithTempDir(name, tempDir string) (*File, error) {
 	if size := bagSize(name); size > 0 {
-		return openBag(name, size)
+		return openBag(name, size, tempDir)
 	}
 	in, err := regular.Open(name)
 	if err != nil {

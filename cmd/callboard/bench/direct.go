@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/player/tempdir"
+	"callboard/cmd/callboard/internal/tempdir"
 )
 
 func direct() Workload {

@@ -9,11 +9,11 @@ import (
 	"os"
 	"time"
 
+	"callboard/cmd/callboard/internal/tempdir"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/mcap"
 	"callboard/player/run"
-	"callboard/player/tempdir"
 )
 
 func mcapWorkload() Workload {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/bench/lan"
-	"callboard/player/tempdir"
+	"callboard/cmd/callboard/internal/tempdir"
 
 	"golang.org/x/sync/errgroup"
 )

@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/cmd/callboard/internal/tempdir"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/listener"
 	"callboard/player/server"
-	"callboard/player/tempdir"
 
 	"golang.org/x/sync/errgroup"
 )

@@ -8,7 +8,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
-	"callboard/player/tempdir"
+	"callboard/cmd/callboard/internal/tempdir"
 )
 
 // push measures a whole broker.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/player/tempdir"
+	"callboard/cmd/callboard/internal/tempdir"
 )
 
 // warmUpTime is how long the systems run before they are measured: until the

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/player/tempdir"
+	"callboard/cmd/callboard/internal/tempdir"
 	"callboard/subscribe/protocol"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/tempdir"
 	"callboard/player/run"
-	"callboard/player/tempdir"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
 )

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"callboard/cmd/callboard/internal/tempdir"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -20,7 +21,6 @@ import (
 	"callboard/player/replay"
 	"callboard/player/run"
 	"callboard/player/server"
-	"callboard/player/tempdir"
 
 	"golang.org/x/sync/errgroup"
 )

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/player/tempdir"
+	"callboard/cmd/callboard/internal/tempdir"
 )
 
 // stageProgram returns real Stage's program, "" if there is none or none is wanted.

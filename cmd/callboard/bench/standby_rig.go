@@ -16,8 +16,8 @@ import (
 	"callboard/bridge/config"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/bench/twins"
+	"callboard/cmd/callboard/internal/tempdir"
 	"callboard/player/deadline"
-	"callboard/player/tempdir"
 	"callboard/subscribe/protocol"
 )
 

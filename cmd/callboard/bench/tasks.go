@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/player/tempdir"
+	"callboard/cmd/callboard/internal/tempdir"
 )
 
 // tasks measures requests that one program does for another.

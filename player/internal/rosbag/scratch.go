@@ -8,44 +8,43 @@ import (
 	"strconv"
 
 	"callboard/player/regular"
-	"callboard/player/tempdir"
 )
 
 // scratch is a temporary folder, created on first use.
 type scratch struct {
-	dir       string
-	files     int
-	removeDir func() error   // nil while the folder does not exist
-	writers   []func() error // recreate the files, in order
+	parent  string // "": os.TempDir
+	dir     string
+	files   int
+	removed bool
+	writers []func() error // recreate the files, in order
 }
 
 // path returns the name for a new file.
 func (s *scratch) path() (path string, err error) {
 	if s.dir == "" {
-		s.dir, s.removeDir, err = tempdir.Make("", "bag")
+		s.dir, err = os.MkdirTemp(s.parent, "callboard-bag-")
 	}
 	s.files++
 	return filepath.Join(s.dir, strconv.Itoa(s.files)), err
 }
 
 func (s *scratch) remove() error {
-	if s.removeDir == nil {
+	if s.dir == "" || s.removed {
 		return nil
 	}
-	err := s.removeDir()
-	s.removeDir = nil
-	return err
+	s.removed = true
+	return os.RemoveAll(s.dir)
 }
 
 // restore undoes remove.
-func (s *scratch) restore() (err error) {
-	if s.dir == "" || s.removeDir != nil {
+func (s *scratch) restore() error {
+	if !s.removed {
 		return nil
 	}
-	s.removeDir, err = tempdir.Remake(s.dir)
-	if err != nil {
+	if err := os.Mkdir(s.dir, 0o700); err != nil {
 		return err
 	}
+	s.removed = false
 	for _, write := range s.writers {
 		if err := write(); err != nil {
 			return errors.Join(err, s.remove())

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 
 	callboard "callboard/clients/go"
-	"callboard/player/filelock"
+	"callboard/cmd/callboard/internal/filelock"
 	"callboard/subscribe/protocol"
 )
 

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"callboard/player/filelock"
+	"callboard/cmd/callboard/internal/filelock"
 )
 
 const roleVariable = "TEMPDIR_TEST_ROLE"

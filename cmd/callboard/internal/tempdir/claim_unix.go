@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"callboard/player/filelock"
+	"callboard/cmd/callboard/internal/filelock"
 )
 
 // shareWithChildren makes child processes inherit the lock. They may outlive a killed parent and

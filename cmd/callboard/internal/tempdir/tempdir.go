@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"callboard/player/filelock"
+	"callboard/cmd/callboard/internal/filelock"
 )
 
 const (
