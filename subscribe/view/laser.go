@@ -134,10 +134,10 @@ func (l *Laser) derive() {
 	if l.Count > 1 {
 		l.Resolution = (l.AngleMax - l.AngleMin) / float64(l.Count-1)
 	}
-	nearest, min, max := extremes(l.Ranges, l.MaxRange)
-	l.Min, l.Max, l.Bearing, l.Direction = min, max, 0, 0
-	if nearest >= 0 {
-		l.Bearing = l.bearing(nearest)
+	l.Min, l.Max, l.Bearing, l.Direction = l.MaxRange, l.MaxRange, 0, 0
+	if l.Count > 0 {
+		l.Min, l.Max = boundsOf(l.Ranges)
+		l.Bearing = l.bearing(max(0, slices.Index(l.Ranges, l.Min)))
 		l.Direction = l.axes.direction(l.Bearing)
 	}
 	l.deriveSectors()
@@ -189,11 +189,7 @@ func (l *Laser) ownSector(from, to float64) float64 {
 				continue
 			}
 			first, last := l.within(s.from+shift-s.edge, s.from+s.width+shift+s.edge)
-			for _, r := range l.Ranges[first:last] {
-				if r < near {
-					near = r
-				}
-			}
+			near = leastOf(near, l.Ranges[first:last])
 		}
 		return near
 	}
