@@ -23,6 +23,8 @@ export interface Spec {
   keep?: "all" | "latest";
   /** Also test the latest readings at once, as the trigger "change" always does. */
   initial?: boolean;
+  /** Send the original Player messages instead of the reading. */
+  messages?: boolean;
 }
 
 /** A reading to publish. */
@@ -65,6 +67,8 @@ export interface Notification {
   subscriptions: Match[];
   /** Unless all subscriptions select: the object that conditions see, a Laser, Sonar, Position, … */
   reading?: any;
+  /** If a subscription asks for them: the reading's Player messages, in Base64. */
+  messages?: string;
 }
 
 /** Notifications from to to could not be kept. Without to the source's sequence has ended, and next follows it. */
