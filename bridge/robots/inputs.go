@@ -117,9 +117,7 @@ func (r *robot) advance(now float64) {
 	}
 	r.post()
 	r.session.stopwatch.stop()
-	if until := math.Float64bits(r.matching.Inputs().PausedUntil()); until != r.pausedUntil.Load() {
-		r.pausedUntil.Store(until)
-	}
+	r.notePause()
 	if !r.session.simulated.Load() { // a simulation may only be paused
 		r.clips.EndIfQuiet()
 	}
@@ -128,6 +126,13 @@ func (r *robot) advance(now float64) {
 	r.warnOfClocks()
 	r.warnOfMirrors()
 	r.warnOfJumps()
+}
+
+// notePause lets those without the testing lock see whether the robot's server is paused.
+func (r *robot) notePause() {
+	if until := math.Float64bits(r.matching.Inputs().PausedUntil()); until != r.pausedUntil.Load() {
+		r.pausedUntil.Store(until)
+	}
 }
 
 func (r *robot) warnOfClocks() {
@@ -167,6 +172,7 @@ func (s *session) takeRoundTrip(asked time.Time, serverClock float64) {
 			r.matching.Inputs().Advance(s.now())
 			r.matching.Inputs().RoundTrip(sent, serverClock)
 		}
+		r.notePause()
 	}
 }
 

@@ -141,12 +141,15 @@ func (r *Record) unconfirmed(need Need) float64 {
 }
 
 // Paused reports whether the server is a simulator or replay that still answers, and whose clock stands.
-func (r *Record) Paused() bool { return r.now.arrival < r.PausedUntil() }
+func (r *Record) Paused() bool {
+	answers := r.now.arrival-r.repliedAt < pausedAfter
+	return r.standing && answers && r.clock == r.robotClock && r.repliedAt-r.standingSince >= pausedAfter
+}
 
-// PausedUntil returns the arrival time up to which the latest reply shows that the server is paused,
-// or -Inf. The pause may end at any time after the request, and a stalled link would hide that.
+// PausedUntil returns the arrival time up to which users may be told that the server is paused, or
+// -Inf. The pause may have ended just after the latest request, and a stalled link would hide that.
 func (r *Record) PausedUntil() float64 {
-	if !r.standing || r.clock != r.robotClock || r.repliedAt-r.standingSince < pausedAfter {
+	if !r.Paused() {
 		return math.Inf(-1)
 	}
 	return r.askedAt + MinTimeout + 2*r.quickest // the next reply is a second round trip away

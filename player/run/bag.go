@@ -100,7 +100,7 @@ func hasROSChannels(in io.ReaderAt, size int64) (found bool) {
 }
 
 func openBag(name string, size int64, tempDir string) (*File, error) {
-	in, err := rosbag.OpenWithTempDir(name, tempDir)
+	in, err := rosbag.Open(name, tempDir)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ func (b *bag) acquire() (*rosbag.Reader, error) {
 	if in := b.idle.Swap(nil); in != nil {
 		return in, nil
 	}
-	return rosbag.OpenWithTempDir(b.name, b.tempDir)
+	return rosbag.Open(b.name, b.tempDir)
 }
 
 func (b *bag) release(in *rosbag.Reader) {

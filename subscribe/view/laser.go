@@ -137,7 +137,8 @@ func (l *Laser) derive() {
 	l.Min, l.Max, l.Bearing, l.Direction = l.MaxRange, l.MaxRange, 0, 0
 	if l.Count > 0 {
 		l.Min, l.Max = boundsOf(l.Ranges)
-		l.Bearing = l.bearing(max(0, slices.Index(l.Ranges, l.Min)))
+		nearest := max(0, slices.Index(l.Ranges, l.Min)) // a device whose limits are NaN must not cause a panic
+		l.Bearing = l.bearing(nearest)
 		l.Direction = l.axes.direction(l.Bearing)
 	}
 	l.deriveSectors()

@@ -30,7 +30,7 @@ func TestUnindexedBagInTopicOrder(t *testing.T) {
 	for name, data := range containers(t, inTopicOrder(all)) {
 		t.Run(name, func(t *testing.T) {
 			path := write(t.TempDir(), name, withoutIndex(data))
-			r := must(Open(path))
+			r := must(openBag(path))
 			defer r.Close()
 			for i, want := range all {
 				if m, err := r.Next(); err != nil || m.Time != want.Time {
@@ -91,7 +91,7 @@ func TestLanesShareChunkAllowance(t *testing.T) {
 	for i := range maxLanes {
 		all = append(all, blankMap(fmt.Sprint("/map", i), int64(i), 1))
 	}
-	r := must(Open(write(t.TempDir(), "bag", bagtest.CompressedMCAP("cdr", mcap.Zstd, 1<<10, all...))))
+	r := must(openBag(write(t.TempDir(), "bag", bagtest.CompressedMCAP("cdr", mcap.Zstd, 1<<10, all...))))
 	defer r.Close()
 	got, problems := drain(t, r)
 	if len(got) != maxLanes || len(problems) != 1 || !strings.Contains(problems[0].Error(), "expected at most 16777216") {
@@ -107,7 +107,7 @@ func TestUnindexedBagCountsUnreadableMessages(t *testing.T) {
 	const statistics, footerCRC = "\x0b\x42\x00\x00\x00\x00\x00\x00\x00", 4 + len(mcap.Magic)
 	data[bytes.LastIndex(data, []byte(statistics))+len(statistics)]++
 	clear(data[len(data)-footerCRC:][:4])
-	r := must(Open(write(t.TempDir(), "bag", data)))
+	r := must(openBag(write(t.TempDir(), "bag", data)))
 	defer r.Close()
 	if r.parts[0].(*mcapBag).summary != nil {
 		t.Fatal("the bag is read by its index")

@@ -40,7 +40,7 @@ func TestSlightlyUnorderedRows(t *testing.T) {
 	data, _ := database(t, "MEMORY", stored)
 	path := write(t.TempDir(), "bag", data)
 	expect(t, path, all)
-	r := must(Open(path))
+	r := must(openBag(path))
 	defer r.Close()
 	if r.parts[0].(*sqliteBag).table == nil {
 		t.Error("the database is read with SQL, want its pages read directly")
@@ -48,7 +48,7 @@ func TestSlightlyUnorderedRows(t *testing.T) {
 }
 
 func scansOf(t *testing.T, data []byte) (messages, int) {
-	r := must(Open(write(t.TempDir(), "bag", data)))
+	r := must(openBag(write(t.TempDir(), "bag", data)))
 	defer r.Close()
 	r.Select(func(topic *Topic) bool { return topic.Name == "/scan" })
 	got, problems := drain(t, r)
@@ -98,7 +98,7 @@ func TestDamagedTablePages(t *testing.T) {
 	const pageSize = 512
 	data, _ := database(t, "MEMORY", sample(12, 700))
 	path := write(t.TempDir(), "bag", data)
-	r := must(Open(path))
+	r := must(openBag(path))
 	defer r.Close()
 	reported := 0
 	for page := pageSize; page < len(data); page += pageSize {

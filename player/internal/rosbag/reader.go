@@ -112,11 +112,8 @@ type Reader struct {
 }
 
 // Open opens a bag file or folder and counts its messages, which takes a pass
-// over each file that has no index.
-func Open(path string) (*Reader, error) { return OpenWithTempDir(path, "") }
-
-// OpenWithTempDir is Open with a folder for temporary files; "" is os.TempDir.
-func OpenWithTempDir(path, tempDir string) (*Reader, error) {
+// over each file that has no index. Temporary files go into tempDir; "" is os.TempDir.
+func Open(path, tempDir string) (*Reader, error) {
 	r := &Reader{path: Resolve(path), topics: catalog{}, scratch: scratch{parent: tempDir}}
 	if err := r.load(); err != nil {
 		r.Close()

@@ -51,6 +51,8 @@ var encoder = must(zstd.NewWriter(nil))
 
 func packZstd(b []byte) []byte { return encoder.EncodeAll(b, nil) }
 
+func openBag(path string) (*Reader, error) { return Open(path, "") }
+
 // database returns an SQLite bag and its write-ahead log, as a killed recorder leaves them.
 func database(t testing.TB, journal string, all messages) (file, wal []byte) {
 	name := filepath.Join(t.TempDir(), "db")
@@ -121,7 +123,7 @@ func only(topic string, all messages) messages {
 // expect reads a bag whole, then reopens it for each topic.
 func expect(t *testing.T, path string, want messages, complaints ...string) {
 	t.Helper()
-	r := must(Open(path))
+	r := must(openBag(path))
 	defer r.Close()
 	got, problems := drain(t, r)
 	if !same(got, want) || !slices.EqualFunc(problems, complaints, func(p *problem.Problem, s string) bool { return strings.Contains(p.Error(), s) }) {
@@ -161,7 +163,7 @@ func TestTruncated(t *testing.T) {
 	for name, data := range containers(t, all) {
 		most := 0
 		for size := len(data) % 61; size < len(data); size += 61 {
-			r, err := Open(write(dir, name, data[:size]))
+			r, err := openBag(write(dir, name, data[:size]))
 			if isProblem(err) && most == 0 {
 				continue
 			}
@@ -200,7 +202,7 @@ func TestDamagedChunk(t *testing.T) {
 
 func TestFolder(t *testing.T) {
 	all, dir := sample(12, 30), t.TempDir()
-	if _, err := Open(dir); !isProblem(err) {
+	if _, err := openBag(dir); !isProblem(err) {
 		t.Errorf("empty folder: %v", err)
 	}
 	for i, m := range all {
@@ -222,7 +224,7 @@ func TestWriteAheadLog(t *testing.T) {
 	file, wal := database(t, "WAL", all)
 	t.Setenv("TMPDIR", tmp)
 	write(dir, "b_0.db3", file)
-	if _, err := Open(dir); err == nil || !strings.Contains(err.Error(), "tables topics and messages") {
+	if _, err := openBag(dir); err == nil || !strings.Contains(err.Error(), "tables topics and messages") {
 		t.Errorf("without the log: %v", err)
 	}
 	write(dir, "b_0.db3-wal", wal)
@@ -248,7 +250,7 @@ func TestRealRecordings(t *testing.T) {
 		if !strings.HasPrefix(name, "ros") {
 			continue
 		}
-		r := must(Open(dir + name))
+		r := must(openBag(dir + name))
 		got, _ := drain(t, r)
 		r.Close()
 		counts := want.Odometry
@@ -281,7 +283,7 @@ func FuzzOpen(f *testing.F) {
 	f.Add(bagtest.CompressedMCAP("cdr", mcap.Zstd, 1<<10, blankMap("/map", 1, 17<<20)))
 	dir := f.TempDir()
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if r, err := Open(write(dir, "bag", data)); err == nil {
+		if r, err := openBag(write(dir, "bag", data)); err == nil {
 			defer r.Close()
 			drain(t, r)
 			r.Select(func(topic *Topic) bool { return topic.Name == "/scan" })
@@ -298,7 +300,7 @@ func BenchmarkRead(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			b.SetBytes(1000 * 3000)
 			for b.Loop() {
-				r := must(Open(path))
+				r := must(openBag(path))
 				for range 1000 {
 					must(r.Next())
 				}

@@ -33,14 +33,6 @@ func Make(parent, kind string) (dir string, remove func() error, err error) {
 	return dir, remove, nil
 }
 
-// Remake creates a folder of Make again, after its removal.
-func Remake(dir string) (remove func() error, err error) {
-	if err := os.Mkdir(dir, 0o700); err != nil {
-		return nil, err
-	}
-	return lock(dir), nil
-}
-
 // lock marks a new folder as in use, and returns the function that removes it. A folder that cannot
 // be marked, as on a file system without locks, is still usable: it never counts as abandoned.
 func lock(dir string) (remove func() error) {

@@ -211,10 +211,8 @@ func TestConcurrentOwners(t *testing.T) {
 	var owners sync.WaitGroup
 	for range 8 {
 		owners.Go(func() {
-			for range 25 {
+			for range 50 {
 				dir, remove, err := Make(parent, "busy")
-				use(dir, remove, err)
-				remove, err = Remake(dir)
 				use(dir, remove, err)
 			}
 		})
