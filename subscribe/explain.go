@@ -170,7 +170,12 @@ func (s *Session) describeTerm(term condition.Term) Term {
 	described := Term{Term: term}
 	hasNoWindow := s.env.History == nil && (term.Lack.Cause == condition.Filling || term.Lack.Cause == condition.NoSample)
 	hasNoTick := term.Lack == condition.Lack{Cause: condition.NoReading, Of: view.KindNearest.String()}
-	described.NeedsSubscriber = term.Value == nil && (hasNoWindow || hasNoTick && (s.ticker == nil || !s.ticker.selected))
+	isFollowed := s.ticker != nil && s.ticker.selected
+	hasNoArgument := slices.ContainsFunc(term.FleetCalls, s.lacksArgumentOf)
+	described.NeedsSubscriber = term.Value == nil && (hasNoWindow || hasNoTick && !isFollowed || hasNoArgument)
+	if len(term.FleetCalls) > 0 { // it reads other robots
+		return described
+	}
 	inputs := term.Inputs
 	if inputs.Has(view.KindPose.Set()) {
 		inputs = inputs&^view.KindPose.Set() | view.KindPosition.Set()
@@ -185,6 +190,11 @@ func (s *Session) describeTerm(term condition.Term) Term {
 		}
 	}
 	return described
+}
+
+// lacksArgumentOf reports whether no installed subscription has the argument of a call.
+func (s *Session) lacksArgumentOf(call *condition.FleetCall) bool {
+	return s.demand == nil || !hasArgument(s.demand.arguments.values(), call.Argument)
 }
 
 // BaseReading returns the latest reading of the robot's base. It reports false if there is none

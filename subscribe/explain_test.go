@@ -60,6 +60,7 @@ func TestExplain(t *testing.T) {
 		window:                                 "false; " + window + " false NaN position2d:0 the window of avg_over is still filling",
 		"max_over(position.x, 9) > 2":          "unknown; max_over(position.x, 9) > 2 unknown position2d:0 the window of max_over is still filling (no subscriber)",
 		"position.x > 9 && moved(9) > 2":       "false; position.x > 9 false 4 position2d:0; moved(9) > 2 unknown position2d:0 the window of moved is still filling (no subscriber)",
+		"other('door', custom.open)":           `unknown; other("door", custom.open) unknown no reading of nearest (no subscriber)`,
 		"nearest.distance < 1":                 "unknown; nearest.distance < 1 unknown position2d:0 no reading of nearest (no subscriber)",
 	} {
 		if got := explain(t, m, r, text, false); got != want {

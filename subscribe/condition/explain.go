@@ -42,6 +42,8 @@ type Term struct {
 	Operands []Operand // of a comparison, apart from constants
 	Lack     Lack      // why Value is nil, or is no evidence
 	Inputs   view.Kinds
+
+	FleetCalls []*FleetCall
 }
 
 // Operand is one side of a comparison.
@@ -67,7 +69,7 @@ func (c *Compiler) NewExplainer(p *Program) (*Explainer, *Error) {
 		if terms.nodes[i].op != opTest {
 			continue
 		}
-		shown := shownTerm{node: i, text: tree.String()}
+		shown := shownTerm{node: i, text: textOf(tree)}
 		for side := range operandsOf(tree) {
 			if operand, ok := c.compileOperand(p.text, i, side); ok {
 				shown.operands = append(shown.operands, operand)
@@ -76,6 +78,28 @@ func (c *Compiler) NewExplainer(p *Program) (*Explainer, *Error) {
 		x.shown = append(x.shown, shown)
 	}
 	return x, nil
+}
+
+// textOf prints a checked tree, with the arguments of fleet functions that the checker has replaced.
+func textOf(tree node) string {
+	replaced := argumentPrinter{}
+	ast.Walk(&tree, replaced)
+	text := tree.String()
+	for place, constant := range replaced {
+		*place = constant
+	}
+	return text
+}
+
+// argumentPrinter puts the text of each argument in its place, and remembers what was there.
+type argumentPrinter map[*node]node
+
+// Visit implements ast.Visitor.
+func (replaced argumentPrinter) Visit(place *node) {
+	if u := replacedArgument([]node{*place}); u != nil {
+		replaced[place] = *place
+		*place = &ast.IdentifierNode{Value: u.call.Argument.Text}
+	}
 }
 
 // operandsOf returns the sides of a comparison, or nil.
@@ -104,7 +128,7 @@ func (c *Compiler) compileOperand(text string, term, side int) (shownOperand, bo
 	if ast.Find(tree, isName) == nil {
 		return shownOperand{}, false
 	}
-	operand := shownOperand{text: tree.String()}
+	operand := shownOperand{text: textOf(tree)}
 	operand.program, problem = c.compilePart(whole, tree, func(k *checker) { k.term = true }, false)
 	return operand, problem == nil
 }
@@ -123,6 +147,7 @@ func (x *Explainer) Explain(m *Machine, e *Env, silent view.Kinds, deviceLack fu
 			e.History = fixedHistory(nil)
 		}
 		term := Term{Text: shown.text, Inputs: n.program.Inputs(), Lack: deviceLack(n.program.Inputs())}
+		term.FleetCalls = n.program.FleetCalls()
 		value := unknown
 		if term.Lack.Cause == "" {
 			value, term.Lack = x.evaluate(n, m, e, silent)
