@@ -210,7 +210,9 @@ func (s *Session) begin() {
 }
 
 func (s *Session) end() {
-	s.have.Store(uint32(s.robot.Have()))
+	if have := uint32(s.robot.Have()); have != s.have.Load() { // a store waits for all earlier writes
+		s.have.Store(have)
+	}
 	if s.publishSource(); s.config.Sight != nil {
 		s.publishSight()
 	}

@@ -210,7 +210,14 @@ func (d *Delay) Tick(a *Arrival, at Moment, selects func(interf, name string) bo
 // previous tick, or nil. The result is valid until r's next arrival.
 func (r *Robot) TickArrival(d *player.Device, now, before *Nearest) *Arrival {
 	a := &r.arrival
-	*a = Arrival{Device: d, Interface: Proximity, Name: Proximity + ":0", Kind: KindNearest, Time: now.Time, View: now, Have: KindNearest.Set()}
+	*a = Arrival{} // a literal with values would be built elsewhere, and then copied
+	a.Device = d
+	a.Interface = Proximity
+	a.Name = Proximity + ":0"
+	a.Kind = KindNearest
+	a.Time = now.Time
+	a.View = now
+	a.Have = KindNearest.Set()
 	if a.Now.Nearest, a.Prev.Nearest = now, before; before != nil {
 		a.HavePrev = KindNearest.Set()
 	}
