@@ -152,7 +152,8 @@ func (r *Record) PausedUntil() float64 {
 	if !r.Paused() {
 		return math.Inf(-1)
 	}
-	return r.askedAt + MinTimeout + 2*r.quickest // the next reply is a second round trip away
+	usual := min(r.quickest, maxRoundTrip)
+	return r.askedAt + MinTimeout + 2*usual // the next reply is a second round trip away
 }
 
 // keepUp returns the running time by which a simulator is ahead of real time, and advances to it.

@@ -77,6 +77,8 @@ var hardSchedules = map[string]schedule{
 	"a pause ends during a stall":                   {simulated: true, faults: []fault{during(pause, 5.52, 8.14), during(stall, 7.89, 10.5)}},
 	"a pause ends on a congested link":              {simulated: true, faults: []fault{during(pause, 11.81, 16.14), throttled(14.11, 19.87, 0.3)}},
 	"a pause ends while clients are busy":           {simulated: true, faults: []fault{during(pause, 3.51, 10.63), during(slowClients, 7.9, 13.82)}},
+	"a pause ends on a link that began slow":        {simulated: true, faults: []fault{during(disconnect, 13.12, 13.17), throttled(11.25, 16.38, 0.8), during(pause, 10.17, 15.53)}},
+	"a pause ends on a link that began very slow":   {simulated: true, faults: []fault{during(disconnect, 11.5, 11.55), throttled(10, 21, 0.7), during(pause, 8, 16)}},
 	"a fast simulator's backlog":                    {simulated: true, pace: 2, faults: []fault{throttled(13.26, 21.13, 0.8)}},
 	"a fast simulator's late scanner":               {simulated: true, pace: 2, scanners: 2, faults: []fault{lag(6.68, 4), during(disconnect, 10.72, 11.02)}},
 }
