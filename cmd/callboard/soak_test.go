@@ -137,6 +137,13 @@ func testNetworkSoak(t *testing.T, every bool) {
 	for i, p := range programs {
 		roaming.Go(func() { roam(run, p, rand.New(rand.NewPCG(s.seed, uint64(i)+2)), 6) })
 	}
+	if segment != "" {
+		roaming.Go(func() {
+			if !awaitRepair(run, n) {
+				t.Error("nothing was repaired: the segment was not used, or loses nothing")
+			}
+		})
+	}
 	absent.Leave(s.length, rng.IntN(6)) // what it asked for waits for it, and most of it will be a gap
 	var kinds []string
 	if text := os.Getenv("CALLBOARD_SOAK_TROUBLE"); text != "" {
@@ -151,27 +158,25 @@ func testNetworkSoak(t *testing.T, every bool) {
 	stopReadings()
 	streaming.Wait()
 	settleAndJudge(ctx, t, n, programs, absent, happened, s)
-	if segment != "" {
-		checkRepairs(t, n)
-	}
 }
 
-// checkRepairs fails unless brokers have multicast, and made up for losses.
-func checkRepairs(t *testing.T, n *processes.Network) {
-	sum := func(name string) (all float64) {
+// awaitRepair reports whether a broker makes up for a lost datagram before ctx ends. It must look
+// during the trouble, because a killed broker forgets its counters.
+func awaitRepair(ctx context.Context, n *processes.Network) bool {
+	tick := time.NewTicker(500 * time.Millisecond)
+	defer tick.Stop()
+	for {
 		for _, b := range n.Brokers() {
-			v, err := benchtest.Metric(b.HTTP(), "callboard_segment_"+name+`_total{segment="239.255.67.66:8803"}`)
-			if err != nil {
-				t.Fatal(err)
+			repairs, err := benchtest.Metric(b.HTTP(), `callboard_segment_repairs_total{segment="239.255.67.66:8803"}`)
+			if err == nil && repairs > 0 { // it fails while the broker is down
+				return true
 			}
-			all += v
 		}
-		return all
-	}
-	repairs := sum("repairs")
-	t.Logf("in the brokers' last lives: %v datagrams, %v repairs", sum("datagrams"), repairs)
-	if repairs == 0 {
-		t.Error("nothing was repaired: the segment was not used, or loses nothing")
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return false
+		}
 	}
 }
 
