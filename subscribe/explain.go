@@ -171,7 +171,7 @@ func (s *Session) describeTerm(term condition.Term) Term {
 	hasNoWindow := s.env.History == nil && (term.Lack.Cause == condition.Filling || term.Lack.Cause == condition.NoSample)
 	hasNoTick := term.Lack == condition.Lack{Cause: condition.NoReading, Of: view.KindNearest.String()}
 	isFollowed := s.ticker != nil && s.ticker.selected
-	hasNoArgument := slices.ContainsFunc(term.FleetCalls, s.lacksArgumentOf)
+	hasNoArgument := term.Lack.Cause == condition.OtherRobot && slices.ContainsFunc(term.FleetCalls, s.lacksArgumentOf)
 	described.NeedsSubscriber = term.Value == nil && (hasNoWindow || hasNoTick && !isFollowed || hasNoArgument)
 	if len(term.FleetCalls) > 0 { // it reads other robots
 		return described
@@ -192,9 +192,10 @@ func (s *Session) describeTerm(term condition.Term) Term {
 	return described
 }
 
-// lacksArgumentOf reports whether no installed subscription has the argument of a call.
+// lacksArgumentOf reports whether no subscription, rule or other broker has the argument of a call.
 func (s *Session) lacksArgumentOf(call *condition.FleetCall) bool {
-	return s.demand == nil || !hasArgument(s.demand.arguments.values(), call.Argument)
+	asksForIt := func(d *demand) bool { return d != nil && hasArgument(d.arguments.values(), call.Argument) }
+	return !asksForIt(s.demand) && !asksForIt(s.sharing)
 }
 
 // BaseReading returns the latest reading of the robot's base. It reports false if there is none
