@@ -118,6 +118,16 @@ func (r *Record) align(in *Input, stamp, arrival float64) (steady float64, reset
 	return steady, reset
 }
 
+// CanSwap reports whether readings of two inputs with one stamp leave the same clock and
+// offsets in either order. That is so if both continue the robot's clock with one offset.
+func (r *Record) CanSwap(a, b *Input, stamp float64) bool {
+	if a.offset != b.offset || a.stamps.isReset(stamp) || b.stamps.isReset(stamp) {
+		return false
+	}
+	lead := stamp + a.offset - r.clock
+	return !r.hasClock || lead >= -MaxLag && lead <= otherClock
+}
+
 func (r *Record) advanceClock(to float64, newInput bool) {
 	if !(to > r.clock) {
 		return

@@ -26,6 +26,11 @@ func (s *Stamps) Take(stamp float64) (steady float64, reset bool) {
 	return stamp, reset
 }
 
+// isReset reports whether Take would report a reset.
+func (s *Stamps) isReset(stamp float64) bool {
+	return s.begun && stamp < s.highest && !s.jitters(stamp)
+}
+
 // jitters reports whether a stamp below the highest is on the same clock. A clock that has only
 // just started cannot step back far, so a short step is a reset too if it returns to the first
 // stamp, as a loop does, or at least halfway to zero, as a restarted simulator does.

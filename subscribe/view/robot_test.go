@@ -126,6 +126,18 @@ func TestScans(t *testing.T) {
 		"time that runs back is told once": {"laser0 position0",
 			[]string{"position 0 5 1", "laser 0 5 3", "flush", "position 0 1 1", "laser 0 1 4", "position 0 2 1"},
 			[]string{"position2d:0@5 position 1", "laser:0@5 laser [3] []", "position2d:0@1 position 1 back", "laser:0@1 laser [4] []", "position2d:0@2 position 1"}},
+		"a scan that alone shows a reset comes before other readings of its time": {"laser0 position0",
+			[]string{"position 0 1 1", "laser 0 5 3", "laser 0 5 3", "laser 0 2 4", "position 0 2 1"},
+			[]string{"position2d:0@1 position 1", "laser:0@5 laser [3] []", "laser:0@2 laser [4] [] back", "position2d:0@2 position 1"}},
+		"a scan comes before another device's reset": {"laser0 position0",
+			[]string{"position 0 5 1", "laser 0 2 4", "position 0 2 1"},
+			[]string{"position2d:0@5 position 1", "laser:0@2 laser [4] []", "position2d:0@2 position 1 back"}},
+		"a scan is completed across another device's reading": {"laser0 position0",
+			[]string{"position 0 1 1", "lit 0 4 3 7", "position 0 4 1", "lit 0 4 3 9"},
+			[]string{"position2d:0@1 position 1", "position2d:0@4 position 1", "laser:0@4 laser [3] [9]"}},
+		"a scan that shows a reset is completed across its ranger's messages": {"laser0 ranger0",
+			[]string{"lit 0 5 3 7", "lit 0 5 3 9", "lit 0 2 4 9", "intns 0 2 5", "lit 0 2 4 5"},
+			[]string{"laser:0@5 laser [3] [9]", "laser:0@2 laser [4] [5] back"}},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {

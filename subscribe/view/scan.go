@@ -88,17 +88,29 @@ func (r *Robot) takeIntensities(v *device, m player.Reading, intensities []float
 	}
 }
 
-// releaseBefore releases the held scans that a message shows to be complete, or
-// never to be: those of other times, and of its own device.
+// releaseBefore releases the held scans that a message may not overtake.
 func (r *Robot) releaseBefore(v *device, m player.Reading) {
 	for i := 0; i < len(r.held); {
 		h := r.held[i]
-		if h.scan.time == m.Time && (h != v || mayComplete(h, m.Payload)) {
+		if r.staysHeld(h, v, m) {
 			i++
 			continue
 		}
 		r.release(h)
 	}
+}
+
+// staysHeld reports whether holder's scan waits on after a message of sender. It does not
+// if the message shows that it will never be completed, or if the order of the two changes
+// the robot's clock: Pass holds no scan, and must leave the same clock.
+func (r *Robot) staysHeld(holder, sender *device, m player.Reading) bool {
+	switch {
+	case holder.scan.time != m.Time:
+		return false
+	case holder == sender:
+		return mayComplete(holder, m.Payload)
+	}
+	return !sender.usable || r.inputs.CanSwap(holder.input, sender.input, m.Time)
 }
 
 // mayComplete reports whether a payload with the time of the device's held scan
