@@ -186,7 +186,7 @@ func (s *session) run(stop func() error) {
 	s.backlog = newBacklog(s.peer.links.cfg.Handler, s.peer.id, s.number, s.peer.links.cfg.QueueBytes)
 	var wg sync.WaitGroup
 	wg.Go(func() { s.end(s.read()) })
-	wg.Go(func() { s.end(s.write()) })
+	wg.Go(func() { s.endAfterWrite(s.write()) })
 	if s.segment != nil {
 		wg.Go(func() { s.end(s.deliver()) })
 	}
@@ -196,6 +196,18 @@ func (s *session) run(stop func() error) {
 	wg.Wait()
 	s.close()
 	s.backlog.draining.Wait()
+}
+
+// endAfterWrite ends the session for the writer's error. A neighbour that closed the
+// connection may have sent its reason first, so the reader gets byeTime to find it.
+func (s *session) endAfterWrite(err error) {
+	if lost(err) && !errors.Is(err, errStalled) {
+		select {
+		case <-s.ended:
+		case <-time.After(byeTime):
+		}
+	}
+	s.end(err)
 }
 
 // close sends the other side the reason, if that can still be sent, and closes the
