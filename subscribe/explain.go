@@ -173,7 +173,7 @@ func (s *Session) describeTerm(term condition.Term) Term {
 	isFollowed := s.ticker != nil && s.ticker.selected
 	hasNoArgument := term.Lack.Cause == condition.OtherRobot && slices.ContainsFunc(term.FleetCalls, s.lacksArgumentOf)
 	described.NeedsSubscriber = term.Value == nil && (hasNoWindow || hasNoTick && !isFollowed || hasNoArgument)
-	if len(term.FleetCalls) > 0 { // it reads other robots
+	if len(term.FleetCalls) > 0 { // its inputs may be those of other robots
 		return described
 	}
 	inputs := term.Inputs

@@ -39,7 +39,7 @@ func (l *lasting[K, F]) note(key K, present F) {
 
 // settle ends a review at a time in s, and reports whether a reported fault has changed.
 func (l *lasting[K, F]) settle(now float64) (changed bool) {
-	if len(l.faults) == 0 { // the usual case, and even an empty range takes time
+	if len(l.faults) == 0 { // the usual case, and even a loop over an empty map takes time
 		return false
 	}
 	var none F

@@ -128,7 +128,7 @@ func (r *robot) advance(now float64) {
 	r.warnOfJumps()
 }
 
-// notePause lets those without the testing lock see whether the robot's server is paused.
+// notePause lets goroutines that do not hold the testing lock see whether the robot's server is paused.
 func (r *robot) notePause() {
 	if until := math.Float64bits(r.matching.Inputs().PausedUntil()); until != r.pausedUntil.Load() {
 		r.pausedUntil.Store(until)

@@ -245,6 +245,6 @@ func (o *runReport) printRuleTotals() {
 	t.print(o.p.stdout, style{o.p.colours(o.p.stdout)}, 0)
 	o.p.say(o.p.stdout, "\nPASSED counts the runs in which that one rule passed, of those that reached their end.")
 	if slices.ContainsFunc(o.rules, func(rule query.Rule) bool { return rule.Expect == "" }) {
-		o.p.say(o.p.stdout, "A rule without the key expect states nothing to check, so no robot can break it.")
+		o.p.say(o.p.stdout, "A rule that has no key named expect checks nothing, so no robot can break it.")
 	}
 }

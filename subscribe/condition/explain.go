@@ -43,6 +43,7 @@ type Term struct {
 	Lack     Lack      // why Value is nil, or is no evidence
 	Inputs   view.Kinds
 
+	// FleetCalls are the term's calls of fleet functions. They belong to the program, so do not change them.
 	FleetCalls []*FleetCall
 }
 

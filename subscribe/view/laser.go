@@ -134,10 +134,13 @@ func (l *Laser) derive() {
 	if l.Count > 1 {
 		l.Resolution = (l.AngleMax - l.AngleMin) / float64(l.Count-1)
 	}
-	l.Min, l.Max, l.Bearing, l.Direction = l.MaxRange, l.MaxRange, 0, 0
+	l.Min = l.MaxRange
+	l.Max = l.MaxRange
+	l.Bearing = 0
+	l.Direction = 0
 	if l.Count > 0 {
 		l.Min, l.Max = boundsOf(l.Ranges)
-		nearest := max(0, slices.Index(l.Ranges, l.Min)) // a device whose limits are NaN must not cause a panic
+		nearest := max(0, slices.Index(l.Ranges, l.Min)) // a range that is NaN, against the rule, must not cause a panic
 		l.Bearing = l.bearing(nearest)
 		l.Direction = l.axes.direction(l.Bearing)
 	}
@@ -146,24 +149,6 @@ func (l *Laser) derive() {
 
 func (l *Laser) deriveSectors() {
 	l.Front, l.Left, l.Right = l.Sector(-30, 30), l.Sector(30, 90), l.Sector(-90, -30)
-}
-
-// extremes returns the number of the nearest range, the nearest and the
-// farthest; -1 and none twice if there are no ranges.
-func extremes(ranges []float64, none float64) (nearest int, min, max float64) {
-	if len(ranges) == 0 {
-		return -1, none, none
-	}
-	min, max = ranges[0], ranges[0]
-	for i, r := range ranges {
-		if r < min {
-			nearest, min = i, r
-		}
-		if r > max {
-			max = r
-		}
-	}
-	return nearest, min, max
 }
 
 // Sector returns the nearest range between two bearings in degrees, in the robot's

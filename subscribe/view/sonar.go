@@ -97,3 +97,21 @@ func (s *Sonar) ownSector(from, to float64) float64 {
 	}
 	return near
 }
+
+// extremes returns the number of the nearest range, the nearest and the
+// farthest; -1 and none twice if there are no ranges.
+func extremes(ranges []float64, none float64) (nearest int, min, max float64) {
+	if len(ranges) == 0 {
+		return -1, none, none
+	}
+	min, max = ranges[0], ranges[0]
+	for i, r := range ranges {
+		if r < min {
+			nearest, min = i, r
+		}
+		if r > max {
+			max = r
+		}
+	}
+	return nearest, min, max
+}

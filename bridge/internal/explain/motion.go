@@ -135,7 +135,7 @@ func (f *Facts) uncommandedReasons(isMoving bool) (all []why.Reason) {
 		return all
 	}
 	if f.Rules == nil {
-		return []why.Reason{{Code: why.Unknown, Message: "the cause is not known; its commands are not examined, and no rule selects it", Remedy: "If it ran under rules, give them with --config."}}
+		return []why.Reason{{Code: why.Unknown, Message: "the cause is not known; its commands are not examined, and no rule selects it", Remedy: "If this is a recording that ran under rules, give them with --config."}}
 	}
 	return []why.Reason{{Code: why.Unknown, Message: "the cause is not known; its commands are not examined, and no rule limits it"}}
 }

@@ -65,7 +65,7 @@ func (w *world) isTrue(robot int, reason why.Reason) bool {
 	case why.Latch:
 		return hasHappened(press)
 	case why.PausedWorld:
-		newsAge := 0.5 + 2*w.active.link.usualLag // a link that is slow from its start delays all replies
+		newsAge := min(1.5, 0.5+2*w.active.link.usualLag) // a link that is slow from its start delays all replies
 		return w.pausedBetween(w.now-newsAge, w.now) > 0 || w.has(pause, -1, w.now)
 	case why.EarlierLimit, why.NoCommand, why.Ended:
 		return w.controllers[robot].sentAt <= j.disturbedAt // a later command would have moved it
