@@ -225,7 +225,7 @@ func (s *started) allGivenBack(t testing.TB) {
 
 func TestSizes(t *testing.T) {
 	const maxHello = 4 << 20
-	s := start(t, Config{maxHello: maxHello})
+	s := start(t, Config{maxHello: maxHello, HelloTimeout: time.Hour})
 	pad := func(text string, size int) string { return text + strings.Repeat(" ", size-len(text)) }
 	c := s.dial(t, nil, nil)
 	c.send(pad(`{"op":"hello"}`, maxHello))
