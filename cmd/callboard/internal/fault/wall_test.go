@@ -96,8 +96,7 @@ func TestObstacleRuleHoldsLive(t *testing.T) {
 	for i := range must(strconv.ParseUint(cmp.Or(os.Getenv("CALLBOARD_SOAK"), "12"), 10, 64)) {
 		cases[fmt.Sprint("seed ", first+i)] = randomCase(first + i)
 	}
-	// The cases mostly wait, so more run at a time than t.Parallel would allow.
-	slots := make(chan struct{}, 24)
+	slots := make(chan struct{}, drivesAtOnce)
 	var running sync.WaitGroup
 	for name, c := range cases {
 		slots <- struct{}{}
