@@ -118,8 +118,8 @@ func (r *Record) align(in *Input, stamp, arrival float64) (steady float64, reset
 	return steady, reset
 }
 
-// CanSwap reports whether readings of two inputs with one stamp leave the same clock and
-// offsets in either order. That is so if both continue the robot's clock with one offset.
+// CanSwap reports whether readings of two inputs with one stamp both continue the robot's clock,
+// with one offset. Otherwise their order decides which of them resets the clock or changes its offset.
 func (r *Record) CanSwap(a, b *Input, stamp float64) bool {
 	if a.offset != b.offset || a.stamps.isReset(stamp) || b.stamps.isReset(stamp) {
 		return false

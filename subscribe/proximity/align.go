@@ -359,9 +359,7 @@ func (s *Stage) Resume(f *Frame) (after int64) {
 	s.resumeEvents(f)
 	after = f.Time
 	for _, p := range f.Poses {
-		m := s.member(p.Robot, 0)
-		m.returning = true
-		s.aligner.decide(m, p.Shift)
+		s.aligner.decide(s.member(p.Robot, 0), p.Shift)
 		after = min(after, f.Time-p.Shift)
 	}
 	return after

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// allowance is how long a robot that is new to the world may take for its first pose.
+// allowance is how long a robot that has come up may take for its first pose.
 const allowance = time.Second
 
 // member is a robot of the world that has or had a position device.
@@ -16,12 +16,8 @@ type member struct {
 	away  bool
 	waits bool // the aligner holds reports of it
 
-	// returning: it was away, or in a frame of another stage, and has not been in a frame since.
-	// It gets no allowance, because the others would be clear of a robot that is known to be there.
-	returning bool
-
 	added   time.Duration
-	fresh   bool      // it has not been in a frame
+	fresh   bool      // it has not been in a frame, nor away
 	line    *timeline // the main one when it appeared, while it is fresh
 	due     int64     // µs on that timeline, from which it is missed
 	removed bool
@@ -92,7 +88,7 @@ func (l *timeline) missing(tick int64, poses []Pose, present int) []string {
 
 // excuses reports whether a robot is still starting at a tick.
 func (l *timeline) excuses(m *member, tick int64) bool {
-	if t := l.byName[m.name]; m.returning || m.doubted || t != nil && t.behind || t == nil && (m.away || m.track != nil) {
+	if t := l.byName[m.name]; m.doubted || t != nil && t.behind || t == nil && (m.away || m.track != nil) {
 		return m.fresh && m.line == l && tick < m.due-allowance.Microseconds() // it appeared after the tick
 	} else if t != nil && t.current.time != Never {
 		return false

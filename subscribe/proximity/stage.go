@@ -104,7 +104,6 @@ func (s *Stage) pass(m *member, r *Report, shift int64, now time.Duration) {
 	t := m.track
 	if t == nil && r.Kind != Progress && r.Kind != Valued {
 		s.appear(m)
-		m.returning = m.returning || m.away
 		m.away = r.Kind == Gone
 	}
 	switch r.Kind {

@@ -198,11 +198,7 @@ func (l *timeline) close() *Frame {
 		shown := t.holds(c, tick)
 		if shown {
 			poses = append(poses, Pose{t.robot, c.x, c.y, c.yaw, c.epoch, t.passive || c.passive, c.shift})
-			t.member.fresh = false
-			if !t.left {
-				t.member.returning = false
-			}
-			if !t.member.removed {
+			if t.member.fresh = false; !t.member.removed {
 				present++
 			}
 			if t.origin != nil && !t.passive {

@@ -140,7 +140,7 @@ func (l *Laser) derive() {
 	l.Direction = 0
 	if l.Count > 0 {
 		l.Min, l.Max = boundsOf(l.Ranges)
-		nearest := max(0, slices.Index(l.Ranges, l.Min)) // a range that is NaN, against the rule, must not cause a panic
+		nearest := max(0, slices.Index(l.Ranges, l.Min)) // no range should be NaN, but one that is must not cause a panic
 		l.Bearing = l.bearing(nearest)
 		l.Direction = l.axes.direction(l.Bearing)
 	}

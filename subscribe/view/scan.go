@@ -110,7 +110,8 @@ func (r *Robot) staysHeld(holder, sender *device, m player.Reading) bool {
 	case holder == sender:
 		return mayComplete(holder, m.Payload)
 	}
-	return !sender.usable || r.inputs.CanSwap(holder.input, sender.input, m.Time)
+	movesClock := sender.usable && givesReading(sender.dev.Interf, m.Subtype)
+	return !movesClock || r.inputs.CanSwap(holder.input, sender.input, m.Time)
 }
 
 // mayComplete reports whether a payload with the time of the device's held scan
