@@ -356,6 +356,7 @@ func (s *Stage) release(now time.Duration, force bool) time.Duration {
 // Resume restores the shifts of a frame of another stage, so that this one continues its ticks.
 // It returns the timestamp after which it needs the robots' reports.
 func (s *Stage) Resume(f *Frame) (after int64) {
+	s.resumed = true
 	s.resumeEvents(f)
 	after = f.Time
 	for _, p := range f.Poses {

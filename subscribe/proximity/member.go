@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// allowance is how long a robot that has come up may take for its first pose.
+// allowance is how long a robot that is new to the world may take for its first pose. A known
+// robot has none, because the others would be clear of a robot that may be next to them.
 const allowance = time.Second
 
 // member is a robot of the world that has or had a position device.
@@ -17,7 +18,7 @@ type member struct {
 	waits bool // the aligner holds reports of it
 
 	added   time.Duration
-	fresh   bool      // it has not been in a frame, nor away
+	fresh   bool      // it is new to the world: it has neither been in a frame nor returned
 	line    *timeline // the main one when it appeared, while it is fresh
 	due     int64     // µs on that timeline, from which it is missed
 	removed bool
@@ -29,7 +30,8 @@ type member struct {
 func (s *Stage) member(name string, now time.Duration) *member {
 	m := s.members[name]
 	if m == nil {
-		m = &member{name: name, added: now, fresh: true, due: Never}
+		isTakingOver := s.resumed && s.stats.Ticks == 0 // the other stage may have known it
+		m = &member{name: name, added: now, fresh: !isTakingOver, due: Never}
 		s.members[name], s.sorted = m, nil
 	}
 	return m
@@ -88,12 +90,15 @@ func (l *timeline) missing(tick int64, poses []Pose, present int) []string {
 
 // excuses reports whether a robot is still starting at a tick.
 func (l *timeline) excuses(m *member, tick int64) bool {
+	if !m.fresh {
+		return false
+	}
 	if t := l.byName[m.name]; m.doubted || t != nil && t.behind || t == nil && (m.away || m.track != nil) {
-		return m.fresh && m.line == l && tick < m.due-allowance.Microseconds() // it appeared after the tick
+		return m.line == l && tick < m.due-allowance.Microseconds() // it appeared after the tick
 	} else if t != nil && t.current.time != Never {
 		return false
 	}
-	return tick < l.first+allowance.Microseconds() || m.fresh && m.line == l && tick < m.due
+	return tick < l.first+allowance.Microseconds() || m.line == l && tick < m.due
 }
 
 // Unplaced returns, sorted, the robots that are missing from the world's latest tick. That includes
@@ -101,7 +106,8 @@ func (l *timeline) excuses(m *member, tick int64) bool {
 func (s *Stage) Unplaced(now time.Duration) (names []string) {
 	main := s.main()
 	for _, m := range s.sortedMembers() {
-		missed := m.away || m.track == nil && now >= m.added+allowance && (s.aligner.running || !m.waits)
+		isDue := !m.fresh || now >= m.added+allowance
+		missed := m.away || m.track == nil && isDue && (s.aligner.running || !m.waits)
 		if t := m.track; t != nil {
 			_, missed = slices.BinarySearch(main.unplaced, m.name)
 			missed = missed || t.line != main && t.line.begun

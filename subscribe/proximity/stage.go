@@ -16,6 +16,7 @@ type Stage struct {
 	gather      time.Duration // how long a new timeline waits for unknown robots
 	offline     bool
 	streaming   bool
+	resumed     bool // it continues the ticks of another stage
 
 	members map[string]*member
 	sorted  []*member // by name; nil after a change
@@ -104,6 +105,9 @@ func (s *Stage) pass(m *member, r *Report, shift int64, now time.Duration) {
 	t := m.track
 	if t == nil && r.Kind != Progress && r.Kind != Valued {
 		s.appear(m)
+		if m.away && r.Kind != Gone { // it returns
+			m.fresh = false
+		}
 		m.away = r.Kind == Gone
 	}
 	switch r.Kind {
