@@ -353,11 +353,14 @@ func (s *Stage) release(now time.Duration, force bool) time.Duration {
 	return due
 }
 
-// Resume restores the shifts of a frame of another stage, so that this one continues its ticks.
+// Resume restores the robots and shifts of a frame of another stage, so that this one continues its ticks.
 // It returns the timestamp after which it needs the robots' reports.
 func (s *Stage) Resume(f *Frame) (after int64) {
-	s.resumed = true
+	s.isResuming = true
 	s.resumeEvents(f)
+	for _, robot := range f.Unplaced {
+		s.member(robot, 0)
+	}
 	after = f.Time
 	for _, p := range f.Poses {
 		s.aligner.decide(s.member(p.Robot, 0), p.Shift)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// allowance is how long a robot that is new to the world may take for its first pose. A known
+// allowance is how long a robot that is new to the ticks may take for its first pose. A known
 // robot has none, because the others would be clear of a robot that may be next to them.
 const allowance = time.Second
 
@@ -18,7 +18,7 @@ type member struct {
 	waits bool // the aligner holds reports of it
 
 	added   time.Duration
-	fresh   bool      // it is new to the world: it has neither been in a frame nor returned
+	fresh   bool      // it is new to the ticks: no frame has listed it, and it has not returned
 	line    *timeline // the main one when it appeared, while it is fresh
 	due     int64     // µs on that timeline, from which it is missed
 	removed bool
@@ -30,8 +30,7 @@ type member struct {
 func (s *Stage) member(name string, now time.Duration) *member {
 	m := s.members[name]
 	if m == nil {
-		isTakingOver := s.resumed && s.stats.Ticks == 0 // the other stage may have known it
-		m = &member{name: name, added: now, fresh: !isTakingOver, due: Never}
+		m = &member{name: name, added: now, fresh: !s.isResuming, due: Never} // the other stage may have known it
 		s.members[name], s.sorted = m, nil
 	}
 	return m
@@ -78,7 +77,8 @@ func (l *timeline) missing(tick int64, poses []Pose, present int) []string {
 		for len(poses) > 0 && poses[0].Robot < m.name {
 			poses = poses[1:]
 		}
-		if (len(poses) == 0 || poses[0].Robot != m.name) && !l.excuses(m, tick) {
+		if (len(poses) == 0 || poses[0].Robot != m.name) && !l.mayBeAbsent(m, tick) {
+			m.fresh = false
 			names = append(names, m.name)
 		}
 	}
@@ -88,17 +88,23 @@ func (l *timeline) missing(tick int64, poses []Pose, present int) []string {
 	return l.unplaced
 }
 
-// excuses reports whether a robot is still starting at a tick.
-func (l *timeline) excuses(m *member, tick int64) bool {
+// mayBeAbsent reports whether a robot is still starting at a tick.
+func (l *timeline) mayBeAbsent(m *member, tick int64) bool {
 	if !m.fresh {
 		return false
 	}
-	if t := l.byName[m.name]; m.doubted || t != nil && t.behind || t == nil && (m.away || m.track != nil) {
+	t := l.byName[m.name]
+	isBehind := t != nil && t.behind
+	isElsewhere := t == nil && (m.away || m.track != nil)
+	if m.doubted || isBehind || isElsewhere {
 		return m.line == l && tick < m.due-allowance.Microseconds() // it appeared after the tick
-	} else if t != nil && t.current.time != Never {
+	}
+	if t != nil && t.current.time != Never {
 		return false
 	}
-	return tick < l.first+allowance.Microseconds() || m.line == l && tick < m.due
+	isTimelineStarting := tick < l.first+allowance.Microseconds()
+	isRobotStarting := m.line == l && tick < m.due
+	return isTimelineStarting || isRobotStarting
 }
 
 // Unplaced returns, sorted, the robots that are missing from the world's latest tick. That includes

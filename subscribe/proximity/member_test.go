@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Only a robot that is new to its world has a second for its first pose.
+// Only a robot that is new to the ticks has a second for its first pose.
 func TestKnownRobotIsUnplacedUntilItsPose(t *testing.T) {
 	gone := Report{Robot: "b", Kind: Gone}
 	expected := Report{Robot: "b", Kind: Expected}
@@ -25,6 +25,20 @@ func TestKnownRobotIsUnplacedUntilItsPose(t *testing.T) {
 		"another stage missed it": func(s *Stage) {
 			s.Resume(NewFrame(0, []Pose{{Robot: "a"}}, nil, false))
 			s.Report(expected, 0)
+		},
+		"another stage missed it, and it is not announced": func(s *Stage) {
+			last := NewFrame(0, []Pose{{Robot: "a"}}, nil, false)
+			last.Unplaced = []string{"b"}
+			s.Resume(last)
+		},
+		"it had no pose before the world was reset": func(s *Stage) {
+			s.Report(expected, 0)
+			for step := int64(1000); step < 1020; step++ {
+				s.Report(poseAtStep("a", step), 0)
+			}
+			if frames := takeFrames(s, time.Second); len(frames) != 20 {
+				t.Fatalf("%d frames before the reset, want 20", len(frames))
+			}
 		},
 		"the world was reset": func(s *Stage) {
 			for step := int64(1000); step < 1010; step++ {

@@ -16,7 +16,7 @@ type Stage struct {
 	gather      time.Duration // how long a new timeline waits for unknown robots
 	offline     bool
 	streaming   bool
-	resumed     bool // it continues the ticks of another stage
+	isResuming  bool // it continues the ticks of another stage, and has closed none yet
 
 	members map[string]*member
 	sorted  []*member // by name; nil after a change

@@ -198,7 +198,8 @@ func (l *timeline) close() *Frame {
 		shown := t.holds(c, tick)
 		if shown {
 			poses = append(poses, Pose{t.robot, c.x, c.y, c.yaw, c.epoch, t.passive || c.passive, c.shift})
-			if t.member.fresh = false; !t.member.removed {
+			t.member.fresh = false
+			if !t.member.removed {
 				present++
 			}
 			if t.origin != nil && !t.passive {
@@ -221,6 +222,7 @@ func (l *timeline) close() *Frame {
 		l.next = max(l.next, s.ceil(resume))
 	}
 	s.stats.Ticks++
+	s.isResuming = false
 	f := NewFrame(tick, poses, dropped, false)
 	f.Unplaced = l.missing(tick, poses, present)
 	f.Fleet = l.fleet(f)
