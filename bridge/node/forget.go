@@ -167,5 +167,8 @@ func (n *Node) forgetMember(robot, upAt string) (dropped bool) {
 			dropped = true
 		}
 	}
+	if upAt == "" && remote.DropUnclaimed(robot) {
+		dropped = true
+	}
 	return dropped
 }

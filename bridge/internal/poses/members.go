@@ -147,6 +147,21 @@ func (ms Members) Drop(absent Remembered) bool {
 	return true
 }
 
+// DropUnclaimed takes a robot out of its world if it is neither present nor remembered for a
+// broker, such as one that only the last frame before a takeover shows. It reports whether it did.
+func (ms Members) DropUnclaimed(robot string) (dropped bool) {
+	h := ms.hub
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, w := range h.worlds {
+		if w.misses(robot) && w.members[robot] == nil {
+			w.stage.remove(robot)
+			dropped = true
+		}
+	}
+	return dropped
+}
+
 // DropPose stops missing the pose of a result of Absent, unless a report has shown that it has one.
 func (ms Members) DropPose(absent Remembered) {
 	h := ms.hub
@@ -196,5 +211,9 @@ func (ms Members) IsAway(world, robot string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	w := h.worlds[world]
-	return w != nil && w.stage != nil && w.stage.stage.Compares(robot) && !w.hasPresent(robot)
+	return w != nil && w.misses(robot)
+}
+
+func (w *world) misses(robot string) bool {
+	return w.stage != nil && w.stage.stage.Compares(robot) && !w.hasPresent(robot)
 }
