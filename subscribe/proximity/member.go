@@ -18,7 +18,7 @@ type member struct {
 	waits bool // the aligner holds reports of it
 
 	added   time.Duration
-	fresh   bool      // it is new to the ticks: no frame has listed it, and it has not returned
+	fresh   bool      // it is new: no closed tick has listed it, and it has not returned
 	line    *timeline // the main one when it appeared, while it is fresh
 	due     int64     // µs on that timeline, from which it is missed
 	removed bool
