@@ -14,12 +14,12 @@ import (
 // runStandby has a pair of brokers, in processes of their own, read the simulation,
 // and kills the active one again and again.
 func (d *demoRun) runStandby(ctx context.Context, s *simulation, data string) error {
-	serving, stop := context.WithCancel(ctx)
-	defer stop()
-	group, running := errgroup.WithContext(serving)
-	group.Go(func() error { return s.run(running) })
+	group, running := errgroup.WithContext(ctx)
+	// The simulator outlasts the pair, which calls it.
+	simulating, stopSimulator := context.WithCancel(context.WithoutCancel(running))
+	group.Go(func() error { return s.run(simulating) })
 	group.Go(func() error {
-		defer stop()
+		defer stopSimulator()
 		err := d.pair(running, s, data)
 		if running.Err() != nil && errors.Is(err, context.Canceled) {
 			return nil

@@ -59,6 +59,16 @@ func (m *mailbox) command(b *binding, f func()) bool {
 	return ok
 }
 
+// refusal returns why put had no room.
+func (m *mailbox) refusal() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.closed {
+		return errEnded
+	}
+	return errFull
+}
+
 // attach serves a device from now on.
 func (m *mailbox) attach(f func()) {
 	m.mu.Lock()

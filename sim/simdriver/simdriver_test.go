@@ -360,7 +360,7 @@ func TestDataOnlyWhileOpened(t *testing.T) {
 		}
 		end()
 		synctest.Wait()
-		if err := r.sim.Do(ctx, func(*sim.World) {}); !errors.Is(err, errEnded) && !errors.Is(err, errFull) {
+		if err := r.sim.Do(ctx, func(*sim.World) {}); !errors.Is(err, errEnded) {
 			t.Errorf("Do after the end: %v", err)
 		}
 	})

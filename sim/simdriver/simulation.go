@@ -151,7 +151,7 @@ func (s *Simulation) Clock() float64 { return float64(s.clock.Load()) / 1e6 }
 func (s *Simulation) Do(ctx context.Context, f func(*sim.World)) error {
 	done := make(chan struct{})
 	if !s.mail.put(func() { f(s.world); close(done) }) {
-		return errFull
+		return s.mail.refusal()
 	}
 	select {
 	case <-done:
