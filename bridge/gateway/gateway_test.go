@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/benchtest"
 	"callboard/bridge/gateway"
 	"callboard/player"
 	"callboard/player/client"
@@ -451,12 +452,10 @@ func TestStop(t *testing.T) {
 
 // Programs that attach before the robot was ever there find an empty list.
 func TestBeforeTheFirstSession(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := benchtest.FreeAddress()
 	if err != nil {
 		t.Fatal(err)
 	}
-	address := l.Addr().String()
-	l.Close()
 	r := start(t, nil, one("r0", address))
 	p := r.attach(0)
 	if got := p.devices(); len(got) != 0 {

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"callboard/player/playertest"
 )
 
 const (
@@ -67,19 +69,10 @@ func TestReloadPlayers(t *testing.T) {
 func TestReloadSimulationOwner(t *testing.T) {
 	r := newReloadRig(t)
 	r.write("w.world", `position(name "r0" pose [0 0 0 0] localization "odom") position(name "r1" pose [3 0 0 0] localization "odom")`)
-	var ports []any
-	var listeners []net.Listener
-	for range 2 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		r.must(err)
-		ports, listeners = append(ports, l.Addr().(*net.TCPAddr).Port), append(listeners, l)
-	}
+	ports := []any{playertest.ReservedPort(t), playertest.ReservedPort(t)}
 	r.write("w.cfg", fmt.Sprintf(`driver(name "stage" plugin "stageplugin" provides ["%d:simulation:0"] worldfile "w.world")
 driver(name "stage" provides ["%[1]d:position2d:0"] model "r0")
 driver(name "stage" provides ["%[2]d:position2d:0"] model "r1")`, ports...))
-	for _, l := range listeners {
-		r.must(l.Close())
-	}
 	_, sim := r.start("sim", "w.cfg")
 	sim.await(2, "player://")
 	const players = "[[player]]\ncfg = \"w.cfg\"\n"

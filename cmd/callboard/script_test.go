@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -159,13 +158,12 @@ func stopServing(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// takeAddress is: address NAME: the variable NAME becomes an address that is free
-// at present.
+// takeAddress is: address NAME: the variable NAME becomes a free address that
+// no other test can take.
 func takeAddress(ts *testscript.TestScript, neg bool, args []string) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := benchtest.FreeAddress()
 	ts.Check(err)
-	ts.Check(l.Close())
-	ts.Setenv(args[0], l.Addr().String())
+	ts.Setenv(args[0], address)
 }
 
 // waitEnded is: ended NAME FILE: it waits until a command that was started

@@ -2,12 +2,12 @@ package roslive
 
 import (
 	"context"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"callboard/player/playertest"
 	"callboard/player/roslive/roslivetest"
 
 	"github.com/gorilla/websocket"
@@ -43,12 +43,7 @@ func TestDialNamesTheCause(t *testing.T) {
 		"ws://" + greet(subprotocols[0], "?"): "expected the serverInfo",
 		secure:                                "set ca_file",
 	}
-	closed, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	closed.Close()
-	cases["ws://"+closed.Addr().String()] = "start foxglove_bridge"
+	cases["ws://"+playertest.RefusingAddress(t)] = "start foxglove_bridge"
 	for address, want := range cases {
 		if _, err := Dial(context.Background(), address, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

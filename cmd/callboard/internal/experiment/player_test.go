@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/player/playercfg"
+	"callboard/player/playertest"
 	"callboard/sim/simdriver"
 )
 
@@ -175,12 +176,12 @@ driver ( name "wavefront" provides [ "planner:0" ] requires [ "output:::position
 }
 
 func TestPlayerPorts(t *testing.T) {
-	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	port := playertest.ReservedPort(t)
+	taken, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer taken.Close()
-	port := taken.Addr().(*net.TCPAddr).Port
 	c := withConfiguration(t, `echo "$CALLBOARD_PLAYER_PORT/$CALLBOARD_PLAYER_PORTS" >&2; false`, `driver ( name "stage" provides [ "7000:position2d:0" ] model "b" )`)
 	c.Player.Port = port
 	if r, text := runOne(t, c); r.Outcome != Error || !strings.Contains(text, "in use") {

@@ -22,3 +22,25 @@ func RefusingAddress(t testing.TB) string {
 	t.Cleanup(func() { conn.Close() })
 	return conn.LocalAddr().String()
 }
+
+// ReservedPort returns a port of 127.0.0.1 on which a server can listen. Until the test ends, a
+// connection holds it, so the system gives it to nobody who asks for a free one.
+func ReservedPort(t testing.TB) int {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	dialed, err := net.Dial("tcp", listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { dialed.Close() })
+	accepted, err := listener.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { accepted.Close() })
+	return listener.Addr().(*net.TCPAddr).Port
+}
