@@ -111,6 +111,21 @@ type role interface {
 	close() error
 }
 
+// ListenError reports that New cannot listen for clients on broker.listen.
+// The broker's other addresses, such as broker.links, have other errors.
+type ListenError struct {
+	Address string
+	Err     error
+}
+
+// Error names the address and the cause.
+func (e *ListenError) Error() string {
+	return fmt.Sprintf("cannot listen on %s: %v", e.Address, e.Err)
+}
+
+// Unwrap returns the system's error.
+func (e *ListenError) Unwrap() error { return e.Err }
+
 // New takes the data directory and the address and builds the broker; Run
 // runs it. A Bridge that is not run must be closed.
 func New(c Config) (*Bridge, error) {
@@ -140,7 +155,7 @@ func (b *Bridge) build() error {
 	b.measureReloads()
 	if b.listener == nil {
 		if b.listener, err = net.Listen("tcp", c.Broker.Listen); err != nil {
-			return fmt.Errorf("cannot listen on %s: %w", c.Broker.Listen, err)
+			return &ListenError{Address: c.Broker.Listen, Err: err}
 		}
 	}
 	b.stopped = b.lastAlive()

@@ -335,9 +335,6 @@ func sameFile(a, b string) bool {
 	return err == nil && os.SameFile(x, y)
 }
 
-// isTaken reports whether an address is in use.
-func isTaken(err error) bool { return errors.Is(err, errInUse) }
-
 // checkSegment completes what the flags say of brokers on one segment.
 func (d *demoRun) checkSegment() error {
 	if d.brokers == 0 {

@@ -12,7 +12,6 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/gateway"
 	"callboard/bridge/spool"
 	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/scenario"
@@ -86,7 +85,7 @@ SIGHUP reloads the configuration.`,
 			switch {
 			case errors.Is(err, spool.ErrStopped):
 				return nil
-			case isTaken(err) && !gatewayTaken(err):
+			case isListenTaken(err):
 				return listenError(settings.Broker.Listen, err)
 			case err != nil:
 				return err
@@ -139,10 +138,10 @@ func printGateway(p *program, b *bridge.Bridge) {
 	}
 }
 
-// gatewayTaken reports whether it is the gateway's address that is in use.
-func gatewayTaken(err error) bool {
-	var taken *gateway.TakenError
-	return errors.As(err, &taken)
+// isListenTaken reports whether it is the address of --listen that a new broker found in use.
+func isListenTaken(err error) bool {
+	failed, ok := errors.AsType[*bridge.ListenError](err)
+	return ok && errors.Is(failed, errInUse)
 }
 
 // playerFlags reads the --player and --player-cfg flags.

@@ -131,7 +131,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			switch {
 			case errors.Is(err, spool.ErrStopped):
 				return servers.close()
-			case isTaken(err):
+			case isListenTaken(err):
 				return errors.Join(listenError(settings.Broker.Listen, err), servers.close())
 			case err != nil:
 				return errors.Join(err, servers.close())
