@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	callboard "callboard/clients/go"
 
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
@@ -24,6 +27,38 @@ func (p *page) tap(x, y float64) {
 	}
 }
 
+// watchFor returns a function that waits until a condition has been true for a robot.
+// Unlike polling the page, it misses no reading.
+func watchFor(t *testing.T, url, robot, condition string) (await func()) {
+	t.Helper()
+	client, err := callboard.Dial(t.Context(), callboard.Config{Brokers: []string{url}, Anonymous: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(client.Close)
+	wanted := callboard.Subscription{ID: "wanted", Robots: []string{robot}, Condition: condition, Trigger: "rising"}
+	if _, err := client.Subscribe(t.Context(), wanted); err != nil {
+		t.Fatal(err)
+	}
+	return func() {
+		t.Helper()
+		deadline := time.After(patience)
+		for {
+			select {
+			case event, isOpen := <-client.Events():
+				if !isOpen {
+					t.Fatal(client.Err())
+				}
+				if _, isMatch := event.(*callboard.Notification); isMatch {
+					return
+				}
+			case <-deadline:
+				t.Fatalf("waited too long for %s: %s", robot, condition)
+			}
+		}
+	}
+}
+
 // testGoals sends robots of the office to goals by mouse, keyboard and touch.
 func testGoals(t *testing.T, chromium context.Context) {
 	dir := built(t)
@@ -32,7 +67,8 @@ func testGoals(t *testing.T, chromium context.Context) {
 		t.Fatal(err)
 	}
 	printed := strings.Join(command(t, dir, 1, "demo", "office", "--listen", "127.0.0.1:0", "--config", "rules.toml"), " ")
-	p := open(t, chromium, strings.TrimSuffix(strings.Fields(printed[strings.Index(printed, "http://"):])[0], "/"))
+	url := strings.TrimSuffix(strings.Fields(printed[strings.Index(printed, "http://"):])[0], "/")
+	p := open(t, chromium, url)
 	p.look(1440, 900, 1, false)
 	p.until(`callboard.robots.filter((r) => r.x !== undefined).length === 4 && callboard.map.plan`)
 	click := func(x, y float64) { p.pointer("pointerdown", x, y); p.pointer("pointerup", x, y) }
@@ -51,14 +87,16 @@ func testGoals(t *testing.T, chromium context.Context) {
 	p.click("#zoom-fit")
 
 	// The goal is in the next room, behind a wall.
+	awaitDetour := watchFor(t, url, "r0", "pose.y < 1")
+	awaitArrival := watchFor(t, url, "r0", "(pose.x + 2.5) ** 2 + (pose.y - 3.5) ** 2 < 0.3 ** 2")
 	click(-2.5, 3.5)
 	p.says("#goal-said", "r0 is driving to −2.")
 	p.seen("accent", -2.5, 3.5)
 	p.says("#drive-driver", "goal")
 	p.shot("goal")
 	p.do(`const s = document.querySelector("#simulation-speed"); s.value = "4"; s.dispatchEvent(new Event("change"));`)
-	p.until(`callboard.robots[0].y < 1`)
-	p.until(`Math.hypot(callboard.robots[0].x + 2.5, callboard.robots[0].y - 3.5) < 0.3`)
+	awaitDetour()
+	awaitArrival()
 	p.says("#goal-said", "The goal ended with the robot 0.")
 	p.do(`const s = document.querySelector("#simulation-speed"); s.value = "1"; s.dispatchEvent(new Event("change"));`)
 
