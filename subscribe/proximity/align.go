@@ -354,9 +354,13 @@ func (s *Stage) release(now time.Duration, force bool) time.Duration {
 }
 
 // Resume restores the robots and shifts of a frame of another stage, so that this one continues its ticks.
-// It returns the timestamp after which it needs the robots' reports.
+// It returns the timestamp after which it needs the robots' reports. If the other stage's frame is
+// not known, f is nil and the result is Never. Either way, no robot counts as new until a tick has closed.
 func (s *Stage) Resume(f *Frame) (after int64) {
 	s.isResuming = true
+	if f == nil {
+		return Never
+	}
 	s.resumeEvents(f)
 	for _, robot := range f.Unplaced {
 		s.member(robot, 0)

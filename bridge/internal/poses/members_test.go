@@ -33,3 +33,19 @@ func TestRobotOfResumedFrameCanBeForgotten(t *testing.T) {
 		t.Errorf("%v are unplaced in the end, want %v", got, want)
 	}
 }
+
+// A standby has no last frame if it joined shortly before the takeover.
+func TestNoAllowanceAfterTakeoverWithoutFrame(t *testing.T) {
+	h := New(Config{Standby: true, Logger: slog.New(slog.DiscardHandler)})
+	h.Want(map[string]bool{"w": true})
+	h.Report("w", proximity.Report{Robot: "silent", Kind: proximity.Expected})
+	h.TakeOver(map[string]*proximity.Frame{})
+	for at := int64(1e5); at <= 5e5; at += 1e5 {
+		h.Report("w", proximity.Report{Robot: "a", Time: at, Through: at})
+	}
+
+	first := h.Stages()[0].stage.Next(time.Minute)
+	if first == nil || !slices.Equal(first.Unplaced, []string{"silent"}) {
+		t.Errorf("the first frame is %+v, want one that misses silent", first)
+	}
+}
