@@ -59,7 +59,7 @@ func (m *mailbox) command(b *binding, f func()) bool {
 	return ok
 }
 
-// refusal returns why put had no room.
+// refusal returns why put has refused.
 func (m *mailbox) refusal() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

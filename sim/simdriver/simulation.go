@@ -147,7 +147,7 @@ func (s *Simulation) Wanderers() *sim.Wanderers { return s.wanderers }
 func (s *Simulation) Clock() float64 { return float64(s.clock.Load()) / 1e6 }
 
 // Do calls f with the world, between two steps, and returns when f has. It
-// fails if ctx ends first or Run has ended.
+// fails if ctx ends first, Run has ended, or too many calls wait.
 func (s *Simulation) Do(ctx context.Context, f func(*sim.World)) error {
 	done := make(chan struct{})
 	if !s.mail.put(func() { f(s.world); close(done) }) {

@@ -21,6 +21,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/procgroup"
 )
 
 // Config says what pair to run.
@@ -65,7 +66,8 @@ type Side struct {
 	place Place
 	file  string
 	data  string
-	now   *exec.Cmd   // nil: it does not run
+	now   *exec.Cmd // nil: it does not run
+	group *procgroup.Group
 	last  chan string // has its last line once it has ended
 }
 
@@ -190,7 +192,8 @@ func (s *Side) Start() error {
 	if err != nil {
 		return err
 	}
-	if err := cmd.Start(); err != nil {
+	// In a group of its own, it gets no interrupt from the terminal, and ends if this process is killed.
+	if s.group, err = procgroup.Start(cmd); err != nil {
 		return fmt.Errorf("twins: starting side %s: %w", s.Name, err)
 	}
 	s.now = cmd
@@ -236,6 +239,7 @@ func (s *Side) Kill() error {
 	}
 	s.Lost = time.Now()
 	err := s.now.Process.Kill()
+	s.group.Kill()
 	_ = s.now.Wait() // it was killed
 	s.now = nil
 	return err

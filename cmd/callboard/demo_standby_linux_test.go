@@ -1,0 +1,57 @@
+package main
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// isInCommandLine reports whether the command line of some process contains a text.
+func isInCommandLine(text string) bool {
+	files, _ := filepath.Glob("/proc/[0-9]*/cmdline")
+	return slices.ContainsFunc(files, func(file string) bool {
+		line, _ := os.ReadFile(file) // empty if the process has ended
+		return strings.Contains(string(line), text)
+	})
+}
+
+// A terminal sends its interrupt to the whole process group.
+func TestStandbyDemoInterruptedWhileItsBrokersStart(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	log := r.newLog("demo")
+	demo := exec.Command("callboard", "demo", "--standby", "--robots", "1", "--player-port", "0")
+	demo.Env = append(os.Environ(), "TMPDIR="+r.dir)
+	demo.Stdout = log
+	demo.Stderr = log
+	demo.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	r.must(demo.Start())
+	until(t, "a broker's process has started", func() bool { return isInCommandLine(r.dir) })
+
+	r.must(syscall.Kill(-demo.Process.Pid, syscall.SIGINT))
+	r.must(demo.Wait())
+}
+
+func TestBrokersEndWithKilledStandbyDemo(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	demo, log := r.start("demo", "--standby", "--robots", "1", "--player-port", "0")
+	log.await(1, "standby status")
+
+	r.must(demo.Process.Kill())
+	for broker := 1; broker <= 3; broker++ {
+		address := log.await(broker, `(?m)^http://(\S+)\n`)
+		until(t, "nothing listens on "+address, func() bool {
+			conn, err := net.Dial("tcp", address)
+			if err == nil {
+				r.must(conn.Close())
+			}
+			return err != nil
+		})
+	}
+}
