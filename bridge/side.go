@@ -188,9 +188,6 @@ func (s *side) run(ctx context.Context) error {
 	all.Go(func() error { s.warn(running); return nil })
 	all.Go(func() error { return s.work(running) })
 	err := all.Wait()
-	if errors.Is(err, spool.ErrStopped) { // it was told to end while it read its store
-		err = nil
-	}
 	if s.stop != nil {
 		err = errors.Join(err, s.stop())
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"syscall"
 	"testing"
 
@@ -37,6 +38,8 @@ func TestActiveSideExitsCleanlyAfterHandover(t *testing.T) {
 
 	r.must(active.process.Process.Signal(syscall.SIGTERM))
 	r.must(active.process.Wait())
+	other := sides[1-slices.Index(sides, active)]
+	until(t, "the other side is active", func() bool { return other.standing().Active })
 }
 
 func (b *reloadable) standing() (now bridge.Standing) {
