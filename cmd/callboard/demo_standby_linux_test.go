@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"net"
 	"os"
 	"os/exec"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 // isInCommandLine reports whether the command line of some process contains a text.
@@ -25,7 +27,9 @@ func TestStandbyDemoInterruptedWhileItsBrokersStart(t *testing.T) {
 	t.Parallel()
 	r := newReloadRig(t)
 	log := r.newLog("demo")
-	demo := exec.Command("callboard", "demo", "--standby", "--robots", "1", "--player-port", "0")
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	demo := exec.CommandContext(ctx, "callboard", "demo", "--standby", "--robots", "1", "--player-port", "0")
 	demo.Env = append(os.Environ(), "TMPDIR="+r.dir)
 	demo.Stdout = log
 	demo.Stderr = log
