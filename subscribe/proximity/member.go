@@ -65,7 +65,7 @@ func (s *Stage) sortedMembers() []*member {
 }
 
 // missing returns the robots that are not among a tick's poses. present of those are members.
-// They are no longer new. The result is the previous tick's slice if nothing has changed.
+// A missing robot is no longer new. The result is the previous tick's slice if nothing has changed.
 func (l *timeline) missing(tick int64, poses []Pose, present int) []string {
 	s := l.stage
 	if present == len(s.members) {
