@@ -49,3 +49,19 @@ func TestNoAllowanceAfterTakeoverWithoutFrame(t *testing.T) {
 		t.Errorf("the first frame is %+v, want one that misses silent", first)
 	}
 }
+
+func TestNoAllowanceWhenTicksBeginLongAfterTakeover(t *testing.T) {
+	h := New(Config{Standby: true, Logger: slog.New(slog.DiscardHandler)})
+	h.TakeOver(map[string]*proximity.Frame{})
+	h.resumed -= 2 * resumeTimeout
+	h.Want(map[string]bool{"w": true})
+	h.Report("w", proximity.Report{Robot: "silent", Kind: proximity.Expected})
+	for at := int64(1e5); at <= 5e5; at += 1e5 {
+		h.Report("w", proximity.Report{Robot: "a", Time: at, Through: at})
+	}
+
+	first := h.Stages()[0].stage.Next(time.Minute)
+	if first == nil || !slices.Equal(first.Unplaced, []string{"silent"}) {
+		t.Errorf("the first frame is %+v, want one that misses silent", first)
+	}
+}

@@ -49,14 +49,13 @@ func (h *Hub) newStage(name string, w *world) *Stage {
 	s := &Stage{World: name, After: Present, hub: h, stage: proximity.NewStage(h.config.Stage), owners: map[string]string{}, reached: Present}
 	s.paces = h.pacesOf(name)
 	s.members = w.members
-	isTakeover := h.resume != nil && now < h.resumed+resumeTimeout
-	if after, ok := h.resume[name]; ok && isTakeover {
+	if after, ok := h.resume[name]; ok && now < h.resumed+resumeTimeout {
 		s.After, s.resuming, s.awaited, wait = s.stage.Resume(after), true, map[string]bool{}, resumeTimeout
 		for _, p := range after.Poses {
 			s.awaited[p.Robot] = true
 		}
 		delete(h.resume, name)
-	} else if isTakeover {
+	} else if h.resume != nil { // however late the ticks begin, the other side may have known the robots
 		s.stage.Resume(nil)
 	}
 	s.opens = now + max(wait, h.config.Stage.Lateness)
