@@ -43,6 +43,8 @@ type side struct {
 	behind atomic.Int64   // robots that do not follow the active, of a standby
 	moving sync.WaitGroup // what has the network find the active side
 
+	isLeaving atomic.Bool // this side has been asked to stop
+
 	activeLimits atomic.Pointer[string] // see shadow.Limits; nil: not known
 
 	addressResult atomic.Pointer[error] // of the last attempt to hold the virtual address; nil: none since becoming active
@@ -194,15 +196,40 @@ func (s *side) run(ctx context.Context) error {
 	return errors.Join(err, s.drop())
 }
 
-// leaveTime is how long a side that leaves waits for commands, and for the other one to be
-// active.
+// leaveTime is how long a switch waits for commands, and then for the other side to answer.
 const leaveTime = 2 * time.Second
 
-// leave has the other side go on, if it can, which takes this side's voice.
+// handOverTime is how long a side that stops waits in all. It leaves time for the rest of the
+// shutdown, because serve exits 5 s after the signal.
+const handOverTime = 3 * time.Second
+
+// errLeft ends the work of a side that has stepped down in order to stop.
+var errLeft = errors.New("this side has left the pair")
+
+// leave hands over if this side is active, and warns if that fails.
 func (s *side) leave() {
-	if s.switchOver() == nil {
-		s.await(leaveTime, func(now pair.Status) bool { return !now.Active && now.Serves })
+	s.isLeaving.Store(true)
+	if now, _ := s.pair.Status(); !now.Active {
+		return
 	}
+	if err := s.handOver(); err != nil {
+		s.log.Warn("stopping without a confirmed handover; the pair may have no active side until this one starts again", "cause", err)
+	}
+}
+
+// handOver switches, and waits until the other side is active, which needs this side's vote.
+func (s *side) handOver() error {
+	deadline := time.Now().Add(handOverTime)
+	if err := s.switchOver(); err != nil {
+		return err
+	}
+	isHandedOver := func(now pair.Status) bool { return !now.Active && now.Serves }
+	isAlone := func(now pair.Status) bool { return now.Active && now.Stands != standby.Both }
+	s.await(time.Until(deadline), func(now pair.Status) bool { return isHandedOver(now) || isAlone(now) })
+	if now, _ := s.pair.Status(); !isHandedOver(now) {
+		return errors.New("the standby did not answer in time")
+	}
+	return nil
 }
 
 // switchOver has the other side go on, once the commands under way are answered (P1).
@@ -246,7 +273,11 @@ func (s *side) work(ctx context.Context) error {
 		if do == nil {
 			return nil
 		}
-		if err := do(ctx); err != nil {
+		err := do(ctx)
+		if errors.Is(err, errLeft) {
+			return nil // an error would stop the pair, which must still complete the handover
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -335,14 +366,17 @@ func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 	return nil
 }
 
-// end ends what begin has started. The broker is one anew that has restored what
-// is stored.
+// end ends what begin has started. Unless this side is leaving, it then restores a new
+// broker from the store.
 func (s *side) end(ctx context.Context) error {
 	if s.stop != nil {
 		err := s.stop()
 		if s.stop = nil; err != nil {
 			return err
 		}
+	}
+	if s.isLeaving.Load() {
+		return errLeft
 	}
 	// The other side may wait for this one's voice, and that for the disk.
 	s.await(seconds(s.config.Config.Standby.Heartbeat), func(now pair.Status) bool { return now.Serves })

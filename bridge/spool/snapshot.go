@@ -30,7 +30,7 @@ func (s *Store) Snapshot() (*Snapshot, error) {
 	}
 	defer tx.Rollback() // of a transaction that only reads: it cannot fail
 	read := &Store{cfg: s.cfg, index: newIndex()}
-	read.cfg.Stop = nil // it is for Open; a side of a pair takes a snapshot while it hands over to stop
+	read.cfg.Stop = nil // Stop interrupts only Open. Here it would turn a clean shutdown into an error
 	if err := read.guarded(func() error { return read.load(tx) }); err != nil {
 		return nil, fmt.Errorf("spool: snapshot: %w", err)
 	}

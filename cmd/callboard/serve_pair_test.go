@@ -6,40 +6,98 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"slices"
 	"syscall"
 	"testing"
 
 	"callboard/bridge"
 )
 
-// A service manager takes any other status for a failure.
-func TestActiveSideExitsCleanlyAfterHandover(t *testing.T) {
-	t.Parallel()
-	const standby = "[standby]\nside = %q\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.2\n"
+const noHandover = "stopping without a confirmed handover"
+
+// servePair returns the sides of a pair with one robot, once they are in sync.
+func servePair(t *testing.T) (active, standby *reloadable) {
+	t.Helper()
+	const table = "[standby]\nside = %q\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.2\n"
 	r := newReloadRig(t)
 	player := r.players()[0]
 	listen := []string{r.address(), r.address()}
 	inner := []string{r.address(), r.address()}
 	var sides []*reloadable
 	for i, name := range []string{"A", "B"} {
-		sides = append(sides, r.serve("p", listen[i], player+fmt.Sprintf(standby, name, inner[i], inner[1-i], listen[1-i])))
+		sides = append(sides, r.serve("p", listen[i], player+fmt.Sprintf(table, name, inner[i], inner[1-i], listen[1-i])))
 	}
-	var active *reloadable
 	until(t, "a side is active and in sync", func() bool {
-		for _, side := range sides {
+		for i, side := range sides {
 			if now := side.standing(); now.Active && now.InStep {
-				active = side
+				active, standby = side, sides[1-i]
 			}
 		}
 		return active != nil
 	})
 	active.await(1, "robot up")
+	return active, standby
+}
 
-	r.must(active.process.Process.Signal(syscall.SIGTERM))
-	r.must(active.process.Wait())
-	other := sides[1-slices.Index(sides, active)]
-	until(t, "the other side is active", func() bool { return other.standing().Active })
+// A service manager takes any other status for a failure.
+func TestActiveSideExitsCleanlyAfterHandover(t *testing.T) {
+	t.Parallel()
+	active, standby := servePair(t)
+
+	active.signal(syscall.SIGTERM)
+	active.must(active.process.Wait())
+	until(t, "the other side is active", func() bool { return standby.standing().Active })
+	active.lacks(noHandover)
+}
+
+func TestStandbyExitsWithoutWarning(t *testing.T) {
+	t.Parallel()
+	_, standby := servePair(t)
+
+	standby.signal(syscall.SIGTERM)
+	standby.must(standby.process.Wait())
+	standby.lacks(noHandover)
+}
+
+func TestActiveSideWarnsIfStandbyIsOutOfSync(t *testing.T) {
+	t.Parallel()
+	active, standby := servePair(t)
+	standby.signal(syscall.SIGKILL)
+	until(t, "the active side is alone", func() bool { return active.standing().Stands == "alone" })
+
+	active.signal(syscall.SIGTERM)
+	active.must(active.process.Wait())
+	active.await(1, noHandover+".*not in sync")
+}
+
+func TestActiveSideWarnsIfStandbyStalls(t *testing.T) {
+	t.Parallel()
+	active, standby := servePair(t)
+	standby.signal(syscall.SIGSTOP)
+
+	active.signal(syscall.SIGTERM)
+	active.must(active.process.Wait())
+	active.await(1, noHandover)
+	active.lacks("(?s)no longer active.*robot up") // a side that stops does not rebuild its broker
+}
+
+// The standby can fall out of sync while it is paused. The warning is then the right outcome.
+func TestSlowStandbyTakesOverUnlessWarned(t *testing.T) {
+	t.Parallel()
+	active, standby := servePair(t)
+	standby.signal(syscall.SIGSTOP)
+
+	active.signal(syscall.SIGTERM)
+	active.await(1, "no longer active|"+noHandover)
+	standby.signal(syscall.SIGCONT)
+	active.must(active.process.Wait())
+	until(t, "the other side is active, or there is a warning", func() bool {
+		return standby.standing().Active || active.find(noHandover) != nil
+	})
+}
+
+func (b *reloadable) signal(s syscall.Signal) {
+	b.Helper()
+	b.must(b.process.Process.Signal(s))
 }
 
 func (b *reloadable) standing() (now bridge.Standing) {

@@ -192,7 +192,7 @@ func (s *Side) Start() error {
 	if err != nil {
 		return err
 	}
-	// On Unix, a process in such a group gets no interrupt from the terminal, and ends if this process is killed.
+	// On Unix, procgroup shields the side from the terminal's interrupt, and ends it if this process is killed.
 	if s.group, err = procgroup.Start(cmd); err != nil {
 		return fmt.Errorf("twins: starting side %s: %w", s.Name, err)
 	}
