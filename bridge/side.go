@@ -196,69 +196,6 @@ func (s *side) run(ctx context.Context) error {
 	return errors.Join(err, s.drop())
 }
 
-// leaveTime is how long a switch waits for commands, and then for the other side to answer.
-const leaveTime = 2 * time.Second
-
-// handOverTime is how long a side that stops waits in all. It leaves time for the rest of the
-// shutdown, because serve exits 5 s after the signal.
-const handOverTime = 3 * time.Second
-
-// errLeft ends the work of a side that has stepped down in order to stop.
-var errLeft = errors.New("this side has left the pair")
-
-// leave hands over if this side is active, and warns if that fails.
-func (s *side) leave() {
-	s.isLeaving.Store(true)
-	if now, _ := s.pair.Status(); !now.Active {
-		return
-	}
-	if err := s.handOver(); err != nil {
-		s.log.Warn("stopping without a confirmed handover; the pair may have no active side until this one starts again", "cause", err)
-	}
-}
-
-// handOver switches, and waits until the other side is active, which needs this side's vote.
-func (s *side) handOver() error {
-	deadline := time.Now().Add(handOverTime)
-	if err := s.switchOver(); err != nil {
-		return err
-	}
-	isHandedOver := func(now pair.Status) bool { return !now.Active && now.Serves }
-	isAlone := func(now pair.Status) bool { return now.Active && now.Stands != standby.Both }
-	s.await(time.Until(deadline), func(now pair.Status) bool { return isHandedOver(now) || isAlone(now) })
-	if now, _ := s.pair.Status(); !isHandedOver(now) {
-		return errors.New("the standby did not answer in time")
-	}
-	return nil
-}
-
-// switchOver has the other side go on, once the commands under way are answered (P1).
-func (s *side) switchOver() error {
-	now, _ := s.pair.Status()
-	if l := s.life.Load(); l != nil && now.Stands == standby.Both {
-		ctx, cancel := context.WithTimeout(context.Background(), leaveTime)
-		defer cancel()
-		defer l.node.Drain(ctx)()
-		l.robots.StopGuarded()
-	}
-	if err := s.pair.Switch(); err != nil {
-		return err
-	}
-	s.await(leaveTime, func(now pair.Status) bool { return now.Stands != standby.Both })
-	return nil
-}
-
-// await looks each heartbeat whether the pair stands in a way, for some time at most.
-func (s *side) await(most time.Duration, holds func(pair.Status) bool) {
-	looks := time.NewTicker(seconds(s.config.Config.Standby.Heartbeat))
-	defer looks.Stop()
-	for began := time.Now(); time.Since(began) < most; <-looks.C {
-		if now, _ := s.pair.Status(); holds(now) {
-			return
-		}
-	}
-}
-
 // work does what the pair has told, one after the other.
 func (s *side) work(ctx context.Context) error {
 	if err := s.next.read(context.WithoutCancel(ctx)); err != nil {

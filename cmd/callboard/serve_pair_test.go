@@ -72,19 +72,23 @@ func TestActiveSideWarnsIfStandbyIsOutOfSync(t *testing.T) {
 func TestActiveSideWarnsIfStandbyStalls(t *testing.T) {
 	t.Parallel()
 	active, standby := servePair(t)
-	standby.signal(syscall.SIGSTOP)
+	standby.pause()
+	connections := len(active.find("robot up"))
 
 	active.signal(syscall.SIGTERM)
-	active.must(active.process.Wait())
 	active.await(1, noHandover)
-	active.lacks("(?s)no longer active.*robot up") // a side that stops does not rebuild its broker
+	standby.signal(syscall.SIGKILL) // ends a dial to it, which can delay the exit by a second
+	active.must(active.process.Wait())
+	if len(active.find("robot up")) > connections {
+		t.Error("the side rebuilt its broker while it was stopping")
+	}
 }
 
 // The standby can fall out of sync while it is paused. The warning is then the right outcome.
 func TestSlowStandbyTakesOverUnlessWarned(t *testing.T) {
 	t.Parallel()
 	active, standby := servePair(t)
-	standby.signal(syscall.SIGSTOP)
+	standby.pause()
 
 	active.signal(syscall.SIGTERM)
 	active.await(1, "no longer active|"+noHandover)
@@ -98,6 +102,14 @@ func TestSlowStandbyTakesOverUnlessWarned(t *testing.T) {
 func (b *reloadable) signal(s syscall.Signal) {
 	b.Helper()
 	b.must(b.process.Process.Signal(s))
+}
+
+// pause returns once all threads of the process have stopped.
+func (b *reloadable) pause() {
+	b.Helper()
+	b.signal(syscall.SIGSTOP)
+	_, err := syscall.Wait4(b.process.Process.Pid, nil, syscall.WUNTRACED, nil)
+	b.must(err)
 }
 
 func (b *reloadable) standing() (now bridge.Standing) {
