@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -118,4 +119,26 @@ func (b *reloadable) standing() (now bridge.Standing) {
 	defer answer.Body.Close()
 	b.must(json.NewDecoder(answer.Body).Decode(&now))
 	return now
+}
+
+func TestSwitchSucceedsOnlyIfStandbyAnswers(t *testing.T) {
+	t.Parallel()
+	switchOver := func(side *reloadable) error {
+		command, _ := side.start("standby", "switch", "--broker", "ws"+strings.TrimPrefix(side.url, "http")+"/ws")
+		return command.Wait()
+	}
+	t.Run("healthy", func(t *testing.T) {
+		t.Parallel()
+		active, standby := servePair(t)
+		active.must(switchOver(active))
+		until(t, "the other side is active", func() bool { return standby.standing().Active })
+	})
+	t.Run("stalled", func(t *testing.T) {
+		t.Parallel()
+		active, standby := servePair(t)
+		standby.pause()
+		if switchOver(active) == nil {
+			t.Error("the switch succeeded although the standby is paused")
+		}
+	})
 }

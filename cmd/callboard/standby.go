@@ -154,7 +154,9 @@ func (p *program) standbySwitch(ctx context.Context, _ *cli.Context, config call
 		if _, err := sideCall(ctx, config, broker, http.MethodPost, "/switch"); err != nil {
 			return err
 		}
-		return p.awaitStanding(ctx, config, broker, "side "+s.Side+" is still active", func(s bridge.Standing) bool { return !s.Active })
+		// A side that has stepped down keeps the standing "both" until the other one answers.
+		isAnswered := func(s bridge.Standing) bool { return !s.Active && s.Stands != "both" }
+		return p.awaitStanding(ctx, config, broker, "side "+s.Side+" has not confirmed the handover; check both sides with `callboard standby status`", isAnswered)
 	}
 	return cmpError(failed, "none of the brokers is active; expected the active side among --broker")
 }
