@@ -40,3 +40,25 @@ func TestShutdownStopsRobotsWithLimitRules(t *testing.T) {
 		})
 	}
 }
+
+// Afterwards the side may not write to the robot, and the standby may never take over.
+func TestSideStopsBoundedMotionBeforeHandover(t *testing.T) {
+	for _, way := range []string{"switched", "ended"} {
+		t.Run(way, func(t *testing.T) {
+			s := newSuccession(t, "pair")
+			motion := s.drive(s.connect(s.active), 0.5, 600)
+			s.twins.lose(way, s.twins.inStep(s.ctx))
+			s.awaitSpeed(0)
+			if stop := s.robot.commands()[1]; stop.speed != 0 || stop.from != motion.from {
+				t.Errorf("the next command is %+v, want a stop from the sender of %+v", stop, motion)
+			}
+		})
+	}
+}
+
+func TestHandoverKeepsUnboundedMotion(t *testing.T) {
+	s := newSuccession(t, "pair")
+	s.drive(s.connect(s.active), 0.5)
+	s.drive(s.loseSide("switched"), 0.2)
+	s.wantSpeeds(0.5, 0.2)
+}

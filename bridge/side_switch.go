@@ -9,12 +9,15 @@ import (
 	"callboard/bridge/standby"
 )
 
-// leaveTime is how long a switch waits for commands, and then for the other side to answer.
-const leaveTime = 2 * time.Second
+// switchTime is how long a switch waits for commands, and then for the other side to answer.
+const switchTime = 2 * time.Second
 
-// handOverTime limits the whole handover of a side that stops. It leaves time for the rest of
-// the shutdown, because serve exits 5 s after the signal.
-const handOverTime = 3 * time.Second
+// These limit the handover of a side that stops. They leave time for the rest of the shutdown,
+// because serve exits 5 s after the signal.
+const (
+	handOverTime  = 3 * time.Second // from the signal
+	minAnswerTime = time.Second     // for the standby, even if drain has used up handOverTime
+)
 
 // errLeft ends the work of a side that has stepped down in order to stop.
 var errLeft = errors.New("this side has left the pair")
@@ -38,7 +41,8 @@ func (s *side) handOver() error {
 	_ = s.pair.Switch() // the status tells the outcome, also if another switch came first
 	isHandedOver := func(now pair.Status) bool { return !now.Active && now.Serves }
 	isAlone := func(now pair.Status) bool { return now.Active && now.Stands != standby.Both }
-	s.await(time.Until(deadline), func(now pair.Status) bool { return isHandedOver(now) || isAlone(now) })
+	answerTime := max(time.Until(deadline), minAnswerTime)
+	s.await(answerTime, func(now pair.Status) bool { return isHandedOver(now) || isAlone(now) })
 	switch now, _ := s.pair.Status(); {
 	case isHandedOver(now):
 		return nil
@@ -56,19 +60,19 @@ func (s *side) switchOver() error {
 	if err := s.pair.Switch(); err != nil {
 		return err
 	}
-	s.await(leaveTime, func(now pair.Status) bool { return now.Stands != standby.Both })
+	s.await(switchTime, func(now pair.Status) bool { return now.Stands != standby.Both })
 	return nil
 }
 
-// drain prepares a switch: it waits for the commands in flight (P1), and stops the robots that
-// have limits. New commands are refused until resume is called.
+// drain prepares a switch: it waits for the commands in flight (P1), and stops the motions that
+// need a broker. New commands are refused until resume is called.
 func (s *side) drain() (resume func()) {
 	now, _ := s.pair.Status()
 	l := s.life.Load()
 	if l == nil || now.Stands != standby.Both {
 		return func() {}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), leaveTime)
+	ctx, cancel := context.WithTimeout(context.Background(), switchTime)
 	defer cancel()
 	resume = l.node.Drain(ctx)
 	l.robots.StopGuarded()

@@ -69,8 +69,8 @@ type Role interface {
 	Replace(with *spool.Snapshot)
 	// Begin starts the broker: clients and links come.
 	Begin(b *Begun)
-	// Stop ends what Begin has begun, at once; the broker is one anew that has
-	// restored what is stored.
+	// Stop ends what Begin has begun, at once; unless the process is stopping, the
+	// broker is then restored from the store.
 	Stop()
 	// Hangs reports whether the broker has not got on with its work for too long.
 	Hangs() bool

@@ -86,9 +86,9 @@ func (r *Robots) Release(ctx context.Context, robot string, devices ...player.Ad
 	}
 }
 
-// StopGuarded stops the unbounded motions of the robots with limit rules, and waits up to a
-// second for their servers. Call it before a handover: afterwards the fence refuses the
-// stops, and the successor does not know of the motions.
+// StopGuarded stops all bounded motions, and all motions of the robots with limit rules. It waits
+// up to a second for their servers. Call it before a handover: afterwards the fence refuses the
+// stops, and the successor may be late or may not know of the motions.
 func (r *Robots) StopGuarded() {
 	var pilots []*pilot.Pilot
 	for _, s := range r.now().players {
@@ -96,7 +96,7 @@ func (r *Robots) StopGuarded() {
 			pilots = append(pilots, one.pilot)
 		}
 	}
-	pilot.StopGuarded(pilots)
+	pilot.StopSupervised(pilots)
 }
 
 func fail(code protocol.Code, format string, args ...any) error {

@@ -197,21 +197,21 @@ func (m *Machine) Release(id string, why Reason, devices ...player.Addr) {
 	}
 }
 
-// End stops all bounded motions and rejects further commands. On a robot with limit rules
-// it stops the other motions too, because nothing would enforce the limits afterwards.
+// End stops the motions that need a broker, and rejects further commands.
 func (m *Machine) End() {
 	m.ending, m.clearAt, m.settleAt = true, time.Time{}, time.Time{}
 	m.answerHeld(ErrUnsettled)
+	m.StopSupervised()
+}
+
+// StopSupervised stops the motions that need a broker: the bounded ones, and all those of a
+// robot with limit rules, because nothing would enforce the limits afterwards.
+func (m *Machine) StopSupervised() {
 	for _, d := range m.devices {
 		if d.motion.bounded() {
 			d.due = cmp.Or(d.due, Shutdown)
 		}
 	}
-	m.StopGuarded()
-}
-
-// StopGuarded stops the unbounded motions of a robot with limit rules.
-func (m *Machine) StopGuarded() {
 	if m.HasLimitRules != nil && m.HasLimitRules() {
 		m.StopUnbounded()
 	}
@@ -232,7 +232,7 @@ func (m *Machine) StopUnbounded() {
 
 // AwaitsConfirmation reports whether the connected server may not have read a stop yet.
 func (m *Machine) AwaitsConfirmation() bool {
-	return m.connected && slices.ContainsFunc(m.devices, (*device).unconfirmed)
+	return m.connected && (m.stopping() || slices.ContainsFunc(m.devices, (*device).unconfirmed))
 }
 
 // Sent reports the outcome of a Send.

@@ -101,18 +101,14 @@ func (p *Pilot) End() {
 	})
 }
 
-// StopGuarded stops the unbounded motions of those robots that have limit rules, and waits up
-// to a second for their servers.
-func StopGuarded(pilots []*Pilot) {
-	var guarded []*Pilot
+// StopSupervised stops the motions that need a broker, and waits up to a second for the
+// robots' servers.
+func StopSupervised(pilots []*Pilot) {
 	for _, p := range pilots {
-		if p.robot.HasLimitRules() {
-			p.update((*motion.Machine).StopGuarded)
-			guarded = append(guarded, p)
-		}
+		p.update((*motion.Machine).StopSupervised)
 	}
 	deadline := time.Now().Add(stopTime)
-	for _, p := range guarded {
+	for _, p := range pilots {
 		for p.awaitsConfirmation() && time.Now().Before(deadline) {
 			time.Sleep(time.Millisecond)
 		}
