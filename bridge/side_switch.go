@@ -9,8 +9,8 @@ import (
 	"callboard/bridge/standby"
 )
 
-// switchTime is how long a switch waits for commands, and then for the other side to answer.
-const switchTime = 2 * time.Second
+// switchWait is how long a switch waits for commands, and then for the other side to answer.
+const switchWait = 2 * time.Second
 
 // These limit the handover of a side that stops. They leave time for the rest of the shutdown,
 // because serve exits 5 s after the signal.
@@ -60,7 +60,7 @@ func (s *side) switchOver() error {
 	if err := s.pair.Switch(); err != nil {
 		return err
 	}
-	s.await(switchTime, func(now pair.Status) bool { return now.Stands != standby.Both })
+	s.await(switchWait, func(now pair.Status) bool { return now.Stands != standby.Both })
 	return nil
 }
 
@@ -72,11 +72,14 @@ func (s *side) drain() (resume func()) {
 	if l == nil || now.Stands != standby.Both {
 		return func() {}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), switchTime)
+	ctx, cancel := context.WithTimeout(context.Background(), switchWait)
 	defer cancel()
-	resume = l.node.Drain(ctx)
-	l.robots.StopGuarded()
-	return resume
+	resumeCommands := l.node.Drain(ctx)
+	resumeMotions := l.robots.BeginHandover()
+	return func() {
+		resumeMotions()
+		resumeCommands()
+	}
 }
 
 // await checks the pair's status each heartbeat until holds reports true, or the time is over.

@@ -86,17 +86,23 @@ func (r *Robots) Release(ctx context.Context, robot string, devices ...player.Ad
 	}
 }
 
-// StopGuarded stops all bounded motions, and all motions of the robots with limit rules. It waits
-// up to a second for their servers. Call it before a handover: afterwards the fence refuses the
-// stops, and the successor may be late or may not know of the motions.
+// StopGuarded sends the stops of BeginHandover, and then accepts new motions at once.
 func (r *Robots) StopGuarded() {
+	resume := r.BeginHandover()
+	resume()
+}
+
+// BeginHandover stops all bounded motions, and all motions of the robots with limit rules. It waits
+// up to a second for their servers. New motions are refused until resume is called. After the
+// handover the fence refuses stops, and the successor may be late or may not know of the motions.
+func (r *Robots) BeginHandover() (resume func()) {
 	var pilots []*pilot.Pilot
 	for _, s := range r.now().players {
 		for _, one := range s.robots {
 			pilots = append(pilots, one.pilot)
 		}
 	}
-	pilot.StopSupervised(pilots)
+	return pilot.BeginHandover(pilots)
 }
 
 func fail(code protocol.Code, format string, args ...any) error {

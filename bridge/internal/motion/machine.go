@@ -78,6 +78,7 @@ type Machine struct {
 	connected, inherited, ending bool
 	recording, confirming        bool
 	record                       record
+	handovers                    int // that have begun and not ended
 
 	haltAt, settleAt, clearAt time.Time // earliest next attempts
 }
@@ -201,12 +202,22 @@ func (m *Machine) Release(id string, why Reason, devices ...player.Addr) {
 func (m *Machine) End() {
 	m.ending, m.clearAt, m.settleAt = true, time.Time{}, time.Time{}
 	m.answerHeld(ErrUnsettled)
-	m.StopSupervised()
+	m.stopSupervised()
 }
 
-// StopSupervised stops the motions that need a broker: the bounded ones, and all those of a
+// BeginHandover stops the motions that need a broker, and rejects new ones until EndHandover.
+// Otherwise a sender that streams would restart the robot. Handovers may overlap.
+func (m *Machine) BeginHandover() {
+	m.handovers++
+	m.stopSupervised()
+}
+
+// EndHandover accepts motions again, for a broker that still has the robot.
+func (m *Machine) EndHandover() { m.handovers-- }
+
+// stopSupervised stops the motions that need a broker: the bounded ones, and all those of a
 // robot with limit rules, because nothing would enforce the limits afterwards.
-func (m *Machine) StopSupervised() {
+func (m *Machine) stopSupervised() {
 	for _, d := range m.devices {
 		if d.motion.bounded() {
 			d.due = cmp.Or(d.due, Shutdown)
@@ -230,9 +241,11 @@ func (m *Machine) StopUnbounded() {
 	}
 }
 
-// AwaitsConfirmation reports whether the connected server may not have read a stop yet.
+// AwaitsConfirmation reports whether a stop is incomplete: it is still to be sent, the connected
+// server may not have read it, or it has left a planner disabled that can be parked.
 func (m *Machine) AwaitsConfirmation() bool {
-	return m.connected && (m.stopping() || slices.ContainsFunc(m.devices, (*device).unconfirmed))
+	isParking := m.parking || m.mayPark()
+	return m.connected && (m.stopping() || isParking || slices.ContainsFunc(m.devices, (*device).unconfirmed))
 }
 
 // Sent reports the outcome of a Send.

@@ -60,6 +60,9 @@ func (m *Machine) choose(now time.Time) Action {
 func (m *Machine) expire(now time.Time) {
 	m.expireTake(now)
 	m.reject(ErrEnded, func(*Command) bool { return m.ending })
+	if m.handovers > 0 {
+		m.reject(ErrEnded, func(c *Command) bool { return c.moves() || c.Opaque })
+	}
 	m.reject(ErrExpired, func(c *Command) bool { return !now.Before(c.Expires) })
 	m.reject(ErrReplaced, func(c *Command) bool { return c.From.Amend && !m.goalOf(now, c.From.ID).leased() })
 	m.answerStops(ErrNotAtRest, func(c *Command) bool { return c.awaitsRest && !now.Before(c.Expires) })

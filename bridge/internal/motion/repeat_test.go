@@ -97,6 +97,10 @@ func (r *repeating) apply(event string) {
 	case "reconnect":
 		r.Disconnected()
 		r.Connected([]player.Addr{wheels})
+	case "handover":
+		r.BeginHandover()
+	case "resume":
+		r.EndHandover()
 	case "end":
 		r.End()
 	}
@@ -113,6 +117,9 @@ func TestRepeat(t *testing.T) {
 		{"drive unfenced tick tick", "owed=true 2 0 0"},
 		{"drive reconnect tick", "owed=true 2 0 0"},
 		{"drive end tick rest", "owed=true 2 0 0 owed=false"},
+		{"input handover input tick drive rest input", "owed=true 3 0 0"},
+		{"input handover handover rest resume input", "owed=true 3 0"},
+		{"input handover rest resume input", "owed=true 3 0 3"},
 		{"drive hold rest rest input tick", "owed=true 2 0 0"},
 		{"input tick tick tick tick", "owed=true 3 3 3 0 0"},
 		{"input drive input zero tick", "owed=true 3 2 2"},

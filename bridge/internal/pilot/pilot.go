@@ -101,11 +101,11 @@ func (p *Pilot) End() {
 	})
 }
 
-// StopSupervised stops the motions that need a broker, and waits up to a second for the
-// robots' servers.
-func StopSupervised(pilots []*Pilot) {
+// BeginHandover stops the motions that need a broker, and waits up to a second for the
+// robots' servers. The pilots refuse new motions until resume is called.
+func BeginHandover(pilots []*Pilot) (resume func()) {
 	for _, p := range pilots {
-		p.update((*motion.Machine).StopSupervised)
+		p.update((*motion.Machine).BeginHandover)
 	}
 	deadline := time.Now().Add(stopTime)
 	for _, p := range pilots {
@@ -114,6 +114,11 @@ func StopSupervised(pilots []*Pilot) {
 		}
 		if p.awaitsConfirmation() {
 			p.config.Logger.Warn("a stop was not confirmed before the handover", "robot", p.name)
+		}
+	}
+	return func() {
+		for _, p := range pilots {
+			p.update((*motion.Machine).EndHandover)
 		}
 	}
 }
