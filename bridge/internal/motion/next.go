@@ -61,7 +61,8 @@ func (m *Machine) expire(now time.Time) {
 	m.expireTake(now)
 	m.reject(ErrEnded, func(*Command) bool { return m.ending })
 	if m.handovers > 0 {
-		m.reject(ErrEnded, func(c *Command) bool { return c.moves() || c.Opaque })
+		isLimited := m.HasLimitRules != nil && m.HasLimitRules() // only then was an opaque motion stopped
+		m.reject(ErrEnded, func(c *Command) bool { return c.moves() || c.Opaque && isLimited })
 	}
 	m.reject(ErrExpired, func(c *Command) bool { return !now.Before(c.Expires) })
 	m.reject(ErrReplaced, func(c *Command) bool { return c.From.Amend && !m.goalOf(now, c.From.ID).leased() })

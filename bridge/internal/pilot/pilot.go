@@ -109,18 +109,19 @@ func BeginHandover(pilots []*Pilot) (resume func()) {
 	}
 	deadline := time.Now().Add(stopTime)
 	for _, p := range pilots {
-		for p.awaitsConfirmation() && time.Now().Before(deadline) {
+		for p.awaitsConfirmation() {
+			if time.Now().After(deadline) {
+				p.config.Logger.Warn("a stop was not confirmed before the handover, or a planner is still disabled", "robot", p.name)
+				break
+			}
 			time.Sleep(time.Millisecond)
 		}
-		if p.awaitsConfirmation() {
-			p.config.Logger.Warn("a stop was not confirmed before the handover", "robot", p.name)
-		}
 	}
-	return func() {
+	return sync.OnceFunc(func() {
 		for _, p := range pilots {
 			p.update((*motion.Machine).EndHandover)
 		}
-	}
+	})
 }
 
 func (p *Pilot) awaitsConfirmation() bool {
