@@ -248,10 +248,17 @@ func (n *connection) close(reason string) {
 }
 
 // write writes the outbox and acknowledgements until finish or an error; then
-// it closes the socket, which ends the reader too. acks returns the
-// acknowledgements that are due: at once, or how long they may wait.
+// it closes the socket, which ends the reader too, except after a goodbye. acks
+// returns the acknowledgements that are due: at once, or how long they may wait.
 func (n *connection) write(acks func(n *connection, now bool) (due []protocol.Ack, wait bool), delay time.Duration) {
-	defer n.socket.Close()
+	// After a goodbye, the reader or farewell closes the socket. An earlier close can fail the
+	// broker's next write, and the broker then drops the goodbye unread.
+	isGoodbyeSent := false
+	defer func() {
+		if !isGoodbyeSent {
+			n.socket.Close()
+		}
+	}()
 	timer := time.NewTimer(delay)
 	timer.Stop()
 	defer timer.Stop()
@@ -274,7 +281,8 @@ func (n *connection) write(acks func(n *connection, now bool) (due []protocol.Ac
 		}
 		if closing {
 			last := websocket.FormatCloseMessage(websocket.CloseNormalClosure, reason)
-			n.socket.WriteControl(websocket.CloseMessage, last, time.Now().Add(time.Second))
+			err := n.socket.WriteControl(websocket.CloseMessage, last, time.Now().Add(time.Second))
+			isGoodbyeSent = err == nil && reason == protocol.Goodbye
 			return
 		}
 		if (wait || waits) && !armed {
