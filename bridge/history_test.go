@@ -120,7 +120,8 @@ func TestHistoryTooCostlyAtRunTime(t *testing.T) {
 	settings := config.Default()
 	settings.Broker.Listen, settings.Broker.Data, settings.Limits.Memory = "127.0.0.1:0", t.TempDir(), 16<<20
 	settings.Players = []config.Player{{Address: simtest.Wander(t, 20.0/slowdown, "r0")[0], Robot: "r0"}}
-	c := attach(t, startAs(t, bridge.Config{Config: settings}))
+	// On a busy machine a live broker would skip this client, which empties its windows.
+	c := attach(t, startAs(t, bridge.Config{Config: settings, Recorded: true}))
 	for i := range 40 {
 		subscribe(t, c, protocol.Subscription{ID: strconv.Itoa(i), Condition: strings.Repeat("moved(100) + ", 30) + "1 < 0"})
 	}
