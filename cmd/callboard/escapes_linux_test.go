@@ -1,7 +1,6 @@
 package main
 
 import (
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -48,8 +47,8 @@ func TestForeignTextIsEscaped(t *testing.T) {
 				t.Errorf("%q printed %q, want %s", c.args, text, c.want)
 			}
 		}
-		terminal, _ := onTerminal(t, 200, 100, c.args...)
-		check(io.ReadAll(terminal))
+		terminal, cmd := onTerminal(t, 200, 100, c.args...)
+		check(readUntilExit(terminal, cmd))
 		if !c.terminalOnly {
 			check(exec.Command("callboard", c.args...).CombinedOutput())
 		}

@@ -56,6 +56,16 @@ func onTerminal(t *testing.T, columns, rows uint16, args ...string) (terminal *o
 	return terminal, cmd
 }
 
+// readUntilExit returns the rest of a command's output on its terminal, and the result
+// of its exit. Linux can report the end of a terminal (EIO) before the last bytes arrive,
+// so the terminal is read again after the exit.
+func readUntilExit(terminal *os.File, cmd *exec.Cmd) ([]byte, error) {
+	text, _ := io.ReadAll(terminal) // a terminal ends with an error
+	err := cmd.Wait()
+	late, _ := io.ReadAll(terminal)
+	return append(text, late...), err
+}
+
 // TestOnTerminal: on narrow terminals no line is wider than they are, and a picture no
 // higher; q ends what shows pictures in place, and what was there before is there again.
 func TestOnTerminal(t *testing.T) {
@@ -83,7 +93,9 @@ func TestOnTerminal(t *testing.T) {
 						break // its end was closed
 					}
 				}
-				if err := cmd.Wait(); err != nil {
+				rest, err := readUntilExit(terminal, cmd)
+				said.Write(rest)
+				if err != nil {
 					t.Fatalf("%v: %s", err, said.String())
 				}
 				text := said.String()

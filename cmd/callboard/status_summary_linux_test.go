@@ -1,7 +1,6 @@
 package main
 
 import (
-	"io"
 	"regexp"
 	"strings"
 	"testing"
@@ -17,9 +16,9 @@ func TestStatusOfAHeldFleetOnATerminal(t *testing.T) {
 	r.prints(`robots=100 away=0`, append([]string{"status"}, broker...)...)
 	r.prints(`.`, append([]string{"send", "*", "hold", "--reason", "lunch"}, broker...)...)
 	show := func(flags ...string) string {
-		terminal, _ := onTerminal(t, 120, 40, append(append([]string{"status"}, flags...), broker...)...)
+		terminal, cmd := onTerminal(t, 120, 40, append(append([]string{"status"}, flags...), broker...)...)
 		r.must(terminal.SetReadDeadline(time.Now().Add(limit)))
-		text, _ := io.ReadAll(terminal) // a terminal ends with an error
+		text, _ := readUntilExit(terminal, cmd)
 		return regexp.MustCompile("\r|\x1b\\[[0-9;]*m").ReplaceAllString(string(text), "")
 	}
 
