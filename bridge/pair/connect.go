@@ -109,9 +109,7 @@ func (p *Pair) dialOn(ctx context.Context, which standby.Line) {
 }
 
 func (p *Pair) dial(ctx context.Context, which standby.Line) (*line, error) {
-	ctx, cancel := context.WithTimeout(ctx, p.patience())
-	defer cancel()
-	var d net.Dialer
+	d := net.Dialer{Timeout: p.patience()}
 	address := p.cfg.OtherInner
 	if which == standby.Outer {
 		address = p.cfg.OtherOuter
@@ -120,6 +118,7 @@ func (p *Pair) dial(ctx context.Context, which standby.Line) (*line, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer closeOnCancel(ctx, conn)()
 	r := bufio.NewReaderSize(conn, readChunk)
 	if which == standby.Outer {
 		if p.cfg.OuterTLS {
@@ -135,6 +134,11 @@ func (p *Pair) dial(ctx context.Context, which standby.Line) (*line, error) {
 	}
 	conn.Close()
 	return nil, err
+}
+
+// closeOnCancel closes conn when ctx ends, so that a silent side cannot delay this side's exit.
+func closeOnCancel(ctx context.Context, conn net.Conn) (stop func() bool) {
+	return context.AfterFunc(ctx, func() { conn.Close() })
 }
 
 // switchOver makes an HTTP connection a line.
@@ -180,14 +184,13 @@ func (p *Pair) ended(ctx context.Context, l *line, err error) {
 // probe asks whether the process of the other side lives. A connection that is
 // taken and says nothing is of one that is just ending.
 func (p *Pair) probe(ctx context.Context) (alive, dead bool) {
-	ctx, cancel := context.WithTimeout(ctx, 2*p.cfg.Heartbeat)
-	defer cancel()
-	var d net.Dialer
+	d := net.Dialer{Timeout: 2 * p.cfg.Heartbeat}
 	conn, err := d.DialContext(ctx, "tcp", p.cfg.OtherInner)
 	if err != nil {
 		return false, errors.Is(err, syscall.ECONNREFUSED)
 	}
 	defer conn.Close()
+	defer closeOnCancel(ctx, conn)()
 	_ = conn.SetDeadline(time.Now().Add(2 * p.cfg.Heartbeat)) // a closed connection says so when read from
 	_, err = readHello(bufio.NewReader(conn))
 	return err == nil, false

@@ -5,6 +5,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"net"
 	"net/http"
 	"strings"
 	"syscall"
@@ -78,11 +79,27 @@ func TestActiveSideWarnsIfStandbyStalls(t *testing.T) {
 
 	active.signal(syscall.SIGTERM)
 	active.await(1, noHandover)
-	standby.signal(syscall.SIGKILL) // ends a dial to it, which can delay the exit by a second
 	active.must(active.process.Wait())
 	if len(active.find("robot up")) > connections {
 		t.Error("the side rebuilt its broker while it was stopping")
 	}
+}
+
+// A side waits ten heartbeats for a hello. Here that is longer than its shutdown may take.
+func TestSideExitsCleanlyWhileItDialsASilentSide(t *testing.T) {
+	t.Parallel()
+	const table = "[standby]\nside = \"A\"\ninner = [%q, %q]\nouter = %q\nheartbeat = 1\n"
+	r := newReloadRig(t)
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	r.must(err)
+	defer silent.Close()
+	side := r.serve("p", r.address(), r.players()[0]+fmt.Sprintf(table, r.address(), silent.Addr(), r.address()))
+	dialed, err := silent.Accept()
+	r.must(err)
+	defer dialed.Close()
+
+	side.signal(syscall.SIGTERM)
+	side.must(side.process.Wait())
 }
 
 // The standby can fall out of sync while it is paused. The warning is then the right outcome.
