@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"callboard/bridge"
 )
@@ -94,6 +95,7 @@ func TestSideExitsCleanlyWhileItDialsASilentSide(t *testing.T) {
 	r.must(err)
 	defer silent.Close()
 	side := r.serve("p", r.address(), r.players()[0]+fmt.Sprintf(table, r.address(), silent.Addr(), r.address()))
+	r.must(silent.(*net.TCPListener).SetDeadline(time.Now().Add(limit)))
 	dialed, err := silent.Accept()
 	r.must(err)
 	defer dialed.Close()
