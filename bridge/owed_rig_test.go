@@ -119,8 +119,8 @@ func newSuccessionWith(t testing.TB, deployment, more string) *succession {
 	tables := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", address) + more
 	var first, second string
 	switch deployment {
-	case "pair":
-		w := newTwinsWith(t, true, address, more, "")
+	case "pair", "unwitnessed":
+		w := newTwinsWith(t, deployment == "pair", address, more, "")
 		i := w.inStep(ctx)
 		s.twins = w
 		s.active, s.next = w.sides[i], func() *benchtest.Process { return w.sides[1-i] }

@@ -137,6 +137,22 @@ func TestOwedStopWithoutNATS(t *testing.T) {
 	})
 }
 
+// Without a witness, a side that stalled steps down if the other is gone. No successor sends its stop.
+func TestOwedStopWhenSideStepsDownInDoubt(t *testing.T) {
+	eachSuccession(t, "unwitnessed", func(s *succession) {
+		standby := s.next()
+		s.drive(s.connect(s.active), 0.5, 1.5)
+		s.must(standby.Signal(syscall.SIGSTOP))
+		s.must(s.active.Signal(syscall.SIGSTOP))
+		stalled := time.Now()
+		standby.Kill()
+		s.until("the stall has lasted five heartbeats", func() bool { return time.Since(stalled).Seconds() > 0.5 })
+		s.must(s.active.Signal(syscall.SIGCONT))
+		s.awaitSpeed(0)
+		s.wantSpeeds(0.5, 0)
+	})
+}
+
 func TestOwedStopWhenLastSideExits(t *testing.T) {
 	eachSuccession(t, "pair", func(s *succession) {
 		s.active.Kill()

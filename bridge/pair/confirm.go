@@ -2,7 +2,10 @@ package pair
 
 import (
 	"context"
+	"slices"
 	"time"
+
+	"callboard/bridge/standby"
 )
 
 // probe is an empty batch. Its release proves that the other side had not taken over
@@ -36,11 +39,17 @@ func (b *Begun) Confirm(ctx context.Context) error {
 }
 
 // Deposed reports whether this side has yielded to the other. A side that only shuts
-// down has not.
+// down has not, nor has one that steps down without knowing of a successor.
 func (b *Begun) Deposed() bool {
 	b.pair.mu.Lock()
 	defer b.pair.mu.Unlock()
-	return b.deposed || b.pair.stops()
+	return b.deposed || slices.ContainsFunc(b.pair.outs, yields)
+}
+
+// yields reports whether an output makes this side step down for the other.
+func yields(output standby.Output) bool {
+	stop, isStop := output.(*standby.Stop)
+	return isStop && !stop.InDoubt
 }
 
 // currentProbe returns a probe that is in flight or recent, sending one if necessary.

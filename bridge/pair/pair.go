@@ -359,7 +359,7 @@ func (p *Pair) do(o standby.Output) error {
 	case *standby.Stop:
 		p.log.Info("this side is no longer active", "term", p.m.Term)
 		if p.begun != nil {
-			p.begun.deposed = true
+			p.begun.deposed = !o.InDoubt
 		}
 		p.stop()
 	}

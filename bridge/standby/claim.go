@@ -30,7 +30,7 @@ func (m *Machine) complete() bool { return !m.Lost && m.Stands != Out }
 func (m *Machine) goOnAlone() {
 	if !m.cfg.Witness && m.gone() {
 		if !m.fresh { // N1: the other may have taken over while this side stood still
-			m.stop()
+			m.stopWith(&Stop{InDoubt: true})
 			return
 		}
 		if !m.cutOff() {
@@ -235,11 +235,13 @@ func (m *Machine) win(n Term, kind Kind, asked overlay.Instant) {
 	m.put(&Announce{Term: n, Index: m.Last().Index})
 }
 
-// stop ends this side's being active.
-func (m *Machine) stop() {
+// stop ends this side's being active, in favour of the other side.
+func (m *Machine) stop() { m.stopWith(&Stop{}) }
+
+func (m *Machine) stopWith(output *Stop) {
 	if m.active.on {
 		m.active, m.claim, m.warm = active{}, nil, false
-		m.put(&Stop{})
+		m.put(output)
 	}
 }
 

@@ -124,7 +124,9 @@ type Announce struct {
 // Stop ends this side's being active: connections and links end, the virtual
 // address goes, what waits to go out does not go, and the broker is one anew that
 // has restored what is stored.
-type Stop struct{}
+type Stop struct {
+	InDoubt bool // no successor is known, so this side must still stop its robots
+}
 
 func (*Save) output() {}
 
