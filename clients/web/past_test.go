@@ -20,9 +20,18 @@ func testTimeLine(t *testing.T, chromium context.Context) {
 	if hidden := value[bool](p, `document.querySelector("#timeline").hidden`); !hidden {
 		t.Error("there is a time line of nothing")
 	}
+	// Poses come over another connection than notifications, so the page gets them before it subscribes.
+	b.step()
+	p.until(`callboard.robots.length === 3 && callboard.robots.every((r) => r.x !== undefined)`)
 	p.subscribe(b, "laser.min < 1", 1)
 	p.subscribe(b, "laser.min < 9", 2)
-	b.step()
+	b.do(func() {
+		for _, r := range b.robots {
+			if r.scanner {
+				b.reading(r, "laser", b.scan(r))
+			}
+		}
+	})
 	p.until(`callboard.timeline.rows === 3 && !document.querySelector("#timeline").hidden`) // r1 for both, r0 for one
 	var then robot
 	b.do(func() { then = b.robots[1] })
