@@ -130,7 +130,7 @@ func TestNavigationRefused(t *testing.T) {
 
 // The trip takes more readings than the broker sends without an acknowledgement.
 func TestNavigationLongTrip(t *testing.T) {
-	p := navigator(t, simulatedAt(t, 50, nil, "r0"), "")
+	p := navigator(t, simulatedAt(t, 50/slowdown, nil, "r0"), "")
 	p.say(strings.Replace(moveBaseGoal("far", -50), `"map"`, `"odom"`, 1))
 	p.goalEnds("far", 3, "reached")
 }
