@@ -94,8 +94,14 @@ func TestWriteReleasedHolds(t *testing.T) {
 // order sends a command without arguments, which must succeed.
 func (c *wireClient) order(robot, name string) {
 	c.d.t.Helper()
-	c.send("command", wireObject{"id": name, "robot": robot, "name": name})
+	c.command(wireObject{"id": name, "robot": robot, "name": name})
+}
+
+// command sends a command, which must succeed.
+func (c *wireClient) command(fields wireObject) {
+	c.d.t.Helper()
+	c.send("command", fields)
 	if m := c.next("reply"); m["ok"] != true {
-		c.d.t.Fatalf("%s for %s: %v", name, robot, m)
+		c.d.t.Fatalf("%v: %v", fields, m)
 	}
 }

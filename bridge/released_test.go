@@ -74,6 +74,30 @@ func TestReleasedStores(t *testing.T) {
 	}
 }
 
+// eachArchive runs a test on each release's unpacked archives in a folder, of which there must be atLeast.
+func eachArchive(t *testing.T, folder string, atLeast int, test func(*testing.T, *deployment)) {
+	files, _ := filepath.Glob(filepath.Join("testdata/releases/*", folder, "*.zip"))
+	if len(files) < atLeast {
+		t.Fatalf("found only %v", files)
+	}
+	for _, file := range files {
+		release := filepath.Base(filepath.Dir(filepath.Dir(file)))
+		kind := strings.TrimSuffix(filepath.Base(file), ".zip")
+		t.Run(release+"/"+kind, func(t *testing.T) {
+			d := newDeployment(t, release, kind)
+			d.unpack(file)
+			test(t, d)
+		})
+	}
+}
+
+// dropCache leaves a NATS store only its stream, as for a follower on another machine.
+func (d *deployment) dropCache() {
+	if d.kind == "stream" {
+		d.must(os.RemoveAll(filepath.Join(d.dir, "A")))
+	}
+}
+
 // unpack extracts an archive. The stores of killed brokers get this machine's boot ID.
 func (d *deployment) unpack(file string) {
 	archive, err := zip.OpenReader(file)
@@ -126,12 +150,13 @@ func (d *deployment) checkInboxes() {
 	}
 }
 
-func (d *deployment) checkTasks() {
+// loadEdited is loadStream with an edit of the records in the stream's messages and the data directories.
+func (d *deployment) loadEdited(edit func([]overlay.Record)) {
 	d.loadStream(func(message []byte) []byte {
 		const header = 18
 		records, err := spool.DecodeRecords(message[header:])
 		d.must(err)
-		renewTasks(records)
+		edit(records)
 		message = message[:header]
 		for _, r := range records {
 			message, err = spool.AppendRecord(message, r)
@@ -144,9 +169,13 @@ func (d *deployment) checkTasks() {
 		d.must(err)
 		all, err := store.Snapshot()
 		d.must(err)
-		renewTasks(all.Records)
+		edit(all.Records)
 		d.must(errors.Join(store.Replace(all), store.Close()))
 	}
+}
+
+func (d *deployment) checkTasks() {
+	d.loadEdited(renewTasks)
 	d.start("", func(file string) { startProcess(d.t, file) })
 	asker := d.hello(wireObject{"client": "asker", "tasks": []string{"k0", "k1", "k2"}})
 	if m := asker.next("reply"); m["key"] != "k0" || m["result"] != "docked" {
@@ -184,6 +213,7 @@ type deployment struct {
 	dir           string
 	sides         []string // data directories in dir
 	store         string   // the [store] table
+	links         []string // the address for links of each side; nil: none
 	js            jetstream.JetStream
 	address       string // of the active process
 }
@@ -222,6 +252,15 @@ func (d *deployment) until(what string, ok func() bool) {
 func (d *deployment) readJSON(name string, v any) {
 	text, err := os.ReadFile(filepath.Join(d.dir, name))
 	d.must(errors.Join(err, json.Unmarshal(text, v)))
+}
+
+// getJSON decodes the active process's answer for a path.
+func (d *deployment) getJSON(path string, v any) {
+	d.t.Helper()
+	response, err := http.Get("http://" + d.address + path)
+	d.must(err)
+	defer response.Body.Close()
+	d.must(json.NewDecoder(response.Body).Decode(v))
 }
 
 // setBoot replaces the boot ID in a store's marker.
@@ -271,7 +310,11 @@ func (d *deployment) robot(name string) (robot *benchtest.Fleet, table string, s
 func (d *deployment) start(players string, run func(configuration string)) {
 	outer, inner := []string{freeAddress(d.t), freeAddress(d.t)}, []string{freeAddress(d.t), freeAddress(d.t)}
 	for i, side := range d.sides {
-		text := fmt.Sprintf("[broker]\nid = \"b1\"\nlisten = %q\ndata = %q\nheartbeat = 20.0\n[limits]\ninbox = { count = 8 }\n", outer[i], filepath.Join(d.dir, side))
+		text := fmt.Sprintf("[broker]\nid = \"b1\"\nlisten = %q\ndata = %q\nheartbeat = 20.0\n", outer[i], filepath.Join(d.dir, side))
+		if d.links != nil {
+			text += fmt.Sprintf("links = %q\n", d.links[i])
+		}
+		text += "[limits]\ninbox = { count = 8 }\n"
 		if d.release != firstRelease {
 			text += "[[queue]]\nname = \"answered\"\n[[queue]]\nname = \"waiting\"\n"
 		}

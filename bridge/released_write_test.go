@@ -61,6 +61,30 @@ func TestWriteReleasedStores(t *testing.T) {
 	}
 }
 
+// writeArchives packs into a folder, for each kind of store, the data that populate leaves.
+// populate must stop the release.
+func writeArchives(t *testing.T, folder string, kinds []string, populate func(*deployment)) {
+	if *releaseBinary == "" {
+		t.Skip("needs -release-binary")
+	}
+	release := strings.TrimPrefix(filepath.Base(*releaseBinary), "callboard-")
+	for _, kind := range kinds {
+		t.Run(kind, func(t *testing.T) {
+			d := newDeployment(t, release, kind)
+			if kind == "stream" { // the snapshot comes first, so that loadEdited sees the later records
+				stop := d.startRelease("")
+				d.requestTasks()
+				stop(syscall.SIGTERM)
+			}
+			populate(d)
+			if kind == "stream" {
+				d.writeJSON(filepath.Join(d.dir, "stream.json"), d.dumpStream())
+			}
+			d.pack(d.dir, filepath.Join("testdata/releases", release, folder))
+		})
+	}
+}
+
 // pack writes the archive of the data in out to the directory dir.
 func (d *deployment) pack(out, dir string) {
 	for _, side := range d.sides {
