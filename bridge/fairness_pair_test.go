@@ -5,7 +5,6 @@ package bridge_test
 import (
 	"context"
 	"fmt"
-	"strings"
 	"testing"
 
 	callboard "callboard/clients/go"
@@ -34,12 +33,9 @@ func TestATakeoverDuringASkip(t *testing.T) {
 	awaitState(t, greedy, true)
 }
 
-// An edge of the last release passes on the gap, and reports the conditions as blind.
+// An edge of one version passes on the gap of the other, and reports the conditions as blind.
 func TestBesideReleaseSkip(t *testing.T) {
 	eachOrder(t, func(t *testing.T, start func(int, string) func()) {
-		if strings.HasSuffix(t.Name(), "first") {
-			t.Skip("the release skips nobody")
-		}
 		d := newDeployment(t, "", "link")
 		p := newPuppets(t, "r0")
 		beams := keepScanningWith(t, p)
@@ -54,7 +50,7 @@ func TestBesideReleaseSkip(t *testing.T) {
 		subscribeCostly(t, greedy, 100)
 		beams.Store(overloadBeams)
 		awaitEvent(t, greedy, func(g *callboard.Gap) bool { return g.Why == "overflow" })
-		awaitBlind(t, greedy, "costly7", "[r0] the evaluation failed: skipped")
+		awaitBlind(t, greedy, "costly7", "[r0] the evaluation failed: matching fell behind, so this client is skipped; use fewer or cheaper conditions and selected values")
 		beams.Store(3)
 		awaitBlind(t, greedy, "costly7")
 	})

@@ -76,11 +76,9 @@ func TestBesideReleaseLink(t *testing.T) {
 		r0.awaitSpeed(0.5)
 		c.send("command", wireObject{"id": "s", "robot": "r0", "name": "stop"})
 		r0.awaitSpeed(0)
-		if strings.HasSuffix(t.Name(), "first") { // the edge works it out from the release's list of robots
-			c.send("subscribe", wireObject{"id": "b", "condition": "bumper.any || position.stall"})
-			if m := fmt.Sprint(c.next("blind")); !strings.Contains(m, "message:no bumper of:bumper robots:[r0]") || !strings.Contains(m, "ids:[b]") {
-				t.Fatalf("got %s; expected that r0 has no bumper", m)
-			}
+		c.send("subscribe", wireObject{"id": "b", "condition": "bumper.any || position.stall"})
+		if m := fmt.Sprint(c.next("blind")); !strings.Contains(m, "message:no bumper of:bumper robots:[r0]") || !strings.Contains(m, "ids:[b]") {
+			t.Fatalf("got %s; expected that r0 has no bumper", m)
 		}
 	})
 }
@@ -200,7 +198,7 @@ func TestBesideReleaseHold(t *testing.T) {
 	}
 }
 
-// A hold on a pattern reaches the robots of both versions, and a later release ends it there.
+// A lock-out on a pattern reaches the robots of both versions, and a later release ends it there.
 func TestBesideReleaseOrders(t *testing.T) {
 	eachOrder(t, func(t *testing.T, start func(int, string) func()) {
 		d := newDeployment(t, "", "link")
@@ -215,11 +213,13 @@ func TestBesideReleaseOrders(t *testing.T) {
 		r0.drive(c, 0.5)
 		for _, robots := range []string{"*", "r0"} {
 			result, err := c.LockOut(t.Context(), robots, "repair")
-			if err != nil || !strings.Contains(fmt.Sprint(result.Warnings), "earlier release") {
+			if err != nil || len(result.Warnings) > 0 {
 				t.Errorf("the hold on %s warns of %q: %v", robots, result.Warnings, err)
 			}
 			r0.awaitSpeed(0)
-			r0.wantHeld(c, "r0")
+			if refusal := r0.wantHeld(c, "r0"); !strings.Contains(refusal, `locked out: "repair"`) {
+				t.Errorf("got %s; expected the reason of the hold on %s", refusal, robots)
+			}
 			r0.order(c, robots, "release")
 			r0.drive(c, 0.2)
 		}

@@ -8,11 +8,12 @@ import (
 	"testing"
 )
 
-// A forget says which broker is too old for it.
+// A forget reaches a broker of the other version, which drops its robot once that is absent.
 func TestBesideReleaseForget(t *testing.T) {
 	eachOrder(t, func(t *testing.T, start func(int, string) func()) {
 		d := newDeployment(t, "", "link")
-		_, player := d.runaway("r0")
+		robot, stopRobot := d.startParked(0, 1)
+		player := playerTable("r0", robot)
 		edge := freeAddress(t)
 		links := []string{freeAddress(t), freeAddress(t)}
 		const network = "links = %q\n[registry]\nbroker = \"b1\"\n[[neighbour]]\nid = %q\naddress = %q\n"
@@ -20,9 +21,12 @@ func TestBesideReleaseForget(t *testing.T) {
 		start(1, d.configure("b2", edge, fmt.Sprintf(network, links[1], "b1", links[0])))
 		d.awaitRobot(edge)
 		c := d.hello(wireObject{"client": "c"})
-		c.send("command", wireObject{"id": "f", "robot": "r0", "name": "forget"})
-		if m := fmt.Sprint(c.next("reply")); !strings.Contains(m, "too old for forget") {
-			t.Fatalf("got %s", m)
+		if m := fmt.Sprint(c.forget("r0")); !strings.Contains(m, "r0 is connected") || strings.Contains(m, "too old") {
+			t.Fatalf("got %s; expected that r0 is connected", m)
+		}
+		stopRobot()
+		if m := fmt.Sprint(c.awaitForgotten("r0")); m != "map[forgotten:[map[broker:b1 devices:[laser:0 position2d:0] robot:true]]]" {
+			t.Fatalf("got %s; expected that b1 has forgotten r0", m)
 		}
 	})
 }
