@@ -119,11 +119,19 @@ func nameOf(f *ast.FuncDecl) string {
 // Hunt sees that tests catch each mutant of the package in a directory, those
 // that are named first before the others. CALLBOARD_MUTANTS says how many
 // schedules of each kind to try ("2000"), or that and a part of the rules' names
-// ("2000 L2"); without it nothing is done.
+// ("2000 L2"); without it nothing is done. CALLBOARD_MUTANT_SAMPLE ("40,7") selects
+// one mutant in 40, with seed 7.
 func Hunt(t *testing.T, dir string, mutants []Mutant, tests ...Tests) {
 	schedules, only, _ := strings.Cut(os.Getenv("CALLBOARD_MUTANTS"), " ")
 	if schedules == "" {
 		t.Skip("CALLBOARD_MUTANTS is not set")
+	}
+	if text := os.Getenv("CALLBOARD_MUTANT_SAMPLE"); text != "" {
+		sample, err := parseSample(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		mutants = sample.draw(mutants)
 	}
 	for _, m := range mutants {
 		if !strings.Contains(m.Rule, only) {
@@ -155,9 +163,13 @@ func hunt(t *testing.T, dir string, m Mutant, schedules string, tests []Tests) (
 		c := exec.Command(binary, "-test.run", some.Run, "-test.skip", some.Skip, "-test.failfast", "-test.timeout", "30m")
 		c.Dir = some.Package
 		c.Env = append(os.Environ(), "CALLBOARD_SOAK="+schedules, "CALLBOARD_MUTANTS=")
+		c.Env = append(c.Env, "RAPID_NOFAILFILE=true") // a mutant's failures must leave no files in the tree
 		out, err := c.CombinedOutput()
 		if err == nil {
 			continue
+		}
+		if c.ProcessState == nil {
+			t.Fatalf("its tests did not start: %v", err)
 		}
 		by = "a test that did not end"
 		for line := range strings.Lines(string(out)) {
