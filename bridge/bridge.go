@@ -20,6 +20,7 @@ import (
 	"callboard/bridge/attach"
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/longlock"
 	"callboard/bridge/metric"
 	"callboard/bridge/node"
 	"callboard/bridge/overlay"
@@ -69,7 +70,9 @@ type Config struct {
 	Serves func()
 	// Air carries beacons where brokers move, instead of multicast; nil: that.
 	Air Air
-	// Dial connects to Player servers; nil is TCP.
+	// Host carries clients, robots, links, a pair's lines and the gateway; nil: TCP does.
+	Host Host
+	// Dial connects to Player servers; nil: Host does.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// Stop ends New with spool.ErrStopped, however much of an earlier life there
 	// is to read; nil: nothing does.
@@ -81,7 +84,7 @@ type Config struct {
 type Bridge struct {
 	lookingBack sync.Mutex // so that it takes one processor at most
 
-	reloading sync.Mutex               // held during a reload, and while parts are built from settings
+	reloading longlock.Mutex           // held during a reload, and while parts are built from settings
 	newest    *life                    // serves, or will after a takeover; guarded by reloading
 	settings  atomic.Pointer[settings] // the source of all reloadable keys
 	reloads   reloadMetrics
@@ -135,6 +138,9 @@ func New(c Config) (*Bridge, error) {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
+	if c.Dial == nil {
+		c.Dial = c.host().Dial
+	}
 	b := &Bridge{config: c, clock: clock.New(), metrics: metric.New(), tls: c.Config.TLS.Cert != "", extra: map[string]func() any{}}
 	b.listener, b.clips.bridge = c.Listener, b
 	maps.Copy(b.extra, c.Extra)
@@ -154,7 +160,7 @@ func (b *Bridge) build() error {
 	b.settings.Store(initial)
 	b.measureReloads()
 	if b.listener == nil {
-		if b.listener, err = net.Listen("tcp", c.Broker.Listen); err != nil {
+		if b.listener, err = b.config.host().Listen(c.Broker.Listen); err != nil {
 			return &ListenError{Address: c.Broker.Listen, Err: err}
 		}
 	}

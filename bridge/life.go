@@ -290,6 +290,7 @@ func (b *life) servers() []robots.Server {
 
 func (b *life) server(p config.Player) robots.Server {
 	s := robots.Server{Address: p.Address, Robot: p.Robot, Robots: p.Robots, World: p.World, Devices: p.Devices, Dial: b.config.Dial}
+	s.Jitter = b.config.host().Jitter
 	s.Settings, s.OpenTimeout = b.settings.Load().Settings(p), time.Duration(p.OpenTimeout*float64(time.Second))
 	if source := b.settings.Load().sourceOf(p); source != nil {
 		source.attach(&s, func() []string { return b.settings.Load().refused })

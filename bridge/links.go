@@ -28,6 +28,7 @@ func (b *life) newLinks() error {
 		Handler:    handler,
 		Served:     handler.Served,
 		Knock:      true,
+		Jitter:     b.config.host().Jitter,
 		Logger:     b.config.Logger,
 
 		RegistryBroker: overlay.BrokerID(c.Registry.Broker),
@@ -42,7 +43,7 @@ func (b *life) newLinks() error {
 		}
 	}
 	if b.linkListener == nil && c.Broker.Links != "" {
-		if b.linkListener, err = net.Listen("tcp", c.Broker.Links); err != nil {
+		if b.linkListener, err = b.config.host().Listen(c.Broker.Links); err != nil {
 			return fmt.Errorf("cannot listen on %s for links: %w", c.Broker.Links, err)
 		}
 	}
@@ -60,8 +61,11 @@ func (b *life) newLinks() error {
 
 // currentTransport secures each new link with the certificates that were loaded last.
 type currentTransport struct {
-	link.TCP
 	bridge *Bridge
+}
+
+func (t currentTransport) Dial(ctx context.Context, address string) (net.Conn, error) {
+	return t.bridge.config.host().Dial(ctx, address)
 }
 
 func (t currentTransport) Secure(ctx context.Context, conn net.Conn, dialed bool) (net.Conn, error) {

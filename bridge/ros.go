@@ -98,6 +98,7 @@ func (b *Bridge) rosSource(c *config.Config, table config.ROS, old *rosSource) *
 		reading.Known = old.Names()
 	}
 	reading.Drive = roslive.DriveConfig{Output: table.Output, Input: table.Input, OutputType: table.OutputType}
+	reading.Dial = b.config.host().Dial
 	reading.Types = b.config.Types
 	reading.Logger = b.config.Logger
 	reading.Changed = func() {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -60,7 +59,7 @@ func (b *Bridge) newSide() error {
 	b.gate.side = s
 	b.extra["standby"] = s.standing
 	restored := b.store.Restored()
-	inner, err := net.Listen("tcp", c.Inner[0])
+	inner, err := b.config.host().Listen(c.Inner[0])
 	if err != nil {
 		return fmt.Errorf("cannot listen on %s for the other side: %w", c.Inner[0], err)
 	}
@@ -72,6 +71,9 @@ func (b *Bridge) newSide() error {
 		ID: overlay.BrokerID(b.config.Config.Broker.ID), Side: which, Dir: b.config.Config.Broker.Data, Store: b.store, Restored: restored,
 		Inner: inner, OtherInner: c.Inner[1], OtherOuter: c.Outer, OuterTLS: b.tls, Heartbeat: seconds(c.Heartbeat), TakeOverAfter: seconds(c.TakeOverAfter),
 		Reference: c.Reference, Role: s, Metrics: b.metrics, Clock: b.clock, Logger: b.config.Logger,
+	}
+	if host := b.config.Host; host != nil {
+		p.Dial = host.Dial
 	}
 	if c.Witness != "" {
 		if p.Witness, err = s.witness(c.Witness); err != nil {

@@ -13,13 +13,13 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
 
 	"callboard/bridge/attach"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/longlock"
 	"callboard/bridge/metric"
 	"callboard/player"
 	"callboard/player/client"
@@ -64,6 +64,8 @@ type Config struct {
 	// Owner takes the commands and requests of programs, and stops a robot when its
 	// program leaves. Default: messages go directly to the session, and no stop is sent.
 	Owner Owner
+	// Bind opens the port at an address. Its listener needs a method SetDeadline. Default: TCP.
+	Bind func(address string) (net.Listener, error)
 }
 
 // Player is one Player server that the broker reads.
@@ -95,7 +97,7 @@ type Gateway struct {
 	layout  atomic.Pointer[layout]
 	stop    context.Context // ended: devices are not waited for; set by Run
 
-	mu     sync.Mutex      // held while ports are started or stopped
+	mu     longlock.Mutex  // held while ports are started or stopped
 	group  *errgroup.Group // runs the ports; nil before Run
 	closed bool
 }
@@ -116,6 +118,9 @@ func New(c Config) (*Gateway, error) {
 	g := &Gateway{confirm: c.Confirm, log: c.Logger, limit: listener.New(c.Limits), config: c, stop: context.Background()}
 	if g.log == nil {
 		g.log = slog.New(slog.DiscardHandler)
+	}
+	if c.Bind == nil {
+		g.config.Bind = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
 	}
 	g.layout.Store(&layout{})
 	if err := g.Reconfigure(c.Players, c.Offsets, nil); err != nil {
@@ -156,7 +161,7 @@ func (g *Gateway) newPort(on *lease, offset int, group []*robot) (_ *port, err e
 }
 
 // listen listens on the i-th port from an address on.
-func listen(address string, i int) (net.Listener, error) {
+func (g *Gateway) listen(address string, i int) (net.Listener, error) {
 	host, text, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, fmt.Errorf("gateway: %q is not an address; expected HOST:PORT", address)
@@ -171,7 +176,7 @@ func listen(address string, i int) (net.Listener, error) {
 		}
 	}
 	at := net.JoinHostPort(cmp.Or(host, "127.0.0.1"), strconv.FormatUint(number, 10))
-	socket, err := net.Listen("tcp", at)
+	socket, err := g.config.Bind(at)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return nil, &TakenError{Address: at}

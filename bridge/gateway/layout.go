@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"slices"
 	"time"
@@ -109,13 +110,18 @@ func (g *Gateway) openPorts(next *layout, all []*robot, offsets map[string]int) 
 
 func (g *Gateway) openPort(offset int, group []*robot) (*port, error) {
 	if old := g.layout.Load().at(offset); old != nil {
-		return g.newPort(&lease{TCPListener: old.listener.TCPListener}, offset, group)
+		return g.newPort(&lease{deadlineListener: old.listener.deadlineListener}, offset, group)
 	}
-	socket, err := listen(g.config.Listen, offset)
+	socket, err := g.listen(g.config.Listen, offset)
 	if err != nil {
 		return nil, err
 	}
-	p, err := g.newPort(&lease{TCPListener: socket.(*net.TCPListener)}, offset, group)
+	interruptible, ok := socket.(deadlineListener)
+	if !ok {
+		socket.Close()
+		return nil, fmt.Errorf("gateway: the listener on %s has no method SetDeadline", socket.Addr())
+	}
+	p, err := g.newPort(&lease{deadlineListener: interruptible}, offset, group)
 	if err != nil {
 		socket.Close()
 	}

@@ -6,10 +6,16 @@ import (
 	"time"
 )
 
+// deadlineListener is a listener whose Accept can be interrupted, such as a *net.TCPListener.
+type deadlineListener interface {
+	net.Listener
+	SetDeadline(time.Time) error
+}
+
 // lease is one server's use of a listening socket. The socket can pass to another server
 // without being closed, so no other process can take the port in between.
 type lease struct {
-	*net.TCPListener
+	deadlineListener
 	passed atomic.Bool // the socket belongs to another lease
 }
 
@@ -18,5 +24,5 @@ func (l *lease) Close() error {
 	if l.passed.Load() {
 		return l.SetDeadline(time.Unix(1, 0))
 	}
-	return l.TCPListener.Close()
+	return l.deadlineListener.Close()
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -60,6 +61,9 @@ type Config struct {
 	RegistryBroker overlay.BrokerID
 	// Knock makes Run ask the neighbours with lower ids to dial at once; see Links.Tried.
 	Knock bool
+	// Jitter returns numbers from 0 to below 1 that spread the pauses between dials.
+	// Default: random ones.
+	Jitter func() float64
 }
 
 // Links are a broker's links with its neighbours.
@@ -116,6 +120,9 @@ func (cfg *Config) complete() error {
 	}
 	if cfg.Transport == nil {
 		cfg.Transport = TCP{}
+	}
+	if cfg.Jitter == nil {
+		cfg.Jitter = rand.Float64
 	}
 	setDefault(&cfg.Registry, overlay.ModeOne)
 	setDefault(&cfg.Heartbeat, time.Second)

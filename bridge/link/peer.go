@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -121,7 +120,7 @@ func (p *peer) dialOn(ctx context.Context) {
 				wait = cfg.DialMin
 			}
 		}
-		timer := time.NewTimer(wait/2 + rand.N(wait/2+1))
+		timer := time.NewTimer(wait/2 + time.Duration(cfg.Jitter()*float64(wait/2)))
 		select {
 		case <-ctx.Done():
 			timer.Stop()

@@ -109,12 +109,11 @@ func (p *Pair) dialOn(ctx context.Context, which standby.Line) {
 }
 
 func (p *Pair) dial(ctx context.Context, which standby.Line) (*line, error) {
-	d := net.Dialer{Timeout: p.patience()}
 	address := p.cfg.OtherInner
 	if which == standby.Outer {
 		address = p.cfg.OtherOuter
 	}
-	conn, err := d.DialContext(ctx, "tcp", address)
+	conn, err := p.dialWithin(ctx, p.patience(), address)
 	if err != nil {
 		return nil, err
 	}
@@ -184,8 +183,7 @@ func (p *Pair) ended(ctx context.Context, l *line, err error) {
 // probe asks whether the process of the other side lives. A connection that is
 // taken and says nothing is of one that is just ending.
 func (p *Pair) probe(ctx context.Context) (alive, dead bool) {
-	d := net.Dialer{Timeout: 2 * p.cfg.Heartbeat}
-	conn, err := d.DialContext(ctx, "tcp", p.cfg.OtherInner)
+	conn, err := p.dialWithin(ctx, 2*p.cfg.Heartbeat, p.cfg.OtherInner)
 	if err != nil {
 		return false, errors.Is(err, syscall.ECONNREFUSED)
 	}
@@ -199,7 +197,6 @@ func (p *Pair) probe(ctx context.Context) (alive, dead bool) {
 // referOn asks the reference whether the outer line lives, while the other side is silent
 // there. A refusal is an answer, too.
 func (p *Pair) referOn(ctx context.Context) {
-	d := net.Dialer{Timeout: p.cfg.Heartbeat}
 	var asked time.Time
 	for wait := time.Duration(0); deadline.Pause(ctx, wait); {
 		p.mu.Lock()
@@ -213,7 +210,7 @@ func (p *Pair) referOn(ctx context.Context) {
 			continue
 		}
 		asked = time.Now()
-		conn, err := d.DialContext(ctx, "tcp", p.cfg.Reference)
+		conn, err := p.dialWithin(ctx, p.cfg.Heartbeat, p.cfg.Reference)
 		if err == nil {
 			conn.Close()
 		}

@@ -46,6 +46,9 @@ type Config struct {
 	// Witness calls the witness; nil: there is none. What is read and written are
 	// whole messages.
 	Witness func(ctx context.Context) (Messages, error)
+	// Dial connects on a simulated network; nil: TCP. With it, the side sleeps on Go's
+	// clock, and leaves the threads and priority of its process alone.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
 
 // Messages carries whole messages both ways.
@@ -79,6 +82,7 @@ type Role interface {
 // Pair is one side.
 type Pair struct {
 	cfg     Config
+	threads scheduler
 	log     *slog.Logger
 	state   *stateFile
 	key     *keyFile
@@ -142,6 +146,10 @@ func New(c Config) (*Pair, error) {
 		c.Clock = clock.New()
 	}
 	p := &Pair{cfg: c, log: c.Logger.With("side", c.Side.String()), changed: make(chan struct{}), wrong: make(chan error, 1)}
+	p.threads = systemScheduler()
+	if c.Dial != nil {
+		p.threads = goScheduler()
+	}
 	p.witness.init(maxWaiting)
 	var err error
 	if p.state, err = openState(c.Dir); err != nil {
@@ -186,9 +194,7 @@ func (p *Pair) now() overlay.Instant { return overlay.Instant(p.cfg.Clock.Micro(
 // Run runs the side until ctx ends. An error says that it cannot store how it
 // stands any more, or take connections: then it has stopped.
 func (p *Pair) Run(ctx context.Context) error {
-	Hasten()
-	lockProgram()
-	roomForThreads()
+	p.threads.prepareProcess()
 	all, running := errgroup.WithContext(ctx)
 	all.Go(func() error {
 		select {

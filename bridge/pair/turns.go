@@ -17,7 +17,7 @@ import (
 // turns gives the rules their turns, each T/4, from a thread of its own: a process
 // that is busy is no dead one.
 func (p *Pair) turns(ctx context.Context) {
-	ahead()
+	p.threads.prepareThread()
 	for due := time.Now(); ctx.Err() == nil; {
 		if due = due.Add(p.cfg.Heartbeat / 4); time.Until(due) < 0 { // it stood still
 			due = time.Now()
@@ -25,7 +25,7 @@ func (p *Pair) turns(ctx context.Context) {
 		if verdict := p.untilVerdict(); verdict > 0 && verdict < time.Until(due) {
 			due = time.Now().Add(verdict)
 		}
-		sleep(time.Until(due))
+		p.threads.sleep(time.Until(due))
 		p.watch()
 		if !p.drain() {
 			continue // as a side that stands still
@@ -59,10 +59,10 @@ var roomForThreads = sync.OnceFunc(func() { runtime.GOMAXPROCS(runtime.GOMAXPROC
 // asking. It has a thread of its own, too, on the nth processor, and takes no lock that is held
 // there. A disk that takes as long as a broker that hangs is no life (H7).
 func (p *Pair) signs(ctx context.Context, n int) {
-	ahead()
-	pin(n)
+	p.threads.prepareThread()
+	p.threads.pin(n)
 	ask := encoded(&standby.Ask{Life: p.life})
-	for half := p.cfg.Heartbeat / 2; ctx.Err() == nil; sleep(half) {
+	for half := p.cfg.Heartbeat / 2; ctx.Err() == nil; p.threads.sleep(half) {
 		late := time.Duration(int64(p.now())-p.turn.Load()) * time.Microsecond
 		if late < half || late > max(time.Second, p.patience()) {
 			continue

@@ -10,7 +10,6 @@ import (
 	"maps"
 	"math"
 	"net"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -21,6 +20,7 @@ import (
 	"callboard/bridge/internal/fair"
 	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/ledger"
+	"callboard/bridge/internal/longlock"
 	"callboard/bridge/internal/members"
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/internal/redial"
@@ -55,6 +55,9 @@ type Server struct {
 	OpenTimeout time.Duration
 	// Dial connects; nil is TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
+	// Jitter returns numbers from 0 to below 1 that spread the pauses between dials.
+	// Default: random ones.
+	Jitter func() float64
 	// Drive returns the base of each robot, if they are ROS robots. Default: commands go to the server.
 	Drive func(robot string) Drive
 	// ROS describes each robot's topics, if they are ROS robots.
@@ -194,7 +197,7 @@ type Robots struct {
 	comparing comparing
 	frames    shadow.Frames // of a standby; see Follow
 
-	changing sync.Mutex // held while sessions are started or stopped
+	changing longlock.Mutex // held while sessions are started or stopped
 	running  bool
 	tookOver bool                     // GoOn was called, so new robots have no active side to follow
 	trails   map[string]*shadow.Trail // by robot

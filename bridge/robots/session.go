@@ -124,6 +124,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 	connection := client.Config{
 		Address: server.Address,
 		Dial:    server.Dial,
+		Jitter:  server.Jitter,
 		Open: func(a player.Addr) bool {
 			return s.robotOf(a) != nil && a.Interf != player.InterfaceTopic || a.Interf == player.InterfaceMap
 		},

@@ -20,7 +20,7 @@ func (all *roster) findSimulation(s *session) (err error) {
 			return nil
 		}
 	}
-	simulation, err := newSession(s.owner, Server{Address: at.Address, Dial: s.server.Dial})
+	simulation, err := newSession(s.owner, Server{Address: at.Address, Dial: s.server.Dial, Jitter: s.server.Jitter})
 	if err != nil {
 		s.server.Simulation = nil
 		return err

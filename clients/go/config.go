@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	mathrand "math/rand/v2"
 	"net"
 	"net/url"
 	"os"
@@ -82,6 +83,9 @@ type Config struct {
 	// BackoffMin and BackoffMax bound the wait between rounds of attempts at
 	// all brokers; it doubles, with jitter. Default 0.1 s and 5 s.
 	BackoffMin, BackoffMax time.Duration
+	// Jitter returns numbers from 0 to below 1 that spread the pauses between dials.
+	// Default: random ones.
+	Jitter func() float64
 	// AckCount, AckBytes and AckDelay: acknowledgements go out after so many
 	// notifications, so many bytes, or this long after the first of them.
 	// Default 64, 256 KiB and 0.1 s.
@@ -157,6 +161,9 @@ func (c Config) defaulted() (Config, error) {
 	positive(&c.QueueBytes, 64<<20)
 	if c.Dial == nil {
 		c.Dial = (&net.Dialer{}).DialContext
+	}
+	if c.Jitter == nil {
+		c.Jitter = mathrand.Float64
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

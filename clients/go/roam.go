@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"time"
 )
@@ -232,7 +231,7 @@ func (r *roamer) lost(conn *connection, err error) error {
 // wait lets some time pass before the next search.
 func (r *roamer) wait() {
 	r.waiting = true
-	r.retry.Reset(r.backoff/2 + rand.N(r.backoff/2+1))
+	r.retry.Reset(r.backoff/2 + time.Duration(r.c.config.Jitter()*float64(r.backoff/2)))
 	r.backoff = min(2*r.backoff, r.c.config.BackoffMax)
 }
 

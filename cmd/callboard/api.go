@@ -39,7 +39,7 @@ func callAPI(ctx context.Context, config callboard.Config, broker, method, path 
 	if config.Token != "" {
 		request.Header.Set("Authorization", "Bearer "+config.Token)
 	}
-	client := http.Client{Transport: &http.Transport{TLSClientConfig: config.TLS, DisableKeepAlives: true}}
+	client := http.Client{Transport: &http.Transport{DialContext: config.Dial, TLSClientConfig: config.TLS, DisableKeepAlives: true}}
 	answer, err := client.Do(request)
 	if err != nil {
 		return nil, fmt.Errorf("broker %s: %w", broker, errors.Unwrap(err))

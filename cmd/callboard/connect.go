@@ -43,6 +43,10 @@ func (p *program) impliedBroker() string { return cmp.Or(p.getenv(brokerVariable
 // connection makes the client's configuration of those flags.
 func (p *program) connection(c *cli.Context, logger *slog.Logger) (callboard.Config, error) {
 	config := callboard.Config{Brokers: textsOf(c, "broker"), Logger: logger}
+	if p.host != nil {
+		config.Dial = p.host.DialContext
+		config.Jitter = p.host.Jitter
+	}
 	from := "--broker"
 	if len(config.Brokers) == 0 {
 		config.Brokers, from = []string{p.impliedBroker()}, brokerVariable

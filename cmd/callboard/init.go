@@ -126,7 +126,7 @@ func (p *program) addFlaggedSources(ctx context.Context, c *cli.Context, plan *p
 		return err
 	}
 	for _, table := range bridges {
-		if err := plan.addBridge(ctx, table); err != nil {
+		if err := plan.addBridge(ctx, table, p.dialer()); err != nil {
 			return err
 		}
 	}

@@ -53,11 +53,11 @@ func (e *portInUseError) Error() string {
 }
 
 // listenSimulated is listenNext for the Player servers of sim and demo.
-func listenSimulated(first string, offset int, other bool) (net.Listener, error) {
+func listenSimulated(bind bindFunc, first string, offset int, other bool) (net.Listener, error) {
 	if port := portOfAddress(first); port <= math.MaxUint16 && port+offset > math.MaxUint16 {
 		return nil, usagef("there are not enough ports above %d for all robots; choose a lower one with --player-port", port)
 	}
-	socket, err := listenNext(first, offset, other)
+	socket, err := listenNext(bind, first, offset, other)
 	if taken, ok := errors.AsType[*portInUseError](err); ok {
 		taken.flag = "--player-port"
 	}

@@ -24,6 +24,7 @@ type program struct {
 	stdout io.Writer // escapes control characters, as does stderr; see safetext.Raw
 	stderr io.Writer
 	getenv func(string) string
+	host   simulatedHost // nil: the operating system
 
 	reading atomic.Bool // it only reads: it may end at once
 	reloads atomic.Bool // the command handles SIGHUP itself

@@ -77,7 +77,7 @@ prints a line for each completed file.`,
 			if err != nil {
 				return err
 			}
-			disconnect, err := recordBridges(ctx, settings, &r, devices)
+			disconnect, err := p.recordBridges(ctx, settings, &r, devices)
 			defer disconnect()
 			if err != nil {
 				return err
@@ -148,6 +148,7 @@ func (p *program) recordFrom(ctx context.Context, c *cli.Context, r *record.Conf
 			player.Devices = devices
 		}
 		r.Servers = append(r.Servers, record.Server{
+			Dial:    p.dialer(),
 			Address: player.Address, Robot: player.Robot, Robots: player.Robots, World: player.World, Devices: player.Devices,
 			Settings: player.Settings, Simulation: player.Simulation, OpenTimeout: time.Duration(player.OpenTimeout * float64(time.Second)),
 		})

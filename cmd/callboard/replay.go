@@ -250,12 +250,12 @@ func samePorts(r *replay.Replay) error {
 // the port that it was recorded from.
 func listenRecorded(listen string, i int, recorded uint32) (net.Listener, error) {
 	if listen != "" {
-		return listenNext(listen, i, false)
+		return listenNext(nil, listen, i, false)
 	}
 	if recorded == 0 || recorded > math.MaxUint16 {
 		return nil, fmt.Errorf("the recording has the invalid port %d; choose one with --listen HOST:PORT", recorded)
 	}
-	return listenNext(net.JoinHostPort("127.0.0.1", strconv.FormatUint(uint64(recorded), 10)), 0, false)
+	return listenNext(nil, net.JoinHostPort("127.0.0.1", strconv.FormatUint(uint64(recorded), 10)), 0, false)
 }
 
 // run serves the recording until ctx ends.

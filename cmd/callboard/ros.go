@@ -58,7 +58,7 @@ func openBridge(ctx context.Context, reading roslive.Config) (source *roslive.So
 
 // recordBridges adds the robots that the configuration's bridges have now to a recording. Call stop
 // after the recording, even if it fails.
-func recordBridges(ctx context.Context, c *config.Config, r *record.Config, devices []string) (stop func(), err error) {
+func (p *program) recordBridges(ctx context.Context, c *config.Config, r *record.Config, devices []string) (stop func(), err error) {
 	var stops []func()
 	stop = func() {
 		for _, one := range stops {
@@ -71,6 +71,7 @@ func recordBridges(ctx context.Context, c *config.Config, r *record.Config, devi
 		reading := bridge.ROSConfig(c, table)
 		reading.SensorsOnly = true
 		reading.Logger = r.Logger
+		reading.Dial = p.dialer()
 		source, stopSource, err := openBridge(ctx, reading)
 		if err != nil {
 			return stop, err
@@ -83,18 +84,18 @@ func recordBridges(ctx context.Context, c *config.Config, r *record.Config, devi
 	if len(refused) > 0 {
 		return stop, fmt.Errorf("%s", refused[0])
 	}
-	for _, p := range all.Players {
-		if p.ROS != nil {
-			dial := sources[p.ROS.Address].Dialer(p.Robot)
-			r.Servers = append(r.Servers, record.Server{Address: p.Address, Robot: p.Robot, World: p.World, Devices: devices, Settings: all.Settings(p), Dial: dial})
+	for _, robot := range all.Players {
+		if robot.ROS != nil {
+			dial := sources[robot.ROS.Address].Dialer(robot.Robot)
+			r.Servers = append(r.Servers, record.Server{Address: robot.Address, Robot: robot.Robot, World: robot.World, Devices: devices, Settings: all.Settings(robot), Dial: dial})
 		}
 	}
 	return stop, nil
 }
 
 // addBridge asks a bridge what it offers, and takes it into the plan.
-func (l *plan) addBridge(ctx context.Context, table config.ROS) error {
-	source, stop, err := openBridge(ctx, roslive.Config{Address: table.Address, Robot: table.Robot, SensorsOnly: true, Logger: slog.New(slog.DiscardHandler)})
+func (l *plan) addBridge(ctx context.Context, table config.ROS, dial dialFunc) error {
+	source, stop, err := openBridge(ctx, roslive.Config{Address: table.Address, Robot: table.Robot, SensorsOnly: true, Dial: dial, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return err
 	}

@@ -5,10 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
-	"os/signal"
 	"slices"
-	"syscall"
 
 	"callboard/bridge"
 	"callboard/bridge/config"
@@ -62,9 +59,8 @@ SIGHUP reloads the configuration.`,
 			if err != nil {
 				return err
 			}
-			hangups := make(chan os.Signal, 1) // one that arrives during startup waits here
-			signal.Notify(hangups, syscall.SIGHUP)
-			defer signal.Stop(hangups)
+			hangups, stopHangups := p.notifyHangups()
+			defer stopHangups()
 			p.reloads.Store(true)
 			settings, plans, err := p.serveConfiguration(c, logger)
 			if err != nil {
@@ -76,11 +72,13 @@ SIGHUP reloads the configuration.`,
 			}
 			r := &reloader{program: p, flags: c, logger: logger}
 			r.plans.Store(plans)
-			bridge.TuneCollector(settings.Limits.Memory)
+			if p.host == nil { // simulated brokers share a heap
+				bridge.TuneCollector(settings.Limits.Memory)
+			}
 			var b *bridge.Bridge
 			b, err = bridge.New(bridge.Config{
 				Config: settings, Page: web.FS(), World: r.plan, ViewClip: clipViewer(logger), Stop: ctx.Done(), Logger: logger, Types: types,
-				Serves: func() { printGateway(p, b) },
+				Serves: func() { printGateway(p, b) }, Host: p.host,
 			})
 			switch {
 			case errors.Is(err, spool.ErrStopped):

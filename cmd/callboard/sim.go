@@ -79,7 +79,7 @@ A robot that receives a command stops wandering until 10 s after the last comman
 				p.say(p.stderr, "warning: the Player configuration names its ports, so --listen sets only the host; move them with --player-port")
 			}
 			s, err := newSimulation(simulationConfig{
-				file: file, player: plan, seed: c.Uint64("seed"), listen: withPlayerPort(c, c.String("listen")), moved: moved, plan: true, layouts: layouts, logger: logger,
+				bind: p.binder(), file: file, player: plan, seed: c.Uint64("seed"), listen: withPlayerPort(c, c.String("listen")), moved: moved, plan: true, layouts: layouts, logger: logger,
 				driver: simdriver.Config{
 					Speed: pace.or(file.Speed), Duration: lasting(duration, file), Wander: c.Bool("wander"), Paused: c.Bool("paused"), Seed: c.Uint64("seed"),
 				},

@@ -66,7 +66,7 @@ func (s *simulation) listenPlanned(c simulationConfig) error {
 			at = c.listen
 			offset = port.Port - c.player.firstPort
 		}
-		listener, err := listenSimulated(at, offset, c.other)
+		listener, err := listenSimulated(c.bind, at, offset, c.other)
 		if err != nil {
 			return err
 		}

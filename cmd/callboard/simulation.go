@@ -49,6 +49,7 @@ type robotPort struct {
 
 // simulationConfig says what is simulated and where it is served.
 type simulationConfig struct {
+	bind     bindFunc
 	file     *worldfile.World
 	player   *playerPlan                   // what a Player configuration serves of it; nil: all robots
 	planners map[string][]simdriver.Device // served beside the devices of a robot, by its name
@@ -108,7 +109,7 @@ func (s *simulation) listenRobots(c simulationConfig) error {
 	for i := 0; len(robots) > 0; i++ {
 		group := robots[:min(perPort, len(robots))]
 		robots = robots[len(group):]
-		listener, err := listenSimulated(c.listen, i, c.other)
+		listener, err := listenSimulated(c.bind, c.listen, i, c.other)
 		if err != nil {
 			return err
 		}
@@ -183,7 +184,7 @@ func (s *simulation) run(ctx context.Context) error {
 // listenNext listens on the i-th port from an address on; port 0 takes free
 // ones. A taken port is an error that names it, or, with other, replaced by a
 // free one.
-func listenNext(address string, i int, other bool) (net.Listener, error) {
+func listenNext(bind bindFunc, address string, i int, other bool) (net.Listener, error) {
 	host, text, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, usagef("--listen %q: expected HOST:PORT", address)
@@ -198,12 +199,12 @@ func listenNext(address string, i int, other bool) (net.Listener, error) {
 		}
 	}
 	at := net.JoinHostPort(host, strconv.FormatUint(port, 10))
-	listener, err := net.Listen("tcp", at)
+	listener, err := bind.listen(at)
 	if err == nil {
 		return listener, nil
 	}
 	if other && errors.Is(err, errInUse) {
-		return net.Listen("tcp", net.JoinHostPort(host, "0"))
+		return bind.listen(net.JoinHostPort(host, "0"))
 	}
 	return nil, listenError(at, err)
 }

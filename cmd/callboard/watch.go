@@ -266,7 +266,7 @@ const again = 500 * time.Millisecond
 // has named.
 func (w *watcher) dial(ctx context.Context) (*callboard.Client, error) {
 	var named atomic.Pointer[callboard.Client]
-	listen := beacon.Hear(w.where)
+	listen := w.p.beaconListener(w.where)
 	w.config.Heard = func(ctx context.Context, report func(id, url string)) {
 		listen(ctx, func(id, url string) {
 			if c := named.Load(); c != nil && slices.ContainsFunc(c.Brokers(), func(b protocol.BrokerURL) bool { return b.ID == id && b.URL == url }) {

@@ -149,6 +149,7 @@ func (w *watcher) dialOnce(ctx context.Context, config callboard.Config) (*callb
 	}
 	probe, probeErr := callboard.Dial(ctx, callboard.Config{
 		Anonymous: true, Brokers: config.Brokers, Token: config.Token, TLS: config.TLS, ConnectTimeout: config.ConnectTimeout,
+		Dial: config.Dial, Jitter: config.Jitter,
 	})
 	if outOfReach(probeErr) && !isOverloaded(probeErr) {
 		return nil, probeErr

@@ -44,3 +44,20 @@ func ReservedPort(t testing.TB) int {
 	t.Cleanup(func() { accepted.Close() })
 	return listener.Addr().(*net.TCPAddr).Port
 }
+
+// Listen opens a free port of 127.0.0.1. If t has a simulated network, the port is on that network.
+func Listen(t testing.TB) net.Listener {
+	t.Helper()
+	type network interface {
+		Listen(address string) (net.Listener, error)
+	}
+	listen := func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+	if simulated, ok := t.(network); ok {
+		listen = simulated.Listen
+	}
+	listener, err := listen("127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return listener
+}

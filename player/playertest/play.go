@@ -48,11 +48,7 @@ type Server struct {
 // listen serves each connection with serve until the test ends.
 func listen(t testing.TB) *Server {
 	t.Helper()
-	l, err := net.Listen("tcp4", "127.0.0.1:0")
-	if err != nil {
-		t.Fatalf("playertest: %v", err)
-	}
-	s := &Server{t: t, listener: l, conns: map[net.Conn]bool{}, delivered: make(chan struct{})}
+	s := &Server{t: t, listener: Listen(t), conns: map[net.Conn]bool{}, delivered: make(chan struct{})}
 	t.Cleanup(s.Close)
 	return s
 }

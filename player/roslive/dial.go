@@ -29,12 +29,20 @@ type serverInfo struct {
 // Dial connects to a foxglove_bridge at a ws:// or wss:// address. A nil security
 // trusts the system's certificates. Call Run or Close on the result.
 func Dial(ctx context.Context, address string, security *tls.Config) (*Conn, error) {
+	return dialWith(ctx, dialTCP, address, security)
+}
+
+func dialTCP(ctx context.Context, address string) (net.Conn, error) {
+	return new(net.Dialer).DialContext(ctx, "tcp", address)
+}
+
+func dialWith(ctx context.Context, connect func(context.Context, string) (net.Conn, error), address string, security *tls.Config) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	release := func() bool { return true }
 	dialer := websocket.Dialer{Subprotocols: subprotocols, TLSClientConfig: security, ReadBufferSize: 32 << 10}
-	dialer.NetDialContext = func(dialing context.Context, network, host string) (net.Conn, error) {
-		socket, err := new(net.Dialer).DialContext(dialing, network, host)
+	dialer.NetDialContext = func(dialing context.Context, _, host string) (net.Conn, error) {
+		socket, err := connect(dialing, host)
 		if err == nil {
 			release = context.AfterFunc(ctx, func() { socket.Close() })
 		}

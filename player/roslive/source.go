@@ -53,6 +53,8 @@ type Config struct {
 	// Changed is called when Names may have changed. It must not block. Default: nothing.
 	Changed func()
 	Logger  *slog.Logger // default: discard
+	// Dial connects to HOST:PORT. Default: TCP.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
 
 // Source keeps a connection to one bridge. Its methods are safe for concurrent use.
@@ -82,6 +84,9 @@ type Source struct {
 
 // New returns a Source that Run connects.
 func New(config Config) *Source {
+	if config.Dial == nil {
+		config.Dial = dialTCP
+	}
 	if config.Logger == nil {
 		config.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -118,7 +123,7 @@ func (s *Source) connect(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	conn, err := Dial(ctx, s.config.Address, security)
+	conn, err := dialWith(ctx, s.config.Dial, s.config.Address, security)
 	if err != nil {
 		return err
 	}

@@ -4,10 +4,10 @@ package simtest
 import (
 	"context"
 	"errors"
-	"net"
 	"slices"
 	"testing"
 
+	"callboard/player/playertest"
 	"callboard/player/server"
 	"callboard/sim"
 	"callboard/sim/simdriver"
@@ -62,10 +62,7 @@ func serve(t testing.TB, open worldfile.Open, name string, how simdriver.Config,
 		if err != nil {
 			t.Fatal(err)
 		}
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		listener := playertest.Listen(t)
 		player, err := server.New(server.Config{Listener: listener, Drivers: append(drivers, simulation.World()), Clock: simulation.Clock})
 		if err != nil {
 			t.Fatal(err)

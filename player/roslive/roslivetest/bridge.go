@@ -10,8 +10,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"callboard/player/playertest"
 
 	"github.com/gorilla/websocket"
 )
@@ -50,7 +53,7 @@ type Bridge struct {
 	Server *httptest.Server
 	config Config
 
-	stalled sync.RWMutex
+	stallEnd atomic.Pointer[chan struct{}] // closed when the latest Stall ends
 
 	mu       sync.Mutex
 	clients  map[*client]bool
@@ -67,7 +70,7 @@ func New(t testing.TB, config Config) *Bridge {
 		config.Capabilities = []string{"clientPublish", "connectionGraph"}
 	}
 	b := &Bridge{config: config, clients: map[*client]bool{}, latched: map[uint32][][]byte{}}
-	b.Server = httptest.NewUnstartedServer(http.HandlerFunc(b.serve))
+	b.Server = &httptest.Server{Listener: playertest.Listen(t), Config: &http.Server{Handler: http.HandlerFunc(b.serve)}}
 	if config.TLS {
 		b.Server.StartTLS()
 	} else {
@@ -99,8 +102,9 @@ func (b *Bridge) serve(w http.ResponseWriter, r *http.Request) {
 	}
 	defer socket.Close()
 	socket.SetPingHandler(func(payload string) error {
-		b.stalled.RLock()
-		defer b.stalled.RUnlock()
+		if end := b.stallEnd.Load(); end != nil {
+			<-*end
+		}
 		pong := func() error { return socket.WriteControl(websocket.PongMessage, []byte(payload), time.Time{}) }
 		if b.config.PongDelay == 0 {
 			return pong()
@@ -286,8 +290,9 @@ func (b *Bridge) Send(kind int, frame []byte) {
 // Stall stops reading at each client's next ping. Messages that are published meanwhile
 // arrive before that ping's pong, as the backlog of a stalled link does.
 func (b *Bridge) Stall() (resume func()) {
-	b.stalled.Lock()
-	return sync.OnceFunc(b.stalled.Unlock)
+	end := make(chan struct{})
+	b.stallEnd.Store(&end)
+	return sync.OnceFunc(func() { close(end) })
 }
 
 // Disconnect closes the connections of all clients.

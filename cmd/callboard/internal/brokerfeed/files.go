@@ -129,7 +129,7 @@ func getFrom(ctx context.Context, config callboard.Config, broker, route, name s
 	if config.Token != "" {
 		r.Header.Set("Authorization", "Bearer "+config.Token)
 	}
-	transport := http.Transport{TLSClientConfig: config.TLS}
+	transport := http.Transport{DialContext: config.Dial, TLSClientConfig: config.TLS}
 	defer transport.CloseIdleConnections()
 	answer, err := (&http.Client{Transport: &transport}).Do(r)
 	if err != nil {
