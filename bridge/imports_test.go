@@ -20,6 +20,7 @@ import (
 var rooms = map[string][]string{
 	"cmd":                     {"bridge", "clients", "sim", "subscribe", "player", "worlds"},
 	"bridge":                  {"subscribe", "player", "bridge/few"},
+	"bridge/internal/rig":     {"subscribe", "player", "clients/go"},
 	"bridge/few":              {},
 	"bridge/overlay":          {"subscribe/protocol", "bridge/few"},
 	"bridge/attach":           {"subscribe/protocol"},
@@ -66,6 +67,7 @@ var siblings = map[string]map[string]string{
 		"push/rosgraph":       "attach internal/guide push/ros robots",
 		"robots":              "clip config internal/annotate internal/blind internal/clipwriter internal/explain internal/fair internal/guide internal/layout internal/ledger internal/members internal/motion internal/owed internal/pilot internal/poses internal/published internal/redial internal/repeats overlay shadow why",
 		"internal/clipwriter": "clip clip/folder config",
+		"internal/rig":        ". benchtest config internal/memnet",
 		"internal/guide":      "internal/motion",
 		"internal/layout":     "internal/guide",
 		"internal/ledger":     "internal/layout internal/owed",
@@ -161,7 +163,7 @@ var siblings = map[string]map[string]string{
 // shared are the packages that all of a room may import: words and tools that
 // import nothing else of it.
 var shared = map[string]string{
-	"bridge": "clock few internal/holds internal/sender lograte metric",
+	"bridge": "clock few internal/holds internal/longlock internal/sender lograte metric",
 	"player": ". problem",
 }
 

@@ -1,0 +1,8 @@
+//go:build !unix
+
+package rig
+
+func (b *Broker) suspend() (resume func()) {
+	b.rig.Skip("this system has no SIGSTOP")
+	return nil
+}
