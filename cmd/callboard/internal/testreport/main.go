@@ -1,0 +1,55 @@
+// Command testreport runs go test, and prints its results with every test that was skipped.
+//
+//	go run ./cmd/callboard/internal/testreport -skips .ci/skips.txt -- go test -json ./...
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+)
+
+func main() {
+	skips := flag.String("skips", "", "`FILE` that lists the allowed skips; any other skip fails the run")
+	flag.Usage = func() {
+		fmt.Fprintln(os.Stderr, "Example: testreport -skips .ci/skips.txt -- go test -json ./...")
+		flag.PrintDefaults()
+	}
+	flag.Parse()
+	if flag.NArg() == 0 {
+		flag.Usage()
+		os.Exit(2)
+	}
+	if err := run(*skips, flag.Args()); err != nil {
+		fmt.Fprintln(os.Stderr, "testreport:", err)
+		os.Exit(1)
+	}
+}
+
+func run(skipsFile string, args []string) error {
+	r := newReport(os.Stdout)
+	r.isShort = slices.Contains(args, "-short")
+	if skipsFile != "" {
+		text, err := os.ReadFile(skipsFile)
+		if err != nil {
+			return err
+		}
+		r.allowOnly(string(text))
+	}
+	command := exec.Command(args[0], args[1:]...)
+	command.Stderr = os.Stderr
+	events, err := command.StdoutPipe()
+	if err != nil {
+		return err
+	}
+	if err := command.Start(); err != nil {
+		return err
+	}
+	readErr := r.read(events)
+	events.Close()
+	exitErr := command.Wait()
+	return errors.Join(readErr, r.summarize(), exitErr)
+}
