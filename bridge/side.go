@@ -248,8 +248,11 @@ func (s *side) renew(ctx context.Context, with *spool.Snapshot) error {
 	}
 	l.node.Restore(with.Records)
 	s.next, s.at, s.term = l, with.At.Number, 0
-	defer s.lookBehind()
-	return l.read(context.WithoutCancel(ctx))
+	if err := l.read(context.WithoutCancel(ctx)); err != nil {
+		return err
+	}
+	s.lookBehind()
+	return nil
 }
 
 // clientsFirst is how long links wait for the clients that are called at a takeover: those
