@@ -13,6 +13,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/beacon"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/player/playertest"
 	"callboard/subscribe/protocol"
 )
@@ -62,7 +63,7 @@ func TestBrokersFindEachOther(t *testing.T) {
 		if one == nil {
 			one = b
 		}
-		return run(t, b)
+		return rig.Of(t).Go(b.Run)
 	}
 	const key = "the key of the field"
 	start("b1", "field", key)

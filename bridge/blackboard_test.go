@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -32,42 +33,45 @@ func (u *updates) Message(_ player.Header, payload any) {
 // TestConditionsOfPlayerPrograms: a program that knows nothing but Player subscribes
 // to a condition, and is told when it becomes true.
 func TestConditionsOfPlayerPrograms(t *testing.T) {
-	b := simulated(t, func(c *config.Config) { c.Gateway.Listen = "127.0.0.1:0" }, "r0")
-	u := &updates{make(chan struct{}, 10), make(chan iface.BlackboardEntry, 10)}
-	c, err := client.New(client.Config{
-		Address: b.GatewayPorts()[0].Address, Handler: u, Open: func(a player.Addr) bool { return a.Interf == player.InterfaceBlackboard },
+	rig.Simulate(t, func(t *testing.T) {
+		b := simulated(t, func(c *config.Config) { c.Gateway.Listen = "127.0.0.1:0" }, "r0")
+		u := &updates{make(chan struct{}, 10), make(chan iface.BlackboardEntry, 10)}
+		c, err := client.New(client.Config{
+			Dial:    rig.Of(t).Dial,
+			Address: b.GatewayPorts()[0].Address, Handler: u, Open: func(a player.Addr) bool { return a.Interf == player.InterfaceBlackboard },
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		done := make(chan error, 1)
+		go func() { done <- c.Run(ctx) }()
+		defer func() { cancel(); <-done }()
+		<-u.up
+		board := player.Addr{Interf: player.InterfaceBlackboard}
+		ask := func(subtype uint8, key string) error {
+			entry := &iface.BlackboardEntry{Key: iface.CString(key), Group: iface.CString("callboard")}
+			return c.Request(ctx, board, subtype, entry, entry)
+		}
+		if err := ask(iface.ReqBlackboardSubscribeToKey, "laser.mim < 1"); err == nil {
+			t.Error("a condition that is none was taken")
+		}
+		if err := ask(iface.ReqBlackboardSubscribeToKey, "laser.min < 100 and position.x < 1"); err != nil {
+			t.Fatal(err)
+		}
+		select {
+		case e := <-u.got:
+			var told struct {
+				Robot  string
+				Time   float64
+				Values map[string]float64
+			}
+			if err := json.Unmarshal([]byte(iface.GoString(string(e.Data))), &told); err != nil || told.Robot != "r0" || told.Time <= 0 ||
+				!near(told.Values["laser.min"], 2.8) || told.Values["position.x"] != 0 || len(told.Values) != 2 {
+				t.Errorf("told %s (%v)", e.Data, err)
+			}
+		case <-time.After(patience):
+			t.Fatal("no update")
+		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	done := make(chan error, 1)
-	go func() { done <- c.Run(ctx) }()
-	defer func() { cancel(); <-done }()
-	<-u.up
-	board := player.Addr{Interf: player.InterfaceBlackboard}
-	ask := func(subtype uint8, key string) error {
-		entry := &iface.BlackboardEntry{Key: iface.CString(key), Group: iface.CString("callboard")}
-		return c.Request(ctx, board, subtype, entry, entry)
-	}
-	if err := ask(iface.ReqBlackboardSubscribeToKey, "laser.mim < 1"); err == nil {
-		t.Error("a condition that is none was taken")
-	}
-	if err := ask(iface.ReqBlackboardSubscribeToKey, "laser.min < 100 and position.x < 1"); err != nil {
-		t.Fatal(err)
-	}
-	select {
-	case e := <-u.got:
-		var told struct {
-			Robot  string
-			Time   float64
-			Values map[string]float64
-		}
-		if err := json.Unmarshal([]byte(iface.GoString(string(e.Data))), &told); err != nil || told.Robot != "r0" || told.Time <= 0 ||
-			!near(told.Values["laser.min"], 2.8) || told.Values["position.x"] != 0 || len(told.Values) != 2 {
-			t.Errorf("told %s (%v)", e.Data, err)
-		}
-	case <-time.After(patience):
-		t.Fatal("no update")
-	}
 }

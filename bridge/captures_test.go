@@ -15,6 +15,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/playertest"
@@ -42,39 +43,19 @@ func startAs(t *testing.T, with bridge.Config) *bridge.Bridge {
 	if err := with.Config.Validate().Err(); err != nil {
 		t.Fatal(err)
 	}
-	b, err := bridge.New(with)
+	b, err := rig.Of(t).NewBridge(with)
 	if err != nil {
 		t.Fatal(err)
 	}
-	run(t, b)
+	rig.Of(t).Go(b.Run)
 	return b
-}
-
-// run runs the broker until the test ends or the returned function is called.
-func run(t *testing.T, b *bridge.Bridge) (stop func()) {
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- b.Run(ctx) }()
-	ended := false
-	stop = func() {
-		if ended {
-			return
-		}
-		ended = true
-		cancel()
-		if err := <-done; err != nil {
-			t.Errorf("the broker ended with: %v", err)
-		}
-	}
-	t.Cleanup(stop)
-	return stop
 }
 
 func attach(t *testing.T, b *bridge.Bridge) *callboard.Client {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	c, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{b.WebSocketURL()}, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))})
+	c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{b.WebSocketURL()}, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +67,7 @@ func attach(t *testing.T, b *bridge.Bridge) *callboard.Client {
 // session with the Player server begins, which is when begin is called.
 func late(t *testing.T, capture *playertest.Capture, sub protocol.Subscription) (begin func(), client *callboard.Client) {
 	t.Helper()
-	server := playertest.Play(t, capture, playertest.Options{Open: opened(capture)})
+	server := playertest.Play(rig.Of(t), capture, playertest.Options{Open: opened(capture)})
 	gate := make(chan struct{})
 	b := startWith(t, bridge.Config{Dial: func(ctx context.Context, address string) (net.Conn, error) {
 		select {
@@ -94,7 +75,7 @@ func late(t *testing.T, capture *playertest.Capture, sub protocol.Subscription) 
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
-		return new(net.Dialer).DialContext(ctx, "tcp", address)
+		return rig.Of(t).Dial(ctx, address)
 	}}, config.Player{Address: server.Addr(), Robot: "r0"})
 	client = attach(t, b)
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
@@ -241,11 +222,13 @@ func TestCapturesReachClients(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			capture, err := playertest.Load("../testdata/captures", name)
-			if err != nil {
-				t.Fatal(err)
-			}
-			compare(t, capture, expected(capture))
+			rig.Simulate(t, func(t *testing.T) {
+				capture, err := playertest.Load("../testdata/captures", name)
+				if err != nil {
+					t.Fatal(err)
+				}
+				compare(t, capture, expected(capture))
+			})
 		})
 	}
 }
@@ -301,17 +284,19 @@ func collect(t *testing.T, c *callboard.Client, n int) []reading {
 // and, twice a scan, as laser:0, and whose ring as ranger:1 and sonar:0, each
 // scan is one notification.
 func TestOneScanOneNotification(t *testing.T) {
-	capture := playertest.TwoRobots()
-	want := expected(capture)
-	if n := len(want); n < 30 {
-		t.Fatalf("the capture has %d readings only", n)
-	}
-	for _, r := range want {
-		if r.Interface == "ranger" {
-			t.Fatalf("a ranger counts beside the laser or sonar made from it: %+v", r)
+	rig.Simulate(t, func(t *testing.T) {
+		capture := playertest.TwoRobots()
+		want := expected(capture)
+		if n := len(want); n < 30 {
+			t.Fatalf("the capture has %d readings only", n)
 		}
-	}
-	compare(t, capture, want)
+		for _, r := range want {
+			if r.Interface == "ranger" {
+				t.Fatalf("a ranger counts beside the laser or sonar made from it: %+v", r)
+			}
+		}
+		compare(t, capture, want)
+	})
 }
 
 // TestConditionsSelect: of a real run only the readings for which a condition
@@ -335,17 +320,19 @@ func TestConditionsSelect(t *testing.T) {
 	} {
 		t.Run(text, func(t *testing.T) {
 			t.Parallel()
-			var want []reading
-			for _, r := range expected(capture) {
-				if r.Interface == "laser" && least(r) < threshold {
-					want = append(want, r)
+			rig.Simulate(t, func(t *testing.T) {
+				var want []reading
+				for _, r := range expected(capture) {
+					if r.Interface == "laser" && least(r) < threshold {
+						want = append(want, r)
+					}
 				}
-			}
-			begin, client := late(t, capture, protocol.Subscription{ID: "near", Condition: text})
-			begin()
-			if d := cmp.Diff(want, collect(t, client, len(want))); d != "" {
-				t.Errorf("notifications differ from the capture (-capture +notified):\n%s", d)
-			}
+				begin, client := late(t, capture, protocol.Subscription{ID: "near", Condition: text})
+				begin()
+				if d := cmp.Diff(want, collect(t, client, len(want))); d != "" {
+					t.Errorf("notifications differ from the capture (-capture +notified):\n%s", d)
+				}
+			})
 		})
 	}
 }
@@ -368,46 +355,48 @@ func TestFurtherReachClients(t *testing.T) {
 	} {
 		t.Run(x.capture, func(t *testing.T) {
 			t.Parallel()
-			capture, err := playertest.Load("../testdata/captures", x.capture)
-			if err != nil {
-				t.Fatal(err)
-			}
-			sent := 0
-			for _, m := range capture.Data() {
-				if player.Interface(m.Interf).String() == x.interf {
-					sent++
+			rig.Simulate(t, func(t *testing.T) {
+				capture, err := playertest.Load("../testdata/captures", x.capture)
+				if err != nil {
+					t.Fatal(err)
 				}
-			}
-			selected := map[string]string{}
-			for name := range strings.SplitSeq(x.wanted, ",") {
-				selected[name] = x.kind + "." + name
-			}
-			begin, client := late(t, capture, protocol.Subscription{ID: "whole", Condition: x.condition})
-			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-			defer cancel()
-			if _, err := client.Subscribe(ctx, protocol.Subscription{ID: "parts", Condition: x.condition, Select: selected}); err != nil {
-				t.Fatal(err)
-			}
-			begin()
-			for range sent {
-				n := next(t, client)
-				var whole, parts map[string]any
-				for _, s := range n.Subscriptions {
-					if s.ID == "parts" {
-						if err := json.Unmarshal(s.Values, &parts); err != nil {
-							t.Fatal(err)
+				sent := 0
+				for _, m := range capture.Data() {
+					if player.Interface(m.Interf).String() == x.interf {
+						sent++
+					}
+				}
+				selected := map[string]string{}
+				for name := range strings.SplitSeq(x.wanted, ",") {
+					selected[name] = x.kind + "." + name
+				}
+				begin, client := late(t, capture, protocol.Subscription{ID: "whole", Condition: x.condition})
+				ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+				defer cancel()
+				if _, err := client.Subscribe(ctx, protocol.Subscription{ID: "parts", Condition: x.condition, Select: selected}); err != nil {
+					t.Fatal(err)
+				}
+				begin()
+				for range sent {
+					n := next(t, client)
+					var whole, parts map[string]any
+					for _, s := range n.Subscriptions {
+						if s.ID == "parts" {
+							if err := json.Unmarshal(s.Values, &parts); err != nil {
+								t.Fatal(err)
+							}
+						}
+					}
+					if err := json.Unmarshal(n.Reading, &whole); err != nil || n.Interface != x.interf || len(parts) != len(selected) {
+						t.Fatalf("%s: %v", n.Raw, err)
+					}
+					for name, got := range parts {
+						if want, ok := whole[name]; !ok || !cmp.Equal(want, got) {
+							t.Errorf("%s is %v, selected %v", name, want, got)
 						}
 					}
 				}
-				if err := json.Unmarshal(n.Reading, &whole); err != nil || n.Interface != x.interf || len(parts) != len(selected) {
-					t.Fatalf("%s: %v", n.Raw, err)
-				}
-				for name, got := range parts {
-					if want, ok := whole[name]; !ok || !cmp.Equal(want, got) {
-						t.Errorf("%s is %v, selected %v", name, want, got)
-					}
-				}
-			}
+			})
 		})
 	}
 }

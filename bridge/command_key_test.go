@@ -11,9 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gorilla/websocket"
-
-	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"
@@ -41,7 +39,7 @@ func velocities(t *testing.T, robot *playertest.Server) map[int]int {
 // not acknowledge.
 func replyOnce(t *testing.T, url string, velocity int) (reply protocol.Reply) {
 	t.Helper()
-	dialer := websocket.Dialer{Subprotocols: []string{protocol.Subprotocol}}
+	dialer := rig.Of(t).WebSocket(protocol.Subprotocol)
 	ws, _, err := dialer.Dial("ws"+strings.TrimPrefix(url, "http")+"/ws", nil)
 	if err != nil {
 		t.Fatal(err)
@@ -77,87 +75,85 @@ func replyOnce(t *testing.T, url string, velocity int) (reply protocol.Reply) {
 // once if nobody can know. The same key again, of an answer that was not acknowledged, has
 // the same answer, and the robot is given nothing.
 func TestCommandKey(t *testing.T) {
-	robot := playertest.Fake(t, playertest.Good)
-	dir := t.TempDir()
-	file := filepath.Join(dir, "callboard.toml")
-	text := fmt.Sprintf("[broker]\nid = \"b1\"\nlisten = %q\ndata = \"data\"\n[[player]]\naddress = %q\nrobot = \"r0\"\n", freeAddress(t), robot.Addr())
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	broker := startProcess(t, file)
-	ctx, cancel := context.WithTimeout(context.Background(), 3*patience)
-	defer cancel()
-	c, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{broker.URL}, Client: "pilot", BackoffMax: 200 * time.Millisecond, Handle: func(callboard.Event) {}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	command := func(n int) protocol.Code {
-		_, err := c.Command(ctx, callboard.Command{Robot: "r0", Name: "velocity", Args: []any{float64(n) / 1000}, Key: fmt.Sprint("k", n), TTL: 60})
-		var refused *callboard.Error
-		switch {
-		case err == nil:
-			return ""
-		case errors.As(err, &refused):
-			return refused.Code
-		}
-		t.Fatal(err)
-		return ""
-	}
-	outcomes := map[int]protocol.Code{}
-	next := 1
-	until := func(what string, enough func() bool) {
-		for !enough() {
-			if ctx.Err() != nil {
-				t.Fatalf("waited in vain: %s", what)
-			}
-			outcomes[next] = command(next)
-			next++
-		}
-	}
-	// A robot that is not up yet, or again, is not found.
-	done := func(least int) func() bool {
-		from := next
-		return func() bool {
-			n := 0
-			for i := from; i < next; i++ {
-				if outcomes[i] == "" {
-					n++
-				}
-			}
-			return n >= least
-		}
-	}
-	until("the robot is up", done(5))
-	for range 3 {
-		began := make(chan error, 1)
-		go func() {
-			broker.Kill()
-			var err error
-			broker, err = benchtest.StartProcess(file, t.Output())
-			began <- err
-		}()
-		until("commands go on through a kill", done(5))
-		if err := <-began; err != nil {
+	rig.SimulatedAndReal(t, func(t *testing.T) {
+		robot := playertest.Fake(rig.Of(t), playertest.Good)
+		dir := t.TempDir()
+		file := filepath.Join(dir, "callboard.toml")
+		text := fmt.Sprintf("[broker]\nid = \"b1\"\nlisten = %q\ndata = \"data\"\n[[player]]\naddress = %q\nrobot = \"r0\"\n", rig.Of(t).FreeAddress(), robot.Addr())
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(broker.Kill)
-	}
-	const unacknowledged = 5000
-	for range 2 {
-		if reply := replyOnce(t, broker.URL, unacknowledged); reply.Key != "once" || !reply.OK {
-			t.Errorf("it is answered by %+v", reply)
+		broker := rig.Of(t).Serve(file)
+		ctx, cancel := context.WithTimeout(context.Background(), 3*patience)
+		defer cancel()
+		c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{broker.URL}, Client: "pilot", BackoffMax: 200 * time.Millisecond, Handle: func(callboard.Event) {}})
+		if err != nil {
+			t.Fatal(err)
 		}
-		broker.Kill()
-		broker = startProcess(t, file)
-	}
-	outcomes[unacknowledged] = ""
-	got := velocities(t, robot)
-	for n, code := range outcomes {
-		switch {
-		case got[n] > 1, code == "" && got[n] != 1, code != "" && code != protocol.Unknown && got[n] > 0:
-			t.Errorf("the robot was given k%d %d times, and the answer is %q", n, got[n], code)
+		defer c.Close()
+		command := func(n int) protocol.Code {
+			_, err := c.Command(ctx, callboard.Command{Robot: "r0", Name: "velocity", Args: []any{float64(n) / 1000}, Key: fmt.Sprint("k", n), TTL: 60})
+			var refused *callboard.Error
+			switch {
+			case err == nil:
+				return ""
+			case errors.As(err, &refused):
+				return refused.Code
+			}
+			t.Fatal(err)
+			return ""
 		}
-	}
-	t.Logf("%d commands", len(outcomes))
+		outcomes := map[int]protocol.Code{}
+		next := 1
+		until := func(what string, enough func() bool) {
+			for !enough() {
+				if ctx.Err() != nil {
+					t.Fatalf("waited in vain: %s", what)
+				}
+				outcomes[next] = command(next)
+				next++
+			}
+		}
+		// A robot that is not up yet, or again, is not found.
+		done := func(least int) func() bool {
+			from := next
+			return func() bool {
+				n := 0
+				for i := from; i < next; i++ {
+					if outcomes[i] == "" {
+						n++
+					}
+				}
+				return n >= least
+			}
+		}
+		until("the robot is up", done(5))
+		for range 3 {
+			began := make(chan struct{})
+			go func() {
+				defer close(began)
+				broker.Kill()
+				broker.Start()
+			}()
+			until("commands go on through a kill", done(5))
+			<-began
+		}
+		const unacknowledged = 5000
+		for range 2 {
+			if reply := replyOnce(t, broker.URL, unacknowledged); reply.Key != "once" || !reply.OK {
+				t.Errorf("it is answered by %+v", reply)
+			}
+			broker.Kill()
+			broker = rig.Of(t).Serve(file)
+		}
+		outcomes[unacknowledged] = ""
+		got := velocities(t, robot)
+		for n, code := range outcomes {
+			switch {
+			case got[n] > 1, code == "" && got[n] != 1, code != "" && code != protocol.Unknown && got[n] > 0:
+				t.Errorf("the robot was given k%d %d times, and the answer is %q", n, got[n], code)
+			}
+		}
+		t.Logf("%d commands", len(outcomes))
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/push/ros"
 )
 
@@ -107,35 +108,36 @@ func TestRosbridgeCaptures(t *testing.T) {
 		"rosbridge-stage-ros-one-robot": {"r0"}, "rosbridge-stage-ros-four-robots": {"r0", "r1", "r2", "r3"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			lines := capture(t, name)
-			t.Parallel()
-			b := simulated(t, nil, robots...)
-			first := speak(t, b, "/rosbridge", nil)
-			first.knows(robots...)
-			replay := &rosReplay{t: t, programs: map[int]*dialectProgram{}, answers: map[string]map[string]any{}, told: map[string]bool{}}
-			values, _ := first.answer("/rosapi/topics", "{}")
-			for _, topic := range at(values, "topics").([]any) {
-				replay.topics = append(replay.topics, topic.(string))
-			}
-			services, _ := first.answer("/rosapi/services", "{}")
-			for _, service := range at(services, "services").([]any) {
-				replay.services = append(replay.services, service.(string))
-			}
-			for i := range lines {
-				l := &lines[i]
-				switch {
-				case l.Kind == "open" && l.Dir == "c2s":
-					replay.programs[l.Conn] = speak(t, b, "/rosbridge", nil)
-				case l.Dir == "c2s" && l.Kind == "text":
-					replay.says(l)
-				case l.Dir == "s2c":
-					replay.hears(l)
+			rig.Simulate(t, func(t *testing.T) {
+				lines := capture(t, name)
+				b := simulated(t, nil, robots...)
+				first := speak(t, b, "/rosbridge", nil)
+				first.knows(robots...)
+				replay := &rosReplay{t: t, programs: map[int]*dialectProgram{}, answers: map[string]map[string]any{}, told: map[string]bool{}}
+				values, _ := first.answer("/rosapi/topics", "{}")
+				for _, topic := range at(values, "topics").([]any) {
+					replay.topics = append(replay.topics, topic.(string))
 				}
-			}
-			if replay.compared == 0 {
-				t.Error("nothing was compared")
-			}
-			t.Logf("%d answers compared", replay.compared)
+				services, _ := first.answer("/rosapi/services", "{}")
+				for _, service := range at(services, "services").([]any) {
+					replay.services = append(replay.services, service.(string))
+				}
+				for i := range lines {
+					l := &lines[i]
+					switch {
+					case l.Kind == "open" && l.Dir == "c2s":
+						replay.programs[l.Conn] = speak(t, b, "/rosbridge", nil)
+					case l.Dir == "c2s" && l.Kind == "text":
+						replay.says(l)
+					case l.Dir == "s2c":
+						replay.hears(l)
+					}
+				}
+				if replay.compared == 0 {
+					t.Error("nothing was compared")
+				}
+				t.Logf("%d answers compared", replay.compared)
+			})
 		})
 	}
 }
@@ -242,62 +244,63 @@ func (r *rosReplay) answerTo(conn int, id any) map[string]any {
 func TestFoxgloveCaptures(t *testing.T) {
 	for _, name := range []string{"foxglove-bridge", "foxglove-lichtblick", "foxglove-lichtblick-json"} {
 		t.Run(name, func(t *testing.T) {
-			lines := capture(t, name)
-			t.Parallel()
-			b := simulated(t, nil, "r0")
-			theirs := map[string]string{} // topics by number there
-			programs := map[int]*viewer{}
-			compared := 0
-			for i := range lines {
-				l := &lines[i]
-				v := programs[l.Conn]
-				switch {
-				case l.Kind == "open" && l.Dir == "c2s":
-					v = watching(t, b, "/foxglove", nil)
-					v.advertised("/odom")
-					programs[l.Conn] = v
-				case l.Dir == "s2c" && l.object["op"] == "advertise":
-					for _, ch := range l.object["channels"].([]any) {
-						theirs[fmt.Sprint(at(ch, "id"))] = strings.TrimPrefix(at(ch, "topic").(string), "/robot_0")
-					}
-				case l.Dir == "c2s" && l.object["op"] == "subscribe":
-					subs, _ := l.object["subscriptions"].([]any)
-					for _, sub := range subs {
-						topic := theirs[fmt.Sprint(at(sub, "channelId"))]
-						ch := v.channels[topic]
-						if ch == nil {
-							continue
+			rig.Simulate(t, func(t *testing.T) {
+				lines := capture(t, name)
+				b := simulated(t, nil, "r0")
+				theirs := map[string]string{} // topics by number there
+				programs := map[int]*viewer{}
+				compared := 0
+				for i := range lines {
+					l := &lines[i]
+					v := programs[l.Conn]
+					switch {
+					case l.Kind == "open" && l.Dir == "c2s":
+						v = watching(t, b, "/foxglove", nil)
+						v.advertised("/odom")
+						programs[l.Conn] = v
+					case l.Dir == "s2c" && l.object["op"] == "advertise":
+						for _, ch := range l.object["channels"].([]any) {
+							theirs[fmt.Sprint(at(ch, "id"))] = strings.TrimPrefix(at(ch, "topic").(string), "/robot_0")
 						}
-						id := int(at(sub, "id").(float64))
-						v.say(fmt.Sprintf(`{"op":"subscribe","subscriptions":[{"id":%d,"channelId":%v}]}`, id, ch["id"]))
-						if v.twice(id, topic) {
-							continue
+					case l.Dir == "c2s" && l.object["op"] == "subscribe":
+						subs, _ := l.object["subscriptions"].([]any)
+						for _, sub := range subs {
+							topic := theirs[fmt.Sprint(at(sub, "channelId"))]
+							ch := v.channels[topic]
+							if ch == nil {
+								continue
+							}
+							id := int(at(sub, "id").(float64))
+							v.say(fmt.Sprintf(`{"op":"subscribe","subscriptions":[{"id":%d,"channelId":%v}]}`, id, ch["id"]))
+							if v.twice(id, topic) {
+								continue
+							}
+							if _, err := ros.Lookup(ch["schemaName"].(string)).FromROS1(v.data(id)); err != nil {
+								t.Errorf("%s: %v", topic, err)
+							}
+							compared++
 						}
-						if _, err := ros.Lookup(ch["schemaName"].(string)).FromROS1(v.data(id)); err != nil {
-							t.Errorf("%s: %v", topic, err)
+					case l.Dir == "c2s" && l.Kind == "text":
+						v.say(l.Data)
+					case l.Dir == "c2s" && l.Kind == "binary":
+						b, err := base64.StdEncoding.DecodeString(l.Base64)
+						if err != nil {
+							t.Fatal(err)
+						}
+						if len(b) == 0 || b[0] == 1 {
+							v.send(b)
+						}
+					case l.Dir == "s2c" && l.object["op"] == "parameterValues" && l.object["id"] == "get-all-params":
+						if got := v.hearsText(`"parameterValues"`); got["id"] != "get-all-params" {
+							t.Errorf("got %v", got)
 						}
 						compared++
 					}
-				case l.Dir == "c2s" && l.Kind == "text":
-					v.say(l.Data)
-				case l.Dir == "c2s" && l.Kind == "binary":
-					b, err := base64.StdEncoding.DecodeString(l.Base64)
-					if err != nil {
-						t.Fatal(err)
-					}
-					if len(b) == 0 || b[0] == 1 {
-						v.send(b)
-					}
-				case l.Dir == "s2c" && l.object["op"] == "parameterValues" && l.object["id"] == "get-all-params":
-					if got := v.hearsText(`"parameterValues"`); got["id"] != "get-all-params" {
-						t.Errorf("got %v", got)
-					}
-					compared++
 				}
-			}
-			if compared == 0 {
-				t.Error("nothing was compared")
-			}
+				if compared == 0 {
+					t.Error("nothing was compared")
+				}
+			})
 		})
 	}
 }

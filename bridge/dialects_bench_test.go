@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/rig"
 	"callboard/subscribe/protocol"
 
 	"github.com/gorilla/websocket"
@@ -106,7 +107,7 @@ func (d *dialectLoad) run(b *testing.B, together bool) {
 	ctx, cancel := context.WithCancel(b.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- fleet.Run(ctx) }()
-	broker := startProcess(b, fleetFile(b, fleet.Addresses()...))
+	broker := rig.Of(b).Serve(fleetFile(b, fleet.Addresses()...))
 	if err := benchtest.Up(ctx, broker.URL, robots); err != nil {
 		b.Fatal(err)
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/player/floorplan"
 	"callboard/player/server"
 	"callboard/sim"
@@ -79,7 +79,7 @@ func simulatedAt(t *testing.T, speed float64, change func(*config.Config), robot
 		if err != nil {
 			t.Fatal(err)
 		}
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		listener, err := rig.Of(t).Listen("127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -111,7 +111,7 @@ type dialectProgram struct {
 // speak connects to a dialect.
 func speak(t testing.TB, b *bridge.Bridge, path string, header http.Header, subprotocols ...string) *dialectProgram {
 	t.Helper()
-	d := websocket.Dialer{Subprotocols: subprotocols}
+	d := rig.Of(t).WebSocket(subprotocols...)
 	ws, _, err := d.Dial("ws"+strings.TrimPrefix(b.URL(), "http")+path, header)
 	if err != nil {
 		t.Fatal(err)

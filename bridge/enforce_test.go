@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"callboard/bridge"
-	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
 	"callboard/player"
@@ -43,19 +43,18 @@ func (r *ruled) Write(p []byte) (int, error) {
 }
 
 func newRuled(t *testing.T, rules ...config.Rule) *ruled {
-	t.Parallel()
 	r := &ruled{t: t, puppets: newPuppets(t, "r0", "r1")}
 	r.x[1].Store(10)
 	r.config = patientConfig(t, "b", r.puppets.player)
 	r.config.Rules, r.config.Proximity.Lateness = rules, 0
 	r.config.Complete()
 	var err error
-	if r.Bridge, err = bridge.New(bridge.Config{Config: r.config, Logger: slog.New(slog.NewTextHandler(r, nil))}); err != nil {
+	if r.Bridge, err = rig.Of(t).NewBridge(bridge.Config{Config: r.config, Logger: slog.New(slog.NewTextHandler(r, nil))}); err != nil {
 		t.Fatal(err)
 	}
-	run(t, r.Bridge)
+	rig.Of(t).Go(r.Bridge.Run)
 	awaitPuppets(t, r.URL(), 2)
-	runUntilStopped(t, func(ctx context.Context) error {
+	rig.Of(t).Go(func(ctx context.Context) error {
 		for began, ticks := time.Now(), time.Tick(20*time.Millisecond); ctx.Err() == nil; <-ticks {
 			for i := range r.x {
 				if i == 1 && r.lost.Load() {
@@ -125,91 +124,101 @@ func halting(name, when string) config.Rule {
 }
 
 func TestRuleWithoutInput(t *testing.T) {
-	ignoring := halting("ignoring", "laser.min < 0.5")
-	ignoring.Blind = config.BlindIgnore
-	r := newRuled(t, halting("scan", "laser.min < 0.5"), ignoring, halting("bump", "bumper.any"), halting("door", "custom.open == true"))
-	r.await("scan", "clear")
-	r.await("bump", "blind limiting: no bumper")
-	r.awaitLog(`msg="rule is blind" rule=bump robot=r0 cause="no bumper" limiting=true`)
-	r.dark.Store(true)
-	r.await("scan", "blind limiting: laser:0 is silent")
-	r.await("ignoring", "blind: laser:0 is silent")
-	r.dark.Store(false)
-	r.await("scan", "clear")
-	r.await("door", "blind limiting: no custom device (nothing has published custom.open)")
-	r.puppets.stop()
-	r.await("scan", "blind limiting: the robot is away")
+	rig.Simulate(t, func(t *testing.T) {
+		ignoring := halting("ignoring", "laser.min < 0.5")
+		ignoring.Blind = config.BlindIgnore
+		r := newRuled(t, halting("scan", "laser.min < 0.5"), ignoring, halting("bump", "bumper.any"), halting("door", "custom.open == true"))
+		r.await("scan", "clear")
+		r.await("bump", "blind limiting: no bumper")
+		r.awaitLog(`msg="rule is blind" rule=bump robot=r0 cause="no bumper" limiting=true`)
+		r.dark.Store(true)
+		r.await("scan", "blind limiting: laser:0 is silent")
+		r.await("ignoring", "blind: laser:0 is silent")
+		r.dark.Store(false)
+		r.await("scan", "clear")
+		r.await("door", "blind limiting: no custom device (nothing has published custom.open)")
+		r.puppets.stop()
+		r.await("scan", "blind limiting: the robot is away")
+	})
 }
 
 func TestRuleOnPublishedReading(t *testing.T) {
-	hot := halting("hot", "custom.heat > 50")
-	hot.Timeout = 3600
-	r := newRuled(t, hot)
-	c := plainHello(t, r.WebSocketURL())
-	c.heat("r0", 20)
-	r.await("hot", "clear")
-	c.heat("r0", 80)
-	r.await("hot", "active limiting")
-	hot.Timeout = 0.05
-	if err := r.reload(hot); err != nil {
-		t.Fatal(err)
-	}
-	r.await("hot", "blind limiting: custom:0 is silent")
+	rig.Simulate(t, func(t *testing.T) {
+		hot := halting("hot", "custom.heat > 50")
+		hot.Timeout = 3600
+		r := newRuled(t, hot)
+		c := plainHello(t, r.WebSocketURL())
+		c.heat("r0", 20)
+		r.await("hot", "clear")
+		c.heat("r0", 80)
+		r.await("hot", "active limiting")
+		hot.Timeout = 0.05
+		if err := r.reload(hot); err != nil {
+			t.Fatal(err)
+		}
+		r.await("hot", "blind limiting: custom:0 is silent")
+	})
 }
 
 func TestRuleAcrossRobots(t *testing.T) {
-	r := newRuled(t, halting("near", "nearest.distance < 2"))
-	r.await("near", "clear")
-	c := attach(t, r.Bridge) // a client's demand for poses comes and goes
-	subscribe(t, c, protocol.Subscription{ID: "near", Condition: "nearest.distance < 1"})
-	c.Close()
-	r.x[1].Store(1)
-	r.await("near", "active limiting")
-	r.x[1].Store(10)
-	r.await("near", "clear")
-	r.lost.Store(true)
-	r.await("near", "blind limiting: r1 cannot be placed")
+	rig.Simulate(t, func(t *testing.T) {
+		r := newRuled(t, halting("near", "nearest.distance < 2"))
+		r.await("near", "clear")
+		c := attach(t, r.Bridge) // a client's demand for poses comes and goes
+		subscribe(t, c, protocol.Subscription{ID: "near", Condition: "nearest.distance < 1"})
+		c.Close()
+		r.x[1].Store(1)
+		r.await("near", "active limiting")
+		r.x[1].Store(10)
+		r.await("near", "clear")
+		r.lost.Store(true)
+		r.await("near", "blind limiting: r1 cannot be placed")
+	})
 }
 
 func TestBrokenRuleIsLoggedAndCounted(t *testing.T) {
-	r := newRuled(t, config.Rule{Name: "home", When: "position.x > 5", Expect: "never", Robots: []string{"r0"}})
-	for range 2 {
-		r.x[0].Store(0)
-		r.await("home", "clear")
-		r.x[0].Store(6)
-		r.await("home", "active")
-	}
-	r.awaitLog(`msg="rule broken" rule=home robot=r0`)
-	if n, err := benchtest.Metric(r.URL(), `callboard_rule_violations_total{rule="home",robot="r0"}`); n != 2 {
-		t.Errorf("%v violations, %v; want 2", n, err)
-	}
+	rig.Simulate(t, func(t *testing.T) {
+		r := newRuled(t, config.Rule{Name: "home", When: "position.x > 5", Expect: "never", Robots: []string{"r0"}})
+		for range 2 {
+			r.x[0].Store(0)
+			r.await("home", "clear")
+			r.x[0].Store(6)
+			r.await("home", "active")
+		}
+		r.awaitLog(`msg="rule broken" rule=home robot=r0`)
+		if n, err := rig.Of(t).Metric(r.URL(), `callboard_rule_violations_total{rule="home",robot="r0"}`); n != 2 {
+			t.Errorf("%v violations, %v; want 2", n, err)
+		}
+	})
 }
 
 func TestReloadRules(t *testing.T) {
-	r := newRuled(t)
-	must := func(rules ...config.Rule) {
-		t.Helper()
-		if err := r.reload(rules...); err != nil {
-			t.Fatal(err)
+	rig.Simulate(t, func(t *testing.T) {
+		r := newRuled(t)
+		must := func(rules ...config.Rule) {
+			t.Helper()
+			if err := r.reload(rules...); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	visited := halting("visited", "once(position.x > 5, 3600)")
-	must(visited)
-	r.x[0].Store(6)
-	r.await("visited", "active limiting")
-	r.x[0].Store(0)
-	must(halting("dock", `inside("dock")`), visited)
-	r.await("dock", "active limiting")
-	if s := r.await("visited", "active limiting"); s.Count != 1 {
-		t.Errorf("an unchanged rule became true %d times", s.Count)
-	}
-	if err := r.reload(halting("dock", `inside("nowhere")`)); err == nil || !strings.Contains(err.Error(), "rule[0].when") {
-		t.Errorf("a bad rule: %v", err)
-	}
-	r.await("visited", "active limiting")
-	must(halting("dock", `!inside("dock")`))
-	r.await("dock", "clear")
-	r.await("visited", "")
-	must()
-	r.await("dock", "")
+		visited := halting("visited", "once(position.x > 5, 3600)")
+		must(visited)
+		r.x[0].Store(6)
+		r.await("visited", "active limiting")
+		r.x[0].Store(0)
+		must(halting("dock", `inside("dock")`), visited)
+		r.await("dock", "active limiting")
+		if s := r.await("visited", "active limiting"); s.Count != 1 {
+			t.Errorf("an unchanged rule became true %d times", s.Count)
+		}
+		if err := r.reload(halting("dock", `inside("nowhere")`)); err == nil || !strings.Contains(err.Error(), "rule[0].when") {
+			t.Errorf("a bad rule: %v", err)
+		}
+		r.await("visited", "active limiting")
+		must(halting("dock", `!inside("dock")`))
+		r.await("dock", "clear")
+		r.await("visited", "")
+		must()
+		r.await("dock", "")
+	})
 }

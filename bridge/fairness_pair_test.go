@@ -3,10 +3,10 @@
 package bridge_test
 
 import (
-	"context"
 	"fmt"
 	"testing"
 
+	"callboard/bridge/internal/rig"
 	callboard "callboard/clients/go"
 )
 
@@ -14,22 +14,20 @@ import (
 func TestATakeoverDuringASkip(t *testing.T) {
 	p := newPuppets(t, "r0")
 	beams := keepScanningWith(t, p)
-	w := newTwinsAt(t, true, p.player.Address)
-	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
-	defer cancel()
-	active := w.inStep(ctx)
-	urls := []string{"ws://" + w.listens[0] + "/ws", "ws://" + w.listens[1] + "/ws"}
+	w := newTwinsWith(t, true, p.player.Address, "", "")
+	active := w.AwaitSync()
+	urls := []string{w.Sides[0].WebSocketURL(), w.Sides[1].WebSocketURL()}
 	subscribe(t, dialAs(t, "modest", urls...), seesWall)
 	greedy := dialAs(t, "greedy", urls...)
 	subscribeCostly(t, greedy, 100)
 	subscribe(t, greedy, seesWall)
 	awaitState(t, greedy, true)
-	w.aligned(ctx, 1-active)
+	w.AwaitAligned(1 - active)
 
 	beams.Store(overloadBeams / 2)
 	awaitState(t, greedy, false)
 	beams.Store(3)
-	w.lose("switched", active)
+	w.Lose("switched", active)
 	awaitState(t, greedy, true)
 }
 
@@ -39,11 +37,11 @@ func TestBesideReleaseSkip(t *testing.T) {
 		d := newDeployment(t, "", "link")
 		p := newPuppets(t, "r0")
 		beams := keepScanningWith(t, p)
-		edge := freeAddress(t)
-		links := []string{freeAddress(t), freeAddress(t)}
+		edge := rig.Of(t).FreeAddress()
+		links := []string{rig.Of(t).FreeAddress(), rig.Of(t).FreeAddress()}
 		const network = "links = %q\n[registry]\nbroker = \"b1\"\n[[neighbour]]\nid = %q\naddress = %q\n"
 		player := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", p.player.Address)
-		start(0, d.configure("b1", freeAddress(t), fmt.Sprintf(network, links[0], "b2", links[1])+player))
+		start(0, d.configure("b1", rig.Of(t).FreeAddress(), fmt.Sprintf(network, links[0], "b2", links[1])+player))
 		start(1, d.configure("b2", edge, fmt.Sprintf(network, links[1], "b1", links[0])))
 		d.awaitRobot(edge)
 		greedy := dialAs(t, "greedy", "ws://"+edge+"/ws")

@@ -5,84 +5,19 @@ package bridge_test
 import (
 	"context"
 	"fmt"
-	"net"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"testing"
-	"time"
 
-	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
-	"callboard/player"
-	"callboard/player/iface"
-	"callboard/player/server"
 )
 
-// trolley is a runaway that stands where the test puts it, behind a cable that can be pulled.
+// trolley is a robot that stands where the test puts it.
 type trolley struct {
-	wheels runaway
-	net.Listener
-	name  string
-	x     atomic.Int64 // m
-	stall atomic.Uint32
-
-	cable     sync.Mutex
-	unplugged bool
-	conns     []net.Conn
-}
-
-type trolleyDriver struct {
-	*runaway
-	trolley *trolley
-}
-
-func (d trolleyDriver) Run(ctx context.Context) error {
-	for ticks := time.Tick(50 * time.Millisecond); ctx.Err() == nil; <-ticks {
-		data := &iface.Position2DData{Pos: iface.Pose2D{Px: float64(d.trolley.x.Load())}, Stall: uint8(d.trolley.stall.Load())}
-		d.pub.Publish(player.Addr{Interf: player.InterfacePosition2D}, iface.DataPosition2DState, float64(time.Now().UnixMicro())/1e6, data)
-	}
-	return nil
-}
-
-func (c *trolley) Accept() (net.Conn, error) {
-	for {
-		conn, err := c.Listener.Accept()
-		if err != nil || c.admit(conn) {
-			return conn, err
-		}
-		conn.Close()
-	}
-}
-
-func (c *trolley) admit(conn net.Conn) bool {
-	c.cable.Lock()
-	defer c.cable.Unlock()
-	c.conns = append(c.conns, conn)
-	return !c.unplugged
-}
-
-func (c *trolley) setUnplugged(unplugged bool) {
-	c.cable.Lock()
-	defer c.cable.Unlock()
-	c.unplugged = unplugged
-	for _, conn := range c.conns {
-		conn.Close()
-	}
-	c.conns = nil
-}
-
-// hasMoved reports whether the trolley has ever been sent a velocity other than 0.
-func (c *trolley) hasMoved() bool {
-	return slices.ContainsFunc(c.wheels.commands(), func(w wheelCommand) bool { return w.speed != 0 })
-}
-
-func (c *trolley) speed() float64 {
-	if all := c.wheels.commands(); len(all) > 0 {
-		return all[len(all)-1].speed
-	}
-	return 0
+	rig.Robot
+	player *rig.Player
+	name   string
 }
 
 // depot is trolleys named r0, r1 and so on, and a broker or pair that reads them.
@@ -98,7 +33,7 @@ func newDepot(t *testing.T, trolleys int, tables string) *depot {
 	for range trolleys {
 		tables += d.addTrolley()
 	}
-	d.use(startProcess(t, d.configure("a", tables)))
+	d.use(rig.Of(t).Serve(rig.Of(d).Configure("a", tables)))
 	return d
 }
 
@@ -110,8 +45,8 @@ func newPairedDepot(t *testing.T, tables, witnessTables string) *depot {
 	if witnessTables != "" {
 		witnessTables += d.addTrolley()
 	}
-	d.twins = newTwinsWith(t, true, d.trolleys[0].Addr().String(), tables, witnessTables)
-	d.use(d.twins.sides[d.twins.inStep(d.ctx)])
+	d.twins = newTwinsWith(t, true, d.trolleys[0].player.Address, tables, witnessTables)
+	d.use(d.twins.Sides[d.twins.AwaitSync()])
 	return d
 }
 
@@ -123,30 +58,26 @@ func newEmptyDepot(t *testing.T) *depot {
 
 // addTrolley returns the table that configures it.
 func (d *depot) addTrolley() string {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	d.must(err)
-	c := &trolley{Listener: listener, name: fmt.Sprint("r", len(d.trolleys))}
-	s, err := server.New(server.Config{Listener: c, Drivers: []server.Driver{trolleyDriver{&c.wheels, c}}})
-	d.must(err)
-	runUntilStopped(d.t, s.Run)
+	c := &trolley{Robot: rig.Robot{OnTreadmill: true}, name: fmt.Sprint("r", len(d.trolleys))}
+	c.player = rig.Of(d).Player(&c.Robot)
 	d.trolleys = append(d.trolleys, c)
-	return fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n", c.Addr(), c.name)
+	return c.player.Table(c.name)
 }
 
 // takeOver kills the active side once the standby follows it, and returns a function that restarts it.
 func (d *depot) takeOver() (mend func()) {
-	active := d.twins.inStep(d.ctx)
-	d.twins.aligned(d.ctx, 1-active)
-	mend = d.twins.lose("killed", active)
-	d.use(d.twins.sides[1-active])
+	active := d.twins.AwaitSync()
+	d.twins.AwaitAligned(1 - active)
+	mend = d.twins.Lose("killed", active)
+	d.use(d.twins.Sides[1-active])
 	return mend
 }
 
 // use connects to a broker once it reads all trolleys.
-func (d *depot) use(broker *benchtest.Process) {
+func (d *depot) use(broker *rig.Broker) {
 	d.active = broker
-	d.until("the trolleys are up", func() bool { return benchtest.Up(d.ctx, broker.URL, len(d.trolleys)) == nil })
-	c, err := callboard.Dial(d.ctx, callboard.Config{Brokers: []string{broker.URL}})
+	d.until("the trolleys are up", func() bool { return rig.Of(d).RobotsUp(broker.URL) >= len(d.trolleys) })
+	c, err := rig.Of(d).Connect(d.ctx, callboard.Config{Brokers: []string{broker.URL}})
 	d.must(err)
 	d.Cleanup(c.Close)
 	d.client = c
@@ -175,7 +106,7 @@ func (d *depot) awaitHeld(c *trolley) {
 }
 
 func (d *depot) unplug(c *trolley) {
-	c.setUnplugged(true)
+	c.player.Cable.Unplug()
 	d.until(c.name+" is away", func() bool { return d.status(c).State == "away" })
 }
 
@@ -187,13 +118,13 @@ func (d *depot) push(c *trolley) error {
 // awaitDriving commands a trolley until it drives.
 func (d *depot) awaitDriving(c *trolley) {
 	d.Helper()
-	before := len(c.wheels.commands())
-	d.until(c.name+" drives", func() bool { return d.push(c) == nil && len(c.wheels.commands()) > before && c.speed() == 0.5 })
+	before := len(c.Commands())
+	d.until(c.name+" drives", func() bool { return d.push(c) == nil && len(c.Commands()) > before && c.Speed() == 0.5 })
 }
 
 func (d *depot) awaitStopped(c *trolley) {
 	d.Helper()
-	d.until(c.name+" stops", func() bool { return c.speed() == 0 })
+	d.until(c.name+" stops", func() bool { return c.Speed() == 0 })
 }
 
 func (d *depot) release(c *trolley) {

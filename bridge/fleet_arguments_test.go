@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/subscribe/protocol"
@@ -20,74 +21,82 @@ func buttonLatch(timeout string) string {
 
 func TestFleetLatchStopsWhenButtonHangs(t *testing.T) {
 	t.Parallel()
-	d := newDepot(t, 1, buttonLatch("1"))
-	r0 := d.trolleys[0]
-	d.setButton(false)
-	d.awaitState(r0, "clear")
-	beat := time.Tick(40 * time.Millisecond)
-	for _, beats := range []int{1, 9, 2, 14, 1, 6} {
-		for range beats {
-			<-beat
-		}
+	rig.Simulate(t, func(t *testing.T) {
+		d := newDepot(t, 1, buttonLatch("1"))
+		r0 := d.trolleys[0]
 		d.setButton(false)
-	}
-	d.awaitDriving(r0)
-	d.awaitStopped(r0)
-	if rule := d.status(r0).Rules[0]; rule.Cause != "button: custom:0 is silent" {
-		t.Errorf("the rule is %s: %s", rule.State, rule.Cause)
-	}
+		d.awaitState(r0, "clear")
+		beat := time.Tick(40 * time.Millisecond)
+		for _, beats := range []int{1, 9, 2, 14, 1, 6} {
+			for range beats {
+				<-beat
+			}
+			d.setButton(false)
+		}
+		d.awaitDriving(r0)
+		d.awaitStopped(r0)
+		if rule := d.status(r0).Rules[0]; rule.Cause != "button: custom:0 is silent" {
+			t.Errorf("the rule is %s: %s", rule.State, rule.Cause)
+		}
+	})
 }
 
 func TestFleetLatchWaitsForItsTimeout(t *testing.T) {
 	t.Parallel()
-	d := newDepot(t, 1, buttonLatch("600"))
-	r0 := d.trolleys[0]
-	beat := time.Tick(50 * time.Millisecond)
-	for range 20 {
-		<-beat
-		d.setButton(false)
-	}
-	d.awaitDriving(r0)
-	subscribe(t, d.client, protocol.Subscription{ID: "s", Robots: []string{"r0"}, Condition: `!other("button", custom.pressed)`, Trigger: protocol.TriggerChange})
-	awaitEvent(t, d.client, func(n *callboard.Notification) bool { return !*n.Subscriptions[0].State }) // a subscriber has no timeout
-	if rule := d.status(r0).Rules[0]; r0.speed() == 0 || rule.State != "clear" {
-		t.Errorf("the speed is %v, and the rule %s: %s", r0.speed(), rule.State, rule.Cause)
-	}
+	rig.Simulate(t, func(t *testing.T) {
+		d := newDepot(t, 1, buttonLatch("600"))
+		r0 := d.trolleys[0]
+		beat := time.Tick(50 * time.Millisecond)
+		for range 20 {
+			<-beat
+			d.setButton(false)
+		}
+		d.awaitDriving(r0)
+		subscribe(t, d.client, protocol.Subscription{ID: "s", Robots: []string{"r0"}, Condition: `!other("button", custom.pressed)`, Trigger: protocol.TriggerChange})
+		awaitEvent(t, d.client, func(n *callboard.Notification) bool { return !*n.Subscriptions[0].State }) // a subscriber has no timeout
+		if rule := d.status(r0).Rules[0]; r0.Speed() == 0 || rule.State != "clear" {
+			t.Errorf("the speed is %v, and the rule %s: %s", r0.Speed(), rule.State, rule.Cause)
+		}
+	})
 }
 
 func TestFleetLatchOnShortPress(t *testing.T) {
 	t.Parallel()
-	d := newDepot(t, 1, buttonLatch("600"))
-	r0 := d.trolleys[0]
-	d.setButton(false)
-	for range 6 {
-		d.awaitDriving(r0)
-		d.setButton(true)
+	rig.Simulate(t, func(t *testing.T) {
+		d := newDepot(t, 1, buttonLatch("600"))
+		r0 := d.trolleys[0]
 		d.setButton(false)
-		d.awaitHeld(r0)
-		d.awaitStopped(r0)
-		d.awaitState(r0, "clear")
-		d.release(r0)
-	}
+		for range 6 {
+			d.awaitDriving(r0)
+			d.setButton(true)
+			d.setButton(false)
+			d.awaitHeld(r0)
+			d.awaitStopped(r0)
+			d.awaitState(r0, "clear")
+			d.release(r0)
+		}
+	})
 }
 
 // The button exists only while its publisher is connected, which is for less than a tick after the press.
 func TestFleetLatchOnLastPress(t *testing.T) {
 	t.Parallel()
-	d := newDepot(t, 1, buttonLatch("600"))
-	r0 := d.trolleys[0]
-	for range 6 {
-		publisher, err := callboard.Dial(d.ctx, callboard.Config{Brokers: []string{d.active.URL}})
-		d.must(err)
-		d.must(publisher.Publish(d.ctx, callboard.Reading{Robot: "button", Fields: map[string]any{"pressed": false}}))
-		d.awaitDriving(r0)
-		d.must(publisher.Publish(d.ctx, callboard.Reading{Robot: "button", Fields: map[string]any{"pressed": true}}))
-		publisher.Close()
-		d.awaitHeld(r0)
-		d.until("the button is gone", func() bool { return len(apiList[node.Robot](t, d.active.URL, "robots")) == 1 })
-		d.awaitState(r0, "blind")
-		d.release(r0)
-	}
+	rig.Simulate(t, func(t *testing.T) {
+		d := newDepot(t, 1, buttonLatch("600"))
+		r0 := d.trolleys[0]
+		for range 6 {
+			publisher, err := rig.Of(t).Connect(d.ctx, callboard.Config{Brokers: []string{d.active.URL}})
+			d.must(err)
+			d.must(publisher.Publish(d.ctx, callboard.Reading{Robot: "button", Fields: map[string]any{"pressed": false}}))
+			d.awaitDriving(r0)
+			d.must(publisher.Publish(d.ctx, callboard.Reading{Robot: "button", Fields: map[string]any{"pressed": true}}))
+			publisher.Close()
+			d.awaitHeld(r0)
+			d.until("the button is gone", func() bool { return len(apiList[node.Robot](t, d.active.URL, "robots")) == 1 })
+			d.awaitState(r0, "blind")
+			d.release(r0)
+		}
+	})
 }
 
 func TestFleetLatchWhileAway(t *testing.T) {
@@ -95,43 +104,47 @@ func TestFleetLatchWhileAway(t *testing.T) {
 	for trolleys := 1; trolleys <= 2; trolleys++ {
 		t.Run(fmt.Sprint(trolleys, " robots"), func(t *testing.T) {
 			t.Parallel()
-			d := newDepot(t, trolleys, buttonLatch("600"))
-			r0 := d.trolleys[0]
-			d.setButton(false)
-			d.awaitState(r0, "clear")
-			pressWhileAway := func() {
-				d.unplug(r0)
-				d.setButton(true)
+			rig.Simulate(t, func(t *testing.T) {
+				d := newDepot(t, trolleys, buttonLatch("600"))
+				r0 := d.trolleys[0]
 				d.setButton(false)
-				d.awaitHeld(r0)
-			}
-			pressWhileAway()
-			r0.setUnplugged(false)
-			d.awaitState(r0, "clear")
-			if err := d.push(r0); err == nil || r0.hasMoved() {
-				t.Fatalf("a velocity after its return: %v", err)
-			}
-			d.release(r0)
-			pressWhileAway()
-			d.release(r0)
-			r0.setUnplugged(false)
-			d.awaitDriving(r0)
+				d.awaitState(r0, "clear")
+				pressWhileAway := func() {
+					d.unplug(r0)
+					d.setButton(true)
+					d.setButton(false)
+					d.awaitHeld(r0)
+				}
+				pressWhileAway()
+				r0.player.Cable.Plug()
+				d.awaitState(r0, "clear")
+				if err := d.push(r0); err == nil || r0.HasMoved() {
+					t.Fatalf("a velocity after its return: %v", err)
+				}
+				d.release(r0)
+				pressWhileAway()
+				d.release(r0)
+				r0.player.Cable.Plug()
+				d.awaitDriving(r0)
+			})
 		})
 	}
 }
 
 func TestFleetCountLatchesWithOneRobotOff(t *testing.T) {
 	t.Parallel()
-	d := newDepot(t, 3, "[[rule]]\nname = 'stall'\nwhen = 'fleet_count(position.stall) > 0'\nlatch = true\nblind = 'ignore'\n")
-	d.awaitState(d.trolleys[0], "clear")
-	d.unplug(d.trolleys[2])
-	d.awaitState(d.trolleys[0], "blind")
-	d.awaitDriving(d.trolleys[0])
-	d.trolleys[1].stall.Store(1)
-	d.awaitStopped(d.trolleys[0])
-	for _, c := range d.trolleys {
-		d.awaitHeld(c)
-	}
+	rig.Simulate(t, func(t *testing.T) {
+		d := newDepot(t, 3, "[[rule]]\nname = 'stall'\nwhen = 'fleet_count(position.stall) > 0'\nlatch = true\nblind = 'ignore'\n")
+		d.awaitState(d.trolleys[0], "clear")
+		d.unplug(d.trolleys[2])
+		d.awaitState(d.trolleys[0], "blind")
+		d.awaitDriving(d.trolleys[0])
+		d.trolleys[1].ReportStall(true)
+		d.awaitStopped(d.trolleys[0])
+		for _, c := range d.trolleys {
+			d.awaitHeld(c)
+		}
+	})
 }
 
 // laneTables returns the manual's lane rule, and a second rule that shows the lane's owner.
@@ -147,9 +160,9 @@ func laneTables(t *testing.T) string {
 
 // enterLane makes r1 the owner of the lane. r0, which would win a tie, waits.
 func (d *depot) enterLane() {
-	d.trolleys[1].x.Store(2)
+	d.trolleys[1].Place(2)
 	d.until("r1 is in the lane", func() bool { return d.status(d.trolleys[1]).Rules[1].State == "active" })
-	d.trolleys[0].x.Store(2)
+	d.trolleys[0].Place(2)
 	d.awaitState(d.trolleys[0], "active")
 }
 
@@ -158,75 +171,83 @@ func (d *depot) wantLaneKept() {
 	d.Helper()
 	waiter := d.trolleys[0]
 	owner := d.trolleys[1]
-	before := len(owner.wheels.commands())
+	before := len(owner.Commands())
 	d.until("a robot drives", func() bool {
 		_ = d.push(waiter) // it is refused while a robot is away
 		_ = d.push(owner)
-		return waiter.hasMoved() || len(owner.wheels.commands()) > before && owner.speed() > 0
+		return waiter.HasMoved() || len(owner.Commands()) > before && owner.Speed() > 0
 	})
-	if waiter.hasMoved() {
+	if waiter.HasMoved() {
 		d.Fatal("the waiting robot has driven")
 	}
 }
 
 func TestFleetLaneAcrossReconnect(t *testing.T) {
 	t.Parallel()
-	d := newDepot(t, 2, laneTables(t))
-	d.enterLane()
-	d.unplug(d.trolleys[1])
-	d.awaitState(d.trolleys[0], "blind")
-	d.trolleys[1].setUnplugged(false)
-	d.wantLaneKept()
+	rig.Simulate(t, func(t *testing.T) {
+		d := newDepot(t, 2, laneTables(t))
+		d.enterLane()
+		d.unplug(d.trolleys[1])
+		d.awaitState(d.trolleys[0], "blind")
+		d.trolleys[1].player.Cable.Plug()
+		d.wantLaneKept()
+	})
 }
 
 // The second takeover is by a standby that started after the robots had entered the lane.
 func TestFleetLaneAcrossTakeovers(t *testing.T) {
 	t.Parallel()
-	d := newPairedDepot(t, laneTables(t), "")
-	d.enterLane()
-	for range 2 {
-		mend := d.takeOver()
-		d.wantLaneKept()
-		mend()
-	}
+	rig.Simulate(t, func(t *testing.T) {
+		d := newPairedDepot(t, laneTables(t), "")
+		d.enterLane()
+		for range 2 {
+			mend := d.takeOver()
+			d.wantLaneKept()
+			mend()
+		}
+	})
 }
 
 // r1 has been at 7 m before the takeovers, and is at another place after each. The rules of the
 // pair and of its witness have different arguments.
 func TestFleetHistoryAcrossTakeovers(t *testing.T) {
 	t.Parallel()
-	const rule = "[[rule]]\nname = 'past'\nwhen = 'other(\"r1\", pose.x == 7 || pose.x < 0 && once(pose.x == 7, %d))'\nexpect = 'eventually'\n"
-	d := newPairedDepot(t, fmt.Sprintf(rule, 600), fmt.Sprintf(rule, 700))
-	await := func(x int64, state string) {
-		t.Helper()
-		d.trolleys[1].x.Store(x)
-		d.awaitState(d.trolleys[0], state)
-		d.awaitState(d.trolleys[2], state)
-	}
-	await(7, "active")
-	for range 2 {
-		await(0, "clear")
-		mend := d.takeOver()
-		await(-1, "active")
-		mend()
-	}
+	rig.Simulate(t, func(t *testing.T) {
+		const rule = "[[rule]]\nname = 'past'\nwhen = 'other(\"r1\", pose.x == 7 || pose.x < 0 && once(pose.x == 7, %d))'\nexpect = 'eventually'\n"
+		d := newPairedDepot(t, fmt.Sprintf(rule, 600), fmt.Sprintf(rule, 700))
+		await := func(x float64, state string) {
+			t.Helper()
+			d.trolleys[1].Place(x)
+			d.awaitState(d.trolleys[0], state)
+			d.awaitState(d.trolleys[2], state)
+		}
+		await(7, "active")
+		for range 2 {
+			await(0, "clear")
+			mend := d.takeOver()
+			await(-1, "active")
+			mend()
+		}
+	})
 }
 
 func TestFleetLatchIsNotRepeatedAtTakeover(t *testing.T) {
 	t.Parallel()
-	d := newPairedDepot(t, buttonLatch("600"), "")
-	r0 := d.trolleys[0]
-	d.twins.aligned(d.ctx, 1-d.twins.inStep(d.ctx))
-	d.setButton(false)
-	d.awaitState(r0, "clear")
-	d.setButton(true)
-	d.setButton(false)
-	d.awaitHeld(r0)
-	d.awaitState(r0, "clear")
-	d.release(r0)
-	d.awaitDriving(r0)
-	d.takeOver()
-	d.setButton(false)
-	d.awaitState(r0, "clear")
-	d.awaitDriving(r0)
+	rig.Simulate(t, func(t *testing.T) {
+		d := newPairedDepot(t, buttonLatch("600"), "")
+		r0 := d.trolleys[0]
+		d.twins.AwaitAligned(1 - d.twins.AwaitSync())
+		d.setButton(false)
+		d.awaitState(r0, "clear")
+		d.setButton(true)
+		d.setButton(false)
+		d.awaitHeld(r0)
+		d.awaitState(r0, "clear")
+		d.release(r0)
+		d.awaitDriving(r0)
+		d.takeOver()
+		d.setButton(false)
+		d.awaitState(r0, "clear")
+		d.awaitDriving(r0)
+	})
 }

@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/record"
 	"callboard/bridge/search"
 	callboard "callboard/clients/go"
@@ -68,136 +69,142 @@ func driveAtRandom(servers []*puppets, random *rand.Rand) (want valuesByTick, me
 }
 
 func TestFleetFunctionsOnTwoBrokersAndInQuery(t *testing.T) {
-	servers := []*puppets{newPuppets(t, "r0", "r2", "r4"), newPuppets(t, "r1", "r3", "r5")}
-	recording := record.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
-	for _, p := range servers {
-		recording.Servers = append(recording.Servers, record.Server{Address: p.player.Address, Robots: p.player.Robots})
-	}
-	recorder, err := record.New(recording)
-	if err != nil {
-		t.Fatal(err)
-	}
-	finish := runUntilStopped(t, recorder.Run)
-	brokers, _ := spread(t, "one", servers...)
-	c := attach(t, brokers[1])
-	subscribe(t, c, fleetValues)
-	awaitFetchers(t, brokers[0].URL(), 1, "b0", "b1")
-	until(t, "the recorder is connected", func() bool { return recorder.Status().Up == 6 })
+	rig.Simulate(t, func(t *testing.T) {
+		servers := []*puppets{newPuppets(t, "r0", "r2", "r4"), newPuppets(t, "r1", "r3", "r5")}
+		recording := record.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
+		for _, p := range servers {
+			recording.Servers = append(recording.Servers, record.Server{Address: p.player.Address, Robots: p.player.Robots, Dial: rig.Of(t).Dial})
+		}
+		recorder, err := record.New(recording)
+		if err != nil {
+			t.Fatal(err)
+		}
+		finish := rig.Of(t).Go(recorder.Run)
+		brokers, _ := spread(t, "one", servers...)
+		c := attach(t, brokers[1])
+		subscribe(t, c, fleetValues)
+		awaitFetchers(t, brokers[0].URL(), 1, "b0", "b1")
+		until(t, "the recorder is connected", func() bool { return recorder.Status().Up == 6 })
 
-	want, messages := driveAtRandom(servers, rand.New(rand.NewPCG(1, 2)))
-	live := valuesByTick{}
-	for len(live) < len(want) {
-		live.add(t, notification(t, c, len(want)-len(live)).Raw)
-	}
-	if diff := cmp.Diff(want, live); diff != "" {
-		t.Errorf("live (-naive +got):\n%.2000s", diff)
-	}
+		want, messages := driveAtRandom(servers, rand.New(rand.NewPCG(1, 2)))
+		live := valuesByTick{}
+		for len(live) < len(want) {
+			live.add(t, notification(t, c, len(want)-len(live)).Raw)
+		}
+		if diff := cmp.Diff(want, live); diff != "" {
+			t.Errorf("live (-naive +got):\n%.2000s", diff)
+		}
 
-	until(t, "all is recorded", func() bool { return recorder.Status().Messages >= messages })
-	finish()
-	content, err := os.ReadFile(recording.Output)
-	if err != nil {
-		t.Fatal(err)
-	}
-	q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{fleetValues}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	queried := valuesByTick{}
-	s, err := search.New(search.Config{
-		Sources: []search.Source{{File: recorded(t, "run.mcap", content).File}}, Query: q, Format: protocol.AppendNotifyTail,
-		Write: func(_ uint64, tail []byte) error {
-			queried.add(t, append([]byte(`{"op":"notify"`), tail...))
-			return nil
-		},
+		until(t, "all is recorded", func() bool { return recorder.Status().Messages >= messages })
+		finish()
+		content, err := os.ReadFile(recording.Output)
+		if err != nil {
+			t.Fatal(err)
+		}
+		q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{fleetValues}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		queried := valuesByTick{}
+		s, err := search.New(search.Config{
+			Sources: []search.Source{{File: recorded(t, "run.mcap", content).File}}, Query: q, Format: protocol.AppendNotifyTail,
+			Write: func(_ uint64, tail []byte) error {
+				queried.add(t, append([]byte(`{"op":"notify"`), tail...))
+				return nil
+			},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := s.Run(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(want, queried); diff != "" {
+			t.Errorf("query (-naive +got):\n%.2000s", diff)
+		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := s.Run(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(want, queried); diff != "" {
-		t.Errorf("query (-naive +got):\n%.2000s", diff)
-	}
 }
 
 // A door is published at a broker that reads no position in its world.
 func TestDoorAtAnotherBroker(t *testing.T) {
-	robots := newPuppets(t, "r0")
-	elsewhere := newPuppets(t, "far")
-	robots.player.World = "hall"
-	elsewhere.player.World = "yard"
-	brokers, _ := spread(t, "one", robots, elsewhere)
-	c := attach(t, brokers[0])
-	publisher := attach(t, brokers[1])
-	setOpen := func(open bool) {
-		if err := publisher.Publish(t.Context(), callboard.Reading{Robot: "door", World: "hall", Fields: map[string]any{"open": open}}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	step := 0.0
-	pace := time.NewTicker(20 * time.Millisecond)
-	defer pace.Stop()
-	await := func(what string, accept func(callboard.Event) bool) {
-		t.Helper()
-		for deadline := time.After(patience); ; {
-			select {
-			case <-pace.C:
-				step++
-				robots.time.Store(new(step / 10))
-				robots.move(0, step/10, 0, 0)
-			case e := <-c.Events():
-				if accept(e) {
-					return
-				}
-			case <-deadline:
-				t.Fatalf("waited in vain: %s", what)
+	rig.Simulate(t, func(t *testing.T) {
+		robots := newPuppets(t, "r0")
+		elsewhere := newPuppets(t, "far")
+		robots.player.World = "hall"
+		elsewhere.player.World = "yard"
+		brokers, _ := spread(t, "one", robots, elsewhere)
+		c := attach(t, brokers[0])
+		publisher := attach(t, brokers[1])
+		setOpen := func(open bool) {
+			if err := publisher.Publish(t.Context(), callboard.Reading{Robot: "door", World: "hall", Fields: map[string]any{"open": open}}); err != nil {
+				t.Fatal(err)
 			}
 		}
-	}
-	state := func(id string, want bool) func(callboard.Event) bool {
-		return func(e callboard.Event) bool {
-			n, ok := e.(*callboard.Notification)
-			return ok && strings.Contains(string(n.Raw), fmt.Sprintf(`{"id":%q,"state":%t`, id, want))
+		step := 0.0
+		pace := time.NewTicker(20 * time.Millisecond)
+		defer pace.Stop()
+		await := func(what string, accept func(callboard.Event) bool) {
+			t.Helper()
+			for deadline := time.After(patience); ; {
+				select {
+				case <-pace.C:
+					step++
+					robots.time.Store(new(step / 10))
+					robots.move(0, step/10, 0, 0)
+				case e := <-c.Events():
+					if accept(e) {
+						return
+					}
+				case <-deadline:
+					t.Fatalf("waited in vain: %s", what)
+				}
+			}
 		}
-	}
-	watch := func(id, condition string) {
-		subscribe(t, c, protocol.Subscription{ID: id, Robots: []string{"r0"}, Condition: condition, Trigger: protocol.TriggerChange})
-	}
+		state := func(id string, want bool) func(callboard.Event) bool {
+			return func(e callboard.Event) bool {
+				n, ok := e.(*callboard.Notification)
+				return ok && strings.Contains(string(n.Raw), fmt.Sprintf(`{"id":%q,"state":%t`, id, want))
+			}
+		}
+		watch := func(id, condition string) {
+			subscribe(t, c, protocol.Subscription{ID: id, Robots: []string{"r0"}, Condition: condition, Trigger: protocol.TriggerChange})
+		}
 
-	setOpen(false)
-	watch("near", "nearest.distance > 1") // the stage runs before it needs values
-	await("ticks run", state("near", true))
-	watch("closed", `!other("door", custom.open)`)
-	await("the door is closed", state("closed", true))
-	watch("two", `fleet_count(true) == 2`)
-	await("a second argument has values", state("two", true))
-	subscribe(t, c, protocol.Subscription{ID: "wrong", Robots: []string{"r0"}, Condition: `fleet_count(robot != "") != 2`})
-	setOpen(true)
-	await("the door is open", func(e callboard.Event) bool {
-		if n, ok := e.(*callboard.Notification); ok && strings.Contains(string(n.Raw), `"wrong"`) {
-			t.Errorf("a count has left a robot out: %s", n.Raw)
-		}
-		return state("closed", false)(e)
-	})
-	publisher.Close()
-	await("the door is missed", func(e callboard.Event) bool {
-		return strings.Contains(fmt.Sprintf("%+v", e), "Cause:other_robot Of:door Message:door: ")
+		setOpen(false)
+		watch("near", "nearest.distance > 1") // the stage runs before it needs values
+		await("ticks run", state("near", true))
+		watch("closed", `!other("door", custom.open)`)
+		await("the door is closed", state("closed", true))
+		watch("two", `fleet_count(true) == 2`)
+		await("a second argument has values", state("two", true))
+		subscribe(t, c, protocol.Subscription{ID: "wrong", Robots: []string{"r0"}, Condition: `fleet_count(robot != "") != 2`})
+		setOpen(true)
+		await("the door is open", func(e callboard.Event) bool {
+			if n, ok := e.(*callboard.Notification); ok && strings.Contains(string(n.Raw), `"wrong"`) {
+				t.Errorf("a count has left a robot out: %s", n.Raw)
+			}
+			return state("closed", false)(e)
+		})
+		publisher.Close()
+		await("the door is missed", func(e callboard.Event) bool {
+			return strings.Contains(fmt.Sprintf("%+v", e), "Cause:other_robot Of:door Message:door: ")
+		})
 	})
 }
 
 func TestFleetFunctionsNeedAllRobots(t *testing.T) {
-	cfg := patientConfig(t, "b0")
-	cfg.Tokens = []config.Token{{Name: "some", SecretFile: "some", Secret: strings.Repeat("s", 32), Robots: []string{"a"}}}
-	b := startAs(t, bridge.Config{Config: cfg})
-	c, err := callboard.Dial(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}, Token: cfg.Tokens[0].Secret})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	_, err = c.Subscribe(t.Context(), protocol.Subscription{ID: "s", Condition: `other("b", pose.x) > 0`})
-	if !strings.Contains(fmt.Sprint(err), "token for all robots") {
-		t.Errorf("got %v", err)
-	}
+	rig.Simulate(t, func(t *testing.T) {
+		cfg := patientConfig(t, "b0")
+		cfg.Tokens = []config.Token{{Name: "some", SecretFile: "some", Secret: strings.Repeat("s", 32), Robots: []string{"a"}}}
+		b := startAs(t, bridge.Config{Config: cfg})
+		c, err := rig.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}, Token: cfg.Tokens[0].Secret})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		_, err = c.Subscribe(t.Context(), protocol.Subscription{ID: "s", Condition: `other("b", pose.x) > 0`})
+		if !strings.Contains(fmt.Sprint(err), "token for all robots") {
+			t.Errorf("got %v", err)
+		}
+	})
 }

@@ -5,6 +5,8 @@ package bridge_test
 import (
 	"fmt"
 	"testing"
+
+	"callboard/bridge/internal/rig"
 )
 
 // updateTrueState makes a state of r0 true, and updates it to a condition that r0 cannot answer.
@@ -27,13 +29,13 @@ func (d *deployment) updateTrueState() (hello wireObject) {
 func TestRestartEndsAStateFromBeforeAnUpdate(t *testing.T) {
 	d := newDeployment(t, "", "local")
 	_, player := d.runaway("r0")
-	address := freeAddress(t)
+	address := rig.Of(t).FreeAddress()
 	file := d.configure("b1", address, player)
-	broker := startProcess(t, file)
+	broker := rig.Of(t).Serve(file)
 	d.awaitRobot(address)
 	hello := d.updateTrueState()
 	broker.Kill()
-	startProcess(t, file)
+	rig.Of(t).Serve(file)
 	d.awaitRobot(address)
 	m := d.hello(hello).next("notify", "gap")
 	if got := fmt.Sprint(m["subscriptions"]); got != "[map[blind:true id:a state:false]]" || m["seq"] != 2.0 || m["reading"] == nil {

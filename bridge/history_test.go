@@ -11,12 +11,13 @@ import (
 	"reflect"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/longlock"
+	"callboard/bridge/internal/rig"
 	callboard "callboard/clients/go"
 	"callboard/sim/simtest"
 	"callboard/subscribe/protocol"
@@ -40,132 +41,140 @@ func counted(t *testing.T) func(*callboard.Notification) {
 }
 
 func TestHistorySurvivesRoamAbsenceAndUpdate(t *testing.T) {
-	brokers := row(t, 3, map[int]config.Player{1: {Address: simtest.Wander(t, 5, "r0")[0], Robot: "r0"}})
-	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
-	defer cancel()
-	var network sync.Mutex // held while the client is absent
-	var conn net.Conn
-	c, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{brokers[0].WebSocketURL()}, Dial: func(_ context.Context, kind, address string) (_ net.Conn, err error) {
-		network.Lock()
-		defer network.Unlock()
-		conn, err = net.Dial(kind, address)
-		return conn, err
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	subscribe(t, c, counting)
-	h := &program{t: t, c: c, each: counted(t)}
-	for i, to := range []int{2, 1, 0} {
-		h.more(ctx, 5)
-		if err := c.Move(ctx, brokers[to].WebSocketURL()); err != nil {
+	rig.Simulate(t, func(t *testing.T) {
+		brokers := row(t, 3, map[int]config.Player{1: {Address: simtest.Wander(rig.Of(t), 5, "r0")[0], Robot: "r0"}})
+		ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
+		defer cancel()
+		var network longlock.Mutex // held while the client is absent
+		var conn net.Conn
+		c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{brokers[0].WebSocketURL()}, Dial: func(_ context.Context, kind, address string) (_ net.Conn, err error) {
+			network.Lock()
+			defer network.Unlock()
+			conn, err = rig.Of(t).Dial(t.Context(), address)
+			return conn, err
+		}})
+		if err != nil {
 			t.Fatal(err)
 		}
-		h.more(ctx, 5)
-		interval := float64(i+1) / 1000
-		if _, err := c.Update(ctx, protocol.Update{ID: "a", MinInterval: &interval}); err != nil {
-			t.Fatal(err)
+		defer c.Close()
+		subscribe(t, c, counting)
+		h := &program{t: t, c: c, each: counted(t)}
+		for i, to := range []int{2, 1, 0} {
+			h.more(ctx, 5)
+			if err := c.Move(ctx, brokers[to].WebSocketURL()); err != nil {
+				t.Fatal(err)
+			}
+			h.more(ctx, 5)
+			interval := float64(i+1) / 1000
+			if _, err := c.Update(ctx, protocol.Update{ID: "a", MinInterval: &interval}); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	func() {
-		network.Lock()
-		defer network.Unlock()
-		conn.Close()
-		other := attach(t, brokers[0])
-		subscribe(t, other, counting)
-		(&program{t: t, c: other, each: counted(t)}).more(ctx, 10)
-	}()
-	h.more(ctx, 50)
+		func() {
+			network.Lock()
+			defer network.Unlock()
+			conn.Close()
+			other := attach(t, brokers[0])
+			subscribe(t, other, counting)
+			(&program{t: t, c: other, each: counted(t)}).more(ctx, 10)
+		}()
+		h.more(ctx, 50)
+	})
 }
 
 // After the first takeover, the standby has restarted and needs the active's history.
 func TestHistorySurvivesTakeover(t *testing.T) {
-	w := newTwins(t, true)
-	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
-	defer cancel()
-	w.inStep(ctx)
-	urls := []string{"ws://" + w.listens[0] + "/ws", "ws://" + w.listens[1] + "/ws"}
-	c, err := callboard.Dial(ctx, callboard.Config{Brokers: urls, BackoffMax: 200 * time.Millisecond, Choose: func(current string, _ []callboard.Broker) []string {
-		if current != "" {
-			return []string{current}
-		}
-		return urls
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	subscribe(t, c, counting)
-	h := &program{t: t, c: c, each: counted(t)}
-	for i, way := range []string{"killed", "switched", "killed"} {
-		active := w.inStep(ctx)
-		w.aligned(ctx, 1-active)
-		interval := float64(i+1) / 1000
-		if _, err := c.Update(ctx, protocol.Update{ID: "a", MinInterval: &interval}); err != nil {
+	rig.Simulate(t, func(t *testing.T) {
+		w := newTwins(t, true)
+		ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+		defer cancel()
+		w.AwaitSync()
+		urls := []string{w.Sides[0].WebSocketURL(), w.Sides[1].WebSocketURL()}
+		c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: urls, BackoffMax: 200 * time.Millisecond, Choose: func(current string, _ []callboard.Broker) []string {
+			if current != "" {
+				return []string{current}
+			}
+			return urls
+		}})
+		if err != nil {
 			t.Fatal(err)
 		}
-		h.more(ctx, 10)
-		mend := w.lose(way, active)
-		if !h.at(ctx, urls[1-active], patience) {
-			t.Fatalf("%s: the standby did not take over", way)
+		defer c.Close()
+		subscribe(t, c, counting)
+		h := &program{t: t, c: c, each: counted(t)}
+		for i, way := range []string{"killed", "switched", "killed"} {
+			active := w.AwaitSync()
+			w.AwaitAligned(1 - active)
+			interval := float64(i+1) / 1000
+			if _, err := c.Update(ctx, protocol.Update{ID: "a", MinInterval: &interval}); err != nil {
+				t.Fatal(err)
+			}
+			h.more(ctx, 10)
+			mend := w.Lose(way, active)
+			if !h.at(ctx, urls[1-active], patience) {
+				t.Fatalf("%s: the standby did not take over", way)
+			}
+			h.more(ctx, 50)
+			mend()
 		}
-		h.more(ctx, 50)
-		mend()
-	}
+	})
 }
 
 // Each window fits by itself, but together they outgrow the broker's limit.
 func TestHistoryTooCostlyAtRunTime(t *testing.T) {
-	settings := config.Default()
-	settings.Broker.Listen, settings.Broker.Data, settings.Limits.Memory = "127.0.0.1:0", t.TempDir(), 16<<20
-	settings.Players = []config.Player{{Address: simtest.Wander(t, 20.0/slowdown, "r0")[0], Robot: "r0"}}
-	// On a busy machine a live broker would skip this client, which empties its windows.
-	c := attach(t, startAs(t, bridge.Config{Config: settings, Recorded: true}))
-	for i := range 40 {
-		subscribe(t, c, protocol.Subscription{ID: strconv.Itoa(i), Condition: strings.Repeat("moved(100) + ", 30) + "1 < 0"})
-	}
-	for deadline := time.After(patience); ; {
-		select {
-		case e := <-c.Events():
-			if f, ok := e.(*callboard.Failure); ok {
-				if f.Code != protocol.TooCostly {
-					t.Fatalf("%+v", f)
-				}
-				return
-			}
-		case <-deadline:
-			t.Fatal("no error was reported")
+	rig.Simulate(t, func(t *testing.T) {
+		settings := config.Default()
+		settings.Broker.Listen, settings.Broker.Data, settings.Limits.Memory = "127.0.0.1:0", t.TempDir(), 16<<20
+		settings.Players = []config.Player{{Address: simtest.Wander(rig.Of(t), 20.0/slowdown, "r0")[0], Robot: "r0"}}
+		// On a busy machine a live broker would skip this client, which empties its windows.
+		c := attach(t, startAs(t, bridge.Config{Config: settings, Recorded: true}))
+		for i := range 40 {
+			subscribe(t, c, protocol.Subscription{ID: strconv.Itoa(i), Condition: strings.Repeat("moved(100) + ", 30) + "1 < 0"})
 		}
-	}
+		for deadline := time.After(patience); ; {
+			select {
+			case e := <-c.Events():
+				if f, ok := e.(*callboard.Failure); ok {
+					if f.Code != protocol.TooCostly {
+						t.Fatalf("%+v", f)
+					}
+					return
+				}
+			case <-deadline:
+				t.Fatal("no error was reported")
+			}
+		}
+	})
 }
 
 // A query skips the devices that it does not need. Adding `false` makes it read them all.
 func TestHistoryInQueryThatSkipsDevices(t *testing.T) {
-	names, _ := filepath.Glob("../testdata/logs/*.log")
-	for _, s := range []protocol.Subscription{
-		{Condition: "age(power) > 1"},
-		{Condition: "moved(1) > 0.01"},
-		{Condition: "position.speed >= 0", Select: map[string]string{"n": "count_over(true, 1)"}},
-		{Condition: "position.speed >= 0", Select: map[string]string{"n": "age(laser)"}},
-		{Condition: "position.speed >= 0", Select: map[string]string{"n": "avg_over(laser.min, 1)"}},
-	} {
-		s.ID = "a"
-		total := 0
-		for _, name := range names {
-			content, err := os.ReadFile(name)
-			if err != nil {
-				t.Fatal(err)
+	rig.Simulate(t, func(t *testing.T) {
+		names, _ := filepath.Glob("../testdata/logs/*.log")
+		for _, s := range []protocol.Subscription{
+			{Condition: "age(power) > 1"},
+			{Condition: "moved(1) > 0.01"},
+			{Condition: "position.speed >= 0", Select: map[string]string{"n": "count_over(true, 1)"}},
+			{Condition: "position.speed >= 0", Select: map[string]string{"n": "age(laser)"}},
+			{Condition: "position.speed >= 0", Select: map[string]string{"n": "avg_over(laser.min, 1)"}},
+		} {
+			s.ID = "a"
+			total := 0
+			for _, name := range names {
+				content, err := os.ReadFile(name)
+				if err != nil {
+					t.Fatal(err)
+				}
+				file := recorded(t, name, content).File
+				got, n, _ := queried(t, file, []protocol.Subscription{s})
+				want, _, _ := queried(t, file, []protocol.Subscription{s, {ID: "b", Condition: "false"}})
+				if total += n; !reflect.DeepEqual(got, want) {
+					t.Errorf("%s: %s %v depends on which devices are read", name, s.Condition, s.Select)
+				}
 			}
-			file := recorded(t, name, content).File
-			got, n, _ := queried(t, file, []protocol.Subscription{s})
-			want, _, _ := queried(t, file, []protocol.Subscription{s, {ID: "b", Condition: "false"}})
-			if total += n; !reflect.DeepEqual(got, want) {
-				t.Errorf("%s: %s %v depends on which devices are read", name, s.Condition, s.Select)
+			if total == 0 {
+				t.Errorf("%s matches nothing", s.Condition)
 			}
 		}
-		if total == 0 {
-			t.Errorf("%s matches nothing", s.Condition)
-		}
-	}
+	})
 }

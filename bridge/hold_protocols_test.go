@@ -4,15 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"callboard/bridge"
-	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/player"
@@ -37,10 +36,9 @@ type stoppableTest struct {
 func (t stoppableTest) Context() context.Context { return t.ctx }
 
 func newTwoSites(t *testing.T, rules ...config.Rule) *twoSites {
-	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	s := &twoSites{T: t, r0: newScanningBase(t), r1: newScanningBase(stoppableTest{t, ctx}), stopFar: cancel}
-	links := map[string]string{"home": freeAddress(t), "far": freeAddress(t)}
+	links := map[string]string{"home": rig.Of(t).FreeAddress(), "far": rig.Of(t).FreeAddress()}
 	start := func(base *scanningBase, robot, id, other string) *bridge.Bridge {
 		return base.broker(id, func(c *config.Config) {
 			c.Broker.Links = links[id]
@@ -57,14 +55,14 @@ func newTwoSites(t *testing.T, rules ...config.Rule) *twoSites {
 	for b, robot := range map[*bridge.Bridge]string{s.home: "r1", s.far: "r0"} {
 		c := s.dial(b, "", nil)
 		until(t, robot+" takes commands from the other broker", func() bool {
-			return benchtest.Up(t.Context(), b.URL(), 2) == nil && s.send(c, robot, "release") == nil
+			return rig.Of(t).RobotsUp(b.URL()) >= 2 && s.send(c, robot, "release") == nil
 		})
 	}
 	return s
 }
 
 func (s *twoSites) dial(b *bridge.Bridge, name string, goals chan<- string) *callboard.Client {
-	c, err := callboard.Dial(s.Context(), callboard.Config{Brokers: []string{b.URL()}, Client: name, Handle: func(e callboard.Event) {
+	c, err := rig.Of(s).Connect(s.Context(), callboard.Config{Brokers: []string{b.URL()}, Client: name, Handle: func(e callboard.Event) {
 		if goal, ok := e.(*callboard.Goal); ok && goals != nil {
 			goals <- goal.Text()
 		}
@@ -89,187 +87,201 @@ func (s *twoSites) refuses(err error, code protocol.Code, text string) {
 func (s *twoSites) listedR0() node.Robot { return apiList[node.Robot](s.T, s.home.URL(), "robots")[0] }
 
 func TestHoldOnEveryProtocol(t *testing.T) {
-	s := newTwoSites(t)
-	ada := s.dial(s.far, "ada", nil)
-	result, err := ada.Hold(t.Context(), "*")
-	if err != nil || len(result.Robots) != 2 {
-		t.Fatalf("hold: %+v, %v", result, err)
-	}
-	s.r0.gets(0)
-	s.r1.gets(0)
-	for _, b := range []*bridge.Bridge{s.home, s.far} {
-		for _, key := range []string{"", "key"} {
-			_, err := s.dial(b, "", nil).Command(t.Context(), callboard.Command{Robot: "r0", Name: "velocity", Args: []any{1}, Key: key})
-			s.refuses(err, protocol.Conflict, "the robot is held by ada") // the libraries look for this text
+	rig.Simulate(t, func(t *testing.T) {
+		s := newTwoSites(t)
+		ada := s.dial(s.far, "ada", nil)
+		result, err := ada.Hold(t.Context(), "*")
+		if err != nil || len(result.Robots) != 2 {
+			t.Fatalf("hold: %+v, %v", result, err)
 		}
-		viewer := watching(t, b, "/foxglove", nil)
-		viewer.advertised("/r0/odom")
-		viewer.say(`{"op":"advertise","channels":[{"id":1,"topic":"/r0/cmd_vel","encoding":"json","schemaName":"geometry_msgs/Twist"}]}`)
-		viewer.send([]byte("\x01\x01\x00\x00\x00" + `{"linear":{"x":1},"angular":{}}`))
-		viewer.hearsText(`"level":2`, "held by ada")
+		s.r0.gets(0)
+		s.r1.gets(0)
+		for _, b := range []*bridge.Bridge{s.home, s.far} {
+			for _, key := range []string{"", "key"} {
+				_, err := s.dial(b, "", nil).Command(t.Context(), callboard.Command{Robot: "r0", Name: "velocity", Args: []any{1}, Key: key})
+				s.refuses(err, protocol.Conflict, "the robot is held by ada") // the libraries look for this text
+			}
+			viewer := watching(t, b, "/foxglove", nil)
+			viewer.advertised("/r0/odom")
+			viewer.say(`{"op":"advertise","channels":[{"id":1,"topic":"/r0/cmd_vel","encoding":"json","schemaName":"geometry_msgs/Twist"}]}`)
+			viewer.send([]byte("\x01\x01\x00\x00\x00" + `{"linear":{"x":1},"angular":{}}`))
+			viewer.hearsText(`"level":2`, "held by ada")
 
-		ros := speak(t, b, "/rosbridge", nil)
-		ros.say(`{"op":"set_level","level":"warning"}`)
-		ros.say(`{"op":"publish","topic":"/r0/cmd_vel","msg":{"linear":{"x":1}}}`)
-		ros.hearsText(`"error"`, "held by ada")
-	}
+			ros := speak(t, b, "/rosbridge", nil)
+			ros.say(`{"op":"set_level","level":"warning"}`)
+			ros.say(`{"op":"publish","topic":"/r0/cmd_vel","msg":{"linear":{"x":1}}}`)
+			ros.hearsText(`"error"`, "held by ada")
+		}
 
-	program, err := net.Dial("tcp", s.home.GatewayPorts()[0].Address)
-	s.r0.must(err)
-	defer program.Close()
-	for _, speed := range []float64{1, 0} {
-		body, err := iface.Append(nil, &iface.Position2DCmdVel{Vel: iface.Pose2D{Px: speed}, State: 1})
+		program, err := rig.Of(t).Dial(t.Context(), s.home.GatewayPorts()[0].Address)
 		s.r0.must(err)
-		h := player.Header{Addr: player.Addr{Interf: player.InterfacePosition2D}, Type: player.Command, Subtype: iface.CmdPosition2DVel, Size: uint32(len(body))}
-		_, err = program.Write(append(h.Append(nil), body...))
-		s.r0.must(err)
-	}
-	s.r0.gets(0)
+		defer program.Close()
+		for _, speed := range []float64{1, 0} {
+			body, err := iface.Append(nil, &iface.Position2DCmdVel{Vel: iface.Pose2D{Px: speed}, State: 1})
+			s.r0.must(err)
+			h := player.Header{Addr: player.Addr{Interf: player.InterfacePosition2D}, Type: player.Command, Subtype: iface.CmdPosition2DVel, Size: uint32(len(body))}
+			_, err = program.Write(append(h.Append(nil), body...))
+			s.r0.must(err)
+		}
+		s.r0.gets(0)
 
-	s.r0.must(s.send(ada, "?0", "release"))
-	s.r0.must(s.send(ada, "r0", "velocity", 0.5))
-	s.r0.gets(0.5)
-	s.refuses(s.send(ada, "r1", "velocity", 0.5), protocol.Conflict, "held by ada")
+		s.r0.must(s.send(ada, "?0", "release"))
+		s.r0.must(s.send(ada, "r0", "velocity", 0.5))
+		s.r0.gets(0.5)
+		s.refuses(s.send(ada, "r1", "velocity", 0.5), protocol.Conflict, "held by ada")
+	})
 }
 
 func TestPatternsKeepAConnectionsOrder(t *testing.T) {
-	s := newTwoSites(t)
-	p := speak(t, s.far, "/ws", nil)
-	p.say(`{"op":"hello"}`)
-	for range 10 {
-		p.say(`{"op":"command","id":"a","robot":"*","name":"hold"}`)
-		p.say(`{"op":"command","id":"b","robot":"r0","name":"release","ttl":60}`)
-		p.say(`{"op":"command","id":"c","robot":"r0","name":"velocity","args":[0.5],"ttl":60}`)
-		s.r0.gets(0)
-		s.r0.gets(0.5)
-		p.say(`{"op":"command","id":"d","robot":"r0","name":"velocity","args":[0.25]}`)
-		p.say(`{"op":"command","id":"e","robot":"*","name":"stop"}`)
-		overtaken := false // allowed if the velocity takes over 0.1 s
-		for range 5 {
-			reply := p.hearsText(`"reply"`)
-			overtaken = overtaken || reply["id"] == "d" && reply["ok"] == false
+	rig.Simulate(t, func(t *testing.T) {
+		s := newTwoSites(t)
+		p := speak(t, s.far, "/ws", nil)
+		p.say(`{"op":"hello"}`)
+		for range 10 {
+			p.say(`{"op":"command","id":"a","robot":"*","name":"hold"}`)
+			p.say(`{"op":"command","id":"b","robot":"r0","name":"release","ttl":60}`)
+			p.say(`{"op":"command","id":"c","robot":"r0","name":"velocity","args":[0.5],"ttl":60}`)
+			s.r0.gets(0)
+			s.r0.gets(0.5)
+			p.say(`{"op":"command","id":"d","robot":"r0","name":"velocity","args":[0.25]}`)
+			p.say(`{"op":"command","id":"e","robot":"*","name":"stop"}`)
+			overtaken := false // allowed if the velocity takes over 0.1 s
+			for range 5 {
+				reply := p.hearsText(`"reply"`)
+				overtaken = overtaken || reply["id"] == "d" && reply["ok"] == false
+			}
+			if !overtaken {
+				s.r0.gets(0.25)
+			}
+			s.r0.gets(0)
 		}
-		if !overtaken {
-			s.r0.gets(0.25)
-		}
-		s.r0.gets(0)
-	}
+	})
 }
 
 func TestPatternReportsAnUnreachableBroker(t *testing.T) {
-	s := newTwoSites(t)
-	c := s.dial(s.home, "", nil)
-	s.refuses(s.send(c, "x*", "hold"), protocol.NotFound, "matches")
-	s.refuses(s.send(c, "[", "hold"), protocol.BadMessage, "not a valid pattern")
-	s.stopFar()
-	until(t, "r1 is unreachable", func() bool {
-		return slices.ContainsFunc(apiList[node.Robot](t, s.home.URL(), "robots"), func(r node.Robot) bool { return r.Unreachable })
+	rig.Simulate(t, func(t *testing.T) {
+		s := newTwoSites(t)
+		c := s.dial(s.home, "", nil)
+		s.refuses(s.send(c, "x*", "hold"), protocol.NotFound, "matches")
+		s.refuses(s.send(c, "[", "hold"), protocol.BadMessage, "not a valid pattern")
+		s.stopFar()
+		until(t, "r1 is unreachable", func() bool {
+			return slices.ContainsFunc(apiList[node.Robot](t, s.home.URL(), "robots"), func(r node.Robot) bool { return r.Unreachable })
+		})
+		result, err := c.Hold(t.Context(), "r*")
+		s.refuses(err, protocol.Unavailable, "1 of 2 robots did not confirm; r1: broker far is unreachable")
+		if fmt.Sprint(result.Unreachable) != "[far]" {
+			t.Errorf("unreachable: %v", result.Unreachable)
+		}
+		s.r0.gets(0)
 	})
-	result, err := c.Hold(t.Context(), "r*")
-	s.refuses(err, protocol.Unavailable, "1 of 2 robots did not confirm; r1: broker far is unreachable")
-	if fmt.Sprint(result.Unreachable) != "[far]" {
-		t.Errorf("unreachable: %v", result.Unreachable)
-	}
-	s.r0.gets(0)
 }
 
 func TestTakeEndsWithItsConnection(t *testing.T) {
-	s := newTwoSites(t)
-	ada := s.dial(s.far, "ada", nil)
-	_, err := ada.Take(t.Context(), "r0")
-	s.r0.must(err)
-	s.r0.gets(0)
-	s.r0.must(s.send(ada, "r0", "velocity", 0.5, 0, 0, 2)) // longer than the lease
-	s.r0.gets(0.5)
-	s.refuses(s.send(s.dial(s.home, "", nil), "r0", "velocity", 1), protocol.Conflict, "held by ada")
-	s.r0.gets(0)
-	s.r0.must(s.send(ada, "r0", "velocity", 0.25))
-	s.r0.gets(0.25)
-	ada.Close()
-	s.r0.gets(0)
-	if hold := s.listedR0().Hold; hold == nil || hold.Taken {
-		t.Errorf("the hold is %+v", hold)
-	}
+	rig.Simulate(t, func(t *testing.T) {
+		s := newTwoSites(t)
+		ada := s.dial(s.far, "ada", nil)
+		_, err := ada.Take(t.Context(), "r0")
+		s.r0.must(err)
+		s.r0.gets(0)
+		s.r0.must(s.send(ada, "r0", "velocity", 0.5, 0, 0, 2)) // longer than the lease
+		s.r0.gets(0.5)
+		s.refuses(s.send(s.dial(s.home, "", nil), "r0", "velocity", 1), protocol.Conflict, "held by ada")
+		s.r0.gets(0)
+		s.r0.must(s.send(ada, "r0", "velocity", 0.25))
+		s.r0.gets(0.25)
+		ada.Close()
+		s.r0.gets(0)
+		if hold := s.listedR0().Hold; hold == nil || hold.Taken {
+			t.Errorf("the hold is %+v", hold)
+		}
+	})
 }
 
 func TestFrozenClientLosesTake(t *testing.T) {
-	s := newTwoSites(t)
-	p := speak(t, s.far, "/ws", nil)
-	p.say(`{"op":"hello"}`)
-	p.say(`{"op":"command","id":"a","robot":"r0","name":"take"}`)
-	p.hearsText(`"id":"a"`, `"ok":true`)
-	p.say(`{"op":"command","id":"b","robot":"r0","name":"velocity","args":[0.5]}`)
-	p.hearsText(`"id":"b"`, `"ok":true`)
-	s.r0.gets(0)
-	began := s.r0.gets(0.5)
-	if took := s.r0.gets(0).Sub(began); took > 20*time.Second { // the connection itself lasts 45 s
-		t.Errorf("the robot drove for %v", took)
-	}
+	rig.Simulate(t, func(t *testing.T) {
+		s := newTwoSites(t)
+		p := speak(t, s.far, "/ws", nil)
+		p.say(`{"op":"hello"}`)
+		p.say(`{"op":"command","id":"a","robot":"r0","name":"take"}`)
+		p.hearsText(`"id":"a"`, `"ok":true`)
+		p.say(`{"op":"command","id":"b","robot":"r0","name":"velocity","args":[0.5]}`)
+		p.hearsText(`"id":"b"`, `"ok":true`)
+		s.r0.gets(0)
+		began := s.r0.gets(0.5)
+		if took := s.r0.gets(0).Sub(began); took > 20*time.Second { // the connection itself lasts 45 s
+			t.Errorf("the robot drove for %v", took)
+		}
+	})
 }
 
 func TestSenderLearnsOfPauses(t *testing.T) {
-	rule := nearRule(0)[0]
-	rule.Goals = config.GoalsPause
-	s := newTwoSites(t, rule)
-	goals := make(chan string, 16)
-	ada := s.dial(s.far, "ada", goals)
-	defer func() {
-		if t.Failed() {
-			t.Logf("r0 is %s", protocol.AppendJSON(nil, s.listedR0()))
+	rig.Simulate(t, func(t *testing.T) {
+		rule := nearRule(0)[0]
+		rule.Goals = config.GoalsPause
+		s := newTwoSites(t, rule)
+		goals := make(chan string, 16)
+		ada := s.dial(s.far, "ada", goals)
+		defer func() {
+			if t.Failed() {
+				t.Logf("r0 is %s", protocol.AppendJSON(nil, s.listedR0()))
+			}
+		}()
+		scans := time.Tick(50 * time.Millisecond)
+		distance := float32(0.5)
+		learns := func(want string) {
+			t.Helper()
+			until(t, want, func() bool {
+				<-scans
+				s.r0.sees(distance)
+				return len(goals) > 0
+			})
+			if got := <-goals; !strings.Contains(got, want) {
+				t.Fatalf("got %q, want %q", got, want)
+			}
 		}
-	}()
-	scans := time.Tick(50 * time.Millisecond)
-	distance := float32(0.5)
-	learns := func(want string) {
-		t.Helper()
-		until(t, want, func() bool {
-			<-scans
-			s.r0.sees(distance)
-			return len(goals) > 0
-		})
-		if got := <-goals; !strings.Contains(got, want) {
-			t.Fatalf("got %q, want %q", got, want)
+		pausedGoal := func(key string) {
+			t.Helper()
+			result, err := ada.Command(t.Context(), callboard.Command{Robot: "r0", Name: "goto", Args: []any{1, 0, 0}, Key: key})
+			if err != nil || !slices.Equal(callboard.PausedBy(result), []string{"near"}) {
+				t.Fatalf("goto: %s, %v", result, err)
+			}
+			learns("paused by rule near")
 		}
-	}
-	pausedGoal := func(key string) {
-		t.Helper()
-		result, err := ada.Command(t.Context(), callboard.Command{Robot: "r0", Name: "goto", Args: []any{1, 0, 0}, Key: key})
-		if err != nil || !slices.Equal(callboard.PausedBy(result), []string{"near"}) {
-			t.Fatalf("goto: %s, %v", result, err)
-		}
+		pausedGoal("key") // the rule is blind
+		distance = 5
+		learns("has resumed")
+		distance = 0.5
 		learns("paused by rule near")
-	}
-	pausedGoal("key") // the rule is blind
-	distance = 5
-	learns("has resumed")
-	distance = 0.5
-	learns("paused by rule near")
-	bob := s.dial(s.home, "bob", nil)
-	s.r0.must(s.send(bob, "r0", "hold"))
-	learns("cancelled: the robot is held by bob")
+		bob := s.dial(s.home, "bob", nil)
+		s.r0.must(s.send(bob, "r0", "hold"))
+		learns("cancelled: the robot is held by bob")
 
-	s.r0.must(s.send(ada, "r0", "take"))
-	pausedGoal("")
-	s.r0.must(s.send(bob, "r0", "stop"))
-	learns("cancelled")
-	s.r0.must(s.send(bob, "r0", "release"))
+		s.r0.must(s.send(ada, "r0", "take"))
+		pausedGoal("")
+		s.r0.must(s.send(bob, "r0", "stop"))
+		learns("cancelled")
+		s.r0.must(s.send(bob, "r0", "release"))
 
-	pausedGoal("")
-	ada.Close()
-	until(t, "the goal ends with its connection", func() bool { return s.listedR0().Driver == nil })
+		pausedGoal("")
+		ada.Close()
+		until(t, "the goal ends with its connection", func() bool { return s.listedR0().Driver == nil })
+	})
 }
 
 func TestActionPausesAndAHoldAbortsIt(t *testing.T) {
 	t.Parallel()
-	b := simulatedAt(t, 5, func(c *config.Config) {
-		c.Rules = []config.Rule{{Name: "fence", When: "position.x > 0.5", Timeout: 600, Goals: config.GoalsPause, Limit: &config.Limit{Forward: new(0.0)}}}
-	}, "r0")
-	p := navigator(t, b, "")
-	p.say(`{"op":"subscribe","topic":"/move_base/status"}`)
-	p.say(moveBaseGoal("far", 3))
-	p.hearsText(`"/move_base/status"`, `"status":1`, "paused by rule fence")
-	if _, err := attach(t, b).Hold(t.Context(), "r0"); err != nil {
-		t.Fatal(err)
-	}
-	p.goalEnds("far", 4, "held by")
+	rig.Simulate(t, func(t *testing.T) {
+		b := simulatedAt(t, 5, func(c *config.Config) {
+			c.Rules = []config.Rule{{Name: "fence", When: "position.x > 0.5", Timeout: 600, Goals: config.GoalsPause, Limit: &config.Limit{Forward: new(0.0)}}}
+		}, "r0")
+		p := navigator(t, b, "")
+		p.say(`{"op":"subscribe","topic":"/move_base/status"}`)
+		p.say(moveBaseGoal("far", 3))
+		p.hearsText(`"/move_base/status"`, `"status":1`, "paused by rule fence")
+		if _, err := attach(t, b).Hold(t.Context(), "r0"); err != nil {
+			t.Fatal(err)
+		}
+		p.goalEnds("far", 4, "held by")
+	})
 }

@@ -6,19 +6,16 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"callboard/bridge"
-	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	callboard "callboard/clients/go"
 )
 
@@ -49,7 +46,7 @@ var ages = regexp.MustCompile(`\(for [0-9hms]+`)
 func (s *succession) wantMotions(want ...float64) {
 	s.Helper()
 	s.awaitSpeed(want[len(want)-1])
-	if got := slices.DeleteFunc(s.speeds(), func(v float64) bool { return v == 0 }); !slices.Equal(got, want) {
+	if got := slices.DeleteFunc(s.robot.Speeds(), func(v float64) bool { return v == 0 }); !slices.Equal(got, want) {
 		s.Errorf("the robot received the motions %v, want %v", got, want)
 	}
 }
@@ -66,9 +63,9 @@ func (s *succession) failOver() *callboard.Client {
 }
 
 func (s *succession) loseSide(how string) *callboard.Client {
-	active := s.twins.inStep(s.ctx)
-	mend := s.twins.lose(how, active)
-	s.active = s.twins.sides[1-active]
+	active := s.twins.AwaitSync()
+	mend := s.twins.Lose(how, active)
+	s.active = s.twins.Sides[1-active]
 	c := s.connect(s.active)
 	mend()
 	return c
@@ -99,12 +96,12 @@ func TestStoredHoldAfterKill(t *testing.T) {
 func TestStoredHoldWithoutStandby(t *testing.T) {
 	eachSuccession(t, "pair", func(s *succession) {
 		w := s.twins
-		standby := 1 - w.inStep(s.ctx)
-		mend := w.lose("killed", standby)
+		standby := 1 - w.AwaitSync()
+		mend := w.Lose("killed", standby)
 		if result := s.order(s.connect(s.active), "r0", "hold"); !strings.Contains(result, "not in sync") {
 			s.Errorf("the hold has the result %s", result)
 		}
-		s.must(os.RemoveAll(filepath.Join(filepath.Dir(w.files[standby]), []string{"dataA", "dataB"}[standby])))
+		s.must(os.RemoveAll(filepath.Join(filepath.Dir(w.Sides[standby].File), []string{"dataA", "dataB"}[standby])))
 		mend()
 		s.wantHeld(s.loseSide("switched"), "r0")
 		c := s.loseSide("ended")
@@ -152,8 +149,8 @@ func TestStoredHoldWithoutNATS(t *testing.T) {
 func TestStoredHoldAfterSteppingDown(t *testing.T) {
 	t.Parallel()
 	s := newSuccession(t, "store")
-	s.active.End()
-	s.edit(s.file, "lease = 1", "lease = 3") // leaves time for the hold
+	s.active.Stop()
+	rig.Of(s).Edit(s.file, "lease = 1", "lease = 3") // leaves time for the hold
 	s.active = s.next()
 	c := s.connect(s.active)
 	s.drive(c, 0.5)
@@ -172,7 +169,7 @@ func TestStoredHoldAfterSteppingDown(t *testing.T) {
 func (s *succession) awaitHoldStored() {
 	s.Helper()
 	s.until("the hold is stored", func() bool {
-		answer, err := http.Get(s.active.URL + "/api/robots")
+		answer, err := rig.Of(s).HTTP().Get(s.active.URL + "/api/robots")
 		s.must(err)
 		defer answer.Body.Close()
 		list, err := io.ReadAll(answer.Body)
@@ -205,52 +202,29 @@ func TestStoredHoldInChangingFleet(t *testing.T) {
 }
 
 func TestStoredHoldOfRemovedRobot(t *testing.T) {
-	t.Setenv("CALLBOARD_TEST_LOG", "1")
-	s := newSuccession(t, "restart")
-	s.order(s.connect(s.active), "r0", "hold")
-	s.active.Kill()
-	table := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", s.address)
-	s.edit(s.file, table, "# removed")
-	p, awaitWarning := s.startLogged(s.file, "a hold remains")
-	awaitWarning(s.address)
-	p.End()
-	s.edit(s.file, "# removed", table)
-	s.wantHeld(s.failOver(), "r0")
+	rig.Simulate(t, func(t *testing.T) {
+		s := newSuccession(t, "restart")
+		s.order(s.connect(s.active), "r0", "hold")
+		s.active.Kill()
+		table := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", s.address)
+		rig.Of(s).Edit(s.file, table, "# removed")
+		p, awaitWarning := s.startLogged(s.file, "a hold remains")
+		awaitWarning(s.address)
+		p.Stop()
+		rig.Of(s).Edit(s.file, "# removed", table)
+		s.wantHeld(s.failOver(), "r0")
+	})
 }
 
 func TestHoldInDoubtIsLogged(t *testing.T) {
-	t.Setenv("CALLBOARD_TEST_LOG", "1")
-	s := newSuccession(t, "restart")
-	s.order(s.connect(s.active), "r0", "hold")
-	s.active.Kill()
-	s.edit(s.file, `robot = "r0"`, fmt.Sprintf("robot = \"r1\"\n[[player]]\naddress = %q\nrobot = \"r0\"", freeAddress(t)))
-	_, awaitWarning := s.startLogged(s.file, "cannot be identified for certain")
-	awaitWarning("r1, r0")
-}
-
-// serveFile runs a broker in this process.
-func (s *succession) serveFile(file string) (p *benchtest.Process, reload, stop func()) {
-	load := func() (*config.Config, error) {
-		c, problems := config.Load(file, nil)
-		return c, problems.Err()
-	}
-	c, err := load()
-	s.must(err)
-	b, err := bridge.New(bridge.Config{Config: c})
-	s.must(err)
-	ctx, cancel := context.WithCancel(s.ctx)
-	ended := make(chan error, 1)
-	go func() { ended <- b.Run(ctx) }()
-	stop = sync.OnceFunc(func() {
-		cancel()
-		s.must(<-ended)
+	rig.Simulate(t, func(t *testing.T) {
+		s := newSuccession(t, "restart")
+		s.order(s.connect(s.active), "r0", "hold")
+		s.active.Kill()
+		rig.Of(s).Edit(s.file, `robot = "r0"`, fmt.Sprintf("robot = \"r1\"\n[[player]]\naddress = %q\nrobot = \"r0\"", rig.Of(t).FreeAddress()))
+		_, awaitWarning := s.startLogged(s.file, "cannot be identified for certain")
+		awaitWarning("r1, r0")
 	})
-	s.Cleanup(stop)
-	reload = func() {
-		_, err := b.Reload(load)
-		s.must(err)
-	}
-	return &benchtest.Process{URL: b.URL()}, reload, stop
 }
 
 // The server A has the bases 0 and 1, the server B a third, and X is down. r0 is held.
@@ -274,44 +248,46 @@ func TestStoredHoldFollowsDevices(t *testing.T) {
 		for _, how := range []string{"reload", "restart"} {
 			t.Run(name+"/"+how, func(t *testing.T) {
 				t.Parallel()
-				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-				defer cancel()
-				s := &succession{TB: t, ctx: ctx}
-				bases := []*runaway{&s.robot, {index: 1}, {}}
-				fill := strings.NewReplacer("$A", s.serve(bases[0], bases[1]), "$B", s.serve(bases[2]), "$X", freeAddress(t)).Replace
-				file := s.configure("a", fill(c.before))
-				p, reload, stop := s.serveFile(file)
-				restart := func() {
-					stop()
-					p, reload, stop = s.serveFile(file)
-				}
-				client := s.connect(p)
-				_, err := client.Command(ctx, callboard.Command{Robot: "r0", Name: "hold"})
-				if (err != nil) != (name == "away") {
-					t.Fatalf("hold: %v", err)
-				}
-				client.Close()
-				s.edit(file, fill(c.before), fill(c.after))
-				map[string]func(){"reload": reload, "restart": restart}[how]()
-				free := strings.Fields(c.free)
-				for robot := range strings.FieldsSeq(c.held) { // each release frees only its robot, for good
-					s.probe(p, 0.1, free...)
-					client = s.connect(p)
-					s.wantHeld(client, robot)
-					s.order(client, robot, "release")
-					client.Close()
-					free = append(free, robot)
-					restart()
-				}
-				s.edit(file, fill(c.after), fill(one("$A", "r0")))
-				restart()
-				s.probe(p, 0.2, "r0")
-				s.awaitSpeed(0.2)
-				for i, base := range bases {
-					if slices.ContainsFunc(base.commands(), func(c wheelCommand) bool { return c.speed == forbidden }) {
-						t.Errorf("base %d moved while it was held", i)
+				rig.Simulate(t, func(t *testing.T) {
+					ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+					defer cancel()
+					s := &succession{TB: t, ctx: ctx}
+					bases := []*rig.Robot{&s.robot, {Index: 1}, {}}
+					fill := strings.NewReplacer("$A", rig.Of(s).Player(bases[0], bases[1]).Address, "$B", rig.Of(s).Player(bases[2]).Address, "$X", rig.Of(t).FreeAddress()).Replace
+					file := rig.Of(s).Configure("a", fill(c.before))
+					p := rig.Of(t).Serve(file)
+					restart := func() {
+						p.Stop()
+						p.Start()
 					}
-				}
+					client := s.connect(p)
+					_, err := client.Command(ctx, callboard.Command{Robot: "r0", Name: "hold"})
+					if (err != nil) != (name == "away") {
+						t.Fatalf("hold: %v", err)
+					}
+					client.Close()
+					rig.Of(s).Edit(file, fill(c.before), fill(c.after))
+					map[string]func(){"reload": p.Reload, "restart": restart}[how]()
+					free := strings.Fields(c.free)
+					for robot := range strings.FieldsSeq(c.held) { // each release frees only its robot, for good
+						s.probe(p, 0.1, free...)
+						client = s.connect(p)
+						s.wantHeld(client, robot)
+						s.order(client, robot, "release")
+						client.Close()
+						free = append(free, robot)
+						restart()
+					}
+					rig.Of(s).Edit(file, fill(c.after), fill(one("$A", "r0")))
+					restart()
+					s.probe(p, 0.2, "r0")
+					s.awaitSpeed(0.2)
+					for i, base := range bases {
+						if slices.ContainsFunc(base.Commands(), func(c rig.Command) bool { return c.Speed == forbidden }) {
+							t.Errorf("base %d moved while it was held", i)
+						}
+					}
+				})
 			})
 		}
 	}

@@ -3,7 +3,6 @@ package bridge_test
 import (
 	"context"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"
@@ -65,7 +65,7 @@ func (r *scanningBase) keep(run func(context.Context) error) {
 
 func newScanningBase(t testing.TB) *scanningBase {
 	r := &scanningBase{TB: t, began: time.Now(), speeds: make(chan receivedSpeed, 100)}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := rig.Of(t).Listen("127.0.0.1:0")
 	r.must(err)
 	s, err := server.New(server.Config{Listener: l, Drivers: []server.Driver{r}})
 	r.must(err)
@@ -104,7 +104,7 @@ func (r *scanningBase) broker(id string, change func(*config.Config)) *bridge.Br
 	change(c)
 	c.Complete()
 	r.must(c.Validate().Err())
-	b, err := bridge.New(bridge.Config{Config: c})
+	b, err := rig.Of(r).NewBridge(bridge.Config{Config: c})
 	r.must(err)
 	r.keep(b.Run)
 	return b
@@ -113,8 +113,8 @@ func (r *scanningBase) broker(id string, change func(*config.Config)) *bridge.Br
 func (r *scanningBase) client(b *bridge.Bridge) *callboard.Client {
 	ctx, cancel := context.WithTimeout(r.Context(), patience)
 	defer cancel()
-	r.must(benchtest.Until(ctx, "r0 is up", func() (bool, error) { return benchtest.Up(ctx, b.URL(), 1) == nil, nil }))
-	c, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{b.URL()}})
+	r.must(benchtest.Until(ctx, "r0 is up", func() (bool, error) { return rig.Of(r).RobotsUp(b.URL()) >= 1, nil }))
+	c, err := rig.Of(r).Connect(ctx, callboard.Config{Brokers: []string{b.URL()}})
 	r.must(err)
 	r.Cleanup(c.Close)
 	return c
@@ -127,7 +127,7 @@ func nearRule(forward float64) []config.Rule {
 // TestLimitsOnEveryProtocol drives at 1 m/s, at the robot's broker and through another one.
 func TestLimitsOnEveryProtocol(t *testing.T) {
 	r := newScanningBase(t)
-	links := map[string]string{"home": freeAddress(t), "far": freeAddress(t)}
+	links := map[string]string{"home": rig.Of(t).FreeAddress(), "far": rig.Of(t).FreeAddress()}
 	link := func(c *config.Config, to string) {
 		c.Broker.Links, c.Broker.Heartbeat, c.Registry.Broker = links[c.Broker.ID], 0.2, "home"
 		c.Neighbours = []config.Neighbour{{ID: to, Address: links[to]}}
@@ -190,7 +190,7 @@ func TestLimitsOnEveryProtocol(t *testing.T) {
 			}
 		},
 		"gateway": func(t *testing.T, b *bridge.Bridge) func(bool) {
-			program, err := net.Dial("tcp", b.GatewayPorts()[0].Address)
+			program, err := rig.Of(t).Dial(t.Context(), b.GatewayPorts()[0].Address)
 			r.must(err)
 			t.Cleanup(func() { program.Close() })
 			body, err := iface.Append(nil, &iface.Position2DCmdVel{Vel: iface.Pose2D{Px: 1}, State: 1})
@@ -241,15 +241,17 @@ func TestLimitsOnEveryProtocol(t *testing.T) {
 }
 
 func TestLimitAbortsAction(t *testing.T) {
-	b := simulatedAt(t, 5, func(c *config.Config) {
-		c.Rules = []config.Rule{{Name: "fence", When: "position.x > 1", Timeout: 600, Limit: &config.Limit{Forward: new(0.0)}}}
-	}, "r0")
-	p := navigator(t, b, "")
-	p.say(moveBaseGoal("running", 2.5))
-	p.goalEnds("running", 4, `rule "fence" limits`)
-	p.speed("/odom", 0)
-	p.say(moveBaseGoal("new", 2.5))
-	p.goalEnds("new", 4, `rule "fence" limits`)
+	rig.Simulate(t, func(t *testing.T) {
+		b := simulatedAt(t, 5, func(c *config.Config) {
+			c.Rules = []config.Rule{{Name: "fence", When: "position.x > 1", Timeout: 600, Limit: &config.Limit{Forward: new(0.0)}}}
+		}, "r0")
+		p := navigator(t, b, "")
+		p.say(moveBaseGoal("running", 2.5))
+		p.goalEnds("running", 4, `rule "fence" limits`)
+		p.speed("/odom", 0)
+		p.say(moveBaseGoal("new", 2.5))
+		p.goalEnds("new", 4, `rule "fence" limits`)
+	})
 }
 
 // BenchmarkLimit measures the time from a scan to the stop at the robot: with a rule, and

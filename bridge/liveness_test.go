@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 
 	"github.com/gorilla/websocket"
 )
@@ -42,7 +43,7 @@ func stallable(t *testing.T, b *bridge.Bridge, path string, subprotocols ...stri
 	t.Helper()
 	conn := &stallingConn{}
 	d := websocket.Dialer{Subprotocols: subprotocols, NetDialContext: func(ctx context.Context, network, address string) (_ net.Conn, err error) {
-		conn.Conn, err = new(net.Dialer).DialContext(ctx, network, address)
+		conn.Conn, err = rig.Of(t).Dial(ctx, address)
 		return conn, err
 	}}
 	ws, _, err := d.Dial("ws"+strings.TrimPrefix(b.URL(), "http")+path, nil)
@@ -112,108 +113,114 @@ func (p *dialectProgram) neverMoved() {
 // and precedes its first pong.
 func TestStalledMotionIsDropped(t *testing.T) {
 	t.Parallel()
-	b := simulated(t, func(c *config.Config) { c.Broker.RequirePongs = true }, "r0")
-	watcher := navigator(t, b, "")
-	var stalled []stalledProgram
-	for _, message := range []string{
-		driveAhead, rosSimpleGoal, rosActionGoal, moveBaseGoal("late", -100),
-		`{"op":"call_service","service":"/motors","args":{"data":true}}`,
-	} {
-		p := stallable(t, b, "/rosbridge")
-		p.conn.stalled = true
-		p.say(message)
-		stalled = append(stalled, p)
-	}
-	for _, message := range [][]byte{[]byte("\x01\x01\x00\x00\x00" + `{"linear":{"x":0.25}}`), rosTwist(2, [6]float64{0.25})} {
-		p := stallable(t, b, "/foxglove", "foxglove.sdk.v1")
-		p.conn.stalled = true
-		p.say(twistTopics)
-		(&viewer{dialectProgram: p.dialectProgram}).send(message)
-		stalled = append(stalled, p)
-	}
-	stop, cancel := stallable(t, b, "/rosbridge"), stallable(t, b, "/rosbridge")
-	stop.conn.stalled, cancel.conn.stalled = true, true
-	stop.say(`{"op":"publish","topic":"/cmd_vel","msg":{}}`)
-	cancel.say(rosCancelAll)
+	rig.Simulate(t, func(t *testing.T) {
+		b := simulated(t, func(c *config.Config) { c.Broker.RequirePongs = true }, "r0")
+		watcher := navigator(t, b, "")
+		var stalled []stalledProgram
+		for _, message := range []string{
+			driveAhead, rosSimpleGoal, rosActionGoal, moveBaseGoal("late", -100),
+			`{"op":"call_service","service":"/motors","args":{"data":true}}`,
+		} {
+			p := stallable(t, b, "/rosbridge")
+			p.conn.stalled = true
+			p.say(message)
+			stalled = append(stalled, p)
+		}
+		for _, message := range [][]byte{[]byte("\x01\x01\x00\x00\x00" + `{"linear":{"x":0.25}}`), rosTwist(2, [6]float64{0.25})} {
+			p := stallable(t, b, "/foxglove", "foxglove.sdk.v1")
+			p.conn.stalled = true
+			p.say(twistTopics)
+			(&viewer{dialectProgram: p.dialectProgram}).send(message)
+			stalled = append(stalled, p)
+		}
+		stop, cancel := stallable(t, b, "/rosbridge"), stallable(t, b, "/rosbridge")
+		stop.conn.stalled, cancel.conn.stalled = true, true
+		stop.say(`{"op":"publish","topic":"/cmd_vel","msg":{}}`)
+		cancel.say(rosCancelAll)
 
-	watcher.say(rosFragment(driveAhead, 0))
-	watcher.answersPings(6)
-	watcher.say(rosFragment(driveAhead, 1)) // its connection is live, but the message is old
-	watcher.hearsText("was dropped")
-	for _, p := range stalled {
-		p.release()
-		p.hearsText("was dropped")
-	}
-	watcher.neverMoved()
-	if n := sum(scrape(t, b), "callboard_push_motions_dropped_total"); int(n) != len(stalled)+1 {
-		t.Errorf("%v drops were counted, want %d", n, len(stalled)+1)
-	}
+		watcher.say(rosFragment(driveAhead, 0))
+		watcher.answersPings(6)
+		watcher.say(rosFragment(driveAhead, 1)) // its connection is live, but the message is old
+		watcher.hearsText("was dropped")
+		for _, p := range stalled {
+			p.release()
+			p.hearsText("was dropped")
+		}
+		watcher.neverMoved()
+		if n := sum(scrape(t, b), "callboard_push_motions_dropped_total"); int(n) != len(stalled)+1 {
+			t.Errorf("%v drops were counted, want %d", n, len(stalled)+1)
+		}
 
-	for _, p := range []stalledProgram{stop, cancel} {
-		watcher.say(rosSimpleGoal)
-		watcher.speed("/odom", 0.4)
-		p.release()
-		watcher.speed("/odom", 0)
-	}
+		for _, p := range []stalledProgram{stop, cancel} {
+			watcher.say(rosSimpleGoal)
+			watcher.speed("/odom", 0.4)
+			p.release()
+			watcher.speed("/odom", 0)
+		}
 
-	recovered := stalled[0]
-	recovered.say(`{"op":"subscribe","topic":"/odom"}`)
-	recovered.hearsText(`"/odom"`) // it has answered all earlier pings now
-	recovered.say(driveAhead)
-	recovered.speed("/odom", 0.25)
+		recovered := stalled[0]
+		recovered.say(`{"op":"subscribe","topic":"/odom"}`)
+		recovered.hearsText(`"/odom"`) // it has answered all earlier pings now
+		recovered.say(driveAhead)
+		recovered.speed("/odom", 0.25)
+	})
 }
 
 // The client's kernel accepts the feedback. Its messages and repeated pongs answer no new ping.
 func TestFrozenClientLosesGoal(t *testing.T) {
 	t.Parallel()
-	b := simulated(t, nil, "r0")
-	watcher, p := navigator(t, b, ""), navigator(t, b, "")
-	p.say(rosActionGoal)
-	p.answersPings(1)
-	var last string
-	p.SetPingHandler(func(payload string) error {
-		last = payload
-		return p.WriteMessage(websocket.PongMessage, []byte(payload))
-	})
-	p.answersPings(1)
-	froze := time.Now()
-	watcher.speed("/odom", 0.4)
-	watcher.hears("the end of the goal", func(_ bool, text []byte) bool {
-		p.say(`{"op":"set_level","level":"error"}`)
-		for _, payload := range []string{last, last + "0", "", "999999999"} {
-			if err := p.WriteMessage(websocket.PongMessage, []byte(payload)); err != nil {
-				t.Fatal(err)
+	rig.Simulate(t, func(t *testing.T) {
+		b := simulated(t, nil, "r0")
+		watcher, p := navigator(t, b, ""), navigator(t, b, "")
+		p.say(rosActionGoal)
+		p.answersPings(1)
+		var last string
+		p.SetPingHandler(func(payload string) error {
+			last = payload
+			return p.WriteMessage(websocket.PongMessage, []byte(payload))
+		})
+		p.answersPings(1)
+		froze := time.Now()
+		watcher.speed("/odom", 0.4)
+		watcher.hears("the end of the goal", func(_ bool, text []byte) bool {
+			p.say(`{"op":"set_level","level":"error"}`)
+			for _, payload := range []string{last, last + "0", "", "999999999"} {
+				if err := p.WriteMessage(websocket.PongMessage, []byte(payload)); err != nil {
+					t.Fatal(err)
+				}
 			}
+			return strings.Contains(string(text), "has not answered") || time.Since(froze) > 5*time.Second
+		})
+		watcher.speed("/odom", 0)
+		if took := time.Since(froze); took < 2*time.Second || took > 5*time.Second {
+			t.Fatalf("the robot stopped after %v, want about 3 s", took)
 		}
-		return strings.Contains(string(text), "has not answered") || time.Since(froze) > 5*time.Second
+		p.hearsText(`"action_result"`, `"status":6`, "has not answered") // the connection is still open
 	})
-	watcher.speed("/odom", 0)
-	if took := time.Since(froze); took < 2*time.Second || took > 5*time.Second {
-		t.Fatalf("the robot stopped after %v, want about 3 s", took)
-	}
-	p.hearsText(`"action_result"`, `"status":6`, "has not answered") // the connection is still open
 }
 
 func TestScriptThatNeverReadsDrives(t *testing.T) {
 	t.Parallel()
-	b := simulated(t, nil, "r0")
-	watcher := navigator(t, b, "")
-	script := speak(t, b, "/rosbridge", nil)
-	foxglove := &viewer{dialectProgram: speak(t, b, "/foxglove", nil, "foxglove.sdk.v1")}
-	foxglove.say(twistTopics)
-	frozen := navigator(t, b, "")
-	frozen.answersPings(1)
-	watcher.answersPings(8)
+	rig.Simulate(t, func(t *testing.T) {
+		b := simulated(t, nil, "r0")
+		watcher := navigator(t, b, "")
+		script := speak(t, b, "/rosbridge", nil)
+		foxglove := &viewer{dialectProgram: speak(t, b, "/foxglove", nil, "foxglove.sdk.v1")}
+		foxglove.say(twistTopics)
+		frozen := navigator(t, b, "")
+		frozen.answersPings(1)
+		watcher.answersPings(8)
 
-	frozen.say(driveAhead) // one pong is enough to be protected
-	frozen.hearsText("was dropped")
-	watcher.neverMoved()
+		frozen.say(driveAhead) // one pong is enough to be protected
+		frozen.hearsText("was dropped")
+		watcher.neverMoved()
 
-	script.say(driveAhead)
-	watcher.speed("/odom", 0.25)
-	watcher.speed("/odom", 0) // it expires
-	foxglove.send(rosTwist(2, [6]float64{0.125}))
-	watcher.speed("/odom", 0.125)
-	script.say(moveBaseGoal("unread", 1.2))
-	watcher.goalEnds("unread", 3, "")
+		script.say(driveAhead)
+		watcher.speed("/odom", 0.25)
+		watcher.speed("/odom", 0) // it expires
+		foxglove.send(rosTwist(2, [6]float64{0.125}))
+		watcher.speed("/odom", 0.125)
+		script.say(moveBaseGoal("unread", 1.2))
+		watcher.goalEnds("unread", 3, "")
+	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/metric/metrictest"
 	"callboard/player/playertest"
 	"callboard/subscribe/protocol"
@@ -21,7 +22,7 @@ import (
 
 func scrape(t *testing.T, b *bridge.Bridge) []metrictest.Family {
 	t.Helper()
-	response, err := http.Get(b.URL() + "/metrics")
+	response, err := rig.Of(t).HTTP().Get(b.URL() + "/metrics")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,70 +54,72 @@ func sum(families []metrictest.Family, name string) (n float64) {
 // testdata/metrics.txt has it, and two brokers in a process count for
 // themselves.
 func TestMetrics(t *testing.T) {
-	names := []string{`r"0`, `r"1`}
-	start := func(players ...config.Player) *bridge.Bridge {
-		c := config.Default()
-		c.Broker.ID, c.Broker.Listen, c.Broker.Data, c.Gateway.Listen = "b1", "127.0.0.1:0", t.TempDir(), "127.0.0.1:0"
-		c.Players = players
-		return startAs(t, bridge.Config{Config: c})
-	}
-	ranger, err := playertest.Load("../testdata/captures", "c_ranger_push")
-	if err != nil {
-		t.Fatal(err)
-	}
-	busy := start(
-		config.Player{Address: playertest.Fake(t, playertest.Good).Addr(), Robot: names[0]},
-		config.Player{Address: playertest.Play(t, ranger, playertest.Options{Open: opened(ranger)}).Addr(), Robot: names[1]})
-	idle := start()
-
-	c := attach(t, busy)
-	subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
-	flows(t, c, names[0], 3)
-	if _, err := c.Subscribe(context.Background(), protocol.Subscription{ID: "b", Condition: "1 +"}); err == nil {
-		t.Error("a condition that ends too early was taken")
-	}
-	c.Close()
-	foreign, err := http.NewRequest("GET", busy.URL()+"/metrics", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	foreign.Host = "robots.example"
-	if response, err := http.DefaultClient.Do(foreign); err != nil || response.StatusCode != 403 {
-		t.Errorf("a foreign host's request: %v %v", response, err)
-	} else {
-		response.Body.Close()
-	}
-
-	var families []metrictest.Family
-	until(t, "what comes by itself", func() bool {
-		families = scrape(t, busy)
-		return sum(families, "callboard_push_closed_total") > 0 && sum(families, "callboard_robots_messages_skipped_total") > 0
-	})
-	var got strings.Builder
-	for _, f := range families {
-		if f.Type != "untyped" { // not Go's and the process's
-			fmt.Fprintf(&got, "%s %s {%s} %s\n", f.Name, f.Type, strings.Join(f.Labels, ","), f.Help)
+	rig.Simulate(t, func(t *testing.T) {
+		names := []string{`r"0`, `r"1`}
+		start := func(players ...config.Player) *bridge.Bridge {
+			c := config.Default()
+			c.Broker.ID, c.Broker.Listen, c.Broker.Data, c.Gateway.Listen = "b1", "127.0.0.1:0", t.TempDir(), "127.0.0.1:0"
+			c.Players = players
+			return startAs(t, bridge.Config{Config: c})
 		}
-		for _, s := range f.Samples {
-			if name, ok := s.Labels["robot"]; ok && !slices.Contains(names, name) {
-				t.Errorf("%s is of robot %q", s.Name, name)
+		ranger, err := playertest.Load("../testdata/captures", "c_ranger_push")
+		if err != nil {
+			t.Fatal(err)
+		}
+		busy := start(
+			config.Player{Address: playertest.Fake(rig.Of(t), playertest.Good).Addr(), Robot: names[0]},
+			config.Player{Address: playertest.Play(rig.Of(t), ranger, playertest.Options{Open: opened(ranger)}).Addr(), Robot: names[1]})
+		idle := start()
+
+		c := attach(t, busy)
+		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
+		flows(t, c, names[0], 3)
+		if _, err := c.Subscribe(context.Background(), protocol.Subscription{ID: "b", Condition: "1 +"}); err == nil {
+			t.Error("a condition that ends too early was taken")
+		}
+		c.Close()
+		foreign, err := http.NewRequest("GET", busy.URL()+"/metrics", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		foreign.Host = "robots.example"
+		if response, err := rig.Of(t).HTTP().Do(foreign); err != nil || response.StatusCode != 403 {
+			t.Errorf("a foreign host's request: %v %v", response, err)
+		} else {
+			response.Body.Close()
+		}
+
+		var families []metrictest.Family
+		until(t, "what comes by itself", func() bool {
+			families = scrape(t, busy)
+			return sum(families, "callboard_push_closed_total") > 0 && sum(families, "callboard_robots_messages_skipped_total") > 0
+		})
+		var got strings.Builder
+		for _, f := range families {
+			if f.Type != "untyped" { // not Go's and the process's
+				fmt.Fprintf(&got, "%s %s {%s} %s\n", f.Name, f.Type, strings.Join(f.Labels, ","), f.Help)
+			}
+			for _, s := range f.Samples {
+				if name, ok := s.Labels["robot"]; ok && !slices.Contains(names, name) {
+					t.Errorf("%s is of robot %q", s.Name, name)
+				}
 			}
 		}
-	}
-	want, err := os.ReadFile("testdata/metrics.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(want), got.String()); diff != "" {
-		t.Errorf("-want +got:\n%s", diff)
-	}
-	others := scrape(t, idle)
-	for _, name := range []string{
-		"callboard_overlay_readings_total", "callboard_push_messages_received_total", "callboard_push_notifications_total",
-		"callboard_push_delivery_seconds_count", "callboard_push_refused_total", "callboard_robots_readings_total",
-	} {
-		if sum(families, name) == 0 || sum(others, name) != 0 {
-			t.Errorf("%s: %v, and %v at the idle broker", name, sum(families, name), sum(others, name))
+		want, err := os.ReadFile("testdata/metrics.txt")
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
+		if diff := cmp.Diff(string(want), got.String()); diff != "" {
+			t.Errorf("-want +got:\n%s", diff)
+		}
+		others := scrape(t, idle)
+		for _, name := range []string{
+			"callboard_overlay_readings_total", "callboard_push_messages_received_total", "callboard_push_notifications_total",
+			"callboard_push_delivery_seconds_count", "callboard_push_refused_total", "callboard_robots_readings_total",
+		} {
+			if sum(families, name) == 0 || sum(others, name) != 0 {
+				t.Errorf("%s: %v, and %v at the idle broker", name, sum(families, name), sum(others, name))
+			}
+		}
+	})
 }

@@ -2,7 +2,6 @@ package bridge_test
 
 import (
 	"context"
-	"net"
 	"sync"
 	"testing"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/config"
 	"callboard/bridge/internal/plannertest"
+	"callboard/bridge/internal/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -60,43 +60,45 @@ func (r *plannedRobot) step(now float64) {
 }
 
 func TestNavigationWithPlanner(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	robot := &plannedRobot{}
-	s, err := server.New(server.Config{Listener: listener, Drivers: []server.Driver{robot}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var running sync.WaitGroup
-	t.Cleanup(running.Wait)
-	running.Go(func() { _ = s.Run(t.Context()) })
-	running.Go(func() {
-		for ticks := time.Tick(20 * time.Millisecond); t.Context().Err() == nil; {
-			robot.step(float64((<-ticks).UnixMilli()) / 1e3)
+	rig.Simulate(t, func(t *testing.T) {
+		listener, err := rig.Of(t).Listen("127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		robot := &plannedRobot{}
+		s, err := server.New(server.Config{Listener: listener, Drivers: []server.Driver{robot}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var running sync.WaitGroup
+		t.Cleanup(running.Wait)
+		running.Go(func() { _ = s.Run(t.Context()) })
+		running.Go(func() {
+			for ticks := time.Tick(20 * time.Millisecond); t.Context().Err() == nil; {
+				robot.step(float64((<-ticks).UnixMilli()) / 1e3)
+			}
+		})
+		c := config.Default()
+		c.Broker.ID, c.Broker.Listen, c.Broker.Data = "b1", "127.0.0.1:0", t.TempDir()
+		c.Players = []config.Player{{Address: listener.Addr().String(), Robot: "r0"}}
+		b := startAs(t, bridge.Config{Config: c})
+
+		p := navigator(t, b, "")
+		p.say(moveBaseGoal("near", 0.6))
+		p.goalEnds("near", 3, "reached")
+		for topic, text := range map[string]string{"/move_base/cancel": "canceled", "/cmd_vel": "took over"} {
+			p.say(moveBaseGoal(text, 100))
+			p.speed("/odom", 1)
+			p.say(`{"op":"publish","topic":"` + topic + `"}`)
+			p.goalEnds(text, 2, text)
+			p.stands("/odom")
 		}
 	})
-	c := config.Default()
-	c.Broker.ID, c.Broker.Listen, c.Broker.Data = "b1", "127.0.0.1:0", t.TempDir()
-	c.Players = []config.Player{{Address: listener.Addr().String(), Robot: "r0"}}
-	b := startAs(t, bridge.Config{Config: c})
-
-	p := navigator(t, b, "")
-	p.say(moveBaseGoal("near", 0.6))
-	p.goalEnds("near", 3, "reached")
-	for topic, text := range map[string]string{"/move_base/cancel": "canceled", "/cmd_vel": "took over"} {
-		p.say(moveBaseGoal(text, 100))
-		p.speed("/odom", 1)
-		p.say(`{"op":"publish","topic":"` + topic + `"}`)
-		p.goalEnds(text, 2, text)
-		p.stands("/odom")
-	}
 }
 
 // withPlanner starts a broker for a robot with Player's planners. With vfh alone, its odometry begins at -6, 0.
 func withPlanner(t *testing.T, robot *plannertest.Robot) *bridge.Bridge {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := rig.Of(t).Listen("127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,29 +124,31 @@ func TestCancelWithPlayersPlanners(t *testing.T) {
 	for name, robot := range map[string]*plannertest.Robot{"vfh": {}, "wavefront": {Wavefront: true}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p := navigator(t, withPlanner(t, robot), "")
-			p.say(`{"op":"subscribe","topic":"/odom_0"}`)
-			if robot.State().Powered {
-				t.Error("reading the robot switched its motors on")
-			}
-			p.say(moveBaseGoal("far", 9))
-			p.speed("/odom_0", 0.5)
-			p.say(`{"op":"publish","topic":"/move_base/cancel"}`)
-			if p.goalEnds("far", 2, "canceled"); robot.State().Moving() {
-				t.Errorf("the goal is canceled, and the robot is %+v", robot.State())
-			}
-			p.stands("/odom_0")
-			p.say(`{"op":"publish","topic":"/move_base_simple/goal","msg":{"header":{"frame_id":"map"},"pose":{"position":{"x":9},"orientation":{"w":1}}}}`)
-			p.speed("/odom_0", 0.5)
-			p.say(`{"op":"publish","topic":"/move_base/cancel"}`)
-			p.stands("/odom_0")
-			if robot.Wavefront {
-				p.say(moveBaseGoal("outside", 50))
-				p.goalEnds("outside", 4, "no path")
-			} else {
-				p.say(moveBaseGoal("near", robot.State().Pose.Px-6+0.6))
-				p.goalEnds("near", 3, "reached")
-			}
+			rig.Simulate(t, func(t *testing.T) {
+				p := navigator(t, withPlanner(t, robot), "")
+				p.say(`{"op":"subscribe","topic":"/odom_0"}`)
+				if robot.State().Powered {
+					t.Error("reading the robot switched its motors on")
+				}
+				p.say(moveBaseGoal("far", 9))
+				p.speed("/odom_0", 0.5)
+				p.say(`{"op":"publish","topic":"/move_base/cancel"}`)
+				if p.goalEnds("far", 2, "canceled"); robot.State().Moving() {
+					t.Errorf("the goal is canceled, and the robot is %+v", robot.State())
+				}
+				p.stands("/odom_0")
+				p.say(`{"op":"publish","topic":"/move_base_simple/goal","msg":{"header":{"frame_id":"map"},"pose":{"position":{"x":9},"orientation":{"w":1}}}}`)
+				p.speed("/odom_0", 0.5)
+				p.say(`{"op":"publish","topic":"/move_base/cancel"}`)
+				p.stands("/odom_0")
+				if robot.Wavefront {
+					p.say(moveBaseGoal("outside", 50))
+					p.goalEnds("outside", 4, "no path")
+				} else {
+					p.say(moveBaseGoal("near", robot.State().Pose.Px-6+0.6))
+					p.goalEnds("near", 3, "reached")
+				}
+			})
 		})
 	}
 }

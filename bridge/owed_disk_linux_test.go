@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/rig"
 	callboard "callboard/clients/go"
 
 	"golang.org/x/sys/unix"
@@ -12,7 +12,7 @@ import (
 
 // limitFiles makes every write of a process to its files fail, as on a full disk, until
 // free is called.
-func (s *succession) limitFiles(p *benchtest.Process) (free func()) {
+func (s *succession) limitFiles(p *rig.Broker) (free func()) {
 	var old unix.Rlimit
 	s.must(unix.Prlimit(p.Pid(), unix.RLIMIT_FSIZE, nil, &old))
 	s.must(unix.Prlimit(p.Pid(), unix.RLIMIT_FSIZE, &unix.Rlimit{Max: old.Max}, nil))
@@ -20,7 +20,7 @@ func (s *succession) limitFiles(p *benchtest.Process) (free func()) {
 }
 
 func TestOwedStopOnFullDisk(t *testing.T) {
-	eachSuccession(t, "restart pair", func(s *succession) {
+	eachSuccession(t, "real-restart real-pair", func(s *succession) {
 		c := s.connect(s.active)
 		for range 2 { // the first record of a device is synced, and later ones are not
 			free := s.limitFiles(s.active)
@@ -52,7 +52,7 @@ func TestOwedStopInNATSOnFullDisk(t *testing.T) {
 }
 
 func TestOwedStopFromBeforeFullDisk(t *testing.T) {
-	eachSuccession(t, "restart", func(s *succession) {
+	eachSuccession(t, "real-restart", func(s *succession) {
 		c := s.connect(s.active)
 		s.drive(c, 0.4, 600)
 		s.limitFiles(s.active)
@@ -68,7 +68,7 @@ func TestOwedStopFromBeforeFullDisk(t *testing.T) {
 
 // A power cut can lose the write-ahead log.
 func TestFirstOwedStopIsCommitted(t *testing.T) {
-	eachSuccession(t, "restart", func(s *succession) {
+	eachSuccession(t, "real-restart", func(s *succession) {
 		s.drive(s.connect(s.active), 0.5, 600)
 		s.active.Kill()
 		s.must(unix.Truncate(s.data+"/tail-0", 0))
@@ -79,7 +79,7 @@ func TestFirstOwedStopIsCommitted(t *testing.T) {
 }
 
 func TestStoredHoldOnFullDisk(t *testing.T) {
-	eachSuccession(t, "restart pair", func(s *succession) {
+	eachSuccession(t, "real-restart real-pair", func(s *succession) {
 		c := s.connect(s.active)
 		s.drive(c, 0.5)
 		free := s.limitFiles(s.active)

@@ -6,32 +6,24 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/overlay"
 	"callboard/bridge/spool"
 	callboard "callboard/clients/go"
 )
 
-func (s *succession) edit(file, old, replacement string) {
-	text, err := os.ReadFile(file)
-	s.must(err)
-	s.must(os.WriteFile(file, []byte(strings.Replace(string(text), old, replacement, 1)), 0o600))
-}
-
 // probe sends an untimed velocity to each robot. Its reply follows any inherited stop,
 // and the clearing of that stop's record.
-func (s *succession) probe(p *benchtest.Process, speed float64, robots ...string) {
+func (s *succession) probe(p *rig.Broker, speed float64, robots ...string) {
 	s.Helper()
-	s.until("the robots are up", func() bool { return benchtest.Up(s.ctx, p.URL, len(robots)) == nil })
+	s.until("the robots are up", func() bool { return rig.Of(s).RobotsUp(p.URL) >= len(robots) })
 	c := s.connect(p)
 	defer c.Close()
 	for _, robot := range robots {
@@ -41,18 +33,12 @@ func (s *succession) probe(p *benchtest.Process, speed float64, robots ...string
 }
 
 // startLogged starts a broker, and returns a function that waits for a warning with a text.
-func (s *succession) startLogged(file, message string) (p *benchtest.Process, awaitWarning func(text string)) {
-	log, err := os.Create(filepath.Join(s.TempDir(), "log"))
-	s.must(err)
-	defer log.Close()
-	p, err = benchtest.StartProcess(file, log)
-	s.must(err)
-	s.Cleanup(p.Kill)
+func (s *succession) startLogged(file, message string) (p *rig.Broker, awaitWarning func(text string)) {
+	p = rig.Of(s).Serve(file)
 	return p, func(text string) {
 		s.Helper()
 		s.until("the broker warns of "+text, func() bool {
-			all, _ := os.ReadFile(log.Name())
-			return slices.ContainsFunc(strings.Split(string(all), "\n"), func(line string) bool {
+			return slices.ContainsFunc(strings.Split(p.Log.String(), "\n"), func(line string) bool {
 				return strings.Contains(line, "WARN") && strings.Contains(line, message) && strings.Contains(line, text)
 			})
 		})
@@ -70,18 +56,18 @@ func respell(address string) string { return strings.Replace(address, "127.0.0.1
 func TestOwedStopAfterRename(t *testing.T) {
 	eachSuccession(t, allDeployments, func(s *succession) {
 		if w := s.twins; w != nil { // the standby gets the new name first
-			standby := 1 - slices.Index(w.sides[:], s.active)
-			w.sides[standby].End()
-			s.edit(w.files[standby], `"r0"`, `"new"`)
-			w.sides[standby] = startProcess(s, w.files[standby])
-			w.inStep(s.ctx)
+			standby := 1 - slices.Index(w.Sides[:], s.active)
+			w.Sides[standby].Stop()
+			rig.Of(s).Edit(w.Sides[standby].File, `"r0"`, `"new"`)
+			w.Sides[standby] = rig.Of(s).Serve(w.Sides[standby].File)
+			w.AwaitSync()
 		}
 		s.drive(s.connect(s.active), 0.5, 600)
 		s.active.Kill()
 		if s.bucket != nil {
 			s.must(s.bucket.Add(s.ctx, []config.Player{{Address: s.address, Robot: "new"}}))
 		} else if s.twins == nil {
-			s.edit(s.file, `"r0"`, `"new"`)
+			rig.Of(s).Edit(s.file, `"r0"`, `"new"`)
 		}
 		next := s.next()
 		s.awaitSpeed(0)
@@ -118,56 +104,59 @@ func TestOwedStopFollowsDevice(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			defer cancel()
-			s := &succession{TB: t, ctx: ctx}
-			bases := []*runaway{&s.robot, {index: 1}, {}}
-			a, b := s.serve(bases[0], bases[1]), s.serve(bases[2])
-			fill := strings.NewReplacer("$A", a, "$a", respell(a), "$B", b).Replace
-			file := s.configure("a", fill(c.before))
-			p := startProcess(t, file)
-			s.probe(p, 0.1, "r0")
-			s.drive(s.connect(p), 0.5, 600)
-			s.edit(file, fill(c.before), fill(c.after))
-			for _, speed := range []float64{0.2, 0.3} { // the second restart stops nothing
-				p.Kill()
-				p = startProcess(t, file)
-				s.probe(p, speed, strings.Fields(c.robots)...)
-			}
-			p.End()
-			for i, base := range bases {
-				stops := len(slices.DeleteFunc(base.commands(), func(c wheelCommand) bool { return c.speed != 0 }))
-				if stops > 1 || (stops == 1) != c.stopped[i] {
-					t.Errorf("base %d received %d stops; expected one: %v", i, stops, c.stopped[i])
+			rig.Simulate(t, func(t *testing.T) {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				defer cancel()
+				s := &succession{TB: t, ctx: ctx}
+				bases := []*rig.Robot{&s.robot, {Index: 1}, {}}
+				a, b := rig.Of(s).Player(bases[0], bases[1]).Address, rig.Of(s).Player(bases[2]).Address
+				fill := strings.NewReplacer("$A", a, "$a", respell(a), "$B", b).Replace
+				file := rig.Of(s).Configure("a", fill(c.before))
+				p := rig.Of(t).Serve(file)
+				s.probe(p, 0.1, "r0")
+				s.drive(s.connect(p), 0.5, 600)
+				rig.Of(s).Edit(file, fill(c.before), fill(c.after))
+				for _, speed := range []float64{0.2, 0.3} { // the second restart stops nothing
+					p.Kill()
+					p = rig.Of(t).Serve(file)
+					s.probe(p, speed, strings.Fields(c.robots)...)
 				}
-			}
+				p.Stop()
+				for i, base := range bases {
+					stops := len(slices.DeleteFunc(base.Commands(), func(c rig.Command) bool { return c.Speed != 0 }))
+					if stops > 1 || (stops == 1) != c.stopped[i] {
+						t.Errorf("base %d received %d stops; expected one: %v", i, stops, c.stopped[i])
+					}
+				}
+			})
 		})
 	}
 }
 
 func TestOwedStopOfRemovedRobot(t *testing.T) {
-	t.Setenv("CALLBOARD_TEST_LOG", "1")
 	for _, deployment := range []string{"restart", "fleet"} {
 		t.Run(deployment, func(t *testing.T) {
-			s := newSuccession(t, deployment)
-			s.drive(s.connect(s.active), 0.5, 600)
-			s.active.Kill()
-			table := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", s.address)
-			if s.bucket != nil {
-				s.removeFromFleet()
-			} else {
-				s.edit(s.file, table, "")
-			}
-			p, awaitWarning := s.startLogged(s.file, "a stop is owed")
-			awaitWarning(s.address)
-			p.End()
-			if s.bucket != nil {
-				s.must(s.bucket.Add(s.ctx, []config.Player{{Address: s.address, Robot: "back"}}))
-			} else {
-				s.edit(s.file, "announce = false\n", "announce = false\n"+table)
-			}
-			s.next()
-			s.awaitSpeed(0)
+			inDeployment(t, deployment, func(t *testing.T) {
+				s := newSuccession(t, deployment)
+				s.drive(s.connect(s.active), 0.5, 600)
+				s.active.Kill()
+				table := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", s.address)
+				if s.bucket != nil {
+					s.removeFromFleet()
+				} else {
+					rig.Of(s).Edit(s.file, table, "")
+				}
+				p, awaitWarning := s.startLogged(s.file, "a stop is owed")
+				awaitWarning(s.address)
+				p.Stop()
+				if s.bucket != nil {
+					s.must(s.bucket.Add(s.ctx, []config.Player{{Address: s.address, Robot: "back"}}))
+				} else {
+					rig.Of(s).Edit(s.file, "announce = false\n", "announce = false\n"+table)
+				}
+				s.next()
+				s.awaitSpeed(0)
+			})
 		})
 	}
 }

@@ -5,103 +5,37 @@ package bridge_test
 import (
 	"context"
 	"fmt"
-	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
 	"callboard/bridge/engine/enginetest"
 	"callboard/bridge/fleet"
+	"callboard/bridge/internal/rig"
 	callboard "callboard/clients/go"
-	"callboard/player"
-	"callboard/player/iface"
-	"callboard/player/server"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// runaway is a base without a watchdog: it keeps its velocity when its clients leave.
-type runaway struct {
-	pub   server.Publisher
-	index uint16
-
-	mu       sync.Mutex
-	received []wheelCommand
-	left     []server.Client
-	opened   time.Time // by the first of its current clients
-}
-
-type wheelCommand struct {
-	speed float64 // m/s
-	from  server.Client
-	at    time.Time
-}
-
-func (r *runaway) Devices() []server.DeviceInfo {
-	return []server.DeviceInfo{{Interf: player.InterfacePosition2D, Index: r.index, Driver: "runaway"}}
-}
-func (r *runaway) Attach(pub server.Publisher) { r.pub = pub }
-func (r *runaway) Close(player.Addr)           {}
-
-func (r *runaway) Open(player.Addr) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.opened = time.Now()
-	return nil
-}
-
-func (r *runaway) Left(_ player.Addr, c server.Client) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.left = append(r.left, c)
-}
-
-func (r *runaway) Handle(c *server.Call) {
-	v, ok := c.Payload.(*iface.Position2DCmdVel)
-	if !ok {
-		c.Nack(nil)
-		return
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.received = append(r.received, wheelCommand{v.Vel.Px, c.Client(), time.Now()})
-}
-
-func (r *runaway) Run(ctx context.Context) error {
-	for began, ticks := time.Now(), time.Tick(50*time.Millisecond); ctx.Err() == nil; <-ticks {
-		r.pub.Publish(player.Addr{Interf: player.InterfacePosition2D, Index: r.index}, iface.DataPosition2DState, time.Since(began).Seconds(), &iface.Position2DData{})
-	}
-	return nil
-}
-
-func (r *runaway) commands() []wheelCommand {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return slices.Clone(r.received)
-}
-
-// succession is a runaway named r0, the broker process that reads it, and a successor.
+// succession is a robot named r0, the broker process that reads it, and a successor.
 type succession struct {
 	testing.TB
 	ctx    context.Context
-	robot  runaway
-	active *benchtest.Process
-	next   func() *benchtest.Process // starts the successor, unless it is running
-	data   string                    // directory of a broker that restarts
+	robot  rig.Robot
+	active *rig.Broker
+	next   func() *rig.Broker // starts the successor, unless it is running
+	data   string             // directory of a broker that restarts
 	nats   enginetest.Servers
 	claims jetstream.KeyValue // of a fleet
 	bucket *fleet.Bucket
 
 	address string // of the robot
 	file    string // the successor's configuration, except in a pair
-	twins   *twins
+	twins   *rig.Pair
 }
 
 // newSuccession starts the deployment "restart", "pair", "store" or "fleet".
@@ -114,30 +48,30 @@ func newSuccessionWith(t testing.TB, deployment, more string) *succession {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
 	s := &succession{TB: t, ctx: ctx}
-	address := s.serve(&s.robot)
+	address := rig.Of(s).Player(&s.robot).Address
 	s.address = address
 	tables := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", address) + more
 	var first, second string
 	switch deployment {
 	case "pair", "unwitnessed":
 		w := newTwinsWith(t, deployment == "pair", address, more, "")
-		i := w.inStep(ctx)
+		i := w.AwaitSync()
 		s.twins = w
-		s.active, s.next = w.sides[i], func() *benchtest.Process { return w.sides[1-i] }
+		s.active, s.next = w.Sides[i], func() *rig.Broker { return w.Sides[1-i] }
 		return s
 	case "restart":
-		first = s.configure("a", tables)
+		first = rig.Of(s).Configure("a", tables)
 		second, s.data = first, filepath.Join(filepath.Dir(first), "data")
 	case "store":
 		s.nats = enginetest.For(t, 1)
 		tables += "[store]\nlease = 1\n" + s.nats.TOML()
-		first, second = s.configure("a", tables), s.configure("a", tables)
+		first, second = rig.Of(s).Configure("a", tables), rig.Of(s).Configure("a", tables)
 	case "fleet":
 		tables = s.createFleet(address) + more
-		first, second = s.configure("a", tables), s.configure("b", tables)
+		first, second = rig.Of(s).Configure("a", tables), rig.Of(s).Configure("b", tables)
 	}
 	s.file = second
-	s.active, s.next = startProcess(t, first), func() *benchtest.Process { return startProcess(t, second) }
+	s.active, s.next = rig.Of(t).Serve(first), func() *rig.Broker { return rig.Of(t).Serve(second) }
 	return s
 }
 
@@ -150,22 +84,9 @@ func (s *succession) must(err error) {
 
 func (s *succession) until(what string, ok func() bool) {
 	s.Helper()
-	ctx, cancel := context.WithTimeout(s.ctx, patience)
-	defer cancel()
-	if err := benchtest.Until(ctx, what, func() (bool, error) { return ok(), nil }); err != nil {
-		s.Fatalf("%v; the robot received %v", err, s.speeds())
+	if !rig.Of(s).Eventually(ok) {
+		s.Fatalf("timed out waiting until %s; the robot received %v", what, s.robot.Speeds())
 	}
-}
-
-func (s *succession) serve(drivers ...server.Driver) (address string) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	s.must(err)
-	robot, err := server.New(server.Config{Listener: l, Drivers: drivers})
-	s.must(err)
-	var running sync.WaitGroup
-	running.Go(func() { _ = robot.Run(s.ctx) })
-	s.Cleanup(running.Wait)
-	return l.Addr().String()
 }
 
 func (s *succession) createFleet(address string) (table string) {
@@ -184,17 +105,11 @@ func (s *succession) createFleet(address string) (table string) {
 	return "[fleet]\nname = \"lab\"\n" + s.nats.TOML()
 }
 
-func (s *succession) configure(id, tables string) (path string) {
-	path = filepath.Join(s.TempDir(), "callboard.toml")
-	s.must(os.WriteFile(path, fmt.Appendf(nil, "[broker]\nid = %q\nlisten = %q\ndata = \"data\"\n[beacon]\nannounce = false\n%s", id, freeAddress(s), tables), 0o600))
-	return path
-}
-
 // connect waits until a broker reads the robot, and returns a client of it.
-func (s *succession) connect(p *benchtest.Process) *callboard.Client {
+func (s *succession) connect(p *rig.Broker) *callboard.Client {
 	s.Helper()
-	s.until("the robot is up", func() bool { return benchtest.Up(s.ctx, p.URL, 1) == nil })
-	c, err := callboard.Dial(s.ctx, callboard.Config{Brokers: []string{p.URL}})
+	s.until("the robot is up", func() bool { return rig.Of(s).RobotsUp(p.URL) >= 1 })
+	c, err := rig.Of(s).Connect(s.ctx, callboard.Config{Brokers: []string{p.URL}})
 	s.must(err)
 	s.Cleanup(c.Close)
 	return c
@@ -206,41 +121,34 @@ func (s *succession) velocity(c *callboard.Client, speed float64, seconds ...any
 }
 
 // drive commands a velocity and returns it as the robot received it.
-func (s *succession) drive(c *callboard.Client, speed float64, seconds ...any) wheelCommand {
+func (s *succession) drive(c *callboard.Client, speed float64, seconds ...any) rig.Command {
 	s.Helper()
-	before := len(s.robot.commands())
+	before := len(s.robot.Commands())
 	err := s.velocity(c, speed, seconds...)
 	if err != nil && strings.Contains(err.Error(), "still asking its neighbours") { // that can take as long as a command lives
 		err = s.velocity(c, speed, seconds...)
 	}
 	s.must(err)
-	s.until("the velocity arrives", func() bool { return slices.Contains(s.speeds()[before:], speed) })
-	return s.robot.commands()[before+slices.Index(s.speeds()[before:], speed)]
+	s.until("the velocity arrives", func() bool { return slices.Contains(s.robot.Speeds()[before:], speed) })
+	return s.robot.Commands()[before+slices.Index(s.robot.Speeds()[before:], speed)]
 }
 
 // awaitSpeed waits until the robot has a speed, and returns the command that set it.
-func (s *succession) awaitSpeed(speed float64) (last wheelCommand) {
+func (s *succession) awaitSpeed(speed float64) (last rig.Command) {
 	s.Helper()
 	s.until(fmt.Sprint("the speed is ", speed), func() bool {
-		all := s.robot.commands()
+		all := s.robot.Commands()
 		if len(all) > 0 {
 			last = all[len(all)-1]
 		}
-		return len(all) > 0 && last.speed == speed
+		return len(all) > 0 && last.Speed == speed
 	})
 	return last
 }
 
-func (s *succession) speeds() (all []float64) {
-	for _, c := range s.robot.commands() {
-		all = append(all, c.speed)
-	}
-	return all
-}
-
 func (s *succession) wantSpeeds(want ...float64) {
 	s.Helper()
-	if got := s.speeds(); !slices.Equal(got, want) {
+	if got := s.robot.Speeds(); !slices.Equal(got, want) {
 		s.Errorf("the robot received the speeds %v, want %v", got, want)
 	}
 }
@@ -257,7 +165,7 @@ func (s *succession) written() float64 {
 }
 
 func (s *succession) metric(name string) float64 {
-	value, err := benchtest.Metric(s.active.URL, name)
+	value, err := rig.Of(s).Metric(s.active.URL, name)
 	s.must(err)
 	return value
 }

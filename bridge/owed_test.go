@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/internal/rig"
 	callboard "callboard/clients/go"
 
 	"github.com/gorilla/websocket"
@@ -18,19 +19,31 @@ import (
 
 const allDeployments = "restart pair store fleet"
 
+// inDeployment runs a test in simulated time, unless its deployment needs a NATS server or
+// begins with "real-".
+func inDeployment(t *testing.T, deployment string, test func(t *testing.T)) {
+	if deployment == "store" || deployment == "fleet" || strings.HasPrefix(deployment, "real-") {
+		test(t)
+		return
+	}
+	rig.Simulate(t, test)
+}
+
 func eachSuccession(t *testing.T, deployments string, test func(s *succession)) {
 	t.Parallel()
 	for name := range strings.FieldsSeq(deployments) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			test(newSuccession(t, name))
+			inDeployment(t, name, func(t *testing.T) {
+				test(newSuccession(t, strings.TrimPrefix(name, "real-")))
+			})
 		})
 	}
 }
 
 // A stream of commands is recorded once, and the successor stops the robot.
 func TestOwedStopAfterKill(t *testing.T) {
-	eachSuccession(t, allDeployments, func(s *succession) {
+	eachSuccession(t, allDeployments+" real-restart real-pair", func(s *succession) {
 		c := s.connect(s.active)
 		s.drive(c, 0.4, 600)
 		const commands, batchHeader = 200, 16
@@ -64,22 +77,22 @@ func TestOwedStopAfterKill(t *testing.T) {
 func TestOwedStopOfCmdVel(t *testing.T) {
 	eachSuccession(t, "pair", func(s *succession) {
 		s.connect(s.active)
-		ws, _, err := websocket.DefaultDialer.Dial("ws"+strings.TrimPrefix(s.active.URL, "http")+"/rosbridge", nil)
+		ws, _, err := rig.Of(s).WebSocket().Dial("ws"+strings.TrimPrefix(s.active.URL, "http")+"/rosbridge", nil)
 		s.must(err)
 		defer ws.Close()
 		s.must(ws.WriteMessage(websocket.TextMessage, []byte(`{"op":"publish","topic":"/r0/cmd_vel","msg":{"linear":{"x":0.5}}}`)))
-		s.until("the velocity arrives", func() bool { return slices.Contains(s.speeds(), 0.5) })
+		s.until("the velocity arrives", func() bool { return slices.Contains(s.robot.Speeds(), 0.5) })
 		s.active.Kill()
-		first := s.robot.commands()[0]
-		s.until("the successor stops the robot", func() bool { return s.awaitSpeed(0).from != first.from })
+		first := s.robot.Commands()[0]
+		s.until("the successor stops the robot", func() bool { return s.awaitSpeed(0).From != first.From })
 	})
 }
 
 // The suspended broker wakes up with an expired deadline and a command in its socket.
 func TestOwedStopAfterSuspension(t *testing.T) {
-	eachSuccession(t, "pair store fleet", func(s *succession) {
+	eachSuccession(t, "real-pair store fleet", func(s *succession) {
 		c := s.connect(s.active)
-		ws, _, err := (&websocket.Dialer{Subprotocols: []string{"callboard.v1"}}).Dial("ws"+strings.TrimPrefix(s.active.URL, "http")+"/ws", nil)
+		ws, _, err := rig.Of(s).WebSocket("callboard.v1").Dial("ws"+strings.TrimPrefix(s.active.URL, "http")+"/ws", nil)
 		s.must(err)
 		defer ws.Close()
 		s.must(ws.WriteMessage(websocket.TextMessage, []byte(`{"op":"hello"}`)))
@@ -91,13 +104,9 @@ func TestOwedStopAfterSuspension(t *testing.T) {
 		s.awaitSpeed(0)
 		s.drive(s.connect(next), 0.2)
 		s.must(ws.WriteMessage(websocket.TextMessage, []byte(`{"op":"command","id":"late","robot":"r0","name":"velocity","args":[0.9,0,0]}`)))
-		s.until("the deadline has passed", func() bool { return time.Since(first.at).Seconds() > 1.5 })
+		s.until("the deadline has passed", func() bool { return time.Since(first.At).Seconds() > 1.5 })
 		s.must(s.active.Signal(syscall.SIGCONT))
-		s.until("the deposed broker disconnects", func() bool {
-			s.robot.mu.Lock()
-			defer s.robot.mu.Unlock()
-			return slices.Contains(s.robot.left, first.from)
-		})
+		s.until("the deposed broker disconnects", func() bool { return s.robot.HasLeft(first.From) })
 		s.wantSpeeds(0.5, 0, 0.2)
 	})
 }
@@ -139,7 +148,7 @@ func TestOwedStopWithoutNATS(t *testing.T) {
 
 // Without a witness, a side that stalled steps down if the other is gone. No successor sends its stop.
 func TestOwedStopWhenSideStepsDownInDoubt(t *testing.T) {
-	eachSuccession(t, "unwitnessed", func(s *succession) {
+	eachSuccession(t, "real-unwitnessed", func(s *succession) {
 		standby := s.next()
 		s.drive(s.connect(s.active), 0.5, 1.5)
 		s.must(standby.Signal(syscall.SIGSTOP))
@@ -157,7 +166,7 @@ func TestOwedStopWhenLastSideExits(t *testing.T) {
 	eachSuccession(t, "pair", func(s *succession) {
 		s.active.Kill()
 		s.drive(s.connect(s.next()), 0.5, 600)
-		s.next().End()
+		s.next().Stop()
 		s.awaitSpeed(0)
 	})
 }
@@ -170,7 +179,7 @@ func TestOwedStopAfterDataLoss(t *testing.T) {
 		written := s.written()
 		s.drive(c, 0.3)
 		s.until("the owed stop is cleared", func() bool { return s.written() > written })
-		s.active.End()
+		s.active.Stop()
 		s.must(os.Remove(filepath.Join(s.data, "marker")))
 		s.next()
 		s.awaitSpeed(0)
@@ -187,16 +196,14 @@ func BenchmarkOwedStop(b *testing.B) {
 			for b.Loop() {
 				s := newSuccession(b, name)
 				c := s.connect(s.active)
-				due := s.drive(c, 0.5, 0.2).at.Add(200 * time.Millisecond)
-				deadline = max(deadline, s.awaitSpeed(0).at.Sub(due))
+				due := s.drive(c, 0.5, 0.2).At.Add(200 * time.Millisecond)
+				deadline = max(deadline, s.awaitSpeed(0).At.Sub(due))
 				s.drive(c, 0.5, 600)
 				killed := time.Now()
 				s.active.Kill()
 				next := s.next()
-				stopped := s.awaitSpeed(0).at
-				s.robot.mu.Lock()
-				takeover = max(takeover, min(stopped.Sub(killed), stopped.Sub(s.robot.opened)))
-				s.robot.mu.Unlock()
+				stopped := s.awaitSpeed(0).At
+				takeover = max(takeover, min(stopped.Sub(killed), stopped.Sub(s.robot.OpenedAt())))
 				c.Close()
 				next.Kill()
 			}

@@ -10,10 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/client"
+	"callboard/sim/simtest"
 	"callboard/subscribe/protocol"
 )
 
@@ -21,102 +22,107 @@ import (
 // counts the readings: a program gets each that its robot has sent, once, in order,
 // and its policies go on as if nothing had happened. Nobody is told of anything.
 func TestPairReadings(t *testing.T) {
-	w := newTwins(t, true)
-	ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
-	defer cancel()
-	sent := hearRobot(t, w.robot)
-	w.inStep(ctx)
-	urls := []string{"ws://" + w.listens[0] + "/ws", "ws://" + w.listens[1] + "/ws"}
-	c, err := callboard.Dial(ctx, callboard.Config{Brokers: urls, Client: "c1", BackoffMax: 200 * time.Millisecond, Choose: func(current string, _ []callboard.Broker) []string {
-		if current != "" {
-			return []string{current}
+	rig.SimulatedAndReal(t, func(t *testing.T) {
+		robot := simtest.Wander(rig.Of(t), 5, "r0")[0]
+		w := newTwinsWith(t, true, robot, "", "")
+		ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
+		defer cancel()
+		sent := hearRobot(t, robot)
+		w.AwaitSync()
+		urls := []string{w.Sides[0].WebSocketURL(), w.Sides[1].WebSocketURL()}
+		c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: urls, Client: "c1", BackoffMax: 200 * time.Millisecond, Choose: func(current string, _ []callboard.Broker) []string {
+			if current != "" {
+				return []string{current}
+			}
+			return urls
+		}})
+		if err != nil {
+			t.Fatal(err)
 		}
-		return urls
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	for _, s := range []protocol.Subscription{
-		{ID: "turns", Condition: "position.yaw > prev.position.yaw", Trigger: protocol.TriggerChange},
-		{ID: "all", Condition: "position.x > -1000"},
-		{ID: "seldom", Condition: "position.x > -1000", MinInterval: interval},
-	} {
-		subscribe(t, c, s)
-	}
-	h := &program{t: t, c: c}
-	got := &policies{t: t}
-	h.each = got.take
-	// The first state comes from an earlier reading, so the comparison begins with "all".
-	for begun := false; !begun; {
-		n := notified(t, c)
-		h.source, h.last, h.newest = n.Source, n.Seq, n.Time
-		if begun = n.Subscriptions[0].ID == "all"; begun {
-			got.take(n)
-		} else {
-			got.was = n.Subscriptions[0].State
-			got.changes++
+		defer c.Close()
+		for _, s := range []protocol.Subscription{
+			{ID: "turns", Condition: "position.yaw > prev.position.yaw", Trigger: protocol.TriggerChange},
+			{ID: "all", Condition: "position.x > -1000"},
+			{ID: "seldom", Condition: "position.x > -1000", MinInterval: interval},
+		} {
+			subscribe(t, c, s)
 		}
-	}
-	for i, way := range []string{"killed", "switched", "frozen", "ended", "killed"} {
-		h.more(ctx, 20)
-		active := w.inStep(ctx)
-		w.aligned(ctx, 1-active)
-		mend := w.lose(way, active)
-		if !h.at(ctx, urls[1-active], 3*time.Second) {
-			t.Fatalf("%s: the other side does not go on", way)
+		h := &program{t: t, c: c}
+		got := &policies{t: t}
+		h.each = got.take
+		// The first state comes from an earlier reading, so the comparison begins with "all".
+		for begun := false; !begun; {
+			n := notified(t, c)
+			h.source, h.last, h.newest = n.Source, n.Seq, n.Time
+			if begun = n.Subscriptions[0].ID == "all"; begun {
+				got.take(n)
+			} else {
+				got.was = n.Subscriptions[0].State
+				got.changes++
+			}
 		}
-		h.more(ctx, 20)
-		mend()
-		if h.told > 0 {
-			t.Fatalf("takeover %d, %s: the program is told that its robot begins anew", i, way)
+		for i, way := range []string{"killed", "switched", "frozen", "ended", "killed"} {
+			h.more(ctx, 20)
+			active := w.AwaitSync()
+			w.AwaitAligned(1 - active)
+			mend := w.Lose(way, active)
+			if !h.at(ctx, urls[1-active], 3*time.Second) {
+				t.Fatalf("%s: the other side does not go on", way)
+			}
+			h.more(ctx, 20)
+			mend()
+			if h.told > 0 {
+				t.Fatalf("takeover %d, %s: the program is told that its robot begins anew", i, way)
+			}
 		}
-	}
-	all := sent()
-	from, to := slices.Index(all, got.times[0]), slices.Index(all, got.times[len(got.times)-1])
-	if from < 0 || to < 0 || !slices.Equal(all[from:to+1], got.times) {
-		t.Errorf("%d readings came of %d that the robot has sent:\n%v\n%v", len(got.times), to+1-from, got.times, all)
-	}
-	if got.changes < 3 {
-		t.Errorf("the state has changed only %d times", got.changes)
-	}
+		all := sent()
+		from, to := slices.Index(all, got.times[0]), slices.Index(all, got.times[len(got.times)-1])
+		if from < 0 || to < 0 || !slices.Equal(all[from:to+1], got.times) {
+			t.Errorf("%d readings came of %d that the robot has sent:\n%v\n%v", len(got.times), to+1-from, got.times, all)
+		}
+		if got.changes < 3 {
+			t.Errorf("the state has changed only %d times", got.changes)
+		}
+	})
 }
 
 // TestPairTellsOfThePast: a program that was absent while its robot was away is told so, also
 // by a side that has taken over since.
 func TestPairTellsOfThePast(t *testing.T) {
-	w := newTwins(t, false)
-	ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
-	defer cancel()
-	dial := func(resume *callboard.State) *program {
-		active := w.inStep(ctx)
-		c, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{w.listens[active], w.listens[1-active]}, Client: "c1", Resume: resume})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { c.Close() })
-		return &program{t: t, c: c}
-	}
-	h := dial(nil)
-	subscribe(t, h.c, protocol.Subscription{ID: "a", Condition: "position.x > -1000"})
-	h.more(ctx, 1)
-	h.c.Close()
-	for _, mend := range []func(){w.lose("killed", 0), w.lose("killed", 1)} {
-		mend()
-	}
-	active := w.inStep(ctx)
-	w.aligned(ctx, 1-active)
-	w.lose("ended", active)()
-	for c := dial(new(h.c.State())).c; ; {
-		select {
-		case e := <-c.Events():
-			if r, is := e.(*callboard.Robot); is && r.State == protocol.RobotAway {
-				return
+	rig.Simulate(t, func(t *testing.T) {
+		w := newTwins(t, false)
+		ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
+		defer cancel()
+		dial := func(resume *callboard.State) *program {
+			active := w.AwaitSync()
+			c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{w.Sides[active].Address(), w.Sides[1-active].Address()}, Client: "c1", Resume: resume})
+			if err != nil {
+				t.Fatal(err)
 			}
-		case <-ctx.Done():
-			t.Fatal("it is not told that nobody has read its robot")
+			t.Cleanup(func() { c.Close() })
+			return &program{t: t, c: c}
 		}
-	}
+		h := dial(nil)
+		subscribe(t, h.c, protocol.Subscription{ID: "a", Condition: "position.x > -1000"})
+		h.more(ctx, 1)
+		h.c.Close()
+		for _, mend := range []func(){w.Lose("killed", 0), w.Lose("killed", 1)} {
+			mend()
+		}
+		active := w.AwaitSync()
+		w.AwaitAligned(1 - active)
+		w.Lose("ended", active)()
+		for c := dial(new(h.c.State())).c; ; {
+			select {
+			case e := <-c.Events():
+				if r, is := e.(*callboard.Robot); is && r.State == protocol.RobotAway {
+					return
+				}
+			case <-ctx.Done():
+				t.Fatal("it is not told that nobody has read its robot")
+			}
+		}
+	})
 }
 
 // interval is what lies between two notifications of "seldom" at least, in s.
@@ -170,23 +176,11 @@ func (p *policies) take(n *callboard.Notification) {
 	p.times, p.yaw = append(p.times, n.Time), reading.Yaw
 }
 
-// aligned waits until a standby follows the active with all robots.
-func (w *twins) aligned(ctx context.Context, side int) {
-	w.t.Helper()
-	err := benchtest.Until(ctx, "the standby follows the robots", func() (bool, error) {
-		s := w.standing(side)
-		return s.InStep && !s.Active && s.Behind == 0, nil
-	})
-	if err != nil {
-		w.t.Fatal(err)
-	}
-}
-
 // hearRobot listens to a Player server's position2d device. It returns a function that
 // returns the times of all that it has sent.
 func hearRobot(t *testing.T, address string) (times func() []float64) {
 	e := &ear{up: make(chan struct{}, 1)}
-	c, err := client.New(client.Config{Address: address, Open: func(a player.Addr) bool { return a.Interf == player.InterfacePosition2D }, Handler: e})
+	c, err := client.New(client.Config{Dial: rig.Of(t).Dial, Address: address, Open: func(a player.Addr) bool { return a.Interf == player.InterfacePosition2D }, Handler: e})
 	if err != nil {
 		t.Fatal(err)
 	}

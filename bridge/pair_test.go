@@ -4,144 +4,28 @@ package bridge_test
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"net"
-	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
-	"callboard/bridge"
-	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/rig"
 	callboard "callboard/clients/go"
 	"callboard/sim/simtest"
 	"callboard/subscribe/protocol"
 )
 
-// twins are a pair of brokers as processes, with a witness or none, and one robot
-// that both read.
-type twins struct {
-	t        testing.TB
-	files    [2]string
-	sides    [2]*benchtest.Process
-	listens  [2]string
-	gateways [2]string
-	witness  *benchtest.Process // nil: none
-	robot    string             // address of its Player server
-}
-
-// newTwins starts a pair and its witness, and waits until it is in step.
-func newTwins(t *testing.T, witness bool) *twins {
+// newTwins starts a pair that reads a wandering robot.
+func newTwins(t *testing.T, witness bool) *rig.Pair {
 	t.Helper()
-	return newTwinsAt(t, witness, simtest.Wander(t, 5, "r0")[0])
+	return newTwinsWith(t, witness, simtest.Wander(rig.Of(t), 5, "r0")[0], "", "")
 }
 
-// newTwinsAt is newTwins for the Player server at an address.
-func newTwinsAt(t testing.TB, witness bool, robot string) *twins {
+// newTwinsWith starts a pair that reads r0 at an address. It appends tables to the
+// configurations of the sides and of the witness.
+func newTwinsWith(t testing.TB, witness bool, robot, sideTables, witnessTables string) *rig.Pair {
 	t.Helper()
-	return newTwinsWith(t, witness, robot, "", "")
-}
-
-// newTwinsWith appends tables to the configurations of the sides and of the witness.
-func newTwinsWith(t testing.TB, witness bool, robot, sideTables, witnessTables string) *twins {
-	t.Helper()
-	dir := t.TempDir()
-	w := &twins{t: t, robot: robot, listens: [2]string{freeAddress(t), freeAddress(t)}}
-	w.gateways = [2]string{freeAddress(t), freeAddress(t)}
-	inner := [2]string{freeAddress(t), freeAddress(t)}
-	linked := [2]string{freeAddress(t), freeAddress(t)}
-	links, more, standby := freeAddress(t), "", ""
-	if witness {
-		text := fmt.Sprintf("[broker]\nid = \"a\"\nlisten = %q\nlinks = %q\ndata = \"witness\"\n[beacon]\nannounce = false\n[registry]\nbroker = \"a\"\n[[neighbour]]\nid = \"p\"\naddress = %q\nothers = [%q]\n", freeAddress(t), links, linked[0], linked[1])
-		w.witness = startProcess(t, w.write(dir, "witness.toml", text+witnessTables))
-		more, standby = fmt.Sprintf("[registry]\nbroker = \"a\"\n[[neighbour]]\nid = \"a\"\naddress = %q\n", links), "witness = \"a\"\n"
-	}
-	for i, side := range []string{"A", "B"} {
-		text := fmt.Sprintf("[broker]\nid = \"p\"\nlisten = %q\ndata = \"data%s\"\nheartbeat = 0.2\nlinks = %[9]q\n[beacon]\nannounce = false\n[[player]]\naddress = %[3]q\nrobot = \"r0\"\n%s[standby]\nside = %[2]q\ninner = [%[5]q, %[6]q]\nouter = %[7]q\nheartbeat = 0.1\n%[8]s",
-			w.listens[i], side, robot, more, inner[i], inner[1-i], w.listens[1-i], standby, linked[i])
-		w.files[i] = w.write(dir, side+".toml", text+sideTables+fmt.Sprintf("[gateway]\nlisten = %q\n", w.gateways[i]))
-		w.sides[i] = startProcess(t, w.files[i])
-	}
-	return w
-}
-
-func (w *twins) write(dir, name, text string) string {
-	path := filepath.Join(dir, name)
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		w.t.Fatal(err)
-	}
-	return path
-}
-
-// inStep waits until the pair is, and returns which side is active.
-func (w *twins) inStep(ctx context.Context) int {
-	w.t.Helper()
-	again := time.NewTicker(10 * time.Millisecond)
-	defer again.Stop()
-	for {
-		one, other := w.standing(0), w.standing(1)
-		if one.InStep && other.InStep && one.Active != other.Active && one.Term == other.Term && (w.witness == nil || one.Answers && other.Answers) {
-			if one.Active {
-				return 0
-			}
-			return 1
-		}
-		select {
-		case <-again.C:
-		case <-ctx.Done():
-			w.t.Fatalf("the pair does not come in step: %+v, %+v", one, other)
-		}
-	}
-}
-
-// standing asks how a side stands.
-func (w *twins) standing(side int) (s bridge.Standing) {
-	r, err := http.Get(w.sides[side].URL + "/api/standby")
-	if err != nil {
-		return s
-	}
-	defer r.Body.Close()
-	if err := json.NewDecoder(r.Body).Decode(&s); err != nil {
-		w.t.Fatalf("/api/standby: %v", err)
-	}
-	return s
-}
-
-// lose has the pair lose its active side in a way, and returns what makes it whole
-// again.
-func (w *twins) lose(way string, i int) (mend func()) {
-	w.t.Helper()
-	again := func() { w.sides[i] = startProcess(w.t, w.files[i]) }
-	switch way {
-	case "killed":
-		w.sides[i].Kill()
-		return again
-	case "ended":
-		w.sides[i].End()
-		return again
-	case "switched":
-		r, err := http.Post(w.sides[i].URL+"/api/standby/switch", "", nil)
-		if err != nil {
-			w.t.Fatal(err)
-		}
-		if r.Body.Close(); r.StatusCode != http.StatusOK {
-			w.t.Fatalf("switch: %s", r.Status)
-		}
-		return func() {}
-	}
-	if err := w.sides[i].Signal(syscall.SIGSTOP); err != nil {
-		w.t.Fatal(err)
-	}
-	return func() {
-		if err := w.sides[i].Signal(syscall.SIGCONT); err != nil {
-			w.t.Fatal(err)
-		}
-	}
+	return rig.Of(t).Pair(rig.PairConfig{Text: sideTables + rig.PlayerTable(robot, "r0"), HasWitness: witness, WitnessText: witnessTables})
 }
 
 // TestPair has a pair lose its active side, killed, ended, switched over or frozen,
@@ -150,42 +34,47 @@ func (w *twins) lose(way string, i int) (mend func()) {
 func TestPair(t *testing.T) {
 	for _, witness := range []bool{true, false} {
 		t.Run(fmt.Sprintf("witness %v", witness), func(t *testing.T) {
-			w := newTwins(t, witness)
-			ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
-			defer cancel()
-			w.inStep(ctx)
-			urls := []string{"ws://" + w.listens[0] + "/ws", "ws://" + w.listens[1] + "/ws"}
-			c, err := callboard.Dial(ctx, callboard.Config{
-				Brokers: urls, Client: "c1", BackoffMax: 200 * time.Millisecond,
-				Choose: func(current string, _ []callboard.Broker) []string { // not the witness, which is a broker of the network, too
-					if current != "" {
-						return []string{current}
-					}
-					return urls
-				},
-			})
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer c.Close()
-			subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x > -1000"})
-			h := &program{t: t, c: c}
-			for _, way := range []string{"killed", "switched", "frozen", "ended", "killed", "frozen"} {
-				h.more(ctx, 20)
-				i := w.inStep(ctx)
-				began, mend := time.Now(), w.lose(way, i)
-				if h.at(ctx, urls[1-i], 3*time.Second) {
-					h.more(ctx, 1)
-					t.Logf("%s: side %d goes on after %v", way, 1-i, time.Since(began).Round(time.Millisecond))
-				} else if witness {
-					t.Errorf("%s: side %d does not go on", way, 1-i)
-				} else { // it stood still itself meanwhile, and does not know
-					t.Logf("%s: side %d waits", way, 1-i)
+			rig.SimulatedAndReal(t, func(t *testing.T) {
+				w := newTwins(t, witness)
+				ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
+				defer cancel()
+				w.AwaitSync()
+				urls := []string{w.Sides[0].WebSocketURL(), w.Sides[1].WebSocketURL()}
+				c, err := rig.Of(t).Connect(ctx, callboard.Config{
+					Brokers: urls, Client: "c1", BackoffMax: 200 * time.Millisecond,
+					Choose: func(current string, _ []callboard.Broker) []string { // not the witness, which is a broker of the network, too
+						if current != "" {
+							return []string{current}
+						}
+						return urls
+					},
+				})
+				if err != nil {
+					t.Fatal(err)
 				}
-				mend()
-			}
-			h.more(ctx, 20)
-			w.inStep(ctx)
+				defer c.Close()
+				subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x > -1000"})
+				h := &program{t: t, c: c}
+				for _, way := range []string{"killed", "switched", "frozen", "ended", "killed", "frozen"} {
+					if way == "frozen" && !witness && rig.Of(t).IsSimulated() {
+						continue // a stalled network is a partition, which only a witness resolves
+					}
+					h.more(ctx, 20)
+					i := w.AwaitSync()
+					began, mend := time.Now(), w.Lose(way, i)
+					if h.at(ctx, urls[1-i], 3*time.Second) {
+						h.more(ctx, 1)
+						t.Logf("%s: side %d goes on after %v", way, 1-i, time.Since(began).Round(time.Millisecond))
+					} else if witness || rig.Of(t).IsSimulated() {
+						t.Errorf("%s: side %d does not go on", way, 1-i)
+					} else { // it stood still itself meanwhile, and does not know
+						t.Logf("%s: side %d waits", way, 1-i)
+					}
+					mend()
+				}
+				h.more(ctx, 20)
+				w.AwaitSync()
+			})
 		})
 	}
 }
@@ -193,50 +82,41 @@ func TestPair(t *testing.T) {
 // TestPairCommands: commands are the active's alone. The standby's gateway serves nobody, and an
 // active that cannot know whether it still is holds commands back.
 func TestPairCommands(t *testing.T) {
-	w := newTwins(t, true)
-	ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
-	defer cancel()
-	for {
-		i := w.inStep(ctx)
-		before := w.standing(i)
-		c, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{w.listens[i], w.listens[1-i]}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		command := func(wait time.Duration) error {
-			within, cancel := context.WithTimeout(ctx, wait)
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		robot := &rig.Robot{}
+		w := r.Pair(rig.PairConfig{Text: r.Player(robot).Table("r0"), HasWitness: true})
+		active := w.AwaitSync()
+		w.Sides[active].AwaitRobots(1)
+		before := w.Standing(active)
+		c := r.Client(w.Sides[active])
+		stop := func() error {
+			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 			defer cancel()
-			_, err := c.Command(within, protocol.Command{Robot: "r0", Name: "stop"})
+			_, err := c.Command(ctx, protocol.Command{Robot: "r0", Name: "stop"})
 			return err
 		}
-		signal := func(s os.Signal) {
-			if err := errors.Join(w.witness.Signal(s), w.sides[1-i].Signal(s)); err != nil {
-				t.Fatal(err)
-			}
+		r.Must(stop())
+		if !greets(t, w.Gateways[active]) || greets(t, w.Gateways[1-active]) {
+			t.Error("want a greeting from the active side's gateway, and none from the standby's")
 		}
-		inStep := command(patience)
-		served := [2]bool{greets(w.gateways[i]), greets(w.gateways[1-i])}
-		signal(syscall.SIGSTOP)
-		_ = benchtest.Until(ctx, "it is noticed", func() (bool, error) { return !w.standing(i).Heard, nil })
-		cutOff, after := command(300*time.Millisecond), w.standing(i)
-		signal(syscall.SIGCONT)
-		if c.Close(); inStep != nil || !after.Active || after.Term != before.Term || after.Stands != "both" {
-			t.Logf("again, since the robot was not up yet, or a busy machine has changed the term: %v", inStep)
-			if ctx.Err() != nil {
-				t.Fatal(ctx.Err())
-			}
-			continue
+
+		w.Witness.Cable.Stall()
+		w.Sides[1-active].Cable.Stall()
+		r.Until("the silence is noticed", func() bool { return !w.Standing(active).Heard })
+		received := len(robot.Commands())
+		if err := stop(); err == nil || len(robot.Commands()) > received {
+			t.Errorf("a command without standby and witness: %v; the robot received %v", err, robot.Speeds())
 		}
-		if served != [2]bool{true, false} || cutOff == nil {
-			t.Errorf("the gateways of active and standby serve: %v; a command without standby and witness: %v", served, cutOff)
+		if after := w.Standing(active); !after.Active || after.Term != before.Term || after.Stands != "both" {
+			t.Errorf("the side changed from %+v to %+v", before, after)
 		}
-		return
-	}
+	})
 }
 
 // greets reports whether a server says something to who connects.
-func greets(address string) bool {
-	conn, err := net.Dial("tcp", address)
+func greets(t *testing.T, address string) bool {
+	conn, err := rig.Of(t).Dial(t.Context(), address)
 	if err != nil {
 		return false
 	}
@@ -248,24 +128,26 @@ func greets(address string) bool {
 // TestPairAsNeighbour: a neighbour that dials the pair finds the side that is active, and
 // the sequence of a program there goes on without a gap.
 func TestPairAsNeighbour(t *testing.T) {
-	w := newTwins(t, true)
-	ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
-	defer cancel()
-	w.inStep(ctx)
-	urls := []string{"ws" + strings.TrimPrefix(w.witness.URL, "http") + "/ws"}
-	c, err := callboard.Dial(ctx, callboard.Config{Brokers: urls, Client: "c1", Choose: func(string, []callboard.Broker) []string { return urls }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x > -1000"})
-	h := &program{t: t, c: c}
-	h.more(ctx, 20)
-	for _, way := range []string{"killed", "frozen"} {
-		mend := w.lose(way, w.inStep(ctx))
-		h.more(ctx, 100)
-		mend()
-	}
+	rig.SimulatedAndReal(t, func(t *testing.T) {
+		w := newTwins(t, true)
+		ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
+		defer cancel()
+		w.AwaitSync()
+		urls := []string{"ws" + strings.TrimPrefix(w.Witness.URL, "http") + "/ws"}
+		c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: urls, Client: "c1", Choose: func(string, []callboard.Broker) []string { return urls }})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x > -1000"})
+		h := &program{t: t, c: c}
+		h.more(ctx, 20)
+		for _, way := range []string{"killed", "frozen"} {
+			mend := w.Lose(way, w.AwaitSync())
+			h.more(ctx, 100)
+			mend()
+		}
+	})
 }
 
 // program is what a program is told, which is checked.

@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/record"
 	"callboard/bridge/search"
 	callboard "callboard/clients/go"
@@ -23,75 +24,77 @@ import (
 
 // Two robots drive side by side at 1 m/s, so they are close only if their clocks are aligned.
 func TestProximityOnSeparateClocks(t *testing.T) {
-	const offset = 30
-	question := protocol.Subscription{ID: "close", Robots: []string{"a"}, Condition: "nearest.distance < 0.5", For: 1, Trigger: protocol.TriggerRising}
-	a, b := newPuppets(t, "a"), newPuppets(t, "b")
-	recording := record.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
-	for _, p := range []*puppets{a, b} {
-		recording.Servers = append(recording.Servers, record.Server{Address: p.player.Address, Robots: p.player.Robots})
-	}
-	recorder, err := record.New(recording)
-	if err != nil {
-		t.Fatal(err)
-	}
-	finish := runUntilStopped(t, recorder.Run)
-	single := startAs(t, bridge.Config{Config: patientConfig(t, "single", a.player, b.player)})
-	awaitPuppets(t, single.URL(), 2)
-	brokers, _ := spread(t, "one", a, b)
-	clients := []*callboard.Client{attach(t, single), attach(t, brokers[0])}
-	for _, c := range clients {
-		subscribe(t, c, question)
-	}
-	until(t, "the recorder is connected", func() bool { return recorder.Status().Up == 2 })
-	stop := runUntilStopped(t, func(ctx context.Context) error {
-		began, steps := time.Now(), time.NewTicker(50*time.Millisecond)
-		defer steps.Stop()
-		for {
-			select {
-			case <-steps.C:
-				at := math.Round(time.Since(began).Seconds()*1000) / 1000
-				a.move(0, at, at, 0)
-				b.move(0, at+offset, at, 0.2)
-			case <-ctx.Done():
-				return nil
+	rig.Simulate(t, func(t *testing.T) {
+		const offset = 30
+		question := protocol.Subscription{ID: "close", Robots: []string{"a"}, Condition: "nearest.distance < 0.5", For: 1, Trigger: protocol.TriggerRising}
+		a, b := newPuppets(t, "a"), newPuppets(t, "b")
+		recording := record.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
+		for _, p := range []*puppets{a, b} {
+			recording.Servers = append(recording.Servers, record.Server{Address: p.player.Address, Robots: p.player.Robots, Dial: rig.Of(t).Dial})
+		}
+		recorder, err := record.New(recording)
+		if err != nil {
+			t.Fatal(err)
+		}
+		finish := rig.Of(t).Go(recorder.Run)
+		single := startAs(t, bridge.Config{Config: patientConfig(t, "single", a.player, b.player)})
+		awaitPuppets(t, single.URL(), 2)
+		brokers, _ := spread(t, "one", a, b)
+		clients := []*callboard.Client{attach(t, single), attach(t, brokers[0])}
+		for _, c := range clients {
+			subscribe(t, c, question)
+		}
+		until(t, "the recorder is connected", func() bool { return recorder.Status().Up == 2 })
+		stop := rig.Of(t).Go(func(ctx context.Context) error {
+			began, steps := time.Now(), time.NewTicker(50*time.Millisecond)
+			defer steps.Stop()
+			for {
+				select {
+				case <-steps.C:
+					at := math.Round(time.Since(began).Seconds()*1000) / 1000
+					a.move(0, at, at, 0)
+					b.move(0, at+offset, at, 0.2)
+				case <-ctx.Done():
+					return nil
+				}
+			}
+		})
+		for _, c := range clients {
+			if n := notification(t, c, 1); n.Time >= offset {
+				t.Errorf("%s is not on a's clock", n.Raw)
 			}
 		}
-	})
-	for _, c := range clients {
-		if n := notification(t, c, 1); n.Time >= offset {
-			t.Errorf("%s is not on a's clock", n.Raw)
+		until(t, "enough is recorded", func() bool { return recorder.Status().Messages >= 120 })
+		stop()
+		finish()
+
+		content, err := os.ReadFile(recording.Output)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	until(t, "enough is recorded", func() bool { return recorder.Status().Messages >= 120 })
-	stop()
-	finish()
+		source := recorded(t, "run.mcap", content)
+		q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{question}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := search.New(search.Config{Sources: []search.Source{{File: source.File}}, Query: q})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if result, err := s.Run(t.Context()); err != nil || result.Robots[0].Conditions[0].Notifications != 1 {
+			t.Fatalf("the query gives %+v, %v", result, err)
+		}
 
-	content, err := os.ReadFile(recording.Output)
-	if err != nil {
-		t.Fatal(err)
-	}
-	source := recorded(t, "run.mcap", content)
-	q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{question}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := search.New(search.Config{Sources: []search.Source{{File: source.File}}, Query: q})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if result, err := s.Run(t.Context()); err != nil || result.Robots[0].Conditions[0].Notifications != 1 {
-		t.Fatalf("the query gives %+v, %v", result, err)
-	}
-
-	played, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{source}, Settle: patience / 2}) // as fast as possible
-	var players []config.Player
-	for i, port := range played.Ports() {
-		players = append(players, config.Player{Address: addresses[i], Robot: port.Robots[0]})
-	}
-	c, open := gatedClient(t, players...)
-	subscribe(t, c, question)
-	open()
-	notification(t, c, 1)
+		played, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{source}, Settle: patience / 2}) // as fast as possible
+		var players []config.Player
+		for i, port := range played.Ports() {
+			players = append(players, config.Player{Address: addresses[i], Robot: port.Robots[0]})
+		}
+		c, open := gatedClient(t, players...)
+		subscribe(t, c, question)
+		open()
+		notification(t, c, 1)
+	})
 }
 
 // gatedClient attaches to a new broker, which connects to its Player servers once open is called.
@@ -102,45 +105,49 @@ func gatedClient(t *testing.T, players ...config.Player) (c *callboard.Client, o
 		case <-gate:
 		case <-ctx.Done():
 		}
-		return new(net.Dialer).DialContext(ctx, "tcp", address)
+		return rig.Of(t).Dial(ctx, address)
 	}})), func() { close(gate) }
 }
 
 func TestProximityWarnsOfRobotsThatComeUpLater(t *testing.T) {
-	p := newPuppets(t, "a", "b")
-	c, open := gatedClient(t, p.player)
-	if warning := subscribe(t, c, neighboursOfA).Warning; warning != "" {
-		t.Fatalf("warning %q without robots", warning)
-	}
-	open()
-	awaitEvent(t, c, func(r *callboard.Robot) bool { return r.Robot.Robot == "b" && r.State == protocol.RobotUp })
-	p.move(0, 0.1, 0, 0)
-	p.move(1, 0.1, 1, 0)
-	awaitEvent(t, c, func(s *callboard.Resubscribed) bool { return strings.Contains(s.Warning, "only odometry") })
+	rig.Simulate(t, func(t *testing.T) {
+		p := newPuppets(t, "a", "b")
+		c, open := gatedClient(t, p.player)
+		if warning := subscribe(t, c, neighboursOfA).Warning; warning != "" {
+			t.Fatalf("warning %q without robots", warning)
+		}
+		open()
+		awaitEvent(t, c, func(r *callboard.Robot) bool { return r.Robot.Robot == "b" && r.State == protocol.RobotUp })
+		p.move(0, 0.1, 0, 0)
+		p.move(1, 0.1, 1, 0)
+		awaitEvent(t, c, func(s *callboard.Resubscribed) bool { return strings.Contains(s.Warning, "only odometry") })
+	})
 }
 
 func TestProximityOfPublishedRobotsInWorlds(t *testing.T) {
-	p := newPuppets(t, "a")
-	p.player.World = "hall"
-	cfg := patientConfig(t, "b0", p.player)
-	cfg.Proximity.Lateness = 0.05
-	b := startAs(t, bridge.Config{Config: cfg})
-	awaitPuppets(t, b.URL(), 1)
-	c := attach(t, b)
-	subscribe(t, c, neighboursOfA)
-	p.move(0, 0.1, 0, 0)
-	expectNeighbours(t, c, 0.1, 0)
-	publish := func(robot, world string) error { // on the broker's clock
-		return c.Publish(t.Context(), callboard.Reading{Robot: robot, World: world, Interface: "position", Fields: map[string]any{"x": 1, "y": 0}})
-	}
-	if err := errors.Join(publish("joins", ""), publish("names", "hall"), publish("elsewhere", "yard")); err != nil {
-		t.Fatal(err)
-	}
-	p.move(0, 0.5, 0, 0)
-	expectNeighbours(t, c, 0.5, 2)
-	for _, robot := range []string{"a", "joins"} {
-		if e, ok := errors.AsType[*callboard.Error](publish(robot, "yard")); !ok || e.Code != protocol.Conflict {
-			t.Errorf("%s in another world: %v", robot, e)
+	rig.Simulate(t, func(t *testing.T) {
+		p := newPuppets(t, "a")
+		p.player.World = "hall"
+		cfg := patientConfig(t, "b0", p.player)
+		cfg.Proximity.Lateness = 0.05
+		b := startAs(t, bridge.Config{Config: cfg})
+		awaitPuppets(t, b.URL(), 1)
+		c := attach(t, b)
+		subscribe(t, c, neighboursOfA)
+		p.move(0, 0.1, 0, 0)
+		expectNeighbours(t, c, 0.1, 0)
+		publish := func(robot, world string) error { // on the broker's clock
+			return c.Publish(t.Context(), callboard.Reading{Robot: robot, World: world, Interface: "position", Fields: map[string]any{"x": 1, "y": 0}})
 		}
-	}
+		if err := errors.Join(publish("joins", ""), publish("names", "hall"), publish("elsewhere", "yard")); err != nil {
+			t.Fatal(err)
+		}
+		p.move(0, 0.5, 0, 0)
+		expectNeighbours(t, c, 0.5, 2)
+		for _, robot := range []string{"a", "joins"} {
+			if e, ok := errors.AsType[*callboard.Error](publish(robot, "yard")); !ok || e.Code != protocol.Conflict {
+				t.Errorf("%s in another world: %v", robot, e)
+			}
+		}
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/internal/rig"
 	callboard "callboard/clients/go"
 	"callboard/subscribe/protocol"
 )
@@ -16,59 +17,61 @@ import (
 // A pair reads r0, and its witness reads r0's neighbour. Every tick and every change of state
 // arrives once, including those during an outage.
 func TestProximityAcrossTakeovers(t *testing.T) {
-	own, other := newPuppets(t, "r0"), newPuppets(t, "far")
-	near := func(tick int) bool { return tick/7%2 == 0 }
-	runUntilStopped(t, func(ctx context.Context) error {
-		pace := time.NewTicker(20 * time.Millisecond)
-		defer pace.Stop()
-		for tick := 1; ctx.Err() == nil; tick++ {
-			<-pace.C
-			at, x := float64(tick)/10, 5.0
-			if near(tick) {
-				x = 0.25
+	rig.Simulate(t, func(t *testing.T) {
+		own, other := newPuppets(t, "r0"), newPuppets(t, "far")
+		near := func(tick int) bool { return tick/7%2 == 0 }
+		rig.Of(t).Go(func(ctx context.Context) error {
+			pace := time.NewTicker(20 * time.Millisecond)
+			defer pace.Stop()
+			for tick := 1; ctx.Err() == nil; tick++ {
+				<-pace.C
+				at, x := float64(tick)/10, 5.0
+				if near(tick) {
+					x = 0.25
+				}
+				own.scan(0, at)
+				own.move(0, at, 0, 0)
+				other.move(0, at, x, 0)
 			}
-			own.scan(0, at)
-			own.move(0, at, 0, 0)
-			other.move(0, at, x, 0)
+			return nil
+		})
+		w := newTwinsWith(t, true, own.player.Address, "[proximity]\nlateness = 30\n", fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"far\"\n", other.player.Address))
+		ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+		defer cancel()
+		awaitPuppets(t, w.Sides[w.AwaitSync()].URL, 2)
+		urls := []string{w.Sides[0].WebSocketURL(), w.Sides[1].WebSocketURL()}
+		c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: urls, Client: "c1", BackoffMax: 200 * time.Millisecond, Choose: func(current string, _ []callboard.Broker) []string {
+			if current != "" {
+				return []string{current}
+			}
+			return urls
+		}})
+		if err != nil {
+			t.Fatal(err)
 		}
-		return nil
+		defer c.Close()
+		subscribe(t, c, protocol.Subscription{ID: "close", Robots: []string{"r0"}, Condition: "nearest.distance < 0.5 && laser.min > 0", Trigger: protocol.TriggerChange})
+		awaitEvent(t, c, func(n *callboard.Notification) bool { return *n.Subscriptions[0].State })
+		subscribe(t, c, protocol.Subscription{ID: "all", Robots: []string{"r0"}, Condition: "neighbours(9) == 1"})
+		first := awaitEvent(t, c, func(n *callboard.Notification) bool { return n.Subscriptions[0].ID == "all" })
+		tick := int(math.Round(first.Time * 10))
+		h := &program{t: t, c: c, source: first.Source, last: first.Seq, each: func(n *callboard.Notification) {
+			tick++
+			changed := len(n.Subscriptions) == 2
+			if n.Time != float64(tick)/10 || changed != (near(tick) != near(tick-1)) || changed && *n.Subscriptions[1].State != near(tick) {
+				t.Fatalf("at tick %d: %s", tick, n.Raw)
+			}
+		}}
+		for _, way := range []string{"killed", "switched", "ended"} {
+			active := w.AwaitSync()
+			w.AwaitAligned(1 - active)
+			h.more(ctx, 20)
+			mend := w.Lose(way, active)
+			if !h.at(ctx, urls[1-active], patience) {
+				t.Fatalf("%s: no takeover", way)
+			}
+			h.more(ctx, 100)
+			mend()
+		}
 	})
-	w := newTwinsWith(t, true, own.player.Address, "[proximity]\nlateness = 30\n", fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"far\"\n", other.player.Address))
-	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
-	defer cancel()
-	awaitPuppets(t, w.sides[w.inStep(ctx)].URL, 2)
-	urls := []string{"ws://" + w.listens[0] + "/ws", "ws://" + w.listens[1] + "/ws"}
-	c, err := callboard.Dial(ctx, callboard.Config{Brokers: urls, Client: "c1", BackoffMax: 200 * time.Millisecond, Choose: func(current string, _ []callboard.Broker) []string {
-		if current != "" {
-			return []string{current}
-		}
-		return urls
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	subscribe(t, c, protocol.Subscription{ID: "close", Robots: []string{"r0"}, Condition: "nearest.distance < 0.5 && laser.min > 0", Trigger: protocol.TriggerChange})
-	awaitEvent(t, c, func(n *callboard.Notification) bool { return *n.Subscriptions[0].State })
-	subscribe(t, c, protocol.Subscription{ID: "all", Robots: []string{"r0"}, Condition: "neighbours(9) == 1"})
-	first := awaitEvent(t, c, func(n *callboard.Notification) bool { return n.Subscriptions[0].ID == "all" })
-	tick := int(math.Round(first.Time * 10))
-	h := &program{t: t, c: c, source: first.Source, last: first.Seq, each: func(n *callboard.Notification) {
-		tick++
-		changed := len(n.Subscriptions) == 2
-		if n.Time != float64(tick)/10 || changed != (near(tick) != near(tick-1)) || changed && *n.Subscriptions[1].State != near(tick) {
-			t.Fatalf("at tick %d: %s", tick, n.Raw)
-		}
-	}}
-	for _, way := range []string{"killed", "switched", "ended"} {
-		active := w.inStep(ctx)
-		w.aligned(ctx, 1-active)
-		h.more(ctx, 20)
-		mend := w.lose(way, active)
-		if !h.at(ctx, urls[1-active], patience) {
-			t.Fatalf("%s: no takeover", way)
-		}
-		h.more(ctx, 100)
-		mend()
-	}
 }

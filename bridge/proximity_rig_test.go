@@ -1,11 +1,8 @@
 package bridge_test
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
-	"net"
-	"net/http"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -13,6 +10,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/player"
@@ -39,7 +37,7 @@ func (p *puppets) clock() float64 {
 
 func newPuppets(t *testing.T, names ...string) *puppets {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := rig.Of(t).Listen("127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,22 +49,8 @@ func newPuppets(t *testing.T, names ...string) *puppets {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.stop = runUntilStopped(t, s.Run)
+	p.stop = rig.Of(t).Go(s.Run)
 	return p
-}
-
-func runUntilStopped(t *testing.T, run func(context.Context) error) (stop func()) {
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		if err := run(ctx); err != nil {
-			t.Error(err)
-		}
-	}()
-	stop = func() { cancel(); <-done }
-	t.Cleanup(stop)
-	return stop
 }
 
 func (p *puppets) Devices() (all []server.DeviceInfo) {
@@ -106,7 +90,7 @@ func spread(t *testing.T, mode string, servers ...*puppets) (brokers []*bridge.B
 	var links []string
 	robots := 0
 	for _, p := range servers {
-		links, robots = append(links, freeAddress(t)), robots+len(p.player.Robots)
+		links, robots = append(links, rig.Of(t).FreeAddress()), robots+len(p.player.Robots)
 	}
 	for i, p := range servers {
 		c := patientConfig(t, fmt.Sprint("b", i), p.player)
@@ -120,11 +104,11 @@ func spread(t *testing.T, mode string, servers ...*puppets) (brokers []*bridge.B
 			}
 		}
 		c.Complete()
-		b, err := bridge.New(bridge.Config{Config: c})
+		b, err := rig.Of(t).NewBridge(bridge.Config{Config: c})
 		if err != nil {
 			t.Fatal(err)
 		}
-		brokers, stops = append(brokers, b), append(stops, run(t, b))
+		brokers, stops = append(brokers, b), append(stops, rig.Of(t).Go(b.Run))
 	}
 	for _, b := range brokers {
 		awaitPuppets(t, b.URL(), robots)
@@ -140,7 +124,7 @@ func spread(t *testing.T, mode string, servers ...*puppets) (brokers []*bridge.B
 
 func apiList[T any](t *testing.T, url, what string) (all []T) {
 	t.Helper()
-	r, err := http.Get(url + "/api/" + what)
+	r, err := rig.Of(t).HTTP().Get(url + "/api/" + what)
 	if err != nil {
 		t.Fatal(err)
 	}

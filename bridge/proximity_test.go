@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +14,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/node"
 	"callboard/bridge/record"
 	"callboard/bridge/robots"
@@ -105,56 +105,58 @@ func driveFleet(servers []*puppets) (messages uint64) {
 // One run is read by one broker, by three in each registry mode, and by a recorder. The
 // recording is then queried and replayed.
 func TestProximityIsTheSameEverywhere(t *testing.T) {
-	var servers []*puppets
-	var players []config.Player
-	recording := record.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
-	for k := range 3 {
-		var names []string
-		for i := k; i < fleetSize; i += 3 {
-			names = append(names, fmt.Sprint("r", i))
+	rig.Simulate(t, func(t *testing.T) {
+		var servers []*puppets
+		var players []config.Player
+		recording := record.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
+		for k := range 3 {
+			var names []string
+			for i := k; i < fleetSize; i += 3 {
+				names = append(names, fmt.Sprint("r", i))
+			}
+			p := newPuppets(t, names...)
+			servers, players = append(servers, p), append(players, p.player)
+			recording.Servers = append(recording.Servers, record.Server{Address: p.player.Address, Robots: p.player.Robots, Dial: rig.Of(t).Dial})
 		}
-		p := newPuppets(t, names...)
-		servers, players = append(servers, p), append(players, p.player)
-		recording.Servers = append(recording.Servers, record.Server{Address: p.player.Address, Robots: p.player.Robots})
-	}
-	recorder, err := record.New(recording)
-	if err != nil {
-		t.Fatal(err)
-	}
-	finish := runUntilStopped(t, recorder.Run)
-	single := startAs(t, bridge.Config{Config: patientConfig(t, "single", players...)})
-	awaitPuppets(t, single.URL(), fleetSize)
-	runs := map[string]func() fleetAnswers{"one broker": askFleet(t, single)}
-	for _, mode := range []string{"one", "every"} {
-		brokers, _ := spread(t, mode, servers...)
-		runs["three brokers in mode "+mode] = askFleet(t, brokers[2])
-		awaitFetchers(t, brokers[0].URL(), 2, "b0", "b1", "b2")
-	}
-	until(t, "the recorder is connected", func() bool { return recorder.Status().Up == fleetSize })
-	messages := driveFleet(servers)
-	got := map[string]fleetAnswers{}
-	for name, collect := range runs {
-		got[name] = collect()
-	}
-	until(t, "all is recorded", func() bool { return recorder.Status().Messages >= messages })
-	finish()
-	content, err := os.ReadFile(recording.Output)
-	if err != nil {
-		t.Fatal(err)
-	}
-	source := recorded(t, "run.mcap", content)
-	got["replay"] = replayFleet(t, source, players)
-	want := queryFleet(t, source)
-	for _, s := range fleetQuestions {
-		if !strings.Contains(fmt.Sprint(want[s.ID]), " true ") {
-			t.Errorf("%s never holds in the query", s.ID)
+		recorder, err := record.New(recording)
+		if err != nil {
+			t.Fatal(err)
 		}
-		for name := range got {
-			if diff := cmp.Diff(want[s.ID], got[name][s.ID]); diff != "" {
-				t.Errorf("%s: %s differs from the query:\n%.1500s", name, s.ID, diff)
+		finish := rig.Of(t).Go(recorder.Run)
+		single := startAs(t, bridge.Config{Config: patientConfig(t, "single", players...)})
+		awaitPuppets(t, single.URL(), fleetSize)
+		runs := map[string]func() fleetAnswers{"one broker": askFleet(t, single)}
+		for _, mode := range []string{"one", "every"} {
+			brokers, _ := spread(t, mode, servers...)
+			runs["three brokers in mode "+mode] = askFleet(t, brokers[2])
+			awaitFetchers(t, brokers[0].URL(), 2, "b0", "b1", "b2")
+		}
+		until(t, "the recorder is connected", func() bool { return recorder.Status().Up == fleetSize })
+		messages := driveFleet(servers)
+		got := map[string]fleetAnswers{}
+		for name, collect := range runs {
+			got[name] = collect()
+		}
+		until(t, "all is recorded", func() bool { return recorder.Status().Messages >= messages })
+		finish()
+		content, err := os.ReadFile(recording.Output)
+		if err != nil {
+			t.Fatal(err)
+		}
+		source := recorded(t, "run.mcap", content)
+		got["replay"] = replayFleet(t, source, players)
+		want := queryFleet(t, source)
+		for _, s := range fleetQuestions {
+			if !strings.Contains(fmt.Sprint(want[s.ID]), " true ") {
+				t.Errorf("%s never holds in the query", s.ID)
+			}
+			for name := range got {
+				if diff := cmp.Diff(want[s.ID], got[name][s.ID]); diff != "" {
+					t.Errorf("%s: %s differs from the query:\n%.1500s", name, s.ID, diff)
+				}
 			}
 		}
-	}
+	})
 }
 
 func replayFleet(t *testing.T, source replay.Source, live []config.Player) fleetAnswers {
@@ -170,7 +172,7 @@ func replayFleet(t *testing.T, source replay.Source, live []config.Player) fleet
 		case <-subscribed:
 		case <-ctx.Done():
 		}
-		return new(net.Dialer).DialContext(ctx, "tcp", address)
+		return rig.Of(t).Dial(ctx, address)
 	}}))
 	close(subscribed)
 	return collect()
@@ -209,120 +211,128 @@ func TestProximityOfUnselectedRobots(t *testing.T) {
 	for _, mode := range []string{"one", "every"} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			servers := []*puppets{newPuppets(t, "a"), newPuppets(t, "elsewhere"), newPuppets(t, "b"), newPuppets(t, "c")}
-			servers[1].player.World = "other"
-			brokers, stops := spread(t, mode, servers...)
-			c := attach(t, brokers[1])
-			if warning := subscribe(t, c, neighboursOfA).Warning; !strings.Contains(warning, "robots a, b, c have only odometry") {
-				t.Errorf("warning %q", warning)
-			}
-			awaitFetchers(t, brokers[0].URL(), 3, "b0")
-			step := func(at float64, neighbours int) {
-				for i, p := range servers {
-					p.move(0, at, float64(i), 0)
+			rig.Simulate(t, func(t *testing.T) {
+				servers := []*puppets{newPuppets(t, "a"), newPuppets(t, "elsewhere"), newPuppets(t, "b"), newPuppets(t, "c")}
+				servers[1].player.World = "other"
+				brokers, stops := spread(t, mode, servers...)
+				c := attach(t, brokers[1])
+				if warning := subscribe(t, c, neighboursOfA).Warning; !strings.Contains(warning, "robots a, b, c have only odometry") {
+					t.Errorf("warning %q", warning)
 				}
-				expectNeighbours(t, c, at, neighbours)
-			}
-			step(0.1, 2)
-			servers[2].stop()
-			awaitEvent(t, c, func(r *callboard.Robot) bool {
-				return r.Robot.Robot == "b" && r.Device == "" && r.State == protocol.RobotAway
+				awaitFetchers(t, brokers[0].URL(), 3, "b0")
+				step := func(at float64, neighbours int) {
+					for i, p := range servers {
+						p.move(0, at, float64(i), 0)
+					}
+					expectNeighbours(t, c, at, neighbours)
+				}
+				step(0.1, 2)
+				servers[2].stop()
+				awaitEvent(t, c, func(r *callboard.Robot) bool {
+					return r.Robot.Robot == "b" && r.Device == "" && r.State == protocol.RobotAway
+				})
+				step(0.2, 1)
+				stops[3]()
+				awaitEvent(t, c, func(r *callboard.Robot) bool {
+					return r.Robot.Robot == "c" && r.Device == "" && r.State == protocol.RobotAway
+				})
+				step(0.3, 0)
+				if err := c.Unsubscribe(t.Context(), "n"); err != nil {
+					t.Fatal(err)
+				}
+				awaitFetchers(t, brokers[0].URL(), 0)
 			})
-			step(0.2, 1)
-			stops[3]()
-			awaitEvent(t, c, func(r *callboard.Robot) bool {
-				return r.Robot.Robot == "c" && r.Device == "" && r.State == protocol.RobotAway
-			})
-			step(0.3, 0)
-			if err := c.Unsubscribe(t.Context(), "n"); err != nil {
-				t.Fatal(err)
-			}
-			awaitFetchers(t, brokers[0].URL(), 0)
 		})
 	}
 }
 
 func TestProximityWithLateAndReloadedRobots(t *testing.T) {
-	p, added := newPuppets(t, "a", "b"), newPuppets(t, "c")
-	cfg := patientConfig(t, "b0", p.player)
-	cfg.Proximity.Lateness = 0.05
-	b := startAs(t, bridge.Config{Config: cfg})
-	awaitPuppets(t, b.URL(), 2)
-	c := attach(t, b)
-	if warning := subscribe(t, c, neighboursOfA).Warning; !strings.Contains(warning, "robots a, b have only odometry") {
-		t.Errorf("warning %q", warning)
-	}
-	lookBack := func() (h robots.Hindsight) {
-		r, err := http.Post(b.URL()+"/api/lookback", "application/json", strings.NewReader(`{"op":"subscribe","id":"x","robots":["a"],"condition":"neighbours(9) == 2"}`))
-		if err != nil {
+	rig.Simulate(t, func(t *testing.T) {
+		p, added := newPuppets(t, "a", "b"), newPuppets(t, "c")
+		cfg := patientConfig(t, "b0", p.player)
+		cfg.Proximity.Lateness = 0.05
+		b := startAs(t, bridge.Config{Config: cfg})
+		awaitPuppets(t, b.URL(), 2)
+		c := attach(t, b)
+		if warning := subscribe(t, c, neighboursOfA).Warning; !strings.Contains(warning, "robots a, b have only odometry") {
+			t.Errorf("warning %q", warning)
+		}
+		lookBack := func() (h robots.Hindsight) {
+			r, err := rig.Of(t).HTTP().Post(b.URL()+"/api/lookback", "application/json", strings.NewReader(`{"op":"subscribe","id":"x","robots":["a"],"condition":"neighbours(9) == 2"}`))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer r.Body.Close()
+			if err := json.NewDecoder(r.Body).Decode(&h); err != nil {
+				t.Fatal(err)
+			}
+			return h
+		}
+		p.move(1, 0.1, 1, 0)
+		p.move(0, 0.2, 0, 0)
+		expectNeighbours(t, c, 0.2, 1) // the timer closes this tick
+		p.move(1, 0.2, 1, 0)
+		until(t, "the late pose is counted", func() bool {
+			stats := apiList[node.Broker](t, b.URL(), "brokers")[0].Proximity
+			return stats.Late == 1 && stats.LastLate == "b"
+		})
+		next := *cfg
+		next.Players = append(slices.Clone(cfg.Players), added.player)
+		next.Complete()
+		if _, err := b.Reload(func() (*config.Config, error) { return &next, nil }); err != nil {
 			t.Fatal(err)
 		}
-		defer r.Body.Close()
-		if err := json.NewDecoder(r.Body).Decode(&h); err != nil {
-			t.Fatal(err)
-		}
-		return h
-	}
-	p.move(1, 0.1, 1, 0)
-	p.move(0, 0.2, 0, 0)
-	expectNeighbours(t, c, 0.2, 1) // the timer closes this tick
-	p.move(1, 0.2, 1, 0)
-	until(t, "the late pose is counted", func() bool {
-		stats := apiList[node.Broker](t, b.URL(), "brokers")[0].Proximity
-		return stats.Late == 1 && stats.LastLate == "b"
+		awaitPuppets(t, b.URL(), 3)
+		added.move(0, 0.3, 2, 0)
+		expectNeighbours(t, c, 0.3, 2)
+		lookBack() // starts keeping readings
+		p.move(0, 0.4, 0, 0)
+		p.move(1, 0.4, 1, 0)
+		added.move(0, 0.4, 2, 0)
+		until(t, "looking back finds the tick", func() bool { return lookBack().Fired == 1 })
 	})
-	next := *cfg
-	next.Players = append(slices.Clone(cfg.Players), added.player)
-	next.Complete()
-	if _, err := b.Reload(func() (*config.Config, error) { return &next, nil }); err != nil {
-		t.Fatal(err)
-	}
-	awaitPuppets(t, b.URL(), 3)
-	added.move(0, 0.3, 2, 0)
-	expectNeighbours(t, c, 0.3, 2)
-	lookBack() // starts keeping readings
-	p.move(0, 0.4, 0, 0)
-	p.move(1, 0.4, 1, 0)
-	added.move(0, 0.4, 2, 0)
-	until(t, "looking back finds the tick", func() bool { return lookBack().Fired == 1 })
 }
 
 func TestProximityOfPublishedRobots(t *testing.T) {
-	cfg := patientConfig(t, "b0")
-	cfg.Proximity.Lateness = 0.05
-	c := attach(t, startAs(t, bridge.Config{Config: cfg}))
-	subscribe(t, c, neighboursOfA)
-	publish := func(robot string, at float64) {
-		if err := c.Publish(t.Context(), callboard.Reading{Robot: robot, Interface: "position", Time: &at, Fields: map[string]any{"x": 1, "y": 2, "yaw": 0}}); err != nil {
-			t.Fatal(err)
+	rig.Simulate(t, func(t *testing.T) {
+		cfg := patientConfig(t, "b0")
+		cfg.Proximity.Lateness = 0.05
+		c := attach(t, startAs(t, bridge.Config{Config: cfg}))
+		subscribe(t, c, neighboursOfA)
+		publish := func(robot string, at float64) {
+			if err := c.Publish(t.Context(), callboard.Reading{Robot: robot, Interface: "position", Time: &at, Fields: map[string]any{"x": 1, "y": 2, "yaw": 0}}); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	publish("a", 0.1)
-	expectNeighbours(t, c, 0.1, 0)
-	subscribe(t, c, protocol.Subscription{ID: "newcomer", Robots: []string{"b"}, Condition: `nearest.robot == "a"`})
-	publish("b", 0.2)
-	expectNeighbours(t, c, 0.2, 1)
-	flows(t, c, "b", 1)
+		publish("a", 0.1)
+		expectNeighbours(t, c, 0.1, 0)
+		subscribe(t, c, protocol.Subscription{ID: "newcomer", Robots: []string{"b"}, Condition: `nearest.robot == "a"`})
+		publish("b", 0.2)
+		expectNeighbours(t, c, 0.2, 1)
+		flows(t, c, "b", 1)
+	})
 }
 
 func TestProximityNeedsAllRobots(t *testing.T) {
-	cfg := patientConfig(t, "b0")
-	cfg.Tokens = []config.Token{
-		{Name: "some", SecretFile: "some", Secret: strings.Repeat("s", 32), Robots: []string{"a"}},
-		{Name: "all", SecretFile: "all", Secret: strings.Repeat("a", 32)},
-	}
-	b := startAs(t, bridge.Config{Config: cfg})
-	for _, token := range cfg.Tokens {
-		c, err := callboard.Dial(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}, Token: token.Secret})
-		if err != nil {
-			t.Fatal(err)
+	rig.Simulate(t, func(t *testing.T) {
+		cfg := patientConfig(t, "b0")
+		cfg.Tokens = []config.Token{
+			{Name: "some", SecretFile: "some", Secret: strings.Repeat("s", 32), Robots: []string{"a"}},
+			{Name: "all", SecretFile: "all", Secret: strings.Repeat("a", 32)},
 		}
-		defer c.Close()
-		for _, s := range []protocol.Subscription{fleetQuestions[0], {ID: "s", Condition: "true", Select: neighboursOfA.Select}} {
-			_, err := c.Subscribe(t.Context(), s)
-			if token.Name == "all" && err != nil || token.Name == "some" && !strings.Contains(fmt.Sprint(err), "token for all robots") {
-				t.Errorf("token %s, subscription %s: %v", token.Name, s.ID, err)
+		b := startAs(t, bridge.Config{Config: cfg})
+		for _, token := range cfg.Tokens {
+			c, err := rig.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}, Token: token.Secret})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer c.Close()
+			for _, s := range []protocol.Subscription{fleetQuestions[0], {ID: "s", Condition: "true", Select: neighboursOfA.Select}} {
+				_, err := c.Subscribe(t.Context(), s)
+				if token.Name == "all" && err != nil || token.Name == "some" && !strings.Contains(fmt.Sprint(err), "token for all robots") {
+					t.Errorf("token %s, subscription %s: %v", token.Name, s.ID, err)
+				}
 			}
 		}
-	}
+	})
 }

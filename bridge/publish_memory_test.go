@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 )
 
 // publishNames publishes one reading under each of 500 names, and returns how many were refused.
@@ -60,34 +61,38 @@ func TestPublishedMemoryIsCounted(t *testing.T) {
 }
 
 func TestPublishedMemoryIsLimited(t *testing.T) {
-	b := bare(t, func(c *config.Config) { c.Limits.Memory = 20 << 20 })
-	c := plainHello(t, b.WebSocketURL())
-	refused := publishNames(c, "r", "custom", `{"heat":1}`)
-	if n := len(robotsNow(t, b)); refused < 200 || refused > 300 || n != 500-refused {
-		t.Errorf("%d names were refused and %d are listed, want about 250 each", refused, n)
-	}
-	c.heat("r_0_0", 2) // existing robots continue
-	c.goodbye()
-	until(t, "the memory is released", func() bool { return sum(scrape(t, b), "callboard_overlay_memory_bytes") < 1<<20 })
-	plainHello(t, b.WebSocketURL()).heat("new", 1)
+	rig.Simulate(t, func(t *testing.T) {
+		b := bare(t, func(c *config.Config) { c.Limits.Memory = 20 << 20 })
+		c := plainHello(t, b.WebSocketURL())
+		refused := publishNames(c, "r", "custom", `{"heat":1}`)
+		if n := len(robotsNow(t, b)); refused < 200 || refused > 300 || n != 500-refused {
+			t.Errorf("%d names were refused and %d are listed, want about 250 each", refused, n)
+		}
+		c.heat("r_0_0", 2) // existing robots continue
+		c.goodbye()
+		until(t, "the memory is released", func() bool { return sum(scrape(t, b), "callboard_overlay_memory_bytes") < 1<<20 })
+		plainHello(t, b.WebSocketURL()).heat("new", 1)
+	})
 }
 
 // Allocation stands in for time: it was the roster's copies that took both.
 func TestPublishingNamesIsLinear(t *testing.T) {
 	for _, condition := range []string{"custom.heat > 5", "nearest.distance < 1"} {
 		t.Run(condition, func(t *testing.T) {
-			b := bare(t, func(c *config.Config) { c.Broker.Heartbeat, c.Limits.Memory = 30, 1<<30 })
-			c := plainHello(t, b.WebSocketURL())
-			plainHello(t, b.WebSocketURL()).watch("w", condition, `"robots":["r0_0_0"]`)
-			var allocated []uint64
-			for round := range 5 {
-				before := heapNow()
-				publishNames(c, fmt.Sprint("r", round), "custom", `{"heat":1}`)
-				allocated = append(allocated, heapNow().TotalAlloc-before.TotalAlloc)
-			}
-			if min(allocated[3], allocated[4]) > allocated[0]*3/2 {
-				t.Errorf("each 500 names allocated %d bytes, want no growth", allocated)
-			}
+			rig.Simulate(t, func(t *testing.T) {
+				b := bare(t, func(c *config.Config) { c.Broker.Heartbeat, c.Limits.Memory = 30, 1<<30 })
+				c := plainHello(t, b.WebSocketURL())
+				plainHello(t, b.WebSocketURL()).watch("w", condition, `"robots":["r0_0_0"]`)
+				var allocated []uint64
+				for round := range 5 {
+					before := heapNow()
+					publishNames(c, fmt.Sprint("r", round), "custom", `{"heat":1}`)
+					allocated = append(allocated, heapNow().TotalAlloc-before.TotalAlloc)
+				}
+				if min(allocated[3], allocated[4]) > allocated[0]*3/2 {
+					t.Errorf("each 500 names allocated %d bytes, want no growth", allocated)
+				}
+			})
 		})
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/internal/rig"
+
 	"github.com/gorilla/websocket"
 )
 
@@ -21,7 +23,7 @@ type plainClient struct {
 // plainHello connects and sends a hello with further fields.
 func plainHello(t *testing.T, url string, fields ...string) *plainClient {
 	t.Helper()
-	ws, _, err := websocket.DefaultDialer.Dial(url, nil)
+	ws, _, err := rig.Of(t).WebSocket().Dial(url, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

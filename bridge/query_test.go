@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/search"
 	callboard "callboard/clients/go"
 	"callboard/player/replay"
@@ -78,72 +79,74 @@ func TestQueryAsLive(t *testing.T) {
 	}
 	for _, name := range names {
 		t.Run(filepath.Base(name), func(t *testing.T) {
-			content, err := os.ReadFile(name)
-			if err != nil {
-				t.Fatal(err)
-			}
-			source := recorded(t, name, content)
-			var subs []protocol.Subscription
-			for _, s := range asked {
-				if _, n, _ := queried(t, source.File, []protocol.Subscription{s}); n > 0 || s.ID == "near" {
-					subs = append(subs, s)
+			rig.Simulate(t, func(t *testing.T) {
+				content, err := os.ReadFile(name)
+				if err != nil {
+					t.Fatal(err)
 				}
-			}
-			want, total, readings := queried(t, source.File, subs)
-			if total < 40 || len(subs) < 2 {
-				t.Fatalf("a query finds %d readings by %d conditions", total, len(subs))
-			}
-			played, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{source}})
-			gate := make(chan struct{})
-			var players []config.Player
-			for i, p := range played.Ports() {
-				players = append(players, config.Player{Address: addresses[i], Robot: p.Robots[0]})
-			}
-			b := startWith(t, bridge.Config{Dial: func(ctx context.Context, address string) (net.Conn, error) {
-				select {
-				case <-gate:
-				case <-ctx.Done():
-					return nil, ctx.Err()
-				}
-				return new(net.Dialer).DialContext(ctx, "tcp", address)
-			}}, players...)
-			c := attach(t, b)
-			for _, s := range subs {
-				subscribe(t, c, s)
-			}
-			close(gate)
-			got := map[string][]string{}
-			for seq := range total {
-				n := notification(t, c, total-seq)
-				if n.Seq != uint64(seq+1) || n.Skipped != 0 {
-					t.Fatalf("notification %d, %d skipped, expected %d", n.Seq, n.Skipped, seq+1)
-				}
-				raw := string(n.Raw)
-				head := fmt.Sprintf(`{"op":"notify","source":%q,"seq":%d`, n.Source, n.Seq)
-				text, ok := strings.CutPrefix(raw, head)
-				if !ok {
-					t.Fatalf("%s does not begin with %s", raw, head)
-				}
-				got[n.Robot] = append(got[n.Robot], text)
-			}
-			if diff := cmp.Diff(want, got); diff != "" {
-				t.Error(diff)
-			}
-			until(t, "all readings are tested", func() bool {
-				for robot, now := range robotsNow(t, b) {
-					if now.Readings < readings[robot] {
-						return false
+				source := recorded(t, name, content)
+				var subs []protocol.Subscription
+				for _, s := range asked {
+					if _, n, _ := queried(t, source.File, []protocol.Subscription{s}); n > 0 || s.ID == "near" {
+						subs = append(subs, s)
 					}
 				}
-				return true
-			})
-			select {
-			case e := <-c.Events():
-				if n, more := e.(*callboard.Notification); more {
-					t.Errorf("one more: %s", n.Raw)
+				want, total, readings := queried(t, source.File, subs)
+				if total < 40 || len(subs) < 2 {
+					t.Fatalf("a query finds %d readings by %d conditions", total, len(subs))
 				}
-			default:
-			}
+				played, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{source}})
+				gate := make(chan struct{})
+				var players []config.Player
+				for i, p := range played.Ports() {
+					players = append(players, config.Player{Address: addresses[i], Robot: p.Robots[0]})
+				}
+				b := startWith(t, bridge.Config{Dial: func(ctx context.Context, address string) (net.Conn, error) {
+					select {
+					case <-gate:
+					case <-ctx.Done():
+						return nil, ctx.Err()
+					}
+					return rig.Of(t).Dial(ctx, address)
+				}}, players...)
+				c := attach(t, b)
+				for _, s := range subs {
+					subscribe(t, c, s)
+				}
+				close(gate)
+				got := map[string][]string{}
+				for seq := range total {
+					n := notification(t, c, total-seq)
+					if n.Seq != uint64(seq+1) || n.Skipped != 0 {
+						t.Fatalf("notification %d, %d skipped, expected %d", n.Seq, n.Skipped, seq+1)
+					}
+					raw := string(n.Raw)
+					head := fmt.Sprintf(`{"op":"notify","source":%q,"seq":%d`, n.Source, n.Seq)
+					text, ok := strings.CutPrefix(raw, head)
+					if !ok {
+						t.Fatalf("%s does not begin with %s", raw, head)
+					}
+					got[n.Robot] = append(got[n.Robot], text)
+				}
+				if diff := cmp.Diff(want, got); diff != "" {
+					t.Error(diff)
+				}
+				until(t, "all readings are tested", func() bool {
+					for robot, now := range robotsNow(t, b) {
+						if now.Readings < readings[robot] {
+							return false
+						}
+					}
+					return true
+				})
+				select {
+				case e := <-c.Events():
+					if n, more := e.(*callboard.Notification); more {
+						t.Errorf("one more: %s", n.Raw)
+					}
+				default:
+				}
+			})
 		})
 	}
 }
@@ -173,61 +176,63 @@ func notification(t *testing.T, c *callboard.Client, missing int) *callboard.Not
 // TestQueryOfParts: a run in several files, in whatever order they are given,
 // and in other formats, has the answers of one file.
 func TestQueryOfParts(t *testing.T) {
-	content, err := os.ReadFile("../testdata/logs/two-robots-laser-sonar.log")
-	if err != nil {
-		t.Fatal(err)
-	}
-	lines := strings.SplitAfter(string(content), "\n")
-	part := func(from, to int) string { return strings.Join(lines[from:to], "") }
-	q, err := query.New(query.Config{Subscriptions: asked})
-	if err != nil {
-		t.Fatal(err)
-	}
-	find := func(texts ...string) (out []string) {
-		var sources []search.Source
-		for i, text := range texts {
-			f, err := fileOf(fmt.Sprintf("part-%d.log", i), []byte(text))
-			if err != nil {
-				t.Fatal(err)
-			}
-			sources = append(sources, search.Source{File: f})
-		}
-		s, err := search.New(search.Config{Sources: sources, Query: q, Format: protocol.AppendNotifyTail, Write: func(seq uint64, text []byte) error {
-			out = append(out, fmt.Sprint(seq, string(text)))
-			return nil
-		}})
+	rig.Simulate(t, func(t *testing.T) {
+		content, err := os.ReadFile("../testdata/logs/two-robots-laser-sonar.log")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Run(t.Context()); err != nil {
+		lines := strings.SplitAfter(string(content), "\n")
+		part := func(from, to int) string { return strings.Join(lines[from:to], "") }
+		q, err := query.New(query.Config{Subscriptions: asked})
+		if err != nil {
 			t.Fatal(err)
 		}
-		return out
-	}
-	want := find(string(content))
-	// By robot: what each server's recorder would have written.
-	one, other := part(0, 8), part(0, 8)
-	for _, line := range lines[8:] {
-		if strings.Contains(line, " 6665 ") {
-			one += line
-		} else {
-			other += line
+		find := func(texts ...string) (out []string) {
+			var sources []search.Source
+			for i, text := range texts {
+				f, err := fileOf(fmt.Sprintf("part-%d.log", i), []byte(text))
+				if err != nil {
+					t.Fatal(err)
+				}
+				sources = append(sources, search.Source{File: f})
+			}
+			s, err := search.New(search.Config{Sources: sources, Query: q, Format: protocol.AppendNotifyTail, Write: func(seq uint64, text []byte) error {
+				out = append(out, fmt.Sprint(seq, string(text)))
+				return nil
+			}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := s.Run(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			return out
 		}
-	}
-	byRobot := func(all []string) (out []string) {
-		for _, text := range all {
-			_, text, _ = strings.Cut(text, ",")
-			out = append(out, text)
+		want := find(string(content))
+		// By robot: what each server's recorder would have written.
+		one, other := part(0, 8), part(0, 8)
+		for _, line := range lines[8:] {
+			if strings.Contains(line, " 6665 ") {
+				one += line
+			} else {
+				other += line
+			}
 		}
-		slices.Sort(out)
-		return out
-	}
-	for _, order := range [][]string{{one, other}, {other, one}} {
-		if diff := cmp.Diff(byRobot(want), byRobot(find(order...))); diff != "" {
-			t.Error("by robot:", diff)
+		byRobot := func(all []string) (out []string) {
+			for _, text := range all {
+				_, text, _ = strings.Cut(text, ",")
+				out = append(out, text)
+			}
+			slices.Sort(out)
+			return out
 		}
-	}
-	if !slices.Equal(find(one, other), find(one, other)) {
-		t.Error("a second time something else")
-	}
+		for _, order := range [][]string{{one, other}, {other, one}} {
+			if diff := cmp.Diff(byRobot(want), byRobot(find(order...))); diff != "" {
+				t.Error("by robot:", diff)
+			}
+		}
+		if !slices.Equal(find(one, other), find(one, other)) {
+			t.Error("a second time something else")
+		}
+	})
 }

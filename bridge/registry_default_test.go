@@ -6,22 +6,25 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 )
 
 func TestDefaultRegistriesDisagree(t *testing.T) {
-	ids, links := []string{"b1", "b2"}, []string{freeAddress(t), freeAddress(t)}
-	var all []*bridge.Bridge
-	for i := range ids {
-		all = append(all, bare(t, func(c *config.Config) {
-			c.Broker.ID, c.Broker.Links = ids[i], links[i]
-			c.Neighbours = []config.Neighbour{{ID: ids[1-i], Address: links[1-i]}}
-		}))
-	}
-	for _, b := range all {
-		c := plainHello(t, b.WebSocketURL())
-		until(t, "both brokers list the disagreement", func() bool {
-			c.say(`{"op":"list","id":"l","what":"brokers"}`)
-			return strings.Count(c.expect("reply"), "neither sees the other's robots") == 2
-		})
-	}
+	rig.Simulate(t, func(t *testing.T) {
+		ids, links := []string{"b1", "b2"}, []string{rig.Of(t).FreeAddress(), rig.Of(t).FreeAddress()}
+		var all []*bridge.Bridge
+		for i := range ids {
+			all = append(all, bare(t, func(c *config.Config) {
+				c.Broker.ID, c.Broker.Links = ids[i], links[i]
+				c.Neighbours = []config.Neighbour{{ID: ids[1-i], Address: links[1-i]}}
+			}))
+		}
+		for _, b := range all {
+			c := plainHello(t, b.WebSocketURL())
+			until(t, "both brokers list the disagreement", func() bool {
+				c.say(`{"op":"list","id":"l","what":"brokers"}`)
+				return strings.Count(c.expect("reply"), "neither sees the other's robots") == 2
+			})
+		}
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/rig"
 )
 
 var besideBinary = flag.String("beside", "", "run brokers beside this `binary` of the last release; see .ci/released-clients")
@@ -26,7 +27,7 @@ func eachOrder(t *testing.T, test func(t *testing.T, start func(i int, file stri
 		t.Run(name, func(t *testing.T) {
 			test(t, func(i int, file string) func() {
 				if i != released {
-					return startProcess(t, file).Kill
+					return rig.Of(t).Serve(file).Kill
 				}
 				cmd := exec.Command(*besideBinary, "serve", "--config", file)
 				cmd.Stderr = t.Output()
@@ -60,9 +61,9 @@ func TestBesideReleaseLink(t *testing.T) {
 	eachOrder(t, func(t *testing.T, start func(int, string) func()) {
 		d := newDeployment(t, "", "link")
 		r0, player := d.runaway("r0")
-		edge, links := freeAddress(t), []string{freeAddress(t), freeAddress(t)}
+		edge, links := rig.Of(t).FreeAddress(), []string{rig.Of(t).FreeAddress(), rig.Of(t).FreeAddress()}
 		const network = "links = %q\n[registry]\nbroker = \"b1\"\n[[neighbour]]\nid = %q\naddress = %q\n"
-		start(0, d.configure("b1", freeAddress(t), fmt.Sprintf(network, links[0], "b2", links[1])+player))
+		start(0, d.configure("b1", rig.Of(t).FreeAddress(), fmt.Sprintf(network, links[0], "b2", links[1])+player))
 		start(1, d.configure("b2", edge, fmt.Sprintf(network, links[1], "b1", links[0])))
 		d.awaitRobot(edge)
 		c := d.hello(wireObject{"client": "c"})
@@ -89,7 +90,7 @@ func TestBesideReleaseFleetFunctions(t *testing.T) {
 		d := newDeployment(t, "", "link")
 		_, sourcePlayer := d.runaway("r0")
 		_, edgePlayer := d.runaway("r1")
-		source, edge, links := freeAddress(t), freeAddress(t), []string{freeAddress(t), freeAddress(t)}
+		source, edge, links := rig.Of(t).FreeAddress(), rig.Of(t).FreeAddress(), []string{rig.Of(t).FreeAddress(), rig.Of(t).FreeAddress()}
 		const network = "links = %q\n[registry]\nbroker = \"b1\"\n[[neighbour]]\nid = %q\naddress = %q\n"
 		start(0, d.configure("b1", source, fmt.Sprintf(network, links[0], "b2", links[1])+sourcePlayer))
 		start(1, d.configure("b2", edge, fmt.Sprintf(network, links[1], "b1", links[0])+edgePlayer))
@@ -136,14 +137,14 @@ func TestBesideReleaseTakeover(t *testing.T) {
 
 // startBoth starts a broker that reads r0, and its successor.
 func (d *deployment) startBoth(kind string, r0 *succession, start func(int, string) func()) (outer, files [2]string, kills [2]func()) {
-	robot := r0.serve(&r0.robot)
+	robot := rig.Of(r0).Player(&r0.robot).Address
 	player := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", robot)
 	ids := []string{"b1", "b1"}
-	outer = [2]string{freeAddress(d.t), freeAddress(d.t)}
+	outer = [2]string{rig.Of(d.t).FreeAddress(), rig.Of(d.t).FreeAddress()}
 	var tables [2]string
 	switch kind {
 	case "pair":
-		inner := []string{freeAddress(d.t), freeAddress(d.t)}
+		inner := []string{rig.Of(d.t).FreeAddress(), rig.Of(d.t).FreeAddress()}
 		for i, side := range d.sides {
 			tables[i] = player + fmt.Sprintf("[standby]\nside = %q\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.5\n", side, inner[i], inner[1-i], outer[1-i])
 		}
@@ -178,13 +179,13 @@ func TestBesideReleaseHold(t *testing.T) {
 				d := newDeployment(t, "", kind)
 				r0 := &succession{TB: t, ctx: t.Context()}
 				outer, files, kills := d.startBoth(kind, r0, start)
-				current := &benchtest.Process{URL: "http://" + outer[0]}
+				current := &rig.Broker{URL: "http://" + outer[0]}
 				c := r0.connect(current)
 				r0.order(c, "r0", "hold")
 				c.Close()
 				kills[0]()
 				d.awaitRobot(outer[1])
-				r0.wantHeld(r0.connect(&benchtest.Process{URL: "http://" + outer[1]}), "r0")
+				r0.wantHeld(r0.connect(&rig.Broker{URL: "http://" + outer[1]}), "r0")
 				start(0, files[0])
 				if kind == "pair" {
 					d.awaitSync(outer[0])
@@ -203,13 +204,13 @@ func TestBesideReleaseOrders(t *testing.T) {
 	eachOrder(t, func(t *testing.T, start func(int, string) func()) {
 		d := newDeployment(t, "", "link")
 		r0, player := d.runaway("r0")
-		edge := freeAddress(t)
-		links := []string{freeAddress(t), freeAddress(t)}
+		edge := rig.Of(t).FreeAddress()
+		links := []string{rig.Of(t).FreeAddress(), rig.Of(t).FreeAddress()}
 		const network = "links = %q\n[registry]\nbroker = \"b1\"\n[[neighbour]]\nid = %q\naddress = %q\n"
-		start(0, d.configure("b1", freeAddress(t), fmt.Sprintf(network, links[0], "b2", links[1])+player))
+		start(0, d.configure("b1", rig.Of(t).FreeAddress(), fmt.Sprintf(network, links[0], "b2", links[1])+player))
 		start(1, d.configure("b2", edge, fmt.Sprintf(network, links[1], "b1", links[0])))
 		d.awaitRobot(edge)
-		c := r0.connect(&benchtest.Process{URL: "http://" + edge})
+		c := r0.connect(&rig.Broker{URL: "http://" + edge})
 		r0.drive(c, 0.5)
 		for _, robots := range []string{"*", "r0"} {
 			result, err := c.LockOut(t.Context(), robots, "repair")

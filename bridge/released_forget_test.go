@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"callboard/bridge/internal/rig"
 )
 
 // A forget reaches a broker of the other version, which drops its robot once that is absent.
@@ -14,10 +16,10 @@ func TestBesideReleaseForget(t *testing.T) {
 		d := newDeployment(t, "", "link")
 		robot, stopRobot := d.startParked(0, 1)
 		player := playerTable("r0", robot)
-		edge := freeAddress(t)
-		links := []string{freeAddress(t), freeAddress(t)}
+		edge := rig.Of(t).FreeAddress()
+		links := []string{rig.Of(t).FreeAddress(), rig.Of(t).FreeAddress()}
 		const network = "links = %q\n[registry]\nbroker = \"b1\"\n[[neighbour]]\nid = %q\naddress = %q\n"
-		start(0, d.configure("b1", freeAddress(t), fmt.Sprintf(network, links[0], "b2", links[1])+player))
+		start(0, d.configure("b1", rig.Of(t).FreeAddress(), fmt.Sprintf(network, links[0], "b2", links[1])+player))
 		start(1, d.configure("b2", edge, fmt.Sprintf(network, links[1], "b1", links[0])))
 		d.awaitRobot(edge)
 		c := d.hello(wireObject{"client": "c"})

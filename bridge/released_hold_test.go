@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/rig"
 )
 
 // TestReleasedHolds starts brokers on stores in which a release held r0, had released r1,
@@ -31,7 +32,7 @@ func TestReleasedHolds(t *testing.T) {
 			}
 			r0, player0 := d.runaway("r0")
 			r1, player1 := d.runaway("r1")
-			d.start(player0+player1, func(file string) { startProcess(t, file) })
+			d.start(player0+player1, func(file string) { rig.Of(t).Serve(file) })
 			d.must(benchtest.Up(d.ctx, "http://"+d.address, 2))
 
 			var hello wireObject

@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/internal/members"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/overlay"
 )
 
@@ -51,11 +52,11 @@ func TestReleasedMembers(t *testing.T) {
 		var stored memberAddresses
 		d.readJSON("addresses.json", &stored)
 		r0, _ := d.startParked(0, 1)
-		current := memberAddresses{R0: r0, R2: freeAddress(t), Cart: d.startParkedROS("/scan_rear"), Neighbour: freeAddress(t)}
+		current := memberAddresses{R0: r0, R2: rig.Of(t).FreeAddress(), Cart: d.startParkedROS("/scan_rear"), Neighbour: rig.Of(t).FreeAddress()}
 		d.loadMembers(strings.NewReplacer(stored.R0, current.R0, stored.R2, current.R2, stored.Cart, current.Cart))
 		d.dropCache()
-		d.links = []string{freeAddress(t), freeAddress(t)}
-		d.start(current.tables(), func(file string) { startProcess(t, file) })
+		d.links = []string{rig.Of(t).FreeAddress(), rig.Of(t).FreeAddress()}
+		d.start(current.tables(), func(file string) { rig.Of(t).Serve(file) })
 
 		d.awaitRule("r0", "apart", "blind: r1 cannot be placed")
 		d.awaitRule("r0", "guard", "blind: no laser:1")
@@ -100,10 +101,10 @@ func TestWriteReleasedMembers(t *testing.T) {
 		r0, _ := d.startParked(0, 2)
 		r1, _ := d.startParked(0.5, 0)
 		r2, stopR2 := d.startParked(9, 0)
-		addresses := memberAddresses{R0: r0, R2: r2, Cart: d.startParkedROS("/scan", "/scan_rear"), Neighbour: freeAddress(d.t)}
-		d.links = []string{freeAddress(d.t), freeAddress(d.t)}
+		addresses := memberAddresses{R0: r0, R2: r2, Cart: d.startParkedROS("/scan", "/scan_rear"), Neighbour: rig.Of(d.t).FreeAddress()}
+		d.links = []string{rig.Of(d.t).FreeAddress(), rig.Of(d.t).FreeAddress()}
 		tables := fmt.Sprintf("links = %q\n", addresses.Neighbour) + neighbourTables("b1", d.links[0]) + playerTable("r1", r1)
-		neighbour := exec.CommandContext(d.ctx, *releaseBinary, "serve", "--config", d.configure("b2", freeAddress(d.t), tables))
+		neighbour := exec.CommandContext(d.ctx, *releaseBinary, "serve", "--config", d.configure("b2", rig.Of(d.t).FreeAddress(), tables))
 		neighbour.Stderr = d.t.Output()
 		d.must(neighbour.Start())
 		d.t.Cleanup(func() { _ = neighbour.Wait() }) // the test's context has killed it

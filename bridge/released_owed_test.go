@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/rig"
 )
 
 // TestReleasedOwedStops starts brokers on stores in which a release owed r0 a stop, and
@@ -30,7 +31,7 @@ func TestReleasedOwedStops(t *testing.T) {
 			}
 			r0, player0 := d.runaway("r0")
 			r1, player1 := d.runaway("r1")
-			d.start(player0+player1, func(file string) { startProcess(t, file) })
+			d.start(player0+player1, func(file string) { rig.Of(t).Serve(file) })
 			r0.awaitSpeed(0)
 			d.must(benchtest.Up(d.ctx, "http://"+d.address, 2))
 			d.hello(wireObject{}).velocity("r1", 0.2, 0, 0)
@@ -85,7 +86,7 @@ func TestWriteReleasedOwedStops(t *testing.T) {
 // runaway starts a base without a watchdog, and returns it with its [[player]] table.
 func (d *deployment) runaway(name string) (s *succession, table string) {
 	s = &succession{TB: d.t, ctx: d.t.Context()}
-	return s, fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n", s.serve(&s.robot), name)
+	return s, fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n", rig.Of(s).Player(&s.robot).Address, name)
 }
 
 // velocity sends the command and waits for its reply.

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/rig"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -26,7 +27,7 @@ func TestReleasedStandingHolds(t *testing.T) {
 	eachArchive(t, "standing", 3, func(t *testing.T, d *deployment) {
 		d.loadStream(func(message []byte) []byte { return message })
 		d.dropCache()
-		d.start(d.parkedPlayers("r0", "r1", "r2", "s0", "s1"), func(file string) { startProcess(t, file) })
+		d.start(d.parkedPlayers("r0", "r1", "r2", "s0", "s1"), func(file string) { rig.Of(t).Serve(file) })
 		d.must(benchtest.Up(d.ctx, "http://"+d.address, 5))
 
 		var want listedHolds

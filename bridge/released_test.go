@@ -23,6 +23,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/engine/enginetest"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/overlay"
 	"callboard/bridge/spool"
 
@@ -117,7 +118,7 @@ func (d *deployment) checkInboxes() {
 	d.readJSON("clients.json", &clients)
 	d.loadStream(func(message []byte) []byte { return message })
 	robot, player, _ := d.robot("r0")
-	d.start(player, func(file string) { startProcess(d.t, file) })
+	d.start(player, func(file string) { rig.Of(d.t).Serve(file) })
 	conns := map[any]*wireClient{}
 	for _, c := range clients {
 		name, conn := c.Hello["client"], d.hello(c.Hello)
@@ -176,7 +177,7 @@ func (d *deployment) loadEdited(edit func([]overlay.Record)) {
 
 func (d *deployment) checkTasks() {
 	d.loadEdited(renewTasks)
-	d.start("", func(file string) { startProcess(d.t, file) })
+	d.start("", func(file string) { rig.Of(d.t).Serve(file) })
 	asker := d.hello(wireObject{"client": "asker", "tasks": []string{"k0", "k1", "k2"}})
 	if m := asker.next("reply"); m["key"] != "k0" || m["result"] != "docked" {
 		d.t.Errorf("got %v; expected the stored answer", m)
@@ -308,7 +309,7 @@ func (d *deployment) robot(name string) (robot *benchtest.Fleet, table string, s
 
 // start runs a process for each side, and waits until one of them is active.
 func (d *deployment) start(players string, run func(configuration string)) {
-	outer, inner := []string{freeAddress(d.t), freeAddress(d.t)}, []string{freeAddress(d.t), freeAddress(d.t)}
+	outer, inner := []string{rig.Of(d.t).FreeAddress(), rig.Of(d.t).FreeAddress()}, []string{rig.Of(d.t).FreeAddress(), rig.Of(d.t).FreeAddress()}
 	for i, side := range d.sides {
 		text := fmt.Sprintf("[broker]\nid = \"b1\"\nlisten = %q\ndata = %q\nheartbeat = 20.0\n", outer[i], filepath.Join(d.dir, side))
 		if d.links != nil {
@@ -344,7 +345,7 @@ type wireClient struct {
 
 func (d *deployment) hello(fields wireObject) *wireClient {
 	d.t.Helper()
-	conn, _, err := (&websocket.Dialer{Subprotocols: []string{"callboard.v1"}}).DialContext(d.ctx, "ws://"+d.address+"/ws", nil)
+	conn, _, err := rig.Of(d.t).WebSocket("callboard.v1").DialContext(d.ctx, "ws://"+d.address+"/ws", nil)
 	d.must(err)
 	d.t.Cleanup(func() { conn.Close() })
 	c := &wireClient{Conn: conn, d: d, away: map[any]bool{}}

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/tooltest"
 )
 
@@ -21,7 +22,7 @@ import (
 func TestReleasedWatchSessions(t *testing.T) {
 	binary := tooltest.Callboard(t)
 	eachArchive(t, "watch", 1, func(t *testing.T, d *deployment) {
-		d.start("", func(file string) { startProcess(t, file) })
+		d.start("", func(file string) { rig.Of(t).Serve(file) })
 		d.publishHeat(45)
 		var stderr strings.Builder
 		watch := d.resumingWatch(binary, 3)

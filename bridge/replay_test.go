@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playerlog"
@@ -34,7 +35,7 @@ func serveReplay(t *testing.T, cfg replay.Config) (*replay.Replay, []string) {
 	var running sync.WaitGroup
 	var addresses []string
 	for _, port := range r.Ports() {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		listener, err := rig.Of(t).Listen("127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -81,59 +82,61 @@ func fileOf(name string, content []byte) (*runs.File, error) {
 // does not read at all for a while, although the run has several times what an
 // inbox holds.
 func TestReplayWaitsForSubscribers(t *testing.T) {
-	const n = 20_000
-	var text bytes.Buffer
-	w, err := playerlog.NewWriter(playerlog.WriterConfig{W: &text})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i := range n {
-		h := player.Header{Addr: player.Addr{Robot: 6665, Interf: player.InterfacePosition2D}, Type: player.Data, Subtype: 1, Timestamp: float64(i) / 10}
-		if err := w.Write(h, &iface.Position2DData{Pos: iface.Pose2D{Px: float64(i)}}); err != nil {
+	rig.Simulate(t, func(t *testing.T) {
+		const n = 20_000
+		var text bytes.Buffer
+		w, err := playerlog.NewWriter(playerlog.WriterConfig{W: &text})
+		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	_, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{recorded(t, "a.log", text.Bytes())}})
-	gate := make(chan struct{})
-	b := startWith(t, bridge.Config{Dial: func(ctx context.Context, address string) (net.Conn, error) {
-		select {
-		case <-gate:
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
-		return new(net.Dialer).DialContext(ctx, "tcp", address)
-	}}, config.Player{Address: addresses[0], Robot: "r0"})
-
-	slow := raw(t, b)
-	say(t, slow, `{"op":"hello","client":"slow"}`)
-	say(t, slow, `{"op":"subscribe","id":"a","condition":"position.x >= 0","select":{"x":"position.x"}}`)
-	c := attach(t, b)
-	subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
-	close(gate)
-	flows(t, c, "r0", 3000)
-	stuck, looks := uint64(0), 0
-	until(t, "the replay is held back", func() bool {
-		looks++
-		if now := robotsNow(t, b)["r0"].Readings; now != stuck {
-			stuck, looks = now, 0
-		}
-		return looks == 50
-	})
-	if stuck == n {
-		t.Fatalf("all %d messages were read while a subscriber took none", n)
-	}
-	done := make(chan struct{})
-	go func() { defer close(done); flows(t, c, "r0", n-3000) }()
-	for i := 1; i <= n; i++ {
-		source := expectSeq(t, slow, i)
-		if i%500 == 0 {
-			ack := fmt.Sprintf(`{"op":"ack","source":%q,"num":%d}`, source, i)
-			if err := slow.WriteMessage(websocket.TextMessage, []byte(ack)); err != nil {
+		for i := range n {
+			h := player.Header{Addr: player.Addr{Robot: 6665, Interf: player.InterfacePosition2D}, Type: player.Data, Subtype: 1, Timestamp: float64(i) / 10}
+			if err := w.Write(h, &iface.Position2DData{Pos: iface.Pose2D{Px: float64(i)}}); err != nil {
 				t.Fatal(err)
 			}
 		}
-	}
-	<-done
+		_, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{recorded(t, "a.log", text.Bytes())}})
+		gate := make(chan struct{})
+		b := startWith(t, bridge.Config{Dial: func(ctx context.Context, address string) (net.Conn, error) {
+			select {
+			case <-gate:
+			case <-ctx.Done():
+				return nil, ctx.Err()
+			}
+			return rig.Of(t).Dial(ctx, address)
+		}}, config.Player{Address: addresses[0], Robot: "r0"})
+
+		slow := raw(t, b)
+		say(t, slow, `{"op":"hello","client":"slow"}`)
+		say(t, slow, `{"op":"subscribe","id":"a","condition":"position.x >= 0","select":{"x":"position.x"}}`)
+		c := attach(t, b)
+		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
+		close(gate)
+		flows(t, c, "r0", 3000)
+		stuck, looks := uint64(0), 0
+		until(t, "the replay is held back", func() bool {
+			looks++
+			if now := robotsNow(t, b)["r0"].Readings; now != stuck {
+				stuck, looks = now, 0
+			}
+			return looks == 50
+		})
+		if stuck == n {
+			t.Fatalf("all %d messages were read while a subscriber took none", n)
+		}
+		done := make(chan struct{})
+		go func() { defer close(done); flows(t, c, "r0", n-3000) }()
+		for i := 1; i <= n; i++ {
+			source := expectSeq(t, slow, i)
+			if i%500 == 0 {
+				ack := fmt.Sprintf(`{"op":"ack","source":%q,"num":%d}`, source, i)
+				if err := slow.WriteMessage(websocket.TextMessage, []byte(ack)); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		<-done
+	})
 }
 
 // expectSeq reads up to the next notification, which is to be the i-th, and

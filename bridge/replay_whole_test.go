@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"
@@ -50,7 +51,7 @@ func (reported stallLog) Write(line []byte) (int, error) {
 
 // smallInboxBrokers links two brokers, of which the first reads the addresses.
 func smallInboxBrokers(t *testing.T, addresses []string, log stallLog) []*bridge.Bridge {
-	links := []string{freeAddress(t), freeAddress(t)}
+	links := []string{rig.Of(t).FreeAddress(), rig.Of(t).FreeAddress()}
 	var brokers []*bridge.Bridge
 	for i, link := range links {
 		c := config.Default()
@@ -85,52 +86,54 @@ func TestWholeReplayReachesAStalledSubscriber(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			defer cancel()
-			convoy := recorded(t, "convoy.log", convoyLog(t, robots, steps))
-			playback, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{convoy}, Paused: true, Settle: 5 * time.Second})
-			stalled, reportStall := context.WithCancel(ctx)
-			defer reportStall()
-			brokers := smallInboxBrokers(t, addresses, stallLog(reportStall))
-			operator := attach(t, brokers[1])
-			until(t, "the other broker reaches the paused replay", func() bool {
-				state, err := operator.Command(ctx, callboard.Command{Robot: "r0", Name: "get_paused"})
-				return err == nil && string(state) == `{"paused":true}`
-			})
-			pause := func(state string) {
-				if _, err := operator.Command(ctx, callboard.Command{Robot: "r3", Name: "pause", Args: []any{state}, TTL: 30}); err != nil {
-					t.Fatalf("pause %s: %v", state, err)
+			rig.Simulate(t, func(t *testing.T) {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				defer cancel()
+				convoy := recorded(t, "convoy.log", convoyLog(t, robots, steps))
+				playback, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{convoy}, Paused: true, Settle: 5 * time.Second})
+				stalled, reportStall := context.WithCancel(ctx)
+				defer reportStall()
+				brokers := smallInboxBrokers(t, addresses, stallLog(reportStall))
+				operator := attach(t, brokers[1])
+				until(t, "the other broker reaches the paused replay", func() bool {
+					state, err := operator.Command(ctx, callboard.Command{Robot: "r0", Name: "get_paused"})
+					return err == nil && string(state) == `{"paused":true}`
+				})
+				pause := func(state string) {
+					if _, err := operator.Command(ctx, callboard.Command{Robot: "r3", Name: "pause", Args: []any{state}, TTL: 30}); err != nil {
+						t.Fatalf("pause %s: %v", state, err)
+					}
 				}
-			}
-			slow, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{brokers[c.edge].WebSocketURL()}, Client: "slow"})
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer slow.Close()
-			subscribe(t, slow, protocol.Subscription{ID: "a", Condition: c.condition})
-			if c.publishes {
-				door := callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}
-				if err := attach(t, brokers[0]).Publish(ctx, door); err != nil {
+				slow, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{brokers[c.edge].WebSocketURL()}, Client: "slow"})
+				if err != nil {
 					t.Fatal(err)
 				}
-			}
-
-			pause("off")
-			<-stalled.Done()
-			pause("on")
-			if progress := playback.Progress(); progress.Playing || progress.Ended {
-				t.Fatalf("expected a paused replay, got %+v", progress)
-			}
-			pause("off")
-
-			counts := map[string]int{}
-			for range robots * steps {
-				n := notified(t, slow)
-				counts[n.Robot]++
-				if want := float64(counts[n.Robot]) / 10; n.Time != want {
-					t.Fatalf("%s: got the time %v, expected %v", n.Robot, n.Time, want)
+				defer slow.Close()
+				subscribe(t, slow, protocol.Subscription{ID: "a", Condition: c.condition})
+				if c.publishes {
+					door := callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}
+					if err := attach(t, brokers[0]).Publish(ctx, door); err != nil {
+						t.Fatal(err)
+					}
 				}
-			}
+
+				pause("off")
+				<-stalled.Done()
+				pause("on")
+				if progress := playback.Progress(); progress.Playing || progress.Ended {
+					t.Fatalf("expected a paused replay, got %+v", progress)
+				}
+				pause("off")
+
+				counts := map[string]int{}
+				for range robots * steps {
+					n := notified(t, slow)
+					counts[n.Robot]++
+					if want := float64(counts[n.Robot]) / 10; n.Time != want {
+						t.Fatalf("%s: got the time %v, expected %v", n.Robot, n.Time, want)
+					}
+				}
+			})
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/rig"
 	"callboard/player/roslive/roslivetest"
 )
 
@@ -56,7 +57,7 @@ func (r *benchRobot) publishStep() {
 }
 
 // guardBenchRobots starts a broker in its own process, which limits each robot before an obstacle.
-func guardBenchRobots(b *testing.B, fleet ...*benchRobot) *benchtest.Process {
+func guardBenchRobots(b *testing.B, fleet ...*benchRobot) *rig.Broker {
 	dir := b.TempDir()
 	text := fmt.Sprintf("[broker]\nid = 'b'\nlisten = '127.0.0.1:0'\ndata = %q\n", dir)
 	for i, r := range fleet {
@@ -67,7 +68,7 @@ func guardBenchRobots(b *testing.B, fleet ...*benchRobot) *benchtest.Process {
 	if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
 		b.Fatal(err)
 	}
-	return startProcess(b, path)
+	return rig.Of(b).Serve(path)
 }
 
 // BenchmarkROSLimit measures the time from the bridge's write of a scan until it has read the

@@ -17,6 +17,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
 	"callboard/player/nodetest"
@@ -81,7 +82,7 @@ func startNPMBridge(t *testing.T, options npmOptions, settings string) *npmBridg
 	var err error
 	n.Bridge, err = bridge.New(bridge.Config{Config: loaded, Logger: slog.New(slog.NewTextHandler(n, nil))})
 	n.must(err)
-	n.stopBroker = run(t, n.Bridge)
+	n.stopBroker = rig.Of(t).Go(n.Bridge.Run)
 	return n
 }
 

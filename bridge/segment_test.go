@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/node"
 	"callboard/bridge/segment"
 	callboard "callboard/clients/go"
@@ -67,7 +68,7 @@ func TestBrokersOnASegment(t *testing.T) {
 	const n = 5
 	links := make([]string, n)
 	for i := range links {
-		links[i] = freeAddress(t)
+		links[i] = rig.Of(t).FreeAddress()
 	}
 	brokers := make([]*bridge.Bridge, n)
 	for i := range brokers {

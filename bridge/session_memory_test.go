@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/rig"
 	"callboard/sim/simtest"
 
 	"golang.org/x/sync/errgroup"
@@ -46,7 +47,7 @@ func BenchmarkSessionResident(b *testing.B) {
 			beats := time.NewTicker(time.Second)
 			defer beats.Stop()
 			for b.Loop() {
-				broker, all := startProcess(b, fleetFile(b, robot)), make([]net.Conn, count)
+				broker, all := rig.Of(b).Serve(fleetFile(b, robot)), make([]net.Conn, count)
 				resident := func() float64 {
 					bytes, err := benchtest.Metric(broker.URL, "process_resident_memory_bytes")
 					if err != nil {

@@ -5,6 +5,8 @@ package bridge_test
 import (
 	"strings"
 	"testing"
+
+	"callboard/bridge/internal/rig"
 )
 
 func TestShutdownStopsRobotsWithLimitRules(t *testing.T) {
@@ -13,11 +15,13 @@ func TestShutdownStopsRobotsWithLimitRules(t *testing.T) {
 	const limit = rule + "limit = { forward = 0 }\nblind = 'ignore'\n"
 	for deployment := range strings.FieldsSeq(allDeployments) {
 		t.Run(deployment, func(t *testing.T) {
-			s := newSuccessionWith(t, deployment, limit)
-			s.drive(s.connect(s.active), 0.5)
-			s.active.End()
-			s.awaitSpeed(0)
-			s.wantSpeeds(0.5, 0)
+			inDeployment(t, deployment, func(t *testing.T) {
+				s := newSuccessionWith(t, deployment, limit)
+				s.drive(s.connect(s.active), 0.5)
+				s.active.Stop()
+				s.awaitSpeed(0)
+				s.wantSpeeds(0.5, 0)
+			})
 		})
 	}
 	for name, c := range map[string]struct {
@@ -29,14 +33,16 @@ func TestShutdownStopsRobotsWithLimitRules(t *testing.T) {
 		"no motion":     {limit, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newSuccessionWith(t, "restart", c.tables)
-			client := s.connect(s.active)
-			for _, speed := range c.speeds {
-				s.drive(client, speed)
-			}
-			s.active.End()
-			s.drive(s.connect(s.next()), 0.2)
-			s.wantSpeeds(append(c.speeds, 0.2)...)
+			rig.Simulate(t, func(t *testing.T) {
+				s := newSuccessionWith(t, "restart", c.tables)
+				client := s.connect(s.active)
+				for _, speed := range c.speeds {
+					s.drive(client, speed)
+				}
+				s.active.Stop()
+				s.drive(s.connect(s.next()), 0.2)
+				s.wantSpeeds(append(c.speeds, 0.2)...)
+			})
 		})
 	}
 }
@@ -45,20 +51,24 @@ func TestShutdownStopsRobotsWithLimitRules(t *testing.T) {
 func TestSideStopsBoundedMotionBeforeHandover(t *testing.T) {
 	for _, way := range []string{"switched", "ended"} {
 		t.Run(way, func(t *testing.T) {
-			s := newSuccession(t, "pair")
-			motion := s.drive(s.connect(s.active), 0.5, 600)
-			s.twins.lose(way, s.twins.inStep(s.ctx))
-			s.awaitSpeed(0)
-			if stop := s.robot.commands()[1]; stop.speed != 0 || stop.from != motion.from {
-				t.Errorf("the next command is %+v, want a stop from the sender of %+v", stop, motion)
-			}
+			rig.Simulate(t, func(t *testing.T) {
+				s := newSuccession(t, "pair")
+				motion := s.drive(s.connect(s.active), 0.5, 600)
+				s.twins.Lose(way, s.twins.AwaitSync())
+				s.awaitSpeed(0)
+				if stop := s.robot.Commands()[1]; stop.Speed != 0 || stop.From != motion.From {
+					t.Errorf("the next command is %+v, want a stop from the sender of %+v", stop, motion)
+				}
+			})
 		})
 	}
 }
 
 func TestHandoverKeepsUnboundedMotion(t *testing.T) {
-	s := newSuccession(t, "pair")
-	s.drive(s.connect(s.active), 0.5)
-	s.drive(s.loseSide("switched"), 0.2)
-	s.wantSpeeds(0.5, 0.2)
+	rig.Simulate(t, func(t *testing.T) {
+		s := newSuccession(t, "pair")
+		s.drive(s.connect(s.active), 0.5)
+		s.drive(s.loseSide("switched"), 0.2)
+		s.wantSpeeds(0.5, 0.2)
+	})
 }

@@ -2,7 +2,6 @@ package bridge_test
 
 import (
 	"context"
-	"net"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -54,50 +54,52 @@ func (b *mutableBase) Run(ctx context.Context) error {
 }
 
 func TestSilentRobotIsAwayAndCanBeStopped(t *testing.T) {
-	socket, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	base := &mutableBase{}
-	served, err := server.New(server.Config{Listener: socket, Drivers: []server.Driver{base}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var serving sync.WaitGroup
-	serving.Go(func() { _ = served.Run(t.Context()) })
-	t.Cleanup(serving.Wait)
-	b := bare(t, func(c *config.Config) {
-		quickHeartbeat(c)
-		c.Players = []config.Player{{Address: socket.Addr().String(), Robot: "r0"}}
+	rig.Simulate(t, func(t *testing.T) {
+		socket, err := rig.Of(t).Listen("127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		base := &mutableBase{}
+		served, err := server.New(server.Config{Listener: socket, Drivers: []server.Driver{base}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var serving sync.WaitGroup
+		serving.Go(func() { _ = served.Run(t.Context()) })
+		t.Cleanup(serving.Wait)
+		b := bare(t, func(c *config.Config) {
+			quickHeartbeat(c)
+			c.Players = []config.Player{{Address: socket.Addr().String(), Robot: "r0"}}
+		})
+		until(t, "the period is known", func() bool { return robotsNow(t, b)["r0"].Readings > 20 })
+		c := plainHello(t, b.WebSocketURL())
+		c.watch("stall", "position.stall", `"trigger":"change"`)
+		c.expect("notify", `"state":true`)
+		robotIs := func(state string) {
+			t.Helper()
+			for m := ""; !strings.Contains(m, `"state":"`+state+`"`) || strings.Contains(m, `"device"`); {
+				m = c.expect("robot")
+			}
+			if got := robotsNow(t, b)["r0"]; got.State != state || strings.Contains(got.Error, "silent") != (state == "away") {
+				t.Fatalf("listed as %s (%s), want %s", got.State, got.Error, state)
+			}
+		}
+
+		base.muted.Store(true)
+		c.expect("notify", `"state":false,"blind":true`)
+		robotIs("away")
+		before := base.commands.Load()
+		c.say(`{"op":"command","id":"c","robot":"r0","name":"stop"}`)
+		c.expect("reply", `"ok":true`)
+		until(t, "the stop arrives", func() bool { return base.commands.Load() > before })
+
+		base.muted.Store(false)
+		robotIs("up")
+		c.expect("notify", `"state":true`)
+
+		base.muted.Store(true)
+		robotIs("away")
+		c.heat("r0", 41)
+		robotIs("up")
 	})
-	until(t, "the period is known", func() bool { return robotsNow(t, b)["r0"].Readings > 20 })
-	c := plainHello(t, b.WebSocketURL())
-	c.watch("stall", "position.stall", `"trigger":"change"`)
-	c.expect("notify", `"state":true`)
-	robotIs := func(state string) {
-		t.Helper()
-		for m := ""; !strings.Contains(m, `"state":"`+state+`"`) || strings.Contains(m, `"device"`); {
-			m = c.expect("robot")
-		}
-		if got := robotsNow(t, b)["r0"]; got.State != state || strings.Contains(got.Error, "silent") != (state == "away") {
-			t.Fatalf("listed as %s (%s), want %s", got.State, got.Error, state)
-		}
-	}
-
-	base.muted.Store(true)
-	c.expect("notify", `"state":false,"blind":true`)
-	robotIs("away")
-	before := base.commands.Load()
-	c.say(`{"op":"command","id":"c","robot":"r0","name":"stop"}`)
-	c.expect("reply", `"ok":true`)
-	until(t, "the stop arrives", func() bool { return base.commands.Load() > before })
-
-	base.muted.Store(false)
-	robotIs("up")
-	c.expect("notify", `"state":true`)
-
-	base.muted.Store(true)
-	robotIs("away")
-	c.heat("r0", 41)
-	robotIs("up")
 }

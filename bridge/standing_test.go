@@ -12,71 +12,53 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/benchtest"
 	"callboard/bridge/engine/enginetest"
+	"callboard/bridge/internal/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/player/server"
 	"callboard/subscribe/protocol"
 )
 
-// campus is a network of broker processes b0, b1 and so on, each with a Player server of runaways.
+// campus is a network of broker processes b0, b1 and so on, each with a Player server of robots.
 // Robot r12 is the third of b1, if each has ten.
 type campus struct {
 	*succession
-	bases   [][]*runaway
-	files   []string
-	brokers []*benchtest.Process
+	bases   [][]*rig.Robot
+	brokers []*rig.Broker
 }
 
 func newCampus(t testing.TB, brokers, robotsEach int, tables func(broker int) string) *campus {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	t.Cleanup(cancel)
-	d := &campus{succession: &succession{TB: t, ctx: ctx}, bases: make([][]*runaway, brokers), brokers: make([]*benchtest.Process, brokers)}
-	var links []string
-	for range brokers {
-		links = append(links, freeAddress(t))
-	}
+	d := &campus{succession: &succession{TB: t, ctx: ctx}, bases: make([][]*rig.Robot, brokers)}
+	var texts []string
 	for b := range brokers {
 		var drivers []server.Driver
 		var robots strings.Builder
 		for i := range robotsEach {
-			base := &runaway{index: uint16(i)}
+			base := &rig.Robot{Index: uint16(i)}
 			d.bases[b] = append(d.bases[b], base)
 			drivers = append(drivers, base)
 			fmt.Fprintf(&robots, "r%d = [\"position2d:%d\"]\n", b*robotsEach+i, i)
 		}
-		text := fmt.Sprintf("[[player]]\naddress = %q\n[player.robots]\n%s", d.serve(drivers...), &robots)
-		for other := range brokers {
-			if other != b {
-				text += fmt.Sprintf("[[neighbour]]\nid = \"b%d\"\naddress = %q\n", other, links[other])
-			}
-		}
+		text := fmt.Sprintf("[[player]]\naddress = %q\n[player.robots]\n%s", rig.Of(d).Player(drivers...).Address, &robots)
 		if tables != nil {
 			text += tables(b)
 		}
-		file := d.configure(fmt.Sprint("b", b), "[registry]\nmode = \"every\"\n"+text)
-		d.edit(file, "[beacon]", fmt.Sprintf("links = %q\n[beacon]", links[b]))
-		d.files = append(d.files, file)
-		d.start(b)
+		texts = append(texts, text)
 	}
+	d.brokers = rig.Of(t).Mesh(texts...)
 	for b := range brokers {
-		d.awaitUp(b, brokers*robotsEach)
+		d.brokers[b].AwaitRobots(brokers * robotsEach)
 	}
 	return d
-}
-
-func (d *campus) start(broker int) { d.brokers[broker] = startProcess(d, d.files[broker]) }
-
-func (d *campus) awaitUp(broker, robots int) {
-	d.Helper()
-	d.until("the robots are up", func() bool { return benchtest.Up(d.ctx, d.brokers[broker].URL, robots) == nil })
 }
 
 // client returns a client of a broker. Without a name, it is anonymous.
 func (d *campus) client(broker int, name string) *callboard.Client {
 	d.Helper()
-	c, err := callboard.Dial(d.ctx, callboard.Config{Brokers: []string{d.brokers[broker].URL}, Client: name, Anonymous: name == ""})
+	c, err := rig.Of(d).Connect(d.ctx, callboard.Config{Brokers: []string{d.brokers[broker].URL}, Client: name, Anonymous: name == ""})
 	d.must(err)
 	d.Cleanup(c.Close)
 	return c
@@ -103,19 +85,14 @@ func (d *campus) standing(c *callboard.Client) (all []protocol.HoldEntry) {
 	return all
 }
 
-func (r *runaway) isStill() bool {
-	all := r.commands()
-	return len(all) > 0 && all[len(all)-1].speed == 0
-}
-
-func (d *campus) awaitStill(bases ...*runaway) {
+func (d *campus) awaitStill(bases ...*rig.Robot) {
 	d.Helper()
-	d.until("the robots stand", func() bool { return !slices.ContainsFunc(bases, func(r *runaway) bool { return !r.isStill() }) })
+	d.until("the robots stand", func() bool { return !slices.ContainsFunc(bases, func(r *rig.Robot) bool { return !r.IsStopped() }) })
 }
 
 // addRobot gives a broker that is down a further server.
 func (d *campus) addRobot(broker int, name string) {
-	d.edit(d.files[broker], "[registry]", fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n[registry]", d.serve(&runaway{}), name))
+	rig.Of(d).Edit(d.brokers[broker].File, "[registry]", fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n[registry]", rig.Of(d).Player(&rig.Robot{}).Address, name))
 }
 
 // control drives a broker's robots through that broker, as fast as it answers, until the test ends.
@@ -134,170 +111,186 @@ func (d *campus) control(broker int) {
 }
 
 func TestFleetStaysHeldThroughKills(t *testing.T) {
-	const robotsEach = 34
-	d := newCampus(t, 3, robotsEach, nil)
-	all := slices.Concat(d.bases...)
-	motions := func() (count int) {
-		for _, base := range all {
-			count += len(slices.DeleteFunc(base.commands(), func(c wheelCommand) bool { return c.speed == 0 }))
+	rig.Simulate(t, func(t *testing.T) {
+		const robotsEach = 34
+		d := newCampus(t, 3, robotsEach, nil)
+		all := slices.Concat(d.bases...)
+		motions := func() (count int) {
+			for _, base := range all {
+				count += len(slices.DeleteFunc(base.Commands(), func(c rig.Command) bool { return c.Speed == 0 }))
+			}
+			return count
 		}
-		return count
-	}
-	awaitMotion := func() {
-		d.until("all robots drive", func() bool {
-			return !slices.ContainsFunc(all, func(r *runaway) bool { return len(r.commands()) == 0 || r.isStill() })
-		})
-	}
-	for b := range d.brokers {
-		d.control(b)
-	}
-	awaitMotion()
-	d.brokers[2].Kill()
-	if result, err := d.client(0, "").Hold(d.ctx, "*"); err == nil || !slices.Equal(result.Unreachable, []string{"b2"}) {
-		t.Fatalf("the hold has the unreachable brokers %v: %v", result.Unreachable, err)
-	}
-	d.awaitStill(all[:2*robotsEach]...)
-	before := motions()
-	for _, b := range []int{2, 0, 1} {
-		d.brokers[b].Kill()
-		d.start(b)
-		d.awaitUp(b, len(all))
-		d.wantHeld(d.client(b, ""), fmt.Sprint("r", b*robotsEach))
-		d.awaitStill(all...)
-	}
-	if after := motions(); after != before {
-		t.Fatalf("held robots were sent %d motions", after-before)
-	}
-	_, err := d.client(1, "").Release(d.ctx, "*")
-	d.must(err)
-	awaitMotion()
+		awaitMotion := func() {
+			d.until("all robots drive", func() bool {
+				return !slices.ContainsFunc(all, func(r *rig.Robot) bool { return len(r.Commands()) == 0 || r.IsStopped() })
+			})
+		}
+		for b := range d.brokers {
+			d.control(b)
+		}
+		awaitMotion()
+		d.brokers[2].Kill()
+		if result, err := d.client(0, "").Hold(d.ctx, "*"); err == nil || !slices.Equal(result.Unreachable, []string{"b2"}) {
+			t.Fatalf("the hold has the unreachable brokers %v: %v", result.Unreachable, err)
+		}
+		d.awaitStill(all[:2*robotsEach]...)
+		before := motions()
+		for _, b := range []int{2, 0, 1} {
+			d.brokers[b].Kill()
+			d.brokers[b].Start()
+			d.brokers[b].AwaitRobots(len(all))
+			d.wantHeld(d.client(b, ""), fmt.Sprint("r", b*robotsEach))
+			d.awaitStill(all...)
+		}
+		if after := motions(); after != before {
+			t.Fatalf("held robots were sent %d motions", after-before)
+		}
+		_, err := d.client(1, "").Release(d.ctx, "*")
+		d.must(err)
+		awaitMotion()
+	})
 }
 
 // b0 answers the knock of b1, but cannot dial it at first.
 func TestReturningBrokerAsksBeforeAnyMotion(t *testing.T) {
 	t.Parallel()
-	d := newCampus(t, 2, 1, nil)
-	d.brokers[1].Kill()
-	_, _ = d.client(0, "ada").Hold(d.ctx, "*") // b1 is unreachable
-	d.brokers[0].Kill()
-	wrongAddress := fmt.Sprintf("id = \"b1\"\naddress = %q\n# address", freeAddress(t))
-	d.edit(d.files[0], "id = \"b1\"\naddress", wrongAddress)
-	d.start(0)
-	d.start(1)
-	c := d.client(1, "")
-	d.order(c, "r1", "stop") // a stop does not wait
-	refusal := make(chan error, 1)
-	go func() {
-		_, err := c.Command(d.ctx, callboard.Command{Robot: "r1", Name: "velocity", Args: []any{forbidden}, TTL: 60})
-		refusal <- err
-	}()
-	d.awaitUp(1, 1)
-	d.brokers[0].Kill()
-	d.edit(d.files[0], wrongAddress, "id = \"b1\"\naddress")
-	d.start(0)
-	if err := <-refusal; err == nil || !strings.Contains(err.Error(), "the robot is held by ada") {
-		t.Errorf("the first motion: %v", err)
-	}
+	rig.Simulate(t, func(t *testing.T) {
+		d := newCampus(t, 2, 1, nil)
+		d.brokers[1].Kill()
+		_, _ = d.client(0, "ada").Hold(d.ctx, "*") // b1 is unreachable
+		d.brokers[0].Kill()
+		wrongAddress := fmt.Sprintf("id = \"b1\"\naddress = %q\n# address", rig.Of(t).FreeAddress())
+		rig.Of(d).Edit(d.brokers[0].File, "id = \"b1\"\naddress", wrongAddress)
+		d.brokers[0].Start()
+		d.brokers[1].Start()
+		c := d.client(1, "")
+		d.order(c, "r1", "stop") // a stop does not wait
+		refusal := make(chan error, 1)
+		go func() {
+			_, err := c.Command(d.ctx, callboard.Command{Robot: "r1", Name: "velocity", Args: []any{forbidden}, TTL: 60})
+			refusal <- err
+		}()
+		d.brokers[1].AwaitRobots(1)
+		d.brokers[0].Kill()
+		rig.Of(d).Edit(d.brokers[0].File, wrongAddress, "id = \"b1\"\naddress")
+		d.brokers[0].Start()
+		if err := <-refusal; err == nil || !strings.Contains(err.Error(), "the robot is held by ada") {
+			t.Errorf("the first motion: %v", err)
+		}
+	})
 }
 
 func TestUnreachableNeighbourBlocksNoRobot(t *testing.T) {
 	t.Parallel()
-	d := newCampus(t, 2, 1, nil)
-	for b, robot := range []string{"r0", "r1"} {
-		d.brokers[0].Kill()
-		d.brokers[1].Kill()
-		d.start(b)
-		d.must(d.push(d.client(b, ""), robot, 0.2))
-	}
+	rig.Simulate(t, func(t *testing.T) {
+		d := newCampus(t, 2, 1, nil)
+		for b, robot := range []string{"r0", "r1"} {
+			d.brokers[0].Kill()
+			d.brokers[1].Kill()
+			d.brokers[b].Start()
+			d.must(d.push(d.client(b, ""), robot, 0.2))
+		}
+	})
 }
 
 func TestOrderHoldsLaterRobotsUntilAllAreReleased(t *testing.T) {
 	t.Parallel()
-	d := newCampus(t, 2, 1, nil)
-	restartWith := func(robot string, robots int) {
-		d.brokers[1].Kill()
-		d.addRobot(1, robot)
-		d.start(1)
-		d.awaitUp(0, robots)
-	}
-	c := d.client(0, "ada")
-	if _, err := c.Hold(d.ctx, "x*"); err == nil || !strings.Contains(err.Error(), "not_found") {
-		t.Errorf("a hold without a match: %v", err)
-	}
-	d.order(c, "r*", "hold")
-	d.order(c, "r0", "release")
-	restartWith("r2", 3)
-	d.awaitFree(c, "r0")
-	d.wantHeld(c, "r1")
-	d.wantHeld(c, "r2")
-	d.order(c, "r1", "release")
-	d.order(c, "r2", "release")
-	d.until("the order ends", func() bool { return d.standing(c) == nil })
-	restartWith("r3", 4)
-	restartWith("x0", 5)
-	d.awaitFree(c, "r3")
-	d.awaitFree(c, "x0")
+	rig.Simulate(t, func(t *testing.T) {
+		d := newCampus(t, 2, 1, nil)
+		restartWith := func(robot string, robots int) {
+			d.brokers[1].Kill()
+			d.addRobot(1, robot)
+			d.brokers[1].Start()
+			d.brokers[0].AwaitRobots(robots)
+		}
+		c := d.client(0, "ada")
+		if _, err := c.Hold(d.ctx, "x*"); err == nil || !strings.Contains(err.Error(), "not_found") {
+			t.Errorf("a hold without a match: %v", err)
+		}
+		d.order(c, "r*", "hold")
+		d.order(c, "r0", "release")
+		restartWith("r2", 3)
+		d.awaitFree(c, "r0")
+		d.wantHeld(c, "r1")
+		d.wantHeld(c, "r2")
+		d.order(c, "r1", "release")
+		d.order(c, "r2", "release")
+		d.until("the order ends", func() bool { return d.standing(c) == nil })
+		restartWith("r3", 4)
+		restartWith("x0", 5)
+		d.awaitFree(c, "r3")
+		d.awaitFree(c, "x0")
+	})
 }
 
 func TestReloadAddsARobotUnderAStoredOrder(t *testing.T) {
 	t.Parallel()
-	s := &succession{TB: t, ctx: t.Context()}
-	table := func(name string) string {
-		return fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n", s.serve(&runaway{}), name)
-	}
-	file := s.configure("a", table("r0"))
-	p, _, stop := s.serveFile(file)
-	s.order(s.connect(p), "*", "hold")
-	stop()
-	p, reload, _ := s.serveFile(file)
-	s.edit(file, "[[player]]", table("r1")+"[[player]]")
-	reload()
-	s.wantHeld(s.connect(p), "r1")
+	rig.Simulate(t, func(t *testing.T) {
+		s := &succession{TB: t, ctx: t.Context()}
+		table := func(name string) string {
+			return fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n", rig.Of(s).Player(&rig.Robot{}).Address, name)
+		}
+		file := rig.Of(s).Configure("a", table("r0"))
+		p := rig.Of(t).Serve(file)
+		s.order(s.connect(p), "*", "hold")
+		p.Stop()
+		p.Start()
+		rig.Of(s).Edit(file, "[[player]]", table("r1")+"[[player]]")
+		p.Reload()
+		s.wantHeld(s.connect(p), "r1")
+	})
 }
 
 func TestReleaseReachesABrokerThatWasDown(t *testing.T) {
 	t.Parallel()
-	d := newCampus(t, 2, 1, nil)
-	c := d.client(0, "ada")
-	d.order(c, "*", "hold")
-	d.brokers[1].Kill()
-	d.order(c, "*", "release")
-	d.start(1)
-	d.awaitFree(c, "r1")
+	rig.Simulate(t, func(t *testing.T) {
+		d := newCampus(t, 2, 1, nil)
+		c := d.client(0, "ada")
+		d.order(c, "*", "hold")
+		d.brokers[1].Kill()
+		d.order(c, "*", "release")
+		d.brokers[1].Start()
+		d.awaitFree(c, "r1")
+	})
 }
 
 func TestQueuedReleaseEndsNoLaterHold(t *testing.T) {
 	t.Parallel()
-	d := newCampus(t, 2, 1, nil)
-	d.order(d.client(1, "early"), "r1", "hold")
-	d.brokers[1].Kill()
-	ada := d.client(0, "ada")
-	d.until("b1 is unreachable", func() bool { return benchtest.Up(d.ctx, d.brokers[0].URL, 2) != nil })
-	raw := d.wire(0).hello(wireObject{"client": "queuer"})
-	raw.send("command", wireObject{"id": "1", "robot": "r1", "name": "release", "key": "k", "ttl": 600})
-	raw.send("list", wireObject{"id": "2", "what": "robots"})
-	raw.next("reply")           // so the broker has read the release
-	_, _ = ada.Hold(d.ctx, "*") // b1 is unreachable
-	d.start(1)
-	if reply := fmt.Sprint(raw.next("reply")); !strings.Contains(reply, "held by ada") || !strings.Contains(reply, "ended only the hold by early") {
-		t.Errorf("the release has the reply %s", reply)
-	}
-	d.wantHeld(ada, "r1")
+	rig.Simulate(t, func(t *testing.T) {
+		d := newCampus(t, 2, 1, nil)
+		d.order(d.client(1, "early"), "r1", "hold")
+		d.brokers[1].Kill()
+		ada := d.client(0, "ada")
+		d.until("b1 is unreachable", func() bool { return rig.Of(t).RobotsUp(d.brokers[0].URL) < 2 })
+		raw := d.wire(0).hello(wireObject{"client": "queuer"})
+		raw.send("command", wireObject{"id": "1", "robot": "r1", "name": "release", "key": "k", "ttl": 600})
+		raw.send("list", wireObject{"id": "2", "what": "robots"})
+		raw.next("reply")           // so the broker has read the release
+		_, _ = ada.Hold(d.ctx, "*") // b1 is unreachable
+		d.brokers[1].Start()
+		if reply := fmt.Sprint(raw.next("reply")); !strings.Contains(reply, "held by ada") || !strings.Contains(reply, "ended only the hold by early") {
+			t.Errorf("the release has the reply %s", reply)
+		}
+		d.wantHeld(ada, "r1")
+	})
 }
 
 func TestResentReleaseEndsNoHold(t *testing.T) {
 	t.Parallel()
-	d := newCampus(t, 1, 1, nil)
-	ada := d.client(0, "ada")
-	welcome := d.wire(0).hello(wireObject{"client": "queuer"}).welcome
-	issued := float64(time.Now().UnixMicro()) / 1e6
-	d.order(ada, "*", "hold")
-	again := d.wire(0).hello(wireObject{"client": "queuer", "session": welcome["session"]})
-	again.send("command", wireObject{"id": "1", "robot": "r0", "name": "release", "key": "k", "ttl": 600, "issued": issued})
-	if reply := fmt.Sprint(again.next("reply")); !strings.Contains(reply, "issued before a reconnect") {
-		t.Errorf("the release has the reply %s", reply)
-	}
-	d.wantHeld(ada, "r0")
+	rig.Simulate(t, func(t *testing.T) {
+		d := newCampus(t, 1, 1, nil)
+		ada := d.client(0, "ada")
+		welcome := d.wire(0).hello(wireObject{"client": "queuer"}).welcome
+		issued := float64(time.Now().UnixMicro()) / 1e6
+		d.order(ada, "*", "hold")
+		again := d.wire(0).hello(wireObject{"client": "queuer", "session": welcome["session"]})
+		again.send("command", wireObject{"id": "1", "robot": "r0", "name": "release", "key": "k", "ttl": 600, "issued": issued})
+		if reply := fmt.Sprint(again.next("reply")); !strings.Contains(reply, "issued before a reconnect") {
+			t.Errorf("the release has the reply %s", reply)
+		}
+		d.wantHeld(ada, "r0")
+	})
 }
 
 func (d *campus) wire(broker int) *deployment {
@@ -308,35 +301,37 @@ func (d *campus) wire(broker int) *deployment {
 
 func TestLockout(t *testing.T) {
 	t.Parallel()
-	d := newCampus(t, 2, 1, nil)
-	ada := d.client(0, "ada")
-	bob := d.client(1, "bob")
-	if result, err := ada.LockOut(d.ctx, "r*", "new wheels"); err != nil || result.Warnings != nil {
-		t.Fatalf("the lock-out warns of %v: %v", result.Warnings, err)
-	}
-	d.order(bob, "r1", "hold")
-	d.brokers[1].Kill()
-	d.start(1)
-	d.awaitUp(0, 2)
-	d.awaitUp(1, 2)
-	if refusal := d.wantHeld(ada, "r1"); !strings.Contains(refusal, "the robot is held by ada (for ") || !strings.Contains(refusal, `"new wheels") and bob (for `) {
-		t.Errorf("the refusal is %s", refusal)
-	}
-	if _, err := bob.Take(d.ctx, "r1"); err == nil || !strings.Contains(err.Error(), "new wheels") {
-		t.Errorf("take: %v", err)
-	}
-	if _, err := bob.Release(d.ctx, "*"); err == nil || !strings.Contains(err.Error(), "still held by ada") {
-		t.Errorf("a release of another pattern: %v", err)
-	}
-	if result, err := bob.Release(d.ctx, "r0"); err != nil || len(result.Released) != 1 || result.Released[0].Reason != "new wheels" {
-		t.Errorf("a release by name has ended %+v: %v", result.Released, err)
-	}
-	d.awaitFree(bob, "r0")
-	d.wantHeld(bob, "r1")
-	if result, err := bob.Release(d.ctx, "r*"); err != nil || len(result.Ended) != 1 {
-		t.Errorf("a release of the same pattern has ended %+v: %v", result.Ended, err)
-	}
-	d.awaitFree(bob, "r1")
+	rig.Simulate(t, func(t *testing.T) {
+		d := newCampus(t, 2, 1, nil)
+		ada := d.client(0, "ada")
+		bob := d.client(1, "bob")
+		if result, err := ada.LockOut(d.ctx, "r*", "new wheels"); err != nil || result.Warnings != nil {
+			t.Fatalf("the lock-out warns of %v: %v", result.Warnings, err)
+		}
+		d.order(bob, "r1", "hold")
+		d.brokers[1].Kill()
+		d.brokers[1].Start()
+		d.brokers[0].AwaitRobots(2)
+		d.brokers[1].AwaitRobots(2)
+		if refusal := d.wantHeld(ada, "r1"); !strings.Contains(refusal, "the robot is held by ada (for ") || !strings.Contains(refusal, `"new wheels") and bob (for `) {
+			t.Errorf("the refusal is %s", refusal)
+		}
+		if _, err := bob.Take(d.ctx, "r1"); err == nil || !strings.Contains(err.Error(), "new wheels") {
+			t.Errorf("take: %v", err)
+		}
+		if _, err := bob.Release(d.ctx, "*"); err == nil || !strings.Contains(err.Error(), "still held by ada") {
+			t.Errorf("a release of another pattern: %v", err)
+		}
+		if result, err := bob.Release(d.ctx, "r0"); err != nil || len(result.Released) != 1 || result.Released[0].Reason != "new wheels" {
+			t.Errorf("a release by name has ended %+v: %v", result.Released, err)
+		}
+		d.awaitFree(bob, "r0")
+		d.wantHeld(bob, "r1")
+		if result, err := bob.Release(d.ctx, "r*"); err != nil || len(result.Ended) != 1 {
+			t.Errorf("a release of the same pattern has ended %+v: %v", result.Ended, err)
+		}
+		d.awaitFree(bob, "r1")
+	})
 }
 
 // newStoredCampus has brokers whose store is NATS, each with a subscriber whose notifications wait for that.
@@ -346,7 +341,7 @@ func newStoredCampus(t testing.TB, robotsEach int, lease float64) *campus {
 	d.nats = nats
 	t.Cleanup(func() { _ = nats[0].Thaw() })
 	for b := range d.brokers {
-		c, err := callboard.Dial(d.ctx, callboard.Config{Brokers: []string{d.brokers[b].URL}, Client: fmt.Sprint("watcher", b), Handle: func(callboard.Event) {}})
+		c, err := rig.Of(t).Connect(d.ctx, callboard.Config{Brokers: []string{d.brokers[b].URL}, Client: fmt.Sprint("watcher", b), Handle: func(callboard.Event) {}})
 		d.must(err)
 		t.Cleanup(c.Close)
 		_, err = c.Subscribe(d.ctx, callboard.Subscription{ID: "all", Condition: "position.x == 0"})
@@ -416,9 +411,9 @@ func BenchmarkHoldAll(b *testing.B) {
 				d.awaitStill(all...)
 				var slowest time.Duration
 				for _, base := range all {
-					commands := base.commands()
-					first := slices.IndexFunc(commands, func(c wheelCommand) bool { return c.at.After(began) })
-					slowest = max(slowest, commands[first].at.Sub(began))
+					commands := base.Commands()
+					first := slices.IndexFunc(commands, func(c rig.Command) bool { return c.At.After(began) })
+					slowest = max(slowest, commands[first].At.Sub(began))
 				}
 				total += slowest
 				d.must(d.nats[0].Thaw())
@@ -431,15 +426,17 @@ func BenchmarkHoldAll(b *testing.B) {
 
 func TestSwapReleasesNoRobotOfAnOrder(t *testing.T) {
 	t.Parallel()
-	d := newCampus(t, 1, 2, nil)
-	c := d.client(0, "ada")
-	d.order(c, "*", "hold")
-	d.order(c, "r0", "release")
-	d.brokers[0].Kill()
-	d.edit(d.files[0], "r0 = [\"position2d:0\"]\nr1 =", "r1 = [\"position2d:0\"]\nr0 =")
-	d.start(0)
-	d.awaitUp(0, 2)
-	d.wantHeld(c, "r0")
-	d.order(c, "r1", "release")
-	d.wantHeld(c, "r0")
+	rig.Simulate(t, func(t *testing.T) {
+		d := newCampus(t, 1, 2, nil)
+		c := d.client(0, "ada")
+		d.order(c, "*", "hold")
+		d.order(c, "r0", "release")
+		d.brokers[0].Kill()
+		rig.Of(d).Edit(d.brokers[0].File, "r0 = [\"position2d:0\"]\nr1 =", "r1 = [\"position2d:0\"]\nr0 =")
+		d.brokers[0].Start()
+		d.brokers[0].AwaitRobots(2)
+		d.wantHeld(c, "r0")
+		d.order(c, "r1", "release")
+		d.wantHeld(c, "r0")
+	})
 }

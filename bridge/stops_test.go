@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/rig"
 
 	"github.com/gorilla/websocket"
 )
@@ -72,7 +72,7 @@ func drive(address string) error {
 }
 
 // driver starts a program that drives by a dialect of a broker.
-func driver(t *testing.T, broker *benchtest.Process, path string) *exec.Cmd {
+func driver(t *testing.T, broker *rig.Broker, path string) *exec.Cmd {
 	t.Helper()
 	c := exec.Command(os.Args[0])
 	c.Env = append(os.Environ(), driving+"=ws"+strings.TrimPrefix(broker.URL, "http")+path)
@@ -120,15 +120,15 @@ func TestNobodyDrives(t *testing.T) {
 			watcher.message("/odom", "nav_msgs/Odometry")
 			watcher.say(`{"op":"subscribe","topic":"/odom"}`)
 
-			dir, links := t.TempDir(), map[string]string{"near": freeAddress(t), "far": freeAddress(t)}
-			start := func(id, more string) *benchtest.Process {
+			dir, links := t.TempDir(), map[string]string{"near": rig.Of(t).FreeAddress(), "far": rig.Of(t).FreeAddress()}
+			start := func(id, more string) *rig.Broker {
 				file := filepath.Join(dir, id+".toml")
 				text := fmt.Sprintf("[broker]\nid = %q\nlisten = \"127.0.0.1:0\"\nheartbeat = 0.2\ndata = \"data-%s\"\nlinks = %q\n[registry]\nbroker = \"near\"\n%s",
 					id, id, links[id], more)
 				if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 					t.Fatal(err)
 				}
-				return startProcess(t, file)
+				return rig.Of(t).Serve(file)
 			}
 			neighbour := func(id string) string {
 				return fmt.Sprintf("[[neighbour]]\nid = %q\naddress = %q\n", id, links[id])
