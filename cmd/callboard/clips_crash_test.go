@@ -17,7 +17,7 @@ func TestClipLostByAKillIsReportedOnce(t *testing.T) {
 		return len(lists) > 0
 	}
 	end := func(b *reloadable, signal syscall.Signal) {
-		r.must(b.process.Process.Signal(signal))
+		r.must(b.process.Signal(signal))
 		_ = b.process.Wait() // a kill is an error
 	}
 	for _, afterKill := range []string{tables, ""} { // the rule may be gone

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"callboard/bridge/rigtest"
 	"callboard/player/iface"
 	"callboard/player/run"
 )
@@ -86,7 +87,7 @@ func TestClipHasCommandsAndSurvivesReloadAndShutdown(t *testing.T) {
 	}
 
 	drive(2)
-	r.must(b.process.Process.Signal(syscall.SIGTERM))
+	r.must(b.process.Signal(syscall.SIGTERM))
 	r.must(b.process.Wait())
 	r.contains(r.output("check", b.clip(2)), "with 4 commands", "of 500 s after the event: the broker stopped")
 
@@ -98,33 +99,37 @@ func TestClipHasCommandsAndSurvivesReloadAndShutdown(t *testing.T) {
 }
 
 func TestClipsOfAPublishedRobotAndAnUnusableFolder(t *testing.T) {
-	r := newReloadRig(t)
-	r.write("file", "")
-	b := r.serve("a", "127.0.0.1:0", recordingRule("hot", "custom.heat > 50", "before = 2, after = 60")+recordingRule("lost", "custom.heat > 50", `dir = "file/clips"`))
-	b.await(1, `cannot write clips.* rule=lost`)
-	c := b.client("")
-	for at, heat := range []int{20, 30, 40, 45, 60, 70} {
-		c.send(`{"op":"publish","id":"p%d","robot":"oven","interface":"custom","time":%[1]d,"reading":{"heat":%d}}`, at, heat)
-		c.await(1, fmt.Sprintf(`"id":"p%d","ok":true`, at))
-	}
-	file := b.clip(1) // the publisher stays, but falls silent
-	r.contains(r.output("check", file), "4 messages of 1 robot, 2.000 to 5.000 s", "has 1.000 of 60 s after the event: the robot fell silent")
-	r.contains(r.output("query", file, "custom.heat > 50", "--trigger", "rising", "--json"), `"time":4`)
-	b.shows("/metrics", `clips_lost_total\{rule="lost",reason="error"\} 1\n`, true)
-	b.await(1, `clip lost.* rule=lost`)
-	if entries, err := os.ReadDir(filepath.Dir(file)); err != nil || len(entries) != 1 {
-		t.Errorf("the folder has %v, %v; want one clip", entries, err)
-	}
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		r.write("file", "")
+		b := r.serve("a", "127.0.0.1:0", recordingRule("hot", "custom.heat > 50", "before = 2, after = 60")+recordingRule("lost", "custom.heat > 50", `dir = "file/clips"`))
+		b.await(1, `cannot write clips.* rule=lost`)
+		c := b.client("")
+		for at, heat := range []int{20, 30, 40, 45, 60, 70} {
+			c.send(`{"op":"publish","id":"p%d","robot":"oven","interface":"custom","time":%[1]d,"reading":{"heat":%d}}`, at, heat)
+			c.await(1, fmt.Sprintf(`"id":"p%d","ok":true`, at))
+		}
+		file := b.clip(1) // the publisher stays, but falls silent
+		r.contains(r.output("check", file), "4 messages of 1 robot, 2.000 to 5.000 s", "has 1.000 of 60 s after the event: the robot fell silent")
+		r.contains(r.output("query", file, "custom.heat > 50", "--trigger", "rising", "--json"), `"time":4`)
+		b.shows("/metrics", `clips_lost_total\{rule="lost",reason="error"\} 1\n`, true)
+		b.await(1, `clip lost.* rule=lost`)
+		if entries, err := os.ReadDir(filepath.Dir(file)); err != nil || len(entries) != 1 {
+			t.Errorf("the folder has %v, %v; want one clip", entries, err)
+		}
+	})
 }
 
 func TestClipHasThePosesOfAnotherBroker(t *testing.T) {
-	r := newReloadRig(t)
-	players, links := r.players(), []string{r.address(), r.address()}
-	const neighbour = "links = %q\n[registry]\nbroker = \"a\"\n[[neighbour]]\nid = %q\naddress = %q\n"
-	const world, when = "world = \"cave\"\n", `distance_to("r1") < 100`
-	r.serve("b", r.address(), fmt.Sprintf(neighbour, links[1], "a", links[0])+players[1]+world)
-	a := r.serve("a", r.address(), fmt.Sprintf(neighbour, links[0], "b", links[1])+players[0]+world+recordingRule("near", when, "before = 0.2, after = 0.3"))
-	file := a.clip(1)
-	c, _ := r.readClip(file)
-	r.contains(r.output("query", file, when, "--robot", "r0", "--trigger", "every", "--json"), fmt.Sprintf(`"time":%g,`, c.Events[0]))
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		players, links := r.players(), []string{r.address(), r.address()}
+		const neighbour = "links = %q\n[registry]\nbroker = \"a\"\n[[neighbour]]\nid = %q\naddress = %q\n"
+		const world, when = "world = \"cave\"\n", `distance_to("r1") < 100`
+		r.serve("b", r.address(), fmt.Sprintf(neighbour, links[1], "a", links[0])+players[1]+world)
+		a := r.serve("a", r.address(), fmt.Sprintf(neighbour, links[0], "b", links[1])+players[0]+world+recordingRule("near", when, "before = 0.2, after = 0.3"))
+		file := a.clip(1)
+		c, _ := r.readClip(file)
+		r.contains(r.output("query", file, when, "--robot", "r0", "--trigger", "every", "--json"), fmt.Sprintf(`"time":%g,`, c.Events[0]))
+	})
 }

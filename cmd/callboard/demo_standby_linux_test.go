@@ -47,7 +47,7 @@ func TestBrokersEndWithKilledStandbyDemo(t *testing.T) {
 	demo, log := r.start("demo", "--standby", "--robots", "1", "--player-port", "0")
 	log.await(1, "standby status")
 
-	r.must(demo.Process.Kill())
+	r.must(demo.Signal(os.Kill))
 	for broker := 1; broker <= 3; broker++ {
 		address := log.await(broker, `(?m)^http://(\S+)\n`)
 		until(t, "nothing listens on "+address, func() bool {

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
+	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player"
 	"callboard/player/iface"
@@ -38,36 +39,38 @@ func (b *reloadable) awaitSpeed(speed float64) {
 }
 
 func TestROSDrivesInWorldOrder(t *testing.T) {
-	r := newReloadRig(t)
-	rover, crate := r.orderedWorld()
-	linkA, linkB := r.address(), r.address()
-	const head = "links = %q\n[registry]\nbroker = \"a\"\n"
-	a := r.serve("a", r.address(), fmt.Sprintf(head, linkA)+neighbourTable("b", linkB)+crate)
-	b := r.serve("b", r.address(), fmt.Sprintf(head, linkB)+neighbourTable("a", linkA)+rover)
-	probe, tries := a.client(""), 0
-	until(t, "a route to the rover", func() bool {
-		tries++
-		probe.send(`{"op":"command","id":"c","robot":"rover","name":"get_pose"}`)
-		return strings.Contains(probe.await(tries, `.*"id":"c".*`), `"yaw"`)
-	})
-	for i, at := range []*reloadable{a, b} {
-		at.shows("/api/robots", `(?s)"state":"up".*"state":"up"`, true)
-		drive := func() *reloadClient {
-			ros := at.dial("/rosbridge", nil)
-			ros.send(`{"op":"publish","topic":"/robot_0/cmd_vel","msg":{"linear":{"x":0.25}}}`)
-			b.awaitSpeed(0.25)
-			return ros
-		}
-		drive().ws.Close()
-		b.shows("/metrics", fmt.Sprintf(`stops_total\{.*reason="disconnect".*\} %d\n`, i+1), true)
-		b.awaitSpeed(0)
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		rover, crate := r.orderedWorld()
+		linkA, linkB := r.address(), r.address()
+		const head = "links = %q\n[registry]\nbroker = \"a\"\n"
+		a := r.serve("a", r.address(), fmt.Sprintf(head, linkA)+neighbourTable("b", linkB)+crate)
+		b := r.serve("b", r.address(), fmt.Sprintf(head, linkB)+neighbourTable("a", linkA)+rover)
+		probe, tries := a.client(""), 0
+		until(t, "a route to the rover", func() bool {
+			tries++
+			probe.send(`{"op":"command","id":"c","robot":"rover","name":"get_pose"}`)
+			return strings.Contains(probe.await(tries, `.*"id":"c".*`), `"yaw"`)
+		})
+		for i, at := range []*reloadable{a, b} {
+			at.shows("/api/robots", `(?s)"state":"up".*"state":"up"`, true)
+			drive := func() *reloadClient {
+				ros := at.dial("/rosbridge", nil)
+				ros.send(`{"op":"publish","topic":"/robot_0/cmd_vel","msg":{"linear":{"x":0.25}}}`)
+				b.awaitSpeed(0.25)
+				return ros
+			}
+			drive().ws.Close()
+			b.shows("/metrics", fmt.Sprintf(`stops_total\{.*reason="disconnect".*\} %d\n`, i+1), true)
+			b.awaitSpeed(0)
 
-		ros, other := drive(), b.client("")
-		other.send(`{"op":"command","id":"c","robot":"rover","name":"velocity","args":[0.5,0,0]}`)
-		other.await(1, `"op":"reply"`)
-		ros.ws.Close()
-		b.awaitSpeed(0.5)
-	}
+			ros, other := drive(), b.client("")
+			other.send(`{"op":"command","id":"c","robot":"rover","name":"velocity","args":[0.5,0,0]}`)
+			other.await(1, `"op":"reply"`)
+			ros.ws.Close()
+			b.awaitSpeed(0.5)
+		}
+	})
 }
 
 // playerProgram drives through a gateway. The returned process is the only holder of the
@@ -126,15 +129,17 @@ func TestKilledGatewayProgramStopsItsRobot(t *testing.T) {
 }
 
 func TestWorldFileGivesOrdinals(t *testing.T) {
-	r := newReloadRig(t)
-	r.write("w.world", `model ( name "wall" ) position ( name "rover" ) position ( name "crate" )`)
-	s, err := scenario.Resolve(scenario.Inputs{World: filepath.Join(r.dir, "w.world"), Flags: func(c *config.Config) {
-		c.Players = []config.Player{{Robot: "crate", Address: "localhost:6665"}}
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if a := s.Config.Robot("crate").Annotate(player.Addr{Interf: player.InterfacePosition2D}, player.Annotation{}); a.Ordinal != 2 {
-		t.Errorf("got ordinal %d, want 2", a.Ordinal)
-	}
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		r.write("w.world", `model ( name "wall" ) position ( name "rover" ) position ( name "crate" )`)
+		s, err := scenario.Resolve(scenario.Inputs{World: filepath.Join(r.dir, "w.world"), Flags: func(c *config.Config) {
+			c.Players = []config.Player{{Robot: "crate", Address: "localhost:6665"}}
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if a := s.Config.Robot("crate").Annotate(player.Addr{Interf: player.InterfacePosition2D}, player.Annotation{}); a.Ordinal != 2 {
+			t.Errorf("got ordinal %d, want 2", a.Ordinal)
+		}
+	})
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
 )
 
@@ -93,7 +94,7 @@ func (l *limitTrial) repeat(send func()) {
 }
 
 func (l *limitTrial) publish(robot, interf string, fields func() map[string]any) {
-	client, err := callboard.Dial(l.t.Context(), callboard.Config{Brokers: []string{"ws" + strings.TrimPrefix(l.url, "http") + "/ws"}})
+	client, err := rigtest.Of(l.t).Connect(l.t.Context(), callboard.Config{Brokers: []string{"ws" + strings.TrimPrefix(l.url, "http") + "/ws"}})
 	l.must(err)
 	l.t.Cleanup(func() { client.Close() })
 	send := func() error {
@@ -126,7 +127,9 @@ func TestManualLimits(t *testing.T) {
 				}
 				if rule := c.Rules[0]; rule.Limit != nil {
 					found[rule.Name] = true
-					t.Run(filepath.Base(page)+"/"+rule.Name, func(t *testing.T) { judgeLimit(t, rule, text) })
+					t.Run(filepath.Base(page)+"/"+rule.Name, func(t *testing.T) {
+						rigtest.Simulate(t, func(t *testing.T) { judgeLimit(t, rule, text) })
+					})
 				}
 			}
 		}

@@ -4,6 +4,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"syscall"
 	"testing"
 )
@@ -34,15 +35,15 @@ func TestNavigationFailures(t *testing.T) {
 	ros.await(1, `"status":6.*took over`)
 
 	drive(a)
-	r.must(a.process.Process.Kill())
+	r.must(a.process.Signal(os.Kill))
 	b.shows("/metrics", `stops_total\{.*reason="deadline".*\} 1\n`, true)
 
 	ros = drive(b)
-	r.must(sim.Process.Signal(syscall.SIGSTOP))
+	r.must(sim.Signal(syscall.SIGSTOP))
 	ros.await(1, `"status":6.*(lost the robot's pose|interrupted)`)
-	r.must(sim.Process.Signal(syscall.SIGCONT))
+	r.must(sim.Signal(syscall.SIGCONT))
 
 	ros = drive(b)
-	r.must(sim.Process.Kill())
+	r.must(sim.Signal(os.Kill))
 	ros.await(1, `"status":6.*interrupted`)
 }

@@ -9,47 +9,50 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
 	"callboard/subscribe/protocol"
 )
 
 func TestOutageStartsWhenTheBrokerDies(t *testing.T) {
-	rig := newReloadRig(t)
-	players := rig.players()
-	address := rig.address()
-	broker := rig.serve("b", address, players[0]+players[1])
-	broker.shows("/api/brokers", `"up":2`, true)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	client, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{broker.url}})
-	rig.must(err)
-	defer client.Close()
-	context.AfterFunc(ctx, client.Close)
-	_, err = client.Subscribe(ctx, callboard.Subscription{ID: "a", Condition: "position.x > 1000", Robots: []string{"r0"}})
-	rig.must(err)
+	rigtest.Simulate(t, func(t *testing.T) {
+		rig := newReloadRig(t)
+		players := rig.players()
+		address := rig.address()
+		broker := rig.serve("b", address, players[0]+players[1])
+		broker.shows("/api/brokers", `"up":2`, true)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		client, err := rigtest.Of(t).Connect(ctx, callboard.Config{Brokers: []string{broker.url}})
+		rig.must(err)
+		defer client.Close()
+		context.AfterFunc(ctx, client.Close)
+		_, err = client.Subscribe(ctx, callboard.Subscription{ID: "a", Condition: "position.x > 1000", Robots: []string{"r0"}})
+		rig.must(err)
 
-	runningAt := time.Now()
-	until(t, "a heartbeat", func() bool {
-		info, err := os.Stat(filepath.Join(rig.dir, address, "alive"))
-		return err == nil && info.ModTime().After(runningAt)
-	})
-	rig.must(broker.process.Process.Kill())
-	_ = broker.process.Wait() // it reports the signal
-	deadAt := time.Now()
-	broker = rig.serve("b", address, players[0])
+		runningAt := time.Now()
+		until(t, "a heartbeat", func() bool {
+			info, err := os.Stat(filepath.Join(rig.dir, address, "alive"))
+			return err == nil && info.ModTime().After(runningAt)
+		})
+		rig.must(broker.process.Signal(os.Kill))
+		_ = broker.process.Wait() // it reports the signal
+		deadAt := time.Now()
+		broker = rig.serve("b", address, players[0])
 
-	watch, out := rig.start("watch", "true", "--count", "5", "--timeout", "60", "--broker", broker.url)
-	rig.must(watch.Wait())
-	out.lacks("r1")
+		watch, out := rig.start("watch", "true", "--count", "5", "--timeout", "60", "--broker", broker.url)
+		rig.must(watch.Wait())
+		out.lacks("r1")
 
-	for event := range client.Events() {
-		if robot, is := event.(*callboard.Robot); is {
-			since := time.UnixMicro(int64(robot.Since * 1e6))
-			if robot.State != protocol.RobotAway || since.Before(runningAt) || since.After(deadAt) {
-				t.Errorf("got %s since %v, want away since between %v and %v", robot.State, since, runningAt, deadAt)
+		for event := range client.Events() {
+			if robot, is := event.(*callboard.Robot); is {
+				since := time.UnixMicro(int64(robot.Since * 1e6))
+				if robot.State != protocol.RobotAway || since.Before(runningAt) || since.After(deadAt) {
+					t.Errorf("got %s since %v, want away since between %v and %v", robot.State, since, runningAt, deadAt)
+				}
+				return
 			}
-			return
 		}
-	}
-	t.Error("the outage was not reported")
+		t.Error("the outage was not reported")
+	})
 }

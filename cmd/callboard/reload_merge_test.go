@@ -16,11 +16,11 @@ func TestReloadRereadsEveryConfigFile(t *testing.T) {
 	b.shows("/api/robots", `"name":"first"`, true)
 
 	r.write("rules.toml", "broker.data = 'other'\n")
-	r.must(process.Process.Signal(syscall.SIGHUP))
+	r.must(process.Signal(syscall.SIGHUP))
 	log.await(1, `lab.toml:1:1.* conflicts with rules.toml:1:1`)
 	b.shows("/api/robots", `"name":"first"`, true)
 
 	r.write("rules.toml", recordingRule("second", "position.stall", ""))
-	r.must(process.Process.Signal(syscall.SIGHUP))
+	r.must(process.Signal(syscall.SIGHUP))
 	b.shows("/api/robots", `"name":"second"`, true)
 }

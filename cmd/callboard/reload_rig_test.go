@@ -11,7 +11,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -21,12 +20,12 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/benchtest"
+	"callboard/bridge/rigtest"
 
 	"github.com/gorilla/websocket"
 )
 
-// reloadRig runs callboard processes in a temporary directory.
+// reloadRig runs callboard commands on the rig, with their files in a temporary directory.
 type reloadRig struct {
 	*testing.T
 	dir string
@@ -45,11 +44,7 @@ func (r *reloadRig) write(name, text string) {
 	r.must(os.WriteFile(filepath.Join(r.dir, name), []byte(text), 0o600))
 }
 
-func (r *reloadRig) address() string {
-	address, err := benchtest.FreeAddress()
-	r.must(err)
-	return address
-}
+func (r *reloadRig) address() string { return rigtest.Of(r).FreeAddress() }
 
 // token writes a secret file and returns its table. The secret is the name.
 func (r *reloadRig) token(name string) string {
@@ -71,16 +66,19 @@ func (l *lineLog) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (l *lineLog) find(pattern string) [][][]byte {
+func (l *lineLog) find(pattern string) [][][]byte { return l.matches(regexp.MustCompile(pattern)) }
+
+func (l *lineLog) matches(re *regexp.Regexp) [][][]byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return regexp.MustCompile(pattern).FindAllSubmatch(l.text, -1)
+	return re.FindAllSubmatch(l.text, -1)
 }
 
 // await waits for the n-th match of a pattern and returns its last group.
 func (l *lineLog) await(n int, pattern string) string {
 	l.t.Helper()
-	until(l.t, fmt.Sprintf("match %d of %s", n, pattern), func() bool { return len(l.find(pattern)) >= n })
+	re := regexp.MustCompile(pattern)
+	until(l.t, fmt.Sprintf("match %d of %s", n, pattern), func() bool { return len(l.matches(re)) >= n })
 	groups := l.find(pattern)[n-1]
 	return string(groups[len(groups)-1])
 }
@@ -102,18 +100,6 @@ func (r *reloadRig) newLog(name string) *lineLog {
 	return l
 }
 
-func (r *reloadRig) start(args ...string) (*exec.Cmd, *lineLog) {
-	process, log := exec.Command("callboard", args...), r.newLog(strings.Join(args, " "))
-	process.Dir, process.Stdout, process.Stderr = r.dir, log, log
-	process.Env = append(os.Environ(), "TMPDIR="+r.TempDir()) // a killed viewer leaves its data behind
-	r.must(process.Start())
-	r.Cleanup(func() {
-		_ = process.Process.Kill()
-		_ = process.Wait()
-	})
-	return process, log
-}
-
 // players simulates the robots r0, r1 and r2, and returns their [[player]] tables.
 func (r *reloadRig) players() (tables []string) {
 	world, err := filepath.Abs("../../worlds/cave.world")
@@ -129,7 +115,7 @@ func (r *reloadRig) players() (tables []string) {
 type reloadable struct {
 	*reloadRig
 	*lineLog
-	process         *exec.Cmd
+	process         runningCommand
 	file, head, url string
 }
 
@@ -137,7 +123,7 @@ func (r *reloadRig) serve(id, listen, configuration string) *reloadable {
 	b := &reloadable{reloadRig: r, file: listen + ".toml"}
 	b.head = fmt.Sprintf("[beacon]\nannounce = false\n[broker]\nid = %q\nlisten = %q\ndata = %[2]q\n", id, listen)
 	r.write(b.file, b.head+configuration)
-	b.process, b.lineLog = r.start("serve", "--config", b.file)
+	b.process, b.lineLog = r.startWithData(filepath.Join(r.dir, listen), "serve", "--config", b.file)
 	b.url = b.await(1, `(?m)^(http\S+)\n`)
 	return b
 }
@@ -147,7 +133,7 @@ func (b *reloadable) hangUp(configuration, want string) {
 	const outcome = "configuration reloaded|reload failed"
 	n := len(b.find(outcome))
 	b.write(b.file, b.head+configuration)
-	b.must(b.process.Process.Signal(syscall.SIGHUP))
+	b.must(b.process.Signal(syscall.SIGHUP))
 	if got := b.await(n+1, outcome); got != want {
 		b.Fatalf("got %q, want %q", got, want)
 	}
@@ -160,7 +146,7 @@ func (b *reloadable) reload(configuration string) {
 
 // get returns the status and the body, for the token "admin".
 func (b *reloadable) get(path string) string {
-	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	transport := &http.Transport{DialContext: rigtest.Of(b.T).DialContext, DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	response, err := (&http.Client{Transport: transport}).Get(strings.Replace(b.url, "://", "://:admin@", 1) + path)
 	b.must(err)
 	defer response.Body.Close()
@@ -192,7 +178,7 @@ type reloadClient struct {
 
 func (b *reloadable) dial(path string, header http.Header) *reloadClient {
 	b.Helper()
-	dialer := websocket.Dialer{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	dialer := websocket.Dialer{NetDialContext: rigtest.Of(b.T).DialContext, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	if !strings.HasPrefix(path, "/rosbridge") {
 		dialer.Subprotocols = []string{"callboard.v1", "foxglove.websocket.v1"}
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/rigtest"
 	"callboard/player/roslive/roslivetest"
 )
 
@@ -55,7 +56,7 @@ type baseState struct {
 func newLossyBase(t *testing.T, config roslivetest.Config, twistType string, listedTypes ...string) *lossyBase {
 	b := &lossyBase{t: t, baseState: baseState{twistType: twistType}}
 	config.Published = b.receive
-	b.Bridge = roslivetest.New(t, config)
+	b.Bridge = roslivetest.New(rigtest.Of(t), config)
 	b.Advertise("/odom", "nav_msgs/Odometry")
 	b.Advertise("/scan", "sensor_msgs/LaserScan")
 	for _, listed := range listedTypes {

@@ -5,7 +5,7 @@ package main
 import (
 	"fmt"
 	"math"
-	"net"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/rigtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/roslive/roslivetest"
@@ -41,7 +42,6 @@ func driveROS(t *testing.T, base *lossyBase, keys string) *rosDriver {
 }
 
 func driveTwistBase(t *testing.T, keys string) *rosDriver {
-	t.Parallel()
 	base := newLossyBase(t, roslivetest.Config{}, "Twist", "Twist")
 	base.Advertise("/cmd_vel", "geometry_msgs/Twist")
 	return driveROS(t, base, keys)
@@ -54,7 +54,7 @@ func (d *rosDriver) startBroker(rig *reloadRig) {
 }
 
 func (d *rosDriver) killBroker() {
-	d.must(d.process.Process.Kill())
+	d.must(d.process.Signal(os.Kill))
 	_ = d.process.Wait() // it reports the signal
 }
 
@@ -94,16 +94,18 @@ func TestROSDrivingTypes(t *testing.T) {
 		for _, twistType := range []string{"Twist", "TwistStamped"} {
 			t.Run(fmt.Sprint(twistType, ros2), func(t *testing.T) {
 				t.Parallel()
-				base := newLossyBase(t, roslivetest.Config{ROS2: ros2}, twistType, twistType)
-				d := driveROS(t, base, withOutput)
-				d.drive(0.25)
-				d.command("goto 1 0 0", "conflict.*only velocities")
-				d.command("goal 1 0 0", "conflict.*only velocities")
-				d.stop()
-				behind := time.Duration(time.Now().UnixNano() + baseClock - base.state().stamp)
-				if twistType == "TwistStamped" && behind.Abs() > 10*time.Second {
-					t.Errorf("the stamp is %v behind the robot's clock", behind)
-				}
+				rigtest.Simulate(t, func(t *testing.T) {
+					base := newLossyBase(t, roslivetest.Config{ROS2: ros2}, twistType, twistType)
+					d := driveROS(t, base, withOutput)
+					d.drive(0.25)
+					d.command("goto 1 0 0", "conflict.*only velocities")
+					d.command("goal 1 0 0", "conflict.*only velocities")
+					d.stop()
+					behind := time.Duration(time.Now().UnixNano() + baseClock - base.state().stamp)
+					if twistType == "TwistStamped" && behind.Abs() > 10*time.Second {
+						t.Errorf("the stamp is %v behind the robot's clock", behind)
+					}
+				})
 			})
 		}
 	}
@@ -122,44 +124,52 @@ func TestROSDrivingRefusals(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			base := newLossyBase(t, roslivetest.Config{ROS2: true, Capabilities: tt.capabilities}, "Twist", tt.listed...)
-			d := driveROS(t, base, withOutput)
-			d.command("velocity 0.5", tt.want)
-			d.command("stop", tt.want)
-			d.warns("driving is refused.*" + tt.want)
-			base.keepsSpeed(0, 10)
+			rigtest.Simulate(t, func(t *testing.T) {
+				base := newLossyBase(t, roslivetest.Config{ROS2: true, Capabilities: tt.capabilities}, "Twist", tt.listed...)
+				d := driveROS(t, base, withOutput)
+				d.command("velocity 0.5", tt.want)
+				d.command("stop", tt.want)
+				d.warns("driving is refused.*" + tt.want)
+				base.keepsSpeed(0, 10)
+			})
 		})
 	}
 }
 
 func TestROSDrivingReadOnly(t *testing.T) {
-	d := driveTwistBase(t, "[[rule]]\nname = \"slow\"\nwhen = \"laser.min > 0\"\nlimit = { speed = 0 }\n")
-	for _, command := range []string{"velocity 0.5", "velocity 0", "stop", "hold", "take"} {
-		d.command(command, "conflict.*read-only; set output")
-	}
-	d.base.keepsSpeed(0, 15)
-	if d.base.state().greeted {
-		t.Error("the broker has published")
-	}
+	rigtest.Simulate(t, func(t *testing.T) {
+		d := driveTwistBase(t, "[[rule]]\nname = \"slow\"\nwhen = \"laser.min > 0\"\nlimit = { speed = 0 }\n")
+		for _, command := range []string{"velocity 0.5", "velocity 0", "stop", "hold", "take"} {
+			d.command(command, "conflict.*read-only; set output")
+		}
+		d.base.keepsSpeed(0, 15)
+		if d.base.state().greeted {
+			t.Error("the broker has published")
+		}
+	})
 }
 
 func TestROSDrivingWrongType(t *testing.T) {
 	t.Parallel()
-	base := newLossyBase(t, roslivetest.Config{ROS2: true}, "TwistStamped", "TwistStamped")
-	base.change(func(s *baseState) { s.speed = 0.25 })
-	d := driveROS(t, base, withOutput+"output_type = \"Twist\"\n")
-	d.warns("output_type is Twist, but the bridge lists /cmd_vel_safe as TwistStamped")
-	d.command("stop", "not known to be at rest: its odometry shows 0.25 m/s")
+	rigtest.Simulate(t, func(t *testing.T) {
+		base := newLossyBase(t, roslivetest.Config{ROS2: true}, "TwistStamped", "TwistStamped")
+		base.change(func(s *baseState) { s.speed = 0.25 })
+		d := driveROS(t, base, withOutput+"output_type = \"Twist\"\n")
+		d.warns("output_type is Twist, but the bridge lists /cmd_vel_safe as TwistStamped")
+		d.command("stop", "not known to be at rest: its odometry shows 0.25 m/s")
+	})
 }
 
 func TestROSDrivingGraph(t *testing.T) {
-	d := driveTwistBase(t, withOutput)
-	d.base.SetNodes(baseOutput, []string{"/foxglove_bridge", "/teleop"}, []string{"/foxglove_bridge"})
-	d.warns("another node publishes on /cmd_vel_safe and bypasses the rules: /teleop")
-	d.warns("no node subscribes to /cmd_vel_safe")
+	rigtest.Simulate(t, func(t *testing.T) {
+		d := driveTwistBase(t, withOutput)
+		d.base.SetNodes(baseOutput, []string{"/foxglove_bridge", "/teleop"}, []string{"/foxglove_bridge"})
+		d.warns("another node publishes on /cmd_vel_safe and bypasses the rules: /teleop")
+		d.warns("no node subscribes to /cmd_vel_safe")
 
-	base := newLossyBase(t, roslivetest.Config{Capabilities: []string{"clientPublish"}}, "Twist", "Twist")
-	driveROS(t, base, withOutput).warns("the bridge offers no connection graph")
+		base := newLossyBase(t, roslivetest.Config{Capabilities: []string{"clientPublish"}}, "Twist", "Twist")
+		driveROS(t, base, withOutput).warns("the bridge offers no connection graph")
+	})
 }
 
 func TestROSDrivingStopNeedsEvidence(t *testing.T) {
@@ -170,201 +180,225 @@ func TestROSDrivingStopNeedsEvidence(t *testing.T) {
 		"noisy":   `its odometry shows 0\.[12]\d m/s`,
 	} {
 		t.Run(fault, func(t *testing.T) {
-			d := driveTwistBase(t, withOutput)
-			d.drive(0.2)
-			d.base.change(func(s *baseState) {
-				s.odometry = fault
-				s.deaf = true
+			rigtest.Simulate(t, func(t *testing.T) {
+				d := driveTwistBase(t, withOutput)
+				d.drive(0.2)
+				d.base.change(func(s *baseState) {
+					s.odometry = fault
+					s.deaf = true
+				})
+				d.command("stop", "unavailable.*not known to be at rest: "+want)
+				d.base.change(func(s *baseState) { s.deaf = false })
+				d.base.awaitSpeed(0) // the broker has kept trying
+				d.base.change(func(s *baseState) { s.odometry = "noisy" })
+				d.stop()
 			})
-			d.command("stop", "unavailable.*not known to be at rest: "+want)
-			d.base.change(func(s *baseState) { s.deaf = false })
-			d.base.awaitSpeed(0) // the broker has kept trying
-			d.base.change(func(s *baseState) { s.odometry = "noisy" })
-			d.stop()
 		})
 	}
 }
 
 func TestROSDrivingInput(t *testing.T) {
-	d := driveTwistBase(t, withInput)
-	steer := func(speed float64) { d.base.change(func(s *baseState) { s.input = speed }) }
-	steer(0.25)
-	d.base.awaitSpeed(0.25)
+	rigtest.Simulate(t, func(t *testing.T) {
+		d := driveTwistBase(t, withInput)
+		steer := func(speed float64) { d.base.change(func(s *baseState) { s.input = speed }) }
+		steer(0.25)
+		d.base.awaitSpeed(0.25)
 
-	d.drive(-0.5)
-	d.base.keepsSpeed(-0.5, 10)
-	d.command("stop", accepted)
-	d.base.awaitSpeed(0.25)
+		d.drive(-0.5)
+		d.base.keepsSpeed(-0.5, 10)
+		d.command("stop", accepted)
+		d.base.awaitSpeed(0.25)
 
-	d.command("hold", accepted)
-	d.base.keepsSpeed(0, 10)
-	d.command("release", accepted)
-	d.base.awaitSpeed(0.25)
+		d.command("hold", accepted)
+		d.base.keepsSpeed(0, 10)
+		d.command("release", accepted)
+		d.base.awaitSpeed(0.25)
 
-	steer(math.NaN())
-	d.base.awaitSpeed(0)
-	d.await(1, "refused a velocity of the input topic")
-	steer(0.25)
-	d.base.awaitSpeed(0.25)
-	steer(0)
-	d.base.awaitSpeed(0)
-	if slices.ContainsFunc(d.base.state().obeyed, math.IsNaN) {
-		t.Error("NaN has reached the base")
-	}
+		steer(math.NaN())
+		d.base.awaitSpeed(0)
+		d.await(1, "refused a velocity of the input topic")
+		steer(0.25)
+		d.base.awaitSpeed(0.25)
+		steer(0)
+		d.base.awaitSpeed(0)
+		if slices.ContainsFunc(d.base.state().obeyed, math.IsNaN) {
+			t.Error("NaN has reached the base")
+		}
+	})
 }
 
 func TestROSDrivingStopsBeforeWall(t *testing.T) {
-	d := driveTwistBase(t, withInput+"[[rule]]\nname = \"wall\"\nwhen = \"laser.min < 2.5\"\nlimit = { forward = 0 }\n")
-	d.base.change(func(s *baseState) { s.input = 1 })
-	until(t, "the base is near the wall", func() bool { return d.base.state().x > 0.5 })
-	d.base.awaitSpeed(0)
-	d.base.keepsSpeed(0, 15)
-	if x := d.base.state().x; x >= baseWall {
-		t.Errorf("the base has hit the wall, at %v m", x)
-	}
-	d.drive(-0.25)
+	rigtest.Simulate(t, func(t *testing.T) {
+		d := driveTwistBase(t, withInput+"[[rule]]\nname = \"wall\"\nwhen = \"laser.min < 2.5\"\nlimit = { forward = 0 }\n")
+		d.base.change(func(s *baseState) { s.input = 1 })
+		until(t, "the base is near the wall", func() bool { return d.base.state().x > 0.5 })
+		d.base.awaitSpeed(0)
+		d.base.keepsSpeed(0, 15)
+		if x := d.base.state().x; x >= baseWall {
+			t.Errorf("the base has hit the wall, at %v m", x)
+		}
+		d.drive(-0.25)
+	})
 }
 
 func TestROSDrivingStalledLink(t *testing.T) {
-	d := driveTwistBase(t, withInput)
-	d.drive(0.25)
-	resume := d.base.Stall()
-	defer resume()
-	until(t, "the broker has ended the velocity", func() bool { return !strings.Contains(d.get("/api/robots"), `"driver":{`) })
-	d.base.Publish("/cmd_vel", d.base.Twist(0.75, 0))
-	d.await(1, "velocities that arrive late are dropped")
-	d.command("velocity 0.75", "stalled")
-	d.command("stop", "not known to be at rest: the link to its bridge is stalled")
-	resume()
-	d.base.awaitSpeed(0)
-	d.stop()
-	d.base.PublishAt("/cmd_vel", time.Now().Add(-3*time.Second).UnixNano(), d.base.Twist(0.75, 0))
-	d.base.keepsSpeed(0, 10)
-	if slices.Contains(d.base.state().obeyed, 0.75) {
-		t.Error("a late velocity has reached the base")
-	}
+	rigtest.Simulate(t, func(t *testing.T) {
+		d := driveTwistBase(t, withInput)
+		d.drive(0.25)
+		resume := d.base.Stall()
+		defer resume()
+		until(t, "the broker has ended the velocity", func() bool { return !strings.Contains(d.get("/api/robots"), `"driver":{`) })
+		d.base.Publish("/cmd_vel", d.base.Twist(0.75, 0))
+		d.await(1, "velocities that arrive late are dropped")
+		d.command("velocity 0.75", "stalled")
+		d.command("stop", "not known to be at rest: the link to its bridge is stalled")
+		resume()
+		d.base.awaitSpeed(0)
+		d.stop()
+		d.base.PublishAt("/cmd_vel", time.Now().Add(-3*time.Second).UnixNano(), d.base.Twist(0.75, 0))
+		d.base.keepsSpeed(0, 10)
+		if slices.Contains(d.base.state().obeyed, 0.75) {
+			t.Error("a late velocity has reached the base")
+		}
+	})
 }
 
 func TestROSDrivingReconnect(t *testing.T) {
-	d := driveTwistBase(t, withOutput)
-	d.drive(0.25)
-	d.base.Disconnect()
-	d.base.awaitSpeed(0)
-	d.base.keepsSpeed(0, 15)
-	d.drive(0.5)
+	rigtest.Simulate(t, func(t *testing.T) {
+		d := driveTwistBase(t, withOutput)
+		d.drive(0.25)
+		d.base.Disconnect()
+		d.base.awaitSpeed(0)
+		d.base.keepsSpeed(0, 15)
+		d.drive(0.5)
+	})
 }
 
 func TestROSDrivingShutdown(t *testing.T) {
-	d := driveTwistBase(t, withOutput)
-	d.drive(0.25)
-	d.base.change(func(s *baseState) { s.greeted = false }) // it loses one more message
-	d.must(d.process.Process.Signal(syscall.SIGTERM))
-	d.must(d.process.Wait())
-	d.base.keepsSpeed(0, 1)
+	rigtest.Simulate(t, func(t *testing.T) {
+		d := driveTwistBase(t, withOutput)
+		d.drive(0.25)
+		d.base.change(func(s *baseState) { s.greeted = false }) // it loses one more message
+		d.must(d.process.Signal(syscall.SIGTERM))
+		d.must(d.process.Wait())
+		d.base.keepsSpeed(0, 1)
 
-	d.base.change(func(s *baseState) { s.speed = 0.125 })
-	d.startBroker(d.reloadRig)
-	d.base.keepsSpeed(0.125, 15) // no stop is owed
+		d.base.change(func(s *baseState) { s.speed = 0.125 })
+		d.startBroker(d.reloadRig)
+		d.base.keepsSpeed(0.125, 15) // no stop is owed
+	})
 }
 
 func TestROSDrivingOwedStop(t *testing.T) {
-	d := driveTwistBase(t, withOutput)
-	d.drive(0.25)
-	d.killBroker()
-	d.base.keepsSpeed(0.25, 5)
+	rigtest.Simulate(t, func(t *testing.T) {
+		d := driveTwistBase(t, withOutput)
+		d.drive(0.25)
+		d.killBroker()
+		d.base.keepsSpeed(0.25, 5)
 
-	// A stop that odometry cannot confirm stays owed, even through a clean shutdown.
-	d.base.change(func(s *baseState) {
-		s.odometry = "frozen"
-		s.deaf = true
-	})
-	d.startBroker(d.reloadRig)
-	d.base.keepsSpeed(0.25, 30)
-	d.must(d.process.Process.Signal(syscall.SIGTERM))
-	d.must(d.process.Wait())
+		// A stop that odometry cannot confirm stays owed, even through a clean shutdown.
+		d.base.change(func(s *baseState) {
+			s.odometry = "frozen"
+			s.deaf = true
+		})
+		d.startBroker(d.reloadRig)
+		d.base.keepsSpeed(0.25, 30)
+		d.must(d.process.Signal(syscall.SIGTERM))
+		d.must(d.process.Wait())
 
-	d.base.change(func(s *baseState) {
-		s.odometry = "missing"
-		s.deaf = false
+		d.base.change(func(s *baseState) {
+			s.odometry = "missing"
+			s.deaf = false
+		})
+		d.base.Unadvertise("/odom")
+		d.startBroker(d.reloadRig)
+		d.base.awaitSpeed(0)
 	})
-	d.base.Unadvertise("/odom")
-	d.startBroker(d.reloadRig)
-	d.base.awaitSpeed(0)
 }
 
 func TestROSDrivingHoldOutlastsCrash(t *testing.T) {
-	d := driveTwistBase(t, withInput)
-	d.base.change(func(s *baseState) { s.input = 0.25 })
-	d.base.awaitSpeed(0.25)
-	d.command("hold", accepted)
-	d.killBroker()
-	d.base.change(func(s *baseState) { s.speed = 0.5 })
-	d.startBroker(d.reloadRig)
-	d.base.awaitSpeed(0)
-	d.command("velocity 0.5", "conflict.*held")
-	d.base.keepsSpeed(0, 15)
-	d.command("take", accepted)
-	d.drive(-0.25)
-	d.base.keepsSpeed(-0.25, 10)
+	rigtest.Simulate(t, func(t *testing.T) {
+		d := driveTwistBase(t, withInput)
+		d.base.change(func(s *baseState) { s.input = 0.25 })
+		d.base.awaitSpeed(0.25)
+		d.command("hold", accepted)
+		d.killBroker()
+		d.base.change(func(s *baseState) { s.speed = 0.5 })
+		d.startBroker(d.reloadRig)
+		d.base.awaitSpeed(0)
+		d.command("velocity 0.5", "conflict.*held")
+		d.base.keepsSpeed(0, 15)
+		d.command("take", accepted)
+		d.drive(-0.25)
+		d.base.keepsSpeed(-0.25, 10)
+	})
 }
 
 func TestROSHoldOutlastsAChangeOfTheRobotKey(t *testing.T) {
-	d := driveTwistBase(t, withOutput)
-	d.command("hold", accepted)
-	d.reload(strings.Replace(d.tables, "robot = \"r0\"\n", "", 1))
-	d.shows("/api/robots", `"robot":"robot".*"state":"up".*"hold":`, true)
-	d.await(1, "cannot be identified for certain")
-	d.commander.send(`{"op":"command","id":"renamed","robot":"robot","name":"velocity","args":[0.5]}`)
-	d.commander.await(1, `is held by.*"id":"renamed"`)
-	d.reload(d.tables)
-	d.shows("/api/robots", `"robot":"r0".*"state":"up"`, true)
-	d.command("velocity 0.5", "conflict.*held")
-	d.base.keepsSpeed(0, 5)
-	d.command("release", accepted)
-	d.drive(0.25)
+	rigtest.Simulate(t, func(t *testing.T) {
+		d := driveTwistBase(t, withOutput)
+		d.command("hold", accepted)
+		d.reload(strings.Replace(d.tables, "robot = \"r0\"\n", "", 1))
+		d.shows("/api/robots", `"robot":"robot".*"state":"up".*"hold":`, true)
+		d.await(1, "cannot be identified for certain")
+		d.commander.send(`{"op":"command","id":"renamed","robot":"robot","name":"velocity","args":[0.5]}`)
+		d.commander.await(1, `is held by.*"id":"renamed"`)
+		d.reload(d.tables)
+		d.shows("/api/robots", `"robot":"r0".*"state":"up"`, true)
+		d.command("velocity 0.5", "conflict.*held")
+		d.base.keepsSpeed(0, 5)
+		d.command("release", accepted)
+		d.drive(0.25)
+	})
 }
 
 func TestROSDrivingThroughGateway(t *testing.T) {
-	gateway := newReloadRig(t).address()
-	rule := "[[rule]]\nname = \"slow\"\nwhen = \"laser.min > 0\"\nlimit = { speed = 0.25 }\n"
-	d := driveTwistBase(t, fmt.Sprintf("%s%s[gateway]\nlisten = %q\n", withOutput, rule, gateway))
-	program, err := net.Dial("tcp", gateway)
-	d.must(err)
-	defer program.Close()
-	send := func(subtype uint8, command any) {
-		message, err := iface.AppendMessage(nil, player.Header{Addr: player.Addr{Interf: player.InterfacePosition2D}, Type: player.Command, Subtype: subtype}, command)
+	rigtest.Simulate(t, func(t *testing.T) {
+		gateway := newReloadRig(t).address()
+		rule := "[[rule]]\nname = \"slow\"\nwhen = \"laser.min > 0\"\nlimit = { speed = 0.25 }\n"
+		d := driveTwistBase(t, fmt.Sprintf("%s%s[gateway]\nlisten = %q\n", withOutput, rule, gateway))
+		program, err := rigtest.Of(t).Dial(t.Context(), gateway)
 		d.must(err)
-		_, err = program.Write(message)
-		d.must(err)
-	}
-	drive := func() {
-		until(t, "the base has the reduced speed", func() bool {
-			send(iface.CmdPosition2DVel, &iface.Position2DCmdVel{Vel: iface.Pose2D{Px: 1}, State: 1})
-			return d.base.state().speed == 0.25
-		})
-		d.base.keepsSpeed(0.25, 10)
-	}
-	drive()
-	send(iface.CmdPosition2DPos, &iface.Position2DCmdPos{State: 1})
-	d.await(1, "only velocities")
-	d.base.awaitSpeed(0)
-	drive()
-	d.must(program.Close())
-	d.base.awaitSpeed(0)
+		defer program.Close()
+		send := func(subtype uint8, command any) {
+			message, err := iface.AppendMessage(nil, player.Header{Addr: player.Addr{Interf: player.InterfacePosition2D}, Type: player.Command, Subtype: subtype}, command)
+			d.must(err)
+			_, err = program.Write(message)
+			d.must(err)
+		}
+		drive := func() {
+			until(t, "the base has the reduced speed", func() bool {
+				send(iface.CmdPosition2DVel, &iface.Position2DCmdVel{Vel: iface.Pose2D{Px: 1}, State: 1})
+				return d.base.state().speed == 0.25
+			})
+			d.base.keepsSpeed(0.25, 10)
+		}
+		drive()
+		send(iface.CmdPosition2DPos, &iface.Position2DCmdPos{State: 1})
+		d.await(1, "only velocities")
+		d.base.awaitSpeed(0)
+		drive()
+		d.must(program.Close())
+		d.base.awaitSpeed(0)
+	})
 }
 
 func TestROSDrivingSimulatedTime(t *testing.T) {
 	t.Parallel()
-	base := newLossyBase(t, roslivetest.Config{ROS2: true}, "TwistStamped")
-	d := driveROS(t, base, withOutput+"output_type = \"TwistStamped\"\n")
-	base.SetTime(int64(42 * time.Second))
-	d.drive(0.25)
-	until(t, "the stamp is the simulated time", func() bool { return base.state().stamp == int64(42*time.Second) })
+	rigtest.Simulate(t, func(t *testing.T) {
+		base := newLossyBase(t, roslivetest.Config{ROS2: true}, "TwistStamped")
+		d := driveROS(t, base, withOutput+"output_type = \"TwistStamped\"\n")
+		base.SetTime(int64(42 * time.Second))
+		d.drive(0.25)
+		until(t, "the stamp is the simulated time", func() bool { return base.state().stamp == int64(42*time.Second) })
+	})
 }
 
 func TestROSDrivingReloadStopsOldOutput(t *testing.T) {
-	d := driveTwistBase(t, withOutput)
-	d.drive(0.25)
-	d.reload(strings.Replace(d.tables, "cmd_vel_safe", "other", 1))
-	d.base.keepsSpeed(0, 5)
+	rigtest.Simulate(t, func(t *testing.T) {
+		d := driveTwistBase(t, withOutput)
+		d.drive(0.25)
+		d.reload(strings.Replace(d.tables, "cmd_vel_safe", "other", 1))
+		d.base.keepsSpeed(0, 5)
+	})
 }

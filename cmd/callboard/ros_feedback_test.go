@@ -4,60 +4,67 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
+	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
 	"callboard/player/roslive/roslivetest"
 )
 
 func TestROSDrivingBaseClockStepsBack(t *testing.T) {
 	t.Parallel()
-	const step = -3 * time.Second
-	base := newLossyBase(t, roslivetest.Config{ROS2: true}, "TwistStamped", "TwistStamped")
-	base.Advertise("/cmd_vel", "geometry_msgs/Twist")
-	d := driveROS(t, base, withInput)
-	d.stop()
-	base.change(func(s *baseState) { s.clockStep = step })
-	base.keepsSpeed(0, 3)
-	d.stop()
-	base.change(func(s *baseState) { s.input = 0.25 })
-	base.awaitSpeed(0.25)
-	stamp := base.state().stamp
-	if ahead := time.Duration(stamp-time.Now().UnixNano()-baseClock) - step; ahead > time.Second {
-		t.Errorf("commands are stamped %v ahead of the base's clock", ahead)
-	}
+	rigtest.Simulate(t, func(t *testing.T) {
+		const step = -3 * time.Second
+		base := newLossyBase(t, roslivetest.Config{ROS2: true}, "TwistStamped", "TwistStamped")
+		base.Advertise("/cmd_vel", "geometry_msgs/Twist")
+		d := driveROS(t, base, withInput)
+		d.stop()
+		base.change(func(s *baseState) { s.clockStep = step })
+		base.keepsSpeed(0, 3)
+		d.stop()
+		base.change(func(s *baseState) { s.input = 0.25 })
+		base.awaitSpeed(0.25)
+		stamp := base.state().stamp
+		if ahead := time.Duration(stamp-time.Now().UnixNano()-baseClock) - step; ahead > time.Second {
+			t.Errorf("commands are stamped %v ahead of the base's clock", ahead)
+		}
+	})
 }
 
 func TestROSDrivingReportsInputBehindAnUnconfirmedStop(t *testing.T) {
-	d := driveTwistBase(t, withInput)
-	d.drive(0.25)
-	d.base.change(func(s *baseState) { s.odometry = "frozen" })
-	d.command("stop", "not known to be at rest")
-	d.base.change(func(s *baseState) { s.input = 0.5 })
-	d.await(1, "input topic.*not known to be at rest.*does not advance")
-	d.base.keepsSpeed(0, 5)
+	rigtest.Simulate(t, func(t *testing.T) {
+		d := driveTwistBase(t, withInput)
+		d.drive(0.25)
+		d.base.change(func(s *baseState) { s.odometry = "frozen" })
+		d.command("stop", "not known to be at rest")
+		d.base.change(func(s *baseState) { s.input = 0.5 })
+		d.await(1, "input topic.*not known to be at rest.*does not advance")
+		d.base.keepsSpeed(0, 5)
+	})
 }
 
 func TestROSDrivingStopJudgesTheConfiguredBase(t *testing.T) {
 	t.Parallel()
-	base := newLossyBase(t, roslivetest.Config{}, "Twist", "Twist")
-	base.change(func(s *baseState) { s.odometry = "late" }) // /odom is a camera that has lost track, and shows rest
-	repeatROS(t, base.Bridge, "/wheel/odom", "nav_msgs/Odometry", func(stamp int64) []byte {
-		now := base.state()
-		return base.Odometry(stamp+baseClock, "odom", "base_link", roslivetest.Pose{X: now.x}, now.speed, 0)
+	rigtest.Simulate(t, func(t *testing.T) {
+		base := newLossyBase(t, roslivetest.Config{}, "Twist", "Twist")
+		base.change(func(s *baseState) { s.odometry = "late" }) // /odom is a camera that has lost track, and shows rest
+		repeatROS(t, base.Bridge, "/wheel/odom", "nav_msgs/Odometry", func(stamp int64) []byte {
+			now := base.state()
+			return base.Odometry(stamp+baseClock, "odom", "base_link", roslivetest.Pose{X: now.x}, now.speed, 0)
+		})
+		d := driveROS(t, base, withOutput+"[robot.r0]\nbase = \"position2d:1\"\n")
+		d.drive(0.2)
+		base.change(func(s *baseState) { s.deaf = true })
+		d.command("stop", `not known to be at rest: its odometry shows 0\.20 m/s`)
+		base.change(func(s *baseState) { s.deaf = false })
+		d.stop()
 	})
-	d := driveROS(t, base, withOutput+"[robot.r0]\nbase = \"position2d:1\"\n")
-	d.drive(0.2)
-	base.change(func(s *baseState) { s.deaf = true })
-	d.command("stop", `not known to be at rest: its odometry shows 0\.20 m/s`)
-	base.change(func(s *baseState) { s.deaf = false })
-	d.stop()
 }
 
 // eventTakeover says how the sides of a pair get the messages of an event topic.
@@ -83,7 +90,9 @@ func TestROSTakeoverWithAnEventTopicLosesNoScan(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			takeOverWithEventTopic(t, c)
+			rigtest.Simulate(t, func(t *testing.T) {
+				takeOverWithEventTopic(t, c)
+			})
 		})
 	}
 }
@@ -91,7 +100,7 @@ func TestROSTakeoverWithAnEventTopicLosesNoScan(t *testing.T) {
 // takeOverWithEventTopic hangs the active side of a pair. A client must get each scan and each press once.
 func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 	r := newReloadRig(t)
-	ros := roslivetest.New(t, roslivetest.Config{ReceiveSkew: 200 * time.Microsecond})
+	ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{ReceiveSkew: 200 * time.Microsecond})
 	ros.Advertise("/estop", "std_msgs/Bool", "bool data")
 	released := []byte{0}
 	if c.latched {
@@ -126,7 +135,7 @@ func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 	sides[active].shows("/api/robots", `"state":"up"`, true)
 
 	if c.lateStandby {
-		r.must(sides[1-active].process.Process.Kill())
+		r.must(sides[1-active].process.Signal(os.Kill))
 		_ = sides[1-active].process.Wait() // it reports the signal
 		until(t, "the rule has the event", func() bool {
 			ros.Publish("/estop", released)
@@ -143,7 +152,7 @@ func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 
 	var mu sync.Mutex
 	times := map[string][]float64{} // by subscription
-	client, err := callboard.Dial(t.Context(), callboard.Config{
+	client, err := rigtest.Of(t).Connect(t.Context(), callboard.Config{
 		Brokers: []string{"ws://" + listen[active], "ws://" + listen[1-active]},
 		Handle: func(e callboard.Event) {
 			mu.Lock()
@@ -184,7 +193,7 @@ func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 		press()
 		until(t, "the press arrives", func() bool { return len(received("presses")) > 0 })
 	}
-	r.must(sides[active].process.Process.Signal(syscall.SIGSTOP))
+	sides[active].pause()
 	if c.pressesLater {
 		press()
 	}

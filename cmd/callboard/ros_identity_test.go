@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"callboard/bridge/node"
+	"callboard/bridge/rigtest"
 	"callboard/bridge/robots"
 	"callboard/player/roslive/roslivetest"
 )
@@ -40,7 +41,7 @@ func (b *reloadable) guardIsBlind(cause string) {
 
 // restartWith restarts the broker on its data directory.
 func (b *reloadable) restartWith(configuration string) *reloadable {
-	b.must(b.process.Process.Signal(os.Interrupt))
+	b.must(b.process.Signal(os.Interrupt))
 	b.must(b.process.Wait())
 	return b.serve("a", strings.TrimSuffix(b.file, ".toml"), configuration)
 }
@@ -64,40 +65,46 @@ func (b *reloadable) reconnectROS(ros *roslivetest.Bridge) {
 
 func TestROSThrottledLinkBlindsTheRule(t *testing.T) {
 	t.Parallel()
-	base := newLossyBase(t, roslivetest.Config{SDK: true}, "Twist", "Twist")
-	d := driveROS(t, base, withOutput+limitWhen("laser.min < 0.5"))
-	d.guardIs("clear")
-	base.Throttle(0.6)
-	d.drive(0.5)
-	until(t, "the base has stopped", func() bool { return base.state().speed == 0 })
-	if x := base.state().x; x > baseWall-0.5 {
-		t.Fatalf("the base stopped at %.2f m, and the wall is at %g m", x, baseWall)
-	}
-	d.guardIsBlind("laser:0 is stale")
-	d.command("velocity 0.5", ".")
-	base.keepsSpeed(0, 100)
-	base.Throttle(1)
-	d.guardIs("clear")
-	d.drive(0.25)
+	rigtest.Simulate(t, func(t *testing.T) {
+		base := newLossyBase(t, roslivetest.Config{SDK: true}, "Twist", "Twist")
+		d := driveROS(t, base, withOutput+limitWhen("laser.min < 0.5"))
+		d.guardIs("clear")
+		base.Throttle(0.6)
+		d.drive(0.5)
+		until(t, "the base has stopped", func() bool { return base.state().speed == 0 })
+		if x := base.state().x; x > baseWall-0.5 {
+			t.Fatalf("the base stopped at %.2f m, and the wall is at %g m", x, baseWall)
+		}
+		d.guardIsBlind("laser:0 is stale")
+		d.command("velocity 0.5", ".")
+		base.keepsSpeed(0, 100)
+		base.Throttle(1)
+		d.guardIs("clear")
+		d.drive(0.25)
+	})
 }
 
 func TestROSSlowLink(t *testing.T) {
 	t.Parallel()
 	t.Run("usable", func(t *testing.T) {
 		t.Parallel()
-		base := newLossyBase(t, roslivetest.Config{PongDelay: 570 * time.Millisecond}, "Twist", "Twist")
-		d := driveROS(t, base, withOutput+limitWhen("laser.min < 0.5"))
-		d.guardIs("clear")
-		d.drive(0.25)
-		base.keepsSpeed(0.25, 75)
+		rigtest.Simulate(t, func(t *testing.T) {
+			base := newLossyBase(t, roslivetest.Config{PongDelay: 570 * time.Millisecond}, "Twist", "Twist")
+			d := driveROS(t, base, withOutput+limitWhen("laser.min < 0.5"))
+			d.guardIs("clear")
+			d.drive(0.25)
+			base.keepsSpeed(0.25, 75)
+		})
 	})
 	t.Run("too slow", func(t *testing.T) {
 		t.Parallel()
-		base := newLossyBase(t, roslivetest.Config{PongDelay: 1200 * time.Millisecond}, "Twist", "Twist")
-		d := driveROS(t, base, limitWhen("laser.min < 0.5"))
-		d.guardIsBlind("laser:0 is stale .*slow to answer.*raise the rule's timeout")
-		d.reload(d.tables + "timeout = 2\n")
-		d.guardIs("clear")
+		rigtest.Simulate(t, func(t *testing.T) {
+			base := newLossyBase(t, roslivetest.Config{PongDelay: 1200 * time.Millisecond}, "Twist", "Twist")
+			d := driveROS(t, base, limitWhen("laser.min < 0.5"))
+			d.guardIsBlind("laser:0 is stale .*slow to answer.*raise the rule's timeout")
+			d.reload(d.tables + "timeout = 2\n")
+			d.guardIs("clear")
+		})
 	})
 }
 
@@ -107,57 +114,61 @@ func TestROSSlowSimulationIsNotLate(t *testing.T) {
 	for _, relays := range []bool{false, true} {
 		t.Run(fmt.Sprint("relays=", relays), func(t *testing.T) {
 			t.Parallel()
-			r := newReloadRig(t)
-			ros := roslivetest.New(t, roslivetest.Config{SDK: true})
-			began := time.Now().UnixNano()
-			var scans atomic.Int32
-			repeatROS(t, ros, "/scan", "sensor_msgs/LaserScan", func(now int64) []byte {
-				stamp := 1e9 + (now-began)/2
-				if relays {
-					ros.SetTime(stamp)
-				}
-				scans.Add(1)
-				return ros.Scan(stamp, "base_link", 3, 3, 3)
+			rigtest.Simulate(t, func(t *testing.T) {
+				r := newReloadRig(t)
+				ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{SDK: true})
+				began := time.Now().UnixNano()
+				var scans atomic.Int32
+				repeatROS(t, ros, "/scan", "sensor_msgs/LaserScan", func(now int64) []byte {
+					stamp := 1e9 + (now-began)/2
+					if relays {
+						ros.SetTime(stamp)
+					}
+					scans.Add(1)
+					return ros.Scan(stamp, "base_link", 3, 3, 3)
+				})
+				b := r.serve("a", r.address(), bridgeTable(ros, limitWhen("laser.min < 0.5")))
+				b.guardIs("clear")
+				enough := scans.Load() + 60
+				until(t, "the simulation has lost 1.5 s", func() bool { return scans.Load() > enough })
+				b.guardIs("clear")
+				ros.Throttle(0.3)
+				b.guardIsBlind("laser:0 is stale")
 			})
-			b := r.serve("a", r.address(), bridgeTable(ros, limitWhen("laser.min < 0.5")))
-			b.guardIs("clear")
-			enough := scans.Load() + 60
-			until(t, "the simulation has lost 1.5 s", func() bool { return scans.Load() > enough })
-			b.guardIs("clear")
-			ros.Throttle(0.3)
-			b.guardIsBlind("laser:0 is stale")
 		})
 	}
 }
 
 func TestROSCrashedScannerIsMissedUntilForget(t *testing.T) {
 	t.Parallel()
-	base := newLossyBase(t, roslivetest.Config{}, "Twist", "Twist")
-	repeatROS(t, base.Bridge, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte {
-		return base.Scan(stamp+baseClock, "base_link", slices.Repeat([]float32{9}, 9)...)
-	})
-	d := driveROS(t, base, withOutput+limitWhen("laser.min < 0.5"))
-	d.guardIs("clear")
-	base.Unadvertise("/scan")
-	staysBlind := func() {
-		t.Helper()
-		d.guardIsBlind("no laser:0 .*send ROBOT forget")
-		d.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
-		d.command("velocity 0.5", ".")
-		base.keepsSpeed(0, 25)
-	}
-	d.reconnectROS(base.Bridge)
-	staysBlind()
-	d.reloadable = d.restartWith(d.tables)
-	d.commander = d.client("")
-	staysBlind()
+	rigtest.Simulate(t, func(t *testing.T) {
+		base := newLossyBase(t, roslivetest.Config{}, "Twist", "Twist")
+		repeatROS(t, base.Bridge, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte {
+			return base.Scan(stamp+baseClock, "base_link", slices.Repeat([]float32{9}, 9)...)
+		})
+		d := driveROS(t, base, withOutput+limitWhen("laser.min < 0.5"))
+		d.guardIs("clear")
+		base.Unadvertise("/scan")
+		staysBlind := func() {
+			t.Helper()
+			d.guardIsBlind("no laser:0 .*send ROBOT forget")
+			d.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
+			d.command("velocity 0.5", ".")
+			base.keepsSpeed(0, 25)
+		}
+		d.reconnectROS(base.Bridge)
+		staysBlind()
+		d.reloadable = d.restartWith(d.tables)
+		d.commander = d.client("")
+		staysBlind()
 
-	d.forgetROS("r0")
-	d.guardIs("clear")
-	d.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
-	restarted := d.restartWith(d.tables)
-	restarted.guardIs("clear")
-	restarted.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
+		d.forgetROS("r0")
+		d.guardIs("clear")
+		d.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
+		restarted := d.restartWith(d.tables)
+		restarted.guardIs("clear")
+		restarted.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
+	})
 }
 
 func TestROSForgetDropsOnlyTheLostScanner(t *testing.T) {
@@ -165,74 +176,80 @@ func TestROSForgetDropsOnlyTheLostScanner(t *testing.T) {
 	for _, loss := range []string{"withdrawn", "reconnected", "unpublished"} {
 		t.Run(loss, func(t *testing.T) {
 			t.Parallel()
-			r := newReloadRig(t)
-			ros := roslivetest.New(t, roslivetest.Config{})
-			addROSRobot(t, ros, "", "base_link")
-			ros.Unadvertise("/scan")
-			repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
-			const front = "/scan_front"
-			const frontRule = "[[rule]]\nname = \"front\"\ndevices = [\"laser:0\"]\nwhen = \"laser.min < 0.5\"\nlimit = { forward = 0 }\n"
-			ros.Advertise(front, "sensor_msgs/LaserScan")
-			ros.SetNodes(front, []string{"/driver"}, nil)
-			b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+frontRule+limitWhen("laser.min < 0.5")))
-			scanUntilClear := func() {
-				t.Helper()
-				until(t, "the rule reads both scanners", func() bool {
-					ros.Publish(front, ros.Scan(time.Now().UnixNano(), "base_link", 3, 3, 3))
-					listed := b.get("/api/robots")
-					return strings.Contains(listed, `"device":"laser:0"`) && strings.Contains(listed, `"state":"clear"`)
-				})
-			}
-			scanUntilClear()
-			ros.SetNodes(front, nil, []string{"/foxglove_bridge"})
-			if loss != "unpublished" {
-				ros.Unadvertise(front)
-			}
-			if loss == "reconnected" {
-				b.reconnectROS(ros)
-			}
-			b.guardIsBlind(".*laser:0")
-
-			forget := []string{"send", "r0", "forget", "--broker", "ws" + strings.TrimPrefix(b.url, "http") + "/ws"}
-			b.prints(`forgot laser:0 of r0\nwarning: laser:0 was /scan_front; rules on laser now read only laser:1 \(/scan_rear\)\n`, forget...)
-			b.guardIs("clear")
-			b.shows("/api/robots", `"device":"laser:0"`, false)
-			b.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
-			b.shows("/api/robots", `"name":"front".*"state":"blind","cause":"no device laser:0 .*"name":"guard"`, true)
-			b.prints("nothing to forget", forget...)
-
-			if loss != "unpublished" {
+			rigtest.Simulate(t, func(t *testing.T) {
+				r := newReloadRig(t)
+				ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+				addROSRobot(t, ros, "", "base_link")
+				ros.Unadvertise("/scan")
+				repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
+				const front = "/scan_front"
+				const frontRule = "[[rule]]\nname = \"front\"\ndevices = [\"laser:0\"]\nwhen = \"laser.min < 0.5\"\nlimit = { forward = 0 }\n"
 				ros.Advertise(front, "sensor_msgs/LaserScan")
-			}
-			scanUntilClear()
-			b.shows("/api/robots", `"topic":"/scan_front"[^}]*"laser:0"`, true)
+				ros.SetNodes(front, []string{"/driver"}, nil)
+				b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+frontRule+limitWhen("laser.min < 0.5")))
+				scanUntilClear := func() {
+					t.Helper()
+					until(t, "the rule reads both scanners", func() bool {
+						ros.Publish(front, ros.Scan(time.Now().UnixNano(), "base_link", 3, 3, 3))
+						listed := b.get("/api/robots")
+						return strings.Contains(listed, `"device":"laser:0"`) && strings.Contains(listed, `"state":"clear"`)
+					})
+				}
+				scanUntilClear()
+				ros.SetNodes(front, nil, []string{"/foxglove_bridge"})
+				if loss != "unpublished" {
+					ros.Unadvertise(front)
+				}
+				if loss == "reconnected" {
+					b.reconnectROS(ros)
+				}
+				b.guardIsBlind(".*laser:0")
+
+				forget := []string{"send", "r0", "forget", "--broker", "ws" + strings.TrimPrefix(b.url, "http") + "/ws"}
+				b.prints(`forgot laser:0 of r0\nwarning: laser:0 was /scan_front; rules on laser now read only laser:1 \(/scan_rear\)\n`, forget...)
+				b.guardIs("clear")
+				b.shows("/api/robots", `"device":"laser:0"`, false)
+				b.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
+				b.shows("/api/robots", `"name":"front".*"state":"blind","cause":"no device laser:0 .*"name":"guard"`, true)
+				b.prints("nothing to forget", forget...)
+
+				if loss != "unpublished" {
+					ros.Advertise(front, "sensor_msgs/LaserScan")
+				}
+				scanUntilClear()
+				b.shows("/api/robots", `"topic":"/scan_front"[^}]*"laser:0"`, true)
+			})
 		})
 	}
 }
 
 func TestROSForgetWarnsOfRenumberingWhenNoSensorRemains(t *testing.T) {
 	t.Parallel()
-	r := newReloadRig(t)
-	ros := roslivetest.New(t, roslivetest.Config{})
-	addROSRobot(t, ros, "/r0", "base_link")
-	b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen("laser.min < 0.5")))
-	b.guardIs("clear")
-	ros.Unadvertise("/r0/scan")
-	ros.Unadvertise("/r0/odom")
-	b.guardIs("blind")
-	b.prints(`warning: r0 had .*laser:0 \(/r0/scan\); its sensors may have other indexes`, "send", "r0", "forget", "--broker", "ws"+strings.TrimPrefix(b.url, "http")+"/ws")
-	b.shows("/api/robots", `"device":"laser:0"`, false)
-	b.shows("/api/robots", `"name":"guard".*"state":"clear"`, false)
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		addROSRobot(t, ros, "/r0", "base_link")
+		b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen("laser.min < 0.5")))
+		b.guardIs("clear")
+		ros.Unadvertise("/r0/scan")
+		ros.Unadvertise("/r0/odom")
+		b.guardIs("blind")
+		b.prints(`warning: r0 had .*laser:0 \(/r0/scan\); its sensors may have other indexes`, "send", "r0", "forget", "--broker", "ws"+strings.TrimPrefix(b.url, "http")+"/ws")
+		b.shows("/api/robots", `"device":"laser:0"`, false)
+		b.shows("/api/robots", `"name":"guard".*"state":"clear"`, false)
+	})
 }
 
 func TestStatusListsAReopenedDeviceOnce(t *testing.T) {
-	var robot node.Robot
-	robot.Devices = []robots.Device{{Interface: "laser", Silent: 90}, {Interface: "laser", Index: 1}}
-	robot.Opening = []robots.Opening{{Device: "laser:0", Since: 95}, {Device: "laser:1", Since: 95}, {Device: "sonar:0", Since: 95}}
-	got := listRobotDevices(robot, time.Unix(100, 0))
-	if !regexp.MustCompile(`^laser:0 \(silent[^)]*\) laser:1 \(opening[^)]*\) sonar:0 \(opening[^)]*\)$`).MatchString(got) {
-		t.Errorf("got %q, want each device once", got)
-	}
+	rigtest.Simulate(t, func(t *testing.T) {
+		var robot node.Robot
+		robot.Devices = []robots.Device{{Interface: "laser", Silent: 90}, {Interface: "laser", Index: 1}}
+		robot.Opening = []robots.Opening{{Device: "laser:0", Since: 95}, {Device: "laser:1", Since: 95}, {Device: "sonar:0", Since: 95}}
+		got := listRobotDevices(robot, time.Unix(100, 0))
+		if !regexp.MustCompile(`^laser:0 \(silent[^)]*\) laser:1 \(opening[^)]*\) sonar:0 \(opening[^)]*\)$`).MatchString(got) {
+			t.Errorf("got %q, want each device once", got)
+		}
+	})
 }
 
 // rosPair is a pair of brokers with a limit on a ROS robot that has two scanners.
@@ -246,7 +263,7 @@ type rosPair struct {
 }
 
 func newROSPair(t *testing.T) *rosPair {
-	ros := roslivetest.New(t, roslivetest.Config{})
+	ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
 	addROSRobot(t, ros, "", "base_link")
 	repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
 	return startROSPair(t, [2]*roslivetest.Bridge{ros, ros})
@@ -271,7 +288,7 @@ func (p *rosPair) start(i int) {
 }
 
 func (p *rosPair) kill(i int) {
-	p.rig.must(p.sides[i].process.Process.Kill())
+	p.rig.must(p.sides[i].process.Signal(os.Kill))
 	_ = p.sides[i].process.Wait() // it reports the signal
 }
 
@@ -285,273 +302,299 @@ func (p *rosPair) awaitStandby() *reloadable {
 // The standby has never seen the scanner, and learns of it only when it takes over.
 func TestROSCrashedScannerIsMissedAfterATakeover(t *testing.T) {
 	t.Parallel()
-	p := newROSPair(t)
-	p.kill(1 - p.active)
-	p.ros.Unadvertise("/scan_rear")
-	p.sides[p.active].reconnectROS(p.ros)
-	p.sides[p.active].guardIsBlind("no laser:1")
+	rigtest.Simulate(t, func(t *testing.T) {
+		p := newROSPair(t)
+		p.kill(1 - p.active)
+		p.ros.Unadvertise("/scan_rear")
+		p.sides[p.active].reconnectROS(p.ros)
+		p.sides[p.active].guardIsBlind("no laser:1")
 
-	p.start(1 - p.active)
-	standby := p.awaitStandby()
-	p.kill(p.active)
-	standby.guardIsBlind("no laser:1")
+		p.start(1 - p.active)
+		standby := p.awaitStandby()
+		p.kill(p.active)
+		standby.guardIsBlind("no laser:1")
+	})
 }
 
 func TestROSForgottenScannerStaysForgottenAfterATakeover(t *testing.T) {
 	t.Parallel()
-	p := newROSPair(t)
-	standby := p.awaitStandby()
-	active := p.sides[p.active]
-	p.ros.Unadvertise("/scan_rear")
-	active.guardIsBlind(".*laser:1")
-	active.forgetROS("r0")
-	active.guardIs("clear")
-	standby.await(2, "robot up") // without the scanner
-	standby.shows("/api/standby", `"in_step":true`, true)
+	rigtest.Simulate(t, func(t *testing.T) {
+		p := newROSPair(t)
+		standby := p.awaitStandby()
+		active := p.sides[p.active]
+		p.ros.Unadvertise("/scan_rear")
+		active.guardIsBlind(".*laser:1")
+		active.forgetROS("r0")
+		active.guardIs("clear")
+		standby.await(2, "robot up") // without the scanner
+		standby.shows("/api/standby", `"in_step":true`, true)
 
-	p.kill(p.active)
-	standby.shows("/readyz", "^200", true)
-	standby.guardIs("clear")
-	standby.shows("/api/robots", `"device":"laser:1"`, false)
+		p.kill(p.active)
+		standby.shows("/readyz", "^200", true)
+		standby.guardIs("clear")
+		standby.shows("/api/robots", `"device":"laser:1"`, false)
+	})
 }
 
 func TestROSTopicWithTwoTypesIsNotReadInPart(t *testing.T) {
 	t.Parallel()
-	r := newReloadRig(t)
-	ros := roslivetest.New(t, roslivetest.Config{})
-	addROSRobot(t, ros, "", "base_link")
-	ros.Advertise("/estop", "std_msgs/Bool", "bool data")
-	b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
-	publishUntil := func(data byte, state string) {
-		t.Helper()
-		until(t, "the rule shows "+state, func() bool {
-			ros.Publish("/estop", []byte{data})
-			return strings.Contains(b.get("/api/robots"), state)
-		})
-	}
-	publishUntil(0, `"state":"clear"`)
-	ros.Advertise("/estop", "lab/Stop", "bool data")
-	publishUntil(0, "messages of both std_msgs/Bool and lab/Stop")
-	b.guardIsBlind(".*messages of both")
-	ros.Unadvertise("/estop") // the older type
-	publishUntil(1, `"state":"active"`)
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		addROSRobot(t, ros, "", "base_link")
+		ros.Advertise("/estop", "std_msgs/Bool", "bool data")
+		b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
+		publishUntil := func(data byte, state string) {
+			t.Helper()
+			until(t, "the rule shows "+state, func() bool {
+				ros.Publish("/estop", []byte{data})
+				return strings.Contains(b.get("/api/robots"), state)
+			})
+		}
+		publishUntil(0, `"state":"clear"`)
+		ros.Advertise("/estop", "lab/Stop", "bool data")
+		publishUntil(0, "messages of both std_msgs/Bool and lab/Stop")
+		b.guardIsBlind(".*messages of both")
+		ros.Unadvertise("/estop") // the older type
+		publishUntil(1, `"state":"active"`)
 
-	ros.Unadvertise("/estop") // its node restarts
-	ros.Advertise("/alarm", "std_msgs/Bool", "bool data")
-	b.shows("/api/robots", `"topic":"/alarm"`, true)
-	b.shows("/api/robots", `"name":"guard".*"state":"active"`, true)
+		ros.Unadvertise("/estop") // its node restarts
+		ros.Advertise("/alarm", "std_msgs/Bool", "bool data")
+		b.shows("/api/robots", `"topic":"/alarm"`, true)
+		b.shows("/api/robots", `"name":"guard".*"state":"active"`, true)
+	})
 }
 
 func TestROSTopicGainsATypeWithoutDefinition(t *testing.T) {
 	t.Parallel()
-	r := newReloadRig(t)
-	ros := roslivetest.New(t, roslivetest.Config{})
-	addROSRobot(t, ros, "", "base_link")
-	ros.Advertise("/estop", "std_msgs/Bool", "bool data")
-	b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
-	publishUntil := func(state string) {
-		t.Helper()
-		until(t, "the rule shows "+state, func() bool {
-			ros.Publish("/estop", []byte{0})
-			return strings.Contains(b.get("/api/robots"), state)
-		})
-	}
-	publishUntil(`"state":"clear"`)
-	ros.Advertise("/estop", "lab/Stop", "module lab { module msg { struct Stop { boolean data; }; }; };")
-	publishUntil("messages of both std_msgs/Bool and lab/Stop")
-	b.guardIsBlind(".*messages of both")
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		addROSRobot(t, ros, "", "base_link")
+		ros.Advertise("/estop", "std_msgs/Bool", "bool data")
+		b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
+		publishUntil := func(state string) {
+			t.Helper()
+			until(t, "the rule shows "+state, func() bool {
+				ros.Publish("/estop", []byte{0})
+				return strings.Contains(b.get("/api/robots"), state)
+			})
+		}
+		publishUntil(`"state":"clear"`)
+		ros.Advertise("/estop", "lab/Stop", "module lab { module msg { struct Stop { boolean data; }; }; };")
+		publishUntil("messages of both std_msgs/Bool and lab/Stop")
+		b.guardIsBlind(".*messages of both")
+	})
 }
 
 func TestROSFrozenScannerStaysStaleAfterAReconnect(t *testing.T) {
 	t.Parallel()
-	r := newReloadRig(t)
-	ros := roslivetest.New(t, roslivetest.Config{})
-	addROSRobot(t, ros, "", "base_link")
-	var frozenAt atomic.Int64
-	repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte {
-		if at := frozenAt.Load(); at != 0 {
-			stamp = at
-		}
-		return ros.Scan(stamp, "base_link", 3, 3, 3)
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		addROSRobot(t, ros, "", "base_link")
+		var frozenAt atomic.Int64
+		repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte {
+			if at := frozenAt.Load(); at != 0 {
+				stamp = at
+			}
+			return ros.Scan(stamp, "base_link", 3, 3, 3)
+		})
+		b := r.serve("a", r.address(), bridgeTable(ros, limitWhen("laser.min < 0.5")))
+		b.guardIs("clear")
+		frozenAt.Store(time.Now().UnixNano())
+		b.guardIsBlind("laser:1 is stale")
+		b.reconnectROS(ros)
+		b.guardIsBlind("laser:1 is stale")
+		frozenAt.Store(0)
+		b.guardIs("clear")
 	})
-	b := r.serve("a", r.address(), bridgeTable(ros, limitWhen("laser.min < 0.5")))
-	b.guardIs("clear")
-	frozenAt.Store(time.Now().UnixNano())
-	b.guardIsBlind("laser:1 is stale")
-	b.reconnectROS(ros)
-	b.guardIsBlind("laser:1 is stale")
-	frozenAt.Store(0)
-	b.guardIs("clear")
 }
 
 func TestROSMountAndPoseFrameOutlastAReconnect(t *testing.T) {
 	t.Parallel()
-	r := newReloadRig(t)
-	ros := roslivetest.New(t, roslivetest.Config{})
-	addROSRobot(t, ros, "", "laser")
-	repeatROS(t, ros, "/tf", "tf2_msgs/TFMessage", func(stamp int64) []byte {
-		return ros.Transform(stamp, "map", "odom", roslivetest.Pose{X: 5})
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		addROSRobot(t, ros, "", "laser")
+		repeatROS(t, ros, "/tf", "tf2_msgs/TFMessage", func(stamp int64) []byte {
+			return ros.Transform(stamp, "map", "odom", roslivetest.Pose{X: 5})
+		})
+		mount := func(parent string, yaw float64) {
+			ros.Advertise("/tf_static", "tf2_msgs/TFMessage")
+			ros.Latch("/tf_static", ros.Transform(0, parent, "laser", roslivetest.Pose{Yaw: yaw}))
+		}
+		mount("base_link", math.Pi)
+		b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen("pose.x < 6")))
+		b.guardIs("clear")
+
+		ros.Unadvertise("/tf")
+		ros.Unadvertise("/tf_static")
+		b.reconnectROS(ros)
+		b.shows("/api/robots", `lacked map -\S+ odom since a reconnect.*send ROBOT forget`, true)
+		b.guardIsBlind("its pose is not known")
+		c := b.client("")
+		c.subscribe("back", "r0", "sector(laser, 150, 210) == 3")
+		c.state(1, "back", true)
+		b.forgetROS("r0")
+		b.guardIs("active")
+
+		mount("base_link", 0)
+		c.subscribe("front", "r0", "laser.front == 3")
+		c.state(1, "front", true)
 	})
-	mount := func(parent string, yaw float64) {
-		ros.Advertise("/tf_static", "tf2_msgs/TFMessage")
-		ros.Latch("/tf_static", ros.Transform(0, parent, "laser", roslivetest.Pose{Yaw: yaw}))
-	}
-	mount("base_link", math.Pi)
-	b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen("pose.x < 6")))
-	b.guardIs("clear")
-
-	ros.Unadvertise("/tf")
-	ros.Unadvertise("/tf_static")
-	b.reconnectROS(ros)
-	b.shows("/api/robots", `lacked map -\S+ odom since a reconnect.*send ROBOT forget`, true)
-	b.guardIsBlind("its pose is not known")
-	c := b.client("")
-	c.subscribe("back", "r0", "sector(laser, 150, 210) == 3")
-	c.state(1, "back", true)
-	b.forgetROS("r0")
-	b.guardIs("active")
-
-	mount("base_link", 0)
-	c.subscribe("front", "r0", "laser.front == 3")
-	c.state(1, "front", true)
 }
 
 func TestROSRobotNeverSwitchesItsNamespace(t *testing.T) {
 	t.Parallel()
-	r := newReloadRig(t)
-	ros := roslivetest.New(t, roslivetest.Config{})
-	addROSRobot(t, ros, "/robot1", "base_link")
-	addROSRobot(t, ros, "/robot2", "base_link")
-	tables := bridgeTable(ros, "robot = \"robot1\"\n"+limitWhen("laser.min < 0.5"))
-	b := r.serve("a", r.address(), tables)
-	b.guardIs("clear")
-	ros.Unadvertise("/robot1/scan")
-	ros.Unadvertise("/robot1/odom")
-	ros.Disconnect()
-	const away = `"state":"away".*no sensors of robot1 in the namespace /robot1.*send robot1 forget`
-	b.shows("/api/robots", away, true)
-	b = b.restartWith(tables)
-	b.shows("/api/robots", away, true)
-	b.forgetROS("robot1")
-	b.shows("/api/robots", `"state":"away".*only another robot, in /robot2`, true)
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		addROSRobot(t, ros, "/robot1", "base_link")
+		addROSRobot(t, ros, "/robot2", "base_link")
+		tables := bridgeTable(ros, "robot = \"robot1\"\n"+limitWhen("laser.min < 0.5"))
+		b := r.serve("a", r.address(), tables)
+		b.guardIs("clear")
+		ros.Unadvertise("/robot1/scan")
+		ros.Unadvertise("/robot1/odom")
+		ros.Disconnect()
+		const away = `"state":"away".*no sensors of robot1 in the namespace /robot1.*send robot1 forget`
+		b.shows("/api/robots", away, true)
+		b = b.restartWith(tables)
+		b.shows("/api/robots", away, true)
+		b.forgetROS("robot1")
+		b.shows("/api/robots", `"state":"away".*only another robot, in /robot2`, true)
 
-	b = b.restartWith(bridgeTable(ros, "namespace = \"robot1\"\n"))
-	b.shows("/api/robots", `"robot":"robot1".*"state":"away".*no robot in the namespace /robot1; it has /robot2`, true)
-	b.reload(bridgeTable(ros, "robot = \"renamed\"\n"))
-	b.shows("/api/robots", `"robot":"renamed".*"state":"up".*stands for the robot in /robot2`, true)
+		b = b.restartWith(bridgeTable(ros, "namespace = \"robot1\"\n"))
+		b.shows("/api/robots", `"robot":"robot1".*"state":"away".*no robot in the namespace /robot1; it has /robot2`, true)
+		b.reload(bridgeTable(ros, "robot = \"renamed\"\n"))
+		b.shows("/api/robots", `"robot":"renamed".*"state":"up".*stands for the robot in /robot2`, true)
+	})
 }
 
 func TestROSFoundRobotOutlastsARestartWhileItsBridgeIsConfigured(t *testing.T) {
 	t.Parallel()
-	r := newReloadRig(t)
-	ros := roslivetest.New(t, roslivetest.Config{})
-	addROSRobot(t, ros, "/a", "base_link")
-	addROSRobot(t, ros, "/b", "base_link")
-	tables := bridgeTable(ros, limitWhen("laser.min < 0.5"))
-	b := r.serve("a", r.address(), tables)
-	b.await(2, "robot up")
-	ros.Unadvertise("/a/scan")
-	ros.Unadvertise("/a/odom")
-	b.reconnectROS(ros)
-	b = b.restartWith(tables)
-	b.shows("/api/robots", `"robot":"a".*"state":"away".*send a forget`, true)
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		addROSRobot(t, ros, "/a", "base_link")
+		addROSRobot(t, ros, "/b", "base_link")
+		tables := bridgeTable(ros, limitWhen("laser.min < 0.5"))
+		b := r.serve("a", r.address(), tables)
+		b.await(2, "robot up")
+		ros.Unadvertise("/a/scan")
+		ros.Unadvertise("/a/odom")
+		b.reconnectROS(ros)
+		b = b.restartWith(tables)
+		b.shows("/api/robots", `"robot":"a".*"state":"away".*send a forget`, true)
 
-	b = b.restartWith(bridgeTable(ros, "world = \"other\"\n"+limitWhen("laser.min < 0.5")))
-	b.guardIs("clear")
-	if got := b.get("/api/robots"); strings.Contains(got, `"robot":"a"`) {
-		t.Errorf("another world has the robot a: %s", got)
-	}
+		b = b.restartWith(bridgeTable(ros, "world = \"other\"\n"+limitWhen("laser.min < 0.5")))
+		b.guardIs("clear")
+		if got := b.get("/api/robots"); strings.Contains(got, `"robot":"a"`) {
+			t.Errorf("another world has the robot a: %s", got)
+		}
+	})
 }
 
 func TestROSPartThatStartsFirstIsNoRobot(t *testing.T) {
 	t.Parallel()
-	r := newReloadRig(t)
-	ros := roslivetest.New(t, roslivetest.Config{})
-	ros.Advertise("/d435/imu", "sensor_msgs/Imu")
-	ros.SetNodes("/d435/imu", []string{"/d435"}, nil)
-	b := r.serve("a", r.address(), bridgeTable(ros, ""))
-	b.shows("/api/robots", `"robot":"d435"`, true)
-	addROSRobot(t, ros, "", "base_link")
-	b.shows("/api/robots", `"robot":"robot".*"state":"up".*imu:0`, true)
-	b.shows("/api/robots", `"robot":"d435"`, false)
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros.Advertise("/d435/imu", "sensor_msgs/Imu")
+		ros.SetNodes("/d435/imu", []string{"/d435"}, nil)
+		b := r.serve("a", r.address(), bridgeTable(ros, ""))
+		b.shows("/api/robots", `"robot":"d435"`, true)
+		addROSRobot(t, ros, "", "base_link")
+		b.shows("/api/robots", `"robot":"robot".*"state":"up".*imu:0`, true)
+		b.shows("/api/robots", `"robot":"d435"`, false)
+	})
 }
 
 func TestROSEventOutlastsANewSensor(t *testing.T) {
 	t.Parallel()
-	r := newReloadRig(t)
-	ros := roslivetest.New(t, roslivetest.Config{})
-	addROSRobot(t, ros, "", "base_link")
-	ros.Advertise("/estop", "std_msgs/Bool", "bool data")
-	b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
-	until(t, "the topic is subscribed", func() bool { return ros.Subscribed("/estop") })
-	ros.Publish("/estop", []byte{0})
-	b.guardIs("clear")
-	repeatROS(t, ros, "/a_scan", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
-	b.await(2, "robot up")
-	b.guardIs("clear")
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		addROSRobot(t, ros, "", "base_link")
+		ros.Advertise("/estop", "std_msgs/Bool", "bool data")
+		b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
+		until(t, "the topic is subscribed", func() bool { return ros.Subscribed("/estop") })
+		ros.Publish("/estop", []byte{0})
+		b.guardIs("clear")
+		repeatROS(t, ros, "/a_scan", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
+		b.await(2, "robot up")
+		b.guardIs("clear")
+	})
 }
 
 func TestROSBlindCausesNameTheRemedy(t *testing.T) {
 	t.Parallel()
-	r := newReloadRig(t)
-	ros := roslivetest.New(t, roslivetest.Config{})
-	addROSRobot(t, ros, "", "laser")
-	ros.Advertise("/heat", "lab/Heat", "module lab { struct Heat { uint8 level; }; };")
-	b := r.serve("a", r.address(), bridgeTable(ros, limitWhen("laser.front < 1")))
-	const unmounted = "the mount of laser:0 is unknown .*set its mount"
-	b.guardIsBlind(unmounted)
-	c := b.client("")
-	c.subscribe("near", "robot", "laser.front < 1")
-	c.await(1, unmounted)
-	b.reload(bridgeTable(ros, limitWhen(`topic("heat").level > 5`)))
-	b.guardIsBlind(".*only in IDL.*--msg-path")
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		addROSRobot(t, ros, "", "laser")
+		ros.Advertise("/heat", "lab/Heat", "module lab { struct Heat { uint8 level; }; };")
+		b := r.serve("a", r.address(), bridgeTable(ros, limitWhen("laser.front < 1")))
+		const unmounted = "the mount of laser:0 is unknown .*set its mount"
+		b.guardIsBlind(unmounted)
+		c := b.client("")
+		c.subscribe("near", "robot", "laser.front < 1")
+		c.await(1, unmounted)
+		b.reload(bridgeTable(ros, limitWhen(`topic("heat").level > 5`)))
+		b.guardIsBlind(".*only in IDL.*--msg-path")
+	})
 }
 
 func TestROSInitWaitsForDiscovery(t *testing.T) {
-	t.Parallel()
-	r := newReloadRig(t)
-	ros := roslivetest.New(t, roslivetest.Config{SDK: true})
-	addROSRobot(t, ros, "/a", "base_link")
-	process, log := r.start("init", "--ros", ros.URL)
-	until(t, "init has connected", func() bool { return ros.Subscribed("/a/scan") })
-	discoveries := time.Tick(400 * time.Millisecond)
-	for _, prefix := range []string{"/b", "/c"} {
-		<-discoveries
-		addROSRobot(t, ros, prefix, "base_link")
-	}
-	log.await(1, "callboard.toml")
-	r.must(process.Wait())
-	text, err := os.ReadFile(filepath.Join(r.dir, "callboard.toml"))
-	r.must(err)
-	if n := strings.Count(string(text), "/scan is laser:0"); n != 3 {
-		t.Errorf("init found %d of 3 robots:\n%s", n, text)
-	}
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		t.Chdir(r.dir)
+		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{SDK: true})
+		addROSRobot(t, ros, "/a", "base_link")
+		process, log := r.start("init", "--ros", ros.URL)
+		until(t, "init has connected", func() bool { return ros.Subscribed("/a/scan") })
+		discoveries := time.Tick(400 * time.Millisecond)
+		for _, prefix := range []string{"/b", "/c"} {
+			<-discoveries
+			addROSRobot(t, ros, prefix, "base_link")
+		}
+		log.await(1, "callboard.toml")
+		r.must(process.Wait())
+		text, err := os.ReadFile(filepath.Join(r.dir, "callboard.toml"))
+		r.must(err)
+		if n := strings.Count(string(text), "/scan is laser:0"); n != 3 {
+			t.Errorf("init found %d of 3 robots:\n%s", n, text)
+		}
+	})
 }
 
 // Each side has its own link to the robot, and only the standby's has lost laser:1.
 func TestROSStandbyForgetsOnlyWhatTheActiveHas(t *testing.T) {
 	t.Parallel()
-	bridges := [2]*roslivetest.Bridge{roslivetest.New(t, roslivetest.Config{}), roslivetest.New(t, roslivetest.Config{})}
-	for _, topic := range []string{"/scan0", "/scan1", "/scan2"} {
-		bridges[1].Advertise(topic, "sensor_msgs/LaserScan")
-		repeatROS(t, bridges[0], topic, "sensor_msgs/LaserScan", func(stamp int64) []byte {
-			scan := bridges[0].Scan(stamp, "base_link", 3, 3, 3)
-			bridges[1].Publish(topic, scan)
-			return scan
-		})
-	}
-	p := startROSPair(t, bridges)
-	standby := p.awaitStandby()
-	active := p.sides[p.active]
-	bridges[1-p.active].Unadvertise("/scan1")
-	bridges[0].Unadvertise("/scan2")
-	bridges[1].Unadvertise("/scan2")
-	active.guardIsBlind(".*laser:2")
-	active.forgetROS("r0")
-	active.guardIs("clear")
-	standby.await(2, "robot up") // without laser:2
+	rigtest.Simulate(t, func(t *testing.T) {
+		bridges := [2]*roslivetest.Bridge{roslivetest.New(rigtest.Of(t), roslivetest.Config{}), roslivetest.New(rigtest.Of(t), roslivetest.Config{})}
+		for _, topic := range []string{"/scan0", "/scan1", "/scan2"} {
+			bridges[1].Advertise(topic, "sensor_msgs/LaserScan")
+			repeatROS(t, bridges[0], topic, "sensor_msgs/LaserScan", func(stamp int64) []byte {
+				scan := bridges[0].Scan(stamp, "base_link", 3, 3, 3)
+				bridges[1].Publish(topic, scan)
+				return scan
+			})
+		}
+		p := startROSPair(t, bridges)
+		standby := p.awaitStandby()
+		active := p.sides[p.active]
+		bridges[1-p.active].Unadvertise("/scan1")
+		bridges[0].Unadvertise("/scan2")
+		bridges[1].Unadvertise("/scan2")
+		active.guardIsBlind(".*laser:2")
+		active.forgetROS("r0")
+		active.guardIs("clear")
+		standby.await(2, "robot up") // without laser:2
 
-	p.kill(p.active)
-	standby.shows("/readyz", "^200", true)
-	standby.guardIsBlind(".*laser:1")
+		p.kill(p.active)
+		standby.shows("/readyz", "^200", true)
+		standby.guardIsBlind(".*laser:1")
+	})
 }

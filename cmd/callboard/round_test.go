@@ -21,6 +21,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/config"
 	"callboard/bridge/record"
+	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player"
@@ -390,14 +391,7 @@ func robotsUp(t *testing.T, b *bridge.Bridge) int {
 	return n
 }
 
-// until looks again and again.
 func until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	look := time.NewTicker(10 * time.Millisecond)
-	defer look.Stop()
-	for deadline := time.Now().Add(roundPatience); !ok(); <-look.C {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain: %s", what)
-		}
-	}
+	rigtest.Of(t).Until(what, ok)
 }

@@ -8,64 +8,71 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/node"
+	"callboard/bridge/rigtest"
 	"callboard/bridge/robots"
 )
 
 func TestSendPatterns(t *testing.T) {
-	r := newReloadRig(t)
-	away := "[[player]]\nrobot = \"away\"\naddress = \"" + r.address() + "\"\n"
-	tokens := r.token("admin") + r.token("some") + "robots = [\"r1\"]\n" + r.token("reader") + "may = [\"subscribe\"]\n"
-	b := r.serve("a", "127.0.0.1:0", strings.Join(r.players(), "")+away+tokens)
-	for _, c := range []struct {
-		token, args string
-		status      int
-		want        string
-	}{
-		{"admin", "send r* stop --ttl 60", 0, "r0 ok\nr1 ok\nr2 ok\n"},
-		{"reader", "send * hold", 1, "forbidden"},
-		{"some", "send * hold --json", 0, `{"robots":[{"robot":"r1","ok":true}]}`},
-		{"admin", "send r0 velocity 0.1", 0, "ok\n"},
-		{"admin", "send r1 velocity 0.1", 1, "held by"},
-		{"admin", "send r2 take", 0, "plain hold"},
-		{"admin", "status", 0, "hold r2 state=held"},
-		{"admin", "send * hold", 1, "away failed: away is held, but its stop is not confirmed"},
-		{"admin", "status", 0, "stop=unconfirmed"},
-		{"admin", "status", 0, "standing * by="},
-		{"admin", "send r1 hold --reason wheel", 0, "ok\n"},
-		{"admin", "status", 0, "token=admin pattern=- reason=wheel"},
-		{"admin", "send * release", 1, "r1 failed: r1 is still held by admin as "},
-		{"admin", "send r1 release", 0, `locked out: "wheel")`},
-		{"admin", "send * release", 0, "away ok\nr0 ok\n"},
-		{"admin", "send r1 stop --reason x", 2, "only hold takes --reason"},
-		{"admin", "send x* hold", 1, "no robot"},
-		{"admin", "send * velocity 1", 2, "only stop, hold and release"},
-	} {
-		args := append(strings.Fields(c.args), "--broker", b.url, "--token-file", r.dir+"/"+c.token)
-		if status, stdout, stderr := runProgram(t.Context(), args...); status != c.status || !strings.Contains(stdout+stderr, c.want) {
-			t.Errorf("%s exited with %d, want %d and %q:\n%s%s", c.args, status, c.status, c.want, stdout, stderr)
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		away := "[[player]]\nrobot = \"away\"\naddress = \"" + r.address() + "\"\n"
+		tokens := r.token("admin") + r.token("some") + "robots = [\"r1\"]\n" + r.token("reader") + "may = [\"subscribe\"]\n"
+		b := r.serve("a", "127.0.0.1:0", strings.Join(r.players(), "")+away+tokens)
+		for _, c := range []struct {
+			token, args string
+			status      int
+			want        string
+		}{
+			{"admin", "send r* stop --ttl 60", 0, "r0 ok\nr1 ok\nr2 ok\n"},
+			{"reader", "send * hold", 1, "forbidden"},
+			{"some", "send * hold --json", 0, `{"robots":[{"robot":"r1","ok":true}]}`},
+			{"admin", "send r0 velocity 0.1", 0, "ok\n"},
+			{"admin", "send r1 velocity 0.1", 1, "held by"},
+			{"admin", "send r2 take", 0, "plain hold"},
+			{"admin", "status", 0, "hold r2 state=held"},
+			{"admin", "send * hold", 1, "away failed: away is held, but its stop is not confirmed"},
+			{"admin", "status", 0, "stop=unconfirmed"},
+			{"admin", "status", 0, "standing * by="},
+			{"admin", "send r1 hold --reason wheel", 0, "ok\n"},
+			{"admin", "status", 0, "token=admin pattern=- reason=wheel"},
+			{"admin", "send * release", 1, "r1 failed: r1 is still held by admin as "},
+			{"admin", "send r1 release", 0, `locked out: "wheel")`},
+			{"admin", "send * release", 0, "away ok\nr0 ok\n"},
+			{"admin", "send r1 stop --reason x", 2, "only hold takes --reason"},
+			{"admin", "send x* hold", 1, "no robot"},
+			{"admin", "send * velocity 1", 2, "only stop, hold and release"},
+		} {
+			args := append(strings.Fields(c.args), "--broker", b.url, "--token-file", r.dir+"/"+c.token)
+			command, output := r.start(args...)
+			if status := awaitExit(command); status != c.status || !strings.Contains(string(output.text), c.want) {
+				t.Errorf("%s exited with %d, want %d and %q:\n%s", c.args, status, c.status, c.want, output.text)
+			}
 		}
-	}
+	})
 }
 
 func TestSendWaitsForAPausedGoal(t *testing.T) {
-	r := newReloadRig(t)
-	players := r.players()[0]
-	b := r.serve("a", "127.0.0.1:0", players+"[[rule]]\nname = \"wait\"\nwhen = \"position.x < 1000\"\nlimit = { speed = 0 }\ngoals = \"pause\"\n")
-	for _, resumes := range []bool{false, true} {
-		send, output := r.start("send", "r0", "goto", "1", "0", "0", "--ttl", "60", "--broker", b.url)
-		output.await(1, `(ok, paused by rule wait)`)
-		r.contains(r.output("status", "--broker", b.url), "paused r0", "rules=wait")
-		if resumes {
-			b.reload(players)
-			output.await(1, `(has resumed)`)
-		} else {
-			r.output("send", "r0", "stop", "--broker", b.url)
-			output.await(1, `(was cancelled)`)
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		players := r.players()[0]
+		b := r.serve("a", "127.0.0.1:0", players+"[[rule]]\nname = \"wait\"\nwhen = \"position.x < 1000\"\nlimit = { speed = 0 }\ngoals = \"pause\"\n")
+		for _, resumes := range []bool{false, true} {
+			send, output := r.start("send", "r0", "goto", "1", "0", "0", "--ttl", "60", "--broker", b.url)
+			output.await(1, `(ok, paused by rule wait)`)
+			r.contains(string(r.finish("status", "--broker", b.url)), "paused r0", "rules=wait")
+			if resumes {
+				b.reload(players)
+				output.await(1, `(has resumed)`)
+			} else {
+				stop, _ := r.start("send", "r0", "stop", "--broker", b.url)
+				r.must(stop.Wait())
+				output.await(1, `(was cancelled)`)
+			}
+			if err := send.Wait(); (err == nil) != resumes {
+				t.Errorf("resumes %v: send ended with %v", resumes, err)
+			}
 		}
-		if err := send.Wait(); (err == nil) != resumes {
-			t.Errorf("resumes %v: send ended with %v", resumes, err)
-		}
-	}
+	})
 }
 
 func TestStatusShowsComputedAndExceededLimits(t *testing.T) {

@@ -6,13 +6,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
-	"net/http"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"callboard/bridge"
+	"callboard/bridge/rigtest"
 )
 
 const noHandover = "stopping without a confirmed handover"
@@ -44,46 +44,54 @@ func servePair(t *testing.T) (active, standby *reloadable) {
 // A service manager takes any other status for a failure.
 func TestActiveSideExitsCleanlyAfterHandover(t *testing.T) {
 	t.Parallel()
-	active, standby := servePair(t)
+	rigtest.SimulatedAndReal(t, func(t *testing.T) {
+		active, standby := servePair(t)
 
-	active.signal(syscall.SIGTERM)
-	active.must(active.process.Wait())
-	until(t, "the other side is active", func() bool { return standby.standing().Active })
-	active.lacks(noHandover)
+		active.signal(syscall.SIGTERM)
+		active.must(active.process.Wait())
+		until(t, "the other side is active", func() bool { return standby.standing().Active })
+		active.lacks(noHandover)
+	})
 }
 
 func TestStandbyExitsWithoutWarning(t *testing.T) {
 	t.Parallel()
-	_, standby := servePair(t)
+	rigtest.SimulatedAndReal(t, func(t *testing.T) {
+		_, standby := servePair(t)
 
-	standby.signal(syscall.SIGTERM)
-	standby.must(standby.process.Wait())
-	standby.lacks(noHandover)
+		standby.signal(syscall.SIGTERM)
+		standby.must(standby.process.Wait())
+		standby.lacks(noHandover)
+	})
 }
 
 func TestActiveSideWarnsIfStandbyIsOutOfSync(t *testing.T) {
 	t.Parallel()
-	active, standby := servePair(t)
-	standby.signal(syscall.SIGKILL)
-	until(t, "the active side is alone", func() bool { return active.standing().Stands == "alone" })
+	rigtest.SimulatedAndReal(t, func(t *testing.T) {
+		active, standby := servePair(t)
+		standby.signal(syscall.SIGKILL)
+		until(t, "the active side is alone", func() bool { return active.standing().Stands == "alone" })
 
-	active.signal(syscall.SIGTERM)
-	active.must(active.process.Wait())
-	active.await(1, noHandover+".*not in sync")
+		active.signal(syscall.SIGTERM)
+		active.must(active.process.Wait())
+		active.await(1, noHandover+".*not in sync")
+	})
 }
 
 func TestActiveSideWarnsIfStandbyStalls(t *testing.T) {
 	t.Parallel()
-	active, standby := servePair(t)
-	standby.pause()
-	connections := len(active.find("robot up"))
+	rigtest.SimulatedAndReal(t, func(t *testing.T) {
+		active, standby := servePair(t)
+		standby.pause()
+		connections := len(active.find("robot up"))
 
-	active.signal(syscall.SIGTERM)
-	active.await(1, noHandover)
-	active.must(active.process.Wait())
-	if len(active.find("robot up")) > connections {
-		t.Error("the side rebuilt its broker while it was stopping")
-	}
+		active.signal(syscall.SIGTERM)
+		active.await(1, noHandover)
+		active.must(active.process.Wait())
+		if len(active.find("robot up")) > connections {
+			t.Error("the side rebuilt its broker while it was stopping")
+		}
+	})
 }
 
 // A side waits ten heartbeats for a hello. Here that is longer than its shutdown may take.
@@ -91,7 +99,7 @@ func TestSideExitsCleanlyWhileItDialsASilentSide(t *testing.T) {
 	t.Parallel()
 	const table = "[standby]\nside = \"A\"\ninner = [%q, %q]\nouter = %q\nheartbeat = 1\n"
 	r := newReloadRig(t)
-	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	silent, err := rigtest.Of(t).Listen("127.0.0.1:0")
 	r.must(err)
 	defer silent.Close()
 	side := r.serve("p", r.address(), r.players()[0]+fmt.Sprintf(table, r.address(), silent.Addr(), r.address()))
@@ -104,36 +112,53 @@ func TestSideExitsCleanlyWhileItDialsASilentSide(t *testing.T) {
 	side.must(side.process.Wait())
 }
 
-// The standby can fall out of sync while it is paused. The warning is then the right outcome.
+// The heartbeat is 0.2 s, and a side waits 3 s for its handover.
 func TestSlowStandbyTakesOverUnlessWarned(t *testing.T) {
-	t.Parallel()
-	active, standby := servePair(t)
-	standby.pause()
+	for delay, takesOver := range map[time.Duration]bool{
+		100 * time.Millisecond: true,
+		300 * time.Millisecond: true,
+		4 * time.Second:        false,
+	} {
+		t.Run(delay.String(), func(t *testing.T) {
+			rigtest.Simulate(t, func(t *testing.T) {
+				active, standby := servePair(t)
+				time.AfterFunc(delay, standby.pause())
 
-	active.signal(syscall.SIGTERM)
-	active.await(1, "no longer active|"+noHandover)
-	standby.signal(syscall.SIGCONT)
-	active.must(active.process.Wait())
-	until(t, "the other side is active, or there is a warning", func() bool {
-		return standby.standing().Active || active.find(noHandover) != nil
-	})
+				active.signal(syscall.SIGTERM)
+				active.must(active.process.Wait())
+				if !takesOver {
+					active.await(1, noHandover)
+					return
+				}
+				active.lacks(noHandover)
+				if !standby.standing().Active {
+					t.Error("the side has exited, and the other is not active")
+				}
+			})
+		})
+	}
 }
 
 func (b *reloadable) signal(s syscall.Signal) {
 	b.Helper()
-	b.must(b.process.Process.Signal(s))
+	b.must(b.process.Signal(s))
 }
 
-// pause returns once all threads of the process have stopped.
-func (b *reloadable) pause() {
+// pause returns once all threads of the process have stopped. In simulated time, it stalls the network.
+func (b *reloadable) pause() (resume func()) {
 	b.Helper()
+	if simulated, ok := b.process.(*rigtest.Process); ok {
+		simulated.Cable.Stall()
+		return simulated.Cable.Resume
+	}
 	b.signal(syscall.SIGSTOP)
-	_, err := syscall.Wait4(b.process.Process.Pid, nil, syscall.WUNTRACED, nil)
+	_, err := syscall.Wait4(pidOf(b.process), nil, syscall.WUNTRACED, nil)
 	b.must(err)
+	return func() { b.signal(syscall.SIGCONT) }
 }
 
 func (b *reloadable) standing() (now bridge.Standing) {
-	answer, err := http.Get(b.url + "/api/standby")
+	answer, err := rigtest.Of(b.T).HTTP().Get(b.url + "/api/standby")
 	b.must(err)
 	defer answer.Body.Close()
 	b.must(json.NewDecoder(answer.Body).Decode(&now))
@@ -148,16 +173,20 @@ func TestSwitchSucceedsOnlyIfStandbyAnswers(t *testing.T) {
 	}
 	t.Run("healthy", func(t *testing.T) {
 		t.Parallel()
-		active, standby := servePair(t)
-		active.must(switchOver(active))
-		until(t, "the other side is active", func() bool { return standby.standing().Active })
+		rigtest.SimulatedAndReal(t, func(t *testing.T) {
+			active, standby := servePair(t)
+			active.must(switchOver(active))
+			until(t, "the other side is active", func() bool { return standby.standing().Active })
+		})
 	})
 	t.Run("stalled", func(t *testing.T) {
 		t.Parallel()
-		active, standby := servePair(t)
-		standby.pause()
-		if switchOver(active) == nil {
-			t.Error("the switch succeeded although the standby is paused")
-		}
+		rigtest.SimulatedAndReal(t, func(t *testing.T) {
+			active, standby := servePair(t)
+			standby.pause()
+			if switchOver(active) == nil {
+				t.Error("the switch succeeded although the standby is paused")
+			}
+		})
 	})
 }

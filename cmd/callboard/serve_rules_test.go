@@ -8,20 +8,21 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
+	"callboard/bridge/rigtest"
 	"callboard/bridge/robots"
 )
 
 func TestStatusShowsRulesOfTheNetwork(t *testing.T) {
-	r := newReloadRig(t)
-	links, players := r.address(), r.players()
-	const registry = "[registry]\nmode = \"every\"\n"
-	const rules = `[[rule]]
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		links, players := r.address(), r.players()
+		const registry = "[registry]\nmode = \"every\"\n"
+		const rules = `[[rule]]
 name = "touch"
 when = "bumper.any"
 limit = { speed = 0.1 }
@@ -30,21 +31,22 @@ name = "apart"
 when = 'distance_to("secret") < 1'
 expect = "never"
 `
-	r.serve("b", r.address(), fmt.Sprintf("links = %q\n", links)+registry+players[0]+players[1]+rules+neighbourTable("a", r.address()))
-	a := r.serve("a", r.address(), registry+neighbourTable("b", links)+r.token("admin")+r.token("one")+"robots = [\"r1\"]\n")
-	status := func(token, want string, flags ...string) (out []byte) {
-		until(t, "status prints "+want, func() bool {
-			out, _ = exec.Command("callboard", append([]string{"status", "--broker", "ws" + a.url[4:] + "/ws", "--token-file", filepath.Join(r.dir, token)}, flags...)...).CombinedOutput()
-			return regexp.MustCompile(want).Match(out)
-		})
-		return out
-	}
-	status("admin", `rule touch state=blind limiting=yes limit=speed=0.1 events=0 count=2 robots=r0,r1 cause="no bumper"`)
-	status("admin", `"name":"touch".*"state":"blind","cause":"no bumper"`, "--json")
-	status("admin", `rule apart state=blind .*cause="secret cannot be placed`)
-	if out := status("one", `rule apart .* robots=r1 cause="another robot cannot be placed"`); strings.Contains(string(out), "r0") {
-		t.Errorf("a token for r1 sees r0:\n%s", out)
-	}
+		r.serve("b", r.address(), fmt.Sprintf("links = %q\n", links)+registry+players[0]+players[1]+rules+neighbourTable("a", r.address()))
+		a := r.serve("a", r.address(), registry+neighbourTable("b", links)+r.token("admin")+r.token("one")+"robots = [\"r1\"]\n")
+		status := func(token, want string, flags ...string) (out []byte) {
+			until(t, "status prints "+want, func() bool {
+				out = r.finish(append([]string{"status", "--broker", "ws" + a.url[4:] + "/ws", "--token-file", filepath.Join(r.dir, token)}, flags...)...)
+				return regexp.MustCompile(want).Match(out)
+			})
+			return out
+		}
+		status("admin", `rule touch state=blind limiting=yes limit=speed=0.1 events=0 count=2 robots=r0,r1 cause="no bumper"`)
+		status("admin", `"name":"touch".*"state":"blind","cause":"no bumper"`, "--json")
+		status("admin", `rule apart state=blind .*cause="secret cannot be placed`)
+		if out := status("one", `rule apart .* robots=r1 cause="another robot cannot be placed"`); strings.Contains(string(out), "r0") {
+			t.Errorf("a token for r1 sees r0:\n%s", out)
+		}
+	})
 }
 
 // request returns the status and body, without following redirects.
@@ -58,7 +60,7 @@ func (b *reloadable) request(method, path, token, origin string) (int, string, h
 	if origin != "" {
 		request.Header.Set("Origin", origin)
 	}
-	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+	response, err := (&http.Transport{DialContext: rigtest.Of(b.T).DialContext, DisableKeepAlives: true}).RoundTrip(request)
 	b.must(err)
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)

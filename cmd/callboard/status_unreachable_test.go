@@ -1,27 +1,27 @@
+//go:build unix
+
 package main
 
 import (
-	"io"
 	"strings"
 	"testing"
+
+	"callboard/bridge/rigtest"
 )
 
 // The broker that answers is neither the registry nor the robot's.
 func TestStatusListsRobotsOfUnreachableBrokers(t *testing.T) {
-	t.Parallel()
-	s := newTransitSite(t, 3)
-	s.dial(s.brokers[1])
-	s.check(s.links[2].Close())
-	var status string
-	waitFor(s.ctx, t, "r0 is listed as away", func() bool {
-		out, err := io.ReadAll(s.start("status --broker ws://" + s.brokers[1] + "/ws"))
-		s.check(err)
-		status = string(out)
-		return strings.Contains(status, "\nrobot r0 state=away ")
+	rigtest.Simulate(t, func(t *testing.T) {
+		rig := rigtest.Of(t)
+		r := newReloadRig(t)
+		brokers := rig.Row("", "", rig.Player(&rigtest.Robot{}).Table("r0"))
+		brokers[1].AwaitRobots(1)
+		brokers[2].Cable.Unplug()
+		var status string
+		rig.Until("r0 is listed as away", func() bool {
+			status = string(r.finish("status", "--broker", brokers[1].URL))
+			return strings.Contains(status, "\nrobot r0 state=away ")
+		})
+		r.contains(status, " robots=1 away=1 ", `"broker b2 is unreachable"`)
 	})
-	for _, want := range []string{" robots=1 away=1 ", `"broker b2 is unreachable"`} {
-		if !strings.Contains(status, want) {
-			t.Errorf("status lacks %s:\n%s", want, status)
-		}
-	}
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -19,7 +18,7 @@ import (
 // execRig is a broker without robots, and a watch of the readings that a test publishes.
 type execRig struct {
 	*reloadable
-	watch *exec.Cmd
+	watch runningCommand
 	out   *lineLog
 	ws    string
 }
@@ -40,17 +39,13 @@ func (r *execRig) publish(robot string, count int) {
 	for n := range count {
 		fmt.Fprintf(&lines, `{"n": %d}`+"\n", n)
 	}
-	cmd := exec.Command("callboard", "publish", robot, "--broker", r.ws)
-	cmd.Stdin = strings.NewReader(lines.String())
-	if out, err := cmd.CombinedOutput(); err != nil {
-		r.Fatalf("publish: %v: %s", err, out)
-	}
+	r.must(r.spawn("", lines.String(), r.newLog("publish"), []string{"publish", robot, "--broker", r.ws}).Wait())
 }
 
 func (r *execRig) exits(want int) {
 	r.Helper()
-	if err := r.watch.Wait(); r.watch.ProcessState.ExitCode() != want {
-		r.Fatalf("watch ended with %v, want status %d", err, want)
+	if got := awaitExit(r.watch); got != want {
+		r.Fatalf("watch exited with status %d, want %d", got, want)
 	}
 }
 
@@ -120,7 +115,7 @@ func TestExecInterrupted(t *testing.T) {
 	r.publish("oven", 1)
 	child, err := strconv.Atoi(r.out.await(1, `child (\d+)\n`))
 	r.must(err)
-	r.must(r.watch.Process.Signal(os.Interrupt))
+	r.must(r.watch.Signal(os.Interrupt))
 	r.exits(0)
 	r.out.await(1, `(?s)for oven was interrupted.*at least 1 notification unhandled`)
 	until(t, "the command's child ends", func() bool {

@@ -12,8 +12,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
+
+	"callboard/bridge/rigtest"
 )
 
 // newResumeRig returns two linked brokers with one working directory.
@@ -31,13 +32,13 @@ func newResumeRig(t *testing.T, tables string) (a, b *execRig) {
 }
 
 func (r *execRig) resume(condition string, flags ...string) {
-	r.watch, r.out = r.start(append([]string{"watch", condition, "--broker", r.ws, "--resume", "session", "--timeout", "60"}, flags...)...)
+	r.watch, r.out = r.start(append([]string{"watch", condition, "--broker", r.ws, "--resume", filepath.Join(r.dir, "session"), "--timeout", "60"}, flags...)...)
 }
 
 func (r *execRig) stopAfter(pattern string, signal os.Signal, status int) {
 	r.Helper()
 	r.out.await(1, pattern)
-	r.must(r.watch.Process.Signal(signal))
+	r.must(r.watch.Signal(signal))
 	r.exits(status)
 }
 
@@ -66,6 +67,7 @@ func (r *execRig) printed(from, to int) {
 const anyNumber = "custom.n >= 0"
 
 func TestResumeAtAnotherBroker(t *testing.T) {
+	t.Parallel()
 	a, b := newResumeRig(t, "")
 	a.resume(anyNumber)
 	a.stopAfter("watching", os.Interrupt, 0)
@@ -98,6 +100,7 @@ func TestResumeAtAnotherBroker(t *testing.T) {
 }
 
 func TestResumeAfterClosedPipe(t *testing.T) {
+	t.Parallel()
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux shows the unread bytes of a pipe")
 	}
@@ -116,89 +119,99 @@ func TestResumeAfterClosedPipe(t *testing.T) {
 }
 
 func TestResumeKeepsStates(t *testing.T) {
-	a, b := newResumeRig(t, "")
-	const condition = "custom.n == 1 || custom.n == 3"
-	a.resume(condition, "--trigger", "change")
-	a.stopAfter("watching", os.Interrupt, 0)
-	a.publish("oven", 4)
-	for n, r := range []*execRig{b, a, b, b} {
-		r.resume(condition, "--trigger", "change", "--count", "1", "--json")
-		r.exits(0)
-		r.printed(n, n)
-		r.out.await(1, fmt.Sprintf(`"state":%v`, n%2 == 1))
-	}
+	rigtest.Simulate(t, func(t *testing.T) {
+		a, b := newResumeRig(t, "")
+		const condition = "custom.n == 1 || custom.n == 3"
+		a.resume(condition, "--trigger", "change")
+		a.stopAfter("watching", os.Interrupt, 0)
+		a.publish("oven", 4)
+		for n, r := range []*execRig{b, a, b, b} {
+			r.resume(condition, "--trigger", "change", "--count", "1", "--json")
+			r.exits(0)
+			r.printed(n, n)
+			r.out.await(1, fmt.Sprintf(`"state":%v`, n%2 == 1))
+		}
+	})
 }
 
 func TestResumeRefusals(t *testing.T) {
-	a, b := newResumeRig(t, "")
-	a.resume("lasr.min < 1") // must not bind the file to the typo
-	a.exits(2)
-	a.resume(anyNumber)
-	a.out.await(1, "watching")
-	b.resume(anyNumber)
-	b.exits(1)
-	b.out.await(1, "another watch is using it")
-	a.stopAfter("watching", os.Interrupt, 0)
-	saved := a.read("session")
-	for _, c := range []struct {
-		file, flags, want string
-		status            int
-	}{
-		{saved, "--for 2", `has the session of watch "custom.n >= 0";`, 2},
-		{saved, "--client other", `has the session of .* --client`, 2},
-		{saved[:len(saved)/2], "", "is damaged", 1},
-		{strings.Replace(saved, `"version":1`, `"version":2`, 1), "", "version 2", 1},
-		{"[broker]\n", "", "not a session file", 1},
-		{"{}", "", "not a session file", 1},
-	} {
-		a.write("session", c.file)
-		a.resume(anyNumber, strings.Fields(c.flags)...)
-		a.exits(c.status)
-		a.out.await(1, c.want)
-		if a.read("session") != c.file {
-			t.Errorf("%s: the file was changed", c.want)
+	rigtest.Simulate(t, func(t *testing.T) {
+		a, b := newResumeRig(t, "")
+		a.resume("lasr.min < 1") // must not bind the file to the typo
+		a.exits(2)
+		a.resume(anyNumber)
+		a.out.await(1, "watching")
+		b.resume(anyNumber)
+		b.exits(1)
+		b.out.await(1, "another watch is using it")
+		a.stopAfter("watching", os.Interrupt, 0)
+		saved := a.read("session")
+		for _, c := range []struct {
+			file, flags, want string
+			status            int
+		}{
+			{saved, "--for 2", `has the session of watch "custom.n >= 0";`, 2},
+			{saved, "--client other", `has the session of .* --client`, 2},
+			{saved[:len(saved)/2], "", "is damaged", 1},
+			{strings.Replace(saved, `"version":1`, `"version":2`, 1), "", "version 2", 1},
+			{"[broker]\n", "", "not a session file", 1},
+			{"{}", "", "not a session file", 1},
+		} {
+			a.write("session", c.file)
+			a.resume(anyNumber, strings.Fields(c.flags)...)
+			a.exits(c.status)
+			a.out.await(1, c.want)
+			if a.read("session") != c.file {
+				t.Errorf("%s: the file was changed", c.want)
+			}
 		}
-	}
+	})
 }
 
 func TestResumeAcknowledgesOnlyWhatIsSaved(t *testing.T) {
-	a, b := newResumeRig(t, "")
-	a.resume(anyNumber)
-	a.out.await(1, "watching")
-	obstacle := filepath.Join(a.dir, ".session.new")
-	a.must(os.MkdirAll(filepath.Join(obstacle, "full"), 0o700))
-	a.publish("oven", 3)
-	a.exits(1)
-	a.out.await(1, "cannot save the session")
-	a.must(os.RemoveAll(obstacle))
-	b.resume(anyNumber, "--count", "3")
-	b.exits(0)
-	b.printed(0, 2)
+	rigtest.Simulate(t, func(t *testing.T) {
+		a, b := newResumeRig(t, "")
+		a.resume(anyNumber)
+		a.out.await(1, "watching")
+		obstacle := filepath.Join(a.dir, ".session.new")
+		a.must(os.MkdirAll(filepath.Join(obstacle, "full"), 0o700))
+		a.publish("oven", 3)
+		a.exits(1)
+		a.out.await(1, "cannot save the session")
+		a.must(os.RemoveAll(obstacle))
+		b.resume(anyNumber, "--count", "3")
+		b.exits(0)
+		b.printed(0, 2)
+	})
 }
 
 func TestResumeExpired(t *testing.T) {
-	a, b := newResumeRig(t, "[limits.inbox]\nseconds = 1\n")
-	a.resume(anyNumber, "--count", "1")
-	a.out.await(1, "watching")
-	a.publish("oven", 3)
-	a.exits(0)
-	a.shows("/api/subscriptions", "custom", false)
-	b.resume(anyNumber)
-	b.out.await(1, "notifications may be missing: the session has expired")
-	until(t, "the watch continues", func() bool {
-		a.publish("oven", 1)
-		return len(b.numbers()) > 0
+	rigtest.Simulate(t, func(t *testing.T) {
+		a, b := newResumeRig(t, "[limits.inbox]\nseconds = 1\n")
+		a.resume(anyNumber, "--count", "1")
+		a.out.await(1, "watching")
+		a.publish("oven", 3)
+		a.exits(0)
+		a.shows("/api/subscriptions", "custom", false)
+		b.resume(anyNumber)
+		b.out.await(1, "notifications may be missing: the session has expired")
+		until(t, "the watch continues", func() bool {
+			a.publish("oven", 1)
+			return len(b.numbers()) > 0
+		})
 	})
 }
 
 func TestWatchWarnsOfDiscardedNotifications(t *testing.T) {
-	a, b := newResumeRig(t, "")
-	a.watch, a.out = a.start("watch", anyNumber, "--client", "me", "--broker", a.ws)
-	a.stopAfter("watching", os.Interrupt, 0)
-	a.out.lacks("warning")
-	a.publish("oven", 5)
-	_, out := b.start("watch", anyNumber, "--client", "me", "--broker", b.ws)
-	out.await(1, `warning: .*"me" at b0, and discarding 5 waiting notifications; --resume`)
+	rigtest.Simulate(t, func(t *testing.T) {
+		a, b := newResumeRig(t, "")
+		a.watch, a.out = a.start("watch", anyNumber, "--client", "me", "--broker", a.ws)
+		a.stopAfter("watching", os.Interrupt, 0)
+		a.out.lacks("warning")
+		a.publish("oven", 5)
+		_, out := b.start("watch", anyNumber, "--client", "me", "--broker", b.ws)
+		out.await(1, `warning: .*"me" at b0, and discarding 5 waiting notifications; --resume`)
+	})
 }
 
 func TestResumeFromAnOlderCopy(t *testing.T) {
@@ -214,58 +227,64 @@ func TestResumeFromAnOlderCopy(t *testing.T) {
 		{name: "moving to the source", usedAtEdge: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			a, b := newResumeRig(t, "")
-			atEdge := map[bool]*execRig{false: a, true: b}
-			used := atEdge[c.usedAtEdge]
-			used.resume(anyNumber)
-			used.stopAfter("watching", os.Interrupt, 0)
-			a.publish("oven", 10)
-			if c.knowsSource {
-				used.resume(anyNumber, "--count", "1")
+			rigtest.Simulate(t, func(t *testing.T) {
+				a, b := newResumeRig(t, "")
+				atEdge := map[bool]*execRig{false: a, true: b}
+				used := atEdge[c.usedAtEdge]
+				used.resume(anyNumber)
+				used.stopAfter("watching", os.Interrupt, 0)
+				a.publish("oven", 10)
+				if c.knowsSource {
+					used.resume(anyNumber, "--count", "1")
+					used.exits(0)
+				}
+				older := a.read("session")
+				used.resume(anyNumber, "--count", "5")
 				used.exits(0)
-			}
-			older := a.read("session")
-			used.resume(anyNumber, "--count", "5")
-			used.exits(0)
-			a.write("session", older)
-			resumed := atEdge[c.isResumedAtEdge]
-			resumed.resume(anyNumber)
-			resumed.stopAfter("n=9", os.Interrupt, 0)
-			resumed.out.lacks("violated")
-			if c.usedAtEdge && !c.isResumedAtEdge && resumed.numbers()[0] == 0 {
-				return // the source hears of an edge's acknowledgements only each period
-			}
-			resumed.out.await(1, "another watch has received them")
+				a.write("session", older)
+				resumed := atEdge[c.isResumedAtEdge]
+				resumed.resume(anyNumber)
+				resumed.stopAfter("n=9", os.Interrupt, 0)
+				resumed.out.lacks("violated")
+				if c.usedAtEdge && !c.isResumedAtEdge && resumed.numbers()[0] == 0 {
+					return // the source hears of an edge's acknowledgements only each period
+				}
+				resumed.out.await(1, "another watch has received them")
+			})
 		})
 	}
 }
 
 func TestResumeExpiredBeforeAnySource(t *testing.T) {
-	a, b := newResumeRig(t, "[limits.inbox]\nseconds = 1\n")
-	a.resume(anyNumber)
-	a.stopAfter("watching", os.Interrupt, 0)
-	a.publish("oven", 3)
-	a.shows("/api/subscriptions", "custom", false)
-	saved := a.read("session")
-	for _, r := range []*execRig{a, b} {
-		a.write("session", saved)
-		r.resume(anyNumber)
-		r.stopAfter("notifications may be missing: the session has expired", os.Interrupt, 0)
+	rigtest.Simulate(t, func(t *testing.T) {
+		a, b := newResumeRig(t, "[limits.inbox]\nseconds = 1\n")
+		a.resume(anyNumber)
+		a.stopAfter("watching", os.Interrupt, 0)
+		a.publish("oven", 3)
 		a.shows("/api/subscriptions", "custom", false)
-	}
+		saved := a.read("session")
+		for _, r := range []*execRig{a, b} {
+			a.write("session", saved)
+			r.resume(anyNumber)
+			r.stopAfter("notifications may be missing: the session has expired", os.Interrupt, 0)
+			a.shows("/api/subscriptions", "custom", false)
+		}
+	})
 }
 
 func TestResumeAfterTheEdgeFailed(t *testing.T) {
-	a, b := newResumeRig(t, "")
-	b.resume(anyNumber, "--count", "1")
-	b.out.await(1, "watching")
-	a.publish("oven", 3)
-	b.exits(0)
-	b.must(b.process.Process.Kill())
-	a.shows("/api/brokers", `"links":\["b1"\]`, false)
-	a.resume(anyNumber, "--count", "2")
-	a.exits(0)
-	a.printed(1, 2)
+	rigtest.Simulate(t, func(t *testing.T) {
+		a, b := newResumeRig(t, "")
+		b.resume(anyNumber, "--count", "1")
+		b.out.await(1, "watching")
+		a.publish("oven", 3)
+		b.exits(0)
+		b.must(b.process.Signal(os.Kill))
+		a.shows("/api/brokers", `"links":\["b1"\]`, false)
+		a.resume(anyNumber, "--count", "2")
+		a.exits(0)
+		a.printed(1, 2)
+	})
 }
 
 // resumeIntoPipe starts a watch, and returns the unread pipe of its stdout.
@@ -277,16 +296,18 @@ func (r *execRig) resumeIntoPipe(flags ...string) *os.File {
 	r.must(err)
 	defer writer.Close()
 	r.out = r.newLog("watch")
-	r.watch = exec.CommandContext(r.Context(), "callboard", append([]string{"watch", anyNumber, "--broker", r.ws, "--resume", "session"}, flags...)...)
-	r.watch.Dir = r.dir
-	r.watch.Stdout = writer
-	r.watch.Stderr = r.out
-	r.must(r.watch.Start())
+	watch := exec.CommandContext(r.Context(), "callboard", append([]string{"watch", anyNumber, "--broker", r.ws, "--resume", "session"}, flags...)...)
+	watch.Dir = r.dir
+	watch.Stdout = writer
+	watch.Stderr = r.out
+	r.must(watch.Start())
+	r.watch = realCommand{watch}
 	r.Cleanup(func() { reader.Close() })
 	return reader
 }
 
 func TestResumeWaitsForALateReader(t *testing.T) {
+	t.Parallel()
 	a, _ := newResumeRig(t, "")
 	a.resume(anyNumber)
 	a.stopAfter("watching", os.Interrupt, 0)
@@ -308,6 +329,7 @@ func TestResumeWaitsForALateReader(t *testing.T) {
 }
 
 func TestResumeRepeatsALineUnreadAtAStop(t *testing.T) {
+	t.Parallel()
 	a, _ := newResumeRig(t, "")
 	a.resume(anyNumber)
 	a.stopAfter("watching", os.Interrupt, 0)
@@ -321,11 +343,12 @@ func TestResumeRepeatsALineUnreadAtAStop(t *testing.T) {
 }
 
 func TestResumeBesideAStalledBroker(t *testing.T) {
-	a, b := newResumeRig(t, "")
-	a.resume(anyNumber)
-	a.stopAfter("watching", os.Interrupt, 0)
-	b.must(b.process.Process.Signal(syscall.SIGSTOP))
-	defer b.process.Process.Kill()
-	a.resume(anyNumber)
-	a.stopAfter("cannot check whether the session has expired: a broker does not answer within 1s", os.Interrupt, 0)
+	rigtest.Simulate(t, func(t *testing.T) {
+		a, b := newResumeRig(t, "")
+		a.resume(anyNumber)
+		a.stopAfter("watching", os.Interrupt, 0)
+		b.pause()
+		a.resume(anyNumber)
+		a.stopAfter("cannot check whether the session has expired: a broker does not answer within 1s", os.Interrupt, 0)
+	})
 }
