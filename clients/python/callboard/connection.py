@@ -15,11 +15,11 @@ from urllib.parse import urlsplit
 from websockets.exceptions import ConnectionClosed
 
 try:
-    from websockets.asyncio.client import connect  # type: ignore[import]
+    from websockets.asyncio.client import connect  # type: ignore[import-not-found, unused-ignore]
 
     _HEADERS = "additional_headers"
 except ImportError:  # before 13
-    from websockets.legacy.client import connect
+    from websockets.legacy.client import connect  # type: ignore[assignment, unused-ignore]
 
     _HEADERS = "extra_headers"
 

@@ -14,15 +14,16 @@ from unittest import mock
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from websockets.exceptions import ConnectionClosedError
+from websockets.typing import Subprotocol
 
 import callboard
 from callboard.blocking import Client, Task
 from callboard.connection import Connection
 
 try:
-    from websockets.asyncio.server import serve  # type: ignore[import]
+    from websockets.asyncio.server import serve  # type: ignore[import-not-found, unused-ignore]
 except ImportError:  # before 13
-    from websockets.legacy.server import serve
+    from websockets.legacy.server import serve  # type: ignore[assignment, unused-ignore]
 
 
 class Broker:
@@ -40,7 +41,7 @@ class Broker:
         self.url = asyncio.run_coroutine_threadsafe(self.begin(), self.loop).result()
 
     async def begin(self) -> str:
-        self.server = await serve(self.speak, "127.0.0.1", 0, subprotocols=["callboard.v1"])
+        self.server = await serve(self.speak, "127.0.0.1", 0, subprotocols=[Subprotocol("callboard.v1")])
         return f"127.0.0.1:{next(iter(self.server.sockets)).getsockname()[1]}"
 
     async def speak(self, socket: Any, *_: Any) -> None:
