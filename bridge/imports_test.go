@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"callboard/internal/systemtest"
 )
 
 // rooms says which rooms each room may import beside itself: imports run one
@@ -39,6 +41,7 @@ var rooms = map[string][]string{
 	"subscribe":               {"player"},
 	"subscribe/protocol":      {"player/problem"},
 	"player":                  {},
+	"internal/systemtest":     {},
 	"worlds":                  {},
 }
 
@@ -180,6 +183,7 @@ type listed struct {
 
 func packages(t *testing.T) []listed {
 	t.Helper()
+	systemtest.DisableCache()
 	out, err := exec.Command("go", "list", "-json=ImportPath,Imports", "callboard/...").Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
@@ -226,6 +230,9 @@ func TestImportsRunOneWay(t *testing.T) {
 			path, ours := strings.CutPrefix(imported, "callboard/")
 			if !ours || path == from || strings.HasPrefix(path, from+"/") {
 				continue
+			}
+			if path == "internal/systemtest" && strings.HasSuffix(p.ImportPath, "test") {
+				continue // packages for tests share it
 			}
 			allowed := slices.ContainsFunc(rooms[from], func(r string) bool { return path == r || strings.HasPrefix(path, r+"/") })
 			if !allowed && top(path) != top(from) {
