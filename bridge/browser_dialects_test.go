@@ -6,15 +6,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/player/nodetest"
+	"callboard/internal/systemtest"
 
 	"github.com/chromedp/chromedp"
 )
@@ -23,8 +21,7 @@ import (
 // with, as npm has them.
 func stockModules(t *testing.T) string {
 	t.Helper()
-	return nodetest.Install(t, "dialects-1", "roslib1@npm:roslib@1.4.1", "roslib2@npm:roslib@2.1.0",
-		"@foxglove/ws-protocol@0.8.0", "@foxglove/rosmsg@5.0.5", "@foxglove/rosmsg-serialization@2.0.4", "ws@8.18.0")
+	return systemtest.NodePackages(t)
 }
 
 // stockPage is a page of somebody else's that reads a robot with roslib.
@@ -42,18 +39,8 @@ window.read = (address, compression) => new Promise((done, fail) => {
 // TestStockProgramInABrowser: a page of a configured origin reads a robot, also as a
 // picture, which browsers unpack; one of another origin is refused.
 func TestStockProgramInABrowser(t *testing.T) {
-	modules, path := stockModules(t), ""
-	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
-		if found, err := exec.LookPath(name); err == nil {
-			path = found
-		}
-	}
-	if path == "" {
-		if os.Getenv("CI") != "" {
-			t.Fatal("no Chromium found; CI must have one (apt-get install chromium)")
-		}
-		t.Skip("no Chromium found (apt-get install chromium)")
-	}
+	modules := stockModules(t)
+	path := systemtest.Chromium(t)
 	pages := http.NewServeMux()
 	pages.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/html")

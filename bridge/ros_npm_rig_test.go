@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,7 +19,7 @@ import (
 	"callboard/bridge/internal/rig"
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
-	"callboard/player/nodetest"
+	"callboard/internal/systemtest"
 )
 
 // npmOptions is Options of testdata/ros_robots.mjs.
@@ -87,11 +86,10 @@ func startNPMBridge(t *testing.T, options npmOptions, settings string) *npmBridg
 }
 
 func (n *npmBridge) startRobots(options npmOptions) (address string) {
-	modules := nodetest.Install(n.t, "ros-robots-1", "@foxglove/ws-protocol@0.8.0", "@foxglove/rosmsg@5.0.5", "ws@8.18.0",
-		"@foxglove/rosmsg-msgs-common@3.2.3", "@foxglove/rosmsg-serialization@2.0.4", "@foxglove/rosmsg2-serialization@3.1.0")
+	modules := systemtest.NodePackages(n.t)
 	encoded, err := json.Marshal(options)
 	n.must(err)
-	script := exec.Command("node", "testdata/ros_robots.mjs", modules, string(encoded))
+	script := systemtest.Node(n.t, "testdata/ros_robots.mjs", modules, string(encoded))
 	script.Stderr = n.t.Output()
 	stdin, err := script.StdinPipe()
 	n.must(err)

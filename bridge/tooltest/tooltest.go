@@ -6,34 +6,28 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"callboard/internal/systemtest"
 )
 
 // Find returns the path of a program. checkout is the path of the repository's root.
-// A missing program skips the test, or fails it in CI.
+// A missing program skips the test, or fails it in CI. Under -short, the test is always skipped.
 func Find(t testing.TB, checkout, name string) string {
 	t.Helper()
 	unpacked, err := filepath.Abs(filepath.Join(checkout, "build", "tools", name))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, candidate := range []string{unpacked, name, "/usr/sbin/" + name} {
-		if path, err := exec.LookPath(candidate); err == nil {
-			return path
-		}
-	}
-	if os.Getenv("CI") != "" {
-		t.Fatalf("%s is missing; run make setup", name)
-	}
-	t.Skipf("%s is missing; run make setup", name)
-	return ""
+	return systemtest.Program(t, unpacked, name, "/usr/sbin/"+name)
 }
 
 // Callboard returns the path of the callboard binary. `make test` names the one that it has
 // built in CALLBOARD_BINARY. Otherwise the test links its own.
 func Callboard(t testing.TB) string {
 	t.Helper()
+	systemtest.DisableCache()
 	if path := os.Getenv("CALLBOARD_BINARY"); path != "" {
-		if _, err := os.Stat(path); err != nil { // this also ties go test's cache to the binary
+		if _, err := os.Stat(path); err != nil {
 			t.Fatal(err)
 		}
 		return path

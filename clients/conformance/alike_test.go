@@ -18,6 +18,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"callboard/internal/systemtest"
 	"callboard/subscribe/protocol"
 )
 
@@ -106,8 +107,6 @@ func TestAlike(t *testing.T) {
 	if text := os.Getenv("CALLBOARD_SEED"); text != "" {
 		seed, _ = strconv.ParseUint(text, 10, 64)
 		count = 3000
-	} else if testing.Short() {
-		count = 100
 	}
 	for _, cbor := range []bool{false, true} {
 		random := rand.New(rand.NewPCG(seed, 1))
@@ -144,11 +143,10 @@ func TestAlikeWithoutFiniteNumbers(t *testing.T) {
 }
 
 func wantAlike(t *testing.T, all [][]byte, cbor bool) {
+	systemtest.Require(t)
 	verdicts := map[string][]string{}
 	for _, l := range libraries {
-		if l.there() == nil {
-			verdicts[l.name] = hears(t, l, all, cbor)
-		}
+		verdicts[l.name] = hears(t, l, all, cbor)
 	}
 	for n, message := range all {
 		for name, got := range verdicts {

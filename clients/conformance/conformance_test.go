@@ -44,13 +44,24 @@ func TestConformance(t *testing.T) {
 		t.Fatalf("no scripts: %v", err)
 	}
 	for _, l := range libraries {
-		t.Run(l.name, func(t *testing.T) {
-			for _, file := range files {
-				t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-					t.Parallel()
-					run(t, l, file)
-				})
+		t.Run(l.name, func(t *testing.T) { runScripts(t, l, files) })
+	}
+	t.Run("python-oldest", func(t *testing.T) { runScripts(t, oldestPython, files) })
+}
+
+// runScripts runs the scripts that apply to a library.
+func runScripts(t *testing.T, l library, files []string) {
+	for _, file := range files {
+		steps := readScript(t, file)
+		if only := steps[0]; only.who == "only" {
+			if !slices.Contains(strings.Fields(only.verb+" "+only.rest), l.name) {
+				continue
 			}
+			steps = steps[1:]
+		}
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
+			t.Parallel()
+			run(t, l, file, steps)
 		})
 	}
 }
@@ -65,14 +76,7 @@ type play struct {
 	state   any               // of the client, as the script has last asked for it
 }
 
-func run(t *testing.T, l library, file string) {
-	steps := readScript(t, file)
-	if only := steps[0]; only.who == "only" {
-		if !slices.Contains(strings.Fields(only.verb+" "+only.rest), l.name) {
-			t.Skip("it is for others")
-		}
-		steps = steps[1:]
-	}
+func run(t *testing.T, l library, file string, steps []step) {
 	p := &play{t: t, library: l, brokers: map[string]*broker{}, kept: map[string]object{}}
 	for _, name := range []string{"a", "b", "c"} {
 		p.brokers[name] = newBroker(t, name)

@@ -4,80 +4,50 @@ package conformance
 
 import (
 	"bufio"
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
+
+	"callboard/internal/systemtest"
 )
 
 // library is a client library, with what runs its driver.
 type library struct {
 	name    string
-	command func() (*exec.Cmd, error) // an error says which tools are missing
+	command func(testing.TB) *exec.Cmd
 }
 
-// there returns an error if the library cannot be run here.
-func (l library) there() error {
-	_, err := l.command()
-	return err
-}
+const pythonDriver = "../python/testdata/driver.py"
 
 // libraries are all that there are.
 var libraries = []library{
-	{"go", func() (*exec.Cmd, error) {
+	{"go", func(testing.TB) *exec.Cmd {
 		cmd := exec.Command(os.Args[0])
 		cmd.Env = append(os.Environ(), driving+"=1")
-		return cmd, nil
+		return cmd
 	}},
-	{"js", func() (*exec.Cmd, error) { return nodeCommand("../js/testdata/driver.js") }},
-	{"python", func() (*exec.Cmd, error) { return pythonCommand("../python/testdata/driver.py") }},
+	{"js", func(t testing.TB) *exec.Cmd { return nodeCommand(t, "../js/testdata/driver.js") }},
+	{"python", func(t testing.TB) *exec.Cmd { return pythonCommand(t, pythonDriver) }},
 }
 
-func nodeCommand(file string) (*exec.Cmd, error) {
-	flags, err := nodeFlags()
-	if err != nil {
-		return nil, err
-	}
-	return exec.Command("node", append(slices.Clone(flags), file)...), nil
+// oldestPython is the Python library on the oldest websockets, whose client is another implementation.
+var oldestPython = library{"python", func(t testing.TB) *exec.Cmd {
+	return exec.Command(systemtest.OldestPython(t), pythonDriver)
+}}
+
+func nodeCommand(t testing.TB, file string) *exec.Cmd {
+	return systemtest.Node(t, "--experimental-websocket", file)
 }
 
-// pythonProgram returns the Python that has what the library needs.
-var pythonProgram = sync.OnceValues(func() (string, error) {
-	for _, program := range []string{"python3", "/usr/bin/python3"} {
-		if has(program, "-c", "import sys, websockets; sys.exit(sys.version_info < (3, 11))") {
-			return program, nil
-		}
-	}
-	return "", errors.New("there is no Python 3.11 here that has websockets: apt-get install python3-websockets")
-})
-
-// nodeFlags returns what node has to be told so that it has a WebSocket.
-var nodeFlags = sync.OnceValues(func() ([]string, error) {
-	const there = "process.exit(typeof WebSocket === 'function' ? 0 : 1)"
-	for _, flags := range [][]string{nil, {"--experimental-websocket"}} {
-		if has("node", append(flags, "-e", there)...) {
-			return flags, nil
-		}
-	}
-	return nil, errors.New("there is no node here that has a WebSocket: apt-get install nodejs (20 or later)")
-})
-
-func pythonCommand(file string) (*exec.Cmd, error) {
-	program, err := pythonProgram()
-	if err != nil {
-		return nil, err
-	}
-	cmd := exec.Command(program, file)
-	cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1")
-	return cmd, nil
+func pythonCommand(t testing.TB, file string) *exec.Cmd {
+	cmd := exec.Command(systemtest.Python(t), file)
+	cmd.Env = append(os.Environ(), "PYTHONPATH=../python")
+	return cmd
 }
 
 // driver is a program that has one client of a library. It reads a configuration
@@ -94,10 +64,7 @@ type driver struct {
 
 func (l library) start(t *testing.T, configuration object) *driver {
 	t.Helper()
-	cmd, err := l.command()
-	if err != nil {
-		t.Skip(err)
-	}
+	cmd := l.command(t)
 	d := &driver{cmd: cmd, events: make(chan object, 1<<16), results: make(chan object, 1<<10), end: make(chan object, 1)}
 	d.cmd.Stderr = t.Output()
 	in, err := d.cmd.StdinPipe()
@@ -194,13 +161,6 @@ func (d *driver) result(tag string, kept map[string]object) (object, error) {
 		}
 		kept[fmt.Sprint(m["result"])] = m
 	}
-}
-
-// has reports whether a program can be run in this way.
-func has(name string, args ...string) bool {
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
-	defer cancel()
-	return exec.CommandContext(ctx, name, args...).Run() == nil
 }
 
 func firstWord(s string) (string, string) {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/internal/systemtest"
 	"callboard/sim/simdriver"
 	"callboard/sim/simtest"
 	"callboard/worlds"
@@ -51,19 +52,13 @@ type program struct {
 func runs(t *testing.T, l library, example string, args ...string) *program {
 	t.Helper()
 	var cmd *exec.Cmd
-	var err error
 	switch l.name {
 	case "go":
 		cmd = built(t, "../go/examples/"+example)
 	case "js":
-		cmd, err = nodeCommand("../js/examples/" + example + ".js")
+		cmd = nodeCommand(t, "../js/examples/"+example+".js")
 	case "python":
-		if cmd, err = pythonCommand("../python/examples/" + example + ".py"); err == nil {
-			cmd.Env = append(cmd.Env, "PYTHONPATH=../python")
-		}
-	}
-	if err != nil {
-		t.Skip(err)
+		cmd = pythonCommand(t, "../python/examples/"+example+".py")
 	}
 	cmd.Args = append(cmd.Args, args...)
 	return begin(t, cmd)
@@ -93,14 +88,10 @@ func readme(t *testing.T, l library, broker string) *program {
 		if err := os.CopyFS(filepath.Join(filepath.Dir(file), "node_modules", "callboard"), os.DirFS("../js")); err != nil {
 			t.Fatal(err)
 		}
-		cmd, err = nodeCommand(file)
+		cmd = nodeCommand(t, file)
 	case "python":
-		if cmd, err = pythonCommand(file); err == nil {
-			cmd.Env = append(cmd.Env, "PYTHONPATH=../python", "PYTHONUNBUFFERED=1")
-		}
-	}
-	if err != nil {
-		t.Skip(err)
+		cmd = pythonCommand(t, file)
+		cmd.Env = append(cmd.Env, "PYTHONUNBUFFERED=1")
 	}
 	return begin(t, cmd)
 }
@@ -108,8 +99,9 @@ func readme(t *testing.T, l library, broker string) *program {
 // built builds a Go program, a file or a package.
 func built(t testing.TB, source string) *exec.Cmd {
 	t.Helper()
+	systemtest.Require(t)
 	file := filepath.Join(t.TempDir(), "program")
-	if out, err := exec.Command("go", "build", "-o", file, source).CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", file, source).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return exec.Command(file)
@@ -210,14 +202,9 @@ func orders(t *testing.T, l library, broker string, fleet *program) {
 // TestExamples runs the examples of each library with a simulated robot that they
 // drive and one that they watch.
 func TestExamples(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes a while")
-	}
+	systemtest.Require(t)
 	for _, l := range libraries {
 		t.Run(l.name, func(t *testing.T) {
-			if err := l.there(); err != nil {
-				t.Skip(err)
-			}
 			p := newPair(t, 0.4, [2]string{}, simtest.Serve(t, openFloor, "floor.world", simdriver.Config{Speed: 2}, "r0", "r1"), nil)
 			here, there := p.relays[0].url(), p.relays[1].url()
 			fleet := runs(t, l, "fleet", there, "r*")

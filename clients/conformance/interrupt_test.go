@@ -9,6 +9,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"callboard/internal/systemtest"
 	"callboard/sim/simdriver"
 	"callboard/sim/simtest"
 	"callboard/subscribe/protocol"
@@ -48,14 +49,9 @@ func awaitSubscriptions(t *testing.T, broker string, some bool) {
 }
 
 func TestInterruptedProgramsUnsubscribe(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds six programs")
-	}
+	systemtest.Require(t)
 	for _, l := range libraries {
 		t.Run(l.name, func(t *testing.T) {
-			if err := l.there(); err != nil {
-				t.Skip(err)
-			}
 			p := newPair(t, 0.4, [2]string{}, simtest.Serve(t, openFloor, "floor.world", simdriver.Config{Speed: 1}, "r0", "r1"), nil)
 			broker := p.relays[0].url()
 			t.Setenv("CALLBOARD_URL", broker)

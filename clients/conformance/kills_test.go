@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/internal/systemtest"
 	"callboard/sim/simtest"
 )
 
@@ -194,9 +195,7 @@ func progress(all []*follower, robots ...string) {
 // connections are cut or fall silent, programs move, stand still, die and are started
 // again.
 func TestKills(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes a while")
-	}
+	systemtest.Require(t)
 	seed := uint64(1)
 	if text := os.Getenv("CALLBOARD_SEED"); text != "" {
 		seed, _ = strconv.ParseUint(text, 10, 64)
@@ -206,11 +205,9 @@ func TestKills(t *testing.T) {
 	brokers := []any{p.relays[0].url(), p.relays[1].url()}
 	var all []*follower
 	for _, l := range libraries {
-		if l.there() == nil {
-			f := newFollower(t, l, brokers, "model-"+l.name)
-			f.serve()
-			all = append(all, f)
-		}
+		f := newFollower(t, l, brokers, "model-"+l.name)
+		f.serve()
+		all = append(all, f)
 	}
 	robots := []string{"r0", "r1"}
 	progress(all, robots...)

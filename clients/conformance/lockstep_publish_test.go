@@ -9,6 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"callboard/bridge/tooltest"
+	"callboard/internal/systemtest"
 )
 
 const publishedRules = `
@@ -27,8 +30,9 @@ expect = "eventually"
 `
 
 func TestControllersPublish(t *testing.T) {
+	systemtest.Require(t)
 	t.Parallel()
-	binary := built(t, "../../cmd/callboard").Path
+	binary := tooltest.Callboard(t)
 	output := func(t *testing.T, args ...string) string {
 		t.Helper()
 		out, _ := exec.Command(binary, args...).CombinedOutput() // the callers check the text

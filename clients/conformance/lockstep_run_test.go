@@ -11,6 +11,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"callboard/bridge/tooltest"
+	"callboard/internal/systemtest"
 )
 
 const arenaRobots = 10
@@ -57,8 +60,9 @@ func experiment(t testing.TB, binary string, controller []string, flags ...strin
 }
 
 func TestControllers(t *testing.T) {
+	systemtest.Require(t)
 	t.Parallel()
-	binary := built(t, "../../cmd/callboard").Path
+	binary := tooltest.Callboard(t)
 	digests := map[string][]string{}
 	for _, l := range libraries {
 		t.Run("avoid/"+l.name, func(t *testing.T) {
@@ -81,7 +85,7 @@ func TestControllers(t *testing.T) {
 // BenchmarkPythonController runs 300 simulated seconds, sending three selected values
 // or whole scans. It counts the CPU time of both processes, including their startup.
 func BenchmarkPythonController(b *testing.B) {
-	binary := built(b, "../../cmd/callboard").Path
+	binary := tooltest.Callboard(b)
 	for _, c := range []struct{ name, program string }{{"select", "examples/avoid"}, {"scans", "testdata/avoid_scans"}} {
 		b.Run(c.name, func(b *testing.B) {
 			avoid := controller(b, "python", c.program)

@@ -24,19 +24,15 @@ import (
 func controller(t testing.TB, language, name string) []string {
 	t.Helper()
 	var cmd *exec.Cmd
-	var err error
 	switch language {
 	case "go":
 		cmd = built(t, "../go/"+name)
 	case "js":
-		cmd, err = nodeCommand("../js/" + name + ".js")
+		cmd = nodeCommand(t, "../js/"+name+".js")
 	case "python":
-		cmd, err = pythonCommand("../python/" + name + ".py")
+		cmd = pythonCommand(t, "../python/"+name+".py")
 	}
-	if err != nil {
-		t.Skip(err)
-	}
-	return append([]string{"env", "PYTHONPATH=../python", "PYTHONDONTWRITEBYTECODE=1", "NODE_NO_WARNINGS=1"}, cmd.Args...)
+	return append([]string{"env", "PYTHONPATH=../python", "NODE_NO_WARNINGS=1"}, cmd.Args...)
 }
 
 // twoSteps serves a step with 1,000 notifications, checks the commands of the second,

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
+	"callboard/internal/systemtest"
 )
 
 // process is a real broker in a process of its own.
@@ -31,6 +32,7 @@ func (p *process) kill() { p.Process.Kill() }
 
 func freeAddress(t *testing.T) string {
 	t.Helper()
+	systemtest.Require(t)
 	address, err := benchtest.FreeAddress()
 	if err != nil {
 		t.Fatal(err)

@@ -9,14 +9,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"callboard/internal/systemtest"
 )
 
 // TestUsedByAnotherModule does what the manual shows: another module uses the client
 // by replace. Of other modules it downloads what the client imports, and no other.
 func TestUsedByAnotherModule(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short")
-	}
+	systemtest.Require(t)
 	goes := func(dir string, env []string, args ...string) string {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), "go", args...)

@@ -5,68 +5,70 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
+
+	"callboard/internal/systemtest"
 )
 
 // TestNode runs what is written for node's own test runner.
 func TestNode(t *testing.T) {
-	if exec.Command("node", "-e", "process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)").Run() != nil {
-		t.Skip("there is no node 20 or later here: apt-get install nodejs")
-	}
 	files, err := filepath.Glob("testdata/*.test.js")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no tests: %v", err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	if out, err := exec.CommandContext(ctx, "node", append([]string{"--test"}, files...)...).CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) { runSuite(t, file) })
 	}
+}
+
+// runSuite runs a file of node:test cases, and checks that each of them ran and passed.
+func runSuite(t *testing.T, file string) {
+	report := runNode(t, "--test", "--test-reporter=tap", file)
+	source, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The name of a generated test is known up to its first placeholder.
+	declarations := regexp.MustCompile("(?m)^ *test\\([\"`]([^\"`$]+)").FindAllStringSubmatch(string(source), -1)
+	if len(declarations) == 0 {
+		t.Error("the file declares no tests")
+	}
+	for _, declaration := range declarations {
+		name := declaration[1]
+		if !regexp.MustCompile(`(?m)^ *ok \d+ - ` + regexp.QuoteMeta(name)).MatchString(report) {
+			t.Errorf("the test %q did not run", name)
+		}
+	}
+	if !strings.Contains(report, "\n# skipped 0\n# todo 0\n") {
+		t.Errorf("tests were skipped:\n%s", report)
+	}
+}
+
+// runNode returns the output of node, which must succeed.
+func runNode(t *testing.T, args ...string) string {
+	t.Helper()
+	node := systemtest.Node(t, args...)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	out, err := exec.CommandContext(ctx, node.Path, node.Args[1:]...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return string(out)
 }
 
 // TestTypes: TypeScript takes the types, and programs by them that are right, and
 // refuses those that are wrong.
 func TestTypes(t *testing.T) {
-	tsc := typescript(t)
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
-	defer cancel()
-	args := []string{tsc, "--noEmit", "--strict", "--target", "es2022", "--module", "nodenext", "--moduleResolution", "nodenext", "--skipLibCheck", "false", "testdata/types.ts"}
-	if out, err := exec.CommandContext(ctx, "node", args...).CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
-	}
+	runNode(t, typescript(t), "--noEmit", "--strict", "--target", "es2022", "--module", "nodenext", "--moduleResolution", "nodenext",
+		"--typeRoots", t.TempDir(), "--skipLibCheck", "false", "testdata/types.ts")
 }
 
-// typescript installs the compiler into a folder that stays from test to test.
+// typescript returns the path of the compiler.
 func typescript(t *testing.T) string {
 	t.Helper()
-	const version = "typescript@5.9.3"
-	for _, program := range []string{"node", "npm"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("%s is not here: apt-get install nodejs npm", program)
-		}
-	}
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		cache = os.TempDir()
-	}
-	dir := filepath.Join(cache, "callboard-tests", version)
-	tsc := filepath.Join(dir, "node_modules", "typescript", "bin", "tsc")
-	complete := filepath.Join(dir, "complete")
-	if _, err := os.Stat(complete); err == nil {
-		return tsc
-	}
-	if err := os.MkdirAll(dir, 0o777); err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
-	defer cancel()
-	npm := exec.CommandContext(ctx, "npm", "install", "--prefix", dir, "--no-audit", "--no-fund", "--ignore-scripts", version)
-	if out, err := npm.CombinedOutput(); err != nil {
-		t.Skipf("npm cannot install %s: %v\n%s", version, err, out)
-	}
-	if err := os.WriteFile(complete, nil, 0o666); err != nil {
-		t.Fatal(err)
-	}
-	return tsc
+	return filepath.Join(systemtest.NodePackages(t), "node_modules", "typescript", "bin", "tsc")
 }

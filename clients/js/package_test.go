@@ -39,9 +39,6 @@ func readText(t *testing.T, path ...string) string {
 
 // TestInstalledPackage installs the library in projects outside the checkout.
 func TestInstalledPackage(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short")
-	}
 	tsc := typescript(t)
 	t.Setenv("npm_config_cache", t.TempDir())
 	t.Setenv("npm_config_offline", "true")

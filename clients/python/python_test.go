@@ -2,26 +2,23 @@ package python_test
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	library "callboard/clients/python"
+	"callboard/internal/systemtest"
 )
 
-// python returns a Python that has what the library needs.
-func python(t *testing.T) string {
-	t.Helper()
-	for _, program := range []string{"python3", "/usr/bin/python3"} {
-		if exec.Command(program, "-c", "import sys, websockets; sys.exit(sys.version_info < (3, 11))").Run() == nil {
-			return program
-		}
-	}
-	t.Skip("there is no Python 3.11 here that has websockets: apt-get install python3-websockets")
-	return ""
+// withEachWebsockets runs a test with a current websockets, and with the oldest supported one.
+func withEachWebsockets(t *testing.T, test func(t *testing.T, python string)) {
+	t.Run("current", func(t *testing.T) { test(t, systemtest.Python(t)) })
+	t.Run("oldest", func(t *testing.T) { test(t, systemtest.OldestPython(t)) })
 }
 
 func run(t *testing.T, name string, args ...string) string {
@@ -29,7 +26,7 @@ func run(t *testing.T, name string, args ...string) string {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1")
+	cmd.Env = append(os.Environ(), "PYTHON_COLORS=0")
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%s: %v\n%s", name, err, out)
@@ -39,10 +36,6 @@ func run(t *testing.T, name string, args ...string) string {
 
 // TestTypes: the type hints hold, of the library and of the programs beside it.
 func TestTypes(t *testing.T) {
-	mypy, err := exec.LookPath("mypy")
-	if err != nil {
-		t.Skip("there is no mypy here: apt-get install mypy")
-	}
 	examples, err := filepath.Glob("examples/*.py")
 	if err != nil {
 		t.Fatal(err)
@@ -51,24 +44,53 @@ func TestTypes(t *testing.T) {
 	if err != nil {
 		cache = os.TempDir()
 	}
-	run(t, mypy, append([]string{"--strict", "--python-executable", python(t), "--cache-dir", filepath.Join(cache, "callboard-tests", "mypy"), "callboard", "testdata/driver.py", "testdata/library_test.py"}, examples...)...)
+	withEachWebsockets(t, func(t *testing.T, python string) {
+		args := []string{
+			"-m", "mypy", "--strict", "--config-file=", "--python-executable", python,
+			"--cache-dir", filepath.Join(cache, "callboard-tests", "mypy", t.Name()),
+			"callboard", "testdata/driver.py", "testdata/library_test.py",
+		}
+		run(t, systemtest.Python(t), append(args, examples...)...)
+	})
+}
+
+// runSuite runs a file of unittest cases, and checks that each of them ran and passed.
+func runSuite(t *testing.T, python, file string) string {
+	t.Helper()
+	source, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cases := strings.Count(string(source), " def test")
+	out := run(t, python, "-W", "error::ResourceWarning", file)
+	summary := regexp.MustCompile(fmt.Sprintf(`(?m)^Ran %d tests? in \S+\n\nOK$`, cases))
+	if cases == 0 || !summary.MatchString(out) {
+		t.Errorf("%s has %d tests, but not all of them ran and passed:\n%s", file, cases, out)
+	}
+	return out
 }
 
 // TestPython runs what is written for Python's own test runner.
 func TestPython(t *testing.T) {
-	if out := run(t, python(t), "-W", "error::ResourceWarning", "testdata/library_test.py"); strings.Contains(out, "destroyed") || strings.Contains(out, "unclosed") {
-		t.Errorf("something is left behind: %s", out)
-	}
+	withEachWebsockets(t, func(t *testing.T, python string) {
+		out := runSuite(t, python, "testdata/library_test.py")
+		if strings.Contains(out, "destroyed") || strings.Contains(out, "unclosed") {
+			t.Errorf("something is left behind: %s", out)
+		}
+	})
 }
 
-func TestOptions(t *testing.T) { run(t, python(t), "testdata/options_test.py") }
+func TestOptions(t *testing.T) { runSuite(t, systemtest.Python(t), "testdata/options_test.py") }
+
+func TestProxies(t *testing.T) {
+	python := systemtest.Python(t)
+	t.Setenv("PYTHONPATH", ".")
+	runSuite(t, python, "testdata/proxy_test.py")
+}
 
 // TestInstalls: pip takes the files that the program exports.
 func TestInstalls(t *testing.T) {
-	program := python(t)
-	if exec.Command(program, "-c", "import setuptools, wheel, pip").Run() != nil {
-		t.Skip("this Python has no pip, setuptools and wheel: apt-get install python3-pip python3-wheel")
-	}
+	program := systemtest.Python(t)
 	source, target := filepath.Join(t.TempDir(), "source"), t.TempDir()
 	if err := os.CopyFS(source, library.Package); err != nil {
 		t.Fatal(err)
@@ -80,5 +102,7 @@ func TestInstalls(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(target, "callboard", "py.typed")); err != nil {
 		t.Error(err)
 	}
-	run(t, program, "testdata/installed.py", target)
+	if out := run(t, program, "testdata/installed.py", target); out != "done\n" {
+		t.Errorf("installed.py did not finish: %q", out)
+	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"callboard/player/nodetest"
+	"callboard/internal/systemtest"
 )
 
 // testAccessible: axe-core has nothing to say against any part of the page, light or
@@ -69,7 +69,7 @@ func (p *page) accessible(part string) {
 	t := p.t
 	t.Helper()
 	if !value[bool](p, `"axe" in window`) {
-		source, err := os.ReadFile(filepath.Join(nodetest.Install(t, "axe-1", "axe-core@4.11.1"), "node_modules", "axe-core", "axe.min.js"))
+		source, err := os.ReadFile(filepath.Join(systemtest.NodePackages(t), "node_modules", "axe-core", "axe.min.js"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"callboard/bridge/tooltest"
+	"callboard/internal/systemtest"
 )
 
 // says runs a command at the top of the checkout and returns what it prints.
@@ -31,9 +32,7 @@ func says(t *testing.T, env []string, name string, args ...string) string {
 // TestInstall builds the program by make, twice, and by go install; and a Debian
 // package, which it installs and runs where the machine lets it.
 func TestInstall(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short")
-	}
+	systemtest.Require(t)
 	dir := t.TempDir()
 	program := filepath.Join(dir, "callboard")
 	says(t, nil, "make", "build", "BIN="+program)

@@ -8,12 +8,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"callboard/internal/systemtest"
 )
 
 func TestPlayer30Program(t *testing.T) {
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip("needs python3")
-	}
+	path := filepath.Dir(systemtest.Python(t)) + ":" + os.Getenv("PATH")
 	r := newReloadRig(t)
 	program, err := os.ReadFile("testdata/player30.py")
 	r.must(err)
@@ -29,6 +29,7 @@ driver ( name "wavefront" provides [ "planner:0" ] requires [ "output:::position
 		t.Helper()
 		shell := exec.Command("sh", "-c", command)
 		shell.Dir = r.dir
+		shell.Env = append(os.Environ(), "PATH="+path)
 		output, err := shell.CombinedOutput()
 		if os.Remove(filepath.Join(r.dir, "succeeded")) != nil || err != nil {
 			t.Errorf("%s: %v\n%s", command, err, output)

@@ -8,16 +8,16 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"callboard/internal/systemtest"
 )
 
 // The quick build is another binary: it says so, and refuses what it lacks
 // before it has done anything.
 func TestQuickBuild(t *testing.T) {
-	if _, err := os.Stat("quick.go"); err != nil { // go test's cache then knows that it matters
-		t.Fatal(err)
-	}
+	systemtest.Require(t)
 	binary := filepath.Join(t.TempDir(), "callboard")
-	if out, err := exec.Command("go", "build", "-tags", "quick", "-o", binary, ".").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-tags", "quick", "-ldflags=-s -w", "-o", binary, ".").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
 	if out, err := exec.Command("go", "version", "-m", binary).CombinedOutput(); err != nil || strings.Contains(string(out), "nats-io") || strings.Contains(string(out), "gonum.org/v1/plot") {

@@ -17,6 +17,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"callboard/internal/systemtest"
 )
 
 // insideReadme is set in the process of TestReadme that has a network, and an
@@ -33,9 +35,7 @@ var records = map[string]int64{"run.log": 8 << 20, "run.mcap": 1 << 17, "fleet.m
 // TestReadme runs the shell examples of the README and the manual as written.
 // See docs/writing-examples.md.
 func TestReadme(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short")
-	}
+	systemtest.Require(t)
 	for _, page := range manualPages(t) {
 		blocks := manualBlocks(t, page, "sh")
 		if len(blocks) == 0 {
@@ -67,7 +67,8 @@ func apart(t *testing.T, page string) {
 	if err := os.WriteFile(hosts, []byte("127.0.0.1 localhost\n127.0.1.1 lab\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	path := os.Getenv("PATH")
+	systemtest.Program(t, "node")
+	path := filepath.Dir(systemtest.Python(t)) + ":" + os.Getenv("PATH")
 	if strings.Contains(readMarkdown(t, page), "nats-server --") {
 		out, err := exec.CommandContext(t.Context(), "go", "tool", "-n", "nats-server").CombinedOutput() // it needs a network
 		if err != nil {
@@ -90,7 +91,10 @@ func apart(t *testing.T, page string) {
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s", out)
 	if err != nil {
-		t.Error(err)
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(out), "--- PASS: TestReadme/"+filepath.Base(page)) || strings.Contains(string(out), "--- SKIP") {
+		t.Error("not all of the page's examples ran")
 	}
 }
 
@@ -111,10 +115,10 @@ func newReader(t *testing.T) *reader {
 	if err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Dir(program) + ":/usr/bin:" + os.Getenv("PATH") // Debian's Python has Debian's websockets
+	path := filepath.Dir(program) + ":" + os.Getenv("PATH")
 	return &reader{
 		folder: t.TempDir(),
-		env:    append(os.Environ(), "XDG_STATE_HOME="+t.TempDir(), "TMPDIR="+t.TempDir(), "PYTHONUNBUFFERED=1", "PYTHONDONTWRITEBYTECODE=1", "PYTHONPATH="+library, "PATH="+path),
+		env:    append(os.Environ(), "XDG_STATE_HOME="+t.TempDir(), "TMPDIR="+t.TempDir(), "PYTHONUNBUFFERED=1", "PYTHONPATH="+library, "PATH="+path),
 	}
 }
 
@@ -140,7 +144,7 @@ func (r *reader) checkout(t *testing.T) {
 			err = errors.Join(err, wrong, os.WriteFile(to, text, 0o600))
 		}
 	}
-	program, found := exec.LookPath("callboard") // as testscript.Main has made it
+	program, found := exec.LookPath("callboard") // as TestMain has made it
 	err = errors.Join(err, found, os.Mkdir(filepath.Join(r.folder, "build"), 0o755), os.Symlink(program, filepath.Join(r.folder, "build/callboard")))
 	if err != nil {
 		t.Fatal(err)
@@ -216,14 +220,6 @@ func goesOn(command string) bool {
 }
 
 func (r *reader) runCommand(t *testing.T, b manualBlock, command string) {
-	for word, there := range map[string]string{"node ": "command -v node", "python3 ": "python3 -c 'import websockets'"} {
-		look := exec.Command("bash", "-c", there)
-		look.Env = r.env
-		if strings.Contains(command, word) && look.Run() != nil {
-			t.Logf("not run, as this machine lacks what it needs: %s", command)
-			return
-		}
-	}
 	c := r.begin(t, command)
 	wanted := b.expected(t, command)
 	switch {

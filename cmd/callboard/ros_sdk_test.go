@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/sdktest"
+	"callboard/internal/systemtest"
 	"callboard/player/roslive/roslivetest"
 )
 
@@ -98,6 +99,7 @@ func (r *sdkRobot) state() sdkRobotState {
 // TestROSSDKThrottledLink drives toward a wall while the link carries 60 % of the traffic, so that
 // scans grow older by 0.4 s each second. CALLBOARD_SDK_TRIES sets the number of tries.
 func TestROSSDKThrottledLink(t *testing.T) {
+	systemtest.Require(t)
 	t.Parallel()
 	tries, err := strconv.Atoi(cmp.Or(os.Getenv("CALLBOARD_SDK_TRIES"), "3"))
 	if err != nil || tries < 1 {

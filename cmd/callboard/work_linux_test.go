@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"callboard/internal/systemtest"
 )
 
 // against returns a callboard process that uses a broker and ends with the test.
@@ -67,26 +69,16 @@ func TestWorkCarriesBytes(t *testing.T) {
 		}
 	}
 	t.Run("python", func(t *testing.T) {
-		for _, python := range []string{"python3", "/usr/bin/python3"} {
-			if exec.Command(python, "-c", "import websockets").Run() != nil {
-				continue
-			}
-			wantPNG(t, "python", python, "-B", "-c", `
+		wantPNG(t, "python", systemtest.Python(t), "-c", `
 import asyncio, sys, callboard
 async def main():
     async with callboard.Client(sys.argv[1]) as client:
         result = await client.request("skip", callboard.encode_bytes(b"-\x89PNG\xff"))
         print(callboard.decode_bytes(result).hex())
 asyncio.run(main())`, broker)
-			return
-		}
-		t.Skip("needs Python with websockets")
 	})
 	t.Run("js", func(t *testing.T) {
-		if exec.Command("node", "--experimental-websocket", "-e", "WebSocket").Run() != nil {
-			t.Skip("needs node with WebSocket")
-		}
-		wantPNG(t, "js", "node", "--experimental-websocket", "--input-type=module", "-e", `
+		wantPNG(t, "js", systemtest.Node(t).Path, "--experimental-websocket", "--input-type=module", "-e", `
 import { Client, decodeBytes, encodeBytes } from "./callboard.js";
 const client = new Client({ brokers: [process.argv[1]] });
 await client.connect();
@@ -109,6 +101,7 @@ func wantPNG(t *testing.T, client, name string, args ...string) {
 
 // The command's child holds a FIFO open, so the end of the FIFO is the end of the child.
 func TestWorkEndsProcessGroup(t *testing.T) {
+	systemtest.Require(t)
 	const (
 		polite   = `(trap 'echo term; exit' TERM; (echo up; exec sleep 60) & wait) > "$0" & wait`
 		stubborn = `trap '' TERM; (echo up; sleep 60) > "$0" & wait`

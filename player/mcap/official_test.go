@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"callboard/internal/systemtest"
 	"callboard/player/mcap"
 	"callboard/player/nodetest"
 	"callboard/player/run"
@@ -56,7 +57,7 @@ func checkOfficial(t *testing.T, name string, file []byte) {
 // official installs the official library, and returns where.
 func official(t *testing.T) string {
 	t.Helper()
-	return nodetest.Install(t, "mcap-core-2.2.2", "@mcap/core@2.2.2", "fzstd@0.1.1")
+	return systemtest.NodePackages(t)
 }
 
 // script runs a script of testdata.

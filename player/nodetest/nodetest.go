@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"callboard/internal/systemtest"
 )
 
 // installTime is how long an installation may take.
@@ -16,14 +18,13 @@ const installTime = 3 * time.Minute
 
 // Install installs packages of npm into a folder that stays from test to test, and
 // returns it: modules are in its node_modules. The name is of what it holds, the
-// version included. Without node, or npm's registry, the test is skipped.
+// version included. A failed installation fails the test.
+//
+// Deprecated: Install does not pin indirect dependencies. Callboard's own tests use the
+// lock file in .ci/packages.
 func Install(t testing.TB, name string, packages ...string) string {
 	t.Helper()
-	for _, program := range []string{"node", "npm"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("%s is not here: apt-get install nodejs npm", program)
-		}
-	}
+	systemtest.Program(t, "npm")
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		cache = os.TempDir()
@@ -44,7 +45,7 @@ func Install(t testing.TB, name string, packages ...string) string {
 	defer cancel()
 	npm := exec.CommandContext(ctx, "npm", append([]string{"install", "--prefix", fresh, "--no-audit", "--no-fund", "--ignore-scripts"}, packages...)...)
 	if out, err := npm.CombinedOutput(); err != nil {
-		t.Skipf("npm cannot install %v: %v\n%s", packages, err, out)
+		t.Fatalf("npm cannot install %v: %v\n%s", packages, err, out)
 	}
 	if err := os.WriteFile(filepath.Join(fresh, "complete"), nil, 0o666); err != nil {
 		t.Fatal(err)
@@ -61,7 +62,7 @@ func Install(t testing.TB, name string, packages ...string) string {
 // Run runs a script and returns what it prints.
 func Run(t testing.TB, script string, arguments ...string) []byte {
 	t.Helper()
-	node := exec.CommandContext(t.Context(), "node", append([]string{script}, arguments...)...)
+	node := systemtest.Node(t, append([]string{script}, arguments...)...)
 	var wrong bytes.Buffer
 	node.Stderr = &wrong
 	out, err := node.Output()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/internal/systemtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/nodetest"
@@ -91,7 +92,7 @@ func samplesOf(t *testing.T, f *run.File) (samples []sample) {
 }
 
 func TestCutByOfficialLibrary(t *testing.T) {
-	library := nodetest.Install(t, "mcap-core-2.2.2", "@mcap/core@2.2.2", "fzstd@0.1.1")
+	library := systemtest.NodePackages(t)
 	recording, all := changingRun(t)
 	dir := t.TempDir()
 	input := filepath.Join(dir, "whole.mcap")

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/internal/systemtest"
 	"callboard/subscribe/view"
 
 	"github.com/expr-lang/expr"
@@ -226,6 +227,7 @@ let posts = [{Author: "a", Comments: [{Author: "a"}]}]; let participants = [{Win
 
 // Each example gives expr's value, or uses something in the table of differences.
 func TestLanguageDefinition(t *testing.T) {
+	systemtest.DisableCache()
 	directory, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/expr-lang/expr").Output()
 	if err != nil {
 		t.Fatal(err)

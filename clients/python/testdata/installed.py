@@ -15,3 +15,4 @@ assert licences == [(checkout / "LICENSE").read_text("utf-8")], "the package lac
 program = re.search(r"(?s)```python\n.*?```", package.read_text("METADATA") or "")
 assert program, "the package has no README with a program"
 assert program[0] in (checkout / "docs/client-libraries.md").read_text("utf-8"), "the program differs from the manual's"
+print("done")

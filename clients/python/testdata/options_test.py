@@ -1,7 +1,7 @@
 """Wrong options are errors before anything is sent. Run by python_test.go."""
 
 import asyncio
-import importlib.util
+import importlib
 import inspect
 import json
 import math
@@ -89,7 +89,6 @@ class Options(unittest.IsolatedAsyncioTestCase):
         step.command("r0", "motor_power", "on", index=None)
         self.assertEqual([command["args"] for command in batch], [[0.5, 0, -1], ["on"]])
 
-    @unittest.skipUnless(importlib.util.find_spec("numpy"), "apt-get install python3-numpy")
     async def test_numpy_values(self) -> None:
         np = importlib.import_module("numpy")
         batch: list[Any] = []

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"callboard/bridge/tooltest"
+	"callboard/internal/systemtest"
 )
 
 // keeps checks that list still returns every line of a baseline. It returns both sets of lines.
@@ -53,10 +54,10 @@ func run(t *testing.T, name string, args ...string) []string {
 }
 
 func TestBinary(t *testing.T) {
-	if testing.Short() || runtime.GOOS != "linux" {
+	systemtest.Require(t)
+	if runtime.GOOS != "linux" {
 		t.Skip("builds and runs the binary, on Linux")
 	}
-	load(t, root, "./...") // watches the sources
 	binaries := map[string]string{root: tooltest.Callboard(t)}
 	if *release != "" {
 		binaries[*release] = filepath.Join(t.TempDir(), "callboard")
@@ -140,27 +141,17 @@ func metrics(t *testing.T, binary, tree string) (list []string) {
 }
 
 func TestJavaScript(t *testing.T) {
-	if _, err := exec.LookPath("node"); err != nil {
-		t.Skip("node is not installed; run make setup")
-	}
-	watch(t, "testdata")
+	node := systemtest.Node(t).Path
 	released, current := keeps(t, "javascript.txt", func(t *testing.T, tree string) []string {
-		watch(t, tree, "clients/js")
-		return run(t, "node", "testdata/exports.mjs", filepath.Join(tree, "clients/js"))
+		return run(t, node, "testdata/exports.mjs", filepath.Join(tree, "clients/js"))
 	})
 	checkAdditions(t, "javascript", released, current)
 }
 
 func TestPython(t *testing.T) {
-	pythons := []string{"python3", "/usr/bin/python3"}
-	i := slices.IndexFunc(pythons, func(p string) bool { return exec.Command(p, "-c", "import websockets").Run() == nil })
-	if i < 0 {
-		t.Skip("Python with websockets is not installed; run make setup")
-	}
-	watch(t, "testdata")
+	python := systemtest.Python(t)
 	released, current := keeps(t, "python.txt", func(t *testing.T, tree string) []string {
-		watch(t, tree, "clients/python/callboard")
-		return run(t, pythons[i], "-B", "testdata/exports.py", filepath.Join(tree, "clients/python"))
+		return run(t, python, "testdata/exports.py", filepath.Join(tree, "clients/python"))
 	})
 	checkAdditions(t, "python", released, current)
 }

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 
+	"callboard/internal/systemtest"
+
 	"golang.org/x/tools/go/packages"
 )
 
@@ -16,11 +18,8 @@ import (
 // platforms that there are binaries for: linux/arm stands for arm64, too. Compiling them takes
 // minutes; make binaries does.
 func TestPlatforms(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short")
-	}
+	systemtest.Require(t)
 	t.Parallel()
-	load(t, root, "./...") // watches the sources
 	sources := &parsedFiles{goroot: run(t, "go", "env", "GOROOT")[0]}
 	positions := token.NewFileSet()
 	for _, platform := range [][2]string{{"linux", "arm"}, {"windows", "amd64"}, {"darwin", "arm64"}} {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/internal/systemtest"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
 )
@@ -32,6 +33,7 @@ func runControlled(t *testing.T, c Config) []Result {
 }
 
 func TestControllerRepeatsAtAnyJobs(t *testing.T) {
+	systemtest.Require(t)
 	avoid := filepath.Join(t.TempDir(), "avoid")
 	if out, err := exec.Command("go", "build", "-o", avoid, "callboard/clients/go/examples/avoid").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

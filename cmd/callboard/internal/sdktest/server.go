@@ -6,10 +6,11 @@ import (
 	_ "embed"
 	"encoding/json"
 	"fmt"
-	"os"
 	"os/exec"
 	"sync"
 	"testing"
+
+	"callboard/internal/systemtest"
 )
 
 //go:embed testdata/server.py
@@ -42,12 +43,10 @@ type line struct {
 // New starts a Server, which ends with the test. It installs the SDK if necessary.
 func New(t testing.TB, config Config) *Server {
 	t.Helper()
-	python, packages := install(t)
-	process := exec.CommandContext(t.Context(), python, "-c", script)
+	process := exec.CommandContext(t.Context(), systemtest.Python(t), "-c", script)
 	for topic, messageType := range config.Topics {
 		process.Args = append(process.Args, topic+"="+messageType)
 	}
-	process.Env = append(os.Environ(), "PYTHONPATH="+packages)
 	process.Stderr = t.Output()
 	stdin, err := process.StdinPipe()
 	must(t, err)
