@@ -14,7 +14,7 @@ const schedules = 1000
 func TestSimulation(t *testing.T) {
 	first, stops, reductions := soaktest.FirstSeed(t), map[Reason]int{}, 0
 	resumptions := 0
-	for seed := first; seed < first+schedules; seed++ {
+	for seed := first; seed < first+soaktest.Count(schedules); seed++ {
 		w := simulate(seed, mutant{})
 		if len(w.broken) > 0 {
 			t.Fatalf("seed %d breaks rules: %v", seed, w.broken)
@@ -45,6 +45,9 @@ type mutant struct {
 }
 
 func TestMutantsAreCaught(t *testing.T) {
+	if testing.Short() {
+		t.Skip("-short")
+	}
 	for _, tt := range []struct {
 		rule, name string
 		corrupt    func(*Machine)

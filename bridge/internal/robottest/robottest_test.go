@@ -12,9 +12,9 @@ import (
 // usualCount is the number of schedules of each kind in an ordinary test run.
 const usualCount = 60
 
-func number(t *testing.T, variable string, fallback int) uint64 {
+func number(t *testing.T, variable string, fallback uint64) uint64 {
 	t.Helper()
-	n, err := strconv.ParseUint(cmp.Or(os.Getenv(variable), strconv.Itoa(fallback)), 10, 64)
+	n, err := strconv.ParseUint(cmp.Or(os.Getenv(variable), strconv.FormatUint(fallback, 10)), 10, 64)
 	if err != nil {
 		t.Fatalf("%s: %v", variable, err)
 	}
@@ -22,7 +22,7 @@ func number(t *testing.T, variable string, fallback int) uint64 {
 }
 
 func TestSchedules(t *testing.T) {
-	count := number(t, "CALLBOARD_SOAK", usualCount)
+	count := number(t, "CALLBOARD_SOAK", soaktest.Count(usualCount))
 	first := soaktest.FirstSeed(t)
 	t.Run("fleet", func(t *testing.T) { runFleetSchedules(t, first, count) })
 	for i, k := range kinds {

@@ -17,3 +17,11 @@ func FirstSeed(t testing.TB) uint64 {
 	}
 	return seed
 }
+
+// Count returns the number of schedules to run: full, or a twentieth of it under -short.
+func Count(full uint64) uint64 {
+	if testing.Short() {
+		return max(1, full/20)
+	}
+	return full
+}

@@ -60,7 +60,7 @@ func TestAskedOnceFar(t *testing.T) {
 // TestDelays: repairs are quick.
 func TestDelays(t *testing.T) {
 	if testing.Short() {
-		t.Skip("a short run has too few losses")
+		t.Skip("-short") // a short run has too few losses
 	}
 	messages := count(t, "CALLBOARD_DELIVERIES", 40_000)
 	for _, k := range []int{2, 15} {
@@ -93,7 +93,7 @@ func TestDelays(t *testing.T) {
 // heartbeats do.
 func TestLastOneLost(t *testing.T) {
 	if testing.Short() {
-		t.Skip("a short run has too few losses")
+		t.Skip("-short") // a short run has too few losses
 	}
 	f := measured(t, Load{Members: 2, Bytes: 256, Rate: 200, Messages: 15_000, Loss: 0.005, Last: true})
 	repaired := f.Delays.Above(310 * time.Microsecond)

@@ -10,6 +10,9 @@ import (
 // TestField: of robots that wander with their brokers nothing is lost, doubled or out of
 // order, and a seed runs the same way twice.
 func TestField(t *testing.T) {
+	if testing.Short() {
+		t.Skip("-short")
+	}
 	for _, w := range []Field{
 		{Brokers: 8, Degree: 2, Life: 10 * overlay.Second, Seed: 1},
 		{Brokers: 20, Degree: 4, Life: 30 * overlay.Second, Seed: 2},
@@ -35,6 +38,9 @@ func TestField(t *testing.T) {
 
 // TestFieldIsTimely: most ways are left before they break, and the others soon after (H6).
 func TestFieldIsTimely(t *testing.T) {
+	if testing.Short() {
+		t.Skip("-short")
+	}
 	r, err := Wander(Field{Brokers: 20, Degree: 4, Life: 15 * overlay.Second, Period: overlay.Second * 3 / 5, Seed: 1, Wants: 4, Interval: overlay.Second / 10, Hop: 5000, Until: 30_000})
 	if err != nil {
 		t.Fatal(err)

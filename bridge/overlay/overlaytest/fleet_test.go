@@ -224,7 +224,7 @@ func (f *fleet) run() {
 // commands find it, whatever the broker before says or does not say. With CALLBOARD_SEED it
 // shows the steps of one schedule.
 func TestFleet(t *testing.T) {
-	from, count, log := soaktest.FirstSeed(t), uint64(known), (func(string, ...any))(nil)
+	from, count, log := soaktest.FirstSeed(t), soaktest.Count(known), (func(string, ...any))(nil)
 	if n, err := strconv.ParseUint(os.Getenv("CALLBOARD_SOAK"), 10, 64); err == nil {
 		count = n
 	}

@@ -95,7 +95,7 @@ const (
 // CALLBOARD_SOAK says how many seeds, or how long, on all processors;
 // CALLBOARD_SOAK_FROM the first.
 func TestSchedules(t *testing.T) {
-	plan := seeds{count: known}
+	plan := seeds{count: soaktest.Count(known)}
 	workers := 1
 	if plan.length = share(t); plan.length > 0 {
 		plan.most = held
@@ -137,7 +137,11 @@ func TestSchedules(t *testing.T) {
 
 // share returns how long one kind of schedules may run. CALLBOARD_SEEDS_FOR is the budget of
 // the whole package, divided equally among the kinds of TestSchedules and TestTasks.
+// Under -short there is no budget, so every run has the same seeds.
 func share(t *testing.T) time.Duration {
+	if testing.Short() {
+		return 0
+	}
 	budget, err := time.ParseDuration(cmp.Or(os.Getenv("CALLBOARD_SEEDS_FOR"), "0"))
 	if err != nil {
 		t.Fatalf("CALLBOARD_SEEDS_FOR: %v", err)
@@ -241,6 +245,9 @@ func twice(seed uint64, cfg Config) (marks map[string]int, wrong string) {
 
 // TestRapid lets rapid choose, which shrinks what it finds.
 func TestRapid(t *testing.T) {
+	if testing.Short() {
+		t.Skip("-short")
+	}
 	for _, k := range kinds {
 		t.Run(k.name, func(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {

@@ -33,10 +33,7 @@ func TestTasks(t *testing.T) {
 	length := share(t)
 	count, err := strconv.ParseUint(os.Getenv("CALLBOARD_SOAK"), 10, 64)
 	if err != nil {
-		count = knownTasks
-		if testing.Short() {
-			count = 60
-		}
+		count = soaktest.Count(knownTasks)
 	}
 	first := soaktest.FirstSeed(t)
 	for k, kind := range taskKinds {
