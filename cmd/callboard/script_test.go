@@ -20,6 +20,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/cmd/callboard/internal/worldmap"
+	"callboard/internal/systemtest"
 	"callboard/player/playertest"
 	"callboard/subscribe/protocol"
 
@@ -32,6 +33,7 @@ func TestScripts(t *testing.T) {
 		Dir:                 "testdata/script",
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
+		Condition:           toolCondition(t),
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("XDG_STATE_HOME", filepath.Join(env.WorkDir, "state"))
 			env.Setenv("TMPDIR", env.WorkDir)
@@ -50,6 +52,24 @@ func TestScripts(t *testing.T) {
 			"plan": waitPlan, "until": repeatUntil, "expand": expandFile,
 		},
 	})
+}
+
+// toolCondition implements [tool:NAME], which holds without -short if the program exists. Unlike
+// [exec:NAME], it reports a missing program, through a subtest.
+func toolCondition(t *testing.T) func(string) (bool, error) {
+	available := map[string]bool{}
+	for _, name := range []string{"bash", "fish", "groff", "script", "zsh"} {
+		_, err := exec.LookPath(name)
+		available["tool:"+name] = err == nil && !testing.Short()
+		t.Run("tool:"+name, func(t *testing.T) { systemtest.Program(t, name) })
+	}
+	return func(condition string) (bool, error) {
+		holds, known := available[condition]
+		if !known {
+			return false, fmt.Errorf("unknown condition %q", condition)
+		}
+		return holds, nil
+	}
 }
 
 // serving is a callboard command that serves.
@@ -161,6 +181,9 @@ func stopServing(ts *testscript.TestScript, neg bool, args []string) {
 // takeAddress is: address NAME: the variable NAME becomes a free address that
 // no other test can take.
 func takeAddress(ts *testscript.TestScript, neg bool, args []string) {
+	if testing.Short() {
+		ts.Fatalf("address binds 127.x.y.z, which only Linux allows; start the script with: [short] skip -short")
+	}
 	address, err := benchtest.FreeAddress()
 	ts.Check(err)
 	ts.Setenv(args[0], address)
