@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"callboard/internal/systemtest"
+
 	"github.com/fxamacker/cbor/v2"
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -23,6 +25,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // loopback returns a group of the test's own on the loopback, or skips it.
 func loopback(t *testing.T) Network {
 	t.Helper()
+	systemtest.Require(t)
 	all, err := net.Interfaces()
 	if err != nil {
 		t.Fatal(err)

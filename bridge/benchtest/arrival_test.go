@@ -6,10 +6,13 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"callboard/internal/systemtest"
 )
 
 // What the reader waited after a message had arrived is not in its time.
 func TestArrived(t *testing.T) {
+	systemtest.Require(t) // races a deadline in real time
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

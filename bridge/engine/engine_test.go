@@ -8,6 +8,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
 	"callboard/bridge/engine/enginetest"
+	"callboard/internal/systemtest"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -16,9 +17,7 @@ import (
 // TestConnect: a server that is not there is waited for, one that comes again is
 // connected with again, and one that does not want this client is an error.
 func TestConnect(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short")
-	}
+	systemtest.Require(t)
 	server := enginetest.For(t, 1, "--user", "me", "--pass", "secret")[0]
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -53,9 +52,7 @@ func TestConnect(t *testing.T) {
 // stream on one server and of one on three, and no other error is; a cluster without a
 // leader is waited for.
 func TestConflict(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short")
-	}
+	systemtest.Require(t)
 	for _, servers := range []int{1, 3} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()

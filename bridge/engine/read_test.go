@@ -7,15 +7,14 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
 	"callboard/bridge/engine/enginetest"
+	"callboard/internal/systemtest"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
 
 // NATS 2.11.0 differs from later versions here; see CALLBOARD_TEST_NATS_SERVER.
 func TestReadStartsAtDeletedMessage(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short")
-	}
+	systemtest.Require(t)
 	ctx := t.Context()
 	conn, err := engine.Connect(ctx, config.NATS{Servers: enginetest.For(t, 1).URLs()}, engine.Options{})
 	if err != nil {

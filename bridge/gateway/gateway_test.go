@@ -14,6 +14,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/gateway"
+	"callboard/internal/systemtest"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -452,6 +453,7 @@ func TestStop(t *testing.T) {
 
 // Programs that attach before the robot was ever there find an empty list.
 func TestBeforeTheFirstSession(t *testing.T) {
+	systemtest.Require(t) // binds 127.x.y.z
 	address, err := benchtest.FreeAddress()
 	if err != nil {
 		t.Fatal(err)

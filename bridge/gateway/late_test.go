@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"callboard/bridge/gateway"
+	"callboard/internal/systemtest"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -84,6 +85,7 @@ func (s *sleeper) wake() {
 // Programs that asked a device that does not answer are refused after a while;
 // when it answers after all, no other program gets what was meant for them.
 func TestLateAnswersGoToNobodyElse(t *testing.T) {
+	systemtest.Require(t) // races a deadline in real time
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

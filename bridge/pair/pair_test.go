@@ -15,6 +15,7 @@ import (
 
 	"callboard/bridge/spool"
 	"callboard/bridge/standby"
+	"callboard/internal/systemtest"
 	"callboard/player/playertest"
 )
 
@@ -237,6 +238,7 @@ func TestUnreadIsNoSilence(t *testing.T) {
 // TestBrokerHangs: the standby takes over from an active whose broker hangs, and that one
 // is the standby when its broker goes on.
 func TestBrokerHangs(t *testing.T) {
+	systemtest.Require(t) // races a deadline in real time
 	a, roleA := newSide(t, standby.A, 200*time.Millisecond)
 	b, roleB := newSide(t, standby.B, 200*time.Millisecond)
 	a.cfg.OtherInner, b.cfg.OtherInner = b.cfg.Inner.Addr().String(), a.cfg.Inner.Addr().String()

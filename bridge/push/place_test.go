@@ -10,6 +10,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"callboard/internal/systemtest"
 	"callboard/player/listener"
 	"callboard/subscribe/protocol"
 )
@@ -197,6 +198,7 @@ func TestLittleMemory(t *testing.T) {
 // What comes at the least pace goes on for as long as it takes; what is slower
 // does not.
 func TestPace(t *testing.T) {
+	systemtest.Require(t) // races a deadline in real time
 	s := start(t, Config{messageGrace: time.Second})
 	c := s.dial(t, nil, nil)
 	const size = 60 << 10 // 3.75 s at the least pace

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"callboard/internal/systemtest"
 	"callboard/subscribe/protocol"
 )
 
@@ -36,6 +37,7 @@ var bigReading = []byte(`{"ranges":"` + strings.Repeat("9", 20_000) + `"}`)
 // A client that never reads is closed once a write has made no progress for
 // the stall timeout; the others notice nothing.
 func TestClientThatNeverReads(t *testing.T) {
+	systemtest.Require(t) // races a deadline in real time
 	s := start(t, Config{StallTimeout: 300 * time.Millisecond})
 	s.neverReads(t)
 	other := s.dial(t, nil, nil)
@@ -63,6 +65,7 @@ func TestClientThatNeverReads(t *testing.T) {
 // A client that reads slowly makes progress and is not closed, though all its
 // notifications take many stall timeouts.
 func TestClientThatReadsSlowly(t *testing.T) {
+	systemtest.Require(t) // races a deadline in real time
 	s := start(t, Config{StallTimeout: time.Second})
 	c := s.neverReads(t)
 	const count = 15
@@ -155,6 +158,7 @@ func TestHeartbeatsDoNotPileUp(t *testing.T) {
 
 // A client that answers no pings is gone; one that does stays.
 func TestSilentClient(t *testing.T) {
+	systemtest.Require(t) // races a deadline in real time
 	s := start(t, Config{PingInterval: 300 * time.Millisecond})
 	c := s.dial(t, nil, nil)
 	c.send(`{"op":"hello"}`)
@@ -192,6 +196,7 @@ func (s *started) all() []*session {
 // A client whose pong waits behind what it reads slowly is not silent: it takes
 // what is written. One that takes nothing any more is gone.
 func TestSlowReaderIsNotSilent(t *testing.T) {
+	systemtest.Require(t) // races a deadline in real time
 	s := start(t, Config{PingInterval: 250 * time.Millisecond})
 	c := s.neverReads(t)
 	for i := range 1024 {

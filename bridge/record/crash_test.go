@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"callboard/bridge/record"
+	"callboard/internal/systemtest"
 	"callboard/player/problem"
 	"callboard/player/run"
 )
@@ -92,6 +93,7 @@ func readingsIn(name string) (n int) {
 
 // A killed process leaves a file that reads up to its last record.
 func TestKilled(t *testing.T) {
+	systemtest.Require(t)
 	for _, ending := range []string{".log", ".mcap"} {
 		name := filepath.Join(t.TempDir(), "a"+ending)
 		process := exec.Command(os.Args[0])

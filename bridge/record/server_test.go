@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"callboard/bridge/record"
+	"callboard/internal/systemtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playertest"
@@ -196,6 +197,7 @@ func TestSessionsEnd(t *testing.T) {
 // geometry. CALLBOARD_PLAYER names a command that starts a real Player server:
 // COMMAND PORT FILE.cfg.
 func TestRealReadlog(t *testing.T) {
+	systemtest.Require(t)
 	command := os.Getenv("CALLBOARD_PLAYER")
 	if command == "" {
 		t.Skip("CALLBOARD_PLAYER names no command that starts a real Player server")

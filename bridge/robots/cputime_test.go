@@ -3,9 +3,12 @@ package robots
 import (
 	"testing"
 	"time"
+
+	"callboard/internal/systemtest"
 )
 
 func TestALapWithoutTheCPUCostsNothing(t *testing.T) {
+	systemtest.Require(t) // measures CPU time
 	if _, known := threadTime(); !known {
 		t.Skip("this system does not report the CPU time of a thread")
 	}
@@ -26,6 +29,7 @@ func TestALapWithoutTheCPUCostsNothing(t *testing.T) {
 }
 
 func TestShortReadingsAreChargedTogether(t *testing.T) {
+	systemtest.Require(t) // measures CPU time
 	if _, known := threadTime(); !known {
 		t.Skip("this system does not report the CPU time of a thread")
 	}

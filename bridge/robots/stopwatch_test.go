@@ -3,6 +3,8 @@ package robots
 import (
 	"testing"
 	"time"
+
+	"callboard/internal/systemtest"
 )
 
 // A dense scan may come long after the subscriptions that make it expensive.
@@ -30,6 +32,7 @@ func TestMeteringBeginsWithinALongReading(t *testing.T) {
 }
 
 func TestOnlyLongLapsKeepTheCPUClockRunning(t *testing.T) {
+	systemtest.Require(t) // measures CPU time
 	if _, known := threadTime(); !known {
 		t.Skip("this system does not report the CPU time of a thread")
 	}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"callboard/bridge/link"
+	"callboard/internal/systemtest"
 )
 
 // namespace is a thread in a network namespace of its own: what it opens is there.
@@ -69,6 +70,7 @@ func (n *namespace) ip(t *testing.T, lines string) {
 // TestTwoMachines: brokers in two network namespaces, with two wires between them: on
 // one is the segment, and what comes by the other to the same group is passed over.
 func TestTwoMachines(t *testing.T) {
+	systemtest.Require(t)
 	if _, err := exec.LookPath("ip"); err != nil {
 		t.Skip("there is no ip(8)")
 	}

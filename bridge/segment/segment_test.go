@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"callboard/bridge/link"
+	"callboard/internal/systemtest"
 
 	"go.uber.org/goleak"
 )
@@ -22,6 +23,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // loopback opens a segment of the test's own on the loopback, or skips it.
 func loopback(t *testing.T, group netip.AddrPort) *Segment {
 	t.Helper()
+	systemtest.Require(t)
 	s, err := Open(Config{Interface: "lo", Group: group})
 	if err != nil {
 		t.Skipf("this machine has no segment on the loopback: %v", err)
@@ -171,6 +173,7 @@ func TestWindow(t *testing.T) {
 }
 
 func TestWrongSegments(t *testing.T) {
+	systemtest.Require(t) // the loopback interface is "lo" only on Linux
 	group := netip.MustParseAddrPort("239.255.67.67:5000")
 	for _, tt := range []struct {
 		cfg  Config

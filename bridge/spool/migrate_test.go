@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"callboard/bridge/overlay"
+	"callboard/internal/systemtest"
 )
 
 func must(t testing.TB, err error) {
@@ -90,6 +91,7 @@ func childMigrates(argument string) error {
 }
 
 func TestMigrationKilled(t *testing.T) {
+	systemtest.Require(t)
 	steps, whole := 0, killedFormat2(t)
 	whole.step = func() { steps++ }
 	original := storeFiles(whole.Dir)
@@ -156,6 +158,7 @@ func TestMigrationReportsLoss(t *testing.T) {
 
 // A loss that the migration detects is still reported after a kill at any step.
 func TestMigrationKilledKeepsLoss(t *testing.T) {
+	systemtest.Require(t)
 	for step, killed := 1, true; killed; step++ {
 		c := killedFormat2(t)
 		must(t, os.Remove(filepath.Join(c.Dir, "marker")))

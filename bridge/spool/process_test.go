@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"callboard/bridge/overlay"
+	"callboard/internal/systemtest"
 	"callboard/subscribe/protocol"
 )
 
@@ -97,6 +98,7 @@ func childWrites(dir string) error {
 // TestKilled: kill -9 in the middle of writing loses nothing that Append has
 // returned for, and nothing is taken for a loss.
 func TestKilled(t *testing.T) {
+	systemtest.Require(t)
 	dir := filepath.Join(t.TempDir(), "data")
 	last := uint64(0)
 	for round := range 6 {

@@ -11,13 +11,12 @@ import (
 
 	"callboard/bridge/engine/enginetest"
 	"callboard/bridge/overlay"
+	"callboard/internal/systemtest"
 )
 
 // limitedSite is a site whose account has the given JetStream limits.
 func limitedSite(t *testing.T, limits string) *site {
-	if testing.Short() {
-		t.Skip("-short")
-	}
+	systemtest.Require(t)
 	file := filepath.Join(t.TempDir(), "nats.conf")
 	check(t, os.WriteFile(file, []byte("accounts { A { jetstream { "+limits+" }, users [{user: u, password: p}] } }\nno_auth_user: u\n"), 0o600))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -16,6 +16,7 @@ import (
 	"callboard/bridge/node/storetest"
 	"callboard/bridge/overlay"
 	"callboard/bridge/spool"
+	"callboard/internal/systemtest"
 	"callboard/player/deadline"
 
 	"github.com/google/go-cmp/cmp"
@@ -31,9 +32,7 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	if testing.Short() {
-		t.Skip("-short")
-	}
+	systemtest.Require(t)
 	return &site{ctx: t.Context(), servers: enginetest.For(t, 1), dir: t.TempDir()}
 }
 

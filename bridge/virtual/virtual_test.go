@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"callboard/internal/systemtest"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -44,6 +46,7 @@ func inNamespace(t *testing.T, f func()) {
 // TestHold: the interface has the address as long as it is held, and the network is
 // told.
 func TestHold(t *testing.T) {
+	systemtest.Require(t)
 	for _, text := range []string{"10.98.0.100/24", "fd00:98::100/64"} {
 		t.Run(text, func(t *testing.T) {
 			inNamespace(t, func() {

@@ -23,6 +23,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
+	"callboard/internal/systemtest"
 )
 
 // driving tells this program, started anew, to be the Go library's driver.
@@ -49,6 +50,9 @@ func TestConformance(t *testing.T) {
 	t.Run("python-oldest", func(t *testing.T) { runScripts(t, oldestPython, files) })
 }
 
+// timedScripts race a deadline of the library in real time.
+var timedScripts = []string{"command_expiry.txt", "silent.txt", "tasks_cancel.txt"}
+
 // runScripts runs the scripts that apply to a library.
 func runScripts(t *testing.T, l library, files []string) {
 	for _, file := range files {
@@ -60,6 +64,9 @@ func runScripts(t *testing.T, l library, files []string) {
 			steps = steps[1:]
 		}
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
+			if slices.Contains(timedScripts, filepath.Base(file)) {
+				systemtest.Require(t)
+			}
 			t.Parallel()
 			run(t, l, file, steps)
 		})

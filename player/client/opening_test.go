@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"callboard/internal/systemtest"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -92,6 +93,7 @@ func TestOpenTimeout(t *testing.T) {
 }
 
 func TestOpenBlocksServerOverTCP(t *testing.T) {
+	systemtest.Require(t) // races a deadline in real time
 	address := listen(t, blockingLaser(t, func(m player.Message) {
 		if asksToOpen(m) {
 			elapse(t, 650*time.Millisecond) // 13 s at the scale of the timeouts

@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/internal/systemtest"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -111,6 +112,7 @@ func playCapture(t *testing.T, c *playertest.Capture, mode uint8, leak bool, by 
 // Every fault ends in an error or in working on; the client comes back where
 // the session ended.
 func TestFaultyServers(t *testing.T) {
+	systemtest.Require(t) // races a deadline in real time
 	for _, test := range []struct {
 		fault playertest.Fault
 		down  string // in the error, with alternatives; "": the session goes on

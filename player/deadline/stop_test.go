@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"callboard/internal/systemtest"
 )
 
 // waiting is how long the process that is stopped waits for its peer.
@@ -19,6 +21,7 @@ const waiting = 2 * time.Second
 // TestStopped: a process that is stopped (SIGSTOP) for longer than its patience
 // goes on with a peer that has said something all the time.
 func TestStopped(t *testing.T) {
+	systemtest.Require(t) // races a deadline in real time
 	if address := os.Getenv("DEADLINE_TEST_PEER"); address != "" {
 		listenOn(t, address)
 		return

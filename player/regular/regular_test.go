@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -33,7 +34,7 @@ func TestRead(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for name, want := range map[string]string{
+	wantErrors := map[string]string{
 		at("empty"): "", at("full"): "", at("link"): "",
 		at("long"):         "has 101 bytes, expected at most 100",
 		at("pipe"):         "is a named pipe, expected a regular file",
@@ -43,8 +44,11 @@ func TestRead(t *testing.T) {
 		dir:                "is a directory",
 		"/dev/zero":        "is a device",
 		"/dev/null":        "is a device",
-		"/proc/self/maps":  "has more than 100 bytes", // though it says that it has none
-	} {
+	}
+	if runtime.GOOS == "linux" && !testing.Short() {
+		wantErrors["/proc/self/maps"] = "has more than 100 bytes" // though it says that it has none
+	}
+	for name, want := range wantErrors {
 		b, err := Read(name, 100)
 		switch {
 		case want == "" && err != nil:

@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -51,8 +52,9 @@ type T interface {
 	Fatal(...any)
 }
 
-// For starts servers that end with a test.
+// For starts servers that end with a test. Under -short, it skips the test.
 func For(t T, servers int, arguments ...string) Servers {
+	skipIfShort(t)
 	program, err := Program(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -63,6 +65,15 @@ func For(t T, servers int, arguments ...string) Servers {
 	}
 	t.Cleanup(func() { _ = all.Close() })
 	return all
+}
+
+// skipIfShort does without the package testing, because callboard bench links this package.
+func skipIfShort(t T) {
+	short := flag.Lookup("test.short")
+	skipper, canSkip := t.(interface{ Skip(...any) })
+	if canSkip && short != nil && short.Value.String() == "true" {
+		skipper.Skip("-short")
+	}
 }
 
 // Servers are those of a cluster, or one.

@@ -9,14 +9,13 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/engine/enginetest"
+	"callboard/internal/systemtest"
 )
 
 // TestEngine: with real servers of NATS, kills of brokers and of servers lose nothing, and
 // a fleet's robots go on at other brokers.
 func TestEngine(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short")
-	}
+	systemtest.Require(t)
 	program, err := enginetest.Program(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"callboard/cmd/callboard/bench/lan"
+	"callboard/internal/systemtest"
 )
 
 // TestMulticast: each case delivers all, and says how fast.
@@ -37,6 +38,7 @@ func TestMulticast(t *testing.T) {
 // TestMulticastOnLAN: between network namespaces plain UDP loses what the emulator
 // loses, and Callboard and TCP nothing; nor when they send as fast as they can.
 func TestMulticastOnLAN(t *testing.T) {
+	systemtest.Require(t)
 	systems, err := lanSystems(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)

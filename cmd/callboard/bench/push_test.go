@@ -8,6 +8,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
+	"callboard/internal/systemtest"
 )
 
 // figures runs a part of the workload with small sizes and returns its figures
@@ -39,6 +40,7 @@ func between(t *testing.T, got map[string]float64, name string, least, most floa
 }
 
 func TestPushRobots(t *testing.T) {
+	systemtest.Require(t) // races a deadline in real time
 	got := figures(t, runRobots, Values{"robots": 20, "robots-time": 500 * time.Millisecond})
 	const name = "20 robots, 10 Hz, 181 beams: "
 	between(t, got, name+"scans tested", 100, 100)
@@ -68,6 +70,7 @@ func startHere(ctx context.Context, dir string, players []string) (string, func(
 }
 
 func TestPushLatency(t *testing.T) {
+	systemtest.Require(t) // races a deadline in real time
 	for _, lasting := range []bool{false, true} {
 		got := figures(t, func(ctx context.Context, v Values, report func(Result)) error {
 			return measureLatency(ctx, v, []build{{"callboard", startHere}, {"other", startHere}}, report)
@@ -116,6 +119,7 @@ func TestNotificationTime(t *testing.T) {
 }
 
 func TestRuledLoad(t *testing.T) {
+	systemtest.Require(t) // measures CPU time
 	got := figures(t, runRuled, Values{"robots": 5, "robots-time": 100 * time.Millisecond})
 	if _, reported := got["5 robots, 5 rules each: with rules, over without (median of 3)"]; !reported {
 		t.Errorf("no ratio in %v", got)

@@ -4,9 +4,12 @@ import (
 	"context"
 	"testing"
 	"time"
+
+	"callboard/internal/systemtest"
 )
 
 func TestReplaying(t *testing.T) {
+	systemtest.Require(t) // races a deadline in real time
 	got := map[string]float64{}
 	err := runReplaying(context.Background(), Values{"time": 300 * time.Millisecond, "rate": 100, "size": 1, "seed": 1},
 		func(r Result) { got[r.Case+": "+r.Metric] = r.Value })

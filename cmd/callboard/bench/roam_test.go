@@ -10,6 +10,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
 	"callboard/cmd/callboard/bench/lan"
+	"callboard/internal/systemtest"
 )
 
 func TestMain(m *testing.M) {
@@ -54,6 +55,7 @@ func TestRoamSimulator(t *testing.T) {
 
 // With the registry at one broker and at every one, subscribes have their effect.
 func TestFirst(t *testing.T) {
+	systemtest.Require(t)
 	got := map[string]float64{}
 	v := Values{"only": "", "most": 2, "samples": 12, "rate": 200.0}
 	if err := runFirst(t.Context(), v, servingTest, func(r Result) { got[r.Case+": "+r.Metric+" "+r.Unit] = r.Value }); err != nil {
@@ -73,6 +75,7 @@ func servingTest(file string) (*exec.Cmd, error) {
 
 // Through processes nothing is lost, and moves cost what they do in the simulator.
 func TestRoamProcesses(t *testing.T) {
+	systemtest.Require(t)
 	got := map[string]float64{}
 	v := roamValues(Values{"brokers": 3, "programs": 4, "notifications": 6000, "delay": 5 * time.Millisecond, "rate": 200.0})
 	short := []roamCase{{name: "often", share: 1.5}, {name: "absent", share: 1, away: 200 * time.Millisecond}}

@@ -6,13 +6,12 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/internal/systemtest"
 )
 
 // TestStandby: a pair is measured, and what it says is of a pair that has lost nothing.
 func TestStandby(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short")
-	}
+	systemtest.Require(t)
 	brokerCommand = func(config string) (*exec.Cmd, error) { return benchtest.Command(config), nil }
 	v := Values{}
 	for _, p := range standby().Parameters {

@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/internal/systemtest"
 )
 
 // tasksHere is a startTasks in this process.
@@ -31,16 +32,14 @@ func tasksHere(ctx context.Context, path string) (*broker, error) {
 // TestBenchTasks: each part has all its figures, all is answered right and in order; and
 // beside nats-server, which is built of its module, also what that does.
 func TestBenchTasks(t *testing.T) {
-	names, parts := []string{declaredName, passingName, socketsName}, []string{"crowd", "large", "order", "hang"}
-	if !testing.Short() {
-		parts = append(parts, "callers")
-		names = append(names, jetStreamName, natsName)
-		out, err := exec.CommandContext(t.Context(), "go", "tool", "-n", "nats-server").Output()
-		if err != nil {
-			t.Fatalf("building nats-server: %v", err)
-		}
-		t.Setenv("PATH", filepath.Dir(strings.TrimSpace(string(out)))+string(os.PathListSeparator)+os.Getenv("PATH"))
+	systemtest.Require(t)
+	names := []string{declaredName, passingName, socketsName, jetStreamName, natsName}
+	parts := []string{"crowd", "large", "order", "hang", "callers"}
+	out, err := exec.CommandContext(t.Context(), "go", "tool", "-n", "nats-server").Output()
+	if err != nil {
+		t.Fatalf("building nats-server: %v", err)
 	}
+	t.Setenv("PATH", filepath.Dir(strings.TrimSpace(string(out)))+string(os.PathListSeparator)+os.Getenv("PATH"))
 	for _, part := range parts {
 		t.Run(part, func(t *testing.T) {
 			v := Values{"only": part, "rounds": 1, "crowd": 300}

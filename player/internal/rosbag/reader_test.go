@@ -18,6 +18,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 	_ "modernc.org/sqlite"
 
+	"callboard/internal/systemtest"
 	"callboard/player/internal/rosbag/bagtest"
 	"callboard/player/mcap"
 	"callboard/player/problem"
@@ -76,9 +77,10 @@ func containers(t testing.TB, all messages) map[string][]byte {
 		"ros1": bagtest.ROS1(all...), "lz4": bagtest.CompressedROS1("lz4", packLZ4, all...),
 		"mcap": bagtest.MCAP("cdr", all...), "mcap-ros1": bagtest.MCAP("ros1", all...), "sqlite": db,
 	}
-	if _, err := exec.LookPath("bzip2"); err == nil {
+	if !testing.Short() {
+		bzip2 := systemtest.Program(t, "bzip2")
 		out["bz2"] = bagtest.CompressedROS1("bz2", func(b []byte) []byte {
-			cmd := exec.Command("bzip2", "-1")
+			cmd := exec.Command(bzip2, "-1")
 			cmd.Stdin = bytes.NewReader(b)
 			return must(cmd.Output())
 		}, all...)

@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"callboard/internal/systemtest"
 )
 
 const root = "../../../.."
@@ -34,6 +36,7 @@ func read(t *testing.T, path ...string) string {
 // baseline returns a file in testdata. With -release, describe rewrites it first.
 func baseline(t *testing.T, name string, describe func(tree string) string) string {
 	t.Helper()
+	systemtest.Require(t)
 	path, compressed := filepath.Join("testdata", name), strings.HasSuffix(name, ".gz")
 	if *release != "" {
 		content := []byte(describe(*release))

@@ -80,7 +80,7 @@ func randomCase(seed uint64) liveCase {
 // A client that always drives at a wall never hits it under the obstacle rule.
 func TestObstacleRuleHoldsLive(t *testing.T) {
 	if testing.Short() {
-		t.Skip("drives in real time")
+		t.Skip("-short") // drives in real time
 	}
 	cases := map[string]liveCase{
 		"no fault":                     {},

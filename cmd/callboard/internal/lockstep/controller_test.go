@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	callboard "callboard/clients/go"
+	"callboard/internal/systemtest"
 	"callboard/player"
 	"callboard/sim"
 	"callboard/sim/simdriver"
@@ -196,6 +197,7 @@ func TestCancelLeavesNoProcess(t *testing.T) {
 }
 
 func TestKilledParentLeavesNoProcess(t *testing.T) {
+	systemtest.Require(t)
 	prefix, started, gone := descendant(t)
 	defer gone()
 	parent := exec.Command(os.Args[0], as("quit")+"; "+prefix+"wait")

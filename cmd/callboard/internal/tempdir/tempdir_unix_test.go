@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"callboard/cmd/callboard/internal/filelock"
+	"callboard/internal/systemtest"
 )
 
 const roleVariable = "TEMPDIR_TEST_ROLE"
@@ -174,6 +175,7 @@ func TestOtherFoldersAreKept(t *testing.T) {
 			return target
 		},
 		"another user": func(t *testing.T, dir string) string {
+			systemtest.Require(t)
 			if os.Geteuid() != 0 {
 				t.Skip("only root can change the owner of a folder")
 			}
