@@ -97,6 +97,7 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 		in.noticeShortStep(stamp, byStamps)
 	}
 	previousDelay := in.delay
+	previousLag := in.lastLag
 	previousExcused := in.excused
 	followsStep := in.wentBack
 	advances := stamp > in.stamp && finite(stamp)
@@ -110,7 +111,9 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 		in.excused = r.excusedSince(at.running-in.delay, wasLate)
 		in.backlog = r.backlog + undated
 		in.inherited = in.inherited && in.delay > MinTimeout
-		in.inBurst = in.delay < previousDelay || previousDelay < MinTimeout
+		// A steady delay shrinks too, by the allowance for drift.
+		isCatchingUp := in.delay < previousDelay && in.lastLag < previousLag-rounding
+		in.inBurst = isCatchingUp || previousDelay < MinTimeout
 	} else if in.delay < MinTimeout { // it is frozen, not late
 		in.inBurst = false
 	}
