@@ -15,6 +15,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/internal/rig"
 	"callboard/player/playertest"
+	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 )
 
@@ -40,6 +41,7 @@ func beaconGroup(t *testing.T) (group string, interfaces []string) {
 // beacons, and a program at one gets what a robot at another gives. Those of another
 // network, with another key or with a neighbour's id are counted, and make no link.
 func TestBrokersFindEachOther(t *testing.T) {
+	systemtest.Require(t)
 	group, interfaces := beaconGroup(t)
 	robot := playertest.Fake(t, playertest.Good)
 	var one *bridge.Bridge

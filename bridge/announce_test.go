@@ -10,6 +10,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/beacon"
 	"callboard/bridge/config"
+	"callboard/player/systemtest"
 )
 
 // group returns a multicast group of the test's own.
@@ -36,6 +37,7 @@ func announced(t *testing.T, group string, change func(*config.Config)) *bridge.
 // TestABrokerAnnouncesItself: who listens on the loopback hears its id and
 // where it serves. One that is not to is not heard.
 func TestABrokerAnnouncesItself(t *testing.T) {
+	systemtest.Require(t)
 	if len(beacon.Loopback()) == 0 {
 		t.Skip("this machine has no loopback interface")
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 
 	"github.com/chromedp/chromedp"
 )

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // rooms says which rooms each room may import beside itself: imports run one
@@ -41,7 +41,6 @@ var rooms = map[string][]string{
 	"subscribe":               {"player"},
 	"subscribe/protocol":      {"player/problem"},
 	"player":                  {},
-	"internal/systemtest":     {},
 	"worlds":                  {},
 }
 
@@ -230,9 +229,6 @@ func TestImportsRunOneWay(t *testing.T) {
 			path, ours := strings.CutPrefix(imported, "callboard/")
 			if !ours || path == from || strings.HasPrefix(path, from+"/") {
 				continue
-			}
-			if path == "internal/systemtest" && strings.HasSuffix(p.ImportPath, "test") {
-				continue // packages for tests share it
 			}
 			allowed := slices.ContainsFunc(rooms[from], func(r string) bool { return path == r || strings.HasPrefix(path, r+"/") })
 			if !allowed && top(path) != top(from) {

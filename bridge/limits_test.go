@@ -126,92 +126,91 @@ func nearRule(forward float64) []config.Rule {
 
 // TestLimitsOnEveryProtocol drives at 1 m/s, at the robot's broker and through another one.
 func TestLimitsOnEveryProtocol(t *testing.T) {
-	r := newScanningBase(t)
-	links := map[string]string{"home": rig.Of(t).FreeAddress(), "far": rig.Of(t).FreeAddress()}
-	link := func(c *config.Config, to string) {
-		c.Broker.Links, c.Broker.Heartbeat, c.Registry.Broker = links[c.Broker.ID], 0.2, "home"
-		c.Neighbours = []config.Neighbour{{ID: to, Address: links[to]}}
-	}
-	home := r.broker("home", func(c *config.Config) {
-		link(c, "far")
-		c.Players, c.Rules, c.Gateway.Listen = []config.Player{{Address: r.address, Robot: "r0"}}, nearRule(0.25), "127.0.0.1:0"
-	})
-	far := r.broker("far", func(c *config.Config) { link(c, "home") })
-	r.gets(0) // the rule is blind, and the motion unknown
-
-	clears := func() {
-		until(t, "the limit ends", func() bool {
-			r.sees(5) // the laser may not be open yet
-			return sum(scrape(t, home), "callboard_rule_limiting") == 0
+	rig.Simulate(t, func(t *testing.T) {
+		r := newScanningBase(t)
+		links := map[string]string{"home": rig.Of(t).FreeAddress(), "far": rig.Of(t).FreeAddress()}
+		link := func(c *config.Config, to string) {
+			c.Broker.Links, c.Broker.Heartbeat, c.Registry.Broker = links[c.Broker.ID], 0.2, "home"
+			c.Neighbours = []config.Neighbour{{ID: to, Address: links[to]}}
+		}
+		home := r.broker("home", func(c *config.Config) {
+			link(c, "far")
+			c.Players, c.Rules, c.Gateway.Listen = []config.Player{{Address: r.address, Robot: "r0"}}, nearRule(0.25), "127.0.0.1:0"
 		})
-	}
+		far := r.broker("far", func(c *config.Config) { link(c, "home") })
+		r.gets(0) // the rule is blind, and the motion unknown
 
-	// Each driver returns a function that sends the velocity, and checks the reply if it is limited.
-	keys := 0
-	native := func(keyed bool) func(*testing.T, *bridge.Bridge) func(bool) {
-		return func(t *testing.T, b *bridge.Bridge) func(bool) {
-			c := r.client(b)
-			return func(limited bool) {
-				command := callboard.Command{Robot: "r0", Name: "velocity", Args: []any{1, 0, 0, 600}}
-				if keys++; keyed {
-					command.Key = fmt.Sprint("key", keys)
-				}
-				result, err := c.Command(t.Context(), command)
-				if got := callboard.LimitedBy(result); err != nil || slices.Equal(got, []string{"near"}) != limited {
-					t.Errorf("the result is %s (%v)", result, err)
-				}
+		clears := func() {
+			until(t, "the limit ends", func() bool {
+				r.sees(5) // the laser may not be open yet
+				return sum(scrape(t, home), "callboard_rule_limiting") == 0
+			})
+		}
+
+		// Each driver returns a function that sends the velocity, and checks the reply if it is limited.
+		type driver func(*bridge.Bridge) (drive func(limited bool), leave func())
+		keys := 0
+		native := func(keyed bool) driver {
+			return func(b *bridge.Bridge) (func(bool), func()) {
+				c := r.client(b)
+				return func(limited bool) {
+					command := callboard.Command{Robot: "r0", Name: "velocity", Args: []any{1, 0, 0, 600}}
+					if keys++; keyed {
+						command.Key = fmt.Sprint("key", keys)
+					}
+					result, err := c.Command(t.Context(), command)
+					if got := callboard.LimitedBy(result); err != nil || slices.Equal(got, []string{"near"}) != limited {
+						t.Errorf("the result is %s (%v)", result, err)
+					}
+				}, c.Close
 			}
 		}
-	}
-	for name, connect := range map[string]func(*testing.T, *bridge.Bridge) func(limited bool){
-		"callboard.v1": native(false),
-		"keyed":        native(true),
-		"rosbridge": func(t *testing.T, b *bridge.Bridge) func(bool) {
-			p := speak(t, b, "/rosbridge", nil)
-			p.say(`{"op":"set_level","level":"warning"}`)
-			until(t, "the robot has topics", func() bool {
-				topics, _ := p.answer("/rosapi/topics", "{}")
-				return strings.Contains(fmt.Sprint(topics), "/odom")
-			})
-			return func(limited bool) {
-				if p.say(`{"op":"publish","topic":"/cmd_vel","msg":{"linear":{"x":1}}}`); limited {
-					p.hearsText(`"warning"`, "limited by rule near")
-				}
-			}
-		},
-		"foxglove": func(t *testing.T, b *bridge.Bridge) func(bool) {
-			v := watching(t, b, "/foxglove", nil)
-			v.advertised("/odom")
-			v.say(`{"op":"advertise","channels":[{"id":1,"topic":"/cmd_vel","encoding":"json","schemaName":"geometry_msgs/Twist"}]}`)
-			return func(limited bool) {
-				if v.send([]byte("\x01\x01\x00\x00\x00" + `{"linear":{"x":1},"angular":{}}`)); limited {
-					v.hearsText(`"level":1`, "limited by rule near")
-				}
-			}
-		},
-		"gateway": func(t *testing.T, b *bridge.Bridge) func(bool) {
-			program, err := rig.Of(t).Dial(t.Context(), b.GatewayPorts()[0].Address)
-			r.must(err)
-			t.Cleanup(func() { program.Close() })
-			body, err := iface.Append(nil, &iface.Position2DCmdVel{Vel: iface.Pose2D{Px: 1}, State: 1})
-			r.must(err)
-			h := player.Header{Addr: player.Addr{Interf: player.InterfacePosition2D}, Type: player.Command, Subtype: iface.CmdPosition2DVel, Size: uint32(len(body))}
-			return func(bool) {
-				_, err := program.Write(append(h.Append(nil), body...))
+		for name, connect := range map[string]driver{
+			"callboard.v1": native(false),
+			"keyed":        native(true),
+			"rosbridge": func(b *bridge.Bridge) (func(bool), func()) {
+				p := speak(t, b, "/rosbridge", nil)
+				p.say(`{"op":"set_level","level":"warning"}`)
+				until(t, "the robot has topics", func() bool {
+					topics, _ := p.answer("/rosapi/topics", "{}")
+					return strings.Contains(fmt.Sprint(topics), "/odom")
+				})
+				return func(limited bool) {
+					if p.say(`{"op":"publish","topic":"/cmd_vel","msg":{"linear":{"x":1}}}`); limited {
+						p.hearsText(`"warning"`, "limited by rule near")
+					}
+				}, func() { p.Close() }
+			},
+			"foxglove": func(b *bridge.Bridge) (func(bool), func()) {
+				v := watching(t, b, "/foxglove", nil)
+				v.advertised("/odom")
+				v.say(`{"op":"advertise","channels":[{"id":1,"topic":"/cmd_vel","encoding":"json","schemaName":"geometry_msgs/Twist"}]}`)
+				return func(limited bool) {
+					if v.send([]byte("\x01\x01\x00\x00\x00" + `{"linear":{"x":1},"angular":{}}`)); limited {
+						v.hearsText(`"level":1`, "limited by rule near")
+					}
+				}, func() { v.Close() }
+			},
+			"gateway": func(b *bridge.Bridge) (func(bool), func()) {
+				program, err := rig.Of(t).Dial(t.Context(), b.GatewayPorts()[0].Address)
 				r.must(err)
-			}
-		},
-	} {
-		for at, b := range map[string]*bridge.Bridge{"home": home, "far": far} {
-			if name == "gateway" && b == far {
-				continue
-			}
-			clears()
-			r.client(b)
-			t.Run(name+" at "+at, func(sub *testing.T) {
-				r.TB = sub
-				defer func() { r.TB = t }()
-				drive := connect(sub, b)
+				body, err := iface.Append(nil, &iface.Position2DCmdVel{Vel: iface.Pose2D{Px: 1}, State: 1})
+				r.must(err)
+				h := player.Header{Addr: player.Addr{Interf: player.InterfacePosition2D}, Type: player.Command, Subtype: iface.CmdPosition2DVel, Size: uint32(len(body))}
+				return func(bool) {
+					_, err := program.Write(append(h.Append(nil), body...))
+					r.must(err)
+				}, func() { program.Close() }
+			},
+		} {
+			for at, b := range map[string]*bridge.Bridge{"home": home, "far": far} {
+				if name == "gateway" && b == far {
+					continue
+				}
+				clears()
+				r.client(b)
+				t.Log(name, "at", at)
+				drive, leave := connect(b)
 				drive(false)
 				r.gets(1)
 				r.sees(0.5)
@@ -220,24 +219,25 @@ func TestLimitsOnEveryProtocol(t *testing.T) {
 				r.gets(0.25)
 				clears()
 				if name == "callboard.v1" || name == "keyed" {
-					_, err := r.client(b).Command(sub.Context(), callboard.Command{Robot: "r0", Name: "stop"})
+					_, err := r.client(b).Command(t.Context(), callboard.Command{Robot: "r0", Name: "stop"})
 					r.must(err)
 				}
-			})
-			r.gets(0) // not 1: the end of the limit sent nothing
+				leave()
+				r.gets(0) // not 1: the end of the limit sent nothing
+			}
 		}
-	}
-	r.sees(0.5)
-	c := r.client(far)
-	until(t, "the limit applies", func() bool { return sum(scrape(t, home), "callboard_rule_limiting") == 1 })
-	_, err := c.Command(t.Context(), callboard.Command{Robot: "r0", Name: "goto", Args: []any{1, 0, 0}})
-	if e, ok := err.(*callboard.Error); !ok || e.Code != protocol.Conflict || !strings.Contains(e.Message, `rule "near"`) {
-		t.Errorf("goto returned %v", err)
-	}
-	metrics := scrape(t, home)
-	if reduced, refused := sum(metrics, "callboard_rule_reductions_total"), sum(metrics, "callboard_rule_refusals_total"); reduced != 18 || refused != 1 {
-		t.Errorf("counted %v reductions and %v refusals, want 18 and 1", reduced, refused)
-	}
+		r.sees(0.5)
+		c := r.client(far)
+		until(t, "the limit applies", func() bool { return sum(scrape(t, home), "callboard_rule_limiting") == 1 })
+		_, err := c.Command(t.Context(), callboard.Command{Robot: "r0", Name: "goto", Args: []any{1, 0, 0}})
+		if e, ok := err.(*callboard.Error); !ok || e.Code != protocol.Conflict || !strings.Contains(e.Message, `rule "near"`) {
+			t.Errorf("goto returned %v", err)
+		}
+		metrics := scrape(t, home)
+		if reduced, refused := sum(metrics, "callboard_rule_reductions_total"), sum(metrics, "callboard_rule_refusals_total"); reduced != 18 || refused != 1 {
+			t.Errorf("counted %v reductions and %v refusals, want 18 and 1", reduced, refused)
+		}
+	})
 }
 
 func TestLimitAbortsAction(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 
 	"golang.org/x/sync/errgroup"
@@ -16,6 +17,7 @@ import (
 
 // A subscription takes some hundred bytes, whether its condition is known or not.
 func TestSubscriptionMemory(t *testing.T) {
+	systemtest.Require(t)
 	for _, identical := range []bool{false, true} {
 		var sizes []float64
 		for range 3 { // the median, because an earlier broker's memory may be released during one run

@@ -19,7 +19,7 @@ import (
 	"callboard/bridge/internal/rig"
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // npmOptions is Options of testdata/ros_robots.mjs.

@@ -18,6 +18,7 @@ import (
 	"callboard/bridge/segment"
 	callboard "callboard/clients/go"
 	"callboard/player/playertest"
+	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 )
 
@@ -63,6 +64,7 @@ func neighboursOf(t *testing.T, b *bridge.Bridge, id string) []node.Neighbour {
 // and each program gets each reading once and in order. A fourth neighbour is on
 // another segment: lists say why it has all over its link.
 func TestBrokersOnASegment(t *testing.T) {
+	systemtest.Require(t)
 	group, other := freeGroup(t), freeGroup(t)
 	robot := playertest.Fake(t, playertest.Good)
 	const n = 5

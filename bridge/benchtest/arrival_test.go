@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // What the reader waited after a message had arrived is not in its time.

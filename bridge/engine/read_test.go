@@ -7,7 +7,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
 	"callboard/bridge/engine/enginetest"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 
 	"github.com/nats-io/nats.go/jetstream"
 )

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"callboard/player/systemtest"
 )
 
 // Mutant is a package with one rule switched off or bent.
@@ -153,6 +155,7 @@ func Hunt(t *testing.T, dir string, mutants []Mutant, tests ...Tests) {
 // hunt builds a mutant and runs the tests against it. It returns which one
 // failed first, and how.
 func hunt(t *testing.T, dir string, m Mutant, schedules string, tests []Tests) (by, says string) {
+	systemtest.DisableCache()
 	temp := t.TempDir()
 	list := m.write(t, dir, temp)
 	for _, some := range tests {

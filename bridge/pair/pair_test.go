@@ -15,8 +15,8 @@ import (
 
 	"callboard/bridge/spool"
 	"callboard/bridge/standby"
-	"callboard/internal/systemtest"
 	"callboard/player/playertest"
+	"callboard/player/systemtest"
 )
 
 // TestSeals: what is said on the outer line is taken as it was said, once, in its

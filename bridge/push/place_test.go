@@ -10,8 +10,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/internal/systemtest"
 	"callboard/player/listener"
+	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 )
 

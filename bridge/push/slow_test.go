@@ -12,7 +12,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 )
 

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"callboard/bridge/record"
-	"callboard/internal/systemtest"
 	"callboard/player/problem"
 	"callboard/player/run"
+	"callboard/player/systemtest"
 )
 
 // whole is how many readings a process has recorded when it says so.

@@ -18,12 +18,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"callboard/bridge/record"
-	"callboard/internal/systemtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playertest"
 	"callboard/player/problem"
 	"callboard/player/run"
+	"callboard/player/systemtest"
 )
 
 // patience is how long a test waits for what should come at once.

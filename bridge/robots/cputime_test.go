@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 func TestALapWithoutTheCPUCostsNothing(t *testing.T) {

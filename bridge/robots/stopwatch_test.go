@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // A dense scan may come long after the subscriptions that make it expensive.

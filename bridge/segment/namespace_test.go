@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"callboard/bridge/link"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // namespace is a thread in a network namespace of its own: what it opens is there.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"callboard/bridge/link"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 
 	"go.uber.org/goleak"
 )

@@ -18,7 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"callboard/bridge/overlay"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 func must(t testing.TB, err error) {

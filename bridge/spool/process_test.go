@@ -20,7 +20,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"callboard/bridge/overlay"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 )
 

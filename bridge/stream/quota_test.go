@@ -11,7 +11,7 @@ import (
 
 	"callboard/bridge/engine/enginetest"
 	"callboard/bridge/overlay"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // limitedSite is a site whose account has the given JetStream limits.

@@ -16,8 +16,8 @@ import (
 	"callboard/bridge/node/storetest"
 	"callboard/bridge/overlay"
 	"callboard/bridge/spool"
-	"callboard/internal/systemtest"
 	"callboard/player/deadline"
+	"callboard/player/systemtest"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/nats-io/nats.go/jetstream"

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // Find returns the path of a program. checkout is the path of the repository's root.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 
 	"golang.org/x/sys/unix"
 )

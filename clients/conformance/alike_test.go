@@ -18,7 +18,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 )
 

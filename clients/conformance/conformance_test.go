@@ -23,7 +23,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // driving tells this program, started anew, to be the Go library's driver.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 	"callboard/sim/simdriver"
 	"callboard/sim/simtest"
 	"callboard/worlds"

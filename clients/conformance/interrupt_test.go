@@ -9,7 +9,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 	"callboard/sim/simdriver"
 	"callboard/sim/simtest"
 	"callboard/subscribe/protocol"

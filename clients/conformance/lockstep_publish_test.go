@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"callboard/bridge/tooltest"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 const publishedRules = `

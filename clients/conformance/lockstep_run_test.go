@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"callboard/bridge/tooltest"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 const arenaRobots = 10

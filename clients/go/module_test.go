@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // TestUsedByAnotherModule does what the manual shows: another module uses the client

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // TestNode runs what is written for node's own test runner.

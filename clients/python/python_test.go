@@ -12,7 +12,7 @@ import (
 	"time"
 
 	library "callboard/clients/python"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // withEachWebsockets runs a test with a current websockets, and with the oldest supported one.

@@ -15,11 +15,13 @@ import (
 	"callboard/bridge/config"
 	callboard "callboard/clients/go"
 	"callboard/player/playertest"
+	"callboard/player/systemtest"
 )
 
 // TestWatchHearsABroker: a watch that was not told of a broker finds one that
 // announces itself on the loopback.
 func TestWatchHearsABroker(t *testing.T) {
+	systemtest.Require(t)
 	if len(beacon.Loopback()) == 0 {
 		t.Skip("this machine has no loopback interface")
 	}

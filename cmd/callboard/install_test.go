@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"callboard/bridge/tooltest"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // says runs a command at the top of the checkout and returns what it prints.

@@ -8,7 +8,7 @@ import (
 	"runtime"
 	"testing"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 
 	"github.com/rogpeppe/go-internal/testscript"
 )

@@ -15,10 +15,12 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/experiment"
+	"callboard/player/systemtest"
 	"callboard/subscribe/query"
 )
 
 func blindController(t *testing.T) string {
+	systemtest.Require(t)
 	path := filepath.Join(t.TempDir(), "blind")
 	if out, err := exec.Command("go", "build", "-o", path, "callboard/cmd/callboard/testdata/blind").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -33,7 +33,7 @@ func TestOutageStartsWhenTheBrokerDies(t *testing.T) {
 		runningAt := time.Now()
 		until(t, "a heartbeat", func() bool {
 			info, err := os.Stat(filepath.Join(rig.dir, address, "alive"))
-			return err == nil && info.ModTime().After(runningAt)
+			return err == nil && info.ModTime().After(runningAt) && !info.ModTime().After(time.Now()) // a new file has a real date
 		})
 		rig.must(broker.process.Signal(os.Kill))
 		_ = broker.process.Wait() // it reports the signal

@@ -23,12 +23,7 @@ import (
 // they are.
 func simulate(ctx context.Context, t *testing.T, robots int) (addresses []string) {
 	t.Helper()
-	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := exec.CommandContext(ctx, program)
-	c.Args = []string{"callboard", "sim", "--robots", fmt.Sprint(robots), "--listen", "127.0.0.1:0"}
+	c := exec.CommandContext(ctx, "callboard", "sim", "--robots", fmt.Sprint(robots), "--listen", "127.0.0.1:0")
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
 	out, err := c.StdoutPipe()
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 func TestPlayer30Program(t *testing.T) {

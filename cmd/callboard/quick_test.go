@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // The quick build is another binary: it says so, and refuses what it lacks

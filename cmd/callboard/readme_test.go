@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // insideReadme is set in the process of TestReadme that has a network, and an

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/sdktest"
-	"callboard/internal/systemtest"
 	"callboard/player/roslive/roslivetest"
+	"callboard/player/systemtest"
 )
 
 const (

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/experiment"
+	"callboard/player/systemtest"
 )
 
 func TestRunPrintsWorkingCommands(t *testing.T) {
@@ -72,6 +73,7 @@ func TestRunPrintsWorkingCommands(t *testing.T) {
 }
 
 func TestRunAppliesLimitsAndReportsRefusals(t *testing.T) {
+	systemtest.Require(t)
 	folder := t.TempDir()
 	avoid, file := filepath.Join(folder, "avoid"), filepath.Join(folder, "slow.toml")
 	if out, err := exec.Command("go", "build", "-o", avoid, "callboard/clients/go/examples/avoid").CombinedOutput(); err != nil {

@@ -41,8 +41,7 @@ func onTerminal(t *testing.T, columns, rows uint16, args ...string) (terminal *o
 		t.Fatal(err)
 	}
 	defer there.Close()
-	cmd = exec.Command(os.Args[0])
-	cmd.Args = append([]string{"callboard"}, args...)
+	cmd = exec.Command("callboard", args...)
 	cmd.Env = append(os.Environ(), "TERM=xterm", "XDG_STATE_HOME="+t.TempDir())
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = there, there, there
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
@@ -125,8 +124,7 @@ func TestOnTerminal(t *testing.T) {
 // newBroker starts a broker with simulated robots, and returns where it is.
 func newBroker(t *testing.T) (url string) {
 	t.Helper()
-	cmd := exec.Command(os.Args[0])
-	cmd.Args = []string{"callboard", "demo", "--listen", "127.0.0.1:0", "--log-level", "error"}
+	cmd := exec.Command("callboard", "demo", "--listen", "127.0.0.1:0", "--log-level", "error")
 	cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
 	out, err := cmd.StdoutPipe()
 	if err != nil {

@@ -20,8 +20,8 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/cmd/callboard/internal/worldmap"
-	"callboard/internal/systemtest"
 	"callboard/player/playertest"
+	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 
 	"github.com/rogpeppe/go-internal/testscript"

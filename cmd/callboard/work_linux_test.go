@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // against returns a callboard process that uses a broker and ends with the test.

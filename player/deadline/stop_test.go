@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // waiting is how long the process that is stopped waits for its peer.

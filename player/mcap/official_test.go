@@ -13,10 +13,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"callboard/internal/systemtest"
 	"callboard/player/mcap"
 	"callboard/player/nodetest"
 	"callboard/player/run"
+	"callboard/player/systemtest"
 )
 
 // officialContent is what write.mjs writes.

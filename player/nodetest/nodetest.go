@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // installTime is how long an installation may take.

@@ -14,11 +14,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/internal/systemtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/nodetest"
 	"callboard/player/run"
+	"callboard/player/systemtest"
 )
 
 func noError(t *testing.T, err error) {

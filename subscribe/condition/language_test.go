@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 	"callboard/subscribe/view"
 
 	"github.com/expr-lang/expr"

@@ -27,6 +27,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/internal/memnet"
+	"callboard/player/systemtest"
 )
 
 const (
@@ -111,9 +112,7 @@ func Of(t testing.TB) *Rig {
 	if time.Now().Year() == simulatedYear {
 		panic("rig: " + t.Name() + " is not the test that Simulate has passed in")
 	}
-	if testing.Short() {
-		t.Skip("-short")
-	}
+	systemtest.Require(t)
 	r := &Rig{TB: t}
 	r.Host = r.NewHost()
 	return r

@@ -9,7 +9,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/engine/enginetest"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // TestEngine: with real servers of NATS, kills of brokers and of servers lose nothing, and

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"callboard/cmd/callboard/bench/lan"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // TestMulticast: each case delivers all, and says how fast.

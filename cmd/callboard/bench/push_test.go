@@ -8,7 +8,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // figures runs a part of the workload with small sizes and returns its figures

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 func TestReplaying(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
 	"callboard/cmd/callboard/bench/lan"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 func TestMain(m *testing.M) {

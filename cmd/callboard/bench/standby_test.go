@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // TestStandby: a pair is measured, and what it says is of a pair that has lost nothing.

@@ -10,7 +10,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // tasksHere is a startTasks in this process.

@@ -18,10 +18,10 @@ import (
 	"github.com/pierrec/lz4/v4"
 	_ "modernc.org/sqlite"
 
-	"callboard/internal/systemtest"
 	"callboard/player/internal/rosbag/bagtest"
 	"callboard/player/mcap"
 	"callboard/player/problem"
+	"callboard/player/systemtest"
 )
 
 type messages = []bagtest.Message

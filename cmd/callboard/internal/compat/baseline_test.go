@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 const root = "../../../.."

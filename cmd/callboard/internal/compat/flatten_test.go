@@ -79,6 +79,10 @@ func unflatten(message string) string {
 func inModule(p *types.Package) bool { return strings.HasPrefix(p.Path(), "callboard/") }
 
 func isPublic(p *types.Package) bool {
+	// Tests in several top-level folders share these, so no internal folder can hold them.
+	if p.Path() == "callboard/bridge/rigtest" || p.Path() == "callboard/player/systemtest" {
+		return false
+	}
 	return inModule(p) && p.Name() != "main" && !strings.Contains(p.Path()+"/", "/internal/")
 }
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"callboard/bridge/tooltest"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 // keeps checks that list still returns every line of a baseline. It returns both sets of lines.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 
 	"golang.org/x/tools/go/packages"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
 )

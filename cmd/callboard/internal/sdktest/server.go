@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 //go:embed testdata/server.py

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"callboard/cmd/callboard/internal/filelock"
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 const roleVariable = "TEMPDIR_TEST_ROLE"

@@ -4,7 +4,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"callboard/internal/systemtest"
+	"callboard/player/systemtest"
 )
 
 func TestOrdinary(t *testing.T) {}

@@ -1,6 +1,8 @@
 // Package systemtest provides what tests need beyond Go: external programs, and Python and
 // Node with pinned packages. A test that asks for any of them is skipped under -short, and
 // its result is never cached.
+//
+// It is only for this module's tests: any release may change it.
 package systemtest
 
 import (
