@@ -18,10 +18,10 @@ PLATFORMS := linux/amd64 linux/arm64 linux/arm windows/amd64 darwin/arm64 darwin
 DEB_ARCH ?= $(shell dpkg --print-architecture 2>/dev/null)
 DEB      ?= build/callboard_$(DEB_ARCH).deb
 
-.PHONY: help demo quick build binaries deb check compat race test bench compare fuzz soak lint setup
+.PHONY: help demo quick build binaries deb check compat race test test-system bench compare fuzz soak lint setup
 
 help: ## list the targets
-	@sed -n 's/^\([a-z]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 16
+	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 20
 
 demo: ## run simulated robots, a broker and the web UI in one process
 	@[ -x $(BIN) ] && [ -z "$$(find $(SOURCES) -newer $(BIN) -print -quit)" ] || $(MAKE) --no-print-directory quick
@@ -36,7 +36,7 @@ quick:
 	GOMAXPROCS=1 $(GO) build -p "$$(getconf _NPROCESSORS_ONLN)" -trimpath -tags quick,nethttpomithttp2,urfave_cli_no_docs -gcflags='all=-N -l' -ldflags='-s -w' -o $(BIN) ./cmd/callboard
 
 build: ## build/callboard
-	$(GO) build -trimpath -buildvcs=auto -o $(BIN) ./cmd/callboard
+	GOGC=400 $(GO) build -trimpath -buildvcs=auto -o $(BIN) ./cmd/callboard
 
 binaries: ## build/callboard-OS-ARCH, static, for each platform
 	@set -e; for platform in $(PLATFORMS); do \
@@ -48,40 +48,42 @@ binaries: ## build/callboard-OS-ARCH, static, for each platform
 deb: build ## build/callboard_ARCH.deb, for DEB_ARCH (amd64, arm64, armhf)
 	@cmd/callboard/debian/build $(BIN) $(DEB_ARCH) $(DEB)
 
-# Property tests use a fixed seed here, so that a failure is caused by the change under test.
-# Go's test cache does not see RAPID_SEED, so another seed must bypass it.
-GO_TEST = RAPID_SEED=$(SEED) $(GO) test -vet=off -timeout 40m $(if $(filter-out 1,$(SEED)),-count 1)
+# Seeds are fixed, so that a failure is caused by the change under test. No result is cached.
+# The compiler and the linker are faster with fewer garbage collections; the tests keep the default.
+GO_TEST = RAPID_SEED=$(SEED) $(GO) run ./cmd/callboard/internal/testreport -skips '$(ALLOWED_SKIPS)' -- \
+	$(GO) test -json -toolexec 'env GOGC=400' -vet=off -count 1 -timeout 40m -p $(TEST_JOBS)
+TEST_JOBS ?= $(shell echo $$(( $$(getconf _NPROCESSORS_ONLN) + 1 )))
 
-# These packages take longest and mostly wait for processes, timers or a browser. They start
-# first, and the others use the CPU meanwhile.
-END_TO_END := cmd/callboard clients/web bridge clients/conformance cmd/callboard/bench
-SCHEDULES  := bridge/overlay/overlaytest bridge/multicast/multicasttest bridge/standby/standbytest
-TEST_JOBS  ?= $(shell echo $$(( $$(getconf _NPROCESSORS_ONLN) + 1 )))
+# These packages take longest. They start first, and the others use the CPU meanwhile.
+SLOWEST := ./cmd/callboard ./clients/web ./bridge ./clients/conformance ./cmd/callboard/bench
 
-check: lint ## inner loop: linters and short tests, without the end-to-end and schedule packages
-	@$(GO_TEST) -short -p $(TEST_JOBS) $(filter-out $(addprefix callboard/,$(END_TO_END) $(SCHEDULES)),$(shell $(GO) list ./...))
+test: build ## units, brokers in simulated time, and the binary; needs only Go, and installs nothing
+	CALLBOARD_BINARY='$(abspath $(BIN))' $(GO_TEST) -short $(SLOWEST) ./...
+
+test-system: setup build lint ## all other tests, the linters and make race; installs their tools
+	@# Build nats-server now, or each package that needs it would compile it at the same time.
+	GOGC=400 $(GO) tool -n nats-server >/dev/null
+	packages=$$(.ci/system-packages) && CALLBOARD_BINARY='$(abspath $(BIN))' CALLBOARD_SEEDS_FOR=$(SEEDS_FOR) \
+		$(GO_TEST) $(SLOWEST) $$packages
+	@$(MAKE) --no-print-directory race
+
+check: lint test ## the linters, then make test
 
 compat: ## check for incompatible changes since the last release
 	@$(GO_TEST) ./cmd/callboard/internal/compat
 
 CONCURRENT := player/client player/replay player/roslive player/server clients/go bridge/fleet bridge/gateway \
-	bridge/internal/poses bridge/link bridge/node bridge/pair bridge/push bridge/push/rosgraph bridge/record \
-	bridge/robots bridge/segment cmd/callboard/internal/lockstep
+	bridge/internal/poses bridge/internal/rig bridge/link bridge/node bridge/pair bridge/push bridge/push/rosgraph \
+	bridge/record bridge/robots bridge/segment cmd/callboard/internal/lockstep
 
 # In Go 1.26, the timers of a synctest bubble share one context of the detector, which crashes
 # if two threads use it at once. -cpu 1 prevents that; the detector needs no parallelism.
-race: ## short tests of the concurrent packages with the race detector (needs a C compiler)
-	CGO_ENABLED=1 $(GO_TEST) -race -cpu 1 -parallel 3 -short -p $(TEST_JOBS) $(addprefix ./,$(CONCURRENT))
+race: ## the concurrent packages with the race detector (needs a C compiler)
+	CGO_ENABLED=1 $(GO_TEST) -race -cpu 1 -parallel 3 $(addprefix ./,$(CONCURRENT))
 
-test: setup build lint ## everything CI runs: install the tools, lint, run all tests, then make race
-	@# Build nats-server now, or each package that needs it would compile it at the same time.
-	$(GO) tool -n nats-server >/dev/null
-	CALLBOARD_BINARY=$(abspath $(BIN)) CALLBOARD_SEEDS_FOR=$(SEEDS_FOR) \
-		$(GO_TEST) -p $(TEST_JOBS) $(addprefix ./,$(END_TO_END)) ./...
-	@$(MAKE) --no-print-directory race
-
-setup: ## install the programs that the tests need (apt)
-	@.ci/setup gcc libc6-dev chromium nodejs npm python3 python3-websockets python3-pip python3-venv python3-wheel mypy lintian iproute2 nginx promtool
+setup: ## list the tools that make test-system lacks, and install them
+	@.ci/setup gcc libc6-dev git chromium nodejs npm python3 python3-venv lintian iproute2 nginx promtool bzip2 fish zsh \
+		groff-base pinned:python pinned:python-oldest pinned:node pinned:staticcheck pinned:actionlint
 
 lint: ## gofmt and go vet; staticcheck, ruff, mypy, ESLint and tsc on new files; actionlint
 	@out=$$(gofmt -l .); if [ -n "$$out" ]; then echo "not formatted (run gofmt -w):"; echo "$$out"; exit 1; fi
@@ -122,6 +124,6 @@ fuzz: ## every fuzz target for FUZZTIME each
 		done; \
 	done
 
-soak: build build/nats-server ## long random tests with fresh seeds, for SOAK_TIME (60m)
-	@.ci/setup gcc libc6-dev iproute2 nftables nodejs python3 python3-websockets
+soak: setup build build/nats-server ## long random tests with fresh seeds, for SOAK_TIME (60m)
+	@.ci/setup nftables
 	@BIN=$(BIN) SOAK_TIME=$(SOAK_TIME) .ci/soak

@@ -17,7 +17,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      # Debian 12, as root: `make test` installs the other programs with apt.
+      # Debian 12, as root: `make test-system` installs the other programs with apt.
       image: golang:1.26-bookworm
       # Tests create network and mount namespaces, which needs --privileged, and kill process
       # groups, whose orphans --init reaps. Chromium needs more than the default shared memory.
