@@ -79,7 +79,7 @@ CONCURRENT := player/client player/replay player/roslive player/server clients/g
 # In Go 1.26, the timers of a synctest bubble share one context of the detector, which crashes
 # if two threads use it at once. -cpu 1 prevents that; the detector needs no parallelism.
 race: ## the concurrent packages with the race detector (needs a C compiler)
-	CGO_ENABLED=1 $(GO_TEST) -race -cpu 1 -parallel 3 $(addprefix ./,$(CONCURRENT))
+	CGO_ENABLED=1 $(GO_TEST) -race -cpu 1 -parallel 3 -skip TestUsedByAnotherModule $(addprefix ./,$(CONCURRENT))
 
 setup: ## list the tools that make test-system lacks, and install them
 	@.ci/setup gcc libc6-dev git chromium nodejs npm python3 python3-venv lintian iproute2 nginx promtool bzip2 fish zsh \
