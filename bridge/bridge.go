@@ -165,7 +165,11 @@ func (b *Bridge) build() error {
 		}
 	}
 	b.stopped = b.lastAlive()
-	if b.store, err = spool.Open(spool.Config{Dir: c.Broker.Data, Broker: overlay.BrokerID(c.Broker.ID), Logger: b.config.Logger, Stop: b.config.Stop}); err != nil {
+	store := spool.Config{Dir: c.Broker.Data, Broker: overlay.BrokerID(c.Broker.ID), Logger: b.config.Logger, Stop: b.config.Stop}
+	if b.config.Host != nil {
+		store.BootID = simulatedBootID
+	}
+	if b.store, err = spool.Open(store); err != nil {
 		return err
 	}
 	b.measureStore(b.metrics)

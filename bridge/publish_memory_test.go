@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/internal/rig"
+	"callboard/player/systemtest"
 )
 
 // publishNames publishes one reading under each of 500 names, and returns how many were refused.
@@ -77,6 +78,7 @@ func TestPublishedMemoryIsLimited(t *testing.T) {
 
 // Allocation stands in for time: it was the roster's copies that took both.
 func TestPublishingNamesIsLinear(t *testing.T) {
+	systemtest.Require(t)
 	for _, condition := range []string{"custom.heat > 5", "nearest.distance < 1"} {
 		t.Run(condition, func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {

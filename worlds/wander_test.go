@@ -4,12 +4,14 @@ import (
 	"math"
 	"testing"
 
+	"callboard/player/systemtest"
 	"callboard/sim"
 )
 
 // TestRobotsWander: in each world the robots get about, seldom touch anything,
 // and none is caught anywhere.
 func TestRobotsWander(t *testing.T) {
+	systemtest.Require(t)
 	cave, _ := Robots(8)
 	for _, c := range []struct {
 		name string

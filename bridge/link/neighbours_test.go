@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/overlay"
+	"callboard/player/systemtest"
 )
 
 // set is Set where it cannot fail.
@@ -296,6 +297,7 @@ func comeAndGo(t *testing.T, seed uint64) {
 // ends is told so, and the handler hears nothing. Which goroutine is first is a
 // matter of chance, so it is tried often.
 func TestGivenUpWithinItsHandshake(t *testing.T) {
+	systemtest.Require(t)
 	for try := 0; try < 3000 && !t.Failed(); try++ {
 		synctest.Test(t, func(t *testing.T) {
 			b2, memory := accepting(t, nil)

@@ -19,6 +19,7 @@ import (
 
 	"callboard/bridge/multicast"
 	"callboard/bridge/overlay"
+	"callboard/player/systemtest"
 )
 
 // lossyNet is a segment in memory: datagrams are lost, and take their time.
@@ -227,6 +228,7 @@ func (c *conversation) check(t *testing.T) {
 // TestOnASegment: whatever goes by multicast and whatever over links, each neighbour
 // gets all, in order and once, while datagrams are lost.
 func TestOnASegment(t *testing.T) {
+	systemtest.Require(t)
 	for _, loss := range []float64{0, 0.01, 0.1} {
 		t.Run(fmt.Sprint(loss), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge/overlay"
 	"callboard/player/deadline/deadlinetest"
+	"callboard/player/systemtest"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -92,6 +93,7 @@ func pair(t *testing.T, n network, change func(*Config)) (b1, b2 *broker) {
 
 // TestTransports is what links promise over any transport.
 func TestTransports(t *testing.T) {
+	systemtest.Require(t)
 	for _, n := range networks(t) {
 		for _, promise := range []struct {
 			name string

@@ -315,6 +315,7 @@ func (r begins) Stop()                         { r.begun <- nil }
 // TestReference: a side that does not hear the other learns from the reference that its own
 // outer line lives.
 func TestReference(t *testing.T) {
+	systemtest.Require(t)
 	p, _ := newSide(t, standby.A, 200*time.Millisecond)
 	reference, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"callboard/bridge/search"
 	"callboard/player/problem"
 	"callboard/player/run"
+	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
 )
@@ -100,6 +101,7 @@ func written(t tester, from *run.File, cut int) (parts []*run.File) {
 
 // A run has the same answers whatever its format and in however many parts.
 func TestSameInAllFormats(t *testing.T) {
+	systemtest.Require(t)
 	for _, name := range []string{"two-robots-laser-sonar.log", "beta-laser-odom.log", "alpha-ranger.log", "many-interfaces.log"} {
 		content, err := os.ReadFile(filepath.Join(logs, name))
 		if err != nil {

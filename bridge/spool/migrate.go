@@ -81,7 +81,7 @@ func (s *Store) stage(old *format2Store, clean bool) error {
 
 // writeStore creates a closed store with the given content in a subdirectory.
 func (s *Store) writeStore(dir string, content *Snapshot, lost bool) error {
-	to, err := Open(Config{Dir: dir, Broker: s.cfg.Broker, boot: s.cfg.boot, noSync: s.cfg.noSync})
+	to, err := Open(Config{Dir: dir, Broker: s.cfg.Broker, BootID: s.cfg.BootID, noSync: s.cfg.noSync})
 	if err != nil {
 		return err
 	}

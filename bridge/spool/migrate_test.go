@@ -39,7 +39,7 @@ func killedFormat2(t testing.TB) Config {
 }
 
 func sameBoot(dir string) Config {
-	return Config{Dir: dir, Broker: "b1", boot: func() string { return "another boot" }, noSync: true}
+	return Config{Dir: dir, Broker: "b1", BootID: func() string { return "another boot" }, noSync: true}
 }
 
 func storeFiles(dir string) map[string]string {
@@ -137,7 +137,7 @@ func TestMigrationReportsLoss(t *testing.T) {
 	}{
 		{"", 11, tails(func(b []byte) []byte { return b[:len(b)-1] })},
 		{"checksum is wrong", 11, tails(func(b []byte) []byte { b[len(b)-1]++; return b })},
-		{"machine stopped", 12, func(c *Config) { c.boot = func() string { return "rebooted" } }},
+		{"machine stopped", 12, func(c *Config) { c.BootID = func() string { return "rebooted" } }},
 		{"marker is missing", 12, func(c *Config) { must(t, os.Remove(filepath.Join(c.Dir, "marker"))) }},
 		{"it was damaged", 0, func(c *Config) { must(t, os.Truncate(filepath.Join(c.Dir, "spool.db"), 9000)) }},
 	} {

@@ -277,7 +277,7 @@ func TestRun(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	s, err = Open(Config{Dir: dir, Broker: "b1", boot: func() string { return "another" }})
+	s, err = Open(Config{Dir: dir, Broker: "b1", BootID: func() string { return "another" }})
 	if err != nil {
 		t.Fatal(err)
 	}

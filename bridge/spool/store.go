@@ -29,9 +29,11 @@ type Config struct {
 	Logger   *slog.Logger     // default: none
 	Stop     <-chan struct{}  // ends Open with ErrStopped, however much there is to read; nil: nothing does
 
-	boot   func() string // names the machine's present boot; nil: what the system says
-	step   func()        // called between the steps of a migration, for tests; may be nil
-	noSync bool          // for tests that would only wait for the disk
+	// BootID names the machine's present boot. Default: the system's name for it, if it has one.
+	BootID func() string
+
+	step   func() // called between the steps of a migration, for tests; may be nil
+	noSync bool   // for tests that would only wait for the disk
 }
 
 // ErrStopped says that Open was stopped before it had read everything. The
@@ -113,10 +115,10 @@ func Open(cfg Config) (*Store, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	if cfg.boot == nil {
-		cfg.boot = bootID
+	if cfg.BootID == nil {
+		cfg.BootID = bootID
 	}
-	s := &Store{cfg: cfg, boot: cfg.boot(), index: newIndex(), wake: make(chan struct{}, 1)}
+	s := &Store{cfg: cfg, boot: cfg.BootID(), index: newIndex(), wake: make(chan struct{}, 1)}
 	if err := s.open(); err != nil {
 		s.closeFiles()
 		return nil, fmt.Errorf("data directory %s: %w", cfg.Dir, err)

@@ -20,7 +20,7 @@ type fataler = storetest.TB
 
 func open(t fataler, dir string) *Store {
 	t.Helper()
-	s, err := Open(Config{Dir: dir, Broker: "b1", boot: func() string { return "boot" }, noSync: true})
+	s, err := Open(Config{Dir: dir, Broker: "b1", BootID: func() string { return "boot" }, noSync: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -286,7 +286,7 @@ func TestLost(t *testing.T) {
 				boot = test.boot
 			}
 			reopen := func() *Store {
-				s, err := Open(Config{Dir: dir, Broker: "b1", boot: func() string { return boot }, noSync: true})
+				s, err := Open(Config{Dir: dir, Broker: "b1", BootID: func() string { return boot }, noSync: true})
 				if err != nil {
 					t.Fatal(err)
 				}

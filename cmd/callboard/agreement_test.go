@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/subscribe/protocol"
 )
@@ -35,53 +36,55 @@ type outcome struct {
 // TestRunQueryAndBrokerAgree judges random rules in a run, in a query of its recording, and
 // by the notifications of a broker that reads its replay.
 func TestRunQueryAndBrokerAgree(t *testing.T) {
-	const duration = 6
-	seen := map[string]int{}
-	for seed := range uint64(3) {
-		random, folder := rand.New(rand.NewPCG(seed, 0)), t.TempDir()
-		run := func(more ...string) (r experiment.Result) {
-			_, out, errs := runProgram(t.Context(), append([]string{"run", "cave", "--wander", "--scatter", "--json", "--seeds", fmt.Sprint(seed), "--duration", fmt.Sprint(duration)}, more...)...)
-			if err := json.Unmarshal([]byte(out), &r); err != nil {
-				t.Fatal(err, errs)
+	rigtest.Simulate(t, func(t *testing.T) {
+		const duration = 6
+		seen := map[string]int{}
+		for seed := range uint64(3) {
+			random, folder := rand.New(rand.NewPCG(seed, 0)), t.TempDir()
+			run := func(more ...string) (r experiment.Result) {
+				_, out, errs := runProgram(t.Context(), append([]string{"run", "cave", "--wander", "--scatter", "--json", "--seeds", fmt.Sprint(seed), "--duration", fmt.Sprint(duration)}, more...)...)
+				if err := json.Unmarshal([]byte(out), &r); err != nil {
+					t.Fatal(err, errs)
+				}
+				return r
 			}
-			return r
-		}
-		file := run("--never", "true", "--record-failures", folder).Recording
-		var subs []protocol.Subscription
-		for i := range 14 {
-			text := randomCondition(random, 2)
-			if i%2 == 1 { // a match while a window is filling notifies, but does not satisfy --eventually
-				text += " && time > 1.2"
+			file := run("--never", "true", "--record-failures", folder).Recording
+			var subs []protocol.Subscription
+			for i := range 14 {
+				text := randomCondition(random, 2)
+				if i%2 == 1 { // a match while a window is filling notifies, but does not satisfy --eventually
+					text += " && time > 1.2"
+				}
+				subs = append(subs, protocol.Subscription{ID: fmt.Sprint("rule", i), Condition: text, Trigger: protocol.TriggerRising})
 			}
-			subs = append(subs, protocol.Subscription{ID: fmt.Sprint("rule", i), Condition: text, Trigger: protocol.TriggerRising})
-		}
-		first := firstMatches(t, file, subs)
-		for i, s := range subs {
-			flag := []string{"--never", "--eventually"}[i%2]
-			r := run(flag, s.Condition)
-			ran := outcome{Outcome: string(r.Outcome), Robot: r.Robot, Time: *cmp.Or(r.Time, new(0.0))}
-			var queried outcome
-			_, out, errs := runProgram(t.Context(), "query", file, "--json", flag, s.Condition)
-			if err := json.NewDecoder(strings.NewReader(out)).Decode(&queried); err != nil {
-				t.Fatal(err, errs)
-			}
-			live := outcome{Outcome: "pass"}
-			for _, robot := range []string{"r2", "r1", "r0"} {
-				at, held := first[s.ID][robot]
-				if flag == "--eventually" && !held {
-					live = outcome{"fail", robot, duration}
-				} else if flag == "--never" && held && (live.Robot == "" || at <= live.Time) {
-					live = outcome{"fail", robot, at}
+			first := firstMatches(t, file, subs)
+			for i, s := range subs {
+				flag := []string{"--never", "--eventually"}[i%2]
+				r := run(flag, s.Condition)
+				ran := outcome{Outcome: string(r.Outcome), Robot: r.Robot, Time: *cmp.Or(r.Time, new(0.0))}
+				var queried outcome
+				_, out, errs := runProgram(t.Context(), "query", file, "--json", flag, s.Condition)
+				if err := json.NewDecoder(strings.NewReader(out)).Decode(&queried); err != nil {
+					t.Fatal(err, errs)
+				}
+				live := outcome{Outcome: "pass"}
+				for _, robot := range []string{"r2", "r1", "r0"} {
+					at, held := first[s.ID][robot]
+					if flag == "--eventually" && !held {
+						live = outcome{"fail", robot, duration}
+					} else if flag == "--never" && held && (live.Robot == "" || at <= live.Time) {
+						live = outcome{"fail", robot, at}
+					}
+				}
+				if seen[flag+" "+ran.Outcome]++; queried != ran || live != ran {
+					t.Errorf("seed %d, %s %s:\nrun    %v\nquery  %v\nbroker %v", seed, flag, s.Condition, ran, queried, live)
 				}
 			}
-			if seen[flag+" "+ran.Outcome]++; queried != ran || live != ran {
-				t.Errorf("seed %d, %s %s:\nrun    %v\nquery  %v\nbroker %v", seed, flag, s.Condition, ran, queried, live)
-			}
 		}
-	}
-	if len(seen) != 4 {
-		t.Errorf("the rules do not cover both outcomes of both kinds: %v", seen)
-	}
+		if len(seen) != 4 {
+			t.Errorf("the rules do not cover both outcomes of both kinds: %v", seen)
+		}
+	})
 }
 
 // firstMatches returns when a broker first notified of each subscription, by robot. The

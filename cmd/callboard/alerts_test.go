@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/metric"
 	"callboard/bridge/metric/metrictest"
 	"callboard/bridge/tooltest"
+	"callboard/player/systemtest"
 )
 
 func TestAlertRules(t *testing.T) {
@@ -23,6 +24,7 @@ func TestAlertRules(t *testing.T) {
 // TestAlertMetrics checks that the metrics in the rules and the operations page exist,
 // which promtool cannot know.
 func TestAlertMetrics(t *testing.T) {
+	systemtest.Require(t)
 	scrape := httptest.NewRecorder()
 	metric.New().Handler(nil).ServeHTTP(scrape, httptest.NewRequest("GET", "/metrics", nil))
 	process, err := metrictest.Parse(scrape.Body.String())

@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/benchtest"
 	callboard "callboard/clients/go"
 	processes "callboard/cmd/callboard/bench/network"
+	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 
 	"github.com/google/go-cmp/cmp"
@@ -200,6 +201,7 @@ func testAvailability(t *testing.T, every bool) {
 // TestBlackout: a program's edge is killed with the broker that reads its robot, and comes
 // back alone. It tells from its store that the robot is away, and its state false.
 func TestBlackout(t *testing.T) {
+	systemtest.Require(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	n, err := processes.Start(ctx, processes.Config{Dir: t.TempDir(), Brokers: 2, Sources: []int{1}, Heartbeat: 300 * time.Millisecond})

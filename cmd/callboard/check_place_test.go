@@ -13,11 +13,13 @@ import (
 	"callboard/player/iface"
 	"callboard/player/mcap"
 	"callboard/player/run"
+	"callboard/player/systemtest"
 )
 
 // TestPlaces: whatever is done to a file, each problem that check finds in it has a
 // place: line and column, or the byte.
 func TestPlaces(t *testing.T) {
+	systemtest.Require(t)
 	log, err := os.ReadFile("../../testdata/logs/beta-laser-odom.log")
 	if err != nil {
 		t.Fatal(err)

@@ -12,67 +12,70 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/clips"
 )
 
 // TestRunQueryAndBrokerCutTheSameClips cuts clips in a run, from its recording, and in a broker
 // that reads a fast replay of that.
 func TestRunQueryAndBrokerCutTheSameClips(t *testing.T) {
-	r := newReloadRig(t)
-	const record = "before = 1.5, after = 0.8, longest = 3"
-	rules := recordingRule("wall", "time > 4 && time < 25 && laser.min < 0.9", record) + recordingRule("near", "time > 4 && time < 25 && nearest.distance < 5", record)
-	// cut returns the readings of clips by their rule, robot and events.
-	cut := func(files []clips.File) map[string][]string {
-		all := map[string][]string{}
-		for _, f := range files {
-			c, readings := r.readClip(f.File)
-			all[fmt.Sprintf("%s %s %.3f %q", c.Rule, c.Robot, c.Events, c.Notes)] = readings
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		const record = "before = 1.5, after = 0.8, longest = 3"
+		rules := recordingRule("wall", "time > 4 && time < 25 && laser.min < 0.9", record) + recordingRule("near", "time > 4 && time < 25 && nearest.distance < 5", record)
+		// cut returns the readings of clips by their rule, robot and events.
+		cut := func(files []clips.File) map[string][]string {
+			all := map[string][]string{}
+			for _, f := range files {
+				c, readings := r.readClip(f.File)
+				all[fmt.Sprintf("%s %s %.3f %q", c.Rule, c.Robot, c.Events, c.Notes)] = readings
+			}
+			return all
 		}
-		return all
-	}
-	args := []string{"cave", "--wander", "--scatter", "--seeds", "3", "--duration", "30", "--never", "true", "--record-failures", r.dir}
-	plain, ran := runResults(t, args...)[0], runResults(t, append(args, "--config", rulesFile(t, rules))...)[0]
-	want, kinds := cut(ran.Clips), map[string]bool{}
-	for _, f := range ran.Clips {
-		kinds[f.Rule] = true
-		c, _ := r.readClip(f.File)
-		r.contains(f.File, "-seed-3-")
-		r.contains(r.output("query", f.File, c.When, "--robot", f.Robot, "--trigger", "rising", "--json"), fmt.Sprintf(`"time":%g,`, f.Time))
-	}
-	if plain.Digest != ran.Digest || len(kinds) != 2 {
-		t.Fatalf("digests %s and %s, with clips %v", plain.Digest, ran.Digest, ran.Clips)
-	}
-
-	file := rulesFile(t, rules)
-	r.output("query", ran.Recording, "--config", file)
-	if entries, _ := os.ReadDir(filepath.Dir(file)); len(entries) != 1 {
-		t.Errorf("query without --clips wrote %v", entries)
-	}
-	var queried ruleRow
-	lines := strings.Split(strings.TrimSpace(r.output("query", ran.Recording, "--config", file, "--clips", "--json")), "\n")
-	r.must(json.Unmarshal([]byte(lines[len(lines)-1]), &queried))
-	if diff := cmp.Diff(want, cut(queried.Clips)); diff != "" {
-		t.Errorf("run and query differ: %.2000s", diff)
-	}
-
-	_, replay := r.start("replay", ran.Recording, "--listen", "127.0.0.1:0", "--speed", "10")
-	players := "[proximity]\nlateness = 10\n"
-	for i := range 3 {
-		players += fmt.Sprintf("[[player]]\nrobot = \"r%d\"\nworld = \"cave\"\naddress = %q\n", i, replay.await(i+1, `player://(\S+) `))
-	}
-	b := r.serve("a", "127.0.0.1:0", players+rules)
-	var live []clips.File
-	until(t, "the broker has written all clips", func() bool {
-		paths, _ := filepath.Glob(filepath.Join(b.dir, "clips", "*.mcap"))
-		live = nil
-		for _, path := range paths {
-			live = append(live, clips.File{File: path})
+		args := []string{"cave", "--wander", "--scatter", "--seeds", "3", "--duration", "30", "--never", "true", "--record-failures", r.dir}
+		plain, ran := runResults(t, args...)[0], runResults(t, append(args, "--config", rulesFile(t, rules))...)[0]
+		want, kinds := cut(ran.Clips), map[string]bool{}
+		for _, f := range ran.Clips {
+			kinds[f.Rule] = true
+			c, _ := r.readClip(f.File)
+			r.contains(f.File, "-seed-3-")
+			r.contains(r.output("query", f.File, c.When, "--robot", f.Robot, "--trigger", "rising", "--json"), fmt.Sprintf(`"time":%g,`, f.Time))
 		}
-		return len(live) >= len(want)
+		if plain.Digest != ran.Digest || len(kinds) != 2 {
+			t.Fatalf("digests %s and %s, with clips %v", plain.Digest, ran.Digest, ran.Clips)
+		}
+
+		file := rulesFile(t, rules)
+		r.output("query", ran.Recording, "--config", file)
+		if entries, _ := os.ReadDir(filepath.Dir(file)); len(entries) != 1 {
+			t.Errorf("query without --clips wrote %v", entries)
+		}
+		var queried ruleRow
+		lines := strings.Split(strings.TrimSpace(r.output("query", ran.Recording, "--config", file, "--clips", "--json")), "\n")
+		r.must(json.Unmarshal([]byte(lines[len(lines)-1]), &queried))
+		if diff := cmp.Diff(want, cut(queried.Clips)); diff != "" {
+			t.Errorf("run and query differ: %.2000s", diff)
+		}
+
+		_, replay := r.start("replay", ran.Recording, "--listen", "127.0.0.1:0", "--speed", "10")
+		players := "[proximity]\nlateness = 10\n"
+		for i := range 3 {
+			players += fmt.Sprintf("[[player]]\nrobot = \"r%d\"\nworld = \"cave\"\naddress = %q\n", i, replay.await(i+1, `player://(\S+) `))
+		}
+		b := r.serve("a", "127.0.0.1:0", players+rules)
+		var live []clips.File
+		until(t, "the broker has written all clips", func() bool {
+			paths, _ := filepath.Glob(filepath.Join(b.dir, "clips", "*.mcap"))
+			live = nil
+			for _, path := range paths {
+				live = append(live, clips.File{File: path})
+			}
+			return len(live) >= len(want)
+		})
+		if diff := cmp.Diff(want, cut(live)); diff != "" {
+			t.Errorf("run and broker differ: %.2000s", diff)
+		}
 	})
-	if diff := cmp.Diff(want, cut(live)); diff != "" {
-		t.Errorf("run and broker differ: %.2000s", diff)
-	}
 }
 
 func TestViewShowsTheOthersOfAClipAtItsEvent(t *testing.T) {

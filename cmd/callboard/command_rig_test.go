@@ -46,7 +46,7 @@ func awaitExit(c runningCommand) int {
 
 func pidOf(c runningCommand) int { return c.(realCommand).Process.Pid }
 
-// start runs a command until the test ends. In simulated time, it cannot be demo, replay, run
+// start runs a command until the test ends. In simulated time, it cannot be demo, run
 // or view, which open real sockets.
 func (r *reloadRig) start(args ...string) (runningCommand, *lineLog) {
 	return r.startWithData("", args...)
@@ -63,6 +63,14 @@ func (r *reloadRig) finish(args ...string) []byte {
 	output := &lineLog{t: r.T}
 	_ = r.spawn("", "", output, args).Wait()
 	return output.text
+}
+
+// succeed runs a command that must exit with status 0, and returns its output.
+func (r *reloadRig) succeed(args ...string) string {
+	r.Helper()
+	command, output := r.start(args...)
+	r.must(command.Wait())
+	return string(output.text)
 }
 
 func (r *reloadRig) spawn(data, input string, output io.Writer, args []string) runningCommand {

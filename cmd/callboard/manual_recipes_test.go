@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"callboard/player/systemtest"
 )
 
 const logHeader = "## Player version 3.0.2\n## File version 0.3.0\n"
@@ -60,6 +62,7 @@ func crowdedRun() map[string]string {
 // TestManualRecipes queries a scripted run with each recipe. An answer lists the seconds
 // at which each robot's state becomes true and false.
 func TestManualRecipes(t *testing.T) {
+	systemtest.Require(t)
 	checkRecipes(t, "temporal.md", lonelyRun(), map[string]string{
 		`moved(10) < 0.1`:                           "r0 25-",
 		`elapsed(inside("dock")) > 60`:              "r0 68-",

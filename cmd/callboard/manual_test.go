@@ -15,6 +15,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"callboard/player/systemtest"
 )
 
 // manualBlock is a fenced code block with the directives above it.
@@ -99,6 +101,7 @@ func exampleKeyPair(t *testing.T) map[string]string {
 
 // TestManualSnippets passes every configuration and condition to callboard check, which must not even warn.
 func TestManualSnippets(t *testing.T) {
+	systemtest.Require(t)
 	dir := t.TempDir()
 	if err := os.CopyFS(filepath.Join(dir, "worlds"), os.DirFS("../../worlds")); err != nil {
 		t.Fatal(err)

@@ -18,6 +18,7 @@ import (
 	processes "callboard/cmd/callboard/bench/network"
 	"callboard/cmd/callboard/internal/brokerfeed"
 	"callboard/player/run"
+	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 
 	"github.com/google/go-cmp/cmp"
@@ -35,6 +36,7 @@ type oneRobot struct {
 }
 
 func startOneRobot(t *testing.T, config processes.Config) *oneRobot {
+	systemtest.Require(t)
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	t.Cleanup(cancel)

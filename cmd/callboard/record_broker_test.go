@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/record"
+	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/brokerfeed"
 	"callboard/player"
@@ -19,42 +20,44 @@ import (
 )
 
 func TestRecordAnnotationsOfABroker(t *testing.T) {
-	c := &choir{}
-	address := c.serve(t)
-	base, laser := player.Addr{Interf: player.InterfacePosition2D}, player.Addr{Interf: player.InterfaceLaser}
-	want := []player.Annotation{
-		{Simulated: true, HasMinRange: true, MinRange: 0.3},
-		{Source: player.SourceSimulation, Correction: player.Transform{X: 1.0 / 3, Yaw: 2}},
-		{Source: player.SourceSimulation},
-		{Source: player.SourceSimulation, Correction: player.Transform{Y: 4}},
-	}
-	server.Annotate(c.pub, laser, want[0])
-	server.Annotate(c.pub, base, want[1])
-	running := inBackground(t)
-	b, gate := gatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}})
-	close(gate)
-	until(t, "the broker reads the robot", func() bool { return robotsUp(t, b) == 1 })
-	client, err := callboard.Dial(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	output := filepath.Join(t.TempDir(), "broker.log")
-	r, err := record.New(record.Config{Output: output, Source: brokerfeed.Source(client, brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler))})
-	if err != nil {
-		t.Fatal(err)
-	}
-	end := running.run("recording", r.Run)
-	until(t, "the recorder is up", func() bool { return r.Status().Up == 1 })
-	c.pub.Publish(laser, iface.DataLaserScan, 0, &iface.LaserData{MaxAngle: 1, Resolution: 1, MaxRange: 8, Ranges: []float32{1, 2}})
-	for i, a := range want[1:] {
-		server.Annotate(c.pub, base, a)
-		c.pub.Publish(base, iface.DataPosition2DState, float64(i+1), &iface.Position2DData{})
-	}
-	until(t, "all is recorded", func() bool { return r.Status().Messages == uint64(len(want)) })
-	end()
-	if diff := cmp.Diff(want, annotationsOfReadings(t, output)); diff != "" {
-		t.Errorf("annotations (-sent +recorded):\n%s", diff)
-	}
+	rigtest.Simulate(t, func(t *testing.T) {
+		c := &choir{}
+		address := c.serve(t)
+		base, laser := player.Addr{Interf: player.InterfacePosition2D}, player.Addr{Interf: player.InterfaceLaser}
+		want := []player.Annotation{
+			{Simulated: true, HasMinRange: true, MinRange: 0.3},
+			{Source: player.SourceSimulation, Correction: player.Transform{X: 1.0 / 3, Yaw: 2}},
+			{Source: player.SourceSimulation},
+			{Source: player.SourceSimulation, Correction: player.Transform{Y: 4}},
+		}
+		server.Annotate(c.pub, laser, want[0])
+		server.Annotate(c.pub, base, want[1])
+		running := inBackground(t)
+		b, gate := gatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}})
+		close(gate)
+		until(t, "the broker reads the robot", func() bool { return robotsUp(t, b) == 1 })
+		client, err := rigtest.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		output := filepath.Join(t.TempDir(), "broker.log")
+		r, err := record.New(record.Config{Output: output, Source: brokerfeed.Source(client, brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler))})
+		if err != nil {
+			t.Fatal(err)
+		}
+		end := running.run("recording", r.Run)
+		until(t, "the recorder is up", func() bool { return r.Status().Up == 1 })
+		c.pub.Publish(laser, iface.DataLaserScan, 0, &iface.LaserData{MaxAngle: 1, Resolution: 1, MaxRange: 8, Ranges: []float32{1, 2}})
+		for i, a := range want[1:] {
+			server.Annotate(c.pub, base, a)
+			c.pub.Publish(base, iface.DataPosition2DState, float64(i+1), &iface.Position2DData{})
+		}
+		until(t, "all is recorded", func() bool { return r.Status().Messages == uint64(len(want)) })
+		end()
+		if diff := cmp.Diff(want, annotationsOfReadings(t, output)); diff != "" {
+			t.Errorf("annotations (-sent +recorded):\n%s", diff)
+		}
+	})
 }
 
 func annotationsOfReadings(t *testing.T, name string) (all []player.Annotation) {

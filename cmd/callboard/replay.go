@@ -68,7 +68,7 @@ starting late in a large file takes longer.`,
 			if err != nil {
 				return err
 			}
-			servers, err := replayServers(r, worldmap.Recorded(sources, logger), c.String("listen"), logger)
+			servers, err := replayServers(p.binder(), r, worldmap.Recorded(sources, logger), c.String("listen"), logger)
 			if err != nil {
 				return err
 			}
@@ -202,7 +202,7 @@ func megabytes(n int64) string { return fmt.Sprintf("%.0f MB", float64(n)/1e6) }
 type playerServers []robotPort
 
 // replayServers makes a Player server for each of the recording.
-func replayServers(r *replay.Replay, maps worldmap.Maps, listen string, logger *slog.Logger) (playerServers, error) {
+func replayServers(bind bindFunc, r *replay.Replay, maps worldmap.Maps, listen string, logger *slog.Logger) (playerServers, error) {
 	var servers playerServers
 	if listen == "" {
 		if err := samePorts(r); err != nil {
@@ -211,7 +211,7 @@ func replayServers(r *replay.Replay, maps worldmap.Maps, listen string, logger *
 	}
 	limit := listener.New(listener.Limits{})
 	for i, port := range r.Ports() {
-		socket, err := listenRecorded(listen, i, port.Recorded)
+		socket, err := listenRecorded(bind, listen, i, port.Recorded)
 		if err != nil {
 			return nil, errors.Join(err, servers.close())
 		}
@@ -248,14 +248,14 @@ func samePorts(r *replay.Replay) error {
 
 // listenRecorded listens for the i-th Player server: where listen says, or on
 // the port that it was recorded from.
-func listenRecorded(listen string, i int, recorded uint32) (net.Listener, error) {
+func listenRecorded(bind bindFunc, listen string, i int, recorded uint32) (net.Listener, error) {
 	if listen != "" {
-		return listenNext(nil, listen, i, false)
+		return listenNext(bind, listen, i, false)
 	}
 	if recorded == 0 || recorded > math.MaxUint16 {
 		return nil, fmt.Errorf("the recording has the invalid port %d; choose one with --listen HOST:PORT", recorded)
 	}
-	return listenNext(nil, net.JoinHostPort("127.0.0.1", strconv.FormatUint(uint64(recorded), 10)), 0, false)
+	return listenNext(bind, net.JoinHostPort("127.0.0.1", strconv.FormatUint(uint64(recorded), 10)), 0, false)
 }
 
 // run serves the recording until ctx ends.

@@ -7,7 +7,6 @@ import (
 	"io"
 	"log/slog"
 	"math/rand/v2"
-	"net"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -16,6 +15,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/record"
+	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/brokerfeed"
 	"callboard/player"
@@ -47,109 +47,113 @@ var choirAsks = map[view.Kind]string{
 // A recorder that comes to a broker whose robots are up counts those that it
 // asks for as up, though nothing comes of them.
 func TestRecordOfARobotThatIsUp(t *testing.T) {
-	c := &choir{}
-	address := c.serve(t)
-	running := inBackground(t)
-	b, gate := gatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}, {Address: address, Robot: "other"}})
-	close(gate)
-	until(t, "the broker reads the robots", func() bool { return robotsUp(t, b) == 2 })
-	client, err := callboard.Dial(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	output := filepath.Join(t.TempDir(), "broker.mcap")
-	r, err := record.New(record.Config{
-		Output: output,
-		Source: brokerfeed.Source(client, brokerfeed.Subscriptions(output, []string{"r*"}, nil), slog.New(slog.DiscardHandler)),
+	rigtest.Simulate(t, func(t *testing.T) {
+		c := &choir{}
+		address := c.serve(t)
+		running := inBackground(t)
+		b, gate := gatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}, {Address: address, Robot: "other"}})
+		close(gate)
+		until(t, "the broker reads the robots", func() bool { return robotsUp(t, b) == 2 })
+		client, err := rigtest.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		output := filepath.Join(t.TempDir(), "broker.mcap")
+		r, err := record.New(record.Config{
+			Output: output,
+			Source: brokerfeed.Source(client, brokerfeed.Subscriptions(output, []string{"r*"}, nil), slog.New(slog.DiscardHandler)),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		end := running.run("recording", r.Run)
+		until(t, "a robot counts as up", func() bool { return r.Status().Up > 0 })
+		end()
+		if s := r.Status(); s.Robots != 1 {
+			t.Errorf("%d robots are recorded, expected the one that is asked for", s.Robots)
+		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	end := running.run("recording", r.Run)
-	until(t, "a robot counts as up", func() bool { return r.Status().Up > 0 })
-	end()
-	if s := r.Status(); s.Robots != 1 {
-		t.Errorf("%d robots are recorded, expected the one that is asked for", s.Robots)
-	}
 }
 
 // TestSameAnswersOfEveryInterface is the round for a robot that has all that
 // conditions know: the broker's notifications, and what queries find in
 // recordings of the Player server and of the broker, in both formats.
 func TestSameAnswersOfEveryInterface(t *testing.T) {
-	c := &choir{rng: rand.New(rand.NewPCG(1, 2))}
-	address := c.serve(t)
-	running := inBackground(t)
-	b, gate := gatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}})
-	subscriptions := []protocol.Subscription{{ID: "all", Condition: "true"}}
-	for k := range view.Kind(view.NumKinds) {
-		if k == view.KindNearest { // no device gives it
-			continue
+	rigtest.Simulate(t, func(t *testing.T) {
+		c := &choir{rng: rand.New(rand.NewPCG(1, 2))}
+		address := c.serve(t)
+		running := inBackground(t)
+		b, gate := gatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}})
+		subscriptions := []protocol.Subscription{{ID: "all", Condition: "true"}}
+		for k := range view.Kind(view.NumKinds) {
+			if k == view.KindNearest { // no device gives it
+				continue
+			}
+			subscriptions = append(subscriptions, protocol.Subscription{ID: k.String(), Condition: choirAsks[k]})
 		}
-		subscriptions = append(subscriptions, protocol.Subscription{ID: k.String(), Condition: choirAsks[k]})
-	}
-	events := subscribedTo(t, b, subscriptions)
-	dir := t.TempDir()
-	file := func(name string) string { return filepath.Join(dir, name) }
-	recorders := map[string]*record.Recorder{}
-	ends := map[string]func(){}
-	for _, name := range []string{"player.mcap", "player.log", "broker.mcap", "broker.log"} {
-		config := record.Config{Output: file(name)}
-		if strings.HasPrefix(name, "player") {
-			config.Servers = []record.Server{{Address: address, Robot: "r0"}}
-		} else {
-			client, err := callboard.Dial(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}})
+		events := subscribedTo(t, b, subscriptions)
+		dir := t.TempDir()
+		file := func(name string) string { return filepath.Join(dir, name) }
+		recorders := map[string]*record.Recorder{}
+		ends := map[string]func(){}
+		for _, name := range []string{"player.mcap", "player.log", "broker.mcap", "broker.log"} {
+			config := record.Config{Output: file(name)}
+			if strings.HasPrefix(name, "player") {
+				config.Servers = []record.Server{{Dial: rigtest.Of(t).Dial, Address: address, Robot: "r0"}}
+			} else {
+				client, err := rigtest.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}})
+				if err != nil {
+					t.Fatal(err)
+				}
+				config.Source = brokerfeed.Source(client, brokerfeed.Subscriptions(name, nil, nil), slog.New(slog.DiscardHandler))
+			}
+			r, err := record.New(config)
 			if err != nil {
 				t.Fatal(err)
 			}
-			config.Source = brokerfeed.Source(client, brokerfeed.Subscriptions(name, nil, nil), slog.New(slog.DiscardHandler))
+			recorders[name], ends[name] = r, running.run("recording "+name, r.Run)
 		}
-		r, err := record.New(config)
-		if err != nil {
-			t.Fatal(err)
+		close(gate)
+		for _, r := range recorders {
+			until(t, "the recorder is up", func() bool { return r.Status().Up == 1 })
 		}
-		recorders[name], ends[name] = r, running.run("recording "+name, r.Run)
-	}
-	close(gate)
-	for _, r := range recorders {
-		until(t, "the recorder is up", func() bool { return r.Status().Up == 1 })
-	}
-	until(t, "the broker reads the robot", func() bool { return robotsUp(t, b) == 1 })
-	const rounds = 20
-	for range rounds {
-		sent := c.sing()
-		for name, r := range recorders {
-			until(t, "all is recorded: "+name, func() bool { s := r.Status(); return s.Messages+s.Unwritable >= sent })
+		until(t, "the broker reads the robot", func() bool { return robotsUp(t, b) == 1 })
+		const rounds = 20
+		for range rounds {
+			sent := c.sing()
+			for name, r := range recorders {
+				until(t, "all is recorded: "+name, func() bool { s := r.Status(); return s.Messages+s.Unwritable >= sent })
+			}
 		}
-	}
-	for _, end := range ends {
-		end()
-	}
-	found := queried(t, file("player.mcap"), subscriptions)
-	live := notifications(t, events, len(found))
-	for k := range view.Kind(view.NumKinds) {
-		if k == view.KindNearest { // no device gives it
-			continue
+		for _, end := range ends {
+			end()
 		}
-		if !slices.ContainsFunc(live, func(line string) bool { return strings.HasPrefix(line, k.String()+" ") }) {
-			t.Errorf("no reading matches %s", choirAsks[k])
+		found := queried(t, file("player.mcap"), subscriptions)
+		live := notifications(t, events, len(found))
+		for k := range view.Kind(view.NumKinds) {
+			if k == view.KindNearest { // no device gives it
+				continue
+			}
+			if !slices.ContainsFunc(live, func(line string) bool { return strings.HasPrefix(line, k.String()+" ") }) {
+				t.Errorf("no reading matches %s", choirAsks[k])
+			}
 		}
-	}
-	if diff := cmp.Diff(live, found); diff != "" {
-		t.Errorf("the live run (-) and a query of its MCAP file (+) differ:\n%s", diff)
-	}
-	if diff := cmp.Diff(live, queried(t, file("broker.mcap"), subscriptions)); diff != "" {
-		t.Errorf("the live run (-) and a query of the MCAP file from the broker (+) differ:\n%s", diff)
-	}
-	if diff := cmp.Diff(bodiesIn(t, file("player.mcap")), bodiesIn(t, file("broker.mcap"))); diff != "" {
-		t.Errorf("the recording of the Player server (-) and that of the broker (+) hold other messages:\n%s", diff)
-	}
-	held := matched(t, slices.DeleteFunc(live, func(line string) bool { return c.unheld(line) }))
-	for _, name := range []string{"player.log", "broker.log"} {
-		if diff := cmp.Diff(held, matched(t, queried(t, file(name), subscriptions))); diff != "" {
-			t.Errorf("the live run (-) and a query of %s (+) match other readings:\n%s", name, diff)
+		if diff := cmp.Diff(live, found); diff != "" {
+			t.Errorf("the live run (-) and a query of its MCAP file (+) differ:\n%s", diff)
 		}
-	}
+		if diff := cmp.Diff(live, queried(t, file("broker.mcap"), subscriptions)); diff != "" {
+			t.Errorf("the live run (-) and a query of the MCAP file from the broker (+) differ:\n%s", diff)
+		}
+		if diff := cmp.Diff(bodiesIn(t, file("player.mcap")), bodiesIn(t, file("broker.mcap"))); diff != "" {
+			t.Errorf("the recording of the Player server (-) and that of the broker (+) hold other messages:\n%s", diff)
+		}
+		held := matched(t, slices.DeleteFunc(live, func(line string) bool { return c.unheld(line) }))
+		for _, name := range []string{"player.log", "broker.log"} {
+			if diff := cmp.Diff(held, matched(t, queried(t, file(name), subscriptions))); diff != "" {
+				t.Errorf("the live run (-) and a query of %s (+) match other readings:\n%s", name, diff)
+			}
+		}
+	})
 }
 
 // bodiesIn lists the messages of a recording, to the bit.
@@ -199,7 +203,7 @@ func (c *choir) serve(t *testing.T) (address string) {
 			c.devices = append(c.devices, server.DeviceInfo{Interf: i, Driver: "choir"})
 		}
 	}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := rigtest.Of(t).Listen("127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"math"
 	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -52,26 +51,28 @@ var asked = []protocol.Subscription{
 // log has three decimals: its query and its replay are the same as each other,
 // and, where no value is within them of a threshold, the same readings match.
 func TestSameAnswers(t *testing.T) {
-	dir := t.TempDir()
-	names := []string{filepath.Join(dir, "run.mcap"), filepath.Join(dir, "run.log")}
-	live := liveRun(t, names)
-	if len(live) < 100 {
-		t.Fatalf("the live run gave %d notifications, expected some hundreds", len(live))
-	}
-	found := map[string][]string{}
-	for _, name := range names {
-		found[name] = queried(t, name, asked)
-		replayed := replayedRun(t, name, len(found[name]))
-		if diff := cmp.Diff(found[name], replayed); diff != "" {
-			t.Errorf("%s: a query (-) and a replay (+) differ:\n%s", filepath.Base(name), diff)
+	rigtest.Simulate(t, func(t *testing.T) {
+		dir := t.TempDir()
+		names := []string{filepath.Join(dir, "run.mcap"), filepath.Join(dir, "run.log")}
+		live := liveRun(t, names)
+		if len(live) < 100 {
+			t.Fatalf("the live run gave %d notifications, expected some hundreds", len(live))
 		}
-	}
-	if diff := cmp.Diff(live, found[names[0]]); diff != "" {
-		t.Errorf("the live run (-) and a query of its MCAP file (+) differ:\n%s", diff)
-	}
-	if diff := cmp.Diff(matched(t, live), matched(t, found[names[1]])); diff != "" {
-		t.Errorf("the live run (-) and a query of its log (+) match other readings:\n%s", diff)
-	}
+		found := map[string][]string{}
+		for _, name := range names {
+			found[name] = queried(t, name, asked)
+			replayed := replayedRun(t, name, len(found[name]))
+			if diff := cmp.Diff(found[name], replayed); diff != "" {
+				t.Errorf("%s: a query (-) and a replay (+) differ:\n%s", filepath.Base(name), diff)
+			}
+		}
+		if diff := cmp.Diff(live, found[names[0]]); diff != "" {
+			t.Errorf("the live run (-) and a query of its MCAP file (+) differ:\n%s", diff)
+		}
+		if diff := cmp.Diff(matched(t, live), matched(t, found[names[1]])); diff != "" {
+			t.Errorf("the live run (-) and a query of its log (+) match other readings:\n%s", diff)
+		}
+	})
 }
 
 // liveRun simulates three robots that drive about, reads them with a broker and
@@ -84,7 +85,7 @@ func liveRun(t *testing.T, outputs []string) []string {
 		t.Fatal(err)
 	}
 	s, err := newSimulation(simulationConfig{
-		file: file, listen: "127.0.0.1:0", logger: slog.New(slog.DiscardHandler),
+		bind: rigtest.Of(t).Listen, file: file, listen: "127.0.0.1:0", logger: slog.New(slog.DiscardHandler),
 		driver: simdriver.Config{Speed: 1, Wander: true, Paused: true, Seed: 7},
 	})
 	if err != nil {
@@ -100,7 +101,7 @@ func liveRun(t *testing.T, outputs []string) []string {
 	for i, name := range outputs {
 		var servers []record.Server
 		for _, port := range s.ports {
-			servers = append(servers, record.Server{Address: port.address, Robot: port.robots[0]})
+			servers = append(servers, record.Server{Dial: rigtest.Of(t).Dial, Address: port.address, Robot: port.robots[0]})
 		}
 		r, err := record.New(record.Config{Output: name, Servers: servers})
 		if err != nil {
@@ -131,7 +132,7 @@ func liveRun(t *testing.T, outputs []string) []string {
 func drive(t *testing.T, s *simulation, rounds, steps int) {
 	t.Helper()
 	up := make(chan struct{})
-	c, err := client.New(client.Config{Address: s.ports[0].address, Open: func(player.Addr) bool { return false }, Handler: waiting{up: up}})
+	c, err := client.New(client.Config{Dial: rigtest.Of(t).Dial, Address: s.ports[0].address, Open: func(player.Addr) bool { return false }, Handler: waiting{up: up}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -177,7 +178,7 @@ func replayedFor(t *testing.T, name string, asked []protocol.Subscription, n int
 	if err != nil {
 		t.Fatal(err)
 	}
-	servers, err := replayServers(r, worldmap.Recorded(sources, slog.New(slog.DiscardHandler)), "127.0.0.1:0", slog.New(slog.DiscardHandler))
+	servers, err := replayServers(rigtest.Of(t).Listen, r, worldmap.Recorded(sources, slog.New(slog.DiscardHandler)), "127.0.0.1:0", slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -315,13 +316,13 @@ func gatedBroker(t *testing.T, running *background, players []config.Player) (*b
 		t.Fatal(err)
 	}
 	gate := make(chan struct{})
-	b, err := bridge.New(bridge.Config{Config: c, Dial: func(ctx context.Context, address string) (net.Conn, error) {
+	b, err := rigtest.Of(t).NewBridge(bridge.Config{Config: c, Dial: func(ctx context.Context, address string) (net.Conn, error) {
 		select {
 		case <-gate:
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
-		return new(net.Dialer).DialContext(ctx, "tcp", address)
+		return rigtest.Of(t).Dial(ctx, address)
 	}})
 	if err != nil {
 		t.Fatal(err)
@@ -335,7 +336,7 @@ func subscribedTo(t *testing.T, b *bridge.Bridge, asked []protocol.Subscription)
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), roundPatience)
 	defer cancel()
-	c, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{b.WebSocketURL()}})
+	c, err := rigtest.Of(t).Connect(ctx, callboard.Config{Brokers: []string{b.WebSocketURL()}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -373,7 +374,7 @@ func notifications(t *testing.T, c *callboard.Client, n int) []string {
 
 func robotsUp(t *testing.T, b *bridge.Bridge) int {
 	t.Helper()
-	answer, err := http.Get(b.URL() + "/api/robots")
+	answer, err := rigtest.Of(t).HTTP().Get(b.URL() + "/api/robots")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"callboard/player/systemtest"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -21,6 +23,7 @@ import (
 // other end of it.
 func onTerminal(t *testing.T, columns, rows uint16, args ...string) (terminal *os.File, cmd *exec.Cmd) {
 	t.Helper()
+	systemtest.Require(t)
 	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
 	if err != nil {
 		t.Skipf("this machine has no terminals for us: %v", err)
@@ -124,6 +127,7 @@ func TestOnTerminal(t *testing.T) {
 // newBroker starts a broker with simulated robots, and returns where it is.
 func newBroker(t *testing.T) (url string) {
 	t.Helper()
+	systemtest.Require(t)
 	cmd := exec.Command("callboard", "demo", "--listen", "127.0.0.1:0", "--log-level", "error")
 	cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
 	out, err := cmd.StdoutPipe()

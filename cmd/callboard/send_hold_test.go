@@ -59,13 +59,12 @@ func TestSendWaitsForAPausedGoal(t *testing.T) {
 		for _, resumes := range []bool{false, true} {
 			send, output := r.start("send", "r0", "goto", "1", "0", "0", "--ttl", "60", "--broker", b.url)
 			output.await(1, `(ok, paused by rule wait)`)
-			r.contains(string(r.finish("status", "--broker", b.url)), "paused r0", "rules=wait")
+			r.contains(r.succeed("status", "--broker", b.url), "paused r0", "rules=wait")
 			if resumes {
 				b.reload(players)
 				output.await(1, `(has resumed)`)
 			} else {
-				stop, _ := r.start("send", "r0", "stop", "--broker", b.url)
-				r.must(stop.Wait())
+				r.succeed("send", "r0", "stop", "--broker", b.url)
 				output.await(1, `(was cancelled)`)
 			}
 			if err := send.Wait(); (err == nil) != resumes {

@@ -9,12 +9,14 @@ import (
 
 	"callboard/bridge/benchtest"
 	callboard "callboard/clients/go"
+	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 
 	"github.com/gorilla/websocket"
 )
 
 func TestStatusCountsClientsBeyondTheListedOnes(t *testing.T) {
+	systemtest.Require(t)
 	check := func(err error) {
 		t.Helper()
 		if err != nil {

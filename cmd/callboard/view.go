@@ -99,7 +99,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			if c.String("world") != "" {
 				plans = nil
 			}
-			servers, err := replayServers(r, maps, "127.0.0.1:0", logger)
+			servers, err := replayServers(nil, r, maps, "127.0.0.1:0", logger)
 			if err != nil {
 				return err
 			}

@@ -14,9 +14,11 @@ import (
 	"callboard/player/iface"
 	"callboard/player/problem"
 	"callboard/player/run"
+	"callboard/player/systemtest"
 )
 
 func TestCARMENPublicLogs(t *testing.T) {
+	systemtest.Require(t)
 	const folder = "../../../shared/recordings/"
 	text, err := os.ReadFile(folder + "expected.json")
 	if err != nil {

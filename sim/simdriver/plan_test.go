@@ -13,6 +13,7 @@ import (
 	"callboard/player/iface"
 	"callboard/player/playercfg"
 	"callboard/player/problem"
+	"callboard/player/systemtest"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 
@@ -272,6 +273,7 @@ const corpusDir = "../../../shared/corpus"
 // TestPlanCorpus: the configurations of the corpus whose worlds load are served
 // without losing a model.
 func TestPlanCorpus(t *testing.T) {
+	systemtest.Require(t)
 	if _, err := os.Stat(corpusDir); err != nil {
 		t.Skip("no corpus beside the tree")
 	}

@@ -2,6 +2,7 @@ package worldfile
 
 import (
 	"callboard/player/problem"
+	"callboard/player/systemtest"
 	"fmt"
 	"math"
 	"os"
@@ -20,6 +21,7 @@ const corpusDir = "../../../shared/corpus"
 // TestCorpus loads wild worlds and compares models, robots, rangers and bitmaps
 // with what the corpus expects of them.
 func TestCorpus(t *testing.T) {
+	systemtest.Require(t)
 	table, err := os.ReadFile(filepath.Join(corpusDir, "EXPECT.tsv"))
 	if err != nil {
 		t.Skip("no corpus beside the tree")

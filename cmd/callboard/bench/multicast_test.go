@@ -13,6 +13,7 @@ import (
 
 // TestMulticast: each case delivers all, and says how fast.
 func TestMulticast(t *testing.T) {
+	systemtest.Require(t)
 	cases := map[string]bool{}
 	v := Values{"deliveries": 500, "bytes": 256, "seed": 1, "only": "simulated", "messages": 10, "slow": 1}
 	err := runMulticast(context.Background(), v, func(r Result) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/player/systemtest"
 )
 
 // The robot's nose is 0.35 m from a wall.
@@ -50,6 +51,7 @@ func dozingController() {
 }
 
 func TestSleepingControllerCrashesOnlyInRealTime(t *testing.T) {
+	systemtest.Require(t)
 	for name, program := range map[string]*Player{"doze": {}, "doze-native": nil} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -69,6 +71,7 @@ func TestSleepingControllerCrashesOnlyInRealTime(t *testing.T) {
 }
 
 func TestRealtimeOutcomes(t *testing.T) {
+	systemtest.Require(t)
 	for behaviour, want := range map[string]Outcome{"": Pass, "forward": Pass, "push": Pass, "leave": Pass, "crash": Error, "hang": Timeout} {
 		t.Run(behaviour, func(t *testing.T) {
 			t.Parallel()

@@ -16,6 +16,7 @@ import (
 
 	callboard "callboard/clients/go"
 	"callboard/player/playercfg"
+	"callboard/player/systemtest"
 	"callboard/sim/simdriver"
 	"callboard/worlds"
 )
@@ -136,6 +137,7 @@ func totals(t testing.TB, c Config) (distance float64, collisions int) {
 }
 
 func TestOfficeRulesStopABlindController(t *testing.T) {
+	systemtest.Require(t)
 	for rules, collides := range map[string]bool{"none": true, "office-rules.toml": false} {
 		c := officeRun(t, rules, 15*time.Second)
 		c.Controller = playerProgram("straight")

@@ -155,6 +155,7 @@ func descendant(t *testing.T) (prefix string, started chan struct{}, gone func()
 }
 
 func TestFailures(t *testing.T) {
+	systemtest.Require(t)
 	for _, c := range []struct {
 		command, message, stderr string
 		timeout                  bool
