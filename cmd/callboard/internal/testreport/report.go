@@ -103,14 +103,18 @@ func (r *report) endTest(e event) {
 	}
 }
 
-// countSkip counts a subtest under its top-level test.
 func (r *report) countSkip(e event, reason string) {
 	if r.isShort && reason == shortReason {
 		r.deferred++
 		return
 	}
-	test, _, _ := strings.Cut(e.Test, "/")
-	r.skipped[fmt.Sprintf("%s %s: %s", e.Package, test, reason)]++
+	description := fmt.Sprintf("%s %s: %s", e.Package, e.Test, reason)
+	parent, _, isSubtest := strings.Cut(e.Test, "/")
+	allSubtests := fmt.Sprintf("%s %s/*: %s", e.Package, parent, reason)
+	if isSubtest && r.allowed[allSubtests] {
+		description = allSubtests
+	}
+	r.skipped[description]++
 }
 
 var logLine = regexp.MustCompile(`^\s+\S+\.go:\d+: (.*)`)

@@ -12,7 +12,7 @@ func TestReport(t *testing.T) {
 			{"Action":"output","Package":"p","Test":"TestB/x","Output":"--- SKIP: TestB/x (0.00s)\n"}
 			{"Action":"skip","Package":"p","Test":"TestB/x"}`
 	}
-	const list = "# a comment\r\np TestB: no corpus\r\n"
+	const list = "# a comment\r\np TestB/*: no corpus\r\n"
 	for name, c := range map[string]struct {
 		events  string
 		list    string
@@ -20,9 +20,10 @@ func TestReport(t *testing.T) {
 		fails   bool
 		want    string
 	}{
-		"a skip is printed":  {events: passed + skipped("no npm"), want: "SKIP p TestB: no npm\n1 passed, 0 failed, 1 skipped\n"},
-		"a listed skip":      {events: passed + skipped("no corpus"), list: list, want: "SKIP p TestB: no corpus\n"},
-		"for another reason": {events: passed + skipped("no npm"), list: list, fails: true, want: "FAIL unlisted skip: p TestB: no npm\n"},
+		"a skip is printed":  {events: passed + skipped("no npm"), want: "SKIP p TestB/x: no npm\n1 passed, 0 failed, 1 skipped\n"},
+		"a listed skip":      {events: passed + skipped("no corpus"), list: list, want: "SKIP p TestB/*: no corpus\n"},
+		"for another reason": {events: passed + skipped("no npm"), list: list, fails: true, want: "FAIL unlisted skip: p TestB/x: no npm\n"},
+		"a listed sibling":   {events: passed + skipped("no npm"), list: "p TestB/y: no npm", fails: true, want: "unlisted skip"},
 		"left for later":     {events: passed + skipped("-short"), list: list, isShort: true, want: "1 tests run only without -short"},
 		"left for nobody":    {events: passed + skipped("-short"), list: list, fails: true, want: "unlisted skip"},
 		"nothing ran":        {events: `{"Action":"pass","Package":"p"}`, fails: true, want: "0 passed"},
