@@ -137,6 +137,9 @@ func TestCommandKey(t *testing.T) {
 			}()
 			until("commands go on through a kill", done(5))
 			<-began
+			if t.Failed() { // Start could end only its own goroutine
+				return
+			}
 		}
 		const unacknowledged = 5000
 		for range 2 {

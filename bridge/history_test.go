@@ -149,32 +149,30 @@ func TestHistoryTooCostlyAtRunTime(t *testing.T) {
 
 // A query skips the devices that it does not need. Adding `false` makes it read them all.
 func TestHistoryInQueryThatSkipsDevices(t *testing.T) {
-	rig.Simulate(t, func(t *testing.T) {
-		names, _ := filepath.Glob("../testdata/logs/*.log")
-		for _, s := range []protocol.Subscription{
-			{Condition: "age(power) > 1"},
-			{Condition: "moved(1) > 0.01"},
-			{Condition: "position.speed >= 0", Select: map[string]string{"n": "count_over(true, 1)"}},
-			{Condition: "position.speed >= 0", Select: map[string]string{"n": "age(laser)"}},
-			{Condition: "position.speed >= 0", Select: map[string]string{"n": "avg_over(laser.min, 1)"}},
-		} {
-			s.ID = "a"
-			total := 0
-			for _, name := range names {
-				content, err := os.ReadFile(name)
-				if err != nil {
-					t.Fatal(err)
-				}
-				file := recorded(t, name, content).File
-				got, n, _ := queried(t, file, []protocol.Subscription{s})
-				want, _, _ := queried(t, file, []protocol.Subscription{s, {ID: "b", Condition: "false"}})
-				if total += n; !reflect.DeepEqual(got, want) {
-					t.Errorf("%s: %s %v depends on which devices are read", name, s.Condition, s.Select)
-				}
+	names, _ := filepath.Glob("../testdata/logs/*.log")
+	for _, s := range []protocol.Subscription{
+		{Condition: "age(power) > 1"},
+		{Condition: "moved(1) > 0.01"},
+		{Condition: "position.speed >= 0", Select: map[string]string{"n": "count_over(true, 1)"}},
+		{Condition: "position.speed >= 0", Select: map[string]string{"n": "age(laser)"}},
+		{Condition: "position.speed >= 0", Select: map[string]string{"n": "avg_over(laser.min, 1)"}},
+	} {
+		s.ID = "a"
+		total := 0
+		for _, name := range names {
+			content, err := os.ReadFile(name)
+			if err != nil {
+				t.Fatal(err)
 			}
-			if total == 0 {
-				t.Errorf("%s matches nothing", s.Condition)
+			file := recorded(t, name, content).File
+			got, n, _ := queried(t, file, []protocol.Subscription{s})
+			want, _, _ := queried(t, file, []protocol.Subscription{s, {ID: "b", Condition: "false"}})
+			if total += n; !reflect.DeepEqual(got, want) {
+				t.Errorf("%s: %s %v depends on which devices are read", name, s.Condition, s.Select)
 			}
 		}
-	})
+		if total == 0 {
+			t.Errorf("%s matches nothing", s.Condition)
+		}
+	}
 }

@@ -73,7 +73,7 @@ func (s *succession) loseSide(how string) *callboard.Client {
 
 // The take becomes a plain hold of the same holder.
 func TestStoredHoldAfterKill(t *testing.T) {
-	eachSuccession(t, allDeployments, func(s *succession) {
+	eachSuccession(t, allDeployments+" real-restart real-pair", func(s *succession) {
 		c := s.connect(s.active)
 		if result := s.order(c, "r0", "hold"); strings.Contains(result, "warnings") {
 			s.Errorf("the hold has the result %s", result)
@@ -101,7 +101,7 @@ func TestStoredHoldWithoutStandby(t *testing.T) {
 		if result := s.order(s.connect(s.active), "r0", "hold"); !strings.Contains(result, "not in sync") {
 			s.Errorf("the hold has the result %s", result)
 		}
-		s.must(os.RemoveAll(filepath.Join(filepath.Dir(w.Sides[standby].File), []string{"dataA", "dataB"}[standby])))
+		s.must(os.RemoveAll(w.Sides[standby].DataDir()))
 		mend()
 		s.wantHeld(s.loseSide("switched"), "r0")
 		c := s.loseSide("ended")
@@ -116,9 +116,9 @@ func TestStoredHoldAfterPowerCut(t *testing.T) {
 	eachSuccession(t, "restart", func(s *succession) {
 		cutPower := func() *callboard.Client {
 			s.active.Kill()
-			s.must(os.Truncate(filepath.Join(s.data, "tail-0"), 0))
-			s.must(os.Truncate(filepath.Join(s.data, "tail-1"), 0))
-			s.must(os.Remove(filepath.Join(s.data, "marker")))
+			s.must(os.Truncate(filepath.Join(s.active.DataDir(), "tail-0"), 0))
+			s.must(os.Truncate(filepath.Join(s.active.DataDir(), "tail-1"), 0))
+			s.must(os.Remove(filepath.Join(s.active.DataDir(), "marker")))
 			return s.failOver()
 		}
 		s.order(s.connect(s.active), "r0", "hold")

@@ -79,7 +79,7 @@ func TestOldStore(t *testing.T) {
 		}
 		more(func() bool { return last[newest] >= 50 })
 		source.Kill()
-		data, copied := filepath.Join(dir, "data1"), filepath.Join(dir, "copied")
+		data, copied := source.DataDir(), filepath.Join(dir, "copied")
 		if err := os.CopyFS(copied, os.DirFS(data)); err != nil {
 			t.Fatal(err)
 		}
@@ -90,7 +90,7 @@ func TestOldStore(t *testing.T) {
 			t.Fatalf("%s became %s, though the broker was only killed", before, newest)
 		}
 		source.Kill()
-		if err := os.RemoveAll(data); err != nil {
+		if err := os.RemoveAll(source.DataDir()); err != nil {
 			t.Fatal(err)
 		}
 		if err := os.Rename(copied, data); err != nil {

@@ -71,8 +71,8 @@ func TestFirstOwedStopIsCommitted(t *testing.T) {
 	eachSuccession(t, "real-restart", func(s *succession) {
 		s.drive(s.connect(s.active), 0.5, 600)
 		s.active.Kill()
-		s.must(unix.Truncate(s.data+"/tail-0", 0))
-		s.must(unix.Truncate(s.data+"/tail-1", 0))
+		s.must(unix.Truncate(s.active.DataDir()+"/tail-0", 0))
+		s.must(unix.Truncate(s.active.DataDir()+"/tail-1", 0))
 		s.next()
 		s.awaitSpeed(0)
 	})

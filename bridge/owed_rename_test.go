@@ -209,7 +209,7 @@ func (s *succession) keepOnlyNameInClaim() {
 }
 
 func (s *succession) keepOnlyNameInStore() {
-	store, err := spool.Open(spool.Config{Dir: s.data, Broker: "a"})
+	store, err := spool.Open(spool.Config{Dir: s.active.DataDir(), Broker: "a"})
 	s.must(err)
 	for _, r := range store.Restored().Records {
 		if key, _, ok := overlay.ParseStopRecord(r); ok && key != "r0" {

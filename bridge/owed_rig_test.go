@@ -5,7 +5,6 @@ package bridge_test
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -28,7 +27,6 @@ type succession struct {
 	robot  rig.Robot
 	active *rig.Broker
 	next   func() *rig.Broker // starts the successor, unless it is running
-	data   string             // directory of a broker that restarts
 	nats   enginetest.Servers
 	claims jetstream.KeyValue // of a fleet
 	bucket *fleet.Bucket
@@ -61,7 +59,7 @@ func newSuccessionWith(t testing.TB, deployment, more string) *succession {
 		return s
 	case "restart":
 		first = rig.Of(s).Configure("a", tables)
-		second, s.data = first, filepath.Join(filepath.Dir(first), "data")
+		second = first
 	case "store":
 		s.nats = enginetest.For(t, 1)
 		tables += "[store]\nlease = 1\n" + s.nats.TOML()

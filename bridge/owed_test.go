@@ -180,7 +180,7 @@ func TestOwedStopAfterDataLoss(t *testing.T) {
 		s.drive(c, 0.3)
 		s.until("the owed stop is cleared", func() bool { return s.written() > written })
 		s.active.Stop()
-		s.must(os.Remove(filepath.Join(s.data, "marker")))
+		s.must(os.Remove(filepath.Join(s.active.DataDir(), "marker")))
 		s.next()
 		s.awaitSpeed(0)
 	})

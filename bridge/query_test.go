@@ -176,63 +176,61 @@ func notification(t *testing.T, c *callboard.Client, missing int) *callboard.Not
 // TestQueryOfParts: a run in several files, in whatever order they are given,
 // and in other formats, has the answers of one file.
 func TestQueryOfParts(t *testing.T) {
-	rig.Simulate(t, func(t *testing.T) {
-		content, err := os.ReadFile("../testdata/logs/two-robots-laser-sonar.log")
-		if err != nil {
-			t.Fatal(err)
-		}
-		lines := strings.SplitAfter(string(content), "\n")
-		part := func(from, to int) string { return strings.Join(lines[from:to], "") }
-		q, err := query.New(query.Config{Subscriptions: asked})
-		if err != nil {
-			t.Fatal(err)
-		}
-		find := func(texts ...string) (out []string) {
-			var sources []search.Source
-			for i, text := range texts {
-				f, err := fileOf(fmt.Sprintf("part-%d.log", i), []byte(text))
-				if err != nil {
-					t.Fatal(err)
-				}
-				sources = append(sources, search.Source{File: f})
-			}
-			s, err := search.New(search.Config{Sources: sources, Query: q, Format: protocol.AppendNotifyTail, Write: func(seq uint64, text []byte) error {
-				out = append(out, fmt.Sprint(seq, string(text)))
-				return nil
-			}})
+	content, err := os.ReadFile("../testdata/logs/two-robots-laser-sonar.log")
+	if err != nil {
+		t.Fatal(err)
+	}
+	lines := strings.SplitAfter(string(content), "\n")
+	part := func(from, to int) string { return strings.Join(lines[from:to], "") }
+	q, err := query.New(query.Config{Subscriptions: asked})
+	if err != nil {
+		t.Fatal(err)
+	}
+	find := func(texts ...string) (out []string) {
+		var sources []search.Source
+		for i, text := range texts {
+			f, err := fileOf(fmt.Sprintf("part-%d.log", i), []byte(text))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := s.Run(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-			return out
+			sources = append(sources, search.Source{File: f})
 		}
-		want := find(string(content))
-		// By robot: what each server's recorder would have written.
-		one, other := part(0, 8), part(0, 8)
-		for _, line := range lines[8:] {
-			if strings.Contains(line, " 6665 ") {
-				one += line
-			} else {
-				other += line
-			}
+		s, err := search.New(search.Config{Sources: sources, Query: q, Format: protocol.AppendNotifyTail, Write: func(seq uint64, text []byte) error {
+			out = append(out, fmt.Sprint(seq, string(text)))
+			return nil
+		}})
+		if err != nil {
+			t.Fatal(err)
 		}
-		byRobot := func(all []string) (out []string) {
-			for _, text := range all {
-				_, text, _ = strings.Cut(text, ",")
-				out = append(out, text)
-			}
-			slices.Sort(out)
-			return out
+		if _, err := s.Run(t.Context()); err != nil {
+			t.Fatal(err)
 		}
-		for _, order := range [][]string{{one, other}, {other, one}} {
-			if diff := cmp.Diff(byRobot(want), byRobot(find(order...))); diff != "" {
-				t.Error("by robot:", diff)
-			}
+		return out
+	}
+	want := find(string(content))
+	// By robot: what each server's recorder would have written.
+	one, other := part(0, 8), part(0, 8)
+	for _, line := range lines[8:] {
+		if strings.Contains(line, " 6665 ") {
+			one += line
+		} else {
+			other += line
 		}
-		if !slices.Equal(find(one, other), find(one, other)) {
-			t.Error("a second time something else")
+	}
+	byRobot := func(all []string) (out []string) {
+		for _, text := range all {
+			_, text, _ = strings.Cut(text, ",")
+			out = append(out, text)
 		}
-	})
+		slices.Sort(out)
+		return out
+	}
+	for _, order := range [][]string{{one, other}, {other, one}} {
+		if diff := cmp.Diff(byRobot(want), byRobot(find(order...))); diff != "" {
+			t.Error("by robot:", diff)
+		}
+	}
+	if !slices.Equal(find(one, other), find(one, other)) {
+		t.Error("a second time something else")
+	}
 }

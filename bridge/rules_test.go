@@ -7,8 +7,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"callboard/bridge/internal/rig"
 )
 
 // ruleProtocols maps a folder to the protocol whose rules it cites, as listed in
@@ -22,45 +20,43 @@ var ruleProtocols = map[string]string{
 }
 
 func TestRuleNumbersResolve(t *testing.T) {
-	rig.Simulate(t, func(t *testing.T) {
-		citation := regexp.MustCompile(`\b[A-HJLNPR-UW-Y][1-9][01]?\b`)
-		statement := regexp.MustCompile(`(?m)^- \*\*([A-Z]\d+)\*\* `)
-		type rule struct{ protocol, number string }
-		cited, stated := map[rule]string{}, map[rule]int{}
-		project := os.DirFS("..")
-		visit := func(name string, _ fs.DirEntry, err error) error {
-			if ext := path.Ext(name); err != nil || ext != ".go" && ext != ".md" {
-				return err
-			}
-			text, err := fs.ReadFile(project, name)
-			if err != nil {
-				return err
-			}
-			folders := strings.Split(path.Dir(name), "/")
-			protocol := ruleProtocols[path.Join(folders[:min(2, len(folders))]...)]
-			for _, number := range citation.FindAll(text, -1) {
-				cited[rule{protocol, string(number)}] = name
-			}
-			if path.Base(name) == "DESIGN.md" {
-				for _, match := range statement.FindAllSubmatch(text, -1) {
-					stated[rule{protocol, string(match[1])}]++
-				}
-			}
-			return nil
+	citation := regexp.MustCompile(`\b[A-HJLNPR-UW-Y][1-9][01]?\b`)
+	statement := regexp.MustCompile(`(?m)^- \*\*([A-Z]\d+)\*\* `)
+	type rule struct{ protocol, number string }
+	cited, stated := map[rule]string{}, map[rule]int{}
+	project := os.DirFS("..")
+	visit := func(name string, _ fs.DirEntry, err error) error {
+		if ext := path.Ext(name); err != nil || ext != ".go" && ext != ".md" {
+			return err
 		}
-		for _, root := range []string{"bridge", "clients/go"} {
-			if err := fs.WalkDir(project, root, visit); err != nil {
-				t.Fatal(err)
+		text, err := fs.ReadFile(project, name)
+		if err != nil {
+			return err
+		}
+		folders := strings.Split(path.Dir(name), "/")
+		protocol := ruleProtocols[path.Join(folders[:min(2, len(folders))]...)]
+		for _, number := range citation.FindAll(text, -1) {
+			cited[rule{protocol, string(number)}] = name
+		}
+		if path.Base(name) == "DESIGN.md" {
+			for _, match := range statement.FindAllSubmatch(text, -1) {
+				stated[rule{protocol, string(match[1])}]++
 			}
 		}
-		if len(cited) == 0 {
-			t.Fatal("found no rule numbers")
+		return nil
+	}
+	for _, root := range []string{"bridge", "clients/go"} {
+		if err := fs.WalkDir(project, root, visit); err != nil {
+			t.Fatal(err)
 		}
-		for r, name := range cited {
-			if stated[r] != 1 {
-				t.Errorf("%s cites %s, which the DESIGN.md files of protocol %q state %d times, want once",
-					name, r.number, r.protocol, stated[r])
-			}
+	}
+	if len(cited) == 0 {
+		t.Fatal("found no rule numbers")
+	}
+	for r, name := range cited {
+		if stated[r] != 1 {
+			t.Errorf("%s cites %s, which the DESIGN.md files of protocol %q state %d times, want once",
+				name, r.number, r.protocol, stated[r])
 		}
-	})
+	}
 }

@@ -158,6 +158,7 @@ func TestAnswersGoToWhoAsked(t *testing.T) {
 // While the robot is away all is refused at once, its devices stay listed, and
 // programs stay attached: they get their devices' data again by themselves.
 func TestRobotAwayAndBack(t *testing.T) {
+	systemtest.Require(t)
 	robot := newReal(position, laser)
 	s, stop := serve(t, "127.0.0.1:0", robot)
 	address := s.Addr().String()
@@ -427,6 +428,7 @@ func TestManyRobotsShareAPort(t *testing.T) {
 // Programs of a gateway that ends are let go at once, also one that waits for
 // a device.
 func TestStop(t *testing.T) {
+	systemtest.Require(t)
 	robot := newReal(position)
 	opening, never := make(chan struct{}), make(chan struct{})
 	robot.onOpen = func(player.Addr) error {

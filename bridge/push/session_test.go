@@ -16,6 +16,7 @@ import (
 
 	"callboard/bridge/attach"
 	"callboard/player/deadline/deadlinetest"
+	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 )
 
@@ -198,6 +199,7 @@ func TestHelloThatTheBrokerRefuses(t *testing.T) {
 }
 
 func TestNoHello(t *testing.T) {
+	systemtest.Require(t)
 	s := start(t, Config{HelloTimeout: 50 * time.Millisecond})
 	c := s.dial(t, nil, nil)
 	c.expect(`{"op":"error","code":"bad_message","message":"no hello received within 50ms; expected it first"}`)

@@ -84,6 +84,7 @@ func TestClientThatReadsSlowly(t *testing.T) {
 
 // Closing does not wait for a client that does not read.
 func TestCloseOfAClientThatNeverReads(t *testing.T) {
+	systemtest.Require(t)
 	s := start(t, Config{})
 	s.neverReads(t)
 	for i := range 1024 {

@@ -298,11 +298,9 @@ func TestReloadPair(t *testing.T) {
 }
 
 func TestReloadSpare(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		r, store := newReloadRig(t), "[store]\n"+natsFor(t, 1).TOML()
-		testReloadTakeover(r, [2]string{r.address(), r.address()}, func(int) string { return store },
-			func(spare *reloadable) { spare.shows("/readyz", "follower", true) })
-	})
+	r, store := newReloadRig(t), "[store]\n"+natsFor(t, 1).TOML()
+	testReloadTakeover(r, [2]string{r.address(), r.address()}, func(int) string { return store },
+		func(spare *reloadable) { spare.shows("/readyz", "follower", true) })
 }
 
 func testReloadTakeover(r *reloadRig, listen [2]string, role func(int) string, inSync func(*reloadable)) {

@@ -95,6 +95,9 @@ func TestROSTakeoverWithAnEventTopicLosesNoScan(t *testing.T) {
 			})
 		})
 	}
+	t.Run("with SIGSTOP", func(t *testing.T) {
+		takeOverWithEventTopic(t, eventTakeover{lateStandby: true, newTopic: true, pressesFirst: true, pressesLater: true})
+	})
 }
 
 // takeOverWithEventTopic hangs the active side of a pair. A client must get each scan and each press once.

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"callboard/player/playertest"
+	"callboard/player/systemtest"
 )
 
 const captures = "../../testdata/captures"
@@ -297,6 +298,7 @@ func TestTwoRobotsDoublesScansAsRangertolaserDoes(t *testing.T) {
 }
 
 func TestFakes(t *testing.T) {
+	systemtest.Require(t)
 	// What a client that reads all it can gets: messages until the fault.
 	for _, test := range []struct {
 		fault   playertest.Fault
@@ -356,6 +358,7 @@ func TestFakes(t *testing.T) {
 }
 
 func TestFakesBeforeTheFirstMessage(t *testing.T) {
+	systemtest.Require(t)
 	if _, err := net.Dial("tcp", playertest.Fake(t, playertest.Absent).Addr()); err == nil {
 		t.Error("an absent server accepts")
 	}

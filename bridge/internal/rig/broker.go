@@ -148,6 +148,16 @@ func (b *Broker) Reload() {
 	b.rig.Must(err)
 }
 
+// DataDir returns the data directory. Call it after each Kill, before you read or change the
+// files: it waits until they are as the kill left them.
+func (b *Broker) DataDir() string {
+	b.rig.Helper()
+	c, err := b.load()
+	b.rig.Must(err)
+	b.rig.awaitRestore(c.Broker.Data)
+	return c.Broker.Data
+}
+
 // Pid returns the id of a real process.
 func (b *Broker) Pid() int { return b.process.(*benchtest.Process).Pid() }
 

@@ -33,9 +33,7 @@ func (r *Rig) Spawn(data string, main func(context.Context, *Process) error) *Pr
 	if !r.IsSimulated() {
 		r.Fatal("Spawn needs simulated time")
 	}
-	if previous, ok := r.crashes.Load(data); ok {
-		<-previous.(*Process).ended
-	}
+	r.awaitRestore(data)
 	ctx, cancel := context.WithCancel(context.Background())
 	p := &Process{
 		Host:    r.NewHost(),
@@ -54,6 +52,13 @@ func (r *Rig) Spawn(data string, main func(context.Context, *Process) error) *Pr
 		<-p.ended
 	})
 	return p
+}
+
+// awaitRestore waits until a killed process has left its data directory.
+func (r *Rig) awaitRestore(data string) {
+	if killed, ok := r.crashes.Load(data); ok {
+		<-killed.(*Process).ended
+	}
 }
 
 func (p *Process) exit(err error) {

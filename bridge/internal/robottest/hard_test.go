@@ -3,8 +3,6 @@ package robottest
 import (
 	"cmp"
 	"testing"
-
-	"callboard/bridge/internal/soaktest"
 )
 
 // hardSchedules have found faults, and are too rare for an ordinary run. Their rules and walls are still drawn.
@@ -101,7 +99,7 @@ func throttled(from, to, share float64) fault {
 
 func TestHardSchedules(t *testing.T) {
 	for name, hard := range hardSchedules {
-		for seed := range soaktest.Count(5) {
+		for seed := range uint64(5) {
 			s := draw(kinds[0], seed)
 			s.robots = 1
 			s.simulated = hard.simulated

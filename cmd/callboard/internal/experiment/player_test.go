@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/player/playercfg"
 	"callboard/player/playertest"
+	"callboard/player/systemtest"
 	"callboard/sim/simdriver"
 )
 
@@ -63,6 +64,7 @@ func TestPlayerProgramsRepeat(t *testing.T) {
 }
 
 func TestPlayerProgramOutcomes(t *testing.T) {
+	systemtest.Require(t)
 	for _, c := range []struct {
 		command  string // a behaviour, or else a shell command
 		outcome  Outcome
