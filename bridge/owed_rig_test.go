@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -122,10 +121,8 @@ func (s *succession) velocity(c *callboard.Client, speed float64, seconds ...any
 func (s *succession) drive(c *callboard.Client, speed float64, seconds ...any) rig.Command {
 	s.Helper()
 	before := len(s.robot.Commands())
-	err := s.velocity(c, speed, seconds...)
-	if err != nil && strings.Contains(err.Error(), "still asking its neighbours") { // that can take as long as a command lives
-		err = s.velocity(c, speed, seconds...)
-	}
+	const ttl = 10 // s: a broker that has just started may ask its neighbours for longer than the default
+	_, err := c.Command(s.ctx, callboard.Command{Robot: "r0", Name: "velocity", Args: append([]any{speed, 0, 0}, seconds...), TTL: ttl})
 	s.must(err)
 	s.until("the velocity arrives", func() bool { return slices.Contains(s.robot.Speeds()[before:], speed) })
 	return s.robot.Commands()[before+slices.Index(s.robot.Speeds()[before:], speed)]

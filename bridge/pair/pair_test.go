@@ -11,8 +11,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"callboard/bridge/internal/memnet"
 	"callboard/bridge/spool"
 	"callboard/bridge/standby"
 	"callboard/player/playertest"
@@ -238,60 +240,74 @@ func TestUnreadIsNoSilence(t *testing.T) {
 // TestBrokerHangs: the standby takes over from an active whose broker hangs, and that one
 // is the standby when its broker goes on.
 func TestBrokerHangs(t *testing.T) {
-	systemtest.Require(t) // races a deadline in real time
-	a, roleA := newSide(t, standby.A, 200*time.Millisecond)
-	b, roleB := newSide(t, standby.B, 200*time.Millisecond)
-	a.cfg.OtherInner, b.cfg.OtherInner = b.cfg.Inner.Addr().String(), a.cfg.Inner.Addr().String()
-	var running sync.WaitGroup
-	t.Cleanup(running.Wait)
-	running.Go(func() { a.Run(t.Context()) })
-	running.Go(func() { b.Run(t.Context()) })
-	looks := time.NewTicker(10 * time.Millisecond)
-	defer looks.Stop()
-	within := func(d time.Duration, holds func(a, b Status) bool) bool {
-		for end := time.Now().Add(d); time.Now().Before(end); <-looks.C {
-			x, _ := a.Status()
-			if y, _ := b.Status(); holds(x, y) {
-				return true
-			}
+	synctest.Test(t, func(t *testing.T) {
+		network := &memnet.Network{}
+		addressA := network.FreeAddress()
+		addressB := network.FreeAddress()
+		a, roleA := runSimulatedSide(t, network, standby.A, addressA, addressB)
+		b, roleB := runSimulatedSide(t, network, standby.B, addressB, addressA)
+		settle := func() (ofA, ofB Status) {
+			time.Sleep(2 * time.Second)
+			ofA, _ = a.Status()
+			ofB, _ = b.Status()
+			return ofA, ofB
 		}
-		return false
-	}
-	inStep := func(a, b Status) bool { return a.Term == b.Term && a.Fresh && b.Fresh && a.Active != b.Active }
-	for range 10 { // a standby that stood still itself, on a busy machine, does not take over
-		if !within(time.Minute, inStep) {
-			t.Fatal("the pair does not come in step")
+		isInSync := func(a, b Status) bool { return a.Term == b.Term && a.Fresh && b.Fresh && a.Active != b.Active }
+
+		before, other := settle()
+		if !isInSync(before, other) {
+			t.Fatalf("the pair is not in sync: %+v, %+v", before, other)
 		}
 		active := roleB
-		before, _ := a.Status()
 		if before.Active {
 			active = roleA
 		}
 		active.hangs.Store(true)
-		taken := within(2*time.Second, func(a, b Status) bool { return a.Active && b.Active })
-		active.hangs.Store(false)
-		if taken && within(time.Minute, inStep) {
-			return
+		if ofA, ofB := settle(); !ofA.Active || !ofB.Active {
+			t.Fatalf("the standby has not taken over: %+v, %+v", ofA, ofB)
 		}
+		active.hangs.Store(false)
+		if ofA, ofB := settle(); !isInSync(ofA, ofB) || ofA.Active == before.Active {
+			t.Errorf("the side that hung is not the standby: %+v, %+v", ofA, ofB)
+		}
+	})
+}
+
+// runSimulatedSide runs a side without an outer line until the test ends.
+func runSimulatedSide(t *testing.T, network *memnet.Network, side standby.Side, own, other string) (*Pair, begins) {
+	host := network.NewHost()
+	inner, err := host.Listen(own)
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Error("the standby does not take over")
+	p, role := newSideWith(t, Config{Side: side, Inner: inner, OtherInner: other, OtherOuter: network.FreeAddress(), Heartbeat: 200 * time.Millisecond, Dial: host.Dial})
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() { p.Run(t.Context()) })
+	return p, role
 }
 
 // newSide makes a side that does not run, and knows no other.
 func newSide(t *testing.T, side standby.Side, heartbeat time.Duration) (*Pair, begins) {
+	return newSideWith(t, Config{Side: side, Inner: playertest.Listen(t), OtherInner: playertest.RefusingAddress(t), OtherOuter: playertest.RefusingAddress(t), Heartbeat: heartbeat})
+}
+
+// newSideWith adds a store and a role to a configuration.
+func newSideWith(t *testing.T, c Config) (*Pair, begins) {
 	dir := t.TempDir()
 	store, err := spool.Open(spool.Config{Dir: dir, Broker: "p"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { store.Close() })
-	inner, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { inner.Close() })
+	t.Cleanup(func() { c.Inner.Close() })
 	role := begins{make(chan *Begun, 100), new(atomic.Bool)}
-	p, err := New(Config{ID: "p", Side: side, Dir: dir, Store: store, Restored: store.Restored(), Inner: inner, OtherInner: playertest.RefusingAddress(t), OtherOuter: playertest.RefusingAddress(t), Heartbeat: heartbeat, Role: role})
+	c.ID = "p"
+	c.Dir = dir
+	c.Store = store
+	c.Restored = store.Restored()
+	c.Role = role
+	p, err := New(c)
 	if err != nil {
 		t.Fatal(err)
 	}
