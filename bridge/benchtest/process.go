@@ -54,9 +54,9 @@ func serve(path string, what bridge.Config) error {
 	if err != nil {
 		return err
 	}
-	fmt.Println(b.URL())
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	fmt.Println(b.URL()) // from now on, the test may send a signal
 	return b.Run(ctx)
 }
 
