@@ -46,6 +46,12 @@ func TestStatusCountsClientsBeyondTheListedOnes(t *testing.T) {
 	client, err := dialToAsk(t.Context(), callboard.Config{Brokers: []string{url}})
 	check(err)
 	defer client.Close()
+	// The lists of a status are separate requests, so they agree only once nothing changes.
+	until(t, "the broker has seen all subscribers leave", func() bool {
+		text, err := client.List(t.Context(), "subscriptions")
+		check(err)
+		return !strings.Contains(string(text), `"attached":true`)
+	})
 	answers, err := ask(t.Context(), client)
 	check(err)
 	var out strings.Builder
