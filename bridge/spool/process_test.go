@@ -224,6 +224,7 @@ func childFull(dir string) error {
 // TestFullDisk: appending goes on, Err tells, and once there is space all of
 // it is there; a crash before that says that something is lost.
 func TestFullDisk(t *testing.T) {
+	systemtest.Require(t)
 	for _, die := range []bool{false, true} {
 		dir := filepath.Join(t.TempDir(), "data")
 		if die {
