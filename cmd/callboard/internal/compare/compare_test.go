@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"callboard/player/systemtest"
 )
 
 // The ratio is the median of each round's ratio, so a slow round of both builds cancels.
@@ -43,6 +45,7 @@ func TestOrderAlternatesAndSidesDoNot(t *testing.T) {
 }
 
 func TestBadArguments(t *testing.T) {
+	systemtest.Program(t, "git")
 	for only, want := range map[string]string{"sim,fast": `unknown part "fast"`, "sim": "no-such-commit"} {
 		if err := compare(t.Context(), "no-such-commit", only, 1, new(table)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("--only %s: %v, want %s", only, err, want)
