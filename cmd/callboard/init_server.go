@@ -12,67 +12,80 @@ import (
 
 	"callboard/player"
 	"callboard/player/client"
+	"callboard/player/iface"
 	"callboard/subscribe/view"
 )
 
 // askTime is how long a Player server may take to say what it has.
 const askTime = 10 * time.Second
 
-// listing takes what a Player server has, and ends the session.
-type listing struct {
-	devices []client.Device
-	err     error
-	end     context.CancelFunc
-}
-
-func (l *listing) Up(devices []client.Device) { l.devices = slices.Clone(devices); l.end() }
-func (l *listing) Changed(client.Device)      {}
-func (l *listing) Message(player.Header, any) {}
-func (l *listing) Round()                     {}
-func (l *listing) Overflow(uint64)            {}
-func (l *listing) Down(err error) {
-	if l.devices == nil {
-		l.err = err
-		l.end()
-	}
-}
-
 // askServer returns the devices of a Player server that conditions know.
 func askServer(ctx context.Context, address string) ([]client.Device, error) {
-	known := view.Interfaces()
 	asking, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
-	l := &listing{end: cancel}
-	c, err := client.New(client.Config{
-		Address: address, Handler: l, Passive: true, Open: func(d player.Addr) bool { return slices.Contains(known, d.Interf) },
-		SetupTimeout: askTime, // a list without the slow devices would pass for a whole one
+	var devices []client.Device
+	err := client.Visit(asking, client.Config{Address: address}, func(c *client.Client) (err error) {
+		devices, err = describeDevices(asking, c)
+		return err
 	})
+	switch {
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	case errors.Is(err, context.DeadlineExceeded):
+		return nil, explainServer(address, errors.New("the server did not list its devices"))
+	case err != nil:
+		return nil, explainServer(address, err)
+	case len(devices) == 0:
+		return nil, fmt.Errorf("the Player server at %s has no device that conditions support; check that this is the robot's port (Stage may use a separate port for the simulation)", address)
+	}
+	return devices, nil
+}
+
+// describeDevices opens no device, because closing one of Stage's stops it for all clients.
+func describeDevices(ctx context.Context, c *client.Client) ([]client.Device, error) {
+	listed, err := c.Devices()
 	if err != nil {
 		return nil, err
 	}
-	err = c.Run(asking)
-	switch {
-	case l.devices != nil && len(l.devices) > 0:
-		return l.devices, nil
-	case l.devices != nil:
-		return nil, fmt.Errorf("the Player server at %s has no device that conditions support; check that this is the robot's port (Stage may use a separate port for the simulation)", address)
-	case ctx.Err() != nil:
-		return nil, ctx.Err()
-	case l.err != nil:
-		err = l.err
-	case errors.Is(asking.Err(), context.DeadlineExceeded):
-		err = errors.New("the server did not list its devices")
+	var devices []client.Device
+	for i, addr := range listed {
+		if !slices.Contains(view.Interfaces(), addr.Interf) || slices.Contains(listed[:i], addr) {
+			continue
+		}
+		device := client.Device{Addr: addr}
+		if c.Native() { // only Callboard has twins, and answers for a device that nobody has open
+			if device, err = describeDevice(ctx, c, addr); err != nil {
+				return nil, err
+			}
+		}
+		original, isTwin := player.TwinOf(device.Driver)
+		isOriginal := func(a player.Addr) bool { return a.Interf == original.Interf && a.Index == original.Index }
+		if !isTwin || !slices.ContainsFunc(listed, isOriginal) {
+			devices = append(devices, device)
+		}
 	}
-	return nil, explainServer(address, err)
+	return devices, nil
+}
+
+// describeDevice asks for a device's driver, and a ranger's geometry.
+func describeDevice(ctx context.Context, c *client.Client, addr player.Addr) (client.Device, error) {
+	var info iface.DeviceDriverinfo
+	err := c.Request(ctx, player.Addr{Interf: player.InterfacePlayer}, player.PlayerDriverinfo, &iface.DeviceDriverinfo{Addr: addr}, &info)
+	device := client.Device{Addr: addr, Driver: iface.GoString(info.DriverName)}
+	if err != nil || addr.Interf != player.InterfaceRanger {
+		return device, err
+	}
+	var geometry iface.RangerGeom
+	if c.Request(ctx, addr, iface.ReqRangerGetGeom, nil, &geometry) == nil { // otherwise its note names both roles
+		iface.Learn(&geometry, &device.Geometry, &device.Config)
+	}
+	return device, nil
 }
 
 // explainServer says what to do about a Player server that does not answer.
 func explainServer(address string, err error) error {
-	switch {
-	case errors.Is(err, syscall.ECONNREFUSED):
+	if errors.Is(err, syscall.ECONNREFUSED) {
 		return fmt.Errorf("no Player server answers at %s: check the port and that the server is running (callboard sim FILE.world, or player FILE.cfg)", address)
-	case err == nil:
-		return fmt.Errorf("querying %s: the server closed the connection", address)
 	}
 	return fmt.Errorf("asking %s: %w", address, err)
 }
