@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player"
 	"callboard/player/iface"
@@ -58,4 +59,18 @@ func TestScanMapsKeepWorldsApart(t *testing.T) {
 			t.Fatalf("world %s has the bounds %v, want only its scan at x=%g", world, plan.Bounds, x)
 		}
 	}
+}
+
+// The simulator has a map device, which a recording lists without its cells.
+func TestViewDrawsWallsOfRecordedSimulator(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "run.mcap")
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		_, log := r.start("sim", "--robots", "1", "--wander", "--player-port", "0")
+		r.succeed("record", "-o", path, "--player", "r0="+log.await(1, `player://(\S+) r0`), "--duration", "3s")
+	})
+	r := newReloadRig(t)
+	_, log := r.start("view", path, "--paused", "--listen", "127.0.0.1:0")
+	viewer := &reloadable{reloadRig: r, url: log.await(1, `(?m)^(http\S+)\n`)}
+	viewer.shows("/api/worlds/scans", `"outlines":\[\{"points"`, true)
 }

@@ -10,7 +10,9 @@ import (
 	"slices"
 
 	"callboard/cmd/callboard/internal/scenario"
+	"callboard/player"
 	"callboard/player/floorplan"
+	"callboard/player/iface"
 	"callboard/player/replay"
 	"callboard/player/run"
 	"callboard/player/server"
@@ -155,17 +157,21 @@ func NameOf(file string, survey *run.Survey) string {
 	return scenario.WorldName(file)
 }
 
-// WithMap adds the map to a port's driver, unless it has one of its own.
+// WithMap adds the map to a port's driver. It replaces a recorded map:0 that cannot
+// answer with its cells: a recorder lists such a device, but never asks it.
 func WithMap(port *replay.Port, maps Maps) []server.Driver {
-	drivers := []server.Driver{port}
 	m := maps[port.Robots[0]]
-	if m == nil {
-		return drivers
+	if m == nil || port.Handles(floorplan.Addr, player.Request, iface.ReqMapGetData) {
+		return []server.Driver{port}
 	}
-	for _, d := range port.Devices() {
-		if d.Interf == floorplan.Addr.Interf && d.Index == floorplan.Addr.Index {
-			return drivers
-		}
-	}
-	return append(drivers, m)
+	return []server.Driver{withoutMap{port}, m}
+}
+
+// withoutMap is a port that leaves map:0 to another driver.
+type withoutMap struct{ *replay.Port }
+
+func (p withoutMap) Devices() []server.DeviceInfo {
+	return slices.DeleteFunc(slices.Clone(p.Port.Devices()), func(d server.DeviceInfo) bool {
+		return d.Interf == floorplan.Addr.Interf && d.Index == floorplan.Addr.Index
+	})
 }
