@@ -92,6 +92,8 @@ type Recorder struct {
 	answered  chan struct{} // closed when a first Player server has answered
 	answering sync.Once
 
+	stageWarning sync.Once
+
 	mu       sync.Mutex
 	writer   run.Writer
 	part     *part  // nil once the recording has ended

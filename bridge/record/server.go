@@ -128,6 +128,7 @@ func (o *source) Up(devices []client.Device) {
 	if o.simulationOnly {
 		return
 	}
+	o.warnOfStage()
 	o.recorder.answering.Do(func() { close(o.recorder.answered) })
 	o.devices = make(map[player.Addr]*player.Device, len(devices))
 	byRobot := map[string][]*player.Device{}
@@ -151,11 +152,25 @@ func (o *source) Up(devices []client.Device) {
 	}
 }
 
+// warnOfStage warns once that a device of real Stage stops for all clients when one closes it.
+func (o *source) warnOfStage() {
+	if !o.annotator.Client().IsStage() {
+		return
+	}
+	o.recorder.stageWarning.Do(func() {
+		o.recorder.log.Warn("when this recording ends, Stage stops the readings of other programs that use these devices",
+			"player", o.server.Address, "hint", "beside a controller, keep a broker running and record with --broker")
+	})
+}
+
 // Changed takes what was learned of a device later.
 func (o *source) Changed(d client.Device) {
 	known := o.describe(d)
 	if known.Robot == "" {
 		return
+	}
+	if o.devices[key(d.Addr)] == nil {
+		o.warnOfStage()
 	}
 	o.devices[key(d.Addr)] = known
 	kind := run.Record{Kind: run.Known, Robot: known.Robot, Device: known}

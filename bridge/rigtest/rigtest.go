@@ -12,6 +12,7 @@ import (
 type (
 	Rig     = rig.Rig
 	Log     = rig.Log
+	Player  = rig.Player
 	Process = rig.Process
 	Robot   = rig.Robot
 )

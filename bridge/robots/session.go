@@ -161,6 +161,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 	}
 	s.client = s.annotator.Client()
 	s.commanded.Connection = s.client
+	s.commanded.MayBePaused = s.client.MayBePaused
 	if server.Attach != nil {
 		server.Attach(s.client)
 	}

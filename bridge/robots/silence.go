@@ -1,6 +1,7 @@
 package robots
 
 import (
+	"callboard/bridge/internal/explain"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )
@@ -13,8 +14,14 @@ func (r *robot) silenceCause() string {
 	if r.pilot.HasDrive() {
 		return "all sensors are silent; the bridge, its link or the robot's nodes have stalled"
 	}
+	if r.session.mayBePaused() {
+		return explain.SilentStage
+	}
 	return "all devices are silent, although the Player server answers"
 }
+
+// mayBePaused reports whether the server is a real Stage that has stopped answering. It needs no lock.
+func (s *session) mayBePaused() bool { return s.client != nil && s.client.MayBePaused() }
 
 // noteSilence reports whether a listed device is silent, if that has changed. The annotation
 // comes from this broker's client, or from a replay or gateway that it reads.

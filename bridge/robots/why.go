@@ -42,6 +42,14 @@ func (r *Robots) Why(ctx context.Context, q why.Question, allowed []string) (why
 		hideOtherRobots(&e.facts, listed.Rules)
 	}
 	defer func() { time.AfterFunc(explainRest*e.worked, func() { <-r.explaining }) }()
+	answer, err := e.answer(q)
+	if err == nil && one.session.mayBePaused() {
+		answer = explain.WithSilentStage(q, answer)
+	}
+	return answer, err
+}
+
+func (e *explanation) answer(q why.Question) (why.Answer, error) {
 	if q.Condition == "" {
 		return e.motion()
 	}

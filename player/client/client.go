@@ -26,6 +26,8 @@ type Client struct {
 
 	starting []Opening // guarded by mu
 	timedOut bool      // the last session ended because the server was silent; belongs to Run
+
+	hadSlowBanner bool // since the devices were last listed; belongs to Run
 }
 
 // New makes a client; Run starts it.

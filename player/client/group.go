@@ -162,5 +162,8 @@ func (s *session) resumeGroup(d *device, now time.Time) {
 // silent it must remain possible to stop it, and real Player serves nobody while a driver
 // restarts. Stage's devices open at once, and another client's close does silence them.
 func (s *session) mayReopen(d *device) bool {
-	return !d.acts && (!d.peers.silent || d.Driver == "stage" && !strings.HasSuffix(s.version, ours))
+	if d.acts || s.stage.mayBeScheduled(d) {
+		return false
+	}
+	return !d.peers.silent || d.Driver == stageDriver && !strings.HasSuffix(s.version, ours)
 }

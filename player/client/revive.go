@@ -85,6 +85,9 @@ func (s *session) tellSilent(d *device) {
 
 // revive opens devices again that have fallen silent.
 func (s *session) revive(now time.Time) error {
+	if s.stage.mayBePaused.Load() {
+		return nil
+	}
 	var closed time.Time // of a close whose time has come
 	switch at := s.closedAt.Add(reviveAfter); {
 	case s.closedAt.IsZero():

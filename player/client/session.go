@@ -77,6 +77,8 @@ type session struct {
 	slowOpenAt   time.Time // when a slow open was last answered
 	timedOut     bool      // the server's silence has ended this session
 	afterTimeout bool      // it ended the previous one
+
+	stage stageWatch
 }
 
 func newSession(c *Client, conn net.Conn) *session {
@@ -98,7 +100,11 @@ func (s *session) run(ctx context.Context) error {
 	s.stopping = ctx.Done()
 	stop := context.AfterFunc(ctx, func() { _ = s.conn.SetReadDeadline(time.Unix(1, 0)) })
 	defer stop()
-	version, err := s.in.banner(ctx, time.Now().Add(s.cfg.ConnectTimeout))
+	connectedAt := time.Now()
+	version, err := s.in.banner(ctx, connectedAt.Add(s.cfg.ConnectTimeout))
+	if time.Since(connectedAt) >= slowBanner {
+		s.client.hadSlowBanner = true
+	}
 	if err != nil {
 		return err
 	}
@@ -284,9 +290,17 @@ func (s *session) due(at time.Time) {
 // sends none. Any byte is a sign: a slow message is no silence.
 func (s *session) watch(now time.Time) error {
 	silent := now.Sub(s.lastRead)
-	if silent < s.cfg.Idle {
-		s.due(s.lastRead.Add(s.cfg.Idle))
+	idle := s.cfg.Idle
+	if s.stage.hasKeepAlive {
+		idle = min(idle, stageIdle)
+	}
+	if silent < idle {
+		s.due(s.lastRead.Add(idle))
 		return nil
+	}
+	if s.stage.hasKeepAlive && !isHostSilent(s.conn, s.cfg.Idle+s.cfg.RequestTimeout) {
+		s.watchStage(now, silent)
+		return s.askSignOfLife(now)
 	}
 	end, blocking := s.silenceDeadline()
 	if !now.Before(end) {
@@ -300,6 +314,11 @@ func (s *session) watch(now time.Time) error {
 		return fmt.Errorf("the server was silent for %v and did not answer a request", silent.Round(time.Millisecond))
 	}
 	s.due(end)
+	return s.askSignOfLife(now)
+}
+
+// askSignOfLife sends one request for each silence.
+func (s *session) askSignOfLife(now time.Time) error {
 	if s.probing {
 		return nil
 	}
@@ -336,6 +355,9 @@ func (s *session) own(now time.Time, addr player.Addr, subtype uint8, req any, f
 
 // handle takes one message.
 func (s *session) handle(h player.Header, body []byte) error {
+	if s.stage.hasKeepAlive {
+		s.noteStageClock(h)
+	}
 	switch h.Type {
 	case player.Data:
 		return s.data(h, body)
@@ -343,6 +365,7 @@ func (s *session) handle(h player.Header, body []byte) error {
 		if iface.IsAnnotation(h) && s.wantsAnnotations() {
 			return s.annotation(h, body)
 		}
+		s.recogniseStage(h, body)
 		return s.answer(h, body)
 	case player.Synch:
 		return s.synch(h, body)

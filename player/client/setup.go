@@ -111,7 +111,7 @@ func (a answer) failed() error {
 	return nil
 }
 
-// list takes the device list and makes a task of each device to open.
+// list takes the device list.
 func (s *session) list(a answer) error {
 	if err := a.failed(); err != nil {
 		return fmt.Errorf("ask for the devices: %w", err)
@@ -120,11 +120,20 @@ func (s *session) list(a answer) error {
 	if err := iface.Decode(a.body, &list); err != nil {
 		return fmt.Errorf("device list: %w", err)
 	}
-	s.listed, s.setup.joystick = list.Devices, mayJoystickDrive(list.Devices)
-	if err := s.askPace(list.Devices); err != nil {
+	if s.client.hadSlowBanner && len(list.Devices) > 0 {
+		return s.takeDevicesAfterStep(list.Devices)
+	}
+	return s.takeDevices(list.Devices)
+}
+
+// takeDevices makes a task of each device to open.
+func (s *session) takeDevices(devices []player.Addr) error {
+	s.client.hadSlowBanner = false
+	s.listed, s.setup.joystick = devices, mayJoystickDrive(devices)
+	if err := s.askPace(devices); err != nil {
 		return err
 	}
-	for _, addr := range list.Devices {
+	for _, addr := range devices {
 		// Opening a device twice would bring its data twice.
 		if s.byID[id(addr)] != nil || addr.Interf == player.InterfacePlayer {
 			continue
@@ -144,7 +153,7 @@ func (s *session) list(a answer) error {
 		s.join(d)
 		s.devices = append(s.devices, d)
 		s.byID[id(addr)] = d
-		if wanted && (s.mayBeTwin(addr, list.Devices) || s.mayAct(addr)) {
+		if wanted && (s.mayBeTwin(addr, devices) || s.mayAct(addr)) {
 			d.wanted, d.undecided = false, true
 			s.setup.undecided++
 			s.addTask(d, player.Addr{Interf: player.InterfacePlayer}, player.PlayerDriverinfo)
@@ -199,7 +208,7 @@ func (s *session) advance(now time.Time) error {
 		keep = append(keep, t)
 		waiting = waiting || !t.tried && !t.background
 		switch {
-		case t.sent:
+		case t.sent, s.stage.mayBePaused.Load():
 		case t.due.After(now):
 			s.due(t.due)
 		case s.setup.inAir >= maxInAir: // the next answer calls advance again

@@ -91,6 +91,9 @@ func (c *conn) Write(b []byte) (int, error) {
 	}
 }
 
+// SetKeepAliveConfig has nothing to do: a host that dies ends its connections at once.
+func (c *conn) SetKeepAliveConfig(net.KeepAliveConfig) error { return nil }
+
 func (c *conn) isStalled() bool { return c.host.isStalled || c.peer.host.isStalled }
 
 func (c *conn) problem(d *deadline) error {

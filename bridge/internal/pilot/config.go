@@ -3,6 +3,7 @@ package pilot
 import (
 	"context"
 	"log/slog"
+	"sync/atomic"
 
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
@@ -69,6 +70,10 @@ type Server struct {
 	Connection Connection
 	IsUp       func() bool     // its devices are known; called under the pilot's lock
 	Outcomes   *guide.Outcomes // of its planners' goals
+	// MayBePaused reports whether it is a Stage that has stopped answering. Default: false.
+	MayBePaused func() bool
+
+	warnedOfClock atomic.Bool
 }
 
 // Connection is the part of a client.Client that a pilot uses.

@@ -81,6 +81,7 @@ func (p *Pilot) ObserveGuide(a player.Addr, payload any) {
 
 // ObservePosition takes a position2d reading, and warns if the device does not move as commanded.
 func (p *Pilot) ObservePosition(h player.Header, state *iface.Position2DData) {
+	p.warnOfFastClock(h)
 	if hint := p.watch.observe(h, state); hint != "" {
 		p.config.RobotLog.Warn("robot is commanded but does not move", "robot", p.name, "hint", hint)
 	}

@@ -41,6 +41,8 @@ type Pilot struct {
 	motorsOff atomic.Bool // a client switched the motors off
 	wantPower atomic.Bool // the base was opened, and motor_power is configured
 
+	clockSpeed clockSpeed
+
 	guides atomic.Pointer[guide.Set] // of the current connection
 
 	// These belong to Run.
@@ -208,6 +210,9 @@ func (p *Pilot) next(ctx context.Context) motion.Action {
 	for a.Op == motion.Fence {
 		p.mu.Unlock()
 		err := p.fence(ctx)
+		if err == nil && p.server.mayBePaused() {
+			err = pausedStageError{}
+		}
 		p.mu.Lock()
 		a = p.machine.Fenced(time.Now(), err)
 	}
@@ -302,7 +307,12 @@ func (p *Pilot) send(a motion.Action) {
 	if err == nil && c.Kind != motion.Other {
 		p.wrote(a, t.subtype, body)
 	}
-	p.update(func(m *motion.Machine) { m.Sent(time.Now(), c, err) })
+	p.update(func(m *motion.Machine) {
+		if err == nil && c.Kind == motion.Velocity && !c.Until.IsZero() {
+			p.noteTimedMotion(c.Device)
+		}
+		m.Sent(time.Now(), c, err)
+	})
 }
 
 func (p *Pilot) halt(ctx context.Context, a motion.Action) {

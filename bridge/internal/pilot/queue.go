@@ -193,6 +193,8 @@ func (p *Pilot) expired(c *call) error {
 	switch name := p.name; {
 	case c.Started() && c.Kind == motion.Stop && p.drive != nil:
 		return p.notAtRest()
+	case c.Started() && p.server.mayBePaused():
+		return fail(protocol.Unavailable, "%s: Stage does not answer, and may be paused in its window; %s was sent, and takes effect when Stage resumes", name, c.known.name)
 	case c.Started():
 		return fail(protocol.Unavailable, "%s did not answer %s within %v; it may have been executed", name, c.known.name, c.ttl)
 	case p.machine.AwaitsOrders && c.Kind != motion.Stop:

@@ -1,0 +1,199 @@
+//go:build unix
+
+package main
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"callboard/bridge/rigtest"
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/player/server"
+)
+
+// fakeStage is a base that has real Stage's banner, and is scheduled as Stage schedules a model:
+// each opening queues an update, and an update queues the next one only while the model is open.
+type fakeStage struct {
+	rigtest.Robot
+	server    *rigtest.Player
+	publisher server.Publisher
+	stepTime  time.Duration // real time for 0.1 simulated seconds
+
+	steps     atomic.Int64
+	scheduled atomic.Int64
+	isOpen    atomic.Bool
+	isPaused  atomic.Bool
+}
+
+func newFakeStage(t *testing.T, stepTime time.Duration) *fakeStage {
+	s := &fakeStage{Robot: rigtest.Robot{Driver: "stage"}, stepTime: stepTime}
+	s.server = rigtest.Of(t).PlayerWith(server.Config{Drivers: []server.Driver{s}, Version: "3.1.0", Clock: s.clock})
+	return s
+}
+
+func (s *fakeStage) clock() float64            { return 1 + float64(s.steps.Load())/10 }
+func (s *fakeStage) Attach(p server.Publisher) { s.publisher = p }
+func (s *fakeStage) Close(player.Addr)         { s.isOpen.Store(false) }
+
+func (s *fakeStage) Open(a player.Addr) error {
+	s.isOpen.Store(true)
+	s.scheduled.Add(1)
+	return s.Robot.Open(a)
+}
+
+func (s *fakeStage) Run(ctx context.Context) error {
+	for ticks := time.Tick(s.stepTime); ctx.Err() == nil; <-ticks {
+		if s.isPaused.Load() {
+			continue
+		}
+		s.steps.Add(1)
+		if !s.isOpen.Load() {
+			s.scheduled.Store(0)
+		}
+		for range s.scheduled.Load() {
+			s.publisher.Publish(player.Addr{Interf: player.InterfacePosition2D}, iface.DataPosition2DState, s.clock(), &iface.Position2DData{})
+		}
+	}
+	return nil
+}
+
+func (s *fakeStage) pause() {
+	s.isPaused.Store(true)
+	s.server.Cable.Stall()
+}
+
+// moveMouse makes the paused server answer for a while, without a step.
+func (s *fakeStage) moveMouse() {
+	s.server.Cable.Resume()
+	time.Sleep(5 * time.Second)
+	s.server.Cable.Stall()
+}
+
+func (s *fakeStage) resume() {
+	s.moveMouse()
+	s.isPaused.Store(false)
+	s.server.Cable.Resume()
+	time.Sleep(5 * time.Second)
+}
+
+// serveStage starts a broker, and returns a function that runs a command against it.
+func serveStage(r *reloadRig, stage *fakeStage, rules string) (broker runningCommand, log *lineLog, ask func(...string) string) {
+	r.write("stage.toml", stage.server.Table("r0")+rules)
+	address := r.address()
+	broker, log = r.start("serve", "--config", "stage.toml", "--listen", address, "--data", r.TempDir())
+	time.Sleep(3 * time.Second)
+	return broker, log, func(args ...string) string {
+		return string(r.finish(append(args, "--broker", "ws://"+address+"/ws")...))
+	}
+}
+
+func requireText(t *testing.T, got, want string) {
+	t.Helper()
+	if !strings.Contains(got, want) {
+		t.Fatalf("%q is missing from:\n%s", want, got)
+	}
+}
+
+func TestPausedStageKeepsItsConnection(t *testing.T) {
+	const rule = "[[rule]]\nname = 'stall'\nwhen = 'position.stall'\nlimit = { speed = 0.1 }\n"
+	for _, pause := range []time.Duration{3 * time.Second, 14 * time.Second, 2 * time.Minute} {
+		rigtest.Simulate(t, func(t *testing.T) {
+			stage := newFakeStage(t, time.Second/10)
+			_, _, ask := serveStage(newReloadRig(t), stage, rule)
+			openedAt := stage.OpenedAt()
+			ask("send", "r0", "velocity", "0.05", "0", "0")
+
+			stage.pause()
+			time.Sleep(pause)
+			requireText(t, ask("why", "r0"), "may be paused")
+			requireText(t, ask("why", "r0", "stall"), "may be paused")
+			requireText(t, ask("status"), "blind")
+			requireText(t, ask("send", "r0", "stop"), "takes effect when Stage resumes")
+			requireText(t, ask("send", "r0", "velocity", "0.07", "0", "0"), "only stops are sent")
+			stage.moveMouse()
+			requireText(t, ask("send", "r0", "velocity", "0.07", "0", "0"), "only stops are sent")
+			stage.resume()
+
+			if stage.scheduled.Load() != 1 || !stage.OpenedAt().Equal(openedAt) {
+				t.Errorf("after %v, the model was reopened, and has %d updates per step", pause, stage.scheduled.Load())
+			}
+			if !stage.HasMoved() || !stage.IsStopped() || slices.Contains(stage.Speeds(), 0.07) {
+				t.Errorf("after %v, the robot got %v; want only a stop during the pause", pause, stage.Speeds())
+			}
+			ask("send", "r0", "velocity", "0.3", "0", "0")
+			rigtest.Of(t).Until("the robot drives without a limit", func() bool { return stage.Speed() == 0.3 })
+		})
+	}
+}
+
+func TestBrokerRestartsWhileStageIsPaused(t *testing.T) {
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		stage := newFakeStage(t, time.Second/10)
+		first, _, _ := serveStage(r, stage, "")
+		stage.pause()
+		r.must(first.Signal(syscall.SIGTERM))
+		awaitExit(first)
+		_, _, ask := serveStage(r, stage, "")
+		stage.resume()
+		if updates := stage.scheduled.Load(); updates != 1 {
+			t.Errorf("the model has %d updates per step, want 1", updates)
+		}
+		ask("send", "r0", "velocity", "0.3", "0", "0", "1")
+		time.Sleep(2 * time.Second)
+		if !stage.HasMoved() || !stage.IsStopped() {
+			t.Errorf("the robot got %v, want a motion and its stop", stage.Speeds())
+		}
+	})
+}
+
+func TestTimedMotionOnAFastClock(t *testing.T) {
+	const warning = "faster than real time"
+	for stepTime, want := range map[time.Duration]int{time.Second / 100: 1, time.Second / 10: 0} {
+		rigtest.Simulate(t, func(t *testing.T) {
+			_, log, ask := serveStage(newReloadRig(t), newFakeStage(t, stepTime), "")
+			ask("send", "r0", "velocity", "0.3", "0", "0")
+			time.Sleep(3 * time.Second)
+			log.lacks(warning)
+			for range 3 {
+				ask("send", "r0", "velocity", "0.3", "0", "0", "0.5")
+				time.Sleep(3 * time.Second)
+			}
+			if got := len(log.find(warning)); got != want {
+				t.Errorf("steps of %v: %d warnings, want %d", stepTime, got, want)
+			}
+		})
+	}
+}
+
+func TestInitOpensNoDevice(t *testing.T) {
+	stage := newFakeStage(t, time.Second/10)
+	devices, err := askServer(t.Context(), stage.server.Address)
+	if err != nil || len(devices) != 1 {
+		t.Fatalf("got the devices %v and the error %v, want the base", devices, err)
+	}
+	if !stage.OpenedAt().IsZero() {
+		t.Error("the base was opened, so Stage would stop it for other clients")
+	}
+}
+
+func TestRecordWarnsOfStage(t *testing.T) {
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		record := func(address string) *lineLog {
+			_, log := r.start("record", "-o", filepath.Join(t.TempDir(), "run.mcap"), "--player", "r0="+address)
+			time.Sleep(3 * time.Second)
+			return log
+		}
+		record(newFakeStage(t, time.Second/10).server.Address).await(1, "Stage stops the readings of other programs.*--broker")
+		simulator := rigtest.Of(t).Player(&rigtest.Robot{Driver: "stage"})
+		record(simulator.Address).lacks("--broker")
+	})
+}

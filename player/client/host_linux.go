@@ -1,0 +1,28 @@
+package client
+
+import (
+	"net"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// isHostSilent reports whether the peer's kernel owes an acknowledgement, and has sent none for
+// the given time. Keep-alive does not apply while data is unacknowledged, and Linux would retransmit
+// for 15 minutes. TCP_USER_TIMEOUT is no substitute: it also ends a connection that is merely not read.
+func isHostSilent(conn net.Conn, limit time.Duration) bool {
+	raw := socketOf(conn)
+	if raw == nil {
+		return false
+	}
+	var info *unix.TCPInfo
+	var infoErr error
+	err := raw.Control(func(fd uintptr) {
+		info, infoErr = unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+	})
+	if err != nil || infoErr != nil {
+		return false // the kernel's own timeouts remain
+	}
+	isOwed := info.Retransmits > 0 || info.Probes > 1
+	return isOwed && time.Duration(info.Last_ack_recv)*time.Millisecond >= limit
+}

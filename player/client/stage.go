@@ -1,0 +1,138 @@
+package client
+
+import (
+	"fmt"
+	"net"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"callboard/player"
+	"callboard/player/iface"
+)
+
+const (
+	stageDriver = "stage"
+	// stageIdle replaces Config.Idle, so that a pause is known after minSilence.
+	stageIdle = minSilence / 2
+	// slowBanner is the wait for a banner after which the server may be a paused Stage.
+	slowBanner = 500 * time.Millisecond
+	// stageInterval is the default time between two updates of a model, in s.
+	stageInterval = 0.1
+)
+
+// stageWatch recognises a real Stage that is paused in its window; see DESIGN.md.
+type stageWatch struct {
+	isStage      atomic.Bool
+	mayBePaused  atomic.Bool // it has stopped answering, and its clock has not moved since
+	hasKeepAlive bool        // TCP ends the connection if the host dies
+	clock        float64     // s, simulated
+}
+
+// keepAliver is a TCP connection.
+type keepAliver interface {
+	SetKeepAliveConfig(net.KeepAliveConfig) error
+}
+
+// IsStage reports whether the client is connected to real Stage, and not to Callboard's simulator.
+func (c *Client) IsStage() bool {
+	s, err := c.current()
+	return err == nil && s.stage.isStage.Load()
+}
+
+// MayBePaused reports whether the server is a real Stage that has stopped answering. Such a
+// server obeys everything that it is sent meanwhile, whenever it resumes.
+func (c *Client) MayBePaused() bool {
+	s, err := c.current()
+	return err == nil && s.stage.mayBePaused.Load()
+}
+
+// recogniseStage looks for Stage's driver in a reply of the server, whoever has asked.
+func (s *session) recogniseStage(h player.Header, body []byte) {
+	if s.stage.isStage.Load() || strings.HasSuffix(s.version, ours) || driverIn(h, body) != stageDriver {
+		return
+	}
+	s.stage.isStage.Store(true)
+	s.stage.clock = h.Timestamp
+	if tcp, ok := s.conn.(keepAliver); ok {
+		const probes = 5
+		keepAlive := net.KeepAliveConfig{Enable: true, Idle: s.cfg.Idle, Interval: s.cfg.RequestTimeout / probes, Count: probes}
+		s.stage.hasKeepAlive = tcp.SetKeepAliveConfig(keepAlive) == nil
+	}
+}
+
+// driverIn returns the driver that a reply names, or "".
+func driverIn(h player.Header, body []byte) string {
+	if h.Interf != player.InterfacePlayer {
+		return ""
+	}
+	switch h.Subtype {
+	case player.PlayerDev:
+		var reply iface.DeviceReq
+		if iface.Decode(body, &reply) == nil {
+			return iface.GoString(reply.DriverName)
+		}
+	case player.PlayerDriverinfo:
+		var reply iface.DeviceDriverinfo
+		if iface.Decode(body, &reply) == nil {
+			return iface.GoString(reply.DriverName)
+		}
+	}
+	return ""
+}
+
+// noteStageClock ends a pause once the clock moves. A reply alone does not end it, because a
+// paused Stage answers whenever its window gets an event.
+func (s *session) noteStageClock(h player.Header) {
+	before := s.stage.clock
+	switch {
+	case h.Type == player.Data:
+		s.stage.clock = max(before, h.Timestamp)
+	case h.Type == player.Ack && h.Interf == player.InterfacePlayer:
+		s.stage.clock = h.Timestamp
+	}
+	if s.stage.clock != before && s.stage.mayBePaused.Swap(false) {
+		s.log.Info("Stage is running")
+		s.mail.Store(true)
+		s.due(s.lastRead)
+	}
+}
+
+// watchStage takes the silence of a Stage whose host is alive.
+func (s *session) watchStage(now time.Time, silence time.Duration) {
+	if silence < minSilence {
+		s.due(s.lastRead.Add(minSilence))
+		return
+	}
+	if s.probing && !s.stage.mayBePaused.Swap(true) {
+		s.log.Warn("Stage does not answer, and may be paused; keeping the connection")
+	}
+	if !s.cfg.WatchGroups || silence < s.cfg.Idle+s.cfg.RequestTimeout {
+		return
+	}
+	for _, g := range s.groups {
+		if heard, _, _ := g.allowance(); !g.silent && !heard.IsZero() {
+			g.quiet = true
+			s.silenceGroup(g, now)
+		}
+	}
+}
+
+// mayBeScheduled reports whether Stage may still have an update of a device's model in its queue.
+// Reopening the device would then add a second one.
+func (w *stageWatch) mayBeScheduled(d *device) bool {
+	return w.hasKeepAlive && w.clock-d.stamp < 3*max(d.rhythm.step, stageInterval)
+}
+
+// takeDevicesAfterStep is takeDevices for a server that was slow to accept the connection. If
+// that is Stage, it may only now have closed the devices of a client that left during a pause.
+func (s *session) takeDevicesAfterStep(devices []player.Addr) error {
+	self := player.Addr{Interf: player.InterfacePlayer}
+	return s.own(time.Now(), self, player.PlayerDriverinfo, &iface.DeviceDriverinfo{Addr: devices[0]}, func(a answer) error {
+		if a.err != nil {
+			return fmt.Errorf("ask for the driver of %s: %w", devices[0], a.err)
+		}
+		s.stage.mayBePaused.Store(s.stage.hasKeepAlive)
+		return s.takeDevices(devices)
+	})
+}
