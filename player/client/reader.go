@@ -59,7 +59,7 @@ func (r *reader) banner(ctx context.Context, deadline time.Time) (string, error)
 		}
 		if err != nil && n < len(got) {
 			if errors.Is(err, os.ErrDeadlineExceeded) {
-				return "", fmt.Errorf("received only %d of the %d bytes of Player's banner in time, expected %q: %w; %s", n, len(got), bannerPrefix, err, portHint)
+				return "", fmt.Errorf("received only %d of the %d bytes of Player's banner in time, expected %q: %w; Stage may be paused, or %s", n, len(got), bannerPrefix, err, portHint)
 			}
 			return "", fmt.Errorf("after %d of the %d bytes of Player's banner: %w", n, len(got), err)
 		}
