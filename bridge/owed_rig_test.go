@@ -113,7 +113,11 @@ func (s *succession) connect(p *rig.Broker) *callboard.Client {
 }
 
 func (s *succession) velocity(c *callboard.Client, speed float64, seconds ...any) error {
-	_, err := c.Command(s.ctx, callboard.Command{Robot: "r0", Name: "velocity", Args: append([]any{speed, 0, 0}, seconds...)})
+	command := callboard.Command{Robot: "r0", Name: "velocity", Args: append([]any{speed, 0, 0}, seconds...)}
+	if s.bucket != nil {
+		command.TTL = 4 // s: a broker of a pool that has just started may ask its neighbours for as long as the default
+	}
+	_, err := c.Command(s.ctx, command)
 	return err
 }
 
@@ -121,9 +125,7 @@ func (s *succession) velocity(c *callboard.Client, speed float64, seconds ...any
 func (s *succession) drive(c *callboard.Client, speed float64, seconds ...any) rig.Command {
 	s.Helper()
 	before := len(s.robot.Commands())
-	const ttl = 10 // s: a broker that has just started may ask its neighbours for longer than the default
-	_, err := c.Command(s.ctx, callboard.Command{Robot: "r0", Name: "velocity", Args: append([]any{speed, 0, 0}, seconds...), TTL: ttl})
-	s.must(err)
+	s.must(s.velocity(c, speed, seconds...))
 	s.until("the velocity arrives", func() bool { return slices.Contains(s.robot.Speeds()[before:], speed) })
 	return s.robot.Commands()[before+slices.Index(s.robot.Speeds()[before:], speed)]
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"runtime"
 	"testing"
+	"time"
 
 	"callboard/player"
 	"callboard/player/iface"
@@ -35,6 +36,7 @@ func newThrough(t testing.TB, body int) *through {
 func (u *through) readings(t testing.TB, n int) {
 	for range n {
 		u.robot.pub.PublishBody(camera, 1, 1, u.body)
+		u.program.nc.SetReadDeadline(time.Now().Add(patience))
 		if _, err := io.ReadFull(u.program.nc, u.buf); err != nil {
 			t.Fatal(err)
 		}

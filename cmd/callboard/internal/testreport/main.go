@@ -4,12 +4,15 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/exec"
+	"os/signal"
 	"slices"
+	"syscall"
 )
 
 func main() {
@@ -39,7 +42,10 @@ func run(skipsFile string, args []string) error {
 		}
 		r.allowOnly(string(text))
 	}
-	command := exec.Command(args[0], args[1:]...)
+	// A signal ends go test first, so that the output of running tests is still printed.
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	command := exec.CommandContext(ctx, args[0], args[1:]...)
 	command.Stderr = os.Stderr
 	events, err := command.StdoutPipe()
 	if err != nil {

@@ -142,9 +142,7 @@ func (r *report) endPackage(e event) {
 	case "pass":
 		fmt.Fprintf(r.out, "ok  \t%s\t%.1fs\n", e.Package, e.Elapsed)
 	case "fail": // a panic or a timeout is in the output of a test that never ended
-		for _, test := range slices.Backward(slices.Sorted(maps.Keys(unfinished))) {
-			fmt.Fprint(r.out, strings.Join(unfinished[test], ""))
-		}
+		r.printUnfinished(unfinished)
 		isOwnTest := func(name string) bool { return strings.HasPrefix(name, e.Package+" ") }
 		if !slices.ContainsFunc(r.failed, isOwnTest) {
 			r.failed = append(r.failed, e.Package)
@@ -152,8 +150,17 @@ func (r *report) endPackage(e event) {
 	}
 }
 
+func (r *report) printUnfinished(outputByTest map[string][]string) {
+	for _, test := range slices.Backward(slices.Sorted(maps.Keys(outputByTest))) {
+		fmt.Fprint(r.out, strings.Join(outputByTest[test], ""))
+	}
+}
+
 // summarize prints the skips and totals, and returns an error unless the run has passed.
 func (r *report) summarize() error {
+	for _, interrupted := range slices.Sorted(maps.Keys(r.output)) {
+		r.printUnfinished(r.output[interrupted])
+	}
 	skipped := 0
 	for _, description := range slices.Sorted(maps.Keys(r.skipped)) {
 		if r.allowed != nil && !r.allowed[description] {

@@ -58,3 +58,12 @@ func TestReport(t *testing.T) {
 		})
 	}
 }
+
+func TestInterruptedRunShowsRunningTests(t *testing.T) {
+	var out strings.Builder
+	r := newReport(&out)
+	r.handle(event{Action: "output", Package: "p", Test: "TestSlow", Output: "the robot drove\n"})
+	if err := r.summarize(); err == nil || !strings.Contains(out.String(), "the robot drove") {
+		t.Errorf("got the error %v and the output %q", err, out.String())
+	}
+}
