@@ -153,9 +153,21 @@ func (p *program) describeBuilding(b *building.Building, plan building.Plan, rob
 	}
 	if b.StartsOutside {
 		p.say(p.stderr, "note:     the point of --start is outside the walls")
+	} else if b.HasExit && b.IsMapped {
+		p.say(p.stderr, "note:     the walls have gaps: robots can leave this area, and run --scatter may start them on any mapped floor")
 	} else if b.HasExit {
 		p.say(p.stderr, "note:     the walls have gaps: robots can leave this area, and run --scatter may start them outside it")
 	}
+}
+
+// absoluteCommand returns a command's name in a form that still works after cd.
+func absoluteCommand(command string) string {
+	if strings.ContainsRune(command, filepath.Separator) {
+		if absolute, err := filepath.Abs(command); err == nil {
+			return absolute
+		}
+	}
+	return command
 }
 
 func (p *program) suggestWorldCommands(dir, world string, robots int) {
@@ -167,12 +179,7 @@ func (p *program) suggestWorldCommands(dir, world string, robots int) {
 	if robots > 1 {
 		sweep = "--team " + strings.Join(teams, ",") + " " + sweep
 	}
-	command := p.commandName()
-	if strings.ContainsRune(command, filepath.Separator) {
-		if absolute, err := filepath.Abs(command); err == nil { // it must work after cd
-			command = absolute
-		}
-	}
+	command := absoluteCommand(p.commandName())
 	common := shellPath(world) + " --config rules.toml --controller 'python3 controller.py'"
 	p.say(p.stderr, `
 Install the Python library (Python 3.11 or later):

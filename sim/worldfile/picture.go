@@ -32,7 +32,8 @@ const maxSolid = 127
 type picture struct {
 	info   Bitmap
 	shapes []shape
-	failed string // why it could not be read
+	source *bitmapSource // nil without shapes
+	failed string        // why it could not be read
 }
 
 // bitmap returns the outlines of a model's picture. A picture that is missing or
@@ -68,6 +69,7 @@ func (in *interpreter) bitmap(m *Model, e *Entity) []shape {
 			return nil
 		}
 	}
+	m.bitmap = pic.source
 	return pic.shapes
 }
 
@@ -99,6 +101,7 @@ func (in *interpreter) readPicture(name string, at problem.Place) *picture {
 		return pic
 	}
 	pic.shapes = shapes
+	pic.source = &bitmapSource{info: pic.info, data: data}
 	return pic
 }
 

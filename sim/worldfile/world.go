@@ -144,6 +144,8 @@ type Model struct {
 	Bumper     *Bumper     // type bumper
 	Gripper    *Gripper    // type gripper
 	Actuator   *Actuator   // type actuator
+
+	bitmap *bitmapSource // nil unless the body comes from a picture
 }
 
 // Pack is a power pack.

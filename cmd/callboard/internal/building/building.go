@@ -32,6 +32,7 @@ type Building struct {
 	Width, Height float64 // m, along the picture's sides
 	Area          float64 // m² in which a robot's centre can start
 	Enclosed      bool    // the walls have an inside; otherwise all between them counts as floor
+	IsMapped      bool    // the plan tells free cells from unknown ones
 	HasExit       bool    // robots can drive out of the building, or into unknown cells
 	StartsOutside bool    // the plan's Start is outside the walls
 	ClosedArea    float64 // m² inside the walls that are not connected to the start area
@@ -79,6 +80,7 @@ func analyze(plan Plan, walls Levels) (*Building, error) {
 		WallShare: float64(count) / float64(len(plan.Pixels.Pix)),
 		Width:     float64(box.Dx()) * plan.Scale,
 		Height:    float64(box.Dy()) * plan.Scale,
+		IsMapped:  plan.IsMap || isSavedMap(plan.Pixels),
 		plan:      plan,
 		box:       box,
 	}

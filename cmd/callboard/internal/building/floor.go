@@ -44,7 +44,7 @@ func newFloor(b *Building) *floor {
 			level := b.plan.Pixels.GrayAt(x, y).Y
 			if b.Walls.contains(level) {
 				f.markPixel(f.wall, x-b.box.Min.X, b.box.Max.Y-1-y, b.plan.Scale)
-			} else if b.plan.IsMap && level == unknownCell {
+			} else if b.IsMapped && level == unknownCell {
 				f.markPixel(f.unknown, x-b.box.Min.X, b.box.Max.Y-1-y, b.plan.Scale)
 			}
 		}

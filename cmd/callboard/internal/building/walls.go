@@ -13,6 +13,7 @@ import (
 // Grey levels of worldfile.ReadPlan.
 const (
 	unknownCell = 205
+	freeCell    = 254
 	transparent = 255
 )
 
@@ -87,13 +88,37 @@ func lightLevels(pixels *image.Gray) (Levels, bool) {
 	return best, bestVariance > 0
 }
 
+// isSavedMap reports whether a picture is the image of a SLAM map, given without its YAML file:
+// it has only map_saver's three levels, and most of its border is unknown.
+func isSavedMap(pixels *image.Gray) bool {
+	interior := pixels.Rect.Inset(1)
+	var border, unknownBorder int
+	for i, level := range pixels.Pix {
+		if level != 0 && level != unknownCell && level != freeCell {
+			return false
+		}
+		if !image.Pt(i%pixels.Stride, i/pixels.Stride).In(interior) {
+			border++
+			if level == unknownCell {
+				unknownBorder++
+			}
+		}
+	}
+	return 2*unknownBorder > border && bytes.IndexByte(pixels.Pix, freeCell) >= 0
+}
+
 // wallsPNG returns the walls in black on white. It has no margin, because Stage and the
-// world reader stretch the box of the black pixels to the model's size.
+// world reader stretch the box of the black pixels to the model's size. A SLAM map keeps its
+// levels for free and unknown cells, by which --scatter finds the mapped floor.
 func (b *Building) wallsPNG() ([]byte, error) {
 	cleaned := image.NewGray(b.box)
 	for y := b.box.Min.Y; y < b.box.Max.Y; y++ {
 		for x := b.box.Min.X; x < b.box.Max.X; x++ {
-			if !b.Walls.contains(b.plan.Pixels.GrayAt(x, y).Y) {
+			switch level := b.plan.Pixels.GrayAt(x, y).Y; {
+			case b.Walls.contains(level):
+			case b.IsMapped:
+				cleaned.Pix[cleaned.PixOffset(x, y)] = level
+			default:
 				cleaned.Pix[cleaned.PixOffset(x, y)] = 255
 			}
 		}

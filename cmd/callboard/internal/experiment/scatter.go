@@ -25,6 +25,7 @@ type floor struct {
 	cell          float64 // m
 	width, height int
 	clearance     []float64 // m from a cell's centre to the nearest obstacle
+	mapped        []bool    // by cell; nil unless the world has a SLAM map
 	robots        []footprint
 	fixed         int // so many of the first robots stay where they are
 }
@@ -47,6 +48,7 @@ func newFloor(w *sim.World) *floor {
 	f := &floor{low: low, cell: max(scatterCell, (high.X-low.X)/scatterSide, (high.Y-low.Y)/scatterSide)}
 	f.width, f.height = int((high.X-low.X)/f.cell)+1, int((high.Y-low.Y)/f.cell)+1
 	f.clearance = slices.Repeat([]float64{math.Inf(1)}, f.width*f.height)
+	f.mapped = f.findMapped(w.File())
 	gap := max(scatterGap, 2*w.File().Resolution)
 	outlines, radii, widest, top := w.Outlines(), map[*sim.Model]float64{}, 0.0, 0.0
 	for _, o := range outlines {
@@ -103,6 +105,7 @@ func (f *floor) addRobot(m *sim.Model, radius float64) {
 	} else {
 		size := m.Spec().Size
 		robot.area = f.flood(start, max(0.75*f.cell, min(size.X/2, size.Y/2, f.clearance[start])), radius)
+		f.keepMapped(robot.area, radius)
 	}
 	f.robots = append(f.robots, robot)
 }
