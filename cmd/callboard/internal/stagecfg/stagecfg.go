@@ -36,7 +36,7 @@ driver
   plugin "stageplugin"
   provides [ "%d:simulation:0" ]
   worldfile "%s"
-  usegui 1 # 0 runs Stage without a window
+  usegui 1 # 0 runs Stage without a window; it then ignores real time, so timed motions drive too far
 )
 
 # Each robot's devices are in the order of its models in the world file.
