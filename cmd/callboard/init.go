@@ -35,6 +35,11 @@ brokers are linked. The ports for clients count up from that of --listen, and th
 links follow. The servers of --player, --player-cfg and --ros go to the brokers in turn.
 Given host names, it also writes certificates and a token, and uses only the port of --listen.
 
+With --instances, it writes N copies of --player-cfg to DIR, on ports from --player-port
+upward, with the files of one broker or of --brokers. The script DIR/start runs them all
+until Ctrl-C, with player if that is installed, or else with callboard sim. The names
+of robots and worlds start with i1-, i2- and so on.
+
 With --world, it writes a Player configuration instead (default WORLD.cfg), which serves
 all robots of a Stage world, from --player-port upward.
 
@@ -49,6 +54,7 @@ needs --scale, or the YAML file of a ROS map. No file is overwritten.`,
 			"callboard init net --brokers 3",
 			"callboard init site --brokers lab1,lab2,lab3",
 			"callboard worlds export cave && callboard init --player-cfg cave.cfg",
+			"callboard worlds export cave && callboard init caves --player-cfg cave.cfg --instances 50 --brokers 3",
 			"callboard worlds export patrol && callboard init lab.cfg --world patrol.world",
 			"callboard worlds export office && callboard init lab --plan office.png --scale 0.05 --robots 4",
 		},
@@ -59,7 +65,8 @@ needs --scale, or the YAML file of a ROS map. No file is overwritten.`,
 			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; a non-loopback address also gets an access token"},
 			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs (default none)"},
 			&cli.StringFlag{Name: "world", Usage: "write a Player configuration for the Stage world `FILE.world`"},
-			playerPortFlag(" (with --world or --plan; default 6665)"),
+			playerPortFlag(" (with --world, --plan or --instances; default 6665)"),
+			&cli.GenericFlag{Name: "instances", Value: count(), Usage: "write `N` copies of --player-cfg, and a script that runs them"},
 			&cli.StringFlag{Name: "brokers", Usage: "write a network of brokers: `N|HOST,...` is their number on this machine, or their hosts"},
 			&cli.BoolFlag{Name: "force", Usage: "overwrite an existing file"},
 		}, floorPlanFlags()...),
@@ -67,6 +74,9 @@ needs --scale, or the YAML file of a ROS map. No file is overwritten.`,
 			args, err := arguments(c, 0, 1, "")
 			if err != nil {
 				return err
+			}
+			if c.IsSet("instances") {
+				return initInstances(p, c, args)
 			}
 			if c.IsSet("plan") {
 				return p.initFromFloorPlan(c, args)
@@ -78,7 +88,7 @@ needs --scale, or the YAML file of a ROS map. No file is overwritten.`,
 				return p.initFromWorld(c, args)
 			}
 			if _, given := playerPort(c); given {
-				return usagef("--player-port needs --world; to read a configuration on other ports, use --player-cfg FILE.cfg@HOST:PORT")
+				return usagef("--player-port needs --world, --plan or --instances; to read a configuration on other ports, use --player-cfg FILE.cfg@HOST:PORT")
 			}
 			if c.IsSet("brokers") {
 				return p.initNetwork(ctx, c, args)

@@ -57,13 +57,12 @@ func (n *Network) Files(now time.Time) ([]File, error) {
 	return files, nil
 }
 
-const brokerTable = `# One broker of a network. Run it with: callboard serve --config %[1]s.toml
+const brokerTable = `# Broker configuration. Run it with: callboard serve --config %[1]s.toml
 
 [broker]
 id = "%[1]s"
 data = "%[1]s-data"   # durable state; relative to this file
 listen = %[2]q   # for clients and the web UI
-links = %[3]q    # for the other brokers
 `
 
 const tlsTable = `
@@ -91,7 +90,11 @@ address = %q
 `
 
 func (n *Network) configuration(broker Broker) []byte {
-	text := fmt.Appendf(nil, brokerTable, broker.ID, broker.listen, broker.linkListen)
+	text := fmt.Appendf(nil, brokerTable, broker.ID, broker.listen)
+	isLinked := len(n.Brokers) > 1
+	if isLinked {
+		text = fmt.Appendf(text, "links = %q    # for the other brokers\n", broker.linkListen)
+	}
 	if n.HasTLS {
 		text = fmt.Appendf(text, "url = %q\n", broker.URL)
 		text = fmt.Appendf(text, tlsTable, broker.ID, AuthorityFile)
@@ -99,7 +102,9 @@ func (n *Network) configuration(broker Broker) []byte {
 	if n.HasToken {
 		text = fmt.Appendf(text, tokenTable, TokenFile)
 	}
-	text = append(text, registryTable...)
+	if isLinked {
+		text = append(text, registryTable...)
+	}
 	for _, other := range n.Brokers {
 		if other.ID != broker.ID {
 			text = fmt.Appendf(text, neighbourTable, other.ID, other.linkAddress)

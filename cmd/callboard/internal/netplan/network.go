@@ -21,9 +21,10 @@ var hostName = regexp.MustCompile(`^(\w[\w-]{0,62}\.){0,16}(\d[\w-]{0,30})?[A-Za
 
 // Network is a set of brokers, each of which is linked to all others.
 type Network struct {
-	Brokers  []Broker
-	HasTLS   bool
-	HasToken bool
+	Brokers   []Broker
+	FirstPort int
+	HasTLS    bool
+	HasToken  bool
 }
 
 // Broker is one member of a network.
@@ -45,6 +46,26 @@ func New(brokers, listen string) (*Network, error) {
 	if err != nil {
 		return nil, err
 	}
+	return layOut(count, hosts, listen)
+}
+
+// NewLocal lays out brokers on this machine. A single broker has no links.
+func NewLocal(count int, listen string) (*Network, error) {
+	if count < 1 || count > maxBrokers {
+		return nil, fmt.Errorf("--brokers %d, expected a number from 1 to %d", count, maxBrokers)
+	}
+	return layOut(count, nil, listen)
+}
+
+// PortCount returns the number of ports that the brokers use, from FirstPort upward.
+func (n *Network) PortCount() int {
+	if len(n.Brokers) == 1 {
+		return 1
+	}
+	return 2 * len(n.Brokers)
+}
+
+func layOut(count int, hosts []string, listen string) (*Network, error) {
 	listenHost, portText, splitErr := net.SplitHostPort(listen)
 	firstPort, portErr := strconv.Atoi(portText)
 	highest := math.MaxUint16 + 1 - 2*count
@@ -52,7 +73,7 @@ func New(brokers, listen string) (*Network, error) {
 	if splitErr != nil || portErr != nil || !hasValidHost || firstPort < 1 || firstPort > highest {
 		return nil, fmt.Errorf("--listen %q, expected HOST:PORT with a port from 1 to %d; each broker needs two ports", listen, highest)
 	}
-	n := &Network{HasTLS: hosts != nil, HasToken: hosts != nil || !IsLoopback(listenHost)}
+	n := &Network{FirstPort: firstPort, HasTLS: hosts != nil, HasToken: hosts != nil || !IsLoopback(listenHost)}
 	for i := range count {
 		clientPort := strconv.Itoa(firstPort + i)
 		linkPort := strconv.Itoa(firstPort + count + i)

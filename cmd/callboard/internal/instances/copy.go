@@ -1,0 +1,210 @@
+package instances
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"callboard/cmd/callboard/internal/netplan"
+	"callboard/player/playercfg"
+	"callboard/player/problem"
+	"callboard/player/problem/lexer"
+)
+
+// pathOptions are the options that Player's drivers read relative to the configuration, by driver.
+var pathOptions = map[string][]string{
+	"acts":        {"path", "configfile"},
+	"amcl":        {"fiducial_map"},
+	"mapfile":     {"filename"},
+	"readlog":     {"filename"},
+	"simpleshape": {"model"},
+	"sphinx2":     {"hmm_dir", "map_file", "phone_file", "noise_file", "sendump_file", "task_dir", "lm_file", "dict_file"},
+	"stage":       {"worldfile"},
+	"vmapfile":    {"filename"},
+}
+
+// origin is the folder of the source configuration.
+type origin struct {
+	absolute string
+	fromCopy string // as the generated folder refers to it
+}
+
+func locateOrigin(sourceFolder, folder string) (origin, error) {
+	absolute, err := filepath.Abs(sourceFolder)
+	if err != nil {
+		return origin{}, err
+	}
+	if strings.ContainsAny(absolute, "\"\r\n") {
+		return origin{}, fmt.Errorf("%q: Player cannot read a path with a quotation mark or line break; rename it", absolute)
+	}
+	folder, err = filepath.Abs(folder)
+	if err != nil {
+		return origin{}, err
+	}
+	relative, err := filepath.Rel(folder, absolute)
+	// After a symbolic link, ".." leads somewhere else.
+	if err != nil || resolveLinks(filepath.Join(resolveLinks(folder), relative)) != resolveLinks(absolute) {
+		relative = absolute
+	}
+	return origin{absolute: filepath.ToSlash(absolute), fromCopy: filepath.ToSlash(relative)}, nil
+}
+
+// resolveLinks resolves the part of an absolute path that exists.
+func resolveLinks(name string) string {
+	if resolved, err := filepath.EvalSymlinks(name); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(name); parent != name {
+		return filepath.Join(resolveLinks(parent), filepath.Base(name))
+	}
+	return name
+}
+
+// copier rewrites a source for one instance. It replaces single values, and keeps all other bytes.
+type copier struct {
+	source       *Source
+	origin       origin
+	instance     Instance
+	replacements map[problem.Place]string
+}
+
+// copyFor returns an instance's configuration, followed by its copies of the included files.
+func (s *Source) copyFor(instance Instance, from origin) (files []netplan.File) {
+	c := copier{source: s, origin: from, instance: instance, replacements: map[problem.Place]string{}}
+	for _, driver := range s.file.Drivers {
+		c.moveAddresses(driver.Field("provides"), driver.Provides)
+		c.moveAddresses(driver.Field("requires"), driver.Requires)
+		switch driver.Name {
+		case "passthrough":
+			c.moveRemotePort(driver)
+		case "writelog":
+			c.renameLog(driver)
+		default:
+			c.movePaths(driver.Name, driver.Section)
+		}
+	}
+	for _, name := range s.names {
+		files = append(files, netplan.File{Name: c.copyName(name), Content: c.rewrite(name), Mode: 0o644})
+	}
+	return files
+}
+
+func (c *copier) movedPort(port int) string {
+	return strconv.Itoa(c.instance.Ports.First + slices.Index(c.source.ports, port))
+}
+
+func (c *copier) moveAddresses(field *playercfg.Field, addresses []playercfg.Address) {
+	for i, address := range addresses {
+		if !c.source.serves(address) {
+			continue
+		}
+		parts := strings.Split(field.Values[i].Text, ":") // key:host:port:interface:index, from the right
+		if len(parts) == 2 {
+			parts = slices.Insert(parts, 0, "")
+		}
+		parts[len(parts)-3] = c.movedPort(address.Port)
+		c.replacements[address.Pos] = quote(strings.Join(parts, ":"))
+	}
+}
+
+func (c *copier) moveRemotePort(driver *playercfg.Driver) {
+	remote := playercfg.Address{Host: driver.Text("remote_host", 0, ""), Port: driver.Int("remote_port", 0, 0)}
+	requiresOtherHost := slices.ContainsFunc(driver.Requires, func(a playercfg.Address) bool { return !a.Local() })
+	if remote.Host == "" && requiresOtherHost {
+		return
+	}
+	if c.source.serves(remote) {
+		c.replacements[driver.Field("remote_port").Values[0].Pos] = c.movedPort(remote.Port)
+	}
+}
+
+// renameLog keeps the instances from writing to the same file.
+func (c *copier) renameLog(driver *playercfg.Driver) {
+	prefix := c.instance.Name + "-"
+	for _, option := range []string{"filename", "basename"} {
+		if driver.Len(option) > 0 {
+			value := driver.Field(option).Values[0]
+			folder, name := path.Split(value.Text)
+			c.replacements[value.Pos] = quote(folder + prefix + name)
+			return
+		}
+	}
+	name := driver.Field("name")
+	c.replacements[name.Pos] = "basename " + quote(prefix+"writelog_") + " name"
+}
+
+func (c *copier) movePaths(driver string, section *playercfg.Section) {
+	for _, field := range section.Fields {
+		for _, value := range field.Values {
+			switch {
+			case value.Kind != playercfg.String || isAbsolute(value.Text):
+			case slices.Contains(pathOptions[driver], field.Name):
+				c.replacements[value.Pos] = quote(path.Join(c.origin.fromCopy, value.Text))
+			case c.namesFile(field.Name, value.Text):
+				// A plug-in may look beside the configuration, or in the working directory.
+				c.replacements[value.Pos] = quote(c.origin.absolute + "/" + value.Text)
+			}
+		}
+	}
+	for _, inner := range section.Sections {
+		c.movePaths(driver, inner)
+	}
+}
+
+// namesFile reports whether the value of an unknown option is the path of a file beside the source.
+func (c *copier) namesFile(option, value string) bool {
+	if slices.Contains([]string{"name", "model", "provides", "requires"}, option) || !strings.ContainsAny(value, "./") {
+		return false
+	}
+	_, err := os.Stat(filepath.Join(c.origin.absolute, value))
+	return err == nil
+}
+
+// copyName numbers the included files, because those of different folders may have the same name.
+func (c *copier) copyName(name string) string {
+	number := slices.Index(c.source.names, name)
+	if number == 0 {
+		return c.instance.Name + ".cfg"
+	}
+	return fmt.Sprintf("%s-%d-%s", c.instance.Name, number, filepath.Base(name))
+}
+
+func (c *copier) rewrite(name string) (out []byte) {
+	text := c.source.texts[name]
+	tokens := lexer.Player(name, text)
+	followsInclude := false
+	for tokens.Rest() != "" {
+		start := tokens.Offset()
+		token := tokens.Next()
+		replacement, isReplaced := c.replacements[token.Pos]
+		switch {
+		case isReplaced:
+			out = append(out, replacement...)
+		case followsInclude && token.Kind == lexer.String:
+			out = append(out, quote(c.copyName(c.includedName(token.Text)))...)
+		default:
+			out = append(out, text[start:tokens.Offset()]...)
+		}
+		if token.Kind != lexer.Space {
+			followsInclude = token.Kind == lexer.Word && token.Text == "include"
+		}
+	}
+	return out
+}
+
+// includedName resolves an include as Player does: relative to the main file, at any depth.
+func (c *copier) includedName(written string) string {
+	if isAbsolute(written) {
+		return written
+	}
+	return filepath.Join(c.source.folder(), written)
+}
+
+func isAbsolute(name string) bool { return filepath.IsAbs(name) || strings.HasPrefix(name, "~") }
+
+// quote returns a string in Player's syntax, which has no escapes.
+func quote(text string) string { return `"` + text + `"` }
