@@ -55,6 +55,10 @@ WORLD, or --world, is a world file or the name of a bundled world: cave, office,
 patrol, swarm or warehouse. The warehouse has 100 robots, zones and example
 conditions. In the office, each robot has a planner that drives to a goal.
 
+With --instances, the demo runs several copies of the world, each with its own seed.
+The names of their robots and worlds start with i1-, i2- and so on. It cannot be
+combined with --roam or --adhoc.
+
 With --controller, the robots do not wander. COMMAND starts once they are up, with
 CALLBOARD_URL in its environment, and may be an event loop or use steps(). The demo
 shows its output, and continues after it exits. If it failed, the demo's exit status
@@ -85,6 +89,7 @@ and exits with status 1 if there were any.`,
 			"callboard demo --robots 20 --listen 127.0.0.1:0",
 			"callboard demo --world warehouse",
 			"callboard demo office",
+			"callboard demo --instances 4",
 			"callboard demo cave --controller 'python3 avoid.py' --config rules.toml",
 			"callboard demo --brokers 6 --roam",
 			"callboard demo --segment",
@@ -97,6 +102,7 @@ and exits with status 1 if there were any.`,
 			playerPortFlag(" (default 6665, or free ones if it is in use)"),
 			&cli.GenericFlag{Name: "robots", Value: robots, Usage: "use a bundled world with `N` robots"},
 			&cli.StringFlag{Name: "world", Usage: "world `FILE`, or bundled world, to simulate in real time, ignoring its speed and time limit"},
+			&cli.GenericFlag{Name: "instances", Value: count(), Usage: "run `N` copies of the world"},
 			&cli.StringFlag{Name: "controller", Usage: "shell `COMMAND` that drives the robots in place of wandering"},
 			&cli.GenericFlag{Name: "brokers", Value: brokers, Usage: "run `N` linked brokers (default 1, with --roam 6, with --segment 4)"},
 			&cli.StringFlag{Name: "registry", Usage: "registry `MODE`: one (at one broker, the default) or every (at every broker)"},
@@ -153,6 +159,9 @@ func (d *demoRun) check() (err error) {
 	if err := d.checkController(); err != nil {
 		return err
 	}
+	if err := d.checkInstances(); err != nil {
+		return err
+	}
 	if d.segment {
 		if err := d.checkSegment(); err != nil {
 			return err
@@ -207,10 +216,7 @@ func (d *demoRun) run(ctx context.Context) error {
 	if d.planners, err = bundled.Planners(d.bundle, file); err != nil {
 		return err
 	}
-	s, err := newSimulation(simulationConfig{
-		file: file, planners: d.planners, listen: withPlayerPort(d.c, "127.0.0.1:6665"), other: !d.c.IsSet("player-port"), logger: d.logger,
-		driver: simdriver.Config{Speed: 1, Wander: !patrols && d.controller() == ""},
-	})
+	s, err := d.simulate(file, !patrols && d.controller() == "")
 	if err != nil {
 		return err
 	}
@@ -241,24 +247,21 @@ func (d *demoRun) run(ctx context.Context) error {
 	return err
 }
 
-// served describes the simulation to the demo's brokers.
-func (d *demoRun) served(s *simulation) demo.World {
-	name := scenario.WorldName(s.file.File)
-	return demo.World{Name: name, Model: s.world, Driver: s.driver, Players: s.ports.players(name), Zones: d.bundle.Zones}
-}
-
 // cluster creates the brokers that the flags ask for.
-func (d *demoRun) cluster(s *simulation, data string, patrols bool) (*demo.Cluster, error) {
-	world := d.served(s)
-	plan, err := worldmap.Draw(world.Name, s.world)
-	if err != nil {
-		return nil, fmt.Errorf("drawing the floor plan: %w", err)
+func (d *demoRun) cluster(s *demoFloors, data string, patrols bool) (*demo.Cluster, error) {
+	plans := worldmap.Plans{}
+	for _, world := range s.worlds {
+		plan, err := worldmap.Draw(world.Name, world.Model)
+		if err != nil {
+			return nil, fmt.Errorf("drawing the floor plan: %w", err)
+		}
+		plans[world.Name] = plan
 	}
 	floor := scenario.Floor(s.file)
 	c := demo.Config{
-		World: world, FloorPlan: plan, Brokers: d.brokers, Registry: d.registry, Dir: data, Logger: d.logger, ViewClip: clipViewer(d.logger),
+		Worlds: s.worlds, FloorPlan: plans.Of, Brokers: d.brokers, Registry: d.registry, Dir: data, Logger: d.logger, ViewClip: clipViewer(d.logger),
 		Settings: func(change func(*config.Config)) (*config.Config, error) {
-			return d.settings(change, s.driver.Robots(), floor)
+			return d.settings(change, s.robots(), floor)
 		},
 	}
 	switch {

@@ -14,7 +14,7 @@ import (
 )
 
 // announce prints where everything is, and what to do next.
-func (d *demoRun) announce(n *demo.Cluster, s *simulation) {
+func (d *demoRun) announce(n *demo.Cluster, s *demoFloors) {
 	p := d.p
 	for _, b := range n.Brokers() {
 		fmt.Fprintln(p.stdout, b.URL())
@@ -27,31 +27,32 @@ func (d *demoRun) announce(n *demo.Cluster, s *simulation) {
 	if url := n.Brokers()[0].WebSocketURL(); url != p.impliedBroker() {
 		broker = " --broker " + url
 	}
-	robots := 0
-	for _, port := range s.ports {
-		robots += len(port.robots)
-	}
+	robots := len(s.robots())
 	switch {
 	case d.controller() != "":
 		p.say(p.stderr, "The controller starts when the broker has connected to %s in %s. Open the address above in a browser, or watch from another terminal:",
-			plural(robots, "robot"), s.file.Name)
+			plural(robots, "robot"), s.title())
 	case d.roam:
 		p.say(p.stderr, "%s drive through the coverage of %s in %s; their programs hand over. Open an address above in a browser, or watch them from another terminal:",
-			plural(robots, "robot"), plural(len(n.Brokers()), "broker"), s.file.Name)
+			plural(robots, "robot"), plural(len(n.Brokers()), "broker"), s.title())
 	case d.adhoc:
 		p.say(p.stderr, "%s wander around in %s, each with a broker. Links reach %g m. Open an address above in a browser, or watch them from another terminal:",
-			plural(robots, "robot"), s.file.Name, d.c.Float64("range"))
+			plural(robots, "robot"), s.title(), d.c.Float64("range"))
 	case len(n.Brokers()) > 1:
 		p.say(p.stderr, "%s drive around in %s, read by %s. Open an address above in a browser, or watch them from another terminal:",
-			plural(robots, "robot"), s.file.Name, plural(len(n.Brokers()), "broker"))
+			plural(robots, "robot"), s.title(), plural(len(n.Brokers()), "broker"))
 	default:
-		p.say(p.stderr, "%s drive around in %s. Open the address above in a browser, or watch them from another terminal:", plural(robots, "robot"), s.file.Name)
+		p.say(p.stderr, "%s drive around in %s. Open the address above in a browser, or watch them from another terminal:", plural(robots, "robot"), s.title())
 	}
 	p.say(p.stdout, "%s watch 'laser.min < 1'%s", p.commandName(), broker)
+	if len(s.worlds) > 1 {
+		p.say(p.stderr, "The web UI shows one instance at a time; choose it in the list of worlds. To watch only the second:")
+		p.say(p.stdout, "%s watch 'laser.min < 1' --robot '%s*'%s", p.commandName(), s.worlds[1].Prefix, broker)
+	}
 	d.suggest(broker)
 	if len(d.planners) > 0 {
 		p.say(p.stderr, "The robots have planners, which are the simulator's stand-ins for Player's wavefront and vfh. Send one to a goal:")
-		p.say(p.stdout, "%s send r0 goal 3 3 0%s", p.commandName(), broker)
+		p.say(p.stdout, "%s send %sr0 goal 3 3 0%s", p.commandName(), s.worlds[0].Prefix, broker)
 	}
 }
 

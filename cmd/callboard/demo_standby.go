@@ -13,7 +13,7 @@ import (
 
 // runStandby has a pair of brokers, in processes of their own, read the simulation,
 // and kills the active one again and again.
-func (d *demoRun) runStandby(ctx context.Context, s *simulation, data string) error {
+func (d *demoRun) runStandby(ctx context.Context, s *demoFloors, data string) error {
 	group, running := errgroup.WithContext(ctx)
 	// The simulator outlasts the pair, which calls it.
 	simulating, stopSimulator := context.WithCancel(context.WithoutCancel(running))
@@ -29,9 +29,9 @@ func (d *demoRun) runStandby(ctx context.Context, s *simulation, data string) er
 	return group.Wait()
 }
 
-func (d *demoRun) pair(ctx context.Context, s *simulation, data string) error {
+func (d *demoRun) pair(ctx context.Context, s *demoFloors, data string) error {
 	p := d.p
-	pair, err := demo.StartPair(ctx, d.served(s), data, d.logger)
+	pair, err := demo.StartPair(ctx, s.worlds, data, d.logger)
 	if err != nil {
 		return err
 	}
@@ -41,11 +41,13 @@ func (d *demoRun) pair(ctx context.Context, s *simulation, data string) error {
 		fmt.Fprintln(p.stdout, page)
 	}
 	s.ports.print(p)
-	p.say(p.stderr, "An active/standby pair reads %s in %s. The active side is killed every %v; %d clients count their readings.", plural(len(s.driver.Robots()), "robot"), s.file.Name, d.killEach(), demo.PairClients)
+	p.say(p.stderr, "An active/standby pair reads %s in %s. The active side is killed every %v; %d clients count their readings.", plural(len(s.robots()), "robot"), s.title(), d.killEach(), demo.PairClients)
 	p.say(p.stderr, "Check the pair's status from another terminal:")
 	fmt.Fprintf(p.stdout, "%s standby status --broker %s --broker %s\n", p.commandName(), sockets[0], sockets[1])
 	group, running := errgroup.WithContext(ctx)
-	group.Go(func() error { return pair.Restrain(running, d.served(s)) })
+	for _, world := range s.worlds {
+		group.Go(func() error { return pair.Restrain(running, world) })
+	}
 	group.Go(func() error { return pair.Run(running, d.killEach(), d.printFailover) })
 	return group.Wait()
 }

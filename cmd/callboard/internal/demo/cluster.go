@@ -33,16 +33,20 @@ type Cluster struct {
 	mode    Mode
 	patrol  bool
 
-	restricted bool       // a rule has a limit or a latch
-	wandering  *wandering // nil: the robots do not wander
+	restricted bool         // a rule has a limit or a latch
+	wandering  []*wandering // one for each world whose robots wander
 }
 
 // NewCluster creates the brokers and divides the Player servers among them. Call it before
 // the simulation starts.
 func NewCluster(d Config) (*Cluster, error) {
-	w := d.World
+	w := d.Worlds[0]
+	players := allPlayers(d.Worlds)
 	low, high := w.Model.Bounds()
-	n := &Cluster{mode: d.Mode, patrol: d.Patrol, cells: coverage(d.Brokers, low, high), robots: w.Driver.Robots()}
+	n := &Cluster{mode: d.Mode, patrol: d.Patrol, cells: coverage(d.Brokers, low, high)}
+	for _, world := range d.Worlds {
+		n.robots = append(n.robots, world.robots()...)
+	}
 	for i := range d.Brokers {
 		n.ids = append(n.ids, brokerID(i, d.Brokers))
 	}
@@ -59,11 +63,11 @@ func NewCluster(d Config) (*Cluster, error) {
 	for i := range d.Brokers {
 		b, err := d.broker(n, i, links, bridge.Config{
 			Page: web.FS(), ViewClip: d.ViewClip, Logger: d.Logger.With("broker", n.ids[i]),
-			World: func(asked string) ([]byte, bool) { return d.FloorPlan, asked == w.Name },
+			World: d.FloorPlan,
 		}, func(c *config.Config) {
 			c.Broker.Data = filepath.Join(d.Dir, n.ids[i])
-			for k := i; k < len(w.Players); k += d.Brokers {
-				c.Players = append(c.Players, w.Players[k])
+			for k := i; k < len(players); k += d.Brokers {
+				c.Players = append(c.Players, players[k])
 			}
 		})
 		if err != nil {
@@ -72,8 +76,12 @@ func NewCluster(d Config) (*Cluster, error) {
 		}
 		n.brokers = append(n.brokers, b)
 	}
-	if w.Driver.Wanderers() != nil {
-		n.wandering = newWandering(w, n.restrictions, n.restricted)
+	for _, world := range d.Worlds {
+		if world.Driver.Wanderers() != nil {
+			names := world.robots()
+			ask := func(context.Context) (map[string]robots.Restriction, error) { return n.restrictions(names), nil }
+			n.wandering = append(n.wandering, newWandering(world, ask, n.restricted))
+		}
 	}
 	return n, nil
 }
@@ -147,7 +155,7 @@ func (d *Config) broker(n *Cluster, i int, links []net.Listener, made bridge.Con
 		made.Extra = map[string]func() any{"adhoc": func() any { return n.field.stats() }}
 	}
 	if d.Mode == Roam {
-		made.Coverage = n.cells[i].in(d.World.Name)
+		made.Coverage = n.cells[i].in(d.Worlds[0].Name)
 		made.Extra = map[string]func() any{"roam": func() any { return n.tally.stats() }}
 	}
 	n.token = programToken(settings.Tokens)
@@ -202,8 +210,8 @@ func (n *Cluster) Run(ctx context.Context) error {
 	for _, b := range n.brokers {
 		group.Go(func() error { return b.Run(ctx) })
 	}
-	if n.wandering != nil {
-		group.Go(func() error { return n.wandering.run(ctx) })
+	for _, world := range n.wandering {
+		group.Go(func() error { return world.run(ctx) })
 	}
 	switch n.mode {
 	case Roam:
@@ -227,7 +235,7 @@ func (n *Cluster) AwaitRobots(ctx context.Context) bool {
 			return false
 		case <-ticker.C:
 		}
-		up, _ := n.restrictions(ctx) // it never fails
+		up := n.restrictions(n.robots)
 		allUp = len(up) == len(n.robots)
 	}
 	select {
@@ -247,15 +255,15 @@ func (n *Cluster) close() error {
 	return errors.Join(errs...)
 }
 
-// restrictions asks the brokers what they allow the robots that are up.
-func (n *Cluster) restrictions(context.Context) (map[string]robots.Restriction, error) {
+// restrictions asks the brokers what they allow those of the named robots that are up.
+func (n *Cluster) restrictions(names []string) map[string]robots.Restriction {
 	all := map[string]robots.Restriction{}
-	for _, name := range n.robots {
+	for _, name := range names {
 		for _, broker := range n.brokers {
 			if restriction, isUp := broker.Restriction(name); isUp {
 				all[name] = restriction
 			}
 		}
 	}
-	return all, nil
+	return all
 }

@@ -17,10 +17,26 @@ const MaxBrokers = 64
 // World is a simulation that is served over the Player protocol.
 type World struct {
 	Name    string
+	Prefix  string // that the brokers put before the names of its robots
 	Model   *sim.World
 	Driver  *simdriver.Simulation
 	Players []config.Player         // one per Player server
 	Zones   map[string][][2]float64 // for a Pair; a Cluster has those of Config.Settings
+}
+
+// robots returns the brokers' names for the world's robots.
+func (w World) robots() (names []string) {
+	for _, model := range w.Driver.Robots() {
+		names = append(names, w.Prefix+model)
+	}
+	return names
+}
+
+func allPlayers(worlds []World) (players []config.Player) {
+	for _, w := range worlds {
+		players = append(players, w.Players...)
+	}
+	return players
 }
 
 // Mode selects how a cluster's brokers are linked and which clients run.
@@ -36,8 +52,8 @@ const (
 
 // Config describes a cluster.
 type Config struct {
-	World     World
-	FloorPlan []byte // JSON, for the web UI
+	Worlds    []World                           // copies of one world; exactly one with Roam or Adhoc
+	FloorPlan func(world string) ([]byte, bool) // JSON, for the web UI
 	Mode      Mode
 	Brokers   int     // 1 to MaxBrokers; with Adhoc, the number of robots
 	Registry  string  // the registry mode; "" keeps the configured one

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"callboard/bridge/config"
 	"callboard/bridge/robots"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/bench/twins"
@@ -40,9 +41,11 @@ type Failover struct {
 
 // StartPair starts the processes, with their data in dir, and connects the clients. The
 // simulation must be running.
-func StartPair(ctx context.Context, w World, dir string, logger *slog.Logger) (*Pair, error) {
+func StartPair(ctx context.Context, worlds []World, dir string, logger *slog.Logger) (*Pair, error) {
+	w := worlds[0]
+	players := allPlayers(worlds)
 	t, err := twins.Start(twins.Config{
-		Dir: dir, Players: w.Players, Witness: true, Heartbeat: pairHeartbeat, More: w.zonesTOML(),
+		Dir: dir, Players: players, Witness: true, Heartbeat: pairHeartbeat, More: w.zonesTOML() + modelsTOML(players),
 		Log: func(line string) { logger.Debug(line) },
 	})
 	if err != nil {
@@ -163,6 +166,17 @@ func (p *Pair) Run(ctx context.Context, every time.Duration, report func(Failove
 			return err
 		}
 	}
+}
+
+// modelsTOML returns the models of renamed robots for brokers in other processes.
+func modelsTOML(players []config.Player) string {
+	var text []byte
+	for _, player := range players {
+		for name, settings := range player.Settings {
+			text = fmt.Appendf(text, "[robot.%q]\nmodel = %q\n", name, settings.Model)
+		}
+	}
+	return string(text)
 }
 
 // zonesTOML returns the world's zones for brokers in other processes.

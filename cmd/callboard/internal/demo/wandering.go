@@ -49,7 +49,7 @@ func newWandering(w World, ask restrictions, restricted bool) *wandering {
 	g := &wandering{driver: w.Driver, ask: ask, restricted: restricted, robots: map[string]*wanderer{}}
 	for _, name := range w.Driver.Robots() {
 		r := &wanderer{model: w.Model.Find(name), stands: restricted}
-		g.robots[name] = r
+		g.robots[w.Prefix+name] = r
 		w.Driver.Wanderers().Limit(r.model, r.reduce)
 	}
 	return g
