@@ -1,23 +1,26 @@
 package search
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"callboard/bridge/internal/explain"
 	"callboard/bridge/why"
 	"callboard/subscribe/query"
+	"callboard/subscribe/view"
 )
 
 // Moment answers a question about the end of a search. The query has the Rules, and the
-// question's condition, if any, as its first subscription.
+// question's condition, if any, as its first subscription. It should have Explains.
 type Moment struct {
 	Question why.Question
 	Rules    []query.Rule
 
 	limits  []query.Limit
 	latches []string
-	time    float64 // s, of the robot's last message
+	time    float64  // s, of the robot's last message
+	start   *float64 // s, of its first reading
 }
 
 // Sink is for Config.Sink. It follows the limits and latches of the robot in question.
@@ -35,7 +38,12 @@ func (m *Moment) Sink(robot string) query.Sink {
 			}
 		}
 	}
-	return query.Sink{Decided: decided, End: func(at float64) { m.time = at }}
+	observe := func(a *view.Arrival, _ func(int) bool) {
+		if m.start == nil {
+			m.start = new(a.Time)
+		}
+	}
+	return query.Sink{Decided: decided, Observe: observe, End: func(at float64) { m.time = at }}
 }
 
 // Explain answers the question, given its robot after the search has run.
@@ -63,9 +71,16 @@ func (m *Moment) facts(robot *query.Robot) explain.Facts {
 	facts := explain.Facts{Robot: m.Question.Robot, Limits: m.limits, Latches: m.latches}
 	for _, status := range robot.Core().Statuses() {
 		rule := m.Rules[status.Rule]
-		facts.Rules = append(facts.Rules, explain.Rule{
-			Name: rule.Name, For: rule.For, Holds: status.State.Holds, Lack: status.State.Lack.String(), Seconds: m.time - status.Since,
-		})
+		if status.Since == 0 { // it has been blind from the start
+			status.Since = *cmp.Or(m.start, &m.time)
+		}
+		state := explain.Rule{
+			Name: rule.Name, For: rule.For, Holds: status.State.Holds, Lack: status.State.Lack.String(), Seconds: max(0, m.time-status.Since),
+		}
+		if rule.Name == m.Question.Condition && !state.Holds && robot.RisesAtEnd(status.Rule) {
+			state = explain.Rule{Name: rule.Name, For: rule.For, Holds: true}
+		}
+		facts.Rules = append(facts.Rules, state)
 	}
 	if base, ok := robot.BaseReading(); ok {
 		facts.Base = &base

@@ -199,6 +199,7 @@ func (s *Search) finish() *Result {
 	s.result.Failures = s.failures
 	s.result.Caveats = append(s.run.Warnings(), s.config.Query.ResetWarnings(robots)...)
 	s.result.Caveats = append(s.result.Caveats, s.config.Query.JumpWarnings(robots)...)
+	s.result.Caveats = append(s.result.Caveats, s.config.Query.VelocityWarnings(robots)...)
 	return &s.result
 }
 

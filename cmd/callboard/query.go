@@ -356,6 +356,9 @@ func (q *querier) search(ctx context.Context) error {
 	if err := q.worlds.check(q.from, result.Last); err != nil {
 		return err
 	}
+	if hint := timestampHint("to", q.to, worldSpan{first, result.Last}); hint != "" && first+q.to.Seconds > result.Last+1 {
+		q.p.say(q.p.stderr, "callboard query: warning: --to is past the end of the recording%s", hint)
+	}
 	if err := q.checkWarmUp(result.Last); err != nil {
 		return err
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
+	"strconv"
 	"sync"
 
 	"callboard/bridge/search"
@@ -122,5 +124,16 @@ func (w *worldTimes) check(from replay.Point, last float64) error {
 		}
 		length = max(length, span.last-span.first)
 	}
-	return fmt.Errorf("--from is past the end of the recording, which lasts %.3f s", length)
+	return fmt.Errorf("--from is past the end of the recording, which lasts %.3f s%s", length, timestampHint("from", from, worldSpan{w.first, last}))
+}
+
+// timestampHint suggests @T for a flag's time that is also another moment's timestamp, or returns "".
+func timestampHint(flag string, p replay.Point, recorded worldSpan) string {
+	const rounding = 0.0005 // s, of a printed time
+	isTimestamp := p.Seconds >= recorded.first-rounding && p.Seconds <= recorded.last+rounding
+	if !p.Set || p.Absolute || !isTimestamp || math.Abs(recorded.first) < rounding {
+		return ""
+	}
+	number := strconv.FormatFloat(math.Round(p.Seconds*1e6)/1e6, 'f', -1, 64)
+	return fmt.Sprintf("; for a time that query printed, use --%s @%s", flag, number)
 }

@@ -52,12 +52,10 @@ With --file, it explains a moment of a recording.`,
 			if err := checkWhyFlags(c, q); err != nil {
 				return err
 			}
-			var answer why.Answer
 			if c.IsSet("file") {
-				answer, err = p.explainRecording(ctx, c, q, at.v)
-			} else {
-				answer, err = askWhy(ctx, config, q)
+				return p.explainRecording(ctx, c, q, at.v)
 			}
+			answer, err := askWhy(ctx, config, q)
 			if err != nil {
 				return explainCondition(protocol.Subscription{Condition: q.Condition}, err)
 			}

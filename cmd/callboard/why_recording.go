@@ -2,6 +2,9 @@ package main
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -17,24 +20,58 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// explainRecording reads a recording up to a time, and answers a question about that moment.
-func (p *program) explainRecording(ctx context.Context, c *cli.Context, question why.Question, at replay.Point) (why.Answer, error) {
+// recordedAnswer is an answer about a moment of a recording.
+type recordedAnswer struct {
+	why.Answer
+	Time float64 `json:"time"` // s, the moment's timestamp
+
+	caption string // names the moment for people
+}
+
+// explainRecording reads a recording up to a time, and prints the answer to a question about that moment.
+func (p *program) explainRecording(ctx context.Context, c *cli.Context, question why.Question, at replay.Point) error {
 	bags, err := p.readBagSettings(c)
 	if err != nil {
-		return why.Answer{}, err
+		return err
 	}
 	q := &querier{p: p, bags: bags, to: at, inputs: scenario.Inputs{ConfigFiles: configFiles(c), OtherRobots: true}}
 	defer q.close()
-	m := &search.Moment{Question: question}
-	robot, err := q.readUntil(ctx, c.String("file"), m)
+	answer, err := q.answerAtEnd(ctx, c.String("file"), &search.Moment{Question: question})
 	if err != nil {
-		return why.Answer{}, err
+		return explainCondition(protocol.Subscription{Condition: question.Condition}, err)
 	}
-	return m.Explain(robot)
+	if c.Bool("json") {
+		return json.NewEncoder(p.stdout).Encode(answer)
+	}
+	if err := printWhy(p.stdout, answer.Answer); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintln(p.stdout, answer.caption)
+	return err
 }
 
-// readUntil searches a file up to q.to, with the rules of its scenario and the question's condition.
-func (q *querier) readUntil(ctx context.Context, file string, m *search.Moment) (*query.Robot, error) {
+// captionOf names the timestamp, in s, that --at stands for.
+func captionOf(at replay.Point, timestamp float64, recorded worldSpan) string {
+	if at.Absolute {
+		return fmt.Sprintf("At timestamp @%.3f.", timestamp)
+	}
+	return fmt.Sprintf("At timestamp @%.3f, %.3f s into the recording%s.", timestamp, at.Seconds, timestampHint("at", at, recorded))
+}
+
+// checkMoment fails if the timestamp that --at stands for, in s, is outside a file.
+func checkMoment(file string, at replay.Point, timestamp float64, recorded worldSpan) error {
+	const longestPause = 1 // s between a recording's messages and a moment in it
+	if late := timestamp - recorded.last; late > longestPause {
+		return usagef("--at is %.1f s beyond %s: its last message before that time is at @%.3f%s", late, file, recorded.last, timestampHint("at", at, recorded))
+	}
+	if early := recorded.first - timestamp; early > longestPause {
+		return usagef("--at is %.1f s before %s: its first message is at @%.3f; without @, a time counts from there", early, file, recorded.first)
+	}
+	return nil
+}
+
+// answerAtEnd searches a file up to q.to, with the rules of its scenario and the question's condition.
+func (q *querier) answerAtEnd(ctx context.Context, file string, m *search.Moment) (*recordedAnswer, error) {
 	all, err := q.open(ctx, []string{file})
 	if err != nil {
 		return nil, err
@@ -70,24 +107,36 @@ func (q *querier) readUntil(ctx context.Context, file string, m *search.Moment) 
 	if robot == nil {
 		return nil, usagef("%s has no robot %q up to that time; callboard check lists its robots", file, m.Question.Robot)
 	}
-	const longestPause = 1 // s between a recording's last message and a moment in it
-	if late := *momentOf(q.to, q.worlds.start(ctx, "")) - result.Last; late > longestPause {
-		return nil, usagef("--at is %.1f s beyond %s: its last message before that time is at @%.3f", late, file, result.Last)
+	judged := result.Verdict.Robots
+	world := judged[slices.IndexFunc(judged, func(r query.RobotVerdict) bool { return r.Name == m.Question.Robot })].World
+	_, timestamp := q.query.Range(world)
+	recorded := worldSpan{result.First, result.Last}
+	if err := checkMoment(file, q.to, timestamp, recorded); err != nil {
+		return nil, err
 	}
-	return robot, nil
+	for _, warning := range q.query.VelocityWarnings([]*query.Robot{robot}) {
+		q.p.say(q.p.stderr, "callboard why: warning: %s", warning)
+	}
+	if robot.RepeatsEnd() {
+		q.p.say(q.p.stderr, "callboard why: warning: the clock runs back later; this is the first time that it shows @%.3f", timestamp)
+	}
+	answer, err := m.Explain(robot)
+	return &recordedAnswer{Answer: answer, Time: math.Round(timestamp*1e6) / 1e6, caption: captionOf(q.to, timestamp, recorded)}, err
 }
 
 func (q *querier) compileQuestion(ctx context.Context, m *search.Moment) (err error) {
 	question := m.Question
 	isRule := slices.ContainsFunc(m.Rules, func(r query.Rule) bool { return r.Name == question.Condition })
 	asked := protocol.Subscription{ID: queryID, Condition: question.Condition, Robots: []string{question.Robot}, Devices: question.Devices}
-	if question.Condition == "" || isRule {
-		asked.Condition = "position.speed < 0" // so that the base is read
+	if isRule {
+		asked.Condition = "position.time < 0" // so that the robot is read
+	} else if question.Condition == "" {
+		asked.Condition = "position.speed < 0 && position.vyaw < 0" // so that the velocity is read and checked
 	}
 	q.asked = []protocol.Subscription{asked}
 	settings := q.scenario.Matching()
 	c := query.Config{
-		Subscriptions: q.asked, Rules: m.Rules, Annotate: q.scenario.Annotate, Also: []view.Kind{view.KindPosition}, Bare: true, Coverage: true,
+		Subscriptions: q.asked, Rules: m.Rules, Annotate: q.scenario.Annotate, Also: []view.Kind{view.KindPosition}, Bare: true, Explains: true,
 		Zones: settings.Zones, ConditionLength: settings.ConditionLength, HistoryMemory: settings.HistoryMemory, Proximity: settings.Proximity,
 		WorldStart: func(world string) float64 { return q.worlds.start(ctx, world) },
 	}

@@ -66,5 +66,7 @@ func (q *Query) Verdict(robots []*Robot, end float64) Verdict {
 	for i, r := range robots {
 		judged[i] = r.judged
 	}
-	return q.criteria.Verdict(judged, end)
+	verdict := q.criteria.Verdict(judged, end)
+	q.withdrawPasses(verdict.Rules, robots)
+	return verdict
 }

@@ -44,8 +44,10 @@ type Config struct {
 	// Stepped says that the caller calls Run.Settle after each step of a simulation, so
 	// ticks need not be looked for after each reading.
 	Stepped bool
-	// From and To bound the readings' times, in s; nil: no bound. What is
-	// outside is as if it had not been recorded, except that a topic's last earlier message is still current.
+	// From and To bound the readings' times, in s; nil: no bound. Readings before From are
+	// as if they had not been recorded, except that a topic's last earlier message is still current.
+	// The results up to To are those of a search without it. A bound in whole milliseconds
+	// includes the times that round to it.
 	From, To *float64
 	// RelativeFrom and RelativeTo are like From and To, but count from the start of each world.
 	RelativeFrom, RelativeTo *float64
@@ -63,6 +65,9 @@ type Config struct {
 	Also []view.Kind
 	// Spans says that Sink.Span and Sink.Episode are to be told how long conditions held.
 	Spans bool
+	// Explains says that the search serves only to explain the moment To, so that explanations
+	// follow late readings as episodes do. It implies Spans and Coverage.
+	Explains bool
 	// Annotate returns a recorded device with the configuration applied. It may be
 	// called from several goroutines. Default: devices stay as recorded.
 	Annotate func(*player.Device) *player.Device
@@ -96,7 +101,8 @@ type Query struct {
 	ids      map[string]int
 	choices  map[player.Interface]Choice
 
-	readsTopics bool
+	readsTopics  bool
+	velocityUses []velocityUse
 }
 
 // New compiles what is asked. A wrong condition is a *Problem, and a wrong rule or
@@ -108,6 +114,10 @@ func New(c Config) (*Query, error) {
 	}
 	if c.WorldStart == nil && (c.RelativeFrom != nil || c.RelativeTo != nil) {
 		return nil, fmt.Errorf("query: relative bounds need Config.WorldStart")
+	}
+	if c.Explains {
+		c.Spans = true
+		c.Coverage = true
 	}
 	q := &Query{config: c, absolute: newTimeRange(0, c.From, c.To), matcher: m, ids: map[string]int{}}
 	if len(c.Subscriptions)+len(c.Rules)+len(c.Measures) == 0 {
@@ -144,6 +154,7 @@ func New(c Config) (*Query, error) {
 	}
 	q.all = slices.Concat(q.subs, q.criteria.Subscriptions())
 	q.choose()
+	q.findVelocityUses()
 	return q, nil
 }
 

@@ -3,22 +3,43 @@ package query
 import "math"
 
 // timeRange is an interval of reading times, in s.
-type timeRange struct{ from, to float64 }
+type timeRange struct {
+	from, to    float64
+	first, last float64 // the stamps that still count as from and to
+}
+
+const microsecond = 1e-6 // s
+
+// rounding returns how far a stamp may be from a time that names it, in s. Results are
+// printed in whole milliseconds.
+func rounding(time float64) float64 {
+	if math.Abs(time-math.Round(time*1000)/1000) < microsecond/2 {
+		return 0.0005 + microsecond/2
+	}
+	return microsecond / 2
+}
+
+func rangeBetween(from, to float64) timeRange {
+	return timeRange{from: from, to: to, first: from - rounding(from), last: to + rounding(to)}
+}
+
+// endsAt reports whether the end of the range names a stamp.
+func (r timeRange) endsAt(stamp float64) bool { return math.Abs(stamp-r.to) <= r.last-r.to }
 
 // newTimeRange returns the range between two optional times that count from origin.
 func newTimeRange(origin float64, from, to *float64) timeRange {
-	r := timeRange{math.Inf(-1), math.Inf(1)}
+	r := timeRange{from: math.Inf(-1), to: math.Inf(1)}
 	if from != nil {
 		r.from = origin + *from
 	}
 	if to != nil {
 		r.to = origin + *to
 	}
-	return r
+	return rangeBetween(r.from, r.to)
 }
 
 // contains reports whether a time is in the range. NaN is.
-func (r timeRange) contains(time float64) bool { return !(time < r.from) && !(time > r.to) }
+func (r timeRange) contains(time float64) bool { return !(time < r.first) && !(time > r.last) }
 
 // Range returns the bounds of the reading times that are searched in a world, in s. They may be infinite.
 func (q *Query) Range(world string) (from, to float64) {
@@ -36,7 +57,13 @@ func (r *Robot) setRange(world string) {
 		return
 	}
 	r.hasRange = true
-	r.searched.from, r.searched.to = r.query.Range(world)
+	r.searched = rangeBetween(r.query.Range(world))
+	if r.run.offline == nil {
+		r.judged.SkipAfter(r.searched.last)
+	}
+	if q := r.query; r.wanted && !math.IsInf(r.searched.to, 1) {
+		r.moment = &moment{subjects: make([]subject, len(q.subs)+len(q.config.Rules))}
+	}
 	if measureFrom := r.query.config.MeasureFrom; measureFrom != nil {
 		r.judged.MeasureFrom(measureFrom(world))
 	}

@@ -24,7 +24,7 @@ func (r *Robot) recall(m *player.Reading) bool {
 		return false
 	}
 	from := r.searched.from
-	isEarly := m.Time < from
+	isEarly := m.Time < r.searched.first
 	switch {
 	case isEarly && r.phase == beforeRange:
 		r.outside = true
@@ -38,7 +38,7 @@ func (r *Robot) recall(m *player.Reading) bool {
 		r.phase = rewound
 	case !isEarly && r.phase == beforeRange:
 		r.phase = inRange
-		r.endRecall(m.Time - from)
+		r.endRecall(max(0, m.Time-from))
 	}
 	return false
 }

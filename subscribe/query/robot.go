@@ -68,6 +68,13 @@ type Robot struct {
 	searched timeRange
 	hasRange bool  // searched is that of its world
 	phase    phase // see recall
+	cutoff   cutoff
+	moment   *moment
+
+	explainers []*subscribe.Explainer // by Query.all; compiled on demand
+
+	velocities velocityEvidence
+	misledUses []int // of Query.velocityUses
 
 	pacer      player.Addr // see advance
 	pace       view.Stamps // of pacer
@@ -98,13 +105,20 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 	if r.session == nil {
 		r.session = r.core.Follow(r.config(world), r.open)
 	}
-	if r.up && (continued || !r.covers(devices)) {
+	if r.up && len(r.cutoff.deferred) == 0 && (continued || !r.covers(devices)) {
 		for _, d := range devices {
 			r.Known(d)
 		}
 		return
 	}
+	if r.cutoff.isPassed {
+		kept := slices.Clone(devices)
+		r.cutoff.deferred = append(r.cutoff.deferred, func() { r.Up(world, kept, continued) })
+		return
+	}
 	r.Flush()
+	r.noteUnfilledVelocities()
+	r.velocities = nil
 	r.up = true
 	r.devices = slices.Clone(devices)
 	clear(r.annotated)
@@ -152,9 +166,28 @@ func (r *Robot) config(world string) subscribe.SessionConfig {
 	if r.sink.Histories != nil {
 		r.sink.Histories(func(text string) condition.History { return r.session.History(asked, text) })
 	}
-	if r.sink.Observe != nil || r.run.offline != nil {
+	if r.sink.Failed != nil {
+		c.Failed = func(f subscribe.Failure) {
+			if !r.hides(f.Time) {
+				r.sink.Failed(f)
+			}
+		}
+	}
+	if r.query.config.Explains {
+		c.Retested = func(a *view.Arrival) { r.moment.observe(r, a) }
+	}
+	readsVelocity := len(r.query.velocityUses) > 0
+	if r.sink.Observe != nil || r.run.offline != nil || readsVelocity || !math.IsInf(r.searched.to, 1) {
 		holds := func(condition int) bool { return r.held[condition].open }
 		c.Observe = func(a *view.Arrival) {
+			r.moment.observe(r, a)
+			if readsVelocity && a.Kind == view.KindPosition {
+				r.velocities.take(a)
+			}
+			if r.hides(a.Time) {
+				r.cutoff.hidden++
+				return
+			}
 			if a.Kind == view.KindNearest {
 				r.ticks.set(a.Time)
 			}
@@ -168,7 +201,7 @@ func (r *Robot) config(world string) subscribe.SessionConfig {
 
 // Known takes what was learned of a device since.
 func (r *Robot) Known(d *player.Device) {
-	if !r.up {
+	if !r.up || len(r.cutoff.deferred) > 0 {
 		return
 	}
 	i := slices.IndexFunc(r.devices, func(o *player.Device) bool { return o.Interf == d.Interf && o.Index == d.Index })
@@ -205,7 +238,7 @@ func (r *Robot) Arrive(m player.Reading) {
 		return
 	}
 	r.resume(m.Time)
-	if r.up && r.searched.contains(m.Time) {
+	if r.admits(m.Device, m.Time) {
 		r.stamp = m.Time
 		m.Device = r.annotate(m.Device)
 		r.core.Arrive(m)
@@ -220,7 +253,7 @@ func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) {
 		return
 	}
 	r.resume(time)
-	if r.up && r.searched.contains(time) {
+	if r.admits(d, time) {
 		r.stamp = time
 		r.session.Pass(r.annotate(d), subtype, time)
 		r.run.advance(r)
@@ -267,6 +300,13 @@ func (r *Robot) Flush() { r.core.Flush() }
 
 // Down ends the session: the robot has gone away.
 func (r *Robot) Down() {
+	if r.query.config.Explains && r.up && !r.cutoff.isPassed && r.searched.endsAt(r.stamp) { // it was there for its last reading
+		r.leaveRange(r.stamp)
+	}
+	if r.cutoff.isPassed {
+		r.cutoff.deferred = append(r.cutoff.deferred, r.Down)
+		return
+	}
 	if r.up {
 		r.Flush()
 		r.noteWarnings()
@@ -283,11 +323,13 @@ func (r *Robot) End() {
 		r.session.Flush()
 		r.noteWarnings()
 	}
+	r.noteUnfilledVelocities()
 	for i := range r.held {
 		r.close(i, r.present(i), true)
 	}
 	if r.session != nil && r.wanted {
 		r.tally.stats(r.session.Stats())
+		r.tally.Readings -= min(r.cutoff.hidden, r.tally.Readings)
 		if r.tally.Skipped[view.BadPayload.String()] > 0 {
 			r.judged.Miss(condition.Unreadable)
 		}
@@ -311,62 +353,3 @@ func (r *Robot) decided(ready *Ready) {
 
 // Tally is what was counted of the robot.
 func (r *Robot) Tally() Tally { return r.tally }
-
-// emit takes what a reading matched.
-func (r *Robot) emit(m *subscribe.Matched) {
-	if m.Interface == view.Proximity {
-		r.ticks.set(m.Time)
-	}
-	for i := range m.Matches {
-		switch k := &m.Matches[i]; k.Key {
-		case asked:
-			r.found(m, k.Subscriptions)
-		case spans:
-			for _, s := range k.Subscriptions {
-				r.changed(r.query.ids[s.ID], m, *s.State)
-			}
-		}
-	}
-	if first := &m.Matches[0]; first.Key == asked && r.sink.Episode != nil { // after its span has begun
-		for _, s := range first.Subscriptions {
-			r.held[r.query.ids[s.ID]].widen(s.Values)
-		}
-	}
-}
-
-// found makes a notification.
-func (r *Robot) found(m *subscribe.Matched, matches []subscribe.Match) {
-	r.matched = r.matched[:0]
-	whole := false
-	for i := range matches {
-		s := &matches[i]
-		if r.repeats(s) {
-			continue
-		}
-		r.matched = append(r.matched, protocol.Matched{ID: s.ID, State: s.State, Values: protocol.JSON(s.Values), Blind: s.Blind})
-		whole = whole || s.Values == nil
-		r.tally.notified(r.query.ids[s.ID], m.Time)
-	}
-	if r.sink.Notify == nil || len(r.matched) == 0 {
-		return
-	}
-	r.notify = protocol.Notify{Op: protocol.OpNotify, Robot: r.name, Interface: m.Interface, Index: m.Index, Time: m.Time, Subscriptions: r.matched}
-	if whole {
-		r.notify.Reading = protocol.JSON(m.Reading)
-	}
-	r.sink.Notify(&r.notify)
-}
-
-// repeats reports whether a match has the state that was last notified. The matcher reports
-// a state again after a reset or reconnect, and a broker does not pass that on.
-func (r *Robot) repeats(m *subscribe.Match) bool {
-	if m.State == nil {
-		return false
-	}
-	last, had := r.states[m.ID]
-	if r.states == nil {
-		r.states = map[string]bool{}
-	}
-	r.states[m.ID] = *m.State
-	return had && last == *m.State
-}

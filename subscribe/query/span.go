@@ -24,6 +24,8 @@ type span struct {
 	staleEnd float64 // s of blindness that follow its end, because a stale reading dates that
 	ended    bool    // the next must not begin before floor
 	floor    float64 // s, on the robot's clock
+
+	isFinal bool // the condition has changed after the range, so late readings cannot change it within
 }
 
 // clock follows the times of a robot's ticks, in s. They run backwards only at a reset.
@@ -46,7 +48,10 @@ func (r *Robot) present(condition int) float64 {
 		return r.ticks.latest
 	}
 	if now, ok := r.session.Clock(); ok {
-		return now - r.session.Offset(s.device.Addr)
+		if r.cutoff.isPassed {
+			return r.searched.to
+		}
+		return min(now-r.session.Offset(s.device.Addr), r.searched.to)
 	}
 	return s.from
 }
@@ -67,6 +72,7 @@ func (r *Robot) cut() {
 	for i := range r.held {
 		s := &r.held[i]
 		s.ended = false
+		s.isFinal = false
 		if s.open && !s.cut && !r.query.subs[i].OnTicks() {
 			s.cut = true
 			s.cutAt = r.present(i)
@@ -79,6 +85,10 @@ func (r *Robot) cut() {
 func (r *Robot) changed(condition int, m *subscribe.Matched, holds bool) {
 	s := &r.held[condition]
 	time := m.Time + m.Slip
+	s.isFinal = s.isFinal || r.hides(time)
+	if s.isFinal {
+		return
+	}
 	offset := r.session.Offset(m.Device.Addr)
 	if !holds {
 		if s.open {

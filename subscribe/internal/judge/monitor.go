@@ -37,6 +37,8 @@ type Monitor struct {
 	up         bool
 	connection int // counts the calls of Up
 
+	isSuspended bool // see Robot.Suspend
+
 	hasInterrupted bool                // the countdown of some watch may be interrupted
 	earlyLatches   []earlyLatch        // until TakeEarlyLatches
 	absentee       *condition.Absentee // nil until a frame needs it
@@ -190,6 +192,9 @@ func (m *Monitor) refreshIfDue() {
 
 func (m *Monitor) refreshAll() {
 	m.applyMatches()
+	if m.isSuspended {
+		return
+	}
 	m.deadline = math.Inf(1)
 	for _, w := range m.ordered {
 		if w.probe != nil {
@@ -255,6 +260,9 @@ func (m *Monitor) takeRetest(a *view.Arrival) {
 // takeTest brings the watches up to date with a test of a device's latest reading.
 func (m *Monitor) takeTest(a *view.Arrival) {
 	m.applyMatches()
+	if m.isSuspended {
+		return
+	}
 	earliest := math.Inf(1)
 	for _, w := range m.ordered {
 		if w.probe == nil {

@@ -23,6 +23,7 @@ type Robot struct {
 	presence presence
 
 	measureFrom float64 // s, the end of the warm-up
+	lastStamp   float64 // s; see SkipAfter
 
 	unwatched  instant // the time of a robot that has no session
 	lastExpiry float64 // s from its end until its slowest device would have been silent
@@ -31,6 +32,7 @@ type Robot struct {
 // finding is the evidence about one rule on one robot.
 type finding struct {
 	held   *float64           // s, the earliest time at which the condition held
+	rose   float64            // s, the latest time at which it began to
 	failed *subscribe.Failure // the first evaluation that failed
 }
 
@@ -48,6 +50,7 @@ func (c *Criteria) NewWatchedRobot(name string, changed func(rule int, s State, 
 		unwatched: instant{shown: math.NaN()},
 
 		measureFrom: math.Inf(-1),
+		lastStamp:   math.Inf(1),
 	}
 }
 
@@ -116,7 +119,7 @@ func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.Sessi
 	next, measures := config, r.criteria.Measures(r.name)
 	r.env.Robot, r.env.World = config.Robot, config.World
 	config.Observe = func(a *view.Arrival) {
-		if measures {
+		if measures && !(a.Time > r.lastStamp) {
 			r.measure(a)
 		}
 		if next.Observe != nil {
@@ -130,6 +133,9 @@ func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.Sessi
 			next.Emit(m)
 		}
 		config.Failed = func(f subscribe.Failure) {
+			if f.Time > r.lastStamp {
+				return
+			}
 			if !r.failed(f) && next.Failed != nil {
 				next.Failed(f)
 			}
@@ -141,11 +147,14 @@ func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.Sessi
 
 func (r *Robot) matched(m *subscribe.Matched) {
 	for _, key := range m.Matches {
-		if key.Key != ruleKey {
+		if key.Key != ruleKey || m.Time > r.lastStamp {
 			continue
 		}
 		for _, match := range key.Subscriptions {
 			f := &r.findings[r.criteria.index[match.ID]]
+			if *match.State {
+				f.rose = m.Time
+			}
 			if *match.State && (f.held == nil || m.Time < *f.held) {
 				f.held = new(m.Time)
 			}
