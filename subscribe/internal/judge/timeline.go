@@ -49,7 +49,7 @@ func (m *Monitor) restartTimeline() {
 // advance moves to the present of the robot's record.
 func (m *Monitor) advance() {
 	m.round++
-	if !m.up || m.session == nil || m.session.Recalling() {
+	if !m.up || m.session == nil || m.session.Recalling() || m.isSuspended {
 		return
 	}
 	record := m.session.Inputs()
