@@ -21,6 +21,9 @@ func (c *checker) callNode(n *ast.CallNode) (Type, *Error) {
 	if !ok {
 		if m, ok := n.Callee.(*ast.MemberNode); ok {
 			if name, ok := m.Property.(*ast.StringNode); ok {
+				if hint := operatorHint(name.Value, n.Arguments); hint != "" { // math.pow(a, b)
+					return Type{}, c.wrong(name, "unknown function %s%s", quoted(name.Value), hint)
+				}
 				return Type{}, c.methodCall(m, name)
 			}
 		}
@@ -35,6 +38,9 @@ func (c *checker) call(k call) (Type, *Error) {
 	}
 	f := findFunction(k.name)
 	if f == nil {
+		if hint := operatorHint(k.name, k.args); hint != "" {
+			return Type{}, c.wrong(k.node, "unknown function %s%s", quoted(k.name), hint)
+		}
 		for _, known := range c.names() {
 			if known == k.name {
 				return Type{}, c.wrong(k.node, "%s is not a function", quoted(k.name))

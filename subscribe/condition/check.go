@@ -234,7 +234,7 @@ func (c *checker) member(n *ast.MemberNode) (Type, *Error) {
 	case of.base == basePrev && named:
 		i := findInterface(name.Value)
 		if i == nil {
-			return Type{}, c.wrong(name, "`prev` has no %s%s", quoted(name.Value), didYouMean(name.Value, interfaceNames()))
+			return Type{}, c.wrong(name, "`prev` has no %s%s", quoted(name.Value), c.previousHint(name.Value))
 		}
 		c.named |= i.Kind.Set()
 		c.prev |= i.Kind.Set()
@@ -250,7 +250,7 @@ func (c *checker) member(n *ast.MemberNode) (Type, *Error) {
 	case of.base != baseList:
 		return Type{}, c.wrong(n, "this is %s; only lists have elements", of)
 	}
-	return of.element(), c.integer(n.Property, "a list index")
+	return of.element(), c.index(&n.Property, "a list index")
 }
 
 func (c *checker) slice(n *ast.SliceNode) (Type, *Error) {
@@ -264,11 +264,11 @@ func (c *checker) slice(n *ast.SliceNode) (Type, *Error) {
 	if !c.isPart(n.Node) && of.base != baseList && !of.mayBe(String) {
 		return of, c.wrong(n, "this is %s; only lists and strings have slices", of)
 	}
-	for _, bound := range []node{n.From, n.To} {
-		if bound == nil {
+	for _, bound := range []*node{&n.From, &n.To} {
+		if *bound == nil {
 			continue
 		}
-		if err := c.integer(bound, "a slice bound"); err != nil {
+		if err := c.index(bound, "a slice bound"); err != nil {
 			return of, err
 		}
 	}

@@ -403,7 +403,7 @@ func (b *builder) list(n node) listFunc {
 			return reading(a.Floats, prev)
 		}
 	}
-	return nil
+	return b.coverList(n)
 }
 
 // textList builds a closure that returns a list of texts.

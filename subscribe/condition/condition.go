@@ -215,6 +215,10 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 		p.fleet = new(k.fleet.resolved)
 	}
 	b := k.newBuilder()
+	coverNodes := b.checkCovers(tree.Node)
+	if coverNodes > maxCoverNodes {
+		return nil, k.costly(tree.Node, "the loops over ranges are nested too deeply to check them for a covered sensor")
+	}
 	switch {
 	case condition:
 		b.condition(p, tree.Node)
@@ -224,7 +228,7 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 		p.append = b.appender(tree.Node)
 	}
 	p.mayFail = p.mayFail || b.mayFail
-	if p.partial != nil || hasTerms && b.units != nil {
+	if p.partial != nil || hasTerms && (b.units != nil || coverNodes > 0) {
 		p.byTerms = &lazyTerms{compiler: c, root: k.within}
 	}
 	return p, nil

@@ -208,7 +208,7 @@ func TestErrors(t *testing.T) {
 		{"position.stall == 1", "1:16: `==` takes two numbers, two strings or two booleans; left is a boolean, right is a number"},
 		{"!laser.min", "1:1: `!` takes true or false, got a number"},
 		{"-robot == 1", "1:1: `-` takes a number, got a string"},
-		{"laser.min % 2 == 1", "1:11: `%` takes two integers; left is a floating-point number, right is an integer"},
+		{"laser.min % 2 == 1", "1:11: `%` takes two integers; left is a floating-point number, right is an integer. For other numbers, write `(laser.min - 2 * floor(laser.min / 2))`"},
 		{"laser.count % 0 == 1", "1:15: division by zero"},
 		{"0-0>0--0>0-0>000%-0", "1:18: division by zero"},
 		{"1 % (2 * 3 - 6) == 1", "1:12: division by zero"},

@@ -12,6 +12,7 @@ var differences = []difference{
 	{"now, date, duration, timezone, $env", "available", "refused; use time, and numbers of seconds"},
 	{"mean, median of an empty list", "0", "NaN if filter has emptied a list with a valid element; otherwise unknown"},
 	{"min, max of an empty list", "nil", "inf and -inf if filter has emptied it; otherwise unknown"},
+	{"a loop drops every range as too near", "as for an empty list", "unknown, because the sensor may be covered"},
 	{"a slice wholly beyond its list", "an empty list", "unknown"},
 	{"NaN in sort, min, max", "can spoil the result", "sort puts it last; min and max skip it"},
 	{"keys, values, toPairs", "random order", "in the order of the keys"},

@@ -37,7 +37,7 @@ func (b *builder) elements(n *ast.BuiltinNode) (list int, in interval, negated, 
 	if !ok {
 		return 0, in, false, false
 	}
-	if list, ok = b.listNumber(n.Arguments[0]); !ok {
+	if list, ok = b.listNumber(withoutCoverCheck(n.Arguments[0])); !ok {
 		return 0, in, false, false
 	}
 	in, negated, ok = b.element(predicate.Node)
@@ -99,7 +99,7 @@ func (b *builder) countFormula(x node, of interval) *formula {
 	if !ok {
 		return nil
 	}
-	return b.counted(list, in, negated, of)
+	return b.afterCoverCheck(n, b.counted(list, in, negated, of))
 }
 
 // counted reports that so many elements are in an interval, or are not.

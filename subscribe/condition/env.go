@@ -32,8 +32,9 @@ type Env struct {
 	Topics   view.Topics             `expr:"-"`
 	IsSilent func(topic string) bool `expr:"-"`
 
-	element float64 // #, in a predicate
-	failure failure // of what runs
+	element float64   // #, in a predicate
+	returns []float64 // see coverList
+	failure failure   // of what runs
 
 	machine        *machine // made on first use
 	metered        meteredInputs

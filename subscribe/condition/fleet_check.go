@@ -46,6 +46,7 @@ type uncheckedCall struct {
 	call    FleetCall
 	typ     Type // of the argument
 	untyped bool // the argument only passes on fields of custom
+	heading heading
 }
 
 func checkOther(c *checker, k call) (Type, *Error) {
@@ -144,6 +145,7 @@ func (c *checker) fleetArgument(k call, i int, target FleetCall, preferred Type)
 	target.Argument.Text = argumentText(c.place.text, k.node.Location().From, i)
 	target.Argument.Freshness = c.compiler.freshness
 	u := &uncheckedCall{call: target, typ: inner.assume(tree, preferred), untyped: inner.untyped(tree, preferred, map[node]bool{})}
+	u.heading = inner.headingOf(tree)
 	c.fleet.warnings = append(c.fleet.warnings, inner.lint(tree, u.typ == Bool)...)
 	if u.typ == Float && target.function == "other" {
 		inner.useResult(tree, anyPart)

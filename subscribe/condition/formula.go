@@ -87,7 +87,7 @@ func (b *builder) formula(n node) *formula {
 			return span(v, interval{1, 1})
 		}
 	case *ast.BuiltinNode:
-		if f := b.overElements(n); f != nil {
+		if f := b.afterCoverCheck(n, b.overElements(n)); f != nil {
 			return f
 		}
 		if v, ok := b.valueOf(n); ok {

@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"math"
 	"slices"
 
 	"callboard/subscribe/view"
@@ -14,6 +15,33 @@ func (c *checker) integer(n node, what string) *Error {
 		return err
 	}
 	return c.needInteger(n, what)
+}
+
+// index checks a list index or a slice bound.
+func (c *checker) index(at *node, what string) *Error {
+	if _, err := c.value(*at); err != nil {
+		return err
+	}
+	return c.needIndex(at, what)
+}
+
+// needIndex is index for a node that is checked. It truncates a computed index, such as
+// laser.count / 2, as expr does. A plain angle or distance is a mistake, and is refused.
+func (c *checker) needIndex(at *node, what string) *Error {
+	n := *at
+	isComputed := false
+	c.visitTerm(n, func(inner node) {
+		operation, isBinary := inner.(*ast.BinaryNode)
+		isScaled := isBinary && (operation.Operator == "/" || operation.Operator == "*")
+		isComputed = isComputed || isScaled || slices.Contains([]string{"round", "floor", "ceil"}, functionName(inner))
+	})
+	if !isComputed || c.types[n] != Float || c.useAsInteger(n) {
+		return c.needInteger(n, what)
+	}
+	ast.Patch(at, &ast.BuiltinNode{Name: "int", Arguments: []node{n}})
+	c.types[*at] = Int
+	c.visits++
+	return nil
 }
 
 // needInteger is integer for a node that is checked.
@@ -71,4 +99,15 @@ func (c *checker) mayBeWhole(n node, seen map[node]bool) bool {
 		return slices.Contains([]string{"abs", "min", "max", "sum", "reduce"}, n.Name) && all(n.Arguments...)
 	}
 	return false
+}
+
+// isTruncatedIndex reports whether needIndex has added a call. One in the text has a place of its own.
+func isTruncatedIndex(n node) bool {
+	call, ok := n.(*ast.BuiltinNode)
+	return ok && call.Name == "int" && call.Location() == call.Arguments[0].Location()
+}
+
+// runTruncatedIndex fails for NaN, which int turns into 0 on some processors.
+func runTruncatedIndex(_ *machine, args []any) any {
+	return mustInteger(math.Trunc(mustNumber(args[0])))
 }

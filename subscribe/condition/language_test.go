@@ -28,7 +28,7 @@ var mayDiffer = regexp.MustCompile(`#index|num_sats|custom|\?\.|keys|values|Pair
 var hasUntypedLiteral = regexp.MustCompile(`\bnil\b|\b[bB]['"]`)
 
 func isListedFailure(err error) bool {
-	return errors.Is(err, errTooManySteps) || err != nil && regexp.MustCompile("got an empty list|wholly beyond").MatchString(err.Error())
+	return errors.Is(err, errTooManySteps) || err != nil && regexp.MustCompile("got an empty list|wholly beyond|dropped as too near").MatchString(err.Error())
 }
 
 // valueText returns the JSON of an expression, or its error.
@@ -145,7 +145,8 @@ func TestEmptyListsAndFailures(t *testing.T) {
 		"laser.min in 0.5..1":                          "refused: `..` takes two integers; left is a floating-point number, right is an integer. For an interval, write `0.5 <= x <= 1.5`",
 		"position.pos.px":                              "refused: `position` has no `pos`: did you mean `position.x`?",
 		"prev.position2d.vel.pa":                       "refused: `prev` has no `position2d`: did you mean `prev.position.vyaw`?",
-		"laser.ranges[laser.count/2]":                  "refused: a list index must be an integer, got a floating-point number: convert it with `int(…)`",
+		"laser.ranges[laser.count/2]":                  "8",
+		"laser.ranges[laser.bearing]":                  "refused: a list index must be an integer, got a floating-point number: convert it with `int(…)`",
 		"power.valid & 8 != 0":                         "refused: write `&&` instead of `&`; for bits, use `bitand` and `bitor`",
 		`robot matches "(?i)[b-𞤀b-𞤀b-𞤀b-𞤀]"`:           "refused: the pattern has too many large character classes",
 		"position.pa":                                  "refused: `position` has no `pa`: did you mean `yaw`?",

@@ -174,7 +174,7 @@ func checkGet(c *checker, k call) (Type, *Error) {
 		owner = partList
 	}
 	if owner.base == baseList {
-		return c.picked(k, owner), c.needInteger(k.args[1], "a list index")
+		return c.picked(k, owner), c.needIndex(&k.args[1], "a list index")
 	}
 	if owner = c.coerce(k.args[0], anyValue); !owner.mayBe(anyMap) {
 		return owner, c.wrong(k.args[0], "`get` takes a list or a map, got %s", owner)

@@ -290,10 +290,15 @@ func (l *lowering) slice(n *ast.SliceNode) node {
 }
 
 func (l *lowering) call(n node) node {
+	if lowered := l.coverOperation(n); lowered != nil {
+		return lowered
+	}
 	f, args := calledFunction(n)
 	switch {
 	case f == nil:
 		return l.topicCall(n.(*ast.CallNode))
+	case isTruncatedIndex(n):
+		return invoke(runTruncatedIndex, l.lower(args[0]))
 	case f.run.isLoop:
 		return l.loop(f.Name, args)
 	case f.run.call == nil:

@@ -107,6 +107,8 @@ func (c *checker) integerOperator(n *ast.BinaryNode) (Type, *Error) {
 		hint := ""
 		if n.Operator == ".." {
 			hint = ". For an interval, write `0.5 <= x <= 1.5`"
+		} else if c.types[n.Left].mayBeNumber() && c.types[n.Right].mayBeNumber() {
+			hint = ". For other numbers, write `" + remainderText(n.Left, n.Right) + "`"
 		}
 		return Type{}, c.wrong(n, "%s takes two integers; left is %s, right is %s%s", quoted(n.Operator), c.types[n.Left].precise(), c.types[n.Right].precise(), hint)
 	}

@@ -75,6 +75,9 @@ func (s *signer) add(n node) {
 	case *ast.BinaryNode:
 		s.addChildren(n.Operator, n)
 	case *ast.BuiltinNode:
+		if isTruncatedIndex(n) {
+			s.write("index ")
+		}
 		s.addChildren(n.Name, n)
 	case *ast.CallNode:
 		s.addCall(n)
@@ -120,6 +123,11 @@ func (s *signer) addMember(n *ast.MemberNode) {
 }
 
 func (s *signer) addCall(n *ast.CallNode) {
+	if callNamed(n, uncoveredName) != nil { // the first of its searches determines the other
+		searches := n.Arguments[1].(*ast.BinaryNode)
+		s.addChildren(uncoveredName, &ast.PairNode{Key: n.Arguments[0], Value: searches.Left})
+		return
+	}
 	if f, _ := calledFunction(n); f != nil {
 		s.now |= asReadings(f.reads.kinds)
 		s.isPrivate = s.isPrivate || f.reads == readsFrame

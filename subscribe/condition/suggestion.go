@@ -89,6 +89,9 @@ func fieldSuggestion(i *Interface, name string) string {
 	if bearings := sonarSectors[name]; i.Kind == view.KindSonar && bearings != "" {
 		return suggest("sector(sonar, " + bearings + ")")
 	}
+	if (i.Kind == view.KindSonar || i.Kind == view.KindIR) && (name == "max_range" || name == "range_max") {
+		return maxRangeHint(i.Name())
+	}
 	return didYouMean(name, attributeNames(i))
 }
 

@@ -144,7 +144,7 @@ func (c *checker) partMember(n *ast.MemberNode) (Type, *Error) {
 	if _, named := n.Property.(*ast.StringNode); named {
 		return c.addPart(n, n.Node), nil
 	}
-	if err := c.integer(n.Property, "a list index"); err != nil {
+	if err := c.index(&n.Property, "a list index"); err != nil {
 		return Float, err
 	}
 	t := c.addPart(n, n.Node)

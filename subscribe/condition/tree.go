@@ -107,3 +107,15 @@ func markOptional(n node) bool {
 	member.Optional = markOptional(member.Node) || member.Optional
 	return member.Optional
 }
+
+// countNodes returns the size of some trees, in which a shared node counts for each use. It stops
+// soon after limit.
+func countNodes(limit int, trees ...node) int {
+	all := slices.Clone(trees)
+	for i := 0; i < len(all) && len(all) <= limit; i++ {
+		for _, child := range childSlots(all[i]) {
+			all = append(all, *child)
+		}
+	}
+	return len(all)
+}

@@ -33,11 +33,14 @@ type linter struct {
 	condition bool // the tree is a condition, not a selected expression
 	known     map[node]quantity
 	warnings  []Warning
+	whole     node          // nil: it only infers quantities
+	wrapped   map[node]bool // see noteWrapped
 }
 
 // lint must run before the resolver rewrites names.
 func (c *checker) lint(root node, condition bool) []Warning {
-	l := linter{checker: c, condition: condition, known: map[node]quantity{}}
+	l := linter{checker: c, condition: condition, known: map[node]quantity{}, whole: root, wrapped: map[node]bool{}}
+	l.noteWrapped(root)
 	ast.Walk(&root, &l)
 	return l.warnings
 }
@@ -74,6 +77,26 @@ func (l *linter) Visit(at *node) {
 		for _, a := range n.Arguments {
 			l.argument(n.Callee.String(), a)
 		}
+		l.narrowSector(n)
+	}
+	if l.whole != nil {
+		l.inContext(*at)
+	}
+}
+
+// inContext runs the checks that other parts of the expression can satisfy.
+func (l *linter) inContext(n node) {
+	operation, isBinary := n.(*ast.BinaryNode)
+	if !isBinary {
+		l.headingCall(n)
+		return
+	}
+	l.headingPair(operation)
+	if reversed := flipped[operation.Operator]; reversed != "" {
+		l.headingBound(operation.Left, operation.Operator, operation.Right)
+		l.headingBound(operation.Right, reversed, operation.Left)
+		l.emptyMaximum(operation.Left, operation.Operator)
+		l.emptyMaximum(operation.Right, reversed)
 	}
 }
 

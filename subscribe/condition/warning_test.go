@@ -28,8 +28,8 @@ func TestWarnings(t *testing.T) {
 	}
 	for _, sound := range []string{
 		"position.yaw < 6.3", "position.yaw * 180 / pi > 90", "position.yaw > 90 * pi / 180", "position.yaw < inf",
-		"position.yaw > deg(720)", "position.x > 90", "gps.latitude > 48", "position1d.pos > 90", "len(fiducial.yaws) > 10",
-		"sector(laser, -0.5, 0.5) < 1", "sector(laser, 0, laser.bearing * 180 / pi) < 1", "let pi = 3; sector(laser, 0, pi) < 1",
+		"position.vyaw > deg(720)", "position.x > 90", "gps.latitude > 48", "position1d.pos > 90", "len(fiducial.yaws) > 10",
+		"sector(laser, -1, 1) < 1", "sector(laser, 0, laser.bearing * 180 / pi) < 1", "let pi = 3; sector(laser, 0, pi) < 1",
 		"time - prev.laser.time > 2", "laser.time - prev.laser.time > 2", "time - laser.time > 2 && position.speed > 0",
 	} {
 		tests[sound] = ""

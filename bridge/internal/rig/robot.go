@@ -26,6 +26,7 @@ type Robot struct {
 	placedAt  time.Time
 	commands  []Command
 	isStalled bool
+	isCovered bool
 	laserLag  time.Duration
 	openedAt  time.Time
 	departed  []server.Client
@@ -110,6 +111,19 @@ func (r *Robot) DelayLastLaser(lag time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.laserLag = lag
+}
+
+// CoverLastLaser makes every range of the robot's last laser 0.08 m, or ends that.
+func (r *Robot) CoverLastLaser(isCovered bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.isCovered = isCovered
+}
+
+func (r *Robot) hasCover(laser int) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.isCovered && laser == r.Lasers-1
 }
 
 // OpenedAt returns when a device last got its first client.

@@ -77,7 +77,11 @@ func (r *Robot) Run(ctx context.Context) error {
 			}
 			lastScans[i] = stamp
 			laser := player.Addr{Interf: player.InterfaceLaser, Index: r.Index + uint16(i)}
-			r.publisher.Publish(laser, iface.DataLaserScan, stamp, r.scanFrom(odometry.Pos.Px))
+			scan := r.scanFrom(odometry.Pos.Px)
+			if r.hasCover(i) {
+				scan.Ranges = []float32{0.08, 0.08, 0.08}
+			}
+			r.publisher.Publish(laser, iface.DataLaserScan, stamp, scan)
 		}
 	}
 	return nil
