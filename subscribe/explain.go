@@ -34,6 +34,8 @@ func (x Explainer) WithCurrentInputs() *Explainer {
 type Explanation struct {
 	Value *bool
 	Terms []Term
+
+	Warnings []string // likely mistakes in the condition
 }
 
 // Term is a term's value, and the reading that it comes from.
@@ -117,7 +119,7 @@ func (s *Session) explainSeen(x *Explainer, isOverdue func() bool) Explanation {
 		}
 		return cmp.Or(x.sub.faultOf(sight, kinds), x.sub.selectionLack(sight))
 	})
-	explanation := Explanation{Value: result.Value}
+	explanation := Explanation{Value: result.Value, Warnings: x.sub.Warnings()}
 	for _, term := range result.Terms {
 		explanation.Terms = append(explanation.Terms, s.describeTerm(term))
 	}

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"log/slog"
 	"regexp"
 	"time"
 
@@ -60,6 +61,9 @@ func (b outbox) Send(m any) {
 		defer b.mu.Unlock()
 		if w := b.asked[m.ID]; w != nil && !w.taken {
 			w.taken = true
+			if m.Warning != "" {
+				b.log.Warn("the condition of a Player program has a warning", slog.String("condition", w.key), slog.String("warning", m.Warning))
+			}
 			for _, c := range w.calls {
 				c.Ack(w.entry())
 			}

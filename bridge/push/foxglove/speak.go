@@ -200,6 +200,9 @@ func (c *client) taken(to attach.Messages, write func(*said), m *protocol.Subscr
 	c.channels[cond.channel.id] = cond.channel
 	write(cond.waiting)
 	cond.waiting = nil
+	if m.Warning != "" {
+		write(message("status", object{"level": levelWarning, "message": conditionTopics + cond.id + ": " + m.Warning}))
+	}
 	c.answered(to, cond, object{"ok": true, "topic": conditionTopics + cond.id, "robots": m.Robots})
 }
 

@@ -201,6 +201,8 @@ func (c *client) Send(to attach.Messages, m any) {
 		c.goalEnded(to, m)
 	case *rosgraph.Moved:
 		c.truth(to, m.Robot)
+	case *protocol.Subscribed:
+		c.forwardWarning(to, m)
 	case *protocol.Error:
 		c.failed(to, m)
 	case *protocol.Task:
@@ -213,6 +215,17 @@ func (c *client) Send(to attach.Messages, m any) {
 		c.robot(to, m)
 	case *protocol.Gap:
 		c.gap(to, m)
+	}
+}
+
+// forwardWarning reports the broker's warning about expressions that the client wrote.
+func (c *client) forwardWarning(to attach.Messages, m *protocol.Subscribed) {
+	sub := c.asked.By(m.ID)
+	if m.Warning == "" || sub == nil || !sub.hasExpressions {
+		return
+	}
+	if warning := wrong("%s", m.Warning); c.wantsStatus(levelWarning, warning) {
+		c.writeText(to, newStatus(sub.id, levelWarning, warning).text, 0)
 	}
 }
 

@@ -70,6 +70,8 @@ type subscription struct {
 	stream   *stream
 	kind     *ros.Type // as the client named it, or as the topic was then
 	settings settings
+
+	hasExpressions bool // the client gave a condition or select
 }
 
 // bytes is how much is kept of what the client calls it.

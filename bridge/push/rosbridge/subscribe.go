@@ -134,6 +134,7 @@ func (c *client) subscribe(ctx context.Context, m message) error {
 		s.setHead()
 	}
 	sub := &subscription{id: m.id(), stream: s, kind: ros.Lookup(a.kind), settings: a.settings}
+	sub.hasExpressions = a.options.Condition != "" || len(a.options.Select) > 0
 	old := s.subs[string(sub.id)]
 	if full && old == nil {
 		return wrong("too many subscriptions; expected at most %d, with names of %d bytes in all", c.dialect.maxSubscriptions, maxKept)

@@ -143,12 +143,17 @@ func (c *Criteria) Measures(robot string) bool {
 	return slices.ContainsFunc(c.measures, func(m compiledMeasure) bool { return subscribe.MatchesAny(m.Robots, robot) })
 }
 
-// Warnings lists the likely mistakes in the rules, such as an angle in degrees. Those of
+// Warnings lists the likely mistakes in the rules and measures, such as an angle in degrees. Those of
 // a Named rule are left to the reader of its file, which knows the line.
 func (c *Criteria) Warnings() (all []string) {
 	for i, sub := range c.subs {
 		if !c.rules[i].Named {
 			all = append(all, sub.Warnings()...)
+		}
+	}
+	for _, m := range c.measures {
+		for _, w := range m.program.Warnings() {
+			all = append(all, "measure "+m.Name+": "+w.Message)
 		}
 	}
 	return all

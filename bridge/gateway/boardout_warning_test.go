@@ -1,0 +1,20 @@
+package gateway
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+
+	"callboard/subscribe/protocol"
+)
+
+func TestWarningOfAProgramsConditionIsLogged(t *testing.T) {
+	var log strings.Builder
+	b := newBoard(nil, nil, slog.New(slog.NewTextHandler(&log, nil)))
+	b.asked["k1"] = &watched{}
+	b.asked["k1"].key = "position.yaw > 90"
+	outbox{b}.Send(&protocol.Subscribed{ID: "k1", Warning: "90 looks like degrees"})
+	if !strings.Contains(log.String(), `condition="position.yaw > 90" warning="90 looks like degrees"`) {
+		t.Errorf("the log is %q", log.String())
+	}
+}
