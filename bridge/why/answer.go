@@ -28,6 +28,8 @@ type Answer struct {
 
 	Value *bool `json:"value,omitempty"` // of a condition or rule; nil: it is unknown
 
+	Warnings []string `json:"warnings,omitempty"` // likely mistakes in that condition or rule
+
 	Moving   *bool     `json:"moving,omitempty"` // nil: it is unknown
 	Sender   string    `json:"sender,omitempty"` // of the latest command
 	Asked    *Velocity `json:"asked,omitempty"`  // nil unless that is a velocity

@@ -59,6 +59,9 @@ With --file, it explains a moment of a recording.`,
 			if err != nil {
 				return explainCondition(protocol.Subscription{Condition: q.Condition}, err)
 			}
+			for _, warning := range answer.Warnings {
+				fmt.Fprintf(p.stderr, "warning: %s\n", safetext.Line(warning))
+			}
 			if c.Bool("json") {
 				return json.NewEncoder(p.stdout).Encode(answer)
 			}

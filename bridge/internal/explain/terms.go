@@ -22,7 +22,7 @@ type Rule struct {
 
 // Condition words the explanation of a condition.
 func Condition(robot string, x subscribe.Explanation) why.Answer {
-	a := why.Answer{Robot: robot, Summary: why.ValueText(x.Value), Value: x.Value, Reasons: []why.Reason{}, Terms: TermsOf("", x)}
+	a := why.Answer{Robot: robot, Summary: why.ValueText(x.Value), Value: x.Value, Reasons: []why.Reason{}, Terms: TermsOf("", x), Warnings: x.Warnings}
 	for _, term := range a.Terms {
 		if x.Value == nil && term.Value == nil {
 			a.Reasons = append(a.Reasons, why.Reason{Code: why.Blind, Message: term.Lack})
@@ -36,7 +36,7 @@ func Condition(robot string, x subscribe.Explanation) why.Answer {
 
 // RuleState words the state of a rule, which the robot core has decided, and its terms.
 func RuleState(robot string, rule Rule, x subscribe.Explanation) why.Answer {
-	a := why.Answer{Robot: robot, Value: &rule.Holds, Reasons: []why.Reason{}, Terms: TermsOf(rule.Name, x)}
+	a := why.Answer{Robot: robot, Value: &rule.Holds, Reasons: []why.Reason{}, Terms: TermsOf(rule.Name, x), Warnings: x.Warnings}
 	state := "clear"
 	switch {
 	case rule.Lack != "":
