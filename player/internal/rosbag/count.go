@@ -6,6 +6,7 @@ import "io"
 type contents struct {
 	counts    map[*Topic]int64 // of readable messages; nil if the file has an index
 	unordered bool             // the topics must be merged by time
+	span      Span             // of readable messages
 }
 
 // count counts the messages of a cursor. Problems are left for Next to report.
@@ -26,6 +27,7 @@ func count(c cursor) (contents, error) {
 			return found, nil
 		case err == nil:
 			m.Topic.Count++
+			found.span.include(Span{m.Time, m.Time})
 			found.counts[m.Topic]++
 			previous := latestOf[m.Topic]
 			lags = lags || latest-m.Time > maxOverlap

@@ -120,6 +120,7 @@ func Open(path, tempDir string) (*Reader, error) {
 		return nil, err
 	}
 	r.Select(nil)
+	r.mergeSplits()
 	return r, nil
 }
 

@@ -1,6 +1,7 @@
 package rosbag
 
 import (
+	"cmp"
 	"math"
 	"path/filepath"
 
@@ -36,8 +37,41 @@ func (r *Reader) StatedSpan() Span {
 	return whole
 }
 
+// include widens the span to cover another.
+func (s *Span) include(other Span) {
+	if *s == (Span{}) {
+		*s = Span{other.Start, max(other.End, 1)} // a message at time 0 must not leave it unknown
+	}
+	s.Start = min(s.Start, other.Start)
+	s.End = max(s.End, other.End)
+}
+
+// spanOf returns the span of a file, from its messages if they were counted, or else from its index.
+func spanOf(p part) (span Span) {
+	switch b := p.(type) {
+	case *mcapBag:
+		span = cmp.Or(b.span, b.stated)
+	case *sqliteBag:
+		span = b.span
+	case *ros1Bag:
+		span = b.span
+		for _, chunk := range indexedSpans(b) {
+			span.include(chunk)
+		}
+	}
+	return span
+}
+
 func indexedSpans(p part) (spans []Span) {
 	switch b := p.(type) {
+	case *splits:
+		for _, f := range b.files {
+			indexed := indexedSpans(f.part)
+			if len(indexed) == 0 {
+				return nil
+			}
+			spans = append(spans, indexed...)
+		}
 	case *mcapBag:
 		if b.stated.Known() {
 			spans = append(spans, b.stated)

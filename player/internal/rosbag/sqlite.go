@@ -84,13 +84,13 @@ func (b *sqliteBag) prepare(head []byte, size int64, tmp *scratch) (err error) {
 		}
 		return tmp.copy(b.path, original, n)
 	}
-	if wal, err := os.Stat(original + "-wal"); err == nil && wal.Size() > 0 {
+	if log, logSize := findLog(original); logSize > 0 {
 		b.options = "mode=ro"
 		b.hasLog = true
 		if err := copyPrefix(size); err != nil {
 			return err
 		}
-		return tmp.copy(b.path+"-wal", original+"-wal", wal.Size())
+		return tmp.copy(b.path+"-wal", log, logSize)
 	}
 	b.options = "mode=ro&immutable=1"
 	page := pageSize(head)
@@ -106,6 +106,21 @@ func (b *sqliteBag) prepare(head []byte, size int64, tmp *scratch) (err error) {
 		}
 	}
 	return nil
+}
+
+// findLog returns the write-ahead log of a database and its size, which is 0 without one. SQLite
+// writes it beside the target of a symbolic link. Tools such as git-annex link each file separately.
+func findLog(database string) (path string, size int64) {
+	candidates := []string{database}
+	if target, err := filepath.EvalSymlinks(database); err == nil {
+		candidates = []string{target, database}
+	}
+	for _, name := range candidates {
+		if info, err := os.Stat(name + "-wal"); err == nil && info.Size() > 0 {
+			return name + "-wal", info.Size()
+		}
+	}
+	return "", 0
 }
 
 func pageSize(head []byte) int64 {
@@ -185,18 +200,20 @@ func readDefinitions(db *sql.DB) map[string]string {
 }
 
 func (b *sqliteBag) readCounts(db *sql.DB) error {
-	rows, err := db.Query("SELECT topic_id, count(*) FROM messages GROUP BY topic_id")
+	rows, err := db.Query("SELECT topic_id, count(*), min(CAST(timestamp AS INTEGER)), max(CAST(timestamp AS INTEGER)) FROM messages GROUP BY topic_id")
 	if err != nil {
 		return err
 	}
 	defer rows.Close()
 	for rows.Next() {
 		var id, n int64
-		if err := rows.Scan(&id, &n); err != nil {
+		var span Span
+		if err := rows.Scan(&id, &n, &span.Start, &span.End); err != nil {
 			return err
 		}
 		if b.ids[id] != nil {
 			b.counts[id] = n
+			b.span.include(span)
 		}
 	}
 	return rows.Err()

@@ -55,6 +55,7 @@ func (b *sqliteBag) findTable(db *sql.DB, head []byte) bool {
 			return false
 		}
 		counts[m.Topic]++
+		b.span.include(Span{m.Time, m.Time})
 		latest = max(latest, m.Time)
 		table.disorder = max(table.disorder, latest-m.Time)
 	}
