@@ -114,7 +114,7 @@ func (l *plan) addBridge(ctx context.Context, table config.ROS, dial dialFunc) e
 			switch {
 			case t.Device != "":
 				hasSensors = true
-				note("%s: %s is %s", name, t.Topic, t.Device)
+				note("%s: %s is %s", name, topicLabel(t), t.Device)
 			case strings.HasPrefix(t.Type, "geometry_msgs/Twist"):
 				note("%s: %s has velocities (%s)", name, t.Topic, t.Type)
 			}
@@ -139,6 +139,14 @@ func (l *plan) addBridge(ctx context.Context, table config.ROS, dial dialFunc) e
 	return nil
 }
 
+// topicLabel names a topic, with the frame of the sensor if it has several.
+func topicLabel(t roslive.TopicReport) string {
+	if t.Frame == "" {
+		return t.Topic
+	}
+	return fmt.Sprintf("%s (frame %q)", t.Topic, t.Frame)
+}
+
 // topicTable lists what becomes of the topics of ROS robots.
 func topicTable(robots []node.Robot) table {
 	t := table{headings: []string{"ROBOT", "TOPIC", "TYPE", "USE", "REASON"}}
@@ -151,7 +159,7 @@ func topicTable(robots []node.Robot) table {
 			if topic.Device != "" {
 				use = topic.Device
 			}
-			t.add(r.Robot.Robot, topic.Topic, dash(topic.Type), use, dash(topic.Reason))
+			t.add(r.Robot.Robot, topicLabel(topic), dash(topic.Type), use, dash(topic.Reason))
 		}
 	}
 	return t

@@ -257,7 +257,7 @@ func (l *link) report(robot *rosmsg.LiveRobot, warnings []string) Report {
 	drive := l.source.config.Drive
 	for _, m := range robot.Topics {
 		t := l.topics[m.Device.Index]
-		row := TopicReport{Topic: t.name, Type: t.messageType, Use: string(m.Use)}
+		row := TopicReport{Topic: t.name, Type: t.messageType, Use: string(m.Use), Frame: m.Frame}
 		switch {
 		case m.Sensor != nil:
 			row.Device = m.Sensor.Addr.String()

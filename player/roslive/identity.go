@@ -94,14 +94,14 @@ func warnOfDropped(robot string, dropped, all []rosmsg.KnownSensor) (warnings []
 	for _, sensor := range dropped {
 		addr := sensor.Addr()
 		remaining := slices.DeleteFunc(slices.Clone(all), func(other rosmsg.KnownSensor) bool {
-			isDropped := slices.ContainsFunc(dropped, func(d rosmsg.KnownSensor) bool { return d.KnownTopic == other.KnownTopic })
+			isDropped := slices.ContainsFunc(dropped, func(d rosmsg.KnownSensor) bool { return d.Addr() == other.Addr() })
 			return isDropped || other.Addr().Interf != addr.Interf
 		})
 		consequence := fmt.Sprintf("%s has no other %s topic", robot, addr.Interf)
 		if len(remaining) > 0 {
-			consequence = fmt.Sprintf("rules on %s now read only %s", addr.Interf, listSensors(remaining))
+			consequence = fmt.Sprintf("rules on %s now read only %s", addr.Interf, listSensors(remaining, all))
 		}
-		warnings = append(warnings, fmt.Sprintf("%s was %s; %s", addr, sensor.Name, consequence))
+		warnings = append(warnings, fmt.Sprintf("%s was %s; %s", addr, sensor.Label(all), consequence))
 	}
 	return warnings
 }
@@ -110,13 +110,13 @@ func warnOfRenumbering(robot string, sensors []rosmsg.KnownSensor) []string {
 	if len(sensors) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s had %s; its sensors may have other indexes when it returns", robot, listSensors(sensors))}
+	return []string{fmt.Sprintf("%s had %s; its sensors may have other indexes when it returns", robot, listSensors(sensors, sensors))}
 }
 
-func listSensors(sensors []rosmsg.KnownSensor) string {
+func listSensors(sensors, all []rosmsg.KnownSensor) string {
 	var names []string
 	for _, sensor := range sensors {
-		names = append(names, fmt.Sprintf("%s (%s)", sensor.Addr(), sensor.Name))
+		names = append(names, fmt.Sprintf("%s (%s)", sensor.Addr(), sensor.Label(all)))
 	}
 	return strings.Join(names, ", ")
 }

@@ -42,7 +42,7 @@ type port struct {
 
 func local(a player.Addr) player.Addr { return player.Addr{Interf: a.Interf, Index: a.Index} }
 
-// sensorsOf returns the topic of each sensor, or "" for a position that comes from tf.
+// sensorsOf returns the topic of each sensor, with its frame if it is shared, or "" for a position that comes from tf.
 func sensorsOf(robot *rosmsg.LiveRobot) map[player.Addr]string {
 	sensors := map[player.Addr]string{}
 	for _, d := range robot.Devices {
@@ -51,6 +51,9 @@ func sensorsOf(robot *rosmsg.LiveRobot) map[player.Addr]string {
 	for _, m := range robot.Topics {
 		if m.Sensor != nil {
 			sensors[local(m.Sensor.Addr)] = m.Device.Annotation.Topic.Name
+		}
+		if m.Frame != "" {
+			sensors[local(m.Sensor.Addr)] += " " + m.Frame
 		}
 	}
 	return sensors

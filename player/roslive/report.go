@@ -23,6 +23,7 @@ type TopicReport struct {
 	Type   string `json:"type"`
 	Use    string `json:"use"`              // "readings", "transforms", "pose", "input", "output" or "skipped"
 	Device string `json:"device,omitempty"` // of its readings, such as "laser:0"
+	Frame  string `json:"frame,omitempty"`  // of Device, if the topic has a report for each of several
 	Reason string `json:"reason,omitempty"` // why it is skipped
 }
 

@@ -148,6 +148,7 @@ type Topic struct {
 	Use      string `json:"use"`              // readings, transforms, pose, floor_plan or skipped
 	Robot    string `json:"robot,omitempty"`  // of readings
 	Device   string `json:"device,omitempty"` // of readings, such as laser:0
+	Frame    string `json:"frame,omitempty"`  // of Device, if the topic is listed for each of several
 	Reason   string `json:"reason,omitempty"` // why it is skipped
 
 	// Queryable says whether topic() can read it, whatever its use. Problem says why not.
@@ -175,7 +176,17 @@ func (f *File) Topics() (topics []Topic, fromTF []*player.Device) {
 		if t.Device != nil {
 			out.Robot, out.Device = t.Device.Robot, t.Device.Addr.String()
 		}
-		topics = append(topics, out)
+		shared := t.FrameSensors()
+		if shared == nil {
+			topics = append(topics, out)
+		}
+		for _, sensor := range shared {
+			out.Frame = sensor.Frame
+			out.Messages = sensor.Messages
+			out.Robot = sensor.Device.Robot
+			out.Device = sensor.Device.Addr.String()
+			topics = append(topics, out)
+		}
 	}
 	return topics, v.derived
 }

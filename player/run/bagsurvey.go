@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 
+	"callboard/player/internal/rosbag"
 	"callboard/player/internal/rosmsg"
 	"callboard/player/problem"
 )
@@ -84,7 +85,7 @@ func (b *bag) survey(v *bagView, whole bool) error {
 		if errors.As(err, new(*problem.Problem)) {
 			continue
 		} else if err != nil {
-			break
+			return b.ctx.Err()
 		}
 		t := topics[m.Topic]
 		v.layout.Survey(t, m.Time, m.Data, early)
@@ -96,6 +97,23 @@ func (b *bag) survey(v *bagView, whole bool) error {
 		}
 		early = early && read < previewBytes && (start == 0 || m.Time-start <= previewTime)
 		if !early && !whole && v.layout.Seen() {
+			break
+		}
+	}
+	return b.surveyFrames(v, in)
+}
+
+// surveyFrames completes a survey of the start with the scanners and sonars that start later.
+func (b *bag) surveyFrames(v *bagView, in *rosbag.Reader) error {
+	topics := v.choose(in, (*rosmsg.Topic).IsRanging)
+	for _, t := range topics {
+		t.ResetFrames()
+	}
+	for len(topics) > 0 && b.ctx.Err() == nil {
+		m, err := in.Next()
+		if err == nil {
+			topics[m.Topic].SurveyFrame(m.Time, m.Data)
+		} else if !errors.As(err, new(*problem.Problem)) {
 			break
 		}
 	}

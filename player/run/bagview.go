@@ -1,6 +1,7 @@
 package run
 
 import (
+	"slices"
 	"sync"
 
 	"callboard/player"
@@ -36,7 +37,7 @@ func (b *bag) newView() *bagView {
 // same robots, devices and reading times, but may lack poses and mounts.
 func (b *bag) view(skipFrames bool) (*bagView, error) {
 	if skipFrames {
-		if v := b.frameless(); v != nil {
+		if v := b.frameless(); v != nil && !b.borrowsSensors() {
 			return v, nil
 		}
 	}
@@ -44,6 +45,12 @@ func (b *bag) view(skipFrames bool) (*bagView, error) {
 		return nil, err
 	}
 	return b.full, nil
+}
+
+// borrowsSensors reports whether another file of the group shows more sensors on one of the bag's topics.
+func (b *bag) borrowsSensors() bool {
+	needsSurvey := func(other *bag) bool { return other.frameless() == nil }
+	return slices.ContainsFunc(b.group.bags, needsSurvey) && b.group.survey() == nil && b.full.layout.HasSharedTopics()
 }
 
 // surveyStart returns a view without frames, or nil if the robots and their

@@ -44,15 +44,14 @@ type waiting struct {
 	topicDevice *topicDevice // instead of topic
 	topicBytes  int64
 	message
-	mount          chain
 	received, read int64
 }
 
 type device struct {
 	current   *player.Device
 	mount     transform
-	mounts    map[string]chain // by frame
-	placement *placement       // of a position
+	mounting  chain      // from its frame to the base
+	placement *placement // of a position
 	clock     topicClock
 	// The latest reading of a position that comes from tf, and its time in s.
 	previous    *iface.Position2DData
@@ -75,7 +74,7 @@ func (l *Layout) NewConverter(want func(d *player.Device, subtype uint8) bool) *
 		}
 		c.clocks[r.port] = clock
 		for _, t := range r.topics {
-			d := &device{current: t.Device, mounts: map[string]chain{}, clock: topicClock{robot: clock, unusable: t.sample.repeats}}
+			d := &device{current: t.Device, clock: topicClock{robot: clock, unusable: t.sample.repeats}}
 			d.live = l.live != nil
 			c.devices[t] = d
 			switch {
@@ -83,12 +82,10 @@ func (l *Layout) NewConverter(want func(d *player.Device, subtype uint8) bool) *
 			case t.interf == player.InterfacePosition2D:
 				d.placement, d.current = c.newPlacement(t), new(*t.Device)
 				d.current.Annotation.Source = d.placement.source
-			case t.interf == player.InterfaceLaser, t.interf == player.InterfaceSonar:
-				for _, name := range t.frames {
-					d.mounts[name] = c.chain(l.mountRoute(t, name))
-				}
+			case t.IsRanging() && t.frame() != "":
+				d.mounting = c.chain(l.mountRoute(t, t.frame()))
 			}
-			first := waiting{topic: t, message: t.sample.first, mount: d.mounts[t.frame()]}
+			first := waiting{topic: t, message: t.sample.first}
 			d.describe(&first, moment{first.stamp, t.sample.received})
 		}
 	}
@@ -169,7 +166,9 @@ func (c *Converter) convert(t *Topic, received int64, data []byte) error {
 	case Transforms:
 		c.transforms(t, received, &w)
 	case Readings:
-		c.sensor(t, received, &w)
+		if sender := c.senderOf(t, &w); sender != nil {
+			c.sensor(sender, received, &w)
+		}
 	}
 	return w.Err()
 }
@@ -219,9 +218,8 @@ func (c *Converter) sensor(t *Topic, received int64, w *wire) {
 	}
 	m := w.sensor(t, whole)
 	if w.Err() == nil {
-		mount := d.mounts[string(m.frame)]
 		m.frame, m.child = nil, nil // they point into the message
-		c.enqueue(waiting{topic: t, message: m, mount: mount, received: received})
+		c.enqueue(waiting{topic: t, message: m, received: received})
 	}
 }
 
@@ -304,7 +302,7 @@ func (d *device) describe(m *waiting, at moment) {
 		if m.minRange > 0 && finite(m.minRange) {
 			a.HasMinRange, a.MinRange = true, float64(m.minRange)
 		}
-		if d.remount(m.mount, at) {
+		if d.remount(d.mounting, at) {
 			a.HasMount, a.Mount = true, d.mount.pose()
 			next.Geometry = &player.Geometry{Pose: a.Mount}
 		}
@@ -315,12 +313,12 @@ func (d *device) describe(m *waiting, at moment) {
 		if m.invalid {
 			a.Unreported = player.UnreportedRanges
 		}
-		if d.remount(m.mount, at) {
+		if d.remount(d.mounting, at) {
 			next.Geometry = &player.Geometry{Elements: []player.Pose{d.mount.pose()}}
 		}
 	}
 	if d.live && (next.Interf == player.InterfaceLaser || next.Interf == player.InterfaceSonar) {
-		d.describeLiveMount(&next, m.mount)
+		d.describeLiveMount(&next, d.mounting)
 	}
 	if next != *d.current {
 		d.current = new(next)

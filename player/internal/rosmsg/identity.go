@@ -58,9 +58,7 @@ type pin struct {
 // present ones, and fresh transforms over its own.
 func (l *Live) Expect(id Identity) {
 	for _, t := range l.topics {
-		if t.pin.namespace == id.Namespace {
-			t.pin = pin{}
-		}
+		t.unpin(id.Namespace)
 	}
 	for _, known := range id.TF {
 		l.expectTopic(known)
@@ -68,7 +66,7 @@ func (l *Live) Expect(id Identity) {
 	for _, known := range id.Sensors {
 		t := l.expectTopic(known.KnownTopic)
 		t.expected = &known
-		t.pin = pin{id.Namespace, known.Index}
+		t.pinSensor(known.Frames, pin{id.Namespace, known.Index})
 		t.stamped = t.stamped || known.Stamped
 	}
 	for _, known := range id.Edges {
@@ -110,14 +108,17 @@ func (l *Live) Forget(id Identity, isGone func(KnownTopic) bool, isChosen func(n
 		if t == nil || !isChosen(known.Addr().String()) {
 			continue
 		}
-		if !t.surveyed.Empty && !isGone(known.KnownTopic) {
+		if !t.surveyed.Empty && !isGone(known.KnownTopic) && !t.surveyed.hasLost(known) {
+			continue
+		}
+		sensors = append(sensors, known)
+		if othersRemain := t.surveyed.dropFrames(known); othersRemain {
 			continue
 		}
 		l.resetSurvey(t, known.Name, known.Type, t.surveyed.Encoding)
 		t.expected = nil
 		t.pin = pin{}
 		t.stamped = false
-		sensors = append(sensors, known)
 	}
 	for _, known := range id.Edges {
 		child := frame{known.Tree, known.Child}
@@ -159,7 +160,7 @@ func (l *Layout) keepIndexes(r *robot) {
 	}
 	for i, t := range r.topics {
 		if t.Device.Index > inBagOrder[i] {
-			l.warnf("%s is %s, because sensors keep their indexes when others appear or are forgotten. A bag or a first start with the present sensors gives it index %d", t.Name, t.Device.Addr, inBagOrder[i])
+			l.warnf("%s is %s, because sensors keep their indexes when others appear or are forgotten. A bag or a first start with the present sensors gives it index %d", t.label(), t.Device.Addr, inBagOrder[i])
 		}
 	}
 	if _, base := r.positions(); base != nil && base.Device.Index != 0 {
@@ -178,14 +179,17 @@ func (l *Live) identify(r *robot, topics []*LiveTopic) Identity {
 		if a.Use == Transforms && a.tree == r.tree {
 			id.TF = append(id.TF, known)
 		}
-		if a.robot != r {
-			continue
-		}
-		t.pin = pin{r.namespace, a.Device.Index}
-		t.stamped = t.stamped || a.sample.advances && l.converter.devices[a].usesStamps(a.sample)
-		id.Sensors = append(id.Sensors, KnownSensor{KnownTopic: known, Index: a.Device.Index, Frames: a.frames, Child: a.child, IsBase: a == base, Stamped: t.stamped})
-		for _, name := range append([]string{a.child}, a.frames...) {
-			starts = append(starts, frame{a.tree, name})
+		// Release 0.6 gives a topic the index of its last entry.
+		for _, a := range slices.Backward(a.withSiblings()) {
+			if a.robot != r {
+				continue
+			}
+			t.pinSensor(a.frames, pin{r.namespace, a.Device.Index})
+			t.stamped = t.stamped || a.sample.advances && l.converter.devices[a].usesStamps(a.sample)
+			id.Sensors = append(id.Sensors, KnownSensor{KnownTopic: known, Index: a.Device.Index, Frames: a.frames, Child: a.child, IsBase: a == base, Stamped: t.stamped})
+			for _, name := range append([]string{a.child}, a.frames...) {
+				starts = append(starts, frame{a.tree, name})
+			}
 		}
 	}
 	id.Edges = l.survey.frames.edgesAbove(starts)

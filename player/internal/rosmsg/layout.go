@@ -60,6 +60,9 @@ type Topic struct {
 	pin             pin  // of a live sensor
 	expected        bool // an earlier connection had this live sensor
 
+	sensorFrames []sensorFrame // of a ranging topic
+	isSibling    bool          // it stands for a further frame of such a topic
+
 	givesPoses bool     // it is ground truth, or may be a robot's pose_topic
 	poses      *edge    // what the survey shows of them
 	positions  []*Topic // that are derived from them
@@ -219,7 +222,7 @@ func (l *Layout) Finish() (derived []*player.Device, err error) {
 // That holds for one robot with odometry whose sensors all hang from its base.
 func (l *Layout) FinishWithoutFrames() bool {
 	l.makeRobots()
-	if len(l.robots) != 1 {
+	if len(l.robots) != 1 || l.HasSharedTopics() {
 		return false
 	}
 	r := l.robots[0]

@@ -60,6 +60,7 @@ type Mapping struct {
 	Use    Use
 	Reason string         // why it is skipped
 	Sensor *player.Device // of its readings, or nil
+	Frame  string         // of Sensor, if the topic has a Mapping for each of several
 	Device *player.Device // of InterfaceTopic, without Definition or Problem
 }
 
@@ -92,7 +93,7 @@ func (l *Live) newTopic(name, messageType, encoding string) *LiveTopic {
 }
 
 func (l *Live) resetSurvey(t *LiveTopic, name, messageType, encoding string) {
-	t.surveyed = Topic{Name: name, Type: messageType, Encoding: encoding}
+	t.surveyed = Topic{Name: name, Type: messageType, Encoding: encoding, sensorFrames: t.surveyed.sensorFrames}
 	t.arranged = nil
 	NewLayout([]*Topic{&t.surveyed}).SetPoses(l.poses)
 	t.surveyed.Empty = t.surveyed.Use == Readings
@@ -119,8 +120,10 @@ func (t *LiveTopic) IsNeeded() bool {
 // IsSensor reports whether the topic's messages are readings.
 func (t *LiveTopic) IsSensor() bool { return t.surveyed.Use == Readings }
 
-// IsAwaited reports whether the topic is a sensor that has sent nothing yet.
-func (t *LiveTopic) IsAwaited() bool { return t.surveyed.Use == Readings && !t.surveyed.span.known }
+// IsAwaited reports whether the topic may have a sensor that has sent nothing yet.
+func (t *LiveTopic) IsAwaited() bool {
+	return t.IsSensor() && (!t.surveyed.span.known || t.surveyed.isInFirstRound())
+}
 
 // IsStatic reports whether the topic has static transforms.
 func (t *LiveTopic) IsStatic() bool {
@@ -131,7 +134,7 @@ func (t *LiveTopic) IsStatic() bool {
 func (l *Live) Outdated() bool { return l.outdated }
 
 // Convert takes a message, received at a time in ns, and appends its readings.
-// Those of a topic that is newer than the Layout are left out.
+// Those of a topic or frame that is newer than the Layout are left out.
 func (l *Live) Convert(out []Reading, t *LiveTopic, received int64, data []byte) ([]Reading, error) {
 	switch {
 	case t.surveyed.Use == Transforms:
@@ -194,7 +197,7 @@ type traits struct {
 }
 
 func (t *Topic) traits() traits {
-	return traits{len(t.frames), t.child, t.span.known, t.sample.repeats, t.sample.advances, t.poses != nil}
+	return traits{len(t.frames) + len(t.sensorFrames), t.child, t.span.known, t.sample.repeats, t.sample.advances, t.poses != nil}
 }
 
 func (l *Live) surveySensor(t *LiveTopic, received int64, data []byte) {
@@ -234,8 +237,10 @@ func (l *Live) Arrange() []LiveRobot {
 		converter.resume(l.converter)
 	}
 	for _, t := range byName {
-		if d := converter.devices[t.arranged]; d != nil && t.stamped {
-			d.clock.judged = true
+		for _, sensor := range t.arranged.withSiblings() {
+			if d := converter.devices[sensor]; d != nil && t.stamped {
+				d.clock.judged = true
+			}
 		}
 	}
 	l.layout = layout
@@ -250,6 +255,7 @@ func (t *LiveTopic) forLayout() *Topic {
 	next := &Topic{
 		Name: s.Name, Type: s.Type, Encoding: s.Encoding, Empty: s.Empty,
 		sample: s.sample, frames: slices.Clone(s.frames), child: s.child, span: s.span, poses: s.poses, pin: t.pin,
+		sensorFrames: slices.Clone(s.sensorFrames),
 	}
 	next.sample.repeats = s.sample.repeats && !t.stamped // receive times would make a frozen sensor look current
 	if t.expected != nil && !s.span.known {
@@ -264,7 +270,9 @@ func (t *LiveTopic) forLayout() *Topic {
 func (l *Live) robots(topics []*LiveTopic) []LiveRobot {
 	missing := map[*Topic]bool{}
 	for _, t := range topics {
-		missing[t.arranged] = t.isMissing()
+		for _, sensor := range t.arranged.withSiblings() {
+			missing[sensor] = t.isMissing()
+		}
 	}
 	for f, t := range l.layout.derived {
 		missing[t] = l.layout.frames[f].inherited
@@ -286,6 +294,11 @@ func (l *Live) robots(topics []*LiveTopic) []LiveRobot {
 			continue
 		}
 		for _, d := range l.layout.TopicDevices(t.arranged, t.index) {
+			r := &all[d.Addr.Robot-firstPort]
+			if shared := t.frameMappings(d); shared != nil {
+				r.Topics = append(r.Topics, shared...)
+				continue
+			}
 			m := Mapping{Topic: t, Use: t.arranged.Use, Reason: t.arranged.Reason, Sensor: t.arranged.Device, Device: d}
 			if m.Sensor != nil && m.Sensor.Addr.Robot != d.Addr.Robot {
 				m = Mapping{Topic: t, Use: Skipped, Reason: "a sensor of " + m.Sensor.Robot, Device: d}
@@ -293,7 +306,6 @@ func (l *Live) robots(topics []*LiveTopic) []LiveRobot {
 			if m.Sensor != nil && t.isMissing() {
 				m = Mapping{Topic: t, Use: Skipped, Reason: m.Sensor.Addr.String() + " is missing since a reconnect", Device: d}
 			}
-			r := &all[d.Addr.Robot-firstPort]
 			r.Topics = append(r.Topics, m)
 		}
 	}
@@ -367,7 +379,7 @@ func (l *Live) history(e *edge) *history {
 // resume takes over the clocks and poses of the Converter of an earlier Layout.
 func (c *Converter) resume(earlier *Converter) {
 	identify := func(t *Topic) string {
-		return fmt.Sprint(t.Name, " ", t.Type, " ", t.robot.name, " ", t.sample.repeats)
+		return fmt.Sprint(t.label(), " ", t.Type, " ", t.robot.name, " ", t.sample.repeats)
 	}
 	devices := map[string]*device{}
 	for t, d := range earlier.devices {

@@ -126,6 +126,7 @@ func bodyOf(base frame) frame {
 // makeRobots groups the sensor topics by base frame, or else by namespace, and
 // numbers their devices.
 func (l *Layout) makeRobots() {
+	l.splitByFrame()
 	b, has := l.findBases(), contentsOf(l.sensors)
 	complete := func(ns string) bool { return ns != "/" && has[ns] == contents{true, true} }
 	// A robot takes the namespace of its first topic.
@@ -212,7 +213,10 @@ func (l *Layout) number(sensors []*Topic) {
 		}
 		taken[r.name] = true
 	}
-	slices.SortStableFunc(sensors, func(a, b *Topic) int { return cmp.Compare(a.interf, b.interf) })
+	// Siblings come last, so that they change the index of no other topic.
+	slices.SortStableFunc(sensors, func(a, b *Topic) int {
+		return cmp.Or(cmp.Compare(a.interf, b.interf), before(!a.isSibling, !b.isSibling))
+	})
 	for _, t := range sensors {
 		t.robot.add(t)
 	}

@@ -53,7 +53,9 @@ func (l *Layout) Survey(t *Topic, received int64, data []byte, early bool) {
 	if head.Err() != nil {
 		return
 	}
-	if len(name) > 0 && len(t.frames) < maxTopicFrames && !slices.Contains(t.frames, string(name)) {
+	if t.IsRanging() {
+		t.countFrame(name, received)
+	} else if len(name) > 0 && len(t.frames) < maxTopicFrames && !slices.Contains(t.frames, string(name)) {
 		t.frames = append(t.frames, string(name))
 	}
 	if t.interf == player.InterfacePosition2D && t.child == "" {
@@ -107,11 +109,13 @@ func Join(all []*Layout) {
 		for k, other := range slices.Concat(earlier, all[i+1:]) {
 			switch gap := spans[l].first - spans[other].last; {
 			case l.rivals(other):
+				continue
 			case k == 0 && i > 0 && max(gap, -gap) <= tfWindow:
 				l.borrow(other.frames, true)
 			default:
 				l.borrow(own[other], false)
 			}
+			l.borrowFrames(other)
 		}
 	}
 }

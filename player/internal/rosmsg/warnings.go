@@ -138,10 +138,12 @@ func (l *Layout) warnOfMount(t *Topic) {
 		guess = "so terms that need the sensor's direction are blind unless it has a mount"
 	}
 	switch {
-	case len(t.frames) == 0 && t.span.known:
+	case t.frame() == furtherFrames:
+		l.warnOfFurtherFrames(t)
+		return
+	case t.frame() == "" && t.span.known:
 		l.warnOf(mount, "%s has no frame_id, %s. %s", t.Name, guess, advice)
-	case len(t.frames) == maxTopicFrames:
-		l.warnOf(mount, "%s has %d or more frames; for any further frame, tf is not used, %s. %s", t.Name, maxTopicFrames, guess, advice)
+		return
 	}
 	for _, name := range t.frames {
 		to := l.mountRoute(t, name)

@@ -75,6 +75,15 @@ func (b *Bridge) Scan(stamp int64, frame string, ranges ...float32) []byte {
 	return w.data
 }
 
+// Range encodes a Range of a sonar that measures up to 5 m.
+func (b *Bridge) Range(stamp int64, frame string, distance float32) []byte {
+	w := b.newWriter()
+	w.header(stamp, frame)
+	w.data = append(w.data, 0) // ultrasound
+	w.float32s(0.5, 0.02, 5, distance)
+	return w.data
+}
+
 // Odometry encodes an Odometry message, with velocities in m/s and rad/s.
 func (b *Bridge) Odometry(stamp int64, frame, child string, at Pose, forward, turn float64) []byte {
 	var covariance [36]float64
