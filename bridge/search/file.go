@@ -25,6 +25,7 @@ type file struct {
 	arrives   float64 // s, when its first message was recorded; 0: unknown
 	byArrival bool    // it is merged by arrival time
 	ended     bool
+	pauses    run.Pauses
 	blocks    atomic.Pointer[run.Blocks]
 	free      chan *block
 	order     chan *block // as they stand in the file

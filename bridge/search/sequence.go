@@ -99,6 +99,9 @@ func (s *Search) take(f *file, rec *run.Record, p *problem.Problem) {
 	default:
 		out.time, out.subtype, out.payload = rec.Header.Timestamp, rec.Header.Subtype, rec.Payload
 		s.count(out.time)
+		if pause := f.pauses.Take(f.run.Name(), rec.Robot, rec.Header); pause != nil {
+			s.fault(pause)
+		}
 		if !rec.Logged.IsZero() {
 			out.arrival = float64(rec.Logged.UnixMicro()) / 1e6
 		}

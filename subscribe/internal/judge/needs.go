@@ -24,6 +24,12 @@ type needs struct {
 	arrivalDue float64 // the same as an arrival time, for a limit on a recording
 }
 
+func (n *needs) setDue(elapsed float64, in *neededInput, fault input.Fault) {
+	n.due = elapsed
+	n.dueInput = in
+	n.dueFault = fault
+}
+
 type neededInput struct {
 	*input.Input
 	need   input.Need
@@ -117,14 +123,18 @@ func (m *Monitor) refresh(w *watch) {
 		switch {
 		case expiry.Fault == input.Unread:
 			s.unread = in.lack(input.Unread)
+		case !expiry.Current() && m.now.elapsed < m.pauseEnd && w.latestSupply().outdated == longPause:
+			s.outdated = longPause
+			s.markOutdated(in, expiry.Fault)
+			if m.pauseEnd < w.due {
+				w.setDue(m.pauseEnd, in, expiry.Fault)
+			}
 		case !expiry.Current() && in.InBurst() && w.latestSupply().outdated == in.lack(input.Silent):
 			s.markOutdated(in, input.Silent) // a silence and its backlog are one outage
 		case !expiry.Current():
 			m.markOutdated(&s, in, expiry.Fault)
 		case m.now.elapsed+expiry.Left < w.due:
-			w.due = m.now.elapsed + expiry.Left
-			w.dueInput = in
-			w.dueFault = expiry.Fault
+			w.setDue(m.now.elapsed+expiry.Left, in, expiry.Fault)
 		}
 		if expiry.Current() && w.limits() && !m.isLive() && in.kind != view.KindNearest {
 			record := m.session.Inputs()
@@ -189,6 +199,13 @@ func (m *Monitor) expire(w *watch) {
 		at = at.after(input.MinTimeout - in.need.First) // it was not merely slow, so it counts as for a limit
 	}
 	s := w.latestSupply()
+	if s.outdated == longPause { // the input has not returned after the pause
+		s.outdated = condition.Lack{}
+	}
+	isPauseAhead := m.pauseEnd-m.now.elapsed > input.LongPause
+	if isPauseAhead && s.outdated.Cause == "" {
+		s.outdated = longPause
+	}
 	s.markOutdated(w.dueInput, w.dueFault)
 	w.due = math.Inf(1)
 	w.changeSupply(s, at)

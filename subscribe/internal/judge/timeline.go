@@ -25,6 +25,8 @@ type timeline struct {
 	start   float64 // elapsed before this connection
 	step    float64 // the latest advance
 
+	pauseEnd float64 // elapsed; until then, a long pause of the recording explains an outdated input
+
 	backdating float64 // see takeRetest
 	tickTime   float64 // on which ticks age
 	tickedUpTo float64 // of a live robot: the running time that it covers
@@ -33,6 +35,9 @@ type timeline struct {
 	lost    float64           // arrival time that the stamps of a simulation lack
 	missed  []condition.Cause // of messages, since the time last advanced
 }
+
+// longPause is the lack of a recorded robot that has no reading for more than input.LongPause.
+var longPause = condition.Lack{Cause: condition.Silent, Why: "a long pause or a clock jump"}
 
 // hasTime reports whether a state can be given a time.
 func (m *Monitor) hasTime() bool { return m.running || !m.up && !math.IsNaN(m.now.shown) }
@@ -87,6 +92,9 @@ func (m *Monitor) resume(now, shown float64) {
 // pass accounts for the seconds that follow the present, which took longer or shorter to arrive.
 func (m *Monitor) pass(seconds, arrivalSeconds float64) {
 	m.lost += arrivalSeconds - seconds
+	if seconds > input.LongPause {
+		m.pauseEnd = m.now.elapsed + seconds + input.MaxLag // each input needs time for its next reading
+	}
 	stalled := arrivalSeconds-seconds > input.MinTimeout/2
 	for i := range m.watches {
 		switch w := &m.watches[i]; {
@@ -107,6 +115,9 @@ func (m *Monitor) pass(seconds, arrivalSeconds float64) {
 // no gap. It was paused or its link stalled, and either blinds a limit. The times are from now.
 func (m *Monitor) reportStall(w *watch, from, to float64) {
 	stall := supplyChange{at: m.now.after(from), supply: w.latestSupply(), stall: to - from, stalled: w.dueInput.lack(input.Silent)}
+	if to > input.LongPause {
+		stall.stalled = longPause
+	}
 	if w.lateTicks {
 		w.backlog = append(w.backlog, stall)
 		return

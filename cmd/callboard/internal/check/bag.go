@@ -107,7 +107,7 @@ func (k *Checker) bagReadings(f *run.File) (*runSurvey, error) {
 		case err != nil:
 			return nil, err
 		default:
-			s.add(rec)
+			s.add(k, f.Name(), rec)
 		}
 	}
 }
@@ -118,6 +118,8 @@ func (k *Checker) topic(file string, t run.Topic) {
 		"floor_plan": "mapped to the floor plan", "skipped": "skipped: " + t.Reason, "pose": "mapped to pose",
 	}[t.Use]
 	switch {
+	case t.Frame != "":
+		use += fmt.Sprintf(" for the frame %q", t.Frame)
 	case t.Use != "skipped" || t.Messages == 0:
 	case t.Queryable && t.Reason == "unsupported type":
 		use = "readable with topic()"

@@ -63,7 +63,7 @@ func (k *Checker) carmen(f *run.File) {
 			k.wrong(name, err.Error())
 			break
 		} else {
-			s.add(rec)
+			s.add(k, name, rec)
 		}
 	}
 	if c.problems > maxReported {

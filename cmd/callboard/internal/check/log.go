@@ -62,7 +62,7 @@ func (k *Checker) log(name string) {
 			k.report(problem.Problem{Place: problem.Place{File: name, Line: r.Number(), Column: 1}, Message: err.Error()})
 			return
 		default:
-			s.add(line)
+			s.add(name, line)
 		}
 	}
 }
@@ -70,6 +70,7 @@ func (k *Checker) log(name string) {
 // survey summarizes the contents of a log.
 type survey struct {
 	k           *Checker
+	pauses      run.Pauses
 	errors      int
 	lines       int
 	scans       bool    // it has lines of a sonar or ranger
@@ -107,7 +108,7 @@ func (s *survey) report(p *problem.Problem) {
 	s.k.report(*p)
 }
 
-func (s *survey) add(line *playerlog.Line) {
+func (s *survey) add(file string, line *playerlog.Line) {
 	if line.Odd != nil {
 		s.report(line.Odd)
 	}
@@ -117,6 +118,9 @@ func (s *survey) add(line *playerlog.Line) {
 	if h.Type == player.Data { // geometry replies may be stamped by another clock
 		if s.readings == 0 {
 			s.first, s.last = h.Timestamp, h.Timestamp
+		}
+		if pause := s.pauses.Take(file, "", h); pause != nil {
+			s.report(pause)
 		}
 		s.readings++
 		s.first, s.last = min(s.first, h.Timestamp), max(s.last, h.Timestamp)

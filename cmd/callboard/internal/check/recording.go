@@ -55,7 +55,7 @@ func (k *Checker) recordedRun(name string) {
 		case rec.Odd != nil:
 			k.report(*rec.Odd)
 		default:
-			s.add(rec)
+			s.add(k, name, rec)
 		}
 	}
 }
@@ -68,10 +68,11 @@ type runSurvey struct {
 	lost          uint64
 	first, last   float64
 	begin, ending time.Time
+	pauses        run.Pauses
 	bare          bool // a sonar or ranger message may lack its geometry
 }
 
-func (s *runSurvey) add(rec *run.Record) {
+func (s *runSurvey) add(k *Checker, file string, rec *run.Record) {
 	s.robots[rec.Robot] = true
 	if s.begin.IsZero() {
 		s.begin = rec.Logged
@@ -84,6 +85,9 @@ func (s *runSurvey) add(rec *run.Record) {
 		return
 	}
 	h := rec.Header
+	if pause := s.pauses.Take(file, rec.Robot, h); pause != nil {
+		k.report(*pause)
+	}
 	s.bare = s.bare || needsGeometry(h.Interf) && rec.Device.Geometry == nil || h.Interf == player.InterfaceRanger && rec.Device.Config == nil
 	if s.messages == 0 {
 		s.first, s.last = h.Timestamp, h.Timestamp
