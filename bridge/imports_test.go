@@ -140,7 +140,7 @@ var siblings = map[string]map[string]string{
 		"playerlog": "iface",
 		"replay":    "iface input internal/checkpoint run server",
 		"roslive":   "deadline iface internal/rosmsg rosdef server",
-		"run":       "floorplan foxglove iface internal/carmen internal/rosbag internal/rosmsg mcap playerlog regular rosdef",
+		"run":       "floorplan foxglove iface input internal/carmen internal/rosbag internal/rosmsg mcap playerlog regular rosdef",
 		"server":    "deadline iface listener",
 
 		"internal/rosmsg": "iface rosdef",
