@@ -281,7 +281,7 @@ func (b *life) servers() []robots.Server {
 		out[i] = b.server(p)
 		if b.gateway != nil {
 			out[i].Relay = b.gateway.Relay(i)
-			out[i].Attach = func(c *client.Client) { b.gateway.Attach(i, c) }
+			out[i].Attach = out[i].Relay.(interface{ Attach(*client.Client) }).Attach
 			out[i].Gateway, out[i].GatewayIndex = b.gateway.Where, b.gateway.Index
 		}
 	}

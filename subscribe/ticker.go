@@ -54,7 +54,7 @@ type ticker struct {
 	absent      bool     // that frame has no pose of the robot's present connection
 
 	ended  uint32        // ticks up to this epoch are ignored
-	ends   []view.Moment // offline: the last ticks of connections that have ended
+	ends   []view.Moment // the last ticks of connections that have ended; see endConnection
 	ticked uint64        // entries up to this number have seen a tick
 	primed uint64        // entries up to this number have seen a tick or a preview
 
@@ -314,12 +314,13 @@ func (t *ticker) restart() {
 	t.tester.restart()
 }
 
-// endConnection withdraws the robot from its stage. Offline, its open ticks are
-// still tested, because the input cannot wait for them.
+// endConnection withdraws the robot from its stage. Offline and in a replayed outage, its open
+// ticks are still tested, because the input cannot wait for them.
 func (t *ticker) endConnection(epoch uint32) {
 	t.poses.reportGone()
 	t.poses.reportValues(t.contributor.lastValues())
-	if t.offline && t.awaitsTick() {
+	isReplayed := slices.ContainsFunc(t.robot.Reporting(), func(d *player.Device) bool { return d.Annotation.Disconnected })
+	if (t.offline || isReplayed) && t.awaitsTick() {
 		t.ends = append(t.ends, t.lastTick())
 	} else if len(t.ends) == 0 {
 		t.tester.enterTick()

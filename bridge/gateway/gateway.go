@@ -226,7 +226,7 @@ func (p *port) now() float64 {
 func (g *Gateway) Relay(i int) client.Relay { return g.layout.Load().players[i] }
 
 // Attach says which session the i-th Player server has.
-func (g *Gateway) Attach(i int, c *client.Client) { g.layout.Load().players[i].client = c }
+func (g *Gateway) Attach(i int, c *client.Client) { g.layout.Load().players[i].Attach(c) }
 
 // Ports returns where the robots are served.
 func (g *Gateway) Ports() []Port {

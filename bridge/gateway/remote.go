@@ -6,6 +6,7 @@ import (
 	"math"
 	"path"
 	"slices"
+	"sync/atomic"
 
 	"callboard/player"
 	"callboard/player/client"
@@ -19,7 +20,7 @@ type remote struct {
 	gateway *Gateway
 	address string
 	log     *slog.Logger
-	client  *client.Client
+	client  atomic.Pointer[client.Client]
 	robots  []*robot
 
 	owners  map[device][]int // in robots, of the listed devices
@@ -170,3 +171,6 @@ func checkPatterns(r Robot) error {
 	}
 	return nil
 }
+
+// Attach sets the session with the server. Unlike an index, a remote stays valid after a reload.
+func (r *remote) Attach(c *client.Client) { r.client.Store(c) }

@@ -136,7 +136,7 @@ func (r *robot) Open(a player.Addr) error {
 	}
 	ctx, cancel := deadline.Context(r.remote.gateway.stop, patience)
 	defer cancel()
-	err := r.remote.client.Open(ctx, there)
+	err := r.remote.client.Load().Open(ctx, there)
 	if err != nil {
 		r.counters.refusedOpens.Add(1)
 		return err
@@ -158,9 +158,9 @@ func (r *robot) Close(a player.Addr) {
 	wait := time.Until(r.commanded[deviceOf(a)].Add(commandTTL))
 	r.mu.Unlock()
 	if ok && wait > 0 { // closing must not overtake a command in the Owner's queue
-		time.AfterFunc(wait, func() { r.remote.client.Close(there) })
+		time.AfterFunc(wait, func() { r.remote.client.Load().Close(there) })
 	} else if ok {
-		r.remote.client.Close(there)
+		r.remote.client.Load().Close(there)
 	}
 }
 
@@ -209,7 +209,7 @@ func (r *robot) pass(c *server.Call, h player.Header, answer func(player.Header,
 	}
 	owner := r.remote.gateway.config.Owner
 	if owner == nil {
-		return r.remote.client.Pass(h, c.Body, answer)
+		return r.remote.client.Load().Pass(h, c.Body, answer)
 	}
 	from := r.origin(c.Client())
 	if answer == nil {

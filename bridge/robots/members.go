@@ -25,7 +25,7 @@ func (r *Robots) Memory() Memory { return Memory{r} }
 // configuration does not list as that of a Player server.
 func (r *robot) identity() (members.Local, bool) {
 	server := r.session.server
-	id := members.Local{Robot: r.name, World: server.World, Address: server.Address, Devices: strings.Join(r.patterns, " ")}
+	id := members.Local{Robot: r.name, World: server.configuredWorld(), Address: server.Address, Devices: strings.Join(r.patterns, " ")}
 	return id, r.session.client != nil && server.Turn == 0 && server.ROS == nil
 }
 

@@ -27,6 +27,11 @@ func (r *robot) controlPlayback(ctx context.Context, m protocol.Command) (any, e
 	defer cancel()
 	select {
 	case <-s.stands.passed():
+	case <-s.ending:
+		if next := r.successor(); next != nil {
+			return next.controlPlayback(ctx, m)
+		}
+		return nil, fail(protocol.Unavailable, "%s is no longer read by this broker; the command %s was dropped", r.name, m.Name)
 	case <-ctx.Done():
 		return nil, fail(protocol.Unavailable, "%s is away; the command %s waited %v and was dropped", r.name, m.Name, ttl)
 	}

@@ -74,6 +74,8 @@ type Server struct {
 	// GatewayIndex returns the index of a robot's device there. Needed with
 	// Gateway.
 	GatewayIndex func(robot string, device player.Addr) (index int, ok bool)
+
+	hasRecordedWorld bool // World is not configured, but comes from a replay
 }
 
 // Simulation is the simulation device of a Player server, which has poses of
@@ -183,6 +185,7 @@ type Robots struct {
 	comings *lograte.Log // of robots
 	active  gate         // open unless this is a standby
 
+	worldChanged  chan struct{} // holds one: a session has a nextWorld
 	supplyChanges atomic.Uint64
 	fairness      *fairness
 	explaining    chan struct{} // holds one while Why works or rests
@@ -216,6 +219,7 @@ func New(c Config) (*Robots, error) {
 	}
 	r := &Robots{config: c, log: c.Logger, comings: lograte.New(c.Logger), trails: map[string]*shadow.Trail{}}
 	r.fairness = newFairness(r)
+	r.worldChanged = make(chan struct{}, 1)
 	r.explaining = make(chan struct{}, 1)
 	r.ledger = ledger.New(ledger.Config{Stops: c.Stops, Holds: c.Holds, Owe: c.Owe, Owed: c.Owed, Logger: c.Logger})
 	r.comparing.hub = poses.New(poses.Config{Stage: c.Proximity, Standby: c.Shadow, Deliver: r.deliver, Room: c.Room, Logger: c.Logger})
@@ -386,6 +390,9 @@ type Robot struct {
 	Published      bool `json:"published,omitempty"`       // it has publishers and no Player server
 
 	ROS *roslive.Report `json:"ros,omitempty"` // nil: it is not a ROS robot
+
+	// ReplayPaused reports that Paused is due to a replay, which the command pause off resumes.
+	ReplayPaused bool `json:"replay_paused,omitempty"`
 
 	// WorldFromMap reports that no world is configured, and World is the name of the robot's map.
 	WorldFromMap bool `json:"world_from_map,omitempty"`

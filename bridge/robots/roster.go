@@ -89,6 +89,7 @@ func (r *Robots) Run(ctx context.Context) error {
 	polling.Go(func() { r.followOrders(ctx) })
 	polling.Go(func() { r.meetDeadlines(ctx) })
 	polling.Go(func() { r.keepTime(ctx) })
+	polling.Go(func() { r.followWorlds(ctx) })
 	r.changing.Lock()
 	r.running = true
 	for _, s := range r.now().sessions {
@@ -125,6 +126,11 @@ func (r *Robots) Replace(robots []string, servers []Server) error {
 func (r *Robots) replace(ends func(*session) bool, servers []Server) error {
 	r.changing.Lock()
 	defer r.changing.Unlock()
+	return r.replaceLocked(ends, servers)
+}
+
+// replaceLocked requires r.changing.
+func (r *Robots) replaceLocked(ends func(*session) bool, servers []Server) error {
 	for _, server := range servers { // a robot with a Player server has priority
 		r.removePublished(append(sortedKeys(server.Robots), server.Robot))
 	}

@@ -39,6 +39,9 @@ func (s *session) annotation(h player.Header, body []byte) error {
 		return nil
 	}
 	d.Annotation = a
+	if a.Disconnected {
+		d.expectOutage()
+	}
 	if relay, ok := s.cfg.Relay.(AnnotationRelay); ok && !s.upAt.IsZero() {
 		relay.Annotated(d.Addr, a)
 	}

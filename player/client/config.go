@@ -72,6 +72,9 @@ type Config struct {
 	// whether the replay waits for Room, and whether it is also playing, so that more readings
 	// follow however long they take. It needs Room. Default: nobody wants it.
 	Pace func(waits, streaming bool)
+	// AcceptWorld is called on each connection, before any device is opened, with the world that our
+	// replay names, or else "". If it returns false, the connection stays idle. Default: nothing is asked.
+	AcceptWorld func(world string) bool
 
 	// Holding, asked after Handler.Message, reports whether that waits for a Round
 	// now. Of a server that pushes no Round is told else: a timer for each

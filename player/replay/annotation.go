@@ -68,6 +68,7 @@ func (f *feed) noteLag(to *device, rec *run.Record) {
 // do not see the changes in the part that was skipped.
 func (f *feed) start(b *batch) {
 	f.started = true
+	f.outages.addOngoing(b)
 	for to, r := range f.recorded {
 		b.events = append(b.events, event{device: to, answer: r.annotation})
 	}

@@ -27,7 +27,7 @@ type event struct {
 	time     float64 // s, the message's own
 	device   *device
 	subtype  uint8
-	answer   any // a geometry, configuration or annotation that is known from here on; no message
+	answer   any // a geometry, configuration, annotation or disconnect that is known from here on; no message
 	from, to int // of the body, in the batch's bytes
 
 	annotation *player.Annotation // applies to the message
@@ -56,6 +56,7 @@ type feed struct {
 	done    chan struct{}
 
 	recorded map[*device]recorded
+	outages  outages
 	several  bool // more than one robot is replayed
 	started  bool // a message has been added
 
@@ -84,6 +85,7 @@ func newFeed(ctx context.Context, r *Replay, seek float64, cued bool, resumed re
 	f := &feed{replay: r, seek: seek, cued: cued, recorded: map[*device]recorded{}, out: make(chan *batch, batches), back: make(chan *batch, batches), done: make(chan struct{})}
 	f.numbers = map[*device]uint64{}
 	f.resumed = resumed
+	f.outages = newOutages()
 	f.skipped = map[*device]skipped{}
 	openTopics := r.topicsToRead()
 	robots := map[place]bool{}
@@ -235,6 +237,9 @@ func (s *source) fault(log *slog.Logger, p *problem.Problem) {
 // are to be replayed.
 func (f *feed) add(b *batch, s *source, wanted bool) {
 	rec := s.record
+	if ended := f.outages.take(s.index, rec, f.replay.devices); ended != nil && f.started {
+		b.addDisconnect(ended)
+	}
 	switch rec.Kind {
 	case run.Up:
 		for _, d := range rec.Devices {

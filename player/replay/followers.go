@@ -100,10 +100,12 @@ func (f *followers) sendCheckpoint() (behind server.Client, at *Port) {
 
 func paceOf(playing bool, speed float64) checkpoint.Pace {
 	switch {
-	case speed != 0:
+	case speed != 0 && playing:
 		return 0
+	case speed != 0:
+		return checkpoint.Paused
 	case playing:
 		return checkpoint.Waits | checkpoint.Streaming
 	}
-	return checkpoint.Waits
+	return checkpoint.Waits | checkpoint.Paused
 }

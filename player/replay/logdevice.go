@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"callboard/player/iface"
+	"callboard/player/internal/checkpoint"
 	"callboard/player/server"
 )
 
@@ -27,7 +28,7 @@ func controls(subtype uint8) bool {
 
 // control answers a request to log:0 as Player's reader does: what is for a
 // writer is refused. After the end the state is 0; rewind, then play.
-func (r *Replay) control(c *server.Call) {
+func (r *Replay) control(c *server.Call, world string) {
 	switch c.Header.Subtype {
 	case iface.ReqLogGetState:
 		c.Ack(&iface.LogGetState{Type: iface.LogTypeRead, State: r.playState()})
@@ -59,6 +60,10 @@ func (r *Replay) control(c *server.Call) {
 		c.Ack(nil)
 	case iface.ReqGetStrprop:
 		asked, ok := c.Payload.(*iface.StrpropReq)
+		if ok && iface.GoString(asked.Key) == checkpoint.WorldProperty {
+			c.Ack(&iface.StrpropReq{Key: asked.Key, Value: iface.CString(world)})
+			return
+		}
 		if !ok || iface.GoString(asked.Key) != FilenameProperty {
 			c.Nack(nil)
 			return

@@ -36,6 +36,7 @@ type pass struct {
 	tell   time.Time // when it is told that clients hold the replay back; zero: they do not
 
 	warnedAt        time.Time // of clients that hold the replay back
+	owedCheckpoints int       // before the next message, at full speed
 	sinceCheckpoint int       // messages published
 	checkpointLine  float64   // s, of the last message before it
 }
@@ -74,7 +75,7 @@ func (p *pass) play() {
 	}
 	for some {
 		group := p.group()
-		if group[0].answer == nil && !p.wait(group[0].line) {
+		if !p.waitFor(group) {
 			if !p.changeFeed() {
 				return
 			}
@@ -134,6 +135,7 @@ func (p *pass) group() []event {
 	n := 1
 	last := events[0].line + checkpointSpan/2
 	for n < len(events) && n < together && events[n].line <= last && (events[n].answer == nil) == (events[0].answer == nil) &&
+		!events[n-1].device.endsAbsence() &&
 		(p.pacer.speed == 0 && !p.pacer.stopped && events[0].line > p.sought+cueRounding || events[n].line == events[0].line) {
 		n++
 	}
@@ -184,6 +186,11 @@ func (p *pass) send(port *Port, e *event) {
 			slog.Any("robots", port.Robots), slog.Uint64("missed", port.missed))
 		port.missed = 0
 	}
-	server.Annotate(port.pub, e.device.addr, *e.annotation)
+	e.device.annotate(*e.annotation)
+	e.device.connection.setDown(false)
+	if e.device.endsAbsence() {
+		e.device.connection.awaitsPose = false
+		p.owedCheckpoints = confirmingCheckpoints
+	}
 	port.pub.PublishBody(e.device.addr, e.subtype, e.time, p.batch.bytes[e.from:e.to])
 }

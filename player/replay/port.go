@@ -32,6 +32,8 @@ type Port struct {
 	// Source is the number of the source that it is from: of the first, if its
 	// robots are in several.
 	Source int
+	// World is the recorded world of its robots; "" if the recording names none.
+	World string
 
 	replay   *Replay
 	host     uint32
@@ -66,6 +68,9 @@ type device struct {
 
 	robot []*player.Device  // all recorded devices of its robot
 	first player.Annotation // see firstAnnotation
+
+	connection *connection
+	annotation player.Annotation // as served; belongs to Run
 
 	mu      sync.Mutex
 	answers map[uint8]any // by subtype of the request; the payloads are not changed
@@ -119,8 +124,9 @@ type arrangement struct {
 
 // served is a robot: in which sources it is, and its port.
 type served struct {
-	port    *Port
-	sources []int
+	port       *Port
+	sources    []int
+	connection connection
 }
 
 // RobotName returns the name that a robot of the file has in the replay.
@@ -144,7 +150,7 @@ func (a *arrangement) add(source int, robot run.Robot) error {
 	name := src.RobotName(robot.Name)
 	known := a.robots[name]
 	if known == nil {
-		known = &served{port: a.port(source, robot.Devices[0].Addr, robot.Player)}
+		known = &served{port: a.port(source, robot.Devices[0].Addr, robot.Player, robot.World)}
 		known.port.Robots = append(known.port.Robots, name)
 		a.robots[name] = known
 	}
@@ -161,6 +167,8 @@ func (a *arrangement) add(source int, robot run.Robot) error {
 		}
 		if one := known.port.byKey[key{d.Interf, d.Index}]; one.robot == nil {
 			one.robot, one.first = robot.Devices, firstAnnotation(d, robot)
+			one.connection = &known.connection
+			known.connection.devices = append(known.connection.devices, one)
 		}
 	}
 	for _, answer := range robot.Answers {
@@ -176,18 +184,18 @@ func (a *arrangement) add(source int, robot run.Robot) error {
 func overlap(a, b *run.Survey) bool { return a.First < b.Last && b.First < a.Last }
 
 // port returns the port that stands for the Player server of a device; a server
-// of another source is another one.
-func (a *arrangement) port(source int, addr player.Addr, dialed string) *Port {
+// of another source or world is another one.
+func (a *arrangement) port(source int, addr player.Addr, dialed, world string) *Port {
 	host := addr.Host
 	if host == 0 {
 		host = localhost
 	}
 	for _, p := range a.replay.ports {
-		if p.Recorded == addr.Robot && p.host == host && p.dialed == dialed && a.ofSource(p, source) {
+		if p.Recorded == addr.Robot && p.host == host && p.dialed == dialed && p.World == world && a.ofSource(p, source) {
 			return p
 		}
 	}
-	p := &Port{Source: source, Recorded: addr.Robot, host: host, dialed: dialed, replay: a.replay, byKey: map[key]*device{}, of: map[string][]string{}}
+	p := &Port{Source: source, World: world, Recorded: addr.Robot, host: host, dialed: dialed, replay: a.replay, byKey: map[key]*device{}, of: map[string][]string{}}
 	a.replay.ports = append(a.replay.ports, p)
 	return p
 }
@@ -260,7 +268,7 @@ func (p *Port) Devices() []server.DeviceInfo { return p.infos }
 func (p *Port) Attach(pub server.Publisher) {
 	p.pub = pub
 	for _, d := range p.byKey {
-		server.Annotate(pub, d.addr, d.first)
+		d.annotate(d.first)
 	}
 }
 
@@ -303,7 +311,7 @@ func (p *Port) Handle(c *server.Call) {
 			p.replay.changed()
 			return
 		}
-		p.replay.control(c)
+		p.replay.control(c, p.World)
 		return
 	}
 	if payload := p.answer(c.Header.Addr, c.Header.Subtype); payload != nil {
@@ -335,10 +343,14 @@ func (p *Port) answer(a player.Addr, subtype uint8) any {
 	return d.answers[subtype]
 }
 
-// learn takes an answer or annotation that was recorded.
+// learn takes an answer, annotation or outage that was recorded.
 func (d *device) learn(subtype uint8, payload any) {
 	if a, ok := payload.(*player.Annotation); ok {
-		server.Annotate(d.port.pub, d.addr, *a)
+		d.annotate(*a)
+		return
+	}
+	if _, ok := payload.(disconnect); ok {
+		d.connection.setDown(true)
 		return
 	}
 	d.mu.Lock()

@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"callboard/player/internal/checkpoint"
 	"callboard/player/server"
 )
 
@@ -14,6 +15,10 @@ const patience = 5 * time.Second
 
 // waitStep is how long it waits for them at a time.
 const waitStep = 100 * time.Millisecond
+
+// confirmingCheckpoints show that the followers have read a message. The first may answer a request that
+// timed out before that message. The second cannot, and the third is sent once the second is confirmed.
+const confirmingCheckpoints = 3
 
 // begin waits until the replay is to begin: a device has been opened, and
 // those of the other Player servers had a moment to be. It returns false if ctx
@@ -163,8 +168,10 @@ func (p *pass) passGap(now time.Time, line float64) {
 // room waits for clients that are slow, for a while, and reports whether all have
 // room now. Clients that hold the replay back for long are logged.
 func (p *pass) room() bool {
-	if p.checkpointDue() && !p.tryCheckpoint() {
-		return false
+	for p.checkpointDue() {
+		if !p.tryCheckpoint() {
+			return false
+		}
 	}
 	for _, port := range p.replay.ports {
 		if server.HasRoom(port.pub) {
@@ -184,7 +191,7 @@ func (p *pass) room() bool {
 
 func (p *pass) checkpointDue() bool {
 	drifted := len(p.replay.ports) > 1 && math.Abs(p.line-p.checkpointLine) >= checkpointSpan
-	return p.pacer.speed == 0 && (drifted || p.sinceCheckpoint >= p.replay.followers.interval())
+	return p.pacer.speed == 0 && (drifted || p.owedCheckpoints > 0 || p.sinceCheckpoint >= p.replay.followers.interval())
 }
 
 // tryCheckpoint sends a checkpoint, or waits a little for the confirmations of the last
@@ -197,6 +204,7 @@ func (p *pass) tryCheckpoint() bool {
 		return false
 	}
 	p.sinceCheckpoint = 0
+	p.owedCheckpoints = max(0, p.owedCheckpoints-1)
 	p.checkpointLine = p.line
 	return true
 }
@@ -204,12 +212,10 @@ func (p *pass) tryCheckpoint() bool {
 // drain waits, at full speed, until the followers have read the last message, so that a
 // finished replay can be stopped without loss. It returns false if the pass is over first.
 func (p *pass) drain() bool {
-	// The first checkpoint may answer a request that timed out before the last message.
-	// The second cannot, and the third is sent once the second is confirmed.
-	for left := 3; p.ctx.Err() == nil; {
+	for left := confirmingCheckpoints; p.ctx.Err() == nil; {
 		speed := p.replay.speedNow()
 		if left == 0 || speed != 0 {
-			p.replay.followers.announce(paceOf(false, speed))
+			p.replay.followers.announce(paceOf(false, speed) &^ checkpoint.Paused)
 			return true
 		}
 		if p.tryCheckpoint() {

@@ -16,6 +16,7 @@ type Stage struct {
 	gather      time.Duration // how long a new timeline waits for unknown robots
 	offline     bool
 	streaming   bool
+	isReplayed  bool // the latest pose came from a replay
 	isResuming  bool // it continues the ticks of another stage, and has closed none yet
 
 	members map[string]*member
@@ -78,6 +79,9 @@ func (s *Stage) ceil(t int64) int64 { return s.config.Floor(t + s.tick - 1) }
 func (s *Stage) Report(r Report, now time.Duration) {
 	if r.Time <= -maxTime || r.Time >= maxTime {
 		return
+	}
+	if r.Kind == Moved {
+		s.isReplayed = r.Replayed
 	}
 	m := s.members[r.Robot]
 	if r.Kind == Valued || m == nil && r.Removed {

@@ -12,3 +12,10 @@ func (s *Stage) SetStreaming(streaming bool) { s.streaming = streaming }
 func (l *timeline) awaitsReplay() bool {
 	return l.stage.streaming && l.members > 0 && l.front < l.next+maxReplayLead
 }
+
+// awaitsReturn reports whether a replayed robot that is absent may yet return at the very time
+// of the next tick, which a query would count.
+func (l *timeline) awaitsReturn() bool {
+	lacksRobot := 0 < l.members && l.members < len(l.stage.members)
+	return l.stage.isReplayed && lacksRobot && l.front == l.next
+}

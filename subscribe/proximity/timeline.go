@@ -105,8 +105,10 @@ func (l *timeline) poll(now time.Duration) (*Frame, time.Duration) {
 		return nil, l.preview
 	case l.stage.offline && l.front == l.next && l.members > 0: // a robot may yet appear at this very time
 		return nil, noDeadline
-	case l.awaitsReplay() && !l.complete():
+	case l.awaitsReplay() && (!l.complete() || l.awaitsReturn()):
 		return nil, noDeadline
+	case l.awaitsReturn() && !l.overdue(now):
+		return nil, l.recount
 	case !l.complete() && !l.overdue(now):
 		return nil, l.recount
 	}

@@ -16,4 +16,8 @@ type Pace uint32
 const (
 	Waits     Pace = 1 << iota // the replay goes as fast as its clients read
 	Streaming                  // more readings follow, however long other clients delay them
+	Paused                     // the replay waits for a command to play
 )
+
+// WorldProperty is the string property of the log device that names the recorded world of a port's robots.
+const WorldProperty = "world"
