@@ -47,12 +47,14 @@ starting late in a large file takes longer.`,
 			"callboard replay run.log",
 			"callboard replay run.log --listen 127.0.0.1:0 --speed max --paused",
 			"callboard replay run.mcap --from 20 --to 1m30s --loop",
+			"callboard replay run.mcap --paused --write-config robots.toml",
 			"callboard replay a=monday.log b=tuesday.log.gz --listen 127.0.0.1:6665",
 		},
 		flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` of the first Player server; port 0 picks free ones (default 127.0.0.1\nand the ports of the recording)"},
 		}, play.flags(), []cli.Flag{
 			&cli.BoolFlag{Name: "loop", Usage: "restart at the end of the recording"},
+			repeated("write-config", "write the robots, worlds, zones and settings to `FILE`, for serve --config; repeat to divide the worlds among brokers"),
 			msgPathFlag(),
 		}, logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
@@ -71,6 +73,11 @@ starting late in a large file takes longer.`,
 			servers, err := replayServers(p.binder(), r, worldmap.Recorded(sources, logger), c.String("listen"), logger)
 			if err != nil {
 				return err
+			}
+			if paths := textsOf(c, "write-config"); len(paths) == 0 {
+				warnOfProximitySettings(sources, logger)
+			} else if err := writeReplayConfigs(p, paths, sources, replayedPlayers(r, servers)); err != nil {
+				return errors.Join(fmt.Errorf("--write-config: %w", err), servers.close())
 			}
 			servers.print(p)
 			stop := p.replayProgress(r, servers)

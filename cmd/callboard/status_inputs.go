@@ -31,6 +31,7 @@ func warningTable(brokers []node.Broker, robots []node.Robot) table {
 		slices.Sort(choices)
 		t.add("registry", "the brokers disagree, so robots are missing ("+strings.Join(choices, ", ")+"); set the same registry.broker on all")
 	}
+	addPausedReplay(&t, robots)
 	for _, r := range robots {
 		if r.ROS != nil {
 			for _, text := range r.ROS.Warnings {

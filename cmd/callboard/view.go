@@ -105,10 +105,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			}
 			settings, err := p.load(nil, func(s *config.Config) {
 				s.Broker.ID, s.Broker.Listen, s.Broker.Data = "view", c.String("listen"), data
-				s.Players = servers.players("")
-				for i, port := range r.Ports() {
-					s.Players[i].World = recordedWorld(port, sources)
-				}
+				s.Players = replayedPlayers(r, servers)
 				resolved.Configure(s)
 			})
 			if err != nil {
@@ -163,9 +160,7 @@ func timestamp() *flagValue[replay.Point] {
 // that view does not apply.
 func (p *program) viewScenario(c *cli.Context, sources []replay.Source) (*scenario.Scenario, error) {
 	in := scenario.Inputs{ConfigFiles: configFiles(c), World: c.String("world"), OtherRobots: true}
-	for _, s := range sources {
-		in.Recordings = append(in.Recordings, scenario.Recording{File: s.File, Robots: s.Survey.Robots, Name: s.RobotName})
-	}
+	in.Recordings = recordingsOf(sources)
 	s, err := p.resolve(in)
 	if err != nil {
 		return nil, err
