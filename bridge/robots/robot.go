@@ -40,6 +40,7 @@ type robot struct {
 	forgotten  bool // its world does not miss it; guarded by the testing lock
 
 	skipsChanged bool // since the last applySkips
+	inOutage     bool // see followOutage
 
 	published  []*player.Device
 	collects   bool    // matches go to matched, also outside a pair
@@ -229,6 +230,8 @@ func (r *robot) describe(listed int) Robot {
 	}
 	out.Hold = hold
 	out.Paused = r.session.now() < math.Float64frombits(r.pausedUntil.Load())
+	out.ReplayPaused = r.session.client != nil && r.session.client.ReplayPaused()
+	out.Paused = out.Paused || out.ReplayPaused
 	out.WorldFromMap = out.World != r.session.server.World
 	for i, d := range r.devices {
 		out.Devices[i] = newDevice(d, r.devices)

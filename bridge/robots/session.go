@@ -56,6 +56,8 @@ type session struct {
 	pace     poses.Pace   // as reported to the hub
 	waits    atomic.Bool  // that pace is a replay's that waits for the broker
 
+	nextWorld atomic.Pointer[string] // see acceptWorld
+
 	lane      lane
 	stopwatch stopwatch
 
@@ -146,6 +148,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		Logger:  owner.log.With("player", server.Address),
 
 		OpenTimeout: server.OpenTimeout,
+		AcceptWorld: s.acceptWorld,
 	}
 	if server.ROS != nil { // its source does the backing off
 		connection.BackoffMin = 50 * time.Millisecond
@@ -232,6 +235,7 @@ func (s *session) Up(devices []client.Device) {
 		for _, d := range byRobot[r] {
 			r.noteSilence(d)
 		}
+		r.joinOutage(byRobot[r])
 	}
 	s.stands.open()
 	s.connectPilots(listed)
@@ -275,9 +279,13 @@ func (s *session) Changed(d client.Device) {
 	r := o.robot
 	known := s.describe(r, d)
 	news := o.known == nil || o.known.Annotation.Silent != d.Annotation.Silent
+	old := o.known
 	o.known = known
 	o.guide = r.pilot.NoteDevice(d)
 	o.dormant = d.Dormant
+	if r.followOutage(old, known) {
+		return
+	}
 	if d.Annotation.Silent { // no reading follows that would carry the change
 		s.decoded = time.Now()
 		r.past.add(entry{at: s.decoded, device: known, silent: true})
@@ -376,6 +384,7 @@ func (s *session) Down(err error) {
 	for _, r := range s.robots {
 		r.end()
 		r.forgetTopics()
+		r.inOutage = false
 		r.away(err)
 	}
 }

@@ -43,6 +43,9 @@ func (r *Robots) Why(ctx context.Context, q why.Question, allowed []string) (why
 	}
 	defer func() { time.AfterFunc(explainRest*e.worked, func() { <-r.explaining }) }()
 	answer, err := e.answer(q)
+	if err == nil && listed.ReplayPaused {
+		answer = explain.WithPausedReplay(answer)
+	}
 	if err == nil && one.session.mayBePaused() {
 		answer = explain.WithSilentStage(q, answer)
 	}

@@ -60,6 +60,7 @@ type session struct {
 	stopping      <-chan struct{} // closed when Run is to end
 	awaitsClients bool            // the server waits for its clients
 	streaming     bool            // see checkpoint.Streaming
+	replayPaused  atomic.Bool
 
 	burst    bool        // Relay.Data was called
 	unlisted bool        // the relay has not been told of the devices as they are

@@ -96,7 +96,7 @@ func (s *session) begin(now time.Time) error {
 			return fmt.Errorf("set the data mode: %w", err)
 		}
 		s.setupRoundTrip = time.Since(now)
-		return s.own(time.Now(), self, player.PlayerDevlist, nil, s.list)
+		return s.own(time.Now(), self, player.PlayerDevlist, nil, s.checkWorld)
 	})
 }
 
