@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"callboard/bridge/internal/pilot"
 	"callboard/player"
@@ -90,40 +89,7 @@ func (s *session) requestAside(ctx context.Context, device player.Addr, subtype 
 	if !s.client.Native() {
 		return s.client.Request(ctx, device, subtype, request, reply)
 	}
-	connected := make(firstOutcome, 1)
-	aside, err := client.New(client.Config{
-		Address: s.server.Address,
-		Dial:    s.server.Dial,
-		Open:    func(player.Addr) bool { return false },
-		Handler: connected,
+	return client.Visit(ctx, client.Config{Address: s.server.Address, Dial: s.server.Dial}, func(aside *client.Client) error {
+		return aside.Request(ctx, device, subtype, request, reply)
 	})
-	if err != nil {
-		return err
-	}
-	var running sync.WaitGroup
-	defer running.Wait()
-	ctx, disconnect := context.WithCancel(ctx)
-	defer disconnect()
-	running.Go(func() { connected.Down(aside.Run(ctx)) })
-	if err := <-connected; err != nil {
-		return err
-	}
-	return aside.Request(ctx, device, subtype, request, reply)
 }
-
-// firstOutcome is a client.Handler that receives nil when the client connects, or its error.
-type firstOutcome chan error
-
-func (c firstOutcome) offer(err error) {
-	select {
-	case c <- err:
-	default:
-	}
-}
-
-func (c firstOutcome) Up([]client.Device)       { c.offer(nil) }
-func (c firstOutcome) Down(err error)           { c.offer(err) }
-func (firstOutcome) Changed(client.Device)      {}
-func (firstOutcome) Message(player.Header, any) {}
-func (firstOutcome) Round()                     {}
-func (firstOutcome) Overflow(uint64)            {}
