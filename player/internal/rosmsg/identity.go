@@ -67,7 +67,9 @@ func (l *Live) Expect(id Identity) {
 		t := l.expectTopic(known.KnownTopic)
 		t.expected = &known
 		t.pinSensor(known.Frames, pin{id.Namespace, known.Index})
-		t.stamped = t.stamped || known.Stamped
+		if known.Stamped {
+			t.trustStamps(known.Frames)
+		}
 	}
 	for _, known := range id.Edges {
 		child := frame{known.Tree, known.Child}
@@ -185,8 +187,10 @@ func (l *Live) identify(r *robot, topics []*LiveTopic) Identity {
 				continue
 			}
 			t.pinSensor(a.frames, pin{r.namespace, a.Device.Index})
-			t.stamped = t.stamped || a.sample.advances && l.converter.devices[a].usesStamps(a.sample)
-			id.Sensors = append(id.Sensors, KnownSensor{KnownTopic: known, Index: a.Device.Index, Frames: a.frames, Child: a.child, IsBase: a == base, Stamped: t.stamped})
+			if a.sample.advances && l.converter.devices[a].usesStamps(a.sample) {
+				t.trustStamps(a.frames)
+			}
+			id.Sensors = append(id.Sensors, KnownSensor{KnownTopic: known, Index: a.Device.Index, Frames: a.frames, Child: a.child, IsBase: a == base, Stamped: t.trustsStamps(a)})
 			for _, name := range append([]string{a.child}, a.frames...) {
 				starts = append(starts, frame{a.tree, name})
 			}

@@ -238,7 +238,7 @@ func (l *Live) Arrange() []LiveRobot {
 	}
 	for _, t := range byName {
 		for _, sensor := range t.arranged.withSiblings() {
-			if d := converter.devices[sensor]; d != nil && t.stamped {
+			if d := converter.devices[sensor]; d != nil && t.trustsStamps(sensor) {
 				d.clock.judged = true
 			}
 		}

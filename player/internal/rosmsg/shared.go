@@ -21,6 +21,8 @@ type sensorFrame struct {
 	name     string
 	messages int64  // 0 if only another file or an earlier connection has shown it
 	received int64  // ns, of the latest
+	since    int64  // ns, of the first
+	stamped  bool   // see KnownSensor
 	pin      pin    // of a live sensor
 	sensor   *Topic // set by splitByFrame
 }
@@ -81,6 +83,9 @@ func (t *Topic) addFrame(name []byte) *sensorFrame {
 
 func (t *Topic) countFrame(name []byte, received int64) {
 	f := t.addFrame(name)
+	if f.messages == 0 {
+		f.since = received
+	}
 	f.messages++
 	f.received = received
 }
@@ -114,6 +119,9 @@ func (l *Layout) splitByFrame() {
 		slices.SortFunc(t.sensorFrames, func(a, b sensorFrame) int { return compareFrames(a.name, b.name) })
 		if room := 1 + max(0, maxDevices-len(l.sensors)); len(t.sensorFrames) > room {
 			t.sensorFrames = append(t.sensorFrames[:room], sensorFrame{name: furtherFrames})
+		}
+		if t.isShared() {
+			t.sample.first.minRange = 0 // it is that of only one sensor
 		}
 		for i := range t.sensorFrames {
 			f := &t.sensorFrames[i]

@@ -43,6 +43,25 @@ func (t *LiveTopic) pinSensor(frames []string, p pin) {
 	t.pin = pin{}
 }
 
+// trustStamps notes that the stamps of the sensor with these frames have been usable.
+func (t *LiveTopic) trustStamps(frames []string) {
+	t.stamped = true
+	for _, name := range frames {
+		if f := t.surveyed.findFrame([]byte(name)); f != nil {
+			f.stamped = true
+		}
+	}
+}
+
+// trustsStamps asks for each sensor of a shared topic, because they may be on different clocks.
+func (t *LiveTopic) trustsStamps(sensor *Topic) bool {
+	if !t.stamped || !t.surveyed.isShared() {
+		return t.stamped
+	}
+	f := t.surveyed.findFrame([]byte(sensor.frame()))
+	return f != nil && f.stamped
+}
+
 // hasLost reports whether the topic continues without one of its sensors.
 func (t *Topic) hasLost(known KnownSensor) bool {
 	if len(known.Frames) == 0 {
@@ -50,7 +69,7 @@ func (t *Topic) hasLost(known KnownSensor) bool {
 	}
 	lost := t.findFrame([]byte(known.Frames[0]))
 	return lost != nil && slices.ContainsFunc(t.sensorFrames, func(f sensorFrame) bool {
-		return f.messages > 0 && (lost.messages == 0 || f.received-lost.received > frameGoneAfter)
+		return f.messages > 0 && f.received-max(lost.received, f.since) > frameGoneAfter
 	})
 }
 
