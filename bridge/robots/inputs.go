@@ -91,6 +91,11 @@ func (s *session) advanceAndUnlock() {
 	defer s.testing.Unlock()
 	s.decoded = time.Now()
 	s.advance(s.now())
+	if s.mayBePaused() {
+		for _, r := range s.robots {
+			r.pilot.NoteSilence()
+		}
+	}
 }
 
 // advance requires the testing lock.

@@ -164,7 +164,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 	}
 	s.client = s.annotator.Client()
 	s.commanded.Connection = s.client
-	s.commanded.MayBePaused = s.client.MayBePaused
+	s.commanded.SilentSince = s.client.StageSilentSince
 	if server.Attach != nil {
 		server.Attach(s.client)
 	}

@@ -21,7 +21,7 @@ func (r *robot) silenceCause() string {
 }
 
 // mayBePaused reports whether the server is a real Stage that has stopped answering. It needs no lock.
-func (s *session) mayBePaused() bool { return s.client != nil && s.client.MayBePaused() }
+func (s *session) mayBePaused() bool { return s.client != nil && !s.client.StageSilentSince().IsZero() }
 
 // noteSilence reports whether a listed device is silent, if that has changed. The annotation
 // comes from this broker's client, or from a replay or gateway that it reads.

@@ -133,6 +133,26 @@ func TestPausedStageKeepsItsConnection(t *testing.T) {
 	}
 }
 
+func TestOnlyMotionsFromBeforeAPauseContinue(t *testing.T) {
+	for isSentInPause, want := range map[bool]float64{false: 0.2, true: 0} {
+		rigtest.Simulate(t, func(t *testing.T) {
+			stage := newFakeStage(t, time.Second/10)
+			_, _, ask := serveStage(newReloadRig(t), stage, "")
+			ask("send", "r0", "velocity", "0.2", "0", "0")
+			time.Sleep(time.Second)
+			stage.pause()
+			if isSentInPause {
+				ask("send", "r0", "velocity", "0.5", "0", "0")
+			}
+			time.Sleep(14 * time.Second)
+			stage.resume()
+			if stage.Speed() != want {
+				t.Errorf("the robot got %v, want %v in the end", stage.Speeds(), want)
+			}
+		})
+	}
+}
+
 func TestBrokerRestartsWhileStageIsPaused(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
 		r := newReloadRig(t)

@@ -216,7 +216,7 @@ func (s *session) reconcile(now time.Time) error {
 			s.client.granted(d.Addr)
 		case !wish && d.state == closed && d.opener != nil && !d.opener.sent:
 			d.opener.done = true
-		case !wish && d.state == opened && !s.stage.mayBePaused.Load():
+		case !wish && d.state == opened && !s.stage.mayBePaused():
 			if err := s.closeDevice(now, d, true); err != nil {
 				return err
 			}

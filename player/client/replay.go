@@ -1,6 +1,7 @@
 package client
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -44,7 +45,7 @@ func (s *session) askWorld(listed []player.Addr, take func(world string) error) 
 	}
 	takeProperty := func(a answer) error {
 		if a.err != nil {
-			s.log.Warn("a replay did not name its world; set world in its [[player]] table", "err", a.err)
+			return fmt.Errorf("ask the replay for its world: %w", a.err)
 		}
 		var property iface.StrpropReq
 		if a.failed() != nil || iface.Decode(a.body, &property) != nil {

@@ -85,7 +85,7 @@ func (s *session) tellSilent(d *device) {
 
 // revive opens devices again that have fallen silent.
 func (s *session) revive(now time.Time) error {
-	if s.stage.mayBePaused.Load() {
+	if s.stage.mayBePaused() {
 		return nil
 	}
 	var closed time.Time // of a close whose time has come

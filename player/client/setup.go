@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"callboard/player"
@@ -120,8 +121,8 @@ func (s *session) list(a answer) error {
 	if err := iface.Decode(a.body, &list); err != nil {
 		return fmt.Errorf("device list: %w", err)
 	}
-	if s.client.hadSlowBanner && len(list.Devices) > 0 {
-		return s.takeDevicesAfterStep(list.Devices)
+	if s.client.hadSlowBanner && !strings.HasSuffix(s.version, ours) {
+		return s.takeDevicesAfterStep(list.Devices, list.Devices)
 	}
 	return s.takeDevices(list.Devices)
 }
@@ -208,7 +209,7 @@ func (s *session) advance(now time.Time) error {
 		keep = append(keep, t)
 		waiting = waiting || !t.tried && !t.background
 		switch {
-		case t.sent, s.stage.mayBePaused.Load():
+		case t.sent, s.stage.mayBePaused():
 		case t.due.After(now):
 			s.due(t.due)
 		case s.setup.inAir >= maxInAir: // the next answer calls advance again

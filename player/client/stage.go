@@ -24,10 +24,12 @@ const (
 // stageWatch recognises a real Stage that is paused in its window; see DESIGN.md.
 type stageWatch struct {
 	isStage      atomic.Bool
-	mayBePaused  atomic.Bool // it has stopped answering, and its clock has not moved since
-	hasKeepAlive bool        // TCP ends the connection if the host dies
-	clock        float64     // s, simulated
+	silentSince  atomic.Pointer[time.Time] // when it stopped answering; nil once its clock has moved
+	hasKeepAlive bool                      // TCP ends the connection if the host dies
+	clock        float64                   // s, simulated
 }
+
+func (w *stageWatch) mayBePaused() bool { return w.silentSince.Load() != nil }
 
 // keepAliver is a TCP connection.
 type keepAliver interface {
@@ -40,11 +42,17 @@ func (c *Client) IsStage() bool {
 	return err == nil && s.stage.isStage.Load()
 }
 
-// MayBePaused reports whether the server is a real Stage that has stopped answering. Such a
-// server obeys everything that it is sent meanwhile, whenever it resumes.
-func (c *Client) MayBePaused() bool {
+// StageSilentSince returns when a real Stage stopped answering, if it may be paused, or else zero.
+// Such a server obeys everything that it is sent meanwhile, whenever it resumes.
+func (c *Client) StageSilentSince() time.Time {
 	s, err := c.current()
-	return err == nil && s.stage.mayBePaused.Load()
+	if err != nil {
+		return time.Time{}
+	}
+	if since := s.stage.silentSince.Load(); since != nil {
+		return *since
+	}
+	return time.Time{}
 }
 
 // recogniseStage looks for Stage's driver in a reply of the server, whoever has asked.
@@ -91,7 +99,7 @@ func (s *session) noteStageClock(h player.Header) {
 	case h.Type == player.Ack && h.Interf == player.InterfacePlayer:
 		s.stage.clock = h.Timestamp
 	}
-	if s.stage.clock != before && s.stage.mayBePaused.Swap(false) {
+	if s.stage.clock != before && s.stage.silentSince.Swap(nil) != nil {
 		s.log.Info("Stage is running")
 		s.mail.Store(true)
 		s.due(s.lastRead)
@@ -104,7 +112,8 @@ func (s *session) watchStage(now time.Time, silence time.Duration) {
 		s.due(s.lastRead.Add(minSilence))
 		return
 	}
-	if s.probing && !s.stage.mayBePaused.Swap(true) {
+	if s.probing && !s.stage.mayBePaused() {
+		s.stage.silentSince.Store(new(s.lastRead))
 		s.log.Warn("Stage does not answer, and may be paused; keeping the connection")
 	}
 	if !s.cfg.WatchGroups || silence < s.cfg.Idle+s.cfg.RequestTimeout {
@@ -126,13 +135,18 @@ func (w *stageWatch) mayBeScheduled(d *device) bool {
 
 // takeDevicesAfterStep is takeDevices for a server that was slow to accept the connection. If
 // that is Stage, it may only now have closed the devices of a client that left during a pause.
-func (s *session) takeDevicesAfterStep(devices []player.Addr) error {
-	self := player.Addr{Interf: player.InterfacePlayer}
-	return s.own(time.Now(), self, player.PlayerDriverinfo, &iface.DeviceDriverinfo{Addr: devices[0]}, func(a answer) error {
-		if a.err != nil {
-			return fmt.Errorf("ask for the driver of %s: %w", devices[0], a.err)
-		}
-		s.stage.mayBePaused.Store(s.stage.hasKeepAlive)
+func (s *session) takeDevicesAfterStep(devices, unasked []player.Addr) error {
+	if s.stage.hasKeepAlive {
+		s.stage.silentSince.Store(new(s.lastRead))
+	}
+	if s.stage.isStage.Load() || len(unasked) == 0 {
 		return s.takeDevices(devices)
+	}
+	self := player.Addr{Interf: player.InterfacePlayer}
+	return s.own(time.Now(), self, player.PlayerDriverinfo, &iface.DeviceDriverinfo{Addr: unasked[0]}, func(a answer) error {
+		if a.err != nil {
+			return fmt.Errorf("ask for the driver of %s: %w", unasked[0], a.err)
+		}
+		return s.takeDevicesAfterStep(devices, unasked[1:])
 	})
 }

@@ -61,6 +61,7 @@ type Command struct {
 	repeated   bool // it is a velocity that lasts only while the machine repeats it
 	awaitsRest bool // it is a stop that is answered once it is confirmed
 
+	startedAt time.Time
 	latest    time.Time // when the command timeout ends it; zero: none applies
 	limitedBy []string
 	pausedBy  []string

@@ -59,6 +59,8 @@ type Machine struct {
 	HoldClock func() float64
 	// AwaitsOrders makes motions wait in the queue, because another broker may know of a hold.
 	AwaitsOrders bool
+	// SilentSince returns when the connected server stopped reading, or zero. nil: it never does.
+	SilentSince func() time.Time
 
 	queue   []*Command
 	awaited []*Command // sent and not yet answered

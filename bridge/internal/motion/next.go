@@ -24,6 +24,9 @@ func (m *Machine) Fenced(now time.Time, err error) Action {
 		return m.begin(now, m.choose(now))
 	}
 	m.last = player.Addr{} // another broker may have slowed the robot, so a reduction becomes a stop
+	if errors.Is(err, ErrServerSilent) {
+		return m.stopOnly(now, err)
+	}
 	m.paused = nil
 	if errors.Is(err, ErrInDoubt) {
 		return m.stopOnly(now, err)
@@ -90,6 +93,7 @@ func (m *Machine) expire(now time.Time) {
 			d.due = Deadline
 		}
 	}
+	m.stopUnreadMotions()
 	m.active = true
 	m.enforce()
 	m.expirePause(now)
@@ -246,6 +250,7 @@ func (m *Machine) dequeue(c *Command) (overtaken []*Command) {
 func (m *Machine) start(now time.Time, c *Command) {
 	overtaken := m.dequeue(c)
 	c.started = true
+	c.startedAt = now
 	if c.Awaited || c.guided {
 		m.awaited = append(m.awaited, c)
 	}
@@ -306,6 +311,9 @@ func (m *Machine) wake(now time.Time) (at time.Time) {
 	consider(m.haltAt, m.settleAt, m.clearAt, m.recallAt, m.keepAt, m.takenUntil, m.repeatAt, m.resendAt)
 	if m.paused != nil {
 		consider(m.paused.until, m.paused.goal.Until)
+	}
+	if m.paused != nil && m.isServerSilent() {
+		consider(now.Add(retry))
 	}
 	for _, c := range m.stops {
 		consider(c.Expires)

@@ -144,7 +144,7 @@ func (m *Machine) replacePause(by *Command) {
 
 // resumable returns the paused goal if it is to be sent now, or nil. Queued motions and stops come first.
 func (m *Machine) resumable() *Command {
-	if m.paused == nil || len(m.paused.limits) > 0 || m.recording || m.stopping() {
+	if m.paused == nil || len(m.paused.limits) > 0 || m.recording || m.stopping() || m.isServerSilent() {
 		return nil
 	}
 	if slices.ContainsFunc(m.queue, func(c *Command) bool { return c.Kind != Other }) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"sync/atomic"
+	"time"
 
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
@@ -70,8 +71,8 @@ type Server struct {
 	Connection Connection
 	IsUp       func() bool     // its devices are known; called under the pilot's lock
 	Outcomes   *guide.Outcomes // of its planners' goals
-	// MayBePaused reports whether it is a Stage that has stopped answering. Default: false.
-	MayBePaused func() bool
+	// SilentSince returns when a Stage that may be paused stopped answering, or zero. Default: zero.
+	SilentSince func() time.Time
 
 	warnedOfClock atomic.Bool
 }

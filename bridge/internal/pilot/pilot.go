@@ -80,6 +80,7 @@ func New(c Config) *Pilot {
 	}
 	p.ForgetGuides()
 	p.machine.HoldClock = p.now
+	p.machine.SilentSince = c.Server.silentSince
 	p.machine.HasLimitRules = c.Robot.HasLimitRules
 	if p.drive != nil {
 		p.machine.Repeat = driveRepeat

@@ -20,9 +20,19 @@ func (pausedStageError) Error() string {
 }
 
 // Unwrap lets stops pass the fence, and shows Player programs a robot that is away.
-func (pausedStageError) Unwrap() []error { return []error{motion.ErrInDoubt, client.ErrAway} }
+func (pausedStageError) Unwrap() []error { return []error{motion.ErrServerSilent, client.ErrAway} }
 
-func (s *Server) mayBePaused() bool { return s.MayBePaused != nil && s.MayBePaused() }
+func (s *Server) silentSince() time.Time {
+	if s.SilentSince == nil {
+		return time.Time{}
+	}
+	return s.SilentSince()
+}
+
+func (s *Server) mayBePaused() bool { return !s.silentSince().IsZero() }
+
+// NoteSilence makes the pilot look at Server.SilentSince.
+func (p *Pilot) NoteSilence() { p.update(func(*motion.Machine) {}) }
 
 const (
 	clockWindow = time.Second // of real time, over which a clock's speed is measured
