@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge/few"
 	"callboard/bridge/internal/clipwriter"
+	"callboard/bridge/internal/explain"
 	"callboard/bridge/internal/pilot"
 	"callboard/bridge/shadow"
 	"callboard/player"
@@ -257,6 +258,9 @@ func (r *robot) describe(listed int) Robot {
 	}
 	if r.err != nil {
 		out.Error = r.err.Error()
+	}
+	if r.session.mayBePaused() {
+		out.Error = explain.SilentStage
 	}
 	if r.mute {
 		out.State, out.Error = protocol.RobotAway, r.silenceCause()

@@ -115,6 +115,7 @@ func TestPausedStageKeepsItsConnection(t *testing.T) {
 			requireText(t, ask("why", "r0"), "may be paused")
 			requireText(t, ask("why", "r0", "stall"), "may be paused")
 			requireText(t, ask("status"), "blind")
+			requireText(t, ask("status"), "may be paused")
 			requireText(t, ask("send", "r0", "stop"), "takes effect when Stage resumes")
 			requireText(t, ask("send", "r0", "velocity", "0.07", "0", "0"), "only stops are sent")
 			stage.moveMouse()

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"callboard/bridge/node"
+	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
 
@@ -32,6 +33,11 @@ func warningTable(brokers []node.Broker, robots []node.Robot) table {
 		t.add("registry", "the brokers disagree, so robots are missing ("+strings.Join(choices, ", ")+"); set the same registry.broker on all")
 	}
 	addPausedReplay(&t, robots)
+	for _, r := range robots {
+		if r.State == protocol.RobotUp && r.Error != "" {
+			t.add(r.Robot.Robot, r.Error)
+		}
+	}
 	for _, r := range robots {
 		if r.ROS != nil {
 			for _, text := range r.ROS.Warnings {

@@ -25,6 +25,9 @@ func (f *Facts) endReasons() []why.Reason {
 	account := &f.Live.Account
 	switch account.Kind {
 	case motion.Other:
+		if f.IsReplayed {
+			return []why.Reason{{Code: why.NoCommand, Message: "it is replayed, so it moves only as recorded, until the recording ends"}}
+		}
 		return []why.Reason{{Code: why.NoCommand, Message: "this broker has sent it no command", Remedy: fmt.Sprintf("For example: callboard send %s velocity 0.2 0 0 2", f.Robot)}}
 	case motion.Stop:
 		ago := formatSeconds(f.Live.Now.Sub(account.Since).Seconds())

@@ -21,6 +21,7 @@ type Facts struct {
 	Robot       string
 	Absence     string // why it is not connected; "": it is
 	WorldPaused bool
+	IsReplayed  bool           // it ignores commands
 	Base        *view.Position // the current reading of its base; nil: there is none
 	Rules       []Rule
 	Limits      []query.Limit // in force

@@ -3,6 +3,7 @@ package explain
 import (
 	"math"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -118,5 +119,12 @@ func TestReasonsOfARobotAtRest(t *testing.T) {
 		if !slices.Equal(got, test.want) {
 			t.Errorf("%s: got %v; want %v: %s", name, got, test.want, answer.Summary)
 		}
+	}
+}
+
+func TestReplayedRobotIsOfferedNoCommand(t *testing.T) {
+	reason := Motion(Facts{Robot: "r0", IsReplayed: true, Live: &Live{}}).Reasons[0]
+	if reason.Remedy != "" || !strings.Contains(reason.Message, "replayed") {
+		t.Errorf("got %+v, want the replay as the cause", reason)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"callboard/subscribe/condition"
@@ -52,7 +53,8 @@ func (c Coverage) Causes() (lines []string) {
 		if len(g.robots) > 1 {
 			most = "up to "
 		}
-		lines = append(lines, fmt.Sprintf("%s (%s; %s%g s)", g.cause, robots, most, math.Ceil(g.seconds*1000-1e-6)/1000))
+		seconds := strconv.FormatFloat(math.Ceil(g.seconds*1000-1e-6)/1000, 'f', -1, 64)
+		lines = append(lines, fmt.Sprintf("%s (%s; %s%s s)", g.cause, robots, most, seconds))
 	}
 	return lines
 }
