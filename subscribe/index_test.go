@@ -94,8 +94,10 @@ func (n *naive) holds(p *plainSubscription, a *view.Arrival) bool {
 	if mayBeCovered(p.sub.Spec.Condition, a) {
 		e := &condition.Env{Robot: n.robot, World: "cave"}
 		e.Take(a)
-		holds, _ := p.sub.program.Test(&condition.Machine{}, e, nil)
-		return holds
+		_, err := p.sub.program.Test(&condition.Machine{}, e, nil)
+		if err != nil && strings.Contains(err.Error(), "too near") {
+			return false
+		}
 	}
 	env := conditiontest.Plain{Now: a.Now, Prev: a.Prev, Robot: n.robot, World: "cave", Interface: a.Interface, Index: int(a.Device.Index), Time: a.Time}.Env()
 	if !a.Have.Has(p.now) || !a.HavePrev.Has(p.prev) {

@@ -119,13 +119,26 @@ func TestHintsLeadToTheRightValue(t *testing.T) {
 	}
 }
 
+func TestAngleOrFractionIsNoIndex(t *testing.T) {
+	for _, index := range []string{
+		"90 * pi / 180", "deg(90) / 2", "laser.bearing * 2", "-3 / 2", "round(laser.bearing)", "(laser.bearing - laser.angle_min) / 2", ":laser.bearing * 2",
+	} {
+		_, problem := newCompiler(t).Expression("laser.ranges[" + index + "]")
+		if problem == nil || !strings.Contains(problem.Message, "must be an integer") {
+			t.Errorf("%s: %v; want a refusal", index, problem)
+		}
+	}
+}
+
 func TestComputedIndexIsTruncated(t *testing.T) {
 	e := rangesEnv(1, 2, 3, 4, 5)
 	e.Time = math.NaN()
 	for text, want := range map[string]string{
 		"laser.ranges[laser.count / 2]": "3", "let middle = len(sonar.ranges) / 2; sonar.ranges[middle + 1]": "4",
-		"laser.ranges[laser.count / 3:laser.count * 0.7]": "[2,3]", "get(ir.ranges, ceil(ir.count / 2))": "4", "laser.ranges[-3 / 2]": "5",
+		"laser.ranges[laser.count / 3:laser.count * 0.7]": "[2,3]", "get(ir.ranges, ceil(ir.count / 2))": "4", "laser.ranges[-laser.count / 3]": "5",
 		`topic("/scan").ranges[len(topic("/scan").ranges) / 2]`: "3", "2 < laser.ranges[laser.count / 2] < 4": "true",
+		"laser.ranges[(laser.bearing - laser.angle_min) / laser.resolution]": "1", "laser.ranges[4 / 2]": "3",
+		"laser.ranges[deg(90) / laser.resolution]": "4", "laser.ranges[round(3 / 2)]": "3",
 		"bumper.any || laser.ranges[laser.count / 2] == 3": "true",
 		"laser.ranges[time / 2:]":                          "failed: a value is NaN; expected an integer",
 	} {

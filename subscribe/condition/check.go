@@ -31,6 +31,7 @@ type checker struct {
 	ages     bool           // age is called
 	argument bool           // the tree is an argument of one of the calls
 
+	covers *coverContext                 // of the whole text
 	within part                          // the part of the text that the tree is
 	term   bool                          // the tree is one of the Terms of that part
 	tree   *parser.Tree                  // set by reparse

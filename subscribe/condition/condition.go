@@ -209,15 +209,20 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 	p.reads = c.shareNeeds(k.findNeeds(tree.Node))
 	c.findPartial(k, p, tree.Node, condition)
 	hasTerms := !k.term && typ == Bool && logicOf(k.unwrap(tree.Node)) != opTest
+	if k.covers == nil {
+		k.covers = k.coverContextOf(tree.Node)
+	}
+	uses := k.loopUses(tree.Node, k.covers)
 	ast.Walk(&tree.Node, resolver{k})
 	p.topics = k.topicInputs()
 	if k.fleet.resolved != nil {
 		p.fleet = new(k.fleet.resolved)
 	}
 	b := k.newBuilder()
-	coverNodes := b.checkCovers(tree.Node)
+	coverNodes := b.checkCovers(tree.Node, uses)
 	if coverNodes > maxCoverNodes {
-		return nil, k.costly(tree.Node, "the loops over ranges are nested too deeply to check them for a covered sensor")
+		unchecked := Warning{"the loops over ranges are nested too deeply to check them all, so a covered sensor may look like open space: use fewer filters", 1, 1}
+		p.warnings = append(warnings[:min(len(warnings), maxWarnings-1)], unchecked)
 	}
 	switch {
 	case condition:

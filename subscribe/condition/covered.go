@@ -15,7 +15,7 @@ import (
 
 // coverReach is the range in m from which a return shows that its sensor is not covered. It applies
 // to counts and searches, for which "nothing between 2 and 3 m" is an answer in a small room.
-const coverReach = 1.0
+const coverReach = 0.5
 
 // maxCoverNodes limits the checks of one tree. They repeat parts of it, so nested ones multiply.
 const maxCoverNodes = 4 * MaxNodes
@@ -23,6 +23,7 @@ const maxCoverNodes = 4 * MaxNodes
 // coverFinder wraps the lists of such loops in a resolved tree.
 type coverFinder struct {
 	*builder
+	uses    loopUses
 	locals  map[string]node
 	trends  map[string]trend // of the locals
 	visited map[node]bool    // chained comparisons share nodes
@@ -31,21 +32,21 @@ type coverFinder struct {
 }
 
 // checkCovers rewrites a resolved tree, and returns the number of nodes that it has added.
-// Beyond maxCoverNodes, it gives up, and the tree must not be used.
-func (b *builder) checkCovers(root node) int {
-	isPredicate := func(n node) bool {
-		_, ok := n.(*ast.PredicateNode)
-		return ok
-	}
-	if ast.Find(root, isPredicate) == nil {
+// Beyond maxCoverNodes, it leaves the remaining loops unchecked.
+func (b *builder) checkCovers(root node, uses loopUses) int {
+	if len(uses) == 0 {
 		return 0
 	}
-	f := coverFinder{builder: b, locals: map[string]node{}, trends: map[string]trend{}, visited: map[node]bool{}}
-	f.visit(root, nil, nil)
+	f := b.newCoverFinder(uses)
+	f.visit(root)
 	return f.added
 }
 
-func (f *coverFinder) visit(n, parent, grandparent node) {
+func (b *builder) newCoverFinder(uses loopUses) *coverFinder {
+	return &coverFinder{builder: b, uses: uses, locals: map[string]node{}, trends: map[string]trend{}, visited: map[node]bool{}}
+}
+
+func (f *coverFinder) visit(n node) {
 	n = withoutConversion(n)
 	if n == nil || f.visited[n] {
 		return
@@ -53,25 +54,25 @@ func (f *coverFinder) visit(n, parent, grandparent node) {
 	f.visited[n] = true
 	switch n := n.(type) {
 	case *ast.VariableDeclaratorNode:
-		f.visit(n.Value, n, parent)
+		f.visit(n.Value)
 		f.locals[n.Name] = n.Value
 		f.trends[n.Name] = f.trendOf(n.Value)
 		if f.trends[n.Name] != steady { // an inner loop has another #
 			f.trends[n.Name] = irregular
 		}
-		f.visit(n.Expr, parent, grandparent)
+		f.visit(n.Expr)
 		return
 	case *ast.PredicateNode:
 		f.loops++
-		f.visit(n.Node, n, parent)
+		f.visit(n.Node)
 		f.loops--
 		return
 	}
 	for _, child := range childSlots(n) {
-		f.visit(*child, n, parent)
+		f.visit(*child)
 	}
 	if loop, ok := n.(*ast.BuiltinNode); ok && bodyOf(loop) != nil {
-		f.wrap(loop, f.sieveOf(loop, parent, grandparent))
+		f.wrap(loop, f.sieveOf(loop))
 	}
 }
 
@@ -83,21 +84,19 @@ type sieve struct {
 	reach   float64 // m; see coverReach
 }
 
-func (f *coverFinder) sieveOf(loop *ast.BuiltinNode, parent, grandparent node) sieve {
+func (f *coverFinder) sieveOf(loop *ast.BuiltinNode) sieve {
 	body := bodyOf(loop)
-	s := sieve{test: body, negated: loop.Name == "all", counts: true, reach: coverReach}
+	use := f.uses[loop.Arguments[1]]
+	s := sieve{test: body, negated: loop.Name == "all", counts: use == useCounted, reach: coverReach}
 	choice, isChoice := body.(*ast.ConditionalNode)
 	switch {
-	case loop.Name == "filter" && parent == nil: // a selected list
+	case use == useUnchecked:
 		s.test = nil
-	case loop.Name == "filter" && functionName(parent) == "len":
-		s.counts = !demandsSome(grandparent, parent)
-	case loop.Name == "filter":
-		s.counts = false
+	case loop.Name == "filter" && use == useMeasured:
 		s.reach = math.Inf(1)
-	case loop.Name == "find" || loop.Name == "findLast":
-		s.counts = false
-	case f.types[body] == Bool:
+	case loop.Name == "map" && f.types[body] == Bool: // it drops nothing
+		s.counts = true
+	case loop.Name == "filter", f.types[body] == Bool:
 	case isChoice: // # > 0.1 ? # : inf
 		s.test = choice.Cond
 		s.negated = usesElement(choice.Exp2)
@@ -105,25 +104,25 @@ func (f *coverFinder) sieveOf(loop *ast.BuiltinNode, parent, grandparent node) s
 		if s.negated {
 			substitute = choice.Exp1
 		}
-		distance, isFixed := f.fixed(substitute)
-		s.counts = usesElement(choice.Exp1) == usesElement(choice.Exp2) || isFixed && distance < coverReach
+		s.counts = usesElement(choice.Exp1) == usesElement(choice.Exp2) || f.staysNear(substitute, choice.Cond)
 	default:
 		s.test = nil
 	}
 	return s
 }
 
-// demandsSome reports whether a node is a comparison such as length > 0.
-func demandsSome(n, length node) bool {
-	comparison, ok := n.(*ast.BinaryNode)
-	if !ok {
-		return false
+// staysNear reports whether the substitute for a near range is near too, as in the clamp # < 1 ? 1 : #.
+func (f *coverFinder) staysNear(substitute, test node) bool {
+	distance, isFixed := f.fixed(substitute)
+	if isFixed && distance < coverReach {
+		return true
 	}
-	operator := comparison.Operator
-	if withoutConversion(comparison.Left) != length {
-		operator = flipped[operator]
-	}
-	return operator == ">" || operator == ">=" || operator == "!="
+	return slices.ContainsFunc(childSlots(test), func(operand *node) bool {
+		if bound, ok := f.fixed(*operand); ok && isFixed {
+			return distance <= bound
+		}
+		return slices.Equal(f.signatureOf(*operand).key, f.signatureOf(substitute).key)
+	})
 }
 
 // wrap adds the check to a loop, if that is over ranges and has a lower bound.
@@ -141,8 +140,11 @@ func (f *coverFinder) wrap(loop *ast.BuiltinNode, s sieve) {
 		return
 	}
 	isCovered := f.joined("&&", f.search("none", ranges, bound.far), f.search("any", ranges, bound.near))
-	loop.Arguments[0] = f.coverCall(uncoveredName, loop.Arguments[0], isCovered, &ast.StringNode{Value: source.name})
 	f.added += countNodes(maxCoverNodes, isCovered)
+	if f.added > maxCoverNodes {
+		return
+	}
+	loop.Arguments[0] = f.coverCall(uncoveredName, loop.Arguments[0], isCovered, &ast.StringNode{Value: source.name})
 }
 
 func (f *coverFinder) search(function string, list, test node) node {
@@ -180,7 +182,10 @@ func (s *rangeSource) unfiltered(list node) node {
 	list = withoutCoverCheck(list)
 	if isTopicRanges(list) {
 		s.name = readOf(list).text
-		return list
+		if math.IsInf(s.reach, 1) {
+			return list
+		}
+		return s.coverCall(topicReturnsName, list, &ast.FloatNode{Value: s.reach})
 	}
 	switch n := list.(type) {
 	case *ast.IdentifierNode:

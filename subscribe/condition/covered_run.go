@@ -2,6 +2,9 @@ package condition
 
 import (
 	"math"
+	"reflect"
+
+	"callboard/player/rosdef"
 
 	"github.com/expr-lang/expr/ast"
 )
@@ -10,6 +13,8 @@ import (
 const (
 	uncoveredName = "scan uncovered" // takes a list, whether its sensor is covered, and the name of the ranges
 	returnsName   = "scan returns"   // takes the ranges and the reach for view.State.AppendReturns
+
+	topicReturnsName = "topic returns" // the same for the ranges of a message
 )
 
 // callNamed returns a node if it calls a function of that name, or nil.
@@ -37,7 +42,7 @@ func (b *builder) returns(call *ast.CallNode) func([]float64, *Env) []float64 {
 	}
 }
 
-// coverList builds the closure of either call. It returns nil for other nodes.
+// coverList builds the closure of a call of returnsName or uncoveredName. It returns nil for other nodes.
 func (b *builder) coverList(n node) listFunc {
 	if call := callNamed(n, returnsName); call != nil {
 		appendReturns := b.returns(call)
@@ -68,8 +73,11 @@ func (b *builder) coverList(n node) listFunc {
 	}
 }
 
-// coverOperation lowers either call. It returns nil for other nodes.
+// coverOperation lowers any of the calls. It returns nil for other nodes.
 func (l *lowering) coverOperation(n node) node {
+	if call := callNamed(n, topicReturnsName); call != nil {
+		return invoke(runTopicReturns, l.lower(call.Arguments[0]), l.lower(call.Arguments[1]))
+	}
 	if call := callNamed(n, returnsName); call != nil {
 		appendReturns := l.returns(call)
 		return invoke(func(m *machine, args []any) any {
@@ -89,6 +97,39 @@ func (l *lowering) coverOperation(n node) node {
 		}
 		return args[0]
 	}, l.lower(call.Arguments[0]), l.coverTest(call.Arguments[1].(*ast.BinaryNode)))
+}
+
+// runTopicReturns takes ranges and a reach, and replaces each range from that reach on by +Inf.
+func runTopicReturns(m *machine, args []any) any {
+	ranges := reflect.ValueOf(args[0])
+	if ranges.Kind() != reflect.Slice {
+		return args[0]
+	}
+	m.charge(float64(ranges.Len()))
+	reach := mustNumber(args[1])
+	returns := make([]any, ranges.Len())
+	for i := range returns {
+		returns[i] = withinReach(ranges.Index(i).Interface(), reach)
+	}
+	return returns
+}
+
+var noReturn = &rosdef.Constant{Type: "float64", Value: "Inf"}
+
+// withinReach returns an element of a message's ranges, or +Inf in the same representation.
+func withinReach(element any, reach float64) any {
+	switch distance := element.(type) {
+	case float64:
+		if distance >= reach {
+			return math.Inf(1)
+		}
+	case datum:
+		if distance.kind() == rosdef.Float && distance.number() >= reach {
+			distance.constant = noReturn
+			return distance
+		}
+	}
+	return element
 }
 
 // coverTest lowers the two searches that find a covered sensor.

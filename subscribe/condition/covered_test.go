@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -42,14 +43,10 @@ func rangesEnv(ranges ...float32) *Env {
 
 func isCoverFailure(err error) bool { return err != nil && strings.Contains(err.Error(), "too near") }
 
-// meetsCover reports whether a term of a condition drops every range as too near.
-func meetsCover(c *Compiler, text string, e *Env) bool {
-	p, problem := c.Expression("[" + text + "]")
-	if problem != nil {
-		return true // the brackets exceed a limit
-	}
-	_, err := p.AppendValue(nil, &Machine{}, e)
-	return isCoverFailure(err)
+// hasNearScan reports whether a sensor has a range that a cover could cause.
+func hasNearScan(e *Env) bool {
+	ranges := slices.Concat(e.Laser.Ranges, e.Prev.Laser.Ranges, e.Sonar.Ranges, e.Prev.Sonar.Ranges)
+	return slices.ContainsFunc(ranges, func(distance float64) bool { return distance < 0.5 })
 }
 
 func expectResult(t *testing.T, text string, e *Env, want string) {
@@ -98,6 +95,10 @@ func TestCoveredSensorLeavesTermUnknown(t *testing.T) {
 		"count(R, 0.1 < # < 0.6) > 0", "len(filter(R, 0.1 < # < 0.6)) == 1", "any(filter(R, # > 0.1), # < 0.6)", "any(filter(R, # < 0.6), # > 0.1)",
 		"min(map(R, # > 0.1 ? # : inf)) < 0.6", "min(map(R, # < 0.1 ? 99 : #)) < 0.6", "(find(sort(R), # > 0.1) ?? 9) < 0.6",
 		"reduce(R, # > 0.1 && # < #acc ? # : #acc, 9) < 0.6", "any(0..3, min(filter(R[#:#+1], # > 0.1)) < 0.6)",
+		"any(R, # > 0.1) && min(filter(R, # > 0.1)) < 0.6", "count(R, # > 0.1) > 0 && min(filter(R, # > 0.1)) < 0.6",
+		"let n = len(filter(R, # > 0.1)); n > 0 && min(filter(R, # > 0.1)) < 0.6", "any(R, # > 0.1) && any(R, 0.1 < # < 0.6)",
+		"len(filter(R, # > 0.1)) == 0 ? false : min(filter(R, # > 0.1)) < 0.6", "!none(R, # > 0.1) && min(filter(R, # > 0.1)) < 0.6",
+		"(none(R, # > 0.1) ? 9 : min(filter(R, # > 0.1))) < 0.6", "!(min(filter(R, # > 0.1)) > 0.6)",
 		"any(ir.ranges, min(filter(R, # > 0.1)) < 0.6 && # < 0.1)",
 		"min(filter((let scan = R; sort(scan)), # > 0.1)) < 0.6",
 	} {
@@ -129,6 +130,62 @@ func TestAnswersThatNoCoverChanges(t *testing.T) {
 	smallRoom := rangesEnv(0.5, 1.5)
 	expectResult(t, "any(laser.ranges, 2 < # < 3)", smallRoom, "false")
 	expectResult(t, "len(filter(laser.ranges, # > 5)) > 0", smallRoom, "false")
+}
+
+func TestAlarmsAndHealthyScans(t *testing.T) {
+	for _, test := range []struct {
+		distance float32
+		want     string
+		forms    []string
+	}{
+		{0.08, "true", []string{
+			"count(R, # > 0.1 && # < 5) < 2", "none(R, # > 0.1 && # < 5)", "let far = filter(R, # > 0.1); len(far) == 0",
+			"!(len(filter(R, # > 0.1)) > 0)", "min(map(R, # < 1 ? 1 : #)) < 1.2", "find(R, # > 0.1) == nil",
+			"bumper.any || !any(R, 0.1 < # < 5)", "min(filter(R, # > 0.1)) < 0.6 || !any(R, # > 0.1)",
+			"let far = filter(R, # > 0.1); len(far) == 0 || min(far) < 0.6", "0.5 > count(R, 0.1 < # < 5) / len(R)",
+		}},
+		{0.08, "covered", []string{"min(filter(R, # > 0.1)) > 0.6"}},
+		{0.08, "false", []string{"any(R, # > 0.1)"}},
+		{0.7, "true", []string{"min(map(R, # < 1 ? 1 : #)) < 1.2"}},
+		{0.7, "false", []string{"any(R[1:4], 0.8 < # < 1.2)"}},
+		{1.5, "false", []string{"any(filter(R, # > 2), # < 2.5)", "sum(filter(R, # > 2)) > 1"}},
+		{1.5, "true", []string{"sum(filter(R, # > 2)) < 1"}},
+		{1.5, "covered", []string{"min(filter(R, # > 2)) < 3"}},
+	} {
+		e := rangesEnv(slices.Repeat([]float32{test.distance}, 5)...)
+		for _, form := range test.forms {
+			for _, ranges := range []string{"laser.ranges", "sonar.ranges", `topic("/scan").ranges`} {
+				expectResult(t, strings.ReplaceAll(form, "R", ranges), e, test.want)
+			}
+		}
+	}
+}
+
+func TestCoverDetectorOfTheManual(t *testing.T) {
+	for e, want := range map[*Env]string{
+		rangesEnv(0.08, 0.08, 0, 0.08, 0.08): "true",
+		rangesEnv(0.08, 0.08, 0.08):          "true",
+		rangesEnv(0.08, 0.08, 0, 3, 0.08):    "false",
+		rangesEnv(0.08, 8, 8):                "false",
+	} {
+		expectResult(t, "count(laser.ranges, # > 0.1) <= laser.invalid", e, want)
+	}
+}
+
+func TestTooManyCoverChecksOnlyWarn(t *testing.T) {
+	text := "let a0 = laser.ranges; "
+	for i := range 8 {
+		text += fmt.Sprintf("let a%d = index > 0 ? a%d : a%[2]d; ", i+1, i)
+	}
+	text += "min(filter(a8, # > 0.1)) < 0.6"
+	p, problem := newCompiler(t).Condition(text)
+	if problem != nil {
+		t.Fatal(problem)
+	}
+	if !strings.Contains(fmt.Sprint(p.Warnings()), "covered sensor") {
+		t.Errorf("warnings: %v", p.Warnings())
+	}
+	expectResult(t, text, rangesEnv(0.08, 0.4), "true")
 }
 
 func TestCoverCheckOfASearchAllocatesNothing(t *testing.T) {

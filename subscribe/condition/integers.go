@@ -26,7 +26,7 @@ func (c *checker) index(at *node, what string) *Error {
 }
 
 // needIndex is index for a node that is checked. It truncates a computed index, such as
-// laser.count / 2, as expr does. A plain angle or distance is a mistake, and is refused.
+// laser.count / 2, as expr does. An angle, a plain distance or a constant fraction is refused.
 func (c *checker) needIndex(at *node, what string) *Error {
 	n := *at
 	isComputed := false
@@ -38,10 +38,51 @@ func (c *checker) needIndex(at *node, what string) *Error {
 	if !isComputed || c.types[n] != Float || c.useAsInteger(n) {
 		return c.needInteger(n, what)
 	}
+	_, fraction := math.Modf(c.constantOrNaN(n))
+	if math.Abs(fraction) > 0 || c.anglePower(n, map[node]int{}) > 0 {
+		return c.needInteger(n, what)
+	}
 	ast.Patch(at, &ast.BuiltinNode{Name: "int", Arguments: []node{n}})
 	c.types[*at] = Int
 	c.visits++
 	return nil
+}
+
+// anglePower returns the exponent of radians in a number's unit: 1 for an angle, and 0 for a ratio
+// of angles or an unknown unit.
+func (c *checker) anglePower(n node, known map[node]int) (power int) {
+	n = c.unwrap(n)
+	if power, ok := known[n]; ok {
+		return power
+	}
+	defer func() { known[n] = power }()
+	switch n := n.(type) {
+	case *ast.UnaryNode:
+		return c.anglePower(n.Node, known)
+	case *ast.BinaryNode:
+		left := c.anglePower(n.Left, known)
+		right := c.anglePower(n.Right, known)
+		switch n.Operator {
+		case "*":
+			return left + right
+		case "/":
+			hasUnknownUnit := right == 0 && c.types[n.Right] != Int && math.IsNaN(c.constantOrNaN(n.Right))
+			if hasUnknownUnit { // it may be an angle, such as a message's angle_increment
+				return left - 1
+			}
+			return left - right
+		}
+		return max(left, right)
+	}
+	switch _, arguments := calledFunction(n); functionName(n) {
+	case "round", "floor", "ceil", "abs", "float":
+		return c.anglePower(arguments[0], known)
+	}
+	units := linter{checker: c, known: map[node]quantity{}}
+	if units.quantityOf(n).unit == "rad" {
+		return 1
+	}
+	return 0
 }
 
 // needInteger is integer for a node that is checked.

@@ -43,7 +43,8 @@ func TestSameAsExpr(t *testing.T) {
 		m := &Machine{}
 		got, gotErr := p.Test(m, e, nil)
 		differs := got != want || (gotErr != nil) != (wantErr != nil)
-		if differs && !meetsCover(c, text, e) {
+		isUnknown := !got && isCoverFailure(gotErr)
+		if differs && !(isUnknown && hasNearScan(e)) {
 			t.Fatalf("%s = %v, %v; plain expr: %v, %v\nlaser %+v\nposition %+v", text, got, gotErr, want, wantErr, e.Laser, e.Position)
 		}
 	})

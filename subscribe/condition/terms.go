@@ -63,6 +63,7 @@ func (c *Compiler) reparse(text string, of part) (*checker, node, *Error) {
 	if _, problem = whole.root(tree.Node, false); problem != nil {
 		return nil, nil, problem
 	}
+	whole.covers = whole.coverContextOf(tree.Node)
 	if whole.tree = tree; of.call > 0 && of.arg < len(whole.calls[of.call-1].sampled) {
 		return whole, whole.calls[of.call-1].sampled[of.arg], nil
 	}
@@ -78,6 +79,7 @@ func (c *Compiler) compilePart(whole *checker, n node, configure func(*checker),
 		}
 	}
 	k := c.newChecker(whole.place.text)
+	k.covers = whole.covers
 	k.calls, whole.tree.Node = whole.calls, n
 	configure(k)
 	return c.build(k, whole.tree, condition)
