@@ -21,12 +21,14 @@ type annotationJSON struct {
 	Ordinal    uint32    `json:"ordinal,omitempty"`
 	Lag        *float64  `json:"lag,omitempty"`
 
-	InvalidFree bool       `json:"invalid_free,omitempty"`
-	Distinct    bool       `json:"distinct,omitempty"`
-	Unreported  Unreported `json:"unreported,omitempty"`
-	Unopened    string     `json:"unopened,omitempty"`
-	Tilt        []float64  `json:"tilt,omitempty"`
-	Topic       *Topic     `json:"topic,omitempty"`
+	InvalidFree bool `json:"invalid_free,omitempty"`
+	Distinct    bool `json:"distinct,omitempty"`
+
+	Disconnected bool       `json:"disconnected,omitempty"`
+	Unreported   Unreported `json:"unreported,omitempty"`
+	Unopened     string     `json:"unopened,omitempty"`
+	Tilt         []float64  `json:"tilt,omitempty"`
+	Topic        *Topic     `json:"topic,omitempty"`
 }
 
 // MarshalJSON returns an object with the fields that are set. The mount is
@@ -35,6 +37,7 @@ func (a Annotation) MarshalJSON() ([]byte, error) {
 	j := annotationJSON{Simulated: a.Simulated, Silent: a.Silent, Published: a.Published, Base: a.Base, Pinned: a.Pinned, Pending: a.Pending, Ordinal: a.Ordinal}
 	j.InvalidFree = a.InvalidFree
 	j.Distinct = a.Distinct
+	j.Disconnected = a.Disconnected
 	j.Unreported = a.Unreported
 	j.Unopened = a.Unopened
 	j.Topic = a.Topic
@@ -79,6 +82,7 @@ func (a *Annotation) UnmarshalJSON(text []byte) error {
 	*a = Annotation{Simulated: j.Simulated, Silent: j.Silent, Published: j.Published, Base: j.Base, Source: source, Pinned: j.Pinned, Pending: j.Pending, Ordinal: j.Ordinal}
 	a.InvalidFree = j.InvalidFree
 	a.Distinct = j.Distinct
+	a.Disconnected = j.Disconnected
 	a.Unreported = j.Unreported
 	a.Unopened = j.Unopened
 	a.Topic = j.Topic

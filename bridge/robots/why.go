@@ -65,7 +65,9 @@ func (e *explanation) answer(q why.Question) (why.Answer, error) {
 // facts gathers what is known of the robot's motion.
 func (r *robot) facts(listed Robot) explain.Facts {
 	facts := explain.Facts{Robot: r.name, WorldPaused: listed.Paused}
-	facts.IsReplayed = slices.ContainsFunc(listed.Devices, func(d Device) bool { return d.Driver == replayDriver })
+	facts.IsReplayed = slices.ContainsFunc(listed.Devices, func(d Device) bool {
+		return d.Interface == "position2d" && d.Driver == replayDriver
+	})
 	if listed.State != protocol.RobotUp {
 		facts.Absence = cmp.Or(strings.TrimPrefix(listed.Error, "client: "), "it is not connected")
 	}

@@ -117,7 +117,8 @@ func (f *coverFinder) staysNear(substitute, test node) bool {
 	if isFixed && distance < coverReach {
 		return true
 	}
-	return slices.ContainsFunc(childSlots(test), func(operand *node) bool {
+	comparesRange := slices.ContainsFunc(childSlots(test), func(operand *node) bool { return isElement(*operand) })
+	return comparesRange && slices.ContainsFunc(childSlots(test), func(operand *node) bool {
 		if bound, ok := f.fixed(*operand); ok && isFixed {
 			return distance <= bound
 		}

@@ -209,7 +209,7 @@ func (c *coverContext) usesAt(n node, result loopUse) (own, ofList loopUse) {
 	case *ast.SliceNode, *ast.ConditionalNode:
 		return result, result
 	}
-	if c.effects[n] == falling {
+	if c.effects[n] == falling && functionName(n) != "sum" { // a sum may be part of a mean
 		return useUnchecked, useUnchecked
 	}
 	count := useCounted

@@ -110,6 +110,13 @@ func TestCoveredSensorLeavesTermUnknown(t *testing.T) {
 	}
 }
 
+func TestCoverIsNotHiddenByASubstitute(t *testing.T) {
+	e := rangesEnv(0.08, 0.08)
+	expectResult(t, "sum(map(laser.ranges, # > 0.1 ? # : 8)) / laser.count < 0.6", e, "covered")
+	expectResult(t, "let v = filter(laser.ranges, # > 0.1); sum(v) / len(v) < 0.6", e, "covered")
+	expectResult(t, "min(map(laser.ranges, # * 100 > 10 ? # : 8)) < 0.6", e, "covered")
+}
+
 func TestCoveredPartOfAScan(t *testing.T) {
 	e := rangesEnv(3, 0.08, 0.08, 3)
 	expectResult(t, "min(filter(laser.ranges[1:3], # > 0.1)) < 0.6", e, "covered")

@@ -312,7 +312,7 @@ func (m *Machine) wake(now time.Time) (at time.Time) {
 	if m.paused != nil {
 		consider(m.paused.until, m.paused.goal.Until)
 	}
-	if m.paused != nil && m.isServerSilent() {
+	if m.paused != nil && len(m.paused.limits) == 0 { // no event reports the end of a silence
 		consider(now.Add(retry))
 	}
 	for _, c := range m.stops {
