@@ -3,6 +3,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,7 +40,7 @@ const (
 
 // Connect waits for a NATS server until ctx ends. The connection is made again for as
 // long as it takes; what is published meanwhile is an error. An error is one that does
-// not pass.
+// not pass. After an unknown server error, the connection stays closed; see Use.
 func Connect(ctx context.Context, c config.NATS, o Options) (*nats.Conn, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
@@ -48,7 +49,9 @@ func Connect(ctx context.Context, c config.NATS, o Options) (*nats.Conn, error) 
 		nats.Name(o.Name), nats.MaxReconnects(-1), nats.ReconnectBufSize(-1), nats.IgnoreAuthErrorAbort(),
 		nats.Timeout(connectWait), nats.PingInterval(pingEach), nats.MaxPingsOutstanding(1),
 		nats.NoCallbacksAfterClientClose(), nats.FlusherTimeout(connectWait), nats.ReconnectWait(redialEach), nats.ReconnectJitter(redialEach, redialEach),
-		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) { o.Logger.Warn("connection to NATS lost", "error", err) }),
+		nats.DisconnectErrHandler(func(c *nats.Conn, err error) {
+			o.Logger.Warn("connection to NATS lost", "error", cmp.Or(err, c.LastError()))
+		}),
 		nats.ReconnectHandler(func(c *nats.Conn) { o.Logger.Info("reconnected to NATS", "url", serverURL(c)) }),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { o.Logger.Warn("NATS", "error", err) }),
 	}

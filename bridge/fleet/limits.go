@@ -16,7 +16,7 @@ func (m *Member) compareLimits(ctx context.Context, brokers []string) error {
 		own = m.config.Limits()
 	}
 	if key := engine.Key(m.config.Broker); m.board.limits[key] != own {
-		if _, err := m.bucket.keys.PutString(ctx, limitsKey+key, own); err != nil {
+		if _, err := m.bucket.Load().keys.PutString(ctx, limitsKey+key, own); err != nil {
 			return fmt.Errorf("storing the digest of the rules: %w", err)
 		}
 	}

@@ -71,7 +71,7 @@ type Member struct {
 	confirmed atomic.Pointer[sentBeat] // the last of those at which the holdings were checked
 	checked   uint64                   // board.edited at that check
 
-	bucket  *Bucket
+	bucket  atomic.Pointer[Bucket] // of the current connection
 	board   *Board
 	written uint64 // revision of its last claim: an older board would have it claim too much
 	pulse   pulse
@@ -129,19 +129,21 @@ func (m *Member) SetOwn(players []config.Player) {
 // on what it has. An error says what is wrong with the configuration.
 func (m *Member) Run(ctx context.Context) error {
 	c := m.config.Fleet
-	conn, err := engine.Connect(ctx, c.NATS, engine.Options{
+	err := engine.Use(ctx, c.NATS, engine.Options{
 		Name: "callboard pool " + m.config.Broker, Logger: m.log,
 		Waits: func() { m.trouble(fmt.Errorf("no NATS server answers at %s", c.NATS)) },
-	})
-	if err == nil {
-		defer conn.Close()
-		err = m.open(ctx, conn)
-	}
-	if ctx.Err() != nil {
-		return nil
-	}
-	if err != nil {
+	}, m.runConnected)
+	if err != nil && ctx.Err() == nil {
 		return fmt.Errorf("pool %s: %w", c.Name, err)
+	}
+	return nil
+}
+
+func (m *Member) runConnected(ctx context.Context, conn *nats.Conn) error {
+	defer m.up.Set(0)
+	err := m.open(ctx, conn)
+	if err != nil {
+		return err
 	}
 	var beating sync.WaitGroup
 	defer beating.Wait()
@@ -154,9 +156,12 @@ func (m *Member) Run(ctx context.Context) error {
 	return nil
 }
 
-func (m *Member) open(ctx context.Context, conn *nats.Conn) (err error) {
+func (m *Member) open(ctx context.Context, conn *nats.Conn) error {
 	for {
-		m.bucket, err = CreateConfigured(ctx, conn, m.config.Fleet)
+		bucket, err := CreateConfigured(ctx, conn, m.config.Fleet)
+		if err == nil {
+			m.bucket.Store(bucket)
+		}
 		if !engine.Passes(err) || !deadline.Pause(ctx, beatEach) {
 			return err
 		}
@@ -182,8 +187,8 @@ func (m *Member) beat(ctx context.Context) {
 	for goOn := true; goOn; goOn = deadline.Pause(ctx, beatEach) {
 		sent := time.Now()
 		asking, cancel := context.WithTimeout(ctx, engine.AskWait)
-		message := &nats.Msg{Subject: m.bucket.writeSubject(brokerKey + engine.Key(id)), Data: []byte(id), Header: nats.Header{holdsHeader: {"1"}}}
-		ack, err := m.bucket.js.PublishMsg(asking, message, jetstream.WithMsgTTL(brokerTTL), jetstream.WithRetryAttempts(0))
+		message := &nats.Msg{Subject: m.bucket.Load().writeSubject(brokerKey + engine.Key(id)), Data: []byte(id), Header: nats.Header{holdsHeader: {"1"}}}
+		ack, err := m.bucket.Load().js.PublishMsg(asking, message, jetstream.WithMsgTTL(brokerTTL), jetstream.WithRetryAttempts(0))
 		cancel()
 		m.up.Set(metric.Bool(err == nil))
 		switch {
@@ -210,7 +215,7 @@ func (m *Member) round(ctx context.Context) (wrote bool, err error) {
 	if beaten < m.pulse.beaten { // another bucket, or an older state of it
 		m.board, m.pulse, m.settled, m.written = newBoard(), pulse{}, settled{}, 0
 	}
-	if err := m.bucket.update(ctx, m.board); err != nil {
+	if err := m.bucket.Load().update(ctx, m.board); err != nil {
 		return false, err
 	}
 	if m.board.edited != m.settled.edited {
@@ -329,7 +334,7 @@ func (m *Member) write(ctx context.Context, changes map[string]claim) (bool, err
 	err := each(ctx, slices.Collect(maps.Keys(changes)), func(ctx context.Context, key string) error {
 		c := changes[key]
 		value, _ := json.Marshal(c) // texts and numbers
-		revision, err := m.bucket.keys.Update(ctx, claimKey+key, value, c.revision)
+		revision, err := m.bucket.Load().keys.Update(ctx, claimKey+key, value, c.revision)
 		if engine.IsConflict(err) {
 			return nil // the next round sees who was quicker
 		}

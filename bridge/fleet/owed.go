@@ -142,7 +142,7 @@ func (h *Holding) changeDebt(ctx context.Context, key string, d debt, change fun
 
 // writeOwed makes one attempt. stale means that it read an outdated claim.
 func (h *Holding) writeOwed(ctx context.Context, key string, d debt, change func(owed.Keys) owed.Keys) (stale bool, err error) {
-	bucket := h.member.bucket.keys
+	bucket := h.member.bucket.Load().keys
 	entry, err := bucket.Get(ctx, claimKey+key)
 	if err != nil {
 		return false, err

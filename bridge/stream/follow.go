@@ -32,15 +32,13 @@ type Follower interface {
 // was ever kept. NATS out of reach is waited for. An error is ctx's, is ErrDiverged, or says what is
 // wrong with the configuration.
 func (s *Stream) Follow(ctx context.Context, f Follower) (*Term, error) {
-	if s.js == nil {
-		if err := s.connect(ctx); err != nil {
-			return nil, err
-		}
-	}
 	defer func() { s.follower = nil }()
 	ticks := time.NewTicker(followEach)
 	defer ticks.Stop()
 	for w := (watch{}); ; {
+		if err := s.ensureConnection(ctx); err != nil {
+			return nil, err
+		}
 		term, err := s.round(ctx, f, &w)
 		if errors.Is(err, ErrDiverged) {
 			for errors.Unwrap(err) != ErrDiverged { // the position in the stream is irrelevant

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -86,6 +87,21 @@ func (s *Stream) Close() {
 	if s.js != nil {
 		s.js.Conn().Close()
 	}
+}
+
+// ensureConnection connects at first, and after nats.go has closed the connection for good.
+func (s *Stream) ensureConnection(ctx context.Context) error {
+	if s.js != nil && !s.js.Conn().IsClosed() {
+		return nil
+	}
+	if s.js != nil {
+		s.reconnects = math.MaxUint64 // the last message must be compared again
+	}
+	err := s.connect(ctx)
+	if s.js != nil && s.js.Conn().IsClosed() && deadline.Pause(ctx, followEach) {
+		return s.ensureConnection(ctx)
+	}
+	return err
 }
 
 // connect waits until NATS has the stream and its buckets. An error is one that waiting

@@ -61,12 +61,20 @@ type relay struct {
 
 // Run relays until ctx ends, which is no error, or until going on makes no sense.
 func Run(ctx context.Context, config Config) error {
-	r := &relay{Config: config, life: random()}
-	var err error
-	if r.conn, err = r.connect(ctx); err != nil {
-		return ended(ctx, err)
+	options := engine.Options{
+		Name: "callboard relay " + config.Client.Client, Logger: config.Logger,
+		Waits: func() { config.Note("no NATS server answers at %s; waiting for it", config.NATS) },
 	}
-	defer r.conn.Close()
+	err := engine.Use(ctx, config.NATS, options, func(ctx context.Context, conn *nats.Conn) error {
+		r := &relay{Config: config, life: random(), conn: conn}
+		return r.run(ctx)
+	})
+	return ended(ctx, err)
+}
+
+// run resumes from what the stream has, and relays over one connection.
+func (r *relay) run(ctx context.Context) error {
+	var err error
 	for err = r.open(ctx); engine.Passes(err); err = r.open(ctx) {
 		r.complain(err)
 		if !deadline.Pause(ctx, tryAgain) {
@@ -114,14 +122,6 @@ func random() string {
 	var b [8]byte
 	rand.Read(b[:]) // never fails (crypto/rand)
 	return hex.EncodeToString(b[:])
-}
-
-// connect waits for a NATS server.
-func (r *relay) connect(ctx context.Context) (*nats.Conn, error) {
-	return engine.Connect(ctx, r.NATS, engine.Options{
-		Name: "callboard relay " + r.Client.Client, Logger: r.Logger,
-		Waits: func() { r.Note("no NATS server answers at %s; waiting for it", r.NATS) },
-	})
 }
 
 // open finds out where the last relay of this client came to.
