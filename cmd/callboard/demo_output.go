@@ -25,7 +25,7 @@ func (d *demoRun) announce(n *demo.Cluster, s *demoFloors) {
 	}
 	broker := ""
 	if url := n.Brokers()[0].WebSocketURL(); url != p.impliedBroker() {
-		broker = " --broker " + url
+		broker = " --broker " + shellWord(url)
 	}
 	robots := len(s.robots())
 	switch {
@@ -44,15 +44,15 @@ func (d *demoRun) announce(n *demo.Cluster, s *demoFloors) {
 	default:
 		p.say(p.stderr, "%s drive around in %s. Open the address above in a browser, or watch them from another terminal:", plural(robots, "robot"), s.title())
 	}
-	p.say(p.stdout, "%s watch 'laser.min < 1'%s", p.commandName(), broker)
+	p.say(p.stdout, "%s watch 'laser.min < 1'%s", shellWord(p.commandName()), broker)
 	if len(s.worlds) > 1 {
 		p.say(p.stderr, "The web UI shows one instance at a time; choose it in the list of worlds. To watch only the second:")
-		p.say(p.stdout, "%s watch 'laser.min < 1' --robot '%s*'%s", p.commandName(), s.worlds[1].Prefix, broker)
+		p.say(p.stdout, "%s watch 'laser.min < 1' --robot '%s*'%s", shellWord(p.commandName()), s.worlds[1].Prefix, broker)
 	}
 	d.suggest(broker)
 	if len(d.planners) > 0 {
 		p.say(p.stderr, "The robots have planners, which are the simulator's stand-ins for Player's wavefront and vfh. Send one to a goal:")
-		p.say(p.stdout, "%s send %sr0 goal 3 3 0%s", p.commandName(), s.worlds[0].Prefix, broker)
+		p.say(p.stdout, "%s send %sr0 goal 3 3 0%s", shellWord(p.commandName()), s.worlds[0].Prefix, broker)
 	}
 }
 
@@ -65,7 +65,7 @@ func (d *demoRun) suggest(flags string) {
 	p.say(p.stderr, "This world has the zones %s. More conditions to try:", strings.Join(slices.Sorted(maps.Keys(d.bundle.Zones)), ", "))
 	for _, e := range d.bundle.Examples {
 		p.say(p.stderr, "# %s", e.Title)
-		p.say(p.stdout, "%s watch '%s' --trigger rising%s", p.commandName(), e.Condition, flags)
+		p.say(p.stdout, "%s watch %s --trigger rising%s", shellWord(p.commandName()), shellWord(e.Condition), flags)
 	}
 }
 

@@ -43,7 +43,7 @@ func (d *demoRun) pair(ctx context.Context, s *demoFloors, data string) error {
 	s.ports.print(p)
 	p.say(p.stderr, "An active/standby pair reads %s in %s. The active side is killed every %v; %d clients count their readings.", plural(len(s.robots()), "robot"), s.title(), d.killEach(), demo.PairClients)
 	p.say(p.stderr, "Check the pair's status from another terminal:")
-	fmt.Fprintf(p.stdout, "%s standby status --broker %s --broker %s\n", p.commandName(), sockets[0], sockets[1])
+	fmt.Fprintf(p.stdout, "%s standby status --broker %s --broker %s\n", shellWord(p.commandName()), shellWord(sockets[0]), shellWord(sockets[1]))
 	group, running := errgroup.WithContext(ctx)
 	for _, world := range s.worlds {
 		group.Go(func() error { return pair.Restrain(running, world) })

@@ -322,7 +322,7 @@ func (l *plan) text(token string) string {
 # id = "b1"                         # name in a broker network; default: the host name
 %-[2]*[3]s # the web UI, and ws://%[4]s/ws for clients
 data = "callboard-data"             # durable state; relative to this file
-`, filepath.Base(l.file), column, fmt.Sprintf("listen = %q", l.listen), l.listen)
+`, shellPath(filepath.Base(l.file)), column, fmt.Sprintf("listen = %q", l.listen), l.listen)
 	b.WriteString(cmp.Or(strings.Join(l.sourceTables(), ""), examplePlayerTable))
 	comment := ""
 	if l.gateway == "" {
@@ -359,6 +359,6 @@ func (p *program) writePlan(l *plan) error {
 			}
 		}
 	}
-	fmt.Fprintf(p.stderr, "next: callboard serve --config %s\n", l.file)
+	fmt.Fprintf(p.stderr, "next: callboard serve --config %s\n", shellPath(l.file))
 	return nil
 }

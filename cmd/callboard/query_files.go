@@ -112,7 +112,7 @@ func filesAndCondition(args []string) error {
 	}
 	last := args[len(args)-1]
 	if _, err := os.Stat(last); err == nil {
-		return usagef("CONDITION missing after %s, as in callboard query %s 'laser.min < 0.5'", last, last)
+		return usagef("CONDITION missing after %s, as in callboard query %s 'laser.min < 0.5'", last, shellPath(last))
 	}
 	if len(args) == 1 {
 		return usagef("FILE missing before the condition %q", last)

@@ -2,10 +2,10 @@ package main
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"callboard/cmd/callboard/internal/experiment"
+	"callboard/player/problem"
 
 	"github.com/urfave/cli/v2"
 )
@@ -78,15 +78,7 @@ func subjectOf(rule string) string {
 	return " " + shellWord(subject)
 }
 
-var shellSafe = regexp.MustCompile(`^[\w./][\w./:,=+@-]*$`)
-
-// shellWord quotes text for a POSIX shell.
-func shellWord(text string) string {
-	if shellSafe.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}
+func shellWord(text string) string { return problem.ShellWord(text) }
 
 // shellPath quotes a path so that it is not read as a flag.
 func shellPath(path string) string {

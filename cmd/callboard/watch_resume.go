@@ -69,19 +69,19 @@ func (w *watcher) otherArguments(state callboard.State) string {
 
 // watchArguments returns a subscription's arguments in a fixed order, without defaults.
 func watchArguments(s callboard.Subscription) string {
-	words := []string{fmt.Sprintf("%q", strings.TrimSpace(s.Condition))}
+	words := []string{shellWord(strings.TrimSpace(s.Condition))}
 	for _, robot := range slices.Sorted(slices.Values(s.Robots)) {
-		words = append(words, fmt.Sprintf("--robot %q", robot))
+		words = append(words, "--robot "+shellWord(robot))
 	}
 	for _, device := range slices.Sorted(slices.Values(s.Devices)) {
-		words = append(words, fmt.Sprintf("--device %q", device))
+		words = append(words, "--device "+shellWord(device))
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Select)) {
 		text := s.Select[name]
 		if text != name {
 			text = name + "=" + text
 		}
-		words = append(words, fmt.Sprintf("--select %q", text))
+		words = append(words, "--select "+shellWord(text))
 	}
 	if cmp.Or(s.Trigger, protocol.TriggerEvery) != protocol.TriggerEvery {
 		words = append(words, "--trigger "+s.Trigger)

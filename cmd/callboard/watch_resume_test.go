@@ -150,7 +150,7 @@ func TestResumeRefusals(t *testing.T) {
 			file, flags, want string
 			status            int
 		}{
-			{saved, "--for 2", `has the session of watch "custom.n >= 0";`, 2},
+			{saved, "--for 2", `has the session of watch 'custom.n >= 0';`, 2},
 			{saved, "--client other", `has the session of .* --client`, 2},
 			{saved[:len(saved)/2], "", "is damaged", 1},
 			{strings.Replace(saved, `"version":1`, `"version":2`, 1), "", "version 2", 1},

@@ -8,6 +8,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/internal/rosmsg"
+	"callboard/player/problem"
 )
 
 // name returns the robots to serve by their names, including those that are away.
@@ -109,7 +110,7 @@ func continues(now, earlier rosmsg.Identity) bool {
 }
 
 func errAway(robot, namespace string) error {
-	return fmt.Errorf("the bridge offers no sensors of %s in the namespace %s; if it is gone for good, use `send %[1]s forget`", robot, namespace)
+	return fmt.Errorf("the bridge offers no sensors of %s in the namespace %s; if it is gone for good, use `send %s forget`", robot, namespace, problem.ShellWord(robot))
 }
 
 func filter(robots []rosmsg.LiveRobot, keep func(rosmsg.LiveRobot) bool) []rosmsg.LiveRobot {

@@ -7,6 +7,7 @@ import (
 	"callboard/bridge/internal/motion"
 	"callboard/bridge/internal/sender"
 	"callboard/bridge/why"
+	"callboard/player/problem"
 )
 
 const sendAgain = "Send the command again."
@@ -28,7 +29,7 @@ func (f *Facts) endReasons() []why.Reason {
 		if f.IsReplayed {
 			return []why.Reason{{Code: why.NoCommand, Message: "it is replayed, so it moves only as recorded, until the recording ends"}}
 		}
-		return []why.Reason{{Code: why.NoCommand, Message: "this broker has sent it no command", Remedy: fmt.Sprintf("For example: callboard send %s velocity 0.2 0 0 2", f.Robot)}}
+		return []why.Reason{{Code: why.NoCommand, Message: "this broker has sent it no command", Remedy: fmt.Sprintf("For example: callboard send %s velocity 0.2 0 0 2", problem.ShellWord(f.Robot))}}
 	case motion.Stop:
 		ago := formatSeconds(f.Live.Now.Sub(account.Since).Seconds())
 		stopped := why.Reason{Code: why.Stopped, Message: fmt.Sprintf("%s stopped it %s ago", nameOf(account.From), ago)}
@@ -94,7 +95,7 @@ func (f *Facts) motorReasons() []why.Reason {
 	if !f.Live.MotorsOff {
 		return nil
 	}
-	return []why.Reason{{Code: why.MotorsOff, Message: "a client has switched its motors off", Remedy: fmt.Sprintf("callboard send %s motor_power on", f.Robot)}}
+	return []why.Reason{{Code: why.MotorsOff, Message: "a client has switched its motors off", Remedy: fmt.Sprintf("callboard send %s motor_power on", problem.ShellWord(f.Robot))}}
 }
 
 // baseReasons explains a robot that was sent a motion, and does not show it.

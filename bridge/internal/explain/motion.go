@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/internal/motion"
 	"callboard/bridge/why"
+	"callboard/player/problem"
 	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
@@ -142,7 +143,7 @@ func (f *Facts) uncommandedReasons(isMoving bool) (all []why.Reason) {
 }
 
 func (f *Facts) holdReasons() (all []why.Reason) {
-	release := fmt.Sprintf("callboard send %s release", f.Robot)
+	release := fmt.Sprintf("callboard send %s release", problem.ShellWord(f.Robot))
 	for _, rule := range f.Latches {
 		all = append(all, why.Reason{Code: why.Latch, Rule: rule, Message: fmt.Sprintf("rule %q has latched, and holds it", rule), Remedy: "When it is safe: " + release})
 	}

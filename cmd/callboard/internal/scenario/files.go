@@ -161,7 +161,7 @@ func (c *collected) readConfigurations(cfgs []string) (file string, err error) {
 	for _, name := range cfgs {
 		cfg, _ := playercfg.Load(playercfg.Config{Name: name, Open: c.open})
 		if cfg == nil {
-			return "", fmt.Errorf("cannot read %s; run callboard check %s for details", name, name)
+			return "", fmt.Errorf("cannot read %s; run callboard check %s for details", name, problem.ShellWord(name))
 		}
 		if world, _, ok := cfg.Worldfile(); ok && file == "" {
 			file = world

@@ -1,0 +1,34 @@
+//go:build unix
+
+package main
+
+import (
+	"os/exec"
+	"testing"
+
+	"callboard/bridge/rigtest"
+)
+
+func TestShellWordSurvivesAShell(t *testing.T) {
+	for _, name := range []string{"r0", "", "a;b", "$(x)", "it's", "~", "#1", "a b", "é&", "a=b"} {
+		got, err := exec.Command("sh", "-c", "printf '<%s>' "+shellWord(name)).Output()
+		if err != nil || string(got) != "<"+name+">" {
+			t.Errorf("%q came back as %q, with the error %v", name, got, err)
+		}
+	}
+}
+
+func TestWhyQuotesTheRobotInItsRemedies(t *testing.T) {
+	rigtest.Simulate(t, func(t *testing.T) {
+		network := rigtest.Of(t)
+		broker := network.Broker("b", network.Player(&rigtest.Robot{}).Table("a;b"))
+		broker.AwaitRobots(1)
+		r := newReloadRig(t)
+		ask := func(args ...string) string {
+			return string(r.finish(append(args, "--broker", broker.WebSocketURL())...))
+		}
+		requireText(t, ask("why", "a;b"), "callboard send 'a;b' velocity")
+		ask("send", "a;b", "hold")
+		requireText(t, ask("why", "a;b"), "callboard send 'a;b' release")
+	})
+}
