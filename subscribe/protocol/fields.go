@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"callboard/player/problem"
@@ -96,7 +95,7 @@ func number(to *float64) setter {
 
 func count(to *uint64) setter {
 	return func(field string, raw json.RawMessage) *Invalid {
-		n, err := strconv.ParseUint(string(raw), 10, 64)
+		n, err := parseWhole(raw, 64)
 		if err != nil {
 			return wrongType(field, raw, "a whole number, 0 or more")
 		}
@@ -107,7 +106,7 @@ func count(to *uint64) setter {
 
 func index(to *int) setter {
 	return func(field string, raw json.RawMessage) *Invalid {
-		n, err := strconv.ParseUint(string(raw), 10, 16)
+		n, err := parseWhole(raw, 16)
 		if err != nil {
 			return wrongType(field, raw, "a whole number from 0 to 65535")
 		}

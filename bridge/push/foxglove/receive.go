@@ -39,18 +39,18 @@ func (c *client) Receive(ctx context.Context, isBinary bool, b []byte) error {
 type asking struct {
 	Op            string `json:"op"`
 	Subscriptions *[]struct {
-		ID        *uint32 `json:"id"`
-		ChannelID *uint32 `json:"channelId"`
+		ID        *identifier `json:"id"`
+		ChannelID *identifier `json:"channelId"`
 	} `json:"subscriptions"`
-	SubscriptionIDs *[]uint32 `json:"subscriptionIds"`
+	SubscriptionIDs *[]identifier `json:"subscriptionIds"`
 	Channels        *[]struct {
-		ID         *uint32 `json:"id"`
-		Topic      string  `json:"topic"`
-		Encoding   string  `json:"encoding"`
-		SchemaName string  `json:"schemaName"`
+		ID         *identifier `json:"id"`
+		Topic      string      `json:"topic"`
+		Encoding   string      `json:"encoding"`
+		SchemaName string      `json:"schemaName"`
 	} `json:"channels"`
-	ChannelIDs     *[]uint32 `json:"channelIds"`
-	ParameterNames *[]string `json:"parameterNames"`
+	ChannelIDs     *[]identifier `json:"channelIds"`
+	ParameterNames *[]string     `json:"parameterNames"`
 	Parameters     *[]struct {
 		Name string `json:"name"`
 	} `json:"parameters"`
@@ -80,14 +80,14 @@ func (c *client) text(ctx context.Context, b []byte) error {
 			if s.ID == nil || s.ChannelID == nil {
 				return fmt.Errorf("A subscription without id or channelId; expected both")
 			}
-			c.subscribe(ctx, *s.ID, *s.ChannelID)
+			c.subscribe(ctx, uint32(*s.ID), uint32(*s.ChannelID))
 		}
 	case "unsubscribe":
 		if m.SubscriptionIDs == nil {
 			return missing(m.Op, "subscriptionIds")
 		}
 		for _, id := range *m.SubscriptionIDs {
-			c.unsubscribe(id)
+			c.unsubscribe(uint32(id))
 		}
 	case "advertise":
 		if m.Channels == nil {
@@ -97,7 +97,7 @@ func (c *client) text(ctx context.Context, b []byte) error {
 			if ch.ID == nil || ch.Topic == "" {
 				return fmt.Errorf("A channel without id or topic; expected both")
 			}
-			if err := c.advertise(*ch.ID, ch.Topic, ch.Encoding, ch.SchemaName); err != nil {
+			if err := c.advertise(uint32(*ch.ID), ch.Topic, ch.Encoding, ch.SchemaName); err != nil {
 				c.status(levelError, err.Error())
 			}
 		}
@@ -106,7 +106,7 @@ func (c *client) text(ctx context.Context, b []byte) error {
 			return missing(m.Op, "channelIds")
 		}
 		for _, id := range *m.ChannelIDs {
-			c.unadvertise(ctx, id)
+			c.unadvertise(ctx, uint32(id))
 		}
 	default:
 		return c.look(m)

@@ -8,6 +8,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"callboard/subscribe/protocol"
 )
 
 // Message is a message that was read: by name a float64, int64, bool, string,
@@ -267,7 +269,11 @@ func whole(kind string, v any, at string) (any, error) {
 	}
 	bits, unsigned := 8*words[kind], kind[0] == 'u' || kind == "char"
 	if n, ok := v.(json.Number); ok {
-		if x, err := strconv.ParseInt(string(n), 10, 64); err == nil {
+		x, err := strconv.ParseInt(string(n), 10, 64)
+		if err != nil {
+			x, err = strconv.ParseInt(protocol.PlainInteger(string(n)), 10, 64)
+		}
+		if err == nil {
 			switch {
 			case unsigned && x >= 0 && (bits == 64 || x < 1<<bits),
 				!unsigned && (bits == 64 || x >= -1<<(bits-1) && x < 1<<(bits-1)):

@@ -264,6 +264,8 @@ func TestFromJSON(t *testing.T) {
 		{"geometry_msgs/Twist", `{"linear":5}`, `linear: 5; expected an object (geometry_msgs/Vector3)`},
 		{"geometry_msgs/Twist", `[{"x":1},{"z":2}]`, ""},
 		{"geometry_msgs/Twist", `[1,2,3]`, "3 values; geometry_msgs/Twist has 2"},
+		{"std_msgs/Int32", `{"data":-1.0}`, ""},
+		{"std_msgs/Header", `{"stamp":{"sec":1.7988228E9,"nanosec":2.0}}`, ""},
 		{"std_msgs/Int32", `{"data":1.5}`, "data: 1.5; expected a whole number (int32)"},
 		{"std_msgs/Int32", `{"data":2147483648}`, "data: 2147483648; expected a whole number (int32)"},
 		{"std_msgs/UInt8", `{"data":-1}`, "data: -1; expected a whole number (uint8)"},
