@@ -167,6 +167,11 @@ func (c *Client) takeReply(conn *connection, text []byte) error {
 	if isPublication(r.ID) {
 		return c.takePublished(r.ID, a.err)
 	}
+	if keyed := c.askedOf(r.ID); keyed != nil && a.err != nil { // release 0.6 refuses without the key
+		c.forgetAsked(keyed)
+		keyed.answer <- a
+		return nil
+	}
 	return c.settle(func() {
 		if e := c.entries[r.ID]; e != nil && e.ending() {
 			// not_found is what was asked for, too.

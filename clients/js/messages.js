@@ -170,8 +170,12 @@ export function isBelief(belief) {
     list(belief.states, (s) => object(s) && text(s.id) && text(s.robot) && typeof s.state === "boolean" && reading(s));
 }
 
-/** Refuses what the broker would close the connection for. @returns {number} bytes */
+const maxID = 256; // bytes
+
+/** Refuses what the broker would close the connection for, or refuse without its id. @returns {number} bytes */
 export function checkSize(message) {
+  const idSize = message.op === "subscribe" ? new TextEncoder().encode(message.id).length : 0;
+  if (idSize > maxID) throw new CallboardError({ code: "bad_message", message: `the subscription id is ${idSize} bytes, the limit is ${maxID}` });
   const size = new TextEncoder().encode(JSON.stringify(message)).length;
   if (size > maxMessage) throw new CallboardError({ code: "bad_message", message: `the message is ${size} bytes, the limit is ${maxMessage}` });
   return size;

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -73,6 +74,9 @@ func appendCBORScalar(dst []byte, word string) []byte {
 	return binary.BigEndian.AppendUint64(append(dst, cbor.Float64), math.Float64bits(f))
 }
 
+// maxRecursion bounds the stack while an item that is nested too deep is read.
+const maxRecursion = 1000
+
 // cborReader reads CBOR from b and appends text to out.
 type cborReader struct {
 	b     []byte
@@ -81,6 +85,8 @@ type cborReader struct {
 	words bool // numbers that are not finite are words; else null
 	huge  bool // infinities are numbers beyond the range of a float64
 	err   error
+	// tooDeep is an error that does not stop the reader, so that out includes the message's id.
+	tooDeep error
 }
 
 // AppendFromCBOR appends the JSON text of one CBOR item, in which numbers that are
@@ -94,13 +100,17 @@ func appendFromCBOR(dst, b []byte, words bool) ([]byte, error) {
 	if r.err == nil && r.at != len(b) {
 		r.wrong("more than one item")
 	}
-	return r.out, r.err
+	return r.out, cmp.Or(r.tooDeep, r.err)
 }
 
 func (r *cborReader) wrong(what string) {
 	if r.err == nil {
-		r.err = fmt.Errorf("invalid CBOR: %s, at byte %d; expected one map", what, r.at)
+		r.err = r.invalid(what)
 	}
+}
+
+func (r *cborReader) invalid(what string) error {
+	return fmt.Errorf("invalid CBOR: %s, at byte %d; expected one map", what, r.at)
 }
 
 func (r *cborReader) float(f float64) {
@@ -143,7 +153,10 @@ func (r *cborReader) head() (major, info byte, n uint64) {
 
 func (r *cborReader) item(depth int) {
 	major, info, n := r.head()
-	if depth > maxNesting {
+	if depth > maxNesting && r.err == nil && r.tooDeep == nil {
+		r.tooDeep = r.invalid("nested too deep")
+	}
+	if depth > maxRecursion {
 		r.wrong("nested too deep")
 	}
 	if r.err != nil {

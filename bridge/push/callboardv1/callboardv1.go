@@ -54,6 +54,9 @@ func (c *client) Receive(ctx context.Context, binary bool, message []byte) error
 		return attach.ErrTooLarge
 	}
 	if problem != nil {
+		if problem.ID == "" && len(message) <= protocol.MaxMessage {
+			problem.ID = salvageID(text)
+		}
 		return problem
 	}
 	c.dispatch(ctx, m)
@@ -71,7 +74,7 @@ func (c *client) decode(binary bool, message []byte) (m any, text []byte, proble
 	case c.cbor:
 		var err error
 		if text, err = protocol.AppendFromCBOR(make([]byte, 0, len(message)+len(message)/2), message); err != nil {
-			return nil, nil, badMessage("%v", err)
+			return nil, text, badMessage("%v", err)
 		}
 	}
 	invalid := protocol.Guard(text, c.dialect.maxSubscriptions)
@@ -116,18 +119,15 @@ func (c *client) dispatch(ctx context.Context, m any) {
 	case *protocol.Ack:
 		c.failed(ctx, "", c.conn.Ack(ctx, *m))
 	case *protocol.Command:
-		c.refused(ctx, m.ID, c.conn.Command(ctx, *m, c.replyTo(m.ID)))
+		c.refusedWithKey(ctx, m.ID, m.Key, c.conn.Command(ctx, *m, c.replyTo(m.ID, m.Key)))
 	case step:
 		c.failed(ctx, "", c.conn.(stepConn).Step(ctx, m.commands))
 	case *protocol.List:
-		c.refused(ctx, m.ID, c.conn.List(ctx, *m, c.replyTo(m.ID)))
+		c.refused(ctx, m.ID, c.conn.List(ctx, *m, c.replyTo(m.ID, "")))
 	case *protocol.Publish:
 		c.publish(ctx, m)
 	case *protocol.Request:
-		if err := c.conn.Task(ctx, m); err != nil && ctx.Err() == nil {
-			p := protocol.ProblemOf(err)
-			c.conn.Send(&protocol.Reply{ID: m.ID, Key: m.Key, Error: &protocol.ErrorInfo{Code: p.Code, Message: p.Message}})
-		}
+		c.refusedWithKey(ctx, m.ID, m.Key, c.conn.Task(ctx, m))
 	case *protocol.Serve:
 		c.failed(ctx, m.ID, c.conn.Task(ctx, m))
 	case *protocol.Unserve:
@@ -159,15 +159,20 @@ func (c *client) failed(ctx context.Context, id string, err error) {
 
 // refused tells it to a client that waits for a reply.
 func (c *client) refused(ctx context.Context, id string, err error) {
+	c.refusedWithKey(ctx, id, "", err)
+}
+
+// refusedWithKey also repeats the key, by which a client finds the call that waits.
+func (c *client) refusedWithKey(ctx context.Context, id, key string, err error) {
 	if err != nil && ctx.Err() == nil {
-		c.replyTo(id)(nil, err)
+		c.replyTo(id, key)(nil, err)
 	}
 }
 
 // replyTo replies to a command or a list.
-func (c *client) replyTo(id string) attach.Answer {
+func (c *client) replyTo(id, key string) attach.Answer {
 	return func(result any, err error) {
-		r := &protocol.Reply{ID: id, OK: err == nil, Result: result}
+		r := &protocol.Reply{ID: id, Key: key, OK: err == nil, Result: result}
 		if err != nil {
 			p := protocol.ProblemOf(err)
 			r.Error = &protocol.ErrorInfo{Code: p.Code, Message: p.Message, Position: p.Position}
