@@ -34,7 +34,7 @@ func (s *Server) handler() http.Handler {
 	}
 	mux.Handle("GET /metrics", s.ours(s.allowed(s.config.Metrics.Handler(s.figures))))
 	api := func(pattern string, h http.Handler) {
-		mux.Handle("GET /api/"+pattern, s.ours(s.shared(s.allowed(h))))
+		mux.Handle("GET /api/"+pattern, s.ours(s.allowed(h)))
 	}
 	for _, what := range lists {
 		api(what, s.list(what))
@@ -80,7 +80,7 @@ func (s *Server) handler() http.Handler {
 	if s.config.Page != nil {
 		mux.Handle("GET /", s.ours(s.allowed(page(http.FileServerFS(s.config.Page)))))
 	}
-	return s.routeUpgrades(mux)
+	return s.routeUpgrades(s.shareAPI(mux))
 }
 
 func (s *Server) scenario(w http.ResponseWriter, r *http.Request) {

@@ -73,25 +73,15 @@ func plainOrigin(origin string) string {
 	return origin
 }
 
-// share lets a page of a configured origin read the answer; it reports whether
-// there is one.
-func (s *Server) share(w http.ResponseWriter, r *http.Request) bool {
-	if len(s.access.Load().origins) == 0 {
-		return false
-	}
-	w.Header().Add("Vary", "Origin")
-	origin := r.Header.Get("Origin")
-	if origin == "" || !s.configured(origin) {
-		return false
-	}
-	w.Header().Set("Access-Control-Allow-Origin", origin)
-	return true
-}
-
-// shared answers so that pages of configured origins can read it.
-func (s *Server) shared(next http.Handler) http.Handler {
+// shareAPI lets pages of configured origins read every answer under /api, including refusals.
+func (s *Server) shareAPI(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		s.share(w, r)
+		if strings.HasPrefix(r.URL.Path, "/api/") && len(s.access.Load().origins) > 0 {
+			w.Header().Add("Vary", "Origin")
+			if origin := r.Header.Get("Origin"); s.configured(origin) {
+				w.Header().Set("Access-Control-Allow-Origin", origin)
+			}
+		}
 		next.ServeHTTP(w, r)
 	})
 }
@@ -99,13 +89,13 @@ func (s *Server) shared(next http.Handler) http.Handler {
 // preflight answers a browser that asks whether a page may send a request with a
 // token to the API.
 func (s *Server) preflight(w http.ResponseWriter, r *http.Request) {
-	if !s.share(w, r) {
+	if !s.configured(r.Header.Get("Origin")) {
 		s.refuseOrigin(w, r)
 		return
 	}
 	h := w.Header()
-	h.Set("Access-Control-Allow-Methods", "GET")
-	h.Set("Access-Control-Allow-Headers", "Authorization")
+	h.Set("Access-Control-Allow-Methods", "GET, POST")
+	h.Set("Access-Control-Allow-Headers", "Authorization, Content-Type")
 	h.Set("Access-Control-Max-Age", "600")
 	if r.Header.Get("Access-Control-Request-Private-Network") == "true" { // a public page asks for a private address
 		h.Set("Access-Control-Allow-Private-Network", "true")

@@ -56,7 +56,7 @@ func TestConfiguredOrigins(t *testing.T) {
 			if got != status || header.Get("Access-Control-Allow-Origin") != shared {
 				t.Errorf("%s: preflight of %s: %d %v", tt.origin, path, got, header)
 			}
-			if tt.allowed && (header.Get("Access-Control-Allow-Headers") != "Authorization" || header.Get("Access-Control-Allow-Methods") != "GET") {
+			if tt.allowed && (header.Get("Access-Control-Allow-Headers") != "Authorization, Content-Type" || header.Get("Access-Control-Allow-Methods") != "GET, POST") {
 				t.Errorf("%s: preflight of %s: %v", tt.origin, path, header)
 			}
 		}
@@ -190,5 +190,45 @@ func TestRefusedOriginIsLogged(t *testing.T) {
 	log.Close()
 	if line := <-lines; !strings.Contains(line, "broker.origins") || !strings.Contains(line, "origin=http://127.0.0.1:8080") {
 		t.Errorf("logged: %q", line)
+	}
+}
+
+// A listed origin can post JSON, and read both answers and refusals.
+func TestOriginsPost(t *testing.T) {
+	const listed = "https://lab.example.org"
+	ask := func(context.Context, []byte, attach.Grant) (any, error) { return nil, nil }
+	act := func(context.Context, []byte) (any, error) { return nil, nil }
+	s := start(t, Config{
+		Tokens: labTokens, Origins: []string{listed}, Why: ask, LookBack: ask,
+		Actions: map[string]func(context.Context, []byte) (any, error){"standby/switch": act},
+	})
+	for _, tt := range []struct {
+		method, path, token, origin string
+		status                      int
+	}{
+		{"OPTIONS", "why", "", listed, 204},
+		{"POST", "why", "look", listed, 200},
+		{"POST", "why", "guessed", listed, 401},
+		{"POST", "why", "drive", listed, 403},
+		{"POST", "lookback", "look", listed, 200},
+		{"POST", "standby/switch", "drive", listed, 200},
+		{"POST", "robots", "look", listed, 405},
+		{"OPTIONS", "why", "", "https://other.example.org", 403},
+		{"POST", "why", "look", "https://other.example.org", 403},
+	} {
+		status, _, header := s.get(t, "/api/"+tt.path, func(r *http.Request) {
+			r.Method = tt.method
+			r.Header.Set("Origin", tt.origin)
+			if tt.token != "" {
+				bearer(tt.token)(r)
+			}
+		})
+		shared := ""
+		if tt.origin == listed {
+			shared = listed
+		}
+		if status != tt.status || header.Get("Access-Control-Allow-Origin") != shared || header.Get("Vary") != "Origin" {
+			t.Errorf("%+v: got %d %v", tt, status, header)
+		}
 	}
 }
