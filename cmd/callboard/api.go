@@ -8,9 +8,9 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strings"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/brokerapi"
 	"callboard/subscribe/protocol"
 )
 
@@ -19,30 +19,14 @@ var errNoRoute = errors.New("the broker has no such route")
 
 // callAPI makes a request to /api/PATH of a broker. A refusal is a *callboard.Error.
 func callAPI(ctx context.Context, config callboard.Config, broker, method, path string, body io.Reader) ([]byte, error) {
-	address, err := callboard.BrokerURL(broker)
-	if err != nil {
-		return nil, err
-	}
-	u, err := url.Parse(address)
-	if err != nil {
-		return nil, err
-	}
-	u.Scheme = strings.Replace(u.Scheme, "ws", "http", 1)
-	u.Path = "/api/" + path
-	u.RawQuery = ""
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, method, u.String(), body)
+	answer, err := brokerapi.Do(ctx, config, broker, method, path, body)
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		return nil, fmt.Errorf("broker %s: %w", broker, failed.Err)
+	}
 	if err != nil {
 		return nil, err
-	}
-	if config.Token != "" {
-		request.Header.Set("Authorization", "Bearer "+config.Token)
-	}
-	client := http.Client{Transport: &http.Transport{DialContext: config.Dial, TLSClientConfig: config.TLS, DisableKeepAlives: true}}
-	answer, err := client.Do(request)
-	if err != nil {
-		return nil, fmt.Errorf("broker %s: %w", broker, errors.Unwrap(err))
 	}
 	defer answer.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(answer.Body, 1<<20))

@@ -11,11 +11,11 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"callboard/bridge/config"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/brokerapi"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/run"
 )
@@ -110,28 +110,9 @@ func get(ctx context.Context, config callboard.Config, route, name string) (body
 }
 
 func getFrom(ctx context.Context, config callboard.Config, broker, route, name string) ([]byte, error) {
-	address, err := callboard.BrokerURL(broker)
-	if err != nil {
-		return nil, err
-	}
-	at, err := url.Parse(address)
-	if err != nil {
-		return nil, err
-	}
-	at.Scheme = strings.Replace(at.Scheme, "ws", "http", 1)
-	at = at.ResolveReference(&url.URL{Path: "api/" + route + name, RawPath: "api/" + route + url.PathEscape(name)})
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, at.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-	if config.Token != "" {
-		r.Header.Set("Authorization", "Bearer "+config.Token)
-	}
-	transport := http.Transport{DialContext: config.Dial, TLSClientConfig: config.TLS}
-	defer transport.CloseIdleConnections()
-	answer, err := (&http.Client{Transport: &transport}).Do(r)
+	answer, err := brokerapi.Do(ctx, config, broker, http.MethodGet, route+url.PathEscape(name), nil)
 	if err != nil {
 		return nil, err
 	}
