@@ -107,7 +107,7 @@ var siblings = map[string]map[string]string{
 		"web":                "js",
 	},
 	"cmd": {
-		"callboard":                     "callboard/internal/lockstep callboard/internal/setup callboard/internal/fault callboard/bench callboard/internal/sessionfile callboard/internal/authority callboard/internal/instances callboard/internal/netplan callboard/internal/newfiles callboard/internal/brokerfeed callboard/internal/building callboard/internal/bundled callboard/internal/chart callboard/internal/check callboard/internal/clips callboard/internal/cores callboard/internal/demo callboard/internal/experiment callboard/internal/limiting callboard/internal/phrase callboard/internal/picture callboard/internal/procgroup callboard/internal/readingtext callboard/internal/runs callboard/internal/safetext callboard/internal/scanmap callboard/internal/scenario callboard/internal/stagecfg callboard/internal/taskbody callboard/internal/tempdir callboard/internal/viewer callboard/internal/worldmap callboard/relay",
+		"callboard":                     "callboard/internal/lockstep callboard/internal/setup callboard/internal/fault callboard/bench callboard/internal/sessionfile callboard/internal/authority callboard/internal/instances callboard/internal/netplan callboard/internal/newfiles callboard/internal/brokerapi callboard/internal/brokerfeed callboard/internal/building callboard/internal/bundled callboard/internal/chart callboard/internal/check callboard/internal/clips callboard/internal/cores callboard/internal/demo callboard/internal/experiment callboard/internal/limiting callboard/internal/phrase callboard/internal/picture callboard/internal/procgroup callboard/internal/readingtext callboard/internal/runs callboard/internal/safetext callboard/internal/scanmap callboard/internal/scenario callboard/internal/stagecfg callboard/internal/taskbody callboard/internal/tempdir callboard/internal/viewer callboard/internal/worldmap callboard/relay",
 		"callboard/internal/netplan":    "callboard/internal/authority",
 		"callboard/internal/instances":  "callboard/internal/netplan",
 		"callboard/internal/demo":       "callboard/bench/twins",
@@ -117,7 +117,8 @@ var siblings = map[string]map[string]string{
 		"callboard/internal/check":      "callboard/internal/setup callboard/internal/bundled callboard/internal/phrase callboard/internal/safetext callboard/internal/scenario",
 		"callboard/internal/clips":      "callboard/internal/scenario",
 		"callboard/internal/experiment": "callboard/internal/setup callboard/internal/fault callboard/internal/clips callboard/internal/cores callboard/internal/limiting callboard/internal/lockstep callboard/internal/phrase callboard/internal/safetext callboard/internal/scenario callboard/internal/worldmap",
-		"callboard/internal/brokerfeed": "callboard/internal/scenario",
+		"callboard/internal/brokerapi":  "",
+		"callboard/internal/brokerfeed": "callboard/internal/brokerapi callboard/internal/scenario",
 		"callboard/internal/viewer":     "callboard/internal/scenario",
 		"callboard/internal/worldmap":   "callboard/internal/scenario",
 		"callboard/internal/scenario":   "callboard/internal/setup callboard/internal/bundled",

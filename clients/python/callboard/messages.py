@@ -10,6 +10,7 @@ from . import cbor
 from .errors import CallboardError
 
 MAX_NUMBER = 2**53 - 1  # every program's JSON has those up to it
+MAX_ID = 256  # bytes
 MAX_HEARTBEAT = 3600  # s
 MAX_MESSAGE = 1 << 20  # bytes
 
@@ -251,6 +252,9 @@ def check_size(message: Message) -> int:
     size = len(json.dumps(message))
     if size > MAX_MESSAGE:
         raise CallboardError("bad_message", f"the message is {size} bytes, the limit is {MAX_MESSAGE}")
+    id_size = len(message.get("id", "").encode(errors="replace"))
+    if id_size > MAX_ID:  # a broker of release 0.6 would not say which message it refuses
+        raise CallboardError("bad_message", f"the id is {id_size} bytes, the limit is {MAX_ID}")
     return size
 
 
