@@ -34,3 +34,19 @@ jobs:
       - name: Let git read the checkout
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
+
+  # Debian 12 has no Python 3.10, the oldest that the library supports.
+  oldest-python:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.10"
+      - run: go test -v ./clients/python -run 'Test(Python|Mistakes)/oldest'

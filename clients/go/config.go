@@ -98,7 +98,8 @@ type Config struct {
 	QueueCount int
 	QueueBytes int
 	// Logger gets what happens to the connection. Default: none, except that
-	// the warnings of a live Steps loop go to slog.Default.
+	// failed tasks, rejected certificates and the warnings of a live Steps loop
+	// go to slog.Default.
 	Logger *slog.Logger
 }
 

@@ -73,11 +73,7 @@ type job struct {
 }
 
 func newDrive(c *Client) *drive {
-	log := c.log
-	if !log.Enabled(context.Background(), slog.LevelError) {
-		log = slog.Default() // a refusal after the loop was left has no other route to the user
-	}
-	return &drive{client: c, log: log, epoch: time.Now(), room: make(chan struct{}, driveInFlight), lanes: map[string]*lane{}}
+	return &drive{client: c, log: visibleLogger(c.log), epoch: time.Now(), room: make(chan struct{}, driveInFlight), lanes: map[string]*lane{}}
 }
 
 func (d *drive) now() float64 { return time.Since(d.epoch).Seconds() }

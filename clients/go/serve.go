@@ -1,6 +1,7 @@
 package callboard
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"callboard/subscribe/protocol"
 )
@@ -41,6 +43,9 @@ func (t *Task) Progress(progress any) error {
 		return err
 	}
 	c := t.server.client
+	if err := checkEncoding(protocol.AppendMessage(nil, &m), c.config.CBOR); err != nil {
+		return fmt.Errorf("callboard: encoding task progress: %w", err)
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.conn != nil && c.hands[t.Name] == t {
@@ -197,15 +202,35 @@ func (t *Task) do() (text []byte) {
 			text = protocol.AppendMessage(roomFor(d), d)
 			if err = checkLength(text); err != nil {
 				err = fmt.Errorf("the task result is too long: %w", err)
+			} else if err = checkEncoding(text, t.server.client.config.CBOR); err != nil {
+				err = fmt.Errorf("the task result cannot be encoded: %w", err)
 			}
 		}
 	}
 	if err != nil {
-		why := err.Error()
+		if obeyedContext := errors.Is(err, t.ctx.Err()); !obeyedContext {
+			visibleLogger(t.server.client.log).Error("task failed", "queue", t.Queue, "error", err)
+		}
+		why := cmp.Or(err.Error(), "the handler failed")
 		d.Body, d.Error = nil, &protocol.TaskError{Message: why[:min(len(why), 4096)]}
 		text = protocol.AppendMessage(nil, d)
 	}
 	return text
+}
+
+// checkEncoding refuses a message that is valid JSON, but that a broker cannot read.
+func checkEncoding(text []byte, asCBOR bool) error {
+	if !utf8.Valid(text) {
+		return errors.New("it is not UTF-8")
+	}
+	if !asCBOR {
+		return nil
+	}
+	encoded := protocol.AppendCBOR(nil, text)
+	if _, err := protocol.AppendFromCBOR(nil, encoded); err != nil {
+		return err
+	}
+	return checkLength(encoded)
 }
 
 // roomFor returns a buffer for an answer. Room for a large body is left to append, which

@@ -160,6 +160,8 @@ export interface HoldEntry {
 /** The result of hold, take and release. A name gives released, and a pattern robots, unreachable and ended. */
 export interface HoldResult {
   warnings: string[];
+  /** Confirms a hold's reason, except at the brokers that the warnings name. */
+  locked_out: boolean;
   robots: { robot: string; ok: boolean; error?: { code: string; message: string }; warnings?: string[]; released?: HoldEntry[] }[];
   /** Brokers. */
   unreachable: string[];
@@ -510,7 +512,7 @@ export class Client {
 export class CallboardError extends Error {
   /** Of a hold or release for a pattern that some robots or brokers did not confirm. */
   result?: HoldResult;
-  /** As in the protocol, or taken_over, closed, lost, overtaken. */
+  /** As in the protocol, or taken_over, closed, lost, overtaken, bad_certificate. */
   readonly code: string;
   /** In a condition, characters from 1. */
   readonly position: { line: number; column: number } | null;

@@ -10,11 +10,12 @@ const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /** @returns {Uint8Array} */
 export function encode(value) {
   const out = [];
-  append(out, value);
+  append(out, value, 0);
   return Uint8Array.from(out);
 }
 
-function append(out, v) {
+function append(out, v, depth) {
+  if (depth > maxDepth) throw new RangeError(`a value is nested more than ${maxDepth} deep`);
   if (v === null || v === undefined) out.push(0xf6);
   else if (typeof v === "boolean") out.push(v ? 0xf5 : 0xf4);
   else if (typeof v === "number") number(out, v);
@@ -24,13 +25,13 @@ function append(out, v) {
     for (const b of bytes) out.push(b);
   } else if (Array.isArray(v)) {
     head(out, 4, v.length);
-    for (const one of v) append(out, one);
+    for (const one of v) append(out, one, depth + 1);
   } else {
     const entries = Object.entries(v).filter(([, one]) => one !== undefined);
     head(out, 5, entries.length);
     for (const [key, one] of entries) {
-      append(out, key);
-      append(out, one);
+      append(out, key, depth + 1);
+      append(out, one, depth + 1);
     }
   }
 }

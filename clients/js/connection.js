@@ -1,8 +1,33 @@
 import { encode } from "./cbor.js";
-import { closeError, unavailable } from "./errors.js";
+import { CallboardError, closeError, unavailable } from "./errors.js";
 
 const stagger = 250; // ms that a broker may take to answer before the next one is asked besides
 const normal = 1000; // the status of a close frame
+const probeTimeout = 2000; // ms
+const certificateCodes = /CERT|UNABLE_TO_VERIFY|INVALID_CA|INVALID_PURPOSE|PATH_LENGTH_EXCEEDED|HOSTNAME_MISMATCH/;
+
+/**
+ * Finds out why a wss:// connection did not open. Node's WebSocket hides the cause, but its
+ * fetch reports it. A browser hides it from both.
+ * @param {string} url
+ * @param {{message?: string, error?: any}} event
+ * @param {boolean} builtIn whether the WebSocket class is the platform's, which trusts what fetch trusts
+ * @returns {Promise<CallboardError>}
+ */
+async function explainTLSFailure(url, event, builtIn) {
+  const { host, pathname } = new URL(url);
+  if (!globalThis.process?.versions?.node) {
+    return unavailable(`the broker is unreachable, or the browser rejects its certificate; open https://${host}/ to find out`);
+  }
+  let cause = event.error;
+  if (builtIn && !cause?.code) {
+    const request = { method: "HEAD", redirect: "manual", signal: AbortSignal.timeout(probeTimeout) };
+    cause = await fetch(`https://${host}${pathname}`, request).then(() => null, (error) => error.cause);
+  }
+  if (!certificateCodes.test(cause?.code)) return closeError({ reason: cause?.message || event.message });
+  const message = `broker ${url}: its certificate was rejected: ${cause.message}; NODE_EXTRA_CA_CERTS adds trusted authorities`;
+  return new CallboardError({ code: "bad_certificate", message });
+}
 
 /** One WebSocket to a broker. It ends once, by ended(error). */
 export class Connection {
@@ -24,7 +49,9 @@ export class Connection {
     const socket = new WebSocket(address, subprotocol);
     socket.binaryType = "arraybuffer";
     this.#socket = socket;
+    let inTLSHandshake = url.startsWith("wss:");
     socket.onopen = () => {
+      inTLSHandshake = false;
       if (socket.protocol === subprotocol) return opened(this);
       this.end(unavailable(`the server uses subprotocol "${socket.protocol}", expected ${subprotocol}: is this a Callboard broker?`));
     };
@@ -34,7 +61,12 @@ export class Connection {
     };
     socket.onclose = (e) => this.end(closeError(e));
     // Browsers say close with the reason right behind it, and node says error alone of an attempt that failed.
-    socket.onerror = (e) => { setTimeout(() => this.end(closeError({ reason: e.message })), 0); };
+    socket.onerror = (e) => {
+      if (!inTLSHandshake) return void setTimeout(() => this.end(closeError({ reason: e.message })), 0);
+      socket.onclose = null;
+      socket.onerror = () => {};
+      explainTLSFailure(url, e, WebSocket === globalThis.WebSocket).then((error) => this.end(error));
+    };
   }
 
   /** @returns {number} bytes that wait for the network */

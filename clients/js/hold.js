@@ -17,7 +17,7 @@ export function hasPattern({ robot, name }) { return ["stop", "hold", "release"]
 export function refusedByHold({ code, message }) { return code === "conflict" && Boolean(message?.includes("the robot is held by ")); }
 
 /**
- * @param {(Partial<HoldResult> & {locked_out?: boolean}) | null} reply to a hold with a reason
+ * @param {Partial<HoldResult> | null} reply to a hold with a reason
  * @returns {Partial<HoldResult> | null} the reply, with a warning unless it confirms the lock-out
  */
 export function warnUnlessLockedOut(reply) {
@@ -34,7 +34,7 @@ export function warnUnlessLockedOut(reply) {
 export function requireConfirmed(reply) {
   const result = {
     warnings: reply?.warnings ?? [], robots: reply?.robots ?? [], unreachable: reply?.unreachable ?? [],
-    released: reply?.released ?? [], ended: reply?.ended ?? [],
+    released: reply?.released ?? [], ended: reply?.ended ?? [], locked_out: reply?.locked_out ?? false,
   };
   const failed = result.robots.filter((robot) => !robot.ok);
   const problems = [];

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"callboard/clients/js"
+	"callboard/player/systemtest"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -95,11 +96,17 @@ func checkInstall(t *testing.T, tsc, source, library string) {
 	if err := os.WriteFile(filepath.Join(project, "watch.mts"), []byte(program[1]), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	const nodeTypes = `declare const process: { once(signal: "SIGINT", listener: () => void): void };` // in place of @types/node
-	if err := os.WriteFile(filepath.Join(project, "node.d.ts"), []byte(nodeTypes), 0o600); err != nil {
+	types := filepath.Join(systemtest.NodePackages(t), "node_modules", "@types")
+	if err := os.Symlink(types, filepath.Join(project, "node_modules", "@types")); err != nil {
 		t.Fatal(err)
 	}
-	runIn(t, project, "node", tsc, "--strict", "--module", "nodenext", "--skipDefaultLibCheck", "watch.mts", "node.d.ts")
+	command := regexp.MustCompile("`tsc (.*?)`").FindStringSubmatch(readText(t, installed, library, "README.md"))
+	if command == nil {
+		t.Fatal("the README lacks a tsc command")
+	}
+	// TypeScript 7 loads no @types by default. The first --types makes this compiler do the same; the last one wins.
+	args := []string{tsc, "--skipDefaultLibCheck", "--types", "callboard"}
+	runIn(t, project, "node", append(args, strings.Fields(command[1])...)...)
 }
 
 // The root package.json exists for installs from Git, and differs only in its paths.

@@ -32,6 +32,7 @@ export class Roamer {
   #spared = false; // one look was put off
   #first = null; // {resolve, reject}: of the first round of attempts
   #running = false;
+  #certificateReported = false; // since the last welcome
   #listener;
 
   constructor({ config, session, roster, queue, status }) {
@@ -229,6 +230,7 @@ export class Roamer {
     this.#current = connection;
     this.#attempt = null;
     this.#last = connection.url;
+    this.#certificateReported = false;
     const { welcome } = this.#session;
     this.#roster.welcome(connection.url, welcome);
     if (this.#config.sides) this.#listener.attached(connection.url, welcome);
@@ -302,7 +304,8 @@ export class Roamer {
   /** No broker of an attempt took this client. */
   #failed(a, trial) {
     this.#attempt = null;
-    const error = trial.fatal ?? trial.errors[0] ?? unavailable("the client closed the connection");
+    const rejected = trial.errors.find((e) => e.code === "bad_certificate");
+    const error = trial.fatal ?? rejected ?? trial.errors[0] ?? unavailable("the client closed the connection");
     a.move?.reject(a.overtaken ? overtaken(a.move) : error);
     if (error.code === "taken_over") return this.#end(error);
     if (a.move || a.choice) {
@@ -316,6 +319,10 @@ export class Roamer {
     else if (a.move || a.choice) this.#search(null, false);
     else if (trial.fatal && trial.mayEnd) this.#end(error);
     else {
+      if (rejected && !this.#first && !this.#certificateReported) {
+        this.#certificateReported = true;
+        console.error(`callboard: ${rejected.message}; retrying`);
+      }
       this.#first?.reject(error);
       this.#first = null;
       if (this.#running) this.#wait(error);

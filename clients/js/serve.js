@@ -11,6 +11,30 @@ const sayAgain = 30_000; // ms
 const maxSaid = 1000;
 const maxSaidBytes = 16 << 20;
 
+/**
+ * Copies a value, because an answer may be resent after the handler has changed it.
+ * @param {unknown} value
+ * @returns {unknown}
+ */
+function jsonCopy(value) {
+  const text = JSON.stringify(value ?? null);
+  if (text === undefined) throw new TypeError(`JSON cannot encode this ${typeof value}`);
+  return JSON.parse(text);
+}
+
+/**
+ * @param {any} error whatever a handler has thrown
+ * @returns {string}
+ */
+function describe(error) {
+  const unknown = "the handler failed";
+  try {
+    return String(error?.message || error) || unknown;
+  } catch {
+    return unknown;
+  }
+}
+
 /** A task that a server has in hand. */
 export class Task {
   #servers;
@@ -31,8 +55,8 @@ export class Task {
 
   /** Tells who asked how it comes on. */
   progress(progress) {
-    const message = { op: "done", task: this.name, progress: progress ?? null };
-    checkSize(message);
+    const message = { op: "done", task: this.name, progress: jsonCopy(progress) };
+    checkSize(message, this.#servers.cbor);
     this.#servers.tell(this, message);
   }
 
@@ -47,10 +71,12 @@ export class Task {
   /** Does it. @returns {Promise<{message: object, size: number}>} what is said of it */
   async do(handler) {
     try {
-      const message = { op: "done", task: this.name, body: (await handler(this)) ?? null };
-      return { message, size: checkSize(message) };
+      const message = { op: "done", task: this.name, body: jsonCopy(await handler(this)) };
+      return { message, size: checkSize(message, this.#servers.cbor) };
     } catch (error) {
-      const reason = String(error?.message ?? error).slice(0, maxReason);
+      const obeyedAbort = this.signal.aborted && (error === this.signal.reason || error?.name === "AbortError");
+      if (!obeyedAbort) console.error("callboard: a task of queue %o failed:", this.queue, error);
+      const reason = describe(error).slice(0, maxReason);
       return { message: { op: "done", task: this.name, error: { message: reason } }, size: maxReason };
     } finally {
       clearTimeout(this.#timer);
@@ -111,7 +137,8 @@ export class Servers {
   #saidBytes = 0;
   #counter = 0;
 
-  constructor(send, lasting) {
+  constructor(send, lasting, cbor) {
+    this.cbor = cbor;
     this.#send = send;
     this.#lasting = lasting;
   }

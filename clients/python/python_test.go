@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/clients/internal/clienttest"
 	library "callboard/clients/python"
 	"callboard/player/systemtest"
 )
@@ -46,9 +47,9 @@ func TestTypes(t *testing.T) {
 	}
 	withEachWebsockets(t, func(t *testing.T, python string) {
 		args := []string{
-			"-m", "mypy", "--strict", "--config-file=", "--python-executable", python,
+			"-m", "mypy", "--strict", "--config-file=", "--python-version", "3.10", "--python-executable", python,
 			"--cache-dir", filepath.Join(cache, "callboard-tests", "mypy", t.Name()),
-			"callboard", "testdata/driver.py", "testdata/library_test.py",
+			"callboard", "testdata/driver.py", "testdata/library_test.py", "testdata/typings.py",
 		}
 		run(t, systemtest.Python(t), append(args, examples...)...)
 	})
@@ -77,6 +78,16 @@ func TestPython(t *testing.T) {
 		if strings.Contains(out, "destroyed") || strings.Contains(out, "unclosed") {
 			t.Errorf("something is left behind: %s", out)
 		}
+	})
+}
+
+func TestMistakes(t *testing.T) {
+	withEachWebsockets(t, func(t *testing.T, python string) {
+		t.Setenv("PYTHONPATH", ".")
+		t.Setenv("CALLBOARD_URL", clienttest.Broker(t))
+		t.Setenv("UNTRUSTED_URL", clienttest.Untrusted(t))
+		t.Setenv("DOWN_URL", clienttest.Down(t))
+		runSuite(t, python, "testdata/mistakes_test.py")
 	})
 }
 

@@ -182,7 +182,7 @@ func (p *program) suggestWorldCommands(dir, world string, robots int) {
 	command := absoluteCommand(p.commandName())
 	common := shellPath(world) + " --config rules.toml --controller 'python3 controller.py'"
 	p.say(p.stderr, `
-Install the Python library (Python 3.11 or later):
+Install the Python library (Python 3.10 or later):
   cd %[1]s
   python3 -m venv venv && . venv/bin/activate
   %[2]s library python && pip install ./callboard-python

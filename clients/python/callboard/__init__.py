@@ -42,6 +42,7 @@ from .events import (
     Stayed,
     Subscribed,
 )
+from .hold import HoldResult
 from .lockstep import Step
 from .readings import GPS, IMU, Blobfinder, Bumper, Custom, Fiducial, Gripper, Laser, Localize, Nearest, Pose, Position, Power, Proximity, Sonar
 from .roster import Broker, broker_url
@@ -66,6 +67,7 @@ __all__ = [
     "Gap",
     "Goal",
     "Gripper",
+    "HoldResult",
     "IMU",
     "Laser",
     "Localize",

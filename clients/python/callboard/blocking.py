@@ -15,48 +15,87 @@ It runs in a thread of its own::
 from __future__ import annotations
 
 import asyncio
+import os
+import queue as queues
 import sys
 import threading
 from collections.abc import Iterator, Mapping
-from concurrent.futures import Future
-from typing import Any, Callable, Coroutine, Self, TypeVar
+from concurrent.futures import Future, wait
+from time import monotonic
+from typing import TYPE_CHECKING, Any, Callable, Coroutine, TypeVar
 
 from . import client as asynchronous
 from . import serve as asynchronous_serve
-from .errors import CallboardError, closed
+from .errors import CallboardError, closed, forked, unavailable
 from .events import BlindCause, Event, State, Subscribed
+from .hold import HoldResult
+from .keywords import ClientOptions, CommandOptions, PublishOptions, StartPublishOptions, SubscribeOptions, UpdateOptions
 from .lockstep import Step
-from .options import checked
+from .options import check_timeout, checked
+from .tasks import call_handler
+
+if TYPE_CHECKING:
+    from typing_extensions import Self, Unpack
 
 T = TypeVar("T")
 
 
 class Client:
-    """callboard.Client, whose calls wait. It takes the same arguments, and is attached when it is made."""
+    """callboard.Client, whose calls wait. It takes the same arguments, and is attached when it is made.
 
-    def __init__(self, *brokers: str, **config: Any) -> None:
+    timeout is how many seconds a call may wait for its answer, unless the call has its
+    own. After that it raises CallboardError (unavailable). The default is no limit.
+    """
+
+    def __init__(self, *brokers: str, timeout: float | None = None, **config: Unpack[ClientOptions]) -> None:
+        check_timeout(timeout)
+        self._timeout = timeout
+        self._pid = os.getpid()
+        self._undelivered: list[Event] = []  # taken for a call that Ctrl-C interrupted
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, name="callboard", daemon=True)
         self._thread.start()
         try:
-            self._client = self._do(self._make(brokers, config))
+            self._client = self._ask(self._make(brokers, config), timeout)
         except BaseException:
             self._stop()
             raise
 
-    async def _make(self, brokers: tuple[str, ...], config: dict[str, Any]) -> asynchronous.Client:
+    async def _make(self, brokers: tuple[str, ...], config: Mapping[str, Any]) -> asynchronous.Client:
         return await asynchronous.Client(*brokers, **config).__aenter__()
 
-    def _do(self, what: Coroutine[Any, Any, T], timeout: float | None = None) -> T:
+    def _refusal(self) -> Exception | None:
+        """Returns why the event loop would never answer the current thread."""
+        if self._pid != os.getpid():
+            return forked()
         if self._loop.is_closed():
-            what.close()
-            raise closed()
-        future = asyncio.run_coroutine_threadsafe(what, self._loop)
+            return closed()
+        if threading.current_thread() is self._thread:
+            return RuntimeError("callboard: a callback in the client's own thread, such as choose, cannot call the client")
+        return None
+
+    def _submit(self, what: Coroutine[Any, Any, T], timeout: float | None) -> Future[T]:
         try:
-            return future.result(timeout)
-        except BaseException:
-            future.cancel()
+            check_timeout(timeout)
+            if refusal := self._refusal():
+                raise refusal
+        except Exception:
+            what.close()
             raise
+        return asyncio.run_coroutine_threadsafe(what, self._loop)
+
+    def _do(self, what: Coroutine[Any, Any, T], timeout: float | None = None) -> T:
+        future = self._submit(what, timeout)
+        try:
+            if timeout is not None and not wait([future], float(timeout)).done:
+                raise _timed_out(timeout)
+            return future.result()
+        finally:
+            future.cancel()
+
+    def _ask(self, what: Coroutine[Any, Any, T], timeout: float | None) -> T:
+        """Like _do, with the client's timeout as the default."""
+        return self._do(what, self._timeout if timeout is None else timeout)
 
     def _stop(self) -> None:
         self._do(_settle())
@@ -68,7 +107,9 @@ class Client:
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: Any) -> None:
-        if not self._loop.is_closed():
+        if self._undelivered:
+            kind = GeneratorExit  # so that the event does not count as handled
+        if not self._loop.is_closed() and self._pid == os.getpid():
             self._do(self._client.__aexit__(kind, error, trace))
             self._stop()
 
@@ -81,16 +122,46 @@ class Client:
 
     def __next__(self) -> Event:
         try:
-            return self._do(self._client.__anext__())
+            event = self._take(None)
         except StopAsyncIteration:
             raise StopIteration from None
+        if event is None:
+            raise StopIteration
+        return event
 
     def next(self, timeout: float) -> Event | None:
-        """Returns the next event, None if there is none within so many seconds."""
+        """Returns the next event, None if there is none within so many seconds. 0 polls."""
         try:
-            return self._do(asyncio.wait_for(self._client.__anext__(), timeout))
-        except TimeoutError:
-            return None
+            return self._take(timeout)
+        except StopAsyncIteration:
+            raise closed() from None
+
+    def _take(self, timeout: float | None) -> Event | None:
+        taken = self._undelivered
+        self._undelivered = []
+
+        async def take() -> None:
+            if taken:
+                return
+            await self._client._steps.leave()
+            task = asyncio.current_task()
+            assert task
+            # Unlike wait_for, a timer cannot fire before an event that is waiting has been taken.
+            timer = None if timeout is None else self._loop.call_later(timeout, task.cancel)
+            try:
+                taken.append(await self._client._next_event())
+            except asyncio.CancelledError:
+                pass
+            finally:
+                if timer:
+                    timer.cancel()
+
+        try:
+            self._do(take())
+            return taken[0] if taken else None
+        except BaseException:
+            self._undelivered = taken
+            raise
 
     def steps(self) -> Iterator[Step]:
         """Drives the simulation of `callboard run`. See callboard.Client.steps. Leaving a live loop stops the robots."""
@@ -103,7 +174,7 @@ class Client:
                 yield step
         finally:
             # The garbage collector can close a generator in any thread, and during shutdown.
-            if not (self._loop.is_closed() or sys.is_finalizing() or threading.current_thread() is self._thread):
+            if not (sys.is_finalizing() or self._refusal()):
                 self._do(self._client._steps.leave())
 
     @property
@@ -116,45 +187,83 @@ class Client:
     def blind(self, id: str) -> list[BlindCause]:
         return self._client.blind(id)
 
-    def subscribe(self, id: str, condition: str, **options: Any) -> Subscribed:
-        return self._do(self._client.subscribe(id, condition, **options))
+    def subscribe(self, id: str, condition: str, *, timeout: float | None = None, **options: Unpack[SubscribeOptions]) -> Subscribed:
+        return self._ask(self._client.subscribe(id, condition, **options), timeout)
 
-    def update(self, id: str, **changes: Any) -> Subscribed:
-        return self._do(self._client.update(id, **changes))
+    def update(self, id: str, *, timeout: float | None = None, **changes: Unpack[UpdateOptions]) -> Subscribed:
+        return self._ask(self._client.update(id, **changes), timeout)
 
-    def unsubscribe(self, id: str) -> None:
-        self._do(self._client.unsubscribe(id))
+    def unsubscribe(self, id: str, *, timeout: float | None = None) -> None:
+        self._ask(self._client.unsubscribe(id), timeout)
 
-    def command(self, robot: str, name: str, *args: Any, **options: Any) -> Any:
-        return self._do(self._client.command(robot, name, *args, **options))
+    def command(self, robot: str, name: str, *args: Any, timeout: float | None = None, **options: Unpack[CommandOptions]) -> Any:
+        return self._ask(self._client.command(robot, name, *args, **options), timeout)
 
-    def hold(self, robot: str, *, reason: str | None = None) -> dict[str, Any]:
-        return self._do(self._client.hold(robot, reason=reason))
+    def hold(self, robot: str, *, reason: str | None = None, timeout: float | None = None) -> HoldResult:
+        return self._ask(self._client.hold(robot, reason=reason), timeout)
 
-    def take(self, robot: str) -> dict[str, Any]:
-        return self._do(self._client.take(robot))
+    def take(self, robot: str, *, timeout: float | None = None) -> HoldResult:
+        return self._ask(self._client.take(robot), timeout)
 
-    def release(self, robot: str) -> dict[str, Any]:
-        return self._do(self._client.release(robot))
+    def release(self, robot: str, *, timeout: float | None = None) -> HoldResult:
+        return self._ask(self._client.release(robot), timeout)
 
-    def publish(self, robot: str, reading: Mapping[str, Any], **options: Any) -> None:
-        self._do(self._client.publish(robot, reading, **options))
+    def publish(self, robot: str, reading: Mapping[str, Any], *, timeout: float | None = None, **options: Unpack[PublishOptions]) -> None:
+        self._ask(self._client.publish(robot, reading, **options), timeout)
 
-    def start_publish(self, robot: str, reading: Mapping[str, Any], **options: Any) -> Future[None]:
-        result = self._do(self._client.start_publish(robot, reading, **options))
+    def start_publish(self, robot: str, reading: Mapping[str, Any], *, timeout: float | None = None, **options: Unpack[StartPublishOptions]) -> Future[None]:
+        result = self._ask(self._client.start_publish(robot, reading, **options), timeout)
         return asyncio.run_coroutine_threadsafe(asyncio.wait_for(result, None), self._loop)
 
-    def request(self, queue: str, body: Any = None, **options: Any) -> Any:
-        """callboard.Client.request. accepted and progress are called in the client's thread, and must not block."""
-        return self._do(self._client.request(queue, body, **options))
+    @checked
+    def request(
+        self,
+        queue: str,
+        body: Any = None,
+        *,
+        ttl: float | None = None,
+        key: str | None = None,
+        accepted: Callable[[int], Any] | None = None,
+        progress: Callable[[Any], Any] | None = None,
+        timeout: float | None = None,
+    ) -> Any:
+        """callboard.Client.request. accepted and progress are called in the caller's thread, and may call the client."""
+        calls: queues.SimpleQueue[tuple[Callable[[Any], Any], Any] | None] = queues.SimpleQueue()
+
+        def deferred(handler: Callable[[Any], Any] | None) -> Callable[[Any], None] | None:
+            return None if handler is None else lambda value: calls.put((handler, value))
+
+        timeout = self._timeout if timeout is None else timeout
+        started = monotonic()
+        asking = self._client.request(queue, body, ttl=ttl, key=key, accepted=deferred(accepted), progress=deferred(progress))
+        future = self._submit(asking, timeout)
+        try:
+            future.add_done_callback(lambda _: calls.put(None))
+            while True:
+                left = None if timeout is None or future.done() else started + timeout - monotonic()
+                if left is not None and left <= 0:
+                    raise _timed_out(timeout)
+                call = calls.get(timeout=left)
+                if call is None:
+                    return future.result()
+                call_handler(*call)
+        except queues.Empty:
+            raise _timed_out(timeout) from None
+        finally:
+            future.cancel()
 
     @checked
     def serve(self, queue: str, handler: Callable[[Task], Any], *, at_once: int = 1) -> Server:
         """Does the tasks of a queue, each by a call of handler in a thread of its own, until stop."""
+        local = threading.local()
+
+        def handle(task: Task) -> Any:
+            local.in_handler = True
+            return handler(task)
 
         async def work(task: asynchronous_serve.Task) -> Any:
             one = Task(self, task)
-            answer: asyncio.Future[Any] = _in_thread(lambda: handler(one))
+            answer: asyncio.Future[Any] = _in_thread(lambda: handle(one))
             try:
                 return await asyncio.shield(answer)
             except asyncio.CancelledError:
@@ -164,13 +273,15 @@ class Client:
         async def begin() -> asynchronous_serve.Server:
             return self._client.serve(queue, work, at_once=at_once)
 
-        return Server(self, self._do(begin()))
+        server = Server(self, self._do(begin()))
+        server._local = local
+        return server
 
-    def list(self, what: str) -> Any:
-        return self._do(self._client.list(what))
+    def list(self, what: str, *, timeout: float | None = None) -> Any:
+        return self._ask(self._client.list(what), timeout)
 
-    def move(self, url: str) -> None:
-        self._do(self._client.move(url))
+    def move(self, url: str, *, timeout: float | None = None) -> None:
+        self._ask(self._client.move(url), timeout)
 
 
 class Task:
@@ -195,6 +306,7 @@ class Server:
 
     def __init__(self, client: Client, server: asynchronous_serve.Server) -> None:
         self._client, self._server = client, server
+        self._local = threading.local()  # has in_handler in the threads of this server's tasks
 
     @property
     def error(self) -> CallboardError | None:
@@ -203,11 +315,26 @@ class Server:
 
     def stop(self) -> None:
         """Takes no further tasks, and returns when those in hand are done. Not to be called by the handler."""
+        if hasattr(self._local, "in_handler"):
+            raise RuntimeError(asynchronous_serve.STOP_IN_HANDLER)
         self._client._do(self._server.stop())
 
     def wait(self) -> None:
         """Waits until the broker refuses the queue, or the client ends: raises why."""
         self._client._do(self._server.wait())
+
+
+def _timed_out(timeout: float | None) -> CallboardError:
+    return unavailable(f"no answer within the timeout of {timeout} s; the call may still take effect")
+
+
+def _for_future(error: BaseException) -> Exception:
+    """Wraps StopIteration, which a future refuses, and errors such as SystemExit, which would end the event loop."""
+    if isinstance(error, Exception) and not isinstance(error, StopIteration):
+        return error
+    wrapped = RuntimeError(f"the handler raised {error!r}")
+    wrapped.__cause__ = error
+    return wrapped
 
 
 def _in_thread(function: Callable[[], T]) -> asyncio.Future[T]:
@@ -222,8 +349,8 @@ def _in_thread(function: Callable[[], T]) -> asyncio.Future[T]:
     def run() -> None:
         try:
             end = (answer.set_result, function())
-        except Exception as error:
-            end = (answer.set_exception, error)  # type: ignore[assignment]
+        except BaseException as error:
+            end = (answer.set_exception, _for_future(error))  # type: ignore[assignment]
         try:
             loop.call_soon_threadsafe(settle, *end)
         except RuntimeError:

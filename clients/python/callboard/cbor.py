@@ -15,11 +15,13 @@ _INDEFINITE = 31
 
 def encode(value: Any) -> bytes:
     out = bytearray()
-    _append(out, value)
+    _append(out, value, 0)
     return bytes(out)
 
 
-def _append(out: bytearray, v: Any) -> None:
+def _append(out: bytearray, v: Any, depth: int) -> None:
+    if depth > MAX_DEPTH:
+        raise ValueError(f"callboard: a value is nested more than {MAX_DEPTH} deep")
     if v is None:
         out.append(0xF6)
     elif isinstance(v, bool):
@@ -35,12 +37,12 @@ def _append(out: bytearray, v: Any) -> None:
     elif isinstance(v, (list, tuple)):
         _head(out, 4, len(v))
         for one in v:
-            _append(out, one)
+            _append(out, one, depth + 1)
     elif isinstance(v, dict):
         _head(out, 5, len(v))
         for key, one in v.items():
-            _append(out, str(key))
-            _append(out, one)
+            _append(out, str(key), depth + 1)
+            _append(out, one, depth + 1)
     else:
         raise TypeError(f"callboard: {type(v).__name__} cannot be encoded in a message")
 

@@ -7,11 +7,12 @@ import os
 import ssl as tls
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass
-from typing import Any, Callable, Self, cast
+from time import monotonic
+from typing import TYPE_CHECKING, Any, Callable, cast
 
-from .errors import CallboardError, closed
+from .errors import CallboardError, closed, forked
 from .events import BlindCause, Event, State, Subscribed
-from .hold import raise_if_old_broker, require_confirmed, warn_unless_locked_out
+from .hold import HoldResult, raise_if_old_broker, require_confirmed, warn_unless_locked_out
 from .lockstep import Step, Steps
 from .options import checked
 from .queue import Item, Queue
@@ -19,6 +20,12 @@ from .roam import Roamer
 from .roster import Broker, broker_url
 from .serve import Handler, Server
 from .session import Session
+
+if TYPE_CHECKING:
+    from typing_extensions import Self
+
+START_WAIT = 1.0  # s that a call waits for another task to start the client
+YIELD_INTERVAL = 0.05  # s for which a backlog of events may keep the event loop from running
 
 
 @dataclass
@@ -103,6 +110,8 @@ class Client:
         self._item: Item | None = None  # in the program's hands
         self._over: asyncio.Event = asyncio.Event()
         self._error: CallboardError | None = None  # what ended it
+        self._pid = os.getpid()
+        self._yielded_at = monotonic()
 
     async def __aenter__(self) -> Self:
         roamer = self._start()
@@ -122,6 +131,9 @@ class Client:
     def _start(self) -> Roamer:
         if self._roamer:
             raise RuntimeError("callboard: the client has already been started")
+        if self._error:
+            raise self._error
+        self._pid = os.getpid()
         self._roamer = Roamer(self._config, self._session, self._queue, self._ended)
         self._roamer.start()
         return self._roamer
@@ -138,7 +150,7 @@ class Client:
 
     async def close(self) -> None:
         """Ends it: what was handled is acknowledged, and the subscriptions of a random id end."""
-        if self._roamer and not self._over.is_set():
+        if self._roamer and not self._over.is_set() and self._pid == os.getpid():
             await self._steps.leave()
             await self._roamer.stop()
             self._session.end(closed())
@@ -154,7 +166,12 @@ class Client:
 
     async def __anext__(self) -> Event:
         """Returns the next event; the one before is handled by now, and so acknowledged. What ended the client is raised."""
+        self._expect_running()
         await self._steps.leave()
+        if monotonic() - self._yielded_at > YIELD_INTERVAL:
+            self._handled()
+            await asyncio.sleep(0)  # Ctrl-C cancels a task only when it is suspended
+            self._yielded_at = monotonic()
         return await self._next_event()
 
     async def _step_command(self, command: dict[str, Any]) -> Any:
@@ -182,6 +199,7 @@ class Client:
         A velocity ends 0.5 s after the loop last advanced. An error, closing the client
         or reading its events stops the robots at once.
         """
+        self._refuse_fork()
         return self._steps
 
     def _handled(self) -> None:
@@ -208,7 +226,27 @@ class Client:
         s = self._session.subscriptions.get(id)
         return list(s.blind) if s else []
 
+    def _refuse_fork(self) -> None:
+        if self._roamer and self._pid != os.getpid():
+            raise forked()
+
+    def _expect_running(self) -> None:
+        """Keeps a call from waiting forever. Calls that precede run() stay queued, in order."""
+        self._refuse_fork()
+        if not self._roamer:
+            asyncio.get_running_loop().call_later(START_WAIT, self._end_unless_started)
+
+    def _end_unless_started(self) -> None:
+        if not self._roamer:
+            error = CallboardError("closed", 'the client was not started before its first call; use "async with Client() as client", or run()')
+            self._session.end(error)
+            self._ended(error)
+
     def _open(self) -> None:
+        self._expect_running()
+        self._refuse_ended()
+
+    def _refuse_ended(self) -> None:
         if self._over.is_set():
             raise self._error or closed()
 
@@ -226,6 +264,7 @@ class Client:
         select: dict[str, str] | None = None,
         keep: str | None = None,
         initial: bool | None = None,
+        messages: bool | None = None,
     ) -> Subscribed:
         """Asks for notifications and returns when the subscription is in force, or raises the broker's error.
 
@@ -235,10 +274,12 @@ class Client:
         expressions, which are sent instead of the reading. keep is "all" (the
         default), or "latest": of what waits only the newest per robot and device.
         initial also tests the latest readings at once, as "change" always does.
-        The subscription goes on over lost connections.
+        messages sends the original Player messages instead of the reading.
+        The subscription goes on over lost connections. Repeating an identical call
+        changes nothing.
         """
         self._open()
-        fields = _fields(robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial)
+        fields = _fields(robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial, messages=messages)
         return await self._session.subscribe({"id": id, "condition": condition, **fields})
 
     @checked
@@ -255,10 +296,11 @@ class Client:
         select: dict[str, str] | None = None,
         keep: str | None = None,
         initial: bool | None = None,
+        messages: bool | None = None,
     ) -> Subscribed:
         """Changes a subscription. Nothing is missed, nothing comes twice; after an error all is as it was."""
         self._open()
-        fields = _fields(condition=condition, robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial)
+        fields = _fields(condition=condition, robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial, messages=messages)
         return await self._session.change(id, "update", fields)
 
     async def unsubscribe(self, id: str) -> None:
@@ -301,7 +343,7 @@ class Client:
             raise
 
     @checked
-    async def hold(self, robot: str, *, reason: str | None = None) -> dict[str, Any]:
+    async def hold(self, robot: str, *, reason: str | None = None) -> HoldResult:
         """Stops a robot, or all that match a pattern, until release. Raises unless every robot and broker has confirmed.
 
         A reason makes it a lock-out: it refuses take, and a release must name the robot or
@@ -312,11 +354,11 @@ class Client:
         reply = await self.command(robot, "hold", reason=reason)
         return require_confirmed(reply if reason is None else warn_unless_locked_out(reply))
 
-    async def take(self, robot: str) -> dict[str, Any]:
+    async def take(self, robot: str) -> HoldResult:
         """Holds one robot, but lets the current connection drive it. It becomes a plain hold when that connection ends."""
         return require_confirmed(await self.command(robot, "take"))
 
-    async def release(self, robot: str) -> dict[str, Any]:
+    async def release(self, robot: str) -> HoldResult:
         """Ends the holds of a robot, or of all that match a pattern. It starts no motion.
 
         For a name, the result lists those holds in "released". For a pattern, each of its
@@ -348,6 +390,7 @@ class Client:
         null. -inf is an error. world places a new robot; it defaults to the only world, if
         there is just one.
         """
+        self._open()
         result = await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time, world=world), confirm)
         await result
 
@@ -356,6 +399,7 @@ class Client:
         self, robot: str, reading: Mapping[str, Any], *, interface: str = "custom", index: int | None = None, time: float | None = None, world: str | None = None
     ) -> asyncio.Future[None]:
         """Like publish, but returns a future once the reading is queued. It waits while 256 readings or 4 MiB are unanswered."""
+        self._open()
         return await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time, world=world), True)
 
     @checked
@@ -393,8 +437,11 @@ class Client:
         is told as the reason why there is none. It is cancelled when the task's time
         is over, when the task is cancelled, and with the client.
         """
-        self._open()
-        return self._session.servers.serve(queue, handler, at_once)
+        self._refuse_fork()
+        self._refuse_ended()
+        server = self._session.servers.serve(queue, handler, at_once)
+        server._before_wait = self._expect_running
+        return server
 
     async def list(self, what: str) -> Any:
         """Returns what the broker knows of "robots", "brokers" or "subscriptions"."""

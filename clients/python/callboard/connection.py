@@ -182,6 +182,9 @@ async def dial(url: str, *, token: str, context: ssl.SSLContext | None, timeout:
         socket = await connect(url, **options)
     except (asyncio.TimeoutError, TimeoutError):
         raise unavailable(f"broker {url}: no response within {timeout:g} s") from None
+    except ssl.SSLCertVerificationError as error:
+        advice = "the option ssl sets the trusted authorities"
+        raise CallboardError("bad_certificate", f"broker {url}: its certificate was rejected: {error.verify_message}; {advice}") from error
     except Exception as error:  # whatever the package calls it
         status = getattr(error, "status_code", None) or getattr(getattr(error, "response", None), "status_code", None)
         refused = CallboardError({401: "unauthorized", 403: "forbidden"}.get(status or 0, "unavailable"), f"broker {url}: {error}")

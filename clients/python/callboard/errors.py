@@ -6,7 +6,7 @@ from typing import Any
 
 
 class CallboardError(Exception):
-    """An error with a code of the protocol, or taken_over, closed, lost, overtaken.
+    """An error with a code of the protocol, or taken_over, closed, lost, overtaken, bad_certificate.
 
     position says where in a condition: {"line": 1, "column": 7}, characters from 1.
     """
@@ -32,6 +32,10 @@ class CallboardError(Exception):
         self.renumbered = False  # the same broker will take the next hello
         self.said = False  # the broker is not expected to be there: it said goodbye, or fell silent
 
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Supports pickle, with which multiprocessing passes an error to the parent."""
+        return type(self), (self.code, self.message), self.__dict__
+
     @classmethod
     def of(cls, m: dict[str, Any], id: str | None = None) -> CallboardError:
         """Makes one of a broker's message."""
@@ -52,6 +56,10 @@ def taken_over(error: CallboardError) -> CallboardError:
     all = CallboardError("taken_over", f"another program has attached with this client id: {error.message}")
     all.fatal = True
     return all
+
+
+def forked() -> CallboardError:
+    return CallboardError("closed", "a forked process cannot use its parent's client; create a client in this process")
 
 
 def closed() -> CallboardError:

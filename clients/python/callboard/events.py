@@ -52,6 +52,7 @@ class Notification:
     time: float | None  # s, as Player gives it
     subscriptions: list[Match]
     reading: dict[str, Any] | None  # the object that conditions see, unless all subscriptions select
+    messages: str | None = None  # if a subscription asks for them: the reading's Player messages, in Base64
 
     def values(self, id: str) -> dict[str, Any]:
         """Returns what a subscription has selected."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import Any
+from typing import Any, TypedDict, cast
 
 from .errors import CallboardError, unavailable
 from .messages import Message
@@ -11,6 +11,17 @@ from .messages import Message
 _ABOUT_ONE_ROBOT = ("no robot is named", "the token does not allow commands to robot", "the registry at broker")
 _TOO_OLD = "the broker is too old for hold, take, release and patterns, so nothing was done; upgrade it, or send stop to each robot"
 _NO_LOCKOUT = "the hold is no lock-out, because a broker of an earlier release has ignored its reason; upgrade it"
+
+
+class HoldResult(TypedDict):
+    """The result of hold, take and release. A name gives released, and a pattern robots, unreachable and ended."""
+
+    warnings: list[str]
+    locked_out: bool  # confirms a hold's reason, except at the brokers that the warnings name
+    robots: list[dict[str, Any]]
+    unreachable: list[str]  # brokers
+    released: list[dict[str, Any]]
+    ended: list[dict[str, Any]]
 
 
 def has_pattern(command: Message) -> bool:
@@ -31,9 +42,9 @@ def warn_unless_locked_out(reply: dict[str, Any] | None) -> dict[str, Any]:
     return {**reply, "warnings": [*warnings, _NO_LOCKOUT]}
 
 
-def require_confirmed(reply: dict[str, Any] | None) -> dict[str, Any]:
+def require_confirmed(reply: dict[str, Any] | None) -> HoldResult:
     """Raises unless every robot and broker has confirmed."""
-    result: dict[str, Any] = {"warnings": [], "robots": [], "unreachable": [], "released": [], "ended": [], **(reply or {})}
+    result: dict[str, Any] = {"warnings": [], "locked_out": False, "robots": [], "unreachable": [], "released": [], "ended": [], **(reply or {})}
     problems = []
     if failed := [robot for robot in result["robots"] if not robot["ok"]]:
         problems.append(f"{len(failed)} of {len(result['robots'])} robots did not confirm")
@@ -44,7 +55,7 @@ def require_confirmed(reply: dict[str, Any] | None) -> dict[str, Any]:
         error = unavailable("; ".join(problems))
         error.result = result
         raise error
-    return result
+    return cast(HoldResult, result)
 
 
 def raise_if_old_broker(command: Message, error: CallboardError) -> None:

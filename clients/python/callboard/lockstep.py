@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
-from typing import Any, Self
+from typing import Any
 
 from .connection import Connection
 from .drive import Send
@@ -63,7 +63,7 @@ class Steps:
         self._done = False
         self._error: CallboardError | None = None
 
-    def __aiter__(self) -> Self:
+    def __aiter__(self) -> Steps:
         return self
 
     async def __anext__(self) -> Step:

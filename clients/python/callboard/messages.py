@@ -247,9 +247,11 @@ def _wrong(m: Message, name: str, expected: str) -> CallboardError:
     return malformed(f"{m['op']} with {name} {shown}, expected {expected}")
 
 
-def check_size(message: Message) -> int:
+def check_size(message: Message, is_cbor: bool = False) -> int:
     """Refuses what the broker would close the connection for. Returns bytes."""
     size = len(json.dumps(message))
+    if is_cbor:  # the broker limits both forms
+        size = max(size, len(cbor.encode(message)))
     if size > MAX_MESSAGE:
         raise CallboardError("bad_message", f"the message is {size} bytes, the limit is {MAX_MESSAGE}")
     id_size = len(message.get("id", "").encode(errors="replace"))

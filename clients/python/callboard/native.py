@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from numbers import Integral, Real
 from typing import Any
 
 _ALREADY_NATIVE = frozenset({str, int, float, bool, type(None)})
+
+
+def json_copy(value: Any) -> Any:
+    """Returns a copy of a native value that is valid JSON: NaN and infinity become None."""
+    return json.loads(json.dumps(value), parse_constant=lambda _: None)
 
 
 def native(value: Any) -> Any:

@@ -75,9 +75,9 @@ _argument = _rule("a finite number, a string, True or False", lambda v: _is_fini
 _RULES: Mapping[str, Rule] = {
     **dict.fromkeys(["id", "condition", "robot", "name", "interface", "key", "queue", "world", "reason", "label"], _string),
     **dict.fromkeys(["client", "token"], _optional_string),
-    **dict.fromkeys(["anonymous", "compression", "cbor", "initial", "confirm"], _boolean),
+    **dict.fromkeys(["anonymous", "compression", "cbor", "initial", "messages", "confirm"], _boolean),
     **dict.fromkeys(["choose", "accepted", "progress", "handler"], _callback),
-    **dict.fromkeys(["min_interval", "for_", "ttl", "time"], _seconds),
+    **dict.fromkeys(["min_interval", "for_", "ttl", "time", "timeout"], _seconds),
     **dict.fromkeys(["connect_timeout", "ack_count", "ack_bytes", "ack_delay", "queue_count", "queue_bytes"], _amount),
     **dict.fromkeys(["forward", "sideways", "turn"], _speed),
     **dict.fromkeys(["brokers", "robots", "devices"], _list_of(_string)),
@@ -134,6 +134,11 @@ class _Parameters:
         if self._call == "command" and key == "duration":
             return advice + '. A velocity\'s duration is its fourth argument: command(robot, "velocity", forward, sideways, turn, seconds)'
         return advice
+
+
+def check_timeout(timeout: float | None) -> None:
+    if timeout is not None and (wrong := _seconds(timeout, "timeout")):
+        raise CallboardError("bad_message", wrong)
 
 
 def checked(method: F) -> F:

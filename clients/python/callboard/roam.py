@@ -11,6 +11,7 @@ from typing import Any, Awaitable, Callable
 from .connection import Connection, dial, race
 from .errors import CallboardError, closed, unavailable
 from .events import Detached, Event, Stayed
+from .logs import report
 from .queue import Item, Queue
 from .roster import Roster, broker_url
 from .session import Session
@@ -81,6 +82,7 @@ class Roamer:
         self._retry: asyncio.TimerHandle | None = None
         self._watch: asyncio.TimerHandle | None = None
         self._running = False
+        self._certificate_reported = False  # since the last welcome
         self._listener = Listener(config, self._dial, session.listens, session.terms.of, self._go)
         self.first: asyncio.Future[None] | None = None  # the outcome of the first round of attempts
 
@@ -174,8 +176,8 @@ class Roamer:
         """Returns what the program wants, nothing if it does not say."""
         try:
             return [broker_url(text) for text in (self._config.choose and self._config.choose(current, self.roster.known())) or []]
-        except Exception:  # it is the program's
-            log.exception("choose failed")
+        except Exception as error:  # it is the program's
+            report("callboard: choose failed", error)
             return []
 
     def _reconsider(self) -> None:
@@ -270,6 +272,7 @@ class Roamer:
         connection.ended = lambda error: self._lost(connection, error)
         self._current, self._attempt, self._last = connection, None, connection.url
         a.connection = None
+        self._certificate_reported = False
         welcome = self._session.welcome
         self.roster.welcome(connection.url, welcome)
         self._listener.attached(connection.url, welcome)
@@ -342,7 +345,8 @@ class Roamer:
     def _failed(self, a: Attempt) -> None:
         """No broker of an attempt took this client."""
         self._attempt = None
-        error = a.fatal or (a.errors[0] if a.errors else unavailable("the client closed the connection"))
+        rejected = next((e for e in a.errors if e.code == "bad_certificate"), None)
+        error = a.fatal or rejected or (a.errors[0] if a.errors else unavailable("the client closed the connection"))
         if a.move:
             a.move.refuse(a.move.overtaken() if a.overtaken else error)
         if error.code == "taken_over":
@@ -363,6 +367,9 @@ class Roamer:
         elif self.first and not self.first.done():
             self.first.set_exception(error)
         elif self._running:
+            if rejected and not self._certificate_reported:
+                self._certificate_reported = True
+                report(f"callboard: {rejected}; retrying")
             log.warning("no broker accepted this client, retrying: %s", error)
             self._wait()
 

@@ -7,12 +7,14 @@ from dataclasses import dataclass
 from typing import Any, Awaitable, Callable
 
 from .errors import CallboardError
+from .logs import report
 from .messages import Message, check_size
-from .native import native
+from .native import json_copy, native
 
 PREFIX = "~s"  # of the ids of queues that are served
 MAX_AT_ONCE = 1000
 MAX_REASON = 1024  # characters of an error that is told
+STOP_IN_HANDLER = "callboard: a handler cannot wait for stop(), which waits for the handler"
 
 # A broker that is killed may not have passed on what came last: answers are said again to the next one.
 SAY_AGAIN = 30.0  # s
@@ -36,8 +38,8 @@ class Task:
 
     def progress(self, progress: Any) -> None:
         """Tells who asked how it comes on. Of what a slow connection keeps waiting the newest stands."""
-        message = {"op": "done", "task": self.name, "progress": native(progress)}
-        check_size(message)
+        message = {"op": "done", "task": self.name, "progress": json_copy(native(progress))}
+        check_size(message, self._servers.is_cbor)
         self._servers.tell(self, message)
 
     def end(self, why: str) -> None:
@@ -65,10 +67,11 @@ class Task:
         reason = self._why
         if not work.cancelled():
             try:
-                message = {"op": "done", "task": self.name, "body": native(work.result())}
-                return message, check_size(message)
+                message = {"op": "done", "task": self.name, "body": json_copy(native(work.result()))}
+                return message, check_size(message, self._servers.is_cbor)
             except Exception as error:  # the handler's, or of what it has returned
-                reason = str(error) or type(error).__name__
+                report(f"callboard: a task of queue {self.queue!r} failed", error)
+                reason = str(error).encode(errors="backslashreplace").decode() or type(error).__name__
         return {"op": "done", "task": self.name, "error": {"message": reason[:MAX_REASON]}}, MAX_REASON
 
 
@@ -82,18 +85,22 @@ class Server:
         self.queue = queue
         self.error: CallboardError | None = None  # why it has ended
         self._servers, self._id, self._at_once, self._handler = servers, id, at_once, handler
-        self._in_hand = 0
+        self._in_hand: set[Task] = set()
+        self._before_wait: Callable[[], None] = lambda: None
         self._idle = asyncio.Event()
         self._idle.set()
         self._ended = asyncio.Event()
 
     async def stop(self) -> None:
         """Takes no further tasks, and returns when those in hand are done. Not to be waited for by the handler."""
+        if any(task._work is asyncio.current_task() for task in self._in_hand):
+            raise RuntimeError(STOP_IN_HANDLER)
         self._servers.stop(self._id)
         await self._idle.wait()
 
     async def wait(self) -> None:
         """Waits until the broker refuses the queue, or the client ends: raises why."""
+        self._before_wait()
         await self._ended.wait()
         assert self.error
         raise self.error
@@ -102,13 +109,13 @@ class Server:
         return {"op": "serve", "id": self._id, "queue": self.queue, "at_once": self._at_once}
 
     def begin(self, task: Task, done: Callable[[Message, int], None]) -> None:
-        self._in_hand += 1
+        self._in_hand.add(task)
         self._idle.clear()
 
         def ended(message: Message, size: int) -> None:
-            self._in_hand -= 1
+            self._in_hand.remove(task)
             done(message, size)
-            if self._in_hand == 0:
+            if not self._in_hand:
                 self._idle.set()
 
         task.begin(self._handler, ended)
@@ -129,7 +136,8 @@ class Said:
 
 
 class Servers:
-    def __init__(self, send: Callable[[Message], None], lasting: bool) -> None:
+    def __init__(self, send: Callable[[Message], None], lasting: bool, is_cbor: bool = False) -> None:
+        self.is_cbor = is_cbor
         self._send = send
         self._lasting = lasting  # the client has an id
         self._greeted = False

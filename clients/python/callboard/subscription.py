@@ -25,6 +25,7 @@ class Subscription:
         self.confirmed = False  # the broker's session has it
         self.listed = False  # a hello has listed it and is not answered yet
         self.change: Change | None = None
+        self.last_answer: Subscribed | None = None
         self.blind: list[BlindCause] = []
 
     @property

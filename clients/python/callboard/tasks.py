@@ -3,21 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-import logging
 import secrets
 from dataclasses import dataclass
 from typing import Any, Callable
 
 from .commands import Commands, Ticket
 from .errors import CallboardError, unavailable
+from .logs import report
 from .messages import Message, check_size
+from .native import json_copy
 
 PREFIX = "~t"  # of the ids of tasks; those of commands and lists are numbers
 TTL = 10.0  # s that a task may wait and take, if nothing else is said
 GRACE = 10.0  # s that its answer is waited for beyond that
 MAX_CANCELLED = 1000  # tasks whose cancelling is remembered
-
-log = logging.getLogger("callboard")
 
 
 @dataclass(slots=True, eq=False)
@@ -40,7 +39,8 @@ class Asked:
 class Tasks:
     """Their answers find the client wherever it hangs on."""
 
-    def __init__(self, send: Callable[[Message], None], lasting: bool, commands: Commands) -> None:
+    def __init__(self, send: Callable[[Message], None], lasting: bool, commands: Commands, is_cbor: bool = False) -> None:
+        self._is_cbor = is_cbor
         self._commands = commands
         self._attached = False  # commands wait for the welcome, which has the clock
         self._send = send
@@ -60,20 +60,19 @@ class Tasks:
         if key in self._asked:
             raise CallboardError("conflict", f'already waiting for the result of task "{key}"')
         self._counter += 1
-        message = {**message, "id": f"{PREFIX}{self._counter}", "key": key, "ttl": ttl}
-        check_size(message)
+        message = json_copy({**message, "id": f"{PREFIX}{self._counter}", "key": key, "ttl": ttl})
+        check_size(message, self._is_cbor)
         a = self._asked[key] = Asked(message, loop.time() + ttl, loop.create_future(), accepted, progress)
         if message["op"] == "command":
             a.ticket = self._commands.ticket()
         self._cancelled.pop(key, None)
         if self._open:
             self._say(a)
+        timer = loop.call_later(ttl + GRACE, _refuse, a, unavailable("no broker replied in time; the task may have run"))
         try:
-            async with asyncio.timeout(ttl + GRACE):
-                return await a.answer
-        except TimeoutError:
-            raise unavailable("no broker replied in time; the task may have run") from None
+            return await a.answer
         finally:
+            timer.cancel()
             self._give_up(a)
 
     def _say(self, a: Asked) -> None:
@@ -134,12 +133,12 @@ class Tasks:
         a = self._asked.get(m.get("key") or "")
         if a and not a.known:
             a.known = True
-            _tell(a.accepted, int(m.get("ahead") or 0))
+            call_handler(a.accepted, int(m.get("ahead") or 0))
 
     def progressed(self, m: Message) -> None:
         a = self._asked.get(m.get("key") or "")
         if a:
-            _tell(a.progress, m.get("progress"))
+            call_handler(a.progress, m.get("progress"))
 
     def replied(self, m: Message) -> None:
         """Takes the reply to a task. What nobody waits for is acknowledged, too."""
@@ -167,10 +166,10 @@ def _refuse(a: Asked, error: CallboardError) -> None:
         a.answer.set_exception(error)
 
 
-def _tell(handler: Callable[[Any], Any] | None, what: Any) -> None:
+def call_handler(handler: Callable[[Any], Any] | None, what: Any) -> None:
     """Calls what is the program's."""
     try:
         if handler:
             handler(what)
-    except Exception:
-        log.exception("a handler failed")
+    except Exception as error:
+        report("callboard: a handler failed", error)

@@ -216,4 +216,5 @@ class Connections(unittest.TestCase):
         self.assertEqual(asyncio.run(lose()).code, "unavailable")
 
 
-unittest.main()
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,13 @@
+package js_test
+
+import (
+	"testing"
+
+	"callboard/clients/internal/clienttest"
+	"callboard/player/systemtest"
+)
+
+func TestMistakes(t *testing.T) {
+	systemtest.Require(t)
+	runNode(t, "--experimental-websocket", "testdata/mistakes.js", clienttest.Broker(t), clienttest.Untrusted(t), clienttest.Down(t))
+}
