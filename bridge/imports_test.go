@@ -32,6 +32,7 @@ var rooms = map[string][]string{
 	"bridge/push/foxglove":    {"subscribe/protocol"},
 	"clients/go":              {"subscribe/protocol", "player/deadline"},
 	"clients/conformance":     {},
+	"clients/internal":        {"bridge", "sim"},
 	"clients/js":              {},
 	"clients/python":          {},
 	"clients/web":             {"clients/js"},

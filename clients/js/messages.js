@@ -3,7 +3,7 @@
  * is none would be added up, and a source without a name acknowledged.
  */
 
-import { decode } from "./cbor.js";
+import { decode, encode } from "./cbor.js";
 import { CallboardError } from "./errors.js";
 
 const maxHeartbeat = 3600; // s
@@ -173,10 +173,11 @@ export function isBelief(belief) {
 const maxID = 256; // bytes
 
 /** Refuses what the broker would close the connection for, or refuse without its id. @returns {number} bytes */
-export function checkSize(message) {
+export function checkSize(message, cbor = false) {
   const idSize = message.op === "subscribe" ? new TextEncoder().encode(message.id).length : 0;
   if (idSize > maxID) throw new CallboardError({ code: "bad_message", message: `the subscription id is ${idSize} bytes, the limit is ${maxID}` });
-  const size = new TextEncoder().encode(JSON.stringify(message)).length;
+  let size = new TextEncoder().encode(JSON.stringify(message)).length;
+  if (cbor) size = Math.max(size, encode(message).length); // the broker limits both forms
   if (size > maxMessage) throw new CallboardError({ code: "bad_message", message: `the message is ${size} bytes, the limit is ${maxMessage}` });
   return size;
 }

@@ -48,7 +48,7 @@ export class Session {
   constructor(config) {
     this.#config = config;
     this.tasks = new Tasks((m) => this.send(m), !config.anonymous, this.#commands);
-    this.servers = new Servers((m) => this.send(m), !config.anonymous);
+    this.servers = new Servers((m) => this.send(m), !config.anonymous, config.cbor);
     this.#acks = new Acknowledger({ config, sequences: this.#sequences, send: (acks) => this.#acknowledge(acks) });
     const left = config.resume ?? config.store?.load() ?? null;
     const state = isState(left) && (!config.client || config.client === left.client) ? left : null;

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import logging
-import sys
 import secrets
 from typing import Any, Callable
 
@@ -16,7 +14,9 @@ from .connection import Connection
 from .errors import CallboardError, unavailable
 from .events import Attached, Blind, BlindCause, Event, Failure, Fault, Gap, Goal, Match, Notification, Resubscribed, Robot, State, Stepped, Subscribed
 from .identity import Identity
+from .logs import report
 from .messages import Message, check_size, malformed, read
+from .native import json_copy
 from .publish import Publisher
 from .queue import Item, Queue
 from .requests import REQUEST_PREFIX, Requests
@@ -26,16 +26,6 @@ from .serve import Servers
 from .sides import Terms
 from .subscription import Change, Subscription
 from .tasks import Tasks
-
-log = logging.getLogger("callboard")
-
-
-def _warn(text: str) -> None:
-    """Logs a mistake in the program, and prints it if the program has not set up logging."""
-    log.warning("%s", text)
-    handlers = [*log.handlers, *logging.getLogger().handlers]
-    if log.isEnabledFor(logging.WARNING) and all(isinstance(h, logging.NullHandler) for h in handlers):
-        sys.stderr.write(text + "\n")
 
 MAX_FIRST = 64 << 10  # bytes that a hello may have of a client whose token is not known yet
 MAX_SOURCES = 1 << 16  # that a broker may name
@@ -56,8 +46,8 @@ class Session:
         self._sequences = Sequences()
         self._commands = Commands(self.send)
         self._requests = Requests(self._commands)
-        self.tasks = Tasks(self.send, not config.anonymous, self._commands)
-        self.servers = Servers(self.send, not config.anonymous)
+        self.tasks = Tasks(self.send, not config.anonymous, self._commands, config.cbor)
+        self.servers = Servers(self.send, not config.anonymous, config.cbor)
         self.publisher = Publisher()
         self.terms = Terms()
         self._acks = Acknowledger(config, self._sequences, self.send)
@@ -203,8 +193,10 @@ class Session:
         check_size(spec)
         while (s := self.subscriptions.get(id)) and s.change:
             await asyncio.wait([s.change.answer])
+        if s and json_copy(s.spec) == json_copy(spec):  # such as a notebook's cell that runs again
+            return s.last_answer or await self._change(s, "update", {"condition": spec["condition"]})
         if s:
-            raise CallboardError("conflict", f'subscription "{id}" is in use', id=id)
+            raise CallboardError("conflict", f'subscription "{id}" is in use with another condition or options; call update or unsubscribe', id=id)
         s = self.subscriptions[id] = Subscription(spec)
         return await self._change(s, "subscribe", {})
 
@@ -353,10 +345,11 @@ class Session:
         if not s or s.ending:
             return  # of a subscription that has ended since
         fields = (m["id"], m.get("sources") or [], int(m.get("robots") or 0), m.get("warning"))
+        s.last_answer = Subscribed(*fields)
         if s.change and not s.listed:
             if m.get("warning"):
-                _warn(f"callboard: subscription {m['id']!r}: {m['warning']}")
-            s.answered(Subscribed(*fields))
+                report(f"callboard: subscription {m['id']!r}: {m['warning']}")
+            s.answered(s.last_answer)
             return
         s.listed = False  # it answers the hello, not an update that follows it
         self._push(Item(Resubscribed(*fields), size))
@@ -397,7 +390,7 @@ class Session:
         matches = [Match(one["id"], one.get("state"), one.get("values"), bool(one.get("blind"))) for one in m.get("subscriptions") or []]
         s.prompt = all((e := self.subscriptions.get(one.id)) is not None and e.spec.get("keep") == "latest" for one in matches)
         event = Notification(
-            source, seq, skipped, m.get("robot") or "", m.get("interface") or "", m.get("index") or 0, m.get("time"), matches, m.get("reading")
+            source, seq, skipped, m.get("robot") or "", m.get("interface") or "", m.get("index") or 0, m.get("time"), matches, m.get("reading"), m.get("messages")
         )
         item = Item(event, 2 * size, source, s, seq)
         self._numbered(source, s, given, fresh, fault, item)
