@@ -151,7 +151,7 @@ func outOfReach(err error) bool {
 func explainDial(config callboard.Config, err error) error {
 	var refused *callboard.Error
 	switch {
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case errors.Is(err, syscall.ECONNREFUSED) && !errors.As(err, new(*tls.CertificateVerificationError)):
 		return fmt.Errorf("no broker answers at %s: is one running? `callboard demo` starts one with robots, `callboard serve` one for yours", strings.Join(config.Brokers, ", "))
 	case errors.As(err, &refused) && refused.Code == protocol.Unauthorized && config.Token == "":
 		return fmt.Errorf("%w; specify the token file with --token-file", err)

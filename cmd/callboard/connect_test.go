@@ -2,9 +2,14 @@ package main
 
 import (
 	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
 	"strings"
+	"syscall"
 	"testing"
 
+	callboard "callboard/clients/go"
 	"callboard/player/playertest"
 )
 
@@ -33,5 +38,13 @@ func TestBrokerFromEnvironment(t *testing.T) {
 		if got := run(set, c.args...); !strings.Contains(got, c.want) {
 			t.Errorf("%q: got %q, want %q", c.args, got, c.want)
 		}
+	}
+}
+
+func TestCertificateErrorBesideABrokerThatIsDown(t *testing.T) {
+	rejected := &tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}}
+	err := explainDial(callboard.Config{}, errors.Join(syscall.ECONNREFUSED, rejected))
+	if !strings.Contains(err.Error(), "--ca") {
+		t.Errorf("got %q, want the remedy for the certificate", err)
 	}
 }
