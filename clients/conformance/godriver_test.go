@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"math"
 	"os"
 	"sync"
 	"time"
@@ -40,13 +41,14 @@ type settings struct {
 	Choose         []string         `json:"choose"`
 	CBOR           bool             `json:"cbor"`
 	Resume         *callboard.State `json:"resume"`
+	Listen         bool             `json:"listen"`
 }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
 func drive() {
 	lines := bufio.NewReader(os.Stdin)
-	var s settings
+	s := settings{Listen: true}
 	read := func(into any) bool {
 		line, err := lines.ReadBytes('\n')
 		return err == nil && json.Unmarshal(line, into) == nil
@@ -61,6 +63,9 @@ func drive() {
 		Brokers: s.Brokers, Client: s.Client, Anonymous: s.Anonymous, Token: s.Token, Resume: s.Resume,
 		BackoffMin: seconds(s.Backoff[0]), BackoffMax: seconds(s.Backoff[1]), ConnectTimeout: seconds(s.ConnectTimeout),
 		AckCount: s.AckCount, AckDelay: seconds(s.AckDelay), QueueCount: s.QueueCount, Handle: d.handle, CBOR: s.CBOR,
+	}
+	if !s.Listen {
+		config.Handle = nil
 	}
 	if s.Choose != nil {
 		config.Choose = func(string, []callboard.Broker) []string { return s.Choose }
@@ -93,6 +98,9 @@ func drive() {
 			d.print(map[string]any{"result": c.Tag})
 		case "release":
 			close(d.held)
+			d.print(map[string]any{"result": c.Tag})
+		case "listen":
+			go d.take(math.MaxInt)
 			d.print(map[string]any{"result": c.Tag})
 		case "close":
 			cancel()
@@ -141,6 +149,8 @@ func (d *goDriver) call(c call) {
 		v, err = d.client.List(ctx, args[struct{ What string }](c).What)
 	case "move":
 		err = d.client.Move(ctx, args[struct{ URL string }](c).URL)
+	case "take":
+		d.take(args[struct{ Count int }](c).Count)
 	case "state":
 		v = d.client.State()
 	default:
@@ -156,6 +166,20 @@ func (d *goDriver) call(c call) {
 		result = map[string]any{"result": c.Tag, "error": about}
 	}
 	d.print(result)
+}
+
+// take handles events up to so many notifications and gaps.
+func (d *goDriver) take(count int) {
+	for event := range d.client.Events() {
+		d.handle(event)
+		switch event.(type) {
+		case *callboard.Notification, *callboard.Gap:
+			count--
+		}
+		if count == 0 {
+			return
+		}
+	}
 }
 
 func args[T any](c call) (v T) {

@@ -121,6 +121,7 @@ func (c *Client) welcome(conn *connection, op string, text []byte, tried uint64)
 	}
 	c.session, c.fresh, c.brokers = w.Session, false, w.Brokers
 	c.attachment = max(c.attachment, w.Attachment)
+	c.unread.window = w.Window
 	c.meet(conn.url, w)
 	for id, e := range c.entries {
 		if e.welcomed() {
@@ -437,11 +438,16 @@ func (c *Client) deliverNumbered(conn *connection, source string, s *sequence, b
 		delete(conn.relays, source)
 	}
 	it.incarnation = s.incarnation[stageReceived]
-	if err := c.push(it); err != nil {
-		s.given = before.given
-		return err
+	if c.queue.unattended.Load() {
+		c.unread.add(c.queue, it, before.given+1)
+		c.acknowledgeSoon(conn, s, conn.wire[source], 0)
+	} else {
+		if err := c.push(it); err != nil {
+			s.given = before.given
+			return err
+		}
+		it.revision.apply(stageReceived)
 	}
-	it.revision.apply(stageReceived)
 	_, gap := it.event.(*Gap)
 	if it.revision != nil || source == protocol.Corrections || (gap || it.seq > before.given+1) && c.next != nil && c.hasChanges() {
 		c.outdateHello()

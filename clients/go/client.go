@@ -71,6 +71,7 @@ type Client struct {
 	publications publications
 	lockstep     lockstep
 	saver        saver
+	unread       unread
 	ending       map[string]*sequence // sources whose final gap the program has yet to handle
 
 	moves chan *move    // to Run
@@ -119,6 +120,8 @@ func New(config Config) (*Client, error) {
 	c.handling, c.stopHandling = context.WithCancel(context.Background())
 	if config.Handle == nil && config.HandleMany == nil {
 		c.events = make(chan Event)
+		c.queue.unattended.Store(true)
+		c.unread = unread{maxBytes: min(config.AckBytes, maxUnreleased), gaps: map[*sequence]*missed{}}
 	}
 	if !config.Anonymous {
 		c.belief = newBelief()
@@ -224,7 +227,13 @@ func (c *Client) Err() error {
 // Events returns what comes. An event is acknowledged when it was received, so
 // a program that stops receiving is sent no more than the broker's window. It
 // is closed at the client's end, and nil with Config.Handle.
-func (c *Client) Events() <-chan Event { return c.events }
+//
+// Before the first call, the client delays no broker: it keeps notifications up to
+// Config.QueueCount and Config.QueueBytes, and turns the rest into a Gap.
+func (c *Client) Events() <-chan Event {
+	c.startListening()
+	return c.events
+}
 
 // ID is the client id in use.
 func (c *Client) ID() string { return c.config.Client }
@@ -388,6 +397,13 @@ func (c *Client) handled(it item) {
 	if it.sequence == nil {
 		return
 	}
+	if it.missed != nil {
+		it.seq = it.missed.last
+		it.incarnation = it.missed.incarnation
+		if it.missed.hadState && c.conn != nil {
+			c.conn.leave(errMissedState) // the broker corrects states after a hello
+		}
+	}
 	it.sequence.incarnation[stageHandled] = it.incarnation
 	if c.conn == nil {
 		it.sequence.handle(it.seq, it.bytes)
@@ -422,7 +438,7 @@ func (c *Client) acknowledgeSoon(conn *connection, s *sequence, wire, before uin
 
 // full reports that a batch of acknowledgements is, or that the broker waits for one.
 func (c *Client) full(s *sequence, due uint64) bool {
-	return s.prompt || due >= uint64(c.config.AckCount) || s.bytes >= c.config.AckBytes
+	return s.prompt || s.released > s.acked || due >= uint64(c.config.AckCount) || s.bytes >= c.config.AckBytes
 }
 
 // onlyLatest reports whether all subscriptions of a notification keep the

@@ -16,6 +16,7 @@ func idle(t testing.TB) (*Client, *connection) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	c.startListening()
 	conn := newConnection("ws://b", nil, 0)
 	c.conn = conn
 	c.entries["near"] = &entry{current: Subscription{ID: "near"}, confirmed: true}

@@ -76,7 +76,10 @@ func (c *Client) takeOver(conn *connection, moved bool, now time.Time) *Handover
 
 // resumeLeg sets where the new connection's numbers begin. mu is held.
 func (c *Client) resumeLeg(conn *connection) {
-	conn.told = c.handledNums()
+	conn.told = make(map[string]uint64, len(c.sources))
+	for name, s := range c.sources {
+		conn.told[name] = s.settled()
+	}
 	conn.wire = maps.Clone(conn.told)
 }
 

@@ -96,6 +96,7 @@ func (c *Client) Steps(ctx context.Context) iter.Seq2[*Step, error] {
 		defer l.loop.Unlock()
 		c.queue.lockstep.Store(l.live == nil)
 		defer c.queue.lockstep.Store(false)
+		c.startListening()
 		defer func() { l.live.leave() }()
 		for !l.done && l.err == nil {
 			var step *Step

@@ -17,6 +17,7 @@ type item struct {
 
 	incarnation uint64 // of seq
 	revision    revision
+	missed      *missed // replaces seq and incarnation in a gap of dropped notifications
 }
 
 // queue holds events between the reader and the program. push never blocks:
@@ -32,7 +33,8 @@ type queue struct {
 
 	maxCount, maxBytes int
 
-	lockstep atomic.Bool // lifts the limits, because a step must arrive whole
+	lockstep   atomic.Bool // lifts the limits, because a step must arrive whole
+	unattended atomic.Bool // the program has never asked for an event
 }
 
 func newQueue(maxCount, maxBytes int) *queue {
@@ -46,11 +48,23 @@ func newQueue(maxCount, maxBytes int) *queue {
 func (q *queue) push(it item) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if n := len(q.items) - q.head; (n >= q.maxCount || (n > 0 && q.bytes+it.bytes > q.maxBytes)) && !q.lockstep.Load() {
+	if !q.fits(it.bytes) {
 		return false
 	}
 	q.add(it)
 	return true
+}
+
+// fits reports whether there is room for an item of that size. mu is held.
+func (q *queue) fits(bytes int) bool {
+	count := len(q.items) - q.head
+	switch {
+	case q.lockstep.Load():
+		return true
+	case q.unattended.Load():
+		return count-reserveCount < q.maxCount && q.bytes-reserveBytes < q.maxBytes
+	}
+	return count < q.maxCount && (count == 0 || q.bytes+bytes <= q.maxBytes)
 }
 
 // force adds an item about the connection itself, of which there are
@@ -125,13 +139,14 @@ func (q *queue) close() {
 	signal(q.ready)
 }
 
-// half waits until at most half of the limits waits.
+// half waits until at most half of the limits waits, unless nobody listens and the reserve has room.
 func (q *queue) half(ctx context.Context) error {
 	for {
 		q.mu.Lock()
 		below := (len(q.items)-q.head)*2 <= q.maxCount && q.bytes*2 <= q.maxBytes
+		hasReserve := q.unattended.Load() && q.fits(0)
 		q.mu.Unlock()
-		if below {
+		if below || hasReserve {
 			return nil
 		}
 		select {

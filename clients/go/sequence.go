@@ -18,7 +18,13 @@ type sequence struct {
 	prompt  bool      // only subscriptions that keep the latest wanted the last one: the next waits for its acknowledgement
 
 	incarnation [2]uint64 // of the cursor, by stage
+
+	released   uint64 // last seq that may be acknowledged although it is unread
+	unreleased int    // bytes of the unread items after it
 }
+
+// settled is the last seq that the broker need not keep.
+func (s *sequence) settled() uint64 { return max(s.handled, s.released) }
 
 // notify takes a notification's numbers; wire is the last one that came over
 // its connection. fresh: it is to be delivered, and passed is how many numbers
@@ -65,11 +71,11 @@ func (s *sequence) handle(seq uint64, bytes int) {
 	s.bytes += bytes
 }
 
-// due is how many handled numbers are not acknowledged, of those up to wire: a
+// due is how many settled numbers are not acknowledged, of those up to wire: a
 // broker that took over must first have them itself to be told that they are
 // handled.
 func (s *sequence) due(wire uint64) uint64 {
-	if up := min(s.handled, wire); up > s.acked {
+	if up := min(s.settled(), wire); up > s.acked {
 		return up - s.acked
 	}
 	return 0
@@ -77,6 +83,6 @@ func (s *sequence) due(wire uint64) uint64 {
 
 // ack returns the number to acknowledge and counts it as told.
 func (s *sequence) ack(wire uint64) uint64 {
-	s.acked, s.bytes = min(s.handled, wire), 0
+	s.acked, s.bytes = min(s.settled(), wire), 0
 	return s.acked
 }

@@ -23,7 +23,7 @@ export class Acknowledger {
   /** A batch is full, or the broker waits for it. */
   #full(s, due) {
     const { ackCount, ackBytes } = this.#config;
-    return s.prompt || due >= ackCount || s.bytes >= ackBytes;
+    return s.prompt || s.released > s.acked || due >= ackCount || s.bytes >= ackBytes;
   }
 
   #later() {

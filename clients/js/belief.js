@@ -97,6 +97,19 @@ export function apply(revision, stage) {
 }
 
 /**
+ * Takes back the states of a dropped message, unless later ones have replaced them.
+ * @param {Revision} revision
+ */
+export function retract(revision) {
+  for (const [{ received, handled }, robot, value] of revision) {
+    const isState = typeof value === "object";
+    if (!isState || received.get(robot) !== value) continue;
+    if (handled.has(robot)) received.set(robot, handled.get(robot));
+    else received.delete(robot);
+  }
+}
+
+/**
  * @param {Fields} fields
  * @returns {boolean} whether a hello has room for them
  */

@@ -14,6 +14,7 @@
  * lost connection it resumes the session, on another broker if necessary. See
  * callboard.d.ts for the API and DESIGN.md for the design.
  */
+import { Delivery } from "./delivery.js";
 import { CallboardError } from "./errors.js";
 import { Emitter } from "./emitter.js";
 import { explainOldBroker, requireConfirmed, warnUnlessLockedOut } from "./hold.js";
@@ -39,7 +40,7 @@ export class Client extends Emitter {
   #roamer;
   #queue;
   #lockstep;
-  #reader = null; // of events()
+  #delivery;
   #status = { name: "closed" };
 
   constructor(config = {}, ...surplus) {
@@ -53,10 +54,9 @@ export class Client extends Emitter {
     whole.brokers = whole.brokers.map(brokerURL);
     this.#session = new Session(whole);
     this.#roster = new Roster(whole);
-    this.#queue = new Queue({
-      count: whole.queueCount, bytes: whole.queueBytes,
-      deliver: (event) => this.#deliver(event), handled: (item) => this.#session.handled(item),
-    });
+    const limits = { count: whole.queueCount, bytes: whole.queueBytes };
+    this.#delivery = new Delivery(this.#session, (type) => Emitter.handlersOf(this, type), limits);
+    this.#queue = new Queue({ ...limits, delivery: this.#delivery });
     this.#session.queue = this.#queue;
     this.#lockstep = new Lockstep(this.#session, this.#queue);
     this.#roamer = new Roamer({ config: whole, session: this.#session, roster: this.#roster, queue: this.#queue, status: (s) => this.#told(s) });
@@ -98,17 +98,17 @@ export class Client extends Emitter {
 
   on(name, handler, ...surplus) {
     checked(shapes.on, { type: name, handler }, surplus);
-    if (name !== "status" && name !== "state") this.#queue.open();
+    if (name !== "status" && name !== "state") this.#queue.listenerAdded();
     return super.on(name, handler);
   }
 
   events() { return this.#events({ waiting: null, next: null, ended: false, left: false }); }
 
   async *#events(reader) {
-    if (this.#reader) throw new TypeError("callboard: the event stream already has a reader");
+    if (this.#delivery.reader) throw new TypeError("callboard: the event stream already has a reader");
     reader.ended = this.#ended;
-    this.#reader = reader;
-    this.#queue.open();
+    this.#delivery.reader = reader;
+    this.#queue.listenerAdded();
     try {
       for (;;) {
         while (!reader.next && !reader.ended && !reader.left) await new Promise((resolve) => { reader.waiting = resolve; });
@@ -117,12 +117,12 @@ export class Client extends Emitter {
         const last = reader.left;
         const { done } = reader.next;
         reader.next = null;
-        done();
+        done(true);
         if (last) break;
       }
     } finally {
-      this.#reader = null;
-      reader.next?.done();
+      this.#delivery.reader = null;
+      reader.next?.done(false);
     }
     if (this.#status.error) throw this.#status.error;
   }
@@ -138,7 +138,7 @@ export class Client extends Emitter {
 
   async subscribe(spec, handlers = {}, ...surplus) {
     spec = checked(shapes.subscribe, spec, surplus);
-    if (checked(shapes.handlers, handlers).notify) this.#queue.open();
+    checked(shapes.handlers, handlers);
     return this.#session.subscribe({ ...spec, id: spec.id ?? this.#freeId() }, handlers);
   }
 
@@ -196,28 +196,8 @@ export class Client extends Emitter {
     this.#status = status;
     this.emit("status", status);
     this.emit("state", status); // deprecated name
-    if (!this.#reader) return;
-    this.#reader.ended = this.#ended;
-    this.#reader.waiting?.();
-  }
-
-  /** Gives an event to all that listen; a promise if they are not done with it. */
-  #deliver(event) {
-    const later = [];
-    if (event.type === "notification") {
-      for (const match of event.subscriptions ?? []) {
-        const promise = this.#session.subscriptions.get(match.id)?.notified(event, match);
-        if (promise) later.push(promise);
-      }
-    }
-    later.push(...this.emit(event.type, event));
-    // Deprecated names. "error" excludes the errors of a subscription, which has its own handler.
-    if (event.type === "notification") later.push(...this.emit("notify", event));
-    if (event.type === "failure" && !event.ended && !this.#session.subscriptions.has(event.id)) later.push(...this.emit("error", event.error));
-    if (this.#reader) later.push(new Promise((done) => {
-      this.#reader.next = { event, done };
-      this.#reader.waiting?.();
-    }));
-    return later.length > 0 ? Promise.all(later) : null;
+    if (!this.#delivery.reader) return;
+    this.#delivery.reader.ended = this.#ended;
+    this.#delivery.reader.waiting?.();
   }
 }

@@ -2,6 +2,9 @@
 export class Emitter {
   #handlers = new Map();
 
+  /** @returns {Set<Function> | undefined} */
+  static handlersOf(emitter, name) { return emitter.#handlers.get(name); }
+
   /** @returns {function} ends it */
   on(name, handler) {
     if (!this.#handlers.has(name)) this.#handlers.set(name, new Set());

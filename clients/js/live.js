@@ -1,5 +1,6 @@
 import { Drive, now } from "./drive.js";
 import { CallboardError } from "./errors.js";
+import { notListening } from "./unread.js";
 
 /** @typedef {import("./callboard.js").Notification} Notification */
 
@@ -85,6 +86,7 @@ export class Live {
   async #read(events) {
     try {
       for await (const event of events) {
+        if (event.type === "gap" && this.#skipUnread(event)) continue;
         switch (event.type) {
           case "notification":
             this.#add(event);
@@ -103,6 +105,25 @@ export class Live {
     }
   }
 
+  /** @param {string} id */
+  #reportsTransitions(id) { return ["rising", "change"].includes(this.#session.subscriptions.get(id)?.spec.trigger); }
+
+  /**
+   * Skips the readings that were dropped between two loops, and the stale ones before them.
+   * @param {{source: string, from: number, to: number, why: string}} gap
+   * @returns {boolean} false if the gap has another cause, or may hide a transition
+   */
+  #skipUnread({ source, from, to, why }) {
+    if (why !== notListening || [...this.#session.subscriptions.keys()].some((id) => this.#reportsTransitions(id))) return false;
+    this.#skipped += to - from + 1;
+    for (const [key, n] of this.#pending) {
+      if (n.source !== source) continue;
+      this.#pending.delete(key);
+      this.#skipped++;
+    }
+    return true;
+  }
+
   /**
    * Replaces the device's older notification, unless either reports a transition.
    * @param {Notification} n
@@ -110,7 +131,7 @@ export class Live {
   #add(n) {
     this.#arrivals++;
     const ids = (n.subscriptions ?? []).map((match) => match.id);
-    const transition = ids.some((id) => ["rising", "change"].includes(this.#session.subscriptions.get(id)?.spec.trigger));
+    const transition = ids.some((id) => this.#reportsTransitions(id));
     const key = transition ? this.#arrivals : JSON.stringify([n.robot, n.interface, n.index, ids]);
     this.#skipped += (n.skipped ?? 0) + Number(this.#pending.delete(key));
     this.#pending.set(key, n);

@@ -116,7 +116,9 @@ export class Lockstep {
           this.#queue.lockstep = false;
           this.#live = new Live(this.#session, notifications);
           return this.#liveStep(this.#live, events);
-        case "detached": throw Object.assign(lost(), { cause: event.error });
+        case "detached":
+          if (this.#connection?.over) throw Object.assign(lost(), { cause: event.error });
+          break; // of a connection before the first step
         case "gap":
         case "fault": throw new CallboardError({ code: "lost", message: `notifications from ${event.source} are missing or out of sequence` });
       }

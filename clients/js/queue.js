@@ -1,34 +1,31 @@
+import { Items } from "./unread.js";
+
 /**
  * Events on their way to the program, one at a time. What a handler returns a
  * promise of is waited for; without one all happens as an event comes.
  */
 export class Queue {
   lockstep = false; // lifts the limits, because a step must arrive whole
-  #items = []; // {event, size, source?, sequence?, seq?}
-  #head = 0; // items before it are taken
+  #items = new Items();
   #bytes = 0;
   #busy = false;
-  #open = false; // somebody listens
   #drained = null; // called when half is free
   #maxCount;
   #maxBytes;
-  #deliver;
-  #handled;
+  #delivery;
 
-  /** @param {{count: number, bytes: number, deliver: function, handled: function}} config */
-  constructor({ count, bytes, deliver, handled }) {
+  /** @param {{count: number, bytes: number, delivery: import("./delivery.js").Delivery}} config */
+  constructor({ count, bytes, delivery }) {
     this.#maxCount = count;
     this.#maxBytes = bytes;
-    this.#deliver = deliver;
-    this.#handled = handled;
+    this.#delivery = delivery;
   }
 
-  get length() { return this.#items.length - this.#head; }
+  get length() { return this.#items.length; }
 
-  /** Begins to deliver. */
-  open() {
-    if (this.#open) return;
-    this.#open = true;
+  /** Delivers what has waited for a new listener, once the program has added its other listeners too. */
+  listenerAdded() {
+    this.#delivery.listenerAdded();
     queueMicrotask(() => this.#pump());
   }
 
@@ -57,32 +54,27 @@ export class Queue {
   }
 
   #pump() {
-    if (this.#busy || !this.#open) return;
+    if (this.#busy) return;
     this.#busy = true;
-    while (this.#head < this.#items.length) {
-      const item = this.#take();
-      const later = this.#deliver(item.event);
+    for (;;) {
+      const item = this.#delivery.takeKept() ?? this.#take();
+      if (!item) break;
+      const later = this.#delivery.deliver(item);
       if (later) {
         later.then(() => {
-          this.#handled(item);
           this.#busy = false;
           this.#pump();
         });
         return;
       }
-      this.#handled(item);
     }
     this.#busy = false;
   }
 
   #take() {
-    const item = this.#items[this.#head];
-    this.#items[this.#head++] = undefined;
+    const item = this.#items.shift();
+    if (!item) return item;
     this.#bytes -= item.size;
-    if (this.#head === this.#items.length || this.#head > 1024) {
-      this.#items.splice(0, this.#head);
-      this.#head = 0;
-    }
     this.#drained?.();
     this.#drained = null;
     return item;

@@ -6,11 +6,12 @@
  * what its hello told as handled. What was given and comes again is dropped.
  */
 export class Sequences {
-  #all = new Map(); // source → {given, handled, acked, bytes, prompt, incarnation}
+  #all = new Map(); // source → Sequence
   #wire = new Map();
+  ending = new Map(); // sources whose final gap the program has yet to handle
 
   restore(numbers, cursors) {
-    for (const [source, num] of Object.entries(numbers ?? {})) this.#all.set(source, { ...fresh(), given: num, handled: num, acked: num });
+    for (const [source, num] of Object.entries(numbers ?? {})) this.#all.set(source, new Sequence(num));
     for (const [source, { incarnation }] of this.#all) incarnation.received = incarnation.handled = cursors?.[source]?.incarnation ?? 0;
   }
 
@@ -19,26 +20,28 @@ export class Sequences {
     const had = [...this.#all].map(([source, s]) => [source, s.given]);
     this.#all.clear();
     this.#wire.clear();
+    this.ending.clear();
     return had;
   }
 
-  /** What a hello tells: the highest number handled, by source. The connection's numbers begin there. */
+  /** What a hello tells: the highest number settled, by source. The connection's numbers begin there. */
   hello() {
-    const told = this.numbers();
+    const told = Object.fromEntries([...this.#all].map(([source, s]) => [source, s.settled]));
     this.#wire = new Map(Object.entries(told));
     for (const [source, s] of this.#all) s.acked = told[source];
     return told;
   }
 
   /** The highest number handled, by source. */
-  numbers() { return Object.fromEntries([...this.#all].map(([source, s]) => [source, s.handled])); }
+  numbers() { return Object.fromEntries([...this.#all, ...this.ending].map(([source, s]) => [source, s.handled])); }
 
   /**
    * @param {import("./belief.js").Stage} stage
    * @returns {import("./belief.js").Fields["cursors"]} the position in each source
    */
   cursors(stage) {
-    return Object.fromEntries([...this.#all].map(([source, s]) => {
+    const ending = stage === "handled" ? this.ending : [];
+    return Object.fromEntries([...this.#all, ...ending].map(([source, s]) => {
       const incarnation = s.incarnation[stage];
       return [source, { ...(incarnation && { incarnation }), seq: stage === "handled" ? s.handled : s.given }];
     }));
@@ -49,7 +52,7 @@ export class Sequences {
   /** The source's numbers. A hello tells of each that was named, whether anything has come of it or not. */
   of(source) {
     let s = this.#all.get(source);
-    if (!s) this.#all.set(source, (s = fresh()));
+    if (!s) this.#all.set(source, (s = new Sequence(0)));
     return s;
   }
 
@@ -84,6 +87,7 @@ export class Sequences {
   /** Ends a source's sequence; next follows it. It returns the first number that is missing. */
   end(source, from, next) {
     const first = Math.max(from, (this.#all.get(source)?.given ?? 0) + 1);
+    this.ending.set(source, this.of(source));
     this.#all.delete(source);
     this.#wire.delete(source);
     if (next) this.of(next);
@@ -91,7 +95,7 @@ export class Sequences {
   }
 
   /** How many numbers of a source wait to be acknowledged: the broker must have sent them over this connection. */
-  due(source, s) { return Math.max(0, Math.min(s.handled, this.#wire.get(source) ?? 0) - s.acked); }
+  due(source, s) { return Math.max(0, Math.min(s.settled, this.#wire.get(source) ?? 0) - s.acked); }
 
   /** [source, num] to acknowledge, of those that due says; they count as acknowledged. */
   acks(due) {
@@ -107,4 +111,66 @@ export class Sequences {
   }
 }
 
-const fresh = () => ({ given: 0, handled: 0, acked: 0, bytes: 0, prompt: false, incarnation: { received: 0, handled: 0 } });
+// The size of unhandled items that are acknowledged together. It is well below the broker's
+// window of 1 MiB, because the broker measures them differently.
+const maxUnreleased = 256 << 10;
+
+/** One source's numbers. Handlers can overtake an item that waits or has thrown, but `handled` never does. */
+export class Sequence {
+  bytes = 0; // of what was handled and is not acknowledged
+  prompt = false;
+  incarnation = { received: 0, handled: 0 };
+  released = 0; // the last number that may be acknowledged although it is not handled
+  #unreleased = 0; // bytes of the items after it
+  #newest = { seq: 0, incarnation: 0 }; // of the items that have left the queue
+  #waiting = 0; // how many of those wait for the program
+  #threwAt = Infinity;
+
+  /** @param {number} num */
+  constructor(num) {
+    this.given = num;
+    this.handled = num;
+    this.acked = num;
+  }
+
+  /** The last number that the broker need not keep. */
+  get settled() { return Math.max(this.handled, this.released); }
+
+  /** Counts an item that waits for the program, itself or as part of the gap `kept`. */
+  postpone(item, kept) {
+    this.#pass(item);
+    if (!kept.waits) this.#waiting++;
+    kept.waits = true;
+  }
+
+  /** Counts an item that the listeners are done with. Those that wait come in order. */
+  finish(item) {
+    this.#pass(item);
+    this.bytes += item.size;
+    if (item.waits) this.#waiting--;
+    if (item.threw) this.#threwAt = Math.min(this.#threwAt, item.seq);
+    if (item.waits) this.#handleUpTo(item);
+    if (this.#waiting === 0) this.#handleUpTo(this.#newest);
+  }
+
+  /** Allows acknowledgements of all that has left the queue, if the broker would otherwise wait. */
+  release(isPrompt, window, ackBytes) {
+    const count = this.#newest.seq - this.settled;
+    const brokerWaits = isPrompt || count >= window || this.#unreleased >= Math.min(ackBytes, maxUnreleased);
+    if (count > 0 && brokerWaits) this.released = this.#newest.seq;
+    if (this.#newest.seq <= this.settled) this.#unreleased = 0;
+  }
+
+  #pass({ seq, incarnation, size }) {
+    if (seq <= this.#newest.seq) return;
+    this.#newest.seq = seq;
+    this.#newest.incarnation = incarnation;
+    this.#unreleased += size;
+  }
+
+  #handleUpTo({ seq, incarnation }) {
+    if (seq >= this.#threwAt) return;
+    this.handled = seq;
+    this.incarnation.handled = incarnation;
+  }
+}

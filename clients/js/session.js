@@ -1,5 +1,5 @@
 import { Acknowledger } from "./acks.js";
-import { Belief, apply, withinLimits } from "./belief.js";
+import { Belief, apply, retract, withinLimits } from "./belief.js";
 import { Commands } from "./commands.js";
 import { CallboardError, unavailable } from "./errors.js";
 import { checkSize, isBelief, isState, read } from "./messages.js";
@@ -15,6 +15,7 @@ import { Tasks } from "./tasks.js";
 const maxFirst = 64 << 10; // bytes that a hello may have of a client whose token is not known yet
 const maxUnanswered = 16; // hellos without a number that are remembered
 const unansweredFor = 5 * 60_000; // ms that each is
+const defaultWindow = 1024; // if a welcome names none
 const maxSources = 1 << 16; // that a broker may name
 
 /** What goes on over connections: who this is, what is subscribed, how far each source is. */
@@ -378,7 +379,8 @@ export class Session {
     s.prompt = this.#onlyLatest(m);
     if (skipped) m.skipped = skipped;
     else delete m.skipped;
-    this.#numbered(m, "notification", s, m.seq, { fresh, fault, given, size: 2 * size });
+    const matched = (m.subscriptions ?? []).map((match) => this.subscriptions.get(match.id));
+    this.#numbered(m, "notification", s, m.seq, { fresh, fault, given, size: 2 * size, matched });
   }
 
   #gapped(m, size) {
@@ -394,26 +396,43 @@ export class Session {
   }
 
   /** Gives what has numbers. What has no room was not given: it comes again. */
-  #numbered(m, type, s, seq, { fresh, fault, given, size }) {
+  #numbered(m, type, s, seq, { fresh, fault, given, size, matched }) {
     if (fault && !this.#push({ event: { type: "fault", source: m.source, reason: fault }, size: 0 })) s.given = given;
     else if (fresh && !this.#push({
       event: Object.assign(m, { type }), size, source: m.source, sequence: s, seq, incarnation: s.incarnation.received, revision: this.#believe(m, size),
+      first: given + 1, matched, prompt: s.prompt,
     })) s.given = given;
     this.#ackSoon(m.source, s);
   }
 
-  /** The program has handled an item of the queue. */
-  handled({ source, sequence: s, seq, size, robot, incarnation, revision }) {
-    apply(revision, "handled");
-    if (robot) {
+  /** The listeners are done with an item of the queue. */
+  handled(item) {
+    if (item.robot || !item.threw) apply(item.revision, "handled");
+    if (item.robot) {
       this.#robots.handle();
       this.save();
     }
-    if (!s) return;
-    s.handled = Math.max(s.handled, seq);
-    s.incarnation.handled = incarnation;
-    s.bytes += size;
-    this.#ackSoon(source, s);
+    if (!item.sequence) {
+      if (item.event.type === "gap" && this.#sequences.ending.delete(item.event.source)) this.save();
+      return;
+    }
+    item.sequence.finish(item);
+    this.#release(item);
+    if (!item.missedStates) return;
+    item.missedStates.forEach(retract); // the broker corrects them after a hello
+    this.#connection?.end(unavailable("the application missed a change of state; reconnecting to get the current one"));
+  }
+
+  /** An item of the queue waits for the program, itself or as part of the gap `kept`. */
+  postponed(item, kept) {
+    if (!item.sequence) return;
+    item.sequence.postpone(item, kept);
+    this.#release(item);
+  }
+
+  #release({ source, sequence, prompt }) {
+    sequence.release(prompt, this.welcome.window ?? defaultWindow, this.#config.ackBytes);
+    this.#ackSoon(source, sequence);
   }
 
   /** Whether all subscriptions of a notification keep the latest only: the next reading of its device waits for the acknowledgement. */

@@ -101,9 +101,8 @@ export class Subscription {
     if (this.#handlers.changed) guarded(this.#handlers.changed, this);
   }
 
-  notified(notification, match) {
-    return this.#handlers.notify ? guarded(this.#handlers.notify, notification, match) : null;
-  }
+  /** @returns {Function | undefined} the handler of its notifications */
+  get notify() { return this.#handlers.notify; }
 
   /** An error that names it. It returns null if a call has waited for that, else whether the subscription has ended. */
   failed(error) {

@@ -20,12 +20,54 @@ const client = new Client({
 
 let held = null; // {promise, release}
 const names = ["notification", "gap", "robot", "blind", "goal", "failure", "fault", "resubscribed", "attached", "stayed", "detached"];
-for (const name of names) {
-  client.on(name, ({ type, error, ...fields }) => {
-    print({ event: type, ...fields });
-    return held?.promise;
+const printEvent = ({ type, error, ...fields }) => print({ event: type, ...fields });
+const isNumbered = ({ type }) => type === "notification" || type === "gap";
+
+async function listen() {
+  for (const name of names) {
+    client.on(name, (event) => {
+      printEvent(event);
+      return held?.promise;
+    });
+  }
+}
+if (given.listen === false) client.on("stayed", () => {}); // an unrelated handler must consume nothing
+else listen();
+
+const mistake = "a deliberate mistake";
+
+async function takeInLoop(count, way) {
+  for await (const event of client.events()) {
+    printEvent(event);
+    if (isNumbered(event)) count--;
+    if (count > 0) continue;
+    if (way === "throw") throw mistake;
+    break;
+  }
+}
+
+function takeInHandlers(count, way) {
+  return new Promise((resolve) => {
+    const removers = names.map((name) => client.on(name, (event) => {
+      printEvent(event);
+      if (isNumbered(event)) count--;
+      if (count > 0) return undefined;
+      for (const remove of removers) remove();
+      resolve();
+      if (way === "handler-throw") throw mistake;
+      return way === "handler-async-throw" ? Promise.reject(mistake) : undefined;
+    }));
   });
 }
+
+async function take({ count, way }) {
+  try {
+    await (way.startsWith("handler") ? takeInHandlers : takeInLoop)(count, way);
+  } catch (error) {
+    if (error !== mistake) throw error;
+  }
+}
+
 const calls = new Set();
 client.on("status", async ({ name, error }) => {
   if (!["closed", "taken-over", "refused"].includes(name)) return;
@@ -51,6 +93,8 @@ function work(task) {
 }
 
 const actions = {
+  listen,
+  take,
   request: ({ queue, body, ...options }, tag) => {
     asked.set(tag, new AbortController());
     return client.request(queue, body, {

@@ -175,6 +175,9 @@ test("events wait for somebody who listens, and promises are waited for", async 
     if (event.seq === 3) break;
   }
   await new Promise(setImmediate);
+  assert.deepEqual(acks(), [1, 2]); // the loop may have thrown
+  c.events().next();
+  await new Promise(setImmediate);
   assert.deepEqual(acks(), [1, 2, 3]);
   c.close();
 });

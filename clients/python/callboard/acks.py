@@ -25,7 +25,7 @@ class Acknowledger:
 
     def _full(self, s: Sequence, due: int) -> bool:
         """Reports whether a batch is full, or the broker waits for it."""
-        return s.prompt or due >= self._config.ack_count or s.bytes >= self._config.ack_bytes
+        return s.prompt or s.released > s.acked or due >= self._config.ack_count or s.bytes >= self._config.ack_bytes
 
     def _later(self) -> None:
         if not self._timer:

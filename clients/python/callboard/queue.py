@@ -10,6 +10,10 @@ from .belief import Revision
 from .events import Event, Stepped
 from .sequences import Sequence
 
+# The queue has this much more room for other events until the program listens.
+RESERVE_COUNT = 1 << 16
+RESERVE_SIZE = 64 << 20
+
 
 @dataclass(slots=True)
 class Item:
@@ -20,6 +24,7 @@ class Item:
     seq: int = 0
     incarnation: int = 0  # of seq
     revision: Revision | None = None
+    missed_state: bool = False  # a gap that stands for a dropped change of state
 
 
 class Queue:
@@ -30,12 +35,20 @@ class Queue:
         self._items: deque[Item] = deque()
         self._size = 0
         self.lockstep = False  # lifts the limits, because a step must arrive whole
+        self.listening = False  # the program has asked for an event
         self._closed = False
         self._ready = asyncio.Event()
         self._drained = asyncio.Event()
 
+    def has_room(self, count: int, size: int) -> bool:
+        """Reports whether an item may follow count others, if all together have that size."""
+        return self.lockstep or (count < self._max_count and (count == 0 or size <= self._max_size))
+
+    def _has_reserve(self) -> bool:
+        return not self.listening and len(self._items) < self._max_count + RESERVE_COUNT and self._size < self._max_size + RESERVE_SIZE
+
     def push(self, item: Item) -> bool:
-        if not self.lockstep and (len(self._items) >= self._max_count or (self._items and self._size + item.size > self._max_size)):
+        if not self.has_room(len(self._items), self._size + item.size) and not self._has_reserve():
             return False
         self.force(item)
         return True
@@ -48,6 +61,7 @@ class Queue:
 
     async def take(self) -> Item | None:
         """Waits for an item; None when the queue is closed and empty."""
+        self.listening = True
         while not self._items:
             if self._closed:
                 return None
@@ -63,7 +77,9 @@ class Queue:
         self._ready.set()
 
     async def half(self) -> None:
-        """Waits until at most half of the room is taken."""
+        """Waits until at most half of the room is taken, unless nobody listens and the reserve has room."""
+        if self._has_reserve():
+            return
         while len(self._items) * 2 > self._max_count or self._size * 2 > self._max_size:
             self._drained.clear()
             await self._drained.wait()

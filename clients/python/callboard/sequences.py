@@ -15,7 +15,7 @@ from typing import Callable
 from .belief import HANDLED
 
 
-@dataclass(slots=True)
+@dataclass(slots=True, eq=False)
 class Sequence:
     given: int = 0
     handled: int = 0
@@ -24,12 +24,20 @@ class Sequence:
     prompt: bool = False  # only subscriptions that keep the latest wanted the last one
     incarnation: int = 0  # the last one received
     handled_incarnation: int = 0
+    released: int = 0  # the last number that may be acknowledged although it is unread
+    unreleased: int = 0  # bytes of the unread items after it
+
+    @property
+    def settled(self) -> int:
+        """The last number that the broker need not keep."""
+        return max(self.handled, self.released)
 
 
 class Sequences:
     def __init__(self) -> None:
         self._all: dict[str, Sequence] = {}
         self._wire: dict[str, int] = {}
+        self.ending: dict[str, Sequence] = {}  # sources whose final gap the program has yet to handle
 
     def __len__(self) -> int:
         return len(self._all)
@@ -44,11 +52,12 @@ class Sequences:
         had = [(source, s.given) for source, s in self._all.items()]
         self._all.clear()
         self._wire.clear()
+        self.ending.clear()
         return had
 
     def hello(self) -> dict[str, int]:
         """Returns what a hello tells; the connection's numbers begin there."""
-        told = self.numbers()
+        told = {source: s.settled for source, s in self._all.items()}
         self._wire = dict(told)
         for source, s in self._all.items():
             s.acked = told[source]
@@ -56,12 +65,13 @@ class Sequences:
 
     def numbers(self) -> dict[str, int]:
         """Returns the highest number handled, by source."""
-        return {source: s.handled for source, s in self._all.items()}
+        return {source: s.handled for source, s in (self._all | self.ending).items()}
 
     def cursors(self, stage: int) -> dict[str, dict[str, int]]:
         """Returns the position in each source."""
         cursors = {}
-        for source, s in self._all.items():
+        sources = self._all | self.ending if stage == HANDLED else self._all
+        for source, s in sources.items():
             incarnation, seq = (s.handled_incarnation, s.handled) if stage == HANDLED else (s.incarnation, s.given)
             cursors[source] = {"incarnation": incarnation, "seq": seq} if incarnation else {"seq": seq}
         return cursors
@@ -97,6 +107,7 @@ class Sequences:
     def end(self, source: str, first: int, next: str | None) -> int:
         """Ends a source's sequence; next follows it. It returns the first number that is missing."""
         s = self._all.pop(source, Sequence())
+        self.ending[source] = s
         self._wire.pop(source, None)
         if next:
             self.of(next)
@@ -104,7 +115,7 @@ class Sequences:
 
     def due(self, source: str, s: Sequence) -> int:
         """Returns how many numbers wait to be acknowledged: the broker must have sent them over this connection."""
-        return max(0, min(s.handled, self._wire.get(source, 0)) - s.acked)
+        return max(0, min(s.settled, self._wire.get(source, 0)) - s.acked)
 
     def acks(self, due: Callable[[Sequence, int], bool]) -> list[tuple[str, int]]:
         """Returns what to acknowledge, of those that due says; it counts as acknowledged."""

@@ -26,6 +26,7 @@ from .serve import Servers
 from .sides import Terms
 from .subscription import Change, Subscription
 from .tasks import Tasks
+from .unread import DEFAULT_WINDOW, Unread
 
 MAX_FIRST = 64 << 10  # bytes that a hello may have of a client whose token is not known yet
 MAX_SOURCES = 1 << 16  # that a broker may name
@@ -39,6 +40,7 @@ class Session:
         self.subscriptions: dict[str, Subscription] = {}
         self._config = config
         self._queue = queue
+        self._unread = Unread(queue, config.ack_bytes)
         self._connection: Connection | None = None
         self._welcomed: Callable[[], None] = lambda: None
         self._robots = Robots(config.resume or State())
@@ -309,6 +311,7 @@ class Session:
             self._belief = Belief({}) if self.client else None
         self._identity.welcomed(m["session"], int(m["attachment"]))
         self.welcome, self.attached = m, True
+        self._unread.window = int(m.get("window") or DEFAULT_WINDOW)
         for s in list(self.subscriptions.values()):
             if s.ending and s.change and not s.change.sent:  # hello did not list it
                 self._forget(s)
@@ -393,8 +396,7 @@ class Session:
             source, seq, skipped, m.get("robot") or "", m.get("interface") or "", m.get("index") or 0, m.get("time"), matches, m.get("reading"), m.get("messages")
         )
         item = Item(event, 2 * size, source, s, seq)
-        self._numbered(source, s, given, fresh, fault, item)
-        if fresh:
+        if self._numbered(source, s, given, fresh, fault, item):
             self._believe(m, item)
 
     def _gapped(self, m: Message, size: int) -> None:
@@ -409,18 +411,22 @@ class Session:
         fresh, first, fault = self._sequences.gap(source, first, last)
         self._numbered(source, s, given, fresh, fault, Item(Gap(source, first, last, m.get("why") or ""), size, source, s, last))
 
-    def _numbered(self, source: str, s: Sequence, given: int, fresh: bool, fault: str, item: Item) -> None:
-        """Gives what has numbers. What has no room was not given: it comes again."""
+    def _numbered(self, source: str, s: Sequence, given: int, fresh: bool, fault: str, item: Item) -> bool:
+        """Returns whether the item was queued. If a listening program has no room for it, it comes again."""
+        queued = fresh
         item.incarnation = s.incarnation
         try:
             if fault:
                 self._push(Item(Fault(source, fault)))
-            if fresh:
+            if fresh and self._queue.listening:
                 self._push(item)
+            elif fresh:
+                queued = self._unread.add(item, s, given + 1)
         except CallboardError:
             s.given = given
             raise
         self._ack_soon(source, s)
+        return queued
 
     def handled(self, item: Item) -> None:
         """The program has handled an item of the queue."""
@@ -433,6 +439,10 @@ class Session:
             s.handled = max(s.handled, item.seq)
             s.bytes += item.size
             self._ack_soon(item.source, s)
+        elif isinstance(item.event, Gap):
+            self._sequences.ending.pop(item.event.source, None)
+        if item.missed_state and self.attached and self._connection:  # the broker corrects states after a hello
+            self._connection.end(unavailable("the application missed a change of state; reconnecting to get the current one"))
 
     def acknowledge(self) -> None:
         """Acknowledges all that is handled."""

@@ -1,6 +1,7 @@
 """The driver of clients/conformance: one client, told line by line what to do."""
 
 import asyncio
+import contextlib
 import json
 import math
 import os
@@ -52,11 +53,17 @@ def emit(v: dict[str, Any]) -> None:
     os.write(1, (json.dumps(v) + "\n").encode())
 
 
+def show_and_count(event: Any) -> int:
+    """Prints an event, and returns how much it counts for the action take."""
+    emit(event_of(event))
+    return int(isinstance(event, (callboard.Notification, callboard.Gap)))
+
+
 async def main() -> None:
     reader = asyncio.StreamReader(limit=1 << 24)
     await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), sys.stdin)
     given = json.loads(await reader.readline())
-    options = {k: v for k, v in given.items() if k not in ("brokers", "choose")}
+    options = {k: v for k, v in given.items() if k not in ("brokers", "choose", "listen")}
     options["backoff"] = tuple(options["backoff"])
     if "choose" in given:
         options["choose"] = lambda current, known: given["choose"]
@@ -68,7 +75,21 @@ async def main() -> None:
     in_hand: dict[str, tuple[callboard.Task, asyncio.Future[Any]]] = {}  # by word
     asked: dict[str, asyncio.Task[Any]] = {}  # by tag
 
+    may_listen = asyncio.Event()
+    if given.get("listen", True):
+        may_listen.set()
+
+    async def take(count: int, way: str) -> None:
+        with contextlib.suppress(ZeroDivisionError):
+            async for event in client:
+                count -= show_and_count(event)
+                if count == 0 and way == "throw":
+                    raise ZeroDivisionError
+                if count == 0:
+                    break
+
     async def deliver() -> None:
+        await may_listen.wait()
         async for event in client:
             emit(event_of(event))
             if held:
@@ -120,6 +141,10 @@ async def main() -> None:
         await asyncio.gather(*results)
 
     async def do(tag: str, name: str, a: dict[str, Any]) -> Any:
+        if name == "listen":
+            return may_listen.set()
+        if name == "take":
+            return await take(**a)
         if name == "request":
             return await request(tag, **a)
         if name == "cancel":
@@ -196,9 +221,11 @@ async def main() -> None:
         await client.run()
     except callboard.CallboardError as error:
         code = error.code
+    may_listen.set()
     await asyncio.gather(delivering, *calls, return_exceptions=True)
     emit({"end": code})
     listening.cancel()
 
 
-asyncio.run(main())
+if __name__ == "__main__":
+    asyncio.run(main())

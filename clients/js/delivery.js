@@ -1,0 +1,175 @@
+import { guarded } from "./emitter.js";
+import { Unread } from "./unread.js";
+
+/** @typedef {import("./unread.js").Item} Item */
+/**
+ * @typedef {object} Reader a loop over the events
+ * @property {{event: any, done: (finished: boolean) => void} | null} next
+ * @property {(() => void) | null} waiting wakes the loop
+ */
+
+/** Gives each event to its listeners, and keeps those that have none. */
+export class Delivery {
+  /** @type {Reader | null} */
+  reader = null;
+  #session;
+  #handlersOf;
+  #unread;
+  #hasNewListener = false;
+  /**
+   * The item on which a loop ended. A generator cannot tell `break` from `throw`, so it
+   * counts as handled only when the program takes more.
+   * @type {Item | null}
+   */
+  #inHand = null;
+
+  /**
+   * @param {import("./session.js").Session} session
+   * @param {(type: string) => Set<Function> | undefined} handlersOf
+   * @param {{count: number, bytes: number}} limits
+   */
+  constructor(session, handlersOf, limits) {
+    this.#session = session;
+    this.#handlersOf = handlersOf;
+    this.#unread = new Unread(limits);
+  }
+
+  listenerAdded() { this.#hasNewListener = true; }
+
+  /** @returns {Item | undefined} the oldest kept item that has a listener now */
+  takeKept() {
+    if (this.reader) this.#finishInHand();
+    if (this.#takesAll()) return this.#unread.take();
+    if (!this.#hasNewListener) return undefined;
+    const item = this.#unread.take(({ event }) => this.#hasHandler(event) && !this.#mustFollowUnread(event));
+    this.#hasNewListener = Boolean(item);
+    return item;
+  }
+
+  /**
+   * @param {Item} item
+   * @returns {Promise<void> | null} a promise, if the listeners are not done with it
+   */
+  deliver(item) {
+    const isTaken = this.#isTaken(item);
+    if (this.#inHand && item.sequence && this.#isListening()) this.#finishInHand();
+    const { reader } = this;
+    const later = this.#callHandlers(item, isTaken);
+    let isFinished = true;
+    if (reader) {
+      later.push(new Promise((done) => {
+        reader.next = { event: item.event, done };
+        reader.waiting?.();
+      }).then((finished) => { isFinished = finished; }));
+    }
+    const settle = () => {
+      if (!isTaken) this.#keep(item);
+      else if (isFinished || !item.sequence) this.#session.handled(item);
+      else this.#leaveInHand(item);
+    };
+    if (later.length > 0) return Promise.all(later).then(settle);
+    settle();
+    return null;
+  }
+
+  /** @param {string} type */
+  #has(type) { return Boolean(this.#handlersOf(type)?.size); }
+
+  /** @param {any} event */
+  #hasHandler(event) { return this.#has(event.type) || (this.#isClientError(event) && this.#has("error")); }
+
+  /** @param {any} event */
+  #isClientError(event) { return event.type === "failure" && !event.ended && !this.#session.subscriptions.has(event.id); }
+
+  /** @param {any} event */
+  #mustFollowUnread(event) { return event.type === "gap" && this.#unread.hasNumbered; }
+
+  #takesAll() { return this.reader !== null || this.#has("notification") || this.#has("notify"); }
+
+  /** Whether the notifications of every subscription have a listener. */
+  #isListening() {
+    if (this.#takesAll()) return true;
+    const subscriptions = [...this.#session.subscriptions.values()];
+    return subscriptions.length > 0 && subscriptions.every((s) => s.notify);
+  }
+
+  /** @param {Item} item */
+  #isTaken({ event, matched }) {
+    if (this.#takesAll()) return true;
+    if (matched) return matched.length > 0 && matched.every((s) => s?.notify);
+    return !this.#mustFollowUnread(event) && (this.#hasHandler(event) || this.#isListening());
+  }
+
+  /**
+   * @param {Item} item
+   * @param {boolean} isTaken
+   * @returns {Promise<unknown>[]} of the handlers that are not done yet
+   */
+  #callHandlers(item, isTaken) {
+    const { event, matched, offered } = item;
+    /** @type {Promise<unknown>[]} */
+    const later = [];
+    /** @type {(handler: Function, ...values: unknown[]) => void} */
+    const call = (handler, ...values) => {
+      const promise = guarded(callNotingFailure, item, handler, values);
+      if (promise) later.push(promise);
+    };
+    /** @type {(type: string, value: unknown) => void} */
+    const emit = (type, value) => this.#handlersOf(type)?.forEach((handler) => call(handler, value));
+    if (!matched) {
+      item.offered ||= this.#has(event.type);
+      if (!offered) emit(event.type, event);
+      if (this.#isClientError(event)) emit("error", event.error); // deprecated name
+      return later;
+    }
+    item.offered = true;
+    for (const match of offered ? [] : event.subscriptions ?? []) {
+      const notify = this.#session.subscriptions.get(match.id)?.notify;
+      if (notify) call(notify, event, match);
+    }
+    if (isTaken) {
+      emit("notification", event);
+      emit("notify", event); // deprecated name
+    }
+    return later;
+  }
+
+  /** @param {Item} item */
+  #keep(item) {
+    const kept = this.#unread.add(item);
+    if (!kept) return this.#session.handled(item);
+    // An unread "latest" reading holds back the next of its device, which a handler may want.
+    item.prompt &&= [...this.#session.subscriptions.values()].some((s) => s.notify);
+    return this.#session.postponed(item, kept);
+  }
+
+  /** @param {Item} item */
+  #leaveInHand(item) {
+    this.#inHand = item;
+    this.#session.postponed(item, item);
+  }
+
+  #finishInHand() {
+    const item = this.#inHand;
+    this.#inHand = null;
+    if (item) this.#session.handled(item);
+  }
+}
+
+/**
+ * @param {Item} item is marked if the handler throws or rejects
+ * @param {Function} handler
+ * @param {unknown[]} values
+ */
+function callNotingFailure(item, handler, values) {
+  const fail = (/** @type {unknown} */ error) => {
+    item.threw = true;
+    throw error;
+  };
+  try {
+    const result = handler(...values);
+    return typeof result?.then === "function" ? Promise.resolve(result).catch(fail) : null;
+  } catch (error) {
+    return fail(error);
+  }
+}
