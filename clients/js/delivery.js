@@ -48,27 +48,32 @@ export class Delivery {
 
   /**
    * @param {Item} item
-   * @returns {Promise<void> | null} a promise, if the listeners are not done with it
+   * @returns {Promise<unknown> | null} a promise, if the listeners are not done with it
    */
   deliver(item) {
     const isTaken = this.#isTaken(item);
     if (this.#inHand && item.sequence && this.#isListening()) this.#finishInHand();
     const { reader } = this;
     const later = this.#callHandlers(item, isTaken);
-    let isFinished = true;
-    if (reader) {
-      later.push(new Promise((done) => {
-        reader.next = { event: item.event, done };
-        reader.waiting?.();
-      }).then((finished) => { isFinished = finished; }));
-    }
-    const settle = () => {
-      if (!isTaken) this.#keep(item);
-      else if (isFinished || !item.sequence) this.#session.handled(item);
-      else this.#leaveInHand(item);
-    };
-    if (later.length > 0) return Promise.all(later).then(settle);
-    settle();
+    if (!reader) return this.#settle(item, later, isTaken ? "taken" : "unread");
+    return new Promise((resolve) => {
+      reader.next = { event: item.event, done: (finished) => resolve(this.#settle(item, later, finished ? "taken" : "left")) };
+      reader.waiting?.();
+    });
+  }
+
+  /**
+   * Records the outcome, at once if possible, so that a state saved right after a loop has it.
+   * @param {Item} item
+   * @param {Promise<unknown>[]} later of the handlers that are not done yet
+   * @param {"taken" | "left" | "unread"} outcome
+   * @returns {Promise<unknown> | null}
+   */
+  #settle(item, later, outcome) {
+    if (later.length > 0) return Promise.all(later).then(() => this.#settle(item, [], outcome));
+    if (outcome === "unread") this.#keep(item);
+    else if (outcome === "left" && item.sequence) this.#leaveInHand(item);
+    else this.#session.handled(item);
     return null;
   }
 

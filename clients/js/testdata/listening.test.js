@@ -119,3 +119,12 @@ for (const trigger of ["every", "rising"]) {
     return second.return();
   });
 }
+
+test("closing inside a loop counts its last notification, and no later one", async (t) => {
+  const { client, broker } = await attach(t);
+  broker.notify(3);
+  for await (const event of client.events()) if (event.seq === 2) client.close();
+  assert.equal(client.state().num.s1, 2);
+  await settle();
+  assert.equal(client.state().num.s1, 2);
+});
