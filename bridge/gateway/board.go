@@ -1,17 +1,15 @@
 package gateway
 
 import (
-	"context"
+	"fmt"
 	"log/slog"
 	"math"
-	"strconv"
 	"sync"
 
 	"callboard/bridge/attach"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
-	"callboard/subscribe/protocol"
 )
 
 // boardAddr is the device through which programs subscribe to conditions.
@@ -31,48 +29,27 @@ const (
 
 // board is blackboard:0 of a port, as Player programs know the interface: who
 // subscribes to a key of the group callboard gets an UPDATE when the condition
-// that the key is becomes true. It is a client of the broker, without id.
+// that the key is becomes true.
 type board struct {
 	broker attach.Broker
 	robots []string // of the port; none: all
 	log    *slog.Logger
-	wake   chan struct{} // holds one: something is to be done
 
-	mu      sync.Mutex
-	jobs    []job
-	numbers int
-	asked   map[string]*watched // by id at the broker
-	watched map[watchedBy]*watched
-	acks    map[string]uint64 // by source: what programs have got, and the broker does not know yet
-	lost    bool              // the broker has ended the connection
-}
-
-// watchedBy says who subscribes to which condition.
-type watchedBy struct {
-	client server.Client
-	key    string
+	subscribers sync.Map // server.Client → *subscriber
 }
 
 // watched is a condition that a program has subscribed to.
 type watched struct {
-	watchedBy
+	key    string
 	id     string
 	calls  []*server.Call // to be answered once the broker has taken it; nil: it has
 	taken  bool
+	blind  bool
 	latest *iface.BlackboardEntry // nil: it was not true yet
 }
 
-// job is what the board asks of the broker.
-type job struct {
-	subscribe   *watched
-	unsubscribe string // an id
-}
-
 func newBoard(broker attach.Broker, robots []string, log *slog.Logger) *board {
-	return &board{
-		broker: broker, robots: robots, log: log, wake: make(chan struct{}, 1),
-		asked: map[string]*watched{}, watched: map[watchedBy]*watched{}, acks: map[string]uint64{},
-	}
+	return &board{broker: broker, robots: robots, log: log}
 }
 
 // Devices lists the blackboard.
@@ -99,27 +76,27 @@ func (b *board) Handles(_ player.Addr, t player.Type, subtype uint8) bool {
 // Handle takes a request of a program.
 func (b *board) Handle(c *server.Call) {
 	entry, ok := c.Payload.(*iface.BlackboardEntry)
-	if !ok || c.Header.Type != player.Request || iface.GoString(entry.Group) != boardGroup {
+	if !ok || c.Header.Type != player.Request {
 		c.Nack(nil)
 		return
 	}
-	by := watchedBy{c.Client(), iface.GoString(entry.Key)}
+	s := b.subscriberOf(c.Client())
+	key := iface.GoString(entry.Key)
+	if group := iface.GoString(entry.Group); group != boardGroup {
+		s.logRefusal(key, fmt.Sprintf("the group is %.64q; expected %q", group, boardGroup))
+		c.Nack(nil)
+		return
+	}
 	switch c.Header.Subtype {
 	case iface.ReqBlackboardSubscribeToKey:
-		b.subscribe(by, c)
+		s.subscribe(key, c)
 	case iface.ReqBlackboardUnsubscribeFromKey:
-		b.forget(by)
+		s.unsubscribe(key)
 		c.Ack(nil)
 	case iface.ReqBlackboardGetEntry:
-		b.mu.Lock()
-		w := b.watched[by]
-		answer := &iface.BlackboardEntry{Key: iface.CString(""), Group: iface.CString("")} // as the real one's of a key that is not set
-		if w != nil {
-			answer = w.entry()
-		}
-		b.mu.Unlock()
-		c.Ack(answer)
+		c.Ack(s.entry(key))
 	default:
+		s.logRefusal(key, "blackboard:0 supports only subscribe_to_key, unsubscribe_from_key and get_entry")
 		c.Nack(nil)
 	}
 }
@@ -142,165 +119,31 @@ func newEntry(key, text string, time float64) *iface.BlackboardEntry {
 	return e
 }
 
-// subscribe has the broker asked; the call is answered when it has taken the
-// condition.
-func (b *board) subscribe(by watchedBy, c *server.Call) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	w := b.watched[by]
-	switch {
-	case w != nil && w.taken:
-		c.Ack(w.entry())
-		return
-	case w != nil:
-		w.calls = append(w.calls, c)
-		return
-	case b.count(by.client) >= maxConditions:
-		b.log.Warn("a Player program subscribes to too many conditions", slog.Int("limit", maxConditions))
-		c.Nack(nil)
-		return
+// subscriberOf returns a program's subscriber. Only the client's own goroutine calls it.
+func (b *board) subscriberOf(client server.Client) *subscriber {
+	if s, ok := b.subscribers.Load(client); ok {
+		return s.(*subscriber)
 	}
-	b.numbers++
-	w = &watched{watchedBy: by, id: "k" + strconv.Itoa(b.numbers), calls: []*server.Call{c}}
-	b.watched[by], b.asked[w.id] = w, w
-	b.do(job{subscribe: w})
-}
-
-// count is how many conditions a program has subscribed to. mu is held.
-func (b *board) count(client server.Client) (n int) {
-	for by := range b.watched {
-		if by.client == client {
-			n++
-		}
+	log := b.log.With(slog.String("client", client.Address()))
+	if len(b.robots) == 1 {
+		log = log.With(slog.String("robot", b.robots[0]))
 	}
-	return n
+	s := newSubscriber(b.broker, b.robots, client, log)
+	s.start()
+	b.subscribers.Store(client, s)
+	return s
 }
 
-// do has the board's goroutine do a job. mu is held.
-func (b *board) do(j job) {
-	b.jobs = append(b.jobs, j)
-	b.signal()
-}
-
-func (b *board) signal() {
-	select {
-	case b.wake <- struct{}{}:
-	default:
-	}
-}
-
-// Left forgets what a program has subscribed to that closes the device, or ends.
+// Left ends the conditions of a program that closes the device.
 func (b *board) Left(_ player.Addr, client server.Client) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for by, w := range b.watched {
-		if by.client == client {
-			b.drop(w)
-		}
+	if s, ok := b.subscribers.Load(client); ok {
+		s.(*subscriber).unsubscribeAll()
 	}
 }
 
-func (b *board) forget(by watchedBy) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if w := b.watched[by]; w != nil {
-		b.drop(w)
-	}
-}
-
-// drop ends a subscription. mu is held.
-func (b *board) drop(w *watched) {
-	delete(b.watched, w.watchedBy)
-	delete(b.asked, w.id)
-	for _, c := range w.calls {
-		c.Nack(nil)
-	}
-	w.calls = nil
-	b.do(job{unsubscribe: w.id})
-}
-
-// Run asks the broker for what programs want, until ctx ends: a goroutine of the
-// board's own, since the broker may let its clients wait.
-func (b *board) Run(ctx context.Context) error {
-	var conn uint64
-	defer func() {
-		if conn != 0 {
-			b.broker.Disconnect(conn, attach.Ending{Closed: true})
-		}
-	}()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-b.wake:
-		}
-		jobs, acks, lost := b.take()
-		if lost {
-			b.broker.Disconnect(conn, attach.Ending{Closed: true})
-			conn = 0
-		}
-		for _, j := range jobs {
-			if conn == 0 && j.subscribe != nil {
-				conn = b.broker.Connect(outbox{b}, "gateway")
-				if err := b.broker.Hello(ctx, conn, protocol.Hello{}, attach.Grant{Subscribe: true}); err != nil {
-					return nil // the broker ends
-				}
-			}
-			b.ask(ctx, conn, j)
-		}
-		for source, num := range acks {
-			if conn != 0 {
-				_ = b.broker.Ack(ctx, conn, protocol.Ack{Op: protocol.OpAck, Source: source, Num: num}) // if it cannot take it, the broker ends
-			}
-		}
-	}
-}
-
-// take returns what is to be done. When the connection was lost all that programs
-// want is asked for again.
-func (b *board) take() (jobs []job, acks map[string]uint64, lost bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	jobs, acks, lost = b.jobs, b.acks, b.lost
-	b.jobs, b.acks, b.lost = nil, map[string]uint64{}, false
-	if lost {
-		jobs, acks = nil, nil
-		for _, w := range b.asked {
-			jobs = append(jobs, job{subscribe: w})
-		}
-	}
-	return jobs, acks, lost
-}
-
-// ask asks the broker for one thing.
-func (b *board) ask(ctx context.Context, conn uint64, j job) {
-	if j.unsubscribe != "" {
-		if conn != 0 {
-			_ = b.broker.Unsubscribe(ctx, conn, protocol.Unsubscribe{ID: j.unsubscribe}) // there may be none any more
-		}
-		return
-	}
-	w := j.subscribe
-	err := b.broker.Subscribe(ctx, conn, protocol.Subscribe{Subscription: protocol.Subscription{
-		ID: w.id, Condition: w.key, Robots: b.robots, Trigger: protocol.TriggerRising, Select: namedIn(w.key),
-	}})
-	if err != nil {
-		b.refused(w.id, protocol.ProblemOf(err).Message)
-	}
-}
-
-// refused answers a program whose condition is none.
-func (b *board) refused(id, why string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	w := b.asked[id]
-	if w == nil {
-		return
-	}
-	b.log.Warn("the condition of a Player program is refused", slog.String("condition", w.key), slog.String("error", why))
-	delete(b.watched, w.watchedBy)
-	delete(b.asked, id)
-	for _, c := range w.calls {
-		c.Nack(nil)
+// Disconnected ends a program's subscriber, even if it never opened the device.
+func (b *board) Disconnected(client server.Client) {
+	if s, ok := b.subscribers.LoadAndDelete(client); ok {
+		s.(*subscriber).stop()
 	}
 }

@@ -25,21 +25,21 @@ import (
 type asked struct {
 	attach.Broker
 	mu    sync.Mutex
-	out   attach.Outbox
+	outs  []attach.Outbox
 	calls chan string
 }
 
 func (a *asked) Connect(out attach.Outbox, _ string) uint64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.out = out
+	a.outs = append(a.outs, out)
 	return 7
 }
 
 func (a *asked) outbox() attach.Outbox {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.out
+	return a.outs[len(a.outs)-1]
 }
 
 func (a *asked) note(what string, v any) {
@@ -289,13 +289,13 @@ func TestProgramsConditionsAreTheirOwn(t *testing.T) {
 			t.Errorf("%d %s %s: %s, expected %s", tt.subtype, tt.group, tt.key, got, tt.want)
 		}
 	}
-	for _, want := range []string{"hello", "subscribe", "subscribe", "subscribe", "subscribe"} {
+	for _, want := range []string{"hello", "subscribe", "hello", "subscribe", "subscribe", "subscribe"} {
 		if got := <-broker.calls; !strings.HasPrefix(got, want) {
 			t.Fatalf("the broker was told %s, expected %s", got, want)
 		}
 	}
-	for i, id := range []string{"k1", "k2"} {
-		broker.outbox().NotifySoon(protocol.Notify{Source: "b1", Seq: uint64(i + 1), Robot: "r0", Subscriptions: []protocol.Matched{{ID: id}}, Reading: json.RawMessage(`{}`)}, time.Time{})
+	for i, out := range broker.outs {
+		out.NotifySoon(protocol.Notify{Source: "b1", Seq: uint64(i + 1), Robot: "r0", Subscriptions: []protocol.Matched{{ID: "k1"}}, Reading: json.RawMessage(`{}`)}, time.Time{})
 	}
 	for want, p := range map[string]*talk{"true": a, "false": b} {
 		var e iface.BlackboardEntry
@@ -304,7 +304,7 @@ func TestProgramsConditionsAreTheirOwn(t *testing.T) {
 		}
 	}
 	a.nc.Close()
-	for got := ""; got != `unsubscribe "k1"`; {
+	for got := ""; got != "disconnect null"; {
 		select {
 		case got = <-broker.calls:
 		case <-time.After(20 * time.Second):

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"errors"
 	"log/slog"
 	"regexp"
 	"time"
@@ -10,15 +11,15 @@ import (
 	"callboard/subscribe/view"
 )
 
-// outbox takes what the broker sends a board. Nothing here waits.
-type outbox struct{ *board }
+// outbox takes what the broker sends a subscriber. Nothing here waits.
+type outbox struct{ *subscriber }
 
 // Notify tells a program that a condition of its has become true.
 func (b outbox) Notify(n protocol.Notify, _ time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.acks[n.Source] = n.Seq
-	b.signal()
+	defer b.signal()
 	for i := range n.Subscriptions {
 		m := &n.Subscriptions[i]
 		w := b.asked[m.ID]
@@ -26,8 +27,16 @@ func (b outbox) Notify(n protocol.Notify, _ time.Time) {
 			continue
 		}
 		w.latest = newEntry(w.key, update(&n, m), n.Time)
-		w.client.Publish(boardAddr, iface.DataBlackboardUpdate, n.Time, w.latest)
+		if b.backlog.add() {
+			b.client.PublishEvent(boardAddr, iface.DataBlackboardUpdate, n.Time, w.latest, b.matchLeft)
+		}
 	}
+}
+
+// matchLeft is called when the server has sent or dropped a match.
+func (b outbox) matchLeft(err error) {
+	b.backlog.remove(err)
+	b.signal()
 }
 
 // update is what a program is told: who, when and what.
@@ -53,7 +62,7 @@ func (b outbox) NotifySoon(n protocol.Notify, decoded time.Time) { b.Notify(n, d
 // Flush has nothing to write.
 func (b outbox) Flush() {}
 
-// Send answers the programs whose conditions the broker has taken, or has not.
+// Send answers the program's requests, and logs what Player's protocol cannot carry.
 func (b outbox) Send(m any) {
 	switch m := m.(type) {
 	case *protocol.Subscribed:
@@ -70,15 +79,67 @@ func (b outbox) Send(m any) {
 			w.calls = nil
 		}
 	case *protocol.Error:
-		b.refused(m.ID, m.Message)
+		if m.ID == "" {
+			b.log.Warn("the broker has refused a request for a Player program", slog.String("error", m.Message))
+		}
+		b.refuse(m.ID, m.Message)
+	case *protocol.Blind:
+		b.logBlindness(m)
+	case *protocol.Gap:
+		b.recordGap(m)
 	}
 }
 
-// Close says that the broker has ended the connection: there will be another one.
-func (b outbox) Close(protocol.Code, string) {
+func (b outbox) logBlindness(m *protocol.Blind) {
+	const maxNames = 10
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.lost = true
+	for _, id := range m.IDs {
+		w := b.asked[id]
+		if w == nil {
+			continue
+		}
+		for _, cause := range m.Causes {
+			names := cause.Robots[:min(len(cause.Robots), maxNames)]
+			b.log.Warn("the condition of a Player program is blind", slog.String("condition", w.key),
+				slog.String("cause", cause.Message), slog.Any("robots", names), slog.Int("count", len(cause.Robots)))
+		}
+		if w.blind && len(m.Causes) == 0 {
+			b.log.Info("the condition of a Player program is no longer blind", slog.String("condition", w.key))
+		}
+		w.blind = len(m.Causes) > 0
+	}
+}
+
+// recordGap counts the notifications that the broker has lost. A gap without an end counts as one.
+func (b outbox) recordGap(m *protocol.Gap) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	count := 1
+	if m.To != nil {
+		count = int(*m.To - m.From + 1)
+		b.acks[m.Source] = *m.To
+	}
+	b.backlog.addLoss(errors.New("gap at the broker: "+m.Why), count)
+	b.signal()
+}
+
+// Close says that the broker has ended the connection. The conditions that it had taken are
+// renewed on another one.
+func (b outbox) Close(code protocol.Code, reason string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, w := range b.asked {
+		if !w.taken {
+			b.logRefusal(w.key, reason)
+			b.forget(w)
+		}
+	}
+	if len(b.asked) > 0 {
+		b.log.Warn("the conditions of a Player program are interrupted; matches may be lost",
+			slog.Any("code", code), slog.String("reason", reason))
+	}
+	b.closed = true
 	b.signal()
 }
 

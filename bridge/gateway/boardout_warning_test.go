@@ -5,12 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/player/server"
 	"callboard/subscribe/protocol"
 )
 
 func TestWarningOfAProgramsConditionIsLogged(t *testing.T) {
 	var log strings.Builder
-	b := newBoard(nil, nil, slog.New(slog.NewTextHandler(&log, nil)))
+	b := newSubscriber(nil, nil, server.Client{}, slog.New(slog.NewTextHandler(&log, nil)))
 	b.asked["k1"] = &watched{}
 	b.asked["k1"].key = "position.yaw > 90"
 	outbox{b}.Send(&protocol.Subscribed{ID: "k1", Warning: "90 looks like degrees"})

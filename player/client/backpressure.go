@@ -82,6 +82,7 @@ func (s *session) hold() error {
 		if room == nil {
 			return nil
 		}
+		s.endBurst() // the Relay's clients may have to read before there is room
 		select {
 		case <-room:
 		case <-s.stopping:
@@ -89,4 +90,12 @@ func (s *session) hold() error {
 		}
 	}
 	return nil
+}
+
+// endBurst lets the Relay send the readings that it has been given.
+func (s *session) endBurst() {
+	if s.burst {
+		s.burst = false
+		s.cfg.Relay.Burst()
+	}
 }

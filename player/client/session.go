@@ -174,10 +174,7 @@ func (s *session) work() error {
 			return err
 		}
 	}
-	if s.burst {
-		s.burst = false
-		s.cfg.Relay.Burst()
-	}
+	s.endBurst()
 	now := time.Now()
 	s.attend(now)
 	if handled {

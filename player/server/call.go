@@ -47,28 +47,29 @@ func (c *Call) Client() Client { return Client{c.conn} }
 // Address returns the client's network address.
 func (c Client) Address() string { return c.conn.nc.RemoteAddr().String() }
 
+// AwaitsReply reports whether a driver has yet to answer a request or an open of the client.
+func (c Client) AwaitsReply() bool {
+	c.conn.mu.Lock()
+	defer c.conn.mu.Unlock()
+	return len(c.conn.pending) > 0 || c.conn.opening != nil
+}
+
 // Publish is Publisher.Publish for one client alone: other clients that have dev
 // open get nothing. It reports whether the client has it open.
 func (c Client) Publish(dev player.Addr, subtype uint8, time float64, payload any) bool {
 	s := c.conn.server
-	d := s.device(dev)
-	if d == nil {
+	sub := c.subscriptionTo(dev)
+	if sub == nil {
 		return false
 	}
-	for _, sub := range d.subscribers() {
-		if sub.conn != c.conn {
-			continue
-		}
-		h := player.Header{Addr: d.addr, Type: player.Data, Subtype: subtype, Timestamp: time}
-		m, err := s.encode(h, payload)
-		if err != nil {
-			s.badPayload(h, err)
-			return true
-		}
-		s.deliver([]*subscription{sub}, m)
+	h := player.Header{Addr: sub.dev.addr, Type: player.Data, Subtype: subtype, Timestamp: time}
+	m, err := s.encode(h, payload)
+	if err != nil {
+		s.badPayload(h, err)
 		return true
 	}
-	return false
+	s.deliver([]*subscription{sub}, m)
+	return true
 }
 
 // Ack accepts the request. payload is a pointer to the reply's struct (for most

@@ -34,6 +34,10 @@ type queue struct {
 	dropped uint32 // readings since the last SYNCH
 
 	annotations sentAnnotations
+
+	events     eventQueue
+	taken      uint64 // messages ever sent from items
+	roundStart uint64 // taken at the latest request for a round
 }
 
 // fates count what became of the copies of a message that was pushed.
@@ -56,6 +60,10 @@ func (q *queue) push(m *message, copies int) fates {
 			q.append(m)
 			return out
 		}
+	}
+	if q.overtakes(m) {
+		q.pushFront(m)
+		return fates{queued: 1}
 	}
 	fit := copies
 	if mayDrop(m.sig.typ()) {
@@ -145,9 +153,9 @@ func (q *queue) remove(i int) {
 	m.release()
 }
 
-// drop removes the readings of one device and returns how many.
+// drop removes the readings and events of one device and returns how many.
 func (q *queue) drop(device uint32) int {
-	n := 0
+	n := q.events.drop(device)
 	for i := q.head; i < len(q.items); i++ {
 		if m := q.items[i]; m != nil && m.sig.device() == device && m.sig.typ() == player.Data {
 			q.remove(i)
@@ -184,11 +192,16 @@ func (q *queue) tidy() {
 }
 
 // request begins a PULL round.
-func (q *queue) request() { q.requested, q.delivered = true, false }
+func (q *queue) request() {
+	q.requested = true
+	q.delivered = false
+	q.roundStart = q.taken
+	q.events.inRound = 0
+}
 
 // due reports whether take would return something.
 func (q *queue) due() bool {
-	if len(q.front) > 0 {
+	if len(q.front) > 0 || q.eventDue() {
 		return true
 	}
 	if q.live > 0 {
@@ -198,7 +211,7 @@ func (q *queue) due() bool {
 }
 
 func (q *queue) synchDue() bool {
-	return q.pull && q.requested && q.delivered && q.live == 0 && len(q.front) == 0
+	return q.pull && q.requested && q.delivered && q.live == 0 && len(q.front) == 0 && !q.eventDue()
 }
 
 // take moves what is due to dst, up to max bytes but at least one message. A
@@ -226,6 +239,8 @@ func (q *queue) peek() *message {
 	switch {
 	case len(q.front) > 0:
 		return q.front[len(q.front)-1]
+	case q.eventDue():
+		return q.events.waiting[0].message
 	case q.live > 0:
 		for q.items[q.head] == nil {
 			q.head++
@@ -241,7 +256,12 @@ func (q *queue) pop(m *message) {
 		q.front[len(q.front)-1] = nil
 		q.front = q.front[:len(q.front)-1]
 		q.replyBytes -= len(m.raw)
+	case q.eventDue():
+		q.events.pop()
+		q.delivered = q.requested
+		return
 	case q.live > 0:
+		q.taken++
 		q.items[q.head] = nil
 		q.head++
 		q.live--
