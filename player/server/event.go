@@ -126,12 +126,25 @@ func (q *queue) eventDue() bool {
 	if len(q.events.waiting) == 0 || q.pull && !q.requested {
 		return false
 	}
-	// A round has no end while readings arrive faster than the client takes them.
-	endlessRound := q.taken-q.roundStart > 2*uint64(q.limit)
-	if !q.pull || endlessRound {
+	if !q.pull {
 		return q.live == 0 || q.taken >= q.events.waiting[0].after
 	}
-	return q.live == 0 && q.events.inRound < eventsPerRound
+	if q.roundEnding() {
+		return q.events.inRound < eventsPerRound
+	}
+	// A round would never end while readings arrive faster than the client takes them.
+	endlessRound := q.taken-q.roundStart > 2*uint64(q.limit)
+	return q.live == 0 || endlessRound && q.replies == 0
+}
+
+// roundEnding reports whether the round has reached its events. No reading follows them.
+func (q *queue) roundEnding() bool {
+	return q.events.inRound > 0 && q.pull && q.requested
+}
+
+// roundCouldEnd reports whether a round has sent all readings, and none of its events.
+func (q *queue) roundCouldEnd() bool {
+	return q.pull && q.live == 0 && len(q.front) == 0 && !q.roundEnding()
 }
 
 // overtakes reports whether m is a reply that must not bring the waiting readings with it.
@@ -142,6 +155,6 @@ func (q *queue) overtakes(m *message) bool {
 		return false
 	}
 	hasEvents := q.events.inRound > 0 || len(q.events.waiting) > 0
-	betweenRounds := q.pull && !q.requested
-	return hasEvents && betweenRounds && q.waitingReplies() == 0
+	readingsWait := q.pull && !q.requested || q.roundEnding()
+	return hasEvents && readingsWait && q.waitingReplies() == 0
 }

@@ -79,6 +79,21 @@ func TestEventsFitIntoTheQueueOfLibplayerc(t *testing.T) {
 	r.expect("2 readings, 1 reply")
 }
 
+func TestEventsEndTheirRound(t *testing.T) {
+	r := newEventRig(t, true)
+	r.addEvents(3)
+	r.conn.q.request()
+	if sent := r.conn.q.take(nil, 1, false); len(sent) > 0 {
+		t.Fatal("the round began to end within a batch")
+	}
+	r.conn.q.take(nil, 1, true)
+	r.add(player.Data, 600)
+	r.add(player.Ack, 1)
+	r.expect("1 reply, 2 events, 1 synch")
+	r.conn.q.request()
+	r.expect("600 readings, 1 synch")
+}
+
 func TestEventsKeepTheirPlaceInPush(t *testing.T) {
 	r := newEventRig(t, false)
 	r.add(player.Data, 2)

@@ -211,7 +211,7 @@ func (q *queue) due() bool {
 }
 
 func (q *queue) synchDue() bool {
-	return q.pull && q.requested && q.delivered && q.live == 0 && len(q.front) == 0 && !q.eventDue()
+	return q.pull && q.requested && q.delivered && q.live == 0 && len(q.front) == 0
 }
 
 // take moves what is due to dst, up to max bytes but at least one message. A
@@ -219,7 +219,7 @@ func (q *queue) synchDue() bool {
 // messages.
 func (q *queue) take(dst []*message, max int, mayEnd bool) []*message {
 	size := 0
-	for q.due() && (mayEnd || !q.synchDue()) {
+	for q.due() && (mayEnd || !q.roundCouldEnd()) {
 		m := q.peek()
 		if len(dst) > 0 && size+len(m.raw) > max {
 			if m.sig.typ() == player.Synch {
@@ -241,7 +241,7 @@ func (q *queue) peek() *message {
 		return q.front[len(q.front)-1]
 	case q.eventDue():
 		return q.events.waiting[0].message
-	case q.live > 0:
+	case q.live > 0 && !q.roundEnding():
 		for q.items[q.head] == nil {
 			q.head++
 		}
@@ -260,7 +260,7 @@ func (q *queue) pop(m *message) {
 		q.events.pop()
 		q.delivered = q.requested
 		return
-	case q.live > 0:
+	case q.live > 0 && !q.roundEnding():
 		q.taken++
 		q.items[q.head] = nil
 		q.head++
