@@ -84,18 +84,21 @@ class Client:
             raise
         return asyncio.run_coroutine_threadsafe(what, self._loop)
 
-    def _do(self, what: Coroutine[Any, Any, T], timeout: float | None = None) -> T:
+    def _do(self, what: Coroutine[Any, Any, T], timeout: float | None = None, outlasts_timeout: bool = False) -> T:
         future = self._submit(what, timeout)
+        withdraw = True
         try:
             if timeout is not None and not wait([future], float(timeout)).done:
+                withdraw = not outlasts_timeout
                 raise _timed_out(timeout)
             return future.result()
         finally:
-            future.cancel()
+            if withdraw:
+                future.cancel()
 
-    def _ask(self, what: Coroutine[Any, Any, T], timeout: float | None) -> T:
+    def _ask(self, what: Coroutine[Any, Any, T], timeout: float | None, outlasts_timeout: bool = False) -> T:
         """Like _do, with the client's timeout as the default."""
-        return self._do(what, self._timeout if timeout is None else timeout)
+        return self._do(what, self._timeout if timeout is None else timeout, outlasts_timeout)
 
     def _stop(self) -> None:
         self._do(_settle())
@@ -197,10 +200,10 @@ class Client:
         self._ask(self._client.unsubscribe(id), timeout)
 
     def command(self, robot: str, name: str, *args: Any, timeout: float | None = None, **options: Unpack[CommandOptions]) -> Any:
-        return self._ask(self._client.command(robot, name, *args, **options), timeout)
+        return self._ask(self._client.command(robot, name, *args, **options), timeout, outlasts_timeout=name in ("stop", "hold"))
 
     def hold(self, robot: str, *, reason: str | None = None, timeout: float | None = None) -> HoldResult:
-        return self._ask(self._client.hold(robot, reason=reason), timeout)
+        return self._ask(self._client.hold(robot, reason=reason), timeout, outlasts_timeout=True)
 
     def take(self, robot: str, *, timeout: float | None = None) -> HoldResult:
         return self._ask(self._client.take(robot), timeout)

@@ -196,6 +196,23 @@ class Mistakes(unittest.TestCase):
                 self.refused("unavailable", "timeout of 0.01 s", call, *args, timeout=0.01)
                 self.refused("bad_message", "timeout is nan", call, *args, timeout=math.nan)
 
+    def test_only_a_stop_outlasts_its_timeout(self) -> None:
+        reconnected = asyncio.Event()
+        sent = []
+
+        async def command(robot, name):
+            await reconnected.wait()
+            sent.append(name)
+
+        with Client(URL) as client:
+            client._client.command = command
+            for name in ("velocity", "stop"):
+                self.refused("unavailable", "timeout", client.command, "r0", name, timeout=0.01)
+            client.list("robots")
+            client._loop.call_soon_threadsafe(reconnected.set)
+            client.list("robots")
+        self.assertEqual(sent, ["stop"])
+
     def test_an_identical_subscribe(self) -> None:
         with Client(URL, client="notebook") as client:
             first = client.subscribe("near", "laser.min < 1", robots=("r*",))
