@@ -98,8 +98,12 @@ func (s *Stream) ensureConnection(ctx context.Context) error {
 		s.reconnects = math.MaxUint64 // the last message must be compared again
 	}
 	err := s.connect(ctx)
-	if s.js != nil && s.js.Conn().IsClosed() && deadline.Pause(ctx, followEach) {
-		return s.ensureConnection(ctx)
+	for s.js != nil && s.js.Conn().IsClosed() {
+		s.trouble(err)
+		if !deadline.Pause(ctx, followEach) {
+			return ctx.Err()
+		}
+		err = s.connect(ctx)
 	}
 	return err
 }

@@ -17,12 +17,12 @@ import (
 )
 
 // erringNATS forwards connections to a NATS server. After a call of fail, each existing one gets
-// an error that nats.go does not know, in place of its next PONG.
+// an error that nats.go does not know, in place of its next PONG. The next one is refused.
 func erringNATS(s natsSite, server string) (url string, fail func()) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	s.check(err)
 	var running sync.WaitGroup
-	var generation, failures atomic.Int64
+	var generation, failures, reconnects atomic.Int64
 	s.Cleanup(running.Wait)
 	s.Cleanup(func() { listener.Close() })
 	forward := func(client net.Conn) {
@@ -36,10 +36,11 @@ func erringNATS(s natsSite, server string) (url string, fail func()) {
 			upstream.Close()
 		})
 		own := generation.Load()
+		isRefused := own > 0 && reconnects.Add(1) == 1
 		for lines := bufio.NewReader(upstream); err == nil; {
 			var line string
 			line, err = lines.ReadString('\n')
-			if line == "PONG\r\n" && own != generation.Load() {
+			if line == "PONG\r\n" && (isRefused || own != generation.Load()) {
 				io.WriteString(client, "-ERR 'Something New'\r\n")
 				io.Copy(io.Discard, lines)
 				failures.Add(1)

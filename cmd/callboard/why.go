@@ -101,7 +101,7 @@ func askWhy(ctx context.Context, config callboard.Config, q why.Question) (answe
 			return answer, json.Unmarshal(text, &answer)
 		}
 		if errors.Is(err, errNoRoute) {
-			err = fmt.Errorf("broker %s is too old for why; upgrade it", broker)
+			err = fmt.Errorf("broker %s is too old for why; upgrade it, or let its proxy forward api/ beside the WebSocket", broker)
 		}
 		if refusal, ok := errors.AsType[*callboard.Error](err); ok && refusal.Code != protocol.Conflict {
 			break

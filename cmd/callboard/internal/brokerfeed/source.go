@@ -64,6 +64,7 @@ type brokerRobot struct {
 }
 
 func (b *brokerSource) run(ctx context.Context) error {
+	events := b.client.Events() // from now on, the broker keeps what does not fit into the queue
 	for _, s := range b.asked {
 		if _, err := b.client.Subscribe(ctx, s); err != nil {
 			return err
@@ -82,7 +83,7 @@ func (b *brokerSource) run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case e, ok := <-b.client.Events():
+		case e, ok := <-events:
 			if !ok {
 				return b.client.Err()
 			}
