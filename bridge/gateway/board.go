@@ -40,12 +40,13 @@ type board struct {
 
 // watched is a condition that a program has subscribed to.
 type watched struct {
-	key    string
-	id     string
-	calls  []*server.Call // to be answered once the broker has taken it; nil: it has
-	taken  bool
-	blind  bool
-	latest *iface.BlackboardEntry // nil: it was not true yet
+	key      string
+	id       string
+	calls    []*server.Call // to be answered once the broker has taken it; nil: it has
+	taken    bool
+	renewing bool // taken on an earlier connection, and not yet on this one
+	blind    bool
+	latest   *iface.BlackboardEntry // nil: it was not true yet
 }
 
 func newBoard(broker attach.Broker, robots []string, log *slog.Logger) *board {

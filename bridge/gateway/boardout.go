@@ -29,6 +29,8 @@ func (b outbox) Notify(n protocol.Notify, _ time.Time) {
 		w.latest = newEntry(w.key, update(&n, m), n.Time)
 		if b.backlog.add() {
 			b.client.PublishEvent(boardAddr, iface.DataBlackboardUpdate, n.Time, w.latest, b.matchLeft)
+		} else {
+			b.client.ReportOverflow(1)
 		}
 	}
 }
@@ -68,7 +70,12 @@ func (b outbox) Send(m any) {
 	case *protocol.Subscribed:
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		if w := b.asked[m.ID]; w != nil && !w.taken {
+		w := b.asked[m.ID]
+		if w == nil {
+			return
+		}
+		w.renewing = false
+		if !w.taken {
 			w.taken = true
 			if m.Warning != "" {
 				b.log.Warn("the condition of a Player program has a warning", slog.String("condition", w.key), slog.String("warning", m.Warning))
@@ -81,13 +88,30 @@ func (b outbox) Send(m any) {
 	case *protocol.Error:
 		if m.ID == "" {
 			b.log.Warn("the broker has refused a request for a Player program", slog.String("error", m.Message))
+			b.refuseRenewals(m.Message)
 		}
-		b.refuse(m.ID, m.Message)
+		if !b.logRunFailure(m) {
+			b.refuse(m.ID, m.Message)
+		}
 	case *protocol.Blind:
 		b.logBlindness(m)
 	case *protocol.Gap:
 		b.recordGap(m)
 	}
+}
+
+// logRunFailure reports whether m is about a condition that failed on a reading. The broker
+// keeps such a condition.
+func (b outbox) logRunFailure(m *protocol.Error) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	w := b.asked[m.ID]
+	running := w != nil && w.taken && !w.renewing
+	if !running || m.Code != protocol.BadCondition {
+		return false
+	}
+	b.log.Warn("the condition of a Player program has failed on a reading", slog.String("condition", w.key), slog.String("error", m.Message))
+	return true
 }
 
 func (b outbox) logBlindness(m *protocol.Blind) {
@@ -121,6 +145,7 @@ func (b outbox) recordGap(m *protocol.Gap) {
 		b.acks[m.Source] = *m.To
 	}
 	b.backlog.addLoss(errors.New("gap at the broker: "+m.Why), count)
+	b.client.ReportOverflow(count)
 	b.signal()
 }
 

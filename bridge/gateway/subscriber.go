@@ -38,6 +38,7 @@ type subscriber struct {
 	watched map[string]*watched // by condition
 	acks    map[string]uint64   // by source: received and not yet acknowledged
 	closed  bool                // the broker has ended the connection
+	polled  bool                // GET_ENTRY has come since the last acknowledgement
 }
 
 // job is a request to the broker.
@@ -88,11 +89,14 @@ func (s *subscriber) subscribe(key string, c *server.Call) {
 	}
 }
 
-// entry answers GET_ENTRY.
+// entry answers GET_ENTRY. It lets the broker send more, since a program that only polls
+// never takes its matches.
 func (s *subscriber) entry(key string) *iface.BlackboardEntry {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if w := s.watched[key]; w != nil {
+		s.polled = true
+		s.signal()
 		return w.entry()
 	}
 	return &iface.BlackboardEntry{Key: iface.CString(""), Group: iface.CString("")} // as Player's for a key that is not set
@@ -121,9 +125,31 @@ func (s *subscriber) refuse(id, why string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if w := s.asked[id]; w != nil {
-		s.logRefusal(w.key, why)
-		s.forget(w)
+		s.endCondition(w, why)
 	}
+}
+
+// refuseRenewals ends the conditions that wait for a connection that the broker has refused.
+func (s *subscriber) refuseRenewals(why string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, w := range s.asked {
+		if w.renewing {
+			s.endCondition(w, why)
+		}
+	}
+}
+
+// endCondition disconnects the program if the condition was accepted. Player has no message
+// that withdraws one, and the program may be driving until it matches. mu is held.
+func (s *subscriber) endCondition(w *watched, why string) {
+	s.forget(w)
+	if !w.taken {
+		s.logRefusal(w.key, why)
+		return
+	}
+	s.log.Warn("a Player program has lost a condition and is disconnected", slog.String("condition", w.key), slog.String("error", why))
+	s.client.Disconnect()
 }
 
 // forget removes a condition and refuses its unanswered calls. mu is held.
@@ -198,6 +224,7 @@ func (s *subscriber) takeJobs() (jobs []job, closed bool) {
 		jobs = nil
 		clear(s.acks)
 		for _, w := range s.asked {
+			w.renewing = w.taken
 			jobs = append(jobs, job{subscribe: w})
 		}
 	}
@@ -217,6 +244,10 @@ func (s *subscriber) perform(ctx context.Context, conn uint64, j job) uint64 {
 	if conn == 0 {
 		conn = s.broker.Connect(outbox{s}, "gateway")
 		err = s.broker.Hello(ctx, conn, protocol.Hello{}, attach.Grant{Subscribe: true})
+		if err != nil {
+			s.broker.Disconnect(conn, attach.Ending{Closed: true})
+			conn = 0
+		}
 	}
 	if err == nil {
 		err = s.broker.Subscribe(ctx, conn, protocol.Subscribe{Subscription: protocol.Subscription{
@@ -233,7 +264,8 @@ func (s *subscriber) perform(ctx context.Context, conn uint64, j job) uint64 {
 // A program that awaits a reply cannot take any, and a waiting replay would not answer it.
 func (s *subscriber) acknowledge(ctx context.Context, conn uint64) (withheld bool) {
 	s.mu.Lock()
-	withheld = s.backlog.holdsBroker() && !s.client.AwaitsReply()
+	withheld = !s.polled && s.backlog.holdsBroker() && !s.client.AwaitsReply()
+	s.polled = false
 	acks := s.acks
 	if withheld || len(acks) == 0 || conn == 0 {
 		s.mu.Unlock()

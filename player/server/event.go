@@ -43,6 +43,17 @@ func (c Client) PublishEvent(dev player.Addr, subtype uint8, time float64, paylo
 	c.conn.deliverEvent(sub, m, done)
 }
 
+// ReportOverflow adds messages that the driver has lost to the count in the client's next
+// SYNCH, which makes it an OVERFLOW. A client in PUSH mode gets no SYNCH.
+func (c Client) ReportOverflow(count int) {
+	c.conn.mu.Lock()
+	defer c.conn.mu.Unlock()
+	c.conn.q.drops(max(count, 0))
+}
+
+// Disconnect closes the client's connection. It does not wait for its devices to close.
+func (c Client) Disconnect() { c.conn.abort() }
+
 // subscriptionTo returns nil unless the client has the device open.
 func (c Client) subscriptionTo(dev player.Addr) *subscription {
 	d := c.conn.server.device(dev)
