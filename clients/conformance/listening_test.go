@@ -48,7 +48,12 @@ func TestListening(t *testing.T) {
 				script: &play{t: t, library: l, brokers: map[string]*broker{"a": b}, kept: map[string]object{}},
 				random: rand.New(rand.NewPCG(seed, 0)),
 			}
-			for range 8 {
+			for round := range 8 {
+				if round%2 == 0 { // only a client that has handled nothing can overflow before it listens
+					m.script.state = nil
+					m.saved = 0
+					m.acked = 0
+				}
 				m.resume()
 				m.listen(waysToTake[l.name])
 				m.saveAndKill()
@@ -112,7 +117,11 @@ func (m *listeningModel) resume() {
 		m.waiting = []numbered{{from: m.saved + 1, to: m.acked, isGap: true}}
 	}
 	m.sent = max(m.saved, m.acked)
-	m.send(1 + m.random.IntN(2*listeningQueue))
+	most := 2 * listeningQueue
+	if m.saved > 0 { // it listens from the start, and would disconnect if its queue were full
+		most = listeningQueue - len(m.waiting) - 1 // one is for attached
+	}
+	m.send(1 + m.random.IntN(most))
 	if len(m.waiting) > listeningQueue {
 		gap := numbered{from: m.waiting[listeningQueue].from, to: m.sent, isGap: true}
 		m.waiting = append(m.waiting[:listeningQueue], gap)

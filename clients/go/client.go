@@ -142,6 +142,9 @@ func (c *Client) restore(r *State) {
 	c.config.Client, c.session, c.attachment = r.Client, r.Session, r.Attachment
 	for source, num := range r.Num {
 		c.sources[source] = &sequence{given: num, handled: num, acked: num}
+		if num > 0 { // the program takes notifications, so its backlog stays at the broker
+			c.startListening()
+		}
 	}
 	c.robots = newRobots(r.Away, r.Seen)
 	maps.Copy(c.terms, r.Terms)

@@ -16,6 +16,7 @@ export class Delivery {
   #handlersOf;
   #unread;
   #hasNewListener = false;
+  #hasListened = false;
   /**
    * The item on which a loop ended. A generator cannot tell `break` from `throw`, so it
    * counts as handled only when the program takes more.
@@ -38,8 +39,10 @@ export class Delivery {
 
   /** @returns {Item | undefined} the oldest kept item that has a listener now */
   takeKept() {
+    if (this.#session.keepsBacklog) this.#reviewBacklog();
     if (this.reader) this.#finishInHand();
     if (this.#takesAll()) return this.#unread.take();
+    if (this.#unread.hasNumbered && this.#isListening()) return this.#unread.take(); // their subscriptions have ended
     if (!this.#hasNewListener) return undefined;
     const item = this.#unread.take(({ event }) => this.#hasHandler(event) && !this.#mustFollowUnread(event));
     this.#hasNewListener = Boolean(item);
@@ -53,6 +56,7 @@ export class Delivery {
   deliver(item) {
     const isTaken = this.#isTaken(item);
     if (this.#inHand && item.sequence && this.#isListening()) this.#finishInHand();
+    if (isTaken && !item.sequence && !this.#takesAll()) this.#discardPredecessors(item);
     const { reader } = this;
     const later = this.#callHandlers(item, isTaken);
     if (!reader) return this.#settle(item, later, isTaken ? "taken" : "unread");
@@ -76,6 +80,19 @@ export class Delivery {
     else this.#session.handled(item);
     return null;
   }
+
+  /** Releases a resumed backlog when the first listener has left, or if it could stall a `notify` handler. */
+  #reviewBacklog() {
+    if (this.#takesAll()) this.#hasListened = true;
+    else if (this.#hasListened || this.#hasNotifyHandler()) this.#session.releaseBacklog(this.#hasNotifyHandler());
+  }
+
+  /** @param {Item} item will not reach a later loop */
+  #discardPredecessors(item) {
+    for (const older of this.#unread.takePredecessors(item)) this.#session.handled(older);
+  }
+
+  #hasNotifyHandler() { return [...this.#session.subscriptions.values()].some((s) => s.notify); }
 
   /** @param {string} type */
   #has(type) { return Boolean(this.#handlersOf(type)?.size); }
@@ -101,8 +118,8 @@ export class Delivery {
   /** @param {Item} item */
   #isTaken({ event, matched }) {
     if (this.#takesAll()) return true;
-    if (matched) return matched.length > 0 && matched.every((s) => s?.notify);
-    return !this.#mustFollowUnread(event) && (this.#hasHandler(event) || this.#isListening());
+    if (matched) return (matched.length > 0 && matched.every((s) => s?.notify)) || this.#isListening();
+    return this.#isListening() || (this.#hasHandler(event) && !this.#mustFollowUnread(event));
   }
 
   /**
@@ -141,10 +158,13 @@ export class Delivery {
 
   /** @param {Item} item */
   #keep(item) {
-    const kept = this.#unread.add(item);
-    if (!kept) return this.#session.handled(item);
+    const kept = this.#unread.add(item, this.#session.keepsBacklog);
+    if (!kept) {
+      this.#discardPredecessors(item);
+      return this.#session.handled(item);
+    }
     // An unread "latest" reading holds back the next of its device, which a handler may want.
-    item.prompt &&= [...this.#session.subscriptions.values()].some((s) => s.notify);
+    item.prompt &&= this.#hasNotifyHandler();
     return this.#session.postponed(item, kept);
   }
 

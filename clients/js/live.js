@@ -16,6 +16,9 @@ export class Live {
   #pending = new Map();
   #skipped = 0;
   #arrivals = 0;
+  #wasLeft = false;
+  /** @type {import("./belief.js").Fields["cursors"]} the last notifications that arrived before this loop */
+  #stale = {};
   /** @type {unknown} */
   #error = null;
   /** @type {Promise<void> | null} */
@@ -38,6 +41,7 @@ export class Live {
    */
   async step(events, batch) {
     this.#check();
+    if (this.#wasLeft) this.#reenter();
     this.#reader ??= this.#read(events);
     this.#drive.turn(batch, this.#silent());
     for (const due = now() + idle; ;) {
@@ -61,8 +65,21 @@ export class Live {
     endEvents();
     await this.#reader;
     this.#reader = null;
+    this.#wasLeft = true;
     this.#error = error; // the end of the stream is none
     await this.#drive.halt();
+  }
+
+  /** Skips the readings that have waited since the last loop, because they may be of any age. */
+  #reenter() {
+    this.#wasLeft = false;
+    this.#stale = this.#session.received;
+    for (const key of this.#pending.keys()) {
+      const isTransition = typeof key === "number";
+      if (isTransition) continue;
+      this.#pending.delete(key);
+      this.#skipped++;
+    }
   }
 
   #check() {
@@ -132,6 +149,11 @@ export class Live {
     this.#arrivals++;
     const ids = (n.subscriptions ?? []).map((match) => match.id);
     const transition = ids.some((id) => this.#reportsTransitions(id));
+    const isStale = n.seq <= (this.#stale?.[n.source]?.seq ?? 0);
+    if (isStale && !transition) {
+      this.#skipped += (n.skipped ?? 0) + 1;
+      return;
+    }
     const key = transition ? this.#arrivals : JSON.stringify([n.robot, n.interface, n.index, ids]);
     this.#skipped += (n.skipped ?? 0) + Number(this.#pending.delete(key));
     this.#pending.set(key, n);

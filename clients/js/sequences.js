@@ -47,6 +47,8 @@ export class Sequences {
     }));
   }
 
+  entries() { return this.#all.entries(); }
+
   get size() { return this.#all.size; }
 
   /** The source's numbers. A hello tells of each that was named, whether anything has come of it or not. */
@@ -115,7 +117,7 @@ export class Sequences {
 // window of 1 MiB, because the broker measures them differently.
 const maxUnreleased = 256 << 10;
 
-/** One source's numbers. Handlers can overtake an item that waits or has thrown, but `handled` never does. */
+/** One source's numbers. Handlers can overtake an item that waits, but `handled` never does. */
 export class Sequence {
   bytes = 0; // of what was handled and is not acknowledged
   prompt = false;
@@ -124,7 +126,8 @@ export class Sequence {
   #unreleased = 0; // bytes of the items after it
   #newest = { seq: 0, incarnation: 0 }; // of the items that have left the queue
   #waiting = 0; // how many of those wait for the program
-  #threwAt = Infinity;
+  #reached = { seq: 0, incarnation: 0 }; // what `handled` would be without exceptions
+  #thrown = []; // the positions of the exceptions that hold `handled` back
 
   /** @param {number} num */
   constructor(num) {
@@ -135,6 +138,8 @@ export class Sequence {
 
   /** The last number that the broker need not keep. */
   get settled() { return Math.max(this.handled, this.released); }
+
+  get hasWaiting() { return this.#waiting > 0; }
 
   /** Counts an item that waits for the program, itself or as part of the gap `kept`. */
   postpone(item, kept) {
@@ -148,7 +153,7 @@ export class Sequence {
     this.#pass(item);
     this.bytes += item.size;
     if (item.waits) this.#waiting--;
-    if (item.threw) this.#threwAt = Math.min(this.#threwAt, item.seq);
+    if (item.threw) this.#thrown.push({ seq: item.seq, incarnation: item.incarnation });
     if (item.waits) this.#handleUpTo(item);
     if (this.#waiting === 0) this.#handleUpTo(this.#newest);
   }
@@ -158,6 +163,7 @@ export class Sequence {
     const count = this.#newest.seq - this.settled;
     const brokerWaits = isPrompt || count >= window || this.#unreleased >= Math.min(ackBytes, maxUnreleased);
     if (count > 0 && brokerWaits) this.released = this.#newest.seq;
+    if (this.#thrown.length > 0) this.#passExceptions();
     if (this.#newest.seq <= this.settled) this.#unreleased = 0;
   }
 
@@ -169,7 +175,22 @@ export class Sequence {
   }
 
   #handleUpTo({ seq, incarnation }) {
-    if (seq >= this.#threwAt) return;
+    this.#reached.seq = seq;
+    this.#reached.incarnation = incarnation;
+    if (this.#thrown.length > 0) this.#passExceptions();
+    else this.#advance(this.#reached);
+  }
+
+  /** An exception counts as handled once the program has carried on and the broker cannot resend its item. */
+  #passExceptions() {
+    const last = Math.min(this.released, this.#reached.seq - 1);
+    for (const position of this.#thrown) if (position.seq <= last) this.#advance(position);
+    this.#thrown = this.#thrown.filter(({ seq }) => seq > last);
+    if (this.#thrown.every(({ seq }) => seq > this.#reached.seq)) this.#advance(this.#reached);
+  }
+
+  #advance({ seq, incarnation }) {
+    if (seq <= this.handled) return;
     this.handled = seq;
     this.incarnation.handled = incarnation;
   }

@@ -23,6 +23,7 @@ export class Session {
   greeted = false; // hello was said over the connection
   attached = false; // and answered
   welcome = null; // the last one
+  keepsBacklog = false; // an earlier process took notifications, so unread ones are neither acknowledged nor dropped
   subscriptions = new Map();
   terms = new Terms();
   publisher = new Publisher(randomId());
@@ -63,6 +64,7 @@ export class Session {
     this.#identity.attachment = state.attachment || 0;
     this.#belief = isBelief(state.belief) ? new Belief(state.belief) : null;
     this.#sequences.restore(state.num, state.belief?.cursors);
+    this.keepsBacklog = Object.values(state.num ?? {}).some((num) => num > 0);
     this.#robots = new Robots(state);
     this.terms.restore(state.terms);
     for (const spec of state.subscriptions ?? []) {
@@ -80,6 +82,7 @@ export class Session {
   set queue(queue) { this.#queue = queue; } // that events go into
   get connection() { return this.#connection; }
   get identity() { return this.#identity; }
+  get received() { return this.#sequences.cursors("received"); }
 
   /** What a later program needs to go on from here. */
   state() {
@@ -222,11 +225,13 @@ export class Session {
     if (this.subscriptions.has(id)) throw new CallboardError({ code: "conflict", message: `subscription "${id}" is in use`, id });
     const s = this.#stored.delete(id) ? this.#restored(spec, handlers) : new Subscription(this, spec, handlers);
     this.subscriptions.set(id, s);
+    if (s.notify) this.#queue.listenerAdded();
     return s.confirmed ? s : s.change("subscribe");
   }
 
   forget(id) {
     this.subscriptions.delete(id);
+    this.#queue.listenerAdded(); // all that remain may have handlers
     this.#belief?.forget([id], this.subscriptions.size === 0);
     if (this.subscriptions.size === 0) this.#robots.forget(); // the broker tells of no robots any more
     this.save();
@@ -430,8 +435,15 @@ export class Session {
     this.#release(item);
   }
 
+  /** @param {boolean} wantsLatest a handler may wait for a reading that an unread one holds back */
+  releaseBacklog(wantsLatest) {
+    this.keepsBacklog = false;
+    for (const [source, sequence] of this.#sequences.entries()) this.#release({ source, sequence, prompt: wantsLatest && sequence.prompt });
+  }
+
   #release({ source, sequence, prompt }) {
-    sequence.release(prompt, this.welcome.window ?? defaultWindow, this.#config.ackBytes);
+    const staysAtBroker = this.keepsBacklog && sequence.hasWaiting;
+    if (!staysAtBroker) sequence.release(prompt, this.welcome?.window ?? defaultWindow, this.#config.ackBytes);
     this.#ackSoon(source, sequence);
   }
 

@@ -12,6 +12,7 @@
  * @property {boolean} [prompt] the broker holds back its device's next reading until it is acknowledged
  * @property {boolean} [offered] the handlers of its subscriptions, or of gaps, have had it
  * @property {boolean} [waits] its sequence counts it as waiting
+ * @property {number} [arrival] its place among the items that were kept
  * @property {boolean} [threw] a handler has failed on it
  * @property {Map<string, import("./belief.js").Revision>} [missedStates] of a gap: the last dropped change by subscription and robot
  */
@@ -21,6 +22,9 @@ export const notListening = "the application was not listening";
 // The room for events without numbers.
 const reserveCount = 1 << 16;
 const reserveBytes = 64 << 20;
+
+// The types of events that report a state. One would mislead without the later ones on its topic.
+const topics = new Map([["attached", "connection"], ["detached", "connection"], ["blind", "blind"], ["robot", "robot"], ["goal", "goal"]]);
 
 /** A first-in, first-out list of items. */
 export class Items {
@@ -80,6 +84,7 @@ class Room {
 /** Events that wait for a listener. Beyond the bound, the newest notifications become one gap per source. */
 export class Unread {
   #items = new Items();
+  #arrivals = 0;
   #numbered;
   #others = new Room({ count: reserveCount, bytes: reserveBytes });
   #overflowing = false; // a notification was dropped, and none has been taken since
@@ -93,11 +98,12 @@ export class Unread {
 
   /**
    * @param {Item} item
+   * @param {boolean} isUnacknowledged the broker's window bounds such items, so none is dropped
    * @returns {Item | undefined} what now waits for it: itself or a gap. Nothing if it has neither room nor numbers.
    */
-  add(item) {
+  add(item, isUnacknowledged) {
     if (!item.sequence) return this.#others.fits(item) ? this.#push(item) : undefined;
-    this.#overflowing ||= !this.#numbered.fits(item);
+    this.#overflowing ||= !isUnacknowledged && !this.#numbered.fits(item);
     if (this.#overflowing) return this.#drop(item);
     this.#gaps.delete(item.sequence);
     return this.#push(item);
@@ -113,11 +119,26 @@ export class Unread {
     return item;
   }
 
+  /**
+   * @param {Item} item
+   * @returns {Generator<Item>} the older events on the same topic, which it removes
+   */
+  *takePredecessors({ event, arrival = Infinity }) {
+    const topic = topics.get(event.type);
+    while (topic && this.#others.count > 0) {
+      const older = this.take((kept) => topics.get(kept.event.type) === topic && (kept.arrival ?? 0) < arrival);
+      if (!older) return;
+      yield older;
+    }
+  }
+
   /** @param {Item} item */
   #roomOf(item) { return item.sequence ? this.#numbered : this.#others; }
 
   /** @param {Item} item */
   #push(item) {
+    this.#arrivals++;
+    item.arrival = this.#arrivals;
     this.#roomOf(item).add(item);
     this.#items.push(item);
     return item;

@@ -22,7 +22,7 @@ async function attach(t, config = {}) {
   while (!socket) await settle();
   socket.onopen();
   await settle();
-  let seq = 0;
+  let seq = config.resume?.num.s1 ?? 0;
   const broker = {
     say: (message) => socket.onmessage({ data: JSON.stringify(message) }),
     acked: () => sent.findLast((m) => m.op === "ack")?.num ?? 0,
@@ -88,17 +88,22 @@ test("one subscription's handler does not consume another's matches", { timeout:
   assert.equal(client.state().num.s1, 4);
 });
 
-for (const [keep, acked] of [["all", 9], ["latest", 10]]) {
-  test(`a handler that throws holds back the state, but not the broker: ${keep}`, async (t) => {
+for (const [keep, acked] of [["all", 1], ["latest", 2]]) {
+  test(`a handler that throws holds back the state while the broker can resend: ${keep}`, async (t) => {
     const logged = t.mock.method(console, "error", () => {});
     const { client, broker } = await attach(t);
     const notify = t.mock.fn((n) => assert.notEqual(n.seq, 2));
     await broker.subscribe({ id: "near", keep }, { notify });
-    broker.notify(10);
-    assert.equal(notify.mock.callCount(), 10);
-    assert.equal(logged.mock.callCount(), 1);
+    broker.notify(2);
     assert.equal(client.state().num.s1, 1);
     assert.equal(broker.acked(), acked);
+    broker.notify(6);
+    assert.equal(client.state().num.s1, keep === "all" ? 1 : 8);
+    broker.notify(2);
+    assert.equal(notify.mock.callCount(), 10);
+    assert.equal(logged.mock.callCount(), 1);
+    assert.equal(client.state().num.s1, 10);
+    assert.equal(broker.acked(), 10);
   });
 }
 
@@ -127,4 +132,84 @@ test("closing inside a loop counts its last notification, and no later one", asy
   assert.equal(client.state().num.s1, 2);
   await settle();
   assert.equal(client.state().num.s1, 2);
+});
+
+test("notifications of ended subscriptions do not hold back a program with handlers", async (t) => {
+  const { client, broker } = await attach(t);
+  await broker.subscribe({ id: "near" }, { notify() {} });
+  broker.notify(1, ["removed"]);
+  assert.equal(client.state().num.s1, 1);
+  const far = await broker.subscribe({ id: "far" });
+  broker.notify(2, ["far"]);
+  broker.notify(1);
+  assert.equal(client.state().num.s1, 1);
+  far.unsubscribe();
+  broker.say({ op: "reply", id: "far", ok: true });
+  await settle();
+  assert.equal(client.state().num.s1, 4);
+});
+
+const resume = { client: "me", session: "one", attachment: 1, num: { s1: 2 } };
+
+test("a resumed backlog stays at the broker until the first loop has left", async (t) => {
+  const { client, broker } = await attach(t, { resume, queueCount: 2 });
+  const onRobot = t.mock.fn();
+  client.on("robot", onRobot);
+  broker.notify(8);
+  broker.say({ op: "robot", robot: "r0", source: "s1", state: "away", since: 1 });
+  assert.equal(onRobot.mock.callCount(), 1);
+  assert.equal(broker.acked(), 0);
+  assert.deepEqual(await take(client, 1), [3]);
+  await settle();
+  assert.equal(broker.acked(), 10);
+  assert.deepEqual(await take(client, 7), [4, 5, 6, 7, 8, 9, 10]);
+});
+
+test("a resumed backlog does not stall another subscription's handler", async (t) => {
+  const { client, broker } = await attach(t, { resume });
+  await broker.subscribe({ id: "near" });
+  broker.notify(8);
+  assert.equal(broker.acked(), 0);
+  await broker.subscribe({ id: "far" }, { notify() {} });
+  assert.equal(broker.acked(), 10);
+  assert.equal(client.state().num.s1, 2);
+});
+
+test("a later loop gets no state whose successor was consumed", async (t) => {
+  const { client, broker } = await attach(t);
+  broker.say({ op: "robot", robot: "r0", source: "s1", state: "away", since: 1 });
+  await broker.subscribe({ id: "near" }, { notify() {} });
+  const far = await broker.subscribe({ id: "far" });
+  broker.say({ op: "blind", ids: ["near"], causes: [{ cause: "away" }] });
+  far.unsubscribe();
+  broker.say({ op: "reply", id: "far", ok: true });
+  broker.say({ op: "robot", robot: "r0", source: "s1", state: "up", since: 2 });
+  broker.say({ op: "blind", ids: ["near"], causes: [] });
+  assert.deepEqual(client.state().away, []);
+  const detached = new Promise((resolve) => { client.on("detached", resolve); });
+  broker.say({ op: "error", code: "conflict", message: "an older connection", attachment: 1 });
+  await detached;
+  assert.equal(await Promise.race([client.events().next(), settle().then(() => "none")]), "none");
+});
+
+test("a second live steps loop skips old readings, but no transitions", async (t) => {
+  const { client, broker } = await attach(t);
+  await broker.subscribe({ id: "near" });
+  await broker.subscribe({ id: "edge", trigger: "rising" });
+  const first = client.steps();
+  const started = first.next();
+  broker.say({ op: "error", code: "bad_message", message: 'unknown op "step"' });
+  await started;
+  broker.notify(1); // during the loop's body
+  await settle();
+  await first.return();
+  broker.notify(2);
+  broker.notify(1, ["edge"]);
+  const second = client.steps();
+  const { value: step } = await second.next();
+  assert.deepEqual(step.notifications.map((n) => n.seq), [4]);
+  assert.equal(step.skipped, 3);
+  broker.notify(1);
+  assert.equal((await second.next()).value.notifications[0].seq, 5);
+  await second.return();
 });

@@ -65,6 +65,8 @@ class Session:
         if state["session"]:
             self._belief = None if belief is None else Belief(belief)
         self._sequences.restore(state.get("num") or {}, (belief or {}).get("cursors") or {})
+        if any((state.get("num") or {}).values()):  # the program takes notifications, so its backlog stays at the broker
+            self._queue.listening = True
         self.terms.restore(state.get("terms") or {})
         for spec in state.get("subscriptions") or []:
             s = self.subscriptions[spec["id"]] = Subscription(spec)
