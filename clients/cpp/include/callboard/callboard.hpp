@@ -1,0 +1,170 @@
+// The C++17 client library for Callboard. It delivers each match of a condition once, in order.
+//
+//   callboard::Client client;
+//   client.subscribe("laser.front < 0.8", {{"trigger", "change"}});
+//   while (auto event = client.next()) {
+//     if (event->is_match()) client.stop(event->robot());
+//   }
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <future>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+namespace callboard {
+
+using Json = nlohmann::json;
+using Seconds = std::chrono::duration<double>;
+
+namespace detail {
+struct Message;
+class Engine;
+}  // namespace detail
+
+// Error is a refusal by the broker or the library.
+class Error : public std::runtime_error {
+ public:
+  Error(std::string code, const std::string& message, Json details = Json::object())
+      : std::runtime_error(message), code_(std::move(code)), details_(std::move(details)) {}
+
+  // A code of the protocol, or "certificate", "closed", "lost", "overtaken" or "taken_over".
+  const std::string& code() const { return code_; }
+  // An object that may have the "position" in a condition, or the "result" of a partial failure.
+  const Json& details() const { return details_; }
+
+ private:
+  std::string code_;
+  Json details_;
+};
+
+struct Config {
+  std::vector<std::string> brokers;  // default: CALLBOARD_URL, or ws://127.0.0.1:8800/ws
+  std::string token;
+  std::string ca_file;     // PEM certificates to trust instead of the system's
+  std::string client;      // a durable ID; by default a random one, whose session ends with close
+  bool anonymous = false;  // no ID, so notifications are lost while disconnected
+  Json resume;             // the state() of an earlier client
+  bool quiet = false;      // do not report failed connection attempts on standard error
+
+  Seconds timeout{10};          // how long a call waits while no broker is connected
+  Seconds connect_timeout{10};  // for one broker's handshake, and again for its welcome
+  Seconds min_backoff{0.1};     // between rounds of connection attempts; doubles up to max_backoff
+  Seconds max_backoff{5};
+  Seconds ack_delay{0.08};                          // the longest wait for a full batch
+  std::size_t ack_count = 64;                       // notifications per acknowledgement
+  std::size_t queue_count = 65536;                  // events that can wait for next
+  std::size_t queue_bytes = std::size_t{64} << 20;  // their total size
+};
+
+// Event is a notification, or a report about robots, subscriptions or the connection.
+// It is cheap to copy. References that it returns last as long as any copy.
+class Event {
+ public:
+  explicit Event(std::shared_ptr<const detail::Message> message) : message_(std::move(message)) {}
+
+  // "notification", "gap", "blind", "robot", "goal", "failure", "fault", "attached",
+  // "detached", "stayed" or "resubscribed".
+  const std::string& type() const;
+  bool is_notification() const { return type() == "notification"; }
+  bool is_gap() const { return type() == "gap"; }
+  bool is_blind() const { return type() == "blind"; }
+  // Reports whether a condition holds: that of any subscription, or of the given one.
+  // A change to false is a notification, but not a match.
+  bool is_match() const;
+  bool is_match(const std::string& subscription) const;
+
+  const std::string& robot() const;  // empty if the event names none
+  double time() const;               // of the reading, in s; NaN if there is none
+  // The reading, and a subscription's selected values. Each is null if absent.
+  const Json& reading() const;
+  const Json& values(const std::string& subscription) const;
+  // All fields, by their names in the protocol. NaN and infinity are null.
+  const Json& json() const;
+
+ private:
+  std::shared_ptr<const detail::Message> message_;
+};
+
+// Reply is the answer to a call that does not wait.
+class Reply {
+ public:
+  explicit Reply(std::shared_future<Json> outcome) : outcome_(std::move(outcome)) {}
+
+  // Reports whether get would return at once.
+  bool ready() const;
+  // Waits for the result, or throws Error.
+  Json get() const;
+
+ private:
+  std::shared_future<Json> outcome_;
+};
+
+// Subscription is the broker's answer to subscribe or update.
+struct Subscription {
+  std::string id;
+  std::vector<std::string> sources;
+  std::uint64_t robots = 0;  // how many it covers now
+  std::string warning;       // a likely mistake, or empty
+};
+
+// Client keeps a session on a thread of its own, so the program may block elsewhere.
+// Any thread may call it, but only one may take events. Calls wait for their answer and
+// throw Error. Options are objects with the protocol's field names.
+class Client {
+ public:
+  // Starts to connect, and returns at once.
+  explicit Client(Config config = {});
+  ~Client();
+  Client(const Client&) = delete;
+  Client& operator=(const Client&) = delete;
+
+  // Options: id, robots, devices, trigger, min_interval, for, select, keep, initial, messages.
+  Subscription subscribe(const std::string& condition, const Json& options = {});
+  // Changes the condition or options, without losing a notification.
+  Subscription update(const std::string& id, const Json& changes);
+  void unsubscribe(const std::string& id);
+
+  // Marks the previous event as handled, and returns the next. Returns nothing after close
+  // or the timeout. If the client has failed for good, it throws after the last event.
+  std::optional<Event> next();
+  std::optional<Event> next(Seconds timeout);
+  // Marks the last event as handled now, for example before state or close.
+  void mark_handled();
+
+  // Returns the command's result. Options: interface, index, ttl, key, reason, label.
+  // A command for a pattern throws unless every robot has confirmed it.
+  Json command(const std::string& robot, const std::string& name, const Json& args = {}, const Json& options = {});
+  // Like command, but does not wait.
+  [[nodiscard]] Reply start_command(const std::string& robot, const std::string& name, const Json& args = {}, const Json& options = {});
+  Json stop(const std::string& robot) { return command(robot, "stop"); }
+  // Drives at the given m/s, m/s and rad/s. The robot stops after the duration.
+  Json velocity(const std::string& robot, double forward, double sideways, double turn, Seconds duration) {
+    return command(robot, "velocity", {forward, sideways, turn, duration.count()});
+  }
+
+  // Options: interface (default "custom"), index, time, world, confirm (default true).
+  void publish(const std::string& robot, const Json& reading, const Json& options = {});
+  // Like publish, but waits only for room among the unanswered readings.
+  [[nodiscard]] Reply start_publish(const std::string& robot, const Json& reading, const Json& options = {});
+
+  // Lists "robots", "brokers" or "subscriptions".
+  Json list(const std::string& what);
+  // Hands the session over to another broker.
+  void move(const std::string& url);
+  // Returns the value for Config::resume. It covers only the handled events.
+  Json state() const;
+  // Disconnects, and ends the calls that wait. The destructor also does this.
+  void close();
+
+ private:
+  std::unique_ptr<detail::Engine> engine_;
+};
+
+}  // namespace callboard

@@ -1,0 +1,128 @@
+// The public API. The other parts are headers, so that the JSON templates are compiled once.
+#include <cstdlib>
+
+#include "engine.hpp"
+
+namespace callboard {
+
+using detail::field;
+using detail::Match;
+using detail::Session;
+using detail::string_field;
+
+namespace {
+
+Subscription subscription_of(const Json& answer) {
+  Subscription subscription;
+  subscription.id = string_field(answer, "id");
+  for (const Json& source : field(answer, "sources")) subscription.sources.push_back(source.get<std::string>());
+  subscription.robots = detail::counter_field(answer, "robots");
+  subscription.warning = string_field(answer, "warning");
+  return subscription;
+}
+
+// Returns the checked options, with an argument of the call as one more field.
+Json subscription_with(const Json& options, const std::string& name, const std::string& argument) {
+  Json fields = detail::subscription_fields(options);
+  fields.emplace(name, argument);
+  if (fields[name] != argument) throw detail::wrong_value(name, fields[name], "the call's first argument");
+  detail::encode_checked(fields);
+  return fields;
+}
+
+bool holds(const Match& match) { return match.state.value_or(true); }
+
+}  // namespace
+
+const std::string& Event::type() const { return message_->type; }
+const std::string& Event::robot() const { return message_->robot; }
+double Event::time() const { return message_->time; }
+const Json& Event::json() const { return message_->json(); }
+const Json& Event::reading() const { return field(json(), "reading"); }
+bool Event::is_match() const { return std::any_of(message_->matches.begin(), message_->matches.end(), holds); }
+
+bool Event::is_match(const std::string& subscription) const {
+  const auto& matches = message_->matches;
+  return std::any_of(matches.begin(), matches.end(), [&](const Match& match) { return match.id == subscription && holds(match); });
+}
+
+const Json& Event::values(const std::string& subscription) const {
+  for (const Json& match : field(json(), "subscriptions")) {
+    if (field(match, "id") == subscription) return field(match, "values");
+  }
+  return detail::null_json();
+}
+
+bool Reply::ready() const { return outcome_.wait_for(std::chrono::seconds(0)) == std::future_status::ready; }
+
+Json Reply::get() const {
+  const Json& outcome = outcome_.get();
+  if (outcome.contains("code")) throw Error(string_field(outcome, "code"), string_field(outcome, "message"), field(outcome, "details"));
+  return field(outcome, "result");
+}
+
+Client::Client(Config config) {
+  detail::check_config(config);
+  if (config.brokers.empty()) {
+    const char* url = std::getenv("CALLBOARD_URL");
+    config.brokers.emplace_back(url && *url ? url : "ws://127.0.0.1:8800/ws");
+  }
+  engine_ = std::make_unique<detail::Engine>(std::move(config));
+}
+
+// NOLINTNEXTLINE(bugprone-exception-escape): close throws only in a forked child
+Client::~Client() {
+  // A forked child has no thread to join, and must leave its parent's connection alone.
+  if (engine_->inherited()) std::ignore = engine_.release();
+  else close();
+}
+
+Subscription Client::subscribe(const std::string& condition, const Json& options) {
+  const Json fields = subscription_with(options, "condition", condition);
+  return subscription_of(engine_->start([&](Session& session) { return session.subscriptions.subscribe(fields); }).get());
+}
+
+Subscription Client::update(const std::string& id, const Json& changes) {
+  const Json fields = subscription_with(changes, "id", id);
+  return subscription_of(engine_->start([&](Session& session) { return session.subscriptions.change("update", fields); }).get());
+}
+
+void Client::unsubscribe(const std::string& id) {
+  engine_->start([&](Session& session) { return session.subscriptions.change("unsubscribe", {{"id", id}}); }).get();
+}
+
+std::optional<Event> Client::next() { return engine_->next(detail::forever); }
+
+std::optional<Event> Client::next(Seconds timeout) {
+  if (std::isnan(timeout.count())) throw Error("bad_message", "the timeout is NaN");
+  return engine_->next(timeout.count());
+}
+
+void Client::mark_handled() { engine_->mark_handled(); }
+
+Json Client::command(const std::string& robot, const std::string& name, const Json& args, const Json& options) {
+  return start_command(robot, name, args, options).get();
+}
+
+Reply Client::start_command(const std::string& robot, const std::string& name, const Json& args, const Json& options) {
+  const Json message = detail::command_message(robot, name, args, options);
+  return engine_->start([&](Session& session) { return session.requests.ask(message); });
+}
+
+void Client::publish(const std::string& robot, const Json& reading, const Json& options) { start_publish(robot, reading, options).get(); }
+
+Reply Client::start_publish(const std::string& robot, const Json& reading, const Json& options) {
+  return engine_->start_publish(detail::publish_message(robot, reading, options), field(options, "confirm") != false);
+}
+
+Json Client::list(const std::string& what) {
+  const Json message = {{"op", "list"}, {"what", what}};
+  detail::encode_checked(message);
+  return engine_->start([&](Session& session) { return session.requests.ask(message); }).get();
+}
+
+void Client::move(const std::string& url) { engine_->start_move(detail::require_address(url).url()).get(); }
+Json Client::state() const { return engine_->save(); }
+void Client::close() { engine_->close(); }
+
+}  // namespace callboard

@@ -1,0 +1,343 @@
+#pragma once
+
+#include <array>
+#include <deque>
+
+#include "belief.hpp"
+#include "link.hpp"
+
+namespace callboard::detail {
+
+// Inbox queues events for the program, checks their numbers, and acknowledges them.
+class Inbox {
+ public:
+  Inbox(const Config& config, Link& link) : config_(config), link_(link) {
+    const Json& state = config.resume;
+    const Json& cursors = field(field(state, "belief"), "cursors");
+    for (Belief& belief : beliefs_) belief.restore(state);
+    belief_known_ = string_field(state, "session").empty() || !field(state, "belief").is_null();
+    for (const auto& source : field(state, "num").items()) {
+      Sequence& sequence = *sequence_of(source.key());
+      sequence.seq.fill(source.value().get<std::uint64_t>());
+      sequence.incarnation.fill(counter_field(field(cursors, source.key()), "incarnation"));
+    }
+  }
+
+  bool empty() const { return items_.empty(); }
+  bool half_full() const { return listening_ && (count_ * 2 > config_.queue_count || bytes_ * 2 > config_.queue_bytes); }
+  // Reports whether only a new hello can recover the states that were dropped.
+  bool needs_corrections() const { return listening_ && states_dropped_; }
+
+  // Notes that the program takes events. The backlog stops counting, or it would end the connection.
+  void listen() {
+    if (listening_) return;
+    listening_ = true;
+    counted_from_ = serial_;
+    count_ = 0;
+    bytes_ = 0;
+  }
+
+  MessagePtr take() {
+    in_hand_ = std::move(items_.front());
+    items_.pop_front();
+    if (in_hand_->serial >= counted_from_) {
+      count_--;
+      bytes_ -= in_hand_->event->text.size();
+    }
+    return in_hand_->event;
+  }
+
+  void mark_handled() {
+    if (!in_hand_) return;
+    const Item& item = *in_hand_;
+    beliefs_[handled].record(*item.event, item.serial);
+    if (item.event->type == "robot") {
+      beliefs_[handled].see(unhandled_versions_.front());
+      unhandled_versions_.pop_front();
+    }
+    if (item.sequence) {
+      item.sequence->seq[handled] = item.event->seq;
+      item.sequence->incarnation[handled] = item.incarnation;
+      item.sequence->bytes += item.event->text.size();
+      item.sequence->urgent |= item.urgent;
+      acknowledge_batch(*item.sequence);
+    } else if (item.event->type == "gap") {
+      ended_.erase(item.event->source);
+    }
+    in_hand_.reset();
+  }
+
+  // Queues an event that has no number, even beyond the bound.
+  void report(const MessagePtr& event) {
+    if (!listening_ && !admit_unheard_report(*event)) return;
+    if (event->type == "robot") {
+      unhandled_versions_.push_back(Json::object());
+      see(field(event->fields, "seen"));
+    }
+    append({event});
+  }
+
+  // Like report, but then throws if the queue was full, which ends the connection.
+  void report_within_bound(const MessagePtr& event) {
+    const bool overflows = listening_ && !fits(*event);
+    report(event);
+    if (overflows) throw queue_full();
+  }
+
+  // An urgent notification is acknowledged alone, because the broker waits for that.
+  void receive_notification(const MessagePtr& event, bool urgent) {
+    const auto& sequence = sequence_of(event->source);
+    const bool in_order = check_order(*sequence, event->seq - event->skipped);
+    if (in_order && event->seq > sequence->seq[received]) event->skipped = event->seq - sequence->seq[received] - 1;
+    event->type = "notification";
+    receive_numbered({event, sequence, urgent});
+  }
+
+  void receive_gap(const MessagePtr& event) {
+    const auto sequence = sequence_of(event->source);
+    const std::uint64_t from = counter_field(event->fields, "from");
+    event->fields["from"] = std::max(from, sequence->seq[received] + 1);
+    event->seq = counter_field(event->fields, "to");
+    if (event->seq > 0) {
+      check_order(*sequence, from);
+      return receive_numbered({event, sequence});
+    }
+    sequence->wire = 0;  // it has ended, so nothing more is acknowledged
+    if (ended_.size() < max_sources) ended_[event->source] = sequence;
+    sequences_.erase(event->source);
+    add_source(string_field(event->fields, "next"));
+    report_within_bound(event);
+  }
+
+  void receive_seen(const Json& message) {
+    see(field(message, "seen"));
+    for (const auto& source : field(message, "incarnations").items()) {
+      sequence_of(source.key())->incarnation[received] = source.value().get<std::uint64_t>();
+    }
+  }
+
+  void add_source(const std::string& source) {
+    if (!source.empty()) sequence_of(source);
+  }
+
+  void track(const std::string& id) {
+    for (Belief& belief : beliefs_) belief.track(id, serial_);
+  }
+
+  void forget(const std::string& id) {
+    for (Belief& belief : beliefs_) belief.forget(id, serial_);
+  }
+
+  // Returns the fields num, away, seen and belief.
+  Json describe(Stage stage, const Json& subscriptions) const {
+    Json fields = beliefs_[stage].describe(subscriptions);
+    fields["num"] = Json::object();
+    for (const auto& [source, sequence] : sequences_) {
+      fields["num"][source] = stage == handled ? sequence->seq[handled] : sequence->acknowledgeable();
+      Json& cursor = fields["belief"]["cursors"][source];
+      cursor["seq"] = sequence->seq[stage];
+      if (sequence->incarnation[stage] > 0) cursor["incarnation"] = sequence->incarnation[stage];
+    }
+    if (stage == handled) {
+      for (const auto& [source, sequence] : ended_) fields["num"].emplace(source, sequence->seq[handled]);
+    }
+    if (!belief_known_) fields.erase("belief");
+    return fields;
+  }
+
+  // Starts a connection, and returns the inbox's part of its hello.
+  Json greet(const Json& subscriptions) {
+    for (auto& [source, sequence] : sequences_) {
+      sequence->acked = sequence->acknowledgeable();
+      sequence->wire = sequence->acked;
+    }
+    if (listening_) states_dropped_ = false;
+    Json fields = describe(received, subscriptions);
+    const Json& belief = field(fields, "belief");
+    const bool too_large = field(belief, "robots").size() > 100000 || field(belief, "states").size() > 250000 || belief.dump().size() > (32 << 20);
+    if (too_large) {
+      belief_known_ = false;
+      fields.erase("belief");
+    }
+    return fields;
+  }
+
+  void attach(bool resumed, std::uint64_t window) {
+    window_ = window > 0 ? window : default_window;
+    if (resumed) return;
+    for (auto& [source, sequence] : sequences_) {
+      sequence->wire = 0;
+      report(make_event("gap", {{"source", source}, {"from", sequence->seq[received] + 1}, {"why", "the broker does not know the session any more"}}));
+    }
+    sequences_.clear();
+    ended_.clear();
+    for (Belief& belief : beliefs_) belief.reset(serial_);
+    belief_known_ = true;
+  }
+
+  void tick() {
+    if (link_.now >= acknowledge_at_) acknowledge_all();
+  }
+
+  void acknowledge_all() {
+    acknowledge_at_ = forever;
+    for (auto& [source, sequence] : sequences_) acknowledge(*sequence);
+  }
+
+ private:
+  static constexpr std::size_t max_sources = 65536;
+  static constexpr std::size_t ack_bytes = 256 << 10;
+  static constexpr std::size_t max_unheard_report_bytes = 16 << 20;
+  static constexpr std::uint64_t default_window = 1024;
+
+  struct Sequence {
+    std::string source;
+    std::array<std::uint64_t, 2> seq{};  // the last number, by Stage
+    std::array<std::uint64_t, 2> incarnation{};
+    std::uint64_t wire = 0;      // the last number on this connection
+    std::uint64_t released = 0;  // may be acknowledged although the program has not taken it
+    std::uint64_t acked = 0;
+    std::size_t bytes = 0;  // of the next batch
+    bool urgent = false;
+    MessagePtr overflow;  // the queued gap that stands for dropped notifications
+
+    std::uint64_t acknowledgeable() const { return std::max(seq[handled], released); }
+  };
+
+  struct Item {
+    MessagePtr event;
+    std::shared_ptr<Sequence> sequence = nullptr;
+    bool urgent = false;
+    std::uint64_t incarnation = 0;
+    std::uint64_t serial = 0;
+  };
+
+  static Error queue_full() { return {"unavailable", "the program is not taking its events; the session will resume later"}; }
+
+  const std::shared_ptr<Sequence>& sequence_of(const std::string& source) {
+    const auto found = sequences_.find(source);
+    if (found != sequences_.end()) return found->second;
+    if (sequences_.size() >= max_sources) throw protocol_violation("too many sources");
+    auto& sequence = sequences_[source];
+    sequence = std::make_shared<Sequence>();
+    sequence->source = source;
+    return sequence;
+  }
+
+  // Versions count as handled once all robot events before them are.
+  void see(const Json& versions) {
+    if (!versions.is_object()) return;
+    beliefs_[received].see(versions);
+    if (unhandled_versions_.empty()) beliefs_[handled].see(versions);
+    else unhandled_versions_.back().update(versions);
+  }
+
+  bool check_order(const Sequence& sequence, std::uint64_t first) {
+    if (first == sequence.wire + 1) return true;
+    const std::string reason = "number " + std::to_string(first) + " follows " + std::to_string(sequence.wire);
+    report_within_bound(make_event("fault", {{"source", sequence.source}, {"reason", reason}}));
+    return false;
+  }
+
+  void receive_numbered(Item item) {
+    Sequence& sequence = *item.sequence;
+    const std::uint64_t seq = item.event->seq;
+    if (!listening_) sequence.bytes += item.event->text.size();
+    item.incarnation = sequence.incarnation[received];
+    if (seq > sequence.seq[received]) {
+      const bool dropping = !listening_ && sequence.overflow;
+      if (fits(*item.event) && !dropping) append(std::move(item));
+      else if (listening_) throw queue_full();
+      else drop(std::move(item));
+      sequence.seq[received] = seq;
+    }
+    sequence.wire = std::max(sequence.wire, seq);
+    const bool broker_would_wait = sequence.wire - sequence.acked >= window_ || sequence.bytes >= ack_bytes;
+    if (!listening_ && (broker_would_wait || sequence.overflow || sequence.released > 0)) sequence.released = sequence.wire;
+    acknowledge_batch(sequence);
+  }
+
+  void drop(Item item) {
+    Sequence& sequence = *item.sequence;
+    const std::uint64_t seq = item.event->seq;
+    for (const Match& match : item.event->matches) states_dropped_ |= match.state.has_value();
+    if (!sequence.overflow) {
+      sequence.overflow = make_event("gap", {{"source", sequence.source}, {"from", sequence.seq[received] + 1}, {"why", "the program took no notifications, and its queue was full"}});
+      item.event = sequence.overflow;
+      append(std::move(item));
+    }
+    sequence.overflow->seq = seq;
+    sequence.overflow->fields["to"] = seq;
+  }
+
+  // Until the program listens, reports have a bound of their own. One fault marks its overflow.
+  bool admit_unheard_report(const Message& event) {
+    if (unheard_report_bytes_ <= max_unheard_report_bytes) {
+      unheard_report_bytes_ += sizeof(Message) + event.text.size();
+      if (unheard_report_bytes_ <= max_unheard_report_bytes) return true;
+      append({make_event("fault", {{"reason", "the program took no events, so later ones were dropped"}})});
+    }
+    states_dropped_ = true;
+    return false;
+  }
+
+  bool fits(const Message& event) const {
+    return count_ == 0 || (count_ < config_.queue_count && bytes_ + event.text.size() <= config_.queue_bytes);
+  }
+
+  void append(Item item) {
+    item.serial = serial_++;
+    beliefs_[received].record(*item.event, item.serial);
+    if (listening_ || item.sequence) {
+      count_++;
+      bytes_ += item.event->text.size();
+    }
+    items_.push_back(std::move(item));
+  }
+
+  std::uint64_t count_due(const Sequence& sequence) const {
+    if (!link_.attached || config_.anonymous) return 0;
+    const std::uint64_t last = std::min(sequence.acknowledgeable(), sequence.wire);
+    return last > sequence.acked ? last - sequence.acked : 0;
+  }
+
+  void acknowledge_batch(Sequence& sequence) {
+    const std::uint64_t due = count_due(sequence);
+    if (due == 0) return;
+    const bool full = due >= config_.ack_count || due >= window_ || sequence.bytes >= ack_bytes;
+    if (full || sequence.urgent) acknowledge(sequence);
+    else acknowledge_at_ = std::min(acknowledge_at_, link_.now + config_.ack_delay.count());
+  }
+
+  void acknowledge(Sequence& sequence) {
+    const std::uint64_t due = count_due(sequence);
+    if (due == 0) return;
+    sequence.acked += due;
+    sequence.bytes = 0;
+    sequence.urgent = false;
+    link_.send({{"op", "ack"}, {"source", sequence.source}, {"num", sequence.acked}});
+  }
+
+  const Config& config_;
+  Link& link_;
+  std::map<std::string, std::shared_ptr<Sequence>> sequences_;
+  std::map<std::string, std::shared_ptr<Sequence>> ended_;  // whose final gap is not yet handled
+  std::uint64_t window_ = default_window;
+  double acknowledge_at_ = forever;
+
+  std::array<Belief, 2> beliefs_;        // by Stage
+  std::deque<Json> unhandled_versions_;  // one entry for each unhandled robot event
+  bool belief_known_ = true;
+  bool states_dropped_ = false;
+
+  std::deque<Item> items_;
+  std::optional<Item> in_hand_;
+  bool listening_ = false;
+  std::uint64_t serial_ = 0;        // of the next item
+  std::uint64_t counted_from_ = 0;  // the first item in count_ and bytes_
+  std::size_t count_ = 0;
+  std::size_t bytes_ = 0;
+  std::size_t unheard_report_bytes_ = 0;
+};
+
+}  // namespace callboard::detail

@@ -1,0 +1,124 @@
+// Decodes the broker's messages, and checks each field that the library relies on.
+#pragma once
+
+#include <mutex>
+
+#include "fields.hpp"
+#include "scanner.hpp"
+
+namespace callboard::detail {
+
+// Message is a broker's message, or an event of the library. It is constant once the program has it.
+struct Message : Envelope {
+  std::string type;
+  std::string text;  // as received
+  mutable Json fields;  // null until json() parses a scanned notification
+  mutable std::once_flag parsed;
+
+  const Json& json() const {
+    std::call_once(parsed, [this] {
+      if (fields.is_null()) Scanner(text).read_tree(fields);
+      fields.erase("op");
+      fields.erase("skipped");  // after a resume, the broker counts from an earlier number
+      if (skipped > 0) fields["skipped"] = skipped;
+    });
+    return fields;
+  }
+};
+
+using MessagePtr = std::shared_ptr<Message>;
+
+inline MessagePtr make_event(const std::string& type, Json fields) {
+  auto event = std::make_shared<Message>();
+  event->type = type;
+  event->fields = std::move(fields);
+  return event;
+}
+
+inline bool is_heartbeat(const Json& value) { return value.is_number() && value > 0 && value <= 3600; }
+inline bool is_broker(const Json& value) { return has_shape(value, {{"id", is_string}, {"url", is_string}}); }
+inline bool is_match(const Json& value) { return has_shape(value, {{"id", is_name, required}, {"state", is_boolean}, {"blind", is_boolean}}); }
+inline bool is_failure(const Json& value) { return has_shape(value, {{"code", is_string}, {"message", is_string}, {"position", is_object}}); }
+
+inline bool is_cause(const Json& value) {
+  return has_shape(value, {{"cause", is_name, required}, {"of", is_string}, {"message", is_string}, {"robots", is_list<is_name>}});
+}
+
+// Returns the name of a malformed field, or "". Unknown ops and fields pass.
+inline std::string malformed_field(const Json& message) {
+  const std::string op = string_field(message, "op");
+  const auto check = [&](std::initializer_list<FieldRule> rules) { return invalid_field(message, rules); };
+  if (op == "notify") {
+    if (counter_field(message, "skipped") >= counter_field(message, "seq")) return "seq";
+    return check({{"source", is_name, required}, {"skipped", is_counter}, {"robot", is_string}, {"interface", is_string},
+                  {"index", is_index}, {"time", is_finite}, {"subscriptions", is_list<is_match>}});
+  }
+  if (op == "welcome") {
+    return check({{"broker", is_name, required}, {"session", is_name, required}, {"attachment", is_attachment, required},
+                  {"heartbeat", is_heartbeat, required}, {"window", is_counter}, {"clock", is_finite}, {"term", is_counter},
+                  {"brokers", is_list<is_broker>}, {"sides", is_list<is_broker>}});
+  }
+  if (op == "gap") {
+    if (number_field(message, "to", forever) < number_field(message, "from")) return "to";
+    return check({{"source", is_name, required}, {"from", is_positive, required}, {"to", is_positive}, {"why", is_string}, {"next", is_string}});
+  }
+  if (op == "robot") {
+    return check({{"robot", is_name, required}, {"state", is_name, required}, {"device", is_string}, {"source", is_string},
+                  {"lost", is_counter}, {"since", is_finite}, {"seen", is_map<is_positive>}});
+  }
+  if (op == "heartbeat") return check({{"clock", is_finite}, {"term", is_counter}});
+  if (op == "active") return check({{"term", is_counter, required}});
+  if (op == "subscribed") return check({{"id", is_name, required}, {"sources", is_list<is_name>}, {"robots", is_counter}, {"warning", is_string}});
+  if (op == "goal") return check({{"robot", is_name, required}, {"state", is_name, required}, {"paused_by", is_list<is_name>}, {"reason", is_string}});
+  if (op == "blind") return check({{"ids", is_list<is_name>}, {"causes", is_list<is_cause>}});
+  if (op == "seen") return check({{"seen", is_map<is_positive>}, {"incarnations", is_map<is_positive>}});
+  if (op == "reply") return check({{"id", is_string}, {"key", is_string}, {"ok", is_boolean, required}, {"error", is_failure}});
+  if (op == "error") return check({{"id", is_string}, {"code", is_name, required}, {"message", is_string}, {"attachment", is_attachment}});
+  return op.empty() ? "op" : "";
+}
+
+// Copying or printing a deeply nested value would overflow the stack.
+inline bool is_too_deep(const Json& value, int depth) {
+  if (depth > max_depth) return true;
+  return value.is_structured() && std::any_of(value.begin(), value.end(), [&](const Json& child) { return is_too_deep(child, depth + 1); });
+}
+
+inline Envelope envelope_of(const Json& fields) {
+  Envelope envelope;
+  envelope.source = string_field(fields, "source");
+  envelope.robot = string_field(fields, "robot");
+  if (field(fields, "op") != "notify") return envelope;
+  envelope.interface_name = string_field(fields, "interface");
+  envelope.seq = counter_field(fields, "seq");
+  envelope.skipped = counter_field(fields, "skipped");
+  envelope.index = counter_field(fields, "index");
+  envelope.time = number_field(fields, "time", envelope.time);
+  for (const Json& entry : field(fields, "subscriptions")) {
+    Match& match = envelope.matches.emplace_back();
+    match.id = string_field(entry, "id");
+    if (field(entry, "state").is_boolean()) match.state = field(entry, "state").get<bool>();
+  }
+  return envelope;
+}
+
+inline Error protocol_violation(const std::string& what) { return {"bad_message", "the broker violated the protocol: " + what}; }
+
+// Returns a message whose type is its op. Throws Error if it is malformed.
+inline MessagePtr decode(std::string text) {
+  auto message = std::make_shared<Message>();
+  message->text = std::move(text);
+  if (Scanner(message->text).read_notification(*message)) {
+    message->type = "notify";
+    return message;
+  }
+  message->fields = Json::parse(message->text, nullptr, false);
+  if (!message->fields.is_object()) throw protocol_violation("a message is not a JSON object");
+  if (is_too_deep(message->fields, 0)) throw protocol_violation("a message is nested too deeply");
+  message->type = string_field(message->fields, "op");
+  const std::string malformed = malformed_field(message->fields);
+  if (!malformed.empty()) throw protocol_violation("message \"" + message->type + "\" has no valid " + malformed);
+  static_cast<Envelope&>(*message) = envelope_of(message->fields);
+  return message;
+}
+
+}  // namespace callboard::detail

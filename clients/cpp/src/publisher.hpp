@@ -1,0 +1,87 @@
+#pragma once
+
+#include <list>
+
+#include "link.hpp"
+#include "options.hpp"
+
+namespace callboard::detail {
+
+// Publisher sends readings, and resends the unanswered ones after each welcome.
+class Publisher {
+ public:
+  struct Reading {
+    std::string id;  // empty if it needs no confirmation
+    std::string text;
+    double issued;
+    Answer answer{};
+  };
+
+  Publisher(Link& link, std::string name) : link_(link), name_(std::move(name)) {}
+
+  bool empty() const { return unanswered_.empty(); }
+
+  Reading prepare(Json message, bool confirm) {
+    if (confirm) {
+      counter_++;
+      message["id"] = "~p" + std::to_string(counter_);
+      message["publisher"] = name_;
+    }
+    return {string_field(message, "id"), encode_checked(message), link_.now};
+  }
+
+  bool has_room(const Reading& reading) const {
+    if (reading.id.empty()) return link_.attached && link_.unwritten < max_unwritten;
+    std::size_t bytes = reading.text.size();
+    for (const Reading& earlier : unanswered_) bytes += earlier.text.size();
+    return unanswered_.size() < max_unanswered && bytes <= max_unanswered_bytes;
+  }
+
+  Reply send(Reading reading) {
+    Reply reply = reading.answer.reply();
+    if (link_.attached) link_.send_text(reading.text);
+    if (reading.id.empty()) reading.answer.resolve(nullptr);
+    else unanswered_.push_back(std::move(reading));
+    return reply;
+  }
+
+  void attach() {
+    for (const Reading& reading : unanswered_) link_.send_text(reading.text);
+  }
+
+  void tick() {
+    while (!empty() && link_.timed_out(unanswered_.front().issued)) {
+      unanswered_.front().answer.reject(link_.unreachable("the reading was not confirmed"));
+      unanswered_.pop_front();
+    }
+  }
+
+  void end(const Error& error) {
+    for (Reading& reading : unanswered_) reading.answer.reject(error);
+    unanswered_.clear();
+  }
+
+  // Takes a reply or an error, and reports whether it was for a reading.
+  bool receive_answer(const Json& message) {
+    const std::string id = string_field(message, "id");
+    const auto reading = std::find_if(unanswered_.begin(), unanswered_.end(), [&](const Reading& sent) { return sent.id == id; });
+    if (reading == unanswered_.end()) return false;
+    if (field(message, "op") == "error") reading->answer.reject(broker_error(message));
+    else if (field(message, "ok") == true) reading->answer.resolve(nullptr);
+    else reading->answer.reject(broker_error(field(message, "error")));
+    unanswered_.erase(reading);
+    return true;
+  }
+
+ private:
+  static constexpr std::size_t max_unanswered = 256;
+  static constexpr std::size_t max_unanswered_bytes = 4 << 20;
+  static constexpr std::size_t max_unwritten = 256 << 10;
+
+  Link& link_;
+  std::string name_;
+  std::list<Reading> unanswered_;
+  std::uint64_t counter_ = 0;
+};
+
+}  // namespace callboard::detail

@@ -1,0 +1,182 @@
+#pragma once
+
+#include <list>
+
+#include "holds.hpp"
+#include "link.hpp"
+
+namespace callboard::detail {
+
+// BrokerClock gives a lower bound on the clock of one connection, in s.
+class BrokerClock {
+ public:
+  bool known() const { return reading_ > 0; }
+  double at(double local) const { return reading_ + (local - read_at_) - std::abs(local - read_at_) * max_drift; }
+
+  // Keeps the reading, unless a recent one was delayed less.
+  void observe(double reading, double now) {
+    const bool better = !known() || now - read_at_ > max_age || reading > at(now);
+    if (reading <= 0 || !better) return;
+    reading_ = reading;
+    read_at_ = now;
+  }
+
+ private:
+  static constexpr double max_drift = 200e-6;
+  static constexpr double max_age = 30;
+  double reading_ = 0;
+  double read_at_ = 0;
+};
+
+// Requests sends commands and lists in the order of their calls, and answers each call once.
+class Requests {
+ public:
+  Requests(Link& link, bool anonymous) : link_(link), anonymous_(anonymous) {}
+
+  bool empty() const { return requests_.empty(); }
+  void observe_clock(const Json& message) { clock_.observe(number_field(message, "clock"), link_.now); }
+
+  Reply ask(Json message) {
+    const std::string key = string_field(message, "key");
+    if (find("key", key) != requests_.end()) throw Error("conflict", "already waiting for the result of key \"" + key + "\"");
+    if (requests_.size() >= max_requests) throw Error("overloaded", "too many commands are waiting for an answer");
+    counter_++;
+    message["id"] = "~" + std::to_string(counter_);
+    requests_.push_back({std::move(message), link_.now});
+    if (link_.attached) send(requests_.back());
+    return requests_.back().answer.reply();
+  }
+
+  Json accepted_keys() const {
+    Json keys = Json::array();
+    for (const Request& request : requests_) {
+      if (request.accepted) keys.push_back(field(request.message, "key"));
+    }
+    return keys;
+  }
+
+  void attach(const Json& welcome) {
+    clock_ = {};
+    observe_clock(welcome);
+    tick();
+    for (Request& request : requests_) {
+      if (!request.accepted) send(request);
+    }
+  }
+
+  void detach() {
+    requests_.remove_if([this](Request& request) {
+      const bool repeatable = request.is_list() || (request.has_key() && !anonymous_);
+      if (!request.sent || repeatable) return false;
+      request.answer.reject({"lost", "the connection was lost before the reply arrived; the command may have run"});
+      return true;
+    });
+  }
+
+  void tick() {
+    requests_.remove_if([this](Request& request) { return expire(request); });
+  }
+
+  void end(const Error& error) {
+    for (Request& request : requests_) request.answer.reject(error);
+    requests_.clear();
+  }
+
+  void receive_accepted(const Json& message) {
+    const auto request = find("key", string_field(message, "key"));
+    if (request != requests_.end()) request->accepted = true;
+  }
+
+  // Takes a reply or an error, and reports whether it was for a request. The refusal of a
+  // command with a key may have only the ID.
+  bool receive_answer(const Json& message) {
+    const bool is_reply = field(message, "op") == "reply";
+    const std::string key = is_reply ? string_field(message, "key") : "";
+    if (!key.empty()) link_.send({{"op", "ack"}, {"key", key}});
+    const auto request = key.empty() ? find("id", string_field(message, "id")) : find("key", key);
+    if (request == requests_.end()) return false;
+    if (is_reply && field(message, "ok") == true) resolve(*request, field(message, "result"));
+    else request->answer.reject(explain_old_broker(request->message, broker_error(is_reply ? field(message, "error") : message)));
+    requests_.erase(request);
+    return true;
+  }
+
+ private:
+  static constexpr std::size_t max_requests = 65536;
+  static constexpr double reply_grace = 10;  // s beyond the ttl of a command with a key
+  static constexpr double expired = 1e-6;    // s; 0 would mean the default
+
+  struct Request {
+    Json message;
+    double issued;
+    bool sent = false;  // on any connection
+    bool accepted = false;
+    Answer answer{};
+
+    bool is_list() const { return field(message, "op") == "list"; }
+    bool has_key() const { return message.contains("key"); }
+
+    double ttl() const {
+      const double given = number_field(message, "ttl");
+      if (given > 0) return given;
+      if (has_key()) return 10;
+      const std::string name = string_field(message, "name");
+      return is_list() || name == "stop" || name == "hold" ? forever : 2;
+    }
+
+    double duration() const {
+      const Json& args = field(message, "args");
+      const bool timed = field(message, "name") == "velocity" && args.size() > 3 && args[3].is_number() && args[3] > 0;
+      return timed ? args[3].get<double>() : forever;
+    }
+  };
+
+  std::list<Request>::iterator find(const char* name, const std::string& value) {
+    if (value.empty()) return requests_.end();
+    return std::find_if(requests_.begin(), requests_.end(), [&](const Request& request) { return string_field(request.message, name) == value; });
+  }
+
+  void send(Request& request) {
+    Json message = request.message;
+    const double waited = link_.now - request.issued;
+    if (clock_.known() && !request.is_list()) {
+      message["issued"] = clock_.at(request.issued);
+    } else if (waited > 0 && request.ttl() < forever) {
+      message["ttl"] = std::max(std::min(request.ttl(), request.duration()) - waited, expired);
+      if (request.duration() < forever) message["args"][3] = std::max(request.duration() - waited, expired);
+    }
+    link_.send(message);
+    request.sent = true;
+  }
+
+  // Answers a call that has waited too long, and reports whether its request is over.
+  bool expire(Request& request) {
+    const double waited = link_.now - request.issued;
+    if (!request.sent && waited >= std::min(request.ttl(), request.duration())) {
+      request.answer.reject(link_.unreachable("the command expired and was dropped"));
+      return true;
+    }
+    if (request.has_key() && waited > request.ttl() + reply_grace) {
+      request.answer.reject({"unavailable", "no broker replied in time; the command may have run"});
+      return true;
+    }
+    if (request.ttl() < forever || !link_.timed_out(request.issued)) return false;
+    request.answer.reject(link_.unreachable(request.is_list() ? "nothing was listed" : "the command will be sent if this client reconnects"));
+    return request.is_list();
+  }
+
+  static void resolve(Request& request, Json result) {
+    if (field(request.message, "name") == "hold" && request.message.contains("reason")) warn_unless_locked_out(result);
+    const std::string problem = takes_pattern(request.message) ? unconfirmed_part(result) : "";
+    if (problem.empty()) request.answer.resolve(result);
+    else request.answer.reject({"unavailable", problem, {{"result", result}}});
+  }
+
+  Link& link_;
+  bool anonymous_;
+  BrokerClock clock_;
+  std::list<Request> requests_;
+  std::uint64_t counter_ = 0;
+};
+
+}  // namespace callboard::detail

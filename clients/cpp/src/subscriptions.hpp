@@ -1,0 +1,236 @@
+#pragma once
+
+#include <list>
+
+#include "inbox.hpp"
+
+namespace callboard::detail {
+
+// Subscriptions keeps each subscription as the broker has confirmed it, and sends its changes one at a time.
+class Subscriptions {
+ public:
+  Subscriptions(const Json& saved, Link& link, Inbox& inbox) : link_(link), inbox_(inbox) {
+    for (const Json& fields : saved) {
+      Entry& entry = entries_[string_field(fields, "id")];
+      entry.confirmed = fields;
+      entry.restored = true;
+    }
+  }
+
+  // A resumed program may repeat its subscribe calls: each then stands for the restored subscription.
+  Reply subscribe(Json fields) {
+    for (auto& [id, entry] : entries_) {
+      if (!entry.restored) continue;
+      Json named = fields;
+      named.emplace("id", id);
+      if (named != entry.confirmed) continue;
+      entry.restored = false;
+      return change("adopt", named);
+    }
+    for (std::size_t number = entries_.size() + 1; !fields.contains("id"); number++) {
+      const std::string id = "s" + std::to_string(number);
+      if (entries_.count(id) == 0) fields["id"] = id;
+    }
+    const std::string id = string_field(fields, "id");
+    if (!entries_.try_emplace(id).second) throw Error("conflict", "subscription \"" + id + "\" is in use");
+    inbox_.track(id);
+    return change("subscribe", fields);
+  }
+
+  Reply change(const std::string& op, const Json& fields) {
+    const std::string id = string_field(fields, "id");
+    Entry* entry = find(id);
+    if (!entry) throw not_found(id);
+    entry->changes.push_back({op, fields, link_.now});
+    Reply reply = entry->changes.back().answer.reply();
+    send_change(*entry);
+    return reply;
+  }
+
+  Json resumable() const {
+    Json all = Json::array();
+    for (const auto& [id, entry] : entries_) {
+      if (entry.resumable()) all.push_back(entry.confirmed);
+    }
+    return all;
+  }
+
+  bool keep_only_latest(const std::vector<Match>& matches) {
+    return std::all_of(matches.begin(), matches.end(), [this](const Match& match) {
+      const Entry* entry = find(match.id);
+      return entry && string_field(entry->confirmed, "keep") == "latest";
+    });
+  }
+
+  void greet() {
+    for (auto& [id, entry] : entries_) {
+      entry.listed = entry.resumable();
+      if (!entry.ending()) send_change(entry);
+    }
+  }
+
+  // The subscriptions that hello did not list have ended.
+  void attach() {
+    for (const std::string& id : ids()) {
+      const Entry& entry = entries_.at(id);
+      if (entry.ending() && !entry.sent) receive_reply(id);
+    }
+  }
+
+  void detach() {
+    for (auto& [id, entry] : entries_) {
+      entry.listed = false;
+      entry.sent = false;
+    }
+  }
+
+  void tick() {
+    if (link_.attached) return;
+    for (const std::string& id : ids()) {
+      const Entry& entry = entries_.at(id);
+      if (entry.changes.empty() || entry.sent || !link_.timed_out(entry.changes.front().issued)) continue;
+      if (entry.ending()) receive_reply(id);  // the next hello ends it
+      else reject_change(id, link_.unreachable("the subscriptions are unchanged"));
+    }
+  }
+
+  void end(const Error& error) {
+    for (auto& [id, entry] : entries_) {
+      for (Change& change : entry.changes) change.answer.reject(error);
+    }
+  }
+
+  void receive_subscribed(const MessagePtr& message) {
+    for (const Json& source : field(message->fields, "sources")) inbox_.add_source(source.get<std::string>());
+    Entry* entry = find(string_field(message->fields, "id"));
+    if (!entry || entry->ending()) return;
+    const bool answers_change = entry->sent && !entry->listed;
+    entry->listed = false;
+    entry->last_answer = message->fields;
+    if (answers_change) return confirm_change(*entry);
+    send_change(*entry);
+    message->type = "resubscribed";
+    inbox_.report_within_bound(message);
+  }
+
+  void receive_reply(const std::string& id) {
+    Entry* entry = find(id);
+    if (!entry || !entry->ending()) return;
+    entry->changes.front().answer.resolve(nullptr);
+    remove(id, not_found(id));
+  }
+
+  // An error that no call waits for becomes a failure event.
+  void receive_error(const MessagePtr& message) {
+    const std::string id = string_field(message->fields, "id");
+    Entry* entry = find(id);
+    const bool resume_refused = entry && entry->listed;
+    if (resume_refused) {
+      entry->listed = false;
+      entry->confirmed = nullptr;
+      if (entry->ending()) return;
+      if (!entry->sent) remove(id, broker_error(message->fields));
+    } else if (entry && entry->sent) {
+      if (!entry->ending()) reject_change(id, broker_error(message->fields));
+      return;
+    }
+    message->type = "failure";
+    message->fields["ended"] = resume_refused;
+    inbox_.report_within_bound(message);
+  }
+
+  void receive_blind(const MessagePtr& message) {
+    Json& causes = message->fields["causes"];
+    if (causes.is_null()) causes = Json::array();
+    Json changed = Json::array();
+    for (const Json& id : field(message->fields, "ids")) {
+      Entry* entry = find(id.get<std::string>());
+      if (!entry || !entry->resumable() || entry->blind_causes == causes) continue;
+      entry->blind_causes = causes;
+      changed.push_back(id);
+    }
+    if (changed.empty()) return;
+    message->fields["ids"] = changed;
+    inbox_.report_within_bound(message);
+  }
+
+ private:
+  struct Change {
+    std::string op;  // of the protocol, or "adopt", which only waits for the answer to hello
+    Json fields;
+    double issued;
+    Answer answer{};
+  };
+
+  struct Entry {
+    Json confirmed;  // null while the broker does not have it
+    Json last_answer;
+    Json blind_causes = Json::array();
+    std::list<Change> changes;
+    bool sent = false;      // the first change, on this connection
+    bool listed = false;    // in hello, and not yet answered
+    bool restored = false;  // from a saved state, and not yet adopted
+
+    bool ending() const { return !changes.empty() && changes.front().op == "unsubscribe"; }
+    bool resumable() const { return !confirmed.is_null() && !ending(); }
+  };
+
+  static Error not_found(const std::string& id) { return {"not_found", "no subscription \"" + id + "\""}; }
+
+  Entry* find(const std::string& id) {
+    const auto found = entries_.find(id);
+    return found == entries_.end() ? nullptr : &found->second;
+  }
+
+  std::vector<std::string> ids() const {
+    std::vector<std::string> all;
+    all.reserve(entries_.size());
+    for (const auto& [id, entry] : entries_) all.push_back(id);
+    return all;
+  }
+
+  void send_change(Entry& entry) {
+    if (!link_.greeted || entry.sent || entry.changes.empty()) return;
+    const Change& change = entry.changes.front();
+    if (change.op == "adopt") {
+      if (!entry.listed) confirm_change(entry);
+      return;
+    }
+    Json message = change.fields;
+    message["op"] = change.op;
+    link_.send(message);
+    entry.sent = true;
+  }
+
+  void confirm_change(Entry& entry) {
+    entry.confirmed.update(entry.changes.front().fields);
+    entry.changes.front().answer.resolve(entry.last_answer);
+    start_next_change(entry);
+  }
+
+  void reject_change(const std::string& id, const Error& error) {
+    Entry& entry = entries_.at(id);
+    entry.changes.front().answer.reject(error);
+    entry.restored |= entry.changes.front().op == "adopt";
+    if (entry.confirmed.is_null()) remove(id, not_found(id));
+    else start_next_change(entry);
+  }
+
+  void start_next_change(Entry& entry) {
+    entry.changes.pop_front();
+    entry.sent = false;
+    send_change(entry);
+  }
+
+  void remove(const std::string& id, const Error& error) {
+    for (Change& change : entries_.at(id).changes) change.answer.reject(error);
+    entries_.erase(id);
+    inbox_.forget(id);
+  }
+
+  Link& link_;
+  Inbox& inbox_;
+  std::map<std::string, Entry> entries_;
+};
+
+}  // namespace callboard::detail
