@@ -70,7 +70,6 @@ Client::Client(Config config) {
   engine_ = std::make_unique<detail::Engine>(std::move(config));
 }
 
-// NOLINTNEXTLINE(bugprone-exception-escape): close throws only in a forked child
 Client::~Client() {
   // A forked child has no thread to join, and must leave its parent's connection alone.
   if (engine_->inherited()) std::ignore = engine_.release();

@@ -21,6 +21,7 @@ class Inbox {
       sequence.seq.fill(source.value().get<std::uint64_t>());
       sequence.incarnation.fill(counter_field(field(cursors, source.key()), "incarnation"));
     }
+    for (const auto& source : field(state, "lost").items()) report_lost_session(source.key(), source.value(), source.value());
   }
 
   bool empty() const { return items_.empty(); }
@@ -63,6 +64,7 @@ class Inbox {
       acknowledge_batch(*item.sequence);
     } else if (item.event->type == "gap") {
       ended_.erase(item.event->source);
+      lost_.erase(item.event->source);
     }
     in_hand_.reset();
   }
@@ -128,7 +130,7 @@ class Inbox {
     for (Belief& belief : beliefs_) belief.forget(id, serial_);
   }
 
-  // Returns the fields num, away, seen and belief.
+  // Returns the fields num, away, seen and belief. A saved state also has lost.
   Json describe(Stage stage, const Json& subscriptions) const {
     Json fields = beliefs_[stage].describe(subscriptions);
     fields["num"] = Json::object();
@@ -139,6 +141,7 @@ class Inbox {
       if (sequence->incarnation[stage] > 0) cursor["incarnation"] = sequence->incarnation[stage];
     }
     if (stage == handled) {
+      fields["lost"] = lost_;
       for (const auto& [source, sequence] : ended_) fields["num"].emplace(source, sequence->seq[handled]);
     }
     if (!belief_known_) fields.erase("belief");
@@ -167,7 +170,7 @@ class Inbox {
     if (resumed) return;
     for (auto& [source, sequence] : sequences_) {
       sequence->wire = 0;
-      report(make_event("gap", {{"source", source}, {"from", sequence->seq[received] + 1}, {"why", "the broker does not know the session any more"}}));
+      report_lost_session(source, sequence->seq[received], sequence->seq[handled]);
     }
     sequences_.clear();
     ended_.clear();
@@ -222,6 +225,13 @@ class Inbox {
     sequence = std::make_shared<Sequence>();
     sequence->source = source;
     return sequence;
+  }
+
+  // No broker will repeat this gap, so the saved state has it until it is handled.
+  void report_lost_session(const std::string& source, const Json& last_received, const Json& last_handled) {
+    lost_.emplace(source, last_handled);
+    const std::uint64_t from = last_received.get<std::uint64_t>() + 1;
+    report(make_event("gap", {{"source", source}, {"from", from}, {"why", "the broker does not know the session any more"}}));
   }
 
   // Versions count as handled once all robot events before them are.
@@ -322,6 +332,7 @@ class Inbox {
   Link& link_;
   std::map<std::string, std::shared_ptr<Sequence>> sequences_;
   std::map<std::string, std::shared_ptr<Sequence>> ended_;  // whose final gap is not yet handled
+  Json lost_ = Json::object();                              // the last handled number of each source of a lost session
   std::uint64_t window_ = default_window;
   double acknowledge_at_ = forever;
 

@@ -123,7 +123,7 @@ inline void check_saved_state(const Json& state) {
   const std::string invalid = invalid_field(state, {
       {"client", is_name, required}, {"session", is_string}, {"attachment", is_attachment}, {"num", is_map<is_counter>},
       {"terms", is_map<is_counter>}, {"seen", is_map<is_counter>}, {"away", is_list<is_name>},
-      {"subscriptions", is_list<is_saved_subscription>}, {"belief", is_saved_belief},
+      {"subscriptions", is_list<is_saved_subscription>}, {"belief", is_saved_belief}, {"lost", is_map<is_counter>},
   });
   if (!invalid.empty()) throw wrong_value("resume." + invalid, field(state, invalid), "the value that state() returned");
 }
