@@ -7,7 +7,9 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
+	"callboard/clients/cpp"
 	"callboard/clients/js"
 	"callboard/clients/python"
 	"callboard/cmd/callboard/internal/newfiles"
@@ -17,25 +19,37 @@ import (
 
 // clientLibrary is a library whose source is built into the program.
 type clientLibrary struct {
-	source  fs.FS
-	install string // the command that takes its folder
+	source   fs.FS
+	nextStep func(folder string) string
 }
 
 var clientLibraries = map[string]clientLibrary{
-	"python":     {source: python.Package, install: "pip install"},
-	"javascript": {source: js.Package, install: "npm install"},
+	"python":     {source: python.Package, nextStep: installWith("pip")},
+	"javascript": {source: js.Package, nextStep: installWith("npm")},
+	"cpp":        {source: cpp.Package, nextStep: addToCMake},
+}
+
+func installWith(tool string) func(string) string {
+	return func(folder string) string { return "Install it with: " + tool + " install " + shellWord(folder) }
+}
+
+// addToCMake also names a build folder, which CMake requires for a source outside the project.
+func addToCMake(folder string) string {
+	escaped := strings.NewReplacer(`\`, `\\`, `"`, `\"`, `$`, `\$`).Replace(filepath.ToSlash(folder))
+	return `In CMakeLists.txt, call add_subdirectory("` + escaped + `" callboard) and link to callboard::callboard`
 }
 
 func (p *program) libraryCommand() command {
 	return command{
-		name: "library", summary: "write the Python or JavaScript client library to a folder", args: "python|javascript [DIR]",
-		about: `Writes the client library of this version to DIR (default callboard-python or
-callboard-javascript), and prints the folder's path. Install it from there with pip
-or npm. Files are never overwritten: if one exists with different content, the
-command fails and writes nothing.`,
+		name: "library", summary: "write the Python, JavaScript or C++ client library to a folder", args: "python|javascript|cpp [DIR]",
+		about: `Writes the client library of this version to DIR (default callboard-python,
+callboard-javascript or callboard-cpp), and prints the folder's path. Use it from
+there with pip, npm or CMake. Files are never overwritten: if one exists with
+different content, the command fails and writes nothing.`,
 		examples: []string{
 			"callboard library python && pip install ./callboard-python",
 			"callboard library javascript && npm install ./callboard-javascript",
+			"callboard library cpp vendor/callboard",
 		},
 		words: func(before []string) []string {
 			if len(before) == 0 {
@@ -48,13 +62,13 @@ command fails and writes nothing.`,
 }
 
 func (p *program) exportLibrary(_ context.Context, c *cli.Context) error {
-	args, err := arguments(c, 1, 2, "python or javascript")
+	args, err := arguments(c, 1, 2, "python, javascript or cpp")
 	if err != nil {
 		return err
 	}
 	library, ok := clientLibraries[args[0]]
 	if !ok {
-		return usagef("unknown library %q: expected python or javascript", args[0])
+		return usagef("unknown library %q: expected python, javascript or cpp", args[0])
 	}
 	dir := "callboard-" + args[0]
 	if len(args) == 2 {
@@ -78,6 +92,6 @@ func (p *program) exportLibrary(_ context.Context, c *cli.Context) error {
 	if _, err := fmt.Fprintln(p.stdout, path); err != nil {
 		return err
 	}
-	p.say(p.stderr, "Install it with: %s %s", library.install, shellWord(path))
+	p.say(p.stderr, "%s", library.nextStep(path))
 	return nil
 }

@@ -15,10 +15,12 @@ func TestVersionCopies(t *testing.T) {
 	const command = "go test ./cmd/callboard -run TestVersionCopies -update"
 	inJSON := regexp.MustCompile(`(?m)^(  "version": ")([^"]*)`)
 	inTOML := regexp.MustCompile(`(?m)^(version = ")([^"]*)`)
+	inCMake := regexp.MustCompile(`(?m)^(project\(callboard VERSION )(\S*)`)
 	for name, field := range map[string]*regexp.Regexp{
 		"package.json":                  inJSON,
 		"clients/js/package.json":       inJSON,
 		"clients/python/pyproject.toml": inTOML,
+		"clients/cpp/CMakeLists.txt":    inCMake,
 	} {
 		path := filepath.Join("../..", name)
 		text, err := os.ReadFile(path)
