@@ -83,9 +83,10 @@ race: ## the concurrent packages with the race detector (needs a C compiler)
 
 setup: ## list the tools that make test-system lacks, and install them
 	@.ci/setup gcc libc6-dev git chromium nodejs npm python3 python3-venv lintian iproute2 nginx promtool bzip2 fish zsh \
-		groff-base pinned:python pinned:python-oldest pinned:node pinned:staticcheck pinned:actionlint
+		groff-base g++ cmake clang-tidy libboost-dev libssl-dev nlohmann-json3-dev \
+		pinned:python pinned:python-oldest pinned:node pinned:staticcheck pinned:actionlint
 
-lint: ## gofmt and go vet; staticcheck, ruff, mypy, ESLint and tsc on new files; actionlint
+lint: ## gofmt and go vet; staticcheck, ruff, mypy, ESLint, tsc and clang-tidy on new files; actionlint
 	@out=$$(gofmt -l .); if [ -n "$$out" ]; then echo "not formatted (run gofmt -w):"; echo "$$out"; exit 1; fi
 	GOGC=400 $(GO) vet ./...
 	@GOGC=200 .ci/lint/run
@@ -94,7 +95,7 @@ build/nats-server: go.mod
 	$(GO) build -o $@ github.com/nats-io/nats-server/v2
 
 bench: build build/nats-server ## Go benchmarks, then callboard bench
-	@.ci/setup mosquitto g++ libnorm-dev
+	@.ci/setup mosquitto g++ libnorm-dev cmake libboost-dev libssl-dev nlohmann-json3-dev
 	$(GO) test -run '^$$' -bench . -benchmem $$($(GO) list ./... | grep -v /scaletest)
 	$(GO) test -run '^$$' -bench . -benchtime 1x -timeout 1h ./bridge/internal/scaletest
 	$(BIN) bench match
