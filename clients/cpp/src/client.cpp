@@ -38,7 +38,7 @@ const std::string& Event::type() const { return message_->type; }
 const std::string& Event::robot() const { return message_->robot; }
 double Event::time() const { return message_->time; }
 const Json& Event::json() const { return message_->json(); }
-const Json& Event::reading() const { return field(json(), "reading"); }
+const Json& Event::reading() const { return message_->reading(); }
 bool Event::is_match() const { return std::any_of(message_->matches.begin(), message_->matches.end(), holds); }
 
 bool Event::is_match(const std::string& subscription) const {

@@ -14,6 +14,14 @@ struct Message : Envelope {
   std::string text;  // as received
   mutable Json fields;  // null until json() parses a scanned notification
   mutable std::once_flag parsed;
+  mutable Json reading_fields;
+  mutable std::once_flag reading_parsed;
+
+  const Json& reading() const {
+    if (reading_offset == 0) return field(json(), "reading");
+    std::call_once(reading_parsed, [this] { Scanner(text, reading_offset).read_tree(reading_fields); });
+    return reading_fields;
+  }
 
   const Json& json() const {
     std::call_once(parsed, [this] {
@@ -31,6 +39,7 @@ using MessagePtr = std::shared_ptr<Message>;
 inline MessagePtr make_event(const std::string& type, Json fields) {
   auto event = std::make_shared<Message>();
   event->type = type;
+  event->source = string_field(fields, "source");
   event->fields = std::move(fields);
   return event;
 }

@@ -30,6 +30,7 @@ struct Envelope {
   std::uint64_t index = 0;
   double time = std::numeric_limits<double>::quiet_NaN();
   std::vector<Match> matches;
+  std::size_t reading_offset = 0;  // in a scanned text; 0 if unknown
 };
 
 // Scanner accepts a subset of the valid notifications: those without white space, escapes or
@@ -37,7 +38,7 @@ struct Envelope {
 class Scanner {
  public:
   // No rule accepts the string's terminating zero, so it ends every loop.
-  explicit Scanner(const std::string& text) : next_(text.c_str()), end_(next_ + text.size()) {}
+  explicit Scanner(const std::string& text, std::size_t offset = 0) : begin_(text.c_str()), next_(begin_ + offset), end_(begin_ + text.size()) {}
 
   bool read_notification(Envelope& envelope) {
     if (!accept_word(R"({"op":"notify",)")) return false;
@@ -45,7 +46,7 @@ class Scanner {
     return next_ == end_ && !envelope.source.empty() && envelope.skipped < envelope.seq && envelope.index <= 65535;
   }
 
-  // Builds the tree of a text that read_notification has accepted.
+  // Builds the tree of a value in a text that read_notification has accepted.
   bool read_tree(Json& value) {
     if (at_digit() || *next_ == '-') return read_tree_number(value);
     if (accept('{')) {
@@ -97,6 +98,7 @@ class Scanner {
       envelope.matches.clear();
       return accept('[') && read_elements([&] { return read_match(envelope.matches.emplace_back()); });
     }
+    if (key == "reading") envelope.reading_offset = next_ - begin_;
     return key != "op" && skip_value(1);
   }
 
@@ -186,6 +188,7 @@ class Scanner {
     return true;
   }
 
+  const char* begin_;
   const char* next_;
   const char* end_;
 };
