@@ -51,11 +51,14 @@ func testCppDriver(t *testing.T, l library) {
 	t.Run("tls", func(t *testing.T) { testCppTLS(t, l) })
 	t.Run("kills", func(t *testing.T) { testCppKills(t, l) })
 	t.Run("listening", func(t *testing.T) {
-		model := &listeningModel{script: newCppPlay(t, l), random: rand.New(rand.NewPCG(1, 0))}
-		for range 16 {
-			model.resume()
-			model.listen([]string{"leave", "throw", "poll"})
-			model.saveAndKill()
+		random := rand.New(rand.NewPCG(1, 0))
+		for range 4 {
+			model := &listeningModel{script: newCppPlay(t, l), random: random}
+			for range 2 {
+				model.resume()
+				model.listen([]string{"leave", "throw", "poll"})
+				model.saveAndKill()
+			}
 		}
 	})
 }

@@ -19,6 +19,7 @@ class Inbox {
     for (const auto& source : field(state, "num").items()) {
       Sequence& sequence = *sequence_of(source.key());
       sequence.seq.fill(source.value().get<std::uint64_t>());
+      listening_ |= sequence.seq[handled] > 0;  // so its backlog stays at the broker
       sequence.incarnation.fill(counter_field(field(cursors, source.key()), "incarnation"));
     }
     for (const auto& source : field(state, "lost").items()) report_lost_session(source.key(), source.value(), source.value());

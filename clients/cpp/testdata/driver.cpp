@@ -62,6 +62,22 @@ void print_event(const callboard::Event& event) {
   print(fields);
 }
 
+void restore_filler(Json& value, const std::string& filler) {
+  if (value == "$filler") value = filler;
+  if (!value.is_structured()) return;
+  for (Json& child : value) restore_filler(child, filler);
+}
+
+// Parsing the megabyte of a script's $huge would take seconds under a sanitizer.
+Json parse_action(std::string line) {
+  const std::string filler(1 << 20, 'x');
+  const auto start = line.find(filler);
+  if (start != std::string::npos) line.replace(start, filler.size(), "$filler");
+  Json action = Json::parse(line);
+  restore_filler(action, filler);
+  return action;
+}
+
 class Driver {
  public:
   explicit Driver(const Json& given) : client_(config_of(given)) {
@@ -202,11 +218,12 @@ class Driver {
 }  // namespace
 
 int main() try {
+  std::ios::sync_with_stdio(false);
   std::cin.tie(nullptr);
   std::string line;
   std::getline(std::cin, line);
   Driver driver(Json::parse(line));
-  while (std::getline(std::cin, line)) driver.perform(Json::parse(line));
+  while (std::getline(std::cin, line)) driver.perform(parse_action(line));
 } catch (const Error& error) {
   print({{"end", error.code()}});
 }
