@@ -33,6 +33,7 @@ var rooms = map[string][]string{
 	"clients/go":              {"subscribe/protocol", "player/deadline"},
 	"clients/conformance":     {},
 	"clients/internal":        {"bridge", "sim"},
+	"clients/cpp":             {},
 	"clients/js":              {},
 	"clients/python":          {},
 	"clients/web":             {"clients/js"},
