@@ -122,8 +122,8 @@ func testCppTLS(t *testing.T, l library) {
 	}
 	const rejected = `client {"brokers": [%q], "ca_file": %q}
 		do 1 subscribe {"condition": "true"}
-		result 1 error {"code": "certificate"}
-		end "certificate"`
+		result 1 error {"code": "bad_certificate"}
+		end "bad_certificate"`
 	p.playLines(rejected, server.URL, "")
 	p.playLines(rejected, strings.Replace(server.URL, "127.0.0.1", "localhost", 1), authority)
 	p.playLines(`client {"brokers": [%q], "ca_file": %q, "token": "secret"}
@@ -132,6 +132,8 @@ func testCppTLS(t *testing.T, l library) {
 		a < hello {"token": "secret"}
 		a > welcome
 		event attached
+		do 0 move {"url": "ws://127.0.0.1:1/ws"}
+		result 0 error {"code": "bad_message"}
 		a > notify 1..500
 		event notification 1..500
 		do 1 stream {"robot": "oven", "reading": {"text": "$wide"}, "count": 3, "confirm": false}

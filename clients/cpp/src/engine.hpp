@@ -106,7 +106,7 @@ class Engine {
       return Network(ca_file);
     } catch (const std::runtime_error& error) {
       if (ca_file.empty()) throw Error("unavailable", error.what());
-      throw Error("certificate", "cannot read certificates from ca_file \"" + ca_file + "\": " + error.what());
+      throw Error("bad_certificate", "cannot read certificates from ca_file \"" + ca_file + "\": " + error.what());
     }
   }
 

@@ -19,11 +19,14 @@ class Inbox {
     for (const auto& source : field(state, "num").items()) {
       Sequence& sequence = *sequence_of(source.key());
       sequence.seq.fill(source.value().get<std::uint64_t>());
-      listening_ |= sequence.seq[handled] > 0;  // so its backlog stays at the broker
+      keeps_backlog_ |= sequence.seq[handled] > 0;  // so its backlog stays at the broker
       sequence.incarnation.fill(counter_field(field(cursors, source.key()), "incarnation"));
     }
     for (const auto& source : field(state, "lost").items()) report_lost_session(source.key(), source.value(), source.value());
   }
+
+  // While a call waits, its caller cannot take events. They may then use the reserve.
+  void note_waiting_call(bool waits) { call_waits_ = waits; }
 
   bool empty() const { return items_.empty(); }
   bool half_full() const { return listening_ && (count_ * 2 > config_.queue_count || bytes_ * 2 > config_.queue_bytes); }
@@ -82,7 +85,7 @@ class Inbox {
 
   // Like report, but then throws if the queue was full, which ends the connection.
   void report_within_bound(const MessagePtr& event) {
-    const bool overflows = listening_ && !fits(*event);
+    const bool overflows = listening_ && !has_reserve() && !fits(*event);
     report(event);
     if (overflows) throw queue_full();
   }
@@ -190,6 +193,8 @@ class Inbox {
 
  private:
   static constexpr std::size_t max_sources = 65536;
+  static constexpr std::size_t reserve_count = 65536;
+  static constexpr std::size_t reserve_bytes = 64 << 20;
   static constexpr std::size_t ack_bytes = 256 << 10;
   static constexpr std::size_t max_unheard_report_bytes = 16 << 20;
   static constexpr std::uint64_t default_window = 1024;
@@ -253,18 +258,18 @@ class Inbox {
   void receive_numbered(Item item) {
     Sequence& sequence = *item.sequence;
     const std::uint64_t seq = item.event->seq;
-    if (!listening_) sequence.bytes += item.event->text.size();
+    if (may_drop()) sequence.bytes += item.event->text.size();
     item.incarnation = sequence.incarnation[received];
     if (seq > sequence.seq[received]) {
       const bool dropping = !listening_ && sequence.overflow;
-      if (fits(*item.event) && !dropping) append(std::move(item));
-      else if (listening_) throw queue_full();
+      if ((fits(*item.event) || has_reserve()) && !dropping) append(std::move(item));
+      else if (!may_drop()) throw queue_full();
       else drop(std::move(item));
       sequence.seq[received] = seq;
     }
     sequence.wire = std::max(sequence.wire, seq);
     const bool broker_would_wait = sequence.wire - sequence.acked >= window_ || sequence.bytes >= ack_bytes;
-    if (!listening_ && (broker_would_wait || sequence.overflow || sequence.released > 0)) sequence.released = sequence.wire;
+    if (may_drop() && (broker_would_wait || sequence.overflow || sequence.released > 0)) sequence.released = sequence.wire;
     acknowledge_batch(sequence);
   }
 
@@ -290,6 +295,14 @@ class Inbox {
     }
     states_dropped_ = true;
     return false;
+  }
+
+  bool may_drop() const { return !listening_ && !keeps_backlog_; }
+
+  // Reports whether the queue may exceed its bound, because the program cannot take events yet.
+  bool has_reserve() const {
+    const bool is_needed = listening_ ? call_waits_ : keeps_backlog_;
+    return is_needed && count_ < config_.queue_count + reserve_count && bytes_ < config_.queue_bytes + reserve_bytes;
   }
 
   bool fits(const Message& event) const {
@@ -345,6 +358,8 @@ class Inbox {
   std::deque<Item> items_;
   std::optional<Item> in_hand_;
   bool listening_ = false;
+  bool keeps_backlog_ = false;
+  bool call_waits_ = false;
   std::uint64_t serial_ = 0;        // of the next item
   std::uint64_t counted_from_ = 0;  // the first item in count_ and bytes_
   std::size_t count_ = 0;

@@ -16,6 +16,7 @@ class Roamer {
 
   // This is the only method that touches no socket, so other threads may call it.
   Reply request_move(const std::string& url) {
+    if (!session_.roster.allows(require_address(url))) throw Error("bad_message", "the token is configured for TLS; move to a wss:// address");
     if (next_move_) next_move_->answer.reject({"overtaken", overtaken});
     next_move_ = Move{url};
     return next_move_->answer.reply();
@@ -62,6 +63,7 @@ class Roamer {
     std::optional<Move> move{};
     std::set<std::string> renumbered{};
     std::optional<Ending> failure{};
+    bool is_takeover = false;  // the old connection will not reply
     bool may_give_up = true;  // false if a broker that has accepted this client may return
   };
 
@@ -69,8 +71,7 @@ class Roamer {
 
   // A backlog delays the reconnect, but not if a call waits: its caller cannot take events.
   bool may_search() const {
-    const bool call_waits = !session_.requests.empty() || !session_.publisher.empty();
-    return link_.now >= search_at_ && (call_waits || !session_.inbox.half_full());
+    return link_.now >= search_at_ && (session_.call_waits() || !session_.inbox.half_full());
   }
 
   void flush() {
@@ -118,11 +119,10 @@ class Roamer {
   bool overdue(const Connection& connection) const { return link_.now > connection.since + config_.connect_timeout.count(); }
 
   void report(const char* type, const std::string& url, const Ending& ending) {
-    session_.inbox.report(make_event(type, {{"url", url}, {"code", ending.code}, {"message", ending.message}}));
+    session_.inbox.report(make_event(type, {{"url", without_query(url)}, {"code", ending.code}, {"message", ending.message}}));
   }
 
-  // The query may contain a token.
-  static std::string describe(const std::string& url, const Ending& ending) { return url.substr(0, url.find('?')) + ": " + ending.message; }
+  static std::string describe(const std::string& url, const Ending& ending) { return without_query(url) + ": " + ending.message; }
 
   void report_loss(const Ending& ending) {
     report("detached", current_.url, ending);
@@ -155,6 +155,7 @@ class Roamer {
     if (!active) return;
     close_candidates();
     attempt_ = Attempt{{}, Move{active->url}};
+    attempt_->is_takeover = true;
     candidates_.push_back(*active);
   }
 
@@ -167,7 +168,7 @@ class Roamer {
       return true;
     });
     for (Connection& candidate : candidates_) {
-      const bool awaits_replies = link_.attached && !session_.requests.empty() && link_.now < candidate.since + reply_wait;
+      const bool awaits_replies = link_.attached && !attempt_->is_takeover && !session_.requests.empty() && link_.now < candidate.since + reply_wait;
       if (candidate.socket->opened && !awaits_replies) return greet(candidate);
     }
     auto& untried = attempt_->untried;
@@ -207,7 +208,7 @@ class Roamer {
     if (ending.code == "taken_over") return session_.end({ending.code, ending.message});
     if (ending.advice == Ending::renumbered && attempt_->renumbered.insert(url).second) return attempt_->untried.push_front(url);
     // At the start, a bad certificate is a mistake. Later, it may be renewed.
-    if (ending.code == "certificate" && !session_.roster.ever_welcomed()) ending.advice = Ending::give_up;
+    if (ending.code == "bad_certificate" && !session_.roster.ever_welcomed()) ending.advice = Ending::give_up;
     const bool permanent = ending.advice == Ending::give_up;
     if (!permanent && session_.roster.has_welcomed(url)) attempt_->may_give_up = false;
     ending.message = describe(url, ending);

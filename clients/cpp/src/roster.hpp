@@ -37,9 +37,12 @@ inline std::optional<Address> parse_address(std::string text) {
   return address;
 }
 
+// The query may contain a token.
+inline std::string without_query(const std::string& url) { return url.substr(0, url.find('?')); }
+
 inline Address require_address(const std::string& text) {
   auto address = parse_address(text);
-  if (!address) throw Error("bad_message", "invalid broker address \"" + text + "\"; expected ws://HOST:PORT/ws or wss://HOST:PORT/ws");
+  if (!address) throw Error("bad_message", "invalid broker address \"" + without_query(text) + "\"; expected ws://HOST:PORT/ws or wss://HOST:PORT/ws");
   return *address;
 }
 
@@ -55,8 +58,9 @@ class Roster {
   }
 
   const Json& terms() const { return terms_; }
-  std::uint64_t term(const std::string& url) const { return counter_field(terms_, url); }
+  std::uint64_t term(const std::string& url) const { return counter_field(terms_, without_query(url)); }
   bool has_welcomed(const std::string& url) const { return welcomed_.count(url) > 0; }
+  bool allows(const Address& address) const { return address.tls || !tls_only_; }
   bool ever_welcomed() const { return !welcomed_.empty(); }
 
   void attach(const std::string& url, const Json& welcome) {
@@ -71,8 +75,8 @@ class Roster {
     const std::uint64_t newest = counter_field(message, "term");
     if (newest == 0) return;
     if (terms_.size() > max_brokers) terms_.clear();
-    terms_[last_] = std::max(newest, term(last_));
-    for (const std::string& url : sides_) terms_[url] = std::max(newest, term(url));
+    terms_[without_query(last_)] = std::max(newest, term(last_));
+    for (const std::string& url : sides_) terms_[without_query(url)] = std::max(newest, term(url));
   }
 
   // Returns the other side of the last broker's pair, or "".
@@ -104,7 +108,7 @@ class Roster {
     std::vector<std::string> urls;
     for (const Json& broker : brokers) {
       const auto address = parse_address(string_field(broker, "url"));
-      if (address && (address->tls || !tls_only_) && urls.size() < max_brokers) urls.push_back(address->url());
+      if (address && allows(*address) && urls.size() < max_brokers) urls.push_back(address->url());
     }
     return urls;
   }

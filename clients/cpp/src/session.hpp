@@ -32,7 +32,10 @@ class Session {
   double heartbeat = 0;  // s
   std::optional<Error> ended;
 
+  bool call_waits() const { return !requests.empty() || !publisher.empty() || subscriptions.changing(); }
+
   Json save() {
+    if (ended && identity_.temporary()) throw Error("closed", "the session ended with its client; call state() before close(), or set a client ID");
     if (config_.anonymous) throw Error("bad_message", "an anonymous client has no state to resume");
     Json state = identity_.save();
     state["subscriptions"] = subscriptions.resumable();
@@ -81,6 +84,7 @@ class Session {
       const bool conflict = message->type == "error" && field(message->fields, "code") == "conflict" && string_field(message->fields, "id").empty();
       // The refusal of an unconfirmed reading can also be a conflict without an ID, but has no number.
       if (conflict && message->fields.contains("attachment")) return identity_.judge_conflict(message->fields, link.now);
+      inbox.note_waiting_call(inbox.half_full() && call_waits());
       dispatch(message);
       return {};
     } catch (const Error& error) {
@@ -143,7 +147,7 @@ class Session {
     subscriptions.attach();
     requests.attach(welcome);
     publisher.attach();
-    Json fields = {{"url", url_}, {"resumed", resumed}};
+    Json fields = {{"url", without_query(url_)}, {"resumed", resumed}};
     for (const char* name : {"broker", "session", "attachment"}) fields[name] = field(welcome, name);
     inbox.report(make_event("attached", fields));
   }

@@ -27,8 +27,9 @@ class Subscriptions {
       entry.restored = false;
       return change("adopt", named);
     }
-    for (std::size_t number = entries_.size() + 1; !fields.contains("id"); number++) {
-      const std::string id = "s" + std::to_string(number);
+    while (!fields.contains("id")) {
+      generated_ids_++;
+      const std::string id = "s" + std::to_string(generated_ids_);
       if (entries_.count(id) == 0) fields["id"] = id;
     }
     const std::string id = string_field(fields, "id");
@@ -45,6 +46,10 @@ class Subscriptions {
     Reply reply = entry->changes.back().answer.reply();
     send_change(*entry);
     return reply;
+  }
+
+  bool changing() const {
+    return std::any_of(entries_.begin(), entries_.end(), [](const auto& entry) { return !entry.second.changes.empty(); });
   }
 
   Json resumable() const {
@@ -231,6 +236,7 @@ class Subscriptions {
   Link& link_;
   Inbox& inbox_;
   std::map<std::string, Entry> entries_;
+  std::uint64_t generated_ids_ = 0;  // none is used twice, because its matches may still be queued
 };
 
 }  // namespace callboard::detail

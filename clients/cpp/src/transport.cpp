@@ -113,7 +113,7 @@ class WebSocket final : public Socket, public std::enable_shared_from_this<WebSo
   void start(asio::ssl::context& authorities) {
     error_code not_numeric;
     const auto numeric = asio::ip::make_address(address_.host, not_numeric);
-    if (address_.tls && !require_certificate(authorities, !not_numeric)) return end({"certificate", "no certificate can have this host name"});
+    if (address_.tls && !require_certificate(authorities, !not_numeric)) return end({"bad_certificate", "no certificate can have this host name"});
     // Names are resolved one at a time, so a numeric address must not wait for them.
     if (!not_numeric) return connect({tcp::endpoint(numeric, static_cast<unsigned short>(std::stoi(address_.port)))});
     resolver_.async_resolve(address_.host, address_.port, [self = shared_from_this()](error_code error, const tcp::resolver::results_type& found) {
@@ -160,7 +160,7 @@ class WebSocket final : public Socket, public std::enable_shared_from_this<WebSo
   void start_tls() {
     stream_.next_layer().tls->async_handshake(asio::ssl::stream_base::client, [self = shared_from_this()](error_code error) {
       const long verdict = SSL_get_verify_result(self->stream_.next_layer().tls->native_handle());
-      if (verdict != X509_V_OK) self->end({"certificate", std::string("the TLS certificate was rejected: ") + X509_verify_cert_error_string(verdict)});
+      if (verdict != X509_V_OK) self->end({"bad_certificate", std::string("the TLS certificate was rejected: ") + X509_verify_cert_error_string(verdict)});
       else if (error) self->end({"unavailable", "the TLS handshake failed: " + error.message()});
       else if (!self->ended) self->upgrade();
     });
