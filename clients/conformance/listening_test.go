@@ -117,12 +117,9 @@ func (m *listeningModel) resume() {
 		m.waiting = []numbered{{from: m.saved + 1, to: m.acked, isGap: true}}
 	}
 	m.sent = max(m.saved, m.acked)
-	most := 2 * listeningQueue
-	if m.saved > 0 { // it listens from the start, and would disconnect if its queue were full
-		most = listeningQueue - len(m.waiting) - 1 // one is for attached
-	}
-	m.send(1 + m.random.IntN(most))
-	if len(m.waiting) > listeningQueue {
+	m.send(1 + m.random.IntN(2*listeningQueue))
+	keepsBacklog := m.saved > 0
+	if !keepsBacklog && len(m.waiting) > listeningQueue {
 		gap := numbered{from: m.waiting[listeningQueue].from, to: m.sent, isGap: true}
 		m.waiting = append(m.waiting[:listeningQueue], gap)
 	}

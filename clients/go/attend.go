@@ -438,7 +438,7 @@ func (c *Client) deliverNumbered(conn *connection, source string, s *sequence, b
 		delete(conn.relays, source)
 	}
 	it.incarnation = s.incarnation[stageReceived]
-	if c.queue.unattended.Load() {
+	if c.queue.unattended.Load() && !c.queue.keepsBacklog {
 		c.unread.add(c.queue, it, before.given+1)
 		c.acknowledgeSoon(conn, s, conn.wire[source], 0)
 	} else {
@@ -477,7 +477,7 @@ func (c *Client) takeError(conn *connection, e protocol.Error) error {
 		return nil
 	}
 	if e.ID == "" {
-		if e.Code == protocol.Conflict {
+		if e.Code == protocol.Conflict && e.Attachment != nil { // without one, it refuses an unconfirmed reading
 			return c.conflict(e, err)
 		}
 		c.log.Warn("error from the broker", "broker", conn.url, "error", err)
@@ -500,7 +500,6 @@ func (c *Client) takeError(conn *connection, e protocol.Error) error {
 // our own: this connection is the older one. mu is held.
 func (c *Client) conflict(e protocol.Error, err error) error {
 	switch {
-	case e.Attachment == nil:
 	case *e.Attachment <= c.attachment:
 		return err
 	case c.ours():

@@ -143,7 +143,7 @@ func (c *Client) restore(r *State) {
 	for source, num := range r.Num {
 		c.sources[source] = &sequence{given: num, handled: num, acked: num}
 		if num > 0 { // the program takes notifications, so its backlog stays at the broker
-			c.startListening()
+			c.queue.keepsBacklog = true
 		}
 	}
 	c.robots = newRobots(r.Away, r.Seen)

@@ -33,6 +33,8 @@ type queue struct {
 
 	maxCount, maxBytes int
 
+	keepsBacklog bool // of a resumed client: unread notifications use the reserve, and are not acknowledged
+
 	lockstep   atomic.Bool // lifts the limits, because a step must arrive whole
 	unattended atomic.Bool // the program has never asked for an event
 }

@@ -469,7 +469,7 @@ export class Session {
   #failed(error, size) {
     if ([this.#requests, this.publisher, this.tasks, this.servers].some((part) => part.failed(error))) return;
     const subscription = this.subscriptions.get(error.id);
-    if (error.id === null && error.code === "conflict") return this.#connection.end(this.#conflict(error));
+    if (error.id === null && error.code === "conflict" && error.attachment !== null) return this.#connection.end(this.#conflict(error));
     const ended = subscription ? subscription.failed(error) : false;
     if (ended !== null) this.#keep({ event: { type: "failure", id: error.id, code: error.code, message: error.message, position: error.position, ended, error }, size });
   }
@@ -477,7 +477,6 @@ export class Session {
   /** The client id has attached elsewhere. A number up to ours is our own: this connection is the older one. */
   #conflict(error) {
     const { attachment } = error;
-    if (attachment === null) return takenOver(error);
     const known = attachment <= this.#identity.attachment;
     this.#identity.attachment = Math.max(this.#identity.attachment, attachment);
     return known || this.#ours() ? error : takenOver(error);

@@ -36,6 +36,7 @@ class Queue:
         self._size = 0
         self.lockstep = False  # lifts the limits, because a step must arrive whole
         self.listening = False  # the program has asked for an event
+        self.keeps_backlog = False  # of a resumed client: unread notifications use the reserve, and are not acknowledged
         self._closed = False
         self._ready = asyncio.Event()
         self._drained = asyncio.Event()

@@ -66,7 +66,7 @@ class Session:
             self._belief = None if belief is None else Belief(belief)
         self._sequences.restore(state.get("num") or {}, (belief or {}).get("cursors") or {})
         if any((state.get("num") or {}).values()):  # the program takes notifications, so its backlog stays at the broker
-            self._queue.listening = True
+            self._queue.keeps_backlog = True
         self.terms.restore(state.get("terms") or {})
         for spec in state.get("subscriptions") or []:
             s = self.subscriptions[spec["id"]] = Subscription(spec)
@@ -420,7 +420,7 @@ class Session:
         try:
             if fault:
                 self._push(Item(Fault(source, fault)))
-            if fresh and self._queue.listening:
+            if fresh and (self._queue.listening or self._queue.keeps_backlog):
                 self._push(item)
             elif fresh:
                 queued = self._unread.add(item, s, given + 1)
@@ -472,7 +472,7 @@ class Session:
         if self._requests.failed(error) or self.publisher.failed(error) or self.tasks.failed(error) or self.servers.failed(error):
             return
         s = self.subscriptions.get(error.id or "")
-        if error.id is None and error.code == "conflict":
+        if error.id is None and error.code == "conflict" and m.get("attachment") is not None:
             raise self._identity.conflict(error)
         if s and s.listed:  # hello listed it, and that is refused: a change behind it has its own answer
             s.listed = s.confirmed = False
