@@ -109,6 +109,7 @@ func TestWholeReplayReachesAStalledSubscriber(t *testing.T) {
 					t.Fatal(err)
 				}
 				defer slow.Close()
+				slow.Events() // a client that never listens delays nobody
 				subscribe(t, slow, protocol.Subscription{ID: "a", Condition: c.condition})
 				if c.publishes {
 					door := callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}
