@@ -62,7 +62,7 @@ func (k *Checker) log(name string) {
 			k.report(problem.Problem{Place: problem.Place{File: name, Line: r.Number(), Column: 1}, Message: err.Error()})
 			return
 		default:
-			s.add(name, line)
+			s.add(problem.Place{File: name, Line: r.Number(), Column: 1}, line)
 		}
 	}
 }
@@ -108,7 +108,7 @@ func (s *survey) report(p *problem.Problem) {
 	s.k.report(*p)
 }
 
-func (s *survey) add(file string, line *playerlog.Line) {
+func (s *survey) add(place problem.Place, line *playerlog.Line) {
 	if line.Odd != nil {
 		s.report(line.Odd)
 	}
@@ -119,7 +119,8 @@ func (s *survey) add(file string, line *playerlog.Line) {
 		if s.readings == 0 {
 			s.first, s.last = h.Timestamp, h.Timestamp
 		}
-		if pause := s.pauses.Take(file, "", h); pause != nil {
+		if pause := s.pauses.Take(place.File, "", h); pause != nil {
+			pause.Place = place
 			s.report(pause)
 		}
 		s.readings++

@@ -30,7 +30,7 @@ func (k *Checker) recordedRun(name string) {
 		return
 	}
 	defer r.Close()
-	s := &runSurvey{devices: map[string]*logged{}, robots: map[string]bool{}}
+	s := &runSurvey{devices: map[string]*logged{}, robots: map[string]bool{}, isBinary: true}
 	for {
 		rec, err := r.Next()
 		var p *problem.Problem
@@ -69,6 +69,7 @@ type runSurvey struct {
 	first, last   float64
 	begin, ending time.Time
 	pauses        run.Pauses
+	isBinary      bool
 	bare          bool // a sonar or ranger message may lack its geometry
 }
 
@@ -86,6 +87,7 @@ func (s *runSurvey) add(k *Checker, file string, rec *run.Record) {
 	}
 	h := rec.Header
 	if pause := s.pauses.Take(file, rec.Robot, h); pause != nil {
+		pause.Binary = s.isBinary
 		k.report(*pause)
 	}
 	s.bare = s.bare || needsGeometry(h.Interf) && rec.Device.Geometry == nil || h.Interf == player.InterfaceRanger && rec.Device.Config == nil
