@@ -19,7 +19,7 @@ for (const [name, value] of Object.entries(await import(pathToFileURL(join(direc
 for (const file of readdirSync(directory).filter((name) => /\.[jt]s$/.test(name))) {
   const source = readFileSync(join(directory, file), "utf8");
   const declares = file.endsWith(".d.ts");
-  for (const [, name] of source.matchAll(/(?:\btype: |\.type = |\.emit\()"([\w-]+)"/g)) {
+  for (const [, name] of source.matchAll(/(?:\btype: |\.type = |\bemit\()"([\w-]+)"/g)) {
     console.log(`${declares ? "declared" : "emitted"} event ${name}`);
   }
   if (!declares) continue;
