@@ -54,17 +54,21 @@ func TestOwedStopAfterKill(t *testing.T) {
 			}
 		}
 		stream()
+		now := s.written()
+		grown := s.metric("callboard_spool_bytes_total") - bytes
 		if s.written() == written+1 { // the robot's sensor is stored once, in the background
 			written++
 			bytes = s.metric("callboard_spool_bytes_total")
 			began = time.Now()
 			stream()
+			now = s.written()
+			grown = s.metric("callboard_spool_bytes_total") - bytes
 		}
-		if now := s.written(); now != written {
+		if now != written {
 			s.Errorf("%d commands moved the store from %v to %v", commands, written, now)
 		}
 		heartbeats := 5 + 10*time.Since(began).Seconds() // a pair writes a few empty batches in each
-		if grown := s.metric("callboard_spool_bytes_total") - bytes; grown > 8*batchHeader*heartbeats {
+		if grown > 8*batchHeader*heartbeats {
 			s.Errorf("%d commands wrote %v bytes", commands, grown)
 		}
 		s.awaitSpeed(0.5)
