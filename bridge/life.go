@@ -164,7 +164,7 @@ func (b *life) newRobots() error {
 		Recorder: b.recorder, Post: b.node.Post, Shadow: b.side != nil, Recorded: b.config.Recorded,
 		Stops: stopStore{b}, Holds: holdStore{b}, Fence: b.fence, Stranded: b.stranded, Proximity: b.config.Config.Proximity.Stage(),
 		Rules: b.settings.Load().Rules, RuleMatcher: b.ruleMatcher,
-		ClipMemory: b.config.Config.Limits.Clips(), ClipFiles: b.clipFiles, ROSBridges: b.rosBridges,
+		ClipMemory: b.config.Config.Limits.Clips(), ClipFiles: b.clipFiles, ROSBridges: b.rosBridges, ClaimOf: b.claimRecords,
 	}
 	if !b.config.Recorded {
 		c.Skipping = b.node.Skipping

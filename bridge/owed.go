@@ -16,6 +16,7 @@ type fleetClaim interface {
 	StoreHolds(ctx context.Context, add, remove []robots.StoredHold) error
 	StoredHolds() []robots.StoredHold
 	IgnoringHolds() []string
+	Records() robots.RecordStore
 }
 
 // claim returns a robot's claim, or nil if the robot is the broker's own.
@@ -24,6 +25,14 @@ func (b *life) claim(robot string) fleetClaim {
 		return nil
 	}
 	return b.claims(robot)
+}
+
+// claimRecords implements robots.Config.ClaimOf.
+func (b *life) claimRecords(robot string) robots.RecordStore {
+	if claim := b.claim(robot); claim != nil {
+		return claim.Records()
+	}
+	return nil
 }
 
 // stopStore implements robots.StopStore.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"callboard/bridge/engine"
+	"callboard/bridge/internal/memo"
 	"callboard/bridge/internal/owed"
 )
 
@@ -58,7 +59,7 @@ func (b *Board) ignoringHolds() (brokers []string) {
 	return brokers
 }
 
-// dropHolds returns a claim's keys without its holds. A broker that lists the server itself
+// dropHolds returns a claim's keys without its holds and records. A broker that lists the server itself
 // uses its own store, so no release would clear them.
 func (m *Member) dropHolds(c claim) []string {
 	keys := owed.NewKeys(c.Owed)
@@ -70,7 +71,7 @@ func (m *Member) dropHolds(c claim) []string {
 		m.log.Warn("a held robot has left the pool for this broker's configuration; check that it is still held", "robot", h.Robot, "player", h.Address)
 	}
 	maps.Copy(keys, owed.HoldChanges(nil, holds))
-	return keys.List()
+	return slices.DeleteFunc(keys.List(), memo.IsKey)
 }
 
 // warnAbandonedHolds logs each hold of a removed server once.

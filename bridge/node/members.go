@@ -8,14 +8,12 @@ import (
 	"time"
 
 	"callboard/bridge/internal/members"
+	"callboard/bridge/internal/memo"
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/overlay"
 )
 
-// storeMembersEach is the time between two looks for changed sensors.
-const storeMembersEach = 250 * time.Millisecond
-
-// membership mirrors in the store what the broker remembers of robots; see internal/members.
+// membership mirrors in the store what the broker remembers of other brokers' robots; see internal/members.
 type membership struct {
 	mu     sync.Mutex
 	stored map[string]bool          // keys
@@ -35,43 +33,36 @@ func (n *Node) startMembers(ctx context.Context) {
 	for key := range n.publishing.stored {
 		r, ok := members.Parse(key)
 		switch {
+		case memo.IsKey(key):
+			local = append(local, key)
+			continue
 		case !ok:
 			continue
 		case r.Member.Robot != "":
 			remote = append(remote, r.Member)
 		case len(r.Route) > 0:
 			m.routes[r.Route.Broker()] = r.Route
-		default:
-			local = append(local, key)
 		}
 		m.stored[key] = true
 	}
 	n.remoteMembers().Restore(remote)
-	n.robots.Memory().Restore(local)
+	n.robots.Memory().KeepIn(&recordStore{restored: local, store: n.config.Store, awaitStored: n.awaitStored})
 	n.running.Go(func() { n.mirrorMembers(ctx) })
 	n.running.Go(func() { n.reviewMembers(ctx) })
 }
 
 func (n *Node) mirrorMembers(ctx context.Context) {
-	ticker := time.NewTicker(storeMembersEach)
-	defer ticker.Stop()
 	for {
-		changes := n.supplies.events.Load() + n.robots.SupplyChanges()
 		began := time.Now()
 		n.storeMembers()
 		pause(ctx, 20*time.Since(began)) // a large fleet leaves CPU time for readings
-		for isChanged := false; !isChanged; {
-			select {
-			case <-n.remoteMembers().Changed():
-				if network, err := n.viewNetwork(ctx); err == nil {
-					n.members.noteRoutes(network, n.remoteMembers().All())
-				}
-				isChanged = true
-			case <-ticker.C:
-				isChanged = changes != n.supplies.events.Load()+n.robots.SupplyChanges()
-			case <-ctx.Done():
-				return
-			}
+		select {
+		case <-n.remoteMembers().Changed():
+		case <-ctx.Done():
+			return
+		}
+		if network, err := n.viewNetwork(ctx); err == nil {
+			n.members.noteRoutes(network, n.remoteMembers().All())
 		}
 	}
 }
@@ -83,9 +74,6 @@ func (n *Node) storeMembers() {
 	defer m.mu.Unlock()
 	wanted := map[string]bool{}
 	brokers := map[string]bool{}
-	for _, key := range n.robots.Memory().Keys() {
-		wanted[key] = true
-	}
 	for _, member := range n.remoteMembers().All() {
 		wanted[members.Record{Member: member}.Key()] = true
 		brokers[member.Broker] = true

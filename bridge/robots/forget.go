@@ -16,6 +16,9 @@ func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
 	if one == nil {
 		return dropped, false
 	}
+	if one.session.client != nil {
+		defer m.robots.storeRecordsNow([]*session{one.session})
+	}
 	one.session.testing.Lock()
 	defer one.session.testing.Unlock()
 	isUp = one.isUp()

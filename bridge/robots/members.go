@@ -2,9 +2,8 @@ package robots
 
 import (
 	"slices"
-	"strings"
 
-	"callboard/bridge/internal/members"
+	"callboard/bridge/internal/memo"
 	"callboard/bridge/internal/poses"
 	"callboard/player/input"
 	"callboard/subscribe"
@@ -21,14 +20,6 @@ type Memory struct{ robots *Robots }
 // Memory returns what the broker remembers of these robots.
 func (r *Robots) Memory() Memory { return Memory{r} }
 
-// identity returns the robot's identity in the store. It reports false for a robot that the
-// configuration does not list as that of a Player server.
-func (r *robot) identity() (members.Local, bool) {
-	server := r.session.server
-	id := members.Local{Robot: r.name, World: server.configuredWorld(), Address: server.Address, Devices: strings.Join(r.patterns, " ")}
-	return id, r.session.client != nil && server.Turn == 0 && server.ROS == nil
-}
-
 // views returns a session for each view of the robot. It requires the testing lock.
 func (r *robot) views() []*subscribe.Session {
 	if rules := r.core.OwnView(); rules != nil {
@@ -37,17 +28,13 @@ func (r *robot) views() []*subscribe.Session {
 	return []*subscribe.Session{r.matching}
 }
 
-// Keys returns the keys to store. It waits for readings that are being tested.
+// Keys returns the robots' records. It waits for readings that are being tested.
 func (m Memory) Keys() (all []string) {
 	for _, s := range m.robots.now().players {
-		s.testing.Lock()
-		for _, one := range s.robots {
-			all = one.appendKeys(all)
+		s.saveRecords(true)
+		for _, entry := range s.recordEntries() {
+			all = append(all, entry.Record().Keys()...)
 		}
-		s.testing.Unlock()
-	}
-	for _, bridge := range m.rosBridges() {
-		all = append(all, bridge.Keys(m.robots.rulebook.Load().dependsOn)...)
 	}
 	return all
 }
@@ -55,56 +42,29 @@ func (m Memory) Keys() (all []string) {
 // NoteChange reports that Keys may have changed.
 func (m Memory) NoteChange() { m.robots.supplyChanges.Add(1) }
 
-func (r *robot) appendKeys(all []string) []string {
-	id, isStored := r.identity()
-	if !isStored {
-		return all
-	}
-	if r.forgotten {
-		all = append(all, members.Record{Forgotten: id}.Key())
-	}
-	for _, sensor := range r.views()[0].Sensors() {
-		all = append(all, members.Record{Sensor: members.Sensor{Of: id, Source: sensor}}.Key())
-	}
-	return all
-}
+// Restore gives the robots the Keys of an earlier incarnation.
+func (m Memory) Restore(keys []string) { m.restore(keys, nil) }
 
-// Restore applies the Keys of an earlier incarnation to the robots that are still configured as then.
-func (m Memory) Restore(keys []string) {
-	sensors := map[members.Local][]view.Source{}
-	forgotten := map[members.Local]bool{}
-	for _, key := range keys {
-		r, _ := members.Parse(key) // any other key matches no robot
-		sensors[r.Sensor.Of] = append(sensors[r.Sensor.Of], r.Sensor.Source)
-		forgotten[r.Forgotten] = true
-	}
-	for _, stored := range members.ROSRobots(keys) {
-		m.restoreROS(stored)
-	}
-	for _, s := range m.robots.now().players {
-		s.testing.Lock()
-		for _, one := range s.robots {
-			if id, isStored := one.identity(); isStored {
-				one.restore(sensors[id], forgotten[id])
-			}
-			if s.server.ROSSource != nil && one.isUp() { // a standby's session began before its takeover
-				one.expectROSSensors()
-			}
-		}
-		s.testing.Unlock()
-	}
-}
+// KeepIn restores the robots' records from a store, and from then on writes their changes to it.
+// Call it before Run, or on a standby before GoOn.
+func (m Memory) KeepIn(store RecordStore) { m.restore(store.Keys(), store) }
 
-func (r *robot) restore(sensors []view.Source, forgotten bool) {
-	if forgotten && !r.isUp() {
-		r.dismiss()
+func (m Memory) restore(keys []string, store RecordStore) {
+	m.robots.changing.Lock()
+	defer m.robots.changing.Unlock()
+	entries := memo.Decode(keys)
+	isOnBridge := map[*memo.Entry]bool{}
+	for _, entry := range entries {
+		isOnBridge[entry] = m.restoreROS(entry.Record())
 	}
-	if len(sensors) == 0 {
-		return
+	left := bequeath(entries, m.robots.now().players)
+	keeper := m.robots.records
+	keeper.mu.Lock()
+	defer keeper.mu.Unlock()
+	if store != nil {
+		keeper.store = store
 	}
-	for _, v := range r.views() {
-		v.ExpectSensors(sensors)
-	}
+	keeper.leave(left, func(entry *memo.Entry) bool { return isOnBridge[entry] })
 }
 
 // dismiss takes a robot that is away out of its world. It requires the testing lock.

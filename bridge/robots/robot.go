@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/few"
 	"callboard/bridge/internal/clipwriter"
 	"callboard/bridge/internal/explain"
+	"callboard/bridge/internal/memo"
 	"callboard/bridge/internal/pilot"
 	"callboard/bridge/shadow"
 	"callboard/player"
@@ -39,6 +40,9 @@ type robot struct {
 
 	forgetting bool // forget has dropped an open ROS sensor, and the next session has yet to begin; guarded by the testing lock
 	forgotten  bool // its world does not miss it; guarded by the testing lock
+
+	record      atomic.Pointer[memo.Entry]
+	isRecordDue atomic.Bool // see noteRecordChange
 
 	skipsChanged bool // since the last applySkips
 	inOutage     bool // see followOutage

@@ -122,6 +122,8 @@ type Config struct {
 	Stops StopStore
 	// Holds records holds. Default: they end with the process.
 	Holds HoldStore
+	// ClaimOf returns where the record of a pool's robot is stored, or nil. Default: nowhere.
+	ClaimOf func(robot string) RecordStore
 	// Fence is called before each command, stop or forwarded message is sent. An
 	// error prevents the sending; automatic stops are retried. Default: no error.
 	// ErrInDoubt prevents everything but stops.
@@ -196,6 +198,7 @@ type Robots struct {
 	clips    *clipwriter.Writer
 
 	ledger    *ledger.Ledger
+	records   *recordKeeper
 	orders    holds.Book
 	comparing comparing
 	frames    shadow.Frames // of a standby; see Follow
@@ -219,6 +222,7 @@ func New(c Config) (*Robots, error) {
 	}
 	r := &Robots{config: c, log: c.Logger, comings: lograte.New(c.Logger), trails: map[string]*shadow.Trail{}}
 	r.fairness = newFairness(r)
+	r.records = newRecordKeeper(c.ClaimOf)
 	r.worldChanged = make(chan struct{}, 1)
 	r.explaining = make(chan struct{}, 1)
 	r.ledger = ledger.New(ledger.Config{Stops: c.Stops, Holds: c.Holds, Owe: c.Owe, Owed: c.Owed, Logger: c.Logger})

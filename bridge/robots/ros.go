@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"callboard/bridge/internal/members"
+	"callboard/bridge/internal/memo"
 	"callboard/player"
 	"callboard/player/roslive"
 	"callboard/subscribe"
@@ -95,15 +96,16 @@ func (m Memory) rosBridges() []members.Bridge {
 	return m.robots.config.ROSBridges()
 }
 
-func (m Memory) restoreROS(stored members.ROSRobot) {
-	for _, bridge := range m.rosBridges() {
-		if !bridge.Has(stored) {
-			continue
-		}
-		if err := bridge.Source.Remember(stored.Of.Robot, stored.Identity); err != nil {
-			m.robots.log.Error("cannot restore a ROS robot", "robot", stored.Of.Robot, "error", err)
+// restoreROS gives a record's identity to its bridge, and reports whether there is one.
+func (m Memory) restoreROS(record memo.Record) bool {
+	bridges := m.rosBridges()
+	i := slices.IndexFunc(bridges, func(b members.Bridge) bool { return b.Has(members.ROSRobot{Of: record.Of}) })
+	if i >= 0 && record.ROS != "" {
+		if err := bridges[i].Source.Remember(record.Of.Robot, record.ROS); err != nil {
+			m.robots.log.Error("cannot restore a ROS robot", "robot", record.Of.Robot, "error", err)
 		}
 	}
+	return i >= 0
 }
 
 // dependsOn reports whether a limit or latch applies to a robot, or may compare another with it.

@@ -90,6 +90,7 @@ func (r *Robots) Run(ctx context.Context) error {
 	polling.Go(func() { r.meetDeadlines(ctx) })
 	polling.Go(func() { r.keepTime(ctx) })
 	polling.Go(func() { r.followWorlds(ctx) })
+	polling.Go(func() { r.keepRecords(ctx) })
 	r.changing.Lock()
 	r.running = true
 	for _, s := range r.now().sessions {
@@ -101,6 +102,7 @@ func (r *Robots) Run(ctx context.Context) error {
 	defer r.changing.Unlock()
 	r.running = false
 	stopAll(r.now().sessions)
+	r.storeRecordsNow(r.now().players)
 	return nil
 }
 
@@ -142,6 +144,8 @@ func (r *Robots) replaceLocked(ends func(*session) bool, servers []Server) error
 	})...)
 	if r.running {
 		stopAll(gone)
+		isOwn := func(s *session) bool { return !s.configured.Fleet }
+		r.storeRecordsNow(slices.DeleteFunc(slices.Clone(gone), isOwn)) // another broker may read them next
 	}
 	var removed []*robot
 	for _, s := range gone {
@@ -163,6 +167,7 @@ func (r *Robots) replaceLocked(ends func(*session) bool, servers []Server) error
 			}
 		}
 	}
+	r.records.handOver(gone, added)
 	r.handOver(all, gone)
 	for _, one := range removed {
 		one.tell(Event{Removed: true})

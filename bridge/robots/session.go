@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/internal/guide"
 	"callboard/bridge/internal/layout"
 	"callboard/bridge/internal/ledger"
+	"callboard/bridge/internal/memo"
 	"callboard/bridge/internal/pilot"
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/internal/redial"
@@ -57,6 +58,8 @@ type session struct {
 	waits    atomic.Bool  // that pace is a replay's that waits for the broker
 
 	nextWorld atomic.Pointer[string] // see acceptWorld
+
+	isRetired atomic.Bool // its robots have passed their records on
 
 	lane      lane
 	stopwatch stopwatch
@@ -392,6 +395,7 @@ func (s *session) Down(err error) {
 func (s *session) addRobot(name string, patterns []string) *robot {
 	s.stopwatch.fairness = s.owner.fairness
 	r := &robot{name: name, patterns: patterns, session: s, state: protocol.RobotAway, since: s.now()}
+	r.record.Store(new(memo.Entry))
 	r.pilot = s.owner.newPilot(r, len(s.robots))
 	s.robots = append(s.robots, r)
 	c := &s.owner.config

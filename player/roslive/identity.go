@@ -24,6 +24,19 @@ func (s *Source) Identities() (byRobot map[string]string, simulated bool) {
 	return byRobot, s.simulated
 }
 
+// LastingIdentity returns one of the Identities, or "". A simulated robot has none, because its
+// simulation may start again with another world.
+func (s *Source) LastingIdentity(robot string) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	id, found := s.identities[robot]
+	if !found || s.simulated {
+		return ""
+	}
+	encoded, _ := json.Marshal(id) // its numbers are finite
+	return string(encoded)
+}
+
 // Remember takes one of the Identities of an earlier Source of the bridge.
 func (s *Source) Remember(robot, identity string) error {
 	var id rosmsg.Identity
