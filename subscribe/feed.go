@@ -56,6 +56,7 @@ func (f *feed) test(a *view.Arrival) {
 		return
 	}
 	isReset := a.Back
+	f.followClocks(isReset)
 	if isReset {
 		f.health.events.restart()
 	} else if device := a.Device; f.health.events.kinds != 0 && f.passToClock(a) {

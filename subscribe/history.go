@@ -37,6 +37,7 @@ type history struct {
 	recovery   *skipRecovery // nil unless its windows reach into a skip
 
 	lateTerms *condition.Terms // see termsFor
+	inherited []Trace          // from before a break, until their series begin
 }
 
 // series is an operator's history on one device of each kind that it names.
@@ -46,7 +47,8 @@ type series struct {
 	// sampled has the times at which a past-time interval that ends before the present holds
 	// a sample. It is nil for other operators. A standby does not get it.
 	sampled *temporal.Series
-	doubt   *doubt // nil: no sample was found invalid
+	doubt   *doubt       // nil: no sample was found invalid
+	clock   *seriesClock // nil unless it serves a limit
 
 	latest [2]uint64 // sample; see sampleBits
 	isHeld bool      // that has been held
@@ -149,10 +151,15 @@ func (h *history) add(operator int, x, y float64) {
 	if s != nil && w.Near > 0 && s.sampled == nil && !s.Started() {
 		s.sampled = new(temporal.Series)
 	}
-	ok := s != nil && s.Add(&w, t, x, y, h)
+	ok := s != nil && (s.clock != nil || !h.servesLimit() || h.beginLimit(operator, s, t))
+	continuesAge := ok && w.Function == temporal.Age && y == temporal.Unread && s.Started()
+	ok = continuesAge || ok && s.Add(&w, t, x, y, h)
 	if w.Function = temporal.Once; !ok || s.sampled != nil && !s.sampled.Add(&w, t, 1, 0, h) {
 		h.release()
 		return
+	}
+	if s.clock != nil && (s.latest != sampleBits(x, y) || h.operators[operator].Aged != 0) {
+		s.clock.storedLag = h.clockOf(devices).lag
 	}
 	s.latest = sampleBits(x, y)
 	s.isHeld = false

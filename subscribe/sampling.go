@@ -74,9 +74,7 @@ func (s *Session) seed(all []*history) {
 func (s *Session) resetHistories() {
 	for _, h := range s.histories {
 		if s.owns(h.entry) {
-			h.release()
-			h.exceeded = ""
-			h.endRecovery()
+			h.restart()
 		}
 	}
 }

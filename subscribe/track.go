@@ -16,6 +16,7 @@ type track struct {
 
 	termsAfterSkip atomic.Pointer[condition.Terms] // set once a skip has interrupted it
 	rule           atomic.Bool                     // see Probe.MarkRule
+	limits         atomic.Bool                     // see Probe.MarkLimit
 }
 
 // addTrack registers the condition or a selected expression, if it is temporal.

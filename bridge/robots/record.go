@@ -11,6 +11,7 @@ import (
 // recordParts returns the parts of a robot's record, in the order in which they are restored.
 func recordParts() []recordPart {
 	return []recordPart{
+		{name: "rules", save: (*robot).saveRules, restore: (*robot).restoreRules},
 		// PARTS
 	}
 }

@@ -423,7 +423,7 @@ func (r *Robots) addCore(one *robot) {
 	s := one.session
 	one.delayed = one.shadow != nil
 	one.clips = r.clips.NewRecorder(clipwriter.Source{Robot: one.name, World: s.worldName, Now: r.config.Clock.Micro, Arrival: r.config.Proximity.Arrival})
-	config := query.CoreConfig{Name: one.name, Clock: s.now, Output: one.guard.carryOut, Exclusion: &one.guard, Standby: one.delayed}
+	config := query.CoreConfig{Name: one.name, Clock: s.now, Output: one.carryOut, Exclusion: &one.guard, Standby: one.delayed}
 	if !one.delayed {
 		config.Clients = one.matching
 	}

@@ -46,3 +46,6 @@ func NewCore(config CoreConfig) *Core { return core.NewLive(config) }
 
 // Core returns the state machine that the robot drives. Give it no readings of your own.
 func (r *Robot) Core() *Core { return r.core }
+
+// RuleMemory is what a Core keeps of its limits and latches across a restart.
+type RuleMemory = core.RuleMemory

@@ -37,6 +37,8 @@ type record struct {
 	restraint Restraint
 
 	holds            bool    // by its readings, whatever a preview says
+	heldSince        float64 // s, while State holds
+	isInherited      bool    // State holds only because it did at an earlier broker
 	roseAt           float64 // s; of a latching rule
 	reportedLack     condition.Lack
 	reportedExceeded bool
@@ -65,7 +67,8 @@ func (s *ruleSet) adopt(rules []judge.Rule, monitor *judge.Monitor, now float64)
 		}
 		r.Rule = i
 		r.selected = selected
-		r.holds = state.Holds
+		r.isInherited = r.isInherited && state.Holds
+		r.holds = state.Holds && !r.isInherited
 		r.setState(state)
 		s.reviewLatch(i, now)
 	}
@@ -83,6 +86,10 @@ func (s *ruleSet) emit(kind EventKind, rule int, at float64) {
 // change takes a rule's new state from the monitor.
 func (s *ruleSet) change(i int, state judge.State, at float64) {
 	r := &s.records[i]
+	if r.isInherited && state.Holds && !state.Proven() {
+		s.enter(i, state, at)
+		return
+	}
 	rose := state.Holds && !r.holds
 	r.holds = state.Holds
 	if r.preview != nil && state.Blind() {
@@ -91,6 +98,12 @@ func (s *ruleSet) change(i int, state judge.State, at float64) {
 	}
 	r.preview = nil
 	s.enter(i, state, at)
+	if rose && r.isInherited {
+		r.Since = min(at, r.heldSince)
+	} else if rose {
+		r.heldSince = at
+	}
+	r.isInherited = false
 	if rose && !s.standby {
 		r.Count++
 		s.emit(Rose, i, at)

@@ -38,6 +38,7 @@ func (c *Criteria) addBounds(m *subscribe.Matcher, index int, old *Criteria) err
 		if kept := old.findBound(spec.ID); kept != nil && slices.Equal(kept.Arguments(), gauge.Arguments()) {
 			gauge = kept.Gauge
 		}
+		gauge.MarkLimit(true)
 		c.bounds = append(c.bounds, bound{Gauge: gauge, rule: index, expression: expression})
 	}
 	return nil

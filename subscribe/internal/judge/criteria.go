@@ -101,6 +101,7 @@ func (c *Criteria) Revise(m *subscribe.Matcher, rules []Rule) (*Criteria, error)
 			return nil, err
 		}
 		probe.MarkRule()
+		probe.MarkLimit(rule.Limits)
 		next.index[rule.Name], next.subs, next.probes = i, append(next.subs, probe.Subscription), append(next.probes, probe)
 	}
 	return next, nil
