@@ -51,8 +51,10 @@ type life struct {
 	setOwn       func([]config.Player)       // reports the configured servers to the fleet; nil without one
 
 	tenure   tenure                        // of a pair's side or a store's process; otherwise nil
-	stranded func() bool                   // of a store's process; see robots.Config
+	stranded func() bool                   // likewise; see robots.Config
 	claims   func(robot string) fleetClaim // nil without a fleet
+
+	isSideStranded atomic.Bool // see side.grantTenure
 
 	fleetRobots func() []string           // nil without a fleet
 	allClaims   func() []fleetClaim       // those that claims returns; nil without a fleet
@@ -74,6 +76,7 @@ func (b *Bridge) newLife(records []overlay.Record) (*life, error) {
 	}
 	l := &life{Bridge: b, metrics: metric.New(), matcher: matcher, ruleMatcher: ruleMatcher, shares: map[string]share{}}
 	if b.side != nil {
+		l.stranded = l.isSideStranded.Load
 		l.recorder = shadow.NewRecorder()
 		l.recorder.SetLimits(b.settings.Load().limits)
 	}

@@ -16,7 +16,7 @@ import (
 // newLinks makes the links. A broker without neighbours has them too, since a reload may add some.
 func (b *life) newLinks() error {
 	c := b.settings.Load()
-	standalone := len(c.Neighbours) == 0 && c.Adhoc == nil && c.Broker.Links == "" && b.linkListener == nil
+	standalone := b.isStandalone()
 	b.node.SetStandalone(standalone)
 	handler := b.node.Neighbours()
 	l := link.Config{
@@ -43,8 +43,8 @@ func (b *life) newLinks() error {
 		}
 	}
 	if b.linkListener == nil && c.Broker.Links != "" {
-		if b.linkListener, err = b.config.host().Listen(c.Broker.Links); err != nil {
-			return fmt.Errorf("cannot listen on %s for links: %w", c.Broker.Links, err)
+		if b.linkListener, err = b.listenForLinks(); err != nil {
+			return err
 		}
 	}
 	if b.linkListener != nil {
@@ -57,6 +57,20 @@ func (b *life) newLinks() error {
 		b.finder, err = b.newFinder(handler)
 	}
 	return err
+}
+
+func (b *life) isStandalone() bool {
+	c := b.settings.Load()
+	return len(c.Neighbours) == 0 && c.Adhoc == nil && c.Broker.Links == "" && b.linkListener == nil
+}
+
+func (b *Bridge) listenForLinks() (net.Listener, error) {
+	address := b.config.Config.Broker.Links
+	socket, err := b.config.host().Listen(address)
+	if err != nil {
+		return nil, fmt.Errorf("cannot listen on %s for links: %w", address, err)
+	}
+	return socket, nil
 }
 
 // currentTransport secures each new link with the certificates that were loaded last.

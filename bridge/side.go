@@ -58,6 +58,9 @@ func (b *Bridge) newSide() error {
 	b.gate = newGate(func() string { return "this side of the pair is not active; the other is at " + s.otherURL() })
 	b.gate.side = s
 	b.extra["standby"] = s.standing
+	if err := s.checkTakeoverPorts(); err != nil {
+		return err
+	}
 	restored := b.store.Restored()
 	inner, err := b.config.host().Listen(c.Inner[0])
 	if err != nil {
@@ -269,9 +272,9 @@ func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 		l.sound = l.robots.Sound()
 	}
 	l.missed = s.term != 0
-	l.tenure = b
+	s.grantTenure(l, b)
 	l.node.Begin(b, b.StoreLost, l.sound)
-	if err := l.build(nil); err != nil {
+	if err := l.build(s.openLinksPort()); err != nil {
 		return errors.Join(fmt.Errorf("this side has become active and cannot serve: %w", err), l.close())
 	}
 	s.life.Store(l)

@@ -3,6 +3,7 @@ package bridge
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"callboard/bridge/pair"
@@ -39,9 +40,13 @@ func (s *side) handOver() error {
 	resume := s.drain()
 	defer resume()
 	_ = s.pair.Switch() // the status tells the outcome, also if another switch came first
+	return s.awaitHandover(max(time.Until(deadline), minAnswerTime))
+}
+
+// awaitHandover returns an error unless the other side becomes active in time.
+func (s *side) awaitHandover(answerTime time.Duration) error {
 	isHandedOver := func(now pair.Status) bool { return !now.Active && now.Serves }
 	isAlone := func(now pair.Status) bool { return now.Active && now.Stands != standby.Both }
-	answerTime := max(time.Until(deadline), minAnswerTime)
 	s.await(answerTime, func(now pair.Status) bool { return isHandedOver(now) || isAlone(now) })
 	switch now, _ := s.pair.Status(); {
 	case isHandedOver(now):
@@ -60,7 +65,9 @@ func (s *side) switchOver() error {
 	if err := s.pair.Switch(); err != nil {
 		return err
 	}
-	s.await(switchWait, func(now pair.Status) bool { return now.Stands != standby.Both })
+	if err := s.awaitHandover(switchWait); err != nil {
+		return fmt.Errorf("the switch is not confirmed: %w; check both sides with `callboard standby status`", err)
+	}
 	return nil
 }
 
@@ -82,16 +89,18 @@ func (s *side) drain() (resume func()) {
 	}
 }
 
-// await checks the pair's status each heartbeat until holds reports true, or the time is over.
+// await checks the pair's status at each change and heartbeat until holds reports true, or the time is over.
 func (s *side) await(most time.Duration, holds func(pair.Status) bool) {
 	looks := time.NewTicker(seconds(s.config.Config.Standby.Heartbeat))
 	defer looks.Stop()
 	late := time.After(most)
 	for {
-		if now, _ := s.pair.Status(); holds(now) {
+		now, changed := s.pair.Status()
+		if holds(now) {
 			return
 		}
 		select {
+		case <-changed:
 		case <-looks.C:
 		case <-late:
 			return

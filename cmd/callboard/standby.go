@@ -152,7 +152,10 @@ func (p *program) standbySwitch(ctx context.Context, _ *cli.Context, config call
 			continue
 		}
 		if _, err := sideCall(ctx, config, broker, http.MethodPost, "/switch"); err != nil {
-			return err
+			// If the side has stepped down, a slow standby may still answer.
+			if now, unknown := standing(ctx, config, broker); unknown != nil || now.Active {
+				return err
+			}
 		}
 		// A side that has stepped down keeps the standing "both" until the other one answers.
 		isAnswered := func(s bridge.Standing) bool { return !s.Active && s.Stands != "both" }

@@ -1,0 +1,56 @@
+package bridge
+
+import (
+	"sync/atomic"
+
+	"callboard/bridge/pair"
+)
+
+// sideTenure is the tenure of a pair's active side.
+type sideTenure struct {
+	*pair.Begun
+	isStranded *atomic.Bool
+}
+
+// Deposed implements tenure. A side whose successor never came must still send stops.
+func (t sideTenure) Deposed() bool { return !t.isStranded.Load() && t.Begun.Deposed() }
+
+// grantTenure lets a life command its robots. Before the life disconnects from them, it
+// finds out whether any side can still stop them.
+func (s *side) grantTenure(l *life, begun *pair.Begun) {
+	l.tenure = sideTenure{Begun: begun, isStranded: &l.isSideStranded}
+	disconnect := l.reads
+	l.reads = func() error {
+		if s.lacksSuccessor(begun) {
+			l.isSideStranded.Store(true)
+			s.log.Error("this side has stepped down and knows of no active side, so it stops the robots that it was driving", "remedy", s.strandedRemedy())
+		}
+		return disconnect()
+	}
+}
+
+// lacksSuccessor reports whether this side has stepped down, and no side is known to follow it.
+// After a switch, it waits for the other side, whose motions a stop would disturb.
+func (s *side) lacksSuccessor(begun *pair.Begun) bool {
+	hasActiveSide := func(now pair.Status) bool { return now.Active || now.Serves || now.Term.Of(now.Side.Other()) }
+	if begun.Deposed() {
+		answerTime := switchWait
+		if s.isLeaving.Load() {
+			answerTime = minAnswerTime
+		}
+		s.await(answerTime, hasActiveSide)
+	}
+	now, _ := s.pair.Status()
+	// A witness that answers and has not elected this side has elected the other.
+	return !hasActiveSide(now) && !now.Witness
+}
+
+func (s *side) strandedRemedy() string {
+	if s.isLeaving.Load() {
+		return "start this side again, and start or reconnect the other side"
+	}
+	if s.config.Config.Standby.Witness != "" {
+		return "start or reconnect the other side or the witness"
+	}
+	return "start or reconnect the other side; if it is shut down for good, run `callboard standby take-over --lose` with this side as --broker"
+}
