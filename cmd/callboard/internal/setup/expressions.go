@@ -35,6 +35,9 @@ func (f Facts) expressionWarnings() (warnings problem.List) {
 				warn(text, "limit", b.key)
 			}
 		}
+		if text := standstill(compiler, rule); text != "" {
+			warn(text, "when")
+		}
 		if text := oscillation(compiler, rule); text != "" {
 			warn(text, "when")
 		}

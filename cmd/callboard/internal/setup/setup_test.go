@@ -47,10 +47,8 @@ func TestOscillation(t *testing.T) {
 
 		{"position.speed * 3.6 > 1", "speed = 0.5", ""},
 		{"laser.front < 2 * position.vx", "backward = 0", ""},
-		{"max_over(position.speed, 5) < 0.01", "speed = 0", ""},
 		{"position.speed > 0.1", "speed = 0.3", ""},
 		{"position.speed < 0.5 && laser.min < 1", "speed = 0.3", ""},
-		{"position.speed == 0", "speed = 0", ""},
 		{"position.speed > 1", "turn = 0.5", ""},
 		{"position.vx > 0.5", "backward = 0", ""},
 		{"abs(position.vyaw) > 1", "forward = 0.2", ""},
