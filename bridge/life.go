@@ -40,6 +40,7 @@ type life struct {
 	reads       func() error     // ends the reading of the robots that has begun before; nil: run begins it
 
 	gateway      *gateway.Gateway // nil: none
+	stopGateway  func()           // ends the gateway that read has started
 	linkListener net.Listener     // nil: no broker connects here
 	links        *link.Links      // nil until it is built
 	linksRest    time.Duration    // before they begin
@@ -191,8 +192,10 @@ func (b *life) read(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var parts errgroup.Group
 	parts.Go(func() error { return b.robots.Run(ctx) })
+	relaying, stopGateway := context.WithCancel(ctx)
+	b.stopGateway = stopGateway
 	if b.gateway != nil {
-		parts.Go(func() error { return b.gateway.Run(ctx) })
+		parts.Go(func() error { return b.gateway.Run(relaying) })
 	}
 	b.reads = func() error { cancel(); return parts.Wait() }
 	return nil

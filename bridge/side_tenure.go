@@ -21,6 +21,7 @@ func (s *side) grantTenure(l *life, begun *pair.Begun) {
 	l.tenure = sideTenure{Begun: begun, isStranded: &l.isSideStranded}
 	disconnect := l.reads
 	l.reads = func() error {
+		l.stopGateway() // its programs should look for the other side at once
 		if s.lacksSuccessor(begun) {
 			l.isSideStranded.Store(true)
 			s.log.Error("this side has stepped down and knows of no active side, so it stops the robots that it was driving", "remedy", s.strandedRemedy())
