@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/internal/pilot"
 	"callboard/bridge/internal/repeats"
 	"callboard/bridge/lograte"
+	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/query"
 )
@@ -39,6 +40,7 @@ type guard struct {
 	mu       sync.Mutex // taken after session.testing, and before the locks of pilot and clips
 	rules    []config.Rule
 	named    map[string][]string // see rulebook
+	latches  []string            // the names of the robot's rules that have a latch
 	limits   []query.Limit
 	excesses *repeats.Log // by rule
 }
@@ -58,9 +60,31 @@ func (g *guard) setRules(book *rulebook) {
 	g.core.SetRules(book.compiled, func() {
 		g.rules = book.rules
 		g.named = book.named
+		g.latches = latchesOf(book.rules, g.robot)
 		g.excesses.Reset()
 		g.clips.SetRules(clip.Rules(book.rules, book.compares, g.robot))
 	})
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.restrict() // a rule can gain or lose its latch, and keep its limit
+}
+
+func latchesOf(rules []config.Rule, robot string) (names []string) {
+	for _, rule := range rules {
+		if rule.Latch && !rule.Passive && subscribe.MatchesAny(rule.Robots, robot) {
+			names = append(names, rule.Name)
+		}
+	}
+	return names
+}
+
+// restrict passes the limits in force to the pilot. It requires g.mu.
+func (g *guard) restrict() {
+	limits := make([]motion.Limit, len(g.limits))
+	for i, limit := range g.limits {
+		limits[i] = motion.Limit(limit)
+	}
+	g.pilot.Restrict(limits, g.latches)
 }
 
 func (g *guard) carryOut(ready *query.Ready) {
@@ -71,11 +95,7 @@ func (g *guard) carryOut(ready *query.Ready) {
 	}
 	if ready.LimitsChanged {
 		g.limits = ready.Limits
-		limits := make([]motion.Limit, len(ready.Limits))
-		for i, limit := range ready.Limits {
-			limits[i] = motion.Limit(limit)
-		}
-		g.pilot.Restrict(limits)
+		g.restrict()
 	}
 	for _, event := range ready.Events {
 		g.handle(&g.rules[event.Rule], event)

@@ -79,6 +79,12 @@ func (l *Local) Correct(robot string, device player.Addr, payload any) any {
 	return l.byName[robot].Correct(device, payload)
 }
 
+// SetRules takes the rules that Restrict names. The limit of one with a latch also refuses arm
+// commands. The robot must have been added.
+func (l *Local) SetRules(robot string, rules []config.Rule) {
+	l.byName[robot].SetLatches(latchesOf(rules, robot))
+}
+
 // Restrict replaces the limits in force on a robot, and reduces its velocity at once.
 // The robot must have been added.
 func (l *Local) Restrict(robot string, holds []Hold) {

@@ -13,6 +13,7 @@ func recordParts() []recordPart {
 	return []recordPart{
 		{name: "rules", save: (*robot).saveRules, restore: (*robot).restoreRules},
 		// PARTS
+		armsPart(),
 	}
 }
 

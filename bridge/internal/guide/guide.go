@@ -111,6 +111,9 @@ func (s *Set) Dormant(a player.Addr) bool {
 	return slices.ContainsFunc(s.all(), func(g *guide) bool { return g.addr == a && s.status(g).dormant })
 }
 
+// AssumeGoal makes the next Recall end a goal that no report has shown. It must not overlap an operation.
+func (s *Set) AssumeGoal(a player.Addr) { s.guide(a).running = true }
+
 // TakesOdometry reports whether a planner's driver takes goals in odometry instead of on the map.
 func TakesOdometry(driver string) bool { return driver == vfh }
 

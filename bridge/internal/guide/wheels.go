@@ -20,13 +20,16 @@ func ZeroVelocity(i player.Interface) (subtype uint8, body any) {
 	return 0, nil
 }
 
-// Drain waits until the driver of a position device has handled its queue. A driver
+// Drain waits until the driver of a position device or an arm has handled its queue. A driver
 // answers requests in order with its commands.
 func Drain(ctx context.Context, l Link, a player.Addr) error {
 	subtype, ok := map[player.Interface]uint8{
 		player.InterfacePosition1D: iface.ReqPosition1DGetGeom,
 		player.InterfacePosition2D: iface.ReqPosition2DGetGeom,
 		player.InterfacePosition3D: iface.ReqPosition3DGetGeom,
+		player.InterfaceActarray:   iface.ReqActarrayGetGeom,
+		player.InterfaceLimb:       iface.ReqLimbGeom,
+		player.InterfaceGripper:    iface.ReqGripperGetGeom,
 	}[a.Interf]
 	if !ok {
 		return nil

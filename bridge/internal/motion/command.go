@@ -44,13 +44,14 @@ type Command struct {
 	Twist    Twist     // of a Velocity; after Submit, the machine lowers it
 	Steering Steering  // of a Velocity
 	Opaque   bool      // of kind Other: it may move the robot in an unknown way
-	MovesArm bool      // of kind Other: only a hold refuses it
+	MovesArm bool      // of kind Other: only a hold or the limit of a latching rule refuses it
 	Disables bool      // of kind Other: it switches the motors off
 	Yields   bool      // it is rejected while a command that does not yield is in control
 	// Route, if set, fills in Device and reports whether the device is
 	// reachable. An error rejects the command. It must not block.
 	Route   func() (bool, error)
-	Payload any // for the caller
+	Payload any        // for the caller
+	Arm     *ArmMotion // with MovesArm, what there is to stop afterwards; nil: nothing
 
 	started  bool
 	guided   bool // it is a goal for a guide
@@ -120,23 +121,24 @@ var (
 // Op is an operation that the machine asks its caller to perform.
 type Op uint8
 
-// The operations. The caller finishes Fence, Halt, Reduce, Resend, and Send of a command that is
+// The operations. The caller finishes Fence, Halt, HaltArms, Reduce, Resend, and Send of a command that is
 // not Awaited, before it calls Next again. The others may run in the background. Recall, Park and
 // the Send of a guided goal each cancel the previous one of them and wait for its end.
 const (
-	Wait    Op = iota // until At, if set, or the next event
-	Reply             // answer Command with Err
-	Fence             // check that this broker is in charge, then call Fenced
-	Send              // write Command, then call Sent
-	Halt              // write a stop for Device, then call Halted
-	Reduce            // write Command again with Twist, then call Reduced
-	Confirm           // make a round trip to the Player server, then call Confirmed
-	Record            // store Owed durably, then call Recorded
-	Recall            // end the goals of Devices, stop the guides and the base, then call Recalled
-	Park              // make recalled guides ready for any program's next goal, then call Parked
-	Keep              // store Holds durably, then call Kept. The store checks the fence itself
-	Resend            // write Command again with Twist, or a stop for Device if it is nil, then call Resent
-	Exit              // the machine has ended
+	Wait     Op = iota // until At, if set, or the next event
+	Reply              // answer Command with Err
+	Fence              // check that this broker is in charge, then call Fenced
+	Send               // write Command, then call Sent
+	Halt               // write a stop for Device, then call Halted
+	Reduce             // write Command again with Twist, then call Reduced
+	Confirm            // make a round trip to the Player server, then call Confirmed
+	Record             // store Owed durably, then call Recorded
+	Recall             // end the goals of Devices, stop the guides and the base, then call Recalled
+	Park               // make recalled guides ready for any program's next goal, then call Parked
+	Keep               // store Holds durably, then call Kept. The store checks the fence itself
+	Resend             // write Command again with Twist, or a stop for Device if it is nil, then call Resent
+	HaltArms           // write a stop for each of Parts, then call ArmsHalted
+	Exit               // the machine has ended
 )
 
 // Action is an operation with its arguments.
@@ -146,6 +148,7 @@ type Action struct {
 	Err     error
 	Device  player.Addr
 	Devices []player.Addr
+	Parts   []ArmPart
 	Reason  Reason
 	Owed    bool
 	Holds   holds.List

@@ -28,7 +28,7 @@ type holding struct {
 	takenUntil time.Time // zero: the take has no lease
 
 	progress stopProgress
-	refusal  error     // of a guide that did not give up its goal
+	refusal  error     // of a guide that did not give up its goal, or an arm without a stop
 	repeatAt time.Time // see RepeatStop
 
 	unkept  bool // the hold has changed since the latest Keep began
@@ -42,7 +42,7 @@ type HoldState struct {
 	Holds    holds.List // empty: the robot is not held
 	Taken    bool
 	Stopped  bool  // the connected server has read the stop
-	Refusal  error // a guide may still be driving
+	Refusal  error // a guide may still be driving, or an arm moving
 	Storing  bool  // the first attempt to store this state has not ended
 	StoreErr error
 }
@@ -167,6 +167,7 @@ func (c *Command) mayMove() bool { return c.moves() || c.Opaque || c.MovesArm }
 func (m *Machine) stopAll() {
 	m.progress = stopOwed
 	m.refusal = nil
+	m.StopArms()
 	if m.connected {
 		m.progress = stopDue
 		for _, a := range m.listed {

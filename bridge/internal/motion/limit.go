@@ -47,6 +47,7 @@ func (m *Machine) Rested(a player.Addr) {
 // enforce makes the reductions and stops due that the limits require.
 func (m *Machine) enforce() {
 	m.reviewPause()
+	m.enforceOnArms()
 	limited := len(m.limits) > 0
 	if limited && m.connected && m.active {
 		for _, a := range m.listed {
@@ -103,6 +104,9 @@ func (c *Command) LimitedBy() []string { return c.limitedBy }
 // refuse rejects or pauses c if it cannot be kept within the limits, and reports whether it did. A
 // streaming sender does not learn of that, so its earlier motion is stopped.
 func (m *Machine) refuse(now time.Time, c *Command) bool {
+	if m.refuseArm(c) {
+		return true
+	}
 	unbounded := m.limits
 	if len(m.limits) == 0 || !limitable(c.Device) || !c.moves() && !c.Opaque {
 		return false

@@ -74,6 +74,7 @@ type Machine struct {
 	restriction
 	holding
 	repetition
+	arms      arms
 	diary     diary
 	preempted []string // senders whose leased goals were replaced, oldest first
 
@@ -117,6 +118,7 @@ func (m *Machine) Opened(a player.Addr) {
 // Disconnected reports the end of the connection. Unconfirmed messages may be lost.
 func (m *Machine) Disconnected() {
 	m.connected = false
+	m.arms.doubtStops()
 	m.paused = nil
 	for _, d := range m.devices {
 		d.doubt(Reconnect)
@@ -228,6 +230,9 @@ func (m *Machine) stopSupervised() {
 	if m.HasLimitRules != nil && m.HasLimitRules() {
 		m.StopUnbounded()
 	}
+	if m.hasLatches() {
+		m.StopArms()
+	}
 }
 
 // StopUnbounded stops the motions that have no end of their own.
@@ -247,7 +252,7 @@ func (m *Machine) StopUnbounded() {
 // server may not have read it, or it has left a planner disabled that can be parked.
 func (m *Machine) AwaitsConfirmation() bool {
 	isParking := m.parking || m.mayPark()
-	return m.connected && (m.stopping() || isParking || slices.ContainsFunc(m.devices, (*device).unconfirmed))
+	return m.connected && (m.stopping() || isParking || m.arms.isStopping() || slices.ContainsFunc(m.devices, (*device).unconfirmed))
 }
 
 // Sent reports the outcome of a Send.
@@ -288,6 +293,7 @@ func (m *Machine) Halted(now time.Time, a Action, err error) {
 // Confirmed reports whether the server has read everything sent before the Confirm.
 func (m *Machine) Confirmed(now time.Time, err error) {
 	m.confirming = false
+	m.arms.noteConfirmation(err)
 	if m.progress == stopCovered {
 		m.progress = stopConfirmed
 		if err != nil {

@@ -11,7 +11,7 @@ import (
 // Next returns the next action. Actions that write only ever come from Fenced.
 func (m *Machine) Next(now time.Time) Action {
 	a := m.choose(now)
-	if a.Op == Send || a.Op == Halt || a.Op == Reduce || a.Op == Resend || a.Op == Record || a.Op == Recall || a.Op == Park {
+	if a.Op == Send || a.Op == Halt || a.Op == HaltArms || a.Op == Reduce || a.Op == Resend || a.Op == Record || a.Op == Recall || a.Op == Park {
 		return Action{Op: Fence}
 	}
 	return m.begin(now, a)
@@ -53,7 +53,7 @@ func (m *Machine) choose(now time.Time) Action {
 		return Action{Op: Keep, Holds: m.holds}
 	case a.Op != Wait:
 		return a
-	case m.ending && !m.keeping && !m.recording && !m.confirming && !m.recalling && !m.parking && !(m.connected && (m.Owes() || m.progress != stopConfirmed)):
+	case m.ending && !m.keeping && !m.recording && !m.confirming && !m.recalling && !m.parking && !(m.connected && (m.Owes() || m.arms.isStopping() || m.progress != stopConfirmed)):
 		return Action{Op: Exit}
 	}
 	return Action{At: m.wake(now)}
@@ -65,7 +65,7 @@ func (m *Machine) expire(now time.Time) {
 	m.reject(ErrEnded, func(*Command) bool { return m.ending })
 	if m.handovers > 0 {
 		isLimited := m.HasLimitRules != nil && m.HasLimitRules() // only then was an opaque motion stopped
-		m.reject(ErrEnded, func(c *Command) bool { return c.moves() || c.Opaque && isLimited })
+		m.reject(ErrEnded, func(c *Command) bool { return c.moves() || c.Opaque && isLimited || c.MovesArm && m.hasLatches() })
 	}
 	m.reject(ErrExpired, func(c *Command) bool { return !now.Before(c.Expires) })
 	m.reject(ErrReplaced, func(c *Command) bool { return c.From.Amend && !m.goalOf(now, c.From.ID).leased() })
@@ -115,6 +115,9 @@ func (m *Machine) work(now time.Time) Action {
 	if why := m.recallDue(); why != "" && !m.recalling && !now.Before(m.recallAt) {
 		return Action{Op: Recall, Reason: why}
 	}
+	if m.arms.has(partStopDue) && !now.Before(m.haltAt) && !now.Before(m.arms.retryAt) {
+		return Action{Op: HaltArms, Parts: m.arms.inState(partStopDue)}
+	}
 	if m.awaitsRoundTrip() && !m.confirming && !now.Before(m.settleAt) {
 		return Action{Op: Confirm}
 	}
@@ -133,6 +136,8 @@ func (m *Machine) work(now time.Time) Action {
 	switch {
 	case now.Before(m.settleAt):
 	case !m.confirming && !m.recalling && slices.ContainsFunc(m.devices, (*device).unconfirmed):
+		return Action{Op: Confirm}
+	case !m.confirming && m.arms.has(partStopSent):
 		return Action{Op: Confirm}
 	case m.mayPark():
 		return Action{Op: Park}
@@ -215,12 +220,15 @@ func (m *Machine) begin(now time.Time, a Action) Action {
 			m.notePreemption(m.device(a.Device))
 		}
 		m.replace(now, a.Device, nil).halted = a.Reason
+	case HaltArms:
+		m.arms.change(partStopDue, partStopSent)
 	case Recall:
 		return m.beginRecall(now, a)
 	case Park:
 		m.unparked, m.parking = false, true
 	case Confirm:
 		m.confirming = true
+		m.arms.change(partStopSent, partStopCovered)
 		if m.awaitsRoundTrip() {
 			m.progress = stopCovered
 		}
@@ -254,6 +262,9 @@ func (m *Machine) start(now time.Time, c *Command) {
 	if c.Awaited || c.guided {
 		m.awaited = append(m.awaited, c)
 	}
+	if c.Arm != nil {
+		m.arms.start(c.Arm)
+	}
 	if c.Kind == Other {
 		return
 	}
@@ -263,7 +274,7 @@ func (m *Machine) start(now time.Time, c *Command) {
 	m.answerHeld(nil)
 	m.reject(ErrReplaced, func(o *Command) bool {
 		rivals := o.Device == c.Device || c.Scope == Robot || m.drives(o.Device) && m.drives(c.Device)
-		return o.moves() && rivals && slices.Contains(overtaken, o)
+		return (o.moves() || o.MovesArm) && rivals && slices.Contains(overtaken, o)
 	})
 	d := m.device(c.Device)
 	if !c.From.Amend {
@@ -308,7 +319,7 @@ func (m *Machine) wake(now time.Time) (at time.Time) {
 			}
 		}
 	}
-	consider(m.haltAt, m.settleAt, m.clearAt, m.recallAt, m.keepAt, m.takenUntil, m.repeatAt, m.resendAt)
+	consider(m.haltAt, m.settleAt, m.clearAt, m.recallAt, m.keepAt, m.takenUntil, m.repeatAt, m.resendAt, m.arms.retryAt)
 	if m.paused != nil {
 		consider(m.paused.until, m.paused.goal.Until)
 	}

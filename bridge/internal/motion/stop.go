@@ -17,6 +17,9 @@ func (m *Machine) widen(c *Command) {
 	if c.Scope == Known {
 		return
 	}
+	if c.Scope == Robot {
+		m.StopArms()
+	}
 	for _, a := range m.listed {
 		m.device(a)
 	}
@@ -44,7 +47,7 @@ func (m *Machine) preempt(d *device, why Reason) {
 func (m *Machine) stopWithoutMessage(c *Command) {
 	overtaken := m.dequeue(c)
 	m.reject(ErrReplaced, func(o *Command) bool {
-		return (o.Kind == Goal || o.moves() && !c.From.GoalsOnly) && slices.Contains(overtaken, o)
+		return (o.Kind == Goal || (o.moves() || o.MovesArm) && !c.From.GoalsOnly) && slices.Contains(overtaken, o)
 	})
 	for _, d := range m.devices {
 		if d.motion != nil && d.motion.Kind == Goal {
@@ -66,7 +69,7 @@ func (m *Machine) awaitStops(c *Command) {
 // stopping reports whether a motion has been ended and its stop is not complete.
 func (m *Machine) stopping() bool {
 	released := func(c *Command) bool { return c != nil && c.released && c.moves() }
-	return m.recalling || slices.ContainsFunc(m.queue, released) ||
+	return m.recalling || m.arms.has(partStopDue) || slices.ContainsFunc(m.queue, released) ||
 		slices.ContainsFunc(m.devices, func(d *device) bool { return d.due != "" || released(d.motion) })
 }
 

@@ -1,9 +1,10 @@
 package pilot
 
 import (
-	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"time"
 
 	"callboard/bridge/internal/layout"
 	"callboard/bridge/internal/motion"
@@ -11,9 +12,6 @@ import (
 	"callboard/player/client"
 	"callboard/player/iface"
 )
-
-// maxArmStops bounds the joints, limbs and grippers that a hold stops on one robot.
-const maxArmStops = 256
 
 // movesArm reports whether a message can move an arm or a gripper. An arm may go home when it gets
 // power, and falls when its brakes open.
@@ -49,72 +47,60 @@ func stopsJoints(subtype uint8, body []byte) bool {
 	return false
 }
 
-// armPart is a limb, a gripper, or a joint of an actarray.
-type armPart struct {
-	device player.Addr
-	joint  int32
+func isArm(i player.Interface) bool {
+	return i == player.InterfaceActarray || i == player.InterfaceLimb || i == player.InterfaceGripper
 }
 
-// arms remembers what Player programs have set in motion, so that a hold can stop it.
-type arms struct {
-	moving   []armPart
-	gripping []armPart // grippers that were last told to close; a stop could end their grip
+// armMotionOf describes a command for which movesArm is true. jointCount is 0 if it is unknown.
+func armMotionOf(h player.Header, body []byte, jointCount int) *motion.ArmMotion {
+	isGripper := h.Interf == player.InterfaceGripper
+	arm := &motion.ArmMotion{Closes: isGripper && h.Subtype == iface.CmdGripperClose, Opens: isGripper && h.Subtype == iface.CmdGripperOpen}
+	joints := []int32{0}
+	if h.Interf == player.InterfaceActarray {
+		joints = jointsOf(h.Subtype, body, jointCount)
+	}
+	for _, joint := range joints {
+		arm.Parts = append(arm.Parts, motion.ArmPart{Device: layout.Bare(h.Addr), Joint: joint})
+	}
+	return arm
 }
 
-// note takes a command for which movesArm is true, once it is sent.
-func (a *arms) note(h player.Header, body []byte) {
-	part := armPart{device: layout.Bare(h.Addr)}
-	isPart := func(other armPart) bool { return other == part }
-	switch {
-	case h.Interf == player.InterfaceActarray:
-		for _, joint := range jointsOf(h.Subtype, body) {
-			a.moving = withPart(a.moving, armPart{part.device, joint})
-		}
-		return
-	case h.Interf == player.InterfaceGripper && h.Subtype == iface.CmdGripperClose:
-		a.gripping = withPart(a.gripping, part)
-	case h.Interf == player.InterfaceGripper && h.Subtype == iface.CmdGripperOpen:
-		a.gripping = slices.DeleteFunc(a.gripping, isPart)
+// firstJoints returns at most one joint more than a machine can stop, so that it notices an excess.
+func firstJoints(count int) (joints []int32) {
+	for joint := range int32(min(count, motion.MaxArmParts+1)) {
+		joints = append(joints, joint)
 	}
-	a.moving = slices.DeleteFunc(a.moving, isPart)
-	if !slices.Contains(a.gripping, part) {
-		a.moving = withPart(a.moving, part)
-	}
-}
-
-func withPart(parts []armPart, part armPart) []armPart {
-	if slices.Contains(parts, part) || len(parts) == maxArmStops {
-		return parts
-	}
-	return append(parts, part)
+	return joints
 }
 
 // jointsOf returns the joints that a command of an actarray names.
-func jointsOf(subtype uint8, body []byte) (joints []int32) {
+func jointsOf(subtype uint8, body []byte, jointCount int) []int32 {
 	switch subtype {
 	case iface.CmdActarrayMultiPos, iface.CmdActarrayMultiSpeed, iface.CmdActarrayMultiCurrent:
 		var all iface.ActarrayMultiPositionCmd // the three have one layout
 		_ = iface.Decode(body, &all)           // the server moves nothing by a malformed one
-		for joint := range int32(min(len(all.Positions), maxArmStops)) {
-			joints = append(joints, joint)
-		}
-		return joints
+		return firstJoints(len(all.Positions))
 	}
 	const jointSize = 4 // the other commands start with the joint
 	var one iface.ActarrayHomeCmd
-	if len(body) < jointSize || iface.Decode(body[:jointSize], &one) != nil || one.Joint < 0 {
-		return nil // Player has no stop for all joints
+	switch {
+	case len(body) < jointSize || iface.Decode(body[:jointSize], &one) != nil:
+		return nil
+	case one.Joint >= 0:
+		return []int32{one.Joint}
+	case jointCount == 0:
+		return []int32{motion.UnknownJoints}
 	}
-	return []int32{one.Joint}
+	return firstJoints(jointCount) // Player has no stop for all joints
 }
 
-func (part armPart) stop() (player.Header, []byte) {
-	h := player.Header{Addr: part.device, Type: player.Command}
+func stopOf(part motion.ArmPart) (player.Header, []byte) {
+	h := player.Header{Addr: part.Device, Type: player.Command}
 	var body []byte
-	switch part.device.Interf {
+	switch part.Device.Interf {
 	case player.InterfaceActarray:
 		h.Subtype = iface.CmdActarraySpeed
-		body, _ = iface.Append(nil, &iface.ActarraySpeedCmd{Joint: part.joint}) // two numbers
+		body, _ = iface.Append(nil, &iface.ActarraySpeedCmd{Joint: part.Joint}) // two numbers
 	case player.InterfaceLimb:
 		h.Subtype = iface.CmdLimbStop
 	default:
@@ -123,26 +109,40 @@ func (part armPart) stop() (player.Header, []byte) {
 	return h, body
 }
 
-// stopArms stops the moving parts of a held robot. Stops that find it away wait for its return.
-func (p *Pilot) stopArms(ctx context.Context) {
-	if len(p.arms.moving) == 0 || !p.server.Connection.Connected() {
-		return
+func (p *Pilot) haltArms(parts []motion.ArmPart) {
+	err := p.writeArmStops(parts)
+	if err != nil {
+		p.config.RobotLog.Warn("could not stop an arm or a gripper", "robot", p.name, "error", err)
 	}
-	p.mu.Lock()
-	isHeld := p.machine.HoldState().Holds != nil
-	p.mu.Unlock()
-	if !isHeld {
-		return
-	}
-	if err := p.fence(ctx); err != nil && !errors.Is(err, motion.ErrInDoubt) {
-		return
-	}
-	p.arms.moving = slices.DeleteFunc(p.arms.moving, func(part armPart) bool {
-		h, body := part.stop()
-		err := p.server.Connection.Pass(h, body, nil)
-		if err != nil {
-			p.config.RobotLog.Warn("could not stop an arm or a gripper", "robot", p.name, "device", part.device, "error", err)
+	p.update(func(m *motion.Machine) { m.ArmsHalted(time.Now(), err) })
+}
+
+func (p *Pilot) writeArmStops(parts []motion.ArmPart) (refusal error) {
+	for _, part := range parts {
+		if part.Joint == motion.UnknownJoints {
+			refusal = fmt.Errorf("%w: the joints of %s are unknown, and Player has no stop for all joints", motion.ErrArmNotStopped, part.Device)
+			continue
 		}
-		return !errors.Is(err, client.ErrAway) && !errors.Is(err, client.ErrBusy)
-	})
+		p.driven[part.Device] = true
+		h, body := stopOf(part)
+		switch err := p.server.Connection.Pass(h, body, nil); {
+		case errors.Is(err, client.ErrForbidden):
+			refusal = fmt.Errorf("%w: %s: %v", motion.ErrArmNotStopped, part.Device, err)
+		case err != nil:
+			return err
+		}
+	}
+	return refusal
+}
+
+// Arms returns what the robot's record must hold about arms.
+func (p *Pilot) Arms() motion.ArmMemory {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.machine.Arms()
+}
+
+// InheritArms takes the Arms of an earlier pilot, before this one sends anything.
+func (p *Pilot) InheritArms(memory motion.ArmMemory) {
+	p.update(func(m *motion.Machine) { m.InheritArms(memory) })
 }

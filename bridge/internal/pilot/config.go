@@ -57,6 +57,8 @@ type Robot interface {
 	// Latching returns the latching rules whose conditions are true.
 	Latching() []string
 
+	// ArmsChanged reports a change of Pilot.Arms, under the pilot's lock.
+	ArmsChanged()
 	// Commanded notes a motion or a stop.
 	Commanded(moves bool)
 	// Sent takes each motion command and stop once it is written. It must not block or change the body.

@@ -117,6 +117,6 @@ func (p *Pilot) served() []*player.Device {
 // movesWithoutPosition2D reports whether the robot has only other devices that can move.
 func (p *Pilot) movesWithoutPosition2D() bool {
 	served := p.served()
-	return slices.ContainsFunc(served, func(d *player.Device) bool { return layout.Movable(d.Interf) }) &&
+	return slices.ContainsFunc(served, func(d *player.Device) bool { return layout.Movable(d.Interf) || isArm(d.Interf) }) &&
 		!slices.ContainsFunc(served, func(d *player.Device) bool { return d.Interf == player.InterfacePosition2D })
 }

@@ -51,9 +51,6 @@ func (p *Pilot) Forward(ctx context.Context, h player.Header, body []byte, answe
 			answer(player.Header{Addr: h.Addr, Type: player.Ack, Subtype: h.Subtype, Timestamp: h.Timestamp}, nil, nil)
 			return nil
 		}
-		if c.MovesArm && h.Type == player.Command {
-			p.arms.note(h, body)
-		}
 		return p.server.Connection.Pass(h, body, answer)
 	}
 	t.done = func(err error) {
@@ -105,6 +102,9 @@ func (p *Pilot) inspect(c *motion.Command, h player.Header, body []byte) ([]byte
 	if !ok || !moves && !powers {
 		c.Opaque = h.Type == player.Command && layout.Movable(h.Interf) && !p.guides.Load().Offline(c.Device)
 		c.MovesArm = movesArm(h, body)
+		if c.MovesArm && h.Type == player.Command {
+			c.Arm = armMotionOf(h, body, p.armReadings.jointCount(c.Device))
+		}
 		return slices.Clone(body), nil
 	}
 	decoded := known.New()

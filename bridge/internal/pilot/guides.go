@@ -1,6 +1,7 @@
 package pilot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -96,7 +97,9 @@ func (p *Pilot) recall(ctx context.Context, a motion.Action) {
 	p.guideInBackground(ctx, func(ctx context.Context, guides *guide.Set, base player.Addr) {
 		ctx, cancel := context.WithTimeout(ctx, recallTime)
 		defer cancel()
-		err := guides.Recall(ctx, &link{pilot: p, stops: true, checked: true}, base, a.Devices)
+		stopper := &link{pilot: p, stops: true, checked: true}
+		wakeErr := stopper.wakeBusyPlanners(ctx, guides, base, a.Devices)
+		err := cmp.Or(wakeErr, guides.Recall(ctx, stopper, base, a.Devices))
 		if err != nil {
 			err = fmt.Errorf("the robot may still follow its goal: %w", err)
 			p.config.RobotLog.Warn("could not end a robot's goal", "robot", p.name, "reason", a.Reason, "error", err)

@@ -24,12 +24,7 @@ func (p *Pilot) inherit() {
 
 // Succeed takes over from the robot's ended pilot. Owed stops and holds follow their devices
 // instead: see Legacy.
-func (p *Pilot) Succeed(old *Pilot) {
-	p.motorsOff.Store(old.motorsOff.Load())
-	if p.server.Address == old.server.Address {
-		p.arms = old.arms
-	}
-}
+func (p *Pilot) Succeed(old *Pilot) { p.motorsOff.Store(old.motorsOff.Load()) }
 
 // Legacy returns what the ledger must pass on. Call it after Run has returned.
 func (p *Pilot) Legacy() ledger.Legacy {

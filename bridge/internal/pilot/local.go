@@ -77,6 +77,10 @@ func (r *Local) Restrict(at time.Duration, limits []motion.Limit) {
 	r.run(instant(at))
 }
 
+// SetLatches names the rules that have a latch. Their limits refuse arm commands. There is nothing
+// to stop, because simulated joints never move and simulated grippers have no stop.
+func (r *Local) SetLatches(rules []string) { r.machine.SetLatches(rules) }
+
 // Devices returns the robot's devices.
 func (r *Local) Devices() []*player.Device { return r.devices }
 

@@ -41,7 +41,8 @@ type Pilot struct {
 	motorsOff atomic.Bool // a client switched the motors off
 	wantPower atomic.Bool // the base was opened, and motor_power is configured
 
-	clockSpeed clockSpeed
+	clockSpeed  clockSpeed
+	armReadings armReadings
 
 	guides atomic.Pointer[guide.Set] // of the current connection
 
@@ -52,7 +53,6 @@ type Pilot struct {
 	failing    bool                 // the last stop failed
 	logged     map[string]limitLine // by message
 	reductions *repeats.Log         // by rule
-	arms       arms
 
 	mu        sync.Mutex
 	machine   motion.Machine
@@ -99,6 +99,7 @@ func (p *Pilot) End() {
 	p.update(func(m *motion.Machine) {
 		if isStranded {
 			m.StopUnbounded()
+			m.StopArms()
 		}
 		m.End()
 	})
@@ -180,9 +181,6 @@ func (p *Pilot) Run(ctx context.Context) {
 			p.running.Go(func() { p.powerOn(ctx) })
 		}
 		a := p.next(ctx)
-		if a.Op == motion.Confirm || a.Op == motion.Wait || a.Op == motion.Exit { // the base comes first
-			p.stopArms(ctx)
-		}
 		if a.Op == motion.Exit {
 			p.drain(ctx)
 			return
@@ -216,6 +214,9 @@ func (p *Pilot) next(ctx context.Context) motion.Action {
 		}
 		p.mu.Lock()
 		a = p.machine.Fenced(time.Now(), err)
+	}
+	if p.machine.ArmsChanged() {
+		p.robot.ArmsChanged()
 	}
 	p.pause.follow(&p.machine, p.server.Outcomes)
 	return a
@@ -262,6 +263,8 @@ func (p *Pilot) perform(ctx context.Context, a motion.Action) {
 		p.park(ctx)
 	case motion.Halt:
 		p.halt(ctx, a)
+	case motion.HaltArms:
+		p.haltArms(a.Parts)
 	case motion.Reduce:
 		p.reduce(ctx, a)
 	case motion.Resend:

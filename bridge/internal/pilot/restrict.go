@@ -14,9 +14,12 @@ import (
 
 const limitLogEach = 10 * time.Second
 
-// Restrict replaces the limits in force. It does not block.
-func (p *Pilot) Restrict(limits []motion.Limit) {
-	p.update(func(m *motion.Machine) { m.Restrict(limits) })
+// Restrict replaces the limits in force, and the names of the robot's rules that have a latch. It does not block.
+func (p *Pilot) Restrict(limits []motion.Limit, latches []string) {
+	p.update(func(m *motion.Machine) {
+		m.SetLatches(latches)
+		m.Restrict(limits)
+	})
 }
 
 // reduce sends the running velocity again, within the limits.

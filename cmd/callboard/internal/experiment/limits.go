@@ -130,6 +130,7 @@ func (t *trial) restrict() {
 				t.controller.Motion().Latch(name, rule)
 			}
 			if due.changed {
+				t.controller.Motion().SetRules(name, due.rules)
 				t.controller.Motion().Restrict(name, due.holds)
 			}
 		}
