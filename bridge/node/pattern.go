@@ -71,6 +71,15 @@ func (p *patternParts) hasRefusal() bool {
 	return slices.ContainsFunc(p.fleet, p.isUnread)
 }
 
+func (p *patternParts) hasFailure() bool {
+	for _, r := range p.robots {
+		if r.Error != nil {
+			return true
+		}
+	}
+	return false
+}
+
 func (p *patternParts) isUnread(robot string) bool {
 	_, found := p.robots[robot]
 	return !found
@@ -106,7 +115,9 @@ func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelo
 	}
 
 	if release := e.Ticket.Accepted.Release; release != nil && !parts.hasRefusal() {
-		n.orders().ReleaseOrders(release)
+		ofOrders := *release
+		ofOrders.SparesOthers = release.SparesOthers || parts.hasFailure() // that robot may have kept another token's lock-out
+		n.orders().ReleaseOrders(&ofOrders)
 	} else if release != nil && len(parts.unreachable()) > 0 {
 		warnings = append(warnings, "the release failed for a robot, so it will not reach the brokers that are down; send it again")
 	}

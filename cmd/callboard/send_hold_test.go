@@ -36,6 +36,8 @@ func TestSendPatterns(t *testing.T) {
 			{"admin", "send r1 hold --reason wheel", 0, "ok\n"},
 			{"admin", "status", 0, "token=admin pattern=- reason=wheel"},
 			{"admin", "send * release", 1, "r1 failed: r1 is still held by admin as "},
+			{"some", "send r1 hold --reason battery", 0, "ok\n"},
+			{"some", "send r1 release", 1, `locked out: "wheel"); the release has ended only the hold by some as `},
 			{"admin", "send r1 release", 0, `locked out: "wheel")`},
 			{"admin", "send * release", 0, "away ok\nr0 ok\n"},
 			{"admin", "send r1 stop --reason x", 2, "only hold takes --reason"},

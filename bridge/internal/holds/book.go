@@ -138,7 +138,9 @@ func (b *Book) Accept(m protocol.Command, from Owner, allowed []string, now floa
 	case protocol.CommandRelease:
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		return Request{Release: &Release{Scope: scope, Label: m.Label, Seen: maps.Clone(b.seen)}}
+		release := &Release{Scope: scope, Label: m.Label, Seen: maps.Clone(b.seen), Token: from.Token}
+		samePattern := b.orders.standing().Select(func(h Hold) bool { return h.Pattern == m.Robot })
+		return Request{Release: release.Among(samePattern)}
 	}
 	return Request{}
 }

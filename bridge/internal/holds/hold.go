@@ -179,12 +179,27 @@ type Release struct {
 	Seen  Seen   `json:"seen,omitempty"`
 	// IsResent says that it has waited at its client since an earlier connection. It has no Seen.
 	IsResent bool `json:"resent,omitempty"`
+
+	Token string `json:"token,omitempty"` // the name of its sender's token
+	// SparesOthers says that it leaves the lock-outs of other tokens, because its own has one.
+	SparesOthers bool `json:"spares_others,omitempty"`
 }
+
+// Among returns the release as it acts on some holds.
+func (r *Release) Among(list List) *Release {
+	narrowed := *r
+	hasOwn := slices.ContainsFunc(list, func(h Hold) bool { return h.IsLockout() && h.Token == r.Token })
+	narrowed.SparesOthers = r.SparesOthers || hasOwn
+	return &narrowed
+}
+
+// Spares reports whether a hold is another token's lock-out that the release leaves.
+func (r *Release) Spares(h Hold) bool { return r.SparesOthers && h.IsLockout() && h.Token != r.Token }
 
 // IsFor reports whether the release is meant for a hold of a robot in its scope, whenever that began.
 func (r *Release) IsFor(h Hold) bool {
 	unlocks := !protocol.IsPattern(r.Pattern) || r.Pattern == h.Pattern
-	return (unlocks || !h.IsLockout()) && (r.Label == "" || r.Label == h.Label)
+	return (unlocks || !h.IsLockout()) && (r.Label == "" || r.Label == h.Label) && !r.Spares(h)
 }
 
 // Ends reports whether the release ends a hold of a robot in its scope.

@@ -1,6 +1,7 @@
 package pilot
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -38,6 +39,9 @@ func (c *holdChange) apply(now time.Time, m *motion.Machine, before holds.List) 
 	lockouts := current.Select(holds.Hold.IsLockout)
 	switch {
 	case c.Release != nil:
+		release := *c.Release
+		release.Token = cmp.Or(release.Token, c.From.Token) // a broker of release 0.6 accepts it without one
+		c.Release = release.Among(c.book.Apply(c.name, current))
 		m.SetHolds(c.book.Release(c.name, current, c.Release))
 		c.ended = current.Without(m.HoldState().Holds)
 	case !current.HasRoomFor(*c.Hold) && !c.book.Stands(*c.Hold):
@@ -196,6 +200,7 @@ func (c *holdChange) answerRelease(remaining holds.List, latching, warnings []st
 	if c.ended != nil {
 		outcome = "; the release has ended only the hold by " + c.ended.Describe(c.clock())
 	}
+	sparesLockout := slices.ContainsFunc(remaining, c.Release.Spares) && slices.ContainsFunc(c.ended, holds.Hold.IsLockout)
 	later := remaining.Select(c.Release.IsFor)
 	switch {
 	case later != nil && c.Release.IsResent:
@@ -204,6 +209,8 @@ func (c *holdChange) answerRelease(remaining holds.List, latching, warnings []st
 		return nil, fail(protocol.Conflict, "%s has been held by %s in the meantime%s", c.name, later.Describe(c.clock()), outcome)
 	case remaining == nil:
 		warnings = append(stillTrue(latching), warnings...)
+	case sparesLockout:
+		return nil, fail(protocol.Conflict, "%s is still held by %s%s", c.name, remaining.Describe(c.clock()), outcome)
 	case c.Release.Label == "":
 		return nil, fail(protocol.Conflict, "%s is still held by %s; name the robot, or repeat the pattern of that hold%s", c.name, remaining.Describe(c.clock()), outcome)
 	}
