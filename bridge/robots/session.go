@@ -345,6 +345,9 @@ func (s *session) Message(h player.Header, payload any) {
 	if isPosition {
 		o.robot.pilot.ObservePosition(h, state)
 	}
+	if h.Interf == player.InterfaceActarray || h.Interf == player.InterfaceLimb {
+		o.robot.pilot.ObserveArm(h.Addr, payload)
+	}
 }
 
 // Round releases readings that were held for completion.
