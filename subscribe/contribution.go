@@ -24,6 +24,8 @@ type contribution struct {
 	value  proximity.Value // likewise
 	streak streak
 
+	limitID uint64 // the identifier under which a limit or latch has this condition; 0 if none does
+
 	isSkipped bool // see Session.skipsArgument
 }
 
@@ -54,7 +56,7 @@ func (c *contribution) reset() {
 		c.history.exceeded = ""
 		c.history.endRecovery()
 	}
-	*c = contribution{argument: c.argument, history: c.history, streak: c.streak, isSkipped: c.isSkipped}
+	*c = contribution{argument: c.argument, history: c.history, streak: c.streak, isSkipped: c.isSkipped, limitID: c.limitID}
 	c.streak.interrupted = true
 }
 
@@ -152,7 +154,7 @@ func (c *contribution) evaluate(x *examiner, a *view.Arrival, at int64) conditio
 	}
 	record := x.session.Inputs()
 	c.value.Number = number
-	c.value.Since = c.streak.take(number != 0, at, takenAt(record, a), record.Server)
+	x.session.Places().take(c, at, takenAt(record, a), record)
 	return condition.Lack{}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"callboard/player/input"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/remedy"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
@@ -71,6 +72,9 @@ func (l *listing) valueAt(now int64, events *eventInputs) proximity.Value {
 func (c *contributor) follow(wanted []*argument, epoch uint32, timeOf func(float64) (int64, bool)) {
 	c.resetAfterRestart(epoch)
 	old := c.contributions
+	for _, k := range old {
+		k.limitID = 0
+	}
 	var added []*contribution
 	c.contributions = nil
 	c.listings = nil
@@ -88,6 +92,10 @@ func (c *contributor) follow(wanted []*argument, epoch uint32, timeOf func(float
 			k = newContribution(a, c.examiner)
 			added = append(added, k)
 			c.contributions = append(c.contributions, k)
+		}
+		isOfLimit := a.policy != nil && a.policy.Limits
+		if isOfLimit && a.Type == condition.BoolArgument && k.limitID == 0 {
+			k.limitID = a.id
 		}
 		c.listings = append(c.listings, listing{argument: a, of: k})
 		if a.probe != nil {
@@ -235,7 +243,8 @@ func (c *contributor) values() *proximity.Values {
 		return nil
 	}
 	c.reported = len(c.contributions) > 0 // an empty list withdraws the earlier values
-	values := &proximity.Values{New: !c.hadReading && c.robot.Have() == 0, List: make([]proximity.Value, len(c.listings)), Timed: true}
+	isNew := !c.hadReading && c.robot.Have() == 0 && len(c.examiner.session.places.held) == 0
+	values := &proximity.Values{New: isNew, List: make([]proximity.Value, len(c.listings)), Timed: true}
 	if c.time != proximity.Never {
 		values.Time = c.time
 	}

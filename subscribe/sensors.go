@@ -28,7 +28,11 @@ func (s *Session) ForgetFaults(isChosen func(name string) bool) []string {
 
 // ForgetPlaces takes the places in fleet_first away from a robot that has no devices.
 func (s *Session) ForgetPlaces() {
-	if s.ticker != nil && s.feed.robot.Devices() == 0 {
+	if s.feed.robot.Devices() > 0 {
+		return
+	}
+	s.Places().forget()
+	if s.ticker != nil {
 		s.ticker.contributor.forgetStreaks()
 	}
 }

@@ -62,6 +62,8 @@ type SessionConfig struct {
 	// Fleet takes each frame that has values of fleet functions, after its test. absent reports that
 	// it has no pose of the robot, and so has tested nothing. nil: nobody is notified.
 	Fleet func(f *proximity.Frame, absent bool)
+	// Places has the places in the queues of limits and latches kept. nil: they end with the session.
+	Places *PlacesConfig
 }
 
 // Failure is an expression that failed while it ran.
@@ -119,6 +121,8 @@ type Session struct {
 	found       []found                         // others that match
 	buffer      []byte
 	payers      []Key // see charge
+
+	places Places
 
 	first *firstRound // nil without Offline.CompleteFirst
 

@@ -21,10 +21,16 @@ type streak struct {
 }
 
 // take takes a result at a time in µs, and returns since when the argument has been true.
-func (s *streak) take(holds bool, at int64, takenAt float64, server input.Server) (since int64) {
+func (s *streak) take(holds bool, at int64, takenAt float64, record *input.Record) (since int64) {
+	server := record.Server
+	if s.holds && !s.interrupted && at < s.latest { // of a device that lags behind another
+		s.holds = holds
+		return s.since
+	}
+	maySeeStep := record.Live && server == input.RealServer
 	if !s.holds {
 		s.since = at
-	} else if s.interrupted {
+	} else if s.interrupted || maySeeStep {
 		s.since += s.clockStep(at, takenAt, server)
 	}
 	s.holds = holds
@@ -33,6 +39,18 @@ func (s *streak) take(holds bool, at int64, takenAt float64, server input.Server
 	s.interrupted = false
 	return s.since
 }
+
+// resume continues a place before a result at a time in µs.
+func (s *streak) resume(place Place, at int64, takenAt float64, server input.Server) {
+	*s = streak{holds: true, since: place.Since, latest: at, takenAt: takenAt}
+	step := math.Round(1e6 * (min(place.Arrival, takenAt) - s.beganAt()))
+	if server == input.RealServer && math.Abs(step) > maxClockDrift {
+		s.since += int64(step)
+	}
+}
+
+// beganAt returns since as an arrival time in s.
+func (s *streak) beganAt() float64 { return s.takenAt - float64(s.latest-s.since)/1e6 }
 
 // clockStep returns the µs by which the clock was set since the latest result. Only a real
 // robot's clock keeps pace with arrival time, so only there can a step forward be seen.

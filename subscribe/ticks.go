@@ -30,6 +30,7 @@ func (s *Session) Epoch() uint32 { return s.epoch }
 func (s *Session) FollowTick(f *proximity.Frame, epoch uint32) {
 	s.begin()
 	t := s.ticker
+	s.places.followFrame(f, t, s.mute)
 	if t == nil || !t.selected {
 		return
 	}

@@ -14,6 +14,7 @@ func recordParts() []recordPart {
 		{name: "rules", save: (*robot).saveRules, restore: (*robot).restoreRules},
 		// PARTS
 		armsPart(),
+		placesPart(),
 	}
 }
 

@@ -124,6 +124,8 @@ type Config struct {
 	Holds HoldStore
 	// ClaimOf returns where the record of a pool's robot is stored, or nil. Default: nowhere.
 	ClaimOf func(robot string) RecordStore
+	// IsPooled reports whether a robot belongs to the pool, whichever broker reads it. Default: none does.
+	IsPooled func(robot string) bool
 	// Fence is called before each command, stop or forwarded message is sent. An
 	// error prevents the sending; automatic stops are retried. Default: no error.
 	// ErrInDoubt prevents everything but stops.
@@ -226,7 +228,7 @@ func New(c Config) (*Robots, error) {
 	r.worldChanged = make(chan struct{}, 1)
 	r.explaining = make(chan struct{}, 1)
 	r.ledger = ledger.New(ledger.Config{Stops: c.Stops, Holds: c.Holds, Owe: c.Owe, Owed: c.Owed, Logger: c.Logger})
-	r.comparing.hub = poses.New(poses.Config{Stage: c.Proximity, Standby: c.Shadow, Deliver: r.deliver, Room: c.Room, Logger: c.Logger})
+	r.comparing.hub = poses.New(poses.Config{Stage: c.Proximity, Standby: c.Shadow, Deliver: r.deliver, Room: c.Room, Logger: c.Logger, Clock: c.Clock, IsPooled: c.IsPooled})
 	if !c.Shadow {
 		r.active.open()
 	}

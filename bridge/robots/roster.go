@@ -160,14 +160,19 @@ func (r *Robots) replaceLocked(ends func(*session) bool, servers []Server) error
 			}
 		}
 	}
+	for _, s := range added {
+		for _, one := range s.robots {
+			one.queues().TakeBack(s.server.World, one.name)
+		}
+	}
+	r.records.handOver(gone, added) // first, so that no tick lacks both names of a renamed robot
 	for _, s := range gone {
 		for _, one := range s.robots {
 			if next := all.byName[one.name]; next == nil || next.session.server.World != s.server.World {
-				r.comparing.hub.Remove(s.server.World, one.name)
+				one.leaveWorld(next != nil)
 			}
 		}
 	}
-	r.records.handOver(gone, added)
 	r.handOver(all, gone)
 	for _, one := range removed {
 		one.tell(Event{Removed: true})

@@ -413,7 +413,7 @@ func (s *session) addRobot(name string, patterns []string) *robot {
 		r.trail = s.owner.trail(name)
 		emit = func(m *subscribe.Matched) { r.matched = append(r.matched, m) }
 	}
-	r.matching = c.Matcher.NewSession(subscribe.SessionConfig{Robot: name, World: s.server.World, Emit: emit, Failed: c.Sink.Failed, Initial: true, Report: s.report, Sight: s.owner.sighted, Clock: s.now, Arrival: s.arrival, Live: true})
+	r.matching = c.Matcher.NewSession(subscribe.SessionConfig{Robot: name, World: s.server.World, Emit: emit, Failed: c.Sink.Failed, Initial: true, Report: s.report, Sight: s.owner.sighted, Clock: s.now, Arrival: s.arrival, Live: true, Places: r.placesConfig()})
 	if c.Shadow && !s.owner.tookOver {
 		r.shadow = shadow.NewRobot(r.matching, r.trail)
 	}

@@ -134,7 +134,7 @@ func (f *Frame) summarize(of Selection) *Summary {
 		summary.Missing = Missing{Reason: Unheard, Robot: f.Fleet.Unheard}
 		summary.Lacking = math.Inf(1)
 	}
-	var firstSince int64
+	var head queueHead
 	for i := range f.Fleet.Members {
 		m := &f.Fleet.Members[i]
 		if of.Pattern != "" && !matches(of.Pattern, m.Robot) {
@@ -150,11 +150,10 @@ func (f *Frame) summarize(of Selection) *Summary {
 		summary.Sum += v.Number
 		summary.Min = min(summary.Min, v.Number)
 		summary.Max = max(summary.Max, v.Number)
-		since := v.Since + m.Offset
-		if v.Number != 0 && (summary.First == "" || since < firstSince) {
-			summary.First = m.Robot
-			firstSince = since
+		if v.Number != 0 {
+			head.add(m, v)
 		}
 	}
+	summary.First = head.first()
 	return summary
 }

@@ -20,6 +20,9 @@ type Value struct {
 	Event bool `wire:"8"`
 	// Missing is set if Of is a sensor that the robot had in an earlier connection.
 	Missing bool `wire:"9"`
+	// Ticket is a real robot's place among those on which the condition of a limit or latch holds.
+	// The lowest is first. Unlike Since, it depends on no robot's clock. 0: it has none.
+	Ticket int64 `wire:"10"`
 }
 
 // Forever is the Until of a value whose inputs do not expire.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/clock"
 	"callboard/bridge/lograte"
 	"callboard/subscribe/proximity"
 )
@@ -23,6 +24,9 @@ type Config struct {
 	// have changed. Only the frames of replays at full speed wait. Default: there is always room.
 	Room   func() <-chan struct{}
 	Logger *slog.Logger
+	Clock  clock.Clock // of the sessions' arrival times; default: one that begins now
+	// IsPooled reports whether a robot belongs to the broker's pool. Default: none does.
+	IsPooled func(robot string) bool
 }
 
 // Hub holds the worlds of one broker. It is safe for concurrent use.
@@ -44,6 +48,8 @@ type Hub struct {
 	dismissed map[string]bool // local robots that were forgotten
 	arguments Arguments       // of this broker's fleet functions
 	round     int             // see request
+	tickets   ticketClock
+	handovers map[string]handover // by robot
 	standby   bool
 	resume    map[string]*proximity.Frame // by world: the last tick before a takeover
 	resumed   time.Duration               // when that was
@@ -55,6 +61,7 @@ type Hub struct {
 type world struct {
 	journal   journal
 	listeners []*Listener
+	expected  []string               // robots that the next stage misses; see Queues.Expect
 	members   map[string]*Remembered // other brokers' robots, which outlast the stage
 	stage     *Stage                 // nil unless a subscription tests one of the robots
 }
@@ -62,11 +69,14 @@ type world struct {
 // New returns a hub without stages.
 func New(c Config) *Hub {
 	c.Stage = c.Stage.WithDefaults()
+	if !c.Clock.Started() {
+		c.Clock = clock.New()
+	}
 	return &Hub{
 		config: c, log: lograte.New(c.Logger), started: time.Now(), standby: c.Standby,
 		wake: make(chan struct{}, 1), changed: make(chan struct{}, 1),
 		worlds: map[string]*world{}, refused: map[string]bool{}, paces: map[string]*paces{},
-		dismissed: map[string]bool{}, membersChanged: make(chan struct{}, 1),
+		dismissed: map[string]bool{}, membersChanged: make(chan struct{}, 1), handovers: map[string]handover{},
 	}
 }
 
@@ -237,7 +247,7 @@ func (h *Hub) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		due := never
+		due := h.reviewHandovers()
 		crowded = nil
 		for _, s := range h.Stages() {
 			if wait := s.room(); wait != nil {

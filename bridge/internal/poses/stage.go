@@ -29,6 +29,7 @@ type Stage struct {
 	paces    *paces
 	owners   map[string]string      // by robot: the broker that reported it last
 	members  map[string]*Remembered // the world's
+	locals   map[string]bool        // this broker's robots that are or were away
 	awaited  map[string]bool        // after a takeover: robots of the last frame whose backlog is missing
 	resuming bool                   // no tick has closed since the takeover
 	opens    time.Duration
@@ -49,6 +50,7 @@ func (h *Hub) newStage(name string, w *world) *Stage {
 	s := &Stage{World: name, After: Present, hub: h, stage: proximity.NewStage(h.config.Stage), owners: map[string]string{}, reached: Present}
 	s.paces = h.pacesOf(name)
 	s.members = w.members
+	s.locals = map[string]bool{}
 	if after, ok := h.resume[name]; ok && now < h.resumed+resumeTimeout {
 		s.After, s.resuming, s.awaited, wait = s.stage.Resume(after), true, map[string]bool{}, resumeTimeout
 		for _, p := range after.Poses {
@@ -63,6 +65,7 @@ func (h *Hub) newStage(name string, w *world) *Stage {
 		s.report(local, r, now)
 	}
 	s.seedMembers()
+	s.seedExpected(w)
 	s.caughtUp(local)
 	return s
 }
@@ -104,6 +107,7 @@ func (s *Stage) Receive(broker string, b *Batch) {
 		if !b.Backlog { // this broker's clock, because the brokers' clocks may differ too
 			r.Arrived = arrival(now)
 		}
+		s.hub.observeTickets(r.Values)
 		s.report(broker, r, now)
 	}
 	if !b.Backlog {
@@ -131,7 +135,14 @@ func (s *Stage) Away(broker, robot string) {
 func (s *Stage) report(broker string, r proximity.Report, now time.Duration) {
 	leaves := r.Kind == proximity.Gone || r.Kind == proximity.Valued && r.Values != nil && r.Values.Away
 	owner, known := s.owners[r.Robot]
+	if broker == local && r.Removed {
+		delete(s.locals, r.Robot)
+	} else if broker == local && leaves {
+		s.locals[r.Robot] = true
+	}
 	switch {
+	case r.Removed && s.isAwayHere(r.Robot):
+		return // the robot has moved to this broker
 	case known && owner != broker && (leaves || owner == local), r.Removed && s.belongsElsewhere(broker, r.Robot):
 		return // the robot has moved to another broker
 	case leaves:

@@ -1,0 +1,2 @@
+// Package lanetest tests with whole brokers that no interruption changes the order of fleet_first.
+package lanetest

@@ -1,0 +1,68 @@
+package lanetest
+
+import (
+	"log/slog"
+	"os"
+	"testing"
+	"time"
+
+	"callboard/bridge"
+	"callboard/bridge/benchtest"
+	"callboard/bridge/config"
+	"callboard/bridge/engine"
+	"callboard/bridge/engine/enginetest"
+	"callboard/bridge/fleet"
+)
+
+func TestMain(m *testing.M) {
+	benchtest.ServeIfAsked(bridge.Config{Logger: slog.New(slog.NewTextHandler(os.Stderr, nil))})
+	os.Exit(m.Run())
+}
+
+// deployPool starts two linked brokers, and stops the second before the carts join the pool.
+func (s *site) deployPool(t *testing.T, nats enginetest.Servers) {
+	conn, err := engine.Connect(t.Context(), config.NATS{Servers: nats.URLs()}, engine.Options{})
+	s.Must(err)
+	t.Cleanup(conn.Close)
+	bucket, err := fleet.Create(t.Context(), conn, "lab", 1)
+	s.Must(err)
+	text := "[fleet]\nname = \"lab\"\n" + nats.TOML() + laneRule
+	s.brokers = s.Mesh(text, text)
+	s.brokers[1].Stop()
+	for _, c := range s.carts {
+		s.Must(bucket.Add(t.Context(), []config.Player{{Address: c.player.Address, Robot: c.name()}}))
+	}
+	s.brokers[0].AwaitRobots(2)
+}
+
+// awaitMove waits until a broker has opened a cart anew, and the owner has driven on.
+func (s *site) awaitMove(cause func()) {
+	s.Helper()
+	began := time.Now()
+	cause()
+	s.Until("a cart has moved", func() bool { return s.owner.OpenedAt().After(began) || s.waiter.OpenedAt().After(began) })
+	s.awaitProgress()
+}
+
+func (s *site) awaitProgress() {
+	s.Helper()
+	goal := s.owner.X() + 0.5
+	s.Until("a cart drives", func() bool { return s.owner.X() > goal || s.waiter.HasMoved() })
+	if s.waiter.HasMoved() {
+		s.Fatal("the waiter has driven")
+	}
+}
+
+// One cart is handed over to a broker that joins, and the other follows after a crash.
+func TestOrderStaysInPool(t *testing.T) {
+	s := newSite(t, realDriver)
+	s.deployPool(t, enginetest.For(t, 1))
+	s.owner.Place(2)
+	s.control(s.owner, s.Client(s.brokers...))
+	s.awaitProgress()
+	s.waiter.Place(2)
+	s.awaitProgress()
+	s.control(s.waiter, s.Client(s.brokers...))
+	s.awaitMove(s.brokers[1].Start)
+	s.awaitMove(s.brokers[0].Kill)
+}

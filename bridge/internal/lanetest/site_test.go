@@ -1,0 +1,154 @@
+package lanetest
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"callboard/bridge/internal/rig"
+	callboard "callboard/clients/go"
+	"callboard/player"
+	"callboard/player/server"
+)
+
+const laneZone = "[zones]\nlane = [[1, -1], [900, -1], [900, 2], [1, 2]]\n"
+
+const laneRule = laneZone + `[[rule]]
+name = "lane"
+robots = ["r*"]
+when = 'inside("lane") && fleet_first(inside("lane"), "r*") != robot'
+limit = { speed = 0, turn = 0 }
+`
+
+// cart is a robot whose clock a test can set.
+type cart struct {
+	rig.Robot
+	number  int
+	renames atomic.Int64
+	ahead   atomic.Int64 // a time.Duration
+	player  *rig.Player
+}
+
+func (c *cart) name() string { return fmt.Sprintf("r%d-%d", c.number, c.renames.Load()) }
+
+func (c *cart) table() string { return c.player.Table(c.name()) + "max_speed = 1.1\n" }
+
+func (c *cart) stepClock(by time.Duration) { c.ahead.Add(int64(by)) }
+
+func (c *cart) Attach(p server.Publisher) { c.Robot.Attach(shiftedPublisher{p, c}) }
+
+type shiftedPublisher struct {
+	server.Publisher
+	cart *cart
+}
+
+func (p shiftedPublisher) Publish(device player.Addr, subtype uint8, stamp float64, payload any) {
+	p.Publisher.Publish(device, subtype, stamp+time.Duration(p.cart.ahead.Load()).Seconds(), payload)
+}
+
+// site is two carts and their brokers. The waiter would win a tie.
+type site struct {
+	*rig.Rig
+	carts         []*cart
+	waiter, owner *cart
+	brokers       []*rig.Broker
+	pair          *rig.Pair
+}
+
+func newSite(t *testing.T, driver string) *site {
+	s := &site{Rig: rig.Of(t)}
+	for number := range 2 {
+		c := &cart{number: number}
+		c.Driver = driver
+		c.player = s.Player(c)
+		s.carts = append(s.carts, c)
+	}
+	s.waiter = s.carts[0]
+	s.owner = s.carts[1]
+	return s
+}
+
+func (s *site) deploy(layout string) {
+	both := s.waiter.table() + s.owner.table() + laneRule
+	switch layout {
+	case "one":
+		s.brokers = []*rig.Broker{s.Broker("a", both)}
+	case "linked":
+		s.brokers = s.Mesh(s.waiter.table()+laneRule, s.owner.table()+laneRule)
+	case "foreign": // the owner's broker has no rule
+		s.brokers = s.Mesh(s.waiter.table()+laneRule, s.owner.table()+laneZone)
+	case "pair":
+		s.pair = s.Pair(rig.PairConfig{Text: both})
+		s.brokers = s.pair.Sides[:]
+		s.pair.AwaitSync()
+	}
+	time.Sleep(4 * time.Second)
+}
+
+func (s *site) brokersOf(c *cart) []*rig.Broker {
+	if s.pair != nil || len(s.brokers) == 1 {
+		return s.brokers
+	}
+	return s.brokers[c.number : c.number+1]
+}
+
+// enter puts the owner into the lane, and the waiter after a gap. Controllers then keep commanding both.
+func (s *site) enter(gap time.Duration) {
+	s.owner.Place(2)
+	time.Sleep(gap)
+	s.waiter.Place(2)
+	time.Sleep(time.Second)
+	for _, c := range s.carts {
+		s.control(c, s.Client(s.brokersOf(c)...))
+	}
+	time.Sleep(time.Second)
+}
+
+func (s *site) control(c *cart, client *callboard.Client) {
+	s.Go(func(ctx context.Context) error {
+		for ticks := time.Tick(80 * time.Millisecond); ctx.Err() == nil; <-ticks {
+			attempt, cancel := context.WithTimeout(ctx, time.Second)
+			// The command is refused while the robot waits or is away.
+			_, _ = client.Command(attempt, callboard.Command{Robot: c.name(), Name: "velocity", Args: []any{0.5, 0, 0, 0.5}})
+			cancel()
+		}
+		return nil
+	})
+}
+
+// wantOrderKept expects the owner to drive, and the waiter to stand until the owner has left.
+func (s *site) wantOrderKept() {
+	s.Helper()
+	time.Sleep(5 * time.Second)
+	before := s.owner.X()
+	time.Sleep(time.Second)
+	if s.waiter.HasMoved() {
+		s.Fatalf("the waiter has driven %.2f m", s.waiter.X()-2)
+	}
+	if s.owner.X() == before {
+		s.Fatal("the owner stands")
+	}
+	s.owner.Place(1000)
+	s.Until("the waiter has its turn", s.waiter.HasMoved)
+}
+
+func (s *site) reload(c *cart, old, replacement string) {
+	for _, b := range s.brokersOf(c) {
+		s.Edit(b.File, old, replacement)
+		b.Reload()
+	}
+}
+
+// replaceBroker ends a cart's active broker, does something meanwhile, and starts the broker again.
+func (s *site) replaceBroker(c *cart, end func(*rig.Broker), meanwhile func()) {
+	b := s.brokersOf(c)[0]
+	if s.pair != nil {
+		b = s.brokers[s.pair.AwaitSync()]
+	}
+	end(b)
+	meanwhile()
+	time.Sleep(time.Second)
+	b.Start()
+}
