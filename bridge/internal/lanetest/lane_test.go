@@ -80,7 +80,7 @@ func TestOrderStays(t *testing.T) {
 	for row, layout := range layouts {
 		for column, one := range interruptions() {
 			for number, role := range []string{"waiter", "owner"} {
-				isSampled := (column+number)%len(layouts) == row
+				isSampled := layout == "one" || (column+number)%len(layouts) == row
 				if !isSampled && !*runsAll {
 					continue
 				}
