@@ -169,6 +169,7 @@ func (b *life) newRobots() error {
 		Stops: stopStore{b}, Holds: holdStore{b}, Fence: b.fence, Stranded: b.stranded, Proximity: b.config.Config.Proximity.Stage(),
 		Rules: b.settings.Load().Rules, RuleMatcher: b.ruleMatcher,
 		ClipMemory: b.config.Config.Limits.Clips(), ClipFiles: b.clipFiles, ROSBridges: b.rosBridges, ClaimOf: b.claimRecords,
+		IsPooled: b.isPooled,
 	}
 	if !b.config.Recorded {
 		c.Skipping = b.node.Skipping
