@@ -114,8 +114,8 @@ func (s *succession) connect(p *rig.Broker) *callboard.Client {
 
 func (s *succession) velocity(c *callboard.Client, speed float64, seconds ...any) error {
 	command := callboard.Command{Robot: "r0", Name: "velocity", Args: append([]any{speed, 0, 0}, seconds...)}
-	if s.bucket != nil {
-		command.TTL = 4 // s: a broker of a pool that has just started may ask its neighbours for as long as the default
+	if !rig.Of(s).IsSimulated() {
+		command.TTL = 4 // s: a broker that has just started or taken over may ask its neighbours for as long as the default
 	}
 	_, err := c.Command(s.ctx, command)
 	return err

@@ -52,9 +52,7 @@ func newContribution(a *argument, x *examiner) *contribution {
 // reset forgets the robot's readings, except for the streak.
 func (c *contribution) reset() {
 	if c.history != nil {
-		c.history.release()
-		c.history.exceeded = ""
-		c.history.endRecovery()
+		c.history.restart()
 	}
 	*c = contribution{argument: c.argument, history: c.history, streak: c.streak, isSkipped: c.isSkipped, limitID: c.limitID}
 	c.streak.interrupted = true

@@ -94,6 +94,9 @@ func (c *contributor) follow(wanted []*argument, epoch uint32, timeOf func(float
 			c.contributions = append(c.contributions, k)
 		}
 		isOfLimit := a.policy != nil && a.policy.Limits
+		if isOfLimit && k.history != nil {
+			c.examiner.session.parkedTraces.claim(k.history)
+		}
 		if isOfLimit && a.Type == condition.BoolArgument && k.limitID == 0 {
 			k.limitID = a.id
 		}
@@ -103,6 +106,9 @@ func (c *contributor) follow(wanted []*argument, epoch uint32, timeOf func(float
 		}
 	}
 	for _, k := range old {
+		if k.history != nil {
+			c.examiner.session.parkedTraces.park(k.history)
+		}
 		k.reset()
 	}
 	if len(added) > 0 {

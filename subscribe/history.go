@@ -38,6 +38,8 @@ type history struct {
 
 	lateTerms *condition.Terms // see termsFor
 	inherited []Trace          // from before a break, until their series begin
+
+	isLimitArgument bool // of a fleet function in a limit or latch
 }
 
 // series is an operator's history on one device of each kind that it names.

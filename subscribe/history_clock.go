@@ -37,10 +37,15 @@ func (h *history) clockOf(devices []deviceID) seriesClock {
 	return clock
 }
 
-// followClocks precedes the test of a reading. Clients' histories serve no limit.
+// followClocks precedes the test of a reading.
 func (f *feed) followClocks(isReset bool) {
 	for _, s := range f.sessions {
-		if s.config.Need == nil {
+		for _, k := range s.ticker.contributions() {
+			if k.history != nil {
+				k.history.followClock(isReset)
+			}
+		}
+		if s.config.Need == nil { // it tests no rules
 			continue
 		}
 		for _, h := range s.histories {

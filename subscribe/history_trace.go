@@ -61,7 +61,10 @@ func RestoreTraces(s *Session, all map[string][]Trace) (outdated []*Subscription
 }
 
 func (h *history) traceKey() string {
-	spec := &h.entry.sub.Spec
+	spec := h.entry.sub.Spec
+	if h.entry.sub.isArgument {
+		spec.ID = ""
+	}
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", spec.ID, spec.Condition, spec.Devices)))
 }
 
@@ -72,7 +75,7 @@ func deviceKey(devices []deviceID) (key string) {
 	return key
 }
 
-func (h *history) servesLimit() bool { return h.track.limits.Load() }
+func (h *history) servesLimit() bool { return h.isLimitArgument || h.track.limits.Load() }
 
 // traces returns those of the present series, and those that no series has resumed yet.
 func (h *history) traces() []Trace {
@@ -151,6 +154,9 @@ func (h *history) beginLimit(operator int, s *series, t float64) bool {
 	}
 	trace := h.inherited[i]
 	h.inherited = slices.Delete(h.inherited, i, i+1)
+	if s.Started() { // a standby has it from the active broker
+		return true
+	}
 	return h.resume(operator, s, trace.onClock(s.clock), t)
 }
 

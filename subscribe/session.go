@@ -122,7 +122,8 @@ type Session struct {
 	buffer      []byte
 	payers      []Key // see charge
 
-	places Places
+	places       Places
+	parkedTraces argumentTraces
 
 	first *firstRound // nil without Offline.CompleteFirst
 

@@ -12,6 +12,7 @@ import (
 func recordParts() []recordPart {
 	return []recordPart{
 		{name: "rules", save: (*robot).saveRules, restore: (*robot).restoreRules},
+		{name: "arguments", save: (*robot).saveArguments, restore: (*robot).restoreArguments},
 		// PARTS
 		armsPart(),
 		placesPart(),

@@ -52,7 +52,7 @@ func (r *robot) leaveWorld(hasSuccessor bool) {
 	s.testing.Lock()
 	defer s.testing.Unlock()
 	mayMove := s.configured.Fleet && !hasSuccessor
-	if mayMove && r.savePlaces() != nil {
+	if mayMove && (r.savePlaces() != nil || s.owner.rulebook.Load().dependsOn(r.name)) {
 		r.queues().HandOver(s.server.World, r.name)
 	} else {
 		s.owner.Poses().Remove(s.server.World, r.name)

@@ -3,6 +3,7 @@ package robots
 import (
 	"encoding/json"
 
+	"callboard/subscribe"
 	"callboard/subscribe/query"
 )
 
@@ -31,4 +32,21 @@ func (r *robot) carryOut(ready *query.Ready) {
 			r.noteRecordChange()
 		}
 	}
+}
+
+// saveArguments returns what the windows hold that other robots' limits read.
+func (r *robot) saveArguments() any {
+	if traces := subscribe.ArgumentTraces(r.matching); len(traces) > 0 {
+		return traces
+	}
+	return nil
+}
+
+func (r *robot) restoreArguments(encoded []byte) error {
+	var traces map[string][]subscribe.Trace
+	if err := json.Unmarshal(encoded, &traces); err != nil {
+		return err
+	}
+	subscribe.RestoreArgumentTraces(r.matching, traces)
+	return nil
 }

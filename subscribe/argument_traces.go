@@ -1,0 +1,62 @@
+package subscribe
+
+import "maps"
+
+// argumentTraces are the traces of the arguments of limits' fleet functions that no broker asks for at
+// present, as during a cut link. They are keyed by history.traceKey.
+type argumentTraces map[string][]Trace
+
+// park keeps the traces of an argument that is no longer evaluated.
+func (a *argumentTraces) park(h *history) {
+	if traces := h.traces(); traces != nil {
+		a.put(h.traceKey(), traces)
+	}
+}
+
+func (a *argumentTraces) put(key string, traces []Trace) {
+	if *a == nil || len(*a) >= 4*maxEvaluated { // nearly all are of rules that no longer exist
+		*a = argumentTraces{}
+	}
+	(*a)[key] = traces
+}
+
+// claim makes a history that of a limit, and gives it its traces. It reports whether they have changed a series.
+func (a argumentTraces) claim(h *history) bool {
+	key := h.traceKey()
+	traces := a[key]
+	delete(a, key)
+	h.isLimitArgument = true
+	return h.inherit(traces)
+}
+
+// contributions returns the arguments that the session evaluates.
+func (t *ticker) contributions() []*contribution {
+	if t == nil {
+		return nil
+	}
+	return t.contributor.contributions
+}
+
+// ArgumentTraces is Traces for the arguments of fleet functions, of any broker's limits and latches.
+func ArgumentTraces(s *Session) map[string][]Trace {
+	all := maps.Clone(s.parkedTraces)
+	for _, k := range s.ticker.contributions() {
+		if k.history != nil {
+			all.park(k.history)
+		}
+	}
+	return all
+}
+
+// RestoreArgumentTraces takes the ArgumentTraces of another session of the robot.
+func RestoreArgumentTraces(s *Session, all map[string][]Trace) {
+	for key, traces := range all {
+		s.parkedTraces.put(key, traces)
+	}
+	for _, k := range s.ticker.contributions() {
+		if k.history != nil && k.history.servesLimit() && s.parkedTraces.claim(k.history) {
+			k.lack = interruptedWindow
+			s.ticker.reportValues(s.epoch)
+		}
+	}
+}
