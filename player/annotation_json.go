@@ -23,6 +23,7 @@ type annotationJSON struct {
 
 	InvalidFree bool `json:"invalid_free,omitempty"`
 	Distinct    bool `json:"distinct,omitempty"`
+	Carried     bool `json:"carried,omitempty"`
 
 	Disconnected bool       `json:"disconnected,omitempty"`
 	Unreported   Unreported `json:"unreported,omitempty"`
@@ -37,6 +38,7 @@ func (a Annotation) MarshalJSON() ([]byte, error) {
 	j := annotationJSON{Simulated: a.Simulated, Silent: a.Silent, Published: a.Published, Base: a.Base, Pinned: a.Pinned, Pending: a.Pending, Ordinal: a.Ordinal}
 	j.InvalidFree = a.InvalidFree
 	j.Distinct = a.Distinct
+	j.Carried = a.Carried
 	j.Disconnected = a.Disconnected
 	j.Unreported = a.Unreported
 	j.Unopened = a.Unopened
@@ -82,6 +84,7 @@ func (a *Annotation) UnmarshalJSON(text []byte) error {
 	*a = Annotation{Simulated: j.Simulated, Silent: j.Silent, Published: j.Published, Base: j.Base, Source: source, Pinned: j.Pinned, Pending: j.Pending, Ordinal: j.Ordinal}
 	a.InvalidFree = j.InvalidFree
 	a.Distinct = j.Distinct
+	a.Carried = j.Carried
 	a.Disconnected = j.Disconnected
 	a.Unreported = j.Unreported
 	a.Unopened = j.Unopened

@@ -127,6 +127,10 @@ func (d Device) annotate(a player.Annotation) player.Annotation {
 func (r Robot) correct(a player.Annotation) player.Annotation {
 	want, pinned := player.ParsePoseSource(r.PoseSource)
 	use := func(source player.PoseSource, t [3]float64) {
+		if a.Carried && a.Source == source { // t is where the odometry began before it was zeroed
+			return
+		}
+		a.Carried = false
 		a.Source, a.Pinned, a.Pending = source, pinned && source == want, false
 		a.Correction = player.Transform{X: t[0], Y: t[1], Yaw: t[2]}
 	}

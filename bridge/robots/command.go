@@ -62,6 +62,9 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	if count := stepCount(c); count > 1 && r.rulebook.Load().restricts() {
 		return one.stepSingly(ctx, c, count)
 	}
+	if one.reckoning.placeWithoutDriver(c) {
+		return nil, nil
+	}
 	return one.pilot.Do(ctx, c)
 }
 

@@ -131,6 +131,7 @@ func (r *robot) advance(now float64) {
 	r.warnOfClocks()
 	r.warnOfMirrors()
 	r.warnOfJumps()
+	r.reckoning.review()
 }
 
 // notePause lets goroutines that do not hold the testing lock see whether the robot's server is paused.

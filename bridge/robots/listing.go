@@ -13,6 +13,7 @@ func newDevice(d *player.Device, robot []*player.Device) Device {
 		Annotation: d.Resolved(robot),
 	}
 	out.Annotation.Correction, out.Annotation.Pending = player.Transform{}, false
+	out.Annotation.Carried = false
 	out.Annotation.Tilt = player.Tilt{}
 	if d.Geometry != nil || d.Annotation.HasMount {
 		mount := listedPose(d.Mount())

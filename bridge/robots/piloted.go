@@ -69,6 +69,9 @@ func (r piloted) IsDormant(a player.Addr) bool {
 }
 
 func (r piloted) Correction() (player.Transform, bool) {
+	if r.reckoning.tracker.Status().AwaitsReading {
+		return player.Transform{}, false
+	}
 	r.session.testing.Lock()
 	defer r.session.testing.Unlock()
 	return r.matching.Correction()

@@ -16,6 +16,7 @@ func recordParts() []recordPart {
 		// PARTS
 		armsPart(),
 		placesPart(),
+		posePart(),
 	}
 }
 

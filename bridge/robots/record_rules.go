@@ -27,6 +27,7 @@ func (r *robot) restoreRules(encoded []byte) error {
 // carryOut acts on what the core has decided, and only then has it stored.
 func (r *robot) carryOut(ready *query.Ready) {
 	r.guard.carryOut(ready)
+	r.reckoning.noteStates(ready)
 	for _, event := range ready.Events {
 		if event.Kind == query.Changed && r.guard.rules[event.Rule].Restricts() {
 			r.noteRecordChange()

@@ -78,6 +78,8 @@ type robot struct {
 	past   past
 	guard  guard
 	bounds bounds
+
+	reckoning reckoning
 }
 
 // now is Unix time in s.

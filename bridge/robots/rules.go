@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
+	"callboard/bridge/internal/reckon"
 	"callboard/bridge/metric"
 	"callboard/subscribe"
 	"callboard/subscribe/query"
@@ -16,6 +17,7 @@ type rulebook struct {
 	compiled *query.Rulebook
 	onTicks  []bool              // by index: the rule compares robots
 	named    map[string][]string // by rule: the robots that its condition needs by name
+	onPoses  reckon.Rules
 }
 
 func (b *rulebook) compares(rule int) bool { return b.onTicks[rule] }
@@ -64,6 +66,7 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 			_, next.named[rules[i].Name] = probe.Others()
 		}
 	}
+	next.onPoses = reckon.FindRules(rules, compiled.Subscriptions())
 	r.rulebook.Store(next)
 	r.Memory().NoteChange() // rules decide which ROS robots are stored
 	select {
@@ -74,6 +77,7 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 	for _, one := range r.now().byName {
 		one.session.testing.Lock()
 		one.guard.setRules(next)
+		one.reckoning.setRules(next)
 		one.session.testing.Unlock()
 	}
 	r.compareFor(compiled.Subscriptions())

@@ -161,12 +161,12 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		connection.Wait = s.redial.Wait
 	}
 	var err error
-	s.annotator, err = annotate.New(annotate.Config{Client: connection, Robots: server.Settings, Simulation: s.simulationDevice, Budget: &owner.polls, Outcomes: &s.outcomes})
+	s.annotator, err = annotate.New(annotate.Config{Client: connection, Robots: server.Settings, Simulation: s.simulationDevice, Budget: &owner.polls, Outcomes: &s.outcomes, Reckoner: s.reckonerOf})
 	if err != nil {
 		return nil, fmt.Errorf("robots: Player server %s: %w", server.Address, err)
 	}
 	s.client = s.annotator.Client()
-	s.commanded.Connection = s.client
+	s.commanded.Connection = reckonedConnection{Client: s.client, robotOf: s.robotOf}
 	s.commanded.SilentSince = s.client.StageSilentSince
 	if server.Attach != nil {
 		server.Attach(s.client)
@@ -389,6 +389,7 @@ func (s *session) Down(err error) {
 	s.setPace(poses.Disconnected)
 	for _, r := range s.robots {
 		r.end()
+		r.reckoning.disconnect()
 		r.forgetTopics()
 		r.inOutage = false
 		r.away(err)
@@ -426,6 +427,7 @@ func (r *Robots) addCore(one *robot) {
 	s := one.session
 	one.delayed = one.shadow != nil
 	one.clips = r.clips.NewRecorder(clipwriter.Source{Robot: one.name, World: s.worldName, Now: r.config.Clock.Micro, Arrival: r.config.Proximity.Arrival})
+	one.reckoning.robot = one
 	config := query.CoreConfig{Name: one.name, Clock: s.now, Output: one.carryOut, Exclusion: &one.guard, Standby: one.delayed}
 	if !one.delayed {
 		config.Clients = one.matching
@@ -442,4 +444,5 @@ func (r *Robots) addCore(one *robot) {
 		Retested:  one.clips.Observe,
 	}, r.config.RuleMatcher.NewSession)
 	one.guard.setRules(r.rulebook.Load())
+	one.reckoning.setRules(r.rulebook.Load())
 }

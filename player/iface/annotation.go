@@ -37,9 +37,9 @@ const (
 )
 
 // annotationFields returns the flags, lowest bit first, and the numbers in wire order.
-func annotationFields(a *player.Annotation) ([13]*bool, [annotationNumbers]*float64) {
+func annotationFields(a *player.Annotation) ([14]*bool, [annotationNumbers]*float64) {
 	m, c := &a.Mount, &a.Correction
-	return [...]*bool{&a.Simulated, &a.Silent, &a.HasMinRange, &a.HasMount, &a.Base, &a.Pinned, &a.Pending, &a.Published, &a.Replayed, &a.InvalidFree, &a.HasTilt, &a.Distinct, &a.Disconnected},
+	return [...]*bool{&a.Simulated, &a.Silent, &a.HasMinRange, &a.HasMount, &a.Base, &a.Pinned, &a.Pending, &a.Published, &a.Replayed, &a.InvalidFree, &a.HasTilt, &a.Distinct, &a.Disconnected, &a.Carried},
 		[...]*float64{&a.MinRange, &m.X, &m.Y, &m.Z, &m.Roll, &m.Pitch, &m.Yaw, &c.X, &c.Y, &c.Yaw}
 }
 

@@ -30,6 +30,8 @@ type Config struct {
 	// nil client. Required.
 	Simulation func() (*client.Client, uint16)
 	Budget     *Budget // shared by all servers of a broker or recorder; required
+	// Reckoner returns that of a robot, or nil. Default: no robot has one.
+	Reckoner func(robot string) Reckoner
 }
 
 // Annotator stands between a client and its handler. Unless they are atomic, its
@@ -66,6 +68,8 @@ type robot struct {
 	name     string
 	settings config.Robot
 	devices  []*device
+	reckoner Reckoner // may be nil
+	base     *device  // nil until findBase
 }
 
 type device struct {
@@ -76,6 +80,8 @@ type device struct {
 	decided       bool  // whether to poll, at the first reading
 	exact         bool  // its odometry is the simulator's true pose
 	poll          *poll // nil: not polled
+
+	offset player.Transform // from its robot's Reckoner
 }
 
 // New returns an Annotator with its client; Run connects.
@@ -167,6 +173,9 @@ func (a *Annotator) Message(h player.Header, payload any) {
 	if h.Interf == player.InterfacePosition2D && a.gateway == nil { // otherwise relay.Data has done it
 		a.position(h, payload)
 	}
+	if h.Interf == player.InterfacePosition3D {
+		a.updateOffset(a.devices[key(h.Addr)], payload)
+	}
 	if report, ok := payload.(*iface.PlannerData); ok {
 		payload = a.plannerPayload(h.Addr, report)
 	}
@@ -199,9 +208,15 @@ func (a *Annotator) store(from client.Device) *device {
 		name := a.config.Client.Group(from.Addr)
 		if a.robots[name] == nil {
 			a.robots[name] = &robot{name: name, settings: a.config.Robots[name]}
+			if a.config.Reckoner != nil {
+				a.robots[name].reckoner = a.config.Reckoner(name)
+			}
 		}
 		d = &device{robot: a.robots[name]}
 		a.devices[key(from.Addr)], d.robot.devices = d, append(d.robot.devices, d)
+	}
+	if d.Addr != from.Addr || d.Annotation.Base != from.Annotation.Base {
+		d.robot.base = nil
 	}
 	d.Device = from
 	if d.Annotation.Source >= player.SourceSimulation {
@@ -235,6 +250,7 @@ func (a *Annotator) annotate(d *device) client.Device {
 		*n = settings.Annotate(alias, *n)
 	}
 	*n = settings.Annotate(d.Addr, *n)
+	d.applyOffset(n)
 	d.reported = *n
 	if a.gateway != nil {
 		a.gateway.Annotated(d.Addr, *n)

@@ -72,6 +72,7 @@ func (a *Annotator) findSimulation() simulation {
 // position updates a device's correction for a message.
 func (a *Annotator) position(h player.Header, payload any) {
 	d := a.devices[key(h.Addr)]
+	a.updateOffset(d, payload)
 	data, ok := payload.(*iface.Position2DData)
 	if d == nil || !ok || d.decided && d.poll == nil {
 		return

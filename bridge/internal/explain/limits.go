@@ -25,7 +25,9 @@ func (f *Facts) limitReason(l motion.Limit, verb string) why.Reason {
 		return why.Reason{Code: why.Limit, Rule: l.Rule, Message: fmt.Sprintf("rule %q %s %s%s", l.Rule, verb, bounds, duration)}
 	}
 	blind := why.Reason{Code: why.Blind, Rule: l.Rule, Message: fmt.Sprintf("rule %q is blind%s and %s %s: %s", l.Rule, duration, verb, bounds, l.Blind)}
-	if !strings.HasSuffix(l.Blind, "still filling") { // that only takes time
+	if _, command, _ := strings.Cut(l.Blind, "place the robot with "); command != "" {
+		blind.Remedy = "Find out where the robot is, relative to its origin, and run " + strings.TrimSuffix(command, ")") + "."
+	} else if !strings.HasSuffix(l.Blind, "still filling") { // that only takes time
 		blind.Remedy = "Restore that input. If the rule is not meant for this robot, set its robots."
 	}
 	return blind

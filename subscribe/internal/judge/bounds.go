@@ -87,6 +87,9 @@ func (w *watch) boundLack() condition.Lack {
 
 // Bound returns the present value of one of a rule's Bounds: 0 if it is negative, unknown or blind.
 func (m *Monitor) Bound(rule int, expression string) float64 {
+	if m.watches[rule].isKept() {
+		return 0
+	}
 	for _, w := range m.watches[rule].bounds {
 		if w.bound.expression == expression && !w.state.Blind() && w.test.value > 0 {
 			return w.test.value

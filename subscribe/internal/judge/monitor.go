@@ -303,7 +303,7 @@ func (m *Monitor) examine(w *watch, a *view.Arrival, at instant) bool {
 	t.value = value
 	t.done = t.done || w.rule == nil || w.bound != nil
 	t.awaitsFor = w.limits() && w.rule.For > 0 && !t.holds && w.state != State{} && m.session.IsTrue(w.probe.Subscription)
-	if w.latches() && lack.Cause == "" {
+	if w.latches() && lack.Cause == "" && !w.isKept() {
 		m.noteCountdown(w, at)
 	}
 	t.holdsWithout = 0

@@ -38,6 +38,8 @@ type watch struct {
 	state     State
 	reported  bool // the state has been passed on
 
+	kept condition.Lack // see KeepLimit
+
 	lateTicks bool           // ticks test it long after their readings
 	backlog   []supplyChange // that those have not reached yet
 
@@ -76,6 +78,9 @@ func (w *watch) setSupply(s supply) {
 
 // derive returns the state that follows the present one.
 func (w *watch) derive() State {
+	if w.isKept() && w.supply.up {
+		return State{Holds: w.state.Holds || w.rule.Action.IgnoresBlind, Lack: w.kept}
+	}
 	s := State{Holds: w.test.holds, Lack: w.lack()}
 	if s.Proven() {
 		s.Lack = w.boundLack()

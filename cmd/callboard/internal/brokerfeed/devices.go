@@ -34,6 +34,7 @@ func (b *brokerSource) listed(r *brokerRobot, d *player.Device) {
 	d.Addr, d.Robot, d.World, d.Config = old.Addr, r.name, r.world, old.Config
 	if a, was := &d.Annotation, old.Annotation; r.up && (was.Pending || was.Correction != player.Transform{}) {
 		a.Source, a.Pending, a.Correction = was.Source, was.Pending, was.Correction
+		a.Carried = was.Carried
 	}
 	if !reflect.DeepEqual(d, old) {
 		b.update(r, d)

@@ -199,6 +199,7 @@ func (b *brokerSource) notification(n *callboard.Notification) error {
 		d := r.device(messages[0].Interf, int(messages[0].Index))
 		a := d.Annotation
 		a.Silent, a.Pending, a.Correction = false, false, player.Transform{}
+		a.Carried = false
 		a.Tilt = player.Tilt{}
 		b.annotate(r, d, a)
 	}

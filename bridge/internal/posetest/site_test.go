@@ -1,0 +1,194 @@
+package posetest
+
+import (
+	"context"
+	"io"
+	"math"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"callboard/bridge/internal/rig"
+	callboard "callboard/clients/go"
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/player/server"
+)
+
+// The gate begins 2 m from where r0 starts.
+const (
+	gate   = "[zones]\ngate = [[1, -1], [3, -1], [3, 2], [1, 2]]\n[robot.r0]\norigin = [-1, 0, 0]\n#r0\n"
+	door   = gate + "[[rule]]\nname = 'door'\nwhen = 'inside(\"gate\")'\nlimit = { forward = 0 }\n"
+	atDoor = 2
+	remedy = "callboard send r0 set_odometry X Y YAW"
+)
+
+// pioneer drives along x. When its last client leaves, it stops and zeroes its odometry.
+type pioneer struct {
+	keepsOdometry bool
+	refusesToSet  bool
+	publisher     server.Publisher
+
+	mu       sync.Mutex
+	x        float64
+	odometry float64
+	speed    float64
+}
+
+func (p *pioneer) Devices() []server.DeviceInfo {
+	return []server.DeviceInfo{{Interf: player.InterfacePosition2D, Driver: "p2os"}}
+}
+
+func (p *pioneer) Attach(publisher server.Publisher) { p.publisher = publisher }
+
+func (p *pioneer) Open(player.Addr) error { return nil }
+
+func (p *pioneer) Close(player.Addr) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.speed = 0
+	if !p.keepsOdometry {
+		p.odometry = 0
+	}
+}
+
+func (p *pioneer) Handle(c *server.Call) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if velocity, ok := c.Payload.(*iface.Position2DCmdVel); ok {
+		p.speed = velocity.Vel.Px
+	} else if set, ok := c.Payload.(*iface.Position2DSetOdomReq); ok && !p.refusesToSet {
+		p.odometry = set.Pose.Px
+		c.Ack(nil)
+	} else if c.Header.Subtype == iface.ReqPosition2DResetOdom {
+		p.odometry = 0
+		c.Ack(nil)
+	} else {
+		c.Nack(nil)
+	}
+}
+
+func (p *pioneer) Run(ctx context.Context) error {
+	defer p.Close(player.Addr{})
+	for ticks := time.Tick(rig.Period); ctx.Err() == nil; <-ticks {
+		p.publisher.Publish(player.Addr{Interf: player.InterfacePosition2D}, iface.DataPosition2DState, float64(time.Now().UnixMicro())/1e6, p.advance())
+	}
+	return nil
+}
+
+func (p *pioneer) advance() *iface.Position2DData {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.x += p.speed * rig.Period.Seconds()
+	p.odometry += p.speed * rig.Period.Seconds()
+	return &iface.Position2DData{Pos: iface.Pose2D{Px: p.odometry}, Vel: iface.Pose2D{Px: p.speed}}
+}
+
+func (p *pioneer) trueX() float64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.x
+}
+
+// site is the robot r0 and its broker.
+type site struct {
+	*rig.Rig
+	robot  *pioneer
+	server *rig.Player
+	broker *rig.Broker
+}
+
+func simulate(t *testing.T, name string, test func(*site)) {
+	t.Run(name, func(t *testing.T) {
+		t.Parallel()
+		rig.Simulate(t, func(t *testing.T) { test(&site{Rig: rig.Of(t), robot: &pioneer{}}) })
+	})
+}
+
+func (s *site) start(text string) {
+	s.server = s.Player(s.robot)
+	s.broker = s.Broker("b", s.server.Table("r0")+text)
+	s.broker.AwaitRobots(1)
+}
+
+// drive keeps asking for 0.5 m/s.
+func (s *site) drive(duration time.Duration) {
+	client := s.Client(s.broker)
+	for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+		_ = rig.Drive(client, "r0", 0.5, 300*time.Millisecond) // the true position judges
+	}
+}
+
+func (s *site) send(robot, name string, args ...any) {
+	s.Helper()
+	_, err := s.Client(s.broker).Command(s.Context(), callboard.Command{Robot: robot, Name: name, Args: args})
+	s.Must(err)
+}
+
+func (s *site) expectToStand() {
+	s.Helper()
+	before := s.robot.trueX()
+	s.drive(3 * time.Second)
+	if x := s.robot.trueX(); x != before {
+		s.Fatalf("it drove from %.2f to %.2f", before, x)
+	}
+}
+
+func (s *site) expectToReach(want float64) {
+	s.Helper()
+	s.drive(7 * time.Second)
+	if x := s.robot.trueX(); math.Abs(x-want) > 0.2 {
+		s.Fatalf("it is at %.2f, want %.2f: %s", x, want, s.why())
+	}
+}
+
+func (s *site) why() string {
+	response, err := s.HTTP().Post(s.broker.URL+"/api/why", "application/json", strings.NewReader(`{"robot": "r0"}`))
+	s.Must(err)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	s.Must(err)
+	return string(body)
+}
+
+func (s *site) expectRemedy(words string, want bool) {
+	s.Helper()
+	if answer := s.why(); strings.Contains(answer, words) != want {
+		s.Fatalf("why names the remedy: %v, want %v: %s", !want, want, answer)
+	}
+}
+
+func (s *site) disconnectFor(absence time.Duration) {
+	s.server.Stop()
+	time.Sleep(absence)
+	s.server.Start()
+	s.broker.AwaitRobots(1)
+}
+
+func (s *site) reconnect() { s.disconnectFor(2 * time.Second) }
+
+func (s *site) reload() {
+	s.Edit(s.broker.File, "#r0", "max_speed = 0.9")
+	s.broker.Reload()
+}
+
+func (s *site) restart() {
+	s.broker.Stop()
+	s.startAfter(time.Second)
+}
+
+func (s *site) crash() {
+	s.broker.Kill()
+	s.startAfter(time.Second)
+}
+
+func (s *site) startAfter(pause time.Duration) {
+	time.Sleep(pause)
+	s.broker.Start()
+	s.broker.AwaitRobots(1)
+}
+
+func interruptions() map[string]func(*site) {
+	return map[string]func(*site){"reconnect": (*site).reconnect, "reload": (*site).reload, "restart": (*site).restart, "crash": (*site).crash}
+}

@@ -1,0 +1,161 @@
+package posetest
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"callboard/bridge/internal/rig"
+)
+
+func TestPoseIsCarried(t *testing.T) {
+	for name, interrupt := range interruptions() {
+		simulate(t, name+" at the door", func(s *site) {
+			s.start(door)
+			s.expectToReach(atDoor)
+			interrupt(s)
+			s.expectToStand()
+			s.expectRemedy(remedy, false)
+			s.crash()
+			s.expectToStand()
+		})
+		simulate(t, name+" while driving", func(s *site) {
+			s.start(door)
+			s.drive(2 * time.Second)
+			interrupt(s)
+			if name == "crash" { // no one has seen where it stopped
+				s.expectToStand()
+				s.expectRemedy(remedy, true)
+				s.send("r0", "set_odometry", s.robot.trueX(), 0, 0)
+			}
+			s.expectToReach(atDoor)
+		})
+		simulate(t, name+" with intact odometry", func(s *site) {
+			s.robot.keepsOdometry = true
+			s.start(door)
+			s.drive(2 * time.Second)
+			interrupt(s)
+			s.expectToReach(atDoor)
+			if strings.Contains(s.broker.Log.String(), "odometry was zeroed") {
+				s.Error("intact odometry was taken for zeroed")
+			}
+		})
+	}
+}
+
+func TestLimitIsKeptUntilPlaced(t *testing.T) {
+	losses := map[string]func(*site){
+		"long absence": func(s *site) { s.disconnectFor(61 * time.Second) },
+		"reset":        func(s *site) { s.send("r0", "reset_odometry") },
+		"long shutdown": func(s *site) {
+			s.broker.Stop()
+			s.startAfter(61 * time.Second)
+		},
+		"reset after a carry": func(s *site) {
+			s.reconnect()
+			s.send("r0", "reset_odometry")
+		},
+	}
+	for name, lose := range losses {
+		simulate(t, name, func(s *site) {
+			s.robot.refusesToSet = name == "reset"
+			s.start(door)
+			s.expectToReach(atDoor)
+			lose(s)
+			s.expectToStand()
+			for _, interrupt := range []func(){s.reconnect, s.reload, s.restart, s.crash} {
+				interrupt()
+				s.expectToStand()
+			}
+			s.expectRemedy(remedy, true)
+			s.send("r0", "set_odometry", s.robot.trueX(), 0, 0)
+			s.expectToStand()
+			s.expectRemedy(remedy, false)
+			s.send("r0", "set_odometry", 1, 0, 0)
+			s.expectToReach(atDoor + 1)
+		})
+	}
+}
+
+func TestKeptLimits(t *testing.T) {
+	simulate(t, "a changed rule ends one", func(s *site) {
+		s.start(door + "blind = 'ignore'\n")
+		s.expectToReach(atDoor)
+		s.send("r0", "reset_odometry")
+		s.expectToStand()
+		s.Edit(s.broker.File, "forward = 0", "speed = 0")
+		s.broker.Reload()
+		s.expectToReach(2 * atDoor)
+	})
+	simulate(t, "they do not latch", func(s *site) {
+		s.start(door + "[[rule]]\nname = 'fence'\nwhen = 'pose.x > 5'\nlatch = true\n")
+		s.drive(2 * time.Second)
+		s.crash()
+		s.expectToStand()
+		s.send("r0", "set_odometry", s.robot.trueX(), 0, 0)
+		s.expectToReach(atDoor)
+	})
+	simulate(t, "for another robot's pose", func(s *site) {
+		other := s.Player(&pioneer{odometry: -7}).Table("r1") + "[robot.r1]\norigin = [9, 0, 0]\n"
+		s.start(other + gate + "[[rule]]\nname = 'near'\nwhen = 'nearest.distance < 1'\nlimit = { forward = 0 }\n")
+		s.expectToReach(atDoor)
+		s.send("r1", "reset_odometry")
+		s.expectToStand()
+		s.crash()
+		s.expectToStand()
+		s.expectRemedy("callboard send r1 set_odometry X Y YAW", true)
+		s.send("r1", "set_odometry", -6, 0, 0)
+		s.expectToReach(atDoor + 1)
+	})
+}
+
+func TestTakeover(t *testing.T) {
+	for _, name := range []string{"carried", "carried, late standby", "kept", "kept, late standby"} {
+		simulate(t, name, func(s *site) {
+			s.server = s.Player(s.robot)
+			pair := s.Pair(rig.PairConfig{Text: s.server.Table("r0") + door})
+			active := pair.AwaitSync()
+			s.broker = pair.Sides[active]
+			standby := pair.Sides[1-active]
+			s.expectToReach(atDoor)
+			isKept := strings.HasPrefix(name, "kept")
+			if isKept {
+				s.send("r0", "reset_odometry")
+			} else {
+				s.reconnect()
+			}
+			if strings.HasSuffix(name, "late standby") {
+				standby.Stop()
+				standby.Start()
+				pair.AwaitSync()
+			}
+			s.expectToStand()
+			s.broker.Kill()
+			s.broker = standby
+			s.expectToStand()
+			s.expectRemedy(remedy, isKept)
+			s.send("r0", "set_odometry", 1, 0, 0)
+			s.expectToReach(atDoor + 1)
+		})
+	}
+}
+
+// A second broker is the Player program here. It also shows that a pose is not carried twice.
+func TestGatewayProgram(t *testing.T) {
+	for name, command := range map[string][]any{"reset_odometry": nil, "set_odometry": {0, 0, 0}} {
+		simulate(t, name, func(s *site) {
+			address := s.FreeAddress()
+			s.start(door + "[gateway]\nlisten = '" + address + "'\n")
+			program := &site{Rig: s.Rig, robot: s.robot, broker: s.Broker("c", rig.PlayerTable(address, "r0")+door)}
+			s.drive(2 * time.Second)
+			s.reconnect()
+			time.Sleep(3 * time.Second)
+			program.expectToReach(atDoor)
+			program.send("r0", name, command...)
+			s.expectToStand()
+			s.expectRemedy(remedy, true)
+			program.send("r0", "set_odometry", 1, 0, 0)
+			s.expectToReach(atDoor + 1)
+		})
+	}
+}

@@ -1,0 +1,140 @@
+package reckon
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"callboard/player/problem"
+	"callboard/subscribe/condition"
+	"callboard/subscribe/query"
+)
+
+// settlingTime is how long a limit outlasts the placing of a robot, so that ticks have the new pose.
+const settlingTime = time.Second
+
+// What a rule did when the robot last had a pose, as stored.
+const (
+	wasClear  = "clear"
+	wasActive = "active"
+	wasBlind  = "blind" // it limited the robot for want of another robot's value
+)
+
+// Limits is the state of one robot's Rules. Its JSON is stored.
+type Limits struct {
+	States map[string]string `json:"states,omitempty"` // by Rule.ID
+	Kept   []Kept            `json:"kept,omitempty"`
+
+	rules Rules
+}
+
+// Kept is a limit that applies until a robot is placed.
+type Kept struct {
+	Rule  string `json:"rule"`            // its ID
+	Other string `json:"other,omitempty"` // that robot; "": the limited one
+
+	placedAt time.Time
+}
+
+// SetRules takes the rules that select the robot, and forgets all others.
+func (l *Limits) SetRules(rules Rules) {
+	l.rules = rules
+	maps.DeleteFunc(l.States, func(id, _ string) bool { return rules.find(id) == nil })
+	l.Kept = slices.DeleteFunc(l.Kept, func(k Kept) bool { return rules.find(k.Rule) == nil })
+}
+
+// NoteState takes a new state of any rule.
+func (l *Limits) NoteState(name string, state query.RuleState) {
+	for _, rule := range l.rules {
+		switch {
+		case rule.Name != name:
+		case state.Holds:
+			l.setState(rule.ID, wasActive)
+		case !state.Blind():
+			l.setState(rule.ID, wasClear)
+		case state.Lack.Cause == condition.OtherRobot && rule.Limits(state) && l.States[rule.ID] != wasActive:
+			l.setState(rule.ID, wasBlind)
+		}
+	}
+}
+
+func (l *Limits) setState(id, state string) {
+	if l.States == nil {
+		l.States = map[string]string{}
+	}
+	l.States[id] = state
+}
+
+// Keep follows Restarted or Unknown, of another robot or else ("") of this one.
+func (l *Limits) Keep(other string, event Event) {
+	for _, rule := range l.rules {
+		state := l.States[rule.ID]
+		hasApplied := rule.Limit != nil && (state == wasActive || state == wasBlind && other == "")
+		readsThatPose := other == "" && rule.readsPlace || rule.Compares
+		if readsThatPose && (hasApplied || event == Unknown) {
+			l.Kept = slices.DeleteFunc(l.Kept, func(k Kept) bool { return k.Rule == rule.ID && k.Other == other })
+			l.Kept = append(l.Kept, Kept{Rule: rule.ID, Other: other})
+		}
+	}
+}
+
+// Review ends the limits whose robots have been placed for a while.
+func (l *Limits) Review(now time.Time, isPlaced func(other string) bool) {
+	for i := range l.Kept {
+		kept := &l.Kept[i]
+		if !isPlaced(kept.Other) {
+			kept.placedAt = time.Time{}
+		} else if kept.placedAt.IsZero() {
+			kept.placedAt = now
+		}
+	}
+	l.Kept = slices.DeleteFunc(l.Kept, func(k Kept) bool { return !k.placedAt.IsZero() && now.Sub(k.placedAt) >= settlingTime })
+}
+
+// StopAwaiting makes the limits wait for this robot, instead of others that the broker no longer reads.
+func (l *Limits) StopAwaiting(isHere func(other string) bool) {
+	for i, kept := range l.Kept {
+		if !isHere(kept.Other) {
+			l.Kept[i].Other = ""
+		}
+	}
+}
+
+// Lacks returns the cause and remedy of each limit that is kept for a robot, by rule.
+func (l *Limits) Lacks(robot string, isHere func(other string) bool) map[string]condition.Lack {
+	const cause = "odometry was zeroed; place the robot with "
+	lacks := map[string]condition.Lack{}
+	for _, kept := range l.Kept {
+		lack := condition.Lack{Cause: condition.NoPose, Why: cause + "`" + Remedy(robot) + "`"}
+		if isHere(kept.Other) {
+			lack = condition.Lack{Cause: condition.OtherRobot, Of: kept.Other, Why: cause + "`" + Remedy(kept.Other) + "`"}
+		}
+		lacks[l.rules.find(kept.Rule).Name] = lack
+	}
+	return lacks
+}
+
+// Remedy returns the command that places a robot.
+func Remedy(robot string) string {
+	return "callboard send " + problem.ShellWord(robot) + " set_odometry X Y YAW"
+}
+
+// Clone returns a copy for storing.
+func (l *Limits) Clone() Limits {
+	return Limits{States: maps.Clone(l.States), Kept: slices.Clone(l.Kept)}
+}
+
+// Restore takes stored limits. If the readings so far had a wrong pose, all limits apply until one has the right pose.
+func (l *Limits) Restore(stored Limits, wasWrong bool) {
+	for id, state := range stored.States {
+		isSighted := l.States[id] == wasClear || l.States[id] == wasActive
+		if wasWrong || !isSighted {
+			l.setState(id, state)
+		}
+	}
+	l.Kept = stored.Kept
+	l.SetRules(l.rules)
+	if wasWrong {
+		l.Keep("", Unknown)
+	}
+}

@@ -1,0 +1,154 @@
+package robots
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"callboard/bridge/internal/annotate"
+	"callboard/bridge/internal/reckon"
+	"callboard/player"
+	"callboard/subscribe/query"
+)
+
+// reckoning preserves a robot's pose, or the limits that rested on it, when its odometry is zeroed.
+type reckoning struct {
+	isInUse   atomic.Bool
+	isKeeping atomic.Bool // some limit
+	robot     *robot
+	tracker   reckon.Tracker
+	limits    reckon.Limits // guarded by the robot's guard
+}
+
+func (s *session) reckonerOf(name string) annotate.Reckoner {
+	if i := slices.IndexFunc(s.robots, func(r *robot) bool { return r.name == name }); i >= 0 {
+		return &s.robots[i].reckoning
+	}
+	return nil
+}
+
+// setRules follows guard.setRules. A pose that was carried stays so without rules.
+func (k *reckoning) setRules(book *rulebook) {
+	if k.robot.session.configured.Address == "" { // it is published
+		return
+	}
+	k.changeLimits(func() {
+		k.limits.SetRules(book.onPoses.Of(k.robot.name))
+		for _, status := range k.robot.core.Statuses() {
+			k.limits.NoteState(k.robot.guard.rules[status.Rule].Name, status.State)
+		}
+	})
+	k.reviewUse(book)
+}
+
+func (k *reckoning) reviewUse(book *rulebook) {
+	k.isInUse.Store(book.onPoses.Read(k.robot.name) || k.tracker.Status().HasOffset)
+	if !k.IsInUse() {
+		k.tracker.Clear()
+	}
+}
+
+// noteStates takes the core's output, under the guard's lock.
+func (k *reckoning) noteStates(ready *query.Ready) {
+	for _, event := range ready.Events {
+		if event.Kind == query.Changed {
+			k.limits.NoteState(k.robot.guard.rules[event.Rule].Name, event.State)
+		}
+	}
+}
+
+// changeLimits passes the result of a change to the core. Any goroutine may call it.
+func (k *reckoning) changeLimits(change func()) {
+	r := k.robot
+	r.guard.Lock()
+	defer r.guard.Unlock()
+	before := len(k.limits.Kept)
+	change()
+	query.KeepLimits(r.core, k.limits.Lacks(r.name, k.isHere))
+	k.isKeeping.Store(len(k.limits.Kept) > 0)
+	if len(k.limits.Kept) != before {
+		r.noteRecordChange()
+	}
+}
+
+func (k *reckoning) roster() *roster { return k.robot.session.owner.roster.Load() }
+
+func (k *reckoning) isHere(other string) bool { return k.roster().byName[other] != nil }
+
+// IsInUse implements annotate.Reckoner.
+func (k *reckoning) IsInUse() bool { return k.isInUse.Load() }
+
+// Skip implements annotate.Reckoner.
+func (k *reckoning) Skip() { k.tracker.Clear() }
+
+// Take implements annotate.Reckoner.
+func (k *reckoning) Take(odometry, velocity player.Transform) player.Transform {
+	offset, event := k.tracker.Take(reckon.Sample{Odometry: odometry, Velocity: velocity, At: time.Now()})
+	if event == reckon.None {
+		return offset
+	}
+	r := k.robot
+	defer r.noteRecordChange()
+	log := r.session.owner.comings
+	switch {
+	case event == reckon.Sighted:
+	case event == reckon.Placed:
+		k.changeLimits(func() { k.limits.StopAwaiting(k.isHere) })
+	case k.isSimulatedByROS():
+		k.tracker.Clear()
+		return player.Transform{}
+	case event == reckon.Carried:
+		log.Warn("odometry was zeroed; the pose continues from where the robot was last seen", "robot", r.name, "if_it_has_moved", reckon.Remedy(r.name))
+	default:
+		k.keepLimits(event)
+		log.Warn("odometry was zeroed, so the pose may be wrong; limits that rested on it are kept", "robot", r.name, "remedy", reckon.Remedy(r.name))
+	}
+	return offset
+}
+
+func (k *reckoning) isSimulatedByROS() (simulated bool) {
+	if source := k.robot.session.server.ROSSource; source != nil {
+		_, simulated = source.Identities()
+	}
+	return simulated
+}
+
+// keepLimits keeps the limits that rested on the robot's pose, also those of its neighbours.
+func (k *reckoning) keepLimits(event reckon.Event) {
+	r := k.robot
+	k.changeLimits(func() { k.limits.Keep("", event) })
+	for _, s := range k.roster().players {
+		for _, other := range s.robots {
+			if other.name != r.name && s.server.World == r.session.server.World {
+				other.reckoning.changeLimits(func() { other.reckoning.limits.Keep(r.name, event) })
+			}
+		}
+	}
+}
+
+// review ends the kept limits whose robots have been placed.
+func (k *reckoning) review() {
+	if k.isKeeping.Load() {
+		k.changeLimits(func() { k.limits.Review(time.Now(), k.isPlaced) })
+	}
+}
+
+// isPlaced reports whether the pose of another robot, or else ("") of this one, can be trusted.
+func (k *reckoning) isPlaced(other string) bool {
+	r := k.robot
+	if other != "" {
+		r = k.roster().byName[other]
+	}
+	if r == nil {
+		return false
+	}
+	status := r.reckoning.tracker.Status()
+	source, _ := r.matching.PoseSource()
+	return !status.AwaitsReading && (!status.IsLost || source == player.SourceLocalize)
+}
+
+func (k *reckoning) disconnect() {
+	if k.tracker.Disconnect() {
+		k.robot.noteRecordChange()
+	}
+}
