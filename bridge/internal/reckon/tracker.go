@@ -25,7 +25,7 @@ const (
 	Sighted         // the robot has returned, set off or come to rest
 	Carried         // the odometry was zeroed, and the pose continues
 	Restarted       // the odometry was zeroed, and the pose starts at the origin
-	Unknown         // like Restarted, but the broker cannot tell which limits applied by then
+	Unknown         // the odometry was zeroed, and the broker cannot tell which limits applied by then
 	Placed          // the odometry was set
 )
 
@@ -75,13 +75,14 @@ func (t *Tracker) Take(next Sample) (player.Transform, Event) {
 		next.Velocity = player.Transform{}
 	}
 	event := t.classify(step{t.last, next})
-	switch event {
-	case Carried:
+	followsCrash := t.isInterrupted && t.state != away
+	switch {
+	case event == Carried, event == Unknown && followsCrash:
 		t.offset = t.offset.Apply(t.last.Odometry)
-	case Restarted, Unknown:
+	case event == Restarted, event == Unknown:
 		t.offset = player.Transform{}
-		t.isLost = true
 	}
+	t.isLost = t.isLost || event == Restarted || event == Unknown
 	t.last = next
 	t.isInterrupted = false
 	if t.updateSighting(event != None) && event == None {
