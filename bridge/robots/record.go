@@ -17,6 +17,8 @@ func recordParts() []recordPart {
 		armsPart(),
 		placesPart(),
 		posePart(),
+		{name: "errors", save: saveErrors, restore: restoreErrors, isOfDevices: true},
+		{name: "delays", save: saveDelays, restore: restoreDelays, isOfDevices: true},
 	}
 }
 

@@ -81,6 +81,9 @@ func (s *session) takeROSClock(asked time.Time, serverClock float64) {
 	}
 	s.pong.CompareAndSwap(trip, nil)
 	if trip.Simulated {
+		for _, r := range s.robots {
+			r.views()[0].Inputs().MayRunAtAnyRate = true
+		}
 		s.takeRoundTrip(trip.Ended.Add(-trip.Duration), serverClock)
 		return
 	}

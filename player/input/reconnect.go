@@ -5,6 +5,8 @@ package input
 // was frozen or late remains so.
 func (r *Record) Clear() {
 	next := Record{Live: r.Live, Unpaced: r.Unpaced, OnReset: r.OnReset, Server: r.Server}
+	next.MayRunAtAnyRate = r.MayRunAtAnyRate
+	next.baselines = r.baselines
 	if r.Live && r.Server != AnyServer {
 		next.former = r.remember()
 		next.clockSteps = r.clockSteps
@@ -53,16 +55,17 @@ func (r *Record) resume(in *Input, stamp float64) {
 // forgetSimulation discards what is known of a simulation that has restarted.
 func (r *Record) forgetSimulation() {
 	r.former = nil
+	r.baselines = nil
 	for _, in := range r.inputs {
 		in.lagCount = 0
 		in.delay = 0
 	}
 }
 
-// LateSinceRestart reports whether the input has been late ever since a reconnect or a step of the clock.
+// LateSinceRestart reports whether the input has been late ever since a restart, a reconnect or a step of the clock.
 // Its driver may have restarted on another clock, which looks the same.
 func (in *Input) LateSinceRestart() bool {
 	// A topic has no delay until its stamps have passed those from before the step.
 	isBelowOldStamps := in.Topic && in.hasLower && in.arrival.arrived-in.arrival.advanced > MinTimeout
-	return in.inherited && (in.delay > MinTimeout || isBelowOldStamps)
+	return in.isBehindBaseline() || in.inherited && (in.delay > MinTimeout || isBelowOldStamps)
 }

@@ -120,7 +120,7 @@ func (r *Record) delayOf(in *Input, need Need) float64 {
 	if in.Published || r.Unpaced {
 		return in.delay
 	}
-	delay := in.delay + in.excused + max(in.backlog, r.backlog)
+	delay := in.delay + in.hiddenDelay + in.excused + max(in.backlog, r.backlog)
 	if r.mayOutrunBacklog() {
 		delay = max(delay, r.unconfirmed(need))
 	}

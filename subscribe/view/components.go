@@ -29,6 +29,8 @@ type component struct {
 	message        *[]byte // that status refers to
 	inherited      bool    // it is from an earlier connection
 	expires        bool    // it is inherited, and is dropped after inheritedTime
+
+	lasting *LastingError // see Robot.LastingErrors
 }
 
 // components is the state of a diagnostics topic after one message. It is immutable.
@@ -153,6 +155,11 @@ func (c *components) put(latest component) {
 			return old.name == latest.name && old.message != latest.message && old.lacksHardware()
 		})
 	}
+	if i >= 0 && c.list[i].hardware == latest.hardware && c.list[i].level() == latest.level() {
+		latest.lasting = c.list[i].lasting
+	} else {
+		latest.lasting = latest.lastingError()
+	}
 	switch {
 	case i < 0:
 		c.list = append(c.list, latest)
@@ -190,6 +197,7 @@ func (r *Robot) keepComponents() {
 		kept := newComponents(v.components.gathering.ended)
 		for _, c := range v.components.list {
 			c.inherited = true
+			c.lasting = c.lastingError()
 			c.expires = c.expires || c.level() == 0 || r.inputs.Server != input.RealServer
 			kept.list = append(kept.list, c)
 		}

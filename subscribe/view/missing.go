@@ -63,6 +63,7 @@ func (r *Robot) ForgetMissing(isChosen func(name string) bool) (names []string) 
 		case !isChosen(source.Name):
 			kept = append(kept, source)
 		case !r.hasSensor(source.Name):
+			r.inputs.ForgetBaseline(source.Name)
 			names = append(names, source.Name)
 		}
 	}
@@ -79,6 +80,7 @@ func (r *Robot) ForgetFaults(isChosen func(name string) bool) (names []string) {
 	for _, v := range r.sorted {
 		if v.input.LateSinceRestart() && isChosen(v.name) {
 			v.input.Forget()
+			r.inputs.ForgetBaseline(v.name)
 			names = append(names, v.name)
 		}
 	}

@@ -1,0 +1,136 @@
+package faulttest
+
+import (
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"callboard/bridge/internal/rig"
+	"callboard/player"
+	"callboard/player/server"
+)
+
+const (
+	scanDelay = 2400 * time.Millisecond
+	allKinds  = "crash restart reload rename takeover"
+)
+
+// rover is a robot whose clock can step, and whose scanner can freeze.
+type rover struct {
+	rig.Robot
+	step     atomic.Int64 // s
+	isFrozen atomic.Bool
+}
+
+type restamper struct {
+	server.Publisher
+	rover    *rover
+	lastScan float64
+}
+
+func (r *rover) Attach(p server.Publisher) { r.Robot.Attach(&restamper{Publisher: p, rover: r}) }
+
+func (p *restamper) Publish(a player.Addr, subtype uint8, stamp float64, payload any) {
+	stamp += float64(p.rover.step.Load())
+	if a.Interf == player.InterfaceLaser {
+		if p.rover.isFrozen.Load() {
+			stamp = p.lastScan
+		}
+		p.lastScan = stamp
+	}
+	p.Publisher.Publish(a, subtype, stamp, payload)
+}
+
+func (s *site) startRover(driver string) *rover {
+	r := &rover{Robot: rig.Robot{Lasers: 1, Driver: driver}}
+	clock := func() float64 { return float64(time.Now().UnixNano())/1e9 + float64(r.step.Load()) }
+	s.start(s.PlayerWith(server.Config{Drivers: []server.Driver{r}, Clock: clock}).Table("r0") + limitWhen(nearWall))
+	return r
+}
+
+func (r *rover) becomeLate() {
+	r.DelayLastLaser(scanDelay)
+	time.Sleep(scanDelay + time.Second)
+}
+
+func (r *rover) freeze() {
+	r.isFrozen.Store(true)
+	time.Sleep(time.Second)
+}
+
+func TestLateScannerStaysLate(t *testing.T) {
+	for _, driver := range []string{"p2os", "stage"} {
+		eachInterruption(t, driver, allKinds, func(s *site) {
+			r := s.startRover(driver)
+			r.becomeLate()
+			for range 2 {
+				s.interrupt(nothing)
+				s.wantStanding(&r.Robot, "send ROBOT forget")
+			}
+			r.DelayLastLaser(0)
+			s.wantDriving(&r.Robot)
+		})
+	}
+}
+
+func TestAcceptedDelayStaysAccepted(t *testing.T) {
+	eachInterruption(t, "late in the outage", "crash takeover", func(s *site) {
+		r := s.startRover("")
+		s.interrupt(r.becomeLate)
+		s.wantStanding(&r.Robot, "send ROBOT forget")
+		s.forget()
+		for range 2 {
+			s.interrupt(nothing)
+			s.wantDriving(&r.Robot)
+		}
+	})
+}
+
+func TestFrozenScannerIsNeverFresh(t *testing.T) {
+	for _, driver := range []string{"p2os", "stage"} {
+		eachInterruption(t, driver, "crash takeover", func(s *site) {
+			r := s.startRover(driver)
+			for range 2 {
+				s.interrupt(r.freeze)
+				s.wantStanding(&r.Robot, "laser:0 is stale")
+			}
+			r.isFrozen.Store(false)
+			s.wantDriving(&r.Robot)
+		})
+	}
+}
+
+func TestClockStepInOutage(t *testing.T) {
+	for name, seconds := range map[string]int64{"back": -10, "forward": 10, "reboot": -1e9} {
+		eachInterruption(t, name, "crash", func(s *site) {
+			r := s.startRover("")
+			r.becomeLate()
+			s.interrupt(func() { r.step.Add(seconds) })
+			s.wantStanding(&r.Robot, "laser:0 is stale")
+			s.interrupt(func() {
+				r.DelayLastLaser(0)
+				r.step.Add(seconds / 2)
+			})
+			s.wantDriving(&r.Robot)
+		})
+	}
+}
+
+func TestRestartedSimulatorStartsAfresh(t *testing.T) {
+	eachInterruption(t, "late", "crash", func(s *site) {
+		r := s.startRover("stage")
+		r.becomeLate()
+		s.interrupt(func() { r.step.Add(-1000) })
+		s.wantDriving(&r.Robot)
+	})
+}
+
+func TestDelaysCauseNoWrites(t *testing.T) {
+	eachInterruption(t, "late", "crash", func(s *site) {
+		r := s.startRover("")
+		s.wantNoWrites()
+		r.becomeLate()
+		time.Sleep(2 * time.Second)
+		s.wantNoWrites()
+	})
+}

@@ -1,0 +1,60 @@
+//go:build unix
+
+package faulttest
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"callboard/bridge/config"
+	"callboard/bridge/engine"
+	"callboard/bridge/engine/enginetest"
+	"callboard/bridge/fleet"
+	"callboard/bridge/internal/rig"
+
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+func TestPoolMoveKeepsFaults(t *testing.T) {
+	faults := map[string]func(*rig.Robot){
+		"no laser:1":       func(r *rig.Robot) { r.Lasers = 1 },
+		"laser:1 is stale": func(r *rig.Robot) { r.DelayLastLaser(scanDelay) },
+	}
+	nats := enginetest.For(t, 1)
+	conn, err := engine.Connect(t.Context(), config.NATS{Servers: nats.URLs()}, engine.Options{})
+	rig.Of(t).Must(err)
+	t.Cleanup(conn.Close)
+	js, err := jetstream.New(conn)
+	rig.Of(t).Must(err)
+	for cause, damage := range faults {
+		t.Run(cause, func(t *testing.T) {
+			t.Parallel()
+			s := &site{Rig: rig.Of(t), robot: "r0"}
+			robot := &rig.Robot{Lasers: 2}
+			server := s.Player(robot)
+			pool := cause[:2]
+			bucket, err := fleet.Create(t.Context(), conn, pool, 1)
+			s.Must(err)
+			s.Must(bucket.Add(t.Context(), []config.Player{{Address: server.Address, Robot: "r0"}}))
+			claims, err := js.KeyValue(t.Context(), "callboard-fleet-"+pool)
+			s.Must(err)
+			tables := "[pool]\nname = \"" + pool + "\"\n" + nats.TOML() + limitWhen(nearWall)
+			s.broker = s.Broker("a", tables)
+			s.Until("the claim has the lags of all devices", func() bool {
+				keys, _ := claims.Keys(t.Context()) // an error leaves none
+				return slices.ContainsFunc(keys, func(key string) bool {
+					entry, err := claims.Get(t.Context(), key)
+					return err == nil && strings.Count(string(entry.Value()), `"lag`) == 3
+				})
+			})
+			s.broker.Stop()
+			server.Stop()
+			damage(robot)
+			server.Start()
+			s.broker = s.Broker("b", tables)
+			s.broker.AwaitRobots(1)
+			s.wantStanding(robot, cause)
+		})
+	}
+}

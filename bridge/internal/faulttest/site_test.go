@@ -1,0 +1,159 @@
+// Package faulttest tests that the faults of a robot's inputs outlast its broker.
+package faulttest
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"callboard/bridge"
+	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/rig"
+	callboard "callboard/clients/go"
+)
+
+func TestMain(m *testing.M) {
+	benchtest.ServeIfAsked(bridge.Config{})
+	m.Run()
+}
+
+const nearWall = "laser.min < 0.5"
+
+func limitWhen(condition string) string {
+	return fmt.Sprintf("[[rule]]\nname = \"guard\"\nrobots = [\"r0\"]\nwhen = %q\nlimit = { speed = 0 }\n", condition)
+}
+
+// site is a broker or pair that reads one robot.
+type site struct {
+	*rig.Rig
+	interruption string
+	robot        string
+	broker       *rig.Broker // the active one
+	pair         *rig.Pair
+}
+
+// eachInterruption runs a test in simulated time for each of some interruptions.
+func eachInterruption(t *testing.T, name, interruptions string, test func(*site)) {
+	for interruption := range strings.FieldsSeq(interruptions) {
+		t.Run(name+"/"+interruption, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
+				test(&site{Rig: rig.Of(t), interruption: interruption, robot: "r0"})
+			})
+		})
+	}
+}
+
+func (s *site) start(tables string) {
+	if s.interruption == "takeover" {
+		s.pair = s.Pair(rig.PairConfig{Text: tables})
+		s.broker = s.pair.Sides[s.pair.AwaitSync()]
+	} else {
+		s.broker = s.Broker("a", tables)
+	}
+	s.awaitRule("clear")
+	time.Sleep(2 * time.Second)
+}
+
+// interrupt calls meanwhile while the next broker is not running. A takeover is by a standby that has just started.
+func (s *site) interrupt(meanwhile func()) {
+	switch s.interruption {
+	case "crash":
+		s.broker.Kill()
+		meanwhile()
+		s.broker.Start()
+	case "restart":
+		s.broker.Stop()
+		meanwhile()
+		s.broker.Start()
+	case "reload":
+		s.Edit(s.broker.File, "\nrobot = ", "\nworld = \"yard\"\nrobot = ")
+		s.broker.Reload()
+		s.interruption = "crash"
+	case "rename":
+		s.Edit(s.broker.File, `"r0"`, `"r1"`)
+		s.Edit(s.broker.File, `"r0"`, `"r1"`)
+		s.robot = "r1"
+		s.broker.Reload()
+		s.interruption = "crash"
+	case "takeover":
+		standby := 1 - s.pair.AwaitSync()
+		s.pair.Sides[standby].Stop()
+		meanwhile()
+		s.pair.Sides[standby].Start()
+		s.pair.AwaitSync()
+		time.Sleep(2 * time.Second)
+		mend := s.pair.Lose("killed", 1-standby)
+		s.Until("the standby is active", func() bool { return s.pair.Standing(standby).Active })
+		s.broker = s.pair.Sides[standby]
+		mend()
+	}
+}
+
+func nothing() {}
+
+// rule returns the state of the rule, with its cause.
+func (s *site) rule() string {
+	var robots []struct {
+		Rules []struct{ State, Cause string }
+	}
+	if s.GetJSON(s.broker.URL+"/api/robots", &robots) != nil || len(robots) == 0 || len(robots[0].Rules) == 0 {
+		return ""
+	}
+	return robots[0].Rules[0].State + ": " + robots[0].Rules[0].Cause
+}
+
+func (s *site) awaitRule(part string) {
+	s.Helper()
+	if !s.Eventually(func() bool { return strings.Contains(s.rule(), part) }) {
+		s.Fatalf("the rule is %q, want %q", s.rule(), part)
+	}
+}
+
+// travel returns how far a robot gets under a controller that keeps sending.
+func (s *site) travel(robot *rig.Robot, duration time.Duration) float64 {
+	client := s.Client(s.broker)
+	defer client.Close()
+	from := robot.X()
+	for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(40 * time.Millisecond) {
+		_ = rig.Drive(client, s.robot, 0.5, time.Second) // refused while the robot is away
+	}
+	return robot.X() - from
+}
+
+func (s *site) wantStanding(robot *rig.Robot, cause string) {
+	s.Helper()
+	if distance := s.travel(robot, 2*time.Second); distance > 0 {
+		s.Fatalf("the robot drove %.3f m; the rule is %s", distance, s.rule())
+	}
+	s.awaitRule(cause)
+}
+
+func (s *site) wantDriving(robot *rig.Robot) {
+	s.Helper()
+	if distance := s.travel(robot, 2*time.Second); distance < 0.5 || robot.Speed() == 0 {
+		s.Fatalf("the robot drove only %.3f m; the rule is %s", distance, s.rule())
+	}
+}
+
+func (s *site) forget() {
+	s.Helper()
+	client := s.Client(s.broker)
+	defer client.Close()
+	_, err := client.Command(context.Background(), callboard.Command{Robot: s.robot, Name: "forget"})
+	s.Must(err)
+}
+
+func (s *site) wantNoWrites() {
+	s.Helper()
+	const writes = "callboard_spool_records_total"
+	before, err := s.Metric(s.broker.URL, writes)
+	s.Must(err)
+	time.Sleep(10 * time.Second)
+	after, err := s.Metric(s.broker.URL, writes)
+	s.Must(err)
+	if after != before {
+		s.Fatalf("the store got %g records while nothing happened", after-before)
+	}
+}
