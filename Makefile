@@ -55,7 +55,7 @@ GO_TEST = RAPID_SEED=$(SEED) $(GO) run ./cmd/callboard/internal/testreport -skip
 TEST_JOBS ?= $(shell echo $$(( $$(getconf _NPROCESSORS_ONLN) + 1 )))
 
 # These packages take longest. They start first, and the others use the CPU meanwhile.
-SLOWEST := ./cmd/callboard ./clients/web ./bridge ./clients/conformance ./cmd/callboard/bench
+SLOWEST := ./cmd/callboard ./bridge/internal/matrixtest ./clients/web ./bridge ./clients/conformance ./cmd/callboard/bench
 
 test: build ## units, brokers in simulated time, and the binary; needs only Go, and installs nothing
 	CALLBOARD_BINARY='$(abspath $(BIN))' $(GO_TEST) -short $(SLOWEST) ./...

@@ -56,8 +56,28 @@ func serve(path string, what bridge.Config) error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	reloadOnHangup(b, path)
 	fmt.Println(b.URL()) // from now on, the test may send a signal
 	return b.Run(ctx)
+}
+
+// reloadOnHangup reloads the configuration at each SIGHUP, and reports the result on stderr.
+func reloadOnHangup(b *bridge.Bridge, path string) {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	go func() {
+		for range hangups {
+			_, err := b.Reload(func() (*config.Config, error) {
+				c, problems := config.Load(path, nil)
+				return c, problems.Err()
+			})
+			if err != nil {
+				fmt.Fprintln(os.Stderr, "SIGHUP:", err)
+				continue
+			}
+			fmt.Fprintln(os.Stderr, "SIGHUP: reloaded")
+		}
+	}()
 }
 
 // Command returns the program that is a broker of a configuration. It prints its

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"callboard/bridge"
@@ -138,11 +139,14 @@ func (b *Broker) Stop() {
 	b.rig.Must(b.Terminate())
 }
 
-// Reload applies the current configuration file. It needs simulated time.
+// Reload applies the current configuration file.
 func (b *Broker) Reload() {
 	b.rig.Helper()
 	if b.bridge == nil {
-		b.rig.Fatal("Reload needs simulated time")
+		logged := len(b.Log.String())
+		b.rig.Must(b.Signal(syscall.SIGHUP))
+		b.rig.Until("the broker has reloaded", func() bool { return strings.Contains(b.Log.String()[logged:], "SIGHUP: reloaded") })
+		return
 	}
 	_, err := b.bridge.Reload(b.load)
 	b.rig.Must(err)

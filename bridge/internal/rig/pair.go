@@ -1,6 +1,7 @@
 package rig
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 
@@ -9,12 +10,13 @@ import (
 
 // PairConfig describes a pair of brokers.
 type PairConfig struct {
-	Text        string // continues the table [standby] of both sides
+	Text        string  // continues the table [standby] of both sides
+	Heartbeat   float64 // s between the sides; default 0.1
 	HasWitness  bool
 	WitnessText string // further tables of the witness
 }
 
-// Pair is the two sides of the broker "p", with a heartbeat of 0.1 s.
+// Pair is the two sides of the broker "p".
 type Pair struct {
 	Sides    [2]*Broker
 	Gateways [2]string // address of each side's first gateway port
@@ -31,6 +33,7 @@ func (r *Rig) Pair(c PairConfig) *Pair {
 	inner := twoAddresses()
 	links := twoAddresses()
 	p := &Pair{rig: r, Gateways: twoAddresses()}
+	heartbeat := cmp.Or(c.Heartbeat, 0.1)
 	shared := c.Text
 	if c.HasWitness {
 		witnessLinks := r.FreeAddress()
@@ -40,8 +43,8 @@ func (r *Rig) Pair(c PairConfig) *Pair {
 		shared = "witness = \"a\"\n" + shared + registry + neighbourTable("a", witnessLinks)
 	}
 	for i, side := range []string{"A", "B"} {
-		text := fmt.Sprintf("heartbeat = 0.2\nlinks = %q\n[gateway]\nlisten = %q\n", links[i], p.Gateways[i])
-		text += fmt.Sprintf("[standby]\nside = %q\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.1\n", side, inner[i], inner[1-i], outer[1-i])
+		text := fmt.Sprintf("heartbeat = %g\nlinks = %q\n[gateway]\nlisten = %q\n", 2*heartbeat, links[i], p.Gateways[i])
+		text += fmt.Sprintf("[standby]\nside = %q\ninner = [%q, %q]\nouter = %q\nheartbeat = %g\n", side, inner[i], inner[1-i], outer[1-i], heartbeat)
 		p.Sides[i] = r.Serve(r.configureAt(outer[i], "p", text+shared))
 	}
 	return p

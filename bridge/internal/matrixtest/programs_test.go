@@ -1,0 +1,177 @@
+package matrixtest
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"callboard/bridge/internal/rig"
+	callboard "callboard/clients/go"
+	"callboard/player"
+	"callboard/player/client"
+	"callboard/player/iface"
+)
+
+const programPeriod = 0.2 // s between a program's commands or readings
+
+// connect returns a client with all addresses. It prefers the last broker, so that its
+// messages to the first robot cross the link.
+func (w *world) connect(dial func(context.Context, string, string) (net.Conn, error)) *callboard.Client {
+	config := callboard.Config{Dial: dial, Handle: func(callboard.Event) {}}
+	for _, b := range slices.Backward(w.brokers) {
+		config.Brokers = append(config.Brokers, b.URL)
+	}
+	c, err := w.NewHost().Connect(w.Context(), config)
+	w.Must(err)
+	w.Cleanup(c.Close)
+	return c
+}
+
+// startController keeps asking for the robot's speed, whatever the replies are.
+func startController(r *robot) {
+	w := r.world
+	c := w.connect(nil)
+	w.repeat(0.041, programPeriod, func() {
+		if w.now() < 0 {
+			return
+		}
+		ctx, cancel := context.WithTimeout(w.Context(), time.Second)
+		defer cancel()
+		_, _ = c.Command(ctx, callboard.Command{Robot: r.truth().name, Name: "velocity", Args: []any{r.asks, 0, 0, 1}})
+	})
+}
+
+// startGatewayProgram is startController for a Player program that tries each gateway in turn.
+func startGatewayProgram(r *robot) {
+	w := r.world
+	dials := 0
+	c, err := client.New(client.Config{
+		Address: w.gateways[0],
+		Handler: ignoreReadings{},
+		Dial: func(ctx context.Context, _ string) (net.Conn, error) {
+			dials++
+			return w.Dial(ctx, w.gateways[dials%len(w.gateways)])
+		},
+		Open:       func(device player.Addr) bool { return device.Interf == player.InterfacePosition2D },
+		BackoffMax: 250 * time.Millisecond,
+		Jitter:     w.Jitter,
+	})
+	w.Must(err)
+	w.Go(c.Run)
+	w.repeat(0.041, programPeriod, func() {
+		devices, _ := c.Devices()
+		for _, device := range devices {
+			if device.Interf == player.InterfacePosition2D && w.now() >= 0 {
+				velocity := &iface.Position2DCmdVel{Vel: iface.Pose2D{Px: r.asks}, State: 1}
+				_ = c.Send(w.Context(), device, iface.CmdPosition2DVel, velocity)
+			}
+		}
+	})
+}
+
+type ignoreReadings struct{}
+
+func (ignoreReadings) Up([]client.Device)         {}
+func (ignoreReadings) Changed(client.Device)      {}
+func (ignoreReadings) Message(player.Header, any) {}
+func (ignoreReadings) Round()                     {}
+func (ignoreReadings) Overflow(uint64)            {}
+func (ignoreReadings) Down(error)                 {}
+
+// publication describes the readings of a program.
+type publication struct {
+	robot         string // "": the first robot
+	kind          string // "": custom
+	index         int
+	idle          map[string]any
+	triggered     map[string]any
+	isChangesOnly bool
+}
+
+// publisher waits for the answer to each reading, and queues its changes meanwhile.
+// A short press therefore reaches a broker in the end.
+type publisher struct {
+	*publication
+	world  *world
+	host   *rig.Host
+	client *callboard.Client
+
+	mu          sync.Mutex
+	changes     []bool
+	isTriggered bool
+	fault       fault
+	isCut       bool
+	conns       []net.Conn
+}
+
+func startPublisher(w *world) *publisher {
+	p := &publisher{publication: w.publishes, world: w, host: w.NewHost(), changes: []bool{false}}
+	p.client = w.connect(p.dial)
+	w.repeat(0.067, programPeriod, p.publish)
+	return p
+}
+
+func (p *publisher) dial(ctx context.Context, _, address string) (net.Conn, error) {
+	conn, err := p.host.Dial(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.isCut {
+		conn.Close()
+		return nil, net.ErrClosed
+	}
+	p.conns = append(p.conns, conn)
+	return conn, nil
+}
+
+func (p *publisher) setCut(isCut bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.isCut = isCut
+	for _, conn := range p.conns {
+		conn.Close()
+	}
+	p.conns = nil
+}
+
+func (p *publisher) trigger(isTriggered bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.changes = append(p.changes, isTriggered)
+}
+
+func (p *publisher) fail(f fault) {
+	p.mu.Lock()
+	p.fault = f
+	p.mu.Unlock()
+	if f == dead {
+		p.client.Close()
+	}
+}
+
+func (p *publisher) nextReading() (reading callboard.Reading, isDue bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	hasChanged := len(p.changes) > 0
+	if hasChanged {
+		p.isTriggered = p.changes[0]
+		p.changes = p.changes[1:]
+	}
+	robot := cmp.Or(p.robot, p.world.robots[0].truth().name)
+	reading = callboard.Reading{Robot: robot, Interface: p.kind, Index: p.index, Fields: p.idle}
+	if p.isTriggered {
+		reading.Fields = p.triggered
+	}
+	return reading, p.fault == "" && (hasChanged || !p.isChangesOnly)
+}
+
+func (p *publisher) publish() {
+	if reading, isDue := p.nextReading(); isDue {
+		_ = p.client.Publish(p.world.Context(), reading) // a refusal shows in the robot's motion
+	}
+}
