@@ -129,10 +129,15 @@ func (w *world) restart(b *rig.Broker, end func(*rig.Broker)) {
 	if w.pair != nil || w.topology == pool {
 		w.awaitSuccessor(b)
 		sleep(w.outage)
-	} else {
-		w.spendOutage(b)
+		b.Start()
+		return
 	}
-	b.Start()
+	endedAt := w.now()
+	sleep(w.outage)
+	b.Start() // waits until the goroutines of a killed process have ended
+	for _, r := range w.robotsOf(b) {
+		r.unreachable += w.now() - endedAt
+	}
 }
 
 func (w *world) hasSuccessor(lost *rig.Broker) bool {

@@ -60,7 +60,12 @@ func startGatewayProgram(r *robot) {
 		Jitter:     w.Jitter,
 	})
 	w.Must(err)
-	w.Go(c.Run)
+	w.Go(func(ctx context.Context) error {
+		if err := c.Run(ctx); ctx.Err() == nil {
+			return err
+		}
+		return nil
+	})
 	w.repeat(0.041, programPeriod, func() {
 		devices, _ := c.Devices()
 		for _, device := range devices {

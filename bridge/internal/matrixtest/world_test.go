@@ -8,6 +8,7 @@ import (
 	"math"
 	"os"
 	"regexp"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -141,7 +142,8 @@ var remedyCommand = regexp.MustCompile(`send '?(\w+)'? (set_odometry|forget|rele
 // applyRemedy sends the first command that why names, and reports whether there was one.
 func (w *world) applyRemedy(stuck *robot) bool {
 	for _, reason := range w.why(stuck).Reasons {
-		match := remedyCommand.FindStringSubmatch(reason.Remedy)
+		text := strings.ReplaceAll(reason.Remedy+" "+reason.Message, "ROBOT", stuck.truth().name)
+		match := remedyCommand.FindStringSubmatch(text)
 		for _, r := range w.robots {
 			if match == nil || match[1] != r.truth().name {
 				continue
