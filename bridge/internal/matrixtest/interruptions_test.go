@@ -11,12 +11,11 @@ import (
 
 // interruption disturbs a world. When do returns, everything that the robots need is back.
 type interruption struct {
-	name          string
-	do            func(*world)
-	topologies    []topology           // nil: all
-	fits          func(situation) bool // nil: all
-	changesBroker bool                 // in a pair
-	hidesTruth    bool                 // a robot may stand until it gets the remedy that why names
+	name       string
+	do         func(*world)
+	topologies []topology           // nil: all
+	fits       func(situation) bool // nil: all
+	hidesTruth bool                 // a robot may stand until it gets the remedy that why names
 }
 
 var (
@@ -37,14 +36,14 @@ var interruptions = []interruption{
 	{name: "reload-rule", do: addRule},
 	{name: "reload-speed", do: func(w *world) { w.reload("max_speed = 1.0", "max_speed = 0.9") }},
 	{name: "rename", do: rename, topologies: simulated},
-	{name: "restart", do: func(w *world) { w.restart(w.owner(), (*rig.Broker).Stop) }, changesBroker: true},
-	{name: "crash", do: func(w *world) { w.restart(w.owner(), (*rig.Broker).Kill) }, changesBroker: true},
-	{name: "broker-stalled", do: stallBroker, topologies: simulated, changesBroker: true},
+	{name: "restart", do: func(w *world) { w.restart(w.owner(), (*rig.Broker).Stop) }},
+	{name: "crash", do: func(w *world) { w.restart(w.owner(), (*rig.Broker).Kill) }},
+	{name: "broker-stalled", do: stallBroker, topologies: simulated},
 	{name: "peer-restart", do: func(w *world) { w.restart(w.brokers[1], (*rig.Broker).Stop) }, topologies: []topology{linked}},
 	{name: "peer-crash", do: func(w *world) { w.restart(w.brokers[1], (*rig.Broker).Kill) }, topologies: []topology{linked}},
 	{name: "cut-link", do: cutLink, topologies: []topology{linked}},
-	{name: "switch", do: switchSides, topologies: pairs, changesBroker: true},
-	{name: "new-standby", do: takeOverByNewStandby, topologies: pairs, changesBroker: true},
+	{name: "switch", do: switchSides, topologies: pairs},
+	{name: "new-standby", do: takeOverByNewStandby, topologies: pairs},
 	{name: "witness-crash", do: crashWitness, topologies: []topology{witness}},
 	{name: "nats-crash", do: crashNATS, topologies: []topology{pool}},
 }

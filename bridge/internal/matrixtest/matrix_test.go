@@ -19,7 +19,23 @@ import (
 )
 
 // sampleOneIn is the share of the cells that run under -short.
-const sampleOneIn = 30
+const sampleOneIn = 70
+
+// alwaysSampled has a cell for each kind of memory that an interruption could lose.
+var alwaysSampled = []string{
+	"one/door/active/zeroed",
+	"one/door/ending/reset-odometry",
+	"one/driver-error/exited/crash",
+	"one/for/imminent/clock-back",
+	"one/hysteresis/between/reconnect",
+	"one/lane/active/clock-forward",
+	"one/lane/active/restart",
+	"one/obstacle/clear/scanner-removed",
+	"one/obstacle/hung/rename",
+	"one/obstacle/late/crash",
+	"one/rest/ending/reconnect",
+	"pair/lane/active/new-standby",
+}
 
 func TestMain(m *testing.M) {
 	benchtest.ServeIfAsked(bridge.Config{Logger: slog.New(slog.NewTextHandler(os.Stderr, nil))})
@@ -37,17 +53,23 @@ func (c cell) isInMatrix() bool {
 	if c.topology == witness {
 		return isBasic && !s.usesGateway && (s.recipe == "obstacle" || s.recipe == "lane")
 	}
-	meetsEveryInterruption := isBasic && slices.Contains([]string{"obstacle", "emergency", "lane", "wall", "driver-error"}, s.recipe)
+	meetsEveryInterruption := strings.HasPrefix(s.name, "active") && slices.Contains([]string{"obstacle", "emergency", "lane", "wall", "driver-error"}, s.recipe)
 	in := c.steps[0]
+	if s.String() == "obstacle/clear" || s.String() == "lane/owner" {
+		return true
+	}
 	if c.topology == pair {
-		return meetsEveryInterruption || in.changesBroker || in.name == "publisher"
+		return meetsEveryInterruption || in.name == "crash" || in.name == "new-standby"
 	}
 	ruleCrossesLink := len(s.routes) > 1 || s.publishes != nil
-	return meetsEveryInterruption || ruleCrossesLink
+	endsLink := slices.Contains([]string{"restart", "crash", "peer-crash", "cut-link"}, in.name)
+	return meetsEveryInterruption || ruleCrossesLink && endsLink
 }
 
 // isInSample depends only on the name, so new cells do not displace others.
-func (c cell) isInSample() bool { return crc32.ChecksumIEEE([]byte(c.String()))%sampleOneIn == 0 }
+func (c cell) isInSample() bool {
+	return slices.Contains(alwaysSampled, c.String()) || crc32.ChecksumIEEE([]byte(c.String()))%sampleOneIn == 0
+}
 
 func TestMatrix(t *testing.T) {
 	t.Parallel()

@@ -41,6 +41,9 @@ func startController(r *robot) {
 		ctx, cancel := context.WithTimeout(w.Context(), time.Second)
 		defer cancel()
 		_, _ = c.Command(ctx, callboard.Command{Robot: r.truth().name, Name: "velocity", Args: []any{r.asks, 0, 0, 1}})
+		if ctx.Err() == nil {
+			r.replies.Add(1)
+		}
 	})
 }
 

@@ -67,6 +67,8 @@ func (c cell) checkInRealTime(t *testing.T) {
 	for _, s := range c.steps {
 		s.do(w)
 		w.awaitRobots()
+		replies := r.replies.Load()
+		w.Until("the controller is back", func() bool { return r.replies.Load() > replies+1 })
 		sleep(settleTime)
 		if moved := r.truth().travel - before; moved > standingMargin {
 			t.Fatalf("%s: r0 %v by %.2f m: %s", c, errMoves, moved, w.why(r).Summary)

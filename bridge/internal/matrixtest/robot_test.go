@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"callboard/bridge/internal/memnet"
@@ -104,7 +105,8 @@ type robot struct {
 	cable       *memnet.Host // nil in real time
 	player      *rig.Player  // nil for a ROS robot
 	address     string
-	unreachable float64 // s for which no broker could stop it
+	unreachable float64      // s for which no broker could stop it
+	replies     atomic.Int64 // to its controller
 
 	mu      sync.Mutex
 	state   state
