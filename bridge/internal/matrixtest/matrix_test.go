@@ -34,7 +34,7 @@ var alwaysSampled = []string{
 	"one/obstacle/hung/rename",
 	"one/obstacle/late/crash",
 	"one/rest/ending/reconnect",
-	"pair/lane/active/new-standby",
+	"pair/lane/owner/new-standby",
 }
 
 func TestMain(m *testing.M) {

@@ -17,10 +17,13 @@ import (
 
 const programPeriod = 0.2 // s between a program's commands or readings
 
+// redialPause is short, because a controller that returns late would miss a brief lapse of a limit.
+const redialPause = 250 * time.Millisecond
+
 // connect returns a client with all addresses. It prefers the last broker, so that its
 // messages to the first robot cross the link.
 func (w *world) connect(dial func(context.Context, string, string) (net.Conn, error)) *callboard.Client {
-	config := callboard.Config{Dial: dial, Handle: func(callboard.Event) {}}
+	config := callboard.Config{Dial: dial, BackoffMin: redialPause, BackoffMax: redialPause, Handle: func(callboard.Event) {}}
 	for _, b := range slices.Backward(w.brokers) {
 		config.Brokers = append(config.Brokers, b.URL)
 	}
@@ -59,7 +62,7 @@ func startGatewayProgram(r *robot) {
 			return w.Dial(ctx, w.gateways[dials%len(w.gateways)])
 		},
 		Open:       func(device player.Addr) bool { return device.Interf == player.InterfacePosition2D },
-		BackoffMax: 250 * time.Millisecond,
+		BackoffMax: redialPause,
 		Jitter:     w.Jitter,
 	})
 	w.Must(err)
