@@ -13,7 +13,6 @@ func recordParts() []recordPart {
 	return []recordPart{
 		{name: "rules", save: (*robot).saveRules, restore: (*robot).restoreRules},
 		{name: "arguments", save: (*robot).saveArguments, restore: (*robot).restoreArguments},
-		// PARTS
 		armsPart(),
 		placesPart(),
 		posePart(),

@@ -181,11 +181,15 @@ func scannerSituations() []situation {
 
 func deviceSituations() []situation {
 	lowBattery := setup{recipe: "low-battery", input: battery}
-	rest := setup{recipe: "rest", input: odometry, window: 12}
-	return slices.Concat(
-		levelSituations(lowBattery, stands), faults(lowBattery.alone("", stands)),
-		levelSituations(rest, stands), faults(rest.alone("", stands)),
-		[]situation{rest.alone("ending", cruise, trigger(earlyAt, true), trigger(earlyAt+1, false))})
+	all := slices.Concat(levelSituations(lowBattery, stands), faults(lowBattery.alone("", stands)))
+	for _, recipe := range []string{"rest", "count", "all-rest"} {
+		rest := setup{recipe: recipe, input: odometry, window: 12}
+		all = append(all, rest.alone("ending", cruise, trigger(earlyAt, true), trigger(earlyAt+1, false)))
+		if recipe == "rest" {
+			all = slices.Concat(all, levelSituations(rest, stands), faults(rest.alone("", stands)))
+		}
+	}
+	return all
 }
 
 func topicSituations() []situation {
