@@ -1,6 +1,9 @@
 package subscribe
 
-import "maps"
+import (
+	"maps"
+	"slices"
+)
 
 // argumentTraces are the traces of the arguments of limits' fleet functions that no broker asks for at
 // present, as during a cut link. They are keyed by history.traceKey.
@@ -57,6 +60,26 @@ func RestoreArgumentTraces(s *Session, all map[string][]Trace) {
 		if k.history != nil && k.history.servesLimit() && s.parkedTraces.claim(k.history) {
 			k.lack = interruptedWindow
 			s.ticker.reportValues(s.epoch)
+		}
+	}
+}
+
+// ServesLimit reports whether the session evaluates an argument for a limit or latch, of any broker.
+func ServesLimit(s *Session) bool {
+	isOfLimit := func(l listing) bool { return l.policy != nil && l.policy.Limits }
+	return s.ticker != nil && slices.ContainsFunc(s.ticker.contributor.listings, isOfLimit)
+}
+
+// ForgetUnusedArguments ends the places and traces of the arguments that no limit has at present.
+// They would be outdated if their rule came back.
+func ForgetUnusedArguments(s *Session) {
+	s.begin()
+	defer s.end()
+	s.parkedTraces = nil
+	for _, place := range s.Places().All() {
+		isUsed := func(k *contribution) bool { return k.plainID == place.Argument && k.limitID != 0 }
+		if !slices.ContainsFunc(s.ticker.contributions(), isUsed) {
+			s.places.remove(place.Argument)
 		}
 	}
 }

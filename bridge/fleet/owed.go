@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"callboard/bridge/engine"
+	"callboard/bridge/internal/memo"
 	"callboard/bridge/internal/owed"
 	"callboard/player/deadline"
 )
@@ -35,11 +36,11 @@ func (h *Holding) inheritDebts(b *Board, abandoned []string, previous *Holding) 
 	}
 }
 
-// concerns reports whether a claim has a stop or a hold for a robot.
+// concerns reports whether a claim has a stop, a hold or a record for a robot.
 func (c claim) concerns(robot string) bool {
 	return slices.ContainsFunc(c.Owed, func(key string) bool {
 		hold, isHold := owed.ParseHold(key)
-		return key == robot || isHold && hold.Robot == robot
+		return key == robot || isHold && hold.Robot == robot || memo.RobotOf(key) == robot
 	})
 }
 

@@ -2,6 +2,8 @@ package fleet
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	"callboard/bridge/engine"
 	"callboard/bridge/internal/memo"
@@ -13,7 +15,18 @@ func (h *Holding) Records() memo.Store { return claimRecords{h} }
 
 type claimRecords struct{ holding *Holding }
 
-func (c claimRecords) Keys() []string { return c.holding.currentDebts()[c.holding.key].keys.List() }
+// Keys includes the records that removed servers have under the names of the claim's robots.
+func (c claimRecords) Keys() (all []string) {
+	h := c.holding
+	for claim, d := range h.currentDebts() {
+		for _, key := range d.keys.List() {
+			if claim == h.key || slices.Contains(h.Names(), memo.RobotOf(key)) {
+				all = append(all, key)
+			}
+		}
+	}
+	return all
+}
 
 func (c claimRecords) Write(ctx context.Context, changes map[string]bool) error {
 	ctx, cancel := context.WithTimeout(ctx, engine.OpenWait)
@@ -21,5 +34,14 @@ func (c claimRecords) Write(ctx context.Context, changes map[string]bool) error 
 	h := c.holding
 	h.writing.Lock()
 	defer h.writing.Unlock()
-	return h.changeDebt(ctx, h.key, h.currentDebts()[h.key], func(owed.Keys) owed.Keys { return changes })
+	debts := h.currentDebts()
+	err := h.changeDebt(ctx, h.key, debts[h.key], func(owed.Keys) owed.Keys { return changes })
+	for claim, d := range debts {
+		removals := maps.Clone(changes)
+		maps.DeleteFunc(removals, func(key string, isAdded bool) bool { return isAdded || !d.keys[key] })
+		if err == nil && claim != h.key && len(removals) > 0 {
+			err = h.changeDebt(ctx, claim, d, func(owed.Keys) owed.Keys { return removals })
+		}
+	}
+	return err
 }

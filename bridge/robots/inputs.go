@@ -9,6 +9,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/input"
+	"callboard/subscribe"
 )
 
 const (
@@ -128,6 +129,9 @@ func (r *robot) advance(now float64) {
 	}
 	r.reviewStart(now)
 	r.reviewTopics()
+	if subscribe.ServesLimit(r.matching) {
+		r.hasServedLimit.Store(true)
+	}
 	r.warnOfClocks()
 	r.warnOfMirrors()
 	r.warnOfJumps()

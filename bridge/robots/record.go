@@ -53,6 +53,11 @@ func (r *robot) noteRecordChange() {
 	}
 }
 
+// isNeededByLimit reports whether a limit or latch of any broker depends on the robot.
+func (r *robot) isNeededByLimit() bool {
+	return r.hasServedLimit.Load() || r.session.owner.rulebook.Load().dependsOn(r.name)
+}
+
 // saveRecord requires the testing lock.
 func (r *robot) saveRecord() memo.Record {
 	record := memo.Record{Of: r.identity().Local, Parts: map[string]string{}}
@@ -60,7 +65,7 @@ func (r *robot) saveRecord() memo.Record {
 	case source == nil:
 		record.Forgotten = r.forgotten
 		record.Sensors = r.views()[0].Sensors()
-	case r.session.owner.rulebook.Load().dependsOn(r.name):
+	case r.isNeededByLimit():
 		record.ROS = source.LastingIdentity(r.name)
 	}
 	for _, part := range recordParts() {

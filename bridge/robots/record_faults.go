@@ -11,7 +11,7 @@ import (
 // recordsFaults reports whether the robot's record holds its delays and errors. A retired
 // session's does, because the rules may already have the robot's new name.
 func (r *robot) recordsFaults() bool {
-	return r.session.isRetired.Load() || r.session.owner.rulebook.Load().dependsOn(r.name)
+	return r.session.isRetired.Load() || r.isNeededByLimit()
 }
 
 func saveDelays(r *robot) any {

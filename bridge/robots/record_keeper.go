@@ -9,10 +9,13 @@ import (
 
 	"callboard/bridge/internal/memo"
 	"callboard/player/deadline"
+
+	"golang.org/x/sync/errgroup"
 )
 
 const (
 	reviewRecordsEach = 250 * time.Millisecond
+	maxClaimWrites    = 16          // at once
 	lastRecordsTime   = time.Second // for which a handover or a shutdown waits for the store
 )
 
@@ -174,9 +177,14 @@ func (k *recordKeeper) write(ctx context.Context, sessions []*session) error {
 		return nil
 	}
 	endedCount := len(own)
+	var claims errgroup.Group
+	claims.SetLimit(maxClaimWrites)
 	for _, s := range sessions {
+		entries := s.recordEntries()
 		if !s.configured.Fleet {
-			own = append(own, s.recordEntries()...)
+			own = append(own, entries...)
+		} else if claim := k.claimOf(s); claim != nil && slices.ContainsFunc(entries, (*memo.Entry).HasChanged) {
+			claims.Go(func() error { return memo.Write(ctx, claim, entries) })
 		}
 	}
 	err := memo.Write(ctx, store, own)
@@ -185,12 +193,7 @@ func (k *recordKeeper) write(ctx context.Context, sessions []*session) error {
 		k.ended = k.ended[endedCount:]
 		k.mu.Unlock()
 	}
-	for _, s := range sessions {
-		if claim := k.claimOf(s); claim != nil {
-			err = errors.Join(err, memo.Write(ctx, claim, s.recordEntries()))
-		}
-	}
-	return err
+	return errors.Join(err, claims.Wait())
 }
 
 // storeRecordsNow stores the records of some sessions, and waits briefly for that.
@@ -204,8 +207,13 @@ func (r *Robots) storeRecordsNow(sessions []*session) {
 		s.saveRecords(true)
 	}
 	if err := r.records.write(ctx, sessions); err != nil {
-		r.log.Info("the latest changes of the robots' records are not stored", "error", err)
+		r.log.Warn("the latest changes of the robots' records are not stored", "error", err)
 	}
+}
+
+func (all *roster) hasServedLimit() bool {
+	hasServed := func(one *robot) bool { return one.hasServedLimit.Load() }
+	return slices.ContainsFunc(all.players, func(s *session) bool { return slices.ContainsFunc(s.robots, hasServed) })
 }
 
 // keepRecords stores the records as they change, until ctx ends.
@@ -220,7 +228,7 @@ func (r *Robots) keepRecords(ctx context.Context) {
 		case <-r.records.due:
 		case <-reviews.C:
 			changes := r.supplyChanges.Load()
-			reviewsAll = changes != reviewedChanges || r.rulebook.Load().restricts()
+			reviewsAll = changes != reviewedChanges || r.rulebook.Load().restricts() || r.roster.Load().hasServedLimit()
 			reviewedChanges = changes
 			if !reviewsAll && !hasFailed {
 				continue

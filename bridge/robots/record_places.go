@@ -2,7 +2,9 @@ package robots
 
 import (
 	"encoding/json"
+	"slices"
 
+	"callboard/bridge/config"
 	"callboard/bridge/internal/poses"
 	"callboard/subscribe"
 	"callboard/subscribe/proximity"
@@ -52,9 +54,26 @@ func (r *robot) leaveWorld(hasSuccessor bool) {
 	s.testing.Lock()
 	defer s.testing.Unlock()
 	mayMove := s.configured.Fleet && !hasSuccessor
-	if mayMove && (r.savePlaces() != nil || s.owner.rulebook.Load().dependsOn(r.name)) {
+	if mayMove && (r.savePlaces() != nil || r.isNeededByLimit()) {
 		r.queues().HandOver(s.server.World, r.name)
 	} else {
 		s.owner.Poses().Remove(s.server.World, r.name)
+	}
+}
+
+// endRemovedQueues follows a change of the rules.
+func endRemovedQueues(old, next *rulebook, all *roster) {
+	isRemoved := false
+	for i, rule := range old.rules {
+		isSame := func(other config.Rule) bool { return other.When == rule.When && other.Restricts() }
+		isRemoved = isRemoved || old.compares(i) && rule.Restricts() && !slices.ContainsFunc(next.rules, isSame)
+	}
+	if !isRemoved {
+		return
+	}
+	for _, one := range all.byName {
+		one.session.testing.Lock()
+		subscribe.ForgetUnusedArguments(one.matching)
+		one.session.testing.Unlock()
 	}
 }

@@ -41,8 +41,9 @@ type robot struct {
 	forgetting bool // forget has dropped an open ROS sensor, and the next session has yet to begin; guarded by the testing lock
 	forgotten  bool // its world does not miss it; guarded by the testing lock
 
-	record      atomic.Pointer[memo.Entry]
-	isRecordDue atomic.Bool // see noteRecordChange
+	record         atomic.Pointer[memo.Entry]
+	isRecordDue    atomic.Bool // see noteRecordChange
+	hasServedLimit atomic.Bool // a limit's fleet function has read it; a cut link does not end that
 
 	skipsChanged bool // since the last applySkips
 	inOutage     bool // see followOutage

@@ -81,6 +81,7 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 		one.session.testing.Unlock()
 	}
 	r.compareFor(compiled.Subscriptions())
+	endRemovedQueues(old, next, r.now())
 	return nil
 }
 

@@ -40,6 +40,13 @@ func (e *Entry) Set(r Record) {
 	}
 }
 
+// HasChanged reports whether the store may lack a change.
+func (e *Entry) HasChanged() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.isDirty
+}
+
 // beginWrite returns the changes that the store lacks, and marks their keys as uncertain.
 func (e *Entry) beginWrite() map[string]bool {
 	e.mu.Lock()

@@ -90,11 +90,16 @@ func parse(key string) (f fact, ok bool) {
 	return f, f.Of.Robot != ""
 }
 
-// IsKey reports whether a stored key belongs to a record.
-func IsKey(key string) bool {
-	_, ok := parse(key)
-	return ok
+// RobotOf returns the name of the robot whose record has a stored key, or "".
+func RobotOf(key string) string {
+	if f, ok := parse(key); ok {
+		return f.Of.Robot
+	}
+	return ""
 }
+
+// IsKey reports whether a stored key belongs to a record.
+func IsKey(key string) bool { return RobotOf(key) != "" }
 
 // Decode returns the entries of the records among stored keys.
 func Decode(keys []string) (entries []*Entry) {

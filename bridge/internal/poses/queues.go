@@ -96,6 +96,7 @@ func (q Queues) HandOver(world, robot string) {
 	h := q.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	delete(h.dismissed, robot) // its record says that now
 	h.handovers[robot] = handover{world: world, reviewAt: h.now() + reviewHandoverEach}
 	signal(h.wake)
 }

@@ -3,6 +3,7 @@ package judge
 import (
 	"math"
 
+	"callboard/player/input"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/proximity"
 )
@@ -67,8 +68,11 @@ func (m *Monitor) interrupt(w *watch) {
 	}
 }
 
+// interruptAll follows a reset of the clock.
 func (m *Monitor) interruptAll() {
+	isReal := m.isLive() && m.session.Inputs().Server == input.RealServer
 	for i := range m.watches {
+		m.watches[i].followsReset = isReal
 		m.interrupt(&m.watches[i])
 	}
 }

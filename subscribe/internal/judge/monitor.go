@@ -302,7 +302,8 @@ func (m *Monitor) examine(w *watch, a *view.Arrival, at instant) bool {
 	t.lack = lack
 	t.value = value
 	t.done = t.done || w.rule == nil || w.bound != nil
-	t.awaitsFor = w.limits() && w.rule.For > 0 && !t.holds && w.state != State{} && m.session.IsTrue(w.probe.Subscription)
+	t.awaitsFor = w.limits() && w.rule.For > 0 && !t.holds && (w.state != State{} || w.followsReset) && m.session.IsTrue(w.probe.Subscription)
+	w.followsReset = w.followsReset && t.awaitsFor
 	if w.latches() && lack.Cause == "" && !w.isKept() {
 		m.noteCountdown(w, at)
 	}

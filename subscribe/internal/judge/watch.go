@@ -38,7 +38,8 @@ type watch struct {
 	state     State
 	reported  bool // the state has been passed on
 
-	kept condition.Lack // see KeepLimit
+	followsReset bool           // a real robot's clock has restarted its `for`, which may have been running
+	kept         condition.Lack // see KeepLimit
 
 	lateTicks bool           // ticks test it long after their readings
 	backlog   []supplyChange // that those have not reached yet
@@ -93,7 +94,7 @@ func (w *watch) derive() State {
 	switch {
 	case w.state.Holds:
 		s.Holds = s.Blind() || w.test.awaitsFor
-	case w.state.Blind() && !s.Blind() && w.test.awaitsFor:
+	case (w.state.Blind() || w.followsReset) && !s.Blind() && w.test.awaitsFor:
 		s.Lack = condition.Lack{Cause: condition.Filling, Of: "for"}
 	}
 	return s

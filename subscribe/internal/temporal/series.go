@@ -60,7 +60,7 @@ type Series struct {
 	// Avg, Min and Max: x aggregates the items after the folded ones.
 	// Delta and Moved: the latest sample.
 	// Elapsed: x is the latest sample, y the time of the latest true one.
-	// Age: y is Unread while the input has had no reading.
+	// Age: x is the gap before the latest reading. y is Unread while the input has had no reading.
 	x, y float64
 
 	// folded counts the oldest items, each of which holds the aggregate from itself
@@ -80,6 +80,7 @@ func (s *Series) Add(w *Window, t, x, y float64, b Budget) bool {
 	if t < s.last && w.Function != Age {
 		t = s.last
 	}
+	gap := t - s.last
 	s.last = t
 	switch w.Function {
 	case Avg, Min, Max:
@@ -110,6 +111,7 @@ func (s *Series) Add(w *Window, t, x, y float64, b Budget) bool {
 			s.y = t
 		}
 	case Age:
+		s.x = gap
 		s.y = y
 	}
 	return true

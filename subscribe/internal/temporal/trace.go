@@ -3,8 +3,9 @@ package temporal
 import "math"
 
 const (
-	maxTraced = 32  // samples of a Count
-	recentAge = 1e6 // µs; an Age below it may as well start again
+	maxTraced   = 32    // samples of a Count
+	recentAge   = 0.5e6 // µs beyond its usual gap, within which an Age is not worth a write
+	maxUsualGap = 5e6   // µs
 )
 
 // Trace is what a series must keep across a break, because later samples cannot restore it. It
@@ -25,7 +26,7 @@ func (s *Series) Trace(w *Window, now float64) Trace {
 	open := Trace{Times: []float64{s.first}, IsOpen: true}
 	oldest := s.before(now)
 	switch {
-	case !s.started, w.Function <= Moved, w.Function == Age && now-s.last < recentAge:
+	case !s.started, w.Function <= Moved, w.Function == Age && now-s.last < min(s.x, maxUsualGap)+recentAge:
 		return Trace{}
 	case w.Function == Age:
 		return Trace{Times: []float64{s.last}, IsStart: s.y == Unread}
