@@ -8,6 +8,9 @@ import (
 // baselineTolerance is how far a usual lag may wander before its Baseline follows it.
 const baselineTolerance = suspectDelay
 
+// recoveryReadings is how many new stamps a standby needs of an input that was late or frozen.
+const recoveryReadings = 3
+
 // Baseline is what another observer needs to tell an input's delay from a clock difference.
 // Its JSON is a stored format.
 type Baseline struct {
@@ -21,6 +24,9 @@ type Baseline struct {
 type baseline struct {
 	Baseline
 	isExpected bool // it is an earlier observer's, and the input has yet to meet it
+	// leastReadings is the lagCount that shows its stamps to advance. A standby may have timed a
+	// frozen ROS sensor by receipt, so its earlier readings are no evidence.
+	leastReadings int
 }
 
 // Baselines updates and returns the baselines of the steady inputs, by name. They change only with
@@ -130,7 +136,11 @@ func (r *Record) ExpectBaselines(all map[string]Baseline) {
 	}
 	r.baselines = nil
 	for name, stored := range all {
-		r.setBaseline(name, baseline{Baseline: stored, isExpected: true})
+		expected := baseline{Baseline: stored, isExpected: true}
+		if in := r.Find(name); in != nil && in.lagCount > 1 && stored.Late && r.Server == RealServer {
+			expected.leastReadings = in.lagCount + recoveryReadings
+		}
+		r.setBaseline(name, expected)
 	}
 	r.compareWithBaselines()
 }

@@ -1,6 +1,9 @@
 package input
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // peerWait is how long an input waits for the other devices that have baselines.
 const peerWait = 1
@@ -62,6 +65,7 @@ func (r *Record) compareWithBaseline(in *Input, known *baseline) {
 	switch {
 	case hasWitness && !isAhead:
 		delay = peers.behind
+	case in.hasServerTime:
 	case known.Relative && wasLate && r.Server == RealServer: // nothing shows its recovery
 		delay = otherClock
 	case known.Relative: // the observer's clock says nothing about it
@@ -76,7 +80,7 @@ func (r *Record) compareWithBaseline(in *Input, known *baseline) {
 	hasWaited := r.now.arrival-in.firstArrival > peerWait
 	hasHeardPeers := hasWaited || !peers.anyUnread
 	allClocksAgree := hasWitness && !known.Relative && math.Abs(behindObserver) <= minStepForward
-	hasAdvanced := in.lagCount > 1
+	hasAdvanced := in.lagCount > 1 && in.lagCount >= known.leastReadings
 	hasRepeated := in.arrival.arrived > in.arrival.advanced
 	mayBeFrozen := !hasAdvanced && delay <= MinTimeout && (!hasWitness || isAhead || known.Late || hasRepeated)
 	if mayBeFrozen || !hasHeardPeers && !allClocksAgree {
@@ -87,6 +91,14 @@ func (r *Record) compareWithBaseline(in *Input, known *baseline) {
 	isFinal := hasWaited || hasHeardPeers && hasAdvanced
 	if isFinal && delay == 0 && !isAhead {
 		known.isExpected = false
+	}
+}
+
+// compareWithServer takes the stamp of a reply. A gateway's is only that of its last message.
+func (r *Record) compareWithServer(serverClock float64) {
+	isEcho := slices.ContainsFunc(r.inputs, func(in *Input) bool { return in.stamp == serverClock })
+	for _, in := range r.inputs {
+		in.hasServerTime = !isEcho && !r.MayRunAtAnyRate && math.Abs(serverClock-in.stamp) <= minStepForward
 	}
 }
 

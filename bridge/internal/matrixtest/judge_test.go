@@ -90,11 +90,11 @@ func oneRobotInLane(s situation, o outcome) error {
 	for at := 0.0; at <= o.end(); at += judgeStep {
 		inside := 0
 		for i, r := range s.routes {
-			approach := zoneStart - r.x
+			distance := zoneStart - r.x
 			if r.isOncoming {
-				approach = r.x - zoneEnd
+				distance = r.x - zoneEnd
 			}
-			depth := o.tracks[i].travelAt(at) - approach
+			depth := o.tracks[i].travelAt(at) - distance
 			if movingMargin(s, i, o) < depth && depth < zoneEnd-zoneStart {
 				inside++
 			}

@@ -15,10 +15,11 @@ const (
 
 // Speeds are in m/s.
 const (
-	cruise = 0.5
-	slowed = 0.3   // by the manual's recipes
-	creep  = 0.005 // it stays in its zone for a whole run
-	stands = 0.0
+	cruise   = 0.5
+	slowed   = 0.3   // by the manual's recipes
+	approach = 0.09  // it cannot cross a whole zone while no stop reaches it
+	creep    = 0.005 // it stays in its zone for a whole run
+	stands   = 0.0
 )
 
 // The manual's zones span this range of x, in m.
@@ -231,7 +232,7 @@ func doorSituations() []situation {
 		quiet.with("changes-only", inside),
 		s.alone("active", stands, closed),
 		s.alone("ending", cruise, closed, trigger(breakAt+3, false)),
-		s.with("imminent", []route{{x: zoneStart - cruise*soonAt, asks: cruise}}, closed))
+		s.with("imminent", []route{{x: zoneStart - approach*soonAt, asks: approach}}, closed))
 }
 
 func laneSituations() []situation {
@@ -248,7 +249,7 @@ func laneSituations() []situation {
 		s.with("clear", []route{owner, {x: 10, asks: cruise, ends: cruise}}),
 		s.with("active", []route{{asks: cruise}, owner}),
 		s.with("owner", []route{owner, oncoming}),
-		s.with("imminent", []route{{x: zoneStart - cruise*soonAt, asks: cruise}, owner}),
+		s.with("imminent", []route{{x: zoneStart - approach*soonAt, asks: approach}, owner}),
 		race)
 }
 
