@@ -131,6 +131,11 @@ func (c *contribution) evaluate(x *examiner, a *view.Arrival, at int64) conditio
 	if lack := x.lack(c.probe, a, 0); lack.Cause != "" {
 		return lack
 	}
+	if poseDoubt := x.session.config.PoseDoubt; poseDoubt != nil && c.probe.UsesWorldFrame() {
+		if doubt := poseDoubt(); doubt != "" {
+			return condition.Lack{Cause: condition.Failed, Of: doubt}
+		}
+	}
 	sign := 1.0
 	if c.Type == condition.BoolArgument {
 		sign = -1

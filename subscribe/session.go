@@ -59,6 +59,9 @@ type SessionConfig struct {
 	Live bool
 	// Unplaced is called at the first tick that leaves the robot out. nil: nobody is notified.
 	Unplaced func(view.Moment)
+	// PoseDoubt returns why the robot's pose may be wrong, or "". The arguments of fleet functions that
+	// read it fail meanwhile, so the robot keeps its Places. Default: there is no doubt.
+	PoseDoubt func() string
 	// Fleet takes each frame that has values of fleet functions, after its test. absent reports that
 	// it has no pose of the robot, and so has tested nothing. nil: nobody is notified.
 	Fleet func(f *proximity.Frame, absent bool)

@@ -10,7 +10,7 @@ import (
 )
 
 // Forget drops a robot's missing sensors, or else its inherited lags and errors. If it is away and not
-// published, it loses both, and leaves its world until it is up again.
+// published, it loses both, and leaves its world until it is up again. Arms that could not be stopped come first.
 func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
 	one := m.robots.find(robot)
 	if one == nil {
@@ -23,6 +23,10 @@ func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
 	defer one.session.testing.Unlock()
 	isUp = one.isUp()
 	if one.session.client == nil {
+		return dropped, isUp
+	}
+	if arms := one.pilot.ForgetArms(); arms != nil { // nothing else, because the operator may know only of these
+		dropped.Devices = sortedSet(arms)
 		return dropped, isUp
 	}
 	forgot, warnings := one.forget(isUp)

@@ -1,6 +1,7 @@
 package robots
 
 import (
+	"math"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -8,13 +9,15 @@ import (
 	"callboard/bridge/internal/annotate"
 	"callboard/bridge/internal/reckon"
 	"callboard/player"
+	"callboard/subscribe/proximity"
 	"callboard/subscribe/query"
 )
 
 // reckoning preserves a robot's pose, or the limits that rested on it, when its odometry is zeroed.
 type reckoning struct {
 	isInUse   atomic.Bool
-	isKeeping atomic.Bool // some limit
+	isKeeping atomic.Bool            // some limit
+	doubt     atomic.Pointer[string] // see poseDoubt; nil unless a rule compares poses
 	robot     *robot
 	tracker   reckon.Tracker
 	limits    reckon.Limits // guarded by the robot's guard
@@ -42,6 +45,11 @@ func (k *reckoning) setRules(book *rulebook) {
 }
 
 func (k *reckoning) reviewUse(book *rulebook) {
+	var doubt *string
+	if book.onPoses.Compare() {
+		doubt = new(reckon.Explain(k.robot.name))
+	}
+	k.doubt.Store(doubt)
 	k.isInUse.Store(book.onPoses.Read(k.robot.name) || k.tracker.Status().HasOffset)
 	if !k.IsInUse() {
 		k.tracker.Clear()
@@ -91,9 +99,7 @@ func (k *reckoning) Take(odometry, velocity player.Transform) player.Transform {
 	defer r.noteRecordChange()
 	log := r.session.owner.comings
 	switch {
-	case event == reckon.Sighted:
-	case event == reckon.Placed:
-		k.changeLimits(func() { k.limits.StopAwaiting(k.isHere) })
+	case event == reckon.Sighted, event == reckon.Placed:
 	case k.isSimulatedByROS():
 		k.tracker.Clear()
 		return player.Transform{}
@@ -129,7 +135,10 @@ func (k *reckoning) keepLimits(event reckon.Event) {
 // review ends the kept limits whose robots have been placed.
 func (k *reckoning) review() {
 	if k.isKeeping.Load() {
-		k.changeLimits(func() { k.limits.Review(time.Now(), k.isPlaced) })
+		k.changeLimits(func() {
+			k.limits.Redirect(k.isHere, k.findLostNeighbour)
+			k.limits.Review(time.Now(), k.isPlaced)
+		})
 	}
 }
 
@@ -139,8 +148,8 @@ func (k *reckoning) isPlaced(other string) bool {
 	if other != "" {
 		r = k.roster().byName[other]
 	}
-	if r == nil {
-		return false
+	if r == nil { // it was removed, or another broker reports it as unplaced
+		return k.robot.isUp()
 	}
 	status := r.reckoning.tracker.Status()
 	source, _ := r.matching.PoseSource()
@@ -151,4 +160,32 @@ func (k *reckoning) disconnect() {
 	if k.tracker.Disconnect() {
 		k.robot.noteRecordChange()
 	}
+}
+
+// findLostNeighbour returns "" if no other robot of the world is lost.
+func (k *reckoning) findLostNeighbour() string {
+	for _, other := range k.roster().inWorld(k.robot.session.server.World) {
+		if other.name != k.robot.name && other.reckoning.tracker.Status().IsLost {
+			return other.name
+		}
+	}
+	return ""
+}
+
+// poseDoubt returns why other robots must not rely on this one's pose, or "".
+func (k *reckoning) poseDoubt() string {
+	if doubt := k.doubt.Load(); doubt != nil && k.tracker.Status().IsLost && !k.isPlaced("") {
+		return *doubt
+	}
+	return ""
+}
+
+// report leaves a lost robot unplaced, because other brokers know nothing of kept limits.
+func (k *reckoning) report(report proximity.Report) {
+	hasPose := report.Kind == proximity.Moved || report.Kind == proximity.Standing
+	if hasPose && k.poseDoubt() != "" {
+		report.X = math.NaN()
+		report.Parked = false
+	}
+	k.robot.session.report(report)
 }

@@ -25,7 +25,7 @@ func (c reckonedConnection) Request(ctx context.Context, a player.Addr, subtype 
 	if k == nil {
 		return c.Client.Request(ctx, a, subtype, req, resp)
 	}
-	request := reckon.Request{IsReset: isReset, At: time.Now()}
+	request := reckon.Request{IsReset: isReset, At: time.Now(), MayEmulate: k.needsPlacing()}
 	if set, ok := req.(*iface.Position2DSetOdomReq); ok {
 		request.Odometry = requestedOdometry(set)
 	}
@@ -53,7 +53,7 @@ func (c reckonedConnection) Pass(h player.Header, body []byte, answer func(playe
 	}
 	odometry := requestedOdometry(&set)
 	isReset = odometry == player.Transform{} // programs set zero when they start, wherever the robot is
-	answered := k.tracker.Expect(reckon.Request{Odometry: odometry, IsReset: isReset, At: time.Now()})
+	answered := k.tracker.Expect(reckon.Request{Odometry: odometry, IsReset: isReset, At: time.Now(), MayEmulate: k.needsPlacing()})
 	return c.Client.Pass(h, body, func(reply player.Header, body []byte, err error) {
 		if err == nil {
 			answered(reply.Type == player.Ack)
@@ -84,9 +84,12 @@ func (c reckonedConnection) reckoningFor(a player.Addr, subtype uint8) (k *recko
 
 // place stands in for a driver that cannot set its odometry, if that has been zeroed.
 func (k *reckoning) place(odometry player.Transform) bool {
+	return k.needsPlacing() && k.tracker.Emulate(odometry, time.Now())
+}
+
+func (k *reckoning) needsPlacing() bool {
 	status := k.tracker.Status()
-	needsPlacing := status.IsLost || status.HasOffset || k.isKeeping.Load()
-	return needsPlacing && k.tracker.Emulate(odometry, time.Now())
+	return status.IsLost || status.HasOffset || k.isKeeping.Load()
 }
 
 // placeWithoutDriver carries out a set_odometry that cannot reach the base, because that is a ROS

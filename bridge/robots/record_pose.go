@@ -31,11 +31,13 @@ func restorePose(r *robot, encoded []byte) error {
 	if err := json.Unmarshal(encoded, &stored); err != nil {
 		return err
 	}
-	if stored.Address != r.identity().Address { // it may be another robot
-		stored.Doubt()
+	mayBeAnotherRobot := stored.Address != r.identity().Address
+	hasLostOffset := mayBeAnotherRobot && stored.Doubt()
+	if hasLostOffset {
+		r.session.owner.comings.Warn("a robot with a carried pose has another address, so its pose may be wrong", "robot", r.name, "remedy", reckon.Remedy(r.name))
 	}
 	k := &r.reckoning
-	wasWrong := k.tracker.Restore(stored.Memory)
+	wasWrong := k.tracker.Restore(stored.Memory) || hasLostOffset
 	k.changeLimits(func() { k.limits.Restore(stored.Limits, wasWrong) })
 	k.reviewUse(r.session.owner.rulebook.Load())
 	if k.isKeeping.Load() && r.isUp() { // a standby's pilot is about to start

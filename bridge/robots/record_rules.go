@@ -26,6 +26,7 @@ func (r *robot) restoreRules(encoded []byte) error {
 
 // carryOut acts on what the core has decided, and only then has it stored.
 func (r *robot) carryOut(ready *query.Ready) {
+	ready.Events = r.reckoning.limits.PostponeLatches(ready.Events, r.guard.rules)
 	r.guard.carryOut(ready)
 	r.reckoning.noteStates(ready)
 	for _, event := range ready.Events {

@@ -414,7 +414,8 @@ func (s *session) addRobot(name string, patterns []string) *robot {
 		r.trail = s.owner.trail(name)
 		emit = func(m *subscribe.Matched) { r.matched = append(r.matched, m) }
 	}
-	r.matching = c.Matcher.NewSession(subscribe.SessionConfig{Robot: name, World: s.server.World, Emit: emit, Failed: c.Sink.Failed, Initial: true, Report: s.report, Sight: s.owner.sighted, Clock: s.now, Arrival: s.arrival, Live: true, Places: r.placesConfig()})
+	r.reckoning.robot = r
+	r.matching = c.Matcher.NewSession(subscribe.SessionConfig{Robot: name, World: s.server.World, Emit: emit, Failed: c.Sink.Failed, Initial: true, Report: r.reckoning.report, PoseDoubt: r.reckoning.poseDoubt, Sight: s.owner.sighted, Clock: s.now, Arrival: s.arrival, Live: true, Places: r.placesConfig()})
 	if c.Shadow && !s.owner.tookOver {
 		r.shadow = shadow.NewRobot(r.matching, r.trail)
 	}
@@ -427,7 +428,6 @@ func (r *Robots) addCore(one *robot) {
 	s := one.session
 	one.delayed = one.shadow != nil
 	one.clips = r.clips.NewRecorder(clipwriter.Source{Robot: one.name, World: s.worldName, Now: r.config.Clock.Micro, Arrival: r.config.Proximity.Arrival})
-	one.reckoning.robot = one
 	config := query.CoreConfig{Name: one.name, Clock: s.now, Output: one.carryOut, Exclusion: &one.guard, Standby: one.delayed}
 	if !one.delayed {
 		config.Clients = one.matching

@@ -188,10 +188,13 @@ type Release struct {
 // Among returns the release as it acts on some holds.
 func (r *Release) Among(list List) *Release {
 	narrowed := *r
-	hasOwn := slices.ContainsFunc(list, func(h Hold) bool { return h.IsLockout() && h.Token == r.Token })
+	hasOwn := slices.ContainsFunc(list, func(h Hold) bool { return h.IsLockout() && h.Token == r.Token && r.SelectsLabel(h) })
 	narrowed.SparesOthers = r.SparesOthers || hasOwn
 	return &narrowed
 }
+
+// SelectsLabel reports whether the release has no label, or that of a hold.
+func (r *Release) SelectsLabel(h Hold) bool { return r.Label == "" || r.Label == h.Label }
 
 // Spares reports whether a hold is another token's lock-out that the release leaves.
 func (r *Release) Spares(h Hold) bool { return r.SparesOthers && h.IsLockout() && h.Token != r.Token }
@@ -199,7 +202,7 @@ func (r *Release) Spares(h Hold) bool { return r.SparesOthers && h.IsLockout() &
 // IsFor reports whether the release is meant for a hold of a robot in its scope, whenever that began.
 func (r *Release) IsFor(h Hold) bool {
 	unlocks := !protocol.IsPattern(r.Pattern) || r.Pattern == h.Pattern
-	return (unlocks || !h.IsLockout()) && (r.Label == "" || r.Label == h.Label) && !r.Spares(h)
+	return (unlocks || !h.IsLockout()) && r.SelectsLabel(h) && !r.Spares(h)
 }
 
 // Ends reports whether the release ends a hold of a robot in its scope.

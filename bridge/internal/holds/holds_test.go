@@ -86,3 +86,12 @@ func TestLatestEndIsKeptLongest(t *testing.T) {
 		t.Errorf("a neighbour has brought back %+v", standing)
 	}
 }
+
+func TestReleaseByTheLabelOfAnotherToken(t *testing.T) {
+	own := Hold{Token: "ada", Reason: "wheel", Label: "a"}
+	other := Hold{Token: "bob", Reason: "battery", Label: "b"}
+	release := (&Release{Scope: Scope{Pattern: "r0"}, Token: "ada", Label: "b"}).Among(List{own, other})
+	if release.Ends(own) || !release.Ends(other) {
+		t.Errorf("it ends its own: %t, and the labelled one: %t", release.Ends(own), release.Ends(other))
+	}
+}

@@ -42,8 +42,9 @@ type ArmMemory struct {
 type partState uint8
 
 const (
-	partMoving   partState = iota
-	partGripping           // a stop could end its grip
+	partMoving    partState = iota
+	partGripping            // a stop could end its grip
+	partUnstopped           // its stop could not be sent, so it may still move
 	partStopDue
 	partStopSent
 	partStopCovered // the confirmation in flight follows its stop
@@ -135,6 +136,7 @@ func (a *arms) doubtStops() {
 // StopArms makes a stop due for each part that was commanded to move, or reports that it moves.
 func (m *Machine) StopArms() {
 	m.arms.change(partMoving, partStopDue)
+	m.arms.change(partUnstopped, partStopDue)
 	for _, part := range m.arms.reported {
 		if m.arms.find(part) < 0 {
 			m.arms.set(part, partStopDue)
@@ -154,6 +156,36 @@ func (m *Machine) ArmsHalted(now time.Time, err error) {
 	}
 	m.arms.doubtStops()
 	m.arms.retryAt = now.Add(retry)
+}
+
+// ArmNotStopped notes a part of a HaltArms that got no stop. The next stop or hold tries again.
+func (m *Machine) ArmNotStopped(part ArmPart) { m.arms.set(part, partUnstopped) }
+
+// NameJoints replaces a device's UnknownJoints.
+func (m *Machine) NameJoints(device player.Addr, joints []int32) {
+	i := m.arms.find(ArmPart{device, UnknownJoints})
+	if i < 0 || len(joints) == 0 {
+		return
+	}
+	state := partStopDue
+	if m.arms.parts[i].state == partMoving {
+		state = partMoving
+	}
+	m.arms.parts = slices.Delete(m.arms.parts, i, i+1)
+	m.arms.hasChanged = true
+	for _, joint := range joints {
+		if part := (ArmPart{device, joint}); state == partStopDue || m.arms.find(part) < 0 {
+			m.arms.set(part, state)
+		}
+	}
+}
+
+// ForgetArms drops and returns the parts that could not be stopped.
+func (m *Machine) ForgetArms() []ArmPart {
+	dropped := m.arms.inState(partUnstopped)
+	m.arms.parts = slices.DeleteFunc(m.arms.parts, func(t trackedPart) bool { return t.state == partUnstopped })
+	m.arms.hasChanged = m.arms.hasChanged || dropped != nil
+	return dropped
 }
 
 // ArmReported takes the joints that a device's readings now show moving.
@@ -202,7 +234,7 @@ func (m *Machine) refuseArm(c *Command) bool {
 // Arms returns what a successor must know.
 func (m *Machine) Arms() ArmMemory {
 	return ArmMemory{
-		Moving:   m.arms.inState(partMoving),
+		Moving:   m.arms.inState(partMoving, partUnstopped),
 		Stopping: m.arms.inState(partStopDue, partStopSent, partStopCovered),
 		Gripping: m.arms.inState(partGripping),
 	}

@@ -21,12 +21,12 @@ type armReading struct {
 	moving     []int32
 }
 
-// take reports whether other joints move than before.
+// take reports whether other joints exist or move than before.
 func (r *armReadings) take(device player.Addr, jointCount int, moving []int32) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	last := r.latest[device]
-	hasChanged := !slices.Equal(last.moving, moving)
+	hasChanged := last.jointCount != jointCount || !slices.Equal(last.moving, moving)
 	if r.latest == nil {
 		r.latest = map[player.Addr]armReading{}
 	}
@@ -61,6 +61,9 @@ func (p *Pilot) ObserveArm(device player.Addr, payload any) {
 	}
 	device = layout.Bare(device)
 	if p.drive == nil && p.armReadings.take(device, jointCount, moving) {
-		p.update(func(m *motion.Machine) { m.ArmReported(device, moving) })
+		p.update(func(m *motion.Machine) {
+			m.NameJoints(device, firstJoints(jointCount))
+			m.ArmReported(device, moving)
+		})
 	}
 }

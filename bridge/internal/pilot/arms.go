@@ -11,6 +11,7 @@ import (
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
+	"callboard/player/problem"
 )
 
 // movesArm reports whether a message can move an arm or a gripper. An arm may go home when it gets
@@ -120,19 +121,34 @@ func (p *Pilot) haltArms(parts []motion.ArmPart) {
 func (p *Pilot) writeArmStops(parts []motion.ArmPart) (refusal error) {
 	for _, part := range parts {
 		if part.Joint == motion.UnknownJoints {
-			refusal = fmt.Errorf("%w: the joints of %s are unknown, and Player has no stop for all joints", motion.ErrArmNotStopped, part.Device)
+			refusal = p.noteUnstopped(part, fmt.Sprintf("the joints of %s are unknown, and Player has no stop for all joints", part.Device))
 			continue
 		}
 		p.driven[part.Device] = true
 		h, body := stopOf(part)
 		switch err := p.server.Connection.Pass(h, body, nil); {
 		case errors.Is(err, client.ErrForbidden):
-			refusal = fmt.Errorf("%w: %s: %v", motion.ErrArmNotStopped, part.Device, err)
+			refusal = p.noteUnstopped(part, fmt.Sprintf("%s: %v", part.Device, err))
 		case err != nil:
 			return err
 		}
 	}
 	return refusal
+}
+
+func (p *Pilot) noteUnstopped(part motion.ArmPart, cause string) error {
+	p.update(func(m *motion.Machine) { m.ArmNotStopped(part) })
+	return fmt.Errorf("%w: %s; once it stands, run `callboard send %s forget`", motion.ErrArmNotStopped, cause, problem.ShellWord(p.name))
+}
+
+// ForgetArms drops the arms that could not be stopped, and returns their devices.
+func (p *Pilot) ForgetArms() (devices []string) {
+	p.update(func(m *motion.Machine) {
+		for _, part := range m.ForgetArms() {
+			devices = append(devices, part.Device.String())
+		}
+	})
+	return devices
 }
 
 // Arms returns what the robot's record must hold about arms.
@@ -144,5 +160,10 @@ func (p *Pilot) Arms() motion.ArmMemory {
 
 // InheritArms takes the Arms of an earlier pilot, before this one sends anything.
 func (p *Pilot) InheritArms(memory motion.ArmMemory) {
-	p.update(func(m *motion.Machine) { m.InheritArms(memory) })
+	p.update(func(m *motion.Machine) {
+		m.InheritArms(memory)
+		for _, part := range slices.Concat(memory.Moving, memory.Stopping) { // a standby has had readings
+			m.NameJoints(part.Device, firstJoints(p.armReadings.jointCount(part.Device)))
+		}
+	})
 }

@@ -211,7 +211,7 @@ func (c *holdChange) answerRelease(remaining holds.List, latching, warnings []st
 		warnings = append(stillTrue(latching), warnings...)
 	case sparesLockout:
 		return nil, fail(protocol.Conflict, "%s is still held by %s%s", c.name, remaining.Describe(c.clock()), outcome)
-	case c.Release.Label == "":
+	case c.Release.Label == "", slices.ContainsFunc(remaining.Select(c.Release.Spares), c.Release.SelectsLabel):
 		return nil, fail(protocol.Conflict, "%s is still held by %s; name the robot, or repeat the pattern of that hold%s", c.name, remaining.Describe(c.clock()), outcome)
 	}
 	return holdResult(protocol.HoldResult{Warnings: warnings, Released: c.ended.Entries()}), nil

@@ -28,6 +28,7 @@ const (
 type pioneer struct {
 	keepsOdometry bool
 	refusesToSet  bool
+	ignoresSet    bool
 	publisher     server.Publisher
 
 	mu       sync.Mutex
@@ -59,7 +60,9 @@ func (p *pioneer) Handle(c *server.Call) {
 	if velocity, ok := c.Payload.(*iface.Position2DCmdVel); ok {
 		p.speed = velocity.Vel.Px
 	} else if set, ok := c.Payload.(*iface.Position2DSetOdomReq); ok && !p.refusesToSet {
-		p.odometry = set.Pose.Px
+		if !p.ignoresSet {
+			p.odometry = set.Pose.Px
+		}
 		c.Ack(nil)
 	} else if c.Header.Subtype == iface.ReqPosition2DResetOdom {
 		p.odometry = 0

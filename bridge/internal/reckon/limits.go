@@ -1,10 +1,12 @@
 package reckon
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
 
+	"callboard/bridge/config"
 	"callboard/player/problem"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/query"
@@ -25,7 +27,8 @@ type Limits struct {
 	States map[string]string `json:"states,omitempty"` // by Rule.ID
 	Kept   []Kept            `json:"kept,omitempty"`
 
-	rules Rules
+	rules   Rules
+	doubted map[string]bool // by name, the rules that were kept at Restore; true: a latch is postponed
 }
 
 // Kept is a limit that applies until a robot is placed.
@@ -71,7 +74,8 @@ func (l *Limits) Keep(other string, event Event) {
 		state := l.States[rule.ID]
 		hasApplied := rule.Limit != nil && (state == wasActive || state == wasBlind && other == "")
 		readsThatPose := other == "" && rule.readsPlace || rule.Compares
-		if readsThatPose && (hasApplied || event == Unknown) {
+		isBlinded := other == "" && rule.Compares && rule.Limits(query.RuleState{Lack: condition.Lack{Cause: condition.NoPose}})
+		if readsThatPose && (hasApplied || isBlinded || event == Unknown) {
 			l.Kept = slices.DeleteFunc(l.Kept, func(k Kept) bool { return k.Rule == rule.ID && k.Other == other })
 			l.Kept = append(l.Kept, Kept{Rule: rule.ID, Other: other})
 		}
@@ -91,27 +95,34 @@ func (l *Limits) Review(now time.Time, isPlaced func(other string) bool) {
 	l.Kept = slices.DeleteFunc(l.Kept, func(k Kept) bool { return !k.placedAt.IsZero() && now.Sub(k.placedAt) >= settlingTime })
 }
 
-// StopAwaiting makes the limits wait for this robot, instead of others that the broker no longer reads.
-func (l *Limits) StopAwaiting(isHere func(other string) bool) {
+// Redirect makes the limits that wait for a robot which is no longer here wait for a lost one,
+// because it may have been renamed.
+func (l *Limits) Redirect(isHere func(other string) bool, findLost func() string) {
 	for i, kept := range l.Kept {
-		if !isHere(kept.Other) {
-			l.Kept[i].Other = ""
+		if kept.Other != "" && !isHere(kept.Other) {
+			l.Kept[i].Other = cmp.Or(findLost(), kept.Other)
 		}
 	}
 }
 
 // Lacks returns the cause and remedy of each limit that is kept for a robot, by rule.
 func (l *Limits) Lacks(robot string, isHere func(other string) bool) map[string]condition.Lack {
-	const cause = "odometry was zeroed; place the robot with "
 	lacks := map[string]condition.Lack{}
 	for _, kept := range l.Kept {
-		lack := condition.Lack{Cause: condition.NoPose, Why: cause + "`" + Remedy(robot) + "`"}
+		lack := condition.Lack{Cause: condition.NoPose, Why: Explain(robot)}
 		if isHere(kept.Other) {
-			lack = condition.Lack{Cause: condition.OtherRobot, Of: kept.Other, Why: cause + "`" + Remedy(kept.Other) + "`"}
+			lack = condition.Lack{Cause: condition.OtherRobot, Of: kept.Other, Why: Explain(kept.Other)}
+		} else if kept.Other != "" {
+			lack = condition.Lack{Cause: condition.OtherRobot, Of: kept.Other, Why: "it has just been removed"}
 		}
 		lacks[l.rules.find(kept.Rule).Name] = lack
 	}
 	return lacks
+}
+
+// Explain returns the cause and remedy of a lost pose.
+func Explain(robot string) string {
+	return "odometry was zeroed; place the robot with `" + Remedy(robot) + "`"
 }
 
 // Remedy returns the command that places a robot.
@@ -137,4 +148,38 @@ func (l *Limits) Restore(stored Limits, wasWrong bool) {
 	if wasWrong {
 		l.Keep("", Unknown)
 	}
+	l.doubted = map[string]bool{}
+	for _, kept := range l.Kept {
+		l.doubted[l.rules.find(kept.Rule).Name] = false
+	}
+}
+
+// PostponeLatches withholds the latches that a standby has concluded from a wrong pose. Such a rule
+// latches if it is true when it can see again.
+func (l *Limits) PostponeLatches(events []query.Event, rules []config.Rule) (passed []query.Event) {
+	if len(l.doubted) == 0 {
+		return events
+	}
+	for _, event := range events {
+		rule := &rules[event.Rule]
+		isPostponed, isDoubted := l.doubted[rule.Name]
+		if isDoubted && event.Kind == query.Latched && l.keeps(rule.Name) {
+			l.doubted[rule.Name] = true
+			continue
+		}
+		passed = append(passed, event)
+		if event.Kind != query.Changed || event.State.Blind() {
+			continue
+		}
+		delete(l.doubted, rule.Name)
+		if isPostponed && rule.Latch && event.State.Holds {
+			event.Kind = query.Latched
+			passed = append(passed, event)
+		}
+	}
+	return passed
+}
+
+func (l *Limits) keeps(name string) bool {
+	return slices.ContainsFunc(l.Kept, func(k Kept) bool { return l.rules.find(k.Rule).Name == name })
 }

@@ -20,11 +20,16 @@ func numbersOf(t player.Transform) [3]float64 { return [3]float64{t.X, t.Y, t.Ya
 
 func transformOf(n [3]float64) player.Transform { return player.Transform{X: n[0], Y: n[1], Yaw: n[2]} }
 
-// Doubt makes the memory too uncertain to carry a pose by.
-func (m *Memory) Doubt() {
-	if m.State != "" && (m.Odometry != [3]float64{} || m.Offset != [3]float64{}) {
+// Doubt makes the memory too uncertain to carry a pose by. It reports whether that has dropped an offset.
+func (m *Memory) Doubt() (isLost bool) {
+	if m.Offset != [3]float64{} {
+		*m = Memory{IsLost: true, State: away, Since: m.Since}
+		return true
+	}
+	if m.Odometry != [3]float64{} {
 		m.State = moving
 	}
+	return false
 }
 
 // Memory returns the zero value if the tracker knows nothing.
@@ -57,5 +62,29 @@ func (t *Tracker) Restore(m Memory) (wasWrong bool) {
 	if own.state == "" {
 		return false
 	}
-	return apart(own.offset, t.offset) > samePlace || t.classifyReturn(step{sighting, own.last}, m.State) != None
+	hasSameOffset := apart(own.offset, t.offset) <= samePlace
+	if own.zeroing.follows(sighting, hasSameOffset) {
+		isCarried := own.zeroing.event == Carried && apart(own.zeroing.offsetBefore, t.offset) <= samePlace
+		t.tracking = own
+		t.isLost = m.IsLost || !isCarried
+		return !isCarried
+	}
+	if hasSameOffset && m.State == moving && own.seenSince.Before(sighting.At) { // the standby has seen the whole trip
+		t.tracking = own
+		t.isLost = m.IsLost
+		return false
+	}
+	return !hasSameOffset || t.classifyReturn(step{sighting, own.last}, m.State) != None
+}
+
+// follows reports whether another broker's sighting precedes the zeroing. Where their clocks cannot
+// decide that, the odometry does.
+func (z zeroing) follows(sighting Sample, hasSameOffset bool) bool {
+	if z.event == None || sighting.At.Sub(z.next.At) > clockSlack {
+		return false
+	}
+	lead := z.last.At.Sub(sighting.At)
+	mayBeLater := lead < 0 || lead < clockSlack && hasSameOffset
+	hasNewOdometry := apart(sighting.Odometry, z.next.Odometry) <= apart(sighting.Odometry, z.last.Odometry)
+	return !mayBeLater || !hasNewOdometry
 }

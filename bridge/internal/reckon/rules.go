@@ -78,3 +78,8 @@ func (all Rules) find(id string) *Rule {
 	}
 	return nil
 }
+
+// Compare reports whether any rule reads the poses of other robots.
+func (all Rules) Compare() bool {
+	return slices.ContainsFunc(all, func(r Rule) bool { return r.Compares })
+}

@@ -13,13 +13,15 @@ import (
 const (
 	zeroNoise = 0.005 // of filtered odometry that has just started
 	samePlace = 0.02
-	offCourse = 0.1  // from where its velocity leads a robot
+	offCourse = 0.1 // from where its velocity leads a robot
+	nearZero  = 0.25
 	leastJump = 0.25 // between two readings in a row
 )
 
 const (
-	restingRate = 0.02 // m/s and rad/s
-	speedUp     = 5    // a robot may have become so many times faster while it was not seen
+	restingRate  = 0.02 // m/s and rad/s
+	creepingRate = 0.1
+	speedUp      = 5 // a robot may have become so many times faster while it was not seen
 )
 
 // Sample is one reading of a base.
@@ -82,6 +84,21 @@ func (s step) isZeroed(ago time.Duration) bool {
 	if s.last.isAtRest() && s.next.isAtRest() {
 		tolerance = zeroNoise
 	}
-	mayHaveContinued := s.deviationFrom(s.last.Odometry, speedUp*s.gap().Abs()+time.Second) <= offCourse
-	return !mayHaveContinued && s.deviationFrom(player.Transform{}, ago) <= tolerance
+	return !s.mayHaveContinued() && s.deviationFrom(player.Transform{}, ago) <= tolerance
+}
+
+// mayBeZeroed reports whether the odometry cannot have continued, and is near zero or a course from there.
+func (s step) mayBeZeroed() bool {
+	isNearerToZero := size(s.next.Odometry) < s.length()
+	return isNearerToZero && !s.mayHaveContinued() && s.deviationFrom(player.Transform{}, min(s.gap().Abs(), longestRollout)) <= nearZero
+}
+
+func (s step) mayHaveContinued() bool {
+	return s.deviationFrom(s.last.Odometry, speedUp*s.gap().Abs()+time.Second) <= offCourse
+}
+
+// reach returns how far the odometry can change without a jump.
+func (s step) reach() float64 {
+	rate := max(size(s.last.Velocity), size(s.next.Velocity))
+	return samePlace + rate*(s.gap().Seconds()+moment.Seconds())
 }

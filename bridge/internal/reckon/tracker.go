@@ -13,6 +13,7 @@ const (
 	clockSlack      = time.Second            // between the brokers that pass a record on
 	longestRollout  = 5 * time.Second        // that a robot is assumed to drive between its zeroing and its return
 	moment          = 250 * time.Millisecond // a few readings
+	creepingPause   = 5 * time.Second        // after which a very slow robot counts as resting
 	requestTime     = 5 * time.Second        // within which readings show a request's effect
 )
 
@@ -45,6 +46,17 @@ type tracking struct {
 	sighting      Sample // as stored
 	state         string // of the sighting; "" before the first
 	request       *Request
+	isCreeping    bool // it has been very slow since it set off
+
+	seenSince time.Time // without an absence or zeroing
+	zeroing   zeroing   // the latest
+}
+
+// zeroing lets a standby find out whether a record is up to date.
+type zeroing struct {
+	step
+	event        Event
+	offsetBefore player.Transform
 }
 
 // The states of a sighting, as stored.
@@ -60,8 +72,13 @@ type Request struct {
 	IsReset  bool
 	At       time.Time
 
+	// MayEmulate lets the tracker place the robot if the driver accepts the request and ignores it.
+	MayEmulate bool
+
+	before     player.Transform // the odometry when it was sent
 	isAccepted bool
 	isEmulated bool
+	isIgnored  bool // so far, and the tracker has placed the robot
 }
 
 // Take takes the next reading, and returns the offset for it.
@@ -75,6 +92,14 @@ func (t *Tracker) Take(next Sample) (player.Transform, Event) {
 		next.Velocity = player.Transform{}
 	}
 	event := t.classify(step{t.last, next})
+	isZeroed := event == Carried || event == Restarted || event == Unknown
+	if isZeroed {
+		t.zeroing = zeroing{step{t.last, next}, event, t.offset}
+		t.request = nil
+	}
+	if isZeroed || t.isInterrupted || next.At.Sub(t.last.At) >= shortestAbsence {
+		t.seenSince = next.At
+	}
 	followsCrash := t.isInterrupted && t.state != away
 	switch {
 	case event == Carried, event == Unknown && followsCrash:
@@ -92,11 +117,8 @@ func (t *Tracker) Take(next Sample) (player.Transform, Event) {
 }
 
 func (t *tracking) classify(s step) Event {
-	if t.request != nil && t.request.isShownBy(s) {
-		return t.completeRequest(s)
-	}
-	if t.request != nil && s.next.At.Sub(t.request.At) > requestTime {
-		t.request = nil
+	if event := t.followRequest(s); event != None {
+		return event
 	}
 	switch {
 	case t.state == "":
@@ -115,7 +137,7 @@ func (t *tracking) classify(s step) Event {
 func (t *tracking) classifyReturn(s step, state string) Event {
 	isZero := s.next.Odometry == player.Transform{}
 	if state == moving {
-		if size(s.next.Odometry) <= zeroNoise || s.isZeroed(moment) {
+		if size(s.next.Odometry) <= samePlace || s.isZeroed(moment) || s.mayBeZeroed() {
 			return Unknown
 		}
 		return None
@@ -128,7 +150,7 @@ func (t *tracking) classifyReturn(s step, state string) Event {
 		return Carried
 	case isZeroed && isLong && s.last.isAtRest():
 		return Restarted
-	case isZeroed:
+	case isZeroed, s.mayBeZeroed():
 		return Unknown
 	case isZero && isLong && size(t.offset) > samePlace: // a second zeroing would not show
 		return Unknown
@@ -136,12 +158,35 @@ func (t *tracking) classifyReturn(s step, state string) Event {
 	return None
 }
 
-// isShownBy reports whether a reading follows the request. It may precede the answer, or lag behind it.
-func (r *Request) isShownBy(s step) bool {
-	rate := max(size(s.last.Velocity), size(s.next.Velocity))
-	reach := samePlace + rate*(s.gap().Seconds()+moment.Seconds())
-	hasArrived := apart(r.Odometry, s.next.Odometry) <= reach
-	return r.isEmulated || hasArrived && (r.isAccepted || s.length() > reach)
+// followRequest looks for a request's effect, which may precede the answer or lag behind it.
+func (t *tracking) followRequest(s step) Event {
+	r := t.request
+	if r == nil {
+		return None
+	}
+	hasArrived := apart(r.Odometry, s.next.Odometry) <= s.reach()
+	hasJumped := s.length() > s.reach()
+	if hasJumped || t.isInterrupted || s.gap() > requestTime {
+		r.MayEmulate = false
+	}
+	isPending := s.next.At.Sub(r.At) <= requestTime && (r.isAccepted || !t.isInterrupted)
+	isShown := r.isEmulated || hasArrived && (r.isAccepted || hasJumped)
+	switch {
+	case isPending && isShown:
+		return t.completeRequest(s)
+	case isPending:
+	case hasArrived && hasJumped && !r.IsReset && !r.isEmulated: // too late to say where the robot is
+		return Unknown
+	case r.isIgnored:
+	case r.isAccepted && r.MayEmulate && !r.IsReset:
+		r.isIgnored = true
+		t.offset = player.Correction(r.Odometry, r.before)
+		t.isLost = false
+		return Placed
+	default:
+		t.request = nil
+	}
+	return None
 }
 
 func (t *tracking) completeRequest(s step) Event {
@@ -164,13 +209,18 @@ func (t *tracking) completeRequest(s step) Event {
 // updateSighting reports whether the last reading has become the sighting.
 func (t *tracking) updateSighting(isOutdated bool) bool {
 	state := t.state
+	pause := moment
+	if t.isCreeping {
+		pause = creepingPause
+	}
 	switch {
 	case isOutdated && t.last.isAtRest():
 		state = resting
 	case isOutdated, apart(t.still.Odometry, t.last.Odometry) > samePlace:
+		t.isCreeping = size(t.last.Velocity) < creepingRate && (t.isCreeping || state != moving)
 		state = moving
 		t.still = t.last
-	case t.last.isAtRest() && t.last.At.Sub(t.still.At) >= moment:
+	case t.last.isAtRest() && t.last.At.Sub(t.still.At) >= pause:
 		state = resting
 	}
 	if state == t.state && !isOutdated {
@@ -199,6 +249,7 @@ func (t *Tracker) Disconnect() bool {
 func (t *Tracker) Expect(request Request) (answered func(isAccepted bool)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	request.before = t.last.Odometry
 	t.request = &request
 	return func(isAccepted bool) {
 		t.mu.Lock()
@@ -218,7 +269,7 @@ func (t *Tracker) Emulate(odometry player.Transform, now time.Time) bool {
 	if t.isInterrupted || now.Sub(t.last.At) > requestTime {
 		return false
 	}
-	t.request = &Request{Odometry: odometry, isEmulated: true}
+	t.request = &Request{Odometry: odometry, At: now, isEmulated: true}
 	return true
 }
 

@@ -32,7 +32,8 @@ func TestReturn(t *testing.T) {
 		"reversed through zero": {alongX(0.5, -0.5), alongX(-0.001, 0), 2, Sighted},
 		"sped up through zero":  {alongX(-1, 0.2), alongX(0.2, 0), 2, Sighted},
 		"turned through zero":   {turning(2), turning(0.1), 4, Sighted},
-		"driven home":           {alongX(2, 0), alongX(0.03, 0), 30, Sighted},
+		"perhaps driven home":   {alongX(2, 0), alongX(0.03, 0), 30, Unknown},
+		"driven elsewhere":      {alongX(2, 0), alongX(0.5, 0), 30, Sighted},
 		"invalid":               {alongX(2, 0), alongX(math.NaN(), 0), 2, None},
 	} {
 		var tracker Tracker

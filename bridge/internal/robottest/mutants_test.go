@@ -58,7 +58,7 @@ var mutants = map[string][]mutanttest.Mutant{
 	"../holds": {
 		{Rule: "a release ends no later hold", In: "Release.Ends", From: " && r.Seen.Has(h.Stamp)", To: ""},
 		{Rule: "a lock-out needs its name or pattern", In: "Release.IsFor", From: "!h.IsLockout()", To: "true"},
-		{Rule: "a label ends only its holds", In: "Release.IsFor", From: `r.Label == ""`, To: "true"},
+		{Rule: "a label ends only its holds", In: "Release.SelectsLabel", From: `r.Label == ""`, To: "true"},
 		{Rule: "an order holds a later robot", In: "Book.Apply", From: "o.holds(robot) &&", To: "false &&"},
 		{Rule: "a token limits an order", In: "Scope.Has", From: `s.Allowed == ""`, To: "true"},
 		{Rule: "an order ends only if no broker needs it", In: "Book.End", From: "!isNeeded", To: "(!isNeeded || len(o.Released) > 0)"},

@@ -199,3 +199,26 @@ func TestOnlyALimitWithALatchStopsArms(t *testing.T) {
 		c.wantTurning(false)
 	})
 }
+
+func TestUnstoppedArmFailsEveryStop(t *testing.T) {
+	for _, remedy := range []string{"reading", "forget"} {
+		simulate(t, remedy, func(t *testing.T) {
+			c := newCell(t, &arm{isSilent: true}, "")
+			c.forward(actarray, iface.CmdActarrayHome, &iface.ActarrayHomeCmd{Joint: -1})
+			for _, command := range []string{"stop", "stop", "hold", "hold"} {
+				if err := c.send(command); !strings.Contains(fmt.Sprint(err), "callboard send r0 forget") {
+					t.Fatalf("the reply to %s is %v", command, err)
+				}
+				time.Sleep(time.Second)
+			}
+			if remedy == "forget" {
+				c.Must(c.send("forget"))
+			} else {
+				c.arm.isAwake.Store(true)
+				c.Until("the joint stands", func() bool { return !c.arm.turns.Load() })
+			}
+			c.Must(c.send("stop"))
+			c.Must(c.send("hold"))
+		})
+	}
+}

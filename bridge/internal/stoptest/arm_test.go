@@ -27,9 +27,10 @@ type arm struct {
 	isSilent    bool
 	showsMotion bool
 
-	turns atomic.Bool
-	lifts atomic.Bool
-	grips atomic.Bool
+	isAwake atomic.Bool // ends isSilent
+	turns   atomic.Bool
+	lifts   atomic.Bool
+	grips   atomic.Bool
 }
 
 func (a *arm) Devices() []server.DeviceInfo {
@@ -65,7 +66,7 @@ func (a *arm) Run(ctx context.Context) error {
 		if a.showsMotion && a.turns.Load() {
 			joints[1].State = iface.ActarrayActstateMoving
 		}
-		if !a.isSilent {
+		if !a.isSilent || a.isAwake.Load() {
 			a.publisher.Publish(actarray, iface.DataActarrayState, float64(time.Now().UnixMicro())/1e6, &iface.ActarrayData{Actuators: joints})
 		}
 	}

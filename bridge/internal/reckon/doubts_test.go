@@ -1,0 +1,75 @@
+package reckon
+
+import (
+	"testing"
+	"time"
+
+	"callboard/player"
+)
+
+func (s Sample) at(seconds float64) Sample {
+	s.At = time.UnixMilli(int64(seconds * 1000))
+	return s
+}
+
+func TestReturnNearZeroAfterCrash(t *testing.T) {
+	for name, s := range map[string]step{
+		"parked":     {alongX(5, 0), Sample{Odometry: player.Transform{Yaw: 0.008}}},
+		"rolled out": {alongX(5, 0.5), alongX(0.8, 0)},
+	} {
+		var before, after Tracker
+		before.Take(s.last.at(100))
+		after.Restore(before.Memory())
+		if _, event := after.Take(s.next.at(103)); event != Unknown {
+			t.Errorf("%s: event %d", name, event)
+		}
+	}
+}
+
+func TestZeroingThatOnlyTheStandbySaw(t *testing.T) {
+	for _, absence := range []float64{2, 70} {
+		var standby Tracker
+		standby.Take(alongX(5, 0).at(100))
+		stored := standby.Memory()
+		standby.Disconnect()
+		standby.Take(alongX(0, 0).at(100 + absence))
+		standby.Take(alongX(1, 0.5).at(102 + absence))
+		standby.Restore(stored)
+		offset, _ := standby.Take(alongX(1, 0).at(102.1 + absence))
+		isShort := absence < 60
+		if standby.Status().IsLost == isShort || isShort && offset.X != 5 {
+			t.Errorf("after %v s: offset %v, %+v", absence, offset, standby.Status())
+		}
+	}
+}
+
+func TestOldRequestPlacesNothing(t *testing.T) {
+	for _, isEmulated := range []bool{false, true} {
+		var tracker Tracker
+		first := alongX(5, 0).at(100)
+		tracker.Take(first)
+		if isEmulated {
+			tracker.Emulate(player.Transform{X: 1}, first.At)
+		} else {
+			tracker.Expect(Request{At: first.At})
+		}
+		tracker.Disconnect()
+		if _, event := tracker.Take(alongX(0, 0).at(3700)); !tracker.Status().IsLost {
+			t.Errorf("emulated %t: event %d", isEmulated, event)
+		}
+	}
+}
+
+func TestSlowRobotKeepsItsMemory(t *testing.T) {
+	for _, speed := range []float64{0.01, 0.05} {
+		var tracker Tracker
+		memories := map[Memory]bool{}
+		for seconds := 0.0; seconds < 60; seconds += 0.05 {
+			tracker.Take(alongX(speed*seconds, 0.01).at(seconds))
+			memories[tracker.Memory()] = true
+		}
+		if len(memories) != 2 {
+			t.Errorf("%v m/s gave %d memories", speed, len(memories))
+		}
+	}
+}
