@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/internal/longlock"
 	"callboard/bridge/internal/published"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
@@ -45,7 +46,7 @@ func newPublishing(heartbeat, session overlay.Duration) publishing {
 type host struct {
 	robot string
 
-	mu         sync.Mutex            // held while a parcel is accepted
+	mu         longlock.Mutex        // held while a parcel is accepted
 	publishers map[string]*publisher // by session
 	contested  time.Time             // since when another broker wants the name; zero: none does
 	removed    bool

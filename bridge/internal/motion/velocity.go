@@ -3,6 +3,7 @@ package motion
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"callboard/bridge/internal/holds"
@@ -46,7 +47,11 @@ type LimitError struct {
 
 func (e *LimitError) Error() string {
 	if e.Holds != nil {
-		return "the robot is held by " + e.Holds.Describe(e.at) + "; send release to let it move"
+		remedy := "send release to let it move"
+		if slices.ContainsFunc(e.Holds, holds.Hold.IsLockout) {
+			remedy = "ask the owner of the lock-out to send release"
+		}
+		return "the robot is held by " + e.Holds.Describe(e.at) + "; " + remedy
 	}
 	parts := make([]string, len(e.Limits))
 	for i, l := range e.Limits {
