@@ -336,6 +336,7 @@ var wallClock = map[string]string{
 	"player/run/damage.go":                  "recorded arrival times",
 	"player/replay/annotation.go":           "recorded arrival times, beside the stamps",
 	"bridge/search/sequence.go":             "recorded arrival times, for ticks",
+	"bridge/internal/reckon/memory.go":      "from one process to another",
 	"bridge/spool/database.go":              "a file's name",
 	"player/client/request.go":              "the time that requests tell",
 	"player/run/mcapwriter.go":              "the time that a log tells",

@@ -41,6 +41,12 @@ func TestPlaceIsConstantUntilForgotten(t *testing.T) {
 	if all := session.Places().All(); changes != 0 || len(all) != 1 || all[0].Ticket != 7 {
 		t.Errorf("after %d changes, the places are %+v", changes, all)
 	}
+	session.Places().Restore([]subscribe.Place{{Argument: 1, Ticket: 3}})
+	subscribe.ForgetUnusedArguments(session)
+	if all := session.Places().All(); len(all) != 1 || all[0].Ticket != 7 {
+		t.Errorf("without the place of a removed rule, the places are %+v", all)
+	}
+	changes = 0
 	session.ForgetPlaces()
 	if all := session.Places().All(); changes == 0 || len(all) != 0 {
 		t.Errorf("after %d changes, a forgotten robot has %+v", changes, all)

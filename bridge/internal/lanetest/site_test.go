@@ -35,6 +35,8 @@ func (c *cart) name() string { return fmt.Sprintf("r%d-%d", c.number, c.renames.
 
 func (c *cart) table() string { return c.player.Table(c.name()) + "max_speed = 1.1\n" }
 
+func (c *cart) clock() float64 { return float64(time.Now().UnixNano()+c.ahead.Load()) / 1e9 }
+
 func (c *cart) stepClock(by time.Duration) { c.ahead.Add(int64(by)) }
 
 func (c *cart) Attach(p server.Publisher) { c.Robot.Attach(shiftedPublisher{p, c}) }
@@ -62,7 +64,7 @@ func newSite(t *testing.T, driver string) *site {
 	for number := range 2 {
 		c := &cart{number: number}
 		c.Driver = driver
-		c.player = s.Player(c)
+		c.player = s.PlayerWith(server.Config{Drivers: []server.Driver{c}, Clock: c.clock})
 		s.carts = append(s.carts, c)
 	}
 	s.waiter = s.carts[0]

@@ -24,7 +24,7 @@ func openYard(name string) ([]byte, error) {
 			driver ( name "mapfile" provides [ "map:0" ] filename "a.pbm" resolution 0.5 )
 			driver ( name "wavefront" provides [ "planner:0" ] alwayson 1 requires [ "output:::position2d:0" "input:::position2d:0" "map:0" ] )`,
 		"a.world": `position ( name "r0" size [ 0.4 0.3 0.2 ] localization "gps" localization_origin [ 0 0 0 0 ] )`,
-		"a.pbm":   "P1 80 80 " + strings.Repeat("0", 80*80),
+		"a.pbm":   "P\x31 80 80 " + strings.Repeat("0", 80*80),
 	}[name]), nil
 }
 
