@@ -246,7 +246,7 @@ func (b *broker) advance(tick int) {
 		wantsClock := r.core.WantsRoundTrip() || r.ownView && r.clients.Inputs().WantsRoundTrip()
 		if wantsClock && b.link != nil && !b.asking {
 			b.asking = true
-			b.link.put(message{askedAt: now, clock: w.server.stamp()}, w.now)
+			b.link.put(message{askedAt: now, clock: w.server.replyStamp()}, w.now)
 		}
 	}
 }

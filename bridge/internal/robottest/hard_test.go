@@ -105,6 +105,7 @@ func TestHardSchedules(t *testing.T) {
 			s.simulated = hard.simulated
 			s.pace = cmp.Or(hard.pace, 1)
 			s.scanners = max(1, hard.scanners)
+			s.clocks = hard.clocks
 			s.faults = hard.faults
 			if _, err := run(s, nil); err != nil {
 				t.Errorf("%s, seed %d: %v", name, seed, err)

@@ -56,6 +56,7 @@ func TestSeed(t *testing.T) {
 	}
 	s := draw(kinds[number(t, "CALLBOARD_KIND", 0)%uint64(len(kinds))], number(t, "CALLBOARD_SEED", 0))
 	t.Logf("pace %g, streams %t, rule %q for %g, faults %v", s.pace, s.streams, s.rules[0][obstacleRule].When, s.rules[0][obstacleRule].For, s.faults)
+	t.Logf("%d scanners, clocks %+v", s.scanners, s.clocks)
 	if _, err := run(s, t.Logf); err != nil {
 		t.Fatal(err)
 	}

@@ -65,6 +65,7 @@ type schedule struct {
 	pace      float64 // of the robots' time
 	scanners  int     // of each robot, 1 or 2
 	streams   bool    // controllers repeat their velocity; otherwise they send only changes
+	clocks    clocks
 	rules     [2][]config.Rule
 	faults    []fault
 }
@@ -75,6 +76,8 @@ type kind struct {
 	simulated bool
 	faults    []faultKind
 	marks     []string // situations that an ordinary test run must reach
+
+	hasOwnClocks, hasGateway bool // see clocks
 }
 
 var (
@@ -82,6 +85,7 @@ var (
 	linkFaults   = []faultKind{throttle, stall, jitter, slowClients, disconnect}
 	brokerFaults = []faultKind{reload, restart, takeover}
 	orders       = []faultKind{hold, press}
+	timingFaults = slices.Concat(sensorFaults, linkFaults, brokerFaults, []faultKind{lagScans, lagOdometry, stepClock, stepClock, press})
 )
 
 var kinds = []kind{
@@ -93,6 +97,10 @@ var kinds = []kind{
 	{name: "Pauses", simulated: true, faults: []faultKind{pause, pause, newWorld, freezeScans, stall}, marks: []string{"paused", "resumed"}},
 	{name: "Simulation", simulated: true, faults: slices.Concat(sensorFaults, linkFaults, brokerFaults, orders, []faultKind{pause, newWorld})},
 	{name: "Everything", faults: slices.Concat(sensorFaults, linkFaults, brokerFaults, orders, []faultKind{stepClock, freezeClock, loseScanner, lagOdometry})},
+	{name: "OwnClocks", hasOwnClocks: true, faults: timingFaults},
+	{name: "Gateway", hasGateway: true, faults: slices.Concat(timingFaults, []faultKind{freezeClock})},
+	{name: "GatewayOwnClocks", hasGateway: true, hasOwnClocks: true, faults: timingFaults},
+	{name: "GatewaySimulation", hasGateway: true, simulated: true, faults: slices.Concat(sensorFaults, linkFaults, []faultKind{pause, pause, newWorld})},
 }
 
 const (
@@ -129,6 +137,7 @@ func draw(k kind, seed uint64) *schedule {
 	if k.simulated {
 		s.pace = pick(random, 1, 1, 0.4, 2)
 	}
+	s.clocks = drawClocks(k, seed)
 	s.rules[0] = drawRules(random)
 	s.rules[1] = pick(random, s.rules[0], drawRules(random))
 	center := 3 + random.Float64()*(faultsEnd-8)

@@ -17,6 +17,8 @@ const (
 	maxRange = 8
 	watchdog = 0.2 // s without a broker after which a robot stops by itself
 	beams    = 19
+
+	realClockStart = 5000 // s
 )
 
 // body is the truth about one robot.
@@ -61,6 +63,7 @@ type server struct {
 	twoScanners bool
 	elapsed     float64 // s of the robots' time
 	offset      float64 // of their clock
+	lastStamp   float64 // of the latest message
 	readings    int     // rounds so far
 	alone       float64 // s without an active broker
 }
@@ -68,7 +71,7 @@ type server struct {
 func newServer(s *schedule, random *rand.Rand) *server {
 	v := &server{schedule: s, twoScanners: s.scanners == 2}
 	if !s.simulated {
-		v.offset = 5000
+		v.offset = realClockStart
 	}
 	for i := range s.robots {
 		v.bodies = append(v.bodies, newBody(i, 2+2*random.Float64()))
@@ -167,32 +170,32 @@ func (v *server) buttonReading(b *body) player.Reading {
 	return player.Reading{Device: b.button, Subtype: iface.DataTopicMessage, Time: v.stamp(), Payload: &iface.TopicData{Data: data}}
 }
 
-func (v *server) scan(d *player.Device, distance float64) player.Reading {
+func (v *server) scan(b *body, d *player.Device, distance float64) player.Reading {
 	data := &iface.LaserData{MinAngle: -math.Pi / 2, MaxAngle: math.Pi / 2, Resolution: math.Pi / (beams - 1), MaxRange: maxRange}
 	for i := range beams {
 		angle := float64(data.MinAngle) + float64(i)*float64(data.Resolution)
 		data.Ranges = append(data.Ranges, float32(min(maxRange, distance/math.Abs(math.Cos(angle)))))
 	}
-	return player.Reading{Device: d, Subtype: iface.DataLaserScan, Time: v.stamp(), Payload: data}
+	return player.Reading{Device: d, Subtype: iface.DataLaserScan, Time: v.stampOf(b, d), Payload: data}
 }
 
 func (v *server) sense(robot int, now float64) {
 	b := v.bodies[robot]
 	state := &iface.Position2DData{Pos: iface.Pose2D{Px: -b.gap}, Vel: iface.Pose2D{Px: b.velocity}}
-	b.poses = append(b.poses, sample{player.Reading{Device: b.base, Subtype: iface.DataPosition2DState, Time: v.stamp(), Payload: state}, v.elapsed})
+	b.poses = append(b.poses, sample{player.Reading{Device: b.base, Subtype: iface.DataPosition2DState, Time: v.stampOf(b, b.base), Payload: state}, v.elapsed})
 	for _, pose := range v.takeDue(&b.poses, lagOdometry, robot, now) {
 		if !v.has(dropOdometry, robot, now) {
 			v.send(robot, pose.Reading, now)
 		}
 	}
 	if v.twoScanners {
-		v.send(robot, v.scan(b.rear, maxRange), now)
+		v.send(robot, v.scan(b, b.rear, maxRange), now)
 	}
 	distance := b.gap
 	if v.has(spoilScans, robot, now) {
 		distance = math.NaN()
 	}
-	b.scans = append(b.scans, sample{v.scan(b.front, distance), v.elapsed})
+	b.scans = append(b.scans, sample{v.scan(b, b.front, distance), v.elapsed})
 	for _, scan := range v.takeDue(&b.scans, lagScans, robot, now) {
 		if !v.has(freezeScans, robot, now) || b.last.Device == nil {
 			b.last = scan
@@ -219,6 +222,7 @@ func (v *server) takeDue(queue *[]sample, lagKind faultKind, robot int, now floa
 }
 
 func (v *server) send(robot int, reading player.Reading, now float64) {
+	v.lastStamp = reading.Time
 	for _, l := range v.links {
 		l.put(message{robot: robot, reading: reading, scannedAt: v.bodies[robot].last.takenAt}, now)
 	}
