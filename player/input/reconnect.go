@@ -65,6 +65,9 @@ func (r *Record) forgetSimulation() {
 // LateSinceRestart reports whether the input has been late ever since a restart, a reconnect or a step of the clock.
 // Its driver may have restarted on another clock, which looks the same.
 func (in *Input) LateSinceRestart() bool {
+	if in.isLateWithServer && in.delay > MinTimeout {
+		return true
+	}
 	// A topic has no delay until its stamps have passed those from before the step.
 	isBelowOldStamps := in.Topic && in.hasLower && in.arrival.arrived-in.arrival.advanced > MinTimeout
 	return in.isBehindBaseline() || in.inherited && (in.delay > MinTimeout || isBelowOldStamps)

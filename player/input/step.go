@@ -36,6 +36,8 @@ type ownSteps struct {
 	wentBack bool    // its next stamp follows a step back
 	passed   int     // the steps that its usual lag allows for
 
+	isLateWithServer bool // see Record.compareStragglers
+
 	// Of its latest reset in a simulation, in running time.
 	wasLate          bool
 	takenBeforeReset float64 // its last reading

@@ -7,6 +7,7 @@ import (
 
 // hardSchedules have found faults, and are too rare for an ordinary run. Their rules and walls are still drawn.
 var hardSchedules = map[string]schedule{
+	"one of two clocks freezes":                     {clocks: clocks{base: deviceClock{isOwn: true, ahead: 30}}, faults: []fault{during(freezeClock, 8, 11)}},
 	"a short step back":                             {faults: []fault{at(stepClock, 8, -0.9)}},
 	"a press on a link of half the rate":            {simulated: true, faults: []fault{throttled(9.32, 19, 0.5), during(press, 11.32, 18), during(jitter, 11.75, 16.77)}},
 	"a late scanner at a reset":                     {faults: []fault{lag(2.76, 4), at(stepClock, 8.05, -1.5)}},

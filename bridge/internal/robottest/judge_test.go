@@ -195,9 +195,13 @@ func (w *world) checkWork(robot int) {
 	w.checkPause(robot)
 }
 
-// hasNoEvidence reports whether the clock has stepped while a robot's scanner was late.
-// Only then may a healthy robot need a remedy.
+// hasNoEvidence reports whether the clock has stepped while a robot's scanner was late, or
+// only one of two clocks has frozen. Only then may a healthy robot need a remedy.
 func (w *world) hasNoEvidence(robot int) bool {
+	hasTwoClocks := w.clocks.scanner.isOwn || w.clocks.base.isOwn
+	if hasTwoClocks && w.draws(freezeClock) {
+		return true
+	}
 	return slices.ContainsFunc(w.faults, func(lag fault) bool {
 		stepsDuring := func(f fault) bool { return f.kind == stepClock && f.overlaps(lag) }
 		return lag.kind == lagScans && lag.robot == robot && slices.ContainsFunc(w.faults, stepsDuring)

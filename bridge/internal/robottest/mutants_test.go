@@ -53,6 +53,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a simulation's restart ends no delay", In: "Record.measureAcrossSteps", From: "in.keepDistance()", To: ""},
 		{Rule: "a silent scanner does not time a restarted simulation", In: "Record.precedesRestart", From: "r.Server == SimulatedServer", To: "false"},
 		{Rule: "a silence hides no step", In: "Record.mayHide", From: "return wasSilent", To: "return false && wasSilent"},
+		{Rule: "a clock that froze alone has a remedy", In: "Record.RoundTrip", From: "r.compareStragglers(newest, upToDate)", To: ""},
 		{Rule: "a reconnect excuses no backlog in the server", In: "Record.front", From: "case in.inherited:", To: "case false:"},
 	},
 	"../holds": {

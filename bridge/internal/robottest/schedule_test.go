@@ -97,9 +97,9 @@ var kinds = []kind{
 	{name: "Pauses", simulated: true, faults: []faultKind{pause, pause, newWorld, freezeScans, stall}, marks: []string{"paused", "resumed"}},
 	{name: "Simulation", simulated: true, faults: slices.Concat(sensorFaults, linkFaults, brokerFaults, orders, []faultKind{pause, newWorld})},
 	{name: "Everything", faults: slices.Concat(sensorFaults, linkFaults, brokerFaults, orders, []faultKind{stepClock, freezeClock, loseScanner, lagOdometry})},
-	{name: "OwnClocks", hasOwnClocks: true, faults: timingFaults},
+	{name: "OwnClocks", hasOwnClocks: true, faults: slices.Concat(timingFaults, []faultKind{freezeClock})},
 	{name: "Gateway", hasGateway: true, faults: slices.Concat(timingFaults, []faultKind{freezeClock})},
-	{name: "GatewayOwnClocks", hasGateway: true, hasOwnClocks: true, faults: timingFaults},
+	{name: "GatewayOwnClocks", hasGateway: true, hasOwnClocks: true, faults: slices.Concat(timingFaults, []faultKind{freezeClock})},
 	{name: "GatewaySimulation", hasGateway: true, simulated: true, faults: slices.Concat(sensorFaults, linkFaults, []faultKind{pause, pause, newWorld})},
 }
 

@@ -1,0 +1,21 @@
+package input
+
+import "slices"
+
+// isStraggler reports whether a real robot's device is late while another input is on time.
+func (r *Record) isStraggler(in *Input, newest front) bool {
+	return r.Server == RealServer && !in.Sparse && in.delay-newest.input.delay > MinTimeout
+}
+
+func (r *Record) hasStraggler(newest front) bool {
+	return slices.ContainsFunc(r.inputs, func(in *Input) bool { return r.isStraggler(in, newest) })
+}
+
+// compareStragglers marks those whose stamps agree with the latest reply. The server's clock may have
+// stood while another device's ran on. They stay late until a forget, because a device whose own
+// clock is ahead by its delay looks the same. A gateway's echo cannot rule that out for any.
+func (r *Record) compareStragglers(newest front, isEcho bool) {
+	for _, in := range r.inputs {
+		in.isLateWithServer = (in.hasServerTime || isEcho) && r.isStraggler(in, newest)
+	}
+}
