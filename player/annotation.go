@@ -29,6 +29,8 @@ type Annotation struct {
 	Unopened string
 	// Topic describes a device of InterfaceTopic. Keep the pointer while the description stays the same.
 	Topic *Topic
+	// Declared is what the robot's settings say about the timing of the readings.
+	Declared Declaration
 
 	// The remaining fields apply to position devices.
 	Base       bool       // the device is its robot's base, even if another has a lower index

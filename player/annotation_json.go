@@ -30,6 +30,8 @@ type annotationJSON struct {
 	Unopened     string     `json:"unopened,omitempty"`
 	Tilt         []float64  `json:"tilt,omitempty"`
 	Topic        *Topic     `json:"topic,omitempty"`
+
+	Declaration
 }
 
 // MarshalJSON returns an object with the fields that are set. The mount is
@@ -43,6 +45,7 @@ func (a Annotation) MarshalJSON() ([]byte, error) {
 	j.Unreported = a.Unreported
 	j.Unopened = a.Unopened
 	j.Topic = a.Topic
+	j.Declaration = a.Declared
 	if t := a.Tilt; a.HasTilt {
 		j.Tilt = []float64{t.Z, t.Roll, t.Pitch, t.VZ, t.VRoll, t.VPitch}
 	}
@@ -70,6 +73,9 @@ func (a *Annotation) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, &j); err != nil {
 		return fmt.Errorf("annotation: %w", err)
 	}
+	if err := j.Validate(); err != nil {
+		return fmt.Errorf("annotation: %w", err)
+	}
 	source, known := ParsePoseSource(j.Source)
 	switch {
 	case j.Source != "" && !known:
@@ -89,6 +95,7 @@ func (a *Annotation) UnmarshalJSON(text []byte) error {
 	a.Unreported = j.Unreported
 	a.Unopened = j.Unopened
 	a.Topic = j.Topic
+	a.Declared = j.Declaration
 	if t := j.Tilt; t != nil {
 		a.HasTilt = true
 		a.Tilt = Tilt{t[0], t[1], t[2], t[3], t[4], t[5]}

@@ -18,6 +18,8 @@ type Robot struct {
 	Model      string            `json:"model,omitempty"`       // its model in Stage and in the world file; default: the robot's name
 	Devices    map[string]Device `json:"device,omitempty"`      // by address ("ranger:0") or by interface ("ranger")
 	Start      *Start            `json:"start,omitempty"`       // from the world file; nil if that is not known
+	Topics     map[string]Timing `json:"topic,omitempty"`       // by relative or absolute name
+	Published  bool              `json:"published,omitempty"`   // a program publishes it; it is a member from the start
 	Driving
 }
 
@@ -26,6 +28,7 @@ type Device struct {
 	MinRange *float64  `json:"min_range,omitempty"` // m; shorter ranges are invalid
 	Mount    []float64 `json:"mount,omitempty"`     // x, y, yaw or x, y, z, roll, pitch, yaw, in m and rad
 	Invalid  string    `json:"invalid,omitempty"`   // what an invalid range means: "unseen" (default) or "free"
+	Timing
 }
 
 // Start is what a world file says about a robot's odometry.
@@ -65,6 +68,8 @@ func (r Robot) with(over Robot) Robot {
 	r.PoseTopic = cmp.Or(over.PoseTopic, r.PoseTopic)
 	r.Model, r.Start = cmp.Or(over.Model, r.Model), cmp.Or(over.Start, r.Start)
 	r.Driving = r.Driving.with(over.Driving)
+	r.Published = r.Published || over.Published
+	r.Topics = mergeTopics(r.Topics, over.Topics)
 	if len(over.Devices) > 0 {
 		devices := maps.Clone(over.Devices)
 		for name, d := range r.Devices {
@@ -78,6 +83,7 @@ func (r Robot) with(over Robot) Robot {
 func (d Device) with(over Device) Device {
 	d.MinRange = cmp.Or(over.MinRange, d.MinRange)
 	d.Invalid = cmp.Or(over.Invalid, d.Invalid)
+	d.Timing = d.Timing.with(over.Timing)
 	if over.Mount != nil {
 		d.Mount = over.Mount
 	}
@@ -89,6 +95,9 @@ func (d Device) with(over Device) Device {
 func (r Robot) Annotate(device player.Addr, a player.Annotation) player.Annotation {
 	if len(r.Devices) > 0 {
 		a = r.Devices[device.Interf.String()].with(r.Devices[device.String()]).annotate(a)
+	}
+	if len(r.Topics) > 0 && a.Topic != nil {
+		a.Declared = a.Declared.With(r.topicTiming(a.Topic).declaration())
 	}
 	if !isPosition(device.Interf) {
 		return a
@@ -107,6 +116,7 @@ func isPosition(i player.Interface) bool {
 }
 
 func (d Device) annotate(a player.Annotation) player.Annotation {
+	a.Declared = a.Declared.With(d.declaration())
 	if d.MinRange != nil {
 		a.HasMinRange, a.MinRange = true, *d.MinRange
 	}

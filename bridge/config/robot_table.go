@@ -22,6 +22,7 @@ const (
 func (t *table) robot() Robot {
 	r := t.placement()
 	r.Driving = t.driving()
+	t.boolean("published", &r.Published)
 	return r
 }
 
@@ -33,6 +34,7 @@ func (t *table) placement() (r Robot) {
 	t.text("pose_topic", &r.PoseTopic)
 	t.text("model", &r.Model)
 	t.sub("device", func(t *table) { r.Devices = byName(t, (*table).device) })
+	t.sub("topic", func(t *table) { r.Topics = byName(t, (*table).timing) })
 	return r
 }
 
@@ -43,6 +45,7 @@ func (t *table) device() (d Device) {
 	}
 	t.numbers("mount", &d.Mount)
 	t.text("invalid", &d.Invalid)
+	d.Timing = t.timing()
 	return d
 }
 
@@ -121,6 +124,7 @@ func (k *checks) robot(key, name string, r Robot) {
 	for _, device := range slices.Sorted(maps.Keys(r.Devices)) {
 		k.device(join(key+".device", device), device, r.Devices[device])
 	}
+	k.topicTimings(key+".topic", r.Topics)
 }
 
 func (k *checks) device(key, name string, d Device) {
@@ -133,6 +137,7 @@ func (k *checks) device(key, name string, d Device) {
 	if d.Invalid != "" && d.Invalid != "free" && d.Invalid != "unseen" {
 		k.say(key+".invalid", fmt.Sprintf(`is %q; expected "free" or "unseen"`, problem.Short(d.Invalid)))
 	}
+	k.timing(key, d.Timing)
 	k.pose(key+".mount", d.Mount, "[x, y, yaw] or [x, y, z, roll, pitch, yaw]", 3, 6)
 }
 
@@ -176,7 +181,7 @@ func (c *Config) unusedRobots() problem.List {
 	}
 	k := &checks{c: c}
 	for _, name := range slices.Sorted(maps.Keys(c.Robots)) {
-		if !slices.Contains(names, name) && len(k.problems) < maxProblems {
+		if !slices.Contains(names, name) && !c.Robots[name].Published && len(k.problems) < maxProblems {
 			k.warn(join("robot", name), "matches no robot of a Player server; expected a name such as "+cmp.Or(problem.Nearest(name, names), names[0]))
 		}
 	}

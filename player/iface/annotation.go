@@ -52,11 +52,12 @@ func IsAnnotation(h player.Header) bool {
 // SubtypeAnnotation with the address, time and sequence number of h.
 func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 	h.Type, h.Subtype, h.Size = player.Ack, SubtypeAnnotation, annotationSize
-	var bits uint32
-	extended := a.HasTilt || a.Unreported != 0 || a.Unopened != "" || a.Topic != nil
+	bits := declarationFlags(a.Declared)
+	hasPeriod := bits&declaresPeriod != 0
+	extended := a.HasTilt || a.Unreported != 0 || a.Unopened != "" || a.Topic != nil || hasPeriod
 	if extended {
-		bits = annotationExtended
-		h.Size = extensionStart + extensionSize + uint32(len(a.Unopened)+3)&^3
+		bits |= annotationExtended
+		h.Size = uint32(extendedSize(&a))
 	} else if a.Replayed {
 		h.Size += 4 + 8
 	} else if a.Ordinal != 0 {
@@ -64,9 +65,9 @@ func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 	}
 	if a.Topic != nil {
 		bits |= annotationTopic
-		for _, text := range topicFields(a.Topic) {
-			h.Size += 4 + uint32(len(*text)+3)&^3
-		}
+	}
+	if hasPeriod {
+		h.Size += 8
 	}
 	if a.Topic != nil && a.Topic.Foreign {
 		bits |= annotationForeign
@@ -91,6 +92,9 @@ func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 	}
 	if extended {
 		dst = appendExtension(dst, &a)
+	}
+	if hasPeriod {
+		dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(a.Declared.Period))
 	}
 	return dst
 }
@@ -137,6 +141,11 @@ func ParseAnnotation(body []byte) (player.Annotation, error) {
 	if a.Topic != nil {
 		a.Topic.Foreign = bits&annotationForeign != 0
 	}
+	declared, err := parseDeclaration(bits, body[min(extendedSize(&a), len(body)):])
+	if err != nil {
+		return player.Annotation{}, err
+	}
+	a.Declared = declared
 	return a, nil
 }
 

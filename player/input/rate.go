@@ -33,7 +33,9 @@ func (in *Input) Describe(t *player.Topic) {
 func (in *Input) HasRate() bool {
 	stamps := &in.running.period
 	switch {
-	case in.isEventTopic:
+	case in.Declared.IsStream():
+		return true
+	case in.Declared.Events, in.isEventTopic:
 		return false
 	case in.Topic && in.rateMemory > 0 && in.delay > MinTimeout: // whatever delays its messages may also make them uneven
 		return true
@@ -70,6 +72,9 @@ func (in *Input) isSteadyBy(period *Period) bool {
 
 // withLeastTimeout returns the need with the default timeout that the input's type implies.
 func (in *Input) withLeastTimeout(need Need) Need {
+	if need.Timeout == 0 && in.Declared.Period > 0 {
+		need.Timeout = need.timeout(in.Declared.Period)
+	}
 	if need.Timeout == 0 && in.leastPeriod > 0 {
 		need.Timeout = need.timeout(max(in.leastPeriod, in.running.period.seconds))
 	}

@@ -68,6 +68,9 @@ type device struct {
 // learn takes what d tells; what is known already stays.
 func (v *device) learn(d *player.Device) {
 	v.dev = d
+	if v.input != nil {
+		v.input.Declared = d.Annotation.Declared
+	}
 	v.learnTopic(d.Annotation.Topic)
 	if d.Geometry != nil {
 		v.geom = d.Geometry
