@@ -56,5 +56,5 @@ func (b *Bridge) lookBack(ctx context.Context, body []byte, grant attach.Grant) 
 // newMatcher makes a matcher with this broker's zones and limits.
 func (b *Bridge) newMatcher() (*subscribe.Matcher, error) {
 	c := b.settings.Load()
-	return subscribe.New(subscribe.Config{Zones: c.Zones, Proximity: c.Proximity.Stage(), ConditionLength: c.Limits.ConditionLength, HistoryMemory: c.Limits.History()})
+	return subscribe.New(subscribe.Config{Zones: c.Zones, Proximity: c.Proximity.StageFor(c.Robots), ConditionLength: c.Limits.ConditionLength, HistoryMemory: c.Limits.History()})
 }

@@ -18,11 +18,12 @@ type Offline struct {
 	// values whose devices had not reported yet. Set it before the first NewSession.
 	CompleteFirst bool
 
-	first    firstRound
-	matcher  *Matcher
-	worlds   []*offlineWorld
-	sessions int
-	now      time.Duration // input consumed, scaled so that one second is the longest wait
+	first     firstRound
+	matcher   *Matcher
+	worlds    []*offlineWorld
+	sessions  int
+	published []proximity.Report // the latest of each kind from the declared robots, for worlds that appear later
+	now       time.Duration      // input consumed, scaled so that one second is the longest wait
 }
 
 type offlineWorld struct {
@@ -43,11 +44,18 @@ func (m *Matcher) NewOffline() *Offline { return &Offline{matcher: m} }
 // NewSession adds a robot to its world. It replaces c.Report.
 func (o *Offline) NewSession(c SessionConfig) *Session {
 	w := o.world(c.World)
+	isPublished := o.matcher.proximity.Published.Has(c.Robot)
 	c.Report = func(r proximity.Report) {
 		if r.Kind == proximity.Moved && c.Clock != nil {
 			r.Arrived, _ = proximity.Micros(c.Clock()) // 0, for unknown, if it is out of range
 		}
+		if r.Kind != proximity.Moved && r.Kind != proximity.Progress && c.Arrival != nil {
+			r.Arrived, _ = proximity.Micros(c.Arrival())
+		}
 		w.stage.Report(r, o.now)
+		if isPublished {
+			o.reportElsewhere(w, r)
+		}
 	}
 	s := o.matcher.NewSession(c)
 	s.offline = true
@@ -58,6 +66,18 @@ func (o *Offline) NewSession(c SessionConfig) *Session {
 	w.sessions = slices.Insert(w.sessions, at, s)
 	o.sessions++
 	return s
+}
+
+// reportElsewhere shows a robot that is declared as published to the other worlds.
+func (o *Offline) reportElsewhere(home *offlineWorld, r proximity.Report) {
+	r.Foreign = true
+	isReplaced := func(old proximity.Report) bool { return old.Robot == r.Robot && old.Kind == r.Kind }
+	o.published = append(slices.DeleteFunc(o.published, isReplaced), r)
+	for _, w := range o.worlds {
+		if w != home {
+			w.stage.Report(r, o.now)
+		}
+	}
 }
 
 func (o *Offline) world(name string) *offlineWorld {
@@ -72,6 +92,9 @@ func (o *Offline) world(name string) *offlineWorld {
 	}
 	w := &offlineWorld{name: name, stage: proximity.NewOfflineStage(c, gather)}
 	w.stage.Tolerate(o.matcher.proximity.Lateness)
+	for _, r := range o.published {
+		w.stage.Report(r, o.now)
+	}
 	o.worlds = append(o.worlds, w)
 	return w
 }

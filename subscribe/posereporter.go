@@ -20,6 +20,9 @@ type poseReporter struct {
 	pose      proximity.Report // the latest
 	reached   int64            // the latest time reported
 	lag       int64            // the most that a delayed reading was behind pose
+
+	isReplayed bool  // the latest reading came from a recording
+	replayLag  int64 // see proximity.Report.Lag
 }
 
 // timeOf returns the time at which a reading with a stamp in s counts for ticks.
@@ -39,14 +42,19 @@ func (p *poseReporter) take(robot *view.Robot, a *view.Arrival, at view.Moment, 
 	}
 	p.pose = proximity.Report{Robot: p.name, Time: at.Time, X: world.X, Y: world.Y, Yaw: world.Yaw, Epoch: at.Epoch}
 	p.pose.Parked = p.parking.parks(robot, a)
-	if n := &a.Device.Annotation; n.Replayed {
-		p.pose.Lag, p.pose.Replayed = proximity.Micros(n.Lag - a.Slip)
-	}
+	p.pose.Lag, p.pose.Replayed = replayLagOf(a)
 	p.pose.Through = p.through(devices)
 	p.reached = at.Time
 	p.placed = true
 	p.announced = true
 	return true
+}
+
+func replayLagOf(a *view.Arrival) (lag int64, isReplayed bool) {
+	if n := &a.Device.Annotation; n.Replayed {
+		return proximity.Micros(n.Lag - a.Slip)
+	}
+	return 0, false
 }
 
 // through returns the time up to which the readings that ticks need have arrived.
@@ -78,7 +86,7 @@ func (p *poseReporter) reportPose(values *proximity.Values) {
 // reportValues reports the values of fleet functions without a pose, unless they are nil.
 func (p *poseReporter) reportValues(values *proximity.Values) {
 	if values != nil {
-		p.send(proximity.Report{Robot: p.name, Kind: proximity.Valued, Time: values.Time, Values: values})
+		p.send(proximity.Report{Robot: p.name, Kind: proximity.Valued, Time: values.Time, Values: values, Replayed: p.isReplayed, Lag: p.replayLag})
 	}
 }
 

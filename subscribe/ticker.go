@@ -143,6 +143,7 @@ func (t *ticker) take(a *view.Arrival, epoch uint32) {
 	if (t.kinds | t.contributor.kinds).Has(a.Kind.Set()) {
 		t.poses.noteLag(at)
 	}
+	t.poses.replayLag, t.poses.isReplayed = replayLagOf(a)
 	evaluated := len(t.contributor.contributions) > 0 && t.contributor.take(a, at)
 	switch {
 	case a.IsBase() && t.poses.loses(t.robot, a):
@@ -270,7 +271,8 @@ func (t *ticker) testFrame(f *proximity.Frame, at view.Moment) {
 	if t.delay != nil {
 		t.tester.replay(at)
 	}
-	if t.now == nil || !t.preview && at != t.tested {
+	isRepeat := t.poses.config.Floor(f.Time) != f.Time // for a published robot; prev stays the tick before
+	if t.now == nil || !t.preview && at != t.tested && !isRepeat {
 		t.before = t.now
 		t.now = &t.views[0]
 		if t.before == t.now {

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	"callboard/player/problem"
@@ -24,6 +25,28 @@ func (p Proximity) Stage() proximity.Config {
 }
 
 const proximityRange = "is %v; expected 0.001 to 3600 s"
+
+// StageFor is Stage with those of the robots that are declared as published.
+func (p Proximity) StageFor(robots map[string]Robot) proximity.Config {
+	hasPosition := map[string]bool{}
+	for name, r := range robots {
+		if r.Published {
+			hasPosition[name] = r.declaresPosition()
+		}
+	}
+	c := p.Stage()
+	c.Published = proximity.NewPublished(hasPosition)
+	return c
+}
+
+func (r Robot) declaresPosition() bool {
+	for device := range r.Devices {
+		if kind, _, _ := strings.Cut(device, ":"); kind == "position2d" || kind == "position3d" {
+			return true
+		}
+	}
+	return false
+}
 
 func (p *Proximity) read(t *table) {
 	seconds := func(key string, into *float64) {

@@ -3,6 +3,7 @@ package node
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/overlay"
@@ -57,7 +58,8 @@ func (i *installer) updateDemand(changes []*install) {
 	i.tellArguments()
 	for _, in := range requests {
 		asked := in.Put[0].Poses
-		d.listeners[in.Handle] = n.robots.Poses().ListenTo(asked.World, asked.After, poses.Arguments(asked.Arguments), func(l *poses.Listener) {
+		published := strings.FieldsFunc(asked.Published, func(r rune) bool { return r == '\n' })
+		d.listeners[in.Handle] = poses.PublishedOf(n.robots.Poses()).Listen(asked.World, published, asked.After, poses.Arguments(asked.Arguments), func(l *poses.Listener) {
 			n.queue.must(item{ask: func() { n.sharePoses(in.Install, l) }})
 		})
 	}

@@ -2,7 +2,10 @@ package node
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"slices"
+	"strings"
 
 	"callboard/bridge/internal/blind"
 	"callboard/bridge/internal/poses"
@@ -17,6 +20,7 @@ type valueRequest struct {
 
 	arguments  poses.Arguments
 	answers    uint64          // their ID
+	published  string          // the declared robots, as the request names them
 	unsettled  int             // requests whose sources are not known yet
 	noRegistry bool            // the latest answer could not name the sources
 	known      map[string]bool // brokers whose robots the stage has, with or without a pose
@@ -34,11 +38,22 @@ func (f *fetcher) restart(arguments poses.Arguments) {
 	}
 	f.arguments = arguments
 	f.answers = arguments.ID()
+	f.published = f.declaredRobots()
 	f.unsettled++
 }
 
 func (f *fetcher) subscription() *overlay.Subscription {
-	return overlay.ValueSubscription(f.node.config.Overlay.ID, f.stage.World, f.stage.After, string(f.arguments))
+	s := overlay.ValueSubscription(f.node.config.Overlay.ID, f.stage.World, f.stage.After, string(f.arguments))
+	if f.published != "" {
+		s.Requires = nil // they may be in any world
+		s.Poses.Published = f.published
+		s.Condition += fmt.Sprintf(" // %.16x", sha256.Sum256([]byte(f.published))) // Hash does not cover Poses
+	}
+	return s
+}
+
+func (f *fetcher) declaredRobots() string {
+	return strings.Join(poses.PublishedOf(f.node.robots.Poses()).Names(), "\n")
 }
 
 // askFor updates the request if the arguments have changed. The others keep their history meanwhile.
@@ -47,7 +62,7 @@ func (f *fetcher) askFor(arguments poses.Arguments) {
 	n.queue.must(item{ask: func() {
 		// A new answer shows whether a broker that is still unheard has left the network.
 		asksAgain := f.unsettled == 0 && arguments != "" && f.unheard() != ""
-		if arguments == f.arguments && !asksAgain {
+		if arguments == f.arguments && f.published == f.declaredRobots() && !asksAgain {
 			f.reportUnheard()
 			return
 		}

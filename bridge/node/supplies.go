@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/internal/blind"
+	"callboard/bridge/internal/poses"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/subscribe/protocol"
@@ -106,6 +107,7 @@ func (n *Node) untilMultiple(period time.Duration) time.Duration {
 // network is what the robots of all brokers supply. It belongs to the goroutine of watchBlindness.
 type network struct {
 	own         blind.Copy
+	published   []string // declared robots, which every world sees
 	peers       map[overlay.BrokerID]*peer
 	unreachable []overlay.UnreachableRobot
 	askedAt     time.Time // when the overlay was asked for the brokers
@@ -153,6 +155,10 @@ func (n *Node) survey(ctx context.Context, w *network) (all map[string]*blind.Ro
 			changed = true
 		}
 	}
+	if published := poses.PublishedOf(n.robots.Poses()).Names(); !slices.Equal(published, w.published) {
+		w.published = published
+		changed = true
+	}
 	if !changed {
 		return nil, incomplete
 	}
@@ -167,6 +173,11 @@ func (n *Node) survey(ctx context.Context, w *network) (all map[string]*blind.Ro
 	for _, r := range w.unreachable {
 		if all[r.Robot] == nil {
 			all[r.Robot] = &blind.Robot{Name: r.Robot, World: r.World, Away: true}
+		}
+	}
+	for _, name := range w.published {
+		if r := all[name]; r != nil {
+			r.AnyWorld = true
 		}
 	}
 	return all, incomplete

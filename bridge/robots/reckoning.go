@@ -183,7 +183,10 @@ func (k *reckoning) poseDoubt() string {
 // report leaves a lost robot unplaced, because other brokers know nothing of kept limits.
 func (k *reckoning) report(report proximity.Report) {
 	hasPose := report.Kind == proximity.Moved || report.Kind == proximity.Standing
-	if hasPose && k.poseDoubt() != "" {
+	if hasPose {
+		report.Doubt = k.poseDoubt()
+	}
+	if report.Doubt != "" {
 		report.X = math.NaN()
 		report.Parked = false
 	}

@@ -42,13 +42,14 @@ func (f *feed) annotate(b *batch, to *device, d *player.Device) {
 	}
 }
 
-// noteLag annotates a pose with the time at which it arrived in the recorded run, so that a
+// noteLag annotates a pose or a published reading with its recorded arrival time, so that a
 // broker aligns the robots' clocks as it did then. Alignment rests on the least lags, so small
 // increases are not sent. A recording of a replay has the original lags already.
 func (f *feed) noteLag(to *device, rec *run.Record) {
 	const fall, rise = 0.001, 0.05 // s
 	d := rec.Device
-	if d.Interf != player.InterfacePosition2D && d.Interf != player.InterfacePosition3D || d.Annotation.Replayed || !f.several {
+	isPose := d.Interf == player.InterfacePosition2D || d.Interf == player.InterfacePosition3D
+	if !isPose && !d.Annotation.Published || d.Annotation.Replayed || !f.several {
 		return
 	}
 	lag := 0.0

@@ -90,7 +90,7 @@ func (n *termNode) unplaced(e *Env) Lack {
 	}
 	f, _ := e.Nearest.Frame()
 	if name := firstMatch(n.others, f.Unplaced); name != "" {
-		return Lack{Cause: OtherRobot, Of: name}
+		return Lack{Cause: OtherRobot, Of: name, Why: f.Doubts[name]}
 	}
 	for _, pattern := range n.targets {
 		if d := distanceTo(e.Nearest, pattern); d != d {

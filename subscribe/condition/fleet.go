@@ -90,7 +90,9 @@ func (c *FleetCall) Lack(n *view.Nearest) Lack {
 	l := Lack{Cause: OtherRobot, Of: m.Robot}
 	switch m.Reason {
 	case proximity.Absent:
-		l.Why = "there is no such robot in this world"
+		l.Why = "there is no such robot in this world" + declarationRemedy(m.Robot)
+	case proximity.Unpublished:
+		l.Why = Lack{Cause: Away}.String() + " (start the program that publishes it)"
 	case proximity.Away:
 		l.Why = Lack{Cause: Away}.String() + c.remedy(m.Robot, "if it is gone for good")
 	case proximity.Unsent:

@@ -363,20 +363,26 @@ func (s *Stage) Resume(f *Frame) (after int64) {
 	}
 	s.resumeEvents(f)
 	for _, robot := range f.Unplaced {
-		s.member(robot, 0)
+		if !s.guests.resumePosition(robot) {
+			s.member(robot, 0)
+		}
 	}
 	after = f.Time
 	for _, p := range f.Poses {
+		if s.guests.resumePosition(p.Robot) {
+			continue
+		}
 		s.aligner.decide(s.member(p.Robot, 0), p.Shift)
 		after = min(after, f.Time-p.Shift)
 	}
 	return after
 }
 
-// Shift returns what is added to a robot's timestamps, in µs. It reports false while that is in doubt.
+// Shift returns what is added to a robot's timestamps, in µs. It reports false while that is in doubt,
+// and for a robot that is on no timeline because it ages in real time.
 func (s *Stage) Shift(robot string) (int64, bool) {
 	if m := s.members[robot]; m != nil {
 		return m.shift, !m.doubted
 	}
-	return 0, true
+	return 0, s.guests.byName[robot] == nil
 }

@@ -49,9 +49,20 @@ func (values *Values) validEvents(at int64, do func(Value)) {
 	}
 }
 
+func newEventLog() eventLog {
+	return eventLog{shown: map[uint64]Value{}, newest: Never, resumed: Never}
+}
+
+// admit notes a robot's next values, and reports whether their events are new.
+func (l *eventLog) admit(values *Values) bool {
+	isRepeated := values.Time < l.newest || values.Time <= l.resumed
+	l.newest = values.Time
+	return !isRepeated
+}
+
 func (s *Stage) eventLog(robot string) *eventLog {
 	if s.events[robot] == nil {
-		s.events[robot] = &eventLog{shown: map[uint64]Value{}, newest: Never, resumed: Never}
+		s.events[robot] = new(newEventLog())
 	}
 	return s.events[robot]
 }
@@ -69,7 +80,15 @@ func (s *Stage) resumeEvents(f *Frame) {
 		log := s.eventLog(m.Robot)
 		log.resumed = m.Values.Time
 		m.Values.validEvents(f.Time-m.Offset, func(v Value) { log.shown[v.Argument] = v })
+		if g := s.guests.byName[m.Robot]; g != nil {
+			g.events.resumeFrom(log)
+		}
 	}
+}
+
+func (l *eventLog) resumeFrom(other *eventLog) {
+	l.resumed = other.resumed
+	maps.Copy(l.shown, other.shown)
 }
 
 // logEvents takes a sample that a contributor is about to queue for a timeline, which may be nil.
@@ -82,12 +101,7 @@ func (s *Stage) logEvents(c *contributor, sample valueSample, line *timeline) {
 	if line != c.line {
 		log.dueBy(Never, Never)
 	}
-	if values.Away {
-		return
-	}
-	isRepeated := values.Time < log.newest || values.Time <= log.resumed
-	log.newest = values.Time
-	if isRepeated {
+	if values.Away || !log.admit(values) {
 		return
 	}
 	if line == nil {
@@ -229,7 +243,7 @@ func (s *Stage) previewEvents(now time.Duration) *Frame {
 		return sample
 	})
 	s.showEvents(f.Fleet.Members, f.Time, Forever)
-	return f
+	return s.withGuests(f, realTime{wall: now, recorded: Never}, true)
 }
 
 func (s *Stage) hasWaitingEvents() bool {
@@ -238,7 +252,7 @@ func (s *Stage) hasWaitingEvents() bool {
 			return true
 		}
 	}
-	return false
+	return slices.ContainsFunc(s.guests.sorted, func(g *guest) bool { return !g.current.isOnTimeline && g.hasEvents() })
 }
 
 // isWaiting reports whether later frames have something to show. The log may be nil.

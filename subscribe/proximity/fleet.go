@@ -14,6 +14,8 @@ type Member struct {
 	Robot  string  `wire:"1"`
 	Values *Values `wire:"2"` // nil: none are known at this tick
 	Offset int64   `wire:"3"` // µs from the robot's clock to the frame's
+	// Declared is set if it is in Config.Published.
+	Declared bool `wire:"4"`
 }
 
 // Fleet holds the values of all robots of a world at one tick, also of those without a pose.
@@ -37,11 +39,12 @@ type Reason uint8
 
 // The reasons. The zero value is none.
 const (
-	Absent  Reason = iota + 1 // the world has no such robot
-	Away                      // the robot is away
-	Unsent                    // no value of the robot is known at this tick
-	Blind                     // the argument lacks an input on the robot
-	Unheard                   // a broker has not listed its robots
+	Absent      Reason = iota + 1 // the world has no such robot
+	Away                          // the robot is away
+	Unsent                        // no value of the robot is known at this tick
+	Blind                         // the argument lacks an input on the robot
+	Unheard                       // a broker has not listed its robots
+	Unpublished                   // the robot is declared as published, and is away or has sent nothing
 )
 
 // Missing describes a value that a tick lacks.
@@ -88,6 +91,8 @@ func (f *Frame) SelectedValue(robot string, hint int, of Selection) (*Value, Mis
 
 func (m *Member) valueAt(tick int64, of Selection) (*Value, Missing) {
 	switch {
+	case m.Declared && (m.Values == nil || m.Values.Away):
+		return nil, Missing{Reason: Unpublished, Robot: m.Robot}
 	case m.Values == nil:
 		return nil, Missing{Reason: Unsent, Robot: m.Robot}
 	case m.Values.Away:

@@ -28,6 +28,8 @@ type Frame struct {
 	// Unplaced lists, sorted, the robots of the world that have or had a position device and
 	// are not in Poses, so that nobody can be compared with them.
 	Unplaced []string
+	// Doubts has the Report.Doubt of the unplaced robots that have one.
+	Doubts map[string]string
 	// Fleet has the values for fleet functions; nil if no robot has sent any.
 	Fleet *Fleet
 

@@ -122,5 +122,18 @@ func (s *Stage) Unplaced(now time.Duration) (names []string) {
 			names = append(names, m.name)
 		}
 	}
-	return names
+	return s.guests.addUnplaced(names)
+}
+
+func (s *Stage) setDoubt(robot, doubt string) {
+	if s.doubts[robot] == doubt {
+		return
+	}
+	doubts := map[string]string{}
+	maps.Copy(doubts, s.doubts)
+	doubts[robot] = doubt
+	if doubt == "" {
+		delete(doubts, robot)
+	}
+	s.doubts = doubts
 }

@@ -19,6 +19,8 @@ type Config struct {
 	// Adaptive keeps a pose for three of its robot's periods if that is longer than Stale,
 	// and a parked robot's for as long as the robot is up.
 	Adaptive bool
+	// Published are the robots that every world has from the start; default: none.
+	Published *Published
 }
 
 // WithDefaults returns c with defaults in place of zeros.
@@ -66,12 +68,15 @@ type Report struct {
 
 	Parked   bool  `wire:"9"`  // the robot is at rest, and need not report until it moves
 	Removed  bool  `wire:"10"` // with Gone: the robot no longer belongs to the world
-	Replayed bool  `wire:"11"` // the pose comes from a recording, where it arrived at Time + Lag
+	Replayed bool  `wire:"11"` // the report comes from a recording, where it arrived at Time + Lag
 	Lag      int64 `wire:"12"` // µs
 	Unparked bool  `wire:"13"` // with Progress: the parked robot has been commanded to move
 	Arrived  int64 `wire:"-"`  // µs on the clock of the stage's owner; 0: unknown
 
 	Values *Values `wire:"14"` // with Moved or Valued; nil while no fleet function needs them
+
+	Foreign bool   `wire:"15"` // the robot is of another world, and counts only if it is in Config.Published
+	Doubt   string `wire:"16"` // with an X of NaN: why the pose is withheld, and the remedy
 }
 
 // maxTime bounds times in µs, so that their sums cannot overflow.

@@ -31,6 +31,9 @@ type Stage struct {
 	lastTick           int64                // µs, of the latest frame
 	lastTickAt         time.Duration        // when that was made
 
+	guests guests
+	doubts map[string]string // see Frame.Doubts; frames share it
+
 	robots   map[string]*track
 	expected map[string]bool
 	lines    []*timeline // oldest first; usually one
@@ -52,13 +55,17 @@ type Stats struct {
 // NewStage returns an empty stage for a live world.
 func NewStage(c Config) *Stage {
 	c = c.WithDefaults()
-	return &Stage{
+	published := c.Published
+	c.Published = nil
+	s := &Stage{
 		config: c, tick: c.Tick.Microseconds(), stale: c.Stale.Microseconds(),
 		horizon: max(time.Minute, 2*(c.Tick+c.Stale)).Microseconds(), gather: min(c.Lateness, time.Second),
 		members: map[string]*member{}, aligner: newAligner(c), contributors: map[string]*contributor{},
 		robots: map[string]*track{}, expected: map[string]bool{}, deadline: noDeadline,
-		events: map[string]*eventLog{},
+		events: map[string]*eventLog{}, guests: guests{byName: map[string]*guest{}, recorded: Never},
 	}
+	s.SetPublished(published)
+	return s
 }
 
 // NewOfflineStage returns a stage for input whose end is marked by Settle. A tick
@@ -80,13 +87,28 @@ func (s *Stage) Report(r Report, now time.Duration) {
 	if r.Time <= -maxTime || r.Time >= maxTime {
 		return
 	}
+	if s.reportGuest(&r, now) {
+		s.reportOrdinary(&r, now)
+	}
+}
+
+// reportOrdinary takes a report for the timelines.
+func (s *Stage) reportOrdinary(r *Report, now time.Duration) {
 	if r.Kind == Moved {
 		s.isReplayed = r.Replayed
+		s.guests.recorded = s.recordedAt(r, r.Time)
+	}
+	hasPose := r.Kind == Moved || r.Kind == Standing
+	if hasPose && r.Time < unixTimes {
+		s.guests.hasSimulator = true
+	}
+	if hasPose || r.Kind == Gone {
+		s.setDoubt(r.Robot, r.Doubt)
 	}
 	m := s.members[r.Robot]
 	if r.Kind == Valued || m == nil && r.Removed {
 		r.Kind = Valued
-		s.reportValues(m, &r, now)
+		s.reportValues(m, r, now)
 		return
 	}
 	if m == nil && r.Kind == Progress || r.Kind > Gone {
@@ -95,9 +117,9 @@ func (s *Stage) Report(r Report, now time.Duration) {
 		m = s.member(r.Robot, now)
 	}
 	if m.removed = r.Removed; s.aligner.on {
-		s.align(m, &r, now)
+		s.align(m, r, now)
 	} else {
-		s.pass(m, &r, 0, now)
+		s.pass(m, r, 0, now)
 	}
 }
 
@@ -181,7 +203,7 @@ func (s *Stage) add(t *track, r *Report, shift int64, now time.Duration) {
 		t.previous, t.latest, t.advanced = t.latest, r.Time, now
 	}
 	t.through = r.Through
-	t.valid = t.validity()
+	t.valid = s.validity(&t.period)
 	parked := r.Parked && s.config.Adaptive && !frozen && !t.behind // an old reading does not show that it is still at rest
 	t.push(sample{time: r.Time, x: r.X, y: r.Y, yaw: r.Yaw, shift: shift, valid: t.valid, epoch: r.Epoch, parked: parked}, &s.config)
 	if r.Kind == Standing {
@@ -191,6 +213,7 @@ func (s *Stage) add(t *track, r *Report, shift int64, now time.Duration) {
 	if !l.begun {
 		l.next = min(l.next, s.ceil(r.Time))
 	}
+	l.arrivals.add(r.Time, s.recordedAt(r, r.Time-shift))
 	l.reach(t, r.Time, now)
 }
 
@@ -305,7 +328,8 @@ func (s *Stage) Next(now time.Duration) *Frame {
 		if f != nil {
 			s.lastTick = f.Time
 			s.lastTickAt = now
-			return f
+			f.Doubts = s.doubts
+			return l.withGuests(f, now)
 		}
 		if l.begun && l.members == 0 {
 			s.lines = slices.Delete(s.lines, i, i+1)
@@ -316,6 +340,9 @@ func (s *Stage) Next(now time.Duration) *Frame {
 			continue
 		}
 		s.deadline = min(s.deadline, due)
+	}
+	if f := s.repeatTick(now); f != nil {
+		return f
 	}
 	return s.previewEvents(now)
 }

@@ -24,6 +24,8 @@ type timeline struct {
 	begun  bool      // it no longer waits for robots to join
 
 	unplaced []string // of the latest frame
+	arrivals arrivals
+	latest   *Frame // without guests
 
 	first    int64 // the first tick
 	next     int64 // the first open tick
@@ -105,7 +107,7 @@ func (l *timeline) poll(now time.Duration) (*Frame, time.Duration) {
 		return nil, l.preview
 	case l.stage.offline && l.front == l.next && l.members > 0: // a robot may yet appear at this very time
 		return nil, noDeadline
-	case l.awaitsReplay() && (!l.complete() || l.awaitsReturn()):
+	case l.awaitsReplay() && (!l.complete() || l.awaitsReturn() || l.stage.guests.lagBehind(l.arrivals.advance(l.next))):
 		return nil, noDeadline
 	case l.awaitsReturn() && !l.overdue(now):
 		return nil, l.recount

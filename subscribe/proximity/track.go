@@ -57,13 +57,12 @@ type track struct {
 // assumedPeriod, in s, applies until a robot's second pose.
 const assumedPeriod = 1
 
-// validity returns the µs for which the robot's next pose is fresh.
-func (t *track) validity() int64 {
-	s := t.line.stage
+// validity returns the µs for which the next pose of a robot with a period is fresh.
+func (s *Stage) validity(of *input.Period) int64 {
 	if !s.config.Adaptive {
 		return s.stale
 	}
-	period := math.Round(1e6 * cmp.Or(t.period.Seconds(), assumedPeriod))
+	period := math.Round(1e6 * cmp.Or(of.Seconds(), assumedPeriod))
 	return max(s.stale, 3*int64(min(period, float64(s.horizon))))
 }
 

@@ -149,11 +149,15 @@ func (s *Stage) removeValues(robot string) {
 func (s *Stage) ForgetValues() {
 	clear(s.contributors)
 	clear(s.events)
+	s.guests.forgetValues()
 	s.sortedContributors = nil
 }
 
 // Compares reports whether a robot has or had a position device.
-func (s *Stage) Compares(robot string) bool { return s.members[robot] != nil }
+func (s *Stage) Compares(robot string) bool {
+	g := s.guests.byName[robot]
+	return s.members[robot] != nil || g != nil && g.newest().hasPosition
+}
 
 // push queues a sample. It replaces those of the same tick and of later ones.
 func (c *contributor) push(sample valueSample, config *Config) {

@@ -77,7 +77,7 @@ func (h *Hub) SetArguments(list []condition.Argument) {
 			w.stage.stage.ForgetValues()
 			w.stage.arguments = ""
 		case hadNone:
-			w.stage.restoreValues(&w.journal)
+			w.stage.restoreValues(w)
 			w.stage.seedMembers()
 		}
 	}
@@ -85,10 +85,10 @@ func (h *Hub) SetArguments(list []condition.Argument) {
 }
 
 // restoreValues gives the stage the values that the local robots reported only for other brokers.
-func (s *Stage) restoreValues(j *journal) {
-	for _, r := range j.since(Present) {
+func (s *Stage) restoreValues(w *world) {
+	for _, r := range s.backlog(w, Present) {
 		if r.Values != nil {
-			s.report(local, proximity.Report{Robot: r.Robot, Kind: proximity.Valued, Time: r.Time, Values: r.Values}, s.hub.now())
+			s.report(local, proximity.Report{Robot: r.Robot, Kind: proximity.Valued, Time: r.Time, Values: r.Values, Foreign: r.Foreign}, s.hub.now())
 		}
 	}
 }

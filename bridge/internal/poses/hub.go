@@ -47,6 +47,7 @@ type Hub struct {
 	refused   map[string]bool // local robots whose names belong to another broker
 	dismissed map[string]bool // local robots that were forgotten
 	arguments Arguments       // of this broker's fleet functions
+	askedFor  map[string]int  // by published robot: the listeners that name it
 	round     int             // see request
 	tickets   ticketClock
 	handovers map[string]handover // by robot
@@ -77,6 +78,7 @@ func New(c Config) *Hub {
 		wake: make(chan struct{}, 1), changed: make(chan struct{}, 1),
 		worlds: map[string]*world{}, refused: map[string]bool{}, paces: map[string]*paces{},
 		dismissed: map[string]bool{}, membersChanged: make(chan struct{}, 1), handovers: map[string]handover{},
+		askedFor: map[string]int{},
 	}
 }
 
@@ -132,7 +134,8 @@ func (h *Hub) Remove(world, robot string) {
 
 func (h *Hub) report(w *world, r proximity.Report) {
 	now := h.now()
-	w.journal.add(r, now, h.standby || len(w.listeners) > 0)
+	w.journal.add(r, now, h.standby || len(w.listeners) > 0 || len(h.askedFor) > 0)
+	h.reportElsewhere(w, r, now)
 	for _, l := range w.listeners {
 		l.add(r)
 	}

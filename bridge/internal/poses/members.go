@@ -126,14 +126,14 @@ func (w *world) hasPresent(robot string) bool {
 	return present
 }
 
-// Drop takes a result of Absent out of its world, unless it is present or has been reported
-// since. It reports whether it did.
+// Drop takes a result of Absent out of its world, unless it is present, is declared, or has been
+// reported since. It reports whether it did.
 func (ms Members) Drop(absent Remembered) bool {
 	h := ms.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	w := h.worlds[absent.World]
-	if w == nil || w.hasPresent(absent.Robot) {
+	if w == nil || w.hasPresent(absent.Robot) || h.config.Stage.Published.Has(absent.Robot) {
 		return false
 	}
 	if m := w.members[absent.Robot]; m == nil || *m != absent {
@@ -215,5 +215,5 @@ func (ms Members) IsAway(world, robot string) bool {
 }
 
 func (w *world) misses(robot string) bool {
-	return w.stage != nil && w.stage.stage.Compares(robot) && !w.hasPresent(robot)
+	return w.stage != nil && w.stage.stage.Compares(robot) && !w.hasPresent(robot) && !w.stage.hub.config.Stage.Published.Has(robot)
 }

@@ -40,6 +40,8 @@ type Listener struct {
 	ready   func(*Listener)
 	answers uint64 // see Batch
 	batches []Batch
+
+	published []string // robots that it takes from any world
 }
 
 // Listen starts collecting with the reports after a time in µs, or after Present. ready is
@@ -50,12 +52,21 @@ func (h *Hub) Listen(world string, after int64, ready func(*Listener)) *Listener
 
 // ListenTo is Listen with the values of arguments, which the sessions must be reporting.
 func (h *Hub) ListenTo(world string, after int64, arguments Arguments, ready func(*Listener)) *Listener {
+	return PublishedOf(h).Listen(world, nil, after, arguments, ready)
+}
+
+// Listen is Hub.ListenTo with the robots that the other broker has declared.
+func (p Published) Listen(world string, published []string, after int64, arguments Arguments, ready func(*Listener)) *Listener {
+	h := p.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	w := h.world(world)
-	l := &Listener{hub: h, world: w, ready: ready, answers: arguments.ID()}
+	l := &Listener{hub: h, world: w, ready: ready, answers: arguments.ID(), published: published}
+	for _, robot := range published {
+		h.askedFor[robot]++
+	}
 	var backlog []proximity.Report
-	for _, r := range w.journal.since(after) {
+	for _, r := range h.backlog(w, after, published) {
 		if l.wants(&r) {
 			backlog = append(backlog, r)
 		}
@@ -111,4 +122,11 @@ func (l *Listener) Close() {
 	l.hub.mu.Lock()
 	defer l.hub.mu.Unlock()
 	l.world.listeners = slices.DeleteFunc(l.world.listeners, func(o *Listener) bool { return o == l })
+	for _, robot := range l.published {
+		l.hub.askedFor[robot]--
+		if l.hub.askedFor[robot] == 0 {
+			delete(l.hub.askedFor, robot)
+		}
+	}
+	l.published = nil
 }

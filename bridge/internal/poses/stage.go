@@ -54,14 +54,16 @@ func (h *Hub) newStage(name string, w *world) *Stage {
 	if after, ok := h.resume[name]; ok && now < h.resumed+resumeTimeout {
 		s.After, s.resuming, s.awaited, wait = s.stage.Resume(after), true, map[string]bool{}, resumeTimeout
 		for _, p := range after.Poses {
-			s.awaited[p.Robot] = true
+			if !h.config.Stage.Published.Has(p.Robot) { // such a robot is unknown meanwhile
+				s.awaited[p.Robot] = true
+			}
 		}
 		delete(h.resume, name)
 	} else if h.resume != nil { // however late the ticks begin, the other side may have known the robots
 		s.stage.Resume(nil)
 	}
 	s.opens = now + max(wait, h.config.Stage.Lateness)
-	for _, r := range w.journal.since(s.After) {
+	for _, r := range s.backlog(w, s.After) {
 		s.report(local, r, now)
 	}
 	s.seedMembers()
@@ -133,6 +135,9 @@ func (s *Stage) Away(broker, robot string) {
 }
 
 func (s *Stage) report(broker string, r proximity.Report, now time.Duration) {
+	if r.Foreign && !s.hub.config.Stage.Published.Has(r.Robot) { // it was in flight during a reload
+		return
+	}
 	leaves := r.Kind == proximity.Gone || r.Kind == proximity.Valued && r.Values != nil && r.Values.Away
 	owner, known := s.owners[r.Robot]
 	if broker == local && r.Removed {
@@ -155,7 +160,7 @@ func (s *Stage) report(broker string, r proximity.Report, now time.Duration) {
 	if broker != local || !known || owner != local {
 		s.noteMember(broker, &r)
 	}
-	if r.Kind == proximity.Moved && s.reached == Present {
+	if r.Kind == proximity.Moved && !r.Foreign && s.reached == Present {
 		shift, _ := s.stage.Shift(r.Robot)
 		s.reached = r.Time + shift
 	}

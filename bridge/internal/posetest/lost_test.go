@@ -35,6 +35,14 @@ func TestLostNeighbour(t *testing.T) {
 		s.send("r2", "set_odometry", -6, 0, 0)
 		s.expectToReach(atDoor + 1)
 	})
+	simulate(t, "while the limit is clear", func(s *site) {
+		s.start(s.neighbour() + near)
+		time.Sleep(2 * time.Second)
+		s.send("r1", "reset_odometry")
+		time.Sleep(time.Second)
+		s.expectToStand()
+		s.expectRemedy("send r1 set_odometry", true)
+	})
 	simulate(t, "removed", func(s *site) {
 		other := s.neighbour()
 		s.start(other + near + "[[rule]]\nname = 'end'\nwhen = 'pose.x > 2'\nlimit = { forward = 0 }\n")
@@ -48,9 +56,7 @@ func TestLostNeighbour(t *testing.T) {
 			s.broker = s.Row(s.Player(s.robot).Table("r0")+rule, s.neighbour()+strings.Replace(rule, "[robot.r0]\norigin = [-1, 0, 0]\n", "", 1))[0]
 			time.Sleep(3 * time.Second)
 			lose(s)
-			if rule == lane {
-				s.expectRemedy("send r1 set_odometry", true)
-			}
+			s.expectRemedy("send r1 set_odometry", true)
 			s.send("r1", "set_odometry", -7, 0, 0)
 			s.expectToStand()
 			s.send("r1", "set_odometry", 5, 0, 0)

@@ -40,6 +40,8 @@ type PoseRequest struct {
 	After  int64    `wire:"3"` // reading time in µs
 	// Arguments names the values for fleet functions that the poses are to carry; "" for none.
 	Arguments string `wire:"4" json:",omitempty"`
+	// Published names the robots that are wanted from any world, one a line.
+	Published string `wire:"5" json:",omitempty"`
 }
 
 // Requirement is something without which a condition is never true: that a

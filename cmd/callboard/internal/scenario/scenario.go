@@ -132,7 +132,20 @@ func (s *Scenario) flags(given func(*config.Config)) func(*config.Config) {
 // Matching returns the configuration of a matcher.
 func (s *Scenario) Matching() subscribe.Config {
 	c := s.Config
-	return subscribe.Config{Zones: c.Zones, ConditionLength: c.Limits.ConditionLength, HistoryMemory: c.Limits.History(), Proximity: c.Proximity.Stage()}
+	return subscribe.Config{Zones: c.Zones, ConditionLength: c.Limits.ConditionLength, HistoryMemory: c.Limits.History(), Proximity: c.Proximity.StageFor(s.published())}
+}
+
+// published returns the robots that the configuration or a recording declares as published.
+func (s *Scenario) published() map[string]config.Robot {
+	all := map[string]config.Robot{}
+	for _, declared := range []map[string]config.Robot{s.Config.Robots, s.inherited} {
+		for name, r := range declared {
+			if r.Published {
+				all[name] = s.Robot(name)
+			}
+		}
+	}
+	return all
 }
 
 // Robot returns a robot's settings with its start pose. A renamed robot that has no
@@ -169,7 +182,7 @@ func (s *Scenario) Annotate(d *player.Device) *player.Device {
 // Configure applies the scenario to a broker whose Player servers replay the recordings.
 func (s *Scenario) Configure(c *config.Config) {
 	c.Zones, c.Limits, c.Proximity = maps.Clone(s.Config.Zones), s.Config.Limits, s.Config.Proximity
-	c.Robots = map[string]config.Robot{}
+	c.Robots = s.published()
 	for _, name := range c.RobotNames() {
 		r := s.Robot(name)
 		r.MotorPower = nil // a replay has no motors

@@ -1,0 +1,3 @@
+// Package worldtest tests whole brokers with published robots that serve several worlds, and
+// simulators of any speed.
+package worldtest
