@@ -52,7 +52,7 @@ var rooms = map[string][]string{
 // tests (…test) may import all of their room.
 var siblings = map[string]map[string]string{
 	"bridge": {
-		".":                   "adhoc attach beacon config fleet gateway internal/certdates internal/clipview internal/members why link node overlay pair push robots segment shadow spool standby stream virtual witness",
+		".":                   "adhoc attach beacon config fleet gateway internal/certdates internal/clipview internal/members internal/poses why link node overlay pair push robots segment shadow spool standby stream virtual witness",
 		"adhoc":               "overlay",
 		"clip":                "config",
 		"clip/folder":         "clip",

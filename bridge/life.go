@@ -166,7 +166,7 @@ func (b *life) newRobots() error {
 	c := robots.Config{
 		Servers: b.servers(), Matcher: b.matcher, Sink: b.node, Room: b.node.Room, Metrics: b.metrics, Logger: b.config.Logger, Clock: b.clock,
 		Recorder: b.recorder, Post: b.node.Post, Shadow: b.side != nil, Recorded: b.config.Recorded,
-		Stops: stopStore{b}, Holds: holdStore{b}, Fence: b.fence, Stranded: b.stranded, Proximity: b.config.Config.Proximity.Stage(),
+		Stops: stopStore{b}, Holds: holdStore{b}, Fence: b.fence, Stranded: b.stranded, Proximity: b.config.Config.Proximity.StageFor(b.settings.Load().Robots),
 		Rules: b.settings.Load().Rules, RuleMatcher: b.ruleMatcher,
 		ClipMemory: b.config.Config.Limits.Clips(), ClipFiles: b.clipFiles, ROSBridges: b.rosBridges, ClaimOf: b.claimRecords,
 		IsPooled: b.isPooled,

@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/poses"
 	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
 )
@@ -89,6 +90,7 @@ func (b *life) reloadRules(next *settings) error {
 	if err := b.ruleMatcher.SetZones(next.Zones); err != nil || b.robots == nil {
 		return err
 	}
+	poses.PublishedOf(b.robots.Poses()).Set(next.Proximity.StageFor(next.Robots).Published)
 	return b.robots.SetRules(next.Rules)
 }
 
