@@ -72,21 +72,28 @@ func (h *history) epoch(m moment) []stamped {
 	return slices.MinFunc(h.epochs, func(a, b []stamped) int { return cmp.Compare(distance(a), distance(b)) })
 }
 
-// at returns the transform at a moment, or else the nearest one.
-func (h *history) at(m moment) (transform, coverage) {
-	samples, stamp := h.epoch(m), m.stamp
+// lookUp returns the transforms that are closest to a moment, and its stamp on their clock.
+func (h *history) lookUp(m moment) (samples []stamped, stamp int64) {
+	samples = h.epoch(m)
+	stamp = m.stamp
 	last := samples[len(samples)-1]
 	if h.byReceipt() {
 		stamp = m.received
 	} else if offset := last.stamp - last.received; distant(m.stamp-m.received-offset) && distant(m.stamp-last.stamp) {
 		stamp = m.received + offset // the publisher has another clock
 	}
+	return samples, stamp
+}
+
+// at returns the transform at a moment, or else the nearest one.
+func (h *history) at(m moment) (transform, coverage) {
+	samples, stamp := h.lookUp(m)
 	i, _ := slices.BinarySearchFunc(samples, stamp-sameInstant, byStamp)
 	switch {
 	case h.static && (i == len(samples) || samples[i].stamp > stamp):
 		return samples[max(0, i-1)].pose, covered
 	case i == len(samples):
-		return last.pose, stale
+		return samples[i-1].pose, stale
 	case samples[i].stamp <= stamp+sameInstant, i == 0 && !h.varies && samples[0].stamp-stamp < tfLead:
 		return samples[i].pose, covered
 	case i == 0:

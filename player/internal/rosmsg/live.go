@@ -400,6 +400,7 @@ func (c *Converter) resume(earlier *Converter) {
 		d.hasVelocity = old.hasVelocity
 		if p := d.placement; p != nil && p.motion == old.placement.motion && p.source == old.placement.source && t.child != "" {
 			p.drift = old.placement.drift
+			p.unlocated = old.placement.unlocated
 			p.anchored = old.placement.anchored
 			p.uncovered = old.placement.uncovered
 		}

@@ -22,12 +22,15 @@ type placement struct {
 	live      bool
 	unknown   bool     // the robot has no pose
 	uncovered []placed // live readings that are newer than tf
+
+	needsLocalizer bool // see PoseSetting.Localized
+	unlocated      unlocatedTravel
 }
 
 func (c *Converter) newPlacement(t *Topic) *placement {
 	l, r := c.layout, t.robot
 	base := frame{r.tree, r.base}
-	p := &placement{drift: identity, live: l.live != nil}
+	p := &placement{drift: identity, live: l.live != nil, needsLocalizer: l.poseSetting(r).Localized}
 	if r.awaitsPose {
 		p.source = player.SourceLocalize
 		p.unknown = true
@@ -85,6 +88,9 @@ func (p *placement) annotate(a *player.Annotation, reading player.Transform, m m
 		p.catchUp(reading, m)
 	}
 	pose, known := p.locate(reading, m)
+	if p.needsLocalizer && p.hasLostLocalizer(reading, m) {
+		known = false
+	}
 	correction := player.Correction(pose, reading)
 	switch a.Pending = p.unknown || !known || !correction.Finite(); {
 	case a.Pending, alike(correction, player.Transform{}):

@@ -23,7 +23,7 @@ var poseTypes = []string{odometryType, "geometry_msgs/PoseStamped", "geometry_ms
 // PoseSetting is what a robot's settings say about its pose.
 type PoseSetting struct {
 	Topic     string // pose_topic, absolute or relative to the robot's namespace
-	Localized bool   // pose_source is "localize", so ground truth does not replace tf
+	Localized bool   // pose_source is "localize", so ground truth does not replace tf, and the pose ends with the localizer
 }
 
 // isGroundTruth reports whether the topic is the true pose of stage_ros or stage_ros2.
@@ -103,12 +103,16 @@ func (l *Layout) topicNamed(name string) *Topic {
 	return nil
 }
 
+func (l *Layout) poseSetting(r *robot) PoseSetting {
+	if setting, found := l.poseSettings[""]; found && len(l.robots) <= 1 {
+		return setting
+	}
+	return l.poseSettings[r.name]
+}
+
 // choosePose finds the topic that gives a robot's pose: its pose_topic, or else its ground truth.
 func (l *Layout) choosePose(r *robot) error {
-	setting, found := l.poseSettings[""]
-	if !found || len(l.robots) > 1 {
-		setting = l.poseSettings[r.name]
-	}
+	setting := l.poseSetting(r)
 	if setting.Topic == "" {
 		i := slices.IndexFunc(r.topics, (*Topic).isGroundTruth)
 		switch {

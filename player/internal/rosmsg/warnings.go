@@ -214,8 +214,13 @@ func (l *Layout) warnOfChain(r *robot, t *Topic) {
 		if late > lateChain {
 			l.warnOf(posesConcern, "%s has no pose for its first %.1f s, until tf has %s -> %s. %s", r.name, float64(late)/1e9, e.parent, f.name, advice)
 		}
+		result := "whose pose continues from the last transform"
+		isOdometry := moves && f == from && len(frames) > 1
+		if l.poseSetting(r).Localized && !isOdometry {
+			result = "which then loses its pose"
+		}
 		if old > tfWindow {
-			l.warnOf(posesConcern, "%s -> %s ends in tf %.1f s before the odometry of %s, whose pose continues from the last transform. %s", e.parent, f.name, float64(old)/1e9, r.name, advice)
+			l.warnOf(posesConcern, "%s -> %s ends in tf %.1f s before the odometry of %s, %s. %s", e.parent, f.name, float64(old)/1e9, r.name, result, advice)
 		}
 	}
 }
