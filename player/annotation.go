@@ -62,6 +62,8 @@ const (
 	UnreportedSatellites
 	UnreportedRanges // of a sonar
 	UnreportedMount  // of a scanner or sonar, unless HasMount is set
+	UnreportedQueued // of a topic: a newer message may be waiting in a backlog
+	UnreportedLost   // of a topic: a newer message may have been lost
 )
 
 // PoseSource names where the correction of a robot's odometry comes from. A

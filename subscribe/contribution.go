@@ -24,6 +24,8 @@ type contribution struct {
 	value  proximity.Value // likewise
 	streak streak
 
+	lateEvent string // the input of the robot's latest reading, if that is an event from a backlog
+
 	limitID uint64 // the identifier under which a limit or latch has this condition; 0 if none does
 
 	isSkipped bool // see Session.skipsArgument
@@ -93,9 +95,14 @@ func (c *contribution) take(x *examiner, a *view.Arrival, at int64) bool {
 	if c.probe == nil {
 		return false
 	}
+	c.lateEvent = ""
 	for i := range c.inputs {
-		if c.inputs[i].Name == a.Name {
-			c.inputs[i].reached = at
+		if c.inputs[i].Name != a.Name {
+			continue
+		}
+		c.inputs[i].reached = at
+		if c.inputs[i].MayMissEvents() {
+			c.lateEvent = a.Name
 		}
 	}
 	if c.isSkipped {
@@ -170,6 +177,13 @@ func takenAt(record *input.Record, a *view.Arrival) float64 {
 	return record.Arrival() - delay
 }
 
+// isLatePress reports whether an event from a backlog has just made the argument true, and only that
+// backlog outdates it. One tick shows such a value, so that the press latches.
+func (c *contribution) isLatePress(lack condition.Lack) bool {
+	isTrue := c.Type == condition.BoolArgument && c.value.Number != 0
+	return isTrue && lack.Cause == condition.Stale && lack.Of == c.lateEvent
+}
+
 // testLack returns why the latest test gave no value, or the zero Lack.
 func (c *contribution) testLack() condition.Lack {
 	switch {
@@ -208,7 +222,7 @@ func (c *contribution) expiry(events *eventInputs, needs []input.Need) (left flo
 		}
 		if decides {
 			left = expiry.Left
-			lack = condition.Lack{Cause: condition.Silent, Of: in.Name}
+			lack = condition.Lack{Cause: condition.Silent, Of: in.Name, Why: in.source.Problem}
 			if expiry.Fault == input.Stale {
 				lack.Cause = condition.Stale
 			}

@@ -64,6 +64,12 @@ func (l *listing) valueAt(now int64, events *eventInputs) proximity.Value {
 	} else if micros, finite := proximity.Micros(left); finite {
 		v.Until = now + micros
 	}
+	if lack.Cause == condition.Silent || lack.Cause == condition.Stale {
+		v.Why = lack.Why
+	}
+	if !l.current && l.of.isLatePress(lack) {
+		v.Until = now
+	}
 	return v
 }
 
@@ -284,7 +290,7 @@ func (c *contributor) lastValues() *proximity.Values {
 }
 
 // hasExpired reports whether the input of a reported value has expired. A stage that starts later
-// could not tell that from the robot's last report.
+// could not tell that from the robot's last report. It is also true once a topic's backlog has ended.
 func (c *contributor) hasExpired(epoch uint32) bool {
 	if len(c.contributions) == 0 {
 		return false
@@ -292,6 +298,7 @@ func (c *contributor) hasExpired(epoch uint32) bool {
 	c.update(epoch)
 	return slices.ContainsFunc(c.listings, func(l listing) bool {
 		left, _ := l.of.expiry(c.events, l.needs)
-		return l.current && left <= 0
+		hasRecovered := !l.current && left > 0 && len(l.of.topics()) > 0
+		return l.current && left <= 0 || hasRecovered
 	})
 }

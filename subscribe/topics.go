@@ -64,9 +64,9 @@ func (s *Subscription) topicLack(sight view.Sight) (l condition.Lack) {
 		}
 		switch d := sight.Devices[i]; {
 		case d.Silent:
-			l = condition.Lack{Cause: condition.Silent, Of: d.Name}
+			l = condition.Lack{Cause: condition.Silent, Of: d.Name, Why: d.Problem}
 		case d.Stale:
-			l = condition.Lack{Cause: condition.Stale, Of: d.Name}
+			l = condition.Lack{Cause: condition.Stale, Of: d.Name, Why: d.Problem}
 		case !d.Read && l.Cause == "":
 			l = condition.Lack{Cause: condition.NoReading, Of: d.Name, Why: d.Problem}
 		}

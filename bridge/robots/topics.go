@@ -2,6 +2,7 @@ package robots
 
 import (
 	"slices"
+	"time"
 
 	"callboard/player"
 	"callboard/player/client"
@@ -40,7 +41,7 @@ func (r *robot) reviewTopics() {
 	}
 }
 
-// takeTopic takes a topic that is listed, opened or closed. It requires the testing lock.
+// takeTopic takes a topic that is listed, opened, closed or annotated anew. It requires the testing lock.
 func (s *session) takeTopic(d client.Device) {
 	r := s.robotOf(d.Addr)
 	if r == nil || d.Annotation.Topic == nil {
@@ -54,10 +55,15 @@ func (s *session) takeTopic(d client.Device) {
 	r.topics[d.Index] = d.Annotation.Topic
 	r.mu.Unlock()
 	key := device{d.Interf, d.Index}
+	wasOpen := s.devices.Has(key)
 	switch {
 	case !d.Dormant:
 		s.devices.Put(key, &opened{robot: r, known: known})
-	case !s.devices.Has(key):
+		if wasOpen { // no message may follow that would carry the change
+			s.decoded = time.Now()
+			r.past.add(entry{at: s.decoded, device: known, silent: true})
+		}
+	case !wasOpen:
 		return
 	default:
 		s.devices.Delete(key)

@@ -359,7 +359,7 @@ func TestROSTopicWithTwoTypesIsNotReadInPart(t *testing.T) {
 		ros.Unadvertise("/estop") // its node restarts
 		ros.Advertise("/alarm", "std_msgs/Bool", "bool data")
 		b.shows("/api/robots", `"topic":"/alarm"`, true)
-		b.shows("/api/robots", `"name":"guard".*"state":"active"`, true)
+		b.guardIsBlind(`.*no node publishes it.*"limiting":true`)
 	})
 }
 

@@ -42,6 +42,8 @@ func (l *link) maintain(ctx context.Context) {
 	pause := firstRefetch
 	refetch := time.NewTimer(pause)
 	defer refetch.Stop()
+	reviews := time.NewTicker(pingPeriod)
+	defer reviews.Stop()
 	for refetches := 0; ctx.Err() == nil; {
 		select {
 		case <-ctx.Done():
@@ -50,6 +52,8 @@ func (l *link) maintain(ctx context.Context) {
 			l.rearrange()
 			l.mu.Unlock()
 			deadline.Pause(ctx, arrangeStep)
+		case <-reviews.C:
+			l.reviewDeliveries()
 		case <-refetch.C:
 			l.refetchStatic(refetches < alwaysRefetch)
 			refetches++
@@ -83,8 +87,7 @@ func (l *link) refetchStatic(always bool) {
 	defer l.mu.Unlock()
 	for _, t := range l.topics {
 		if t.mapped.IsStatic() && (always || l.unmounted) {
-			_ = l.conn.Unsubscribe(t.channel) // a failed write ends the connection
-			l.subscribe(t)
+			l.resubscribe(t)
 		}
 	}
 }

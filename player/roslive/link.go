@@ -41,6 +41,7 @@ type link struct {
 	warnings  []string
 	unmounted bool // tf lacks a sensor's mount
 	readings  []rosmsg.Reading
+	backlog   backlog
 }
 
 type topicKey struct{ name, messageType string }
@@ -56,6 +57,7 @@ type topic struct {
 	problem    string
 
 	hadPublisher bool // the graph has listed one on this connection
+	delivery     delivery
 
 	namesakes  []*topic // with other types
 	superseded bool     // another type has been offered since this one was withdrawn
@@ -176,6 +178,7 @@ func (l *link) reviewPublishers() {
 		if l.isOffered(t) && (len(publishers) > 0 || !l.hasGraph) {
 			l.live.SetPublished(t.mapped)
 		}
+		l.reviewDelivery(t)
 	}
 	l.markOutdated()
 }
@@ -194,6 +197,11 @@ func (l *link) Problem(err error) {
 		kind = err.Error()
 	}
 	l.source.noteProblem(kind, err.Error())
+	if strings.Contains(kind, dropWarning) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.backlog.noteOverflow()
+	}
 }
 
 // Message implements Handler.
@@ -202,8 +210,17 @@ func (l *link) Message(m Message) {
 	defer l.mu.Unlock()
 	t := l.byChannel[m.Channel]
 	isSensor := t != nil && t.mapped.IsSensor()
-	if _, simulated := l.conn.Time(); isSensor && !simulated && m.Received > earliestWall {
-		l.conn.meter.takeMessage(time.Now(), m.Received)
+	now := time.Now()
+	clock, simulated := l.conn.Time()
+	if isSensor && !simulated && m.Received > earliestWall {
+		l.conn.meter.takeMessage(now, m.Received)
+	}
+	hadBacklog := l.backlog.hidesEvents()
+	l.backlog.take(now, m, clock, simulated)
+	if !hadBacklog && l.backlog.hidesEvents() {
+		for _, other := range l.topics {
+			l.reviewDelivery(other)
+		}
 	}
 	for _, p := range l.ports {
 		p.drive.Message(m)
@@ -224,7 +241,11 @@ func (l *link) Message(m Message) {
 	if err != nil {
 		l.source.noteProblem(t.name, fmt.Sprintf("a malformed message of %s is skipped: %v", t.name, err))
 	}
-	l.publish()
+	if err == nil && (t.delivery.isUnlisted || t.delivery.mayHaveLost) {
+		l.publishDoubted(t)
+	} else {
+		l.publish()
+	}
 	if l.live.Outdated() {
 		l.markOutdated()
 	}
@@ -248,10 +269,8 @@ func (l *link) setOpen(p *port, index uint16, open bool) {
 	p.open[index] = open
 	t := l.topics[index]
 	l.follow(t)
-	if open && t.latest != nil {
-		l.readings = l.live.Repeat(l.readings[:0], t.mapped, p.topics[index], t.latestReceived, t.latest)
-		l.publish()
-	}
+	l.reviewDelivery(t)
+	l.repeatLatest(p, t)
 }
 
 // follow converts a topic's messages for the devices that are open.
@@ -268,6 +287,7 @@ func (l *link) follow(t *topic) {
 	if !t.followed {
 		devices = nil
 		t.latest = nil
+		t.delivery = delivery{}
 	}
 	l.live.Follow(t.mapped, t.definition, devices)
 	l.subscribe(t)

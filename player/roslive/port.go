@@ -32,7 +32,8 @@ type port struct {
 	topics    map[uint16]*player.Device // the devices of topic(), by index
 	open      map[uint16]bool           // of those
 
-	unreadable map[uint16]string // see link.unreadableTypes
+	descriptions map[uint16]*player.Topic // as the server has them, with their definitions
+	unreadable   map[uint16]string        // see link.unreadableTypes
 
 	geometries atomic.Pointer[map[player.Addr]*player.Geometry]
 	offset     atomic.Uint64 // bits of the s from the link's start to the time of the readings
@@ -62,6 +63,7 @@ func sensorsOf(robot *rosmsg.LiveRobot) map[player.Addr]string {
 // newPort starts a server without devices.
 func (l *link) newPort(ctx context.Context, robot *rosmsg.LiveRobot, drive *Drive) (*port, error) {
 	p := &port{link: l, pipe: server.NewPipeListener(robot.Name, 0), drive: drive, namespace: robot.Namespace, sensors: sensorsOf(robot), open: map[uint16]bool{}}
+	p.descriptions = map[uint16]*player.Topic{}
 	p.unreadable = l.unreadableTypes(robot)
 	made, err := server.New(server.Config{Listener: p.pipe, Drivers: []server.Driver{p}, Clock: p.clock})
 	if err != nil {
@@ -102,7 +104,8 @@ func (p *port) provide(sensors []*player.Device, topics map[uint16]*player.Devic
 	}
 	for _, d := range topics {
 		if p.needsDescription(d) {
-			server.Annotate(p.pub, d.Addr, d.Annotation)
+			p.descriptions[d.Index] = d.Annotation.Topic
+			server.Annotate(p.pub, d.Addr, p.link.annotationOf(p.link.topics[d.Index], d.Annotation.Topic))
 			server.Announce(p.pub, d.Addr)
 		}
 	}

@@ -101,7 +101,7 @@ func (c *FleetCall) Lack(n *view.Nearest) Lack {
 		l.Of = "broker " + m.Robot
 		l.Why = "its robots are not known yet"
 	case proximity.Blind:
-		inner := Lack{Cause: Cause(m.Value.Cause), Of: m.Value.Of}
+		inner := Lack{Cause: Cause(m.Value.Cause), Of: m.Value.Of, Why: m.Value.Why}
 		if inner.Cause == Filling || inner.Cause == NoSample {
 			return Lack{Cause: inner.Cause, Of: inner.Of + " on " + m.Robot}
 		}

@@ -23,6 +23,8 @@ type Value struct {
 	// Ticket is a real robot's place among those on which the condition of a limit or latch holds.
 	// The lowest is first. Unlike Since, it depends on no robot's clock. 0: it has none.
 	Ticket int64 `wire:"10"`
+	// Why explains why Of, a ROS topic, is silent or stale.
+	Why string `wire:"11"`
 }
 
 // Forever is the Until of a value whose inputs do not expire.

@@ -24,7 +24,7 @@ type Source struct {
 	Topic      string     `json:"topic,omitempty"`     // the absolute name of a ROS topic
 	Namespace  string     `json:"namespace,omitempty"` // of the robot, with Topic
 	Foreign    bool       `json:"foreign,omitempty"`   // Topic is another robot's
-	Problem    string     `json:"problem,omitempty"`   // why the messages of Topic cannot be decoded
+	Problem    string     `json:"problem,omitempty"`   // why the messages of Topic cannot be decoded, or do not arrive
 }
 
 // Sight returns what the robot supplies.
@@ -37,7 +37,7 @@ func (r *Robot) Sight() (s Sight) {
 		if v.usable && v.kind == KindTopic {
 			source := &s.Devices[len(s.Devices)-1]
 			source.Topic = v.schema.topic.Name
-			source.Problem = v.schema.topic.Problem
+			source.Problem = v.topicProblem()
 			source.Foreign = v.schema.topic.Foreign
 			source.Namespace = v.schema.topic.Namespace
 		}

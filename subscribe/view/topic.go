@@ -91,6 +91,9 @@ func (t *Topic) appendFields(dst []byte) []byte {
 
 // learnTopic names a topic's device after the topic. It drops the messages of another topic or type.
 func (v *device) learnTopic(t *player.Topic) {
+	if t != nil {
+		v.input.NoteDelivery(&v.dev.Annotation)
+	}
 	if t == nil || v.schema != nil && v.schema.topic.Equal(t) {
 		return
 	}

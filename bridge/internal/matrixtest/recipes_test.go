@@ -16,6 +16,7 @@ import (
 
 // extraRecipes use features with a memory, for which the manual has no whole rule.
 var extraRecipes = map[string]string{
+	"stop-topic": stopRule("stop-topic", `topic("stop").data`),
 	"rest":       stopRule("rest", "once(position.stall, 12)"),
 	"count":      stopRule("count", "count_over(position.stall, 12) >= 3"),
 	"all-rest":   stopRule("all-rest", "fleet_count(once(position.stall, 12)) > 0"),

@@ -19,6 +19,7 @@ type rosNodes struct {
 	bridge   *roslivetest.Bridge
 	watchdog *time.Timer
 	lastLift []byte
+	stop     stopNode
 }
 
 func serveROS(r *robot, phase float64) {
@@ -41,6 +42,9 @@ func serveROS(r *robot, phase float64) {
 		n.advertise("/diagnostics", "diagnostic_msgs/DiagnosticArray")
 	case lift:
 		n.advertise("/lift", "plant_msgs/Lift", "float64 height")
+	case stopTopic:
+		n.advertise("/stop", "std_msgs/Bool")
+		n.advertise("/tf", "tf2_msgs/TFMessage")
 	}
 	r.world.repeat(phase, period, n.report)
 }
@@ -68,6 +72,10 @@ func (n *rosNodes) report() {
 	}
 	if n.world.now() >= 0 {
 		n.publish("/cmd_vel", n.bridge.Twist(n.asks, 0))
+	}
+	if n.world.input == stopTopic {
+		n.reportStop(n.truth())
+		return
 	}
 	s, ok := n.sense(n.world.input)
 	if !ok {

@@ -280,6 +280,7 @@ var situations = withGatewayPrograms(slices.Concat(
 	scannerSituations(),
 	deviceSituations(),
 	topicSituations(),
+	stopTopicSituations(),
 	buttonSituations("emergency", ""),
 	buttonSituations("stop-all", "button"),
 	doorSituations(),

@@ -245,6 +245,17 @@ func (b *Bridge) Latch(topic string, data []byte) {
 	b.latched[id] = append(b.latched[id], data)
 }
 
+// SetLatched is Latch, but replaces the earlier messages. nil leaves none.
+func (b *Bridge) SetLatched(topic string, data []byte) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	id := b.idOf(topic)
+	delete(b.latched, id)
+	if data != nil {
+		b.latched[id] = [][]byte{data}
+	}
+}
+
 // Subscribed reports whether a client subscribes to a topic.
 func (b *Bridge) Subscribed(topic string) bool {
 	b.mu.Lock()

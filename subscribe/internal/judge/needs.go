@@ -61,9 +61,9 @@ func (in *neededInput) lack(fault input.Fault) condition.Lack {
 	case fault == input.Unread:
 		return condition.Lack{Cause: condition.NoReading, Of: in.Name, Why: in.source.Problem}
 	case fault == input.Stale:
-		return condition.Lack{Cause: condition.Stale, Of: in.Name}
+		return condition.Lack{Cause: condition.Stale, Of: in.Name, Why: in.source.Problem}
 	}
-	return condition.Lack{Cause: condition.Silent, Of: in.Name}
+	return condition.Lack{Cause: condition.Silent, Of: in.Name, Why: in.source.Problem}
 }
 
 // findInputs works out which inputs each condition depends on.
@@ -177,7 +177,7 @@ func (m *Monitor) markOutdated(s *supply, in *neededInput, fault input.Fault) {
 	isFirst := s.outdated.Cause == ""
 	s.markOutdated(in, fault)
 	switch {
-	case !isFirst || fault != input.Stale:
+	case !isFirst || fault != input.Stale || s.outdated.Why != "":
 	case in.need.Prompt && m.session.Inputs().HasSlowLink():
 		s.outdated.Why = "its server has been slow to answer since it connected; if that is normal, raise the rule's timeout, and its distance to match"
 	case in.LateSinceRestart():

@@ -41,6 +41,9 @@ func (c *Criteria) CheckTopics(m *subscribe.Matcher, topics []*player.Topic) err
 func (m *Monitor) holdsWithout(w *watch, a *view.Arrival, outdated view.Kinds) bool {
 	isSilent := func(topic string) bool {
 		return slices.ContainsFunc(w.inputs, func(in neededInput) bool {
+			if in.Name == a.Name && in.MayMissEvents() { // a press that arrives in a backlog still latches
+				return false
+			}
 			return in.kind == view.KindTopic && in.source.HasTopic(topic) && !m.expiry(&in).Current()
 		})
 	}

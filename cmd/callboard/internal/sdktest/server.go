@@ -36,6 +36,7 @@ type Server struct {
 // line is a request to the script, or a report from it.
 type line struct {
 	Port  int    `json:"port,omitempty"`
+	Op    string `json:"op,omitempty"`
 	Topic string `json:"topic,omitempty"`
 	Data  []byte `json:"data,omitempty"`
 }
@@ -84,12 +85,30 @@ func (s *Server) readReports(reports *json.Decoder, published func(topic string,
 
 // Publish sends a message to the topic's subscribers.
 func (s *Server) Publish(topic string, data []byte) {
+	s.request(line{Op: "publish", Topic: topic, Data: data})
+}
+
+// SetLatched sets the message that follows each new subscription of a topic. nil sets none.
+func (s *Server) SetLatched(topic string, data []byte) {
+	s.request(line{Op: "latch", Topic: topic, Data: data})
+}
+
+// SetPublisher sets whether the graph lists a publisher of a topic. Do not call it while a client connects.
+func (s *Server) SetPublisher(topic string, isRunning bool) {
+	if isRunning {
+		s.request(line{Op: "start", Topic: topic})
+	} else {
+		s.request(line{Op: "exit", Topic: topic})
+	}
+}
+
+func (s *Server) request(request line) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.requests == nil {
 		return
 	}
-	if err := s.requests.Encode(line{Topic: topic, Data: data}); err != nil && s.t.Context().Err() == nil {
+	if err := s.requests.Encode(request); err != nil && s.t.Context().Err() == nil {
 		s.t.Errorf("the SDK's server has ended: %v", err)
 		s.requests = nil
 	}

@@ -8,9 +8,10 @@ import json
 import os
 import socket
 import sys
+import threading
 
 import foxglove
-from foxglove.websocket import Capability, Client, ClientChannel, ConnectionGraph, ServerListener
+from foxglove.websocket import Capability, ChannelView, Client, ClientChannel, ConnectionGraph, ServerListener
 
 SEND_BUFFER = 4096  # bytes
 
@@ -43,6 +44,9 @@ class Bridge(ServerListener):
     def __init__(self) -> None:
         self.channels: dict[str, foxglove.Channel] = {}
         self.client_topics: dict[tuple[int, int], str] = {}
+        self.latched: dict[str, bytes] = {}
+        self.exited: set[str] = set()
+        self.lock = threading.Lock()
         self.server = foxglove.start_server(
             host="127.0.0.1",
             port=0,
@@ -51,6 +55,26 @@ class Bridge(ServerListener):
             server_listener=self,
         )
 
+    def on_subscribe(self, client: Client, channel: ChannelView) -> None:
+        threading.Thread(target=self.send_latched, args=[channel.topic]).start()
+
+    def send_latched(self, topic: str) -> None:
+        with self.lock:
+            if self.latched.get(topic):
+                self.channels[topic].log(self.latched[topic])
+
+    def obey(self, op: str, topic: str, data: bytes) -> None:
+        if op == "publish":
+            self.channels[topic].log(data)
+        elif op == "latch":
+            self.latched[topic] = data
+        elif op == "exit":
+            self.exited.add(topic)
+            self.publish_graph()
+        else:
+            self.exited.discard(topic)
+            self.publish_graph()
+
     def on_client_advertise(self, client: Client, channel: ClientChannel) -> None:
         self.client_topics[client.id, channel.id] = channel.topic
 
@@ -58,13 +82,14 @@ class Bridge(ServerListener):
         report(topic=self.client_topics[client.id, client_channel_id], data=base64.b64encode(data).decode())
 
     def publish_graph(self) -> None:
-        """Call it before clients connect: during a subscription, it can deadlock on Python's GIL."""
+        """While a client subscribes to the graph, it can deadlock on Python's GIL."""
         graph = ConnectionGraph()
         for topic in self.channels:
             if "cmd_vel" in topic:
                 graph.set_subscribed_topic(topic, ["/robot"])
             else:
-                graph.set_published_topic(topic, ["/robot"])
+                graph.set_subscribed_topic(topic, ["/foxglove_bridge"])
+                graph.set_published_topic(topic, [] if topic in self.exited else ["/robot"])
         self.server.publish_connection_graph(graph)
 
     def advertise(self, topic: str, type_name: str) -> None:
@@ -81,7 +106,8 @@ def main() -> None:
     report(port=bridge.server.port)
     for line in sys.stdin:
         request = json.loads(line)
-        bridge.channels[request["topic"]].log(base64.b64decode(request["data"]))
+        with bridge.lock:
+            bridge.obey(request["op"], request["topic"], base64.b64decode(request.get("data", "")))
     bridge.server.stop()
 
 
