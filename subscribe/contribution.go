@@ -213,7 +213,7 @@ func (c *contribution) expiry(events *eventInputs, needs []input.Need) (left flo
 		in := &c.inputs[i]
 		need := needs[i]
 		expiry := record.Expiry(in.Input, need)
-		if expiry.Fault == input.Unread || expiry.Fault == input.Silent && in.mayRest(events, need) {
+		if expiry.Fault == input.Unread || expiry.Fault == input.Silent && in.mayRest(need) {
 			continue
 		}
 		decides := expiry.Left < left
@@ -231,8 +231,9 @@ func (c *contribution) expiry(events *eventInputs, needs []input.Need) (left flo
 	return left, lack
 }
 
-// mayRest reports whether the input's silence is no fault, because it reports only events and has no timeout.
-func (in *argumentInput) mayRest(events *eventInputs, need input.Need) bool {
+// mayRest reports whether the input's silence is no fault, because it seems to report events and has
+// no timeout. Declared events do not expire in the first place.
+func (in *argumentInput) mayRest(need input.Need) bool {
 	isOdometry := in.kind == view.KindPosition && !in.Published
-	return need.Timeout <= 0 && !isOdometry && !events.maySilence(in.Input, in.kind)
+	return need.Timeout <= 0 && !isOdometry && !in.IsStream() && !in.Declared.Events
 }

@@ -53,6 +53,7 @@ func (l *listing) valueAt(now int64, events *eventInputs) proximity.Value {
 	left, lack := l.of.expiry(events, l.needs)
 	v := l.of.value
 	v.Argument = l.id
+	v.Guess = l.guess(lack.Of)
 	v.Event = l.readsEvents()
 	v.Cause = string(lack.Cause)
 	v.Of = lack.Of

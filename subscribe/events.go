@@ -1,6 +1,7 @@
 package subscribe
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -17,7 +18,7 @@ const (
 	maxGracePeriod = 0.25
 )
 
-// streamingKinds never report only changes.
+// streamingKinds are tested only on their readings, unless they are declared to report events.
 const streamingKinds view.Kinds = 1<<view.KindLaser | 1<<view.KindSonar | 1<<view.KindPosition
 
 // eventInputs follows which of a robot's inputs report only changes, and how much time has passed
@@ -38,10 +39,9 @@ type eventInputs struct {
 // eventInput is a device that may report only changes. Its times are those of its latest reading, in s.
 type eventInput struct {
 	*input.Input
-	device  player.Addr
-	kind    view.Kind
-	steady  bool // it has turned out to report at a rate
-	toggles toggleTest
+	device player.Addr
+	kind   view.Kind
+	steady bool // its next reading is about to come, so no time passes without it
 
 	latestStamp float64 // also while it is steady
 	stoppedAs   uint64  // the fingerprint of its latest reading while the clock stood
@@ -51,7 +51,9 @@ type eventInput struct {
 	offset  float64 // puts stamp on the robot's clock
 	clock   float64 // the robot's, which is later if another device is ahead
 	arrival float64
-	grace   float64
+	// grace is the age before which no time passes, because the next reading is due. A slow input's
+	// change near its beat may be a sample or a press, so rules that steer only wait for quickGrace.
+	grace, quickGrace float64
 
 	outlastedClock bool // the robot's clock has stood or been late since then, so it lacks part of the reading's age
 }
@@ -63,42 +65,6 @@ type moment struct {
 }
 
 func atClock(clock float64) moment { return moment{clock, math.Inf(-1)} }
-
-// toggleTest recognizes a switch even if it is operated at even intervals: it never sends a
-// reading three times in a row, but returns to the one before.
-type toggleTest struct {
-	latest, previous uint64 // fingerprints
-	readings         int
-	repeated         bool // the latest reading
-	passed, failed   bool
-
-	isDiscrete bool // it has failed by repeating a reading
-	changed    bool // the latest reading of a discrete input differs from the one before
-}
-
-func (t *toggleTest) take(a *view.Arrival) {
-	const maxUndecided = 16 // readings
-	t.readings++
-	if t.failed && !t.isDiscrete {
-		return
-	}
-	fingerprint, ok := a.Fingerprint()
-	if t.failed {
-		t.changed = fingerprint != t.latest
-		t.latest = fingerprint
-		return
-	}
-	repeats := t.readings > 1 && fingerprint == t.latest
-	returns := t.readings > 2 && fingerprint == t.previous
-	t.isDiscrete = ok && repeats && t.repeated
-	t.failed = !ok || t.isDiscrete || !t.passed && t.readings >= maxUndecided
-	t.passed = !t.failed && (t.passed || returns)
-	t.repeated = repeats
-	if !repeats {
-		t.previous = t.latest
-		t.latest = fingerprint
-	}
-}
 
 // clear forgets all readings.
 func (e *eventInputs) clear() {
@@ -147,7 +113,7 @@ func (e *eventInputs) named(name string) *eventInput {
 
 // take takes a reading, before it is tested.
 func (e *eventInputs) take(a *view.Arrival) {
-	if streamingKinds.Has(a.Kind.Set()) || !isFinite(a.Time) {
+	if streamingKinds.Has(a.Kind.Set()) && !a.Device.Annotation.Declared.Events || !isFinite(a.Time) {
 		return
 	}
 	record := e.robot.Inputs()
@@ -157,15 +123,13 @@ func (e *eventInputs) take(a *view.Arrival) {
 		in = &eventInput{Input: record.Find(a.Name), device: a.Device.Addr, kind: a.Kind, steady: true}
 		e.inputs = append(e.inputs, in)
 	}
-	in.toggles.take(a)
-	in.Switch = in.toggles.passed
 	// By default, a published reading has the robot's time, which may have stopped.
 	isStopped := in.Published && in.latestStamp == a.Steady() && !isFirst && !e.hasTimekeeper()
 	isOffBeat := !isFirst && in.isOffBeat(a.Steady())
 	in.latestStamp = a.Steady()
 	// A button may also repeat its state at a rate, and yet send nothing after a change.
-	mayBeLast := in.toggles.changed || isOffBeat
-	steady := !isStopped && !in.toggles.passed && !mayBeLast && in.HasRate()
+	mayBeLast := in.ChangedState() || isOffBeat
+	steady := !isStopped && !mayBeLast && in.KeepsBeat()
 	if steady && in.steady || isStopped && in.repeats(a) {
 		return
 	}
@@ -178,16 +142,18 @@ func (e *eventInputs) take(a *view.Arrival) {
 	in.clock = e.clock
 	in.arrival = record.Arrival()
 	in.outlastedClock = false
-	switch period := in.Period().Seconds(); {
+	in.grace = 0
+	in.quickGrace = 0
+	switch period := cmp.Or(in.Declared.Period, in.Period().Seconds()); {
+	case in.Declared.Events, in.Switch:
 	case isFirst:
-		in.grace = firstGrace
-	case in.toggles.passed:
-		in.grace = 0
-	case period <= maxGracePeriod, in.HasRate() && !isOffBeat:
+		in.quickGrace = firstGrace
+	case period <= maxGracePeriod:
+		in.quickGrace = gracePeriods * period
+	case in.KeepsBeat() && !isOffBeat:
 		in.grace = gracePeriods * period
-	default:
-		in.grace = 0
 	}
+	in.grace = max(in.grace, in.quickGrace)
 }
 
 // isOffBeat reports whether a stamp follows a rest, or comes well before a slow input's is due.
@@ -277,7 +243,7 @@ func (e *eventInputs) now() moment {
 func (e *eventInputs) hasTimekeeper() bool {
 	record := e.robot.Inputs()
 	for in, kind := range e.robot.InputKinds {
-		isSteady := streamingKinds.Has(kind.Set()) || e.named(in.Name) == nil && in.HasRate()
+		isSteady := e.named(in.Name) == nil && (streamingKinds.Has(kind.Set()) || in.KeepsBeat())
 		if isSteady && record.Expiry(in, input.Need{Timeout: input.MinTimeout}).Current() {
 			return true
 		}
@@ -317,34 +283,6 @@ func (e *eventInputs) testing(sub *Subscription, do func(*eventInput)) bool {
 		}
 		return in == nil
 	})
-}
-
-// maySilence reports whether a subscriber, who has no timeouts, takes an input's silence for a fault.
-func (e *eventInputs) maySilence(in *input.Input, kind view.Kind) bool {
-	event := e.named(in.Name)
-	if event == nil {
-		return !reportsEvents(in, kind)
-	}
-	if event.toggles.passed { // it may be a heartbeat
-		return in.HasRate()
-	}
-	return !reportsEvents(in, kind) || event.beganAsStream()
-}
-
-// beganAsStream reports whether a device's readings are too few to show a rate, but came in quick
-// succession and not from a switch. A program may send any message twice, so only Player's devices count.
-func (in *eventInput) beganAsStream() bool {
-	const leastRegular = 4 // readings
-	if in.Topic || in.Published {
-		return false
-	}
-	return (in.toggles.failed || in.toggles.repeated) && in.toggles.readings < leastRegular && isQuick(in.Input)
-}
-
-// isQuick reports whether an input's readings have come in quick succession, however few they are.
-func isQuick(in *input.Input) bool {
-	period := in.Period().Seconds()
-	return period > 0 && period <= maxGracePeriod
 }
 
 func isFinite(v float64) bool { return v-v == 0 }

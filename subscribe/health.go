@@ -67,9 +67,9 @@ func (h *health) beginConnection() {
 // review finds the faults that have lasted until an arrival time in s.
 func (h *health) review(now float64) {
 	record := h.robot.Inputs()
-	for in, kind := range h.robot.InputKinds {
+	for in := range h.robot.InputKinds {
 		expiry := record.Expiry(in, input.Need{First: firstTimeout})
-		isExcused := expiry.Current() || expiry.Fault == input.Silent && !h.events.maySilence(in, kind)
+		isExcused := expiry.Current() || expiry.Fault == input.Silent && !in.IsStream()
 		if !isExcused && expiry.Fault != input.Unread {
 			h.outages.note(in.Name, expiry.Fault)
 		}
@@ -94,13 +94,4 @@ func (h *health) describe(out *Supply) {
 	if len(h.fields) < maxSuppliedFields {
 		out.Fields = slices.Sorted(maps.Keys(h.fields))
 	}
-}
-
-// reportsEvents reports whether an input's silence means nothing. A subscription has no timeout
-// with which to excuse such a device.
-func reportsEvents(in *input.Input, kind view.Kind) bool {
-	// A parked robot may send a single pose.
-	isOdometry := kind == view.KindPosition && !in.Published && isQuick(in)
-	streams := kind == view.KindLaser || kind == view.KindSonar || isOdometry
-	return !streams && !in.Period().Regular()
 }

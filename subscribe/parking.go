@@ -40,7 +40,7 @@ func (p *parking) parks(robot *view.Robot, a *view.Arrival) bool {
 	if moves(a.Now.Position) {
 		return false
 	}
-	expectedAgain := a.Device.Annotation.Published && robot.BaseInput().Period().Regular()
+	expectedAgain := a.Device.Annotation.Published && robot.BaseInput().IsStream()
 	commanded := p.toMove.Load() || p.sincePose.Load()
 	return !commanded && !expectedAgain && !hasStaleBase(robot)
 }

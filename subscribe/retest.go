@@ -159,7 +159,7 @@ func (r *retester) passUntil(now moment) (tested bool) {
 // setLimit lets a waiter's time pass for as long as all its inputs are current.
 func (r *retester) setLimit(w *waiter, now moment) {
 	w.limit = r.events.age(w.input, now)
-	if w.limit < r.graceOf(w.entry.sub, w.input) {
+	if r.awaitsReading(w.entry.sub, w.input, w.limit) {
 		w.limit = math.Inf(-1)
 	}
 	if !w.isDue() {
@@ -174,17 +174,13 @@ func (r *retester) setLimit(w *waiter, now moment) {
 	}
 }
 
-// graceOf returns the age of an input before which no time passes for a subscription. A slow input's
-// change near its beat may be a sample or a press. A rule that steers the robot takes it for a press.
-func (r *retester) graceOf(sub *Subscription, in *eventInput) float64 {
-	if in.grace == 0 || in.Period().Seconds() <= maxGracePeriod || r.session.config.Need == nil {
-		return in.grace
+// awaitsReading reports whether an input of some age is within its grace for a subscription.
+func (r *retester) awaitsReading(sub *Subscription, in *eventInput, age float64) bool {
+	if needOf := r.session.config.Need; needOf != nil && age >= in.quickGrace && age < in.grace {
+		need, _ := needOf(sub, view.Source{})
+		return !need.Prompt
 	}
-	need, _ := r.session.config.Need(sub, view.Source{})
-	if need.Prompt {
-		return 0
-	}
-	return in.grace
+	return age < in.grace
 }
 
 func (w *waiter) isDue() bool { return w.due <= w.limit+instant/4 }
@@ -202,11 +198,10 @@ func (r *retester) lastCurrentAge(sub *Subscription, d view.Source, aged *eventI
 		}
 	}
 	expiry := record.Expiry(in, need)
-	kind, _ := view.KindNamed(d.Kind)
 	switch {
 	case d.Silent, expiry.Fault != input.Silent && !expiry.Current():
 		return math.Inf(-1)
-	case math.IsInf(expiry.Left, 1), !hasOwnNeed && !r.events.maySilence(in, kind):
+	case math.IsInf(expiry.Left, 1), !hasOwnNeed && !in.IsStream():
 		return math.Inf(1)
 	}
 	return r.events.age(aged, r.events.now()) + expiry.Left
@@ -357,7 +352,7 @@ func (r *retester) holdsUntil(sub *Subscription, topics []string, s *series, now
 		for _, d := range r.events.sources().Devices {
 			switch {
 			case d.Name != in.Name, !isSampled && !slices.ContainsFunc(topics, d.HasTopic):
-			case in.steady, r.events.age(in, now) < r.graceOf(sub, in):
+			case in.steady, r.awaitsReading(sub, in, r.events.age(in, now)):
 				return math.Inf(-1)
 			default:
 				until = min(until, in.clock+r.lastCurrentAge(sub, d, in))

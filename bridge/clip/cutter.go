@@ -182,6 +182,7 @@ func (c *Cutter) slot(given *player.Device) int {
 			known = given.Configured(c.begun, c.config.Annotate)
 		}
 		c.tape.describe(c.entry(described, i), d.known, known)
+		d.input.Declared = known.Annotation.Declared
 		d.given, d.known = given, known
 	}
 	return i

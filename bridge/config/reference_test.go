@@ -73,7 +73,7 @@ func acceptedKeys(prefix, document string) (keys []string) {
 }
 
 func TestReferenceHasEveryKey(t *testing.T) {
-	chosenNames := strings.NewReplacer("robot.r0", "robot.NAME", `"ranger:0"`, "NAME", "zones.dock", "zones.NAME", "player.robots", "player.robots.NAME")
+	chosenNames := strings.NewReplacer("robot.r0", "robot.NAME", `"ranger:0"`, "NAME", "topic.lift", "topic.NAME", "zones.dock", "zones.NAME", "player.robots", "player.robots.NAME")
 	var described []string
 	for _, e := range referenceEntries(t) {
 		described = append(described, chosenNames.Replace(e.path()))

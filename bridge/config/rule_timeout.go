@@ -56,7 +56,7 @@ func (k *checks) timeoutInputs(key string, r Rule, inputs []view.Kind, topics []
 		names = append(names, strconv.Quote(topic))
 	}
 	if r.Timeout != 0 && len(names) > 1 {
-		k.warn(key, fmt.Sprintf("covers each of the rule's inputs (%s); to set only one, write timeout = { %s = %g }", strings.Join(names, ", "), names[len(names)-1], r.Timeout))
+		k.warn(key, fmt.Sprintf("covers each of the rule's inputs (%s) that is not declared with events = true; name those that should time out, as in timeout = { NAME = %g }", strings.Join(names, ", "), r.Timeout))
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Timeouts)) {
 		switch {

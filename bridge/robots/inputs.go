@@ -146,6 +146,7 @@ func (r *robot) notePause() {
 }
 
 func (r *robot) warnOfClocks() {
+	r.clockWarning.review(r.views()[0].Inputs())
 	if r.warnedOfClocks {
 		return
 	}

@@ -58,6 +58,7 @@ type robot struct {
 
 	pausedUntil    atomic.Uint64 // the bits of input.Record.PausedUntil
 	warnedOfClocks bool
+	clockWarning   clockWarning
 	mirrorWarning  string // the latest that was logged
 	loggedJumps    int
 	startingUntil  float64 // s, Unix; 0 unless its last supply was Starting
@@ -237,6 +238,7 @@ func (r *robot) describe(listed int) Robot {
 		Readings: stats.Readings, Matched: stats.Matched, Failures: stats.Failures, Skipped: stats.Skipped, Rules: rules,
 	}
 	out.Hold = hold
+	out.ClockWarning = r.clockWarning.String()
 	out.Paused = r.session.now() < math.Float64frombits(r.pausedUntil.Load())
 	out.ReplayPaused = r.session.client != nil && r.session.client.ReplayPaused()
 	out.Paused = out.Paused || out.ReplayPaused

@@ -397,6 +397,9 @@ type Robot struct {
 
 	ROS *roslive.Report `json:"ros,omitempty"` // nil: it is not a ROS robot
 
+	// ClockWarning describes an undeclared sensor that has always been behind its server's clock.
+	ClockWarning string `json:"clock_warning,omitempty"`
+
 	// ReplayPaused reports that Paused is due to a replay, which the command pause off resumes.
 	ReplayPaused bool `json:"replay_paused,omitempty"`
 

@@ -43,6 +43,9 @@ func (r *Robots) Why(ctx context.Context, q why.Question, allowed []string) (why
 	}
 	defer func() { time.AfterFunc(explainRest*e.worked, func() { <-r.explaining }) }()
 	answer, err := e.answer(q)
+	if err == nil {
+		answer.Guesses = explain.Guesses(q, e.guesses())
+	}
 	if err == nil && listed.ReplayPaused {
 		answer = explain.WithPausedReplay(answer)
 	}
@@ -193,6 +196,15 @@ func (e *explanation) ruleTerms(name string) (terms subscribe.Explanation, withh
 	}
 	e.betweenReadings(func(isOverdue func() bool) { terms, _ = query.ExplainRule(e.robot.core, x, isOverdue) })
 	return terms, nil, nil
+}
+
+// guesses leaves out other robots and topics, unless the token is for all robots.
+func (e *explanation) guesses() (all []subscribe.Guess) {
+	e.betweenReadings(func(func() bool) { all = query.RuleGuesses(e.robot.core) })
+	return slices.DeleteFunc(all, func(g subscribe.Guess) bool {
+		isOwnDevice := g.Robot == e.robot.name && strings.HasPrefix(g.Setting, "device.")
+		return !isOwnDevice && !e.allowsAll()
+	})
 }
 
 func (e *explanation) allowsAll() bool { return e.allowed == nil || slices.Contains(e.allowed, "*") }

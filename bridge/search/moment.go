@@ -48,6 +48,12 @@ func (m *Moment) Sink(robot string) query.Sink {
 
 // Explain answers the question, given its robot after the search has run.
 func (m *Moment) Explain(robot *query.Robot) (why.Answer, error) {
+	answer, err := m.answer(robot)
+	answer.Guesses = explain.Guesses(m.Question, robot.Guesses())
+	return answer, err
+}
+
+func (m *Moment) answer(robot *query.Robot) (why.Answer, error) {
 	q := m.Question
 	facts := m.facts(robot)
 	if q.Condition == "" || facts.Absence != "" {

@@ -30,11 +30,22 @@ type Answer struct {
 
 	Warnings []string `json:"warnings,omitempty"` // likely mistakes in that condition or rule
 
+	Guesses []Guess `json:"guesses,omitempty"` // that limits and latches rest on
+
 	Moving   *bool     `json:"moving,omitempty"` // nil: it is unknown
 	Sender   string    `json:"sender,omitempty"` // of the latest command
 	Asked    *Velocity `json:"asked,omitempty"`  // nil unless that is a velocity
 	Sent     *Velocity `json:"sent,omitempty"`
 	Measured *Velocity `json:"measured,omitempty"`
+}
+
+// Guess is an undeclared input of a limit or latch, with the lines that can declare it.
+type Guess struct {
+	Rule    string `json:"rule"`
+	Message string `json:"message"`
+	Table   string `json:"table"`  // that takes the line, such as "[robot.r0]"
+	Events  string `json:"events"` // the line if it reports only changes
+	Stream  string `json:"stream"` // the line if it keeps sending
 }
 
 // Reason is one cause.

@@ -98,6 +98,9 @@ func connectionProblems(r node.Robot) (problems []string) {
 	case r.Paused:
 		problems = append(problems, "its world is paused")
 	}
+	if r.ClockWarning != "" {
+		problems = append(problems, r.ClockWarning)
+	}
 	if r.Warning != "" {
 		problems = append(problems, r.Warning)
 	}

@@ -224,6 +224,9 @@ func robotTable(robots []node.Robot, now time.Time) table {
 		case r.State == protocol.RobotAway && r.Error != "" && len(r.Opening) == 0:
 			about = r.Error
 		}
+		if r.ClockWarning != "" {
+			about += " (" + r.ClockWarning + ")"
+		}
 		if r.Paused && state == protocol.RobotUp {
 			state = "paused"
 		}

@@ -129,6 +129,12 @@ func printWhy(w io.Writer, a why.Answer) error {
 		}
 		lines = append(lines, line)
 	}
+	for _, guess := range a.Guesses {
+		lines = append(lines,
+			"  Note: "+guess.Message+". Add one of these lines to "+guess.Table+":",
+			"    "+guess.Events+"   # if it reports only changes",
+			"    "+guess.Stream+"   # if it keeps sending")
+	}
 	for _, line := range lines {
 		if _, err := fmt.Fprintln(w, safetext.Line(line)); err != nil {
 			return err

@@ -85,6 +85,10 @@ type Config struct {
 	// while another of its group goes on, and when it is heard again; it is opened
 	// anew meanwhile. It is called where the Handler is. Default: nobody is told.
 	Silent func(a player.Addr, silent bool)
+
+	// Declared returns a device's declaration, which overrides the rhythm of its messages. It is
+	// called where the Handler is. Default: nothing is declared.
+	Declared func(player.Addr) player.Declaration
 	// WatchGroups also reports to Silent the devices of a group that has sent nothing
 	// at all for three to ten periods while the server's clock ran. Default: false.
 	WatchGroups bool

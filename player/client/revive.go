@@ -75,6 +75,18 @@ func (s *session) hear(d *device, h player.Header) {
 	}
 	d.heard, d.stamp, s.heard = now, h.Timestamp, now
 	d.rhythm.beat(h.Subtype, now, h.Timestamp)
+	if d.rhythm.beats == minBeats && s.isDeclaredSlower(d) {
+		d.rhythm = rhythm{}
+	}
+}
+
+// isDeclaredSlower reports whether a device's rhythm is only a burst, whose end is no silence.
+func (s *session) isDeclaredSlower(d *device) bool {
+	if s.cfg.Declared == nil {
+		return false
+	}
+	declared := s.cfg.Declared(d.Addr)
+	return declared.Events || declared.Period > 3*d.rhythm.step
 }
 
 func (s *session) tellSilent(d *device) {

@@ -112,14 +112,14 @@ func (r *Record) isAtBaseline(in *Input) bool {
 }
 
 func (in *Input) needsBaseline() bool {
-	if in.lagCount == 0 || !finite(in.stamp) {
+	if in.lagCount == 0 || !finite(in.stamp) || in.Declared.Events {
 		return false
 	}
 	if in.Sparse {
-		return in.Topic && in.HasRate()
+		return in.Topic && in.IsStream()
 	}
 	isFrozen := in.arrival.arrived-in.arrival.advanced > MinTimeout
-	return in.HasRate() || in.lagCount >= learningReadings || isFrozen
+	return in.KeepsBeat() || in.lagCount >= learningReadings || isFrozen
 }
 
 func (r *Record) setBaseline(name string, b baseline) {

@@ -27,7 +27,7 @@ func (r *Record) compareWithBaselines() {
 	r.isComparing = false
 	for _, in := range r.inputs {
 		known := r.baselines[in.Name]
-		if known == nil || !known.isExpected || in.lagCount == 0 {
+		if known == nil || !known.isExpected || in.lagCount == 0 || in.Declared.Events {
 			in.comparison = comparison{}
 			continue
 		}
@@ -134,7 +134,7 @@ func (r *Record) compareWithPeers(in *Input, known *baseline) peerEvidence {
 
 // awaitsComparison reports whether a limit must treat the input as unread. One that has expired keeps its fault.
 func (r *Record) awaitsComparison(in *Input, need Need) bool {
-	return in.isUndecided && need.Prompt && r.isCurrentUncompared(in, need)
+	return need.Prompt && (in.isUndecided || r.awaitsServerClock(in) || r.mayBeLeftOver(in, need)) && r.isCurrentUncompared(in, need)
 }
 
 func (r *Record) isCurrentUncompared(in *Input, need Need) bool {

@@ -3,10 +3,11 @@ package input
 import "slices"
 
 const (
-	leastSteadyGaps = 5
-	maxSteadyCredit = 64
-	evenRatio       = 1.5  // of the longest even gap to the shortest
-	maxQuickPeriod  = 0.25 // s; a person does not keep up a shorter one
+	leastRegularGaps = 3
+	leastSteadyGaps  = 5
+	maxSteadyCredit  = 64
+	evenRatio        = 1.5  // of the longest even gap to the shortest
+	maxQuickPeriod   = 0.25 // s; a person does not keep up a shorter one
 )
 
 // Period estimates the time between an input's readings. The zero value has no estimate.
@@ -53,7 +54,6 @@ func (p *Period) proven() bool { return p.credit > maxSteadyCredit/2 }
 
 // estimate takes the upper quartile, so that neither a burst nor one outage is the period.
 func (p *Period) estimate() {
-	const leastRegularGaps = 3
 	sorted := p.gaps
 	recent := sorted[:min(p.count, len(sorted))]
 	slices.Sort(recent)
@@ -86,5 +86,5 @@ func hasEvenRun(gaps []float32) bool {
 // Seconds returns the period, or 0 before the first gap, or the second if the first was long.
 func (p *Period) Seconds() float64 { return p.seconds }
 
-// Regular reports whether the readings come at a steady rate, rather than with events.
+// Regular reports whether the readings have lately come at a steady rate. Input.IsStream decides what that means.
 func (p *Period) Regular() bool { return p.regular }

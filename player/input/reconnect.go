@@ -1,11 +1,14 @@
 package input
 
+import "maps"
+
 // Clear forgets all inputs, as at the start or end of a connection. Unless the Server is AnyServer,
 // the devices of the next connection continue with their stamps and lags, so that one which
 // was frozen or late remains so.
 func (r *Record) Clear() {
 	next := Record{Live: r.Live, Unpaced: r.Unpaced, OnReset: r.OnReset, Server: r.Server}
 	next.MayRunAtAnyRate = r.MayRunAtAnyRate
+	next.streams = r.streams
 	next.baselines = r.baselines
 	if r.Live && r.Server != AnyServer {
 		next.former = r.remember()
@@ -21,8 +24,8 @@ func (r *Record) Clear() {
 func (r *Record) remember() map[string]freshness {
 	all := r.former
 	for _, in := range r.inputs {
-		reportsEvents := in.Sparse && !(in.Topic && in.HasRate())
-		if !in.heard || in.Published || reportsEvents {
+		continues := !in.Sparse || in.Topic && in.IsStream()
+		if !in.heard || in.Published || !continues {
 			continue
 		}
 		if all == nil {
@@ -36,7 +39,7 @@ func (r *Record) remember() map[string]freshness {
 // resume lets an input continue from an earlier connection with its first stamp.
 func (r *Record) resume(in *Input, stamp float64) {
 	former, known := r.former[in.Name]
-	if !known {
+	if !known || in.Declared.Events {
 		return
 	}
 	delete(r.former, in.Name)
@@ -55,6 +58,10 @@ func (r *Record) resume(in *Input, stamp float64) {
 // forgetSimulation discards what is known of a simulation that has restarted.
 func (r *Record) forgetSimulation() {
 	r.former = nil
+	maps.DeleteFunc(r.streams, func(name string, _ Stream) bool { // its programs may still run
+		in := r.Find(name)
+		return in != nil && !in.hasPublisher()
+	})
 	r.baselines = nil
 	for _, in := range r.inputs {
 		in.lagCount = 0

@@ -118,9 +118,9 @@ func (r *Record) measureRepeats(serverClock float64) {
 // but not from a round trip. A reading stays that late when the link recovers.
 func (r *Record) delayOf(in *Input, need Need) float64 {
 	if in.Published || r.Unpaced {
-		return in.delay
+		return in.delay + in.declaredDelay()
 	}
-	delay := in.delay + in.hiddenDelay + in.excused + max(in.backlog, r.backlog)
+	delay := in.delay + in.declaredDelay() + in.hiddenDelay + in.excused + max(in.backlog, r.backlog)
 	if r.mayOutrunBacklog() {
 		delay = max(delay, r.unconfirmed(need))
 	}

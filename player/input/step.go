@@ -96,7 +96,7 @@ func (in *Input) noticeShortStep(stamp float64, byStamps bool) {
 	continues := in.hasLower && stamp > first && in.stamp != in.peak
 	in.hasLower = stamp < in.stamp
 	in.lower = stamp
-	if continues && in.Topic && in.HasRate() { // it may have a second publisher instead, so only a forget adopts the step
+	if continues && in.Topic && in.IsStream() { // it may have a second publisher instead, so only a forget adopts the step
 		in.inherited = true
 	}
 	if !continues || in.Topic || byStamps { // by stamps, running time waits until they have caught up

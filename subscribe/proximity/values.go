@@ -16,6 +16,8 @@ type Value struct {
 	Until    int64   `wire:"5"` // the last time at which its inputs are current; Never if it is blind
 	Cause    string  `wire:"6"` // why it is blind after Until
 	Of       string  `wire:"7"` // the input that Cause refers to
+	// Guess is input.Input.Guess of an input, if a limit or latch has the argument.
+	Guess string `wire:"14"`
 	// Event is set if it reads a kind that may report only changes. Ticks then miss no short change.
 	Event bool `wire:"8"`
 	// Missing is set if Of is a sensor that the robot had in an earlier connection.

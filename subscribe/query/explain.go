@@ -14,6 +14,17 @@ func ExplainRule(c *Core, x *subscribe.Explainer, isOverdue func() bool) (subscr
 	return core.Explain(c, x, isOverdue)
 }
 
+// RuleGuesses returns the guesses that a robot's limits and latches rest on.
+func RuleGuesses(c *Core) []subscribe.Guess { return core.Guesses(c) }
+
+// Guesses is RuleGuesses at the end of the search.
+func (r *Robot) Guesses() []subscribe.Guess {
+	if r.isCaptured() {
+		return r.moment.guesses
+	}
+	return RuleGuesses(r.Core())
+}
+
 // isCaptured reports whether the session has read beyond the moment that is explained.
 func (r *Robot) isCaptured() bool { return r.moment != nil && r.cutoff.isPassed }
 

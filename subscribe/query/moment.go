@@ -11,6 +11,7 @@ import (
 // session reads on. It is nil if the range has no end, and its methods then do nothing.
 type moment struct {
 	subjects   []subject // the subscriptions, then the rules
+	guesses    []subscribe.Guess
 	wasUp      bool
 	base       view.Position
 	hasBase    bool
@@ -39,6 +40,7 @@ func (m *moment) capture(r *Robot, waited float64) {
 	_, hasReading := r.session.Clock()
 	m.wasUp = r.up && (hasReading || r.cutoff.isEmpty) // a new connection begins with its first reading
 	m.base, m.hasBase = r.session.BaseReading()
+	m.guesses = RuleGuesses(r.Core())
 	m.hasBase = m.hasBase && !r.judged.HasBaseExpired(waited)
 	for i := range m.subjects {
 		s := &m.subjects[i]

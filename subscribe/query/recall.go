@@ -32,7 +32,7 @@ func (r *Robot) recall(m *player.Reading) bool {
 		m.Device = r.annotate(m.Device)
 		r.session.Recall(*m)
 		return true
-	case isEarly && r.reportsEvents(m.Device): // it was recorded later than it was stamped
+	case isEarly && r.isEventTopic(m.Device): // it was recorded later than it was stamped
 		m.Time = from
 	case m.Time < from-maxDisorder && m.Device.Interf != player.InterfaceTopic:
 		r.phase = rewound
@@ -56,10 +56,10 @@ func (r *Robot) endRecall(ago float64) {
 	r.session.EndRecall(r.searched.from, arrival)
 }
 
-func (r *Robot) reportsEvents(d *player.Device) bool {
+func (r *Robot) isEventTopic(d *player.Device) bool {
 	if d.Annotation.Topic == nil {
 		return false
 	}
 	in := r.session.Inputs().Find(view.TopicInput(d.Annotation.Topic.Name))
-	return in == nil || !in.HasRate()
+	return in == nil || !in.IsStream()
 }

@@ -178,7 +178,8 @@ func (v *device) keep(m player.Reading, first bool) {
 		for _, a := range iface.Answers(v.dev.Interf, geometry, v.config) {
 			v.messages, _ = iface.AppendMessage(v.messages, header(player.Ack, a.Subtype), a.Payload)
 		}
-		if p, ok := v.spare.(*Position); ok && (p.corrected || p.pending || v.dev.Annotation.Tilt != player.Tilt{}) || v.dev.Annotation.Published || v.kind == KindTopic {
+		isDeclared := v.dev.Annotation.Declared != player.Declaration{}
+		if p, ok := v.spare.(*Position); ok && (p.corrected || p.pending || v.dev.Annotation.Tilt != player.Tilt{}) || v.dev.Annotation.Published || v.kind == KindTopic || isDeclared {
 			v.messages = iface.AppendAnnotation(v.messages, header(player.Ack, iface.SubtypeAnnotation), v.annotation())
 		}
 	}

@@ -20,7 +20,7 @@ func (r *Robot) locate(v *device) {
 			time, _ := stamps.Take(view.Time)
 			v.localizer.Move(time, view.odometry())
 			if in := sameIndexOrFirst(localizers, v.dev.Index).input; r.overdue(in) {
-				v.localizer.Overdue(in.Period().Regular())
+				v.localizer.Overdue(in.IsStream())
 			}
 		}
 		a := v.annotation()

@@ -209,6 +209,7 @@ func (r *Robot) assign() {
 	for _, v := range r.sorted {
 		kind, usable, why := v.role(&r.mirrors)
 		v.assign(kind, usable, why)
+		v.input.Ranges = usable && (kind == KindLaser || kind == KindSonar)
 		v.resolve(all)
 		if usable {
 			r.byKind[kind] = append(r.byKind[kind], v)
@@ -287,6 +288,7 @@ func noReading(payload any) bool {
 func (r *Robot) give(v *device) {
 	v.commit()
 	r.noteSight(v)
+	v.noteValue()
 	back := r.note(v, v.scan.time, v.arrived)
 	r.ageComponents(v)
 	r.have |= v.kind.Set()

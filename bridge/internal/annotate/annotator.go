@@ -91,6 +91,7 @@ func New(c Config) (*Annotator, error) {
 	c.Client.Handler, c.Client.Silent, c.Client.Annotations, c.Client.Passive = a, a.silent, true, true
 	a.guesses = map[string]*guess{}
 	a.warned = map[string]bool{}
+	c.Client.Declared = a.declared
 	c.Client.WatchGroups = true
 	if gateway, ok := c.Client.Relay.(client.AnnotationRelay); ok {
 		a.gateway, c.Client.Relay = gateway, &relay{AnnotationRelay: gateway, annotator: a}

@@ -23,6 +23,9 @@ var extraRecipes = map[string]string{
 	"hysteresis": stopRule("hysteresis", "since(laser.min < 2, laser.min < 1)"),
 	"ignore":     stopRule("ignore", "laser.min < 1") + "blind = 'ignore'\n",
 	"for":        stopRule("for", "laser.min < 1") + "for = 1.5\n",
+
+	"guessed-lift": stopRule("guessed-lift", `topic("lift").height > 5`),
+	"guessed-door": stopRule("guessed-door", `!other("door", custom.open)`) + "robots = ['r*']\ntimeout = 1\n",
 }
 
 func stopRule(name, when string) string {

@@ -281,6 +281,7 @@ var situations = withGatewayPrograms(slices.Concat(
 	deviceSituations(),
 	topicSituations(),
 	stopTopicSituations(),
+	guessSituations(),
 	buttonSituations("emergency", ""),
 	buttonSituations("stop-all", "button"),
 	doorSituations(),

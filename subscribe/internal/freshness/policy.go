@@ -25,8 +25,10 @@ type Policy struct {
 
 // Need returns what the policy asks of a device on a kind of server.
 func (p Policy) Need(d view.Source, server input.Server, live bool) input.Need {
+	named := cmp.Or(p.topicTimeout(d), p.Timeouts[d.Name], p.Timeouts[d.Interface], p.Timeouts[d.Kind])
 	need := input.Need{
-		Timeout:  cmp.Or(p.topicTimeout(d), p.Timeouts[d.Name], p.Timeouts[d.Interface], p.Timeouts[d.Kind], p.Timeout),
+		Timeout:  cmp.Or(named, p.Timeout),
+		Blanket:  named == 0 && p.Timeout != 0,
 		RealTime: p.Limits && server != input.SimulatedServer, // round trips show its pauses in time
 		Prompt:   p.Limits,
 	}

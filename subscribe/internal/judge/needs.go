@@ -195,7 +195,7 @@ func (s *supply) markOutdated(in *neededInput, fault input.Fault) {
 // expire reports an input that expired before the recorded reading which shows that.
 func (m *Monitor) expire(w *watch) {
 	at := m.now.after(w.due - m.now.elapsed)
-	if in := w.dueInput; in.need.First > 0 && in.need.Timeout == 0 && in.Period().Seconds() == 0 {
+	if in := w.dueInput; in.need.First > 0 && in.need.Timeout == 0 && in.Declared.Period == 0 && in.Period().Seconds() == 0 {
 		at = at.after(input.MinTimeout - in.need.First) // it was not merely slow, so it counts as for a limit
 	}
 	s := w.latestSupply()
