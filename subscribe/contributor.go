@@ -68,7 +68,8 @@ func (l *listing) valueAt(now int64, events *eventInputs) proximity.Value {
 	if lack.Cause == condition.Silent || lack.Cause == condition.Stale {
 		v.Why = lack.Why
 	}
-	if !l.current && l.of.isLatePress(lack) {
+	isOfLatch := l.policy != nil && l.policy.Latches // a late "open" must not end a limit
+	if !l.current && isOfLatch && l.of.isLatePress(lack) {
 		v.Until = now
 	}
 	return v

@@ -16,7 +16,7 @@ func (in *Input) NoteDelivery(a *player.Annotation) {
 
 // MayMissEvents reports whether the input reports events, of which the latest may not have arrived.
 // A stream shows that by its timeout.
-func (in *Input) MayMissEvents() bool { return in.isIncomplete && !in.HasRate() }
+func (in *Input) MayMissEvents() bool { return in.isIncomplete && !in.IsStream() }
 
 // deliveryFault returns why a topic is not current, however recent its latest message is.
 func (in *Input) deliveryFault() (fault Fault, found bool) {

@@ -21,6 +21,7 @@ type Policy struct {
 	// Timeouts replaces Timeout for some inputs, by topic, device, interface or kind.
 	Timeouts map[string]float64 `json:"timeouts,omitempty"`
 	Limits   bool               `json:"limits,omitempty"` // the rule restricts a robot
+	Latches  bool               `json:"latches,omitempty"`
 }
 
 // Need returns what the policy asks of a device on a kind of server.
@@ -50,7 +51,7 @@ func (p Policy) topicTimeout(d view.Source) (seconds float64) {
 
 // Encode returns a string that is equal for equal policies.
 func (p Policy) Encode() string {
-	finite := Policy{Timeout: finiteTimeout(p.Timeout), Timeouts: map[string]float64{}, Limits: p.Limits}
+	finite := Policy{Timeout: finiteTimeout(p.Timeout), Timeouts: map[string]float64{}, Limits: p.Limits, Latches: p.Latches}
 	for name, timeout := range p.Timeouts {
 		finite.Timeouts[name] = finiteTimeout(timeout)
 	}

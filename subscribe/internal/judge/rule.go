@@ -40,7 +40,7 @@ type Rule struct {
 }
 
 func (r *Rule) freshness() freshness.Policy {
-	return freshness.Policy{Timeout: r.Timeout, Timeouts: r.Timeouts, Limits: r.Limits}
+	return freshness.Policy{Timeout: r.Timeout, Timeouts: r.Timeouts, Limits: r.Limits, Latches: r.Action.Latch}
 }
 
 // String returns the rule as the flags --never and --eventually state it, or else its name.
