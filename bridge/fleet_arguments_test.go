@@ -78,12 +78,13 @@ func TestFleetLatchOnShortPress(t *testing.T) {
 	})
 }
 
-// The button exists only while its publisher is connected, which is for less than a tick after the press.
+// The button is up only while its publisher is connected, which is for less than a tick after the press.
 func TestFleetLatchOnLastPress(t *testing.T) {
 	t.Parallel()
 	rig.Simulate(t, func(t *testing.T) {
 		d := newDepot(t, 1, buttonLatch("600"))
 		r0 := d.trolleys[0]
+		operator := rig.Of(t).Client(d.active)
 		for range 6 {
 			publisher, err := rig.Of(t).Connect(d.ctx, callboard.Config{Brokers: []string{d.active.URL}})
 			d.must(err)
@@ -92,6 +93,10 @@ func TestFleetLatchOnLastPress(t *testing.T) {
 			d.must(publisher.Publish(d.ctx, callboard.Reading{Robot: "button", Fields: map[string]any{"pressed": true}}))
 			publisher.Close()
 			d.awaitHeld(r0)
+			d.until("the button is forgotten", func() bool {
+				_, err := operator.Command(d.ctx, callboard.Command{Robot: "button", Name: "forget"})
+				return err == nil
+			})
 			d.until("the button is gone", func() bool { return len(apiList[node.Robot](t, d.active.URL, "robots")) == 1 })
 			d.awaitState(r0, "blind")
 			d.release(r0)

@@ -170,6 +170,7 @@ func (b *life) newRobots() error {
 		Rules: b.settings.Load().Rules, RuleMatcher: b.ruleMatcher,
 		ClipMemory: b.config.Config.Limits.Clips(), ClipFiles: b.clipFiles, ROSBridges: b.rosBridges, ClaimOf: b.claimRecords,
 		IsPooled: b.isPooled,
+		Settings: func(robot string) config.Robot { return b.settings.Load().Robots[robot] },
 	}
 	if !b.config.Recorded {
 		c.Skipping = b.node.Skipping

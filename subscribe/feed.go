@@ -231,6 +231,9 @@ func (f *feed) reviewDevice(d *player.Device) {
 	for _, s := range f.sessions {
 		s.know(d.Addr)
 		s.retract(d)
+		if d.Annotation.Published && d.Annotation.Silent {
+			s.followUnpublished(d)
+		}
 	}
 }
 

@@ -74,7 +74,8 @@ func (p *poseReporter) noteLag(at view.Moment) {
 func (p *poseReporter) loses(robot *view.Robot, a *view.Arrival) bool {
 	// By timestamp, a repeated pose grows old by itself.
 	frozen := p.config.Arrival && a.Prev.Position != nil && a.Prev.Position.Time == a.Time
-	return a.Now.Position.Lost() || frozen && hasStaleBase(robot)
+	isLate := a.Device.Annotation.Published && a.Device.Annotation.Silent
+	return a.Now.Position.Lost() || isLate || frozen && hasStaleBase(robot)
 }
 
 func (p *poseReporter) reportPose(values *proximity.Values) {

@@ -23,8 +23,10 @@ func (n *Node) Connect(out attach.Outbox, remote string) uint64 {
 // Disconnect says that the connection has ended.
 func (n *Node) Disconnect(c uint64, how attach.Ending) {
 	n.queue.must(item{in: &overlay.Disconnected{Conn: overlay.Conn(c), Closed: how.Closed, Goodbye: how.Goodbye}})
-	n.closeFeed(n.conn(overlay.Conn(c)))
 	if found := n.conn(overlay.Conn(c)); found != nil {
+		if found.feed != nil {
+			n.hosting.Close(found.feed)
+		}
 		n.blindness.edit(found, func(e *blindEdits) { e.gone = true })
 	}
 	n.connsMu.Lock()
@@ -60,7 +62,7 @@ func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant atta
 		in.Subscriptions = append(in.Subscriptions, sub)
 		compiled = append(compiled, program)
 	}
-	n.learnFields(ctx, compiled...)
+	n.hosting.LearnFields(ctx, n.robots, compiled...)
 	if m.Session == "" { // a resuming client has been warned, and should not wait
 		n.learnOdometry(ctx, compiled...)
 	}
@@ -88,7 +90,7 @@ func (n *Node) Subscribe(ctx context.Context, c uint64, m protocol.Subscribe) er
 			return err
 		}
 	}
-	n.learnFields(ctx, program)
+	n.hosting.LearnFields(ctx, n.robots, program)
 	n.learnOdometry(ctx, program)
 	return n.queue.post(ctx, item{
 		in:       &overlay.Subscribe{Conn: overlay.Conn(c), Subscription: sub},
@@ -114,7 +116,7 @@ func (n *Node) Update(ctx context.Context, c uint64, m protocol.Update) error {
 	if err := n.admit(ctx, c, sub, program); err != nil {
 		return err
 	}
-	n.learnFields(ctx, program)
+	n.hosting.LearnFields(ctx, n.robots, program)
 	n.learnOdometry(ctx, program)
 	return n.queue.post(ctx, item{
 		in:       &overlay.Update{Conn: overlay.Conn(c), Subscription: sub},

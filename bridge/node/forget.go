@@ -134,30 +134,19 @@ func (n *Node) askToForget(ctx context.Context, others []overlay.BrokerID, q for
 }
 
 func (n *Node) forgetHere(ctx context.Context, q forgetQuestion) (answer forgetAnswer, err error) {
-	if err := n.awaitPublishing(ctx); err != nil {
+	if err := n.hosting.AwaitReady(ctx); err != nil {
 		return answer, err
 	}
 	if q.Second {
 		answer.Robot = n.forgetMember(q.Robot, q.UpAt)
 	} else if n.reads(q.Robot) {
-		answer = n.forgetOwn(q.Robot)
+		answer.Forgotten, answer.IsUp = n.hosting.Forget(q.Robot)
 	}
 	if answer.Robot || len(answer.Devices) > 0 {
 		n.log.Info("forgotten on command", "robot", q.Robot, "absent", answer.Robot, "devices", answer.Devices)
 		n.storeMembers()
 	}
 	return answer, nil
-}
-
-func (n *Node) forgetOwn(robot string) (answer forgetAnswer) {
-	h := n.publishing.lockHost(robot) // no reading is published meanwhile
-	defer n.unlockHost(h)
-	answer.Forgotten, answer.IsUp = n.robots.Memory().Forget(robot)
-	if !answer.IsUp && n.robots.IsPublished(robot) {
-		n.evict(h)
-		answer.Robot = true
-	}
-	return answer
 }
 
 func (n *Node) forgetMember(robot, upAt string) (dropped bool) {

@@ -22,7 +22,7 @@ type membership struct {
 
 func (n *Node) remoteMembers() poses.Members { return poses.MembersOf(n.robots.Poses()) }
 
-// startMembers restores the members, and keeps them until ctx ends. It must precede runPublishing,
+// startMembers restores the members, and keeps them until ctx ends. It must precede hosting.Resume,
 // which takes the restored keys.
 func (n *Node) startMembers(ctx context.Context) {
 	m := &n.members
@@ -30,7 +30,7 @@ func (n *Node) startMembers(ctx context.Context) {
 	m.routes = map[string]members.Route{}
 	var remote []members.Member
 	var local []string
-	for key := range n.publishing.stored {
+	for _, key := range n.hosting.StoredKeys() {
 		r, ok := members.Parse(key)
 		switch {
 		case memo.IsKey(key):

@@ -27,7 +27,7 @@ func (n *Node) answerMembers(ctx context.Context, q *membersQuestion) ([]byte, e
 		}
 		return json.Marshal(answer)
 	}
-	if err := n.awaitPublishing(ctx); err != nil { // it restores the published robots
+	if err := n.hosting.AwaitReady(ctx); err != nil { // it restores the published robots
 		return nil, err
 	}
 	return json.Marshal(n.census(q.Census))

@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge/attach"
 	"callboard/bridge/internal/blind"
+	"callboard/bridge/internal/hosting"
 	"callboard/bridge/overlay"
 	"callboard/bridge/why"
 	"callboard/subscribe/protocol"
@@ -35,12 +36,12 @@ type question struct {
 	Queues  []string  `json:"queues,omitempty"` // likewise
 	Token   string    `json:"token,omitempty"`
 
-	Why        *why.Question    `json:"why,omitempty"`
-	Orders     *orderNews       `json:"orders,omitempty"`
-	Publishing *publishQuestion `json:"publishing,omitempty"`
-	Members    *membersQuestion `json:"members,omitempty"`
-	Supplies   *blind.Cursor    `json:"supplies,omitempty"` // asks for the blind.Changes after it, instead of List
-	Skips      bool             `json:"skips,omitempty"`    // with Supplies: the asker knows blind.Robot.Skips
+	Why        *why.Question     `json:"why,omitempty"`
+	Orders     *orderNews        `json:"orders,omitempty"`
+	Publishing *hosting.Question `json:"publishing,omitempty"`
+	Members    *membersQuestion  `json:"members,omitempty"`
+	Supplies   *blind.Cursor     `json:"supplies,omitempty"` // asks for the blind.Changes after it, instead of List
+	Skips      bool              `json:"skips,omitempty"`    // with Supplies: the asker knows blind.Robot.Skips
 }
 
 // askBroker has another broker answer a question, the one that reads the robot if
@@ -178,7 +179,7 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 		return n.answerSupplies(ctx, *q.Supplies, q.Skips)
 	}
 	if q.Publishing != nil {
-		result, err := n.answerPublishing(ctx, q.Publishing)
+		result, err := n.hosting.Answer(ctx, q.Publishing)
 		if err != nil {
 			return nil, err
 		}

@@ -18,6 +18,7 @@ import (
 	"callboard/bridge/attach"
 	"callboard/bridge/clock"
 	"callboard/bridge/few"
+	"callboard/bridge/internal/hosting"
 	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
@@ -120,7 +121,7 @@ type Node struct {
 	supplies     supplies
 	blindness    blindness
 	skips        skips
-	publishing   publishing
+	hosting      *hosting.Service
 	members      membership
 	commands     commands
 	backpressure backpressure
@@ -135,7 +136,7 @@ type conn struct {
 	grant  attach.Grant // set by Hello, in the connection's goroutine
 	loads  loads        // of that goroutine too
 
-	feed     *feed // of that goroutine too; nil until it publishes
+	feed     *hosting.Feed // of that goroutine too; nil until it publishes
 	warnings warnings
 
 	accepted few.Map[string, blindEdit] // subscriptions that await their subscribed; of the broker's goroutine
@@ -162,25 +163,25 @@ func New(c Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		recheck:    make(chan struct{}, 1),
-		config:     c,
-		restored:   make(chan struct{}),
-		robotNews:  make(chan struct{}, 1),
-		log:        c.Logger,
-		queue:      newQueue[item](min(clientQueue, c.QueueLength), c.QueueLength),
-		jobs:       newQueue[*job](1, 1), // only must is used of it
-		installs:   newQueue[*install](1, 1),
-		publishing: newPublishing(broker.Periods()),
-		broker:     broker,
-		waiting:    map[overlay.Handle]*waiting{},
-		tested:     map[overlay.Handle]tested{},
-		compiled:   map[*overlay.Subscription]*subscribe.Subscription{},
-		conns:      map[overlay.Conn]*conn{},
-		lost:       map[string]uint64{},
-		owed:       owedStops{keys: map[string]bool{}, synced: map[robots.OwedStop]bool{}, orders: map[string]bool{}},
-		exchange:   exchange{review: make(chan struct{}, 1), partners: map[overlay.BrokerID]*partner{}},
-		urgent:     urgentInputs{ready: make(chan struct{}, 1)},
+		recheck:   make(chan struct{}, 1),
+		config:    c,
+		restored:  make(chan struct{}),
+		robotNews: make(chan struct{}, 1),
+		log:       c.Logger,
+		queue:     newQueue[item](min(clientQueue, c.QueueLength), c.QueueLength),
+		jobs:      newQueue[*job](1, 1), // only must is used of it
+		installs:  newQueue[*install](1, 1),
+		broker:    broker,
+		waiting:   map[overlay.Handle]*waiting{},
+		tested:    map[overlay.Handle]tested{},
+		compiled:  map[*overlay.Subscription]*subscribe.Subscription{},
+		conns:     map[overlay.Conn]*conn{},
+		lost:      map[string]uint64{},
+		owed:      owedStops{keys: map[string]bool{}, synced: map[robots.OwedStop]bool{}, orders: map[string]bool{}},
+		exchange:  exchange{review: make(chan struct{}, 1), partners: map[overlay.BrokerID]*partner{}},
+		urgent:    urgentInputs{ready: make(chan struct{}, 1)},
 	}
+	n.hosting = newHosting(n)
 	n.store(c.Store)
 	n.blindness.init(c.Matcher, broker)
 	n.rests.Store(c.Sides != nil)
@@ -207,7 +208,7 @@ func (n *Node) Restore(records []overlay.Record) {
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
 	n.restoreOwed(records)
-	n.publishing.restore(records)
+	n.hosting.Restore(records)
 	for some := range slices.Chunk(records, chunk) {
 		n.broker.Step(n.instant(), &overlay.Restore{Records: some})
 	}
@@ -251,11 +252,14 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	beside, stop := context.WithCancel(ctx)
 	n.startMembers(beside)
+	for _, robot := range n.hosting.Resume(n.robots) {
+		n.Robot(robots.Event{Robot: robot, World: n.robots.Publishers().WorldOf(robot)})
+	}
 	n.running.Go(func() { n.compileAll(beside) })
 	n.running.Go(func() { (&installer{node: n, sets: n.followed.hand()}).run(beside) })
 	n.running.Go(func() { n.fetchPoses(beside) })
 	n.running.Go(func() { n.recheckOdometry(beside) })
-	n.running.Go(func() { n.runPublishing(beside) })
+	n.running.Go(func() { n.hosting.Run(beside, n.restored) })
 	n.running.Go(func() { n.watchBlindness(beside) })
 	n.running.Go(func() { n.keepOrders(beside) })
 	n.running.Go(func() { n.exchangeOrders(beside) })
@@ -436,12 +440,13 @@ func (n *Node) begin(ctx context.Context) bool {
 		n.take(now, &overlay.Restore{Records: some})
 	}
 	n.restoreOwed(n.config.Restore)
-	n.publishing.restore(n.config.Restore)
+	n.hosting.Restore(n.config.Restore)
+	n.hosting.RestoreTurns()
 	n.config.Restore = nil
 	n.restoreOrders()
 	n.take(now, &overlay.Start{StoreLost: n.config.Lost, Stopped: n.config.Stopped, Robots: n.config.GoOn, Past: slices.Collect(maps.Values(n.past))})
 	for _, r := range n.robots.List() {
-		n.take(now, &overlay.Advertise{Robot: r.Robot, World: r.World})
+		n.take(now, &overlay.Advertise{Robot: r.Robot, World: r.World, Turn: n.turnOf(r.Robot)})
 	}
 	n.carryOut()
 	if n.config.Lost {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"callboard/bridge/internal/hosting"
 	"callboard/bridge/internal/published"
 	"callboard/bridge/robots"
 	"callboard/player"
@@ -50,7 +51,7 @@ func (l *LocalPublishing) Accept(session string, m *protocol.Publish) any {
 	if x, err := published.Parse(m); err != nil {
 		refusal = &protocol.ErrorInfo{Code: protocol.BadMessage, Message: err.Error()}
 	} else if err := l.enqueue(m.Robot, published.Hash(cmp.Or(m.Publisher, session), m.Robot), x); err != nil {
-		refusal = errorInfo(err)
+		refusal = hosting.ErrorInfo(err)
 	}
 	switch {
 	case m.ID != "":
@@ -93,13 +94,13 @@ func (l *LocalPublishing) enqueue(robot string, stream uint64, x *published.Read
 // open returns a reading's device, and counts its memory.
 func (l *LocalPublishing) open(robot string, x *published.Reading) (*player.Device, error) {
 	key := localDevice{robot, x.Addr()}
-	growth := max(deviceSize(x)-l.sizes[key], 0)
+	growth := max(hosting.DeviceSize(x)-l.sizes[key], 0)
 	used := l.used + growth
 	if !l.Robots.Has(robot) {
-		used += robotMemory + publisherMemory
+		used += hosting.RobotMemory + hosting.PublisherMemory
 	}
-	if l.Memory > 0 && used > l.Memory/robotShare {
-		return nil, errPublishedMemory
+	if l.Memory > 0 && used > l.Memory/hosting.RobotShare {
+		return nil, hosting.ErrMemory
 	}
 	device, err := l.Robots.OpenPublished(robot, l.World, x)
 	if err != nil {

@@ -95,7 +95,7 @@ func (n *Node) Robot(e robots.Event) {
 		return
 	}
 	if e.Device == "" && (e.State == protocol.RobotUp || e.State == "") {
-		n.queue.must(item{in: &overlay.Advertise{Robot: e.Robot, World: e.World, Devices: e.Devices, Bounds: bounds(e.Bounds), Turn: e.Turn}})
+		n.queue.must(item{in: &overlay.Advertise{Robot: e.Robot, World: e.World, Devices: e.Devices, Bounds: bounds(e.Bounds), Turn: cmp.Or(e.Turn, n.turnOf(e.Robot))}})
 	}
 	if e.State == "" {
 		return

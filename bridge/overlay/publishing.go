@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/base"
 )
 
 // publishSource marks the ToldRecords that store the state of publishing. See stopsSource.
@@ -47,8 +48,39 @@ func (b *Broker) FindSession(name string) (attached, found bool) {
 	return found && s.conn != nil, found
 }
 
+// SessionConn returns the connection of a named session, or 0.
+func (b *Broker) SessionConn(name string) Conn {
+	if attached, _ := b.FindSession(name); !attached {
+		return 0
+	}
+	_, client, _ := strings.Cut(name, "\n")
+	return b.edge.sessions[client].conn.id
+}
+
 // AnnounceRobots makes the next step send changes of robots that a rate limit would delay.
 func (b *Broker) AnnounceRobots() { b.source.newsAt, b.source.hastenAt = b.now, b.now }
 
 // Periods returns the heartbeat and how long an absent client's session is kept.
 func (b *Broker) Periods() (heartbeat, session Duration) { return b.cfg.Heartbeat, b.cfg.Inbox.Keep }
+
+// PublishedClaim returns the latest known claim of any broker to a published robot's name. ok is
+// false if there is none, or if the name is that of another kind of robot. world may be unknown.
+func (b *Broker) PublishedClaim(robot string) (at BrokerID, turn Turn, world string, ok bool) {
+	d := b.registry.advertised()
+	if r := d.robots[d.holders[robot]][robot]; r != nil {
+		return d.holders[robot], r.turn, r.world, api.IsPublishedTurn(r.turn)
+	}
+	for _, id := range base.SortedKeys(b.edge.rosters) { // the registry is at another broker
+		a := b.edge.rosters[id].robots[robot]
+		if a != nil && !a.Removed && (at == "" || api.TurnRank(a.Turn) > api.TurnRank(turn)) {
+			at = id
+			turn = a.Turn
+		}
+	}
+	return at, turn, "", api.IsPublishedTurn(turn)
+}
+
+// PublishedTurn returns the turn with which a published robot takes its name from earlier claims.
+func PublishedTurn(now Instant, previous Turn) Turn {
+	return max(api.FirstPublishedTurn+Turn(max(now, 0)), previous+1)
+}

@@ -140,6 +140,7 @@ func (b *source) disappear(r *robot) {
 	b.endStates(r.name)
 	version := b.ownVersion()
 	gone := &Availability{Robot: r.name, Since: b.now, Before: old.Since, Changed: version, Gone: version, Turn: old.Turn, Left: old.Turn != 0}
+	gone.Left = gone.Left && (r.refused || !api.IsPublishedTurn(old.Turn)) // otherwise no broker has it next
 	gone.Prior, gone.Regained = old.Prior, old.Regained
 	gone.Removed = !gone.Left && b.robots.named[r.name] == nil
 	if !old.Up && old.Before == 0 {

@@ -44,6 +44,7 @@ type session struct {
 	ctx     context.Context // outlives the goroutines that read
 	cancel  context.CancelFunc
 	pings   *time.Timer
+	probe   probe
 	key     uint64         // among the server's sessions
 	conn    uint64         // at the broker
 	speaker attach.Speaker // speaks the client's dialect
@@ -92,6 +93,7 @@ func (s *session) serve(ctx context.Context, dialect attach.Dialect) {
 	})
 	s.ws.SetPongHandler(func(payload string) error {
 		if at, ok := s.liveness.pong(payload); ok {
+			s.probe.takePong(at, s.liveness.now())
 			s.pinged(s.ctx, at)
 		}
 		return s.afterControl()

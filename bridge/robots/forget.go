@@ -23,6 +23,9 @@ func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
 	defer one.session.testing.Unlock()
 	isUp = one.isUp()
 	if one.session.client == nil {
+		if isUp {
+			dropped.Devices = sortedSet(one.forgetPublished())
+		}
 		return dropped, isUp
 	}
 	if arms := one.pilot.ForgetArms(); arms != nil { // nothing else, because the operator may know only of these
@@ -50,6 +53,7 @@ func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
 func (r *robot) forget(isUp bool) (_ *shadow.Forgot, warnings []string) {
 	sensors, warnings := r.forgetROS(anyName)
 	sensors = append(sensors, r.forgetMissing(anyName)...)
+	sensors = append(sensors, r.forgetPublished()...)
 	keepsFaults := isUp && len(sensors) > 0
 	var faults []string
 	forgotten := r.forgetFaults(func(name string) bool {

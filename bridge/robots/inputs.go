@@ -123,6 +123,10 @@ func (r *robot) advance(now float64) {
 	}
 	r.post()
 	r.session.stopwatch.stop()
+	r.withdrawEnded()
+	if r.awayRules != nil {
+		r.awayRules.core.Advance(now)
+	}
 	r.notePause()
 	if !r.session.simulated.Load() { // a simulation may only be paused
 		r.clips.EndIfQuiet()

@@ -17,6 +17,9 @@ type Local struct {
 	// Latching returns the latching rules whose conditions are true for a robot. nil: none are.
 	Latching func(robot string) []string
 
+	// Settings returns the settings for a robot's published devices. nil: there are none.
+	Settings func(robot string) config.Robot
+
 	now    time.Duration
 	robots []*pilot.Local // a fixed order keeps runs deterministic
 	byName map[string]*pilot.Local

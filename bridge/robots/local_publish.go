@@ -39,9 +39,13 @@ func (l *Local) OpenPublished(name, world string, x *published.Reading) (*player
 	if err := checkWorld(name, r.world, x.World); err != nil {
 		return nil, err
 	}
+	var settings config.Robot
+	if l.Settings != nil {
+		settings = l.Settings(name)
+	}
 	described := shadow.Published{Robot: name, World: r.world, Addr: x.Addr(), Bearings: x.Bearings}
 	if i := slices.IndexFunc(r.devices, func(d *player.Device) bool { return d.Addr == x.Addr() }); i >= 0 {
-		r.devices[i] = described.Device(r.devices[i])
+		r.devices[i] = describePublished(&described, r.devices[i], settings)
 		return r.devices[i], nil
 	}
 	if err := checkPublishedCount(name, len(r.devices)); err != nil {
@@ -61,7 +65,7 @@ func (l *Local) OpenPublished(name, world string, x *published.Reading) (*player
 		l.published = map[string]*localPublished{}
 	}
 	l.published[name] = r
-	device := described.Device(nil)
+	device := describePublished(&described, nil, settings)
 	r.devices = append(r.devices, device)
 	return device, nil
 }

@@ -152,6 +152,9 @@ func (c *comparing) want() {
 
 // report passes a report of one of the session's robots to the hub.
 func (s *session) report(r proximity.Report) {
+	if s.client == nil {
+		s.lastReport = r
+	}
 	if at := s.owner.comparing.hub.ReportAt(s.server.World, r); r.Kind == proximity.Moved {
 		s.poseTime.Store(at)
 	}

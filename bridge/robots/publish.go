@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/internal/published"
 	"callboard/bridge/shadow"
 	"callboard/player"
+	"callboard/player/iface"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -46,26 +47,50 @@ func (r *Robots) OpenPublished(name string, x *published.Reading) (added bool, e
 		if err := one.admit(x.Addr()); err != nil {
 			return err
 		}
-		added = true
-		if !one.isUp() {
-			one.session.resetDevices(true)
-			one.begin(nil)
-			one.postState()
+		one.inputFor(x.Addr())
+		if added = !one.lacksServer() && !one.hasStopped(); added {
+			one.openPublished(&shadow.Published{Addr: x.Addr(), Bearings: x.Bearings})
 		}
-		one.testPublished(&shadow.Published{Addr: x.Addr(), Bearings: x.Bearings}, nil)
-		one.post()
 		return nil
 	})
 	return added, err
 }
 
+// openPublished adds a device, and brings a published robot up.
+func (r *robot) openPublished(x *shadow.Published) {
+	if !r.isUp() {
+		r.session.resetDevices(true)
+		r.begin(nil)
+		r.postState()
+	}
+	r.testPublished(x, nil)
+	r.post()
+	r.expectPublished()
+}
+
+// lacksServer reports whether the robot has a Player server that is away.
+func (r *robot) lacksServer() bool { return r.session.client != nil && !r.isUp() }
+
+// hasStopped reports whether the robot's session ends, so that a reading could no longer latch it.
+func (r *robot) hasStopped() bool {
+	select {
+	case <-r.session.ending:
+		return true
+	default:
+		return r.session.owner.isStopping.Load()
+	}
+}
+
 // admit returns why a robot cannot have a new published device.
 func (r *robot) admit(a player.Addr) error {
-	if err := checkPublishedCount(r.name, len(r.published)); err != nil {
+	if err := checkPublishedCount(r.name, max(len(r.published), len(r.publishedInputs))); err != nil && r.findInput(a) == nil {
 		return err
 	}
 	s := r.session
 	if s.client == nil {
+		return nil
+	}
+	if !r.isUp() && r.isNeededByLimit() {
 		return nil
 	}
 	if !r.isUp() {
@@ -143,15 +168,16 @@ func (r *Robots) Publish(name string, all []*published.Reading, post func([]*sub
 		}
 	}
 	return r.locked(name, func(one *robot) error {
-		if slices.ContainsFunc(all, func(x *published.Reading) bool { return one.publishedDevice(x.Addr()) == nil }) {
+		isClosed := func(x *published.Reading) bool { return one.publishedDevice(x.Addr()) == nil }
+		needsNoDevice := one.lacksServer() && one.isNeededByLimit()
+		if one.hasStopped() || !needsNoDevice && slices.ContainsFunc(all, isClosed) {
 			return fail(protocol.Unavailable, "%s went away before the reading was tested", name)
 		}
 		one.session.stopwatch.start(one, &one.session.lane, one.session.decoded)
 		defer one.session.stopwatch.stop()
 		one.collects = true
 		for i, x := range all {
-			m := shadow.Message{Subtype: published.Subtype, Time: one.timeOf(x), Body: x.Body}
-			one.testPublished(&shadow.Published{Addr: x.Addr(), Bearings: x.Bearings, Messages: []shadow.Message{m}}, payloads[i])
+			one.takePublished(x, payloads[i])
 		}
 		var piece *shadow.Piece
 		if one.trail != nil {
@@ -161,6 +187,52 @@ func (r *Robots) Publish(name string, all []*published.Reading, post func([]*sub
 		one.matched, one.collects = nil, false
 		return nil
 	})
+}
+
+// takePublished tests a reading. A late one leaves a watched device silent. If it changes a field,
+// it counts for an instant all the same, because a late press must still latch.
+func (r *robot) takePublished(x *published.Reading, payload any) {
+	s := r.session
+	in := r.inputFor(x.Addr())
+	isLate := x.Delay > published.MaxLag && in.isWatched()
+	m := shadow.Message{Subtype: published.Subtype, Time: in.nextStamp(r.timeOf(x), isLate), Body: x.Body}
+	tested := &shadow.Published{Robot: r.name, Addr: x.Addr(), Bearings: x.Bearings, Messages: []shadow.Message{m}}
+	tested.Silent = isLate && !in.changesField(payload)
+	if in.readings == 0 {
+		in.firstAt = float64(s.owner.config.Clock.Micro()) / 1e6
+	}
+	in.readings++
+	in.liveness = published.Alive
+	in.latest, _ = payload.(*iface.CustomData)
+	if r.lacksServer() {
+		device := describePublished(tested, nil, r.settings())
+		r.testWhileAway(in, player.Reading{Device: device, Subtype: m.Subtype, Time: s.now(), Payload: payload, Body: m.Body})
+		return
+	}
+	now := s.decoded
+	if tested.Silent {
+		s.decoded = now.Add(-x.Delay)
+	}
+	r.testPublished(tested, payload)
+	s.decoded = now
+	r.reviewMembership(in, r.matching)
+	if isLate && !tested.Silent {
+		m.Time = in.nextStamp(m.Time, true)
+		notified := len(r.matched)
+		s.decoded = now.Add(-x.Delay)
+		r.testPublished(&shadow.Published{Addr: x.Addr(), Bearings: x.Bearings, Silent: true, Messages: []shadow.Message{m}}, payload)
+		s.decoded = now
+		r.matched = append(r.matched[:notified], onlyStates(r.matched[notified:])...)
+	}
+}
+
+func (r *robot) changePublishedDevice(d *player.Device) {
+	r.clips.Known(d)
+	r.core.Known(d)
+	if r.delayed {
+		r.matching.Changed(d)
+	}
+	r.past.add(entry{at: time.Now(), device: d, silent: true})
 }
 
 // TickRoom returns nil unless a published robot is far ahead of its world's ticks. The channel
@@ -189,18 +261,13 @@ func (r *robot) testPublished(x *shadow.Published, payload any) {
 	old := r.publishedDevice(x.Addr)
 	d := r.listPublished(x)
 	if d != old {
-		r.clips.Known(d)
-		r.core.Known(d)
-		if r.delayed {
-			r.matching.Changed(d)
-		}
-		r.past.add(entry{at: r.session.decoded, device: d, silent: true})
+		r.changePublishedDevice(d)
 	}
 	if payload != nil {
 		m := &x.Messages[0]
 		r.countReading(d.Addr, m.Subtype, m.Time)
 		r.session.owner.fields.note(payload)
-		r.past.add(entry{at: r.session.decoded, device: d, subtype: m.Subtype, time: m.Time, body: m.Body})
+		r.past.add(entry{at: time.Now(), device: d, subtype: m.Subtype, time: m.Time, body: m.Body})
 		reading := player.Reading{Device: d, Subtype: m.Subtype, Time: m.Time, Payload: payload, Body: m.Body}
 		r.test(reading)
 	}
@@ -213,7 +280,7 @@ func (r *robot) testPublished(x *shadow.Published, payload any) {
 // listPublished adds or updates a device in the robot's state, and reports that to the sink.
 func (r *robot) listPublished(x *shadow.Published) *player.Device {
 	old := r.publishedDevice(x.Addr)
-	d := x.Device(old)
+	d := describePublished(x, old, r.settings())
 	if d == old {
 		return d
 	}
@@ -231,22 +298,11 @@ func (r *robot) listPublished(x *shadow.Published) *player.Device {
 // KeepPublished makes a robot's published devices away, except those listed. A published
 // robot is away when none is left.
 func (r *Robots) KeepPublished(name string, devices []string) {
-	_ = r.locked(name, func(one *robot) error { // a robot that was removed is away already
-		if one.session.client == nil && len(devices) == 0 {
-			if one.isUp() {
-				one.session.depart()
-			}
-			one.unpublish()
-			return nil
-		}
-		for _, d := range slices.Clone(one.published) {
-			if !d.Annotation.Silent && !slices.Contains(devices, d.Addr.String()) {
-				one.testPublished(&shadow.Published{Addr: d.Addr, Silent: true}, nil)
-				one.post()
-			}
-		}
-		return nil
-	})
+	alive := map[string]published.Liveness{}
+	for _, device := range devices {
+		alive[device] = published.Alive
+	}
+	r.Publishers().SetLiveness(name, alive)
 }
 
 // unpublish makes a published robot away.

@@ -16,6 +16,7 @@ func recordParts() []recordPart {
 		armsPart(),
 		placesPart(),
 		posePart(),
+		publishedPart(),
 		{name: "errors", save: saveErrors, restore: restoreErrors, isOfDevices: true},
 		{name: "streams", save: saveStreams, restore: restoreStreams},
 		{name: "delays", save: saveDelays, restore: restoreDelays, isOfDevices: true},

@@ -33,6 +33,14 @@ func (r *robot) carryOut(ready *query.Ready) {
 		if event.Kind == query.Changed && r.guard.rules[event.Rule].Restricts() {
 			r.noteRecordChange()
 		}
+		if event.Kind == query.Rose && r.guard.rules[event.Rule].Restricts() {
+			owner := r.session.owner
+			now := owner.config.Clock.Micro()
+			r.limitRoseAt.Store(now)
+			if _, compares := r.guard.named[r.guard.rules[event.Rule].Name]; compares {
+				owner.fleetLimitRoseAt.Store(now)
+			}
+		}
 	}
 }
 

@@ -48,9 +48,13 @@ type robot struct {
 	skipsChanged bool // since the last applySkips
 	inOutage     bool // see followOutage
 
-	published  []*player.Device
-	collects   bool    // matches go to matched, also outside a pair
-	playerTime float64 // s, of the latest Player reading
+	publishedInputs []*publishedInput
+	awayRules       *awayRules   // nil unless a reading was published since its server left
+	limitRoseAt     atomic.Int64 // µs, Unix: when one of its limits or latches last became true
+
+	published  []*player.Device // of this connection
+	collects   bool             // matches go to matched, also outside a pair
+	playerTime float64          // s, of the latest Player reading
 	hasTime    bool
 
 	topics      map[uint16]*player.Topic // by index; written with the testing lock and mu
@@ -95,6 +99,9 @@ func (r *robot) succeed(old *robot) {
 	defer old.session.testing.Unlock()
 	hasSameDevices := r.session.server.Address == old.session.server.Address && slices.Equal(r.patterns, old.patterns)
 	r.forgotten = old.forgotten
+	for _, in := range old.publishedInputs {
+		r.publishedInputs = append(r.publishedInputs, new(*in))
+	}
 	if !hasSameDevices || r.session.server.World != old.session.server.World {
 		r.recall()
 	}
@@ -117,6 +124,9 @@ func (r *robot) up(devices []*player.Device) {
 	r.tell(Event{State: protocol.RobotUp, Devices: addresses(devices), Bounds: r.bounds.of(devices)})
 	for _, device := range heard {
 		r.tell(Event{State: protocol.RobotUp, Device: device})
+	}
+	if r.session.client != nil {
+		r.expectPublished()
 	}
 }
 

@@ -141,6 +141,8 @@ type Config struct {
 	Rules []config.Rule
 	// RuleMatcher tests the rules. It is configured like Matcher, and used for nothing else.
 	RuleMatcher *subscribe.Matcher
+	// Settings returns the present settings of a published robot. Default: it has none.
+	Settings func(robot string) config.Robot
 	// ClipMemory bounds the bytes of clips in memory; default 256 MiB.
 	ClipMemory int64
 	// ClipFiles returns what to attach to a clip in a world. Default: nothing.
@@ -198,6 +200,9 @@ type Robots struct {
 	ruled    chan struct{} // holds one: the rulebook has changed
 	ruleLog  *lograte.Log
 	clips    *clipwriter.Writer
+
+	fleetLimitRoseAt atomic.Int64 // µs, Unix: when a limit or latch that compares robots last became true
+	isStopping       atomic.Bool
 
 	ledger    *ledger.Ledger
 	records   *recordKeeper

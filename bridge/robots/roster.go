@@ -98,6 +98,7 @@ func (r *Robots) Run(ctx context.Context) error {
 	}
 	r.changing.Unlock()
 	<-ctx.Done()
+	r.isStopping.Store(true)
 	r.changing.Lock()
 	defer r.changing.Unlock()
 	r.running = false

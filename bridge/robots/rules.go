@@ -18,6 +18,29 @@ type rulebook struct {
 	onTicks  []bool              // by index: the rule compares robots
 	named    map[string][]string // by rule: the robots that its condition needs by name
 	onPoses  reckon.Rules
+
+	limits   []*subscribe.Subscription // the conditions and computed bounds of limits and latches
+	compared []string                  // the patterns of the robots whose poses those read
+}
+
+func (b *rulebook) limitsByPoseOf(robot string) bool {
+	return len(b.compared) > 0 && subscribe.MatchesAny(b.compared, robot)
+}
+
+func (b *rulebook) findLimits(matcher *subscribe.Matcher) {
+	for i, sub := range b.compiled.Subscriptions() {
+		if i < len(b.rules) && !b.rules[i].Restricts() {
+			continue
+		}
+		b.limits = append(b.limits, sub)
+		if !sub.OnTicks() {
+			continue
+		}
+		if probe, problem := matcher.NewProbe(sub); problem == nil { // Revise has reported any
+			compared, _ := probe.Others()
+			b.compared = append(b.compared, compared...)
+		}
+	}
 }
 
 func (b *rulebook) compares(rule int) bool { return b.onTicks[rule] }
@@ -66,6 +89,7 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 			_, next.named[rules[i].Name] = probe.Others()
 		}
 	}
+	next.findLimits(r.config.RuleMatcher)
 	next.onPoses = reckon.FindRules(rules, compiled.Subscriptions())
 	r.rulebook.Store(next)
 	r.Memory().NoteChange() // rules decide which ROS robots are stored

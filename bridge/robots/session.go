@@ -57,6 +57,8 @@ type session struct {
 	pace     poses.Pace   // as reported to the hub
 	waits    atomic.Bool  // that pace is a replay's that waits for the broker
 
+	lastReport proximity.Report // of a published robot; see repeatValues
+
 	nextWorld atomic.Pointer[string] // see acceptWorld
 
 	isRetired atomic.Bool // its robots have passed their records on
@@ -418,6 +420,7 @@ func (s *session) addRobot(name string, patterns []string) *robot {
 	r.matching = c.Matcher.NewSession(subscribe.SessionConfig{Robot: name, World: s.server.World, Emit: emit, Failed: c.Sink.Failed, Initial: true, Report: r.reckoning.report, PoseDoubt: r.reckoning.poseDoubt, Sight: s.owner.sighted, Clock: s.now, Arrival: s.arrival, Live: true, Places: r.placesConfig()})
 	if c.Shadow && !s.owner.tookOver {
 		r.shadow = shadow.NewRobot(r.matching, r.trail)
+		r.shadow.Annotate = r.annotatePublished
 	}
 	s.owner.addCore(r)
 	return r

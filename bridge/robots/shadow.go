@@ -18,6 +18,7 @@ import (
 // begin begins a session with the robot's Player server.
 func (r *robot) begin(devices []*player.Device) {
 	r.published = nil
+	r.endAwayRules()
 	r.recall()
 	server := r.session.serverKind(devices)
 	r.clips.Up(devices)
@@ -357,6 +358,7 @@ func (r *Robots) GoOn(sound []string, missed bool) {
 	defer r.comparing.hub.TakeOver(after)
 	r.each(func(one *robot) {
 		one.resumeTicks(after)
+		one.notePublishedUse()
 		ok := goesOn[one.name] && one.shadow.GoOn()
 		if !ok {
 			one.shadow.Anew(one.instant(), goesOn[one.name])
@@ -364,6 +366,7 @@ func (r *Robots) GoOn(sound []string, missed bool) {
 		if one.shadow.Done() {
 			one.shadow = nil
 		}
+		one.doubtPublished()
 		one.prime()                 // the active may have failed before it did
 		if one.matching.Holding() { // the client's own Round comes after messages only
 			time.AfterFunc(roundAfter, one.session.Round)

@@ -59,6 +59,9 @@ func (r *Recorder) Drop(t *Trail) {
 // publish repeats what the active did with a published device.
 func (r *Robot) publish(x *Published) {
 	d := x.Device(nil)
+	if r.Annotate != nil {
+		d.Annotation = r.Annotate(d.Addr, d.Annotation)
+	}
 	r.session.Changed(d)
 	for _, m := range x.Messages {
 		form, ok := iface.Lookup(d.Interf, player.Data, m.Subtype)

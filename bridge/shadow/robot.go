@@ -14,6 +14,9 @@ import (
 // Robot is what a standby's session with a robot keeps, and tests behind the active.
 // It is for one goroutine at a time.
 type Robot struct {
+	// Annotate applies the robot's settings to a published device. Default: it has none.
+	Annotate func(player.Addr, player.Annotation) player.Annotation
+
 	session *subscribe.Session
 	trail   *Trail
 	devices map[player.Addr]*device

@@ -208,6 +208,7 @@ func (r *Robot) assign() {
 	}
 	for _, v := range r.sorted {
 		kind, usable, why := v.role(&r.mirrors)
+		usable = usable && !v.isWithdrawn()
 		v.assign(kind, usable, why)
 		v.input.Ranges = usable && (kind == KindLaser || kind == KindSonar)
 		v.resolve(all)

@@ -44,7 +44,7 @@ func (r *Robot) findUnready() {
 // unreadable returns the devices that give no readings, including those that are not open.
 func (r *Robot) unreadable() (all []*device) {
 	for _, v := range r.sorted {
-		if !v.usable {
+		if !v.usable && !v.isWithdrawn() {
 			all = append(all, v)
 		}
 		for name := range strings.FieldsSeq(v.dev.Annotation.Unopened) {

@@ -48,11 +48,7 @@ func (c cell) check(t *testing.T) {
 	with := c.simulate(t, c.interrupt)
 	without := c.undisturbed(t, with.end())
 	for _, err := range judge(c.situation, without, with) {
-		if c.isExpectedToFail(err) {
-			t.Logf("expected failure: %s: %v", c, err)
-		} else {
-			t.Errorf("%s: %v", c, err)
-		}
+		t.Errorf("%s: %v", c, err)
 	}
 	if t.Failed() {
 		t.Log(with.details)
@@ -81,6 +77,9 @@ func (c cell) simulate(t *testing.T, play func(*world, *outcome)) (o outcome) {
 }
 
 func (c cell) interrupt(w *world, o *outcome) {
+	if c.needsHold() {
+		holdAllAtPress(w)
+	}
 	w.sleepUntil(breakAt)
 	o.brokenAt = breakAt + c.steps[0].pause
 	for _, s := range c.steps {

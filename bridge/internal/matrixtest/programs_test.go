@@ -100,15 +100,22 @@ type publication struct {
 	idle          map[string]any
 	triggered     map[string]any
 	isChangesOnly bool
+	freezes       bool   // when it hangs
+	recipeText    string // replaces that of the recipe
 }
+
+// frozen is a program that neither publishes nor answers pings.
+const frozen fault = "frozen"
 
 // publisher waits for the answer to each reading, and queues its changes meanwhile.
 // A short press therefore reaches a broker in the end.
 type publisher struct {
 	*publication
-	world  *world
-	host   *rig.Host
-	client *callboard.Client
+	world   *world
+	host    *rig.Host
+	client  *callboard.Client
+	delayed sync.WaitGroup
+	name    string // of its robot, in the latest reading
 
 	mu          sync.Mutex
 	changes     []bool
@@ -118,8 +125,9 @@ type publisher struct {
 	conns       []net.Conn
 }
 
-func startPublisher(w *world) *publisher {
-	p := &publisher{publication: w.publishes, world: w, host: w.NewHost(), changes: []bool{false}}
+func startPublisher(w *world, what *publication) *publisher {
+	p := &publisher{publication: what, world: w, host: w.NewHost(), changes: []bool{false}}
+	w.Cleanup(p.delayed.Wait)
 	p.client = w.connect(p.dial)
 	w.repeat(0.067, programPeriod, p.publish)
 	return p
@@ -137,7 +145,7 @@ func (p *publisher) dial(ctx context.Context, _, address string) (net.Conn, erro
 		return nil, net.ErrClosed
 	}
 	p.conns = append(p.conns, conn)
-	return conn, nil
+	return slowConn{conn, p}, nil
 }
 
 func (p *publisher) setCut(isCut bool) {
@@ -160,6 +168,12 @@ func (p *publisher) fail(f fault) {
 	p.mu.Lock()
 	p.fault = f
 	p.mu.Unlock()
+	if f == frozen || f == hung && p.freezes {
+		p.host.Cable.Stall()
+	}
+	if f == "" { // delayed writes must not be overtaken
+		p.setCut(false)
+	}
 	if f == dead {
 		p.client.Close()
 	}
@@ -174,15 +188,26 @@ func (p *publisher) nextReading() (reading callboard.Reading, isDue bool) {
 		p.changes = p.changes[1:]
 	}
 	robot := cmp.Or(p.robot, p.world.robots[0].truth().name)
+	hasChanged = hasChanged || robot != p.name
+	p.name = robot
 	reading = callboard.Reading{Robot: robot, Interface: p.kind, Index: p.index, Fields: p.idle}
 	if p.isTriggered {
 		reading.Fields = p.triggered
 	}
-	return reading, p.fault == "" && (hasChanged || !p.isChangesOnly)
+	return reading, (p.fault == "" || p.fault == late) && (hasChanged || !p.isChangesOnly)
+}
+
+func (p *publisher) isLate() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.fault == late
 }
 
 func (p *publisher) publish() {
-	if reading, isDue := p.nextReading(); isDue {
+	reading, isDue := p.nextReading()
+	if isDue && p.isLate() { // waiting for answers would make it look hung
+		_, _ = p.client.StartPublish(p.world.Context(), reading)
+	} else if isDue {
 		_ = p.client.Publish(p.world.Context(), reading) // a refusal shows in the robot's motion
 	}
 }

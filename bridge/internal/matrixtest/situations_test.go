@@ -120,7 +120,7 @@ func (s setup) alone(name string, ends float64, events ...event) situation {
 func faults(base situation) (all []situation) {
 	for _, f := range []fault{dead, late, hung} {
 		if f == late && base.input == program {
-			continue // it waits for answers, so a late one only alternates between hung and healthy
+			continue // see publishedSituations
 		}
 		s := base
 		s.name = string(f)
@@ -222,6 +222,7 @@ func buttonSituations(recipe, robot string) []situation {
 
 func doorSituations() []situation {
 	s := setup{recipe: "door", input: program, readsPose: true, publishes: switchOf("door", "open", true)}
+	s.publishes.freezes = true // it is declared to report events, so mere silence is no fault
 	quiet := s
 	quiet.publishes = switchOf("door", "open", true)
 	quiet.publishes.isChangesOnly = true
@@ -285,6 +286,7 @@ var situations = withGatewayPrograms(slices.Concat(
 	buttonSituations("emergency", ""),
 	buttonSituations("stop-all", "button"),
 	doorSituations(),
+	publishedSituations(),
 	laneSituations(),
 	proximitySituations(),
 ))

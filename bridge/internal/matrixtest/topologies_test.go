@@ -68,6 +68,9 @@ func (w *world) tables(robots []*robot) string {
 	recipes, err := loadRecipes()
 	w.Must(err)
 	text := rosTable.ReplaceAllString(recipes[w.recipe], "")
+	if w.publishes != nil && w.publishes.recipeText != "" {
+		text = w.publishes.recipeText
+	}
 	for _, r := range robots {
 		name := r.truth().name
 		if w.isROS {

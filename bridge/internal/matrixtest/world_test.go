@@ -53,7 +53,7 @@ func newWorld(t *testing.T, top topology, s situation) *world {
 	time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
 	w.began.Store(new(time.Now().Add(warmUp)))
 	if s.publishes != nil {
-		w.publisher = startPublisher(w)
+		w.publisher = startPublisher(w, s.publishes)
 	}
 	for _, r := range w.robots {
 		if s.usesGateway {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"time"
 
 	"callboard/player"
 	"callboard/player/iface"
@@ -33,6 +34,7 @@ type Reading struct {
 	Bearings  []float64        `json:"bearings,omitempty"` // rad, of a sonar's elements
 	World     string           `json:"world,omitempty"`
 	Body      []byte           `json:"body"`
+	Delay     time.Duration    `json:"delay,omitempty"` // for which it may have been in transit
 }
 
 // Addr returns the address of the reading's device.

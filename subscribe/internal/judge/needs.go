@@ -165,6 +165,9 @@ func (m *Monitor) expiry(in *neededInput) input.Expiry {
 		m.ticks.Advance(m.tickTime)
 		return m.ticks.Expiry(in.Input, in.need)
 	}
+	if in.Published && in.source.Silent && (in.need.Timeout == 0 || in.Declared.Events) { // its publisher is not alive
+		return input.Expiry{Fault: input.Silent}
+	}
 	if c := in.check; c.round != m.round {
 		c.round = m.round
 		c.expiry = m.session.Inputs().Expiry(in.Input, in.need)

@@ -146,10 +146,21 @@ type Turn uint64
 // TurnBefore reports whether both are turns of a fleet, and t is the earlier.
 func TurnBefore(t Turn, other Turn) bool { return t != 0 && t < other }
 
-// TurnRank orders claims to a name: a broker's own robot first, then the latest turn.
+// FirstPublishedTurn is above the turns of pools. A published robot also has turns, because it
+// moves with its program.
+const FirstPublishedTurn Turn = 1<<62 + 1<<60
+
+// IsPublishedTurn reports whether a turn is that of a published robot.
+func IsPublishedTurn(t Turn) bool { return t >= FirstPublishedTurn }
+
+// TurnRank orders claims to a name: a broker's own robot first, then a pool's, then a published
+// one. Within a kind, the latest turn is first.
 func TurnRank(t Turn) uint64 {
 	if t == 0 {
 		return math.MaxUint64
 	}
-	return uint64(t)
+	if IsPublishedTurn(t) {
+		return uint64(t - FirstPublishedTurn)
+	}
+	return uint64(t + FirstPublishedTurn)
 }

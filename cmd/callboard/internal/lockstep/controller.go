@@ -154,6 +154,7 @@ func open(cfg Config) (*Controller, error) {
 		byName: map[string]*robot{}, clients: map[overlay.Conn]*client{}, keys: map[subscribe.Key]*client{},
 	}
 	c.offline.CompleteFirst = true // at a broker, robots have readings before a client subscribes
+	c.motion.Settings = cfg.Settings
 	c.publishing = node.LocalPublishing{Robots: &c.motion, World: cfg.World, Memory: cfg.Limits.Memory}
 	for i, name := range cfg.Stepper.Robots() {
 		r := c.addRobot(name, cfg.World, cfg.Stepper.Devices(i))

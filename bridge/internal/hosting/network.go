@@ -1,0 +1,122 @@
+package hosting
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"sync"
+	"time"
+
+	"callboard/bridge/overlay"
+	"callboard/bridge/robots"
+	"callboard/subscribe"
+	"callboard/subscribe/protocol"
+)
+
+// Question is what brokers ask each other about publishing.
+type Question struct {
+	Parcel   *parcel  `json:"parcel,omitempty"`   // answered by outcomes
+	Sessions []string `json:"sessions,omitempty"` // answered by findSessions
+	Fields   []string `json:"fields,omitempty"`   // answered by those that are unknown
+	Reads    string   `json:"reads,omitempty"`    // answered by whether that robot has a Player server here
+	Flush    bool     `json:"flush,omitempty"`    // answered after flushLinks
+	Probes   []string `json:"probes,omitempty"`   // those of Sessions that are to be pinged
+	Poses    []string `json:"poses,omitempty"`    // robots; answered by those whose poses a limit or latch compares
+}
+
+// Answer answers another broker's question. Call it after Resume.
+func (s *Service) Answer(ctx context.Context, q *Question) (any, error) {
+	switch {
+	case q.Parcel != nil:
+		if len(q.Parcel.Readings) > maxParcel || slices.Contains(q.Parcel.Readings, nil) {
+			return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "request from another broker: invalid list of readings"}
+		}
+		if err := s.AwaitReady(ctx); err != nil {
+			return nil, err
+		}
+		return s.accept(ctx, q.Parcel, nil) // the answer waits for the store, like any output
+	case q.Sessions != nil:
+		return s.findSessions(ctx, q, false)
+	case q.Poses != nil:
+		return slices.DeleteFunc(q.Poses, func(robot string) bool { return !s.robots.Publishers().LimitsByPoseOf(robot) }), nil
+	case q.Reads != "":
+		return s.reads(q.Reads) && !s.robots.IsPublished(q.Reads), nil
+	case q.Flush:
+		s.flushLinks(ctx)
+	}
+	return s.robots.UnknownFields(q.Fields), nil
+}
+
+// pollTime is how long other brokers have to answer.
+const pollTime = 2 * time.Second
+
+// Poll puts to each broker the question that it has for it, unless that is nil. It returns the
+// answers that arrive in time.
+func Poll[T, Q any](ctx context.Context, brokers []overlay.BrokerID, questionFor func(overlay.BrokerID) *Q,
+	ask func(context.Context, overlay.BrokerID, string, *Q) (json.RawMessage, error)) map[overlay.BrokerID]T {
+	ctx, cancel := context.WithTimeout(ctx, pollTime)
+	defer cancel()
+	answers := map[overlay.BrokerID]T{}
+	var asking sync.WaitGroup
+	var mu sync.Mutex
+	for _, id := range brokers {
+		if q := questionFor(id); q != nil {
+			asking.Go(func() {
+				var answer T
+				if body, err := ask(ctx, id, "", q); err == nil && json.Unmarshal(body, &answer) == nil {
+					mu.Lock()
+					defer mu.Unlock()
+					answers[id] = answer
+				}
+			})
+		}
+	}
+	asking.Wait()
+	return answers
+}
+
+func poll[T any](ctx context.Context, network Network, questionFor func(overlay.BrokerID) *Question) map[overlay.BrokerID]T {
+	return Poll[T](ctx, network.Reachable(ctx), questionFor, network.Ask)
+}
+
+// flushLinks makes a round trip to each broker, which has then acted on what was sent before.
+func (s *Service) flushLinks(ctx context.Context) {
+	poll[struct{}](ctx, s.network, func(overlay.BrokerID) *Question { return &Question{} })
+}
+
+// findReader returns the broker that reads a robot from Player, or "". The registry may not
+// have heard of it yet, and a published robot must not take its name.
+func (s *Service) findReader(ctx context.Context, robot string) overlay.BrokerID {
+	q := &Question{Reads: robot}
+	for id, reads := range poll[bool](ctx, s.network, func(overlay.BrokerID) *Question { return q }) {
+		if reads {
+			return id
+		}
+	}
+	return ""
+}
+
+// LearnFields asks other brokers about custom fields that are unknown here.
+func (s *Service) LearnFields(ctx context.Context, local *robots.Robots, programs ...*subscribe.Subscription) {
+	const maxAsked = 1024
+	var unknown []string
+	for _, p := range programs {
+		unknown = append(unknown, local.UnknownFields(p.CustomFields())...)
+	}
+	if len(unknown) == 0 {
+		return
+	}
+	slices.Sort(unknown)
+	unknown = slices.Compact(unknown)
+	unknown = unknown[:min(len(unknown), maxAsked)]
+	ctx, cancel := context.WithTimeout(ctx, pollTime/4) // the subscription waits
+	defer cancel()
+	q := &Question{Fields: unknown}
+	for _, unknownThere := range poll[[]string](ctx, s.network, func(overlay.BrokerID) *Question { return q }) {
+		for _, name := range unknown {
+			if !slices.Contains(unknownThere, name) {
+				local.NoteField(name)
+			}
+		}
+	}
+}

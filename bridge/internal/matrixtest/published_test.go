@@ -1,0 +1,156 @@
+package matrixtest
+
+import (
+	"context"
+	"net"
+	"slices"
+	"testing"
+	"time"
+
+	callboard "callboard/clients/go"
+)
+
+// slowConn takes a while for each write once its publisher is late, as a throttled link does.
+type slowConn struct {
+	net.Conn
+	publisher *publisher
+}
+
+func (c slowConn) Write(b []byte) (int, error) {
+	if !c.publisher.isLate() {
+		return c.Conn.Write(b)
+	}
+	time.Sleep(time.Microsecond) // keeps the order
+	data := slices.Clone(b)
+	c.publisher.delayed.Go(func() {
+		sleep(3)
+		_, _ = c.Conn.Write(data) // the reader notices a closed connection
+	})
+	return len(b), nil
+}
+
+// publishOnce is callboard publish with one reading.
+func publishOnce(at float64, reading callboard.Reading) event {
+	return event{at, func(w *world) {
+		c := w.connect(nil)
+		defer c.Close()
+		w.Must(c.Publish(w.Context(), reading))
+	}}
+}
+
+func forget(at float64, robot string) event {
+	return event{at, func(w *world) {
+		_, err := w.connect(nil).Command(w.Context(), callboard.Command{Robot: robot, Name: "forget"})
+		w.Must(err)
+	}}
+}
+
+// besides starts a second program.
+func besides(p *publication) event {
+	return event{-1.4, func(w *world) { startPublisher(w, p) }}
+}
+
+// variant returns the setup of a recipe whose text is replaced.
+func variant(recipe string, p *publication, text string) setup {
+	p.recipeText = text
+	return setup{recipe: recipe, input: program, timeout: 1, publishes: p}
+}
+
+func changesOnly(p *publication) *publication {
+	p.isChangesOnly = true
+	return p
+}
+
+func publishedSituations() []situation {
+	const forRobots = "robots = ['r*']\n"
+	exit := fail(earlyAt, program, dead)
+	person := &publication{robot: "person", kind: "position", idle: map[string]any{"x": 0, "y": 9}}
+	tracker := variant("slow-near-robots", person, stopRule("near", "nearest.distance < 1")+forRobots)
+
+	anyPressed := stopRule("any", `fleet_count(custom.pressed, "button*") > 0`) + forRobots
+	counted := variant("stop-all", switchOf("button", "pressed", false), anyPressed)
+	press := callboard.Reading{Robot: "button2", Fields: map[string]any{"pressed": true}}
+
+	second := switchOf("", "pressed", false)
+	second.index = 1
+	twoButtons := variant("emergency", second, "")
+	first := besides(switchOf("", "pressed", false))
+	oneButton := variant("emergency", switchOf("", "pressed", false), "")
+	stray := callboard.Reading{Robot: "r0", Index: 1, Fields: map[string]any{"heat": 41}}
+	ownEvents := stopRule("own", "custom.pressed") + "[robot.r0]\ndevice.custom.events = true\n"
+	quietButton := variant("emergency", changesOnly(switchOf("", "pressed", false)), ownEvents)
+
+	closed := stopRule("door", `!other("door", custom.open)`) + forRobots
+	steadyDoor := variant("door", switchOf("door", "open", true), closed)
+	quietDoor := variant("door", changesOnly(switchOf("door", "open", true)), closed)
+	quietDoor.timeout = 3 // s: an event counts until missing heartbeats show that its broker has failed
+	timedDoor := variant("door", changesOnly(switchOf("door", "open", true)), closed+"timeout = { custom = 5 }\n")
+
+	all := []situation{
+		tracker.alone("published-clear", cruise),
+		tracker.alone("published-exited", stands, exit),
+		tracker.alone("published-forgotten", cruise, exit, forget(earlyAt+2, "person")),
+		counted.alone("published-exited", stands, trigger(earlyAt-1, true), exit),
+		counted.alone("published-once", stands, publishOnce(earlyAt, press)),
+		twoButtons.alone("published-exited", stands, first, exit),
+		twoButtons.alone("published-forgotten", cruise, first, exit, forget(earlyAt+2, "r0")),
+		oneButton.alone("published-stray", cruise, publishOnce(earlyAt, stray)),
+		quietButton.alone("published-quiet", cruise),
+		quietButton.alone("published-frozen", stands, fail(earlyAt, program, frozen)),
+		steadyDoor.alone("published-hung", stands, fail(earlyAt, program, hung)),
+		quietDoor.alone("published-quiet", cruise),
+		quietDoor.alone("published-closing", stands, trigger(soonAt, true)),
+		quietDoor.alone("published-frozen", stands, fail(earlyAt, program, frozen)),
+		timedDoor.alone("published-expired", stands),
+	}
+	for _, button := range [][2]string{{"emergency", ""}, {"stop-all", "button"}} {
+		s := variant(button[0], switchOf(button[1], "pressed", false), "")
+		throttle := fail(1, program, late)
+		all = append(all,
+			s.alone("published-throttled", stands, throttle),
+			s.alone("published-late-press", stands, throttle, trigger(2, true), trigger(2.5, false), fail(20, program, "")))
+	}
+	return all
+}
+
+// needsHold reports whether the robot's broker may be down while another one takes a press. The
+// manual has the button's program also hold all robots for that case.
+func (c cell) needsHold() bool {
+	endsOwner := func(s step) bool { return s.name == "restart" || s.name == "crash" }
+	return c.topology == linked && c.situation.String() == "stop-all/imminent" && slices.ContainsFunc(c.steps, endsOwner)
+}
+
+func holdAllAtPress(w *world) {
+	c := w.connect(nil)
+	w.Go(func(ctx context.Context) error {
+		w.sleepUntil(soonAt)
+		_, _ = c.Command(ctx, callboard.Command{Robot: "*", Name: "hold"}) // it reports the unreachable broker
+		return nil
+	})
+}
+
+func TestWhyNamesForgetForADeadButton(t *testing.T) {
+	s, _ := findSituation("emergency/published-exited")
+	cell{topology: one, situation: s}.simulate(t, func(w *world, _ *outcome) {
+		w.sleepUntil(breakAt)
+		r := w.robots[0]
+		hasRemedy := w.applyRemedy(r)
+		sleep(1)
+		if !hasRemedy || r.truth().speed != cruise {
+			w.Errorf("the remedy did not free the robot: %+v", w.why(r))
+		}
+	})
+}
+
+// The usual outage ends before the brokers have given each other up.
+func TestLongCutsOfPublishedInputs(t *testing.T) {
+	for name, steps := range map[string][]string{"door/published-quiet": {"cut-link"}, "emergency/published-throttled": {"cut-link", "crash", "restart"}} {
+		c := cell{topology: linked}
+		c.situation, _ = findSituation(name)
+		for _, wanted := range steps {
+			i := slices.IndexFunc(interruptions, func(in interruption) bool { return in.name == wanted })
+			c.steps = append(c.steps, step{interruptions[i], 1, 5})
+		}
+		t.Run(c.String(), c.check)
+	}
+}

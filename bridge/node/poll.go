@@ -1,0 +1,29 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"callboard/bridge/internal/hosting"
+	"callboard/bridge/overlay"
+)
+
+// poll asks each reachable broker for which questionFor returns a question. It returns the answers
+// that arrive in time.
+func poll[T any](ctx context.Context, n *Node, questionFor func(overlay.BrokerID) *question) map[overlay.BrokerID]T {
+	ask := func(ctx context.Context, to overlay.BrokerID, robot string, q *question) (json.RawMessage, error) {
+		return n.askBroker(ctx, to, robot, *q)
+	}
+	return hosting.Poll[T](ctx, hostingNetwork{n}.Reachable(ctx), questionFor, ask)
+}
+
+// pause waits, and reports false if ctx ends first.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

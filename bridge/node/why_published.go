@@ -1,0 +1,31 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"callboard/bridge/robots"
+	"callboard/bridge/why"
+	"callboard/player/problem"
+)
+
+// explainOwn is Robots.Why with the remedies for published robots and devices.
+func explainOwn(ctx context.Context, local *robots.Robots, q why.Question, allowed []string) (why.Answer, error) {
+	answer, err := local.Why(ctx, q, allowed)
+	devices := local.Publishers().Statuses(q.Robot)
+	for i := range answer.Reasons {
+		reason := &answer.Reasons[i]
+		if reason.Code == why.Absent && local.IsPublished(q.Robot) {
+			reason.Remedy = "Start the program that publishes it."
+		}
+		for _, d := range devices {
+			if reason.Code == why.Blind && d.IsMember && d.LacksReading && slices.Contains(strings.Fields(reason.Message), d.String()) {
+				reason.Remedy = fmt.Sprintf("Check the program that publishes %s, and its link. If it is gone for good, remove any declaration of it, and run `send %s forget`.",
+					d.Device, problem.ShellWord(q.Robot))
+			}
+		}
+	}
+	return answer, err
+}
