@@ -3,16 +3,19 @@ package subscribe
 import (
 	"maps"
 	"slices"
+	"strconv"
+
+	"callboard/subscribe/condition"
 )
 
 // argumentTraces are the traces of the arguments of limits' fleet functions that no broker asks for at
-// present, as during a cut link. They are keyed by history.traceKey.
+// present, as during a cut link. They are keyed by argumentKey.
 type argumentTraces map[string][]Trace
 
 // park keeps the traces of an argument that is no longer evaluated.
-func (a *argumentTraces) park(h *history) {
-	if traces := h.traces(); traces != nil {
-		a.put(h.traceKey(), traces)
+func (a *argumentTraces) park(k *contribution) {
+	if traces := k.history.traces(); traces != nil {
+		a.put(argumentKey(k.plainID), traces)
 	}
 }
 
@@ -23,9 +26,10 @@ func (a *argumentTraces) put(key string, traces []Trace) {
 	(*a)[key] = traces
 }
 
-// claim makes a history that of a limit, and gives it its traces. It reports whether they have changed a series.
-func (a argumentTraces) claim(h *history) bool {
-	key := h.traceKey()
+// claim makes an argument's history that of a limit, and gives it its traces. It reports whether they have changed a series.
+func (a argumentTraces) claim(k *contribution) bool {
+	h := k.history
+	key := argumentKey(k.plainID)
 	traces := a[key]
 	delete(a, key)
 	h.isLimitArgument = true
@@ -45,7 +49,7 @@ func ArgumentTraces(s *Session) map[string][]Trace {
 	all := maps.Clone(s.parkedTraces)
 	for _, k := range s.ticker.contributions() {
 		if k.history != nil {
-			all.park(k.history)
+			all.park(k)
 		}
 	}
 	return all
@@ -57,7 +61,7 @@ func RestoreArgumentTraces(s *Session, all map[string][]Trace) {
 		s.parkedTraces.put(key, traces)
 	}
 	for _, k := range s.ticker.contributions() {
-		if k.history != nil && k.history.servesLimit() && s.parkedTraces.claim(k.history) {
+		if k.history != nil && k.history.servesLimit() && s.parkedTraces.claim(k) {
 			k.lack = interruptedWindow
 			s.ticker.reportValues(s.epoch)
 		}
@@ -70,16 +74,19 @@ func ServesLimit(s *Session) bool {
 	return s.ticker != nil && slices.ContainsFunc(s.ticker.contributor.listings, isOfLimit)
 }
 
-// ForgetUnusedArguments ends the places and traces of the arguments that no limit has at present.
+// ForgetUnusedArguments ends the places and traces of some arguments, unless a limit still has them.
 // They would be outdated if their rule came back.
-func ForgetUnusedArguments(s *Session) {
+func ForgetUnusedArguments(s *Session, arguments []condition.Argument) {
 	s.begin()
 	defer s.end()
-	s.parkedTraces = nil
-	for _, place := range s.Places().All() {
-		isUsed := func(k *contribution) bool { return k.plainID == place.Argument && k.limitID != 0 }
+	for _, a := range arguments {
+		id := a.Plain().ID()
+		delete(s.parkedTraces, argumentKey(id))
+		isUsed := func(k *contribution) bool { return k.plainID == id && k.limitID != 0 }
 		if !slices.ContainsFunc(s.ticker.contributions(), isUsed) {
-			s.places.remove(place.Argument)
+			s.Places().remove(id)
 		}
 	}
 }
+
+func argumentKey(plainID uint64) string { return strconv.FormatUint(plainID, 16) }

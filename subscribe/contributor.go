@@ -103,7 +103,7 @@ func (c *contributor) follow(wanted []*argument, epoch uint32, timeOf func(float
 		}
 		isOfLimit := a.policy != nil && a.policy.Limits
 		if isOfLimit && k.history != nil {
-			c.examiner.session.parkedTraces.claim(k.history)
+			c.examiner.session.parkedTraces.claim(k)
 		}
 		if isOfLimit && a.Type == condition.BoolArgument && k.limitID == 0 {
 			k.limitID = a.id
@@ -115,7 +115,7 @@ func (c *contributor) follow(wanted []*argument, epoch uint32, timeOf func(float
 	}
 	for _, k := range old {
 		if k.history != nil {
-			c.examiner.session.parkedTraces.park(k.history)
+			c.examiner.session.parkedTraces.park(k)
 		}
 		k.reset()
 	}

@@ -62,9 +62,6 @@ func RestoreTraces(s *Session, all map[string][]Trace) (outdated []*Subscription
 
 func (h *history) traceKey() string {
 	spec := h.entry.sub.Spec
-	if h.entry.sub.isArgument {
-		spec.ID = ""
-	}
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", spec.ID, spec.Condition, spec.Devices)))
 }
 

@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"slices"
 
-	"callboard/bridge/config"
 	"callboard/bridge/internal/poses"
 	"callboard/subscribe"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/proximity"
 )
 
@@ -63,17 +63,18 @@ func (r *robot) leaveWorld(hasSuccessor bool) {
 
 // endRemovedQueues follows a change of the rules.
 func endRemovedQueues(old, next *rulebook, all *roster) {
-	isRemoved := false
-	for i, rule := range old.rules {
-		isSame := func(other config.Rule) bool { return other.When == rule.When && other.Restricts() }
-		isRemoved = isRemoved || old.compares(i) && rule.Restricts() && !slices.ContainsFunc(next.rules, isSame)
+	var removed []condition.Argument
+	for _, sub := range old.compiled.Subscriptions() {
+		if !slices.Contains(next.compiled.Subscriptions(), sub) {
+			removed = append(removed, sub.Arguments()...)
+		}
 	}
-	if !isRemoved {
+	if len(removed) == 0 {
 		return
 	}
 	for _, one := range all.byName {
 		one.session.testing.Lock()
-		subscribe.ForgetUnusedArguments(one.matching)
+		subscribe.ForgetUnusedArguments(one.matching, removed)
 		one.session.testing.Unlock()
 	}
 }

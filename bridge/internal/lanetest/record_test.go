@@ -41,9 +41,10 @@ func TestPlaceIsConstantUntilForgotten(t *testing.T) {
 	if all := session.Places().All(); changes != 0 || len(all) != 1 || all[0].Ticket != 7 {
 		t.Errorf("after %d changes, the places are %+v", changes, all)
 	}
-	session.Places().Restore([]subscribe.Place{{Argument: 1, Ticket: 3}})
-	subscribe.ForgetUnusedArguments(session)
-	if all := session.Places().All(); len(all) != 1 || all[0].Ticket != 7 {
+	removed := condition.Argument{Text: "pose.x < 3", Type: condition.BoolArgument}
+	session.Places().Restore([]subscribe.Place{{Argument: removed.ID(), Ticket: 3}, {Argument: 1, Ticket: 4}})
+	subscribe.ForgetUnusedArguments(session, []condition.Argument{removed})
+	if all := session.Places().All(); len(all) != 2 || all[0].Ticket != 7 || all[1].Ticket != 4 {
 		t.Errorf("without the place of a removed rule, the places are %+v", all)
 	}
 	changes = 0

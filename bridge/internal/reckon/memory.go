@@ -64,7 +64,7 @@ func (t *Tracker) Restore(m Memory) (wasWrong bool) {
 	}
 	hasSameOffset := apart(own.offset, t.offset) <= samePlace
 	if own.zeroing.follows(sighting, hasSameOffset) {
-		isCarried := own.zeroing.event == Carried && apart(own.zeroing.offsetBefore, t.offset) <= samePlace
+		isCarried := own.zeroing.event == Carried && apart(own.zeroing.offsetBefore, t.offset) <= samePlace && own.lostAt.Before(sighting.At)
 		t.tracking = own
 		t.isLost = m.IsLost || !isCarried
 		return !isCarried

@@ -50,6 +50,7 @@ type tracking struct {
 
 	seenSince time.Time // without an absence or zeroing
 	zeroing   zeroing   // the latest
+	lostAt    time.Time // of the latest zeroing that was not carried
 }
 
 // zeroing lets a standby find out whether a record is up to date.
@@ -101,13 +102,18 @@ func (t *Tracker) Take(next Sample) (player.Transform, Event) {
 		t.seenSince = next.At
 	}
 	followsCrash := t.isInterrupted && t.state != away
+	mayBeIntact := t.state == moving && size(next.Odometry) > samePlace && !step{t.last, next}.isZeroed(moment)
 	switch {
+	case event == Unknown && followsCrash && mayBeIntact: // a guess must not shift a correct pose
 	case event == Carried, event == Unknown && followsCrash:
 		t.offset = t.offset.Apply(t.last.Odometry)
 	case event == Restarted, event == Unknown:
 		t.offset = player.Transform{}
 	}
-	t.isLost = t.isLost || event == Restarted || event == Unknown
+	if event == Restarted || event == Unknown {
+		t.isLost = true
+		t.lostAt = next.At
+	}
 	t.last = next
 	t.isInterrupted = false
 	if t.updateSighting(event != None) && event == None {
