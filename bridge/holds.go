@@ -16,6 +16,9 @@ func (b holdStore) Record(ctx context.Context, robot string, add, remove []robot
 		return err
 	}
 	claim := b.claim(robot)
+	if claim == nil && b.side != nil {
+		return b.side.courier.store(ctx, b.life, add, remove)
+	}
 	if claim == nil {
 		return b.node.StoreHolds(ctx, add, remove)
 	}

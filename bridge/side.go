@@ -30,6 +30,8 @@ type side struct {
 	pair *pair.Pair
 	todo *orders
 
+	courier *holdCourier
+
 	// Of its goroutine:
 	next *life // restores, and is to be started
 	at   uint64
@@ -61,6 +63,10 @@ func (b *Bridge) newSide() error {
 	if err := s.checkTakeoverPorts(); err != nil {
 		return err
 	}
+	var err error
+	if s.courier, err = newHoldCourier(s); err != nil {
+		return err
+	}
 	restored := b.store.Restored()
 	inner, err := b.config.host().Listen(c.Inner[0])
 	if err != nil {
@@ -73,7 +79,7 @@ func (b *Bridge) newSide() error {
 	p := pair.Config{
 		ID: overlay.BrokerID(b.config.Config.Broker.ID), Side: which, Dir: b.config.Config.Broker.Data, Store: b.store, Restored: restored,
 		Inner: inner, OtherInner: c.Inner[1], OtherOuter: c.Outer, OuterTLS: b.tls, Heartbeat: seconds(c.Heartbeat), TakeOverAfter: seconds(c.TakeOverAfter),
-		Reference: c.Reference, Role: s, Metrics: b.metrics, Clock: b.clock, Logger: b.config.Logger,
+		Reference: c.Reference, Role: s, OnHolds: s.courier.deliver, Metrics: b.metrics, Clock: b.clock, Logger: b.config.Logger,
 	}
 	if host := b.config.Host; host != nil {
 		p.Dial = host.Dial
@@ -193,6 +199,7 @@ func (s *side) run(ctx context.Context) error {
 	all.Go(func() error { return s.pair.Run(running) })
 	all.Go(func() error { s.gate.follow(running); return nil })
 	all.Go(func() error { s.warn(running); return nil })
+	all.Go(func() error { s.courier.run(running); return nil })
 	all.Go(func() error { return s.work(running) })
 	err := all.Wait()
 	if s.stop != nil {
@@ -277,6 +284,7 @@ func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 	if err := l.build(s.openLinksPort()); err != nil {
 		return errors.Join(fmt.Errorf("this side has become active and cannot serve: %w", err), l.close())
 	}
+	s.courier.resume(l)
 	s.life.Store(l)
 	if s.gate.listened() {
 		l.linksRest = clientsFirst
@@ -305,6 +313,7 @@ func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 		err := <-ended
 		s.shutGate()
 		s.life.Store(nil)
+		s.courier.collect(l)
 		return errors.Join(err, l.close())
 	}
 	s.move(living)
@@ -330,41 +339,6 @@ func (s *side) end(ctx context.Context) error {
 		return err
 	}
 	return s.renew(ctx, stored)
-}
-
-// Standing is how a side of a pair stands, at /api/standby.
-type Standing struct {
-	Side    string `json:"side"`
-	Active  bool   `json:"active"`
-	Term    uint64 `json:"term"`
-	Stands  string `json:"stands"`           // both, alone, in or out
-	InStep  bool   `json:"in_step"`          // with the other side, which is heard of
-	Other   string `json:"other"`            // where clients find the other side
-	Heard   bool   `json:"heard"`            // the other side is
-	Index   uint64 `json:"index"`            // of the last batch that is stored
-	Waiting uint64 `json:"waiting"`          // batches whose outputs wait for the standby
-	Behind  int    `json:"robots_unaligned"` // of a standby: robots that would begin anew if it took over now
-	Given   bool   `json:"given"`            // its voice: it may not go on before the other side is heard
-	Claims  bool   `json:"claims"`           // it asks for the voices that it needs to go on
-	Witness string `json:"witness,omitempty"`
-	Answers bool   `json:"witness_answers,omitempty"`
-
-	// LimitsDiffer reports that this standby's rules set other limits than the active side's.
-	LimitsDiffer bool `json:"limits_differ,omitempty"`
-
-	// AddressError says why standby.address or standby.on_active failed, or would fail after a takeover.
-	AddressError string `json:"address_error,omitempty"`
-}
-
-func (s *side) standing() any {
-	now, _ := s.pair.Status()
-	return &Standing{
-		Side: now.Side.String(), Active: now.Active, Term: uint64(now.Term), Stands: now.Stands.String(),
-		InStep: inStep(now) && s.cold.Load() == 0, Other: s.otherURL(), Heard: now.Other, Index: now.Last.Index, Waiting: now.Waiting,
-		Behind: int(s.behind.Load()), Given: now.Given, Claims: now.Claims,
-		Witness: s.config.Config.Standby.Witness, Answers: now.Witness, AddressError: s.addressProblem(),
-		LimitsDiffer: s.limitsDiffer(),
-	}
 }
 
 // sides are where clients find the two, A first.

@@ -14,3 +14,12 @@ func (p *Pair) HoldCaveat() string {
 	}
 	return ""
 }
+
+// SendHolds passes a message to Config.OnHolds of the other side. It may be lost, and release 0.6 skips it.
+func (p *Pair) SendHolds(message []byte) {
+	for _, which := range []standby.Line{standby.Inner, standby.Outer} {
+		if l := p.lines[which].Load(); l != nil {
+			l.send(kindHolds, message)
+		}
+	}
+}

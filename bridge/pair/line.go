@@ -237,6 +237,10 @@ func (l *line) read() error {
 			if l.which == standby.Inner {
 				p.wanted(string(content))
 			}
+		case kindHolds:
+			if p.cfg.OnHolds != nil {
+				p.cfg.OnHolds(content)
+			}
 		case 0, kindHello:
 			return fmt.Errorf("it sent a message of kind %d after the handshake", kind)
 		default:

@@ -49,6 +49,8 @@ type Config struct {
 	// Dial connects on a simulated network; nil: TCP. With it, the side sleeps on Go's
 	// clock, and leaves the threads and priority of its process alone.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
+	// OnHolds receives what the other side passes to SendHolds. It must not block.
+	OnHolds func(message []byte)
 }
 
 // Messages carries whole messages both ways.

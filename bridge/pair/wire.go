@@ -24,6 +24,7 @@ const (
 	kindMessage            // of the rules, as package format writes it
 	kindPiece              // records of a snapshot, which follows
 	kindWant               // what the standby wants told: nothing is all, else a robot
+	kindHolds              // see Pair.SendHolds
 )
 
 const (

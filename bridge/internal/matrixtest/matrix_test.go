@@ -34,7 +34,9 @@ var alwaysSampled = []string{
 	"one/obstacle/hung/rename",
 	"one/obstacle/late/crash",
 	"one/rest/ending/reconnect",
+	"pair/emergency/imminent/broker-stalled",
 	"pair/lane/owner/new-standby",
+	"pair/stop-all/imminent/broker-stalled",
 }
 
 func TestMain(m *testing.M) {
@@ -46,7 +48,7 @@ func TestMain(m *testing.M) {
 // CALLBOARD_MATRIX_ALL is set. The random cells draw them too.
 func (c cell) isInMatrix() bool {
 	s := c.situation
-	if c.topology == one || os.Getenv("CALLBOARD_MATRIX_ALL") != "" {
+	if c.topology == one || slices.Contains(alwaysSampled, c.String()) || os.Getenv("CALLBOARD_MATRIX_ALL") != "" {
 		return true
 	}
 	isBasic := s.name == "clear" || strings.HasPrefix(s.name, "active")
