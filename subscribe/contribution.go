@@ -177,11 +177,10 @@ func takenAt(record *input.Record, a *view.Arrival) float64 {
 	return record.Arrival() - delay
 }
 
-// isLatePress reports whether an event from a backlog has just made the argument true, and only that
-// backlog outdates it. One tick shows such a value, so that the press latches.
-func (c *contribution) isLatePress(lack condition.Lack) bool {
-	isTrue := c.Type == condition.BoolArgument && c.value.Number != 0
-	return isTrue && lack.Cause == condition.Stale && lack.Of == c.lateEvent
+// isLateEvent reports whether an event from a backlog has just set the value, and only that
+// backlog outdates it. One tick shows such a value, so that a press latches.
+func (c *contribution) isLateEvent(lack condition.Lack) bool {
+	return lack.Cause == condition.Stale && lack.Of == c.lateEvent
 }
 
 // testLack returns why the latest test gave no value, or the zero Lack.
@@ -212,8 +211,9 @@ func (c *contribution) expiry(events *eventInputs, needs []input.Need) (left flo
 	for i := range c.inputs {
 		in := &c.inputs[i]
 		need := needs[i]
-		expiry := record.Expiry(in.Input, need)
-		if expiry.Fault == input.Unread || expiry.Fault == input.Silent && in.mayRest(need) {
+		expiry := in.expiry(record, need)
+		mayBeUnproven := need.Prompt && in.reached != proximity.Never // a limit may wait for a second reading
+		if expiry.Fault == input.Unread && !mayBeUnproven || expiry.Fault == input.Silent && in.mayRest(need) {
 			continue
 		}
 		decides := expiry.Left < left
@@ -223,12 +223,26 @@ func (c *contribution) expiry(events *eventInputs, needs []input.Need) (left flo
 		if decides {
 			left = expiry.Left
 			lack = condition.Lack{Cause: condition.Silent, Of: in.Name, Why: in.source.Problem}
-			if expiry.Fault == input.Stale {
+			switch expiry.Fault {
+			case input.Stale:
 				lack.Cause = condition.Stale
+			case input.Unread:
+				lack.Cause = condition.NoReading
 			}
 		}
 	}
 	return left, lack
+}
+
+// expiry leaves out the deadline of the next probe, because its reply brings no report that would
+// extend the value. contributor.hasExpired notices a missing reply.
+func (in *argumentInput) expiry(record *input.Record, need input.Need) input.Expiry {
+	expiry := record.Expiry(in.Input, need)
+	if !in.Declared.Events || !expiry.Current() {
+		return expiry
+	}
+	need.Prompt = false
+	return record.Expiry(in.Input, need)
 }
 
 // mayRest reports whether the input's silence is no fault, because it seems to report events and has

@@ -69,7 +69,8 @@ func (l *listing) valueAt(now int64, events *eventInputs) proximity.Value {
 		v.Why = lack.Why
 	}
 	isOfLatch := l.policy != nil && l.policy.Latches // a late "open" must not end a limit
-	if !l.current && isOfLatch && l.of.isLatePress(lack) {
+	if !l.current && isOfLatch && l.of.isLateEvent(lack) {
+		v.Late = true
 		v.Until = now
 	}
 	return v
@@ -292,7 +293,7 @@ func (c *contributor) lastValues() *proximity.Values {
 }
 
 // hasExpired reports whether the input of a reported value has expired. A stage that starts later
-// could not tell that from the robot's last report. It is also true once a topic's backlog has ended.
+// could not tell that from the robot's last report. It is also true once a backlog of events has ended.
 func (c *contributor) hasExpired(epoch uint32) bool {
 	if len(c.contributions) == 0 {
 		return false
@@ -300,7 +301,7 @@ func (c *contributor) hasExpired(epoch uint32) bool {
 	c.update(epoch)
 	return slices.ContainsFunc(c.listings, func(l listing) bool {
 		left, _ := l.of.expiry(c.events, l.needs)
-		hasRecovered := !l.current && left > 0 && len(l.of.topics()) > 0
+		hasRecovered := !l.current && left > 0 && l.of.readsEvents()
 		return l.current && left <= 0 || hasRecovered
 	})
 }

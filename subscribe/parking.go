@@ -40,7 +40,8 @@ func (p *parking) parks(robot *view.Robot, a *view.Arrival) bool {
 	if moves(a.Now.Position) {
 		return false
 	}
-	expectedAgain := a.Device.Annotation.Published && robot.BaseInput().IsStream()
+	base := robot.BaseInput()
+	expectedAgain := base.Declared.IsStream() || a.Device.Annotation.Published && base.IsStream()
 	commanded := p.toMove.Load() || p.sincePose.Load()
 	return !commanded && !expectedAgain && !hasStaleBase(robot)
 }

@@ -42,6 +42,7 @@ func (p *poseReporter) take(robot *view.Robot, a *view.Arrival, at view.Moment, 
 	}
 	p.pose = proximity.Report{Robot: p.name, Time: at.Time, X: world.X, Y: world.Y, Yaw: world.Yaw, Epoch: at.Epoch}
 	p.pose.Parked = p.parking.parks(robot, a)
+	p.pose.Period = a.Device.Annotation.Declared.Period
 	p.pose.Lag, p.pose.Replayed = replayLagOf(a)
 	p.pose.Through = p.through(devices)
 	p.reached = at.Time

@@ -14,13 +14,34 @@ type serverDistance struct {
 	leastBehind  float64 // of all measurements
 	lagAtLeast   float64 // its usual lag at that one
 
-	isHeldUp bool // it is a device of declared events, and the next one may be in the link's backlog
+	isHeldUp  bool // it is a device of declared events, and the next one may be in the link's backlog
+	wasHeldUp bool // its latest one arrived in such a backlog
 }
 
 func (in *Input) hasServerClock() bool { return in.Declared.Clock == player.ServerClock }
 
 // isEventDevice reports whether only the connection to the Player server vouches for the input.
 func (in *Input) isEventDevice() bool { return in.Declared.Events && !in.hasPublisher() }
+
+// probePeriod is the time in s between the round trips that vouch for an event device.
+const probePeriod = MinTimeout / 2
+
+func (r *Record) isProbed(in *Input) bool {
+	return in.isEventDevice() && r.Live && r.Server == RealServer
+}
+
+// untilProbeIsOverdue returns for how long a limit can rule out that an event waits on a stalled link.
+func (r *Record) untilProbeIsOverdue(in *Input, need Need) float64 {
+	if !need.Prompt || !r.isProbed(in) {
+		return math.Inf(1)
+	}
+	patience := MinTimeout
+	if need.Blanket {
+		patience = max(patience, need.Timeout)
+	}
+	nextReply := r.askedAt + max(probePeriod, r.quickest) + r.quickest
+	return nextReply + patience - r.now.arrival
+}
 
 // declaredDelay returns the delay that a declared clock adds to the measured one.
 func (in *Input) declaredDelay() float64 {
@@ -48,6 +69,7 @@ func (r *Record) datesByReplies(in *Input) bool {
 
 // dateReading follows each reading.
 func (r *Record) dateReading(in *Input) {
+	in.wasHeldUp = in.isHeldUp || r.untilProbeIsOverdue(in, Need{Prompt: true}) <= 0
 	mayNeedWarning := r.Server == RealServer && !in.Published && (in.lagCount <= leastSteadyGaps || in.leastBehind > MinTimeout)
 	switch {
 	case in.isMeasured:
@@ -96,6 +118,9 @@ func (r *Record) awaitsServerClock(in *Input) bool {
 func (r *Record) declarationWantsReply() bool {
 	isDue := r.now.arrival-r.askedAt > MinTimeout
 	return slices.ContainsFunc(r.inputs, func(in *Input) bool {
+		if r.isProbed(in) && r.now.arrival-r.askedAt > probePeriod {
+			return true
+		}
 		return in.isHeldUp || r.awaitsServerClock(in) || isDue && in.hasServerClock() && r.datesByReplies(in)
 	})
 }

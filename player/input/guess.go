@@ -50,7 +50,7 @@ func (in *Input) Guess() string {
 // device or position to keep sending, which matters only once it has stopped.
 func (r *Record) RuleGuess(in *Input, need Need) string {
 	setting := in.Guess()
-	if setting == "" || in.restsUndeclared() {
+	if setting == "" || r.acceptsRest(in) {
 		return setting
 	}
 	if expiry := r.Expiry(in, need); expiry.Current() || expiry.Fault != Silent {

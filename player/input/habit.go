@@ -166,3 +166,23 @@ func (r *Record) ExpectStreams(all map[string]Stream) {
 		}
 	}
 }
+
+// HasLostRhythm reports whether an input is silent only because a short rhythm, which may have been
+// chance, has made it a stream.
+func (r *Record) HasLostRhythm(in *Input) bool {
+	mayBeChance := in.isGuessed() && in.IsStream() && !in.habit.Sustained
+	if !mayBeChance || !r.acceptsRest(in) || in.lacksPublisher {
+		return false
+	}
+	expiry := r.Expiry(in, Need{})
+	return !expiry.Current() && expiry.Fault == Silent
+}
+
+// ForgetRhythm makes an undeclared input report events again, until it shows a new rhythm.
+func (r *Record) ForgetRhythm(in *Input) {
+	delete(r.streams, in.Name)
+	in.habit = habit{}
+	in.messages = Period{}
+	in.arrival.period = Period{}
+	in.running.period = Period{}
+}

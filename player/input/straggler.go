@@ -2,9 +2,9 @@ package input
 
 import "slices"
 
-// isStraggler reports whether a real robot's device is late while another input is on time.
+// isStraggler reports whether a real robot's stream is late while another input is on time.
 func (r *Record) isStraggler(in *Input, newest front) bool {
-	return r.Server == RealServer && !in.Sparse && in.delay-newest.input.delay > MinTimeout
+	return r.Server == RealServer && !in.Sparse && in.IsStream() && in.delay-newest.input.delay > MinTimeout
 }
 
 func (r *Record) hasStraggler(newest front) bool {

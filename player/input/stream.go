@@ -65,12 +65,15 @@ func (in *Input) hasPublisher() bool { return in.Topic || in.Published }
 // restsUndeclared reports whether a rule accepts the guess that the input reports events.
 func (in *Input) restsUndeclared() bool { return in.hasPublisher() && !in.isPosition }
 
+// acceptsRest is restsUndeclared in a record. A recording need not show that a program has frozen.
+func (r *Record) acceptsRest(in *Input) bool { return in.restsUndeclared() && (r.Live || in.Topic) }
+
 // neverExpires reports whether the input reports events, and no timeout applies to it.
-func (in *Input) neverExpires(need Need) bool {
+func (r *Record) neverExpires(in *Input, need Need) bool {
 	if in.Declared.Events {
 		return (need.Timeout == 0 || need.Blanket) && !in.isHeldUp
 	}
-	return in.restsUndeclared() && need.Timeout == 0 && !in.IsStream() && in.hiddenDelay == 0
+	return r.acceptsRest(in) && need.Timeout == 0 && !in.IsStream() && in.hiddenDelay == 0
 }
 
 // mayBeLeftOver reports whether a stream's only message may be the latched one of a hung publisher.
@@ -86,6 +89,9 @@ func (in *Input) withLeastTimeout(need Need) Need {
 	switch {
 	case in.isHeldUp:
 		need.Timeout = MinTimeout
+	case need.Timeout != 0 && in.isLost && in.isGuessed(): // it may be resting, and then repeats no lost message
+		usual := Need{}.timeout(max(measured, in.habit.Period, in.leastPeriod))
+		need.Timeout = min(need.Timeout, usual)
 	case need.Timeout != 0:
 	case in.Declared.Period > 0:
 		need.Timeout = need.timeout(in.Declared.Period)

@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -85,8 +86,21 @@ func (c *FleetCall) missing(n *view.Nearest) proximity.Missing {
 }
 
 // Lack returns why the call has no value at a tick, or the zero Lack.
-func (c *FleetCall) Lack(n *view.Nearest) Lack {
-	m := c.missing(n)
+func (c *FleetCall) Lack(n *view.Nearest) Lack { return c.lackOf(c.missing(n)) }
+
+// LateLack returns what the call would lack without the events from a backlog, or the zero Lack.
+func (c *FleetCall) LateLack(n *view.Nearest) Lack {
+	if c.function != "other" {
+		return c.lackOf(c.summary(n).Late)
+	}
+	v, _ := c.otherValue(n)
+	if v == nil || !v.Late {
+		return Lack{}
+	}
+	return c.lackOf(proximity.Missing{Reason: proximity.Blind, Robot: cmp.Or(c.robots, n.Robot), Value: v})
+}
+
+func (c *FleetCall) lackOf(m proximity.Missing) Lack {
 	l := Lack{Cause: OtherRobot, Of: m.Robot}
 	switch m.Reason {
 	case proximity.Absent:

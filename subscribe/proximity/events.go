@@ -243,7 +243,7 @@ func (s *Stage) previewEvents(now time.Duration) *Frame {
 		return sample
 	})
 	s.showEvents(f.Fleet.Members, f.Time, Forever)
-	return s.withGuests(f, realTime{wall: now, recorded: Never}, true)
+	return s.withGuests(f, realTime{wall: now, recorded: Never}, nil)
 }
 
 func (s *Stage) hasWaitingEvents() bool {

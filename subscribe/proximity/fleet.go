@@ -61,6 +61,7 @@ type Summary struct {
 	First         string  // the robot on which a condition has held longest; the first name wins a tie
 	Missing       Missing // the first value that is missing
 	Lacking       float64 // the number of robots without a value; +Inf if that is not known
+	Late          Missing // a value that is included although it is Late
 }
 
 func findMember(members []Member, robot string) (int, bool) {
@@ -150,6 +151,9 @@ func (f *Frame) summarize(of Selection) *Summary {
 			summary.Missing = cmp.Or(summary.Missing, missing)
 			summary.Lacking++
 			continue
+		}
+		if v.Late {
+			summary.Late = Missing{Reason: Blind, Robot: m.Robot, Value: v}
 		}
 		summary.Robots++
 		summary.Sum += v.Number

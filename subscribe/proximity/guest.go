@@ -21,6 +21,8 @@ type guest struct {
 
 	wasPlaced bool          // in the latest frame
 	validity  guestValidity // likewise
+
+	copies map[*timeline]*guest // for live timelines other than the main one, which show its events at their own pace
 }
 
 // guestState is all that is known of a guest after a report.
@@ -108,7 +110,7 @@ func (g *guest) takePose(next *guestState, r *Report, s *Stage) {
 			g.period.Add(float64(r.Time-next.pose.time) / 1e6)
 		}
 		next.poseAt = next.since
-		valid = s.validity(&g.period)
+		valid = s.validity(&g.period, r.Period)
 		if r.Kind == Standing { // its age is not known
 			valid = Never
 		}
@@ -142,7 +144,44 @@ func (g *guest) applyOldest() {
 	g.queue = pop(g.queue)
 	values := g.current.values
 	if values != nil && values != previous && !values.Away && !g.current.isOnTimeline && g.events.admit(values) {
-		values.validEvents(values.Time, func(v Value) { g.events.add(0, passedValue{Never, v}) })
+		values.validEvents(values.Time, g.addEvent)
+	}
+}
+
+func (g *guest) addEvent(v Value) {
+	g.events.add(0, passedValue{Never, v})
+	for _, copied := range g.copies {
+		copied.addEvent(v)
+	}
+}
+
+// copyFor returns the guest as a timeline other than the main one sees it.
+func (g *guest) copyFor(l *timeline) *guest {
+	if g.copies == nil {
+		g.copies = map[*timeline]*guest{}
+	}
+	copied := g.copies[l]
+	if copied == nil {
+		copied = &guest{robot: g.robot, isDeclared: g.isDeclared, events: newEventLog()}
+		copied.events.resumeFrom(&g.events)
+		copied.events.passed = slices.Clone(g.events.passed)
+		g.copies[l] = copied
+	}
+	copied.declaresPosition = g.declaresPosition
+	copied.current = g.current
+	return copied
+}
+
+// dropCopies forgets the timelines that have ended. One that has become the main one keeps its waiting events.
+func (g *guest) dropCopies(s *Stage) {
+	for l, copied := range g.copies {
+		if l == s.main() {
+			copied.events.newest = g.events.newest
+			g.events = copied.events
+		}
+		if l == s.main() || !slices.Contains(s.lines, l) {
+			delete(g.copies, l)
+		}
 	}
 }
 

@@ -45,6 +45,7 @@ func (all *guests) forgetValues() {
 		g.current = *g.newest()
 		g.current.values = nil
 		g.queue = nil
+		g.copies = nil
 		g.events = newEventLog()
 		if !g.isDeclared {
 			all.remove(g.robot)
@@ -112,20 +113,25 @@ func (s *Stage) leaveTimeline(robot string, now time.Duration) {
 	}
 }
 
-// withGuests completes a frame of a timeline. Only one timeline at a time can show their events,
+// withGuests completes a frame of a timeline. Recorded guests advance with the main timeline,
 // so the others have them as unknown.
 func (l *timeline) withGuests(f *Frame, now time.Duration) *Frame {
 	s := l.stage
 	at := realTime{wall: now, recorded: l.arrivals.advance(f.Time)}
 	isMain := l == s.main() || s.offline && l.members == 0
 	l.latest = f
-	return s.withGuests(f, at, isMain)
+	if isMain {
+		return s.withGuests(f, at, nil)
+	}
+	return s.withGuests(f, at, l)
 }
 
-// withGuests does not change f.
-func (s *Stage) withGuests(f *Frame, at realTime, isMain bool) *Frame {
+// withGuests does not change f. other is its timeline, or nil for the main one.
+func (s *Stage) withGuests(f *Frame, at realTime, other *timeline) *Frame {
+	isMain := other == nil
 	if isMain {
 		for _, g := range s.guests.sorted {
+			g.dropCopies(s)
 			g.advance(at)
 		}
 		s.guests.dropRemoved()
@@ -142,6 +148,8 @@ func (s *Stage) withGuests(f *Frame, at realTime, isMain bool) *Frame {
 			draft.expect(g)
 		case isMain:
 			draft.show(g, at)
+		case g.isDeclared && g.newest().since.recorded == Never:
+			draft.show(g.copyFor(other), at)
 		default:
 			draft.withhold(g)
 		}

@@ -42,3 +42,29 @@ func TestReplayedGuestCountsAtItsRecordedTime(t *testing.T) {
 		}
 	}
 }
+
+func TestEachLiveTimelineSeesAShortPress(t *testing.T) {
+	const apart = 1_000_000_000 // µs
+	stage := proximity.NewStage(proximity.Config{Reading: true, Published: proximity.NewPublished(map[string]bool{"button": false})})
+	presses := map[bool]int{}
+	for step := range int64(60) {
+		now := time.Duration(step) * 100 * time.Millisecond
+		for i, number := range map[int64][]float64{0: {0}, 40: {1, 0}}[step] {
+			stamp := 1_800_000_000_000_000 + now.Microseconds() + int64(i)
+			values := &proximity.Values{Time: stamp, List: []proximity.Value{{Argument: 1, Number: number, Until: proximity.Forever, Event: true}}}
+			stage.Report(proximity.Report{Robot: "button", Kind: proximity.Valued, Time: stamp, Values: values}, now)
+		}
+		for i, robot := range []string{"r0", "r1"} {
+			stamp := now.Microseconds() + int64(i)*apart
+			stage.Report(proximity.Report{Robot: robot, Time: stamp, Through: stamp}, now)
+		}
+		for f := stage.Next(now); f != nil; f = stage.Next(now) {
+			if v, _ := f.ValueOf("button", -1, 1); v != nil && v.Number == 1 {
+				presses[f.Time >= apart]++
+			}
+		}
+	}
+	if presses[false] != 1 || presses[true] != 1 {
+		t.Errorf("the presses by timeline are %v, want one each", presses)
+	}
+}

@@ -77,6 +77,8 @@ type Report struct {
 
 	Foreign bool   `wire:"15"` // the robot is of another world, and counts only if it is in Config.Published
 	Doubt   string `wire:"16"` // with an X of NaN: why the pose is withheld, and the remedy
+
+	Period float64 `wire:"17"` // s, declared for the robot's poses; 0: it is measured
 }
 
 // maxTime bounds times in µs, so that their sums cannot overflow.

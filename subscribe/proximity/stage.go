@@ -203,7 +203,8 @@ func (s *Stage) add(t *track, r *Report, shift int64, now time.Duration) {
 		t.previous, t.latest, t.advanced = t.latest, r.Time, now
 	}
 	t.through = r.Through
-	t.valid = s.validity(&t.period)
+	t.declaredPeriod = r.Period
+	t.valid = s.validity(&t.period, r.Period)
 	parked := r.Parked && s.config.Adaptive && !frozen && !t.behind // an old reading does not show that it is still at rest
 	t.push(sample{time: r.Time, x: r.X, y: r.Y, yaw: r.Yaw, shift: shift, valid: t.valid, epoch: r.Epoch, parked: parked}, &s.config)
 	if r.Kind == Standing {
@@ -365,7 +366,7 @@ func (s *Stage) Latest() (all []Report) {
 	for _, name := range slices.Sorted(maps.Keys(s.robots)) {
 		t := s.robots[name]
 		c := t.newest()
-		all = append(all, Report{Robot: name, Kind: Standing, Time: c.time - c.shift, Through: t.through - c.shift, X: c.x, Y: c.y, Yaw: c.yaw, Epoch: c.epoch, Parked: c.parked})
+		all = append(all, Report{Robot: name, Kind: Standing, Time: c.time - c.shift, Through: t.through - c.shift, X: c.x, Y: c.y, Yaw: c.yaw, Epoch: c.epoch, Parked: c.parked, Period: t.declaredPeriod})
 	}
 	return all
 }

@@ -39,6 +39,7 @@ type track struct {
 
 	latest, previous int64         // µs, the times of its last two poses
 	period           input.Period  // of its poses
+	declaredPeriod   float64       // see Report.Period
 	valid            int64         // of the latest pose
 	through          int64         // µs; see Report
 	advanced         time.Duration // when latest last changed
@@ -58,11 +59,14 @@ type track struct {
 const assumedPeriod = 1
 
 // validity returns the µs for which the next pose of a robot with a period is fresh.
-func (s *Stage) validity(of *input.Period) int64 {
+func (s *Stage) validity(of *input.Period, declared float64) int64 {
 	if !s.config.Adaptive {
 		return s.stale
 	}
 	period := math.Round(1e6 * cmp.Or(of.Seconds(), assumedPeriod))
+	if declared > 0 {
+		period = math.Round(1e6 * declared)
+	}
 	return max(s.stale, 3*int64(min(period, float64(s.horizon))))
 }
 

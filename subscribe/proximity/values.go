@@ -27,6 +27,8 @@ type Value struct {
 	Ticket int64 `wire:"10"`
 	// Why explains why Of, a ROS topic, is silent or stale.
 	Why string `wire:"11"`
+	// Late is set if it is an event from a backlog. It can make a rule latch, but cannot make it false.
+	Late bool `wire:"15"`
 }
 
 // Forever is the Until of a value whose inputs do not expire.

@@ -10,6 +10,7 @@ func (v *device) topicProblem() string {
 		return v.schema.topic.Problem
 	case a.Silent:
 		return "no node publishes it"
+	case a.Unreported&player.UnreportedLost != 0 && v.input.Guess() != "":
 	case !v.input.MayMissEvents():
 		return ""
 	case a.Unreported&player.UnreportedQueued != 0:

@@ -82,6 +82,10 @@ func (r *Robot) ForgetFaults(isChosen func(name string) bool) (names []string) {
 			v.input.Forget()
 			r.inputs.ForgetBaseline(v.name)
 			names = append(names, v.name)
+		} else if r.inputs.HasLostRhythm(v.input) && isChosen(v.name) {
+			r.inputs.ForgetRhythm(v.input)
+			r.inputs.ForgetBaseline(v.name)
+			names = append(names, v.name)
 		}
 	}
 	if len(names) > 0 {

@@ -298,6 +298,9 @@ func (m *Monitor) examine(w *watch, a *view.Arrival, at instant) bool {
 	if message, failed := m.session.Fails(w.probe.Subscription); failed {
 		lack = condition.Lack{Cause: condition.Failed, Of: message}
 	}
+	if w.latches() && lack.Cause == "" {
+		lack = subscribe.LateFleetLack(m.session, w.probe.Subscription, a)
+	}
 	t := &w.test
 	t.lack = lack
 	t.value = value

@@ -47,6 +47,9 @@ func (m *Monitor) holdsWithout(w *watch, a *view.Arrival, outdated view.Kinds) b
 			return in.kind == view.KindTopic && in.source.HasTopic(topic) && !m.expiry(&in).Current()
 		})
 	}
+	if in := m.session.Inputs().Find(a.Name); in != nil && !in.Topic && in.MayMissEvents() {
+		outdated &^= a.Kind.Set()
+	}
 	lack, _ := m.session.ExamineWithout(w.probe, a, outdated, isSilent)
 	return lack.Cause == ""
 }
