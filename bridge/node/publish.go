@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -19,7 +20,10 @@ import (
 func (n *Node) Publish(ctx context.Context, conn uint64, m *protocol.Publish) error {
 	reading, err := published.Parse(m)
 	if err != nil {
-		return &protocol.Problem{Code: protocol.BadMessage, Message: err.Error()}
+		err = &protocol.Problem{Code: protocol.BadMessage, Message: err.Error()}
+	}
+	if reading == nil {
+		return err
 	}
 	c := n.conn(overlay.Conn(conn))
 	if c == nil {
@@ -31,6 +35,10 @@ func (n *Node) Publish(ctx context.Context, conn uint64, m *protocol.Publish) er
 			return nil
 		}
 		c.feed = hosting.NewFeed(session, c.out)
+	}
+	if err != nil {
+		n.hosting.NoteInvalid(ctx, c.feed, m.Robot, reading, err)
+		return err
 	}
 	n.hosting.Publish(ctx, c.feed, c.grant.Token, m, reading)
 	return nil
@@ -74,8 +82,8 @@ func (b *hostingBroker) Commit(c hosting.Change) {
 		if c.Piece != nil || c.Announces {
 			n.take(n.instant(), &overlay.Tick{}) // a step sends it
 		}
-		if c.Key != "" {
-			n.broker.StorePublishing(c.Key, c.Value)
+		for _, write := range c.Writes {
+			n.broker.StorePublishing(write.Key, write.Value)
 			n.stepped = true
 		}
 		n.broker.CountPublishing(n.hosting.Memory())
@@ -152,6 +160,23 @@ func (h hostingNetwork) Reachable(ctx context.Context) []overlay.BrokerID {
 		return nil
 	}
 	return others
+}
+
+func (h hostingNetwork) IsWhole(ctx context.Context) bool {
+	if !h.IsLinked() {
+		return true
+	}
+	n := h.node
+	var states []overlay.LinkState
+	if n.ask(ctx, func() { states = n.broker.LinkStates() }) != nil {
+		return false
+	}
+	known := slices.Clone(n.neighbourIDs())
+	for _, state := range states {
+		known = append(known, string(state.Broker))
+	}
+	reachable := append(h.Reachable(ctx), n.config.Overlay.ID)
+	return !slices.ContainsFunc(known, func(id string) bool { return !slices.Contains(reachable, overlay.BrokerID(id)) })
 }
 
 func (h hostingNetwork) Ask(ctx context.Context, to overlay.BrokerID, robot string, q *hosting.Question) (json.RawMessage, error) {

@@ -20,9 +20,14 @@ func explainOwn(ctx context.Context, local *robots.Robots, q why.Question, allow
 		if reason.Code == why.Absent && local.IsPublished(q.Robot) {
 			reason.Remedy = "Start the program that publishes it."
 		}
+		for _, cause := range strings.Split(reason.Message, ": ") {
+			if reason.Code == why.Blind && (local.IsPublished(cause) || local.Publishers().IsDeclared(cause)) {
+				reason.Remedy = fmt.Sprintf("Check the program that publishes %s, and its link. If it reports only changes, make it publish again.", cause)
+			}
+		}
 		for _, d := range devices {
 			if reason.Code == why.Blind && d.IsMember && d.LacksReading && slices.Contains(strings.Fields(reason.Message), d.String()) {
-				reason.Remedy = fmt.Sprintf("Check the program that publishes %s, and its link. If it is gone for good, remove any declaration of it, and run `send %s forget`.",
+				reason.Remedy = fmt.Sprintf("Check the program that publishes %s, and its link. If it reports only changes, make it publish again. If it is gone for good, remove any declaration of it, and run `send %s forget`.",
 					d.Device, problem.ShellWord(q.Robot))
 			}
 		}

@@ -35,6 +35,18 @@ func newAwayRules(r *robot, book *rulebook) *awayRules {
 	return &awayRules{core: core, book: book}
 }
 
+// mayLatchOthers reports whether a fleet function of a latch may read the robot. The limits and
+// latches of other brokers cannot be told apart.
+func (r *robot) mayLatchOthers() bool {
+	book := r.session.owner.rulebook.Load()
+	for i, rule := range book.rules {
+		if rule.Latch && len(book.compiled.Subscriptions()[i].Arguments()) > 0 {
+			return true
+		}
+	}
+	return r.hasServedLimit.Load()
+}
+
 // testWhileAway tests a published reading of a robot whose Player server is away.
 func (r *robot) testWhileAway(in *publishedInput, reading player.Reading) {
 	book := r.session.owner.rulebook.Load()

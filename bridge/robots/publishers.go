@@ -132,6 +132,7 @@ func (p Publishers) Statuses(name string) (all []published.Status) {
 	p.with(name, func(one *robot) {
 		for _, in := range one.publishedInputs {
 			status := published.Status{Device: in.Device, IsWatched: in.isWatched(), IsMember: in.isMember}
+			status.IsEvent = in.use.IsEvent
 			status.IsLasting = status.IsWatched && in.use.IsEvent && !in.use.IsAged // age would count from Restore
 			d := one.publishedDevice(in.Addr())
 			status.LacksReading = d != nil && d.Annotation.Silent

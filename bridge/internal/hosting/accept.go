@@ -3,6 +3,7 @@ package hosting
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -60,18 +61,22 @@ func (s *Service) accept(ctx context.Context, p *parcel, previous *Claim) (outco
 	if len(fresh) == 0 {
 		return results, nil
 	}
-	// The old events go first: after a crash, a receipt must not hide that they are outdated.
-	s.dropEvents(h, func(e *event) bool {
-		return slices.ContainsFunc(fresh, func(x *published.Reading) bool { return x.Device() == e.Reading.Device() })
-	})
 	err := s.robots.Publish(p.Robot, fresh, func(matched []*subscribe.Matched, piece *shadow.Piece) {
-		s.commitTested(p, fresh, Change{Robot: p.Robot, Matched: matched, Piece: piece})
+		change := Change{Robot: p.Robot, Matched: matched, Piece: piece}
+		s.replaceEvents(h, p, fresh, &change)
+		s.commitTested(p, fresh, change)
 	})
 	if err != nil {
-		return nil, err
+		s.dropEvents(h, func(e *event) bool {
+			return slices.ContainsFunc(fresh, func(x *published.Reading) bool { return x.Device() == e.Reading.Device() })
+		})
 	}
-	for _, x := range fresh {
-		h.events[x.Device()] = &event{Session: p.Session, ArrivedAt: s.config.Clock.Micro() - x.Delay.Microseconds(), Reading: x}
+	if errors.Is(err, published.ErrOnlyOwnLatches) { // a resend would delay the next reading, which may be a press
+		for _, x := range fresh {
+			results[slices.Index(p.Readings, x)] = &protocol.ErrorInfo{Code: protocol.Unavailable, Message: p.Robot + " is away; " + err.Error()}
+		}
+	} else if err != nil {
+		return nil, err
 	}
 	s.mirror(h)
 	return results, nil
@@ -110,7 +115,7 @@ func (s *Service) fresh(of *parcel, results outcomes) (fresh []*published.Readin
 	return fresh
 }
 
-// commitTested commits matches together with their receipt, so that the store has both or neither.
+// commitTested commits a change together with its receipt, so that the store has both or neither.
 func (s *Service) commitTested(p *parcel, tested []*published.Reading, change Change) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -122,8 +127,7 @@ func (s *Service) commitTested(p *parcel, tested []*published.Reading, change Ch
 	}
 	if receipt.IDs != nil {
 		defer s.deleteReceipts(s.ledger.Add(receipt))
-		change.Key = receipt.Key()
-		change.Value = receipt.At
+		change.write(receipt.Key(), receipt.At)
 	}
 	s.broker.Commit(change)
 }

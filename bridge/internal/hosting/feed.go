@@ -44,6 +44,9 @@ type queued struct {
 	problem   *protocol.ErrorInfo
 }
 
+// isInvalid reports whether it comes from NoteInvalid. No stream is 0.
+func (q *queued) isInvalid() bool { return q.stream == 0 }
+
 // parcel holds consecutive readings of one publisher for one robot.
 type parcel struct {
 	Robot    string               `json:"robot"`
@@ -66,19 +69,24 @@ func ErrorInfo(err error) *protocol.ErrorInfo {
 func (s *Service) Publish(ctx context.Context, f *Feed, token string, m *protocol.Publish, reading *published.Reading) {
 	stream := published.Hash(token, cmp.Or(m.Publisher, f.session), m.Robot)
 	lag, _ := lagOf(f.out, m.ID != "")
+	s.enqueue(ctx, f, &queued{id: m.ID, robot: m.Robot, stream: stream, reading: reading, sentAt: time.Now().Add(-lag)})
+}
+
+// NoteInvalid is Publish for a reading that the caller refuses. It outdates the device's last event.
+func (s *Service) NoteInvalid(ctx context.Context, f *Feed, robot string, reading *published.Reading, err error) {
+	s.enqueue(ctx, f, &queued{robot: robot, reading: reading, problem: ErrorInfo(err)})
+}
+
+func (s *Service) enqueue(ctx context.Context, f *Feed, q *queued) {
 	select {
-	case f.queue <- &queued{id: m.ID, robot: m.Robot, stream: stream, reading: reading, sentAt: time.Now().Add(-lag)}:
+	case f.queue <- q:
 	case <-s.ctx.Done():
 	case <-ctx.Done():
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	one := s.senders[f.session]
-	if one == nil {
-		one = &sender{misses: map[string]bool{}}
-		s.senders[f.session] = one
-	}
-	one.readsReplies = one.readsReplies || m.ID != ""
+	one := s.findSender(f.session)
+	one.readsReplies = one.readsReplies || q.id != ""
 	if !f.working && s.ctx.Err() == nil {
 		f.working = true
 		one.workers++
@@ -124,7 +132,7 @@ func (s *Service) drain(ctx context.Context, f *Feed) {
 		for _, q := range batch {
 			if q.id != "" {
 				f.out.Send(&protocol.Reply{ID: q.id, OK: q.problem == nil, Error: q.problem})
-			} else if q.problem != nil {
+			} else if q.problem != nil && !q.isInvalid() {
 				f.out.Send(&protocol.Error{Code: q.problem.Code, Message: q.problem.Message})
 			}
 		}

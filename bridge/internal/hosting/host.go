@@ -98,6 +98,9 @@ func (h *host) watches(device string) bool {
 // notePublisher records that a parcel's session publishes a device.
 func (s *Service) notePublisher(h *host, p *parcel, x *published.Reading) {
 	one := h.publisher(p.Session)
+	if one.edge != p.Edge && one.edge != "" {
+		s.doubtEvents(h, p.Session)
+	}
 	one.noteAttached(p.Edge, x.Delay > published.MaxLag)
 	device := x.Addr().String()
 	if slices.Contains(one.devices, device) {

@@ -2,10 +2,12 @@ package hosting
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -28,19 +30,40 @@ type site struct {
 	mu       sync.Mutex
 	keys     map[string]uint64
 	writes   int // apart from receipts
+	commits  int // with writes
 	hasEnded bool
+
+	hasStalledPeer atomic.Bool
+	lag            atomic.Int64
 }
 
 func (s *site) Commit(c Change) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if c.Key != "" && published.ParseReceipt(c.Key, 0) == nil {
-		s.writes++
+	if c.Writes != nil {
+		s.commits++
 	}
-	s.keys[c.Key] = c.Value
-	if c.Value == 0 {
-		delete(s.keys, c.Key)
+	for _, write := range c.Writes {
+		if published.ParseReceipt(write.Key, 0) == nil {
+			s.writes++
+		}
+		s.keys[write.Key] = write.Value
+		if write.Value == 0 {
+			delete(s.keys, write.Key)
+		}
 	}
+}
+
+func (s *site) Reachable(context.Context) []overlay.BrokerID {
+	if s.hasStalledPeer.Load() {
+		return []overlay.BrokerID{"peer"}
+	}
+	return nil
+}
+
+func (*site) Ask(ctx context.Context, _ overlay.BrokerID, _ string, _ *Question) (json.RawMessage, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
 }
 
 func (s *site) FindSessions(_ context.Context, sessions []string, found func(string, Client)) error {
@@ -56,12 +79,12 @@ func (*site) AwaitStored(context.Context) error             { return nil }
 func (*site) AwaitRoom(context.Context)                     {}
 func (*site) AwaitInstalled(context.Context)                {}
 func (*site) IsLinked() bool                                { return false }
-func (*site) Reachable(context.Context) []overlay.BrokerID  { return nil }
+func (*site) IsWhole(context.Context) bool                  { return true }
 func (*site) Contest(string) *overlay.RobotRefused          { return nil }
 func (*site) LearnWorlds(context.Context)                   {}
 func (*site) Send(any)                                      {}
 func (*site) Probe()                                        {}
-func (*site) Lag() (time.Duration, bool)                    { return 0, true }
+func (s *site) Lag() (time.Duration, bool)                  { return time.Duration(s.lag.Load()), true }
 func (*site) Matched(string, *subscribe.Matched, time.Time) {}
 func (*site) Robot(robots.Event)                            {}
 func (*site) Failed(subscribe.Failure)                      {}
@@ -122,6 +145,59 @@ func TestRestartRestoresOnlyEvents(t *testing.T) {
 			}
 		})
 	}
+}
+
+// deliver passes a reading to its host, and returns the numbers of commits and writes so far.
+func (s *site) deliver(t *testing.T, p parcel, id, fields string) (commits, writes int) {
+	t.Helper()
+	reading, err := published.Parse(&protocol.Publish{ID: id, Robot: p.Robot, Interface: "custom", Reading: []byte(fields)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Readings = []*published.Reading{reading}
+	if _, err := s.service.accept(t.Context(), &p, &Claim{}); err != nil {
+		t.Fatal(err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.commits, s.writes
+}
+
+func TestEventIsReplacedInOneCommit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := start(t, true, map[string]uint64{})
+		door := parcel{Robot: "door", Session: "session", Edge: "b", Stream: 1}
+		before, _ := s.deliver(t, door, "1", `{"open":true}`)
+		after, writes := s.deliver(t, door, "2", `{"open":false}`)
+		if after != before+1 {
+			t.Errorf("a change took %d commits", after-before)
+		}
+		time.Sleep(100 * time.Millisecond)
+		if _, later := s.deliver(t, door, "3", `{"open":false}`); later != writes {
+			t.Errorf("a repeat caused %d writes", later-writes)
+		}
+	})
+}
+
+func TestStalledPeerDoesNotHideALocalFreeze(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := start(t, true, map[string]uint64{})
+		s.publish(t, 1)
+		s.hasStalledPeer.Store(true)
+		s.deliver(t, parcel{Robot: "gate", Session: "remote", Edge: "peer", Stream: 1}, "1", `{"open":true}`)
+		time.Sleep(2 * time.Second)
+		isSilent := func() bool { return s.robots.Publishers().Statuses("door")[0].LacksReading }
+		if isSilent() {
+			t.Fatal("the door is silent while it answers")
+		}
+		s.lag.Store(int64(2 * published.MaxLag))
+		for range 6 {
+			time.Sleep(2 * probeEach)
+			if !isSilent() {
+				t.Fatal("the frozen door still counts")
+			}
+		}
+	})
 }
 
 func TestMemberStaysUntilForget(t *testing.T) {

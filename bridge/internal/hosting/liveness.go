@@ -24,6 +24,7 @@ type publisher struct {
 	attachedAt  time.Time        // when it was; zero after a restart
 	graceEnd    time.Time        // after a restart
 	timelySince time.Time        // zero unless it answers pings in time
+	checkedAt   time.Time        // when the latest search for it began
 	isLate      bool
 	devices     []string
 }
@@ -40,7 +41,8 @@ func (p *publisher) absence(at time.Time) time.Duration {
 	return min(at.Sub(p.attachedAt), at.Sub(p.graceEnd))
 }
 
-func (p *publisher) liveness(at time.Time, heartbeat time.Duration, isWatched bool) published.Liveness {
+func (p *publisher) liveness(heartbeat time.Duration, isWatched bool) published.Liveness {
+	at := p.checkedAt
 	switch {
 	case p.absence(at) >= 2*heartbeat: // the last check may be one heartbeat old
 		return published.Detached
@@ -116,6 +118,7 @@ type sighting struct {
 	exists    bool            // some broker has it
 	answered  bool            // its edge answered, or is unknown
 	marks     map[string]bool // the answer of the broker to which it is attached
+	checks    map[*event]*eventCheck
 }
 
 // sightings holds them by session.
@@ -129,6 +132,9 @@ func (all sightings) question(isChosen func(*sighting) bool) *Question {
 			continue
 		}
 		q.Sessions = append(q.Sessions, session)
+		for _, check := range one.checks {
+			q.Events = append(q.Events, check.currentQuery())
+		}
 		if one.isWatched {
 			q.Probes = append(q.Probes, session)
 		}
@@ -144,6 +150,9 @@ func (all sightings) note(from overlay.BrokerID, answer map[string]bool) {
 		attached, exists := answer[session]
 		one.exists = one.exists || exists
 		one.answered = one.answered || one.edge == from || one.edge == ""
+		for _, check := range one.checks {
+			check.isMissed = check.isMissed || answer[check.query.Device]
+		}
 		if attached {
 			one.edge = from
 			one.attached = true
@@ -152,8 +161,7 @@ func (all sightings) note(from overlay.BrokerID, answer map[string]bool) {
 	}
 }
 
-// locate looks for sessions here, then at their edges, and then at all other brokers.
-func (s *Service) locate(ctx context.Context, all sightings) error {
+func (s *Service) locateHere(ctx context.Context, all sightings) error {
 	q := all.question(func(*sighting) bool { return true })
 	if q == nil {
 		return nil
@@ -163,9 +171,16 @@ func (s *Service) locate(ctx context.Context, all sightings) error {
 		return err
 	}
 	all.note(s.config.ID, own)
+	return nil
+}
+
+// locateElsewhere looks for the remaining sessions at their edges, and then at all other brokers.
+func (s *Service) locateElsewhere(ctx context.Context, all sightings) {
 	patience := pollTime
-	if q.Probes != nil {
-		patience = published.MaxLag
+	for _, one := range all {
+		if one.isWatched {
+			patience = published.MaxLag
+		}
 	}
 	for _, atEdge := range []bool{true, false} {
 		within, cancel := context.WithTimeout(ctx, patience)
@@ -177,23 +192,24 @@ func (s *Service) locate(ctx context.Context, all sightings) error {
 			all.note(from, answer)
 		}
 	}
-	return ctx.Err()
 }
 
-// checkPublishers passes the liveness of their publishers to robots, and forgets ended sessions.
-func (s *Service) checkPublishers(ctx context.Context, robots []string) {
-	start := time.Now()
+// listSought returns the sessions of robots, and by robot the positions that no limit is known to read.
+func (s *Service) listSought(robots []string) (sightings, map[string]published.Device) {
 	all := sightings{}
-	positions := map[string]published.Device{} // that no limit is known to read, by robot
+	positions := map[string]published.Device{}
 	for _, robot := range robots {
 		h := s.lockHost(robot)
 		for session, one := range h.publishers {
 			if all[session] == nil {
-				all[session] = &sighting{edge: one.edge}
+				all[session] = &sighting{edge: one.edge, checks: map[*event]*eventCheck{}}
 			}
 			all[session].isWatched = all[session].isWatched || slices.ContainsFunc(one.devices, h.watches)
 		}
 		for _, d := range h.statuses {
+			if last := h.events[d.Device]; last != nil && (last.isLasting || d.IsWatched && d.IsEvent) {
+				all[last.Session].checks[last] = s.newEventCheck(robot, last)
+			}
 			isPosition := d.Interface == player.InterfacePosition2D || d.Interface == player.InterfacePosition3D
 			if isPosition && !d.IsWatched && s.robots.IsPublished(robot) {
 				positions[robot] = d.Device
@@ -201,8 +217,53 @@ func (s *Service) checkPublishers(ctx context.Context, robots []string) {
 		}
 		s.unlockHost(h)
 	}
-	s.watchCompared(ctx, positions)
-	if s.locate(ctx, all) != nil {
+	return all, positions
+}
+
+// checkLocalUntil keeps checking this broker's watched publishers, which a stalled peer must not delay.
+func (s *Service) checkLocalUntil(ctx context.Context, done <-chan struct{}) {
+	for {
+		select {
+		case <-done:
+			return
+		case <-time.After(probeEach):
+		}
+		start := time.Now()
+		s.mu.Lock()
+		robots := slices.Sorted(maps.Keys(s.watched))
+		s.mu.Unlock()
+		all, _ := s.listSought(robots)
+		if s.locateHere(ctx, all) != nil {
+			continue
+		}
+		maps.DeleteFunc(all, func(_ string, one *sighting) bool { return one.edge != s.config.ID })
+		for _, one := range all {
+			one.exists = true // it may have roamed
+		}
+		for _, robot := range robots {
+			h := s.lockHost(robot)
+			s.applySightings(h, all, start)
+			s.unlockHost(h)
+		}
+	}
+}
+
+// checkPublishers passes the liveness of their publishers to robots, and forgets ended sessions.
+func (s *Service) checkPublishers(ctx context.Context, robots []string) {
+	start := time.Now()
+	all, positions := s.listSought(robots)
+	if s.locateHere(ctx, all) != nil {
+		return
+	}
+	polled := make(chan struct{})
+	go func() {
+		defer close(polled)
+		s.watchCompared(ctx, positions)
+		s.locateElsewhere(ctx, all)
+		s.settleDoubts(ctx, all)
+	}()
+	s.checkLocalUntil(ctx, polled)
+	if ctx.Err() != nil {
 		return
 	}
 	for _, robot := range robots {
@@ -232,30 +293,58 @@ func (s *Service) watchCompared(ctx context.Context, positions map[string]publis
 	}
 }
 
+func (s *Service) applySighting(h *host, session string, found *sighting, at time.Time) {
+	one := h.publishers[session]
+	isSuperseded := one.checkedAt.After(at)
+	switch absence := one.absence(at); {
+	case !found.attached && one.attachedAt.After(at): // it has published since
+	case found.attached && isSuperseded && found.edge == s.config.ID:
+		return
+	case found.attached:
+		if one.edge != found.edge && one.edge != "" {
+			s.doubtEvents(h, session)
+		}
+		one.noteAttached(found.edge, found.marks[lateMark+session])
+	case !found.exists && absence >= 0 && (found.answered || absence > s.config.SessionTime):
+		s.dropPublisher(h, session)
+		return
+	default:
+		s.doubtEvents(h, session)
+	}
+	if !isSuperseded {
+		one.checkedAt = at
+	}
+	if !found.marks[timelyMark+session] {
+		one.timelySince = time.Time{}
+	} else if one.timelySince.IsZero() {
+		one.timelySince = at
+	}
+}
+
 func (s *Service) applySightings(h *host, all sightings, at time.Time) {
+	for session := range h.publishers {
+		if found := all[session]; found != nil {
+			s.applySighting(h, session, found, at)
+		}
+	}
+	s.applyEventChecks(h, all, at)
 	devices := map[string]published.Liveness{}
-	for session, one := range h.publishers {
-		found := all[session]
-		switch absence := one.absence(at); {
-		case found == nil || !found.attached && one.attachedAt.After(at): // it has published since
-		case found.attached:
-			one.noteAttached(found.edge, found.marks[lateMark+session])
-		case !found.exists && absence >= 0 && (found.answered || absence > s.config.SessionTime):
-			s.dropPublisher(h, session)
-			continue
-		default: // its next unconfirmed reading may have been lost
-			s.dropEvents(h, func(e *event) bool { return e.Session == session && e.Reading.ID == 0 })
-		}
-		if found == nil || !found.marks[timelyMark+session] {
-			one.timelySince = time.Time{}
-		} else if one.timelySince.IsZero() {
-			one.timelySince = at
-		}
+	for _, one := range h.publishers {
 		for _, device := range one.devices {
-			devices[device] = max(devices[device], one.liveness(at, s.config.Heartbeat, h.watches(device)))
+			devices[device] = max(devices[device], one.liveness(s.config.Heartbeat, h.watches(device)))
+		}
+	}
+	for _, d := range h.statuses {
+		if d.IsWatched && d.IsEvent && devices[d.String()] == published.Alive && !s.isUpheld(h, h.events[d.Device]) {
+			devices[d.String()] = published.Unresponsive
 		}
 	}
 	s.robots.Publishers().SetLiveness(h.robot, devices)
+}
+
+// isUpheld reports whether an event's own session is alive, and no later reading is known.
+func (s *Service) isUpheld(h *host, e *event) bool {
+	return e != nil && e.missedSince.IsZero() && h.publishers[e.Session].liveness(s.config.Heartbeat, true) == published.Alive
 }
 
 // restoreEvents gives devices their last readings back, once their publishers have had the time
@@ -270,7 +359,9 @@ func (s *Service) restoreEvents(h *host, all sightings) {
 		if timelySince.IsZero() || time.Since(timelySince) < probeEach {
 			continue
 		}
-		if all[last.Session].marks[publisherKey(h.robot, d.String(), last.Session)] {
+		found := all[last.Session]
+		wasChecked := found != nil && found.checks[last] != nil
+		if !wasChecked || last.isDoubted || !s.isUpheld(h, last) {
 			continue
 		}
 		if err := s.robots.Publishers().Restore(h.robot, last.Reading, s.config.Clock.Time(last.ArrivedAt)); err != nil {

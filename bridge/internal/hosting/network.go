@@ -15,13 +15,14 @@ import (
 
 // Question is what brokers ask each other about publishing.
 type Question struct {
-	Parcel   *parcel  `json:"parcel,omitempty"`   // answered by outcomes
-	Sessions []string `json:"sessions,omitempty"` // answered by findSessions
-	Fields   []string `json:"fields,omitempty"`   // answered by those that are unknown
-	Reads    string   `json:"reads,omitempty"`    // answered by whether that robot has a Player server here
-	Flush    bool     `json:"flush,omitempty"`    // answered after flushLinks
-	Probes   []string `json:"probes,omitempty"`   // those of Sessions that are to be pinged
-	Poses    []string `json:"poses,omitempty"`    // robots; answered by those whose poses a limit or latch compares
+	Parcel   *parcel      `json:"parcel,omitempty"`   // answered by outcomes
+	Sessions []string     `json:"sessions,omitempty"` // answered by findSessions
+	Fields   []string     `json:"fields,omitempty"`   // answered by those that are unknown
+	Reads    string       `json:"reads,omitempty"`    // answered by whether that robot has a Player server here
+	Flush    bool         `json:"flush,omitempty"`    // answered after flushLinks
+	Probes   []string     `json:"probes,omitempty"`   // those of Sessions that are to be pinged
+	Events   []eventQuery `json:"events,omitempty"`   // of Sessions
+	Poses    []string     `json:"poses,omitempty"`    // robots; answered by those whose poses a limit or latch compares
 }
 
 // Answer answers another broker's question. Call it after Resume.

@@ -34,6 +34,11 @@ func hasCode(err error, code protocol.Code) bool {
 // route delivers one parcel's readings and sets their problems. Readings that have ids are resent
 // while their broker is unavailable, unless the previous ones have waited in vain.
 func (s *Service) route(ctx context.Context, session string, some []*queued, previous destination) destination {
+	if some[0].isInvalid() {
+		s.noteDelivery(session, some, previous)
+		return previous
+	}
+	all := some // a resent reading must not hide the loss of a later one
 	for start := time.Now(); ; {
 		p := &parcel{Robot: some[0].robot, Session: session, Edge: s.config.ID, Stream: some[0].stream}
 		for _, q := range some {
@@ -48,7 +53,7 @@ func (s *Service) route(ctx context.Context, session string, some []*queued, pre
 				q.problem = results[i]
 			}
 		}
-		s.noteDelivery(session, some, to)
+		s.noteDelivery(session, all, to)
 		if !hasCode(err, protocol.Unavailable) {
 			return to
 		}

@@ -9,10 +9,14 @@ import (
 	"callboard/bridge/internal/published"
 )
 
-const maxMisses = 1024 // of a sender; with that many, none of its readings is restored
+// A broker keeps the misses of a session that has left until the hosts have had time to ask.
+const (
+	missTime   = time.Minute // with all brokers reachable
+	maxSenders = 16384       // with more, it does not wait
+)
 
 // An answer about sessions maps each to whether it is attached. It also has these marks, followed
-// by a session, and the publisherKey of each miss. Earlier releases ignore them, and send none.
+// by a session, and the publisherKey of each outdated event. Earlier releases ignore them, and send none.
 const (
 	lateMark   = "late\t"   // it has not answered in time
 	timelyMark = "timely\t" // it has answered in time on its present connection
@@ -21,11 +25,18 @@ const (
 // sender is a session that has published through this broker. Service.mu guards it.
 type sender struct {
 	workers      int
-	waitingSince time.Time // of the readings that are being delivered; zero: none is
-	readsReplies bool      // it has asked for one, so it must answer pings too
-	// misses has the devices whose latest reading may not have reached their host, by publisherKey.
-	// The value is true if it has reached this broker instead.
-	misses map[string]bool
+	waitingSince time.Time       // of the readings that are being delivered; zero: none is
+	readsReplies bool            // it has asked for one, so it must answer pings too
+	misses       map[string]miss // by Device
+	neededAt     time.Time       // when the session was last here, or a broker was unreachable
+}
+
+// findSender finds or adds a sender. It requires Service.mu.
+func (s *Service) findSender(session string) *sender {
+	if s.senders[session] == nil {
+		s.senders[session] = &sender{misses: map[string]miss{}, neededAt: time.Now()}
+	}
+	return s.senders[session]
 }
 
 // lagOf returns how far a client is behind. One that only ever sends cannot be measured.
@@ -38,25 +49,6 @@ func lagOf(client Client, readsReplies bool) (lag time.Duration, hasAnswered boo
 		return lag, hasAnswered
 	}
 	return 0, false
-}
-
-// noteDelivery records which readings have missed their host.
-func (s *Service) noteDelivery(session string, some []*queued, to destination) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	misses := s.senders[session].misses
-	for _, q := range some {
-		isMiss := q.problem != nil || to == movedHere
-		if len(misses) >= maxMisses || !isMiss && len(misses) == 0 {
-			continue
-		}
-		key := publisherKey(q.robot, q.reading.Addr().String(), session)
-		if isMiss {
-			misses[key] = q.problem == nil
-		} else if to == elsewhere || !misses[key] {
-			delete(misses, key)
-		}
-	}
 }
 
 // findSessions answers a question about sessions. One whose readings are still queued counts as attached.
@@ -74,9 +66,10 @@ func (s *Service) findSessions(ctx context.Context, q *Question, isOwn bool) (ma
 	for _, session := range q.Probes {
 		if p, canProbe := clients[session].(prober); canProbe {
 			p.Probe()
-			s.markSession(answer, session, clients[session], isOwn)
+			s.markSession(answer, session, clients[session])
 		}
 	}
+	s.markMisses(answer, q.Events, isOwn)
 	return answer, nil
 }
 
@@ -90,7 +83,7 @@ func (s *Service) noteBusy(sessions []string, answer map[string]bool) {
 	}
 }
 
-func (s *Service) markSession(answer map[string]bool, session string, client Client, isOwn bool) {
+func (s *Service) markSession(answer map[string]bool, session string, client Client) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	one := s.senders[session]
@@ -104,10 +97,7 @@ func (s *Service) markSession(answer map[string]bool, session string, client Cli
 	}
 	isLate := max(lag, waited) > published.MaxLag
 	answer[lateMark+session] = isLate
-	answer[timelyMark+session] = hasAnswered && !isLate && waited < probeEach/2 && len(one.misses) < maxMisses
-	for key, isHere := range one.misses {
-		answer[key] = !isOwn || !isHere
-	}
+	answer[timelyMark+session] = hasAnswered && !isLate && waited < probeEach/2
 }
 
 // dropEndedSenders forgets the sessions that this broker no longer has.
@@ -119,7 +109,22 @@ func (s *Service) dropEndedSenders(ctx context.Context) {
 	if len(ended) == 0 || s.broker.FindSessions(ctx, slices.Collect(maps.Keys(ended)), keep) != nil {
 		return
 	}
+	isLinked := s.network.IsLinked()
+	isWhole := s.network.IsWhole(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.senders, func(session string, one *sender) bool { return ended[session] != nil && one.workers == 0 })
+	for session, one := range s.senders {
+		isHere := ended[session] == nil || one.workers > 0
+		if isHere || !isWhole {
+			one.neededAt = time.Now()
+		}
+		mayBeAsked := isLinked && len(one.misses) > 0 && time.Since(one.neededAt) < missTime
+		if isHere || mayBeAsked && len(s.senders) <= maxSenders {
+			continue
+		}
+		for _, old := range one.misses {
+			s.storeLater(encodeKey(missPrefix, old), 0)
+		}
+		delete(s.senders, session)
+	}
 }

@@ -36,6 +36,8 @@ type Network interface {
 	// IsLinked reports whether the broker has neighbours.
 	IsLinked() bool
 	Reachable(context.Context) []overlay.BrokerID
+	// IsWhole reports whether no broker is known to be unreachable.
+	IsWhole(context.Context) bool
 	// Ask puts a question to a broker, by default the one that the registry names for a robot.
 	Ask(ctx context.Context, to overlay.BrokerID, robot string, q *Question) (json.RawMessage, error)
 	// Claim returns who is known to have a robot's name.
@@ -63,8 +65,19 @@ type Change struct {
 	IsRemoved bool // Robot has left this broker
 	Announces bool // changes of robots go out at once
 
+	Writes []Write
+}
+
+// Write sets a stored key.
+type Write struct {
 	Key   string
 	Value uint64 // 0 deletes Key
+}
+
+func (c *Change) write(key string, value uint64) {
+	if key != "" {
+		c.Writes = append(c.Writes, Write{key, value})
+	}
 }
 
 // Claim is a broker's claim to a robot's name. Broker is "" if none is known.

@@ -37,11 +37,16 @@ type storedRobot struct {
 // event is the latest reading of a device. Its JSON is stored if it is lasting and confirmed.
 type event struct {
 	Session   string             `json:"session"`
+	Edge      overlay.BrokerID   `json:"edge"`       // that delivered it
 	ArrivedAt int64              `json:"arrived_at"` // µs, Unix
 	Reading   *published.Reading `json:"reading"`
 
-	isLasting bool
-	key       string // "" unless it is stored
+	isLasting   bool
+	key         string    // "" unless it is stored
+	storedAt    int64     // the ArrivedAt in key
+	missedSince time.Time // zero unless a broker reports a later reading
+	isDoubted   bool      // its session may have visited brokers that have yet to answer
+	doubtedAt   time.Time
 }
 
 // publisherKey cannot equal a receipt's key. Names of robots and devices have no tabs.
@@ -65,7 +70,7 @@ func decodeKey(key, prefix string, into any) bool {
 
 func (s *Service) storeLater(key string, value uint64) {
 	if key != "" {
-		s.broker.Commit(Change{Key: key, Value: value})
+		s.broker.Commit(Change{Writes: []Write{{key, value}}})
 	}
 }
 
@@ -152,12 +157,16 @@ func (s *Service) resumeKey(key string, value uint64, worlds map[string]string) 
 		worlds[robot.Robot] = robot.World
 		return
 	}
+	if stored := (miss{at: int64(value)}); decodeKey(key, missPrefix, &stored) {
+		s.resumeMiss(stored)
+		return
+	}
 	parts := strings.SplitN(key, "\t", 3)
 	if len(parts) != 3 {
 		return
 	}
 	h := s.findHost(parts[0])
-	last := &event{key: key, isLasting: true}
+	last := &event{key: key, isLasting: true, isDoubted: true}
 	if decodeKey(parts[2], eventPrefix, last) && last.Reading != nil {
 		h.events[last.Reading.Device()] = last
 		return
@@ -194,11 +203,15 @@ func (s *Service) mirror(h *host) {
 		if status.IsMember {
 			members = append(members, status.Device)
 		}
-		if last := h.events[status.Device]; last != nil && status.IsLasting && !last.isLasting {
-			last.isLasting = true
-			if last.Reading.ID != 0 {
-				s.replaceKey(&last.key, encodeKey(publisherKey(h.robot, status.String(), eventPrefix), last))
-			}
+		last := h.events[status.Device]
+		if last == nil || last.isLasting {
+			continue
+		}
+		last.isLasting = status.IsLasting
+		if !last.isLasting {
+			s.replaceKey(&last.key, "")
+		} else if last.key == "" && last.Reading.ID != 0 {
+			s.replaceKey(&last.key, last.encode(h.robot))
 		}
 	}
 	s.setWatched(h.robot, isWatched && len(h.publishers) > 0)

@@ -1,6 +1,7 @@
 package published
 
 import (
+	"errors"
 	"time"
 
 	"callboard/player"
@@ -9,10 +10,13 @@ import (
 // MaxLag is for how long the publisher of a watched device may be detached, or behind.
 const MaxLag = time.Second
 
+// ErrOnlyOwnLatches refuses a reading that other robots may need, of a robot whose Player server is away.
+var ErrOnlyOwnLatches = errors.New("the reading was tested for its own latches, but not for the rules of other robots")
+
 // Liveness is the state of a device's publishers.
 type Liveness uint8
 
-// The states. A device has the highest of its publishers'.
+// The states. A stream has the highest of its publishers'; an event needs its own to be alive.
 const (
 	Detached Liveness = iota
 	Unresponsive
@@ -38,6 +42,7 @@ type Status struct {
 	Device
 	IsWatched    bool // it is declared, or a limit or latch reads it
 	IsMember     bool // it stays until forget
+	IsEvent      bool // it reports only changes
 	IsLasting    bool // its latest reading is true for as long as its publisher is alive
 	LacksReading bool // the robot is up, but has no reading of it that counts
 }
