@@ -211,7 +211,8 @@ func (s *Session) Changed(d *player.Device) {
 	if old == nil || old.Geometry != d.Geometry || d.Annotation.Silent {
 		f.reviewDevice(d)
 	}
-	if old == nil && f.robot.Devices() == 1 {
+	isRedeclared := old != nil && old.Annotation.Declared != d.Annotation.Declared // its next event may be hours off
+	if isRedeclared || old == nil && f.robot.Devices() == 1 {
 		f.reportArrival()
 	}
 }

@@ -125,6 +125,9 @@ func (k *checks) robot(key, name string, r Robot) {
 		k.device(join(key+".device", device), device, r.Devices[device])
 	}
 	k.topicTimings(key+".topic", r.Topics)
+	if r.Published && len(r.Topics) > 0 {
+		k.warn(key+".topic", "has no effect, because a published robot has no ROS topics; expected a setting such as device.custom.events")
+	}
 }
 
 func (k *checks) device(key, name string, d Device) {
@@ -182,7 +185,7 @@ func (c *Config) unusedRobots() problem.List {
 	k := &checks{c: c}
 	for _, name := range slices.Sorted(maps.Keys(c.Robots)) {
 		if !slices.Contains(names, name) && !c.Robots[name].Published && len(k.problems) < maxProblems {
-			k.warn(join("robot", name), "matches no robot of a Player server; expected a name such as "+cmp.Or(problem.Nearest(name, names), names[0]))
+			k.warn(join("robot", name), "matches no robot of a Player server; expected a name such as "+cmp.Or(problem.Nearest(name, names), names[0])+", or published = true")
 		}
 	}
 	return k.problems

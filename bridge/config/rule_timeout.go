@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/problem"
+	"callboard/subscribe"
 	"callboard/subscribe/view"
 )
 
@@ -48,6 +50,7 @@ func (k *checks) timeouts(key string, r Rule) {
 
 // timeoutInputs checks a rule's timeouts against the kinds of readings and the topics that it needs.
 func (k *checks) timeoutInputs(key string, r Rule, inputs []view.Kind, topics []string) {
+	k.slowStreams(key, r, inputs, topics)
 	var names []string
 	for _, kind := range inputs {
 		names = append(names, kind.String())
@@ -65,6 +68,33 @@ func (k *checks) timeoutInputs(key string, r Rule, inputs []view.Kind, topics []
 			k.say(join(key, name), "is not an input of the rule, which reads none; expected timeout to be a number")
 		case !slices.ContainsFunc(inputs, func(kind view.Kind) bool { return namesInput(name, kind) }):
 			k.say(join(key, name), fmt.Sprintf("%q is not an input of the rule; expected %s, or one such device", problem.Short(name), strings.Join(names, " or ")))
+		}
+	}
+}
+
+// slowStreams warns of each declared period that a rule's timeout does not cover, on the robots that
+// the rule selects or names.
+func (k *checks) slowStreams(key string, r Rule, inputs []view.Kind, topics []string) {
+	for _, robot := range slices.Sorted(maps.Keys(k.c.Robots)) {
+		isNamed := strings.Contains(r.When, `"`+robot+`"`) || strings.Contains(r.When, "'"+robot+"'")
+		if !isNamed && !subscribe.MatchesAny(r.Robots, robot) {
+			continue
+		}
+		check := func(input string, kind view.Kind, period *float64) {
+			interf, _, _ := strings.Cut(input, ":")
+			timeout := cmp.Or(r.Timeouts[input], r.Timeouts[interf], r.Timeouts[kind.String()], r.Timeout)
+			if period != nil && timeout > 0 && *period > timeout {
+				k.warn(key, fmt.Sprintf("is %g s, but %s of %s has a period of %g s, so the rule is blind between its readings; expected a timeout above the period", timeout, input, robot, *period))
+			}
+		}
+		settings := k.c.Robots[robot]
+		for _, device := range slices.Sorted(maps.Keys(settings.Devices)) {
+			if i := slices.IndexFunc(inputs, func(kind view.Kind) bool { return namesInput(device, kind) }); i >= 0 {
+				check(device, inputs[i], settings.Devices[device].Period)
+			}
+		}
+		for _, topic := range topics {
+			check(topic, view.KindTopic, settings.Topics[topic].Period)
 		}
 	}
 }

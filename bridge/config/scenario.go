@@ -112,7 +112,7 @@ func (r Robot) keys() keys {
 	put(k, "max_turn_rate", r.MaxTurnRate)
 	put(k, "motor_power", r.MotorPower)
 	for name, d := range r.Devices {
-		device := keys{}
+		device := d.Timing.keys()
 		put(device, "min_range", d.MinRange)
 		put(device, "invalid", d.Invalid)
 		if d.Mount != nil {
@@ -121,6 +121,20 @@ func (r Robot) keys() keys {
 		putTable(devices, name, device)
 	}
 	putTable(k, "device", devices)
+	put(k, "published", r.Published)
+	topics := keys{}
+	for name, timing := range r.Topics {
+		putTable(topics, name, timing.keys())
+	}
+	putTable(k, "topic", topics)
+	return k
+}
+
+func (t Timing) keys() keys {
+	k := keys{}
+	put(k, "events", t.Events)
+	put(k, "period", t.Period)
+	put(k, "clock", t.Clock)
 	return k
 }
 

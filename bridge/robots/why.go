@@ -44,7 +44,8 @@ func (r *Robots) Why(ctx context.Context, q why.Question, allowed []string) (why
 	defer func() { time.AfterFunc(explainRest*e.worked, func() { <-r.explaining }) }()
 	answer, err := e.answer(q)
 	if err == nil {
-		answer.Guesses = explain.Guesses(q, e.guesses())
+		undeclared := slices.DeleteFunc(r.Published(), r.Publishers().IsDeclared)
+		answer.Guesses = explain.Guesses(q, e.guesses(), undeclared...)
 	}
 	if err == nil && listed.ReplayPaused {
 		answer = explain.WithPausedReplay(answer)

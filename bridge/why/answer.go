@@ -46,6 +46,8 @@ type Guess struct {
 	Table   string `json:"table"`  // that takes the line, such as "[robot.r0]"
 	Events  string `json:"events"` // the line if it reports only changes
 	Stream  string `json:"stream"` // the line if it keeps sending
+
+	Published string `json:"published,omitempty"` // a further line, if the robot is published and not declared so
 }
 
 // Reason is one cause.

@@ -134,6 +134,9 @@ func printWhy(w io.Writer, a why.Answer) error {
 			"  Note: "+guess.Message+". Add one of these lines to "+guess.Table+":",
 			"    "+guess.Events+"   # if it reports only changes",
 			"    "+guess.Stream+"   # if it keeps sending")
+		if guess.Published != "" {
+			lines = append(lines, "  Also add:", "    "+guess.Published)
+		}
 	}
 	for _, line := range lines {
 		if _, err := fmt.Fprintln(w, safetext.Line(line)); err != nil {

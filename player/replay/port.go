@@ -150,7 +150,11 @@ func (a *arrangement) add(source int, robot run.Robot) error {
 	name := src.RobotName(robot.Name)
 	known := a.robots[name]
 	if known == nil {
-		known = &served{port: a.port(source, robot.Devices[0].Addr, robot.Player, robot.World)}
+		dialed := robot.Player
+		if !slices.ContainsFunc(robot.Devices, func(d *player.Device) bool { return !d.Annotation.Published }) {
+			dialed = "publisher of " + name // it had no server to share
+		}
+		known = &served{port: a.port(source, robot.Devices[0].Addr, dialed, robot.World)}
 		known.port.Robots = append(known.port.Robots, name)
 		a.robots[name] = known
 	}

@@ -3,6 +3,7 @@ package explain
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 
 	"callboard/bridge/why"
@@ -15,7 +16,8 @@ var (
 )
 
 // Guesses words the guesses that concern a question: all for a motion, or else those of its rule.
-func Guesses(q why.Question, guesses []subscribe.Guess) (all []why.Guess) {
+// undeclared names the published robots that are not declared as such.
+func Guesses(q why.Question, guesses []subscribe.Guess, undeclared ...string) (all []why.Guess) {
 	for _, g := range guesses {
 		parts := guessedSetting.FindStringSubmatch(g.Setting)
 		if parts == nil || q.Condition != "" && q.Condition != g.Rule {
@@ -29,6 +31,9 @@ func Guesses(q why.Question, guesses []subscribe.Guess) (all []why.Guess) {
 			worded.Stream = key + ".events = false"
 		}
 		worded.Message = fmt.Sprintf("rule %q rests on the guess that %s %s of %s %s", g.Rule, parts[2], parts[3], g.Robot, guessed)
+		if slices.Contains(undeclared, g.Robot) {
+			worded.Published = "published = true"
+		}
 		all = append(all, worded)
 	}
 	return all

@@ -47,8 +47,16 @@ func TestWhyNamesGuessesAboutOtherRobots(t *testing.T) {
 				Events:  `device."custom:0".events = true`,
 				Stream:  `device."custom:0".events = false`,
 			}
+			if top == one {
+				want.Published = "published = true"
+			}
 			if got := w.why(w.robots[0]); !slices.Equal(got.Guesses, []why.Guess{want}) {
 				t.Errorf("%s: got %+v, want %+v", top, got, want)
+			}
+			w.reload("[beacon]", strings.Join([]string{want.Table, want.Published, want.Events, "[beacon]"}, "\n"))
+			sleep(recoveryTime)
+			if got := w.why(w.robots[0]); len(got.Guesses) > 0 || w.robots[0].truth().speed != cruise {
+				t.Errorf("%s, declared at a reload: %+v", top, got)
 			}
 		})
 	}

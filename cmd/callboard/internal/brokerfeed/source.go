@@ -58,6 +58,7 @@ type brokerRobot struct {
 	port                uint32 // in the recording: a broker does not tell the server's
 	devices             map[string]*player.Device
 	heard               map[string]bool // devices that have sent a reading
+	current             []run.Record    // events from before the recording, until they are stamped
 	up                  bool
 	state               string // as listed last
 	since               float64
@@ -78,6 +79,9 @@ func (b *brokerSource) run(ctx context.Context) error {
 		if r := b.robots[name]; r.state == protocol.RobotUp && subscribe.MatchesAny(b.asked[0].Robots, name) {
 			b.begin(r)
 		}
+	}
+	if err := b.askForCurrentEvents(ctx); err != nil {
+		return err
 	}
 	for {
 		select {
@@ -178,6 +182,7 @@ func (b *brokerSource) begin(r *brokerRobot) {
 		return int(a.Interf)<<16 + int(a.Index) - int(b.Interf)<<16 - int(b.Index)
 	})
 	r.up = true
+	r.current = nil
 	clear(r.heard)
 	b.tell(r, up)
 }
@@ -190,6 +195,10 @@ func (b *brokerSource) notification(n *callboard.Notification) error {
 	}
 	i, ok := player.ParseInterface(n.Interface)
 	if !ok {
+		return nil
+	}
+	if len(n.Messages) == 0 && i == player.InterfaceCustom {
+		b.takeCurrentEvent(r, n)
 		return nil
 	}
 	messages, err := player.SplitMessages(n.Messages)
@@ -237,6 +246,7 @@ func (b *brokerSource) message(r *brokerRobot, m *player.Message, object []byte)
 	if m.Type == player.Data {
 		h := m.Header
 		h.Addr = d.Addr
+		b.recordCurrentEvents(r, h.Timestamp)
 		b.tell(r, run.Record{Kind: run.Data, Device: d, Header: h, Payload: payload, Object: object})
 		return nil
 	}

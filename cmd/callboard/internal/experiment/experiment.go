@@ -123,7 +123,7 @@ func newExperiment(c Config, team int) (*Experiment, error) {
 		e.warnings = append(e.warnings, q.RuleWarnings()...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Scenario.Config.Robots)) {
-		if !slices.Contains(simulation.Robots(), name) {
+		if !slices.Contains(simulation.Robots(), name) && !c.Scenario.Config.Robots[name].Published {
 			e.warnings = append(e.warnings, fmt.Sprintf("[robot.%s] of the configuration matches no robot of this world", name))
 		}
 	}

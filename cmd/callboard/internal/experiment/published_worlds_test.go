@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -16,6 +17,13 @@ func TestDeclaredRobotsAreMembersOfARun(t *testing.T) {
 		var end float64
 		c.Measures = []Measure{{Name: "x", Expression: "pose.x", Sample: func(_ string, _, x float64) { end = x }}}
 		runOne(t, c)
+		e, err := New(c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(e.Warnings(), "\n"); strings.Contains(got, "matches no robot") {
+			t.Error(got)
+		}
 		if drives && (end < 0.8 || end > 1) || !drives && end != 0 {
 			t.Errorf("it ends at x = %v under\n%s", end, text)
 		}

@@ -112,6 +112,7 @@ func (r Recording) rename(stored map[string]config.Robot) map[string]config.Robo
 // like are left out, because the recorded devices already carry them.
 func inherit(r, recorded config.Robot) config.Robot {
 	r.Model, r.MotorPower = cmp.Or(r.Model, recorded.Model), cmp.Or(r.MotorPower, recorded.MotorPower)
+	r.Published = r.Published || recorded.Published
 	r.CommandTimeout = cmp.Or(r.CommandTimeout, recorded.CommandTimeout)
 	r.MaxSpeed, r.MaxTurnRate = cmp.Or(r.MaxSpeed, recorded.MaxSpeed), cmp.Or(r.MaxTurnRate, recorded.MaxTurnRate)
 	return r
