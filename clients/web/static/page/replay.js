@@ -26,7 +26,8 @@ export class Replay extends Emitter {
   #found = new Map(); // Watch → {key, marks, notifications, error}
   #canvas = byId("replay-marks");
   #slider = byId("replay-at");
-  #seek = throttled(120, () => this.#change({ at: Number(this.#slider.value) }));
+  #sought = 0; // s; an answer may move the slider before the seek is sent
+  #seek = throttled(120, () => this.#change({ at: this.#sought }));
 
   constructor({ watches, theme, words }) {
     super();
@@ -37,7 +38,12 @@ export class Replay extends Emitter {
     watches.on("list", () => this.#search());
     theme.on("change", () => this.#paint());
     byId("replay-play").addEventListener("click", () => this.toggle());
-    this.#slider.addEventListener("input", () => { this.#held = true; this.#tell(Number(this.#slider.value)); this.#seek(); });
+    this.#slider.addEventListener("input", () => {
+      this.#held = true;
+      this.#sought = Number(this.#slider.value);
+      this.#tell(this.#sought);
+      this.#seek();
+    });
     this.#slider.addEventListener("change", () => { this.#held = false; });
     byId("replay-speed").append(...speeds.map((s) => h("option", { value: String(s) }, text.replay.speed(s))));
     byId("replay-speed").addEventListener("change", (e) => this.#change({ speed: Number(e.target.value) }));
