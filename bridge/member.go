@@ -4,7 +4,6 @@ package bridge
 
 import (
 	"context"
-	"slices"
 
 	"callboard/bridge/fleet"
 	"callboard/bridge/overlay"
@@ -35,11 +34,6 @@ func (b *life) newMember() (func(context.Context) error, error) {
 		return all
 	}
 	return member.Run, nil
-}
-
-// isPooled implements robots.Config.IsPooled.
-func (b *life) isPooled(robot string) bool {
-	return b.fleetRobots != nil && slices.Contains(b.fleetRobots(), robot)
 }
 
 // shareReader implements fleet.Reader.

@@ -69,3 +69,8 @@ func (b stopStore) Owed() []robots.OwedStop {
 	}
 	return stops
 }
+
+// isPooled implements robots.Config.IsPooled.
+func (b *life) isPooled(robot string) bool {
+	return b.fleetRobots != nil && slices.Contains(b.fleetRobots(), robot)
+}

@@ -134,9 +134,10 @@ func (c *holdCourier) forgetReplicated(ctx context.Context, unshared holdSet) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, switchWait)
 	defer cancel()
+	unstored := holdSet{Holds: unshared.Holds}.without(holdSetOf(l.node.StoredHolds()))
 	err := l.node.StoreHolds(ctx, nil, nil) // waits for all earlier batches
 	if err == nil && c.isReplicating() {
-		c.unshared.change(holdSet{}, unshared)
+		c.unshared.change(holdSet{}, unshared.without(unstored))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"callboard/bridge/internal/rig"
@@ -111,11 +112,12 @@ const frozen fault = "frozen"
 // A short press therefore reaches a broker in the end.
 type publisher struct {
 	*publication
-	world   *world
-	host    *rig.Host
-	client  *callboard.Client
-	delayed sync.WaitGroup
-	name    string // of its robot, in the latest reading
+	world      *world
+	host       *rig.Host
+	client     *callboard.Client
+	delayed    sync.WaitGroup
+	lateWrites atomic.Int64
+	name       string // of its robot, in the latest reading
 
 	mu          sync.Mutex
 	changes     []bool

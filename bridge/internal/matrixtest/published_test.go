@@ -20,10 +20,10 @@ func (c slowConn) Write(b []byte) (int, error) {
 	if !c.publisher.isLate() {
 		return c.Conn.Write(b)
 	}
-	time.Sleep(time.Microsecond) // keeps the order
+	order := time.Duration(c.publisher.lateWrites.Add(1)) // writes of one instant must not overtake each other
 	data := slices.Clone(b)
 	c.publisher.delayed.Go(func() {
-		sleep(3)
+		time.Sleep(3*time.Second + order)
 		_, _ = c.Conn.Write(data) // the reader notices a closed connection
 	})
 	return len(b), nil
