@@ -120,3 +120,16 @@ func TestRandomCells(t *testing.T) {
 	}
 	t.Logf("%d cells", seed-first)
 }
+
+// The new side must not wait for other brokers to report a robot of its own.
+func TestTakeoverJustAfterARobotLeft(t *testing.T) {
+	for _, names := range [][]string{{"reconnect", "crash"}, {"rename", "switch"}} {
+		c := cell{topology: witness}
+		c.situation, _ = findSituation("slow-near-robots/published-clear")
+		for _, name := range names {
+			i := slices.IndexFunc(interruptions, func(in interruption) bool { return in.name == name })
+			c.steps = append(c.steps, step{interruptions[i], 0.008, 0.12})
+		}
+		t.Run(c.String(), c.check)
+	}
+}

@@ -65,6 +65,9 @@ func (h *Hub) newStage(name string, w *world) *Stage {
 	s.opens = now + max(wait, h.config.Stage.Lateness)
 	for _, r := range s.backlog(w, s.After) {
 		s.report(local, r, now)
+		if w.members[r.Robot] == nil { // no other broker will report it, even if it is away or renamed
+			delete(s.awaited, r.Robot)
+		}
 	}
 	s.seedMembers()
 	s.seedExpected(w)
