@@ -11,7 +11,7 @@ type Standing struct {
 	Heard   bool   `json:"heard"`            // the other side is
 	Index   uint64 `json:"index"`            // of the last batch that is stored
 	Waiting uint64 `json:"waiting"`          // batches whose outputs wait for the standby
-	Behind  int    `json:"robots_unaligned"` // of a standby: robots that would begin anew if it took over now
+	Behind  int    `json:"robots_unaligned"` // of a standby: robots whose triggers and history a takeover would reset now
 	Given   bool   `json:"given"`            // its voice: it may not go on before the other side is heard
 	Claims  bool   `json:"claims"`           // it asks for the voices that it needs to go on
 	Witness string `json:"witness,omitempty"`
