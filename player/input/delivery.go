@@ -8,6 +8,7 @@ type delivery struct {
 	isIncomplete    bool // a newer message may be queued or lost
 	isLost          bool // the latter, so the source subscribes again
 	hasNewPublisher bool // since its latest message
+	formerGaps      int  // how many gaps between its messages began in earlier connections
 
 	refetchedAge moment // how old a stream's latest message is if it only repeats a latched one
 }

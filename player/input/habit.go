@@ -183,6 +183,7 @@ func (r *Record) ForgetRhythm(in *Input) {
 	delete(r.streams, in.Name)
 	in.habit = habit{}
 	in.messages = Period{}
+	in.formerGaps = 0
 	in.arrival.period = Period{}
 	in.running.period = Period{}
 }

@@ -51,6 +51,7 @@ func (r *Record) resume(in *Input, stamp float64) {
 		return
 	}
 	in.freshness = former
+	in.formerGaps = former.messages.count + 1
 	in.peer = nil
 	in.inherited = true
 }

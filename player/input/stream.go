@@ -76,10 +76,10 @@ func (r *Record) neverExpires(in *Input, need Need) bool {
 	return r.acceptsRest(in) && need.Timeout == 0 && !in.IsStream() && in.hiddenDelay == 0
 }
 
-// mayBeLeftOver reports whether a stream's only message may be the latched one of a hung publisher.
+// mayBeLeftOver reports whether a stream's only message in this connection may be the latched one of a hung publisher.
 // An undeclared topic with a timeout may be resting, so it gets that time.
 func (r *Record) mayBeLeftOver(in *Input, need Need) bool {
-	hasOneMessage := r.Live && in.Topic && in.messages.count == 0
+	hasOneMessage := r.Live && in.Topic && in.messages.count <= in.formerGaps
 	return hasOneMessage && in.IsStream() && (need.Timeout == 0 || in.Declared.IsStream())
 }
 

@@ -128,3 +128,23 @@ func TestEventsOfADeviceMayBeInABacklog(t *testing.T) {
 		}
 	}
 }
+
+func TestLatchedMessageOfEachConnectionFreesNoRobot(t *testing.T) {
+	device := sources["topic"]
+	limit := Need{Prompt: true}
+	s := newSender(device)
+	s.send(30, 0.1)
+	for reconnects := range 3 {
+		s.Clear()
+		s.in = Of(&device)
+		s.Add(s.in)
+		s.send(1, 5)
+		if got := s.lifetime(limit); got > 0 {
+			t.Errorf("reconnect %d: one message is current for %v s", reconnects, got)
+		}
+	}
+	s.send(1, 0.1)
+	if s.lifetime(limit) <= 0 {
+		t.Error("the second message of a connection is not current")
+	}
+}
