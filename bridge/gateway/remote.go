@@ -22,6 +22,7 @@ type remote struct {
 	log     *slog.Logger
 	client  atomic.Pointer[client.Client]
 	robots  []*robot
+	probes
 
 	owners  map[device][]int // in robots, of the listed devices
 	routes  map[device][]route

@@ -101,17 +101,13 @@ func (s *session) advanceAndUnlock() {
 
 // advance requires the testing lock.
 func (s *session) advance(now float64) {
-	wantsClock := false
+	wantsClock := s.isProbed()
 	for _, r := range s.robots {
 		r.advance(now)
 		wantsClock = wantsClock || r.core.WantsRoundTrip() || r.delayed && r.matching.Inputs().WantsRoundTrip()
 	}
-	switch {
-	case !wantsClock || s.client == nil:
-	case s.server.ROSSource != nil:
-		s.server.ROSSource.Ping(s.server.Robot, s.takePong)
-	default:
-		s.client.AskClock()
+	if wantsClock && s.client != nil {
+		s.askClock()
 	}
 }
 
@@ -173,13 +169,29 @@ func (s *session) takeClock(asked time.Time, serverClock float64) {
 	defer s.testing.Unlock()
 	if s.server.ROSSource != nil {
 		s.takeROSClock(asked, serverClock)
+		return
+	}
+	if math.IsNaN(serverClock) { // a gateway has passed on a pong
+		s.takeClocklessTrip(asked, time.Since(asked))
 	} else {
 		s.takeRoundTrip(asked, serverClock)
+	}
+	if s.isProbed() {
+		s.askClock()
+	}
+}
+
+// takeClocklessTrip measures the link, but excuses no delay. It requires the testing lock.
+func (s *session) takeClocklessTrip(asked time.Time, duration time.Duration) {
+	s.answerProbes(asked, math.NaN())
+	for _, r := range s.robots {
+		r.measureLink(duration)
 	}
 }
 
 // takeRoundTrip requires the testing lock.
 func (s *session) takeRoundTrip(asked time.Time, serverClock float64) {
+	s.answerProbes(asked, serverClock)
 	sent := s.owner.config.Clock.SecondsAt(asked)
 	for _, r := range s.robots {
 		r.core.RoundTrip(sent, serverClock)

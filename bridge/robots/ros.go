@@ -87,9 +87,7 @@ func (s *session) takeROSClock(asked time.Time, serverClock float64) {
 		s.takeRoundTrip(trip.Ended.Add(-trip.Duration), serverClock)
 		return
 	}
-	for _, r := range s.robots { // a pong has no clock, so it excuses no delay
-		r.measureLink(trip.Duration)
-	}
+	s.takeClocklessTrip(trip.Ended.Add(-trip.Duration), trip.Duration)
 }
 
 func (m Memory) rosBridges() []members.Bridge {

@@ -170,6 +170,9 @@ func newSession(owner *Robots, server Server) (*session, error) {
 	s.client = s.annotator.Client()
 	s.commanded.Connection = reckonedConnection{Client: s.client, robotOf: s.robotOf}
 	s.commanded.SilentSince = s.client.StageSilentSince
+	if relay, ok := server.Relay.(probeRelay); ok {
+		relay.AttachProbes(s.askClock)
+	}
 	if server.Attach != nil {
 		server.Attach(s.client)
 	}

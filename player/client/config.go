@@ -99,6 +99,7 @@ type Config struct {
 	// Clock takes the server's clock in s, in order with the readings, and when it was asked
 	// for; see Client.AskClock. If the server stamps no replies, the clock is not positive, and
 	// runs in real time unless it may be a simulator. Default: nobody wants it.
+	// It is NaN if a gateway has reached a robot that reports no clock.
 	Clock func(asked time.Time, serverClock float64)
 
 	// Annotations asks the server for annotations, which Handler.Changed reports in

@@ -1,6 +1,8 @@
 package client
 
 import (
+	"fmt"
+	"strings"
 	"time"
 
 	"callboard/player"
@@ -28,6 +30,27 @@ func (c *Client) SetupRoundTrip() time.Duration {
 	return s.setupRoundTrip
 }
 
+// sendsProbes reports whether round trips must reach the robot, and the server may be a gateway.
+func (s *session) sendsProbes() bool {
+	return s.cfg.Clock != nil && strings.HasSuffix(s.version, ours)
+}
+
+// askFirstProbe delays the setup until the robot has answered. Stamps cannot show a backlog that
+// precedes the first reading.
+func (s *session) askFirstProbe(now time.Time) error {
+	return s.own(now, player.Addr{Interf: player.InterfacePlayer}, iface.ReqPlayerProbe, nil, func(a answer) error {
+		if a.err != nil {
+			return fmt.Errorf("reach the robot behind the gateway: %w", a.err)
+		}
+		return s.endFirstRoundTrip(now)
+	})
+}
+
+func (s *session) endFirstRoundTrip(sent time.Time) error {
+	s.setupRoundTrip = time.Since(sent)
+	return s.own(time.Now(), player.Addr{Interf: player.InterfacePlayer}, player.PlayerDevlist, nil, s.checkWorld)
+}
+
 // askClock sends a request that the server answers itself, however busy its drivers are.
 func (s *session) askClock(now time.Time) error {
 	if s.askingClock || len(s.listed) == 0 {
@@ -37,6 +60,9 @@ func (s *session) askClock(now time.Time) error {
 	s.clockAt = now
 	// It never expires, or a backlog's late answer would pass for that of the next request.
 	addr := player.Addr{Interf: player.InterfacePlayer}
+	if s.sendsProbes() {
+		return s.ask(&exchange{id: id(addr), subtype: iface.ReqPlayerProbe, fn: s.takeClock}, addr, nil)
+	}
 	x := &exchange{id: id(addr), subtype: player.PlayerDriverinfo, fn: s.takeClock}
 	return s.ask(x, addr, &iface.DeviceDriverinfo{Addr: s.listed[0]})
 }

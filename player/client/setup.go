@@ -92,13 +92,19 @@ func (s *session) begin(now time.Time) error {
 	if s.pull, err = s.message(player.Request, self, player.PlayerData, nil); err != nil {
 		return err
 	}
-	return s.own(now, self, player.PlayerDatamode, &iface.DeviceDatamodeReq{Mode: s.cfg.Mode}, func(a answer) error {
+	err = s.own(now, self, player.PlayerDatamode, &iface.DeviceDatamodeReq{Mode: s.cfg.Mode}, func(a answer) error {
 		if err := a.failed(); err != nil {
 			return fmt.Errorf("set the data mode: %w", err)
 		}
-		s.setupRoundTrip = time.Since(now)
-		return s.own(time.Now(), self, player.PlayerDevlist, nil, s.checkWorld)
+		if s.sendsProbes() {
+			return nil
+		}
+		return s.endFirstRoundTrip(now)
 	})
+	if err != nil || !s.sendsProbes() {
+		return err
+	}
+	return s.askFirstProbe(now)
 }
 
 // failed is the error of an answer that is none, or a refusal.

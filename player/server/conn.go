@@ -32,6 +32,8 @@ type conn struct {
 	command Call                     // of the reading goroutine: the one that a Relay is handed, used again
 	checked map[*iface.Message]any   // of the reading goroutine: where bodies for a Relay are decoded to be checked
 
+	cancelProbe func() // of the reading goroutine; nil before the first probe
+
 	mu       sync.Mutex
 	wake     sync.Cond // the writer waits for something due
 	capacity sync.Cond // the reader waits for fewer outstanding requests
@@ -81,6 +83,7 @@ func (c *conn) serve() {
 	}()
 	err := c.read()
 	c.leave()
+	c.endProbe()
 	c.mu.Lock()
 	c.draining = true
 	switch {
@@ -183,7 +186,11 @@ func (c *conn) due(mayEnd bool) bool {
 
 // reply queues a reply of the server itself.
 func (c *conn) reply(h player.Header, t player.Type, payload any) {
-	m := c.encodeReply(h, t, payload)
+	c.queueReply(c.encodeReply(h, t, payload))
+}
+
+// queueReply also releases the reply.
+func (c *conn) queueReply(m *message) {
 	c.mu.Lock()
 	if !c.over {
 		c.push(m, 1)

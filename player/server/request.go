@@ -44,6 +44,8 @@ func (c *conn) request(h player.Header, body []byte) {
 		if c.decode(h, body, &req) {
 			c.driverinfo(h, req)
 		}
+	case iface.ReqPlayerProbe:
+		c.probe(h)
 	case player.PlayerDev:
 		var req iface.DeviceReq
 		if c.decode(h, body, &req) {
