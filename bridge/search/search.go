@@ -200,6 +200,7 @@ func (s *Search) finish() *Result {
 	s.result.Caveats = append(s.run.Warnings(), s.config.Query.ResetWarnings(robots)...)
 	s.result.Caveats = append(s.result.Caveats, s.config.Query.JumpWarnings(robots)...)
 	s.result.Caveats = append(s.result.Caveats, s.config.Query.VelocityWarnings(robots)...)
+	s.result.Caveats = append(s.result.Caveats, s.config.Query.GuessWarnings(robots)...)
 	return &s.result
 }
 

@@ -3,7 +3,9 @@ package judge
 import (
 	"slices"
 
+	"callboard/player/input"
 	"callboard/subscribe"
+	"callboard/subscribe/view"
 )
 
 // Guesses returns the guesses that the robot's limits and latches rest on.
@@ -27,4 +29,29 @@ func Guesses(m *Monitor) (all []subscribe.Guess) {
 		subscribe.FleetGuesses(m.session, w.probe.Subscription, add)
 	}
 	return all
+}
+
+// noteExpiredGuess takes an input that has expired, and keeps it if a live broker would have
+// trusted it for as long as its program was alive.
+func (m *Monitor) noteExpiredGuess(in *neededInput, fault input.Fault) {
+	if m.isLive() || fault != input.Silent || in.source == nil || !in.Published {
+		return
+	}
+	expiresLive := in.source.Silent || in.need.Timeout != 0 || in.IsStream() || in.kind == view.KindPosition
+	if expiresLive || in.Guess() == "" || m.expiredGuesses[in.Name] != "" {
+		return
+	}
+	if m.expiredGuesses == nil {
+		m.expiredGuesses = map[string]string{}
+	}
+	m.expiredGuesses[in.Name] = in.SettingsKey()
+}
+
+// ExpiredGuesses returns the settings key, by name, of each published device that has counted as
+// silent only because it is undeclared and not live. m may be nil.
+func ExpiredGuesses(m *Monitor) map[string]string {
+	if m == nil {
+		return nil
+	}
+	return m.expiredGuesses
 }

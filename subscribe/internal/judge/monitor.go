@@ -43,6 +43,8 @@ type Monitor struct {
 	earlyLatches   []earlyLatch        // until TakeEarlyLatches
 	absentee       *condition.Absentee // nil until a frame needs it
 
+	expiredGuesses map[string]string // see ExpiredGuesses
+
 	timeline
 	ticks    input.Record // of a robot whose ticks keep up with its readings
 	tick     input.Input

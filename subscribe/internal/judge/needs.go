@@ -177,6 +177,7 @@ func (m *Monitor) expiry(in *neededInput) input.Expiry {
 
 // markOutdated also names the remedy, if the first fault may be a harmless change.
 func (m *Monitor) markOutdated(s *supply, in *neededInput, fault input.Fault) {
+	m.noteExpiredGuess(in, fault)
 	isFirst := s.outdated.Cause == ""
 	s.markOutdated(in, fault)
 	switch {
@@ -209,6 +210,7 @@ func (m *Monitor) expire(w *watch) {
 	if isPauseAhead && s.outdated.Cause == "" {
 		s.outdated = longPause
 	}
+	m.noteExpiredGuess(w.dueInput, w.dueFault)
 	s.markOutdated(w.dueInput, w.dueFault)
 	w.due = math.Inf(1)
 	w.changeSupply(s, at)

@@ -67,6 +67,9 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 		t.log.report(&r)
 		t.odometer.report(&r, err == nil && len(t.config.Rules)+len(t.judge.rules) > 0)
 		verdict := t.judge.verdict(now)
+		if t.judge.query != nil {
+			r.Warnings = append(r.Warnings, t.judge.query.GuessWarnings(t.judge.robots)...)
+		}
 		t.robots = t.odometer.motions()
 		if t.config.PerRobot {
 			r.Robots = t.robotResults(verdict)
