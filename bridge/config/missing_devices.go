@@ -23,7 +23,10 @@ func (c *Config) MissingDevices(byRobot map[string][]*player.Device) (warnings p
 			warnings = append(warnings, c.Warning(text, append([]string{"robot", robot}, key...)...))
 		}
 		for _, name := range slices.Sorted(maps.Keys(settings.Devices)) {
-			warn(name, "device", name)
+			interf, _, _ := strings.Cut(name, ":")
+			if interf != player.InterfaceCustom.String() { // a program may publish that at any time
+				warn(name, "device", name)
+			}
 		}
 		if settings.Base != "" {
 			warn(settings.Base, "base")
