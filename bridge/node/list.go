@@ -165,7 +165,8 @@ type Sequence struct {
 func (n *Node) List(ctx context.Context, what string, grant attach.Grant) (any, error) {
 	switch what {
 	case "robots":
-		return told(n.wholeRobots(ctx, grant))
+		list, err := n.wholeRobots(ctx, grant)
+		return told(withAwaited(list, poses.PublishedOf(n.robots.Poses()).Names(), grant), err)
 	case "brokers":
 		return n.listBrokers(ctx, grant)
 	case "subscriptions":

@@ -233,7 +233,7 @@ func robotTable(robots []node.Robot, now time.Time) table {
 		if r.Published {
 			r.Player = "published"
 		}
-		t.add(r.Robot.Robot, state, ago(now, r.Since), r.Broker, dash(r.Player), gateway, dash(r.World),
+		t.add(r.Robot.Robot, state, ago(now, r.Since), dash(r.Broker), dash(r.Player), gateway, dash(r.World),
 			strconv.FormatUint(r.Readings, 10), strconv.FormatUint(r.Matched, 10), strconv.FormatUint(r.Lost, 10), dash(about))
 	}
 	t.sort()

@@ -303,9 +303,9 @@ export class Robots extends Emitter {
     this.emit("pick", name);
   }
 
-  /** The worlds to offer maps of. A sensor node with only custom readings adds none. */
+  /** The worlds to offer maps of. A sensor node with only custom readings, or with none yet, adds none. */
   worlds() {
-    const mapped = this.all.filter((r) => r.world || !r.devices.length || r.devices.some((d) => d.interface !== "custom"));
+    const mapped = this.all.filter((r) => r.world || (r.holdable && !r.devices.length) || r.devices.some((d) => d.interface !== "custom"));
     return [...new Set(mapped.map((r) => r.world))].sort();
   }
 }
