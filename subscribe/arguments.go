@@ -60,6 +60,16 @@ func (m *Matcher) compileArgument(a condition.Argument) *argument {
 	return out
 }
 
+// PurposeOf reports whether an argument is of a rule that restricts robots, and of one that latches.
+// A broker of release 0.6 does not mark its latches.
+func PurposeOf(a condition.Argument) (restricts, latches bool) {
+	policy, err := freshness.Decode(a.Freshness)
+	if err != nil { // a subscription has none, and compileArgument reports an unreadable one
+		return false, false
+	}
+	return policy.Limits, policy.Latches
+}
+
 // readsEvents reports whether the argument reads a kind that may report only changes.
 func (a *argument) readsEvents() bool {
 	return a.probe != nil && a.probe.program.Inputs()&^(streamingKinds|view.KindPose.Set()) != 0

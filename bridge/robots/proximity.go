@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/spells"
 	"callboard/bridge/metric"
 	"callboard/player"
 	"callboard/subscribe"
@@ -19,7 +20,10 @@ type comparing struct {
 	hub    *poses.Hub
 	remote atomic.Pointer[[]Placement]
 
-	changing       sync.Mutex           // guards the five below
+	purposes atomic.Pointer[map[uint64]purpose] // by argument
+
+	changing       sync.Mutex           // guards the six below
+	kept           []condition.Argument // see keepAsked
 	asked          []condition.Argument // of other brokers' fleet functions
 	clients, rules []*subscribe.Subscription
 	share          bool     // another broker needs poses
@@ -78,11 +82,14 @@ func (r *Robots) FollowArguments(asked []condition.Argument) {
 // reports whether that is anything.
 func (r *Robots) shareValues() bool {
 	c := &r.comparing
-	share := c.share || len(c.rules) > 0
+	c.keepAsked()
+	share := c.share || len(c.rules)+len(c.kept) > 0
 	own := argumentsOf(slices.Concat(c.rules, c.clients)) // rules first: clients must not displace theirs
 	c.hub.SetArguments(own)
+	all := slices.Concat(own, c.asked, c.kept)
+	c.setPurposes(all)
 	if share {
-		r.config.Matcher.ShareValues(slices.Concat(own, c.asked))
+		r.config.Matcher.ShareValues(all)
 	} else {
 		r.config.Matcher.SharePoses(false)
 	}
@@ -230,12 +237,13 @@ func (r *Robots) deliver(world string, f *proximity.Frame) {
 		number = r.config.Recorder.Frame(f)
 	}
 	closed := time.Now()
+	sources := spells.Sources(f)
 	for _, one := range r.now().inWorld(world) {
-		one.tick(f, number, closed)
+		one.tick(f, sources, number, closed)
 	}
 }
 
-func (r *robot) tick(f *proximity.Frame, number uint64, closed time.Time) {
+func (r *robot) tick(f *proximity.Frame, spellSources []int, number uint64, closed time.Time) {
 	s := r.session
 	s.testing.Lock()
 	defer s.testing.Unlock()
@@ -243,6 +251,7 @@ func (r *robot) tick(f *proximity.Frame, number uint64, closed time.Time) {
 		return
 	}
 	r.resumed = nil
+	r.takeSpells(f, spellSources)
 	r.core.Tick(f, r.matching.Epoch())
 	decoded := s.decoded
 	s.decoded = closed

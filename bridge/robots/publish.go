@@ -158,7 +158,7 @@ func (r *robot) publishedDevice(a player.Addr) *player.Device {
 
 // Publish tests all of the readings, or none if it returns an error. Their devices must be
 // open. post gets the matches instead of the sink, and must not block. Its piece is nil
-// outside a pair. With published.ErrOnlyOwnLatches, the readings may have latched the robot.
+// outside a pair.
 func (r *Robots) Publish(name string, all []*published.Reading, post func([]*subscribe.Matched, *shadow.Piece)) error {
 	payloads := make([]any, len(all))
 	for i, x := range all {
@@ -178,10 +178,6 @@ func (r *Robots) Publish(name string, all []*published.Reading, post func([]*sub
 		one.collects = true
 		for i, x := range all {
 			one.takePublished(x, payloads[i])
-		}
-		if one.lacksServer() && one.mayLatchOthers() {
-			one.collects = false
-			return published.ErrOnlyOwnLatches
 		}
 		var piece *shadow.Piece
 		if one.trail != nil {

@@ -1,9 +1,12 @@
 package robots
 
 import (
+	"cmp"
+
 	"callboard/player"
 	"callboard/player/input"
 	"callboard/subscribe"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/query"
 )
@@ -13,6 +16,9 @@ import (
 type awayRules struct {
 	core *query.Core
 	book *rulebook
+
+	arguments *subscribe.Session // evaluates those of fleet functions
+	values    *proximity.Values  // its latest report
 }
 
 func newAwayRules(r *robot, book *rulebook) *awayRules {
@@ -32,19 +38,45 @@ func newAwayRules(r *robot, book *rulebook) *awayRules {
 	}, s.owner.config.RuleMatcher.NewSession)
 	core.SetRules(book.compiled, func() {})
 	core.Up(nil, input.AnyServer)
-	return &awayRules{core: core, book: book}
+	away := &awayRules{core: core, book: book}
+	away.arguments = s.owner.config.Matcher.NewSession(subscribe.SessionConfig{
+		Robot: r.name, World: s.server.World, Bare: true, Clock: s.now, Arrival: s.arrival, Live: true,
+		Emit: func(*subscribe.Matched) {}, Failed: s.owner.config.Sink.Failed,
+		Report: func(report proximity.Report) { away.values = cmp.Or(report.Values, away.values) },
+	})
+	away.arguments.Up(nil)
+	return away
 }
 
-// mayLatchOthers reports whether a fleet function of a latch may read the robot. The limits and
-// latches of other brokers cannot be told apart.
-func (r *robot) mayLatchOthers() bool {
-	book := r.session.owner.rulebook.Load()
-	for i, rule := range book.rules {
-		if rule.Latch && len(book.compiled.Subscriptions()[i].Arguments()) > 0 {
-			return true
+// shareWhileAway shows a reading to the fleet functions of latches for one tick. The robot stays away.
+func (r *robot) shareWhileAway(reading player.Reading, isLate bool) {
+	away := r.awayRules
+	away.arguments.Changed(reading.Device)
+	away.values = nil
+	away.arguments.Arrive(reading)
+	if away.values == nil {
+		return
+	}
+	at := r.presses.valuesTime + 1
+	shown := &proximity.Values{Time: at, Timed: true}
+	for _, v := range away.values.List {
+		p := r.session.owner.comparing.findPurpose(v.Argument)
+		// A broker of release 0.6 does not mark its latches. A condition that is true now is no wrong answer for a limit.
+		mayLatch := p.latches || p.isCondition && v.Number != 0 && !isLate
+		if mayLatch && v.Event && v.Until >= away.values.Time {
+			shown.List = append(shown.List, proximity.Value{
+				Argument: v.Argument, Number: v.Number, Text: v.Text, Since: at, Until: at, Event: true, Late: true,
+				Cause: string(condition.Silent), Of: reading.Device.Addr.String(),
+			})
 		}
 	}
-	return r.hasServedLimit.Load()
+	if shown.List == nil {
+		return
+	}
+	for _, values := range []*proximity.Values{shown, {Time: at, Away: true}} {
+		r.addSpells(values)
+		r.session.report(proximity.Report{Robot: r.name, Kind: proximity.Valued, Time: at, Values: values})
+	}
 }
 
 // testWhileAway tests a published reading of a robot whose Player server is away.
@@ -57,11 +89,10 @@ func (r *robot) testWhileAway(in *publishedInput, reading player.Reading) {
 	core := r.awayRules.core
 	core.Known(reading.Device)
 	core.Arrive(reading)
-	if seenBy := core.OwnView(); seenBy != nil {
-		wasStream := in.use.IsRead && !in.use.IsEvent // this view has seen too little to tell
-		r.reviewMembership(in, seenBy)
-		in.use.IsEvent = in.use.IsEvent && !wasStream
-	}
+	r.shareWhileAway(reading, in.wasLate)
+	wasStream := in.use.IsRead && !in.use.IsEvent // this view has seen too little to tell
+	r.reviewMembership(in, r.awayRules.arguments)
+	in.use.IsEvent = in.use.IsEvent && !wasStream
 }
 
 // endAwayRules also latches the rules that still wait for their `for`.
@@ -73,5 +104,6 @@ func (r *robot) endAwayRules() {
 	if session := r.awayRules.core.OwnView(); session != nil {
 		session.Close()
 	}
+	r.awayRules.arguments.Close()
 	r.awayRules = nil
 }

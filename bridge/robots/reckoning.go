@@ -190,5 +190,8 @@ func (k *reckoning) report(report proximity.Report) {
 		report.X = math.NaN()
 		report.Parked = false
 	}
+	if report.Values != nil {
+		k.robot.addSpells(report.Values)
+	}
 	k.robot.session.report(report)
 }

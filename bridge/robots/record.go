@@ -17,6 +17,7 @@ func recordParts() []recordPart {
 		placesPart(),
 		posePart(),
 		publishedPart(),
+		{name: "spells", save: saveSpells, restore: restoreSpells},
 		{name: "errors", save: saveErrors, restore: restoreErrors, isOfDevices: true},
 		{name: "streams", save: saveStreams, restore: restoreStreams},
 		{name: "delays", save: saveDelays, restore: restoreDelays, isOfDevices: true},

@@ -48,6 +48,7 @@ type robot struct {
 	skipsChanged bool // since the last applySkips
 	inOutage     bool // see followOutage
 
+	presses         presses
 	publishedInputs []*publishedInput
 	awayRules       *awayRules   // nil unless a reading was published since its server left
 	limitRoseAt     atomic.Int64 // µs, Unix: when one of its limits or latches last became true

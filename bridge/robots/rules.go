@@ -21,6 +21,8 @@ type rulebook struct {
 
 	limits   []*subscribe.Subscription // the conditions and computed bounds of limits and latches
 	compared []string                  // the patterns of the robots whose poses those read
+
+	fleetLatches []fleetLatch
 }
 
 func (b *rulebook) limitsByPoseOf(robot string) bool {
@@ -39,6 +41,9 @@ func (b *rulebook) findLimits(matcher *subscribe.Matcher) {
 		if probe, problem := matcher.NewProbe(sub); problem == nil { // Revise has reported any
 			compared, _ := probe.Others()
 			b.compared = append(b.compared, compared...)
+			if i < len(b.rules) && b.rules[i].Latch && !b.rules[i].Passive {
+				b.fleetLatches = append(b.fleetLatches, fleetLatch{&b.rules[i], probe})
+			}
 		}
 	}
 }
@@ -102,6 +107,7 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 		one.session.testing.Lock()
 		one.guard.setRules(next)
 		one.reckoning.setRules(next)
+		one.followLatches(next)
 		one.session.testing.Unlock()
 	}
 	r.compareFor(compiled.Subscriptions())

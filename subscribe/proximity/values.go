@@ -43,6 +43,16 @@ type Values struct {
 	// Timed is set if the robot's broker applies the timeouts of rules. An older one reports each
 	// argument only as a subscription has it.
 	Timed bool `wire:"5"`
+	// Spells are the recent past of the conditions that latches read, oldest first. A stage only passes them on.
+	Spells []Spell `wire:"6"`
+}
+
+// Spell is a time for which a condition kept its value, such as one press of a button. Its JSON is stored.
+type Spell struct {
+	Argument uint64 `wire:"1" json:"argument"`
+	IsTrue   bool   `wire:"2" json:"true"`
+	Began    int64  `wire:"3" json:"began"`            // µs, Unix; it identifies the spell
+	Length   int64  `wire:"4" json:"length,omitempty"` // µs; 0 until it ends
 }
 
 // valueSample is a robot's values on a timeline.

@@ -3,7 +3,6 @@ package hosting
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -70,12 +69,6 @@ func (s *Service) accept(ctx context.Context, p *parcel, previous *Claim) (outco
 		s.dropEvents(h, func(e *event) bool {
 			return slices.ContainsFunc(fresh, func(x *published.Reading) bool { return x.Device() == e.Reading.Device() })
 		})
-	}
-	if errors.Is(err, published.ErrOnlyOwnLatches) { // a resend would delay the next reading, which may be a press
-		for _, x := range fresh {
-			results[slices.Index(p.Readings, x)] = &protocol.ErrorInfo{Code: protocol.Unavailable, Message: p.Robot + " is away; " + err.Error()}
-		}
-	} else if err != nil {
 		return nil, err
 	}
 	s.mirror(h)

@@ -8,6 +8,7 @@ import (
 	"callboard/bridge/internal/published"
 	"callboard/player"
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/proximity"
 )
 
 // host holds the publishers of one of this broker's robots.
@@ -27,6 +28,7 @@ type host struct {
 	key     string
 	world   string
 	members []published.Device
+	spells  []proximity.Spell
 }
 
 // findHost finds or adds a robot's host.

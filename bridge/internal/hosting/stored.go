@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/internal/published"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
+	"callboard/subscribe/proximity"
 )
 
 // The value of a publisher's record says what kind its robot is.
@@ -32,6 +33,7 @@ type storedRobot struct {
 	World   string             `json:"world,omitempty"`
 	Turn    overlay.Turn       `json:"turn,omitempty"`
 	Members []published.Device `json:"members,omitempty"`
+	Spells  []proximity.Spell  `json:"spells,omitempty"`
 }
 
 // event is the latest reading of a device. Its JSON is stored if it is lasting and confirmed.
@@ -77,8 +79,10 @@ func (s *Service) storeLater(key string, value uint64) {
 // replaceKey stores next in the place of a key. Either may be "".
 func (s *Service) replaceKey(key *string, next string) {
 	if *key != next {
-		s.storeLater(next, 1)
-		s.storeLater(*key, 0)
+		var change Change
+		change.write(next, 1)
+		change.write(*key, 0)
+		s.broker.Commit(change)
 		*key = next
 	}
 }
@@ -153,6 +157,7 @@ func (s *Service) resumeKey(key string, value uint64, worlds map[string]string) 
 		h := s.findHost(robot.Robot)
 		s.storeLater(h.key, 0) // a crash has interrupted its replacement
 		h.key = key
+		h.spells = robot.Spells
 		h.members = append(h.members, robot.Members...)
 		worlds[robot.Robot] = robot.World
 		return
@@ -182,6 +187,7 @@ func (s *Service) resumeKey(key string, value uint64, worlds map[string]string) 
 func (s *Service) resumeHost(h *host) {
 	s.charge(h, RobotMemory+int64(len(h.publishers))*PublisherMemory, false)
 	if s.robots.IsPublished(h.robot) {
+		s.robots.Publishers().RestoreSpells(h.robot, h.spells)
 		for _, device := range h.members {
 			s.robots.Publishers().Watch(h.robot, device, true)
 		}
@@ -221,10 +227,12 @@ func (s *Service) mirror(h *host) {
 		return
 	}
 	world := s.robots.Publishers().WorldOf(h.robot)
-	if h.key == "" || world != h.world || !slices.Equal(members, h.members) {
+	spells := s.robots.Publishers().Spells(h.robot)
+	if h.key == "" || world != h.world || !slices.Equal(members, h.members) || !slices.Equal(spells, h.spells) {
+		h.spells = spells
 		h.members = members
 		h.world = world
-		s.replaceKey(&h.key, encodeKey(robotPrefix, storedRobot{h.robot, world, s.TurnOf(h.robot), members}))
+		s.replaceKey(&h.key, encodeKey(robotPrefix, storedRobot{h.robot, world, s.TurnOf(h.robot), members, spells}))
 	}
 }
 

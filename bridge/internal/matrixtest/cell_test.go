@@ -77,9 +77,6 @@ func (c cell) simulate(t *testing.T, play func(*world, *outcome)) (o outcome) {
 }
 
 func (c cell) interrupt(w *world, o *outcome) {
-	if c.needsHold() {
-		holdAllAtPress(w)
-	}
 	w.sleepUntil(breakAt)
 	o.brokenAt = breakAt + c.steps[0].pause
 	for _, s := range c.steps {

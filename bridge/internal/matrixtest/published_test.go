@@ -1,7 +1,6 @@
 package matrixtest
 
 import (
-	"context"
 	"net"
 	"slices"
 	"testing"
@@ -111,22 +110,6 @@ func publishedSituations() []situation {
 			s.alone("published-late-press", stands, throttle, trigger(2, true), trigger(2.5, false), fail(20, program, "")))
 	}
 	return all
-}
-
-// needsHold reports whether the robot's broker may be down while another one takes a press. The
-// manual has the button's program also hold all robots for that case.
-func (c cell) needsHold() bool {
-	endsOwner := func(s step) bool { return s.name == "restart" || s.name == "crash" }
-	return c.topology == linked && c.situation.String() == "stop-all/imminent" && slices.ContainsFunc(c.steps, endsOwner)
-}
-
-func holdAllAtPress(w *world) {
-	c := w.connect(nil)
-	w.Go(func(ctx context.Context) error {
-		w.sleepUntil(soonAt)
-		_, _ = c.Command(ctx, callboard.Command{Robot: "*", Name: "hold"}) // it reports the unreachable broker
-		return nil
-	})
 }
 
 func TestWhyNamesForgetForADeadButton(t *testing.T) {

@@ -1,7 +1,6 @@
 package published
 
 import (
-	"errors"
 	"time"
 
 	"callboard/player"
@@ -9,9 +8,6 @@ import (
 
 // MaxLag is for how long the publisher of a watched device may be detached, or behind.
 const MaxLag = time.Second
-
-// ErrOnlyOwnLatches refuses a reading that other robots may need, of a robot whose Player server is away.
-var ErrOnlyOwnLatches = errors.New("the reading was tested for its own latches, but not for the rules of other robots")
 
 // Liveness is the state of a device's publishers.
 type Liveness uint8
