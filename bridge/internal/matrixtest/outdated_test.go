@@ -94,7 +94,7 @@ func TestOutdatedEventStops(t *testing.T) {
 	}
 }
 
-func TestEventThatOthersMissIsRefused(t *testing.T) {
+func TestEventOfAnAwayRobotLatchesItAndOthers(t *testing.T) {
 	latches := stopRule("others", `other("r0", custom.pressed)`) + "robots = ['r1']\nlatch = true\n" +
 		strings.Replace(ownButtonRule(), "robots =", "latch = true\nrobots =", 1)
 	playEvent(t, latches, func(w *world) {
@@ -103,13 +103,12 @@ func TestEventThatOthersMissIsRefused(t *testing.T) {
 		w.expectSpeed(2, 0, cruise)
 		w.robots[0].disconnect()
 		sleep(1)
-		if err := button.Publish(w.Context(), pressed("r0", true)); err == nil || !strings.Contains(err.Error(), "other robots") {
-			w.Errorf("the press gave %v, but r1 has not seen it", err)
-		}
+		w.Must(button.Publish(w.Context(), pressed("r0", true)))
 		w.robots[0].reconnect()
 		w.expectSpeed(10, 1, stands)
 		w.Must(button.Publish(w.Context(), pressed("r0", false)))
 		w.expectSpeed(2, 0, stands)
+		w.expectSpeed(2, 1, stands)
 	})
 }
 
