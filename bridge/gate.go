@@ -272,6 +272,12 @@ func (g *gate) Publish(ctx context.Context, conn uint64, m *protocol.Publish) er
 	return n.Publish(ctx, c, m)
 }
 
+func (g *gate) NoteRefusedReading(ctx context.Context, conn uint64, m *protocol.Publish) {
+	if n, c, err := g.of(conn); err == nil {
+		n.NoteRefusedReading(ctx, c, m)
+	}
+}
+
 func (g *gate) Ack(ctx context.Context, conn uint64, m protocol.Ack) error {
 	n, c, err := g.of(conn)
 	if err != nil {

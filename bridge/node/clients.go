@@ -24,6 +24,7 @@ func (n *Node) Connect(out attach.Outbox, remote string) uint64 {
 func (n *Node) Disconnect(c uint64, how attach.Ending) {
 	n.queue.must(item{in: &overlay.Disconnected{Conn: overlay.Conn(c), Closed: how.Closed, Goodbye: how.Goodbye}})
 	if found := n.conn(overlay.Conn(c)); found != nil {
+		n.hosting.Leave(found.out)
 		if found.feed != nil {
 			n.hosting.Close(found.feed)
 		}
@@ -38,6 +39,9 @@ func (n *Node) Disconnect(c uint64, how attach.Ending) {
 func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant attach.Grant) error {
 	if found := n.conn(overlay.Conn(c)); found != nil {
 		found.grant = grant
+		if grant.Publish {
+			n.hosting.Greet(found.out, grant.Token, grant.Allows, &m, func(ctx context.Context) string { return found.findSession(ctx, n) })
+		}
 	}
 	in := &overlay.Hello{
 		Conn: overlay.Conn(c), Client: m.Client, Owner: grant.Token, Allowed: seen(grant), Attachment: m.Attachment, Session: m.Session, Num: m.Num,

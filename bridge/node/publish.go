@@ -20,28 +20,40 @@ import (
 func (n *Node) Publish(ctx context.Context, conn uint64, m *protocol.Publish) error {
 	reading, err := published.Parse(m)
 	if err != nil {
-		err = &protocol.Problem{Code: protocol.BadMessage, Message: err.Error()}
-	}
-	if reading == nil {
-		return err
+		n.NoteRefusedReading(ctx, conn, m)
+		return &protocol.Problem{Code: protocol.BadMessage, Message: err.Error()}
 	}
 	c := n.conn(overlay.Conn(conn))
-	if c == nil {
-		return nil // the connection is closing; without an answer, the client resends
+	if c != nil && c.openFeed(ctx, n) { // or else the connection is closing; without an answer, the client resends
+		n.hosting.Publish(ctx, c.feed, c.grant.Token, m, reading)
 	}
-	if c.feed == nil {
-		var session string
-		if n.hosting.AwaitReady(ctx) != nil || n.ask(ctx, func() { session = n.broker.SessionName(c.id) }) != nil || session == "" {
-			return nil
-		}
-		c.feed = hosting.NewFeed(session, c.out)
-	}
-	if err != nil {
-		n.hosting.NoteInvalid(ctx, c.feed, m.Robot, reading, err)
-		return err
-	}
-	n.hosting.Publish(ctx, c.feed, c.grant.Token, m, reading)
 	return nil
+}
+
+// NoteRefusedReading outdates the connection's last event for the device of a refused message.
+func (n *Node) NoteRefusedReading(ctx context.Context, conn uint64, m *protocol.Publish) {
+	if c := n.conn(overlay.Conn(conn)); c != nil && c.openFeed(ctx, n) {
+		n.hosting.NoteInvalid(ctx, c.feed, m)
+	}
+}
+
+// openFeed reports whether the connection can publish.
+func (c *conn) openFeed(ctx context.Context, n *Node) bool {
+	if c.feed == nil && n.hosting.AwaitReady(ctx) == nil {
+		if session := c.findSession(ctx, n); session != "" {
+			c.feed = hosting.NewFeed(session, c.out)
+		}
+	}
+	return c.feed != nil
+}
+
+// findSession returns "" if the connection has none.
+func (c *conn) findSession(ctx context.Context, n *Node) string {
+	var session string
+	if n.ask(ctx, func() { session = n.broker.SessionName(c.id) }) != nil {
+		return ""
+	}
+	return session
 }
 
 func newHosting(n *Node) *hosting.Service {
@@ -162,21 +174,23 @@ func (h hostingNetwork) Reachable(ctx context.Context) []overlay.BrokerID {
 	return others
 }
 
-func (h hostingNetwork) IsWhole(ctx context.Context) bool {
+func (h hostingNetwork) Unreachable(ctx context.Context) (brokers []string, isWhole bool) {
 	if !h.IsLinked() {
-		return true
+		return nil, true
 	}
 	n := h.node
 	var states []overlay.LinkState
 	if n.ask(ctx, func() { states = n.broker.LinkStates() }) != nil {
-		return false
+		return nil, false
 	}
 	known := slices.Clone(n.neighbourIDs())
 	for _, state := range states {
 		known = append(known, string(state.Broker))
 	}
 	reachable := append(h.Reachable(ctx), n.config.Overlay.ID)
-	return !slices.ContainsFunc(known, func(id string) bool { return !slices.Contains(reachable, overlay.BrokerID(id)) })
+	brokers = slices.DeleteFunc(known, func(id string) bool { return slices.Contains(reachable, overlay.BrokerID(id)) })
+	slices.Sort(brokers)
+	return slices.Compact(brokers), len(brokers) == 0
 }
 
 func (h hostingNetwork) Ask(ctx context.Context, to overlay.BrokerID, robot string, q *hosting.Question) (json.RawMessage, error) {

@@ -25,7 +25,7 @@ func (n *Node) Why(ctx context.Context, q why.Question, grant attach.Grant) (why
 	ctx, cancel := context.WithTimeout(ctx, listTime)
 	defer cancel()
 	if !n.networked() || n.reads(q.Robot) {
-		return explainOwn(ctx, n.robots, q, grant.Robots)
+		return explainOwn(ctx, n.robots, n.hosting, q, grant.Robots)
 	}
 	// A broker that does not know Why takes the question for one about an unknown list.
 	body, err := n.askBroker(ctx, "", q.Robot, question{Why: &q, List: "why", Robots: grant.Robots, Token: grant.Token})
@@ -49,7 +49,7 @@ func (n *Node) Why(ctx context.Context, q why.Question, grant attach.Grant) (why
 }
 
 func (n *Node) answerWhy(ctx context.Context, q question) ([]byte, error) {
-	answer, err := explainOwn(ctx, n.robots, *q.Why, q.Robots)
+	answer, err := explainOwn(ctx, n.robots, n.hosting, *q.Why, q.Robots)
 	if refusal, ok := errors.AsType[*protocol.Problem](err); ok {
 		return json.Marshal(whyAnswer{Refusal: refusal})
 	}

@@ -1,18 +1,20 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
+	"callboard/bridge/internal/hosting"
 	"callboard/bridge/robots"
 	"callboard/bridge/why"
 	"callboard/player/problem"
 )
 
 // explainOwn is Robots.Why with the remedies for published robots and devices.
-func explainOwn(ctx context.Context, local *robots.Robots, q why.Question, allowed []string) (why.Answer, error) {
+func explainOwn(ctx context.Context, local *robots.Robots, hosts *hosting.Service, q why.Question, allowed []string) (why.Answer, error) {
 	answer, err := local.Why(ctx, q, allowed)
 	devices := local.Publishers().Statuses(q.Robot)
 	for i := range answer.Reasons {
@@ -23,12 +25,14 @@ func explainOwn(ctx context.Context, local *robots.Robots, q why.Question, allow
 		for _, cause := range strings.Split(reason.Message, ": ") {
 			if reason.Code == why.Blind && (local.IsPublished(cause) || local.Publishers().IsDeclared(cause)) {
 				reason.Remedy = fmt.Sprintf("Check the program that publishes %s, and its link. If it reports only changes, make it publish again.", cause)
+				reason.Remedy = cmp.Or(hosts.Obstacle(ctx, cause), reason.Remedy)
 			}
 		}
 		for _, d := range devices {
 			if reason.Code == why.Blind && d.IsMember && d.LacksReading && slices.Contains(strings.Fields(reason.Message), d.String()) {
 				reason.Remedy = fmt.Sprintf("Check the program that publishes %s, and its link. If it reports only changes, make it publish again. If it is gone for good, remove any declaration of it, and run `send %s forget`.",
 					d.Device, problem.ShellWord(q.Robot))
+				reason.Remedy = cmp.Or(hosts.Obstacle(ctx, q.Robot), reason.Remedy)
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -94,6 +95,10 @@ func (c *Client) begin(conn *connection, a *attempt) (tried uint64) {
 		conn.began = c.lost
 	}
 	hello := protocol.Hello{Op: protocol.OpHello, Client: c.config.Client, Token: c.config.Token, Term: c.terms[conn.url], Clock: true}
+	if c.conn == nil && len(c.publications.lastIDs) > 0 { // during a move, later readings may take the old connection
+		hello.Published = slices.Sorted(maps.Values(c.publications.lastIDs))
+		hello.Publisher = c.keyPrefix
+	}
 	tried = c.attachment
 	if tried > 0 && !c.config.Anonymous {
 		c.attachment++

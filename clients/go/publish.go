@@ -1,6 +1,7 @@
 package callboard
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,6 +15,7 @@ const (
 	publishPrefix = requestPrefix + "p"
 	maxUnreplied  = 4 << 20   // bytes of readings that are kept for resending
 	maxUnwritten  = 256 << 10 // bytes of unconfirmed readings that wait for a socket
+	maxLastIDs    = 256       // devices whose last readings a hello names
 )
 
 // publications are the readings that wait for replies. Client.mu guards them.
@@ -21,6 +23,27 @@ type publications struct {
 	pending []publication // in the order sent
 	bytes   int
 	changed chan struct{} // closed when there may be room; nil if nobody waits
+	lastIDs map[publishedDevice]string
+}
+
+type publishedDevice struct {
+	robot, kind string
+	index       int
+}
+
+// noteLast records a device's last reading, even if it will never be sent. id is "" for an unconfirmed one.
+func (c *Client) noteLast(r Reading, id string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	all := &c.publications
+	if all.lastIDs == nil {
+		all.lastIDs = map[publishedDevice]string{}
+	}
+	device := publishedDevice{r.Robot, cmp.Or(r.Interface, "custom"), r.Index}
+	delete(all.lastIDs, device)
+	if id != "" && len(all.lastIDs) < maxLastIDs {
+		all.lastIDs[device] = id
+	}
 }
 
 type publication struct {
@@ -50,6 +73,7 @@ func (c *Client) Publish(ctx context.Context, r Reading) error {
 // only that wait.
 func (c *Client) StartPublish(ctx context.Context, r Reading) (<-chan error, error) {
 	id := publishPrefix + strconv.FormatUint(c.lastID.Add(1), 10)
+	c.noteLast(r, id)
 	text, err := r.encode(id, c.keyPrefix)
 	if err != nil {
 		return nil, err
@@ -74,6 +98,7 @@ func (c *Client) StartPublish(ctx context.Context, r Reading) (<-chan error, err
 // PublishUnconfirmed sends a reading at most once. It blocks while the client is
 // detached or the connection is congested. A rejection arrives as a Failure event.
 func (c *Client) PublishUnconfirmed(ctx context.Context, r Reading) error {
+	c.noteLast(r, "")
 	text, err := r.encode("", "")
 	if err != nil {
 		return err

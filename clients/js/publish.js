@@ -6,6 +6,7 @@ const maxPending = 256; // readings that are kept for resending
 const maxPendingBytes = 4 << 20;
 const maxUnwritten = 256 << 10; // bytes in the socket, above which unconfirmed readings wait
 const maxWaitingBytes = 16 << 20; // of a program that does not await its calls
+const maxLastIds = 256; // devices whose last readings a hello names
 const maxBurst = 1024; // unconfirmed readings before the event loop gets a turn
 
 /**
@@ -23,6 +24,8 @@ export class Publisher {
   /** @type {Map<string, Publication>} in the order sent */
   #pending = new Map();
   #pendingBytes = 0;
+  /** @type {Map<string, string>} by device */
+  #lastIds = new Map();
   /** @type {Set<Publication>} not yet admitted, in call order */
   #waiting = new Set();
   #waitingBytes = 0;
@@ -42,12 +45,15 @@ export class Publisher {
    * @returns {Promise<{confirmed: Promise<void>}>}
    */
   async start(reading, confirm, signal) {
+    const device = `${reading.robot}\t${reading.interface ?? "custom"}\t${reading.index ?? 0}`;
+    this.#lastIds.delete(device); // even if this reading is never sent
     signal?.throwIfAborted();
     if (this.#ended) throw this.#ended;
     const message = JSON.parse(JSON.stringify({ // a copy, because the caller may reuse its buffers
       ...reading, op: "publish", interface: reading.interface ?? "custom",
       id: confirm ? prefix + ++this.#counter : undefined, publisher: confirm ? this.#name : undefined,
     }, publishable));
+    if (confirm && this.#lastIds.size < maxLastIds) this.#lastIds.set(device, message.id);
     const p = { message, size: checkSize(message), admitted: outcome(), confirmed: outcome() };
     if (this.#waitingBytes + p.size > maxWaitingBytes) throw new CallboardError({ code: "overloaded", message: "too many readings are waiting; await each call" });
     if (signal) this.#abortOn(signal, p);
@@ -103,6 +109,9 @@ export class Publisher {
     return false;
   }
 
+  /** @returns {{published?: string[], publisher?: string}} the fields of a hello that name each device's last reading */
+  hello() { return this.#lastIds.size > 0 ? { published: [...this.#lastIds.values()], publisher: this.#name } : {}; }
+
   /** @param {Connection} connection one that has been welcomed */
   attached(connection) {
     this.#connection = connection;
@@ -143,7 +152,10 @@ export class Publisher {
    * @param {CallboardError} error
    * @returns {boolean} whether it answers a reading
    */
-  failed({ id, code, message }) { return this.replied({ id: id ?? "", ok: false, error: { code, message } }); }
+  failed({ id, code, message }) {
+    if (code === "bad_message") this.#lastIds.clear(); // it may have been meant for any device
+    return this.replied({ id: id ?? "", ok: false, error: { code, message } });
+  }
 }
 
 /**

@@ -132,7 +132,7 @@ export class Session {
     const term = this.terms.of(url);
     return {
       op: "hello", clock: true, ...this.#who(), ...(token && { token }), ...(term && { term }), ...(window && { window }), ...(linger && { linger }),
-      ...(subscriptions.length > 0 && { subscriptions, blind: true }), ...(tasks.length > 0 && { tasks }),
+      ...(subscriptions.length > 0 && { subscriptions, blind: true }), ...(tasks.length > 0 && { tasks }), ...this.publisher.hello(),
     };
   }
 

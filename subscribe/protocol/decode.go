@@ -61,6 +61,7 @@ func (o *object) message() (any, *Invalid) {
 			"window": pointer(&m.Window, count), "linger": count(&m.Linger), "away": pointer(&m.Away, texts),
 			"seen": counts(&m.Seen), "tasks": texts(&m.Tasks), "term": count(&m.Term), "standby": truth(&m.Standby),
 			"clock": truth(&m.Clock), "blind": truth(&m.Blind), "belief": pointer(&m.Belief, belief),
+			"published": texts(&m.Published), "publisher": text(&m.Publisher),
 		})
 	case OpSubscribe:
 		m := &Subscribe{Op: op}

@@ -148,6 +148,10 @@ type Hello struct {
 	Clock bool `json:"clock,omitempty"`
 	// Blind asks for a Blind for each of Subscriptions, even for those that lack nothing.
 	Blind bool `json:"blind,omitempty"`
+	// Published has the ID of the last reading that the client has published for each device, and
+	// Publisher is their scope.
+	Published []string `json:"published,omitempty"`
+	Publisher string   `json:"publisher,omitempty"`
 }
 
 // Subscribe asks for notifications.

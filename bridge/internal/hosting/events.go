@@ -16,16 +16,21 @@ const refreshEach = time.Minute
 // replaceEvents makes readings the latest of their devices, and adds the writes for that to a change.
 func (s *Service) replaceEvents(h *host, p *parcel, readings []*published.Reading, change *Change) {
 	for _, x := range readings {
-		next := &event{Session: p.Session, Edge: p.Edge, ArrivedAt: s.config.Clock.Micro() - x.Delay.Microseconds(), Reading: x}
+		next := &event{Session: p.Session, Edge: p.Edge, Stream: p.Stream, ArrivedAt: s.config.Clock.Micro() - x.Delay.Microseconds(), Reading: x}
 		next.storedAt = next.ArrivedAt
 		old := h.events[x.Device()]
 		h.events[x.Device()] = next
+		if old == nil || old.Stream != p.Stream {
+			p.changesPublisher = true
+			s.takeReplicated(h.robot, x.Device())
+		}
 		if old == nil || old.key == "" {
 			continue // mirror stores it, if the robot finds that it lasts
 		}
 		if x.ID != 0 && next.repeats(old) && next.ArrivedAt-old.storedAt < refreshEach.Microseconds() {
 			next.key = old.key
 			next.storedAt = old.storedAt
+			next.isUnstoredRepeat = true
 			continue
 		}
 		change.write(old.key, 0)
@@ -33,6 +38,16 @@ func (s *Service) replaceEvents(h *host, p *parcel, readings []*published.Readin
 			next.key = next.encode(h.robot)
 			change.write(next.key, 1)
 		}
+	}
+}
+
+// storeLastRepeat stores the last of a run of equal readings, because its program vouches only for that id.
+func (s *Service) storeLastRepeat(h *host, e *event) {
+	isQuiet := s.config.Clock.Micro()-e.ArrivedAt > 2*published.MaxLag.Microseconds()
+	if isQuiet && e.isUnstoredRepeat && e.key != "" {
+		e.isUnstoredRepeat = false
+		e.storedAt = e.ArrivedAt
+		s.replaceKey(&e.key, e.encode(h.robot))
 	}
 }
 
@@ -51,11 +66,14 @@ type eventCheck struct {
 	arrivedAt  time.Time
 	wasDoubted bool
 	isMissed   bool
-	isSettled  bool // all brokers have answered
+	isSettled  bool // its program vouches for it, or all brokers have answered
 }
 
 func (s *Service) newEventCheck(robot string, e *event) *eventCheck {
 	query := eventQuery{Session: e.Session, Device: publisherKey(robot, e.Reading.Addr().String(), e.Session), Edge: e.Edge}
+	query.Robot = robot
+	query.Address = e.Reading.Device()
+	query.Reading = e.id()
 	age := time.Duration(s.config.Clock.Micro()-e.ArrivedAt) * time.Microsecond
 	return &eventCheck{query: query, arrivedAt: time.Now().Add(-age), wasDoubted: e.isDoubted}
 }
@@ -72,6 +90,9 @@ func (s *Service) settleDoubts(ctx context.Context, all sightings) {
 	var doubted []*eventCheck
 	for session, one := range all {
 		for _, check := range one.checks {
+			if one.marks[vouchedMark+check.query.Device] {
+				continue
+			}
 			if one.attached && check.wasDoubted {
 				doubted = append(doubted, check)
 				q.Sessions = append(q.Sessions, session)
@@ -84,7 +105,7 @@ func (s *Service) settleDoubts(ctx context.Context, all sightings) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, published.MaxLag)
 	defer cancel()
-	isWhole := s.network.IsWhole(ctx)
+	_, isWhole := s.network.Unreachable(ctx)
 	brokers := s.network.Reachable(ctx)
 	isWhole = isWhole && ctx.Err() == nil
 	answers := Poll[map[string]bool](ctx, brokers, func(overlay.BrokerID) *Question { return &q }, s.network.Ask)
@@ -105,7 +126,12 @@ func (s *Service) applyEventChecks(h *host, all sightings, at time.Time) {
 		if found == nil || found.checks[last] == nil {
 			continue
 		}
+		s.storeLastRepeat(h, last)
 		check := found.checks[last]
+		if found.marks[vouchedMark+check.query.Device] { // any miss is older
+			check.isSettled = true
+			check.isMissed = false
+		}
 		// The doubt lasts with a miss, so that the broker which has it is asked again.
 		if check.isSettled && !check.isMissed && !last.doubtedAt.After(at) {
 			last.isDoubted = false

@@ -54,6 +54,8 @@ type parcel struct {
 	Edge     overlay.BrokerID     `json:"edge"`
 	Stream   uint64               `json:"stream"` // the scope of the readings' ids
 	Readings []*published.Reading `json:"readings"`
+
+	changesPublisher bool // set by the host: a device's previous reading was not of this stream
 }
 
 // outcomes has the error of each reading of a parcel, nil for one that was accepted.
@@ -72,12 +74,21 @@ func (s *Service) Publish(ctx context.Context, f *Feed, token string, m *protoco
 	s.enqueue(ctx, f, &queued{id: m.ID, robot: m.Robot, stream: stream, reading: reading, sentAt: time.Now().Add(-lag)})
 }
 
-// NoteInvalid is Publish for a reading that the caller refuses. It outdates the device's last event.
-func (s *Service) NoteInvalid(ctx context.Context, f *Feed, robot string, reading *published.Reading, err error) {
-	s.enqueue(ctx, f, &queued{robot: robot, reading: reading, problem: ErrorInfo(err)})
+// NoteInvalid is Publish for a reading that the caller refuses. It outdates the session's last event
+// of that device, or of all devices if the message names none.
+func (s *Service) NoteInvalid(ctx context.Context, f *Feed, m *protocol.Publish) {
+	problem := &protocol.ErrorInfo{Code: protocol.BadMessage}
+	devices := published.DevicesOf(m)
+	if devices == nil {
+		s.enqueue(ctx, f, &queued{robot: allDevices, reading: &published.Reading{}, problem: problem})
+	}
+	for _, d := range devices {
+		s.enqueue(ctx, f, &queued{robot: m.Robot, reading: &published.Reading{Interface: d.Interface, Index: d.Index}, problem: problem})
+	}
 }
 
 func (s *Service) enqueue(ctx context.Context, f *Feed, q *queued) {
+	s.noteSent(f.out, q)
 	select {
 	case f.queue <- q:
 	case <-s.ctx.Done():

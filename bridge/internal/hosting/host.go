@@ -23,6 +23,8 @@ type host struct {
 	devices    map[player.Addr]int64 // bytes of each
 	events     map[published.Device]*event
 	statuses   []published.Status
+	shared     []readingID // the events of the latest replica
+	sharedAt   time.Time
 
 	// A published robot, as it is stored.
 	key     string

@@ -79,7 +79,7 @@ func (*site) AwaitStored(context.Context) error             { return nil }
 func (*site) AwaitRoom(context.Context)                     {}
 func (*site) AwaitInstalled(context.Context)                {}
 func (*site) IsLinked() bool                                { return false }
-func (*site) IsWhole(context.Context) bool                  { return true }
+func (*site) Unreachable(context.Context) ([]string, bool)  { return nil, true }
 func (*site) Contest(string) *overlay.RobotRefused          { return nil }
 func (*site) LearnWorlds(context.Context)                   {}
 func (*site) Send(any)                                      {}

@@ -67,6 +67,7 @@ func (s *Service) Run(ctx context.Context, start <-chan struct{}) {
 	s.ctx = ctx
 	close(s.ready)
 	defer s.workers.Wait()
+	s.workers.Go(func() { s.runReplicas(ctx) })
 	heartbeats := time.NewTicker(s.config.Heartbeat)
 	defer heartbeats.Stop()
 	var probe <-chan time.Time

@@ -31,6 +31,10 @@ type eventQuery struct {
 	Device  string           `json:"device"` // a publisherKey
 	Edge    overlay.BrokerID `json:"edge"`   // that delivered the event
 	Age     time.Duration    `json:"age"`    // not a time, because clocks differ
+
+	Robot   string           `json:"robot"`
+	Address published.Device `json:"address"`
+	Reading readingID        `json:"reading"`
 }
 
 // noteDelivery records which readings have missed their host.
@@ -44,7 +48,11 @@ func (s *Service) noteDelivery(session string, some []*queued, to destination) {
 	}
 	latest := map[string]*queued{}
 	for _, q := range some {
-		latest[publisherKey(q.robot, q.reading.Addr().String(), session)] = q
+		if q.robot == allDevices {
+			latest[allDevices] = q
+		} else {
+			latest[publisherKey(q.robot, q.reading.Addr().String(), session)] = q
+		}
 	}
 	for device, q := range latest {
 		old, hasOld := one.misses[device]

@@ -23,6 +23,8 @@ type Question struct {
 	Probes   []string     `json:"probes,omitempty"`   // those of Sessions that are to be pinged
 	Events   []eventQuery `json:"events,omitempty"`   // of Sessions
 	Poses    []string     `json:"poses,omitempty"`    // robots; answered by those whose poses a limit or latch compares
+	Replicas []replica    `json:"replicas,omitempty"`
+	Obstacle string       `json:"obstacle,omitempty"` // a robot; answered by localObstacle
 }
 
 // Answer answers another broker's question. Call it after Resume.
@@ -35,13 +37,17 @@ func (s *Service) Answer(ctx context.Context, q *Question) (any, error) {
 		if err := s.AwaitReady(ctx); err != nil {
 			return nil, err
 		}
-		return s.accept(ctx, q.Parcel, nil) // the answer waits for the store, like any output
+		return s.acceptAndShare(ctx, q.Parcel, nil) // the answer waits for the store, like any output
 	case q.Sessions != nil:
 		return s.findSessions(ctx, q, false)
 	case q.Poses != nil:
 		return slices.DeleteFunc(q.Poses, func(robot string) bool { return !s.robots.Publishers().LimitsByPoseOf(robot) }), nil
 	case q.Reads != "":
 		return s.reads(q.Reads) && !s.robots.IsPublished(q.Reads), nil
+	case q.Obstacle != "":
+		return s.localObstacle(ctx, q.Obstacle), nil
+	case q.Replicas != nil:
+		s.keepReplicas(q.Replicas)
 	case q.Flush:
 		s.flushLinks(ctx)
 	}

@@ -86,7 +86,7 @@ func (s *Service) send(ctx context.Context, p *parcel, mayMove bool) (outcomes, 
 			}
 		}
 	}
-	results, err := s.accept(ctx, p, &claim)
+	results, err := s.acceptAndShare(ctx, p, &claim)
 	if !hasCode(err, protocol.NotFound) {
 		return results, to, err
 	}

@@ -20,6 +20,8 @@ const (
 const (
 	lateMark   = "late\t"   // it has not answered in time
 	timelyMark = "timely\t" // it has answered in time on its present connection
+
+	vouchedMark = "vouched\t" // precedes the publisherKey of an event that is its program's last
 )
 
 // sender is a session that has published through this broker. Service.mu guards it.
@@ -69,6 +71,7 @@ func (s *Service) findSessions(ctx context.Context, q *Question, isOwn bool) (ma
 			s.markSession(answer, session, clients[session])
 		}
 	}
+	s.markVouched(answer, q.Events, clients)
 	s.markMisses(answer, q.Events, isOwn)
 	return answer, nil
 }
@@ -110,7 +113,7 @@ func (s *Service) dropEndedSenders(ctx context.Context) {
 		return
 	}
 	isLinked := s.network.IsLinked()
-	isWhole := s.network.IsWhole(ctx)
+	_, isWhole := s.network.Unreachable(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for session, one := range s.senders {

@@ -36,8 +36,8 @@ type Network interface {
 	// IsLinked reports whether the broker has neighbours.
 	IsLinked() bool
 	Reachable(context.Context) []overlay.BrokerID
-	// IsWhole reports whether no broker is known to be unreachable.
-	IsWhole(context.Context) bool
+	// Unreachable returns the known brokers that are unreachable. isWhole says that there surely is none.
+	Unreachable(context.Context) (brokers []string, isWhole bool)
 	// Ask puts a question to a broker, by default the one that the registry names for a robot.
 	Ask(ctx context.Context, to overlay.BrokerID, robot string, q *Question) (json.RawMessage, error)
 	// Claim returns who is known to have a robot's name.
@@ -122,6 +122,10 @@ type Service struct {
 	hosts   map[string]*host   // by robot
 	watched map[string]bool    // the robots that have a watched device
 	senders map[string]*sender // by session
+
+	testimonies  map[Client]*testimony
+	replicas     map[string]*replica // by robot
+	replicaBytes int
 }
 
 // New returns a Service that accepts no readings until Run.
@@ -130,6 +134,7 @@ func New(c Config) *Service {
 		config: c, broker: c.Broker, network: c.Network,
 		ready: make(chan struct{}), ended: make(chan struct{}), check: make(chan struct{}, 1),
 		stored: map[string]uint64{}, hosts: map[string]*host{}, watched: map[string]bool{}, senders: map[string]*sender{},
+		testimonies: map[Client]*testimony{}, replicas: map[string]*replica{},
 	}
 }
 

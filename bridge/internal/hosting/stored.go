@@ -39,8 +39,9 @@ type storedRobot struct {
 // event is the latest reading of a device. Its JSON is stored if it is lasting and confirmed.
 type event struct {
 	Session   string             `json:"session"`
-	Edge      overlay.BrokerID   `json:"edge"`       // that delivered it
-	ArrivedAt int64              `json:"arrived_at"` // µs, Unix
+	Edge      overlay.BrokerID   `json:"edge"`             // that delivered it
+	Stream    uint64             `json:"stream,omitempty"` // the scope of the reading's id
+	ArrivedAt int64              `json:"arrived_at"`       // µs, Unix
 	Reading   *published.Reading `json:"reading"`
 
 	isLasting   bool
@@ -49,6 +50,8 @@ type event struct {
 	missedSince time.Time // zero unless a broker reports a later reading
 	isDoubted   bool      // its session may have visited brokers that have yet to answer
 	doubtedAt   time.Time
+
+	isUnstoredRepeat bool // key has an earlier, equal reading
 }
 
 // publisherKey cannot equal a receipt's key. Names of robots and devices have no tabs.

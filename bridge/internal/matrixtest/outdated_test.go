@@ -111,19 +111,3 @@ func TestEventOfAnAwayRobotLatchesItAndOthers(t *testing.T) {
 		w.expectSpeed(2, 1, stands)
 	})
 }
-
-func TestWhyAsksForTheEventOfADeadBroker(t *testing.T) {
-	text := stopRule("all", `other("button", custom.pressed)`) + "robots = ['r*']\n[robot.button]\npublished = true\ndevice.custom.events = true\n"
-	playEvent(t, text, func(w *world) {
-		button := w.connect(nil)
-		w.Must(button.Publish(w.Context(), pressed("button", false)))
-		w.expectSpeed(2, 0, cruise)
-		w.brokers[1].Kill()
-		w.expectSpeed(10, 0, stands)
-		if answer := fmt.Sprint(w.why(w.robots[0]).Reasons); !strings.Contains(answer, "publish again") {
-			w.Errorf("why lacks the remedy: %s", answer)
-		}
-		w.Must(button.Publish(w.Context(), pressed("button", false)))
-		w.expectSpeed(5, 0, cruise)
-	})
-}

@@ -51,9 +51,11 @@ type client struct {
 func (c *client) Receive(ctx context.Context, binary bool, message []byte) error {
 	m, text, problem := c.decode(binary, message)
 	if _, hello := m.(*protocol.Hello); len(message) > protocol.MaxMessage && !hello && !protocol.SaysHello(text) {
+		c.noteMalformed(ctx, message, nil)
 		return attach.ErrTooLarge
 	}
 	if problem != nil {
+		c.noteMalformed(ctx, message, text)
 		if problem.ID == "" && len(message) <= protocol.MaxMessage {
 			problem.ID = salvageID(text)
 		}

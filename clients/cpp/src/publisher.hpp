@@ -1,6 +1,7 @@
 #pragma once
 
 #include <list>
+#include <map>
 
 #include "link.hpp"
 #include "options.hpp"
@@ -22,10 +23,14 @@ class Publisher {
   bool empty() const { return unanswered_.empty(); }
 
   Reading prepare(Json message, bool confirm) {
+    const std::string index = field(message, "index").is_null() ? "0" : field(message, "index").dump();
+    const std::string device = string_field(message, "robot") + '\t' + string_field(message, "interface") + '\t' + index;
+    last_ids_.erase(device);
     if (confirm) {
       counter_++;
       message["id"] = "~p" + std::to_string(counter_);
       message["publisher"] = name_;
+      if (last_ids_.size() < max_last_ids) last_ids_[device] = string_field(message, "id");
     }
     return {string_field(message, "id"), encode_checked(message), link_.now};
   }
@@ -43,6 +48,12 @@ class Publisher {
     if (reading.id.empty()) reading.answer.resolve(nullptr);
     else unanswered_.push_back(std::move(reading));
     return reply;
+  }
+
+  // Names each device's last reading in a hello.
+  void greet(Json& hello) const {
+    for (const auto& last : last_ids_) hello["published"].push_back(last.second);
+    if (!last_ids_.empty()) hello["publisher"] = name_;
   }
 
   void attach() {
@@ -63,6 +74,7 @@ class Publisher {
 
   // Takes a reply or an error, and reports whether it was for a reading.
   bool receive_answer(const Json& message) {
+    if (field(message, "code") == "bad_message") last_ids_.clear();  // it may have been meant for any device
     const std::string id = string_field(message, "id");
     const auto reading = std::find_if(unanswered_.begin(), unanswered_.end(), [&](const Reading& sent) { return sent.id == id; });
     if (reading == unanswered_.end()) return false;
@@ -74,6 +86,7 @@ class Publisher {
   }
 
  private:
+  static constexpr std::size_t max_last_ids = 256;
   static constexpr std::size_t max_unanswered = 256;
   static constexpr std::size_t max_unanswered_bytes = 4 << 20;
   static constexpr std::size_t max_unwritten = 256 << 10;
@@ -81,6 +94,7 @@ class Publisher {
   Link& link_;
   std::string name_;
   std::list<Reading> unanswered_;
+  std::map<std::string, std::string> last_ids_;  // by device
   std::uint64_t counter_ = 0;
 };
 

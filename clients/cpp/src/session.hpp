@@ -58,6 +58,7 @@ class Session {
     const Json keys = requests.accepted_keys();
     Json hello = basic_hello(url);
     hello["clock"] = true;
+    publisher.greet(hello);
     if (!config_.anonymous) {
       hello.update(identity_.greet(link.now));
       hello.update(progress);

@@ -16,6 +16,7 @@ from .native import native
 PREFIX = "~p"
 MAX_PENDING = 256  # readings that are kept for resending
 MAX_PENDING_BYTES = 4 << 20
+MAX_LAST_IDS = 256  # devices whose last readings a hello names
 MAX_UNWRITTEN = 256 << 10  # bytes in the outbox, above which unconfirmed readings wait
 
 
@@ -32,16 +33,21 @@ class Publisher:
         self._connection: Connection | None = None
         self._pending: dict[str, _Publication] = {}  # in the order sent
         self._bytes = 0
+        self._last_ids: dict[str, str] = {}  # by device
         self._turn = asyncio.Lock()  # first in, first out
         self._changed = asyncio.Event()
         self._ended: CallboardError | None = None
 
     async def start(self, fields: Message, confirm: bool) -> asyncio.Future[None]:
         """Waits until there is room for a reading. Returns its future result."""
+        device = f"{fields.get('robot')}\t{fields.get('interface')}\t{fields.get('index') or 0}"
+        self._last_ids.pop(device, None)  # even if this reading is never sent
         message = {"op": "publish", **_plain(native(fields))}
         if confirm:
             self._counter += 1
             message |= {"id": f"{PREFIX}{self._counter}", "publisher": self._name}
+            if len(self._last_ids) < MAX_LAST_IDS:
+                self._last_ids[device] = message["id"]
         p = _Publication(message, check_size(message), asyncio.get_running_loop().create_future())
         async with self._turn:
             while not self._ended and not self._fits(p):
@@ -62,6 +68,10 @@ class Publisher:
         if "id" in p.message:
             return len(self._pending) < MAX_PENDING and self._bytes + p.size <= MAX_PENDING_BYTES
         return self._connection is not None and self._connection.unwritten < MAX_UNWRITTEN
+
+    def hello(self) -> Message:
+        """Returns the fields of a hello that name each device's last reading."""
+        return {"published": list(self._last_ids.values()), "publisher": self._name} if self._last_ids else {}
 
     def attached(self, connection: Connection) -> None:
         self._connection = connection
@@ -85,6 +95,8 @@ class Publisher:
 
     def failed(self, error: CallboardError) -> bool:
         """Handles an error. Reports whether it answers a reading."""
+        if error.code == "bad_message":  # it may have been meant for any device
+            self._last_ids.clear()
         return self._finish(error.id or "", error)
 
     def _finish(self, id: str, error: CallboardError | None) -> bool:

@@ -114,7 +114,7 @@ class Session:
     def hello(self, connection: Connection, welcomed: Callable[[], None]) -> None:
         """Says hello; welcomed is called once the broker has taken this client."""
         self._connection, self._welcomed = connection, welcomed
-        message: Message = {"op": "hello", "clock": True, **self._identity.hello()}
+        message: Message = {"op": "hello", "clock": True, **self._identity.hello(), **self.publisher.hello()}
         if self._identity.session:
             message |= {"session": self._identity.session, "num": self._sequences.hello(), "away": sorted(self._robots.come.away)}
         if self.client:
