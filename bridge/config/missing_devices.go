@@ -10,6 +10,9 @@ import (
 	"callboard/player/problem"
 )
 
+// publishable are the interfaces besides custom that a program may publish at any time.
+var publishable = []string{"laser", "sonar", "position2d", "position3d", "power"}
+
 // MissingDevices warns of the settings for devices that their robot lacks, given all devices of some robots.
 func (c *Config) MissingDevices(byRobot map[string][]*player.Device) (warnings problem.List) {
 	for _, robot := range slices.Sorted(maps.Keys(byRobot)) {
@@ -19,12 +22,19 @@ func (c *Config) MissingDevices(byRobot map[string][]*player.Device) (warnings p
 			if len(devices) == 0 || namesDevice(name, devices) {
 				return
 			}
-			text := fmt.Sprintf("robot %s has no device %s, so this setting has no effect; its devices are %s", robot, name, strings.Join(deviceNames(devices), ", "))
+			effect := "no effect"
+			if interf, _, _ := strings.Cut(name, ":"); key[0] == "device" && slices.Contains(publishable, interf) {
+				effect += " unless a program publishes it"
+			}
+			text := fmt.Sprintf("robot %s has no device %s, so this setting has %s; its devices are %s", robot, name, effect, strings.Join(deviceNames(devices), ", "))
 			warnings = append(warnings, c.Warning(text, append([]string{"robot", robot}, key...)...))
 		}
 		for _, name := range slices.Sorted(maps.Keys(settings.Devices)) {
-			interf, _, _ := strings.Cut(name, ":")
-			if interf != player.InterfaceCustom.String() { // a program may publish that at any time
+			interf, _, hasIndex := strings.Cut(name, ":")
+			timing := settings.Devices[name].Timing
+			isMember := hasIndex && (timing.Events != nil || timing.Period != nil)
+			awaitsProgram := interf == player.InterfaceCustom.String() || isMember && slices.Contains(publishable, interf)
+			if !awaitsProgram {
 				warn(name, "device", name)
 			}
 		}

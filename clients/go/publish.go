@@ -1,7 +1,6 @@
 package callboard
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -24,6 +23,8 @@ type publications struct {
 	bytes   int
 	changed chan struct{} // closed when there may be room; nil if nobody waits
 	lastIDs map[publishedDevice]string
+
+	isOutdated map[publishedDevice]bool // of each published device: its latest reading was not sent
 }
 
 type publishedDevice struct {
@@ -38,8 +39,9 @@ func (c *Client) noteLast(r Reading, id string) {
 	all := &c.publications
 	if all.lastIDs == nil {
 		all.lastIDs = map[publishedDevice]string{}
+		all.isOutdated = map[publishedDevice]bool{}
 	}
-	device := publishedDevice{r.Robot, cmp.Or(r.Interface, "custom"), r.Index}
+	device := r.device()
 	delete(all.lastIDs, device)
 	if id != "" && len(all.lastIDs) < maxLastIDs {
 		all.lastIDs[device] = id
@@ -76,10 +78,11 @@ func (c *Client) StartPublish(ctx context.Context, r Reading) (<-chan error, err
 	c.noteLast(r, id)
 	text, err := r.encode(id, c.keyPrefix)
 	if err != nil {
+		c.outdate(r.device())
 		return nil, err
 	}
 	all, result := &c.publications, make(chan error, 1)
-	err = c.admit(ctx, func() bool {
+	err = c.admit(ctx, r.device(), func() bool {
 		if len(all.pending) >= protocol.PublishWindow || all.bytes+len(text) > maxUnreplied {
 			return false
 		}
@@ -101,9 +104,10 @@ func (c *Client) PublishUnconfirmed(ctx context.Context, r Reading) error {
 	c.noteLast(r, "")
 	text, err := r.encode("", "")
 	if err != nil {
+		c.outdate(r.device())
 		return err
 	}
-	return c.admit(ctx, func() bool {
+	return c.admit(ctx, r.device(), func() bool {
 		conn := c.conn
 		if conn == nil || conn.failed != nil || c.next != nil || conn.unwritten >= maxUnwritten {
 			return false
@@ -120,7 +124,12 @@ func (c *Client) PublishUnconfirmed(ctx context.Context, r Reading) error {
 }
 
 // admit calls try, with mu held, until it finds room for a reading.
-func (c *Client) admit(ctx context.Context, try func() bool) error {
+func (c *Client) admit(ctx context.Context, device publishedDevice, try func() bool) (err error) {
+	defer func() {
+		if err != nil {
+			c.outdate(device)
+		}
+	}()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for ctx.Err() == nil {
@@ -128,6 +137,7 @@ func (c *Client) admit(ctx context.Context, try func() bool) error {
 			return c.closedError()
 		}
 		if try() {
+			c.publications.isOutdated[device] = false
 			return nil
 		}
 		if c.publications.changed == nil {
@@ -168,6 +178,11 @@ func (all *publications) finish(id string, err error) {
 func (all *publications) resend(conn *connection) {
 	for _, p := range all.pending {
 		conn.enqueue(p.text)
+	}
+	for device, isOutdated := range all.isOutdated {
+		if isOutdated {
+			conn.enqueue(device.notice())
+		}
 	}
 	all.wake()
 }

@@ -164,14 +164,18 @@ export class Client extends Emitter {
   async release(robot, ...options) { return requireConfirmed(await this.command({ robot, name: "release" }, ...options)); }
 
   async publish(reading, options = {}, ...surplus) {
-    const { confirm = true, signal } = checked(shapes.publishOptions, options);
-    const { confirmed } = await this.#session.publisher.start(checked(shapes.publish, reading, surplus), confirm, signal);
+    const { confirmed } = await this.#session.publisher.start(reading, () => {
+      const valid = checked(shapes.publishOptions, options);
+      return { ...valid, copy: checked(shapes.publish, reading, surplus) };
+    });
     await confirmed;
   }
 
   async startPublish(reading, options = {}, ...surplus) {
-    const { signal } = checked(shapes.startPublishOptions, options);
-    return this.#session.publisher.start(checked(shapes.publish, reading, surplus), true, signal);
+    return this.#session.publisher.start(reading, () => {
+      const valid = checked(shapes.startPublishOptions, options);
+      return { ...valid, copy: checked(shapes.publish, reading, surplus) };
+    });
   }
 
   async request(queue, body, options = {}, ...surplus) {

@@ -2,6 +2,8 @@ import { CallboardError } from "./errors.js";
 import { checkSize } from "./messages.js";
 
 const prefix = "~p";
+const noticeId = prefix + "0"; // of a publish without a reading, whose refusal ends the device's last event
+const interfaces = ["custom", "laser", "sonar", "position", "power"];
 const maxPending = 256; // readings that are kept for resending
 const maxPendingBytes = 4 << 20;
 const maxUnwritten = 256 << 10; // bytes in the socket, above which unconfirmed readings wait
@@ -12,7 +14,8 @@ const maxBurst = 1024; // unconfirmed readings before the event loop gets a turn
 /**
  * @typedef {import("./connection.js").Connection} Connection
  * @typedef {{promise: Promise<void>, resolve: () => void, reject: (error: unknown) => void}} Outcome
- * @typedef {{message: Record<string, any>, size: number, admitted: Outcome, confirmed: Outcome}} Publication
+ * @typedef {{notice: Record<string, any>, sent: number, rejected: number}} Device with the numbers of its latest such calls
+ * @typedef {{message: Record<string, any>, device: Device, call: number, size: number, admitted: Outcome, confirmed: Outcome}} Publication
  */
 
 /** Sends readings in call order, and resends those that await replies. */
@@ -26,6 +29,9 @@ export class Publisher {
   #pendingBytes = 0;
   /** @type {Map<string, string>} by device */
   #lastIds = new Map();
+  /** @type {Map<string, Device>} */
+  #devices = new Map();
+  #calls = 0;
   /** @type {Set<Publication>} not yet admitted, in call order */
   #waiting = new Set();
   #waitingBytes = 0;
@@ -40,28 +46,70 @@ export class Publisher {
   /**
    * Resolves once there is room for the reading.
    * @param {import("./callboard.js").Publication} reading
-   * @param {boolean} confirm
-   * @param {AbortSignal} [signal]
+   * @param {() => {copy: any, confirm?: boolean, signal?: AbortSignal}} check returns the checked reading and options
    * @returns {Promise<{confirmed: Promise<void>}>}
    */
-  async start(reading, confirm, signal) {
-    const device = `${reading.robot}\t${reading.interface ?? "custom"}\t${reading.index ?? 0}`;
-    this.#lastIds.delete(device); // even if this reading is never sent
+  async start(reading, check) {
+    const call = ++this.#calls;
+    const key = deviceKey(reading);
+    try {
+      const { copy, confirm = true, signal } = check();
+      const p = this.#enqueue(copy, call, confirm, signal);
+      await p.admitted.promise;
+      return { confirmed: p.confirmed.promise };
+    } catch (error) {
+      for (const one of key ? [key] : this.#devices.keys()) this.#outdate(one, call);
+      throw error;
+    }
+  }
+
+  /**
+   * Ends a device's last event, because the reading of a call was not sent.
+   * @param {string} key
+   * @param {number} call
+   */
+  #outdate(key, call) {
+    const device = this.#devices.get(key);
+    if (!device || device.sent > call) return;
+    const wasOutdated = device.rejected > device.sent;
+    device.rejected = Math.max(device.rejected, call);
+    this.#lastIds.delete(key);
+    if (!wasOutdated) this.#reportIfOutdated(device);
+  }
+
+  /** @param {Device} device */
+  #reportIfOutdated(device) {
+    if (device.rejected > device.sent) this.#connection?.send(device.notice);
+  }
+
+  /**
+   * @param {import("./callboard.js").Publication} reading
+   * @param {number} call
+   * @param {boolean} confirm
+   * @param {AbortSignal} [signal]
+   * @returns {Publication}
+   */
+  #enqueue(reading, call, confirm, signal) {
+    const key = deviceKey(reading);
+    this.#lastIds.delete(key); // even if this reading is never sent
     signal?.throwIfAborted();
     if (this.#ended) throw this.#ended;
     const message = JSON.parse(JSON.stringify({ // a copy, because the caller may reuse its buffers
       ...reading, op: "publish", interface: reading.interface ?? "custom",
       id: confirm ? prefix + ++this.#counter : undefined, publisher: confirm ? this.#name : undefined,
     }, publishable));
-    if (confirm && this.#lastIds.size < maxLastIds) this.#lastIds.set(device, message.id);
-    const p = { message, size: checkSize(message), admitted: outcome(), confirmed: outcome() };
+    if (confirm && this.#lastIds.size < maxLastIds) this.#lastIds.set(key, message.id);
+    const size = checkSize(message);
+    const notice = { op: "publish", id: noticeId, robot: message.robot, interface: message.interface, index: message.index };
+    const device = this.#devices.get(key) ?? { notice, sent: 0, rejected: 0 };
+    if (key) this.#devices.set(key, device);
+    const p = { message, device, call, size, admitted: outcome(), confirmed: outcome() };
     if (this.#waitingBytes + p.size > maxWaitingBytes) throw new CallboardError({ code: "overloaded", message: "too many readings are waiting; await each call" });
     if (signal) this.#abortOn(signal, p);
     this.#waiting.add(p);
     this.#waitingBytes += p.size;
     this.#admit();
-    await p.admitted.promise;
-    return { confirmed: p.confirmed.promise };
+    return p;
   }
 
   /**
@@ -92,6 +140,8 @@ export class Publisher {
       this.#waiting.delete(p);
       this.#waitingBytes -= p.size;
       this.#connection?.send(p.message);
+      p.device.sent = p.call;
+      this.#reportIfOutdated(p.device);
       p.admitted.resolve();
     }
   }
@@ -116,6 +166,7 @@ export class Publisher {
   attached(connection) {
     this.#connection = connection;
     for (const p of this.#pending.values()) connection.send(p.message);
+    for (const device of this.#devices.values()) this.#reportIfOutdated(device);
     this.#admit();
   }
 
@@ -153,9 +204,22 @@ export class Publisher {
    * @returns {boolean} whether it answers a reading
    */
   failed({ id, code, message }) {
+    if (id === noticeId) return true;
     if (code === "bad_message") this.#lastIds.clear(); // it may have been meant for any device
     return this.replied({ id: id ?? "", ok: false, error: { code, message } });
   }
+}
+
+/**
+ * @param {any} reading unchecked
+ * @returns {string} "" if it names no device
+ */
+function deviceKey(reading) {
+  const kind = reading?.interface ?? "custom";
+  const index = reading?.index ?? 0;
+  const hasRobot = typeof reading?.robot === "string" && reading.robot !== "";
+  const hasIndex = Number.isInteger(index) && index >= 0 && index <= 65535;
+  return hasRobot && hasIndex && interfaces.includes(kind) ? `${reading.robot}\t${kind}\t${index}` : "";
 }
 
 /**

@@ -171,6 +171,9 @@ func (to *publisher) sendLines(ctx context.Context, defaults callboard.Reading, 
 		s := sentReading{line: line.Number, err: line.Err}
 		if s.err == nil {
 			s.result, s.err = to.client.StartPublish(ctx, line.Reading)
+		} else {
+			// The line may be meant for any device. The rejection of an empty reading ends the events of all.
+			_, _ = to.client.StartPublish(ctx, callboard.Reading{})
 		}
 		select {
 		case sent <- s:

@@ -106,7 +106,7 @@ func (c *FleetCall) lackOf(m proximity.Missing) Lack {
 	case proximity.Absent:
 		l.Why = "there is no such robot in this world" + declarationRemedy(m.Robot)
 	case proximity.Unpublished:
-		l.Why = Lack{Cause: Away}.String() + " (start the program that publishes it)"
+		l.Why = Lack{Cause: Away}.String() + " (no reading from its publisher is current)"
 	case proximity.Away:
 		l.Why = Lack{Cause: Away}.String() + c.remedy(m.Robot, "if it is gone for good")
 	case proximity.Unsent:

@@ -1,6 +1,7 @@
 package matrixtest
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -109,6 +110,31 @@ func TestRestartBesideAnUnreachableBroker(t *testing.T) {
 				}
 				w.expectSpeed(10, 0, stands)
 				w.expectReason("Start or reconnect b1")
+			})
+		})
+	}
+}
+
+func TestPressThatTheLibraryRejectsOutdatesTheEvent(t *testing.T) {
+	for name, press := range map[string]callboard.Reading{
+		"value":     pressed("r0", func() {}),
+		"interface": {Robot: "r0", Interface: "costum"},
+		"empty":     {},
+		"unqueued":  pressed("r0", true),
+	} {
+		t.Run(name, func(t *testing.T) {
+			playEvent(t, ownButtonRule(), func(w *world) {
+				button := w.connect(nil)
+				w.Must(button.Publish(w.Context(), pressed("r0", false)))
+				w.expectSpeed(2, 0, cruise)
+				ended, cancel := context.WithCancel(w.Context())
+				cancel()
+				if button.Publish(ended, press) == nil {
+					w.Fatal("the press was published")
+				}
+				w.expectSpeed(0.8, 0, stands)
+				w.Must(button.Publish(w.Context(), pressed("r0", false)))
+				w.expectSpeed(2, 0, cruise)
 			})
 		})
 	}

@@ -111,7 +111,12 @@ Reply Client::start_command(const std::string& robot, const std::string& name, c
 void Client::publish(const std::string& robot, const Json& reading, const Json& options) { start_publish(robot, reading, options).get(); }
 
 Reply Client::start_publish(const std::string& robot, const Json& reading, const Json& options) {
-  return engine_->start_publish(detail::publish_message(robot, reading, options), field(options, "confirm") != false);
+  try {
+    return engine_->start_publish(detail::publish_message(robot, reading, options), field(options, "confirm") != false);
+  } catch (...) {
+    engine_->reject_reading(robot, options);
+    throw;
+  }
 }
 
 Json Client::list(const std::string& what) {

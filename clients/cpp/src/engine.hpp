@@ -63,6 +63,12 @@ class Engine {
     return session_.publisher.send(std::move(reading));
   }
 
+  void reject_reading(const std::string& robot, const Json& options) {
+    auto lock = enter();
+    session_.publisher.reject(robot, options);
+    network_.wake();
+  }
+
   std::optional<Event> next(double timeout) {
     constexpr double longest_wait = 3600;  // s; a much longer one overflows the clock
     auto lock = enter();

@@ -2,6 +2,7 @@
 
 #include <list>
 #include <map>
+#include <set>
 
 #include "link.hpp"
 #include "options.hpp"
@@ -15,6 +16,8 @@ class Publisher {
     std::string id;  // empty if it needs no confirmation
     std::string text;
     double issued;
+    std::string device;
+    std::uint64_t number = 0;  // in the order sent
     Answer answer{};
   };
 
@@ -23,8 +26,7 @@ class Publisher {
   bool empty() const { return unanswered_.empty(); }
 
   Reading prepare(Json message, bool confirm) {
-    const std::string index = field(message, "index").is_null() ? "0" : field(message, "index").dump();
-    const std::string device = string_field(message, "robot") + '\t' + string_field(message, "interface") + '\t' + index;
+    const std::string device = notice_for(string_field(message, "robot"), message);
     last_ids_.erase(device);
     if (confirm) {
       counter_++;
@@ -32,7 +34,15 @@ class Publisher {
       message["publisher"] = name_;
       if (last_ids_.size() < max_last_ids) last_ids_[device] = string_field(message, "id");
     }
-    return {string_field(message, "id"), encode_checked(message), link_.now};
+    return {string_field(message, "id"), encode_checked(message), link_.now, device};
+  }
+
+  // Ends the last event of an unsent reading's device, or of all devices if it names none.
+  void reject(const std::string& robot, const Json& options) {
+    const std::string meant = notice_for(robot, options);
+    for (const auto& device : last_sent_) {
+      if (meant.empty() || meant == device.first) outdate(device.first);
+    }
   }
 
   bool has_room(const Reading& reading) const {
@@ -44,6 +54,10 @@ class Publisher {
 
   Reply send(Reading reading) {
     Reply reply = reading.answer.reply();
+    sent_++;
+    reading.number = sent_;
+    if (!reading.device.empty()) last_sent_[reading.device] = sent_;
+    outdated_.erase(reading.device);
     if (link_.attached) link_.send_text(reading.text);
     if (reading.id.empty()) reading.answer.resolve(nullptr);
     else unanswered_.push_back(std::move(reading));
@@ -58,11 +72,14 @@ class Publisher {
 
   void attach() {
     for (const Reading& reading : unanswered_) link_.send_text(reading.text);
+    for (const std::string& notice : outdated_) link_.send_text(notice);
   }
 
   void tick() {
     while (!empty() && link_.timed_out(unanswered_.front().issued)) {
       unanswered_.front().answer.reject(link_.unreachable("the reading was not confirmed"));
+      const auto last = last_sent_.find(unanswered_.front().device);
+      if (last != last_sent_.end() && last->second == unanswered_.front().number) outdate(last->first);
       unanswered_.pop_front();
     }
   }
@@ -74,6 +91,7 @@ class Publisher {
 
   // Takes a reply or an error, and reports whether it was for a reading.
   bool receive_answer(const Json& message) {
+    if (string_field(message, "id") == notice_id) return true;
     if (field(message, "code") == "bad_message") last_ids_.clear();  // it may have been meant for any device
     const std::string id = string_field(message, "id");
     const auto reading = std::find_if(unanswered_.begin(), unanswered_.end(), [&](const Reading& sent) { return sent.id == id; });
@@ -86,6 +104,24 @@ class Publisher {
   }
 
  private:
+  // Returns a publish without a reading, whose refusal ends the device's last event. It also
+  // identifies the device. It is empty if the unchecked arguments name none.
+  static std::string notice_for(const std::string& robot, const Json& options) {
+    const Json kind = field(options, "interface").is_null() ? Json("custom") : field(options, "interface");
+    const Json index = field(options, "index").is_null() ? Json(0) : field(options, "index");
+    const bool is_known = kind == "custom" || kind == "laser" || kind == "sonar" || kind == "position" || kind == "power";
+    if (robot.empty() || !is_known || !is_index(index)) return "";
+    const Json notice = {{"op", "publish"}, {"id", notice_id}, {"robot", robot}, {"interface", kind}, {"index", index.get<int>()}};
+    return notice.dump(-1, ' ', false, Json::error_handler_t::replace);
+  }
+
+  void outdate(const std::string& device) {
+    last_ids_.erase(device);
+    const bool is_new = outdated_.insert(device).second;
+    if (is_new && link_.attached) link_.send_text(device);
+  }
+
+  static constexpr const char* notice_id = "~p0";
   static constexpr std::size_t max_last_ids = 256;
   static constexpr std::size_t max_unanswered = 256;
   static constexpr std::size_t max_unanswered_bytes = 4 << 20;
@@ -95,6 +131,9 @@ class Publisher {
   std::string name_;
   std::list<Reading> unanswered_;
   std::map<std::string, std::string> last_ids_;  // by device
+  std::map<std::string, std::uint64_t> last_sent_;  // by device
+  std::set<std::string> outdated_;  // devices whose latest reading was not sent
+  std::uint64_t sent_ = 0;
   std::uint64_t counter_ = 0;
 };
 

@@ -14,7 +14,7 @@ from .errors import CallboardError, closed, forked
 from .events import BlindCause, Event, State, Subscribed
 from .hold import HoldResult, raise_if_old_broker, require_confirmed, warn_unless_locked_out
 from .lockstep import Step, Steps
-from .options import checked
+from .options import checked, checked_reading
 from .queue import Item, Queue
 from .roam import Roamer
 from .roster import Broker, broker_url
@@ -366,7 +366,7 @@ class Client:
         """
         return require_confirmed(await self.command(robot, "release"))
 
-    @checked
+    @checked_reading
     async def publish(
         self,
         robot: str,
@@ -394,7 +394,7 @@ class Client:
         result = await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time, world=world), confirm)
         await result
 
-    @checked
+    @checked_reading
     async def start_publish(
         self, robot: str, reading: Mapping[str, Any], *, interface: str = "custom", index: int | None = None, time: float | None = None, world: str | None = None
     ) -> asyncio.Future[None]:

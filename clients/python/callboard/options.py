@@ -141,13 +141,27 @@ def check_timeout(timeout: float | None) -> None:
         raise CallboardError("bad_message", wrong)
 
 
-def checked(method: F) -> F:
+def checked_reading(method: F) -> F:
+    """Like checked, for a method that publishes. A mistake also ends the device's last event."""
+
+    def reject(client: Any, args: tuple[Any, ...], keywords: dict[str, Any]) -> None:
+        client._session.publisher.reject({"robot": args[0] if args else None, **keywords})
+
+    return checked(method, reject)
+
+
+def checked(method: F, on_mistake: Callable[..., None] | None = None) -> F:
     """Makes a method check its arguments by their names."""
     parameters = _Parameters(method)
 
     def call(self: object, /, *args: Any, **keywords: Any) -> Any:
-        args, keywords = parameters.convert(args, keywords)
-        parameters.check(args, keywords)
+        try:
+            args, keywords = parameters.convert(args, keywords)
+            parameters.check(args, keywords)
+        except Exception:
+            if on_mistake:
+                on_mistake(self, args, keywords)
+            raise
         return method(self, *args, **keywords)
 
     async def call_async(self: object, /, *args: Any, **keywords: Any) -> Any:

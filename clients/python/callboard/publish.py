@@ -6,6 +6,8 @@ import asyncio
 import math
 import secrets
 from collections.abc import Mapping
+from dataclasses import dataclass
+from numbers import Integral
 from typing import Any, NamedTuple
 
 from .connection import Connection
@@ -14,6 +16,8 @@ from .messages import Message, check_size
 from .native import native
 
 PREFIX = "~p"
+NOTICE_ID = PREFIX + "0"  # of a publish without a reading, whose refusal ends the device's last event
+INTERFACES = ("custom", "laser", "sonar", "position", "power")
 MAX_PENDING = 256  # readings that are kept for resending
 MAX_PENDING_BYTES = 4 << 20
 MAX_LAST_IDS = 256  # devices whose last readings a hello names
@@ -26,6 +30,13 @@ class _Publication(NamedTuple):
     result: asyncio.Future[None]
 
 
+@dataclass
+class _Device:
+    notice: Message
+    sent: int = 0  # the number of the latest call whose reading was sent
+    rejected: int = 0
+
+
 class Publisher:
     def __init__(self) -> None:
         self._name = secrets.token_hex(16)
@@ -34,21 +45,55 @@ class Publisher:
         self._pending: dict[str, _Publication] = {}  # in the order sent
         self._bytes = 0
         self._last_ids: dict[str, str] = {}  # by device
+        self._devices: dict[str, _Device] = {}
+        self._calls = 0
         self._turn = asyncio.Lock()  # first in, first out
         self._changed = asyncio.Event()
         self._ended: CallboardError | None = None
 
     async def start(self, fields: Message, confirm: bool) -> asyncio.Future[None]:
         """Waits until there is room for a reading. Returns its future result."""
-        device = f"{fields.get('robot')}\t{fields.get('interface')}\t{fields.get('index') or 0}"
-        self._last_ids.pop(device, None)  # even if this reading is never sent
+        self._calls += 1
+        call = self._calls
+        try:
+            return await self._enqueue(fields, confirm, call)
+        except BaseException:  # also a cancellation
+            self._outdate(fields, call)
+            raise
+
+    def reject(self, fields: Message) -> None:
+        """Ends the last event of an unsent reading's device, or of all devices if it names none."""
+        self._calls += 1
+        self._outdate(fields, self._calls)
+
+    def _outdate(self, fields: Message, call: int) -> None:
+        meant = _device_key(fields)
+        for key, device in self._devices.items():
+            if meant in ("", key):
+                was_outdated = device.rejected > device.sent
+                device.rejected = max(device.rejected, call)
+                self._last_ids.pop(key, None)
+                if not was_outdated:
+                    self._report_if_outdated(device)
+
+    def _report_if_outdated(self, device: _Device) -> None:
+        if self._connection and device.rejected > device.sent:
+            self._connection.send(device.notice)
+
+    async def _enqueue(self, fields: Message, confirm: bool, call: int) -> asyncio.Future[None]:
+        key = _device_key(fields)
+        self._last_ids.pop(key, None)  # even if this reading is never sent
         message = {"op": "publish", **_plain(native(fields))}
         if confirm:
             self._counter += 1
             message |= {"id": f"{PREFIX}{self._counter}", "publisher": self._name}
             if len(self._last_ids) < MAX_LAST_IDS:
-                self._last_ids[device] = message["id"]
+                self._last_ids[key] = message["id"]
         p = _Publication(message, check_size(message), asyncio.get_running_loop().create_future())
+        address = {name: message[name] for name in ("robot", "interface", "index") if name in message}
+        device = _Device({"op": "publish", "id": NOTICE_ID, **address})
+        if key:
+            device = self._devices.setdefault(key, device)
         async with self._turn:
             while not self._ended and not self._fits(p):
                 self._changed.clear()
@@ -57,6 +102,8 @@ class Publisher:
                 raise self._ended
             if self._connection:
                 self._connection.send(message)
+            device.sent = call
+            self._report_if_outdated(device)
             if confirm:
                 self._pending[message["id"]] = p
                 self._bytes += p.size
@@ -78,6 +125,8 @@ class Publisher:
         connection.written = self._changed.set
         for p in self._pending.values():
             connection.send(p.message)
+        for device in self._devices.values():
+            self._report_if_outdated(device)
         self._changed.set()
 
     def detached(self) -> None:
@@ -95,6 +144,8 @@ class Publisher:
 
     def failed(self, error: CallboardError) -> bool:
         """Handles an error. Reports whether it answers a reading."""
+        if error.id == NOTICE_ID:
+            return True
         if error.code == "bad_message":  # it may have been meant for any device
             self._last_ids.clear()
         return self._finish(error.id or "", error)
@@ -111,6 +162,16 @@ class Publisher:
             else:
                 p.result.set_result(None)
         return True
+
+
+def _device_key(fields: Message) -> str:
+    """Returns "" if the unchecked fields name no device."""
+    robot = fields.get("robot")
+    interface = fields.get("interface", "custom")
+    index = fields.get("index")
+    has_robot = isinstance(robot, str) and robot != ""
+    has_index = index is None or (isinstance(index, Integral) and 0 <= int(index) <= 65535)
+    return f"{robot}\t{interface}\t{index or 0}" if has_robot and has_index and interface in INTERFACES else ""
 
 
 def _plain(value: Any) -> Any:
