@@ -94,15 +94,17 @@ func TestRestartBesideAnUnreachableBroker(t *testing.T) {
 		t.Run(fmt.Sprint("vouches=", vouches), func(t *testing.T) {
 			playEvent(t, ownButtonRule(), func(w *world) {
 				button := w.connect(nil)
+				for i := 0; !vouches && i < 256; i++ { // a hello names no more devices than these
+					if button.Publish(w.Context(), pressed(fmt.Sprint("oven", i), func() {})) == nil {
+						w.Fatal("a function was published")
+					}
+				}
 				for range 2 {
 					w.Must(button.Publish(w.Context(), pressed("r0", false)))
 				}
 				w.expectSpeed(2, 0, cruise)
 				w.brokers[1].Kill()
 				w.expectSpeed(8, 0, cruise)
-				if !vouches && button.Publish(w.Context(), pressed("r0", func() {})) == nil {
-					w.Fatal("a function was published")
-				}
 				w.restart(w.brokers[0], (*rig.Broker).Stop)
 				if vouches {
 					w.expectSpeed(10, 0, cruise)
