@@ -64,7 +64,7 @@ func (r Reader) Take(f *proximity.Frame, member int) (missed []Missed, hasChange
 			isShown := s.Length == 0 && present != nil && (present.Number != 0) == s.IsTrue
 			precedesRule := !isKnown && s.Began+s.Length <= p.Since
 			if !isShown && !precedesRule {
-				missed = append(missed, Missed{spell: s, frame: f, member: member})
+				missed = append(missed, Missed{spell: s, frame: f, member: member, hasValue: present != nil})
 			}
 		}
 	}
@@ -97,12 +97,16 @@ type Missed struct {
 	spell  proximity.Spell
 	frame  *proximity.Frame
 	member int
+
+	hasValue bool // the frame has one for the spell's argument
 }
 
 // Latches reports whether the spell has made a condition true for a rule's `for`, in s. A spell
-// whose end is unknown may have lasted.
+// whose end is unknown may have lasted. But if the frame has another value, it lags behind a
+// bounce, and the rule will time the spell itself.
 func (m Missed) Latches(seconds float64, holds func(*proximity.Frame) bool) bool {
-	mayHaveLasted := m.spell.Length == 0 || float64(m.spell.Length)/1e6 >= seconds
+	isEndUnknown := m.spell.Length == 0 && !m.hasValue
+	mayHaveLasted := isEndUnknown || float64(m.spell.Length)/1e6 >= seconds
 	return mayHaveLasted && holds(m.frameWith(m.spell.IsTrue)) && !holds(m.frameWith(!m.spell.IsTrue))
 }
 
