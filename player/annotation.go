@@ -14,7 +14,7 @@ type Annotation struct {
 	Silent    bool // the device is away while the rest of its robot is up
 	Published bool // a client supplies the readings, each in one message
 	Distinct  bool // of a ranger: by their drivers, none of the robot's lasers and sonars mirrors it
-	// Disconnected says that a replay is within a recorded outage of the device's robot.
+	// Disconnected says that a replay or gateway is within an outage of the device's robot.
 	Disconnected bool
 
 	HasMinRange bool

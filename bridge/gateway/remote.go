@@ -28,6 +28,8 @@ type remote struct {
 	routes  map[device][]route
 	touched []*robot // that have data in this burst
 
+	annotations map[device]player.Annotation // the latest, of the routed devices
+
 	host           *robot // see chooseHost; nil: none
 	warnedOfNoHost bool
 }
@@ -49,6 +51,7 @@ type route struct {
 // Listed hands each robot its own devices.
 func (r *remote) Listed(devices []client.Device) {
 	r.routes = make(map[device][]route, len(devices))
+	r.annotations = make(map[device]player.Annotation, len(devices))
 	own := make([][]client.Device, len(r.robots))
 	owners := make(map[device][]int, len(devices))
 	for _, d := range devices {
@@ -86,6 +89,7 @@ func (r *remote) Listed(devices []client.Device) {
 // Annotated passes an annotation on to the clients that want it.
 func (r *remote) Annotated(dev player.Addr, a player.Annotation) {
 	for _, to := range r.routes[deviceOf(dev)] {
+		r.annotations[deviceOf(dev)] = a
 		server.Annotate(to.robot.pub, to.addr, a)
 	}
 }
@@ -142,8 +146,17 @@ func (r *remote) Burst() {
 	r.touched = r.touched[:0]
 }
 
-// Down ends a session. The devices stay listed as they were.
-func (r *remote) Down() { r.Burst() }
+// Down ends a session. The devices stay listed, as disconnected until the next session lists them.
+// Another broker thus drops their last events, because newer ones may be lost.
+func (r *remote) Down() {
+	r.Burst()
+	for dev, annotation := range r.annotations {
+		annotation.Disconnected = true
+		for _, to := range r.routes[dev] {
+			server.Annotate(to.robot.pub, to.addr, annotation)
+		}
+	}
+}
 
 // owns reports whether a device is the robot's own, or shows one that is.
 func (r *robot) owns(d client.Device) bool {

@@ -8,9 +8,9 @@ import (
 )
 
 // A recorded outage ends a robot's session as it did live, although the connection with the
-// replay stays. All functions here need the testing lock.
+// replay stays. So does an outage before a gateway. All functions here need the testing lock.
 
-var errRecordedOutage = errors.New("it was disconnected at this point of the recording")
+var errReportedOutage = errors.New("the gateway or recording that serves it reports it as disconnected")
 
 func isDisconnected(d *player.Device) bool { return d != nil && d.Annotation.Disconnected }
 
@@ -37,7 +37,7 @@ func (r *robot) beginOutage() {
 		r.changed(&marked)
 	}
 	r.end()
-	r.away(errRecordedOutage)
+	r.away(errReportedOutage)
 	r.inOutage = true
 }
 
