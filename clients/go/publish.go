@@ -24,7 +24,8 @@ type publications struct {
 	changed chan struct{} // closed when there may be room; nil if nobody waits
 	lastIDs map[publishedDevice]string
 
-	isOutdated map[publishedDevice]bool // of each published device: its latest reading was not sent
+	isOutdated map[publishedDevice]bool   // of each published device: its latest reading was not sent
+	lastSent   map[publishedDevice]string // the ID of each device's latest queued reading; "" if unconfirmed
 }
 
 type publishedDevice struct {
@@ -40,6 +41,7 @@ func (c *Client) noteLast(r Reading, id string) {
 	if all.lastIDs == nil {
 		all.lastIDs = map[publishedDevice]string{}
 		all.isOutdated = map[publishedDevice]bool{}
+		all.lastSent = map[publishedDevice]string{}
 	}
 	device := r.device()
 	delete(all.lastIDs, device)
@@ -52,6 +54,7 @@ type publication struct {
 	id     string
 	text   []byte
 	result chan error // cap 1
+	device publishedDevice
 }
 
 // Publish sends a reading, and returns once the broker has tested it. The reading is
@@ -86,7 +89,8 @@ func (c *Client) StartPublish(ctx context.Context, r Reading) (<-chan error, err
 		if len(all.pending) >= protocol.PublishWindow || all.bytes+len(text) > maxUnreplied {
 			return false
 		}
-		all.pending, all.bytes = append(all.pending, publication{id, text, result}), all.bytes+len(text)
+		all.pending, all.bytes = append(all.pending, publication{id, text, result, r.device()}), all.bytes+len(text)
+		all.lastSent[r.device()] = id
 		if c.conn != nil && c.conn.failed == nil {
 			c.conn.enqueue(text)
 		}
@@ -112,6 +116,7 @@ func (c *Client) PublishUnconfirmed(ctx context.Context, r Reading) error {
 		if conn == nil || conn.failed != nil || c.next != nil || conn.unwritten >= maxUnwritten {
 			return false
 		}
+		c.publications.lastSent[r.device()] = ""
 		conn.unwritten += len(text)
 		conn.add(outgoing{text: text, written: func() {
 			c.mu.Lock()
@@ -176,11 +181,13 @@ func (all *publications) finish(id string, err error) {
 }
 
 func (all *publications) resend(conn *connection) {
+	isOvertaken := map[publishedDevice]bool{} // its latest reading is not among those resent
 	for _, p := range all.pending {
 		conn.enqueue(p.text)
+		isOvertaken[p.device] = p.id != all.lastSent[p.device]
 	}
 	for device, isOutdated := range all.isOutdated {
-		if isOutdated {
+		if isOutdated || isOvertaken[device] {
 			conn.enqueue(device.notice())
 		}
 	}

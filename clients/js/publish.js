@@ -166,7 +166,12 @@ export class Publisher {
   attached(connection) {
     this.#connection = connection;
     for (const p of this.#pending.values()) connection.send(p.message);
-    for (const device of this.#devices.values()) this.#reportIfOutdated(device);
+    const lastResent = new Map([...this.#pending.values()].map((p) => [p.device, p.call]));
+    for (const device of this.#devices.values()) {
+      const isOvertaken = (lastResent.get(device) ?? device.sent) < device.sent;
+      if (isOvertaken) connection.send(device.notice);
+      else this.#reportIfOutdated(device);
+    }
     this.#admit();
   }
 

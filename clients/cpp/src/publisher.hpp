@@ -71,7 +71,14 @@ class Publisher {
   }
 
   void attach() {
-    for (const Reading& reading : unanswered_) link_.send_text(reading.text);
+    std::map<std::string, std::uint64_t> last_resent;  // by device
+    for (const Reading& reading : unanswered_) {
+      link_.send_text(reading.text);
+      if (!reading.device.empty()) last_resent[reading.device] = reading.number;
+    }
+    for (const auto& resent : last_resent) {
+      if (resent.second < last_sent_[resent.first]) outdated_.insert(resent.first);
+    }
     for (const std::string& notice : outdated_) link_.send_text(notice);
   }
 

@@ -35,6 +35,7 @@ class _Device:
     notice: Message
     sent: int = 0  # the number of the latest call whose reading was sent
     rejected: int = 0
+    sent_id: str | None = None  # of the reading that was sent last
 
 
 class Publisher:
@@ -103,6 +104,7 @@ class Publisher:
             if self._connection:
                 self._connection.send(message)
             device.sent = call
+            device.sent_id = message.get("id")
             self._report_if_outdated(device)
             if confirm:
                 self._pending[message["id"]] = p
@@ -125,8 +127,12 @@ class Publisher:
         connection.written = self._changed.set
         for p in self._pending.values():
             connection.send(p.message)
-        for device in self._devices.values():
-            self._report_if_outdated(device)
+        resent = {_device_key(p.message) for p in self._pending.values()}
+        for key, device in self._devices.items():
+            if key in resent and device.sent_id not in self._pending:  # its latest reading is not among those resent
+                connection.send(device.notice)
+            else:
+                self._report_if_outdated(device)
         self._changed.set()
 
     def detached(self) -> None:
