@@ -39,6 +39,10 @@ func (t *trial) deliverPublished() {
 		h := player.Header{Addr: d.Addr, Type: player.Data, Subtype: p.Subtype, Timestamp: p.Time}
 		t.recordAt(arrival, d, run.Record{Kind: run.Data, Device: d, Header: h, Payload: p.Payload})
 	}
+	for _, d := range controller.EndOutdatedEvents() {
+		t.judge.changed(t.indexOf(d.Robot), d)
+		t.recordAt(arrival, d, run.Record{Kind: run.Known, Device: d, Header: player.Header{Timestamp: now}})
+	}
 }
 
 // share implements lockstep.Config.Share. Rules and measures select a published robot as any

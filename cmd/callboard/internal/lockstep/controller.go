@@ -113,6 +113,8 @@ type Controller struct {
 
 	publishing node.LocalPublishing
 
+	lastReadings lastReadings
+
 	clients  map[overlay.Conn]*client
 	keys     map[subscribe.Key]*client
 	welcomed bool             // a client has said hello

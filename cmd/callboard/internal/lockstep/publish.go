@@ -22,7 +22,9 @@ func (e *endpoint) Publish(_ context.Context, conn uint64, m *protocol.Publish) 
 	return e.with(conn, func(from *client) error {
 		c := e.controller
 		c.eventLoop.acted = true
-		if answer := c.publishing.Accept(c.overlay.SessionName(from.conn), m); answer != nil {
+		answer := c.publishing.Accept(c.overlay.SessionName(from.conn), m)
+		c.lastReadings.noteAnswer(conn, m, answer)
+		if answer != nil {
 			c.send(from, answer)
 		}
 		return nil
