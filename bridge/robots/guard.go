@@ -90,7 +90,7 @@ func (g *guard) restrict() {
 func (g *guard) carryOut(ready *query.Ready) {
 	for _, event := range ready.Events {
 		if event.Kind == query.Latched { // before the limit of its blindness ends
-			g.pilot.Latch(g.rules[event.Rule].Name)
+			g.latch(g.rules[event.Rule].Name)
 		}
 	}
 	if ready.LimitsChanged {
@@ -99,6 +99,15 @@ func (g *guard) carryOut(ready *query.Ready) {
 	}
 	for _, event := range ready.Events {
 		g.handle(&g.rules[event.Rule], event)
+	}
+}
+
+// latch holds the robot. It logs only a new hold, because a short press arrives as a spell and as a value.
+func (g *guard) latch(rule string) {
+	before := g.pilot.Hold()
+	g.pilot.Latch(rule)
+	if before == nil || before.Rule != rule {
+		g.log.Warn("rule latched; the robot is held until it is released", "rule", rule, "robot", g.robot)
 	}
 }
 
@@ -111,8 +120,6 @@ func (g *guard) handle(rule *config.Rule, event query.Event) {
 		if query.Expect(rule.Expect) == query.Never {
 			g.log.Warn("rule broken", "rule", rule.Name, "robot", g.robot, "when", rule.When)
 		}
-	case query.Latched:
-		g.log.Warn("rule latched; the robot is held until it is released", "rule", rule.Name, "robot", g.robot)
 	case query.Exceeded:
 		g.excesses.Warn(rule.Name, "robot exceeds a rule's limit; another program may be driving it", "rule", rule.Name, "robot", g.robot, "limit", g.limitOf(rule).String())
 	case query.Blinded:

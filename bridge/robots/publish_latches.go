@@ -26,8 +26,7 @@ func newAwayRules(r *robot, book *rulebook) *awayRules {
 	latch := func(ready *query.Ready) {
 		for _, event := range ready.Events {
 			if event.Kind == query.Latched {
-				r.pilot.Latch(book.rules[event.Rule].Name)
-				r.guard.handle(&book.rules[event.Rule], event)
+				r.guard.latch(book.rules[event.Rule].Name)
 			}
 		}
 	}

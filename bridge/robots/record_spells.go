@@ -9,7 +9,6 @@ import (
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/proximity"
-	"callboard/subscribe/query"
 )
 
 // presses is what a robot needs so that no latch misses a press. It needs the testing lock.
@@ -128,8 +127,7 @@ func (r *robot) latchFor(spell spells.Missed) {
 			return isTrue && isKnown
 		}
 		if subscribe.MatchesAny(latch.rule.Robots, r.name) && spell.Latches(latch.rule.For, holds) {
-			r.pilot.Latch(latch.rule.Name)
-			r.guard.handle(latch.rule, query.Event{Kind: query.Latched})
+			r.guard.latch(latch.rule.Name)
 		}
 	}
 }
@@ -160,4 +158,17 @@ func (p Publishers) Spells(name string) (all []proximity.Spell) {
 // RestoreSpells takes the Spells of an earlier incarnation.
 func (p Publishers) RestoreSpells(name string, all []proximity.Spell) {
 	p.with(name, func(one *robot) { one.presses.Own = all })
+}
+
+// MergeSpells adds the ended spells of a robot's previous host.
+func (p Publishers) MergeSpells(name string, earlier []proximity.Spell) {
+	p.with(name, func(one *robot) {
+		one.presses.Own = one.presses.Own.Merged(earlier)
+		one.noteRecordChange()
+		if last := &one.session.lastReport; last.Values != nil { // a quiet button only repeats it
+			values := *last.Values
+			values.Spells = one.presses.Own
+			last.Values = &values
+		}
+	})
 }

@@ -53,7 +53,7 @@ func (s *Service) accept(ctx context.Context, p *parcel, previous *Claim) (outco
 		s.awaitSubscriptions(ctx)
 	}
 	if !s.reads(p.Robot) {
-		s.evict(h)
+		s.yield(h)
 		return nil, &protocol.Problem{Code: protocol.NotFound, Message: fmt.Sprintf("no robot is named %.64q here", p.Robot)}
 	}
 	fresh := s.fresh(p, results)

@@ -68,6 +68,7 @@ func (s *Service) Run(ctx context.Context, start <-chan struct{}) {
 	close(s.ready)
 	defer s.workers.Wait()
 	s.workers.Go(func() { s.runReplicas(ctx) })
+	s.workers.Go(func() { s.runHandovers(ctx) })
 	heartbeats := time.NewTicker(s.config.Heartbeat)
 	defer heartbeats.Stop()
 	var probe <-chan time.Time
@@ -379,7 +380,7 @@ func (s *Service) yieldName(h *host) {
 	case name == nil || !s.robots.IsPublished(h.robot):
 		h.contested = time.Time{}
 	case name.Refused || !h.contested.IsZero() && time.Since(h.contested) > 2*s.config.Heartbeat:
-		s.evict(h)
+		s.yield(h)
 	case h.contested.IsZero():
 		h.contested = time.Now()
 	}

@@ -25,6 +25,7 @@ type Question struct {
 	Poses    []string     `json:"poses,omitempty"`    // robots; answered by those whose poses a limit or latch compares
 	Replicas []replica    `json:"replicas,omitempty"`
 	Obstacle string       `json:"obstacle,omitempty"` // a robot; answered by localObstacle
+	Handover *handover    `json:"handover,omitempty"` // answered by takeHandover
 }
 
 // Answer answers another broker's question. Call it after Resume.
@@ -46,6 +47,11 @@ func (s *Service) Answer(ctx context.Context, q *Question) (any, error) {
 		return s.reads(q.Reads) && !s.robots.IsPublished(q.Reads), nil
 	case q.Obstacle != "":
 		return s.localObstacle(ctx, q.Obstacle), nil
+	case q.Handover != nil:
+		if err := s.AwaitReady(ctx); err != nil {
+			return nil, err
+		}
+		return s.takeHandover(q.Handover), nil
 	case q.Replicas != nil:
 		s.keepReplicas(q.Replicas)
 	case q.Flush:

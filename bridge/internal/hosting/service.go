@@ -126,6 +126,7 @@ type Service struct {
 	testimonies  map[Client]*testimony
 	replicas     map[string]*replica // by robot
 	replicaBytes int
+	handovers    map[string]*handover // by stored key
 }
 
 // New returns a Service that accepts no readings until Run.
@@ -134,7 +135,7 @@ func New(c Config) *Service {
 		config: c, broker: c.Broker, network: c.Network,
 		ready: make(chan struct{}), ended: make(chan struct{}), check: make(chan struct{}, 1),
 		stored: map[string]uint64{}, hosts: map[string]*host{}, watched: map[string]bool{}, senders: map[string]*sender{},
-		testimonies: map[Client]*testimony{}, replicas: map[string]*replica{},
+		testimonies: map[Client]*testimony{}, replicas: map[string]*replica{}, handovers: map[string]*handover{},
 	}
 }
 

@@ -169,6 +169,10 @@ func (s *Service) resumeKey(key string, value uint64, worlds map[string]string) 
 		s.resumeMiss(stored)
 		return
 	}
+	if pending := new(handover); decodeKey(key, handoverPrefix, pending) {
+		s.keepHandover(key, pending)
+		return
+	}
 	parts := strings.SplitN(key, "\t", 3)
 	if len(parts) != 3 {
 		return

@@ -10,6 +10,8 @@ import (
 const (
 	maxPerValue = 4   // ended spells of one argument and value
 	maxLogged   = 256 // spells of one robot
+
+	maxMerged = 3 * maxPerValue // spells of one argument and value, with those of previous hosts
 )
 
 // Log is the spells of one robot, oldest first. It is immutable, because reports share it.
@@ -45,4 +47,34 @@ func (l Log) dropSuperseded(latest proximity.Spell) Log {
 		l = slices.Delete(l, i, i+1)
 	}
 	return l
+}
+
+// Ended returns the log with its open spells ended at a time in µs, Unix.
+func (l Log) Ended(now int64) Log {
+	next := slices.Clone(l)
+	for i, s := range next {
+		if s.Length == 0 {
+			next[i].Length = max(1, now-s.Began)
+		}
+	}
+	return next
+}
+
+// Merged returns the log with the ended spells of the robot's previous host before its own.
+func (l Log) Merged(earlier Log) Log {
+	next := slices.Clone(l)
+	for _, s := range slices.Backward(earlier) {
+		isKnown := false
+		ofValue := 0
+		for _, other := range next {
+			if other.Argument == s.Argument && other.IsTrue == s.IsTrue {
+				isKnown = isKnown || other.Began == s.Began
+				ofValue++
+			}
+		}
+		if !isKnown && s.Length > 0 && ofValue < maxMerged && len(next) < maxLogged {
+			next = slices.Insert(next, 0, s)
+		}
+	}
+	return next
 }
