@@ -15,7 +15,7 @@ import (
 type rulebook struct {
 	rules    []config.Rule
 	compiled *query.Rulebook
-	onTicks  []bool              // by index: the rule compares robots
+	onTicks  []bool              // by index in compiled: it compares robots
 	named    map[string][]string // by rule: the robots that its condition needs by name
 	onPoses  reckon.Rules
 
@@ -29,21 +29,33 @@ func (b *rulebook) limitsByPoseOf(robot string) bool {
 	return len(b.compared) > 0 && subscribe.MatchesAny(b.compared, robot)
 }
 
-func (b *rulebook) findLimits(matcher *subscribe.Matcher) {
+// findDependencies notes the limits, and the other robots that rules read.
+func (b *rulebook) findDependencies(matcher *subscribe.Matcher) {
 	for i, sub := range b.compiled.Subscriptions() {
-		if i < len(b.rules) && !b.rules[i].Restricts() {
-			continue
+		b.onTicks = append(b.onTicks, sub.OnTicks())
+		isBound := i >= len(b.rules)
+		restricts := isBound || b.rules[i].Restricts()
+		if restricts {
+			b.limits = append(b.limits, sub)
 		}
-		b.limits = append(b.limits, sub)
 		if !sub.OnTicks() {
 			continue
 		}
-		if probe, problem := matcher.NewProbe(sub); problem == nil { // Revise has reported any
-			compared, _ := probe.Others()
+		probe, problem := matcher.NewProbe(sub)
+		if problem != nil { // Revise has reported it
+			continue
+		}
+		compared, named := probe.Others()
+		if restricts {
 			b.compared = append(b.compared, compared...)
-			if i < len(b.rules) && b.rules[i].Latch && !b.rules[i].Passive {
-				b.fleetLatches = append(b.fleetLatches, fleetLatch{&b.rules[i], probe})
-			}
+		}
+		if isBound {
+			continue
+		}
+		rule := &b.rules[i]
+		b.named[rule.Name] = named
+		if rule.Latch && !rule.Passive {
+			b.fleetLatches = append(b.fleetLatches, fleetLatch{rule, probe})
 		}
 	}
 }
@@ -85,16 +97,7 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 		return err
 	}
 	next := &rulebook{rules: rules, compiled: compiled, named: map[string][]string{}}
-	for i, sub := range compiled.Subscriptions()[:len(rules)] {
-		next.onTicks = append(next.onTicks, sub.OnTicks())
-		if !sub.OnTicks() {
-			continue
-		}
-		if probe, problem := r.config.RuleMatcher.NewProbe(sub); problem == nil { // Revise has reported any
-			_, next.named[rules[i].Name] = probe.Others()
-		}
-	}
-	next.findLimits(r.config.RuleMatcher)
+	next.findDependencies(r.config.RuleMatcher)
 	next.onPoses = reckon.FindRules(rules, compiled.Subscriptions())
 	r.rulebook.Store(next)
 	r.Memory().NoteChange() // rules decide which ROS robots are stored
