@@ -3,6 +3,8 @@ package bridge
 import (
 	"context"
 	"sync"
+
+	"callboard/bridge/internal/wake"
 )
 
 // orders are what a side is to do, in order. Putting one in waits for nothing.
@@ -18,10 +20,7 @@ func (o *orders) put(do func(context.Context) error) {
 	o.mu.Lock()
 	o.waiting = append(o.waiting, do)
 	o.mu.Unlock()
-	select {
-	case o.ready <- struct{}{}:
-	default:
-	}
+	wake.Signal(o.ready)
 }
 
 // take waits for the next one; nil: ctx has ended.

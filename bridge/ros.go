@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/internal/members"
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/player/roslive"
@@ -102,10 +103,7 @@ func (b *Bridge) rosSource(c *config.Config, table config.ROS, old *rosSource) *
 	reading.Types = b.config.Types
 	reading.Logger = b.config.Logger
 	reading.Changed = func() {
-		select {
-		case b.ros.changed <- struct{}{}:
-		default:
-		}
+		wake.Signal(b.ros.changed)
 	}
 	next := &rosSource{Source: roslive.New(reading), table: table, poses: reading.Poses, bases: reading.Bases}
 	if old != nil {

@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"callboard/bridge/internal/holds"
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/robots"
 )
 
@@ -104,10 +105,7 @@ func (u *unsharedHolds) change(add, remove holdSet) {
 	if err := u.save(); err != nil {
 		u.log.Error("could not store which holds the other side may lack; check the holds after a restart", "error", err)
 	}
-	select {
-	case u.changed <- struct{}{}:
-	default:
-	}
+	wake.Signal(u.changed)
 }
 
 func (u *unsharedHolds) save() error {

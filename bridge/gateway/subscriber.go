@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/wake"
 	"callboard/player/iface"
 	"callboard/player/server"
 	"callboard/subscribe/protocol"
@@ -168,12 +169,7 @@ func (s *subscriber) enqueue(j job) {
 	s.signal()
 }
 
-func (s *subscriber) signal() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
-}
+func (s *subscriber) signal() { wake.Signal(s.wake) }
 
 // run makes all calls to the broker, until ctx ends.
 func (s *subscriber) run(ctx context.Context) {

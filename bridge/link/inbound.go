@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"sync"
 
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/link/frame"
 	"callboard/bridge/multicast"
 )
@@ -96,10 +97,7 @@ func (in *inbound) add(number uint32, a *arrival) error {
 		in.weight += len(a.buf) + each
 	})
 	if len(in.ready) > 0 {
-		select {
-		case in.wake <- struct{}{}:
-		default:
-		}
+		wake.Signal(in.wake)
 	}
 	return err
 }
@@ -139,10 +137,7 @@ func (s *session) deliver() error {
 			return err
 		}
 		recycle(taken)
-		select {
-		case s.in.room <- struct{}{}:
-		default:
-		}
+		wake.Signal(s.in.room)
 	}
 	return nil
 }

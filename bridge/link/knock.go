@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/internal/wake"
 	"callboard/player/deadline"
 )
 
@@ -93,8 +94,5 @@ func (p *peer) takeKnock(term uint64) {
 			s.end(errors.New("the neighbour has started again"))
 		}
 	}
-	select {
-	case p.knocked <- struct{}{}:
-	default:
-	}
+	wake.Signal(p.knocked)
 }

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/lograte"
 	"callboard/bridge/overlay"
 	"callboard/player/listener"
@@ -231,10 +232,7 @@ func (l *Links) Send(frames ...*overlay.Frame) {
 		for _, to := range frame.To {
 			if p := l.neighbour(to.Neighbour); p != nil {
 				if g := p.send(to.Session, o); g != nil {
-					select {
-					case g.wake <- struct{}{}:
-					default:
-					}
+					wake.Signal(g.wake)
 				}
 			}
 		}

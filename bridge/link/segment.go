@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/multicast"
 	"callboard/player/deadline"
 )
@@ -325,10 +326,7 @@ type timer struct {
 func newTimer() *timer {
 	t := &timer{rings: make(chan struct{}, 1)}
 	t.timer = time.AfterFunc(never, func() {
-		select {
-		case t.rings <- struct{}{}:
-		default:
-		}
+		wake.Signal(t.rings)
 	})
 	return t
 }

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/link/frame"
 	"callboard/bridge/multicast"
 	"callboard/bridge/overlay"
@@ -132,10 +133,7 @@ func (s *session) push(o outgoing) {
 	s.mu.Lock()
 	s.queue = append(s.queue, o)
 	s.mu.Unlock()
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	wake.Signal(s.wake)
 }
 
 // tell sends the neighbour a message about a stream.

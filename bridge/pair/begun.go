@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/overlay"
 	"callboard/bridge/standby"
 )
@@ -168,8 +169,5 @@ func (b *Begun) end() {
 
 func (b *Begun) signal() {
 	b.settleProbe()
-	select {
-	case b.changed <- struct{}{}:
-	default:
-	}
+	wake.Signal(b.changed)
 }

@@ -1,6 +1,10 @@
 package pair
 
-import "sync"
+import (
+	"sync"
+
+	"callboard/bridge/internal/wake"
+)
 
 // maxWaiting is how many bytes may wait to be written on a line: what is not
 // acknowledged may wait as a whole, and again what is sent anew.
@@ -38,8 +42,8 @@ func (q *queue) end() bool {
 	defer q.mu.Unlock()
 	was := q.open
 	q.open, q.waiting, q.bytes = false, nil, 0
-	signal(q.ready)
-	signal(q.room)
+	wake.Signal(q.ready)
+	wake.Signal(q.room)
 	return was
 }
 
@@ -56,7 +60,7 @@ func (q *queue) put(b []byte) bool {
 		}
 	}
 	q.waiting, q.bytes = append(q.waiting, b), q.bytes+len(b)
-	signal(q.ready)
+	wake.Signal(q.ready)
 	return true
 }
 
@@ -81,19 +85,12 @@ func (q *queue) take() [][]byte {
 		q.waiting, q.bytes, q.taken = nil, 0, len(all) > 0
 		q.mu.Unlock()
 		if len(all) > 0 {
-			signal(q.room)
+			wake.Signal(q.room)
 			return all
 		}
 		if !open {
 			return nil
 		}
 		<-q.ready
-	}
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }

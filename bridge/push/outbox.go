@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/wake"
 	"callboard/subscribe/protocol"
 )
 
@@ -89,14 +90,6 @@ func (o *outbox) push(it item) {
 		o.queue = queues.Get().(*queue)
 	}
 	o.queue.items = append(o.queue.items, it)
-}
-
-// signal puts a token into a channel of one place.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }
 
 // Notify implements attach.Outbox.
@@ -221,7 +214,7 @@ func (o *outbox) finish(e ending) {
 	}
 	o.run()
 	o.mu.Unlock()
-	signal(o.room)
+	wake.Signal(o.room)
 	o.session.server.parking.wake(o.session.key)
 }
 
@@ -293,7 +286,7 @@ func (o *outbox) wrote(replies int) {
 	roomy := o.replies < roomyBelow
 	o.mu.Unlock()
 	if roomy {
-		signal(o.room)
+		wake.Signal(o.room)
 	}
 }
 
@@ -303,7 +296,7 @@ func (o *outbox) stop() {
 	o.over, o.queue = true, nil
 	o.mu.Unlock()
 	close(o.done)
-	signal(o.room)
+	wake.Signal(o.room)
 }
 
 // Roomy implements attach.PacedOutbox. It is stricter than roomy, because those messages are large.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/internal/memo"
+	"callboard/bridge/internal/wake"
 	"callboard/player/deadline"
 
 	"golang.org/x/sync/errgroup"
@@ -38,12 +39,7 @@ func newRecordKeeper(claim func(robot string) RecordStore) *recordKeeper {
 	return &recordKeeper{claim: claim, due: make(chan struct{}, 1), writing: make(chan struct{}, 1)}
 }
 
-func (k *recordKeeper) wake() {
-	select {
-	case k.due <- struct{}{}:
-	default:
-	}
-}
+func (k *recordKeeper) wake() { wake.Signal(k.due) }
 
 // claimOf returns the store of a pool's session, or nil.
 func (k *recordKeeper) claimOf(s *session) RecordStore {

@@ -2,6 +2,8 @@ package robots
 
 import (
 	"context"
+
+	"callboard/bridge/internal/wake"
 )
 
 // A server without a configured world takes the one that a replay names. A session's world is
@@ -20,10 +22,7 @@ func (s *session) acceptWorld(recorded string) bool {
 		return true
 	}
 	s.nextWorld.Store(&recorded)
-	select {
-	case s.owner.worldChanged <- struct{}{}:
-	default:
-	}
+	wake.Signal(s.owner.worldChanged)
 	return false
 }
 

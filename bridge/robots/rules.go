@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/internal/reckon"
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/metric"
 	"callboard/subscribe"
 	"callboard/subscribe/query"
@@ -101,10 +102,7 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 	next.onPoses = reckon.FindRules(rules, compiled.Subscriptions())
 	r.rulebook.Store(next)
 	r.Memory().NoteChange() // rules decide which ROS robots are stored
-	select {
-	case r.ruled <- struct{}{}:
-	default:
-	}
+	wake.Signal(r.ruled)
 	r.clips.SetRules(rules)
 	for _, one := range r.now().byName {
 		one.session.testing.Lock()

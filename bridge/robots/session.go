@@ -19,6 +19,7 @@ import (
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/internal/redial"
 	"callboard/bridge/internal/repeats"
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/player/client"
@@ -251,12 +252,7 @@ func (s *session) Up(devices []client.Device) {
 }
 
 // wantPlan has the server asked for its map.
-func (s *session) wantPlan() {
-	select {
-	case s.upped <- struct{}{}:
-	default:
-	}
-}
+func (s *session) wantPlan() { wake.Signal(s.upped) }
 
 func (s *session) describe(r *robot, d client.Device) *player.Device {
 	return &player.Device{

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/link"
 
 	"golang.org/x/net/ipv4"
@@ -333,10 +334,7 @@ func newAlarm() (*alarm, error) {
 			if _, err := a.file.Read(expirations[:]); err != nil {
 				return
 			}
-			select {
-			case a.rings <- struct{}{}:
-			default:
-			}
+			wake.Signal(a.rings)
 		}
 	}()
 	return a, nil

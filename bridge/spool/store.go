@@ -18,6 +18,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/overlay"
 )
 
@@ -424,12 +425,7 @@ func (s *Store) pause(failed bool) time.Duration {
 	return s.cfg.Interval
 }
 
-func (s *Store) wakeUp() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
-}
+func (s *Store) wakeUp() { wake.Signal(s.wake) }
 
 // Close brings the rest to the disk and gives the directory back. Run must
 // have returned, and nobody may append any more.

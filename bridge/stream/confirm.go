@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"callboard/bridge/internal/wake"
 	"callboard/player/deadline"
 )
 
@@ -21,7 +22,7 @@ func (t *Term) Confirm(ctx context.Context) error {
 		if refused != nil || time.Since(renewed) < valid {
 			return refused
 		}
-		signal(t.lapsed)
+		wake.Signal(t.lapsed)
 		if !deadline.Pause(ctx, confirmEach) {
 			return ctx.Err()
 		}

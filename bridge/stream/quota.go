@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/engine"
+	"callboard/bridge/internal/wake"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -76,7 +77,7 @@ func (t *Term) measure(ctx context.Context) (stream, objects jetstream.Stream, e
 	t.mu.Lock()
 	t.allowed = stored + s.quota.ceiling - int64(size)
 	t.mu.Unlock()
-	signal(t.wake)
+	wake.Signal(t.wake)
 	return stream, objects, nil
 }
 
@@ -90,7 +91,7 @@ func (w *writer) admitted() (batches, bytes int) {
 		batches, bytes = batches+1, bytes+size
 	}
 	if w.held = batches < len(w.sizes); w.held {
-		signal(w.crowded)
+		wake.Signal(w.crowded)
 	}
 	return batches, bytes
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/overlay"
 	"callboard/bridge/spool"
 	"callboard/player/deadline"
@@ -83,7 +84,7 @@ func (t *Term) Append(records []overlay.Record) (batch uint64) {
 		t.appended++
 		t.encode(records)
 		t.sizes, t.sized = append(t.sizes, len(t.open)-t.sized), len(t.open)
-		signal(t.wake)
+		wake.Signal(t.wake)
 	}
 	return t.appended
 }
@@ -124,13 +125,6 @@ func (t *Term) Full() bool {
 	return t.waiting >= maxWaiting
 }
 
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 // flush writes a batch, an empty one if nothing waits, and waits until it is kept. So no
 // other term had begun when flush was called. Batches that wait for a compaction are left out.
 func (t *Term) flush(ctx context.Context) error {
@@ -138,7 +132,7 @@ func (t *Term) flush(ctx context.Context) error {
 	t.mu.Lock()
 	t.awaited = append(t.awaited, kept)
 	t.mu.Unlock()
-	signal(t.wake)
+	wake.Signal(t.wake)
 	select {
 	case <-kept:
 		return nil
@@ -174,7 +168,7 @@ func (t *Term) Run(ctx context.Context) error {
 	t.mu.Lock()
 	t.refused = context.Cause(running)
 	t.mu.Unlock()
-	signal(t.changed)
+	wake.Signal(t.changed)
 	s.update(func(now *Status) { now.Active, now.Holder = false, "" })
 	err := all.Wait()
 	switch {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/engine"
+	"callboard/bridge/internal/wake"
 	"callboard/player/deadline"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -154,7 +155,7 @@ func (w *writer) keep() {
 		w.stored += s.storedSize(m)
 		w.waiting, w.stalled, w.silent = w.waiting-(len(m.bytes)-headerSize), 0, 0
 		w.mu.Unlock()
-		signal(w.changed)
+		wake.Signal(w.changed)
 		for _, kept := range m.awaited {
 			close(kept)
 		}

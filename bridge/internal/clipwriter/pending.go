@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/clip"
 	"callboard/bridge/clip/folder"
+	"callboard/bridge/internal/wake"
 )
 
 const (
@@ -36,12 +37,7 @@ func (w *Writer) removePending(c *clip.Clip) {
 	w.signalPending()
 }
 
-func (w *Writer) signalPending() {
-	select {
-	case w.pendingChanged <- struct{}{}:
-	default:
-	}
-}
+func (w *Writer) signalPending() { wake.Signal(w.pendingChanged) }
 
 // trackPending keeps the list on disk up to date until ctx ends. It has its own goroutine,
 // because the list matters most when the writing of clips has stalled.

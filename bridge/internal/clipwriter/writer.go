@@ -15,6 +15,7 @@ import (
 	"callboard/bridge/clip"
 	"callboard/bridge/clip/folder"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/lograte"
 	"callboard/bridge/metric"
 	"callboard/player/run"
@@ -110,12 +111,7 @@ func (w *Writer) put(c *clip.Clip, world func() string) {
 	}
 }
 
-func (w *Writer) signal() {
-	select {
-	case w.wake <- struct{}{}:
-	default:
-	}
-}
+func (w *Writer) signal() { wake.Signal(w.wake) }
 
 func (w *Writer) count(c clipCount) {
 	w.mu.Lock()

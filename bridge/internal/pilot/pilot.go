@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/internal/guide"
 	"callboard/bridge/internal/motion"
 	"callboard/bridge/internal/repeats"
+	"callboard/bridge/internal/wake"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -155,10 +156,7 @@ func (p *Pilot) update(event func(*motion.Machine)) {
 		p.changed = nil
 	}
 	p.mu.Unlock()
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
+	wake.Signal(p.wake)
 }
 
 // Run performs the machine's actions until it exits or ctx ends.

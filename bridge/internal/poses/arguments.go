@@ -6,6 +6,7 @@ import (
 	"hash/fnv"
 	"slices"
 
+	"callboard/bridge/internal/wake"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/proximity"
 )
@@ -81,7 +82,7 @@ func (h *Hub) SetArguments(list []condition.Argument) {
 			w.stage.seedMembers()
 		}
 	}
-	signal(h.changed)
+	wake.Signal(h.changed)
 }
 
 // restoreValues gives the stage the values that the local robots reported only for other brokers.

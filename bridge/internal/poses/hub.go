@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/clock"
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/lograte"
 	"callboard/subscribe/proximity"
 )
@@ -86,13 +87,6 @@ func (h *Hub) now() time.Duration { return time.Since(h.started) }
 
 // arrival returns a time as a Report's Arrived, which must not be 0.
 func arrival(now time.Duration) int64 { return now.Microseconds() + 1 }
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
 
 func (h *Hub) world(name string) *world {
 	if h.worlds[name] == nil {
@@ -207,8 +201,8 @@ func (h *Hub) arrange() {
 		}
 	}
 	h.running.Store(len(h.wanted) > 0)
-	signal(h.changed)
-	signal(h.wake)
+	wake.Signal(h.changed)
+	wake.Signal(h.wake)
 }
 
 // Changed returns a channel, for one receiver, that is ready when Stages may have changed.

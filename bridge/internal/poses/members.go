@@ -2,6 +2,7 @@ package poses
 
 import (
 	"callboard/bridge/internal/members"
+	"callboard/bridge/internal/wake"
 	"callboard/subscribe/proximity"
 )
 
@@ -25,7 +26,7 @@ func (s *Stage) noteMember(broker string, r *proximity.Report) {
 	if broker == local || r.Removed {
 		if m != nil {
 			delete(s.members, r.Robot)
-			signal(s.hub.membersChanged)
+			wake.Signal(s.hub.membersChanged)
 		}
 		return
 	}
@@ -35,7 +36,7 @@ func (s *Stage) noteMember(broker string, r *proximity.Report) {
 	}
 	hasPose := r.Kind != proximity.Valued
 	if m.Broker != broker || hasPose && !m.HasPose {
-		signal(s.hub.membersChanged)
+		wake.Signal(s.hub.membersChanged)
 	}
 	m.Broker = broker
 	m.HasPose = m.HasPose || hasPose
@@ -140,7 +141,7 @@ func (ms Members) Drop(absent Remembered) bool {
 		return false
 	}
 	delete(w.members, absent.Robot)
-	signal(h.membersChanged)
+	wake.Signal(h.membersChanged)
 	if w.stage != nil {
 		w.stage.remove(absent.Robot)
 	}
@@ -176,7 +177,7 @@ func (ms Members) DropPose(absent Remembered) {
 		return
 	}
 	m.HasPose = false
-	signal(h.membersChanged)
+	wake.Signal(h.membersChanged)
 	if w.stage != nil {
 		w.stage.remove(m.Robot)
 		w.stage.setValues(m.Robot, &proximity.Values{Away: !w.hasPresent(m.Robot)})
@@ -185,7 +186,7 @@ func (ms Members) DropPose(absent Remembered) {
 
 func (s *Stage) remove(robot string) {
 	s.stage.Report(proximity.Report{Robot: robot, Kind: proximity.Gone, Removed: true}, s.hub.now())
-	signal(s.hub.wake)
+	wake.Signal(s.hub.wake)
 }
 
 // Dismiss takes a local robot that is away out of its world until Recall.

@@ -1,5 +1,7 @@
 package poses
 
+import "callboard/bridge/internal/wake"
+
 // Pace says whether a connection's readings can wait.
 type Pace int
 
@@ -33,7 +35,7 @@ func (h *Hub) ChangePace(world string, from, to Pace) {
 	counts := h.pacesOf(world)
 	counts[from]--
 	counts[to]++
-	signal(h.wake)
+	wake.Signal(h.wake)
 }
 
 // HasBacklog reports whether a world that can wait has frames to deliver.

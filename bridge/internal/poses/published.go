@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/internal/wake"
 	"callboard/subscribe/proximity"
 )
 
@@ -32,8 +33,8 @@ func (p Published) Set(robots *proximity.Published) {
 			w.stage.reportAgain(w, w.stage.stage.SetPublished(robots))
 		}
 	}
-	signal(h.changed)
-	signal(h.wake)
+	wake.Signal(h.changed)
+	wake.Signal(h.wake)
 }
 
 // reportAgain restores the robots that a stage has forgotten. Those of other brokers are missed

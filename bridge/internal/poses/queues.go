@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"callboard/bridge/internal/wake"
 	"callboard/subscribe/proximity"
 )
 
@@ -98,7 +99,7 @@ func (q Queues) HandOver(world, robot string) {
 	defer h.mu.Unlock()
 	delete(h.dismissed, robot) // its record says that now
 	h.handovers[robot] = handover{world: world, reviewAt: h.now() + reviewHandoverEach}
-	signal(h.wake)
+	wake.Signal(h.wake)
 }
 
 // TakeBack ends any handover of a robot that this broker reads again, in a world.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/internal/wake"
 	"callboard/subscribe/proximity"
 )
 
@@ -96,7 +97,7 @@ func (s *Stage) Open() {
 	s.hub.mu.Lock()
 	defer s.hub.mu.Unlock()
 	s.opens = 0
-	signal(s.hub.wake)
+	wake.Signal(s.hub.wake)
 }
 
 // Receive takes a batch from another broker.
@@ -177,7 +178,7 @@ func (s *Stage) report(broker string, r proximity.Report, now time.Duration) {
 func (s *Stage) poll(now time.Duration) {
 	if due := s.advance(now); due < s.due {
 		s.due = due
-		signal(s.hub.wake)
+		wake.Signal(s.hub.wake)
 	}
 }
 

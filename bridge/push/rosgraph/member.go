@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/push/ros"
 	"callboard/player"
 	"callboard/subscribe/protocol"
@@ -47,10 +48,7 @@ func (g *Graph) Join(ctx context.Context, c attach.Conn) *Member {
 	g.members[m] = struct{}{}
 	g.mu.Unlock()
 	g.refreshing.Unlock()
-	select {
-	case g.joined <- struct{}{}:
-	default:
-	}
+	wake.Signal(g.joined)
 	return m
 }
 
@@ -148,10 +146,7 @@ func (m *Member) Begin(n *protocol.Notify) {
 		m.seen = n.Time
 	}
 	if m.device == nil { // it is new: the broker knows it
-		select {
-		case m.graph.joined <- struct{}{}:
-		default:
-		}
+		wake.Signal(m.graph.joined)
 	}
 }
 
