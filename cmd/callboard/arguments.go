@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/cmd/callboard/internal/cmdutil"
+
 	"github.com/urfave/cli/v2"
 )
 
@@ -94,7 +96,7 @@ func (t flagTable) arrange(arguments []string) (arranged, positional []string, e
 		case k.positional:
 			positional = append(positional, argument)
 		case !k.known:
-			return nil, nil, usagef("unknown flag --%s%s", k.name, suggest("--", k.name, t.names()))
+			return nil, nil, cmdutil.Usagef("unknown flag --%s%s", k.name, suggest("--", k.name, t.names()))
 		case !t[k.name]: // a switch
 			if k.hasValue {
 				argument = "--" + k.name + "=" + k.value
@@ -119,10 +121,10 @@ func (t flagTable) arrange(arguments []string) (arranged, positional []string, e
 // value returns the argument behind a flag that takes one.
 func (t flagTable) value(name string, rest []string) (string, error) {
 	if len(rest) == 0 || rest[0] == "--" {
-		return "", usagef("flag --%s needs a value", name)
+		return "", cmdutil.Usagef("flag --%s needs a value", name)
 	}
 	if !t.read(rest[0]).positional {
-		return "", usagef("flag --%s needs a value, but %s follows; if that is the value, write --%s=%s", name, rest[0], name, rest[0])
+		return "", cmdutil.Usagef("flag --%s needs a value, but %s follows; if that is the value, write --%s=%s", name, rest[0], name, rest[0])
 	}
 	return rest[0], nil
 }
@@ -141,12 +143,12 @@ func arrangeAll(app *cli.App, arguments []string) ([]string, error) {
 	name := arguments[at]
 	command := app.Command(name)
 	if command == nil {
-		return nil, usagef("unknown command %q%s", name, suggest("", name, commandNames(app)))
+		return nil, cmdutil.Usagef("unknown command %q%s", name, suggest("", name, commandNames(app)))
 	}
 	rest := append(slices.Clone(arguments[:at]), arguments[at+1:]...)
 	arranged, err := arrangeCommand(command, rest)
 	if err != nil {
-		return nil, inCommand(name, err)
+		return nil, cmdutil.InCommand(name, err)
 	}
 	return append([]string{name}, arranged...), nil
 }
@@ -192,7 +194,7 @@ func commandAt(flags []cli.Flag, commands []*cli.Command, arguments []string) (i
 		case k.positional:
 			return i, nil
 		case !k.known:
-			return -1, usagef("unknown flag --%s%s", k.name, suggest("--", k.name, all.names()))
+			return -1, cmdutil.Usagef("unknown flag --%s%s", k.name, suggest("--", k.name, all.names()))
 		case all[k.name] && !k.hasValue:
 			i++
 		}
@@ -221,7 +223,7 @@ func commandNames(app *cli.App) []string {
 
 // suggest returns "; did you mean …?" if one of the names is near.
 func suggest(prefix, name string, names []string) string {
-	if near := nearest(name, names); near != "" {
+	if near := cmdutil.Nearest(name, names); near != "" {
 		return fmt.Sprintf("; did you mean %s%s?", prefix, near)
 	}
 	return ""

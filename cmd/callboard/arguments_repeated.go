@@ -5,12 +5,14 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/cmd/callboard/internal/cmdutil"
+
 	"github.com/urfave/cli/v2"
 )
 
 // overriddenFlags returns a warning for each value that a later value of the same flag replaces.
 // That is not an error, because scripts append flags to override their defaults. arranged is
-// the result of arrangeAll.
+// the result of ArrangeAll.
 func overriddenFlags(app *cli.App, arranged []string) (warnings []string) {
 	command := &cli.Command{Flags: app.Flags, Subcommands: app.Commands}
 	commandName := app.Name
@@ -53,6 +55,6 @@ func isRepeatable(flag cli.Flag) bool {
 	if !isGeneric {
 		return false
 	}
-	_, keepsAll := generic.Value.(*flagValue[[]string])
+	_, keepsAll := generic.Value.(*cmdutil.FlagValue[[]string])
 	return keepsAll
 }

@@ -6,12 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/cmd/callboard/internal/cmdutil"
+
 	"github.com/urfave/cli/v2"
 )
 
 // Each flag of each command either keeps both values, as its help says, or warns.
 func TestNoRepeatedFlagIsDroppedSilently(t *testing.T) {
-	app := (&program{}).app()
+	app := newApp(&cmdutil.Env{})
 	warningsOf := func(path []string, flags ...string) []string {
 		arranged, err := arrangeAll(app, slices.Concat(path, flags))
 		if err != nil {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/cmd/callboard/internal/cmdutil"
+
 	"github.com/google/go-cmp/cmp"
 	"github.com/urfave/cli/v2"
 	"pgregory.net/rapid"
@@ -18,7 +20,7 @@ func testApp() *cli.App {
 		Flags: []cli.Flag{&cli.BoolFlag{Name: "version"}},
 		Commands: []*cli.Command{
 			{Name: "watch", Flags: []cli.Flag{
-				repeated("select", ""), &cli.BoolFlag{Name: "json"}, &cli.IntFlag{Name: "count"},
+				cmdutil.Repeated("select", ""), &cli.BoolFlag{Name: "json"}, &cli.IntFlag{Name: "count"},
 				&cli.StringFlag{Name: "min-interval"}, &cli.StringFlag{Name: "o"},
 			}},
 			{Name: "send", Flags: []cli.Flag{&cli.StringFlag{Name: "ttl"}}},
@@ -125,8 +127,8 @@ func TestArrangeErrors(t *testing.T) {
 		if err.Error() != want {
 			t.Errorf("%s: %v, expected %s", in, err, want)
 		}
-		if exitCode(err) != exitUsage {
-			t.Errorf("%s: exit code %d", in, exitCode(err))
+		if cmdutil.ExitCode(err) != cmdutil.ExitUsage {
+			t.Errorf("%s: exit code %d", in, cmdutil.ExitCode(err))
 		}
 	}
 }
@@ -163,7 +165,7 @@ func TestFlagsAnywhere(t *testing.T) {
 		app.Commands[0].HideHelpCommand = true
 		app.Commands[0].Action = func(c *cli.Context) error {
 			ran = true
-			if diff := cmp.Diff(selects, textsOf(c, "select")); diff != "" && len(selects)+len(textsOf(c, "select")) > 0 {
+			if diff := cmp.Diff(selects, cmdutil.TextsOf(c, "select")); diff != "" && len(selects)+len(cmdutil.TextsOf(c, "select")) > 0 {
 				t.Errorf("selects: %s", diff)
 			}
 			if diff := cmp.Diff(positional, c.Args().Slice()); diff != "" && len(positional)+c.Args().Len() > 0 {
@@ -195,7 +197,7 @@ func FuzzArrange(f *testing.F) {
 	f.Fuzz(func(t *testing.T, line string) {
 		in := strings.Split(line, "|")
 		got, err := arrangeAll(testApp(), in)
-		var wrong *usageError
+		var wrong *cmdutil.UsageError
 		if err != nil && !errors.As(err, &wrong) {
 			t.Fatalf("%q: %v", in, err)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/player"
 	"callboard/player/rosdef"
 	"callboard/player/run"
@@ -14,7 +15,7 @@ import (
 )
 
 func msgPathFlag() cli.Flag {
-	return repeated("msg-path", "search `DIR` for PACKAGE/msg/TYPE.msg, for ROS types that a bag or bridge does not define (repeatable)")
+	return cmdutil.Repeated("msg-path", "search `DIR` for PACKAGE/msg/TYPE.msg, for ROS types that a bag or bridge does not define (repeatable)")
 }
 
 // bagSettings are the flags that change how ROS bags are read. They must be known
@@ -26,16 +27,16 @@ type bagSettings struct {
 
 // readBagSettings reads --msg-path and --config. It leaves the problems of the
 // configuration for the scenario to report.
-func (p *program) readBagSettings(c *cli.Context) (s bagSettings, err error) {
-	if s.types, err = rosdef.NewLibrary(textsOf(c, "msg-path")); err != nil {
+func readBagSettings(env *cmdutil.Env, c *cli.Context) (s bagSettings, err error) {
+	if s.types, err = rosdef.NewLibrary(cmdutil.TextsOf(c, "msg-path")); err != nil {
 		return s, fmt.Errorf("--msg-path: %w", err)
 	}
 	files := configFiles(c)
 	if len(files) == 0 {
 		return s, nil
 	}
-	defer p.reading.Store(p.reading.Swap(true))
-	settings, _ := p.scenarios.Configuration(files)
+	defer env.Reading.Store(env.Reading.Swap(true))
+	settings, _ := env.Scenarios.Configuration(files)
 	s.robots = map[string]config.Robot{}
 	for name := range settings.Robots {
 		s.robots[name] = settings.Robot(name)

@@ -11,44 +11,46 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/bench"
+	"callboard/cmd/callboard/internal/cmdutil"
 
 	"github.com/urfave/cli/v2"
 )
 
-func (p *program) bench() command {
+// Bench returns the bench command.
+func Bench(env *cmdutil.Env) cmdutil.Command {
 	var list strings.Builder
-	var subs []command
+	var subs []cmdutil.Command
 	for _, w := range bench.Workloads() {
 		fmt.Fprintf(&list, "\n  %-8s %s", w.Name, w.Summary)
-		subs = append(subs, p.workload(w))
+		subs = append(subs, workload(env, w))
 	}
-	return command{
-		name: "bench", summary: "run reproducible benchmarks", args: "NAME",
-		about: `Runs a benchmark and prints a table of results. With --json, it prints one object
+	return cmdutil.Command{
+		Name: "bench", Summary: "run reproducible benchmarks", Args: "NAME",
+		About: `Runs a benchmark and prints a table of results. With --json, it prints one object
 per line with bench, case, metric, value and unit. Run callboard bench NAME --help
 for the flags of a benchmark.
 ` + list.String(),
-		examples: []string{
+		Examples: []string{
 			"callboard bench match",
 			"callboard bench match --subscriptions 1000 --json",
 		},
-		subcommands: subs,
-		run: func(ctx context.Context, c *cli.Context) error {
+		Subcommands: subs,
+		Run: func(ctx context.Context, c *cli.Context) error {
 			var names []string
 			for _, w := range bench.Workloads() {
 				names = append(names, w.Name)
 			}
 			if c.Args().Present() {
 				name := c.Args().First()
-				return usagef("unknown benchmark %q%s", name, suggest("", name, names))
+				return cmdutil.Usagef("unknown benchmark %q%s", name, suggest("", name, names))
 			}
-			return usagef("NAME missing, expected one of %s", strings.Join(names, ", "))
+			return cmdutil.Usagef("NAME missing, expected one of %s", strings.Join(names, ", "))
 		},
 	}
 }
 
 // workload makes a subcommand of bench.
-func (p *program) workload(w bench.Workload) command {
+func workload(env *cmdutil.Env, w bench.Workload) cmdutil.Command {
 	flags := []cli.Flag{&cli.BoolFlag{Name: "json", Usage: "print one JSON object per line"}}
 	values := map[string]func(*cli.Context) any{}
 	for _, parameter := range w.Parameters {
@@ -56,17 +58,17 @@ func (p *program) workload(w bench.Workload) command {
 		flags = append(flags, f)
 		values[parameter.Name] = value
 	}
-	return command{
-		name: w.Name, parent: "bench", summary: w.Summary, about: w.About, examples: w.Examples, flags: flags,
-		run: func(ctx context.Context, c *cli.Context) error {
-			if _, err := arguments(c, 0, 0, ""); err != nil {
+	return cmdutil.Command{
+		Name: w.Name, Parent: "bench", Summary: w.Summary, About: w.About, Examples: w.Examples, Flags: flags,
+		Run: func(ctx context.Context, c *cli.Context) error {
+			if _, err := cmdutil.Arguments(c, 0, 0, ""); err != nil {
 				return err
 			}
 			v := bench.Values{}
 			for name, value := range values {
 				v[name] = value(c)
 			}
-			return p.runWorkload(ctx, w, v, c.Bool("json"))
+			return runWorkload(ctx, env, w, v, c.Bool("json"))
 		},
 	}
 }
@@ -76,17 +78,17 @@ func parameterFlag(parameter bench.Parameter) (cli.Flag, func(*cli.Context) any)
 	name, usage := parameter.Name, parameter.Usage
 	switch standard := parameter.Default.(type) {
 	case int:
-		n := count()
-		if n.v = standard; standard != 0 {
-			n.text = strconv.Itoa(standard)
+		n := cmdutil.Count()
+		if n.Value = standard; standard != 0 {
+			n.Text = strconv.Itoa(standard)
 		}
-		return &cli.GenericFlag{Name: name, Usage: usage, Value: n}, func(*cli.Context) any { return n.v }
+		return &cli.GenericFlag{Name: name, Usage: usage, Value: n}, func(*cli.Context) any { return n.Value }
 	case float64:
 		return &cli.Float64Flag{Name: name, Usage: usage, Value: standard}, func(c *cli.Context) any { return c.Float64(name) }
 	case time.Duration:
-		s := seconds()
-		s.v, s.text = standard, standard.String()
-		return &cli.GenericFlag{Name: name, Usage: usage, Value: s}, func(*cli.Context) any { return s.v }
+		s := cmdutil.Seconds()
+		s.Value, s.Text = standard, standard.String()
+		return &cli.GenericFlag{Name: name, Usage: usage, Value: s}, func(*cli.Context) any { return s.Value }
 	case bool:
 		return &cli.BoolFlag{Name: name, Usage: usage, Value: standard}, func(c *cli.Context) any { return c.Bool(name) }
 	case string:
@@ -96,19 +98,19 @@ func parameterFlag(parameter bench.Parameter) (cli.Flag, func(*cli.Context) any)
 }
 
 // runWorkload runs a workload and prints its figures.
-func (p *program) runWorkload(ctx context.Context, w bench.Workload, v bench.Values, asJSON bool) error {
-	t := table{headings: []string{"CASE", "METRIC", "VALUE", "UNIT"}, right: map[int]bool{2: true}}
+func runWorkload(ctx context.Context, env *cmdutil.Env, w bench.Workload, v bench.Values, asJSON bool) error {
+	t := cmdutil.Table{Headings: []string{"CASE", "METRIC", "VALUE", "UNIT"}, Right: map[int]bool{2: true}}
 	err := w.Run(ctx, v, func(r bench.Result) {
 		r.Bench = w.Name
 		if asJSON {
 			line, _ := json.Marshal(r) // finite numbers and text
-			fmt.Fprintln(p.stdout, string(line))
+			fmt.Fprintln(env.Stdout, string(line))
 			return
 		}
-		t.add(r.Case, r.Metric, figure(r.Value), r.Unit)
+		t.Add(r.Case, r.Metric, figure(r.Value), r.Unit)
 	})
-	if !asJSON && len(t.rows) > 0 {
-		p.printTable(&t)
+	if !asJSON && len(t.Rows) > 0 {
+		env.PrintTable(&t)
 	}
 	return err
 }

@@ -8,9 +8,10 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"strings"
 
 	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/problem"
@@ -20,10 +21,11 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-func (p *program) check() command {
-	return command{
-		name: "check", summary: "validate files and conditions", args: "FILE|WORLD…",
-		about: `Validates worlds (.world), Player configurations (.cfg) and logs (.log, .log.gz),
+// Check returns the check command.
+func Check(env *cmdutil.Env) cmdutil.Command {
+	return cmdutil.Command{
+		Name: "check", Summary: "validate files and conditions", Args: "FILE|WORLD…",
+		About: `Validates worlds (.world), Player configurations (.cfg) and logs (.log, .log.gz),
 recordings (MCAP, ROS bags, CARMEN logs), ROS maps (.yaml), bundled worlds,
 Callboard configurations (.toml) and conditions. Prints each
 problem with its file:line:column. Mistakes that Player and Stage tolerate or
@@ -35,7 +37,7 @@ robot of these files is a warning.
 
 For a ROS bag, check lists the topics. --topic lists the fields of one topic instead,
 and validates its messages.`,
-		examples: []string{
+		Examples: []string{
 			"callboard check callboard.toml",
 			"callboard check cave",
 			"callboard check run.log run.mcap",
@@ -43,40 +45,40 @@ and validates its messages.`,
 			"callboard worlds export cave && callboard check --json cave.cfg",
 			"callboard worlds export cave && callboard check --player-cfg a=cave.cfg@lab:7000",
 		},
-		flags: []cli.Flag{
-			repeated("condition", "condition `TEXT` to check (repeatable)"),
+		Flags: []cli.Flag{
+			cmdutil.Repeated("condition", "condition `TEXT` to check (repeatable)"),
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per line: file, line, column, severity, message; then the totals"},
-			repeated("config", "configuration `FILE` to check, whose zones and limits apply to --condition (repeatable)"),
+			cmdutil.Repeated("config", "configuration `FILE` to check, whose zones and limits apply to --condition (repeatable)"),
 			playerCfgFlag("check"),
-			repeated("topic", "list the fields of the ROS topic `NAME` in each bag (repeatable)"),
+			cmdutil.Repeated("topic", "list the fields of the ROS topic `NAME` in each bag (repeatable)"),
 			msgPathFlag(),
 		},
-		run: func(ctx context.Context, c *cli.Context) error {
-			files, texts := c.Args().Slice(), textsOf(c, "condition")
+		Run: func(ctx context.Context, c *cli.Context) error {
+			files, texts := c.Args().Slice(), cmdutil.TextsOf(c, "condition")
 			settings := configFiles(c)
 			instances, err := playerCfgFlags(c)
 			if err != nil {
 				return err
 			}
 			if len(files)+len(texts)+len(settings)+len(instances) == 0 {
-				return usagef("FILE or --condition TEXT missing")
+				return cmdutil.Usagef("FILE or --condition TEXT missing")
 			}
-			topics := textsOf(c, "topic")
+			topics := cmdutil.TextsOf(c, "topic")
 			if len(topics) > 0 && !slices.ContainsFunc(files, mayBeBag) {
-				return usagef("--topic needs a ROS bag")
+				return cmdutil.Usagef("--topic needs a ROS bag")
 			}
-			p.reading.Store(true)
-			bags, err := p.readBagSettings(c)
+			env.Reading.Store(true)
+			bags, err := readBagSettings(env, c)
 			if err != nil {
 				return err
 			}
-			out := &checkOutput{p: p, json: c.Bool("json")}
-			k := &check.Checker{Open: scenario.ReadFile, Report: out.print, Files: files, Topics: topics, Cache: &p.scenarios}
+			out := &checkOutput{env: env, json: c.Bool("json")}
+			k := &check.Checker{Open: scenario.ReadFile, Report: out.print, Files: files, Topics: topics, Cache: &env.Scenarios}
 			k.PrepareBag = func(f *run.File) { bags.apply(f, "") }
 			if len(texts) > 0 {
 				s, err := k.Scenario(settings, files)
 				if wrong, ok := errors.AsType[*scenario.Error](err); ok {
-					return &problemsError{lines: wrong.Problems.Lines(false)}
+					return &cmdutil.ProblemsError{Lines: wrong.Problems.Lines(false)}
 				} else if err != nil {
 					return err
 				}
@@ -128,7 +130,7 @@ type finding struct {
 
 // checkOutput prints the findings of check.
 type checkOutput struct {
-	p    *program
+	env  *cmdutil.Env
 	json bool
 }
 
@@ -148,16 +150,16 @@ func (o *checkOutput) print(f check.Finding) {
 			*run.Topic
 		}{note, f.Topic})
 	case f.Topic != nil, f.Detail:
-		fmt.Fprintln(o.p.stdout, "  "+safetext.Line(f.Note))
+		fmt.Fprintln(o.env.Stdout, "  "+safetext.Line(f.Note))
 	default:
-		fmt.Fprintln(o.p.stdout, safetext.Line(f.File+": "+f.Note))
+		fmt.Fprintln(o.env.Stdout, safetext.Line(f.File+": "+f.Note))
 	}
 }
 
 // problem prints a problem, with a caret under its position if it is in a condition.
 func (o *checkOutput) problem(p problem.Problem, condition string) {
 	if !o.json {
-		fmt.Fprintln(o.p.stdout, p.Error()+caret(condition, protocol.Position{Line: p.Line, Column: p.Column}))
+		fmt.Fprintln(o.env.Stdout, p.Error()+caret(condition, protocol.Position{Line: p.Line, Column: p.Column}))
 		return
 	}
 	f := finding{File: p.File, Line: p.Line, Column: p.Column, Severity: "error", Key: p.Key, Message: p.Text()}
@@ -174,48 +176,32 @@ func (o *checkOutput) problem(p problem.Problem, condition string) {
 func (o *checkOutput) unchecked(file string, cause error) {
 	message := cause.Error()
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
-		message = noFile(file, err)
+		message = cmdutil.NoFile(file, err)
 	}
 	o.problem(problem.Problem{Place: problem.Place{File: file}, Message: message}, "")
 }
 
 func (o *checkOutput) object(v any) {
 	text, _ := json.Marshal(v) // text and numbers
-	fmt.Fprintln(o.p.stdout, string(text))
+	fmt.Fprintln(o.env.Stdout, string(text))
 }
 
 // end prints the sum.
 func (o *checkOutput) end(checked, failures, warnings int) error {
-	things := plural(checked, "thing")
+	things := phrase.Plural(checked, "thing")
 	switch {
 	case o.json:
 		o.object(map[string]int{"checked": checked, "errors": failures, "warnings": warnings})
 		if failures > 0 {
-			return errQuiet
+			return cmdutil.ErrQuiet
 		}
 	case failures > 0:
-		fmt.Fprintf(o.p.stdout, "%s checked: %s, %s\n", things, plural(failures, "error"), plural(warnings, "warning"))
-		return errQuiet
+		fmt.Fprintf(o.env.Stdout, "%s checked: %s, %s\n", things, phrase.Plural(failures, "error"), phrase.Plural(warnings, "warning"))
+		return cmdutil.ErrQuiet
 	case warnings > 0:
-		fmt.Fprintf(o.p.stdout, "%s checked: no errors, %s\n", things, plural(warnings, "warning"))
+		fmt.Fprintf(o.env.Stdout, "%s checked: no errors, %s\n", things, phrase.Plural(warnings, "warning"))
 	default:
-		fmt.Fprintf(o.p.stdout, "%s checked: all is well\n", things)
-	}
-	return nil
-}
-
-// problems makes an error of what is wrong, and prints the warnings.
-func (p *program) problems(all problem.List) error {
-	for i, one := range all {
-		if strings.HasPrefix(one.Message, problem.OfFile(fs.ErrNotExist)) && one.Line == 0 && !strings.HasSuffix(one.Message, "?") {
-			all[i].Message += meantFile(one.File)
-		}
-	}
-	for _, line := range all.Lines(true) {
-		fmt.Fprintln(p.stderr, line)
-	}
-	if wrong := all.Lines(false); wrong != nil {
-		return &problemsError{lines: wrong}
+		fmt.Fprintf(o.env.Stdout, "%s checked: all is well\n", things)
 	}
 	return nil
 }

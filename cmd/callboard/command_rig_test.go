@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"callboard/bridge/rigtest"
+	"callboard/cmd/callboard/internal/cmdutil"
 )
 
 // runningCommand is a callboard command: a real process, or a simulated one.
@@ -29,6 +30,7 @@ func (c realCommand) Signal(s os.Signal) error { return c.Process.Signal(s) }
 type exitStatusError int
 
 func (e exitStatusError) Error() string { return fmt.Sprint("exit status ", int(e)) }
+
 func (e exitStatusError) ExitCode() int { return int(e) }
 
 // awaitExit returns a command's exit status, or -1 if it was killed.
@@ -80,15 +82,15 @@ func (r *reloadRig) spawn(data, input string, output io.Writer, args []string) r
 	}
 	args = r.resolveFiles(args)
 	return rig.Spawn(data, func(ctx context.Context, host *rigtest.Process) error {
-		p := &program{
-			name:   "callboard",
-			stdin:  strings.NewReader(input),
-			stdout: output,
-			stderr: output,
-			getenv: func(string) string { return "" },
-			host:   host,
+		env := &cmdutil.Env{
+			Name:   "callboard",
+			Stdin:  strings.NewReader(input),
+			Stdout: output,
+			Stderr: output,
+			Getenv: func(string) string { return "" },
+			Host:   host,
 		}
-		if status := p.run(ctx, args); status != exitOK {
+		if status := runArguments(ctx, env, args); status != cmdutil.ExitOK {
 			return exitStatusError(status)
 		}
 		return nil

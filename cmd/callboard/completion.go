@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/worlds"
 
 	"github.com/urfave/cli/v2"
@@ -72,41 +73,41 @@ complete -c callboard -f -a '(__callboard_complete)'
 `,
 }
 
-func (p *program) completion() command {
+func (h *Help) completion() cmdutil.Command {
 	shells := slices.Sorted(maps.Keys(completions))
-	return command{
-		name: "completion", summary: "print a completion script for bash, zsh or fish", args: "bash|zsh|fish",
-		about: `Prints a shell script that completes commands, flags, some flag values and file
+	return cmdutil.Command{
+		Name: "completion", Summary: "print a completion script for bash, zsh or fish", Args: "bash|zsh|fish",
+		About: `Prints a shell script that completes commands, flags, some flag values and file
 names. Install it in your shell's completion directory, or load it at startup:
   bash  source <(callboard completion bash)       in ~/.bashrc
   zsh   source <(callboard completion zsh)        in ~/.zshrc, after compinit
   fish  callboard completion fish | source        in ~/.config/fish/config.fish
 The script passes the command line after --, and callboard prints the
 completions for the last word.`,
-		examples: []string{
+		Examples: []string{
 			"callboard completion bash > ~/.local/share/bash-completion/completions/callboard",
 			"callboard completion fish > ~/.config/fish/completions/callboard.fish",
 			"callboard completion zsh -- watch --tr",
 		},
-		words: func(before []string) []string {
+		Words: func(before []string) []string {
 			if len(before) == 0 {
 				return shells
 			}
 			return nil
 		},
-		run: func(ctx context.Context, c *cli.Context) error {
-			args, err := arguments(c, 1, -1, "SHELL")
+		Run: func(ctx context.Context, c *cli.Context) error {
+			args, err := cmdutil.Arguments(c, 1, -1, "SHELL")
 			if err != nil {
 				return err
 			}
 			text, known := completions[args[0]]
 			if !known {
-				return usagef("no completion for %q, expected one of %s", args[0], strings.Join(shells, ", "))
+				return cmdutil.Usagef("no completion for %q, expected one of %s", args[0], strings.Join(shells, ", "))
 			}
 			if len(args) > 1 {
-				text = p.complete(args[1:])
+				text = h.complete(args[1:])
 			}
-			_, err = fmt.Fprint(p.stdout, text)
+			_, err = fmt.Fprint(h.stdout, text)
 			return err
 		},
 	}
@@ -117,9 +118,9 @@ const filesFollow = ":files\n"
 
 // complete returns what may stand for the last of some words: a line each, a tab
 // and what it is for; or filesFollow.
-func (p *program) complete(words []string) string {
-	app := p.app()
-	at := command{subcommands: p.acceptedCommands(), flags: app.Flags}
+func (h *Help) complete(words []string) string {
+	app := h.app()
+	at := cmdutil.Command{Subcommands: h.acceptedCommands(), Flags: app.Flags}
 	table := tableOf(app.Flags)
 	addFlags(table, app.Commands) // flags may stand before their command
 	var before []string           // the command's arguments
@@ -137,8 +138,8 @@ func (p *program) complete(words []string) string {
 		case k.known && table[k.name] && !k.hasValue:
 			value = k.name
 		case k.positional:
-			if sub, rest := at.find([]string{word}); len(rest) == 0 {
-				at, table = sub, tableOf(sub.flags)
+			if sub, rest := at.Find([]string{word}); len(rest) == 0 {
+				at, table = sub, tableOf(sub.Flags)
 			} else {
 				before = append(before, word)
 			}
@@ -147,31 +148,31 @@ func (p *program) complete(words []string) string {
 	prefix, word := "", words[last]
 	if k := table.read(word); !ended && value == "" && k.known && k.hasValue {
 		value, word = k.name, k.value
-		prefix = dashed(k.name) + "="
+		prefix = cmdutil.Dashed(k.name) + "="
 	} else if value != "" && word == "=" {
 		word = ""
 	}
 	switch {
 	case value != "":
-		return completeValue(at.flags, value, prefix, word)
+		return completeValue(at.Flags, value, prefix, word)
 	case !ended && strings.HasPrefix(word, "-"):
-		return completeFlag(at.flags, word)
+		return completeFlag(at.Flags, word)
 	}
 	var b strings.Builder
-	for _, sub := range at.subcommands {
-		if !sub.hidden {
-			offer(&b, sub.name, word, sub.summary)
+	for _, sub := range at.Subcommands {
+		if !sub.Hidden {
+			offer(&b, sub.Name, word, sub.Summary)
 		}
 	}
-	if at.words != nil {
-		for _, name := range at.words(before) {
+	if at.Words != nil {
+		for _, name := range at.Words(before) {
 			offer(&b, name, word, "")
 		}
 	}
-	if strings.Contains(at.args, "WORLD") {
+	if strings.Contains(at.Args, "WORLD") {
 		return completeWorld("", word)
 	}
-	if b.Len() == 0 && (strings.Contains(at.args, "FILE") || len(before) > 0 && strings.Contains(at.args, "DIR")) {
+	if b.Len() == 0 && (strings.Contains(at.Args, "FILE") || len(before) > 0 && strings.Contains(at.Args, "DIR")) {
 		return filesFollow
 	}
 	return b.String()
@@ -190,8 +191,8 @@ func completeWorld(prefix, word string) string {
 func completeFlag(flags []cli.Flag, word string) string {
 	var b strings.Builder
 	for _, f := range flags {
-		_, usage := usageOf(f)
-		offer(&b, dashed(f.Names()[0]), word, usage)
+		_, usage := cmdutil.UsageOf(f)
+		offer(&b, cmdutil.Dashed(f.Names()[0]), word, usage)
 	}
 	offer(&b, "--help", word, "show help for the command")
 	return b.String()
@@ -213,7 +214,7 @@ func completeValue(flags []cli.Flag, name, prefix, word string) string {
 		offer(&b, prefix+choice, prefix+word, "")
 	}
 	for _, f := range flags {
-		if value, _ := usageOf(f); slices.Contains(f.Names(), name) && (strings.Contains(value, "FILE") || value == "DIR") {
+		if value, _ := cmdutil.UsageOf(f); slices.Contains(f.Names(), name) && (strings.Contains(value, "FILE") || value == "DIR") {
 			if name == "world" {
 				return completeWorld(prefix, word)
 			}

@@ -16,6 +16,7 @@ import (
 
 	"callboard/bridge/beacon"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/player/regular"
 	"callboard/subscribe/protocol"
 
@@ -25,35 +26,35 @@ import (
 // defaultBroker is where a broker listens unless told otherwise.
 const defaultBroker = "ws://127.0.0.1:8800/ws"
 
-// connectFlags are those of every command that attaches to a broker.
-func connectFlags() []cli.Flag {
+// Flags are those of every command that attaches to a broker.
+func Flags() []cli.Flag {
 	return []cli.Flag{
-		repeated("broker", "`URL` of a broker, ws://HOST:PORT/ws; repeat to add fallback brokers (default $CALLBOARD_URL, or "+defaultBroker+")"),
+		cmdutil.Repeated("broker", "`URL` of a broker, ws://HOST:PORT/ws; repeat to add fallback brokers (default $CALLBOARD_URL, or "+defaultBroker+")"),
 		&cli.StringFlag{Name: "token-file", Usage: "`FILE` containing the access token for the broker"},
 		&cli.StringFlag{Name: "ca", Usage: "`FILE` with the certificates to trust for wss:// (PEM; default the system's)"},
 	}
 }
 
-// brokerVariable replaces defaultBroker, as in the client libraries.
+// brokerVariable replaces DefaultBroker, as in the client libraries.
 const brokerVariable = "CALLBOARD_URL"
 
 // impliedBroker is the broker of a command without --broker.
-func (p *program) impliedBroker() string { return cmp.Or(p.getenv(brokerVariable), defaultBroker) }
+func impliedBroker(env *cmdutil.Env) string { return cmp.Or(env.Getenv(brokerVariable), defaultBroker) }
 
 // connection makes the client's configuration of those flags.
-func (p *program) connection(c *cli.Context, logger *slog.Logger) (callboard.Config, error) {
-	config := callboard.Config{Brokers: textsOf(c, "broker"), Logger: logger}
-	if p.host != nil {
-		config.Dial = p.host.DialContext
-		config.Jitter = p.host.Jitter
+func connection(env *cmdutil.Env, c *cli.Context, logger *slog.Logger) (callboard.Config, error) {
+	config := callboard.Config{Brokers: cmdutil.TextsOf(c, "broker"), Logger: logger}
+	if env.Host != nil {
+		config.Dial = env.Host.DialContext
+		config.Jitter = env.Host.Jitter
 	}
 	from := "--broker"
 	if len(config.Brokers) == 0 {
-		config.Brokers, from = []string{p.impliedBroker()}, brokerVariable
+		config.Brokers, from = []string{impliedBroker(env)}, brokerVariable
 	}
 	for _, url := range config.Brokers {
 		if _, err := callboard.BrokerURL(url); err != nil {
-			return config, usagef("%s: %s", from, strings.TrimPrefix(err.Error(), "callboard: "))
+			return config, cmdutil.Usagef("%s: %s", from, strings.TrimPrefix(err.Error(), "callboard: "))
 		}
 	}
 	if file := c.String("token-file"); file != "" {
@@ -76,12 +77,12 @@ func (p *program) connection(c *cli.Context, logger *slog.Logger) (callboard.Con
 }
 
 // attaching does as begin for a command that attaches to a broker.
-func (p *program) attaching(c *cli.Context, least, most int, what string) ([]string, callboard.Config, error) {
-	args, logger, err := p.begin(c, least, most, what)
+func attaching(env *cmdutil.Env, c *cli.Context, least, most int, what string) ([]string, callboard.Config, error) {
+	args, logger, err := env.Begin(c, least, most, what)
 	if err != nil {
 		return nil, callboard.Config{}, err
 	}
-	config, err := p.connection(c, logger)
+	config, err := connection(env, c, logger)
 	return args, config, err
 }
 
@@ -92,7 +93,7 @@ const hearTime = 1500 * time.Millisecond
 func beaconFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "beacon-group", Usage: "multicast `ADDRESS:PORT` for broker discovery", Value: beacon.DefaultGroup.String()},
-		repeated("beacon-interface", "`NAME` of a network interface for broker discovery (repeatable; default loopback only)"),
+		cmdutil.Repeated("beacon-interface", "`NAME` of a network interface for broker discovery (repeatable; default loopback only)"),
 	}
 }
 
@@ -100,9 +101,9 @@ func beaconFlags() []cli.Flag {
 func hearing(c *cli.Context, logger *slog.Logger) (beacon.ListenConfig, error) {
 	group, err := netip.ParseAddrPort(c.String("beacon-group"))
 	if err != nil || !group.Addr().Is4() || !group.Addr().IsMulticast() || group.Port() == 0 {
-		return beacon.ListenConfig{}, usagef("--beacon-group %q, expected an IPv4 multicast address and a port, such as %s", c.String("beacon-group"), beacon.DefaultGroup)
+		return beacon.ListenConfig{}, cmdutil.Usagef("--beacon-group %q, expected an IPv4 multicast address and a port, such as %s", c.String("beacon-group"), beacon.DefaultGroup)
 	}
-	interfaces := textsOf(c, "beacon-interface")
+	interfaces := cmdutil.TextsOf(c, "beacon-interface")
 	if len(interfaces) == 0 {
 		interfaces = beacon.Loopback()
 	}

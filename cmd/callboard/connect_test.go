@@ -10,16 +10,17 @@ import (
 	"testing"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/player/playertest"
 )
 
 func TestBrokerFromEnvironment(t *testing.T) {
 	run := func(url string, args ...string) string {
 		var out bytes.Buffer
-		p := &program{name: "callboard", stdout: &out, stderr: &out, getenv: func(name string) string {
+		env := &cmdutil.Env{Name: "callboard", Stdout: &out, Stderr: &out, Getenv: func(name string) string {
 			return map[string]string{"CALLBOARD_URL": url}[name]
 		}}
-		p.run(t.Context(), args)
+		runArguments(t.Context(), env, args)
 		return out.String()
 	}
 	// The missing token ends the command before it can dial the default address.

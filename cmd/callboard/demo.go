@@ -4,17 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
+	"callboard/bridge"
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/bundled"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/demo"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/tempdir"
@@ -28,9 +25,10 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
+// defaultListen is where a broker listens unless told otherwise.
+const defaultListen = "127.0.0.1:8800"
+
 const (
-	// defaultListen is where a broker listens unless told otherwise.
-	defaultListen = "127.0.0.1:8800"
 	// roamBrokers is how many brokers programs roam among unless told otherwise.
 	roamBrokers = 6
 	maxBrokers  = demo.MaxBrokers
@@ -42,11 +40,12 @@ const (
 	killEach       = 10 * time.Second
 )
 
-func (p *program) demo() command {
-	robots, brokers, every := count(), count(), seconds()
-	return command{
-		name: "demo", summary: "run simulated robots, a broker and the web UI in one process", args: "[WORLD]",
-		about: `Simulates robots in a bundled world, serves them over the Player protocol on
+// Demo returns the demo command.
+func Demo(env *cmdutil.Env, clipViewer func(*slog.Logger) bridge.ClipViewer) cmdutil.Command {
+	robots, brokers, every := cmdutil.Count(), cmdutil.Count(), cmdutil.Seconds()
+	return cmdutil.Command{
+		Name: "demo", Summary: "run simulated robots, a broker and the web UI in one process", Args: "[WORLD]",
+		About: `Simulates robots in a bundled world, serves them over the Player protocol on
 loopback, and connects a broker to them. Prints the address of the web UI and a
 watch command to try in another terminal. If a port is in use, the demo picks a
 free one. All data is temporary.
@@ -84,7 +83,7 @@ With --standby, an active broker, a standby and a witness run as three processes
 The demo kills the active side at the interval set by --every, and the standby takes
 over. It prints each failover time and the number of lost and duplicated readings,
 and exits with status 1 if there were any.`,
-		examples: []string{
+		Examples: []string{
 			"callboard demo",
 			"callboard demo --robots 20 --listen 127.0.0.1:0",
 			"callboard demo --world warehouse",
@@ -96,13 +95,13 @@ and exits with status 1 if there were any.`,
 			"callboard demo --adhoc --robots 12 --range 5",
 			"callboard demo --standby",
 		},
-		flags: slices.Concat([]cli.Flag{
+		Flags: slices.Concat([]cli.Flag{
 			configFlag(),
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for clients and the web UI; additional brokers use the next ports (default " + defaultListen + ")"},
 			playerPortFlag(" (default 6665, or free ones if it is in use)"),
 			&cli.GenericFlag{Name: "robots", Value: robots, Usage: "use a bundled world with `N` robots"},
 			&cli.StringFlag{Name: "world", Usage: "world `FILE`, or bundled world, to simulate in real time, ignoring its speed and time limit"},
-			&cli.GenericFlag{Name: "instances", Value: count(), Usage: "run `N` copies of the world"},
+			&cli.GenericFlag{Name: "instances", Value: cmdutil.Count(), Usage: "run `N` copies of the world"},
 			&cli.StringFlag{Name: "controller", Usage: "shell `COMMAND` that drives the robots in place of wandering"},
 			&cli.GenericFlag{Name: "brokers", Value: brokers, Usage: "run `N` linked brokers (default 1, with --roam 6, with --segment 4)"},
 			&cli.StringFlag{Name: "registry", Usage: "registry `MODE`: one (at one broker, the default) or every (at every broker)"},
@@ -113,19 +112,19 @@ and exits with status 1 if there were any.`,
 			&cli.BoolFlag{Name: "sight", Usage: "require line of sight for beacons and links"},
 			&cli.BoolFlag{Name: "standby", Usage: "run an active/standby pair and repeatedly kill the active side"},
 			&cli.GenericFlag{Name: "every", Value: every, Usage: "`TIME` between kills with --standby (default 10 s)"},
-		}, logFlags("warn")),
-		run: func(ctx context.Context, c *cli.Context) error {
-			args, err := arguments(c, 0, 1, "")
+		}, cmdutil.LogFlags("warn")),
+		Run: func(ctx context.Context, c *cli.Context) error {
+			args, err := cmdutil.Arguments(c, 0, 1, "")
 			if err == nil && len(args) == 1 {
 				if c.IsSet("world") {
-					return usagef("WORLD and --world cannot be combined")
+					return cmdutil.Usagef("WORLD and --world cannot be combined")
 				}
 				err = c.Set("world", args[0])
 			}
 			if err != nil {
 				return err
 			}
-			d := demoRun{p: p, c: c, brokers: brokers.v, robots: robots.v, roam: c.Bool("roam"), segment: c.Bool("segment"), adhoc: c.Bool("adhoc"), registry: c.String("registry"), standby: c.Bool("standby"), every: every.v}
+			d := demoRun{env: env, clipViewer: clipViewer, c: c, brokers: brokers.Value, robots: robots.Value, roam: c.Bool("roam"), segment: c.Bool("segment"), adhoc: c.Bool("adhoc"), registry: c.String("registry"), standby: c.Bool("standby"), every: every.Value}
 			if err := d.check(); err != nil {
 				return err
 			}
@@ -136,7 +135,7 @@ and exits with status 1 if there were any.`,
 
 // demoRun is a run of the command.
 type demoRun struct {
-	p        *program
+	env      *cmdutil.Env
 	c        *cli.Context
 	brokers  int
 	robots   int // 0: as the world has
@@ -149,11 +148,13 @@ type demoRun struct {
 	bundle   worlds.Bundle                 // zero unless --world names a bundled world
 	planners map[string][]simdriver.Device // of the bundled world, by robot
 	logger   *slog.Logger
+
+	clipViewer func(*slog.Logger) bridge.ClipViewer
 }
 
 // check completes what the flags say, and refuses what contradicts itself.
 func (d *demoRun) check() (err error) {
-	if d.logger, err = d.p.logger(d.c); err != nil {
+	if d.logger, err = d.env.Logger(d.c); err != nil {
 		return err
 	}
 	if err := d.checkController(); err != nil {
@@ -183,17 +184,17 @@ func (d *demoRun) check() (err error) {
 	}
 	switch {
 	case d.c.String("world") != "" && d.robots > 0:
-		return usagef("--world and --robots cannot be combined")
+		return cmdutil.Usagef("--world and --robots cannot be combined")
 	case d.brokers > maxBrokers:
-		return usagef("--brokers %d: the demo runs %d at most", d.brokers, maxBrokers)
+		return cmdutil.Usagef("--brokers %d: the demo runs %d at most", d.brokers, maxBrokers)
 	case d.registry != "" && d.registry != config.RegistryOne && d.registry != config.RegistryEvery:
-		return usagef("--registry %s: expected %s or %s", d.registry, config.RegistryOne, config.RegistryEvery)
+		return cmdutil.Usagef("--registry %s: expected %s or %s", d.registry, config.RegistryOne, config.RegistryEvery)
 	case d.registry != "" && d.brokers < 2:
-		return usagef("--registry requires --brokers 2 or more")
+		return cmdutil.Usagef("--registry requires --brokers 2 or more")
 	case d.roam && d.brokers < 2:
-		return usagef("--roam requires --brokers 2 or more")
+		return cmdutil.Usagef("--roam requires --brokers 2 or more")
 	case d.roam && d.robots > worlds.MaxPatrols():
-		return usagef("--robots %d: --roam supports at most %d robots", d.robots, worlds.MaxPatrols())
+		return cmdutil.Usagef("--robots %d: --roam supports at most %d robots", d.robots, worlds.MaxPatrols())
 	}
 	return nil
 }
@@ -210,7 +211,7 @@ func (d *demoRun) run(ctx context.Context) error {
 	defer removeData()
 	if d.adhoc {
 		if d.brokers = carriers(file); d.brokers > maxBrokers {
-			return usagef("%s has %d robots; with --adhoc each carries a broker, and the demo runs %d at most", file.File, d.brokers, maxBrokers)
+			return cmdutil.Usagef("%s has %d robots; with --adhoc each carries a broker, and the demo runs %d at most", file.File, d.brokers, maxBrokers)
 		}
 	}
 	if d.planners, err = bundled.Planners(d.bundle, file); err != nil {
@@ -237,12 +238,12 @@ func (d *demoRun) run(ctx context.Context) error {
 		return n.Run(running)
 	})
 	if d.roam {
-		d.p.showCounts(running, n)
+		showCounts(running, d.env, n)
 	}
 	controllerErr := d.runController(running, n)
 	err = errors.Join(group.Wait(), controllerErr)
 	if d.roam {
-		return errors.Join(err, d.p.summary(n))
+		return errors.Join(err, summary(d.env, n))
 	}
 	return err
 }
@@ -259,7 +260,7 @@ func (d *demoRun) cluster(s *demoFloors, data string, patrols bool) (*demo.Clust
 	}
 	floor := scenario.Floor(s.file)
 	c := demo.Config{
-		Worlds: s.worlds, FloorPlan: plans.Of, Brokers: d.brokers, Registry: d.registry, Dir: data, Logger: d.logger, ViewClip: clipViewer(d.logger),
+		Worlds: s.worlds, FloorPlan: plans.Of, Brokers: d.brokers, Registry: d.registry, Dir: data, Logger: d.logger, ViewClip: d.clipViewer(d.logger),
 		Settings: func(change func(*config.Config)) (*config.Config, error) {
 			return d.settings(change, s.robots(), floor)
 		},
@@ -279,7 +280,7 @@ func (d *demoRun) cluster(s *demoFloors, data string, patrols bool) (*demo.Clust
 // are on rounds that their programs know.
 func (d *demoRun) world() (file *worldfile.World, patrols bool, err error) {
 	if name := d.c.String("world"); name != "" {
-		s, err := d.p.resolve(scenario.Inputs{World: name})
+		s, err := resolve(d.env, scenario.Inputs{World: name})
 		if err != nil {
 			return nil, false, err
 		}
@@ -287,14 +288,15 @@ func (d *demoRun) world() (file *worldfile.World, patrols bool, err error) {
 		return s.World, false, nil
 	}
 	if !d.roam {
-		file, err = d.p.bundledWorld(d.robots)
+		file, err = bundledWorld(d.env, d.robots)
 		return file, false, err
 	}
 	robots := d.robots
 	if robots == 0 {
 		robots = min(d.brokers, worlds.MaxPatrols())
 	}
-	file, err = d.p.loadWorld(worlds.Patrol(robots))
+	open, name := worlds.Patrol(robots)
+	file, err = loadWorld(d.env, open, name)
 	return file, true, err
 }
 
@@ -313,31 +315,6 @@ func (s playerServers) players(world string) []config.Player {
 	return players
 }
 
-// say prints a line for people.
-func (p *program) say(w io.Writer, format string, values ...any) {
-	fmt.Fprintf(w, format+"\n", values...)
-}
-
-// commandName is how to call this program from the same place.
-func (p *program) commandName() string {
-	if !strings.ContainsRune(p.name, filepath.Separator) {
-		return p.name
-	}
-	if found, err := exec.LookPath("callboard"); err == nil && sameFile(found, p.name) {
-		return "callboard"
-	}
-	return p.name
-}
-
-func sameFile(a, b string) bool {
-	x, err := os.Stat(a)
-	if err != nil {
-		return false
-	}
-	y, err := os.Stat(b)
-	return err == nil && os.SameFile(x, y)
-}
-
 // checkSegment completes what the flags say of brokers on one segment.
 func (d *demoRun) checkSegment() error {
 	if d.brokers == 0 {
@@ -345,9 +322,9 @@ func (d *demoRun) checkSegment() error {
 	}
 	switch {
 	case d.roam || d.adhoc || d.standby:
-		return usagef("--segment cannot be combined with --roam, --adhoc or --standby")
+		return cmdutil.Usagef("--segment cannot be combined with --roam, --adhoc or --standby")
 	case d.brokers < 3:
-		return usagef("--brokers %d: expected 3 or more with --segment, because multicast needs several receivers", d.brokers)
+		return cmdutil.Usagef("--brokers %d: expected 3 or more with --segment, because multicast needs several receivers", d.brokers)
 	}
 	return nil
 }
@@ -356,13 +333,13 @@ func (d *demoRun) checkSegment() error {
 func (d *demoRun) checkAdhoc() error {
 	switch {
 	case !d.adhoc:
-		return usagef("--range and --sight require --adhoc")
+		return cmdutil.Usagef("--range and --sight require --adhoc")
 	case d.roam || d.brokers > 0 || d.registry != "":
-		return usagef("--adhoc cannot be combined with --roam, --brokers or --registry: each robot carries a broker, and each broker has the registry")
+		return cmdutil.Usagef("--adhoc cannot be combined with --roam, --brokers or --registry: each robot carries a broker, and each broker has the registry")
 	case !(d.c.Float64("range") > 0):
-		return usagef("--range %g: expected more than 0 m", d.c.Float64("range"))
+		return cmdutil.Usagef("--range %g: expected more than 0 m", d.c.Float64("range"))
 	case d.robots == 1 || d.robots > maxBrokers:
-		return usagef("--robots %d: with --adhoc each carries a broker, and the demo runs 2 to %d", d.robots, maxBrokers)
+		return cmdutil.Usagef("--robots %d: with --adhoc each carries a broker, and the demo runs 2 to %d", d.robots, maxBrokers)
 	}
 	if d.robots == 0 && d.c.String("world") == "" {
 		d.robots = adhocRobots
@@ -383,11 +360,11 @@ func carriers(file *worldfile.World) (n int) {
 func (d *demoRun) checkStandby() error {
 	switch {
 	case !d.standby && d.c.IsSet("every"):
-		return usagef("--every requires --standby")
+		return cmdutil.Usagef("--every requires --standby")
 	case d.standby && (d.roam || d.adhoc || d.brokers > 0 || d.registry != "" || d.c.IsSet("listen") || d.c.IsSet("config")):
-		return usagef("--standby cannot be combined with --listen, --config, --brokers, --roam or --adhoc: it configures its own pair of brokers")
+		return cmdutil.Usagef("--standby cannot be combined with --listen, --config, --brokers, --roam or --adhoc: it configures its own pair of brokers")
 	case d.standby && d.killEach() < 5*time.Second:
-		return usagef("--every %v: expected 5 s or more, so that the killed side has time to restart", d.killEach())
+		return cmdutil.Usagef("--every %v: expected 5 s or more, so that the killed side has time to restart", d.killEach())
 	}
 	return nil
 }

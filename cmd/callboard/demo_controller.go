@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/demo"
 	"callboard/cmd/callboard/internal/lockstep"
 	"callboard/cmd/callboard/internal/safetext"
@@ -18,9 +19,9 @@ func (d *demoRun) checkController() error {
 	case !d.c.IsSet("controller"):
 		return nil
 	case strings.TrimSpace(d.controller()) == "":
-		return usagef("--controller is empty; expected a shell command, such as 'python3 controller.py'")
+		return cmdutil.Usagef("--controller is empty; expected a shell command, such as 'python3 controller.py'")
 	case d.brokers > 1 || d.roam || d.segment || d.adhoc || d.standby:
-		return usagef("--controller cannot be combined with --brokers, --roam, --segment, --adhoc or --standby: it runs against a single broker")
+		return cmdutil.Usagef("--controller cannot be combined with --brokers, --roam, --segment, --adhoc or --standby: it runs against a single broker")
 	}
 	return nil
 }
@@ -33,7 +34,7 @@ func (d *demoRun) runController(ctx context.Context, n *demo.Cluster) error {
 	if isUp := n.AwaitRobots(ctx); !isUp {
 		return nil
 	}
-	output := safetext.Raw(d.p.stderr) // the user's own program may use colours
+	output := safetext.Raw(d.env.Stderr) // the user's own program may use colours
 	err := lockstep.RunLive(ctx, d.controller(), n.Brokers()[0].WebSocketURL(), output)
 	if ctx.Err() != nil {
 		return nil
@@ -42,6 +43,6 @@ func (d *demoRun) runController(ctx context.Context, n *demo.Cluster) error {
 	if err != nil {
 		ending = "warning: " + err.Error()
 	}
-	d.p.say(d.p.stderr, "%s; the demo continues until you press Ctrl-C", ending)
+	d.env.Say(d.env.Stderr, "%s; the demo continues until you press Ctrl-C", ending)
 	return err
 }

@@ -7,8 +7,10 @@ import (
 	"strconv"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/demo"
 	"callboard/cmd/callboard/internal/instances"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
@@ -28,9 +30,9 @@ type demoFloors struct {
 func (d *demoRun) checkInstances() error {
 	switch count := instanceCount(d.c); {
 	case count > instances.Max:
-		return usagef("--instances %d: expected at most %d", count, instances.Max)
+		return cmdutil.Usagef("--instances %d: expected at most %d", count, instances.Max)
 	case count > 0 && (d.roam || d.adhoc):
-		return usagef("--instances cannot be combined with --roam or --adhoc, whose brokers stand on one floor")
+		return cmdutil.Usagef("--instances cannot be combined with --roam or --adhoc, whose brokers stand on one floor")
 	}
 	return nil
 }
@@ -39,7 +41,7 @@ func (d *demoRun) checkInstances() error {
 func (d *demoRun) simulate(file *worldfile.World, wander bool) (*demoFloors, error) {
 	count := instanceCount(d.c)
 	if count > 1 && count*carriers(file) > maxRobots {
-		return nil, usagef("--instances %d: the demo serves %d robots at most", count, maxRobots)
+		return nil, cmdutil.Usagef("--instances %d: the demo serves %d robots at most", count, maxRobots)
 	}
 	firstPort := portOfAddress(withPlayerPort(d.c, "127.0.0.1:6665"))
 	floors := &demoFloors{file: file}
@@ -49,7 +51,7 @@ func (d *demoRun) simulate(file *worldfile.World, wander bool) (*demoFloors, err
 			port += len(floors.ports)
 		}
 		if port > 65535 {
-			return nil, errors.Join(usagef("there are not enough ports above %d for all instances; choose a lower one with --player-port", firstPort), floors.ports.close())
+			return nil, errors.Join(cmdutil.Usagef("there are not enough ports above %d for all instances; choose a lower one with --player-port", firstPort), floors.ports.close())
 		}
 		s, err := newSimulation(simulationConfig{
 			file: file, planners: d.planners, seed: uint64(i), logger: d.logger,
@@ -102,7 +104,7 @@ func (f *demoFloors) title() string {
 	if len(f.worlds) == 1 {
 		return f.file.Name
 	}
-	return plural(len(f.worlds), "instance") + " of " + f.file.Name
+	return phrase.Plural(len(f.worlds), "instance") + " of " + f.file.Name
 }
 
 // run runs all simulations until ctx ends.

@@ -9,50 +9,53 @@ import (
 	"strings"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/demo"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
+	"callboard/player/problem"
 )
 
 // announce prints where everything is, and what to do next.
 func (d *demoRun) announce(n *demo.Cluster, s *demoFloors) {
-	p := d.p
+	env := d.env
 	for _, b := range n.Brokers() {
-		fmt.Fprintln(p.stdout, b.URL())
+		fmt.Fprintln(env.Stdout, b.URL())
 	}
-	s.ports.print(p)
+	s.ports.print(env)
 	for _, b := range n.Brokers() {
-		printGateway(p, b)
+		printGateway(env, b)
 	}
 	broker := ""
-	if url := n.Brokers()[0].WebSocketURL(); url != p.impliedBroker() {
-		broker = " --broker " + shellWord(url)
+	if url := n.Brokers()[0].WebSocketURL(); url != impliedBroker(env) {
+		broker = " --broker " + problem.ShellWord(url)
 	}
 	robots := len(s.robots())
 	switch {
 	case d.controller() != "":
-		p.say(p.stderr, "The controller starts when the broker has connected to %s in %s. Open the address above in a browser, or watch from another terminal:",
-			plural(robots, "robot"), s.title())
+		env.Say(env.Stderr, "The controller starts when the broker has connected to %s in %s. Open the address above in a browser, or watch from another terminal:",
+			phrase.Plural(robots, "robot"), s.title())
 	case d.roam:
-		p.say(p.stderr, "%s drive through the coverage of %s in %s; their programs hand over. Open an address above in a browser, or watch them from another terminal:",
-			plural(robots, "robot"), plural(len(n.Brokers()), "broker"), s.title())
+		env.Say(env.Stderr, "%s drive through the coverage of %s in %s; their programs hand over. Open an address above in a browser, or watch them from another terminal:",
+			phrase.Plural(robots, "robot"), phrase.Plural(len(n.Brokers()), "broker"), s.title())
 	case d.adhoc:
-		p.say(p.stderr, "%s wander around in %s, each with a broker. Links reach %g m. Open an address above in a browser, or watch them from another terminal:",
-			plural(robots, "robot"), s.title(), d.c.Float64("range"))
+		env.Say(env.Stderr, "%s wander around in %s, each with a broker. Links reach %g m. Open an address above in a browser, or watch them from another terminal:",
+			phrase.Plural(robots, "robot"), s.title(), d.c.Float64("range"))
 	case len(n.Brokers()) > 1:
-		p.say(p.stderr, "%s drive around in %s, read by %s. Open an address above in a browser, or watch them from another terminal:",
-			plural(robots, "robot"), s.title(), plural(len(n.Brokers()), "broker"))
+		env.Say(env.Stderr, "%s drive around in %s, read by %s. Open an address above in a browser, or watch them from another terminal:",
+			phrase.Plural(robots, "robot"), s.title(), phrase.Plural(len(n.Brokers()), "broker"))
 	default:
-		p.say(p.stderr, "%s drive around in %s. Open the address above in a browser, or watch them from another terminal:", plural(robots, "robot"), s.title())
+		env.Say(env.Stderr, "%s drive around in %s. Open the address above in a browser, or watch them from another terminal:", phrase.Plural(robots, "robot"), s.title())
 	}
-	p.say(p.stdout, "%s watch 'laser.min < 1'%s", shellWord(p.commandName()), broker)
+	env.Say(env.Stdout, "%s watch 'laser.min < 1'%s", problem.ShellWord(env.CommandName()), broker)
 	if len(s.worlds) > 1 {
-		p.say(p.stderr, "The web UI shows one instance at a time; choose it in the list of worlds. To watch only the second:")
-		p.say(p.stdout, "%s watch 'laser.min < 1' --robot '%s*'%s", shellWord(p.commandName()), s.worlds[1].Prefix, broker)
+		env.Say(env.Stderr, "The web UI shows one instance at a time; choose it in the list of worlds. To watch only the second:")
+		env.Say(env.Stdout, "%s watch 'laser.min < 1' --robot '%s*'%s", problem.ShellWord(env.CommandName()), s.worlds[1].Prefix, broker)
 	}
 	d.suggest(broker)
 	if len(d.planners) > 0 {
-		p.say(p.stderr, "The robots have planners, which are the simulator's stand-ins for Player's wavefront and vfh. Send one to a goal:")
-		p.say(p.stdout, "%s send %sr0 goal 3 3 0%s", shellWord(p.commandName()), s.worlds[0].Prefix, broker)
+		env.Say(env.Stderr, "The robots have planners, which are the simulator's stand-ins for Player's wavefront and vfh. Send one to a goal:")
+		env.Say(env.Stdout, "%s send %sr0 goal 3 3 0%s", problem.ShellWord(env.CommandName()), s.worlds[0].Prefix, broker)
 	}
 }
 
@@ -61,22 +64,22 @@ func (d *demoRun) suggest(flags string) {
 	if len(d.bundle.Examples) == 0 {
 		return
 	}
-	p := d.p
-	p.say(p.stderr, "This world has the zones %s. More conditions to try:", strings.Join(slices.Sorted(maps.Keys(d.bundle.Zones)), ", "))
+	env := d.env
+	env.Say(env.Stderr, "This world has the zones %s. More conditions to try:", strings.Join(slices.Sorted(maps.Keys(d.bundle.Zones)), ", "))
 	for _, e := range d.bundle.Examples {
-		p.say(p.stderr, "# %s", e.Title)
-		p.say(p.stdout, "%s watch %s --trigger rising%s", shellWord(p.commandName()), shellWord(e.Condition), flags)
+		env.Say(env.Stderr, "# %s", e.Title)
+		env.Say(env.Stdout, "%s watch %s --trigger rising%s", problem.ShellWord(env.CommandName()), problem.ShellWord(e.Condition), flags)
 	}
 }
 
 // styledCounts formats the counts for a terminal.
-func styledCounts(c demo.Stats, s style) string {
+func styledCounts(c demo.Stats, s cmdutil.Style) string {
 	number := func(n uint64, bad bool) string {
 		text := grouped(n)
 		if bad && n > 0 {
-			return s.yellow(text)
+			return s.Yellow(text)
 		}
-		return s.bold(text)
+		return s.Bold(text)
 	}
 	parts := []string{
 		number(c.Delivered, false) + " delivered",
@@ -87,7 +90,7 @@ func styledCounts(c demo.Stats, s style) string {
 	if c.Roams > 0 {
 		parts[3] += ", p50 " + milliseconds(c.P50) + ", p99 " + milliseconds(c.P99)
 	}
-	return strings.Join(parts, s.dim(" · "))
+	return strings.Join(parts, s.Dim(" · "))
 }
 
 // plainCounts formats the counts for a pipe.
@@ -112,11 +115,11 @@ func milliseconds(seconds float64) string {
 }
 
 // showCounts prints the running counts until ctx ends. On a terminal it updates one line.
-func (p *program) showCounts(ctx context.Context, n *demo.Cluster) {
-	live, every := p.terminal(p.stdout), 5*time.Second
+func showCounts(ctx context.Context, env *cmdutil.Env, n *demo.Cluster) {
+	live, every := env.Terminal(env.Stdout), 5*time.Second
 	if live {
 		every = 500 * time.Millisecond
-		defer fmt.Fprint(safetext.Raw(p.stdout), "\r\x1b[K")
+		defer fmt.Fprint(safetext.Raw(env.Stdout), "\r\x1b[K")
 	}
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()
@@ -127,20 +130,20 @@ func (p *program) showCounts(ctx context.Context, n *demo.Cluster) {
 			return
 		}
 		if t := n.Stats(); live {
-			fmt.Fprintf(safetext.Raw(p.stdout), "\r\x1b[K%s  %s", time.Duration(t.Seconds)*time.Second, styledCounts(t, style{p.colours(p.stdout)}))
+			fmt.Fprintf(safetext.Raw(env.Stdout), "\r\x1b[K%s  %s", time.Duration(t.Seconds)*time.Second, styledCounts(t, cmdutil.Style{On: env.Colours(env.Stdout)}))
 		} else {
-			fmt.Fprintln(p.stdout, plainCounts(t, "roam"))
+			fmt.Fprintln(env.Stdout, plainCounts(t, "roam"))
 		}
 	}
 }
 
 // summary prints the final counts. A lost or duplicated notification is an error.
-func (p *program) summary(n *demo.Cluster) error {
+func summary(env *cmdutil.Env, n *demo.Cluster) error {
 	t := n.Stats()
-	if p.terminal(p.stdout) {
-		fmt.Fprintf(safetext.Raw(p.stdout), "%s, %s on %s in %s\n", styledCounts(t, style{p.colours(p.stdout)}), plural(t.Programs, "program"), plural(len(n.Brokers()), "broker"), time.Duration(t.Seconds)*time.Second)
+	if env.Terminal(env.Stdout) {
+		fmt.Fprintf(safetext.Raw(env.Stdout), "%s, %s on %s in %s\n", styledCounts(t, cmdutil.Style{On: env.Colours(env.Stdout)}), phrase.Plural(t.Programs, "program"), phrase.Plural(len(n.Brokers()), "broker"), time.Duration(t.Seconds)*time.Second)
 	} else {
-		fmt.Fprintln(p.stdout, plainCounts(t, "total"))
+		fmt.Fprintln(env.Stdout, plainCounts(t, "total"))
 	}
 	if t.Lost > 0 || t.Doubled > 0 {
 		return fmt.Errorf("%d notifications were lost and %d were duplicated; expected none", t.Lost, t.Doubled)

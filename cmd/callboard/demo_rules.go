@@ -11,12 +11,12 @@ import (
 func (d *demoRun) settings(change func(*config.Config), robots []string, floor setup.Floor) (*config.Config, error) {
 	in := brokerInputs(d.c, change)
 	in.OtherRobots = true
-	resolved, err := d.p.resolve(in)
+	resolved, err := resolve(d.env, in)
 	if err != nil {
 		return nil, err
 	}
 	c := resolved.Config
 	facts := setup.Facts{Config: c, Robots: slices.Concat(robots, c.RobotNames()), Floors: []setup.Floor{floor}}
 	warnings := slices.Concat(c.UnusedRules(facts.Robots), floor.Warnings(), setup.Warnings(facts))
-	return c, d.p.problems(d.p.fresh(warnings))
+	return c, d.env.Problems(d.env.Fresh(warnings))
 }

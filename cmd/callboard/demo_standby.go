@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/demo"
+	"callboard/cmd/callboard/internal/phrase"
+	"callboard/player/problem"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -30,7 +32,7 @@ func (d *demoRun) runStandby(ctx context.Context, s *demoFloors, data string) er
 }
 
 func (d *demoRun) pair(ctx context.Context, s *demoFloors, data string) error {
-	p := d.p
+	env := d.env
 	pair, err := demo.StartPair(ctx, s.worlds, data, d.logger)
 	if err != nil {
 		return err
@@ -38,12 +40,12 @@ func (d *demoRun) pair(ctx context.Context, s *demoFloors, data string) error {
 	defer pair.Close()
 	pages, sockets := pair.URLs()
 	for _, page := range pages {
-		fmt.Fprintln(p.stdout, page)
+		fmt.Fprintln(env.Stdout, page)
 	}
-	s.ports.print(p)
-	p.say(p.stderr, "An active/standby pair reads %s in %s. The active side is killed every %v; %d clients count their readings.", plural(len(s.robots()), "robot"), s.title(), d.killEach(), demo.PairClients)
-	p.say(p.stderr, "Check the pair's status from another terminal:")
-	fmt.Fprintf(p.stdout, "%s standby status --broker %s --broker %s\n", shellWord(p.commandName()), shellWord(sockets[0]), shellWord(sockets[1]))
+	s.ports.print(env)
+	env.Say(env.Stderr, "An active/standby pair reads %s in %s. The active side is killed every %v; %d clients count their readings.", phrase.Plural(len(s.robots()), "robot"), s.title(), d.killEach(), demo.PairClients)
+	env.Say(env.Stderr, "Check the pair's status from another terminal:")
+	fmt.Fprintf(env.Stdout, "%s standby status --broker %s --broker %s\n", problem.ShellWord(env.CommandName()), problem.ShellWord(sockets[0]), problem.ShellWord(sockets[1]))
 	group, running := errgroup.WithContext(ctx)
 	for _, world := range s.worlds {
 		group.Go(func() error { return pair.Restrain(running, world) })
@@ -55,7 +57,7 @@ func (d *demoRun) pair(ctx context.Context, s *demoFloors, data string) error {
 func (d *demoRun) printFailover(f demo.Failover) {
 	before := f.Before
 	now := f.After
-	fmt.Fprintf(d.p.stdout, "%s side %s was killed; side %s went on: all %d programs had the next reading after %v; %d readings since, %d lost, %d doubled, %d declared missing\n",
+	fmt.Fprintf(d.env.Stdout, "%s side %s was killed; side %s went on: all %d programs had the next reading after %v; %d readings since, %d lost, %d doubled, %d declared missing\n",
 		f.Killed.Format(time.TimeOnly), f.From, f.To, demo.PairClients, f.Took.Round(100*time.Microsecond),
 		now.Readings-before.Readings, now.Lost-before.Lost, now.Doubled-before.Doubled, now.Declared-before.Declared)
 }

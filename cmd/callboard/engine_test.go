@@ -15,6 +15,7 @@ import (
 
 	"callboard/bridge/engine/enginetest"
 	processes "callboard/cmd/callboard/bench/network"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/subscribe/protocol"
 )
 
@@ -139,7 +140,7 @@ func TestProcessesOfOneBroker(t *testing.T) {
 	o.says(first, "the broker is at "+second.URL())
 
 	o.must(second.Pause(), first.AwaitReady(o.ctx), second.Continue())
-	if code := second.Wait(); code != exitFailed {
+	if code := second.Wait(); code != cmdutil.ExitFailed {
 		t.Errorf("a process that was followed ends with %d", code)
 	}
 	o.goesOn()
@@ -162,17 +163,17 @@ func TestFleetCommands(t *testing.T) {
 			t.Errorf("%q ends with %d: %s; expected %d and %q", args, c.ProcessState.ExitCode(), out, code, want)
 		}
 	}
-	expect(exitFailed, "there is no pool lab", "list")
-	expect(exitUsage, "HOST:PORT missing", "add")
-	expect(exitOK, "added 127.0.0.9:6666 r1", "add", "--player-cfg", "../../worlds/cave.cfg", "--host", "127.0.0.9")
-	expect(exitOK, "127.0.0.9:6666\tr1\tcave\t-\twaiting", "list")
+	expect(cmdutil.ExitFailed, "there is no pool lab", "list")
+	expect(cmdutil.ExitUsage, "HOST:PORT missing", "add")
+	expect(cmdutil.ExitOK, "added 127.0.0.9:6666 r1", "add", "--player-cfg", "../../worlds/cave.cfg", "--host", "127.0.0.9")
+	expect(cmdutil.ExitOK, "127.0.0.9:6666\tr1\tcave\t-\twaiting", "list")
 	listed, err := exec.CommandContext(t.Context(), "callboard", "pool", "list", "--name", "lab", "--nats", server.URL()).Output()
 	if err != nil || !strings.Contains(string(listed), "127.0.0.9:6666\tr1") {
 		t.Errorf("pool list does not show what fleet add has added: %v: %s", err, listed)
 	}
-	expect(exitFailed, "the pool has a robot r1 at 127.0.0.9:6666", "add", "r1=localhost:1")
-	expect(exitFailed, `no robot or Player server "r9"`, "remove", "r9")
-	expect(exitOK, "removed 127.0.0.9:6666 r1", "remove", "r0", "127.0.0.9:6666", "r2")
+	expect(cmdutil.ExitFailed, "the pool has a robot r1 at 127.0.0.9:6666", "add", "r1=localhost:1")
+	expect(cmdutil.ExitFailed, `no robot or Player server "r9"`, "remove", "r9")
+	expect(cmdutil.ExitOK, "removed 127.0.0.9:6666 r1", "remove", "r0", "127.0.0.9:6666", "r2")
 
 	o := startOnNATS(t, processes.Config{Brokers: 2, Every: true, Sources: []int{processes.Nobody, processes.Nobody}, More: func(int) string {
 		return "[fleet]\nname = \"lab\"\n[store]\n" + server.TOML()
@@ -192,13 +193,13 @@ func TestFleetCommands(t *testing.T) {
 		}
 		t.Fatalf("watch does not show %q", want)
 	}
-	expect(exitOK, "added", "add", "r0="+o.Robots.Address(0), "r1="+o.Robots.Address(1))
+	expect(cmdutil.ExitOK, "added", "add", "r0="+o.Robots.Address(0), "r1="+o.Robots.Address(1))
 	shows("claimed b2")
 	o.goesOn()
 	o.must(o.Brokers()[0].Kill()) // where the programs are
 	o.goesOn()
-	expect(exitOK, `"robots":["r0"],"broker":"b2","state":"claimed"`, "list", "--json")
-	expect(exitOK, "removed", "remove", "r0")
+	expect(cmdutil.ExitOK, `"robots":["r0"],"broker":"b2","state":"claimed"`, "list", "--json")
+	expect(cmdutil.ExitOK, "removed", "remove", "r0")
 	shows("r0 removed")
 	waitFor(o.ctx, t, "r0 is told to be away", func() bool { return o.programs[0].State(0) == protocol.RobotAway })
 }

@@ -16,81 +16,82 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
 	"callboard/bridge/fleet"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/deadline"
 
 	"github.com/urfave/cli/v2"
 )
 
-// pool is the command of that name, or of its old name.
-func (p *program) pool(name string) command {
+// Pool is the command of that name, or of its old name.
+func Pool(env *cmdutil.Env, name string) cmdutil.Command {
 	asJSON := func() []cli.Flag {
 		return []cli.Flag{&cli.BoolFlag{Name: "json", Usage: "print one JSON object per Player server"}}
 	}
-	all := []command{{
-		name: "add", summary: "add Player servers to the pool", args: "[NAME=]HOST:PORT…", run: p.fleetAdd,
-		about: `Adds Player servers to the pool, creating the pool if necessary. NAME is the robot
+	all := []cmdutil.Command{{
+		Name: "add", Summary: "add Player servers to the pool", Args: "[NAME=]HOST:PORT…", Run: env.Action(fleetAdd),
+		About: `Adds Player servers to the pool, creating the pool if necessary. NAME is the robot
 name. An existing entry for the server is replaced. Every broker of the pool
 must be able to reach the address. The [robot.NAME] tables of --config are stored
 with the robots; a broker's own tables take precedence.`,
-		examples: []string{
+		Examples: []string{
 			"callboard pool add r0=lab:6665 r1=lab:6666 --name lab",
 			"callboard worlds export cave && callboard pool add --player-cfg cave.cfg --host lab --config callboard.toml",
 		},
-		flags: []cli.Flag{
-			repeated("player", "a Player server, `[NAME=]HOST:PORT`, as for serve (repeatable)"),
+		Flags: []cli.Flag{
+			cmdutil.Repeated("player", "a Player server, `[NAME=]HOST:PORT`, as for serve (repeatable)"),
 			playerCfgFlag("add"),
 			&cli.StringFlag{Name: "host", Usage: "`HOST` on which the Player configurations run (default localhost)"},
 			&cli.StringFlag{Name: "world", Usage: "`NAME` of the world that the robots are in"},
-			repeated("device", "`PATTERN` of the devices to open, such as laser or ranger:0 (repeatable; default all)"),
-			&cli.GenericFlag{Name: "open-timeout", Value: seconds(), Usage: "maximum `TIME` to wait for a device to open (default 60)"},
+			cmdutil.Repeated("device", "`PATTERN` of the devices to open, such as laser or ranger:0 (repeatable; default all)"),
+			&cli.GenericFlag{Name: "open-timeout", Value: cmdutil.Seconds(), Usage: "maximum `TIME` to wait for a device to open (default 60)"},
 			&cli.IntFlag{Name: "replicas", Usage: "create a new pool with `N` NATS replicas, 1 to 5", Value: 1},
 			&cli.StringFlag{Name: "max-bytes", Usage: "limit the bucket of a new pool to `SIZE`, such as 10MB"},
 		},
 	}, {
-		name: "remove", summary: "remove Player servers from the pool", args: "ROBOT|HOST:PORT…", run: p.fleetRemove,
-		about: `Removes Player servers from the pool. Specify each by its address, or by robot name
+		Name: "remove", Summary: "remove Player servers from the pool", Args: "ROBOT|HOST:PORT…", Run: env.Action(fleetRemove),
+		About: `Removes Player servers from the pool. Specify each by its address, or by robot name
 if it has only one robot. Clients are notified that the robots are away.`,
-		examples: []string{"callboard pool remove r0 lab:6666 --name lab"},
+		Examples: []string{"callboard pool remove r0 lab:6666 --name lab"},
 	}, {
-		name: "list", summary: "list Player servers and the brokers that read them", run: p.fleetList, flags: asJSON(),
-		about: `Lists the pool's Player servers. Each is claimed by a broker, waiting for a broker,
+		Name: "list", Summary: "list Player servers and the brokers that read them", Run: env.Action(fleetList), Flags: asJSON(),
+		About: `Lists the pool's Player servers. Each is claimed by a broker, waiting for a broker,
 or configured (listed in a broker's own configuration, so it never moves).`,
-		examples: []string{"callboard pool list --name lab", "callboard pool list --config callboard.toml --json"},
+		Examples: []string{"callboard pool list --name lab", "callboard pool list --config callboard.toml --json"},
 	}, {
-		name: "watch", summary: "list Player servers, then print each change", run: p.fleetWatch, flags: asJSON(),
-		about: `Prints a line for each Player server, then another whenever one is added, removed,
+		Name: "watch", Summary: "list Player servers, then print each change", Run: env.Action(fleetWatch), Flags: asJSON(),
+		About: `Prints a line for each Player server, then another whenever one is added, removed,
 or moved to another broker.`,
-		examples: []string{"callboard pool watch --name lab"},
+		Examples: []string{"callboard pool watch --name lab"},
 	}}
 	for i := range all {
-		all[i].parent = name
-		all[i].flags = slices.Concat([]cli.Flag{
+		all[i].Parent = name
+		all[i].Flags = slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "name", Aliases: []string{"fleet"}, Usage: "`NAME` of the pool"},
-			repeated("config", "broker configuration `FILE` with the pool name and NATS address in [pool] (repeatable)"),
-		}, all[i].flags, natsFlags(), logFlags("error"))
+			cmdutil.Repeated("config", "broker configuration `FILE` with the pool name and NATS address in [pool] (repeatable)"),
+		}, all[i].Flags, natsFlags(), cmdutil.LogFlags("error"))
 	}
-	return command{
-		name: name, summary: "manage Player servers shared among brokers", args: "add|remove|list|watch",
-		about: `Brokers with the same [pool] configuration share the Player servers listed in a NATS
+	return cmdutil.Command{
+		Name: name, Summary: "manage Player servers shared among brokers", Args: "add|remove|list|watch",
+		About: `Brokers with the same [pool] configuration share the Player servers listed in a NATS
 bucket. One broker reads each server. When a broker fails or joins, as few servers
 as possible are reassigned.`,
-		examples: []string{"callboard pool add r0=lab:6665 --name lab", "callboard pool list --name lab"},
-		run: func(_ context.Context, c *cli.Context) error {
+		Examples: []string{"callboard pool add r0=lab:6665 --name lab", "callboard pool list --name lab"},
+		Run: func(_ context.Context, c *cli.Context) error {
 			if c.NArg() == 0 {
-				return usagef("missing subcommand; expected add, remove, list or watch")
+				return cmdutil.Usagef("missing subcommand; expected add, remove, list or watch")
 			}
-			return usagef("%q is unknown; expected add, remove, list or watch", c.Args().First())
+			return cmdutil.Usagef("%q is unknown; expected add, remove, list or watch", c.Args().First())
 		},
-		subcommands: all,
+		Subcommands: all,
 	}
 }
 
 // fleetOf returns the fleet that the flags name. They go before what a file says.
-func (p *program) fleetOf(c *cli.Context) (config.Fleet, error) {
+func fleetOf(env *cmdutil.Env, c *cli.Context) (config.Fleet, error) {
 	f := config.Fleet{Replicas: 1}
 	if files := configFiles(c); len(files) > 0 {
-		settings, err := p.load(files, nil)
+		settings, err := LoadConfig(env, files, nil)
 		if err != nil {
 			return f, err
 		}
@@ -104,11 +105,11 @@ func (p *program) fleetOf(c *cli.Context) (config.Fleet, error) {
 	}
 	switch f.Name = cmp.Or(c.String("name"), f.Name); {
 	case f.Name == "":
-		return f, usagef("missing pool name; expected --name NAME or --config FILE")
+		return f, cmdutil.Usagef("missing pool name; expected --name NAME or --config FILE")
 	case config.FleetNameProblem(f.Name) != "":
-		return f, usagef("--name %s", config.FleetNameProblem(f.Name))
+		return f, cmdutil.Usagef("--name %s", config.FleetNameProblem(f.Name))
 	case f.Replicas < 1 || f.Replicas > 5:
-		return f, usagef("--replicas %d, expected 1 to 5", f.Replicas)
+		return f, cmdutil.Usagef("--replicas %d, expected 1 to 5", f.Replicas)
 	}
 	err := natsOf(c, &f.NATS)
 	return f, err
@@ -119,12 +120,12 @@ const natsWait = 20 * time.Second
 
 // withFleet does something with the fleet's bucket, again while NATS cannot answer.
 // create has the bucket made if it is missing.
-func (p *program) withFleet(ctx context.Context, c *cli.Context, create bool, do func(*fleet.Bucket) error) error {
-	logger, err := p.logger(c)
+func withFleet(ctx context.Context, env *cmdutil.Env, c *cli.Context, create bool, do func(*fleet.Bucket) error) error {
+	logger, err := env.Logger(c)
 	if err != nil {
 		return err
 	}
-	f, err := p.fleetOf(c)
+	f, err := fleetOf(env, c)
 	if err != nil {
 		return err
 	}
@@ -133,7 +134,7 @@ func (p *program) withFleet(ctx context.Context, c *cli.Context, create bool, do
 	conn, err := engine.Connect(waiting, f.NATS, engine.Options{
 		Name: "callboard pool", Logger: logger,
 		Waits: func() {
-			fmt.Fprintf(p.stderr, "callboard pool: no NATS server answers at %s; waiting for it\n", f.NATS)
+			fmt.Fprintf(env.Stderr, "callboard pool: no NATS server answers at %s; waiting for it\n", f.NATS)
 		},
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -159,22 +160,22 @@ func (p *program) withFleet(ctx context.Context, c *cli.Context, create bool, do
 	}
 }
 
-func (p *program) fleetAdd(ctx context.Context, c *cli.Context) error {
-	players, err := p.fleetPlayers(c)
+func fleetAdd(ctx context.Context, env *cmdutil.Env, c *cli.Context) error {
+	players, err := fleetPlayers(env, c)
 	if err != nil {
 		return err
 	}
-	if err := p.withFleet(ctx, c, true, func(b *fleet.Bucket) error { return b.Add(ctx, players) }); err != nil {
+	if err := withFleet(ctx, env, c, true, func(b *fleet.Bucket) error { return b.Add(ctx, players) }); err != nil {
 		return err
 	}
 	for _, one := range players {
-		fmt.Fprintln(p.stdout, "added", one.Address, someNames(one.Names()))
+		fmt.Fprintln(env.Stdout, "added", one.Address, someNames(one.Names()))
 	}
 	return nil
 }
 
 // fleetPlayers returns the Player servers that arguments and flags name.
-func (p *program) fleetPlayers(c *cli.Context) ([]config.Player, error) {
+func fleetPlayers(env *cmdutil.Env, c *cli.Context) ([]config.Player, error) {
 	players, err := playerFlags(c)
 	if err != nil {
 		return nil, err
@@ -182,37 +183,37 @@ func (p *program) fleetPlayers(c *cli.Context) ([]config.Player, error) {
 	for _, text := range c.Args().Slice() {
 		one, err := config.ParsePlayer(text)
 		if err != nil {
-			return nil, usagef("%v", err)
+			return nil, cmdutil.Usagef("%v", err)
 		}
 		players = append(players, one)
 	}
 	if len(players) == 0 {
-		return nil, usagef("[NAME=]HOST:PORT missing; expected Player servers, or --player-cfg")
+		return nil, cmdutil.Usagef("[NAME=]HOST:PORT missing; expected Player servers, or --player-cfg")
 	}
 	for i := range players {
 		if players[i].CFG != "" && c.IsSet("host") {
 			if players[i].Address != "" {
-				return nil, usagef("--host and FILE.cfg@HOST:PORT cannot be combined")
+				return nil, cmdutil.Usagef("--host and FILE.cfg@HOST:PORT cannot be combined")
 			}
 			players[i].Address = c.String("host")
 		}
-		players[i].OpenTimeout = c.Generic("open-timeout").(*flagValue[time.Duration]).v.Seconds()
-		if players[i].World = c.String("world"); len(textsOf(c, "device")) > 0 {
-			players[i].Devices = textsOf(c, "device")
+		players[i].OpenTimeout = c.Generic("open-timeout").(*cmdutil.FlagValue[time.Duration]).Value.Seconds()
+		if players[i].World = c.String("world"); len(cmdutil.TextsOf(c, "device")) > 0 {
+			players[i].Devices = cmdutil.TextsOf(c, "device")
 		}
 	}
-	settings, err := p.load(nil, func(s *config.Config) { s.Players = players })
+	settings, err := LoadConfig(env, nil, func(s *config.Config) { s.Players = players })
 	if err != nil {
 		return nil, err
 	}
 	file, _ := config.LoadFiles(configFiles(c), nil) // fleetOf reports its problems
 	settings.Robots = file.Robots
-	if err := p.problems(scenario.AddStartPoses(settings)); err != nil {
+	if err := env.Problems(scenario.AddStartPoses(settings)); err != nil {
 		return nil, err
 	}
 	for i := range settings.Players {
 		if err := settings.Players[i].Check(); err != nil {
-			return nil, usagef("%v", err)
+			return nil, cmdutil.Usagef("%v", err)
 		}
 	}
 	return settings.Players, nil
@@ -226,13 +227,13 @@ func someNames(names []string) string {
 	return strings.Join(names, " ")
 }
 
-func (p *program) fleetRemove(ctx context.Context, c *cli.Context) error {
-	words, err := arguments(c, 1, -1, "ROBOT or HOST:PORT")
+func fleetRemove(ctx context.Context, env *cmdutil.Env, c *cli.Context) error {
+	words, err := cmdutil.Arguments(c, 1, -1, "ROBOT or HOST:PORT")
 	if err != nil {
 		return err
 	}
 	var gone []fleet.Server
-	err = p.withFleet(ctx, c, false, func(b *fleet.Bucket) error {
+	err = withFleet(ctx, env, c, false, func(b *fleet.Bucket) error {
 		if gone == nil { // else some may be gone by a try before
 			board, err := b.Read(ctx)
 			if err != nil {
@@ -248,7 +249,7 @@ func (p *program) fleetRemove(ctx context.Context, c *cli.Context) error {
 		return err
 	}
 	for _, s := range gone {
-		fmt.Fprintln(p.stdout, "removed", s.Address, someNames(s.Robots))
+		fmt.Fprintln(env.Stdout, "removed", s.Address, someNames(s.Robots))
 	}
 	return nil
 }
@@ -275,54 +276,54 @@ func namedServers(all []fleet.Server, words []string) (named []fleet.Server, err
 	return named, nil
 }
 
-func (p *program) fleetList(ctx context.Context, c *cli.Context) error {
-	if _, err := arguments(c, 0, 0, ""); err != nil {
+func fleetList(ctx context.Context, env *cmdutil.Env, c *cli.Context) error {
+	if _, err := cmdutil.Arguments(c, 0, 0, ""); err != nil {
 		return err
 	}
-	return p.withFleet(ctx, c, false, func(b *fleet.Bucket) error {
+	return withFleet(ctx, env, c, false, func(b *fleet.Bucket) error {
 		board, err := b.Read(ctx)
 		if err != nil {
 			return err
 		}
 		if c.Bool("json") {
-			return p.printServers(board.Servers(), true)
+			return printServers(env, board.Servers(), true)
 		}
-		t, robots := table{headings: []string{"PLAYER", "ROBOTS", "WORLD", "BROKER", "STATE"}, spare: []int{2}}, map[string]int{}
+		t, robots := cmdutil.Table{Headings: []string{"PLAYER", "ROBOTS", "WORLD", "BROKER", "STATE"}, Spare: []int{2}}, map[string]int{}
 		for _, s := range board.Servers() {
-			t.add(s.Address, someNames(s.Robots), cmp.Or(s.World, "-"), cmp.Or(s.Broker, "-"), strings.TrimSpace(string(s.State)+" "+s.Error))
+			t.Add(s.Address, someNames(s.Robots), cmp.Or(s.World, "-"), cmp.Or(s.Broker, "-"), strings.TrimSpace(string(s.State)+" "+s.Error))
 			robots[s.Broker] += len(s.Robots)
 		}
-		t.sort()
-		p.printTable(&t)
+		t.Sort()
+		env.PrintTable(&t)
 		var shares []string
 		for _, id := range board.Brokers() {
 			shares = append(shares, fmt.Sprintf("%s %d", id, robots[id]))
 		}
 		if shares == nil {
-			fmt.Fprintln(p.stderr, "callboard pool: no broker of this pool is running; start one with [pool] in its configuration")
-		} else if p.terminal(p.stdout) {
-			fmt.Fprintln(p.stdout, "\n"+p.wrapped("robots by broker: "+strings.Join(shares, ", ")))
+			fmt.Fprintln(env.Stderr, "callboard pool: no broker of this pool is running; start one with [pool] in its configuration")
+		} else if env.Terminal(env.Stdout) {
+			fmt.Fprintln(env.Stdout, "\n"+env.Wrapped("robots by broker: "+strings.Join(shares, ", ")))
 		}
 		return nil
 	})
 }
 
-func (p *program) fleetWatch(ctx context.Context, c *cli.Context) error {
-	if _, err := arguments(c, 0, 0, ""); err != nil {
+func fleetWatch(ctx context.Context, env *cmdutil.Env, c *cli.Context) error {
+	if _, err := cmdutil.Arguments(c, 0, 0, ""); err != nil {
 		return err
 	}
-	return p.withFleet(ctx, c, false, func(b *fleet.Bucket) error {
+	return withFleet(ctx, env, c, false, func(b *fleet.Bucket) error {
 		var before []fleet.Server
 		for failing := false; ctx.Err() == nil; deadline.Pause(ctx, 250*time.Millisecond) {
 			board, err := b.Read(ctx)
 			if err != nil && !failing && ctx.Err() == nil {
-				fmt.Fprintf(p.stderr, "callboard pool: %v; trying again\n", err)
+				fmt.Fprintf(env.Stderr, "callboard pool: %v; trying again\n", err)
 			}
 			if failing = err != nil; failing {
 				continue
 			}
 			now := board.Servers()
-			if err := p.printServers(changedServers(before, now), c.Bool("json")); err != nil {
+			if err := printServers(env, changedServers(before, now), c.Bool("json")); err != nil {
 				return err
 			}
 			before = now
@@ -350,13 +351,13 @@ func changedServers(before, now []fleet.Server) (changed []fleet.Server) {
 }
 
 // printServers prints a line for each.
-func (p *program) printServers(all []fleet.Server, asJSON bool) error {
+func printServers(env *cmdutil.Env, all []fleet.Server, asJSON bool) error {
 	for _, s := range all {
 		line := fmt.Appendf(nil, "%s %s %s", s.Address, someNames(s.Robots), strings.TrimSpace(string(s.State)+" "+s.Broker+s.Error))
 		if asJSON {
 			line, _ = json.Marshal(s) // texts
 		}
-		if err := writeLine(p.stdout, line); err != nil {
+		if err := cmdutil.WriteLine(env.Stdout, line); err != nil {
 			return err
 		}
 	}

@@ -3,17 +3,27 @@ package main
 import (
 	"context"
 	"fmt"
+	"io"
 	"strings"
-	"unicode/utf8"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/subscribe/condition"
 
 	"github.com/urfave/cli/v2"
 )
 
+// Help describes a program's commands. The lists are functions because they include help itself.
+type Help struct {
+	stdout           io.Writer
+	version          string
+	commands         func() []cmdutil.Command // in the order of the help
+	acceptedCommands func() []cmdutil.Command // also the old names
+	app              func() *cli.App
+}
+
 // appHelp is the text of callboard --help.
-func appHelp(commands []command) string {
+func appHelp(commands []cmdutil.Command) string {
 	var b strings.Builder
 	b.WriteString(`callboard - subscribe to conditions on robot sensor readings
 
@@ -22,8 +32,8 @@ Usage: callboard COMMAND [ARGUMENT…] [FLAG…]
 Commands:
 `)
 	for _, c := range commands {
-		if !c.hidden {
-			fmt.Fprintf(&b, "  %-10s %s\n", c.name, c.summary)
+		if !c.Hidden {
+			fmt.Fprintf(&b, "  %-10s %s\n", c.Name, c.Summary)
 		}
 	}
 	b.WriteString(`
@@ -43,97 +53,15 @@ Examples:
 	return b.String()
 }
 
-// help is the text of callboard COMMAND --help.
-func (c command) help() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "callboard %s - %s\n\nUsage: callboard %s", c.fullName(), c.summary, c.fullName())
-	if c.args != "" {
-		b.WriteString(" " + c.args)
-	}
-	if len(c.flags) > 0 {
-		b.WriteString(" [FLAG…]")
-	}
-	fmt.Fprintf(&b, "\n\n%s\n", strings.TrimSpace(c.about))
-	if len(c.flags) > 0 {
-		b.WriteString("\nFlags:\n")
-		for _, f := range c.flags {
-			b.WriteString(flagHelp(f))
-		}
-		b.WriteString("  --help, -h            show this help\n")
-	}
-	b.WriteString("\nExamples:\n")
-	for _, e := range c.examples {
-		fmt.Fprintf(&b, "  %s\n", e)
-	}
-	return b.String()
-}
-
-// flagHelp is one flag's part of the help.
-func flagHelp(f cli.Flag) string {
-	value, usage := usageOf(f)
-	margin := "\n" + strings.Repeat(" ", 24)
-	left := fmt.Sprintf("  %-22s", dashed(f.Names()[0])+strings.TrimSuffix(" "+value, " "))
-	if !strings.HasSuffix(left, " ") {
-		left += margin
-	}
-	return left + strings.Join(wrap(usage, 70), margin) + "\n"
-}
-
-// usageOf returns the name of a flag's value, "" if it takes none, and what the
-// flag is for, with its default. In a flag's usage the value's name stands in
-// backquotes, as in the flag package.
-func usageOf(f cli.Flag) (value, usage string) {
-	d, ok := f.(cli.DocGenerationFlag)
-	if !ok {
-		return "", ""
-	}
-	usage = d.GetUsage()
-	if before, rest, found := strings.Cut(usage, "`"); found {
-		name, after, _ := strings.Cut(rest, "`")
-		value, usage = name, before+name+after
-	}
-	if standard := d.GetValue(); standard != "" && d.TakesValue() && standard != "[]" {
-		usage += " (default " + standard + ")"
-	}
-	return value, usage
-}
-
-// dashed is a flag's name as it is written.
-func dashed(name string) string {
-	if len(name) == 1 {
-		return "-" + name
-	}
-	return "--" + name
-}
-
-// wrap cuts a text into lines of a width at its blanks.
-func wrap(text string, width int) []string {
-	var lines []string
-	line := ""
-	for _, word := range strings.Fields(text) {
-		if line != "" && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > width {
-			lines = append(lines, line)
-			line = ""
-		}
-		line = strings.TrimPrefix(line+" "+word, " ")
-	}
-	return append(lines, line)
-}
-
-// template makes a text a urfave/cli template that prints just that.
-func template(text string) string {
-	return strings.NewReplacer("{{", `{{"{{"}}`, "}}", `{{"}}"}}`).Replace(text)
-}
-
-// help is the command of that name.
-func (p *program) help() command {
-	return command{
-		name: "help", summary: "show help for a command, conditions, rules or the configuration", args: "[COMMAND|conditions [PART]|rules|config]",
-		about: `Shows help for a command or for the condition language. PART selects one section:
+// Command is the command of that name.
+func (h *Help) Command() cmdutil.Command {
+	return cmdutil.Command{
+		Name: "help", Summary: "show help for a command, conditions, rules or the configuration", Args: "[COMMAND|conditions [PART]|rules|config]",
+		About: `Shows help for a command or for the condition language. PART selects one section:
 an interface (such as laser or position), reading, functions, operators, differences or
 examples. The topic rules explains rules and their keys. The topic config prints a valid
 configuration file that describes every key. --man prints all help as a man page.`,
-		examples: []string{
+		Examples: []string{
 			"callboard help watch",
 			"callboard help conditions",
 			"callboard help conditions laser",
@@ -141,41 +69,41 @@ configuration file that describes every key. --man prints all help as a man page
 			"callboard help config > callboard.toml",
 			"callboard help --man > callboard.1",
 		},
-		flags: []cli.Flag{&cli.BoolFlag{Name: "man", Usage: "print the man page"}},
-		words: func(before []string) []string {
+		Flags: []cli.Flag{&cli.BoolFlag{Name: "man", Usage: "print the man page"}},
+		Words: func(before []string) []string {
 			switch {
 			case len(before) == 0:
-				return p.helpTopics()
+				return h.helpTopics()
 			case len(before) == 1 && before[0] == "conditions":
 				return condition.HelpParts()
 			}
 			return nil
 		},
-		run: func(ctx context.Context, c *cli.Context) error {
-			args, err := arguments(c, 0, 2, "")
+		Run: func(ctx context.Context, c *cli.Context) error {
+			args, err := cmdutil.Arguments(c, 0, 2, "")
 			if err != nil {
 				return err
 			}
 			if c.Bool("man") {
 				if len(args) > 0 {
-					return usagef("--man covers all commands; unexpected argument %q", args[0])
+					return cmdutil.Usagef("--man covers all commands; unexpected argument %q", args[0])
 				}
-				return p.manPage()
+				return h.manPage()
 			}
-			text, err := p.helpOn(args)
+			text, err := h.helpOn(args)
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprint(p.stdout, text)
+			_, err = fmt.Fprint(h.stdout, text)
 			return err
 		},
 	}
 }
 
 // helpOn returns the help on what the arguments name.
-func (p *program) helpOn(args []string) (string, error) {
+func (h *Help) helpOn(args []string) (string, error) {
 	if len(args) == 0 {
-		return appHelp(p.commands()), nil
+		return appHelp(h.commands()), nil
 	}
 	name := args[0]
 	if name == "conditions" {
@@ -187,31 +115,31 @@ func (p *program) helpOn(args []string) (string, error) {
 		}
 		parts := condition.HelpParts()
 		if near := suggest("", args[1], parts); near != "" {
-			return "", usagef("no help on conditions %q%s", args[1], near)
+			return "", cmdutil.Usagef("no help on conditions %q%s", args[1], near)
 		}
-		return "", usagef("no help on conditions %q, expected one of %s", args[1], strings.Join(parts, ", "))
+		return "", cmdutil.Usagef("no help on conditions %q, expected one of %s", args[1], strings.Join(parts, ", "))
 	}
 	if text, isTopic := map[string]func() string{"rules": rulesHelp, "config": config.Reference}[name]; isTopic {
 		if len(args) > 1 {
-			return "", usagef("unexpected argument %q", args[1])
+			return "", cmdutil.Usagef("unexpected argument %q", args[1])
 		}
 		return text(), nil
 	}
-	found, rest := command{subcommands: p.acceptedCommands()}.find(args)
+	found, rest := cmdutil.Command{Subcommands: h.acceptedCommands()}.Find(args)
 	switch {
-	case found.name == "":
-		return "", usagef("no help on %q%s", name, suggest("", name, p.helpTopics()))
+	case found.Name == "":
+		return "", cmdutil.Usagef("no help on %q%s", name, suggest("", name, h.helpTopics()))
 	case len(rest) > 0:
-		return "", usagef("unexpected argument %q", rest[0])
+		return "", cmdutil.Usagef("unexpected argument %q", rest[0])
 	}
-	return found.help(), nil
+	return found.Help(), nil
 }
 
 // helpTopics lists what there is help on.
-func (p *program) helpTopics() []string {
+func (h *Help) helpTopics() []string {
 	var names []string
-	for _, c := range p.commands() {
-		names = append(names, c.name)
+	for _, c := range h.commands() {
+		names = append(names, c.Name)
 	}
 	return append(names, "conditions", "rules", "config")
 }

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"callboard/cmd/callboard/internal/cmdutil"
 )
 
 // The output of help config, and the example and the keys of help rules, pass callboard check.
@@ -24,7 +26,7 @@ func TestHelpTopicsAreValid(t *testing.T) {
 		if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if code, stdout, stderr := runProgram(t.Context(), "check", file); code != exitOK || strings.Contains(stdout+stderr, "warning: ") {
+		if code, stdout, stderr := runProgram(t.Context(), "check", file); code != cmdutil.ExitOK || strings.Contains(stdout+stderr, "warning: ") {
 			t.Errorf("%s: status %d: %s%s", c.name, code, stdout, stderr)
 		}
 	}

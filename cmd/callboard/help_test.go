@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"callboard/cmd/callboard/internal/bundled"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/worlds"
 
 	"github.com/google/go-cmp/cmp"
@@ -19,31 +20,31 @@ var runTogether = regexp.MustCompile(`(?m)^  --[\w-]+ [A-Z:]+[a-z].*`)
 // The help of every command is as in testdata/help; CALLBOARD_UPDATE=1 writes
 // it anew. It has an example that begins with the command, and no long lines.
 func TestHelp(t *testing.T) {
-	p := &program{getenv: os.Getenv}
-	texts := map[string]string{"callboard": appHelp(p.commands())}
-	var add func(list []command)
-	add = func(list []command) {
+	env := &cmdutil.Env{Getenv: os.Getenv}
+	texts := map[string]string{"callboard": appHelp(listedCommands(env))}
+	var add func(list []cmdutil.Command)
+	add = func(list []cmdutil.Command) {
 		for _, c := range list {
-			text := c.help()
-			if c.name != "bench" && c.parent == "" { // workloads come and go
-				texts[c.fullName()] = text
+			text := c.Help()
+			if c.Name != "bench" && c.Parent == "" { // workloads come and go
+				texts[c.FullName()] = text
 			}
 			_, examples, _ := strings.Cut(text, "\nExamples:\n")
-			if !strings.Contains(examples, "  callboard "+c.fullName()) {
-				t.Errorf("%s: the help has no example", c.fullName())
+			if !strings.Contains(examples, "  callboard "+c.FullName()) {
+				t.Errorf("%s: the help has no example", c.FullName())
 			}
 			for line := range strings.Lines(text) {
 				if utf8.RuneCountInString(line) > 96 && !strings.HasPrefix(line, "  callboard") {
-					t.Errorf("%s: a line of %d characters: %s", c.fullName(), utf8.RuneCountInString(line), line)
+					t.Errorf("%s: a line of %d characters: %s", c.FullName(), utf8.RuneCountInString(line), line)
 				}
 			}
 			if run := runTogether.FindString(text); run != "" {
-				t.Errorf("%s: no space between a flag and what it is for: %s", c.fullName(), run)
+				t.Errorf("%s: no space between a flag and what it is for: %s", c.FullName(), run)
 			}
-			add(c.subcommands)
+			add(c.Subcommands)
 		}
 	}
-	add(p.commands())
+	add(listedCommands(env))
 	for name, text := range texts {
 		golden := filepath.Join("testdata", "help", strings.ReplaceAll(name, " ", "-")+".txt")
 		if os.Getenv("CALLBOARD_UPDATE") != "" {
@@ -62,7 +63,7 @@ func TestHelp(t *testing.T) {
 }
 
 func TestHelpTemplate(t *testing.T) {
-	if got := template("a {{b}} c"); got != `a {{"{{"}}b{{"}}"}} c` {
+	if got := cmdutil.Template("a {{b}} c"); got != `a {{"{{"}}b{{"}}"}} c` {
 		t.Error(got)
 	}
 }
@@ -70,14 +71,14 @@ func TestHelpTemplate(t *testing.T) {
 // TestExamplesHaveTheirFiles: worlds and Player configurations that the help's examples
 // read are exported by the same example, so that it works outside a checkout.
 func TestExamplesHaveTheirFiles(t *testing.T) {
-	p := &program{getenv: os.Getenv}
+	env := &cmdutil.Env{Getenv: os.Getenv}
 	file := regexp.MustCompile(`[\w./-]+\.(?:world|cfg)\b`)
 	export := regexp.MustCompile(`^callboard worlds export (\w+) && `)
 	written := regexp.MustCompile(`callboard init \w+\.cfg`)
-	var look func(list []command)
-	look = func(list []command) {
+	var look func(list []cmdutil.Command)
+	look = func(list []cmdutil.Command) {
 		for _, c := range list {
-			for _, example := range c.examples {
+			for _, example := range c.Examples {
 				dir := t.TempDir()
 				if m := export.FindStringSubmatch(example); m != nil {
 					bundle, _ := worlds.Lookup(m[1])
@@ -87,12 +88,12 @@ func TestExamplesHaveTheirFiles(t *testing.T) {
 				}
 				for _, name := range file.FindAllString(written.ReplaceAllString(example, ""), -1) {
 					if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
-						t.Errorf("%s: %q reads %s, which does not exist", c.fullName(), example, name)
+						t.Errorf("%s: %q reads %s, which does not exist", c.FullName(), example, name)
 					}
 				}
 			}
-			look(c.subcommands)
+			look(c.Subcommands)
 		}
 	}
-	look(p.commands())
+	look(listedCommands(env))
 }

@@ -15,16 +15,18 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/netplan"
 	"callboard/cmd/callboard/internal/scenario"
 
 	"github.com/urfave/cli/v2"
 )
 
-func (p *program) initCommand() command {
-	return command{
-		name: "init", summary: "create a broker or Player configuration, or a world from a floor plan", args: "[FILE | DIR]",
-		about: `Writes a commented configuration for callboard serve --config to FILE (default
+// Init returns the init command.
+func Init(env *cmdutil.Env) cmdutil.Command {
+	return cmdutil.Command{
+		Name: "init", Summary: "create a broker or Player configuration, or a world from a floor plan", Args: "[FILE | DIR]",
+		About: `Writes a commented configuration for callboard serve --config to FILE (default
 callboard.toml). With --player, it queries a running Player server, names its robots,
 and lists the name to use for each device in conditions. With --ros, it does the same
 for a foxglove_bridge. Without --player, --player-cfg or --ros, it prompts for the
@@ -46,7 +48,7 @@ all robots of a Stage world, from --player-port upward.
 With --plan, it turns a floor plan into a world with robots, rules and a controller, in
 the folder DIR (default: the plan's name). The plan is a PNG, JPEG or PGM picture, which
 needs --scale, or the YAML file of a ROS map. No file is overwritten.`,
-		examples: []string{
+		Examples: []string{
 			"callboard init",
 			"callboard init --player localhost:6665",
 			"callboard init --ros ws://robot:8765",
@@ -58,72 +60,72 @@ needs --scale, or the YAML file of a ROS map. No file is overwritten.`,
 			"callboard worlds export patrol && callboard init lab.cfg --world patrol.world",
 			"callboard worlds export office && callboard init lab --plan office.png --scale 0.05 --robots 4",
 		},
-		flags: append([]cli.Flag{
-			repeated("player", "a running Player server to query, `[NAME=]HOST:PORT` (repeatable)"),
+		Flags: append([]cli.Flag{
+			cmdutil.Repeated("player", "a running Player server to query, `[NAME=]HOST:PORT` (repeatable)"),
 			playerCfgFlag("read"),
-			rosFlag("query"),
+			ROSFlag("query"),
 			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; a non-loopback address also gets an access token"},
 			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs (default none)"},
 			&cli.StringFlag{Name: "world", Usage: "write a Player configuration for the Stage world `FILE.world`"},
 			playerPortFlag(" (with --world, --plan or --instances; default 6665)"),
-			&cli.GenericFlag{Name: "instances", Value: count(), Usage: "write `N` copies of --player-cfg, and a script that runs them"},
+			&cli.GenericFlag{Name: "instances", Value: cmdutil.Count(), Usage: "write `N` copies of --player-cfg, and a script that runs them"},
 			&cli.StringFlag{Name: "brokers", Usage: "write a network of brokers: `N|HOST,...` is their number on this machine, or their hosts"},
 			&cli.BoolFlag{Name: "force", Usage: "overwrite an existing file"},
 		}, floorPlanFlags()...),
-		run: func(ctx context.Context, c *cli.Context) error {
-			args, err := arguments(c, 0, 1, "")
+		Run: func(ctx context.Context, c *cli.Context) error {
+			args, err := cmdutil.Arguments(c, 0, 1, "")
 			if err != nil {
 				return err
 			}
 			if c.IsSet("instances") {
-				return initInstances(p, c, args)
+				return initInstances(env, c, args)
 			}
 			if c.IsSet("plan") {
-				return p.initFromFloorPlan(c, args)
+				return initFromFloorPlan(env, c, args)
 			}
 			if err := refuseFloorPlanFlags(c); err != nil {
 				return err
 			}
 			if c.IsSet("world") {
-				return p.initFromWorld(c, args)
+				return initFromWorld(env, c, args)
 			}
 			if _, given := playerPort(c); given {
-				return usagef("--player-port needs --world, --plan or --instances; to read a configuration on other ports, use --player-cfg FILE.cfg@HOST:PORT")
+				return cmdutil.Usagef("--player-port needs --world, --plan or --instances; to read a configuration on other ports, use --player-cfg FILE.cfg@HOST:PORT")
 			}
 			if c.IsSet("brokers") {
-				return p.initNetwork(ctx, c, args)
+				return initNetwork(ctx, env, c, args)
 			}
 			file := "callboard.toml"
 			if len(args) > 0 {
 				file = args[0]
 			}
 			if strings.EqualFold(filepath.Ext(file), ".world") {
-				return usagef("%s would be the output; to generate a Player configuration from it, use --world %s", file, shellPath(file))
+				return cmdutil.Usagef("%s would be the output; to generate a Player configuration from it, use --world %s", file, cmdutil.ShellPath(file))
 			}
 			if err := checkOverwrite(c, file); err != nil {
 				return err
 			}
 			plan := &plan{file: file, listen: c.String("listen"), gateway: c.String("gateway")}
-			if err := p.addFlaggedSources(ctx, c, plan); err != nil {
+			if err := addFlaggedSources(ctx, env, c, plan); err != nil {
 				return err
 			}
 			if len(plan.servers)+len(plan.bridges) == 0 {
-				if err := p.interview(ctx, plan); err != nil {
+				if err := interview(ctx, env, plan); err != nil {
 					return err
 				}
 			}
-			return p.writePlan(plan)
+			return writePlan(env, plan)
 		},
 	}
 }
 
 // addFlaggedSources adds the servers of --player, --player-cfg and --ros to a plan.
-func (p *program) addFlaggedSources(ctx context.Context, c *cli.Context, plan *plan) error {
+func addFlaggedSources(ctx context.Context, env *cmdutil.Env, c *cli.Context, plan *plan) error {
 	players, err := playerFlags(c)
 	if err != nil {
 		return err
 	}
-	if err := p.checkPlayerConfigs(players...); err != nil {
+	if err := checkPlayerConfigs(env, players...); err != nil {
 		return err
 	}
 	for _, player := range players {
@@ -131,12 +133,12 @@ func (p *program) addFlaggedSources(ctx context.Context, c *cli.Context, plan *p
 			return err
 		}
 	}
-	bridges, err := rosFlags(c)
+	bridges, err := ROSFlags(c)
 	if err != nil {
 		return err
 	}
 	for _, table := range bridges {
-		if err := plan.addBridge(ctx, table, p.dialer()); err != nil {
+		if err := plan.addBridge(ctx, table, env.Dialer()); err != nil {
 			return err
 		}
 	}
@@ -166,12 +168,12 @@ func pathFromFile(file, target string) (string, error) {
 }
 
 // checkPlayerConfigs reads the Player configurations among players, as serve will.
-func (p *program) checkPlayerConfigs(players ...config.Player) error {
+func checkPlayerConfigs(env *cmdutil.Env, players ...config.Player) error {
 	files := slices.DeleteFunc(slices.Clone(players), func(player config.Player) bool { return player.CFG == "" })
 	if len(files) == 0 {
 		return nil
 	}
-	_, err := p.resolve(scenario.Inputs{Flags: func(c *config.Config) {
+	_, err := resolve(env, scenario.Inputs{Flags: func(c *config.Config) {
 		c.Broker.ID = "init" // the host name need not be a valid one
 		c.Players = files
 	}})
@@ -223,16 +225,16 @@ func (l *plan) add(ctx context.Context, player config.Player) error {
 }
 
 // interview asks whoever sits in front what a plan is to have.
-func (p *program) interview(ctx context.Context, l *plan) error {
-	in := bufio.NewScanner(p.stdin)
+func interview(ctx context.Context, env *cmdutil.Env, l *plan) error {
+	in := bufio.NewScanner(env.Stdin)
 	ask := func(question, standard string) string {
 		shown := ""
 		if standard != "" {
 			shown = " [" + standard + "]"
 		}
-		fmt.Fprintf(p.stderr, "%s%s: ", question, shown)
+		fmt.Fprintf(env.Stderr, "%s%s: ", question, shown)
 		if !in.Scan() {
-			fmt.Fprintln(p.stderr)
+			fmt.Fprintln(env.Stderr)
 			return standard
 		}
 		if answer := strings.TrimSpace(in.Text()); answer != "" {
@@ -250,17 +252,17 @@ func (p *program) interview(ctx context.Context, l *plan) error {
 		if !strings.Contains(strings.ToLower(answer)+"@", ".cfg@") {
 			player, err = config.ParsePlayer(answer)
 		} else if player, err = parsePlayerCfg(answer); err == nil {
-			err = p.checkPlayerConfigs(player)
+			err = checkPlayerConfigs(env, player)
 		}
 		if err == nil {
 			err = l.add(ctx, player)
 		}
 		if err != nil {
-			fmt.Fprintln(p.stderr, err)
+			fmt.Fprintln(env.Stderr, err)
 			continue
 		}
 		for _, note := range l.servers[len(l.servers)-1].notes {
-			fmt.Fprintln(p.stderr, "  "+note)
+			fmt.Fprintln(env.Stderr, "  "+note)
 		}
 	}
 	l.listen = ask("Listen address for clients and the web UI, HOST:PORT", l.listen)
@@ -322,7 +324,7 @@ func (l *plan) text(token string) string {
 # id = "b1"                         # name in a broker network; default: the host name
 %-[2]*[3]s # the web UI, and ws://%[4]s/ws for clients
 data = "callboard-data"             # durable state; relative to this file
-`, shellPath(filepath.Base(l.file)), column, fmt.Sprintf("listen = %q", l.listen), l.listen)
+`, cmdutil.ShellPath(filepath.Base(l.file)), column, fmt.Sprintf("listen = %q", l.listen), l.listen)
 	b.WriteString(cmp.Or(strings.Join(l.sourceTables(), ""), examplePlayerTable))
 	comment := ""
 	if l.gateway == "" {
@@ -337,10 +339,10 @@ data = "callboard-data"             # durable state; relative to this file
 }
 
 // writePlan writes the configuration, and says what to do with it.
-func (p *program) writePlan(l *plan) error {
+func writePlan(env *cmdutil.Env, l *plan) error {
 	host, _, err := net.SplitHostPort(l.listen)
 	if err != nil {
-		return usagef("--listen %q, expected HOST:PORT", l.listen)
+		return cmdutil.Usagef("--listen %q, expected HOST:PORT", l.listen)
 	}
 	token := ""
 	if !netplan.IsLoopback(host) {
@@ -354,11 +356,11 @@ func (p *program) writePlan(l *plan) error {
 	}
 	for _, written := range []string{l.file, token} {
 		if written != "" {
-			if _, err := io.WriteString(p.stdout, written+"\n"); err != nil {
+			if _, err := io.WriteString(env.Stdout, written+"\n"); err != nil {
 				return err
 			}
 		}
 	}
-	fmt.Fprintf(p.stderr, "next: callboard serve --config %s\n", shellPath(l.file))
+	fmt.Fprintf(env.Stderr, "next: callboard serve --config %s\n", cmdutil.ShellPath(l.file))
 	return nil
 }

@@ -10,15 +10,18 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/instances"
 	"callboard/cmd/callboard/internal/netplan"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/scenario"
+	"callboard/player/problem"
 
 	"github.com/urfave/cli/v2"
 )
 
 // initInstances writes the folder of --instances.
-func initInstances(p *program, c *cli.Context, args []string) error {
+func initInstances(env *cmdutil.Env, c *cli.Context, args []string) error {
 	plan, err := instanceFlags(c, args)
 	if err != nil {
 		return err
@@ -28,7 +31,7 @@ func initInstances(p *program, c *cli.Context, args []string) error {
 		return err
 	}
 	original.Prefix = instances.Name(0) + "-"
-	first, err := p.resolve(scenario.Inputs{Flags: func(c *config.Config) {
+	first, err := resolve(env, scenario.Inputs{Flags: func(c *config.Config) {
 		c.Broker.ID = "init" // the host name need not be a valid one
 		c.Players = []config.Player{original}
 		c.Broker.Listen = "127.0.0.1:0" // the layout checks the ports
@@ -43,25 +46,25 @@ func initInstances(p *program, c *cli.Context, args []string) error {
 	}
 	layout, err := instances.New(plan)
 	if err != nil {
-		return usagef("%v", err)
+		return cmdutil.Usagef("%v", err)
 	}
 	brokerFiles, err := plan.Network.Files(time.Now())
 	if err != nil {
 		return err
 	}
 	files := append(layout.PlayerFiles(), brokerFiles...)
-	files = append(files, layout.Script(absoluteCommand(p.commandName()), shellWord))
+	files = append(files, layout.Script(absoluteCommand(env.CommandName()), problem.ShellWord))
 	for _, file := range files {
 		path := filepath.Join(plan.Folder, file.Name)
-		if slices.ContainsFunc(plan.Source.Files(), func(source string) bool { return sameFile(source, path) }) {
+		if slices.ContainsFunc(plan.Source.Files(), func(source string) bool { return cmdutil.SameFile(source, path) }) {
 			return fmt.Errorf("%s would be replaced by its own copy; choose another folder", path)
 		}
 	}
-	if err := p.writeFolder(c, plan.Folder, files); err != nil {
+	if err := writeFolder(env, c, plan.Folder, files); err != nil {
 		return err
 	}
-	describeInstances(p, plan, layout, first.Config)
-	suggestInstanceCommands(p, plan)
+	describeInstances(env, plan, layout, first.Config)
+	suggestInstanceCommands(env, plan)
 	return nil
 }
 
@@ -69,32 +72,32 @@ func initInstances(p *program, c *cli.Context, args []string) error {
 func instanceFlags(c *cli.Context, args []string) (plan instances.Config, err error) {
 	for _, flag := range []string{"world", "plan", "player", "ros"} {
 		if c.IsSet(flag) {
-			return plan, usagef("--instances and --%s cannot be combined; --instances copies the file of --player-cfg, which init --world can generate", flag)
+			return plan, cmdutil.Usagef("--instances and --%s cannot be combined; --instances copies the file of --player-cfg, which init --world can generate", flag)
 		}
 	}
 	if err := refuseFloorPlanFlags(c); err != nil {
 		return plan, err
 	}
 	if len(args) == 0 || args[0] == "" || slices.Contains([]string{".toml", ".cfg"}, strings.ToLower(filepath.Ext(args[0]))) {
-		return plan, usagef("--instances writes several files; expected a folder, as in callboard init lab --player-cfg cave.cfg --instances 4")
+		return plan, cmdutil.Usagef("--instances writes several files; expected a folder, as in callboard init lab --player-cfg cave.cfg --instances 4")
 	}
 	firstPort, given := playerPort(c)
 	if given && firstPort == 0 {
-		return plan, usagef("--player-port 0: the files need fixed ports; expected 1 to 65535")
+		return plan, cmdutil.Usagef("--player-port 0: the files need fixed ports; expected 1 to 65535")
 	}
 	brokers, err := strconv.Atoi(cmp.Or(c.String("brokers"), "1"))
 	if err != nil {
-		return plan, usagef("--brokers %q: expected a number with --instances, because the start script runs everything on this machine", c.String("brokers"))
+		return plan, cmdutil.Usagef("--brokers %q: expected a number with --instances, because the start script runs everything on this machine", c.String("brokers"))
 	}
 	network, err := netplan.NewLocal(brokers, c.String("listen"))
 	if err != nil {
-		return plan, usagef("%v", err)
+		return plan, cmdutil.Usagef("%v", err)
 	}
 	return instances.Config{Folder: args[0], Count: instanceCount(c), FirstPort: firstPort, Gateway: c.String("gateway"), Network: network}, nil
 }
 
 // instanceCount returns the value of --instances, or 0.
-func instanceCount(c *cli.Context) int { return c.Generic("instances").(*flagValue[int]).v }
+func instanceCount(c *cli.Context) int { return c.Generic("instances").(*cmdutil.FlagValue[int]).Value }
 
 // instanceOriginal returns the Player configuration to copy.
 func instanceOriginal(c *cli.Context) (config.Player, error) {
@@ -103,17 +106,17 @@ func instanceOriginal(c *cli.Context) (config.Player, error) {
 	case err != nil:
 		return config.Player{}, err
 	case len(players) != 1:
-		return config.Player{}, usagef("--instances needs exactly one --player-cfg FILE.cfg; callboard worlds export cave writes an example")
+		return config.Player{}, cmdutil.Usagef("--instances needs exactly one --player-cfg FILE.cfg; callboard worlds export cave writes an example")
 	case players[0].Prefix != "" || players[0].Address != "":
-		return config.Player{}, usagef("--instances chooses the names and addresses; expected --player-cfg %s, and --player-port for the first port", shellPath(players[0].CFG))
+		return config.Player{}, cmdutil.Usagef("--instances chooses the names and addresses; expected --player-cfg %s, and --player-port for the first port", cmdutil.ShellPath(players[0].CFG))
 	}
 	return players[0], nil
 }
 
 // describeInstances prints the names and ports. first is the configuration of the first instance.
-func describeInstances(p *program, plan instances.Config, layout *instances.Layout, first *config.Config) {
-	p.say(p.stderr, "\n%s with %s each. The first has the world %s and the robot %s.",
-		plural(plan.Count, "instance"), plural(plan.Robots, "robot"), first.Players[0].World, first.RobotNames()[0])
+func describeInstances(env *cmdutil.Env, plan instances.Config, layout *instances.Layout, first *config.Config) {
+	env.Say(env.Stderr, "\n%s with %s each. The first has the world %s and the robot %s.",
+		phrase.Plural(plan.Count, "instance"), phrase.Plural(plan.Robots, "robot"), first.Players[0].World, first.RobotNames()[0])
 	for i, share := range layout.Shares {
 		broker := plan.Network.Brokers[i]
 		lowest := share.Instances[0]
@@ -123,29 +126,29 @@ func describeInstances(p *program, plan instances.Config, layout *instances.Layo
 		if share.Gateway.First != 0 {
 			line += "; its gateway has " + share.Gateway.String()
 		}
-		p.say(p.stderr, "%s", line)
+		env.Say(env.Stderr, "%s", line)
 	}
 	for _, address := range plan.Source.External() {
-		p.say(p.stderr, "%s: warning: %s is on another server, at %s:%d, so all instances share it", address.Pos, address, cmp.Or(address.Host, "localhost"), address.Port)
+		env.Say(env.Stderr, "%s: warning: %s is on another server, at %s:%d, so all instances share it", address.Pos, address, cmp.Or(address.Host, "localhost"), address.Port)
 	}
 	if !plan.Source.HasWindow() {
-		p.say(p.stderr, "warning: Stage without a window (usegui 0) ignores real time, so timed motions drive too far; use usegui 1, and xvfb-run to hide the windows")
+		env.Say(env.Stderr, "warning: Stage without a window (usegui 0) ignores real time, so timed motions drive too far; use usegui 1, and xvfb-run to hide the windows")
 	}
 }
 
-func suggestInstanceCommands(p *program, plan instances.Config) {
-	flags := "--broker " + shellWord(plan.Network.Brokers[0].URL)
+func suggestInstanceCommands(env *cmdutil.Env, plan instances.Config) {
+	flags := "--broker " + problem.ShellWord(plan.Network.Brokers[0].URL)
 	if plan.Network.HasToken {
-		flags += " --token-file " + shellPath(filepath.Join(plan.Folder, netplan.TokenFile))
+		flags += " --token-file " + cmdutil.ShellPath(filepath.Join(plan.Folder, netplan.TokenFile))
 	}
 	start := filepath.Join(plan.Folder, "start")
 	if start == "start" {
 		start = "./start"
 	}
-	p.say(p.stderr, `Run everything until Ctrl-C:
+	env.Say(env.Stderr, `Run everything until Ctrl-C:
   %[1]s
 Then, in another terminal, list, watch or record all instances:
   %[2]s status %[3]s
   %[2]s watch true --trigger rising %[3]s
-  %[2]s record -o %[4]s %[3]s`, shellPath(start), shellWord(p.commandName()), flags, shellPath(filepath.Join(plan.Folder, "run.mcap")))
+  %[2]s record -o %[4]s %[3]s`, cmdutil.ShellPath(start), problem.ShellWord(env.CommandName()), flags, cmdutil.ShellPath(filepath.Join(plan.Folder, "run.mcap")))
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/authority"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/netplan"
 	"callboard/cmd/callboard/internal/scenario"
 
@@ -19,20 +20,20 @@ import (
 )
 
 // initNetwork writes the folder of --brokers.
-func (p *program) initNetwork(ctx context.Context, c *cli.Context, args []string) error {
+func initNetwork(ctx context.Context, env *cmdutil.Env, c *cli.Context, args []string) error {
 	if len(args) == 0 || args[0] == "" || strings.EqualFold(filepath.Ext(args[0]), ".toml") {
-		return usagef("--brokers writes several files; expected a folder, as in callboard init net --brokers 3")
+		return cmdutil.Usagef("--brokers writes several files; expected a folder, as in callboard init net --brokers 3")
 	}
 	if c.IsSet("gateway") {
-		return usagef("--brokers and --gateway cannot be combined; add [gateway] to the file of each broker that needs one")
+		return cmdutil.Usagef("--brokers and --gateway cannot be combined; add [gateway] to the file of each broker that needs one")
 	}
 	folder := args[0]
 	network, err := netplan.New(c.String("brokers"), c.String("listen"))
 	if err != nil {
-		return usagef("%v", err)
+		return cmdutil.Usagef("%v", err)
 	}
 	sources := &plan{file: filepath.Join(folder, "b1.toml")}
-	if err := p.addFlaggedSources(ctx, c, sources); err != nil {
+	if err := addFlaggedSources(ctx, env, c, sources); err != nil {
 		return err
 	}
 	tables := sources.sourceTables()
@@ -51,13 +52,13 @@ func (p *program) initNetwork(ctx context.Context, c *cli.Context, args []string
 	if err != nil {
 		return err
 	}
-	if err := p.writeFolder(c, folder, files); err != nil {
+	if err := writeFolder(env, c, folder, files); err != nil {
 		return err
 	}
 	if len(tables) == 0 {
-		fmt.Fprintln(p.stderr, "No broker reads robots yet. Add [[player]] to a file, or --player-cfg to its command.")
+		fmt.Fprintln(env.Stderr, "No broker reads robots yet. Add [[player]] to a file, or --player-cfg to its command.")
 	}
-	p.explainNetwork(folder, network, playerFiles, now)
+	explainNetwork(env, folder, network, playerFiles, now)
 	return nil
 }
 
@@ -79,7 +80,7 @@ func (l *plan) playerFiles(brokers int) ([][]string, error) {
 			if err != nil {
 				return nil, err
 			}
-			if word := shellPath(relative); !slices.Contains(files[broker], word) {
+			if word := cmdutil.ShellPath(relative); !slices.Contains(files[broker], word) {
 				files[broker] = append(files[broker], word)
 			}
 		}
@@ -88,7 +89,7 @@ func (l *plan) playerFiles(brokers int) ([][]string, error) {
 }
 
 // writeFolder writes nothing if one of the files exists, unless --force is set.
-func (p *program) writeFolder(c *cli.Context, folder string, files []netplan.File) error {
+func writeFolder(env *cmdutil.Env, c *cli.Context, folder string, files []netplan.File) error {
 	for _, file := range files {
 		if err := checkOverwrite(c, filepath.Join(folder, file.Name)); err != nil {
 			return err
@@ -102,7 +103,7 @@ func (p *program) writeFolder(c *cli.Context, folder string, files []netplan.Fil
 		if err := recreateFile(path, file.Content, file.Mode); err != nil {
 			return fmt.Errorf("writing the network's files: %w", err)
 		}
-		if _, err := fmt.Fprintln(p.stdout, path); err != nil {
+		if _, err := fmt.Fprintln(env.Stdout, path); err != nil {
 			return err
 		}
 	}
@@ -118,28 +119,28 @@ func recreateFile(path string, content []byte, mode fs.FileMode) error {
 }
 
 // explainNetwork prints the commands that start a network and connect to it.
-func (p *program) explainNetwork(folder string, network *netplan.Network, playerFiles [][]string, created time.Time) {
-	path := func(name string) string { return shellPath(filepath.Join(folder, name)) }
+func explainNetwork(env *cmdutil.Env, folder string, network *netplan.Network, playerFiles [][]string, created time.Time) {
+	path := func(name string) string { return cmdutil.ShellPath(filepath.Join(folder, name)) }
 	if network.HasTLS {
-		fmt.Fprintf(p.stderr, "Copy each broker's .toml, .crt and .key to its host, with %s and %s.\n", netplan.AuthorityFile, netplan.TokenFile)
+		fmt.Fprintf(env.Stderr, "Copy each broker's .toml, .crt and .key to its host, with %s and %s.\n", netplan.AuthorityFile, netplan.TokenFile)
 		for i, broker := range network.Brokers {
 			if len(playerFiles[i]) > 0 {
-				fmt.Fprintf(p.stderr, "%[1]s on %[2]s also needs, relative to %[1]s.toml: %[3]s\n", broker.ID, broker.Host, strings.Join(playerFiles[i], " "))
+				fmt.Fprintf(env.Stderr, "%[1]s on %[2]s also needs, relative to %[1]s.toml: %[3]s\n", broker.ID, broker.Host, strings.Join(playerFiles[i], " "))
 			}
 		}
-		fmt.Fprintf(p.stderr, "Keep %s off the hosts: its holder can add a broker.\n", netplan.AuthorityKeyFile)
-		fmt.Fprintf(p.stderr, "The brokers' certificates expire on %s.\n", created.Add(authority.BrokerLifetime).Format(time.DateOnly))
+		fmt.Fprintf(env.Stderr, "Keep %s off the hosts: its holder can add a broker.\n", netplan.AuthorityKeyFile)
+		fmt.Fprintf(env.Stderr, "The brokers' certificates expire on %s.\n", created.Add(authority.BrokerLifetime).Format(time.DateOnly))
 	}
-	fmt.Fprintln(p.stderr, "Start the brokers, in any order:")
+	fmt.Fprintln(env.Stderr, "Start the brokers, in any order:")
 	for _, broker := range network.Brokers {
-		fmt.Fprintf(p.stderr, "  callboard serve --config %s &   # %s\n", path(broker.ID+".toml"), broker.URL)
+		fmt.Fprintf(env.Stderr, "  callboard serve --config %s &   # %s\n", path(broker.ID+".toml"), broker.URL)
 	}
-	flags := "--broker " + shellPath(network.Brokers[0].URL)
+	flags := "--broker " + cmdutil.ShellPath(network.Brokers[0].URL)
 	if network.HasTLS {
 		flags += " --ca " + path(netplan.AuthorityFile)
 	}
 	if network.HasToken {
 		flags += " --token-file " + path(netplan.TokenFile)
 	}
-	fmt.Fprintf(p.stderr, "Then connect to any of them:\n  callboard status %s\n", flags)
+	fmt.Fprintf(env.Stderr, "Then connect to any of them:\n  callboard status %s\n", flags)
 }

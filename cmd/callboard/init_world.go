@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/bundled"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/stagecfg"
 
@@ -14,30 +15,30 @@ import (
 )
 
 // initFromWorld writes the Player configuration of --world.
-func (p *program) initFromWorld(c *cli.Context, args []string) error {
+func initFromWorld(env *cmdutil.Env, c *cli.Context, args []string) error {
 	for _, flag := range []string{"player", "player-cfg", "listen", "gateway", "brokers"} {
 		if c.IsSet(flag) {
-			return usagef("--world and --%s cannot be combined; --world writes a Player configuration, not a broker's", flag)
+			return cmdutil.Usagef("--world and --%s cannot be combined; --world writes a Player configuration, not a broker's", flag)
 		}
 	}
 	name := c.String("world")
 	if name == "" {
-		return usagef("--world is empty; expected a world file")
+		return cmdutil.Usagef("--world is empty; expected a world file")
 	}
 	if _, isBundled := bundled.Find(name); isBundled {
-		return usagef("%[1]s is a bundled world; callboard worlds export %[1]s writes it with its Player configuration", name)
+		return cmdutil.Usagef("%[1]s is a bundled world; callboard worlds export %[1]s writes it with its Player configuration", name)
 	}
 	file := scenario.WorldName(name) + ".cfg"
 	if len(args) > 0 {
 		file = args[0]
 	}
 	if !strings.EqualFold(filepath.Ext(file), ".cfg") {
-		return usagef("%s: --world writes a Player configuration; expected a name that ends in .cfg", file)
+		return cmdutil.Usagef("%s: --world writes a Player configuration; expected a name that ends in .cfg", file)
 	}
 	if err := checkOverwrite(c, file); err != nil {
 		return err
 	}
-	world, err := p.namedWorld(name)
+	world, err := namedWorld(env, name)
 	if err != nil {
 		return err
 	}
@@ -56,9 +57,9 @@ func (p *program) initFromWorld(c *cli.Context, args []string) error {
 	if err := os.WriteFile(file, text, 0o644); err != nil {
 		return fmt.Errorf("writing the configuration: %w", err)
 	}
-	if _, err := fmt.Fprintln(p.stdout, file); err != nil {
+	if _, err := fmt.Fprintln(env.Stdout, file); err != nil {
 		return err
 	}
-	p.say(p.stderr, "next: player %[1]s or callboard sim %[1]s, then callboard serve --player-cfg %[1]s", shellPath(file))
+	env.Say(env.Stderr, "next: player %[1]s or callboard sim %[1]s, then callboard serve --player-cfg %[1]s", cmdutil.ShellPath(file))
 	return nil
 }

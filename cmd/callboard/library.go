@@ -12,7 +12,9 @@ import (
 	"callboard/clients/cpp"
 	"callboard/clients/js"
 	"callboard/clients/python"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/newfiles"
+	"callboard/player/problem"
 
 	"github.com/urfave/cli/v2"
 )
@@ -30,7 +32,9 @@ var clientLibraries = map[string]clientLibrary{
 }
 
 func installWith(tool string) func(string) string {
-	return func(folder string) string { return "Install it with: " + tool + " install " + shellWord(folder) }
+	return func(folder string) string {
+		return "Install it with: " + tool + " install " + problem.ShellWord(folder)
+	}
 }
 
 // addToCMake also names a build folder, which CMake requires for a source outside the project.
@@ -39,43 +43,44 @@ func addToCMake(folder string) string {
 	return `In CMakeLists.txt, call add_subdirectory("` + escaped + `" callboard) and link to callboard::callboard`
 }
 
-func (p *program) libraryCommand() command {
-	return command{
-		name: "library", summary: "write the Python, JavaScript or C++ client library to a folder", args: "python|javascript|cpp [DIR]",
-		about: `Writes the client library of this version to DIR (default callboard-python,
+// Library returns the library command.
+func Library(env *cmdutil.Env) cmdutil.Command {
+	return cmdutil.Command{
+		Name: "library", Summary: "write the Python, JavaScript or C++ client library to a folder", Args: "python|javascript|cpp [DIR]",
+		About: `Writes the client library of this version to DIR (default callboard-python,
 callboard-javascript or callboard-cpp), and prints the folder's path. Use it from
 there with pip, npm or CMake. Files are never overwritten: if one exists with
 different content, the command fails and writes nothing.`,
-		examples: []string{
+		Examples: []string{
 			"callboard library python && pip install ./callboard-python",
 			"callboard library javascript && npm install ./callboard-javascript",
 			"callboard library cpp vendor/callboard",
 		},
-		words: func(before []string) []string {
+		Words: func(before []string) []string {
 			if len(before) == 0 {
 				return slices.Sorted(maps.Keys(clientLibraries))
 			}
 			return nil
 		},
-		run: p.exportLibrary,
+		Run: env.Action(exportLibrary),
 	}
 }
 
-func (p *program) exportLibrary(_ context.Context, c *cli.Context) error {
-	args, err := arguments(c, 1, 2, "python, javascript or cpp")
+func exportLibrary(_ context.Context, env *cmdutil.Env, c *cli.Context) error {
+	args, err := cmdutil.Arguments(c, 1, 2, "python, javascript or cpp")
 	if err != nil {
 		return err
 	}
 	library, ok := clientLibraries[args[0]]
 	if !ok {
-		return usagef("unknown library %q: expected python, javascript or cpp", args[0])
+		return cmdutil.Usagef("unknown library %q: expected python, javascript or cpp", args[0])
 	}
 	dir := "callboard-" + args[0]
 	if len(args) == 2 {
 		dir = args[1]
 	}
 	if dir == "" {
-		return usagef("DIR is empty; expected the name of a folder")
+		return cmdutil.Usagef("DIR is empty; expected the name of a folder")
 	}
 	files, err := newfiles.Collect(library.source)
 	if err != nil {
@@ -89,9 +94,9 @@ func (p *program) exportLibrary(_ context.Context, c *cli.Context) error {
 	if !filepath.IsAbs(path) && path != "." {
 		path = "." + string(filepath.Separator) + path
 	}
-	if _, err := fmt.Fprintln(p.stdout, path); err != nil {
+	if _, err := fmt.Fprintln(env.Stdout, path); err != nil {
 		return err
 	}
-	p.say(p.stderr, "%s", library.nextStep(path))
+	env.Say(env.Stderr, "%s", library.nextStep(path))
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 )
 
@@ -24,30 +25,30 @@ func execute() int {
 	defer cancel()
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // errUnread tells of it
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // cmdutil.ErrUnread tells of it
 	hangup := make(chan os.Signal, 1)                       // apart from signals, where a second one forces the end
 	if !signal.Ignored(syscall.SIGHUP) {                    // nohup
 		signal.Notify(hangup, syscall.SIGHUP)
 	}
-	p := &program{name: os.Args[0], stdin: os.Stdin, stdout: safetext.Guard(output{os.Stdout}), stderr: safetext.Guard(os.Stderr), getenv: os.Getenv}
+	env := &cmdutil.Env{Name: os.Args[0], Stdin: os.Stdin, Stdout: safetext.Guard(cmdutil.Output{File: os.Stdout}), Stderr: safetext.Guard(os.Stderr), Getenv: os.Getenv}
 	go func() {
 		select {
 		case <-signals:
 		case <-hangup:
-			if p.reloads.Load() {
+			if env.Reloads.Load() {
 				<-signals
 			}
 		}
 		cancel()
-		p.stopped(signals)
-		os.Exit(exitFailed)
+		stopped(env, signals)
+		os.Exit(cmdutil.ExitFailed)
 	}()
-	return p.run(ctx, os.Args[1:])
+	return runArguments(ctx, env, os.Args[1:])
 }
 
 // stopped returns when a command that was asked to stop has had its time: that
 // is at once where it only reads, and holds nothing that is to be put in order.
-func (p *program) stopped(signals <-chan os.Signal) {
+func stopped(env *cmdutil.Env, signals <-chan os.Signal) {
 	late := time.After(stopTime)
 	look := time.NewTicker(10 * time.Millisecond)
 	defer look.Stop()
@@ -59,7 +60,7 @@ func (p *program) stopped(signals <-chan os.Signal) {
 			fmt.Fprintln(os.Stderr, "callboard: shutdown timed out")
 			return
 		case <-look.C:
-			if p.reading.Load() {
+			if env.Reading.Load() {
 				fmt.Fprintln(os.Stderr, "callboard: interrupted")
 				return
 			}

@@ -5,15 +5,16 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/subscribe/condition"
 
 	"github.com/urfave/cli/v2"
 )
 
 // manPage prints the man page, made of the commands' definitions, as roff.
-func (p *program) manPage() error {
+func (h *Help) manPage() error {
 	var m manWriter
-	m.line(`.TH CALLBOARD 1 "" "callboard ` + roff(releaseVersion) + `" "Callboard"`)
+	m.line(`.TH CALLBOARD 1 "" "callboard ` + roff(h.version) + `" "Callboard"`)
 	m.section("NAME")
 	m.text("callboard - subscribe to conditions on robot sensor readings")
 	m.section("SYNOPSIS")
@@ -23,7 +24,7 @@ func (p *program) manPage() error {
 tests every reading against the conditions that programs have subscribed to, and pushes the matches over WebSocket.
 Flags can appear anywhere before --. Times are in seconds (20, 0.5) or have a unit (20s).`)
 	m.section("COMMANDS")
-	m.commands(p.commands())
+	m.commands(h.commands())
 	m.section("CONDITIONS")
 	m.verbatim(condition.Help())
 	m.section("RULES")
@@ -32,38 +33,39 @@ Flags can appear anywhere before --. Times are in seconds (20, 0.5) or have a un
 	m.verbatim(config.Reference())
 	m.section("EXIT STATUS")
 	m.text("0 (success), 1 (failure) or 2 (usage error). Logs and errors go to stderr, results to stdout.")
-	_, err := fmt.Fprint(p.stdout, m.String())
+	_, err := fmt.Fprint(h.stdout, m.String())
 	return err
 }
 
 // manWriter writes roff with the macros of man pages.
 type manWriter struct{ strings.Builder }
 
-func (m *manWriter) line(text string)     { m.WriteString(text + "\n") }
+func (m *manWriter) line(text string) { m.WriteString(text + "\n") }
+
 func (m *manWriter) section(title string) { m.line(".SH " + title) }
 
 // commands writes a part for each command, and behind it for its subcommands.
-func (m *manWriter) commands(list []command) {
+func (m *manWriter) commands(list []cmdutil.Command) {
 	for _, c := range list {
-		synopsis := strings.TrimSuffix("callboard "+c.fullName()+" "+c.args, " ")
-		if len(c.flags) > 0 {
+		synopsis := strings.TrimSuffix("callboard "+c.FullName()+" "+c.Args, " ")
+		if len(c.Flags) > 0 {
 			synopsis += " [FLAG…]"
 		}
 		m.line(`.SS "` + strings.ReplaceAll(roff(synopsis), `"`, `\(dq`) + `"`)
-		m.text(c.about)
-		m.flags(c.flags)
+		m.text(c.About)
+		m.flags(c.Flags)
 		m.line(".PP")
 		m.line("Examples:")
-		m.verbatim(strings.Join(c.examples, "\n"))
-		m.commands(c.subcommands)
+		m.verbatim(strings.Join(c.Examples, "\n"))
+		m.commands(c.Subcommands)
 	}
 }
 
 func (m *manWriter) flags(flags []cli.Flag) {
 	for _, f := range flags {
-		value, usage := usageOf(f)
+		value, usage := cmdutil.UsageOf(f)
 		m.line(".TP")
-		m.line(strings.TrimSuffix(`\fB`+roff(dashed(f.Names()[0]))+`\fR `+roff(value), " "))
+		m.line(strings.TrimSuffix(`\fB`+roff(cmdutil.Dashed(f.Names()[0]))+`\fR `+roff(value), " "))
 		m.text(usage)
 	}
 }

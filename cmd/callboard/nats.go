@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/player/regular"
 
 	"github.com/nats-io/nats.go"
@@ -17,7 +18,7 @@ import (
 // natsFlags say how NATS is reached.
 func natsFlags() []cli.Flag {
 	return []cli.Flag{
-		repeated("nats", "`URL` of a NATS server (repeat for other cluster members; default "+nats.DefaultURL+")"),
+		cmdutil.Repeated("nats", "`URL` of a NATS server (repeat for other cluster members; default "+nats.DefaultURL+")"),
 		&cli.StringFlag{Name: "nats-credentials", Usage: "`FILE` with NATS credentials (.creds)"},
 		&cli.StringFlag{Name: "nats-user", Usage: "NATS user `NAME`"},
 		&cli.StringFlag{Name: "nats-password-file", Usage: "`FILE` containing the NATS password"},
@@ -32,7 +33,7 @@ func natsFlags() []cli.Flag {
 
 // natsOf lets those flags change how it is.
 func natsOf(c *cli.Context, to *config.NATS) error {
-	if servers := textsOf(c, "nats"); len(servers) > 0 {
+	if servers := cmdutil.TextsOf(c, "nats"); len(servers) > 0 {
 		to.Servers = servers
 	} else if to.Servers == nil {
 		to.Servers = []string{nats.DefaultURL}
@@ -46,7 +47,7 @@ func natsOf(c *cli.Context, to *config.NATS) error {
 	if user := c.String("nats-user"); user != "" {
 		file := c.String("nats-password-file")
 		if file == "" {
-			return usagef("--nats-user %s requires --nats-password-file", user)
+			return cmdutil.Usagef("--nats-user %s requires --nats-password-file", user)
 		}
 		password, err := regular.ReadNamedText(file, regular.MaxPEM)
 		if err != nil {
@@ -56,7 +57,7 @@ func natsOf(c *cli.Context, to *config.NATS) error {
 	}
 	if file := c.String("nats-token-file"); file != "" {
 		if c.String("nats-user") != "" {
-			return usagef("--nats-token-file conflicts with --nats-user; expected only one of them")
+			return cmdutil.Usagef("--nats-token-file conflicts with --nats-user; expected only one of them")
 		}
 		token, err := regular.ReadNamedText(file, regular.MaxPEM)
 		if err != nil {
@@ -78,7 +79,7 @@ func natsTLSOf(c *cli.Context, to *config.NATSTLS) error {
 	to.CertFile = cmp.Or(c.String("nats-cert"), to.CertFile)
 	to.KeyFile = cmp.Or(c.String("nats-key"), to.KeyFile)
 	if (to.CertFile == "") != (to.KeyFile == "") {
-		return usagef("--nats-cert and --nats-key must be used together")
+		return cmdutil.Usagef("--nats-cert and --nats-key must be used together")
 	}
 	if c.IsSet("nats-tls-first") {
 		to.HandshakeFirst = c.Bool("nats-tls-first")
@@ -90,15 +91,15 @@ func natsTLSOf(c *cli.Context, to *config.NATSTLS) error {
 func jetStreamOf(c *cli.Context, to *config.NATS) (err error) {
 	to.Domain = cmp.Or(c.String("nats-domain"), to.Domain)
 	if problem := config.NATSDomainProblem(to.Domain); problem != "" {
-		return usagef("--nats-domain %s", problem)
+		return cmdutil.Usagef("--nats-domain %s", problem)
 	}
 	if text := c.String("max-bytes"); text != "" {
 		if to.MaxBytes, err = config.ParseSize(text); err != nil {
-			return usagef("--max-bytes %q, %v", text, err)
+			return cmdutil.Usagef("--max-bytes %q, %v", text, err)
 		}
 	}
 	if problem := config.NATSMaxBytesProblem(to.MaxBytes); problem != "" {
-		return usagef("--max-bytes %s", problem)
+		return cmdutil.Usagef("--max-bytes %s", problem)
 	}
 	return nil
 }

@@ -11,55 +11,56 @@ import (
 	"unicode/utf8"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
 )
 
 // notificationPrinter prints notifications, one a line.
 type notificationPrinter struct {
-	p    *program
-	json bool
-	ids  bool // of the subscriptions are shown: there are several
-	style
+	env  *cmdutil.Env
+	JSON bool
+	IDs  bool // of the subscriptions are shown: there are several
+	cmdutil.Style
 	robotWidth, deviceWidth int        // columns; grow with what comes
 	width                   func() int // of a terminal; nil: lines are as long as they get
 }
 
-func newNotificationPrinter(p *program, json bool) *notificationPrinter {
-	n := &notificationPrinter{p: p, json: json, style: style{p.colours(p.stdout)}}
-	if p.terminal(p.stdout) {
-		n.width = func() int { return p.columns(p.stdout) } // it may be made wider
+func newNotificationPrinter(env *cmdutil.Env, json bool) *notificationPrinter {
+	n := &notificationPrinter{env: env, JSON: json, Style: cmdutil.Style{On: env.Colours(env.Stdout)}}
+	if env.Terminal(env.Stdout) {
+		n.width = func() int { return env.Columns(env.Stdout) } // it may be made wider
 	}
 	return n
 }
 
 func (n *notificationPrinter) print(e *callboard.Notification) error {
-	if n.json {
-		return writeLine(n.p.stdout, e.Raw)
+	if n.JSON {
+		return cmdutil.WriteLine(n.env.Stdout, e.Raw)
 	}
-	return writeLine(safetext.Raw(n.p.stdout), []byte(n.line(e)))
+	return cmdutil.WriteLine(safetext.Raw(n.env.Stdout), []byte(n.line(e)))
 }
 
 // line makes a notification's line: robot, device, time, state, values. Of these as
 // many as a terminal has room for.
 func (n *notificationPrinter) line(e *callboard.Notification) string {
 	robot, device := safetext.Line(e.Robot), safetext.Line(e.Interface)+":"+strconv.Itoa(e.Index)
-	if n.on { // columns, on a terminal only
+	if n.On { // columns, on a terminal only
 		n.robotWidth = max(n.robotWidth, utf8.RuneCountInString(robot))
 		n.deviceWidth = max(n.deviceWidth, len(device))
 	}
 	fields := []string{
-		n.bold(pad(robot, n.robotWidth)),
-		n.dim(pad(device, n.deviceWidth)),
+		n.Bold(cmdutil.Pad(robot, n.robotWidth)),
+		n.Dim(cmdutil.Pad(device, n.deviceWidth)),
 		strconv.FormatFloat(e.Time, 'f', 3, 64),
 	}
 	selected := false
 	for _, s := range e.Subscriptions {
-		if n.ids {
-			fields = append(fields, n.dim(safetext.Line(s.ID)))
+		if n.IDs {
+			fields = append(fields, n.Dim(safetext.Line(s.ID)))
 		}
 		if s.State != nil {
-			fields = append(fields, n.truth(*s.State))
+			fields = append(fields, n.Truth(*s.State))
 		}
 		if s.Blind {
 			fields = append(fields, "(blind)")
@@ -80,7 +81,7 @@ func (n *notificationPrinter) line(e *callboard.Notification) string {
 
 // field formats a JSON value as name=value, safe to print.
 func (n *notificationPrinter) field(name string, value []byte) string {
-	return n.dim(safetext.Line(name)+"=") + safetext.Line(short(value))
+	return n.Dim(safetext.Line(name)+"=") + safetext.Line(short(value))
 }
 
 // reading lists the values that are shown of a whole reading.
@@ -98,9 +99,9 @@ func (n *notificationPrinter) reading(e *callboard.Notification) (fields []strin
 	case "proximity":
 		if r, ok := e.Proximity(); ok && r.Nearest.Robot != "" {
 			fields = []string{
-				n.dim("nearest.robot=") + shortString(r.Nearest.Robot),
-				n.dim("nearest.distance=") + phrase.Number(r.Nearest.Distance),
-				n.dim("nearest.bearing=") + phrase.Number(r.Nearest.Bearing),
+				n.Dim("nearest.robot=") + shortString(r.Nearest.Robot),
+				n.Dim("nearest.distance=") + phrase.Number(r.Nearest.Distance),
+				n.Dim("nearest.bearing=") + phrase.Number(r.Nearest.Bearing),
 			}
 		}
 	}
@@ -178,7 +179,7 @@ func (n *notificationPrinter) corrections(reading []byte) (fields []string) {
 	if json.Unmarshal(reading, &r) != nil {
 		return nil
 	}
-	add := func(name string, v float64) { fields = append(fields, n.dim(name+"=")+phrase.Number(v)) }
+	add := func(name string, v float64) { fields = append(fields, n.Dim(name+"=")+phrase.Number(v)) }
 	if bytes.HasPrefix(reading, []byte(`{"ranges":`)) {
 		if r.Direction != nil && phrase.Number(*r.Direction) != phrase.Number(r.Bearing) {
 			add("direction", *r.Direction)

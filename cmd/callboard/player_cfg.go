@@ -6,20 +6,21 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdutil"
 
 	"github.com/urfave/cli/v2"
 )
 
 // playerCfgFlag returns --player-cfg for a command that does verb with the robots.
 func playerCfgFlag(verb string) cli.Flag {
-	return repeated("player-cfg", verb+" the robots in a Player configuration, `[NAME=]FILE.cfg[@HOST:PORT]` (repeatable); "+
+	return cmdutil.Repeated("player-cfg", verb+" the robots in a Player configuration, `[NAME=]FILE.cfg[@HOST:PORT]` (repeatable); "+
 		"NAME- is put before their names, and HOST:PORT serves the file's first port")
 }
 
 // playerCfgFlags reads the --player-cfg flags.
 func playerCfgFlags(c *cli.Context) ([]config.Player, error) {
 	var players []config.Player
-	for _, text := range textsOf(c, "player-cfg") {
+	for _, text := range cmdutil.TextsOf(c, "player-cfg") {
 		player, err := parsePlayerCfg(text)
 		if err != nil {
 			return nil, err
@@ -36,10 +37,10 @@ func parsePlayerCfg(text string) (config.Player, error) {
 		return err == nil
 	})
 	if !complete {
-		return player, usagef("--player-cfg %q has an empty part; expected [NAME=]FILE.cfg[@HOST:PORT], such as a=cave.cfg@lab:7000", text)
+		return player, cmdutil.Usagef("--player-cfg %q has an empty part; expected [NAME=]FILE.cfg[@HOST:PORT], such as a=cave.cfg@lab:7000", text)
 	}
 	if _, err := os.Stat(player.CFG); err != nil {
-		return player, fmt.Errorf("%s: %s", player.CFG, noFile(player.CFG, err))
+		return player, fmt.Errorf("%s: %s", player.CFG, cmdutil.NoFile(player.CFG, err))
 	}
 	return player, nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/player/iface"
 
 	"github.com/urfave/cli/v2"
@@ -14,7 +15,7 @@ func playerVersionFlag() cli.Flag {
 func playerVersion(c *cli.Context) (iface.Version, error) {
 	version, err := iface.ParseVersion(c.String("player-version"))
 	if err != nil {
-		return "", usagef("--player-version: %v", err)
+		return "", cmdutil.Usagef("--player-version: %v", err)
 	}
 	return version, nil
 }

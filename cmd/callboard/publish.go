@@ -12,6 +12,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/readingtext"
 	"callboard/subscribe/protocol"
 
@@ -21,11 +22,12 @@ import (
 // confirmTime is how long publish waits for a reading's reply by default.
 const confirmTime = time.Minute
 
-func (p *program) publish() command {
-	timeout, index := seconds(), index()
-	return command{
-		name: "publish", summary: "publish readings without a Player server", args: "ROBOT [FIELD=VALUE…]",
-		about: `Publishes one reading and waits for the broker to confirm it. A value is a
+// Publish returns the publish command.
+func Publish(env *cmdutil.Env) cmdutil.Command {
+	timeout, index := cmdutil.Seconds(), cmdutil.Index()
+	return cmdutil.Command{
+		Name: "publish", Summary: "publish readings without a Player server", Args: "ROBOT [FIELD=VALUE…]",
+		About: `Publishes one reading and waits for the broker to confirm it. A value is a
 number, true, false, a JSON list or a string. Conditions read the field heat
 as custom.heat.
 
@@ -33,27 +35,27 @@ Without fields, reads one JSON object per line from standard input: either the
 fields, or {"robot", "interface", "index", "time", "world", "reading"}, which
 overrides ROBOT and the flags. Bad lines are reported and skipped, and the exit
 status is then 1.`,
-		examples: []string{
+		Examples: []string{
 			"callboard publish oven heat=41 door=open",
 			"callboard publish cart --interface position x=1 y=2",
 			"callboard publish oven < readings.jsonl",
 		},
-		flags: slices.Concat(connectFlags(), []cli.Flag{
+		Flags: slices.Concat(Flags(), []cli.Flag{
 			&cli.StringFlag{Name: "interface", Value: "custom", Usage: "`NAME` of the interface: custom, laser, sonar, position or power"},
 			&cli.GenericFlag{Name: "index", Value: index, Usage: "device index `N` (default 0)"},
 			&cli.StringFlag{Name: "world", Usage: "`NAME` of the world that a new robot joins (default the only world)"},
 			&cli.StringFlag{Name: "time", Usage: "reading time in `SECONDS` (default the robot's time, else the broker's clock)"},
 			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "maximum `TIME` to wait for each confirmation; 0 waits forever (default 1m)"},
 			&cli.BoolFlag{Name: "json", Usage: "print the counts of published and rejected readings as JSON"},
-		}, logFlags("warn")),
-		run: func(ctx context.Context, c *cli.Context) error {
-			args, config, err := p.attaching(c, 1, -1, "ROBOT")
+		}, cmdutil.LogFlags("warn")),
+		Run: func(ctx context.Context, c *cli.Context) error {
+			args, config, err := attaching(env, c, 1, -1, "ROBOT")
 			if err != nil {
 				return err
 			}
-			reading, err := readingOf(c, args, index.v)
+			reading, err := readingOf(c, args, index.Value)
 			if err != nil {
-				return usagef("%v", err)
+				return cmdutil.Usagef("%v", err)
 			}
 			config.Handle = func(callboard.Event) {}
 			client, err := dial(ctx, config)
@@ -61,7 +63,7 @@ status is then 1.`,
 				return err
 			}
 			defer client.Close()
-			to := &publisher{p: p, client: client, timeout: timeout.or(confirmTime)}
+			to := &publisher{env: env, client: client, timeout: timeout.Or(confirmTime)}
 			if len(args) > 1 {
 				err = to.one(ctx, reading)
 			} else {
@@ -69,11 +71,11 @@ status is then 1.`,
 			}
 			switch {
 			case c.Bool("json"):
-				fmt.Fprintf(p.stdout, `{"published":%d,"rejected":%d}`+"\n", to.published.Load(), to.rejected.Load())
+				fmt.Fprintf(env.Stdout, `{"published":%d,"rejected":%d}`+"\n", to.published.Load(), to.rejected.Load())
 			case len(args) == 1:
-				fmt.Fprintln(p.stdout, to.counts())
+				fmt.Fprintln(env.Stdout, to.counts())
 			case err == nil:
-				fmt.Fprintln(p.stdout, "ok")
+				fmt.Fprintln(env.Stdout, "ok")
 			}
 			return err
 		},
@@ -105,7 +107,7 @@ func readingOf(c *cli.Context, args []string, index *int) (callboard.Reading, er
 
 // publisher sends readings and counts their results.
 type publisher struct {
-	p                   *program
+	env                 *cmdutil.Env
 	client              *callboard.Client
 	timeout             time.Duration // 0: none
 	published, rejected atomic.Int64
@@ -133,10 +135,10 @@ func (to *publisher) one(ctx context.Context, r callboard.Reading) error {
 func (to *publisher) lines(ctx context.Context, defaults callboard.Reading) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if file, is := to.p.stdin.(*os.File); is && to.p.terminal(file) {
-		fmt.Fprintln(to.p.stderr, `Type one JSON object per line, such as {"heat": 41}. Press Ctrl-D to finish.`)
+	if file, is := to.env.Stdin.(*os.File); is && to.env.Terminal(file) {
+		fmt.Fprintln(to.env.Stderr, `Type one JSON object per line, such as {"heat": 41}. Press Ctrl-D to finish.`)
 	} else {
-		defer to.p.progress("publishing", true, func(time.Duration) string { return to.counts() })()
+		defer to.env.Progress("publishing", true, func(time.Duration) string { return to.counts() })()
 	}
 	sent := make(chan sentReading, protocol.PublishWindow)
 	go to.sendLines(ctx, defaults, sent) // not awaited: a read of standard input cannot be interrupted
@@ -150,9 +152,9 @@ func (to *publisher) lines(ctx context.Context, defaults callboard.Reading) erro
 			if err := to.await(ctx, s); errors.Is(err, errUnconfirmed) {
 				return fmt.Errorf("line %d: %w", s.line, err)
 			} else if err != nil {
-				to.p.clearLine()
-				fmt.Fprintf(to.p.stderr, "callboard publish: line %d: %v\n", s.line, err)
-				outcome = errQuiet
+				to.env.ClearLine()
+				fmt.Fprintf(to.env.Stderr, "callboard publish: line %d: %v\n", s.line, err)
+				outcome = cmdutil.ErrQuiet
 			}
 		case <-to.client.Done():
 			return to.client.Err()
@@ -167,7 +169,7 @@ func (to *publisher) lines(ctx context.Context, defaults callboard.Reading) erro
 
 func (to *publisher) sendLines(ctx context.Context, defaults callboard.Reading, sent chan<- sentReading) {
 	defer close(sent)
-	for line := range readingtext.Lines(to.p.stdin, defaults) {
+	for line := range readingtext.Lines(to.env.Stdin, defaults) {
 		s := sentReading{line: line.Number, err: line.Err}
 		if s.err == nil {
 			s.result, s.err = to.client.StartPublish(ctx, line.Reading)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/runs"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/problem"
@@ -25,12 +26,13 @@ import (
 // queryID is the id of the condition that has no other.
 const queryID = "query"
 
-func (p *program) query() command {
-	minInterval, hold, from, to, coverage := seconds(), seconds(), point(), point(), fraction()
-	warmUp := seconds()
-	return command{
-		name: "query", summary: "search recordings with a condition", args: "FILE… CONDITION",
-		about: `Evaluates a condition over recordings (Player, CARMEN, ROS bag or MCAP) and prints
+// Query returns the query command.
+func Query(env *cmdutil.Env) cmdutil.Command {
+	minInterval, hold, from, to, coverage := cmdutil.Seconds(), cmdutil.Seconds(), cmdutil.Point(), cmdutil.Point(), fraction()
+	warmUp := cmdutil.Seconds()
+	return cmdutil.Command{
+		Name: "query", Summary: "search recordings with a condition", Args: "FILE… CONDITION",
+		About: `Evaluates a condition over recordings (Player, CARMEN, ROS bag or MCAP) and prints
 the notifications that watch would have printed live with the same options. Results
 are in recording order, regardless of the number of CPUs. Problems in a file are
 reported on stderr, and the search continues.
@@ -53,7 +55,7 @@ and exits with status 1 unless all pass. With a CONDITION, rules are not evaluat
 one row for each run, or for each run and robot.
 
 Run callboard help conditions for the condition language.`,
-		examples: []string{
+		Examples: []string{
 			"callboard query run.log 'laser.min < 0.5'",
 			"callboard query run.log 'laser.min < 0.5' --trigger rising --for 0.3 --summary",
 			"callboard query monday.log tuesday.mcap 'position.stall' --robot 'r*' --json",
@@ -65,12 +67,12 @@ Run callboard help conditions for the condition language.`,
 			"callboard query trial-*.bag --measure speed=position.speed --per-file --warm-up 5",
 			"callboard query run.mcap --config rules.toml --clips",
 		},
-		flags: slices.Concat([]cli.Flag{
-			repeated("condition", "additional condition, `TEXT` or NAME=TEXT (repeatable)"),
-			repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
-			repeated("eventually", "fail unless `CONDITION` has held for each robot by the end (repeatable)"),
+		Flags: slices.Concat([]cli.Flag{
+			cmdutil.Repeated("condition", "additional condition, `TEXT` or NAME=TEXT (repeatable)"),
+			cmdutil.Repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
+			cmdutil.Repeated("eventually", "fail unless `CONDITION` has held for each robot by the end (repeatable)"),
 			minCoverageFlag(coverage),
-			repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
+			cmdutil.Repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
 			&cli.BoolFlag{Name: "per-robot", Usage: "print each robot's distance, collisions, measures and --eventually times"},
 			warmUpFlag(warmUp),
 			&cli.BoolFlag{Name: "per-file", Usage: "treat each recording as a run of its own, instead of merging them"},
@@ -87,10 +89,10 @@ Run callboard help conditions for the condition language.`,
 			&cli.BoolFlag{Name: "clips", Usage: "write the clips of the rules in --config that have record"},
 			&cli.StringFlag{Name: "plot", Usage: "write a plot to `FILE.png` or FILE.svg"},
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, to draw the paths in, and for the start\nposes of robots whose recording has only odometry (default the recorded world, or the scans)"},
-			repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
+			cmdutil.Repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
 			msgPathFlag(),
 		}),
-		run: func(ctx context.Context, c *cli.Context) error {
+		Run: func(ctx context.Context, c *cli.Context) error {
 			args := c.Args().Slice()
 			judges := c.IsSet("never") || c.IsSet("eventually") || len(configFiles(c)) > 0 && endsWithFile(args)
 			measures := c.IsSet("measure") || c.Bool("per-robot")
@@ -98,58 +100,58 @@ Run callboard help conditions for the condition language.`,
 				return err
 			}
 			q := &querier{
-				p: p, json: c.Bool("json"), csv: c.Bool("csv"), summary: c.Bool("summary"), episodes: c.Bool("episodes"), plot: c.String("plot"),
+				env: env, json: c.Bool("json"), csv: c.Bool("csv"), summary: c.Bool("summary"), episodes: c.Bool("episodes"), plot: c.String("plot"),
 				inputs: scenario.Inputs{ConfigFiles: configFiles(c), World: c.String("world"), OtherRobots: true},
-				from:   from.v, to: to.v, minCoverage: coverage.v, robots: textsOf(c, "robot"), devices: textsOf(c, "device"),
+				from:   from.Value, to: to.Value, minCoverage: coverage.Value, robots: cmdutil.TextsOf(c, "robot"), devices: cmdutil.TextsOf(c, "device"),
 			}
 			for _, flag := range []string{"summary", "plot", "trigger", "min-interval"} {
 				if q.episodes && c.IsSet(flag) {
-					return usagef("--%s cannot be combined with --episodes", flag)
+					return cmdutil.Usagef("--%s cannot be combined with --episodes", flag)
 				}
 			}
-			if quick && q.plot != "" {
-				return fmt.Errorf("--plot is %w", errLeftOut)
+			if cmdutil.Quick && q.plot != "" {
+				return fmt.Errorf("--plot is %w", cmdutil.ErrLeftOut)
 			}
-			if coverage.set && !judges {
-				return usagef("--min-coverage needs a rule, such as --never CONDITION")
+			if coverage.Given && !judges {
+				return cmdutil.Usagef("--min-coverage needs a rule, such as --never CONDITION")
 			}
 			q.noTotal = c.Bool("no-total")
 			if q.noTotal && !q.summary {
-				return usagef("--no-total needs --summary")
+				return cmdutil.Usagef("--no-total needs --summary")
 			}
 			if measures {
 				if err := q.askMeasures(c); err != nil {
 					return err
 				}
 			}
-			if warmUp.set && !c.IsSet("measure") {
+			if warmUp.Given && !c.IsSet("measure") {
 				return errWarmUpWithoutMeasure()
 			}
-			q.warmUp = warmUp.v
+			q.warmUp = warmUp.Value
 			q.perFile = c.Bool("per-file")
 			if q.perFile && q.plot != "" {
-				return usagef("--per-file cannot be combined with --plot, which draws one run")
+				return cmdutil.Usagef("--per-file cannot be combined with --plot, which draws one run")
 			}
 			q.allowDamaged = c.Bool("allow-damaged")
 			if q.allowDamaged && !judges {
-				return usagef("--allow-damaged needs a rule, such as --never CONDITION")
+				return cmdutil.Usagef("--allow-damaged needs a rule, such as --never CONDITION")
 			}
 			if c.Bool("clips") {
 				if !judges || len(configFiles(c)) == 0 {
-					return usagef("--clips needs the rules of --config, and no CONDITION")
+					return cmdutil.Usagef("--clips needs the rules of --config, and no CONDITION")
 				}
 				if measures {
-					return usagef("--clips cannot be combined with --measure or --per-robot")
+					return cmdutil.Usagef("--clips cannot be combined with --measure or --per-robot")
 				}
 				q.clips = &queryClips{}
 			}
 			if q.json && q.csv {
-				return usagef("--json and --csv cannot be combined")
+				return cmdutil.Usagef("--json and --csv cannot be combined")
 			}
 			var err error
 			q.judges = judges || measures
 			if q.judges {
-				err = q.askRules(c, hold.v)
+				err = q.askRules(c, hold.Value)
 			} else {
 				err = q.ask(c, args[len(args)-1], minInterval, hold)
 				args = args[:len(args)-1]
@@ -157,7 +159,7 @@ Run callboard help conditions for the condition language.`,
 			if err != nil {
 				return err
 			}
-			if q.bags, err = p.readBagSettings(c); err != nil {
+			if q.bags, err = readBagSettings(env, c); err != nil {
 				return err
 			}
 			defer q.close()
@@ -168,7 +170,7 @@ Run callboard help conditions for the condition language.`,
 
 // querier is a query that is carried out.
 type querier struct {
-	p                            *program
+	env                          *cmdutil.Env
 	json, csv, summary, episodes bool
 	plot                         string
 	inputs                       scenario.Inputs // without the recordings
@@ -224,8 +226,8 @@ func (q *querier) fileOf(robot string, time float64) string {
 }
 
 // ask makes the subscriptions of the flags.
-func (q *querier) ask(c *cli.Context, condition string, minInterval, hold *flagValue[time.Duration]) error {
-	for i, text := range append([]string{condition}, textsOf(c, "condition")...) {
+func (q *querier) ask(c *cli.Context, condition string, minInterval, hold *cmdutil.FlagValue[time.Duration]) error {
+	for i, text := range append([]string{condition}, cmdutil.TextsOf(c, "condition")...) {
 		id := queryID
 		if i > 0 {
 			id = fmt.Sprintf("%s-%d", queryID, i+1)
@@ -233,17 +235,17 @@ func (q *querier) ask(c *cli.Context, condition string, minInterval, hold *flagV
 				id, text = name, named
 			}
 		}
-		sub, err := subscription(c, text, minInterval.v, hold.v)
+		sub, err := subscription(c, text, minInterval.Value, hold.Value)
 		if err != nil {
 			return err
 		}
 		sub.ID = id
 		if slices.ContainsFunc(q.asked, func(o protocol.Subscription) bool { return o.ID == id }) {
-			return usagef("two conditions are named %q, expected different names", id)
+			return cmdutil.Usagef("two conditions are named %q, expected different names", id)
 		}
 		q.asked = append(q.asked, sub)
 	}
-	for _, text := range textsOf(c, "select") {
+	for _, text := range cmdutil.TextsOf(c, "select") {
 		name, _ := selection(text)
 		q.names = append(q.names, name)
 	}
@@ -270,12 +272,12 @@ func (q *querier) run(ctx context.Context, files []string) error {
 	q.several = len(q.files) > 1 || q.perFile
 	q.apart = len(all) > 1 || q.perFile
 	if q.apart && q.plot != "" {
-		return usagef("--plot draws one run, and these files cover the same time of a robot; rename the robots with NAME=FILE")
+		return cmdutil.Usagef("--plot draws one run, and these files cover the same time of a robot; rename the robots with NAME=FILE")
 	} else if q.apart && !q.perFile {
-		fmt.Fprintf(q.p.stderr, "callboard query: the files cover the same time of a robot, so they are searched as %d separate runs\n", len(all))
+		fmt.Fprintf(q.env.Stderr, "callboard query: the files cover the same time of a robot, so they are searched as %d separate runs\n", len(all))
 	}
 	if pooled := len(all[0].Recordings()); pooled > 1 && q.measures != nil {
-		q.p.say(q.p.stderr, "callboard query: the %d recordings are pooled as one run; add --per-file to measure each by itself", pooled)
+		q.env.Say(q.env.Stderr, "callboard query: the %d recordings are pooled as one run; add --per-file to measure each by itself", pooled)
 	}
 	for q.number, q.current = range all {
 		if err := q.search(ctx); err != nil && q.apart {
@@ -291,7 +293,7 @@ func (q *querier) run(ctx context.Context, files []string) error {
 	}
 	switch {
 	case q.broken || q.clips != nil && q.clips.lost:
-		return errQuiet
+		return cmdutil.ErrQuiet
 	case q.summary:
 		err = q.printSummary()
 	case q.episodes:
@@ -319,7 +321,7 @@ func (q *querier) search(ctx context.Context) error {
 	damaged := false
 	report := func(p *problem.Problem) {
 		damaged = damaged || run.IsDamage(p)
-		q.faults.add(q.p, p)
+		q.faults.add(q.env, p)
 	}
 	c := search.Config{Sources: q.current.Sources, Query: q.query, Problem: report, Format: q.out.format, Write: q.out.write}
 	c.OnlyQuery = drawn == nil && q.measures == nil
@@ -341,15 +343,15 @@ func (q *querier) search(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	done := q.p.progress("reading", !q.out.lines(), func(took time.Duration) string {
+	done := q.env.Progress("reading", !q.out.lines(), func(took time.Duration) string {
 		read, all := s.Consumed()
-		return bytesText(read, all, took)
+		return cmdutil.BytesText(read, all, took)
 	})
 	result, err := s.Run(ctx)
 	done()
 	q.endClips()
 	err = errors.Join(err, q.out.end())
-	q.faults.end(q.p)
+	q.faults.end(q.env)
 	if q.faults = (faults{}); err != nil {
 		return err
 	}
@@ -357,13 +359,13 @@ func (q *querier) search(ctx context.Context) error {
 		return err
 	}
 	if hint := timestampHint("to", q.to, worldSpan{first, result.Last}); hint != "" && first+q.to.Seconds > result.Last+1 {
-		q.p.say(q.p.stderr, "callboard query: warning: --to is past the end of the recording%s", hint)
+		q.env.Say(q.env.Stderr, "callboard query: warning: --to is past the end of the recording%s", hint)
 	}
 	if err := q.checkWarmUp(result.Last); err != nil {
 		return err
 	}
 	if damaged && q.judges {
-		endProgress := q.p.progress("measuring", true, func(time.Duration) string { return "the damage" })
+		endProgress := q.env.Progress("measuring", true, func(time.Duration) string { return "the damage" })
 		err := result.ApplyDamage(q.current.Sources, q.allowDamaged, q.minCoverage)
 		endProgress()
 		if err != nil {
@@ -427,13 +429,13 @@ func (q *querier) compile(ctx context.Context) (err error) {
 		return err
 	}
 	if q.number == 0 {
-		q.out = &queryOutput{p: q.p, kind: kind, several: len(q.asked) > 1, columns: q.names}
+		q.out = &queryOutput{env: q.env, kind: kind, several: len(q.asked) > 1, columns: q.names}
 		warnings := q.query.RuleWarnings()
 		for i := range q.asked {
 			warnings = append(warnings, q.query.Warnings(i)...)
 		}
 		for _, warning := range warnings {
-			fmt.Fprintf(q.p.stderr, "warning: %s\n", warning)
+			fmt.Fprintf(q.env.Stderr, "warning: %s\n", warning)
 		}
 	}
 	if kind == printCSV && len(q.names) == 0 {
@@ -487,7 +489,7 @@ func (q *querier) wrong(err error) error {
 	s := q.asked[problem.Index]
 	err = explainCondition(s, clientError(problem))
 	if len(q.asked) > 1 {
-		return usagef("%s: %v", s.ID, err)
+		return cmdutil.Usagef("%s: %v", s.ID, err)
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"callboard/bridge/clip/folder"
 	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/clips"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/subscribe/query"
@@ -30,7 +31,7 @@ func (q *querier) beginClips(c *search.Config) error {
 	if err != nil {
 		return err
 	} else if w == nil {
-		return usagef("--clips needs a rule with record, and %s has none", q.inputs.ConfigFiles)
+		return cmdutil.Usagef("--clips needs a rule with record, and %s has none", q.inputs.ConfigFiles)
 	}
 	run := w.NewRun(clips.Config{
 		Label: scenario.WorldName(q.current.Name()), Jobs: 1, Arrival: q.query.UsesArrival(),
@@ -58,13 +59,13 @@ func (q *querier) endClips() {
 	written, problems := q.clips.run.End()
 	for _, text := range problems {
 		q.clips.lost = true
-		q.p.say(q.p.stderr, "callboard query: %s", safetext.Line(text))
+		q.env.Say(q.env.Stderr, "callboard query: %s", safetext.Line(text))
 	}
 	var deleted int
 	if q.clips.written, deleted = clips.Kept(written); deleted > 0 {
-		q.p.say(q.p.stderr, "callboard query: warning: %s", clips.Deleted(deleted))
+		q.env.Say(q.env.Stderr, "callboard query: warning: %s", clips.Deleted(deleted))
 	} else if len(written)+len(problems) == 0 {
-		q.p.say(q.p.stderr, "callboard query: no clips from %s, because no rule with record became true", safetext.Line(q.current.Name()))
+		q.env.Say(q.env.Stderr, "callboard query: no clips from %s, because no rule with record became true", safetext.Line(q.current.Name()))
 	}
 }
 
@@ -77,9 +78,9 @@ func (q *querier) writtenClips() []clips.File {
 
 // printClips prints a line for each clip; beside CSV, on stderr.
 func (q *querier) printClips() {
-	to := q.p.stdout
+	to := q.env.Stdout
 	if q.csv {
-		to = q.p.stderr
+		to = q.env.Stderr
 	}
 	for _, f := range q.writtenClips() {
 		line := fmt.Sprintf("clip   %s: %s at %.3f in %s", f.Rule, f.Robot, f.Time, f.File)

@@ -59,7 +59,7 @@ func (q *querier) printEpisodes() (err error) {
 	for _, name := range q.names {
 		headings = append(headings, name+".min", name+".max")
 		if len(q.episodeRows) > 0 && !slices.ContainsFunc(q.episodeRows, func(r episodeRow) bool { return r.Values[name] != nil }) {
-			fmt.Fprintf(q.p.stderr, "callboard query: warning: --select %s never had a finite numeric value\n", name)
+			fmt.Fprintf(q.env.Stderr, "callboard query: warning: --select %s never had a finite numeric value\n", name)
 		}
 	}
 	showsBlind := q.csv || slices.ContainsFunc(q.episodeRows, func(r episodeRow) bool { return r.Blind > 0 })
@@ -68,7 +68,7 @@ func (q *querier) printEpisodes() (err error) {
 		columns = append(columns, "blind")
 	}
 	out := q.newRows("episode", columns, 2, len(headings))
-	out.table.right[len(columns)-1] = showsBlind || !q.several
+	out.table.Right[len(columns)-1] = showsBlind || !q.several
 	for _, row := range q.episodeRows {
 		cells := []any{row.ID, row.Robot, &row.Start, &row.End, &row.Duration}
 		for _, name := range q.names {

@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/runs"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/run"
@@ -22,7 +23,7 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 	for _, arg := range args {
 		name, path := namedFile(arg)
 		if name == "" && hasFile(byName[""], path) {
-			return nil, usagef("%s is given twice: its readings would count twice; use NAME=FILE to load it as another robot", path)
+			return nil, cmdutil.Usagef("%s is given twice: its readings would count twice; use NAME=FILE to load it as another robot", path)
 		}
 		f, err := run.Open(path)
 		if err != nil {
@@ -43,7 +44,7 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 		file := &q.files[i]
 		f := file.File
 		if name != "" {
-			survey, err := q.p.survey(ctx, f)
+			survey, err := surveyFile(ctx, q.env, f)
 			if err != nil {
 				return nil, err
 			}
@@ -57,7 +58,7 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 		sources = append(sources, search.Source{File: f, Name: file.Name})
 	}
 	var scanned atomic.Int64
-	defer q.p.progress("scanning", true, func(time.Duration) string { return fmt.Sprintf("%d of %d files", scanned.Load(), len(sources)) })()
+	defer q.env.Progress("scanning", true, func(time.Duration) string { return fmt.Sprintf("%d of %d files", scanned.Load(), len(sources)) })()
 	all, err := runs.Split(ctx, sources, func() { scanned.Add(1) })
 	if q.perFile && len(all) == 1 {
 		return all[0].Recordings(), nil
@@ -90,7 +91,7 @@ func (q *querier) begin(ctx context.Context) (first float64, err error) {
 		case err != nil:
 			return 0, err
 		case !found:
-			survey, err := q.p.survey(ctx, s.File)
+			survey, err := surveyFile(ctx, q.env, s.File)
 			if err != nil {
 				return 0, err
 			}
@@ -99,7 +100,7 @@ func (q *querier) begin(ctx context.Context) (first float64, err error) {
 			first = t
 		}
 	}
-	if q.scenario, err = q.p.resolve(in); err != nil {
+	if q.scenario, err = resolve(q.env, in); err != nil {
 		return 0, err
 	}
 	return first, q.warnOfSetup(ctx, in.Recordings)
@@ -108,14 +109,14 @@ func (q *querier) begin(ctx context.Context) (first float64, err error) {
 // filesAndCondition returns what is missing in the arguments of a query.
 func filesAndCondition(args []string) error {
 	if len(args) == 0 {
-		return usagef("FILE… CONDITION missing")
+		return cmdutil.Usagef("FILE… CONDITION missing")
 	}
 	last := args[len(args)-1]
 	if _, err := os.Stat(last); err == nil {
-		return usagef("CONDITION missing after %s, as in callboard query %s 'laser.min < 0.5'", last, shellPath(last))
+		return cmdutil.Usagef("CONDITION missing after %s, as in callboard query %s 'laser.min < 0.5'", last, cmdutil.ShellPath(last))
 	}
 	if len(args) == 1 {
-		return usagef("FILE missing before the condition %q", last)
+		return cmdutil.Usagef("FILE missing before the condition %q", last)
 	}
 	return nil
 }

@@ -5,8 +5,10 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/limiting"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/query"
 )
@@ -33,7 +35,7 @@ var limitColumns = []string{"from", "to", "state", "cause"}
 // printLimits prints when each limit would have acted. JSON has that among the rules.
 // With a goal, CSV has a last column for its time.
 func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool) {
-	t := &table{headings: q.withFile(q.several, "FILE", "LIMIT", "ROBOT", "FROM", "TO", "DURATION", "STATE"), right: numbers(2, 3, 4)}
+	t := &cmdutil.Table{Headings: q.withFile(q.several, "FILE", "LIMIT", "ROBOT", "FROM", "TO", "DURATION", "STATE"), Right: cmdutil.Numbers(2, 3, 4)}
 	var totals []string
 	rows := 0
 	for _, rule := range rules {
@@ -58,31 +60,31 @@ func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool) {
 			if rows++; i.Cause != "" {
 				state += ": " + i.Cause
 			}
-			t.add(q.withFile(q.several, file, rule.Name, i.Robot, fmt.Sprintf("%.3f", i.From), fmt.Sprintf("%.3f", i.To), fmt.Sprintf("%.3f", i.Duration()), state)...)
+			t.Add(q.withFile(q.several, file, rule.Name, i.Robot, fmt.Sprintf("%.3f", i.From), fmt.Sprintf("%.3f", i.To), fmt.Sprintf("%.3f", i.Duration()), state)...)
 		}
 	}
 	if q.csv || totals == nil {
 		return
 	}
-	if fmt.Fprintln(q.p.stdout); rows > 0 {
-		t.print(q.p.stdout, style{q.p.colours(q.p.stdout)}, 0)
-		fmt.Fprintln(q.p.stdout)
+	if fmt.Fprintln(q.env.Stdout); rows > 0 {
+		t.Print(q.env.Stdout, cmdutil.Style{On: q.env.Colours(q.env.Stdout)}, 0)
+		fmt.Fprintln(q.env.Stdout)
 	}
 	for _, line := range totals {
-		fmt.Fprintln(q.p.stdout, line)
+		fmt.Fprintln(q.env.Stdout, line)
 	}
 }
 
 // limitText completes "the limit acted".
 func limitText(r limiting.Report) string {
-	text := fmt.Sprintf("%s for %.1f s", plural(r.Count, "time"), r.Seconds)
-	if latches := plural(len(r.Latches), "time") + " as a latch"; len(r.Latches) > 0 && r.Count == 0 {
+	text := fmt.Sprintf("%s for %.1f s", phrase.Plural(r.Count, "time"), r.Seconds)
+	if latches := phrase.Plural(len(r.Latches), "time") + " as a latch"; len(r.Latches) > 0 && r.Count == 0 {
 		text = latches
 	} else if len(r.Latches) > 0 {
 		text += ", " + latches
 	}
 	if r.BlindCount > 0 {
-		text += fmt.Sprintf(", and %s for %.1f s while blind", plural(r.BlindCount, "time"), r.BlindSeconds)
+		text += fmt.Sprintf(", and %s for %.1f s while blind", phrase.Plural(r.BlindCount, "time"), r.BlindSeconds)
 	}
 	return text
 }

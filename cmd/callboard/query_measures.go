@@ -8,7 +8,9 @@ import (
 	"slices"
 
 	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe"
 	"callboard/subscribe/query"
@@ -52,12 +54,12 @@ const (
 
 // measureFlags returns the measures of --measure.
 func measureFlags(c *cli.Context) (all []query.Measure, err error) {
-	for _, text := range textsOf(c, "measure") {
+	for _, text := range cmdutil.TextsOf(c, "measure") {
 		name, expression := selection(text)
 		if slices.ContainsFunc(all, func(m query.Measure) bool { return m.Name == name }) {
-			return nil, usagef("two measures are named %q, expected different names", name)
+			return nil, cmdutil.Usagef("two measures are named %q, expected different names", name)
 		}
-		all = append(all, query.Measure{Name: name, Expression: expression, Robots: textsOf(c, "robot")})
+		all = append(all, query.Measure{Name: name, Expression: expression, Robots: cmdutil.TextsOf(c, "robot")})
 	}
 	return all, nil
 }
@@ -65,10 +67,10 @@ func measureFlags(c *cli.Context) (all []query.Measure, err error) {
 // askMeasures takes the flags --measure and --per-robot.
 func (q *querier) askMeasures(c *cli.Context) error {
 	if c.IsSet("device") {
-		return usagef("--device cannot be combined with --measure or --per-robot")
+		return cmdutil.Usagef("--device cannot be combined with --measure or --per-robot")
 	}
 	if c.IsSet("for") && !c.IsSet("never") && !c.IsSet("eventually") {
-		return usagef("--for needs --never or --eventually; it does not apply to a measure")
+		return cmdutil.Usagef("--for needs --never or --eventually; it does not apply to a measure")
 	}
 	asked, err := measureFlags(c)
 	q.measures = &queryMeasures{asked: asked, perRobot: c.Bool("per-robot")}
@@ -172,7 +174,7 @@ func (q *querier) identifyRun(v *query.Verdict) (recordedRun, map[string]reporte
 			motions[robot] = *reported
 		}
 		if reported.jumps > 0 {
-			q.warn(fmt.Sprintf("the distance of %s leaves out %s of its odometry", robot, plural(reported.jumps, "jump")))
+			q.warn(fmt.Sprintf("the distance of %s leaves out %s of its odometry", robot, phrase.Plural(reported.jumps, "jump")))
 		}
 	}
 	return identity, motions
@@ -206,13 +208,13 @@ func (q *querier) warn(text string) {
 	if q.apart {
 		text = q.label() + ": " + text
 	}
-	q.p.say(q.p.stderr, "callboard query: warning: %s", safetext.Line(text))
+	q.env.Say(q.env.Stderr, "callboard query: warning: %s", safetext.Line(text))
 }
 
 // printMeasured prints the rows of all runs, and then the outcomes of rules.
 func (q *querier) printMeasured() error {
 	m := q.measures
-	out := q.p.newResultRows(q.json, q.csv)
+	out := newResultRows(q.env, q.json, q.csv)
 	parameters := m.parameterNames()
 	for _, row := range m.rows {
 		cells := row.identityCells(parameters, out.isTable(), q.apart)
@@ -229,9 +231,9 @@ func (q *querier) printMeasured() error {
 	if err := out.end(nil); err != nil {
 		return err
 	}
-	notes := q.p.stderr
+	notes := q.env.Stderr
 	if out.isTable() && len(m.verdicts) > 0 {
-		notes = q.p.stdout
+		notes = q.env.Stdout
 		fmt.Fprintln(notes)
 	}
 	for _, line := range m.verdicts {

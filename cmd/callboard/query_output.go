@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
@@ -28,7 +29,7 @@ const (
 
 // queryOutput prints notifications.
 type queryOutput struct {
-	p        *program
+	env      *cmdutil.Env
 	kind     int
 	several  bool     // there are several conditions
 	columns  []string // of a table: what is selected
@@ -48,16 +49,16 @@ func (o *queryOutput) begin() error {
 	if o.kind == printNothing {
 		return nil
 	}
-	o.live = o.p.terminal(o.p.stdout)
-	out := o.p.stdout
+	o.live = o.env.Terminal(o.env.Stdout)
+	out := o.env.Stdout
 	if o.kind == printLines || !o.live {
 		out = safetext.Raw(out) // lines and cells are already escaped, and piped JSON is for programs
 	}
 	o.out = bufio.NewWriterSize(out, 64<<10)
 	o.head = protocol.AppendText([]byte(`{"op":"notify","source":`), querySource)
 	o.head = append(o.head, `,"seq":`...)
-	o.printer = newNotificationPrinter(o.p, false)
-	o.printer.ids = o.several
+	o.printer = newNotificationPrinter(o.env, false)
+	o.printer.IDs = o.several
 	if o.kind == printCSV {
 		line := []byte("seq,robot,interface,index,time,id,state")
 		for _, name := range o.columns {
@@ -82,7 +83,7 @@ func (o *queryOutput) lines() bool { return o.kind != printNothing }
 // several goroutines.
 func (o *queryOutput) format(dst []byte, n *protocol.Notify) []byte {
 	switch {
-	case o.kind == printJSON, o.kind == printLines && o.printer.on:
+	case o.kind == printJSON, o.kind == printLines && o.printer.On:
 		return append(protocol.AppendNotifyTail(dst, n), '\n')
 	case o.kind == printCSV:
 		return o.rows(dst, n)
@@ -115,7 +116,7 @@ func (o *queryOutput) write(seq uint64, text []byte) error {
 			o.out.Write(number)
 			o.out.WriteString(line)
 		}
-	case o.printer.on: // columns grow with what comes
+	case o.printer.On: // columns grow with what comes
 		var n callboard.Notification
 		if err := json.Unmarshal(append(strconv.AppendUint(append([]byte(nil), o.head...), seq, 10), text...), &n.Notify); err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/chart"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player"
 	"callboard/player/run"
@@ -19,7 +20,7 @@ import (
 // checkPlotFile refuses the value of --plot before the work, not after it.
 func checkPlotFile(name string) error {
 	if ending := strings.ToLower(filepath.Ext(name)); ending != ".png" && ending != ".svg" {
-		return usagef("--plot %s, expected a file that ends in .png or .svg", name)
+		return cmdutil.Usagef("--plot %s, expected a file that ends in .png or .svg", name)
 	}
 	dir := filepath.Dir(name)
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
@@ -77,7 +78,7 @@ func (q *querier) plottedPlan(file *run.File, stored *run.World) (worldmap.Plan,
 		selected = plans
 	}
 	if slices.ContainsFunc(selected, func(plan worldmap.Plan) bool { return !reflect.DeepEqual(plan.Outlines, selected[0].Outlines) }) {
-		q.p.say(q.p.stderr, "warning: the robots are in different worlds, and the plot shows the walls of %q; choose robots with --robot", selected[0].Name)
+		q.env.Say(q.env.Stderr, "warning: the robots are in different worlds, and the plot shows the walls of %q; choose robots with --robot", selected[0].Name)
 	}
 	return selected[0], err
 }
@@ -91,7 +92,7 @@ func (q *querier) recordedPlan() (walls []sim.Outline) {
 		}
 		plan, err := q.plottedPlan(s.File, w)
 		if err != nil {
-			fmt.Fprintf(q.p.stderr, "callboard query: %s: invalid floor plan: %v\n", s.File.Name(), err)
+			fmt.Fprintf(q.env.Stderr, "callboard query: %s: invalid floor plan: %v\n", s.File.Name(), err)
 			continue
 		}
 		for _, o := range plan.Outlines {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 )
@@ -13,19 +14,19 @@ import (
 type rows struct {
 	q     *querier
 	word  string // starts each line of a table that does not go to a terminal
-	table table
+	table cmdutil.Table
 }
 
 // newRows takes the names of the columns, of which those in [from, to) hold numbers.
 func (q *querier) newRows(word string, columns []string, from, to int) *rows {
-	r := &rows{q: q, word: word, table: table{right: map[int]bool{}}}
+	r := &rows{q: q, word: word, table: cmdutil.Table{Right: map[int]bool{}}}
 	var cells []string
 	for i, name := range columns {
 		heading := name
 		if !strings.Contains(name, ".") { // others are the user's names
 			heading = strings.ToUpper(name)
 		}
-		r.table.headings, r.table.right[i], cells = append(r.table.headings, heading), from <= i && i < to, append(cells, safetext.Cell(name))
+		r.table.Headings, r.table.Right[i], cells = append(r.table.Headings, heading), from <= i && i < to, append(cells, safetext.Cell(name))
 	}
 	if q.csv {
 		q.csvRow(cells...)
@@ -56,20 +57,20 @@ func (r *rows) add(record any, cells ...any) error {
 	if r.q.csv {
 		r.q.csvRow(texts...)
 	} else {
-		r.table.add(texts...)
+		r.table.Add(texts...)
 	}
 	return nil
 }
 
 func (r *rows) end() {
-	switch p := r.q.p; {
+	switch env := r.q.env; {
 	case r.q.json || r.q.csv:
 	case r.word == "episode":
-		r.table.print(p.stdout, style{p.colours(p.stdout)}, 0)
-	case p.terminal(p.stdout):
-		p.printTable(&r.table)
+		r.table.Print(env.Stdout, cmdutil.Style{On: env.Colours(env.Stdout)}, 0)
+	case env.Terminal(env.Stdout):
+		env.PrintTable(&r.table)
 	default:
-		r.table.lines(p.stdout, r.word)
+		r.table.Lines(env.Stdout, r.word)
 	}
 }
 
@@ -82,7 +83,7 @@ func (q *querier) withFile(wanted bool, file string, cells ...string) []string {
 }
 
 func (q *querier) jsonRow(record any) error {
-	out := json.NewEncoder(q.p.stdout)
+	out := json.NewEncoder(q.env.Stdout)
 	out.SetEscapeHTML(false)
 	return out.Encode(record)
 }
@@ -93,7 +94,7 @@ func (q *querier) csvRow(cells ...string) {
 	for _, cell := range cells {
 		line = append(appendCell(line, cell), ',')
 	}
-	fmt.Fprintf(q.p.stdout, "%s\n", line[:len(line)-1])
+	fmt.Fprintf(q.env.Stdout, "%s\n", line[:len(line)-1])
 }
 
 // numberCell formats a number for CSV; nil is empty.

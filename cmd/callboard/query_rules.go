@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/clips"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/query"
@@ -23,30 +24,30 @@ func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 	for _, flag := range []string{"condition", "select", "trigger", "min-interval", "summary", "episodes", "plot"} {
 		if c.IsSet(flag) {
 			if q.measures != nil {
-				return usagef("--%s cannot be combined with --measure or --per-robot", flag)
+				return cmdutil.Usagef("--%s cannot be combined with --measure or --per-robot", flag)
 			}
 			if !c.IsSet("never") && !c.IsSet("eventually") {
-				return usagef("CONDITION missing: --%s does not apply to the rules of --config", flag)
+				return cmdutil.Usagef("CONDITION missing: --%s does not apply to the rules of --config", flag)
 			}
-			return usagef("--%s cannot be combined with --never or --eventually", flag)
+			return cmdutil.Usagef("--%s cannot be combined with --never or --eventually", flag)
 		}
 	}
 	if c.NArg() == 0 {
-		return usagef("FILE missing")
+		return cmdutil.Usagef("FILE missing")
 	}
 	_, last := namedFile(c.Args().Get(c.NArg() - 1))
 	if _, err := os.Stat(last); err != nil && c.NArg() > 1 {
 		if q.measures != nil {
-			return usagef("%v; --measure and --per-robot take the place of CONDITION", fileError(last, err))
+			return cmdutil.Usagef("%v; --measure and --per-robot take the place of CONDITION", fileError(last, err))
 		}
-		return usagef("%v; --never and --eventually take the place of CONDITION", fileError(last, err))
+		return cmdutil.Usagef("%v; --never and --eventually take the place of CONDITION", fileError(last, err))
 	}
 	for _, flag := range []struct{ name, key string }{{"robot", "robots"}, {"device", "devices"}, {"for", "for"}} {
 		if c.IsSet(flag.name) {
-			q.misfit = usagef("--%s does not apply to the rules of --config; set %s in each rule", flag.name, flag.key)
+			q.misfit = cmdutil.Usagef("--%s does not apply to the rules of --config; set %s in each rule", flag.name, flag.key)
 		}
 	}
-	q.flagRules = query.Rule{Robots: q.robots, Devices: q.devices, For: hold.Seconds()}.Rules(textsOf(c, "never"), textsOf(c, "eventually"))
+	q.flagRules = query.Rule{Robots: q.robots, Devices: q.devices, For: hold.Seconds()}.Rules(cmdutil.TextsOf(c, "never"), cmdutil.TextsOf(c, "eventually"))
 	for _, rule := range q.flagRules {
 		if _, err := subscription(c, rule.When, 0, hold); err != nil {
 			return err
@@ -60,17 +61,17 @@ func (q *querier) rules() ([]query.Rule, error) {
 	configured := len(q.scenario.Config.Rules)
 	switch {
 	case configured == 0 && q.judges && q.flagRules == nil && q.measures == nil:
-		return nil, usagef("CONDITION missing, and %s has no [[rule]]", q.inputs.ConfigFiles)
+		return nil, cmdutil.Usagef("CONDITION missing, and %s has no [[rule]]", q.inputs.ConfigFiles)
 	case configured == 0:
 	case !q.judges:
 		if q.number == 0 {
-			q.p.say(q.p.stderr, "callboard query: warning: the rules of %s were not evaluated; leave out the condition to evaluate them", q.inputs.ConfigFiles)
+			q.env.Say(q.env.Stderr, "callboard query: warning: the rules of %s were not evaluated; leave out the condition to evaluate them", q.inputs.ConfigFiles)
 		}
 		return nil, nil
 	case q.misfit != nil && q.flagRules == nil && q.measures == nil:
 		return nil, q.misfit
 	case q.misfit != nil && q.number == 0:
-		q.p.say(q.p.stderr, "callboard query: warning: %v", q.misfit)
+		q.env.Say(q.env.Stderr, "callboard query: warning: %v", q.misfit)
 	}
 	return q.scenario.Rules(q.flagRules)
 }
@@ -122,7 +123,7 @@ func (q *querier) warnOfUnusedRules(result *search.Result) error {
 	for _, r := range result.Robots {
 		robots = append(robots, r.Robot)
 	}
-	return q.p.problems(q.p.fresh(q.scenario.Config.UnusedRules(robots)))
+	return q.env.Problems(q.env.Fresh(q.scenario.Config.UnusedRules(robots)))
 }
 
 // verdicts prints the outcome of each rule, and when each limit would have acted.
@@ -163,7 +164,7 @@ func (q *querier) verdicts(ctx context.Context, result *search.Result, states *r
 				}
 				q.csvRow(cells...)
 			default:
-				fmt.Fprintln(q.p.stdout, safetext.Line(row.line(v.Rules[i].Coverage)))
+				fmt.Fprintln(q.env.Stdout, safetext.Line(row.line(v.Rules[i].Coverage)))
 			}
 		}
 	}

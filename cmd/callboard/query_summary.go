@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player/problem"
 	"callboard/subscribe"
@@ -76,7 +77,7 @@ func (q *querier) printSummary() (err error) {
 		from = "longest_from"
 	}
 	out := q.newRows("summary", q.withFile(q.apart, "file", "condition", "robot", "count", "first", "last", "spans", "held", "longest", from), 2, 9)
-	out.table.spare = []int{8, 7, 4, 3}
+	out.table.Spare = []int{8, 7, 4, 3}
 	for _, row := range q.summaryRows {
 		cells := []any{row.ID, row.Robot, row.Count, row.First, row.Last, row.Spans, &row.Held, &row.Longest, row.LongestFrom}
 		if q.apart {
@@ -94,7 +95,7 @@ func (q *querier) tell(r *search.Result) {
 		if q.apart {
 			format, values = "%s: "+format, append([]any{q.label()}, values...)
 		}
-		fmt.Fprintf(q.p.stderr, "callboard query: "+format+"\n", values...)
+		fmt.Fprintf(q.env.Stderr, "callboard query: "+format+"\n", values...)
 	}
 	for _, f := range r.Failures {
 		note("condition %s failed during evaluation, so those readings did not match: %s", f.ID, f.Message)
@@ -114,7 +115,7 @@ func (q *querier) tell(r *search.Result) {
 	}
 	switch {
 	case r.Lost > 0:
-		note("the recorder missed %s", plural(int(r.Lost), "message"))
+		note("the recorder missed %s", phrase.Plural(int(r.Lost), "message"))
 	case r.Lacking:
 		note("the recorder missed some messages")
 	}
@@ -123,15 +124,15 @@ func (q *querier) tell(r *search.Result) {
 		tested += robot.Readings
 		for _, why := range slices.Sorted(maps.Keys(robot.Skipped)) {
 			if why == "no_geometry" || why == "no_configuration" {
-				note("%s: %s produced no reading: the device's %s had not been recorded yet", robot.Robot, plural(int(robot.Skipped[why]), "message"), strings.TrimPrefix(why, "no_"))
+				note("%s: %s produced no reading: the device's %s had not been recorded yet", robot.Robot, phrase.Plural(int(robot.Skipped[why]), "message"), strings.TrimPrefix(why, "no_"))
 			} else if why == view.BadPayload.String() {
-				note("%s: %s produced no reading: the payload does not fit the device's interface", robot.Robot, plural(int(robot.Skipped[why]), "message"))
+				note("%s: %s produced no reading: the payload does not fit the device's interface", robot.Robot, phrase.Plural(int(robot.Skipped[why]), "message"))
 			}
 		}
 	}
 	for _, s := range q.current.Sources {
 		for _, topic := range s.File.Objects() {
-			fmt.Fprintf(q.p.stderr, "%s: warning: %s\n", s.File.Name(), check.ObjectsOnly(topic))
+			fmt.Fprintf(q.env.Stderr, "%s: warning: %s\n", s.File.Name(), check.ObjectsOnly(topic))
 		}
 	}
 	if unmatched := q.unmatchedRobots(r); unmatched > 0 && unmatched == len(q.robots) { // the warnings have the cause
@@ -142,7 +143,7 @@ func (q *querier) tell(r *search.Result) {
 	} else if patterns := q.devices; r.Notifications == 0 && !q.anyDevice(patterns) {
 		note("--device %s matches no device; %s", strings.Join(patterns, ", "), q.there())
 	} else if r.Notifications == 0 && q.out.kind == printLines {
-		note("no match in %s; callboard why --file shows the terms at a moment", plural(int(tested), "reading"))
+		note("no match in %s; callboard why --file shows the terms at a moment", phrase.Plural(int(tested), "reading"))
 	}
 }
 
@@ -227,7 +228,7 @@ type faultKind struct {
 	count   int
 }
 
-func (f *faults) add(p *program, fault *problem.Problem) {
+func (f *faults) add(env *cmdutil.Env, fault *problem.Problem) {
 	if f.kinds == nil {
 		f.kinds = map[string]*faultKind{}
 	}
@@ -244,20 +245,20 @@ func (f *faults) add(p *program, fault *problem.Problem) {
 		f.kinds[fault.Message], f.order = k, append(f.order, k)
 	}
 	if k.count++; k.count <= k.most {
-		p.clearLine()
-		fmt.Fprintln(p.stderr, fault)
+		env.ClearLine()
+		fmt.Fprintln(env.Stderr, fault)
 	}
 }
 
 // end counts what was not told.
-func (f *faults) end(p *program) {
+func (f *faults) end(env *cmdutil.Env) {
 	for _, k := range f.order {
 		if k.count > k.most {
-			fmt.Fprintf(p.stderr, "%s more: %s\n", plural(k.count-k.most, "line"), k.message)
+			fmt.Fprintf(env.Stderr, "%s more: %s\n", phrase.Plural(k.count-k.most, "line"), k.message)
 		}
 	}
 	if f.more > 0 {
-		fmt.Fprintf(p.stderr, "%s more\n", plural(f.more, "problem"))
+		fmt.Fprintf(env.Stderr, "%s more\n", phrase.Plural(f.more, "problem"))
 	}
 }
 
@@ -273,7 +274,7 @@ func (q *querier) unmatchedRobots(r *search.Result) (count int) {
 			if strings.Contains(pattern, ",") {
 				remedy = "for several robots, repeat --robot"
 			}
-			fmt.Fprintf(q.p.stderr, "callboard query: warning: --robot %s matches no robot; %s\n", pattern, remedy)
+			fmt.Fprintf(q.env.Stderr, "callboard query: warning: --robot %s matches no robot; %s\n", pattern, remedy)
 		}
 	}
 	return count

@@ -45,7 +45,7 @@ func (q *querier) devicesOf(ctx context.Context, f *run.File, named func(*player
 	if f.Format() == run.Bag {
 		return f.TopicDevices(named)
 	}
-	survey, err := q.p.survey(ctx, f) // a clip has the topics of its rule
+	survey, err := surveyFile(ctx, q.env, f) // a clip has the topics of its rule
 	if err != nil {
 		return nil, err
 	}

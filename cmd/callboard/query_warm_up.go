@@ -6,15 +6,17 @@ import (
 	"math"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdutil"
+
 	"github.com/urfave/cli/v2"
 )
 
-func warmUpFlag(value *flagValue[time.Duration]) cli.Flag {
+func warmUpFlag(value *cmdutil.FlagValue[time.Duration]) cli.Flag {
 	return &cli.GenericFlag{Name: "warm-up", Value: value, Usage: "leave the first `TIME` of each run out of --measure; rules judge the whole run"}
 }
 
 func errWarmUpWithoutMeasure() error {
-	return usagef("--warm-up needs --measure; rules, distance and collisions cover the whole run")
+	return cmdutil.Usagef("--warm-up needs --measure; rules, distance and collisions cover the whole run")
 }
 
 // isSimulated reports whether run has made the recording that is being searched.

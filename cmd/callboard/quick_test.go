@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/player/systemtest"
 )
 
@@ -29,15 +30,15 @@ func TestQuickBuild(t *testing.T) {
 		code int
 		want string
 	}{
-		{[]string{"--version"}, exitOK, " (quick build)\n"},
-		{[]string{"check", "--condition", "laser.min < 1"}, exitOK, ""},
-		{[]string{"bench", "match"}, exitFailed, "callboard bench: " + errLeftOut.Error()},
-		{[]string{"relay", "true"}, exitFailed, "callboard relay: " + errLeftOut.Error()},
-		{[]string{"fleet", "list"}, exitFailed, "callboard fleet: " + errLeftOut.Error()},
-		{[]string{"query", "absent.log", "true", "--plot", picture}, exitFailed, "callboard query: --plot is " + errLeftOut.Error()},
+		{[]string{"--version"}, cmdutil.ExitOK, " (quick build)\n"},
+		{[]string{"check", "--condition", "laser.min < 1"}, cmdutil.ExitOK, ""},
+		{[]string{"bench", "match"}, cmdutil.ExitFailed, "callboard bench: " + cmdutil.ErrLeftOut.Error()},
+		{[]string{"relay", "true"}, cmdutil.ExitFailed, "callboard relay: " + cmdutil.ErrLeftOut.Error()},
+		{[]string{"fleet", "list"}, cmdutil.ExitFailed, "callboard fleet: " + cmdutil.ErrLeftOut.Error()},
+		{[]string{"query", "absent.log", "true", "--plot", picture}, cmdutil.ExitFailed, "callboard query: --plot is " + cmdutil.ErrLeftOut.Error()},
 	} {
 		out, err := exec.Command(binary, c.args...).CombinedOutput()
-		code := exitOK
+		code := cmdutil.ExitOK
 		var exit *exec.ExitError
 		if errors.As(err, &exit) {
 			code = exit.ExitCode()

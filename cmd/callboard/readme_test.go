@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player/systemtest"
 )
 
@@ -193,7 +194,7 @@ func (r *reader) runBlock(t *testing.T, b manualBlock) {
 		r.begin(t, command).stays()
 	}
 	began, commands := time.Now(), 0
-	defer func() { t.Logf("%s, %.1f s", plural(commands, "command"), time.Since(began).Seconds()) }()
+	defer func() { t.Logf("%s, %.1f s", phrase.Plural(commands, "command"), time.Since(began).Seconds()) }()
 	command := ""
 	for line := range strings.Lines(b.text) {
 		command += line

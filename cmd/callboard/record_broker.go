@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/record"
 	"callboard/cmd/callboard/internal/brokerfeed"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/run"
 
@@ -15,20 +16,20 @@ import (
 // recordBrokerFlags are those of a recording from a broker.
 func recordBrokerFlags() []cli.Flag {
 	return slices.Concat([]cli.Flag{
-		repeated("broker", "`URL` of a broker to record, ws://HOST:PORT/ws (repeat to add fallback brokers)"),
-		repeated("robot", "`PATTERN` of robot names, with --broker (repeatable; default all)"),
-	}, connectFlags()[1:])
+		cmdutil.Repeated("broker", "`URL` of a broker to record, ws://HOST:PORT/ws (repeat to add fallback brokers)"),
+		cmdutil.Repeated("robot", "`PATTERN` of robot names, with --broker (repeatable; default all)"),
+	}, Flags()[1:])
 }
 
 // recordBroker makes a broker what the recording comes from.
-func (p *program) recordBroker(ctx context.Context, c *cli.Context, r *record.Config, devices []string) error {
-	config, err := p.connection(c, r.Logger)
+func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record.Config, devices []string) error {
+	config, err := connection(env, c, r.Logger)
 	if err != nil {
 		return err
 	}
 	var given *run.World
 	if name := c.String("world"); name != "" {
-		s, err := p.resolve(scenario.Inputs{World: name})
+		s, err := resolve(env, scenario.Inputs{World: name})
 		if err != nil {
 			return err
 		}
@@ -44,6 +45,6 @@ func (p *program) recordBroker(ctx context.Context, c *cli.Context, r *record.Co
 		client.Close()
 		return err
 	}
-	r.Source = brokerfeed.Source(client, brokerfeed.Subscriptions(r.Output, textsOf(c, "robot"), devices), r.Logger)
+	r.Source = brokerfeed.Source(client, brokerfeed.Subscriptions(r.Output, cmdutil.TextsOf(c, "robot"), devices), r.Logger)
 	return nil
 }

@@ -7,6 +7,8 @@ import (
 
 	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player"
 	"callboard/player/run"
 	"callboard/subscribe/view"
@@ -14,7 +16,7 @@ import (
 
 // playable refuses a recording that has nothing to replay, and warns of one
 // that is only partly usable.
-func (p *program) playable(f *run.File, s *run.Survey) error {
+func playable(env *cmdutil.Env, f *run.File, s *run.Survey) error {
 	if len(s.Robots) == 0 || s.Messages == 0 && len(f.Objects()) == 0 {
 		return check.NoMessages(f, s)
 	}
@@ -22,10 +24,10 @@ func (p *program) playable(f *run.File, s *run.Survey) error {
 		if !missing.Warning {
 			return missing
 		}
-		fmt.Fprintln(p.stderr, missing)
+		fmt.Fprintln(env.Stderr, missing)
 	}
 	if first := s.FirstProblem; first != nil && !first.Warning {
-		fmt.Fprintf(p.stderr, "%s: warning: skipping %s, such as %v\n", f.Name(), plural(int(s.Problems), "unreadable record"), first)
+		fmt.Fprintf(env.Stderr, "%s: warning: skipping %s, such as %v\n", f.Name(), phrase.Plural(int(s.Problems), "unreadable record"), first)
 	}
 	return nil
 }
@@ -39,7 +41,7 @@ func (q *querier) answerable(ctx context.Context, r *search.Result) error {
 		skipped += robot.Skipped[view.NoGeometry.String()] + robot.Skipped[view.NoConfig.String()]
 	}
 	if tested == 0 && r.Problems > 0 {
-		return fmt.Errorf("no usable reading is left after %s", plural(int(r.Problems), "unreadable record"))
+		return fmt.Errorf("no usable reading is left after %s", phrase.Plural(int(r.Problems), "unreadable record"))
 	}
 	if skipped == 0 || r.Notifications > 0 {
 		return nil
@@ -47,7 +49,7 @@ func (q *querier) answerable(ctx context.Context, r *search.Result) error {
 	var usable []*player.Device
 	var missing error
 	for _, source := range q.current.Sources {
-		s, err := q.p.survey(ctx, source.File)
+		s, err := surveyFile(ctx, q.env, source.File)
 		if err != nil {
 			return err
 		}

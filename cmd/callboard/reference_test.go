@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/subscribe/condition"
 
 	"github.com/google/go-cmp/cmp"
@@ -52,19 +53,19 @@ func markdownBlock(text string) string {
 
 func commandReference() string {
 	var index, sections strings.Builder
-	var add func(commands []command, heading string)
-	add = func(commands []command, heading string) {
+	var add func(commands []cmdutil.Command, heading string)
+	add = func(commands []cmdutil.Command, heading string) {
 		for _, c := range commands {
-			name := c.fullName()
-			fmt.Fprintf(&index, "| [%s](#%s) | %s |\n", name, strings.ReplaceAll(name, " ", "-"), markdownCell.Replace(c.summary))
-			fmt.Fprintf(&sections, "\n%s %s\n%s", heading, name, markdownBlock(c.help()))
-			add(c.subcommands, heading+"#")
+			name := c.FullName()
+			fmt.Fprintf(&index, "| [%s](#%s) | %s |\n", name, strings.ReplaceAll(name, " ", "-"), markdownCell.Replace(c.Summary))
+			fmt.Fprintf(&sections, "\n%s %s\n%s", heading, name, markdownBlock(c.Help()))
+			add(c.Subcommands, heading+"#")
 		}
 	}
-	p := &program{name: "callboard", getenv: func(string) string { return "" }}
-	add(p.commands(), "##")
+	env := &cmdutil.Env{Name: "callboard", Getenv: func(string) string { return "" }}
+	add(listedCommands(env), "##")
 	return "# Command reference\n\n`callboard help COMMAND` prints the same text.\n\n| Command | Purpose |\n| --- | --- |\n" +
-		index.String() + "\n## General usage\n" + markdownBlock(appHelp(p.commands())) + sections.String()
+		index.String() + "\n## General usage\n" + markdownBlock(appHelp(listedCommands(env))) + sections.String()
 }
 
 // conditionReference puts a heading above each part of the help on conditions.

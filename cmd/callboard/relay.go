@@ -11,16 +11,18 @@ import (
 	"strings"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/relay"
 
 	"github.com/urfave/cli/v2"
 )
 
-func (p *program) relay() command {
-	minInterval, hold := seconds(), seconds()
-	return command{
-		name: "relay", summary: "publish notifications to NATS and accept commands from it", args: "[ID=]CONDITION…",
-		about: `Subscribes to conditions and publishes the notifications to a NATS JetStream stream,
+// Relay returns the relay command.
+func Relay(env *cmdutil.Env) cmdutil.Command {
+	minInterval, hold := cmdutil.Seconds(), cmdutil.Seconds()
+	return cmdutil.Command{
+		Name: "relay", Summary: "publish notifications to NATS and accept commands from it", Args: "[ID=]CONDITION…",
+		About: `Subscribes to conditions and publishes the notifications to a NATS JetStream stream,
 once each and in order, even if the broker, NATS or the relay is killed. During an
 outage, the broker queues notifications in the inbox of the durable --client ID.
 
@@ -34,12 +36,12 @@ The relay forwards requests on callboard.command.ROBOT as commands
 callboard.request.QUEUE as tasks. The permissions of the relay's token apply.
 
 The relay creates the stream if necessary. Only one relay may write to a stream.`,
-		examples: []string{
+		Examples: []string{
 			"callboard relay 'laser.min < 1' --nats nats://127.0.0.1:4222 --subject 'alarms.{robot}.{id}' --client alarms",
 			"callboard relay near='laser.min < 1' low='power.percent < 20' --trigger change --client dashboard",
 			"callboard relay true --min-interval 1 --select x=position.x --select y=position.y --client poses --subject 'poses.{robot}' --replicas 3",
 		},
-		flags: slices.Concat(connectFlags(), []cli.Flag{
+		Flags: slices.Concat(Flags(), []cli.Flag{
 			&cli.StringFlag{Name: "client", Usage: "durable client `ID` of this relay (required)"},
 		}, optionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "queueing `MODE` while NATS or the relay is down: all, or latest (per robot and device) (default all)"},
@@ -49,28 +51,28 @@ The relay creates the stream if necessary. Only one relay may write to a stream.
 			&cli.StringFlag{Name: "max-bytes", Usage: "limit a new stream to `SIZE`, dropping the oldest messages (default 1GiB, or less if NATS has little storage)"},
 			&cli.StringFlag{Name: "prefix", Usage: "subject `PREFIX` for commands and requests", Value: "callboard"},
 			&cli.BoolFlag{Name: "no-commands", Usage: "do not accept commands or requests"},
-		}, natsFlags(), logFlags("warn")),
-		run: func(ctx context.Context, c *cli.Context) error {
-			args, client, err := p.attaching(c, 1, -1, "CONDITION")
+		}, natsFlags(), cmdutil.LogFlags("warn")),
+		Run: func(ctx context.Context, c *cli.Context) error {
+			args, client, err := attaching(env, c, 1, -1, "CONDITION")
 			if err != nil {
 				return err
 			}
 			if client.Client = c.String("client"); client.Client == "" {
-				return usagef("--client is required: the broker queues notifications under this ID while the relay is down; use a durable ID, such as --client alarms")
+				return cmdutil.Usagef("--client is required: the broker queues notifications under this ID while the relay is down; use a durable ID, such as --client alarms")
 			}
 			relayed := relay.Config{
 				Client: client, Stream: c.String("stream"), Replicas: c.Int("replicas"),
 				Prefix: c.String("prefix"), Logger: client.Logger,
-				Note: func(format string, words ...any) { fmt.Fprintf(p.stderr, "callboard relay: "+format+"\n", words...) },
+				Note: func(format string, words ...any) { fmt.Fprintf(env.Stderr, "callboard relay: "+format+"\n", words...) },
 			}
 			for _, text := range args {
 				id, condition := subscriptionID(text)
-				s, err := subscription(c, condition, minInterval.v, hold.v)
+				s, err := subscription(c, condition, minInterval.Value, hold.Value)
 				if err != nil {
 					return err
 				}
 				if s.ID = id; slices.ContainsFunc(relayed.Subscriptions, func(o callboard.Subscription) bool { return o.ID == id }) {
-					return usagef("two conditions with the id %s; name them: ID=CONDITION", id)
+					return cmdutil.Usagef("two conditions with the id %s; name them: ID=CONDITION", id)
 				}
 				relayed.Subscriptions = append(relayed.Subscriptions, s)
 			}
@@ -96,23 +98,23 @@ func relayFlags(c *cli.Context, config *relay.Config) (err error) {
 		config.Stream = "callboard-relay-" + config.Client.Client
 	}
 	if strings.ContainsAny(config.Stream, " \t.*>/\\") {
-		return usagef("--stream %q, expected a name without spaces, dots, *, > and slashes", config.Stream)
+		return cmdutil.Usagef("--stream %q, expected a name without spaces, dots, *, > and slashes", config.Stream)
 	}
 	if config.Replicas < 1 || config.Replicas > 5 {
-		return usagef("--replicas %d, expected 1 to 5", config.Replicas)
+		return cmdutil.Usagef("--replicas %d, expected 1 to 5", config.Replicas)
 	}
 	if config.Subject, err = relay.ParseTemplate(c.String("subject")); err != nil {
-		return usagef("--%v", err)
+		return cmdutil.Usagef("--%v", err)
 	}
 	prefix, err := relay.ParseTemplate(config.Prefix)
 	switch {
 	case c.Bool("no-commands"):
 		config.Prefix = ""
 	case err != nil || prefix.Filter() != config.Prefix:
-		return usagef("--prefix %q, expected one subject token, such as callboard", config.Prefix)
+		return cmdutil.Usagef("--prefix %q, expected one subject token, such as callboard", config.Prefix)
 	}
 	if captured := relay.Captured(config.Subject.Filter(), config.Prefix); captured != "" {
-		return usagef("--subject %q overlaps %s, where the relay accepts requests; use another --subject or --prefix, or --no-commands", c.String("subject"), captured)
+		return cmdutil.Usagef("--subject %q overlaps %s, where the relay accepts requests; use another --subject or --prefix, or --no-commands", c.String("subject"), captured)
 	}
 	return natsOf(c, &config.NATS)
 }

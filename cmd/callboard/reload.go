@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/worldmap"
 
 	"github.com/urfave/cli/v2"
@@ -19,10 +20,10 @@ import (
 
 // reloader rereads the configuration of serve.
 type reloader struct {
-	program *program
-	flags   *cli.Context
-	logger  *slog.Logger
-	plans   atomic.Pointer[worldmap.Plans]
+	env    *cmdutil.Env
+	flags  *cli.Context
+	logger *slog.Logger
+	plans  atomic.Pointer[worldmap.Plans]
 }
 
 func (r *reloader) plan(world string) ([]byte, bool) { return r.plans.Load().Of(world) }
@@ -51,7 +52,7 @@ func (r *reloader) reload(b *bridge.Bridge) {
 				return nil, fmt.Errorf("%s cannot be read again; expected a regular file", file)
 			}
 		}
-		settings, plans, err = r.program.serveConfiguration(r.flags, r.logger)
+		settings, plans, err = serveConfiguration(r.env, r.flags, r.logger)
 		return settings, err
 	})
 	if err != nil {
@@ -63,15 +64,15 @@ func (r *reloader) reload(b *bridge.Bridge) {
 		r.logger.Warn("changed keys need a restart and were not applied", "keys", strings.Join(restart, ", "))
 	}
 	if !reflect.DeepEqual(ports, b.GatewayPorts()) {
-		printGateway(r.program, b)
+		printGateway(r.env, b)
 	}
 	r.logger.Info("configuration reloaded")
 }
 
 func (r *reloader) logFailure(err error) {
 	lines := []string{err.Error()}
-	if problems := (*problemsError)(nil); errors.As(err, &problems) {
-		lines = problems.lines
+	if problems := (*cmdutil.ProblemsError)(nil); errors.As(err, &problems) {
+		lines = problems.Lines
 	}
 	for _, line := range lines {
 		r.logger.Error("configuration error", "error", line)

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player/listener"
@@ -26,11 +28,12 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-func (p *program) replay() command {
+// Replay returns the replay command.
+func Replay(env *cmdutil.Env) cmdutil.Command {
 	play := newPlayback()
-	return command{
-		name: "replay", summary: "serve a recording as Player servers", args: "FILE…",
-		about: `Serves recordings (Player, CARMEN, ROS bag or MCAP) over the Player protocol, like
+	return cmdutil.Command{
+		Name: "replay", Summary: "serve a recording as Player servers", Args: "FILE…",
+		About: `Serves recordings (Player, CARMEN, ROS bag or MCAP) over the Player protocol, like
 Player's readlog driver. Each recorded server keeps its geometry and, unless --listen
 is set, its port. The command prints a line for each port when it is ready.
 
@@ -43,44 +46,44 @@ play, pause and rewind through the device log:0 on any port.
 Multiple files share one timeline. NAME=FILE renames the robot in a file, or adds the
 prefix NAME- if the file has several robots. Data before --from is still read, so
 starting late in a large file takes longer.`,
-		examples: []string{
+		Examples: []string{
 			"callboard replay run.log",
 			"callboard replay run.log --listen 127.0.0.1:0 --speed max --paused",
 			"callboard replay run.mcap --from 20 --to 1m30s --loop",
 			"callboard replay run.mcap --paused --write-config robots.toml",
 			"callboard replay a=monday.log b=tuesday.log.gz --listen 127.0.0.1:6665",
 		},
-		flags: slices.Concat([]cli.Flag{
+		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` of the first Player server; port 0 picks free ones (default 127.0.0.1\nand the ports of the recording)"},
 		}, play.flags(), []cli.Flag{
 			&cli.BoolFlag{Name: "loop", Usage: "restart at the end of the recording"},
-			repeated("write-config", "write the robots, worlds, zones and settings to `FILE`, for serve --config; repeat to divide the worlds among brokers"),
+			cmdutil.Repeated("write-config", "write the robots, worlds, zones and settings to `FILE`, for serve --config; repeat to divide the worlds among brokers"),
 			msgPathFlag(),
-		}, logFlags("warn")),
-		run: func(ctx context.Context, c *cli.Context) error {
-			args, logger, err := p.begin(c, 1, -1, "FILE")
+		}, cmdutil.LogFlags("warn")),
+		Run: func(ctx context.Context, c *cli.Context) error {
+			args, logger, err := env.Begin(c, 1, -1, "FILE")
 			if err != nil {
 				return err
 			}
-			if play.bags, err = p.readBagSettings(c); err != nil {
+			if play.bags, err = readBagSettings(env, c); err != nil {
 				return err
 			}
-			r, sources, err := p.openReplay(ctx, args, play, c.Bool("loop"), logger)
+			r, sources, err := openReplay(ctx, env, args, play, c.Bool("loop"), logger)
 			defer closeRuns(sources)
 			if err != nil {
 				return err
 			}
-			servers, err := replayServers(p.binder(), r, worldmap.Recorded(sources, logger), c.String("listen"), logger)
+			servers, err := replayServers(env.Binder(), r, worldmap.Recorded(sources, logger), c.String("listen"), logger)
 			if err != nil {
 				return err
 			}
-			if paths := textsOf(c, "write-config"); len(paths) == 0 {
+			if paths := cmdutil.TextsOf(c, "write-config"); len(paths) == 0 {
 				warnOfProximitySettings(sources, logger)
-			} else if err := writeReplayConfigs(p, paths, sources, replayedPlayers(r, servers)); err != nil {
+			} else if err := writeReplayConfigs(env, paths, sources, replayedPlayers(r, servers)); err != nil {
 				return errors.Join(fmt.Errorf("--write-config: %w", err), servers.close())
 			}
-			servers.print(p)
-			stop := p.replayProgress(r, servers)
+			servers.print(env)
+			stop := replayProgress(env, r, servers)
 			defer stop()
 			return servers.run(ctx, r)
 		},
@@ -89,15 +92,15 @@ starting late in a large file takes longer.`,
 
 // playback is the part of a run that is played, and how fast.
 type playback struct {
-	pace     *flagValue[float64]
-	from, to *flagValue[replay.Point]
+	pace     *cmdutil.FlagValue[float64]
+	from, to *cmdutil.FlagValue[replay.Point]
 	bags     bagSettings
 	paused   *bool
 	tempDir  string // for the temporary files of bags; "": the system's
 }
 
 func newPlayback() playback {
-	return playback{pace: speed(), from: point(), to: point(), paused: new(bool)}
+	return playback{pace: cmdutil.Speed(), from: cmdutil.Point(), to: cmdutil.Point(), paused: new(bool)}
 }
 
 func (b playback) flags() []cli.Flag {
@@ -110,20 +113,20 @@ func (b playback) flags() []cli.Flag {
 }
 
 // openReplay makes the replay of some files. The sources are to be closed, after an error too.
-func (p *program) openReplay(ctx context.Context, files []string, b playback, loop bool, logger *slog.Logger) (*replay.Replay, []replay.Source, error) {
-	sources, err := p.openRuns(ctx, files, b.bags, b.tempDir)
+func openReplay(ctx context.Context, env *cmdutil.Env, files []string, b playback, loop bool, logger *slog.Logger) (*replay.Replay, []replay.Source, error) {
+	sources, err := openRuns(ctx, env, files, b.bags, b.tempDir)
 	if err != nil {
 		return nil, sources, err
 	}
 	for i := range sources {
 		sources[i].SharesTopics = true
 	}
-	r, err := replay.New(replay.Config{Sources: sources, Speed: b.pace.or(1), From: b.from.v, To: b.to.v, Loop: loop, Paused: *b.paused, Logger: logger})
+	r, err := replay.New(replay.Config{Sources: sources, Speed: b.pace.Or(1), From: b.from.Value, To: b.to.Value, Loop: loop, Paused: *b.paused, Logger: logger})
 	return r, sources, err
 }
 
 // openRuns opens recorded runs and looks at what is in them.
-func (p *program) openRuns(ctx context.Context, args []string, bags bagSettings, tempDir string) ([]replay.Source, error) {
+func openRuns(ctx context.Context, env *cmdutil.Env, args []string, bags bagSettings, tempDir string) ([]replay.Source, error) {
 	var sources []replay.Source
 	byName := map[string][]*run.File{}
 	for _, arg := range args {
@@ -142,19 +145,19 @@ func (p *program) openRuns(ctx context.Context, args []string, bags bagSettings,
 	}
 	for i, s := range sources {
 		file := s.File
-		survey, err := p.survey(ctx, file)
+		survey, err := surveyFile(ctx, env, file)
 		if err != nil {
 			return sources, err
 		}
-		if err := p.playable(file, survey); err != nil {
+		if err := playable(env, file, survey); err != nil {
 			return sources, err
 		}
 		sources[i].Survey = survey
 		for _, guess := range file.Guesses() {
-			p.say(p.stderr, "%v", guess)
+			env.Say(env.Stderr, "%v", guess)
 		}
 		for _, topic := range file.Objects() {
-			fmt.Fprintf(p.stderr, "callboard replay: %s: warning: %s\n", file.Name(), check.ObjectsOnly(topic))
+			fmt.Fprintf(env.Stderr, "callboard replay: %s: warning: %s\n", file.Name(), check.ObjectsOnly(topic))
 		}
 	}
 	return sources, nil
@@ -178,7 +181,7 @@ func namedFile(arg string) (name, path string) {
 // fileError words that a file cannot be opened.
 func fileError(path string, err error) error {
 	if errors.Is(err, fs.ErrNotExist) && !run.IsBag(path) {
-		return fmt.Errorf("%s: %s", path, noFile(path, err))
+		return fmt.Errorf("%s: %s", path, cmdutil.NoFile(path, err))
 	}
 	if info, is := os.Stat(path); is == nil && info.IsDir() && !run.IsBag(path) {
 		return fmt.Errorf("%s is a directory; expected a recording file or a ROS bag folder", path)
@@ -186,19 +189,19 @@ func fileError(path string, err error) error {
 	return err
 }
 
-// survey finds out what is in a recorded run; that takes its time with a large
+// surveyFile finds out what is in a recorded run; that takes its time with a large
 // one, so people are told.
-func (p *program) survey(ctx context.Context, file *run.File) (*run.Survey, error) {
+func surveyFile(ctx context.Context, env *cmdutil.Env, file *run.File) (*run.Survey, error) {
 	tell := func(int64) {}
-	if p.terminal(p.stderr) {
+	if env.Terminal(env.Stderr) {
 		begun := time.Now()
 		tell = func(offset int64) {
 			if time.Since(begun) > time.Second {
-				p.clearLine()
-				fmt.Fprintf(p.stderr, "scanning %s: %s", safetext.Line(file.Name()), megabytes(offset))
+				env.ClearLine()
+				fmt.Fprintf(env.Stderr, "scanning %s: %s", safetext.Line(file.Name()), megabytes(offset))
 			}
 		}
-		defer p.clearLine()
+		defer env.ClearLine()
 	}
 	return file.Survey(ctx, tell)
 }
@@ -209,7 +212,7 @@ func megabytes(n int64) string { return fmt.Sprintf("%.0f MB", float64(n)/1e6) }
 type playerServers []robotPort
 
 // replayServers makes a Player server for each of the recording.
-func replayServers(bind bindFunc, r *replay.Replay, maps worldmap.Maps, listen string, logger *slog.Logger) (playerServers, error) {
+func replayServers(bind cmdutil.BindFunc, r *replay.Replay, maps worldmap.Maps, listen string, logger *slog.Logger) (playerServers, error) {
 	var servers playerServers
 	if listen == "" {
 		if err := samePorts(r); err != nil {
@@ -255,7 +258,7 @@ func samePorts(r *replay.Replay) error {
 
 // listenRecorded listens for the i-th Player server: where listen says, or on
 // the port that it was recorded from.
-func listenRecorded(bind bindFunc, listen string, i int, recorded uint32) (net.Listener, error) {
+func listenRecorded(bind cmdutil.BindFunc, listen string, i int, recorded uint32) (net.Listener, error) {
 	if listen != "" {
 		return listenNext(bind, listen, i, false)
 	}
@@ -287,19 +290,19 @@ func (s playerServers) close() error {
 }
 
 // print prints a line for each port.
-func (s playerServers) print(p *program) {
+func (s playerServers) print(env *cmdutil.Env) {
 	for _, port := range s {
-		p.printPort(port.address, port.robots)
+		printPort(env, port.address, port.robots)
 	}
 }
 
 // replayProgress shows on a terminal how a replay goes, until it is stopped. Elsewhere it reports only the end.
-func (p *program) replayProgress(r *replay.Replay, s playerServers) (stop func()) {
-	if !p.terminal(p.stderr) {
-		return p.reportReplayEnd(r)
+func replayProgress(env *cmdutil.Env, r *replay.Replay, s playerServers) (stop func()) {
+	if !env.Terminal(env.Stderr) {
+		return reportReplayEnd(env, r)
 	}
 	before, at := r.Progress(), time.Now()
-	return p.statusLine(progressEvery, func(now time.Time) string {
+	return env.StatusLine(progressEvery, func(now time.Time) string {
 		after := r.Progress()
 		pace := (after.At - before.At).Seconds() / now.Sub(at).Seconds()
 		before, at = after, now
@@ -323,5 +326,5 @@ func replayLine(at replay.Progress, pace float64, clients int) string {
 	case at.Started:
 		how = fmt.Sprintf("%.3g times as fast as recorded", max(0, pace))
 	}
-	return fmt.Sprintf("%s  %s  %s  %s", where, how, plural(int(at.Messages), "message"), plural(clients, "client"))
+	return fmt.Sprintf("%s  %s  %s  %s", where, how, phrase.Plural(int(at.Messages), "message"), phrase.Plural(clients, "client"))
 }

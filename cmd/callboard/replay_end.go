@@ -4,11 +4,13 @@ import (
 	"sync"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player/replay"
 )
 
 // reportReplayEnd prints a line each time a replay has finished, until it is stopped.
-func (p *program) reportReplayEnd(r *replay.Replay) (stop func()) {
+func reportReplayEnd(env *cmdutil.Env, r *replay.Replay) (stop func()) {
 	done := make(chan struct{})
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -23,7 +25,7 @@ func (p *program) reportReplayEnd(r *replay.Replay) (stop func()) {
 			}
 			now := r.Progress()
 			if now.Ended && (!reported.Ended || now.Messages != reported.Messages) {
-				p.say(p.stderr, "finished: %s", plural(int(now.Messages), "message"))
+				env.Say(env.Stderr, "finished: %s", phrase.Plural(int(now.Messages), "message"))
 				reported = now
 			}
 		}

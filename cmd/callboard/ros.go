@@ -13,22 +13,24 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/node"
 	"callboard/bridge/record"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/player/roslive"
 
 	"github.com/urfave/cli/v2"
 )
 
-func rosFlag(verb string) cli.Flag {
-	return repeated("ros", "the foxglove_bridge of ROS robots to "+verb+", `[NAME=]URL` (repeatable); NAME is the name of its only robot")
+// ROSFlag returns the flag --ros. The verb says what the command does with the robots.
+func ROSFlag(verb string) cli.Flag {
+	return cmdutil.Repeated("ros", "the foxglove_bridge of ROS robots to "+verb+", `[NAME=]URL` (repeatable); NAME is the name of its only robot")
 }
 
-// rosFlags reads the --ros flags.
-func rosFlags(c *cli.Context) (tables []config.ROS, err error) {
-	for _, text := range textsOf(c, "ros") {
+// ROSFlags reads the --ros flags.
+func ROSFlags(c *cli.Context) (tables []config.ROS, err error) {
+	for _, text := range cmdutil.TextsOf(c, "ros") {
 		table, err := config.ParseROS(text)
 		if err != nil {
-			return nil, usagef("--ros: %v", err)
+			return nil, cmdutil.Usagef("--ros: %v", err)
 		}
 		tables = append(tables, table)
 	}
@@ -58,7 +60,7 @@ func openBridge(ctx context.Context, reading roslive.Config) (source *roslive.So
 
 // recordBridges adds the robots that the configuration's bridges have now to a recording. Call stop
 // after the recording, even if it fails.
-func (p *program) recordBridges(ctx context.Context, c *config.Config, r *record.Config, devices []string) (stop func(), err error) {
+func recordBridges(ctx context.Context, env *cmdutil.Env, c *config.Config, r *record.Config, devices []string) (stop func(), err error) {
 	var stops []func()
 	stop = func() {
 		for _, one := range stops {
@@ -71,7 +73,7 @@ func (p *program) recordBridges(ctx context.Context, c *config.Config, r *record
 		reading := bridge.ROSConfig(c, table)
 		reading.SensorsOnly = true
 		reading.Logger = r.Logger
-		reading.Dial = p.dialer()
+		reading.Dial = env.Dialer()
 		source, stopSource, err := openBridge(ctx, reading)
 		if err != nil {
 			return stop, err
@@ -94,7 +96,7 @@ func (p *program) recordBridges(ctx context.Context, c *config.Config, r *record
 }
 
 // addBridge asks a bridge what it offers, and takes it into the plan.
-func (l *plan) addBridge(ctx context.Context, table config.ROS, dial dialFunc) error {
+func (l *plan) addBridge(ctx context.Context, table config.ROS, dial cmdutil.DialFunc) error {
 	source, stop, err := openBridge(ctx, roslive.Config{Address: table.Address, Robot: table.Robot, SensorsOnly: true, Dial: dial, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return err
@@ -148,8 +150,8 @@ func topicLabel(t roslive.TopicReport) string {
 }
 
 // topicTable lists what becomes of the topics of ROS robots.
-func topicTable(robots []node.Robot) table {
-	t := table{headings: []string{"ROBOT", "TOPIC", "TYPE", "USE", "REASON"}}
+func topicTable(robots []node.Robot) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"ROBOT", "TOPIC", "TYPE", "USE", "REASON"}}
 	for _, r := range robots {
 		if r.ROS == nil {
 			continue
@@ -159,7 +161,7 @@ func topicTable(robots []node.Robot) table {
 			if topic.Device != "" {
 				use = topic.Device
 			}
-			t.add(r.Robot.Robot, topicLabel(topic), dash(topic.Type), use, dash(topic.Reason))
+			t.Add(r.Robot.Robot, topicLabel(topic), cmdutil.Dash(topic.Type), use, cmdutil.Dash(topic.Reason))
 		}
 	}
 	return t

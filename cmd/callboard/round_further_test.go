@@ -216,9 +216,12 @@ func (c *choir) serve(t *testing.T) (address string) {
 }
 
 func (c *choir) Devices() []server.DeviceInfo { return c.devices }
-func (c *choir) Attach(pub server.Publisher)  { c.pub = pub }
-func (c *choir) Open(player.Addr) error       { return nil }
-func (c *choir) Close(player.Addr)            {}
+
+func (c *choir) Attach(pub server.Publisher) { c.pub = pub }
+
+func (c *choir) Open(player.Addr) error { return nil }
+
+func (c *choir) Close(player.Addr) {}
 
 // Handle tells the sonar's geometry.
 func (c *choir) Handle(call *server.Call) {

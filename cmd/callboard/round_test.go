@@ -22,6 +22,7 @@ import (
 	"callboard/bridge/record"
 	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player"
 	"callboard/player/client"
@@ -79,8 +80,8 @@ func TestSameAnswers(t *testing.T) {
 // records them, and returns the notifications.
 func liveRun(t *testing.T, outputs []string) []string {
 	t.Helper()
-	p := &program{stdout: t.Output(), stderr: t.Output(), getenv: func(string) string { return "" }}
-	file, err := p.bundledWorld(0)
+	env := &cmdutil.Env{Stdout: t.Output(), Stderr: t.Output(), Getenv: func(string) string { return "" }}
+	file, err := bundledWorld(env, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,12 +153,17 @@ func drive(t *testing.T, s *simulation, rounds, steps int) {
 // waiting is a client's handler that tells when the session stands.
 type waiting struct{ up chan struct{} }
 
-func (w waiting) Up([]client.Device)         { close(w.up) }
-func (w waiting) Changed(client.Device)      {}
+func (w waiting) Up([]client.Device) { close(w.up) }
+
+func (w waiting) Changed(client.Device) {}
+
 func (w waiting) Message(player.Header, any) {}
-func (w waiting) Round()                     {}
-func (w waiting) Overflow(uint64)            {}
-func (w waiting) Down(error)                 {}
+
+func (w waiting) Round() {}
+
+func (w waiting) Overflow(uint64) {}
+
+func (w waiting) Down(error) {}
 
 // replayedRun replays a recording as fast as possible into a broker, and returns
 // the n notifications.
@@ -168,8 +174,8 @@ func replayedRun(t *testing.T, name string, n int) []string {
 
 func replayedFor(t *testing.T, name string, asked []protocol.Subscription, n int) []string {
 	t.Helper()
-	p := &program{stdout: t.Output(), stderr: t.Output(), getenv: func(string) string { return "" }}
-	sources, err := p.openRuns(t.Context(), []string{name}, bagSettings{}, "")
+	env := &cmdutil.Env{Stdout: t.Output(), Stderr: t.Output(), Getenv: func(string) string { return "" }}
+	sources, err := openRuns(t.Context(), env, []string{name}, bagSettings{}, "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -199,7 +205,7 @@ func replayedFor(t *testing.T, name string, asked []protocol.Subscription, n int
 func queried(t *testing.T, name string, asked []protocol.Subscription) []string {
 	t.Helper()
 	var out bytes.Buffer
-	p := &program{stdout: &out, stderr: t.Output(), getenv: os.Getenv}
+	env := &cmdutil.Env{Stdout: &out, Stderr: t.Output(), Getenv: os.Getenv}
 	var all []string
 	for _, s := range asked {
 		out.Reset()
@@ -215,7 +221,7 @@ func queried(t *testing.T, name string, asked []protocol.Subscription) []string 
 		for _, d := range s.Devices {
 			args = append(args, "--device", d)
 		}
-		if code := p.run(t.Context(), args); code != 0 {
+		if code := runArguments(t.Context(), env, args); code != 0 {
 			t.Fatalf("%v ended with %d", args, code)
 		}
 		for line := range strings.Lines(out.String()) {

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/fault"
 	"callboard/cmd/callboard/internal/safetext"
@@ -20,15 +21,16 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-func (p *program) runCommand() command {
-	duration, timeout, jobs, port := seconds(), seconds(), count(), count()
+// Run returns the run command.
+func Run(env *cmdutil.Env) cmdutil.Command {
+	duration, timeout, jobs, port := cmdutil.Seconds(), cmdutil.Seconds(), cmdutil.Count(), cmdutil.Count()
 	coverage := fraction()
-	warmUp := seconds()
-	seeds := &flagValue[[]uint64]{parse: experiment.ParseSeeds}
-	teams := &flagValue[[]int]{parse: experiment.ParseTeams}
-	return command{
-		name: "run", summary: "run a repeatable experiment on many seeds", args: "WORLD",
-		about: `Simulates a world file, a Player configuration (.cfg) or a bundled world once for
+	warmUp := cmdutil.Seconds()
+	seeds := &cmdutil.FlagValue[[]uint64]{Parse: experiment.ParseSeeds}
+	teams := &cmdutil.FlagValue[[]int]{Parse: experiment.ParseTeams}
+	return cmdutil.Command{
+		Name: "run", Summary: "run a repeatable experiment on many seeds", Args: "WORLD",
+		About: `Simulates a world file, a Player configuration (.cfg) or a bundled world once for
 each seed, as fast as possible, and checks rules on each run. The seed drives noise,
 --wander and --scatter. The same seed and a deterministic controller give the same
 digest of all readings.
@@ -58,7 +60,7 @@ arrived; the others are counted apart.
 
 Exits with status 0 only if all runs pass. Each failure is printed with the command
 that repeats it.`,
-		examples: []string{
+		Examples: []string{
 			"callboard run cave --wander --scatter --seeds 1-20 --measure clearance=laser.min",
 			"callboard run cave --wander --never position.stall --record-failures failed",
 			"callboard run cave --wander --scatter --seeds 1-10 --team 2,8,16 --summary --plot teams.png",
@@ -67,10 +69,10 @@ that repeats it.`,
 			`callboard run warehouse --controller 'python3 dock.py' --eventually 'inside("dock")'`,
 			`callboard run cave --player-controller './avoid -p $CALLBOARD_PLAYER_PORT' --each-robot`,
 		},
-		flags: []cli.Flag{
+		Flags: []cli.Flag{
 			&cli.GenericFlag{Name: "seeds", Value: seeds, Usage: "`LIST` of seeds and ranges, such as 1-20,42 (default 1)"},
 			&cli.GenericFlag{Name: "team", Value: teams, Usage: "run with each number of robots in `LIST`: the world's first robots,\nthen scattered copies of the first"},
-			repeated("vary", "run with each value of an environment variable of the controller,\n`NAME=LIST` (repeatable)"),
+			cmdutil.Repeated("vary", "run with each value of an environment variable of the controller,\n`NAME=LIST` (repeatable)"),
 			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "simulated `TIME` of each run (default the world's quit_time, or 60)"},
 			&cli.GenericFlag{Name: "jobs", Value: jobs, Usage: "do `N` runs at a time (default the number of CPUs)"},
 			&cli.StringFlag{Name: "controller", Usage: "shell `COMMAND` that starts the controller for each run"},
@@ -82,14 +84,14 @@ that repeats it.`,
 			&cli.BoolFlag{Name: "realtime", Usage: "pace the world by the clock, without waiting for the controller"},
 			&cli.BoolFlag{Name: "wander", Usage: "let robots without commands drive about"},
 			&cli.BoolFlag{Name: "scatter", Usage: "start robots at random, collision-free poses"},
-			repeated("fault", "inject a sensor `FAULT`, KIND:[ROBOT/]DEVICE@FROM[-TO] (repeatable)"),
-			repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
-			repeated("eventually", "fail unless `CONDITION` has held for each robot (repeatable)"),
+			cmdutil.Repeated("fault", "inject a sensor `FAULT`, KIND:[ROBOT/]DEVICE@FROM[-TO] (repeatable)"),
+			cmdutil.Repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
+			cmdutil.Repeated("eventually", "fail unless `CONDITION` has held for each robot (repeatable)"),
 			minCoverageFlag(coverage),
-			repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
+			cmdutil.Repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
 			warmUpFlag(warmUp),
-			repeated("robot", "limit rules and measures to robots that match `PATTERN` (repeatable)"),
-			repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
+			cmdutil.Repeated("robot", "limit rules and measures to robots that match `PATTERN` (repeatable)"),
+			cmdutil.Repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
 			&cli.StringFlag{Name: "record", Usage: "keep a recording of every run in `DIR`"},
 			&cli.StringFlag{Name: "record-failures", Usage: "keep a recording of each run that does not pass in `DIR`"},
 			&cli.BoolFlag{Name: "summary", Usage: "print one row for each combination, with confidence intervals"},
@@ -100,65 +102,65 @@ that repeats it.`,
 			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
 			&cli.StringFlag{Name: "junit", Usage: "also write a JUnit XML report to `FILE`"},
 		},
-		run: func(ctx context.Context, c *cli.Context) error {
-			args, err := arguments(c, 1, 1, "WORLD")
+		Run: func(ctx context.Context, c *cli.Context) error {
+			args, err := cmdutil.Arguments(c, 1, 1, "WORLD")
 			switch {
 			case err != nil:
 				return err
 			case c.Bool("json") && c.Bool("csv"):
-				return usagef("--json and --csv cannot be combined")
+				return cmdutil.Usagef("--json and --csv cannot be combined")
 			case c.IsSet("record") && c.IsSet("record-failures"):
-				return usagef("--record and --record-failures cannot be combined; --record keeps failures too")
+				return cmdutil.Usagef("--record and --record-failures cannot be combined; --record keeps failures too")
 			case c.IsSet("record") && c.String("record") == "":
-				return usagef("--record is empty; expected a directory")
-			case duration.set && duration.v <= 0:
-				return usagef("--duration must be greater than 0")
-			case timeout.set && timeout.v <= 0:
-				return usagef("--timeout must be greater than 0")
+				return cmdutil.Usagef("--record is empty; expected a directory")
+			case duration.Given && duration.Value <= 0:
+				return cmdutil.Usagef("--duration must be greater than 0")
+			case timeout.Given && timeout.Value <= 0:
+				return cmdutil.Usagef("--timeout must be greater than 0")
 			}
 			plan := experiment.Config{
-				Seeds: seeds.or([]uint64{1}), Jobs: jobs.or(runtime.GOMAXPROCS(0)), Wander: c.Bool("wander"), Scatter: c.Bool("scatter"),
-				Controller: c.String("controller"), Timeout: timeout.v, MinCoverage: coverage.v, Realtime: c.Bool("realtime"),
-				Robots: textsOf(c, "robot"), RecordFailures: c.String("record") + c.String("record-failures"), RecordPasses: c.IsSet("record"),
+				Seeds: seeds.Or([]uint64{1}), Jobs: jobs.Or(runtime.GOMAXPROCS(0)), Wander: c.Bool("wander"), Scatter: c.Bool("scatter"),
+				Controller: c.String("controller"), Timeout: timeout.Value, MinCoverage: coverage.Value, Realtime: c.Bool("realtime"),
+				Robots: cmdutil.TextsOf(c, "robot"), RecordFailures: c.String("record") + c.String("record-failures"), RecordPasses: c.IsSet("record"),
 			}
-			plan.Rules = query.Rule{Robots: plan.Robots}.Rules(textsOf(c, "never"), textsOf(c, "eventually"))
+			plan.Rules = query.Rule{Robots: plan.Robots}.Rules(cmdutil.TextsOf(c, "never"), cmdutil.TextsOf(c, "eventually"))
 			if plan.Measures, err = measureFlags(c); err != nil {
 				return err
 			}
-			if warmUp.set && len(plan.Measures) == 0 {
+			if warmUp.Given && len(plan.Measures) == 0 {
 				return errWarmUpWithoutMeasure()
 			}
-			plan.WarmUp = warmUp.v
-			if err := sweepFlags(c, teams.v, &plan); err != nil {
+			plan.WarmUp = warmUp.Value
+			if err := sweepFlags(c, teams.Value, &plan); err != nil {
 				return err
 			}
-			for _, text := range textsOf(c, "fault") {
+			for _, text := range cmdutil.TextsOf(c, "fault") {
 				f, err := fault.Parse(text)
 				if err != nil {
-					return usagef("--fault %q: %v", text, err)
+					return cmdutil.Usagef("--fault %q: %v", text, err)
 				}
 				plan.Faults = append(plan.Faults, f)
 			}
-			if err := programFlags(c, port.v, &plan); err != nil {
+			if err := programFlags(c, port.Value, &plan); err != nil {
 				return err
 			}
-			if err := p.runWorld(args[0], configFiles(c), &plan); err != nil {
+			if err := runWorld(env, args[0], configFiles(c), &plan); err != nil {
 				return err
 			}
 			if plan.Duration = lasting(duration, plan.Scenario.World); plan.Duration <= 0 {
 				plan.Duration = time.Minute
 			}
 			if plan.WarmUp >= plan.Duration {
-				return usagef("--warm-up %g s leaves nothing to measure; expected less than the run's %g s, or a longer --duration", plan.WarmUp.Seconds(), plan.Duration.Seconds())
+				return cmdutil.Usagef("--warm-up %g s leaves nothing to measure; expected less than the run's %g s, or a longer --duration", plan.WarmUp.Seconds(), plan.Duration.Seconds())
 			}
-			return p.runExperiment(ctx, c, plan)
+			return runExperiment(ctx, env, c, plan)
 		},
 	}
 }
 
 // fraction is the value of a flag that takes a number from 0 to 1, or a percentage.
-func fraction() *flagValue[float64] {
-	return &flagValue[float64]{parse: func(text string) (float64, error) {
+func fraction() *cmdutil.FlagValue[float64] {
+	return &cmdutil.FlagValue[float64]{Parse: func(text string) (float64, error) {
 		number, percent := strings.CutSuffix(text, "%")
 		v, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
 		if percent {
@@ -171,16 +173,16 @@ func fraction() *flagValue[float64] {
 	}}
 }
 
-func minCoverageFlag(value *flagValue[float64]) cli.Flag {
+func minCoverageFlag(value *cmdutil.FlagValue[float64]) cli.Flag {
 	return &cli.GenericFlag{Name: "min-coverage", Value: value, Usage: "a rule is an error if it was tested for less than this `SHARE` of the time, from 0 to 1\n(default: only if it was never tested)"}
 }
 
 // wrongRule shows where a rule or measure is wrong.
 func wrongRule(bad *query.RuleProblem) error {
-	return usagef("--%s: %v", bad.Of, explainCondition(protocol.Subscription{Condition: bad.Text}, clientError(&query.Problem{Problem: bad.Problem})))
+	return cmdutil.Usagef("--%s: %v", bad.Of, explainCondition(protocol.Subscription{Condition: bad.Text}, clientError(&query.Problem{Problem: bad.Problem})))
 }
 
-func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experiment.Config) error {
+func runExperiment(ctx context.Context, env *cmdutil.Env, c *cli.Context, plan experiment.Config) error {
 	isSingleRun := len(plan.Seeds) == 1
 	unit := "seeds"
 	for _, axis := range plan.Axes() {
@@ -188,13 +190,13 @@ func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experi
 		unit = "runs"
 	}
 	if isSingleRun { // several controllers would mix their output
-		plan.Output = safetext.Raw(p.stderr) // the user's own program may use colours
+		plan.Output = safetext.Raw(env.Stderr) // the user's own program may use colours
 	}
 	var hinted sync.Once
 	plan.Hint = func(text string) {
 		hinted.Do(func() {
-			p.clearLine()
-			p.say(safetext.Raw(p.stderr), "warning: %s", text)
+			env.ClearLine()
+			env.Say(safetext.Raw(env.Stderr), "warning: %s", text)
 		})
 	}
 	e, err := experiment.New(plan)
@@ -203,7 +205,7 @@ func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experi
 	} else if err != nil {
 		return err
 	}
-	report, err := p.newRunReport(c, &plan)
+	report, err := newRunReport(env, c, &plan)
 	if err != nil {
 		return err
 	}
@@ -215,16 +217,16 @@ func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experi
 		defer junit.Close()
 	}
 	if !plan.Wander && plan.Controller == "" {
-		p.say(p.stderr, "warning: nothing drives the robots; use --controller, --player-controller or --wander")
+		env.Say(env.Stderr, "warning: nothing drives the robots; use --controller, --player-controller or --wander")
 	}
 	if len(plan.Vary) > 0 && plan.Controller == "" {
-		p.say(p.stderr, "warning: --vary has no effect without --controller or --player-controller")
+		env.Say(env.Stderr, "warning: --vary has no effect without --controller or --player-controller")
 	}
-	done := p.progress("running", true, func(took time.Duration) string {
+	done := env.Progress("running", true, func(took time.Duration) string {
 		share, finished, failed := e.Progress()
 		text := fmt.Sprintf("%.0f %%, %d of %d %s done, %d failed", 100*share, finished, e.Runs(), unit, failed)
 		if share > 0 {
-			text += ", " + leftText(took.Seconds()*(1-share)/share)
+			text += ", " + cmdutil.LeftText(took.Seconds()*(1-share)/share)
 		}
 		return text
 	})
@@ -235,7 +237,7 @@ func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experi
 	}
 	err = report.end()
 	for _, warning := range e.Warnings() {
-		p.say(p.stderr, "warning: %s", warning)
+		env.Say(env.Stderr, "warning: %s", warning)
 	}
 	if junit != nil {
 		if err := errors.Join(experiment.WriteJUnit(junit, plan.Scenario.Name, plan.Measures, report.cases), junit.Close()); err != nil {

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/scenario"
 
@@ -15,20 +16,20 @@ func programFlags(c *cli.Context, port int, plan *experiment.Config) error {
 	if !c.IsSet("player-controller") {
 		for _, name := range []string{"each-robot", "player-port", "player-version"} {
 			if c.IsSet(name) {
-				return usagef("--%s needs --player-controller", name)
+				return cmdutil.Usagef("--%s needs --player-controller", name)
 			}
 		}
 		return nil
 	}
 	switch {
 	case c.IsSet("controller"):
-		return usagef("--controller and --player-controller cannot be combined")
+		return cmdutil.Usagef("--controller and --player-controller cannot be combined")
 	case strings.TrimSpace(c.String("player-controller")) == "":
-		return usagef("--player-controller is empty; expected a shell command")
+		return cmdutil.Usagef("--player-controller is empty; expected a shell command")
 	case port > 65535:
-		return usagef("--player-port is %d; expected 1 to 65535", port)
+		return cmdutil.Usagef("--player-port is %d; expected 1 to 65535", port)
 	case port != 0 && c.IsSet("jobs") && plan.Jobs > 1:
-		return usagef("--player-port needs --jobs 1, because runs cannot share a port")
+		return cmdutil.Usagef("--player-port needs --jobs 1, because runs cannot share a port")
 	case port != 0:
 		plan.Jobs = 1
 	}
@@ -42,16 +43,16 @@ func programFlags(c *cli.Context, port int, plan *experiment.Config) error {
 }
 
 // runWorld gives plan the scenario of a world or of a Player configuration.
-func (p *program) runWorld(name string, settings scenario.Files, plan *experiment.Config) (err error) {
+func runWorld(env *cmdutil.Env, name string, settings scenario.Files, plan *experiment.Config) (err error) {
 	in := scenario.Inputs{ConfigFiles: settings, World: name, OtherRobots: true}
 	if strings.EqualFold(filepath.Ext(name), ".cfg") {
-		world, served, err := p.loadPlayerPlan(name, "")
+		world, served, err := loadPlayerPlan(env, name, "")
 		if err != nil {
 			return err
 		}
 		in.World, in.Loaded, in.PlayerConfigs = world.File, world, []string{name}
 		plan.Plan = served.Plan
 	}
-	plan.Scenario, err = p.resolve(in)
+	plan.Scenario, err = resolve(env, in)
 	return err
 }

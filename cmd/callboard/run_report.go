@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/limiting"
 	"callboard/subscribe/query"
@@ -15,7 +16,7 @@ import (
 
 // runReport prints the results of a sweep. It keeps of each only what it prints at the end.
 type runReport struct {
-	p     *program
+	env   *cmdutil.Env
 	flags *cli.Context
 	plan  *experiment.Config
 	rules []query.Rule // those of --config, then those of flags
@@ -32,7 +33,7 @@ type runReport struct {
 	unrecorded   bool   // a rule was broken in a run without a recording
 	firstView    string // the command that opens the first recording
 	ruleTotals   []ruleTotal
-	clips        table
+	clips        cmdutil.Table
 }
 
 // ruleTotal sums up a rule over the runs that reached their end.
@@ -42,20 +43,20 @@ type ruleTotal struct {
 	limit        *limiting.Report // nil for a rule without a limit
 }
 
-func (p *program) newRunReport(c *cli.Context, plan *experiment.Config) (*runReport, error) {
+func newRunReport(env *cmdutil.Env, c *cli.Context, plan *experiment.Config) (*runReport, error) {
 	rules, err := plan.Scenario.Rules(plan.Rules)
 	return &runReport{
-		p: p, flags: c, plan: plan, rules: rules,
+		env: env, flags: c, plan: plan, rules: rules,
 		goals: experiment.Goals(rules),
-		rows:  p.newResultRows(c.Bool("json"), c.Bool("csv")),
+		rows:  newResultRows(env, c.Bool("json"), c.Bool("csv")),
 		noted: map[experiment.Outcome]bool{},
-		clips: table{headings: []string{"SEED", "TIME", "CLIP", "NOTE"}, right: numbers(1)},
+		clips: cmdutil.Table{Headings: []string{"SEED", "TIME", "CLIP", "NOTE"}, Right: cmdutil.Numbers(1)},
 	}, err
 }
 
 // add takes the next result of the sweep.
 func (o *runReport) add(r experiment.Result) error {
-	o.p.addCommands(o.flags, *o.plan, &r)
+	addCommands(o.env, o.flags, *o.plan, &r)
 	if err := o.summarise(&r); err != nil {
 		return err
 	}
@@ -81,7 +82,7 @@ func (o *runReport) count(r *experiment.Result) {
 	o.runs++
 	o.firstView = cmp.Or(o.firstView, r.View)
 	for _, f := range r.Clips {
-		o.clips.add(fmt.Sprint(r.Seed), fmt.Sprintf("%.3f", f.Time), f.File, cmp.Or(f.Note(), "-"))
+		o.clips.Add(fmt.Sprint(r.Seed), fmt.Sprintf("%.3f", f.Time), f.File, cmp.Or(f.Note(), "-"))
 	}
 	if r.Outcome == experiment.Pass {
 		o.passed++
@@ -179,44 +180,44 @@ func (o *runReport) blankCells() []experiment.Cell {
 	return r.Cells(o.plan)
 }
 
-// end prints the tables, the failures and the pass rate. It returns errQuiet unless all runs passed.
+// end prints the tables, the failures and the pass rate. It returns cmdutil.ErrQuiet unless all runs passed.
 func (o *runReport) end() error {
 	err := cmp.Or(o.endCombination(), o.rows.end(o.blankCells()))
-	var notes io.Writer = o.p.stderr
+	var notes io.Writer = o.env.Stderr
 	if o.rows.isTable() {
-		notes = o.p.stdout
+		notes = o.env.Stdout
 		if len(o.summaries) > 0 && o.flags.Bool("summary") {
 			o.printSummaryLegend()
 		}
 		o.printRuleTotals()
 	}
 	clipsAreInRows := o.flags.Bool("json") && !o.flags.Bool("summary") && !o.plan.PerRobot
-	if len(o.clips.rows) > 0 && !clipsAreInRows {
+	if len(o.clips.Rows) > 0 && !clipsAreInRows {
 		fmt.Fprintln(notes)
-		o.clips.print(notes, style{o.p.colours(notes)}, 0)
+		o.clips.Print(notes, cmdutil.Style{On: o.env.Colours(notes)}, 0)
 	}
 	o.printNotes(notes)
 	if o.passed < o.runs {
-		return cmp.Or(err, errQuiet)
+		return cmp.Or(err, cmdutil.ErrQuiet)
 	}
 	return err
 }
 
 func (o *runReport) printNotes(to io.Writer) {
 	for _, failure := range o.failures.notes {
-		o.p.say(to, "\n%s", failure)
+		o.env.Say(to, "\n%s", failure)
 	}
 	if more := o.runs - o.passed - o.failures.runs; more > 0 {
-		o.p.say(to, "\n%d more did not pass. Leave out --summary to list all.", more)
+		o.env.Say(to, "\n%d more did not pass. Leave out --summary to list all.", more)
 	}
 	if o.firstView != "" && o.plan.RecordPasses {
-		o.p.say(to, "\nThe recordings are in %s. To open the first:\n  %s", o.plan.RecordFailures, o.firstView)
+		o.env.Say(to, "\nThe recordings are in %s. To open the first:\n  %s", o.plan.RecordFailures, o.firstView)
 	}
 	if o.unrecorded {
-		o.p.say(to, "\nAdd --record-failures DIR to get a recording to view.")
+		o.env.Say(to, "\nAdd --record-failures DIR to get a recording to view.")
 	}
 	if o.runs > 0 && (o.rows.isTable() || o.passed < o.runs) {
-		o.p.say(to, "\n%d of %d passed (%d %%)", o.passed, o.runs, roundedPercent(o.passed, o.runs))
+		o.env.Say(to, "\n%d of %d passed (%d %%)", o.passed, o.runs, roundedPercent(o.passed, o.runs))
 	}
 }
 
@@ -233,18 +234,18 @@ func (o *runReport) printRuleTotals() {
 	if len(o.ruleTotals) == 0 || len(o.plan.Scenario.Config.Rules) == 0 {
 		return
 	}
-	t := &table{headings: []string{"RULE", "PASSED", "COVERAGE", "LIMIT ACTED"}, right: numbers(1, 2)}
+	t := &cmdutil.Table{Headings: []string{"RULE", "PASSED", "COVERAGE", "LIMIT ACTED"}, Right: cmdutil.Numbers(1, 2)}
 	for i, total := range o.ruleTotals {
 		acted := "-"
 		if total.limit != nil {
 			acted = limitText(*total.limit)
 		}
-		t.add(o.rules[i].Name, fmt.Sprintf("%d of %d", total.passed, total.runs), total.lowest.Percent(), acted)
+		t.Add(o.rules[i].Name, fmt.Sprintf("%d of %d", total.passed, total.runs), total.lowest.Percent(), acted)
 	}
-	fmt.Fprintln(o.p.stdout)
-	t.print(o.p.stdout, style{o.p.colours(o.p.stdout)}, 0)
-	o.p.say(o.p.stdout, "\nPASSED counts the runs in which that one rule passed, of those that reached their end.")
+	fmt.Fprintln(o.env.Stdout)
+	t.Print(o.env.Stdout, cmdutil.Style{On: o.env.Colours(o.env.Stdout)}, 0)
+	o.env.Say(o.env.Stdout, "\nPASSED counts the runs in which that one rule passed, of those that reached their end.")
 	if slices.ContainsFunc(o.rules, func(rule query.Rule) bool { return rule.Expect == "" }) {
-		o.p.say(o.p.stdout, "A rule that has no key named expect checks nothing, so no robot can break it.")
+		o.env.Say(o.env.Stdout, "A rule that has no key named expect checks nothing, so no robot can break it.")
 	}
 }

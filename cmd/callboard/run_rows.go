@@ -7,25 +7,26 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 )
 
 // resultRows prints results as JSON lines or CSV as they come, or as a table at the end.
 type resultRows struct {
-	p     *program
+	env   *cmdutil.Env
 	json  *json.Encoder   // nil without --json
 	csv   *experiment.CSV // nil without --csv
-	table table
+	table cmdutil.Table
 }
 
-func (p *program) newResultRows(asJSON, asCSV bool) *resultRows {
-	r := &resultRows{p: p, table: table{right: map[int]bool{}}}
+func newResultRows(env *cmdutil.Env, asJSON, asCSV bool) *resultRows {
+	r := &resultRows{env: env, table: cmdutil.Table{Right: map[int]bool{}}}
 	if asJSON {
-		r.json = json.NewEncoder(p.stdout)
+		r.json = json.NewEncoder(env.Stdout)
 		r.json.SetEscapeHTML(false)
 	}
 	if asCSV {
-		r.csv = experiment.NewCSV(p.stdout)
+		r.csv = experiment.NewCSV(env.Stdout)
 	}
 	return r
 }
@@ -38,8 +39,8 @@ func (r *resultRows) add(record any, cells []experiment.Cell) error {
 		r.addToTable(cells)
 		return nil
 	}
-	if r.p.terminal(r.p.stdout) {
-		r.p.clearLine()
+	if r.env.Terminal(r.env.Stdout) {
+		r.env.ClearLine()
 	}
 	if r.json != nil {
 		return r.json.Encode(record)
@@ -56,22 +57,22 @@ func heading(name string, value any) experiment.Cell {
 }
 
 func (r *resultRows) addToTable(cells []experiment.Cell) {
-	isFirst := len(r.table.rows) == 0
+	isFirst := len(r.table.Rows) == 0
 	texts := make([]string, len(cells))
 	for i, cell := range cells {
 		_, isText := cell.Value.(string)
 		_, isSetting := cell.Value.(experiment.Setting)
 		if isFirst {
-			r.table.right[i] = !isText && !isSetting
+			r.table.Right[i] = !isText && !isSetting
 			name := cell.Name
 			if experiment.IsFixedColumn(name) || name == experiment.TeamParameter {
 				name = strings.ToUpper(name)
 			}
-			r.table.headings = append(r.table.headings, name)
+			r.table.Headings = append(r.table.Headings, name)
 		}
 		texts[i] = tableText(cell)
 	}
-	r.table.add(texts...)
+	r.table.Add(texts...)
 }
 
 const noneSkipped = "0 %"
@@ -96,24 +97,24 @@ func (r *resultRows) end(blank []experiment.Cell) error {
 	switch {
 	case r.csv != nil:
 		return r.csv.WriteHeader(blank)
-	case r.isTable() && len(r.table.rows) > 0:
-		r.withoutIdleColumns().print(r.p.stdout, style{r.p.colours(r.p.stdout)}, 0)
+	case r.isTable() && len(r.table.Rows) > 0:
+		r.withoutIdleColumns().Print(r.env.Stdout, cmdutil.Style{On: r.env.Colours(r.env.Stdout)}, 0)
 	}
 	return nil
 }
 
 // withoutIdleColumns returns the table without the skipped shares of measures that skipped nothing.
-func (r *resultRows) withoutIdleColumns() *table {
-	t := &table{right: map[int]bool{}, rows: make([][]string, len(r.table.rows))}
-	for column, name := range r.table.headings {
+func (r *resultRows) withoutIdleColumns() *cmdutil.Table {
+	t := &cmdutil.Table{Right: map[int]bool{}, Rows: make([][]string, len(r.table.Rows))}
+	for column, name := range r.table.Headings {
 		hasSkipped := func(row []string) bool { return row[column] != noneSkipped && row[column] != "-" }
-		if strings.HasSuffix(name, experiment.SkippedSuffix) && !slices.ContainsFunc(r.table.rows, hasSkipped) {
+		if strings.HasSuffix(name, experiment.SkippedSuffix) && !slices.ContainsFunc(r.table.Rows, hasSkipped) {
 			continue
 		}
-		t.right[len(t.headings)] = r.table.right[column]
-		t.headings = append(t.headings, name)
-		for i, row := range r.table.rows {
-			t.rows[i] = append(t.rows[i], row[column])
+		t.Right[len(t.Headings)] = r.table.Right[column]
+		t.Headings = append(t.Headings, name)
+		for i, row := range r.table.Rows {
+			t.Rows[i] = append(t.Rows[i], row[column])
 		}
 	}
 	return t

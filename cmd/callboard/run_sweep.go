@@ -6,7 +6,9 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/chart"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/phrase"
 
 	"github.com/urfave/cli/v2"
 )
@@ -15,24 +17,24 @@ import (
 func sweepFlags(c *cli.Context, teams []int, plan *experiment.Config) error {
 	plan.Teams = teams
 	plan.PerRobot = c.Bool("per-robot")
-	for _, text := range textsOf(c, "vary") {
+	for _, text := range cmdutil.TextsOf(c, "vary") {
 		v, err := experiment.ParseVariable(text)
 		if err != nil {
-			return usagef("--vary %q: %v", text, err)
+			return cmdutil.Usagef("--vary %q: %v", text, err)
 		}
 		plan.Vary = append(plan.Vary, v)
 	}
 	switch {
 	case plan.PerRobot && c.Bool("summary"):
-		return usagef("--summary and --per-robot cannot be combined")
-	case quick && c.Bool("summary"):
-		return fmt.Errorf("--summary is %w", errLeftOut)
+		return cmdutil.Usagef("--summary and --per-robot cannot be combined")
+	case cmdutil.Quick && c.Bool("summary"):
+		return fmt.Errorf("--summary is %w", cmdutil.ErrLeftOut)
 	case c.IsSet("plot-x") && !c.IsSet("plot"):
-		return usagef("--plot-x needs --plot FILE")
+		return cmdutil.Usagef("--plot-x needs --plot FILE")
 	case !c.IsSet("plot"):
 		return nil
-	case quick:
-		return fmt.Errorf("--plot is %w", errLeftOut)
+	case cmdutil.Quick:
+		return fmt.Errorf("--plot is %w", cmdutil.ErrLeftOut)
 	}
 	axes := plan.Axes()
 	along := plottedAxis(c, axes)
@@ -46,7 +48,7 @@ func sweepFlags(c *cli.Context, teams []int, plan *experiment.Config) error {
 		}
 	}
 	if series > chart.MaxSeries {
-		return usagef("--plot would draw %.0f lines against %s; expected at most %d, or --summary --csv and a plot of your own", series, axes[along].Name, chart.MaxSeries)
+		return cmdutil.Usagef("--plot would draw %.0f lines against %s; expected at most %d, or --summary --csv and a plot of your own", series, axes[along].Name, chart.MaxSeries)
 	}
 	return checkPlotFile(c.String("plot"))
 }
@@ -112,12 +114,12 @@ func summaryTableCells(s *experiment.Summary, measures []experiment.Measure, goa
 
 // printSummaryLegend explains the table of --summary.
 func (o *runReport) printSummaryLegend() {
-	o.p.say(o.p.stdout, "\nBrackets hold 95 %% confidence intervals.")
+	o.env.Say(o.env.Stdout, "\nBrackets hold 95 %% confidence intervals.")
 	if len(o.goals) > 0 {
-		o.p.say(o.p.stdout, "A .time is when the last robot met that rule, in s: the mean of the ARRIVED runs, without the NEVER runs.")
+		o.env.Say(o.env.Stdout, "A .time is when the last robot met that rule, in s: the mean of the ARRIVED runs, without the NEVER runs.")
 	}
 	if o.plan.WarmUp > 0 {
-		o.p.say(o.p.stdout, "Measures leave out the first %g s. The other columns cover the whole run.", o.plan.WarmUp.Seconds())
+		o.env.Say(o.env.Stdout, "Measures leave out the first %g s. The other columns cover the whole run.", o.plan.WarmUp.Seconds())
 	}
 }
 
@@ -156,19 +158,19 @@ func plottedAxis(c *cli.Context, axes []experiment.Variable) int {
 
 func unknownAxisError(name string, axes []experiment.Variable) error {
 	if len(axes) == 0 {
-		return usagef("--plot-x needs a sweep; add --team or --vary")
+		return cmdutil.Usagef("--plot-x needs a sweep; add --team or --vary")
 	}
 	var names []string
 	for _, axis := range axes {
 		names = append(names, axis.Name)
 	}
-	return usagef("--plot-x %q is not a parameter of this sweep; expected %s", name, strings.Join(names, " or "))
+	return cmdutil.Usagef("--plot-x %q is not a parameter of this sweep; expected %s", name, strings.Join(names, " or "))
 }
 
 // sweepChart returns the chart of the summaries.
 func (o *runReport) sweepChart() *chart.Sweep {
 	c := &chart.Sweep{
-		Title: fmt.Sprintf("%s, %s of %g s: means and 95 %% confidence intervals", o.plan.Scenario.Name, plural(o.runs, "run"), o.plan.Duration.Seconds()),
+		Title: fmt.Sprintf("%s, %s of %g s: means and 95 %% confidence intervals", o.plan.Scenario.Name, phrase.Plural(o.runs, "run"), o.plan.Duration.Seconds()),
 		Axis:  "world",
 		Ticks: []string{o.plan.Scenario.Name},
 	}

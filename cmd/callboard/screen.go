@@ -10,6 +10,8 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
 
 	"golang.org/x/term"
@@ -21,13 +23,13 @@ const refreshPeriod = time.Second
 // watchBroker asks a broker every period, and has what it says printed: on a
 // terminal in place, until q or Ctrl-C, else one below the other. It ends after most
 // times, unless that is 0. Objects follow each other as lines.
-func (p *program) watchBroker(ctx context.Context, client *callboard.Client, period time.Duration, most int, objects bool,
-	print func(p *program, l lists, now time.Time) error) error {
+func watchBroker(ctx context.Context, env *cmdutil.Env, client *callboard.Client, period time.Duration, most int, objects bool,
+	print func(env *cmdutil.Env, l lists, now time.Time) error) error {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	var s *screen
-	if p.terminal(p.stdout) && !objects {
-		s = p.openScreen(end)
+	if env.Terminal(env.Stdout) && !objects {
+		s = openScreen(env, end)
 		defer s.close()
 	}
 	next := time.NewTicker(period)
@@ -40,12 +42,12 @@ func (p *program) watchBroker(ctx context.Context, client *callboard.Client, per
 		case err != nil:
 			return err
 		case s != nil:
-			err = s.draw(func(inner *program) error { return print(inner, l, time.Now()) })
+			err = s.draw(func(inner *cmdutil.Env) error { return print(inner, l, time.Now()) })
 		default:
 			if times > 1 && !objects {
-				fmt.Fprintln(p.stdout)
+				fmt.Fprintln(env.Stdout)
 			}
-			err = print(p, l, time.Now())
+			err = print(env, l, time.Now())
 		}
 		if err != nil || times == most {
 			return err
@@ -62,15 +64,15 @@ func (p *program) watchBroker(ctx context.Context, client *callboard.Client, per
 
 // screen is a terminal on which pictures follow each other in place.
 type screen struct {
-	p       *program
+	env     *cmdutil.Env
 	restore func()
 }
 
 // openScreen takes the terminal; q, Ctrl-C and Ctrl-D call end. What was on it is
 // there again after close.
-func (p *program) openScreen(end func()) *screen {
-	s := &screen{p: p, restore: func() {}}
-	if in, ok := p.stdin.(*os.File); ok && term.IsTerminal(int(in.Fd())) {
+func openScreen(env *cmdutil.Env, end func()) *screen {
+	s := &screen{env: env, restore: func() {}}
+	if in, ok := env.Stdin.(*os.File); ok && term.IsTerminal(int(in.Fd())) {
 		if before, err := term.MakeRaw(int(in.Fd())); err == nil {
 			s.restore = func() { term.Restore(int(in.Fd()), before) }
 			go func() { // until the process ends: a read cannot be called off
@@ -84,27 +86,27 @@ func (p *program) openScreen(end func()) *screen {
 			}()
 		}
 	}
-	io.WriteString(safetext.Raw(p.stdout), "\x1b[?1049h\x1b[?25l") // another screen, no cursor
+	io.WriteString(safetext.Raw(env.Stdout), "\x1b[?1049h\x1b[?25l") // another screen, no cursor
 	return s
 }
 
 func (s *screen) close() {
-	io.WriteString(safetext.Raw(s.p.stdout), "\x1b[?25h\x1b[?1049l")
+	io.WriteString(safetext.Raw(s.env.Stdout), "\x1b[?25h\x1b[?1049l")
 	s.restore()
 }
 
 // draw shows what print prints, as far as there is room.
-func (s *screen) draw(print func(inner *program) error) error {
-	picture := &pictureOf{terminal: s.p.stdout}
+func (s *screen) draw(print func(inner *cmdutil.Env) error) error {
+	picture := &pictureOf{terminal: s.env.Stdout}
 	guarded := safetext.Guard(picture)
-	if err := print(&program{stdout: guarded, stderr: guarded, getenv: s.p.getenv}); err != nil {
+	if err := print(&cmdutil.Env{Stdout: guarded, Stderr: guarded, Getenv: s.env.Getenv}); err != nil {
 		return err
 	}
 	var b strings.Builder
 	b.WriteString("\x1b[H")
 	lines := strings.Split(strings.TrimRight(picture.String(), "\n"), "\n")
-	if rows := s.p.rows(s.p.stdout); rows > 0 && len(lines) > rows {
-		lines = append(lines[:rows-1], fmt.Sprintf("… %s more", plural(len(lines)-rows+1, "line")))
+	if rows := terminalRows(s.env.Stdout); rows > 0 && len(lines) > rows {
+		lines = append(lines[:rows-1], fmt.Sprintf("… %s more", phrase.Plural(len(lines)-rows+1, "line")))
 	}
 	for i, line := range lines {
 		if i > 0 {
@@ -113,7 +115,7 @@ func (s *screen) draw(print func(inner *program) error) error {
 		b.WriteString(line + "\x1b[K")
 	}
 	b.WriteString("\x1b[J")
-	_, err := io.WriteString(safetext.Raw(s.p.stdout), b.String())
+	_, err := io.WriteString(safetext.Raw(s.env.Stdout), b.String())
 	return err
 }
 
@@ -131,8 +133,8 @@ func (o *pictureOf) Fd() uintptr {
 	return ^uintptr(0)
 }
 
-// rows is how many lines a terminal has; 0 for what is none.
-func (p *program) rows(w io.Writer) int {
+// terminalRows is how many lines a terminal has; 0 for what is none.
+func terminalRows(w io.Writer) int {
 	if f, ok := w.(interface{ Fd() uintptr }); ok {
 		if _, height, err := term.GetSize(int(f.Fd())); err == nil {
 			return height

@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge/robots"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 
@@ -22,17 +23,18 @@ import (
 // time to live.
 const answerTime = 10 * time.Second
 
-func (p *program) send() command {
-	ttl, index := seconds(), index()
-	return command{
-		name: "send", summary: "send a command to a robot and print the result", args: "ROBOT COMMAND [ARGUMENT…]",
-		about: `Sends a command to a robot through a broker and prints the result.
+// Send returns the send command.
+func Send(env *cmdutil.Env) cmdutil.Command {
+	ttl, index := cmdutil.Seconds(), cmdutil.Index()
+	return cmdutil.Command{
+		Name: "send", Summary: "send a command to a robot and print the result", Args: "ROBOT COMMAND [ARGUMENT…]",
+		About: `Sends a command to a robot through a broker and prints the result.
 For stop, hold and release, ROBOT may be a pattern. The exit status is then 0
 only if every matching robot confirmed and every broker was reachable.
 If a goal is accepted as paused, send waits until it resumes or is cancelled.
 Velocities are in m/s and rad/s, poses in m and rad. Commands:
 ` + indent(strings.Join(robots.CommandNames(), "\n"), "  "),
-		examples: []string{
+		Examples: []string{
 			"callboard send r0 velocity 0.5 0 -0.2",
 			"callboard send r0 stop",
 			"callboard send '*' hold",
@@ -41,14 +43,14 @@ Velocities are in m/s and rad/s, poses in m and rad. Commands:
 			"callboard send r0 motor_power on",
 			"callboard send r0 set_odometry 0 0 0",
 		},
-		flags: slices.Concat(connectFlags(), []cli.Flag{
+		Flags: slices.Concat(Flags(), []cli.Flag{
 			&cli.StringFlag{Name: "interface", Usage: "`NAME` of the device's interface (default the command's own)"},
 			&cli.GenericFlag{Name: "index", Value: index, Usage: "device index `N` "},
 			&cli.GenericFlag{Name: "ttl", Value: ttl, Usage: "maximum `TIME` to wait for the robot "},
 			&cli.StringFlag{Name: "reason", Usage: "make a hold a lock-out for `TEXT`: it refuses take, and a release must name the robot or repeat the pattern"},
 			&cli.BoolFlag{Name: "json", Usage: "print the result as JSON"},
-		}, logFlags("error")),
-		words: func(before []string) []string {
+		}, cmdutil.LogFlags("error")),
+		Words: func(before []string) []string {
 			var names []string
 			for _, usage := range robots.CommandNames() {
 				if name, _, _ := strings.Cut(usage, " "); len(before) == 1 {
@@ -57,19 +59,19 @@ Velocities are in m/s and rad/s, poses in m and rad. Commands:
 			}
 			return names
 		},
-		run: func(ctx context.Context, c *cli.Context) error {
-			args, config, err := p.attaching(c, 2, -1, "ROBOT and COMMAND")
+		Run: func(ctx context.Context, c *cli.Context) error {
+			args, config, err := attaching(env, c, 2, -1, "ROBOT and COMMAND")
 			if err != nil {
 				return err
 			}
 			command := callboard.Command{
 				Robot: args[0], Name: args[1], Args: commandArguments(args[2:]),
-				Interface: c.String("interface"), Index: index.v, TTL: ttl.v.Seconds(), Reason: c.String("reason"),
+				Interface: c.String("interface"), Index: index.Value, TTL: ttl.Value.Seconds(), Reason: c.String("reason"),
 			}
 			if c.IsSet("reason") && (command.Name != protocol.CommandHold || strings.TrimSpace(command.Reason) == "") {
-				return usagef("only hold takes --reason, and its text must not be empty")
+				return cmdutil.Usagef("only hold takes --reason, and its text must not be empty")
 			}
-			return p.sendCommand(ctx, config, command, c.Bool("json"))
+			return sendCommand(ctx, env, config, command, c.Bool("json"))
 		},
 	}
 }
@@ -90,12 +92,12 @@ func commandArguments(texts []string) []any {
 	return args
 }
 
-func (p *program) sendCommand(ctx context.Context, config callboard.Config, command callboard.Command, asJSON bool) error {
+func sendCommand(ctx context.Context, env *cmdutil.Env, config callboard.Config, command callboard.Command, asJSON bool) error {
 	if protocol.IsPattern(command.Robot) && !command.HasPattern() {
-		return usagef("%s needs the name of one robot; only stop, hold and release take a pattern", command.Name)
+		return cmdutil.Usagef("%s needs the name of one robot; only stop, hold and release take a pattern", command.Name)
 	}
 	if err := command.CheckPattern(); err != nil && command.HasPattern() {
-		return usagef("%s", protocol.ProblemOf(err).Message)
+		return cmdutil.Usagef("%s", protocol.ProblemOf(err).Message)
 	}
 	goal := newGoalWatch()
 	config.Anonymous = true
@@ -106,7 +108,7 @@ func (p *program) sendCommand(ctx context.Context, config callboard.Config, comm
 	}
 	defer client.Close()
 	if command.Name == protocol.CommandTake {
-		fmt.Fprintln(p.stderr, "a take ends with its connection, so this one becomes a plain hold; to drive, take the robot in the web UI or a program")
+		fmt.Fprintln(env.Stderr, "a take ends with its connection, so this one becomes a plain hold; to drive, take the robot in the web UI or a program")
 		command.Name = protocol.CommandHold
 	}
 	result, err := commandOrSubstitute(ctx, client, command)
@@ -115,17 +117,17 @@ func (p *program) sendCommand(ctx context.Context, config callboard.Config, comm
 	}
 	isReported := slices.Contains(protocol.NewRobotResult("", result, nil).Warnings, protocol.NoLockout)
 	if command.Reason != "" && !protocol.IsLockedOut(result) && !isReported {
-		fmt.Fprintln(p.stderr, "warning:", protocol.NoLockout)
+		fmt.Fprintln(env.Stderr, "warning:", protocol.NoLockout)
 	}
 	if command.HasPattern() {
-		return p.printPatternResult(result, asJSON)
+		return printPatternResult(env, result, asJSON)
 	}
 	if command.Name == protocol.CommandForget && !asJSON {
-		return p.printForgotten(command.Robot, result)
+		return printForgotten(env, command.Robot, result)
 	}
-	p.printCommandResult(result, asJSON)
+	printCommandResult(env, result, asJSON)
 	if protocol.PausedBy(result) != nil {
-		return p.awaitResume(ctx, goal)
+		return awaitResume(ctx, env, goal)
 	}
 	return nil
 }
@@ -141,28 +143,28 @@ func commandInTime(ctx context.Context, client *callboard.Client, command callbo
 	return result, err
 }
 
-func (p *program) printCommandResult(result json.RawMessage, asJSON bool) {
+func printCommandResult(env *cmdutil.Env, result json.RawMessage, asJSON bool) {
 	pausedBy := protocol.PausedBy(result)
 	held := protocol.NewRobotResult("", result, nil)
 	switch rules := protocol.LimitedBy(result); {
 	case asJSON && len(result) == 0:
-		fmt.Fprintln(p.stdout, "null")
+		fmt.Fprintln(env.Stdout, "null")
 	case asJSON:
-		fmt.Fprintln(p.stdout, string(result))
+		fmt.Fprintln(env.Stdout, string(result))
 	case rules != nil:
-		fmt.Fprintln(p.stdout, "ok, limited by rule", strings.Join(rules, ", "))
+		fmt.Fprintln(env.Stdout, "ok, limited by rule", strings.Join(rules, ", "))
 	case pausedBy != nil:
-		fmt.Fprintln(p.stdout, "ok, paused by rule", strings.Join(pausedBy, ", "))
+		fmt.Fprintln(env.Stdout, "ok, paused by rule", strings.Join(pausedBy, ", "))
 	case held.Warnings != nil || held.Released != nil || protocol.IsLockedOut(result):
-		fmt.Fprintln(p.stdout, safetext.Line(describeSuccess(held)))
+		fmt.Fprintln(env.Stdout, safetext.Line(describeSuccess(held)))
 	case len(result) == 0 || string(result) == "null":
-		fmt.Fprintln(p.stdout, "ok")
+		fmt.Fprintln(env.Stdout, "ok")
 	default:
-		printer := newNotificationPrinter(p, false)
+		printer := newNotificationPrinter(env, false)
 		if fields := printer.values(result, 0); len(fields) > 0 {
-			fmt.Fprintln(safetext.Raw(p.stdout), strings.Join(fields, " "))
+			fmt.Fprintln(safetext.Raw(env.Stdout), strings.Join(fields, " "))
 		} else {
-			fmt.Fprintln(p.stdout, string(result))
+			fmt.Fprintln(env.Stdout, string(result))
 		}
 	}
 }
@@ -172,7 +174,7 @@ func explainCommand(err error) error {
 	var e *callboard.Error
 	if errors.As(err, &e) {
 		if e.Code == protocol.BadMessage {
-			return usagef("%s", e.Message)
+			return cmdutil.Usagef("%s", e.Message)
 		}
 		return fmt.Errorf("%s (%s)", e.Message, e.Code)
 	}

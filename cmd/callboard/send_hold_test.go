@@ -86,7 +86,7 @@ func TestStatusShowsComputedAndExceededLimits(t *testing.T) {
 	} {
 		var out strings.Builder
 		rules := ruleTable([]node.Robot{{Robot: robots.Robot{Robot: "r", Rules: []robots.RuleState{state}}}}, 0)
-		rules.lines(&out, "rule")
+		rules.Lines(&out, "rule")
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("got %q, want %s", out.String(), want)
 		}

@@ -9,19 +9,20 @@ import (
 	"strings"
 
 	"callboard/bridge/clock"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 )
 
 // printPatternResult prints a line for each robot, and returns an error unless all have confirmed.
-func (p *program) printPatternResult(text json.RawMessage, asJSON bool) error {
+func printPatternResult(env *cmdutil.Env, text json.RawMessage, asJSON bool) error {
 	var result protocol.PatternResult
 	if err := json.Unmarshal(text, &result); err != nil {
 		return fmt.Errorf("the broker's result is malformed: %w", err)
 	}
 	if asJSON {
-		fmt.Fprintln(p.stdout, string(text))
+		fmt.Fprintln(env.Stdout, string(text))
 	}
 	slices.SortFunc(result.Robots, func(a, b protocol.RobotResult) int { return phrase.Compare(a.Robot, b.Robot) })
 	failed := 0
@@ -33,11 +34,11 @@ func (p *program) printPatternResult(text json.RawMessage, asJSON bool) error {
 			outcome = fmt.Sprintf("failed: %s (%s)", strings.TrimPrefix(why.Message, r.Robot+": "), why.Code)
 		}
 		if !asJSON {
-			fmt.Fprintln(p.stdout, safetext.Line(r.Robot+" "+outcome))
+			fmt.Fprintln(env.Stdout, safetext.Line(r.Robot+" "+outcome))
 		}
 	}
 	if !asJSON {
-		p.printStandingHolds(result)
+		printStandingHolds(env, result)
 	}
 	var problems []string
 	if failed > 0 {
@@ -52,12 +53,12 @@ func (p *program) printPatternResult(text json.RawMessage, asJSON bool) error {
 	return nil
 }
 
-func (p *program) printStandingHolds(result protocol.PatternResult) {
+func printStandingHolds(env *cmdutil.Env, result protocol.PatternResult) {
 	if result.Ended != nil {
-		fmt.Fprintln(p.stdout, safetext.Line("no longer standing: the hold by "+protocol.DescribeHolds(result.Ended, unixNow())))
+		fmt.Fprintln(env.Stdout, safetext.Line("no longer standing: the hold by "+protocol.DescribeHolds(result.Ended, unixNow())))
 	}
 	for _, warning := range result.Warnings {
-		fmt.Fprintln(p.stderr, safetext.Line("warning: "+warning))
+		fmt.Fprintln(env.Stderr, safetext.Line("warning: "+warning))
 	}
 }
 

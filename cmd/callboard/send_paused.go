@@ -7,6 +7,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/subscribe/protocol"
 )
 
@@ -42,8 +43,8 @@ func (w goalWatch) handle(event callboard.Event) {
 }
 
 // awaitResume returns nil once the goal has resumed.
-func (p *program) awaitResume(ctx context.Context, w goalWatch) error {
-	fmt.Fprintln(p.stderr, "waiting for the goal to resume; interrupt to cancel it")
+func awaitResume(ctx context.Context, env *cmdutil.Env, w goalWatch) error {
+	fmt.Fprintln(env.Stderr, "waiting for the goal to resume; interrupt to cancel it")
 	timeout := time.After(answerTime)
 	why := "the broker is too old to report pauses"
 	for {
@@ -53,7 +54,7 @@ func (p *program) awaitResume(ctx context.Context, w goalWatch) error {
 			why = "the robot's broker has not reported the end of the pause"
 		case err := <-w.outcome:
 			if err == nil {
-				fmt.Fprintln(p.stderr, "the goal has resumed")
+				fmt.Fprintln(env.Stderr, "the goal has resumed")
 			}
 			return err
 		case <-timeout:

@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/spool"
 	"callboard/clients/web"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player/rosdef"
@@ -20,19 +21,20 @@ import (
 
 // configFlag is that of every command with a broker in it.
 func configFlag() cli.Flag {
-	return repeated("config", "configuration `FILE` (TOML; repeatable; default none: the flags and defaults)")
+	return cmdutil.Repeated("config", "configuration `FILE` (TOML; repeatable; default none: the flags and defaults)")
 }
 
-func (p *program) serve() command {
-	return command{
-		name: "serve", summary: "run a broker for Player servers, clients and the web UI",
-		about: `Connects to the Player servers and ROS bridges given by the configuration and flags.
+// Serve returns the serve command.
+func Serve(env *cmdutil.Env, clipViewer func(*slog.Logger) bridge.ClipViewer) cmdutil.Command {
+	return cmdutil.Command{
+		Name: "serve", Summary: "run a broker for Player servers, clients and the web UI",
+		About: `Connects to the Player servers and ROS bridges given by the configuration and flags.
 Serves clients at ws://…/ws, the web UI at /, and /metrics, /healthz, /readyz and /api.
 With --gateway, unmodified Player programs can use the robots too. Prints its addresses
 when ready.
 Flags override the configuration file; --player, --player-cfg and --ros add to it.
 SIGHUP reloads the configuration.`,
-		examples: []string{
+		Examples: []string{
 			"callboard serve --player r0=localhost:6665",
 			"callboard serve --listen 127.0.0.1:0 --player r0=lab:6665 --player r1=lab:6666",
 			"callboard worlds export cave && callboard serve --player-cfg cave.cfg",
@@ -42,43 +44,43 @@ SIGHUP reloads the configuration.`,
 			"callboard serve --ros ws://robot:8765",
 			"callboard serve --config callboard.toml --log-format json",
 		},
-		flags: slices.Concat([]cli.Flag{
+		Flags: slices.Concat([]cli.Flag{
 			configFlag(),
 			&cli.StringFlag{Name: "id", Usage: "`ID` of this broker in the network (default the host name)"},
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for clients and the web UI; port 0 picks a free one (default 127.0.0.1:8800)"},
-			repeated("player", "a Player server to read, `[NAME=]HOST:PORT` (repeatable); NAME is the robot name (default port-PORT)"),
+			cmdutil.Repeated("player", "a Player server to read, `[NAME=]HOST:PORT` (repeatable); NAME is the robot name (default port-PORT)"),
 			playerCfgFlag("read"),
-			rosFlag("read"),
+			ROSFlag("read"),
 			msgPathFlag(),
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, of the --player robots, for the floor plan\nand start poses (default that of a .cfg, or the map from the Player servers)"},
 			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs; robots use consecutive ports\n(default none; HOST defaults to 127.0.0.1; port 0 picks free ones)"},
 			&cli.StringFlag{Name: "data", Usage: "`DIR` for durable state (default $XDG_STATE_HOME/callboard/ID)"},
-		}, logFlags("info")),
-		run: func(ctx context.Context, c *cli.Context) error {
-			_, logger, err := p.begin(c, 0, 0, "")
+		}, cmdutil.LogFlags("info")),
+		Run: func(ctx context.Context, c *cli.Context) error {
+			_, logger, err := env.Begin(c, 0, 0, "")
 			if err != nil {
 				return err
 			}
-			hangups, stopHangups := p.notifyHangups()
+			hangups, stopHangups := env.NotifyHangups()
 			defer stopHangups()
-			p.reloads.Store(true)
-			settings, plans, err := p.serveConfiguration(c, logger)
+			env.Reloads.Store(true)
+			settings, plans, err := serveConfiguration(env, c, logger)
 			if err != nil {
 				return err
 			}
-			types, err := rosdef.NewLibrary(textsOf(c, "msg-path"))
+			types, err := rosdef.NewLibrary(cmdutil.TextsOf(c, "msg-path"))
 			if err != nil {
 				return err
 			}
-			r := &reloader{program: p, flags: c, logger: logger}
+			r := &reloader{env: env, flags: c, logger: logger}
 			r.plans.Store(plans)
-			if p.host == nil { // simulated brokers share a heap
+			if env.Host == nil { // simulated brokers share a heap
 				bridge.TuneCollector(settings.Limits.Memory)
 			}
 			var b *bridge.Bridge
 			b, err = bridge.New(bridge.Config{
 				Config: settings, Page: web.FS(), World: r.plan, ViewClip: clipViewer(logger), Stop: ctx.Done(), Logger: logger, Types: types,
-				Serves: func() { printGateway(p, b) }, Host: p.host,
+				Serves: func() { printGateway(env, b) }, Host: env.Host,
 			})
 			switch {
 			case errors.Is(err, spool.ErrStopped):
@@ -90,26 +92,26 @@ SIGHUP reloads the configuration.`,
 			case len(settings.Players) == 0 && !settings.FindsRobots():
 				logger.Warn("no Player server to read; add one with --player NAME=HOST:PORT, or in the configuration")
 			}
-			if quick {
+			if cmdutil.Quick {
 				logger.Warn("this is the quick build of make demo, which is slow; run make build for the full binary")
 			}
-			fmt.Fprintln(p.stdout, b.URL())
+			fmt.Fprintln(env.Stdout, b.URL())
 			return r.run(ctx, b, hangups)
 		},
 	}
 }
 
 // serveConfiguration reads the configuration and the worlds that serve's flags name.
-func (p *program) serveConfiguration(c *cli.Context, logger *slog.Logger) (*config.Config, *worldmap.Plans, error) {
+func serveConfiguration(env *cmdutil.Env, c *cli.Context, logger *slog.Logger) (*config.Config, *worldmap.Plans, error) {
 	players, err := playerFlags(c)
 	if err != nil {
 		return nil, nil, err
 	}
-	bridges, err := rosFlags(c)
+	bridges, err := ROSFlags(c)
 	if err != nil {
 		return nil, nil, err
 	}
-	s, err := p.resolve(brokerInputs(c, func(s *config.Config) {
+	s, err := resolve(env, brokerInputs(c, func(s *config.Config) {
 		if c.IsSet("data") {
 			s.Broker.Data = c.String("data")
 		}
@@ -122,7 +124,7 @@ func (p *program) serveConfiguration(c *cli.Context, logger *slog.Logger) (*conf
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := p.problems(servedWarnings(s)); err != nil {
+	if err := env.Problems(servedWarnings(s)); err != nil {
 		return nil, nil, err
 	}
 	plans, err := worldmap.OfScenario(s, logger)
@@ -130,9 +132,9 @@ func (p *program) serveConfiguration(c *cli.Context, logger *slog.Logger) (*conf
 }
 
 // printGateway prints a line for each port where Player programs find robots.
-func printGateway(p *program, b *bridge.Bridge) {
+func printGateway(env *cmdutil.Env, b *bridge.Bridge) {
 	for _, port := range b.GatewayPorts() {
-		p.printPort(port.Address, port.Robots)
+		printPort(env, port.Address, port.Robots)
 	}
 }
 
@@ -145,10 +147,10 @@ func isListenTaken(err error) bool {
 // playerFlags reads the --player and --player-cfg flags.
 func playerFlags(c *cli.Context) ([]config.Player, error) {
 	var players []config.Player
-	for _, text := range textsOf(c, "player") {
+	for _, text := range cmdutil.TextsOf(c, "player") {
 		player, err := config.ParsePlayer(text)
 		if err != nil {
-			return nil, usagef("--player: %v", err)
+			return nil, cmdutil.Usagef("--player: %v", err)
 		}
 		players = append(players, player)
 	}
@@ -170,8 +172,8 @@ func brokerInputs(c *cli.Context, flags func(*config.Config)) scenario.Inputs {
 	}}
 }
 
-// load reads and merges configuration files, and prints their warnings.
-func (p *program) load(files []string, flags func(*config.Config)) (*config.Config, error) {
+// LoadConfig reads and merges configuration files, and prints their warnings.
+func LoadConfig(env *cmdutil.Env, files []string, flags func(*config.Config)) (*config.Config, error) {
 	settings, problems := config.LoadFiles(files, flags)
-	return settings, p.configProblems(problems)
+	return settings, configProblems(env, problems)
 }

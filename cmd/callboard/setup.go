@@ -57,5 +57,5 @@ func (q *querier) warnOfSetup(ctx context.Context, recordings []scenario.Recordi
 		}
 	}
 	warnings := slices.Concat(startWarnings(facts.Floors), scenario.RecordedWarnings(ctx, facts, recordings))
-	return q.p.problems(q.p.fresh(warnings))
+	return q.env.Problems(q.env.Fresh(warnings))
 }

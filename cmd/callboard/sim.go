@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/picture"
 	"callboard/sim"
 	"callboard/sim/simdriver"
@@ -15,11 +16,12 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-func (p *program) sim() command {
-	pace, duration, robots := speed(), seconds(), count()
-	return command{
-		name: "sim", summary: "simulate a Stage world and serve it as Player servers", args: "WORLD|FILE.world|FILE.cfg",
-		about: `Simulates a Stage world and serves its robots over the Player protocol. With a .world
+// Sim returns the sim command.
+func Sim(env *cmdutil.Env) cmdutil.Command {
+	pace, duration, robots := cmdutil.Speed(), cmdutil.Seconds(), cmdutil.Count()
+	return cmdutil.Command{
+		Name: "sim", Summary: "simulate a Stage world and serve it as Player servers", Args: "WORLD|FILE.world|FILE.cfg",
+		About: `Simulates a Stage world and serves its robots over the Player protocol. With a .world
 file, each top-level position model gets its own port, starting at --listen. Above 256
 robots, they share ports and differ by device index. A Player configuration (.cfg)
 assigns devices to ports as it does in Player/Stage; unsupported devices are reported.
@@ -33,7 +35,7 @@ simulation:0, which lets programs get and set poses, pause, reset and single-ste
 
 With --wander, robots drive autonomously and use their sensors to avoid obstacles.
 A robot that receives a command stops wandering until 10 s after the last command.`,
-		examples: []string{
+		Examples: []string{
 			"callboard sim cave",
 			"callboard sim cave --speed max --duration 1m",
 			"callboard worlds export cave && callboard sim cave.cfg",
@@ -42,7 +44,7 @@ A robot that receives a command stops wandering until 10 s after the last comman
 			"callboard sim cave --wander",
 			"callboard sim cave --shot cave.png",
 		},
-		flags: slices.Concat([]cli.Flag{
+		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "listen", Value: "127.0.0.1:6665", Usage: "`HOST:PORT` of the first robot, or of devices without a port in a .cfg; port 0 picks free ones"},
 			playerPortFlag(", also those that a .cfg names. Replaces the port of --listen; 0 picks free ones"),
 			&cli.GenericFlag{Name: "speed", Value: pace, Usage: "run at `X` times real time, or max (default the world's setting, or 1)"},
@@ -53,9 +55,9 @@ A robot that receives a command stops wandering until 10 s after the last comman
 			&cli.Uint64Flag{Name: "seed", Usage: "random seed, a `NUMBER`"},
 			playerVersionFlag(),
 			&cli.StringFlag{Name: "shot", Usage: "write a picture of the world to `FILE.png` and exit"},
-		}, logFlags("info")),
-		run: func(ctx context.Context, c *cli.Context) error {
-			logger, err := p.logger(c)
+		}, cmdutil.LogFlags("info")),
+		Run: func(ctx context.Context, c *cli.Context) error {
+			logger, err := env.Logger(c)
 			if err != nil {
 				return err
 			}
@@ -63,7 +65,7 @@ A robot that receives a command stops wandering until 10 s after the last comman
 			if err != nil {
 				return err
 			}
-			file, plan, err := p.worldArgument(c, robots.v)
+			file, plan, err := worldArgument(env, c, robots.Value)
 			if err != nil {
 				return err
 			}
@@ -76,20 +78,20 @@ A robot that receives a command stops wandering until 10 s after the last comman
 			}
 			_, moved := playerPort(c)
 			if plan != nil && !moved && c.IsSet("listen") && plan.ignoresPort(c.String("listen")) {
-				p.say(p.stderr, "warning: the Player configuration names its ports, so --listen sets only the host; move them with --player-port")
+				env.Say(env.Stderr, "warning: the Player configuration names its ports, so --listen sets only the host; move them with --player-port")
 			}
 			s, err := newSimulation(simulationConfig{
-				bind: p.binder(), file: file, player: plan, seed: c.Uint64("seed"), listen: withPlayerPort(c, c.String("listen")), moved: moved, plan: true, layouts: layouts, logger: logger,
+				bind: env.Binder(), file: file, player: plan, seed: c.Uint64("seed"), listen: withPlayerPort(c, c.String("listen")), moved: moved, plan: true, layouts: layouts, logger: logger,
 				driver: simdriver.Config{
-					Speed: pace.or(file.Speed), Duration: lasting(duration, file), Wander: c.Bool("wander"), Paused: c.Bool("paused"), Seed: c.Uint64("seed"),
+					Speed: pace.Or(file.Speed), Duration: lasting(duration, file), Wander: c.Bool("wander"), Paused: c.Bool("paused"), Seed: c.Uint64("seed"),
 				},
 			})
 			if err != nil {
 				return err
 			}
-			s.ports.print(p)
-			err = p.simulate(ctx, s)
-			if err == nil && ctx.Err() == nil && !duration.set {
+			s.ports.print(env)
+			err = runSimulation(ctx, env, s)
+			if err == nil && ctx.Err() == nil && !duration.Given {
 				logger.Info("the simulation reached the world's quit_time; use --duration 0 to run indefinitely", "world", file.File, "simulated", s.lasts)
 			}
 			return err
@@ -97,12 +99,12 @@ A robot that receives a command stops wandering until 10 s after the last comman
 	}
 }
 
-// simulate runs a simulation. It shows people how far one is that ends, or runs as
+// runSimulation runs a simulation. It shows people how far one is that ends, or runs as
 // fast as it can.
-func (p *program) simulate(ctx context.Context, s *simulation) error {
+func runSimulation(ctx context.Context, env *cmdutil.Env, s *simulation) error {
 	if s.lasts > 0 || s.speed == 0 {
-		done := p.progress("simulating", true, func(took time.Duration) string {
-			return simulatedText(time.Duration(s.driver.Clock()*float64(time.Second)), s.lasts, took)
+		done := env.Progress("simulating", true, func(took time.Duration) string {
+			return cmdutil.SimulatedText(time.Duration(s.driver.Clock()*float64(time.Second)), s.lasts, took)
 		})
 		defer done()
 	}
@@ -111,44 +113,44 @@ func (p *program) simulate(ctx context.Context, s *simulation) error {
 
 // lasting is how long a simulation lasts: what was asked for, else the world's
 // quit_time, 0 for ever.
-func lasting(asked *flagValue[time.Duration], file *worldfile.World) time.Duration {
-	if asked.set {
-		return asked.v
+func lasting(asked *cmdutil.FlagValue[time.Duration], file *worldfile.World) time.Duration {
+	if asked.Given {
+		return asked.Value
 	}
 	return file.QuitTime
 }
 
 // worldArgument loads the world that FILE or --robots names, and the plan if
 // FILE is a Player configuration.
-func (p *program) worldArgument(c *cli.Context, robots int) (*worldfile.World, *playerPlan, error) {
-	args, err := arguments(c, 0, 1, "")
+func worldArgument(env *cmdutil.Env, c *cli.Context, robots int) (*worldfile.World, *playerPlan, error) {
+	args, err := cmdutil.Arguments(c, 0, 1, "")
 	var file *worldfile.World
 	switch {
 	case err != nil:
 		return nil, nil, err
 	case len(args) == 1 && robots > 0:
-		return nil, nil, usagef("FILE and --robots cannot be combined; to put robots on a picture or a ROS map, use callboard init DIR --plan FILE --robots N")
+		return nil, nil, cmdutil.Usagef("FILE and --robots cannot be combined; to put robots on a picture or a ROS map, use callboard init DIR --plan FILE --robots N")
 	case len(args) == 1 && strings.EqualFold(filepath.Ext(args[0]), ".cfg"):
 		if _, moved := playerPort(c); moved {
-			return p.loadPlayerPlan(args[0], "") // as a broker reads it, so that the offsets agree
+			return loadPlayerPlan(env, args[0], "") // as a broker reads it, so that the offsets agree
 		}
-		return p.loadPlayerPlan(args[0], c.String("listen"))
+		return loadPlayerPlan(env, args[0], c.String("listen"))
 	case len(args) == 1:
-		file, err = p.namedWorld(args[0])
+		file, err = namedWorld(env, args[0])
 	case robots > 0:
-		file, err = p.swarm(robots)
+		file, err = swarm(env, robots)
 	default:
-		return nil, nil, usagef("FILE.world missing; expected a file, a bundled world such as cave, or --robots N")
+		return nil, nil, cmdutil.Usagef("FILE.world missing; expected a file, a bundled world such as cave, or --robots N")
 	}
 	return file, nil, err
 }
 
 // loadWorld reads a world; warnings are told, errors are the error.
-func (p *program) loadWorld(open worldfile.Open, name string) (*worldfile.World, error) {
-	p.reading.Store(true)
-	defer p.reading.Store(false)
+func loadWorld(env *cmdutil.Env, open worldfile.Open, name string) (*worldfile.World, error) {
+	env.Reading.Store(true)
+	defer env.Reading.Store(false)
 	world, problems := worldfile.Load(open, name)
-	if err := p.problems(p.fresh(problems)); err != nil {
+	if err := env.Problems(env.Fresh(problems)); err != nil {
 		return nil, err
 	}
 	return world, nil

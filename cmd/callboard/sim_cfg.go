@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player"
 	"callboard/player/playercfg"
@@ -26,9 +27,9 @@ type playerPlan struct {
 
 // loadPlayerPlan reads a Player configuration and its world; listen returns the
 // port of devices without one. Warnings are told, errors are the error.
-func (p *program) loadPlayerPlan(name, listen string) (*worldfile.World, *playerPlan, error) {
+func loadPlayerPlan(env *cmdutil.Env, name, listen string) (*worldfile.World, *playerPlan, error) {
 	f, problems := playercfg.Load(playercfg.Config{Open: scenario.ReadFile, Name: name, Port: portOfAddress(listen)})
-	if err := p.problems(problems); err != nil {
+	if err := env.Problems(problems); err != nil {
 		return nil, nil, err
 	}
 	file, pos, ok := f.Worldfile()
@@ -38,12 +39,12 @@ func (p *program) loadPlayerPlan(name, listen string) (*worldfile.World, *player
 	if _, err := regular.Stat(file); err != nil {
 		return nil, nil, fmt.Errorf("%s: %s", pos, check.NoWorldfile(file, err))
 	}
-	world, err := p.loadWorld(scenario.ReadFile, file)
+	world, err := loadWorld(env, scenario.ReadFile, file)
 	if err != nil {
 		return nil, nil, err
 	}
 	plan, problems := simdriver.NewPlan(f, world)
-	if err := p.problems(problems); err != nil {
+	if err := env.Problems(problems); err != nil {
 		return nil, nil, err
 	}
 	if len(plan.Ports) == 0 {
@@ -57,7 +58,7 @@ func (p *program) loadPlayerPlan(name, listen string) (*worldfile.World, *player
 func (s *simulation) listenPlanned(c simulationConfig) error {
 	host, text, err := net.SplitHostPort(c.listen)
 	if err != nil {
-		return usagef("--listen %q: expected HOST:PORT", c.listen)
+		return cmdutil.Usagef("--listen %q: expected HOST:PORT", c.listen)
 	}
 	for _, port := range c.player.Ports {
 		at := net.JoinHostPort(host, strconv.Itoa(port.Port))

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/cores"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/worldmap"
@@ -49,7 +50,7 @@ type robotPort struct {
 
 // simulationConfig says what is simulated and where it is served.
 type simulationConfig struct {
-	bind     bindFunc
+	bind     cmdutil.BindFunc
 	file     *worldfile.World
 	player   *playerPlan                   // what a Player configuration serves of it; nil: all robots
 	planners map[string][]simdriver.Device // served beside the devices of a robot, by its name
@@ -184,27 +185,27 @@ func (s *simulation) run(ctx context.Context) error {
 // listenNext listens on the i-th port from an address on; port 0 takes free
 // ones. A taken port is an error that names it, or, with other, replaced by a
 // free one.
-func listenNext(bind bindFunc, address string, i int, other bool) (net.Listener, error) {
+func listenNext(bind cmdutil.BindFunc, address string, i int, other bool) (net.Listener, error) {
 	host, text, err := net.SplitHostPort(address)
 	if err != nil {
-		return nil, usagef("--listen %q: expected HOST:PORT", address)
+		return nil, cmdutil.Usagef("--listen %q: expected HOST:PORT", address)
 	}
 	port, err := strconv.ParseUint(text, 10, 16)
 	if err != nil {
-		return nil, usagef("--listen %q: port %q, expected a number up to 65535", address, text)
+		return nil, cmdutil.Usagef("--listen %q: port %q, expected a number up to 65535", address, text)
 	}
 	if port != 0 {
 		if port += uint64(i); port > 65535 {
-			return nil, usagef("--listen %q: there are not enough ports above it for all robots", address)
+			return nil, cmdutil.Usagef("--listen %q: there are not enough ports above it for all robots", address)
 		}
 	}
 	at := net.JoinHostPort(host, strconv.FormatUint(port, 10))
-	listener, err := bind.listen(at)
+	listener, err := bind.Listen(at)
 	if err == nil {
 		return listener, nil
 	}
 	if other && errors.Is(err, errInUse) {
-		return bind.listen(net.JoinHostPort(host, "0"))
+		return bind.Listen(net.JoinHostPort(host, "0"))
 	}
 	return nil, listenError(at, err)
 }

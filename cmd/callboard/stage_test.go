@@ -38,9 +38,11 @@ func newFakeStage(t *testing.T, stepTime time.Duration) *fakeStage {
 	return s
 }
 
-func (s *fakeStage) clock() float64            { return 1 + float64(s.steps.Load())/10 }
+func (s *fakeStage) clock() float64 { return 1 + float64(s.steps.Load())/10 }
+
 func (s *fakeStage) Attach(p server.Publisher) { s.publisher = p }
-func (s *fakeStage) Close(player.Addr)         { s.isOpen.Store(false) }
+
+func (s *fakeStage) Close(player.Addr) { s.isOpen.Store(false) }
 
 func (s *fakeStage) Open(a player.Addr) error {
 	s.isOpen.Store(true)

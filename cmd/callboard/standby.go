@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,55 +12,56 @@ import (
 
 	"callboard/bridge"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 
 	"github.com/urfave/cli/v2"
 )
 
-// standby is about pairs of brokers.
-func (p *program) standby() command {
-	sub := func(name, summary, about string, flags []cli.Flag, examples []string, run func(ctx context.Context, c *cli.Context, config callboard.Config) error) command {
-		return command{
-			name: name, parent: "standby", summary: summary, about: about, examples: examples,
-			flags: slices.Concat(connectFlags(), flags, logFlags("error")),
-			run: func(ctx context.Context, c *cli.Context) error {
-				_, config, err := p.attaching(c, 0, 0, "")
+// Standby is about pairs of brokers.
+func Standby(env *cmdutil.Env) cmdutil.Command {
+	sub := func(name, summary, about string, flags []cli.Flag, examples []string, run func(ctx context.Context, env *cmdutil.Env, c *cli.Context, config callboard.Config) error) cmdutil.Command {
+		return cmdutil.Command{
+			Name: name, Parent: "standby", Summary: summary, About: about, Examples: examples,
+			Flags: slices.Concat(Flags(), flags, cmdutil.LogFlags("error")),
+			Run: func(ctx context.Context, c *cli.Context) error {
+				_, config, err := attaching(env, c, 0, 0, "")
 				if err != nil {
 					return err
 				}
-				return run(ctx, c, config)
+				return run(ctx, env, c, config)
 			},
 		}
 	}
-	all := []command{
+	all := []cmdutil.Command{
 		sub("status", "show the state of each side", `Shows the role and term of each side given by --broker, and whether the pair is in
 sync (printed as "in step"). A pair that is in sync can survive the loss of one side.`,
 			[]cli.Flag{&cli.BoolFlag{Name: "json", Usage: "print one JSON object per side"}},
 			[]string{"callboard standby status", "callboard standby status --broker ws://10.0.0.1:8800/ws --broker ws://10.0.0.2:8800/ws"},
-			p.standbyStatus),
+			standbyStatus),
 		sub("switch", "switch over to the standby", `Makes the active side hand over to the standby, for example before maintenance.
 Clients resume on the other side without loss. The pair must be in sync, and
 --broker must include the active side.`,
-			nil, []string{"callboard standby switch --broker ws://10.0.0.1:8800/ws --broker ws://10.0.0.2:8800/ws"}, p.standbySwitch),
+			nil, []string{"callboard standby switch --broker ws://10.0.0.1:8800/ws --broker ws://10.0.0.2:8800/ws"}, standbySwitch),
 		sub("take-over", "force a standby to take over, with possible data loss", `Forces the side given by --broker to become active, even if it lacks data that
 clients have received. Use it when the other machine is permanently lost and
 standby.take_over_after is not set. Clients are notified of a gap. If the other side
 is unreachable but still active, both sides will be active.`,
 			[]cli.Flag{&cli.BoolFlag{Name: "lose", Usage: "accept the loss of data that only the other side has"}},
-			[]string{"callboard standby take-over --lose --broker ws://10.0.0.2:8800/ws"}, p.standbyTakeOver),
+			[]string{"callboard standby take-over --lose --broker ws://10.0.0.2:8800/ws"}, standbyTakeOver),
 	}
-	return command{
-		name: "standby", summary: "inspect or switch an active/standby pair",
-		args: "status|switch|take-over",
-		about: `A broker can run as a pair of machines, called sides. The standby takes over when the
+	return cmdutil.Command{
+		Name: "standby", Summary: "inspect or switch an active/standby pair",
+		Args: "status|switch|take-over",
+		About: `A broker can run as a pair of machines, called sides. The standby takes over when the
 active side fails. Configure this with [standby]; see docs/high-availability.md.`,
-		examples: []string{"callboard standby status", "callboard standby switch"},
-		run: func(_ context.Context, c *cli.Context) error {
+		Examples: []string{"callboard standby status", "callboard standby switch"},
+		Run: func(_ context.Context, c *cli.Context) error {
 			if c.NArg() == 0 {
-				return usagef("missing subcommand; expected status, switch or take-over")
+				return cmdutil.Usagef("missing subcommand; expected status, switch or take-over")
 			}
-			return usagef("%q is unknown; expected status, switch or take-over", c.Args().First())
+			return cmdutil.Usagef("%q is unknown; expected status, switch or take-over", c.Args().First())
 		},
-		subcommands: all,
+		Subcommands: all,
 	}
 }
 
@@ -83,7 +85,7 @@ func standing(ctx context.Context, config callboard.Config, broker string) (s br
 	return s, err
 }
 
-func (p *program) standbyStatus(ctx context.Context, c *cli.Context, config callboard.Config) error {
+func standbyStatus(ctx context.Context, env *cmdutil.Env, c *cli.Context, config callboard.Config) error {
 	var failed error
 	for _, broker := range config.Brokers {
 		s, err := standing(ctx, config, broker)
@@ -96,12 +98,12 @@ func (p *program) standbyStatus(ctx context.Context, c *cli.Context, config call
 			if err != nil {
 				return err
 			}
-			if err := writeLine(p.stdout, text); err != nil {
+			if err := cmdutil.WriteLine(env.Stdout, text); err != nil {
 				return err
 			}
 			continue
 		}
-		if _, err := fmt.Fprintln(p.stdout, describeSide(broker, s)); err != nil {
+		if _, err := fmt.Fprintln(env.Stdout, describeSide(broker, s)); err != nil {
 			return err
 		}
 	}
@@ -140,7 +142,7 @@ func describeSide(broker string, s bridge.Standing) string {
 // switchTime is how long a switch may take, with commands that are under way.
 const switchTime = 10 * time.Second
 
-func (p *program) standbySwitch(ctx context.Context, _ *cli.Context, config callboard.Config) error {
+func standbySwitch(ctx context.Context, env *cmdutil.Env, _ *cli.Context, config callboard.Config) error {
 	var failed error
 	for _, broker := range config.Brokers {
 		s, err := standing(ctx, config, broker)
@@ -159,33 +161,26 @@ func (p *program) standbySwitch(ctx context.Context, _ *cli.Context, config call
 		}
 		// A side that has stepped down keeps the standing "both" until the other one answers.
 		isAnswered := func(s bridge.Standing) bool { return !s.Active && s.Stands != "both" }
-		return p.awaitStanding(ctx, config, broker, "side "+s.Side+" has not confirmed the handover; check both sides with `callboard standby status`", isAnswered)
+		return awaitStanding(ctx, env, config, broker, "side "+s.Side+" has not confirmed the handover; check both sides with `callboard standby status`", isAnswered)
 	}
-	return cmpError(failed, "none of the brokers is active; expected the active side among --broker")
+	return cmp.Or(failed, errors.New("none of the brokers is active; expected the active side among --broker"))
 }
 
-func cmpError(failed error, otherwise string) error {
-	if failed != nil {
-		return failed
-	}
-	return errors.New(otherwise)
-}
-
-func (p *program) standbyTakeOver(ctx context.Context, c *cli.Context, config callboard.Config) error {
+func standbyTakeOver(ctx context.Context, env *cmdutil.Env, c *cli.Context, config callboard.Config) error {
 	if !c.Bool("lose") {
-		return usagef("--lose is required to accept the loss of data that only the other side has")
+		return cmdutil.Usagef("--lose is required to accept the loss of data that only the other side has")
 	}
 	if len(config.Brokers) != 1 {
-		return usagef("%d brokers; expected one --broker, the side that should take over", len(config.Brokers))
+		return cmdutil.Usagef("%d brokers; expected one --broker, the side that should take over", len(config.Brokers))
 	}
 	if _, err := sideCall(ctx, config, config.Brokers[0], http.MethodPost, "/take-over"); err != nil {
 		return err
 	}
-	return p.awaitStanding(ctx, config, config.Brokers[0], "the side did not become active; if there is a witness, its vote is required", func(s bridge.Standing) bool { return s.Active })
+	return awaitStanding(ctx, env, config, config.Brokers[0], "the side did not become active; if there is a witness, its vote is required", func(s bridge.Standing) bool { return s.Active })
 }
 
 // awaitStanding waits until a side stands so.
-func (p *program) awaitStanding(ctx context.Context, config callboard.Config, broker, otherwise string, done func(bridge.Standing) bool) error {
+func awaitStanding(ctx context.Context, env *cmdutil.Env, config callboard.Config, broker, otherwise string, done func(bridge.Standing) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, switchTime)
 	defer cancel()
 	again := time.NewTicker(20 * time.Millisecond)
@@ -193,7 +188,7 @@ func (p *program) awaitStanding(ctx context.Context, config callboard.Config, br
 	for {
 		s, err := standing(ctx, config, broker)
 		if err == nil && done(s) {
-			_, err := fmt.Fprintln(p.stdout, describeSide(broker, s))
+			_, err := fmt.Fprintln(env.Stdout, describeSide(broker, s))
 			return err
 		}
 		select {

@@ -14,60 +14,63 @@ import (
 	"callboard/bridge/node"
 	"callboard/bridge/overlay"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
 )
 
-func (p *program) status() command {
-	period := seconds()
-	return command{
-		name: "status", summary: "show brokers, links, robots, queues, clients and subscriptions", args: "[ROBOT]",
-		about: `Shows the state of a running broker and all brokers reachable from it: links, robots,
+// Status returns the status command.
+func Status(env *cmdutil.Env) cmdutil.Command {
+	period := cmdutil.Seconds()
+	return cmdutil.Command{
+		Name: "status", Summary: "show brokers, links, robots, queues, clients and subscriptions", Args: "[ROBOT]",
+		About: `Shows the state of a running broker and all brokers reachable from it: links, robots,
 task queues, clients, pending notifications and subscriptions. Each robot and client
 is listed with the broker that it is connected to. Robots on which a rule has the
 same state share a row under Rules; select one with ROBOT or --robot.
 
 On a terminal, it shows the problems first, and the first rows of each table.`,
-		examples: []string{
+		Examples: []string{
 			"callboard status",
 			"callboard status r0",
 			"callboard status --robot 'r1*'",
 			"callboard status --watch",
 			"callboard status --broker ws://127.0.0.1:8800/ws --json",
 		},
-		flags: slices.Concat(connectFlags(), []cli.Flag{
+		Flags: slices.Concat(Flags(), []cli.Flag{
 			&cli.StringFlag{Name: "robot", Usage: "show only robots that match `PATTERN`, and their subscriptions"},
 			&cli.BoolFlag{Name: "all", Usage: "on a terminal, show every row instead of a summary"},
 			&cli.BoolFlag{Name: "routes", Usage: "also show notification routes between brokers"},
 			&cli.BoolFlag{Name: "watch", Usage: "refresh continuously until q or Ctrl-C"},
 			&cli.GenericFlag{Name: "interval", Value: period, Usage: "`TIME` between updates (default 1s)"},
 			&cli.BoolFlag{Name: "json", Usage: "print one object: brokers, robots, subscriptions"},
-		}, logFlags("error")),
-		run: func(ctx context.Context, c *cli.Context) error {
-			args, config, err := p.attaching(c, 0, 1, "")
+		}, cmdutil.LogFlags("error")),
+		Run: func(ctx context.Context, c *cli.Context) error {
+			args, config, err := attaching(env, c, 0, 1, "")
 			if err != nil {
 				return err
 			}
 			pattern := c.String("robot")
 			if len(args) > 0 && c.IsSet("robot") {
-				return usagef("ROBOT and --robot cannot be combined")
+				return cmdutil.Usagef("ROBOT and --robot cannot be combined")
 			}
 			if len(args) > 0 {
 				pattern = args[0]
 			}
 			if _, err := path.Match(pattern, ""); err != nil {
-				return usagef("--robot: %q is not a valid pattern; expected a name, with * for any characters and ? for one", pattern)
+				return cmdutil.Usagef("--robot: %q is not a valid pattern; expected a name, with * for any characters and ? for one", pattern)
 			}
-			print := func(p *program, l lists, _ time.Time) error {
+			print := func(env *cmdutil.Env, l lists, _ time.Time) error {
 				if err := l.keep(pattern); err != nil {
 					return err
 				}
 				if c.Bool("json") {
-					return printObject(p.stdout, l)
+					return printObject(env.Stdout, l)
 				}
-				return p.printStatus(l, shown{robots: pattern != "", routes: c.Bool("routes"), all: c.Bool("all")})
+				return printStatus(env, l, shown{robots: pattern != "", routes: c.Bool("routes"), all: c.Bool("all")})
 			}
 			client, err := dialToAsk(ctx, config)
 			if err != nil {
@@ -75,7 +78,7 @@ On a terminal, it shows the problems first, and the first rows of each table.`,
 			}
 			defer client.Close()
 			if c.Bool("watch") {
-				return p.watchBroker(ctx, client, period.or(refreshPeriod), 0, c.Bool("json"), print)
+				return watchBroker(ctx, env, client, period.Or(refreshPeriod), 0, c.Bool("json"), print)
 			}
 			l, err := ask(ctx, client)
 			if err != nil {
@@ -83,10 +86,10 @@ On a terminal, it shows the problems first, and the first rows of each table.`,
 			}
 			if n, err := l.decode(); err == nil && pattern != "" && len(n.robots) > 0 { // print reports an error
 				if hint := patternHint(n.robots, []string{pattern}); hint != "" {
-					fmt.Fprintln(p.stderr, "callboard status:", safetext.Line(strings.TrimPrefix(hint, "--robot ")))
+					fmt.Fprintln(env.Stderr, "callboard status:", safetext.Line(strings.TrimPrefix(hint, "--robot ")))
 				}
 			}
-			return print(p, l, time.Now())
+			return print(env, l, time.Now())
 		},
 	}
 }
@@ -97,7 +100,7 @@ func printObject(w io.Writer, object any) error {
 	if err != nil {
 		return err
 	}
-	return writeLine(w, text)
+	return cmdutil.WriteLine(w, text)
 }
 
 // lists are a broker's answers to list.
@@ -204,7 +207,7 @@ type shown struct {
 }
 
 // printStatus prints the lists for people.
-func (p *program) printStatus(l lists, show shown) error {
+func printStatus(env *cmdutil.Env, l lists, show shown) error {
 	n, err := l.decode()
 	if err != nil {
 		return err
@@ -212,7 +215,7 @@ func (p *program) printStatus(l lists, show shown) error {
 	now := time.Now()
 	clients := clientsOf(n.brokers, n.subscriptions)
 	sums := sumUp(n, clients)
-	if p.terminal(p.stdout) {
+	if env.Terminal(env.Stdout) {
 		n.brokers = withListedClients(n.brokers, clients)
 	}
 	parts := []part{{kind: "robot", title: "Robots", table: robotTable(n.robots, now)}, {kind: "subscription", title: "Subscriptions", table: subscriptionTable(n.subscriptions)}}
@@ -221,94 +224,94 @@ func (p *program) printStatus(l lists, show shown) error {
 			parts[0], {kind: "queue", title: "Queues", table: queueTable(n.brokers)}, {kind: "client", title: "Clients", table: clientTable(clients)}, parts[1]}
 	}
 	named := 0 // a program that reads the lines gets every name
-	if p.terminal(p.stdout) {
+	if env.Terminal(env.Stdout) {
 		named = summaryNames
 	}
-	if rules := ruleTable(n.robots, named); len(rules.rows) > 0 {
+	if rules := ruleTable(n.robots, named); len(rules.Rows) > 0 {
 		parts = append(parts, part{kind: "rule", title: "Rules", table: rules})
 	}
-	if blind := blindTable(n.subscriptions); len(blind.rows) > 0 {
+	if blind := blindTable(n.subscriptions); len(blind.Rows) > 0 {
 		parts = append(parts, part{kind: "blind", title: "Blind", table: blind})
 	}
-	if poses := poseTable(n.robots); len(poses.rows) > 0 {
+	if poses := poseTable(n.robots); len(poses.Rows) > 0 {
 		parts = append(parts, part{kind: "pose", title: "Poses", table: poses})
 	}
-	if topics := topicTable(n.robots); len(topics.rows) > 0 {
+	if topics := topicTable(n.robots); len(topics.Rows) > 0 {
 		parts = append(parts, part{kind: "topic", title: "ROS topics", table: topics})
 	}
-	if holds := holdTable(n.robots); len(holds.rows) > 0 {
+	if holds := holdTable(n.robots); len(holds.Rows) > 0 {
 		parts = append(parts, part{kind: "hold", title: "Holds", table: holds})
 	}
-	if standing := standingTable(n.brokers); len(standing.rows) > 0 {
+	if standing := standingTable(n.brokers); len(standing.Rows) > 0 {
 		parts = append(parts, part{kind: "standing", title: "Standing holds", table: standing})
 	}
-	if paused := pauseTable(n.robots); len(paused.rows) > 0 {
+	if paused := pauseTable(n.robots); len(paused.Rows) > 0 {
 		parts = append(parts, part{kind: "paused", title: "Paused goals", table: paused})
 	}
-	if drivers := driverTable(n.robots); len(drivers.rows) > 0 {
+	if drivers := driverTable(n.robots); len(drivers.Rows) > 0 {
 		parts = append(parts, part{kind: "driver", title: "Drivers", table: drivers})
 	}
-	if warnings := warningTable(n.brokers, n.robots); len(warnings.rows) > 0 {
+	if warnings := warningTable(n.brokers, n.robots); len(warnings.Rows) > 0 {
 		parts = append(parts, part{kind: "warning", title: "Warnings", table: warnings})
 	}
 	if show.routes {
 		parts = append(parts, part{kind: "route", title: "Routes", table: routeTable(n.brokers)})
-		if unlisted := unlistedRouteTable(n.brokers); len(unlisted.rows) > 0 {
+		if unlisted := unlistedRouteTable(n.brokers); len(unlisted.Rows) > 0 {
 			parts[len(parts)-1].title = "First routes"
 			parts = append(parts, part{kind: "more_routes", title: "Brokers with more routes", table: unlisted})
 		}
 	}
-	if !p.terminal(p.stdout) {
+	if !env.Terminal(env.Stdout) {
 		if !show.robots {
-			fmt.Fprintln(p.stdout, sums.fields())
+			fmt.Fprintln(env.Stdout, sums.fields())
 		}
 		for _, part := range parts {
-			part.table.lines(p.stdout, part.kind)
+			part.table.Lines(env.Stdout, part.kind)
 		}
 		return nil
 	}
 	if !show.robots && !show.all {
 		parts = summarize(n, parts)
 	}
-	p.printParts(parts, sums, show)
+	printParts(env, parts, sums, show)
 	return nil
 }
 
 // part is one of the tables of a status.
 type part struct {
 	kind, title string
-	table       table
+	table       cmdutil.Table
 	most        int // rows that a terminal shows; 0: all
 }
 
 // printParts prints the tables on a terminal, a summary before them.
-func (p *program) printParts(parts []part, s sums, show shown) {
-	style := style{p.colours(p.stdout)}
+func printParts(env *cmdutil.Env, parts []part, s sums, show shown) {
+	style := cmdutil.Style{On: env.Colours(env.Stdout)}
 	if !show.robots {
-		fmt.Fprintln(p.stdout, p.wrapped(s.words()))
+		fmt.Fprintln(env.Stdout, env.Wrapped(s.words()))
 	}
 	var left []string
 	for _, part := range parts {
-		if (part.kind == "link" || part.kind == "queue") && len(part.table.rows) == 0 {
+		if (part.kind == "link" || part.kind == "queue") && len(part.table.Rows) == 0 {
 			continue // it has no neighbours; nobody serves anything
 		}
-		fmt.Fprintf(safetext.Raw(p.stdout), "\n%s (%d)\n", style.bold(part.title), len(part.table.rows))
+		fmt.Fprintf(safetext.Raw(env.Stdout), "\n%s (%d)\n", style.Bold(part.title), len(part.table.Rows))
 		omitted := 0
-		if part.most > 0 && len(part.table.rows) > part.most+1 {
-			omitted = len(part.table.rows) - part.most
-			part.table.rows = part.table.rows[:part.most]
+		if part.most > 0 && len(part.table.Rows) > part.most+1 {
+			omitted = len(part.table.Rows) - part.most
+			part.table.Rows = part.table.Rows[:part.most]
 		}
-		if len(part.table.rows) > 0 {
-			left = append(left, p.printTable(&part.table)...)
+		if len(part.table.Rows) > 0 {
+			left = append(left, env.PrintTable(&part.table)...)
 		}
 		if omitted > 0 {
-			fmt.Fprintln(safetext.Raw(p.stdout), style.dim(fmt.Sprintf("… and %d more; use --all", omitted)))
+			fmt.Fprintln(safetext.Raw(env.Stdout), style.Dim(fmt.Sprintf("… and %d more; use --all", omitted)))
 		}
 	}
 	if len(left) > 0 {
 		slices.Sort(left)
 		text := "No room for " + strings.ToLower(strings.Join(slices.Compact(left), ", ")) + "; use a wider terminal or --json to see everything."
-		fmt.Fprintf(safetext.Raw(p.stdout), "\n%s\n", style.dim(p.wrapped(text)))
+		fmt.Fprintf(safetext.Raw(env.Stdout), "\n%s\n", style.Dim(env.Wrapped(text)))
 	}
 }
 
@@ -371,14 +374,14 @@ func (s sums) words() string {
 	case s.registry != "":
 		registry = ", the registry at " + s.registry
 	}
-	return plural(s.brokers, "broker") + some(s.silent, "silent") + ", " +
-		plural(s.robots, "robot") + some(s.down, "away") + ", " +
-		plural(s.clients, "client") + some(s.away, "away") + ", " +
-		fmt.Sprintf("%s, %d waiting, %d lost", plural(s.subscriptions, "subscription"), s.waiting, s.lost) + registry
+	return phrase.Plural(s.brokers, "broker") + some(s.silent, "silent") + ", " +
+		phrase.Plural(s.robots, "robot") + some(s.down, "away") + ", " +
+		phrase.Plural(s.clients, "client") + some(s.away, "away") + ", " +
+		fmt.Sprintf("%s, %d waiting, %d lost", phrase.Plural(s.subscriptions, "subscription"), s.waiting, s.lost) + registry
 }
 
 // fields returns the sums as a line for programs.
 func (s sums) fields() string {
 	return fmt.Sprintf("summary brokers=%d silent=%d robots=%d away=%d clients=%d clients_away=%d subscriptions=%d waiting=%d lost=%d registry=%s",
-		s.brokers, s.silent, s.robots, s.down, s.clients, s.away, s.subscriptions, s.waiting, s.lost, dash(s.registry))
+		s.brokers, s.silent, s.robots, s.down, s.clients, s.away, s.subscriptions, s.waiting, s.lost, cmdutil.Dash(s.registry))
 }

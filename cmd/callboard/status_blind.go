@@ -5,17 +5,18 @@ import (
 	"strings"
 
 	"callboard/bridge/node"
+	"callboard/cmd/callboard/internal/cmdutil"
 )
 
 // blindTable lists why subscriptions are blind, one row for each cause.
-func blindTable(subscriptions []node.Subscription) table {
-	t := table{headings: []string{"CLIENT", "ID", "COUNT", "ROBOTS", "CAUSE"}, right: numbers(2), spare: []int{0}}
+func blindTable(subscriptions []node.Subscription) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"CLIENT", "ID", "COUNT", "ROBOTS", "CAUSE"}, Right: cmdutil.Numbers(2), Spare: []int{0}}
 	for _, s := range subscriptions {
 		for _, row := range blindRows(s.Blind) {
-			t.add(append([]string{dash(s.Client), s.ID}, row...)...)
+			t.Add(append([]string{cmdutil.Dash(s.Client), s.ID}, row...)...)
 		}
 	}
-	t.sort()
+	t.Sort()
 	return t
 }
 

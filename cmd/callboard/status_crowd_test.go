@@ -8,7 +8,9 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
+	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 
@@ -47,7 +49,7 @@ func TestStatusCountsClientsBeyondTheListedOnes(t *testing.T) {
 	check(err)
 	defer client.Close()
 	// The lists of a status are separate requests, so they agree only once nothing changes.
-	until(t, "the broker has seen all subscribers leave", func() bool {
+	rigtest.Of(t).Until("the broker has seen all subscribers leave", func() bool {
 		text, err := client.List(t.Context(), "subscriptions")
 		check(err)
 		return !strings.Contains(string(text), `"attached":true`)
@@ -55,8 +57,8 @@ func TestStatusCountsClientsBeyondTheListedOnes(t *testing.T) {
 	answers, err := ask(t.Context(), client)
 	check(err)
 	var out strings.Builder
-	p := &program{stdout: &out, getenv: func(string) string { return "" }}
-	check(p.printStatus(answers, shown{routes: true}))
+	env := &cmdutil.Env{Stdout: &out, Getenv: func(string) string { return "" }}
+	check(printStatus(env, answers, shown{routes: true}))
 	summary, rows, _ := strings.Cut(out.String(), "\n")
 	if listed := strings.Count(rows, "\nclient "); !strings.Contains(summary, " clients=1200 ") || listed != 1200 {
 		t.Errorf("%d clients are listed after %q; expected 1200", listed, summary)

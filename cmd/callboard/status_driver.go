@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"callboard/bridge/node"
+	"callboard/cmd/callboard/internal/cmdutil"
 )
 
 // driverTable shows who is driving each robot. Deadlines are by the clock of the robot's
 // broker, which may differ from ours, so they are not shown as time remaining.
-func driverTable(robots []node.Robot) table {
-	t := table{headings: []string{"ROBOT", "SENDER", "COMMAND", "UNTIL"}}
+func driverTable(robots []node.Robot) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"ROBOT", "SENDER", "COMMAND", "UNTIL"}}
 	for _, r := range robots {
 		d := r.Driver
 		if d == nil {
@@ -24,8 +25,8 @@ func driverTable(robots []node.Robot) table {
 		if d.Tied {
 			ends = append(ends, "disconnected")
 		}
-		t.add(r.Robot.Robot, dash(d.Name), d.Command, cmp.Or(strings.Join(ends, " or "), "replaced"))
+		t.Add(r.Robot.Robot, cmdutil.Dash(d.Name), d.Command, cmp.Or(strings.Join(ends, " or "), "replaced"))
 	}
-	t.sort()
+	t.Sort()
 	return t
 }

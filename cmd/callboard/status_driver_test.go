@@ -17,7 +17,7 @@ func TestStatusShowsDrivers(t *testing.T) {
 	} {
 		var out strings.Builder
 		drivers := driverTable([]node.Robot{{Robot: robots.Robot{Robot: "r", Driver: driver}}})
-		if drivers.lines(&out, "driver"); !regexp.MustCompile(want).MatchString(out.String()) {
+		if drivers.Lines(&out, "driver"); !regexp.MustCompile(want).MatchString(out.String()) {
 			t.Errorf("got %q, want %s", out.String(), want)
 		}
 	}

@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"callboard/bridge/node"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/subscribe/protocol"
 )
 
 // holdTable shows each hold of the held robots.
-func holdTable(robots []node.Robot) table {
-	t := table{headings: []string{"ROBOT", "STATE", "BY", "SINCE", "STOP", "STORED", "AGE", "TOKEN", "PATTERN", "REASON"}}
+func holdTable(robots []node.Robot) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"ROBOT", "STATE", "BY", "SINCE", "STOP", "STORED", "AGE", "TOKEN", "PATTERN", "REASON"}}
 	for _, r := range robots {
 		hold := r.Hold
 		if hold == nil {
@@ -30,15 +31,15 @@ func holdTable(robots []node.Robot) table {
 			stored = "no: " + hold.Unstored
 		}
 		for _, e := range holdsOf(r) {
-			holder := dash(e.By)
+			holder := cmdutil.Dash(e.By)
 			if e.Rule != "" {
 				holder = "rule " + e.Rule
 			}
 			since := time.Unix(int64(e.Since), 0).Format(time.RFC3339)
-			t.add(r.Robot.Robot, state, holder, since, stop, stored, e.Age(unixNow()).String(), dash(e.Token), dash(e.Pattern), dash(e.Reason))
+			t.Add(r.Robot.Robot, state, holder, since, stop, stored, e.Age(unixNow()).String(), cmdutil.Dash(e.Token), cmdutil.Dash(e.Pattern), cmdutil.Dash(e.Reason))
 		}
 	}
-	t.sort()
+	t.Sort()
 	return t
 }
 
@@ -51,14 +52,14 @@ func holdsOf(r node.Robot) []protocol.HoldEntry {
 }
 
 // standingTable shows the holds on patterns that any broker knows.
-func standingTable(brokers []node.Broker) table {
-	t := table{headings: []string{"PATTERN", "BY", "AGE", "TOKEN", "REASON"}}
+func standingTable(brokers []node.Broker) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"PATTERN", "BY", "AGE", "TOKEN", "REASON"}}
 	var shown []protocol.HoldEntry
 	for _, b := range brokers {
 		for _, e := range b.Standing {
 			if !slices.Contains(shown, e) {
 				shown = append(shown, e)
-				t.add(e.Pattern, dash(e.By), e.Age(unixNow()).String(), dash(e.Token), dash(e.Reason))
+				t.Add(e.Pattern, cmdutil.Dash(e.By), e.Age(unixNow()).String(), cmdutil.Dash(e.Token), cmdutil.Dash(e.Reason))
 			}
 		}
 	}
@@ -66,13 +67,13 @@ func standingTable(brokers []node.Broker) table {
 }
 
 // pauseTable shows the goals that wait for the end of a limit.
-func pauseTable(robots []node.Robot) table {
-	t := table{headings: []string{"ROBOT", "SENDER", "RULES"}}
+func pauseTable(robots []node.Robot) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"ROBOT", "SENDER", "RULES"}}
 	for _, r := range robots {
 		if d := r.Driver; d != nil && d.PausedBy != nil {
-			t.add(r.Robot.Robot, dash(d.Name), strings.Join(*d.PausedBy, ","))
+			t.Add(r.Robot.Robot, cmdutil.Dash(d.Name), strings.Join(*d.PausedBy, ","))
 		}
 	}
-	t.sort()
+	t.Sort()
 	return t
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"callboard/bridge/node"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -20,8 +22,8 @@ var unusable = []struct {
 }
 
 // warningTable lists what keeps readings from reaching conditions, although robots and links are up.
-func warningTable(brokers []node.Broker, robots []node.Robot) table {
-	t := table{headings: []string{"ABOUT", "PROBLEM"}}
+func warningTable(brokers []node.Broker, robots []node.Robot) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"ABOUT", "PROBLEM"}}
 	var holders, choices []string
 	for _, b := range brokers {
 		if b.Registry != "" {
@@ -30,23 +32,23 @@ func warningTable(brokers []node.Broker, robots []node.Robot) table {
 	}
 	if len(slices.Compact(holders)) > 1 {
 		slices.Sort(choices)
-		t.add("registry", "the brokers disagree, so robots are missing ("+strings.Join(choices, ", ")+"); set the same registry.broker on all")
+		t.Add("registry", "the brokers disagree, so robots are missing ("+strings.Join(choices, ", ")+"); set the same registry.broker on all")
 	}
 	addPausedReplay(&t, robots)
 	for _, r := range robots {
 		if r.State == protocol.RobotUp && r.Error != "" {
-			t.add(r.Robot.Robot, r.Error)
+			t.Add(r.Robot.Robot, r.Error)
 		}
 	}
 	for _, r := range robots {
 		if r.ROS != nil {
 			for _, text := range r.ROS.Warnings {
-				t.add(r.Robot.Robot, text)
+				t.Add(r.Robot.Robot, text)
 			}
 		}
 		for _, u := range unusable {
 			if n := r.Skipped[u.reason.String()]; n > 0 {
-				t.add(r.Robot.Robot, plural(int(n), "message")+" produced no reading: "+u.cause)
+				t.Add(r.Robot.Robot, phrase.Plural(int(n), "message")+" produced no reading: "+u.cause)
 			}
 		}
 	}

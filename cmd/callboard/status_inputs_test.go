@@ -25,7 +25,7 @@ func TestStatusWarnings(t *testing.T) {
 		{"b1", robot("bad_payload"), "the payload did not fit"},
 	} {
 		brokers := []node.Broker{{ID: "b1", Registry: "b1"}, {ID: "b2", Registry: tt.registry}}
-		if got := fmt.Sprint(warningTable(brokers, tt.robots).rows); !strings.Contains(got, tt.want) {
+		if got := fmt.Sprint(warningTable(brokers, tt.robots).Rows); !strings.Contains(got, tt.want) {
 			t.Errorf("got %s, want %s", got, tt.want)
 		}
 	}

@@ -21,16 +21,22 @@ type slowLaser chan struct{}
 func (slowLaser) Devices() []server.DeviceInfo {
 	return []server.DeviceInfo{{Interf: player.InterfaceLaser, Driver: "sicklms200"}}
 }
-func (slowLaser) Attach(server.Publisher)  {}
+
+func (slowLaser) Attach(server.Publisher) {}
+
 func (l slowLaser) Open(player.Addr) error { <-l; return nil }
-func (slowLaser) Close(player.Addr)        {}
-func (slowLaser) Handle(c *server.Call)    { c.Nack(nil) }
+
+func (slowLaser) Close(player.Addr) {}
+
+func (slowLaser) Handle(c *server.Call) { c.Nack(nil) }
 
 type discardingSink struct{}
 
 func (discardingSink) Matched(string, *subscribe.Matched, time.Time) {}
-func (discardingSink) Robot(robots.Event)                            {}
-func (discardingSink) Failed(subscribe.Failure)                      {}
+
+func (discardingSink) Robot(robots.Event) {}
+
+func (discardingSink) Failed(subscribe.Failure) {}
 
 func TestStatusShowsOpeningDevices(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -54,7 +60,7 @@ func TestStatusShowsOpeningDevices(t *testing.T) {
 		running.Go(func() { _ = all.Run(t.Context()) })
 		status := func() string {
 			synctest.Wait()
-			return fmt.Sprint(robotTable([]node.Robot{{Robot: all.List()[0]}}, time.Now()).rows)
+			return fmt.Sprint(robotTable([]node.Robot{{Robot: all.List()[0]}}, time.Now()).Rows)
 		}
 		<-time.After(90 * time.Second)
 		if got := status(); !strings.Contains(got, "laser:0 (opening for 1m") {

@@ -4,10 +4,12 @@ import (
 	"slices"
 
 	"callboard/bridge/node"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/player/problem"
 )
 
 // addPausedReplay adds one warning for all robots whose replay is paused.
-func addPausedReplay(warnings *table, robots []node.Robot) {
+func addPausedReplay(warnings *cmdutil.Table, robots []node.Robot) {
 	var names []string
 	for _, r := range robots {
 		if r.ReplayPaused {
@@ -15,6 +17,6 @@ func addPausedReplay(warnings *table, robots []node.Robot) {
 		}
 	}
 	if len(names) > 0 {
-		warnings.add("replay", "it is paused; resume it with: callboard send "+shellWord(slices.Min(names))+" pause off")
+		warnings.Add("replay", "it is paused; resume it with: callboard send "+problem.ShellWord(slices.Min(names))+" pause off")
 	}
 }

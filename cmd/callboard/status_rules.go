@@ -9,11 +9,12 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
+	"callboard/cmd/callboard/internal/cmdutil"
 )
 
 // ruleTable lists the rules' states. Robots that agree on a rule share a row, which names
 // the first most of them, or all if most is 0.
-func ruleTable(robots []node.Robot, most int) table {
+func ruleTable(robots []node.Robot, most int) cmdutil.Table {
 	type key struct{ rule, state, limit, limiting, cause string }
 	names, events := map[key][]string{}, map[key]uint64{}
 	for _, r := range robots {
@@ -36,11 +37,11 @@ func ruleTable(robots []node.Robot, most int) table {
 			events[k] += s.Count
 		}
 	}
-	t := table{headings: []string{"RULE", "STATE", "LIMITING", "LIMIT", "EVENTS", "COUNT", "ROBOTS", "CAUSE"}, right: numbers(4, 5), spare: []int{4, 3}}
+	t := cmdutil.Table{Headings: []string{"RULE", "STATE", "LIMITING", "LIMIT", "EVENTS", "COUNT", "ROBOTS", "CAUSE"}, Right: cmdutil.Numbers(4, 5), Spare: []int{4, 3}}
 	for k, all := range names {
-		t.add(k.rule, k.state, dash(k.limiting), dash(k.limit), strconv.FormatUint(events[k], 10), strconv.Itoa(len(all)), listFirst(all, most), dash(k.cause))
+		t.Add(k.rule, k.state, cmdutil.Dash(k.limiting), cmdutil.Dash(k.limit), strconv.FormatUint(events[k], 10), strconv.Itoa(len(all)), listFirst(all, most), cmdutil.Dash(k.cause))
 	}
-	t.sort()
+	t.Sort()
 	return t
 }
 

@@ -24,7 +24,7 @@ func TestStatusGroupsRuleStates(t *testing.T) {
 	}
 	var out strings.Builder
 	short, whole := ruleTable(fleet, 3), ruleTable(fleet, 0)
-	short.lines(&out, "rule")
+	short.Lines(&out, "rule")
 	const want = `rule ahead state=active limiting=yes limit=forward=0 events=1 count=1 robots=r7 cause=-
 rule ahead state=blind limiting=yes limit=forward=0 events=2 count=2 robots=r9,r10 cause="no laser"
 rule ahead state=clear limiting=no limit=forward=0 events=997 count=997 robots=r0,r1,r2,… cause=-
@@ -32,7 +32,7 @@ rule ahead state=clear limiting=no limit=forward=0 events=997 count=997 robots=r
 	if out.String() != want {
 		t.Errorf("got\n%swant\n%s", out.String(), want)
 	}
-	if n := strings.Count(whole.rows[2][6], "r"); n != 997 {
+	if n := strings.Count(whole.Rows[2][6], "r"); n != 997 {
 		t.Errorf("the whole table names %d clear robots, want 997", n)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/subscribe/protocol"
 )
@@ -42,7 +43,7 @@ func summarize(n network, parts []part) []part {
 }
 
 // problemTable has one row for each problem, with all brokers, links, clients or robots that have it.
-func problemTable(n network) table {
+func problemTable(n network) cmdutil.Table {
 	var problems []string // in the order of their first occurrence
 	affected := map[string][]string{}
 	add := func(name string, texts ...string) {
@@ -73,9 +74,9 @@ func problemTable(n network) table {
 	for _, r := range n.robots {
 		add(r.Robot.Robot, slices.Concat(connectionProblems(r), holdProblems(r), ruleProblems(r))...)
 	}
-	t := table{headings: []string{"COUNT", "WHO", "PROBLEM"}, right: numbers(0)}
+	t := cmdutil.Table{Headings: []string{"COUNT", "WHO", "PROBLEM"}, Right: cmdutil.Numbers(0)}
 	for _, text := range problems {
-		t.add(strconv.Itoa(len(affected[text])), listFirst(affected[text], summaryNames), text)
+		t.Add(strconv.Itoa(len(affected[text])), listFirst(affected[text], summaryNames), text)
 	}
 	return t
 }

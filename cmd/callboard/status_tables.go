@@ -9,19 +9,20 @@ import (
 	"time"
 
 	"callboard/bridge/node"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )
 
 // brokerTable lists the brokers; of one that did not answer little is known.
-func brokerTable(brokers []node.Broker) table {
-	t := table{headings: []string{"ID", "URL", "ROBOTS", "UP", "CLIENTS", "ATTACHED", "SUBSCRIPTIONS", "ROUTES", "WAITING", "LOST", "MEMORY", "DISK", "LINKS", "NOTE"}, right: numbers(2, 3, 4, 5, 6, 7, 8, 9, 10, 11),
-		spare: []int{7, 11, 5, 10, 12, 3, 6, 1}}
+func brokerTable(brokers []node.Broker) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"ID", "URL", "ROBOTS", "UP", "CLIENTS", "ATTACHED", "SUBSCRIPTIONS", "ROUTES", "WAITING", "LOST", "MEMORY", "DISK", "LINKS", "NOTE"}, Right: cmdutil.Numbers(2, 3, 4, 5, 6, 7, 8, 9, 10, 11),
+		Spare: []int{7, 11, 5, 10, 12, 3, 6, 1}}
 	for _, b := range brokers {
-		linked := dash(strings.Join(b.Links, ","))
+		linked := cmdutil.Dash(strings.Join(b.Links, ","))
 		if b.Source == "" {
-			t.add(b.ID, dash(b.URL), "-", "-", "-", "-", "-", "-", "-", "-", "-", "-", linked, cmp.Or(b.Error, "does not answer"))
+			t.Add(b.ID, cmdutil.Dash(b.URL), "-", "-", "-", "-", "-", "-", "-", "-", "-", "-", linked, cmp.Or(b.Error, "does not answer"))
 			continue
 		}
 		var notes []string
@@ -35,15 +36,15 @@ func brokerTable(brokers []node.Broker) table {
 			notes = append(notes, "inboxes gave way")
 		}
 		if p := b.Proximity; p != nil && p.Late > 0 {
-			notes = append(notes, plural(int(p.Late), "late pose")+" (last: "+p.LastLate+")")
+			notes = append(notes, phrase.Plural(int(p.Late), "late pose")+" (last: "+p.LastLate+")")
 		}
 		if p := b.Proximity; p != nil && len(p.Adrift) > 0 {
-			notes = append(notes, plural(len(p.Adrift), "clock")+" adrift (first: "+p.Adrift[0]+")")
+			notes = append(notes, phrase.Plural(len(p.Adrift), "clock")+" adrift (first: "+p.Adrift[0]+")")
 		}
-		t.add(b.ID, b.URL, strconv.Itoa(b.Robots), strconv.Itoa(b.Up), strconv.Itoa(b.Clients), strconv.Itoa(b.Attached),
-			strconv.Itoa(b.Subscriptions), strconv.Itoa(b.RouteCount), strconv.Itoa(b.Waiting), strconv.FormatUint(b.Lost, 10), share(b.Memory, b.MemoryLimit), share(b.Disk, b.DiskLimit), linked, dash(strings.Join(notes, ",")))
+		t.Add(b.ID, b.URL, strconv.Itoa(b.Robots), strconv.Itoa(b.Up), strconv.Itoa(b.Clients), strconv.Itoa(b.Attached),
+			strconv.Itoa(b.Subscriptions), strconv.Itoa(b.RouteCount), strconv.Itoa(b.Waiting), strconv.FormatUint(b.Lost, 10), share(b.Memory, b.MemoryLimit), share(b.Disk, b.DiskLimit), linked, cmdutil.Dash(strings.Join(notes, ",")))
 	}
-	t.sort()
+	t.Sort()
 	return t
 }
 
@@ -68,8 +69,8 @@ func sendings(cost float64) string {
 }
 
 // linkTable lists each link once, as the first broker that tells of it sees it.
-func linkTable(brokers []node.Broker, now time.Time) table {
-	t := table{headings: []string{"LINK", "STATE", "FOR", "SENT", "RECEIVED", "WAITING", "COMPRESSED", "COST", "MULTICAST", "PROBLEM"}, right: numbers(2, 3, 4, 5, 7), spare: []int{6, 5}}
+func linkTable(brokers []node.Broker, now time.Time) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"LINK", "STATE", "FOR", "SENT", "RECEIVED", "WAITING", "COMPRESSED", "COST", "MULTICAST", "PROBLEM"}, Right: cmdutil.Numbers(2, 3, 4, 5, 7), Spare: []int{6, 5}}
 	seen := map[[2]string]bool{}
 	for _, b := range brokers {
 		for _, n := range b.Neighbours {
@@ -81,16 +82,16 @@ func linkTable(brokers []node.Broker, now time.Time) table {
 			if n.Up {
 				state = "up"
 			}
-			t.add(b.ID+"-"+n.ID, state, ago(now, n.Since), size(n.Sent), size(n.Received), size(uint64(n.Waiting)), strconv.FormatBool(n.Compressed), sendings(n.Cost), multicast(now, n.Segment), dash(n.Problem))
+			t.Add(b.ID+"-"+n.ID, state, ago(now, n.Since), cmdutil.Size(n.Sent), cmdutil.Size(n.Received), cmdutil.Size(uint64(n.Waiting)), strconv.FormatBool(n.Compressed), sendings(n.Cost), multicast(now, n.Segment), cmdutil.Dash(n.Problem))
 		}
 	}
-	t.sort()
+	t.Sort()
 	return t
 }
 
 // queueTable lists the queues of tasks, each at the broker where it lives.
-func queueTable(brokers []node.Broker) table {
-	t := table{headings: []string{"QUEUE", "BROKER", "KIND", "WAITING", "OLDEST", "IN_HAND", "SERVERS", "AWAY", "ACCEPTED", "ENDED", "RATE"}, right: numbers(3, 4, 5, 6, 7, 8, 9, 10), spare: []int{9, 8, 7, 2}}
+func queueTable(brokers []node.Broker) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"QUEUE", "BROKER", "KIND", "WAITING", "OLDEST", "IN_HAND", "SERVERS", "AWAY", "ACCEPTED", "ENDED", "RATE"}, Right: cmdutil.Numbers(3, 4, 5, 6, 7, 8, 9, 10), Spare: []int{9, 8, 7, 2}}
 	for _, b := range brokers {
 		for _, q := range b.Queues {
 			kind, oldest := "passing", "-"
@@ -100,11 +101,11 @@ func queueTable(brokers []node.Broker) table {
 			if q.Waiting > 0 {
 				oldest = strconv.FormatFloat(q.Oldest, 'f', 1, 64) + "s"
 			}
-			t.add(q.Name, b.ID, kind, strconv.Itoa(q.Waiting), oldest, strconv.Itoa(q.InHand), strconv.Itoa(q.Servers), strconv.Itoa(q.Away),
+			t.Add(q.Name, b.ID, kind, strconv.Itoa(q.Waiting), oldest, strconv.Itoa(q.InHand), strconv.Itoa(q.Servers), strconv.Itoa(q.Away),
 				strconv.FormatUint(q.Accepted, 10), strconv.FormatUint(q.Ended, 10), strconv.FormatFloat(q.Rate, 'f', 1, 64)+"/s")
 		}
 	}
-	t.sort()
+	t.Sort()
 	return t
 }
 
@@ -113,25 +114,12 @@ func share(used, limit int64) string {
 	if limit == 0 {
 		return "-"
 	}
-	return size(uint64(max(used, 0))) + "/" + size(uint64(max(limit, 0)))
-}
-
-// size words a number of bytes.
-func size(n uint64) string {
-	units := []string{"B", "kB", "MB", "GB", "TB"}
-	v, i := float64(n), 0
-	for v >= 1000 && i < len(units)-1 {
-		v, i = v/1000, i+1
-	}
-	if i == 0 || v >= 100 {
-		return strconv.FormatFloat(v, 'f', 0, 64) + units[i]
-	}
-	return strconv.FormatFloat(v, 'f', 1, 64) + units[i]
+	return cmdutil.Size(uint64(max(used, 0))) + "/" + cmdutil.Size(uint64(max(limit, 0)))
 }
 
 // routeTable lists the way of each client's notifications of each source, put
 // together of what the brokers on it tell.
-func routeTable(brokers []node.Broker) table {
+func routeTable(brokers []node.Broker) cmdutil.Table {
 	type key struct{ client, source string }
 	type step struct{ from, at, down string }
 	steps := map[key][]step{}
@@ -143,7 +131,7 @@ func routeTable(brokers []node.Broker) table {
 			acknowledged[k] = max(acknowledged[k], r.Num)
 		}
 	}
-	t := table{headings: []string{"CLIENT", "SOURCE", "ACKNOWLEDGED", "PATH"}, right: numbers(2)}
+	t := cmdutil.Table{Headings: []string{"CLIENT", "SOURCE", "ACKNOWLEDGED", "PATH"}, Right: cmdutil.Numbers(2)}
 	for k, all := range steps {
 		path := []string{all[0].from}
 		for range all {
@@ -157,21 +145,21 @@ func routeTable(brokers []node.Broker) table {
 			}
 			path = append(path, all[i].down)
 		}
-		t.add(dash(k.client), k.source, strconv.FormatUint(acknowledged[k], 10), strings.Join(path, "→"))
+		t.Add(cmdutil.Dash(k.client), k.source, strconv.FormatUint(acknowledged[k], 10), strings.Join(path, "→"))
 	}
-	t.sort()
+	t.Sort()
 	return t
 }
 
 // unlistedRouteTable lists the brokers that have more routes than they list.
-func unlistedRouteTable(brokers []node.Broker) table {
-	t := table{headings: []string{"BROKER", "ROUTES", "LISTED"}, right: numbers(1, 2)}
+func unlistedRouteTable(brokers []node.Broker) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"BROKER", "ROUTES", "LISTED"}, Right: cmdutil.Numbers(1, 2)}
 	for _, b := range brokers {
 		if b.RouteCount > len(b.Routes) {
-			t.add(b.ID, strconv.Itoa(b.RouteCount), strconv.Itoa(len(b.Routes)))
+			t.Add(b.ID, strconv.Itoa(b.RouteCount), strconv.Itoa(len(b.Routes)))
 		}
 	}
-	t.sort()
+	t.Sort()
 	return t
 }
 
@@ -202,16 +190,16 @@ func listRobotDevices(r node.Robot, now time.Time) string {
 	return strings.Join(devices, " ")
 }
 
-func robotTable(robots []node.Robot, now time.Time) table {
-	t := table{headings: []string{"ROBOT", "STATE", "FOR", "BROKER", "PLAYER", "GATEWAY", "WORLD", "READINGS", "MATCHED", "LOST", "DEVICES"}, right: numbers(2, 7, 8, 9),
-		spare: []int{6, 5, 8, 4}}
+func robotTable(robots []node.Robot, now time.Time) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"ROBOT", "STATE", "FOR", "BROKER", "PLAYER", "GATEWAY", "WORLD", "READINGS", "MATCHED", "LOST", "DEVICES"}, Right: cmdutil.Numbers(2, 7, 8, 9),
+		Spare: []int{6, 5, 8, 4}}
 	shared := map[string]int{} // robots on a port
 	for _, r := range robots {
 		shared[r.Broker+" "+r.Gateway]++
 	}
 	for _, r := range robots {
 		about := listRobotDevices(r, now)
-		gateway := dash(r.Gateway)
+		gateway := cmdutil.Dash(r.Gateway)
 		if r.Gateway != "" && shared[r.Broker+" "+r.Gateway] > 1 {
 			gateway += " index " + strconv.Itoa(r.Number)
 		}
@@ -233,31 +221,31 @@ func robotTable(robots []node.Robot, now time.Time) table {
 		if r.Published {
 			r.Player = "published"
 		}
-		t.add(r.Robot.Robot, state, ago(now, r.Since), dash(r.Broker), dash(r.Player), gateway, dash(r.World),
-			strconv.FormatUint(r.Readings, 10), strconv.FormatUint(r.Matched, 10), strconv.FormatUint(r.Lost, 10), dash(about))
+		t.Add(r.Robot.Robot, state, ago(now, r.Since), cmdutil.Dash(r.Broker), cmdutil.Dash(r.Player), gateway, cmdutil.Dash(r.World),
+			strconv.FormatUint(r.Readings, 10), strconv.FormatUint(r.Matched, 10), strconv.FormatUint(r.Lost, 10), cmdutil.Dash(about))
 	}
-	t.sort()
+	t.Sort()
 	return t
 }
 
 // poseTable lists the robots by the source of their pose.
-func poseTable(robots []node.Robot) table {
+func poseTable(robots []node.Robot) cmdutil.Table {
 	names := map[string][]string{}
 	for _, r := range robots {
 		if r.PoseSource != "" {
 			names[r.PoseSource] = append(names[r.PoseSource], r.Robot.Robot)
 		}
 	}
-	t := table{headings: []string{"SOURCE", "FRAME", "ROBOTS"}}
+	t := cmdutil.Table{Headings: []string{"SOURCE", "FRAME", "ROBOTS"}}
 	for source, list := range names {
 		frame := "world"
 		if source == player.SourceOdometry.String() {
 			frame = "odometry only"
 		}
 		slices.SortFunc(list, phrase.Compare)
-		t.add(source, frame, strings.Join(list, " "))
+		t.Add(source, frame, strings.Join(list, " "))
 	}
-	t.sort()
+	t.Sort()
 	return t
 }
 
@@ -328,31 +316,31 @@ func clientsOf(brokers []node.Broker, subscriptions []node.Subscription) map[cli
 }
 
 // clientTable lists the clients, and where they are.
-func clientTable(clients map[clientName]*clientTotals) table {
-	t := table{headings: []string{"CLIENT", "BROKER", "STATE", "ADDRESS", "SUBSCRIPTIONS", "SOURCES", "NOTIFICATIONS", "UNACKNOWLEDGED", "WAITING", "LOST"}, right: numbers(4, 5, 6, 7, 8, 9),
-		spare: []int{3, 5, 6, 7}}
+func clientTable(clients map[clientName]*clientTotals) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"CLIENT", "BROKER", "STATE", "ADDRESS", "SUBSCRIPTIONS", "SOURCES", "NOTIFICATIONS", "UNACKNOWLEDGED", "WAITING", "LOST"}, Right: cmdutil.Numbers(4, 5, 6, 7, 8, 9),
+		Spare: []int{3, 5, 6, 7}}
 	for k, c := range clients {
 		lost := "-"
 		if c.lost != nil {
 			lost = strconv.FormatUint(*c.lost, 10)
 		}
-		t.add(dash(k.name), dash(k.broker), c.state(), dash(k.remote), strconv.Itoa(c.subscriptions), strconv.Itoa(c.sources),
+		t.Add(cmdutil.Dash(k.name), cmdutil.Dash(k.broker), c.state(), cmdutil.Dash(k.remote), strconv.Itoa(c.subscriptions), strconv.Itoa(c.sources),
 			strconv.FormatUint(c.last, 10), strconv.FormatUint(c.behind(), 10), strconv.Itoa(c.waiting), lost)
 	}
-	t.sort()
+	t.Sort()
 	return t
 }
 
-func subscriptionTable(subscriptions []node.Subscription) table {
-	t := table{headings: []string{"CLIENT", "ID", "ROBOTS", "MATCHING", "OPTIONS", "CONDITION"}, right: numbers(3), spare: []int{4}}
+func subscriptionTable(subscriptions []node.Subscription) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"CLIENT", "ID", "ROBOTS", "MATCHING", "OPTIONS", "CONDITION"}, Right: cmdutil.Numbers(3), Spare: []int{4}}
 	for _, s := range subscriptions {
 		robots := "*"
 		if len(s.Robots) > 0 {
 			robots = strings.Join(s.Robots, ",")
 		}
-		t.add(dash(s.Client), s.ID, robots, strconv.Itoa(s.Matching), dash(options(s)), s.Condition)
+		t.Add(cmdutil.Dash(s.Client), s.ID, robots, strconv.Itoa(s.Matching), cmdutil.Dash(options(s)), s.Condition)
 	}
-	t.sort()
+	t.Sort()
 	return t
 }
 
@@ -401,16 +389,4 @@ func ago(now time.Time, since float64) string {
 		return strconv.Itoa(int(d.Hours())) + "h"
 	}
 	return strconv.Itoa(int(d.Hours()/24)) + "d"
-}
-
-// dash stands for nothing.
-func dash(text string) string { return cmp.Or(text, "-") }
-
-// numbers are the columns that are set to the right.
-func numbers(columns ...int) map[int]bool {
-	right := map[int]bool{}
-	for _, c := range columns {
-		right[c] = true
-	}
-	return right
 }

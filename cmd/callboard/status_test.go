@@ -6,32 +6,15 @@ import (
 	"testing"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdutil"
+
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestTable(t *testing.T) {
-	made := table{headings: []string{"NAME", "N", "WHAT"}, right: numbers(1)}
-	made.add("b", "7", "one two")
-	made.add("ä", "1000", "-")
-	var aligned, piped, lines strings.Builder
-	made.print(&aligned, style{}, 0)
-	made.printTabs(&piped)
-	made.lines(&lines, "thing")
-	for _, c := range [][2]string{
-		{aligned.String(), "NAME     N  WHAT\nb        7  one two\nä     1000  -\n"},
-		{piped.String(), "NAME\tN\tWHAT\nb\t7\tone two\nä\t1000\t-\n"},
-		{lines.String(), "thing b n=7 what=\"one two\"\nthing ä n=1000 what=-\n"},
-	} {
-		if diff := cmp.Diff(c[1], c[0]); diff != "" {
-			t.Error(diff)
-		}
-	}
-}
-
 func TestStatus(t *testing.T) {
 	var out strings.Builder
-	p := &program{stdout: &out, getenv: func(string) string { return "" }}
-	err := p.printStatus(lists{
+	env := &cmdutil.Env{Stdout: &out, Getenv: func(string) string { return "" }}
+	err := printStatus(env, lists{
 		Brokers: json.RawMessage(`[{"id":"b1","url":"ws://x/ws","robots":2,"up":1,"clients":2,"attached":1,"subscriptions":3,"waiting":4,"memory":123456789,"memory_limit":8000000000,"disk":2500000,"disk_limit":8000000000,"gave_way":1,"links":["b2","b3"],"here":true,"source":"b1.7","registry":"b1","lost":2,"route_count":1,
 			"neighbours":[{"id":"b2","up":true,"since":1,"sent":12345,"received":7,"compressed":true,"cost":1.25,"segment":{"group":"239.1.2.3:5","multicast":true,"since":1}},{"id":"b3","up":false,"problem":"connection refused","segment":{"multicast":false,"why":"it lost too much"}},{"id":"b4","up":false}],
 			"sessions":[{"client":"c1","attached":true,"remote":"127.0.0.1:5","subscriptions":2,"lost":3,"sequences":[{"source":"b1.7","num":5,"last":9,"waiting":1}]},{"client":"","attached":true,"subscriptions":0}],
@@ -82,29 +65,6 @@ func TestAgo(t *testing.T) {
 	for since, want := range map[float64]string{0: "-", 999999.5: "0s", 999941: "59s", 999900: "1m", 992800: "2h", 700000: "3d", 1000009: "0s"} {
 		if got := ago(now, since); got != want {
 			t.Errorf("%v: %s, expected %s", since, got, want)
-		}
-	}
-}
-
-func TestTableFits(t *testing.T) {
-	made := table{headings: []string{"NAME", "N", "EMPTY", "M", "WHAT"}, right: numbers(1, 3), spare: []int{3, 2}}
-	made.add("r10", "7", "-", "123456", "a text that is rather long")
-	made.add("r2", "1000", "-", "1", "-")
-	made.sort()
-	for _, c := range []struct {
-		width int
-		want  string
-		left  []string
-	}{
-		{0, "NAME     N  EMPTY       M  WHAT\nr2    1000  -           1  -\nr10      7  -      123456  a text that is rather long\n", nil},
-		{51, "NAME     N       M  WHAT\nr2    1000       1  -\nr10      7  123456  a text that is rather long\n", []string{"EMPTY"}},
-		{30, "NAME     N  WHAT\nr2    1000  -\nr10      7  a text that is …\n", []string{"EMPTY", "M"}},
-		{10, "NAME     …\nr2    …\nr10      …\n", []string{"EMPTY", "M"}},
-	} {
-		var out strings.Builder
-		left := made.print(&out, style{}, c.width)
-		if diff := cmp.Diff(c.want, out.String()) + cmp.Diff(c.left, left); diff != "" {
-			t.Errorf("%d characters: %s", c.width, diff)
 		}
 	}
 }

@@ -7,11 +7,12 @@ import (
 	"testing"
 
 	"callboard/bridge/rigtest"
+	"callboard/player/problem"
 )
 
 func TestShellWordSurvivesAShell(t *testing.T) {
 	for _, name := range []string{"r0", "", "a;b", "$(x)", "it's", "~", "#1", "a b", "é&", "a=b"} {
-		got, err := exec.Command("sh", "-c", "printf '<%s>' "+shellWord(name)).Output()
+		got, err := exec.Command("sh", "-c", "printf '<%s>' "+problem.ShellWord(name)).Output()
 		if err != nil || string(got) != "<"+name+">" {
 			t.Errorf("%q came back as %q, with the error %v", name, got, err)
 		}

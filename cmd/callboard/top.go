@@ -10,33 +10,35 @@ import (
 	"time"
 
 	"callboard/bridge/node"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
 
 	"github.com/urfave/cli/v2"
 )
 
-func (p *program) top() command {
-	period, most := seconds(), count()
-	return command{
-		name: "top", summary: "show live rates, subscriptions and client lag",
-		about: `Shows the activity of a broker and all brokers reachable from it, every second:
+// Top returns the top command.
+func Top(env *cmdutil.Env) cmdutil.Command {
+	period, most := cmdutil.Seconds(), cmdutil.Count()
+	return cmdutil.Command{
+		Name: "top", Summary: "show live rates, subscriptions and client lag",
+		About: `Shows the activity of a broker and all brokers reachable from it, every second:
 readings and matches per robot (busiest first), notifications and lag per client, and
 subscriptions. Clients whose tests were skipped because matching fell behind come first.
 On a terminal, the display refreshes in place until q or Ctrl-C.
 Otherwise it prints one line per item, or with --json one object per update.`,
-		examples: []string{
+		Examples: []string{
 			"callboard top",
 			"callboard top --broker ws://b1:8800/ws --interval 5",
 			"callboard top --count 2 --json",
 		},
-		flags: slices.Concat(connectFlags(), []cli.Flag{
+		Flags: slices.Concat(Flags(), []cli.Flag{
 			&cli.GenericFlag{Name: "interval", Value: period, Usage: "`TIME` between updates (default 1s)"},
 			&cli.GenericFlag{Name: "count", Value: most, Usage: "exit after `N` updates"},
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per line: robots, clients, subscriptions"},
-		}, logFlags("error")),
-		run: func(ctx context.Context, c *cli.Context) error {
-			_, config, err := p.attaching(c, 0, 0, "")
+		}, cmdutil.LogFlags("error")),
+		Run: func(ctx context.Context, c *cli.Context) error {
+			_, config, err := attaching(env, c, 0, 0, "")
 			if err != nil {
 				return err
 			}
@@ -46,7 +48,7 @@ Otherwise it prints one line per item, or with --json one object per update.`,
 			}
 			defer client.Close()
 			var before *counts
-			return p.watchBroker(ctx, client, period.or(refreshPeriod), most.v, c.Bool("json"), func(p *program, l lists, now time.Time) error {
+			return watchBroker(ctx, env, client, period.Or(refreshPeriod), most.Value, c.Bool("json"), func(env *cmdutil.Env, l lists, now time.Time) error {
 				n, err := l.decode()
 				if err != nil {
 					return err
@@ -55,9 +57,9 @@ Otherwise it prints one line per item, or with --json one object per update.`,
 				load := after.since(before)
 				before = after
 				if c.Bool("json") {
-					return printObject(p.stdout, load)
+					return printObject(env.Stdout, load)
 				}
-				p.printLoad(load, n, now)
+				printLoad(env, load, n, now)
 				return nil
 			})
 		},
@@ -203,21 +205,21 @@ func perSecond(rate *float64) string {
 
 // tables lists a load for people.
 func (l load) tables() []part {
-	robots := table{headings: []string{"ROBOT", "STATE", "READINGS/S", "MATCHED/S", "LOST", "BROKER"}, right: numbers(2, 3, 4), spare: []int{5, 4, 1}}
+	robots := cmdutil.Table{Headings: []string{"ROBOT", "STATE", "READINGS/S", "MATCHED/S", "LOST", "BROKER"}, Right: cmdutil.Numbers(2, 3, 4), Spare: []int{5, 4, 1}}
 	for _, r := range l.Robots {
-		robots.add(r.Robot, r.State, perSecond(r.Readings), perSecond(r.Matched), strconv.FormatUint(r.Lost, 10), r.Broker)
+		robots.Add(r.Robot, r.State, perSecond(r.Readings), perSecond(r.Matched), strconv.FormatUint(r.Lost, 10), r.Broker)
 	}
-	clients := table{headings: []string{"CLIENT", "STATE", "GETS/S", "BEHIND", "LAG", "SUBSCRIPTIONS", "BROKER"}, right: numbers(2, 3, 4, 5), spare: []int{6, 5, 1}}
+	clients := cmdutil.Table{Headings: []string{"CLIENT", "STATE", "GETS/S", "BEHIND", "LAG", "SUBSCRIPTIONS", "BROKER"}, Right: cmdutil.Numbers(2, 3, 4, 5), Spare: []int{6, 5, 1}}
 	for _, c := range l.Clients {
 		lag := "-"
 		if c.Lag != nil {
 			lag = strconv.FormatFloat(*c.Lag, 'f', 2, 64) + "s"
 		}
-		clients.add(dash(c.Client), c.State, perSecond(c.Notifications), strconv.FormatUint(c.Behind, 10), lag, strconv.Itoa(c.Subscriptions), dash(c.Broker))
+		clients.Add(cmdutil.Dash(c.Client), c.State, perSecond(c.Notifications), strconv.FormatUint(c.Behind, 10), lag, strconv.Itoa(c.Subscriptions), cmdutil.Dash(c.Broker))
 	}
-	subscriptions := table{headings: []string{"CLIENT", "ID", "MATCHING", "CONDITION"}, right: numbers(2), spare: []int{0}}
+	subscriptions := cmdutil.Table{Headings: []string{"CLIENT", "ID", "MATCHING", "CONDITION"}, Right: cmdutil.Numbers(2), Spare: []int{0}}
 	for _, s := range l.Subscriptions {
-		subscriptions.add(dash(s.Client), s.ID, strconv.Itoa(s.Matching), s.Condition)
+		subscriptions.Add(cmdutil.Dash(s.Client), s.ID, strconv.Itoa(s.Matching), s.Condition)
 	}
 	parts := []part{{kind: "robot", title: "Robots", table: robots}, {kind: "client", title: "Clients", table: clients}, {kind: "subscription", title: "Subscriptions", table: subscriptions}}
 	if len(l.Skipped) > 0 {
@@ -226,20 +228,20 @@ func (l load) tables() []part {
 	return parts
 }
 
-func (l load) skippedTable() table {
-	t := table{headings: []string{"CLIENT", "STATE", "SKIPS", "BROKER"}, right: numbers(2)}
+func (l load) skippedTable() cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"CLIENT", "STATE", "SKIPS", "BROKER"}, Right: cmdutil.Numbers(2)}
 	for _, c := range l.Skipped {
 		state := "resumed"
 		if c.Ongoing {
 			state = "skipped"
 		}
-		t.add(c.Client, state, strconv.FormatUint(c.Skips, 10), c.Broker)
+		t.Add(c.Client, state, strconv.FormatUint(c.Skips, 10), c.Broker)
 	}
 	return t
 }
 
 // printLoad prints a load: on a terminal as much of each table as there is room for.
-func (p *program) printLoad(l load, n network, now time.Time) {
+func printLoad(env *cmdutil.Env, l load, n network, now time.Time) {
 	s := sumUp(n, clientsOf(n.brokers, n.subscriptions))
 	var readings, given float64
 	for _, r := range l.Robots {
@@ -249,26 +251,26 @@ func (p *program) printLoad(l load, n network, now time.Time) {
 		given += number(c.Notifications)
 	}
 	parts := l.tables()
-	if !p.terminal(p.stdout) {
-		fmt.Fprintf(p.stdout, "%s readings=%.1f notifications=%.1f\n", s.fields(), readings, given)
+	if !env.Terminal(env.Stdout) {
+		fmt.Fprintf(env.Stdout, "%s readings=%.1f notifications=%.1f\n", s.fields(), readings, given)
 		for _, part := range parts {
-			part.table.lines(p.stdout, part.kind)
+			part.table.Lines(env.Stdout, part.kind)
 		}
 		return
 	}
-	style := style{p.colours(p.stdout)}
-	heading := p.wrapped(fmt.Sprintf("%s  %s; %.0f readings/s, %.0f notifications/s", now.Format(time.TimeOnly), s.words(), readings, given))
-	fmt.Fprintln(p.stdout, heading)
-	room := shareOut(p.rows(p.stdout)-strings.Count(heading, "\n")-1-3*len(parts), parts)
+	style := cmdutil.Style{On: env.Colours(env.Stdout)}
+	heading := env.Wrapped(fmt.Sprintf("%s  %s; %.0f readings/s, %.0f notifications/s", now.Format(time.TimeOnly), s.words(), readings, given))
+	fmt.Fprintln(env.Stdout, heading)
+	room := shareOut(terminalRows(env.Stdout)-strings.Count(heading, "\n")-1-3*len(parts), parts)
 	for i, part := range parts {
-		shown := fmt.Sprintf("%s (%d)", style.bold(part.title), len(part.table.rows))
-		if room[i] < len(part.table.rows) {
-			shown = fmt.Sprintf("%s (%d of %d)", style.bold(part.title), room[i], len(part.table.rows))
-			part.table.rows = part.table.rows[:room[i]]
+		shown := fmt.Sprintf("%s (%d)", style.Bold(part.title), len(part.table.Rows))
+		if room[i] < len(part.table.Rows) {
+			shown = fmt.Sprintf("%s (%d of %d)", style.Bold(part.title), room[i], len(part.table.Rows))
+			part.table.Rows = part.table.Rows[:room[i]]
 		}
-		fmt.Fprintf(safetext.Raw(p.stdout), "\n%s\n", shown)
-		if len(part.table.rows) > 0 {
-			p.printTable(&part.table)
+		fmt.Fprintf(safetext.Raw(env.Stdout), "\n%s\n", shown)
+		if len(part.table.Rows) > 0 {
+			env.PrintTable(&part.table)
 		}
 	}
 }
@@ -280,7 +282,7 @@ func shareOut(rows int, parts []part) []int {
 	for rows = max(rows, len(parts)); rows > 0; {
 		given := false
 		for i, part := range parts {
-			if rows > 0 && room[i] < len(part.table.rows) {
+			if rows > 0 && room[i] < len(part.table.Rows) {
 				room[i]++
 				rows--
 				given = true

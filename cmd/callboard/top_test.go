@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
+	"callboard/cmd/callboard/internal/cmdutil"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -56,7 +57,7 @@ func TestShareOut(t *testing.T) {
 	parts := []part{{}, {}, {}}
 	for i, n := range []int{10, 1, 4} {
 		for range n {
-			parts[i].table.add("x")
+			parts[i].table.Add("x")
 		}
 	}
 	for rows, want := range map[int][]int{-3: {1, 1, 1}, 4: {2, 1, 1}, 9: {4, 1, 4}, 12: {7, 1, 4}, 99: {10, 1, 4}} {
@@ -67,8 +68,8 @@ func TestShareOut(t *testing.T) {
 }
 
 func TestFitFields(t *testing.T) {
-	s := style{on: true}
-	fields := []string{s.bold("r0"), s.dim("laser:0"), "1.000", s.dim("min=") + "0.4"}
+	s := cmdutil.Style{On: true}
+	fields := []string{s.Bold("r0"), s.Dim("laser:0"), "1.000", s.Dim("min=") + "0.4"}
 	for width, want := range map[int]string{0: "r0 laser:0 1.000 min=0.4", 24: "r0 laser:0 1.000 min=0.4", 23: "r0 laser:0 1.000 …", 18: "r0 laser:0 1.000 …", 17: "r0 laser:0 …", 4: "r0 …", 2: "r0", 1: "…"} {
 		if got := colouring.ReplaceAllString(fitFields(fields, width), ""); got != want {
 			t.Errorf("%d: %q, expected %q", width, got, want)
@@ -83,7 +84,7 @@ func TestLoadNamesSkippedClients(t *testing.T) {
 	skipped := []node.SkippedClient{{Client: "greedy", Ongoing: true, Skips: 3}}
 	parts := countsOf(network{brokers: []node.Broker{{ID: "b1", Skipped: skipped}}}, time.Unix(1000, 0)).since(nil).tables()
 	var got strings.Builder
-	parts[0].table.lines(&got, parts[0].kind)
+	parts[0].table.Lines(&got, parts[0].kind)
 	if want := "skipped greedy state=skipped skips=3 broker=b1\n"; got.String() != want {
 		t.Errorf("got %q; want %q", got.String(), want)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/player/playertest"
 	"callboard/subscribe/condition"
 )
@@ -13,8 +14,8 @@ import (
 // runProgram runs the program in this process.
 func runProgram(ctx context.Context, args ...string) (code int, stdout, stderr string) {
 	var out, log bytes.Buffer
-	p := &program{name: "callboard", stdout: &out, stderr: &log, getenv: func(string) string { return "" }}
-	code = p.run(ctx, args)
+	env := &cmdutil.Env{Name: "callboard", Stdout: &out, Stderr: &log, Getenv: func(string) string { return "" }}
+	code = runArguments(ctx, env, args)
 	return code, out.String(), log.String()
 }
 
@@ -87,7 +88,7 @@ func TestHelpAsked(t *testing.T) {
 		{[]string{"--version"}, "callboard "},
 	} {
 		code, stdout, stderr := runProgram(t.Context(), c.args...)
-		if code != exitOK || stderr != "" || !strings.Contains(stdout, c.want) {
+		if code != cmdutil.ExitOK || stderr != "" || !strings.Contains(stdout, c.want) {
 			t.Errorf("%q ends with %d, expected %q: %s%s", c.args, code, c.want, stdout, stderr)
 		}
 	}
@@ -97,7 +98,7 @@ func TestHelpAsked(t *testing.T) {
 func TestConditionExamples(t *testing.T) {
 	for _, e := range condition.Examples() {
 		code, stdout, stderr := runProgram(t.Context(), "check", "--condition", e.Condition)
-		if code != exitOK {
+		if code != cmdutil.ExitOK {
 			t.Errorf("%s: %s%s", e.Condition, stdout, stderr)
 		}
 	}
@@ -108,7 +109,7 @@ func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	code, stdout, stderr := runProgram(ctx, "status", "--broker", playertest.RefusingAddress(t))
-	if code != exitFailed || stdout != "" || stderr != "callboard status: interrupted\n" {
+	if code != cmdutil.ExitFailed || stdout != "" || stderr != "callboard status: interrupted\n" {
 		t.Errorf("ends with %d: %s%s", code, stdout, stderr)
 	}
 }
@@ -121,7 +122,7 @@ func TestWrap(t *testing.T) {
 		"a-long-word and more": "a-long-word/and more",
 		"äää äää äää":          "äää äää/äää",
 	} {
-		if got := strings.Join(wrap(text, 8), "/"); got != want {
+		if got := strings.Join(cmdutil.Wrap(text, 8), "/"); got != want {
 			t.Errorf("%q: %q", text, got)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"runtime/debug"
 
+	"callboard/cmd/callboard/internal/cmdutil"
+
 	"github.com/urfave/cli/v2"
 )
 
@@ -13,29 +15,29 @@ import (
 // the binary, and TestVersionCopies writes it into the packages of the client libraries.
 const releaseVersion = "0.6.0"
 
-func (p *program) versionCommand() command {
-	return command{
-		name: "version", summary: "print the version and exit",
-		about:    `Prints the Callboard version, its commit and the Go version. Same as --version.`,
-		examples: []string{"callboard version"},
-		run: func(ctx context.Context, c *cli.Context) error {
-			if _, err := arguments(c, 0, 0, ""); err != nil {
+func versionCommand(env *cmdutil.Env) cmdutil.Command {
+	return cmdutil.Command{
+		Name: "version", Summary: "print the version and exit",
+		About:    `Prints the Callboard version, its commit and the Go version. Same as --version.`,
+		Examples: []string{"callboard version"},
+		Run: func(ctx context.Context, c *cli.Context) error {
+			if _, err := cmdutil.Arguments(c, 0, 0, ""); err != nil {
 				return err
 			}
-			return p.printVersion()
+			return printVersion(env)
 		},
 	}
 }
 
-func (p *program) printVersion() error {
+func printVersion(env *cmdutil.Env) error {
 	text := "callboard " + releaseVersion + " " + runtime.Version()
 	if info, ok := debug.ReadBuildInfo(); ok {
 		text += commitNote(info.Settings)
 	}
-	if quick {
+	if cmdutil.Quick {
 		text += " (quick build)"
 	}
-	_, err := fmt.Fprintln(p.stdout, text)
+	_, err := fmt.Fprintln(env.Stdout, text)
 	return err
 }
 

@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/spool"
 	"callboard/clients/web"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/tempdir"
@@ -23,11 +24,12 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-func (p *program) view() command {
+// View returns the view command.
+func View(env *cmdutil.Env) cmdutil.Command {
 	play, at := newPlayback(), timestamp()
-	return command{
-		name: "view", summary: "view recordings in the web UI", args: "FILE…",
-		about: `Replays recordings (Player, CARMEN, ROS bag or MCAP) into a temporary broker and
+	return cmdutil.Command{
+		Name: "view", Summary: "view recordings in the web UI", Args: "FILE…",
+		About: `Replays recordings (Player, CARMEN, ROS bag or MCAP) into a temporary broker and
 prints the address of its web UI. Conditions and clients see the robots as if they
 were live. Without a recorded world or --world, the scans form the floor plan.
 
@@ -39,26 +41,26 @@ robot in a file.
 
 The web UI shows the state of the rules in --config, and their outcomes over the whole
 recording are printed on stderr. They never command the replay or write clips.`,
-		examples: []string{
+		Examples: []string{
 			"callboard view run.mcap",
 			"callboard view a=monday.log b=tuesday.log --speed 4",
 			"callboard view run.mcap --from 20 --to 1m30s --once",
 		},
-		flags: slices.Concat([]cli.Flag{
+		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; port 0 picks a free one"},
 		}, play.flags(), []cli.Flag{
 			&cli.GenericFlag{Name: "at", Value: at, Usage: "open paused at the reading time `T`, in seconds as query and run print it"},
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, for the floor plan (default the recorded world, or the scans)"},
 			&cli.BoolFlag{Name: "once", Usage: "play once instead of looping"},
-			repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
+			cmdutil.Repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
 			msgPathFlag(),
-		}, logFlags("warn")),
-		run: func(ctx context.Context, c *cli.Context) error {
-			args, logger, err := p.begin(c, 1, -1, "FILE")
+		}, cmdutil.LogFlags("warn")),
+		Run: func(ctx context.Context, c *cli.Context) error {
+			args, logger, err := env.Begin(c, 1, -1, "FILE")
 			if err != nil {
 				return err
 			}
-			if play.bags, err = p.readBagSettings(c); err != nil {
+			if play.bags, err = readBagSettings(env, c); err != nil {
 				return err
 			}
 			data, removeData, err := tempdir.Make("", "view")
@@ -67,31 +69,31 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			}
 			defer removeData()
 			play.tempDir = data
-			r, sources, err := p.openReplay(ctx, args, play, !c.Bool("once"), logger)
+			r, sources, err := openReplay(ctx, env, args, play, !c.Bool("once"), logger)
 			defer closeRuns(sources)
 			if err != nil {
 				return err
 			}
 			failure, err := viewer.FirstFailure(sources)
 			if err != nil {
-				p.say(p.stderr, "warning: cannot show the recorded failure: %v", err)
+				env.Say(env.Stderr, "warning: cannot show the recorded failure: %v", err)
 			}
-			if at.v.Set {
-				if err := r.Cue(at.v.Seconds); err != nil {
-					return usagef("--at %.3f: %v", at.v.Seconds, err)
+			if at.Value.Set {
+				if err := r.Cue(at.Value.Seconds); err != nil {
+					return cmdutil.Usagef("--at %.3f: %v", at.Value.Seconds, err)
 				}
 			} else if failure != nil && failure.Clip && !*play.paused && !c.IsSet("from") && !c.IsSet("to") {
 				if err := r.Cue(failure.Times[0]); err != nil {
-					p.say(p.stderr, "warning: cannot open the clip at its event: %v", err)
+					env.Say(env.Stderr, "warning: cannot open the clip at its event: %v", err)
 				} else {
-					p.say(p.stderr, "paused at %.3f s, where rule %s became true for %s", failure.Times[0], safetext.Line(failure.Rule), safetext.Line(failure.Robot))
+					env.Say(env.Stderr, "paused at %.3f s, where rule %s became true for %s", failure.Times[0], safetext.Line(failure.Rule), safetext.Line(failure.Robot))
 				}
 			}
-			resolved, err := p.viewScenario(c, sources)
+			resolved, err := viewScenario(env, c, sources)
 			if err != nil {
 				return err
 			}
-			maps, err := p.viewMaps(ctx, c.String("world") != "", sources, resolved, logger)
+			maps, err := viewMaps(ctx, env, c.String("world") != "", sources, resolved, logger)
 			if err != nil {
 				return err
 			}
@@ -103,7 +105,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			if err != nil {
 				return err
 			}
-			settings, err := p.load(nil, func(s *config.Config) {
+			settings, err := LoadConfig(env, nil, func(s *config.Config) {
 				s.Broker.ID, s.Broker.Listen, s.Broker.Data = "view", c.String("listen"), data
 				s.Players = replayedPlayers(r, servers)
 				resolved.Configure(s)
@@ -133,22 +135,22 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			case err != nil:
 				return errors.Join(err, servers.close())
 			}
-			fmt.Fprintln(p.stdout, b.URL())
-			stop := p.replayProgress(r, servers)
+			fmt.Fprintln(env.Stdout, b.URL())
+			stop := replayProgress(env, r, servers)
 			defer stop()
 			group, running := errgroup.WithContext(ctx)
 			group.Go(func() error { return servers.run(running, r) })
 			group.Go(func() error { return b.Run(running) })
-			group.Go(func() error { p.printOutcomes(running, page); return nil })
+			group.Go(func() error { printOutcomes(running, env, page); return nil })
 			return group.Wait()
 		},
 	}
 }
 
 // timestamp is the value of a flag that takes a reading time, with or without @.
-func timestamp() *flagValue[replay.Point] {
-	return &flagValue[replay.Point]{parse: func(text string) (replay.Point, error) {
-		at, err := point().parse("@" + strings.TrimPrefix(text, "@"))
+func timestamp() *cmdutil.FlagValue[replay.Point] {
+	return &cmdutil.FlagValue[replay.Point]{Parse: func(text string) (replay.Point, error) {
+		at, err := cmdutil.Point().Parse("@" + strings.TrimPrefix(text, "@"))
 		if err != nil {
 			return at, errors.New("expected a reading time in seconds (12.3)")
 		}
@@ -158,10 +160,10 @@ func timestamp() *flagValue[replay.Point] {
 
 // viewScenario resolves the scenario of view, and warns about the broker keys in --config
 // that view does not apply.
-func (p *program) viewScenario(c *cli.Context, sources []replay.Source) (*scenario.Scenario, error) {
+func viewScenario(env *cmdutil.Env, c *cli.Context, sources []replay.Source) (*scenario.Scenario, error) {
 	in := scenario.Inputs{ConfigFiles: configFiles(c), World: c.String("world"), OtherRobots: true}
 	in.Recordings = recordingsOf(sources)
-	s, err := p.resolve(in)
+	s, err := resolve(env, in)
 	if err != nil {
 		return nil, err
 	}
@@ -175,7 +177,7 @@ func (p *program) viewScenario(c *cli.Context, sources []replay.Source) (*scenar
 		ignored = append(ignored, "[[token]]")
 	}
 	if ignored != nil {
-		p.say(p.stderr, "%s: warning: view ignores %s; it uses only rules, zones, limits, proximity and robot settings", in.ConfigFiles, strings.Join(ignored, ", "))
+		env.Say(env.Stderr, "%s: warning: view ignores %s; it uses only rules, zones, limits, proximity and robot settings", in.ConfigFiles, strings.Join(ignored, ", "))
 	}
-	return s, p.problems(s.Config.UnusedRules(replayedRobots(sources)))
+	return s, env.Problems(s.Config.UnusedRules(replayedRobots(sources)))
 }

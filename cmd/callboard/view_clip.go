@@ -14,6 +14,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/config"
 	"callboard/clients/web"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/tempdir"
 	"callboard/cmd/callboard/internal/viewer"
@@ -35,8 +36,8 @@ const (
 func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 	return func(ctx context.Context, clip bridge.ClipView) error {
 		// The file's warnings and the replay's events would read as the live broker's.
-		p, quiet := &program{stdout: io.Discard, stderr: io.Discard, getenv: os.Getenv}, slog.New(slog.DiscardHandler)
-		r, sources, err := p.openReplay(ctx, []string{clip.Path}, newPlayback(), false, quiet)
+		env, quiet := &cmdutil.Env{Stdout: io.Discard, Stderr: io.Discard, Getenv: os.Getenv}, slog.New(slog.DiscardHandler)
+		r, sources, err := openReplay(ctx, env, []string{clip.Path}, newPlayback(), false, quiet)
 		defer closeRuns(sources)
 		if err != nil {
 			return err
@@ -48,11 +49,11 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 		if err := r.Cue(about.Cue); err != nil {
 			return err
 		}
-		resolved, err := p.resolve(scenario.Inputs{Recordings: []scenario.Recording{{File: sources[0].File, Robots: sources[0].Survey.Robots, Name: sources[0].RobotName}}})
+		resolved, err := resolve(env, scenario.Inputs{Recordings: []scenario.Recording{{File: sources[0].File, Robots: sources[0].Survey.Robots, Name: sources[0].RobotName}}})
 		if err != nil {
 			return err
 		}
-		maps, err := p.viewMaps(ctx, false, sources, resolved, logger)
+		maps, err := viewMaps(ctx, env, false, sources, resolved, logger)
 		if err != nil {
 			return err
 		}
@@ -72,7 +73,7 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 			return err
 		}
 		defer removeData()
-		settings, err := p.load(nil, func(s *config.Config) {
+		settings, err := LoadConfig(env, nil, func(s *config.Config) {
 			s.Broker.ID, s.Broker.Data, s.Beacon.Announce = "clip", data, false
 			s.Players = servers.players("")
 			resolved.Configure(s)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scanmap"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/worldmap"
@@ -16,7 +17,7 @@ import (
 
 // viewMaps returns the maps of the sources: the world file if there is one, else
 // the recorded worlds, else the accumulated scans.
-func (p *program) viewMaps(ctx context.Context, givenWorld bool, sources []replay.Source, resolved *scenario.Scenario, logger *slog.Logger) (worldmap.Maps, error) {
+func viewMaps(ctx context.Context, env *cmdutil.Env, givenWorld bool, sources []replay.Source, resolved *scenario.Scenario, logger *slog.Logger) (worldmap.Maps, error) {
 	if givenWorld {
 		maps := worldmap.Maps{}
 		for _, source := range sources {
@@ -30,7 +31,7 @@ func (p *program) viewMaps(ctx context.Context, givenWorld bool, sources []repla
 	if len(maps) > 0 {
 		return maps, nil
 	}
-	maps, err := p.scanMaps(ctx, sources, resolved)
+	maps, err := scanMaps(ctx, env, sources, resolved)
 	if err != nil && ctx.Err() == nil {
 		logger.Warn("cannot draw the recorded scans", slog.Any("error", err))
 		err = nil
@@ -39,7 +40,7 @@ func (p *program) viewMaps(ctx context.Context, givenWorld bool, sources []repla
 }
 
 // scanMaps draws a map for each world that has scans with a pose.
-func (p *program) scanMaps(ctx context.Context, sources []replay.Source, resolved *scenario.Scenario) (worldmap.Maps, error) {
+func scanMaps(ctx context.Context, env *cmdutil.Env, sources []replay.Source, resolved *scenario.Scenario) (worldmap.Maps, error) {
 	var files []search.Source
 	byWorld := map[string]*scanmap.Map{}
 	byRobot := map[string]*scanmap.Map{}
@@ -61,9 +62,9 @@ func (p *program) scanMaps(ctx context.Context, sources []replay.Source, resolve
 	if err != nil {
 		return nil, err
 	}
-	defer p.progress("drawing the scans", true, func(took time.Duration) string {
+	defer env.Progress("drawing the scans", true, func(took time.Duration) string {
 		read, all := s.Consumed()
-		return bytesText(read, all, took)
+		return cmdutil.BytesText(read, all, took)
 	})()
 	if _, err := s.Run(ctx); err != nil {
 		return nil, err

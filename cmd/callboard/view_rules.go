@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/cmd/callboard/internal/viewer"
 	"callboard/player/replay"
@@ -31,18 +32,18 @@ func replayedRobots(sources []replay.Source) (names []string) {
 }
 
 // printOutcomes judges the whole recording by the rules, and prints each outcome on stderr.
-func (p *program) printOutcomes(ctx context.Context, page *viewer.Viewer) {
+func printOutcomes(ctx context.Context, env *cmdutil.Env, page *viewer.Viewer) {
 	verdict, err := page.Judge(ctx)
 	if ctx.Err() != nil {
 		return
 	}
-	if p.clearLine(); err != nil {
-		p.say(p.stderr, "warning: the rules could not be judged: %v", err)
+	if env.ClearLine(); err != nil {
+		env.Say(env.Stderr, "warning: the rules could not be judged: %v", err)
 	}
 	for i := range verdict.Rules {
 		r := &verdict.Rules[i]
 		for _, row := range (&querier{}).ruleRows(r) {
-			p.say(p.stderr, "%s", safetext.Line(row.line(r.Coverage)))
+			env.Say(env.Stderr, "%s", safetext.Line(row.line(r.Coverage)))
 		}
 	}
 }

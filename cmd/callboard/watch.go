@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path"
 	"regexp"
 	"slices"
@@ -14,6 +13,7 @@ import (
 
 	"callboard/bridge/beacon"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/cmd/callboard/internal/sessionfile"
 	"callboard/subscribe/protocol"
@@ -24,11 +24,12 @@ import (
 // watchID is the subscription's id.
 const watchID = "watch"
 
-func (p *program) watch() command {
-	minInterval, hold, timeout, most := seconds(), seconds(), seconds(), count()
-	return command{
-		name: "watch", summary: "subscribe to a condition and print its notifications", args: "CONDITION",
-		about: `Prints a line for each reading that matches the condition: the robot, the device,
+// Watch returns the watch command.
+func Watch(env *cmdutil.Env) cmdutil.Command {
+	minInterval, hold, timeout, most := cmdutil.Seconds(), cmdutil.Seconds(), cmdutil.Seconds(), cmdutil.Count()
+	return cmdutil.Command{
+		Name: "watch", Summary: "subscribe to a condition and print its notifications", Args: "CONDITION",
+		About: `Prints a line for each reading that matches the condition: the robot, the device,
 the time in seconds, and the main values or those chosen with --select. Other events,
 such as a disconnected robot, lost notifications or a robot for which the condition
 is blind (it lacks an input), are reported on stderr.
@@ -53,7 +54,7 @@ the robot's name in CALLBOARD_ROBOT. A failed command is reported, and watch con
 but later exits with status 1. After --resume, an interrupted command runs again.
 
 Run callboard help conditions for the condition language.`,
-		examples: []string{
+		Examples: []string{
 			"callboard watch 'laser.min < 1'",
 			"callboard watch 'position.speed > 0.2 && sonar.min < 0.5' --robot 'r*' --trigger rising",
 			"callboard watch 'laser.min < 1' --select nearest=laser.min --select 'deg(10) > laser.bearing' --count 3",
@@ -62,7 +63,7 @@ Run callboard help conditions for the condition language.`,
 			"callboard watch 'laser.min < 1' --broker ws://b1:8800/ws --broker ws://b2:8800/ws",
 			"callboard watch 'laser.min < 1' --resume near.session --count 3",
 		},
-		flags: slices.Concat(connectFlags(), beaconFlags(), []cli.Flag{
+		Flags: slices.Concat(Flags(), beaconFlags(), []cli.Flag{
 			&cli.StringFlag{Name: "client", Usage: "client `ID` (default a random one)"},
 			&cli.StringFlag{Name: "resume", Usage: "keep the session in `FILE`, and continue it if the file exists"},
 		}, optionFlags(minInterval, hold), []cli.Flag{
@@ -71,13 +72,13 @@ Run callboard help conditions for the condition language.`,
 			&cli.StringFlag{Name: "exec", Usage: "run the shell `COMMAND` for each notification"},
 			&cli.GenericFlag{Name: "count", Value: most, Usage: "exit after `N` notifications"},
 			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "exit after `TIME`, with status 1 if --count was not reached or no broker answered"},
-		}, logFlags("error")),
-		run: func(ctx context.Context, c *cli.Context) error {
-			args, config, err := p.attaching(c, 1, 1, "CONDITION")
+		}, cmdutil.LogFlags("error")),
+		Run: func(ctx context.Context, c *cli.Context) error {
+			args, config, err := attaching(env, c, 1, 1, "CONDITION")
 			if err != nil {
 				return err
 			}
-			s, err := subscription(c, args[0], minInterval.v, hold.v)
+			s, err := subscription(c, args[0], minInterval.Value, hold.Value)
 			if err != nil {
 				return err
 			}
@@ -87,16 +88,16 @@ Run callboard help conditions for the condition language.`,
 				return err
 			}
 			w := &watcher{
-				where: where, given: len(textsOf(c, "broker")) > 0 || p.getenv(brokerVariable) != "",
-				p: p, subscription: s, config: config, most: most.v,
-				out: newNotificationPrinter(p, c.Bool("json")),
+				where: where, given: len(cmdutil.TextsOf(c, "broker")) > 0 || env.Getenv(brokerVariable) != "",
+				env: env, subscription: s, config: config, most: most.Value,
+				out: newNotificationPrinter(env, c.Bool("json")),
 			}
-			if timeout.set {
-				w.timeout = timeout.v
+			if timeout.Given {
+				w.timeout = timeout.Value
 			}
 			if c.IsSet("exec") {
 				if w.exec = (&execution{line: c.String("exec")}); strings.TrimSpace(w.exec.line) == "" {
-					return usagef("--exec is empty, expected a shell command")
+					return cmdutil.Usagef("--exec is empty, expected a shell command")
 				}
 			}
 			if c.IsSet("resume") {
@@ -111,15 +112,15 @@ Run callboard help conditions for the condition language.`,
 }
 
 // optionFlags are the options of a subscription.
-func optionFlags(minInterval, hold *flagValue[time.Duration]) []cli.Flag {
+func optionFlags(minInterval, hold *cmdutil.FlagValue[time.Duration]) []cli.Flag {
 	return []cli.Flag{
-		repeated("robot", "`PATTERN` of robot names, such as r* (repeatable; default all)"),
-		repeated("device", "`PATTERN` of devices, such as laser or ranger:0 (repeatable; default all)"),
+		cmdutil.Repeated("robot", "`PATTERN` of robot names, such as r* (repeatable; default all)"),
+		cmdutil.Repeated("device", "`PATTERN` of devices, such as laser or ranger:0 (repeatable; default all)"),
 		&cli.StringFlag{Name: "trigger", Usage: "`WHEN` to notify: every matching reading, rising (it becomes true), or change (of its state) (default every)"},
 		&cli.GenericFlag{Name: "min-interval", Value: minInterval, Usage: "minimum `TIME` between notifications per robot"},
 		&cli.GenericFlag{Name: "for", Value: hold, Usage: "`TIME` for which the condition must stay true"},
 		&cli.BoolFlag{Name: "initial", Usage: "also test the broker's latest readings when subscribing, as --trigger change does"},
-		repeated("select", "`EXPR` to send instead of the reading, or NAME=EXPR (repeatable)"),
+		cmdutil.Repeated("select", "`EXPR` to send instead of the reading, or NAME=EXPR (repeatable)"),
 	}
 }
 
@@ -127,31 +128,31 @@ func optionFlags(minInterval, hold *flagValue[time.Duration]) []cli.Flag {
 func subscription(c *cli.Context, condition string, minInterval, hold time.Duration) (callboard.Subscription, error) {
 	s := callboard.Subscription{
 		ID: watchID, Condition: condition,
-		Robots: textsOf(c, "robot"), Devices: textsOf(c, "device"),
+		Robots: cmdutil.TextsOf(c, "robot"), Devices: cmdutil.TextsOf(c, "device"),
 		Trigger: c.String("trigger"), Keep: c.String("keep"), Initial: c.Bool("initial"),
 		MinInterval: minInterval.Seconds(), For: hold.Seconds(),
 	}
 	if strings.TrimSpace(condition) == "" {
-		return s, usagef("the condition is empty; true matches every reading")
+		return s, cmdutil.Usagef("the condition is empty; true matches every reading")
 	}
 	for _, pattern := range slices.Concat(s.Robots, s.Devices) {
 		if _, err := path.Match(pattern, ""); err != nil || pattern == "" {
-			return s, usagef("%q is not a valid pattern, expected a name with optional * and ? wildcards", pattern)
+			return s, cmdutil.Usagef("%q is not a valid pattern, expected a name with optional * and ? wildcards", pattern)
 		}
 	}
 	if !slices.Contains([]string{"", protocol.TriggerEvery, protocol.TriggerRising, protocol.TriggerChange}, s.Trigger) {
-		return s, usagef("--trigger %q, expected every, rising or change", s.Trigger)
+		return s, cmdutil.Usagef("--trigger %q, expected every, rising or change", s.Trigger)
 	}
 	if !slices.Contains([]string{"", protocol.KeepAll, protocol.KeepLatest}, s.Keep) {
-		return s, usagef("--keep %q, expected all or latest", s.Keep)
+		return s, cmdutil.Usagef("--keep %q, expected all or latest", s.Keep)
 	}
-	for _, text := range textsOf(c, "select") {
+	for _, text := range cmdutil.TextsOf(c, "select") {
 		name, expression := selection(text)
 		if expression == "" {
-			return s, usagef("--select %q has no expression, expected EXPR or NAME=EXPR", text)
+			return s, cmdutil.Usagef("--select %q has no expression, expected EXPR or NAME=EXPR", text)
 		}
 		if _, twice := s.Select[name]; twice {
-			return s, usagef("--select %q is given twice; rename one with NAME=EXPR", name)
+			return s, cmdutil.Usagef("--select %q is given twice; rename one with NAME=EXPR", name)
 		}
 		if s.Select == nil {
 			s.Select = map[string]string{}
@@ -177,7 +178,7 @@ func selection(text string) (name, expression string) {
 
 // watcher subscribes and prints until it is to end.
 type watcher struct {
-	p            *program
+	env          *cmdutil.Env
 	subscription callboard.Subscription
 	config       callboard.Config
 	where        beacon.ListenConfig // where brokers are heard
@@ -266,7 +267,7 @@ const again = 500 * time.Millisecond
 // has named.
 func (w *watcher) dial(ctx context.Context) (*callboard.Client, error) {
 	var named atomic.Pointer[callboard.Client]
-	listen := w.p.beaconListener(w.where)
+	listen := w.env.BeaconListener(w.where)
 	w.config.Heard = func(ctx context.Context, report func(id, url string)) {
 		listen(ctx, func(id, url string) {
 			if c := named.Load(); c != nil && slices.ContainsFunc(c.Brokers(), func(b protocol.BrokerURL) bool { return b.ID == id && b.URL == url }) {
@@ -330,7 +331,7 @@ func (w *watcher) attached(ctx context.Context, client *callboard.Client) error 
 		}
 	}
 	var silence <-chan time.Time
-	if w.p.terminal(w.p.stdout) && w.p.terminal(w.p.stderr) && w.exec == nil && !w.resumed {
+	if w.env.Terminal(w.env.Stdout) && w.env.Terminal(w.env.Stderr) && w.exec == nil && !w.resumed {
 		silence = time.After(explainAfter)
 	}
 	for {
@@ -465,7 +466,7 @@ func robotState(e *callboard.Robot) string {
 
 // note prints what is no result.
 func (w *watcher) note(format string, values ...any) {
-	fmt.Fprintf(w.p.stderr, "callboard watch: "+format+"\n", values...)
+	fmt.Fprintf(w.env.Stderr, "callboard watch: "+format+"\n", values...)
 }
 
 // explainCondition shows where a condition is wrong.
@@ -475,13 +476,13 @@ func explainCondition(s callboard.Subscription, err error) error {
 		return err
 	}
 	if e.Position == nil {
-		return usagef("%s", e.Message)
+		return cmdutil.Usagef("%s", e.Message)
 	}
 	text := s.Condition
 	if name, found := selectedIn(s, e.Message); found {
 		text = s.Select[name]
 	}
-	return usagef("%s: %s%s", place(text, *e.Position), e.Message, caret(text, *e.Position))
+	return cmdutil.Usagef("%s: %s%s", place(text, *e.Position), e.Message, caret(text, *e.Position))
 }
 
 // place words a position; the line only if there are several.
@@ -518,10 +519,4 @@ func caret(text string, at protocol.Position) string {
 		line, column = line[from:from+width], column-from
 	}
 	return "\n  " + string(line) + "\n  " + strings.Repeat(" ", column) + "^"
-}
-
-// writeLine writes a line at once.
-func writeLine(w io.Writer, line []byte) error {
-	_, err := w.Write(append(line, '\n'))
-	return err
 }

@@ -11,6 +11,8 @@ import (
 	"slices"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/procgroup"
 	"callboard/cmd/callboard/internal/safetext"
 )
@@ -30,7 +32,7 @@ func (x *execution) err() error {
 	if x == nil || x.failed == 0 {
 		return nil
 	}
-	return fmt.Errorf("the command failed for %d of %s", x.failed, plural(x.runs, "notification"))
+	return fmt.Errorf("the command failed for %d of %s", x.failed, phrase.Plural(x.runs, "notification"))
 }
 
 // execute handles a batch of events in order. It reports whether the command has run for all
@@ -49,7 +51,7 @@ func (w *watcher) execute(ctx context.Context, events []callboard.Event, end con
 		}
 		if ctx.Err() != nil || !w.runCommand(ctx, n, end) {
 			if !errors.Is(context.Cause(ctx), errEnough) {
-				w.note("stopping with at least %s unhandled", plural(waiting, "notification"))
+				w.note("stopping with at least %s unhandled", phrase.Plural(waiting, "notification"))
 			}
 			return false
 		}
@@ -77,20 +79,20 @@ func (w *watcher) runCommand(ctx context.Context, n *callboard.Notification, end
 		end(err)
 		return false
 	}
-	if w.out.json {
+	if w.out.JSON {
 		if err := w.out.print(n); err != nil {
 			return fail(fmt.Errorf("writing to stdout: %w", err))
 		}
 	}
-	stdout := &checkedWriter{to: w.p.stdout}
-	if !w.p.terminal(w.p.stdout) {
-		stdout.to = safetext.Raw(w.p.stdout) // the output may be binary
+	stdout := &checkedWriter{to: w.env.Stdout}
+	if !w.env.Terminal(w.env.Stdout) {
+		stdout.to = safetext.Raw(w.env.Stdout) // the output may be binary
 	}
 	cmd := procgroup.Shell(ctx, w.exec.line)
 	cmd.Stdin = bytes.NewReader(slices.Concat(n.Raw, []byte("\n")))
-	cmd.Stdout, cmd.Stderr = stdout, w.p.stderr
+	cmd.Stdout, cmd.Stderr = stdout, w.env.Stderr
 	cmd.Env = append(os.Environ(), "CALLBOARD_ROBOT="+n.Robot)
-	cmd.WaitDelay = workDelay
+	cmd.WaitDelay = cmdutil.WorkDelay
 	err := procgroup.Run(ctx, cmd)
 	switch robot := safetext.Line(n.Robot); {
 	case stdout.err != nil:

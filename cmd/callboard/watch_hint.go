@@ -34,7 +34,7 @@ func (w *watcher) hint(ctx context.Context, client *callboard.Client) {
 	answer, ok := w.explain(ctx, robots)
 	if ok && isFalseWithAllInputs(answer) {
 		w.note("the condition cannot become true, given the robots' names and the ranges of their devices; for %s:", safetext.Line(answer.Robot))
-		_ = printTerms(w.p.stderr, answer) // as for any note
+		_ = printTerms(w.env.Stderr, answer) // as for any note
 		return
 	}
 	for _, line := range robotHints(robots, w.subscription.Condition) {

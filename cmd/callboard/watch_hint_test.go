@@ -2,8 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"testing"
 
 	"callboard/bridge/node"
@@ -33,25 +31,5 @@ func TestRobotHints(t *testing.T) {
 		if diff := cmp.Diff(c.want, robotHints(c.robots, condition)); diff != "" {
 			t.Errorf("%s: %s", condition, diff)
 		}
-	}
-}
-
-func TestNearFile(t *testing.T) {
-	dir := t.TempDir()
-	for _, name := range []string{"cave.world", "cave.world.old", "office.cfg"} {
-		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for name, want := range map[string]string{"cve.world": "cave.world", "office": "office.cfg", "lab.log": "", "": ""} {
-		if want != "" {
-			want = dir + "/" + want
-		}
-		if got := nearFile(dir + "/" + name); got != want {
-			t.Errorf("%s: %q, expected %q", name, got, want)
-		}
-	}
-	if got := nearFile(dir + "/no/cave.world"); got != "" {
-		t.Error(got)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"io"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdutil"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -22,7 +24,7 @@ type pipeReader struct {
 	hasWarned bool
 }
 
-// awaitEmpty waits until a pipe is empty. It returns errUnread if the reader closes it
+// awaitEmpty waits until a pipe is empty. It returns cmdutil.ErrUnread if the reader closes it
 // instead, the error of ctx if that ends first, and nil if out is not a pipe.
 func (r *pipeReader) awaitEmpty(ctx context.Context, out io.Writer, note func(string, ...any)) error {
 	fd, fileType := descriptorOf(out)
@@ -44,7 +46,7 @@ func (r *pipeReader) awaitEmpty(ctx context.Context, out io.Writer, note func(st
 			return nil
 		}
 		if closed {
-			return errUnread
+			return cmdutil.ErrUnread
 		}
 		if ctx.Err() == nil {
 			runningAt = time.Now()

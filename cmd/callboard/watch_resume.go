@@ -13,7 +13,10 @@ import (
 
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/sessionfile"
+	"callboard/player/problem"
 	"callboard/subscribe/protocol"
 )
 
@@ -29,7 +32,7 @@ const mayHaveExpired = "notifications may be missing: the session has expired (l
 // openSession opens the file of --resume.
 func (w *watcher) openSession(name string) error {
 	if name == "" {
-		return usagef("--resume is empty, expected a file name")
+		return cmdutil.Usagef("--resume is empty, expected a file name")
 	}
 	file, err := sessionfile.Open(name)
 	if err != nil {
@@ -38,7 +41,7 @@ func (w *watcher) openSession(name string) error {
 	state := file.State()
 	if other := w.otherArguments(state); other != "" {
 		file.Close()
-		return usagef("%s has the session of watch %s; use the same arguments, or another file for a new session", name, other)
+		return cmdutil.Usagef("%s has the session of watch %s; use the same arguments, or another file for a new session", name, other)
 	}
 	w.session = file
 	w.resumed = len(state.Subscriptions) > 0
@@ -69,19 +72,19 @@ func (w *watcher) otherArguments(state callboard.State) string {
 
 // watchArguments returns a subscription's arguments in a fixed order, without defaults.
 func watchArguments(s callboard.Subscription) string {
-	words := []string{shellWord(strings.TrimSpace(s.Condition))}
+	words := []string{problem.ShellWord(strings.TrimSpace(s.Condition))}
 	for _, robot := range slices.Sorted(slices.Values(s.Robots)) {
-		words = append(words, "--robot "+shellWord(robot))
+		words = append(words, "--robot "+problem.ShellWord(robot))
 	}
 	for _, device := range slices.Sorted(slices.Values(s.Devices)) {
-		words = append(words, "--device "+shellWord(device))
+		words = append(words, "--device "+problem.ShellWord(device))
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Select)) {
 		text := s.Select[name]
 		if text != name {
 			text = name + "=" + text
 		}
-		words = append(words, "--select "+shellWord(text))
+		words = append(words, "--select "+problem.ShellWord(text))
 	}
 	if cmp.Or(s.Trigger, protocol.TriggerEvery) != protocol.TriggerEvery {
 		words = append(words, "--trigger "+s.Trigger)
@@ -130,8 +133,8 @@ func (w *watcher) handleOrLeave(ctx context.Context, event callboard.Event, end 
 
 // awaitRead reports whether the reader of stdout has taken the last line.
 func (w *watcher) awaitRead(ctx context.Context, end context.CancelCauseFunc) bool {
-	err := w.pipe.awaitEmpty(ctx, w.p.stdout, w.note)
-	if errors.Is(err, errUnread) {
+	err := w.pipe.awaitEmpty(ctx, w.env.Stdout, w.note)
+	if errors.Is(err, cmdutil.ErrUnread) {
 		w.failure = err
 		end(err)
 	} else if err != nil {
@@ -204,7 +207,7 @@ func (w *watcher) warnOfReplacement(id string, earlier *node.Subscription, probe
 		for _, sequence := range earlier.Sequence {
 			waiting += sequence.Sent + sequence.Waiting
 		}
-		w.note("warning: replacing the session of client %q at %s, and discarding %s; %s", id, earlier.Broker, plural(waiting, "waiting notification"), advice)
+		w.note("warning: replacing the session of client %q at %s, and discarding %s; %s", id, earlier.Broker, phrase.Plural(waiting, "waiting notification"), advice)
 	}
 }
 

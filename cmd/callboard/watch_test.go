@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -94,7 +95,7 @@ func TestNotificationLine(t *testing.T) {
 }
 
 func TestNotificationOnTerminal(t *testing.T) {
-	printer := &notificationPrinter{style: style{on: true}}
+	printer := &notificationPrinter{Style: cmdutil.Style{On: true}}
 	line := func(robot string) string {
 		return printer.line(&callboard.Notification{Notify: protocol.Notify{Robot: robot, Interface: "laser", Reading: json.RawMessage(`{"min":1}`)}})
 	}

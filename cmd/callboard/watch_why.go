@@ -40,7 +40,7 @@ func (w *watcher) explainSilence(ctx context.Context, client *callboard.Client) 
 		return
 	}
 	w.note("nothing has matched for %.0f s; for %s, the condition is %s", explainAfter.Seconds(), safetext.Line(answer.Robot), why.ValueText(answer.Value))
-	_ = printTerms(w.p.stderr, answer) // as for any note
+	_ = printTerms(w.env.Stderr, answer) // as for any note
 }
 
 // explain explains the condition for the first selected robot that is up. It reports false if

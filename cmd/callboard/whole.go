@@ -2,7 +2,13 @@
 
 package main
 
-import _ "modernc.org/sqlite" // the database driver for ROS 2 bags
+import (
+	_ "modernc.org/sqlite" // the database driver for ROS 2 bags
+)
 
-// quick says that this build leaves something out; see quick.go.
-const quick = false
+// The commands that the quick build leaves out.
+var (
+	benchCommand = Bench
+	poolCommand  = Pool
+	relayCommand = Relay
+)

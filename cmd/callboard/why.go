@@ -14,76 +14,78 @@ import (
 
 	"callboard/bridge/why"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
 )
 
-func (p *program) why() command {
-	at := point()
-	return command{
-		name: "why", summary: "explain why a robot stands, or a condition is false", args: "ROBOT [CONDITION|RULE]",
-		about: `Says why a robot is not moving, or is slower than it was told: the cause, a remedy,
+// Why returns the why command.
+func Why(env *cmdutil.Env) cmdutil.Command {
+	at := cmdutil.Point()
+	return cmdutil.Command{
+		Name: "why", Summary: "explain why a robot stands, or a condition is false", Args: "ROBOT [CONDITION|RULE]",
+		About: `Says why a robot is not moving, or is slower than it was told: the cause, a remedy,
 the velocities that were asked for, sent and measured, and the terms of the rules involved.
 
 With a condition or the name of a rule, it prints the value of each term instead.
 With --file, it explains a moment of a recording.`,
-		examples: []string{
+		Examples: []string{
 			"callboard why r0",
 			"callboard why r0 'laser.front < 1 && position.speed > 0.2'",
 			"callboard why r0 obstacle --json",
 			"callboard why r0 --file run.mcap --at 12.5",
 		},
-		flags: slices.Concat([]cli.Flag{
+		Flags: slices.Concat([]cli.Flag{
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object"},
-			repeated("device", "test the condition only on devices that match `PATTERN` (repeatable)"),
+			cmdutil.Repeated("device", "test the condition only on devices that match `PATTERN` (repeatable)"),
 			&cli.StringFlag{Name: "file", Usage: "explain a `RECORDING` instead of asking a broker"},
 			&cli.GenericFlag{Name: "at", Value: at, Usage: "with --file: this `TIME` into the recording, or timestamp @T"},
-			repeated("config", "with --file: configuration `FILE` with rules, zones and robot settings (repeatable)"),
+			cmdutil.Repeated("config", "with --file: configuration `FILE` with rules, zones and robot settings (repeatable)"),
 			msgPathFlag(),
-		}, connectFlags(), logFlags("error")),
-		run: func(ctx context.Context, c *cli.Context) error {
-			args, config, err := p.attaching(c, 1, 2, "ROBOT")
+		}, Flags(), cmdutil.LogFlags("error")),
+		Run: func(ctx context.Context, c *cli.Context) error {
+			args, config, err := attaching(env, c, 1, 2, "ROBOT")
 			if err != nil {
 				return err
 			}
-			q := why.Question{Robot: args[0], Condition: strings.Join(args[1:], ""), Devices: textsOf(c, "device")}
+			q := why.Question{Robot: args[0], Condition: strings.Join(args[1:], ""), Devices: cmdutil.TextsOf(c, "device")}
 			if err := checkWhyFlags(c, q); err != nil {
 				return err
 			}
 			if c.IsSet("file") {
-				return p.explainRecording(ctx, c, q, at.v)
+				return explainRecording(ctx, env, c, q, at.Value)
 			}
 			answer, err := askWhy(ctx, config, q)
 			if err != nil {
 				return explainCondition(protocol.Subscription{Condition: q.Condition}, err)
 			}
 			for _, warning := range answer.Warnings {
-				fmt.Fprintf(p.stderr, "warning: %s\n", safetext.Line(warning))
+				fmt.Fprintf(env.Stderr, "warning: %s\n", safetext.Line(warning))
 			}
 			if c.Bool("json") {
-				return json.NewEncoder(p.stdout).Encode(answer)
+				return json.NewEncoder(env.Stdout).Encode(answer)
 			}
-			return printWhy(p.stdout, answer)
+			return printWhy(env.Stdout, answer)
 		},
 	}
 }
 
 func checkWhyFlags(c *cli.Context, q why.Question) error {
 	if q.Condition == "" && c.IsSet("device") {
-		return usagef("--device needs a CONDITION")
+		return cmdutil.Usagef("--device needs a CONDITION")
 	}
 	if c.IsSet("file") && !c.IsSet("at") {
-		return usagef("--file needs --at, such as --at 12.5")
+		return cmdutil.Usagef("--file needs --at, such as --at 12.5")
 	}
 	for _, flag := range []string{"at", "config", "msg-path"} {
 		if c.IsSet(flag) && !c.IsSet("file") {
-			return usagef("--%s needs --file", flag)
+			return cmdutil.Usagef("--%s needs --file", flag)
 		}
 	}
 	if c.IsSet("file") && c.IsSet("broker") {
-		return usagef("--file and --broker cannot be combined")
+		return cmdutil.Usagef("--file and --broker cannot be combined")
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge/search"
 	"callboard/bridge/why"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/problem"
 	"callboard/player/replay"
@@ -29,24 +30,24 @@ type recordedAnswer struct {
 }
 
 // explainRecording reads a recording up to a time, and prints the answer to a question about that moment.
-func (p *program) explainRecording(ctx context.Context, c *cli.Context, question why.Question, at replay.Point) error {
-	bags, err := p.readBagSettings(c)
+func explainRecording(ctx context.Context, env *cmdutil.Env, c *cli.Context, question why.Question, at replay.Point) error {
+	bags, err := readBagSettings(env, c)
 	if err != nil {
 		return err
 	}
-	q := &querier{p: p, bags: bags, to: at, inputs: scenario.Inputs{ConfigFiles: configFiles(c), OtherRobots: true}}
+	q := &querier{env: env, bags: bags, to: at, inputs: scenario.Inputs{ConfigFiles: configFiles(c), OtherRobots: true}}
 	defer q.close()
 	answer, err := q.answerAtEnd(ctx, c.String("file"), &search.Moment{Question: question})
 	if err != nil {
 		return explainCondition(protocol.Subscription{Condition: question.Condition}, err)
 	}
 	if c.Bool("json") {
-		return json.NewEncoder(p.stdout).Encode(answer)
+		return json.NewEncoder(env.Stdout).Encode(answer)
 	}
-	if err := printWhy(p.stdout, answer.Answer); err != nil {
+	if err := printWhy(env.Stdout, answer.Answer); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintln(p.stdout, answer.caption)
+	_, err = fmt.Fprintln(env.Stdout, answer.caption)
 	return err
 }
 
@@ -62,10 +63,10 @@ func captionOf(at replay.Point, timestamp float64, recorded worldSpan) string {
 func checkMoment(file string, at replay.Point, timestamp float64, recorded worldSpan) error {
 	const longestPause = 1 // s between a recording's messages and a moment in it
 	if late := timestamp - recorded.last; late > longestPause {
-		return usagef("--at is %.1f s beyond %s: its last message before that time is at @%.3f%s", late, file, recorded.last, timestampHint("at", at, recorded))
+		return cmdutil.Usagef("--at is %.1f s beyond %s: its last message before that time is at @%.3f%s", late, file, recorded.last, timestampHint("at", at, recorded))
 	}
 	if early := recorded.first - timestamp; early > longestPause {
-		return usagef("--at is %.1f s before %s: its first message is at @%.3f; without @, a time counts from there", early, file, recorded.first)
+		return cmdutil.Usagef("--at is %.1f s before %s: its first message is at @%.3f; without @, a time counts from there", early, file, recorded.first)
 	}
 	return nil
 }
@@ -88,24 +89,24 @@ func (q *querier) answerAtEnd(ctx context.Context, file string, m *search.Moment
 	if err := q.compileQuestion(ctx, m); err != nil {
 		return nil, err
 	}
-	report := func(p *problem.Problem) { q.faults.add(q.p, p) }
+	report := func(p *problem.Problem) { q.faults.add(q.env, p) }
 	s, err := search.New(search.Config{Sources: q.current.Sources, Query: q.query, Problem: report, Sink: m.Sink})
 	if err != nil {
 		return nil, err
 	}
-	done := q.p.progress("reading", true, func(took time.Duration) string {
+	done := q.env.Progress("reading", true, func(took time.Duration) string {
 		read, all := s.Consumed()
-		return bytesText(read, all, took)
+		return cmdutil.BytesText(read, all, took)
 	})
 	result, err := s.Run(ctx)
 	done()
-	q.faults.end(q.p)
+	q.faults.end(q.env)
 	if err != nil {
 		return nil, err
 	}
 	robot := s.Robot(m.Question.Robot)
 	if robot == nil {
-		return nil, usagef("%s has no robot %q up to that time; callboard check lists its robots", file, m.Question.Robot)
+		return nil, cmdutil.Usagef("%s has no robot %q up to that time; callboard check lists its robots", file, m.Question.Robot)
 	}
 	judged := result.Verdict.Robots
 	world := judged[slices.IndexFunc(judged, func(r query.RobotVerdict) bool { return r.Name == m.Question.Robot })].World
@@ -115,10 +116,10 @@ func (q *querier) answerAtEnd(ctx context.Context, file string, m *search.Moment
 		return nil, err
 	}
 	for _, warning := range q.query.VelocityWarnings([]*query.Robot{robot}) {
-		q.p.say(q.p.stderr, "callboard why: warning: %s", warning)
+		q.env.Say(q.env.Stderr, "callboard why: warning: %s", warning)
 	}
 	if robot.RepeatsEnd() {
-		q.p.say(q.p.stderr, "callboard why: warning: the clock runs back later; this is the first time that it shows @%.3f", timestamp)
+		q.env.Say(q.env.Stderr, "callboard why: warning: the clock runs back later; this is the first time that it shows @%.3f", timestamp)
 	}
 	answer, err := m.Explain(robot)
 	return &recordedAnswer{Answer: answer, Time: math.Round(timestamp*1e6) / 1e6, caption: captionOf(q.to, timestamp, recorded)}, err

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/procgroup"
 	"callboard/cmd/callboard/internal/taskbody"
 	"callboard/subscribe/protocol"
@@ -21,16 +22,14 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// workDelay is how long a command has to end once it was told to.
-const workDelay = 2 * time.Second
-
 // maxComplaint bounds what of a command's standard error becomes its task's error, bytes.
 const maxComplaint = 1000
 
-func (p *program) work() command {
-	return command{
-		name: "work", summary: "serve a queue: run a command for each task", args: "QUEUE -- COMMAND [ARGUMENT…]",
-		about: `Runs COMMAND for each task in a queue, with the task body on stdin (bytes unchanged, a
+// Work returns the work command.
+func Work(env *cmdutil.Env) cmdutil.Command {
+	return cmdutil.Command{
+		Name: "work", Summary: "serve a queue: run a command for each task", Args: "QUEUE -- COMMAND [ARGUMENT…]",
+		About: `Runs COMMAND for each task in a queue, with the task body on stdin (bytes unchanged, a
 string as plain text, any other value as JSON). The command's output is the result: JSON
 if it parses, text without the final newline, and binary data unchanged. A non-zero exit
 status fails the task, with the end of stderr as the error. If the task is cancelled or
@@ -40,38 +39,38 @@ within 2 seconds.
 The environment contains CALLBOARD_TASK (a durable task ID), CALLBOARD_QUEUE,
 CALLBOARD_FROM (the requesting client), CALLBOARD_AGAIN (1 if the task was delivered
 before) and CALLBOARD_LEFT (seconds remaining).`,
-		examples: []string{
+		Examples: []string{
 			"callboard work echo -- cat",
 			"callboard work pictures --at-once 2 --binary -- ./take-picture.sh --size 640",
 			"callboard work docks --client dock-3 -- sh -c 'callboard send \"$(cat)\" velocity 0.2'",
 		},
-		flags: slices.Concat(connectFlags(), []cli.Flag{
+		Flags: slices.Concat(Flags(), []cli.Flag{
 			&cli.IntFlag{Name: "at-once", Usage: "run up to `N` commands at a time, at most 1000", Value: 1},
 			&cli.IntFlag{Name: "count", Usage: "exit after `N` tasks (default no limit)"},
 			&cli.BoolFlag{Name: "binary", Usage: "return the output as bytes, even if it looks like text or JSON"},
 			clientFlag(),
-		}, logFlags("info")),
-		run: func(ctx context.Context, c *cli.Context) error {
-			args, config, err := p.attaching(c, 2, -1, "QUEUE and COMMAND")
+		}, cmdutil.LogFlags("info")),
+		Run: func(ctx context.Context, c *cli.Context) error {
+			args, config, err := attaching(env, c, 2, -1, "QUEUE and COMMAND")
 			if err != nil {
 				return err
 			}
 			if n := c.Int("at-once"); n < 1 || n > protocol.MaxAtOnce {
-				return usagef("--at-once %d, expected 1 to %d", n, protocol.MaxAtOnce)
+				return cmdutil.Usagef("--at-once %d, expected 1 to %d", n, protocol.MaxAtOnce)
 			}
 			if c.Int("count") < 0 {
-				return usagef("--count %d, expected a number of tasks", c.Int("count"))
+				return cmdutil.Usagef("--count %d, expected a number of tasks", c.Int("count"))
 			}
 			if _, err := exec.LookPath(args[1]); err != nil {
 				return fmt.Errorf("cannot run %s: %w", args[1], err)
 			}
 			config.Client = c.String("client")
-			return p.serveQueue(ctx, config, args[0], args[1:], c.Int("at-once"), c.Int("count"), c.Bool("binary"))
+			return serveQueue(ctx, config, args[0], args[1:], c.Int("at-once"), c.Int("count"), c.Bool("binary"))
 		},
 	}
 }
 
-func (p *program) serveQueue(ctx context.Context, config callboard.Config, queue string, words []string, atOnce, count int, binary bool) error {
+func serveQueue(ctx context.Context, config callboard.Config, queue string, words []string, atOnce, count int, binary bool) error {
 	config.Handle = func(callboard.Event) {}
 	client, err := dial(ctx, config)
 	if err != nil {
@@ -120,7 +119,7 @@ func runTask(ctx context.Context, words []string, t *callboard.Task, binary bool
 	if deadline, ok := ctx.Deadline(); ok {
 		cmd.Env = append(cmd.Env, fmt.Sprintf("CALLBOARD_LEFT=%.3f", time.Until(deadline).Seconds()))
 	}
-	cmd.WaitDelay = workDelay
+	cmd.WaitDelay = cmdutil.WorkDelay
 	err := procgroup.Run(ctx, cmd)
 	var exit *exec.ExitError
 	switch text := strings.TrimSpace(strings.ToValidUTF8(string(complaint.text), "\uFFFD")); {

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/run"
@@ -84,8 +85,8 @@ func TestQueryRangeOfWorldClocks(t *testing.T) {
 
 func TestReplayLengthOfWorldClocks(t *testing.T) {
 	path := recordClockedWorlds(t, clockedWorld{"a", 50, 1}, clockedWorld{"b", 2, 1})
-	p := &program{stdout: io.Discard, stderr: io.Discard, getenv: func(string) string { return "" }}
-	r, sources, err := p.openReplay(t.Context(), []string{path}, newPlayback(), false, nil)
+	env := &cmdutil.Env{Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" }}
+	r, sources, err := openReplay(t.Context(), env, []string{path}, newPlayback(), false, nil)
 	defer closeRuns(sources)
 	if err != nil {
 		t.Fatal(err)
@@ -115,8 +116,8 @@ func TestReplayOfWorldClocksFinishes(t *testing.T) {
 	defer stop()
 	ctx, cancel := context.WithCancelCause(limited)
 	defer cancel(nil)
-	p := &program{name: "callboard", stdout: io.Discard, stderr: finishWatcher(cancel), getenv: func(string) string { return "" }}
-	p.run(ctx, []string{"view", path, "--once", "--speed", "20", "--listen", "127.0.0.1:0"})
+	env := &cmdutil.Env{Name: "callboard", Stdout: io.Discard, Stderr: finishWatcher(cancel), Getenv: func(string) string { return "" }}
+	runArguments(ctx, env, []string{"view", path, "--once", "--speed", "20", "--listen", "127.0.0.1:0"})
 	if got := fmt.Sprint(context.Cause(ctx)); got != "finished: 130 messages" {
 		t.Errorf("got %s, want all 130 messages", got)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/bundled"
+	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
@@ -16,22 +17,24 @@ import (
 const maxRobots = 20000
 
 // bundledWorld is the world of the demo, or with n > 0 one with n robots.
-func (p *program) bundledWorld(n int) (*worldfile.World, error) {
+func bundledWorld(env *cmdutil.Env, n int) (*worldfile.World, error) {
 	if n == 0 {
-		return p.loadWorld(worlds.Open, worlds.Default)
+		return loadWorld(env, worlds.Open, worlds.Default)
 	}
 	if err := checkRobots(n); err != nil {
 		return nil, err
 	}
-	return p.loadWorld(worlds.Robots(n))
+	open, file := worlds.Robots(n)
+	return loadWorld(env, open, file)
 }
 
 // namedWorld loads a world file, or else the bundled world of that name.
-func (p *program) namedWorld(name string) (*worldfile.World, error) {
+func namedWorld(env *cmdutil.Env, name string) (*worldfile.World, error) {
 	if err := checkWorldName(name); err != nil {
 		return nil, err
 	}
-	return p.loadWorld(bundled.Resolve(scenario.ReadFile, name))
+	open, file := bundled.Resolve(scenario.ReadFile, name)
+	return loadWorld(env, open, file)
 }
 
 // checkWorldName rejects a plain word that names neither a file nor a bundled world.
@@ -39,23 +42,24 @@ func checkWorldName(name string) error {
 	if _, ok := bundled.Find(name); ok || name == "" || strings.ContainsAny(name, `./\`) {
 		return nil
 	}
-	if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) && meantFile(name) == "" {
-		return usagef("unknown world %q: expected a world file or one of %s", name, strings.Join(worlds.Names(), ", "))
+	if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) && cmdutil.MeantFile(name) == "" {
+		return cmdutil.Usagef("unknown world %q: expected a world file or one of %s", name, strings.Join(worlds.Names(), ", "))
 	}
 	return nil
 }
 
 // swarm is a bundled world with n robots side by side.
-func (p *program) swarm(n int) (*worldfile.World, error) {
+func swarm(env *cmdutil.Env, n int) (*worldfile.World, error) {
 	if err := checkRobots(n); err != nil {
 		return nil, err
 	}
-	return p.loadWorld(worlds.Swarm(n))
+	open, file := worlds.Swarm(n)
+	return loadWorld(env, open, file)
 }
 
 func checkRobots(n int) error {
 	if n > maxRobots {
-		return usagef("--robots %d: a simulation serves %d at most", n, maxRobots)
+		return cmdutil.Usagef("--robots %d: a simulation serves %d at most", n, maxRobots)
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package main
+package cmdutil
 
 import (
 	"errors"
@@ -14,36 +14,36 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// flagValue is a flag's value, read by a function of its own. Of what was not
+// FlagValue is a flag's value, read by a function of its own. Of what was not
 // given v is the default.
-type flagValue[T any] struct {
-	v     T
-	set   bool
-	text  string // as it is shown
-	parse func(text string) (T, error)
+type FlagValue[T any] struct {
+	Value T
+	Given bool
+	Text  string // as it is shown
+	Parse func(text string) (T, error)
 }
 
 // Set implements flag.Value.
-func (f *flagValue[T]) Set(text string) (err error) {
-	v, err := f.parse(text)
+func (f *FlagValue[T]) Set(text string) (err error) {
+	v, err := f.Parse(text)
 	if err == nil {
-		f.v, f.set, f.text = v, true, text
+		f.Value, f.Given, f.Text = v, true, text
 	}
 	return err
 }
 
 // String implements flag.Value.
-func (f *flagValue[T]) String() string {
+func (f *FlagValue[T]) String() string {
 	if f == nil {
 		return ""
 	}
-	return f.text
+	return f.Text
 }
 
-// seconds is a flag's time: seconds ("20", "0.5") or with a unit ("20s",
+// Seconds is a flag's time: seconds ("20", "0.5") or with a unit ("20s",
 // "1m30s").
-func seconds() *flagValue[time.Duration] {
-	return &flagValue[time.Duration]{parse: parseSeconds}
+func Seconds() *FlagValue[time.Duration] {
+	return &FlagValue[time.Duration]{Parse: parseSeconds}
 }
 
 // maxTime is the longest time that a flag takes.
@@ -67,9 +67,9 @@ func parseSeconds(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// count is a flag's number of things, from 1.
-func count() *flagValue[int] {
-	return &flagValue[int]{parse: func(text string) (int, error) {
+// Count is a flag's number of things, from 1.
+func Count() *FlagValue[int] {
+	return &FlagValue[int]{Parse: func(text string) (int, error) {
 		n, err := strconv.Atoi(strings.ReplaceAll(text, "_", ""))
 		if err != nil || n < 1 {
 			return 0, errors.New("expected a positive integer")
@@ -78,9 +78,9 @@ func count() *flagValue[int] {
 	}}
 }
 
-// speed is a flag's multiple of real time; 0, "max": as fast as possible.
-func speed() *flagValue[float64] {
-	return &flagValue[float64]{parse: func(text string) (float64, error) {
+// Speed is a flag's multiple of real time; 0, "max": as fast as possible.
+func Speed() *FlagValue[float64] {
+	return &FlagValue[float64]{Parse: func(text string) (float64, error) {
 		f, err := strconv.ParseFloat(text, 64)
 		if text != "max" && (err != nil || !(f > 0 && f <= 1e6)) {
 			return 0, errors.New(`expected a multiple of real time above 0 (1, 0.5, 10), or "max"`)
@@ -89,17 +89,17 @@ func speed() *flagValue[float64] {
 	}}
 }
 
-// or is the value, or else another.
-func (f *flagValue[T]) or(other T) T {
-	if f.set {
-		return f.v
+// Or is the value, or else another.
+func (f *FlagValue[T]) Or(other T) T {
+	if f.Given {
+		return f.Value
 	}
 	return other
 }
 
-// index is a flag's device index, from 0; nil: not given.
-func index() *flagValue[*int] {
-	return &flagValue[*int]{parse: func(text string) (*int, error) {
+// Index is a flag's device index, from 0; nil: not given.
+func Index() *FlagValue[*int] {
+	return &FlagValue[*int]{Parse: func(text string) (*int, error) {
 		n, err := strconv.ParseUint(text, 10, 16)
 		if err != nil {
 			return nil, errors.New("expected a device index, 0 to 65535")
@@ -108,13 +108,13 @@ func index() *flagValue[*int] {
 	}}
 }
 
-// byteCount is a flag's number of bytes: "100MB", "1GiB", "4096".
-func byteCount() *flagValue[int64] { return &flagValue[int64]{parse: config.ParseSize} }
+// ByteCount is a flag's number of bytes: "100MB", "1GiB", "4096".
+func ByteCount() *FlagValue[int64] { return &FlagValue[int64]{Parse: config.ParseSize} }
 
-// point is a flag's moment of a run: a time since its beginning, or @T, what
+// Point is a flag's moment of a run: a time since its beginning, or @T, what
 // its clock showed.
-func point() *flagValue[replay.Point] {
-	return &flagValue[replay.Point]{parse: func(text string) (replay.Point, error) {
+func Point() *FlagValue[replay.Point] {
+	return &FlagValue[replay.Point]{Parse: func(text string) (replay.Point, error) {
 		if clock, found := strings.CutPrefix(text, "@"); found {
 			t, err := strconv.ParseFloat(clock, 64)
 			if err != nil || math.IsNaN(t) || math.IsInf(t, 0) {
@@ -130,18 +130,18 @@ func point() *flagValue[replay.Point] {
 	}}
 }
 
-// repeated makes a flag that may be repeated; textsOf reads it. Its values stay as
+// Repeated makes a flag that may be repeated; TextsOf reads it. Its values stay as
 // they were given: urfave/cli's own trims them and splits them at commas.
-func repeated(name, usage string) cli.Flag {
-	all := &flagValue[[]string]{}
-	all.parse = func(text string) ([]string, error) { return append(all.v, text), nil }
+func Repeated(name, usage string) cli.Flag {
+	all := &FlagValue[[]string]{}
+	all.Parse = func(text string) ([]string, error) { return append(all.Value, text), nil }
 	return &cli.GenericFlag{Name: name, Usage: usage, Value: all}
 }
 
-// textsOf returns the values of a repeated flag in their order.
-func textsOf(c *cli.Context, name string) []string {
-	if all, ok := c.Generic(name).(*flagValue[[]string]); ok {
-		return all.v
+// TextsOf returns the values of a repeated flag in their order.
+func TextsOf(c *cli.Context, name string) []string {
+	if all, ok := c.Generic(name).(*FlagValue[[]string]); ok {
+		return all.Value
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
-package main
+package cmdutil
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -12,39 +13,40 @@ import (
 	"callboard/cmd/callboard/internal/safetext"
 )
 
-// table is rows of cells under headings.
-type table struct {
-	headings []string
-	right    map[int]bool // columns of numbers
-	spare    []int        // columns that give way where there is no room, in that order
-	rows     [][]string
+// Table is rows of cells under headings.
+type Table struct {
+	Headings []string
+	Right    map[int]bool // columns of numbers
+	Spare    []int        // columns that give way where there is no room, in that order
+	Rows     [][]string
 }
 
-func (t *table) add(cells ...string) { t.rows = append(t.rows, cells) }
+// Add appends a row.
+func (t *Table) Add(cells ...string) { t.Rows = append(t.Rows, cells) }
 
-// sort sorts the rows by their cells, r2 before r10.
-func (t *table) sort() {
-	slices.SortStableFunc(t.rows, func(a, b []string) int { return slices.CompareFunc(a, b, phrase.Compare) })
+// Sort sorts the rows by their cells, r2 before r10.
+func (t *Table) Sort() {
+	slices.SortStableFunc(t.Rows, func(a, b []string) int { return slices.CompareFunc(a, b, phrase.Compare) })
 }
 
-// lines prints a line for each row, for programs: a word for what it is, the
+// Lines prints a line for each row, for programs: a word for what it is, the
 // first cell, and the others as heading=cell.
-func (t *table) lines(w io.Writer, kind string) {
-	for _, row := range t.rows {
+func (t *Table) Lines(w io.Writer, kind string) {
+	for _, row := range t.Rows {
 		fields := []string{kind, row[0]}
 		for i, cell := range row[1:] {
 			if strings.ContainsAny(cell, " \t\n\"") {
 				cell = strconv.Quote(cell)
 			}
-			fields = append(fields, strings.ToLower(t.headings[i+1])+"="+cell)
+			fields = append(fields, strings.ToLower(t.Headings[i+1])+"="+cell)
 		}
 		fmt.Fprintln(w, safetext.Line(strings.Join(fields, " ")))
 	}
 }
 
 // escaped returns the headings and then the rows, safe to print.
-func (t *table) escaped() [][]string {
-	rows := append([][]string{t.headings}, t.rows...)
+func (t *Table) escaped() [][]string {
+	rows := append([][]string{t.Headings}, t.Rows...)
 	for i, row := range rows {
 		rows[i] = make([]string, len(row))
 		for j, cell := range row {
@@ -55,19 +57,19 @@ func (t *table) escaped() [][]string {
 }
 
 // printTabs prints the headings and rows separated by tabs.
-func (t *table) printTabs(w io.Writer) {
+func (t *Table) printTabs(w io.Writer) {
 	for _, row := range t.escaped() {
 		fmt.Fprintln(w, strings.Join(row, "\t"))
 	}
 }
 
-// print prints the rows under their headings, in columns as wide as they need.
+// Print prints the rows under their headings, in columns as wide as they need.
 // Where that is wider than width (0: as wide as it is), spare columns are left
 // out, then the widest texts are cut, and at last the lines. It returns the headings
 // left out.
-func (t *table) print(w io.Writer, s style, width int) (left []string) {
+func (t *Table) Print(w io.Writer, s Style, width int) (left []string) {
 	rows := t.escaped()
-	widths := make([]int, len(t.headings))
+	widths := make([]int, len(t.Headings))
 	for _, row := range rows {
 		for i, cell := range row {
 			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
@@ -81,10 +83,10 @@ func (t *table) print(w io.Writer, s style, width int) (left []string) {
 				b.WriteString("  ")
 			}
 			cell := phrase.Cut(row[i], widths[i])
-			if t.right[i] {
+			if t.Right[i] {
 				b.WriteString(strings.Repeat(" ", widths[i]-utf8.RuneCountInString(cell)) + cell)
 			} else {
-				b.WriteString(pad(cell, widths[i]))
+				b.WriteString(Pad(cell, widths[i]))
 			}
 		}
 		text := strings.TrimRight(b.String(), " ")
@@ -93,7 +95,7 @@ func (t *table) print(w io.Writer, s style, width int) (left []string) {
 		}
 		fmt.Fprintln(safetext.Raw(w), decorate(text))
 	}
-	line(rows[0], s.bold)
+	line(rows[0], s.Bold)
 	for _, row := range rows[1:] {
 		line(row, func(text string) string { return text })
 	}
@@ -106,7 +108,7 @@ const narrowest = 14
 
 // fit returns the columns that have room in so many characters, and the headings
 // of the others. It makes the widest columns of texts narrower where needed.
-func (t *table) fit(widths []int, width int) (columns []int, left []string) {
+func (t *Table) fit(widths []int, width int) (columns []int, left []string) {
 	for i := range widths {
 		columns = append(columns, i)
 	}
@@ -125,12 +127,12 @@ func (t *table) fit(widths []int, width int) (columns []int, left []string) {
 			break
 		}
 		columns = slices.DeleteFunc(columns, func(i int) bool { return i == gone })
-		left = append(left, t.headings[gone])
+		left = append(left, t.Headings[gone])
 	}
 	for total() > width {
 		widest := -1
 		for _, i := range columns {
-			if !t.right[i] && widths[i] > narrowest && (widest < 0 || widths[i] > widths[widest]) {
+			if !t.Right[i] && widths[i] > narrowest && (widest < 0 || widths[i] > widths[widest]) {
 				widest = i
 			}
 		}
@@ -144,11 +146,11 @@ func (t *table) fit(widths []int, width int) (columns []int, left []string) {
 
 // emptyFirst returns the spare columns in the order in which they are left out:
 // those in which no row has anything come first.
-func (t *table) emptyFirst() []int {
+func (t *Table) emptyFirst() []int {
 	empty := func(i int) bool {
-		return !slices.ContainsFunc(t.rows, func(row []string) bool { return row[i] != "-" })
+		return !slices.ContainsFunc(t.Rows, func(row []string) bool { return row[i] != "-" })
 	}
-	order := slices.Clone(t.spare)
+	order := slices.Clone(t.Spare)
 	slices.SortStableFunc(order, func(i, j int) int {
 		switch {
 		case empty(i) == empty(j):
@@ -159,4 +161,16 @@ func (t *table) emptyFirst() []int {
 		return 1
 	})
 	return order
+}
+
+// Dash stands for nothing.
+func Dash(text string) string { return cmp.Or(text, "-") }
+
+// Numbers are the columns that are set to the right.
+func Numbers(columns ...int) map[int]bool {
+	right := map[int]bool{}
+	for _, c := range columns {
+		right[c] = true
+	}
+	return right
 }

@@ -1,4 +1,4 @@
-package main
+package cmdutil
 
 import (
 	"testing"
@@ -14,7 +14,7 @@ func TestBytesText(t *testing.T) {
 		"1.5MB, 3.0MB/s":                  {1_500_000, 0, 500 * time.Millisecond},
 		"0 % of 10.0kB, 0B/s":             {0, 10_000, time.Second},
 	} {
-		if got := bytesText(c.done, c.all, c.took); got != want {
+		if got := BytesText(c.done, c.all, c.took); got != want {
 			t.Errorf("%q, expected %q", got, want)
 		}
 	}
@@ -27,7 +27,7 @@ func TestSimulatedText(t *testing.T) {
 		"1m40s simulated, 33.3 times real time":                              {100 * time.Second, 0, 3 * time.Second},
 		"0 % of 1h0m0s simulated, 1e-09 times real time, 277777h46m40s left": {time.Nanosecond, time.Hour, time.Second},
 	} {
-		if got := simulatedText(c.done, c.all, c.took); got != want {
+		if got := SimulatedText(c.done, c.all, c.took); got != want {
 			t.Errorf("%q, expected %q", got, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package cmdutil
 
 import (
 	"cmp"
@@ -13,9 +13,9 @@ import (
 	"callboard/player/regular"
 )
 
-// nearest returns the name that word was perhaps meant to be, "" if none is
+// Nearest returns the name that word was perhaps meant to be, "" if none is
 // near and word is not the beginning of one.
-func nearest(word string, names []string) string {
+func Nearest(word string, names []string) string {
 	if near := problem.Nearest(word, names); near != "" || len(word) < 2 {
 		return near
 	}
@@ -27,17 +27,17 @@ func nearest(word string, names []string) string {
 	return ""
 }
 
-// noFile returns what is wrong with a file whose name the message has already, and
+// NoFile returns what is wrong with a file whose name the message has already, and
 // which one was perhaps meant.
-func noFile(name string, err error) string {
+func NoFile(name string, err error) string {
 	if errors.Is(err, fs.ErrNotExist) {
-		return problem.OfFile(fs.ErrNotExist) + meantFile(name)
+		return problem.OfFile(fs.ErrNotExist) + MeantFile(name)
 	}
 	return problem.OfFile(err)
 }
 
-// meantFile returns "; did you mean …?" if there is such a file or bundled world.
-func meantFile(name string) string {
+// MeantFile returns "; did you mean …?" if there is such a file or bundled world.
+func MeantFile(name string) string {
 	if _, err := regular.Stat(name); problem.Suggestion(err) != "" {
 		return problem.Suggestion(err)
 	}
