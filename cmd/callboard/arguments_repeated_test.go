@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/cmd/callboard/internal/cmdline"
 	"callboard/cmd/callboard/internal/cmdutil"
 
 	"github.com/urfave/cli/v2"
@@ -15,11 +16,11 @@ import (
 func TestNoRepeatedFlagIsDroppedSilently(t *testing.T) {
 	app := newApp(&cmdutil.Env{})
 	warningsOf := func(path []string, flags ...string) []string {
-		arranged, err := arrangeAll(app, slices.Concat(path, flags))
+		arranged, err := cmdline.ArrangeAll(app, slices.Concat(path, flags))
 		if err != nil {
 			t.Fatal(err)
 		}
-		return overriddenFlags(app, arranged)
+		return cmdline.OverriddenFlags(app, arranged)
 	}
 	var visit func(parent []string, commands []*cli.Command)
 	visit = func(parent []string, commands []*cli.Command) {

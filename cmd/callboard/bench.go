@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/bench"
+	"callboard/cmd/callboard/internal/cmdline"
 	"callboard/cmd/callboard/internal/cmdutil"
 
 	"github.com/urfave/cli/v2"
@@ -42,7 +43,7 @@ for the flags of a benchmark.
 			}
 			if c.Args().Present() {
 				name := c.Args().First()
-				return cmdutil.Usagef("unknown benchmark %q%s", name, suggest("", name, names))
+				return cmdutil.Usagef("unknown benchmark %q%s", name, cmdline.Suggest("", name, names))
 			}
 			return cmdutil.Usagef("NAME missing, expected one of %s", strings.Join(names, ", "))
 		},

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/cmd/callboard/internal/cmdline"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/worlds"
 
@@ -121,13 +122,13 @@ const filesFollow = ":files\n"
 func (h *Help) complete(words []string) string {
 	app := h.app()
 	at := cmdutil.Command{Subcommands: h.acceptedCommands(), Flags: app.Flags}
-	table := tableOf(app.Flags)
-	addFlags(table, app.Commands) // flags may stand before their command
-	var before []string           // the command's arguments
-	value, ended := "", false     // the flag whose value follows; behind --
+	table := cmdline.TableOf(app.Flags)
+	cmdline.AddFlags(table, app.Commands) // flags may stand before their command
+	var before []string                   // the command's arguments
+	value, ended := "", false             // the flag whose value follows; behind --
 	last := len(words) - 1
 	for _, word := range words[:last] {
-		switch k := table.read(word); {
+		switch k := table.Read(word); {
 		case word == "=": // bash cuts --name=value at it
 		case value != "":
 			value = ""
@@ -135,20 +136,20 @@ func (h *Help) complete(words []string) string {
 			before = append(before, word)
 		case word == "--":
 			ended = true
-		case k.known && table[k.name] && !k.hasValue:
-			value = k.name
-		case k.positional:
+		case k.Known && table[k.Name] && !k.HasValue:
+			value = k.Name
+		case k.Positional:
 			if sub, rest := at.Find([]string{word}); len(rest) == 0 {
-				at, table = sub, tableOf(sub.Flags)
+				at, table = sub, cmdline.TableOf(sub.Flags)
 			} else {
 				before = append(before, word)
 			}
 		}
 	}
 	prefix, word := "", words[last]
-	if k := table.read(word); !ended && value == "" && k.known && k.hasValue {
-		value, word = k.name, k.value
-		prefix = cmdutil.Dashed(k.name) + "="
+	if k := table.Read(word); !ended && value == "" && k.Known && k.HasValue {
+		value, word = k.Name, k.Value
+		prefix = cmdutil.Dashed(k.Name) + "="
 	} else if value != "" && word == "=" {
 		word = ""
 	}

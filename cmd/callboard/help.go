@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdline"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/subscribe/condition"
 
@@ -114,7 +115,7 @@ func (h *Help) helpOn(args []string) (string, error) {
 			return part, nil
 		}
 		parts := condition.HelpParts()
-		if near := suggest("", args[1], parts); near != "" {
+		if near := cmdline.Suggest("", args[1], parts); near != "" {
 			return "", cmdutil.Usagef("no help on conditions %q%s", args[1], near)
 		}
 		return "", cmdutil.Usagef("no help on conditions %q, expected one of %s", args[1], strings.Join(parts, ", "))
@@ -128,7 +129,7 @@ func (h *Help) helpOn(args []string) (string, error) {
 	found, rest := cmdutil.Command{Subcommands: h.acceptedCommands()}.Find(args)
 	switch {
 	case found.Name == "":
-		return "", cmdutil.Usagef("no help on %q%s", name, suggest("", name, h.helpTopics()))
+		return "", cmdutil.Usagef("no help on %q%s", name, cmdline.Suggest("", name, h.helpTopics()))
 	case len(rest) > 0:
 		return "", cmdutil.Usagef("unexpected argument %q", rest[0])
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"callboard/cmd/callboard/internal/cmdline"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 
@@ -73,9 +74,9 @@ func newApp(env *cmdutil.Env) *cli.App {
 // exit code.
 func runArguments(ctx context.Context, env *cmdutil.Env, arguments []string) int {
 	app := newApp(env)
-	arranged, err := arrangeAll(app, arguments)
+	arranged, err := cmdline.ArrangeAll(app, arguments)
 	if err == nil {
-		for _, warning := range overriddenFlags(app, arranged) {
+		for _, warning := range cmdline.OverriddenFlags(app, arranged) {
 			fmt.Fprintln(env.Stderr, warning)
 		}
 		err = app.RunContext(ctx, append([]string{"callboard"}, arranged...))

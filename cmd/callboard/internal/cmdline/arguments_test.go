@@ -1,4 +1,4 @@
-package main
+package cmdline
 
 import (
 	"errors"
@@ -90,7 +90,7 @@ func TestArrange(t *testing.T) {
 		if c.in != "" {
 			in = strings.Split(c.in, "|")
 		}
-		got, err := arrangeAll(testApp(), in)
+		got, err := ArrangeAll(testApp(), in)
 		if err != nil {
 			t.Errorf("%s: %v", c.in, err)
 			continue
@@ -119,7 +119,7 @@ func TestArrangeErrors(t *testing.T) {
 		"bench|match|--count|3|x": "bench: unknown flag --count",
 		"--json":                  "unknown flag --json",
 	} {
-		got, err := arrangeAll(testApp(), strings.Split(in, "|"))
+		got, err := ArrangeAll(testApp(), strings.Split(in, "|"))
 		if err == nil {
 			t.Errorf("%s: %q, expected an error", in, got)
 			continue
@@ -176,7 +176,7 @@ func TestFlagsAnywhere(t *testing.T) {
 			}
 			return nil
 		}
-		arranged, err := arrangeAll(app, append([]string{"watch"}, line...))
+		arranged, err := ArrangeAll(app, append([]string{"watch"}, line...))
 		if err != nil {
 			t.Fatalf("%q: %v", line, err)
 		}
@@ -196,7 +196,7 @@ func FuzzArrange(f *testing.F) {
 	f.Add("--|--select|=|-=|--=")
 	f.Fuzz(func(t *testing.T, line string) {
 		in := strings.Split(line, "|")
-		got, err := arrangeAll(testApp(), in)
+		got, err := ArrangeAll(testApp(), in)
 		var wrong *cmdutil.UsageError
 		if err != nil && !errors.As(err, &wrong) {
 			t.Fatalf("%q: %v", in, err)

@@ -1,4 +1,4 @@
-package main
+package cmdline
 
 import (
 	"fmt"
@@ -10,10 +10,10 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// overriddenFlags returns a warning for each value that a later value of the same flag replaces.
+// OverriddenFlags returns a warning for each value that a later value of the same flag replaces.
 // That is not an error, because scripts append flags to override their defaults. arranged is
 // the result of ArrangeAll.
-func overriddenFlags(app *cli.App, arranged []string) (warnings []string) {
+func OverriddenFlags(app *cli.App, arranged []string) (warnings []string) {
 	command := &cli.Command{Flags: app.Flags, Subcommands: app.Commands}
 	commandName := app.Name
 	values := map[string][]string{}

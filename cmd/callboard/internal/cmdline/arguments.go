@@ -1,4 +1,4 @@
-package main
+package cmdline
 
 import (
 	"fmt"
@@ -13,8 +13,8 @@ import (
 // flagTable has the flags of one command: by name, whether it takes a value.
 type flagTable map[string]bool
 
-// tableOf lists a command's flags.
-func tableOf(flags []cli.Flag) flagTable {
+// TableOf lists a command's flags.
+func TableOf(flags []cli.Flag) flagTable {
 	table := flagTable{"help": false, "h": false}
 	for _, f := range flags {
 		takes := true
@@ -42,27 +42,27 @@ func (t flagTable) names() []string {
 
 // token is one argument, as far as the flag table knows it.
 type token struct {
-	positional bool
-	known      bool
-	name       string // of a flag
-	value      string
-	hasValue   bool // it was written --name=value
+	Positional bool
+	Known      bool
+	Name       string // of a flag
+	Value      string
+	HasValue   bool // it was written --name=value
 }
 
-// read returns what an argument is. A number, and an argument with blanks or
+// Read returns what an argument is. A number, and an argument with blanks or
 // operators in it, is never a flag unless it is --name=… of a known one.
-func (t flagTable) read(argument string) token {
+func (t flagTable) Read(argument string) token {
 	if len(argument) < 2 || argument[0] != '-' || argument == "--" || !letter(strings.TrimPrefix(argument[1:], "-")) {
-		return token{positional: true}
+		return token{Positional: true}
 	}
 	name, value, has := strings.Cut(strings.TrimPrefix(argument[1:], "-"), "=")
 	if _, known := t[name]; known {
-		return token{known: true, name: name, value: value, hasValue: has}
+		return token{Known: true, Name: name, Value: value, HasValue: has}
 	}
 	if !plain(name) || (has && strings.HasPrefix(value, "=")) {
-		return token{positional: true}
+		return token{Positional: true}
 	}
-	return token{name: name, value: value, hasValue: has}
+	return token{Name: name, Value: value, HasValue: has}
 }
 
 // letter reports whether s begins with one.
@@ -91,27 +91,27 @@ func (t flagTable) arrange(arguments []string) (arranged, positional []string, e
 		if argument == "--" {
 			return arranged, append(positional, arguments[i+1:]...), nil
 		}
-		k := t.read(argument)
+		k := t.Read(argument)
 		switch {
-		case k.positional:
+		case k.Positional:
 			positional = append(positional, argument)
-		case !k.known:
-			return nil, nil, cmdutil.Usagef("unknown flag --%s%s", k.name, suggest("--", k.name, t.names()))
-		case !t[k.name]: // a switch
-			if k.hasValue {
-				argument = "--" + k.name + "=" + k.value
+		case !k.Known:
+			return nil, nil, cmdutil.Usagef("unknown flag --%s%s", k.Name, Suggest("--", k.Name, t.names()))
+		case !t[k.Name]: // a switch
+			if k.HasValue {
+				argument = "--" + k.Name + "=" + k.Value
 			} else {
-				argument = "--" + k.name
+				argument = "--" + k.Name
 			}
 			arranged = append(arranged, argument)
-		case k.hasValue:
-			arranged = append(arranged, "--"+k.name+"="+k.value)
+		case k.HasValue:
+			arranged = append(arranged, "--"+k.Name+"="+k.Value)
 		default:
-			value, err := t.value(k.name, arguments[i+1:])
+			value, err := t.value(k.Name, arguments[i+1:])
 			if err != nil {
 				return nil, nil, err
 			}
-			arranged = append(arranged, "--"+k.name+"="+value)
+			arranged = append(arranged, "--"+k.Name+"="+value)
 			i++
 		}
 	}
@@ -123,27 +123,27 @@ func (t flagTable) value(name string, rest []string) (string, error) {
 	if len(rest) == 0 || rest[0] == "--" {
 		return "", cmdutil.Usagef("flag --%s needs a value", name)
 	}
-	if !t.read(rest[0]).positional {
+	if !t.Read(rest[0]).Positional {
 		return "", cmdutil.Usagef("flag --%s needs a value, but %s follows; if that is the value, write --%s=%s", name, rest[0], name, rest[0])
 	}
 	return rest[0], nil
 }
 
-// arrangeAll finds the command among the arguments (without the program's
+// ArrangeAll finds the command among the arguments (without the program's
 // name) and returns them in the order that urfave/cli expects.
-func arrangeAll(app *cli.App, arguments []string) ([]string, error) {
+func ArrangeAll(app *cli.App, arguments []string) ([]string, error) {
 	at, err := commandAt(app.Flags, app.Commands, arguments)
 	if err != nil {
 		return nil, err
 	}
 	if at < 0 {
-		arranged, _, err := tableOf(app.Flags).arrange(arguments)
+		arranged, _, err := TableOf(app.Flags).arrange(arguments)
 		return arranged, err
 	}
 	name := arguments[at]
 	command := app.Command(name)
 	if command == nil {
-		return nil, cmdutil.Usagef("unknown command %q%s", name, suggest("", name, commandNames(app)))
+		return nil, cmdutil.Usagef("unknown command %q%s", name, Suggest("", name, commandNames(app)))
 	}
 	rest := append(slices.Clone(arguments[:at]), arguments[at+1:]...)
 	arranged, err := arrangeCommand(command, rest)
@@ -169,7 +169,7 @@ func arrangeCommand(command *cli.Command, arguments []string) ([]string, error) 
 			return []string{"--", arguments[at]}, nil // the command says that there is none
 		}
 	}
-	flags, positional, err := tableOf(command.Flags).arrange(arguments)
+	flags, positional, err := TableOf(command.Flags).arrange(arguments)
 	if err == nil && (slices.Contains(flags, "--help") || slices.Contains(flags, "--h")) {
 		return []string{"--help"}, nil // whatever else is asked for
 	}
@@ -180,8 +180,8 @@ func arrangeCommand(command *cli.Command, arguments []string) ([]string, error) 
 // nor a flag's value; -1 if there is none. Which command's flags they are is
 // not known yet, so all commands' count.
 func commandAt(flags []cli.Flag, commands []*cli.Command, arguments []string) (int, error) {
-	all := tableOf(flags)
-	addFlags(all, commands)
+	all := TableOf(flags)
+	AddFlags(all, commands)
 	for i := 0; i < len(arguments); i++ {
 		if arguments[i] == "--" {
 			if i+1 < len(arguments) {
@@ -189,26 +189,26 @@ func commandAt(flags []cli.Flag, commands []*cli.Command, arguments []string) (i
 			}
 			return -1, nil
 		}
-		k := all.read(arguments[i])
+		k := all.Read(arguments[i])
 		switch {
-		case k.positional:
+		case k.Positional:
 			return i, nil
-		case !k.known:
-			return -1, cmdutil.Usagef("unknown flag --%s%s", k.name, suggest("--", k.name, all.names()))
-		case all[k.name] && !k.hasValue:
+		case !k.Known:
+			return -1, cmdutil.Usagef("unknown flag --%s%s", k.Name, Suggest("--", k.Name, all.names()))
+		case all[k.Name] && !k.HasValue:
 			i++
 		}
 	}
 	return -1, nil
 }
 
-// addFlags adds the flags of commands and their subcommands.
-func addFlags(table flagTable, commands []*cli.Command) {
+// AddFlags adds the flags of commands and their subcommands.
+func AddFlags(table flagTable, commands []*cli.Command) {
 	for _, c := range commands {
-		for name, takes := range tableOf(c.Flags) {
+		for name, takes := range TableOf(c.Flags) {
 			table[name] = takes
 		}
-		addFlags(table, c.Subcommands)
+		AddFlags(table, c.Subcommands)
 	}
 }
 
@@ -221,8 +221,8 @@ func commandNames(app *cli.App) []string {
 	return names
 }
 
-// suggest returns "; did you mean …?" if one of the names is near.
-func suggest(prefix, name string, names []string) string {
+// Suggest returns "; did you mean …?" if one of the names is near.
+func Suggest(prefix, name string, names []string) string {
 	if near := cmdutil.Nearest(name, names); near != "" {
 		return fmt.Sprintf("; did you mean %s%s?", prefix, near)
 	}
