@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
@@ -49,14 +50,14 @@ and validates its messages.`,
 			cmdutil.Repeated("condition", "condition `TEXT` to check (repeatable)"),
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per line: file, line, column, severity, message; then the totals"},
 			cmdutil.Repeated("config", "configuration `FILE` to check, whose zones and limits apply to --condition (repeatable)"),
-			playerCfgFlag("check"),
+			cmdconfig.PlayerCfgFlag("check"),
 			cmdutil.Repeated("topic", "list the fields of the ROS topic `NAME` in each bag (repeatable)"),
-			msgPathFlag(),
+			cmdconfig.MsgPathFlag(),
 		},
 		Run: func(ctx context.Context, c *cli.Context) error {
 			files, texts := c.Args().Slice(), cmdutil.TextsOf(c, "condition")
-			settings := configFiles(c)
-			instances, err := playerCfgFlags(c)
+			settings := cmdconfig.ConfigFiles(c)
+			instances, err := cmdconfig.PlayerCfgFlags(c)
 			if err != nil {
 				return err
 			}
@@ -68,13 +69,13 @@ and validates its messages.`,
 				return cmdutil.Usagef("--topic needs a ROS bag")
 			}
 			env.Reading.Store(true)
-			bags, err := readBagSettings(env, c)
+			bags, err := cmdconfig.ReadBagSettings(env, c)
 			if err != nil {
 				return err
 			}
 			out := &checkOutput{env: env, json: c.Bool("json")}
 			k := &check.Checker{Open: scenario.ReadFile, Report: out.print, Files: files, Topics: topics, Cache: &env.Scenarios}
-			k.PrepareBag = func(f *run.File) { bags.apply(f, "") }
+			k.PrepareBag = func(f *run.File) { bags.Apply(f, "") }
 			if len(texts) > 0 {
 				s, err := k.Scenario(settings, files)
 				if wrong, ok := errors.AsType[*scenario.Error](err); ok {

@@ -11,6 +11,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/bundled"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/demo"
 	"callboard/cmd/callboard/internal/scenario"
@@ -24,9 +25,6 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sync/errgroup"
 )
-
-// defaultListen is where a broker listens unless told otherwise.
-const defaultListen = "127.0.0.1:8800"
 
 const (
 	// roamBrokers is how many brokers programs roam among unless told otherwise.
@@ -96,8 +94,8 @@ and exits with status 1 if there were any.`,
 			"callboard demo --standby",
 		},
 		Flags: slices.Concat([]cli.Flag{
-			configFlag(),
-			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for clients and the web UI; additional brokers use the next ports (default " + defaultListen + ")"},
+			cmdconfig.ConfigFlag(),
+			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for clients and the web UI; additional brokers use the next ports (default " + cmdconfig.DefaultListen + ")"},
 			playerPortFlag(" (default 6665, or free ones if it is in use)"),
 			&cli.GenericFlag{Name: "robots", Value: robots, Usage: "use a bundled world with `N` robots"},
 			&cli.StringFlag{Name: "world", Usage: "world `FILE`, or bundled world, to simulate in real time, ignoring its speed and time limit"},
@@ -280,7 +278,7 @@ func (d *demoRun) cluster(s *demoFloors, data string, patrols bool) (*demo.Clust
 // are on rounds that their programs know.
 func (d *demoRun) world() (file *worldfile.World, patrols bool, err error) {
 	if name := d.c.String("world"); name != "" {
-		s, err := resolve(d.env, scenario.Inputs{World: name})
+		s, err := cmdconfig.Resolve(d.env, scenario.Inputs{World: name})
 		if err != nil {
 			return nil, false, err
 		}
@@ -288,7 +286,7 @@ func (d *demoRun) world() (file *worldfile.World, patrols bool, err error) {
 		return s.World, false, nil
 	}
 	if !d.roam {
-		file, err = bundledWorld(d.env, d.robots)
+		file, err = cmdconfig.BundledWorld(d.env, d.robots)
 		return file, false, err
 	}
 	robots := d.robots
@@ -296,7 +294,7 @@ func (d *demoRun) world() (file *worldfile.World, patrols bool, err error) {
 		robots = min(d.brokers, worlds.MaxPatrols())
 	}
 	open, name := worlds.Patrol(robots)
-	file, err = loadWorld(d.env, open, name)
+	file, err = cmdconfig.LoadWorld(d.env, open, name)
 	return file, true, err
 }
 

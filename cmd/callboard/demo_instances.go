@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/demo"
 	"callboard/cmd/callboard/internal/instances"
@@ -28,7 +29,7 @@ type demoFloors struct {
 
 // checkInstances refuses what contradicts --instances.
 func (d *demoRun) checkInstances() error {
-	switch count := instanceCount(d.c); {
+	switch count := cmdconfig.InstanceCount(d.c); {
 	case count > instances.Max:
 		return cmdutil.Usagef("--instances %d: expected at most %d", count, instances.Max)
 	case count > 0 && (d.roam || d.adhoc):
@@ -39,9 +40,9 @@ func (d *demoRun) checkInstances() error {
 
 // simulate creates the simulations, on consecutive ports. Each has its own seed.
 func (d *demoRun) simulate(file *worldfile.World, wander bool) (*demoFloors, error) {
-	count := instanceCount(d.c)
-	if count > 1 && count*carriers(file) > maxRobots {
-		return nil, cmdutil.Usagef("--instances %d: the demo serves %d robots at most", count, maxRobots)
+	count := cmdconfig.InstanceCount(d.c)
+	if count > 1 && count*carriers(file) > cmdconfig.MaxRobots {
+		return nil, cmdutil.Usagef("--instances %d: the demo serves %d robots at most", count, cmdconfig.MaxRobots)
 	}
 	firstPort := portOfAddress(withPlayerPort(d.c, "127.0.0.1:6665"))
 	floors := &demoFloors{file: file}

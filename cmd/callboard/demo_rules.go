@@ -4,14 +4,15 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/setup"
 )
 
 // settings returns the configuration of one broker. Its rules may select any of the demo's robots.
 func (d *demoRun) settings(change func(*config.Config), robots []string, floor setup.Floor) (*config.Config, error) {
-	in := brokerInputs(d.c, change)
+	in := cmdconfig.BrokerInputs(d.c, change)
 	in.OtherRobots = true
-	resolved, err := resolve(d.env, in)
+	resolved, err := cmdconfig.Resolve(d.env, in)
 	if err != nil {
 		return nil, err
 	}

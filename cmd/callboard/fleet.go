@@ -16,6 +16,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
 	"callboard/bridge/fleet"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/deadline"
@@ -40,7 +41,7 @@ with the robots; a broker's own tables take precedence.`,
 		},
 		Flags: []cli.Flag{
 			cmdutil.Repeated("player", "a Player server, `[NAME=]HOST:PORT`, as for serve (repeatable)"),
-			playerCfgFlag("add"),
+			cmdconfig.PlayerCfgFlag("add"),
 			&cli.StringFlag{Name: "host", Usage: "`HOST` on which the Player configurations run (default localhost)"},
 			&cli.StringFlag{Name: "world", Usage: "`NAME` of the world that the robots are in"},
 			cmdutil.Repeated("device", "`PATTERN` of the devices to open, such as laser or ranger:0 (repeatable; default all)"),
@@ -90,8 +91,8 @@ as possible are reassigned.`,
 // fleetOf returns the fleet that the flags name. They go before what a file says.
 func fleetOf(env *cmdutil.Env, c *cli.Context) (config.Fleet, error) {
 	f := config.Fleet{Replicas: 1}
-	if files := configFiles(c); len(files) > 0 {
-		settings, err := LoadConfig(env, files, nil)
+	if files := cmdconfig.ConfigFiles(c); len(files) > 0 {
+		settings, err := cmdconfig.LoadConfig(env, files, nil)
 		if err != nil {
 			return f, err
 		}
@@ -176,7 +177,7 @@ func fleetAdd(ctx context.Context, env *cmdutil.Env, c *cli.Context) error {
 
 // fleetPlayers returns the Player servers that arguments and flags name.
 func fleetPlayers(env *cmdutil.Env, c *cli.Context) ([]config.Player, error) {
-	players, err := playerFlags(c)
+	players, err := cmdconfig.PlayerFlags(c)
 	if err != nil {
 		return nil, err
 	}
@@ -202,11 +203,11 @@ func fleetPlayers(env *cmdutil.Env, c *cli.Context) ([]config.Player, error) {
 			players[i].Devices = cmdutil.TextsOf(c, "device")
 		}
 	}
-	settings, err := LoadConfig(env, nil, func(s *config.Config) { s.Players = players })
+	settings, err := cmdconfig.LoadConfig(env, nil, func(s *config.Config) { s.Players = players })
 	if err != nil {
 		return nil, err
 	}
-	file, _ := config.LoadFiles(configFiles(c), nil) // fleetOf reports its problems
+	file, _ := config.LoadFiles(cmdconfig.ConfigFiles(c), nil) // fleetOf reports its problems
 	settings.Robots = file.Robots
 	if err := env.Problems(scenario.AddStartPoses(settings)); err != nil {
 		return nil, err

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/netplan"
 	"callboard/cmd/callboard/internal/scenario"
@@ -62,9 +63,9 @@ needs --scale, or the YAML file of a ROS map. No file is overwritten.`,
 		},
 		Flags: append([]cli.Flag{
 			cmdutil.Repeated("player", "a running Player server to query, `[NAME=]HOST:PORT` (repeatable)"),
-			playerCfgFlag("read"),
-			ROSFlag("query"),
-			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; a non-loopback address also gets an access token"},
+			cmdconfig.PlayerCfgFlag("read"),
+			cmdconfig.ROSFlag("query"),
+			&cli.StringFlag{Name: "listen", Value: cmdconfig.DefaultListen, Usage: "`HOST:PORT` for clients and the web UI; a non-loopback address also gets an access token"},
 			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs (default none)"},
 			&cli.StringFlag{Name: "world", Usage: "write a Player configuration for the Stage world `FILE.world`"},
 			playerPortFlag(" (with --world, --plan or --instances; default 6665)"),
@@ -121,7 +122,7 @@ needs --scale, or the YAML file of a ROS map. No file is overwritten.`,
 
 // addFlaggedSources adds the servers of --player, --player-cfg and --ros to a plan.
 func addFlaggedSources(ctx context.Context, env *cmdutil.Env, c *cli.Context, plan *plan) error {
-	players, err := playerFlags(c)
+	players, err := cmdconfig.PlayerFlags(c)
 	if err != nil {
 		return err
 	}
@@ -133,7 +134,7 @@ func addFlaggedSources(ctx context.Context, env *cmdutil.Env, c *cli.Context, pl
 			return err
 		}
 	}
-	bridges, err := ROSFlags(c)
+	bridges, err := cmdconfig.ROSFlags(c)
 	if err != nil {
 		return err
 	}
@@ -173,7 +174,7 @@ func checkPlayerConfigs(env *cmdutil.Env, players ...config.Player) error {
 	if len(files) == 0 {
 		return nil
 	}
-	_, err := resolve(env, scenario.Inputs{Flags: func(c *config.Config) {
+	_, err := cmdconfig.Resolve(env, scenario.Inputs{Flags: func(c *config.Config) {
 		c.Broker.ID = "init" // the host name need not be a valid one
 		c.Players = files
 	}})
@@ -251,7 +252,7 @@ func interview(ctx context.Context, env *cmdutil.Env, l *plan) error {
 		var err error
 		if !strings.Contains(strings.ToLower(answer)+"@", ".cfg@") {
 			player, err = config.ParsePlayer(answer)
-		} else if player, err = parsePlayerCfg(answer); err == nil {
+		} else if player, err = cmdconfig.ParsePlayerCfg(answer); err == nil {
 			err = checkPlayerConfigs(env, player)
 		}
 		if err == nil {

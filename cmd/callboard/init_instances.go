@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/instances"
 	"callboard/cmd/callboard/internal/netplan"
@@ -31,7 +32,7 @@ func initInstances(env *cmdutil.Env, c *cli.Context, args []string) error {
 		return err
 	}
 	original.Prefix = instances.Name(0) + "-"
-	first, err := resolve(env, scenario.Inputs{Flags: func(c *config.Config) {
+	first, err := cmdconfig.Resolve(env, scenario.Inputs{Flags: func(c *config.Config) {
 		c.Broker.ID = "init" // the host name need not be a valid one
 		c.Players = []config.Player{original}
 		c.Broker.Listen = "127.0.0.1:0" // the layout checks the ports
@@ -93,15 +94,12 @@ func instanceFlags(c *cli.Context, args []string) (plan instances.Config, err er
 	if err != nil {
 		return plan, cmdutil.Usagef("%v", err)
 	}
-	return instances.Config{Folder: args[0], Count: instanceCount(c), FirstPort: firstPort, Gateway: c.String("gateway"), Network: network}, nil
+	return instances.Config{Folder: args[0], Count: cmdconfig.InstanceCount(c), FirstPort: firstPort, Gateway: c.String("gateway"), Network: network}, nil
 }
-
-// instanceCount returns the value of --instances, or 0.
-func instanceCount(c *cli.Context) int { return c.Generic("instances").(*cmdutil.FlagValue[int]).Value }
 
 // instanceOriginal returns the Player configuration to copy.
 func instanceOriginal(c *cli.Context) (config.Player, error) {
-	players, err := playerCfgFlags(c)
+	players, err := cmdconfig.PlayerCfgFlags(c)
 	switch {
 	case err != nil:
 		return config.Player{}, err

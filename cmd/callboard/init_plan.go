@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/building"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/newfiles"
 	"callboard/cmd/callboard/internal/phrase"
@@ -61,7 +62,7 @@ func initFromFloorPlan(env *cmdutil.Env, c *cli.Context, args []string) error {
 		return cmp.Or(err, cmdutil.Usagef("DIR is empty; expected the name of a folder"))
 	}
 	robots := max(1, c.Generic("robots").(*cmdutil.FlagValue[int]).Value)
-	if err := checkRobots(robots); err != nil {
+	if err := cmdconfig.CheckRobots(robots); err != nil {
 		return err
 	}
 	firstPort, given := playerPort(c)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/bundled"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/stagecfg"
@@ -38,7 +39,7 @@ func initFromWorld(env *cmdutil.Env, c *cli.Context, args []string) error {
 	if err := checkOverwrite(c, file); err != nil {
 		return err
 	}
-	world, err := namedWorld(env, name)
+	world, err := cmdconfig.NamedWorld(env, name)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/runs"
 	"callboard/cmd/callboard/internal/scenario"
@@ -90,18 +91,18 @@ Run callboard help conditions for the condition language.`,
 			&cli.StringFlag{Name: "plot", Usage: "write a plot to `FILE.png` or FILE.svg"},
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, to draw the paths in, and for the start\nposes of robots whose recording has only odometry (default the recorded world, or the scans)"},
 			cmdutil.Repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
-			msgPathFlag(),
+			cmdconfig.MsgPathFlag(),
 		}),
 		Run: func(ctx context.Context, c *cli.Context) error {
 			args := c.Args().Slice()
-			judges := c.IsSet("never") || c.IsSet("eventually") || len(configFiles(c)) > 0 && endsWithFile(args)
+			judges := c.IsSet("never") || c.IsSet("eventually") || len(cmdconfig.ConfigFiles(c)) > 0 && endsWithFile(args)
 			measures := c.IsSet("measure") || c.Bool("per-robot")
 			if err := filesAndCondition(args); err != nil && !judges && !measures {
 				return err
 			}
 			q := &querier{
 				env: env, json: c.Bool("json"), csv: c.Bool("csv"), summary: c.Bool("summary"), episodes: c.Bool("episodes"), plot: c.String("plot"),
-				inputs: scenario.Inputs{ConfigFiles: configFiles(c), World: c.String("world"), OtherRobots: true},
+				inputs: scenario.Inputs{ConfigFiles: cmdconfig.ConfigFiles(c), World: c.String("world"), OtherRobots: true},
 				from:   from.Value, to: to.Value, minCoverage: coverage.Value, robots: cmdutil.TextsOf(c, "robot"), devices: cmdutil.TextsOf(c, "device"),
 			}
 			for _, flag := range []string{"summary", "plot", "trigger", "min-interval"} {
@@ -137,7 +138,7 @@ Run callboard help conditions for the condition language.`,
 				return cmdutil.Usagef("--allow-damaged needs a rule, such as --never CONDITION")
 			}
 			if c.Bool("clips") {
-				if !judges || len(configFiles(c)) == 0 {
+				if !judges || len(cmdconfig.ConfigFiles(c)) == 0 {
 					return cmdutil.Usagef("--clips needs the rules of --config, and no CONDITION")
 				}
 				if measures {
@@ -159,7 +160,7 @@ Run callboard help conditions for the condition language.`,
 			if err != nil {
 				return err
 			}
-			if q.bags, err = readBagSettings(env, c); err != nil {
+			if q.bags, err = cmdconfig.ReadBagSettings(env, c); err != nil {
 				return err
 			}
 			defer q.close()
@@ -174,7 +175,7 @@ type querier struct {
 	json, csv, summary, episodes bool
 	plot                         string
 	inputs                       scenario.Inputs // without the recordings
-	bags                         bagSettings
+	bags                         cmdconfig.BagSettings
 	from, to                     replay.Point
 	robots, devices              []string // patterns
 

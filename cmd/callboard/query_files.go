@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/runs"
 	"callboard/cmd/callboard/internal/scenario"
@@ -30,7 +31,7 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 			return nil, fileError(path, err)
 		}
 		f.Until(ctx)
-		q.bags.apply(f, name)
+		q.bags.Apply(f, name)
 		q.files = append(q.files, scenario.Recording{File: f})
 		names, byName[name] = append(names, name), append(byName[name], f)
 	}
@@ -100,7 +101,7 @@ func (q *querier) begin(ctx context.Context) (first float64, err error) {
 			first = t
 		}
 	}
-	if q.scenario, err = resolve(q.env, in); err != nil {
+	if q.scenario, err = cmdconfig.Resolve(q.env, in); err != nil {
 		return 0, err
 	}
 	return first, q.warnOfSetup(ctx, in.Recordings)

@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/record"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/scenario"
@@ -45,8 +46,8 @@ prints a line for each completed file.`,
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "o", Aliases: []string{"output"}, Usage: "`FILE` to write, .log or .mcap"},
 			cmdutil.Repeated("player", "a Player server to record, `[NAME=]HOST:PORT` (repeatable); NAME is the robot name (default port-PORT)"),
-			playerCfgFlag("record"),
-			ROSFlag("record"),
+			cmdconfig.PlayerCfgFlag("record"),
+			cmdconfig.ROSFlag("record"),
 			cmdutil.Repeated("config", "configuration `FILE` with Player servers to record, zones and settings (repeatable)"),
 		}, recordBrokerFlags(), []cli.Flag{
 			cmdutil.Repeated("device", "`PATTERN` of devices to record, such as laser or ranger:0 (repeatable; default all that send data)"),
@@ -107,11 +108,11 @@ prints a line for each completed file.`,
 // recordFrom fills in where the recording comes from, and what is stored with it. It returns
 // the configuration, whose ROS bridges it leaves out.
 func recordFrom(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record.Config, devices []string) (*config.Config, error) {
-	players, err := playerFlags(c)
+	players, err := cmdconfig.PlayerFlags(c)
 	if err != nil {
 		return nil, err
 	}
-	bridges, err := ROSFlags(c)
+	bridges, err := cmdconfig.ROSFlags(c)
 	switch {
 	case err != nil:
 		return nil, err
@@ -130,8 +131,8 @@ func recordFrom(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record
 			playerConfigs = append(playerConfigs, player.CFG)
 		}
 	}
-	s, err := resolve(env, scenario.Inputs{
-		ConfigFiles: configFiles(c), World: c.String("world"), PlayerConfigs: playerConfigs,
+	s, err := cmdconfig.Resolve(env, scenario.Inputs{
+		ConfigFiles: cmdconfig.ConfigFiles(c), World: c.String("world"), PlayerConfigs: playerConfigs,
 		Flags: func(s *config.Config) {
 			s.Players = append(s.Players, players...)
 			s.ROS = append(s.ROS, bridges...)

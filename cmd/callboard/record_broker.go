@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/record"
 	"callboard/cmd/callboard/internal/brokerfeed"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/run"
@@ -29,7 +30,7 @@ func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *reco
 	}
 	var given *run.World
 	if name := c.String("world"); name != "" {
-		s, err := resolve(env, scenario.Inputs{World: name})
+		s, err := cmdconfig.Resolve(env, scenario.Inputs{World: name})
 		if err != nil {
 			return err
 		}

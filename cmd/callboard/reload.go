@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/worldmap"
 
@@ -47,7 +48,7 @@ func (r *reloader) reload(b *bridge.Bridge) {
 	var plans *worldmap.Plans
 	restart, err := b.Reload(func() (settings *config.Config, err error) {
 		// A pipe would now read as an empty configuration, which has no tokens.
-		for _, file := range configFiles(r.flags) {
+		for _, file := range cmdconfig.ConfigFiles(r.flags) {
 			if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 				return nil, fmt.Errorf("%s cannot be read again; expected a regular file", file)
 			}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
@@ -58,14 +59,14 @@ starting late in a large file takes longer.`,
 		}, play.flags(), []cli.Flag{
 			&cli.BoolFlag{Name: "loop", Usage: "restart at the end of the recording"},
 			cmdutil.Repeated("write-config", "write the robots, worlds, zones and settings to `FILE`, for serve --config; repeat to divide the worlds among brokers"),
-			msgPathFlag(),
+			cmdconfig.MsgPathFlag(),
 		}, cmdutil.LogFlags("warn")),
 		Run: func(ctx context.Context, c *cli.Context) error {
 			args, logger, err := env.Begin(c, 1, -1, "FILE")
 			if err != nil {
 				return err
 			}
-			if play.bags, err = readBagSettings(env, c); err != nil {
+			if play.bags, err = cmdconfig.ReadBagSettings(env, c); err != nil {
 				return err
 			}
 			r, sources, err := openReplay(ctx, env, args, play, c.Bool("loop"), logger)
@@ -94,7 +95,7 @@ starting late in a large file takes longer.`,
 type playback struct {
 	pace     *cmdutil.FlagValue[float64]
 	from, to *cmdutil.FlagValue[replay.Point]
-	bags     bagSettings
+	bags     cmdconfig.BagSettings
 	paused   *bool
 	tempDir  string // for the temporary files of bags; "": the system's
 }
@@ -126,7 +127,7 @@ func openReplay(ctx context.Context, env *cmdutil.Env, files []string, b playbac
 }
 
 // openRuns opens recorded runs and looks at what is in them.
-func openRuns(ctx context.Context, env *cmdutil.Env, args []string, bags bagSettings, tempDir string) ([]replay.Source, error) {
+func openRuns(ctx context.Context, env *cmdutil.Env, args []string, bags cmdconfig.BagSettings, tempDir string) ([]replay.Source, error) {
 	var sources []replay.Source
 	byName := map[string][]*run.File{}
 	for _, arg := range args {
@@ -136,7 +137,7 @@ func openRuns(ctx context.Context, env *cmdutil.Env, args []string, bags bagSett
 			return sources, fileError(path, err)
 		}
 		file.Until(ctx)
-		bags.apply(file, name)
+		bags.Apply(file, name)
 		sources = append(sources, replay.Source{File: file, Name: name})
 		byName[name] = append(byName[name], file)
 	}

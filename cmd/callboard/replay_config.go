@@ -4,6 +4,7 @@ import (
 	"log/slog"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/replay"
@@ -28,7 +29,7 @@ func recordingsOf(sources []replay.Source) (all []scenario.Recording) {
 
 // writeReplayConfigs carries out --write-config.
 func writeReplayConfigs(env *cmdutil.Env, paths []string, sources []replay.Source, players []config.Player) error {
-	resolved, err := resolve(env, scenario.Inputs{Recordings: recordingsOf(sources)})
+	resolved, err := cmdconfig.Resolve(env, scenario.Inputs{Recordings: recordingsOf(sources)})
 	if err != nil {
 		return err
 	}

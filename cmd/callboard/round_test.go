@@ -22,6 +22,7 @@ import (
 	"callboard/bridge/record"
 	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player"
@@ -81,7 +82,7 @@ func TestSameAnswers(t *testing.T) {
 func liveRun(t *testing.T, outputs []string) []string {
 	t.Helper()
 	env := &cmdutil.Env{Stdout: t.Output(), Stderr: t.Output(), Getenv: func(string) string { return "" }}
-	file, err := bundledWorld(env, 0)
+	file, err := cmdconfig.BundledWorld(env, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +176,7 @@ func replayedRun(t *testing.T, name string, n int) []string {
 func replayedFor(t *testing.T, name string, asked []protocol.Subscription, n int) []string {
 	t.Helper()
 	env := &cmdutil.Env{Stdout: t.Output(), Stderr: t.Output(), Getenv: func(string) string { return "" }}
-	sources, err := openRuns(t.Context(), env, []string{name}, bagSettings{}, "")
+	sources, err := openRuns(t.Context(), env, []string{name}, cmdconfig.BagSettings{}, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/fault"
@@ -144,7 +145,7 @@ that repeats it.`,
 			if err := programFlags(c, port.Value, &plan); err != nil {
 				return err
 			}
-			if err := runWorld(env, args[0], configFiles(c), &plan); err != nil {
+			if err := runWorld(env, args[0], cmdconfig.ConfigFiles(c), &plan); err != nil {
 				return err
 			}
 			if plan.Duration = lasting(duration, plan.Scenario.World); plan.Duration <= 0 {

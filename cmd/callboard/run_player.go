@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/scenario"
@@ -53,6 +54,6 @@ func runWorld(env *cmdutil.Env, name string, settings scenario.Files, plan *expe
 		in.World, in.Loaded, in.PlayerConfigs = world.File, world, []string{name}
 		plan.Plan = served.Plan
 	}
-	plan.Scenario, err = resolve(env, in)
+	plan.Scenario, err = cmdconfig.Resolve(env, in)
 	return err
 }

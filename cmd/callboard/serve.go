@@ -11,18 +11,13 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/spool"
 	"callboard/clients/web"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player/rosdef"
 
 	"github.com/urfave/cli/v2"
 )
-
-// configFlag is that of every command with a broker in it.
-func configFlag() cli.Flag {
-	return cmdutil.Repeated("config", "configuration `FILE` (TOML; repeatable; default none: the flags and defaults)")
-}
 
 // Serve returns the serve command.
 func Serve(env *cmdutil.Env, clipViewer func(*slog.Logger) bridge.ClipViewer) cmdutil.Command {
@@ -45,13 +40,13 @@ SIGHUP reloads the configuration.`,
 			"callboard serve --config callboard.toml --log-format json",
 		},
 		Flags: slices.Concat([]cli.Flag{
-			configFlag(),
+			cmdconfig.ConfigFlag(),
 			&cli.StringFlag{Name: "id", Usage: "`ID` of this broker in the network (default the host name)"},
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for clients and the web UI; port 0 picks a free one (default 127.0.0.1:8800)"},
 			cmdutil.Repeated("player", "a Player server to read, `[NAME=]HOST:PORT` (repeatable); NAME is the robot name (default port-PORT)"),
-			playerCfgFlag("read"),
-			ROSFlag("read"),
-			msgPathFlag(),
+			cmdconfig.PlayerCfgFlag("read"),
+			cmdconfig.ROSFlag("read"),
+			cmdconfig.MsgPathFlag(),
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, of the --player robots, for the floor plan\nand start poses (default that of a .cfg, or the map from the Player servers)"},
 			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs; robots use consecutive ports\n(default none; HOST defaults to 127.0.0.1; port 0 picks free ones)"},
 			&cli.StringFlag{Name: "data", Usage: "`DIR` for durable state (default $XDG_STATE_HOME/callboard/ID)"},
@@ -103,15 +98,15 @@ SIGHUP reloads the configuration.`,
 
 // serveConfiguration reads the configuration and the worlds that serve's flags name.
 func serveConfiguration(env *cmdutil.Env, c *cli.Context, logger *slog.Logger) (*config.Config, *worldmap.Plans, error) {
-	players, err := playerFlags(c)
+	players, err := cmdconfig.PlayerFlags(c)
 	if err != nil {
 		return nil, nil, err
 	}
-	bridges, err := ROSFlags(c)
+	bridges, err := cmdconfig.ROSFlags(c)
 	if err != nil {
 		return nil, nil, err
 	}
-	s, err := resolve(env, brokerInputs(c, func(s *config.Config) {
+	s, err := cmdconfig.Resolve(env, cmdconfig.BrokerInputs(c, func(s *config.Config) {
 		if c.IsSet("data") {
 			s.Broker.Data = c.String("data")
 		}
@@ -142,38 +137,4 @@ func printGateway(env *cmdutil.Env, b *bridge.Bridge) {
 func isListenTaken(err error) bool {
 	failed, ok := errors.AsType[*bridge.ListenError](err)
 	return ok && errors.Is(failed, errInUse)
-}
-
-// playerFlags reads the --player and --player-cfg flags.
-func playerFlags(c *cli.Context) ([]config.Player, error) {
-	var players []config.Player
-	for _, text := range cmdutil.TextsOf(c, "player") {
-		player, err := config.ParsePlayer(text)
-		if err != nil {
-			return nil, cmdutil.Usagef("--player: %v", err)
-		}
-		players = append(players, player)
-	}
-	instances, err := playerCfgFlags(c)
-	return append(players, instances...), err
-}
-
-// brokerInputs returns the scenario inputs of a command that runs a broker. flags applies
-// the command's other flags.
-func brokerInputs(c *cli.Context, flags func(*config.Config)) scenario.Inputs {
-	return scenario.Inputs{ConfigFiles: configFiles(c), World: c.String("world"), Flags: func(s *config.Config) {
-		if c.IsSet("id") {
-			s.Broker.ID = c.String("id")
-		}
-		if c.IsSet("listen") {
-			s.Broker.Listen = c.String("listen")
-		}
-		flags(s)
-	}}
-}
-
-// LoadConfig reads and merges configuration files, and prints their warnings.
-func LoadConfig(env *cmdutil.Env, files []string, flags func(*config.Config)) (*config.Config, error) {
-	settings, problems := config.LoadFiles(files, flags)
-	return settings, configProblems(env, problems)
 }

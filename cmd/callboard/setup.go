@@ -5,18 +5,11 @@ import (
 	"maps"
 	"slices"
 
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/setup"
 	"callboard/player/problem"
 )
-
-// startWarnings returns the warnings about the start poses on some floors.
-func startWarnings(floors []setup.Floor) (warnings problem.List) {
-	for _, floor := range floors {
-		warnings = append(warnings, floor.Warnings()...)
-	}
-	return warnings
-}
 
 // servedWarnings returns the warnings about a broker's set-up. They depend only on its files, not on
 // the robots that have connected. The broker itself checks each robot's devices once it knows them.
@@ -29,7 +22,7 @@ func servedWarnings(s *scenario.Scenario) problem.List {
 	if setup.KnowsAllRobots(s.Config) {
 		facts.Robots = s.Config.RobotNames()
 	}
-	return slices.Concat(startWarnings(floors), setup.Warnings(facts))
+	return slices.Concat(cmdconfig.StartWarnings(floors), setup.Warnings(facts))
 }
 
 // warnOfSetup prints the warnings about the set-up of the current run.
@@ -56,6 +49,6 @@ func (q *querier) warnOfSetup(ctx context.Context, recordings []scenario.Recordi
 			facts.Floors = append(facts.Floors, scenario.RecordedFloor(r.File))
 		}
 	}
-	warnings := slices.Concat(startWarnings(facts.Floors), scenario.RecordedWarnings(ctx, facts, recordings))
+	warnings := slices.Concat(cmdconfig.StartWarnings(facts.Floors), scenario.RecordedWarnings(ctx, facts, recordings))
 	return q.env.Problems(q.env.Fresh(warnings))
 }

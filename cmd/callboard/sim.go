@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/picture"
 	"callboard/sim"
@@ -136,22 +137,11 @@ func worldArgument(env *cmdutil.Env, c *cli.Context, robots int) (*worldfile.Wor
 		}
 		return loadPlayerPlan(env, args[0], c.String("listen"))
 	case len(args) == 1:
-		file, err = namedWorld(env, args[0])
+		file, err = cmdconfig.NamedWorld(env, args[0])
 	case robots > 0:
-		file, err = swarm(env, robots)
+		file, err = cmdconfig.Swarm(env, robots)
 	default:
 		return nil, nil, cmdutil.Usagef("FILE.world missing; expected a file, a bundled world such as cave, or --robots N")
 	}
 	return file, nil, err
-}
-
-// loadWorld reads a world; warnings are told, errors are the error.
-func loadWorld(env *cmdutil.Env, open worldfile.Open, name string) (*worldfile.World, error) {
-	env.Reading.Store(true)
-	defer env.Reading.Store(false)
-	world, problems := worldfile.Load(open, name)
-	if err := env.Problems(env.Fresh(problems)); err != nil {
-		return nil, err
-	}
-	return world, nil
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player"
@@ -39,7 +40,7 @@ func loadPlayerPlan(env *cmdutil.Env, name, listen string) (*worldfile.World, *p
 	if _, err := regular.Stat(file); err != nil {
 		return nil, nil, fmt.Errorf("%s: %s", pos, check.NoWorldfile(file, err))
 	}
-	world, err := loadWorld(env, scenario.ReadFile, file)
+	world, err := cmdconfig.LoadWorld(env, scenario.ReadFile, file)
 	if err != nil {
 		return nil, nil, err
 	}

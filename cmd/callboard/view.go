@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/spool"
 	"callboard/clients/web"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/cmd/callboard/internal/scenario"
@@ -47,20 +48,20 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			"callboard view run.mcap --from 20 --to 1m30s --once",
 		},
 		Flags: slices.Concat([]cli.Flag{
-			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; port 0 picks a free one"},
+			&cli.StringFlag{Name: "listen", Value: cmdconfig.DefaultListen, Usage: "`HOST:PORT` for clients and the web UI; port 0 picks a free one"},
 		}, play.flags(), []cli.Flag{
 			&cli.GenericFlag{Name: "at", Value: at, Usage: "open paused at the reading time `T`, in seconds as query and run print it"},
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, for the floor plan (default the recorded world, or the scans)"},
 			&cli.BoolFlag{Name: "once", Usage: "play once instead of looping"},
 			cmdutil.Repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
-			msgPathFlag(),
+			cmdconfig.MsgPathFlag(),
 		}, cmdutil.LogFlags("warn")),
 		Run: func(ctx context.Context, c *cli.Context) error {
 			args, logger, err := env.Begin(c, 1, -1, "FILE")
 			if err != nil {
 				return err
 			}
-			if play.bags, err = readBagSettings(env, c); err != nil {
+			if play.bags, err = cmdconfig.ReadBagSettings(env, c); err != nil {
 				return err
 			}
 			data, removeData, err := tempdir.Make("", "view")
@@ -105,7 +106,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			if err != nil {
 				return err
 			}
-			settings, err := LoadConfig(env, nil, func(s *config.Config) {
+			settings, err := cmdconfig.LoadConfig(env, nil, func(s *config.Config) {
 				s.Broker.ID, s.Broker.Listen, s.Broker.Data = "view", c.String("listen"), data
 				s.Players = replayedPlayers(r, servers)
 				resolved.Configure(s)
@@ -161,9 +162,9 @@ func timestamp() *cmdutil.FlagValue[replay.Point] {
 // viewScenario resolves the scenario of view, and warns about the broker keys in --config
 // that view does not apply.
 func viewScenario(env *cmdutil.Env, c *cli.Context, sources []replay.Source) (*scenario.Scenario, error) {
-	in := scenario.Inputs{ConfigFiles: configFiles(c), World: c.String("world"), OtherRobots: true}
+	in := scenario.Inputs{ConfigFiles: cmdconfig.ConfigFiles(c), World: c.String("world"), OtherRobots: true}
 	in.Recordings = recordingsOf(sources)
-	s, err := resolve(env, in)
+	s, err := cmdconfig.Resolve(env, in)
 	if err != nil {
 		return nil, err
 	}

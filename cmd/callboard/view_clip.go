@@ -14,6 +14,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/config"
 	"callboard/clients/web"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/tempdir"
@@ -49,7 +50,7 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 		if err := r.Cue(about.Cue); err != nil {
 			return err
 		}
-		resolved, err := resolve(env, scenario.Inputs{Recordings: []scenario.Recording{{File: sources[0].File, Robots: sources[0].Survey.Robots, Name: sources[0].RobotName}}})
+		resolved, err := cmdconfig.Resolve(env, scenario.Inputs{Recordings: []scenario.Recording{{File: sources[0].File, Robots: sources[0].Survey.Robots, Name: sources[0].RobotName}}})
 		if err != nil {
 			return err
 		}
@@ -73,7 +74,7 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 			return err
 		}
 		defer removeData()
-		settings, err := LoadConfig(env, nil, func(s *config.Config) {
+		settings, err := cmdconfig.LoadConfig(env, nil, func(s *config.Config) {
 			s.Broker.ID, s.Broker.Data, s.Beacon.Announce = "clip", data, false
 			s.Players = servers.players("")
 			resolved.Configure(s)

@@ -14,6 +14,7 @@ import (
 
 	"callboard/bridge/why"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/protocol"
@@ -43,7 +44,7 @@ With --file, it explains a moment of a recording.`,
 			&cli.StringFlag{Name: "file", Usage: "explain a `RECORDING` instead of asking a broker"},
 			&cli.GenericFlag{Name: "at", Value: at, Usage: "with --file: this `TIME` into the recording, or timestamp @T"},
 			cmdutil.Repeated("config", "with --file: configuration `FILE` with rules, zones and robot settings (repeatable)"),
-			msgPathFlag(),
+			cmdconfig.MsgPathFlag(),
 		}, Flags(), cmdutil.LogFlags("error")),
 		Run: func(ctx context.Context, c *cli.Context) error {
 			args, config, err := attaching(env, c, 1, 2, "ROBOT")

@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge/search"
 	"callboard/bridge/why"
+	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/problem"
@@ -31,11 +32,11 @@ type recordedAnswer struct {
 
 // explainRecording reads a recording up to a time, and prints the answer to a question about that moment.
 func explainRecording(ctx context.Context, env *cmdutil.Env, c *cli.Context, question why.Question, at replay.Point) error {
-	bags, err := readBagSettings(env, c)
+	bags, err := cmdconfig.ReadBagSettings(env, c)
 	if err != nil {
 		return err
 	}
-	q := &querier{env: env, bags: bags, to: at, inputs: scenario.Inputs{ConfigFiles: configFiles(c), OtherRobots: true}}
+	q := &querier{env: env, bags: bags, to: at, inputs: scenario.Inputs{ConfigFiles: cmdconfig.ConfigFiles(c), OtherRobots: true}}
 	defer q.close()
 	answer, err := q.answerAtEnd(ctx, c.String("file"), &search.Moment{Question: question})
 	if err != nil {

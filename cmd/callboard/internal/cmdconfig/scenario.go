@@ -1,4 +1,4 @@
-package main
+package cmdconfig
 
 import (
 	"errors"
@@ -6,19 +6,20 @@ import (
 
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/setup"
 	"callboard/player/problem"
 
 	"github.com/urfave/cli/v2"
 )
 
-// configFiles returns the values of --config. An empty value names no file.
-func configFiles(c *cli.Context) scenario.Files {
+// ConfigFiles returns the values of --config. An empty value names no file.
+func ConfigFiles(c *cli.Context) scenario.Files {
 	return slices.DeleteFunc(slices.Clone(cmdutil.TextsOf(c, "config")), func(file string) bool { return file == "" })
 }
 
-// resolve resolves a command's scenario and prints its warnings. Unless the command
+// Resolve resolves a command's scenario and prints its warnings. Unless the command
 // reloads, each file is read once and each warning is printed once.
-func resolve(env *cmdutil.Env, in scenario.Inputs) (*scenario.Scenario, error) {
+func Resolve(env *cmdutil.Env, in scenario.Inputs) (*scenario.Scenario, error) {
 	if err := checkWorldName(in.World); err != nil {
 		return nil, err
 	}
@@ -42,4 +43,12 @@ func configProblems(env *cmdutil.Env, all problem.List) error {
 	}
 	onlyFlags := !slices.ContainsFunc(all, func(one problem.Problem) bool { return !one.Warning && one.File != "" })
 	return &cmdutil.ProblemsError{Lines: all.Lines(false), Usage: onlyFlags}
+}
+
+// StartWarnings returns the warnings about the start poses on some floors.
+func StartWarnings(floors []setup.Floor) (warnings problem.List) {
+	for _, floor := range floors {
+		warnings = append(warnings, floor.Warnings()...)
+	}
+	return warnings
 }

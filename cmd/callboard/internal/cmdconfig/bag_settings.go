@@ -1,4 +1,4 @@
-package main
+package cmdconfig
 
 import (
 	"fmt"
@@ -14,24 +14,25 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-func msgPathFlag() cli.Flag {
+// MsgPathFlag returns the flag --msg-path.
+func MsgPathFlag() cli.Flag {
 	return cmdutil.Repeated("msg-path", "search `DIR` for PACKAGE/msg/TYPE.msg, for ROS types that a bag or bridge does not define (repeatable)")
 }
 
-// bagSettings are the flags that change how ROS bags are read. They must be known
+// BagSettings are the flags that change how ROS bags are read. They must be known
 // before the scenario is resolved, which needs the bags' robots. The zero value sets nothing.
-type bagSettings struct {
+type BagSettings struct {
 	types  *rosdef.Library
 	robots map[string]config.Robot
 }
 
-// readBagSettings reads --msg-path and --config. It leaves the problems of the
+// ReadBagSettings reads --msg-path and --config. It leaves the problems of the
 // configuration for the scenario to report.
-func readBagSettings(env *cmdutil.Env, c *cli.Context) (s bagSettings, err error) {
+func ReadBagSettings(env *cmdutil.Env, c *cli.Context) (s BagSettings, err error) {
 	if s.types, err = rosdef.NewLibrary(cmdutil.TextsOf(c, "msg-path")); err != nil {
 		return s, fmt.Errorf("--msg-path: %w", err)
 	}
-	files := configFiles(c)
+	files := ConfigFiles(c)
 	if len(files) == 0 {
 		return s, nil
 	}
@@ -47,8 +48,8 @@ func readBagSettings(env *cmdutil.Env, c *cli.Context) (s bagSettings, err error
 	return s, nil
 }
 
-// apply passes the settings to a file that was given as NAME=FILE, or without a name.
-func (s bagSettings) apply(f *run.File, name string) {
+// Apply passes the settings to a file that was given as NAME=FILE, or without a name.
+func (s BagSettings) Apply(f *run.File, name string) {
 	poses := map[string]run.PoseSetting{}
 	renamed := map[string]run.PoseSetting{}
 	for robot, r := range s.robots {

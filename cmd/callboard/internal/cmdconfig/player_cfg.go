@@ -1,4 +1,4 @@
-package main
+package cmdconfig
 
 import (
 	"fmt"
@@ -11,17 +11,17 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// playerCfgFlag returns --player-cfg for a command that does verb with the robots.
-func playerCfgFlag(verb string) cli.Flag {
+// PlayerCfgFlag returns --player-cfg for a command that does verb with the robots.
+func PlayerCfgFlag(verb string) cli.Flag {
 	return cmdutil.Repeated("player-cfg", verb+" the robots in a Player configuration, `[NAME=]FILE.cfg[@HOST:PORT]` (repeatable); "+
 		"NAME- is put before their names, and HOST:PORT serves the file's first port")
 }
 
-// playerCfgFlags reads the --player-cfg flags.
-func playerCfgFlags(c *cli.Context) ([]config.Player, error) {
+// PlayerCfgFlags reads the --player-cfg flags.
+func PlayerCfgFlags(c *cli.Context) ([]config.Player, error) {
 	var players []config.Player
 	for _, text := range cmdutil.TextsOf(c, "player-cfg") {
-		player, err := parsePlayerCfg(text)
+		player, err := ParsePlayerCfg(text)
 		if err != nil {
 			return nil, err
 		}
@@ -30,8 +30,8 @@ func playerCfgFlags(c *cli.Context) ([]config.Player, error) {
 	return players, nil
 }
 
-// parsePlayerCfg reads [NAME=]FILE[@ADDRESS]. The configuration validates the prefix and address.
-func parsePlayerCfg(text string) (config.Player, error) {
+// ParsePlayerCfg reads [NAME=]FILE[@ADDRESS]. The configuration validates the prefix and address.
+func ParsePlayerCfg(text string) (config.Player, error) {
 	player, complete := splitPlayerCfg(text, func(file string) bool {
 		_, err := os.Stat(file)
 		return err == nil
