@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/why"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 )
 
 func TestAPIBehindAProxy(t *testing.T) {
@@ -31,7 +32,7 @@ func TestAPIBehindAProxy(t *testing.T) {
 	config := callboard.Config{Token: "s3cret"}
 	for _, broker := range []string{host + "/robots/ws", host + "/robots/ws?a=b", site.URL + "/robots/", site.URL + "/robots"} {
 		config.Brokers = []string{broker}
-		if _, err := askWhy(t.Context(), config, why.Question{Robot: "r0"}); err != nil {
+		if _, err := cmdclient.AskWhy(t.Context(), config, why.Question{Robot: "r0"}); err != nil {
 			t.Error(err)
 		}
 		if _, err := standing(t.Context(), config, broker); err != nil {

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
@@ -160,7 +161,7 @@ func (o *checkOutput) print(f check.Finding) {
 // problem prints a problem, with a caret under its position if it is in a condition.
 func (o *checkOutput) problem(p problem.Problem, condition string) {
 	if !o.json {
-		fmt.Fprintln(o.env.Stdout, p.Error()+caret(condition, protocol.Position{Line: p.Line, Column: p.Column}))
+		fmt.Fprintln(o.env.Stdout, p.Error()+cmdclient.Caret(condition, protocol.Position{Line: p.Line, Column: p.Column}))
 		return
 	}
 	f := finding{File: p.File, Line: p.Line, Column: p.Column, Severity: "error", Key: p.Key, Message: p.Text()}

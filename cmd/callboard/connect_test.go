@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/player/playertest"
 )
@@ -44,7 +45,7 @@ func TestBrokerFromEnvironment(t *testing.T) {
 
 func TestCertificateErrorBesideABrokerThatIsDown(t *testing.T) {
 	rejected := &tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}}
-	err := explainDial(callboard.Config{}, errors.Join(syscall.ECONNREFUSED, rejected))
+	err := cmdclient.ExplainDial(callboard.Config{}, errors.Join(syscall.ECONNREFUSED, rejected))
 	if !strings.Contains(err.Error(), "--ca") {
 		t.Errorf("got %q, want the remedy for the certificate", err)
 	}

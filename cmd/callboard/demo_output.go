@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/demo"
 	"callboard/cmd/callboard/internal/phrase"
@@ -27,7 +28,7 @@ func (d *demoRun) announce(n *demo.Cluster, s *demoFloors) {
 		printGateway(env, b)
 	}
 	broker := ""
-	if url := n.Brokers()[0].WebSocketURL(); url != impliedBroker(env) {
+	if url := n.Brokers()[0].WebSocketURL(); url != cmdclient.ImpliedBroker(env) {
 		broker = " --broker " + problem.ShellWord(url)
 	}
 	robots := len(s.robots())

@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/beacon"
 	"callboard/bridge/config"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/player/playertest"
 	"callboard/player/systemtest"
@@ -53,8 +54,8 @@ func TestWatchHearsABroker(t *testing.T) {
 	var out, notes strings.Builder
 	env := &cmdutil.Env{Stdout: &out, Stderr: &notes, Getenv: os.Getenv}
 	w := &watcher{
-		env: env, subscription: callboard.Subscription{ID: watchID, Condition: "position.x >= 0"}, most: 1, timeout: 30 * time.Second,
-		config: callboard.Config{Brokers: []string{"ws://" + playertest.RefusingAddress(t) + "/ws"}}, out: newNotificationPrinter(env, false),
+		env: env, subscription: callboard.Subscription{ID: cmdclient.WatchID, Condition: "position.x >= 0"}, most: 1, timeout: 30 * time.Second,
+		config: callboard.Config{Brokers: []string{"ws://" + playertest.RefusingAddress(t) + "/ws"}}, out: cmdclient.NewNotificationPrinter(env, false),
 		where: beacon.ListenConfig{Network: beacon.Network{Group: netip.MustParseAddrPort(group), Interfaces: beacon.Loopback()}},
 	}
 	if err := w.run(ctx); err != nil {

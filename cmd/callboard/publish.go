@@ -12,6 +12,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/readingtext"
 	"callboard/subscribe/protocol"
@@ -40,7 +41,7 @@ status is then 1.`,
 			"callboard publish cart --interface position x=1 y=2",
 			"callboard publish oven < readings.jsonl",
 		},
-		Flags: slices.Concat(Flags(), []cli.Flag{
+		Flags: slices.Concat(cmdclient.Flags(), []cli.Flag{
 			&cli.StringFlag{Name: "interface", Value: "custom", Usage: "`NAME` of the interface: custom, laser, sonar, position or power"},
 			&cli.GenericFlag{Name: "index", Value: index, Usage: "device index `N` (default 0)"},
 			&cli.StringFlag{Name: "world", Usage: "`NAME` of the world that a new robot joins (default the only world)"},
@@ -49,7 +50,7 @@ status is then 1.`,
 			&cli.BoolFlag{Name: "json", Usage: "print the counts of published and rejected readings as JSON"},
 		}, cmdutil.LogFlags("warn")),
 		Run: func(ctx context.Context, c *cli.Context) error {
-			args, config, err := attaching(env, c, 1, -1, "ROBOT")
+			args, config, err := cmdclient.Attaching(env, c, 1, -1, "ROBOT")
 			if err != nil {
 				return err
 			}
@@ -58,7 +59,7 @@ status is then 1.`,
 				return cmdutil.Usagef("%v", err)
 			}
 			config.Handle = func(callboard.Event) {}
-			client, err := dial(ctx, config)
+			client, err := cmdclient.Dial(ctx, config)
 			if err != nil {
 				return err
 			}
@@ -128,7 +129,7 @@ func (to *publisher) counts() string {
 
 func (to *publisher) one(ctx context.Context, r callboard.Reading) error {
 	result, err := to.client.StartPublish(ctx, r)
-	return explainCommand(to.await(ctx, sentReading{result: result, err: err}))
+	return cmdclient.ExplainCommand(to.await(ctx, sentReading{result: result, err: err}))
 }
 
 // lines publishes standard input, and reports errors in line order.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/runs"
@@ -78,7 +79,7 @@ Run callboard help conditions for the condition language.`,
 			warmUpFlag(warmUp),
 			&cli.BoolFlag{Name: "per-file", Usage: "treat each recording as a run of its own, instead of merging them"},
 			&cli.BoolFlag{Name: "allow-damaged", Usage: "let rules pass on a recording that lacks over 1 %, or an unknown amount"},
-		}, optionFlags(minInterval, hold), []cli.Flag{
+		}, cmdclient.OptionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "accepted for compatibility with watch (all or latest); has no effect"},
 			&cli.GenericFlag{Name: "from", Value: from, Usage: "start at this `TIME` into the recording, or at timestamp @T"},
 			&cli.GenericFlag{Name: "to", Value: to, Usage: "stop at this `TIME` into the recording, or at timestamp @T"},
@@ -232,11 +233,11 @@ func (q *querier) ask(c *cli.Context, condition string, minInterval, hold *cmdut
 		id := queryID
 		if i > 0 {
 			id = fmt.Sprintf("%s-%d", queryID, i+1)
-			if name, named := selection(text); named != "" && name != strings.TrimSpace(text) {
+			if name, named := cmdclient.Selection(text); named != "" && name != strings.TrimSpace(text) {
 				id, text = name, named
 			}
 		}
-		sub, err := subscription(c, text, minInterval.Value, hold.Value)
+		sub, err := cmdclient.Subscription(c, text, minInterval.Value, hold.Value)
 		if err != nil {
 			return err
 		}
@@ -247,7 +248,7 @@ func (q *querier) ask(c *cli.Context, condition string, minInterval, hold *cmdut
 		q.asked = append(q.asked, sub)
 	}
 	for _, text := range cmdutil.TextsOf(c, "select") {
-		name, _ := selection(text)
+		name, _ := cmdclient.Selection(text)
 		q.names = append(q.names, name)
 	}
 	return nil
@@ -488,7 +489,7 @@ func (q *querier) wrong(err error) error {
 		return err
 	}
 	s := q.asked[problem.Index]
-	err = explainCondition(s, clientError(problem))
+	err = cmdclient.ExplainCondition(s, cmdclient.ClientError(problem))
 	if len(q.asked) > 1 {
 		return cmdutil.Usagef("%s: %v", s.ID, err)
 	}

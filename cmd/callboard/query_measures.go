@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/phrase"
@@ -55,7 +56,7 @@ const (
 // measureFlags returns the measures of --measure.
 func measureFlags(c *cli.Context) (all []query.Measure, err error) {
 	for _, text := range cmdutil.TextsOf(c, "measure") {
-		name, expression := selection(text)
+		name, expression := cmdclient.Selection(text)
 		if slices.ContainsFunc(all, func(m query.Measure) bool { return m.Name == name }) {
 			return nil, cmdutil.Usagef("two measures are named %q, expected different names", name)
 		}

@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
 
@@ -40,7 +40,7 @@ type queryOutput struct {
 
 	out     *bufio.Writer
 	head    []byte // of a notify object
-	printer *notificationPrinter
+	printer *cmdclient.NotificationPrinter
 	live    bool // to a terminal: each line at once
 }
 
@@ -57,7 +57,7 @@ func (o *queryOutput) begin() error {
 	o.out = bufio.NewWriterSize(out, 64<<10)
 	o.head = protocol.AppendText([]byte(`{"op":"notify","source":`), querySource)
 	o.head = append(o.head, `,"seq":`...)
-	o.printer = newNotificationPrinter(o.env, false)
+	o.printer = cmdclient.NewNotificationPrinter(o.env, false)
 	o.printer.IDs = o.several
 	if o.kind == printCSV {
 		line := []byte("seq,robot,interface,index,time,id,state")
@@ -88,7 +88,7 @@ func (o *queryOutput) format(dst []byte, n *protocol.Notify) []byte {
 	case o.kind == printCSV:
 		return o.rows(dst, n)
 	case o.kind == printLines:
-		dst = append(dst, o.printer.line(&callboard.Notification{Notify: *n})...)
+		dst = append(dst, o.printer.Line(&callboard.Notification{Notify: *n})...)
 		return append(dst, '\n')
 	}
 	return dst
@@ -121,7 +121,7 @@ func (o *queryOutput) write(seq uint64, text []byte) error {
 		if err := json.Unmarshal(append(strconv.AppendUint(append([]byte(nil), o.head...), seq, 10), text...), &n.Notify); err != nil {
 			return err
 		}
-		fmt.Fprintln(o.out, o.printer.line(&n))
+		fmt.Fprintln(o.out, o.printer.Line(&n))
 	default:
 		o.out.Write(text)
 	}
@@ -158,7 +158,7 @@ func (o *queryOutput) rows(dst []byte, n *protocol.Notify) []byte {
 		}
 		if len(o.columns) > 0 {
 			values := map[string][]byte{}
-			for name, value := range members(s.Values) {
+			for name, value := range cmdclient.Members(s.Values) {
 				values[name] = value
 			}
 			for _, name := range o.columns {
@@ -208,9 +208,4 @@ func scalars(k view.Kind) (names []string) {
 		}
 	}
 	return names
-}
-
-// clientError makes the error that a broker would have told a client.
-func clientError(p *query.Problem) *callboard.Error {
-	return &callboard.Error{Code: p.Code, Message: p.Message, Position: p.Position}
 }

@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/clips"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/safetext"
@@ -49,7 +50,7 @@ func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 	}
 	q.flagRules = query.Rule{Robots: q.robots, Devices: q.devices, For: hold.Seconds()}.Rules(cmdutil.TextsOf(c, "never"), cmdutil.TextsOf(c, "eventually"))
 	for _, rule := range q.flagRules {
-		if _, err := subscription(c, rule.When, 0, hold); err != nil {
+		if _, err := cmdclient.Subscription(c, rule.When, 0, hold); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/record"
 	"callboard/cmd/callboard/internal/brokerfeed"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
@@ -19,12 +20,12 @@ func recordBrokerFlags() []cli.Flag {
 	return slices.Concat([]cli.Flag{
 		cmdutil.Repeated("broker", "`URL` of a broker to record, ws://HOST:PORT/ws (repeat to add fallback brokers)"),
 		cmdutil.Repeated("robot", "`PATTERN` of robot names, with --broker (repeatable; default all)"),
-	}, Flags()[1:])
+	}, cmdclient.Flags()[1:])
 }
 
 // recordBroker makes a broker what the recording comes from.
 func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record.Config, devices []string) error {
-	config, err := connection(env, c, r.Logger)
+	config, err := cmdclient.Connection(env, c, r.Logger)
 	if err != nil {
 		return err
 	}
@@ -38,7 +39,7 @@ func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *reco
 			return err
 		}
 	}
-	client, err := dial(ctx, config)
+	client, err := cmdclient.Dial(ctx, config)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/relay"
 
@@ -41,9 +42,9 @@ The relay creates the stream if necessary. Only one relay may write to a stream.
 			"callboard relay near='laser.min < 1' low='power.percent < 20' --trigger change --client dashboard",
 			"callboard relay true --min-interval 1 --select x=position.x --select y=position.y --client poses --subject 'poses.{robot}' --replicas 3",
 		},
-		Flags: slices.Concat(Flags(), []cli.Flag{
+		Flags: slices.Concat(cmdclient.Flags(), []cli.Flag{
 			&cli.StringFlag{Name: "client", Usage: "durable client `ID` of this relay (required)"},
-		}, optionFlags(minInterval, hold), []cli.Flag{
+		}, cmdclient.OptionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "queueing `MODE` while NATS or the relay is down: all, or latest (per robot and device) (default all)"},
 			&cli.StringFlag{Name: "subject", Usage: "subject `TEMPLATE` for notifications", Value: "callboard.notify.{client}.{robot}"},
 			&cli.StringFlag{Name: "stream", Usage: "`NAME` of the stream (default callboard-relay-CLIENT)"},
@@ -53,7 +54,7 @@ The relay creates the stream if necessary. Only one relay may write to a stream.
 			&cli.BoolFlag{Name: "no-commands", Usage: "do not accept commands or requests"},
 		}, natsFlags(), cmdutil.LogFlags("warn")),
 		Run: func(ctx context.Context, c *cli.Context) error {
-			args, client, err := attaching(env, c, 1, -1, "CONDITION")
+			args, client, err := cmdclient.Attaching(env, c, 1, -1, "CONDITION")
 			if err != nil {
 				return err
 			}
@@ -67,7 +68,7 @@ The relay creates the stream if necessary. Only one relay may write to a stream.
 			}
 			for _, text := range args {
 				id, condition := subscriptionID(text)
-				s, err := subscription(c, condition, minInterval.Value, hold.Value)
+				s, err := cmdclient.Subscription(c, condition, minInterval.Value, hold.Value)
 				if err != nil {
 					return err
 				}
@@ -125,10 +126,10 @@ func explainRelay(config relay.Config, err error) error {
 	if errors.As(err, &refused) {
 		for _, s := range config.Subscriptions {
 			if s.ID == refused.ID {
-				return explainCondition(s, err)
+				return cmdclient.ExplainCondition(s, err)
 			}
 		}
-		return explainDial(config.Client, err)
+		return cmdclient.ExplainDial(config.Client, err)
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
@@ -40,7 +41,7 @@ expired, cancelled, unavailable or overloaded.`,
 			"callboard request paths - --json < goal.json",
 			"callboard request docks r2 --client shift-7 --key r2-evening",
 		},
-		Flags: slices.Concat(Flags(), []cli.Flag{
+		Flags: slices.Concat(cmdclient.Flags(), []cli.Flag{
 			&cli.GenericFlag{Name: "ttl", Value: ttl, Usage: "maximum `TIME` for the task, including queueing (default 10s, at most a day) "},
 			&cli.StringFlag{Name: "key", Usage: "idempotency key: a task with the same `NAME` and --client is not run twice"},
 			clientFlag(),
@@ -49,7 +50,7 @@ expired, cancelled, unavailable or overloaded.`,
 			&cli.BoolFlag{Name: "json", Usage: "print the result as JSON, even if it is a string"},
 		}, cmdutil.LogFlags("error")),
 		Run: func(ctx context.Context, c *cli.Context) error {
-			args, config, err := attaching(env, c, 1, 2, "QUEUE (and optional BODY)")
+			args, config, err := cmdclient.Attaching(env, c, 1, 2, "QUEUE (and optional BODY)")
 			if err != nil {
 				return err
 			}
@@ -120,7 +121,7 @@ func printTaskResult(env *cmdutil.Env, result json.RawMessage, asJSON bool) erro
 
 func requestTask(ctx context.Context, env *cmdutil.Env, config callboard.Config, r callboard.Request, asJSON bool) error {
 	config.Handle = func(callboard.Event) {}
-	client, err := dial(ctx, config)
+	client, err := cmdclient.Dial(ctx, config)
 	if err != nil {
 		return err
 	}
@@ -133,5 +134,5 @@ func requestTask(ctx context.Context, env *cmdutil.Env, config callboard.Config,
 	case errors.As(err, &failed) && failed.Code == protocol.Failed:
 		return errors.New(failed.Message) // in the server's words
 	}
-	return explainCommand(err)
+	return cmdclient.ExplainCommand(err)
 }

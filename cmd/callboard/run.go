@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
@@ -180,7 +181,7 @@ func minCoverageFlag(value *cmdutil.FlagValue[float64]) cli.Flag {
 
 // wrongRule shows where a rule or measure is wrong.
 func wrongRule(bad *query.RuleProblem) error {
-	return cmdutil.Usagef("--%s: %v", bad.Of, explainCondition(protocol.Subscription{Condition: bad.Text}, clientError(&query.Problem{Problem: bad.Problem})))
+	return cmdutil.Usagef("--%s: %v", bad.Of, cmdclient.ExplainCondition(protocol.Subscription{Condition: bad.Text}, cmdclient.ClientError(&query.Problem{Problem: bad.Problem})))
 }
 
 func runExperiment(ctx context.Context, env *cmdutil.Env, c *cli.Context, plan experiment.Config) error {

@@ -12,16 +12,13 @@ import (
 
 	"callboard/bridge/robots"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
 )
-
-// answerTime is how long send waits for an answer beyond the command's own
-// time to live.
-const answerTime = 10 * time.Second
 
 // Send returns the send command.
 func Send(env *cmdutil.Env) cmdutil.Command {
@@ -43,7 +40,7 @@ Velocities are in m/s and rad/s, poses in m and rad. Commands:
 			"callboard send r0 motor_power on",
 			"callboard send r0 set_odometry 0 0 0",
 		},
-		Flags: slices.Concat(Flags(), []cli.Flag{
+		Flags: slices.Concat(cmdclient.Flags(), []cli.Flag{
 			&cli.StringFlag{Name: "interface", Usage: "`NAME` of the device's interface (default the command's own)"},
 			&cli.GenericFlag{Name: "index", Value: index, Usage: "device index `N` "},
 			&cli.GenericFlag{Name: "ttl", Value: ttl, Usage: "maximum `TIME` to wait for the robot "},
@@ -60,7 +57,7 @@ Velocities are in m/s and rad/s, poses in m and rad. Commands:
 			return names
 		},
 		Run: func(ctx context.Context, c *cli.Context) error {
-			args, config, err := attaching(env, c, 2, -1, "ROBOT and COMMAND")
+			args, config, err := cmdclient.Attaching(env, c, 2, -1, "ROBOT and COMMAND")
 			if err != nil {
 				return err
 			}
@@ -102,7 +99,7 @@ func sendCommand(ctx context.Context, env *cmdutil.Env, config callboard.Config,
 	goal := newGoalWatch()
 	config.Anonymous = true
 	config.Handle = goal.handle
-	client, err := dial(ctx, config)
+	client, err := cmdclient.Dial(ctx, config)
 	if err != nil {
 		return err
 	}
@@ -113,7 +110,7 @@ func sendCommand(ctx context.Context, env *cmdutil.Env, config callboard.Config,
 	}
 	result, err := commandOrSubstitute(ctx, client, command)
 	if err != nil {
-		return explainCommand(err)
+		return cmdclient.ExplainCommand(err)
 	}
 	isReported := slices.Contains(protocol.NewRobotResult("", result, nil).Warnings, protocol.NoLockout)
 	if command.Reason != "" && !protocol.IsLockedOut(result) && !isReported {
@@ -134,11 +131,11 @@ func sendCommand(ctx context.Context, env *cmdutil.Env, config callboard.Config,
 
 // commandInTime sends a command, and bounds the wait for its answer.
 func commandInTime(ctx context.Context, client *callboard.Client, command callboard.Command) (json.RawMessage, error) {
-	waiting, cancel := context.WithTimeout(ctx, answerTime+time.Duration(command.TTL*float64(time.Second)))
+	waiting, cancel := context.WithTimeout(ctx, cmdclient.AnswerTime+time.Duration(command.TTL*float64(time.Second)))
 	defer cancel()
 	result, err := client.Command(waiting, command)
 	if errors.Is(err, context.DeadlineExceeded) {
-		return nil, fmt.Errorf("no answer to %s within %s: the command may or may not have been executed", command.Name, answerTime)
+		return nil, fmt.Errorf("no answer to %s within %s: the command may or may not have been executed", command.Name, cmdclient.AnswerTime)
 	}
 	return result, err
 }
@@ -160,25 +157,13 @@ func printCommandResult(env *cmdutil.Env, result json.RawMessage, asJSON bool) {
 	case len(result) == 0 || string(result) == "null":
 		fmt.Fprintln(env.Stdout, "ok")
 	default:
-		printer := newNotificationPrinter(env, false)
-		if fields := printer.values(result, 0); len(fields) > 0 {
+		printer := cmdclient.NewNotificationPrinter(env, false)
+		if fields := printer.Values(result, 0); len(fields) > 0 {
 			fmt.Fprintln(safetext.Raw(env.Stdout), strings.Join(fields, " "))
 		} else {
 			fmt.Fprintln(env.Stdout, string(result))
 		}
 	}
-}
-
-// explainCommand makes wrong arguments a wrong use.
-func explainCommand(err error) error {
-	var e *callboard.Error
-	if errors.As(err, &e) {
-		if e.Code == protocol.BadMessage {
-			return cmdutil.Usagef("%s", e.Message)
-		}
-		return fmt.Errorf("%s (%s)", e.Message, e.Code)
-	}
-	return err
 }
 
 // indent puts something before each line.

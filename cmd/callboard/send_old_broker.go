@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/subscribe/protocol"
 )
 
@@ -80,7 +81,7 @@ func expandPattern(ctx context.Context, client *callboard.Client, command callbo
 }
 
 func listInTime[T any](ctx context.Context, client *callboard.Client, what string) (all []T, err error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, cmdclient.AnswerTime)
 	defer cancel()
 	text, err := client.List(ctx, what)
 	if err == nil {

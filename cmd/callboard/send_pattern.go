@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/clock"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
@@ -55,7 +55,7 @@ func printPatternResult(env *cmdutil.Env, text json.RawMessage, asJSON bool) err
 
 func printStandingHolds(env *cmdutil.Env, result protocol.PatternResult) {
 	if result.Ended != nil {
-		fmt.Fprintln(env.Stdout, safetext.Line("no longer standing: the hold by "+protocol.DescribeHolds(result.Ended, unixNow())))
+		fmt.Fprintln(env.Stdout, safetext.Line("no longer standing: the hold by "+protocol.DescribeHolds(result.Ended, cmdclient.UnixNow())))
 	}
 	for _, warning := range result.Warnings {
 		fmt.Fprintln(env.Stderr, safetext.Line("warning: "+warning))
@@ -66,9 +66,7 @@ func printStandingHolds(env *cmdutil.Env, result protocol.PatternResult) {
 func describeSuccess(r protocol.RobotResult) string {
 	outcome := "ok"
 	if r.Released != nil {
-		outcome += ", ended the hold by " + protocol.DescribeHolds(r.Released, unixNow())
+		outcome += ", ended the hold by " + protocol.DescribeHolds(r.Released, cmdclient.UnixNow())
 	}
 	return strings.Join(append([]string{outcome}, r.Warnings...), "; warning: ")
 }
-
-func unixNow() float64 { return float64(clock.New().Micro()) / 1e6 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/subscribe/protocol"
 )
@@ -45,12 +46,12 @@ func (w goalWatch) handle(event callboard.Event) {
 // awaitResume returns nil once the goal has resumed.
 func awaitResume(ctx context.Context, env *cmdutil.Env, w goalWatch) error {
 	fmt.Fprintln(env.Stderr, "waiting for the goal to resume; interrupt to cancel it")
-	timeout := time.After(answerTime)
+	timeout := time.After(cmdclient.AnswerTime)
 	why := "the broker is too old to report pauses"
 	for {
 		select {
 		case <-w.paused:
-			timeout = time.After(time.Minute + answerTime) // the robot's broker gives up after a minute
+			timeout = time.After(time.Minute + cmdclient.AnswerTime) // the robot's broker gives up after a minute
 			why = "the robot's broker has not reported the end of the pause"
 		case err := <-w.outcome:
 			if err == nil {

@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 
 	"github.com/urfave/cli/v2"
@@ -22,9 +23,9 @@ func Standby(env *cmdutil.Env) cmdutil.Command {
 	sub := func(name, summary, about string, flags []cli.Flag, examples []string, run func(ctx context.Context, env *cmdutil.Env, c *cli.Context, config callboard.Config) error) cmdutil.Command {
 		return cmdutil.Command{
 			Name: name, Parent: "standby", Summary: summary, About: about, Examples: examples,
-			Flags: slices.Concat(Flags(), flags, cmdutil.LogFlags("error")),
+			Flags: slices.Concat(cmdclient.Flags(), flags, cmdutil.LogFlags("error")),
 			Run: func(ctx context.Context, c *cli.Context) error {
-				_, config, err := attaching(env, c, 0, 0, "")
+				_, config, err := cmdclient.Attaching(env, c, 0, 0, "")
 				if err != nil {
 					return err
 				}
@@ -67,8 +68,8 @@ active side fails. Configure this with [standby]; see docs/high-availability.md.
 
 // sideCall asks one side something over HTTP.
 func sideCall(ctx context.Context, config callboard.Config, broker, method, path string) ([]byte, error) {
-	text, err := callAPI(ctx, config, broker, method, "standby"+path, nil)
-	if errors.Is(err, errNoRoute) {
+	text, err := cmdclient.CallAPI(ctx, config, broker, method, "standby"+path, nil)
+	if errors.Is(err, cmdclient.ErrNoRoute) {
 		return nil, fmt.Errorf("broker %s is not part of a pair; expected one with [standby]", broker)
 	}
 	if refused, ok := errors.AsType[*callboard.Error](err); ok {

@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/node"
 	"callboard/bridge/overlay"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
@@ -40,7 +41,7 @@ On a terminal, it shows the problems first, and the first rows of each table.`,
 			"callboard status --watch",
 			"callboard status --broker ws://127.0.0.1:8800/ws --json",
 		},
-		Flags: slices.Concat(Flags(), []cli.Flag{
+		Flags: slices.Concat(cmdclient.Flags(), []cli.Flag{
 			&cli.StringFlag{Name: "robot", Usage: "show only robots that match `PATTERN`, and their subscriptions"},
 			&cli.BoolFlag{Name: "all", Usage: "on a terminal, show every row instead of a summary"},
 			&cli.BoolFlag{Name: "routes", Usage: "also show notification routes between brokers"},
@@ -49,7 +50,7 @@ On a terminal, it shows the problems first, and the first rows of each table.`,
 			&cli.BoolFlag{Name: "json", Usage: "print one object: brokers, robots, subscriptions"},
 		}, cmdutil.LogFlags("error")),
 		Run: func(ctx context.Context, c *cli.Context) error {
-			args, config, err := attaching(env, c, 0, 1, "")
+			args, config, err := cmdclient.Attaching(env, c, 0, 1, "")
 			if err != nil {
 				return err
 			}
@@ -85,7 +86,7 @@ On a terminal, it shows the problems first, and the first rows of each table.`,
 				return err
 			}
 			if n, err := l.decode(); err == nil && pattern != "" && len(n.robots) > 0 { // print reports an error
-				if hint := patternHint(n.robots, []string{pattern}); hint != "" {
+				if hint := cmdclient.PatternHint(n.robots, []string{pattern}); hint != "" {
 					fmt.Fprintln(env.Stderr, "callboard status:", safetext.Line(strings.TrimPrefix(hint, "--robot ")))
 				}
 			}
@@ -113,12 +114,12 @@ type lists struct {
 // dialToAsk attaches to a broker, of which it only asks for lists.
 func dialToAsk(ctx context.Context, config callboard.Config) (*callboard.Client, error) {
 	config.Anonymous, config.Handle = true, func(callboard.Event) {}
-	return dial(ctx, config)
+	return cmdclient.Dial(ctx, config)
 }
 
 // ask asks a broker for all lists.
 func ask(ctx context.Context, client *callboard.Client) (l lists, err error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, cmdclient.AnswerTime)
 	defer cancel()
 	for what, into := range map[string]*json.RawMessage{
 		"brokers": &l.Brokers, "robots": &l.Robots, "subscriptions": &l.Subscriptions,

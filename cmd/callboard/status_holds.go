@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"callboard/bridge/node"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/subscribe/protocol"
 )
@@ -36,7 +37,7 @@ func holdTable(robots []node.Robot) cmdutil.Table {
 				holder = "rule " + e.Rule
 			}
 			since := time.Unix(int64(e.Since), 0).Format(time.RFC3339)
-			t.Add(r.Robot.Robot, state, holder, since, stop, stored, e.Age(unixNow()).String(), cmdutil.Dash(e.Token), cmdutil.Dash(e.Pattern), cmdutil.Dash(e.Reason))
+			t.Add(r.Robot.Robot, state, holder, since, stop, stored, e.Age(cmdclient.UnixNow()).String(), cmdutil.Dash(e.Token), cmdutil.Dash(e.Pattern), cmdutil.Dash(e.Reason))
 		}
 	}
 	t.Sort()
@@ -59,7 +60,7 @@ func standingTable(brokers []node.Broker) cmdutil.Table {
 		for _, e := range b.Standing {
 			if !slices.Contains(shown, e) {
 				shown = append(shown, e)
-				t.Add(e.Pattern, cmdutil.Dash(e.By), e.Age(unixNow()).String(), cmdutil.Dash(e.Token), cmdutil.Dash(e.Reason))
+				t.Add(e.Pattern, cmdutil.Dash(e.By), e.Age(cmdclient.UnixNow()).String(), cmdutil.Dash(e.Token), cmdutil.Dash(e.Reason))
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/node"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
@@ -32,13 +33,13 @@ Otherwise it prints one line per item, or with --json one object per update.`,
 			"callboard top --broker ws://b1:8800/ws --interval 5",
 			"callboard top --count 2 --json",
 		},
-		Flags: slices.Concat(Flags(), []cli.Flag{
+		Flags: slices.Concat(cmdclient.Flags(), []cli.Flag{
 			&cli.GenericFlag{Name: "interval", Value: period, Usage: "`TIME` between updates (default 1s)"},
 			&cli.GenericFlag{Name: "count", Value: most, Usage: "exit after `N` updates"},
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per line: robots, clients, subscriptions"},
 		}, cmdutil.LogFlags("error")),
 		Run: func(ctx context.Context, c *cli.Context) error {
-			_, config, err := attaching(env, c, 0, 0, "")
+			_, config, err := cmdclient.Attaching(env, c, 0, 0, "")
 			if err != nil {
 				return err
 			}

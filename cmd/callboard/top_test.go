@@ -8,7 +8,6 @@ import (
 
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
-	"callboard/cmd/callboard/internal/cmdutil"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -64,19 +63,6 @@ func TestShareOut(t *testing.T) {
 		if diff := cmp.Diff(want, shareOut(rows, parts)); diff != "" {
 			t.Errorf("%d rows: %s", rows, diff)
 		}
-	}
-}
-
-func TestFitFields(t *testing.T) {
-	s := cmdutil.Style{On: true}
-	fields := []string{s.Bold("r0"), s.Dim("laser:0"), "1.000", s.Dim("min=") + "0.4"}
-	for width, want := range map[int]string{0: "r0 laser:0 1.000 min=0.4", 24: "r0 laser:0 1.000 min=0.4", 23: "r0 laser:0 1.000 …", 18: "r0 laser:0 1.000 …", 17: "r0 laser:0 …", 4: "r0 …", 2: "r0", 1: "…"} {
-		if got := colouring.ReplaceAllString(fitFields(fields, width), ""); got != want {
-			t.Errorf("%d: %q, expected %q", width, got, want)
-		}
-	}
-	if got := fitFields(fields, 0); got != strings.Join(fields, " ") {
-		t.Errorf("%q", got)
 	}
 }
 

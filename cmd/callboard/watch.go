@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -13,6 +11,7 @@ import (
 
 	"callboard/bridge/beacon"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/cmd/callboard/internal/sessionfile"
@@ -20,9 +19,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 )
-
-// watchID is the subscription's id.
-const watchID = "watch"
 
 // Watch returns the watch command.
 func Watch(env *cmdutil.Env) cmdutil.Command {
@@ -63,10 +59,10 @@ Run callboard help conditions for the condition language.`,
 			"callboard watch 'laser.min < 1' --broker ws://b1:8800/ws --broker ws://b2:8800/ws",
 			"callboard watch 'laser.min < 1' --resume near.session --count 3",
 		},
-		Flags: slices.Concat(Flags(), beaconFlags(), []cli.Flag{
+		Flags: slices.Concat(cmdclient.Flags(), cmdclient.BeaconFlags(), []cli.Flag{
 			&cli.StringFlag{Name: "client", Usage: "client `ID` (default a random one)"},
 			&cli.StringFlag{Name: "resume", Usage: "keep the session in `FILE`, and continue it if the file exists"},
-		}, optionFlags(minInterval, hold), []cli.Flag{
+		}, cmdclient.OptionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "queueing `MODE` while this client is slow or disconnected: all, or latest (per robot and device) (default all)"},
 			&cli.BoolFlag{Name: "json", Usage: "print the notify objects of the protocol"},
 			&cli.StringFlag{Name: "exec", Usage: "run the shell `COMMAND` for each notification"},
@@ -74,23 +70,23 @@ Run callboard help conditions for the condition language.`,
 			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "exit after `TIME`, with status 1 if --count was not reached or no broker answered"},
 		}, cmdutil.LogFlags("error")),
 		Run: func(ctx context.Context, c *cli.Context) error {
-			args, config, err := attaching(env, c, 1, 1, "CONDITION")
+			args, config, err := cmdclient.Attaching(env, c, 1, 1, "CONDITION")
 			if err != nil {
 				return err
 			}
-			s, err := subscription(c, args[0], minInterval.Value, hold.Value)
+			s, err := cmdclient.Subscription(c, args[0], minInterval.Value, hold.Value)
 			if err != nil {
 				return err
 			}
 			config.Client = c.String("client")
-			where, err := hearing(c, config.Logger)
+			where, err := cmdclient.Hearing(c, config.Logger)
 			if err != nil {
 				return err
 			}
 			w := &watcher{
-				where: where, given: len(cmdutil.TextsOf(c, "broker")) > 0 || env.Getenv(brokerVariable) != "",
+				where: where, given: len(cmdutil.TextsOf(c, "broker")) > 0 || env.Getenv(cmdclient.BrokerVariable) != "",
 				env: env, subscription: s, config: config, most: most.Value,
-				out: newNotificationPrinter(env, c.Bool("json")),
+				out: cmdclient.NewNotificationPrinter(env, c.Bool("json")),
 			}
 			if timeout.Given {
 				w.timeout = timeout.Value
@@ -111,71 +107,6 @@ Run callboard help conditions for the condition language.`,
 	}
 }
 
-// optionFlags are the options of a subscription.
-func optionFlags(minInterval, hold *cmdutil.FlagValue[time.Duration]) []cli.Flag {
-	return []cli.Flag{
-		cmdutil.Repeated("robot", "`PATTERN` of robot names, such as r* (repeatable; default all)"),
-		cmdutil.Repeated("device", "`PATTERN` of devices, such as laser or ranger:0 (repeatable; default all)"),
-		&cli.StringFlag{Name: "trigger", Usage: "`WHEN` to notify: every matching reading, rising (it becomes true), or change (of its state) (default every)"},
-		&cli.GenericFlag{Name: "min-interval", Value: minInterval, Usage: "minimum `TIME` between notifications per robot"},
-		&cli.GenericFlag{Name: "for", Value: hold, Usage: "`TIME` for which the condition must stay true"},
-		&cli.BoolFlag{Name: "initial", Usage: "also test the broker's latest readings when subscribing, as --trigger change does"},
-		cmdutil.Repeated("select", "`EXPR` to send instead of the reading, or NAME=EXPR (repeatable)"),
-	}
-}
-
-// subscription makes what is subscribed of the flags.
-func subscription(c *cli.Context, condition string, minInterval, hold time.Duration) (callboard.Subscription, error) {
-	s := callboard.Subscription{
-		ID: watchID, Condition: condition,
-		Robots: cmdutil.TextsOf(c, "robot"), Devices: cmdutil.TextsOf(c, "device"),
-		Trigger: c.String("trigger"), Keep: c.String("keep"), Initial: c.Bool("initial"),
-		MinInterval: minInterval.Seconds(), For: hold.Seconds(),
-	}
-	if strings.TrimSpace(condition) == "" {
-		return s, cmdutil.Usagef("the condition is empty; true matches every reading")
-	}
-	for _, pattern := range slices.Concat(s.Robots, s.Devices) {
-		if _, err := path.Match(pattern, ""); err != nil || pattern == "" {
-			return s, cmdutil.Usagef("%q is not a valid pattern, expected a name with optional * and ? wildcards", pattern)
-		}
-	}
-	if !slices.Contains([]string{"", protocol.TriggerEvery, protocol.TriggerRising, protocol.TriggerChange}, s.Trigger) {
-		return s, cmdutil.Usagef("--trigger %q, expected every, rising or change", s.Trigger)
-	}
-	if !slices.Contains([]string{"", protocol.KeepAll, protocol.KeepLatest}, s.Keep) {
-		return s, cmdutil.Usagef("--keep %q, expected all or latest", s.Keep)
-	}
-	for _, text := range cmdutil.TextsOf(c, "select") {
-		name, expression := selection(text)
-		if expression == "" {
-			return s, cmdutil.Usagef("--select %q has no expression, expected EXPR or NAME=EXPR", text)
-		}
-		if _, twice := s.Select[name]; twice {
-			return s, cmdutil.Usagef("--select %q is given twice; rename one with NAME=EXPR", name)
-		}
-		if s.Select == nil {
-			s.Select = map[string]string{}
-		}
-		s.Select[name] = expression
-	}
-	return s, nil
-}
-
-// named matches NAME=EXPR, but not an expression that begins with a
-// comparison.
-var named = regexp.MustCompile(`^\s*([A-Za-z_][A-Za-z0-9_]*)\s*=([^=].*|)$`)
-
-// selection returns the name and the expression of a --select; the name of a
-// bare expression is its text.
-func selection(text string) (name, expression string) {
-	if m := named.FindStringSubmatch(strings.ReplaceAll(text, "\n", " ")); m != nil {
-		return m[1], strings.TrimSpace(m[2])
-	}
-	text = strings.TrimSpace(text)
-	return text, text
-}
-
 // watcher subscribes and prints until it is to end.
 type watcher struct {
 	env          *cmdutil.Env
@@ -183,7 +114,7 @@ type watcher struct {
 	config       callboard.Config
 	where        beacon.ListenConfig // where brokers are heard
 	given        bool                // the broker was named
-	out          *notificationPrinter
+	out          *cmdclient.NotificationPrinter
 	exec         *execution    // nil without --exec
 	most         int           // notifications; 0: no end
 	timeout      time.Duration // 0: none
@@ -278,11 +209,11 @@ func (w *watcher) dial(ctx context.Context) (*callboard.Client, error) {
 	for tries := 0; ; tries++ {
 		config := w.config
 		client, err := w.dialOnce(ctx, config)
-		if outOfReach(err) && !w.given && config.Token == "" && ctx.Err() == nil {
-			if url := hear(ctx, w.where); url != "" {
+		if cmdclient.OutOfReach(err) && !w.given && config.Token == "" && ctx.Err() == nil {
+			if url := cmdclient.Hear(ctx, w.where); url != "" {
 				config.Brokers = []string{url}
 				if client, err = w.dialOnce(ctx, config); err == nil {
-					w.note("no broker at %s; discovered one at %s", defaultBroker, url)
+					w.note("no broker at %s; discovered one at %s", cmdclient.DefaultBroker, url)
 				}
 			}
 		}
@@ -291,10 +222,10 @@ func (w *watcher) dial(ctx context.Context) (*callboard.Client, error) {
 			w.reached = true
 			named.Store(client)
 			return client, nil
-		case !outOfReach(err) || ctx.Err() != nil:
-			return nil, explainDial(config, err)
+		case !cmdclient.OutOfReach(err) || ctx.Err() != nil:
+			return nil, cmdclient.ExplainDial(config, err)
 		case tries == 0:
-			w.note("%v; waiting for it", explainDial(config, err))
+			w.note("%v; waiting for it", cmdclient.ExplainDial(config, err))
 		}
 		select {
 		case <-ctx.Done():
@@ -308,7 +239,7 @@ func (w *watcher) dial(ctx context.Context) (*callboard.Client, error) {
 func (w *watcher) subscribe(ctx context.Context, client *callboard.Client) error {
 	subscribed, err := client.Subscribe(ctx, w.subscription)
 	if err != nil {
-		return explainCondition(w.subscription, err)
+		return cmdclient.ExplainCondition(w.subscription, err)
 	}
 	w.note("watching %s", matchingNow(subscribed))
 	if subscribed.Warning != "" {
@@ -363,7 +294,7 @@ func (w *watcher) print(n *callboard.Notification, end context.CancelCauseFunc) 
 	if w.failure != nil || (w.most > 0 && w.printed >= w.most) {
 		return false
 	}
-	if err := w.out.print(n); err != nil {
+	if err := w.out.Print(n); err != nil {
 		w.failure = fmt.Errorf("writing to stdout: %w", err)
 		end(w.failure)
 	}
@@ -408,7 +339,7 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 	case *callboard.Failure:
 		w.note("%s", e.Error.Error())
 		if e.Ended {
-			w.failure = explainCondition(w.subscription, &e.Error)
+			w.failure = cmdclient.ExplainCondition(w.subscription, &e.Error)
 			end(w.failure)
 		}
 	case *callboard.Resubscribed:
@@ -467,56 +398,4 @@ func robotState(e *callboard.Robot) string {
 // note prints what is no result.
 func (w *watcher) note(format string, values ...any) {
 	fmt.Fprintf(w.env.Stderr, "callboard watch: "+format+"\n", values...)
-}
-
-// explainCondition shows where a condition is wrong.
-func explainCondition(s callboard.Subscription, err error) error {
-	var e *callboard.Error
-	if !errors.As(err, &e) || (e.Code != protocol.BadCondition && e.Code != protocol.TooCostly) {
-		return err
-	}
-	if e.Position == nil {
-		return cmdutil.Usagef("%s", e.Message)
-	}
-	text := s.Condition
-	if name, found := selectedIn(s, e.Message); found {
-		text = s.Select[name]
-	}
-	return cmdutil.Usagef("%s: %s%s", place(text, *e.Position), e.Message, caret(text, *e.Position))
-}
-
-// place words a position; the line only if there are several.
-func place(text string, at protocol.Position) string {
-	if strings.Contains(text, "\n") {
-		return fmt.Sprintf("line %d, column %d", at.Line, at.Column)
-	}
-	return fmt.Sprintf("column %d", at.Column)
-}
-
-// selectedIn finds the selected expression that a message is about: the
-// broker's messages begin with its name.
-func selectedIn(s callboard.Subscription, message string) (string, bool) {
-	for name := range s.Select {
-		if strings.HasPrefix(message, "select "+name+":") || strings.HasPrefix(message, fmt.Sprintf("select %q:", name)) {
-			return name, true
-		}
-	}
-	return "", false
-}
-
-// caret shows a line of a text, below what is said of it, and points to a
-// place in it. What is long is cut around the place.
-func caret(text string, at protocol.Position) string {
-	const width = 72
-	lines := strings.Split(text, "\n")
-	if at.Line < 1 || at.Line > len(lines) || strings.TrimSpace(lines[at.Line-1]) == "" {
-		return ""
-	}
-	line := []rune(strings.ReplaceAll(lines[at.Line-1], "\t", " "))
-	column := min(max(at.Column, 1), len(line)+1) - 1
-	if len(line) > width {
-		from := min(max(0, column-width/2), len(line)-width)
-		line, column = line[from:from+width], column-from
-	}
-	return "\n  " + string(line) + "\n  " + strings.Repeat(" ", column) + "^"
 }

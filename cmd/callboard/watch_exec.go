@@ -80,7 +80,7 @@ func (w *watcher) runCommand(ctx context.Context, n *callboard.Notification, end
 		return false
 	}
 	if w.out.JSON {
-		if err := w.out.print(n); err != nil {
+		if err := w.out.Print(n); err != nil {
 			return fail(fmt.Errorf("writing to stdout: %w", err))
 		}
 	}

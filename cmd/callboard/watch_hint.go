@@ -12,29 +12,29 @@ import (
 	"callboard/bridge/node"
 	"callboard/bridge/why"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/player"
-	"callboard/subscribe"
 )
 
 // hint says what robots there are, where none matches: one asks for what they do not
 // have, or by another name.
 func (w *watcher) hint(ctx context.Context, client *callboard.Client) {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, cmdclient.AnswerTime)
 	defer cancel()
 	var robots []node.Robot
 	if list, err := client.List(ctx, "robots"); err != nil || json.Unmarshal(list, &robots) != nil || len(robots) == 0 {
 		return
 	}
-	if line := patternHint(robots, w.subscription.Robots); line != "" {
+	if line := cmdclient.PatternHint(robots, w.subscription.Robots); line != "" {
 		w.note("%s", safetext.Line(line))
 		return
 	}
 	answer, ok := w.explain(ctx, robots)
 	if ok && isFalseWithAllInputs(answer) {
 		w.note("the condition cannot become true, given the robots' names and the ranges of their devices; for %s:", safetext.Line(answer.Robot))
-		_ = printTerms(w.env.Stderr, answer) // as for any note
+		_ = cmdclient.PrintTerms(w.env.Stderr, answer) // as for any note
 		return
 	}
 	for _, line := range robotHints(robots, w.subscription.Condition) {
@@ -45,27 +45,6 @@ func (w *watcher) hint(ctx context.Context, client *callboard.Client) {
 func isFalseWithAllInputs(a why.Answer) bool {
 	isUnknown := func(t why.Term) bool { return t.Value == nil }
 	return a.Value != nil && !*a.Value && !slices.ContainsFunc(a.Terms, isUnknown)
-}
-
-// patternHint explains robot patterns that select none of the robots. It returns "" if they select one.
-func patternHint(robots []node.Robot, patterns []string) string {
-	const maxNames = 5
-	var names []string
-	for _, r := range robots {
-		if subscribe.MatchesAny(patterns, r.Robot.Robot) {
-			return ""
-		}
-		names = append(names, r.Robot.Robot)
-	}
-	asked := strings.Join(patterns, " ")
-	if strings.Contains(asked, ",") {
-		return fmt.Sprintf("--robot %s matches no robot; for several robots, repeat --robot", asked)
-	}
-	slices.SortFunc(names, phrase.Compare)
-	if len(names) > maxNames {
-		names = append(names[:maxNames], "…")
-	}
-	return fmt.Sprintf("--robot %s matches no robot; the robots are %s", asked, strings.Join(names, ", "))
 }
 
 // robotHints says what robots have, those alike together, and by which names

@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/sessionfile"
@@ -154,7 +155,7 @@ func (w *watcher) dialOnce(ctx context.Context, config callboard.Config) (*callb
 		Anonymous: true, Brokers: config.Brokers, Token: config.Token, TLS: config.TLS, ConnectTimeout: config.ConnectTimeout,
 		Dial: config.Dial, Jitter: config.Jitter,
 	})
-	if outOfReach(probeErr) && !isOverloaded(probeErr) {
+	if cmdclient.OutOfReach(probeErr) && !isOverloaded(probeErr) {
 		return nil, probeErr
 	}
 	id := config.Client

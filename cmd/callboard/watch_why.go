@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/node"
 	"callboard/bridge/why"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -29,7 +30,7 @@ func (w *watcher) explainSilence(ctx context.Context, client *callboard.Client) 
 	if w.hasMatched.Load() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, cmdclient.AnswerTime)
 	defer cancel()
 	var robots []node.Robot
 	if list, err := client.List(ctx, "robots"); err != nil || json.Unmarshal(list, &robots) != nil {
@@ -40,7 +41,7 @@ func (w *watcher) explainSilence(ctx context.Context, client *callboard.Client) 
 		return
 	}
 	w.note("nothing has matched for %.0f s; for %s, the condition is %s", explainAfter.Seconds(), safetext.Line(answer.Robot), why.ValueText(answer.Value))
-	_ = printTerms(w.env.Stderr, answer) // as for any note
+	_ = cmdclient.PrintTerms(w.env.Stderr, answer) // as for any note
 }
 
 // explain explains the condition for the first selected robot that is up. It reports false if
@@ -53,6 +54,6 @@ func (w *watcher) explain(ctx context.Context, robots []node.Robot) (why.Answer,
 		return why.Answer{}, false
 	}
 	question := why.Question{Robot: robots[first].Robot.Robot, Condition: w.subscription.Condition, Devices: w.subscription.Devices}
-	answer, err := askWhy(ctx, w.config, question)
+	answer, err := cmdclient.AskWhy(ctx, w.config, question)
 	return answer, err == nil
 }

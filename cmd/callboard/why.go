@@ -1,19 +1,15 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"callboard/bridge/why"
-	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
@@ -45,9 +41,9 @@ With --file, it explains a moment of a recording.`,
 			&cli.GenericFlag{Name: "at", Value: at, Usage: "with --file: this `TIME` into the recording, or timestamp @T"},
 			cmdutil.Repeated("config", "with --file: configuration `FILE` with rules, zones and robot settings (repeatable)"),
 			cmdconfig.MsgPathFlag(),
-		}, Flags(), cmdutil.LogFlags("error")),
+		}, cmdclient.Flags(), cmdutil.LogFlags("error")),
 		Run: func(ctx context.Context, c *cli.Context) error {
-			args, config, err := attaching(env, c, 1, 2, "ROBOT")
+			args, config, err := cmdclient.Attaching(env, c, 1, 2, "ROBOT")
 			if err != nil {
 				return err
 			}
@@ -58,9 +54,9 @@ With --file, it explains a moment of a recording.`,
 			if c.IsSet("file") {
 				return explainRecording(ctx, env, c, q, at.Value)
 			}
-			answer, err := askWhy(ctx, config, q)
+			answer, err := cmdclient.AskWhy(ctx, config, q)
 			if err != nil {
-				return explainCondition(protocol.Subscription{Condition: q.Condition}, err)
+				return cmdclient.ExplainCondition(protocol.Subscription{Condition: q.Condition}, err)
 			}
 			for _, warning := range answer.Warnings {
 				fmt.Fprintf(env.Stderr, "warning: %s\n", safetext.Line(warning))
@@ -89,28 +85,6 @@ func checkWhyFlags(c *cli.Context, q why.Question) error {
 		return cmdutil.Usagef("--file and --broker cannot be combined")
 	}
 	return nil
-}
-
-// askWhy asks the first broker that is in reach and active.
-func askWhy(ctx context.Context, config callboard.Config, q why.Question) (answer why.Answer, err error) {
-	body, err := json.Marshal(q)
-	if err != nil {
-		return answer, err
-	}
-	for _, broker := range config.Brokers {
-		var text []byte
-		text, err = callAPI(ctx, config, broker, http.MethodPost, "why", bytes.NewReader(body))
-		if err == nil {
-			return answer, json.Unmarshal(text, &answer)
-		}
-		if errors.Is(err, errNoRoute) {
-			err = fmt.Errorf("broker %s is too old for why; upgrade it, or let its proxy forward api/ beside the WebSocket", broker)
-		}
-		if refusal, ok := errors.AsType[*callboard.Error](err); ok && refusal.Code != protocol.Conflict {
-			break
-		}
-	}
-	return answer, explainDial(config, err)
 }
 
 func printWhy(w io.Writer, a why.Answer) error {
@@ -146,28 +120,5 @@ func printWhy(w io.Writer, a why.Answer) error {
 			return err
 		}
 	}
-	return printTerms(w, a)
-}
-
-// printTerms prints a table, and names the rule of each term if there are several.
-func printTerms(w io.Writer, a why.Answer) error {
-	var text strings.Builder
-	columns := tabwriter.NewWriter(&text, 0, 0, 4, ' ', 0)
-	hasSeveralRules := slices.ContainsFunc(a.Terms, func(t why.Term) bool { return t.Rule != a.Terms[0].Rule })
-	for _, term := range a.Terms {
-		label := term.Text
-		if hasSeveralRules {
-			label = term.Rule + ": " + label
-		}
-		fmt.Fprintf(columns, "  %s\t%s\t%s\n", safetext.Line(label), why.ValueText(term.Value), safetext.Line(term.Detail))
-	}
-	if err := columns.Flush(); err != nil {
-		return err
-	}
-	for line := range strings.Lines(text.String()) {
-		if _, err := fmt.Fprintln(w, strings.TrimRight(line, " \n")); err != nil {
-			return err
-		}
-	}
-	return nil
+	return cmdclient.PrintTerms(w, a)
 }

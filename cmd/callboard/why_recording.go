@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge/search"
 	"callboard/bridge/why"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
@@ -40,7 +41,7 @@ func explainRecording(ctx context.Context, env *cmdutil.Env, c *cli.Context, que
 	defer q.close()
 	answer, err := q.answerAtEnd(ctx, c.String("file"), &search.Moment{Question: question})
 	if err != nil {
-		return explainCondition(protocol.Subscription{Condition: question.Condition}, err)
+		return cmdclient.ExplainCondition(protocol.Subscription{Condition: question.Condition}, err)
 	}
 	if c.Bool("json") {
 		return json.NewEncoder(env.Stdout).Encode(answer)

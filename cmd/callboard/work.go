@@ -14,6 +14,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/procgroup"
 	"callboard/cmd/callboard/internal/taskbody"
@@ -44,14 +45,14 @@ before) and CALLBOARD_LEFT (seconds remaining).`,
 			"callboard work pictures --at-once 2 --binary -- ./take-picture.sh --size 640",
 			"callboard work docks --client dock-3 -- sh -c 'callboard send \"$(cat)\" velocity 0.2'",
 		},
-		Flags: slices.Concat(Flags(), []cli.Flag{
+		Flags: slices.Concat(cmdclient.Flags(), []cli.Flag{
 			&cli.IntFlag{Name: "at-once", Usage: "run up to `N` commands at a time, at most 1000", Value: 1},
 			&cli.IntFlag{Name: "count", Usage: "exit after `N` tasks (default no limit)"},
 			&cli.BoolFlag{Name: "binary", Usage: "return the output as bytes, even if it looks like text or JSON"},
 			clientFlag(),
 		}, cmdutil.LogFlags("info")),
 		Run: func(ctx context.Context, c *cli.Context) error {
-			args, config, err := attaching(env, c, 2, -1, "QUEUE and COMMAND")
+			args, config, err := cmdclient.Attaching(env, c, 2, -1, "QUEUE and COMMAND")
 			if err != nil {
 				return err
 			}
@@ -72,7 +73,7 @@ before) and CALLBOARD_LEFT (seconds remaining).`,
 
 func serveQueue(ctx context.Context, config callboard.Config, queue string, words []string, atOnce, count int, binary bool) error {
 	config.Handle = func(callboard.Event) {}
-	client, err := dial(ctx, config)
+	client, err := cmdclient.Dial(ctx, config)
 	if err != nil {
 		return err
 	}
@@ -98,7 +99,7 @@ func serveQueue(ctx context.Context, config callboard.Config, queue string, word
 	case <-enough:
 		return server.Stop(ctx)
 	case <-server.Done():
-		return explainCommand(server.Err())
+		return cmdclient.ExplainCommand(server.Err())
 	case <-client.Done():
 		return client.Err()
 	}

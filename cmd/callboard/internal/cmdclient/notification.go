@@ -1,4 +1,4 @@
-package main
+package cmdclient
 
 import (
 	"bytes"
@@ -16,8 +16,8 @@ import (
 	"callboard/cmd/callboard/internal/safetext"
 )
 
-// notificationPrinter prints notifications, one a line.
-type notificationPrinter struct {
+// NotificationPrinter prints notifications, one a line.
+type NotificationPrinter struct {
 	env  *cmdutil.Env
 	JSON bool
 	IDs  bool // of the subscriptions are shown: there are several
@@ -26,24 +26,26 @@ type notificationPrinter struct {
 	width                   func() int // of a terminal; nil: lines are as long as they get
 }
 
-func newNotificationPrinter(env *cmdutil.Env, json bool) *notificationPrinter {
-	n := &notificationPrinter{env: env, JSON: json, Style: cmdutil.Style{On: env.Colours(env.Stdout)}}
+// NewNotificationPrinter returns a printer to stdout.
+func NewNotificationPrinter(env *cmdutil.Env, json bool) *NotificationPrinter {
+	n := &NotificationPrinter{env: env, JSON: json, Style: cmdutil.Style{On: env.Colours(env.Stdout)}}
 	if env.Terminal(env.Stdout) {
 		n.width = func() int { return env.Columns(env.Stdout) } // it may be made wider
 	}
 	return n
 }
 
-func (n *notificationPrinter) print(e *callboard.Notification) error {
+// Print writes one notification as a line.
+func (n *NotificationPrinter) Print(e *callboard.Notification) error {
 	if n.JSON {
 		return cmdutil.WriteLine(n.env.Stdout, e.Raw)
 	}
-	return cmdutil.WriteLine(safetext.Raw(n.env.Stdout), []byte(n.line(e)))
+	return cmdutil.WriteLine(safetext.Raw(n.env.Stdout), []byte(n.Line(e)))
 }
 
-// line makes a notification's line: robot, device, time, state, values. Of these as
+// Line makes a notification's line: robot, device, time, state, values. Of these as
 // many as a terminal has room for.
-func (n *notificationPrinter) line(e *callboard.Notification) string {
+func (n *NotificationPrinter) Line(e *callboard.Notification) string {
 	robot, device := safetext.Line(e.Robot), safetext.Line(e.Interface)+":"+strconv.Itoa(e.Index)
 	if n.On { // columns, on a terminal only
 		n.robotWidth = max(n.robotWidth, utf8.RuneCountInString(robot))
@@ -67,7 +69,7 @@ func (n *notificationPrinter) line(e *callboard.Notification) string {
 		}
 		if len(s.Values) > 0 {
 			selected = true
-			fields = append(fields, n.values(s.Values, 0)...)
+			fields = append(fields, n.Values(s.Values, 0)...)
 		}
 	}
 	if !selected {
@@ -80,17 +82,17 @@ func (n *notificationPrinter) line(e *callboard.Notification) string {
 }
 
 // field formats a JSON value as name=value, safe to print.
-func (n *notificationPrinter) field(name string, value []byte) string {
+func (n *NotificationPrinter) field(name string, value []byte) string {
 	return n.Dim(safetext.Line(name)+"=") + safetext.Line(short(value))
 }
 
 // reading lists the values that are shown of a whole reading.
-func (n *notificationPrinter) reading(e *callboard.Notification) (fields []string) {
+func (n *NotificationPrinter) reading(e *callboard.Notification) (fields []string) {
 	switch e.Interface {
 	case "topic":
 		return n.topicReading(e.Reading)
 	case "custom":
-		for name, value := range members(e.Reading) {
+		for name, value := range Members(e.Reading) {
 			if name != "time" && name != "index" {
 				fields = append(fields, n.field(name, value))
 			}
@@ -105,7 +107,7 @@ func (n *notificationPrinter) reading(e *callboard.Notification) (fields []strin
 			}
 		}
 	}
-	return slices.Concat(fields, n.values(e.Reading, shownValues), n.corrections(e.Reading))
+	return slices.Concat(fields, n.Values(e.Reading, shownValues), n.corrections(e.Reading))
 }
 
 // fitFields puts fields, which may be coloured, on a line of so many characters
@@ -145,12 +147,12 @@ var dull = []string{"time", "index", "angle_min", "angle_max", "resolution", "ma
 // dullOfRanges are dull values of readings that are ranges before all.
 var dullOfRanges = []string{"count", "max", "invalid", "direction"}
 
-// values lists an object's values as name=value, in their order: all of them,
+// Values lists an object's values as name=value, in their order: all of them,
 // or the first most numbers, words and truths that are not dull.
-func (n *notificationPrinter) values(object []byte, most int) []string {
+func (n *NotificationPrinter) Values(object []byte, most int) []string {
 	var fields []string
 	ranges := bytes.HasPrefix(object, []byte(`{"ranges":`))
-	for name, value := range members(object) {
+	for name, value := range Members(object) {
 		if most > 0 {
 			if len(fields) == most {
 				break
@@ -170,7 +172,7 @@ func (n *notificationPrinter) values(object []byte, most int) []string {
 // corrections lists the values of a reading that are shown only when they add
 // something: the direction of a turned scanner, invalid ranges, and a pose that
 // differs from odometry.
-func (n *notificationPrinter) corrections(reading []byte) (fields []string) {
+func (n *NotificationPrinter) corrections(reading []byte) (fields []string) {
 	var r struct {
 		Bearing, Invalid float64
 		Direction        *float64
@@ -196,8 +198,8 @@ func (n *notificationPrinter) corrections(reading []byte) (fields []string) {
 	return fields
 }
 
-// members walks a JSON object in its order.
-func members(object []byte) func(yield func(string, []byte) bool) {
+// Members walks a JSON object in its order.
+func Members(object []byte) func(yield func(string, []byte) bool) {
 	return func(yield func(string, []byte) bool) {
 		d := json.NewDecoder(bytes.NewReader(object))
 		if t, err := d.Token(); err != nil || t != json.Delim('{') {

@@ -1,4 +1,4 @@
-package main
+package cmdclient
 
 import (
 	"cmp"
@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"callboard/bridge/beacon"
+	"callboard/bridge/clock"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/player/regular"
@@ -23,26 +24,26 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// defaultBroker is where a broker listens unless told otherwise.
-const defaultBroker = "ws://127.0.0.1:8800/ws"
+// DefaultBroker is where a broker listens unless told otherwise.
+const DefaultBroker = "ws://127.0.0.1:8800/ws"
 
 // Flags are those of every command that attaches to a broker.
 func Flags() []cli.Flag {
 	return []cli.Flag{
-		cmdutil.Repeated("broker", "`URL` of a broker, ws://HOST:PORT/ws; repeat to add fallback brokers (default $CALLBOARD_URL, or "+defaultBroker+")"),
+		cmdutil.Repeated("broker", "`URL` of a broker, ws://HOST:PORT/ws; repeat to add fallback brokers (default $CALLBOARD_URL, or "+DefaultBroker+")"),
 		&cli.StringFlag{Name: "token-file", Usage: "`FILE` containing the access token for the broker"},
 		&cli.StringFlag{Name: "ca", Usage: "`FILE` with the certificates to trust for wss:// (PEM; default the system's)"},
 	}
 }
 
-// brokerVariable replaces DefaultBroker, as in the client libraries.
-const brokerVariable = "CALLBOARD_URL"
+// BrokerVariable replaces DefaultBroker, as in the client libraries.
+const BrokerVariable = "CALLBOARD_URL"
 
-// impliedBroker is the broker of a command without --broker.
-func impliedBroker(env *cmdutil.Env) string { return cmp.Or(env.Getenv(brokerVariable), defaultBroker) }
+// ImpliedBroker is the broker of a command without --broker.
+func ImpliedBroker(env *cmdutil.Env) string { return cmp.Or(env.Getenv(BrokerVariable), DefaultBroker) }
 
-// connection makes the client's configuration of those flags.
-func connection(env *cmdutil.Env, c *cli.Context, logger *slog.Logger) (callboard.Config, error) {
+// Connection makes the client's configuration of those flags.
+func Connection(env *cmdutil.Env, c *cli.Context, logger *slog.Logger) (callboard.Config, error) {
 	config := callboard.Config{Brokers: cmdutil.TextsOf(c, "broker"), Logger: logger}
 	if env.Host != nil {
 		config.Dial = env.Host.DialContext
@@ -50,7 +51,7 @@ func connection(env *cmdutil.Env, c *cli.Context, logger *slog.Logger) (callboar
 	}
 	from := "--broker"
 	if len(config.Brokers) == 0 {
-		config.Brokers, from = []string{impliedBroker(env)}, brokerVariable
+		config.Brokers, from = []string{ImpliedBroker(env)}, BrokerVariable
 	}
 	for _, url := range config.Brokers {
 		if _, err := callboard.BrokerURL(url); err != nil {
@@ -76,29 +77,29 @@ func connection(env *cmdutil.Env, c *cli.Context, logger *slog.Logger) (callboar
 	return config, nil
 }
 
-// attaching does as begin for a command that attaches to a broker.
-func attaching(env *cmdutil.Env, c *cli.Context, least, most int, what string) ([]string, callboard.Config, error) {
+// Attaching does as begin for a command that attaches to a broker.
+func Attaching(env *cmdutil.Env, c *cli.Context, least, most int, what string) ([]string, callboard.Config, error) {
 	args, logger, err := env.Begin(c, least, most, what)
 	if err != nil {
 		return nil, callboard.Config{}, err
 	}
-	config, err := connection(env, c, logger)
+	config, err := Connection(env, c, logger)
 	return args, config, err
 }
 
 // hearTime is how long brokers are listened for: their heartbeat and a little.
 const hearTime = 1500 * time.Millisecond
 
-// beaconFlags say where brokers are heard that announce themselves.
-func beaconFlags() []cli.Flag {
+// BeaconFlags say where brokers are heard that announce themselves.
+func BeaconFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "beacon-group", Usage: "multicast `ADDRESS:PORT` for broker discovery", Value: beacon.DefaultGroup.String()},
 		cmdutil.Repeated("beacon-interface", "`NAME` of a network interface for broker discovery (repeatable; default loopback only)"),
 	}
 }
 
-// hearing is where to listen for brokers.
-func hearing(c *cli.Context, logger *slog.Logger) (beacon.ListenConfig, error) {
+// Hearing is where to listen for brokers.
+func Hearing(c *cli.Context, logger *slog.Logger) (beacon.ListenConfig, error) {
 	group, err := netip.ParseAddrPort(c.String("beacon-group"))
 	if err != nil || !group.Addr().Is4() || !group.Addr().IsMulticast() || group.Port() == 0 {
 		return beacon.ListenConfig{}, cmdutil.Usagef("--beacon-group %q, expected an IPv4 multicast address and a port, such as %s", c.String("beacon-group"), beacon.DefaultGroup)
@@ -110,9 +111,9 @@ func hearing(c *cli.Context, logger *slog.Logger) (beacon.ListenConfig, error) {
 	return beacon.ListenConfig{Network: beacon.Network{Group: group, Interfaces: interfaces}, Logger: logger}, nil
 }
 
-// hear listens for brokers: of those that are heard it returns the one with the
+// Hear listens for brokers: of those that are heard it returns the one with the
 // lowest id, "" if there is none.
-func hear(ctx context.Context, where beacon.ListenConfig) (url string) {
+func Hear(ctx context.Context, where beacon.ListenConfig) (url string) {
 	ctx, cancel := context.WithTimeout(ctx, hearTime)
 	defer cancel()
 	lowest := ""
@@ -124,18 +125,18 @@ func hear(ctx context.Context, where beacon.ListenConfig) (url string) {
 	return url
 }
 
-// dial attaches, or says what to do about it.
-func dial(ctx context.Context, config callboard.Config) (*callboard.Client, error) {
+// Dial attaches, or says what to do about it.
+func Dial(ctx context.Context, config callboard.Config) (*callboard.Client, error) {
 	client, err := callboard.Dial(ctx, config)
 	if err != nil {
-		return nil, explainDial(config, err)
+		return nil, ExplainDial(config, err)
 	}
 	return client, nil
 }
 
-// outOfReach reports whether an attempt failed since no broker answered, which
+// OutOfReach reports whether an attempt failed since no broker answered, which
 // may change.
-func outOfReach(err error) bool {
+func OutOfReach(err error) bool {
 	var refused *callboard.Error
 	if errors.As(err, &refused) {
 		return refused.Code == protocol.Unavailable || refused.Code == protocol.Overloaded
@@ -148,8 +149,8 @@ func outOfReach(err error) bool {
 	return errors.As(err, &network) && !errors.As(err, new(*net.AddrError)) // an address that is none stays so
 }
 
-// explainDial says what to do about a failed attempt.
-func explainDial(config callboard.Config, err error) error {
+// ExplainDial says what to do about a failed attempt.
+func ExplainDial(config callboard.Config, err error) error {
 	var refused *callboard.Error
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED) && !errors.As(err, new(*tls.CertificateVerificationError)):
@@ -169,3 +170,22 @@ func explainDial(config callboard.Config, err error) error {
 	}
 	return err
 }
+
+// AnswerTime is how long send waits for an answer beyond the command's own
+// time to live.
+const AnswerTime = 10 * time.Second
+
+// ExplainCommand makes wrong arguments a wrong use.
+func ExplainCommand(err error) error {
+	var e *callboard.Error
+	if errors.As(err, &e) {
+		if e.Code == protocol.BadMessage {
+			return cmdutil.Usagef("%s", e.Message)
+		}
+		return fmt.Errorf("%s (%s)", e.Message, e.Code)
+	}
+	return err
+}
+
+// UnixNow returns the time in seconds since 1970.
+func UnixNow() float64 { return float64(clock.New().Micro()) / 1e6 }

@@ -1,11 +1,11 @@
-package main
+package cmdclient
 
 // shownTopicValues is how many fields of a ROS message are shown.
 const shownTopicValues = 8
 
 // topicReading lists a topic's name and the first fields of its message, without the header.
-func (n *notificationPrinter) topicReading(reading []byte) (fields []string) {
-	for name, value := range members(reading) {
+func (n *NotificationPrinter) topicReading(reading []byte) (fields []string) {
+	for name, value := range Members(reading) {
 		switch name {
 		case "topic", "error":
 			fields = append(fields, n.field(name, value))
@@ -19,8 +19,8 @@ func (n *notificationPrinter) topicReading(reading []byte) (fields []string) {
 	return fields
 }
 
-func (n *notificationPrinter) appendLeaves(fields []string, prefix string, message []byte) []string {
-	for name, value := range members(message) {
+func (n *NotificationPrinter) appendLeaves(fields []string, prefix string, message []byte) []string {
+	for name, value := range Members(message) {
 		switch {
 		case prefix+name == "header":
 		case value[0] == '{':

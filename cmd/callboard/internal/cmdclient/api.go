@@ -1,4 +1,4 @@
-package main
+package cmdclient
 
 import (
 	"context"
@@ -14,12 +14,12 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// errNoRoute is the answer of a broker that does not have a route.
-var errNoRoute = errors.New("the broker has no such route")
+// ErrNoRoute is the answer of a broker that does not have a route.
+var ErrNoRoute = errors.New("the broker has no such route")
 
-// callAPI makes a request to /api/PATH of a broker. A refusal is a *callboard.Error.
-func callAPI(ctx context.Context, config callboard.Config, broker, method, path string, body io.Reader) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+// CallAPI makes a request to /api/PATH of a broker. A refusal is a *callboard.Error.
+func CallAPI(ctx context.Context, config callboard.Config, broker, method, path string, body io.Reader) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, AnswerTime)
 	defer cancel()
 	answer, err := brokerapi.Do(ctx, config, broker, method, path, body)
 	if failed, ok := errors.AsType[*url.Error](err); ok {
@@ -37,7 +37,7 @@ func callAPI(ctx context.Context, config callboard.Config, broker, method, path 
 		return text, nil
 	}
 	if answer.StatusCode == http.StatusNotFound || answer.StatusCode == http.StatusMethodNotAllowed {
-		return nil, errNoRoute
+		return nil, ErrNoRoute
 	}
 	var refused protocol.ErrorInfo
 	if json.Unmarshal(text, &refused) != nil || refused.Message == "" {

@@ -1,4 +1,4 @@
-package main
+package cmdclient
 
 import (
 	"testing"
@@ -14,7 +14,7 @@ func TestLineShowsCorrections(t *testing.T) {
 	} {
 		var n callboard.Notification
 		n.Robot, n.Interface, n.Reading = "r", "device", []byte(reading)
-		if got := new(notificationPrinter).line(&n); got != "r device:0 0.000 "+want {
+		if got := new(NotificationPrinter).Line(&n); got != "r device:0 0.000 "+want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package cmdclient
 
 import (
 	"testing"
@@ -14,7 +14,7 @@ func TestLineOfCustomAndProximity(t *testing.T) {
 	} {
 		var n callboard.Notification
 		n.Robot, n.Interface, n.Reading = "r", c.kind, []byte(c.reading)
-		if got := new(notificationPrinter).line(&n); got != "r "+c.kind+":0 0.000 "+c.want {
+		if got := new(NotificationPrinter).Line(&n); got != "r "+c.kind+":0 0.000 "+c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
