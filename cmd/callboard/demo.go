@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/demo"
 	"callboard/cmd/callboard/internal/scenario"
@@ -96,7 +97,7 @@ and exits with status 1 if there were any.`,
 		Flags: slices.Concat([]cli.Flag{
 			cmdconfig.ConfigFlag(),
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for clients and the web UI; additional brokers use the next ports (default " + cmdconfig.DefaultListen + ")"},
-			playerPortFlag(" (default 6665, or free ones if it is in use)"),
+			cmdports.PlayerPortFlag(" (default 6665, or free ones if it is in use)"),
 			&cli.GenericFlag{Name: "robots", Value: robots, Usage: "use a bundled world with `N` robots"},
 			&cli.StringFlag{Name: "world", Usage: "world `FILE`, or bundled world, to simulate in real time, ignoring its speed and time limit"},
 			&cli.GenericFlag{Name: "instances", Value: cmdutil.Count(), Usage: "run `N` copies of the world"},
@@ -224,7 +225,7 @@ func (d *demoRun) run(ctx context.Context) error {
 	}
 	n, err := d.cluster(s, data, patrols)
 	if err != nil {
-		return errors.Join(err, s.ports.close())
+		return errors.Join(err, s.ports.Close())
 	}
 	d.announce(n, s)
 	group, running := errgroup.WithContext(ctx)
@@ -296,21 +297,6 @@ func (d *demoRun) world() (file *worldfile.World, patrols bool, err error) {
 	open, name := worlds.Patrol(robots)
 	file, err = cmdconfig.LoadWorld(d.env, open, name)
 	return file, true, err
-}
-
-// players are the servers as a broker reads them.
-func (s playerServers) players(world string) []config.Player {
-	var players []config.Player
-	for _, port := range s {
-		player := config.Player{Address: port.address, World: world}
-		if len(port.robots) == 1 {
-			player.Robot = port.robots[0]
-		} else {
-			player.Robots = port.devices
-		}
-		players = append(players, player)
-	}
-	return players
 }
 
 // checkSegment completes what the flags say of brokers on one segment.

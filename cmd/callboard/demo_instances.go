@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/demo"
 	"callboard/cmd/callboard/internal/instances"
@@ -23,8 +24,8 @@ import (
 type demoFloors struct {
 	file        *worldfile.World
 	simulations []*simulation
-	worlds      []demo.World  // the simulations, as the brokers see them
-	ports       playerServers // of all simulations, with the brokers' names for the robots
+	worlds      []demo.World           // the simulations, as the brokers see them
+	ports       cmdports.PlayerServers // of all simulations, with the brokers' names for the robots
 }
 
 // checkInstances refuses what contradicts --instances.
@@ -44,7 +45,7 @@ func (d *demoRun) simulate(file *worldfile.World, wander bool) (*demoFloors, err
 	if count > 1 && count*carriers(file) > cmdconfig.MaxRobots {
 		return nil, cmdutil.Usagef("--instances %d: the demo serves %d robots at most", count, cmdconfig.MaxRobots)
 	}
-	firstPort := portOfAddress(withPlayerPort(d.c, "127.0.0.1:6665"))
+	firstPort := cmdports.PortOfAddress(cmdports.WithPlayerPort(d.c, "127.0.0.1:6665"))
 	floors := &demoFloors{file: file}
 	for i := range max(count, 1) {
 		port := firstPort
@@ -52,7 +53,7 @@ func (d *demoRun) simulate(file *worldfile.World, wander bool) (*demoFloors, err
 			port += len(floors.ports)
 		}
 		if port > 65535 {
-			return nil, errors.Join(cmdutil.Usagef("there are not enough ports above %d for all instances; choose a lower one with --player-port", firstPort), floors.ports.close())
+			return nil, errors.Join(cmdutil.Usagef("there are not enough ports above %d for all instances; choose a lower one with --player-port", firstPort), floors.ports.Close())
 		}
 		s, err := newSimulation(simulationConfig{
 			file: file, planners: d.planners, seed: uint64(i), logger: d.logger,
@@ -60,7 +61,7 @@ func (d *demoRun) simulate(file *worldfile.World, wander bool) (*demoFloors, err
 			driver: simdriver.Config{Speed: 1, Wander: wander, Seed: uint64(i)},
 		})
 		if err != nil {
-			return nil, errors.Join(err, floors.ports.close())
+			return nil, errors.Join(err, floors.ports.Close())
 		}
 		prefix := ""
 		if count > 0 {
@@ -75,14 +76,14 @@ func (d *demoRun) simulate(file *worldfile.World, wander bool) (*demoFloors, err
 func (f *demoFloors) add(s *simulation, prefix string, zones map[string][][2]float64) {
 	world := demo.World{Name: prefix + scenario.WorldName(f.file.File), Prefix: prefix, Model: s.world, Driver: s.driver, Zones: zones}
 	for _, port := range s.ports {
-		renamed := robotPort{server: port.server, address: port.address, devices: map[string][]string{}}
+		renamed := cmdports.RobotPort{Server: port.Server, Address: port.Address, Devices: map[string][]string{}}
 		models := map[string]config.Robot{}
-		for _, model := range port.robots {
-			renamed.robots = append(renamed.robots, prefix+model)
-			renamed.devices[prefix+model] = port.devices[model]
+		for _, model := range port.Robots {
+			renamed.Robots = append(renamed.Robots, prefix+model)
+			renamed.Devices[prefix+model] = port.Devices[model]
 			models[prefix+model] = config.Robot{Model: model}
 		}
-		player := playerServers{renamed}.players(world.Name)[0]
+		player := cmdports.PlayerServers{renamed}.Players(world.Name)[0]
 		if prefix != "" {
 			player.Settings = models
 		}
@@ -95,7 +96,7 @@ func (f *demoFloors) add(s *simulation, prefix string, zones map[string][][2]flo
 
 func (f *demoFloors) robots() (names []string) {
 	for _, port := range f.ports {
-		names = append(names, port.robots...)
+		names = append(names, port.Robots...)
 	}
 	return names
 }

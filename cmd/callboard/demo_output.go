@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/cmdclient"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/demo"
 	"callboard/cmd/callboard/internal/phrase"
@@ -23,9 +24,9 @@ func (d *demoRun) announce(n *demo.Cluster, s *demoFloors) {
 	for _, b := range n.Brokers() {
 		fmt.Fprintln(env.Stdout, b.URL())
 	}
-	s.ports.print(env)
+	s.ports.Print(env)
 	for _, b := range n.Brokers() {
-		printGateway(env, b)
+		cmdports.PrintGateway(env, b)
 	}
 	broker := ""
 	if url := n.Brokers()[0].WebSocketURL(); url != cmdclient.ImpliedBroker(env) {

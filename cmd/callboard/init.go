@@ -16,6 +16,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/netplan"
 	"callboard/cmd/callboard/internal/scenario"
@@ -68,7 +69,7 @@ needs --scale, or the YAML file of a ROS map. No file is overwritten.`,
 			&cli.StringFlag{Name: "listen", Value: cmdconfig.DefaultListen, Usage: "`HOST:PORT` for clients and the web UI; a non-loopback address also gets an access token"},
 			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs (default none)"},
 			&cli.StringFlag{Name: "world", Usage: "write a Player configuration for the Stage world `FILE.world`"},
-			playerPortFlag(" (with --world, --plan or --instances; default 6665)"),
+			cmdports.PlayerPortFlag(" (with --world, --plan or --instances; default 6665)"),
 			&cli.GenericFlag{Name: "instances", Value: cmdutil.Count(), Usage: "write `N` copies of --player-cfg, and a script that runs them"},
 			&cli.StringFlag{Name: "brokers", Usage: "write a network of brokers: `N|HOST,...` is their number on this machine, or their hosts"},
 			&cli.BoolFlag{Name: "force", Usage: "overwrite an existing file"},
@@ -90,7 +91,7 @@ needs --scale, or the YAML file of a ROS map. No file is overwritten.`,
 			if c.IsSet("world") {
 				return initFromWorld(env, c, args)
 			}
-			if _, given := playerPort(c); given {
+			if _, given := cmdports.PlayerPort(c); given {
 				return cmdutil.Usagef("--player-port needs --world, --plan or --instances; to read a configuration on other ports, use --player-cfg FILE.cfg@HOST:PORT")
 			}
 			if c.IsSet("brokers") {

@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/instances"
 	"callboard/cmd/callboard/internal/netplan"
@@ -82,7 +83,7 @@ func instanceFlags(c *cli.Context, args []string) (plan instances.Config, err er
 	if len(args) == 0 || args[0] == "" || slices.Contains([]string{".toml", ".cfg"}, strings.ToLower(filepath.Ext(args[0]))) {
 		return plan, cmdutil.Usagef("--instances writes several files; expected a folder, as in callboard init lab --player-cfg cave.cfg --instances 4")
 	}
-	firstPort, given := playerPort(c)
+	firstPort, given := cmdports.PlayerPort(c)
 	if given && firstPort == 0 {
 		return plan, cmdutil.Usagef("--player-port 0: the files need fixed ports; expected 1 to 65535")
 	}

@@ -11,6 +11,7 @@ import (
 
 	"callboard/cmd/callboard/internal/building"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/newfiles"
 	"callboard/cmd/callboard/internal/phrase"
@@ -65,7 +66,7 @@ func initFromFloorPlan(env *cmdutil.Env, c *cli.Context, args []string) error {
 	if err := cmdconfig.CheckRobots(robots); err != nil {
 		return err
 	}
-	firstPort, given := playerPort(c)
+	firstPort, given := cmdports.PlayerPort(c)
 	if !given {
 		firstPort = stagecfg.DefaultPort
 	}

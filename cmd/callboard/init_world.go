@@ -8,6 +8,7 @@ import (
 
 	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/stagecfg"
@@ -47,7 +48,7 @@ func initFromWorld(env *cmdutil.Env, c *cli.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	firstPort, given := playerPort(c)
+	firstPort, given := cmdports.PlayerPort(c)
 	if !given {
 		firstPort = stagecfg.DefaultPort
 	}

@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"callboard/cmd/callboard/internal/cmdline"
 	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/safetext"
 
 	"github.com/urfave/cli/v2"
 )
@@ -90,14 +88,4 @@ func runArguments(ctx context.Context, env *cmdutil.Env, arguments []string) int
 	}
 	env.Report(err)
 	return cmdutil.ExitCode(err)
-}
-
-// printPort prints the address of a Player port with its robots. A terminal too narrow for
-// their names gets the count; a program that reads the line gets them all.
-func printPort(env *cmdutil.Env, address string, robots []string) {
-	line := fmt.Sprintf("player://%s %s", address, strings.Join(robots, " "))
-	if columns, n := env.Columns(env.Stdout), len(robots); columns > 0 && len(line) > columns && n > 2 {
-		line = fmt.Sprintf("player://%s %d robots, %s to %s", address, n, robots[0], robots[n-1])
-	}
-	fmt.Fprintln(env.Stdout, safetext.Line(line))
 }

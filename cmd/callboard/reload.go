@@ -13,6 +13,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/worldmap"
 
@@ -65,7 +66,7 @@ func (r *reloader) reload(b *bridge.Bridge) {
 		r.logger.Warn("changed keys need a restart and were not applied", "keys", strings.Join(restart, ", "))
 	}
 	if !reflect.DeepEqual(ports, b.GatewayPorts()) {
-		printGateway(r.env, b)
+		cmdports.PrintGateway(r.env, b)
 	}
 	r.logger.Info("configuration reloaded")
 }

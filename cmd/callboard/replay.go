@@ -16,6 +16,7 @@ import (
 
 	"callboard/cmd/callboard/internal/check"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
@@ -26,7 +27,6 @@ import (
 	"callboard/player/server"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/sync/errgroup"
 )
 
 // Replay returns the replay command.
@@ -81,12 +81,12 @@ starting late in a large file takes longer.`,
 			if paths := cmdutil.TextsOf(c, "write-config"); len(paths) == 0 {
 				warnOfProximitySettings(sources, logger)
 			} else if err := writeReplayConfigs(env, paths, sources, replayedPlayers(r, servers)); err != nil {
-				return errors.Join(fmt.Errorf("--write-config: %w", err), servers.close())
+				return errors.Join(fmt.Errorf("--write-config: %w", err), servers.Close())
 			}
-			servers.print(env)
+			servers.Print(env)
 			stop := replayProgress(env, r, servers)
 			defer stop()
-			return servers.run(ctx, r)
+			return servers.Run(ctx, r)
 		},
 	}
 }
@@ -209,12 +209,9 @@ func surveyFile(ctx context.Context, env *cmdutil.Env, file *run.File) (*run.Sur
 
 func megabytes(n int64) string { return fmt.Sprintf("%.0f MB", float64(n)/1e6) }
 
-// playerServers are Player servers and the robots behind them.
-type playerServers []robotPort
-
 // replayServers makes a Player server for each of the recording.
-func replayServers(bind cmdutil.BindFunc, r *replay.Replay, maps worldmap.Maps, listen string, logger *slog.Logger) (playerServers, error) {
-	var servers playerServers
+func replayServers(bind cmdutil.BindFunc, r *replay.Replay, maps worldmap.Maps, listen string, logger *slog.Logger) (cmdports.PlayerServers, error) {
+	var servers cmdports.PlayerServers
 	if listen == "" {
 		if err := samePorts(r); err != nil {
 			return nil, err
@@ -224,7 +221,7 @@ func replayServers(bind cmdutil.BindFunc, r *replay.Replay, maps worldmap.Maps, 
 	for i, port := range r.Ports() {
 		socket, err := listenRecorded(bind, listen, i, port.Recorded)
 		if err != nil {
-			return nil, errors.Join(err, servers.close())
+			return nil, errors.Join(err, servers.Close())
 		}
 		drivers := worldmap.WithMap(port, maps)
 		made, err := server.New(server.Config{
@@ -232,9 +229,9 @@ func replayServers(bind cmdutil.BindFunc, r *replay.Replay, maps worldmap.Maps, 
 			WriteTimeout: replayWriteTimeout,
 		})
 		if err != nil {
-			return nil, errors.Join(err, socket.Close(), servers.close())
+			return nil, errors.Join(err, socket.Close(), servers.Close())
 		}
-		servers = append(servers, robotPort{server: made, address: socket.Addr().String(), robots: port.Robots, devices: port.RobotDevices()})
+		servers = append(servers, cmdports.RobotPort{Server: made, Address: socket.Addr().String(), Robots: port.Robots, Devices: port.RobotDevices()})
 	}
 	return servers, nil
 }
@@ -261,44 +258,16 @@ func samePorts(r *replay.Replay) error {
 // the port that it was recorded from.
 func listenRecorded(bind cmdutil.BindFunc, listen string, i int, recorded uint32) (net.Listener, error) {
 	if listen != "" {
-		return listenNext(bind, listen, i, false)
+		return cmdports.ListenNext(bind, listen, i, false)
 	}
 	if recorded == 0 || recorded > math.MaxUint16 {
 		return nil, fmt.Errorf("the recording has the invalid port %d; choose one with --listen HOST:PORT", recorded)
 	}
-	return listenNext(bind, net.JoinHostPort("127.0.0.1", strconv.FormatUint(uint64(recorded), 10)), 0, false)
-}
-
-// run serves the recording until ctx ends.
-func (s playerServers) run(ctx context.Context, r *replay.Replay) error {
-	group, ctx := errgroup.WithContext(ctx)
-	for _, port := range s {
-		group.Go(func() error { return port.server.Run(ctx) })
-	}
-	group.Go(func() error { return r.Run(ctx) })
-	return group.Wait()
-}
-
-// close lets go of the ports of servers that are not run.
-func (s playerServers) close() error {
-	ended, cancel := context.WithCancel(context.Background())
-	cancel()
-	var errs []error
-	for _, port := range s {
-		errs = append(errs, port.server.Run(ended))
-	}
-	return errors.Join(errs...)
-}
-
-// print prints a line for each port.
-func (s playerServers) print(env *cmdutil.Env) {
-	for _, port := range s {
-		printPort(env, port.address, port.robots)
-	}
+	return cmdports.ListenNext(bind, net.JoinHostPort("127.0.0.1", strconv.FormatUint(uint64(recorded), 10)), 0, false)
 }
 
 // replayProgress shows on a terminal how a replay goes, until it is stopped. Elsewhere it reports only the end.
-func replayProgress(env *cmdutil.Env, r *replay.Replay, s playerServers) (stop func()) {
+func replayProgress(env *cmdutil.Env, r *replay.Replay, s cmdports.PlayerServers) (stop func()) {
 	if !env.Terminal(env.Stderr) {
 		return reportReplayEnd(env, r)
 	}
@@ -309,7 +278,7 @@ func replayProgress(env *cmdutil.Env, r *replay.Replay, s playerServers) (stop f
 		before, at = after, now
 		clients := 0
 		for _, port := range s {
-			clients += port.server.Stats().Clients
+			clients += port.Server.Stats().Clients
 		}
 		return replayLine(after, pace, clients)
 	})

@@ -5,6 +5,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/replay"
@@ -12,8 +13,8 @@ import (
 )
 
 // replayedPlayers returns the servers of a replay in their recorded worlds.
-func replayedPlayers(r *replay.Replay, servers playerServers) []config.Player {
-	players := servers.players("")
+func replayedPlayers(r *replay.Replay, servers cmdports.PlayerServers) []config.Player {
+	players := servers.Players("")
 	for i, port := range r.Ports() {
 		players[i].World = port.World
 	}

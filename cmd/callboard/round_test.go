@@ -95,7 +95,7 @@ func liveRun(t *testing.T, outputs []string) []string {
 	}
 	running := inBackground(t)
 	running.run("the simulation", s.run)
-	b, gate := gatedBroker(t, running, s.ports.players(""))
+	b, gate := gatedBroker(t, running, s.ports.Players(""))
 	events := subscribedTo(t, b, asked)
 	close(gate)
 	var recorders []*record.Recorder
@@ -103,7 +103,7 @@ func liveRun(t *testing.T, outputs []string) []string {
 	for i, name := range outputs {
 		var servers []record.Server
 		for _, port := range s.ports {
-			servers = append(servers, record.Server{Dial: rigtest.Of(t).Dial, Address: port.address, Robot: port.robots[0]})
+			servers = append(servers, record.Server{Dial: rigtest.Of(t).Dial, Address: port.Address, Robot: port.Robots[0]})
 		}
 		r, err := record.New(record.Config{Output: name, Servers: servers})
 		if err != nil {
@@ -120,7 +120,7 @@ func liveRun(t *testing.T, outputs []string) []string {
 	drive(t, s, rounds, steps)
 	published := uint64(0)
 	for _, port := range s.ports {
-		published += port.server.Stats().Published
+		published += port.Server.Stats().Published
 	}
 	for i, r := range recorders {
 		until(t, "all is recorded", func() bool { return r.Status().Messages == published })
@@ -134,7 +134,7 @@ func liveRun(t *testing.T, outputs []string) []string {
 func drive(t *testing.T, s *simulation, rounds, steps int) {
 	t.Helper()
 	up := make(chan struct{})
-	c, err := client.New(client.Config{Dial: rigtest.Of(t).Dial, Address: s.ports[0].address, Open: func(player.Addr) bool { return false }, Handler: waiting{up: up}})
+	c, err := client.New(client.Config{Dial: rigtest.Of(t).Dial, Address: s.ports[0].Address, Open: func(player.Addr) bool { return false }, Handler: waiting{up: up}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,10 +190,10 @@ func replayedFor(t *testing.T, name string, asked []protocol.Subscription, n int
 		t.Fatal(err)
 	}
 	running := inBackground(t)
-	running.run("the replay", func(ctx context.Context) error { return servers.run(ctx, r) })
+	running.run("the replay", func(ctx context.Context) error { return servers.Run(ctx, r) })
 	var players []config.Player
 	for _, port := range servers {
-		players = append(players, config.Player{Address: port.address, Robot: port.robots[0]})
+		players = append(players, config.Player{Address: port.Address, Robot: port.Robots[0]})
 	}
 	b, gate := gatedBroker(t, running, players)
 	events := subscribedTo(t, b, asked)

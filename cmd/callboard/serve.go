@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/spool"
 	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player/rosdef"
@@ -75,13 +76,13 @@ SIGHUP reloads the configuration.`,
 			var b *bridge.Bridge
 			b, err = bridge.New(bridge.Config{
 				Config: settings, Page: web.FS(), World: r.plan, ViewClip: clipViewer(logger), Stop: ctx.Done(), Logger: logger, Types: types,
-				Serves: func() { printGateway(env, b) }, Host: env.Host,
+				Serves: func() { cmdports.PrintGateway(env, b) }, Host: env.Host,
 			})
 			switch {
 			case errors.Is(err, spool.ErrStopped):
 				return nil
-			case isListenTaken(err):
-				return listenError(settings.Broker.Listen, err)
+			case cmdports.IsListenTaken(err):
+				return cmdports.ListenError(settings.Broker.Listen, err)
 			case err != nil:
 				return err
 			case len(settings.Players) == 0 && !settings.FindsRobots():
@@ -124,17 +125,4 @@ func serveConfiguration(env *cmdutil.Env, c *cli.Context, logger *slog.Logger) (
 	}
 	plans, err := worldmap.OfScenario(s, logger)
 	return s.Config, &plans, err
-}
-
-// printGateway prints a line for each port where Player programs find robots.
-func printGateway(env *cmdutil.Env, b *bridge.Bridge) {
-	for _, port := range b.GatewayPorts() {
-		printPort(env, port.Address, port.Robots)
-	}
-}
-
-// isListenTaken reports whether it is the address of --listen that a new broker found in use.
-func isListenTaken(err error) bool {
-	failed, ok := errors.AsType[*bridge.ListenError](err)
-	return ok && errors.Is(failed, errInUse)
 }

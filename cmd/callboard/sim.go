@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/picture"
 	"callboard/sim"
@@ -47,7 +48,7 @@ A robot that receives a command stops wandering until 10 s after the last comman
 		},
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "listen", Value: "127.0.0.1:6665", Usage: "`HOST:PORT` of the first robot, or of devices without a port in a .cfg; port 0 picks free ones"},
-			playerPortFlag(", also those that a .cfg names. Replaces the port of --listen; 0 picks free ones"),
+			cmdports.PlayerPortFlag(", also those that a .cfg names. Replaces the port of --listen; 0 picks free ones"),
 			&cli.GenericFlag{Name: "speed", Value: pace, Usage: "run at `X` times real time, or max (default the world's setting, or 1)"},
 			&cli.GenericFlag{Name: "robots", Value: robots, Usage: "use a bundled world with `N` robots"},
 			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "stop after this simulated `TIME`; 0 for no limit (default the world's setting, or 0)"},
@@ -77,12 +78,12 @@ A robot that receives a command stops wandering until 10 s after the last comman
 				}
 				return picture.Save(world, shot)
 			}
-			_, moved := playerPort(c)
+			_, moved := cmdports.PlayerPort(c)
 			if plan != nil && !moved && c.IsSet("listen") && plan.ignoresPort(c.String("listen")) {
 				env.Say(env.Stderr, "warning: the Player configuration names its ports, so --listen sets only the host; move them with --player-port")
 			}
 			s, err := newSimulation(simulationConfig{
-				bind: env.Binder(), file: file, player: plan, seed: c.Uint64("seed"), listen: withPlayerPort(c, c.String("listen")), moved: moved, plan: true, layouts: layouts, logger: logger,
+				bind: env.Binder(), file: file, player: plan, seed: c.Uint64("seed"), listen: cmdports.WithPlayerPort(c, c.String("listen")), moved: moved, plan: true, layouts: layouts, logger: logger,
 				driver: simdriver.Config{
 					Speed: pace.Or(file.Speed), Duration: lasting(duration, file), Wander: c.Bool("wander"), Paused: c.Bool("paused"), Seed: c.Uint64("seed"),
 				},
@@ -90,7 +91,7 @@ A robot that receives a command stops wandering until 10 s after the last comman
 			if err != nil {
 				return err
 			}
-			s.ports.print(env)
+			s.ports.Print(env)
 			err = runSimulation(ctx, env, s)
 			if err == nil && ctx.Err() == nil && !duration.Given {
 				logger.Info("the simulation reached the world's quit_time; use --duration 0 to run indefinitely", "world", file.File, "simulated", s.lasts)
@@ -132,7 +133,7 @@ func worldArgument(env *cmdutil.Env, c *cli.Context, robots int) (*worldfile.Wor
 	case len(args) == 1 && robots > 0:
 		return nil, nil, cmdutil.Usagef("FILE and --robots cannot be combined; to put robots on a picture or a ROS map, use callboard init DIR --plan FILE --robots N")
 	case len(args) == 1 && strings.EqualFold(filepath.Ext(args[0]), ".cfg"):
-		if _, moved := playerPort(c); moved {
+		if _, moved := cmdports.PlayerPort(c); moved {
 			return loadPlayerPlan(env, args[0], "") // as a broker reads it, so that the offsets agree
 		}
 		return loadPlayerPlan(env, args[0], c.String("listen"))

@@ -9,6 +9,7 @@ import (
 
 	"callboard/cmd/callboard/internal/check"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player"
@@ -29,7 +30,7 @@ type playerPlan struct {
 // loadPlayerPlan reads a Player configuration and its world; listen returns the
 // port of devices without one. Warnings are told, errors are the error.
 func loadPlayerPlan(env *cmdutil.Env, name, listen string) (*worldfile.World, *playerPlan, error) {
-	f, problems := playercfg.Load(playercfg.Config{Open: scenario.ReadFile, Name: name, Port: portOfAddress(listen)})
+	f, problems := playercfg.Load(playercfg.Config{Open: scenario.ReadFile, Name: name, Port: cmdports.PortOfAddress(listen)})
 	if err := env.Problems(problems); err != nil {
 		return nil, nil, err
 	}
@@ -68,7 +69,7 @@ func (s *simulation) listenPlanned(c simulationConfig) error {
 			at = c.listen
 			offset = port.Port - c.player.firstPort
 		}
-		listener, err := listenSimulated(c.bind, at, offset, c.other)
+		listener, err := cmdports.ListenSimulated(c.bind, at, offset, c.other)
 		if err != nil {
 			return err
 		}
@@ -85,18 +86,18 @@ func (s *simulation) listenPlanned(c simulationConfig) error {
 
 // ignoresPort reports whether the port of --listen has no effect, because the file names its own.
 func (p *playerPlan) ignoresPort(listen string) bool {
-	asked := portOfAddress(listen)
+	asked := cmdports.PortOfAddress(listen)
 	return asked != 0 && !slices.ContainsFunc(p.Ports, func(port simdriver.PlannedPort) bool { return port.Port == asked })
 }
 
 // onPort returns the robots of a port with those of their devices that are
 // served.
-func (p *playerPlan) onPort(port simdriver.PlannedPort) robotPort {
+func (p *playerPlan) onPort(port simdriver.PlannedPort) cmdports.RobotPort {
 	served := map[string]bool{}
 	for _, d := range port.Devices {
 		served[player.Addr{Interf: d.Interf, Index: d.Index}.String()] = true
 	}
-	out := robotPort{devices: map[string][]string{}}
+	out := cmdports.RobotPort{Devices: map[string][]string{}}
 	for _, r := range p.robots {
 		if r.Port != port.Port {
 			continue
@@ -108,8 +109,8 @@ func (p *playerPlan) onPort(port simdriver.PlannedPort) robotPort {
 			}
 		}
 		if len(devices) > 0 { // nobody drives a floor plan
-			out.robots = append(out.robots, r.Name)
-			out.devices[r.Name] = devices
+			out.Robots = append(out.Robots, r.Name)
+			out.Devices[r.Name] = devices
 		}
 	}
 	return out

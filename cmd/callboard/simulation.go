@@ -7,10 +7,9 @@ import (
 	"log/slog"
 	"net"
 	"slices"
-	"strconv"
-	"syscall"
 	"time"
 
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/cores"
 	"callboard/cmd/callboard/internal/scenario"
@@ -34,18 +33,10 @@ type simulation struct {
 	file   *worldfile.World
 	world  *sim.World
 	driver *simdriver.Simulation
-	ports  playerServers
+	ports  cmdports.PlayerServers
 	limit  *listener.Limit // of the connections of all ports
 	speed  float64         // times real time; 0: as fast as it goes
 	lasts  time.Duration   // simulated; 0: for ever
-}
-
-// robotPort is a Player server and the robots behind it.
-type robotPort struct {
-	server  *server.Server
-	address string // host:port
-	robots  []string
-	devices map[string][]string // that a broker needs to read, by robot: "position2d:0"
 }
 
 // simulationConfig says what is simulated and where it is served.
@@ -82,7 +73,7 @@ func newSimulation(c simulationConfig) (*simulation, error) {
 		listen = s.listenPlanned
 	}
 	if err := listen(c); err != nil {
-		return nil, errors.Join(err, s.ports.close())
+		return nil, errors.Join(err, s.ports.Close())
 	}
 	return s, nil
 }
@@ -110,7 +101,7 @@ func (s *simulation) listenRobots(c simulationConfig) error {
 	for i := 0; len(robots) > 0; i++ {
 		group := robots[:min(perPort, len(robots))]
 		robots = robots[len(group):]
-		listener, err := listenSimulated(c.bind, c.listen, i, c.other)
+		listener, err := cmdports.ListenSimulated(c.bind, c.listen, i, c.other)
 		if err != nil {
 			return err
 		}
@@ -139,7 +130,7 @@ func (s *simulation) serveRobots(c simulationConfig, socket net.Listener, robots
 		}
 		drivers = append(drivers, d)
 	}
-	return s.serve(c, socket, slices.Concat(drivers, beside), robotPort{robots: robots, devices: devices})
+	return s.serve(c, socket, slices.Concat(drivers, beside), cmdports.RobotPort{Robots: robots, Devices: devices})
 }
 
 // readOf returns the devices of a robot that a broker needs to read: all but
@@ -155,12 +146,12 @@ func readOf(all []server.DeviceInfo) []string {
 }
 
 // serve makes the Player server of a port.
-func (s *simulation) serve(c simulationConfig, socket net.Listener, drivers []server.Driver, port robotPort) error {
+func (s *simulation) serve(c simulationConfig, socket net.Listener, drivers []server.Driver, port cmdports.RobotPort) error {
 	made, err := server.New(server.Config{Listener: socket, Drivers: drivers, Clock: s.driver.Clock, Limit: s.limit, Logger: c.logger, Layouts: c.layouts})
 	if err != nil {
 		return err
 	}
-	port.server, port.address = made, socket.Addr().String()
+	port.Server, port.Address = made, socket.Addr().String()
 	s.ports = append(s.ports, port)
 	return nil
 }
@@ -171,7 +162,7 @@ func (s *simulation) run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	ctx, over := context.WithCancel(ctx)
 	for _, port := range s.ports {
-		group.Go(func() error { return port.server.Run(ctx) })
+		group.Go(func() error { return port.Server.Run(ctx) })
 	}
 	group.Go(func() error {
 		defer over() // the duration
@@ -181,42 +172,3 @@ func (s *simulation) run(ctx context.Context) error {
 	over()
 	return err
 }
-
-// listenNext listens on the i-th port from an address on; port 0 takes free
-// ones. A taken port is an error that names it, or, with other, replaced by a
-// free one.
-func listenNext(bind cmdutil.BindFunc, address string, i int, other bool) (net.Listener, error) {
-	host, text, err := net.SplitHostPort(address)
-	if err != nil {
-		return nil, cmdutil.Usagef("--listen %q: expected HOST:PORT", address)
-	}
-	port, err := strconv.ParseUint(text, 10, 16)
-	if err != nil {
-		return nil, cmdutil.Usagef("--listen %q: port %q, expected a number up to 65535", address, text)
-	}
-	if port != 0 {
-		if port += uint64(i); port > 65535 {
-			return nil, cmdutil.Usagef("--listen %q: there are not enough ports above it for all robots", address)
-		}
-	}
-	at := net.JoinHostPort(host, strconv.FormatUint(port, 10))
-	listener, err := bind.Listen(at)
-	if err == nil {
-		return listener, nil
-	}
-	if other && errors.Is(err, errInUse) {
-		return bind.Listen(net.JoinHostPort(host, "0"))
-	}
-	return nil, listenError(at, err)
-}
-
-// listenError names the address that cannot be listened on.
-func listenError(address string, err error) error {
-	if errors.Is(err, errInUse) {
-		return &portInUseError{address: address, flag: "--listen"}
-	}
-	return fmt.Errorf("cannot listen on %s: %w", address, err)
-}
-
-// errInUse is the system's error for a taken address.
-var errInUse error = syscall.EADDRINUSE

@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/spool"
 	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/cmd/callboard/internal/scenario"
@@ -112,7 +113,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 				resolved.Configure(s)
 			})
 			if err != nil {
-				return errors.Join(err, servers.close())
+				return errors.Join(err, servers.Close())
 			}
 			settings.Rules = shownRules(resolved.Config.Rules)
 			bridge.TuneCollector(settings.Limits.Memory)
@@ -120,27 +121,27 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			page.Failure = failure
 			topics, err := page.LoadTopics()
 			if err != nil {
-				return errors.Join(err, servers.close())
+				return errors.Join(err, servers.Close())
 			}
 			if bad, ok := errors.AsType[*query.RuleProblem](page.CheckRules()); ok {
-				return errors.Join(wrongRule(bad), servers.close())
+				return errors.Join(wrongRule(bad), servers.Close())
 			}
 			b, err := bridge.New(bridge.Config{
 				Config: settings, Page: web.FS(), Recorded: true, Topics: topics, World: plans, Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(), Logger: logger,
 			})
 			switch {
 			case errors.Is(err, spool.ErrStopped):
-				return servers.close()
-			case isListenTaken(err):
-				return errors.Join(listenError(settings.Broker.Listen, err), servers.close())
+				return servers.Close()
+			case cmdports.IsListenTaken(err):
+				return errors.Join(cmdports.ListenError(settings.Broker.Listen, err), servers.Close())
 			case err != nil:
-				return errors.Join(err, servers.close())
+				return errors.Join(err, servers.Close())
 			}
 			fmt.Fprintln(env.Stdout, b.URL())
 			stop := replayProgress(env, r, servers)
 			defer stop()
 			group, running := errgroup.WithContext(ctx)
-			group.Go(func() error { return servers.run(running, r) })
+			group.Go(func() error { return servers.Run(running, r) })
 			group.Go(func() error { return b.Run(running) })
 			group.Go(func() error { printOutcomes(running, env, page); return nil })
 			return group.Wait()

@@ -15,6 +15,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdports"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/tempdir"
@@ -58,7 +59,7 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 		if err != nil {
 			return err
 		}
-		var servers playerServers
+		var servers cmdports.PlayerServers
 		pipes := map[string]*listener.Pipe{}
 		for i, port := range r.Ports() {
 			address, pipe := fmt.Sprintf("clip:%d", i+1), listener.NewPipe()
@@ -67,7 +68,7 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 				return err
 			}
 			pipes[address] = pipe
-			servers = append(servers, robotPort{server: made, address: address, robots: port.Robots, devices: port.RobotDevices()})
+			servers = append(servers, cmdports.RobotPort{Server: made, Address: address, Robots: port.Robots, Devices: port.RobotDevices()})
 		}
 		data, removeData, err := tempdir.Make("", "clip")
 		if err != nil {
@@ -76,7 +77,7 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 		defer removeData()
 		settings, err := cmdconfig.LoadConfig(env, nil, func(s *config.Config) {
 			s.Broker.ID, s.Broker.Data, s.Beacon.Announce = "clip", data, false
-			s.Players = servers.players("")
+			s.Players = servers.Players("")
 			resolved.Configure(s)
 			s.Limits.Memory, s.Limits.Disk, s.Limits.Connections = clipViewerMemory, clipViewerMemory, clipViewerConnections
 		})
@@ -104,7 +105,7 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 			return err
 		}
 		group, running := errgroup.WithContext(ctx)
-		group.Go(func() error { return servers.run(running, r) })
+		group.Go(func() error { return servers.Run(running, r) })
 		group.Go(func() error { return b.Run(running) })
 		return group.Wait()
 	}

@@ -1,0 +1,2 @@
+// Package cmdports opens and prints the ports on which subcommands serve robots.
+package cmdports
