@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdresults"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/runs"
 	"callboard/cmd/callboard/internal/scenario"
@@ -30,7 +31,7 @@ const queryID = "query"
 
 // Query returns the query command.
 func Query(env *cmdutil.Env) cmdutil.Command {
-	minInterval, hold, from, to, coverage := cmdutil.Seconds(), cmdutil.Seconds(), cmdutil.Point(), cmdutil.Point(), fraction()
+	minInterval, hold, from, to, coverage := cmdutil.Seconds(), cmdutil.Seconds(), cmdutil.Point(), cmdutil.Point(), cmdresults.Fraction()
 	warmUp := cmdutil.Seconds()
 	return cmdutil.Command{
 		Name: "query", Summary: "search recordings with a condition", Args: "FILE… CONDITION",
@@ -73,10 +74,10 @@ Run callboard help conditions for the condition language.`,
 			cmdutil.Repeated("condition", "additional condition, `TEXT` or NAME=TEXT (repeatable)"),
 			cmdutil.Repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
 			cmdutil.Repeated("eventually", "fail unless `CONDITION` has held for each robot by the end (repeatable)"),
-			minCoverageFlag(coverage),
+			cmdresults.MinCoverageFlag(coverage),
 			cmdutil.Repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
 			&cli.BoolFlag{Name: "per-robot", Usage: "print each robot's distance, collisions, measures and --eventually times"},
-			warmUpFlag(warmUp),
+			cmdresults.WarmUpFlag(warmUp),
 			&cli.BoolFlag{Name: "per-file", Usage: "treat each recording as a run of its own, instead of merging them"},
 			&cli.BoolFlag{Name: "allow-damaged", Usage: "let rules pass on a recording that lacks over 1 %, or an unknown amount"},
 		}, cmdclient.OptionFlags(minInterval, hold), []cli.Flag{
@@ -127,7 +128,7 @@ Run callboard help conditions for the condition language.`,
 				}
 			}
 			if warmUp.Given && !c.IsSet("measure") {
-				return errWarmUpWithoutMeasure()
+				return cmdresults.ErrWarmUpWithoutMeasure()
 			}
 			q.warmUp = warmUp.Value
 			q.perFile = c.Bool("per-file")
@@ -482,7 +483,7 @@ func (q *querier) selectAll(c *query.Config, out *queryOutput) error {
 // wrong shows where a condition is wrong.
 func (q *querier) wrong(err error) error {
 	if bad, ok := errors.AsType[*query.RuleProblem](err); ok {
-		return wrongRule(bad)
+		return cmdresults.WrongRule(bad)
 	}
 	var problem *query.Problem
 	if !errors.As(err, &problem) {

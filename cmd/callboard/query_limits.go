@@ -5,10 +5,10 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdresults"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/limiting"
-	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/query"
 )
@@ -42,7 +42,7 @@ func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool) {
 		if rule.Limit == nil {
 			continue
 		}
-		totals = append(totals, fmt.Sprintf("limit %s would have acted %s", rule.Name, limitText(*rule.Limit)))
+		totals = append(totals, fmt.Sprintf("limit %s would have acted %s", rule.Name, cmdresults.LimitText(*rule.Limit)))
 		for _, i := range rule.Limit.Events() {
 			file, state := q.fileOf(i.Robot, i.From), i.State
 			if q.csv {
@@ -73,18 +73,4 @@ func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool) {
 	for _, line := range totals {
 		fmt.Fprintln(q.env.Stdout, line)
 	}
-}
-
-// limitText completes "the limit acted".
-func limitText(r limiting.Report) string {
-	text := fmt.Sprintf("%s for %.1f s", phrase.Plural(r.Count, "time"), r.Seconds)
-	if latches := phrase.Plural(len(r.Latches), "time") + " as a latch"; len(r.Latches) > 0 && r.Count == 0 {
-		text = latches
-	} else if len(r.Latches) > 0 {
-		text += ", " + latches
-	}
-	if r.BlindCount > 0 {
-		text += fmt.Sprintf(", and %s for %.1f s while blind", phrase.Plural(r.BlindCount, "time"), r.BlindSeconds)
-	}
-	return text
 }

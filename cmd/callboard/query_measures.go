@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/cmdclient"
+	"callboard/cmd/callboard/internal/cmdresults"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/phrase"
@@ -53,18 +53,6 @@ const (
 	fromReadings  = "readings"
 )
 
-// measureFlags returns the measures of --measure.
-func measureFlags(c *cli.Context) (all []query.Measure, err error) {
-	for _, text := range cmdutil.TextsOf(c, "measure") {
-		name, expression := cmdclient.Selection(text)
-		if slices.ContainsFunc(all, func(m query.Measure) bool { return m.Name == name }) {
-			return nil, cmdutil.Usagef("two measures are named %q, expected different names", name)
-		}
-		all = append(all, query.Measure{Name: name, Expression: expression, Robots: cmdutil.TextsOf(c, "robot")})
-	}
-	return all, nil
-}
-
 // askMeasures takes the flags --measure and --per-robot.
 func (q *querier) askMeasures(c *cli.Context) error {
 	if c.IsSet("device") {
@@ -73,7 +61,7 @@ func (q *querier) askMeasures(c *cli.Context) error {
 	if c.IsSet("for") && !c.IsSet("never") && !c.IsSet("eventually") {
 		return cmdutil.Usagef("--for needs --never or --eventually; it does not apply to a measure")
 	}
-	asked, err := measureFlags(c)
+	asked, err := cmdresults.MeasureFlags(c)
 	q.measures = &queryMeasures{asked: asked, perRobot: c.Bool("per-robot")}
 	return err
 }
@@ -215,25 +203,25 @@ func (q *querier) warn(text string) {
 // printMeasured prints the rows of all runs, and then the outcomes of rules.
 func (q *querier) printMeasured() error {
 	m := q.measures
-	out := newResultRows(q.env, q.json, q.csv)
+	out := cmdresults.NewResultRows(q.env, q.json, q.csv)
 	parameters := m.parameterNames()
 	for _, row := range m.rows {
-		cells := row.identityCells(parameters, out.isTable(), q.apart)
+		cells := row.identityCells(parameters, out.IsTable(), q.apart)
 		if m.perRobot {
 			cells = append(cells, row.Cells(m.asked, m.rules)...)
 		} else {
 			cells = append(cells, row.Cells(m.asked, nil)[1:]...) // without the robot
 			cells = append(cells, experiment.ArrivalCells(experiment.Goals(m.rules), row.rules)...)
 		}
-		if err := out.add(row.record(m.perRobot), cells); err != nil {
+		if err := out.Add(row.record(m.perRobot), cells); err != nil {
 			return err
 		}
 	}
-	if err := out.end(nil); err != nil {
+	if err := out.End(nil); err != nil {
 		return err
 	}
 	notes := q.env.Stderr
-	if out.isTable() && len(m.verdicts) > 0 {
+	if out.IsTable() && len(m.verdicts) > 0 {
 		notes = q.env.Stdout
 		fmt.Fprintln(notes)
 	}

@@ -3,38 +3,23 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
-	"strings"
 
 	"callboard/cmd/callboard/internal/chart"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/cmdresults"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player"
 	"callboard/player/run"
 	"callboard/sim"
 )
 
-// checkPlotFile refuses the value of --plot before the work, not after it.
-func checkPlotFile(name string) error {
-	if ending := strings.ToLower(filepath.Ext(name)); ending != ".png" && ending != ".svg" {
-		return cmdutil.Usagef("--plot %s, expected a file that ends in .png or .svg", name)
-	}
-	dir := filepath.Dir(name)
-	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return fmt.Errorf("--plot %s: there is no directory %s", name, dir)
-	}
-	return nil
-}
-
 // drawing prepares for the picture; nil if none is asked for.
 func (q *querier) drawing() (*chart.Chart, error) {
 	if q.plot == "" {
 		return nil, nil
 	}
-	if err := checkPlotFile(q.plot); err != nil {
+	if err := cmdresults.CheckPlotFile(q.plot); err != nil {
 		return nil, err
 	}
 	c := chart.Config{Query: q.query, Subscriptions: q.asked}

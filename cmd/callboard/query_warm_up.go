@@ -4,20 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"time"
-
-	"callboard/cmd/callboard/internal/cmdutil"
-
-	"github.com/urfave/cli/v2"
 )
-
-func warmUpFlag(value *cmdutil.FlagValue[time.Duration]) cli.Flag {
-	return &cli.GenericFlag{Name: "warm-up", Value: value, Usage: "leave the first `TIME` of each run out of --measure; rules judge the whole run"}
-}
-
-func errWarmUpWithoutMeasure() error {
-	return cmdutil.Usagef("--warm-up needs --measure; rules, distance and collisions cover the whole run")
-}
 
 // isSimulated reports whether run has made the recording that is being searched.
 func (q *querier) isSimulated() bool {

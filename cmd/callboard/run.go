@@ -6,18 +6,15 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
-	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdresults"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/fault"
 	"callboard/cmd/callboard/internal/safetext"
-	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
 
 	"github.com/urfave/cli/v2"
@@ -26,7 +23,7 @@ import (
 // Run returns the run command.
 func Run(env *cmdutil.Env) cmdutil.Command {
 	duration, timeout, jobs, port := cmdutil.Seconds(), cmdutil.Seconds(), cmdutil.Count(), cmdutil.Count()
-	coverage := fraction()
+	coverage := cmdresults.Fraction()
 	warmUp := cmdutil.Seconds()
 	seeds := &cmdutil.FlagValue[[]uint64]{Parse: experiment.ParseSeeds}
 	teams := &cmdutil.FlagValue[[]int]{Parse: experiment.ParseTeams}
@@ -89,9 +86,9 @@ that repeats it.`,
 			cmdutil.Repeated("fault", "inject a sensor `FAULT`, KIND:[ROBOT/]DEVICE@FROM[-TO] (repeatable)"),
 			cmdutil.Repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
 			cmdutil.Repeated("eventually", "fail unless `CONDITION` has held for each robot (repeatable)"),
-			minCoverageFlag(coverage),
+			cmdresults.MinCoverageFlag(coverage),
 			cmdutil.Repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
-			warmUpFlag(warmUp),
+			cmdresults.WarmUpFlag(warmUp),
 			cmdutil.Repeated("robot", "limit rules and measures to robots that match `PATTERN` (repeatable)"),
 			cmdutil.Repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
 			&cli.StringFlag{Name: "record", Usage: "keep a recording of every run in `DIR`"},
@@ -126,11 +123,11 @@ that repeats it.`,
 				Robots: cmdutil.TextsOf(c, "robot"), RecordFailures: c.String("record") + c.String("record-failures"), RecordPasses: c.IsSet("record"),
 			}
 			plan.Rules = query.Rule{Robots: plan.Robots}.Rules(cmdutil.TextsOf(c, "never"), cmdutil.TextsOf(c, "eventually"))
-			if plan.Measures, err = measureFlags(c); err != nil {
+			if plan.Measures, err = cmdresults.MeasureFlags(c); err != nil {
 				return err
 			}
 			if warmUp.Given && len(plan.Measures) == 0 {
-				return errWarmUpWithoutMeasure()
+				return cmdresults.ErrWarmUpWithoutMeasure()
 			}
 			plan.WarmUp = warmUp.Value
 			if err := sweepFlags(c, teams.Value, &plan); err != nil {
@@ -160,30 +157,6 @@ that repeats it.`,
 	}
 }
 
-// fraction is the value of a flag that takes a number from 0 to 1, or a percentage.
-func fraction() *cmdutil.FlagValue[float64] {
-	return &cmdutil.FlagValue[float64]{Parse: func(text string) (float64, error) {
-		number, percent := strings.CutSuffix(text, "%")
-		v, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
-		if percent {
-			v /= 100
-		}
-		if err != nil || !(v >= 0 && v <= 1) {
-			return 0, errors.New("expected a number from 0 to 1, such as 0.95, or a percentage, such as 95%")
-		}
-		return v, nil
-	}}
-}
-
-func minCoverageFlag(value *cmdutil.FlagValue[float64]) cli.Flag {
-	return &cli.GenericFlag{Name: "min-coverage", Value: value, Usage: "a rule is an error if it was tested for less than this `SHARE` of the time, from 0 to 1\n(default: only if it was never tested)"}
-}
-
-// wrongRule shows where a rule or measure is wrong.
-func wrongRule(bad *query.RuleProblem) error {
-	return cmdutil.Usagef("--%s: %v", bad.Of, cmdclient.ExplainCondition(protocol.Subscription{Condition: bad.Text}, cmdclient.ClientError(&query.Problem{Problem: bad.Problem})))
-}
-
 func runExperiment(ctx context.Context, env *cmdutil.Env, c *cli.Context, plan experiment.Config) error {
 	isSingleRun := len(plan.Seeds) == 1
 	unit := "seeds"
@@ -203,7 +176,7 @@ func runExperiment(ctx context.Context, env *cmdutil.Env, c *cli.Context, plan e
 	}
 	e, err := experiment.New(plan)
 	if bad, ok := errors.AsType[*query.RuleProblem](err); ok {
-		return wrongRule(bad)
+		return cmdresults.WrongRule(bad)
 	} else if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"callboard/cmd/callboard/internal/cmdresults"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/limiting"
@@ -21,7 +22,7 @@ type runReport struct {
 	plan  *experiment.Config
 	rules []query.Rule // those of --config, then those of flags
 	goals []string     // the names of the Eventually rules
-	rows  *resultRows
+	rows  *cmdresults.ResultRows
 
 	tally     *experiment.Tally // of the current combination; nil unless summaries are wanted
 	summaries []experiment.Summary
@@ -48,7 +49,7 @@ func newRunReport(env *cmdutil.Env, c *cli.Context, plan *experiment.Config) (*r
 	return &runReport{
 		env: env, flags: c, plan: plan, rules: rules,
 		goals: experiment.Goals(rules),
-		rows:  newResultRows(env, c.Bool("json"), c.Bool("csv")),
+		rows:  cmdresults.NewResultRows(env, c.Bool("json"), c.Bool("csv")),
 		noted: map[experiment.Outcome]bool{},
 		clips: cmdutil.Table{Headings: []string{"SEED", "TIME", "CLIP", "NOTE"}, Right: cmdutil.Numbers(1)},
 	}, err
@@ -72,10 +73,10 @@ func (o *runReport) add(r experiment.Result) error {
 		return nil
 	case o.plan.PerRobot:
 		return o.addRobots(&r)
-	case o.rows.isTable():
-		return o.rows.add(r, o.tableCells(&r))
+	case o.rows.IsTable():
+		return o.rows.Add(r, o.tableCells(&r))
 	}
-	return o.rows.add(r, r.Cells(o.plan))
+	return o.rows.Add(r, r.Cells(o.plan))
 }
 
 func (o *runReport) count(r *experiment.Result) {
@@ -132,7 +133,7 @@ type robotRow struct {
 func (o *runReport) addRobots(r *experiment.Result) error {
 	for _, robot := range r.Robots {
 		row := robotRow{World: r.World, Parameters: r.Parameters, Seed: r.Seed, Outcome: r.Outcome, RobotResult: robot}
-		if err := o.rows.add(row, o.robotCells(r, &robot)); err != nil {
+		if err := o.rows.Add(row, o.robotCells(r, &robot)); err != nil {
 			return err
 		}
 	}
@@ -140,7 +141,7 @@ func (o *runReport) addRobots(r *experiment.Result) error {
 }
 
 func (o *runReport) robotCells(r *experiment.Result, robot *experiment.RobotResult) (cells []experiment.Cell) {
-	if !o.rows.isTable() {
+	if !o.rows.IsTable() {
 		cells = append(cells, experiment.Cell{Name: "world", Value: r.World})
 	}
 	ofRun := []experiment.Cell{{Name: "seed", Value: r.Seed}, {Name: "outcome", Value: string(r.Outcome)}}
@@ -154,13 +155,13 @@ func (o *runReport) tableCells(r *experiment.Result) []experiment.Cell {
 	}
 	return slices.Concat(
 		r.Combination.Cells(),
-		[]experiment.Cell{heading("seed", fmt.Sprint(r.Seed)), heading("outcome", string(r.Outcome)), heading("digest", r.Digest)},
+		[]experiment.Cell{cmdresults.Heading("seed", fmt.Sprint(r.Seed)), cmdresults.Heading("outcome", string(r.Outcome)), cmdresults.Heading("digest", r.Digest)},
 		r.ValueCells(o.plan.Measures),
 		r.SkippedCells(o.plan.Measures),
 		[]experiment.Cell{
-			heading("coverage", formatted(coverage)),
-			heading("driven", formatted(fmt.Sprintf("%.1f m", r.Distance))),
-			heading("collisions", r.Collisions),
+			cmdresults.Heading("coverage", cmdresults.Formatted(coverage)),
+			cmdresults.Heading("driven", cmdresults.Formatted(fmt.Sprintf("%.1f m", r.Distance))),
+			cmdresults.Heading("collisions", r.Collisions),
 		},
 	)
 }
@@ -182,9 +183,9 @@ func (o *runReport) blankCells() []experiment.Cell {
 
 // end prints the tables, the failures and the pass rate. It returns cmdutil.ErrQuiet unless all runs passed.
 func (o *runReport) end() error {
-	err := cmp.Or(o.endCombination(), o.rows.end(o.blankCells()))
+	err := cmp.Or(o.endCombination(), o.rows.End(o.blankCells()))
 	var notes io.Writer = o.env.Stderr
-	if o.rows.isTable() {
+	if o.rows.IsTable() {
 		notes = o.env.Stdout
 		if len(o.summaries) > 0 && o.flags.Bool("summary") {
 			o.printSummaryLegend()
@@ -216,7 +217,7 @@ func (o *runReport) printNotes(to io.Writer) {
 	if o.unrecorded {
 		o.env.Say(to, "\nAdd --record-failures DIR to get a recording to view.")
 	}
-	if o.runs > 0 && (o.rows.isTable() || o.passed < o.runs) {
+	if o.runs > 0 && (o.rows.IsTable() || o.passed < o.runs) {
 		o.env.Say(to, "\n%d of %d passed (%d %%)", o.passed, o.runs, roundedPercent(o.passed, o.runs))
 	}
 }
@@ -238,7 +239,7 @@ func (o *runReport) printRuleTotals() {
 	for i, total := range o.ruleTotals {
 		acted := "-"
 		if total.limit != nil {
-			acted = limitText(*total.limit)
+			acted = cmdresults.LimitText(*total.limit)
 		}
 		t.Add(o.rules[i].Name, fmt.Sprintf("%d of %d", total.passed, total.runs), total.lowest.Percent(), acted)
 	}

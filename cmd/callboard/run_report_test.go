@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/cmd/callboard/internal/cmdresults"
 	"callboard/cmd/callboard/internal/experiment"
 )
 
@@ -20,7 +21,7 @@ func TestSharesAreRoundedButNotToAllOrNone(t *testing.T) {
 			t.Errorf("got %d %% and %s, want %+v", percent, rate, c)
 		}
 	}
-	if got := tableText(experiment.Cell{Name: "x.skipped", Value: new(0.9999)}); got != "99.9 %" {
+	if got := cmdresults.TableText(experiment.Cell{Name: "x.skipped", Value: new(0.9999)}); got != "99.9 %" {
 		t.Errorf("got %s for nearly all samples", got)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/chart"
+	"callboard/cmd/callboard/internal/cmdresults"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/phrase"
@@ -50,7 +51,7 @@ func sweepFlags(c *cli.Context, teams []int, plan *experiment.Config) error {
 	if series > chart.MaxSeries {
 		return cmdutil.Usagef("--plot would draw %.0f lines against %s; expected at most %d, or --summary --csv and a plot of your own", series, axes[along].Name, chart.MaxSeries)
 	}
-	return checkPlotFile(c.String("plot"))
+	return cmdresults.CheckPlotFile(c.String("plot"))
 }
 
 // summarise adds a result to the tally of its combination, after ending the previous one.
@@ -78,20 +79,20 @@ func (o *runReport) endCombination() error {
 	switch {
 	case !o.flags.Bool("summary"):
 		return nil
-	case o.rows.isTable():
-		return o.rows.add(s, summaryTableCells(&s, o.plan.Measures, o.goals))
+	case o.rows.IsTable():
+		return o.rows.Add(s, summaryTableCells(&s, o.plan.Measures, o.goals))
 	}
-	return o.rows.add(s, s.Cells(o.plan.Measures, o.goals))
+	return o.rows.Add(s, s.Cells(o.plan.Measures, o.goals))
 }
 
 func summaryTableCells(s *experiment.Summary, measures []experiment.Measure, goals []string) []experiment.Cell {
 	cells := append(s.Combination.Cells(),
-		heading("runs", s.Runs),
-		heading("passed", s.Passed),
-		heading("errors", s.Errors),
-		heading("pass rate", passRateText(s)),
-		heading("collisions", estimateText(s.Collisions, 1)),
-		heading("distance", estimateText(s.Distance, 1)),
+		cmdresults.Heading("runs", s.Runs),
+		cmdresults.Heading("passed", s.Passed),
+		cmdresults.Heading("errors", s.Errors),
+		cmdresults.Heading("pass rate", passRateText(s)),
+		cmdresults.Heading("collisions", estimateText(s.Collisions, 1)),
+		cmdresults.Heading("distance", estimateText(s.Distance, 1)),
 	)
 	for _, m := range measures {
 		e := s.Measures[m.Name]
@@ -105,8 +106,8 @@ func summaryTableCells(s *experiment.Summary, measures []experiment.Measure, goa
 		e := s.Eventually[goal]
 		cells = append(cells,
 			experiment.Cell{Name: goal + ".time", Value: estimateText(e.Estimate, 2)},
-			heading("arrived", e.Runs),
-			heading("never", e.Never),
+			cmdresults.Heading("arrived", e.Runs),
+			cmdresults.Heading("never", e.Never),
 		)
 	}
 	return cells
@@ -128,7 +129,7 @@ func passRate(s *experiment.Summary) experiment.Estimate {
 }
 
 // passRateText rounds the pass rate, to 1 only if all runs passed and to 0 only if none did.
-func passRateText(s *experiment.Summary) formatted {
+func passRateText(s *experiment.Summary) cmdresults.Formatted {
 	e := passRate(s)
 	if s.Passed > 0 && s.Passed < s.Runs {
 		e.Mean = new(float64(roundedPercent(s.Passed, s.Runs)) / 100)
@@ -137,14 +138,14 @@ func passRateText(s *experiment.Summary) formatted {
 	return estimateText(e, 2)
 }
 
-func estimateText(e experiment.Estimate, decimals int) formatted {
+func estimateText(e experiment.Estimate, decimals int) cmdresults.Formatted {
 	switch {
 	case e.Mean == nil:
 		return "-"
 	case e.Interval == nil:
-		return formatted(fmt.Sprintf("%.*f", decimals, *e.Mean))
+		return cmdresults.Formatted(fmt.Sprintf("%.*f", decimals, *e.Mean))
 	}
-	return formatted(fmt.Sprintf("%.*f [%.*f, %.*f]", decimals, *e.Mean, decimals, e.Interval[0], decimals, e.Interval[1]))
+	return cmdresults.Formatted(fmt.Sprintf("%.*f [%.*f, %.*f]", decimals, *e.Mean, decimals, e.Interval[0], decimals, e.Interval[1]))
 }
 
 // plottedAxis returns the index of the parameter along x: that of --plot-x, or else the first that has

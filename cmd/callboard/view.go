@@ -13,6 +13,7 @@ import (
 	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdports"
+	"callboard/cmd/callboard/internal/cmdresults"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/cmd/callboard/internal/scenario"
@@ -124,7 +125,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 				return errors.Join(err, servers.Close())
 			}
 			if bad, ok := errors.AsType[*query.RuleProblem](page.CheckRules()); ok {
-				return errors.Join(wrongRule(bad), servers.Close())
+				return errors.Join(cmdresults.WrongRule(bad), servers.Close())
 			}
 			b, err := bridge.New(bridge.Config{
 				Config: settings, Page: web.FS(), Recorded: true, Topics: topics, World: plans, Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(), Logger: logger,

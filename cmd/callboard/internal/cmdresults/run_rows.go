@@ -1,4 +1,4 @@
-package main
+package cmdresults
 
 import (
 	"cmp"
@@ -9,18 +9,21 @@ import (
 
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/limiting"
+	"callboard/cmd/callboard/internal/phrase"
 )
 
-// resultRows prints results as JSON lines or CSV as they come, or as a table at the end.
-type resultRows struct {
+// ResultRows prints results as JSON lines or CSV as they come, or as a table at the end.
+type ResultRows struct {
 	env   *cmdutil.Env
 	json  *json.Encoder   // nil without --json
 	csv   *experiment.CSV // nil without --csv
 	table cmdutil.Table
 }
 
-func newResultRows(env *cmdutil.Env, asJSON, asCSV bool) *resultRows {
-	r := &resultRows{env: env, table: cmdutil.Table{Right: map[int]bool{}}}
+// NewResultRows returns rows that go to stdout as JSON, CSV or a table.
+func NewResultRows(env *cmdutil.Env, asJSON, asCSV bool) *ResultRows {
+	r := &ResultRows{env: env, table: cmdutil.Table{Right: map[int]bool{}}}
 	if asJSON {
 		r.json = json.NewEncoder(env.Stdout)
 		r.json.SetEscapeHTML(false)
@@ -31,11 +34,12 @@ func newResultRows(env *cmdutil.Env, asJSON, asCSV bool) *resultRows {
 	return r
 }
 
-func (r *resultRows) isTable() bool { return r.json == nil && r.csv == nil }
+// IsTable reports whether the format is neither JSON nor CSV.
+func (r *ResultRows) IsTable() bool { return r.json == nil && r.csv == nil }
 
-// add prints a record, or its cells.
-func (r *resultRows) add(record any, cells []experiment.Cell) error {
-	if r.isTable() {
+// Add prints a record, or its cells.
+func (r *ResultRows) Add(record any, cells []experiment.Cell) error {
+	if r.IsTable() {
 		r.addToTable(cells)
 		return nil
 	}
@@ -48,15 +52,15 @@ func (r *resultRows) add(record any, cells []experiment.Cell) error {
 	return r.csv.Write(cells)
 }
 
-// formatted is a number that has been formatted for a table.
-type formatted string
+// Formatted is a number that has been formatted for a table.
+type Formatted string
 
-// heading returns the cell with its name as a table shows a fixed column.
-func heading(name string, value any) experiment.Cell {
+// Heading returns the cell with its name as a table shows a fixed column.
+func Heading(name string, value any) experiment.Cell {
 	return experiment.Cell{Name: strings.ToUpper(name), Value: value}
 }
 
-func (r *resultRows) addToTable(cells []experiment.Cell) {
+func (r *ResultRows) addToTable(cells []experiment.Cell) {
 	isFirst := len(r.table.Rows) == 0
 	texts := make([]string, len(cells))
 	for i, cell := range cells {
@@ -70,14 +74,15 @@ func (r *resultRows) addToTable(cells []experiment.Cell) {
 			}
 			r.table.Headings = append(r.table.Headings, name)
 		}
-		texts[i] = tableText(cell)
+		texts[i] = TableText(cell)
 	}
 	r.table.Add(texts...)
 }
 
 const noneSkipped = "0 %"
 
-func tableText(cell experiment.Cell) string {
+// TableText formats a cell for a table.
+func TableText(cell experiment.Cell) string {
 	v, isNumber := cell.Value.(*float64)
 	switch {
 	case !isNumber || v == nil:
@@ -92,19 +97,19 @@ func tableText(cell experiment.Cell) string {
 	return fmt.Sprintf("%.3g %%", 100**v)
 }
 
-// end prints the table, or the header of a CSV without rows, whose columns are those of blank.
-func (r *resultRows) end(blank []experiment.Cell) error {
+// End prints the table, or the header of a CSV without rows, whose columns are those of blank.
+func (r *ResultRows) End(blank []experiment.Cell) error {
 	switch {
 	case r.csv != nil:
 		return r.csv.WriteHeader(blank)
-	case r.isTable() && len(r.table.Rows) > 0:
+	case r.IsTable() && len(r.table.Rows) > 0:
 		r.withoutIdleColumns().Print(r.env.Stdout, cmdutil.Style{On: r.env.Colours(r.env.Stdout)}, 0)
 	}
 	return nil
 }
 
 // withoutIdleColumns returns the table without the skipped shares of measures that skipped nothing.
-func (r *resultRows) withoutIdleColumns() *cmdutil.Table {
+func (r *ResultRows) withoutIdleColumns() *cmdutil.Table {
 	t := &cmdutil.Table{Right: map[int]bool{}, Rows: make([][]string, len(r.table.Rows))}
 	for column, name := range r.table.Headings {
 		hasSkipped := func(row []string) bool { return row[column] != noneSkipped && row[column] != "-" }
@@ -118,4 +123,18 @@ func (r *resultRows) withoutIdleColumns() *cmdutil.Table {
 		}
 	}
 	return t
+}
+
+// LimitText completes "the limit acted".
+func LimitText(r limiting.Report) string {
+	text := fmt.Sprintf("%s for %.1f s", phrase.Plural(r.Count, "time"), r.Seconds)
+	if latches := phrase.Plural(len(r.Latches), "time") + " as a latch"; len(r.Latches) > 0 && r.Count == 0 {
+		text = latches
+	} else if len(r.Latches) > 0 {
+		text += ", " + latches
+	}
+	if r.BlindCount > 0 {
+		text += fmt.Sprintf(", and %s for %.1f s while blind", phrase.Plural(r.BlindCount, "time"), r.BlindSeconds)
+	}
+	return text
 }

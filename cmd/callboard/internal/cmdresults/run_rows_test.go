@@ -1,0 +1,20 @@
+package cmdresults
+
+import (
+	"strings"
+	"testing"
+
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/experiment"
+)
+
+func TestCSVWithoutRowsHasAHeader(t *testing.T) {
+	var out strings.Builder
+	rows := NewResultRows(&cmdutil.Env{Stdout: &out}, false, true)
+	if err := rows.End([]experiment.Cell{{Name: "seed"}, {Name: "speed"}}); err != nil {
+		t.Fatal(err)
+	}
+	if got := out.String(); got != "seed,speed\n" {
+		t.Errorf("got %q; expected only the header", got)
+	}
+}
