@@ -7,6 +7,7 @@ import (
 
 	"callboard/cmd/callboard/internal/cmdline"
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/servecmd"
 
 	"github.com/urfave/cli/v2"
 )
@@ -21,7 +22,7 @@ func listedCommands(env *cmdutil.Env) []cmdutil.Command {
 		app:              func() *cli.App { return newApp(env) },
 	}
 	return []cmdutil.Command{
-		Demo(env, clipViewer), Serve(env, clipViewer), Init(env),
+		Demo(env, clipViewer), servecmd.Serve(env, clipViewer), Init(env),
 		Sim(env), Worlds(env), Run(env),
 		Replay(env), View(env),
 		Watch(env), Send(env), Publish(env),

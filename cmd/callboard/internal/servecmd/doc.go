@@ -1,0 +1,2 @@
+// Package servecmd implements serve, which runs a broker.
+package servecmd
