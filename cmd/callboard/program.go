@@ -8,6 +8,7 @@ import (
 	"callboard/cmd/callboard/internal/cmdline"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/servecmd"
+	"callboard/cmd/callboard/internal/simcmd"
 
 	"github.com/urfave/cli/v2"
 )
@@ -22,8 +23,8 @@ func listedCommands(env *cmdutil.Env) []cmdutil.Command {
 		app:              func() *cli.App { return newApp(env) },
 	}
 	return []cmdutil.Command{
-		Demo(env, clipViewer), servecmd.Serve(env, clipViewer), Init(env),
-		Sim(env), Worlds(env), Run(env),
+		simcmd.Demo(env, clipViewer), servecmd.Serve(env, clipViewer), Init(env),
+		simcmd.Sim(env), simcmd.Worlds(env), simcmd.Run(env),
 		Replay(env), View(env),
 		Watch(env), Send(env), Publish(env),
 		Status(env), Why(env), Top(env), Standby(env), poolCommand(env, "pool"),

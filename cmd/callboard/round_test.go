@@ -24,6 +24,7 @@ import (
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/simcmd"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player"
 	"callboard/player/client"
@@ -86,23 +87,23 @@ func liveRun(t *testing.T, outputs []string) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := newSimulation(simulationConfig{
-		bind: rigtest.Of(t).Listen, file: file, listen: "127.0.0.1:0", logger: slog.New(slog.DiscardHandler),
-		driver: simdriver.Config{Speed: 1, Wander: true, Paused: true, Seed: 7},
+	s, err := simcmd.NewSimulation(simcmd.SimulationConfig{
+		Bind: rigtest.Of(t).Listen, File: file, Listen: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler),
+		Driver: simdriver.Config{Speed: 1, Wander: true, Paused: true, Seed: 7},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	running := inBackground(t)
-	running.run("the simulation", s.run)
-	b, gate := gatedBroker(t, running, s.ports.Players(""))
+	running.run("the simulation", s.Run)
+	b, gate := gatedBroker(t, running, s.Ports.Players(""))
 	events := subscribedTo(t, b, asked)
 	close(gate)
 	var recorders []*record.Recorder
 	ends := make([]func(), len(outputs))
 	for i, name := range outputs {
 		var servers []record.Server
-		for _, port := range s.ports {
+		for _, port := range s.Ports {
 			servers = append(servers, record.Server{Dial: rigtest.Of(t).Dial, Address: port.Address, Robot: port.Robots[0]})
 		}
 		r, err := record.New(record.Config{Output: name, Servers: servers})
@@ -113,13 +114,13 @@ func liveRun(t *testing.T, outputs []string) []string {
 		ends[i] = running.run("recording "+name, r.Run)
 	}
 	for _, r := range recorders {
-		until(t, "the recorder is up", func() bool { return r.Status().Up == len(s.ports) })
+		until(t, "the recorder is up", func() bool { return r.Status().Up == len(s.Ports) })
 	}
-	until(t, "the broker reads all robots", func() bool { return robotsUp(t, b) == len(s.ports) })
+	until(t, "the broker reads all robots", func() bool { return robotsUp(t, b) == len(s.Ports) })
 	const rounds, steps = 15, 20
 	drive(t, s, rounds, steps)
 	published := uint64(0)
-	for _, port := range s.ports {
+	for _, port := range s.Ports {
 		published += port.Server.Stats().Published
 	}
 	for i, r := range recorders {
@@ -131,10 +132,10 @@ func liveRun(t *testing.T, outputs []string) []string {
 
 // drive lets the simulation make steps, in rounds that no client's queue is too
 // short for.
-func drive(t *testing.T, s *simulation, rounds, steps int) {
+func drive(t *testing.T, s *simcmd.Simulation, rounds, steps int) {
 	t.Helper()
 	up := make(chan struct{})
-	c, err := client.New(client.Config{Dial: rigtest.Of(t).Dial, Address: s.ports[0].Address, Open: func(player.Addr) bool { return false }, Handler: waiting{up: up}})
+	c, err := client.New(client.Config{Dial: rigtest.Of(t).Dial, Address: s.Ports[0].Address, Open: func(player.Addr) bool { return false }, Handler: waiting{up: up}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package main
+package simcmd
 
 import (
 	"context"
@@ -82,16 +82,16 @@ A robot that receives a command stops wandering until 10 s after the last comman
 			if plan != nil && !moved && c.IsSet("listen") && plan.ignoresPort(c.String("listen")) {
 				env.Say(env.Stderr, "warning: the Player configuration names its ports, so --listen sets only the host; move them with --player-port")
 			}
-			s, err := newSimulation(simulationConfig{
-				bind: env.Binder(), file: file, player: plan, seed: c.Uint64("seed"), listen: cmdports.WithPlayerPort(c, c.String("listen")), moved: moved, plan: true, layouts: layouts, logger: logger,
-				driver: simdriver.Config{
+			s, err := NewSimulation(SimulationConfig{
+				Bind: env.Binder(), File: file, player: plan, seed: c.Uint64("seed"), Listen: cmdports.WithPlayerPort(c, c.String("listen")), moved: moved, plan: true, layouts: layouts, Logger: logger,
+				Driver: simdriver.Config{
 					Speed: pace.Or(file.Speed), Duration: lasting(duration, file), Wander: c.Bool("wander"), Paused: c.Bool("paused"), Seed: c.Uint64("seed"),
 				},
 			})
 			if err != nil {
 				return err
 			}
-			s.ports.Print(env)
+			s.Ports.Print(env)
 			err = runSimulation(ctx, env, s)
 			if err == nil && ctx.Err() == nil && !duration.Given {
 				logger.Info("the simulation reached the world's quit_time; use --duration 0 to run indefinitely", "world", file.File, "simulated", s.lasts)
@@ -103,14 +103,14 @@ A robot that receives a command stops wandering until 10 s after the last comman
 
 // runSimulation runs a simulation. It shows people how far one is that ends, or runs as
 // fast as it can.
-func runSimulation(ctx context.Context, env *cmdutil.Env, s *simulation) error {
+func runSimulation(ctx context.Context, env *cmdutil.Env, s *Simulation) error {
 	if s.lasts > 0 || s.speed == 0 {
 		done := env.Progress("simulating", true, func(took time.Duration) string {
 			return cmdutil.SimulatedText(time.Duration(s.driver.Clock()*float64(time.Second)), s.lasts, took)
 		})
 		defer done()
 	}
-	return s.run(ctx)
+	return s.Run(ctx)
 }
 
 // lasting is how long a simulation lasts: what was asked for, else the world's

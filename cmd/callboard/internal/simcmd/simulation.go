@@ -1,4 +1,4 @@
-package main
+package simcmd
 
 import (
 	"context"
@@ -28,68 +28,68 @@ import (
 // portsOfTheirOwn is how many robots get a port each; more share one.
 const portsOfTheirOwn = 256
 
-// simulation is a simulated world behind Player servers.
-type simulation struct {
+// Simulation is a simulated world behind Player servers.
+type Simulation struct {
 	file   *worldfile.World
 	world  *sim.World
 	driver *simdriver.Simulation
-	ports  cmdports.PlayerServers
+	Ports  cmdports.PlayerServers
 	limit  *listener.Limit // of the connections of all ports
 	speed  float64         // times real time; 0: as fast as it goes
 	lasts  time.Duration   // simulated; 0: for ever
 }
 
-// simulationConfig says what is simulated and where it is served.
-type simulationConfig struct {
-	bind     cmdutil.BindFunc
-	file     *worldfile.World
+// SimulationConfig says what is simulated and where it is served.
+type SimulationConfig struct {
+	Bind     cmdutil.BindFunc
+	File     *worldfile.World
 	player   *playerPlan                   // what a Player configuration serves of it; nil: all robots
 	planners map[string][]simdriver.Device // served beside the devices of a robot, by its name
 	seed     uint64
-	driver   simdriver.Config // its World is made here
-	listen   string           // HOST:PORT of the first robot
+	Driver   simdriver.Config // its World is made here
+	Listen   string           // HOST:PORT of the first robot
 	moved    bool             // the first port of player is served at listen, and the others follow
 	other    bool             // a taken port: take a free one
 	plan     bool             // each port of robots has the floor plan, too
 	layouts  iface.Version
-	logger   *slog.Logger
+	Logger   *slog.Logger
 }
 
-// newSimulation makes the world and listens for each robot.
-func newSimulation(c simulationConfig) (*simulation, error) {
-	world, err := sim.New(sim.Config{World: c.file, Seed: c.seed})
+// NewSimulation makes the world and listens for each robot.
+func NewSimulation(c SimulationConfig) (*Simulation, error) {
+	world, err := sim.New(sim.Config{World: c.File, Seed: c.seed})
 	if err != nil {
 		return nil, err
 	}
 	world.SetWorkers(cores.All())
-	c.driver.World, c.driver.Logger = world, c.logger
-	driver, err := simdriver.New(c.driver)
+	c.Driver.World, c.Driver.Logger = world, c.Logger
+	driver, err := simdriver.New(c.Driver)
 	if err != nil {
 		return nil, err
 	}
-	s := &simulation{file: c.file, world: world, driver: driver, limit: listener.New(listener.Limits{}), speed: c.driver.Speed, lasts: c.driver.Duration}
+	s := &Simulation{file: c.File, world: world, driver: driver, limit: listener.New(listener.Limits{}), speed: c.Driver.Speed, lasts: c.Driver.Duration}
 	listen := s.listenRobots
 	if c.player != nil {
 		listen = s.listenPlanned
 	}
 	if err := listen(c); err != nil {
-		return nil, errors.Join(err, s.ports.Close())
+		return nil, errors.Join(err, s.Ports.Close())
 	}
 	return s, nil
 }
 
 // listenRobots listens for each robot of the world, or where they are many for
 // as many as a port can serve.
-func (s *simulation) listenRobots(c simulationConfig) error {
+func (s *Simulation) listenRobots(c SimulationConfig) error {
 	robots := s.driver.Robots()
 	if len(robots) == 0 {
-		return fmt.Errorf("%s has no robot: expected a position model at the top level; callboard init DIR --plan FILE puts robots on a ROS map", c.file.File)
+		return fmt.Errorf("%s has no robot: expected a position model at the top level; callboard init DIR --plan FILE puts robots on a ROS map", c.File.File)
 	}
 	beside := []server.Driver{s.driver.World()}
 	if c.plan {
-		plan, err := worldmap.Driver(scenario.WorldName(c.file.File), s.world)
+		plan, err := worldmap.Driver(scenario.WorldName(c.File.File), s.world)
 		if err != nil {
-			c.logger.Warn("the world is served without its floor plan", slog.Any("error", err))
+			c.Logger.Warn("the world is served without its floor plan", slog.Any("error", err))
 		} else {
 			beside = append(beside, plan)
 		}
@@ -101,7 +101,7 @@ func (s *simulation) listenRobots(c simulationConfig) error {
 	for i := 0; len(robots) > 0; i++ {
 		group := robots[:min(perPort, len(robots))]
 		robots = robots[len(group):]
-		listener, err := cmdports.ListenSimulated(c.bind, c.listen, i, c.other)
+		listener, err := cmdports.ListenSimulated(c.Bind, c.Listen, i, c.other)
 		if err != nil {
 			return err
 		}
@@ -114,7 +114,7 @@ func (s *simulation) listenRobots(c simulationConfig) error {
 
 // serveRobots makes the Player server of a group of robots, and of what is beside
 // them.
-func (s *simulation) serveRobots(c simulationConfig, socket net.Listener, robots []string, beside []server.Driver) error {
+func (s *Simulation) serveRobots(c SimulationConfig, socket net.Listener, robots []string, beside []server.Driver) error {
 	drivers, err := s.driver.Drivers(robots)
 	if err != nil {
 		return err
@@ -146,22 +146,22 @@ func readOf(all []server.DeviceInfo) []string {
 }
 
 // serve makes the Player server of a port.
-func (s *simulation) serve(c simulationConfig, socket net.Listener, drivers []server.Driver, port cmdports.RobotPort) error {
-	made, err := server.New(server.Config{Listener: socket, Drivers: drivers, Clock: s.driver.Clock, Limit: s.limit, Logger: c.logger, Layouts: c.layouts})
+func (s *Simulation) serve(c SimulationConfig, socket net.Listener, drivers []server.Driver, port cmdports.RobotPort) error {
+	made, err := server.New(server.Config{Listener: socket, Drivers: drivers, Clock: s.driver.Clock, Limit: s.limit, Logger: c.Logger, Layouts: c.layouts})
 	if err != nil {
 		return err
 	}
 	port.Server, port.Address = made, socket.Addr().String()
-	s.ports = append(s.ports, port)
+	s.Ports = append(s.Ports, port)
 	return nil
 }
 
-// run steps the world and serves it until ctx or the simulation's duration
+// Run steps the world and serves it until ctx or the simulation's duration
 // ends.
-func (s *simulation) run(ctx context.Context) error {
+func (s *Simulation) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	ctx, over := context.WithCancel(ctx)
-	for _, port := range s.ports {
+	for _, port := range s.Ports {
 		group.Go(func() error { return port.Server.Run(ctx) })
 	}
 	group.Go(func() error {

@@ -1,4 +1,4 @@
-package main
+package simcmd
 
 import (
 	"context"
@@ -23,7 +23,7 @@ import (
 // demoFloors are the simulations of a demo: one, or those of --instances.
 type demoFloors struct {
 	file        *worldfile.World
-	simulations []*simulation
+	simulations []*Simulation
 	worlds      []demo.World           // the simulations, as the brokers see them
 	ports       cmdports.PlayerServers // of all simulations, with the brokers' names for the robots
 }
@@ -55,10 +55,10 @@ func (d *demoRun) simulate(file *worldfile.World, wander bool) (*demoFloors, err
 		if port > 65535 {
 			return nil, errors.Join(cmdutil.Usagef("there are not enough ports above %d for all instances; choose a lower one with --player-port", firstPort), floors.ports.Close())
 		}
-		s, err := newSimulation(simulationConfig{
-			file: file, planners: d.planners, seed: uint64(i), logger: d.logger,
-			listen: net.JoinHostPort("127.0.0.1", strconv.Itoa(port)), other: !d.c.IsSet("player-port"),
-			driver: simdriver.Config{Speed: 1, Wander: wander, Seed: uint64(i)},
+		s, err := NewSimulation(SimulationConfig{
+			File: file, planners: d.planners, seed: uint64(i), Logger: d.logger,
+			Listen: net.JoinHostPort("127.0.0.1", strconv.Itoa(port)), other: !d.c.IsSet("player-port"),
+			Driver: simdriver.Config{Speed: 1, Wander: wander, Seed: uint64(i)},
 		})
 		if err != nil {
 			return nil, errors.Join(err, floors.ports.Close())
@@ -73,9 +73,9 @@ func (d *demoRun) simulate(file *worldfile.World, wander bool) (*demoFloors, err
 }
 
 // add puts prefix before the names of a simulation's world and robots.
-func (f *demoFloors) add(s *simulation, prefix string, zones map[string][][2]float64) {
+func (f *demoFloors) add(s *Simulation, prefix string, zones map[string][][2]float64) {
 	world := demo.World{Name: prefix + scenario.WorldName(f.file.File), Prefix: prefix, Model: s.world, Driver: s.driver, Zones: zones}
-	for _, port := range s.ports {
+	for _, port := range s.Ports {
 		renamed := cmdports.RobotPort{Server: port.Server, Address: port.Address, Devices: map[string][]string{}}
 		models := map[string]config.Robot{}
 		for _, model := range port.Robots {
@@ -113,7 +113,7 @@ func (f *demoFloors) title() string {
 func (f *demoFloors) run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for _, s := range f.simulations {
-		group.Go(func() error { return s.run(ctx) })
+		group.Go(func() error { return s.Run(ctx) })
 	}
 	return group.Wait()
 }

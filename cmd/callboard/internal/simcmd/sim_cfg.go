@@ -1,4 +1,4 @@
-package main
+package simcmd
 
 import (
 	"errors"
@@ -57,19 +57,19 @@ func loadPlayerPlan(env *cmdutil.Env, name, listen string) (*worldfile.World, *p
 }
 
 // listenPlanned listens on the ports of a Player configuration: as written, moved, or free ones.
-func (s *simulation) listenPlanned(c simulationConfig) error {
-	host, text, err := net.SplitHostPort(c.listen)
+func (s *Simulation) listenPlanned(c SimulationConfig) error {
+	host, text, err := net.SplitHostPort(c.Listen)
 	if err != nil {
-		return cmdutil.Usagef("--listen %q: expected HOST:PORT", c.listen)
+		return cmdutil.Usagef("--listen %q: expected HOST:PORT", c.Listen)
 	}
 	for _, port := range c.player.Ports {
 		at := net.JoinHostPort(host, strconv.Itoa(port.Port))
 		offset := 0
 		if port.Port != 0 && (c.moved || text == "0") {
-			at = c.listen
+			at = c.Listen
 			offset = port.Port - c.player.firstPort
 		}
-		listener, err := cmdports.ListenSimulated(c.bind, at, offset, c.other)
+		listener, err := cmdports.ListenSimulated(c.Bind, at, offset, c.other)
 		if err != nil {
 			return err
 		}
