@@ -10,10 +10,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/clips"
+	"callboard/cmd/callboard/internal/recordingcmd"
+
+	"github.com/google/go-cmp/cmp"
 )
 
 // TestRunQueryAndBrokerCutTheSameClips cuts clips in a run, from its recording, and in a broker
@@ -50,7 +51,7 @@ func TestRunQueryAndBrokerCutTheSameClips(t *testing.T) {
 		if entries, _ := os.ReadDir(filepath.Dir(file)); len(entries) != 1 {
 			t.Errorf("query without --clips wrote %v", entries)
 		}
-		var queried ruleRow
+		var queried recordingcmd.RuleRow
 		lines := strings.Split(strings.TrimSpace(r.output("query", ran.Recording, "--config", file, "--clips", "--json")), "\n")
 		r.must(json.Unmarshal([]byte(lines[len(lines)-1]), &queried))
 		if diff := cmp.Diff(want, cut(queried.Clips)); diff != "" {

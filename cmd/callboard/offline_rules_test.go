@@ -15,6 +15,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/recordingcmd"
 	"callboard/player/systemtest"
 	"callboard/subscribe/query"
 )
@@ -98,7 +99,7 @@ func TestRunEnforcesLimits(t *testing.T) {
 func TestViewOnlyShowsRules(t *testing.T) {
 	rules := []config.Rule{{Name: "a", Limit: &config.Limit{Speed: new(0.0)}, Record: &config.Record{}}}
 	holding := func(int) query.RuleState { return query.RuleState{Holds: true} }
-	if shown := shownRules(rules); !shown[0].Judged().Action.Passive || shown[0].Record != nil || !shown[0].Limits(holding(0)) || rules[0].Judged().Action.Passive {
+	if shown := recordingcmd.ShownRules(rules); !shown[0].Judged().Action.Passive || shown[0].Record != nil || !shown[0].Limits(holding(0)) || rules[0].Judged().Action.Passive {
 		t.Errorf("view runs %+v for %+v", shown, rules)
 	}
 

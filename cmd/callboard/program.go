@@ -7,6 +7,7 @@ import (
 
 	"callboard/cmd/callboard/internal/cmdline"
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/recordingcmd"
 	"callboard/cmd/callboard/internal/servecmd"
 	"callboard/cmd/callboard/internal/simcmd"
 
@@ -23,12 +24,12 @@ func listedCommands(env *cmdutil.Env) []cmdutil.Command {
 		app:              func() *cli.App { return newApp(env) },
 	}
 	return []cmdutil.Command{
-		simcmd.Demo(env, clipViewer), servecmd.Serve(env, clipViewer), Init(env),
+		simcmd.Demo(env, recordingcmd.ClipViewer), servecmd.Serve(env, recordingcmd.ClipViewer), Init(env),
 		simcmd.Sim(env), simcmd.Worlds(env), simcmd.Run(env),
-		Replay(env), View(env),
+		recordingcmd.Replay(env), recordingcmd.View(env),
 		Watch(env), Send(env), Publish(env),
-		Status(env), Why(env), Top(env), Standby(env), poolCommand(env, "pool"),
-		Record(env), Query(env),
+		Status(env), recordingcmd.Why(env), Top(env), Standby(env), poolCommand(env, "pool"),
+		recordingcmd.Record(env), recordingcmd.Query(env),
 		Request(env), Work(env), relayCommand(env),
 		Library(env), Check(env), benchCommand(env), help.Command(), help.completion(), versionCommand(env),
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/cmd/callboard/internal/recordingcmd"
 	"callboard/subscribe/query"
 )
 
@@ -103,7 +104,7 @@ func TestDamagedRecordings(t *testing.T) {
 			if !c.inFolder {
 				path = filepath.Join(path, "data")
 			}
-			judge := func(want query.Outcome, args ...string) (row ruleRow) {
+			judge := func(want query.Outcome, args ...string) (row recordingcmd.RuleRow) {
 				t.Helper()
 				code, stdout, stderr := runProgram(t.Context(), append([]string{"query", path, "--json", "--never"}, args...)...)
 				err := json.NewDecoder(strings.NewReader(stdout)).Decode(&row)

@@ -24,6 +24,7 @@ import (
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/recordingcmd"
 	"callboard/cmd/callboard/internal/simcmd"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player"
@@ -177,16 +178,16 @@ func replayedRun(t *testing.T, name string, n int) []string {
 func replayedFor(t *testing.T, name string, asked []protocol.Subscription, n int) []string {
 	t.Helper()
 	env := &cmdutil.Env{Stdout: t.Output(), Stderr: t.Output(), Getenv: func(string) string { return "" }}
-	sources, err := openRuns(t.Context(), env, []string{name}, cmdconfig.BagSettings{}, "")
+	sources, err := recordingcmd.OpenRuns(t.Context(), env, []string{name}, cmdconfig.BagSettings{}, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { closeRuns(sources) })
+	t.Cleanup(func() { recordingcmd.CloseRuns(sources) })
 	r, err := replay.New(replay.Config{Sources: sources})
 	if err != nil {
 		t.Fatal(err)
 	}
-	servers, err := replayServers(rigtest.Of(t).Listen, r, worldmap.Recorded(sources, slog.New(slog.DiscardHandler)), "127.0.0.1:0", slog.New(slog.DiscardHandler))
+	servers, err := recordingcmd.ReplayServers(rigtest.Of(t).Listen, r, worldmap.Recorded(sources, slog.New(slog.DiscardHandler)), "127.0.0.1:0", slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

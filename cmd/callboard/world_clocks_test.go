@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/recordingcmd"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/run"
@@ -86,8 +87,8 @@ func TestQueryRangeOfWorldClocks(t *testing.T) {
 func TestReplayLengthOfWorldClocks(t *testing.T) {
 	path := recordClockedWorlds(t, clockedWorld{"a", 50, 1}, clockedWorld{"b", 2, 1})
 	env := &cmdutil.Env{Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" }}
-	r, sources, err := openReplay(t.Context(), env, []string{path}, newPlayback(), false, nil)
-	defer closeRuns(sources)
+	r, sources, err := recordingcmd.OpenReplay(t.Context(), env, []string{path}, recordingcmd.NewPlayback(), false, nil)
+	defer recordingcmd.CloseRuns(sources)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,92 @@
+package recordingcmd
+
+import (
+	"fmt"
+
+	"callboard/bridge/clip/folder"
+	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/clips"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/subscribe/query"
+)
+
+// queryClips is the state of --clips.
+type queryClips struct {
+	store folder.Store
+	lost  bool
+
+	// These belong to the run that is being searched.
+	run     *clips.Run
+	written []clips.File
+}
+
+// beginClips makes the search of a run cut clips.
+func (q *querier) beginClips(c *search.Config) error {
+	if q.clips == nil {
+		return nil
+	}
+	w, err := clips.New(q.scenario, &q.clips.store)
+	if err != nil {
+		return err
+	} else if w == nil {
+		return cmdutil.Usagef("--clips needs a rule with record, and %s has none", q.inputs.ConfigFiles)
+	}
+	run := w.NewRun(clips.Config{
+		Label: scenario.WorldName(q.current.Name()), Jobs: 1, Arrival: q.query.UsesArrival(),
+		Range: q.query.Range, Annotate: q.scenario.Annotate,
+	})
+	q.clips.run = run
+	taps, next := map[string]search.Tap{}, c.Sink
+	c.Tap = func(robot string) search.Tap { return taps[robot] }
+	c.Sink = func(robot string) query.Sink {
+		r := run.NewRobot(robot)
+		if r == nil {
+			return next(robot)
+		}
+		taps[robot] = r
+		return r.Sink(next(robot))
+	}
+	return nil
+}
+
+// endClips writes the clips that are still open, and reports what was lost.
+func (q *querier) endClips() {
+	if q.clips == nil {
+		return
+	}
+	written, problems := q.clips.run.End()
+	for _, text := range problems {
+		q.clips.lost = true
+		q.env.Say(q.env.Stderr, "callboard query: %s", safetext.Line(text))
+	}
+	var deleted int
+	if q.clips.written, deleted = clips.Kept(written); deleted > 0 {
+		q.env.Say(q.env.Stderr, "callboard query: warning: %s", clips.Deleted(deleted))
+	} else if len(written)+len(problems) == 0 {
+		q.env.Say(q.env.Stderr, "callboard query: no clips from %s, because no rule with record became true", safetext.Line(q.current.Name()))
+	}
+}
+
+func (q *querier) writtenClips() []clips.File {
+	if q.clips == nil {
+		return nil
+	}
+	return q.clips.written
+}
+
+// printClips prints a line for each clip; beside CSV, on stderr.
+func (q *querier) printClips() {
+	to := q.env.Stdout
+	if q.csv {
+		to = q.env.Stderr
+	}
+	for _, f := range q.writtenClips() {
+		line := fmt.Sprintf("clip   %s: %s at %.3f in %s", f.Rule, f.Robot, f.Time, f.File)
+		if f.Notes != nil {
+			line += " (" + f.Note() + ")"
+		}
+		fmt.Fprintln(to, safetext.Line(line))
+	}
+}

@@ -1,0 +1,133 @@
+package recordingcmd
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/runs"
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/player/run"
+)
+
+// open opens the files, and divides them into runs.
+func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
+	var names []string
+	byName := map[string][]*run.File{}
+	for _, arg := range args {
+		name, path := namedFile(arg)
+		if name == "" && hasFile(byName[""], path) {
+			return nil, cmdutil.Usagef("%s is given twice: its readings would count twice; use NAME=FILE to load it as another robot", path)
+		}
+		f, err := run.Open(path)
+		if err != nil {
+			return nil, fileError(path, err)
+		}
+		f.Until(ctx)
+		q.bags.Apply(f, name)
+		q.files = append(q.files, scenario.Recording{File: f})
+		names, byName[name] = append(names, name), append(byName[name], f)
+	}
+	if !q.perFile { // separate trials must not share their mounts
+		for _, files := range byName {
+			run.Join(files...)
+		}
+	}
+	var sources []search.Source
+	for i, name := range names {
+		file := &q.files[i]
+		f := file.File
+		if name != "" {
+			survey, err := surveyFile(ctx, q.env, f)
+			if err != nil {
+				return nil, err
+			}
+			file.Robots, file.Name = survey.Robots, func(robot string) string {
+				if len(survey.Robots) > 1 {
+					return name + "-" + robot
+				}
+				return name
+			}
+		}
+		sources = append(sources, search.Source{File: f, Name: file.Name})
+	}
+	var scanned atomic.Int64
+	defer q.env.Progress("scanning", true, func(time.Duration) string { return fmt.Sprintf("%d of %d files", scanned.Load(), len(sources)) })()
+	all, err := runs.Split(ctx, sources, func() { scanned.Add(1) })
+	if q.perFile && len(all) == 1 {
+		return all[0].Recordings(), nil
+	}
+	return all, err
+}
+
+// hasFile reports whether a path is one of the open files.
+func hasFile(files []*run.File, path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && slices.ContainsFunc(files, func(f *run.File) bool {
+		other, err := os.Stat(f.Name())
+		return err == nil && os.SameFile(info, other)
+	})
+}
+
+func (q *querier) close() {
+	for _, f := range q.files {
+		f.File.Close()
+	}
+}
+
+// begin resolves the scenario of the current run, and finds the time of its first message.
+func (q *querier) begin(ctx context.Context) (first float64, err error) {
+	in := q.inputs
+	for i, s := range q.current.Sources {
+		in.Recordings = append(in.Recordings, q.files[slices.IndexFunc(q.files, func(f scenario.Recording) bool { return f.File == s.File })])
+		t, found, err := search.First(ctx, s.File)
+		switch {
+		case err != nil:
+			return 0, err
+		case !found:
+			survey, err := surveyFile(ctx, q.env, s.File)
+			if err != nil {
+				return 0, err
+			}
+			return 0, check.NoMessages(s.File, survey)
+		case i == 0 || t < first:
+			first = t
+		}
+	}
+	if q.scenario, err = cmdconfig.Resolve(q.env, in); err != nil {
+		return 0, err
+	}
+	return first, q.warnOfSetup(ctx, in.Recordings)
+}
+
+// filesAndCondition returns what is missing in the arguments of a query.
+func filesAndCondition(args []string) error {
+	if len(args) == 0 {
+		return cmdutil.Usagef("FILE… CONDITION missing")
+	}
+	last := args[len(args)-1]
+	if _, err := os.Stat(last); err == nil {
+		return cmdutil.Usagef("CONDITION missing after %s, as in callboard query %s 'laser.min < 0.5'", last, cmdutil.ShellPath(last))
+	}
+	if len(args) == 1 {
+		return cmdutil.Usagef("FILE missing before the condition %q", last)
+	}
+	return nil
+}
+
+// endsWithFile reports whether the arguments of a query have no condition.
+func endsWithFile(args []string) bool {
+	if len(args) == 0 {
+		return false
+	}
+	_, last := namedFile(args[len(args)-1])
+	_, err := os.Stat(last)
+	return err == nil || len(args) == 1
+}

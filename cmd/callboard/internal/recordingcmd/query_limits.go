@@ -1,0 +1,76 @@
+package recordingcmd
+
+import (
+	"fmt"
+	"sync"
+
+	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdresults"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/limiting"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/subscribe/query"
+)
+
+// ruleStates follows the rules of --config on the robots of one run.
+type ruleStates struct {
+	rules  []config.Rule
+	mu     sync.Mutex
+	limits []*limiting.Robot
+}
+
+// sink takes each state of each rule on a robot. Robots run on several goroutines.
+func (s *ruleStates) sink(robot string) query.Sink {
+	r := limiting.NewRobot(robot, s.rules)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.limits = append(s.limits, r)
+	return query.Sink{Decided: r.Take, End: r.End}
+}
+
+// limitColumns follow the other columns of CSV if a rule has a limit.
+var limitColumns = []string{"from", "to", "state", "cause"}
+
+// printLimits prints when each limit would have acted. JSON has that among the rules.
+// With a goal, CSV has a last column for its time.
+func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool) {
+	t := &cmdutil.Table{Headings: q.withFile(q.several, "FILE", "LIMIT", "ROBOT", "FROM", "TO", "DURATION", "STATE"), Right: cmdutil.Numbers(2, 3, 4)}
+	var totals []string
+	rows := 0
+	for _, rule := range rules {
+		if rule.Limit == nil {
+			continue
+		}
+		totals = append(totals, fmt.Sprintf("limit %s would have acted %s", rule.Name, cmdresults.LimitText(*rule.Limit)))
+		for _, i := range rule.Limit.Events() {
+			file, state := q.fileOf(i.Robot, i.From), i.State
+			if q.csv {
+				cells := q.withFile(q.several, safetext.Cell(file), safetext.Cell(rule.Rule), "limit", safetext.Cell(i.Robot), "", "")
+				cells = append(cells, numberCell(&i.From), numberCell(&i.To), state, safetext.Cell(i.Cause))
+				if hasGoal {
+					cells = append(cells, "")
+				}
+				q.csvRow(cells...)
+				continue
+			}
+			if state == limiting.Held { // for people, only a hold or a latch holds a robot
+				state = "limited"
+			}
+			if rows++; i.Cause != "" {
+				state += ": " + i.Cause
+			}
+			t.Add(q.withFile(q.several, file, rule.Name, i.Robot, fmt.Sprintf("%.3f", i.From), fmt.Sprintf("%.3f", i.To), fmt.Sprintf("%.3f", i.Duration()), state)...)
+		}
+	}
+	if q.csv || totals == nil {
+		return
+	}
+	if fmt.Fprintln(q.env.Stdout); rows > 0 {
+		t.Print(q.env.Stdout, cmdutil.Style{On: q.env.Colours(q.env.Stdout)}, 0)
+		fmt.Fprintln(q.env.Stdout)
+	}
+	for _, line := range totals {
+		fmt.Fprintln(q.env.Stdout, line)
+	}
+}

@@ -1,0 +1,280 @@
+package recordingcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/cmdresults"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/subscribe"
+	"callboard/subscribe/query"
+
+	"github.com/urfave/cli/v2"
+)
+
+// queryMeasures is the state of --measure and --per-robot. The rows wait for the last file, since
+// each recording may add parameters to the columns.
+type queryMeasures struct {
+	asked    []query.Measure
+	perRobot bool
+	rules    []query.Rule
+	motions  reportedMotions // of the run that is being searched
+	rows     []measuredRow
+	verdicts []string // a line for each rule and run
+}
+
+// measuredRow is a run, or a robot in it.
+type measuredRow struct {
+	recordedRun
+	experiment.RobotResult
+	rules []experiment.RuleResult
+}
+
+// recordedRun identifies a run in a row.
+type recordedRun struct {
+	File       string         `json:"file"`
+	World      string         `json:"world"`
+	Parameters map[string]any `json:"parameters"`
+	Seed       *uint64        `json:"seed"` // nil unless run made the recording
+	Outcome    query.Outcome  `json:"outcome"`
+	Source     string         `json:"source"` // of distance and collisions
+}
+
+// Sources of distance and collisions.
+const (
+	fromSimulator = "simulator"
+	fromReadings  = "readings"
+)
+
+// askMeasures takes the flags --measure and --per-robot.
+func (q *querier) askMeasures(c *cli.Context) error {
+	if c.IsSet("device") {
+		return cmdutil.Usagef("--device cannot be combined with --measure or --per-robot")
+	}
+	if c.IsSet("for") && !c.IsSet("never") && !c.IsSet("eventually") {
+		return cmdutil.Usagef("--for needs --never or --eventually; it does not apply to a measure")
+	}
+	asked, err := cmdresults.MeasureFlags(c)
+	q.measures = &queryMeasures{asked: asked, perRobot: c.Bool("per-robot")}
+	return err
+}
+
+// compiled returns the measures for the query. It reads only the robots that something is asked of,
+// so without a measure it gets one that no row shows.
+func (m *queryMeasures) compiled(robots []string) []query.Measure {
+	if len(m.asked) == 0 {
+		return []query.Measure{{Expression: "true", Robots: robots}}
+	}
+	return m.asked
+}
+
+// addMeasured adds the rows of the run that has been searched.
+func (q *querier) addMeasured(ctx context.Context, result *search.Result, states *ruleStates) error {
+	m := q.measures
+	v := &result.Verdict
+	identity, motions := q.identifyRun(v)
+	total := experiment.RobotResult{Measured: experiment.NewMeasured(v.Measures[:len(m.asked)])}
+	var robots []experiment.RobotResult
+	allReportStalls := true
+	for _, judged := range v.Robots {
+		if !subscribe.MatchesAny(q.robots, judged.Name) {
+			continue
+		}
+		judged.Measures = judged.Measures[:len(m.asked)]
+		robot := experiment.NewRobotResult(judged, v.Rules)
+		if motion, known := motions[judged.Name]; known {
+			robot.Distance = new(experiment.Millimetres(motion.Distance))
+			if motion.lacksStall {
+				allReportStalls = false
+			} else {
+				robot.Collisions = &motion.Collisions
+			}
+			total.Distance = cmp.Or(total.Distance, new(0.0))
+			total.Collisions = cmp.Or(total.Collisions, new(0))
+			*total.Distance += motion.Distance
+			*total.Collisions += motion.Collisions
+		}
+		robots = append(robots, robot)
+	}
+	if len(robots) == 0 {
+		return fmt.Errorf("there is no robot to measure; %s", q.there())
+	}
+	if !allReportStalls {
+		total.Collisions = nil
+	}
+	if total.Distance != nil {
+		*total.Distance = experiment.Millimetres(*total.Distance)
+	}
+	if m.perRobot {
+		experiment.SortRobots(robots)
+		for _, robot := range robots {
+			m.rows = append(m.rows, measuredRow{recordedRun: identity, RobotResult: robot})
+		}
+	} else {
+		rules, err := q.ruleResults(ctx, *v, states)
+		if err != nil {
+			return err
+		}
+		m.rows = append(m.rows, measuredRow{identity, total, rules})
+	}
+	q.noteRulesAndMeasures(v)
+	return q.warnOfUnusedRules(result)
+}
+
+// identifyRun returns what the rows of the current run share, and the motion of each robot that has
+// one. The simulator's counts apply only to the whole recording.
+func (q *querier) identifyRun(v *query.Verdict) (recordedRun, map[string]reportedMotion) {
+	identity := recordedRun{File: q.current.Name(), World: q.scenario.Name, Parameters: map[string]any{}, Outcome: query.Pass, Source: fromReadings}
+	isJudged := slices.ContainsFunc(v.Rules, func(r query.Result) bool { return r.Rule.Expect != "" })
+	if q.perFile && !isJudged { // pass would be taken for the trial's own outcome
+		identity.Outcome = query.Skip
+	}
+	if decisive := v.Decisive(); decisive != nil {
+		identity.Outcome = decisive.Outcome
+		q.broken = true
+	}
+	trial, err := recordedTrial(q.current)
+	if err != nil {
+		q.warn(fmt.Sprintf("the seed and parameters are unknown: %v", err))
+	}
+	if trial != nil {
+		identity.World = trial.World
+		identity.Seed = &trial.Seed
+		maps.Copy(identity.Parameters, trial.Parameters)
+	}
+	motions := map[string]reportedMotion{}
+	if trial != nil && !q.from.Set && !q.to.Set {
+		identity.Source = fromSimulator
+		for _, motion := range trial.Robots {
+			motions[motion.Robot] = reportedMotion{Motion: motion}
+		}
+		return identity, motions
+	}
+	for _, robot := range slices.Sorted(maps.Keys(q.measures.motions)) {
+		reported := q.measures.motions[robot]
+		if reported.started {
+			motions[robot] = *reported
+		}
+		if reported.jumps > 0 {
+			q.warn(fmt.Sprintf("the distance of %s leaves out %s of its odometry", robot, phrase.Plural(reported.jumps, "jump")))
+		}
+	}
+	return identity, motions
+}
+
+func (q *querier) noteRulesAndMeasures(v *query.Verdict) {
+	m := q.measures
+	m.rules = nil
+	for i := range v.Rules {
+		rule := &v.Rules[i]
+		m.rules = append(m.rules, rule.Rule)
+		if rule.Outcome == query.Pass && (q.json || q.csv) {
+			continue
+		}
+		for _, row := range q.ruleRows(rule) {
+			m.verdicts = append(m.verdicts, safetext.Line(row.line(rule.Coverage)))
+		}
+	}
+	for _, warning := range experiment.MeasureWarnings(v.Measures) {
+		q.warn(warning)
+	}
+	for _, summary := range v.Measures[:len(m.asked)] {
+		if summary.Statistics == nil {
+			q.warn(experiment.NoValueWarning(summary.Name))
+		}
+	}
+}
+
+// warn prints a warning about the current run.
+func (q *querier) warn(text string) {
+	if q.apart {
+		text = q.label() + ": " + text
+	}
+	q.env.Say(q.env.Stderr, "callboard query: warning: %s", safetext.Line(text))
+}
+
+// printMeasured prints the rows of all runs, and then the outcomes of rules.
+func (q *querier) printMeasured() error {
+	m := q.measures
+	out := cmdresults.NewResultRows(q.env, q.json, q.csv)
+	parameters := m.parameterNames()
+	for _, row := range m.rows {
+		cells := row.identityCells(parameters, out.IsTable(), q.apart)
+		if m.perRobot {
+			cells = append(cells, row.Cells(m.asked, m.rules)...)
+		} else {
+			cells = append(cells, row.Cells(m.asked, nil)[1:]...) // without the robot
+			cells = append(cells, experiment.ArrivalCells(experiment.Goals(m.rules), row.rules)...)
+		}
+		if err := out.Add(row.record(m.perRobot), cells); err != nil {
+			return err
+		}
+	}
+	if err := out.End(nil); err != nil {
+		return err
+	}
+	notes := q.env.Stderr
+	if out.IsTable() && len(m.verdicts) > 0 {
+		notes = q.env.Stdout
+		fmt.Fprintln(notes)
+	}
+	for _, line := range m.verdicts {
+		fmt.Fprintln(notes, line)
+	}
+	return nil
+}
+
+// parameterNames returns the parameters of all rows, the team first.
+func (m *queryMeasures) parameterNames() []string {
+	all := map[string]any{}
+	for _, row := range m.rows {
+		maps.Copy(all, row.Parameters)
+	}
+	var names []string
+	if _, hasTeam := all[experiment.TeamParameter]; hasTeam {
+		names = append(names, experiment.TeamParameter)
+		delete(all, experiment.TeamParameter)
+	}
+	return append(names, slices.Sorted(maps.Keys(all))...)
+}
+
+// identityCells returns the first columns. A table has only those that tell its rows apart.
+func (r *recordedRun) identityCells(parameters []string, isTable, apart bool) (cells []experiment.Cell) {
+	if apart || !isTable {
+		cells = append(cells, experiment.Cell{Name: "file", Value: r.File})
+	}
+	if isTable {
+		return cells
+	}
+	cells = append(cells, experiment.Cell{Name: "world", Value: r.World})
+	for _, name := range parameters {
+		value := experiment.Cell{Value: r.Parameters[name]}.Text()
+		cells = append(cells, experiment.Cell{Name: name, Value: experiment.Setting(value)})
+	}
+	return append(cells,
+		experiment.Cell{Name: "seed", Value: r.Seed},
+		experiment.Cell{Name: "outcome", Value: string(r.Outcome)},
+		experiment.Cell{Name: "source", Value: r.Source},
+	)
+}
+
+// record returns the row for JSON, with the keys that run prints.
+func (r *measuredRow) record(perRobot bool) any {
+	if perRobot {
+		return r
+	}
+	return struct {
+		recordedRun
+		Distance   *float64 `json:"distance"`
+		Collisions *int     `json:"collisions"`
+		experiment.Measured
+		Rules []experiment.RuleResult `json:"rules"`
+	}{r.recordedRun, r.Distance, r.Collisions, r.Measured, r.rules}
+}

@@ -1,0 +1,91 @@
+package recordingcmd
+
+import (
+	"math"
+
+	"callboard/cmd/callboard/internal/runs"
+	"callboard/player"
+	"callboard/player/run"
+	"callboard/subscribe/query"
+	"callboard/subscribe/view"
+)
+
+// Odometry that moves further than this between two readings was reset, not driven.
+const (
+	jumpDistance = 1.0  // m
+	jumpSpeed    = 20.0 // m/s, added to it
+)
+
+// reportedMotion derives a robot's distance and collisions from the readings of its base.
+type reportedMotion struct {
+	run.Motion
+	started    bool
+	x, y, time float64 // of the latest finite position
+	stalled    bool
+	jumps      int
+	lacksStall bool // its base does not report stalls, so Collisions means nothing
+}
+
+func (m *reportedMotion) observe(a *view.Arrival) {
+	if !a.IsBase() {
+		return
+	}
+	p := a.Now.Position
+	m.lacksStall = m.lacksStall || a.Device.Annotation.Unreported&player.UnreportedStall != 0
+	if p.Stall && !m.stalled {
+		m.Collisions++
+	}
+	m.stalled = p.Stall
+	step := math.Hypot(p.X-m.x, p.Y-m.y)
+	switch {
+	case math.IsNaN(step) || math.IsInf(step, 0):
+		return
+	case !m.started:
+		m.started = true
+	case step > jumpDistance+jumpSpeed*max(a.Time-m.time, 0):
+		m.jumps++
+	default:
+		m.Distance += step
+	}
+	m.x = p.X
+	m.y = p.Y
+	m.time = a.Time
+}
+
+// reportedMotions follows the robots of one run, by name.
+type reportedMotions map[string]*reportedMotion
+
+// follow adds the observation of each robot to the sinks of next, which may be nil.
+func (all reportedMotions) follow(next func(robot string) query.Sink) func(robot string) query.Sink {
+	return func(robot string) (sink query.Sink) {
+		if next != nil {
+			sink = next(robot)
+		}
+		m := &reportedMotion{}
+		all[robot] = m
+		observe := sink.Observe
+		sink.Observe = func(a *view.Arrival, holds func(int) bool) {
+			m.observe(a)
+			if observe != nil {
+				observe(a, holds)
+			}
+		}
+		return sink
+	}
+}
+
+// recordedTrial returns the description that run has stored in a recording, with the robots under
+// their present names. It returns nil for any other recording, and for several merged files.
+func recordedTrial(r runs.Run) (*run.Trial, error) {
+	if len(r.Sources) != 1 {
+		return nil, nil
+	}
+	source := r.Sources[0]
+	trial, err := source.File.Trial()
+	if trial != nil && source.Name != nil {
+		for i := range trial.Robots {
+			trial.Robots[i].Robot = source.Name(trial.Robots[i].Robot)
+		}
+	}
+	return trial, err
+}

@@ -1,0 +1,211 @@
+package recordingcmd
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+
+	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/subscribe/condition"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/view"
+)
+
+// querySource is the source that a query's notifications name.
+const querySource = "query"
+
+// How notifications are printed.
+const (
+	printNothing = iota
+	printLines
+	printJSON
+	printCSV
+)
+
+// queryOutput prints notifications.
+type queryOutput struct {
+	env      *cmdutil.Env
+	kind     int
+	several  bool     // there are several conditions
+	columns  []string // of a table: what is selected
+	readings bool     // of a table: the readings are its last column
+
+	file    string // of the run; "" if there is only one
+	written uint64 // notifications of earlier runs
+
+	out     *bufio.Writer
+	head    []byte // of a notify object
+	printer *cmdclient.NotificationPrinter
+	live    bool // to a terminal: each line at once
+}
+
+// begin prints what stands before everything.
+func (o *queryOutput) begin() error {
+	if o.kind == printNothing {
+		return nil
+	}
+	o.live = o.env.Terminal(o.env.Stdout)
+	out := o.env.Stdout
+	if o.kind == printLines || !o.live {
+		out = safetext.Raw(out) // lines and cells are already escaped, and piped JSON is for programs
+	}
+	o.out = bufio.NewWriterSize(out, 64<<10)
+	o.head = protocol.AppendText([]byte(`{"op":"notify","source":`), querySource)
+	o.head = append(o.head, `,"seq":`...)
+	o.printer = cmdclient.NewNotificationPrinter(o.env, false)
+	o.printer.IDs = o.several
+	if o.kind == printCSV {
+		line := []byte("seq,robot,interface,index,time,id,state")
+		for _, name := range o.columns {
+			line = appendCell(append(line, ','), safetext.Cell(name))
+		}
+		if o.readings {
+			line = append(line, ",reading"...)
+		}
+		if o.file != "" {
+			line = append(line, ",file"...)
+		}
+		_, err := o.out.Write(append(line, '\n'))
+		return err
+	}
+	return nil
+}
+
+// lines reports whether lines go to stdout as they are found.
+func (o *queryOutput) lines() bool { return o.kind != printNothing }
+
+// format words a notification; the number is put before it. It is called from
+// several goroutines.
+func (o *queryOutput) format(dst []byte, n *protocol.Notify) []byte {
+	switch {
+	case o.kind == printJSON, o.kind == printLines && o.printer.On:
+		return append(protocol.AppendNotifyTail(dst, n), '\n')
+	case o.kind == printCSV:
+		return o.rows(dst, n)
+	case o.kind == printLines:
+		dst = append(dst, o.printer.Line(&callboard.Notification{Notify: *n})...)
+		return append(dst, '\n')
+	}
+	return dst
+}
+
+// write prints a notification that was worded.
+func (o *queryOutput) write(seq uint64, text []byte) error {
+	if o.kind == printNothing {
+		return nil
+	}
+	if seq += o.written; o.kind == printLines && o.file != "" {
+		o.out.WriteString(safetext.Line(o.file) + ": ")
+	}
+	switch {
+	case o.kind == printJSON:
+		o.out.Write(o.head)
+		o.out.Write(strconv.AppendUint(nil, seq, 10))
+		if o.file != "" {
+			o.out.Write(protocol.AppendText([]byte(`,"file":`), o.file))
+		}
+		o.out.Write(text)
+	case o.kind == printCSV:
+		number := strconv.AppendUint(nil, seq, 10)
+		for line := range strings.Lines(string(text)) {
+			o.out.Write(number)
+			o.out.WriteString(line)
+		}
+	case o.printer.On: // columns grow with what comes
+		var n callboard.Notification
+		if err := json.Unmarshal(append(strconv.AppendUint(append([]byte(nil), o.head...), seq, 10), text...), &n.Notify); err != nil {
+			return err
+		}
+		fmt.Fprintln(o.out, o.printer.Line(&n))
+	default:
+		o.out.Write(text)
+	}
+	if o.live {
+		return o.out.Flush()
+	}
+	_, err := o.out.Write(nil) // tells of an earlier error
+	return err
+}
+
+func (o *queryOutput) end() error {
+	if o.out == nil {
+		return nil
+	}
+	if err := o.out.Flush(); err != nil {
+		return fmt.Errorf("writing to stdout: %w", err)
+	}
+	return nil
+}
+
+// rows makes a table's row for each condition that a reading matched, without
+// its number.
+func (o *queryOutput) rows(dst []byte, n *protocol.Notify) []byte {
+	for i := range n.Subscriptions {
+		s := &n.Subscriptions[i]
+		dst = appendCell(append(dst, ','), safetext.Cell(n.Robot))
+		dst = append(append(append(dst, ','), n.Interface...), ',')
+		dst = strconv.AppendInt(dst, int64(n.Index), 10)
+		dst = protocol.AppendFloat(append(dst, ','), n.Time)
+		dst = appendCell(append(dst, ','), safetext.Cell(s.ID))
+		dst = append(dst, ',')
+		if s.State != nil {
+			dst = strconv.AppendBool(dst, *s.State)
+		}
+		if len(o.columns) > 0 {
+			values := map[string][]byte{}
+			for name, value := range cmdclient.Members(s.Values) {
+				values[name] = value
+			}
+			for _, name := range o.columns {
+				dst = appendValue(append(dst, ','), values[name])
+			}
+		}
+		if o.readings {
+			dst = appendCell(append(dst, ','), safetext.Line(string(n.Reading)))
+		}
+		if o.file != "" {
+			dst = appendCell(append(dst, ','), safetext.Cell(o.file))
+		}
+		dst = append(dst, '\n')
+	}
+	return dst
+}
+
+// appendValue appends a JSON value as a cell: null is empty.
+func appendValue(dst, value []byte) []byte {
+	switch {
+	case len(value) == 0, string(value) == "null":
+		return dst
+	case value[0] == '"':
+		var text string
+		if json.Unmarshal(value, &text) == nil {
+			return appendCell(dst, safetext.Cell(text))
+		}
+	}
+	return appendCell(dst, safetext.Line(string(value)))
+}
+
+// appendCell appends a cell, in quotes if it needs them. It must not contain a line end.
+func appendCell(dst []byte, text string) []byte {
+	if !strings.ContainsAny(text, `,"`) && text == strings.TrimSpace(text) {
+		return append(dst, text...)
+	}
+	text = strings.ReplaceAll(text, `"`, `""`)
+	return append(append(append(dst, '"'), text...), '"')
+}
+
+// scalars lists the single values of a kind of view, without those that a row
+// has anyway.
+func scalars(k view.Kind) (names []string) {
+	for _, name := range condition.Scalars(k) {
+		if _, own, _ := strings.Cut(name, "."); own != "time" && own != "index" {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,98 @@
+package recordingcmd
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"callboard/cmd/callboard/internal/chart"
+	"callboard/cmd/callboard/internal/cmdresults"
+	"callboard/cmd/callboard/internal/worldmap"
+	"callboard/player"
+	"callboard/player/run"
+	"callboard/sim"
+)
+
+// drawing prepares for the picture; nil if none is asked for.
+func (q *querier) drawing() (*chart.Chart, error) {
+	if q.plot == "" {
+		return nil, nil
+	}
+	if err := cmdresults.CheckPlotFile(q.plot); err != nil {
+		return nil, err
+	}
+	c := chart.Config{Query: q.query, Subscriptions: q.asked}
+	for _, name := range q.names {
+		if text, ok := q.asked[0].Select[name]; ok { // default CSV columns are not plotted
+			c.Values = append(c.Values, chart.Value{Name: name, Expression: text})
+		}
+	}
+	if q.scenario.World != nil {
+		w, err := sim.New(sim.Config{World: q.scenario.World})
+		if err != nil {
+			return nil, err
+		}
+		c.Walls = w.Still()
+	} else {
+		c.Walls = q.recordedPlan()
+		c.Scans = c.Walls == nil
+	}
+	return chart.New(c)
+}
+
+// plottedPlan returns the stored floor plan of the robots that the query selects.
+// It warns if they have several.
+func (q *querier) plottedPlan(file *run.File, stored *run.World) (worldmap.Plan, error) {
+	var plans []worldmap.Plan
+	for _, data := range stored.Plans() {
+		var plan worldmap.Plan
+		if err := json.Unmarshal(data, &plan); err != nil {
+			return plan, err
+		}
+		plans = append(plans, plan)
+	}
+	if len(plans) == 1 {
+		return plans[0], nil
+	}
+	devices, err := file.Begins()
+	selected := slices.DeleteFunc(slices.Clone(plans), func(plan worldmap.Plan) bool {
+		return !slices.ContainsFunc(devices, func(d *player.Device) bool { return d.World == plan.Name && q.query.WantsRobot(d.Robot) })
+	})
+	if len(selected) == 0 {
+		selected = plans
+	}
+	if slices.ContainsFunc(selected, func(plan worldmap.Plan) bool { return !reflect.DeepEqual(plan.Outlines, selected[0].Outlines) }) {
+		q.env.Say(q.env.Stderr, "warning: the robots are in different worlds, and the plot shows the walls of %q; choose robots with --robot", selected[0].Name)
+	}
+	return selected[0], err
+}
+
+// recordedPlan returns a floor plan that is stored in place of a world file.
+func (q *querier) recordedPlan() (walls []sim.Outline) {
+	for _, s := range q.current.Sources {
+		w, err := s.File.World()
+		if err != nil || w == nil || len(w.Plans()) == 0 {
+			continue // the scenario has reported the error
+		}
+		plan, err := q.plottedPlan(s.File, w)
+		if err != nil {
+			fmt.Fprintf(q.env.Stderr, "callboard query: %s: invalid floor plan: %v\n", s.File.Name(), err)
+			continue
+		}
+		for _, o := range plan.Outlines {
+			var wall sim.Outline
+			for _, p := range o.Points {
+				wall.Points = append(wall.Points, sim.Point{X: p[0], Y: p[1]})
+			}
+			for i := len(o.Points) - 2; i > 0 && !o.Closed; i-- { // walls are drawn closed, so retrace the line
+				wall.Points = append(wall.Points, wall.Points[i])
+			}
+			if len(wall.Points) > 1 {
+				walls = append(walls, wall)
+			}
+		}
+		return walls
+	}
+	return nil
+}

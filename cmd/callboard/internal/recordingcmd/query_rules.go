@@ -1,0 +1,193 @@
+package recordingcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"os"
+	"slices"
+	"time"
+
+	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/clips"
+	"callboard/cmd/callboard/internal/cmdclient"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/subscribe/query"
+
+	"github.com/urfave/cli/v2"
+)
+
+// askRules makes the rules of the flags.
+func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
+	for _, flag := range []string{"condition", "select", "trigger", "min-interval", "summary", "episodes", "plot"} {
+		if c.IsSet(flag) {
+			if q.measures != nil {
+				return cmdutil.Usagef("--%s cannot be combined with --measure or --per-robot", flag)
+			}
+			if !c.IsSet("never") && !c.IsSet("eventually") {
+				return cmdutil.Usagef("CONDITION missing: --%s does not apply to the rules of --config", flag)
+			}
+			return cmdutil.Usagef("--%s cannot be combined with --never or --eventually", flag)
+		}
+	}
+	if c.NArg() == 0 {
+		return cmdutil.Usagef("FILE missing")
+	}
+	_, last := namedFile(c.Args().Get(c.NArg() - 1))
+	if _, err := os.Stat(last); err != nil && c.NArg() > 1 {
+		if q.measures != nil {
+			return cmdutil.Usagef("%v; --measure and --per-robot take the place of CONDITION", fileError(last, err))
+		}
+		return cmdutil.Usagef("%v; --never and --eventually take the place of CONDITION", fileError(last, err))
+	}
+	for _, flag := range []struct{ name, key string }{{"robot", "robots"}, {"device", "devices"}, {"for", "for"}} {
+		if c.IsSet(flag.name) {
+			q.misfit = cmdutil.Usagef("--%s does not apply to the rules of --config; set %s in each rule", flag.name, flag.key)
+		}
+	}
+	q.flagRules = query.Rule{Robots: q.robots, Devices: q.devices, For: hold.Seconds()}.Rules(cmdutil.TextsOf(c, "never"), cmdutil.TextsOf(c, "eventually"))
+	for _, rule := range q.flagRules {
+		if _, err := cmdclient.Subscription(c, rule.When, 0, hold); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rules returns the rules that the current run is judged by.
+func (q *querier) rules() ([]query.Rule, error) {
+	configured := len(q.scenario.Config.Rules)
+	switch {
+	case configured == 0 && q.judges && q.flagRules == nil && q.measures == nil:
+		return nil, cmdutil.Usagef("CONDITION missing, and %s has no [[rule]]", q.inputs.ConfigFiles)
+	case configured == 0:
+	case !q.judges:
+		if q.number == 0 {
+			q.env.Say(q.env.Stderr, "callboard query: warning: the rules of %s were not evaluated; leave out the condition to evaluate them", q.inputs.ConfigFiles)
+		}
+		return nil, nil
+	case q.misfit != nil && q.flagRules == nil && q.measures == nil:
+		return nil, q.misfit
+	case q.misfit != nil && q.number == 0:
+		q.env.Say(q.env.Stderr, "callboard query: warning: %v", q.misfit)
+	}
+	return q.scenario.Rules(q.flagRules)
+}
+
+// RuleRow is a rule that passed or was not tested, or one robot's failure.
+type RuleRow struct {
+	Rule     string        `json:"rule"`
+	Outcome  query.Outcome `json:"outcome"`
+	Robot    string        `json:"robot,omitempty"`
+	Time     *float64      `json:"time,omitempty"`
+	Message  string        `json:"message,omitempty"` // of an error
+	File     string        `json:"file,omitempty"`    // if there are several
+	Name     string        `json:"name"`
+	Coverage float64       `json:"coverage"`
+	// Rules has all rules of a run, in the run's last row. A row of its own would not be one
+	// that programs written for earlier releases can read.
+	Rules []experiment.RuleResult `json:"rules,omitempty"`
+	Clips []clips.File            `json:"clips,omitempty"` // likewise
+
+	text string
+}
+
+// line returns the row as text.
+func (row RuleRow) line(coverage query.Coverage) string {
+	line := fmt.Sprintf("%-6s %s", row.Outcome, row.Rule)
+	if row.text != "" {
+		line += ": " + row.text
+	}
+	if line += " (coverage " + coverage.Percent(); row.File != "" {
+		line += ", " + row.File
+	}
+	return line + ")"
+}
+
+func (q *querier) ruleRows(r *query.Result) (rows []RuleRow) {
+	row := RuleRow{Rule: r.Rule.String(), Outcome: r.Outcome, Message: r.Reason, File: q.label(), Name: r.Rule.Name, Coverage: r.Coverage.Share, text: r.Reason}
+	for _, f := range r.Failures {
+		row.Robot, row.Time, row.File, row.text = f.Robot, &f.Time, q.fileOf(f.Robot, f.Time), r.Explain(f, fmt.Sprintf("%.3f", f.Time))
+		rows = append(rows, row)
+	}
+	if rows == nil {
+		return []RuleRow{row}
+	}
+	return rows
+}
+
+func (q *querier) warnOfUnusedRules(result *search.Result) error {
+	var robots []string
+	for _, r := range result.Robots {
+		robots = append(robots, r.Robot)
+	}
+	return q.env.Problems(q.env.Fresh(q.scenario.Config.UnusedRules(robots)))
+}
+
+// verdicts prints the outcome of each rule, and when each limit would have acted.
+func (q *querier) verdicts(ctx context.Context, result *search.Result, states *ruleStates) error {
+	var more []string
+	v := result.Verdict
+	all, err := q.ruleResults(ctx, v, states)
+	if err != nil {
+		return err
+	}
+	err = q.warnOfUnusedRules(result)
+	if slices.ContainsFunc(all, func(r experiment.RuleResult) bool { return r.Limit != nil }) {
+		more = limitColumns
+	}
+	hasGoal := slices.ContainsFunc(v.Rules, func(r query.Result) bool { return r.Rule.Expect == query.Eventually })
+	if q.csv && q.number == 0 {
+		header := append(q.withFile(q.several, "file", "rule", "outcome", "robot", "time", "coverage"), more...)
+		if hasGoal {
+			header = append(header, "arrival")
+		}
+		q.csvRow(header...)
+	}
+	q.broken = q.broken || v.Decisive() != nil
+	for i := range v.Rules {
+		rows := q.ruleRows(&v.Rules[i])
+		if i == len(v.Rules)-1 {
+			rows[len(rows)-1].Rules, rows[len(rows)-1].Clips = all, q.writtenClips()
+		}
+		for _, row := range rows {
+			switch {
+			case q.json:
+				err = cmp.Or(err, q.jsonRow(row))
+			case q.csv:
+				cells := q.withFile(q.several, safetext.Cell(row.File), safetext.Cell(row.Rule), string(row.Outcome), safetext.Cell(row.Robot), numberCell(row.Time), numberCell(&row.Coverage))
+				cells = append(cells, make([]string, len(more))...)
+				if hasGoal {
+					cells = append(cells, numberCell(all[i].Time))
+				}
+				q.csvRow(cells...)
+			default:
+				fmt.Fprintln(q.env.Stdout, safetext.Line(row.line(v.Rules[i].Coverage)))
+			}
+		}
+	}
+	if !q.json {
+		q.printLimits(all, hasGoal)
+		q.printClips()
+	}
+	return err
+}
+
+// ruleResults returns the outcomes of the current run's rules. Each robot's time to a goal counts
+// from the start of its own world.
+func (q *querier) ruleResults(ctx context.Context, v query.Verdict, states *ruleStates) ([]experiment.RuleResult, error) {
+	v.Robots = slices.Clone(v.Robots)
+	isSimulated := q.isSimulated()
+	for i, robot := range v.Robots {
+		elapsed := map[string]float64{}
+		for goal, at := range robot.FirstHeld {
+			start := q.warmUpStart(q.worlds.start(ctx, robot.World), isSimulated)
+			elapsed[goal] = math.Round((at-start)*1e6) / 1e6
+		}
+		v.Robots[i].FirstHeld = elapsed
+	}
+	return experiment.RuleResults(v, states.rules, states.limits), q.worlds.err
+}

@@ -1,0 +1,39 @@
+package recordingcmd
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/setup"
+)
+
+// warnOfSetup prints the warnings about the set-up of the current run.
+func (q *querier) warnOfSetup(ctx context.Context, recordings []scenario.Recording) error {
+	facts := setup.Facts{Config: q.scenario.Config}
+	for _, sub := range q.asked {
+		facts.Conditions = append(facts.Conditions, setup.Condition{Label: "condition", Text: sub.Condition})
+		for _, name := range slices.Sorted(maps.Keys(sub.Select)) {
+			facts.Conditions = append(facts.Conditions, setup.Condition{Label: "--select " + name, Text: sub.Select[name]})
+		}
+	}
+	for _, rule := range q.flagRules {
+		facts.Conditions = append(facts.Conditions, setup.Condition{Label: "--" + string(rule.Expect), Text: rule.When})
+	}
+	if q.measures != nil {
+		for _, measure := range q.measures.asked {
+			facts.Conditions = append(facts.Conditions, setup.Condition{Label: "--measure " + measure.Name, Text: measure.Expression})
+		}
+	}
+	if q.inputs.World != "" {
+		facts.Floors = []setup.Floor{scenario.Floor(q.scenario.World)}
+	} else {
+		for _, r := range recordings {
+			facts.Floors = append(facts.Floors, scenario.RecordedFloor(r.File))
+		}
+	}
+	warnings := slices.Concat(cmdconfig.StartWarnings(facts.Floors), scenario.RecordedWarnings(ctx, facts, recordings))
+	return q.env.Problems(q.env.Fresh(warnings))
+}

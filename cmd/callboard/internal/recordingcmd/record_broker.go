@@ -1,0 +1,52 @@
+package recordingcmd
+
+import (
+	"context"
+	"slices"
+
+	"callboard/bridge/record"
+	"callboard/cmd/callboard/internal/brokerfeed"
+	"callboard/cmd/callboard/internal/cmdclient"
+	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/player/run"
+
+	"github.com/urfave/cli/v2"
+)
+
+// recordBrokerFlags are those of a recording from a broker.
+func recordBrokerFlags() []cli.Flag {
+	return slices.Concat([]cli.Flag{
+		cmdutil.Repeated("broker", "`URL` of a broker to record, ws://HOST:PORT/ws (repeat to add fallback brokers)"),
+		cmdutil.Repeated("robot", "`PATTERN` of robot names, with --broker (repeatable; default all)"),
+	}, cmdclient.Flags()[1:])
+}
+
+// recordBroker makes a broker what the recording comes from.
+func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record.Config, devices []string) error {
+	config, err := cmdclient.Connection(env, c, r.Logger)
+	if err != nil {
+		return err
+	}
+	var given *run.World
+	if name := c.String("world"); name != "" {
+		s, err := cmdconfig.Resolve(env, scenario.Inputs{World: name})
+		if err != nil {
+			return err
+		}
+		if given, err = s.Stored(); err != nil {
+			return err
+		}
+	}
+	client, err := cmdclient.Dial(ctx, config)
+	if err != nil {
+		return err
+	}
+	if r.World, err = brokerfeed.Files(ctx, client, config, given, r.Logger); err != nil {
+		client.Close()
+		return err
+	}
+	r.Source = brokerfeed.Source(client, brokerfeed.Subscriptions(r.Output, cmdutil.TextsOf(c, "robot"), devices), r.Logger)
+	return nil
+}

@@ -1,0 +1,49 @@
+package recordingcmd
+
+import (
+	"context"
+	"slices"
+
+	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/viewer"
+	"callboard/player/replay"
+)
+
+// ShownRules returns rules as the broker of view runs them: they send no commands and write no clips.
+func ShownRules(rules []config.Rule) []config.Rule {
+	rules = slices.Clone(rules)
+	for i := range rules {
+		rules[i].Passive = true
+		rules[i].Record = nil
+	}
+	return rules
+}
+
+// replayedRobots returns the robots of recordings, under their new names.
+func replayedRobots(sources []replay.Source) (names []string) {
+	for _, s := range sources {
+		for _, r := range s.Survey.Robots {
+			names = append(names, s.RobotName(r.Name))
+		}
+	}
+	return names
+}
+
+// printOutcomes judges the whole recording by the rules, and prints each outcome on stderr.
+func printOutcomes(ctx context.Context, env *cmdutil.Env, page *viewer.Viewer) {
+	verdict, err := page.Judge(ctx)
+	if ctx.Err() != nil {
+		return
+	}
+	if env.ClearLine(); err != nil {
+		env.Say(env.Stderr, "warning: the rules could not be judged: %v", err)
+	}
+	for i := range verdict.Rules {
+		r := &verdict.Rules[i]
+		for _, row := range (&querier{}).ruleRows(r) {
+			env.Say(env.Stderr, "%s", safetext.Line(row.line(r.Coverage)))
+		}
+	}
+}

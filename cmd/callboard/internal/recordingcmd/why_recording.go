@@ -1,0 +1,151 @@
+package recordingcmd
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"callboard/bridge/search"
+	"callboard/bridge/why"
+	"callboard/cmd/callboard/internal/cmdclient"
+	"callboard/cmd/callboard/internal/cmdconfig"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/player/problem"
+	"callboard/player/replay"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/query"
+	"callboard/subscribe/view"
+
+	"github.com/urfave/cli/v2"
+)
+
+// recordedAnswer is an answer about a moment of a recording.
+type recordedAnswer struct {
+	why.Answer
+	Time float64 `json:"time"` // s, the moment's timestamp
+
+	caption string // names the moment for people
+}
+
+// explainRecording reads a recording up to a time, and prints the answer to a question about that moment.
+func explainRecording(ctx context.Context, env *cmdutil.Env, c *cli.Context, question why.Question, at replay.Point) error {
+	bags, err := cmdconfig.ReadBagSettings(env, c)
+	if err != nil {
+		return err
+	}
+	q := &querier{env: env, bags: bags, to: at, inputs: scenario.Inputs{ConfigFiles: cmdconfig.ConfigFiles(c), OtherRobots: true}}
+	defer q.close()
+	answer, err := q.answerAtEnd(ctx, c.String("file"), &search.Moment{Question: question})
+	if err != nil {
+		return cmdclient.ExplainCondition(protocol.Subscription{Condition: question.Condition}, err)
+	}
+	if c.Bool("json") {
+		return json.NewEncoder(env.Stdout).Encode(answer)
+	}
+	if err := printWhy(env.Stdout, answer.Answer); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintln(env.Stdout, answer.caption)
+	return err
+}
+
+// captionOf names the timestamp, in s, that --at stands for.
+func captionOf(at replay.Point, timestamp float64, recorded worldSpan) string {
+	if at.Absolute {
+		return fmt.Sprintf("At timestamp @%.3f.", timestamp)
+	}
+	return fmt.Sprintf("At timestamp @%.3f, %.3f s into the recording%s.", timestamp, at.Seconds, timestampHint("at", at, recorded))
+}
+
+// checkMoment fails if the timestamp that --at stands for, in s, is outside a file.
+func checkMoment(file string, at replay.Point, timestamp float64, recorded worldSpan) error {
+	const longestPause = 1 // s between a recording's messages and a moment in it
+	if late := timestamp - recorded.last; late > longestPause {
+		return cmdutil.Usagef("--at is %.1f s beyond %s: its last message before that time is at @%.3f%s", late, file, recorded.last, timestampHint("at", at, recorded))
+	}
+	if early := recorded.first - timestamp; early > longestPause {
+		return cmdutil.Usagef("--at is %.1f s before %s: its first message is at @%.3f; without @, a time counts from there", early, file, recorded.first)
+	}
+	return nil
+}
+
+// answerAtEnd searches a file up to q.to, with the rules of its scenario and the question's condition.
+func (q *querier) answerAtEnd(ctx context.Context, file string, m *search.Moment) (*recordedAnswer, error) {
+	all, err := q.open(ctx, []string{file})
+	if err != nil {
+		return nil, err
+	}
+	q.current = all[0]
+	first, err := q.begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	q.worlds = &worldTimes{sources: q.current.Sources, first: first}
+	if m.Rules, err = q.scenario.Rules(nil); err != nil {
+		return nil, err
+	}
+	if err := q.compileQuestion(ctx, m); err != nil {
+		return nil, err
+	}
+	report := func(p *problem.Problem) { q.faults.add(q.env, p) }
+	s, err := search.New(search.Config{Sources: q.current.Sources, Query: q.query, Problem: report, Sink: m.Sink})
+	if err != nil {
+		return nil, err
+	}
+	done := q.env.Progress("reading", true, func(took time.Duration) string {
+		read, all := s.Consumed()
+		return cmdutil.BytesText(read, all, took)
+	})
+	result, err := s.Run(ctx)
+	done()
+	q.faults.end(q.env)
+	if err != nil {
+		return nil, err
+	}
+	robot := s.Robot(m.Question.Robot)
+	if robot == nil {
+		return nil, cmdutil.Usagef("%s has no robot %q up to that time; callboard check lists its robots", file, m.Question.Robot)
+	}
+	judged := result.Verdict.Robots
+	world := judged[slices.IndexFunc(judged, func(r query.RobotVerdict) bool { return r.Name == m.Question.Robot })].World
+	_, timestamp := q.query.Range(world)
+	recorded := worldSpan{result.First, result.Last}
+	if err := checkMoment(file, q.to, timestamp, recorded); err != nil {
+		return nil, err
+	}
+	for _, warning := range q.query.VelocityWarnings([]*query.Robot{robot}) {
+		q.env.Say(q.env.Stderr, "callboard why: warning: %s", warning)
+	}
+	if robot.RepeatsEnd() {
+		q.env.Say(q.env.Stderr, "callboard why: warning: the clock runs back later; this is the first time that it shows @%.3f", timestamp)
+	}
+	answer, err := m.Explain(robot)
+	return &recordedAnswer{Answer: answer, Time: math.Round(timestamp*1e6) / 1e6, caption: captionOf(q.to, timestamp, recorded)}, err
+}
+
+func (q *querier) compileQuestion(ctx context.Context, m *search.Moment) (err error) {
+	question := m.Question
+	isRule := slices.ContainsFunc(m.Rules, func(r query.Rule) bool { return r.Name == question.Condition })
+	asked := protocol.Subscription{ID: queryID, Condition: question.Condition, Robots: []string{question.Robot}, Devices: question.Devices}
+	if isRule {
+		asked.Condition = "position.time < 0" // so that the robot is read
+	} else if question.Condition == "" {
+		asked.Condition = "position.speed < 0 && position.vyaw < 0" // so that the velocity is read and checked
+	}
+	q.asked = []protocol.Subscription{asked}
+	settings := q.scenario.Matching()
+	c := query.Config{
+		Subscriptions: q.asked, Rules: m.Rules, Annotate: q.scenario.Annotate, Also: []view.Kind{view.KindPosition}, Bare: true, Explains: true,
+		Zones: settings.Zones, ConditionLength: settings.ConditionLength, HistoryMemory: settings.HistoryMemory, Proximity: settings.Proximity,
+		WorldStart: func(world string) float64 { return q.worlds.start(ctx, world) },
+	}
+	c.To, c.RelativeTo = splitPoint(q.to)
+	if q.query, err = query.New(c); err != nil {
+		return q.wrong(err)
+	}
+	return q.checkTopics(ctx)
+}
