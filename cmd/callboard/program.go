@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"callboard/cmd/callboard/internal/clientcmd"
 	"callboard/cmd/callboard/internal/cmdline"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/recordingcmd"
@@ -27,7 +28,7 @@ func listedCommands(env *cmdutil.Env) []cmdutil.Command {
 		simcmd.Demo(env, recordingcmd.ClipViewer), servecmd.Serve(env, recordingcmd.ClipViewer), Init(env),
 		simcmd.Sim(env), simcmd.Worlds(env), simcmd.Run(env),
 		recordingcmd.Replay(env), recordingcmd.View(env),
-		Watch(env), Send(env), Publish(env),
+		clientcmd.Watch(env), clientcmd.Send(env), clientcmd.Publish(env),
 		Status(env), recordingcmd.Why(env), Top(env), Standby(env), poolCommand(env, "pool"),
 		recordingcmd.Record(env), recordingcmd.Query(env),
 		Request(env), Work(env), relayCommand(env),

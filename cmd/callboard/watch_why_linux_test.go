@@ -5,11 +5,13 @@ import (
 	"regexp"
 	"testing"
 	"time"
+
+	"callboard/cmd/callboard/internal/clientcmd"
 )
 
 func TestWatchShowsTheTermsWithoutAMatch(t *testing.T) {
 	terminal, _ := onTerminal(t, 120, 24, "watch", "position.speed > 90", "--robot", "r0", "--broker", newBroker(t))
-	if err := terminal.SetReadDeadline(time.Now().Add(limit + explainAfter)); err != nil {
+	if err := terminal.SetReadDeadline(time.Now().Add(limit + clientcmd.ExplainAfter)); err != nil {
 		t.Fatal(err)
 	}
 	term := regexp.MustCompile(`^  position.speed > 90 +false `)

@@ -1,4 +1,4 @@
-package main
+package clientcmd
 
 import (
 	"context"
@@ -15,8 +15,8 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// explainAfter is how long a watch on a terminal stays silent without a match.
-const explainAfter = 5 * time.Second
+// ExplainAfter is how long a watch on a terminal stays silent without a match.
+const ExplainAfter = 5 * time.Second
 
 // noteMatch takes a notification. A state that is false is no match.
 func (w *watcher) noteMatch(n *callboard.Notification) {
@@ -40,7 +40,7 @@ func (w *watcher) explainSilence(ctx context.Context, client *callboard.Client) 
 	if !ok || w.hasMatched.Load() {
 		return
 	}
-	w.note("nothing has matched for %.0f s; for %s, the condition is %s", explainAfter.Seconds(), safetext.Line(answer.Robot), why.ValueText(answer.Value))
+	w.note("nothing has matched for %.0f s; for %s, the condition is %s", ExplainAfter.Seconds(), safetext.Line(answer.Robot), why.ValueText(answer.Value))
 	_ = cmdclient.PrintTerms(w.env.Stderr, answer) // as for any note
 }
 

@@ -1,4 +1,4 @@
-package main
+package clientcmd
 
 import (
 	"context"
@@ -263,7 +263,7 @@ func (w *watcher) attached(ctx context.Context, client *callboard.Client) error 
 	}
 	var silence <-chan time.Time
 	if w.env.Terminal(w.env.Stdout) && w.env.Terminal(w.env.Stderr) && w.exec == nil && !w.resumed {
-		silence = time.After(explainAfter)
+		silence = time.After(ExplainAfter)
 	}
 	for {
 		select {

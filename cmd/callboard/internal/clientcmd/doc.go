@@ -1,0 +1,2 @@
+// Package clientcmd implements watch, send and publish.
+package clientcmd
