@@ -11,6 +11,7 @@ import (
 	"callboard/cmd/callboard/internal/recordingcmd"
 	"callboard/cmd/callboard/internal/servecmd"
 	"callboard/cmd/callboard/internal/simcmd"
+	"callboard/cmd/callboard/internal/statuscmd"
 
 	"github.com/urfave/cli/v2"
 )
@@ -29,7 +30,7 @@ func listedCommands(env *cmdutil.Env) []cmdutil.Command {
 		simcmd.Sim(env), simcmd.Worlds(env), simcmd.Run(env),
 		recordingcmd.Replay(env), recordingcmd.View(env),
 		clientcmd.Watch(env), clientcmd.Send(env), clientcmd.Publish(env),
-		Status(env), recordingcmd.Why(env), Top(env), Standby(env), poolCommand(env, "pool"),
+		statuscmd.Status(env), recordingcmd.Why(env), statuscmd.Top(env), statuscmd.Standby(env), poolCommand(env, "pool"),
 		recordingcmd.Record(env), recordingcmd.Query(env),
 		Request(env), Work(env), relayCommand(env),
 		Library(env), Check(env), benchCommand(env), help.Command(), help.completion(), versionCommand(env),

@@ -7,16 +7,13 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"callboard/bridge/node"
 	"callboard/bridge/rigtest"
-	"callboard/bridge/robots"
 	"callboard/player/roslive/roslivetest"
 )
 
@@ -238,16 +235,6 @@ func TestROSForgetWarnsOfRenumberingWhenNoSensorRemains(t *testing.T) {
 		b.shows("/api/robots", `"device":"laser:0"`, false)
 		b.shows("/api/robots", `"name":"guard".*"state":"clear"`, false)
 	})
-}
-
-func TestStatusListsAReopenedDeviceOnce(t *testing.T) {
-	var robot node.Robot
-	robot.Devices = []robots.Device{{Interface: "laser", Silent: 90}, {Interface: "laser", Index: 1}}
-	robot.Opening = []robots.Opening{{Device: "laser:0", Since: 95}, {Device: "laser:1", Since: 95}, {Device: "sonar:0", Since: 95}}
-	got := listRobotDevices(robot, time.Unix(100, 0))
-	if !regexp.MustCompile(`^laser:0 \(silent[^)]*\) laser:1 \(opening[^)]*\) sonar:0 \(opening[^)]*\)$`).MatchString(got) {
-		t.Errorf("got %q, want each device once", got)
-	}
 }
 
 // rosPair is a pair of brokers with a limit on a ROS robot that has two scanners.

@@ -6,10 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/config"
-	"callboard/bridge/node"
 	"callboard/bridge/rigtest"
-	"callboard/bridge/robots"
 )
 
 func TestSendPatterns(t *testing.T) {
@@ -74,21 +71,4 @@ func TestSendWaitsForAPausedGoal(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestStatusShowsComputedAndExceededLimits(t *testing.T) {
-	limit := &config.Limit{Forward: new(0.3333)}
-	computed := &config.Computed{Forward: "laser.front - 1"}
-	for want, state := range map[string]robots.RuleState{
-		"forward=laser.front-1":  {Limit: limit, Computed: computed},
-		"forward=0.33(computed)": {Limit: limit, Computed: computed, Limiting: true},
-		"limiting=exceeded":      {Limit: limit, Exceeded: true},
-	} {
-		var out strings.Builder
-		rules := ruleTable([]node.Robot{{Robot: robots.Robot{Robot: "r", Rules: []robots.RuleState{state}}}}, 0)
-		rules.Lines(&out, "rule")
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("got %q, want %s", out.String(), want)
-		}
-	}
 }

@@ -1,4 +1,4 @@
-package main
+package statuscmd
 
 import (
 	"fmt"
@@ -34,5 +34,22 @@ rule ahead state=clear limiting=no limit=forward=0 events=997 count=997 robots=r
 	}
 	if n := strings.Count(whole.Rows[2][6], "r"); n != 997 {
 		t.Errorf("the whole table names %d clear robots, want 997", n)
+	}
+}
+
+func TestStatusShowsComputedAndExceededLimits(t *testing.T) {
+	limit := &config.Limit{Forward: new(0.3333)}
+	computed := &config.Computed{Forward: "laser.front - 1"}
+	for want, state := range map[string]robots.RuleState{
+		"forward=laser.front-1":  {Limit: limit, Computed: computed},
+		"forward=0.33(computed)": {Limit: limit, Computed: computed, Limiting: true},
+		"limiting=exceeded":      {Limit: limit, Exceeded: true},
+	} {
+		var out strings.Builder
+		rules := ruleTable([]node.Robot{{Robot: robots.Robot{Robot: "r", Rules: []robots.RuleState{state}}}}, 0)
+		rules.Lines(&out, "rule")
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("got %q, want %s", out.String(), want)
+		}
 	}
 }
