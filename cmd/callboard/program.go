@@ -8,6 +8,7 @@ import (
 	"callboard/cmd/callboard/internal/clientcmd"
 	"callboard/cmd/callboard/internal/cmdline"
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/initcmd"
 	"callboard/cmd/callboard/internal/recordingcmd"
 	"callboard/cmd/callboard/internal/servecmd"
 	"callboard/cmd/callboard/internal/simcmd"
@@ -26,14 +27,14 @@ func listedCommands(env *cmdutil.Env) []cmdutil.Command {
 		app:              func() *cli.App { return newApp(env) },
 	}
 	return []cmdutil.Command{
-		simcmd.Demo(env, recordingcmd.ClipViewer), servecmd.Serve(env, recordingcmd.ClipViewer), Init(env),
+		simcmd.Demo(env, recordingcmd.ClipViewer), servecmd.Serve(env, recordingcmd.ClipViewer), initcmd.Init(env),
 		simcmd.Sim(env), simcmd.Worlds(env), simcmd.Run(env),
 		recordingcmd.Replay(env), recordingcmd.View(env),
 		clientcmd.Watch(env), clientcmd.Send(env), clientcmd.Publish(env),
 		statuscmd.Status(env), recordingcmd.Why(env), statuscmd.Top(env), statuscmd.Standby(env), poolCommand(env, "pool"),
 		recordingcmd.Record(env), recordingcmd.Query(env),
 		Request(env), Work(env), relayCommand(env),
-		Library(env), Check(env), benchCommand(env), help.Command(), help.completion(), versionCommand(env),
+		initcmd.Library(env), Check(env), benchCommand(env), help.Command(), help.completion(), versionCommand(env),
 	}
 }
 

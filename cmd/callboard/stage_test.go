@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"callboard/bridge/rigtest"
+	"callboard/cmd/callboard/internal/initcmd"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -198,7 +199,7 @@ func TestTimedMotionOnAFastClock(t *testing.T) {
 
 func TestInitOpensNoDevice(t *testing.T) {
 	stage := newFakeStage(t, time.Second/10)
-	devices, err := askServer(t.Context(), stage.server.Address)
+	devices, err := initcmd.AskServer(t.Context(), stage.server.Address)
 	if err != nil || len(devices) != 1 {
 		t.Fatalf("got the devices %v and the error %v, want the base", devices, err)
 	}

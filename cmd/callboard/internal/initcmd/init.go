@@ -1,4 +1,4 @@
-package main
+package initcmd
 
 import (
 	"bufio"
@@ -210,7 +210,7 @@ func (l *plan) add(ctx context.Context, player config.Player) error {
 		l.servers = append(l.servers, server)
 		return nil
 	}
-	devices, err := askServer(ctx, player.Address)
+	devices, err := AskServer(ctx, player.Address)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package main
+package initcmd
 
 import (
 	"context"
@@ -19,8 +19,8 @@ import (
 // askTime is how long a Player server may take to say what it has.
 const askTime = 10 * time.Second
 
-// askServer returns the devices of a Player server that conditions know.
-func askServer(ctx context.Context, address string) ([]client.Device, error) {
+// AskServer returns the devices of a Player server that conditions know.
+func AskServer(ctx context.Context, address string) ([]client.Device, error) {
 	asking, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	var devices []client.Device
