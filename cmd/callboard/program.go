@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"callboard/cmd/callboard/internal/checkcmd"
 	"callboard/cmd/callboard/internal/clientcmd"
 	"callboard/cmd/callboard/internal/cmdline"
 	"callboard/cmd/callboard/internal/cmdutil"
@@ -34,7 +35,7 @@ func listedCommands(env *cmdutil.Env) []cmdutil.Command {
 		statuscmd.Status(env), recordingcmd.Why(env), statuscmd.Top(env), statuscmd.Standby(env), poolCommand(env, "pool"),
 		recordingcmd.Record(env), recordingcmd.Query(env),
 		Request(env), Work(env), relayCommand(env),
-		initcmd.Library(env), Check(env), benchCommand(env), help.Command(), help.completion(), versionCommand(env),
+		initcmd.Library(env), checkcmd.Check(env), benchCommand(env), help.Command(), help.completion(), versionCommand(env),
 	}
 }
 

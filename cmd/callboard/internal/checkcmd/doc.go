@@ -1,0 +1,2 @@
+// Package checkcmd implements check, which validates files and conditions.
+package checkcmd
