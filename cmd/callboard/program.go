@@ -14,6 +14,7 @@ import (
 	"callboard/cmd/callboard/internal/servecmd"
 	"callboard/cmd/callboard/internal/simcmd"
 	"callboard/cmd/callboard/internal/statuscmd"
+	"callboard/cmd/callboard/internal/taskcmd"
 
 	"github.com/urfave/cli/v2"
 )
@@ -34,7 +35,7 @@ func listedCommands(env *cmdutil.Env) []cmdutil.Command {
 		clientcmd.Watch(env), clientcmd.Send(env), clientcmd.Publish(env),
 		statuscmd.Status(env), recordingcmd.Why(env), statuscmd.Top(env), statuscmd.Standby(env), poolCommand(env, "pool"),
 		recordingcmd.Record(env), recordingcmd.Query(env),
-		Request(env), Work(env), relayCommand(env),
+		taskcmd.Request(env), taskcmd.Work(env), relayCommand(env),
 		initcmd.Library(env), checkcmd.Check(env), benchCommand(env), help.Command(), help.completion(), versionCommand(env),
 	}
 }

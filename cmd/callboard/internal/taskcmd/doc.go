@@ -1,0 +1,2 @@
+// Package taskcmd implements the subcommands for tasks: request and work.
+package taskcmd
