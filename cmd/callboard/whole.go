@@ -3,12 +3,14 @@
 package main
 
 import (
+	"callboard/cmd/callboard/internal/natscmd"
+
 	_ "modernc.org/sqlite" // the database driver for ROS 2 bags
 )
 
 // The commands that the quick build leaves out.
 var (
 	benchCommand = Bench
-	poolCommand  = Pool
-	relayCommand = Relay
+	poolCommand  = natscmd.Pool
+	relayCommand = natscmd.Relay
 )
