@@ -3,6 +3,7 @@
 package main
 
 import (
+	"callboard/cmd/callboard/internal/benchcmd"
 	"callboard/cmd/callboard/internal/natscmd"
 
 	_ "modernc.org/sqlite" // the database driver for ROS 2 bags
@@ -10,7 +11,7 @@ import (
 
 // The commands that the quick build leaves out.
 var (
-	benchCommand = Bench
+	benchCommand = benchcmd.Bench
 	poolCommand  = natscmd.Pool
 	relayCommand = natscmd.Relay
 )

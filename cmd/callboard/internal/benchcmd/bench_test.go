@@ -1,0 +1,23 @@
+//go:build !quick
+
+package benchcmd
+
+import (
+	"strings"
+	"testing"
+
+	"callboard/cmd/callboard/internal/cmdutil"
+
+	"github.com/urfave/cli/v2"
+)
+
+func TestUnknownBenchmark(t *testing.T) {
+	var out strings.Builder
+	env := &cmdutil.Env{Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }}
+	app := &cli.App{Commands: []*cli.Command{Bench(env).CLI()}}
+	err := app.RunContext(t.Context(), []string{"callboard", "bench", "nothing"})
+	const want = `unknown benchmark "nothing"`
+	if cmdutil.ExitCode(err) != cmdutil.ExitUsage || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v; expected a usage error with %q", err, want)
+	}
+}

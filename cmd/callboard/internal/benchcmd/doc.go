@@ -1,0 +1,2 @@
+// Package benchcmd implements bench. The quick build omits it.
+package benchcmd
