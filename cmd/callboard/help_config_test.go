@@ -7,16 +7,17 @@ import (
 	"testing"
 
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/helpcmd"
 )
 
 // The output of help config, and the example and the keys of help rules, pass callboard check.
 func TestHelpTopicsAreValid(t *testing.T) {
 	_, configuration, _ := runProgram(t.Context(), "help", "config")
 	_, rules, _ := runProgram(t.Context(), "help", "rules")
-	_, ruleKeys, _ := strings.Cut(rules, rulesUsage)
+	_, ruleKeys, _ := strings.Cut(rules, helpcmd.RulesUsage)
 	for _, c := range []struct{ name, text, want string }{
 		{"configuration", configuration, "\n#[pool]\n"},
-		{"example", exampleRule, "[[rule]]"},
+		{"example", helpcmd.ExampleRule, "[[rule]]"},
 		{"keys", ruleKeys, "\n  record.keep = "},
 	} {
 		if !strings.Contains(c.text, c.want) {

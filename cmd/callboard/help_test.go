@@ -10,6 +10,7 @@ import (
 
 	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/helpcmd"
 	"callboard/worlds"
 
 	"github.com/google/go-cmp/cmp"
@@ -21,7 +22,7 @@ var runTogether = regexp.MustCompile(`(?m)^  --[\w-]+ [A-Z:]+[a-z].*`)
 // it anew. It has an example that begins with the command, and no long lines.
 func TestHelp(t *testing.T) {
 	env := &cmdutil.Env{Getenv: os.Getenv}
-	texts := map[string]string{"callboard": appHelp(listedCommands(env))}
+	texts := map[string]string{"callboard": helpcmd.AppHelp(listedCommands(env))}
 	var add func(list []cmdutil.Command)
 	add = func(list []cmdutil.Command) {
 		for _, c := range list {

@@ -9,6 +9,7 @@ import (
 	"callboard/cmd/callboard/internal/clientcmd"
 	"callboard/cmd/callboard/internal/cmdline"
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/helpcmd"
 	"callboard/cmd/callboard/internal/initcmd"
 	"callboard/cmd/callboard/internal/recordingcmd"
 	"callboard/cmd/callboard/internal/servecmd"
@@ -21,12 +22,12 @@ import (
 
 // listedCommands lists the subcommands in the order of the help.
 func listedCommands(env *cmdutil.Env) []cmdutil.Command {
-	help := &Help{
-		stdout:           env.Stdout,
-		version:          releaseVersion,
-		commands:         func() []cmdutil.Command { return listedCommands(env) },
-		acceptedCommands: func() []cmdutil.Command { return acceptedCommands(env) },
-		app:              func() *cli.App { return newApp(env) },
+	help := &helpcmd.Help{
+		Stdout:           env.Stdout,
+		Version:          releaseVersion,
+		Commands:         func() []cmdutil.Command { return listedCommands(env) },
+		AcceptedCommands: func() []cmdutil.Command { return acceptedCommands(env) },
+		App:              func() *cli.App { return newApp(env) },
 	}
 	return []cmdutil.Command{
 		simcmd.Demo(env, recordingcmd.ClipViewer), servecmd.Serve(env, recordingcmd.ClipViewer), initcmd.Init(env),
@@ -36,7 +37,7 @@ func listedCommands(env *cmdutil.Env) []cmdutil.Command {
 		statuscmd.Status(env), recordingcmd.Why(env), statuscmd.Top(env), statuscmd.Standby(env), poolCommand(env, "pool"),
 		recordingcmd.Record(env), recordingcmd.Query(env),
 		taskcmd.Request(env), taskcmd.Work(env), relayCommand(env),
-		initcmd.Library(env), checkcmd.Check(env), benchCommand(env), help.Command(), help.completion(), versionCommand(env),
+		initcmd.Library(env), checkcmd.Check(env), benchCommand(env), help.Command(), help.Completion(), versionCommand(env),
 	}
 }
 
@@ -72,7 +73,7 @@ func newApp(env *cmdutil.Env) *cli.App {
 	for _, c := range commands {
 		app.Commands = append(app.Commands, c.CLI())
 	}
-	app.CustomAppHelpTemplate = cmdutil.Template(appHelp(commands))
+	app.CustomAppHelpTemplate = cmdutil.Template(helpcmd.AppHelp(commands))
 	return app
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/helpcmd"
 	"callboard/subscribe/condition"
 
 	"github.com/google/go-cmp/cmp"
@@ -65,7 +66,7 @@ func commandReference() string {
 	env := &cmdutil.Env{Name: "callboard", Getenv: func(string) string { return "" }}
 	add(listedCommands(env), "##")
 	return "# Command reference\n\n`callboard help COMMAND` prints the same text.\n\n| Command | Purpose |\n| --- | --- |\n" +
-		index.String() + "\n## General usage\n" + markdownBlock(appHelp(listedCommands(env))) + sections.String()
+		index.String() + "\n## General usage\n" + markdownBlock(helpcmd.AppHelp(listedCommands(env))) + sections.String()
 }
 
 // conditionReference puts a heading above each part of the help on conditions.
@@ -90,11 +91,11 @@ func configurationReference() string {
 	var page strings.Builder
 	page.WriteString("# Configuration reference\n\n`callboard help config` prints the same text as one file. " +
 		"[Configuration](../configuration.md) explains how to use it.\n")
-	for _, section := range configSections() {
-		if section.title != "" {
-			fmt.Fprintf(&page, "\n## %s\n", section.title)
+	for _, section := range helpcmd.ConfigSections() {
+		if section.Title != "" {
+			fmt.Fprintf(&page, "\n## %s\n", section.Title)
 		}
-		fmt.Fprintf(&page, "\n```toml\n%s```\n", section.text)
+		fmt.Fprintf(&page, "\n```toml\n%s```\n", section.Text)
 	}
 	return page.String()
 }

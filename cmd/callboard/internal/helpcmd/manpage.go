@@ -1,4 +1,4 @@
-package main
+package helpcmd
 
 import (
 	"fmt"
@@ -14,7 +14,7 @@ import (
 // manPage prints the man page, made of the commands' definitions, as roff.
 func (h *Help) manPage() error {
 	var m manWriter
-	m.line(`.TH CALLBOARD 1 "" "callboard ` + roff(h.version) + `" "Callboard"`)
+	m.line(`.TH CALLBOARD 1 "" "callboard ` + roff(h.Version) + `" "Callboard"`)
 	m.section("NAME")
 	m.text("callboard - subscribe to conditions on robot sensor readings")
 	m.section("SYNOPSIS")
@@ -24,7 +24,7 @@ func (h *Help) manPage() error {
 tests every reading against the conditions that programs have subscribed to, and pushes the matches over WebSocket.
 Flags can appear anywhere before --. Times are in seconds (20, 0.5) or have a unit (20s).`)
 	m.section("COMMANDS")
-	m.commands(h.commands())
+	m.commands(h.Commands())
 	m.section("CONDITIONS")
 	m.verbatim(condition.Help())
 	m.section("RULES")
@@ -33,7 +33,7 @@ Flags can appear anywhere before --. Times are in seconds (20, 0.5) or have a un
 	m.verbatim(config.Reference())
 	m.section("EXIT STATUS")
 	m.text("0 (success), 1 (failure) or 2 (usage error). Logs and errors go to stderr, results to stdout.")
-	_, err := fmt.Fprint(h.stdout, m.String())
+	_, err := fmt.Fprint(h.Stdout, m.String())
 	return err
 }
 

@@ -1,4 +1,4 @@
-package main
+package helpcmd
 
 import (
 	"context"
@@ -74,7 +74,8 @@ complete -c callboard -f -a '(__callboard_complete)'
 `,
 }
 
-func (h *Help) completion() cmdutil.Command {
+// Completion returns the completion command.
+func (h *Help) Completion() cmdutil.Command {
 	shells := slices.Sorted(maps.Keys(completions))
 	return cmdutil.Command{
 		Name: "completion", Summary: "print a completion script for bash, zsh or fish", Args: "bash|zsh|fish",
@@ -108,7 +109,7 @@ completions for the last word.`,
 			if len(args) > 1 {
 				text = h.complete(args[1:])
 			}
-			_, err = fmt.Fprint(h.stdout, text)
+			_, err = fmt.Fprint(h.Stdout, text)
 			return err
 		},
 	}
@@ -120,8 +121,8 @@ const filesFollow = ":files\n"
 // complete returns what may stand for the last of some words: a line each, a tab
 // and what it is for; or filesFollow.
 func (h *Help) complete(words []string) string {
-	app := h.app()
-	at := cmdutil.Command{Subcommands: h.acceptedCommands(), Flags: app.Flags}
+	app := h.App()
+	at := cmdutil.Command{Subcommands: h.AcceptedCommands(), Flags: app.Flags}
 	table := cmdline.TableOf(app.Flags)
 	cmdline.AddFlags(table, app.Commands) // flags may stand before their command
 	var before []string                   // the command's arguments

@@ -1,4 +1,4 @@
-package main
+package helpcmd
 
 import (
 	"strings"
@@ -7,12 +7,12 @@ import (
 )
 
 // configSection is one titled part of config.Reference.
-type configSection struct{ title, text string }
+type configSection struct{ Title, Text string }
 
-// configSections cuts config.Reference at its titles. The first section has none.
-func configSections() []configSection {
+// ConfigSections cuts config.Reference at its titles. The first section has none.
+func ConfigSections() []configSection {
 	parts := strings.Split(config.Reference(), "\n### ")
-	sections := []configSection{{text: parts[0]}}
+	sections := []configSection{{Text: parts[0]}}
 	for _, part := range parts[1:] {
 		title, text, _ := strings.Cut(part, "\n\n")
 		sections = append(sections, configSection{title, text})
@@ -33,13 +33,15 @@ This rule stops forward motion when an obstacle is within 1 m, in a strip 0.6 m 
 
 `
 
-const exampleRule = `  [[rule]]
+// ExampleRule is the first example of help rules.
+const ExampleRule = `  [[rule]]
   name = "obstacle-ahead"
   when = "corridor(laser, 0.6) < 1"
   limit = { forward = 0 }
 `
 
-const rulesUsage = `
+// RulesUsage stands between the example and the list of keys.
+const RulesUsage = `
 Save it as rules.toml, and pass --config rules.toml to serve, demo, run or query.
 
 These are all the keys of a rule. Times are in seconds. A value that is not marked "default" is
@@ -50,12 +52,12 @@ an example. The key limit.forward = 0 means the same as limit = { forward = 0 }.
 // rulesHelp is the text of callboard help rules.
 func rulesHelp() string {
 	var b strings.Builder
-	b.WriteString(rulesIntroduction + exampleRule + rulesUsage)
-	for _, section := range configSections() {
-		if section.title != "Rules" {
+	b.WriteString(rulesIntroduction + ExampleRule + RulesUsage)
+	for _, section := range ConfigSections() {
+		if section.Title != "Rules" {
 			continue
 		}
-		for line := range strings.Lines(section.text) {
+		for line := range strings.Lines(section.Text) {
 			if !strings.HasPrefix(line, "# ") {
 				line = strings.TrimPrefix(line, "#")
 			}

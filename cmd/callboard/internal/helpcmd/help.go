@@ -1,4 +1,4 @@
-package main
+package helpcmd
 
 import (
 	"context"
@@ -16,15 +16,15 @@ import (
 
 // Help describes a program's commands. The lists are functions because they include help itself.
 type Help struct {
-	stdout           io.Writer
-	version          string
-	commands         func() []cmdutil.Command // in the order of the help
-	acceptedCommands func() []cmdutil.Command // also the old names
-	app              func() *cli.App
+	Stdout           io.Writer
+	Version          string
+	Commands         func() []cmdutil.Command // in the order of the help
+	AcceptedCommands func() []cmdutil.Command // also the old names
+	App              func() *cli.App
 }
 
-// appHelp is the text of callboard --help.
-func appHelp(commands []cmdutil.Command) string {
+// AppHelp is the text of callboard --help.
+func AppHelp(commands []cmdutil.Command) string {
 	var b strings.Builder
 	b.WriteString(`callboard - subscribe to conditions on robot sensor readings
 
@@ -95,7 +95,7 @@ configuration file that describes every key. --man prints all help as a man page
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprint(h.stdout, text)
+			_, err = fmt.Fprint(h.Stdout, text)
 			return err
 		},
 	}
@@ -104,7 +104,7 @@ configuration file that describes every key. --man prints all help as a man page
 // helpOn returns the help on what the arguments name.
 func (h *Help) helpOn(args []string) (string, error) {
 	if len(args) == 0 {
-		return appHelp(h.commands()), nil
+		return AppHelp(h.Commands()), nil
 	}
 	name := args[0]
 	if name == "conditions" {
@@ -126,7 +126,7 @@ func (h *Help) helpOn(args []string) (string, error) {
 		}
 		return text(), nil
 	}
-	found, rest := cmdutil.Command{Subcommands: h.acceptedCommands()}.Find(args)
+	found, rest := cmdutil.Command{Subcommands: h.AcceptedCommands()}.Find(args)
 	switch {
 	case found.Name == "":
 		return "", cmdutil.Usagef("no help on %q%s", name, cmdline.Suggest("", name, h.helpTopics()))
@@ -139,7 +139,7 @@ func (h *Help) helpOn(args []string) (string, error) {
 // helpTopics lists what there is help on.
 func (h *Help) helpTopics() []string {
 	var names []string
-	for _, c := range h.commands() {
+	for _, c := range h.Commands() {
 		names = append(names, c.Name)
 	}
 	return append(names, "conditions", "rules", "config")

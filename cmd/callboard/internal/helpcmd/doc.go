@@ -1,0 +1,2 @@
+// Package helpcmd implements help, the man page and shell completion.
+package helpcmd
