@@ -8,6 +8,7 @@ import (
 	"callboard/bridge/attach"
 	"callboard/bridge/internal/blind"
 	"callboard/bridge/metric"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -139,8 +140,8 @@ func (n *Node) watchBlindness(ctx context.Context) {
 		if incomplete && n.busyWithin(busyHeartbeats) {
 			now = 0 // first reports wait beyond their allowance: unknown robots would count as away
 		}
-		n.reportBlindness(now, incomplete || n.networked() && now < blind.Allowance) // links take time
-		if !pause(ctx, min(max(blindEvery, 4*time.Since(began)), blind.Allowance)) { // a large fleet leaves CPU time for readings
+		n.reportBlindness(now, incomplete || n.peers.IsLinked() && now < blind.Allowance)  // links take time
+		if !peers.Pause(ctx, min(max(blindEvery, 4*time.Since(began)), blind.Allowance)) { // a large fleet leaves CPU time for readings
 			return
 		}
 	}

@@ -103,7 +103,7 @@ func (n *Node) localTime(ctx context.Context, id clockID, issued, lifetime time.
 			return now, err
 		}
 	} else if refresh {
-		n.running.Go(func() { _, _ = n.sample(n.asking, id) }) // on failure the old sample stays valid
+		n.running.Go(func() { _, _ = n.sample(n.peers.Lifetime, id) }) // on failure the old sample stays valid
 	}
 	now = time.Now()
 	return now.Add(-s.Age(issued, n.clockAt(now))), nil

@@ -7,6 +7,7 @@ import (
 
 	"callboard/bridge/internal/sender"
 	"callboard/bridge/internal/transit"
+	"callboard/bridge/node/internal/peers"
 	"callboard/subscribe/protocol"
 )
 
@@ -74,7 +75,7 @@ func (e *envelope) answerTime() time.Duration {
 	if e.TTL > 0 {
 		return time.Duration(min(e.TTL, longestTTL.Seconds()) * float64(time.Second))
 	}
-	return answerTime
+	return peers.AnswerTime
 }
 
 func (e *envelope) dropped(why string) error {

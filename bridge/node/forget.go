@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -102,7 +103,7 @@ func (n *Node) forget(ctx context.Context, grant attach.Grant, m protocol.Comman
 		return nil, err
 	}
 	f := &forgetting{forgotten: map[string]protocol.Forgotten{}, unreachable: map[string]bool{}, outdated: map[string]bool{}}
-	unreachable, err := n.unreachableBrokers(ctx)
+	unreachable, err := n.peers.UnreachableBrokers(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +116,7 @@ func (n *Node) forget(ctx context.Context, grant attach.Grant, m protocol.Comman
 }
 
 func (n *Node) askToForget(ctx context.Context, others []overlay.BrokerID, q forgetQuestion, f *forgetting) {
-	ctx, cancel := context.WithTimeout(ctx, listTime)
+	ctx, cancel := context.WithTimeout(ctx, peers.ListTime)
 	defer cancel()
 	var asking sync.WaitGroup
 	defer asking.Wait()
@@ -139,7 +140,7 @@ func (n *Node) forgetHere(ctx context.Context, q forgetQuestion) (answer forgetA
 	}
 	if q.Second {
 		answer.Robot = n.forgetMember(q.Robot, q.UpAt)
-	} else if n.reads(q.Robot) {
+	} else if n.peers.Reads(q.Robot) {
 		answer.Forgotten, answer.IsUp = n.hosting.Forget(q.Robot)
 	}
 	if answer.Robot || len(answer.Devices) > 0 {

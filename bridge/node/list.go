@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge/attach"
 	"callboard/bridge/internal/poses"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/subscribe/condition"
@@ -180,7 +181,7 @@ func (n *Node) List(ctx context.Context, what string, grant attach.Grant) (any, 
 // RobotNews returns a channel that is ready when a robot has come, gone or changed; nil
 // if other brokers may have robots, too.
 func (n *Node) RobotNews() <-chan struct{} {
-	if n.networked() {
+	if n.peers.IsLinked() {
 		return nil
 	}
 	return n.robotNews
@@ -234,7 +235,7 @@ func whole[T any](ctx context.Context, n *Node, what string, grant attach.Grant,
 		}
 		list = append(list, one)
 	}
-	if n.networked() {
+	if n.peers.IsLinked() {
 		slices.SortStableFunc(list, func(a, b listed[T]) int { return compare(a.value, b.value) })
 	}
 	return list, nil
@@ -283,7 +284,7 @@ func (n *Node) listRobots(ctx context.Context, grant attach.Grant) ([]Robot, err
 					r.Rules[i].Cause = condition.Lack{Cause: condition.OtherRobot, Of: "another robot"}.String()
 				}
 			}
-			switch name := n.name(r.Robot); {
+			switch name := n.peers.Contest(r.Robot); {
 			case name == nil:
 			case name.Refused:
 				one.Refused, one.Error = true, fmt.Sprintf("refused: broker %s reads a robot of this name", cmp.Or(string(name.Holder), "another"))
@@ -388,10 +389,10 @@ func (n *Node) listBroker(ctx context.Context, grant attach.Grant) (Broker, []ov
 			b.setCosts(s)
 		}
 	}
-	clients = slices.DeleteFunc(clients, func(c overlay.ClientInfo) bool { return !own(grant, c.Owner) })
+	clients = slices.DeleteFunc(clients, func(c overlay.ClientInfo) bool { return !peers.MaySee(grant, c.Owner) })
 	routes = slices.DeleteFunc(routes, func(r overlay.RouteInfo) bool {
 		owner, _ := overlay.ClientOf(r.Key.Client)
-		return !own(grant, owner)
+		return !peers.MaySee(grant, owner)
 	})
 	for _, r := range n.robots.List() {
 		if !grant.AllRobots() && !grant.Allows(r.Robot) {
@@ -507,7 +508,7 @@ func (n *Node) listSubscriptions(ctx context.Context, grant attach.Grant) ([]Sub
 	}
 	out := []Subscription{}
 	for _, c := range clients {
-		if c.Elsewhere || !own(grant, c.Owner) {
+		if c.Elsewhere || !peers.MaySee(grant, c.Owner) {
 			continue
 		}
 		remote := n.remote(c)
@@ -520,10 +521,6 @@ func (n *Node) listSubscriptions(ctx context.Context, grant attach.Grant) ([]Sub
 	}
 	return out, nil
 }
-
-// own reports whether a grant lets the clients of a token be seen: its own ones,
-// or all if it is for all robots.
-func own(grant attach.Grant, owner string) bool { return grant.AllRobots() || grant.Token == owner }
 
 func sequences(sources []overlay.SourceInfo) []Sequence {
 	out := make([]Sequence, len(sources))

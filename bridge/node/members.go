@@ -10,6 +10,7 @@ import (
 	"callboard/bridge/internal/members"
 	"callboard/bridge/internal/memo"
 	"callboard/bridge/internal/poses"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 )
 
@@ -55,7 +56,7 @@ func (n *Node) mirrorMembers(ctx context.Context) {
 	for {
 		began := time.Now()
 		n.storeMembers()
-		pause(ctx, 20*time.Since(began)) // a large fleet leaves CPU time for readings
+		peers.Pause(ctx, 20*time.Since(began)) // a large fleet leaves CPU time for readings
 		select {
 		case <-n.remoteMembers().Changed():
 		case <-ctx.Done():
@@ -128,7 +129,7 @@ func (m *membership) routeTo(broker string) members.Route {
 }
 
 func (n *Node) viewNetwork(ctx context.Context) (members.Network, error) {
-	network := members.Network{Self: string(n.config.Overlay.ID), Neighbours: n.neighbourIDs(), Links: map[string][]string{}}
+	network := members.Network{Self: string(n.config.Overlay.ID), Neighbours: n.peers.NeighbourIDs(), Links: map[string][]string{}}
 	err := n.ask(ctx, func() {
 		network.Reachable = brokerNames(n.broker.Reachable())
 		for _, state := range n.broker.LinkStates() {
@@ -139,13 +140,6 @@ func (n *Node) viewNetwork(ctx context.Context) (members.Network, error) {
 		return members.Network{}, err
 	}
 	return network, nil
-}
-
-func (n *Node) neighbourIDs() (all []string) {
-	for _, neighbour := range n.neighbours() {
-		all = append(all, neighbour.ID)
-	}
-	return all
 }
 
 func brokerNames(ids []overlay.BrokerID) (names []string) {

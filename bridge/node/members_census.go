@@ -7,6 +7,7 @@ import (
 
 	"callboard/bridge/internal/members"
 	"callboard/bridge/internal/poses"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 )
 
@@ -34,7 +35,7 @@ func (n *Node) answerMembers(ctx context.Context, q *membersQuestion) ([]byte, e
 }
 
 func (n *Node) census(robots []string) members.Census {
-	c := members.Census{Robots: map[string]members.Presence{}, Neighbours: n.neighbourIDs(), FindsNeighbours: n.config.FindsNeighbours}
+	c := members.Census{Robots: map[string]members.Presence{}, Neighbours: n.peers.NeighbourIDs(), FindsNeighbours: n.config.FindsNeighbours}
 	c.FindsRobots = n.config.FindsRobots != nil && n.config.FindsRobots()
 	for _, robot := range robots {
 		if world, poseless, found := n.robots.Memory().Presence(robot); found {
@@ -57,7 +58,7 @@ func (n *Node) reviewMembers(ctx context.Context) {
 			}
 			n.reviewAbsent(ctx, network)
 		}
-		if !pause(ctx, reviewMembersEach) {
+		if !peers.Pause(ctx, reviewMembersEach) {
 			return
 		}
 	}

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -13,17 +12,9 @@ import (
 
 	"callboard/bridge/attach"
 	"callboard/bridge/internal/blind"
-	"callboard/bridge/internal/hosting"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
-	"callboard/bridge/why"
 	"callboard/subscribe/protocol"
-)
-
-const (
-	listTime     = 2 * time.Second  // how long other brokers have to tell what they know
-	answerTime   = 10 * time.Second // and to carry out a command that names no lifetime
-	maxAnswering = 1024             // questions of other brokers that are answered at a time
-	holdReserve  = 4096             // further ones; see admits
 )
 
 // question is what brokers ask each other, in JSON: a command, a list or the time.
@@ -36,135 +27,17 @@ type question struct {
 	Queues  []string  `json:"queues,omitempty"` // likewise
 	Token   string    `json:"token,omitempty"`
 
-	Why        *why.Question     `json:"why,omitempty"`
-	Orders     *orderNews        `json:"orders,omitempty"`
-	Publishing *hosting.Question `json:"publishing,omitempty"`
-	Members    *membersQuestion  `json:"members,omitempty"`
-	Supplies   *blind.Cursor     `json:"supplies,omitempty"` // asks for the blind.Changes after it, instead of List
-	Skips      bool              `json:"skips,omitempty"`    // with Supplies: the asker knows blind.Robot.Skips
-}
-
-// askBroker has another broker answer a question, the one that reads the robot if
-// none is named, and waits for it.
-func (n *Node) askBroker(ctx context.Context, to overlay.BrokerID, robot string, q question) (json.RawMessage, error) {
-	body, err := json.Marshal(q)
-	if err != nil {
-		return nil, fmt.Errorf("encoding a request to another broker: %w", err)
-	}
-	if q.isUrgent() {
-		body = markUrgent(body)
-	}
-	until := n.instant() + overlay.Instant(answerTime/time.Microsecond)
-	if deadline, ok := ctx.Deadline(); ok {
-		until = overlay.Instant(n.config.Clock.MicroAt(deadline))
-	}
-	number, answered := n.lastCall.Add(1), make(chan *overlay.Answered, 1)
-	n.calls.Store(number, answered)
-	defer n.calls.Delete(number)
-	if err := n.post(ctx, item{in: &overlay.Ask{Call: number, To: to, Robot: robot, Body: body, Until: until}}, isUrgent(body)); err != nil {
-		return nil, err
-	}
-	select {
-	case a := <-answered:
-		if a.Code != "" {
-			return nil, &protocol.Problem{Code: a.Code, Message: a.Message}
-		}
-		return bytes.TrimPrefix(a.Body, []byte{urgentMark}), nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-}
-
-// answered hands an answer to who waits for it.
-func (n *Node) answered(a *overlay.Answered) {
-	if waiting, ok := n.calls.LoadAndDelete(a.Call); ok {
-		waiting.(chan *overlay.Answered) <- a // holds one, and gets one
-	}
-}
-
-// asked answers a question of another broker, beside the broker's goroutine.
-func (n *Node) asked(a *overlay.Asked) {
-	if !admits(int(n.answering.Add(1)), a.Body) {
-		n.answering.Add(-1)
-		n.queue.must(item{in: &overlay.Answer{From: a.From, Call: a.Call, Code: protocol.Overloaded, Message: "broker " + string(n.config.Overlay.ID) + " has too many pending requests"}})
-		return
-	}
-	n.running.Go(func() {
-		defer n.answering.Add(-1)
-		ctx, cancel := context.WithTimeout(n.asking, time.Duration(a.Left)*time.Microsecond)
-		defer cancel()
-		answer := &overlay.Answer{From: a.From, Call: a.Call}
-		var err error
-		if answer.Body, err = n.answer(ctx, a.Body); err != nil {
-			answer.Body, answer.Code, answer.Message = nil, protocol.Unavailable, err.Error()
-			if p := (*protocol.Problem)(nil); errors.As(err, &p) {
-				answer.Code, answer.Message = p.Code, p.Message
-			}
-		}
-		if isUrgent(a.Body) {
-			answer.Body = markUrgent(answer.Body)
-		}
-		_ = n.post(n.asking, item{in: answer}, isUrgent(a.Body)) // a node that ends answers nothing
-	})
-}
-
-// admits reports whether there is room for a question. Holds and patterns have a reserve.
-func admits(pending int, body []byte) bool {
-	if pending <= maxAnswering {
-		return true
-	}
-	var q struct{ Command protocol.Command }
-	if pending > maxAnswering+holdReserve || json.Unmarshal(body, &q) != nil {
-		return false
-	}
-	return q.Command.Name == protocol.CommandHold || q.Command.HasPattern()
-}
-
-// refused takes what has become of a robot's name in the network.
-func (n *Node) refused(r *overlay.RobotRefused) {
-	defer n.supplies.events.Add(1)
-	n.names.Store(r.Robot, r)
-	switch {
-	case r.Fleet: // the fleet tells of what moves
-		if !r.Refused {
-			n.names.Delete(r.Robot)
-		}
-	case r.Refused:
-		n.log.Error("robot refused: another broker reads one of the same name; give one of them another name", "robot", r.Robot, "broker", r.Holder)
-	case r.Rival != "":
-		n.log.Warn("another broker's robot was refused because a robot here has the same name", "robot", r.Robot, "broker", r.Rival)
-	default:
-		n.names.Delete(r.Robot)
-		n.log.Info("robot accepted: no other broker has its name now", "robot", r.Robot)
-	}
-}
-
-// name returns what has become of a robot's name; nil if no other broker has it.
-func (n *Node) name(robot string) *overlay.RobotRefused {
-	if r, ok := n.names.Load(robot); ok {
-		return r.(*overlay.RobotRefused)
-	}
-	return nil
-}
-
-// reads reports whether a robot of that name is one of this broker, and in force.
-func (n *Node) reads(robot string) bool {
-	r := n.name(robot)
-	return n.robots.Reads(robot) && (r == nil || !r.Refused)
+	Orders   *orderNews       `json:"orders,omitempty"`
+	Members  *membersQuestion `json:"members,omitempty"`
+	Supplies *blind.Cursor    `json:"supplies,omitempty"` // asks for the blind.Changes after it, instead of List
+	Skips    bool             `json:"skips,omitempty"`    // with Supplies: the asker knows blind.Robot.Skips
 }
 
 // answer carries out what another broker asks for. It has checked the rights
 // of who asked there.
-func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
-	var q question
-	if err := json.Unmarshal(body, &q); err != nil {
-		return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "request from another broker: " + err.Error()}
-	}
+func (n *Node) answer(ctx context.Context, q *question) ([]byte, error) {
 	if q.Clock != "" {
 		return json.Marshal(clockAnswer{Nonce: q.Clock, Clock: n.clockID(), Time: n.clockAt(time.Now())})
-	}
-	if q.Why != nil {
-		return n.answerWhy(ctx, q)
 	}
 	if q.Orders != nil {
 		return n.answerOrders(q.Orders)
@@ -177,13 +50,6 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 	}
 	if q.Supplies != nil {
 		return n.answerSupplies(ctx, *q.Supplies, q.Skips)
-	}
-	if q.Publishing != nil {
-		result, err := n.hosting.Answer(ctx, q.Publishing)
-		if err != nil {
-			return nil, err
-		}
-		return json.Marshal(result)
 	}
 	if q.Command != nil && q.Command.HasPattern() {
 		part, err := n.answerPattern(ctx, attach.Grant{Robots: q.Robots}, *q.Command)
@@ -215,7 +81,7 @@ func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Comma
 	if m.Name == protocol.CommandHold {
 		defer n.awaitExchange(ctx)
 	}
-	if !n.networked() || n.reads(m.Robot) {
+	if !n.peers.IsLinked() || n.peers.Reads(m.Robot) {
 		return n.deliverNamed(ctx, e)
 	}
 	if lifetime, limited := m.Lifetime(); limited && !e.Sender.Release && time.Since(e.Ticket.Issued) >= lifetime {
@@ -256,14 +122,14 @@ func (n *Node) forwardCommand(ctx context.Context, to overlay.BrokerID, grant at
 // listElsewhere asks all brokers in reach for a list of theirs. Of those that
 // do not answer failed tells.
 func listElsewhere[T any](ctx context.Context, n *Node, what string, grant attach.Grant, failed func(overlay.BrokerID, error)) ([]T, error) {
-	if !n.networked() {
+	if !n.peers.IsLinked() {
 		return nil, nil
 	}
 	var others []overlay.BrokerID
 	if err := n.ask(ctx, func() { others = n.broker.Reachable() }); err != nil {
 		return nil, err
 	}
-	within, cancel := context.WithTimeout(ctx, listTime)
+	within, cancel := context.WithTimeout(ctx, peers.ListTime)
 	defer cancel()
 	type answer struct {
 		from overlay.BrokerID
@@ -294,4 +160,11 @@ func listElsewhere[T any](ctx context.Context, n *Node, what string, grant attac
 		list = append(list, a.list...)
 	}
 	return list, ctx.Err()
+}
+
+func (n *Node) askBroker(ctx context.Context, to overlay.BrokerID, robot string, q question) (json.RawMessage, error) {
+	if q.Command != nil || q.Clock != "" || q.Orders != nil {
+		return n.peers.AskUrgently(ctx, to, robot, q)
+	}
+	return n.peers.Ask(ctx, to, robot, q)
 }

@@ -20,6 +20,7 @@ import (
 	"callboard/bridge/few"
 	"callboard/bridge/internal/hosting"
 	"callboard/bridge/metric"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/bridge/shadow"
@@ -59,17 +60,16 @@ type item struct {
 type Node struct {
 	busySince atomic.Int64 // see Busy; 0: it is not
 
-	config     Config
-	log        *slog.Logger
-	queue      *queue[item]
-	jobs       *queue[*job]     // conditions to compile
-	installs   *queue[*install] // changes of the matcher to carry out
-	robots     *robots.Robots
-	links      Links         // nil: a broker without neighbours
-	robotNews  chan struct{} // holds one
-	restored   chan struct{} // closed once an earlier life is back
-	standalone atomic.Bool   // see SetStandalone
-	rests      atomic.Bool   // it only restores, until Begin
+	config    Config
+	log       *slog.Logger
+	queue     *queue[item]
+	jobs      *queue[*job]     // conditions to compile
+	installs  *queue[*install] // changes of the matcher to carry out
+	robots    *robots.Robots
+	links     Links         // nil: a broker without neighbours
+	robotNews chan struct{} // holds one
+	restored  chan struct{} // closed once an earlier life is back
+	rests     atomic.Bool   // it only restores, until Begin
 
 	// stepping is held by whoever has the state machine take something in or
 	// carries out what it says; all below is under it.
@@ -101,12 +101,7 @@ type Node struct {
 	conns    map[overlay.Conn]*conn
 	lastConn atomic.Uint64
 
-	names     sync.Map // robot → *overlay.RobotRefused: names that another broker has too
-	calls     sync.Map // number → chan *overlay.Answered: questions to other brokers
-	lastCall  atomic.Uint64
-	answering atomic.Int64    // questions of other brokers
-	asking    context.Context // of those: until Run ends
-	running   sync.WaitGroup  // those that are being answered
+	running sync.WaitGroup // goroutines that Run waits for
 
 	owed     owedStops
 	exchange exchange
@@ -121,6 +116,7 @@ type Node struct {
 	supplies     supplies
 	blindness    blindness
 	skips        skips
+	peers        *peers.Network
 	hosting      *hosting.Service
 	members      membership
 	commands     commands
@@ -181,6 +177,7 @@ func New(c Config) (*Node, error) {
 		exchange:  exchange{review: make(chan struct{}, 1), partners: map[overlay.BrokerID]*partner{}},
 		urgent:    urgentInputs{ready: make(chan struct{}, 1)},
 	}
+	n.peers = newNetwork(n)
 	n.hosting = newHosting(n)
 	n.store(c.Store)
 	n.blindness.init(c.Matcher, broker)
@@ -223,10 +220,6 @@ func (n *Node) Begin(s Store, lost bool, goOn []string) {
 	n.rests.Store(false)
 }
 
-// Attach gives the node its robots and its links (nil without neighbours),
-// before Run.
-func (n *Node) Attach(r *robots.Robots, l Links) { n.robots, n.links = r, l }
-
 // instant is the time that the state machine goes by.
 func (n *Node) instant() overlay.Instant { return overlay.Instant(n.config.Clock.Micro()) }
 
@@ -237,7 +230,7 @@ func (n *Node) Run(ctx context.Context) error {
 		return errors.New("node: no robots attached")
 	}
 	answering, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	n.asking = answering
+	n.peers.Lifetime = answering
 	defer n.running.Wait()
 	defer cancel()
 	n.timer = time.NewTimer(0)
@@ -591,14 +584,15 @@ func (n *Node) do(out overlay.Output, now bool) {
 			c.out.Close(o.Code, o.Reason)
 		}
 	case *overlay.RobotRefused:
-		n.refused(o)
+		n.peers.NoteRefusal(o)
+		n.supplies.events.Add(1)
 		n.robots.Poses().Refuse(o.Robot, o.Refused)
 	case *overlay.QueueDoubled:
 		n.log.Warn("another broker declares the same queue; remove it from one of the configurations", "queue", o.Queue, "broker", o.Rival, "tasks_go_to", o.Holder)
 	case *overlay.Asked:
-		n.asked(o)
+		n.peers.Asked(o)
 	case *overlay.Answered:
-		n.answered(o)
+		n.peers.Answered(o)
 	case *overlay.Install:
 		n.prepareInstall(o)
 	case *overlay.Uninstall:

@@ -35,7 +35,7 @@ func (n *Node) learnOdometry(ctx context.Context, subs ...*subscribe.Subscriptio
 
 // learnPlacements fetches the worlds and pose sources of other brokers' robots.
 func (n *Node) learnPlacements(ctx context.Context) {
-	if last := n.odometryAt.Load(); !n.networked() || last != nil && time.Since(*last) < odometryReuse {
+	if last := n.odometryAt.Load(); !n.peers.IsLinked() || last != nil && time.Since(*last) < odometryReuse {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, odometryWait)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
@@ -35,7 +36,7 @@ func (n *Node) expandForOldBroker(ctx context.Context, to overlay.BrokerID, gran
 			names = append(names, r.Robot)
 		}
 	}
-	part.Robots = e.forEach(names, maxAnswering/2, func(one *envelope) (any, error) {
+	part.Robots = e.forEach(names, peers.MaxAnswering/2, func(one *envelope) (any, error) {
 		if one.Name == "stop" {
 			return n.forwardCommand(ctx, to, grant, one)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -99,7 +100,7 @@ func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelo
 		part, err := n.deliverPattern(ctx, grant, *e)
 		parts.add(n.config.Overlay.ID, part, err)
 	})
-	others, err := n.reachable(ctx)
+	others, err := n.peers.ReachableUrgently(ctx)
 	for _, id := range others {
 		asking.Go(func() {
 			part, err := n.forwardPattern(ctx, id, grant, e)
@@ -150,7 +151,7 @@ func (n *Node) answerPattern(ctx context.Context, grant attach.Grant, e envelope
 
 // addUnconfirmed adds a failure for each known robot that matches and has no result.
 func (n *Node) addUnconfirmed(ctx context.Context, grant attach.Grant, m protocol.Command, results map[string]protocol.RobotResult) {
-	ctx, cancel := context.WithTimeout(ctx, 2*listTime) // a stalled store delays lists
+	ctx, cancel := context.WithTimeout(ctx, 2*peers.ListTime) // a stalled store delays lists
 	defer cancel()
 	known, _ := n.wholeRobots(ctx, grant) // without a list, the result still names the brokers
 	for _, entry := range known {
@@ -165,7 +166,7 @@ func (n *Node) addUnconfirmed(ctx context.Context, grant attach.Grant, m protoco
 
 // forwardPattern returns another broker's part.
 func (n *Node) forwardPattern(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (part patternPart, err error) {
-	ctx, cancel := context.WithTimeout(ctx, e.patternTime()+listTime)
+	ctx, cancel := context.WithTimeout(ctx, e.patternTime()+peers.ListTime)
 	defer cancel()
 	body, err := n.askBroker(ctx, to, "", question{Command: e, Robots: grant.Robots, Token: grant.Token})
 	if err == nil {
@@ -182,7 +183,7 @@ func (e *envelope) patternTime() time.Duration {
 	if e.TTL > 0 {
 		return e.answerTime()
 	}
-	return answerTime / 2
+	return peers.AnswerTime / 2
 }
 
 // deliverPattern returns this broker's part.
@@ -197,7 +198,7 @@ func (n *Node) deliverPattern(ctx context.Context, grant attach.Grant, e envelop
 		e.Time = n.clockAt(issued)
 	}
 	names := slices.DeleteFunc(n.robots.Commandable(), func(robot string) bool {
-		name := n.name(robot)
+		name := n.peers.Contest(robot)
 		movedAway := name != nil && name.Refused && name.Fleet
 		return movedAway || !grant.Allows(robot) || !e.Matches(robot)
 	})
@@ -207,7 +208,7 @@ func (n *Node) deliverPattern(ctx context.Context, grant attach.Grant, e envelop
 	if fleet := n.config.FleetRobots; fleet != nil {
 		part.Fleet = slices.DeleteFunc(slices.Clone(fleet()), func(robot string) bool { return !grant.Allows(robot) || !e.Matches(robot) })
 	}
-	part.Unreachable, err = n.unreachableBrokers(ctx)
+	part.Unreachable, err = n.peers.UnreachableBrokers(ctx)
 	return part, err
 }
 
@@ -228,30 +229,4 @@ func (e *envelope) forEach(robots []string, atOnce int, run func(*envelope) (any
 	}
 	running.Wait()
 	return results
-}
-
-// unreachableBrokers returns the brokers that this one knows of and has no route to.
-func (n *Node) unreachableBrokers(ctx context.Context) ([]string, error) {
-	if !n.networked() {
-		return nil, nil
-	}
-	missing := map[string]bool{}
-	for _, neighbour := range n.neighbours() { // it may never have connected
-		missing[neighbour.ID] = true
-	}
-	err := n.askUrgently(ctx, func() {
-		for _, state := range n.broker.LinkStates() {
-			missing[string(state.Broker)] = true
-		}
-		for _, robot := range n.broker.UnreachableRobots() {
-			missing[string(robot.Broker)] = true
-		}
-		for _, id := range append(n.broker.Reachable(), n.config.Overlay.ID) {
-			delete(missing, string(id))
-		}
-	})
-	if err != nil {
-		return nil, err
-	}
-	return slices.Sorted(maps.Keys(missing)), nil
 }

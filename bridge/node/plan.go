@@ -16,7 +16,7 @@ const maxSharedPlan = 16 << 20
 // RemotePlan returns a world's floor plan, as JSON, from another broker that reads a
 // robot there which the grant covers.
 func (n *Node) RemotePlan(ctx context.Context, world string, grant attach.Grant) ([]byte, bool) {
-	if !n.networked() || world == "" {
+	if !n.peers.IsLinked() || world == "" {
 		return nil, false
 	}
 	robots, err := n.wholeRobots(ctx, grant)

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"encoding/json"
-	"time"
 
 	"callboard/bridge/internal/hosting"
 	"callboard/bridge/overlay"
@@ -15,15 +14,5 @@ func poll[T any](ctx context.Context, n *Node, questionFor func(overlay.BrokerID
 	ask := func(ctx context.Context, to overlay.BrokerID, robot string, q *question) (json.RawMessage, error) {
 		return n.askBroker(ctx, to, robot, *q)
 	}
-	return hosting.Poll[T](ctx, hostingNetwork{n}.Reachable(ctx), questionFor, ask)
-}
-
-// pause waits, and reports false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return hosting.Poll[T](ctx, n.peers.Reachable(ctx), questionFor, ask)
 }

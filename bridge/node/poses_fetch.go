@@ -53,7 +53,7 @@ func (n *Node) fetchPoses(ctx context.Context) {
 		}
 		arguments := hub.Arguments()
 		for _, stage := range stages {
-			if !n.networked() {
+			if !n.peers.IsLinked() {
 				stage.SetUnheard(arguments, "")
 				stage.Open()
 			} else if fetchers[stage] == nil {

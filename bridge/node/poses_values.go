@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/internal/blind"
 	"callboard/bridge/internal/poses"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -134,7 +135,7 @@ func (f *fetcher) listRobots(ctx context.Context, broker string) {
 				}
 			}})
 		}
-		if !pause(ctx, wait) {
+		if !peers.Pause(ctx, wait) {
 			return
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge/internal/hosting"
 	"callboard/bridge/internal/published"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/subscribe"
@@ -60,7 +61,7 @@ func newHosting(n *Node) *hosting.Service {
 	heartbeat, session := n.broker.Periods()
 	own := &n.config.Overlay
 	c := hosting.Config{
-		Broker: &hostingBroker{node: n}, Network: hostingNetwork{n}, ID: own.ID, Memory: own.Memory, Clock: n.config.Clock, Logger: n.log,
+		Broker: &hostingBroker{node: n}, Network: hostingNetwork{n.peers, n.learnPlacements}, ID: own.ID, Memory: own.Memory, Clock: n.config.Clock, Logger: n.log,
 		Heartbeat: time.Duration(heartbeat) * time.Microsecond, SessionTime: time.Duration(session) * time.Microsecond,
 	}
 	if own.Mode != overlay.ModeEvery && own.Registry != own.ID {
@@ -78,7 +79,7 @@ type hostingBroker struct {
 func (b *hostingBroker) Commit(c hosting.Change) {
 	n := b.node
 	if c.IsRemoved {
-		n.names.Delete(c.Robot)
+		n.peers.ForgetName(c.Robot)
 	}
 	decoded := n.instant()
 	n.queue.must(item{ask: func() {
@@ -158,48 +159,38 @@ func (b *hostingBroker) FindSessions(ctx context.Context, sessions []string, fou
 }
 
 // hostingNetwork implements hosting.Network.
-type hostingNetwork struct{ node *Node }
-
-func (h hostingNetwork) IsLinked() bool { return h.node.networked() }
-
-func (h hostingNetwork) Contest(robot string) *overlay.RobotRefused { return h.node.name(robot) }
-
-func (h hostingNetwork) LearnWorlds(ctx context.Context) { h.node.learnPlacements(ctx) }
-
-func (h hostingNetwork) Reachable(ctx context.Context) []overlay.BrokerID {
-	var others []overlay.BrokerID
-	if !h.IsLinked() || h.node.ask(ctx, func() { others = h.node.broker.Reachable() }) != nil {
-		return nil
-	}
-	return others
+type hostingNetwork struct {
+	*peers.Network
+	learnWorlds func(context.Context)
 }
+
+func (h hostingNetwork) LearnWorlds(ctx context.Context) { h.learnWorlds(ctx) }
 
 func (h hostingNetwork) Unreachable(ctx context.Context) (brokers []string, isWhole bool) {
 	if !h.IsLinked() {
 		return nil, true
 	}
-	n := h.node
 	var states []overlay.LinkState
-	if n.ask(ctx, func() { states = n.broker.LinkStates() }) != nil {
+	if h.Inspect(ctx, func(broker *overlay.Broker) { states = broker.LinkStates() }) != nil {
 		return nil, false
 	}
-	known := slices.Clone(n.neighbourIDs())
+	known := h.NeighbourIDs()
 	for _, state := range states {
 		known = append(known, string(state.Broker))
 	}
-	reachable := append(h.Reachable(ctx), n.config.Overlay.ID)
+	reachable := append(h.Reachable(ctx), h.ID)
 	brokers = slices.DeleteFunc(known, func(id string) bool { return slices.Contains(reachable, overlay.BrokerID(id)) })
 	slices.Sort(brokers)
 	return slices.Compact(brokers), len(brokers) == 0
 }
 
 func (h hostingNetwork) Ask(ctx context.Context, to overlay.BrokerID, robot string, q *hosting.Question) (json.RawMessage, error) {
-	return h.node.askBroker(ctx, to, robot, question{Publishing: q})
+	return h.Network.Ask(ctx, to, robot, &publishingQuestion{Publishing: *q})
 }
 
 func (h hostingNetwork) Claim(ctx context.Context, robot string) hosting.Claim {
 	var c hosting.Claim
-	if h.node.ask(ctx, func() { c.Broker, c.Turn, c.World, c.IsPublished = h.node.broker.PublishedClaim(robot) }) != nil {
+	if h.Inspect(ctx, func(broker *overlay.Broker) { c.Broker, c.Turn, c.World, c.IsPublished = broker.PublishedClaim(robot) }) != nil {
 		return hosting.Claim{}
 	}
 	return c
@@ -221,4 +212,19 @@ func fieldWarning(local *robots.Robots, program *subscribe.Subscription) string 
 		return ""
 	}
 	return "nobody has published custom." + strings.Join(unknown[:min(len(unknown), named)], ", custom.") + " yet"
+}
+
+type publishingQuestion struct {
+	peers.Scope
+	Publishing hosting.Question `json:"publishing"`
+}
+
+func handlePublishing(network *peers.Network, hosts *hosting.Service) {
+	peers.Handle(network, "publishing", func(ctx context.Context, q *publishingQuestion) ([]byte, error) {
+		result, err := hosts.Answer(ctx, &q.Publishing)
+		if err != nil {
+			return nil, err
+		}
+		return json.Marshal(result)
+	})
 }

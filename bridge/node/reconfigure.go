@@ -15,11 +15,9 @@ func (n *Node) Reconfigure(change *overlay.Reconfigure) {
 
 // SetStandalone sets whether the node's links are unused, so that all robots are local.
 func (n *Node) SetStandalone(standalone bool) {
-	n.standalone.Store(standalone)
+	n.peers.Standalone.Store(standalone)
 	select {
 	case n.robotNews <- struct{}{}: // the receiver must call RobotNews again
 	default:
 	}
 }
-
-func (n *Node) networked() bool { return n.links != nil && !n.standalone.Load() }

@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/internal/blind"
 	"callboard/bridge/internal/fair"
 	"callboard/bridge/metric"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe"
 )
@@ -101,7 +102,7 @@ func (s *skips) list(grant attach.Grant) []SkippedClient {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := slices.SortedFunc(maps.Values(s.clients), func(a, b SkippedClient) int { return cmp.Compare(a.Client, b.Client) })
-	return slices.DeleteFunc(all, func(c SkippedClient) bool { return !own(grant, c.owner) })
+	return slices.DeleteFunc(all, func(c SkippedClient) bool { return !peers.MaySee(grant, c.owner) })
 }
 
 var (

@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/sender"
 	"callboard/bridge/internal/transit"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -49,7 +50,7 @@ func (n *Node) restoreOrders() {
 	}
 	n.owed.mu.Unlock()
 	book := n.orders()
-	book.Start(string(n.config.Overlay.ID), uint64(n.instant()), n.networked())
+	book.Start(string(n.config.Overlay.ID), uint64(n.instant()), n.peers.IsLinked())
 	book.Merge(state)
 	for _, h := range book.Standing() {
 		n.log.Warn("a hold on a pattern is standing; it holds each matching robot until it is released",
@@ -155,5 +156,5 @@ func withWarnings(result any, warnings ...string) any {
 
 // standingHolds returns the orders that a token may see.
 func (n *Node) standingHolds(grant attach.Grant) []protocol.HoldEntry {
-	return n.orders().Standing().Select(func(h holds.Hold) bool { return own(grant, h.Token) }).Entries()
+	return n.orders().Standing().Select(func(h holds.Hold) bool { return peers.MaySee(grant, h.Token) }).Entries()
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/internal/holds"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -107,7 +108,7 @@ func (n *Node) exchangeOrders(ctx context.Context) {
 	defer review.Stop()
 	for {
 		version, changed := n.orders().Watch()
-		reachable, err := n.reachable(ctx)
+		reachable, err := n.peers.ReachableUrgently(ctx)
 		if err != nil {
 			return
 		}
@@ -128,18 +129,6 @@ func (n *Node) exchangeOrders(ctx context.Context) {
 	}
 }
 
-// reachable returns the other brokers that have a route, without waiting for the store or a backlog.
-func (n *Node) reachable(ctx context.Context) (others []overlay.BrokerID, err error) {
-	if !n.networked() {
-		return nil, nil
-	}
-	var found []overlay.BrokerID
-	if err := n.askUrgently(ctx, func() { found = n.broker.Reachable() }); err != nil {
-		return nil, err
-	}
-	return found, nil
-}
-
 // exchangeIfBehind starts an exchange with a broker that lacks a version. It requires exchange.mu.
 func (n *Node) exchangeIfBehind(ctx context.Context, id overlay.BrokerID, version holds.Version) {
 	x := &n.exchange
@@ -156,12 +145,12 @@ func (n *Node) exchangeIfBehind(ctx context.Context, id overlay.BrokerID, versio
 	n.running.Go(func() {
 		defer x.wake()
 		if asksAgain {
-			pause(ctx, exchangeRetry/4)
+			peers.Pause(ctx, exchangeRetry/4)
 		}
 		answer, err := n.sendOrders(ctx, id, withOrders)
 		isOld := err != nil && protocol.ProblemOf(err).Code == protocol.BadMessage
 		if err != nil && !isOld {
-			pause(ctx, exchangeRetry)
+			peers.Pause(ctx, exchangeRetry)
 			x.update(func() { p.isBusy = false })
 			return
 		}
@@ -182,7 +171,7 @@ func (n *Node) ownNews(withOrders bool) *orderNews {
 
 // sendOrders sends the book to a broker, and merges that broker's.
 func (n *Node) sendOrders(ctx context.Context, to overlay.BrokerID, withOrders bool) (answer orderNews, err error) {
-	ctx, cancel := context.WithTimeout(ctx, listTime)
+	ctx, cancel := context.WithTimeout(ctx, peers.ListTime)
 	defer cancel()
 	body, err := n.askBroker(ctx, to, "", question{Orders: n.ownNews(withOrders)})
 	if err != nil {
@@ -226,11 +215,11 @@ func (n *Node) endSpentOrders(ctx context.Context) {
 	if answers[0] == nil {
 		return
 	}
-	reachable, err := n.reachable(ctx)
+	reachable, err := n.peers.ReachableUrgently(ctx)
 	if err != nil {
 		return
 	}
-	if missing, err := n.unreachableBrokers(ctx); err != nil || len(missing) > 0 {
+	if missing, err := n.peers.UnreachableBrokers(ctx); err != nil || len(missing) > 0 {
 		return
 	}
 	x := &n.exchange
@@ -269,11 +258,11 @@ func (n *Node) awaitNeighbours(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}
-	within, cancel := context.WithTimeout(ctx, listTime)
+	within, cancel := context.WithTimeout(ctx, peers.ListTime)
 	defer cancel()
 	if n.config.FindsNeighbours {
 		x.await(within, func() bool { return len(x.partners) > 0 })
-		within, cancel = context.WithTimeout(ctx, listTime)
+		within, cancel = context.WithTimeout(ctx, peers.ListTime)
 		defer cancel()
 	}
 	isUnheard := func(one Neighbour) bool { return one.Up && x.partners[overlay.BrokerID(one.ID)] == nil }

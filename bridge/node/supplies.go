@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge/internal/blind"
 	"callboard/bridge/internal/poses"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/subscribe/protocol"
@@ -57,7 +58,7 @@ func (n *Node) refreshRobots() {
 	} else if changes == s.changes {
 		return
 	}
-	all := slices.DeleteFunc(n.robots.Supplies(), func(r blind.Robot) bool { return !n.reads(r.Name) })
+	all := slices.DeleteFunc(n.robots.Supplies(), func(r blind.Robot) bool { return !n.peers.Reads(r.Name) })
 	n.identifySkipped(all)
 	s.board.SetRobots(all)
 	worlds := map[string][]string{}
@@ -92,7 +93,7 @@ func (n *Node) answerSupplies(ctx context.Context, c blind.Cursor, knowsSkips bo
 			}
 			return json.Marshal(changes)
 		}
-		if !pause(ctx, n.untilMultiple(blindEvery)) {
+		if !peers.Pause(ctx, n.untilMultiple(blindEvery)) {
 			return nil, ctx.Err()
 		}
 	}
@@ -185,7 +186,7 @@ func (n *Node) survey(ctx context.Context, w *network) (all map[string]*blind.Ro
 
 // findPeers starts to poll new brokers, and reports whether the unreachable robots have changed.
 func (n *Node) findPeers(ctx context.Context, w *network) bool {
-	if !n.networked() || time.Since(w.askedAt) < supplyRetry {
+	if !n.peers.IsLinked() || time.Since(w.askedAt) < supplyRetry {
 		return false
 	}
 	var reachable []overlay.BrokerID
@@ -221,7 +222,7 @@ func (n *Node) poll(ctx context.Context, id overlay.BrokerID, p *peer) {
 			p.failing = time.Now()
 		}
 		p.mu.Unlock()
-		if !pause(ctx, wait) {
+		if !peers.Pause(ctx, wait) {
 			return
 		}
 	}
@@ -239,7 +240,7 @@ func supplyQuestion(c blind.Cursor) question {
 
 // askSupplies polls a broker once, and returns how long to wait before the next time.
 func (n *Node) askSupplies(ctx context.Context, id overlay.BrokerID, c blind.Cursor) (changes blind.Changes, wait time.Duration, err error) {
-	ctx, cancel := context.WithTimeout(ctx, supplyWait+listTime)
+	ctx, cancel := context.WithTimeout(ctx, supplyWait+peers.ListTime)
 	defer cancel()
 	body, err := n.askBroker(ctx, id, "", supplyQuestion(c))
 	if err != nil {

@@ -64,7 +64,7 @@ func lifetime(seconds float64) overlay.Duration {
 // execute carries out a command with a key, beside the broker's goroutine.
 func (n *Node) execute(o *overlay.Execute) {
 	n.running.Go(func() {
-		ctx, cancel := context.WithTimeout(n.asking, time.Duration(o.Left)*time.Microsecond)
+		ctx, cancel := context.WithTimeout(n.peers.Lifetime, time.Duration(o.Left)*time.Microsecond)
 		defer cancel()
 		done := &overlay.Executed{Task: o.Task}
 		var e envelope
@@ -75,7 +75,7 @@ func (n *Node) execute(o *overlay.Execute) {
 				done.Body = protocol.AppendJSON(nil, result)
 			}
 		}
-		if n.asking.Err() != nil {
+		if n.peers.Lifetime.Err() != nil {
 			return // whether it has been carried out is not known: the next life says so
 		}
 		if err != nil {
@@ -84,7 +84,7 @@ func (n *Node) execute(o *overlay.Execute) {
 				done.Code, done.Message = p.Code, p.Message
 			}
 		}
-		_ = n.queue.post(n.asking, item{in: done})
+		_ = n.queue.post(n.peers.Lifetime, item{in: done})
 	})
 }
 

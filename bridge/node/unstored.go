@@ -4,24 +4,13 @@ import (
 	"context"
 	"slices"
 
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
 
 // No stop may wait for the store. What carries one therefore overtakes both the inputs and the
-// outputs that wait: the hello of an anonymous client, and the calls of brokers with urgentMark.
-
-// urgentMark starts the body of an urgent question, and of its answer. Any JSON reader skips it.
-const urgentMark = ' '
-
-func isUrgent(body []byte) bool { return len(body) > 0 && body[0] == urgentMark }
-
-func markUrgent(body []byte) []byte { return append([]byte{urgentMark}, body...) }
-
-// isUrgent reports whether a stop may depend on the question. It follows its sender's earlier commands.
-func (q *question) isUrgent() bool {
-	return q.Command != nil || q.Clock != "" || q.Orders != nil
-}
+// outputs that wait: the hello of an anonymous client, and the calls of brokers that are marked urgent.
 
 func isUrgentCall(m overlay.Message) bool {
 	routed, ok := m.(*overlay.RoutedMessage)
@@ -30,9 +19,9 @@ func isUrgentCall(m overlay.Message) bool {
 	}
 	switch call := routed.Body.(type) {
 	case *overlay.Call:
-		return isUrgent(call.Body)
+		return peers.IsUrgent(call.Body)
 	case *overlay.CallAnswer:
-		return isUrgent(call.Body)
+		return peers.IsUrgent(call.Body)
 	}
 	return false
 }
@@ -91,9 +80,9 @@ func (n *Node) doUnstored(out overlay.Output) overlay.Output {
 		welcome, isWelcome := o.Message.(*protocol.Welcome)
 		isUnstored = isWelcome && welcome.Client == ""
 	case *overlay.Asked:
-		isUnstored = isUrgent(o.Body)
+		isUnstored = peers.IsUrgent(o.Body)
 	case *overlay.Answered:
-		isUnstored = isUrgent(o.Body)
+		isUnstored = peers.IsUrgent(o.Body)
 	case *overlay.Frame:
 		return n.sendUrgentCalls(o)
 	}

@@ -7,9 +7,17 @@ import (
 	"fmt"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/hosting"
+	"callboard/bridge/node/internal/peers"
+	"callboard/bridge/robots"
 	"callboard/bridge/why"
 	"callboard/subscribe/protocol"
 )
+
+type whyQuestion struct {
+	peers.Scope
+	Why why.Question `json:"why"`
+}
 
 // whyAnswer is what another broker answers to a why.Question. A refusal keeps its position this way.
 type whyAnswer struct {
@@ -22,15 +30,15 @@ func (n *Node) Why(ctx context.Context, q why.Question, grant attach.Grant) (why
 	if !grant.Allows(q.Robot) {
 		return why.Answer{}, &protocol.Problem{Code: protocol.Forbidden, Message: fmt.Sprintf("the token does not allow robot %q", q.Robot)}
 	}
-	ctx, cancel := context.WithTimeout(ctx, listTime)
+	ctx, cancel := context.WithTimeout(ctx, peers.ListTime)
 	defer cancel()
-	if !n.networked() || n.reads(q.Robot) {
+	if !n.peers.IsLinked() || n.peers.Reads(q.Robot) {
 		return explainOwn(ctx, n.robots, n.hosting, q, grant.Robots)
 	}
 	// A broker that does not know Why takes the question for one about an unknown list.
-	body, err := n.askBroker(ctx, "", q.Robot, question{Why: &q, List: "why", Robots: grant.Robots, Token: grant.Token})
+	body, err := n.peers.Ask(ctx, "", q.Robot, &whyQuestion{Why: q, Scope: peers.Scope{List: "why", Robots: grant.Robots, Token: grant.Token}})
 	if errors.Is(err, context.DeadlineExceeded) {
-		return why.Answer{}, &protocol.Problem{Code: protocol.Unavailable, Message: fmt.Sprintf("the broker that reads %s did not answer within %v", q.Robot, listTime)}
+		return why.Answer{}, &protocol.Problem{Code: protocol.Unavailable, Message: fmt.Sprintf("the broker that reads %s did not answer within %v", q.Robot, peers.ListTime)}
 	}
 	if p, ok := errors.AsType[*protocol.Problem](err); ok && p.Code == protocol.BadMessage {
 		return why.Answer{}, &protocol.Problem{Code: protocol.Conflict, Message: fmt.Sprintf("the broker that reads %s is too old for why; upgrade it", q.Robot)}
@@ -48,13 +56,15 @@ func (n *Node) Why(ctx context.Context, q why.Question, grant attach.Grant) (why
 	return *reply.Answer, nil
 }
 
-func (n *Node) answerWhy(ctx context.Context, q question) ([]byte, error) {
-	answer, err := explainOwn(ctx, n.robots, n.hosting, *q.Why, q.Robots)
-	if refusal, ok := errors.AsType[*protocol.Problem](err); ok {
-		return json.Marshal(whyAnswer{Refusal: refusal})
-	}
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(whyAnswer{Answer: &answer})
+func handleWhy(network *peers.Network, local *robots.Robots, hosts *hosting.Service) {
+	peers.Handle(network, "why", func(ctx context.Context, q *whyQuestion) ([]byte, error) {
+		answer, err := explainOwn(ctx, local, hosts, q.Why, q.Robots)
+		if refusal, ok := errors.AsType[*protocol.Problem](err); ok {
+			return json.Marshal(whyAnswer{Refusal: refusal})
+		}
+		if err != nil {
+			return nil, err
+		}
+		return json.Marshal(whyAnswer{Answer: &answer})
+	})
 }

@@ -1,0 +1,114 @@
+package peers
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
+)
+
+// Limits of questions.
+const (
+	ListTime     = 2 * time.Second  // how long other brokers have to tell what they know
+	AnswerTime   = 10 * time.Second // and to carry out a command that names no lifetime
+	MaxAnswering = 1024             // questions of other brokers that are answered at a time
+	holdReserve  = 4096             // further ones; see admits
+)
+
+// urgentMark starts the body of an urgent question, and of its answer. Any JSON reader skips it.
+const urgentMark = ' '
+
+// IsUrgent reports whether a body is that of an urgent question, or of its answer.
+func IsUrgent(body []byte) bool { return len(body) > 0 && body[0] == urgentMark }
+
+func markUrgent(body []byte) []byte { return append([]byte{urgentMark}, body...) }
+
+// Ask has another broker answer a question, the one that reads the robot if none is named, and
+// waits for it.
+func (n *Network) Ask(ctx context.Context, to overlay.BrokerID, robot string, q any) (json.RawMessage, error) {
+	return n.call(ctx, to, robot, q, false)
+}
+
+// AskUrgently is Ask for a question that a stop may depend on. It overtakes all but other such questions.
+func (n *Network) AskUrgently(ctx context.Context, to overlay.BrokerID, robot string, q any) (json.RawMessage, error) {
+	return n.call(ctx, to, robot, q, true)
+}
+
+func (n *Network) call(ctx context.Context, to overlay.BrokerID, robot string, q any, urgent bool) (json.RawMessage, error) {
+	body, err := json.Marshal(q)
+	if err != nil {
+		return nil, fmt.Errorf("encoding a request to another broker: %w", err)
+	}
+	if urgent {
+		body = markUrgent(body)
+	}
+	until := n.Now() + overlay.Instant(AnswerTime/time.Microsecond)
+	if deadline, ok := ctx.Deadline(); ok {
+		until = overlay.Instant(n.Clock.MicroAt(deadline))
+	}
+	number := n.lastCall.Add(1)
+	answered := make(chan *overlay.Answered, 1)
+	n.calls.Store(number, answered)
+	defer n.calls.Delete(number)
+	if err := n.Post(ctx, &overlay.Ask{Call: number, To: to, Robot: robot, Body: body, Until: until}, IsUrgent(body)); err != nil {
+		return nil, err
+	}
+	select {
+	case a := <-answered:
+		if a.Code != "" {
+			return nil, &protocol.Problem{Code: a.Code, Message: a.Message}
+		}
+		return bytes.TrimPrefix(a.Body, []byte{urgentMark}), nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// Answered hands an answer to who waits for it.
+func (n *Network) Answered(a *overlay.Answered) {
+	if waiting, ok := n.calls.LoadAndDelete(a.Call); ok {
+		waiting.(chan *overlay.Answered) <- a // holds one, and gets one
+	}
+}
+
+// Asked answers a question of another broker, beside the broker's goroutine.
+func (n *Network) Asked(a *overlay.Asked) {
+	if !admits(int(n.answering.Add(1)), a.Body) {
+		n.answering.Add(-1)
+		n.Enqueue(&overlay.Answer{From: a.From, Call: a.Call, Code: protocol.Overloaded, Message: "broker " + string(n.ID) + " has too many pending requests"})
+		return
+	}
+	n.Running.Go(func() {
+		defer n.answering.Add(-1)
+		ctx, cancel := context.WithTimeout(n.Lifetime, time.Duration(a.Left)*time.Microsecond)
+		defer cancel()
+		answer := &overlay.Answer{From: a.From, Call: a.Call}
+		var err error
+		if answer.Body, err = n.Answer(ctx, a.Body); err != nil {
+			problem := protocol.ProblemOf(err)
+			answer.Body = nil
+			answer.Code = problem.Code
+			answer.Message = problem.Message
+		}
+		if IsUrgent(a.Body) {
+			answer.Body = markUrgent(answer.Body)
+		}
+		_ = n.Post(n.Lifetime, answer, IsUrgent(a.Body)) // a node that ends answers nothing
+	})
+}
+
+// admits reports whether there is room for a question. Holds and patterns have a reserve.
+func admits(pending int, body []byte) bool {
+	if pending <= MaxAnswering {
+		return true
+	}
+	var q struct{ Command protocol.Command }
+	if pending > MaxAnswering+holdReserve || json.Unmarshal(body, &q) != nil {
+		return false
+	}
+	return q.Command.Name == protocol.CommandHold || q.Command.HasPattern()
+}

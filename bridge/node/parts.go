@@ -1,0 +1,40 @@
+package node
+
+import (
+	"context"
+
+	"callboard/bridge/node/internal/peers"
+	"callboard/bridge/overlay"
+	"callboard/bridge/robots"
+)
+
+func newNetwork(n *Node) *peers.Network {
+	return &peers.Network{Config: peers.Config{
+		ID: n.config.Overlay.ID, Clock: n.config.Clock, Log: n.log, Running: &n.running,
+		Post: func(ctx context.Context, in overlay.Input, urgent bool) error {
+			return n.post(ctx, item{in: in}, urgent)
+		},
+		Enqueue: func(in overlay.Input) { n.queue.must(item{in: in}) },
+		Inspect: func(ctx context.Context, read func(*overlay.Broker)) error {
+			return n.ask(ctx, func() { read(n.broker) })
+		},
+		InspectUrgently: func(ctx context.Context, read func(*overlay.Broker)) error {
+			return n.askUrgently(ctx, func() { read(n.broker) })
+		},
+	}}
+}
+
+// Attach gives the node its robots and its links (nil without neighbours),
+// before Run.
+func (n *Node) Attach(r *robots.Robots, l Links) {
+	n.robots = r
+	n.links = l
+	if r == nil {
+		return // Run reports it
+	}
+	n.peers.Attach(l, r.Reads)
+	// The parts register their questions, in order of precedence.
+	handleWhy(n.peers, r, n.hosting)
+	handlePublishing(n.peers, n.hosting)
+	peers.Handle(n.peers, "", n.answer)
+}
