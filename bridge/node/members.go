@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/internal/memo"
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/node/internal/peers"
+	"callboard/bridge/node/internal/stored"
 	"callboard/bridge/overlay"
 )
 
@@ -47,7 +48,7 @@ func (n *Node) startMembers(ctx context.Context) {
 		m.stored[key] = true
 	}
 	n.remoteMembers().Restore(remote)
-	n.robots.Memory().KeepIn(&recordStore{restored: local, store: n.config.Store, awaitStored: n.awaitStored})
+	n.robots.Memory().KeepIn(&stored.Records{Restored: local, Mirror: n.stored})
 	n.running.Go(func() { n.mirrorMembers(ctx) })
 	n.running.Go(func() { n.reviewMembers(ctx) })
 }

@@ -21,6 +21,7 @@ import (
 	"callboard/bridge/internal/hosting"
 	"callboard/bridge/metric"
 	"callboard/bridge/node/internal/peers"
+	"callboard/bridge/node/internal/stored"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/bridge/shadow"
@@ -103,7 +104,6 @@ type Node struct {
 
 	running sync.WaitGroup // goroutines that Run waits for
 
-	owed     owedStops
 	exchange exchange
 
 	odometryAt atomic.Pointer[time.Time] // see learnOdometry
@@ -117,6 +117,7 @@ type Node struct {
 	blindness    blindness
 	skips        skips
 	peers        *peers.Network
+	stored       *stored.Mirror
 	hosting      *hosting.Service
 	members      membership
 	commands     commands
@@ -173,12 +174,12 @@ func New(c Config) (*Node, error) {
 		compiled:  map[*overlay.Subscription]*subscribe.Subscription{},
 		conns:     map[overlay.Conn]*conn{},
 		lost:      map[string]uint64{},
-		owed:      owedStops{keys: map[string]bool{}, synced: map[robots.OwedStop]bool{}, orders: map[string]bool{}},
 		exchange:  exchange{review: make(chan struct{}, 1), partners: map[overlay.BrokerID]*partner{}},
 		urgent:    urgentInputs{ready: make(chan struct{}, 1)},
 	}
 	n.peers = newNetwork(n)
 	n.hosting = newHosting(n)
+	n.stored = stored.New(n.awaitStored)
 	n.store(c.Store)
 	n.blindness.init(c.Matcher, broker)
 	n.rests.Store(c.Sides != nil)
@@ -192,6 +193,7 @@ func New(c Config) (*Node, error) {
 // store has the broker's records go to a store.
 func (n *Node) store(s Store) {
 	n.config.Store = s
+	n.stored.Store = s
 	if s != nil {
 		n.kept = s.Changed()
 		n.terms, _ = s.(Terms)
@@ -204,7 +206,7 @@ func (n *Node) store(s Store) {
 func (n *Node) Restore(records []overlay.Record) {
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
-	n.restoreOwed(records)
+	n.stored.Restore(records)
 	n.hosting.Restore(records)
 	for some := range slices.Chunk(records, chunk) {
 		n.broker.Step(n.instant(), &overlay.Restore{Records: some})
@@ -432,7 +434,7 @@ func (n *Node) begin(ctx context.Context) bool {
 		}
 		n.take(now, &overlay.Restore{Records: some})
 	}
-	n.restoreOwed(n.config.Restore)
+	n.stored.Restore(n.config.Restore)
 	n.hosting.Restore(n.config.Restore)
 	n.hosting.RestoreTurns()
 	n.config.Restore = nil
@@ -443,7 +445,7 @@ func (n *Node) begin(ctx context.Context) bool {
 	}
 	n.carryOut()
 	if n.config.Lost {
-		n.assumeOwed()
+		n.stored.AssumeOwed()
 	}
 	for h := range n.followed.sets() { // of the active, which has not come to end them
 		if _, known := n.tested[h]; !known {

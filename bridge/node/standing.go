@@ -3,8 +3,6 @@ package node
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"callboard/bridge/attach"
@@ -12,7 +10,6 @@ import (
 	"callboard/bridge/internal/sender"
 	"callboard/bridge/internal/transit"
 	"callboard/bridge/node/internal/peers"
-	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
 
@@ -42,13 +39,10 @@ func (n *Node) acceptOnce(grant attach.Grant, e *envelope) {
 
 // restoreOrders opens the book with the stored orders, and lists those that stand.
 func (n *Node) restoreOrders() {
-	n.owed.mu.Lock()
-	state, unread := holds.ParseKeys(slices.Sorted(maps.Keys(n.owed.orders)))
+	state, unread := n.stored.RestoreOrders()
 	for _, key := range unread {
 		n.log.Error("a stored hold on a pattern cannot be read; check the holds", "record", key)
-		delete(n.owed.orders, key) // so it stays in the store
 	}
-	n.owed.mu.Unlock()
 	book := n.orders()
 	book.Start(string(n.config.Overlay.ID), uint64(n.instant()), n.peers.IsLinked())
 	book.Merge(state)
@@ -62,8 +56,8 @@ func (n *Node) restoreOrders() {
 func (n *Node) keepOrders(ctx context.Context) {
 	for {
 		_, changed := n.orders().Watch()
-		if len(n.orderChanges()) > 0 {
-			if err := n.storeKeys(ctx, n.orderChanges); err != nil && ctx.Err() == nil {
+		if len(n.stored.OrderChanges(n.orders())) > 0 {
+			if err := n.stored.StoreOrders(ctx, n.orders()); err != nil && ctx.Err() == nil {
 				n.log.Warn("could not store the standing holds", "error", err)
 			}
 		}
@@ -75,31 +69,13 @@ func (n *Node) keepOrders(ctx context.Context) {
 	}
 }
 
-// orderChanges returns the records that the store lacks of the book.
-func (n *Node) orderChanges() (records []overlay.Record) {
-	wanted := n.orders().State().Keys()
-	n.owed.mu.Lock()
-	defer n.owed.mu.Unlock()
-	for key := range n.owed.orders {
-		if !wanted[key] {
-			records = append(records, overlay.NewHoldRecord(key, false))
-		}
-	}
-	for key := range wanted {
-		if !n.owed.orders[key] {
-			records = append(records, overlay.NewHoldRecord(key, true))
-		}
-	}
-	return records
-}
-
 // settleOrders follows a command that has changed the orders. It returns a warning unless they are stored.
 func (n *Node) settleOrders(ctx context.Context) (warnings []string) {
 	n.awaitExchange(ctx)
 	ctx, cancel := context.WithTimeout(ctx, orderStoreTime)
 	defer cancel()
 	n.endSpentOrders(ctx)
-	if err := n.storeKeys(ctx, n.orderChanges); err != nil {
+	if err := n.stored.StoreOrders(ctx, n.orders()); err != nil {
 		return []string{fmt.Sprintf("broker %s has not stored this change of the standing holds, so its restart may undo it: %v", n.config.Overlay.ID, err)}
 	}
 	return nil

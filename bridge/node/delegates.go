@@ -1,0 +1,40 @@
+package node
+
+import (
+	"context"
+
+	"callboard/bridge/robots"
+)
+
+// Owed reports whether a robot is owed a stop. It is valid once Restored is closed.
+func (n *Node) Owed(robot string) bool {
+	return n.stored.Owed(robot)
+}
+
+// OwedStops returns all stops that are owed. It is valid once Restored is closed.
+func (n *Node) OwedStops() []robots.OwedStop {
+	return n.stored.OwedStops()
+}
+
+// Owe is OweStops for a robot whose devices are unknown.
+func (n *Node) Owe(ctx context.Context, robot string, owed bool) error {
+	return n.OweStops(ctx, []robots.OwedStop{{Robot: robot}}, owed)
+}
+
+// OweStops records whether stops are owed, and waits until the record would survive a
+// crash or a takeover. After an error it may still be stored. Clearing succeeds even
+// on a full disk, because losing that record causes only a needless stop.
+func (n *Node) OweStops(ctx context.Context, stops []robots.OwedStop, due bool) error {
+	return n.stored.OweStops(ctx, stops, due)
+}
+
+// StoredHolds returns the holds in the store. It is valid once Restored is closed.
+func (n *Node) StoredHolds() []robots.StoredHold {
+	return n.stored.StoredHolds()
+}
+
+// StoreHolds adds and removes holds in one batch, and waits until it would survive a
+// takeover or a power cut. After an error it may still be stored.
+func (n *Node) StoreHolds(ctx context.Context, add, remove []robots.StoredHold) error {
+	return n.stored.StoreHolds(ctx, add, remove)
+}
