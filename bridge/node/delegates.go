@@ -3,7 +3,11 @@ package node
 import (
 	"context"
 
+	"callboard/bridge/attach"
+	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/transit"
 	"callboard/bridge/robots"
+	"callboard/subscribe/protocol"
 )
 
 // Owed reports whether a robot is owed a stop. It is valid once Restored is closed.
@@ -37,4 +41,12 @@ func (n *Node) StoredHolds() []robots.StoredHold {
 // takeover or a power cut. After an error it may still be stored.
 func (n *Node) StoreHolds(ctx context.Context, add, remove []robots.StoredHold) error {
 	return n.stored.StoreHolds(ctx, add, remove)
+}
+
+// Accept fixes the place of a hold, take or release among all holds, and returns the context with
+// which to send it. Call it in the order of a connection's commands. It does not block.
+func (n *Node) Accept(ctx context.Context, grant attach.Grant, m protocol.Command) context.Context {
+	ticket := transit.From(ctx)
+	ticket.Accepted = n.orders.Accept(m, sender.From(ctx), grant)
+	return transit.With(ctx, ticket)
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"callboard/bridge/attach"
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/sender"
 	"callboard/bridge/internal/transit"
 	"callboard/bridge/node/internal/peers"
@@ -80,4 +82,33 @@ func (e *envelope) answerTime() time.Duration {
 
 func (e *envelope) dropped(why string) error {
 	return &protocol.Problem{Code: protocol.Unavailable, Message: fmt.Sprintf("%s: the command %.64q was dropped because %s", e.Robot, e.Name, why)}
+}
+
+// acceptOnce accepts a command that its client's broker has not.
+func (n *Node) acceptOnce(grant attach.Grant, e *envelope) {
+	if e.Ticket.Accepted == (holds.Request{}) {
+		e.Ticket.Accepted = n.orders.Accept(e.Command, e.Sender, grant)
+	}
+}
+
+// deliverNamed is deliver for a command that names its robot. A release of that may change orders.
+func (n *Node) deliverNamed(ctx context.Context, e *envelope) (any, error) {
+	if e.Name != protocol.CommandRelease {
+		return n.deliver(ctx, e)
+	}
+	before, _ := n.orders.Book.Watch()
+	result, err := n.deliver(ctx, e)
+	if after, _ := n.orders.Book.Watch(); after.Orders != before.Orders {
+		return withWarnings(result, n.orders.Settle(ctx)...), err
+	}
+	return result, err
+}
+
+// withWarnings adds warnings to the result of a hold or release.
+func withWarnings(result any, warnings ...string) any {
+	if len(warnings) == 0 {
+		return result
+	}
+	outcome := protocol.NewRobotResult("", result, nil)
+	return protocol.HoldResult{Warnings: append(outcome.Warnings, warnings...), Released: outcome.Released, LockedOut: protocol.IsLockedOut(result)}
 }

@@ -63,7 +63,7 @@ func (h *Neighbours) SetCosts(costs map[overlay.BrokerID]overlay.Cost) {
 func (h *Neighbours) Frame(neighbour overlay.BrokerID, session uint64, messages []overlay.Message) {
 	if states := linkStatesOf(messages); len(states) > 0 {
 		forget := h.node.urgent.noteQueued(&overlay.FrameReceived{Neighbour: neighbour, Session: session, Messages: states})
-		defer h.node.queue.must(item{ask: h.node.exchange.wake})
+		defer h.node.queue.must(item{ask: h.node.orders.Wake})
 		defer h.node.queue.must(item{ask: forget})
 	}
 	seal(messages)
@@ -98,7 +98,7 @@ func (h *Neighbours) Down(neighbour overlay.BrokerID, session uint64) {
 	defer h.mu.Unlock()
 	delete(h.sessions, neighbour)
 	h.node.queue.must(item{in: &overlay.LinkDown{Neighbour: neighbour, Session: session}})
-	h.node.queue.must(item{ask: h.node.exchange.wake})
+	h.node.queue.must(item{ask: h.node.orders.Wake})
 }
 
 // seal does beside the broker's goroutine what it need not do for each

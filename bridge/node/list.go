@@ -371,7 +371,7 @@ func (n *Node) listBroker(ctx context.Context, grant attach.Grant) (Broker, []ov
 		RegistryMode: string(cmp.Or(n.config.Overlay.Mode, overlay.ModeOne)), Registry: string(n.config.Overlay.Registry),
 		Neighbours: n.neighbours(), Coverage: n.config.Coverage, Sessions: []Session{}, Routes: []Route{},
 	}
-	b.Standing = n.standingHolds(grant)
+	b.Standing = n.orders.List(grant)
 	b.Skipped = n.skips.list(grant)
 	if b.RegistryMode == string(overlay.ModeOne) {
 		b.Registry = cmp.Or(b.Registry, b.ID)

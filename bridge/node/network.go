@@ -27,7 +27,6 @@ type question struct {
 	Queues  []string  `json:"queues,omitempty"` // likewise
 	Token   string    `json:"token,omitempty"`
 
-	Orders   *orderNews       `json:"orders,omitempty"`
 	Members  *membersQuestion `json:"members,omitempty"`
 	Supplies *blind.Cursor    `json:"supplies,omitempty"` // asks for the blind.Changes after it, instead of List
 	Skips    bool             `json:"skips,omitempty"`    // with Supplies: the asker knows blind.Robot.Skips
@@ -38,9 +37,6 @@ type question struct {
 func (n *Node) answer(ctx context.Context, q *question) ([]byte, error) {
 	if q.Clock != "" {
 		return json.Marshal(clockAnswer{Nonce: q.Clock, Clock: n.clockID(), Time: n.clockAt(time.Now())})
-	}
-	if q.Orders != nil {
-		return n.answerOrders(q.Orders)
 	}
 	if q.Plan != "" {
 		return n.answerPlan(q.Plan)
@@ -79,7 +75,7 @@ func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Comma
 		return n.commandPattern(ctx, grant, e)
 	}
 	if m.Name == protocol.CommandHold {
-		defer n.awaitExchange(ctx)
+		defer n.orders.AwaitExchange(ctx)
 	}
 	if !n.peers.IsLinked() || n.peers.Reads(m.Robot) {
 		return n.deliverNamed(ctx, e)
@@ -163,7 +159,7 @@ func listElsewhere[T any](ctx context.Context, n *Node, what string, grant attac
 }
 
 func (n *Node) askBroker(ctx context.Context, to overlay.BrokerID, robot string, q question) (json.RawMessage, error) {
-	if q.Command != nil || q.Clock != "" || q.Orders != nil {
+	if q.Command != nil || q.Clock != "" {
 		return n.peers.AskUrgently(ctx, to, robot, q)
 	}
 	return n.peers.Ask(ctx, to, robot, q)

@@ -21,6 +21,7 @@ import (
 	"callboard/bridge/internal/hosting"
 	"callboard/bridge/metric"
 	"callboard/bridge/node/internal/peers"
+	"callboard/bridge/node/internal/standing"
 	"callboard/bridge/node/internal/stored"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
@@ -104,8 +105,6 @@ type Node struct {
 
 	running sync.WaitGroup // goroutines that Run waits for
 
-	exchange exchange
-
 	odometryAt atomic.Pointer[time.Time] // see learnOdometry
 	recheck    chan struct{}             // holds one: see recheckOdometry
 
@@ -118,6 +117,7 @@ type Node struct {
 	skips        skips
 	peers        *peers.Network
 	stored       *stored.Mirror
+	orders       *standing.Orders
 	hosting      *hosting.Service
 	members      membership
 	commands     commands
@@ -174,7 +174,6 @@ func New(c Config) (*Node, error) {
 		compiled:  map[*overlay.Subscription]*subscribe.Subscription{},
 		conns:     map[overlay.Conn]*conn{},
 		lost:      map[string]uint64{},
-		exchange:  exchange{review: make(chan struct{}, 1), partners: map[overlay.BrokerID]*partner{}},
 		urgent:    urgentInputs{ready: make(chan struct{}, 1)},
 	}
 	n.peers = newNetwork(n)
@@ -256,9 +255,7 @@ func (n *Node) Run(ctx context.Context) error {
 	n.running.Go(func() { n.recheckOdometry(beside) })
 	n.running.Go(func() { n.hosting.Run(beside, n.restored) })
 	n.running.Go(func() { n.watchBlindness(beside) })
-	n.running.Go(func() { n.keepOrders(beside) })
-	n.running.Go(func() { n.exchangeOrders(beside) })
-	n.running.Go(func() { n.awaitNeighbours(beside) })
+	n.orders.Start(beside)
 	defer stop()
 	var record <-chan time.Time
 	if n.terms != nil && n.config.Recorder != nil {
@@ -438,7 +435,7 @@ func (n *Node) begin(ctx context.Context) bool {
 	n.hosting.Restore(n.config.Restore)
 	n.hosting.RestoreTurns()
 	n.config.Restore = nil
-	n.restoreOrders()
+	n.orders.Restore()
 	n.take(now, &overlay.Start{StoreLost: n.config.Lost, Stopped: n.config.Stopped, Robots: n.config.GoOn, Past: slices.Collect(maps.Values(n.past))})
 	for _, r := range n.robots.List() {
 		n.take(now, &overlay.Advertise{Robot: r.Robot, World: r.World, Turn: n.turnOf(r.Robot)})

@@ -3,7 +3,9 @@ package node
 import (
 	"context"
 
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/node/internal/peers"
+	"callboard/bridge/node/internal/standing"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 )
@@ -35,6 +37,10 @@ func (n *Node) Attach(r *robots.Robots, l Links) {
 	n.peers.Attach(l, r.Reads)
 	// The parts register their questions, in order of precedence.
 	handleWhy(n.peers, r, n.hosting)
+	n.orders = standing.New(standing.Config{
+		Network: n.peers, Book: holds.Open(r.Orders()), Store: n.stored, Links: l,
+		Commandable: r.Commandable, FleetRobots: n.config.FleetRobots, FindsNeighbours: n.config.FindsNeighbours,
+	})
 	handlePublishing(n.peers, n.hosting)
 	peers.Handle(n.peers, "", n.answer)
 }

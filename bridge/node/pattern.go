@@ -93,8 +93,8 @@ func (p *patternParts) unreachable() []string {
 // commandPattern has every broker run a command on its matching robots. None waits for another.
 func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelope) (any, error) {
 	parts := patternParts{robots: map[string]protocol.RobotResult{}, answered: map[string]bool{}}
-	standing := n.orders().Standing()
-	warnings := n.beginPattern(e.Ticket.Accepted)
+	standing := n.orders.Book.Standing()
+	warnings := n.orders.BeginPattern(e.Ticket.Accepted)
 	var asking sync.WaitGroup
 	asking.Go(func() {
 		part, err := n.deliverPattern(ctx, grant, *e)
@@ -118,7 +118,7 @@ func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelo
 	if release := e.Ticket.Accepted.Release; release != nil && !parts.hasRefusal() {
 		ofOrders := *release
 		ofOrders.SparesOthers = release.SparesOthers || parts.hasFailure() // that robot may have kept another token's lock-out
-		n.orders().ReleaseOrders(&ofOrders)
+		n.orders.Book.ReleaseOrders(&ofOrders)
 	} else if release != nil && len(parts.unreachable()) > 0 {
 		warnings = append(warnings, "the release failed for a robot, so it will not reach the brokers that are down; send it again")
 	}
@@ -131,7 +131,7 @@ func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelo
 		result.Robots = append(result.Robots, parts.robots[name])
 	}
 	result.Warnings = append(result.Warnings, warnOfOldBrokers(e.Command, parts.old)...)
-	n.finishPattern(ctx, e.Ticket.Accepted, standing, &result)
+	n.orders.FinishPattern(ctx, e.Ticket.Accepted, standing, &result)
 	if len(result.Robots)+len(result.Unreachable)+len(result.Ended) == 0 {
 		return nil, protocol.NoMatch(e.Robot)
 	}
@@ -140,7 +140,7 @@ func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelo
 
 // answerPattern returns this broker's part of another's command. The hold of an earlier release does not stand.
 func (n *Node) answerPattern(ctx context.Context, grant attach.Grant, e envelope) (patternPart, error) {
-	book := n.orders()
+	book := n.orders.Book
 	if hold := e.Ticket.Accepted.Hold; hold != nil {
 		book.Add(*hold)       // that broker has warned if there is no room
 		defer book.Announce() // in case that broker fails before it does

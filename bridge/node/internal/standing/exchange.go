@@ -1,4 +1,4 @@
-package node
+package standing
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/internal/holds"
+	"callboard/bridge/link"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
@@ -20,6 +21,11 @@ const (
 	exchangeReview = time.Second            // of the reachable brokers, beside that after each link state
 	exchangeWait   = 200 * time.Millisecond // of a reply, for other brokers to hear of its change
 )
+
+type question struct {
+	peers.Scope
+	Orders orderNews `json:"orders"`
+}
 
 // orderNews is what a broker sends another of its book, and what that answers.
 type orderNews struct {
@@ -53,9 +59,10 @@ func (p *partner) knows(version holds.Version) bool {
 	return p.answered && p.sent.Shared >= version.Shared
 }
 
-func (x *exchange) wake() {
+// Wake reviews the reachable brokers. It never waits.
+func (o *Orders) Wake() {
 	select {
-	case x.review <- struct{}{}:
+	case o.exchange.review <- struct{}{}:
 	default:
 	}
 }
@@ -102,23 +109,23 @@ func (x *exchange) allKnow(version holds.Version) bool {
 }
 
 // exchangeOrders sends each change of the book to each reachable broker, until ctx ends.
-func (n *Node) exchangeOrders(ctx context.Context) {
-	x := &n.exchange
+func (o *Orders) exchangeOrders(ctx context.Context) {
+	x := &o.exchange
 	review := time.NewTicker(exchangeReview)
 	defer review.Stop()
 	for {
-		version, changed := n.orders().Watch()
-		reachable, err := n.peers.ReachableUrgently(ctx)
+		version, changed := o.Book.Watch()
+		reachable, err := o.Network.ReachableUrgently(ctx)
 		if err != nil {
 			return
 		}
 		x.update(func() {
 			maps.DeleteFunc(x.partners, func(id overlay.BrokerID, _ *partner) bool { return !slices.Contains(reachable, id) })
 			for _, id := range reachable {
-				n.exchangeIfBehind(ctx, id, version)
+				o.exchangeIfBehind(ctx, id, version)
 			}
 		})
-		n.endSpentOrders(ctx)
+		o.endSpentOrders(ctx)
 		select {
 		case <-changed:
 		case <-x.review:
@@ -130,24 +137,24 @@ func (n *Node) exchangeOrders(ctx context.Context) {
 }
 
 // exchangeIfBehind starts an exchange with a broker that lacks a version. It requires exchange.mu.
-func (n *Node) exchangeIfBehind(ctx context.Context, id overlay.BrokerID, version holds.Version) {
-	x := &n.exchange
+func (o *Orders) exchangeIfBehind(ctx context.Context, id overlay.BrokerID, version holds.Version) {
+	x := &o.exchange
 	if x.partners[id] == nil {
 		x.partners[id] = new(partner)
 	}
 	p := x.partners[id]
-	asksAgain := p.isAsking && n.orders().IsUndecided()
+	asksAgain := p.isAsking && o.Book.IsUndecided()
 	if p.isBusy || p.knows(version) && !asksAgain {
 		return
 	}
 	p.isBusy = true
 	withOrders := !p.answered || asksAgain || p.sent.Orders != version.Orders
-	n.running.Go(func() {
-		defer x.wake()
+	o.Network.Running.Go(func() {
+		defer o.Wake()
 		if asksAgain {
 			peers.Pause(ctx, exchangeRetry/4)
 		}
-		answer, err := n.sendOrders(ctx, id, withOrders)
+		answer, err := o.sendOrders(ctx, id, withOrders)
 		isOld := err != nil && protocol.ProblemOf(err).Code == protocol.BadMessage
 		if err != nil && !isOld {
 			peers.Pause(ctx, exchangeRetry)
@@ -160,9 +167,9 @@ func (n *Node) exchangeIfBehind(ctx context.Context, id overlay.BrokerID, versio
 	})
 }
 
-func (n *Node) ownNews(withOrders bool) *orderNews {
-	news := &orderNews{HasOrders: withOrders, IsAsking: !n.exchange.hasAsked.Load()}
-	news.State = n.orders().State()
+func (o *Orders) ownNews(withOrders bool) *orderNews {
+	news := &orderNews{HasOrders: withOrders, IsAsking: !o.exchange.hasAsked.Load()}
+	news.State = o.Book.State()
 	if !withOrders {
 		news.Orders = nil
 	}
@@ -170,59 +177,57 @@ func (n *Node) ownNews(withOrders bool) *orderNews {
 }
 
 // sendOrders sends the book to a broker, and merges that broker's.
-func (n *Node) sendOrders(ctx context.Context, to overlay.BrokerID, withOrders bool) (answer orderNews, err error) {
+func (o *Orders) sendOrders(ctx context.Context, to overlay.BrokerID, withOrders bool) (answer orderNews, err error) {
 	ctx, cancel := context.WithTimeout(ctx, peers.ListTime)
 	defer cancel()
-	body, err := n.askBroker(ctx, to, "", question{Orders: n.ownNews(withOrders)})
+	body, err := o.Network.AskUrgently(ctx, to, "", &question{Orders: *o.ownNews(withOrders)})
 	if err != nil {
 		return answer, err
 	}
 	if err := json.Unmarshal(body, &answer); err != nil {
 		return answer, err
 	}
-	n.orders().Merge(answer.State)
+	o.Book.Merge(answer.State)
 	return answer, nil
 }
 
-func (n *Node) answerOrders(news *orderNews) ([]byte, error) {
-	n.orders().Merge(news.State)
-	answer := n.ownNews(news.HasOrders)
-	answer.Spent = n.spentOrders()
+func (o *Orders) answerOrders(_ context.Context, q *question) ([]byte, error) {
+	o.Book.Merge(q.Orders.State)
+	answer := o.ownNews(q.Orders.HasOrders)
+	answer.Spent = o.spentOrders()
 	return json.Marshal(answer)
 }
 
 // spentOrders counts the robots of the whole fleet, and those with a stored hold, which may appear at any time.
-func (n *Node) spentOrders() []holds.Stamp {
-	book := n.orders()
-	if book.Spent(nil) == nil {
+func (o *Orders) spentOrders() []holds.Stamp {
+	if o.Book.Spent(nil) == nil {
 		return nil
 	}
-	names := n.robots.Commandable()
-	if fleet := n.config.FleetRobots; fleet != nil {
+	names := o.Commandable()
+	if fleet := o.FleetRobots; fleet != nil {
 		names = append(names, fleet()...)
 	}
-	for _, stored := range n.StoredHolds() {
+	for _, stored := range o.Store.StoredHolds() {
 		names = append(names, stored.Robot)
 	}
-	return book.Spent(names)
+	return o.Book.Spent(names)
 }
 
 // endSpentOrders ends the orders whose robots are all released, once every broker has said so.
-func (n *Node) endSpentOrders(ctx context.Context) {
-	book := n.orders()
-	version, _ := book.Watch()
-	answers := [][]holds.Stamp{n.spentOrders()}
+func (o *Orders) endSpentOrders(ctx context.Context) {
+	version, _ := o.Book.Watch()
+	answers := [][]holds.Stamp{o.spentOrders()}
 	if answers[0] == nil {
 		return
 	}
-	reachable, err := n.peers.ReachableUrgently(ctx)
+	reachable, err := o.Network.ReachableUrgently(ctx)
 	if err != nil {
 		return
 	}
-	if missing, err := n.peers.UnreachableBrokers(ctx); err != nil || len(missing) > 0 {
+	if missing, err := o.Network.UnreachableBrokers(ctx); err != nil || len(missing) > 0 {
 		return
 	}
-	x := &n.exchange
+	x := &o.exchange
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, id := range reachable {
@@ -233,26 +238,26 @@ func (n *Node) endSpentOrders(ctx context.Context) {
 			answers = append(answers, p.spent)
 		}
 	}
-	book.End(answers)
+	o.Book.End(answers)
 }
 
-// awaitExchange waits briefly until the reachable brokers know the book, so that a release through any of them ends a new hold.
-func (n *Node) awaitExchange(ctx context.Context) {
-	version, _ := n.orders().Watch()
+// AwaitExchange waits briefly until the reachable brokers know the book, so that a release through any of them ends a new hold.
+func (o *Orders) AwaitExchange(ctx context.Context) {
+	version, _ := o.Book.Watch()
 	ctx, cancel := context.WithTimeout(ctx, exchangeWait)
 	defer cancel()
-	n.exchange.await(ctx, func() bool { return n.exchange.allKnow(version) })
+	o.exchange.await(ctx, func() bool { return o.exchange.allKnow(version) })
 }
 
 // awaitNeighbours lets the robots move once the neighbours that can be reached have sent their orders.
 // Those that are starting too must have heard from theirs.
-func (n *Node) awaitNeighbours(ctx context.Context) {
-	x := &n.exchange
+func (o *Orders) awaitNeighbours(ctx context.Context) {
+	x := &o.exchange
 	defer x.hasAsked.Store(true)
-	if !n.orders().IsUndecided() {
+	if !o.Book.IsUndecided() {
 		return
 	}
-	if links, ok := n.links.(interface{ Tried() <-chan struct{} }); ok {
+	if links, ok := o.Links.(interface{ Tried() <-chan struct{} }); ok {
 		select {
 		case <-links.Tried():
 		case <-ctx.Done():
@@ -260,22 +265,24 @@ func (n *Node) awaitNeighbours(ctx context.Context) {
 	}
 	within, cancel := context.WithTimeout(ctx, peers.ListTime)
 	defer cancel()
-	if n.config.FindsNeighbours {
+	if o.FindsNeighbours {
 		x.await(within, func() bool { return len(x.partners) > 0 })
 		within, cancel = context.WithTimeout(ctx, peers.ListTime)
 		defer cancel()
 	}
-	isUnheard := func(one Neighbour) bool { return one.Up && x.partners[overlay.BrokerID(one.ID)] == nil }
-	x.await(within, func() bool { return x.allKnow(holds.Version{}) && !slices.ContainsFunc(n.neighbours(), isUnheard) })
+	isUnheard := func(one link.Status) bool { return one.Up && x.partners[one.Neighbour.ID] == nil }
+	x.await(within, func() bool {
+		return x.allKnow(holds.Version{}) && !slices.ContainsFunc(o.Network.Neighbours(), isUnheard)
+	})
 	x.hasAsked.Store(true)
 	x.await(within, x.noneIsAsking)
 	if ctx.Err() != nil {
 		return
 	}
 	if within.Err() != nil {
-		n.log.Warn("a broker has not said in time which holds are standing; robots may move until it does")
+		o.Network.Log.Warn("a broker has not said in time which holds are standing; robots may move until it does")
 	}
-	n.orders().Decide()
+	o.Book.Decide()
 }
 
 // noneIsAsking requires x.mu.
