@@ -116,3 +116,20 @@ func (n *Node) awaitStored(ctx context.Context, store func() (batch uint64)) err
 		return ctx.Err()
 	}
 }
+
+// replaceKeys queues the change of a set of stored keys, as one batch.
+func (n *Node) replaceKeys(before, after map[string]bool) {
+	n.queue.must(item{ask: func() {
+		for key := range after {
+			if !before[key] {
+				n.broker.StorePublishing(key, 1)
+			}
+		}
+		for key := range before {
+			if !after[key] {
+				n.broker.StorePublishing(key, 0)
+			}
+		}
+		n.stepped = true
+	}})
+}

@@ -27,9 +27,8 @@ type question struct {
 	Queues  []string  `json:"queues,omitempty"` // likewise
 	Token   string    `json:"token,omitempty"`
 
-	Members  *membersQuestion `json:"members,omitempty"`
-	Supplies *blind.Cursor    `json:"supplies,omitempty"` // asks for the blind.Changes after it, instead of List
-	Skips    bool             `json:"skips,omitempty"`    // with Supplies: the asker knows blind.Robot.Skips
+	Supplies *blind.Cursor `json:"supplies,omitempty"` // asks for the blind.Changes after it, instead of List
+	Skips    bool          `json:"skips,omitempty"`    // with Supplies: the asker knows blind.Robot.Skips
 }
 
 // answer carries out what another broker asks for. It has checked the rights
@@ -40,9 +39,6 @@ func (n *Node) answer(ctx context.Context, q *question) ([]byte, error) {
 	}
 	if q.Plan != "" {
 		return n.answerPlan(q.Plan)
-	}
-	if q.Members != nil {
-		return n.answerMembers(ctx, q.Members)
 	}
 	if q.Supplies != nil {
 		return n.answerSupplies(ctx, *q.Supplies, q.Skips)
@@ -67,7 +63,7 @@ func (n *Node) answer(ctx context.Context, q *question) ([]byte, error) {
 // long as for one of this.
 func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
 	if m.Name == protocol.CommandForget {
-		return n.forget(ctx, grant, m)
+		return n.members.Forget(ctx, grant, m)
 	}
 	e := n.wrap(ctx, m)
 	n.acceptOnce(grant, e)

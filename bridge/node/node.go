@@ -20,6 +20,7 @@ import (
 	"callboard/bridge/few"
 	"callboard/bridge/internal/hosting"
 	"callboard/bridge/metric"
+	"callboard/bridge/node/internal/membership"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/standing"
 	"callboard/bridge/node/internal/stored"
@@ -119,7 +120,7 @@ type Node struct {
 	stored       *stored.Mirror
 	orders       *standing.Orders
 	hosting      *hosting.Service
-	members      membership
+	members      *membership.Roll
 	commands     commands
 	backpressure backpressure
 	dropped      *metric.Counter // readings for which the queue had no room
@@ -245,7 +246,9 @@ func (n *Node) Run(ctx context.Context) error {
 		return nil
 	}
 	beside, stop := context.WithCancel(ctx)
-	n.startMembers(beside)
+	records := n.members.Restore(n.hosting.StoredKeys()) // before Resume, which takes the keys
+	n.robots.Memory().KeepIn(&stored.Records{Restored: records, Mirror: n.stored})
+	n.members.Start(beside)
 	for _, robot := range n.hosting.Resume(n.robots) {
 		n.Robot(robots.Event{Robot: robot, World: n.robots.Publishers().WorldOf(robot)})
 	}
@@ -296,7 +299,7 @@ func (n *Node) Run(ctx context.Context) error {
 			n.tellStandby()
 			continue
 		case <-ctx.Done():
-			n.storeMembers()
+			n.members.Store()
 			n.end()
 			return nil
 		}

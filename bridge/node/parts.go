@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"callboard/bridge/internal/holds"
+	"callboard/bridge/internal/poses"
+	"callboard/bridge/node/internal/membership"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/standing"
 	"callboard/bridge/overlay"
@@ -40,6 +42,10 @@ func (n *Node) Attach(r *robots.Robots, l Links) {
 	n.orders = standing.New(standing.Config{
 		Network: n.peers, Book: holds.Open(r.Orders()), Store: n.stored, Links: l,
 		Commandable: r.Commandable, FleetRobots: n.config.FleetRobots, FindsNeighbours: n.config.FindsNeighbours,
+	})
+	n.members = membership.New(membership.Config{
+		Network: n.peers, Remote: poses.MembersOf(r.Poses()), Local: n.hosting, Presence: r.Memory().Presence, Stages: r.Poses().Stages,
+		ReplaceKeys: n.replaceKeys, FindsRobots: n.config.FindsRobots, FindsNeighbours: n.config.FindsNeighbours,
 	})
 	handlePublishing(n.peers, n.hosting)
 	peers.Handle(n.peers, "", n.answer)

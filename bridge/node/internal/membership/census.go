@@ -1,10 +1,11 @@
-package node
+package membership
 
 import (
 	"context"
 	"encoding/json"
 	"time"
 
+	"callboard/bridge/internal/hosting"
 	"callboard/bridge/internal/members"
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/node/internal/peers"
@@ -14,31 +15,36 @@ import (
 // reviewMembersEach is the time between two reviews of the absent members.
 const reviewMembersEach = time.Second
 
+type question struct {
+	peers.Scope
+	Members membersQuestion `json:"members"`
+}
+
 // membersQuestion asks another broker for a census, or to forget a robot.
 type membersQuestion struct {
 	Census []string        `json:"census,omitempty"` // names of robots
 	Forget *forgetQuestion `json:"forget,omitempty"`
 }
 
-func (n *Node) answerMembers(ctx context.Context, q *membersQuestion) ([]byte, error) {
-	if q.Forget != nil {
-		answer, err := n.forgetHere(ctx, *q.Forget)
+func (r *Roll) answerMembers(ctx context.Context, q *question) ([]byte, error) {
+	if q.Members.Forget != nil {
+		answer, err := r.forgetHere(ctx, *q.Members.Forget)
 		if err != nil {
 			return nil, err
 		}
 		return json.Marshal(answer)
 	}
-	if err := n.hosting.AwaitReady(ctx); err != nil { // it restores the published robots
+	if err := r.Local.AwaitReady(ctx); err != nil { // it restores the published robots
 		return nil, err
 	}
-	return json.Marshal(n.census(q.Census))
+	return json.Marshal(r.census(q.Members.Census))
 }
 
-func (n *Node) census(robots []string) members.Census {
-	c := members.Census{Robots: map[string]members.Presence{}, Neighbours: n.peers.NeighbourIDs(), FindsNeighbours: n.config.FindsNeighbours}
-	c.FindsRobots = n.config.FindsRobots != nil && n.config.FindsRobots()
+func (r *Roll) census(robots []string) members.Census {
+	c := members.Census{Robots: map[string]members.Presence{}, Neighbours: r.Network.NeighbourIDs(), FindsNeighbours: r.FindsNeighbours}
+	c.FindsRobots = r.FindsRobots != nil && r.FindsRobots()
 	for _, robot := range robots {
-		if world, poseless, found := n.robots.Memory().Presence(robot); found {
+		if world, poseless, found := r.Presence(robot); found {
 			c.Robots[robot] = members.Presence{World: world, Poseless: poseless}
 		}
 	}
@@ -46,17 +52,17 @@ func (n *Node) census(robots []string) members.Census {
 }
 
 // reviewMembers drops the absent members that no configuration leads to any more, until ctx ends.
-func (n *Node) reviewMembers(ctx context.Context) {
+func (r *Roll) reviewMembers(ctx context.Context) {
 	for {
-		if all := n.remoteMembers().All(); len(all) > 0 {
-			network, err := n.viewNetwork(ctx)
+		if all := r.Remote.All(); len(all) > 0 {
+			network, err := r.viewNetwork(ctx)
 			if err != nil {
 				return
 			}
-			if n.members.noteRoutes(network, all) {
-				n.storeMembers()
+			if r.noteRoutes(network, all) {
+				r.Store()
 			}
-			n.reviewAbsent(ctx, network)
+			r.reviewAbsent(ctx, network)
 		}
 		if !peers.Pause(ctx, reviewMembersEach) {
 			return
@@ -70,10 +76,10 @@ type inquiry struct {
 	lost   string
 }
 
-func (n *Node) reviewAbsent(ctx context.Context, network members.Network) {
+func (r *Roll) reviewAbsent(ctx context.Context, network members.Network) {
 	inquiries := map[string][]inquiry{} // by witness
-	for _, m := range n.remoteMembers().Absent() {
-		route := n.members.routeTo(m.Broker)
+	for _, m := range r.Remote.Absent() {
+		route := r.routeTo(m.Broker)
 		if route == nil && len(network.Neighbours) > 0 { // it was lost before its route was known
 			continue
 		} else if route == nil {
@@ -82,11 +88,14 @@ func (n *Node) reviewAbsent(ctx context.Context, network members.Network) {
 		witness, lost := network.Witness(route)
 		inquiries[witness] = append(inquiries[witness], inquiry{m, lost})
 	}
-	n.judgeAbsent(inquiries[network.Self], n.census(nil))
-	if len(inquiries) == 0 || len(n.robots.Poses().Stages()) == 0 { // an idle network stays quiet
+	r.judgeAbsent(inquiries[network.Self], r.census(nil))
+	if len(inquiries) == 0 || len(r.Stages()) == 0 { // an idle network stays quiet
 		return
 	}
-	answers := poll[members.Census](ctx, n, func(id overlay.BrokerID) *question {
+	ask := func(ctx context.Context, to overlay.BrokerID, robot string, q *question) (json.RawMessage, error) {
+		return r.Network.Ask(ctx, to, robot, q)
+	}
+	answers := hosting.Poll[members.Census](ctx, r.Network.Reachable(ctx), func(id overlay.BrokerID) *question {
 		var robots []string
 		for _, i := range inquiries[string(id)] {
 			robots = append(robots, i.member.Robot)
@@ -94,26 +103,26 @@ func (n *Node) reviewAbsent(ctx context.Context, network members.Network) {
 		if robots == nil {
 			return nil
 		}
-		return &question{Members: &membersQuestion{Census: robots}}
-	})
+		return &question{Members: membersQuestion{Census: robots}}
+	}, ask)
 	for id, census := range answers {
-		n.judgeAbsent(inquiries[string(id)], census)
+		r.judgeAbsent(inquiries[string(id)], census)
 	}
 }
 
-func (n *Node) judgeAbsent(all []inquiry, census members.Census) {
+func (r *Roll) judgeAbsent(all []inquiry, census members.Census) {
 	dropped := map[string][]string{} // by broker
 	for _, i := range all {
 		switch census.Judge(i.member.Member, i.lost) {
 		case members.Drop:
-			if n.remoteMembers().Drop(i.member) {
+			if r.Remote.Drop(i.member) {
 				dropped[i.member.Broker] = append(dropped[i.member.Broker], i.member.Robot)
 			}
 		case members.DropPose:
-			n.remoteMembers().DropPose(i.member)
+			r.Remote.DropPose(i.member)
 		}
 	}
 	for broker, robots := range dropped {
-		n.log.Info("absent robots are forgotten because they or their broker are no longer configured", "broker", broker, "robots", len(robots), "first", robots[0])
+		r.Network.Log.Info("absent robots are forgotten because they or their broker are no longer configured", "broker", broker, "robots", len(robots), "first", robots[0])
 	}
 }

@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"context"
@@ -93,29 +93,29 @@ func checkForget(grant attach.Grant, m protocol.Command) error {
 	return nil
 }
 
-// forget carries out the command at all reachable brokers.
-func (n *Node) forget(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
+// Forget carries out the command at all reachable brokers.
+func (r *Roll) Forget(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
 	if err := checkForget(grant, m); err != nil {
 		return nil, err
 	}
 	var others []overlay.BrokerID
-	if err := n.ask(ctx, func() { others = n.broker.Reachable() }); err != nil {
+	if err := r.Network.Inspect(ctx, func(broker *overlay.Broker) { others = broker.Reachable() }); err != nil {
 		return nil, err
 	}
 	f := &forgetting{forgotten: map[string]protocol.Forgotten{}, unreachable: map[string]bool{}, outdated: map[string]bool{}}
-	unreachable, err := n.peers.UnreachableBrokers(ctx)
+	unreachable, err := r.Network.UnreachableBrokers(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for _, id := range unreachable {
 		f.unreachable[id] = true
 	}
-	n.askToForget(ctx, others, forgetQuestion{Robot: m.Robot}, f)
-	n.askToForget(ctx, others, forgetQuestion{Robot: m.Robot, Second: true, UpAt: f.upAt}, f)
+	r.askToForget(ctx, others, forgetQuestion{Robot: m.Robot}, f)
+	r.askToForget(ctx, others, forgetQuestion{Robot: m.Robot, Second: true, UpAt: f.upAt}, f)
 	return f.result(m.Robot)
 }
 
-func (n *Node) askToForget(ctx context.Context, others []overlay.BrokerID, q forgetQuestion, f *forgetting) {
+func (r *Roll) askToForget(ctx context.Context, others []overlay.BrokerID, q forgetQuestion, f *forgetting) {
 	ctx, cancel := context.WithTimeout(ctx, peers.ListTime)
 	defer cancel()
 	var asking sync.WaitGroup
@@ -123,35 +123,35 @@ func (n *Node) askToForget(ctx context.Context, others []overlay.BrokerID, q for
 	for _, id := range others {
 		asking.Go(func() {
 			var answer forgetAnswer
-			body, err := n.askBroker(ctx, id, "", question{Members: &membersQuestion{Forget: &q}})
+			body, err := r.Network.Ask(ctx, id, "", question{Members: membersQuestion{Forget: &q}})
 			if err == nil {
 				err = json.Unmarshal(body, &answer)
 			}
 			f.add(string(id), answer, err)
 		})
 	}
-	answer, err := n.forgetHere(ctx, q)
-	f.add(string(n.config.Overlay.ID), answer, err)
+	answer, err := r.forgetHere(ctx, q)
+	f.add(string(r.Network.ID), answer, err)
 }
 
-func (n *Node) forgetHere(ctx context.Context, q forgetQuestion) (answer forgetAnswer, err error) {
-	if err := n.hosting.AwaitReady(ctx); err != nil {
+func (r *Roll) forgetHere(ctx context.Context, q forgetQuestion) (answer forgetAnswer, err error) {
+	if err := r.Local.AwaitReady(ctx); err != nil {
 		return answer, err
 	}
 	if q.Second {
-		answer.Robot = n.forgetMember(q.Robot, q.UpAt)
-	} else if n.peers.Reads(q.Robot) {
-		answer.Forgotten, answer.IsUp = n.hosting.Forget(q.Robot)
+		answer.Robot = r.forgetMember(q.Robot, q.UpAt)
+	} else if r.Network.Reads(q.Robot) {
+		answer.Forgotten, answer.IsUp = r.Local.Forget(q.Robot)
 	}
 	if answer.Robot || len(answer.Devices) > 0 {
-		n.log.Info("forgotten on command", "robot", q.Robot, "absent", answer.Robot, "devices", answer.Devices)
-		n.storeMembers()
+		r.Network.Log.Info("forgotten on command", "robot", q.Robot, "absent", answer.Robot, "devices", answer.Devices)
+		r.Store()
 	}
 	return answer, nil
 }
 
-func (n *Node) forgetMember(robot, upAt string) (dropped bool) {
-	remote := n.remoteMembers()
+func (r *Roll) forgetMember(robot, upAt string) (dropped bool) {
+	remote := r.Remote
 	for _, m := range remote.Absent() {
 		if m.Robot == robot && m.Broker != upAt && remote.Drop(m) {
 			dropped = true
