@@ -186,7 +186,7 @@ func (n *Node) reportBlindness(now time.Duration, incomplete bool) {
 	var due []uint64
 	b.locked(func() { due = b.tracker.Due() })
 	for _, id := range due {
-		c := n.conn(overlay.Conn(id))
+		c := n.conns.find(overlay.Conn(id))
 		if c == nil {
 			continue
 		}

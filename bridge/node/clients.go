@@ -13,31 +13,25 @@ import (
 
 // Connect makes a client's connection known.
 func (n *Node) Connect(out attach.Outbox, remote string) uint64 {
-	c := overlay.Conn(n.lastConn.Add(1))
-	n.connsMu.Lock()
-	n.conns[c] = &conn{id: c, out: out, remote: remote}
-	n.connsMu.Unlock()
-	return uint64(c)
+	return uint64(n.conns.add(out, remote))
 }
 
 // Disconnect says that the connection has ended.
 func (n *Node) Disconnect(c uint64, how attach.Ending) {
 	n.queue.must(item{in: &overlay.Disconnected{Conn: overlay.Conn(c), Closed: how.Closed, Goodbye: how.Goodbye}})
-	if found := n.conn(overlay.Conn(c)); found != nil {
+	if found := n.conns.find(overlay.Conn(c)); found != nil {
 		n.hosting.Leave(found.out)
 		if found.feed != nil {
 			n.hosting.Close(found.feed)
 		}
 		n.blindness.edit(found, func(e *blindEdits) { e.gone = true })
 	}
-	n.connsMu.Lock()
-	delete(n.conns, overlay.Conn(c))
-	n.connsMu.Unlock()
+	n.conns.remove(overlay.Conn(c))
 }
 
 // Hello takes a client in, with all subscriptions that are to go on.
 func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant attach.Grant) error {
-	if found := n.conn(overlay.Conn(c)); found != nil {
+	if found := n.conns.find(overlay.Conn(c)); found != nil {
 		found.grant = grant
 		if grant.Publish {
 			n.hosting.Greet(found.out, grant.Token, grant.Allows, &m, func(ctx context.Context) string { return found.findSession(ctx, n) })
@@ -85,7 +79,7 @@ func seen(grant attach.Grant) []string {
 
 // Subscribe adds a subscription.
 func (n *Node) Subscribe(ctx context.Context, c uint64, m protocol.Subscribe) error {
-	sub, program, err := n.compile(m.Subscription, n.grant(c))
+	sub, program, err := n.compile(m.Subscription, n.conns.grant(c))
 	if err != nil {
 		return err
 	}
@@ -113,7 +107,7 @@ func (n *Node) Update(ctx context.Context, c uint64, m protocol.Update) error {
 	if !found {
 		return &protocol.Problem{Code: protocol.NotFound, Message: fmt.Sprintf("no subscription has the id %q", m.ID)}
 	}
-	sub, program, err := n.compile(m.Apply(old.Subscription), n.grant(c))
+	sub, program, err := n.compile(m.Apply(old.Subscription), n.conns.grant(c))
 	if err != nil {
 		return err
 	}
@@ -130,7 +124,7 @@ func (n *Node) Update(ctx context.Context, c uint64, m protocol.Update) error {
 
 // Unsubscribe ends a subscription.
 func (n *Node) Unsubscribe(ctx context.Context, c uint64, m protocol.Unsubscribe) error {
-	if found := n.conn(overlay.Conn(c)); found != nil {
+	if found := n.conns.find(overlay.Conn(c)); found != nil {
 		found.loads.drop(m.ID)
 	}
 	return n.queue.post(ctx, item{in: &overlay.Unsubscribe{Conn: overlay.Conn(c), ID: m.ID}})
@@ -142,13 +136,6 @@ func (n *Node) Ack(ctx context.Context, c uint64, m protocol.Ack) error {
 		return n.queue.post(ctx, item{in: &overlay.AckTask{Conn: overlay.Conn(c), Key: m.Key}})
 	}
 	return n.queue.post(ctx, item{in: &overlay.Ack{Conn: overlay.Conn(c), Source: m.Source, Num: m.Num}})
-}
-
-func (n *Node) grant(c uint64) attach.Grant {
-	if found := n.conn(overlay.Conn(c)); found != nil {
-		return found.grant
-	}
-	return attach.Grant{}
 }
 
 // compile checks a subscription and what its client may see. It runs in the

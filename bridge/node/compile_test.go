@@ -284,7 +284,7 @@ func TestRefusedAreForgotten(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if kept := n.conn(overlay.Conn(c)).loads.by.Len(); kept < 10_000 || kept > 11_000 {
+	if kept := n.conns.find(overlay.Conn(c)).loads.by.Len(); kept < 10_000 || kept > 11_000 {
 		t.Errorf("%d subscriptions are counted; expected the 10,000 that there are, and at most 1,000 that were refused", kept)
 	}
 }

@@ -428,7 +428,7 @@ func (n *Node) listBroker(ctx context.Context, grant attach.Grant) (Broker, []ov
 			continue
 		}
 		b.Sessions = append(b.Sessions, Session{
-			Client: c.Client, Attached: c.Attached, Attachment: c.Attachment, Remote: n.remote(c), Since: c.Seen.Seconds(),
+			Client: c.Client, Attached: c.Attached, Attachment: c.Attachment, Remote: n.conns.remote(c), Since: c.Seen.Seconds(),
 			Subscriptions: len(c.Subscriptions), Sequences: sequences(c.Sources), Lost: new(c.Lost),
 		})
 	}
@@ -492,13 +492,6 @@ func (n *Node) neighbours() []Neighbour {
 	return all
 }
 
-func (n *Node) remote(c overlay.ClientInfo) string {
-	if found := n.conn(c.Conn); c.Attached && found != nil {
-		return found.remote
-	}
-	return ""
-}
-
 // listSubscriptions shows a token's holder the subscriptions made under the same
 // token, and all of them if it is for all robots.
 func (n *Node) listSubscriptions(ctx context.Context, grant attach.Grant) ([]Subscription, error) {
@@ -511,7 +504,7 @@ func (n *Node) listSubscriptions(ctx context.Context, grant attach.Grant) ([]Sub
 		if c.Elsewhere || !peers.MaySee(grant, c.Owner) {
 			continue
 		}
-		remote := n.remote(c)
+		remote := n.conns.remote(c)
 		for _, s := range c.Subscriptions {
 			out = append(out, Subscription{
 				Client: c.Client, Subscription: s.Subscription.Subscription, Broker: string(n.config.Overlay.ID), Attached: c.Attached, Remote: remote,

@@ -44,7 +44,7 @@ func (l *loads) drop(id string) {
 // admit refuses a subscription, or its new form, that would be too much
 // together with the client's others.
 func (n *Node) admit(ctx context.Context, c uint64, sub *overlay.Subscription, program *subscribe.Subscription) *protocol.Problem {
-	found := n.conn(overlay.Conn(c))
+	found := n.conns.find(overlay.Conn(c))
 	if found == nil {
 		return nil
 	}
@@ -67,7 +67,7 @@ func (n *Node) admit(ctx context.Context, c uint64, sub *overlay.Subscription, p
 
 // inUse reports whether the client has a subscription of that id.
 func (n *Node) inUse(ctx context.Context, c uint64, id string) bool {
-	found := n.conn(overlay.Conn(c))
+	found := n.conns.find(overlay.Conn(c))
 	if found == nil {
 		return false
 	}

@@ -15,9 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/attach"
 	"callboard/bridge/clock"
-	"callboard/bridge/few"
 	"callboard/bridge/internal/hosting"
 	"callboard/bridge/metric"
 	"callboard/bridge/node/internal/membership"
@@ -100,9 +98,7 @@ type Node struct {
 	timer     *time.Timer                     // runs out at armed
 	armed     overlay.Instant
 
-	connsMu  sync.Mutex
-	conns    map[overlay.Conn]*conn
-	lastConn atomic.Uint64
+	conns connections
 
 	running sync.WaitGroup // goroutines that Run waits for
 
@@ -124,22 +120,6 @@ type Node struct {
 	commands     commands
 	backpressure backpressure
 	dropped      *metric.Counter // readings for which the queue had no room
-}
-
-// conn is a client's connection.
-type conn struct {
-	id     overlay.Conn
-	out    attach.Outbox
-	remote string
-	grant  attach.Grant // set by Hello, in the connection's goroutine
-	loads  loads        // of that goroutine too
-
-	feed     *hosting.Feed // of that goroutine too; nil until it publishes
-	warnings warnings
-
-	accepted few.Map[string, blindEdit] // subscriptions that await their subscribed; of the broker's goroutine
-	welcomed bool                       // of that goroutine too
-	gone     bool                       // it has ended; under blindness.editsMu
 }
 
 // New makes a node. Attach gives it its robots, Run runs it.
@@ -173,7 +153,7 @@ func New(c Config) (*Node, error) {
 		waiting:   map[overlay.Handle]*waiting{},
 		tested:    map[overlay.Handle]tested{},
 		compiled:  map[*overlay.Subscription]*subscribe.Subscription{},
-		conns:     map[overlay.Conn]*conn{},
+		conns:     connections{byID: map[overlay.Conn]*conn{}},
 		lost:      map[string]uint64{},
 		urgent:    urgentInputs{ready: make(chan struct{}, 1)},
 	}
@@ -564,7 +544,7 @@ func (n *Node) sendFrames() {
 func (n *Node) do(out overlay.Output, now bool) {
 	switch o := out.(type) {
 	case *overlay.Notify:
-		c := n.conn(o.Conn)
+		c := n.conns.find(o.Conn)
 		switch {
 		case c == nil:
 		case now:
@@ -574,15 +554,15 @@ func (n *Node) do(out overlay.Output, now bool) {
 			c.out.Notify(notification(o), n.arrived(o.Reading))
 		}
 	case *overlay.Send:
-		if c := n.conn(o.Conn); c != nil {
+		if c := n.conns.find(o.Conn); c != nil {
 			c.out.Send(n.addWarnings(c.warnings, n.termed(o.Message)))
 			n.noteSent(c, o.Message)
 		}
 	case *overlay.Heartbeat:
 		o.Message.Term = n.term
-		n.beat(&o.Message)
+		n.conns.beat(&o.Message)
 	case *overlay.Close:
-		if c := n.conn(o.Conn); c != nil {
+		if c := n.conns.find(o.Conn); c != nil {
 			c.out.Close(o.Code, o.Reason)
 		}
 	case *overlay.RobotRefused:
@@ -627,12 +607,6 @@ func notification(o *overlay.Notify) protocol.Notify {
 		m.Messages = o.Reading.Messages
 	}
 	return m
-}
-
-func (n *Node) conn(c overlay.Conn) *conn {
-	n.connsMu.Lock()
-	defer n.connsMu.Unlock()
-	return n.conns[c]
 }
 
 // ask has f run by the broker's goroutine, behind all that was posted before,

@@ -76,12 +76,10 @@ func (n *Node) warnOfOdometry(ctx context.Context) {
 	found := make(chan []candidate, 1)
 	n.queue.must(item{ask: func() {
 		var all []candidate
-		n.connsMu.Lock()
-		defer n.connsMu.Unlock()
-		for number, c := range n.conns {
+		for _, c := range n.conns.all() {
 			for id, w := range c.warnings {
 				if w.answer != nil {
-					all = append(all, candidate{overlay.Conn(number), id, w})
+					all = append(all, candidate{c.id, id, w})
 				}
 			}
 		}
@@ -105,7 +103,7 @@ func (n *Node) warnOfOdometry(ctx context.Context) {
 		}
 		n.queue.must(item{ask: func() {
 			_, active := n.broker.Subscription(one.conn, one.id)
-			if c := n.conn(one.conn); active && c != nil && c.warnings[one.id] == one.warned && one.answer != nil {
+			if c := n.conns.find(one.conn); active && c != nil && c.warnings[one.id] == one.warned && one.answer != nil {
 				c.out.Send(&protocol.Subscribed{Op: protocol.OpSubscribed, ID: one.id, Sources: one.answer.Sources, Robots: one.answer.Robots, Warning: text})
 				one.answer = nil
 			}

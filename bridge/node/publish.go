@@ -24,7 +24,7 @@ func (n *Node) Publish(ctx context.Context, conn uint64, m *protocol.Publish) er
 		n.NoteRefusedReading(ctx, conn, m)
 		return &protocol.Problem{Code: protocol.BadMessage, Message: err.Error()}
 	}
-	c := n.conn(overlay.Conn(conn))
+	c := n.conns.find(overlay.Conn(conn))
 	if c != nil && c.openFeed(ctx, n) { // or else the connection is closing; without an answer, the client resends
 		n.hosting.Publish(ctx, c.feed, c.grant.Token, m, reading)
 	}
@@ -33,7 +33,7 @@ func (n *Node) Publish(ctx context.Context, conn uint64, m *protocol.Publish) er
 
 // NoteRefusedReading outdates the connection's last event for the device of a refused message.
 func (n *Node) NoteRefusedReading(ctx context.Context, conn uint64, m *protocol.Publish) {
-	if c := n.conn(overlay.Conn(conn)); c != nil && c.openFeed(ctx, n) {
+	if c := n.conns.find(overlay.Conn(conn)); c != nil && c.openFeed(ctx, n) {
 		n.hosting.NoteInvalid(ctx, c.feed, m)
 	}
 }
@@ -149,7 +149,7 @@ func (b *hostingBroker) FindSessions(ctx context.Context, sessions []string, fou
 	n := b.node
 	return n.ask(ctx, func() {
 		for _, session := range sessions {
-			if c := n.conn(n.broker.SessionConn(session)); c != nil {
+			if c := n.conns.find(n.broker.SessionConn(session)); c != nil {
 				found(session, c.out)
 			} else if _, exists := n.broker.FindSession(session); exists {
 				found(session, nil)

@@ -61,9 +61,7 @@ func (n *Node) describeClient(key overlay.Key) SkippedClient {
 	if id != "" {
 		return SkippedClient{Client: id, owner: owner}
 	}
-	n.connsMu.Lock()
-	defer n.connsMu.Unlock()
-	for _, c := range n.conns {
+	for _, c := range n.conns.all() {
 		if c.remote != "" && n.broker.ClientAt(c.id) == key.Client {
 			return SkippedClient{Client: c.remote, owner: owner}
 		}

@@ -1,8 +1,6 @@
 package node
 
 import (
-	"maps"
-	"slices"
 	"time"
 
 	"callboard/subscribe/protocol"
@@ -19,7 +17,7 @@ func (n *Node) tellTerm(batch uint64) {
 		if n.links != nil {
 			n.links.Announce(term)
 		}
-		n.beat(&protocol.Heartbeat{
+		n.conns.beat(&protocol.Heartbeat{
 			Op: protocol.OpHeartbeat, Broker: string(n.config.Overlay.ID), Time: float64(n.instant()) / 1e6, Term: term,
 		})
 	}
@@ -33,24 +31,6 @@ func (n *Node) Busy() time.Duration {
 		return 0
 	}
 	return time.Duration(int64(n.instant())-since) * time.Microsecond
-}
-
-// beat sends all connections a heartbeat. Only those that have their welcome learn the term.
-// Until then, a takeover can lose the hello that ended another side's sequences, and a client
-// that names this term in its next hello would get no gap.
-func (n *Node) beat(m *protocol.Heartbeat) {
-	n.connsMu.Lock()
-	all := slices.AppendSeq(make([]*conn, 0, len(n.conns)), maps.Values(n.conns))
-	n.connsMu.Unlock()
-	termless := *m
-	termless.Term = 0
-	for _, c := range all {
-		if c.welcomed {
-			c.out.Send(m)
-		} else {
-			c.out.Send(&termless)
-		}
-	}
 }
 
 // termed returns a message as a side of a pair sends it.

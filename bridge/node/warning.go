@@ -33,7 +33,7 @@ func (n *Node) noteWarnings(it *item) {
 	case *overlay.Update:
 		n.noteWarning(in.Conn, in.Subscription, it.compiled[0], false)
 	case *overlay.Unsubscribe:
-		if c := n.conn(in.Conn); c != nil {
+		if c := n.conns.find(in.Conn); c != nil {
 			delete(c.warnings, in.ID)
 			n.untrack(c, in.ID)
 		}
@@ -41,7 +41,7 @@ func (n *Node) noteWarnings(it *item) {
 }
 
 func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program *subscribe.Subscription, repeat bool) {
-	c := n.conn(from)
+	c := n.conns.find(from)
 	if current, ok := n.broker.Subscription(from, sub.ID); c == nil || !ok || current.Hash() != sub.Hash() {
 		return // refused
 	}

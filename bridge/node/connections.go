@@ -1,0 +1,91 @@
+package node
+
+import (
+	"maps"
+	"slices"
+	"sync"
+
+	"callboard/bridge/attach"
+	"callboard/bridge/few"
+	"callboard/bridge/internal/hosting"
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
+)
+
+// conn is a client's connection.
+type conn struct {
+	id     overlay.Conn
+	out    attach.Outbox
+	remote string
+	grant  attach.Grant // set by Hello, in the connection's goroutine
+	loads  loads        // of that goroutine too
+
+	feed     *hosting.Feed // of that goroutine too; nil until it publishes
+	warnings warnings
+
+	accepted few.Map[string, blindEdit] // subscriptions that await their subscribed; of the broker's goroutine
+	welcomed bool                       // of that goroutine too
+	gone     bool                       // it has ended; under blindness.editsMu
+}
+
+// connections are the open connections, by number.
+type connections struct {
+	mu   sync.Mutex
+	byID map[overlay.Conn]*conn
+	last overlay.Conn
+}
+
+func (cs *connections) add(out attach.Outbox, remote string) overlay.Conn {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	cs.last++
+	cs.byID[cs.last] = &conn{id: cs.last, out: out, remote: remote}
+	return cs.last
+}
+
+func (cs *connections) remove(c overlay.Conn) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	delete(cs.byID, c)
+}
+
+func (cs *connections) all() []*conn {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	return slices.AppendSeq(make([]*conn, 0, len(cs.byID)), maps.Values(cs.byID))
+}
+
+func (cs *connections) find(c overlay.Conn) *conn {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	return cs.byID[c]
+}
+
+func (cs *connections) grant(c uint64) attach.Grant {
+	if found := cs.find(overlay.Conn(c)); found != nil {
+		return found.grant
+	}
+	return attach.Grant{}
+}
+
+func (cs *connections) remote(c overlay.ClientInfo) string {
+	if found := cs.find(c.Conn); c.Attached && found != nil {
+		return found.remote
+	}
+	return ""
+}
+
+// beat sends all connections a heartbeat. Only those that have their welcome learn the term.
+// Until then, a takeover can lose the hello that ended another side's sequences, and a client
+// that names this term in its next hello would get no gap.
+func (cs *connections) beat(m *protocol.Heartbeat) {
+	termless := *m
+	termless.Term = 0
+	for _, c := range cs.all() {
+		if c.welcomed {
+			c.out.Send(m)
+		} else {
+			c.out.Send(&termless)
+		}
+	}
+}
