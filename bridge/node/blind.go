@@ -15,9 +15,6 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// BlindSummary lists for which robots a condition lacks an input, and why.
-type BlindSummary = blind.Summary
-
 // blindEvery is the time between two reviews of blindness.
 const blindEvery = 250 * time.Millisecond
 

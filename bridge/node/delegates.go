@@ -2,10 +2,12 @@ package node
 
 import (
 	"context"
+	"slices"
 
 	"callboard/bridge/attach"
 	"callboard/bridge/internal/sender"
 	"callboard/bridge/internal/transit"
+	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/subscribe/protocol"
 )
@@ -49,4 +51,37 @@ func (n *Node) Accept(ctx context.Context, grant attach.Grant, m protocol.Comman
 	ticket := transit.From(ctx)
 	ticket.Accepted = n.orders.Accept(m, sender.From(ctx), grant)
 	return transit.With(ctx, ticket)
+}
+
+// List returns what a list's reply carries, as far as the grant lets it be seen.
+func (n *Node) List(ctx context.Context, what string, grant attach.Grant) (any, error) {
+	return n.lists.List(ctx, what, grant)
+}
+
+// AnyIn reports whether a robot that the grant covers is in the world.
+func (n *Node) AnyIn(ctx context.Context, world string, grant attach.Grant) bool {
+	robots, err := n.lists.AllRobots(ctx, grant)
+	return err == nil && slices.ContainsFunc(robots, func(r Robot) bool { return r.World == world })
+}
+
+// Addresses returns the WebSocket addresses of the network's brokers, as far as they
+// are known; those out of reach too.
+func (n *Node) Addresses(ctx context.Context) []string {
+	var states []overlay.LinkState
+	if err := n.ask(ctx, func() { states = n.broker.LinkStates() }); err != nil {
+		return nil
+	}
+	var all []string
+	for _, s := range states {
+		if s.URL != "" {
+			all = append(all, s.URL)
+		}
+	}
+	return all
+}
+
+// RemotePlan returns a world's floor plan, as JSON, from another broker that reads a
+// robot there which the grant covers.
+func (n *Node) RemotePlan(ctx context.Context, world string, grant attach.Grant) ([]byte, bool) {
+	return n.lists.RemotePlan(ctx, world, grant)
 }

@@ -71,7 +71,7 @@ func (n *Node) prepareInstall(o *overlay.Install) {
 func (n *Node) uninstall(h overlay.Handle) {
 	n.endWaiting(h)
 	delete(n.tested, h)
-	n.skips.forget(h)
+	n.skips.Forget(h)
 	n.installs.must(&install{Install: &overlay.Install{Handle: h}, ends: true})
 }
 

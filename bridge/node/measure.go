@@ -72,7 +72,7 @@ func (n *Node) measure(to *metric.Set) {
 	}
 	to.Add(n.figures, families...)
 	to.Add(n.blindness.figures, blindSubscriptions, blindRobots)
-	to.Add(n.skips.figures, skippedClients, clientSkips)
+	n.skips.Measure(to)
 }
 
 // figures returns the state machine's present figures; a broker that does

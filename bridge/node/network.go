@@ -1,18 +1,15 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"callboard/bridge/attach"
 	"callboard/bridge/internal/blind"
-	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -21,7 +18,6 @@ import (
 type question struct {
 	Command *envelope `json:"command,omitempty"`
 	Clock   string    `json:"clock,omitempty"` // a nonce for the clockAnswer
-	Plan    string    `json:"plan,omitempty"`  // a world whose floor plan is wanted
 	List    string    `json:"list,omitempty"`
 	Robots  []string  `json:"robots"`           // what the asker's token allows; null: all
 	Queues  []string  `json:"queues,omitempty"` // likewise
@@ -37,9 +33,6 @@ func (n *Node) answer(ctx context.Context, q *question) ([]byte, error) {
 	if q.Clock != "" {
 		return json.Marshal(clockAnswer{Nonce: q.Clock, Clock: n.clockID(), Time: n.clockAt(time.Now())})
 	}
-	if q.Plan != "" {
-		return n.answerPlan(q.Plan)
-	}
 	if q.Supplies != nil {
 		return n.answerSupplies(ctx, *q.Supplies, q.Skips)
 	}
@@ -54,8 +47,7 @@ func (n *Node) answer(ctx context.Context, q *question) ([]byte, error) {
 		result, err := n.deliverNamed(ctx, q.Command)
 		return protocol.Object(result), err
 	}
-	list, err := n.listHere(ctx, q.List, attach.Grant{Robots: q.Robots, Token: q.Token, Queues: q.Queues})
-	return protocol.AppendJSON(nil, list), err
+	return nil, errors.New("unknown question")
 }
 
 // Command carries a command to a robot of this broker, or by the broker that
@@ -109,49 +101,6 @@ func (n *Node) forwardCommand(ctx context.Context, to overlay.BrokerID, grant at
 		return nil, &protocol.Problem{Code: protocol.Unavailable, Message: fmt.Sprintf("the broker that reads %s did not answer within %v; the command may have been executed", m.Robot, wait)}
 	}
 	return nil, err
-}
-
-// listElsewhere asks all brokers in reach for a list of theirs. Of those that
-// do not answer failed tells.
-func listElsewhere[T any](ctx context.Context, n *Node, what string, grant attach.Grant, failed func(overlay.BrokerID, error)) ([]T, error) {
-	if !n.peers.IsLinked() {
-		return nil, nil
-	}
-	var others []overlay.BrokerID
-	if err := n.ask(ctx, func() { others = n.broker.Reachable() }); err != nil {
-		return nil, err
-	}
-	within, cancel := context.WithTimeout(ctx, peers.ListTime)
-	defer cancel()
-	type answer struct {
-		from overlay.BrokerID
-		list []T
-		err  error
-	}
-	answers := make(chan answer, len(others))
-	for _, id := range others {
-		go func() {
-			a := answer{from: id}
-			var body json.RawMessage
-			if body, a.err = n.askBroker(within, id, "", question{List: what, Robots: grant.Robots, Token: grant.Token, Queues: grant.Queues}); a.err == nil {
-				a.err = json.Unmarshal(body, &a.list)
-			}
-			answers <- a
-		}()
-	}
-	var all []answer
-	for range others {
-		all = append(all, <-answers)
-	}
-	slices.SortFunc(all, func(a, b answer) int { return cmp.Compare(a.from, b.from) })
-	var list []T
-	for _, a := range all {
-		if a.err != nil && failed != nil {
-			failed(a.from, a.err)
-		}
-		list = append(list, a.list...)
-	}
-	return list, ctx.Err()
 }
 
 func (n *Node) askBroker(ctx context.Context, to overlay.BrokerID, robot string, q question) (json.RawMessage, error) {

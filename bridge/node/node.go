@@ -18,6 +18,7 @@ import (
 	"callboard/bridge/clock"
 	"callboard/bridge/internal/hosting"
 	"callboard/bridge/metric"
+	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/node/internal/membership"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/standing"
@@ -111,7 +112,8 @@ type Node struct {
 	urgent       urgentInputs
 	supplies     supplies
 	blindness    blindness
-	skips        skips
+	skips        listing.Skips
+	lists        *listing.Lists
 	peers        *peers.Network
 	stored       *stored.Mirror
 	orders       *standing.Orders

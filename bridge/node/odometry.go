@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/subscribe"
@@ -40,7 +41,7 @@ func (n *Node) learnPlacements(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, odometryWait)
 	defer cancel()
-	remote, _ := listElsewhere[robots.Placement](ctx, n, "robots", attach.Grant{}, nil) // a partial list only shortens the warning
+	remote, _ := listing.Elsewhere[robots.Placement](ctx, n.peers, "robots", attach.Grant{}, nil) // a partial list only shortens the warning
 	n.robots.SetRemotePlacements(remote)
 	n.odometryAt.Store(new(time.Now()))
 }

@@ -5,6 +5,7 @@ import (
 
 	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/poses"
+	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/node/internal/membership"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/standing"
@@ -43,10 +44,17 @@ func (n *Node) Attach(r *robots.Robots, l Links) {
 		Network: n.peers, Book: holds.Open(r.Orders()), Store: n.stored, Links: l,
 		Commandable: r.Commandable, FleetRobots: n.config.FleetRobots, FindsNeighbours: n.config.FindsNeighbours,
 	})
+	n.lists = listing.New(listing.Config{
+		Network: n.peers, Robots: r, Matcher: n.config.Matcher, Skips: &n.skips,
+		URL: n.config.URL, Coverage: n.config.Coverage, Overlay: &n.config.Overlay,
+		Plan: n.config.Plan, Standing: n.orders.List, Remote: n.conns.remote, Blind: n.blindness.summary,
+	})
 	n.members = membership.New(membership.Config{
 		Network: n.peers, Remote: poses.MembersOf(r.Poses()), Local: n.hosting, Presence: r.Memory().Presence, Stages: r.Poses().Stages,
 		ReplaceKeys: n.replaceKeys, FindsRobots: n.config.FindsRobots, FindsNeighbours: n.config.FindsNeighbours,
 	})
 	handlePublishing(n.peers, n.hosting)
-	peers.Handle(n.peers, "", n.answer)
+	peers.Handle(n.peers, "supplies", n.answer)
+	peers.Handle(n.peers, "clock", n.answer)
+	peers.Handle(n.peers, "command", n.answer)
 }

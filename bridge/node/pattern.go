@@ -153,13 +153,13 @@ func (n *Node) answerPattern(ctx context.Context, grant attach.Grant, e envelope
 func (n *Node) addUnconfirmed(ctx context.Context, grant attach.Grant, m protocol.Command, results map[string]protocol.RobotResult) {
 	ctx, cancel := context.WithTimeout(ctx, 2*peers.ListTime) // a stalled store delays lists
 	defer cancel()
-	known, _ := n.wholeRobots(ctx, grant) // without a list, the result still names the brokers
+	known, _ := n.lists.AllRobots(ctx, grant) // without a list, the result still names the brokers
 	for _, entry := range known {
-		name := entry.value.Robot.Robot
-		if _, found := results[name]; found || entry.value.Published || !m.Matches(name) {
+		name := entry.Robot.Robot
+		if _, found := results[name]; found || entry.Published || !m.Matches(name) {
 			continue
 		}
-		why := name + ": broker " + entry.value.Broker + " is unreachable and has not confirmed the " + m.Name
+		why := name + ": broker " + entry.Broker + " is unreachable and has not confirmed the " + m.Name
 		results[name] = protocol.NewRobotResult(name, nil, &protocol.Problem{Code: protocol.Unavailable, Message: why})
 	}
 }

@@ -21,3 +21,12 @@ func (n *Node) SetStandalone(standalone bool) {
 	default:
 	}
 }
+
+// RobotNews returns a channel that is ready when a robot has come, gone or changed; nil
+// if other brokers may have robots, too.
+func (n *Node) RobotNews() <-chan struct{} {
+	if n.peers.IsLinked() {
+		return nil
+	}
+	return n.robotNews
+}

@@ -87,34 +87,3 @@ func (n *Node) execute(o *overlay.Execute) {
 		_ = n.queue.post(n.peers.Lifetime, item{in: done})
 	})
 }
-
-// Queue is a queue that lives at a broker.
-type Queue struct {
-	Name     string  `json:"name"`
-	Declared bool    `json:"declared"` // by the broker's configuration: it is there without servers
-	Since    float64 `json:"since"`    // s, Unix: when it began to live there
-	Waiting  int     `json:"waiting"`  // tasks
-	Bytes    int     `json:"bytes"`    // of their bodies
-	Count    int     `json:"count_limit"`
-	Limit    int     `json:"bytes_limit"`
-	Oldest   float64 `json:"oldest"`  // s that the next task has waited
-	InHand   int     `json:"in_hand"` // tasks that servers have
-	Servers  int     `json:"servers"`
-	Away     int     `json:"away"`     // of the servers
-	Accepted uint64  `json:"accepted"` // tasks, since the broker started
-	Ended    uint64  `json:"ended"`    // of those
-	Rate     float64 `json:"rate"`     // 1/s at which they have ended, over the last 10 s
-}
-
-func queues(all []overlay.QueueInfo, allows func(string) bool) []Queue {
-	out := []Queue{}
-	for _, q := range all {
-		if allows(q.Name) {
-			out = append(out, Queue{
-				Name: q.Name, Declared: q.Declared, Since: q.Since.Seconds(), Waiting: q.Waiting, Bytes: q.Bytes, Count: q.Limits.Count, Limit: q.Limits.Bytes,
-				Oldest: float64(q.Oldest) / float64(overlay.Second), InHand: q.InHand, Servers: q.Servers, Away: q.Away, Accepted: q.Accepted, Ended: q.Ended, Rate: q.Rate,
-			})
-		}
-	}
-	return out
-}

@@ -1,4 +1,4 @@
-package node
+package listing
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/blind"
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
@@ -149,7 +150,7 @@ type Subscription struct {
 	Failed   bool       `json:"failed,omitempty"`
 	Sequence []Sequence `json:"sequences"`
 
-	Blind *BlindSummary `json:"blind,omitempty"` // nil: it lacks no input, or its client is away
+	Blind *blind.Summary `json:"blind,omitempty"` // nil: it lacks no input, or its client is away
 }
 
 // Sequence is how far one client's notifications of one source have come.
@@ -163,28 +164,19 @@ type Sequence struct {
 }
 
 // List returns what a list's reply carries, as far as the grant lets it be seen.
-func (n *Node) List(ctx context.Context, what string, grant attach.Grant) (any, error) {
+func (l *Lists) List(ctx context.Context, what string, grant attach.Grant) (any, error) {
 	switch what {
 	case "robots":
-		list, err := n.wholeRobots(ctx, grant)
-		return told(withAwaited(list, poses.PublishedOf(n.robots.Poses()).Names(), grant), err)
+		list, err := l.wholeRobots(ctx, grant)
+		return told(withAwaited(list, poses.PublishedOf(l.Robots.Poses()).Names(), grant), err)
 	case "brokers":
-		return n.listBrokers(ctx, grant)
+		return l.listBrokers(ctx, grant)
 	case "subscriptions":
-		return told(whole(ctx, n, what, grant, n.listSubscriptions, func(a, b Subscription) int {
+		return told(whole(ctx, l, what, grant, l.listSubscriptions, func(a, b Subscription) int {
 			return cmp.Or(strings.Compare(a.Client, b.Client), strings.Compare(a.ID, b.ID), strings.Compare(a.Broker, b.Broker))
 		}))
 	}
 	return nil, unknownList(what)
-}
-
-// RobotNews returns a channel that is ready when a robot has come, gone or changed; nil
-// if other brokers may have robots, too.
-func (n *Node) RobotNews() <-chan struct{} {
-	if n.peers.IsLinked() {
-		return nil
-	}
-	return n.robotNews
 }
 
 func unknownList(what string) error {
@@ -192,15 +184,15 @@ func unknownList(what string) error {
 }
 
 // listHere is the part of a list that this broker knows, for another one.
-func (n *Node) listHere(ctx context.Context, what string, grant attach.Grant) (any, error) {
+func (l *Lists) listHere(ctx context.Context, what string, grant attach.Grant) (any, error) {
 	switch what {
 	case "robots":
-		return n.listRobots(ctx, grant)
+		return l.listRobots(ctx, grant)
 	case "brokers":
-		own, _, err := n.listBroker(ctx, grant)
+		own, _, err := l.listBroker(ctx, grant)
 		return []Broker{own}, err
 	case "subscriptions":
-		return n.listSubscriptions(ctx, grant)
+		return l.listSubscriptions(ctx, grant)
 	}
 	return nil, unknownList(what)
 }
@@ -215,12 +207,12 @@ type listed[T any] struct {
 }
 
 // whole puts a list of this broker and those of the others together.
-func whole[T any](ctx context.Context, n *Node, what string, grant attach.Grant, here func(context.Context, attach.Grant) ([]T, error), compare func(a, b T) int) ([]listed[T], error) {
+func whole[T any](ctx context.Context, l *Lists, what string, grant attach.Grant, here func(context.Context, attach.Grant) ([]T, error), compare func(a, b T) int) ([]listed[T], error) {
 	own, err := here(ctx, grant)
 	if err != nil {
 		return nil, err
 	}
-	others, err := listElsewhere[json.RawMessage](ctx, n, what, grant, nil)
+	others, err := Elsewhere[json.RawMessage](ctx, l.Network, what, grant, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -235,7 +227,7 @@ func whole[T any](ctx context.Context, n *Node, what string, grant attach.Grant,
 		}
 		list = append(list, one)
 	}
-	if n.peers.IsLinked() {
+	if l.Network.IsLinked() {
 		slices.SortStableFunc(list, func(a, b listed[T]) int { return compare(a.value, b.value) })
 	}
 	return list, nil
@@ -253,29 +245,23 @@ func told[T any](list []listed[T], err error) (any, error) {
 }
 
 // wholeRobots lists the robots of the network.
-func (n *Node) wholeRobots(ctx context.Context, grant attach.Grant) ([]listed[Robot], error) {
-	list, err := whole(ctx, n, "robots", grant, n.listRobots, func(a, b Robot) int {
+func (l *Lists) wholeRobots(ctx context.Context, grant attach.Grant) ([]listed[Robot], error) {
+	list, err := whole(ctx, l, "robots", grant, l.listRobots, func(a, b Robot) int {
 		return cmp.Or(strings.Compare(a.Robot.Robot, b.Robot.Robot), strings.Compare(a.Broker, b.Broker))
 	})
 	return dropRedundant(list), err
 }
 
-// AnyIn reports whether a robot that the grant covers is in the world.
-func (n *Node) AnyIn(ctx context.Context, world string, grant attach.Grant) bool {
-	robots, err := n.wholeRobots(ctx, grant)
-	return err == nil && slices.ContainsFunc(robots, func(r listed[Robot]) bool { return r.value.World == world })
-}
-
-func (n *Node) listRobots(ctx context.Context, grant attach.Grant) ([]Robot, error) {
+func (l *Lists) listRobots(ctx context.Context, grant attach.Grant) ([]Robot, error) {
 	var source string
 	var unreachable []overlay.UnreachableRobot
-	if err := n.ask(ctx, func() { source, unreachable = n.broker.Source(), n.broker.UnreachableRobots() }); err != nil {
+	if err := l.Network.Inspect(ctx, func(broker *overlay.Broker) { source, unreachable = broker.Source(), broker.UnreachableRobots() }); err != nil {
 		return nil, err
 	}
 	out := []Robot{}
-	for _, r := range n.robots.List() {
+	for _, r := range l.Robots.List() {
 		if grant.Allows(r.Robot) {
-			one := Robot{Robot: r, Broker: string(n.config.Overlay.ID), Source: source}
+			one := Robot{Robot: r, Broker: string(l.Network.ID), Source: source}
 			for i, rule := range r.Rules {
 				if rule.Computed != nil && !grant.AllRobots() { // a value may be another robot's distance
 					r.Rules[i].Limit = nil
@@ -284,7 +270,7 @@ func (n *Node) listRobots(ctx context.Context, grant attach.Grant) ([]Robot, err
 					r.Rules[i].Cause = condition.Lack{Cause: condition.OtherRobot, Of: "another robot"}.String()
 				}
 			}
-			switch name := n.peers.Contest(r.Robot); {
+			switch name := l.Network.Contest(r.Robot); {
 			case name == nil:
 			case name.Refused:
 				one.Refused, one.Error = true, fmt.Sprintf("refused: broker %s reads a robot of this name", cmp.Or(string(name.Holder), "another"))
@@ -304,14 +290,14 @@ func (n *Node) listRobots(ctx context.Context, grant attach.Grant) ([]Robot, err
 
 // listBrokers lists this broker first, then of the others by id: of those
 // that do not answer what their links' states tell.
-func (n *Node) listBrokers(ctx context.Context, grant attach.Grant) (any, error) {
-	own, states, err := n.listBroker(ctx, grant)
+func (l *Lists) listBrokers(ctx context.Context, grant attach.Grant) (any, error) {
+	own, states, err := l.listBroker(ctx, grant)
 	if err != nil {
 		return nil, err
 	}
 	own.Here = true
 	failed := map[string]string{}
-	others, err := listElsewhere[Broker](ctx, n, "brokers", grant, func(id overlay.BrokerID, err error) {
+	others, err := Elsewhere[Broker](ctx, l.Network, "brokers", grant, func(id overlay.BrokerID, err error) {
 		failed[string(id)] = "it does not answer"
 		if !errors.Is(err, context.DeadlineExceeded) {
 			failed[string(id)] = err.Error()
@@ -336,22 +322,6 @@ func (n *Node) listBrokers(ctx context.Context, grant attach.Grant) (any, error)
 	return all, nil
 }
 
-// Addresses returns the WebSocket addresses of the network's brokers, as far as they
-// are known; those out of reach too.
-func (n *Node) Addresses(ctx context.Context) []string {
-	var states []overlay.LinkState
-	if err := n.ask(ctx, func() { states = n.broker.LinkStates() }); err != nil {
-		return nil
-	}
-	var all []string
-	for _, s := range states {
-		if s.URL != "" {
-			all = append(all, s.URL)
-		}
-	}
-	return all
-}
-
 func links(s overlay.LinkState) []string {
 	all := []string{}
 	for _, neighbour := range s.Neighbours {
@@ -361,25 +331,25 @@ func links(s overlay.LinkState) []string {
 }
 
 // listBroker describes this broker.
-func (n *Node) listBroker(ctx context.Context, grant attach.Grant) (Broker, []overlay.LinkState, error) {
+func (l *Lists) listBroker(ctx context.Context, grant attach.Grant) (Broker, []overlay.LinkState, error) {
 	var stats overlay.Stats
 	var states []overlay.LinkState
 	var clients []overlay.ClientInfo
 	var routes []overlay.RouteInfo
 	b := Broker{
-		ID: string(n.config.Overlay.ID), URL: n.config.URL, Links: []string{},
-		RegistryMode: string(cmp.Or(n.config.Overlay.Mode, overlay.ModeOne)), Registry: string(n.config.Overlay.Registry),
-		Neighbours: n.neighbours(), Coverage: n.config.Coverage, Sessions: []Session{}, Routes: []Route{},
+		ID: string(l.Network.ID), URL: l.URL, Links: []string{},
+		RegistryMode: string(cmp.Or(l.Overlay.Mode, overlay.ModeOne)), Registry: string(l.Overlay.Registry),
+		Neighbours: l.neighbours(), Coverage: l.Coverage, Sessions: []Session{}, Routes: []Route{},
 	}
-	b.Standing = n.orders.List(grant)
-	b.Skipped = n.skips.list(grant)
+	b.Standing = l.Standing(grant)
+	b.Skipped = l.Skips.list(grant)
 	if b.RegistryMode == string(overlay.ModeOne) {
 		b.Registry = cmp.Or(b.Registry, b.ID)
 	}
-	if err := n.ask(ctx, func() {
-		stats, b.Source, states, b.RouteCount = n.broker.Stats(), n.broker.Source(), n.broker.LinkStates(), n.broker.RouteCount()
-		clients, routes = n.broker.Clients(), n.broker.Routes()
-		b.Queues = queues(n.broker.Queues(), grant.AllowsQueue)
+	if err := l.Network.Inspect(ctx, func(broker *overlay.Broker) {
+		stats, b.Source, states, b.RouteCount = broker.Stats(), broker.Source(), broker.LinkStates(), broker.RouteCount()
+		clients, routes = broker.Clients(), broker.Routes()
+		b.Queues = queues(broker.Queues(), grant.AllowsQueue)
 	}); err != nil {
 		return b, nil, err
 	}
@@ -394,7 +364,7 @@ func (n *Node) listBroker(ctx context.Context, grant attach.Grant) (Broker, []ov
 		owner, _ := overlay.ClientOf(r.Key.Client)
 		return !peers.MaySee(grant, owner)
 	})
-	for _, r := range n.robots.List() {
+	for _, r := range l.Robots.List() {
 		if !grant.AllRobots() && !grant.Allows(r.Robot) {
 			continue
 		}
@@ -405,12 +375,12 @@ func (n *Node) listBroker(ctx context.Context, grant attach.Grant) (Broker, []ov
 	}
 	if grant.AllRobots() {
 		b.Clients, b.Attached, b.Subscriptions = stats.Clients, stats.Attached, stats.Subscriptions
-		if p := n.robots.Poses().Stats(); p.Ticks > 0 {
+		if p := l.Robots.Poses().Stats(); p.Ticks > 0 {
 			b.Proximity = &p
 		}
 		b.Waiting, b.Bytes = stats.Waiting, stats.HeldBytes
 		b.Memory, b.MemoryLimit, b.Disk, b.DiskLimit = stats.Memory, stats.MemoryLimit, stats.Disk, stats.DiskLimit
-		history, _ := n.config.Matcher.HistoryMemory()
+		history, _ := l.Matcher.HistoryMemory()
 		b.Memory += history
 		for _, gaveWay := range stats.GaveWay {
 			b.GaveWay += gaveWay
@@ -428,7 +398,7 @@ func (n *Node) listBroker(ctx context.Context, grant attach.Grant) (Broker, []ov
 			continue
 		}
 		b.Sessions = append(b.Sessions, Session{
-			Client: c.Client, Attached: c.Attached, Attachment: c.Attachment, Remote: n.conns.remote(c), Since: c.Seen.Seconds(),
+			Client: c.Client, Attached: c.Attached, Attachment: c.Attachment, Remote: l.Remote(c), Since: c.Seen.Seconds(),
 			Subscriptions: len(c.Subscriptions), Sequences: sequences(c.Sources), Lost: new(c.Lost),
 		})
 	}
@@ -445,9 +415,9 @@ func (n *Node) listBroker(ctx context.Context, grant attach.Grant) (Broker, []ov
 // setCosts takes what links cost.
 func (b *Broker) setCosts(s overlay.LinkState) {
 	for i := range b.Neighbours {
-		n := &b.Neighbours[i]
-		if at, up := slices.BinarySearch(s.Neighbours, overlay.BrokerID(n.ID)); up && n.Up && len(s.Costs) > 0 {
-			n.Cost = float64(s.Costs[at]) / float64(overlay.CostOne)
+		one := &b.Neighbours[i]
+		if at, up := slices.BinarySearch(s.Neighbours, overlay.BrokerID(one.ID)); up && one.Up && len(s.Costs) > 0 {
+			one.Cost = float64(s.Costs[at]) / float64(overlay.CostOne)
 		}
 	}
 }
@@ -468,12 +438,9 @@ func (b *Broker) count(clients []overlay.ClientInfo) {
 }
 
 // neighbours describes the links with those that are configured.
-func (n *Node) neighbours() []Neighbour {
+func (l *Lists) neighbours() []Neighbour {
 	all := []Neighbour{}
-	if n.links == nil {
-		return all
-	}
-	for _, s := range n.links.Status() {
+	for _, s := range l.Network.Neighbours() {
 		one := Neighbour{
 			ID: string(s.Neighbour.ID), Address: s.Neighbour.Address, Up: s.Up, Compressed: s.Compressed,
 			Sent: s.Sent.Bytes, Received: s.Received.Bytes, Waiting: s.Waiting, Problem: s.Problem,
@@ -494,9 +461,9 @@ func (n *Node) neighbours() []Neighbour {
 
 // listSubscriptions shows a token's holder the subscriptions made under the same
 // token, and all of them if it is for all robots.
-func (n *Node) listSubscriptions(ctx context.Context, grant attach.Grant) ([]Subscription, error) {
+func (l *Lists) listSubscriptions(ctx context.Context, grant attach.Grant) ([]Subscription, error) {
 	var clients []overlay.ClientInfo
-	if err := n.ask(ctx, func() { clients = n.broker.Clients() }); err != nil {
+	if err := l.Network.Inspect(ctx, func(broker *overlay.Broker) { clients = broker.Clients() }); err != nil {
 		return nil, err
 	}
 	out := []Subscription{}
@@ -504,11 +471,11 @@ func (n *Node) listSubscriptions(ctx context.Context, grant attach.Grant) ([]Sub
 		if c.Elsewhere || !peers.MaySee(grant, c.Owner) {
 			continue
 		}
-		remote := n.conns.remote(c)
+		remote := l.Remote(c)
 		for _, s := range c.Subscriptions {
 			out = append(out, Subscription{
-				Client: c.Client, Subscription: s.Subscription.Subscription, Broker: string(n.config.Overlay.ID), Attached: c.Attached, Remote: remote,
-				Matching: s.Robots, Failed: s.Failed, Sequence: sequences(c.Sources), Blind: n.blindness.summary(c, s.ID),
+				Client: c.Client, Subscription: s.Subscription.Subscription, Broker: string(l.Network.ID), Attached: c.Attached, Remote: remote,
+				Matching: s.Robots, Failed: s.Failed, Sequence: sequences(c.Sources), Blind: l.Blind(c, s.ID),
 			})
 		}
 	}
@@ -519,6 +486,37 @@ func sequences(sources []overlay.SourceInfo) []Sequence {
 	out := make([]Sequence, len(sources))
 	for i, s := range sources {
 		out[i] = Sequence{Source: s.Source, Num: s.Num, Last: s.Last, Sent: s.Sent, Waiting: s.Waiting, Bytes: s.Bytes}
+	}
+	return out
+}
+
+// Queue is a queue that lives at a broker.
+type Queue struct {
+	Name     string  `json:"name"`
+	Declared bool    `json:"declared"` // by the broker's configuration: it is there without servers
+	Since    float64 `json:"since"`    // s, Unix: when it began to live there
+	Waiting  int     `json:"waiting"`  // tasks
+	Bytes    int     `json:"bytes"`    // of their bodies
+	Count    int     `json:"count_limit"`
+	Limit    int     `json:"bytes_limit"`
+	Oldest   float64 `json:"oldest"`  // s that the next task has waited
+	InHand   int     `json:"in_hand"` // tasks that servers have
+	Servers  int     `json:"servers"`
+	Away     int     `json:"away"`     // of the servers
+	Accepted uint64  `json:"accepted"` // tasks, since the broker started
+	Ended    uint64  `json:"ended"`    // of those
+	Rate     float64 `json:"rate"`     // 1/s at which they have ended, over the last 10 s
+}
+
+func queues(all []overlay.QueueInfo, allows func(string) bool) []Queue {
+	out := []Queue{}
+	for _, q := range all {
+		if allows(q.Name) {
+			out = append(out, Queue{
+				Name: q.Name, Declared: q.Declared, Since: q.Since.Seconds(), Waiting: q.Waiting, Bytes: q.Bytes, Count: q.Limits.Count, Limit: q.Limits.Bytes,
+				Oldest: float64(q.Oldest) / float64(overlay.Second), InHand: q.InHand, Servers: q.Servers, Away: q.Away, Accepted: q.Accepted, Ended: q.Ended, Rate: q.Rate,
+			})
+		}
 	}
 	return out
 }

@@ -1,4 +1,4 @@
-package node
+package listing
 
 import (
 	"context"
@@ -6,44 +6,50 @@ import (
 	"fmt"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
+
+type planQuestion struct {
+	Plan string `json:"plan"` // a world
+	peers.Scope
+}
 
 // maxSharedPlan bounds a floor plan that is sent over a link, in bytes.
 const maxSharedPlan = 16 << 20
 
 // RemotePlan returns a world's floor plan, as JSON, from another broker that reads a
 // robot there which the grant covers.
-func (n *Node) RemotePlan(ctx context.Context, world string, grant attach.Grant) ([]byte, bool) {
-	if !n.peers.IsLinked() || world == "" {
+func (l *Lists) RemotePlan(ctx context.Context, world string, grant attach.Grant) ([]byte, bool) {
+	if !l.Network.IsLinked() || world == "" {
 		return nil, false
 	}
-	robots, err := n.wholeRobots(ctx, grant)
+	robots, err := l.wholeRobots(ctx, grant)
 	if err != nil {
 		return nil, false
 	}
-	asked := map[overlay.BrokerID]bool{n.config.Overlay.ID: true}
+	asked := map[overlay.BrokerID]bool{l.Network.ID: true}
 	for _, robot := range robots {
 		broker := overlay.BrokerID(robot.value.Broker)
 		if robot.value.World != world || robot.value.Unreachable || asked[broker] {
 			continue
 		}
 		asked[broker] = true
-		plan, err := n.askBroker(ctx, broker, "", question{Plan: world})
+		plan, err := l.Network.Ask(ctx, broker, "", planQuestion{Plan: world})
 		if err == nil && json.Valid(plan) {
 			return plan, true
 		}
-		n.log.Debug("no floor plan from another broker", "broker", broker, "world", world, "error", err)
+		l.Network.Log.Debug("no floor plan from another broker", "broker", broker, "world", world, "error", err)
 	}
 	return nil, false
 }
 
 // answerPlan returns this broker's floor plan of a world.
-func (n *Node) answerPlan(world string) ([]byte, error) {
-	plan, found := n.robots.Plan(world)
-	if n.config.Plan != nil {
-		if configured, ok := n.config.Plan(world); ok {
+func (l *Lists) answerPlan(_ context.Context, q *planQuestion) ([]byte, error) {
+	plan, found := l.Robots.Plan(q.Plan)
+	if l.Plan != nil {
+		if configured, ok := l.Plan(q.Plan); ok {
 			plan = configured
 			found = true
 		}
