@@ -85,3 +85,19 @@ func (n *Node) Addresses(ctx context.Context) []string {
 func (n *Node) RemotePlan(ctx context.Context, world string, grant attach.Grant) ([]byte, bool) {
 	return n.lists.RemotePlan(ctx, world, grant)
 }
+
+// Drain waits until the commands under way are answered, or ctx ends. Later ones are
+// refused until resume is called.
+func (n *Node) Drain(ctx context.Context) (resume func()) {
+	return n.commands.Drain(ctx)
+}
+
+// Command carries a command to a robot of this broker, or by the broker that
+// reads it. What has no lifetime of its own waits for the other broker so
+// long as for one of this.
+func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
+	if m.Name == protocol.CommandForget {
+		return n.members.Forget(ctx, grant, m)
+	}
+	return n.commands.Command(ctx, grant, m)
+}

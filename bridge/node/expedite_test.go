@@ -1,14 +1,16 @@
 package node
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"callboard/bridge/internal/blind"
 	"callboard/bridge/overlay"
-
-	"github.com/google/go-cmp/cmp"
+	"callboard/subscribe/protocol"
 )
 
 func routedToB1(body overlay.RegistryMessage) overlay.Message {
@@ -57,7 +59,7 @@ func TestOnlyCallsForSuppliesOvertake(t *testing.T) {
 	if !mayOvertake(&overlay.Call{Body: encode(supplyQuestion(blind.Cursor{}))}) || !mayOvertake(&overlay.CallAnswer{Body: encode(blind.Changes{})}) {
 		t.Error("a poll for supplies or its answer is not recognized")
 	}
-	if mayOvertake(&overlay.Call{Body: encode(question{Command: &envelope{}})}) {
+	if mayOvertake(&overlay.Call{Body: encode(map[string]any{"command": protocol.Command{}, "robots": nil})}) {
 		t.Error("a command may overtake")
 	}
 }

@@ -133,3 +133,12 @@ func (n *Node) replaceKeys(before, after map[string]bool) {
 		n.stepped = true
 	}})
 }
+
+// Confirm has a side of a pair wait until an empty batch is kept. That shows that the other
+// side had not taken over when it was called (D1).
+func (n *Node) Confirm(ctx context.Context) error {
+	if n.terms == nil {
+		return nil
+	}
+	return n.awaitStored(ctx, func() uint64 { return n.terms.AppendBeside(nil, nil) })
+}

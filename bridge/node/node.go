@@ -18,6 +18,7 @@ import (
 	"callboard/bridge/clock"
 	"callboard/bridge/internal/hosting"
 	"callboard/bridge/metric"
+	"callboard/bridge/node/internal/commands"
 	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/node/internal/membership"
 	"callboard/bridge/node/internal/peers"
@@ -119,7 +120,7 @@ type Node struct {
 	orders       *standing.Orders
 	hosting      *hosting.Service
 	members      *membership.Roll
-	commands     commands
+	commands     *commands.Router
 	backpressure backpressure
 	dropped      *metric.Counter // readings for which the queue had no room
 }
@@ -582,7 +583,7 @@ func (n *Node) do(out overlay.Output, now bool) {
 	case *overlay.Uninstall:
 		n.uninstall(o.Handle)
 	case *overlay.Execute:
-		n.execute(o)
+		n.commands.Execute(o)
 	default:
 		panic(fmt.Sprintf("node: the overlay gave a %T", out))
 	}

@@ -5,6 +5,7 @@ import (
 
 	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/poses"
+	"callboard/bridge/node/internal/commands"
 	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/node/internal/membership"
 	"callboard/bridge/node/internal/peers"
@@ -39,6 +40,7 @@ func (n *Node) Attach(r *robots.Robots, l Links) {
 	}
 	n.peers.Attach(l, r.Reads)
 	// The parts register their questions, in order of precedence.
+	clocks := commands.NewClocks(n.peers)
 	handleWhy(n.peers, r, n.hosting)
 	n.orders = standing.New(standing.Config{
 		Network: n.peers, Book: holds.Open(r.Orders()), Store: n.stored, Links: l,
@@ -55,6 +57,8 @@ func (n *Node) Attach(r *robots.Robots, l Links) {
 	})
 	handlePublishing(n.peers, n.hosting)
 	peers.Handle(n.peers, "supplies", n.answer)
-	peers.Handle(n.peers, "clock", n.answer)
-	peers.Handle(n.peers, "command", n.answer)
+	n.commands = commands.New(commands.Config{
+		Network: n.peers, Clocks: clocks, Orders: n.orders, Robots: r,
+		FleetRobots: n.config.FleetRobots, AllRobots: n.lists.AllRobots, Confirm: n.Confirm,
+	})
 }

@@ -2,12 +2,9 @@ package node
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"time"
 
-	"callboard/bridge/attach"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -32,13 +29,11 @@ func (n *Node) Task(ctx context.Context, c uint64, m any) error {
 		}
 		in = r
 	case *protocol.Command:
-		e := n.wrap(ctx, *m)
-		n.acceptOnce(attach.Grant{}, e) // it names one robot
-		body, err := json.Marshal(e)
+		body, issued, err := n.commands.EncodeTask(ctx, *m)
 		if err != nil {
 			return fmt.Errorf("encoding a command: %w", err)
 		}
-		in = &overlay.RequestTask{Conn: conn, ID: m.ID, Robot: m.Robot, Key: m.Key, Body: body, TTL: lifetime(m.TTL), Age: lifetime(time.Since(e.Ticket.Issued).Seconds())}
+		in = &overlay.RequestTask{Conn: conn, ID: m.ID, Robot: m.Robot, Key: m.Key, Body: body, TTL: lifetime(m.TTL), Age: lifetime(time.Since(issued).Seconds())}
 	case *protocol.Cancel:
 		in = &overlay.CancelTask{Conn: conn, Key: m.Key}
 	case *protocol.Done:
@@ -59,31 +54,4 @@ func (n *Node) Task(ctx context.Context, c uint64, m any) error {
 // lifetime is a time in s as the state machine has it; 0 is its default.
 func lifetime(seconds float64) overlay.Duration {
 	return overlay.Duration(min(seconds, protocol.MaxTTL) * float64(overlay.Second))
-}
-
-// execute carries out a command with a key, beside the broker's goroutine.
-func (n *Node) execute(o *overlay.Execute) {
-	n.running.Go(func() {
-		ctx, cancel := context.WithTimeout(n.peers.Lifetime, time.Duration(o.Left)*time.Microsecond)
-		defer cancel()
-		done := &overlay.Executed{Task: o.Task}
-		var e envelope
-		err := json.Unmarshal(o.Body, &e)
-		if err == nil {
-			var result any
-			if result, err = n.deliverNamed(ctx, &e); err == nil {
-				done.Body = protocol.AppendJSON(nil, result)
-			}
-		}
-		if n.peers.Lifetime.Err() != nil {
-			return // whether it has been carried out is not known: the next life says so
-		}
-		if err != nil {
-			done.Code, done.Message = protocol.Unavailable, err.Error()
-			if p := (*protocol.Problem)(nil); errors.As(err, &p) {
-				done.Code, done.Message = p.Code, p.Message
-			}
-		}
-		_ = n.queue.post(n.peers.Lifetime, item{in: done})
-	})
 }

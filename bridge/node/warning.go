@@ -7,6 +7,7 @@ import (
 
 	"callboard/bridge/overlay"
 	"callboard/subscribe"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 )
 
@@ -90,4 +91,15 @@ func (n *Node) addWarnings(to warnings, message any) any {
 		}
 	}
 	return message
+}
+
+// explainOldSource rewords the error of a source broker that does not know a fleet function.
+// This broker has compiled the condition, and tests it on the other robots.
+func explainOldSource(e *protocol.Error) {
+	name, unknown := strings.CutPrefix(e.Message, "unknown function `")
+	name, _, _ = strings.Cut(name, "`")
+	if unknown && condition.IsFleetFunction(name) {
+		e.Message = "a broker of an earlier release does not know `" + name + "`, so its robots are blind; upgrade it"
+		e.Position = nil
+	}
 }

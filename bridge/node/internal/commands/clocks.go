@@ -1,4 +1,4 @@
-package node
+package commands
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/internal/transit"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 )
 
@@ -25,20 +26,33 @@ type clockID struct {
 	Incarnation string           `json:"incarnation"`
 }
 
-// clockAnswer answers question.Clock.
+type clockQuestion struct {
+	Nonce string `json:"clock"`
+	peers.Scope
+}
+
 type clockAnswer struct {
 	Nonce string        `json:"nonce"` // call numbers repeat after a restart
 	Clock clockID       `json:"clock"`
 	Time  time.Duration `json:"time"`
 }
 
-// clocks holds samples of the clocks of brokers that send commands here.
-type clocks struct {
-	once        sync.Once
-	incarnation string // of this broker
+// Clocks holds samples of the clocks of brokers that send commands here.
+type Clocks struct {
+	network *peers.Network
+	own     clockID
 
 	mu     sync.Mutex
 	others map[clockID]remoteClock
+}
+
+// NewClocks registers the question "clock".
+func NewClocks(network *peers.Network) *Clocks {
+	c := &Clocks{network: network, own: clockID{network.ID, rand.Text()}, others: map[clockID]remoteClock{}}
+	peers.Handle(network, "clock", func(_ context.Context, q *clockQuestion) ([]byte, error) {
+		return json.Marshal(clockAnswer{Nonce: q.Nonce, Clock: c.own, Time: c.clockAt(time.Now())})
+	})
+	return c
 }
 
 type remoteClock struct {
@@ -47,7 +61,7 @@ type remoteClock struct {
 }
 
 // get returns the sample of a clock, and whether the caller should refresh it.
-func (c *clocks) get(id clockID, now time.Duration) (s transit.Sample, known, refresh bool) {
+func (c *Clocks) get(id clockID, now time.Duration) (s transit.Sample, known, refresh bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r, known := c.others[id]
@@ -58,7 +72,7 @@ func (c *clocks) get(id clockID, now time.Duration) (s transit.Sample, known, re
 }
 
 // add records a sample and returns the best one.
-func (c *clocks) add(id clockID, s transit.Sample) transit.Sample {
+func (c *Clocks) add(id clockID, s transit.Sample) transit.Sample {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := s.Asked
@@ -67,61 +81,52 @@ func (c *clocks) add(id clockID, s transit.Sample) transit.Sample {
 	} else {
 		maps.DeleteFunc(c.others, func(_ clockID, r remoteClock) bool { return now-r.asked > longestTTL })
 	}
-	if c.others == nil {
-		c.others = map[clockID]remoteClock{}
-	}
 	c.others[id] = remoteClock{s, now}
 	return s
 }
 
-func (n *Node) clockID() clockID {
-	c := &n.commands.clocks
-	c.once.Do(func() { c.incarnation = rand.Text() })
-	return clockID{n.config.Overlay.ID, c.incarnation}
-}
-
-func (n *Node) clockAt(t time.Time) time.Duration {
-	return time.Duration(n.config.Clock.MicroAt(t)) * time.Microsecond
+func (c *Clocks) clockAt(t time.Time) time.Duration {
+	return time.Duration(c.network.Clock.MicroAt(t)) * time.Microsecond
 }
 
 // localTime returns a local time no later than when a clock showed issued.
-func (n *Node) localTime(ctx context.Context, id clockID, issued, lifetime time.Duration) (time.Time, error) {
+func (c *Clocks) localTime(ctx context.Context, id clockID, issued, lifetime time.Duration) (time.Time, error) {
 	now := time.Now()
-	switch own := n.clockID(); {
+	switch {
 	case id == clockID{}: // stored by an older release
 		return now, nil
-	case id == own:
-		return now.Add(issued - n.clockAt(now)), nil
-	case id.Broker == own.Broker:
+	case id == c.own:
+		return now.Add(issued - c.clockAt(now)), nil
+	case id.Broker == c.own.Broker:
 		return now, errRestarted(id)
 	}
-	s, known, refresh := n.commands.clocks.get(id, n.clockAt(now))
-	if !known || !s.Suffices(issued, n.clockAt(now), lifetime) {
-		if fresh, err := n.sample(ctx, id); err == nil {
+	s, known, refresh := c.get(id, c.clockAt(now))
+	if !known || !s.Suffices(issued, c.clockAt(now), lifetime) {
+		if fresh, err := c.sample(ctx, id); err == nil {
 			s = fresh
 		} else if !known {
 			return now, err
 		}
 	} else if refresh {
-		n.running.Go(func() { _, _ = n.sample(n.peers.Lifetime, id) }) // on failure the old sample stays valid
+		c.network.Running.Go(func() { _, _ = c.sample(c.network.Lifetime, id) }) // on failure the old sample stays valid
 	}
 	now = time.Now()
-	return now.Add(-s.Age(issued, n.clockAt(now))), nil
+	return now.Add(-s.Age(issued, c.clockAt(now))), nil
 }
 
 // sample reads another broker's clock.
-func (n *Node) sample(ctx context.Context, id clockID) (transit.Sample, error) {
+func (c *Clocks) sample(ctx context.Context, id clockID) (transit.Sample, error) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTime)
 	defer cancel()
 	for {
-		nonce, asked := rand.Text(), n.clockAt(time.Now())
-		body, err := n.askBroker(ctx, id.Broker, "", question{Clock: nonce})
+		nonce, asked := rand.Text(), c.clockAt(time.Now())
+		body, err := c.network.AskUrgently(ctx, id.Broker, "", clockQuestion{Nonce: nonce})
 		var a clockAnswer
 		if err == nil && json.Unmarshal(body, &a) == nil && a.Nonce == nonce {
 			if a.Clock != id {
 				return transit.Sample{}, errRestarted(id)
 			}
-			return n.commands.clocks.add(id, transit.Sample{Asked: asked, Remote: a.Time}), nil
+			return c.add(id, transit.Sample{Asked: asked, Remote: a.Time}), nil
 		}
 		select {
 		case <-time.After(sampleRetry):

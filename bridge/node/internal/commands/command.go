@@ -1,4 +1,4 @@
-package node
+package commands
 
 import (
 	"context"
@@ -13,9 +13,6 @@ type commands struct {
 	running int
 	drains  int           // calls of Drain that have not resumed
 	none    chan struct{} // closed when running comes to 0; nil: it is
-
-	order  order
-	clocks clocks
 }
 
 // begin counts one, unless none may begin.
@@ -49,32 +46,23 @@ func (c *commands) drain(more int) <-chan struct{} {
 }
 
 // command carries a command to a robot of this broker.
-func (n *Node) command(ctx context.Context, m protocol.Command) (any, error) {
-	if !n.commands.begin() {
+func (rt *Router) command(ctx context.Context, m protocol.Command) (any, error) {
+	if !rt.commands.begin() {
 		return nil, &protocol.Problem{Code: protocol.Unavailable, Message: "the other side of the pair is taking over; send the command there"}
 	}
-	defer n.commands.end()
-	return n.robots.Command(ctx, m)
+	defer rt.commands.end()
+	return rt.Robots.Command(ctx, m)
 }
 
 // Drain waits until the commands under way are answered, or ctx ends. Later ones are
 // refused until resume is called.
-func (n *Node) Drain(ctx context.Context) (resume func()) {
-	if none := n.commands.drain(1); none != nil {
+func (rt *Router) Drain(ctx context.Context) (resume func()) {
+	if none := rt.commands.drain(1); none != nil {
 		select {
 		case <-none:
-			_ = n.Confirm(ctx) // answers to those with a key wait for the store; in vain, they are lost
+			_ = rt.Confirm(ctx) // answers to those with a key wait for the store; in vain, they are lost
 		case <-ctx.Done():
 		}
 	}
-	return func() { n.commands.drain(-1) }
-}
-
-// Confirm has a side of a pair wait until an empty batch is kept. That shows that the other
-// side had not taken over when it was called (D1).
-func (n *Node) Confirm(ctx context.Context) error {
-	if n.terms == nil {
-		return nil
-	}
-	return n.awaitStored(ctx, func() uint64 { return n.terms.AppendBeside(nil, nil) })
+	return func() { rt.commands.drain(-1) }
 }

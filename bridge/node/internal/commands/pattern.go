@@ -1,4 +1,4 @@
-package node
+package commands
 
 import (
 	"context"
@@ -91,21 +91,21 @@ func (p *patternParts) unreachable() []string {
 }
 
 // commandPattern has every broker run a command on its matching robots. None waits for another.
-func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelope) (any, error) {
+func (rt *Router) commandPattern(ctx context.Context, grant attach.Grant, e *envelope) (any, error) {
 	parts := patternParts{robots: map[string]protocol.RobotResult{}, answered: map[string]bool{}}
-	standing := n.orders.Book.Standing()
-	warnings := n.orders.BeginPattern(e.Ticket.Accepted)
+	standing := rt.Orders.Book.Standing()
+	warnings := rt.Orders.BeginPattern(e.Ticket.Accepted)
 	var asking sync.WaitGroup
 	asking.Go(func() {
-		part, err := n.deliverPattern(ctx, grant, *e)
-		parts.add(n.config.Overlay.ID, part, err)
+		part, err := rt.deliverPattern(ctx, grant, *e)
+		parts.add(rt.Network.ID, part, err)
 	})
-	others, err := n.peers.ReachableUrgently(ctx)
+	others, err := rt.Network.ReachableUrgently(ctx)
 	for _, id := range others {
 		asking.Go(func() {
-			part, err := n.forwardPattern(ctx, id, grant, e)
+			part, err := rt.forwardPattern(ctx, id, grant, e)
 			if err != nil {
-				n.log.Warn("a broker did not confirm a command for a pattern", "broker", id, "command", e.Name, "error", err)
+				rt.Network.Log.Warn("a broker did not confirm a command for a pattern", "broker", id, "command", e.Name, "error", err)
 			}
 			parts.add(id, part, err)
 		})
@@ -118,20 +118,20 @@ func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelo
 	if release := e.Ticket.Accepted.Release; release != nil && !parts.hasRefusal() {
 		ofOrders := *release
 		ofOrders.SparesOthers = release.SparesOthers || parts.hasFailure() // that robot may have kept another token's lock-out
-		n.orders.Book.ReleaseOrders(&ofOrders)
+		rt.Orders.Book.ReleaseOrders(&ofOrders)
 	} else if release != nil && len(parts.unreachable()) > 0 {
 		warnings = append(warnings, "the release failed for a robot, so it will not reach the brokers that are down; send it again")
 	}
 	result := protocol.PatternResult{Robots: []protocol.RobotResult{}, Unreachable: parts.unreachable(), Warnings: warnings}
 	if len(result.Unreachable) > 0 {
-		n.addUnconfirmed(ctx, grant, e.Command, parts.robots)
+		rt.addUnconfirmed(ctx, grant, e.Command, parts.robots)
 	}
 	parts.addUnread(e.Name)
 	for _, name := range slices.Sorted(maps.Keys(parts.robots)) {
 		result.Robots = append(result.Robots, parts.robots[name])
 	}
 	result.Warnings = append(result.Warnings, warnOfOldBrokers(e.Command, parts.old)...)
-	n.orders.FinishPattern(ctx, e.Ticket.Accepted, standing, &result)
+	rt.Orders.FinishPattern(ctx, e.Ticket.Accepted, standing, &result)
 	if len(result.Robots)+len(result.Unreachable)+len(result.Ended) == 0 {
 		return nil, protocol.NoMatch(e.Robot)
 	}
@@ -139,21 +139,21 @@ func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelo
 }
 
 // answerPattern returns this broker's part of another's command. The hold of an earlier release does not stand.
-func (n *Node) answerPattern(ctx context.Context, grant attach.Grant, e envelope) (patternPart, error) {
-	book := n.orders.Book
+func (rt *Router) answerPattern(ctx context.Context, grant attach.Grant, e envelope) (patternPart, error) {
+	book := rt.Orders.Book
 	if hold := e.Ticket.Accepted.Hold; hold != nil {
 		book.Add(*hold)       // that broker has warned if there is no room
 		defer book.Announce() // in case that broker fails before it does
 	}
-	n.acceptOnce(grant, &e)
-	return n.deliverPattern(ctx, grant, e)
+	rt.acceptOnce(grant, &e)
+	return rt.deliverPattern(ctx, grant, e)
 }
 
 // addUnconfirmed adds a failure for each known robot that matches and has no result.
-func (n *Node) addUnconfirmed(ctx context.Context, grant attach.Grant, m protocol.Command, results map[string]protocol.RobotResult) {
+func (rt *Router) addUnconfirmed(ctx context.Context, grant attach.Grant, m protocol.Command, results map[string]protocol.RobotResult) {
 	ctx, cancel := context.WithTimeout(ctx, 2*peers.ListTime) // a stalled store delays lists
 	defer cancel()
-	known, _ := n.lists.AllRobots(ctx, grant) // without a list, the result still names the brokers
+	known, _ := rt.AllRobots(ctx, grant) // without a list, the result still names the brokers
 	for _, entry := range known {
 		name := entry.Robot.Robot
 		if _, found := results[name]; found || entry.Published || !m.Matches(name) {
@@ -165,14 +165,14 @@ func (n *Node) addUnconfirmed(ctx context.Context, grant attach.Grant, m protoco
 }
 
 // forwardPattern returns another broker's part.
-func (n *Node) forwardPattern(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (part patternPart, err error) {
+func (rt *Router) forwardPattern(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (part patternPart, err error) {
 	ctx, cancel := context.WithTimeout(ctx, e.patternTime()+peers.ListTime)
 	defer cancel()
-	body, err := n.askBroker(ctx, to, "", question{Command: e, Robots: grant.Robots, Token: grant.Token})
+	body, err := rt.Network.AskUrgently(ctx, to, "", &question{Command: *e, Scope: peers.Scope{Robots: grant.Robots, Token: grant.Token}})
 	if err == nil {
 		err = json.Unmarshal(body, &part)
 	} else if protocol.ProblemOf(err).Code == protocol.NotFound { // it took the pattern for a name
-		return n.expandForOldBroker(ctx, to, grant, e)
+		return rt.expandForOldBroker(ctx, to, grant, e)
 	}
 	return part, err
 }
@@ -187,28 +187,28 @@ func (e *envelope) patternTime() time.Duration {
 }
 
 // deliverPattern returns this broker's part.
-func (n *Node) deliverPattern(ctx context.Context, grant attach.Grant, e envelope) (part patternPart, err error) {
+func (rt *Router) deliverPattern(ctx context.Context, grant attach.Grant, e envelope) (part patternPart, err error) {
 	part.HasOrders = true
 	if lifetime, limited := e.Lifetime(); limited { // one sample of the sender's clock serves all robots
-		issued, err := n.localTime(ctx, e.Origin, e.Time, lifetime)
+		issued, err := rt.Clocks.localTime(ctx, e.Origin, e.Time, lifetime)
 		if err != nil {
 			return part, err
 		}
-		e.Origin = n.clockID()
-		e.Time = n.clockAt(issued)
+		e.Origin = rt.Clocks.own
+		e.Time = rt.Clocks.clockAt(issued)
 	}
-	names := slices.DeleteFunc(n.robots.Commandable(), func(robot string) bool {
-		name := n.peers.Contest(robot)
+	names := slices.DeleteFunc(rt.Robots.Commandable(), func(robot string) bool {
+		name := rt.Network.Contest(robot)
 		movedAway := name != nil && name.Refused && name.Fleet
 		return movedAway || !grant.Allows(robot) || !e.Matches(robot)
 	})
 	within, cancel := context.WithTimeout(ctx, e.patternTime())
 	defer cancel()
-	part.Robots = e.forEach(names, len(names), func(one *envelope) (any, error) { return n.deliver(within, one) })
-	if fleet := n.config.FleetRobots; fleet != nil {
+	part.Robots = e.forEach(names, len(names), func(one *envelope) (any, error) { return rt.deliver(within, one) })
+	if fleet := rt.FleetRobots; fleet != nil {
 		part.Fleet = slices.DeleteFunc(slices.Clone(fleet()), func(robot string) bool { return !grant.Allows(robot) || !e.Matches(robot) })
 	}
-	part.Unreachable, err = n.peers.UnreachableBrokers(ctx)
+	part.Unreachable, err = rt.Network.UnreachableBrokers(ctx)
 	return part, err
 }
 

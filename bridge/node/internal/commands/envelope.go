@@ -1,4 +1,4 @@
-package node
+package commands
 
 import (
 	"context"
@@ -24,25 +24,25 @@ type envelope struct {
 }
 
 // wrap puts a command into an envelope, with the sender and ticket of ctx.
-func (n *Node) wrap(ctx context.Context, m protocol.Command) *envelope {
+func (rt *Router) wrap(ctx context.Context, m protocol.Command) *envelope {
 	m.Issued = 0 // meaningful only on the client's connection
-	e := &envelope{Command: m, Sender: sender.From(ctx), Ticket: transit.From(ctx), Origin: n.clockID()}
+	e := &envelope{Command: m, Sender: sender.From(ctx), Ticket: transit.From(ctx), Origin: rt.Clocks.own}
 	if e.Ticket.Issued.IsZero() {
 		e.Ticket.Issued = time.Now()
 	}
-	e.Time = n.clockAt(e.Ticket.Issued)
+	e.Time = rt.Clocks.clockAt(e.Ticket.Issued)
 	return e
 }
 
 // deliver runs a command at a robot of this broker, unless it has expired or a later
 // command of its client has started.
-func (n *Node) deliver(ctx context.Context, e *envelope) (any, error) {
+func (rt *Router) deliver(ctx context.Context, e *envelope) (any, error) {
 	if e.Ticket.Cancelled {
 		return nil, &protocol.Problem{Code: protocol.Cancelled, Message: "the command was cancelled before it started"}
 	}
 	ctx = transit.With(sender.With(ctx, e.Sender), e.Ticket)
 	m := e.Command
-	if !n.robots.Reads(m.Robot) {
+	if !rt.Robots.Reads(m.Robot) {
 		return nil, &protocol.Problem{Code: protocol.NotFound, Message: fmt.Sprintf("no robot is named %q here", m.Robot)}
 	}
 	if m.Name == protocol.CommandTake && e.Sender.Lease <= 0 { // it would outlast its connection
@@ -53,14 +53,14 @@ func (n *Node) deliver(ctx context.Context, e *envelope) (any, error) {
 	var issued time.Time
 	if limited {
 		var err error
-		if issued, err = n.localTime(ctx, e.Origin, e.Time, lifetime); err != nil {
+		if issued, err = rt.Clocks.localTime(ctx, e.Origin, e.Time, lifetime); err != nil {
 			return nil, e.dropped("its age is unknown: " + err.Error())
 		}
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, issued.Add(lifetime))
 		defer cancel()
 	}
-	return n.commands.order.run(ctx, e, func(ctx context.Context) (any, error) {
+	return rt.order.run(ctx, e, func(ctx context.Context) (any, error) {
 		if limited {
 			age := time.Since(issued)
 			if age >= lifetime {
@@ -68,7 +68,7 @@ func (n *Node) deliver(ctx context.Context, e *envelope) (any, error) {
 			}
 			m.Args = m.After(age).Args // ctx enforces the ttl
 		}
-		return n.command(ctx, m)
+		return rt.command(ctx, m)
 	})
 }
 
@@ -85,21 +85,21 @@ func (e *envelope) dropped(why string) error {
 }
 
 // acceptOnce accepts a command that its client's broker has not.
-func (n *Node) acceptOnce(grant attach.Grant, e *envelope) {
+func (rt *Router) acceptOnce(grant attach.Grant, e *envelope) {
 	if e.Ticket.Accepted == (holds.Request{}) {
-		e.Ticket.Accepted = n.orders.Accept(e.Command, e.Sender, grant)
+		e.Ticket.Accepted = rt.Orders.Accept(e.Command, e.Sender, grant)
 	}
 }
 
 // deliverNamed is deliver for a command that names its robot. A release of that may change orders.
-func (n *Node) deliverNamed(ctx context.Context, e *envelope) (any, error) {
+func (rt *Router) deliverNamed(ctx context.Context, e *envelope) (any, error) {
 	if e.Name != protocol.CommandRelease {
-		return n.deliver(ctx, e)
+		return rt.deliver(ctx, e)
 	}
-	before, _ := n.orders.Book.Watch()
-	result, err := n.deliver(ctx, e)
-	if after, _ := n.orders.Book.Watch(); after.Orders != before.Orders {
-		return withWarnings(result, n.orders.Settle(ctx)...), err
+	before, _ := rt.Orders.Book.Watch()
+	result, err := rt.deliver(ctx, e)
+	if after, _ := rt.Orders.Book.Watch(); after.Orders != before.Orders {
+		return withWarnings(result, rt.Orders.Settle(ctx)...), err
 	}
 	return result, err
 }

@@ -1,23 +1,21 @@
-package node
+package commands
 
 import (
 	"context"
 	"encoding/json"
 	"slices"
-	"strings"
 
 	"callboard/bridge/attach"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
-	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 )
 
 // Brokers up to release 20cc19f6 know neither holds nor patterns. Those of b60bbd7c have no orders.
 
 // expandForOldBroker sends a command for a pattern to each of a broker's matching robots.
-func (n *Node) expandForOldBroker(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (part patternPart, err error) {
-	body, err := n.askBroker(ctx, to, "", question{List: "robots", Robots: grant.Robots, Token: grant.Token})
+func (rt *Router) expandForOldBroker(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (part patternPart, err error) {
+	body, err := rt.Network.Ask(ctx, to, "", peers.Scope{List: "robots", Robots: grant.Robots, Token: grant.Token})
 	if err != nil {
 		return part, err
 	}
@@ -38,37 +36,26 @@ func (n *Node) expandForOldBroker(ctx context.Context, to overlay.BrokerID, gran
 	}
 	part.Robots = e.forEach(names, peers.MaxAnswering/2, func(one *envelope) (any, error) {
 		if one.Name == "stop" {
-			return n.forwardCommand(ctx, to, grant, one)
+			return rt.forwardCommand(ctx, to, grant, one)
 		}
-		return n.substituteForHold(ctx, to, grant, *one)
+		return rt.substituteForHold(ctx, to, grant, *one)
 	})
 	return part, nil
 }
 
 // substituteForHold answers a hold, take or release for a robot of such a broker. It stops
 // the robot in place of the first two.
-func (n *Node) substituteForHold(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e envelope) (any, error) {
+func (rt *Router) substituteForHold(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e envelope) (any, error) {
 	if e.Name == protocol.CommandRelease {
 		return protocol.HoldResult{Warnings: []string{"its broker is too old to hold robots, so there was no hold to release"}}, nil
 	}
 	e.Name = "stop"
 	e.Sender.Lease = 0
 	outcome := "it was stopped instead, and the next command can move it"
-	if _, err := n.forwardCommand(ctx, to, grant, &e); err != nil {
+	if _, err := rt.forwardCommand(ctx, to, grant, &e); err != nil {
 		outcome = "a stop was sent instead, and failed: " + protocol.ProblemOf(err).Message
 	}
 	return nil, &protocol.Problem{Code: protocol.Conflict, Message: e.Robot + " is not held: its broker is too old to hold robots and needs an upgrade; " + outcome}
-}
-
-// explainOldSource rewords the error of a source broker that does not know a fleet function.
-// This broker has compiled the condition, and tests it on the other robots.
-func explainOldSource(e *protocol.Error) {
-	name, unknown := strings.CutPrefix(e.Message, "unknown function `")
-	name, _, _ = strings.Cut(name, "`")
-	if unknown && condition.IsFleetFunction(name) {
-		e.Message = "a broker of an earlier release does not know `" + name + "`, so its robots are blind; upgrade it"
-		e.Position = nil
-	}
 }
 
 // warnOfOldBrokers says what a hold or release for a pattern has done at brokers without orders.
