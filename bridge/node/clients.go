@@ -24,7 +24,7 @@ func (n *Node) Disconnect(c uint64, how attach.Ending) {
 		if found.feed != nil {
 			n.hosting.Close(found.feed)
 		}
-		n.blindness.edit(found, func(e *blindEdits) { e.gone = true })
+		n.blindness.Disconnect(&found.blind)
 	}
 	n.conns.remove(overlay.Conn(c))
 }
@@ -195,4 +195,18 @@ func plain(robot string) bool {
 		}
 	}
 	return true
+}
+
+// noteSent follows a connection's state by a message that it has been sent.
+func (n *Node) noteSent(c *conn, message any) {
+	switch m := message.(type) {
+	case *protocol.Welcome:
+		c.welcomed = true
+	case *protocol.Subscribed:
+		n.blindness.Track(&c.blind, m.ID, n.broker.ClientAt(c.id))
+	case *protocol.Error:
+		if _, ok := n.broker.Subscription(c.id, m.ID); !ok && m.ID != "" {
+			n.blindness.Untrack(&c.blind, m.ID)
+		}
+	}
 }

@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/few"
 	"callboard/bridge/internal/hosting"
+	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -23,9 +23,8 @@ type conn struct {
 	feed     *hosting.Feed // of that goroutine too; nil until it publishes
 	warnings warnings
 
-	accepted few.Map[string, blindEdit] // subscriptions that await their subscribed; of the broker's goroutine
-	welcomed bool                       // of that goroutine too
-	gone     bool                       // it has ended; under blindness.editsMu
+	blind    blindness.Client
+	welcomed bool // of the broker's goroutine
 }
 
 // connections are the open connections, by number.
@@ -39,7 +38,7 @@ func (cs *connections) add(out attach.Outbox, remote string) overlay.Conn {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	cs.last++
-	cs.byID[cs.last] = &conn{id: cs.last, out: out, remote: remote}
+	cs.byID[cs.last] = &conn{id: cs.last, out: out, remote: remote, blind: blindness.Client{Conn: cs.last}}
 	return cs.last
 }
 
@@ -88,4 +87,11 @@ func (cs *connections) beat(m *protocol.Heartbeat) {
 			c.out.Send(&termless)
 		}
 	}
+}
+
+func (cs *connections) outbox(c overlay.Conn) attach.Outbox {
+	if found := cs.find(c); found != nil {
+		return found.out
+	}
+	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/overlay"
 )
 
@@ -34,7 +35,7 @@ func (h *Neighbours) Delays(messages []overlay.Message) bool {
 // busyWithin reports whether the node had a backlog within so many heartbeats. Its queue may be
 // empty at times while the work waits in its links.
 func (n *Node) busyWithin(heartbeats int64) bool {
-	return int64(n.instant())-n.urgent.busyAt.Load() < heartbeats*n.blindness.heartbeat.Microseconds()
+	return int64(n.instant())-n.urgent.busyAt.Load() < heartbeats*n.blindness.Heartbeat.Microseconds()
 }
 
 func isRosterPoll(m overlay.Message) bool {
@@ -91,9 +92,9 @@ func mayOvertake(body overlay.RegistryMessage) bool {
 	case *overlay.Robots:
 		return m.Version == 0
 	case *overlay.Call:
-		return bytes.HasPrefix(m.Body, []byte(supplyQuestionPrefix))
+		return bytes.HasPrefix(m.Body, []byte(blindness.QuestionPrefix))
 	case *overlay.CallAnswer:
-		return bytes.HasPrefix(m.Body, []byte(supplyAnswerPrefix))
+		return bytes.HasPrefix(m.Body, []byte(blindness.AnswerPrefix))
 	}
 	return false
 }

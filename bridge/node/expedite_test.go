@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"callboard/bridge/internal/blind"
+	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -56,7 +57,7 @@ func TestOnlyCallsForSuppliesOvertake(t *testing.T) {
 		}
 		return text
 	}
-	if !mayOvertake(&overlay.Call{Body: encode(supplyQuestion(blind.Cursor{}))}) || !mayOvertake(&overlay.CallAnswer{Body: encode(blind.Changes{})}) {
+	if !mayOvertake(&overlay.Call{Body: encode(blindness.NewQuestion(blind.Cursor{}))}) || !mayOvertake(&overlay.CallAnswer{Body: encode(blind.Changes{})}) {
 		t.Error("a poll for supplies or its answer is not recognized")
 	}
 	if mayOvertake(&overlay.Call{Body: encode(map[string]any{"command": protocol.Command{}, "robots": nil})}) {

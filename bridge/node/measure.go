@@ -71,7 +71,7 @@ func (n *Node) measure(to *metric.Set) {
 		families = append(families, f.family)
 	}
 	to.Add(n.figures, families...)
-	to.Add(n.blindness.figures, blindSubscriptions, blindRobots)
+	n.blindness.Measure(to)
 	n.skips.Measure(to)
 }
 

@@ -18,6 +18,7 @@ import (
 	"callboard/bridge/clock"
 	"callboard/bridge/internal/hosting"
 	"callboard/bridge/metric"
+	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/commands"
 	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/node/internal/membership"
@@ -111,8 +112,9 @@ type Node struct {
 	lost   map[string]uint64 // readings dropped for want of room, by robot
 
 	urgent       urgentInputs
-	supplies     supplies
-	blindness    blindness
+	supplies     *blindness.Supplies
+	robotEvents  atomic.Uint64 // for supplies
+	blindness    *blindness.Reporter
 	skips        listing.Skips
 	lists        *listing.Lists
 	peers        *peers.Network
@@ -164,7 +166,11 @@ func New(c Config) (*Node, error) {
 	n.hosting = newHosting(n)
 	n.stored = stored.New(n.awaitStored)
 	n.store(c.Store)
-	n.blindness.init(c.Matcher, broker)
+	heartbeat, session := broker.Periods()
+	n.blindness = blindness.NewReporter(blindness.Config{
+		Network: n.peers, Matcher: c.Matcher, Outbox: n.conns.outbox, BusyWithin: n.busyWithin,
+		Heartbeat: time.Duration(heartbeat) * time.Microsecond, Session: time.Duration(session) * time.Microsecond,
+	})
 	n.rests.Store(c.Sides != nil)
 	if m := c.Overlay.Memory; m > 0 {
 		n.queue.maxBytes = int(max(m/16, minQueue))
@@ -240,7 +246,7 @@ func (n *Node) Run(ctx context.Context) error {
 	n.running.Go(func() { n.fetchPoses(beside) })
 	n.running.Go(func() { n.recheckOdometry(beside) })
 	n.running.Go(func() { n.hosting.Run(beside, n.restored) })
-	n.running.Go(func() { n.watchBlindness(beside) })
+	n.running.Go(func() { n.blindness.Run(beside, n.supplies) })
 	n.orders.Start(beside)
 	defer stop()
 	var record <-chan time.Time
@@ -570,7 +576,7 @@ func (n *Node) do(out overlay.Output, now bool) {
 		}
 	case *overlay.RobotRefused:
 		n.peers.NoteRefusal(o)
-		n.supplies.events.Add(1)
+		n.robotEvents.Add(1)
 		n.robots.Poses().Refuse(o.Robot, o.Refused)
 	case *overlay.QueueDoubled:
 		n.log.Warn("another broker declares the same queue; remove it from one of the configurations", "queue", o.Queue, "broker", o.Rival, "tasks_go_to", o.Holder)

@@ -5,6 +5,7 @@ import (
 
 	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/poses"
+	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/commands"
 	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/node/internal/membership"
@@ -49,14 +50,15 @@ func (n *Node) Attach(r *robots.Robots, l Links) {
 	n.lists = listing.New(listing.Config{
 		Network: n.peers, Robots: r, Matcher: n.config.Matcher, Skips: &n.skips,
 		URL: n.config.URL, Coverage: n.config.Coverage, Overlay: &n.config.Overlay,
-		Plan: n.config.Plan, Standing: n.orders.List, Remote: n.conns.remote, Blind: n.blindness.summary,
+		Plan: n.config.Plan, Standing: n.orders.List, Remote: n.conns.remote, Blind: n.blindness.Summary,
 	})
 	n.members = membership.New(membership.Config{
 		Network: n.peers, Remote: poses.MembersOf(r.Poses()), Local: n.hosting, Presence: r.Memory().Presence, Stages: r.Poses().Stages,
 		ReplaceKeys: n.replaceKeys, FindsRobots: n.config.FindsRobots, FindsNeighbours: n.config.FindsNeighbours,
 	})
+	n.supplies = &blindness.Supplies{Network: n.peers, Robots: r, Events: &n.robotEvents, IdentifySkipped: n.identifySkipped}
+	n.supplies.Register()
 	handlePublishing(n.peers, n.hosting)
-	peers.Handle(n.peers, "supplies", n.answer)
 	n.commands = commands.New(commands.Config{
 		Network: n.peers, Clocks: clocks, Orders: n.orders, Robots: r,
 		FleetRobots: n.config.FleetRobots, AllRobots: n.lists.AllRobots, Confirm: n.Confirm,

@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/internal/blind"
 	"callboard/bridge/internal/poses"
+	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
@@ -118,9 +119,9 @@ func (f *fetcher) listRobots(ctx context.Context, broker string) {
 	var board blind.Copy
 	listed := map[string]*blind.Robot{}
 	for {
-		changes, wait, err := f.node.askSupplies(ctx, overlay.BrokerID(broker), board.Cursor)
+		changes, wait, err := blindness.AskSupplies(ctx, f.node.peers, overlay.BrokerID(broker), board.Cursor)
 		if err != nil {
-			wait = supplyRetry
+			wait = blindness.SupplyRetry
 		} else if board.Apply(changes) {
 			all := map[string]*blind.Robot{}
 			board.MergeInto(all, false)

@@ -81,7 +81,7 @@ func weight(m *subscribe.Matched) int {
 // Robot takes what became of a robot.
 func (n *Node) Robot(e robots.Event) {
 	if e.State != protocol.RobotOverflow {
-		n.supplies.events.Add(1)
+		n.robotEvents.Add(1)
 	}
 	select {
 	case n.robotNews <- struct{}{}:

@@ -36,7 +36,7 @@ func (n *Node) noteWarnings(it *item) {
 	case *overlay.Unsubscribe:
 		if c := n.conns.find(in.Conn); c != nil {
 			delete(c.warnings, in.ID)
-			n.untrack(c, in.ID)
+			n.blindness.Untrack(&c.blind, in.ID)
 		}
 	}
 }
@@ -46,7 +46,9 @@ func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program
 	if current, ok := n.broker.Subscription(from, sub.ID); c == nil || !ok || current.Hash() != sub.Hash() {
 		return // refused
 	}
-	c.accept(program, repeat)
+	if c.grant.Robots == nil || len(c.grant.Robots) > 0 { // an empty Allowed would mean all
+		c.blind.Accept(program, repeat)
+	}
 	if len(program.Warnings()) == 0 && len(program.CustomFields()) == 0 && !program.UsesWorldFrame() && !program.UsesProximity() {
 		delete(c.warnings, sub.ID)
 		return

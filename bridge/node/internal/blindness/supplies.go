@@ -1,0 +1,165 @@
+package blindness
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"callboard/bridge/internal/blind"
+	"callboard/bridge/internal/poses"
+	"callboard/bridge/node/internal/listing"
+	"callboard/bridge/node/internal/peers"
+	"callboard/bridge/overlay"
+	"callboard/bridge/robots"
+	"callboard/subscribe/protocol"
+)
+
+// Times of polls.
+const (
+	supplyWait  = 3 * time.Second // how long a poll waits for a change, at most
+	SupplyRetry = time.Second     // after a failed poll
+	listedEvery = 3 * time.Second // between lists of a broker that cannot be polled
+
+	busyHeartbeats = 30 // for which a backlog excuses failed polls of a broker that is still linked
+)
+
+// LocalRobots are the robots of this broker.
+type LocalRobots interface {
+	Supplies() []blind.Robot
+	SupplyChanges() uint64
+	Unplaced(world string) []string
+	Poses() *poses.Hub
+}
+
+// Supplies is what this broker's robots supply to conditions. It is refreshed on demand.
+type Supplies struct {
+	Network         *peers.Network
+	Robots          LocalRobots
+	IdentifySkipped func([]blind.Robot) // names the clients in their skips
+	Events          *atomic.Uint64      // counts what changes robots, beside Robots.SupplyChanges
+
+	mu       sync.Mutex
+	board    *blind.Board
+	at       time.Time // of the last refresh
+	changes  uint64
+	unplaced map[string][]string // at the last refresh, for every local world
+}
+
+// suppliesSince returns the changes of this broker's robots. The caller must not hold stepping.
+func (s *Supplies) suppliesSince(c blind.Cursor) blind.Changes {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if time.Since(s.at) >= blindEvery/2 {
+		s.at = time.Now()
+		s.refreshRobots()
+		s.refreshUnplaced()
+	}
+	return s.board.Since(c)
+}
+
+func (s *Supplies) refreshRobots() {
+	changes := s.Events.Load() + s.Robots.SupplyChanges()
+	if s.board == nil {
+		s.board = blind.NewBoard(rand.Text())
+	} else if changes == s.changes {
+		return
+	}
+	all := slices.DeleteFunc(s.Robots.Supplies(), func(r blind.Robot) bool { return !s.Network.Reads(r.Name) })
+	s.IdentifySkipped(all)
+	s.board.SetRobots(all)
+	worlds := map[string][]string{}
+	s.changes = changes
+	for _, r := range all {
+		worlds[r.World] = s.unplaced[r.World]
+	}
+	s.unplaced = worlds
+}
+
+// refreshUnplaced takes the robots that are unplaced twice in a row, because a new stage does
+// not have all poses at once.
+func (s *Supplies) refreshUnplaced() {
+	lasting := map[string][]string{}
+	for world, before := range s.unplaced {
+		s.unplaced[world] = s.Robots.Unplaced(world)
+		for _, name := range s.unplaced[world] {
+			if _, twice := slices.BinarySearch(before, name); twice {
+				lasting[world] = append(lasting[world], name)
+			}
+		}
+	}
+	s.board.SetUnplaced(lasting)
+}
+
+// Register registers the question "supplies".
+func (s *Supplies) Register() { peers.Handle(s.Network, "supplies", s.answerSupplies) }
+
+// answerSupplies answers another broker's poll, as soon as something has changed.
+func (s *Supplies) answerSupplies(ctx context.Context, q *Question) ([]byte, error) {
+	for deadline := time.Now().Add(untilMultiple(s.Network, supplyWait) - blindEvery/2); ; {
+		if changes := s.suppliesSince(q.After); changes.Cursor != q.After || !time.Now().Before(deadline) {
+			if !q.KnowsSkips {
+				changes = changes.SkipsAsFailures()
+			}
+			return json.Marshal(changes)
+		}
+		if !peers.Pause(ctx, untilMultiple(s.Network, blindEvery)) {
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// untilMultiple returns the time until the clock is a multiple of period. Polls that wait for it
+// share one wake-up, and one write to each link.
+func untilMultiple(network *peers.Network, period time.Duration) time.Duration {
+	return period - (time.Duration(network.Now())*time.Microsecond)%period
+}
+
+// The beginnings of a poll and of its answer in JSON, by which brokers on their route recognize them.
+const (
+	QuestionPrefix = `{"list":"robots","robots":null,"supplies":`
+	AnswerPrefix   = `{"epoch":`
+)
+
+// Question asks a broker for the changes of its supplies.
+type Question struct {
+	peers.Scope
+	After      blind.Cursor `json:"supplies"`
+	KnowsSkips bool         `json:"skips,omitempty"` // see blind.Robot.Skips
+}
+
+// NewQuestion asks for the changes after a cursor.
+func NewQuestion(c blind.Cursor) *Question {
+	return &Question{After: c, KnowsSkips: true, Scope: peers.Scope{List: "robots"}} // an older broker answers the list
+}
+
+// AskSupplies polls a broker once, and returns how long to wait before the next time.
+func AskSupplies(ctx context.Context, network *peers.Network, id overlay.BrokerID, c blind.Cursor) (changes blind.Changes, wait time.Duration, err error) {
+	ctx, cancel := context.WithTimeout(ctx, supplyWait+peers.ListTime)
+	defer cancel()
+	body, err := network.Ask(ctx, id, "", NewQuestion(c))
+	if err != nil {
+		return changes, 0, err
+	}
+	if len(body) == 0 || body[0] != '[' {
+		err = json.Unmarshal(body, &changes)
+		return changes, untilMultiple(network, blindEvery/2), err
+	}
+	var listed []listing.Robot
+	if err := json.Unmarshal(body, &listed); err != nil {
+		return changes, 0, err
+	}
+	changes.Whole = true
+	for _, r := range listed {
+		if !r.Refused && !r.Unreachable {
+			one := robots.ListedSupply(r.Robot)
+			age := time.Since(time.UnixMicro(int64(r.Since * 1e6))).Abs()
+			one.Starting = age < blind.Allowance && (r.State == protocol.RobotUp || r.Readings == 0)
+			changes.Robots = append(changes.Robots, one)
+		}
+	}
+	return changes, listedEvery, nil
+}
