@@ -23,6 +23,7 @@ import (
 	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/node/internal/membership"
 	"callboard/bridge/node/internal/peers"
+	"callboard/bridge/node/internal/posefetch"
 	"callboard/bridge/node/internal/standing"
 	"callboard/bridge/node/internal/stored"
 	"callboard/bridge/overlay"
@@ -243,7 +244,8 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	n.running.Go(func() { n.compileAll(beside) })
 	n.running.Go(func() { (&installer{node: n, sets: n.followed.hand()}).run(beside) })
-	n.running.Go(func() { n.fetchPoses(beside) })
+	fetching := &posefetch.Clients{Network: n.peers, Hub: n.robots.Poses(), Connect: n.Connect, Disconnect: n.Disconnect, Later: n.later, Step: n.take}
+	n.running.Go(func() { fetching.Run(beside) })
 	n.running.Go(func() { n.recheckOdometry(beside) })
 	n.running.Go(func() { n.hosting.Run(beside, n.restored) })
 	n.running.Go(func() { n.blindness.Run(beside, n.supplies) })
@@ -632,3 +634,6 @@ func (n *Node) ask(ctx context.Context, f func()) error {
 		return ctx.Err()
 	}
 }
+
+// later has f run by the broker's goroutine, after all that is queued. It never waits.
+func (n *Node) later(f func()) { n.queue.must(item{ask: f}) }

@@ -1,4 +1,4 @@
-package node
+package posefetch
 
 import (
 	"context"
@@ -36,7 +36,7 @@ func (f *fetcher) restart(arguments poses.Arguments) {
 			stop()
 		}
 		f.unlist = map[string]context.CancelFunc{}
-		f.known = map[string]bool{string(f.node.config.Overlay.ID): true}
+		f.known = map[string]bool{string(f.clients.Network.ID): true}
 	}
 	f.arguments = arguments
 	f.answers = arguments.ID()
@@ -45,7 +45,7 @@ func (f *fetcher) restart(arguments poses.Arguments) {
 }
 
 func (f *fetcher) subscription() *overlay.Subscription {
-	s := overlay.ValueSubscription(f.node.config.Overlay.ID, f.stage.World, f.stage.After, string(f.arguments))
+	s := overlay.ValueSubscription(f.clients.Network.ID, f.stage.World, f.stage.After, string(f.arguments))
 	if f.published != "" {
 		s.Requires = nil // they may be in any world
 		s.Poses.Published = f.published
@@ -55,13 +55,13 @@ func (f *fetcher) subscription() *overlay.Subscription {
 }
 
 func (f *fetcher) declaredRobots() string {
-	return strings.Join(poses.PublishedOf(f.node.robots.Poses()).Names(), "\n")
+	return strings.Join(poses.PublishedOf(f.clients.Hub).Names(), "\n")
 }
 
 // askFor updates the request if the arguments have changed. The others keep their history meanwhile.
 func (f *fetcher) askFor(arguments poses.Arguments) {
-	n := f.node
-	n.queue.must(item{ask: func() {
+	c := f.clients
+	c.Later(func() {
 		// A new answer shows whether a broker that is still unheard has left the network.
 		asksAgain := f.unsettled == 0 && arguments != "" && f.unheard() != ""
 		if arguments == f.arguments && f.published == f.declaredRobots() && !asksAgain {
@@ -69,8 +69,8 @@ func (f *fetcher) askFor(arguments poses.Arguments) {
 			return
 		}
 		f.restart(arguments)
-		n.take(n.instant(), &overlay.Update{Conn: overlay.Conn(f.conn), Subscription: f.subscription()})
-	}})
+		c.Step(c.Network.Now(), &overlay.Update{Conn: overlay.Conn(f.conn), Subscription: f.subscription()})
+	})
 }
 
 func (f *fetcher) noteSubscribed(m *protocol.Subscribed) {
@@ -93,7 +93,7 @@ func (f *fetcher) noteAnswer(broker string, batch *poses.Batch) {
 	case batch.Answers == 0 && f.unlist[broker] == nil:
 		ctx, stop := context.WithCancel(f.ctx)
 		f.unlist[broker] = stop
-		f.node.running.Go(func() { f.listRobots(ctx, broker) })
+		f.clients.Network.Running.Go(func() { f.listRobots(ctx, broker) })
 	}
 }
 
@@ -119,7 +119,7 @@ func (f *fetcher) listRobots(ctx context.Context, broker string) {
 	var board blind.Copy
 	listed := map[string]*blind.Robot{}
 	for {
-		changes, wait, err := blindness.AskSupplies(ctx, f.node.peers, overlay.BrokerID(broker), board.Cursor)
+		changes, wait, err := blindness.AskSupplies(ctx, f.clients.Network, overlay.BrokerID(broker), board.Cursor)
 		if err != nil {
 			wait = blindness.SupplyRetry
 		} else if board.Apply(changes) {
@@ -128,13 +128,13 @@ func (f *fetcher) listRobots(ctx context.Context, broker string) {
 			gained := f.robotsOnlyIn(all, listed)
 			lost := f.robotsOnlyIn(listed, all)
 			listed = all
-			f.node.queue.must(item{ask: func() {
+			f.clients.Later(func() {
 				if ctx.Err() == nil {
 					f.stage.SetUnvalued(broker, gained, lost)
 					f.known[broker] = true
 					f.reportUnheard()
 				}
-			}})
+			})
 		}
 		if !peers.Pause(ctx, wait) {
 			return

@@ -1,4 +1,5 @@
-package node
+// Package posefetch subscribes to the poses and fleet values of other brokers' robots.
+package posefetch
 
 import (
 	"context"
@@ -9,9 +10,21 @@ import (
 
 	"callboard/bridge/attach"
 	"callboard/bridge/internal/poses"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
+
+// Clients runs the internal clients that fetch poses.
+type Clients struct {
+	Network *peers.Network
+	Hub     *poses.Hub
+
+	Connect    func(out attach.Outbox, remote string) uint64
+	Disconnect func(conn uint64, how attach.Ending)
+	Later      func(func())                         // runs it in the broker's goroutine; never waits
+	Step       func(overlay.Instant, overlay.Input) // only within Later
+}
 
 const (
 	// fetcherLinger outlasts a takeover, so that other brokers keep their journals meanwhile.
@@ -22,7 +35,7 @@ const (
 // fetcher is an internal client that feeds a stage with other brokers' poses. Its
 // attach.Outbox methods run under Node.stepping.
 type fetcher struct {
-	node    *Node
+	clients *Clients
 	stage   *poses.Stage
 	conn    uint64
 	sources []string        // brokers that the stage waits for; nil until subscribed
@@ -32,32 +45,32 @@ type fetcher struct {
 	valueRequest
 }
 
-// fetchPoses keeps a fetcher for each stage of a networked broker, until ctx ends.
-func (n *Node) fetchPoses(ctx context.Context) {
-	hub, fetchers := n.robots.Poses(), map[*poses.Stage]*fetcher{}
+// Run keeps a fetcher for each stage of a networked broker, until ctx ends.
+func (c *Clients) Run(ctx context.Context) {
+	fetchers := map[*poses.Stage]*fetcher{}
 	var retry <-chan time.Time
 	for {
 		select {
-		case <-hub.Changed():
+		case <-c.Hub.Changed():
 		case <-retry: // also notices that a reload has added the first neighbour
 		case <-ctx.Done():
 			return
 		}
-		stages := hub.Stages()
+		stages := c.Hub.Stages()
 		for stage, f := range fetchers {
 			if f.failed.Load() || !slices.Contains(stages, stage) {
 				f.stop()
-				n.Disconnect(f.conn, attach.Ending{Goodbye: true})
+				c.Disconnect(f.conn, attach.Ending{Goodbye: true})
 				delete(fetchers, stage)
 			}
 		}
-		arguments := hub.Arguments()
+		arguments := c.Hub.Arguments()
 		for _, stage := range stages {
-			if !n.peers.IsLinked() {
+			if !c.Network.IsLinked() {
 				stage.SetUnheard(arguments, "")
 				stage.Open()
 			} else if fetchers[stage] == nil {
-				fetchers[stage] = n.newFetcher(ctx, stage, arguments)
+				fetchers[stage] = c.newFetcher(ctx, stage, arguments)
 			} else {
 				fetchers[stage].askFor(arguments)
 			}
@@ -68,18 +81,18 @@ func (n *Node) fetchPoses(ctx context.Context) {
 	}
 }
 
-func (n *Node) newFetcher(ctx context.Context, stage *poses.Stage, arguments poses.Arguments) *fetcher {
-	id := n.config.Overlay.ID
-	f := &fetcher{node: n, stage: stage, heard: map[string]bool{string(id): true}}
+func (c *Clients) newFetcher(ctx context.Context, stage *poses.Stage, arguments poses.Arguments) *fetcher {
+	id := c.Network.ID
+	f := &fetcher{clients: c, stage: stage, heard: map[string]bool{string(id): true}}
 	f.ctx, f.stop = context.WithCancel(ctx)
 	f.restart(arguments)
-	f.conn = n.Connect(f, "internal")
+	f.conn = c.Connect(f, "internal")
 	conn := overlay.Conn(f.conn)
-	n.queue.must(item{ask: func() {
-		now := n.instant()
-		n.take(now, &overlay.Hello{Conn: conn, Client: fmt.Sprintf("proximity-%s-%x-%d", id, now, conn), Linger: fetcherLinger})
-		n.take(now, &overlay.Subscribe{Conn: conn, Subscription: f.subscription()})
-	}})
+	c.Later(func() {
+		now := c.Network.Now()
+		c.Step(now, &overlay.Hello{Conn: conn, Client: fmt.Sprintf("proximity-%s-%x-%d", id, now, conn), Linger: fetcherLinger})
+		c.Step(now, &overlay.Subscribe{Conn: conn, Subscription: f.subscription()})
+	})
 	return f
 }
 
@@ -123,7 +136,7 @@ func (f *fetcher) Send(message any) {
 		}
 	case *protocol.Gap:
 		if m.To != nil {
-			f.node.log.Warn("poses from another broker were lost", "broker", brokerOf(m.Source), "why", m.Why)
+			f.clients.Network.Log.Warn("poses from another broker were lost", "broker", brokerOf(m.Source), "why", m.Why)
 			f.ack(m.Source, *m.To)
 		}
 	case *protocol.Error:
@@ -133,12 +146,12 @@ func (f *fetcher) Send(message any) {
 
 func (f *fetcher) Close(code protocol.Code, reason string) {
 	if !f.failed.Swap(true) {
-		f.node.log.Warn("cannot receive poses from other brokers; retrying", "world", f.stage.World, "code", code, "error", reason)
+		f.clients.Network.Log.Warn("cannot receive poses from other brokers; retrying", "world", f.stage.World, "code", code, "error", reason)
 	}
 }
 
 func (f *fetcher) ack(source string, seq uint64) {
-	f.node.queue.must(item{in: &overlay.Ack{Conn: overlay.Conn(f.conn), Source: source, Num: seq}})
+	f.clients.Network.Enqueue(&overlay.Ack{Conn: overlay.Conn(f.conn), Source: source, Num: seq})
 }
 
 func (f *fetcher) openIfComplete() {
