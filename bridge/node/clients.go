@@ -62,7 +62,7 @@ func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant atta
 	}
 	n.hosting.LearnFields(ctx, n.robots, compiled...)
 	if m.Session == "" { // a resuming client has been warned, and should not wait
-		n.learnOdometry(ctx, compiled...)
+		n.warner.LearnOdometry(ctx, compiled...)
 	}
 	mayOnlyStop := m.Client == "" && len(m.Subscriptions) == 0
 	return n.post(ctx, item{in: in, compiled: compiled, repeat: m.Blind}, mayOnlyStop)
@@ -89,7 +89,7 @@ func (n *Node) Subscribe(ctx context.Context, c uint64, m protocol.Subscribe) er
 		}
 	}
 	n.hosting.LearnFields(ctx, n.robots, program)
-	n.learnOdometry(ctx, program)
+	n.warner.LearnOdometry(ctx, program)
 	return n.queue.post(ctx, item{
 		in:       &overlay.Subscribe{Conn: overlay.Conn(c), Subscription: sub},
 		compiled: []*subscribe.Subscription{program},
@@ -115,7 +115,7 @@ func (n *Node) Update(ctx context.Context, c uint64, m protocol.Update) error {
 		return err
 	}
 	n.hosting.LearnFields(ctx, n.robots, program)
-	n.learnOdometry(ctx, program)
+	n.warner.LearnOdometry(ctx, program)
 	return n.queue.post(ctx, item{
 		in:       &overlay.Update{Conn: overlay.Conn(c), Subscription: sub},
 		compiled: []*subscribe.Subscription{program},
@@ -209,4 +209,35 @@ func (n *Node) noteSent(c *conn, message any) {
 			n.blindness.Untrack(&c.blind, m.ID)
 		}
 	}
+}
+
+// noteWarnings updates a connection's warnings after the state machine has
+// processed an input.
+func (n *Node) noteWarnings(it *item) {
+	switch in := it.in.(type) {
+	case *overlay.Hello:
+		for i, sub := range in.Subscriptions {
+			n.noteWarning(in.Conn, sub, it.compiled[i], it.repeat)
+		}
+	case *overlay.Subscribe:
+		n.noteWarning(in.Conn, in.Subscription, it.compiled[0], false)
+	case *overlay.Update:
+		n.noteWarning(in.Conn, in.Subscription, it.compiled[0], false)
+	case *overlay.Unsubscribe:
+		if c := n.conns.find(in.Conn); c != nil {
+			c.warnings.Remove(in.ID)
+			n.blindness.Untrack(&c.blind, in.ID)
+		}
+	}
+}
+
+func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program *subscribe.Subscription, repeat bool) {
+	c := n.conns.find(from)
+	if current, ok := n.broker.Subscription(from, sub.ID); c == nil || !ok || current.Hash() != sub.Hash() {
+		return // refused
+	}
+	if c.grant.Robots == nil || len(c.grant.Robots) > 0 { // an empty Allowed would mean all
+		c.blind.Accept(program, repeat)
+	}
+	n.warner.Put(&c.warnings, sub.ID, program)
 }

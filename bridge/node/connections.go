@@ -8,6 +8,7 @@ import (
 	"callboard/bridge/attach"
 	"callboard/bridge/internal/hosting"
 	"callboard/bridge/node/internal/blindness"
+	"callboard/bridge/node/internal/warnings"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -21,7 +22,7 @@ type conn struct {
 	loads  loads        // of that goroutine too
 
 	feed     *hosting.Feed // of that goroutine too; nil until it publishes
-	warnings warnings
+	warnings warnings.Client
 
 	blind    blindness.Client
 	welcomed bool // of the broker's goroutine
@@ -38,7 +39,7 @@ func (cs *connections) add(out attach.Outbox, remote string) overlay.Conn {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	cs.last++
-	cs.byID[cs.last] = &conn{id: cs.last, out: out, remote: remote, blind: blindness.Client{Conn: cs.last}}
+	cs.byID[cs.last] = &conn{id: cs.last, out: out, remote: remote, blind: blindness.Client{Conn: cs.last}, warnings: warnings.Client{Conn: cs.last, Out: out}}
 	return cs.last
 }
 
@@ -94,4 +95,13 @@ func (cs *connections) outbox(c overlay.Conn) attach.Outbox {
 		return found.out
 	}
 	return nil
+}
+
+func (cs *connections) isOpen(c overlay.Conn) bool { return cs.find(c) != nil }
+
+func (cs *connections) warned() (all []*warnings.Client) {
+	for _, c := range cs.all() {
+		all = append(all, &c.warnings)
+	}
+	return all
 }

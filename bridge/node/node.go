@@ -26,6 +26,7 @@ import (
 	"callboard/bridge/node/internal/posefetch"
 	"callboard/bridge/node/internal/standing"
 	"callboard/bridge/node/internal/stored"
+	"callboard/bridge/node/internal/warnings"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/bridge/shadow"
@@ -106,9 +107,6 @@ type Node struct {
 
 	running sync.WaitGroup // goroutines that Run waits for
 
-	odometryAt atomic.Pointer[time.Time] // see learnOdometry
-	recheck    chan struct{}             // holds one: see recheckOdometry
-
 	lostMu sync.Mutex
 	lost   map[string]uint64 // readings dropped for want of room, by robot
 
@@ -121,6 +119,7 @@ type Node struct {
 	peers        *peers.Network
 	stored       *stored.Mirror
 	orders       *standing.Orders
+	warner       *warnings.Warner
 	hosting      *hosting.Service
 	members      *membership.Roll
 	commands     *commands.Router
@@ -147,7 +146,6 @@ func New(c Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		recheck:   make(chan struct{}, 1),
 		config:    c,
 		restored:  make(chan struct{}),
 		robotNews: make(chan struct{}, 1),
@@ -246,7 +244,7 @@ func (n *Node) Run(ctx context.Context) error {
 	n.running.Go(func() { (&installer{node: n, sets: n.followed.hand()}).run(beside) })
 	fetching := &posefetch.Clients{Network: n.peers, Hub: n.robots.Poses(), Connect: n.Connect, Disconnect: n.Disconnect, Later: n.later, Step: n.take}
 	n.running.Go(func() { fetching.Run(beside) })
-	n.running.Go(func() { n.recheckOdometry(beside) })
+	n.running.Go(func() { n.warner.Run(beside) })
 	n.running.Go(func() { n.hosting.Run(beside, n.restored) })
 	n.running.Go(func() { n.blindness.Run(beside, n.supplies) })
 	n.orders.Start(beside)
@@ -566,7 +564,7 @@ func (n *Node) do(out overlay.Output, now bool) {
 		}
 	case *overlay.Send:
 		if c := n.conns.find(o.Conn); c != nil {
-			c.out.Send(n.addWarnings(c.warnings, n.termed(o.Message)))
+			c.out.Send(n.warner.Add(&c.warnings, n.termed(o.Message)))
 			n.noteSent(c, o.Message)
 		}
 	case *overlay.Heartbeat:

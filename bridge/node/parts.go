@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/node/internal/membership"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/standing"
+	"callboard/bridge/node/internal/warnings"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 )
@@ -40,6 +41,10 @@ func (n *Node) Attach(r *robots.Robots, l Links) {
 		return // Run reports it
 	}
 	n.peers.Attach(l, r.Reads)
+	n.warner = warnings.New(warnings.Config{
+		Network: n.peers, Robots: r, Later: n.later,
+		Clients: n.conns.warned, IsOpen: n.conns.isOpen, Subscription: n.broker.Subscription,
+	})
 	// The parts register their questions, in order of precedence.
 	clocks := commands.NewClocks(n.peers)
 	handleWhy(n.peers, r, n.hosting)

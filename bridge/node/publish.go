@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -12,8 +11,6 @@ import (
 	"callboard/bridge/internal/published"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
-	"callboard/bridge/robots"
-	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
 
@@ -61,7 +58,7 @@ func newHosting(n *Node) *hosting.Service {
 	heartbeat, session := n.broker.Periods()
 	own := &n.config.Overlay
 	c := hosting.Config{
-		Broker: &hostingBroker{node: n}, Network: hostingNetwork{n.peers, n.learnPlacements}, ID: own.ID, Memory: own.Memory, Clock: n.config.Clock, Logger: n.log,
+		Broker: &hostingBroker{node: n}, Network: hostingNetwork{n.peers, func(ctx context.Context) { n.warner.LearnPlacements(ctx) }}, ID: own.ID, Memory: own.Memory, Clock: n.config.Clock, Logger: n.log,
 		Heartbeat: time.Duration(heartbeat) * time.Microsecond, SessionTime: time.Duration(session) * time.Microsecond,
 	}
 	if own.Mode != overlay.ModeEvery && own.Registry != own.ID {
@@ -202,16 +199,6 @@ func (n *Node) turnOf(robot string) overlay.Turn {
 		return turn
 	}
 	return 0
-}
-
-// fieldWarning names a subscription's custom fields that nobody has published, or returns "".
-func fieldWarning(local *robots.Robots, program *subscribe.Subscription) string {
-	const named = 8
-	unknown := local.UnknownFields(program.CustomFields())
-	if len(unknown) == 0 {
-		return ""
-	}
-	return "nobody has published custom." + strings.Join(unknown[:min(len(unknown), named)], ", custom.") + " yet"
 }
 
 type publishingQuestion struct {

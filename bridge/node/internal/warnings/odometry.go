@@ -1,4 +1,4 @@
-package node
+package warnings
 
 import (
 	"context"
@@ -7,7 +7,6 @@ import (
 
 	"callboard/bridge/attach"
 	"callboard/bridge/node/internal/listing"
-	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -26,37 +25,37 @@ const (
 	lastRecheck  = 8 * time.Second
 )
 
-// learnOdometry fetches what the odometry warning needs to know of other brokers' robots, if a
+// LearnOdometry fetches what the odometry warning needs to know of other brokers' robots, if a
 // subscription compares robots.
-func (n *Node) learnOdometry(ctx context.Context, subs ...*subscribe.Subscription) {
+func (wr *Warner) LearnOdometry(ctx context.Context, subs ...*subscribe.Subscription) {
 	if slices.ContainsFunc(subs, (*subscribe.Subscription).UsesProximity) {
-		n.learnPlacements(ctx)
+		wr.LearnPlacements(ctx)
 	}
 }
 
-// learnPlacements fetches the worlds and pose sources of other brokers' robots.
-func (n *Node) learnPlacements(ctx context.Context) {
-	if last := n.odometryAt.Load(); !n.peers.IsLinked() || last != nil && time.Since(*last) < odometryReuse {
+// LearnPlacements fetches the worlds and pose sources of other brokers' robots.
+func (wr *Warner) LearnPlacements(ctx context.Context) {
+	if last := wr.odometryAt.Load(); !wr.Network.IsLinked() || last != nil && time.Since(*last) < odometryReuse {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, odometryWait)
 	defer cancel()
-	remote, _ := listing.Elsewhere[robots.Placement](ctx, n.peers, "robots", attach.Grant{}, nil) // a partial list only shortens the warning
-	n.robots.SetRemotePlacements(remote)
-	n.odometryAt.Store(new(time.Now()))
+	remote, _ := listing.Elsewhere[robots.Placement](ctx, wr.Network, "robots", attach.Grant{}, nil) // a partial list only shortens the warning
+	wr.Robots.SetRemotePlacements(remote)
+	wr.odometryAt.Store(new(time.Now()))
 }
 
-// recheckOdometry warns subscribers about robots that came up after they subscribed, until ctx ends.
-func (n *Node) recheckOdometry(ctx context.Context) {
+// Run warns subscribers about robots that came up after they subscribed, until ctx ends.
+func (wr *Warner) Run(ctx context.Context) {
 	var due <-chan time.Time
 	for wait := firstRecheck; ; {
 		select {
-		case <-n.recheck:
+		case <-wr.recheck:
 			if due == nil || wait > firstRecheck {
 				wait, due = firstRecheck, time.After(firstRecheck)
 			}
 		case <-due:
-			n.warnOfOdometry(ctx)
+			wr.warnOfOdometry(ctx)
 			if wait, due = 2*wait, nil; wait <= lastRecheck {
 				due = time.After(wait)
 			}
@@ -68,46 +67,47 @@ func (n *Node) recheckOdometry(ctx context.Context) {
 
 // warnOfOdometry repeats subscribed, with the warning, for each subscription that now deserves it.
 // The robots are examined outside the broker's goroutine.
-func (n *Node) warnOfOdometry(ctx context.Context) {
+func (wr *Warner) warnOfOdometry(ctx context.Context) {
 	type candidate struct {
-		conn overlay.Conn
-		id   string
+		client *Client
+		id     string
 		*warned
 	}
 	found := make(chan []candidate, 1)
-	n.queue.must(item{ask: func() {
+	wr.Later(func() {
 		var all []candidate
-		for _, c := range n.conns.all() {
+		for _, c := range wr.Clients() {
 			for id, w := range c.warnings {
 				if w.answer != nil {
-					all = append(all, candidate{c.id, id, w})
+					all = append(all, candidate{c, id, w})
 				}
 			}
 		}
 		found <- all
-	}})
+	})
 	var all []candidate
 	select {
 	case all = <-found:
 	case <-ctx.Done():
 	}
 	if slices.ContainsFunc(all, func(c candidate) bool { return c.program.UsesProximity() }) {
-		n.learnPlacements(ctx)
+		wr.LearnPlacements(ctx)
 	}
-	if len(all) == 0 || !n.robots.HasOdometry() {
+	if len(all) == 0 || !wr.Robots.HasOdometry() {
 		return
 	}
 	for _, one := range all {
-		text := n.robots.OdometryWarning(one.program)
+		text := wr.Robots.OdometryWarning(one.program)
 		if text == "" {
 			continue
 		}
-		n.queue.must(item{ask: func() {
-			_, active := n.broker.Subscription(one.conn, one.id)
-			if c := n.conns.find(one.conn); active && c != nil && c.warnings[one.id] == one.warned && one.answer != nil {
-				c.out.Send(&protocol.Subscribed{Op: protocol.OpSubscribed, ID: one.id, Sources: one.answer.Sources, Robots: one.answer.Robots, Warning: text})
+		wr.Later(func() {
+			c := one.client
+			_, active := wr.Subscription(c.Conn, one.id)
+			if active && wr.IsOpen(c.Conn) && c.warnings[one.id] == one.warned && one.answer != nil {
+				c.Out.Send(&protocol.Subscribed{Op: protocol.OpSubscribed, ID: one.id, Sources: one.answer.Sources, Robots: one.answer.Robots, Warning: text})
 				one.answer = nil
 			}
-		}})
+		})
 	}
 }
