@@ -5,6 +5,8 @@ import (
 	"math"
 	"sync/atomic"
 	"time"
+
+	"callboard/bridge/node/internal/queue"
 )
 
 // A replay that has waited for stallPatience is reported, and again after each stallReminder.
@@ -48,8 +50,8 @@ func (n *Node) Room() <-chan struct{} {
 	// Queued readings, and as many that are being stepped, must fit into half an inbox.
 	const parts = 8
 	inbox := &n.config.Overlay.Inbox
-	count := min(little, cmp.Or(inbox.Count, math.MaxInt)/parts+1)
-	return n.queue.holds(count, cmp.Or(inbox.Bytes, math.MaxInt)/parts+1)
+	count := min(queue.Little, cmp.Or(inbox.Count, math.MaxInt)/parts+1)
+	return n.queue.Holds(count, cmp.Or(inbox.Bytes, math.MaxInt)/parts+1)
 }
 
 // watchStall names the clients that hold up a replay, for as long as wait lasts.
@@ -65,5 +67,5 @@ func (n *Node) watchStall(wait *chan struct{}) {
 		}
 		n.watchStall(wait)
 	}
-	time.AfterFunc(stallPatience, func() { n.queue.must(item{ask: check}) })
+	time.AfterFunc(stallPatience, func() { n.queue.Must(item{ask: check}) })
 }

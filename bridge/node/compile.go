@@ -32,7 +32,7 @@ func (n *Node) compileLater(in *install) {
 	w.installs = append(w.installs, in)
 	if in.missing() > 0 {
 		w.jobs++
-		n.jobs.must(&job{key: w, install: in})
+		n.jobs.Must(&job{key: w, install: in})
 	}
 }
 
@@ -40,15 +40,15 @@ func (n *Node) compileLater(in *install) {
 func (n *Node) compileAll(ctx context.Context) {
 	for {
 		select {
-		case <-n.jobs.ready:
+		case <-n.jobs.Ready:
 		case <-ctx.Done():
 			return
 		}
-		for _, j := range n.jobs.take(nil) {
+		for _, j := range n.jobs.Take(nil) {
 			if !n.compileJob(ctx, j) {
 				return
 			}
-			n.queue.must(item{ask: func() { n.compiledJob(j) }})
+			n.queue.Must(item{ask: func() { n.compiledJob(j) }})
 		}
 	}
 }
@@ -85,7 +85,7 @@ func giveWay() { runtime.Gosched() }
 // changes are carried out once none of them waits.
 func (n *Node) compiledJob(j *job) {
 	if j.install.marker != nil {
-		n.installs.must(j.install)
+		n.installs.Must(j.install)
 		return
 	}
 	h := j.install.Handle
@@ -93,12 +93,12 @@ func (n *Node) compiledJob(j *job) {
 		return // the key has ended meanwhile
 	}
 	for _, failed := range j.failures {
-		n.queue.must(item{in: failed})
+		n.queue.Must(item{in: failed})
 	}
 	if j.key.jobs--; j.key.jobs == 0 {
 		delete(n.waiting, h)
 		for _, in := range j.key.installs {
-			n.installs.must(in)
+			n.installs.Must(in)
 		}
 	}
 }

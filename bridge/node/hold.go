@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 )
 
@@ -94,7 +95,7 @@ func (n *Node) storeSays() error {
 // A Disk may have failed to write it even so.
 func (n *Node) awaitStored(ctx context.Context, store func() (batch uint64)) error {
 	kept := make(chan struct{})
-	err := n.queue.post(ctx, item{ask: func() {
+	err := n.queue.Post(ctx, item{ask: func() {
 		n.carryOut()
 		batch := store()
 		if n.kept == nil {
@@ -110,8 +111,8 @@ func (n *Node) awaitStored(ctx context.Context, store func() (batch uint64)) err
 	select {
 	case <-kept:
 		return nil
-	case <-n.queue.ended:
-		return errStopped
+	case <-n.queue.Ended:
+		return queue.ErrStopped
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -119,7 +120,7 @@ func (n *Node) awaitStored(ctx context.Context, store func() (batch uint64)) err
 
 // replaceKeys queues the change of a set of stored keys, as one batch.
 func (n *Node) replaceKeys(before, after map[string]bool) {
-	n.queue.must(item{ask: func() {
+	n.queue.Must(item{ask: func() {
 		for key := range after {
 			if !before[key] {
 				n.broker.StorePublishing(key, 1)

@@ -98,7 +98,7 @@ func TestFullStore(t *testing.T) {
 	for !turned() {
 	}
 	go func() { asked <- b.node.ask(t.Context(), func() {}) }()
-	for b.node.queue.length() == 0 {
+	for b.node.queue.Length() == 0 {
 		select {
 		case <-asked:
 			t.Fatal("it takes something in")

@@ -63,7 +63,7 @@ func (n *Node) prepareInstall(o *overlay.Install) {
 	if n.waiting[o.Handle] != nil || in.missing() > 0 {
 		n.compileLater(in)
 	} else {
-		n.installs.must(in)
+		n.installs.Must(in)
 	}
 }
 
@@ -72,7 +72,7 @@ func (n *Node) uninstall(h overlay.Handle) {
 	n.endWaiting(h)
 	delete(n.tested, h)
 	n.skips.Forget(h)
-	n.installs.must(&install{Install: &overlay.Install{Handle: h}, ends: true})
+	n.installs.Must(&install{Install: &overlay.Install{Handle: h}, ends: true})
 }
 
 // maxTogether is how many changes are carried out as one: so many keys the
@@ -92,11 +92,11 @@ func (i *installer) run(ctx context.Context) {
 	var spent []*install
 	for {
 		select {
-		case <-i.node.installs.ready:
+		case <-i.node.installs.Ready:
 		case <-ctx.Done():
 			return
 		}
-		spent = i.node.installs.take(spent)
+		spent = i.node.installs.Take(spent)
 		for left := spent; len(left) > 0; {
 			some := left[:min(len(left), maxTogether)]
 			if at := slices.IndexFunc(some, func(in *install) bool { return in.tells || in.marker != nil }); at == 0 {
@@ -150,7 +150,7 @@ func (i *installer) install(ctx context.Context, some []*install) bool {
 				}
 			}
 		}
-		i.node.queue.must(item{in: &overlay.Installed{Handle: in.Handle, Set: in.Set, Robots: counts}})
+		i.node.queue.Must(item{in: &overlay.Installed{Handle: in.Handle, Set: in.Set, Robots: counts}})
 	}
 	return true
 }
@@ -179,7 +179,7 @@ func (i *installer) change(some []*install) (newest []*install, edits matcherEdi
 // returns false if ctx has ended.
 func (i *installer) publish(ctx context.Context, change *subscribe.Change, newest, all []*install) bool {
 	done := make(chan struct{})
-	i.node.queue.must(item{ask: func() {
+	i.node.queue.Must(item{ask: func() {
 		i.node.tellSets(change, all)
 		i.node.publish(change, newest)
 		for _, in := range all {

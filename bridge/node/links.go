@@ -28,7 +28,7 @@ func (h *Neighbours) Up(neighbour overlay.BrokerID, session uint64) {
 	defer h.mu.Unlock()
 	h.sessions[neighbour] = session
 	h.node.urgent.hold(linkSession{neighbour, session})
-	h.node.queue.must(item{in: &overlay.LinkUp{Neighbour: neighbour, Session: session, Cost: h.costs[neighbour], Foreign: h.foreign[neighbour]}})
+	h.node.queue.Must(item{in: &overlay.LinkUp{Neighbour: neighbour, Session: session, Cost: h.costs[neighbour], Foreign: h.foreign[neighbour]}})
 	delete(h.foreign, neighbour)
 }
 
@@ -53,7 +53,7 @@ func (h *Neighbours) SetCosts(costs map[overlay.BrokerID]overlay.Cost) {
 			in.Links = append(in.Links, overlay.LinkCost{Neighbour: neighbour, Session: session, Cost: cost})
 		}
 	}
-	h.node.queue.must(item{in: &in})
+	h.node.queue.Must(item{in: &in})
 }
 
 // Frame takes what one step of a neighbour sent. It waits for room, also for
@@ -63,18 +63,18 @@ func (h *Neighbours) SetCosts(costs map[overlay.BrokerID]overlay.Cost) {
 func (h *Neighbours) Frame(neighbour overlay.BrokerID, session uint64, messages []overlay.Message) {
 	if states := linkStatesOf(messages); len(states) > 0 {
 		forget := h.node.urgent.noteQueued(&overlay.FrameReceived{Neighbour: neighbour, Session: session, Messages: states})
-		defer h.node.queue.must(item{ask: h.node.orders.Wake})
-		defer h.node.queue.must(item{ask: forget})
+		defer h.node.queue.Must(item{ask: h.node.orders.Wake})
+		defer h.node.queue.Must(item{ask: forget})
 	}
 	seal(messages)
-	for _, full := range []<-chan struct{}{h.node.jobs.full(), h.node.installs.full()} {
+	for _, full := range []<-chan struct{}{h.node.jobs.Full(), h.node.installs.Full()} {
 		if full != nil {
 			<-full
 		}
 	}
 	left := len(messages)
 	for step := range overlay.Steps(messages, overlay.StepMembers) {
-		_ = h.node.queue.post(context.Background(), item{in: &overlay.FrameReceived{Neighbour: neighbour, Session: session, Messages: step}})
+		_ = h.node.queue.Post(context.Background(), item{in: &overlay.FrameReceived{Neighbour: neighbour, Session: session, Messages: step}})
 		if left -= len(step); left > 0 {
 			h.awaitStep()
 		}
@@ -84,10 +84,10 @@ func (h *Neighbours) Frame(neighbour overlay.BrokerID, session uint64, messages 
 // awaitStep waits until all that was posted has been taken in, or the node ends.
 func (h *Neighbours) awaitStep() {
 	done := make(chan struct{})
-	if h.node.queue.post(context.Background(), item{ask: func() { close(done) }}) == nil {
+	if h.node.queue.Post(context.Background(), item{ask: func() { close(done) }}) == nil {
 		select {
 		case <-done:
-		case <-h.node.queue.ended:
+		case <-h.node.queue.Ended:
 		}
 	}
 }
@@ -97,8 +97,8 @@ func (h *Neighbours) Down(neighbour overlay.BrokerID, session uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.sessions, neighbour)
-	h.node.queue.must(item{in: &overlay.LinkDown{Neighbour: neighbour, Session: session}})
-	h.node.queue.must(item{ask: h.node.orders.Wake})
+	h.node.queue.Must(item{in: &overlay.LinkDown{Neighbour: neighbour, Session: session}})
+	h.node.queue.Must(item{ask: h.node.orders.Wake})
 }
 
 // seal does beside the broker's goroutine what it need not do for each

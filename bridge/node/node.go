@@ -24,6 +24,7 @@ import (
 	"callboard/bridge/node/internal/membership"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/posefetch"
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/node/internal/standing"
 	"callboard/bridge/node/internal/stored"
 	"callboard/bridge/node/internal/warnings"
@@ -47,8 +48,6 @@ const (
 	writtenAtOnce = 16
 )
 
-var errStopped = errors.New("the broker is shutting down")
-
 // item is one thing for the broker's goroutine to do.
 type item struct {
 	in       overlay.Input
@@ -68,9 +67,9 @@ type Node struct {
 
 	config    Config
 	log       *slog.Logger
-	queue     *queue[item]
-	jobs      *queue[*job]     // conditions to compile
-	installs  *queue[*install] // changes of the matcher to carry out
+	queue     *queue.Queue[item]
+	jobs      *queue.Queue[*job]     // conditions to compile
+	installs  *queue.Queue[*install] // changes of the matcher to carry out
 	robots    *robots.Robots
 	links     Links         // nil: a broker without neighbours
 	robotNews chan struct{} // holds one
@@ -150,9 +149,9 @@ func New(c Config) (*Node, error) {
 		restored:  make(chan struct{}),
 		robotNews: make(chan struct{}, 1),
 		log:       c.Logger,
-		queue:     newQueue[item](min(clientQueue, c.QueueLength), c.QueueLength),
-		jobs:      newQueue[*job](1, 1), // only must is used of it
-		installs:  newQueue[*install](1, 1),
+		queue:     queue.New[item](min(clientQueue, c.QueueLength), c.QueueLength),
+		jobs:      queue.New[*job](1, 1), // only must is used of it
+		installs:  queue.New[*install](1, 1),
 		broker:    broker,
 		waiting:   map[overlay.Handle]*waiting{},
 		tested:    map[overlay.Handle]tested{},
@@ -172,7 +171,7 @@ func New(c Config) (*Node, error) {
 	})
 	n.rests.Store(c.Sides != nil)
 	if m := c.Overlay.Memory; m > 0 {
-		n.queue.maxBytes = int(max(m/16, minQueue))
+		n.queue.MaxBytes = int(max(m/16, minQueue))
 	}
 	n.measure(cmp.Or(c.Metrics, metric.New()))
 	return n, nil
@@ -262,7 +261,7 @@ func (n *Node) Run(ctx context.Context) error {
 			restored = true
 			close(n.restored)
 		}
-		due, ready, timer := false, n.queue.ready, n.timer.C
+		due, ready, timer := false, n.queue.Ready, n.timer.C
 		if n.kept != nil && n.full() { // time stands still, too: what has arrived comes before any verdict
 			ready, timer = nil, nil
 		}
@@ -299,9 +298,9 @@ func (n *Node) Run(ctx context.Context) error {
 
 // close refuses what comes from now on.
 func (n *Node) close() {
-	n.queue.close()
-	n.jobs.close()
-	n.installs.close()
+	n.queue.Close()
+	n.jobs.Close()
+	n.installs.Close()
 }
 
 // end does what was posted before and takes nothing more. What the store has not
@@ -310,7 +309,7 @@ func (n *Node) end() {
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
 	n.close()
-	n.work(n.queue.take(nil))
+	n.work(n.queue.Take(nil))
 	n.backpressure.set(true)
 	n.started = false
 }
@@ -323,7 +322,7 @@ func (n *Node) turn(due bool, spent []item) []item {
 	if due {
 		n.take(n.instant(), &overlay.Tick{})
 	}
-	taken := n.queue.take(spent)
+	taken := n.queue.Take(spent)
 	n.work(taken)
 	clear(taken)
 	n.tellLost()
@@ -348,10 +347,10 @@ func (n *Node) atOnce(it *item) bool {
 		return false
 	}
 	defer n.stepping.Unlock()
-	if !n.queue.attend() {
+	if !n.queue.Attend() {
 		return false
 	}
-	defer n.queue.leave()
+	defer n.queue.Leave()
 	n.step(n.instant(), it)
 	n.carryOutAtOnce()
 	return true
@@ -384,7 +383,7 @@ func (n *Node) carryOutAtOnce() {
 	for n.stepMeanwhile(&left); n.stepped; n.stepMeanwhile(&left) {
 		n.backpressure.set(n.broker.Crowded() == 0)
 		if !n.light() {
-			n.queue.signal()
+			n.queue.Signal()
 			return
 		}
 		n.carryOut()
@@ -397,7 +396,7 @@ func (n *Node) carryOutAtOnce() {
 // stepMeanwhile takes in the readings that wait, if nothing else has,
 // and they are no more than left.
 func (n *Node) stepMeanwhile(left *int) {
-	taken := n.queue.takeFew(n.spare, *left, func(it *item) bool { return it.matched != nil })
+	taken := n.queue.TakeFew(n.spare, *left, func(it *item) bool { return it.matched != nil })
 	if taken == nil {
 		return
 	}
@@ -522,7 +521,7 @@ func (n *Node) carryOutStep() {
 // doAll carries outputs out, in order.
 func (n *Node) doAll(outputs []overlay.Output) {
 	later := len(outputs) // up to it notifications are left to the connections' own goroutines
-	if n.queue.length() == 0 {
+	if n.queue.Length() == 0 {
 		later -= writtenAtOnce
 	}
 	for i, out := range outputs {
@@ -622,7 +621,7 @@ func notification(o *overlay.Notify) protocol.Notify {
 // and waits for it.
 func (n *Node) ask(ctx context.Context, f func()) error {
 	done := make(chan struct{})
-	if err := n.queue.post(ctx, item{ask: func() { f(); close(done) }}); err != nil {
+	if err := n.queue.Post(ctx, item{ask: func() { f(); close(done) }}); err != nil {
 		return err
 	}
 	select {
@@ -634,4 +633,4 @@ func (n *Node) ask(ctx context.Context, f func()) error {
 }
 
 // later has f run by the broker's goroutine, after all that is queued. It never waits.
-func (n *Node) later(f func()) { n.queue.must(item{ask: f}) }
+func (n *Node) later(f func()) { n.queue.Must(item{ask: f}) }

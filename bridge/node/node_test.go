@@ -129,7 +129,7 @@ func (b *bench) attach(t *testing.T, client string) *recorded {
 func (b *bench) rest() {
 	for {
 		b.node.stepping.Lock()
-		idle := b.node.started && !b.node.stepped && b.node.queue.length() == 0
+		idle := b.node.started && !b.node.stepped && b.node.queue.Length() == 0
 		b.node.stepping.Unlock()
 		if idle {
 			return

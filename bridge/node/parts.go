@@ -22,7 +22,7 @@ func newNetwork(n *Node) *peers.Network {
 		Post: func(ctx context.Context, in overlay.Input, urgent bool) error {
 			return n.post(ctx, item{in: in}, urgent)
 		},
-		Enqueue: func(in overlay.Input) { n.queue.must(item{in: in}) },
+		Enqueue: func(in overlay.Input) { n.queue.Must(item{in: in}) },
 		Inspect: func(ctx context.Context, read func(*overlay.Broker)) error {
 			return n.ask(ctx, func() { read(n.broker) })
 		},

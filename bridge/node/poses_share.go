@@ -60,7 +60,7 @@ func (i *installer) updateDemand(changes []*install) {
 		asked := in.Put[0].Poses
 		published := strings.FieldsFunc(asked.Published, func(r rune) bool { return r == '\n' })
 		d.listeners[in.Handle] = poses.PublishedOf(n.robots.Poses()).Listen(asked.World, published, asked.After, poses.Arguments(asked.Arguments), func(l *poses.Listener) {
-			n.queue.must(item{ask: func() { n.sharePoses(in.Install, l) }})
+			n.queue.Must(item{ask: func() { n.sharePoses(in.Install, l) }})
 		})
 	}
 }

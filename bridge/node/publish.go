@@ -79,7 +79,7 @@ func (b *hostingBroker) Commit(c hosting.Change) {
 		n.peers.ForgetName(c.Robot)
 	}
 	decoded := n.instant()
-	n.queue.must(item{ask: func() {
+	n.queue.Must(item{ask: func() {
 		for _, m := range c.Matched {
 			n.take(n.instant(), n.reading(m, &item{robot: c.Robot, decoded: decoded}))
 		}
@@ -112,7 +112,7 @@ func (b *hostingBroker) AwaitStored(ctx context.Context) error {
 
 func (b *hostingBroker) AwaitRoom(ctx context.Context) {
 	n := b.node
-	if full := n.queue.full(); full != nil {
+	if full := n.queue.Full(); full != nil {
 		select {
 		case <-full:
 		case <-ctx.Done():
@@ -132,9 +132,9 @@ func (b *hostingBroker) AwaitInstalled(ctx context.Context) {
 	n := b.node
 	// The marker follows the path of a change: the queue, the compiler, the installer.
 	done := make(chan struct{})
-	n.queue.must(item{ask: func() {
+	n.queue.Must(item{ask: func() {
 		n.carryOut()
-		n.jobs.must(&job{install: &install{Install: &overlay.Install{}, marker: done}})
+		n.jobs.Must(&job{install: &install{Install: &overlay.Install{}, marker: done}})
 	}})
 	select {
 	case <-done:

@@ -7,7 +7,7 @@ func (n *Node) Reconfigure(change *overlay.Reconfigure) {
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
 	if n.started {
-		n.queue.must(item{in: change})
+		n.queue.Must(item{in: change})
 	} else {
 		n.broker.Step(n.instant(), change)
 	}

@@ -44,7 +44,7 @@ func (n *Node) tellStandby() {
 func (n *Node) TellAll() {
 	if n.config.Recorder != nil {
 		n.config.Recorder.Want(true)
-		n.installs.must(&install{tells: true})
+		n.installs.Must(&install{tells: true})
 	}
 }
 
@@ -85,7 +85,7 @@ func (i *installer) tell() {
 	send := func(more bool) {
 		x := &shadow.Sets{Version: version, Whole: true, More: more, Changes: changes}
 		changes, count = nil, 0
-		n.queue.must(item{ask: func() {
+		n.queue.Must(item{ask: func() {
 			n.carryOut() // before it
 			if !more {
 				n.roster = 0

@@ -15,7 +15,7 @@ func (i *installer) tellArguments() {
 		return
 	}
 	asked := &shadow.Arguments{List: slices.Concat(slices.Collect(maps.Values(i.demand.asked))...)}
-	n.queue.must(item{ask: func() {
+	n.queue.Must(item{ask: func() {
 		n.carryOut() // before it
 		n.beside = shadow.Append(n.beside, asked)
 		n.hold(nil, nil)

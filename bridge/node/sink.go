@@ -21,11 +21,11 @@ func (n *Node) Matched(robot string, m *subscribe.Matched, decoded time.Time) {
 		return
 	}
 	it := item{matched: m, robot: robot, decoded: overlay.Instant(n.config.Clock.MicroAt(decoded))}
-	if n.atOnce(&it) || n.queue.offer(it, weight(m)) {
+	if n.atOnce(&it) || n.queue.Offer(it, weight(m)) {
 		return
 	}
 	if changesState(m) {
-		n.queue.must(it)
+		n.queue.Must(it)
 		return
 	}
 	n.dropped.Inc()
@@ -44,10 +44,10 @@ func (n *Node) Post(robot string, all []*subscribe.Matched, decoded time.Time, p
 		bytes += weight(m)
 	}
 	if len(all) == 0 || slices.ContainsFunc(all, changesState) {
-		n.queue.must(it)
+		n.queue.Must(it)
 		return
 	}
-	if n.queue.offer(it, bytes) {
+	if n.queue.Offer(it, bytes) {
 		return
 	}
 	p.Dropped()
@@ -95,21 +95,21 @@ func (n *Node) Robot(e robots.Event) {
 		return
 	}
 	if e.Device == "" && (e.State == protocol.RobotUp || e.State == "") {
-		n.queue.must(item{in: &overlay.Advertise{Robot: e.Robot, World: e.World, Devices: e.Devices, Bounds: bounds(e.Bounds), Turn: cmp.Or(e.Turn, n.turnOf(e.Robot))}})
+		n.queue.Must(item{in: &overlay.Advertise{Robot: e.Robot, World: e.World, Devices: e.Devices, Bounds: bounds(e.Bounds), Turn: cmp.Or(e.Turn, n.turnOf(e.Robot))}})
 	}
 	if e.State == "" {
 		return
 	}
-	n.queue.must(item{in: state(e)})
+	n.queue.Must(item{in: state(e)})
 }
 
 // withdraw takes a robot out. What was dropped of it is not told any more: it is away.
 func (n *Node) withdraw(robot string) {
-	n.queue.must(item{ask: func() { n.robots.Poses().Refuse(robot, false) }})
+	n.queue.Must(item{ask: func() { n.robots.Poses().Refuse(robot, false) }})
 	n.lostMu.Lock()
 	delete(n.lost, robot)
 	n.lostMu.Unlock()
-	n.queue.must(item{in: &overlay.Withdraw{Robot: robot}})
+	n.queue.Must(item{in: &overlay.Withdraw{Robot: robot}})
 }
 
 func bounds(all []robots.Bound) []overlay.Bound {
@@ -133,7 +133,7 @@ func (n *Node) Failed(f subscribe.Failure) {
 	if n.rests.Load() { // the active has told it
 		return
 	}
-	n.queue.must(item{in: &overlay.RunFailed{
+	n.queue.Must(item{in: &overlay.RunFailed{
 		Handle: overlay.Handle(f.Key), ID: f.ID, Code: cmp.Or(f.Code, protocol.BadCondition), Message: f.Message,
 	}})
 }

@@ -48,7 +48,7 @@ func (n *Node) Task(ctx context.Context, c uint64, m any) error {
 	default:
 		return fmt.Errorf("node: a %T is not about tasks", m)
 	}
-	return n.queue.postBody(ctx, item{in: in}, len(protocol.Body(m)))
+	return n.queue.PostBody(ctx, item{in: in}, len(protocol.Body(m)))
 }
 
 // lifetime is a time in s as the state machine has it; 0 is its default.

@@ -43,7 +43,7 @@ func TestForeignLink(t *testing.T) {
 	for _, term := range []uint64{2, 1} {
 		h.Served("b2", term)
 		h.Up("b2", term)
-		if up := n.queue.take(nil)[0].in.(*overlay.LinkUp); up.Foreign != (term != 1) {
+		if up := n.queue.Take(nil)[0].in.(*overlay.LinkUp); up.Foreign != (term != 1) {
 			t.Errorf("served in term %d: %+v", term, up)
 		}
 	}

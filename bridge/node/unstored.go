@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"callboard/bridge/node/internal/peers"
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -29,14 +30,14 @@ func isUrgentCall(m overlay.Message) bool {
 // post passes an input to the broker's goroutine, ahead of all others if it is urgent.
 func (n *Node) post(ctx context.Context, it item, urgent bool) error {
 	select {
-	case <-n.queue.ended:
-		return errStopped
+	case <-n.queue.Ended:
+		return queue.ErrStopped
 	default:
 	}
 	if urgent && n.urgent.offerItem(it) {
 		return nil
 	}
-	return n.queue.post(ctx, it)
+	return n.queue.Post(ctx, it)
 }
 
 // askUrgently is ask ahead of the queue.
@@ -52,8 +53,8 @@ func (n *Node) askUrgently(ctx context.Context, f func()) error {
 	select {
 	case <-done:
 		return nil
-	case <-n.queue.ended:
-		return errStopped
+	case <-n.queue.Ended:
+		return queue.ErrStopped
 	case <-ctx.Done():
 		return ctx.Err()
 	}

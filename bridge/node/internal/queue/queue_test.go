@@ -1,0 +1,100 @@
+package queue
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+)
+
+func TestQueueKeepsOrderAndBounds(t *testing.T) {
+	q := New[int](2, 4)
+	for i := range 4 {
+		if !q.Offer(i, 1) {
+			t.Fatalf("no room for %d", i)
+		}
+	}
+	if q.Offer(4, 1) {
+		t.Error("a full queue took a reading")
+	}
+	q.Must(5)
+	got := q.Take(nil)
+	if len(got) != 5 || got[0] != 0 || got[3] != 3 || got[4] != 5 {
+		t.Errorf("took %v", got)
+	}
+	if q.Length() != 0 || len(q.Take(got)) != 0 {
+		t.Error("something is left")
+	}
+}
+
+func TestPostWaitsForRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := New[int](1, 10)
+		if err := q.Post(t.Context(), 1); err != nil {
+			t.Fatal(err)
+		}
+		posted := make(chan error, 2)
+		go func() { posted <- q.Post(t.Context(), 2) }()
+		synctest.Wait()
+		if len(posted) != 0 || q.Length() != 1 {
+			t.Fatal("post did not wait")
+		}
+		q.Take(nil)
+		if err := <-posted; err != nil || q.Length() != 1 {
+			t.Errorf("post gave %v, %d wait", err, q.Length())
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		go func() { posted <- q.Post(ctx, 3) }()
+		synctest.Wait()
+		cancel()
+		if err := <-posted; !errors.Is(err, context.Canceled) {
+			t.Errorf("a cancelled post gave %v", err)
+		}
+		go func() { posted <- q.Post(t.Context(), 4) }()
+		synctest.Wait()
+		q.Close()
+		if err := <-posted; !errors.Is(err, ErrStopped) {
+			t.Errorf("a closed queue gave %v", err)
+		}
+		if q.Offer(5, 1) {
+			t.Error("a closed queue took a reading")
+		}
+	})
+}
+
+// TestQueueBytes: readings that many subscriptions match wait in bounded memory,
+// whatever their number; who can wait does so in time.
+func TestQueueBytes(t *testing.T) {
+	q := New[int](2, 1000)
+	q.MaxBytes = 100
+	if !q.Offer(1, 500) || q.Offer(2, 1) {
+		t.Error("expected one that is too large by itself to be taken, and nothing beside it")
+	}
+	q.Take(nil)
+	for i, bytes := range []int{20, 5, 75, 1} {
+		if full := q.Full() != nil; full != (i > 1) {
+			t.Errorf("before reading %d: who can wait is to wait: %v", i, full)
+		}
+		if taken := q.Offer(i, bytes); taken != (i < 3) {
+			t.Errorf("reading %d of %d bytes was taken: %v", i, bytes, taken)
+		}
+	}
+}
+
+// Bodies wait for room by their bytes; what has none goes by.
+func TestQueueOfBodies(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := New[int](10, 10)
+		for _, bytes := range []int{maxBodies, 0} {
+			if err := q.PostBody(t.Context(), bytes, bytes); err != nil {
+				t.Fatal(err)
+			}
+		}
+		go q.PostBody(t.Context(), 1, 1)
+		for _, want := range []int{2, 1} {
+			if synctest.Wait(); len(q.Take(nil)) != want {
+				t.Errorf("expected %d to wait", want)
+			}
+		}
+	})
+}
