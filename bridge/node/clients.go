@@ -241,3 +241,16 @@ func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program
 	}
 	n.warner.Put(&c.warnings, sub.ID, program)
 }
+
+// subscriptionsOf lists the subscriptions that an input brings.
+func subscriptionsOf(in overlay.Input) []*overlay.Subscription {
+	switch in := in.(type) {
+	case *overlay.Hello:
+		return in.Subscriptions
+	case *overlay.Subscribe:
+		return []*overlay.Subscription{in.Subscription}
+	case *overlay.Update:
+		return []*overlay.Subscription{in.Subscription}
+	}
+	return nil
+}

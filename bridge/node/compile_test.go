@@ -87,8 +87,8 @@ func TestCompilesBeside(t *testing.T) {
 	n.stepping.Lock() // the broker's goroutine
 	b.subscribeFrom("b2", 1, "laser.min < 1", "laser.min <")
 	n.work(n.queue.Take(nil))
-	if size := n.config.Matcher.Size(); len(n.waiting) != 1 || size != 0 {
-		t.Errorf("%d keys wait for their conditions, %d conditions are installed; expected 1 and 0", len(n.waiting), size)
+	if size := n.config.Matcher.Size(); n.sets.Compiling() != 1 || size != 0 {
+		t.Errorf("%d keys wait for their conditions, %d conditions are installed; expected 1 and 0", n.sets.Compiling(), size)
 	}
 	b.subscribeFrom("b2", 2, "laser.min < 2")
 	n.work(n.queue.Take(nil))
@@ -102,8 +102,8 @@ func TestCompilesBeside(t *testing.T) {
 	b.rest()
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
-	if size := n.config.Matcher.Size(); len(n.waiting) != 0 || size != 1 {
-		t.Fatalf("%d keys wait, %d conditions are installed; expected 0 and 1", len(n.waiting), size)
+	if size := n.config.Matcher.Size(); n.sets.Compiling() != 0 || size != 1 {
+		t.Fatalf("%d keys wait, %d conditions are installed; expected 0 and 1", n.sets.Compiling(), size)
 	}
 	if given := n.broker.Stats().Given; given != 1 {
 		t.Errorf("a reading that the newest condition matches gave %d notifications; expected 1", given)
@@ -223,7 +223,7 @@ func TestEndsWhileInstalled(t *testing.T) {
 	subscribe("c", "laser.min < 100")
 	<-out.subscribed
 	n.stepping.Lock()
-	keys, size := len(n.tested), n.config.Matcher.Size()
+	keys, size := n.sets.Keys(), n.config.Matcher.Size()
 	n.stepping.Unlock()
 	if keys != 1 || size != 1 {
 		t.Errorf("there are %d keys with %d conditions; expected those of the client that is here", keys, size)

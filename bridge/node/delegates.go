@@ -9,6 +9,8 @@ import (
 	"callboard/bridge/internal/transit"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
+	"callboard/bridge/shadow"
+	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
 
@@ -100,4 +102,29 @@ func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Comma
 		return n.members.Forget(ctx, grant, m)
 	}
 	return n.commands.Command(ctx, grant, m)
+}
+
+// TellAll has the standby, which asks for it, be told all that the matcher holds, and
+// from now on what is tested.
+func (n *Node) TellAll() {
+	n.sets.TellAll()
+}
+
+// FollowSets has a broker that is not run take what the active's matcher holds.
+func (n *Node) FollowSets(x *shadow.Sets) {
+	n.sets.FollowSets(x)
+}
+
+// HasSets reports whether the active's sets are all here.
+func (n *Node) HasSets() bool { return n.sets.HasSets() }
+
+// ForgetSets says that the active begins to tell anew.
+func (n *Node) ForgetSets() {
+	n.sets.ForgetSets()
+}
+
+// By returns the change in which what the active tested by a version became visible;
+// nil: it is not known.
+func (n *Node) By(version uint64) *subscribe.Change {
+	return n.sets.By(version)
 }

@@ -27,7 +27,7 @@ func TestOutputsWaitForTheStore(t *testing.T) {
 	installed := func() bool {
 		b.node.stepping.Lock()
 		defer b.node.stepping.Unlock()
-		return len(b.node.tested) == 1 && b.node.held.count > 2 // welcome, subscribed
+		return b.node.sets.Keys() == 1 && b.node.held.count > 2 // welcome, subscribed
 	}
 	for !installed() {
 		b.rest()

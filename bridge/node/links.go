@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"runtime"
 	"sync"
 
 	"callboard/bridge/overlay"
@@ -67,11 +68,7 @@ func (h *Neighbours) Frame(neighbour overlay.BrokerID, session uint64, messages 
 		defer h.node.queue.Must(item{ask: forget})
 	}
 	seal(messages)
-	for _, full := range []<-chan struct{}{h.node.jobs.Full(), h.node.installs.Full()} {
-		if full != nil {
-			<-full
-		}
-	}
+	h.node.sets.AwaitRoom()
 	left := len(messages)
 	for step := range overlay.Steps(messages, overlay.StepMembers) {
 		_ = h.node.queue.Post(context.Background(), item{in: &overlay.FrameReceived{Neighbour: neighbour, Session: session, Messages: step}})
@@ -108,7 +105,7 @@ func seal(messages []overlay.Message) {
 		if m, ok := m.(*overlay.SubscribeMessage); ok && m.Set != nil {
 			for _, member := range m.Set.Put {
 				if member.Subscription != nil {
-					giveWay()
+					runtime.Gosched() // the broker's goroutine must not wait for preemption
 					member.Subscription.Seal()
 				}
 			}

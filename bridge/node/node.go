@@ -25,6 +25,7 @@ import (
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/posefetch"
 	"callboard/bridge/node/internal/queue"
+	"callboard/bridge/node/internal/sets"
 	"callboard/bridge/node/internal/standing"
 	"callboard/bridge/node/internal/stored"
 	"callboard/bridge/node/internal/warnings"
@@ -68,8 +69,6 @@ type Node struct {
 	config    Config
 	log       *slog.Logger
 	queue     *queue.Queue[item]
-	jobs      *queue.Queue[*job]     // conditions to compile
-	installs  *queue.Queue[*install] // changes of the matcher to carry out
 	robots    *robots.Robots
 	links     Links         // nil: a broker without neighbours
 	robotNews chan struct{} // holds one
@@ -78,29 +77,25 @@ type Node struct {
 
 	// stepping is held by whoever has the state machine take something in or
 	// carries out what it says; all below is under it.
-	stepping  sync.Mutex
-	spare     []item          // for the queue, from stepMeanwhile
-	matched   overlay.Matched // see reading
-	broker    *overlay.Broker
-	tested    map[overlay.Handle]tested // of the keys that are installed, or will be
-	compiled  map[*overlay.Subscription]*subscribe.Subscription
-	kept      <-chan struct{}                 // nil: outputs wait for no store
-	terms     Terms                           // nil: the broker is of no pair
-	bounded   Bounded                         // nil: the store takes all that comes
-	term      uint64                          // that connections have been told of
-	held      held                            // outputs that wait for it
-	beside    []byte                          // for the standby, with the next batch
-	followed  *followed                       // of a standby: the sets of the active's matcher
-	roster    uint64                          // the version of it that the standby was told
-	past      map[string]overlay.Availability // of a standby: the active's roster
-	started   bool                            // Run is on
-	stepped   bool                            // there are records and outputs to carry out
-	waiting   map[overlay.Handle]*waiting     // changes whose conditions are being compiled
-	restoring int                             // changes of an earlier life that are not visible yet
-	soon      []*conn                         // whose outboxes are to be flushed
-	frames    []*overlay.Frame                // scratch, of doAll
-	timer     *time.Timer                     // runs out at armed
-	armed     overlay.Instant
+	stepping sync.Mutex
+	spare    []item          // for the queue, from stepMeanwhile
+	matched  overlay.Matched // see reading
+	broker   *overlay.Broker
+	compiled map[*overlay.Subscription]*subscribe.Subscription
+	kept     <-chan struct{}                 // nil: outputs wait for no store
+	terms    Terms                           // nil: the broker is of no pair
+	bounded  Bounded                         // nil: the store takes all that comes
+	term     uint64                          // that connections have been told of
+	held     held                            // outputs that wait for it
+	beside   []byte                          // for the standby, with the next batch
+	roster   uint64                          // the version of it that the standby was told
+	past     map[string]overlay.Availability // of a standby: the active's roster
+	started  bool                            // Run is on
+	stepped  bool                            // there are records and outputs to carry out
+	soon     []*conn                         // whose outboxes are to be flushed
+	frames   []*overlay.Frame                // scratch, of doAll
+	timer    *time.Timer                     // runs out at armed
+	armed    overlay.Instant
 
 	conns connections
 
@@ -119,6 +114,7 @@ type Node struct {
 	stored       *stored.Mirror
 	orders       *standing.Orders
 	warner       *warnings.Warner
+	sets         *sets.Sets
 	hosting      *hosting.Service
 	members      *membership.Roll
 	commands     *commands.Router
@@ -150,11 +146,7 @@ func New(c Config) (*Node, error) {
 		robotNews: make(chan struct{}, 1),
 		log:       c.Logger,
 		queue:     queue.New[item](min(clientQueue, c.QueueLength), c.QueueLength),
-		jobs:      queue.New[*job](1, 1), // only must is used of it
-		installs:  queue.New[*install](1, 1),
 		broker:    broker,
-		waiting:   map[overlay.Handle]*waiting{},
-		tested:    map[overlay.Handle]tested{},
 		compiled:  map[*overlay.Subscription]*subscribe.Subscription{},
 		conns:     connections{byID: map[overlay.Conn]*conn{}},
 		lost:      map[string]uint64{},
@@ -163,6 +155,10 @@ func New(c Config) (*Node, error) {
 	n.peers = newNetwork(n)
 	n.hosting = newHosting(n)
 	n.stored = stored.New(n.awaitStored)
+	n.sets = sets.New(sets.Config{
+		Network: n.peers, Matcher: c.Matcher, Recorder: c.Recorder, Later: n.later, Step: n.take, SendBeside: n.sendBeside,
+		AddBeside: func(x shadow.Item) { n.beside = shadow.Append(n.beside, x) },
+	})
 	n.store(c.Store)
 	heartbeat, session := broker.Periods()
 	n.blindness = blindness.NewReporter(blindness.Config{
@@ -239,8 +235,7 @@ func (n *Node) Run(ctx context.Context) error {
 	for _, robot := range n.hosting.Resume(n.robots) {
 		n.Robot(robots.Event{Robot: robot, World: n.robots.Publishers().WorldOf(robot)})
 	}
-	n.running.Go(func() { n.compileAll(beside) })
-	n.running.Go(func() { (&installer{node: n, sets: n.followed.hand()}).run(beside) })
+	n.sets.Start(beside, n.robots)
 	fetching := &posefetch.Clients{Network: n.peers, Hub: n.robots.Poses(), Connect: n.Connect, Disconnect: n.Disconnect, Later: n.later, Step: n.take}
 	n.running.Go(func() { fetching.Run(beside) })
 	n.running.Go(func() { n.warner.Run(beside) })
@@ -257,7 +252,7 @@ func (n *Node) Run(ctx context.Context) error {
 	defer n.busySince.Store(0)
 	var spent []item
 	for restored := false; ; {
-		if !restored && n.restoring == 0 {
+		if !restored && n.sets.IsRestored() {
 			restored = true
 			close(n.restored)
 		}
@@ -299,8 +294,7 @@ func (n *Node) Run(ctx context.Context) error {
 // close refuses what comes from now on.
 func (n *Node) close() {
 	n.queue.Close()
-	n.jobs.Close()
-	n.installs.Close()
+	n.sets.Close()
 }
 
 // end does what was posted before and takes nothing more. What the store has not
@@ -435,11 +429,7 @@ func (n *Node) begin(ctx context.Context) bool {
 	if n.config.Lost {
 		n.stored.AssumeOwed()
 	}
-	for h := range n.followed.sets() { // of the active, which has not come to end them
-		if _, known := n.tested[h]; !known {
-			n.uninstall(h)
-		}
-	}
+	n.sets.EndUnrestored()
 	return true
 }
 
@@ -584,9 +574,10 @@ func (n *Node) do(out overlay.Output, now bool) {
 	case *overlay.Answered:
 		n.peers.Answered(o)
 	case *overlay.Install:
-		n.prepareInstall(o)
+		n.sets.Install(o, n.compiled, !n.started)
 	case *overlay.Uninstall:
-		n.uninstall(o.Handle)
+		n.skips.Forget(o.Handle)
+		n.sets.Uninstall(o.Handle)
 	case *overlay.Execute:
 		n.commands.Execute(o)
 	default:

@@ -134,7 +134,7 @@ func (b *hostingBroker) AwaitInstalled(ctx context.Context) {
 	done := make(chan struct{})
 	n.queue.Must(item{ask: func() {
 		n.carryOut()
-		n.jobs.Must(&job{install: &install{Install: &overlay.Install{}, marker: done}})
+		n.sets.Mark(done)
 	}})
 	select {
 	case <-done:

@@ -165,12 +165,12 @@ func (n *Node) reading(m *subscribe.Matched, it *item) *overlay.Matched {
 	names := make([]protocol.Matched, 0, count) // of all clients: one allocation
 	for _, k := range m.Matches {
 		h := overlay.Handle(k.Key)
-		if t, known := n.tested[h]; known {
+		if set, known := n.sets.SetOf(h, m.Version); known {
 			from := len(names)
 			for _, match := range k.Subscriptions {
 				names = append(names, protocol.Matched{ID: match.ID, State: match.State, Values: match.Values, Blind: match.Blind})
 			}
-			in.Hits = append(in.Hits, overlay.Hit{Handle: h, Set: t.by(m.Version), Names: names[from:len(names):len(names)]})
+			in.Hits = append(in.Hits, overlay.Hit{Handle: h, Set: set, Names: names[from:len(names):len(names)]})
 		}
 	}
 	return in

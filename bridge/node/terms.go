@@ -3,6 +3,8 @@ package node
 import (
 	"time"
 
+	"callboard/bridge/overlay"
+	"callboard/bridge/shadow"
 	"callboard/subscribe/protocol"
 )
 
@@ -42,4 +44,56 @@ func (n *Node) termed(m any) any {
 		}
 	}
 	return m
+}
+
+// takeBeside takes what goes to the standby with the next batch. Without one nothing
+// is noted.
+func (n *Node) takeBeside() []byte {
+	r := n.config.Recorder
+	if r == nil || n.terms == nil || !r.Wanted() {
+		n.beside = nil
+		return nil
+	}
+	if !n.terms.Followed() {
+		r.Want(false)
+		n.beside = nil
+		return nil
+	}
+	if news := n.broker.RosterSince(n.roster); news != nil {
+		n.roster, n.beside = news.Version, shadow.Append(n.beside, (*shadow.Roster)(news))
+	}
+	beside := r.Take(n.beside)
+	n.beside = nil
+	return beside
+}
+
+// tellStandby does so though nothing else is to be stored.
+func (n *Node) tellStandby() {
+	n.stepping.Lock()
+	defer n.stepping.Unlock()
+	if n.started && !n.stepped {
+		n.hold(nil, nil)
+	}
+}
+
+// FollowRoster has a broker that is not run take what has become of the active's robots.
+func (n *Node) FollowRoster(x *shadow.Roster) {
+	if x.Whole || n.past == nil {
+		n.past = map[string]overlay.Availability{}
+	}
+	for _, a := range x.Robots {
+		n.past[a.Robot] = a
+	}
+}
+
+// sendBeside queues an item for the standby, as a batch of its own.
+func (n *Node) sendBeside(x shadow.Item) {
+	n.later(func() {
+		n.carryOut() // before it
+		if all, isSets := x.(*shadow.Sets); isSets && !all.More {
+			n.roster = 0 // the whole roster follows the last of the sets
+		}
+		n.beside = shadow.Append(n.beside, x)
+		n.hold(nil, nil)
+	})
 }

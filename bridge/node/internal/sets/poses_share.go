@@ -1,4 +1,4 @@
-package node
+package sets
 
 import (
 	"maps"
@@ -21,7 +21,9 @@ type demand struct {
 
 // updateDemand starts and stops stages and listeners after sets have changed.
 func (i *installer) updateDemand(changes []*install) {
-	d, n, changed := &i.demand, i.node, false
+	d := &i.demand
+	ss := i.shared
+	changed := false
 	if d.comparing == nil {
 		d.comparing, d.listeners = map[overlay.Handle][]*subscribe.Subscription{}, map[overlay.Handle]*poses.Listener{}
 		d.asked = map[overlay.Handle][]condition.Argument{}
@@ -36,11 +38,11 @@ func (i *installer) updateDemand(changes []*install) {
 		delete(d.listeners, h)
 		delete(d.comparing, h)
 		delete(d.asked, h)
-		if len(in.Put) == 1 && in.Put[0].Poses != nil && in.Put[0].Poses.Broker != n.config.Overlay.ID {
+		if len(in.Put) == 1 && in.Put[0].Poses != nil && in.Put[0].Poses.Broker != ss.Network.ID {
 			requests, changed = append(requests, in), true
 			arguments, err := poses.Arguments(in.Put[0].Poses.Arguments).List()
 			if err != nil {
-				n.log.Warn("cannot read the fleet functions of another broker", "broker", in.Put[0].Poses.Broker, "error", err)
+				ss.Network.Log.Warn("cannot read the fleet functions of another broker", "broker", in.Put[0].Poses.Broker, "error", err)
 			}
 			d.asked[h] = arguments
 		}
@@ -54,26 +56,26 @@ func (i *installer) updateDemand(changes []*install) {
 		return
 	}
 	comparing := slices.Concat(slices.Collect(maps.Values(d.comparing))...)
-	n.robots.CompareWith(comparing, len(d.listeners)+len(requests) > 0, slices.Concat(slices.Collect(maps.Values(d.asked))...))
+	i.robots.CompareWith(comparing, len(d.listeners)+len(requests) > 0, slices.Concat(slices.Collect(maps.Values(d.asked))...))
 	i.tellArguments()
 	for _, in := range requests {
 		asked := in.Put[0].Poses
 		published := strings.FieldsFunc(asked.Published, func(r rune) bool { return r == '\n' })
-		d.listeners[in.Handle] = poses.PublishedOf(n.robots.Poses()).Listen(asked.World, published, asked.After, poses.Arguments(asked.Arguments), func(l *poses.Listener) {
-			n.queue.Must(item{ask: func() { n.sharePoses(in.Install, l) }})
+		d.listeners[in.Handle] = poses.PublishedOf(i.robots.Poses()).Listen(asked.World, published, asked.After, poses.Arguments(asked.Arguments), func(l *poses.Listener) {
+			ss.Later(func() { ss.sharePoses(in.Install, l) })
 		})
 	}
 }
 
 // sharePoses turns a listener's batches into notifications of the subscription that asked for them.
-func (n *Node) sharePoses(to *overlay.Install, l *poses.Listener) {
+func (ss *Sets) sharePoses(to *overlay.Install, l *poses.Listener) {
 	for _, batch := range l.Take() {
 		data, err := batch.Encode()
 		if err != nil {
-			n.log.Error("cannot encode poses for another broker", "error", err)
+			ss.Network.Log.Error("cannot encode poses for another broker", "error", err)
 			continue
 		}
-		n.take(n.instant(), &overlay.Matched{
+		ss.Step(ss.Network.Now(), &overlay.Matched{
 			Reading: &overlay.Reading{Robot: "*", Interface: "proximity", Messages: data},
 			Hits:    []overlay.Hit{{Handle: to.Handle, Set: to.Set, Names: []protocol.Matched{{ID: to.Put[0].ID, Values: protocol.NoValues}}}},
 		})

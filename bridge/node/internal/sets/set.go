@@ -1,4 +1,4 @@
-package node
+package sets
 
 import (
 	"callboard/bridge/few"

@@ -1,10 +1,11 @@
-package node
+package sets
 
 import (
 	"context"
 	"slices"
 
 	"callboard/bridge/overlay"
+	"callboard/bridge/robots"
 	"callboard/subscribe"
 )
 
@@ -44,35 +45,34 @@ func initialPrograms(changes []*install) (initial []*subscribe.Subscription) {
 	return initial
 }
 
-// prepareInstall has a change carried out beside the broker's goroutine, once its
-// conditions are compiled.
-func (n *Node) prepareInstall(o *overlay.Install) {
-	if _, known := n.tested[o.Handle]; !known {
-		n.tested[o.Handle] = tested{}
+// Install has a change carried out beside the broker's goroutine, once its
+// conditions are compiled. compiled has those that already are. A restored change is of an earlier incarnation.
+func (ss *Sets) Install(o *overlay.Install, compiled map[*overlay.Subscription]*subscribe.Subscription, restored bool) {
+	if _, known := ss.tested[o.Handle]; !known {
+		ss.tested[o.Handle] = tested{}
 	}
-	in := &install{Install: o, programs: make([]*subscribe.Subscription, len(o.Put)), restored: !n.started}
+	in := &install{Install: o, programs: make([]*subscribe.Subscription, len(o.Put)), restored: restored}
 	for i, sub := range o.Put {
-		in.programs[i] = n.compiled[sub]
+		in.programs[i] = compiled[sub]
 		if in.programs[i] == nil && in.restored {
-			in.programs[i] = n.followed.program(o.Handle, sub)
+			in.programs[i] = ss.followed.program(o.Handle, sub)
 		}
 	}
 	if in.restored {
-		n.restoring++
+		ss.restoring++
 	}
-	if n.waiting[o.Handle] != nil || in.missing() > 0 {
-		n.compileLater(in)
+	if ss.waiting[o.Handle] != nil || in.missing() > 0 {
+		ss.compileLater(in)
 	} else {
-		n.installs.Must(in)
+		ss.installs.Must(in)
 	}
 }
 
-// uninstall ends a key. A reading that names it from now on is of nobody.
-func (n *Node) uninstall(h overlay.Handle) {
-	n.endWaiting(h)
-	delete(n.tested, h)
-	n.skips.Forget(h)
-	n.installs.Must(&install{Install: &overlay.Install{Handle: h}, ends: true})
+// Uninstall ends a key. A reading that names it from now on is of nobody.
+func (ss *Sets) Uninstall(h overlay.Handle) {
+	ss.endWaiting(h)
+	delete(ss.tested, h)
+	ss.installs.Must(&install{Install: &overlay.Install{Handle: h}, ends: true})
 }
 
 // maxTogether is how many changes are carried out as one: so many keys the
@@ -82,7 +82,8 @@ const maxTogether = 1024
 // installer carries changes of keys' sets into the matcher, in order. All work
 // that grows with the sets is done in its goroutine, beside the broker's.
 type installer struct {
-	node   *Node
+	shared *Sets
+	robots *robots.Robots
 	sets   map[overlay.Handle]*set
 	demand demand
 }
@@ -92,11 +93,11 @@ func (i *installer) run(ctx context.Context) {
 	var spent []*install
 	for {
 		select {
-		case <-i.node.installs.Ready:
+		case <-i.shared.installs.Ready:
 		case <-ctx.Done():
 			return
 		}
-		spent = i.node.installs.Take(spent)
+		spent = i.shared.installs.Take(spent)
 		for left := spent; len(left) > 0; {
 			some := left[:min(len(left), maxTogether)]
 			if at := slices.IndexFunc(some, func(in *install) bool { return in.tells || in.marker != nil }); at == 0 {
@@ -126,18 +127,18 @@ func (i *installer) run(ctx context.Context) {
 // end: behind all readings that were tested before. It returns false if ctx has ended.
 func (i *installer) install(ctx context.Context, some []*install) bool {
 	newest, edits := i.change(some)
-	change := i.node.config.Matcher.PrepareEdits(edits)
+	change := i.shared.Matcher.PrepareEdits(edits)
 	for key := range edits {
-		i.node.robots.Installing(key)
+		i.robots.Installing(key)
 	}
 	if !i.publish(ctx, change, newest, some) {
 		return false
 	}
 	if len(newest) > 0 {
-		i.node.robots.Barrier()
+		i.robots.Barrier()
 	}
 	i.updateDemand(newest)
-	i.node.robots.PrimeFor(initialPrograms(some))
+	i.robots.PrimeFor(initialPrograms(some))
 	for _, in := range some {
 		if in.ends {
 			continue
@@ -146,11 +147,11 @@ func (i *installer) install(ctx context.Context, some []*install) bool {
 		if s := i.sets[in.Handle]; s != nil {
 			for _, id := range in.Count {
 				if sub := s.members.Get(id); sub != nil {
-					counts[id] = i.node.robots.Count(sub)
+					counts[id] = i.robots.Count(sub)
 				}
 			}
 		}
-		i.node.queue.Must(item{in: &overlay.Installed{Handle: in.Handle, Set: in.Set, Robots: counts}})
+		i.shared.Network.Enqueue(&overlay.Installed{Handle: in.Handle, Set: in.Set, Robots: counts})
 	}
 	return true
 }
@@ -179,14 +180,14 @@ func (i *installer) change(some []*install) (newest []*install, edits matcherEdi
 // returns false if ctx has ended.
 func (i *installer) publish(ctx context.Context, change *subscribe.Change, newest, all []*install) bool {
 	done := make(chan struct{})
-	i.node.queue.Must(item{ask: func() {
-		i.node.tellSets(change, all)
-		i.node.publish(change, newest)
+	i.shared.Later(func() {
+		i.shared.tellSets(change, all)
+		i.shared.publish(change, newest)
 		for _, in := range all {
-			i.node.settle(in)
+			i.shared.settle(in)
 		}
 		close(done)
-	}})
+	})
 	select {
 	case <-done:
 		return true
@@ -196,20 +197,20 @@ func (i *installer) publish(ctx context.Context, change *subscribe.Change, newes
 }
 
 // publish makes a change of the matcher visible, in the broker's goroutine.
-func (n *Node) publish(change *subscribe.Change, newest []*install) {
+func (ss *Sets) publish(change *subscribe.Change, newest []*install) {
 	version := change.Publish()
 	for _, in := range newest {
-		if t, known := n.tested[in.Handle]; known && !in.ends {
+		if t, known := ss.tested[in.Handle]; known && !in.ends {
 			t.add(version, in.Set)
-			n.tested[in.Handle] = t
+			ss.tested[in.Handle] = t
 		}
 	}
 }
 
 // settle counts a change that has become visible, or has ended before.
-func (n *Node) settle(in *install) {
+func (ss *Sets) settle(in *install) {
 	if in.restored {
-		n.restoring--
+		ss.restoring--
 	}
 }
 
@@ -244,17 +245,4 @@ func (t *tested) by(version uint64) uint64 {
 		}
 	}
 	return t.from[0].set
-}
-
-// subscriptionsOf lists the subscriptions that an input brings.
-func subscriptionsOf(in overlay.Input) []*overlay.Subscription {
-	switch in := in.(type) {
-	case *overlay.Hello:
-		return in.Subscriptions
-	case *overlay.Subscribe:
-		return []*overlay.Subscription{in.Subscription}
-	case *overlay.Update:
-		return []*overlay.Subscription{in.Subscription}
-	}
-	return nil
 }

@@ -1,6 +1,9 @@
-package node
+package sets
 
 import (
+	"maps"
+	"slices"
+
 	"callboard/bridge/overlay"
 	"callboard/bridge/shadow"
 	"callboard/subscribe"
@@ -9,48 +12,18 @@ import (
 // What a pair's active tells its standby, beside what it stores, and what the standby
 // makes of it.
 
-// takeBeside takes what goes to the standby with the next batch. Without one nothing
-// is noted.
-func (n *Node) takeBeside() []byte {
-	r := n.config.Recorder
-	if r == nil || n.terms == nil || !r.Wanted() {
-		n.beside = nil
-		return nil
-	}
-	if !n.terms.Followed() {
-		r.Want(false)
-		n.beside = nil
-		return nil
-	}
-	if news := n.broker.RosterSince(n.roster); news != nil {
-		n.roster, n.beside = news.Version, shadow.Append(n.beside, (*shadow.Roster)(news))
-	}
-	beside := r.Take(n.beside)
-	n.beside = nil
-	return beside
-}
-
-// tellStandby does so though nothing else is to be stored.
-func (n *Node) tellStandby() {
-	n.stepping.Lock()
-	defer n.stepping.Unlock()
-	if n.started && !n.stepped {
-		n.hold(nil, nil)
-	}
-}
-
 // TellAll has the standby, which asks for it, be told all that the matcher holds, and
 // from now on what is tested.
-func (n *Node) TellAll() {
-	if n.config.Recorder != nil {
-		n.config.Recorder.Want(true)
-		n.installs.Must(&install{tells: true})
+func (ss *Sets) TellAll() {
+	if ss.Recorder != nil {
+		ss.Recorder.Want(true)
+		ss.installs.Must(&install{tells: true})
 	}
 }
 
 // tellSets says that a change becomes visible, in the broker's goroutine.
-func (n *Node) tellSets(change *subscribe.Change, all []*install) {
-	if n.config.Recorder == nil || !n.config.Recorder.Wanted() {
+func (ss *Sets) tellSets(change *subscribe.Change, all []*install) {
+	if ss.Recorder == nil || !ss.Recorder.Wanted() {
 		return
 	}
 	x := &shadow.Sets{Version: change.Version()}
@@ -60,7 +33,7 @@ func (n *Node) tellSets(change *subscribe.Change, all []*install) {
 		}
 	}
 	if len(x.Changes) > 0 {
-		n.beside = shadow.Append(n.beside, x)
+		ss.AddBeside(x)
 	}
 }
 
@@ -78,21 +51,14 @@ const maxTold = 1000
 
 // tell tells the standby all sets, in several batches.
 func (i *installer) tell() {
-	n := i.node
-	version := n.config.Matcher.Version()
+	ss := i.shared
+	version := ss.Matcher.Version()
 	var changes []shadow.SetChange
 	count := 0
 	send := func(more bool) {
 		x := &shadow.Sets{Version: version, Whole: true, More: more, Changes: changes}
 		changes, count = nil, 0
-		n.queue.Must(item{ask: func() {
-			n.carryOut() // before it
-			if !more {
-				n.roster = 0
-			}
-			n.beside = shadow.Append(n.beside, x)
-			n.hold(nil, nil)
-		}})
+		ss.SendBeside(x)
 	}
 	for h, s := range i.sets { // each by itself: order decides nothing
 		c := shadow.SetChange{Handle: h, Whole: true}
@@ -106,8 +72,8 @@ func (i *installer) tell() {
 	}
 	i.tellArguments() // before the sets are complete, and the standby asks for the robots' states
 	send(false)
-	for _, robot := range n.robots.Published() { // the standby cannot know of them
-		n.robots.Tell(robot)
+	for _, robot := range i.robots.Published() { // the standby cannot know of them
+		i.robots.Tell(robot)
 	}
 }
 
@@ -130,13 +96,9 @@ type followedVersion struct {
 const maxFollowed = 64
 
 // FollowSets has a broker that is not run take what the active's matcher holds.
-func (n *Node) FollowSets(x *shadow.Sets) {
-	f := n.followed
-	switch {
-	case f == nil:
-		f = &followed{keys: map[overlay.Handle]*set{}, hashes: map[overlay.Handle]map[string]overlay.Hash{}}
-		n.followed = f
-	case x.Whole && f.complete:
+func (ss *Sets) FollowSets(x *shadow.Sets) {
+	f := &ss.followed
+	if x.Whole && f.complete {
 		return // asked for twice
 	}
 	changes := x.Changes
@@ -152,7 +114,7 @@ func (n *Node) FollowSets(x *shadow.Sets) {
 	} else if !f.complete {
 		return
 	}
-	change := n.config.Matcher.PrepareEdits(f.change(n.config.Matcher, changes))
+	change := ss.Matcher.PrepareEdits(f.change(ss.Matcher, changes))
 	change.Publish()
 	if len(f.versions) == maxFollowed {
 		f.versions = f.versions[1:]
@@ -184,33 +146,20 @@ func (f *followed) change(m *subscribe.Matcher, changes []shadow.SetChange) matc
 	return edits
 }
 
-// FollowRoster has a broker that is not run take what has become of the active's robots.
-func (n *Node) FollowRoster(x *shadow.Roster) {
-	if x.Whole || n.past == nil {
-		n.past = map[string]overlay.Availability{}
-	}
-	for _, a := range x.Robots {
-		n.past[a.Robot] = a
-	}
-}
-
 // HasSets reports whether the active's sets are all here.
-func (n *Node) HasSets() bool { return n.followed != nil && n.followed.complete }
+func (ss *Sets) HasSets() bool { return ss.followed.complete }
 
 // ForgetSets says that the active begins to tell anew.
-func (n *Node) ForgetSets() {
-	if n.followed != nil {
-		n.followed.complete, n.followed.whole, n.followed.versions = false, nil, nil
-	}
+func (ss *Sets) ForgetSets() {
+	ss.followed.complete = false
+	ss.followed.whole = nil
+	ss.followed.versions = nil
 }
 
 // By returns the change in which what the active tested by a version became visible;
 // nil: it is not known.
-func (n *Node) By(version uint64) *subscribe.Change {
-	if n.followed == nil {
-		return nil
-	}
-	all := n.followed.versions
+func (ss *Sets) By(version uint64) *subscribe.Change {
+	all := ss.followed.versions
 	for i := len(all) - 1; i >= 0; i-- {
 		if all[i].version <= version {
 			return all[i].change
@@ -222,24 +171,19 @@ func (n *Node) By(version uint64) *subscribe.Change {
 // program returns the compiled form of a subscription that the active had installed
 // for a key, as it is: so its policies go on (R4).
 func (f *followed) program(h overlay.Handle, sub *overlay.Subscription) *subscribe.Subscription {
-	if f == nil || f.hashes[h][sub.ID] != bare([]*overlay.Subscription{sub})[0].Hash() {
+	if f.keys[h] == nil || f.hashes[h][sub.ID] != bare([]*overlay.Subscription{sub})[0].Hash() {
 		return nil
 	}
 	return f.keys[h].members.Get(sub.ID)
 }
 
-// sets are those that there are.
-func (f *followed) sets() map[overlay.Handle]*set {
-	if f == nil {
-		return nil
+// tellArguments sends the standby the arguments that other brokers ask for. It evaluates them
+// too, so that they have their history after a takeover.
+func (i *installer) tellArguments() {
+	ss := i.shared
+	if ss.Recorder == nil || !ss.Recorder.Wanted() {
+		return
 	}
-	return f.keys
-}
-
-// hand hands them to an installer.
-func (f *followed) hand() map[overlay.Handle]*set {
-	if f == nil {
-		return map[overlay.Handle]*set{}
-	}
-	return f.keys
+	asked := &shadow.Arguments{List: slices.Concat(slices.Collect(maps.Values(i.demand.asked))...)}
+	ss.SendBeside(asked)
 }

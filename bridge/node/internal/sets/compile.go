@@ -1,4 +1,4 @@
-package node
+package sets
 
 import (
 	"context"
@@ -23,39 +23,39 @@ type job struct {
 
 // compileLater has a change's conditions compiled beside the broker's
 // goroutine. The changes of its key that follow wait behind it.
-func (n *Node) compileLater(in *install) {
-	w := n.waiting[in.Handle]
+func (ss *Sets) compileLater(in *install) {
+	w := ss.waiting[in.Handle]
 	if w == nil {
 		w = &waiting{}
-		n.waiting[in.Handle] = w
+		ss.waiting[in.Handle] = w
 	}
 	w.installs = append(w.installs, in)
 	if in.missing() > 0 {
 		w.jobs++
-		n.jobs.Must(&job{key: w, install: in})
+		ss.jobs.Must(&job{key: w, install: in})
 	}
 }
 
 // compileAll compiles what waits, one condition after the other, until ctx ends.
-func (n *Node) compileAll(ctx context.Context) {
+func (ss *Sets) compileAll(ctx context.Context) {
 	for {
 		select {
-		case <-n.jobs.Ready:
+		case <-ss.jobs.Ready:
 		case <-ctx.Done():
 			return
 		}
-		for _, j := range n.jobs.Take(nil) {
-			if !n.compileJob(ctx, j) {
+		for _, j := range ss.jobs.Take(nil) {
+			if !ss.compileJob(ctx, j) {
 				return
 			}
-			n.queue.Must(item{ask: func() { n.compiledJob(j) }})
+			ss.Later(func() { ss.compiledJob(j) })
 		}
 	}
 }
 
 // compileJob compiles a change's conditions. One that does not compile any more
 // is reported and matches nothing. It returns false if ctx has ended.
-func (n *Node) compileJob(ctx context.Context, j *job) bool {
+func (ss *Sets) compileJob(ctx context.Context, j *job) bool {
 	for i, sub := range j.install.Put {
 		if j.install.programs[i] != nil {
 			continue
@@ -64,7 +64,7 @@ func (n *Node) compileJob(ctx context.Context, j *job) bool {
 			return false
 		}
 		giveWay()
-		program, problem := n.config.Matcher.CompileFor(sub.Subscription, sub.Allowed)
+		program, problem := ss.Matcher.CompileFor(sub.Subscription, sub.Allowed)
 		if problem != nil {
 			j.failures = append(j.failures, &overlay.RunFailed{
 				Handle: j.install.Handle, ID: sub.ID, Code: problem.Code, Message: problem.Message, Position: problem.Position,
@@ -83,34 +83,34 @@ func giveWay() { runtime.Gosched() }
 
 // compiledJob takes what has been compiled, in the broker's goroutine: a key's
 // changes are carried out once none of them waits.
-func (n *Node) compiledJob(j *job) {
+func (ss *Sets) compiledJob(j *job) {
 	if j.install.marker != nil {
-		n.installs.Must(j.install)
+		ss.installs.Must(j.install)
 		return
 	}
 	h := j.install.Handle
-	if n.waiting[h] != j.key {
+	if ss.waiting[h] != j.key {
 		return // the key has ended meanwhile
 	}
 	for _, failed := range j.failures {
-		n.queue.Must(item{in: failed})
+		ss.Network.Enqueue(failed)
 	}
 	if j.key.jobs--; j.key.jobs == 0 {
-		delete(n.waiting, h)
+		delete(ss.waiting, h)
 		for _, in := range j.key.installs {
-			n.installs.Must(in)
+			ss.installs.Must(in)
 		}
 	}
 }
 
 // endWaiting lets go of what waits for a key's conditions: the key has ended.
-func (n *Node) endWaiting(h overlay.Handle) {
-	w := n.waiting[h]
+func (ss *Sets) endWaiting(h overlay.Handle) {
+	w := ss.waiting[h]
 	if w == nil {
 		return
 	}
-	delete(n.waiting, h)
+	delete(ss.waiting, h)
 	for _, in := range w.installs {
-		n.settle(in)
+		ss.settle(in)
 	}
 }
