@@ -1,6 +1,12 @@
 package sets
 
-import "testing"
+import (
+	"testing"
+
+	"callboard/bridge/node/internal/peers/peerstest"
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
+)
 
 func TestSetAt(t *testing.T) {
 	s := &tested{}
@@ -11,5 +17,27 @@ func TestSetAt(t *testing.T) {
 		if got := s.by(version); got != want {
 			t.Errorf("a reading tested by version %d belongs to set %d, expected %d", version, got, want)
 		}
+	}
+}
+
+func TestRestoredSetIsCompiledAndInstalled(t *testing.T) {
+	local, matcher := peerstest.Robots(t)
+	network := peerstest.Alone(t)
+	inputs := make(chan overlay.Input, 1)
+	network.Enqueue = func(in overlay.Input) { inputs <- in }
+	work := make(chan func(), 1)
+	all := New(Config{Network: network, Matcher: matcher, Later: func(f func()) { work <- f }})
+	near := &overlay.Subscription{Subscription: protocol.Subscription{ID: "near", Condition: "laser.min < 1"}}
+	all.Install(&overlay.Install{Handle: 1, Set: 5, Put: []*overlay.Subscription{near}}, nil, true)
+	all.Start(t.Context(), local)
+	for !all.IsRestored() {
+		next := <-work
+		next()
+	}
+	if _, isInstalled := (<-inputs).(*overlay.Installed); !isInstalled {
+		t.Error("the overlay was not notified")
+	}
+	if set, _ := all.SetOf(1, matcher.Version()); set != 5 || matcher.Size() != 1 {
+		t.Errorf("set %d has %d conditions, want set 5 with one", set, matcher.Size())
 	}
 }

@@ -1,0 +1,33 @@
+package membership
+
+import (
+	"context"
+	"testing"
+
+	"callboard/bridge/internal/members"
+	"callboard/bridge/internal/poses"
+	"callboard/bridge/node/internal/peers/peerstest"
+	"callboard/subscribe/protocol"
+)
+
+type noRobots struct{}
+
+func (noRobots) AwaitReady(context.Context) error { return nil }
+
+func (noRobots) Forget(string) (protocol.Forgotten, bool) { return protocol.Forgotten{}, false }
+
+func TestForgetRemovesStoredMember(t *testing.T) {
+	local, _ := peerstest.Robots(t)
+	key := members.Record{Member: members.Member{Robot: "r9", Broker: "b2"}}.Key()
+	isRemoved := false
+	roll := New(Config{
+		Network: peerstest.Alone(t), Remote: poses.MembersOf(local.Poses()), Local: noRobots{},
+		ReplaceKeys: func(before, after map[string]bool) { isRemoved = before[key] && !after[key] },
+	})
+	roll.Restore([]string{key})
+	q := question{Members: membersQuestion{Forget: &forgetQuestion{Robot: "r9", Second: true}}}
+	peerstest.ExpectAnswer(t, roll.Network, q, `{"robots":null,"members":{"forget":{"robot":"r9","second":true}}}`, `"robot":true`)
+	if !isRemoved {
+		t.Error("the member is still stored")
+	}
+}
