@@ -67,5 +67,5 @@ func (n *Node) watchStall(wait *chan struct{}) {
 		}
 		n.watchStall(wait)
 	}
-	time.AfterFunc(stallPatience, func() { n.queue.Must(item{ask: check}) })
+	time.AfterFunc(stallPatience, func() { n.later(check) })
 }

@@ -120,7 +120,7 @@ func (n *Node) awaitStored(ctx context.Context, store func() (batch uint64)) err
 
 // replaceKeys queues the change of a set of stored keys, as one batch.
 func (n *Node) replaceKeys(before, after map[string]bool) {
-	n.queue.Must(item{ask: func() {
+	n.later(func() {
 		for key := range after {
 			if !before[key] {
 				n.broker.StorePublishing(key, 1)
@@ -132,7 +132,7 @@ func (n *Node) replaceKeys(before, after map[string]bool) {
 			}
 		}
 		n.stepped = true
-	}})
+	})
 }
 
 // Confirm has a side of a pair wait until an empty batch is kept. That shows that the other

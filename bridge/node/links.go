@@ -64,8 +64,8 @@ func (h *Neighbours) SetCosts(costs map[overlay.BrokerID]overlay.Cost) {
 func (h *Neighbours) Frame(neighbour overlay.BrokerID, session uint64, messages []overlay.Message) {
 	if states := linkStatesOf(messages); len(states) > 0 {
 		forget := h.node.urgent.noteQueued(&overlay.FrameReceived{Neighbour: neighbour, Session: session, Messages: states})
-		defer h.node.queue.Must(item{ask: h.node.orders.Wake})
-		defer h.node.queue.Must(item{ask: forget})
+		defer h.node.later(h.node.orders.Wake)
+		defer h.node.later(forget)
 	}
 	seal(messages)
 	h.node.sets.AwaitRoom()
@@ -95,7 +95,7 @@ func (h *Neighbours) Down(neighbour overlay.BrokerID, session uint64) {
 	defer h.mu.Unlock()
 	delete(h.sessions, neighbour)
 	h.node.queue.Must(item{in: &overlay.LinkDown{Neighbour: neighbour, Session: session}})
-	h.node.queue.Must(item{ask: h.node.orders.Wake})
+	h.node.later(h.node.orders.Wake)
 }
 
 // seal does beside the broker's goroutine what it need not do for each

@@ -104,6 +104,7 @@ type Node struct {
 	lostMu sync.Mutex
 	lost   map[string]uint64 // readings dropped for want of room, by robot
 
+	// The parts; see DESIGN.md. Those that need the robots exist from Attach on.
 	urgent       urgentInputs
 	supplies     *blindness.Supplies
 	robotEvents  atomic.Uint64 // for supplies

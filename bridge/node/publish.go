@@ -79,7 +79,7 @@ func (b *hostingBroker) Commit(c hosting.Change) {
 		n.peers.ForgetName(c.Robot)
 	}
 	decoded := n.instant()
-	n.queue.Must(item{ask: func() {
+	n.later(func() {
 		for _, m := range c.Matched {
 			n.take(n.instant(), n.reading(m, &item{robot: c.Robot, decoded: decoded}))
 		}
@@ -97,7 +97,7 @@ func (b *hostingBroker) Commit(c hosting.Change) {
 			n.stepped = true
 		}
 		n.broker.CountPublishing(n.hosting.Memory())
-	}})
+	})
 }
 
 func (b *hostingBroker) AwaitStored(ctx context.Context) error {
@@ -132,10 +132,10 @@ func (b *hostingBroker) AwaitInstalled(ctx context.Context) {
 	n := b.node
 	// The marker follows the path of a change: the queue, the compiler, the installer.
 	done := make(chan struct{})
-	n.queue.Must(item{ask: func() {
+	n.later(func() {
 		n.carryOut()
 		n.sets.Mark(done)
-	}})
+	})
 	select {
 	case <-done:
 	case <-ctx.Done():

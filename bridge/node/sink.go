@@ -105,7 +105,7 @@ func (n *Node) Robot(e robots.Event) {
 
 // withdraw takes a robot out. What was dropped of it is not told any more: it is away.
 func (n *Node) withdraw(robot string) {
-	n.queue.Must(item{ask: func() { n.robots.Poses().Refuse(robot, false) }})
+	n.later(func() { n.robots.Poses().Refuse(robot, false) })
 	n.lostMu.Lock()
 	delete(n.lost, robot)
 	n.lostMu.Unlock()

@@ -13,7 +13,7 @@ import (
 
 // Skipping takes a change in whether a client's subscriptions are tested. It never waits.
 func (n *Node) Skipping(e fair.Event) {
-	n.queue.Must(item{ask: func() { n.reportSkip(e) }})
+	n.later(func() { n.reportSkip(e) })
 }
 
 // reportSkip runs in the broker's goroutine.

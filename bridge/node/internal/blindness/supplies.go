@@ -49,7 +49,7 @@ type Supplies struct {
 	unplaced map[string][]string // at the last refresh, for every local world
 }
 
-// suppliesSince returns the changes of this broker's robots. The caller must not hold stepping.
+// suppliesSince returns the changes of this broker's robots. The caller must not be the broker's goroutine.
 func (s *Supplies) suppliesSince(c blind.Cursor) blind.Changes {
 	s.mu.Lock()
 	defer s.mu.Unlock()

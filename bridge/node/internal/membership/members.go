@@ -96,7 +96,7 @@ func (r *Roll) mirrorMembers(ctx context.Context) {
 	}
 }
 
-// Store queues the records that have changed, as one batch. The caller must not hold stepping.
+// Store queues the records that have changed, as one batch. The caller must not be the broker's goroutine.
 func (r *Roll) Store() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -33,7 +33,7 @@ const (
 )
 
 // fetcher is an internal client that feeds a stage with other brokers' poses. Its
-// attach.Outbox methods run under Node.stepping.
+// attach.Outbox methods run in the broker's goroutine.
 type fetcher struct {
 	clients *Clients
 	stage   *poses.Stage

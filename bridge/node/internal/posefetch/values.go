@@ -15,7 +15,7 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// valueRequest is a fetcher's request for the values of fleet functions. It belongs to Node.stepping.
+// valueRequest is a fetcher's request for the values of fleet functions. It belongs to the broker's goroutine.
 type valueRequest struct {
 	ctx  context.Context // ends with the fetcher
 	stop context.CancelFunc
