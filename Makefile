@@ -73,7 +73,7 @@ compat: ## check for incompatible changes since the last release
 	@$(GO_TEST) ./cmd/callboard/internal/compat
 
 CONCURRENT := player/client player/replay player/roslive player/server clients/go bridge/fleet bridge/gateway \
-	bridge/internal/poses bridge/internal/rig bridge/link bridge/node bridge/pair bridge/push bridge/push/rosgraph \
+	bridge/internal/poses bridge/internal/rig bridge/link bridge/node bridge/node/internal/... bridge/pair bridge/push bridge/push/rosgraph \
 	bridge/record bridge/robots bridge/segment cmd/callboard/internal/lockstep
 
 # In Go 1.26, the timers of a synctest bubble share one context of the detector, which crashes
