@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/eventtime"
 	"callboard/subscribe/internal/freshness"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
@@ -72,7 +73,7 @@ func PurposeOf(a condition.Argument) (restricts, latches bool) {
 
 // readsEvents reports whether the argument reads a kind that may report only changes.
 func (a *argument) readsEvents() bool {
-	return a.probe != nil && a.probe.program.Inputs()&^(streamingKinds|view.KindPose.Set()) != 0
+	return a.probe != nil && a.probe.program.Inputs()&^(eventtime.StreamingKinds|view.KindPose.Set()) != 0
 }
 
 // addArguments compiles the arguments of one of a subscription's programs.

@@ -6,6 +6,7 @@ import (
 
 	"callboard/player/input"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/eventtime"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
 )
@@ -202,11 +203,11 @@ func (c *contribution) testLack() condition.Lack {
 
 // expiry returns for how many seconds the value stays current, and what it lacks then. needs
 // are those of its inputs.
-func (c *contribution) expiry(events *eventInputs, needs []input.Need) (left float64, lack condition.Lack) {
+func (c *contribution) expiry(events *eventtime.Inputs, needs []input.Need) (left float64, lack condition.Lack) {
 	if lack = c.testLack(); lack.Cause != "" {
 		return 0, lack
 	}
-	record := events.robot.Inputs()
+	record := events.Robot.Inputs()
 	left = math.Inf(1)
 	for i := range c.inputs {
 		in := &c.inputs[i]

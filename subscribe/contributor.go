@@ -6,6 +6,7 @@ import (
 
 	"callboard/player/input"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/eventtime"
 	"callboard/subscribe/internal/remedy"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
@@ -16,7 +17,7 @@ import (
 type contributor struct {
 	robot      *view.Robot
 	examiner   *examiner
-	events     *eventInputs
+	events     *eventtime.Inputs
 	hadReading bool // in an earlier connection
 
 	contributions []*contribution
@@ -49,7 +50,7 @@ func (l *listing) findNeeds(record *input.Record) {
 }
 
 // valueAt returns the value to report at a time in µs.
-func (l *listing) valueAt(now int64, events *eventInputs) proximity.Value {
+func (l *listing) valueAt(now int64, events *eventtime.Inputs) proximity.Value {
 	left, lack := l.of.expiry(events, l.needs)
 	v := l.of.value
 	v.Argument = l.id

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"callboard/player"
+	"callboard/subscribe/internal/eventtime"
 	"callboard/subscribe/view"
 )
 
@@ -22,7 +23,7 @@ func newFeed(s *Session) *feed {
 	f := &feed{sessions: []*Session{s}}
 	f.robot = view.NewRobot(f.test)
 	f.health.robot = f.robot
-	f.health.events.robot = f.robot
+	f.health.events.Robot = f.robot
 	f.health.isSupplied = s.config.Sight != nil
 	return f
 }
@@ -58,8 +59,8 @@ func (f *feed) test(a *view.Arrival) {
 	isReset := a.Back
 	f.followClocks(isReset)
 	if isReset {
-		f.health.events.restart()
-	} else if device := a.Device; f.health.events.kinds != 0 && f.passToClock(a) {
+		f.health.events.Restart()
+	} else if device := a.Device; f.health.events.Kinds != 0 && f.passToClock(a) {
 		f.robot.Last(device.Addr) // the retests have reused a
 	}
 	f.health.take(a)
@@ -87,20 +88,20 @@ func (f *feed) retestEvents() {
 // passToClock lets time pass up to a reading, which is nil if it is not tested. It reports whether
 // anything was retested.
 func (f *feed) passToClock(a *view.Arrival) bool {
-	f.health.events.followClock()
-	if a != nil && f.health.events.named(a.Name) != nil { // Arrive has done that, while the last event stood
+	f.health.events.FollowClock()
+	if a != nil && f.health.events.Named(a.Name) != nil { // Arrive has done that, while the last event stood
 		return false
 	}
-	return f.passUntil(atClock(f.health.events.clock))
+	return f.passUntil(eventtime.AtClock(f.health.events.Clock))
 }
 
 // passUntil lets time pass up to a reading.
-func (f *feed) passUntil(now moment) (tested bool) {
+func (f *feed) passUntil(now eventtime.Moment) (tested bool) {
 	for _, s := range f.sessions {
 		if !s.retester.isIdle() && s.retester.passUntil(now) {
 			tested = true
 		}
-		s.retester.holdWindows(now.clock, now)
+		s.retester.holdWindows(now.Clock, now)
 	}
 	return tested
 }
@@ -135,8 +136,8 @@ func (s *Session) examineAgain(device player.Addr) {
 		return
 	}
 	events := &s.feed.health.events
-	if in := events.named(a.Name); in != nil {
-		a = s.retester.arrivalAt(in, in.time()+events.age(in, events.now()))
+	if in := events.Named(a.Name); in != nil {
+		a = s.retester.arrivalAt(in, in.Time()+events.Age(in, events.Now()))
 	}
 	s.see(a)
 	s.config.Retested(a)
@@ -144,13 +145,13 @@ func (s *Session) examineAgain(device player.Addr) {
 
 func (f *feed) retestUntil(arrival float64) {
 	isWaiting := func(s *Session) bool { return !s.retester.isIdle() }
-	if f.health.events.kinds == 0 || !slices.ContainsFunc(f.sessions, isWaiting) {
+	if f.health.events.Kinds == 0 || !slices.ContainsFunc(f.sessions, isWaiting) {
 		return
 	}
 	f.begin()
 	defer f.end()
 	f.robot.Inputs().Advance(arrival)
-	now := f.health.events.now()
+	now := f.health.events.Now()
 	for _, s := range f.sessions {
 		s.retester.passUntil(now)
 	}
@@ -245,8 +246,8 @@ func (s *Session) Arrive(r player.Reading) {
 	f.begin()
 	defer f.end()
 	f.setArrival(s.config.Arrival)
-	if f.health.events.kinds != 0 {
-		if now, replaces := f.health.events.before(r); replaces {
+	if f.health.events.Kinds != 0 {
+		if now, replaces := f.health.events.Before(r); replaces {
 			f.passUntil(now)
 		}
 	}
@@ -266,8 +267,8 @@ func (s *Session) Pass(d *player.Device, subtype uint8, time float64) {
 	f.setArrival(s.config.Arrival)
 	isReset := f.robot.Pass(d, subtype, time)
 	if isReset {
-		f.health.events.restart()
-	} else if f.health.events.kinds != 0 {
+		f.health.events.Restart()
+	} else if f.health.events.Kinds != 0 {
 		f.passToClock(nil)
 	}
 	for _, s := range f.sessions {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"callboard/player/input"
+	"callboard/subscribe/internal/eventtime"
 	"callboard/subscribe/view"
 )
 
@@ -18,7 +19,7 @@ type health struct {
 	isSupplied bool   // a session has SessionConfig.Sight; otherwise fields and validity are not kept
 	changes    uint64 // counts the changes of what describe adds
 
-	events   eventInputs
+	events   eventtime.Inputs
 	outages  lasting[string, input.Fault] // by input
 	fields   map[string]bool              // of custom readings
 	jumps    jumpDetector
@@ -27,7 +28,7 @@ type health struct {
 
 // take takes a reading, before it is tested.
 func (h *health) take(a *view.Arrival) {
-	h.events.take(a)
+	h.events.Take(a)
 	if a.IsBase() {
 		h.jumps.take(a)
 	}
@@ -53,7 +54,7 @@ func (h *health) noteFields(c *view.Custom) {
 
 // forgetReadings follows the end of a connection.
 func (h *health) forgetReadings() {
-	h.events.clear()
+	h.events.Clear()
 	h.validity = validities{}
 	h.fields = nil
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"callboard/player"
+	"callboard/subscribe/internal/eventtime"
+	"callboard/subscribe/view"
 )
 
 // PrimeEvents tests the "change" subscriptions that have had no test on the latest readings, if the
@@ -20,7 +22,7 @@ func (s *Session) primeEvents(anyInput bool) {
 	var waiting []*entry
 	for e, st := range s.states { // emit sorts
 		isUntested := e.sub.tellsFalse() && !st.told && !e.sub.OnTicks() && !s.over(e)
-		if isUntested && (anyInput || e.sub.Kinds()&events.kinds != 0 && events.testing(e.sub, func(*eventInput) {})) {
+		if isUntested && (anyInput || e.sub.Kinds()&events.Kinds != 0 && e.sub.eachEventInput(events, func(*eventtime.Input) {})) {
 			waiting = append(waiting, e)
 		}
 	}
@@ -46,4 +48,20 @@ func (s *Session) primeEvents(anyInput bool) {
 			s.config.Retested(a)
 		}
 	}
+}
+
+// eachEventInput calls do for each device whose readings test a condition, and reports whether all of
+// them report only changes.
+func (s *Subscription) eachEventInput(events *eventtime.Inputs, do func(*eventtime.Input)) bool {
+	sight := events.Sources()
+	return !slices.ContainsFunc(sight.Devices, func(d view.Source) bool {
+		if !d.Read || !s.wantsSource(d) || !s.NeedsDevice(sight, d) {
+			return false
+		}
+		in := events.Named(d.Name)
+		if in != nil {
+			do(in)
+		}
+		return in == nil
+	})
 }

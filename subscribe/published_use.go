@@ -5,6 +5,7 @@ import (
 
 	"callboard/player"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/eventtime"
 	"callboard/subscribe/view"
 )
 
@@ -24,7 +25,7 @@ func UseOf(s *Session, device player.Addr, limits []*Subscription) (use Use, has
 		return use, false
 	}
 	in := s.Inputs().Find(a.Name)
-	use.IsEvent = in.Declared.Events || !streamingKinds.Has(a.Kind.Set()) && !in.HasRate()
+	use.IsEvent = in.Declared.Events || !eventtime.StreamingKinds.Has(a.Kind.Set()) && !in.HasRate()
 	for _, limit := range limits {
 		if limit.wantsRobot(s.config.Robot) && s.Uses(limit, a.Kind, a.Interface, a.Name) {
 			use.add(limit.program, a)

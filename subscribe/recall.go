@@ -33,7 +33,7 @@ func (s *Session) EndRecall(time, arrival float64) {
 	f.health.changes++
 	f.end() // rules need the present state of their inputs before the first test
 	f.eachEvent((*Session).recallAges)
-	f.health.events.restart()
+	f.health.events.Restart()
 	f.repeatsEvents = true
 	f.eachEvent((*Session).test)
 	f.repeatsEvents = false
@@ -54,7 +54,7 @@ func (s *Session) recallAges(a *view.Arrival) {
 // eachEvent calls do with each session and the latest reading of each input that reports only changes.
 func (f *feed) eachEvent(do func(*Session, *view.Arrival)) {
 	for _, d := range f.robot.Reporting() {
-		if in := f.health.events.find(d.Addr); in == nil || in.steady {
+		if in := f.health.events.Find(d.Addr); in == nil || in.Steady {
 			continue
 		}
 		for _, s := range f.sessions {

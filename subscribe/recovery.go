@@ -63,9 +63,9 @@ func (h *history) postponeRecovery() { h.recovery = &skipRecovery{since: math.In
 func (h *history) beginRecovery() {
 	h.recovery = &skipRecovery{since: math.Inf(-1)}
 	events := &h.session.feed.health.events
-	for _, in := range events.inputs { // retests begin at the last event, which may be long ago
-		if !in.steady {
-			h.recovery.since = max(h.recovery.since, in.time()+events.age(in, events.now()))
+	for _, in := range events.All { // retests begin at the last event, which may be long ago
+		if !in.Steady {
+			h.recovery.since = max(h.recovery.since, in.Time()+events.Age(in, events.Now()))
 		}
 	}
 	h.session.supplyChanged()

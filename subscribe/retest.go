@@ -5,12 +5,13 @@ import (
 	"slices"
 
 	"callboard/player/input"
+	"callboard/subscribe/internal/eventtime"
 	"callboard/subscribe/view"
 )
 
 // Times in s.
 const (
-	instant      = 2e-6 // the least step that policies and windows can tell
+	instant      = eventtime.Instant
 	pollInterval = 0.05 // between two tests of a window
 	// A shadow lets arrival time pass this much later, so that it does not discard a notification
 	// that the active broker has not lived to send.
@@ -24,7 +25,7 @@ func (s *Session) Wait(arrival float64) { s.feed.wait(arrival) }
 // retester tests a session's conditions again while their inputs report nothing new.
 type retester struct {
 	session *Session
-	events  *eventInputs
+	events  *eventtime.Inputs
 	waiters []waiter
 
 	// The waiters were found for these.
@@ -36,21 +37,21 @@ type retester struct {
 // waiter is an entry whose result may change without a reading. Its times are ages of the input, in s.
 type waiter struct {
 	entry   *entry
-	history *history    // of its condition; nil if that is not temporal
-	input   *eventInput // that tested it last
-	due     float64     // +Inf: never
-	limit   float64     // up to which time passes at moment
+	history *history         // of its condition; nil if that is not temporal
+	input   *eventtime.Input // that tested it last
+	due     float64          // +Inf: never
+	limit   float64          // up to which time passes at moment
 }
 
 // polling is the progress of a history's retests since a reading. Its times are ages of that, in s.
 type polling struct {
-	reading uint64  // see eventInputs.readings; 0: it is not retested
+	reading uint64  // see eventtime.Inputs.Readings; 0: it is not retested
 	done    float64 // the latest retest
 	end     float64 // after which no window changes
 }
 
 func (r *retester) isOutdated() bool {
-	return r.snapshot != r.session.snapshot || r.readings != r.events.readings || r.changes != r.events.robot.Changes()
+	return r.snapshot != r.session.snapshot || r.readings != r.events.Readings || r.changes != r.events.Robot.Changes()
 }
 
 // invalidate follows a change of states or histories that no reading has caused.
@@ -63,8 +64,8 @@ func (r *retester) isIdle() bool { return len(r.waiters) == 0 && !r.isOutdated()
 func (r *retester) findWaiters() {
 	s := r.session
 	r.snapshot = s.snapshot
-	r.readings = r.events.readings
-	r.changes = r.events.robot.Changes()
+	r.readings = r.events.Readings
+	r.changes = r.events.Robot.Changes()
 	clear(r.waiters)
 	r.waiters = r.waiters[:0]
 	for _, h := range s.histories {
@@ -73,11 +74,11 @@ func (r *retester) findWaiters() {
 		}
 	}
 	for k := range view.Kind(view.AllKinds) {
-		if !r.events.kinds.Has(k.Set()) {
+		if !r.events.Kinds.Has(k.Set()) {
 			continue
 		}
 		for _, w := range s.watching[k] {
-			isFirstList := w.state.watched&r.events.kinds&(k.Set()-1) == 0
+			isFirstList := w.state.watched&r.events.Kinds&(k.Set()-1) == 0
 			if isFirstList && w.entry.sub.program.Operators() == nil && isFinite(w.state.due(&w.entry.sub.Spec)) {
 				r.add(waiter{entry: w.entry})
 			}
@@ -87,11 +88,11 @@ func (r *retester) findWaiters() {
 
 func (r *retester) add(w waiter) {
 	sub := w.entry.sub
-	if sub.Kinds()&r.events.kinds == 0 || sub.OnTicks() || r.session.over(w.entry) {
+	if sub.Kinds()&r.events.Kinds == 0 || sub.OnTicks() || r.session.over(w.entry) {
 		return
 	}
-	onlyEvents := r.events.testing(sub, func(in *eventInput) {
-		if w.input == nil || in.reading > w.input.reading {
+	onlyEvents := sub.eachEventInput(r.events, func(in *eventtime.Input) {
+		if w.input == nil || in.Reading > w.input.Reading {
 			w.input = in
 		}
 	})
@@ -102,23 +103,20 @@ func (r *retester) add(w waiter) {
 		}
 		return
 	}
-	if h != nil && h.polling.reading != w.input.reading {
-		ahead := max(0, h.latestTime()-w.input.time())
-		h.polling = polling{reading: w.input.reading, end: ahead + h.reach()}
+	if h != nil && h.polling.reading != w.input.Reading {
+		ahead := max(0, h.latestTime()-w.input.Time())
+		h.polling = polling{reading: w.input.Reading, end: ahead + h.reach()}
 	}
 	r.waiters = append(r.waiters, w)
 	r.schedule(&r.waiters[len(r.waiters)-1])
 }
-
-// time returns the time of the input's latest reading on the robot's clock, in s.
-func (in *eventInput) time() float64 { return in.stamp + in.offset }
 
 // schedule sets when a waiter is due next.
 func (r *retester) schedule(w *waiter) {
 	sub := w.entry.sub
 	w.due = math.Inf(1)
 	if st := r.session.states[w.entry]; st != nil && sub.stateful() {
-		w.due = max(0, st.due(&sub.Spec)-sub.policyTime(w.input.stamp, w.input.offset))
+		w.due = max(0, st.due(&sub.Spec)-sub.policyTime(w.input.Stamp, w.input.Offset))
 	}
 	if h := w.history; h != nil && (h.polling.done <= h.polling.end || h.isWithheld || h.recovery != nil) {
 		w.due = min(w.due, nextPoll(h.polling.done, w.limit))
@@ -135,12 +133,12 @@ func nextPoll(done, limit float64) float64 {
 }
 
 // passUntil retests all that becomes due up to a time, in order, and reports whether it has tested any.
-func (r *retester) passUntil(now moment) (tested bool) {
+func (r *retester) passUntil(now eventtime.Moment) (tested bool) {
 	if r.session.blind {
 		return false
 	}
 	if r.session.mute {
-		now.arrival -= shadowDelay
+		now.Arrival -= shadowDelay
 	}
 	if r.isOutdated() {
 		r.findWaiters()
@@ -157,8 +155,8 @@ func (r *retester) passUntil(now moment) (tested bool) {
 }
 
 // setLimit lets a waiter's time pass for as long as all its inputs are current.
-func (r *retester) setLimit(w *waiter, now moment) {
-	w.limit = r.events.age(w.input, now)
+func (r *retester) setLimit(w *waiter, now eventtime.Moment) {
+	w.limit = r.events.Age(w.input, now)
 	if r.awaitsReading(w.entry.sub, w.input, w.limit) {
 		w.limit = math.Inf(-1)
 	}
@@ -166,7 +164,7 @@ func (r *retester) setLimit(w *waiter, now moment) {
 		return
 	}
 	sub := w.entry.sub
-	sight := r.events.sources()
+	sight := r.events.Sources()
 	for _, d := range sight.Devices {
 		if d.Read && sub.NeedsDevice(sight, d) {
 			w.limit = min(w.limit, r.lastCurrentAge(sub, d, w.input))
@@ -175,19 +173,19 @@ func (r *retester) setLimit(w *waiter, now moment) {
 }
 
 // awaitsReading reports whether an input of some age is within its grace for a subscription.
-func (r *retester) awaitsReading(sub *Subscription, in *eventInput, age float64) bool {
-	if needOf := r.session.config.Need; needOf != nil && age >= in.quickGrace && age < in.grace {
+func (r *retester) awaitsReading(sub *Subscription, in *eventtime.Input, age float64) bool {
+	if needOf := r.session.config.Need; needOf != nil && age >= in.QuickGrace && age < in.Grace {
 		need, _ := needOf(sub, view.Source{})
 		return !need.Prompt
 	}
-	return age < in.grace
+	return age < in.Grace
 }
 
 func (w *waiter) isDue() bool { return w.due <= w.limit+instant/4 }
 
 // lastCurrentAge returns the age of an input up to which a subscription takes a device for current.
-func (r *retester) lastCurrentAge(sub *Subscription, d view.Source, aged *eventInput) float64 {
-	record := r.events.robot.Inputs()
+func (r *retester) lastCurrentAge(sub *Subscription, d view.Source, aged *eventtime.Input) float64 {
+	record := r.events.Robot.Inputs()
 	in := record.Find(d.Name)
 	need := input.Need{First: firstTimeout}
 	hasOwnNeed := false
@@ -204,13 +202,13 @@ func (r *retester) lastCurrentAge(sub *Subscription, d view.Source, aged *eventI
 	case math.IsInf(expiry.Left, 1), !hasOwnNeed && !in.IsStream():
 		return math.Inf(1)
 	}
-	return r.events.age(aged, r.events.now()) + expiry.Left
+	return r.events.Age(aged, r.events.Now()) + expiry.Left
 }
 
 func (r *retester) firstDue() (first *waiter) {
 	for i := range r.waiters {
 		w := &r.waiters[i]
-		if w.isDue() && (first == nil || w.input.time()+w.due < first.input.time()+first.due) {
+		if w.isDue() && (first == nil || w.input.Time()+w.due < first.input.Time()+first.due) {
 			first = w
 		}
 	}
@@ -218,9 +216,9 @@ func (r *retester) firstDue() (first *waiter) {
 }
 
 // retestAll tests the waiters that are due at one age of an input, and reports what has changed.
-func (r *retester) retestAll(in *eventInput, age float64, now moment) {
+func (r *retester) retestAll(in *eventtime.Input, age float64, now eventtime.Moment) {
 	s := r.session
-	time := in.time() + age
+	time := in.Time() + age
 	r.holdWindows(time, now)
 	s.found = s.found[:0]
 	for i := range r.waiters {
@@ -255,15 +253,13 @@ func (r *retester) retestAll(in *eventInput, age float64, now moment) {
 }
 
 // arrivalAt returns an input's latest reading as if it were taken at a time of the robot's clock.
-func (r *retester) arrivalAt(in *eventInput, time float64) *view.Arrival {
-	a := r.events.robot.Last(in.device)
-	a.Time = in.stampAt(time)
-	a.Offset = in.offset
+func (r *retester) arrivalAt(in *eventtime.Input, time float64) *view.Arrival {
+	a := r.events.Robot.Last(in.Device)
+	a.Time = in.StampAt(time)
+	a.Offset = in.Offset
 	a.Slip = 0
 	return a
 }
-
-func (in *eventInput) stampAt(time float64) float64 { return math.Round((time-in.offset)*1e6) / 1e6 }
 
 // retestWindows evaluates a temporal condition again.
 func (r *retester) retestWindows(w *waiter, time float64) {
@@ -272,8 +268,8 @@ func (r *retester) retestWindows(w *waiter, time float64) {
 	h := w.history
 	if e.sub.stateful() {
 		st := s.state(e)
-		r.events.testing(e.sub, func(in *eventInput) {
-			if in != w.input && in.kind != view.KindTopic {
+		e.sub.eachEventInput(r.events, func(in *eventtime.Input) {
+			if in != w.input && in.Kind != view.KindTopic {
 				r.judgeAgain(w, st, in, time)
 			}
 		})
@@ -293,7 +289,7 @@ func (r *retester) retestWindows(w *waiter, time float64) {
 	h.isWithheld = truth && !wasReported && len(s.found) == before
 }
 
-func (r *retester) judgeAgain(w *waiter, st *state, in *eventInput, time float64) {
+func (r *retester) judgeAgain(w *waiter, st *state, in *eventtime.Input, time float64) {
 	if a, truth := r.evaluate(w, in, time); a != nil {
 		st.dev = a.Device
 		r.session.judge(w.entry.sub, st, a, truth)
@@ -301,7 +297,7 @@ func (r *retester) judgeAgain(w *waiter, st *state, in *eventInput, time float64
 }
 
 // evaluate returns a nil arrival if the input does not test the entry.
-func (r *retester) evaluate(w *waiter, in *eventInput, time float64) (*view.Arrival, bool) {
+func (r *retester) evaluate(w *waiter, in *eventtime.Input, time float64) (*view.Arrival, bool) {
 	a := r.arrivalAt(in, time)
 	r.session.selectScanners(a, w.entry.sub.Spec.Devices)
 	r.session.see(a)
@@ -315,7 +311,7 @@ func (r *retester) evaluate(w *waiter, in *eventInput, time float64) (*view.Arri
 // advancePolicy applies a stateful entry's policy to its latest verdicts.
 func (r *retester) advancePolicy(w *waiter, st *state, time float64) {
 	e := w.entry
-	at := e.sub.policyTime(w.input.stampAt(time), w.input.offset)
+	at := e.sub.policyTime(w.input.StampAt(time), w.input.Offset)
 	isNews := len(st.verdicts) > 0 && !st.wasReported()
 	if notify, held := st.step(&e.sub.Spec, at, isNews); notify {
 		r.session.found = append(r.session.found, found{e.key, e, held})
@@ -323,14 +319,14 @@ func (r *retester) advancePolicy(w *waiter, st *state, time float64) {
 }
 
 // holdWindows extends the latest samples of event inputs up to a time of the robot's clock.
-func (r *retester) holdWindows(time float64, now moment) {
+func (r *retester) holdWindows(time float64, now eventtime.Moment) {
 	for _, h := range r.session.histories {
 		if h.entry.sub.OnTicks() {
 			continue
 		}
 		for operator, list := range h.series {
 			o := &h.operators[operator]
-			if o.Every || !r.events.kinds.Has(o.Kinds) {
+			if o.Every || !r.events.Kinds.Has(o.Kinds) {
 				continue
 			}
 			for i := range list {
@@ -342,22 +338,24 @@ func (r *retester) holdWindows(time float64, now moment) {
 
 // holdsUntil returns the robot's time up to which the latest sample of a series stands. It is
 // -Inf unless all its inputs report only changes.
-func (r *retester) holdsUntil(sub *Subscription, topics []string, s *series, now moment) float64 {
+func (r *retester) holdsUntil(sub *Subscription, topics []string, s *series, now eventtime.Moment) float64 {
 	until := math.Inf(1)
-	for _, in := range r.events.inputs {
-		isSampled := slices.Contains(s.devices, deviceID{in.device.Interf, in.device.Index})
+	for _, in := range r.events.All {
+		isSampled := slices.Contains(s.devices, deviceID{in.Device.Interf, in.Device.Index})
 		if !isSampled && (!in.Topic || len(topics) == 0) {
 			continue
 		}
-		for _, d := range r.events.sources().Devices {
+		for _, d := range r.events.Sources().Devices {
 			switch {
 			case d.Name != in.Name, !isSampled && !slices.ContainsFunc(topics, d.HasTopic):
-			case in.steady, r.awaitsReading(sub, in, r.events.age(in, now)):
+			case in.Steady, r.awaitsReading(sub, in, r.events.Age(in, now)):
 				return math.Inf(-1)
 			default:
-				until = min(until, in.clock+r.lastCurrentAge(sub, d, in))
+				until = min(until, in.Clock+r.lastCurrentAge(sub, d, in))
 			}
 		}
 	}
 	return until
 }
+
+func isFinite(v float64) bool { return v-v == 0 }
