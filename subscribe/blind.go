@@ -18,14 +18,6 @@ func (s *Session) Sight() view.Sight { return s.robot.Sight() }
 // before the first reading.
 func (s *Session) Clock() (float64, bool) { return s.robot.Clock() }
 
-// publishSight calls SessionConfig.Sight if the sight may have changed.
-func (s *Session) publishSight() {
-	if n := s.robot.Changes() + s.feed.health.changes; n != s.sighted {
-		s.sighted = n
-		s.config.Sight(s.robot.Sight())
-	}
-}
-
 // Lack returns the first input that a robot does not supply to the condition, or the zero
 // Lack. It looks at no reading, so the condition may have a result all the same. It knows
 // nothing of windows or other robots; see Probe.

@@ -7,6 +7,7 @@ import (
 	"callboard/player/input"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/eventtime"
+	"callboard/subscribe/internal/health"
 	"callboard/subscribe/internal/remedy"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
@@ -41,7 +42,7 @@ type listing struct {
 func (l *listing) findNeeds(record *input.Record) {
 	l.needs = l.needs[:0]
 	for i := range l.of.inputs {
-		need := input.Need{First: firstTimeout}
+		need := input.Need{First: health.FirstTimeout}
 		if l.policy != nil {
 			need = l.policy.Need(l.of.inputs[i].source, record.Server, record.Live)
 		}

@@ -5,6 +5,7 @@ import (
 
 	"callboard/player"
 	"callboard/subscribe/internal/eventtime"
+	"callboard/subscribe/internal/health"
 	"callboard/subscribe/view"
 )
 
@@ -13,7 +14,7 @@ type feed struct {
 	robot    *view.Robot
 	sessions []*Session
 	parking  parking
-	health   health
+	health   health.Inputs
 
 	recalling     bool // see Session.Recall
 	repeatsEvents bool // the readings under test are recalled ones
@@ -22,9 +23,9 @@ type feed struct {
 func newFeed(s *Session) *feed {
 	f := &feed{sessions: []*Session{s}}
 	f.robot = view.NewRobot(f.test)
-	f.health.robot = f.robot
-	f.health.events.Robot = f.robot
-	f.health.isSupplied = s.config.Sight != nil
+	f.health.Robot = f.robot
+	f.health.Events.Robot = f.robot
+	f.health.IsSupplied = s.config.Sight != nil
 	return f
 }
 
@@ -34,8 +35,8 @@ func newFeed(s *Session) *feed {
 func (s *Session) Precede(next *Session) {
 	s.feed = next.feed
 	s.robot = next.feed.robot
-	s.retester.events = &s.feed.health.events
-	s.feed.health.isSupplied = s.feed.health.isSupplied || s.config.Sight != nil
+	s.retester.events = &s.feed.health.Events
+	s.feed.health.IsSupplied = s.feed.health.IsSupplied || s.config.Sight != nil
 	s.feed.sessions = slices.Insert(s.feed.sessions, 0, s)
 	s.Prime()
 }
@@ -53,17 +54,17 @@ func (s *Session) Close() {
 
 func (f *feed) test(a *view.Arrival) {
 	if f.recalling {
-		f.health.take(a)
+		f.health.Take(a)
 		return
 	}
 	isReset := a.Back
 	f.followClocks(isReset)
 	if isReset {
-		f.health.events.Restart()
-	} else if device := a.Device; f.health.events.Kinds != 0 && f.passToClock(a) {
+		f.health.Events.Restart()
+	} else if device := a.Device; f.health.Events.Kinds != 0 && f.passToClock(a) {
 		f.robot.Last(device.Addr) // the retests have reused a
 	}
-	f.health.take(a)
+	f.health.Take(a)
 	if a.IsBase() {
 		f.parking.noteMotion(a.Now.Position)
 	}
@@ -88,11 +89,11 @@ func (f *feed) retestEvents() {
 // passToClock lets time pass up to a reading, which is nil if it is not tested. It reports whether
 // anything was retested.
 func (f *feed) passToClock(a *view.Arrival) bool {
-	f.health.events.FollowClock()
-	if a != nil && f.health.events.Named(a.Name) != nil { // Arrive has done that, while the last event stood
+	f.health.Events.FollowClock()
+	if a != nil && f.health.Events.Named(a.Name) != nil { // Arrive has done that, while the last event stood
 		return false
 	}
-	return f.passUntil(eventtime.AtClock(f.health.events.Clock))
+	return f.passUntil(eventtime.AtClock(f.health.Events.Clock))
 }
 
 // passUntil lets time pass up to a reading.
@@ -135,7 +136,7 @@ func (s *Session) examineAgain(device player.Addr) {
 	if a == nil || s.blind || s.config.Retested == nil {
 		return
 	}
-	events := &s.feed.health.events
+	events := &s.feed.health.Events
 	if in := events.Named(a.Name); in != nil {
 		a = s.retester.arrivalAt(in, in.Time()+events.Age(in, events.Now()))
 	}
@@ -145,13 +146,13 @@ func (s *Session) examineAgain(device player.Addr) {
 
 func (f *feed) retestUntil(arrival float64) {
 	isWaiting := func(s *Session) bool { return !s.retester.isIdle() }
-	if f.health.events.Kinds == 0 || !slices.ContainsFunc(f.sessions, isWaiting) {
+	if f.health.Events.Kinds == 0 || !slices.ContainsFunc(f.sessions, isWaiting) {
 		return
 	}
 	f.begin()
 	defer f.end()
 	f.robot.Inputs().Advance(arrival)
-	now := f.health.events.Now()
+	now := f.health.Events.Now()
 	for _, s := range f.sessions {
 		s.retester.passUntil(now)
 	}
@@ -189,7 +190,7 @@ func (s *Session) Up(devices []*player.Device) {
 	for _, s := range f.sessions {
 		s.leave()
 	}
-	f.health.beginConnection()
+	f.health.BeginConnection()
 	f.robot.Up(devices)
 	addrs := make([]player.Addr, 0, len(devices))
 	for _, d := range devices {
@@ -246,8 +247,8 @@ func (s *Session) Arrive(r player.Reading) {
 	f.begin()
 	defer f.end()
 	f.setArrival(s.config.Arrival)
-	if f.health.events.Kinds != 0 {
-		if now, replaces := f.health.events.Before(r); replaces {
+	if f.health.Events.Kinds != 0 {
+		if now, replaces := f.health.Events.Before(r); replaces {
 			f.passUntil(now)
 		}
 	}
@@ -267,8 +268,8 @@ func (s *Session) Pass(d *player.Device, subtype uint8, time float64) {
 	f.setArrival(s.config.Arrival)
 	isReset := f.robot.Pass(d, subtype, time)
 	if isReset {
-		f.health.events.Restart()
-	} else if f.health.events.Kinds != 0 {
+		f.health.Events.Restart()
+	} else if f.health.Events.Kinds != 0 {
 		f.passToClock(nil)
 	}
 	for _, s := range f.sessions {
@@ -299,6 +300,6 @@ func (s *Session) Down() {
 		s.leave()
 		s.devices.Store(new([]player.Addr))
 	}
-	f.health.forgetReadings()
+	f.health.ForgetReadings()
 	f.robot.Down()
 }

@@ -2,16 +2,17 @@ package subscribe
 
 import (
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/health"
 )
 
 // noteFleetLacks notes the calls of fleet functions that lacked a value at the latest tick.
-func noteFleetLacks(lacks *lasting[uint64, condition.Lack], d *demand, t *ticker) {
+func noteFleetLacks(lacks *health.Conditions, d *demand, t *ticker) {
 	if !t.selected || t.now == nil {
 		return
 	}
 	for _, call := range d.calls {
 		if lack := call.value.Lack(t.now); lack.Cause == condition.OtherRobot { // a window that is filling is not reported
-			lacks.note(call.id, lack)
+			lacks.Fleet.Note(call.id, lack)
 		}
 	}
 }

@@ -310,7 +310,7 @@ func TestSameAsNaive(t *testing.T) {
 				r := drawReading(t, time)
 				want.views.Arrive(r)
 				want.views.Flush()
-				got.feed.health.events.Clear() // plain expr sees only readings; retest_test.go has the time between them
+				got.feed.health.Events.Clear() // plain expr sees only readings; retest_test.go has the time between them
 				got.Arrive(r)
 				got.Flush()
 			}

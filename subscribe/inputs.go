@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"callboard/player/input"
+	"callboard/subscribe/internal/health"
 	"callboard/subscribe/view"
 )
 
@@ -30,23 +31,19 @@ func (s *Session) Review(now float64) {
 	if s.robot.Devices() == 0 && s.by == nil {
 		s.begin() // nothing else makes a robot that has never been up follow the demand for poses
 	}
-	s.feed.health.review(now)
+	s.feed.health.Review(now)
 	if t := s.ticker; t != nil {
 		t.review(s.epoch)
-		noteFleetLacks(&s.fleetLacks, s.demand, t)
+		noteFleetLacks(&s.lacks, s.demand, t)
 	}
 	for _, h := range s.histories {
 		if lack := h.invalidSample(); lack.Cause != "" {
-			s.windowLacks.note(h.entry.sub.Digest(), lack)
+			s.lacks.Windows.Note(h.entry.sub.Digest(), lack)
 		}
 	}
-	fleetChanged := s.fleetLacks.settle(now)
-	windowsChanged := s.windowLacks.settle(now)
-	if fleetChanged || windowsChanged {
-		s.supplyChanged()
-	}
+	s.lacks.Settle(now)
 	if s.config.Sight != nil {
-		s.publishSight()
+		s.lacks.Publish(s.robot, &s.feed.health)
 	}
 }
 
@@ -87,3 +84,12 @@ func (s *Session) PoseMoment() (view.Moment, bool) {
 
 // TickMoment returns the time of the tick that SessionConfig.Observe is being told of.
 func (s *Session) TickMoment() view.Moment { return s.ticker.moment() }
+
+// Jumps describes the steps in a robot's odometry that neither its velocity nor a command explains.
+type Jumps = health.Jumps
+
+// Jumps returns the jumps that have moved the robot's pose.
+func (s *Session) Jumps() Jumps { return s.feed.health.Jumps() }
+
+// ExpectJump excuses the next jump, because a command sets the pose or odometry. Safe for concurrent use.
+func (s *Session) ExpectJump() { s.feed.health.ExpectJump() }

@@ -65,7 +65,7 @@ func (r *probedRobot) send(readings []player.Reading) {
 func (r *probedRobot) repeat(rounds int, readings ...player.Reading) {
 	for range rounds {
 		r.send(readings)
-		r.feed.health.validity.review(r.robot, float64(r.rounds)/10)
+		r.feed.health.ReviewValidity(float64(r.rounds) / 10)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"callboard/player/input"
+	"callboard/subscribe/internal/health"
 	"callboard/subscribe/view"
 )
 
@@ -47,7 +48,7 @@ func (p *parking) parks(robot *view.Robot, a *view.Arrival) bool {
 }
 
 func hasStaleBase(robot *view.Robot) bool {
-	expiry := robot.Inputs().Expiry(robot.BaseInput(), input.Need{First: firstTimeout})
+	expiry := robot.Inputs().Expiry(robot.BaseInput(), input.Need{First: health.FirstTimeout})
 	return !expiry.Current() && expiry.Fault == input.Stale
 }
 

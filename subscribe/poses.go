@@ -143,7 +143,7 @@ func newTicker(s *Session) *ticker {
 		offline:     s.offline,
 		device:      &player.Device{Robot: c.Robot, World: c.World},
 		poses:       poseReporter{name: c.Robot, send: c.Report, clock: c.Clock, config: &s.matcher.proximity, parking: &s.feed.parking},
-		contributor: contributor{robot: s.feed.robot, examiner: s.examiner(), events: &s.feed.health.events, hadReading: s.hadReading},
+		contributor: contributor{robot: s.feed.robot, examiner: s.examiner(), events: &s.feed.health.Events, hadReading: s.hadReading},
 	}
 }
 

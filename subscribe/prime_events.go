@@ -18,7 +18,7 @@ func (s *Session) PrimeEvents() {
 }
 
 func (s *Session) primeEvents(anyInput bool) {
-	events := &s.feed.health.events
+	events := &s.feed.health.Events
 	var waiting []*entry
 	for e, st := range s.states { // emit sorts
 		isUntested := e.sub.tellsFalse() && !st.told && !e.sub.OnTicks() && !s.over(e)

@@ -30,10 +30,10 @@ func (s *Session) EndRecall(time, arrival float64) {
 	defer f.end()
 	f.robot.Inputs().Take(&input.Input{Sparse: true}, time, arrival) // moves the clock
 	f.recalling = false
-	f.health.changes++
+	f.health.Changes++
 	f.end() // rules need the present state of their inputs before the first test
 	f.eachEvent((*Session).recallAges)
-	f.health.events.Restart()
+	f.health.Events.Restart()
 	f.repeatsEvents = true
 	f.eachEvent((*Session).test)
 	f.repeatsEvents = false
@@ -54,7 +54,7 @@ func (s *Session) recallAges(a *view.Arrival) {
 // eachEvent calls do with each session and the latest reading of each input that reports only changes.
 func (f *feed) eachEvent(do func(*Session, *view.Arrival)) {
 	for _, d := range f.robot.Reporting() {
-		if in := f.health.events.Find(d.Addr); in == nil || in.Steady {
+		if in := f.health.Events.Find(d.Addr); in == nil || in.Steady {
 			continue
 		}
 		for _, s := range f.sessions {

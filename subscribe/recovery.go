@@ -62,19 +62,19 @@ func (h *history) postponeRecovery() { h.recovery = &skipRecovery{since: math.In
 // beginRecovery makes a history blind that has missed samples.
 func (h *history) beginRecovery() {
 	h.recovery = &skipRecovery{since: math.Inf(-1)}
-	events := &h.session.feed.health.events
+	events := &h.session.feed.health.Events
 	for _, in := range events.All { // retests begin at the last event, which may be long ago
 		if !in.Steady {
 			h.recovery.since = max(h.recovery.since, in.Time()+events.Age(in, events.Now()))
 		}
 	}
-	h.session.supplyChanged()
+	h.session.lacks.MarkChanged()
 }
 
 func (h *history) endRecovery() {
 	if h.recovery != nil {
 		h.recovery = nil
-		h.session.supplyChanged()
+		h.session.lacks.MarkChanged()
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"callboard/player/input"
 	"callboard/subscribe/internal/eventtime"
+	"callboard/subscribe/internal/health"
 	"callboard/subscribe/view"
 )
 
@@ -187,7 +188,7 @@ func (w *waiter) isDue() bool { return w.due <= w.limit+instant/4 }
 func (r *retester) lastCurrentAge(sub *Subscription, d view.Source, aged *eventtime.Input) float64 {
 	record := r.events.Robot.Inputs()
 	in := record.Find(d.Name)
-	need := input.Need{First: firstTimeout}
+	need := input.Need{First: health.FirstTimeout}
 	hasOwnNeed := false
 	if needOf := r.session.config.Need; needOf != nil {
 		if own, ok := needOf(sub, d); ok {

@@ -132,7 +132,7 @@ func (h *history) reportExceeded() {
 		return
 	}
 	if h.exceeded != "" {
-		s.noteFailure(h.track.program, func() string { return h.exceeded })
+		s.lacks.NoteFailure(h.track.program, func() string { return h.exceeded })
 	}
 	if h.exceeded != "" && !s.mute && s.config.Failed != nil && (s.config.FailsEach || h.entry.report(reportedCost)) {
 		s.counts.failures++
@@ -167,7 +167,7 @@ func (h *history) sampleOperator(i int, a *view.Arrival, current bool) {
 	x, y, err := o.Sample(&s.machine, &s.env)
 	if err != nil {
 		s.counts.failures++
-		s.noteFailure(h.track.program, err.Error)
+		s.lacks.NoteFailure(h.track.program, err.Error)
 		s.failed(h.entry, err.Error())
 	}
 	h.add(i, x, y)
@@ -222,7 +222,7 @@ func (s *Session) verdict(e *entry) result {
 	}
 	if err != nil {
 		s.counts.failures++
-		s.noteFailure(e.sub.program, err.Error)
+		s.lacks.NoteFailure(e.sub.program, err.Error)
 		s.failed(e, err.Error())
 	}
 	if h, ok := s.env.History.(*history); ok {

@@ -8,6 +8,7 @@ import (
 	"callboard/player"
 	"callboard/player/input"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/health"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
@@ -94,7 +95,6 @@ type Session struct {
 	ticker          *ticker     // nil while no poses are needed
 	ahead           *view.Robot // during a tick, when robot is the delayed state: the current one
 	epoch           uint32      // see proximity.Report
-	sighted         uint64      // the changes of the robot and its health when Sight was last called
 	mobile          bool        // the robot has had a position device
 	offline         bool        // it belongs to an Offline
 	expected        bool        // see ExpectPose
@@ -108,22 +108,20 @@ type Session struct {
 	scopes   []uint64  // of it, that the robot is in
 	upTo     uint64    // scopes up to this number have been looked at
 
-	reading     uint64          // numbers readings, and the passes of each
-	pass        int             // see base.go
-	unplaced    bool            // the pass's position has no pose yet
-	results     table[result]   // of programs, for this reading
-	seen        table[struct{}] // groups that were visited, in this index
-	states      map[*entry]*state
-	endedAt     uint64 // ended entries when the states were swept last
-	told        map[*group]bool
-	failures    failures                        // kept only with SessionConfig.Sight
-	windowLacks lasting[uint64, condition.Lack] // by the digest of a condition
-	fleetLacks  lasting[uint64, condition.Lack] // by the key of a call
-	sure        []*entry                        // that match, found at once
-	candidates  []candidate                     // to be evaluated
-	found       []found                         // others that match
-	buffer      []byte
-	payers      []Key // see charge
+	reading    uint64          // numbers readings, and the passes of each
+	pass       int             // see base.go
+	unplaced   bool            // the pass's position has no pose yet
+	results    table[result]   // of programs, for this reading
+	seen       table[struct{}] // groups that were visited, in this index
+	states     map[*entry]*state
+	endedAt    uint64 // ended entries when the states were swept last
+	told       map[*group]bool
+	lacks      health.Conditions
+	sure       []*entry    // that match, found at once
+	candidates []candidate // to be evaluated
+	found      []found     // others that match
+	buffer     []byte
+	payers     []Key // see charge
 
 	places       Places
 	parkedTraces argumentTraces
@@ -165,10 +163,11 @@ type found struct {
 
 // NewSession makes the matching state of one robot.
 func (m *Matcher) NewSession(c SessionConfig) *Session {
-	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}, failures: failures{}, snapshot: &snapshot{}}
+	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}, snapshot: &snapshot{}}
 	s.feed = newFeed(s)
 	s.robot = s.feed.robot
-	s.retester = retester{session: s, events: &s.feed.health.events}
+	s.retester = retester{session: s, events: &s.feed.health.Events}
+	s.lacks.Notify = c.Sight
 	s.robot.OnReset(c.Reset)
 	s.robot.Inputs().Live = c.Live
 	s.env.Robot, s.env.World = c.Robot, c.World
@@ -222,7 +221,7 @@ func (s *Session) end() {
 		s.have.Store(have)
 	}
 	if s.publishSource(); s.config.Sight != nil {
-		s.publishSight()
+		s.lacks.Publish(s.robot, &s.feed.health)
 	}
 	s.count()
 }
@@ -269,7 +268,7 @@ func (s *Session) take(snap *snapshot) {
 	})
 	s.enterIndexes()
 	if len(s.skipping.applied) > 0 {
-		s.supplyChanged()
+		s.lacks.MarkChanged()
 	}
 	clear(s.told)
 	// States of what has ended go when they may be as many as those in use.

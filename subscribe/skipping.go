@@ -50,7 +50,7 @@ func (s *Session) applySkips() {
 	k.pending = false
 	s.enterIndexes()
 	s.retester.invalidate()
-	s.supplyChanged()
+	s.lacks.MarkChanged()
 	s.skipArguments()
 	s.resume(resumed)
 }

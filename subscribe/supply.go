@@ -3,11 +3,11 @@ package subscribe
 import (
 	"fmt"
 	"hash/fnv"
-	"math"
 	"slices"
 	"strings"
 
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/health"
 	"callboard/subscribe/view"
 )
 
@@ -28,42 +28,20 @@ type Supply struct {
 	Windows map[uint64]condition.Lack `json:"windows,omitempty"`
 }
 
-// maxSuppliedFields is the most custom fields of a Supply. With more, any field may have been published.
-const maxSuppliedFields = 1024
-
 // Supply returns what the robot supplies. SessionConfig.Sight is called when it changes.
 func (s *Session) Supply() Supply {
-	out := Supply{Sight: s.Sight(), Fleet: s.fleetLacks.all()}
-	s.feed.health.describe(&out)
-	if windows := s.windowLacks.all(); len(windows) > 0 {
+	out := Supply{Sight: s.Sight(), Fleet: s.lacks.Fleet.All(), Failures: s.lacks.Failures(digest)}
+	out.Validity, out.Fields = s.feed.health.Describe(&out.Sight)
+	if windows := s.lacks.Windows.All(); len(windows) > 0 {
 		out.Windows = windows
-	}
-	for text, f := range s.failures {
-		if out.Failures == nil {
-			out.Failures = map[uint64]string{}
-		}
-		out.Failures[digest(text)] = f.message
 	}
 	return out
 }
 
-// noteFailure records that a condition has failed for the current reading.
-func (s *Session) noteFailure(p *condition.Program, message func() string) {
-	if s.config.Sight != nil && s.failures.note(p.Text(), message) {
-		s.supplyChanged()
-	}
-}
-
-// supplyChanged makes publishSight call SessionConfig.Sight.
-func (s *Session) supplyChanged() { s.sighted = math.MaxUint64 }
-
 // Fails returns the error of a subscription's condition, if it has failed within the last second
 // of readings. It needs SessionConfig.Sight.
 func (s *Session) Fails(sub *Subscription) (message string, failed bool) {
-	if f := s.failures[sub.program.Text()]; f != nil {
-		return f.message, true
-	}
-	return "", false
+	return s.lacks.Failure(sub.program.Text())
 }
 
 func digest(text string) uint64 {
@@ -121,3 +99,28 @@ func (s *Subscription) SupplyLack(robot string, from *Supply) condition.Lack {
 	}
 	return from.Windows[s.Digest()]
 }
+
+// validityLack returns the first field or sector that is invalid on a needed device.
+func (s *Subscription) validityLack(from *Supply) condition.Lack {
+	needs := s.program.Needs()
+	for i := range needs {
+		need := &needs[i]
+		for _, d := range from.Devices {
+			if d.Kind != need.Kind.String() || !d.Directions.Cover(&need.Need) {
+				continue
+			}
+			samples := from.Validity[d.Name]
+			if samples == nil || health.Finding(samples, &need.Need) != view.Invalid || !s.NeedsDevice(from.Sight, d) {
+				continue
+			}
+			if samples[1].LacksDirection(&need.Need) {
+				return condition.Unmounted(d.Name)
+			}
+			return need.Unmet(d.Name)
+		}
+	}
+	return condition.Lack{}
+}
+
+// ValiditySamples describe three recent readings of a device, oldest first.
+type ValiditySamples = health.ValiditySamples

@@ -35,8 +35,8 @@ func (s *Session) test(a *view.Arrival) {
 		s.endPoseStates(a)
 	}
 	s.find(a)
-	if len(s.failures) > 0 && s.failures.review(a) {
-		s.supplyChanged()
+	if s.lacks.HasFailures() {
+		s.lacks.ReviewFailures(a)
 	}
 	if len(s.skipping.keys) > 0 {
 		s.sure = slices.DeleteFunc(s.sure, s.skips)
@@ -145,7 +145,7 @@ func (s *Session) group(g *group, a *view.Arrival) {
 	}
 	r := s.evaluate(g.program)
 	if r.failed {
-		if s.noteFailure(g.program.program, s.counts.err.Error); !s.told[g] {
+		if s.lacks.NoteFailure(g.program.program, s.counts.err.Error); !s.told[g] {
 			s.told[g] = true
 			s.fail(g)
 		}
@@ -226,8 +226,7 @@ func (s *Session) failed(e *entry, message string) {
 // leave reports that states which were true have ended with the robot's going
 // away, and begins all policies anew.
 func (s *Session) leave() {
-	clear(s.failures)
-	s.windowLacks = lasting[uint64, condition.Lack]{}
+	s.lacks.ForgetReadings()
 	s.hadReading = s.hadReading || s.robot.Have() != 0
 	s.mobile = s.mobile || s.robot.Positions() > 0
 	if s.ticker != nil {

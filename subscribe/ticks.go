@@ -87,9 +87,7 @@ func (s *Session) testTick(a *view.Arrival) {
 		s.lookAtTick(a)
 		s.watchers(int(view.KindNearest), a)
 	}
-	if s.failures.review(a) {
-		s.supplyChanged()
-	}
+	s.lacks.ReviewFailures(a)
 	if len(s.found) > 0 {
 		s.emit(a)
 	}

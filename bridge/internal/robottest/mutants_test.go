@@ -83,7 +83,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "subscribers hear of blind windows", In: "Session.Supply", From: "len(windows) > 0", To: "false"},
 		{Rule: "an episode shows its blind time", In: "judge.Robot.EpisodeBlind", From: "return round(", To: "return 0 * round("},
 		{Rule: "an episode is blind from a stale start", In: "judge.Robot.StartEpisode", From: "= late", To: "= 0"},
-		{Rule: "subscribers hear that flickering has ended", In: "validities.forgetCalmScanners", From: "delete(v.samples, device)", To: ""},
+		{Rule: "subscribers hear that flickering has ended", In: "health.validities.forgetCalmScanners", From: "delete(v.samples, device)", To: ""},
 		{Rule: "a press ages while the clock stands", In: "eventtime.Inputs.clockStands", From: "record.Server == input.RealServer", To: "false"},
 		{Rule: "a fleet argument has its rule's timeout", In: "listing.findNeeds", From: "l.policy != nil", To: "false"},
 		{Rule: "a fleet's tick shows a short press", In: "argument.readsEvents", From: "a.probe != nil", To: "false"},

@@ -1,4 +1,4 @@
-package subscribe
+package health
 
 import (
 	"math"
@@ -21,12 +21,6 @@ type Jumps struct {
 	Time     float64 // s, of the latest
 }
 
-// Jumps returns the jumps that have moved the robot's pose.
-func (s *Session) Jumps() Jumps { return s.feed.health.jumps.found }
-
-// ExpectJump excuses the next jump, because a command sets the pose or odometry. Safe for concurrent use.
-func (s *Session) ExpectJump() { s.feed.health.jumps.isExpected.Store(true) }
-
 // jumpDetector finds a robot's Jumps.
 type jumpDetector struct {
 	found      Jumps
@@ -46,7 +40,13 @@ func (d *jumpDetector) take(a *view.Arrival) {
 	explained := jumpMargin + 2*max(now.Speed, before.Speed, assumedSpeed)*math.Abs(now.Time-before.Time)
 	inOdometry := now.Distance(before.X, before.Y)
 	inWorld := math.Hypot(a.Now.Pose.X-a.Prev.Pose.X, a.Now.Pose.Y-a.Prev.Pose.Y)
-	if min(inOdometry, inWorld) > explained && !clearFlag(&d.isExpected) {
+	if min(inOdometry, inWorld) > explained && !d.isExpected.Swap(false) {
 		d.found = Jumps{Count: d.found.Count + 1, Distance: inOdometry, Time: a.Time}
 	}
 }
+
+// Jumps returns the jumps that have moved the robot's pose.
+func (h *Inputs) Jumps() Jumps { return h.jumps.found }
+
+// ExpectJump excuses the next jump. Safe for concurrent use.
+func (h *Inputs) ExpectJump() { h.jumps.isExpected.Store(true) }

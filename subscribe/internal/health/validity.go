@@ -1,11 +1,10 @@
-package subscribe
+package health
 
 import (
 	"maps"
 	"math"
 	"slices"
 
-	"callboard/subscribe/condition"
 	"callboard/subscribe/view"
 )
 
@@ -16,8 +15,8 @@ const validityInterval = 0.65
 // ValiditySamples describe three recent readings of a device, oldest first.
 type ValiditySamples [3]view.Validity
 
-// finding returns what most of the samples say about a need.
-func (v *ValiditySamples) finding(n *view.Need) view.Finding {
+// Finding returns what most of the samples say about a need.
+func Finding(v *ValiditySamples, n *view.Need) view.Finding {
 	if oldest := v[0].Check(n); oldest == v[1].Check(n) {
 		return oldest
 	}
@@ -89,7 +88,7 @@ func (v *validities) take(a *view.Arrival) {
 }
 
 func (v *validities) noteDarkScan(robot *view.Robot, device string) {
-	v.dark.note(device, true)
+	v.dark.Note(device, true)
 	if v.darkScans == nil {
 		v.darkScans = map[string]view.Validity{}
 	}
@@ -131,26 +130,4 @@ func (v *validities) stay(robot *view.Robot, due bool) bool {
 		devices++
 	}
 	return devices == len(v.samples)
-}
-
-// validityLack returns the first field or sector that is invalid on a needed device.
-func (s *Subscription) validityLack(from *Supply) condition.Lack {
-	needs := s.program.Needs()
-	for i := range needs {
-		need := &needs[i]
-		for _, d := range from.Devices {
-			if d.Kind != need.Kind.String() || !d.Directions.Cover(&need.Need) {
-				continue
-			}
-			samples := from.Validity[d.Name]
-			if samples == nil || samples.finding(&need.Need) != view.Invalid || !s.NeedsDevice(from.Sight, d) {
-				continue
-			}
-			if samples[1].LacksDirection(&need.Need) {
-				return condition.Unmounted(d.Name)
-			}
-			return need.Unmet(d.Name)
-		}
-	}
-	return condition.Lack{}
 }

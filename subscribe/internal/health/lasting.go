@@ -1,14 +1,16 @@
-package subscribe
+package health
 
-// What subscribers are told. With firstTimeout, it stays within 2 s of a limit.
+// What subscribers are told. With FirstTimeout, it stays within 2 s of a limit.
 const (
 	reportAfter = 1 // s that a fault must last, so that the reports do not flicker
 	recurrences = 3 // brief faults, each within calmAfter of the last, that count as one lasting fault
 	calmAfter   = 2 // s without a fault that end such a series
+
+	slack = 1e-6 // s by which times may be inexact
 )
 
 // lasting finds out which faults have lasted. The zero value of F is no fault. Each review calls
-// note for the present faults, and then settle.
+// Note for the present faults, and then settle.
 type lasting[K, F comparable] struct {
 	faults map[K]*fault[F]
 }
@@ -25,7 +27,8 @@ type fault[F comparable] struct {
 	lastSeen float64
 }
 
-func (l *lasting[K, F]) note(key K, present F) {
+// Note takes a fault that is present in this review.
+func (l *lasting[K, F]) Note(key K, present F) {
 	f := l.faults[key]
 	if f == nil {
 		if l.faults == nil {
@@ -96,8 +99,8 @@ func (l *lasting[K, F]) recurs(key K) bool {
 	return f != nil && f.reported != none && f.episodes >= recurrences
 }
 
-// all returns the faults that have lasted. It is not nil.
-func (l *lasting[K, F]) all() map[K]F {
+// All returns the faults that have lasted. It is not nil.
+func (l *lasting[K, F]) All() map[K]F {
 	var none F
 	all := map[K]F{}
 	for key, f := range l.faults {

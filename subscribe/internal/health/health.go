@@ -1,0 +1,105 @@
+// Package health finds the faults of a robot's inputs and conditions that subscribers are notified of.
+package health
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"callboard/player/input"
+	"callboard/subscribe/internal/eventtime"
+	"callboard/subscribe/view"
+)
+
+// FirstTimeout is how long, in s, a device's first reading is current.
+const FirstTimeout = 1
+
+// maxSuppliedFields is the most custom fields of a Supply. With more, any field may have been published.
+const maxSuppliedFields = 1024
+
+// Inputs is the state of one robot's inputs. It takes each reading once, however many sessions test it.
+type Inputs struct {
+	Robot      *view.Robot
+	IsSupplied bool   // a session has SessionConfig.Sight; otherwise fields and validity are not kept
+	Changes    uint64 // counts the changes of what Describe adds
+
+	Events   eventtime.Inputs
+	outages  lasting[string, input.Fault] // by input
+	fields   map[string]bool              // of custom readings
+	jumps    jumpDetector
+	validity validities
+}
+
+// Take takes a reading, before it is tested.
+func (h *Inputs) Take(a *view.Arrival) {
+	h.Events.Take(a)
+	if a.IsBase() {
+		h.jumps.take(a)
+	}
+	if h.IsSupplied {
+		h.validity.take(a)
+	}
+	if a.Kind == view.KindCustom && h.IsSupplied {
+		h.noteFields(a.View.(*view.Custom))
+	}
+}
+
+func (h *Inputs) noteFields(c *view.Custom) {
+	if h.fields == nil {
+		h.fields = map[string]bool{}
+	}
+	for name := range c.Names {
+		if !h.fields[name] && len(h.fields) < maxSuppliedFields {
+			h.fields[strings.Clone(name)] = true
+			h.Changes++
+		}
+	}
+}
+
+// ForgetReadings follows the end of a connection.
+func (h *Inputs) ForgetReadings() {
+	h.Events.Clear()
+	h.validity = validities{}
+	h.fields = nil
+}
+
+// BeginConnection forgets what is known of the last connection.
+func (h *Inputs) BeginConnection() {
+	h.ForgetReadings()
+	h.outages = lasting[string, input.Fault]{}
+}
+
+// Review finds the faults that have lasted until an arrival time in s.
+func (h *Inputs) Review(now float64) {
+	record := h.Robot.Inputs()
+	for in := range h.Robot.InputKinds {
+		expiry := record.Expiry(in, input.Need{First: FirstTimeout})
+		isExcused := expiry.Current() || expiry.Fault == input.Silent && !in.IsStream()
+		if !isExcused && expiry.Fault != input.Unread {
+			h.outages.Note(in.Name, expiry.Fault)
+		}
+	}
+	if h.outages.settle(now) {
+		h.Changes++
+	}
+	if h.IsSupplied && h.ReviewValidity(now) {
+		h.Changes++
+	}
+}
+
+// ReviewValidity is the part of Review that samples the latest readings. It reports whether the samples have changed.
+func (h *Inputs) ReviewValidity(now float64) bool { return h.validity.review(h.Robot, now) }
+
+// Describe marks the lasting faults in a sight, and returns the validity by device and the custom fields.
+func (h *Inputs) Describe(out *view.Sight) (validity map[string]*ValiditySamples, fields []string) {
+	for i := range out.Devices {
+		d := &out.Devices[i]
+		fault := h.outages.of(d.Name)
+		d.Silent = d.Silent || fault == input.Silent
+		d.Stale = fault == input.Stale
+	}
+	if len(h.fields) < maxSuppliedFields {
+		fields = slices.Sorted(maps.Keys(h.fields))
+	}
+	return h.validity.samples, fields
+}
