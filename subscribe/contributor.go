@@ -79,7 +79,7 @@ func (l *listing) valueAt(now int64, events *eventtime.Inputs) proximity.Value {
 }
 
 // follow starts to evaluate new arguments, on the latest readings, and drops those that are no
-// longer wanted. timeOf converts a stamp as poseReporter.timeOf does.
+// longer wanted. timeOf converts a stamp as posereport.Reporter.TimeOf does.
 func (c *contributor) follow(wanted []*argument, epoch uint32, timeOf func(float64) (int64, bool)) {
 	c.resetAfterRestart(epoch)
 	old := c.contributions

@@ -6,6 +6,7 @@ import (
 	"callboard/player"
 	"callboard/subscribe/internal/eventtime"
 	"callboard/subscribe/internal/health"
+	"callboard/subscribe/internal/posereport"
 	"callboard/subscribe/view"
 )
 
@@ -13,7 +14,7 @@ import (
 type feed struct {
 	robot    *view.Robot
 	sessions []*Session
-	parking  parking
+	parking  posereport.Parking
 	health   health.Inputs
 
 	recalling     bool // see Session.Recall
@@ -66,7 +67,7 @@ func (f *feed) test(a *view.Arrival) {
 	}
 	f.health.Take(a)
 	if a.IsBase() {
-		f.parking.noteMotion(a.Now.Position)
+		f.parking.NoteMotion(a.Now.Position)
 	}
 	for _, s := range f.sessions {
 		a.Back = isReset // a session that looks at the reading again gets it without

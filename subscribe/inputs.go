@@ -76,10 +76,10 @@ func (s *Session) IsTrue(sub *Subscription) bool {
 // if there is none, or no ticks test the robot.
 func (s *Session) PoseMoment() (view.Moment, bool) {
 	t := s.ticker
-	if t == nil || !t.poses.placed || !t.selected {
+	if t == nil || !t.poses.Placed || !t.selected {
 		return view.Moment{}, false
 	}
-	return view.Moment{Epoch: t.poses.pose.Epoch, Time: t.poses.pose.Time}, true
+	return view.Moment{Epoch: t.poses.Pose.Epoch, Time: t.poses.Pose.Time}, true
 }
 
 // TickMoment returns the time of the tick that SessionConfig.Observe is being told of.

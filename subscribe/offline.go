@@ -121,7 +121,7 @@ func (o *Offline) Settle() {
 				s.Flush()
 			}
 			if s.ticker != nil {
-				s.ticker.poses.reviewParking()
+				s.ticker.poses.ReviewParking()
 			}
 		}
 		w.stage.Settle()

@@ -162,10 +162,10 @@ func (p *Places) followFrame(f *proximity.Frame, t *ticker, isStandby bool) {
 			continue
 		}
 		if isStandby {
-			held.copyTicket(f, t.poses.name, c.limitID)
+			held.copyTicket(f, t.poses.Name, c.limitID)
 		}
 		if p.config.NotesFirst {
-			p.noteFirst(held, f.Summarize(proximity.Selection{Argument: c.limitID}), t.poses.name)
+			p.noteFirst(held, f.Summarize(proximity.Selection{Argument: c.limitID}), t.poses.Name)
 		}
 	}
 }

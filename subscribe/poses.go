@@ -5,6 +5,7 @@ import (
 
 	"callboard/player"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/posereport"
 	"callboard/subscribe/view"
 )
 
@@ -110,8 +111,8 @@ func (s *Session) followDemand(sharing *demand) {
 	}
 	if d == nil && sharing == nil {
 		if t := s.ticker; t != nil {
-			t.poses.reportGone()
-			t.contributor.follow(nil, s.epoch, t.poses.timeOf)
+			t.poses.ReportGone()
+			t.contributor.follow(nil, s.epoch, t.poses.TimeOf)
 			t.reportValues(s.epoch)
 		}
 		s.ticker = nil
@@ -130,8 +131,8 @@ func (s *Session) followDemand(sharing *demand) {
 		d = nil // it concerns other robots
 	}
 	s.ticker.follow(d, s.epoch)
-	s.ticker.contributor.follow(wanted, s.epoch, s.ticker.poses.timeOf)
-	s.ticker.contributor.skip(s.skipsArgument, s.ticker.poses.timeOf)
+	s.ticker.contributor.follow(wanted, s.epoch, s.ticker.poses.TimeOf)
+	s.ticker.contributor.skip(s.skipsArgument, s.ticker.poses.TimeOf)
 	s.reportStanding()
 }
 
@@ -142,7 +143,7 @@ func newTicker(s *Session) *ticker {
 		robot:       s.feed.robot,
 		offline:     s.offline,
 		device:      &player.Device{Robot: c.Robot, World: c.World},
-		poses:       poseReporter{name: c.Robot, send: c.Report, clock: c.Clock, config: &s.matcher.proximity, parking: &s.feed.parking},
+		poses:       posereport.Reporter{Name: c.Robot, Send: c.Report, Clock: c.Clock, Config: &s.matcher.proximity, Parking: &s.feed.parking},
 		contributor: contributor{robot: s.feed.robot, examiner: s.examiner(), events: &s.feed.health.Events, hadReading: s.hadReading},
 	}
 }
@@ -158,9 +159,13 @@ func (s *Session) reportStanding() {
 func (s *Session) Depart() {
 	s.Flush()
 	if s.ticker != nil {
-		s.ticker.poses.reportGone()
+		s.ticker.poses.ReportGone()
 	}
 }
 
 // AwaitsTick reports whether a tick up to the robot's latest pose is still untested.
 func (s *Session) AwaitsTick() bool { return s.ticker != nil && s.ticker.awaitsTick() }
+
+// Commanded takes a motion that was sent to the robot, or with false a stop. A parked robot must
+// report again after a motion, or it loses its pose. Safe for concurrent use.
+func (s *Session) Commanded(motion bool) { s.feed.parking.Command(motion) }

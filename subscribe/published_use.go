@@ -70,7 +70,7 @@ func (u *Use) add(program *condition.Program, a *view.Arrival) bool {
 func (s *Session) followUnpublished(d *player.Device) {
 	if a := s.robot.Last(d.Addr); a != nil && a.IsBase() && s.ticker != nil {
 		poses := &s.ticker.poses
-		poses.reportLost(view.Moment{Epoch: poses.pose.Epoch, Time: poses.reached + 1})
+		poses.ReportLost(view.Moment{Epoch: poses.Pose.Epoch, Time: poses.Reached + 1})
 	}
 	if d.Driver != view.WithdrawnDriver {
 		return

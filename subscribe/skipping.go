@@ -220,7 +220,7 @@ func (s *Session) skipsArgument(k *contribution) bool {
 // skipArguments stops or resumes the evaluation of each argument of fleet functions.
 func (s *Session) skipArguments() {
 	t := s.ticker
-	if t != nil && t.contributor.skip(s.skipsArgument, t.poses.timeOf) {
+	if t != nil && t.contributor.skip(s.skipsArgument, t.poses.TimeOf) {
 		t.reportValues(s.epoch)
 	}
 }

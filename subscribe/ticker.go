@@ -5,6 +5,7 @@ import (
 
 	"callboard/player"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/posereport"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
 )
@@ -36,7 +37,7 @@ type ticker struct {
 	tester      tickTester
 	robot       *view.Robot // the current state, not the delayed one
 	offline     bool        // it belongs to an Offline
-	poses       poseReporter
+	poses       posereport.Reporter
 	contributor contributor
 
 	selected bool        // some subscription needs this robot's ticks
@@ -98,23 +99,23 @@ func (t *ticker) reportStanding(epoch uint32, isMobile bool) {
 	defer t.reportValues(epoch)
 	if t.robot.Positions() == 0 {
 		if isMobile {
-			t.poses.send(proximity.Report{Robot: t.poses.name, Kind: proximity.Gone})
+			t.poses.Send(proximity.Report{Robot: t.poses.Name, Kind: proximity.Gone})
 		}
 		return
 	}
-	if !t.poses.placed {
+	if !t.poses.Placed {
 		for _, d := range t.robot.Reporting() {
 			a := t.robot.Last(d.Addr)
-			if at, ok := t.poses.timeOf(a.Steady()); ok && a.IsBase() {
-				t.poses.take(t.robot, a, view.Moment{Epoch: epoch, Time: at}, t.devicesThrough(epoch))
+			if at, ok := t.poses.TimeOf(a.Steady()); ok && a.IsBase() {
+				t.poses.Take(t.robot, a, view.Moment{Epoch: epoch, Time: at}, t.devicesThrough(epoch))
 			}
 		}
 	}
-	t.poses.reportStanding()
+	t.poses.ReportStanding()
 }
 
 func (t *ticker) reportValues(epoch uint32) {
-	t.poses.reportValues(t.contributor.standingValues(epoch))
+	t.poses.ReportValues(t.contributor.standingValues(epoch))
 }
 
 // devicesThrough returns the time in µs up to which all devices that ticks need have reported.
@@ -129,9 +130,9 @@ func (t *ticker) devicesThrough(epoch uint32) int64 {
 
 // take keeps a reading for later ticks and reports it to the stage.
 func (t *ticker) take(a *view.Arrival, epoch uint32) {
-	time, ok := t.poses.timeOf(a.Steady() - t.robot.Lead(a.Device.Addr))
-	if !t.poses.announced && a.IsBase() {
-		t.poses.reportExpected()
+	time, ok := t.poses.TimeOf(a.Steady() - t.robot.Lead(a.Device.Addr))
+	if !t.poses.Announced && a.IsBase() {
+		t.poses.ReportExpected()
 	}
 	if !ok {
 		return
@@ -141,16 +142,16 @@ func (t *ticker) take(a *view.Arrival, epoch uint32) {
 		t.keep(a, at)
 	}
 	if (t.kinds | t.contributor.kinds).Has(a.Kind.Set()) {
-		t.poses.noteLag(at)
+		t.poses.NoteLag(at)
 	}
-	t.poses.replayLag, t.poses.isReplayed = replayLagOf(a)
+	t.poses.NoteReplay(a)
 	evaluated := len(t.contributor.contributions) > 0 && t.contributor.take(a, at)
 	switch {
-	case a.IsBase() && t.poses.loses(t.robot, a):
+	case a.IsBase() && t.poses.Loses(t.robot, a):
 		t.reportValues(epoch)
-		t.poses.reportLost(at)
-	case a.IsBase() && t.poses.take(t.robot, a, at, t.devicesThrough(epoch)):
-		t.poses.reportPose(t.contributor.values())
+		t.poses.ReportLost(at)
+	case a.IsBase() && t.poses.Take(t.robot, a, at, t.devicesThrough(epoch)):
+		t.poses.ReportPose(t.contributor.values())
 	case evaluated || a.IsBase():
 		t.reportValues(epoch)
 		t.reportProgress(at)
@@ -165,7 +166,7 @@ func (t *ticker) evaluateAgain(device player.Addr, epoch uint32) {
 	if a == nil || len(t.contributor.contributions) == 0 {
 		return
 	}
-	time, ok := t.poses.timeOf(a.Steady() - t.robot.Lead(device))
+	time, ok := t.poses.TimeOf(a.Steady() - t.robot.Lead(device))
 	if ok && t.contributor.takeAgain(a, view.Moment{Epoch: epoch, Time: time}) {
 		t.reportValues(epoch)
 	}
@@ -177,8 +178,8 @@ func (t *ticker) keep(a *view.Arrival, at view.Moment) {
 	if t.offline {
 		limit = maxDelayedOffline
 	}
-	isStale := t.dropped && at.Time > t.poses.pose.Time+t.poses.config.Stale.Microseconds()
-	if isStale || !t.poses.placed && len(t.ends) == 0 {
+	isStale := t.dropped && at.Time > t.poses.Pose.Time+t.poses.Config.Stale.Microseconds()
+	if isStale || !t.poses.Placed && len(t.ends) == 0 {
 		limit = maxDelayedIdle
 	}
 	if oldest, full := t.delay.Push(t.robot, a, at, limit); full {
@@ -190,20 +191,20 @@ func (t *ticker) keep(a *view.Arrival, at view.Moment) {
 
 // pass takes the stamp in s of a message that is not tested.
 func (t *ticker) pass(stamp float64, epoch uint32) {
-	if time, ok := t.poses.timeOf(stamp); ok {
+	if time, ok := t.poses.TimeOf(stamp); ok {
 		t.reportProgress(view.Moment{Epoch: epoch, Time: time})
 	}
 }
 
 func (t *ticker) reportProgress(at view.Moment) {
-	if t.poses.placed && t.poses.pose.Epoch == at.Epoch {
-		t.poses.reportProgress(at.Time, t.devicesThrough(at.Epoch))
+	if t.poses.Placed && t.poses.Pose.Epoch == at.Epoch {
+		t.poses.ReportProgress(at.Time, t.devicesThrough(at.Epoch))
 	}
 }
 
 // review reports what has changed without a reading.
 func (t *ticker) review(epoch uint32) {
-	t.poses.reviewParking()
+	t.poses.ReviewParking()
 	if t.contributor.hasExpired(epoch) {
 		t.reportValues(epoch)
 	}
@@ -211,12 +212,12 @@ func (t *ticker) review(epoch uint32) {
 
 // lastTick returns the tick that the robot's latest pose reaches.
 func (t *ticker) lastTick() view.Moment {
-	return view.Moment{Epoch: t.poses.pose.Epoch, Time: t.poses.config.Floor(t.poses.pose.Time)}
+	return view.Moment{Epoch: t.poses.Pose.Epoch, Time: t.poses.Config.Floor(t.poses.Pose.Time)}
 }
 
 func (t *ticker) awaitsTick() bool {
 	last := t.lastTick()
-	return t.selected && t.poses.placed && (t.tested.Epoch != last.Epoch || t.tested.Time < last.Time)
+	return t.selected && t.poses.Placed && (t.tested.Epoch != last.Epoch || t.tested.Time < last.Time)
 }
 
 // moment returns the time of the latest tick that was tested.
@@ -230,7 +231,7 @@ func (t *ticker) moment() view.Moment {
 func (t *ticker) takeFrame(f *proximity.Frame, frameEpoch, epoch uint32) (isDropped bool) {
 	t.unplaced = f.Unplaced
 	t.absent = true
-	if i, ok := f.Find(t.poses.name, t.index); ok {
+	if i, ok := f.Find(t.poses.Name, t.index); ok {
 		p := f.Poses[i]
 		at := view.Moment{Epoch: epoch - min(frameEpoch-p.Epoch, epoch), Time: f.Time - p.Shift}
 		t.absent = p.Passive || at.Epoch <= t.ended
@@ -242,7 +243,7 @@ func (t *ticker) takeFrame(f *proximity.Frame, frameEpoch, epoch uint32) (isDrop
 		}
 		return false
 	}
-	if _, ok := slices.BinarySearch(f.Dropped, t.poses.name); !ok || t.now == nil {
+	if _, ok := slices.BinarySearch(f.Dropped, t.poses.Name); !ok || t.now == nil {
 		return false
 	}
 	t.now.Time = float64(f.Time-t.shift) / 1e6
@@ -271,7 +272,7 @@ func (t *ticker) testFrame(f *proximity.Frame, at view.Moment) {
 	if t.delay != nil {
 		t.tester.replay(at)
 	}
-	isRepeat := t.poses.config.Floor(f.Time) != f.Time // for a published robot; prev stays the tick before
+	isRepeat := t.poses.Config.Floor(f.Time) != f.Time // for a published robot; prev stays the tick before
 	if t.now == nil || !t.preview && at != t.tested && !isRepeat {
 		t.before = t.now
 		t.now = &t.views[0]
@@ -319,8 +320,8 @@ func (t *ticker) restart() {
 // endConnection withdraws the robot from its stage. Offline and in a replayed outage, its open
 // ticks are still tested, because the input cannot wait for them.
 func (t *ticker) endConnection(epoch uint32) {
-	t.poses.reportGone()
-	t.poses.reportValues(t.contributor.lastValues())
+	t.poses.ReportGone()
+	t.poses.ReportValues(t.contributor.lastValues())
 	isReplayed := slices.ContainsFunc(t.robot.Reporting(), func(d *player.Device) bool { return d.Annotation.Disconnected })
 	if (t.offline || isReplayed) && t.awaitsTick() {
 		t.ends = append(t.ends, t.lastTick())
@@ -331,7 +332,7 @@ func (t *ticker) endConnection(epoch uint32) {
 		t.tester.leaveTick()
 		t.ended = epoch
 	}
-	t.poses.forgetPose()
+	t.poses.ForgetPose()
 }
 
 // lend lets an expression that is selected on a reading see the latest tick.

@@ -1,4 +1,4 @@
-package subscribe
+package posereport
 
 import (
 	"sync/atomic"
@@ -8,26 +8,23 @@ import (
 	"callboard/subscribe/view"
 )
 
-// parking decides whether a robot that stands may stop reporting its pose. Its fields are set from
+// Parking decides whether a robot that stands may stop reporting its pose. Its fields are set from
 // other goroutines.
-type parking struct {
+type Parking struct {
 	toMove    atomic.Bool // it was told to move; no stop has followed, and no reading has shown the motion
 	sincePose atomic.Bool // it was told to move since the latest pose, even if it has been stopped
 }
 
-// Commanded takes a motion that was sent to the robot, or with false a stop. A parked robot must
-// report again after a motion, or it loses its pose. Safe for concurrent use.
-func (s *Session) Commanded(motion bool) { s.feed.parking.command(motion) }
-
-func (p *parking) command(motion bool) {
+// Command takes a motion that was sent to the robot, or with false a stop.
+func (p *Parking) Command(motion bool) {
 	p.toMove.Store(motion)
 	if motion {
 		p.sincePose.Store(true)
 	}
 }
 
-// noteMotion takes a new reading of the base.
-func (p *parking) noteMotion(position *view.Position) {
+// NoteMotion takes a new reading of the base.
+func (p *Parking) NoteMotion(position *view.Position) {
 	clearFlag(&p.sincePose)
 	if moves(position) {
 		clearFlag(&p.toMove)
@@ -37,7 +34,7 @@ func (p *parking) noteMotion(position *view.Position) {
 func moves(p *view.Position) bool { return p.VX != 0 || p.VY != 0 || p.VYaw != 0 }
 
 // parks reports whether a reading of the base keeps the robot placed until the next one.
-func (p *parking) parks(robot *view.Robot, a *view.Arrival) bool {
+func (p *Parking) parks(robot *view.Robot, a *view.Arrival) bool {
 	if moves(a.Now.Position) {
 		return false
 	}
