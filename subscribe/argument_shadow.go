@@ -33,9 +33,7 @@ func (c *contributor) setHistories(all []History) {
 		i := slices.IndexFunc(all, func(h History) bool { return h.Value != nil && h.Value.Argument == k.plainID })
 		if i >= 0 && k.tested {
 			k.restore(all[i])
-			if held := c.examiner.session.places.find(k.plainID); held != nil {
-				held.Ticket = k.value.Ticket
-			}
+			c.examiner.session.places.Adopt(&k.claim, &k.value)
 		}
 	}
 }
@@ -44,8 +42,6 @@ func (c *contribution) restore(saved History) {
 	v := saved.Value
 	c.lack = condition.Lack{Cause: condition.Cause(v.Cause), Of: v.Of}
 	c.value = proximity.Value{Number: v.Number, Text: v.Text, Since: v.Since, Ticket: v.Ticket}
-	c.streak.holds = v.Number != 0
-	c.streak.since = v.Since
 	if c.history != nil {
 		c.history.replace(saved)
 	}

@@ -82,9 +82,9 @@ func ForgetUnusedArguments(s *Session, arguments []condition.Argument) {
 	for _, a := range arguments {
 		id := a.Plain().ID()
 		delete(s.parkedTraces, argumentKey(id))
-		isUsed := func(k *contribution) bool { return k.plainID == id && k.limitID != 0 }
+		isUsed := func(k *contribution) bool { return k.plainID == id && k.claim.LimitID != 0 }
 		if !slices.ContainsFunc(s.ticker.contributions(), isUsed) {
-			s.Places().remove(id)
+			s.places.Remove(id)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"callboard/player/input"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/eventtime"
+	"callboard/subscribe/internal/queue"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
 )
@@ -23,11 +24,9 @@ type contribution struct {
 	tested bool
 	lack   condition.Lack  // at the latest test
 	value  proximity.Value // likewise
-	streak streak
+	claim  queue.Claim
 
 	lateEvent string // the input of the robot's latest reading, if that is an event from a backlog
-
-	limitID uint64 // the identifier under which a limit or latch has this condition; 0 if none does
 
 	isSkipped bool // see Session.skipsArgument
 }
@@ -44,7 +43,7 @@ type argumentInput struct {
 }
 
 func newContribution(a *argument, x *examiner) *contribution {
-	c := &contribution{argument: a}
+	c := &contribution{argument: a, claim: queue.Claim{Argument: a.plainID}}
 	if a.probe != nil && a.probe.temporal() {
 		track := a.probe.tracks[0]
 		c.history = &history{session: x.session, entry: &entry{sub: a.probe.Subscription}, track: track, operators: track.program.Operators()}
@@ -52,13 +51,13 @@ func newContribution(a *argument, x *examiner) *contribution {
 	return c
 }
 
-// reset forgets the robot's readings, except for the streak.
+// reset forgets the robot's readings, except for the claim.
 func (c *contribution) reset() {
 	if c.history != nil {
 		c.history.restart()
 	}
-	*c = contribution{argument: c.argument, history: c.history, streak: c.streak, isSkipped: c.isSkipped, limitID: c.limitID}
-	c.streak.interrupted = true
+	*c = contribution{argument: c.argument, history: c.history, claim: c.claim, isSkipped: c.isSkipped}
+	c.claim.Interrupt()
 }
 
 // findInputs works out which of the robot's devices the argument reads.
@@ -165,7 +164,7 @@ func (c *contribution) evaluate(x *examiner, a *view.Arrival, at int64) conditio
 	}
 	record := x.session.Inputs()
 	c.value.Number = number
-	x.session.Places().take(c, at, takenAt(record, a), record)
+	x.session.places.Take(&c.claim, &c.value, at, takenAt(record, a), record)
 	return condition.Lack{}
 }
 

@@ -84,7 +84,7 @@ func (c *contributor) follow(wanted []*argument, epoch uint32, timeOf func(float
 	c.resetAfterRestart(epoch)
 	old := c.contributions
 	for _, k := range old {
-		k.limitID = 0
+		k.claim.LimitID = 0
 	}
 	var added []*contribution
 	c.contributions = nil
@@ -108,8 +108,8 @@ func (c *contributor) follow(wanted []*argument, epoch uint32, timeOf func(float
 		if isOfLimit && k.history != nil {
 			c.examiner.session.parkedTraces.claim(k)
 		}
-		if isOfLimit && a.Type == condition.BoolArgument && k.limitID == 0 {
-			k.limitID = a.id
+		if isOfLimit && a.Type == condition.BoolArgument && k.claim.LimitID == 0 {
+			k.claim.LimitID = a.id
 		}
 		c.listings = append(c.listings, listing{argument: a, of: k})
 		if a.probe != nil {
@@ -169,7 +169,7 @@ func (c *contributor) findNeeds() {
 // forgetStreaks takes the robot's places in fleet_first away.
 func (c *contributor) forgetStreaks() {
 	for _, k := range c.contributions {
-		k.streak = streak{}
+		k.claim.Forget()
 	}
 }
 
@@ -220,7 +220,7 @@ func (c *contributor) skip(skips func(*contribution) bool, timeOf func(float64) 
 	for _, k := range c.contributions {
 		if skips(k) != k.isSkipped {
 			k.reset()
-			k.streak = streak{}
+			k.claim.Forget()
 			k.isSkipped = !k.isSkipped
 			changed = append(changed, k)
 			if !k.isSkipped && k.history != nil {
@@ -260,7 +260,7 @@ func (c *contributor) values() *proximity.Values {
 		return nil
 	}
 	c.reported = len(c.contributions) > 0 // an empty list withdraws the earlier values
-	isNew := !c.hadReading && c.robot.Have() == 0 && len(c.examiner.session.places.held) == 0
+	isNew := !c.hadReading && c.robot.Have() == 0 && c.examiner.session.places.IsEmpty()
 	values := &proximity.Values{New: isNew, List: make([]proximity.Value, len(c.listings)), Timed: true}
 	if c.time != proximity.Never {
 		values.Time = c.time

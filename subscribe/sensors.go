@@ -1,6 +1,9 @@
 package subscribe
 
-import "callboard/subscribe/view"
+import (
+	"callboard/subscribe/internal/queue"
+	"callboard/subscribe/view"
+)
 
 // Sensors returns the sensors that a real robot has or had; see view.Robot.Sensors.
 func (s *Session) Sensors() []view.Source { return s.feed.robot.Sensors() }
@@ -31,8 +34,23 @@ func (s *Session) ForgetPlaces() {
 	if s.feed.robot.Devices() > 0 {
 		return
 	}
-	s.Places().forget()
+	s.places.Forget()
 	if s.ticker != nil {
 		s.ticker.contributor.forgetStreaks()
 	}
 }
+
+// Place is a robot's place in the order of fleet_first. Its JSON is a stored format.
+type Place = queue.Place
+
+// PlacesConfig connects a session's Places to its broker.
+type PlacesConfig = queue.Config
+
+// Places lets a broker store and restore a robot's places, in the session's goroutine.
+type Places interface {
+	All() []Place
+	Restore(all []Place)
+}
+
+// Places returns the robot's places. There are none without SessionConfig.Places.
+func (s *Session) Places() Places { return &s.places }

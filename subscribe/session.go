@@ -9,6 +9,7 @@ import (
 	"callboard/player/input"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/health"
+	"callboard/subscribe/internal/queue"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
@@ -123,7 +124,7 @@ type Session struct {
 	buffer     []byte
 	payers     []Key // see charge
 
-	places       Places
+	places       queue.Places
 	parkedTraces argumentTraces
 
 	first *firstRound // nil without Offline.CompleteFirst
@@ -168,6 +169,7 @@ func (m *Matcher) NewSession(c SessionConfig) *Session {
 	s.robot = s.feed.robot
 	s.retester = retester{session: s, events: &s.feed.health.Events}
 	s.lacks.Notify = c.Sight
+	s.places = queue.Places{Config: c.Places, Capacity: maxEvaluated}
 	s.robot.OnReset(c.Reset)
 	s.robot.Inputs().Live = c.Live
 	s.env.Robot, s.env.World = c.Robot, c.World

@@ -30,7 +30,11 @@ func (s *Session) Epoch() uint32 { return s.epoch }
 func (s *Session) FollowTick(f *proximity.Frame, epoch uint32) {
 	s.begin()
 	t := s.ticker
-	s.places.followFrame(f, t, s.mute)
+	if !s.places.IsEmpty() {
+		for _, k := range t.contributions() {
+			s.places.FollowFrame(f, s.config.Robot, &k.claim, s.mute)
+		}
+	}
 	if t == nil || !t.selected {
 		return
 	}

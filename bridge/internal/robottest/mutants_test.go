@@ -88,8 +88,8 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a fleet argument has its rule's timeout", In: "listing.findNeeds", From: "l.policy != nil", To: "false"},
 		{Rule: "a fleet's tick shows a short press", In: "argument.readsEvents", From: "a.probe != nil", To: "false"},
 		{Rule: "a fleet latch holds an absent robot", In: "Session.FollowTick", From: "f.Fleet != nil", To: "false"},
-		{Rule: "a fleet's order outlasts a reconnect", In: "contribution.reset", From: ", streak: c.streak", To: ""},
-		{Rule: "a fleet's order outlasts a reboot", In: "streak.take", From: "s.since += s.clockStep(at, takenAt, server)", To: ""},
+		{Rule: "a fleet's order outlasts a reconnect", In: "contribution.reset", From: "c.claim.Interrupt()", To: "c.claim.Forget()"},
+		{Rule: "a fleet's order outlasts a reboot", In: "queue.streak.take", From: "s.since += s.clockStep(at, takenAt, server)", To: ""},
 		{Rule: "a measure skips blind samples", In: "judge.meter.sample", From: "!ok || isBlind", To: "!ok"},
 	},
 }

@@ -1,4 +1,5 @@
-package subscribe
+// Package queue keeps a robot's places in the order of fleet_first.
+package queue
 
 import (
 	"slices"
@@ -17,8 +18,8 @@ type Place struct {
 	Behind   string  `json:"behind,omitempty"` // the robot that is first, unless this one is
 }
 
-// PlacesConfig connects a session's Places to its broker.
-type PlacesConfig struct {
+// Config connects a session's Places to its broker.
+type Config struct {
 	// Issue returns the ticket for an arrival time in s, or 0 if it cannot issue one yet.
 	Issue func(arrival float64) int64
 	// Changed is called when the result of All has changed.
@@ -27,11 +28,12 @@ type PlacesConfig struct {
 	NotesFirst bool
 }
 
-// Places are a robot's places. Only a false result or Session.ForgetPlaces ends one, so it
+// Places are a robot's places. Only a false result or Forget ends one, so it
 // outlasts the time in which no broker asks for its argument. They belong to the session's goroutine.
 type Places struct {
-	config *PlacesConfig // nil: none are kept
-	held   []heldPlace   // oldest first
+	Config   *Config     // nil: none are kept
+	Capacity int         // the most that are kept
+	held     []heldPlace // oldest first
 }
 
 type heldPlace struct {
@@ -39,11 +41,8 @@ type heldPlace struct {
 	isRestored bool // no result has confirmed it yet
 }
 
-// Places returns the robot's places. There are none without SessionConfig.Places.
-func (s *Session) Places() *Places {
-	s.places.config = s.config.Places
-	return &s.places
-}
+// IsEmpty reports whether the robot has no place.
+func (p *Places) IsEmpty() bool { return len(p.held) == 0 }
 
 // All returns the places. The result is constant while the robot stays in its queues.
 func (p *Places) All() (all []Place) {
@@ -71,8 +70,8 @@ func (p *Places) find(argument uint64) *heldPlace {
 }
 
 func (p *Places) put(place Place) *heldPlace {
-	p.remove(place.Argument)
-	if len(p.held) == maxEvaluated { // some are of rules that no longer exist
+	p.Remove(place.Argument)
+	if len(p.held) == p.Capacity { // some are of rules that no longer exist
 		p.held = slices.Delete(p.held, 0, 1)
 	}
 	p.held = append(p.held, heldPlace{Place: place})
@@ -80,60 +79,62 @@ func (p *Places) put(place Place) *heldPlace {
 	return &p.held[len(p.held)-1]
 }
 
-func (p *Places) remove(argument uint64) {
+// Remove ends an argument's place.
+func (p *Places) Remove(argument uint64) {
 	if p.find(argument) != nil {
 		p.held = slices.DeleteFunc(p.held, func(held heldPlace) bool { return held.Argument == argument })
 		p.noteChange()
 	}
 }
 
-func (p *Places) forget() {
+// Forget ends all places.
+func (p *Places) Forget() {
 	p.held = nil
 	p.noteChange()
 }
 
 func (p *Places) noteChange() {
-	if p.config != nil {
-		p.config.Changed()
+	if p.Config != nil {
+		p.Config.Changed()
 	}
 }
 
-// take takes an argument's new number, of a time in µs and an arrival time in s. It sets the
+// Take takes an argument's new number, of a time in µs and an arrival time in s. It sets the
 // value's Since and Ticket.
-func (p *Places) take(c *contribution, at int64, takenAt float64, record *input.Record) {
-	holds := c.value.Number != 0
-	isQueued := holds && c.limitID != 0 && p.config != nil
+func (p *Places) Take(c *Claim, value *proximity.Value, at int64, takenAt float64, record *input.Record) {
+	holds := value.Number != 0
+	isQueued := holds && c.LimitID != 0 && p.Config != nil
 	if isQueued {
 		p.resume(c, at, takenAt, record.Server)
 	}
-	c.value.Since = c.streak.take(holds, at, takenAt, record)
-	c.value.Ticket = 0
+	value.Since = c.streak.take(holds, at, takenAt, record)
+	value.Ticket = 0
 	if isQueued {
-		c.value.Ticket = p.confirm(c, record.Server)
+		value.Ticket = p.confirm(c, record.Server)
 	} else if !holds {
-		p.remove(c.plainID)
+		p.Remove(c.Argument)
 	}
 }
 
 // resume continues a place that the argument's streak does not know.
-func (p *Places) resume(c *contribution, at int64, takenAt float64, server input.Server) {
-	held := p.find(c.plainID)
+func (p *Places) resume(c *Claim, at int64, takenAt float64, server input.Server) {
+	held := p.find(c.Argument)
 	if held == nil || c.streak.holds && !held.isRestored {
 		return
 	}
 	held.isRestored = false
 	if server != input.RealServer && at < held.Since { // a simulator has restarted
-		p.remove(c.plainID)
+		p.Remove(c.Argument)
 		return
 	}
 	c.streak.resume(held.Place, at, takenAt, server)
 }
 
 // confirm brings the place of a true argument up to date, and returns its ticket.
-func (p *Places) confirm(c *contribution, server input.Server) (ticket int64) {
-	held := p.find(c.plainID)
+func (p *Places) confirm(c *Claim, server input.Server) (ticket int64) {
+	held := p.find(c.Argument)
 	if held == nil {
-		held = p.put(Place{Argument: c.plainID})
+		held = p.put(Place{Argument: c.Argument})
 	}
 	before := held.Place
 	if held.Arrival == 0 || held.Since != c.streak.since {
@@ -143,7 +144,7 @@ func (p *Places) confirm(c *contribution, server input.Server) (ticket int64) {
 	if server != input.RealServer {
 		held.Ticket = 0
 	} else if held.Ticket == 0 {
-		held.Ticket = p.config.Issue(held.Arrival)
+		held.Ticket = p.Config.Issue(held.Arrival)
 	}
 	if held.Place != before {
 		p.noteChange()
@@ -151,22 +152,26 @@ func (p *Places) confirm(c *contribution, server input.Server) (ticket int64) {
 	return held.Ticket
 }
 
-// followFrame notes which robot is first. A standby takes the tickets from the active's frames.
-func (p *Places) followFrame(f *proximity.Frame, t *ticker, isStandby bool) {
-	if len(p.held) == 0 || t == nil {
+// FollowFrame notes which robot is first in one queue. A standby takes the ticket from the active's frames.
+func (p *Places) FollowFrame(f *proximity.Frame, robot string, c *Claim, isStandby bool) {
+	held := p.find(c.Argument)
+	if held == nil || c.LimitID == 0 || p.Config == nil {
 		return
 	}
-	for _, c := range t.contributor.contributions {
-		held := p.find(c.plainID)
-		if held == nil || c.limitID == 0 || p.config == nil {
-			continue
-		}
-		if isStandby {
-			held.copyTicket(f, t.poses.Name, c.limitID)
-		}
-		if p.config.NotesFirst {
-			p.noteFirst(held, f.Summarize(proximity.Selection{Argument: c.limitID}), t.poses.Name)
-		}
+	if isStandby {
+		held.copyTicket(f, robot, c.LimitID)
+	}
+	if p.Config.NotesFirst {
+		p.noteFirst(held, f.Summarize(proximity.Selection{Argument: c.LimitID}), robot)
+	}
+}
+
+// Adopt gives a standby the active broker's value of an argument.
+func (p *Places) Adopt(c *Claim, value *proximity.Value) {
+	c.streak.holds = value.Number != 0
+	c.streak.since = value.Since
+	if held := p.find(c.Argument); held != nil {
+		held.Ticket = value.Ticket
 	}
 }
 

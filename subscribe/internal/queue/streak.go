@@ -1,4 +1,4 @@
-package subscribe
+package queue
 
 import (
 	"math"
@@ -9,6 +9,19 @@ import (
 // maxClockDrift is by how many µs a real robot's clock may differ from arrival time across a
 // reconnect, and still count as the same clock.
 const maxClockDrift = 1e6
+
+// Claim is an argument that is being evaluated, and for how long it has been true.
+type Claim struct {
+	Argument uint64 // as in Place
+	LimitID  uint64 // the identifier under which a limit or latch has this condition; 0 if none does
+	streak   streak
+}
+
+// Interrupt follows a reconnect or a clock reset.
+func (c *Claim) Interrupt() { c.streak.interrupted = true }
+
+// Forget forgets that the argument has been true.
+func (c *Claim) Forget() { c.streak = streak{} }
 
 // streak is the time for which an argument has been true. It outlasts a reconnect or a clock reset
 // if the argument is still true afterwards, so that the robot keeps its place for fleet_first.
