@@ -23,7 +23,7 @@ func (m *Matcher) sharedProbe(sub *Subscription) (*Probe, *protocol.Problem) {
 // As in blind messages, an incomplete window does not count.
 func (s *Session) lacksInput(e *entry, a *view.Arrival) bool {
 	sub := e.sub
-	if _, failed := s.Fails(sub); failed || s.isRecovering(e) || s.skips(e) {
+	if _, failed := s.Fails(sub); failed || s.isRecovering(e) || s.load.skips(e) {
 		return true
 	}
 	probe := *sub.probe

@@ -202,8 +202,8 @@ func (c *contributor) evaluate(all []*contribution, a *view.Arrival, at int64) (
 	c.examiner.take(a)
 	for _, k := range all {
 		tested = k.take(c.examiner, a, at) || tested
-		if s := c.examiner.session; s.isLapDue() && !c.servesRule(k) {
-			s.charge(s.usersOf(k.argument))
+		if s := c.examiner.session; s.load.isLapDue() && !c.servesRule(k) {
+			s.load.charge(s.snapshot.usersOf(k.argument))
 		}
 	}
 	return tested

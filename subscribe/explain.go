@@ -131,7 +131,7 @@ func (s *Session) historyLike(sub *Subscription) (found condition.History) {
 	for _, h := range s.histories {
 		other := h.entry.sub
 		isEqual := h.track.program.Text() == sub.program.Text() && slices.Equal(other.Spec.Devices, sub.Spec.Devices)
-		isComplete := h.exceeded == "" && h.recovery == nil && !s.skips(h.entry)
+		isComplete := h.exceeded == "" && h.recovery == nil && !s.load.skips(h.entry)
 		if isEqual && isComplete && (found == nil || other == sub) {
 			found = h
 		}

@@ -64,7 +64,7 @@ func (r *firstRound) end() {
 func (s *Session) completeValues(device player.Addr, all []incompleteMatch) {
 	for _, incomplete := range all {
 		if a := s.robot.Last(device); a != nil {
-			s.startLap()
+			s.load.startLap()
 			s.see(a)
 			incomplete.match.Values = s.values(incomplete.entry, a)
 		}

@@ -51,10 +51,10 @@ func (s *Session) primeEntries(first uint64, wanted func(*entry) bool) {
 // prime tests an entry on each device's latest reading, oldest first, and adds its
 // notifications to due. A state is reported once, after all verdicts are known.
 func (s *Session) prime(e *entry, devices []*player.Device, due map[*player.Device][]found) {
-	if s.skips(e) {
+	if s.load.skips(e) {
 		return
 	}
-	defer s.lapEntry(e)
+	defer s.load.lapEntry(e)
 	report := func(a *view.Arrival, truth bool) {
 		if s.found = nil; truth {
 			s.match(e, a)

@@ -61,8 +61,8 @@ func (s *Session) emitFound(a *view.Arrival, inputLost bool) {
 		}
 		return cmp.Compare(x.entry.sub.Spec.ID, y.entry.sub.Spec.ID)
 	})
-	if s.isLapDue() {
-		s.charge(s.sampleOfFound)
+	if s.load.isLapDue() {
+		s.load.charge(s.found.sample)
 	}
 	one := new(struct { // most readings match once: that takes one allocation
 		Matched
@@ -79,10 +79,10 @@ func (s *Session) emitFound(a *view.Arrival, inputLost bool) {
 		whole = whole || f.entry.sub.whole()
 		messages = messages || f.entry.sub.Spec.Messages
 		matches = append(matches, s.content(f, a, inputLost))
-		s.lapEntry(f.entry)
+		s.load.lapEntry(f.entry)
 	}
-	if s.skipping.pending {
-		if matches = s.dropSkipped(matches); len(matches) == 0 {
+	if s.load.pending {
+		if s.found, matches = s.load.dropSkipped(s.found, matches); len(matches) == 0 {
 			return
 		}
 	}
@@ -106,7 +106,7 @@ func (s *Session) emitFound(a *view.Arrival, inputLost bool) {
 	} else {
 		s.config.Emit(m)
 	}
-	s.startLap()
+	s.load.startLap()
 }
 
 // encode encodes a reading for all that match it. A robot's readings of one kind are
@@ -165,7 +165,7 @@ func (s *Session) values(e *entry, a *view.Arrival) []byte {
 		}
 		b = view.AppendString(b, sel.name)
 		b = append(b, ':')
-		if s.skips(e) {
+		if s.load.skips(e) {
 			b = append(b, "null"...)
 			continue
 		}
@@ -185,7 +185,7 @@ func (s *Session) values(e *entry, a *view.Arrival) []byte {
 		if rebased {
 			s.see(a)
 		}
-		s.lapEntry(e)
+		s.load.lapEntry(e)
 	}
 	s.buffer = append(b, '}')
 	return slices.Clone(protocol.Seal(s.buffer))

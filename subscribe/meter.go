@@ -12,8 +12,15 @@ type Meter interface {
 	Charge(payers []Key)
 }
 
+// workload measures what each key's subscriptions cost on one robot, and knows which are skipped.
+type workload struct {
+	meter Meter // nil: the work is not measured
+	skipping
+	payers []Key // see charge
+}
+
 // SetMeter sets who measures the session's work; nil is nobody.
-func (s *Session) SetMeter(m Meter) { s.meter = m }
+func (s *Session) SetMeter(m Meter) { s.load.meter = m }
 
 // ServeSeveralKeys reports whether more than one key that is not skipped may wait for the readings of
 // some sessions. It assumes so if they take part in ticks, or have too many subscriptions to tell quickly.
@@ -27,10 +34,10 @@ func ServeSeveralKeys(sessions []*Session) bool {
 		}
 		isOfFirstKey := func(e *entry) bool {
 			visits++
-			if first == nil && !s.skips(e) {
+			if first == nil && !s.load.skips(e) {
 				first = e
 			}
-			return visits < maxVisits && (s.skips(e) || e.key == first.key)
+			return visits < maxVisits && (s.load.skips(e) || e.key == first.key)
 		}
 		for _, ofKind := range &s.indexes {
 			for _, index := range ofKind {
@@ -49,58 +56,58 @@ const maxPayers = 64
 // entrySource passes entries to yield until that returns false, and reports whether it never has.
 type entrySource func(yield func(*entry) bool) bool
 
-func (s *Session) startLap() {
-	if s.meter != nil {
-		s.meter.Start()
+func (w *workload) startLap() {
+	if w.meter != nil {
+		w.meter.Start()
 	}
 }
 
 // isLapDue ends a lap, and reports whether it is to be charged.
-func (s *Session) isLapDue() bool { return s.meter != nil && s.meter.Lap() }
+func (w *workload) isLapDue() bool { return w.meter != nil && w.meter.Lap() }
 
-func (s *Session) lapEntry(e *entry) {
-	if s.meter != nil {
-		s.endEntryLap(e)
+func (w *workload) lapEntry(e *entry) {
+	if w.meter != nil {
+		w.endEntryLap(e)
 	}
 }
 
-func (s *Session) lapGroup(g *group) {
-	if s.meter != nil {
-		s.endGroupLap(g)
+func (w *workload) lapGroup(g *group) {
+	if w.meter != nil {
+		w.endGroupLap(g)
 	}
 }
 
-func (s *Session) endEntryLap(e *entry) {
-	if s.meter.Lap() {
-		s.charge(entries{one: e}.all)
+func (w *workload) endEntryLap(e *entry) {
+	if w.meter.Lap() {
+		w.charge(entries{one: e}.all)
 	}
 }
 
-func (s *Session) endGroupLap(g *group) {
-	if s.meter.Lap() {
-		s.charge(g.all)
+func (w *workload) endGroupLap(g *group) {
+	if w.meter.Lap() {
+		w.charge(g.all)
 	}
 }
 
 // chargeValue has a copy of the value, so that only a charge moves one to the heap.
-func (s *Session) chargeValue(v valued) { s.charge(v.all) }
+func (w *workload) chargeValue(v valued) { w.charge(v.all) }
 
 // charge charges the latest lap to the entries that are not skipped.
-func (s *Session) charge(all entrySource) {
-	s.payers = s.payers[:0]
+func (w *workload) charge(all entrySource) {
+	w.payers = w.payers[:0]
 	all(func(e *entry) bool {
-		if !s.skips(e) {
-			s.payers = append(s.payers, e.key)
+		if !w.skips(e) {
+			w.payers = append(w.payers, e.key)
 		}
-		return len(s.payers) < maxPayers
+		return len(w.payers) < maxPayers
 	})
-	s.meter.Charge(s.payers)
+	w.meter.Charge(w.payers)
 }
 
-// sampleOfFound is an entrySource of evenly spaced entries that the reading has matched.
-func (s *Session) sampleOfFound(yield func(*entry) bool) bool {
-	for i := 0; i < len(s.found); i += 1 + len(s.found)/maxPayers {
-		if !yield(s.found[i].entry) {
+// sample is an entrySource of evenly spaced entries that the reading has matched.
+func (f foundList) sample(yield func(*entry) bool) bool {
+	for i := 0; i < len(f); i += 1 + len(f)/maxPayers {
+		if !yield(f[i].entry) {
 			return false
 		}
 	}

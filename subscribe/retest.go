@@ -227,7 +227,7 @@ func (r *retester) retestAll(in *eventtime.Input, age float64, now eventtime.Mom
 		if w.input != in || !w.isDue() || w.due > age+instant/4 {
 			continue
 		}
-		if s.skips(w.entry) {
+		if s.load.skips(w.entry) {
 			w.due = math.Inf(1)
 			continue
 		}
@@ -237,7 +237,7 @@ func (r *retester) retestAll(in *eventtime.Input, age float64, now eventtime.Mom
 		} else if st := s.states[w.entry]; st != nil {
 			r.advancePolicy(w, st, time)
 		}
-		s.lapEntry(w.entry)
+		s.load.lapEntry(w.entry)
 		r.schedule(w)
 		if w.due <= age { // a stamp can be too large for so short a step
 			w.due = math.Inf(1)

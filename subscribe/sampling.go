@@ -65,7 +65,7 @@ func (s *Session) seed(all []*history) {
 		s.see(a)
 		for _, h := range all {
 			h.sample(a, i == len(devices)-1)
-			s.lapEntry(h.entry)
+			s.load.lapEntry(h.entry)
 		}
 	}
 }
@@ -88,7 +88,7 @@ func (s *Session) sample(a *view.Arrival) {
 	for _, h := range s.histories {
 		if s.owns(h.entry) {
 			h.sample(a, true)
-			s.lapEntry(h.entry)
+			s.load.lapEntry(h.entry)
 		}
 	}
 }
@@ -96,7 +96,7 @@ func (s *Session) sample(a *view.Arrival) {
 // sample updates the operators, innermost first. current is false for a reading
 // that is older than the history, from which age must not count.
 func (h *history) sample(a *view.Arrival, current bool) {
-	if math.IsNaN(a.Time) || math.IsInf(a.Time, 0) || h.session.skips(h.entry) {
+	if math.IsNaN(a.Time) || math.IsInf(a.Time, 0) || h.session.load.skips(h.entry) {
 		return
 	}
 	s, sub := h.session, h.entry.sub
@@ -235,10 +235,10 @@ func (s *Session) verdict(e *entry) result {
 // temporalGroup tests a reading against each entry with one temporal condition.
 func (s *Session) temporalGroup(g *group, a *view.Arrival) {
 	test := func(e *entry) {
-		if !s.skips(e) && s.tests(e.sub, a) && s.verdict(e).truth {
+		if !s.load.skips(e) && s.tests(e.sub, a) && s.verdict(e).truth {
 			s.match(e, a)
 		}
-		s.lapEntry(e)
+		s.load.lapEntry(e)
 	}
 	g.plain.each(test)
 	g.state.each(test)

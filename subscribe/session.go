@@ -89,8 +89,7 @@ type Session struct {
 	mute    bool    // nobody is told what matches
 	blind   bool    // nothing is tested
 
-	meter    Meter // nil: the work is not measured
-	skipping skipping
+	load workload
 
 	demand, sharing *demand     // that ticker follows
 	ticker          *ticker     // nil while no poses are needed
@@ -120,9 +119,8 @@ type Session struct {
 	lacks      health.Conditions
 	sure       []*entry    // that match, found at once
 	candidates []candidate // to be evaluated
-	found      []found     // others that match
+	found      foundList   // others that match
 	buffer     []byte
-	payers     []Key // see charge
 
 	places       queue.Places
 	parkedTraces argumentTraces
@@ -162,6 +160,8 @@ type found struct {
 	state bool
 }
 
+type foundList []found
+
 // NewSession makes the matching state of one robot.
 func (m *Matcher) NewSession(c SessionConfig) *Session {
 	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}, snapshot: &snapshot{}}
@@ -200,7 +200,7 @@ func (s *Session) Find(a *view.Arrival) (matches int) {
 }
 
 func (s *Session) begin() {
-	s.startLap()
+	s.load.startLap()
 	snap := s.matcher.snapshot.Load()
 	if s.by != nil {
 		snap = s.by.snapshot
@@ -213,7 +213,7 @@ func (s *Session) begin() {
 	if sharing := s.matcher.sharing.Load(); snap.demand != s.demand || sharing != s.sharing {
 		s.followDemand(sharing)
 	}
-	if s.skipping.pending {
+	if s.load.pending {
 		s.applySkips()
 	}
 }
@@ -269,7 +269,7 @@ func (s *Session) take(snap *snapshot) {
 		}
 	})
 	s.enterIndexes()
-	if len(s.skipping.applied) > 0 {
+	if len(s.load.applied) > 0 {
 		s.lacks.MarkChanged()
 	}
 	clear(s.told)
@@ -294,7 +294,7 @@ func (s *Session) enterIndexes() {
 		clear(s.indexes[k])
 		s.indexes[k] = s.indexes[k][:0]
 	}
-	s.skipping.conditions = nil
+	s.load.conditions = nil
 	s.eachBucket(func(b bucket) { s.enter(&b) })
 }
 
@@ -311,8 +311,8 @@ func (s *Session) eachBucket(do func(bucket)) {
 // enter has readings test what is in a bucket.
 func (s *Session) enter(b *bucket) {
 	b.each(func(k int, r *kindIndex) {
-		if len(s.skipping.keys) > 0 {
-			r = s.reduce(r)
+		if len(s.load.keys) > 0 {
+			r = s.load.reduce(r)
 		}
 		s.indexes[k] = append(s.indexes[k], r)
 	})

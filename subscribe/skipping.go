@@ -18,16 +18,16 @@ type skipping struct {
 // reading, the key's states become false as for a missing input, and keys that are left out resume.
 // Their windows stay blind until they no longer reach into the skip.
 func (s *Session) Skip(keys []Key) {
-	if slices.Equal(keys, s.skipping.wanted) {
+	if slices.Equal(keys, s.load.wanted) {
 		return
 	}
-	s.skipping.wanted = keys
-	s.skipping.pending = true
-	s.skipping.keys = slices.Concat(s.skipping.keys, without(keys, s.skipping.keys))
+	s.load.wanted = keys
+	s.load.pending = true
+	s.load.keys = slices.Concat(s.load.keys, without(keys, s.load.keys))
 }
 
 // SkippedKeys returns the argument of the latest Skip.
-func (s *Session) SkippedKeys() []Key { return s.skipping.wanted }
+func (s *Session) SkippedKeys() []Key { return s.load.wanted }
 
 // without returns the keys that are not among others.
 func without(keys, others []Key) []Key {
@@ -35,13 +35,13 @@ func without(keys, others []Key) []Key {
 }
 
 // skips reports whether an entry is skipped. The entry of a fleet function's argument has no key.
-func (s *Session) skips(e *entry) bool {
-	return len(s.skipping.keys) > 0 && slices.Contains(s.skipping.keys, e.key) && !e.sub.isArgument
+func (k *skipping) skips(e *entry) bool {
+	return len(k.keys) > 0 && slices.Contains(k.keys, e.key) && !e.sub.isArgument
 }
 
 // applySkips begins and ends the skips that Skip has asked for.
 func (s *Session) applySkips() {
-	k := &s.skipping
+	k := &s.load.skipping
 	begun := without(k.keys, k.applied)
 	resumed := without(k.keys, k.wanted)
 	s.interrupt(begun)
@@ -98,18 +98,18 @@ func (s *Session) resume(keys []Key) {
 
 // reduce returns an index without the values and conditions that only skipped entries need, so
 // that readings do not visit them.
-func (s *Session) reduce(r *kindIndex) *kindIndex {
+func (k *skipping) reduce(r *kindIndex) *kindIndex {
 	const edit = 1 // any but 0: nothing else has the new tries
 	reduced := *r
 	reduced.values = trie[valued]{}
 	reduced.rest = trie[*group]{}
 	r.values.each(0, func(slot uint64, v valued) {
-		if !v.all(s.skips) {
+		if !v.all(k.skips) {
 			reduced.values = reduced.values.with(edit, slot, v)
 		}
 	})
 	r.rest.each(0, func(number uint64, g *group) {
-		if !g.all(s.skips) {
+		if !g.all(k.skips) {
 			reduced.rest = reduced.rest.with(edit, number, g)
 		}
 	})
@@ -118,17 +118,16 @@ func (s *Session) reduce(r *kindIndex) *kindIndex {
 
 // dropSkipped removes the matches of keys whose skip has begun within the reading, from found and
 // from their contents. A state stays, because the next one must alternate with it.
-func (s *Session) dropSkipped(contents []Match) []Match {
+func (k *skipping) dropSkipped(found foundList, contents []Match) (foundList, []Match) {
 	kept := 0
-	for i, f := range s.found {
-		if !s.skips(f.entry) || contents[i].State != nil {
-			s.found[kept] = f
+	for i, f := range found {
+		if !k.skips(f.entry) || contents[i].State != nil {
+			found[kept] = f
 			contents[kept] = contents[i]
 			kept++
 		}
 	}
-	s.found = s.found[:kept]
-	return contents[:kept]
+	return found[:kept], contents[:kept]
 }
 
 // Skipped describes how a skip makes one key's subscriptions blind for a robot.
@@ -157,23 +156,23 @@ func (s *Session) Skipped() map[Key]Skipped {
 	for _, skipped := range all {
 		slices.Sort(skipped.Conditions)
 	}
-	for _, key := range s.skipping.applied {
-		put(key, Skipped{Ongoing: true, Conditions: s.skippedConditions()[key]})
+	for _, key := range s.load.applied {
+		put(key, Skipped{Ongoing: true, Conditions: s.load.skippedConditions(s.eachBucket)[key]})
 	}
 	return all
 }
 
 // skippedConditions returns, by key, the sorted digests of the conditions that only skipped entries have.
-func (s *Session) skippedConditions() map[Key][]uint64 {
-	if s.skipping.conditions != nil {
-		return s.skipping.conditions
+func (k *skipping) skippedConditions(eachBucket func(func(bucket))) map[Key][]uint64 {
+	if k.conditions != nil {
+		return k.conditions
 	}
 	var skipped []*entry
 	isTested := map[*program]bool{}
-	s.eachBucket(func(b bucket) {
+	eachBucket(func(b bucket) {
 		b.each(func(_ int, r *kindIndex) {
 			r.all(func(e *entry) bool {
-				if s.skips(e) {
+				if k.skips(e) {
 					skipped = append(skipped, e)
 				} else {
 					isTested[e.program] = true
@@ -192,14 +191,14 @@ func (s *Session) skippedConditions() map[Key][]uint64 {
 		slices.Sort(digests)
 		conditions[key] = slices.Compact(digests)
 	}
-	s.skipping.conditions = conditions
+	k.conditions = conditions
 	return conditions
 }
 
 // usersOf returns the installed entries that use an argument of fleet functions.
-func (s *Session) usersOf(a *argument) entrySource {
+func (s *snapshot) usersOf(a *argument) entrySource {
 	return func(yield func(*entry) bool) bool {
-		return s.snapshot.fleet.all(func(e *entry) bool {
+		return s.fleet.all(func(e *entry) bool {
 			uses := slices.ContainsFunc(e.sub.arguments, func(other *argument) bool { return other.plainID == a.plainID })
 			return !uses || yield(e)
 		})
@@ -209,12 +208,12 @@ func (s *Session) usersOf(a *argument) entrySource {
 // skipsArgument reports whether only skipped entries are known to use an argument. One that a
 // rule has, here or at another broker, is never skipped.
 func (s *Session) skipsArgument(k *contribution) bool {
-	if len(s.skipping.keys) == 0 || s.ticker.contributor.servesRule(k) {
+	if len(s.load.keys) == 0 || s.ticker.contributor.servesRule(k) {
 		return false
 	}
-	users := s.usersOf(k.argument)
+	users := s.snapshot.usersOf(k.argument)
 	isUnused := users(func(*entry) bool { return false })
-	return !isUnused && users(s.skips)
+	return !isUnused && users(s.load.skips)
 }
 
 // skipArguments stops or resumes the evaluation of each argument of fleet functions.

@@ -10,7 +10,7 @@ import (
 
 // test tests one reading against all that it may match.
 func (s *Session) test(a *view.Arrival) {
-	s.startLap()
+	s.load.startLap()
 	if s.first.isOpen() {
 		s.first.supersede(s, a.Device.Addr)
 	}
@@ -38,8 +38,8 @@ func (s *Session) test(a *view.Arrival) {
 	if s.lacks.HasFailures() {
 		s.lacks.ReviewFailures(a)
 	}
-	if len(s.skipping.keys) > 0 {
-		s.sure = slices.DeleteFunc(s.sure, s.skips)
+	if len(s.load.keys) > 0 {
+		s.sure = slices.DeleteFunc(s.sure, s.load.skips)
 	}
 	for _, e := range s.sure {
 		s.found = append(s.found, found{e.key, e, true})
@@ -72,12 +72,12 @@ func (s *Session) look(r *kindIndex, a *view.Arrival) {
 		if now, prev := v.value.Needs(); !a.Have.Has(now) || !a.HavePrev.Has(prev) {
 			return
 		}
-		if s.skipping.pending && v.all(s.skips) {
+		if s.load.pending && v.all(s.load.skips) {
 			return
 		}
 		x := s.env.Value(int(slot), v.value)
-		if s.isLapDue() {
-			s.chargeValue(v)
+		if s.load.isLapDue() {
+			s.load.chargeValue(v)
 		}
 		if x != x {
 			s.sure, s.candidates = v.sureNaN.appendAll(s.sure), v.checkNaN.appendAll(s.candidates)
@@ -92,7 +92,7 @@ func (s *Session) look(r *kindIndex, a *view.Arrival) {
 	for i := range s.candidates {
 		c := &s.candidates[i]
 		if !s.passes(c, a) {
-			s.lapGroup(c.group)
+			s.load.lapGroup(c.group)
 			continue
 		}
 		g := c.group
@@ -102,11 +102,11 @@ func (s *Session) look(r *kindIndex, a *view.Arrival) {
 			}
 		}
 		s.group(g, a)
-		s.lapGroup(g)
+		s.load.lapGroup(g)
 	}
 	r.rest.each(0, func(_ uint64, g *group) {
 		s.group(g, a)
-		s.lapGroup(g)
+		s.load.lapGroup(g)
 	})
 }
 
@@ -136,7 +136,7 @@ func (s *Session) group(g *group, a *view.Arrival) {
 	if a.Kind == view.KindTopic && g.program.program.Named() != 0 && a.IsOtherTopic(g.program.program.Topics()) {
 		return
 	}
-	if len(s.skipping.keys) > 0 && g.all(s.skips) {
+	if len(s.load.keys) > 0 && g.all(s.load.skips) {
 		return
 	}
 	if g.program.program.Operators() != nil {
@@ -179,7 +179,7 @@ func (s *Session) evaluate(p *program) result {
 
 // match takes an entry whose condition holds.
 func (s *Session) match(e *entry, a *view.Arrival) {
-	if s.skips(e) {
+	if s.load.skips(e) {
 		return
 	}
 	if s.ahead != nil && s.ticker.collecting {

@@ -76,10 +76,10 @@ func (s *Session) testTick(a *view.Arrival) {
 	s.beginPass(onlyPass, a)
 	for _, h := range s.histories {
 		if e := h.entry; h.track.program.UsesProximity() || e.sub.OnTicks() {
-			if slices.Equal(e.sub.Spec.Devices, t.patterns) && (!t.preview || e.sub.Initial() && e.number > t.primed) && !s.skips(e) {
+			if slices.Equal(e.sub.Spec.Devices, t.patterns) && (!t.preview || e.sub.Initial() && e.number > t.primed) && !s.load.skips(e) {
 				h.sampleTick(a)
 			}
-			s.lapEntry(e)
+			s.load.lapEntry(e)
 		}
 	}
 	switch {
@@ -122,7 +122,7 @@ func (s *Session) primeTick(a *view.Arrival) {
 	for _, r := range s.indexes[view.KindNearest] {
 		r.states.each(s.ticker.ticked+1, func(n uint64, e *entry) {
 			switch {
-			case !s.config.Initial || !e.sub.Initial() || s.skips(e) || !s.tests(e.sub, a):
+			case !s.config.Initial || !e.sub.Initial() || s.load.skips(e) || !s.tests(e.sub, a):
 			case n <= s.ticker.primed && !e.sub.tellsFalse():
 			case s.holdsAtTick(e, a):
 				s.match(e, a)

@@ -73,10 +73,10 @@ func (s *Session) watchers(k int, a *view.Arrival) {
 	for _, w := range list {
 		st := w.state
 		if !s.over(w.entry) {
-			if st.reading != s.reading && !s.skips(w.entry) && s.tests(w.entry.sub, a) {
+			if st.reading != s.reading && !s.load.skips(w.entry) && s.tests(w.entry.sub, a) {
 				s.step(w.entry, st, a, s.verdict(w.entry).truth)
 			}
-			s.lapEntry(w.entry)
+			s.load.lapEntry(w.entry)
 			if !st.settled(&w.entry.sub.Spec) {
 				left = append(left, w)
 				continue
