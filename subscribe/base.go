@@ -22,7 +22,7 @@ const (
 func (s *Session) findInPasses(a *view.Arrival) {
 	s.findIn(plainPass, a)
 	for base := range s.robot.Positions() {
-		if s.snapshot.selectBase == 0 && base != s.robot.Base(nil) {
+		if s.index.snapshot.selectBase == 0 && base != s.robot.Base(nil) {
 			continue
 		}
 		if b := s.robot.Rebase(a, base); a.Kind != view.KindPosition || b.IsBase() {
@@ -49,7 +49,7 @@ func (s *Session) findWithSelection(pass int, a *view.Arrival) {
 	s.beginPass(pass, a)
 	before := len(s.sure)
 	for _, k := range [...]int{int(a.Kind), everyKind} {
-		for _, r := range s.indexes[k] {
+		for _, r := range s.index.byKind[k] {
 			s.look(r, a)
 		}
 		if len(s.watching[k]) > 0 {

@@ -203,7 +203,7 @@ func (c *contributor) evaluate(all []*contribution, a *view.Arrival, at int64) (
 	for _, k := range all {
 		tested = k.take(c.examiner, a, at) || tested
 		if s := c.examiner.session; s.load.isLapDue() && !c.servesRule(k) {
-			s.load.charge(s.snapshot.usersOf(k.argument))
+			s.load.charge(s.index.snapshot.usersOf(k.argument))
 		}
 	}
 	return tested

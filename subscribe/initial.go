@@ -22,8 +22,8 @@ func (s *Session) Prime() {
 // primeEntries tests the initial or stateful entries from a number on, as far as they are wanted.
 func (s *Session) primeEntries(first uint64, wanted func(*entry) bool) {
 	fresh := map[uint64]*entry{}
-	for k := range s.indexes {
-		for _, r := range s.indexes[k] {
+	for k := range s.index.byKind {
+		for _, r := range s.index.byKind[k] {
 			r.states.each(first, func(n uint64, e *entry) {
 				if wanted(e) {
 					fresh[n] = e

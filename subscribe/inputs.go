@@ -65,7 +65,7 @@ func (s *Session) ClockWarning() string {
 // even if not for as long as its `for` asks. It takes time in proportion to the true ones.
 func (s *Session) IsTrue(sub *Subscription) bool {
 	for e, st := range s.states {
-		if e.sub == sub && st.holds && !s.over(e) {
+		if e.sub == sub && st.holds && !s.index.over(e) {
 			return true
 		}
 	}

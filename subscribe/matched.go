@@ -70,7 +70,7 @@ func (s *Session) emitFound(a *view.Arrival, inputLost bool) {
 		match [1]Match
 	})
 	m, matches := &one.Matched, slices.Grow(one.match[:0], len(s.found))
-	*m = Matched{Device: a.Device, Interface: a.Interface, Index: int(a.Device.Index), Time: a.Time, Slip: a.Slip, Version: s.snapshot.version}
+	*m = Matched{Device: a.Device, Interface: a.Interface, Index: int(a.Device.Index), Time: a.Time, Slip: a.Slip, Version: s.index.snapshot.version}
 	keys, whole, messages := 0, false, false
 	for i, f := range s.found {
 		if i == 0 || f.key != s.found[i-1].key {

@@ -39,7 +39,7 @@ func ServeSeveralKeys(sessions []*Session) bool {
 			}
 			return visits < maxVisits && (s.load.skips(e) || e.key == first.key)
 		}
-		for _, ofKind := range &s.indexes {
+		for _, ofKind := range &s.index.byKind {
 			for _, index := range ofKind {
 				if !index.all(isOfFirstKey) {
 					return true

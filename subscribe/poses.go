@@ -103,7 +103,7 @@ func readAtTicks(p *condition.Program) view.Kinds {
 // followDemand starts or stops reporting poses. It repeats the latest pose, from
 // which the stage of a paused world gives new subscriptions their first state.
 func (s *Session) followDemand(sharing *demand) {
-	d := s.snapshot.demand
+	d := s.index.snapshot.demand
 	s.demand = d
 	s.sharing = sharing
 	if s.config.Report == nil {
@@ -127,7 +127,7 @@ func (s *Session) followDemand(sharing *demand) {
 			wanted = mergeArguments(wanted, of.arguments.values())
 		}
 	}
-	if d != nil && len(s.indexes[view.KindNearest]) == 0 && d.selectOnly == 0 {
+	if d != nil && len(s.index.byKind[view.KindNearest]) == 0 && d.selectOnly == 0 {
 		d = nil // it concerns other robots
 	}
 	s.ticker.follow(d, s.epoch)

@@ -52,7 +52,7 @@ type polling struct {
 }
 
 func (r *retester) isOutdated() bool {
-	return r.snapshot != r.session.snapshot || r.readings != r.events.Readings || r.changes != r.events.Robot.Changes()
+	return r.snapshot != r.session.index.snapshot || r.readings != r.events.Readings || r.changes != r.events.Robot.Changes()
 }
 
 // invalidate follows a change of states or histories that no reading has caused.
@@ -64,7 +64,7 @@ func (r *retester) isIdle() bool { return len(r.waiters) == 0 && !r.isOutdated()
 // findWaiters finds the entries that only event inputs test, and that have a window or a pending state.
 func (r *retester) findWaiters() {
 	s := r.session
-	r.snapshot = s.snapshot
+	r.snapshot = s.index.snapshot
 	r.readings = r.events.Readings
 	r.changes = r.events.Robot.Changes()
 	clear(r.waiters)
@@ -89,7 +89,7 @@ func (r *retester) findWaiters() {
 
 func (r *retester) add(w waiter) {
 	sub := w.entry.sub
-	if sub.Kinds()&r.events.Kinds == 0 || sub.OnTicks() || r.session.over(w.entry) {
+	if sub.Kinds()&r.events.Kinds == 0 || sub.OnTicks() || r.session.index.over(w.entry) {
 		return
 	}
 	onlyEvents := sub.eachEventInput(r.events, func(in *eventtime.Input) {

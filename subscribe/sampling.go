@@ -12,7 +12,7 @@ import (
 // takeHistories gives each temporal entry of a new snapshot its histories, and
 // releases those of entries that have ended.
 func (s *Session) takeHistories() {
-	if len(s.histories) == 0 && s.snapshot.temporal == 0 {
+	if len(s.histories) == 0 && s.index.snapshot.temporal == 0 {
 		return
 	}
 	type identity struct {
@@ -42,8 +42,8 @@ func (s *Session) takeHistories() {
 			s.histories = append(s.histories, h)
 		}
 	}
-	for k := range s.indexes {
-		for _, r := range s.indexes[k] {
+	for k := range s.index.byKind {
+		for _, r := range s.index.byKind[k] {
 			r.temporal.each(0, add)
 		}
 	}

@@ -93,13 +93,13 @@ type countedSelection struct {
 // distinctSelections returns one selection for each set of scanners that some entry selects.
 func (s *Session) distinctSelections() [][]string {
 	c := s.scanners()
-	if c.snapshot == s.snapshot && c.changes == s.robot.Changes() {
+	if c.snapshot == s.index.snapshot && c.changes == s.robot.Changes() {
 		return c.distinct
 	}
-	c.snapshot = s.snapshot
+	c.snapshot = s.index.snapshot
 	c.changes = s.robot.Changes()
 	c.distinct = append(c.distinct[:0], nil)
-	s.snapshot.selections.each(0, func(_ uint64, selection countedSelection) {
+	s.index.snapshot.selections.each(0, func(_ uint64, selection countedSelection) {
 		if !slices.ContainsFunc(c.distinct, func(other []string) bool { return s.combinesAlike(selection.patterns, other) }) {
 			c.distinct = append(c.distinct, selection.patterns)
 		}

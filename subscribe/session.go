@@ -104,10 +104,6 @@ type Session struct {
 	robot         *view.Robot // the feed's, except during a tick
 	wantsMessages bool        // a subscription asks for the messages of readings
 
-	snapshot *snapshot // that the last reading met
-	scopes   []uint64  // of it, that the robot is in
-	upTo     uint64    // scopes up to this number have been looked at
-
 	reading    uint64          // numbers readings, and the passes of each
 	pass       int             // see base.go
 	unplaced   bool            // the pass's position has no pose yet
@@ -142,9 +138,9 @@ type Session struct {
 	// The large parts are last, so that a reading finds the rest in few cache lines.
 	env      condition.Env
 	machine  condition.Machine
-	indexes  [allKinds][]*kindIndex // of the snapshot, for the robot, by kind
-	watching [allKinds][]watched    // by kind
-	lengths  [view.AllKinds]int32   // of the last reading, encoded
+	index    robotIndex
+	watching [allKinds][]watched  // by kind
+	lengths  [view.AllKinds]int32 // of the last reading, encoded
 }
 
 // result is what a program gave for a reading.
@@ -164,12 +160,13 @@ type foundList []found
 
 // NewSession makes the matching state of one robot.
 func (m *Matcher) NewSession(c SessionConfig) *Session {
-	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}, snapshot: &snapshot{}}
+	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}}
 	s.feed = newFeed(s)
 	s.robot = s.feed.robot
 	s.retester = retester{session: s, events: &s.feed.health.Events}
 	s.lacks.Notify = c.Sight
 	s.places = queue.Places{Config: c.Places, Capacity: maxEvaluated}
+	s.index = robotIndex{robot: c.Robot, snapshot: &snapshot{}}
 	s.robot.OnReset(c.Reset)
 	s.robot.Inputs().Live = c.Live
 	s.env.Robot, s.env.World = c.Robot, c.World
@@ -205,7 +202,7 @@ func (s *Session) begin() {
 	if s.by != nil {
 		snap = s.by.snapshot
 	}
-	if snap != s.snapshot {
+	if snap != s.index.snapshot {
 		s.wantsMessages = slices.ContainsFunc(snap.messages, func(e *entry) bool { return e.sub.wantsRobot(s.config.Robot) })
 		s.feed.reviewKeeping()
 	}
@@ -251,24 +248,15 @@ func (s *Session) Counts(sub *Subscription) bool {
 
 // take makes snap the snapshot that readings meet.
 func (s *Session) take(snap *snapshot) {
-	if snap == s.snapshot {
+	if snap == s.index.snapshot {
 		return
 	}
-	before := s.snapshot.entries
-	if snap.version < s.snapshot.version { // of a shadow
-		s.scopes, s.upTo, s.endedAt = s.scopes[:0], 0, 0
+	before := s.index.snapshot.entries
+	if snap.version < s.index.snapshot.version { // of a shadow
+		s.endedAt = 0
 	}
-	s.snapshot = snap
-	s.scopes = slices.DeleteFunc(s.scopes, func(n uint64) bool {
-		_, ok := snap.scopes.get(n)
-		return !ok
-	})
-	snap.scopes.each(s.upTo+1, func(n uint64, in scoped) {
-		if s.upTo = n; in.scope.has(s.config.Robot) {
-			s.scopes = append(s.scopes, n)
-		}
-	})
-	s.enterIndexes()
+	s.index.follow(snap)
+	s.index.enterIndexes(&s.load.skipping)
 	if len(s.load.applied) > 0 {
 		s.lacks.MarkChanged()
 	}
@@ -277,51 +265,15 @@ func (s *Session) take(snap *snapshot) {
 	if 2*(snap.ended-s.endedAt) > uint64(len(s.states)) {
 		s.endedAt = snap.ended
 		for k := range s.watching {
-			s.watching[k] = slices.DeleteFunc(s.watching[k], func(w watched) bool { return s.over(w.entry) })
+			s.watching[k] = slices.DeleteFunc(s.watching[k], func(w watched) bool { return s.index.over(w.entry) })
 		}
-		maps.DeleteFunc(s.states, func(e *entry, _ *state) bool { return s.over(e) })
+		maps.DeleteFunc(s.states, func(e *entry, _ *state) bool { return s.index.over(e) })
 	}
 	s.takeHistories()
 	s.watchFrom(before+1, nil)
 	if s.config.Initial {
 		s.primeEntries(before+1, func(e *entry) bool { return e.sub.Initial() })
 	}
-}
-
-// enterIndexes has readings test what the snapshot has for the robot.
-func (s *Session) enterIndexes() {
-	for k := range s.indexes {
-		clear(s.indexes[k])
-		s.indexes[k] = s.indexes[k][:0]
-	}
-	s.load.conditions = nil
-	s.eachBucket(func(b bucket) { s.enter(&b) })
-}
-
-// eachBucket calls do for each bucket of the snapshot that concerns the robot.
-func (s *Session) eachBucket(do func(bucket)) {
-	own, _ := s.snapshot.robot(s.config.Robot)
-	do(own)
-	for _, n := range s.scopes {
-		in, _ := s.snapshot.scopes.get(n)
-		do(in.bucket)
-	}
-}
-
-// enter has readings test what is in a bucket.
-func (s *Session) enter(b *bucket) {
-	b.each(func(k int, r *kindIndex) {
-		if len(s.load.keys) > 0 {
-			r = s.load.reduce(r)
-		}
-		s.indexes[k] = append(s.indexes[k], r)
-	})
-}
-
-// over reports that an entry is not in the snapshot any more.
-func (s *Session) over(e *entry) bool {
-	v := e.ended.Load()
-	return v != 0 && v <= s.snapshot.version
 }
 
 // state returns the policy state of an entry. What has none has seen that its

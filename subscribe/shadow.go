@@ -46,7 +46,7 @@ func (s *Session) Policies() (all []Policy, version uint64) {
 	s.begin()
 	defer s.end()
 	for e, st := range s.states { // sorted below
-		if s.over(e) {
+		if s.index.over(e) {
 			continue
 		}
 		p := Policy{
@@ -59,7 +59,7 @@ func (s *Session) Policies() (all []Policy, version uint64) {
 		all = append(all, p)
 	}
 	slices.SortFunc(all, func(a, b Policy) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.ID, b.ID)) })
-	return all, s.snapshot.version
+	return all, s.index.snapshot.version
 }
 
 // SetPolicies puts states in the place of all that there are: a subscription without
@@ -76,7 +76,7 @@ func (s *Session) SetPolicies(all []Policy) {
 	for i := range all {
 		p := &all[i]
 		e := s.matcher.entry(p.Key, p.ID)
-		if e == nil || s.over(e) {
+		if e == nil || s.index.over(e) {
 			continue
 		}
 		st := &state{
@@ -104,7 +104,7 @@ func (m *Matcher) entry(k Key, id string) *entry {
 }
 
 // Version is that by which the last reading was tested.
-func (s *Session) Version() uint64 { return s.snapshot.version }
+func (s *Session) Version() uint64 { return s.index.snapshot.version }
 
 // Newest reports whether no later change has become visible.
 func (c *Change) Newest() bool { return c.matcher.snapshot.Load() == c.snapshot }

@@ -48,7 +48,7 @@ func (s *Session) applySkips() {
 	k.keys = k.wanted
 	k.applied = k.wanted
 	k.pending = false
-	s.enterIndexes()
+	s.index.enterIndexes(&s.load.skipping)
 	s.retester.invalidate()
 	s.lacks.MarkChanged()
 	s.skipArguments()
@@ -157,19 +157,19 @@ func (s *Session) Skipped() map[Key]Skipped {
 		slices.Sort(skipped.Conditions)
 	}
 	for _, key := range s.load.applied {
-		put(key, Skipped{Ongoing: true, Conditions: s.load.skippedConditions(s.eachBucket)[key]})
+		put(key, Skipped{Ongoing: true, Conditions: s.load.skippedConditions(&s.index)[key]})
 	}
 	return all
 }
 
 // skippedConditions returns, by key, the sorted digests of the conditions that only skipped entries have.
-func (k *skipping) skippedConditions(eachBucket func(func(bucket))) map[Key][]uint64 {
+func (k *skipping) skippedConditions(index *robotIndex) map[Key][]uint64 {
 	if k.conditions != nil {
 		return k.conditions
 	}
 	var skipped []*entry
 	isTested := map[*program]bool{}
-	eachBucket(func(b bucket) {
+	index.eachBucket(func(b bucket) {
 		b.each(func(_ int, r *kindIndex) {
 			r.all(func(e *entry) bool {
 				if k.skips(e) {
@@ -211,7 +211,7 @@ func (s *Session) skipsArgument(k *contribution) bool {
 	if len(s.load.keys) == 0 || s.ticker.contributor.servesRule(k) {
 		return false
 	}
-	users := s.snapshot.usersOf(k.argument)
+	users := s.index.snapshot.usersOf(k.argument)
 	isUnused := users(func(*entry) bool { return false })
 	return !isUnused && users(s.load.skips)
 }

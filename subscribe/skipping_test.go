@@ -129,7 +129,7 @@ func TestASkippedKeyCostsNothing(t *testing.T) {
 	if after.laps[2] > 0 || r.Stats().Failures != failures {
 		t.Errorf("laps by key: %v; %d more failures", after.laps, r.Stats().Failures-failures)
 	}
-	for _, index := range r.indexes[view.KindLaser] {
+	for _, index := range r.index.byKind[view.KindLaser] {
 		if index.values.size != 1 || index.rest.size != 0 {
 			t.Errorf("readings visit %d values and %d conditions; want only laser.min", index.values.size, index.rest.size)
 		}

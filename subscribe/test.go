@@ -57,7 +57,7 @@ func (s *Session) test(a *view.Arrival) {
 func (s *Session) find(a *view.Arrival) {
 	s.sure, s.found = s.sure[:0], s.found[:0]
 	s.sample(a)
-	if s.robot.Positions() > 1 && s.snapshot.useBase > 0 {
+	if s.robot.Positions() > 1 && s.index.snapshot.useBase > 0 {
 		s.findInPasses(a)
 		return
 	}
@@ -235,7 +235,7 @@ func (s *Session) leave() {
 	s.epoch++
 	s.found = s.found[:0]
 	for e, st := range s.states {
-		if s.owns(e) && !s.over(e) && st.leave(&e.sub.Spec) {
+		if s.owns(e) && !s.index.over(e) && st.leave(&e.sub.Spec) {
 			s.found = append(s.found, found{e.key, e, false})
 		}
 	}

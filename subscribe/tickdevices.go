@@ -43,7 +43,7 @@ func (s *Session) lookAtTick(tick *view.Arrival) {
 }
 
 func (s *Session) lookWith(a *view.Arrival) {
-	for _, r := range s.indexes[view.KindNearest] {
+	for _, r := range s.index.byKind[view.KindNearest] {
 		s.look(r, a)
 	}
 	for _, e := range s.sure {

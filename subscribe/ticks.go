@@ -65,7 +65,7 @@ func (s *Session) testTicks(at view.Moment) uint64 {
 	for _, selection := range s.demand.selections {
 		s.testTick(s.ticker.arrival(at, selection.patterns))
 	}
-	return s.snapshot.entries
+	return s.index.snapshot.entries
 }
 
 // testTick tests the entries of the current device selection.
@@ -119,7 +119,7 @@ func (h *history) sampleTick(a *view.Arrival) {
 // primeTick tests the initial entries that no tick has tested. A later preview,
 // with more robots, can correct a state.
 func (s *Session) primeTick(a *view.Arrival) {
-	for _, r := range s.indexes[view.KindNearest] {
+	for _, r := range s.index.byKind[view.KindNearest] {
 		r.states.each(s.ticker.ticked+1, func(n uint64, e *entry) {
 			switch {
 			case !s.config.Initial || !e.sub.Initial() || s.load.skips(e) || !s.tests(e.sub, a):

@@ -109,7 +109,7 @@ func (s *Session) retract(d *player.Device) {
 
 // endState makes a state false without a test, and adds it to found if that is news.
 func (s *Session) endState(e *entry, st *state) {
-	if !s.over(e) && st.leave(&e.sub.Spec) {
+	if !s.index.over(e) && st.leave(&e.sub.Spec) {
 		s.found = append(s.found, found{e.key, e, false})
 	}
 	st.verdicts = nil

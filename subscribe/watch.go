@@ -18,8 +18,8 @@ type watched struct {
 // watchFrom watches the entries from a number on that must see readings from
 // the beginning. only filters them, unless it is nil.
 func (s *Session) watchFrom(first uint64, only func(*entry) bool) {
-	for k := range s.indexes {
-		for _, r := range s.indexes[k] {
+	for k := range s.index.byKind {
+		for _, r := range s.index.byKind[k] {
 			r.states.each(first, func(_ uint64, e *entry) {
 				st := s.states[e]
 				if st == nil {
@@ -72,7 +72,7 @@ func (s *Session) watchers(k int, a *view.Arrival) {
 	left := list[:0]
 	for _, w := range list {
 		st := w.state
-		if !s.over(w.entry) {
+		if !s.index.over(w.entry) {
 			if st.reading != s.reading && !s.load.skips(w.entry) && s.tests(w.entry.sub, a) {
 				s.step(w.entry, st, a, s.verdict(w.entry).truth)
 			}
