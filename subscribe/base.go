@@ -52,7 +52,7 @@ func (s *Session) findWithSelection(pass int, a *view.Arrival) {
 		for _, r := range s.index.byKind[k] {
 			s.look(r, a)
 		}
-		if len(s.watching[k]) > 0 {
+		if len(s.policies.watching[k]) > 0 {
 			s.watchers(k, a)
 		}
 	}

@@ -59,7 +59,7 @@ func (s *Session) prime(e *entry, devices []*player.Device, due map[*player.Devi
 		if s.found = nil; truth {
 			s.match(e, a)
 		} else if e.sub.tellsFalse() {
-			s.step(e, s.state(e), a, false)
+			s.step(e, s.policies.state(e), a, false)
 		}
 		due[a.Device] = append(due[a.Device], s.found...)
 	}
@@ -72,7 +72,7 @@ func (s *Session) prime(e *entry, devices []*player.Device, due map[*player.Devi
 		case !e.sub.stateful():
 			report(a, truth)
 		case truth:
-			s.judge(e.sub, s.state(e), a, true)
+			s.judge(e.sub, s.policies.state(e), a, true)
 			decisive, holds = d, true
 		case !holds:
 			decisive = d

@@ -64,7 +64,7 @@ func (s *Session) ClockWarning() string {
 // IsTrue reports whether an installed subscription's condition was true at its latest test,
 // even if not for as long as its `for` asks. It takes time in proportion to the true ones.
 func (s *Session) IsTrue(sub *Subscription) bool {
-	for e, st := range s.states {
+	for e, st := range s.policies.states {
 		if e.sub == sub && st.holds && !s.index.over(e) {
 			return true
 		}

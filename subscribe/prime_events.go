@@ -20,7 +20,7 @@ func (s *Session) PrimeEvents() {
 func (s *Session) primeEvents(anyInput bool) {
 	events := &s.feed.health.Events
 	var waiting []*entry
-	for e, st := range s.states { // emit sorts
+	for e, st := range s.policies.states { // emit sorts
 		isUntested := e.sub.tellsFalse() && !st.told && !e.sub.OnTicks() && !s.index.over(e)
 		if isUntested && (anyInput || e.sub.Kinds()&events.Kinds != 0 && e.sub.eachEventInput(events, func(*eventtime.Input) {})) {
 			waiting = append(waiting, e)

@@ -78,7 +78,7 @@ func (r *retester) findWaiters() {
 		if !r.events.Kinds.Has(k.Set()) {
 			continue
 		}
-		for _, w := range s.watching[k] {
+		for _, w := range s.policies.watching[k] {
 			isFirstList := w.state.watched&r.events.Kinds&(k.Set()-1) == 0
 			if isFirstList && w.entry.sub.program.Operators() == nil && isFinite(w.state.due(&w.entry.sub.Spec)) {
 				r.add(waiter{entry: w.entry})
@@ -116,7 +116,7 @@ func (r *retester) add(w waiter) {
 func (r *retester) schedule(w *waiter) {
 	sub := w.entry.sub
 	w.due = math.Inf(1)
-	if st := r.session.states[w.entry]; st != nil && sub.stateful() {
+	if st := r.session.policies.states[w.entry]; st != nil && sub.stateful() {
 		w.due = max(0, st.due(&sub.Spec)-sub.policyTime(w.input.Stamp, w.input.Offset))
 	}
 	if h := w.history; h != nil && (h.polling.done <= h.polling.end || h.isWithheld || h.recovery != nil) {
@@ -234,7 +234,7 @@ func (r *retester) retestAll(in *eventtime.Input, age float64, now eventtime.Mom
 		if w.history != nil {
 			w.history.polling.done = max(w.history.polling.done, age)
 			r.retestWindows(w, time)
-		} else if st := s.states[w.entry]; st != nil {
+		} else if st := s.policies.states[w.entry]; st != nil {
 			r.advancePolicy(w, st, time)
 		}
 		s.load.lapEntry(w.entry)
@@ -268,7 +268,7 @@ func (r *retester) retestWindows(w *waiter, time float64) {
 	e := w.entry
 	h := w.history
 	if e.sub.stateful() {
-		st := s.state(e)
+		st := s.policies.state(e)
 		e.sub.eachEventInput(r.events, func(in *eventtime.Input) {
 			if in != w.input && in.Kind != view.KindTopic {
 				r.judgeAgain(w, st, in, time)
@@ -277,7 +277,7 @@ func (r *retester) retestWindows(w *waiter, time float64) {
 		r.judgeAgain(w, st, w.input, time)
 		r.advancePolicy(w, st, time)
 		if !st.settled(&e.sub.Spec) {
-			s.watch(e, st)
+			s.policies.watch(e, st)
 		}
 		return
 	}

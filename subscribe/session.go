@@ -1,7 +1,6 @@
 package subscribe
 
 import (
-	"maps"
 	"slices"
 	"sync/atomic"
 
@@ -109,8 +108,6 @@ type Session struct {
 	unplaced   bool            // the pass's position has no pose yet
 	results    table[result]   // of programs, for this reading
 	seen       table[struct{}] // groups that were visited, in this index
-	states     map[*entry]*state
-	endedAt    uint64 // ended entries when the states were swept last
 	told       map[*group]bool
 	lacks      health.Conditions
 	sure       []*entry    // that match, found at once
@@ -139,7 +136,7 @@ type Session struct {
 	env      condition.Env
 	machine  condition.Machine
 	index    robotIndex
-	watching [allKinds][]watched  // by kind
+	policies policyStates
 	lengths  [view.AllKinds]int32 // of the last reading, encoded
 }
 
@@ -160,13 +157,14 @@ type foundList []found
 
 // NewSession makes the matching state of one robot.
 func (m *Matcher) NewSession(c SessionConfig) *Session {
-	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}}
+	s := &Session{matcher: m, config: c, epoch: 1, told: map[*group]bool{}}
 	s.feed = newFeed(s)
 	s.robot = s.feed.robot
 	s.retester = retester{session: s, events: &s.feed.health.Events}
 	s.lacks.Notify = c.Sight
 	s.places = queue.Places{Config: c.Places, Capacity: maxEvaluated}
 	s.index = robotIndex{robot: c.Robot, snapshot: &snapshot{}}
+	s.policies.states = map[*entry]*state{}
 	s.robot.OnReset(c.Reset)
 	s.robot.Inputs().Live = c.Live
 	s.env.Robot, s.env.World = c.Robot, c.World
@@ -253,7 +251,7 @@ func (s *Session) take(snap *snapshot) {
 	}
 	before := s.index.snapshot.entries
 	if snap.version < s.index.snapshot.version { // of a shadow
-		s.endedAt = 0
+		s.policies.endedAt = 0
 	}
 	s.index.follow(snap)
 	s.index.enterIndexes(&s.load.skipping)
@@ -261,28 +259,10 @@ func (s *Session) take(snap *snapshot) {
 		s.lacks.MarkChanged()
 	}
 	clear(s.told)
-	// States of what has ended go when they may be as many as those in use.
-	if 2*(snap.ended-s.endedAt) > uint64(len(s.states)) {
-		s.endedAt = snap.ended
-		for k := range s.watching {
-			s.watching[k] = slices.DeleteFunc(s.watching[k], func(w watched) bool { return s.index.over(w.entry) })
-		}
-		maps.DeleteFunc(s.states, func(e *entry, _ *state) bool { return s.index.over(e) })
-	}
+	s.policies.sweep(&s.index)
 	s.takeHistories()
-	s.watchFrom(before+1, nil)
+	s.policies.watchFrom(&s.index, before+1, nil)
 	if s.config.Initial {
 		s.primeEntries(before+1, func(e *entry) bool { return e.sub.Initial() })
 	}
-}
-
-// state returns the policy state of an entry. What has none has seen that its
-// condition is false.
-func (s *Session) state(e *entry) *state {
-	st := s.states[e]
-	if st == nil {
-		st = &state{told: true}
-		s.states[e] = st
-	}
-	return st
 }

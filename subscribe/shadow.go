@@ -45,7 +45,7 @@ type Policy struct {
 func (s *Session) Policies() (all []Policy, version uint64) {
 	s.begin()
 	defer s.end()
-	for e, st := range s.states { // sorted below
+	for e, st := range s.policies.states { // sorted below
 		if s.index.over(e) {
 			continue
 		}
@@ -68,10 +68,10 @@ func (s *Session) SetPolicies(all []Policy) {
 	s.begin()
 	defer s.end()
 	s.retester.invalidate()
-	clear(s.states)
-	for k := range s.watching {
-		clear(s.watching[k])
-		s.watching[k] = s.watching[k][:0]
+	clear(s.policies.states)
+	for k := range s.policies.watching {
+		clear(s.policies.watching[k])
+		s.policies.watching[k] = s.policies.watching[k][:0]
 	}
 	for i := range all {
 		p := &all[i]
@@ -86,9 +86,9 @@ func (s *Session) SetPolicies(all []Policy) {
 		if st.dev == nil && !e.sub.OnTicks() && st.leave(&e.sub.Spec) {
 			continue // there is no reading of it to end the state with
 		}
-		s.states[e] = st
+		s.policies.states[e] = st
 		if e.sub.stateful() && !st.settled(&e.sub.Spec) {
-			s.watch(e, st)
+			s.policies.watch(e, st)
 		}
 	}
 }

@@ -64,7 +64,7 @@ func (s *Session) interrupt(keys []Key) {
 		}
 	}
 	s.found = s.found[:0]
-	for e, st := range s.states { // emit sorts
+	for e, st := range s.policies.states { // emit sorts
 		if slices.Contains(keys, e.key) && !e.sub.OnTicks() {
 			s.endState(e, st)
 		}

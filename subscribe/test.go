@@ -190,10 +190,10 @@ func (s *Session) match(e *entry, a *view.Arrival) {
 		s.found = append(s.found, found{e.key, e, true})
 		return
 	}
-	st := s.state(e)
+	st := s.policies.state(e)
 	s.step(e, st, a, true)
 	if e.sub.stateful() && !st.settled(&e.sub.Spec) {
-		s.watch(e, st)
+		s.policies.watch(e, st)
 	}
 }
 
@@ -234,7 +234,7 @@ func (s *Session) leave() {
 	}
 	s.epoch++
 	s.found = s.found[:0]
-	for e, st := range s.states {
+	for e, st := range s.policies.states {
 		if s.owns(e) && !s.index.over(e) && st.leave(&e.sub.Spec) {
 			s.found = append(s.found, found{e.key, e, false})
 		}
@@ -249,16 +249,16 @@ func (s *Session) emitEnded() {
 	s.found = nil
 	for len(ended) > 0 {
 		// All that one device tested last go with its last reading.
-		dev := s.states[ended[0].entry].dev
+		dev := s.policies.states[ended[0].entry].dev
 		for _, f := range ended {
-			if d := s.states[f.entry].dev; before(d, dev) {
+			if d := s.policies.states[f.entry].dev; before(d, dev) {
 				dev = d
 			}
 		}
 		rest := ended[:0:0]
 		s.found = s.found[:0]
 		for _, f := range ended {
-			if s.states[f.entry].dev.Addr == dev.Addr {
+			if s.policies.states[f.entry].dev.Addr == dev.Addr {
 				s.found = append(s.found, f)
 			} else {
 				rest = append(rest, f)

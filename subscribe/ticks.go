@@ -127,7 +127,7 @@ func (s *Session) primeTick(a *view.Arrival) {
 			case s.holdsAtTick(e, a):
 				s.match(e, a)
 			case e.sub.tellsFalse():
-				s.step(e, s.state(e), a, false)
+				s.step(e, s.policies.state(e), a, false)
 			}
 		})
 	}
@@ -144,7 +144,7 @@ func (s *Session) endTickStatesOf(ends func(*entry) bool) {
 	}
 	for _, selection := range s.demand.selections {
 		s.found = s.found[:0]
-		for e, st := range s.states { // emit sorts
+		for e, st := range s.policies.states { // emit sorts
 			if !s.owns(e) || !ends(e) || !slices.Equal(e.sub.Spec.Devices, selection.patterns) {
 				continue
 			}

@@ -90,7 +90,7 @@ func (s *Session) retract(d *player.Device) {
 	gone := func(id deviceID) bool { return !s.robot.Reports(player.Addr{Interf: id.interf, Index: id.index}) }
 	last := s.robot.Last(d.Addr)
 	s.found = s.found[:0]
-	for e, st := range s.states { // emit sorts
+	for e, st := range s.policies.states { // emit sorts
 		if !s.owns(e) {
 			continue
 		}

@@ -2,6 +2,7 @@ package subscribe
 
 import (
 	"maps"
+	"slices"
 
 	"callboard/subscribe/view"
 )
@@ -15,19 +16,49 @@ type watched struct {
 	state *state
 }
 
+// policyStates are the states of the policies on one robot.
+type policyStates struct {
+	states   map[*entry]*state
+	endedAt  uint64              // ended entries when the states were swept last
+	watching [allKinds][]watched // by kind
+}
+
+// state returns the policy state of an entry. What has none has seen that its
+// condition is false.
+func (p *policyStates) state(e *entry) *state {
+	st := p.states[e]
+	if st == nil {
+		st = &state{told: true}
+		p.states[e] = st
+	}
+	return st
+}
+
+// sweep follows a new snapshot.
+func (p *policyStates) sweep(index *robotIndex) {
+	// States of what has ended go when they may be as many as those in use.
+	if 2*(index.snapshot.ended-p.endedAt) > uint64(len(p.states)) {
+		p.endedAt = index.snapshot.ended
+		for k := range p.watching {
+			p.watching[k] = slices.DeleteFunc(p.watching[k], func(w watched) bool { return index.over(w.entry) })
+		}
+		maps.DeleteFunc(p.states, func(e *entry, _ *state) bool { return index.over(e) })
+	}
+}
+
 // watchFrom watches the entries from a number on that must see readings from
 // the beginning. only filters them, unless it is nil.
-func (s *Session) watchFrom(first uint64, only func(*entry) bool) {
-	for k := range s.index.byKind {
-		for _, r := range s.index.byKind[k] {
+func (p *policyStates) watchFrom(index *robotIndex, first uint64, only func(*entry) bool) {
+	for k := range index.byKind {
+		for _, r := range index.byKind[k] {
 			r.states.each(first, func(_ uint64, e *entry) {
-				st := s.states[e]
+				st := p.states[e]
 				if st == nil {
 					st = &state{}
 				}
 				if !st.settled(&e.sub.Spec) && (only == nil || only(e)) {
-					s.states[e] = st
-					s.watch(e, st)
+					p.states[e] = st
+					p.watch(e, st)
 				}
 			})
 		}
@@ -35,40 +66,40 @@ func (s *Session) watchFrom(first uint64, only func(*entry) bool) {
 }
 
 // watch has an entry see all readings that test it.
-func (s *Session) watch(e *entry, st *state) {
+func (p *policyStates) watch(e *entry, st *state) {
 	missing := tested(e.program.program) &^ st.watched
-	for k := range s.watching {
+	for k := range p.watching {
 		if missing.Has(1 << k) {
-			s.watching[k] = append(s.watching[k], watched{e, st})
+			p.watching[k] = append(p.watching[k], watched{e, st})
 		}
 	}
 	st.watched |= missing
 }
 
 // forget lets go of a state that says no more than its absence.
-func (s *Session) forget(e *entry, st *state) {
+func (p *policyStates) forget(e *entry, st *state) {
 	if st.watched == 0 && e.sub.Spec.MinInterval <= 0 {
-		delete(s.states, e)
+		delete(p.states, e)
 	}
 }
 
 // restart resets the policies and histories of the entries that the session owns at present.
 func (s *Session) restart() {
 	s.resetHistories()
-	maps.DeleteFunc(s.states, func(e *entry, _ *state) bool { return s.owns(e) })
-	for k := range s.watching {
+	maps.DeleteFunc(s.policies.states, func(e *entry, _ *state) bool { return s.owns(e) })
+	for k := range s.policies.watching {
 		if (k == int(view.KindNearest)) != (s.ahead != nil) {
 			continue
 		}
-		clear(s.watching[k])
-		s.watching[k] = s.watching[k][:0]
+		clear(s.policies.watching[k])
+		s.policies.watching[k] = s.policies.watching[k][:0]
 	}
-	s.watchFrom(0, s.owns)
+	s.policies.watchFrom(&s.index, 0, s.owns)
 }
 
 // watchers has those that watch see a reading, unless they have seen it.
 func (s *Session) watchers(k int, a *view.Arrival) {
-	list := s.watching[k]
+	list := s.policies.watching[k]
 	left := list[:0]
 	for _, w := range list {
 		st := w.state
@@ -83,8 +114,8 @@ func (s *Session) watchers(k int, a *view.Arrival) {
 			}
 		}
 		st.watched &^= 1 << k
-		s.forget(w.entry, st)
+		s.policies.forget(w.entry, st)
 	}
 	clear(list[len(left):])
-	s.watching[k] = left
+	s.policies.watching[k] = left
 }
