@@ -97,21 +97,10 @@ func (s *Subscription) UsesWorldFrame() bool { return s.program.UsesWorldFrame()
 // PoseSource returns where the correction of the robot's pose comes from. It
 // reports false if the robot has no position device. Safe for concurrent use.
 func (s *Session) PoseSource() (player.PoseSource, bool) {
-	n := s.source.Load()
+	n := s.status.source.Load()
 	return player.PoseSource(max(n, 1) - 1), n > 0
 }
 
 // Correction returns the pose of the base's odometry frame in the world frame. It reports
 // false while that is not known.
 func (s *Session) Correction() (player.Transform, bool) { return s.robot.Correction() }
-
-// publishSource updates what PoseSource returns.
-func (s *Session) publishSource() {
-	var n uint32
-	if source, ok := s.robot.PoseSource(); ok {
-		n = uint32(source) + 1
-	}
-	if s.source.Load() != n {
-		s.source.Store(n)
-	}
-}

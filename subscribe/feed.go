@@ -199,7 +199,7 @@ func (s *Session) Up(devices []*player.Device) {
 	}
 	for _, s := range f.sessions {
 		s.reportStanding()
-		s.devices.Store(&addrs)
+		s.status.devices.Store(&addrs)
 	}
 }
 
@@ -233,7 +233,7 @@ func (f *feed) reportArrival() {
 // reviewDevice follows a device that is new, silent, or may have another role.
 func (f *feed) reviewDevice(d *player.Device) {
 	for _, s := range f.sessions {
-		s.know(d.Addr)
+		s.status.know(d.Addr)
 		s.retract(d)
 		if d.Annotation.Published && d.Annotation.Silent {
 			s.followUnpublished(d)
@@ -299,7 +299,7 @@ func (s *Session) Down() {
 	f.robot.Flush()
 	for _, s := range f.sessions {
 		s.leave()
-		s.devices.Store(new([]player.Addr))
+		s.status.devices.Store(new([]player.Addr))
 	}
 	f.health.ForgetReadings()
 	f.robot.Down()

@@ -37,7 +37,7 @@ func (h *history) releaseWindows() {
 // seedAges has age count from the latest readings, including those of devices that have fallen silent.
 func (s *Session) seedAges(all []*history) {
 	var latest []view.Arrival
-	for _, addr := range *s.devices.Load() {
+	for _, addr := range *s.status.devices.Load() {
 		if a := s.robot.Last(addr); a != nil {
 			latest = append(latest, *a)
 		}

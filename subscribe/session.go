@@ -2,7 +2,6 @@ package subscribe
 
 import (
 	"slices"
-	"sync/atomic"
 
 	"callboard/player"
 	"callboard/player/input"
@@ -127,10 +126,8 @@ type Session struct {
 	historyAt    map[*entry]int // the index of each temporal entry's first
 	historyBytes int64
 
-	devices atomic.Pointer[[]player.Addr]
-	have    atomic.Uint32 // view.Kinds that have a reading
-	source  atomic.Uint32 // the player.PoseSource plus 1; 0: none
-	counts  counts
+	status status
+	counts counts
 
 	// The large parts are last, so that a reading finds the rest in few cache lines.
 	env      condition.Env
@@ -168,15 +165,8 @@ func (m *Matcher) NewSession(c SessionConfig) *Session {
 	s.robot.OnReset(c.Reset)
 	s.robot.Inputs().Live = c.Live
 	s.env.Robot, s.env.World = c.Robot, c.World
-	s.devices.Store(new([]player.Addr))
+	s.status.devices.Store(new([]player.Addr))
 	return s
-}
-
-func (s *Session) know(a player.Addr) {
-	if old := *s.devices.Load(); !slices.Contains(old, a) {
-		addrs := append(slices.Clone(old), a)
-		s.devices.Store(&addrs)
-	}
 }
 
 // Offset returns the seconds that put a device's times on the robot's clock.
@@ -214,13 +204,13 @@ func (s *Session) begin() {
 }
 
 func (s *Session) end() {
-	if have := uint32(s.robot.Have()); have != s.have.Load() { // a store waits for all earlier writes
-		s.have.Store(have)
+	if have := uint32(s.robot.Have()); have != s.status.have.Load() { // a store waits for all earlier writes
+		s.status.have.Store(have)
 	}
-	if s.publishSource(); s.config.Sight != nil {
+	if s.status.publishSource(s.robot); s.config.Sight != nil {
 		s.lacks.Publish(s.robot, &s.feed.health)
 	}
-	s.count()
+	s.status.count(&s.counts, s.robot)
 }
 
 // Counts reports whether the robot counts among those that sub matches now: it
@@ -229,17 +219,17 @@ func (s *Session) end() {
 func (s *Session) Counts(sub *Subscription) bool {
 	if sub.OnTicks() {
 		needs := sub.program.Mentioned()&sub.required()&^view.KindNearest.Set() | view.KindPosition.Set()
-		return view.Kinds(s.have.Load()).Has(needs) && sub.wantsRobot(s.config.Robot)
+		return view.Kinds(s.status.have.Load()).Has(needs) && sub.wantsRobot(s.config.Robot)
 	}
-	if !view.Kinds(s.have.Load()).Has(sub.program.Required()) || !sub.wantsRobot(s.config.Robot) {
+	if !view.Kinds(s.status.have.Load()).Has(sub.program.Required()) || !sub.wantsRobot(s.config.Robot) {
 		return false
 	}
 	for _, kind := range [...]view.Kind{view.KindLaser, view.KindSonar} {
-		if view.Kinds(s.have.Load()).Has(kind.Set()) && sub.wantsDevice(kind.String(), "") { // it may be a ranger
+		if view.Kinds(s.status.have.Load()).Has(kind.Set()) && sub.wantsDevice(kind.String(), "") { // it may be a ranger
 			return true
 		}
 	}
-	return slices.ContainsFunc(*s.devices.Load(), func(a player.Addr) bool {
+	return slices.ContainsFunc(*s.status.devices.Load(), func(a player.Addr) bool {
 		return sub.wantsDevice(a.Interf.String(), a.String())
 	})
 }

@@ -44,7 +44,7 @@ func (s *Session) FollowTick(f *proximity.Frame, epoch uint32) {
 		s.config.Unplaced(view.Moment{Epoch: t.epoch, Time: f.Time - t.shift})
 	}
 	if s.leaveTick(); s.counts.failures != failures {
-		s.count()
+		s.status.count(&s.counts, s.robot)
 	}
 	if f.Fleet != nil && s.config.Fleet != nil {
 		s.config.Fleet(f, t.absent)
