@@ -33,7 +33,7 @@ func (c *contributor) setHistories(all []History) {
 		i := slices.IndexFunc(all, func(h History) bool { return h.Value != nil && h.Value.Argument == k.plainID })
 		if i >= 0 && k.tested {
 			k.restore(all[i])
-			c.examiner.session.places.Adopt(&k.claim, &k.value)
+			c.state.places.Adopt(&k.claim, &k.value)
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (t *ticker) contributions() []*contribution {
 
 // ArgumentTraces is Traces for the arguments of fleet functions, of any broker's limits and latches.
 func ArgumentTraces(s *Session) map[string][]Trace {
-	all := maps.Clone(s.parkedTraces)
+	all := maps.Clone(s.arguments.parkedTraces)
 	for _, k := range s.ticker.contributions() {
 		if k.history != nil {
 			all.park(k)
@@ -58,10 +58,10 @@ func ArgumentTraces(s *Session) map[string][]Trace {
 // RestoreArgumentTraces takes the ArgumentTraces of another session of the robot.
 func RestoreArgumentTraces(s *Session, all map[string][]Trace) {
 	for key, traces := range all {
-		s.parkedTraces.put(key, traces)
+		s.arguments.parkedTraces.put(key, traces)
 	}
 	for _, k := range s.ticker.contributions() {
-		if k.history != nil && k.history.servesLimit() && s.parkedTraces.claim(k) {
+		if k.history != nil && k.history.servesLimit() && s.arguments.parkedTraces.claim(k) {
 			k.lack = interruptedWindow
 			s.ticker.reportValues(s.epoch)
 		}
@@ -81,10 +81,10 @@ func ForgetUnusedArguments(s *Session, arguments []condition.Argument) {
 	defer s.end()
 	for _, a := range arguments {
 		id := a.Plain().ID()
-		delete(s.parkedTraces, argumentKey(id))
+		delete(s.arguments.parkedTraces, argumentKey(id))
 		isUsed := func(k *contribution) bool { return k.plainID == id && k.claim.LimitID != 0 }
 		if !slices.ContainsFunc(s.ticker.contributions(), isUsed) {
-			s.places.Remove(id)
+			s.arguments.places.Remove(id)
 		}
 	}
 }

@@ -21,22 +21,22 @@ const (
 // findInPasses tests a reading of a robot with several position devices.
 func (s *Session) findInPasses(a *view.Arrival) {
 	s.findIn(plainPass, a)
-	for base := range s.robot.Positions() {
-		if s.index.snapshot.selectBase == 0 && base != s.robot.Base(nil) {
+	for base := range s.eval.robot.Positions() {
+		if s.index.snapshot.selectBase == 0 && base != s.eval.robot.Base(nil) {
 			continue
 		}
-		if b := s.robot.Rebase(a, base); a.Kind != view.KindPosition || b.IsBase() {
+		if b := s.eval.robot.Rebase(a, base); a.Kind != view.KindPosition || b.IsBase() {
 			s.findIn(base, b)
 		}
 	}
-	s.see(a)
+	s.eval.see(a)
 }
 
 // beginPass makes a reading the one that conditions see.
 func (s *Session) beginPass(pass int, a *view.Arrival) {
-	s.see(a)
+	s.eval.see(a)
 	s.reading++
-	s.results.begin()
+	s.eval.results.begin()
 	s.pass, s.unplaced = pass, false
 	if p := a.Now.Position; p != nil {
 		_, placed := p.World()
@@ -67,17 +67,17 @@ func (s *Session) findWithSelection(pass int, a *view.Arrival) {
 func (s *Session) tests(sub *Subscription, a *view.Arrival) bool {
 	switch {
 	case sub.OnTicks():
-		return a.Kind == view.KindNearest && slices.Equal(sub.Spec.Devices, s.ticker.patterns)
+		return s.eval.testsAtTick(sub, a)
 	case sub.ignoresTopic(a), !sub.wantsArrival(a), s.unplaced && sub.UsesWorldFrame() && !sub.program.Partial():
 		return false
-	case a.HasSeveralScanners() && !s.testsWithScanners(sub, a):
+	case a.HasSeveralScanners() && !s.eval.testsWithScanners(sub, a):
 		return false
 	case s.pass == onlyPass:
 		return true
 	case !sub.program.UsesBase():
 		return s.pass == plainPass
 	}
-	return s.pass == s.robot.Base(sub.wantsDevice)
+	return s.pass == s.eval.robot.Base(sub.wantsDevice)
 }
 
 // countBased adds n to the snapshot's counts that a subscription belongs to.
@@ -103,4 +103,4 @@ func (s *Session) PoseSource() (player.PoseSource, bool) {
 
 // Correction returns the pose of the base's odometry frame in the world frame. It reports
 // false while that is not known.
-func (s *Session) Correction() (player.Transform, bool) { return s.robot.Correction() }
+func (s *Session) Correction() (player.Transform, bool) { return s.eval.robot.Correction() }

@@ -12,11 +12,11 @@ import (
 )
 
 // Sight returns what the robot supplies to conditions.
-func (s *Session) Sight() view.Sight { return s.robot.Sight() }
+func (s *Session) Sight() view.Sight { return s.eval.robot.Sight() }
 
 // Clock returns the robot's time in s, on one clock for all its devices. It reports false
 // before the first reading.
-func (s *Session) Clock() (float64, bool) { return s.robot.Clock() }
+func (s *Session) Clock() (float64, bool) { return s.eval.robot.Clock() }
 
 // Lack returns the first input that a robot does not supply to the condition, or the zero
 // Lack. It looks at no reading, so the condition may have a result all the same. It knows
@@ -172,7 +172,11 @@ func (m *Matcher) NewProbe(sub *Subscription) (*Probe, *protocol.Problem) {
 
 // Uses reports whether the condition reads a device, given the kind of its readings.
 func (s *Session) Uses(sub *Subscription, kind view.Kind, interf, name string) bool {
-	return sub.program.Inputs().Has(kind.Set()) && (sub.wantsOfKind(kind, interf, name) || !s.robot.Selects(kind.Set(), sub.wantsDevice))
+	return s.eval.uses(sub, kind, interf, name)
+}
+
+func (sc *scene) uses(sub *Subscription, kind view.Kind, interf, name string) bool {
+	return sub.program.Inputs().Has(kind.Set()) && (sub.wantsOfKind(kind, interf, name) || !sc.robot.Selects(kind.Set(), sub.wantsDevice))
 }
 
 // Examine returns the input that leaves an installed subscription's result for the robot
@@ -180,5 +184,5 @@ func (s *Session) Uses(sub *Subscription, kind view.Kind, interf, name string) b
 // counts. It reports false if the reading does not test the subscription.
 // silent are the kinds whose readings are outdated. Call it from SessionConfig.Observe.
 func (s *Session) Examine(p *Probe, a *view.Arrival, silent view.Kinds) (condition.Lack, bool) {
-	return s.examiner().examineWith(p.Subscription, a, func(a *view.Arrival) condition.Lack { return s.examiner().lack(p, a, silent) })
+	return s.eval.examiner().examineWith(p.Subscription, a, func(a *view.Arrival) condition.Lack { return s.eval.examiner().lack(p, a, silent) })
 }

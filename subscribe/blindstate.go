@@ -23,18 +23,18 @@ func (m *Matcher) sharedProbe(sub *Subscription) (*Probe, *protocol.Problem) {
 // As in blind messages, an incomplete window does not count.
 func (s *Session) lacksInput(e *entry, a *view.Arrival) bool {
 	sub := e.sub
-	if _, failed := s.Fails(sub); failed || s.isRecovering(e) || s.load.skips(e) {
+	if _, failed := s.Fails(sub); failed || s.eval.isRecovering(e) || s.load.skips(e) {
 		return true
 	}
 	probe := *sub.probe
 	probe.Subscription = sub
 	saved := *a // Examine may reuse the robot's arrival
-	lack, _ := s.Examine(&probe, a, s.silentKinds(sub))
+	lack, _ := s.Examine(&probe, a, s.eval.silentKinds(sub))
 	*a = saved
 	return lack.Cause != "" && lack.Cause != condition.Filling && lack.Cause != condition.NoSample
 }
 
 // silentKinds returns the kinds of which a subscription reads a silent device.
-func (s *Session) silentKinds(sub *Subscription) view.Kinds {
-	return s.robot.SilentKinds(func(kind view.Kind, interf, name string) bool { return s.Uses(sub, kind, interf, name) })
+func (sc *scene) silentKinds(sub *Subscription) view.Kinds {
+	return sc.robot.SilentKinds(func(kind view.Kind, interf, name string) bool { return sc.uses(sub, kind, interf, name) })
 }

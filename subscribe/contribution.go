@@ -46,7 +46,7 @@ func newContribution(a *argument, x *examiner) *contribution {
 	c := &contribution{argument: a, claim: queue.Claim{Argument: a.plainID}}
 	if a.probe != nil && a.probe.temporal() {
 		track := a.probe.tracks[0]
-		c.history = &history{session: x.session, entry: &entry{sub: a.probe.Subscription}, track: track, operators: track.program.Operators()}
+		c.history = &history{eval: x.eval, entry: &entry{sub: a.probe.Subscription}, track: track, operators: track.program.Operators()}
 	}
 	return c
 }
@@ -91,7 +91,7 @@ func (c *contribution) readsAnyDevice() bool {
 
 // take evaluates the argument if a reading at a time in µs tests it, and reports whether it does.
 // The examiner must have the reading.
-func (c *contribution) take(x *examiner, a *view.Arrival, at int64) bool {
+func (c *contribution) take(x *examiner, state *argumentState, a *view.Arrival, at int64) bool {
 	if c.probe == nil {
 		return false
 	}
@@ -108,12 +108,12 @@ func (c *contribution) take(x *examiner, a *view.Arrival, at int64) bool {
 	if c.isSkipped {
 		return false
 	}
-	failures := x.session.counts.failures
+	failures := x.eval.counts.failures
 	if c.history != nil {
 		c.history.sample(a, true)
 	}
-	lack, tested := x.examineWith(c.probe.Subscription, a, func(a *view.Arrival) condition.Lack { return c.evaluate(x, a, at) })
-	if x.session.counts.failures != failures {
+	lack, tested := x.examineWith(c.probe.Subscription, a, func(a *view.Arrival) condition.Lack { return c.evaluate(x, state, a, at) })
+	if x.eval.counts.failures != failures {
 		lack = condition.Lack{Cause: condition.Failed, Of: "the argument of a function over time"}
 	}
 	if tested {
@@ -125,7 +125,7 @@ func (c *contribution) take(x *examiner, a *view.Arrival, at int64) bool {
 
 // evaluate sets the value, or returns what it lacks. With several devices of a kind, a number
 // is the lowest, and a condition is true if it is with any.
-func (c *contribution) evaluate(x *examiner, a *view.Arrival, at int64) condition.Lack {
+func (c *contribution) evaluate(x *examiner, state *argumentState, a *view.Arrival, at int64) condition.Lack {
 	if c.history != nil {
 		if c.history.exceeded != "" {
 			return condition.Lack{Cause: condition.Failed, Of: c.history.exceeded}
@@ -133,12 +133,12 @@ func (c *contribution) evaluate(x *examiner, a *view.Arrival, at int64) conditio
 		if c.history.recovery != nil {
 			return skippedArgument
 		}
-		x.session.env.History = c.history
+		x.eval.env.History = c.history
 	}
 	if lack := x.lack(c.probe, a, 0); lack.Cause != "" {
 		return lack
 	}
-	if poseDoubt := x.session.config.PoseDoubt; poseDoubt != nil && c.probe.UsesWorldFrame() {
+	if poseDoubt := state.poseDoubt; poseDoubt != nil && c.probe.UsesWorldFrame() {
 		if doubt := poseDoubt(); doubt != "" {
 			return condition.Lack{Cause: condition.Failed, Of: doubt}
 		}
@@ -149,7 +149,7 @@ func (c *contribution) evaluate(x *examiner, a *view.Arrival, at int64) conditio
 	}
 	var failure error
 	number := sign * x.lowestValue(c.probe.Subscription, a, func() float64 {
-		number, text, err := c.evaluator.Evaluate(&x.session.machine, &x.session.env)
+		number, text, err := c.evaluator.Evaluate(&x.eval.machine, &x.eval.env)
 		c.value.Text = text
 		if err != nil {
 			failure = err
@@ -162,9 +162,9 @@ func (c *contribution) evaluate(x *examiner, a *view.Arrival, at int64) conditio
 	case math.IsNaN(number):
 		return condition.Lack{Cause: condition.NoValue, Of: "`" + c.Text + "`"}
 	}
-	record := x.session.Inputs()
+	record := x.eval.inputs.Robot.Inputs()
 	c.value.Number = number
-	x.session.places.Take(&c.claim, &c.value, at, takenAt(record, a), record)
+	state.places.Take(&c.claim, &c.value, at, takenAt(record, a), record)
 	return condition.Lack{}
 }
 

@@ -8,6 +8,7 @@ import (
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/eventtime"
 	"callboard/subscribe/internal/health"
+	"callboard/subscribe/internal/queue"
 	"callboard/subscribe/internal/remedy"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
@@ -19,6 +20,9 @@ type contributor struct {
 	robot      *view.Robot
 	examiner   *examiner
 	events     *eventtime.Inputs
+	state      *argumentState
+	load       *workload
+	index      *robotIndex
 	hadReading bool // in an earlier connection
 
 	contributions []*contribution
@@ -29,6 +33,13 @@ type contributor struct {
 	epoch   uint32 // of their readings
 	changes uint64 // of the robot, when their inputs were found
 	time    int64  // µs, of the latest reading; Never before the first
+}
+
+// argumentState is what the arguments of a robot keep while it has no contributor.
+type argumentState struct {
+	places       queue.Places
+	parkedTraces argumentTraces
+	poseDoubt    func() string // see SessionConfig.PoseDoubt
 }
 
 // listing is a contribution as it is reported for one rule's timeouts, or for subscriptions.
@@ -106,7 +117,7 @@ func (c *contributor) follow(wanted []*argument, epoch uint32, timeOf func(float
 		}
 		isOfLimit := a.policy != nil && a.policy.Limits
 		if isOfLimit && k.history != nil {
-			c.examiner.session.parkedTraces.claim(k)
+			c.state.parkedTraces.claim(k)
 		}
 		if isOfLimit && a.Type == condition.BoolArgument && k.claim.LimitID == 0 {
 			k.claim.LimitID = a.id
@@ -118,7 +129,7 @@ func (c *contributor) follow(wanted []*argument, epoch uint32, timeOf func(float
 	}
 	for _, k := range old {
 		if k.history != nil {
-			c.examiner.session.parkedTraces.park(k)
+			c.state.parkedTraces.park(k)
 		}
 		k.reset()
 	}
@@ -201,9 +212,9 @@ func (c *contributor) evaluate(all []*contribution, a *view.Arrival, at int64) (
 	c.time = max(c.time, at)
 	c.examiner.take(a)
 	for _, k := range all {
-		tested = k.take(c.examiner, a, at) || tested
-		if s := c.examiner.session; s.load.isLapDue() && !c.servesRule(k) {
-			s.load.charge(s.index.snapshot.usersOf(k.argument))
+		tested = k.take(c.examiner, c.state, a, at) || tested
+		if c.load.isLapDue() && !c.servesRule(k) {
+			c.load.charge(c.index.snapshot.usersOf(k.argument))
 		}
 	}
 	return tested
@@ -260,7 +271,7 @@ func (c *contributor) values() *proximity.Values {
 		return nil
 	}
 	c.reported = len(c.contributions) > 0 // an empty list withdraws the earlier values
-	isNew := !c.hadReading && c.robot.Have() == 0 && c.examiner.session.places.IsEmpty()
+	isNew := !c.hadReading && c.robot.Have() == 0 && c.state.places.IsEmpty()
 	values := &proximity.Values{New: isNew, List: make([]proximity.Value, len(c.listings)), Timed: true}
 	if c.time != proximity.Never {
 		values.Time = c.time

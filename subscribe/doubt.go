@@ -33,18 +33,18 @@ func (h *history) termsFor(operator int, x float64) *condition.Terms {
 	if terms := h.track.terms.Load(); terms != nil {
 		return terms
 	}
-	s := h.session
-	if h.lateTerms != nil || s.config.Sight == nil || !h.isOfCondition() {
+	eval := h.eval
+	if h.lateTerms != nil || eval.lacks.Notify == nil || !h.isOfCondition() {
 		return h.lateTerms
 	}
 	needs := h.track.program.Needs()
 	mayBeInvalid := math.IsNaN(x)
 	for i := range needs {
-		isSampled := h.operators[operator].Kinds.Has(needs[i].Kind.Set()) && s.env.Have.Has(needs[i].Kind.Set())
-		mayBeInvalid = mayBeInvalid || isSampled && needs[i].Check(&s.env.State) == view.Invalid
+		isSampled := h.operators[operator].Kinds.Has(needs[i].Kind.Set()) && eval.env.Have.Has(needs[i].Kind.Set())
+		mayBeInvalid = mayBeInvalid || isSampled && needs[i].Check(&eval.env.State) == view.Invalid
 	}
 	if mayBeInvalid {
-		if probe, problem := s.matcher.sharedProbe(h.entry.sub); problem == nil {
+		if probe, problem := eval.matcher.sharedProbe(h.entry.sub); problem == nil {
 			h.lateTerms = probe.Terms
 		}
 	}
@@ -69,9 +69,9 @@ func (h *history) invalidSample() condition.Lack {
 
 // noteValidity examines the sample x that an operator has just taken.
 func (h *history) noteValidity(terms *condition.Terms, operator int, s *series, t, x float64) {
-	session := h.session
-	session.examiner().begin(h.entry.sub)
-	l := terms.SampleLack(&session.machine, &session.env, h.operators, operator)
+	eval := h.eval
+	eval.examiner().begin(h.entry.sub)
+	l := terms.SampleLack(&eval.machine, &eval.env, h.operators, operator)
 	w := &h.operators[operator].Window
 	decidedByOne := w.Function == temporal.Once || w.Function == temporal.Historically
 	if l.Cause == "" {

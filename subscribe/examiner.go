@@ -10,7 +10,7 @@ import (
 
 // examiner finds what a condition lacks on all the devices of a session's robot.
 type examiner struct {
-	session *Session
+	eval    *evaluator
 	sub     *Subscription
 	sight   view.Sight // of the current robot, also during a tick
 	changes uint64     // of the robot when sight was taken
@@ -21,17 +21,17 @@ type examiner struct {
 	text        []byte       // of a gauge's value
 }
 
-func (s *Session) examiner() *examiner {
-	if s.env.Devices == nil {
-		s.env.Devices = &examiner{session: s}
+func (v *evaluator) examiner() *examiner {
+	if v.env.Devices == nil {
+		v.env.Devices = &examiner{eval: v}
 	}
-	return s.env.Devices.(*examiner)
+	return v.env.Devices.(*examiner)
 }
 
 // begin starts work on a subscription. It returns the kinds of its inputs for which one reading
 // does not describe the robot.
 func (x *examiner) begin(sub *Subscription) view.Kinds {
-	robot := cmp.Or(x.session.ahead, x.session.robot)
+	robot := cmp.Or(x.eval.ahead, x.eval.robot)
 	x.sub = sub
 	x.proving = false
 	if x.changes != robot.Changes() {
@@ -46,7 +46,7 @@ func (x *examiner) begin(sub *Subscription) view.Kinds {
 }
 
 // NameOf implements condition.Devices.
-func (x *examiner) NameOf(k view.Kind) string { return x.session.robot.NameOf(&x.session.env.State, k) }
+func (x *examiner) NameOf(k view.Kind) string { return x.eval.robot.NameOf(&x.eval.env.State, k) }
 
 // Covers implements condition.Devices.
 func (x *examiner) Covers(n *condition.Need) bool {
@@ -57,7 +57,7 @@ func (x *examiner) Covers(n *condition.Need) bool {
 		if d.Kind != n.Kind.String() || !d.Directions.Cover(&n.Need) || !x.sub.NeedsDevice(x.sight, d) {
 			continue
 		}
-		x.session.robot.Substitute(&x.other, n.Kind, d.Name)
+		x.eval.robot.Substitute(&x.other, n.Kind, d.Name)
 		if !x.other.Have.Has(n.Kind.Set()) || n.Check(&x.other.Now) != view.Elsewhere {
 			return true
 		}
@@ -68,29 +68,29 @@ func (x *examiner) Covers(n *condition.Need) bool {
 // lack returns the first lack on any needed device, unless another proves the condition true.
 // The session's Env must have the arrival.
 func (x *examiner) lack(p *Probe, a *view.Arrival, silent view.Kinds) (l condition.Lack) {
-	s := x.session
+	eval := x.eval
 	operators := p.program.Operators()
 	several := x.begin(p.Subscription)
 	if several == 0 {
-		return p.Terms.Lack(&s.machine, &s.env, operators, silent)
+		return p.Terms.Lack(&eval.machine, &eval.env, operators, silent)
 	}
 	x.combination = *a
 	x.anyCombination(several, nil, func(unread *view.Source) bool {
-		l = p.Terms.Lack(&s.machine, &s.env, operators, silent)
+		l = p.Terms.Lack(&eval.machine, &eval.env, operators, silent)
 		if unread != nil && l == (condition.Lack{Cause: condition.NoReading, Of: unread.Kind}) {
 			l = unreadLack(x.sight, *unread)
 		}
 		return l.Cause != ""
 	})
-	s.see(a)
+	eval.see(a)
 	if l.Cause == "" {
 		return l
 	}
-	defer s.see(a)
+	defer eval.see(a)
 	x.proving = true
-	proves := func(*view.Source) bool { return p.Terms.Proves(&s.machine, &s.env, operators, silent) }
+	proves := func(*view.Source) bool { return p.Terms.Proves(&eval.machine, &eval.env, operators, silent) }
 	// A combination that the matcher has not tested must not end the blindness.
-	mayHold := !p.stateful() || s.IsTrue(p.Subscription)
+	mayHold := !p.stateful() || eval.isTrue(p.Subscription)
 	if proves(nil) || mayHold && x.anyCombination(several, nil, proves) {
 		return condition.Lack{}
 	}
@@ -101,7 +101,7 @@ func (x *examiner) lack(p *Probe, a *view.Arrival, silent view.Kinds) (l conditi
 // reports true. test gets a device of the combination that has no reading, or nil.
 func (x *examiner) anyCombination(kinds view.Kinds, unread *view.Source, test func(unread *view.Source) bool) bool {
 	if kinds == 0 {
-		x.session.see(&x.combination)
+		x.eval.see(&x.combination)
 		return test(unread)
 	}
 	kind := view.Kind(bits.TrailingZeros32(uint32(kinds)))
@@ -113,7 +113,7 @@ func (x *examiner) anyCombination(kinds view.Kinds, unread *view.Source, test fu
 			continue
 		}
 		needed = true
-		x.session.robot.Substitute(&x.combination, kind, d.Name)
+		x.eval.robot.Substitute(&x.combination, kind, d.Name)
 		if d.Read || unread != nil {
 			d = unread
 		}
@@ -125,39 +125,39 @@ func (x *examiner) anyCombination(kinds view.Kinds, unread *view.Source, test fu
 }
 
 // take makes a reading the one that is examined.
-func (x *examiner) take(a *view.Arrival) { x.session.see(a) }
+func (x *examiner) take(a *view.Arrival) { x.eval.see(a) }
 
 // examineWith calls examine while the Env has the subscription's base and history.
 func (x *examiner) examineWith(sub *Subscription, a *view.Arrival, examine func(*view.Arrival) condition.Lack) (condition.Lack, bool) {
-	s := x.session
+	eval := x.eval
 	switch named := sub.Kinds(); {
 	case sub.OnTicks():
-		if !s.tests(sub, a) {
+		if !eval.testsAtTick(sub, a) {
 			return condition.Lack{}, false
 		}
 	case sub.ignoresTopic(a), a.Kind == view.KindNearest, named != 0 && !named.Has(a.Kind.Set()), !sub.wantsArrival(a):
 		return condition.Lack{}, false
-	case sub.program.UsesBase() && s.robot.Positions() > 1:
-		if a = s.robot.Rebase(a, s.robot.Base(sub.wantsDevice)); a.Kind == view.KindPosition && !a.IsBase() {
+	case sub.program.UsesBase() && eval.robot.Positions() > 1:
+		if a = eval.robot.Rebase(a, eval.robot.Base(sub.wantsDevice)); a.Kind == view.KindPosition && !a.IsBase() {
 			return condition.Lack{}, false
 		}
-		s.see(a)
-		defer func() { s.see(s.robot.Last(a.Device.Addr)) }()
+		eval.see(a)
+		defer func() { eval.see(eval.robot.Last(a.Device.Addr)) }()
 	}
-	s.seeAs(sub, a)
-	if FacesElsewhere(sub.program, a, &s.env.State) {
+	eval.seeAs(sub, a)
+	if FacesElsewhere(sub.program, a, &eval.env.State) {
 		return condition.Lack{}, false
 	}
-	s.env.History = nil
+	eval.env.History = nil
 	if sub.program.Operators() != nil {
-		for _, h := range s.histories {
+		for _, h := range eval.histories {
 			if h.entry.sub != sub || h.track.program.Text() != sub.program.Text() {
 				continue
 			}
 			if h.exceeded != "" {
 				return condition.Lack{Cause: condition.Failed, Of: h.exceeded}, true
 			}
-			s.env.History = h
+			eval.env.History = h
 		}
 	}
 	return examine(a), true

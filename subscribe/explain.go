@@ -68,22 +68,22 @@ func (s *Session) Explain(x *Explainer, isOverdue func() bool) Explanation {
 		}
 		return condition.Lack{}
 	}
-	devices := s.robot.Reporting()
+	devices := s.eval.robot.Reporting()
 	for _, d := range devices {
-		a := s.robot.Last(d.Addr)
-		s.see(a)
+		a := s.eval.robot.Last(d.Addr)
+		s.eval.see(a)
 		if !x.sub.OnTicks() {
-			s.examiner().examineWith(x.sub, a, explain)
+			s.eval.examiner().examineWith(x.sub, a, explain)
 		}
 	}
 	if best != nil {
 		return *best
 	}
 	if len(devices) == 0 {
-		s.see(&view.Arrival{Device: noDevice})
+		s.eval.see(&view.Arrival{Device: noDevice})
 	}
 	if x.sub.OnTicks() && s.ticker != nil {
-		s.ticker.lend(&s.env)
+		s.ticker.lend(&s.eval.env)
 	}
 	return s.explainSeen(x, isOverdue)
 }
@@ -101,11 +101,11 @@ func rankOf(value *bool) int {
 
 // explainSeen explains the reading that the Env has.
 func (s *Session) explainSeen(x *Explainer, isOverdue func() bool) Explanation {
-	s.examiner().begin(x.sub)
-	s.env.History = s.historyLike(x.sub)
-	sight := s.robot.Sight()
+	s.eval.examiner().begin(x.sub)
+	s.eval.env.History = s.eval.historyLike(&s.load, x.sub)
+	sight := s.eval.robot.Sight()
 	sight.Devices = slices.Clone(sight.Devices)
-	silent := s.silentKinds(x.sub)
+	silent := s.eval.silentKinds(x.sub)
 	if x.hasCurrentInputs {
 		silent = 0
 		for i := range sight.Devices {
@@ -113,7 +113,7 @@ func (s *Session) explainSeen(x *Explainer, isOverdue func() bool) Explanation {
 			sight.Devices[i].Stale = false
 		}
 	}
-	result := x.terms.Explain(&s.machine, &s.env, silent, func(kinds view.Kinds) condition.Lack {
+	result := x.terms.Explain(&s.eval.machine, &s.eval.env, silent, func(kinds view.Kinds) condition.Lack {
 		if isOverdue() {
 			return condition.Lack{Cause: condition.Failed, Of: "the other terms have used up the time for an explanation"}
 		}
@@ -127,11 +127,11 @@ func (s *Session) explainSeen(x *Explainer, isOverdue func() bool) Explanation {
 }
 
 // historyLike returns the complete history of a subscription, or else of an equal one, or nil.
-func (s *Session) historyLike(sub *Subscription) (found condition.History) {
-	for _, h := range s.histories {
+func (v *evaluator) historyLike(load *workload, sub *Subscription) (found condition.History) {
+	for _, h := range v.histories {
 		other := h.entry.sub
 		isEqual := h.track.program.Text() == sub.program.Text() && slices.Equal(other.Spec.Devices, sub.Spec.Devices)
-		isComplete := h.exceeded == "" && h.recovery == nil && !s.load.skips(h.entry)
+		isComplete := h.exceeded == "" && h.recovery == nil && !load.skips(h.entry)
 		if isEqual && isComplete && (found == nil || other == sub) {
 			found = h
 		}
@@ -170,7 +170,7 @@ func (s *Subscription) selectionLack(sight view.Sight) condition.Lack {
 // describeTerm adds where a term's value comes from.
 func (s *Session) describeTerm(term condition.Term) Term {
 	described := Term{Term: term}
-	hasNoWindow := s.env.History == nil && (term.Lack.Cause == condition.Filling || term.Lack.Cause == condition.NoSample)
+	hasNoWindow := s.eval.env.History == nil && (term.Lack.Cause == condition.Filling || term.Lack.Cause == condition.NoSample)
 	hasNoTick := term.Lack == condition.Lack{Cause: condition.NoReading, Of: view.KindNearest.String()}
 	isFollowed := s.ticker != nil && s.ticker.selected
 	hasNoArgument := term.Lack.Cause == condition.OtherRobot && slices.ContainsFunc(term.FleetCalls, s.lacksArgumentOf)
@@ -186,7 +186,7 @@ func (s *Session) describeTerm(term condition.Term) Term {
 		if inputs != kind.Set() {
 			continue
 		}
-		if in := s.Inputs().Find(s.robot.NameOf(&s.env.State, kind)); in != nil && s.env.Have.Has(inputs) {
+		if in := s.Inputs().Find(s.eval.robot.NameOf(&s.eval.env.State, kind)); in != nil && s.eval.env.Have.Has(inputs) {
 			described.Device = in.Name
 			described.Age = s.Inputs().Age(in)
 		}
@@ -204,8 +204,8 @@ func (s *Session) lacksArgumentOf(call *condition.FleetCall) bool {
 // that is current and has a velocity.
 func (s *Session) BaseReading() (view.Position, bool) {
 	velocityNeed, _ := view.FieldNeed(view.KindPosition, "speed")
-	for _, d := range s.robot.Reporting() {
-		a := s.robot.Last(d.Addr)
+	for _, d := range s.eval.robot.Reporting() {
+		a := s.eval.robot.Last(d.Addr)
 		if !a.IsBase() || velocityNeed.Check(&a.Now) != view.Valid {
 			continue
 		}

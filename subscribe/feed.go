@@ -17,8 +17,7 @@ type feed struct {
 	parking  posereport.Parking
 	health   health.Inputs
 
-	recalling     bool // see Session.Recall
-	repeatsEvents bool // the readings under test are recalled ones
+	recalling bool // see Session.Recall
 }
 
 func newFeed(s *Session) *feed {
@@ -35,7 +34,8 @@ func newFeed(s *Session) *feed {
 // They belong to one goroutine from then on.
 func (s *Session) Precede(next *Session) {
 	s.feed = next.feed
-	s.robot = next.feed.robot
+	s.eval.robot = next.feed.robot
+	s.eval.inputs = &s.feed.health
 	s.retester.events = &s.feed.health.Events
 	s.feed.health.IsSupplied = s.feed.health.IsSupplied || s.config.Sight != nil
 	s.feed.sessions = slices.Insert(s.feed.sessions, 0, s)
@@ -48,7 +48,7 @@ func (s *Session) Succeed(ended *Session) { s.feed.robot.Succeed(ended.feed.robo
 // Close ends a session that precedes another, and frees its history. It reports no states.
 func (s *Session) Close() {
 	s.feed.sessions = slices.DeleteFunc(s.feed.sessions, func(other *Session) bool { return other == s })
-	for _, h := range s.histories {
+	for _, h := range s.eval.histories {
 		h.release()
 	}
 }
@@ -133,7 +133,7 @@ func (s *Session) examineAgain(device player.Addr) {
 	if s.ticker != nil {
 		s.ticker.evaluateAgain(device, s.epoch)
 	}
-	a := s.robot.Last(device)
+	a := s.eval.robot.Last(device)
 	if a == nil || s.blind || s.config.Retested == nil {
 		return
 	}
@@ -141,7 +141,7 @@ func (s *Session) examineAgain(device player.Addr) {
 	if in := events.Named(a.Name); in != nil {
 		a = s.retester.arrivalAt(in, in.Time()+events.Age(in, events.Now()))
 	}
-	s.see(a)
+	s.eval.see(a)
 	s.config.Retested(a)
 }
 

@@ -63,10 +63,10 @@ func (r *firstRound) end() {
 // completeValues evaluates selections on a device's latest reading, beside those that the other devices have now.
 func (s *Session) completeValues(device player.Addr, all []incompleteMatch) {
 	for _, incomplete := range all {
-		if a := s.robot.Last(device); a != nil {
+		if a := s.eval.robot.Last(device); a != nil {
 			s.load.startLap()
-			s.see(a)
-			incomplete.match.Values = s.values(incomplete.entry, a)
+			s.eval.see(a)
+			incomplete.match.Values = s.eval.values(&s.load, s.ticker, incomplete.entry, a)
 		}
 	}
 }

@@ -69,10 +69,10 @@ func (g *Gauge) Warnings() []string { return (&Subscription{program: g.value}).W
 // is NaN if it is unknown.
 func (s *Session) ExamineGauge(g *Gauge, a *view.Arrival) (value float64, lack condition.Lack, tested bool) {
 	value = math.NaN()
-	lack, tested = s.examiner().examineWith(g.Subscription, a, func(a *view.Arrival) condition.Lack {
-		lack := s.examiner().lack(g.Probe, a, 0)
+	lack, tested = s.eval.examiner().examineWith(g.Subscription, a, func(a *view.Arrival) condition.Lack {
+		lack := s.eval.examiner().lack(g.Probe, a, 0)
 		if lack.Cause == "" {
-			value = s.examiner().lowestValue(g.Subscription, a, func() float64 { return s.examiner().evaluateNumber(g.value) })
+			value = s.eval.examiner().lowestValue(g.Subscription, a, func() float64 { return s.eval.examiner().evaluateNumber(g.value) })
 		}
 		return lack
 	})
@@ -80,14 +80,14 @@ func (s *Session) ExamineGauge(g *Gauge, a *view.Arrival) (value float64, lack c
 }
 
 func (x *examiner) lowestValue(sub *Subscription, a *view.Arrival, evaluate func() float64) float64 {
-	s := x.session
+	eval := x.eval
 	several := x.begin(sub)
 	if several == 0 {
 		return evaluate()
 	}
-	defer s.see(a)
+	defer eval.see(a)
 	isElsewhere := func(n condition.Need) bool {
-		return s.env.Have.Has(n.Kind.Set()) && n.Check(&s.env.State) == view.Elsewhere
+		return eval.env.Have.Has(n.Kind.Set()) && n.Check(&eval.env.State) == view.Elsewhere
 	}
 	lowest := math.NaN()
 	x.combination = *a
@@ -108,7 +108,7 @@ var infinityText = string(view.AppendFloat(nil, math.Inf(1)))
 
 // evaluateNumber returns NaN if the evaluation fails, which the gauge's condition reports.
 func (x *examiner) evaluateNumber(p *condition.Program) float64 {
-	x.text, _ = p.AppendValue(x.text[:0], &x.session.machine, &x.session.env)
+	x.text, _ = p.AppendValue(x.text[:0], &x.eval.machine, &x.eval.env)
 	if string(x.text) == infinityText {
 		return math.Inf(1)
 	}

@@ -21,7 +21,7 @@ const (
 
 // history is what one robot remembers for a track.
 type history struct {
-	session   *Session
+	eval      *evaluator
 	entry     *entry
 	track     *track
 	operators []condition.Operator
@@ -104,8 +104,8 @@ func (h *history) time(devices []deviceID, e *condition.Env) float64 {
 func (h *history) devices(dst []deviceID, operator int, e *condition.Env) []deviceID {
 	for left := h.operators[operator].Kinds &^ view.KindTopic.Set(); left != 0; left &= left - 1 {
 		kind := view.Kind(bits.TrailingZeros32(uint32(left)))
-		if d := h.session.robot.Source(&e.State, kind); d != nil {
-			if (h.session.robot.Several() & scanKinds).Has(kind.Set()) {
+		if d := h.eval.robot.Source(&e.State, kind); d != nil {
+			if (h.eval.robot.Several() & scanKinds).Has(kind.Set()) {
 				d = cmp.Or(answeringScanner(&h.operators[operator], &e.State, kind, d), d)
 			}
 			dst = append(dst, deviceID{d.Interf, d.Index})
@@ -147,7 +147,7 @@ func (h *history) add(operator int, x, y float64) {
 		return
 	}
 	var room [4]deviceID
-	e := &h.session.env
+	e := &h.eval.env
 	devices, w := h.devices(room[:0], operator, e), h.operators[operator].Window
 	s, t := h.open(operator, devices), h.time(devices, e)
 	if s != nil && w.Near > 0 && s.sampled == nil && !s.Started() {
@@ -174,27 +174,27 @@ func (h *history) add(operator int, x, y float64) {
 // memory, so that it fails before it starves the others.
 func (h *history) Reserve(bytes int) bool {
 	own, all := h.charge(int64(bytes))
-	limit, of := h.session.matcher.historyLimit, "all subscriptions"
+	limit, of := h.eval.matcher.historyLimit, "all subscriptions"
 	switch {
 	case h.bytes > condition.MaxHistory:
 		limit, of = condition.MaxHistory, "one expression on one robot"
 	case own > limit/2:
 		limit, of = limit/2, "one expression on all robots"
-	case h.session.historyBytes > maxRobotHistory:
+	case h.eval.historyBytes > maxRobotHistory:
 		limit, of = maxRobotHistory, "all subscriptions on one robot"
 	case all <= limit:
 		return true
 	}
 	h.exceeded = fmt.Sprintf("history exceeds the limit of %d KiB for %s, so the expression is false or null for robot %q, and perhaps others: "+
-		"use a shorter window or fewer robots", limit>>10, of, h.session.config.Robot)
+		"use a shorter window or fewer robots", limit>>10, of, h.eval.env.Robot)
 	return false
 }
 
 // charge counts memory, and returns the totals of the track and the matcher.
 func (h *history) charge(bytes int64) (own, all int64) {
 	h.bytes += bytes
-	h.session.historyBytes += bytes
-	return h.track.bytes.Add(bytes), h.session.matcher.historyBytes.Add(bytes)
+	h.eval.historyBytes += bytes
+	return h.track.bytes.Add(bytes), h.eval.matcher.historyBytes.Add(bytes)
 }
 
 // release drops all samples.

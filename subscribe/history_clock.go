@@ -26,7 +26,7 @@ type seriesClock struct {
 
 // clockOf returns the present clock of a series on some devices.
 func (h *history) clockOf(devices []deviceID) seriesClock {
-	record := h.session.Inputs()
+	record := h.eval.inputs.Robot.Inputs()
 	seconds, _ := record.Clock()
 	clock := seriesClock{now: temporal.Micros(seconds - h.offsetOf(devices))}
 	clock.isPaced = record.Live && record.Server == input.RealServer
@@ -48,7 +48,7 @@ func (f *feed) followClocks(isReset bool) {
 		if s.config.Need == nil { // it tests no rules
 			continue
 		}
-		for _, h := range s.histories {
+		for _, h := range s.eval.histories {
 			h.followClock(isReset)
 		}
 	}

@@ -30,7 +30,7 @@ type Series struct {
 // Histories returns the state of all temporal expressions and arguments of fleet functions. Call it
 // right after Policies: it describes the same version.
 func (s *Session) Histories() (all []History) {
-	for _, h := range s.histories {
+	for _, h := range s.eval.histories {
 		all = append(all, History{Key: h.entry.key, ID: h.entry.sub.Spec.ID, Text: h.track.program.Text(), Exceeded: h.exceeded, Series: h.save(), Recovering: h.recovery != nil})
 	}
 	if s.ticker != nil {
@@ -57,7 +57,7 @@ func (s *Session) SetHistories(all []History) {
 	s.begin()
 	defer s.end()
 	s.retester.invalidate()
-	for _, h := range s.histories {
+	for _, h := range s.eval.histories {
 		h.release()
 	}
 	type name struct {
@@ -68,7 +68,7 @@ func (s *Session) SetHistories(all []History) {
 	for _, h := range all {
 		saved[name{h.Key, h.ID, h.Text}] = h
 	}
-	for _, h := range s.histories {
+	for _, h := range s.eval.histories {
 		h.replace(saved[name{h.entry.key, h.entry.sub.Spec.ID, h.track.program.Text()}])
 	}
 	if t := s.ticker; t != nil {

@@ -35,7 +35,7 @@ func (p *Probe) MarkLimit(limits bool) {
 
 // Traces returns the traces of a session's limits and latches, by expression.
 func Traces(s *Session) (all map[string][]Trace) {
-	for _, h := range s.histories {
+	for _, h := range s.eval.histories {
 		if traces := h.traces(); traces != nil {
 			if all == nil {
 				all = map[string][]Trace{}
@@ -51,7 +51,7 @@ func Traces(s *Session) (all map[string][]Trace) {
 func RestoreTraces(s *Session, all map[string][]Trace) (outdated []*Subscription) {
 	s.begin()
 	defer s.end()
-	for _, h := range s.histories {
+	for _, h := range s.eval.histories {
 		if h.inherit(all[h.traceKey()]) {
 			outdated = append(outdated, h.entry.sub)
 			s.retester.invalidate()

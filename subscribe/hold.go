@@ -12,7 +12,7 @@ func (h *history) offsetOf(devices []deviceID) float64 {
 	if len(devices) == 0 {
 		return 0
 	}
-	return h.session.robot.Offset(player.Addr{Interf: devices[0].interf, Index: devices[0].index})
+	return h.eval.robot.Offset(player.Addr{Interf: devices[0].interf, Index: devices[0].index})
 }
 
 // hold lets the latest sample of a series stand until a time of the robot's clock, in s.
@@ -36,16 +36,16 @@ func (h *history) hold(operator int, s *series, until float64) {
 
 // resample samples the held operators whose arguments have changed, as those with a window of their own can.
 func (h *history) resample() {
-	session := h.session
+	eval := h.eval
 	for i := 1; i < len(h.series); i++ {
 		var room [4]deviceID
 		o := &h.operators[i]
-		s := h.find(i, h.devices(room[:0], i, &session.env))
-		session.env.History = h
-		if s == nil || !s.isHeld || !o.Ready(&session.env) {
+		s := h.find(i, h.devices(room[:0], i, &eval.env))
+		eval.env.History = h
+		if s == nil || !s.isHeld || !o.Ready(&eval.env) {
 			continue
 		}
-		x, y, _ := o.Sample(&session.machine, &session.env)
+		x, y, _ := o.Sample(&eval.machine, &eval.env)
 		if s.latest != sampleBits(x, y) {
 			h.add(i, x, y)
 		}

@@ -34,15 +34,15 @@ func (s *Session) primeEntries(first uint64, wanted func(*entry) bool) {
 	if len(fresh) == 0 {
 		return
 	}
-	devices := s.robot.Reporting()
+	devices := s.eval.robot.Reporting()
 	due := map[*player.Device][]found{}
 	for _, n := range slices.Sorted(maps.Keys(fresh)) {
 		s.prime(fresh[n], devices, due)
 	}
 	for _, d := range devices {
 		if s.found = due[d]; len(s.found) > 0 {
-			a := s.robot.Last(d.Addr)
-			s.see(a)
+			a := s.eval.robot.Last(d.Addr)
+			s.eval.see(a)
 			s.emit(a)
 		}
 	}
@@ -66,20 +66,20 @@ func (s *Session) prime(e *entry, devices []*player.Device, due map[*player.Devi
 	var decisive *player.Device
 	holds := false
 	for _, d := range devices {
-		a, truth := s.retest(e, s.robot.Last(d.Addr))
+		a, truth := s.retest(e, s.eval.robot.Last(d.Addr))
 		switch {
 		case a == nil:
 		case !e.sub.stateful():
 			report(a, truth)
 		case truth:
-			s.judge(e.sub, s.policies.state(e), a, true)
+			s.eval.judge(e.sub, s.policies.state(e), a, true)
 			decisive, holds = d, true
 		case !holds:
 			decisive = d
 		}
 	}
 	if decisive != nil {
-		report(s.retest(e, s.robot.Last(decisive.Addr)))
+		report(s.retest(e, s.eval.robot.Last(decisive.Addr)))
 	}
 }
 
@@ -89,18 +89,18 @@ func (s *Session) retest(e *entry, a *view.Arrival) (tested *view.Arrival, truth
 	if named := e.sub.Kinds(); named != 0 && !named.Has(a.Kind.Set()) {
 		return nil, false
 	}
-	if e.sub.program.UsesBase() && s.robot.Positions() > 1 {
-		if a = s.robot.Rebase(a, s.robot.Base(e.sub.wantsDevice)); a.Kind == view.KindPosition && !a.IsBase() {
+	if e.sub.program.UsesBase() && s.eval.robot.Positions() > 1 {
+		if a = s.eval.robot.Rebase(a, s.eval.robot.Base(e.sub.wantsDevice)); a.Kind == view.KindPosition && !a.IsBase() {
 			return nil, false
 		}
 	}
-	s.selectScanners(a, e.sub.scannerPatterns())
+	s.eval.selectScanners(a, e.sub.scannerPatterns())
 	if s.beginPass(onlyPass, a); !s.tests(e.sub, a) {
 		return nil, false
 	}
-	r := s.verdict(e)
+	r := s.eval.verdict(e)
 	if r.failed {
-		s.failed(e, s.counts.err.Error())
+		s.eval.failed(e, s.eval.counts.err.Error())
 	}
 	return a, r.truth
 }

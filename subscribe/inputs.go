@@ -28,22 +28,22 @@ func (s *Subscription) InputKinds() (kinds []view.Kind) {
 func (s *Session) Review(now float64) {
 	s.Inputs().Advance(now)
 	s.Wait(now)
-	if s.robot.Devices() == 0 && s.by == nil {
+	if s.eval.robot.Devices() == 0 && s.by == nil {
 		s.begin() // nothing else makes a robot that has never been up follow the demand for poses
 	}
 	s.feed.health.Review(now)
 	if t := s.ticker; t != nil {
 		t.review(s.epoch)
-		noteFleetLacks(&s.lacks, s.demand, t)
+		noteFleetLacks(&s.eval.lacks, s.demand, t)
 	}
-	for _, h := range s.histories {
+	for _, h := range s.eval.histories {
 		if lack := h.invalidSample(); lack.Cause != "" {
-			s.lacks.Windows.Note(h.entry.sub.Digest(), lack)
+			s.eval.lacks.Windows.Note(h.entry.sub.Digest(), lack)
 		}
 	}
-	s.lacks.Settle(now)
+	s.eval.lacks.Settle(now)
 	if s.config.Sight != nil {
-		s.lacks.Publish(s.robot, &s.feed.health)
+		s.eval.lacks.Publish(s.eval.robot, &s.feed.health)
 	}
 }
 

@@ -47,12 +47,12 @@ func (s *Session) emit(a *view.Arrival) { s.emitFound(a, false) }
 
 // emitBlind hands over states that have ended because an input is gone, with an earlier reading.
 func (s *Session) emitBlind(a *view.Arrival) {
-	s.see(a)
+	s.eval.see(a)
 	s.emitFound(a, true)
 }
 
 func (s *Session) emitFound(a *view.Arrival, inputLost bool) {
-	if s.mute {
+	if s.eval.mute {
 		return
 	}
 	slices.SortFunc(s.found, func(x, y found) int {
@@ -146,47 +146,47 @@ func (s *Session) content(f found, a *view.Arrival, inputLost bool) Match {
 	case spec.Messages:
 		m.Values = protocol.NoValues
 	case len(f.entry.sub.selected) > 0:
-		m.Values = s.values(f.entry, a)
+		m.Values = s.eval.values(&s.load, s.ticker, f.entry, a)
 	}
 	return m
 }
 
 // values evaluates what a subscription selects.
-func (s *Session) values(e *entry, a *view.Arrival) []byte {
-	s.seeAs(e.sub, a)
-	if s.ahead != nil && s.ticker.matchedWith[e] != nil {
-		s.see(s.ticker.matchedWith[e])
-		defer s.see(a)
+func (v *evaluator) values(load *workload, t *ticker, e *entry, a *view.Arrival) []byte {
+	v.seeAs(e.sub, a)
+	if v.ahead != nil && t.matchedWith[e] != nil {
+		v.see(t.matchedWith[e])
+		defer v.see(a)
 	}
-	b := append(s.buffer[:0], '{')
+	b := append(v.buffer[:0], '{')
 	for i, sel := range e.sub.selected {
 		if i > 0 {
 			b = append(b, ',')
 		}
 		b = view.AppendString(b, sel.name)
 		b = append(b, ':')
-		if s.load.skips(e) {
+		if load.skips(e) {
 			b = append(b, "null"...)
 			continue
 		}
-		rebased := s.ahead == nil && s.robot.Positions() > 1 && (sel.program.UsesBase() || e.sub.program.UsesBase())
+		rebased := v.ahead == nil && v.robot.Positions() > 1 && (sel.program.UsesBase() || e.sub.program.UsesBase())
 		if rebased {
-			s.see(s.robot.Rebase(a, s.robot.Base(e.sub.wantsDevice)))
+			v.see(v.robot.Rebase(a, v.robot.Base(e.sub.wantsDevice)))
 		}
-		s.recall(e, sel.program)
-		if sel.program.UsesProximity() && s.ticker != nil {
-			s.ticker.lend(&s.env)
+		v.recall(e, sel.program)
+		if sel.program.UsesProximity() && t != nil {
+			t.lend(&v.env)
 		}
 		var err error
-		if b, err = sel.program.AppendValue(b, &s.machine, &s.env); err != nil {
-			s.counts.failures++
-			s.failed(e, "select "+sel.name+": "+err.Error())
+		if b, err = sel.program.AppendValue(b, &v.machine, &v.env); err != nil {
+			v.counts.failures++
+			v.failed(e, "select "+sel.name+": "+err.Error())
 		}
 		if rebased {
-			s.see(a)
+			v.see(a)
 		}
-		s.load.lapEntry(e)
+		load.lapEntry(e)
 	}
-	s.buffer = append(b, '}')
-	return slices.Clone(protocol.Seal(s.buffer))
+	v.buffer = append(b, '}')
+	return slices.Clone(protocol.Seal(v.buffer))
 }

@@ -43,7 +43,7 @@ func TestMessages(t *testing.T) {
 	m.Install(1, one(protocol.Subscription{ID: "all", Condition: "position.x == 2"}))
 	send(2)
 	send(3)
-	if a := r2.robot.Last(position0.Addr); a == nil || a.Messages != nil {
+	if a := r2.eval.robot.Last(position0.Addr); a == nil || a.Messages != nil {
 		t.Errorf("of r2, of which nobody asks, messages are kept: %v", a)
 	}
 	m.Install(2, one(protocol.Subscription{ID: "msg", Condition: "position.x > 1", Robots: []string{"r1"}})) // another subscription

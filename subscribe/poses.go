@@ -139,12 +139,20 @@ func (s *Session) followDemand(sharing *demand) {
 func newTicker(s *Session) *ticker {
 	c := &s.config
 	return &ticker{
-		tester:      s,
-		robot:       s.feed.robot,
-		offline:     s.offline,
-		device:      &player.Device{Robot: c.Robot, World: c.World},
-		poses:       posereport.Reporter{Name: c.Robot, Send: c.Report, Clock: c.Clock, Config: &s.matcher.proximity, Parking: &s.feed.parking},
-		contributor: contributor{robot: s.feed.robot, examiner: s.examiner(), events: &s.feed.health.Events, hadReading: s.hadReading},
+		tester:  s,
+		robot:   s.feed.robot,
+		offline: s.offline,
+		device:  &player.Device{Robot: c.Robot, World: c.World},
+		poses:   posereport.Reporter{Name: c.Robot, Send: c.Report, Clock: c.Clock, Config: &s.matcher.proximity, Parking: &s.feed.parking},
+		contributor: contributor{
+			robot:      s.feed.robot,
+			examiner:   s.eval.examiner(),
+			events:     &s.feed.health.Events,
+			hadReading: s.hadReading,
+			state:      &s.arguments,
+			load:       &s.load,
+			index:      &s.index,
+		},
 	}
 }
 

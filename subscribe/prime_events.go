@@ -30,8 +30,8 @@ func (s *Session) primeEvents(anyInput bool) {
 		return
 	}
 	s.retester.invalidate()
-	s.seed(slices.DeleteFunc(slices.Clone(s.histories), func(h *history) bool { return !slices.Contains(waiting, h.entry) }))
-	devices := s.robot.Reporting()
+	s.eval.seed(&s.load, slices.DeleteFunc(slices.Clone(s.eval.histories), func(h *history) bool { return !slices.Contains(waiting, h.entry) }))
+	devices := s.eval.robot.Reporting()
 	due := map[*player.Device][]found{}
 	for _, e := range waiting {
 		s.prime(e, devices, due)
@@ -40,8 +40,8 @@ func (s *Session) primeEvents(anyInput bool) {
 		if len(due[d]) == 0 {
 			continue
 		}
-		a := s.robot.Last(d.Addr)
-		s.see(a)
+		a := s.eval.robot.Last(d.Addr)
+		s.eval.see(a)
 		s.found = due[d]
 		s.emit(a)
 		if s.config.Retested != nil {

@@ -20,7 +20,7 @@ type Use struct {
 
 // UseOf returns the Use by the robot's own limits, and by the fleet functions of any robot's.
 func UseOf(s *Session, device player.Addr, limits []*Subscription) (use Use, hasReading bool) {
-	a := s.robot.Last(device)
+	a := s.eval.robot.Last(device)
 	if a == nil {
 		return use, false
 	}
@@ -68,14 +68,14 @@ func (u *Use) add(program *condition.Program, a *view.Arrival) bool {
 // followUnpublished follows a published device that is silent or withdrawn. No reading may come
 // that would show the consequences.
 func (s *Session) followUnpublished(d *player.Device) {
-	if a := s.robot.Last(d.Addr); a != nil && a.IsBase() && s.ticker != nil {
+	if a := s.eval.robot.Last(d.Addr); a != nil && a.IsBase() && s.ticker != nil {
 		poses := &s.ticker.poses
 		poses.ReportLost(view.Moment{Epoch: poses.Pose.Epoch, Time: poses.Reached + 1})
 	}
 	if d.Driver != view.WithdrawnDriver {
 		return
 	}
-	for _, other := range s.robot.Reporting() {
+	for _, other := range s.eval.robot.Reporting() {
 		if other.Interf == d.Interf {
 			s.examineAgain(other.Addr)
 		}

@@ -32,17 +32,19 @@ func (s *Session) EndRecall(time, arrival float64) {
 	f.recalling = false
 	f.health.Changes++
 	f.end() // rules need the present state of their inputs before the first test
-	f.eachEvent((*Session).recallAges)
+	f.eachEvent(func(s *Session, a *view.Arrival) { s.eval.recallAges(a) })
 	f.health.Events.Restart()
-	f.repeatsEvents = true
-	f.eachEvent((*Session).test)
-	f.repeatsEvents = false
+	f.eachEvent(func(s *Session, a *view.Arrival) {
+		s.eval.repeatsEvents = true
+		s.test(a)
+		s.eval.repeatsEvents = false
+	})
 }
 
 // recallAges lets age count from the time at which a recalled reading was taken.
-func (s *Session) recallAges(a *view.Arrival) {
-	s.see(a)
-	for _, h := range s.histories {
+func (v *evaluator) recallAges(a *view.Arrival) {
+	v.see(a)
+	for _, h := range v.histories {
 		for i := range h.operators {
 			if h.operators[i].Aged != 0 {
 				h.sampleOperator(i, a, false)

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"callboard/player"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/temporal"
 	"callboard/subscribe/view"
@@ -35,16 +36,16 @@ func (h *history) releaseWindows() {
 }
 
 // seedAges has age count from the latest readings, including those of devices that have fallen silent.
-func (s *Session) seedAges(all []*history) {
+func (v *evaluator) seedAges(all []*history, devices []player.Addr) {
 	var latest []view.Arrival
-	for _, addr := range *s.status.devices.Load() {
-		if a := s.robot.Last(addr); a != nil {
+	for _, addr := range devices {
+		if a := v.robot.Last(addr); a != nil {
 			latest = append(latest, *a)
 		}
 	}
 	slices.SortStableFunc(latest, func(a, b view.Arrival) int { return cmp.Compare(a.Steady()+a.Offset, b.Steady()+b.Offset) })
 	for i := range latest {
-		s.see(&latest[i])
+		v.see(&latest[i])
 		for _, h := range all {
 			for operator := range h.operators {
 				if h.operators[operator].Aged != 0 && h.exceeded == "" {
@@ -62,26 +63,26 @@ func (h *history) postponeRecovery() { h.recovery = &skipRecovery{since: math.In
 // beginRecovery makes a history blind that has missed samples.
 func (h *history) beginRecovery() {
 	h.recovery = &skipRecovery{since: math.Inf(-1)}
-	events := &h.session.feed.health.Events
+	events := &h.eval.inputs.Events
 	for _, in := range events.All { // retests begin at the last event, which may be long ago
 		if !in.Steady {
 			h.recovery.since = max(h.recovery.since, in.Time()+events.Age(in, events.Now()))
 		}
 	}
-	h.session.lacks.MarkChanged()
+	h.eval.lacks.MarkChanged()
 }
 
 func (h *history) endRecovery() {
 	if h.recovery != nil {
 		h.recovery = nil
-		h.session.lacks.MarkChanged()
+		h.eval.lacks.MarkChanged()
 	}
 }
 
 // advanceRecovery takes the time of the session's current reading.
 func (h *history) advanceRecovery() {
 	r := h.recovery
-	now := h.session.env.Time + h.session.env.Offset
+	now := h.eval.env.Time + h.eval.env.Offset
 	if !r.started {
 		r.since = max(r.since, now)
 		r.started = true
@@ -139,8 +140,8 @@ func (s *series) isDecided(w *temporal.Window) bool {
 }
 
 // isRecovering reports whether a window of an entry's condition reaches into a skip.
-func (s *Session) isRecovering(e *entry) bool {
-	h := s.history(e, e.sub.program.Text())
+func (v *evaluator) isRecovering(e *entry) bool {
+	h := v.history(e, e.sub.program.Text())
 	return h != nil && h.recovery != nil
 }
 
@@ -149,17 +150,17 @@ func (h *history) testWhileRecovering() (bool, error) {
 	if h.exceeded != "" {
 		return false, nil
 	}
-	s := h.session
+	eval := h.eval
 	terms := h.track.termsAfterSkip.Load()
 	if terms == nil {
 		var problem *condition.Error
-		terms, problem = s.matcher.compiler.Terms(h.track.program)
+		terms, problem = eval.matcher.compiler.Terms(h.track.program)
 		if problem != nil {
 			return false, problem
 		}
 		h.track.termsAfterSkip.Store(terms)
 	}
-	s.env.History = h
-	defer func() { s.env.History = nil }()
-	return terms.TestAfterGap(&s.machine, &s.env, h.recovery.operator)
+	eval.env.History = h
+	defer func() { eval.env.History = nil }()
+	return terms.TestAfterGap(&eval.machine, &eval.env, h.recovery.operator)
 }

@@ -69,7 +69,7 @@ func (r *retester) findWaiters() {
 	r.changes = r.events.Robot.Changes()
 	clear(r.waiters)
 	r.waiters = r.waiters[:0]
-	for _, h := range s.histories {
+	for _, h := range s.eval.histories {
 		if h.series != nil && h.isOfCondition() {
 			r.add(waiter{entry: h.entry, history: h})
 		}
@@ -138,7 +138,7 @@ func (r *retester) passUntil(now eventtime.Moment) (tested bool) {
 	if r.session.blind {
 		return false
 	}
-	if r.session.mute {
+	if r.session.eval.mute {
 		now.Arrival -= shadowDelay
 	}
 	if r.isOutdated() {
@@ -244,7 +244,7 @@ func (r *retester) retestAll(in *eventtime.Input, age float64, now eventtime.Mom
 		}
 	}
 	a := r.arrivalAt(in, time)
-	s.see(a)
+	s.eval.see(a)
 	if len(s.found) > 0 {
 		s.emit(a)
 	}
@@ -293,15 +293,15 @@ func (r *retester) retestWindows(w *waiter, time float64) {
 func (r *retester) judgeAgain(w *waiter, st *state, in *eventtime.Input, time float64) {
 	if a, truth := r.evaluate(w, in, time); a != nil {
 		st.dev = a.Device
-		r.session.judge(w.entry.sub, st, a, truth)
+		r.session.eval.judge(w.entry.sub, st, a, truth)
 	}
 }
 
 // evaluate returns a nil arrival if the input does not test the entry.
 func (r *retester) evaluate(w *waiter, in *eventtime.Input, time float64) (*view.Arrival, bool) {
 	a := r.arrivalAt(in, time)
-	r.session.selectScanners(a, w.entry.sub.Spec.Devices)
-	r.session.see(a)
+	r.session.eval.selectScanners(a, w.entry.sub.Spec.Devices)
+	r.session.eval.see(a)
 	w.history.resample()
 	if w.history.recovery != nil {
 		w.history.advanceRecovery()
@@ -321,7 +321,7 @@ func (r *retester) advancePolicy(w *waiter, st *state, time float64) {
 
 // holdWindows extends the latest samples of event inputs up to a time of the robot's clock.
 func (r *retester) holdWindows(time float64, now eventtime.Moment) {
-	for _, h := range r.session.histories {
+	for _, h := range r.session.eval.histories {
 		if h.entry.sub.OnTicks() {
 			continue
 		}

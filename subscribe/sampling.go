@@ -10,40 +10,39 @@ import (
 )
 
 // takeHistories gives each temporal entry of a new snapshot its histories, and
-// releases those of entries that have ended.
-func (s *Session) takeHistories() {
-	if len(s.histories) == 0 && s.index.snapshot.temporal == 0 {
-		return
+// releases those of entries that have ended. It returns the new ones of initial subscriptions.
+func (v *evaluator) takeHistories(index *robotIndex) (initial []*history) {
+	if len(v.histories) == 0 && index.snapshot.temporal == 0 {
+		return nil
 	}
 	type identity struct {
 		origin uint32
 		track  *track
 	}
-	old := make(map[identity]*history, len(s.histories))
-	for _, h := range s.histories {
+	old := make(map[identity]*history, len(v.histories))
+	for _, h := range v.histories {
 		old[identity{h.entry.origin, h.track}] = h
 	}
-	s.histories, s.historyAt = nil, map[*entry]int{}
-	var initial []*history
+	v.histories, v.historyAt = nil, map[*entry]int{}
 	add := func(_ uint64, e *entry) {
-		if _, seen := s.historyAt[e]; seen {
+		if _, seen := v.historyAt[e]; seen {
 			return
 		}
-		s.historyAt[e] = len(s.histories)
+		v.historyAt[e] = len(v.histories)
 		for _, t := range e.sub.tracks {
 			h := old[identity{e.origin, t}]
 			if delete(old, identity{e.origin, t}); h == nil {
-				h = &history{session: s, track: t, operators: t.program.Operators()}
-				if s.config.Initial && e.sub.Initial() && !e.sub.OnTicks() {
+				h = &history{eval: v, track: t, operators: t.program.Operators()}
+				if e.sub.Initial() && !e.sub.OnTicks() {
 					initial = append(initial, h)
 				}
 			}
 			h.entry = e
-			s.histories = append(s.histories, h)
+			v.histories = append(v.histories, h)
 		}
 	}
-	for k := range s.index.byKind {
-		for _, r := range s.index.byKind[k] {
+	for k := range index.byKind {
+		for _, r := range index.byKind[k] {
 			r.temporal.each(0, add)
 		}
 	}
@@ -51,44 +50,48 @@ func (s *Session) takeHistories() {
 		h.release()
 		h.endRecovery()
 	}
-	s.seed(initial)
+	return initial
 }
 
 // seed samples the latest readings, on which initial subscriptions are tested.
-func (s *Session) seed(all []*history) {
+func (v *evaluator) seed(load *workload, all []*history) {
 	if len(all) == 0 {
 		return
 	}
-	devices := s.robot.Reporting()
+	devices := v.robot.Reporting()
 	for i, d := range devices {
-		a := s.robot.Last(d.Addr)
-		s.see(a)
+		a := v.robot.Last(d.Addr)
+		v.see(a)
 		for _, h := range all {
-			h.sample(a, i == len(devices)-1)
-			s.load.lapEntry(h.entry)
+			if !load.skips(h.entry) {
+				h.sample(a, i == len(devices)-1)
+			}
+			load.lapEntry(h.entry)
 		}
 	}
 }
 
 // resetHistories forgets the samples of the entries that the session owns at present.
-func (s *Session) resetHistories() {
-	for _, h := range s.histories {
-		if s.owns(h.entry) {
+func (v *evaluator) resetHistories() {
+	for _, h := range v.histories {
+		if v.owns(h.entry) {
 			h.restart()
 		}
 	}
 }
 
 // sample updates all histories with a reading, before any condition is tested on it.
-func (s *Session) sample(a *view.Arrival) {
-	if len(s.histories) == 0 {
+func (v *evaluator) sample(load *workload, a *view.Arrival) {
+	if len(v.histories) == 0 {
 		return
 	}
-	s.see(a)
-	for _, h := range s.histories {
-		if s.owns(h.entry) {
-			h.sample(a, true)
-			s.load.lapEntry(h.entry)
+	v.see(a)
+	for _, h := range v.histories {
+		if v.owns(h.entry) {
+			if !load.skips(h.entry) {
+				h.sample(a, true)
+			}
+			load.lapEntry(h.entry)
 		}
 	}
 }
@@ -96,23 +99,23 @@ func (s *Session) sample(a *view.Arrival) {
 // sample updates the operators, innermost first. current is false for a reading
 // that is older than the history, from which age must not count.
 func (h *history) sample(a *view.Arrival, current bool) {
-	if math.IsNaN(a.Time) || math.IsInf(a.Time, 0) || h.session.load.skips(h.entry) {
+	if math.IsNaN(a.Time) || math.IsInf(a.Time, 0) {
 		return
 	}
-	s, sub := h.session, h.entry.sub
-	s.seeAs(sub, a)
-	s.env.History = h
+	eval, sub := h.eval, h.entry.sub
+	eval.seeAs(sub, a)
+	eval.env.History = h
 	for i := 0; i < len(h.operators) && h.exceeded == ""; i++ {
 		switch o := &h.operators[i]; {
 		case !o.Every && !o.Kinds.Has(a.Kind.Set()), o.Kinds.Has(view.KindNearest.Set()):
 		case a.IsOtherTopic(o.Topics) && (!o.Every || sub.ignoresTopic(a)):
-		case !o.Base || s.robot.Positions() < 2:
+		case !o.Base || eval.robot.Positions() < 2:
 			h.sampleOperator(i, a, current)
 		default:
-			if b := s.robot.Rebase(a, s.robot.Base(sub.wantsDevice)); a.Kind != view.KindPosition || b.IsBase() {
-				s.see(b)
+			if b := eval.robot.Rebase(a, eval.robot.Base(sub.wantsDevice)); a.Kind != view.KindPosition || b.IsBase() {
+				eval.see(b)
 				h.sampleOperator(i, b, current)
-				s.see(a)
+				eval.see(a)
 			}
 		}
 	}
@@ -127,24 +130,24 @@ func (h *history) sample(a *view.Arrival, current bool) {
 
 // reportExceeded notifies the owner, once, that a memory limit was reached.
 func (h *history) reportExceeded() {
-	s, sub := h.session, h.entry.sub
+	eval, sub := h.eval, h.entry.sub
 	if sub.isArgument {
 		return
 	}
 	if h.exceeded != "" {
-		s.lacks.NoteFailure(h.track.program, func() string { return h.exceeded })
+		eval.lacks.NoteFailure(h.track.program, func() string { return h.exceeded })
 	}
-	if h.exceeded != "" && !s.mute && s.config.Failed != nil && (s.config.FailsEach || h.entry.report(reportedCost)) {
-		s.counts.failures++
-		s.config.Failed(Failure{Key: h.entry.key, ID: sub.Spec.ID, Message: h.exceeded, Code: protocol.TooCostly, Time: s.env.Time})
+	if h.exceeded != "" && !eval.mute && eval.onFailure != nil && (eval.failsEach || h.entry.report(reportedCost)) {
+		eval.counts.failures++
+		eval.onFailure(Failure{Key: h.entry.key, ID: sub.Spec.ID, Message: h.exceeded, Code: protocol.TooCostly, Time: eval.env.Time})
 	}
 }
 
 func (h *history) sampleOperator(i int, a *view.Arrival, current bool) {
-	s, o := h.session, &h.operators[i]
+	eval, o := h.eval, &h.operators[i]
 	if o.Aged != 0 {
 		isAged := o.Aged.Has(a.Kind.Set()) && !a.IsOtherTopic(o.Topics) && h.selects(a, o.Aged)
-		if isAged && !s.feed.repeatsEvents {
+		if isAged && !eval.repeatsEvents {
 			h.add(i, 0, 0)
 		} else if current && h.find(i, nil) == nil {
 			h.add(i, 0, temporal.Unread)
@@ -158,17 +161,17 @@ func (h *history) sampleOperator(i int, a *view.Arrival, current bool) {
 	if a.HasSeveralScanners() && h.skipsSample(o, a) {
 		return
 	}
-	if !o.Ready(&s.env) {
-		if x, ok := o.Decides(&s.machine, &s.env); ok {
+	if !o.Ready(&eval.env) {
+		if x, ok := o.Decides(&eval.machine, &eval.env); ok {
 			h.add(i, x, 0)
 		}
 		return
 	}
-	x, y, err := o.Sample(&s.machine, &s.env)
+	x, y, err := o.Sample(&eval.machine, &eval.env)
 	if err != nil {
-		s.counts.failures++
-		s.lacks.NoteFailure(h.track.program, err.Error)
-		s.failed(h.entry, err.Error())
+		eval.counts.failures++
+		eval.lacks.NoteFailure(h.track.program, err.Error)
+		eval.failed(h.entry, err.Error())
 	}
 	h.add(i, x, y)
 }
@@ -178,14 +181,14 @@ func (h *history) sampleOperator(i int, a *view.Arrival, current bool) {
 // condition sees their latest readings.
 func (h *history) selects(a *view.Arrival, kinds view.Kinds) bool {
 	sub := h.entry.sub
-	return a.Kind == view.KindNearest || sub.wantsArrival(a) || kinds.Has(a.Kind.Set()) && !h.session.robot.Selects(kinds, sub.wantsDevice)
+	return a.Kind == view.KindNearest || sub.wantsArrival(a) || kinds.Has(a.Kind.Set()) && !h.eval.robot.Selects(kinds, sub.wantsDevice)
 }
 
 // history returns the history of one of an entry's expressions, or nil.
-func (s *Session) history(e *entry, text string) *history {
-	if at, ok := s.historyAt[e]; ok {
+func (v *evaluator) history(e *entry, text string) *history {
+	if at, ok := v.historyAt[e]; ok {
 		if i := e.sub.track(text); i >= 0 {
-			return s.histories[at+i]
+			return v.histories[at+i]
 		}
 	}
 	return nil
@@ -193,27 +196,27 @@ func (s *Session) history(e *entry, text string) *history {
 
 // recall lets one of an entry's programs see its history. Without a complete
 // history, a temporal program is not ready.
-func (s *Session) recall(e *entry, p *condition.Program) {
+func (v *evaluator) recall(e *entry, p *condition.Program) {
 	if !e.sub.temporal() {
 		return
 	}
-	s.env.History = nil
-	if h := s.history(e, p.Text()); h != nil && h.exceeded == "" && h.recovery == nil {
-		s.env.History = h
+	v.env.History = nil
+	if h := v.history(e, p.Text()); h != nil && h.exceeded == "" && h.recovery == nil {
+		v.env.History = h
 	}
 }
 
 // verdict evaluates an entry's condition. Entries with the same temporal condition
 // began at different times, so they cannot share a result.
-func (s *Session) verdict(e *entry) result {
+func (v *evaluator) verdict(e *entry) result {
 	p := e.program
 	if p.program.Operators() == nil {
-		return s.evaluate(p)
+		return v.evaluate(p)
 	}
-	s.recall(e, p.program)
-	truth, err := p.program.Test(&s.machine, &s.env, p.slots)
-	if s.env.History == nil && s.isRecovering(e) {
-		h := s.history(e, p.program.Text())
+	v.recall(e, p.program)
+	truth, err := p.program.Test(&v.machine, &v.env, p.slots)
+	if v.env.History == nil && v.isRecovering(e) {
+		h := v.history(e, p.program.Text())
 		if err == nil && !truth {
 			truth, err = h.testWhileRecovering()
 		}
@@ -221,11 +224,11 @@ func (s *Session) verdict(e *entry) result {
 		h.isWithheld = false
 	}
 	if err != nil {
-		s.counts.failures++
-		s.lacks.NoteFailure(e.sub.program, err.Error)
-		s.failed(e, err.Error())
+		v.counts.failures++
+		v.lacks.NoteFailure(e.sub.program, err.Error)
+		v.failed(e, err.Error())
 	}
-	if h, ok := s.env.History.(*history); ok {
+	if h, ok := v.env.History.(*history); ok {
 		h.holds = truth
 		h.isWithheld = false
 	}
@@ -235,7 +238,7 @@ func (s *Session) verdict(e *entry) result {
 // temporalGroup tests a reading against each entry with one temporal condition.
 func (s *Session) temporalGroup(g *group, a *view.Arrival) {
 	test := func(e *entry) {
-		if !s.load.skips(e) && s.tests(e.sub, a) && s.verdict(e).truth {
+		if !s.load.skips(e) && s.tests(e.sub, a) && s.eval.verdict(e).truth {
 			s.match(e, a)
 		}
 		s.load.lapEntry(e)
@@ -247,7 +250,7 @@ func (s *Session) temporalGroup(g *group, a *view.Arrival) {
 // History returns the history of a selected expression, for evaluating it in
 // SessionConfig.Observe. It returns nil if there is none.
 func (s *Session) History(key Key, text string) condition.History {
-	for _, h := range s.histories {
+	for _, h := range s.eval.histories {
 		if h.entry.key == key && h.track.program.Text() == text && h.exceeded == "" {
 			return h
 		}

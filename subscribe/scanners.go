@@ -16,6 +16,15 @@ import (
 // scanKinds are the kinds that sector terms read.
 const scanKinds = view.Kinds(1<<view.KindLaser | 1<<view.KindSonar)
 
+// scene is the readings that expressions see at present.
+type scene struct {
+	robot      *view.Robot        // the feed's, except during a tick
+	ahead      *view.Robot        // during a tick, when robot is the delayed state: the current one
+	selections *scannerSelections // nil until the robot has several scanners
+	env        condition.Env
+	machine    condition.Machine
+}
+
 // scannerSelections is a session's state for a robot with several scanners.
 type scannerSelections struct {
 	views    view.Scanners
@@ -27,34 +36,34 @@ type scannerSelections struct {
 }
 
 // scanners returns the session's selections. Most robots never need them.
-func (s *Session) scanners() *scannerSelections {
-	if s.selections == nil {
-		s.selections = new(scannerSelections)
+func (sc *scene) scanners() *scannerSelections {
+	if sc.selections == nil {
+		sc.selections = new(scannerSelections)
 	}
-	return s.selections
+	return sc.selections
 }
 
 // see gives the Env a reading, with the scanners of the present selection.
-func (s *Session) see(a *view.Arrival) {
-	s.env.Take(a)
+func (sc *scene) see(a *view.Arrival) {
+	sc.env.Take(a)
 	if a.HasSeveralScanners() {
-		c := s.scanners()
-		c.views.Combine(a, &s.env.State, &s.env.Prev, deviceFilter(c.patterns))
+		c := sc.scanners()
+		c.views.Combine(a, &sc.env.State, &sc.env.Prev, deviceFilter(c.patterns))
 	}
 }
 
 // selectScanners changes the selection for the following calls of see.
-func (s *Session) selectScanners(a *view.Arrival, patterns []string) {
+func (sc *scene) selectScanners(a *view.Arrival, patterns []string) {
 	if a.HasSeveralScanners() {
-		s.scanners().patterns = patterns
+		sc.scanners().patterns = patterns
 	}
 }
 
 // seeAs makes the Env, which has the reading, see the scanners that a subscription selects.
-func (s *Session) seeAs(sub *Subscription, a *view.Arrival) {
-	if a.HasSeveralScanners() && !slices.Equal(s.scanners().patterns, sub.Spec.Devices) {
-		s.selections.patterns = sub.Spec.Devices
-		s.see(a)
+func (sc *scene) seeAs(sub *Subscription, a *view.Arrival) {
+	if a.HasSeveralScanners() && !slices.Equal(sc.scanners().patterns, sub.Spec.Devices) {
+		sc.selections.patterns = sub.Spec.Devices
+		sc.see(a)
 	}
 }
 
@@ -91,24 +100,24 @@ type countedSelection struct {
 }
 
 // distinctSelections returns one selection for each set of scanners that some entry selects.
-func (s *Session) distinctSelections() [][]string {
-	c := s.scanners()
-	if c.snapshot == s.index.snapshot && c.changes == s.robot.Changes() {
+func (sc *scene) distinctSelections(snap *snapshot) [][]string {
+	c := sc.scanners()
+	if c.snapshot == snap && c.changes == sc.robot.Changes() {
 		return c.distinct
 	}
-	c.snapshot = s.index.snapshot
-	c.changes = s.robot.Changes()
+	c.snapshot = snap
+	c.changes = sc.robot.Changes()
 	c.distinct = append(c.distinct[:0], nil)
-	s.index.snapshot.selections.each(0, func(_ uint64, selection countedSelection) {
-		if !slices.ContainsFunc(c.distinct, func(other []string) bool { return s.combinesAlike(selection.patterns, other) }) {
+	snap.selections.each(0, func(_ uint64, selection countedSelection) {
+		if !slices.ContainsFunc(c.distinct, func(other []string) bool { return sc.combinesAlike(selection.patterns, other) }) {
 			c.distinct = append(c.distinct, selection.patterns)
 		}
 	})
 	return c.distinct
 }
 
-func (s *Session) combinesAlike(first, second []string) bool {
-	return slices.Equal(first, second) || s.robot.CombinesAlike(deviceFilter(first), deviceFilter(second))
+func (sc *scene) combinesAlike(first, second []string) bool {
+	return slices.Equal(first, second) || sc.robot.CombinesAlike(deviceFilter(first), deviceFilter(second))
 }
 
 // findIn runs a pass for each selection of scanners.
@@ -117,16 +126,16 @@ func (s *Session) findIn(pass int, a *view.Arrival) {
 		s.findWithSelection(pass, a)
 		return
 	}
-	for _, patterns := range s.distinctSelections() {
-		s.selectScanners(a, patterns)
+	for _, patterns := range s.eval.distinctSelections(s.index.snapshot) {
+		s.eval.selectScanners(a, patterns)
 		s.findWithSelection(pass, a)
 	}
 }
 
 // testsWithScanners reports whether the present selection is a subscription's, and a reading
 // concerns its sectors.
-func (s *Session) testsWithScanners(sub *Subscription, a *view.Arrival) bool {
-	return s.combinesAlike(sub.scannerPatterns(), s.scanners().patterns) && !FacesElsewhere(sub.program, a, &s.env.State)
+func (sc *scene) testsWithScanners(sub *Subscription, a *view.Arrival) bool {
+	return sc.combinesAlike(sub.scannerPatterns(), sc.scanners().patterns) && !FacesElsewhere(sub.program, a, &sc.env.State)
 }
 
 // FacesElsewhere reports whether a reading is of a scanner that faces none of the sectors which
@@ -151,11 +160,11 @@ func deviceFacesElsewhere(p *condition.Program, now *view.State, kind view.Kind,
 }
 
 // dropUnusedVerdicts forgets the verdicts of scanners whose readings no longer test a subscription.
-func (s *Session) dropUnusedVerdicts(sub *Subscription, st *state) {
+func (sc *scene) dropUnusedVerdicts(sub *Subscription, st *state) {
 	st.verdicts = slices.DeleteFunc(st.verdicts, func(id deviceID) bool {
 		device := player.Addr{Interf: id.interf, Index: id.index}
-		return deviceFacesElsewhere(sub.program, &s.env.State, view.KindLaser, device) ||
-			deviceFacesElsewhere(sub.program, &s.env.State, view.KindSonar, device)
+		return deviceFacesElsewhere(sub.program, &sc.env.State, view.KindLaser, device) ||
+			deviceFacesElsewhere(sub.program, &sc.env.State, view.KindSonar, device)
 	})
 }
 
@@ -182,18 +191,18 @@ func answeringScanner(o *condition.Operator, now *view.State, kind view.Kind, ow
 // skipsSample reports whether a reading or tick gives an operator no sample: another scanner's
 // does, or a scanner that the value depends on has no reading.
 func (h *history) skipsSample(o *condition.Operator, a *view.Arrival) (skips bool) {
-	s := h.session
+	eval := h.eval
 	for _, kind := range [...]view.Kind{view.KindLaser, view.KindSonar} {
 		// A tick is sampled with each selected scanner.
-		takesTurns := a.Kind == kind || a.Kind == view.KindNearest && s.robot.Selects(kind.Set(), h.entry.sub.wantsDevice)
+		takesTurns := a.Kind == kind || a.Kind == view.KindNearest && eval.robot.Selects(kind.Set(), h.entry.sub.wantsDevice)
 		if !takesTurns || !o.Kinds.Has(kind.Set()) {
 			continue
 		}
-		if own := s.robot.Source(&s.env.State, kind); own != nil && answeringScanner(o, &s.env.State, kind, own) != nil {
+		if own := eval.robot.Source(&eval.env.State, kind); own != nil && answeringScanner(o, &eval.env.State, kind, own) != nil {
 			return true
 		}
 	}
-	o.EachNeed(func(n *condition.Need) { skips = skips || n.Awaits(&s.env.State) })
+	o.EachNeed(func(n *condition.Need) { skips = skips || n.Awaits(&eval.env.State) })
 	return skips
 }
 

@@ -34,7 +34,7 @@ func (s *Session) ForgetPlaces() {
 	if s.feed.robot.Devices() > 0 {
 		return
 	}
-	s.places.Forget()
+	s.arguments.places.Forget()
 	if s.ticker != nil {
 		s.ticker.contributor.forgetStreaks()
 	}
@@ -53,4 +53,4 @@ type Places interface {
 }
 
 // Places returns the robot's places. There are none without SessionConfig.Places.
-func (s *Session) Places() Places { return &s.places }
+func (s *Session) Places() Places { return &s.arguments.places }

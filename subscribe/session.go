@@ -5,8 +5,6 @@ import (
 
 	"callboard/player"
 	"callboard/player/input"
-	"callboard/subscribe/condition"
-	"callboard/subscribe/internal/health"
 	"callboard/subscribe/internal/queue"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
@@ -84,54 +82,40 @@ type Session struct {
 	matcher *Matcher
 	config  SessionConfig
 	by      *Change // by which readings are tested; nil: by the newest
-	mute    bool    // nobody is told what matches
 	blind   bool    // nothing is tested
 
 	load workload
 
-	demand, sharing *demand     // that ticker follows
-	ticker          *ticker     // nil while no poses are needed
-	ahead           *view.Robot // during a tick, when robot is the delayed state: the current one
-	epoch           uint32      // see proximity.Report
-	mobile          bool        // the robot has had a position device
-	offline         bool        // it belongs to an Offline
-	expected        bool        // see ExpectPose
-	hadReading      bool        // in an earlier connection
+	demand, sharing *demand // that ticker follows
+	ticker          *ticker // nil while no poses are needed
+	epoch           uint32  // see proximity.Report
+	mobile          bool    // the robot has had a position device
+	offline         bool    // it belongs to an Offline
+	expected        bool    // see ExpectPose
+	hadReading      bool    // in an earlier connection
 
 	feed          *feed
-	robot         *view.Robot // the feed's, except during a tick
-	wantsMessages bool        // a subscription asks for the messages of readings
+	wantsMessages bool // a subscription asks for the messages of readings
 
 	reading    uint64          // numbers readings, and the passes of each
 	pass       int             // see base.go
 	unplaced   bool            // the pass's position has no pose yet
-	results    table[result]   // of programs, for this reading
 	seen       table[struct{}] // groups that were visited, in this index
 	told       map[*group]bool
-	lacks      health.Conditions
 	sure       []*entry    // that match, found at once
 	candidates []candidate // to be evaluated
 	found      foundList   // others that match
-	buffer     []byte
 
-	places       queue.Places
-	parkedTraces argumentTraces
+	arguments argumentState
 
 	first *firstRound // nil without Offline.CompleteFirst
 
-	retester   retester
-	selections *scannerSelections // nil until the robot has several scanners
-
-	histories    []*history
-	historyAt    map[*entry]int // the index of each temporal entry's first
-	historyBytes int64
+	retester retester
 
 	status status
-	counts counts
 
 	// The large parts are last, so that a reading finds the rest in few cache lines.
-	env      condition.Env
-	machine  condition.Machine
+	eval     evaluator
 	index    robotIndex
 	policies policyStates
 	lengths  [view.AllKinds]int32 // of the last reading, encoded
@@ -156,24 +140,26 @@ type foundList []found
 func (m *Matcher) NewSession(c SessionConfig) *Session {
 	s := &Session{matcher: m, config: c, epoch: 1, told: map[*group]bool{}}
 	s.feed = newFeed(s)
-	s.robot = s.feed.robot
+	s.eval = evaluator{matcher: m, inputs: &s.feed.health, onFailure: c.Failed, failsEach: c.FailsEach, isTrue: s.IsTrue}
+	s.eval.robot = s.feed.robot
+	s.arguments.poseDoubt = c.PoseDoubt
 	s.retester = retester{session: s, events: &s.feed.health.Events}
-	s.lacks.Notify = c.Sight
-	s.places = queue.Places{Config: c.Places, Capacity: maxEvaluated}
+	s.eval.lacks.Notify = c.Sight
+	s.arguments.places = queue.Places{Config: c.Places, Capacity: maxEvaluated}
 	s.index = robotIndex{robot: c.Robot, snapshot: &snapshot{}}
 	s.policies.states = map[*entry]*state{}
-	s.robot.OnReset(c.Reset)
-	s.robot.Inputs().Live = c.Live
-	s.env.Robot, s.env.World = c.Robot, c.World
+	s.eval.robot.OnReset(c.Reset)
+	s.eval.robot.Inputs().Live = c.Live
+	s.eval.env.Robot, s.eval.env.World = c.Robot, c.World
 	s.status.devices.Store(new([]player.Addr))
 	return s
 }
 
 // Offset returns the seconds that put a device's times on the robot's clock.
-func (s *Session) Offset(a player.Addr) float64 { return s.robot.Offset(a) }
+func (s *Session) Offset(a player.Addr) float64 { return s.eval.robot.Offset(a) }
 
 // Holding reports whether something is held that Flush would return.
-func (s *Session) Holding() bool { return s.robot.Holding() }
+func (s *Session) Holding() bool { return s.eval.robot.Holding() }
 
 // Find tests a reading and returns how many subscriptions it matches, without
 // telling: the work of the matcher alone, for measuring. Policies see it.
@@ -204,13 +190,13 @@ func (s *Session) begin() {
 }
 
 func (s *Session) end() {
-	if have := uint32(s.robot.Have()); have != s.status.have.Load() { // a store waits for all earlier writes
+	if have := uint32(s.eval.robot.Have()); have != s.status.have.Load() { // a store waits for all earlier writes
 		s.status.have.Store(have)
 	}
-	if s.status.publishSource(s.robot); s.config.Sight != nil {
-		s.lacks.Publish(s.robot, &s.feed.health)
+	if s.status.publishSource(s.eval.robot); s.config.Sight != nil {
+		s.eval.lacks.Publish(s.eval.robot, &s.feed.health)
 	}
-	s.status.count(&s.counts, s.robot)
+	s.status.count(&s.eval.counts, s.eval.robot)
 }
 
 // Counts reports whether the robot counts among those that sub matches now: it
@@ -246,11 +232,13 @@ func (s *Session) take(snap *snapshot) {
 	s.index.follow(snap)
 	s.index.enterIndexes(&s.load.skipping)
 	if len(s.load.applied) > 0 {
-		s.lacks.MarkChanged()
+		s.eval.lacks.MarkChanged()
 	}
 	clear(s.told)
 	s.policies.sweep(&s.index)
-	s.takeHistories()
+	if initial := s.eval.takeHistories(&s.index); s.config.Initial {
+		s.eval.seed(&s.load, initial)
+	}
 	s.policies.watchFrom(&s.index, before+1, nil)
 	if s.config.Initial {
 		s.primeEntries(before+1, func(e *entry) bool { return e.sub.Initial() })

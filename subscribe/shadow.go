@@ -13,13 +13,13 @@ import (
 
 // Shadow has the session test readings from now on by a change, which may not be the
 // newest, and tell nobody what matches.
-func (s *Session) Shadow(by *Change) { s.by, s.mute = by, true }
+func (s *Session) Shadow(by *Change) { s.by, s.eval.mute = by, true }
 
 // Pin has the session test readings by a change until the next Pin, whatever is published meanwhile.
 func (s *Session) Pin(by *Change) { s.by = by }
 
 // Alone ends Shadow: readings are tested by what is installed, and matches are told.
-func (s *Session) Alone() { s.by, s.mute, s.blind = nil, false, false }
+func (s *Session) Alone() { s.by, s.eval.mute, s.blind = nil, false, false }
 
 // Blind has the session take readings in that it does not test.
 func (s *Session) Blind() { s.blind = true }
@@ -81,7 +81,7 @@ func (s *Session) SetPolicies(all []Policy) {
 		}
 		st := &state{
 			holds: p.Holds, since: p.Since, risen: p.Risen, pending: p.Pending, told: p.Told, was: p.Was,
-			notified: p.Notified, at: p.At, dev: s.robot.Device(p.Device), verdicts: p.verdicts(),
+			notified: p.Notified, at: p.At, dev: s.eval.robot.Device(p.Device), verdicts: p.verdicts(),
 		}
 		if st.dev == nil && !e.sub.OnTicks() && st.leave(&e.sub.Spec) {
 			continue // there is no reading of it to end the state with

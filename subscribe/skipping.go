@@ -50,14 +50,14 @@ func (s *Session) applySkips() {
 	k.pending = false
 	s.index.enterIndexes(&s.load.skipping)
 	s.retester.invalidate()
-	s.lacks.MarkChanged()
+	s.eval.lacks.MarkChanged()
 	s.skipArguments()
 	s.resume(resumed)
 }
 
 // interrupt ends the states of some keys, and drops their histories.
 func (s *Session) interrupt(keys []Key) {
-	for _, h := range s.histories {
+	for _, h := range s.eval.histories {
 		if slices.Contains(keys, h.entry.key) {
 			h.releaseWindows()
 			h.holds = false
@@ -84,12 +84,12 @@ func (s *Session) resume(keys []Key) {
 		return
 	}
 	isResumed := func(e *entry) bool { return slices.Contains(keys, e.key) }
-	histories := slices.DeleteFunc(slices.Clone(s.histories), func(h *history) bool { return !isResumed(h.entry) })
+	histories := slices.DeleteFunc(slices.Clone(s.eval.histories), func(h *history) bool { return !isResumed(h.entry) })
 	for _, h := range histories {
 		h.postponeRecovery()
 	}
-	s.seed(slices.DeleteFunc(slices.Clone(histories), func(h *history) bool { return h.entry.sub.OnTicks() }))
-	s.seedAges(histories)
+	s.eval.seed(&s.load, slices.DeleteFunc(slices.Clone(histories), func(h *history) bool { return h.entry.sub.OnTicks() }))
+	s.eval.seedAges(histories, *s.status.devices.Load())
 	for _, h := range histories {
 		h.beginRecovery()
 	}
@@ -148,7 +148,7 @@ func (s *Session) Skipped() map[Key]Skipped {
 		}
 		all[key] = skipped
 	}
-	for _, h := range s.histories {
+	for _, h := range s.eval.histories {
 		if h.recovery != nil && h.isOfCondition() {
 			put(h.entry.key, Skipped{Conditions: append(all[h.entry.key].Conditions, h.entry.sub.Digest())})
 		}

@@ -384,8 +384,8 @@ func TestStatesOfWhatHasEndedGo(t *testing.T) {
 		m.Install(1, []*Subscription{compile(t, m, protocol.Subscription{ID: fmt.Sprint(i), Condition: "position.x > 1", Trigger: "rising"})})
 		r.at(float64(i), 2)
 	}
-	if len(r.take()) != 1000 || len(r.policies.states) > 10 || len(r.results.cells) > 16 || len(r.policies.watching[view.KindPosition]) > 10 {
-		t.Errorf("%d states, %d results, %d watched", len(r.policies.states), len(r.results.cells), len(r.policies.watching[view.KindPosition]))
+	if len(r.take()) != 1000 || len(r.policies.states) > 10 || len(r.eval.results.cells) > 16 || len(r.policies.watching[view.KindPosition]) > 10 {
+		t.Errorf("%d states, %d results, %d watched", len(r.policies.states), len(r.eval.results.cells), len(r.policies.watching[view.KindPosition]))
 	}
 }
 

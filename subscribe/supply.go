@@ -30,9 +30,9 @@ type Supply struct {
 
 // Supply returns what the robot supplies. SessionConfig.Sight is called when it changes.
 func (s *Session) Supply() Supply {
-	out := Supply{Sight: s.Sight(), Fleet: s.lacks.Fleet.All(), Failures: s.lacks.Failures(digest)}
+	out := Supply{Sight: s.Sight(), Fleet: s.eval.lacks.Fleet.All(), Failures: s.eval.lacks.Failures(digest)}
 	out.Validity, out.Fields = s.feed.health.Describe(&out.Sight)
-	if windows := s.lacks.Windows.All(); len(windows) > 0 {
+	if windows := s.eval.lacks.Windows.All(); len(windows) > 0 {
 		out.Windows = windows
 	}
 	return out
@@ -41,7 +41,7 @@ func (s *Session) Supply() Supply {
 // Fails returns the error of a subscription's condition, if it has failed within the last second
 // of readings. It needs SessionConfig.Sight.
 func (s *Session) Fails(sub *Subscription) (message string, failed bool) {
-	return s.lacks.Failure(sub.program.Text())
+	return s.eval.lacks.Failure(sub.program.Text())
 }
 
 func digest(text string) uint64 {

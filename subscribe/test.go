@@ -22,12 +22,12 @@ func (s *Session) test(a *view.Arrival) {
 	}
 	if s.blind {
 		if a.Back {
-			s.resetHistories()
+			s.eval.resetHistories()
 		}
-		s.sample(a)
+		s.eval.sample(&s.load, a)
 		return
 	}
-	s.counts.readings++
+	s.eval.counts.readings++
 	if a.Back {
 		s.restart()
 	}
@@ -35,8 +35,8 @@ func (s *Session) test(a *view.Arrival) {
 		s.endPoseStates(a)
 	}
 	s.find(a)
-	if s.lacks.HasFailures() {
-		s.lacks.ReviewFailures(a)
+	if s.eval.lacks.HasFailures() {
+		s.eval.lacks.ReviewFailures(a)
 	}
 	if len(s.load.keys) > 0 {
 		s.sure = slices.DeleteFunc(s.sure, s.load.skips)
@@ -45,7 +45,7 @@ func (s *Session) test(a *view.Arrival) {
 		s.found = append(s.found, found{e.key, e, true})
 	}
 	if len(s.found) > 0 {
-		s.counts.matched++
+		s.eval.counts.matched++
 		s.emit(a)
 	}
 	if s.config.Observe != nil {
@@ -56,8 +56,8 @@ func (s *Session) test(a *view.Arrival) {
 // find finds all that a reading matches: sure and found.
 func (s *Session) find(a *view.Arrival) {
 	s.sure, s.found = s.sure[:0], s.found[:0]
-	s.sample(a)
-	if s.robot.Positions() > 1 && s.index.snapshot.useBase > 0 {
+	s.eval.sample(&s.load, a)
+	if s.eval.robot.Positions() > 1 && s.index.snapshot.useBase > 0 {
 		s.findInPasses(a)
 		return
 	}
@@ -75,7 +75,7 @@ func (s *Session) look(r *kindIndex, a *view.Arrival) {
 		if s.load.pending && v.all(s.load.skips) {
 			return
 		}
-		x := s.env.Value(int(slot), v.value)
+		x := s.eval.env.Value(int(slot), v.value)
 		if s.load.isLapDue() {
 			s.load.chargeValue(v)
 		}
@@ -91,7 +91,7 @@ func (s *Session) look(r *kindIndex, a *view.Arrival) {
 	}
 	for i := range s.candidates {
 		c := &s.candidates[i]
-		if !s.passes(c, a) {
+		if !s.eval.passes(c, a) {
 			s.load.lapGroup(c.group)
 			continue
 		}
@@ -111,7 +111,7 @@ func (s *Session) look(r *kindIndex, a *view.Arrival) {
 }
 
 // passes reports whether a reading meets a candidate's guards.
-func (s *Session) passes(c *candidate, a *view.Arrival) bool {
+func (sc *scene) passes(c *candidate, a *view.Arrival) bool {
 	for i := range c.guards {
 		g := &c.guards[i]
 		if g.number < 0 {
@@ -121,7 +121,7 @@ func (s *Session) passes(c *candidate, a *view.Arrival) bool {
 		if now, prev := v.Needs(); !a.Have.Has(now) || !a.HavePrev.Has(prev) {
 			return false
 		}
-		if x := s.env.Value(g.number, v); !(g.lo <= x && x <= g.hi) {
+		if x := sc.env.Value(g.number, v); !(g.lo <= x && x <= g.hi) {
 			return false
 		}
 	}
@@ -143,11 +143,11 @@ func (s *Session) group(g *group, a *view.Arrival) {
 		s.temporalGroup(g, a)
 		return
 	}
-	r := s.evaluate(g.program)
+	r := s.eval.evaluate(g.program)
 	if r.failed {
-		if s.lacks.NoteFailure(g.program.program, s.counts.err.Error); !s.told[g] {
+		if s.eval.lacks.NoteFailure(g.program.program, s.eval.counts.err.Error); !s.told[g] {
 			s.told[g] = true
-			s.fail(g)
+			s.eval.fail(g)
 		}
 	}
 	if !r.truth {
@@ -162,27 +162,12 @@ func (s *Session) group(g *group, a *view.Arrival) {
 	g.state.each(match)
 }
 
-// evaluate returns a condition's result for this reading, evaluated once.
-func (s *Session) evaluate(p *program) result {
-	r, had := s.results.at(p.number)
-	if had {
-		return *r
-	}
-	truth, err := p.program.Test(&s.machine, &s.env, p.slots)
-	*r = result{truth: truth && err == nil, failed: err != nil}
-	if err != nil {
-		s.counts.failures++
-		s.counts.err = err
-	}
-	return *r
-}
-
 // match takes an entry whose condition holds.
 func (s *Session) match(e *entry, a *view.Arrival) {
 	if s.load.skips(e) {
 		return
 	}
-	if s.ahead != nil && s.ticker.collecting {
+	if s.eval.ahead != nil && s.ticker.collecting {
 		s.ticker.collect(e, a)
 		return
 	}
@@ -201,41 +186,26 @@ func (s *Session) match(e *entry, a *view.Arrival) {
 func (s *Session) step(e *entry, st *state, a *view.Arrival, truth bool) {
 	st.dev, st.reading = a.Device, s.reading
 	if e.sub.stateful() {
-		s.judge(e.sub, st, a, truth)
+		s.eval.judge(e.sub, st, a, truth)
 	}
 	if notify, held := st.step(&e.sub.Spec, e.sub.timeOf(a), truth); notify {
 		s.found = append(s.found, found{e.key, e, held})
 	}
 }
 
-// fail informs the owners of a condition that it failed, each once.
-func (s *Session) fail(g *group) {
-	message := s.counts.err.Error()
-	tell := func(e *entry) { s.failed(e, message) }
-	g.plain.each(tell)
-	g.state.each(tell)
-}
-
-// failed informs a subscription's owner that it failed, unless it has done so.
-func (s *Session) failed(e *entry, message string) {
-	if s.config.Failed != nil && !e.sub.isArgument && (s.config.FailsEach || e.report(reportedError)) {
-		s.config.Failed(Failure{Key: e.key, ID: e.sub.Spec.ID, Message: message, Time: s.env.Time})
-	}
-}
-
 // leave reports that states which were true have ended with the robot's going
 // away, and begins all policies anew.
 func (s *Session) leave() {
-	s.lacks.ForgetReadings()
-	s.hadReading = s.hadReading || s.robot.Have() != 0
-	s.mobile = s.mobile || s.robot.Positions() > 0
+	s.eval.lacks.ForgetReadings()
+	s.hadReading = s.hadReading || s.eval.robot.Have() != 0
+	s.mobile = s.mobile || s.eval.robot.Positions() > 0
 	if s.ticker != nil {
 		s.ticker.endConnection(s.epoch)
 	}
 	s.epoch++
 	s.found = s.found[:0]
 	for e, st := range s.policies.states {
-		if s.owns(e) && !s.index.over(e) && st.leave(&e.sub.Spec) {
+		if s.eval.owns(e) && !s.index.over(e) && st.leave(&e.sub.Spec) {
 			s.found = append(s.found, found{e.key, e, false})
 		}
 	}
@@ -265,7 +235,7 @@ func (s *Session) emitEnded() {
 			}
 		}
 		ended = rest
-		if a := s.robot.Last(dev.Addr); a != nil {
+		if a := s.eval.robot.Last(dev.Addr); a != nil {
 			s.emitBlind(a)
 		}
 	}

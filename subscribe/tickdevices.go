@@ -57,13 +57,13 @@ func (s *Session) lookWith(a *view.Arrival) {
 // holdsAtTick evaluates one entry with each selected device.
 func (s *Session) holdsAtTick(e *entry, tick *view.Arrival) bool {
 	t := s.ticker
-	if holds := s.verdict(e).truth; holds || len(t.alternatives) == 0 {
+	if holds := s.eval.verdict(e).truth; holds || len(t.alternatives) == 0 {
 		return holds
 	}
 	defer s.beginPass(onlyPass, tick)
 	for i := range t.alternatives {
 		s.beginPass(onlyPass, &t.alternatives[i])
-		if s.verdict(e).truth {
+		if s.eval.verdict(e).truth {
 			t.collect(e, &t.alternatives[i])
 			return true
 		}
@@ -72,19 +72,18 @@ func (s *Session) holdsAtTick(e *entry, tick *view.Arrival) bool {
 }
 
 // sampleAlternatives samples an operator once for each further combination of the devices that it reads.
-func (h *history) sampleAlternatives(operator int, tick *view.Arrival) {
-	s := h.session
+func (h *history) sampleAlternatives(operator int, tick *view.Arrival, all []view.Arrival) {
+	eval := h.eval
 	kinds := h.operators[operator].Kinds
-	all := s.ticker.alternatives
 	for i := range all {
 		sampled := sameReadings(&all[i], tick, kinds)
 		for earlier := range i {
 			sampled = sampled || sameReadings(&all[i], &all[earlier], kinds)
 		}
 		if !sampled && h.exceeded == "" {
-			s.see(&all[i])
+			eval.see(&all[i])
 			h.sampleOperator(operator, &all[i], true)
-			s.see(tick)
+			eval.see(tick)
 		}
 	}
 }

@@ -32,7 +32,7 @@ type tickTester interface {
 
 // ticker is a robot's part in the ticks of its world, while poses are needed: it reports the
 // readings to the stage, delays them, and puts the stage's frames in order. Ticks run behind
-// readings, so the entries that they test are sampled, reset and ended separately: see Session.owns.
+// readings, so the entries that they test are sampled, reset and ended separately: see scene.owns.
 type ticker struct {
 	tester      tickTester
 	robot       *view.Robot // the current state, not the delayed one
@@ -59,9 +59,8 @@ type ticker struct {
 	ticked uint64        // entries up to this number have seen a tick
 	primed uint64        // entries up to this number have seen a tick or a preview
 
-	device   *player.Device // that notifications come from
-	patterns []string       // the device selection being tested
-	preview  bool           // a preview is being tested
+	device  *player.Device // that notifications come from
+	preview bool           // a preview is being tested
 
 	tickDevices
 }
@@ -298,7 +297,6 @@ func (t *ticker) testFrame(f *proximity.Frame, at view.Moment) {
 // arrival returns the latest tick as entries with a device selection see it.
 func (t *ticker) arrival(at view.Moment, patterns []string) *view.Arrival {
 	a := t.robot.TickArrival(t.device, t.now, t.before)
-	t.patterns = patterns
 	t.alternatives = t.alternatives[:0]
 	clear(t.matchedWith)
 	if t.delay != nil {

@@ -8,16 +8,16 @@ import (
 )
 
 // owns reports whether the current work, a tick or a reading, concerns an entry.
-func (s *Session) owns(e *entry) bool { return e.sub.OnTicks() == (s.ahead != nil) }
+func (sc *scene) owns(e *entry) bool { return e.sub.OnTicks() == (sc.ahead != nil) }
 
 // enterTick switches to the delayed readings until leaveTick.
 func (s *Session) enterTick() {
-	if s.ahead = s.robot; s.ticker.delay != nil {
-		s.robot = s.ticker.delay.Robot()
+	if s.eval.ahead = s.eval.robot; s.ticker.delay != nil {
+		s.eval.robot = s.ticker.delay.Robot()
 	}
 }
 
-func (s *Session) leaveTick() { s.robot, s.ahead = s.ahead, nil }
+func (s *Session) leaveTick() { s.eval.robot, s.eval.ahead = s.eval.ahead, nil }
 
 // Tick tests a frame of the robot's world. Frames must come in the stage's order.
 func (s *Session) Tick(f *proximity.Frame) { s.FollowTick(f, s.epoch) }
@@ -30,21 +30,21 @@ func (s *Session) Epoch() uint32 { return s.epoch }
 func (s *Session) FollowTick(f *proximity.Frame, epoch uint32) {
 	s.begin()
 	t := s.ticker
-	if !s.places.IsEmpty() {
+	if !s.arguments.places.IsEmpty() {
 		for _, k := range t.contributions() {
-			s.places.FollowFrame(f, s.config.Robot, &k.claim, s.mute)
+			s.arguments.places.FollowFrame(f, s.config.Robot, &k.claim, s.eval.mute)
 		}
 	}
 	if t == nil || !t.selected {
 		return
 	}
-	failures := s.counts.failures
+	failures := s.eval.counts.failures
 	s.enterTick()
 	if t.takeFrame(f, epoch, s.epoch) && s.config.Unplaced != nil {
 		s.config.Unplaced(view.Moment{Epoch: t.epoch, Time: f.Time - t.shift})
 	}
-	if s.leaveTick(); s.counts.failures != failures {
-		s.status.count(&s.counts, s.robot)
+	if s.leaveTick(); s.eval.counts.failures != failures {
+		s.status.count(&s.eval.counts, s.eval.robot)
 	}
 	if f.Fleet != nil && s.config.Fleet != nil {
 		s.config.Fleet(f, t.absent)
@@ -54,8 +54,8 @@ func (s *Session) FollowTick(f *proximity.Frame, epoch uint32) {
 // replay takes the delayed readings up to a moment into the histories of ticks.
 func (s *Session) replay(to view.Moment) {
 	var sample func(*view.Arrival)
-	if slices.ContainsFunc(s.histories, func(h *history) bool { return h.entry.sub.OnTicks() }) {
-		sample = s.sample
+	if slices.ContainsFunc(s.eval.histories, func(h *history) bool { return h.entry.sub.OnTicks() }) {
+		sample = func(a *view.Arrival) { s.eval.sample(&s.load, a) }
 	}
 	s.ticker.delay.Advance(to, sample)
 }
@@ -63,6 +63,7 @@ func (s *Session) replay(to view.Moment) {
 // testTicks implements tickTester.
 func (s *Session) testTicks(at view.Moment) uint64 {
 	for _, selection := range s.demand.selections {
+		s.eval.tickPatterns = selection.patterns
 		s.testTick(s.ticker.arrival(at, selection.patterns))
 	}
 	return s.index.snapshot.entries
@@ -72,12 +73,12 @@ func (s *Session) testTicks(at view.Moment) uint64 {
 func (s *Session) testTick(a *view.Arrival) {
 	t := s.ticker
 	s.sure, s.found = s.sure[:0], s.found[:0]
-	s.selectScanners(a, t.patterns)
+	s.eval.selectScanners(a, s.eval.tickPatterns)
 	s.beginPass(onlyPass, a)
-	for _, h := range s.histories {
+	for _, h := range s.eval.histories {
 		if e := h.entry; h.track.program.UsesProximity() || e.sub.OnTicks() {
-			if slices.Equal(e.sub.Spec.Devices, t.patterns) && (!t.preview || e.sub.Initial() && e.number > t.primed) && !s.load.skips(e) {
-				h.sampleTick(a)
+			if slices.Equal(e.sub.Spec.Devices, s.eval.tickPatterns) && (!t.preview || e.sub.Initial() && e.number > t.primed) && !s.load.skips(e) {
+				h.sampleTick(a, t.alternatives)
 			}
 			s.load.lapEntry(e)
 		}
@@ -91,7 +92,7 @@ func (s *Session) testTick(a *view.Arrival) {
 		s.lookAtTick(a)
 		s.watchers(int(view.KindNearest), a)
 	}
-	s.lacks.ReviewFailures(a)
+	s.eval.lacks.ReviewFailures(a)
 	if len(s.found) > 0 {
 		s.emit(a)
 	}
@@ -102,12 +103,12 @@ func (s *Session) testTick(a *view.Arrival) {
 
 // sampleTick updates the operators whose arguments use proximity, and starts the
 // clock of age.
-func (h *history) sampleTick(a *view.Arrival) {
-	h.session.env.History = h
+func (h *history) sampleTick(a *view.Arrival, alternatives []view.Arrival) {
+	h.eval.env.History = h
 	for i := 0; i < len(h.operators) && h.exceeded == ""; i++ {
 		if o := &h.operators[i]; o.Kinds.Has(view.KindNearest.Set()) || o.Aged != 0 {
 			h.sampleOperator(i, a, true)
-			h.sampleAlternatives(i, a)
+			h.sampleAlternatives(i, a, alternatives)
 		}
 	}
 	if h.recovery != nil && h.entry.sub.OnTicks() {
@@ -145,7 +146,7 @@ func (s *Session) endTickStatesOf(ends func(*entry) bool) {
 	for _, selection := range s.demand.selections {
 		s.found = s.found[:0]
 		for e, st := range s.policies.states { // emit sorts
-			if !s.owns(e) || !ends(e) || !slices.Equal(e.sub.Spec.Devices, selection.patterns) {
+			if !s.eval.owns(e) || !ends(e) || !slices.Equal(e.sub.Spec.Devices, selection.patterns) {
 				continue
 			}
 			s.endState(e, st)

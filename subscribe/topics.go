@@ -94,8 +94,8 @@ func missingTopic(sight view.Sight, lookedUp string) condition.Lack {
 
 // ExamineWithout is Examine, where isSilent tells which of the topics are outdated.
 func (s *Session) ExamineWithout(p *Probe, a *view.Arrival, silent view.Kinds, isSilent func(topic string) bool) (condition.Lack, bool) {
-	s.env.IsSilent = isSilent
-	defer func() { s.env.IsSilent = nil }()
+	s.eval.env.IsSilent = isSilent
+	defer func() { s.eval.env.IsSilent = nil }()
 	return s.Examine(p, a, silent)
 }
 

@@ -34,7 +34,7 @@ func (s *Session) endPoseStates(a *view.Arrival) {
 	s.found = s.found[:0]
 	for e, st := range s.policies.states { // emit sorts
 		needsPose := e.sub.UsesWorldFrame() && !e.sub.program.Partial()
-		if s.owns(e) && needsPose && s.robot.Rebase(a, s.robot.Base(e.sub.wantsDevice)).IsBase() {
+		if s.eval.owns(e) && needsPose && s.eval.robot.Rebase(a, s.eval.robot.Base(e.sub.wantsDevice)).IsBase() {
 			s.endState(e, st)
 		}
 	}

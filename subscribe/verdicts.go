@@ -57,7 +57,7 @@ func (p *Policy) verdicts() (v verdicts) {
 // judge stores the result of a test as the verdict of every selected device whose
 // reading took part. So `laser.min < 1 && position.speed > 0` ends when the robot
 // stops, and does not wait for the next scan.
-func (s *Session) judge(sub *Subscription, st *state, a *view.Arrival, truth bool) {
+func (sc *scene) judge(sub *Subscription, st *state, a *view.Arrival, truth bool) {
 	if a.Kind == view.KindNearest {
 		st.verdicts.set(a.Device, truth)
 		return
@@ -66,19 +66,19 @@ func (s *Session) judge(sub *Subscription, st *state, a *view.Arrival, truth boo
 	if sub.program.Operators() != nil && sub.Kinds() == 0 {
 		// Other devices only supply the time. A silent one must not keep `age(laser) < 1` true.
 		st.verdicts = slices.DeleteFunc(st.verdicts, func(id deviceID) bool {
-			return !s.robot.Gives(player.Addr{Interf: id.interf, Index: id.index}, named)
+			return !sc.robot.Gives(player.Addr{Interf: id.interf, Index: id.index}, named)
 		})
 	}
 	if sub.program.Topics() != nil { // all of its topics took part, so one verdict stands for them
 		st.verdicts = slices.DeleteFunc(st.verdicts, func(id deviceID) bool { return id.interf == player.InterfaceTopic })
 	}
 	if a.HasSeveralScanners() {
-		s.dropUnusedVerdicts(sub, st)
+		sc.dropUnusedVerdicts(sub, st)
 	}
 	st.verdicts.set(a.Device, truth)
 	for left := named & a.Have &^ a.Kind.Set() &^ view.KindTopic.Set(); left != 0; left &= left - 1 {
 		kind := view.Kind(bits.TrailingZeros32(uint32(left)))
-		if d, interf, name := s.robot.Standing(a, kind); d != nil {
+		if d, interf, name := sc.robot.Standing(a, kind); d != nil {
 			st.verdicts.set(d, truth && !d.Annotation.Silent && sub.wantsOfKind(kind, interf, name))
 		}
 	}
@@ -87,11 +87,11 @@ func (s *Session) judge(sub *Subscription, st *state, a *view.Arrival, truth boo
 // retract makes the verdicts of devices that are away false, and reports the
 // states that end with them.
 func (s *Session) retract(d *player.Device) {
-	gone := func(id deviceID) bool { return !s.robot.Reports(player.Addr{Interf: id.interf, Index: id.index}) }
-	last := s.robot.Last(d.Addr)
+	gone := func(id deviceID) bool { return !s.eval.robot.Reports(player.Addr{Interf: id.interf, Index: id.index}) }
+	last := s.eval.robot.Last(d.Addr)
 	s.found = s.found[:0]
 	for e, st := range s.policies.states { // emit sorts
-		if !s.owns(e) {
+		if !s.eval.owns(e) {
 			continue
 		}
 		if st.verdicts = slices.DeleteFunc(st.verdicts, gone); !st.holds || len(st.verdicts) > 0 {

@@ -85,16 +85,16 @@ func (p *policyStates) forget(e *entry, st *state) {
 
 // restart resets the policies and histories of the entries that the session owns at present.
 func (s *Session) restart() {
-	s.resetHistories()
-	maps.DeleteFunc(s.policies.states, func(e *entry, _ *state) bool { return s.owns(e) })
+	s.eval.resetHistories()
+	maps.DeleteFunc(s.policies.states, func(e *entry, _ *state) bool { return s.eval.owns(e) })
 	for k := range s.policies.watching {
-		if (k == int(view.KindNearest)) != (s.ahead != nil) {
+		if (k == int(view.KindNearest)) != (s.eval.ahead != nil) {
 			continue
 		}
 		clear(s.policies.watching[k])
 		s.policies.watching[k] = s.policies.watching[k][:0]
 	}
-	s.policies.watchFrom(&s.index, 0, s.owns)
+	s.policies.watchFrom(&s.index, 0, s.eval.owns)
 }
 
 // watchers has those that watch see a reading, unless they have seen it.
@@ -105,7 +105,7 @@ func (s *Session) watchers(k int, a *view.Arrival) {
 		st := w.state
 		if !s.index.over(w.entry) {
 			if st.reading != s.reading && !s.load.skips(w.entry) && s.tests(w.entry.sub, a) {
-				s.step(w.entry, st, a, s.verdict(w.entry).truth)
+				s.step(w.entry, st, a, s.eval.verdict(w.entry).truth)
 			}
 			s.load.lapEntry(w.entry)
 			if !st.settled(&w.entry.sub.Spec) {
