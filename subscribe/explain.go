@@ -60,9 +60,12 @@ func (m *Matcher) NewExplainer(sub *Subscription) (*Explainer, *protocol.Problem
 // an installed subscription with the same condition and devices. It evaluates no further term once
 // isOverdue reports true.
 func (s *Session) Explain(x *Explainer, isOverdue func() bool) Explanation {
+	asked := inquiry{Explainer: x, eval: &s.eval, isOverdue: isOverdue, demand: s.demand, sharing: s.sharing}
+	asked.history = s.eval.historyLike(&s.load, x.sub)
+	asked.isFollowed = s.ticker != nil && s.ticker.selected
 	var best *Explanation
 	explain := func(*view.Arrival) condition.Lack {
-		found := s.explainSeen(x, isOverdue)
+		found := asked.explainSeen()
 		if best == nil || rankOf(found.Value) >= rankOf(best.Value) {
 			best = &found
 		}
@@ -85,7 +88,7 @@ func (s *Session) Explain(x *Explainer, isOverdue func() bool) Explanation {
 	if x.sub.OnTicks() && s.ticker != nil {
 		s.ticker.lend(&s.eval.env)
 	}
-	return s.explainSeen(x, isOverdue)
+	return asked.explainSeen()
 }
 
 // rankOf orders the results of several devices: one that is true decides, and an unknown one may.
@@ -99,13 +102,23 @@ func rankOf(value *bool) int {
 	return 0
 }
 
+// inquiry is the explanation of one condition on one robot, while it is worked out.
+type inquiry struct {
+	*Explainer
+	eval            *evaluator
+	history         condition.History // nil: no subscription has its windows
+	isOverdue       func() bool
+	isFollowed      bool // ticks test the robot
+	demand, sharing *demand
+}
+
 // explainSeen explains the reading that the Env has.
-func (s *Session) explainSeen(x *Explainer, isOverdue func() bool) Explanation {
-	s.eval.examiner().begin(x.sub)
-	s.eval.env.History = s.eval.historyLike(&s.load, x.sub)
-	sight := s.eval.robot.Sight()
+func (x *inquiry) explainSeen() Explanation {
+	x.eval.examiner().begin(x.sub)
+	x.eval.env.History = x.history
+	sight := x.eval.robot.Sight()
 	sight.Devices = slices.Clone(sight.Devices)
-	silent := s.eval.silentKinds(x.sub)
+	silent := x.eval.silentKinds(x.sub)
 	if x.hasCurrentInputs {
 		silent = 0
 		for i := range sight.Devices {
@@ -113,15 +126,15 @@ func (s *Session) explainSeen(x *Explainer, isOverdue func() bool) Explanation {
 			sight.Devices[i].Stale = false
 		}
 	}
-	result := x.terms.Explain(&s.eval.machine, &s.eval.env, silent, func(kinds view.Kinds) condition.Lack {
-		if isOverdue() {
+	result := x.terms.Explain(&x.eval.machine, &x.eval.env, silent, func(kinds view.Kinds) condition.Lack {
+		if x.isOverdue() {
 			return condition.Lack{Cause: condition.Failed, Of: "the other terms have used up the time for an explanation"}
 		}
 		return cmp.Or(x.sub.faultOf(sight, kinds), x.sub.selectionLack(sight))
 	})
 	explanation := Explanation{Value: result.Value, Warnings: x.sub.Warnings()}
 	for _, term := range result.Terms {
-		explanation.Terms = append(explanation.Terms, s.describeTerm(term))
+		explanation.Terms = append(explanation.Terms, x.describeTerm(term))
 	}
 	return explanation
 }
@@ -168,13 +181,12 @@ func (s *Subscription) selectionLack(sight view.Sight) condition.Lack {
 }
 
 // describeTerm adds where a term's value comes from.
-func (s *Session) describeTerm(term condition.Term) Term {
+func (x *inquiry) describeTerm(term condition.Term) Term {
 	described := Term{Term: term}
-	hasNoWindow := s.eval.env.History == nil && (term.Lack.Cause == condition.Filling || term.Lack.Cause == condition.NoSample)
+	hasNoWindow := x.eval.env.History == nil && (term.Lack.Cause == condition.Filling || term.Lack.Cause == condition.NoSample)
 	hasNoTick := term.Lack == condition.Lack{Cause: condition.NoReading, Of: view.KindNearest.String()}
-	isFollowed := s.ticker != nil && s.ticker.selected
-	hasNoArgument := term.Lack.Cause == condition.OtherRobot && slices.ContainsFunc(term.FleetCalls, s.lacksArgumentOf)
-	described.NeedsSubscriber = term.Value == nil && (hasNoWindow || hasNoTick && !isFollowed || hasNoArgument)
+	hasNoArgument := term.Lack.Cause == condition.OtherRobot && slices.ContainsFunc(term.FleetCalls, x.lacksArgumentOf)
+	described.NeedsSubscriber = term.Value == nil && (hasNoWindow || hasNoTick && !x.isFollowed || hasNoArgument)
 	if len(term.FleetCalls) > 0 { // its inputs may be those of other robots
 		return described
 	}
@@ -182,22 +194,23 @@ func (s *Session) describeTerm(term condition.Term) Term {
 	if inputs.Has(view.KindPose.Set()) {
 		inputs = inputs&^view.KindPose.Set() | view.KindPosition.Set()
 	}
+	record := x.eval.inputs.Robot.Inputs()
 	for kind := range view.Kind(view.NumKinds) {
 		if inputs != kind.Set() {
 			continue
 		}
-		if in := s.Inputs().Find(s.eval.robot.NameOf(&s.eval.env.State, kind)); in != nil && s.eval.env.Have.Has(inputs) {
+		if in := record.Find(x.eval.robot.NameOf(&x.eval.env.State, kind)); in != nil && x.eval.env.Have.Has(inputs) {
 			described.Device = in.Name
-			described.Age = s.Inputs().Age(in)
+			described.Age = record.Age(in)
 		}
 	}
 	return described
 }
 
 // lacksArgumentOf reports whether no subscription, rule or other broker has the argument of a call.
-func (s *Session) lacksArgumentOf(call *condition.FleetCall) bool {
+func (x *inquiry) lacksArgumentOf(call *condition.FleetCall) bool {
 	asksForIt := func(d *demand) bool { return d != nil && hasArgument(d.arguments.values(), call.Argument) }
-	return !asksForIt(s.demand) && !asksForIt(s.sharing)
+	return !asksForIt(x.demand) && !asksForIt(x.sharing)
 }
 
 // BaseReading returns the latest reading of the robot's base. It reports false if there is none
