@@ -96,7 +96,7 @@ func (s *Session) emitFound(a *view.Arrival, inputLost bool) {
 		i = end
 	}
 	if whole && !s.config.Bare {
-		m.Reading = s.encode(a)
+		m.Reading = s.encoder.encode(a)
 	}
 	if messages && !s.config.Bare {
 		m.Messages = slices.Clone(a.Messages)
@@ -109,11 +109,16 @@ func (s *Session) emitFound(a *view.Arrival, inputLost bool) {
 	s.load.startLap()
 }
 
+// readingEncoder encodes one robot's readings.
+type readingEncoder struct {
+	lengths [view.AllKinds]int32 // of the last reading, encoded
+}
+
 // encode encodes a reading for all that match it. A robot's readings of one kind are
 // about equally long: the last one says how much room to make, and what stays
 // of it is little, for readings may wait long in inboxes.
-func (s *Session) encode(a *view.Arrival) []byte {
-	length := int(s.lengths[a.Kind])
+func (r *readingEncoder) encode(a *view.Arrival) []byte {
+	length := int(r.lengths[a.Kind])
 	b := make([]byte, 0, length+length/32+16) // a number takes 16 digits before it is trimmed
 	if a.Kind == view.KindNearest {
 		b = protocol.Seal(a.Now.Nearest.AppendTick(b))
@@ -123,7 +128,7 @@ func (s *Session) encode(a *view.Arrival) []byte {
 	if cap(b)-len(b) > len(b)/8+16 {
 		b = slices.Clone(b)
 	}
-	s.lengths[a.Kind] = int32(len(b))
+	r.lengths[a.Kind] = int32(len(b))
 	return b
 }
 

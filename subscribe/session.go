@@ -118,7 +118,7 @@ type Session struct {
 	eval     evaluator
 	index    robotIndex
 	policies policyStates
-	lengths  [view.AllKinds]int32 // of the last reading, encoded
+	encoder  readingEncoder
 }
 
 // result is what a program gave for a reading.
