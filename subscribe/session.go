@@ -107,12 +107,9 @@ type Session struct {
 	found      foundList   // others that match
 
 	arguments argumentState
-
-	first *firstRound // nil without Offline.CompleteFirst
-
-	retester retester
-
-	status status
+	first     *firstRound // nil without Offline.CompleteFirst
+	retester  retester
+	status    status
 
 	// The large parts are last, so that a reading finds the rest in few cache lines.
 	eval     evaluator
@@ -140,14 +137,13 @@ type foundList []found
 func (m *Matcher) NewSession(c SessionConfig) *Session {
 	s := &Session{matcher: m, config: c, epoch: 1, told: map[*group]bool{}}
 	s.feed = newFeed(s)
-	s.eval = evaluator{matcher: m, inputs: &s.feed.health, onFailure: c.Failed, failsEach: c.FailsEach, isTrue: s.IsTrue}
-	s.eval.robot = s.feed.robot
-	s.arguments.poseDoubt = c.PoseDoubt
 	s.retester = retester{session: s, events: &s.feed.health.Events}
-	s.eval.lacks.Notify = c.Sight
-	s.arguments.places = queue.Places{Config: c.Places, Capacity: maxEvaluated}
 	s.index = robotIndex{robot: c.Robot, snapshot: &snapshot{}}
 	s.policies.states = map[*entry]*state{}
+	s.arguments = argumentState{places: queue.Places{Config: c.Places, Capacity: maxEvaluated}, poseDoubt: c.PoseDoubt}
+	s.eval = evaluator{matcher: m, inputs: &s.feed.health, onFailure: c.Failed, failsEach: c.FailsEach, isTrue: s.IsTrue}
+	s.eval.lacks.Notify = c.Sight
+	s.eval.robot = s.feed.robot
 	s.eval.robot.OnReset(c.Reset)
 	s.eval.robot.Inputs().Live = c.Live
 	s.eval.env.Robot, s.eval.env.World = c.Robot, c.World

@@ -52,11 +52,11 @@ type Input struct {
 
 	Reading uint64  // see Inputs.Readings
 	Stamp   float64 // without jitter
-	Offset  float64 // puts stamp on the robot's clock
+	Offset  float64 // puts Stamp on the robot's clock
 	Clock   float64 // the robot's, which is later if another device is ahead
 	arrival float64
 	// Grace is the age before which no time passes, because the next reading is due. A slow input's
-	// change near its beat may be a sample or a press, so rules that steer only wait for quickGrace.
+	// change near its beat may be a sample or a press, so rules that steer only wait for QuickGrace.
 	Grace, QuickGrace float64
 
 	outlastedClock bool // the robot's clock has stood or been late since then, so it lacks part of the reading's age
