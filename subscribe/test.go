@@ -56,7 +56,9 @@ func (s *Session) test(a *view.Arrival) {
 // find finds all that a reading matches: sure and found.
 func (s *Session) find(a *view.Arrival) {
 	s.sure, s.found = s.sure[:0], s.found[:0]
-	s.eval.sample(&s.load, a)
+	if len(s.eval.histories) > 0 {
+		s.eval.sample(&s.load, a)
+	}
 	if s.eval.robot.Positions() > 1 && s.index.snapshot.useBase > 0 {
 		s.findInPasses(a)
 		return
