@@ -1,6 +1,9 @@
 package node
 
-import "callboard/bridge/overlay"
+import (
+	"callboard/bridge/internal/wake"
+	"callboard/bridge/overlay"
+)
 
 // Reconfigure applies a change before any later client message. It may be called before Run.
 func (n *Node) Reconfigure(change *overlay.Reconfigure) {
@@ -16,10 +19,7 @@ func (n *Node) Reconfigure(change *overlay.Reconfigure) {
 // SetStandalone sets whether the node's links are unused, so that all robots are local.
 func (n *Node) SetStandalone(standalone bool) {
 	n.peers.Standalone.Store(standalone)
-	select {
-	case n.robotNews <- struct{}{}: // the receiver must call RobotNews again
-	default:
-	}
+	wake.Signal(n.robotNews) // the receiver must call RobotNews again
 }
 
 // RobotNews returns a channel that is ready when a robot has come, gone or changed; nil

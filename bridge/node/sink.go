@@ -7,6 +7,7 @@ import (
 	"time"
 	"unsafe"
 
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/bridge/shadow"
@@ -83,10 +84,7 @@ func (n *Node) Robot(e robots.Event) {
 	if e.State != protocol.RobotOverflow {
 		n.robotEvents.Add(1)
 	}
-	select {
-	case n.robotNews <- struct{}{}:
-	default:
-	}
+	wake.Signal(n.robotNews)
 	if n.rests.Load() {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/overlay"
 )
 
@@ -58,10 +59,7 @@ func (u *urgentInputs) offerItem(it item) bool {
 }
 
 func (u *urgentInputs) signal() {
-	select {
-	case u.ready <- struct{}{}:
-	default:
-	}
+	wake.Signal(u.ready)
 }
 
 func (u *urgentInputs) takeItems() []item {

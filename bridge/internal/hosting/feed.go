@@ -190,13 +190,3 @@ func firstParcel(all []*queued) []*queued {
 	}
 	return all[:n]
 }
-
-// pause waits, and reports false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}

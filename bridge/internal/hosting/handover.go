@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"callboard/bridge/internal/spells"
+	"callboard/player/deadline"
 )
 
 const handoverPrefix = "#handover " // starts the key of a handover
@@ -35,9 +36,9 @@ func (s *Service) keepHandover(key string, one *handover) {
 
 // runHandovers offers each handover to its robot's host, until ctx ends.
 func (s *Service) runHandovers(ctx context.Context) {
-	for pause(ctx, s.config.Heartbeat) {
+	for deadline.Pause(ctx, s.config.Heartbeat) {
 		s.offerHandovers(ctx)
-		for s.network.IsLinked() && pause(ctx, probeEach) {
+		for s.network.IsLinked() && deadline.Pause(ctx, probeEach) {
 			s.offerHandovers(ctx)
 		}
 	}

@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/overlay"
 	"callboard/player"
+	"callboard/player/deadline"
 )
 
 // This file alone decides whether a publisher is alive.
@@ -79,7 +81,7 @@ func (s *Service) Run(ctx context.Context, start <-chan struct{}) {
 			checksAll = false
 		case <-heartbeats.C:
 		case <-s.check:
-			pause(ctx, checkPause)
+			deadline.Pause(ctx, checkPause)
 		case <-ctx.Done():
 		}
 		s.mu.Lock()
@@ -106,10 +108,7 @@ func (s *Service) Run(ctx context.Context, start <-chan struct{}) {
 }
 
 func (s *Service) checkSoon() {
-	select {
-	case s.check <- struct{}{}:
-	default:
-	}
+	wake.Signal(s.check)
 }
 
 // sighting is what is known of a publisher's session.

@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/internal/published"
 	"callboard/bridge/overlay"
+	"callboard/player/deadline"
 )
 
 const (
@@ -38,8 +39,8 @@ func (r *replica) size() int {
 
 // runReplicas sends replicas, and adopts those of unreachable brokers, until ctx ends.
 func (s *Service) runReplicas(ctx context.Context) {
-	for pause(ctx, s.config.Heartbeat) {
-		for s.network.IsLinked() && pause(ctx, probeEach) {
+	for deadline.Pause(ctx, s.config.Heartbeat) {
+		for s.network.IsLinked() && deadline.Pause(ctx, probeEach) {
 			s.mu.Lock()
 			robots := slices.Sorted(maps.Keys(s.watched))
 			s.mu.Unlock()

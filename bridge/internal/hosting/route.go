@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/overlay"
+	"callboard/player/deadline"
 	"callboard/subscribe/protocol"
 )
 
@@ -58,7 +59,7 @@ func (s *Service) route(ctx context.Context, session string, some []*queued, pre
 			return to
 		}
 		some = slices.DeleteFunc(slices.Clone(some), func(q *queued) bool { return q.id == "" })
-		if len(some) == 0 || previous == nowhere || time.Since(start) > retryTime || !pause(ctx, forwardPause) {
+		if len(some) == 0 || previous == nowhere || time.Since(start) > retryTime || !deadline.Pause(ctx, forwardPause) {
 			return nowhere
 		}
 	}

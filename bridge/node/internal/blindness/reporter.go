@@ -11,9 +11,11 @@ import (
 	"callboard/bridge/attach"
 	"callboard/bridge/few"
 	"callboard/bridge/internal/blind"
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/metric"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
+	"callboard/player/deadline"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
@@ -86,10 +88,7 @@ func (b *Reporter) edit(c *Client, change func(*blindEdits)) {
 	}
 	change(b.edits[c])
 	c.gone = b.edits[c].gone
-	select {
-	case b.wake <- struct{}{}:
-	default:
-	}
+	wake.Signal(b.wake)
 }
 
 // Accept notes a subscription that the state machine has taken. It is tracked once the
@@ -155,8 +154,8 @@ func (b *Reporter) Run(ctx context.Context, supplies *Supplies) {
 		if incomplete && b.BusyWithin(busyHeartbeats) {
 			now = 0 // first reports wait beyond their allowance: unknown robots would count as away
 		}
-		b.reportBlindness(now, incomplete || b.Network.IsLinked() && now < blind.Allowance) // links take time
-		if !peers.Pause(ctx, min(max(blindEvery, 4*time.Since(began)), blind.Allowance)) {  // a large fleet leaves CPU time for readings
+		b.reportBlindness(now, incomplete || b.Network.IsLinked() && now < blind.Allowance)   // links take time
+		if !deadline.Pause(ctx, min(max(blindEvery, 4*time.Since(began)), blind.Allowance)) { // a large fleet leaves CPU time for readings
 			return
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
+	"callboard/player/deadline"
 	"callboard/subscribe/protocol"
 )
 
@@ -99,14 +100,14 @@ func (s *Supplies) Register() { peers.Handle(s.Network, "supplies", s.answerSupp
 
 // answerSupplies answers another broker's poll, as soon as something has changed.
 func (s *Supplies) answerSupplies(ctx context.Context, q *Question) ([]byte, error) {
-	for deadline := time.Now().Add(untilMultiple(s.Network, supplyWait) - blindEvery/2); ; {
-		if changes := s.suppliesSince(q.After); changes.Cursor != q.After || !time.Now().Before(deadline) {
+	for waitEnd := time.Now().Add(untilMultiple(s.Network, supplyWait) - blindEvery/2); ; {
+		if changes := s.suppliesSince(q.After); changes.Cursor != q.After || !time.Now().Before(waitEnd) {
 			if !q.KnowsSkips {
 				changes = changes.SkipsAsFailures()
 			}
 			return json.Marshal(changes)
 		}
-		if !peers.Pause(ctx, untilMultiple(s.Network, blindEvery)) {
+		if !deadline.Pause(ctx, untilMultiple(s.Network, blindEvery)) {
 			return nil, ctx.Err()
 		}
 	}

@@ -9,8 +9,8 @@ import (
 
 	"callboard/bridge/internal/blind"
 	"callboard/bridge/internal/poses"
-	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
+	"callboard/player/deadline"
 )
 
 // network is what the robots of all brokers supply. It belongs to the goroutine of Run.
@@ -129,7 +129,7 @@ func (b *Reporter) poll(ctx context.Context, id overlay.BrokerID, p *peer) {
 			p.failing = time.Now()
 		}
 		p.mu.Unlock()
-		if !peers.Pause(ctx, wait) {
+		if !deadline.Pause(ctx, wait) {
 			return
 		}
 	}

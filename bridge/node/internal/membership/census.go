@@ -10,6 +10,7 @@ import (
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
+	"callboard/player/deadline"
 )
 
 // reviewMembersEach is the time between two reviews of the absent members.
@@ -64,7 +65,7 @@ func (r *Roll) reviewMembers(ctx context.Context) {
 			}
 			r.reviewAbsent(ctx, network)
 		}
-		if !peers.Pause(ctx, reviewMembersEach) {
+		if !deadline.Pause(ctx, reviewMembersEach) {
 			return
 		}
 	}

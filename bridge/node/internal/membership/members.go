@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
+	"callboard/player/deadline"
 	"callboard/subscribe/protocol"
 )
 
@@ -84,7 +85,7 @@ func (r *Roll) mirrorMembers(ctx context.Context) {
 	for {
 		began := time.Now()
 		r.Store()
-		peers.Pause(ctx, 20*time.Since(began)) // a large fleet leaves CPU time for readings
+		deadline.Pause(ctx, 20*time.Since(began)) // a large fleet leaves CPU time for readings
 		select {
 		case <-r.Remote.Changed():
 		case <-ctx.Done():

@@ -10,8 +10,8 @@ import (
 	"callboard/bridge/internal/blind"
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/node/internal/blindness"
-	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
+	"callboard/player/deadline"
 	"callboard/subscribe/protocol"
 )
 
@@ -136,7 +136,7 @@ func (f *fetcher) listRobots(ctx context.Context, broker string) {
 				}
 			})
 		}
-		if !peers.Pause(ctx, wait) {
+		if !deadline.Pause(ctx, wait) {
 			return
 		}
 	}

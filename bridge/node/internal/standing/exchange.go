@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"callboard/bridge/internal/holds"
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/link"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
+	"callboard/player/deadline"
 	"callboard/subscribe/protocol"
 )
 
@@ -61,10 +63,7 @@ func (p *partner) knows(version holds.Version) bool {
 
 // Wake reviews the reachable brokers. It never waits.
 func (o *Orders) Wake() {
-	select {
-	case o.exchange.review <- struct{}{}:
-	default:
-	}
+	wake.Signal(o.exchange.review)
 }
 
 // update changes the partners.
@@ -152,12 +151,12 @@ func (o *Orders) exchangeIfBehind(ctx context.Context, id overlay.BrokerID, vers
 	o.Network.Running.Go(func() {
 		defer o.Wake()
 		if asksAgain {
-			peers.Pause(ctx, exchangeRetry/4)
+			deadline.Pause(ctx, exchangeRetry/4)
 		}
 		answer, err := o.sendOrders(ctx, id, withOrders)
 		isOld := err != nil && protocol.ProblemOf(err).Code == protocol.BadMessage
 		if err != nil && !isOld {
-			peers.Pause(ctx, exchangeRetry)
+			deadline.Pause(ctx, exchangeRetry)
 			x.update(func() { p.isBusy = false })
 			return
 		}

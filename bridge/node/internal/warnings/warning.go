@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
@@ -98,10 +99,7 @@ func (wr *Warner) Add(to *Client, message any) any {
 		recheck = len(to.warnings) > 0 && m.State == protocol.RobotUp
 	}
 	if recheck {
-		select {
-		case wr.recheck <- struct{}{}:
-		default:
-		}
+		wake.Signal(wr.recheck)
 	}
 	return message
 }
