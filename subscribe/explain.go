@@ -62,7 +62,7 @@ func (m *Matcher) NewExplainer(sub *Subscription) (*Explainer, *protocol.Problem
 func (s *Session) Explain(x *Explainer, isOverdue func() bool) Explanation {
 	asked := inquiry{Explainer: x, eval: &s.eval, isOverdue: isOverdue, demand: s.demand, sharing: s.sharing}
 	asked.history = s.eval.historyLike(&s.load, x.sub)
-	asked.isFollowed = s.ticker != nil && s.ticker.selected
+	asked.isFollowed = s.ticker != nil && s.ticker.frames.Selected
 	var best *Explanation
 	explain := func(*view.Arrival) condition.Lack {
 		found := asked.explainSeen()
@@ -86,7 +86,7 @@ func (s *Session) Explain(x *Explainer, isOverdue func() bool) Explanation {
 		s.eval.see(&view.Arrival{Device: noDevice})
 	}
 	if x.sub.OnTicks() && s.ticker != nil {
-		s.ticker.lend(&s.eval.env)
+		s.ticker.frames.Lend(&s.eval.env)
 	}
 	return asked.explainSeen()
 }

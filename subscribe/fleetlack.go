@@ -7,11 +7,11 @@ import (
 
 // noteFleetLacks notes the calls of fleet functions that lacked a value at the latest tick.
 func noteFleetLacks(lacks *health.Conditions, d *demand, t *ticker) {
-	if !t.selected || t.now == nil {
+	if !t.frames.Selected || t.frames.Now == nil {
 		return
 	}
 	for _, call := range d.calls {
-		if lack := call.value.Lack(t.now); lack.Cause == condition.OtherRobot { // a window that is filling is not reported
+		if lack := call.value.Lack(t.frames.Now); lack.Cause == condition.OtherRobot { // a window that is filling is not reported
 			lacks.Fleet.Note(call.id, lack)
 		}
 	}

@@ -76,14 +76,14 @@ func (s *Session) IsTrue(sub *Subscription) bool {
 // if there is none, or no ticks test the robot.
 func (s *Session) PoseMoment() (view.Moment, bool) {
 	t := s.ticker
-	if t == nil || !t.poses.Placed || !t.selected {
+	if t == nil || !t.poses.Placed || !t.frames.Selected {
 		return view.Moment{}, false
 	}
 	return view.Moment{Epoch: t.poses.Pose.Epoch, Time: t.poses.Pose.Time}, true
 }
 
 // TickMoment returns the time of the tick that SessionConfig.Observe is being told of.
-func (s *Session) TickMoment() view.Moment { return s.ticker.moment() }
+func (s *Session) TickMoment() view.Moment { return s.ticker.frames.Moment() }
 
 // Jumps describes the steps in a robot's odometry that neither its velocity nor a command explains.
 type Jumps = health.Jumps

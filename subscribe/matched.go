@@ -180,7 +180,7 @@ func (v *evaluator) values(load *workload, t *ticker, e *entry, a *view.Arrival)
 		}
 		v.recall(e, sel.program)
 		if sel.program.UsesProximity() && t != nil {
-			t.lend(&v.env)
+			t.frames.Lend(&v.env)
 		}
 		var err error
 		if b, err = sel.program.AppendValue(b, &v.machine, &v.env); err != nil {

@@ -6,6 +6,7 @@ import (
 	"callboard/player"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/posereport"
+	"callboard/subscribe/internal/ticks"
 	"callboard/subscribe/view"
 )
 
@@ -100,6 +101,16 @@ func readAtTicks(p *condition.Program) view.Kinds {
 	return kinds &^ view.KindNearest.Set()
 }
 
+// readKinds returns the kinds that ticks read. A nil demand has none.
+func (d *demand) readKinds() (kinds view.Kinds) {
+	for k := 0; d != nil && k < view.AllKinds; k++ {
+		if d.kinds[k] > 0 {
+			kinds |= 1 << k
+		}
+	}
+	return kinds
+}
+
 // followDemand starts or stops reporting poses. It repeats the latest pose, from
 // which the stage of a paused world gives new subscriptions their first state.
 func (s *Session) followDemand(sharing *demand) {
@@ -130,7 +141,7 @@ func (s *Session) followDemand(sharing *demand) {
 	if d != nil && len(s.index.byKind[view.KindNearest]) == 0 && d.selectOnly == 0 {
 		d = nil // it concerns other robots
 	}
-	s.ticker.follow(d, s.epoch)
+	s.ticker.frames.Follow(d != nil, d.readKinds(), s.epoch)
 	s.ticker.contributor.follow(wanted, s.epoch, s.ticker.poses.TimeOf)
 	s.ticker.contributor.skip(s.skipsArgument, s.ticker.poses.TimeOf)
 	s.reportStanding()
@@ -138,12 +149,12 @@ func (s *Session) followDemand(sharing *demand) {
 
 func newTicker(s *Session) *ticker {
 	c := &s.config
-	return &ticker{
-		tester:  s,
-		robot:   s.feed.robot,
-		offline: s.offline,
-		device:  &player.Device{Robot: c.Robot, World: c.World},
-		poses:   posereport.Reporter{Name: c.Robot, Send: c.Report, Clock: c.Clock, Config: &s.matcher.proximity, Parking: &s.feed.parking},
+	t := &ticker{
+		eval:   &s.eval,
+		load:   &s.load,
+		robot:  s.feed.robot,
+		device: &player.Device{Robot: c.Robot, World: c.World},
+		poses:  posereport.Reporter{Name: c.Robot, Send: c.Report, Clock: c.Clock, Config: &s.matcher.proximity, Parking: &s.feed.parking},
 		contributor: contributor{
 			robot:      s.feed.robot,
 			examiner:   s.eval.examiner(),
@@ -154,6 +165,10 @@ func newTicker(s *Session) *ticker {
 			index:      &s.index,
 		},
 	}
+	endStates := func() { s.endTickStatesOf(func(*entry) bool { return true }) }
+	tester := ticks.Tester{Replay: t.replay, Test: s.testTicks, EndStates: endStates, Restart: s.restart}
+	t.frames = ticks.Sequencer{Tester: tester, Robot: t.robot, Poses: &t.poses, Offline: s.offline}
+	return t
 }
 
 func (s *Session) reportStanding() {
@@ -172,7 +187,7 @@ func (s *Session) Depart() {
 }
 
 // AwaitsTick reports whether a tick up to the robot's latest pose is still untested.
-func (s *Session) AwaitsTick() bool { return s.ticker != nil && s.ticker.awaitsTick() }
+func (s *Session) AwaitsTick() bool { return s.ticker != nil && s.ticker.frames.AwaitsTick() }
 
 // Commanded takes a motion that was sent to the robot, or with false a stop. A parked robot must
 // report again after a motion, or it loses its pose. Safe for concurrent use.

@@ -71,9 +71,9 @@ func (s *Session) interrupt(keys []Key) {
 	}
 	s.emitEnded()
 	if s.ticker != nil {
-		s.enterTick()
+		s.ticker.enterTick()
 		s.endTickStatesOf(func(e *entry) bool { return slices.Contains(keys, e.key) })
-		s.leaveTick()
+		s.ticker.leaveTick()
 	}
 }
 

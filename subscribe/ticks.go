@@ -10,15 +10,6 @@ import (
 // owns reports whether the current work, a tick or a reading, concerns an entry.
 func (sc *scene) owns(e *entry) bool { return e.sub.OnTicks() == (sc.ahead != nil) }
 
-// enterTick switches to the delayed readings until leaveTick.
-func (s *Session) enterTick() {
-	if s.eval.ahead = s.eval.robot; s.ticker.delay != nil {
-		s.eval.robot = s.ticker.delay.Robot()
-	}
-}
-
-func (s *Session) leaveTick() { s.eval.robot, s.eval.ahead = s.eval.ahead, nil }
-
 // Tick tests a frame of the robot's world. Frames must come in the stage's order.
 func (s *Session) Tick(f *proximity.Frame) { s.FollowTick(f, s.epoch) }
 
@@ -35,32 +26,23 @@ func (s *Session) FollowTick(f *proximity.Frame, epoch uint32) {
 			s.arguments.places.FollowFrame(f, s.config.Robot, &k.claim, s.eval.mute)
 		}
 	}
-	if t == nil || !t.selected {
+	if t == nil || !t.frames.Selected {
 		return
 	}
 	failures := s.eval.counts.failures
-	s.enterTick()
-	if t.takeFrame(f, epoch, s.epoch) && s.config.Unplaced != nil {
-		s.config.Unplaced(view.Moment{Epoch: t.epoch, Time: f.Time - t.shift})
+	t.enterTick()
+	if t.frames.TakeFrame(f, epoch, s.epoch) && s.config.Unplaced != nil {
+		s.config.Unplaced(t.frames.MomentOf(f))
 	}
-	if s.leaveTick(); s.eval.counts.failures != failures {
+	if t.leaveTick(); s.eval.counts.failures != failures {
 		s.status.count(&s.eval.counts, s.eval.robot)
 	}
 	if f.Fleet != nil && s.config.Fleet != nil {
-		s.config.Fleet(f, t.absent)
+		s.config.Fleet(f, t.frames.Absent)
 	}
 }
 
-// replay takes the delayed readings up to a moment into the histories of ticks.
-func (s *Session) replay(to view.Moment) {
-	var sample func(*view.Arrival)
-	if slices.ContainsFunc(s.eval.histories, func(h *history) bool { return h.entry.sub.OnTicks() }) {
-		sample = func(a *view.Arrival) { s.eval.sample(&s.load, a) }
-	}
-	s.ticker.delay.Advance(to, sample)
-}
-
-// testTicks implements tickTester.
+// testTicks is ticks.Tester.Test.
 func (s *Session) testTicks(at view.Moment) uint64 {
 	for _, selection := range s.demand.selections {
 		s.eval.tickPatterns = selection.patterns
@@ -77,7 +59,7 @@ func (s *Session) testTick(a *view.Arrival) {
 	s.beginPass(onlyPass, a)
 	for _, h := range s.eval.histories {
 		if e := h.entry; h.track.program.UsesProximity() || e.sub.OnTicks() {
-			if slices.Equal(e.sub.Spec.Devices, s.eval.tickPatterns) && (!t.preview || e.sub.Initial() && e.number > t.primed) && !s.load.skips(e) {
+			if slices.Equal(e.sub.Spec.Devices, s.eval.tickPatterns) && (!t.frames.Preview || e.sub.Initial() && e.number > t.frames.Primed) && !s.load.skips(e) {
 				h.sampleTick(a, t.alternatives)
 			}
 			s.load.lapEntry(e)
@@ -86,7 +68,7 @@ func (s *Session) testTick(a *view.Arrival) {
 	switch {
 	case s.blind:
 		return
-	case t.preview:
+	case t.frames.Preview:
 		s.primeTick(a)
 	default:
 		s.lookAtTick(a)
@@ -121,10 +103,10 @@ func (h *history) sampleTick(a *view.Arrival, alternatives []view.Arrival) {
 // with more robots, can correct a state.
 func (s *Session) primeTick(a *view.Arrival) {
 	for _, r := range s.index.byKind[view.KindNearest] {
-		r.states.each(s.ticker.ticked+1, func(n uint64, e *entry) {
+		r.states.each(s.ticker.frames.Ticked+1, func(n uint64, e *entry) {
 			switch {
 			case !s.config.Initial || !e.sub.Initial() || s.load.skips(e) || !s.tests(e.sub, a):
-			case n <= s.ticker.primed && !e.sub.tellsFalse():
+			case n <= s.ticker.frames.Primed && !e.sub.tellsFalse():
 			case s.holdsAtTick(e, a):
 				s.match(e, a)
 			case e.sub.tellsFalse():
@@ -134,13 +116,10 @@ func (s *Session) primeTick(a *view.Arrival) {
 	}
 }
 
-// endTickStates makes the states of a robot that is left out false.
-func (s *Session) endTickStates() { s.endTickStatesOf(func(*entry) bool { return true }) }
-
 // endTickStatesOf makes the states of some of the entries that ticks test false.
 func (s *Session) endTickStatesOf(ends func(*entry) bool) {
 	t := s.ticker
-	if t.now == nil {
+	if t.frames.Now == nil {
 		return
 	}
 	for _, selection := range s.demand.selections {
@@ -152,7 +131,7 @@ func (s *Session) endTickStatesOf(ends func(*entry) bool) {
 			s.endState(e, st)
 		}
 		if len(s.found) > 0 {
-			s.emitBlind(t.arrival(t.moment(), selection.patterns))
+			s.emitBlind(t.arrival(t.frames.Moment(), selection.patterns))
 		}
 	}
 }

@@ -17,8 +17,8 @@ func (s *Session) ExpectPose(expected bool) {
 // UnplacedRobots returns, sorted, the robots that were missing from the latest tick that was
 // tested. The caller must not change the result.
 func (s *Session) UnplacedRobots() []string {
-	if t := s.ticker; t != nil && t.selected {
-		return t.unplaced
+	if t := s.ticker; t != nil && t.frames.Selected {
+		return t.frames.Unplaced
 	}
 	return nil
 }
