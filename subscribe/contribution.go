@@ -28,7 +28,7 @@ type contribution struct {
 
 	lateEvent string // the input of the robot's latest reading, if that is an event from a backlog
 
-	isSkipped bool // see Session.skipsArgument
+	isSkipped bool // see contributor.skipsArgument
 }
 
 // skippedArgument is what an argument lacks during a skip, and while its windows reach into one.

@@ -226,10 +226,10 @@ func (c *contributor) servesRule(k *contribution) bool {
 }
 
 // skip sets which arguments are not evaluated, and reports whether that has changed.
-func (c *contributor) skip(skips func(*contribution) bool, timeOf func(float64) (int64, bool)) bool {
+func (c *contributor) skip(timeOf func(float64) (int64, bool)) bool {
 	var changed []*contribution
 	for _, k := range c.contributions {
-		if skips(k) != k.isSkipped {
+		if c.skipsArgument(k) != k.isSkipped {
 			k.reset()
 			k.claim.Forget()
 			k.isSkipped = !k.isSkipped

@@ -143,7 +143,7 @@ func (s *Session) followDemand(sharing *demand) {
 	}
 	s.ticker.frames.Follow(d != nil, d.readKinds(), s.epoch)
 	s.ticker.contributor.follow(wanted, s.epoch, s.ticker.poses.TimeOf)
-	s.ticker.contributor.skip(s.skipsArgument, s.ticker.poses.TimeOf)
+	s.ticker.contributor.skip(s.ticker.poses.TimeOf)
 	s.reportStanding()
 }
 

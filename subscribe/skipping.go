@@ -51,7 +51,9 @@ func (s *Session) applySkips() {
 	s.index.enterIndexes(&s.load.skipping)
 	s.retester.invalidate()
 	s.eval.lacks.MarkChanged()
-	s.skipArguments()
+	if t := s.ticker; t != nil && t.contributor.skip(t.poses.TimeOf) {
+		t.reportValues(s.epoch)
+	}
 	s.resume(resumed)
 }
 
@@ -207,19 +209,11 @@ func (s *snapshot) usersOf(a *argument) entrySource {
 
 // skipsArgument reports whether only skipped entries are known to use an argument. One that a
 // rule has, here or at another broker, is never skipped.
-func (s *Session) skipsArgument(k *contribution) bool {
-	if len(s.load.keys) == 0 || s.ticker.contributor.servesRule(k) {
+func (c *contributor) skipsArgument(k *contribution) bool {
+	if len(c.load.keys) == 0 || c.servesRule(k) {
 		return false
 	}
-	users := s.index.snapshot.usersOf(k.argument)
+	users := c.index.snapshot.usersOf(k.argument)
 	isUnused := users(func(*entry) bool { return false })
-	return !isUnused && users(s.load.skips)
-}
-
-// skipArguments stops or resumes the evaluation of each argument of fleet functions.
-func (s *Session) skipArguments() {
-	t := s.ticker
-	if t != nil && t.contributor.skip(s.skipsArgument, t.poses.TimeOf) {
-		t.reportValues(s.epoch)
-	}
+	return !isUnused && users(c.load.skips)
 }
