@@ -24,7 +24,7 @@ func (s *Session) primeEntries(first uint64, wanted func(*entry) bool) {
 	fresh := map[uint64]*entry{}
 	for k := range s.index.byKind {
 		for _, r := range s.index.byKind[k] {
-			r.states.each(first, func(n uint64, e *entry) {
+			r.states.Each(first, func(n uint64, e *entry) {
 				if wanted(e) {
 					fresh[n] = e
 				}

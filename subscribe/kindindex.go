@@ -4,6 +4,7 @@ import (
 	"math/bits"
 
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/immutable"
 	"callboard/subscribe/view"
 )
 
@@ -92,11 +93,11 @@ func (b *bucket) changeOwn(edit uint64, kinds view.Kinds, e *entry, plan *condit
 // find, and conditions that each reading evaluates. It is immutable once it
 // stands in a bucket.
 type kindIndex struct {
-	edit     uint64       // that made it, see trie
-	values   trie[valued] // by the value's slot
-	rest     trie[*group] // by the program's number: what no value finds
-	states   trie[*entry] // those that may have to see readings that do not match, or earlier ones
-	temporal trie[*entry] // those that keep history
+	edit     uint64                 // that made it, see trie
+	values   immutable.Trie[valued] // by the value's slot
+	rest     immutable.Trie[*group] // by the program's number: what no value finds
+	states   immutable.Trie[*entry] // those that may have to see readings that do not match, or earlier ones
+	temporal immutable.Trie[*entry] // those that keep history
 	entries  int
 }
 
@@ -105,8 +106,8 @@ type kindIndex struct {
 // value finds that is no number are apart.
 type valued struct {
 	value           *condition.Value
-	sure, sureNaN   spans[*entry]
-	check, checkNaN spans[candidate]
+	sure, sureNaN   immutable.Spans[*entry]
+	check, checkNaN immutable.Spans[candidate]
 }
 
 // group is all entries of an index with the same condition, apart from those
@@ -164,7 +165,7 @@ func (r *kindIndex) change(edit uint64, e *entry, plan *condition.Plan, put bool
 			if a.NaN {
 				sure = &v.sureNaN
 			}
-			*sure = changeSpans(edit, *sure, span{a.Lo, a.Hi, e.number}, e, put)
+			*sure = changeSpans(edit, *sure, immutable.Span{Lo: a.Lo, Hi: a.Hi, Number: e.number}, e, put)
 		})
 	default:
 		r.changeGroup(edit, e, plan, put)
@@ -196,12 +197,12 @@ func (r *kindIndex) changeGroup(edit uint64, e *entry, plan *condition.Plan, put
 		a := &plan.Accesses[i]
 		r.access(edit, e.program, a, func(v *valued) {
 			check := v.checks(a)
-			*check = changeSpans(edit, *check, span{a.Lo, a.Hi, number}, c, filled)
+			*check = changeSpans(edit, *check, immutable.Span{Lo: a.Lo, Hi: a.Hi, Number: number}, c, filled)
 		})
 	}
 }
 
-func (v *valued) checks(a *condition.Access) *spans[candidate] {
+func (v *valued) checks(a *condition.Access) *immutable.Spans[candidate] {
 	if a.NaN {
 		return &v.checkNaN
 	}
@@ -211,51 +212,51 @@ func (v *valued) checks(a *condition.Access) *spans[candidate] {
 // group returns the group of a program, nil if there is none.
 func (r *kindIndex) group(p *program, plan *condition.Plan) *group {
 	if len(plan.Accesses) == 0 {
-		g, _ := r.rest.get(p.number)
+		g, _ := r.rest.Get(p.number)
 		return g
 	}
 	a := &plan.Accesses[0]
-	v, _ := r.values.get(p.slot(a.Value))
-	c, _ := v.checks(a).get(span{a.Lo, a.Hi, p.number})
+	v, _ := r.values.Get(p.slot(a.Value))
+	c, _ := v.checks(a).Get(immutable.Span{Lo: a.Lo, Hi: a.Hi, Number: p.number})
 	return c.group
 }
 
 // access changes what a value finds.
 func (r *kindIndex) access(edit uint64, p *program, a *condition.Access, change func(*valued)) {
 	slot := p.slot(a.Value)
-	v, ok := r.values.get(slot)
+	v, ok := r.values.Get(slot)
 	if !ok {
 		v.value = p.value(a.Value)
 	}
 	change(&v)
-	filled := !v.sure.empty() || !v.sureNaN.empty() || !v.check.empty() || !v.checkNaN.empty()
+	filled := !v.sure.Empty() || !v.sureNaN.Empty() || !v.check.Empty() || !v.checkNaN.Empty()
 	r.values = changeTrie(edit, r.values, slot, v, filled)
 }
 
-func changeTrie[V any](edit uint64, t trie[V], key uint64, v V, put bool) trie[V] {
+func changeTrie[V any](edit uint64, t immutable.Trie[V], key uint64, v V, put bool) immutable.Trie[V] {
 	if put {
-		return t.with(edit, key, v)
+		return t.With(edit, key, v)
 	}
-	return t.without(key)
+	return t.Without(key)
 }
 
-func changeSpans[T any](edit uint64, s spans[T], key span, item T, put bool) spans[T] {
+func changeSpans[T any](edit uint64, s immutable.Spans[T], key immutable.Span, item T, put bool) immutable.Spans[T] {
 	if put {
-		return s.with(edit, key, item)
+		return s.With(edit, key, item)
 	}
-	return s.without(key)
+	return s.Without(key)
 }
 
 // entries is an immutable set of entries, by number. Most have one.
 type entries struct {
 	one  *entry
-	more *trie[*entry]
+	more *immutable.Trie[*entry]
 }
 
 func (l entries) size() int {
 	switch {
 	case l.more != nil:
-		return l.more.size
+		return l.more.Len()
 	case l.one != nil:
 		return 1
 	}
@@ -265,10 +266,10 @@ func (l entries) size() int {
 func (l entries) with(edit uint64, e *entry) entries {
 	switch {
 	case l.more != nil:
-		more := l.more.with(edit, e.number, e)
+		more := l.more.With(edit, e.number, e)
 		return entries{more: &more}
 	case l.one != nil && l.one != e:
-		more := trie[*entry]{}.with(edit, l.one.number, l.one).with(edit, e.number, e)
+		more := immutable.Trie[*entry]{}.With(edit, l.one.number, l.one).With(edit, e.number, e)
 		return entries{more: &more}
 	}
 	return entries{one: e}
@@ -281,8 +282,8 @@ func (l entries) without(e *entry) entries {
 	case l.more == nil:
 		return l
 	}
-	more := l.more.without(e.number)
-	if more.size == 0 {
+	more := l.more.Without(e.number)
+	if more.Len() == 0 {
 		return entries{}
 	}
 	return entries{more: &more}
@@ -293,7 +294,7 @@ func (l entries) each(do func(*entry)) {
 		do(l.one)
 	}
 	if l.more != nil {
-		l.more.each(0, func(_ uint64, e *entry) { do(e) })
+		l.more.Each(0, func(_ uint64, e *entry) { do(e) })
 	}
 }
 
@@ -303,16 +304,16 @@ func (l entries) all(yield func(*entry) bool) bool {
 	if l.one != nil {
 		return yield(l.one)
 	}
-	return l.more == nil || l.more.all(yield)
+	return l.more == nil || l.more.All(yield)
 }
 
 func (g *group) all(yield func(*entry) bool) bool { return g.plain.all(yield) && g.state.all(yield) }
 
 func (v valued) all(yield func(*entry) bool) bool {
 	ofGroup := func(c candidate) bool { return c.group.all(yield) }
-	return v.sure.all(yield) && v.sureNaN.all(yield) && v.check.all(ofGroup) && v.checkNaN.all(ofGroup)
+	return v.sure.All(yield) && v.sureNaN.All(yield) && v.check.All(ofGroup) && v.checkNaN.All(ofGroup)
 }
 
 func (r *kindIndex) all(yield func(*entry) bool) bool {
-	return r.values.all(func(v valued) bool { return v.all(yield) }) && r.rest.all(func(g *group) bool { return g.all(yield) })
+	return r.values.All(func(v valued) bool { return v.all(yield) }) && r.rest.All(func(g *group) bool { return g.all(yield) })
 }

@@ -19,10 +19,10 @@ func (x *robotIndex) follow(snap *snapshot) {
 	}
 	x.snapshot = snap
 	x.scopes = slices.DeleteFunc(x.scopes, func(n uint64) bool {
-		_, ok := snap.scopes.get(n)
+		_, ok := snap.scopes.Get(n)
 		return !ok
 	})
-	snap.scopes.each(x.upTo+1, func(n uint64, in scoped) {
+	snap.scopes.Each(x.upTo+1, func(n uint64, in scoped) {
 		x.upTo = n
 		if in.scope.has(x.robot) {
 			x.scopes = append(x.scopes, n)
@@ -52,7 +52,7 @@ func (x *robotIndex) eachBucket(do func(bucket)) {
 	own, _ := x.snapshot.robot(x.robot)
 	do(own)
 	for _, n := range x.scopes {
-		in, _ := x.snapshot.scopes.get(n)
+		in, _ := x.snapshot.scopes.Get(n)
 		do(in.bucket)
 	}
 }

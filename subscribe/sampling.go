@@ -43,7 +43,7 @@ func (v *evaluator) takeHistories(index *robotIndex) (initial []*history) {
 	}
 	for k := range index.byKind {
 		for _, r := range index.byKind[k] {
-			r.temporal.each(0, add)
+			r.temporal.Each(0, add)
 		}
 	}
 	for _, h := range old {

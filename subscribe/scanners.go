@@ -87,7 +87,7 @@ func (s *snapshot) countSelection(sub *Subscription, n int) {
 		return
 	}
 	key := hash(s.seed, strings.Join(patterns, "\x00"))
-	selection, _ := s.selections.get(key)
+	selection, _ := s.selections.Get(key)
 	selection.patterns = patterns
 	selection.uses += n
 	s.selections = changeTrie(0, s.selections, key, selection, selection.uses > 0)
@@ -108,7 +108,7 @@ func (sc *scene) distinctSelections(snap *snapshot) [][]string {
 	c.snapshot = snap
 	c.changes = sc.robot.Changes()
 	c.distinct = append(c.distinct[:0], nil)
-	snap.selections.each(0, func(_ uint64, selection countedSelection) {
+	snap.selections.Each(0, func(_ uint64, selection countedSelection) {
 		if !slices.ContainsFunc(c.distinct, func(other []string) bool { return sc.combinesAlike(selection.patterns, other) }) {
 			c.distinct = append(c.distinct, selection.patterns)
 		}

@@ -1,6 +1,10 @@
 package subscribe
 
-import "slices"
+import (
+	"slices"
+
+	"callboard/subscribe/internal/immutable"
+)
 
 // skipping is the keys whose subscriptions a session does not test.
 type skipping struct {
@@ -103,16 +107,16 @@ func (s *Session) resume(keys []Key) {
 func (k *skipping) reduce(r *kindIndex) *kindIndex {
 	const edit = 1 // any but 0: nothing else has the new tries
 	reduced := *r
-	reduced.values = trie[valued]{}
-	reduced.rest = trie[*group]{}
-	r.values.each(0, func(slot uint64, v valued) {
+	reduced.values = immutable.Trie[valued]{}
+	reduced.rest = immutable.Trie[*group]{}
+	r.values.Each(0, func(slot uint64, v valued) {
 		if !v.all(k.skips) {
-			reduced.values = reduced.values.with(edit, slot, v)
+			reduced.values = reduced.values.With(edit, slot, v)
 		}
 	})
-	r.rest.each(0, func(number uint64, g *group) {
+	r.rest.Each(0, func(number uint64, g *group) {
 		if !g.all(k.skips) {
-			reduced.rest = reduced.rest.with(edit, number, g)
+			reduced.rest = reduced.rest.With(edit, number, g)
 		}
 	})
 	return &reduced
@@ -200,7 +204,7 @@ func (k *skipping) skippedConditions(index *robotIndex) map[Key][]uint64 {
 // usersOf returns the installed entries that use an argument of fleet functions.
 func (s *snapshot) usersOf(a *argument) entrySource {
 	return func(yield func(*entry) bool) bool {
-		return s.fleet.all(func(e *entry) bool {
+		return s.fleet.All(func(e *entry) bool {
 			uses := slices.ContainsFunc(e.sub.arguments, func(other *argument) bool { return other.plainID == a.plainID })
 			return !uses || yield(e)
 		})

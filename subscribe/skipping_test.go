@@ -130,8 +130,8 @@ func TestASkippedKeyCostsNothing(t *testing.T) {
 		t.Errorf("laps by key: %v; %d more failures", after.laps, r.Stats().Failures-failures)
 	}
 	for _, index := range r.index.byKind[view.KindLaser] {
-		if index.values.size != 1 || index.rest.size != 0 {
-			t.Errorf("readings visit %d values and %d conditions; want only laser.min", index.values.size, index.rest.size)
+		if index.values.Len() != 1 || index.rest.Len() != 0 {
+			t.Errorf("readings visit %d values and %d conditions; want only laser.min", index.values.Len(), index.rest.Len())
 		}
 	}
 	if skipped := r.Skipped(); len(skipped) != 1 || !skipped[2].Ongoing || len(skipped[2].Conditions) != 4 {

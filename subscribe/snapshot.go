@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/immutable"
 )
 
 // snapshot is one version of all that is installed. It is immutable; an
@@ -18,20 +19,20 @@ import (
 // meets hardly more than what it matches.
 type snapshot struct {
 	version  uint64
-	robots   trie[[]namedBucket] // by hash of the name
-	scopes   trie[scoped]        // by the scope's number
-	texts    trie[[]*program]    // by hash of the text
-	entries  uint64              // all entries' numbers are up to it
-	ended    uint64              // entries that have ended so far
-	temporal int                 // tracks of all entries
-	demand   *demand             // for poses; nil if there is none
+	robots   immutable.Trie[[]namedBucket] // by hash of the name
+	scopes   immutable.Trie[scoped]        // by the scope's number
+	texts    immutable.Trie[[]*program]    // by hash of the text
+	entries  uint64                        // all entries' numbers are up to it
+	ended    uint64                        // entries that have ended so far
+	temporal int                           // tracks of all entries
+	demand   *demand                       // for poses; nil if there is none
 	// messages are the entries that ask for the messages that readings came of.
 	messages []*entry
-	topical  trie[*entry] // those that name ROS topics, by number
+	topical  immutable.Trie[*entry] // those that name ROS topics, by number
 	// selections are the device patterns that can change a sector term, by their hash.
-	selections trie[countedSelection]
-	fleet      trie[*entry] // those with arguments of fleet functions, by number
-	keys       int          // that have entries
+	selections immutable.Trie[countedSelection]
+	fleet      immutable.Trie[*entry] // those with arguments of fleet functions, by number
+	keys       int                    // that have entries
 	// useBase counts the entries that use a robot's base, selectBase those of them that select devices.
 	useBase, selectBase int
 	seed                maphash.Seed
@@ -139,7 +140,7 @@ func hash(seed maphash.Seed, s string) uint64 {
 
 // findText returns the installed program of a text and its arguments' freshness, nil if there is none.
 func (s *snapshot) findText(text, freshness string, truth bool) *program {
-	list, _ := s.texts.get(hash(s.seed, text))
+	list, _ := s.texts.Get(hash(s.seed, text))
 	for _, p := range list {
 		if p.truth == truth && p.program.Text() == text && p.program.Freshness() == freshness {
 			return p
@@ -150,7 +151,7 @@ func (s *snapshot) findText(text, freshness string, truth bool) *program {
 
 // robot returns what is installed for a robot by its name.
 func (s *snapshot) robot(name string) (b bucket, ok bool) {
-	list, _ := s.robots.get(hash(s.seed, name))
+	list, _ := s.robots.Get(hash(s.seed, name))
 	for i := range list {
 		if list[i].robot == name {
 			return list[i].bucket, true
@@ -162,14 +163,14 @@ func (s *snapshot) robot(name string) (b bucket, ok bool) {
 // setRobot changes what is installed for a robot by its name.
 func (s *snapshot) setRobot(name string, b bucket) {
 	h := hash(s.seed, name)
-	list, _ := s.robots.get(h)
+	list, _ := s.robots.Get(h)
 	list = slices.DeleteFunc(slices.Clone(list), func(n namedBucket) bool { return n.robot == name })
 	if b.kinds != 0 {
 		list = append(list, namedBucket{name, b})
 	}
 	if len(list) == 0 {
-		s.robots = s.robots.without(h)
+		s.robots = s.robots.Without(h)
 		return
 	}
-	s.robots = s.robots.with(s.version, h, list)
+	s.robots = s.robots.With(s.version, h, list)
 }

@@ -366,7 +366,7 @@ func TestInstall(t *testing.T) {
 	r.at(6, 2)
 	expect(t, r)
 	s := m.snapshot.Load()
-	if s.robots.size+s.scopes.size+s.texts.size != 0 || len(m.keys)+len(m.scopes) != 0 {
+	if s.robots.Len()+s.scopes.Len()+s.texts.Len() != 0 || len(m.keys)+len(m.scopes) != 0 {
 		t.Errorf("something is left: %+v, %v, %v", s, m.keys, m.scopes)
 	}
 	// An id twice: the last counts.

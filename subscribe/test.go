@@ -70,7 +70,7 @@ func (s *Session) find(a *view.Arrival) {
 // what no value finds.
 func (s *Session) look(r *kindIndex, a *view.Arrival) {
 	s.candidates = s.candidates[:0]
-	r.values.each(0, func(slot uint64, v valued) {
+	r.values.Each(0, func(slot uint64, v valued) {
 		if now, prev := v.value.Needs(); !a.Have.Has(now) || !a.HavePrev.Has(prev) {
 			return
 		}
@@ -82,11 +82,11 @@ func (s *Session) look(r *kindIndex, a *view.Arrival) {
 			s.load.chargeValue(v)
 		}
 		if x != x {
-			s.sure, s.candidates = v.sureNaN.appendAll(s.sure), v.checkNaN.appendAll(s.candidates)
+			s.sure, s.candidates = v.sureNaN.AppendAll(s.sure), v.checkNaN.AppendAll(s.candidates)
 			return
 		}
-		s.sure, s.candidates = v.sure.appendAt(s.sure, x), v.check.appendAt(s.candidates, x)
-		s.sure, s.candidates = v.sureNaN.appendAt(s.sure, x), v.checkNaN.appendAt(s.candidates, x)
+		s.sure, s.candidates = v.sure.AppendAt(s.sure, x), v.check.AppendAt(s.candidates, x)
+		s.sure, s.candidates = v.sureNaN.AppendAt(s.sure, x), v.checkNaN.AppendAt(s.candidates, x)
 	})
 	if len(s.candidates) > 0 {
 		s.seen.begin()
@@ -106,7 +106,7 @@ func (s *Session) look(r *kindIndex, a *view.Arrival) {
 		s.group(g, a)
 		s.load.lapGroup(g)
 	}
-	r.rest.each(0, func(_ uint64, g *group) {
+	r.rest.Each(0, func(_ uint64, g *group) {
 		s.group(g, a)
 		s.load.lapGroup(g)
 	})

@@ -103,7 +103,7 @@ func (h *history) sampleTick(a *view.Arrival, alternatives []view.Arrival) {
 // with more robots, can correct a state.
 func (s *Session) primeTick(a *view.Arrival) {
 	for _, r := range s.index.byKind[view.KindNearest] {
-		r.states.each(s.ticker.frames.Ticked+1, func(n uint64, e *entry) {
+		r.states.Each(s.ticker.frames.Ticked+1, func(n uint64, e *entry) {
 			switch {
 			case !s.config.Initial || !e.sub.Initial() || s.load.skips(e) || !s.tests(e.sub, a):
 			case n <= s.ticker.frames.Primed && !e.sub.tellsFalse():

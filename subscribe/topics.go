@@ -141,16 +141,16 @@ func (s *snapshot) countTopics(e *entry, n int) {
 		return
 	}
 	if n > 0 {
-		s.topical = s.topical.with(s.version, e.number, e)
+		s.topical = s.topical.With(s.version, e.number, e)
 	} else {
-		s.topical = s.topical.without(e.number)
+		s.topical = s.topical.Without(e.number)
 	}
 }
 
 // WantedTopics returns the topics that the installed subscriptions, or the fleet functions of
 // other brokers, need of a robot. The names are as written, sorted. Safe for concurrent use.
 func (m *Matcher) WantedTopics(robot string) (all []string) {
-	m.snapshot.Load().topical.each(0, func(_ uint64, e *entry) {
+	m.snapshot.Load().topical.Each(0, func(_ uint64, e *entry) {
 		if e.sub.wantsRobot(robot) {
 			all = append(all, e.sub.ownTopics()...)
 		}

@@ -51,7 +51,7 @@ func (p *policyStates) sweep(index *robotIndex) {
 func (p *policyStates) watchFrom(index *robotIndex, first uint64, only func(*entry) bool) {
 	for k := range index.byKind {
 		for _, r := range index.byKind[k] {
-			r.states.each(first, func(_ uint64, e *entry) {
+			r.states.Each(first, func(_ uint64, e *entry) {
 				st := p.states[e]
 				if st == nil {
 					st = &state{}

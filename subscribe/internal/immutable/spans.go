@@ -1,4 +1,4 @@
-package subscribe
+package immutable
 
 import (
 	"cmp"
@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// spans is an immutable set of items, each with an interval of numbers; a
+// Spans is an immutable set of items, each with an interval of numbers; a
 // change makes another set that shares all but a path with it. It finds the
 // items whose interval has a number: those equal to it, with a threshold on
 // its one side, or on both. Nodes whose items all match are taken whole. The
@@ -16,17 +16,17 @@ import (
 //
 // It is a B-tree by the lower ends, then the upper ends, whose branches know
 // the bounds of both ends below them.
-type spans[T any] struct{ root *spanNode[T] }
+type Spans[T any] struct{ root *spanNode[T] }
 
-// span is an interval, ends included. The number tells items with the same
+// Span is an interval, ends included. The number tells items with the same
 // interval apart.
-type span struct {
-	lo, hi float64
-	number uint64
+type Span struct {
+	Lo, Hi float64
+	Number uint64
 }
 
-func (s span) compare(o span) int {
-	return cmp.Or(cmp.Compare(s.lo, o.lo), cmp.Compare(s.hi, o.hi), cmp.Compare(s.number, o.number))
+func (s Span) compare(o Span) int {
+	return cmp.Or(cmp.Compare(s.Lo, o.Lo), cmp.Compare(s.Hi, o.Hi), cmp.Compare(s.Number, o.Number))
 }
 
 // bounds are those of the ends of intervals.
@@ -34,7 +34,7 @@ type bounds struct{ minLo, maxLo, minHi, maxHi float64 }
 
 type spanNode[T any] struct {
 	edit     uint64 // that made it
-	keys     []span // of a leaf the items', of a branch the least of each child
+	keys     []Span // of a leaf the items', of a branch the least of each child
 	items    []T    // of a leaf
 	children []spanChild[T]
 }
@@ -50,24 +50,25 @@ const (
 	maxChildren = 32
 )
 
-func (s spans[T]) empty() bool { return s.root == nil }
+// Empty reports whether the set has no item.
+func (s Spans[T]) Empty() bool { return s.root == nil }
 
-// with returns the set with an item put, or replaced.
-func (s spans[T]) with(edit uint64, key span, item T) spans[T] {
+// With returns the set with an item put, or replaced.
+func (s Spans[T]) With(edit uint64, key Span, item T) Spans[T] {
 	if s.root == nil {
-		return spans[T]{&spanNode[T]{edit: edit, keys: []span{key}, items: []T{item}}}
+		return Spans[T]{&spanNode[T]{edit: edit, keys: []Span{key}, items: []T{item}}}
 	}
 	left, right := s.root.with(edit, key, item)
 	if right == nil {
-		return spans[T]{left}
+		return Spans[T]{left}
 	}
-	return spans[T]{&spanNode[T]{edit: edit, keys: []span{left.keys[0], right.keys[0]}, children: []spanChild[T]{left.child(), right.child()}}}
+	return Spans[T]{&spanNode[T]{edit: edit, keys: []Span{left.keys[0], right.keys[0]}, children: []spanChild[T]{left.child(), right.child()}}}
 }
 
 // place returns where a key is or belongs: in a leaf the item's place, in a
 // branch the child's.
-func (n *spanNode[T]) place(key span) (i int, found bool) {
-	i, found = slices.BinarySearchFunc(n.keys, key, span.compare)
+func (n *spanNode[T]) place(key Span) (i int, found bool) {
+	i, found = slices.BinarySearchFunc(n.keys, key, Span.compare)
 	if n.children != nil && !found && i > 0 {
 		i--
 	}
@@ -75,7 +76,7 @@ func (n *spanNode[T]) place(key span) (i int, found bool) {
 }
 
 // with returns the node with an item, as two if it would be too large.
-func (n *spanNode[T]) with(edit uint64, key span, item T) (left, right *spanNode[T]) {
+func (n *spanNode[T]) with(edit uint64, key Span, item T) (left, right *spanNode[T]) {
 	i, found := n.place(key)
 	own := edit != 0 && n.edit == edit
 	if n.children == nil {
@@ -93,7 +94,7 @@ func (n *spanNode[T]) with(edit uint64, key span, item T) (left, right *spanNode
 		return n.replaced(edit, i, i+1, child, more).split(edit)
 	}
 	c.node = child
-	c.bounds.add(bounds{key.lo, key.lo, key.hi, key.hi})
+	c.bounds.add(bounds{key.Lo, key.Lo, key.Hi, key.Hi})
 	if own {
 		n.keys[i], n.children[i] = child.keys[0], c
 		return n, nil
@@ -107,7 +108,7 @@ func (n *spanNode[T]) with(edit uint64, key span, item T) (left, right *spanNode
 func (n *spanNode[T]) replaced(edit uint64, i, end int, nodes ...*spanNode[T]) *spanNode[T] {
 	out := &spanNode[T]{
 		edit:     edit,
-		keys:     append(make([]span, 0, len(n.keys)+1), n.keys[:i]...),
+		keys:     append(make([]Span, 0, len(n.keys)+1), n.keys[:i]...),
 		children: append(make([]spanChild[T], 0, len(n.keys)+1), n.children[:i]...),
 	}
 	for _, c := range nodes {
@@ -142,7 +143,7 @@ func (n *spanNode[T]) child() spanChild[T] {
 	b := bounds{math.Inf(1), math.Inf(-1), math.Inf(1), math.Inf(-1)}
 	if n.children == nil {
 		for _, k := range n.keys {
-			b.add(bounds{k.lo, k.lo, k.hi, k.hi})
+			b.add(bounds{k.Lo, k.Lo, k.Hi, k.Hi})
 		}
 	} else {
 		for i := range n.children {
@@ -157,8 +158,8 @@ func (b *bounds) add(o bounds) {
 	b.minHi, b.maxHi = min(b.minHi, o.minHi), max(b.maxHi, o.maxHi)
 }
 
-// without returns the set without an item.
-func (s spans[T]) without(key span) spans[T] {
+// Without returns the set without an item.
+func (s Spans[T]) Without(key Span) Spans[T] {
 	if s.root == nil {
 		return s
 	}
@@ -166,12 +167,12 @@ func (s spans[T]) without(key span) spans[T] {
 	for root != nil && len(root.children) == 1 {
 		root = root.children[0].node
 	}
-	return spans[T]{root}
+	return Spans[T]{root}
 }
 
 // without returns the node without an item, nil if nothing is left. A child
 // that becomes small joins the one beside it.
-func (n *spanNode[T]) without(key span) *spanNode[T] {
+func (n *spanNode[T]) without(key Span) *spanNode[T] {
 	i, found := n.place(key)
 	if n.children == nil {
 		switch {
@@ -217,8 +218,8 @@ func less[E any](list []E, i int) []E {
 	return append(append(out, list[:i]...), list[i+1:]...)
 }
 
-// get returns an item.
-func (s spans[T]) get(key span) (item T, ok bool) {
+// Get returns an item.
+func (s Spans[T]) Get(key Span) (item T, ok bool) {
 	for n := s.root; n != nil; {
 		i, found := n.place(key)
 		if n.children == nil {
@@ -232,8 +233,8 @@ func (s spans[T]) get(key span) (item T, ok bool) {
 	return item, false
 }
 
-// appendAt appends the items whose interval has x, which is a number.
-func (s spans[T]) appendAt(dst []T, x float64) []T {
+// AppendAt appends the items whose interval has x, which is a number.
+func (s Spans[T]) AppendAt(dst []T, x float64) []T {
 	if s.root == nil {
 		return dst
 	}
@@ -243,7 +244,7 @@ func (s spans[T]) appendAt(dst []T, x float64) []T {
 func (n *spanNode[T]) appendAt(dst []T, x float64) []T {
 	if n.children == nil {
 		for i := range n.keys {
-			if k := &n.keys[i]; k.lo <= x && x <= k.hi {
+			if k := &n.keys[i]; k.Lo <= x && x <= k.Hi {
 				dst = append(dst, n.items[i])
 			}
 		}
@@ -264,8 +265,8 @@ func (n *spanNode[T]) appendAt(dst []T, x float64) []T {
 	return dst
 }
 
-// appendAll appends all items.
-func (s spans[T]) appendAll(dst []T) []T {
+// AppendAll appends all items.
+func (s Spans[T]) AppendAll(dst []T) []T {
 	if s.root == nil {
 		return dst
 	}
@@ -280,8 +281,8 @@ func (n *spanNode[T]) appendAll(dst []T) []T {
 	return dst
 }
 
-// all passes the items to yield until that returns false, and reports whether it never has.
-func (s spans[T]) all(yield func(T) bool) bool { return s.root == nil || s.root.all(yield) }
+// All passes the items to yield until that returns false, and reports whether it never has.
+func (s Spans[T]) All(yield func(T) bool) bool { return s.root == nil || s.root.all(yield) }
 
 func (n *spanNode[T]) all(yield func(T) bool) bool {
 	for _, item := range n.items {

@@ -1,17 +1,18 @@
-package subscribe
+// Package immutable has the collections of the index. A change makes a new version, so readers need no lock.
+package immutable
 
 import (
 	"math/bits"
 	"slices"
 )
 
-// trie is an immutable map from numbers to values: a change makes another
+// Trie is an immutable map from numbers to values: a change makes another
 // trie that shares all but one path with it. It is iterated in the order of
 // the numbers. The zero value is empty.
 //
 // A change that consists of many has a number, edit: what it made itself it
 // changes in place, since nobody else has seen it. 0 is none.
-type trie[V any] struct {
+type Trie[V any] struct {
 	root  *branch[V]
 	depth uint // levels below the root
 	size  int
@@ -37,13 +38,16 @@ func (b *branch[V]) at(key uint64, level uint) (bit uint32, place int) {
 }
 
 // holds reports whether a key is within what depth can address.
-func (t trie[V]) holds(key uint64) bool {
+func (t Trie[V]) holds(key uint64) bool {
 	s := (t.depth + 1) * trieBits
 	return s >= 64 || key>>s == 0
 }
 
-// get returns the value of a key.
-func (t trie[V]) get(key uint64) (v V, ok bool) {
+// Len returns the number of keys.
+func (t Trie[V]) Len() int { return t.size }
+
+// Get returns the value of a key.
+func (t Trie[V]) Get(key uint64) (v V, ok bool) {
 	if t.root == nil || !t.holds(key) {
 		return v, false
 	}
@@ -60,8 +64,8 @@ func (t trie[V]) get(key uint64) (v V, ok bool) {
 	}
 }
 
-// with returns the trie with a value for a key.
-func (t trie[V]) with(edit, key uint64, v V) trie[V] {
+// With returns the trie with a value for a key.
+func (t Trie[V]) With(edit, key uint64, v V) Trie[V] {
 	if t.root == nil {
 		t.root, t.depth = &branch[V]{edit: edit}, 0
 	}
@@ -134,14 +138,14 @@ func placed[E any](own bool, list []E, i int, e E, replace bool) []E {
 	return append(out, list[rest:]...)
 }
 
-// without returns the trie without a key.
-func (t trie[V]) without(key uint64) trie[V] {
-	if _, ok := t.get(key); !ok {
+// Without returns the trie without a key.
+func (t Trie[V]) Without(key uint64) Trie[V] {
+	if _, ok := t.Get(key); !ok {
 		return t
 	}
 	t.size--
 	if t.root = t.root.without(key, t.depth); t.root == nil {
-		return trie[V]{}
+		return Trie[V]{}
 	}
 	return t
 }
@@ -166,9 +170,9 @@ func (b *branch[V]) without(key uint64, level uint) *branch[V] {
 	return n
 }
 
-// each calls do for all values with keys from first on, in the order of the
+// Each calls do for all values with keys from first on, in the order of the
 // keys.
-func (t trie[V]) each(first uint64, do func(key uint64, v V)) {
+func (t Trie[V]) Each(first uint64, do func(key uint64, v V)) {
 	if t.root != nil && t.holds(first) {
 		t.root.each(first, 0, t.depth, do)
 	}
@@ -188,8 +192,8 @@ func (b *branch[V]) each(first, prefix uint64, level uint, do func(uint64, V)) {
 	}
 }
 
-// all passes the values to yield until that returns false, and reports whether it never has.
-func (t trie[V]) all(yield func(V) bool) bool { return t.root == nil || t.root.all(yield) }
+// All passes the values to yield until that returns false, and reports whether it never has.
+func (t Trie[V]) All(yield func(V) bool) bool { return t.root == nil || t.root.all(yield) }
 
 func (b *branch[V]) all(yield func(V) bool) bool {
 	for _, v := range b.values {

@@ -1,4 +1,4 @@
-package subscribe
+package immutable
 
 import (
 	"math"
@@ -13,15 +13,15 @@ import (
 func TestSpans(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		type version struct {
-			spans spans[int]
-			want  map[span]int
+			spans Spans[int]
+			want  map[Span]int
 		}
 		number := rapid.OneOf(rapid.Map(rapid.IntRange(-5, 5), func(i int) float64 { return float64(i) }),
 			rapid.SampledFrom([]float64{math.Inf(-1), math.Inf(1), 0.5, -0.5}), rapid.Float64Range(-10, 10))
-		versions := []version{{want: map[span]int{}}}
+		versions := []version{{want: map[Span]int{}}}
 		for step := range rapid.IntRange(1, 6).Draw(t, "steps") {
 			last := versions[len(versions)-1]
-			next := version{last.spans, map[span]int{}}
+			next := version{last.spans, map[Span]int{}}
 			for k, v := range last.want {
 				next.want[k] = v
 			}
@@ -30,16 +30,16 @@ func TestSpans(t *testing.T) {
 				edit = uint64(step + 1)
 			}
 			for range rapid.SampledFrom([]int{1, 30, 300}).Draw(t, "changes") {
-				k := span{number.Draw(t, "lo"), number.Draw(t, "hi"), uint64(rapid.IntRange(0, 3).Draw(t, "number"))}
+				k := Span{number.Draw(t, "lo"), number.Draw(t, "hi"), uint64(rapid.IntRange(0, 3).Draw(t, "number"))}
 				if (step%2 == 1 || rapid.IntRange(0, 9).Draw(t, "take") == 0) && len(next.want) > 0 {
 					all := sortedSpans(next.want)
 					k = all[rapid.IntRange(0, len(all)-1).Draw(t, "which")]
-					next.spans = next.spans.without(k)
+					next.spans = next.spans.Without(k)
 					delete(next.want, k)
 					continue
 				}
 				v := rapid.Int().Draw(t, "item")
-				next.spans, next.want[k] = next.spans.with(edit, k, v), v
+				next.spans, next.want[k] = next.spans.With(edit, k, v), v
 			}
 			versions = append(versions, next)
 		}
@@ -48,32 +48,32 @@ func TestSpans(t *testing.T) {
 			var want, all []int
 			for k, item := range v.want {
 				all = append(all, item)
-				if k.lo <= x && x <= k.hi {
+				if k.Lo <= x && x <= k.Hi {
 					want = append(want, item)
 				}
-				if got, ok := v.spans.get(k); !ok || got != item {
+				if got, ok := v.spans.Get(k); !ok || got != item {
 					t.Fatalf("%v: %d, %v; expected %d", k, got, ok, item)
 				}
 			}
-			same(t, v.spans.appendAt(nil, x), want)
-			same(t, v.spans.appendAll(nil), all)
-			if v.spans.empty() != (len(v.want) == 0) {
-				t.Fatalf("empty: %v of %d", v.spans.empty(), len(v.want))
+			same(t, v.spans.AppendAt(nil, x), want)
+			same(t, v.spans.AppendAll(nil), all)
+			if v.spans.Empty() != (len(v.want) == 0) {
+				t.Fatalf("empty: %v of %d", v.spans.Empty(), len(v.want))
 			}
-			missing := span{number.Draw(t, "lo"), 77, 77}
-			if _, ok := v.spans.get(missing); ok || len(v.spans.without(missing).appendAll(nil)) != len(v.want) {
+			missing := Span{number.Draw(t, "lo"), 77, 77}
+			if _, ok := v.spans.Get(missing); ok || len(v.spans.Without(missing).AppendAll(nil)) != len(v.want) {
 				t.Fatalf("%v is there", missing)
 			}
 		}
 	})
 }
 
-func sortedSpans(m map[span]int) []span {
-	var all []span
+func sortedSpans(m map[Span]int) []Span {
+	var all []Span
 	for k := range m {
 		all = append(all, k)
 	}
-	slices.SortFunc(all, span.compare)
+	slices.SortFunc(all, Span.compare)
 	return all
 }
 
