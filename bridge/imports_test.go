@@ -188,7 +188,7 @@ var siblings = map[string]map[string]string{
 		"internal/nav": "worldfile",
 	},
 	"subscribe": {
-		".":                   "condition internal/eventtime internal/freshness internal/health internal/posereport internal/queue internal/remedy internal/temporal protocol proximity view",
+		".":                   "condition internal/eventtime internal/freshness internal/health internal/immutable internal/posereport internal/queue internal/remedy internal/temporal internal/ticks protocol proximity view",
 		"condition":           "condition/internal/notation internal/temporal protocol proximity view",
 		"query":               ". condition internal/core internal/judge protocol proximity view",
 		"internal/core":       ". condition internal/judge proximity view",
@@ -198,6 +198,7 @@ var siblings = map[string]map[string]string{
 		"internal/health":     "condition internal/eventtime view",
 		"internal/posereport": "internal/health proximity view",
 		"internal/queue":      "proximity",
+		"internal/ticks":      "condition internal/posereport proximity view",
 		"protocol":            "internal/decimal protocol/cbor",
 		"view":                "internal/decimal protocol proximity",
 	},
