@@ -104,10 +104,9 @@ type Node struct {
 	lostMu sync.Mutex
 	lost   map[string]uint64 // readings dropped for want of room, by robot
 
-	// The parts; see DESIGN.md. Those that need the robots exist from Attach on.
+	// The parts; see DESIGN.md.
 	urgent       urgentInputs
 	supplies     *blindness.Supplies
-	robotEvents  atomic.Uint64 // for supplies
 	blindness    *blindness.Reporter
 	skips        listing.Skips
 	lists        *listing.Lists
@@ -154,7 +153,6 @@ func New(c Config) (*Node, error) {
 		urgent:    urgentInputs{ready: make(chan struct{}, 1)},
 	}
 	n.peers = newNetwork(n)
-	n.hosting = newHosting(n)
 	n.stored = stored.New(n.awaitStored)
 	n.sets = sets.New(sets.Config{
 		Network: n.peers, Matcher: c.Matcher, Recorder: c.Recorder, Later: n.later, Step: n.take, SendBeside: n.sendBeside,
@@ -166,6 +164,7 @@ func New(c Config) (*Node, error) {
 		Network: n.peers, Matcher: c.Matcher, Outbox: n.conns.outbox, BusyWithin: n.busyWithin,
 		Heartbeat: time.Duration(heartbeat) * time.Microsecond, Session: time.Duration(session) * time.Microsecond,
 	})
+	n.addRobotParts()
 	n.rests.Store(c.Sides != nil)
 	if m := c.Overlay.Memory; m > 0 {
 		n.queue.MaxBytes = int(max(m/16, minQueue))
@@ -566,7 +565,7 @@ func (n *Node) do(out overlay.Output, now bool) {
 		}
 	case *overlay.RobotRefused:
 		n.peers.NoteRefusal(o)
-		n.robotEvents.Add(1)
+		n.supplies.Events.Add(1)
 		n.robots.Poses().Refuse(o.Robot, o.Refused)
 	case *overlay.QueueDoubled:
 		n.log.Warn("another broker declares the same queue; remove it from one of the configurations", "queue", o.Queue, "broker", o.Rival, "tasks_go_to", o.Holder)

@@ -32,40 +32,49 @@ func newNetwork(n *Node) *peers.Network {
 	}}
 }
 
+// addRobotParts makes the parts that get their robots from Attach. Clients and links may
+// reach them earlier. They register their questions in order of precedence.
+func (n *Node) addRobotParts() {
+	c := &n.config
+	n.warner = warnings.New(warnings.Config{
+		Network: n.peers, Later: n.later, Clients: n.conns.warned, IsOpen: n.conns.isOpen, Subscription: n.broker.Subscription,
+	})
+	n.hosting = newHosting(n)
+	clocks := commands.NewClocks(n.peers)
+	peers.Handle(n.peers, "why", n.answerWhy)
+	n.orders = standing.New(standing.Config{Network: n.peers, Store: n.stored, FleetRobots: c.FleetRobots, FindsNeighbours: c.FindsNeighbours})
+	n.lists = listing.New(listing.Config{
+		Network: n.peers, Matcher: c.Matcher, Skips: &n.skips, URL: c.URL, Coverage: c.Coverage, Overlay: &c.Overlay,
+		Plan: c.Plan, Standing: n.orders.List, Remote: n.conns.remote, Blind: n.blindness.Summary,
+	})
+	n.members = membership.New(membership.Config{
+		Network: n.peers, Local: n.hosting, ReplaceKeys: n.replaceKeys, FindsRobots: c.FindsRobots, FindsNeighbours: c.FindsNeighbours,
+	})
+	n.supplies = &blindness.Supplies{Network: n.peers, IdentifySkipped: n.identifySkipped}
+	n.supplies.Register()
+	handlePublishing(n.peers, n.hosting)
+	n.commands = commands.New(commands.Config{
+		Network: n.peers, Clocks: clocks, Orders: n.orders, FleetRobots: c.FleetRobots, AllRobots: n.lists.AllRobots, Confirm: n.Confirm,
+	})
+}
+
 // Attach gives the node its robots and its links (nil without neighbours),
 // before Run.
 func (n *Node) Attach(r *robots.Robots, l Links) {
 	n.robots = r
 	n.links = l
+	n.peers.Links = l
 	if r == nil {
 		return // Run reports it
 	}
-	n.peers.Attach(l, r.Reads)
-	n.warner = warnings.New(warnings.Config{
-		Network: n.peers, Robots: r, Later: n.later,
-		Clients: n.conns.warned, IsOpen: n.conns.isOpen, Subscription: n.broker.Subscription,
-	})
-	// The parts register their questions, in order of precedence.
-	clocks := commands.NewClocks(n.peers)
-	handleWhy(n.peers, r, n.hosting)
-	n.orders = standing.New(standing.Config{
-		Network: n.peers, Book: holds.Open(r.Orders()), Store: n.stored, Links: l,
-		Commandable: r.Commandable, FleetRobots: n.config.FleetRobots, FindsNeighbours: n.config.FindsNeighbours,
-	})
-	n.lists = listing.New(listing.Config{
-		Network: n.peers, Robots: r, Matcher: n.config.Matcher, Skips: &n.skips,
-		URL: n.config.URL, Coverage: n.config.Coverage, Overlay: &n.config.Overlay,
-		Plan: n.config.Plan, Standing: n.orders.List, Remote: n.conns.remote, Blind: n.blindness.Summary,
-	})
-	n.members = membership.New(membership.Config{
-		Network: n.peers, Remote: poses.MembersOf(r.Poses()), Local: n.hosting, Presence: r.Memory().Presence, Stages: r.Poses().Stages,
-		ReplaceKeys: n.replaceKeys, FindsRobots: n.config.FindsRobots, FindsNeighbours: n.config.FindsNeighbours,
-	})
-	n.supplies = &blindness.Supplies{Network: n.peers, Robots: r, Events: &n.robotEvents, IdentifySkipped: n.identifySkipped}
-	n.supplies.Register()
-	handlePublishing(n.peers, n.hosting)
-	n.commands = commands.New(commands.Config{
-		Network: n.peers, Clocks: clocks, Orders: n.orders, Robots: r,
-		FleetRobots: n.config.FleetRobots, AllRobots: n.lists.AllRobots, Confirm: n.Confirm,
-	})
+	n.peers.IsLocal = r.Reads
+	n.warner.Robots = r
+	n.lists.Robots = r
+	n.supplies.Robots = r
+	n.commands.Robots = r
+	n.orders.Book = holds.Open(r.Orders())
+	n.orders.Commandable = r.Commandable
+	n.members.Remote = poses.MembersOf(r.Poses())
+	n.members.Presence = r.Memory().Presence
+	n.members.Stages = r.Poses().Stages
 }

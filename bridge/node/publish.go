@@ -58,7 +58,7 @@ func newHosting(n *Node) *hosting.Service {
 	heartbeat, session := n.broker.Periods()
 	own := &n.config.Overlay
 	c := hosting.Config{
-		Broker: &hostingBroker{node: n}, Network: hostingNetwork{n.peers, func(ctx context.Context) { n.warner.LearnPlacements(ctx) }}, ID: own.ID, Memory: own.Memory, Clock: n.config.Clock, Logger: n.log,
+		Broker: &hostingBroker{node: n}, Network: hostingNetwork{n.peers, n.warner.LearnPlacements}, ID: own.ID, Memory: own.Memory, Clock: n.config.Clock, Logger: n.log,
 		Heartbeat: time.Duration(heartbeat) * time.Microsecond, SessionTime: time.Duration(session) * time.Microsecond,
 	}
 	if own.Mode != overlay.ModeEvery && own.Registry != own.ID {

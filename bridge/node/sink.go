@@ -82,7 +82,7 @@ func weight(m *subscribe.Matched) int {
 // Robot takes what became of a robot.
 func (n *Node) Robot(e robots.Event) {
 	if e.State != protocol.RobotOverflow {
-		n.robotEvents.Add(1)
+		n.supplies.Events.Add(1)
 	}
 	wake.Signal(n.robotNews)
 	if n.rests.Load() {

@@ -42,7 +42,7 @@ func (u *urgentInputs) offer(frame *overlay.FrameReceived) bool {
 	u.inputs = append(u.inputs, u.queuedStates...)
 	u.inputs = append(u.inputs, frame)
 	u.queuedStates = nil
-	u.signal()
+	wake.Signal(u.ready)
 	return true
 }
 
@@ -54,12 +54,8 @@ func (u *urgentInputs) offerItem(it item) bool {
 		return false
 	}
 	u.items = append(u.items, it)
-	u.signal()
-	return true
-}
-
-func (u *urgentInputs) signal() {
 	wake.Signal(u.ready)
+	return true
 }
 
 func (u *urgentInputs) takeItems() []item {

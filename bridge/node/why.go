@@ -7,9 +7,7 @@ import (
 	"fmt"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/hosting"
 	"callboard/bridge/node/internal/peers"
-	"callboard/bridge/robots"
 	"callboard/bridge/why"
 	"callboard/subscribe/protocol"
 )
@@ -56,15 +54,13 @@ func (n *Node) Why(ctx context.Context, q why.Question, grant attach.Grant) (why
 	return *reply.Answer, nil
 }
 
-func handleWhy(network *peers.Network, local *robots.Robots, hosts *hosting.Service) {
-	peers.Handle(network, "why", func(ctx context.Context, q *whyQuestion) ([]byte, error) {
-		answer, err := explainOwn(ctx, local, hosts, q.Why, q.Robots)
-		if refusal, ok := errors.AsType[*protocol.Problem](err); ok {
-			return json.Marshal(whyAnswer{Refusal: refusal})
-		}
-		if err != nil {
-			return nil, err
-		}
-		return json.Marshal(whyAnswer{Answer: &answer})
-	})
+func (n *Node) answerWhy(ctx context.Context, q *whyQuestion) ([]byte, error) {
+	answer, err := explainOwn(ctx, n.robots, n.hosting, q.Why, q.Robots)
+	if refusal, ok := errors.AsType[*protocol.Problem](err); ok {
+		return json.Marshal(whyAnswer{Refusal: refusal})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(whyAnswer{Answer: &answer})
 }

@@ -1,7 +1,6 @@
 package blindness
 
 import (
-	"sync/atomic"
 	"testing"
 
 	"callboard/bridge/internal/blind"
@@ -10,7 +9,7 @@ import (
 
 func TestPollNamesLocalRobots(t *testing.T) {
 	local, _ := peerstest.Robots(t)
-	supplies := &Supplies{Network: peerstest.Alone(t), Robots: local, Events: new(atomic.Uint64), IdentifySkipped: func([]blind.Robot) {}}
+	supplies := &Supplies{Network: peerstest.Alone(t), Robots: local, IdentifySkipped: func([]blind.Robot) {}}
 	supplies.Register()
 	peerstest.ExpectAnswer(t, supplies.Network, NewQuestion(blind.Cursor{}), QuestionPrefix+`{"epoch":"","version":0},"skips":true}`, `"r0"`)
 }

@@ -41,7 +41,7 @@ type Supplies struct {
 	Network         *peers.Network
 	Robots          LocalRobots
 	IdentifySkipped func([]blind.Robot) // names the clients in their skips
-	Events          *atomic.Uint64      // counts what changes robots, beside Robots.SupplyChanges
+	Events          atomic.Uint64       // counts what changes robots, beside Robots.SupplyChanges
 
 	mu       sync.Mutex
 	board    *blind.Board

@@ -151,13 +151,12 @@ func (r *Roll) forgetHere(ctx context.Context, q forgetQuestion) (answer forgetA
 }
 
 func (r *Roll) forgetMember(robot, upAt string) (dropped bool) {
-	remote := r.Remote
-	for _, m := range remote.Absent() {
-		if m.Robot == robot && m.Broker != upAt && remote.Drop(m) {
+	for _, m := range r.Remote.Absent() {
+		if m.Robot == robot && m.Broker != upAt && r.Remote.Drop(m) {
 			dropped = true
 		}
 	}
-	if upAt == "" && remote.DropUnclaimed(robot) {
+	if upAt == "" && r.Remote.DropUnclaimed(robot) {
 		dropped = true
 	}
 	return dropped

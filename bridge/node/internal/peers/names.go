@@ -31,7 +31,7 @@ func (n *Network) Contest(robot string) *overlay.RobotRefused {
 // Reads reports whether a robot of that name is one of this broker, and in force.
 func (n *Network) Reads(robot string) bool {
 	r := n.Contest(robot)
-	return n.isLocal(robot) && (r == nil || !r.Refused)
+	return n.IsLocal(robot) && (r == nil || !r.Refused)
 }
 
 // ForgetName drops the contest for the name of a removed robot.

@@ -36,10 +36,10 @@ type Network struct {
 	Config
 	Lifetime   context.Context // of answers; set before the first question arrives
 	Standalone atomic.Bool     // the links are unused
+	Links      Links           // nil: none
+	IsLocal    func(robot string) bool
 
-	links   Links
-	isLocal func(robot string) bool
-	names   sync.Map // robot → *overlay.RobotRefused: names that another broker has too
+	names sync.Map // robot → *overlay.RobotRefused: names that another broker has too
 
 	handlers  []handler
 	calls     sync.Map // number → chan *overlay.Answered
@@ -47,25 +47,18 @@ type Network struct {
 	answering atomic.Int64 // questions of other brokers
 }
 
-// Attach sets the links, which may be nil, and the local robots. Handlers are registered after it.
-func (n *Network) Attach(links Links, isLocal func(robot string) bool) {
-	n.links = links
-	n.isLocal = isLocal
-	n.handlers = nil
-}
-
 // Now returns the state machine's time.
 func (n *Network) Now() overlay.Instant { return overlay.Instant(n.Clock.Micro()) }
 
 // IsLinked reports whether the broker has neighbours.
-func (n *Network) IsLinked() bool { return n.links != nil && !n.Standalone.Load() }
+func (n *Network) IsLinked() bool { return n.Links != nil && !n.Standalone.Load() }
 
 // Neighbours describes the links to the configured neighbours.
 func (n *Network) Neighbours() []link.Status {
-	if n.links == nil {
+	if n.Links == nil {
 		return nil
 	}
-	return n.links.Status()
+	return n.Links.Status()
 }
 
 // NeighbourIDs names the configured neighbours.

@@ -256,7 +256,7 @@ func (o *Orders) awaitNeighbours(ctx context.Context) {
 	if !o.Book.IsUndecided() {
 		return
 	}
-	if links, ok := o.Links.(interface{ Tried() <-chan struct{} }); ok {
+	if links, ok := o.Network.Links.(interface{ Tried() <-chan struct{} }); ok {
 		select {
 		case <-links.Tried():
 		case <-ctx.Done():

@@ -20,7 +20,6 @@ type Config struct {
 	Network *peers.Network
 	Book    *holds.Book
 	Store   *stored.Mirror
-	Links   peers.Links // with a method Tried, the start waits for their first attempts
 
 	Commandable     func() []string // the local robots
 	FleetRobots     func() []string // nil: none

@@ -32,7 +32,7 @@ func Alone(t *testing.T) *peers.Network {
 		ID: "b1", Clock: clock.New(), Log: slog.New(slog.DiscardHandler), Running: new(sync.WaitGroup),
 		Inspect: inspect, InspectUrgently: inspect,
 	}}
-	network.Attach(nil, func(string) bool { return true })
+	network.IsLocal = func(string) bool { return true }
 	t.Cleanup(network.Running.Wait)
 	return network
 }
