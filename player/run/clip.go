@@ -37,11 +37,16 @@ const (
 
 // Describe marks the file as a clip. Call it once, before Close.
 func (w *MCAPWriter) Describe(c *Clip) error {
-	text, err := json.Marshal(c)
+	return w.writeDescription("clip", clipMetadata, c)
+}
+
+// writeDescription stores a value as JSON in the named metadata record.
+func (w *MCAPWriter) writeDescription(kind, name string, value any) error {
+	text, err := json.Marshal(value)
 	if err != nil {
-		return fmt.Errorf("run: describing the clip: %w", err)
+		return fmt.Errorf("run: describing the %s: %w", kind, err)
 	}
-	return w.out.WriteMetadata(mcap.Metadata{Name: clipMetadata, Metadata: map[string]string{clipKey: string(text)}})
+	return w.out.WriteMetadata(mcap.Metadata{Name: name, Metadata: map[string]string{clipKey: string(text)}})
 }
 
 // Clip returns the description of a clip. It returns nil for any other file, and for a clip

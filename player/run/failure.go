@@ -1,12 +1,5 @@
 package run
 
-import (
-	"encoding/json"
-	"fmt"
-
-	"callboard/player/mcap"
-)
-
 // Failure describes why a recorded experiment did not pass.
 type Failure struct {
 	Seed    uint64  `json:"seed"`
@@ -22,11 +15,7 @@ const failureMetadata = "callboard.failure"
 
 // DescribeFailure stores a failure in the file. Call it at most once, before Close.
 func (w *MCAPWriter) DescribeFailure(f *Failure) error {
-	text, err := json.Marshal(f)
-	if err != nil {
-		return fmt.Errorf("run: describing the failure: %w", err)
-	}
-	return w.out.WriteMetadata(mcap.Metadata{Name: failureMetadata, Metadata: map[string]string{clipKey: string(text)}})
+	return w.writeDescription("failure", failureMetadata, f)
 }
 
 // Failure returns the stored failure. It returns nil if there is none, or the file has lost its index.

@@ -1,12 +1,5 @@
 package run
 
-import (
-	"encoding/json"
-	"fmt"
-
-	"callboard/player/mcap"
-)
-
 // Trial describes the simulated run that a file has recorded.
 type Trial struct {
 	World      string         `json:"world"`
@@ -29,11 +22,7 @@ const trialMetadata = "callboard.trial"
 
 // DescribeTrial stores a trial in the file. Call it at most once, before Close.
 func (w *MCAPWriter) DescribeTrial(t *Trial) error {
-	text, err := json.Marshal(t)
-	if err != nil {
-		return fmt.Errorf("run: describing the trial: %w", err)
-	}
-	return w.out.WriteMetadata(mcap.Metadata{Name: trialMetadata, Metadata: map[string]string{clipKey: string(text)}})
+	return w.writeDescription("trial", trialMetadata, t)
 }
 
 // Trial returns the stored trial. It returns nil if there is none, or the file has lost its index.

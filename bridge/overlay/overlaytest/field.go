@@ -138,15 +138,7 @@ func (e *events) add(at overlay.Instant, kind, who int, w *way) {
 
 // Wander runs a workload.
 func Wander(w Field) (result Wandered, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			f, ok := p.(failure)
-			if !ok {
-				panic(p)
-			}
-			err = fmt.Errorf("%s", f.text)
-		}
-	}()
+	defer recoverFailure(&err)
 	f := newField(w)
 	f.run()
 	f.meet()

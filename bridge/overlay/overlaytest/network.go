@@ -6,6 +6,7 @@ package overlaytest
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +20,17 @@ const second = overlay.Instant(overlay.Second)
 
 // failure is what a schedule found to be wrong.
 type failure struct{ text string }
+
+// recoverFailure, when deferred, turns a failed check into an error. Other panics continue.
+func recoverFailure(err *error) {
+	if p := recover(); p != nil {
+		f, ok := p.(failure)
+		if !ok {
+			panic(p)
+		}
+		*err = fmt.Errorf("%s", f.text)
+	}
+}
 
 func failf(format string, args ...any) { panic(failure{fmt.Sprintf(format, args...)}) }
 
@@ -690,10 +702,5 @@ func carriesReadings(m overlay.Message) bool {
 }
 
 func sortedKeys[V any](m map[string]V) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
+	return slices.Sorted(maps.Keys(m))
 }

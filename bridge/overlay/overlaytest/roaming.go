@@ -74,15 +74,7 @@ type comeback struct {
 
 // Roam runs a workload.
 func Roam(w Roaming) (result Roamed, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			f, ok := p.(failure)
-			if !ok {
-				panic(p)
-			}
-			err = fmt.Errorf("%s", f.text)
-		}
-	}()
+	defer recoverFailure(&err)
 	r := newRoaming(w)
 	r.run()
 	return r.result, nil

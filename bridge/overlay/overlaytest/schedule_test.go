@@ -134,15 +134,7 @@ func Run(choice Choice, cfg Config) (result Result, err error) {
 
 // holds runs a schedule, and returns what it has found to be wrong.
 func holds(run func()) (err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			f, ok := p.(failure)
-			if !ok {
-				panic(p)
-			}
-			err = fmt.Errorf("%s", f.text)
-		}
-	}()
+	defer recoverFailure(&err)
 	run()
 	return nil
 }

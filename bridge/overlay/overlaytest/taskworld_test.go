@@ -90,15 +90,7 @@ type taskWorld struct {
 
 // RunTasks runs one schedule of tasks.
 func RunTasks(choice Choice, cfg TaskConfig) (result Result, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			f, ok := p.(failure)
-			if !ok {
-				panic(p)
-			}
-			err = fmt.Errorf("%s", f.text)
-		}
-	}()
+	defer recoverFailure(&err)
 	w := newTaskWorld(choice, cfg)
 	w.run()
 	w.finale()
