@@ -4,6 +4,7 @@
 package link
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -125,14 +126,14 @@ func (cfg *Config) complete() error {
 	if cfg.Jitter == nil {
 		cfg.Jitter = rand.Float64
 	}
-	setDefault(&cfg.Registry, overlay.ModeOne)
-	setDefault(&cfg.Heartbeat, time.Second)
-	setDefault(&cfg.Deadline, 3*cfg.Heartbeat)
-	setDefault(&cfg.DialMin, 100*time.Millisecond)
-	setDefault(&cfg.DialMax, max(5*time.Second, cfg.DialMin))
-	setDefault(&cfg.Handshake, 5*time.Second)
-	setDefault(&cfg.QueueBytes, 64<<20)
-	setDefault(&cfg.MaxFrame, 128<<20)
+	cfg.Registry = cmp.Or(cfg.Registry, overlay.ModeOne)
+	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, time.Second)
+	cfg.Deadline = cmp.Or(cfg.Deadline, 3*cfg.Heartbeat)
+	cfg.DialMin = cmp.Or(cfg.DialMin, 100*time.Millisecond)
+	cfg.DialMax = cmp.Or(cfg.DialMax, max(5*time.Second, cfg.DialMin))
+	cfg.Handshake = cmp.Or(cfg.Handshake, 5*time.Second)
+	cfg.QueueBytes = cmp.Or(cfg.QueueBytes, 64<<20)
+	cfg.MaxFrame = cmp.Or(cfg.MaxFrame, 128<<20)
 	switch {
 	case cfg.Heartbeat < 0 || cfg.DialMin < 0 || cfg.DialMax < cfg.DialMin || cfg.Handshake < 0 || cfg.QueueBytes < 0:
 		return errors.New("a negative time or size, or a longest back-off below the shortest")
@@ -145,13 +146,6 @@ func (cfg *Config) complete() error {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	return nil
-}
-
-func setDefault[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
 
 // Run keeps the links until ctx ends. It returns nil then, with every session

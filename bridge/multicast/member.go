@@ -1,6 +1,7 @@
 package multicast
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -112,8 +113,8 @@ func (t *trips) take(trip time.Duration) {
 
 // NewMember follows a stream that was offered, from a time on.
 func NewMember(cfg MemberConfig, now time.Duration) *Member {
-	setDefault(&cfg.Heartbeat, time.Second)
-	setDefault(&cfg.Window, int(cfg.Offer.Window))
+	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, time.Second)
+	cfg.Window = cmp.Or(cfg.Window, int(cfg.Offer.Window))
 	cfg.Window = max(minWindow, min(cfg.Window, int(cfg.Offer.Window)))
 	return &Member{
 		cfg: cfg, stream: cfg.Offer.Stream.ID, box: newBox(cfg.Offer.Stream), now: now, last: now, ranks: map[uint16]*packets{},

@@ -6,6 +6,7 @@
 package multicast
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"time"
@@ -60,18 +61,11 @@ type SenderConfig struct {
 }
 
 func (cfg *SenderConfig) complete() {
-	setDefault(&cfg.Datagram, DefaultDatagram)
-	setDefault(&cfg.Window, DefaultWindow)
-	setDefault(&cfg.Rate, DefaultRate)
-	setDefault(&cfg.Queue, DefaultQueue)
-	setDefault(&cfg.Limit, maxDatagrams)
-}
-
-func setDefault[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
+	cfg.Datagram = cmp.Or(cfg.Datagram, DefaultDatagram)
+	cfg.Window = cmp.Or(cfg.Window, DefaultWindow)
+	cfg.Rate = cmp.Or(cfg.Rate, DefaultRate)
+	cfg.Queue = cmp.Or(cfg.Queue, DefaultQueue)
+	cfg.Limit = cmp.Or(cfg.Limit, maxDatagrams)
 }
 
 // Sender is the sending end of one stream: rules X1 to X9.

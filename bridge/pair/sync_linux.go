@@ -36,7 +36,7 @@ func unread(c net.Conn) (n int) {
 // writeNow returns a function that writes what a connection takes without waiting, and
 // says how much that was; nil over TLS.
 func writeNow(c net.Conn) func([]byte) int {
-	tcp, is := plain(c).(*net.TCPConn)
+	tcp, is := deadline.Unwrap(c).(*net.TCPConn)
 	if _, secure := c.(*tls.Conn); secure || !is {
 		return nil
 	}

@@ -3,7 +3,6 @@ package pair
 import (
 	"context"
 	"errors"
-	"net"
 	"runtime"
 	"slices"
 	"sync"
@@ -105,7 +104,7 @@ func (p *Pair) drain() bool {
 	for range maxDrain {
 		for i := range p.lines {
 			l := p.lines[i].Load()
-			waits[i] = l != nil && unread(plain(l.conn)) > 0
+			waits[i] = l != nil && unread(deadline.Unwrap(l.conn)) > 0
 		}
 		if !slices.Contains(waits[:], true) {
 			return true
@@ -121,17 +120,6 @@ func (p *Pair) drain() bool {
 		}
 	}
 	return true
-}
-
-// plain returns the connection below those that wrap it.
-func plain(c net.Conn) net.Conn {
-	for {
-		w, is := c.(interface{ NetConn() net.Conn })
-		if !is {
-			return c
-		}
-		c = w.NetConn()
-	}
 }
 
 // callOn keeps a connection with the witness.

@@ -6,6 +6,7 @@
 package standby
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -128,11 +129,11 @@ func New(cfg Config, left Left, now overlay.Instant) (*Machine, error) {
 	case cfg.Heartbeat < 0 || cfg.TakeOverAfter < 0 || cfg.MaxBatches < 0 || cfg.MaxBytes < 0 || cfg.Burst < 0 || cfg.Again < 0:
 		return nil, errors.New("standby: a negative time or size")
 	}
-	def(&cfg.Heartbeat, 10_000)
-	def(&cfg.MaxBatches, 10_000)
-	def(&cfg.MaxBytes, 64<<20)
-	def(&cfg.Burst, 1000)
-	def(&cfg.Again, 2*cfg.Heartbeat)
+	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, 10_000)
+	cfg.MaxBatches = cmp.Or(cfg.MaxBatches, 10_000)
+	cfg.MaxBytes = cmp.Or(cfg.MaxBytes, 64<<20)
+	cfg.Burst = cmp.Or(cfg.Burst, 1000)
+	cfg.Again = cmp.Or(cfg.Again, 2*cfg.Heartbeat)
 	m := &Machine{cfg: cfg, now: now, turn: now, State: left.State, quiet: now}
 	m.terms = append(m.terms, left.Terms...)
 	m.window = window{before: left.Last, most: cfg.MaxBatches, heavy: cfg.MaxBytes}
@@ -149,13 +150,6 @@ func New(cfg Config, left Left, now overlay.Instant) (*Machine, error) {
 	}
 	m.told = m.status()
 	return m, nil
-}
-
-func def[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
 
 // periods is so many T.

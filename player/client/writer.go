@@ -191,10 +191,7 @@ func (w *writer) finish(d time.Duration) {
 	w.mu.Lock()
 	w.closing = true
 	_ = w.conn.SetWriteDeadline(time.Now().Add(d))
-	select {
-	case w.wake <- struct{}{}:
-	default:
-	}
+	w.signal()
 	w.mu.Unlock()
 	<-w.done
 }

@@ -207,10 +207,8 @@ func (a *arrangement) port(source int, addr player.Addr, dialed, world string) *
 // ofSource reports whether a port serves robots of the source.
 func (a *arrangement) ofSource(p *Port, source int) bool {
 	for _, name := range p.Robots {
-		for _, s := range a.robots[name].sources {
-			if s == source {
-				return true
-			}
+		if slices.Contains(a.robots[name].sources, source) {
+			return true
 		}
 	}
 	return false
@@ -227,7 +225,7 @@ func (p *Port) add(at place, robot string, d *player.Device) error {
 		p.byKey[at.key] = one
 		p.infos = append(p.infos, server.DeviceInfo{Interf: d.Interf, Index: d.Index, Driver: driverName})
 		p.of[robot] = append(p.of[robot], one.addr.String())
-	} else if !has(p.of[robot], one.addr.String()) {
+	} else if !slices.Contains(p.of[robot], one.addr.String()) {
 		return fmt.Errorf("device %s of robot %s also belongs to another robot on the Player server at port %d; expected one robot for each device",
 			one.addr, robot, p.Recorded)
 	}
@@ -236,15 +234,6 @@ func (p *Port) add(at place, robot string, d *player.Device) error {
 	}
 	p.replay.devices[at] = one
 	return nil
-}
-
-func has(list []string, s string) bool {
-	for _, one := range list {
-		if one == s {
-			return true
-		}
-	}
-	return false
 }
 
 // RobotDevices returns the devices of each robot, as interface:index.

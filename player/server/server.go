@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -149,24 +150,17 @@ func (cfg *Config) setDefaults() {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	if cfg.Layouts == iface.Version30 {
-		setDefault(&cfg.Version, version30)
+		cfg.Version = cmp.Or(cfg.Version, version30)
 	}
-	setDefault(&cfg.Version, defaultVersion)
-	setDefault(&cfg.QueueLength, player.QueueLength)
-	setDefault(&cfg.QueueBytes, 2*player.MaxMessage)
+	cfg.Version = cmp.Or(cfg.Version, defaultVersion)
+	cfg.QueueLength = cmp.Or(cfg.QueueLength, player.QueueLength)
+	cfg.QueueBytes = cmp.Or(cfg.QueueBytes, 2*player.MaxMessage)
 	if cfg.Limit == nil {
 		cfg.Limit = listener.New(listener.Limits{})
 	}
-	setDefault(&cfg.MaxBody, player.MaxBody)
-	setDefault(&cfg.AnswerTimeout, 4*time.Second)
-	setDefault(&cfg.WriteTimeout, time.Minute)
-}
-
-func setDefault[T comparable](v *T, to T) {
-	var zero T
-	if *v == zero {
-		*v = to
-	}
+	cfg.MaxBody = cmp.Or(cfg.MaxBody, player.MaxBody)
+	cfg.AnswerTimeout = cmp.Or(cfg.AnswerTimeout, 4*time.Second)
+	cfg.WriteTimeout = cmp.Or(cfg.WriteTimeout, time.Minute)
 }
 
 // Addr is the listener's address.

@@ -2,6 +2,7 @@ package simdriver
 
 import (
 	"fmt"
+	"slices"
 
 	"callboard/player"
 	"callboard/player/server"
@@ -278,10 +279,5 @@ func (d *devices) Handles(a player.Addr, t player.Type, subtype uint8) bool {
 	} else if t != player.Request {
 		return false
 	}
-	for _, k := range known {
-		if k == subtype {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(known, subtype)
 }

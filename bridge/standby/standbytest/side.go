@@ -2,6 +2,7 @@ package standbytest
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -366,12 +367,7 @@ func (s *side) release() {
 }
 
 func (s *side) order() []overlay.Conn {
-	var all []overlay.Conn
-	for conn := range s.conns {
-		all = append(all, conn)
-	}
-	slices.Sort(all)
-	return all
+	return slices.Sorted(maps.Keys(s.conns))
 }
 
 func (s *side) putOut(o overlay.Output) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -167,11 +168,7 @@ func (k *Checker) recordedWorld(name string, f *run.File) {
 
 // devices reports each device's message counts by type.
 func (k *Checker) devices(name string, all map[string]*logged) {
-	devices := make([]string, 0, len(all))
-	for device := range all {
-		devices = append(devices, device)
-	}
-	slices.Sort(devices)
+	devices := slices.Sorted(maps.Keys(all))
 	for i, device := range devices {
 		if i == maxListed {
 			k.more(name, "and %s", phrase.Plural(len(devices)-i, "more device"))
