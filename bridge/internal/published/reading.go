@@ -1,5 +1,5 @@
 // Package published converts clients' readings to Player messages, and detects
-// duplicates among them. See DESIGN.md.
+// duplicates among them. See ../hosting/DESIGN.md.
 package published
 
 import (

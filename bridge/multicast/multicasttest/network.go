@@ -1,6 +1,7 @@
 // Package multicasttest simulates the brokers of a segment, on the real code of
 // bridge/multicast: time is a number, the network a queue of events, and a seed
-// decides. See DESIGN.md.
+// decides. It checks the invariants in ../DESIGN.md. CALLBOARD_DELIVERIES lengthens
+// TestNothingIsLost.
 package multicasttest
 
 import (
