@@ -24,6 +24,7 @@ const (
 	zoneName    = "slow"
 	maxZoneHalf = 1.5 // m
 	robotGap    = 0.3 // m between robots, beyond the scatterer's own
+	freeRadius  = 1.0 // m without other robots that a robot needs around its start
 )
 
 var robotColours = []string{"firebrick", "RoyalBlue", "ForestGreen", "DarkOrange", "purple", "DarkCyan"}
@@ -64,8 +65,8 @@ func (b *Building) Files(name string, robots, firstPort int) ([]newfiles.File, e
 	middle := b.toWorld(b.floor.centre(cell))
 	p := &project{
 		Name: name, Scale: b.plan.Scale, Width: b.Width, Height: b.Height, Centre: b.toWorld(b.Width/2, b.Height/2),
-		ZoneName: zoneName, Zone: square(middle, min(maxZoneHalf, (radius+startClearance/2)/math.Sqrt2)),
-		files: []newfiles.File{{Name: "walls.png", Data: walls}, {Name: "rover.inc", Data: rover}},
+		ZoneName: zoneName,
+		files:    []newfiles.File{{Name: "walls.png", Data: walls}, {Name: "rover.inc", Data: rover}},
 	}
 	for i := range robots {
 		p.Robots = append(p.Robots, robot{Name: fmt.Sprintf("r%d", i), Colour: robotColours[i%len(robotColours)], Pose: middle})
@@ -73,7 +74,24 @@ func (b *Building) Files(name string, robots, firstPort int) ([]newfiles.File, e
 	if err := b.spreadRobots(p); err != nil {
 		return nil, err
 	}
+	// The zone surrounds r0, so that its rule acts in every run, however short it is and however small its team.
+	p.startFirstRobotNear(middle)
+	p.Zone = square(p.Robots[0].Pose, min(maxZoneHalf, (radius+startClearance/2)/math.Sqrt2))
 	return p.finish(firstPort)
+}
+
+// startFirstRobotNear moves r0 to a place. If another robot is too close to that place, the two swap their poses instead.
+func (p *project) startFirstRobotNear(place worldfile.Pose) {
+	first := p.Robots[0].Pose
+	for i, other := range p.Robots {
+		if math.Hypot(other.Pose.X-place.X, other.Pose.Y-place.Y) < freeRadius {
+			p.Robots[0].Pose = other.Pose
+			p.Robots[i].Pose = first
+			return
+		}
+	}
+	p.Robots[0].Pose.X = place.X
+	p.Robots[0].Pose.Y = place.Y
 }
 
 // spreadRobots moves the robots from their common pose to places of their own in the start area.
