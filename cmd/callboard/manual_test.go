@@ -31,7 +31,7 @@ func (b manualBlock) has(directive string) bool { return b.directives[directive]
 
 var (
 	fencedBlock    = regexp.MustCompile("(?m)((?:^<!-- .* -->\n)*)^ *```(\\w*)\n((?s:.*?))^ *```$")
-	blockDirective = regexp.MustCompile(`^<!-- (?:(given|expect|skip): (.+)|(fails|continue|checkout|empty-folder)) -->\n$`)
+	blockDirective = regexp.MustCompile(`^<!-- (?:(given|expect|without|rare|fails|skip): (.+)|(fails|continue|checkout|empty-folder)) -->\n$`)
 )
 
 // manualPages returns the paths of the pages whose examples are tested.

@@ -56,7 +56,7 @@ func TestReadme(t *testing.T) {
 				if b.has("checkout") {
 					r.checkout(t)
 				}
-				t.Run("line "+strconv.Itoa(b.line), func(t *testing.T) { r.runBlock(t, b) })
+				t.Run("line "+strconv.Itoa(b.line), func(t *testing.T) { r.checkBlock(t, b) })
 			}
 		})
 	}
@@ -188,27 +188,36 @@ func (b manualBlock) expected(t *testing.T, command string) (patterns []string) 
 	return patterns
 }
 
-// runBlock types the commands of a block, one after the other.
-func (r *reader) runBlock(t *testing.T, b manualBlock) {
+// runBlock types the commands of a block, one after the other, and returns the output of the last.
+func (r *reader) runBlock(t *testing.T, b manualBlock) (output []string) {
 	for _, command := range b.directives["given"] {
 		r.begin(t, command).stays()
 	}
 	began, commands := time.Now(), 0
 	defer func() { t.Logf("%s, %.1f s", phrase.Plural(commands, "command"), time.Since(began).Seconds()) }()
+	for _, command := range splitCommands(t, b.text) {
+		output = r.runCommand(t, b, command)
+		commands++
+	}
+	return output
+}
+
+// splitCommands splits a script into commands, each of one or more lines.
+func splitCommands(t *testing.T, script string) (commands []string) {
 	command := ""
-	for line := range strings.Lines(b.text) {
+	for line := range strings.Lines(script) {
 		command += line
 		// An unfinished here-document is only a warning.
 		if out, err := exec.Command("bash", "-n", "-c", command).CombinedOutput(); err != nil || len(out) > 0 || strings.HasSuffix(line, "\\\n") {
 			continue // it goes on in the next line
 		}
-		r.runCommand(t, b, strings.TrimSpace(command))
-		commands++
+		commands = append(commands, strings.TrimSpace(command))
 		command = ""
 	}
 	if command != "" {
 		t.Errorf("this is no command: %s", command)
 	}
+	return commands
 }
 
 var backgroundJob = regexp.MustCompile(`& *(done)?$`)
@@ -220,7 +229,7 @@ func goesOn(command string) bool {
 		!regexp.MustCompile(`--count |--duration \ds`).MatchString(command)
 }
 
-func (r *reader) runCommand(t *testing.T, b manualBlock, command string) {
+func (r *reader) runCommand(t *testing.T, b manualBlock, command string) []string {
 	c := r.begin(t, command)
 	wanted := b.expected(t, command)
 	switch {
@@ -236,8 +245,9 @@ func (r *reader) runCommand(t *testing.T, b manualBlock, command string) {
 		c.stop()
 	default:
 		c.says(wanted...)
-		c.ends(!b.has("fails"))
+		c.ends(!b.mustFail(t, command))
 	}
+	return c.said
 }
 
 // typed is a command that was typed.
