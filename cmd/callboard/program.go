@@ -20,7 +20,7 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// listedCommands lists the subcommands in the order of the help.
+// listedCommands lists the subcommands in the order of the man page.
 func listedCommands(env *cmdutil.Env) []cmdutil.Command {
 	help := &helpcmd.Help{
 		Stdout:           env.Stdout,

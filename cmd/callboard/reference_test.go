@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/helpcmd"
 	"callboard/subscribe/condition"
 
@@ -50,23 +49,6 @@ var markdownCell = strings.NewReplacer("|", `\|`, "<", `\<`, "*", `\*`)
 
 func markdownBlock(text string) string {
 	return "\n```text\n" + strings.Trim(text, "\n") + "\n```\n"
-}
-
-func commandReference() string {
-	var index, sections strings.Builder
-	var add func(commands []cmdutil.Command, heading string)
-	add = func(commands []cmdutil.Command, heading string) {
-		for _, c := range commands {
-			name := c.FullName()
-			fmt.Fprintf(&index, "| [%s](#%s) | %s |\n", name, strings.ReplaceAll(name, " ", "-"), markdownCell.Replace(c.Summary))
-			fmt.Fprintf(&sections, "\n%s %s\n%s", heading, name, markdownBlock(c.Help()))
-			add(c.Subcommands, heading+"#")
-		}
-	}
-	env := &cmdutil.Env{Name: "callboard", Getenv: func(string) string { return "" }}
-	add(listedCommands(env), "##")
-	return "# Command reference\n\n`callboard help COMMAND` prints the same text.\n\n| Command | Purpose |\n| --- | --- |\n" +
-		index.String() + "\n## General usage\n" + markdownBlock(helpcmd.AppHelp(listedCommands(env))) + sections.String()
 }
 
 // conditionReference puts a heading above each part of the help on conditions.

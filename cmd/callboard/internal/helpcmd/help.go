@@ -29,14 +29,8 @@ func AppHelp(commands []cmdutil.Command) string {
 	b.WriteString(`callboard - subscribe to conditions on robot sensor readings
 
 Usage: callboard COMMAND [ARGUMENT…] [FLAG…]
-
-Commands:
 `)
-	for _, c := range commands {
-		if !c.Hidden {
-			fmt.Fprintf(&b, "  %-10s %s\n", c.Name, c.Summary)
-		}
-	}
+	b.WriteString(groupedCommands(commands))
 	b.WriteString(`
 More help:
   callboard help conditions   the condition language
