@@ -45,6 +45,9 @@ type Config struct {
 	World func(name string) ([]byte, bool)
 	// Recorded says that the robots are replayed, so commands are refused.
 	Recorded bool
+	// Wanders reports whether a simulator drives a robot between commands, so that why can say so.
+	// Default: that is not known.
+	Wanders func(robot string) bool
 	// Topics are all ROS topics of a recording. A subscription that does not fit them is refused.
 	// Default: topics may appear at any time.
 	Topics []*player.Topic

@@ -169,7 +169,7 @@ func (b *life) newRobots() error {
 		Stops: stopStore{b}, Holds: holdStore{b}, Fence: b.fence, Stranded: b.stranded, Proximity: b.config.Config.Proximity.StageFor(b.settings.Load().Robots),
 		Rules: b.settings.Load().Rules, RuleMatcher: b.ruleMatcher,
 		ClipMemory: b.config.Config.Limits.Clips(), ClipFiles: b.clipFiles, ROSBridges: b.rosBridges, ClaimOf: b.claimRecords,
-		IsPooled: b.isPooled,
+		IsPooled: b.isPooled, Wanders: b.config.Wanders,
 		Settings: func(robot string) config.Robot { return b.settings.Load().Robots[robot] },
 	}
 	if !b.config.Recorded {

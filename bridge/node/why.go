@@ -31,7 +31,7 @@ func (n *Node) Why(ctx context.Context, q why.Question, grant attach.Grant) (why
 	ctx, cancel := context.WithTimeout(ctx, peers.ListTime)
 	defer cancel()
 	if !n.peers.IsLinked() || n.peers.Reads(q.Robot) {
-		return explainOwn(ctx, n.robots, n.hosting, q, grant.Robots)
+		return explainOwn(ctx, n.robots, n.hosting, n.peers, q, grant.Robots)
 	}
 	// A broker that does not know Why takes the question for one about an unknown list.
 	body, err := n.peers.Ask(ctx, "", q.Robot, &whyQuestion{Why: q, Scope: peers.Scope{List: "why", Robots: grant.Robots, Token: grant.Token}})
@@ -55,7 +55,7 @@ func (n *Node) Why(ctx context.Context, q why.Question, grant attach.Grant) (why
 }
 
 func (n *Node) answerWhy(ctx context.Context, q *whyQuestion) ([]byte, error) {
-	answer, err := explainOwn(ctx, n.robots, n.hosting, q.Why, q.Robots)
+	answer, err := explainOwn(ctx, n.robots, n.hosting, n.peers, q.Why, q.Robots)
 	if refusal, ok := errors.AsType[*protocol.Problem](err); ok {
 		return json.Marshal(whyAnswer{Refusal: refusal})
 	}

@@ -8,19 +8,26 @@ import (
 	"strings"
 
 	"callboard/bridge/internal/hosting"
+	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/robots"
 	"callboard/bridge/why"
 	"callboard/player/problem"
 )
 
-// explainOwn is Robots.Why with the remedies for published robots and devices.
-func explainOwn(ctx context.Context, local *robots.Robots, hosts *hosting.Service, q why.Question, allowed []string) (why.Answer, error) {
+// explainOwn is Robots.Why with the remedies for published robots and devices, and for unreachable brokers.
+func explainOwn(ctx context.Context, local *robots.Robots, hosts *hosting.Service, network *peers.Network, q why.Question, allowed []string) (why.Answer, error) {
 	answer, err := local.Why(ctx, q, allowed)
 	devices := local.Publishers().Statuses(q.Robot)
 	for i := range answer.Reasons {
 		reason := &answer.Reasons[i]
 		if reason.Code == why.Absent && local.IsPublished(q.Robot) {
-			reason.Remedy = "Start the program that publishes it."
+			reason.Remedy = cmp.Or(hosts.Obstacle(ctx, q.Robot), "It returns with its next reading. If its program is running, check its link and make it publish again; otherwise start it.")
+		}
+		if reason.Code == why.Unknown && local.IsPublished(q.Robot) {
+			reason.Remedy = "" // that for a recording
+		}
+		if reason.Code == why.Blind {
+			reason.Remedy = cmp.Or(unreachableRemedy(ctx, network, reason.Message), reason.Remedy)
 		}
 		for _, cause := range strings.Split(reason.Message, ": ") {
 			if reason.Code == why.Blind && (local.IsPublished(cause) || local.Publishers().IsDeclared(cause)) {

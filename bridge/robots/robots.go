@@ -135,6 +135,9 @@ type Config struct {
 	Stranded func() bool
 	// Recorded says that the servers replay a recording, so Command only pauses and resumes it.
 	Recorded bool
+	// Wanders reports whether a simulator drives a robot between commands, so that why can say so.
+	// Default: that is not known.
+	Wanders func(robot string) bool
 	// Proximity configures the worlds' stages. It must equal the Matcher's.
 	Proximity proximity.Config
 	// Rules are enforced on the robots that they select; see SetRules. Default: none.

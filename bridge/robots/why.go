@@ -76,10 +76,16 @@ func (r *robot) facts(listed Robot) explain.Facts {
 		facts.Absence = cmp.Or(strings.TrimPrefix(listed.Error, "client: "), "it is not connected")
 	}
 	for _, s := range listed.Rules {
-		facts.Rules = append(facts.Rules, explain.Rule{Name: s.Name, Holds: s.State == RuleActive, Lack: s.Cause, Seconds: r.session.now() - s.Since})
+		facts.Rules = append(facts.Rules, explain.Rule{
+			Name: s.Name, Holds: s.State == RuleActive, Lack: s.Cause, Seconds: r.session.now() - s.Since,
+			Latches: s.Latch, LacksDevice: s.Code == string(condition.NoDevice),
+		})
 	}
 	if r.session.client != nil && !r.session.owner.config.Recorded {
 		pilot.AddFacts(r.pilot, &facts)
+		facts.IsSimulated = r.session.simulated.Load() && r.session.client.Native()
+		wanders := r.session.owner.config.Wanders
+		facts.Wanders = wanders != nil && wanders(r.name)
 	} else {
 		facts.Limits = r.guard.wouldLimit(listed.Rules)
 	}
@@ -150,7 +156,7 @@ func (e *explanation) motion() (why.Answer, error) {
 		if err != nil {
 			return why.Answer{}, err
 		}
-		answer.Terms = append(answer.Terms, explain.TermsOf(name, terms)...)
+		answer.Terms = append(answer.Terms, explain.TermsOf(e.facts.RuleNamed(name), terms)...)
 		answer.Reasons = append(answer.Reasons, withheld...)
 	}
 	return answer, nil

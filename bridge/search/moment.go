@@ -7,6 +7,7 @@ import (
 
 	"callboard/bridge/internal/explain"
 	"callboard/bridge/why"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
@@ -82,6 +83,7 @@ func (m *Moment) facts(robot *query.Robot) explain.Facts {
 		}
 		state := explain.Rule{
 			Name: rule.Name, For: rule.For, Holds: status.State.Holds, Lack: status.State.Lack.String(), Seconds: max(0, m.time-status.Since),
+			Latches: rule.Action.Latch, LacksDevice: status.State.Lack.Cause == condition.NoDevice,
 		}
 		if rule.Name == m.Question.Condition && !state.Holds && robot.RisesAtEnd(status.Rule) {
 			state = explain.Rule{Name: rule.Name, For: rule.For, Holds: true}
@@ -104,7 +106,7 @@ func (m *Moment) explainMotion(robot *query.Robot, facts explain.Facts) (why.Ans
 		if err != nil {
 			return why.Answer{}, err
 		}
-		answer.Terms = append(answer.Terms, explain.TermsOf(name, terms)...)
+		answer.Terms = append(answer.Terms, explain.TermsOf(facts.RuleNamed(name), terms)...)
 	}
 	return answer, nil
 }

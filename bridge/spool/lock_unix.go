@@ -36,9 +36,9 @@ func lockDir(path string, broker overlay.BrokerID) (*os.File, error) {
 		}
 		var o owner
 		if json.NewDecoder(io.LimitReader(f, 4096)).Decode(&o) != nil || o.PID == 0 {
-			return nil, errors.New("it is in use by another process")
+			return nil, fmt.Errorf("%w by another process", ErrInUse)
 		}
-		return nil, fmt.Errorf("it is in use by broker %q (process %d, since %s)", o.Broker, o.PID, o.Since.Format(time.RFC3339))
+		return nil, fmt.Errorf("%w by broker %q (process %d, since %s)", ErrInUse, o.Broker, o.PID, o.Since.Format(time.RFC3339))
 	}
 	text, err := json.Marshal(owner{PID: os.Getpid(), Broker: broker, Since: time.Now().Truncate(time.Second)})
 	if err == nil {

@@ -66,6 +66,9 @@ type Stats struct {
 	Waiting                 int64         // bytes appended and not on the disk yet
 }
 
+// ErrInUse reports that another broker has the data directory open.
+var ErrInUse = errors.New("it is in use")
+
 // Store is an open data directory. Append and Err may be called from any
 // goroutine; one goroutine calls Run.
 type Store struct {

@@ -24,13 +24,27 @@ func (f *Facts) limitReason(l motion.Limit, verb string) why.Reason {
 	if l.Blind == "" {
 		return why.Reason{Code: why.Limit, Rule: l.Rule, Message: fmt.Sprintf("rule %q %s %s%s", l.Rule, verb, bounds, duration)}
 	}
+	rule := f.RuleNamed(l.Rule)
+	if strings.HasPrefix(rule.Lack, l.Blind) { // the rule's state may add a remedy
+		l.Blind = rule.Lack
+	}
 	blind := why.Reason{Code: why.Blind, Rule: l.Rule, Message: fmt.Sprintf("rule %q is blind%s and %s %s: %s", l.Rule, duration, verb, bounds, l.Blind)}
 	if _, command, _ := strings.Cut(l.Blind, "place the robot with "); command != "" {
 		blind.Remedy = "Find out where the robot is, relative to its origin, and run " + strings.TrimSuffix(command, ")") + "."
-	} else if !strings.HasSuffix(l.Blind, "still filling") { // that only takes time
+	} else if rule.mayBeForOtherRobots() {
 		blind.Remedy = "Restore that input. If the rule is not meant for this robot, set its robots."
+	} else if !strings.HasSuffix(l.Blind, "still filling") { // that only takes time
+		blind.Remedy = "Restore that input."
 	}
 	return blind
+}
+
+// mayBeForOtherRobots reports whether it is safe to suggest exempting the robot: the rule is no
+// latch, and needs a sensor that the robot never had.
+func (r Rule) mayBeForOtherRobots() bool {
+	wasLost := strings.Contains(r.Lack, "missing since")
+	awaitsPublisher := strings.Contains(r.Lack, "nothing has published")
+	return r.LacksDevice && !r.Latches && !wasLost && !awaitsPublisher
 }
 
 func (f *Facts) limitReasons(limits []motion.Limit) (all []why.Reason) {

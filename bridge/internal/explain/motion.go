@@ -17,12 +17,17 @@ import (
 // startTime is how long a robot may take to show that it follows a command.
 const startTime = time.Second
 
+// brakingTime is how long a simulated robot may take to come to rest.
+const brakingTime = 3 * time.Second
+
 // Facts are what is known of a robot's motion.
 type Facts struct {
 	Robot       string
 	Absence     string // why it is not connected; "": it is
 	WorldPaused bool
 	IsReplayed  bool           // it ignores commands
+	IsSimulated bool           // by the built-in simulator, which may let it wander
+	Wanders     bool           // its simulator is known to drive it between commands
 	Base        *view.Position // the current reading of its base; nil: there is none
 	Rules       []Rule
 	Limits      []query.Limit // in force
@@ -69,6 +74,16 @@ func Motion(f Facts) why.Answer {
 	}
 	a.Summary += "."
 	return a
+}
+
+// RuleNamed returns the state of a rule. One that no longer selects the robot has only its name.
+func (f *Facts) RuleNamed(name string) Rule {
+	for _, rule := range f.Rules {
+		if rule.Name == name {
+			return rule
+		}
+	}
+	return Rule{Name: name}
 }
 
 // RulesOf returns the rules that an answer's reasons name, each once.
@@ -160,7 +175,14 @@ func (f *Facts) movingReasons(holds []why.Reason) []why.Reason {
 	if isDriven && account.Ended.At.IsZero() {
 		return slices.Concat(f.reductionReasons(), f.rivalReasons())
 	}
+	if holds == nil && f.Wanders && !f.mayBeBraking() {
+		blocking, others := f.splitLimits()
+		return slices.Concat(blocking, []why.Reason{wandering}, others)
+	}
 	unexplained := why.Reason{Code: why.OtherSender, Message: "no command of this broker drives it, so it is still braking, or something else drives it, such as another program"}
+	if holds == nil && f.IsSimulated && !f.IsReplayed && !f.mayBeBraking() {
+		unexplained.Message = "no command of this broker drives it, so it wanders (as in demo or sim --wander), or another program drives it"
+	}
 	return slices.Concat([]why.Reason{unexplained}, holds, f.limitReasons(account.Limits))
 }
 
@@ -171,7 +193,7 @@ func (f *Facts) restReasons() []why.Reason {
 	case account.PausedBy != nil:
 		return slices.Concat(f.pauseReasons(), f.motorReasons())
 	case account.Kind == motion.Other, account.Kind == motion.Stop, !account.Ended.At.IsZero():
-		return slices.Concat(f.endReasons(), f.motorReasons(), f.limitReasons(account.Limits))
+		return f.idleReasons()
 	case account.Kind == motion.Velocity && account.Sent == motion.Twist{} && account.LimitedBy != nil:
 		return slices.Concat(f.reductionReasons(), f.motorReasons(), f.rivalReasons())
 	}

@@ -18,11 +18,14 @@ type Rule struct {
 	For       float64 // s for which its condition must be true
 	IsPrivate bool    // its bounds must not be shown
 	Seconds   float64 // for which it has been clear, active or blind
+
+	Latches     bool
+	LacksDevice bool // Lack is a device that the robot does not have
 }
 
 // Condition words the explanation of a condition.
 func Condition(robot string, x subscribe.Explanation) why.Answer {
-	a := why.Answer{Robot: robot, Summary: why.ValueText(x.Value), Value: x.Value, Reasons: []why.Reason{}, Terms: TermsOf("", x), Warnings: x.Warnings}
+	a := why.Answer{Robot: robot, Summary: why.ValueText(x.Value), Value: x.Value, Reasons: []why.Reason{}, Terms: TermsOf(Rule{}, x), Warnings: x.Warnings}
 	for _, term := range a.Terms {
 		if x.Value == nil && term.Value == nil {
 			a.Reasons = append(a.Reasons, why.Reason{Code: why.Blind, Message: term.Lack})
@@ -36,7 +39,7 @@ func Condition(robot string, x subscribe.Explanation) why.Answer {
 
 // RuleState words the state of a rule, which the robot core has decided, and its terms.
 func RuleState(robot string, rule Rule, x subscribe.Explanation) why.Answer {
-	a := why.Answer{Robot: robot, Value: &rule.Holds, Reasons: []why.Reason{}, Terms: TermsOf(rule.Name, x), Warnings: x.Warnings}
+	a := why.Answer{Robot: robot, Value: &rule.Holds, Reasons: []why.Reason{}, Terms: TermsOf(rule, x), Warnings: x.Warnings}
 	state := "clear"
 	switch {
 	case rule.Lack != "":
@@ -57,11 +60,15 @@ func RuleState(robot string, rule Rule, x subscribe.Explanation) why.Answer {
 	return a
 }
 
-// TermsOf words the terms of a rule, or with "" of a condition.
-func TermsOf(rule string, x subscribe.Explanation) []why.Term {
+// TermsOf words the terms of a rule, or with the zero Rule of a condition.
+func TermsOf(rule Rule, x subscribe.Explanation) []why.Term {
 	terms := []why.Term{}
 	for _, t := range x.Terms {
-		term := why.Term{Text: t.Text, Value: t.Value, Device: t.Device, Lack: lackOf(t), Rule: rule}
+		if rule.Lack != "" && t.Lack.Cause != "" { // the rule does not trust a value from partial inputs
+			t.Value = nil
+			t.Operands = nil
+		}
+		term := why.Term{Text: t.Text, Value: t.Value, Device: t.Device, Lack: lackOf(t), Rule: rule.Name}
 		if t.Device != "" {
 			term.Age = &t.Age
 		}

@@ -63,7 +63,7 @@ func NewCluster(d Config) (*Cluster, error) {
 	for i := range d.Brokers {
 		b, err := d.broker(n, i, links, bridge.Config{
 			Page: web.FS(), ViewClip: d.ViewClip, Logger: d.Logger.With("broker", n.ids[i]),
-			World: d.FloorPlan,
+			World: d.FloorPlan, Wanders: n.wanders,
 		}, func(c *config.Config) {
 			c.Broker.Data = filepath.Join(d.Dir, n.ids[i])
 			for k := i; k < len(players); k += d.Brokers {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"callboard/bridge/robots"
@@ -53,6 +54,11 @@ func newWandering(w World, ask restrictions, restricted bool) *wandering {
 		w.Driver.Wanderers().Limit(r.model, r.reduce)
 	}
 	return g
+}
+
+// wanders reports whether a robot is in one of the worlds whose robots wander.
+func (n *Cluster) wanders(robot string) bool {
+	return slices.ContainsFunc(n.wandering, func(world *wandering) bool { return world.robots[robot] != nil })
 }
 
 func (r *wanderer) reduce(forward, turn float64) (float64, float64) {

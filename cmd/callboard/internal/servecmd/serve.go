@@ -81,6 +81,8 @@ SIGHUP reloads the configuration.`,
 			switch {
 			case errors.Is(err, spool.ErrStopped):
 				return nil
+			case errors.Is(err, spool.ErrInUse):
+				return fmt.Errorf("%w; each broker needs its own, so choose another with --data DIR", err)
 			case cmdports.IsListenTaken(err):
 				return cmdports.ListenError(settings.Broker.Listen, err)
 			case err != nil:

@@ -247,6 +247,6 @@ func (o *runReport) printRuleTotals() {
 	t.Print(o.env.Stdout, cmdutil.Style{On: o.env.Colours(o.env.Stdout)}, 0)
 	o.env.Say(o.env.Stdout, "\nPASSED counts the runs in which that one rule passed, of those that reached their end.")
 	if slices.ContainsFunc(o.rules, func(rule query.Rule) bool { return rule.Expect == "" }) {
-		o.env.Say(o.env.Stdout, "A rule that has no key named expect checks nothing, so no robot can break it.")
+		o.env.Say(o.env.Stdout, "To make a run fail when a rule's condition is true, add expect = \"never\" to that rule.")
 	}
 }
