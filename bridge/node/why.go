@@ -41,6 +41,9 @@ func (n *Node) Why(ctx context.Context, q why.Question, grant attach.Grant) (why
 	if p, ok := errors.AsType[*protocol.Problem](err); ok && p.Code == protocol.BadMessage {
 		return why.Answer{}, &protocol.Problem{Code: protocol.Conflict, Message: fmt.Sprintf("the broker that reads %s is too old for why; upgrade it", q.Robot)}
 	}
+	if isAwaited(n.robots, q.Robot, err) {
+		return explainAwaited(q.Robot), nil
+	}
 	if err != nil {
 		return why.Answer{}, err
 	}

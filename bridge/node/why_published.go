@@ -12,11 +12,26 @@ import (
 	"callboard/bridge/robots"
 	"callboard/bridge/why"
 	"callboard/player/problem"
+	"callboard/subscribe/protocol"
 )
+
+// isAwaited reports whether a question failed because no program has published a declared robot yet.
+func isAwaited(local *robots.Robots, robot string, err error) bool {
+	return err != nil && protocol.ProblemOf(err).Code == protocol.NotFound && local.Publishers().IsDeclared(robot)
+}
+
+func explainAwaited(robot string) why.Answer {
+	reason := why.Reason{Code: why.Absent, Message: "it is declared, but no program publishes it", Remedy: "Start the program that publishes it."}
+	summary := fmt.Sprintf("%s is absent: %s.", robot, reason.Message)
+	return why.Answer{Robot: robot, Summary: summary, Reasons: []why.Reason{reason}, Terms: []why.Term{}}
+}
 
 // explainOwn is Robots.Why with the remedies for published robots and devices, and for unreachable brokers.
 func explainOwn(ctx context.Context, local *robots.Robots, hosts *hosting.Service, network *peers.Network, q why.Question, allowed []string) (why.Answer, error) {
 	answer, err := local.Why(ctx, q, allowed)
+	if !local.Reads(q.Robot) && isAwaited(local, q.Robot, err) {
+		return explainAwaited(q.Robot), nil
+	}
 	devices := local.Publishers().Statuses(q.Robot)
 	for i := range answer.Reasons {
 		reason := &answer.Reasons[i]

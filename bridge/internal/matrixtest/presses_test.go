@@ -196,6 +196,9 @@ func TestDeclaredRobotIsListedAsAwaited(t *testing.T) {
 			}
 		}
 		want("away", "awaited")
+		if answer := w.whyNamed("button"); !strings.HasPrefix(answer.Summary, "button is absent: it is declared") {
+			w.Errorf("why button: %+v", answer)
+		}
 		b.robot = "button"
 		b.set(false)
 		want("up", "")

@@ -119,8 +119,10 @@ func (w *world) send(r *robot, command string, args ...any) {
 }
 
 // why returns the first answer that a broker gives about a robot's motion.
-func (w *world) why(r *robot) why.Answer {
-	question, err := json.Marshal(why.Question{Robot: r.truth().name})
+func (w *world) why(r *robot) why.Answer { return w.whyNamed(r.truth().name) }
+
+func (w *world) whyNamed(name string) why.Answer {
+	question, err := json.Marshal(why.Question{Robot: name})
 	w.Must(err)
 	for _, b := range w.brokers {
 		response, err := w.HTTP().Post(b.URL+"/api/why", "application/json", bytes.NewReader(question))
