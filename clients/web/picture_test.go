@@ -3,57 +3,36 @@ package web_test
 import (
 	"context"
 	"flag"
-	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/chromedp/chromedp"
-
-	"callboard/bridge/benchtest"
-	"callboard/sim/simdriver"
-	"callboard/sim/simtest"
-	"callboard/worlds"
 )
 
 // pictures makes the README's pictures anew.
 var pictures = flag.Bool("pictures", false, "write the README's pictures of the page into testdata")
 
-// testPictures: the page on three robots in the cave, as the README shows it.
+// testPictures visits the screens of the demo that the README shows.
 func testPictures(t *testing.T, chromium context.Context) {
-	address, err := benchtest.FreeAddress()
-	if err != nil {
-		t.Fatal(err)
-	}
-	text := fmt.Sprintf("[broker]\nid = \"lab\"\nlisten = %q\ndata = \"data\"\nheartbeat = 5\n[zones]\ndock = [[-1, -1], [1, -1], [1, 0.5], [-1, 0.5]]\n", address)
-	names := []string{"r0", "r1", "r2"}
-	for i, robot := range simtest.Serve(t, worlds.Open, "cave.world", simdriver.Config{Wander: true, Speed: 1}, names...) {
-		text += fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\nworld = \"cave\"\n", robot, names[i])
-	}
-	file := filepath.Join(t.TempDir(), "callboard.toml")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	p := open(t, chromium, start(t, file).URL)
-	p.look(1360, 800, 1, false)
-	p.until(`callboard.map.world === "cave" && callboard.map.plan && callboard.robots.length === 3 && callboard.robots.every((r) => r.x !== undefined)`)
-	p.do(`document.querySelector("#opt-trigger").value = "rising"`)
-	p.condition("laser.min < 0.7")
-	p.until(`callboard.subscriptions.length === 1`)
-	p.condition("position.speed > 0.3 and laser.front < 2")
-	p.until(`callboard.subscriptions.length === 2 && callboard.timeline.rows >= 3`)
-	p.look(1360, 960, 1, true)
+	dir := built(t)
+	p := open(t, chromium, command(t, dir, 1, "demo", "--listen", "127.0.0.1:0")[0])
+	p.look(1360, 800, 1, true)
+	p.until(`callboard.map.plan && callboard.subscriptions.length === 1`)
 	p.choose("r1")
 	p.until(`document.querySelector("#sensors canvas[title]") !== null && callboard.sensors.every((d) => d.rate > 0)`)
-	if *pictures { // what is drawn over time
-		p.until(`performance.now() - (window.since ??= performance.now()) > 50_000`)
-	}
 	p.picture("robot")
 	p.look(1360, 800, 1, false)
 	p.click("#tab-conditions")
 	p.write("sonar.min < 1 and laser.l")
 	p.until(`document.querySelectorAll("#condition-completion:not([hidden]) li").length > 0`)
 	p.picture("page")
+
+	p = open(t, chromium, command(t, dir, 1, "demo", "--instances", "6", "--listen", "127.0.0.1:0")[0])
+	p.look(1360, 800, 1, false)
+	p.says("#overview-count", "6")
+	p.click("#robots-matching-first")
+	p.picture("instances")
 }
 
 // picture writes a picture for the README, if asked for.
@@ -62,6 +41,10 @@ func (p *page) picture(name string) {
 	if !*pictures {
 		return
 	}
+	// Trails and the timeline take time to fill.
+	p.until(`performance.now() > 50_000`)
+	p.until(`callboard.notifications.total > (window.pictured ??= callboard.notifications.total) && document.querySelector("#robots .matching") !== null`)
+	p.do(`delete window.pictured`)
 	png, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
 	if err != nil {
 		p.t.Fatal(err)

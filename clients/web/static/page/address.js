@@ -13,7 +13,7 @@ export class Address {
   #written = "";
   #write = throttled(period, () => this.#note());
 
-  /** @param {{views: object, robots: object, watches: object, map: object, timeline: object, replay: object, plot: object}} parts */
+  /** @param {{views: object, robots: object, watches: object, map: object, overview: object, timeline: object, replay: object, plot: object}} parts */
   constructor(parts) {
     this.#parts = parts;
     const { views, robots, watches, map, timeline, replay, plot } = parts;
@@ -21,6 +21,7 @@ export class Address {
     robots.on("select", this.#write);
     watches.on("list", this.#write);
     map.on("view", this.#write);
+    parts.overview.on("change", this.#write);
     timeline.on("window", this.#write);
     replay.on("change", this.#write);
     plot.on("change", this.#write);
@@ -33,6 +34,7 @@ export class Address {
     const said = new URLSearchParams(location.hash.slice(1));
     const { views, robots, watches, map, timeline, replay, plot } = this.#parts;
     if (said.has("robot")) robots.want(said.get("robot"));
+    if (said.has("world") || said.has("map")) this.#parts.overview.close();
     if (said.has("view")) views.show(said.get("view"));
     const [x, y, scale] = (said.get("map") ?? "").split(",").map(Number);
     if ([x, y, scale].every(Number.isFinite) && scale > 0) map.look(said.get("world"), x, y, scale);
@@ -52,8 +54,9 @@ export class Address {
     if (views.current !== "conditions") said.set("view", views.current);
     if (robots.selected !== null) said.set("robot", robots.selected);
     const { view } = map;
-    if (view.world && (map.touched || robots.worlds().length > 1)) said.set("world", view.world);
-    if (map.touched) said.set("map", [view.x.toFixed(2), view.y.toFixed(2), view.scale.toPrecision(4)].join());
+    const showsMap = !this.#parts.overview.shown;
+    if (showsMap && view.world && (map.touched || robots.worlds().length > 1)) said.set("world", view.world);
+    if (showsMap && map.touched) said.set("map", [view.x.toFixed(2), view.y.toFixed(2), view.scale.toPrecision(4)].join());
     if (!timeline.window.following) said.set("until", new Date(timeline.window.to).toISOString());
     if (replay.view && !replay.view.playing) said.set("at", replay.view.at.toFixed(3).replace(/0{1,2}$/, ""));
     for (const source of plot.sources) said.append("plot", source);

@@ -42,7 +42,7 @@ export class Cards {
   #make(watch) {
     const parts = {
       code: h("code", { class: "condition" }),
-      options: h("p", { class: "card-options" }),
+      options: h("span", { class: "card-options" }),
       count: h("span", { class: "number" }),
       rate: h("span", { class: "number" }),
       robots: h("span", { class: "card-robots" }),
@@ -58,8 +58,7 @@ export class Cards {
           button("filter", text.cards.only, () => this.#actions.filter(watch)),
           button("edit", text.cards.change, () => this.#actions.edit(watch)),
           button("close", text.cards.unsubscribe, () => this.#remove(watch)))),
-      parts.options,
-      h("div", { class: "card-foot" }, h("span", { class: "card-counts" }, parts.count, parts.rate, parts.robots), parts.chart.svg),
+      h("div", { class: "card-foot" }, h("span", { class: "card-counts" }, parts.count, parts.rate, parts.robots, parts.options), parts.chart.svg),
       parts.flood, parts.blind, parts.problem);
     return { item, parts };
   }

@@ -40,8 +40,11 @@ export class Composer {
     });
     byId("cancel-edit").addEventListener("click", () => this.#begin(null));
     byId("options").addEventListener("input", () => this.#summary());
+    let hadNone = true;
     watches.on("list", () => {
-      byId("examples").hidden = watches.all.length > 0; // known by now
+      const none = watches.all.length === 0;
+      if (none !== hadNone) byId("examples-fold").open = none;
+      hadNone = none;
       if (this.#editing && !watches.get(this.#editing.id)) this.#begin(null);
     });
     this.#offerExamples();

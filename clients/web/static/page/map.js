@@ -9,6 +9,7 @@ import { leastOfMany, outline, traceOutline } from "./outline.js";
 import * as paint from "./paint.js";
 import { paintCrowd, paintCrowdMatches } from "./crowd.js";
 import { paintCoverage, paintNetwork } from "./coverage.js";
+import { paintMatchLabels } from "./matchlabels.js";
 import { Pairs } from "./pairs.js";
 import { paintZones } from "./zones.js";
 
@@ -35,6 +36,8 @@ export class WorldMap extends Emitter {
   #network;
   #zones;
   #marks;
+  #matches;
+  #labelled = []; // names of the matching robots that the last frame named
   #focus = null; // bounds to fit instead of the world's
   #world = null; // its name
   #selectedWorld; // of the selected robot, which an address can select before its world is known
@@ -49,6 +52,7 @@ export class WorldMap extends Emitter {
   #placed = []; // robots of this world
   #inView = []; // see #seen
   frames = 0;
+  covered = false; // by the overview, so nothing is painted
   pairs = new Pairs();
   /** @type {((frame: Frame) => void)[]} painted below the robots */
   overlays = [];
@@ -56,9 +60,10 @@ export class WorldMap extends Emitter {
   /** @type {import("./goals.js").Goals | null} takes clicks on the floor while it is active */
   tool = null;
 
-  constructor({ robots, theme, layers, plans, network, zones, marks }) {
+  constructor({ robots, theme, layers, plans, network, zones, marks, matches }) {
     super();
     this.#marks = marks;
+    this.#matches = matches;
     this.#zones = zones;
     this.#network = network;
     this.#robots = robots;
@@ -70,6 +75,7 @@ export class WorldMap extends Emitter {
     theme.on("change", () => { this.#underKey = ""; this.draw(); });
     layers.on("change", () => this.draw());
     network.on("change", () => this.draw());
+    matches.on("change", () => this.draw());
     zones.on("change", () => this.draw());
     robots.on("list", throttled(200, () => this.#listed()));
     robots.on("select", (name) => this.#selected(name));
@@ -77,13 +83,13 @@ export class WorldMap extends Emitter {
     byId("zoom-out").addEventListener("click", () => this.zoom(1 / 1.4));
     byId("zoom-fit").addEventListener("click", () => this.fit());
     byId("follow").addEventListener("click", () => this.follow());
-    byId("world-select").addEventListener("change", (e) => this.#enter(e.target.value));
+    byId("world-select").addEventListener("change", (e) => this.enter(e.target.value));
     setInterval(() => this.#describe(), 2000);
     this.#resize();
   }
 
   /** The view, for tests and the curious. */
-  get view() { return { world: this.#world, plan: Boolean(this.#plans.get(this.#world)), ...this.#camera, following: this.#following, crowded: this.#crowded }; }
+  get view() { return { world: this.#world, plan: Boolean(this.#plans.get(this.#world)), ...this.#camera, following: this.#following, crowded: this.#crowded, labelled: this.#labelled }; }
 
   /** Whether the robots in view are too many to paint one by one. */
   get #crowded() {
@@ -104,7 +110,7 @@ export class WorldMap extends Emitter {
     const place = this.#place;
     if (!place || (place.world && place.world !== this.#world && !this.#robots.worlds().includes(place.world))) return;
     this.#place = null;
-    if (place.world && place.world !== this.#world) this.#enter(place.world);
+    if (place.world && place.world !== this.#world) this.enter(place.world);
     if (place.scale === undefined) return;
     Object.assign(this.#camera, { x: place.x, y: place.y, scale: Math.min(Camera.most, Math.max(Camera.least, place.scale)) });
     this.#touched = true;
@@ -205,7 +211,7 @@ export class WorldMap extends Emitter {
   showGhost(ghost) {
     this.#ghost = ghost;
     const robot = ghost && this.#robots.get(ghost.robot);
-    if (robot && robot.world !== this.#world) this.#enter(robot.world);
+    if (robot && robot.world !== this.#world) this.enter(robot.world);
     this.draw();
   }
 
@@ -220,7 +226,7 @@ export class WorldMap extends Emitter {
     if (name === null) this.#follow(false);
     const robot = this.#robots.get(name);
     this.#selectedWorld = robot?.world;
-    if (robot && robot.world !== this.#world) this.#enter(robot.world);
+    if (robot && robot.world !== this.#world) this.enter(robot.world);
     const pose = robot?.pose(performance.now());
     if (pose && !this.#camera.sees(pose.x, pose.y, -20)) {
       Object.assign(this.#camera, { x: pose.x, y: pose.y });
@@ -244,9 +250,9 @@ export class WorldMap extends Emitter {
   #listed() {
     const worlds = this.#robots.worlds();
     const selected = this.#robots.get(this.#robots.selected);
-    if (selected && ![this.#selectedWorld, this.#world].includes(selected.world)) this.#enter(selected.world);
+    if (selected && ![this.#selectedWorld, this.#world].includes(selected.world)) this.enter(selected.world);
     this.#selectedWorld = selected?.world;
-    if (!worlds.includes(this.#world)) this.#enter(worlds.find((w) => w) ?? worlds[0] ?? null);
+    if (!worlds.includes(this.#world)) this.enter(worlds.find((w) => w) ?? worlds[0] ?? null);
     const choice = byId("world-choice");
     const select = byId("world-select");
     choice.hidden = worlds.length < 2;
@@ -261,7 +267,8 @@ export class WorldMap extends Emitter {
     this.draw();
   }
 
-  #enter(world) {
+  /** Shows the whole of a world. */
+  enter(world) {
     this.#world = world;
     byId("world-select").value = world ?? "";
     this.#touched = false;
@@ -321,6 +328,7 @@ export class WorldMap extends Emitter {
 
   #paint(now) {
     this.#frame = 0;
+    if (this.covered) return;
     if (this.#canvas.width === 0 || this.#canvas.height === 0) return; // drawImage throws on an empty canvas
     this.frames++;
     const robots = this.#placed;
@@ -416,7 +424,8 @@ export class WorldMap extends Emitter {
     const carried = this.#carried;
     if (carried) paint.paintRobot(c, theme, ratio, carried.robot, outline(camera, carried.robot.body, { ...carried, yaw: carried.robot.position.yaw }), true);
     const named = this.#layers.shows("names") ? single : selected ? [selected] : [];
-    for (const one of named) paint.paintName(c, theme, ratio, one.robot, one.o, one === selected);
+    this.#labelled = this.#layers.shows("names") ? paintMatchLabels({ c, camera, theme, ratio }, shown, this.#matches) : [];
+    for (const one of named) if (!this.#labelled.includes(one.robot.name)) paint.paintName(c, theme, ratio, one.robot, one.o, one === selected);
     this.#marks.paint(c, ratio, shown, crowded);
     return glowing;
   }

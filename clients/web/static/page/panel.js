@@ -1,6 +1,7 @@
 import { byId, h, setText } from "./dom.js";
 import { clock, degrees, fixed, rate } from "./format.js";
 import { polar } from "./polar.js";
+import { SensorValues } from "./sensorvalues.js";
 import { plot } from "./series.js";
 import { summary } from "./slip.js";
 import { text } from "./text.js";
@@ -84,6 +85,7 @@ export class RobotPanel {
   #sensors;
   #views;
   #look; // {theme, words}
+  #values;
   #past;
   #show;
   #shown = new Map(); // device → DeviceView
@@ -96,6 +98,7 @@ export class RobotPanel {
     this.#sensors = sensors;
     this.#views = views;
     this.#look = { theme, words };
+    this.#values = new SensorValues(words);
     this.#past = past;
     this.#show = show;
     robots.on("select", () => this.#selected());
@@ -123,6 +126,7 @@ export class RobotPanel {
   #describe() {
     const robot = this.#robots.get(this.#robots.selected);
     if (!robot || !this.#open || document.hidden) return;
+    this.#values.show(robot, [...this.#sensors.devices.values()]);
     this.#about(robot);
     this.#devices(robot);
     this.#notices(robot);

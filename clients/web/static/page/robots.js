@@ -9,6 +9,7 @@ const jump = 2; // m; more between two readings, and in a second, is no motion
 const longestGlide = 3000; // ms
 const braking = 2000; // ms after a confirmed hold in which a robot may still move
 const standstill = { speed: 0.05, turn: 0.1 }; // m/s and rad/s that are noise
+const byName = new Intl.Collator("en", { numeric: true });
 const tau = 2 * Math.PI;
 
 /** Where a robot has been, oldest place first. One typed array, so that a place is not an object to collect. */
@@ -306,6 +307,6 @@ export class Robots extends Emitter {
   /** The worlds to offer maps of. A sensor node with only custom readings, or with none yet, adds none. */
   worlds() {
     const mapped = this.all.filter((r) => r.world || (r.holdable && !r.devices.length) || r.devices.some((d) => d.interface !== "custom"));
-    return [...new Set(mapped.map((r) => r.world))].sort();
+    return [...new Set(mapped.map((r) => r.world))].sort(byName.compare);
   }
 }

@@ -12,6 +12,8 @@ const byName = new Intl.Collator("en", { numeric: true });
 export class Roster {
   #robots;
   #views;
+  #matches;
+  #first = new Set(); // names that are listed before the others
   #list = byId("robots");
   #rows = new Map(); // name → parts, in the list's order
   #chosen = null; // the selected robot's row
@@ -19,12 +21,20 @@ export class Roster {
   #most = many; // rows that are laid out: each costs whenever one changes
   #listed = []; // those, in order
 
-  /** @param {{robots: object, views: object}} parts */
-  constructor({ robots, views }) {
+  /** @param {{robots: object, views: object, watches: object, matches: object}} parts */
+  constructor({ robots, views, watches, matches }) {
     this.#robots = robots;
     this.#views = views;
+    this.#matches = matches;
     const arrange = throttled(200, () => this.#arrange());
     robots.on("list", arrange);
+    matches.on("change", throttled(() => Math.max(200, robots.size), () => this.#arrange()));
+    watches.on("list", () => { byId("robots-order").hidden = watches.all.length === 0; });
+    byId("robots-matching-first").addEventListener("change", () => {
+      this.#arrange();
+      this.#list.scrollTop = 0;
+    });
+    for (const event of ["pointerleave", "focusout"]) this.#list.addEventListener(event, arrange);
     byId("robots-filter").addEventListener("input", () => this.#filter());
     robots.on("pose", throttled(400, () => this.#update()));
     robots.on("select", () => this.#select());
@@ -35,18 +45,28 @@ export class Roster {
 
   #arrange() {
     const robots = this.#robots.all;
-    if (robots.length !== this.#rows.size || robots.some((r) => !this.#rows.has(r.name))) this.#order(robots);
+    const first = this.#wantedFirst();
+    const reordered = first.size !== this.#first.size || [...first].some((name) => !this.#first.has(name));
+    this.#first = first;
+    if (reordered || robots.length !== this.#rows.size || robots.some((r) => !this.#rows.has(r.name))) this.#order(robots);
     byId("robots-empty").hidden = robots.length > 0;
     byId("robots-search").hidden = robots.length < few;
     this.#filter();
     this.#select();
   }
 
+  /** The order is kept while the user is in the list, so that a click selects the intended robot. */
+  #wantedFirst() {
+    if (!byId("robots-matching-first").checked) return new Set();
+    const inUse = this.#list.matches(":hover, :has(:focus-visible)");
+    return inUse ? this.#first : new Set(this.#matches.current.keys());
+  }
+
   /** Makes rows for new robots, takes away those of robots that are gone. */
   #order(robots) {
     const before = this.#rows;
     this.#rows = new Map();
-    for (const robot of robots.sort((a, b) => byName.compare(a.name, b.name))) {
+    for (const robot of robots.sort((a, b) => this.#first.has(b.name) - this.#first.has(a.name) || byName.compare(a.name, b.name))) {
       this.#rows.set(robot.name, before.get(robot.name) ?? this.#make(robot));
       before.delete(robot.name);
     }
@@ -65,7 +85,7 @@ export class Roster {
     this.#listed = [];
     for (const row of this.#rows.values()) {
       const robot = this.#robots.get(row.name);
-      const all = () => [row.name, robot?.world, robot?.away ? text.robot.away : robot?.state, robot?.position?.stall ? text.robot.stalled : "", ...(robot?.marks ?? []).map((mark) => text.marks.names[mark])].join(" ").toLowerCase();
+      const all = () => [row.name, robot?.world, this.#matches.current.has(row.name) ? text.robot.matching : "", robot?.away ? text.robot.away : robot?.state, robot?.position?.stall ? text.robot.stalled : "", ...(robot?.marks ?? []).map((mark) => text.marks.names[mark])].join(" ").toLowerCase();
       const hidden = !words.every((w) => all().includes(w)) || ++shown > this.#most;
       if (row.item.hidden !== hidden) row.item.hidden = hidden;
       if (!hidden) this.#listed.push(row);
@@ -96,9 +116,9 @@ export class Roster {
 
   #make(robot) {
     const name = robot.name;
-    const parts = { state: h("span", { class: "lamp" }), pose: h("span", { class: "pose" }), note: h("span", { class: "note" }) };
+    const parts = { state: h("span", { class: "lamp" }), pose: h("span", { class: "pose" }), note: h("span", { class: "note" }), match: h("span", { class: "unseen" }) };
     const button = h("button", { type: "button", class: "robot", "aria-pressed": "false", onclick: () => this.#pick(name) },
-      parts.state, h("span", { class: "name" }, name), parts.note, parts.pose);
+      parts.state, h("span", { class: "name" }, name), parts.note, parts.pose, parts.match);
     const item = h("li", { "data-robot": name }, button);
     return { name, item, button, ...parts };
   }
@@ -124,6 +144,10 @@ export class Roster {
     const overflown = Date.now() - robot.overflowAt < overflowShown;
     row.item.dataset.state = robot.away ? "away" : overflown ? "overflow" : robot.state === "up" || robot.placed ? "up" : "unknown";
     row.item.dataset.mark = robot.marks[0] ?? "";
+    const watch = this.#matches.current.get(row.name);
+    row.item.classList.toggle("matching", watch !== undefined);
+    row.item.dataset.colour = watch?.colour ?? "";
+    setText(row.match, watch ? text.robot.matches(watch.spec.condition) : "");
     setText(row.pose, p ? `${fixed(p.x, 1)}, ${fixed(p.y, 1)} · ${degrees(p.yaw)}` : robot.devices.some((d) => d.interface === "custom") ? text.robot.custom : text.robot.noPosition);
     setText(row.note, robot.away ? text.robot.away : overflown ? text.robot.overflow(robot.lost) : text.robot.note(robot));
   }

@@ -94,6 +94,11 @@ export const text = {
     crowded: "Many robots in view: scans and trails are shown only for the selected robot.",
     described: (world, robots, away) => `${world ? `Map of ${world}` : "Map"}: ${robots ? plural(robots, "robot") : "no robots yet"}${away ? `, ${away} away` : ""}`,
   },
+  overview: {
+    count: (worlds, troubled) => `${count(worlds)}${troubled ? `, ${count(troubled)} with problems` : ""}`,
+    matches: (n, atLeast) => `${atLeast ? "≥ " : ""}${plural(n, "match", "matches")}`,
+    problems: (counts) => counts.filter(([, n]) => n > 0).map(([problem, n]) => `${count(n)} ${problem}`).join(", "),
+  },
   network: {
     count: (n, gone) => `${plural(n, "broker")}${gone ? `, ${gone} unreachable` : ""}`,
     diagram: (brokers, links, clients) => `${plural(brokers, "broker")}, ${plural(links, "link")} up, ${plural(clients, "client")}`,
@@ -208,7 +213,7 @@ export const text = {
     failed: (why) => `Cannot list the clips: ${why}`,
   },
   composer: {
-    changing: "editing a subscription",
+    changing: "editing",
     moment: "One moment…",
     subscribe: "Subscribe",
     nothing: "Write a condition first, or choose an example.",
@@ -283,6 +288,8 @@ export const text = {
     custom: "custom readings",
     away: "away",
     stalled: "stalled",
+    matching: "matching",
+    matches: (condition) => `matches ${condition}`,
     note: ({ marks, hold, driver, position, movesDespiteHold }) => {
       if (movesDespiteHold) return "held, but moving";
       if (marks[0] === "held") return hold.taken ? "taken" : hold.confirmed ? "held" : "held, unconfirmed";

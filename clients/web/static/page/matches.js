@@ -1,0 +1,73 @@
+import { Emitter } from "../emitter.js";
+
+const markedFor = 3000; // ms after a match: long enough to read the robot's name
+const period = 250; // ms between updates
+
+/** @typedef {{colour: number, spec: {condition: string}, flood: object | null, unshown: number}} Watch */
+/** @typedef {{spec: object, markedUntil: Map<string, number>, counts: Map<string, number>}} Tally by robot name */
+
+/** The robots that match the user's subscriptions now, and how often each has matched. Event: change. */
+export class Matches extends Emitter {
+  #watches;
+  /** @type {WeakMap<Watch, Tally>} */
+  #tallies = new WeakMap();
+  /** The matching robots, each with the newest subscription that it matches. @type {Map<string, Watch>} */
+  current = new Map();
+
+  /** @param {import("./watches.js").Watches} watches */
+  constructor(watches) {
+    super();
+    this.#watches = watches;
+    watches.on("notified", (/** @type {{notification: {robot: string}, matches: {watch: Watch, state?: boolean}[]}} */ event) => {
+      for (const { watch, state } of event.matches) this.#record(watch, event.notification.robot, state);
+    });
+    watches.on("holds", (/** @type {{watch: Watch, robot: string, holds: boolean}} */ { watch, robot, holds }) => {
+      this.#tallyOf(watch).markedUntil.set(robot, holds ? Infinity : 0);
+    });
+    setInterval(() => this.#update(), period);
+  }
+
+  /** Counts the received matches of some robots. @param {{name: string}[]} robots */
+  count(robots) {
+    let sum = 0;
+    for (const watch of this.#watches.all) {
+      const { counts } = this.#tallyOf(watch);
+      for (const { name } of robots) sum += counts.get(name) ?? 0;
+    }
+    return sum;
+  }
+
+  /** @param {Watch} watch @param {string} robot @param {boolean} [state] only with the trigger change */
+  #record(watch, robot, state) {
+    const { counts, markedUntil } = this.#tallyOf(watch);
+    if (state !== false) counts.set(robot, (counts.get(robot) ?? 0) + 1);
+    if (watch.flood) return; // a sample has "holds" events
+    if (state === undefined) markedUntil.set(robot, performance.now() + markedFor);
+    else markedUntil.set(robot, state ? Infinity : 0);
+  }
+
+  /** An edited subscription starts a new tally. @param {Watch} watch */
+  #tallyOf(watch) {
+    let tally = this.#tallies.get(watch);
+    if (tally?.spec !== watch.spec) {
+      tally = { spec: watch.spec, markedUntil: new Map(), counts: new Map() };
+      this.#tallies.set(watch, tally);
+    }
+    return tally;
+  }
+
+  #update() {
+    const now = performance.now();
+    const previous = this.current;
+    this.current = new Map();
+    for (const watch of this.#watches.all) {
+      const { markedUntil } = this.#tallyOf(watch);
+      for (const [robot, until] of markedUntil) {
+        if (until > now) this.current.set(robot, watch);
+        else markedUntil.delete(robot);
+      }
+    }
+    const same = previous.size === this.current.size && [...previous].every(([robot, watch]) => this.current.get(robot) === watch);
+    if (!same) this.emit("change");
+  }
+}
