@@ -4,7 +4,7 @@ import { text } from "./text.js";
 import { WorldTile } from "./worldtile.js";
 
 const period = 200; // ms between updates
-const minTileWidth = 150; // px; tiles that do not fit at this width scroll
+const minTileWidth = 140; // px; tiles that do not fit at this width scroll
 const tileAspect = 1.25;
 
 /**
