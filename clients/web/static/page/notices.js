@@ -53,6 +53,7 @@ export class Notices {
     robots.on("list", throttled(500, () => this.#returned((m) => !m.device && robots.get(m.robot)?.state === "up" && robots.get(m.robot).since > m.since)));
     client.on("failure", (f) => this.#failed(f));
     watches.on("list", () => { if (this.#filter && !watches.get(this.#filter.id)) this.filter(null); });
+    watches.on("list", () => this.#empty());
     byId("notices-pause").addEventListener("click", () => this.#pause(!this.#paused));
     byId("notices-clear").addEventListener("click", () => this.#clear());
     byId("notices-filter").addEventListener("click", () => this.filter(null));

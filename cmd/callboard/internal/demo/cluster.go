@@ -150,13 +150,14 @@ func (d *Config) broker(n *Cluster, i int, links []net.Listener, made bridge.Con
 		return nil, err
 	}
 	made.Config, made.LinkListener = settings, links[i]
+	made.Extra = map[string]func() any{"demo": starter}
 	if d.Mode == Adhoc {
 		made.Air = n.field.antenna(i)
-		made.Extra = map[string]func() any{"adhoc": func() any { return n.field.stats() }}
+		made.Extra["adhoc"] = func() any { return n.field.stats() }
 	}
 	if d.Mode == Roam {
 		made.Coverage = n.cells[i].in(d.Worlds[0].Name)
-		made.Extra = map[string]func() any{"roam": func() any { return n.tally.stats() }}
+		made.Extra["roam"] = func() any { return n.tally.stats() }
 	}
 	n.token = programToken(settings.Tokens)
 	n.restricted = slices.ContainsFunc(settings.Rules, func(r config.Rule) bool { return r.Restricts() })
