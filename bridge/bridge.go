@@ -248,6 +248,7 @@ func (b *Bridge) newPush(broker attach.Broker) error {
 	}
 	if b.side != nil {
 		p.Pair, p.PairPath = b.side.pair, pair.Path
+		p.OtherSide = b.side.otherOrigin()
 		p.Actions = maps.Clone(p.Actions)
 		if p.Actions == nil {
 			p.Actions = map[string]Action{}

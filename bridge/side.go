@@ -356,6 +356,14 @@ func (s *side) sides() []protocol.SideURL {
 
 func (s *side) otherURL() string { return s.wsURL(s.config.Config.Standby.Outer) }
 
+// otherOrigin returns the origin of the other side's web UI.
+func (s *side) otherOrigin() string {
+	if s.tls {
+		return "https://" + s.config.Config.Standby.Outer
+	}
+	return "http://" + s.config.Config.Standby.Outer
+}
+
 func (s *side) wsURL(host string) string {
 	if s.tls {
 		return "wss://" + host + "/ws"

@@ -78,7 +78,7 @@ func (s *Server) handler() http.Handler {
 	}))
 	mux.Handle("OPTIONS /api/", s.ours(http.HandlerFunc(s.preflight)))
 	if s.config.Page != nil {
-		mux.Handle("GET /", s.ours(s.allowed(page(http.FileServerFS(s.config.Page)))))
+		mux.Handle("GET /", s.ours(s.allowed(page(http.FileServerFS(s.config.Page), connectSources(s.config.OtherSide)))))
 	}
 	return s.routeUpgrades(s.shareAPI(mux))
 }
@@ -153,10 +153,10 @@ func refuse(w http.ResponseWriter, status int, code protocol.Code, message strin
 }
 
 // page serves static files: scripts only from here, in no other site's frame.
-func page(files http.Handler) http.Handler {
+func page(files http.Handler, sources string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
-		h.Set("Content-Security-Policy", "default-src 'self'; img-src 'self' data: blob:; style-src 'self' 'unsafe-inline'; connect-src 'self' ws: wss:; frame-ancestors 'none'")
+		h.Set("Content-Security-Policy", "default-src 'self'; img-src 'self' data: blob:; style-src 'self' 'unsafe-inline'; connect-src "+sources+"; frame-ancestors 'none'")
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cache-Control", "no-cache")

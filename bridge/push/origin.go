@@ -59,6 +59,9 @@ func (s *Server) peer(r *http.Request) bool {
 
 // configured reports whether an origin is one of the configured ones.
 func (s *Server) configured(origin string) bool {
+	if s.config.OtherSide != "" && plainOrigin(origin) == plainOrigin(s.config.OtherSide) {
+		return true
+	}
 	return slices.ContainsFunc(s.access.Load().origins, func(o string) bool { return plainOrigin(o) == plainOrigin(origin) })
 }
 
@@ -73,10 +76,24 @@ func plainOrigin(origin string) string {
 	return origin
 }
 
+// connectSources returns the connect-src of the web UI's Content-Security-Policy.
+func connectSources(otherSide string) string {
+	const own = "'self' ws: wss:"
+	u, err := url.Parse(otherSide)
+	if err != nil || u.Host == "" {
+		return own
+	}
+	if strings.HasPrefix(u.Host, "[") { // a policy cannot name an IPv6 address
+		return own + " " + u.Scheme + "://*:" + u.Port()
+	}
+	return own + " " + otherSide
+}
+
 // shareAPI lets pages of configured origins read every answer under /api, including refusals.
 func (s *Server) shareAPI(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasPrefix(r.URL.Path, "/api/") && len(s.access.Load().origins) > 0 {
+		hasOrigins := len(s.access.Load().origins) > 0 || s.config.OtherSide != ""
+		if strings.HasPrefix(r.URL.Path, "/api/") && hasOrigins {
 			w.Header().Add("Vary", "Origin")
 			if origin := r.Header.Get("Origin"); s.configured(origin) {
 				w.Header().Set("Access-Control-Allow-Origin", origin)

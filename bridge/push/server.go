@@ -47,6 +47,10 @@ type Config struct {
 	Peers func(context.Context) []string
 	Hosts []string // names that requests may use beside localhost and addresses, as when a proxy passes its own on; matters without tokens only
 
+	// OtherSide is the origin of the other side of a standby pair; "": none. It counts as one
+	// of Origins, and Page may call its API, so that the web UI can follow a takeover.
+	OtherSide string
+
 	Page fs.FS // static files at /; nil: none
 	// World returns the floor plan's JSON at /api/worlds/NAME, if a robot that the
 	// grant covers is there; nil: none.

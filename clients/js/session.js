@@ -208,7 +208,7 @@ export class Session {
   farewell() {
     if (!this.attached) return "";
     if (this.#random) for (const id of this.subscriptions.keys()) this.send({ op: "unsubscribe", id });
-    this.#acks.flush(true);
+    if (this.#identity.client) this.#acks.flush(true);
     return this.#random ? "goodbye" : "";
   }
 

@@ -1,6 +1,21 @@
-/** Asks the broker that the page is from for api/PATH; options are those of fetch. */
-export function api(path, options) {
-  const url = new URL(`api/${path}`, document.baseURI);
+/** @typedef {{url: string, token?: string}} Site a broker's HTTP address */
+
+/** @type {Site | null} */
+let activeSide = null;
+
+/** Directs later requests to a side of a standby pair. @param {Site | null} site null: the broker that served the web UI */
+export function useSite(site) { activeSide = site; }
+
+/** Returns the address of a path at the broker. @param {string} path @param {Site | null} site */
+export function siteURL(path, site = activeSide) {
+  const url = new URL(path, site?.url ?? document.baseURI);
   url.username = url.password = ""; // fetch refuses them; the browser knows them by now
-  return fetch(url, options);
+  return url;
+}
+
+/** Requests api/PATH. @param {string} path @param {RequestInit} [options] @param {Site | null} site */
+export function api(path, options, site = activeSide) {
+  const headers = new Headers(options?.headers);
+  if (site?.token) headers.set("authorization", `bearer ${site.token}`);
+  return fetch(siteURL(`api/${path}`, site), { ...options, headers });
 }

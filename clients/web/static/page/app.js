@@ -1,6 +1,9 @@
 /** The page: makes the parts and connects them. */
 import { api } from "./api.js";
-import { Client } from "../callboard.js";
+import { Connections } from "./connections.js";
+import { Lag } from "./lag.js";
+import { showLag } from "./lagnotice.js";
+import { endOnLeave } from "./leave.js";
 import { throttled } from "./dom.js";
 import { besidePage, openStore, watchStore } from "./identity.js";
 import { Theme } from "./theme.js";
@@ -58,8 +61,10 @@ const networkPeriod = 600; // ms between looks at the list of brokers, if there 
 async function start() {
   const brokers = [besidePage(document.baseURI)];
   const config = { brokers, token: tokenOf(document.baseURI), sides: false, backoff: [250, 5000] }; // the broker that the page is from; if that is gone, another of the network
-  const client = new Client({ ...config, linger, store: await openStore() }); // the user's subscriptions and commands
-  const viewer = new Client({ ...config, anonymous: true }); // what the map shows: no flood of notifications stands before it
+  const connections = new Connections(brokers[0], config.token);
+  const client = connections.create({ ...config, linger, store: await openStore() }); // the user's subscriptions and commands
+  const viewer = connections.create({ ...config, anonymous: true }); // what the map shows: no flood of notifications stands before it
+  const mapLag = new Lag(viewer);
   const theme = new Theme();
   const robots = new Robots();
   const layers = new Layers();
@@ -67,7 +72,7 @@ async function start() {
   const network = new Network();
   const words = new Words();
   const zones = new Zones({ words });
-  const newClient = (more) => new Client({ ...config, brokers: [...brokers, ...client.known.map((b) => b.url)], ...more });
+  const newClient = (more) => connections.create({ ...config, brokers: [...brokers, ...client.known.map((b) => b.url)], ...more });
   const floods = new Floods({ client: newClient, words });
   const watches = new Watches({ client, store: watchStore, floods });
   const views = new Views();
@@ -76,9 +81,9 @@ async function start() {
   const map = new WorldMap({ robots, theme, layers, plans, network, zones, marks, matches });
   const overview = new Overview({ robots, watches, matches, map, marks, plans, theme });
   const ghost = new Ghost({ map, robots });
-  const feed = new Feed({ client: viewer, robots, layers, inView: () => overview.inView, changed: () => map.draw() });
+  const feed = new Feed({ client: viewer, lag: mapLag, robots, layers, inView: () => overview.inView, changed: () => map.draw() });
   const past = new Past({ watches, robots });
-  const draft = new Draft({ client: new Client({ ...config, anonymous: true }), floods, robots });
+  const draft = new Draft({ client: connections.create({ ...config, anonymous: true }), floods, robots });
   const sensors = new Sensors({ client: viewer });
   const composer = new Composer({ watches, draft, words, robots, connected: () => client.status.name === "attached" });
   const notices = new Notices({ client, watches, robots, map, words, ghost });
@@ -103,6 +108,9 @@ async function start() {
   new RobotHold({ client, viewer, robots, network, words, refresh: () => listNow() });
   new Simulation({ client, robots, map });
   new Link({ client, viewer, robots });
+  showLag(() => [mapLag, watches.lag, ...floods.lags]);
+  endOnLeave({ connections, drive, watches });
+  views.on("show", () => drive.release());
   new Fleet({ client: viewer, network, views });
   new Diagram({ network, robots });
 
@@ -129,7 +137,7 @@ async function start() {
   watchNetwork(viewer, network, layers);
   robots.on("select", (name) => network.setFocus(network.guideOf(name)?.name ?? null));
   viewer.on("status", (s) => { if (s.name === "attached") list(); });
-  viewer.on("status", (s) => draft.keepPast(s.name === "attached" && s.url === brokers[0]));
+  viewer.on("status", (s) => draft.keepPast(s.name === "attached" && s.url === connections.apiBroker));
   viewer.on("robot", (m) => { robots.told(m); list(); });
   const loadTopics = throttled(5000, () => words.loadTopics());
   viewer.on("robot", (m) => { if (m.state === "up" && !m.device) loadTopics(); });

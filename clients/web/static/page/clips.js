@@ -1,4 +1,4 @@
-import { api } from "./api.js";
+import { api, siteURL } from "./api.js";
 import { byId, h, icon, setText } from "./dom.js";
 import { clock, size } from "./format.js";
 import { filterWords } from "./rules.js";
@@ -90,7 +90,7 @@ export class Clips {
 }
 
 /** Returns the attributes of a link to a clip's viewer. @param {Clip} clip */
-function opening(clip) { return { href: `clips/${encodeURIComponent(clip.name)}/`, target: "_blank", rel: "noopener" }; }
+function opening(clip) { return { href: siteURL(`clips/${encodeURIComponent(clip.name)}/`).href, target: "_blank", rel: "noopener" }; }
 
 /** @param {Clip} clip */
 function item(clip) {
@@ -98,5 +98,5 @@ function item(clip) {
   return h("li", { "data-clip": clip.name },
     h("span", { class: "what" }, h("strong", {}, clip.robot), ` ${clip.rule} `, h("span", { class: "hint" }, `${clock(clip.time * 1000)} · ${size(clip.bytes)}`)),
     h("a", { class: "quiet", ...opening(clip), "aria-label": `${text.clips.open} ${clip.name}` }, text.clips.open),
-    h("a", { class: "quiet", href: `api/clips/${name}`, download: true, "aria-label": `${text.clips.download} ${clip.name}` }, text.clips.download));
+    h("a", { class: "quiet", href: siteURL(`api/clips/${name}`).href, download: true, "aria-label": `${text.clips.download} ${clip.name}` }, text.clips.download));
 }

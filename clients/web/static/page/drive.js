@@ -1,5 +1,6 @@
 import { Emitter } from "../emitter.js";
 import { byId, setText } from "./dom.js";
+import { DriveKeys } from "./drivekeys.js";
 import { clock } from "./format.js";
 import { Stick } from "./stick.js";
 import { text } from "./text.js";
@@ -8,10 +9,10 @@ const period = 200; // ms between commands while a key, a button or the stick is
 const lasts = 1; // s that a velocity holds: a page that is gone drives nothing
 
 const moves = {
-  forward: { drive: 1, keys: ["ArrowUp", "w"] },
-  back: { drive: -1, keys: ["ArrowDown", "s"] },
-  left: { turn: 1, keys: ["ArrowLeft", "a"] },
-  right: { turn: -1, keys: ["ArrowRight", "d"] },
+  forward: { drive: 1 },
+  back: { drive: -1 },
+  left: { turn: 1 },
+  right: { turn: -1 },
 };
 
 /** Velocity commands for the selected robot: sent while a button or key is held, zero when all are let go. Event: stopped (a robot). */
@@ -50,16 +51,23 @@ export class Drive extends Emitter {
     byId("drive-stop").addEventListener("click", () => this.#stop());
     new Stick(byId("drive-stick"), (at) => this.#pushed(at));
     for (const on of [true, false]) byId(`motors-${on ? "on" : "off"}`).addEventListener("click", () => this.#command("motor_power", [on ? "on" : "off"], text.drive.motors(on)));
-    this.#pad.addEventListener("keydown", (e) => this.#key(e, true));
-    this.#pad.addEventListener("keyup", (e) => this.#key(e, false));
-    this.#pad.addEventListener("focusout", (e) => { if (!this.#pad.contains(e.relatedTarget)) this.#letAll(); });
-    window.addEventListener("blur", () => this.#letAll());
+    new DriveKeys(robots, {
+      hold: (name) => this.#hold(name),
+      letGo: (name) => this.#let(name),
+      release: () => this.release(),
+      stop: () => this.#stop(),
+      isDriving: () => this.#isDriving,
+    });
+    document.addEventListener("visibilitychange", () => this.release());
+    document.addEventListener("contextmenu", (e) => { if (!this.#panel.contains(e.target)) this.release(); }); // a menu swallows the keyup
+    this.#pad.addEventListener("focusout", (e) => { if (!this.#pad.contains(e.relatedTarget)) this.release(); });
+    window.addEventListener("blur", () => this.release());
     for (const name of ["speed", "turn"]) byId(`drive-${name}`).addEventListener("input", () => this.#dials());
     this.#dials();
   }
 
   #select(name) {
-    this.#letAll();
+    this.release();
     this.#reducedBy = [];
     this.#equipped();
     setText(byId("drive-robot"), name ?? "");
@@ -106,20 +114,6 @@ export class Drive extends Emitter {
     setText(byId("drive-turn-text"), text.drive.turn(Number(byId("drive-turn").value)));
   }
 
-  #key(e, down) {
-    if (e.ctrlKey || e.metaKey || e.altKey) return;
-    if (e.key === " " && e.target === this.#pad) {
-      e.preventDefault();
-      if (down && !e.repeat) this.#stop();
-      return;
-    }
-    const name = Object.keys(moves).find((m) => moves[m].keys.includes(e.key.length === 1 ? e.key.toLowerCase() : e.key));
-    if (!name) return;
-    e.preventDefault();
-    if (!down) this.#let(name);
-    else if (!e.repeat) this.#hold(name);
-  }
-
   #hold(name) {
     if (byId("drive-stop").disabled) return;
     this.#held.add(name);
@@ -156,9 +150,11 @@ export class Drive extends Emitter {
     this.#rest();
   }
 
-  #letAll() {
-    if (this.#stick) this.#pushed(null);
-    for (const name of [...this.#held]) this.#let(name);
+  get #isDriving() { return this.#held.size > 0 || this.#stick !== null; }
+
+  /** Lets go of all controls, which stops the robot if this tab drives it. */
+  release() {
+    if (this.#isDriving) this.#stop();
   }
 
   #send() {

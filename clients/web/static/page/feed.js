@@ -1,14 +1,17 @@
+import { isOverloaded } from "./lag.js";
 import { timeAxis } from "./timeaxis.js";
 
 /**
  * The page's own subscriptions, which the map lives on: positions of the robots
  * in view and, seldom, of the others; laser and sonar readings as far as they are
- * shown. Each keeps only the latest, so a slow page skips frames instead of
- * falling behind. Their client is not the user's: its sequence waits for no other
+ * shown. A browser that falls behind asks for fewer readings, except from a
+ * few robots. Their client is not the user's: its sequence waits for no other
  * notifications.
  */
 const crowd = 40; // robots in view; above that only the selected one's scans are shown
 const lookPeriod = 1000; // ms between looks at who is in view
+const slowInterval = 1; // s between a robot's readings in an overloaded browser
+const few = 8; // robots whose readings are never slowed
 
 // How often, in s, a robot's reading is asked for, by how many are asked for.
 const often = [[12, 0.1], [Infinity, 0.2]];
@@ -41,9 +44,10 @@ export class Feed {
   #live = new Map(); // kind → {text: wanted, applied: text, done: promise of the subscription}
   #changed;
   #basesOnly = false;
+  #slowed = false;
 
   /** @param {{inView: () => string[], changed: function}} parts inView names the robots that the map shows; changed is called for what came */
-  constructor({ client, robots, layers, inView, changed }) {
+  constructor({ client, robots, layers, inView, changed, lag }) {
     this.#client = client;
     this.#robots = robots;
     this.#layers = layers;
@@ -52,6 +56,7 @@ export class Feed {
     robots.on("list", () => this.adjust());
     robots.on("select", () => this.adjust());
     layers.on("change", () => this.adjust());
+    lag?.on("overload", () => { if (!this.#slowed) this.adjust(); });
     setInterval(() => { if (!document.hidden && this.#robots.size > crowd) this.adjust(); }, lookPeriod);
     this.adjust();
   }
@@ -62,6 +67,7 @@ export class Feed {
   /** Brings the subscriptions to what is shown. */
   adjust() {
     this.#look();
+    this.#slowed = isOverloaded();
     this.#basesOnly = basesOnly(this.#robots.all);
     const near = this.#near.size ? [...this.#near].map(exactly) : []; // all: no list
     const parted = !near.length && this.#robots.size > swarm;
@@ -69,10 +75,11 @@ export class Feed {
     parts.forEach((patterns, i) => this.#want(`position${i}`, parted ? patterns : null));
     this.#want("first", parted ? [] : null);
     this.#want("others", near.length ? [] : null);
+    const isListed = this.#robots.all.some((robot) => robot.devices.length > 0); // before that, a crowd's scans could fill the socket
     for (const kind of ["laser", "sonar"]) {
       const shown = this.#layers.shows(kind === "laser" ? "scans" : "sonar");
       const selected = this.#robots.selected;
-      if (!shown || (this.crowded && !selected)) this.#want(kind, null);
+      if (!shown || !isListed || (this.crowded && !selected)) this.#want(kind, null);
       else this.#want(kind, this.crowded ? [exactly(selected)] : near);
     }
   }
@@ -88,14 +95,16 @@ export class Feed {
   #want(kind, robots) {
     const count = robots?.length || this.#robots.size;
     const condition = kinds[kind].condition.replaceAll("position.", this.#basesOnly ? "pose." : "position.");
-    const wanted = robots && { condition, min_interval: kinds[kind].intervals.find(([most]) => count <= most)[1], robots };
+    const usual = kinds[kind].intervals.find(([most]) => count <= most)[1];
+    const interval = this.#slowed && count > few ? Math.max(usual, slowInterval) : usual;
+    const wanted = robots && { condition, min_interval: interval, robots };
     const text = JSON.stringify(wanted);
     const live = this.#live.get(kind) ?? { text: "null", done: Promise.resolve(null) };
     if (live.text === text) return;
     this.#live.set(kind, live);
     live.text = text;
     live.done = live.done.then((subscription) => this.#change(kind, subscription, live)).catch((error) => {
-      console.warn(`callboard: ${kind} subscription failed:`, error.message);
+      if (error.code !== "closed") console.warn(`callboard: ${kind} subscription failed:`, error.message);
       live.text = live.applied = "null"; // asked for again when what is shown changes
       return null;
     });

@@ -1,4 +1,5 @@
 import { api } from "./api.js";
+import { Backlogs } from "./backlog.js";
 import { byId, setText } from "./dom.js";
 import { count, plural, rate, since, size } from "./format.js";
 import { Grid } from "./grid.js";
@@ -19,6 +20,7 @@ export class Fleet {
   #network;
   #views;
   #traffic = new Traffic();
+  #backlogs = new Backlogs();
   #subscriptions = [];
   #standing = null; // what /api/standby gives, where there is a pair
   #grids = {};
@@ -102,7 +104,7 @@ export class Fleet {
     for (const c of [...clients.values()].sort((a, b) => Number(!a.name) - Number(!b.name) || natural(a.key, b.key))) {
       const sum = (f) => c.sequences.reduce((all, s) => all + (f(s) ?? 0), 0);
       const given = sum((s) => s.last);
-      const behind = Math.max(0, given - sum((s) => s.num));
+      const behind = this.#backlogs.behind(c, this.#network.listedAt);
       const speed = this.#traffic.rate(c.key, given, this.#network.listedAt);
       const lag = behind === 0 ? text.fleet.none : text.fleet.behind(behind, speed);
       const name = c.name || text.fleet.nameless(c.remote);
@@ -111,6 +113,7 @@ export class Fleet {
         rows.push({ key: `${c.key}\n${s.id}`, kind: s.failed ? "below failed" : "below", also: name, cells: [s.condition, s.id, [...summarise(s), s.failed ? text.fleet.failed : text.fleet.matching(s.matching ?? 0)].join(" · ")] });
       }
     }
+    this.#backlogs.forgetBefore(this.#network.listedAt);
     return rows;
   }
 

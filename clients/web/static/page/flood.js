@@ -2,13 +2,16 @@
  * A condition that matches thousands of readings a second is more than a page can take. What it took would be shown as
  * the truth, and the rest lost. So the broker is asked for a sample, and for which robots the condition holds.
  */
+import { Lag } from "./lag.js";
 import { partnersIn } from "./pairs.js";
 
 export const floods = 200; // notifications a second from which on that is done
 export const ebbs = 100; // and below which no more
 
-const window = 8; // notifications that the broker sends ahead
-const pause = 100; // ms after each so many
+const window = 128; // notifications that the broker sends ahead; it sends the oldest first, so a small window makes the sample stale
+const batch = 48; // notifications between pauses
+const pause = 200; // ms
+const stride = 4; // one in so many is passed on, unless they are rare
 
 /** A subscription that brings the numbers that its condition names, not the whole reading. */
 function slim(spec, words) {
@@ -23,6 +26,7 @@ function slim(spec, words) {
 export class Floods {
   #client;
   #words;
+  lags = new Set(); // of the open clients
 
   /** @param {{client: function, words: object}} parts client(config) makes one */
   constructor({ client, words }) {
@@ -36,9 +40,17 @@ export class Floods {
    */
   sample(spec, take, failed) {
     let taken = 0;
+    let skipped = 0;
+    let passedAt = -Infinity;
     const notify = (n) => {
-      take(n);
-      if (++taken % window === 0) return new Promise((done) => setTimeout(done, pause));
+      taken++;
+      skipped += n.skipped ?? 0;
+      if (taken % stride === 0 || performance.now() - passedAt > pause) {
+        take({ ...n, skipped });
+        skipped = 0;
+        passedAt = performance.now();
+      } else skipped++;
+      if (taken % batch === 0) return new Promise((done) => setTimeout(done, pause));
     };
     return this.#subscribe({ window, linger: 5 }, { ...slim(spec, this.#words), keep: "latest" }, notify, failed);
   }
@@ -51,12 +63,15 @@ export class Floods {
 
   #subscribe(config, spec, notify, failed, changed) {
     const client = this.#client(config);
+    const lag = new Lag(client);
+    this.lags.add(lag);
     let ended = false;
     const error = (e) => { if (!ended) failed(e); };
     client.connect();
     client.subscribe(spec, { notify: (n, match) => (ended ? undefined : notify(n, match)), error, changed }).catch(error);
     return () => {
       ended = true;
+      this.lags.delete(lag);
       client.close();
     };
   }

@@ -1,6 +1,7 @@
 import { Emitter } from "../emitter.js";
 import { byId, setText, throttled } from "./dom.js";
 import { fixed } from "./format.js";
+import { requestFrame } from "./lag.js";
 import { text } from "./text.js";
 import { Camera } from "./camera.js";
 import { Gestures } from "./gestures.js";
@@ -119,7 +120,7 @@ export class WorldMap extends Emitter {
 
   /** Asks for a frame. */
   draw() {
-    if (!this.#frame) this.#frame = requestAnimationFrame((now) => this.#paint(now));
+    if (!this.#frame) this.#frame = requestFrame((now) => this.#paint(now));
   }
 
   /** Names of the robots that are to be seen, or nearly. */

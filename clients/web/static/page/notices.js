@@ -45,6 +45,7 @@ export class Notices {
       robots.know(robot).holds(watch.id, watch.colour, holds, performance.now());
       map.draw();
     });
+    watches.on("sampling", (watch) => this.#add({ kind: "sampling", at: timeAxis.now, text: text.lag.sampling(watch.spec.condition), source: "" }));
     timeAxis.on("format", () => this.#slips.forEach((slip) => slip.stamp()));
     client.on("gap", (m) => this.#gap(m));
     client.on("fault", (f) => this.#fault(f));

@@ -60,7 +60,7 @@ export class Sensors extends Emitter {
     this.#watched = watched;
     const step = this.#subscription.then((s) => this.#change(s));
     this.#subscription = step.catch((error) => {
-      console.warn("callboard: robot panel subscription failed:", error.message);
+      if (error.code !== "closed") console.warn("callboard: robot panel subscription failed:", error.message);
       this.#applied = null;
       return null;
     });

@@ -324,6 +324,12 @@ export const text = {
     copied: "copied",
     selected: "selected; press Ctrl+C or ⌘C to copy",
   },
+  lag: {
+    behind: (seconds) => `Lag ${fixed(seconds, 1)} s`,
+    explanation: "How long readings take to reach this tab. While it cannot keep up, the map updates less often and busy subscriptions are sampled.",
+    sampling: (condition) => `Too many notifications for this browser. Skipping the backlog and showing a sample of ${condition}`,
+  },
+
   fleet: {
     columns: {
       subscriptions: [column("Client, conditions"), column("Broker, id"), column("State, options"), number("Rate"), number("Lag"), number("Waiting")],

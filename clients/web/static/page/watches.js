@@ -1,10 +1,12 @@
 import { Emitter } from "../emitter.js";
 import { ebbs, floods } from "./flood.js";
+import { isOverloaded, Lag } from "./lag.js";
 import { colours } from "./theme.js";
 import { timeAxis } from "./timeaxis.js";
 
 const seconds = 60; // of history behind the little chart
 const window = 5; // s that a rate is taken over
+const slowEbbs = 20; // notifications a second below which a browser that fell behind takes all again
 
 /** Counts events by second, for rates and charts. */
 export class Meter {
@@ -48,7 +50,7 @@ class Watch {
   subscription = null; // while the broker has it
   problem = null; // why it has not, or what it said last
   removed = false;
-  flood = null; // {since, ends, holding, blind} while only a sample of it is taken (flood.js)
+  flood = null; // {since, ebbs, ends, holding, blind} while only a sample of it is taken (flood.js)
   unshown = 0; // notifications that were counted, and not taken
 
   constructor(spec, colour) {
@@ -65,7 +67,7 @@ class Watch {
 /**
  * The user's subscriptions, side by side, each with a colour. They outlive a
  * reload of the page. Events: list, notified {notification, matches: [{watch,
- * state, values}]}, holds {watch, robot, holds} of one that floods.
+ * state, values}]}, holds {watch, robot, holds} of one that floods, sampling (a watch).
  */
 export class Watches extends Emitter {
   #client;
@@ -80,7 +82,11 @@ export class Watches extends Emitter {
     this.#store = store;
     this.#floods = floods;
     setInterval(() => this.all.forEach((watch) => this.#tide(watch)), 500);
-    client.on("notification", (n) => this.#notified(n));
+    this.lag = new Lag(client);
+    this.lag.on("overload", (ids) => {
+      for (const watch of this.all) if (watch.mayFlood && ids.includes(watch.id)) this.#sample(watch);
+    });
+    client.on("notification", (n) => this.#notified(n, false));
     client.on("gap", (m) => { if (m.why === "overflow") this.#relieve(); });
   }
 
@@ -137,10 +143,15 @@ export class Watches extends Emitter {
     await this.#leave(watch);
   }
 
+  /** Ends the subscriptions at the broker. The tab still remembers them for restore. */
+  suspend() {
+    for (const watch of this.all) this.#leave(watch);
+  }
+
   /** Takes a sample of what floods, and all again when that is little. */
   #tide(watch) {
     if (watch.mayFlood && watch.meter.flooded) return this.#sample(watch);
-    if (!watch.flood || document.hidden || Date.now() - watch.flood.since < 2000 * window || watch.meter.rate() >= ebbs) return;
+    if (!watch.flood || document.hidden || Date.now() - watch.flood.since < 2000 * window || watch.meter.rate() >= watch.flood.ebbs) return;
     this.#ebb(watch);
     this.#subscribe(watch).catch((error) => { watch.problem = error; }).finally(() => this.emit("list"));
   }
@@ -162,7 +173,7 @@ export class Watches extends Emitter {
       const skipped = notification.skipped ?? 0;
       watch.unshown += skipped;
       for (const meter of [watch.meter, this.meter]) meter.add(Date.now(), skipped);
-      this.#notified(notification);
+      this.#notified(notification, true);
     };
     const state = (robot, holds) => {
       holding[holds ? "add" : "delete"](robot);
@@ -174,7 +185,8 @@ export class Watches extends Emitter {
     };
     this.#leave(watch);
     watch.subscription = null;
-    watch.flood = { since: Date.now(), holding, blind: [], ends: [this.#floods.sample(watch.spec, sample, failed), this.#floods.states(watch.spec, state, failed, blinded)] };
+    watch.flood = { since: Date.now(), ebbs: isOverloaded() ? slowEbbs : ebbs, holding, blind: [], ends: [this.#floods.sample(watch.spec, sample, failed), this.#floods.states(watch.spec, state, failed, blinded)] };
+    this.emit("sampling", watch);
     this.emit("list");
   }
 
@@ -186,7 +198,7 @@ export class Watches extends Emitter {
   }
 
   #leave(watch) {
-    return watch.subscription?.unsubscribe().catch((error) => console.warn("callboard:", error.message));
+    return watch.subscription?.unsubscribe().catch((error) => { if (error.code !== "closed") console.warn("callboard:", error.message); });
   }
 
   async #subscribe(watch, spec = watch.spec) {
@@ -201,17 +213,19 @@ export class Watches extends Emitter {
     if (watch.removed) await this.#leave(watch); // it went while it was waited for
   }
 
-  #notified(notification) {
+  #notified(notification, isSample) {
     const matches = [];
+    let isCounted = false;
     for (const { id, state, values, blind } of notification.subscriptions ?? []) {
       const watch = this.#watches.get(id);
       if (!watch) continue;
       watch.meter.add();
-      matches.push({ watch, state, values, blind });
+      isCounted = true;
+      if (watch.flood && !isSample) watch.unshown++; // showing the backlog would prolong the lag
+      else matches.push({ watch, state, values, blind });
     }
-    if (!matches.length) return;
-    this.meter.add();
-    this.emit("notified", { notification, matches });
+    if (isCounted) this.meter.add();
+    if (matches.length) this.emit("notified", { notification, matches });
   }
 
   #changed() {
