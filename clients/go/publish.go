@@ -24,7 +24,7 @@ type publications struct {
 	changed chan struct{} // closed when there may be room; nil if nobody waits
 	lastIDs map[publishedDevice]string
 
-	isOutdated map[publishedDevice]bool   // of each published device: its latest reading was not sent
+	isOutdated map[publishedDevice]bool   // of each published device: its latest reading was not sent, or not resent
 	lastSent   map[publishedDevice]string // the ID of each device's latest queued reading; "" if unconfirmed
 }
 
@@ -188,6 +188,7 @@ func (all *publications) resend(conn *connection) {
 	}
 	for device, isOutdated := range all.isOutdated {
 		if isOutdated || isOvertaken[device] {
+			all.isOutdated[device] = true // this notice may be lost too
 			conn.enqueue(device.notice())
 		}
 	}

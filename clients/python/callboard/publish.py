@@ -36,6 +36,7 @@ class _Device:
     sent: int = 0  # the number of the latest call whose reading was sent
     rejected: int = 0
     sent_id: str | None = None  # of the reading that was sent last
+    is_overtaken: bool = False  # an earlier reading was resent without that one
 
 
 class Publisher:
@@ -105,6 +106,7 @@ class Publisher:
                 self._connection.send(message)
             device.sent = call
             device.sent_id = message.get("id")
+            device.is_overtaken = False
             self._report_if_outdated(device)
             if confirm:
                 self._pending[message["id"]] = p
@@ -130,6 +132,8 @@ class Publisher:
         resent = {_device_key(p.message) for p in self._pending.values()}
         for key, device in self._devices.items():
             if key in resent and device.sent_id not in self._pending:  # its latest reading is not among those resent
+                device.is_overtaken = True
+            if device.is_overtaken:
                 connection.send(device.notice)
             else:
                 self._report_if_outdated(device)
