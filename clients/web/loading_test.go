@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -24,6 +25,7 @@ type loadingPage struct {
 }
 
 // openLoading opens the web UI and returns once it is drawn. Scripts that match the pattern are held back.
+// The address has a token, which changes the URLs by which the browser identifies modules.
 func openLoading(t *testing.T, chromium context.Context, b *broker, pattern string) loadingPage {
 	t.Helper()
 	requested := make(chan struct{})
@@ -31,6 +33,11 @@ func openLoading(t *testing.T, chromium context.Context, b *broker, pattern stri
 	finished := make(chan struct{})
 	var status int
 	link := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, _, hasToken := r.BasicAuth(); !hasToken {
+			w.Header().Set("WWW-Authenticate", `Basic realm="callboard"`)
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
 		if isHeldBack, _ := path.Match(pattern, r.URL.Path); isHeldBack {
 			noteRequest()
 			select {
@@ -52,7 +59,7 @@ func openLoading(t *testing.T, chromium context.Context, b *broker, pattern stri
 		close(finished)
 	}
 	p.look(1100, 640, 1, false)
-	p.do(fmt.Sprintf("location.href = %q", link.URL))
+	p.do(fmt.Sprintf("location.href = %q", strings.Replace(link.URL, "://", "://me:token@", 1)))
 	select {
 	case <-requested:
 	case <-time.After(patience):
@@ -129,6 +136,16 @@ func testHoldWhileLoading(t *testing.T, chromium context.Context) {
 		p.press("#hold-all")
 		p.press("#early-hold-cancel")
 		p.wantHoldAlls(b, 0)
+	})
+	t.Run("an error after loading", func(t *testing.T) {
+		b, p := openBeforeApp(t, chromium)
+		p.wantHoldAlls(b, 0)
+		p.do(`dispatchEvent(new ErrorEvent("error"))`)
+		if value[bool](p.page, `document.querySelector("#hold-all").disabled`) {
+			t.Fatal("a script error has disabled Hold all")
+		}
+		p.press("#hold-all")
+		b.wait("a hold", func() bool { return len(b.commands) == 1 })
 	})
 	t.Run("a script fails to load", func(t *testing.T) {
 		_, p := openBeforeApp(t, chromium)

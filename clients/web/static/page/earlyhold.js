@@ -1,6 +1,7 @@
 /**
  * Hold all while the other scripts load. index.html loads this module first, and the button is disabled until it has run.
- * It has no imports, because each would cost a round trip.
+ * It has no imports, because each would cost a round trip. No module may import it either: with a token in the
+ * address, an import resolves to another URL than the script element, and runs a second copy.
  */
 
 /** @param {string} id */
@@ -24,13 +25,11 @@ function showLoadFailure(hasFailed) {
   byId("early-hold").hidden = true;
 }
 
-/** Hands the button over to the caller. @returns {number | null} the time of a click that is waiting, in Unix ms */
-export function takeOverHoldAll() {
+byId("hold-all").addEventListener("handover", (event) => {
+  /** @type {CustomEvent} */ (event).detail.clickedAt = clickedAt;
   loading.abort();
   showLoadFailure(false);
-  return clickedAt;
-}
-
+}, { signal });
 byId("hold-all").addEventListener("click", () => setClick(Date.now()), { signal });
 byId("early-hold-cancel").addEventListener("click", () => {
   setClick(null);

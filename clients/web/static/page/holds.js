@@ -1,5 +1,4 @@
 import { byId, h, setText } from "./dom.js";
-import { takeOverHoldAll } from "./earlyhold.js";
 import { clock } from "./format.js";
 import { holdAllLabel, holdsOf, isHoldAll, standingHolds } from "./holdentries.js";
 import { OtherHolds } from "./otherholds.js";
@@ -33,6 +32,14 @@ function summarise(heading, notes) {
     groups.set(shared, (groups.get(shared) ?? new Set()).add(robot));
   }
   return [...groups].map(([message, robots]) => text.holds.note(heading, [...robots].sort(natural), message));
+}
+
+/** Takes the button over from earlyhold.js. @returns {number | null} the time of a click that is waiting, in Unix ms */
+function takeOverHoldAll() {
+  const detail = { clickedAt: null };
+  byId("hold-all").dispatchEvent(new CustomEvent("handover", { detail }));
+  byId("hold-all").disabled = false; // even if earlyhold.js did not arrive
+  return detail.clickedAt;
 }
 
 /** Hold all and End Hold all, and the state of the fleet's holds. Only a reply or a recent list of robots counts as evidence. */
