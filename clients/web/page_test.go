@@ -66,6 +66,7 @@ func TestPage(t *testing.T) {
 		"brokers on robots":              testField,
 		"resume after a lost connection": testResume,
 		"resume after a reload":          testReload,
+		"the client's lock":              testClientLock,
 		"a silent broker":                testSilent,
 		"another takes over":             testTakenOver,
 		"gaps and states":                testGapsAndStates,
@@ -488,6 +489,24 @@ func testReload(t *testing.T, chromium context.Context) {
 		}
 	})
 	p.until(`document.querySelector("#subscriptions .condition").textContent === "laser.min < 1"`)
+}
+
+// testClientLock checks that a tab keeps its client ID however slowly the lock is granted, and that a duplicate does not.
+func testClientLock(t *testing.T, chromium context.Context) {
+	p := open(t, chromium, newBroker(t).server.URL)
+	const storedClient = `import("/page/identity.js").then(async ({openStore}) => {
+		sessionStorage.setItem("callboard.session", JSON.stringify({client: "earlier"}));
+		const {timeout} = AbortSignal;
+		AbortSignal.timeout = () => AbortSignal.abort();
+		const store = await openStore();
+		AbortSignal.timeout = timeout;
+		return store.load()?.client ?? ""; })`
+	if got := value[string](p, storedClient); got != "earlier" {
+		t.Errorf("with a free lock, the client is %q, want the stored one", got)
+	}
+	if got := value[string](p, storedClient); got != "" {
+		t.Errorf("with a taken lock, the client is %q, want none", got)
+	}
 }
 
 func testSilent(t *testing.T, chromium context.Context) {

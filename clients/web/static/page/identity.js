@@ -52,14 +52,19 @@ export function besidePage(page) {
 }
 
 /** Tells whether this page holds the client id; a page being left gets 0.5 s to let go. */
-function owns(client) {
-  if (!navigator.locks) return Promise.resolve(true); // only on https and localhost
+async function owns(client) {
+  if (!navigator.locks) return true; // only on https and localhost
+  // The first request has no deadline, because a busy browser can take longer than that to grant a free lock.
+  return (await lock(client, { ifAvailable: true })) || lock(client, { signal: AbortSignal.timeout(500) });
+}
+
+/** Requests a lock, and holds it until the page goes. @param {string} client @param {LockOptions} options @returns {Promise<boolean>} */
+function lock(client, options) {
   return new Promise((resolve) => {
-    const options = { signal: AbortSignal.timeout(500) };
     navigator.locks
-      .request(`callboard:${client}`, options, () => {
-        resolve(true);
-        return new Promise(() => {}); // held until the page goes
+      .request(`callboard:${client}`, options, (granted) => {
+        resolve(granted !== null);
+        return granted && new Promise(() => {});
       })
       .catch(() => resolve(false));
   });
