@@ -159,6 +159,20 @@ func TestGarbage(t *testing.T) {
 	}
 }
 
+func TestLagProbeIsNotCountedAsBad(t *testing.T) {
+	s := start(t, Config{})
+	c := s.greeted(t)
+	for want, what := range []string{`null`, `"cats"`, `7`} {
+		c.send(`{"op":"list","id":"~1","what":` + what + `}`)
+		if got := c.next(); !strings.Contains(got, `"id":"~1"`) || !strings.Contains(got, `"code":"bad_message"`) {
+			t.Errorf("%s: got %s, want a refusal with the ID", what, got)
+		}
+		if got := int(s.metrics.received.Of("bad").Get()); got != want {
+			t.Errorf("after %s: %d bad messages, want %d", what, got, want)
+		}
+	}
+}
+
 func TestBeforeHello(t *testing.T) {
 	s := start(t, Config{MaxSubscriptions: 2})
 	c := s.dial(t, nil, nil)

@@ -54,6 +54,10 @@ func (c *client) Receive(ctx context.Context, binary bool, message []byte) error
 		c.noteMalformed(ctx, message, nil)
 		return attach.ErrTooLarge
 	}
+	if isProbe(problem) {
+		c.failed(ctx, problem.ID, problem)
+		return nil
+	}
 	if problem != nil {
 		c.noteMalformed(ctx, message, text)
 		if problem.ID == "" && len(message) <= protocol.MaxMessage {
@@ -63,6 +67,15 @@ func (c *client) Receive(ctx context.Context, binary bool, message []byte) error
 	}
 	c.dispatch(ctx, m)
 	return nil
+}
+
+// probeRefusal is how protocol.Decode refuses a list of nothing.
+var _, probeRefusal = protocol.Decode([]byte(`{"op":"list","id":"probe","what":null}`))
+
+// isProbe reports whether a refusal answers the request by which the web UI measures its lag.
+// Each tab sends many a second, so counting them as bad messages would hide the real ones.
+func isProbe(problem *protocol.Problem) bool {
+	return problem != nil && problem.ID != "" && problem.Message == probeRefusal.Error()
 }
 
 // decode reads a client's message; text is it in JSON.
