@@ -1,10 +1,14 @@
 package web_test
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -48,6 +52,36 @@ func standingRobot(t *testing.T) string {
 	files, name := worlds.Robots(1)
 	robot := simtest.Serve(t, files, name, simdriver.Config{Speed: 1}, "r0")[0]
 	return writeBroker(t, freeAddress(t), robot, "")
+}
+
+// testStandbyDemo opens the link that demo --standby prints.
+func testStandbyDemo(t *testing.T, chromium context.Context) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the sides use several loopback addresses")
+	}
+	dir := built(t)
+	demo := exec.CommandContext(t.Context(), filepath.Join(dir, "callboard"), "demo", "--standby", "--every", "1h", "--player-port", "0")
+	demo.Env = append(os.Environ(), "TMPDIR="+dir)
+	demo.Cancel = func() error { return demo.Process.Signal(os.Interrupt) }
+	stderr, err := demo.StderrPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := demo.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = demo.Wait() })
+	var printed string
+	for lines := bufio.NewScanner(stderr); !strings.Contains(printed, "another terminal") && lines.Scan(); {
+		printed += lines.Text() + "\n"
+	}
+	link := regexp.MustCompile(`http://\S+#\S+`).FindString(printed)
+	if link == "" {
+		t.Fatalf("the demo printed no link: %s", printed)
+	}
+	p := visit(t, chromium, link)
+	p.says(".card-options", "rising")
+	p.until(`callboard.subscriptions[0].condition === "laser.front < 0.6" && callboard.subscriptions[0].live`)
 }
 
 // testTakeover switches sides under the web UI, reloads it from the standby, and kills that side.

@@ -44,6 +44,7 @@ func (d *demoRun) pair(ctx context.Context, s *demoFloors, data string) error {
 	}
 	s.ports.Print(env)
 	env.Say(env.Stderr, "An active/standby pair reads %s in %s. The active side is killed every %v; %d clients count their readings.", phrase.Plural(len(s.robots()), "robot"), s.title(), d.killEach(), demo.PairClients)
+	env.Say(env.Stderr, "Watch a subscription continue through each takeover: %s", demo.StarterLink(pages[0]))
 	env.Say(env.Stderr, "Check the pair's status from another terminal:")
 	fmt.Fprintf(env.Stdout, "%s standby status --broker %s --broker %s\n", problem.ShellWord(env.CommandName()), problem.ShellWord(sockets[0]), problem.ShellWord(sockets[1]))
 	group, running := errgroup.WithContext(ctx)
