@@ -14,10 +14,12 @@ func TestInterruptions(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, context.Context){
 		"lag":        testLag,
 		"threshold":  testLagThreshold,
+		"outage":     testOutageIsNotLag,
 		"backlogs":   testBacklogs,
 		"arrow keys": testArrowKeys,
 		"leaving":    testLeavingThePage,
 		"takeover":   testTakeover,
+		"pair demo":  testStandbyDemo,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, chromium) })
 	}
@@ -49,6 +51,19 @@ func testLag(t *testing.T, chromium context.Context) {
 	b.wait("fewer positions", func() bool { return viewer.subs["page.position"].MinInterval == 1 })
 }
 
+// testOutageIsNotLag cuts the connection while a probe is in flight.
+func testOutageIsNotLag(t *testing.T, chromium context.Context) {
+	b := newBroker(t, three()...)
+	p := open(t, chromium, b.server.URL)
+	b.attached()
+	b.do(func() { b.unlisted = true })
+	b.step()
+	p.says("#lag", "Lag")
+	b.refuse(true)
+	b.cut()
+	p.until(`callboard.viewing === "waiting" && document.querySelector("#lag").hidden`)
+}
+
 // testLagThreshold feeds notifications on a scripted clock, and finds the lag in ms at which sampling starts.
 func testLagThreshold(t *testing.T, chromium context.Context) {
 	p := open(t, chromium, newBroker(t).server.URL)
@@ -56,7 +71,7 @@ func testLagThreshold(t *testing.T, chromium context.Context) {
 		got := value[int](p, fmt.Sprintf(`import("/page/lag.js").then(({Lag}) => {
 			const robots = %d, hertz = %d;
 			let now = 0, sampledAt = -1, notify;
-			const lag = new Lag({status: {name: "attached"}, on: (_, f) => { notify = f; }, list: () => new Promise(() => {})});
+			const lag = new Lag({status: {name: "attached"}, on: (event, f) => { if (event === "notification") notify = f; }, list: () => new Promise(() => {})});
 			lag.on("overload", (ids) => { if (ids.join() === "busy") sampledAt = now; });
 			performance.now = () => now;
 			for (let i = 0; i < 200 && sampledAt < 0; i++, now += 10) {

@@ -31,6 +31,8 @@ export class Lag extends Emitter {
   #client;
   /** @type {number | null} */
   #sentAt = null;
+  /** @type {AbortController | undefined} */
+  #cancelProbe;
   #answeredAt = -Infinity;
   #roundTrip = 0; // ms
   /** @type {Arrival[]} the latest that arrived ahead of the answer */
@@ -41,6 +43,7 @@ export class Lag extends Emitter {
     super();
     this.#client = client;
     client.on("notification", (/** @type {Arrival} */ arrival) => this.#recordArrival(arrival));
+    client.on("status", () => this.#cancelProbe?.abort()); // an outage is not lag
   }
 
   get seconds() {
@@ -68,10 +71,12 @@ export class Lag extends Emitter {
   async #probe() {
     const sentAt = performance.now();
     this.#sentAt = sentAt;
+    this.#cancelProbe = new AbortController();
+    const { signal } = this.#cancelProbe;
     // The protocol has no ping. A broker refuses this at once, whereas a real list may wait for other brokers.
-    await this.#client.list(null).catch(() => {});
+    await this.#client.list(null, { signal }).catch(() => {});
     this.#answeredAt = performance.now();
-    this.#roundTrip = this.#answeredAt - sentAt;
+    this.#roundTrip = signal.aborted ? 0 : this.#answeredAt - sentAt;
     this.#sentAt = null;
     this.#recent = [];
   }
