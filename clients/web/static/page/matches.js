@@ -1,12 +1,12 @@
 import { Emitter } from "../emitter.js";
 
 const markedFor = 3000; // ms after a match: long enough to read the robot's name
-const period = 250; // ms between updates
+const period = 200; // ms between updates
 
 /** @typedef {{colour: number, spec: {condition: string}, flood: object | null, unshown: number}} Watch */
 /** @typedef {{spec: object, markedUntil: Map<string, number>, counts: Map<string, number>}} Tally by robot name */
 
-/** The robots that match the user's subscriptions now, and how often each has matched. Event: change. */
+/** The robots that match the user's subscriptions now, and how often each has matched. Events: change, and update after each period. */
 export class Matches extends Emitter {
   #watches;
   /** @type {WeakMap<Watch, Tally>} */
@@ -69,5 +69,6 @@ export class Matches extends Emitter {
     }
     const same = previous.size === this.current.size && [...previous].every(([robot, watch]) => this.current.get(robot) === watch);
     if (!same) this.emit("change");
+    this.emit("update");
   }
 }

@@ -3,7 +3,7 @@ import { byId, setText, throttled } from "./dom.js";
 import { text } from "./text.js";
 import { WorldTile } from "./worldtile.js";
 
-const period = 200; // ms between updates
+const period = 200; // ms between changes to the set of tiles
 const minTileWidth = 140; // px; tiles that do not fit at this width scroll
 const tileAspect = 1.25;
 
@@ -38,7 +38,7 @@ export class Overview extends Emitter {
     parts.robots.on("select", (/** @type {string | null} */ name) => { if (name !== null) this.close(); });
     byId("overview-open").addEventListener("click", () => this.#open());
     byId("overview-plot").addEventListener("click", () => byId("plot-open").click());
-    setInterval(() => this.#update(), period);
+    parts.matches.on("update", () => this.#update()); // in the same frame as the list of robots
   }
 
   get shown() {

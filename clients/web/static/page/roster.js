@@ -4,6 +4,7 @@ import { text } from "./text.js";
 
 const few = 8; // robots that need no search
 const many = 60; // rows that are laid out at first; twice as many each time that their end is near
+const crowd = 200; // robots above which the order follows the matches with a delay, of 1 ms for each robot
 const near = 100; // px beyond what is to be seen
 const overflowShown = 10_000; // ms
 const byName = new Intl.Collator("en", { numeric: true });
@@ -28,7 +29,8 @@ export class Roster {
     this.#matches = matches;
     const arrange = throttled(200, () => this.#arrange());
     robots.on("list", arrange);
-    matches.on("change", throttled(() => Math.max(200, robots.size), () => this.#arrange()));
+    const arrangeCrowd = throttled(() => robots.size, () => this.#arrange());
+    matches.on("change", () => (robots.size > crowd ? arrangeCrowd() : this.#arrange()));
     watches.on("list", () => { byId("robots-order").hidden = watches.all.length === 0; });
     byId("robots-matching-first").addEventListener("change", () => {
       this.#arrange();
