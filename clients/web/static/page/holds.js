@@ -38,7 +38,7 @@ function summarise(heading, notes) {
 function takeOverHoldAll() {
   const detail = { clickedAt: null };
   byId("hold-all").dispatchEvent(new CustomEvent("handover", { detail }));
-  byId("hold-all").disabled = false; // even if earlyhold.js did not arrive
+  byId("hold-all").removeAttribute("disabled"); // even if earlyhold.js did not arrive
   return detail.clickedAt;
 }
 
