@@ -41,8 +41,8 @@ func (p *page) picture(name string) {
 	if !*pictures {
 		return
 	}
-	// Trails and the timeline take time to fill.
-	p.until(`performance.now() > 50_000`)
+	// Trails and the timeline take time to fill. An overloaded browser draws the map late.
+	p.until(`performance.now() > 50_000 && document.querySelector("#lag").hidden`)
 	p.until(`callboard.notifications.total > (window.pictured ??= callboard.notifications.total) && document.querySelector("#robots .matching") !== null`)
 	p.do(`delete window.pictured`)
 	png, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
