@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/stageload"
 	"callboard/cmd/callboard/internal/tempdir"
 )
 
@@ -22,6 +23,10 @@ func push() Workload {
              10 % of the readings match. A control run measures the CPU time of the
              robots, which is subtracted
   rules      CPU time of the same load with five limits on each robot, over that with none
+  stage      Stage's load: all robots send a pose and a scan (two readings) at one instant,
+             over TCP, to a broker in a separate process. 10 % of the scans match. Reports
+             the delay of a step's last notification and, on Linux, the broker's CPU time
+             and wake-ups, without and with the five limits
   latency    from the Player server's write to the kernel timestamp at the subscriber's
              socket, and to when the subscriber reads the frame ("read", which includes
              waiting for a CPU). The broker is a separate process, and robots use TCP.
@@ -41,16 +46,17 @@ code pages with the benchmark, which saves it about 3 % of latency; list a copy 
 			"callboard bench push --only robots --robots 200",
 		},
 		Parameters: []Parameter{
-			{"only", "`PART` to measure: robots, rules, latency, subscribe or fairness (default all)", ""},
+			{"only", "`PART` to measure: robots, rules, stage, latency, subscribe or fairness (default all)", ""},
 			{"beams", "number `N` of ranges per scan", 181},
 			{"robots", "number `N` of concurrent robots", 1000},
 			{"rate", "reading rate per robot, in `HZ`", 10.0},
 			{"robots-time", "how long all robots send, in `SECONDS`", 8 * time.Second},
+			{"stage-robots", "number `N` of robots in the stage part", 100},
 			{"latency-robots", "number `N` of robots in the latency part", 10},
 			{"latency-subscribers", "number `N` of subscribers that each get all readings", 10},
 			{"latency-time", "how long the latency, and each case of fairness, is measured, in `SECONDS`", 15 * time.Second},
 			{"subscriptions", "number `N` of subscriptions in the subscribe part", 10_000},
-			{"against", "other callboard `PROGRAMS` for the latency and subscribe parts, separated as in PATH", ""},
+			{"against", "other callboard `PROGRAMS` for the stage, latency and subscribe parts, separated as in PATH", ""},
 			{"lasting", "use durable subscribers in the latency and subscribe parts", false},
 		},
 		Run: runPush,
@@ -64,6 +70,7 @@ var parts = []struct {
 }{
 	{"robots", runRobots},
 	{"rules", runRuled},
+	{"stage", runStage},
 	{"latency", runLatency},
 	{"subscribe", runSubscribe},
 	{"fairness", runFairness},
@@ -74,6 +81,9 @@ func runPush(ctx context.Context, v Values, report func(Result)) error {
 		if v.Int(name) < 1 {
 			return fmt.Errorf("--%s is %d, expected at least 1", name, v.Int(name))
 		}
+	}
+	if n := v.Int("stage-robots"); n < stageload.Cycle {
+		return fmt.Errorf("--stage-robots is %d, expected at least %d", n, stageload.Cycle)
 	}
 	if v.Float("rate") <= 0 {
 		return fmt.Errorf("--rate is %v, expected more than 0", v.Float("rate"))
@@ -89,7 +99,7 @@ func runPush(ctx context.Context, v Values, report func(Result)) error {
 		}
 	}
 	if !known {
-		return fmt.Errorf("--only is %q, expected robots, rules, latency, subscribe or fairness", only)
+		return fmt.Errorf("--only is %q, expected robots, rules, stage, latency, subscribe or fairness", only)
 	}
 	return nil
 }

@@ -9,17 +9,13 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/stageload"
 	"callboard/subscribe/protocol"
 )
 
-// ruledConditions are those of the rules on each robot. The first holds for one scan in ten.
-var ruledConditions = []string{
-	"corridor(laser, 0.6) < 1", "laser.min < 0.2", "laser.front < 0.3", "laser.left < 0.1 || laser.right < 0.1", "max_over(laser.min, 1) < 0.2",
-}
-
-// limitRules returns a rule with a limit for each of ruledConditions.
+// limitRules returns a rule with a limit for each of stageload.RuleConditions.
 func limitRules() (rules []config.Rule) {
-	for i, when := range ruledConditions {
+	for i, when := range stageload.RuleConditions {
 		rules = append(rules, config.Rule{Name: fmt.Sprint("rule-", i), When: when, Limit: &config.Limit{Forward: new(0.1)}})
 	}
 	return rules
