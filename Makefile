@@ -113,7 +113,7 @@ bench: build build/nats-server ## Go benchmarks, then callboard bench
 	$(BIN) bench engine
 
 compare: ## REF=COMMIT: alternate that commit with the working tree, and print ratios
-	@.ci/setup mosquitto
+	@.ci/setup mosquitto valgrind
 	@$(GO) run ./cmd/callboard/internal/compare $(FLAGS) -- "$$REF"
 
 fuzz: ## every fuzz target for FUZZTIME each

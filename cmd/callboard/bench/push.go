@@ -25,8 +25,8 @@ func push() Workload {
   rules      CPU time of the same load with five limits on each robot, over that with none
   stage      Stage's load: all robots send a pose and a scan (two readings) at one instant,
              over TCP, to a broker in a separate process. 10 % of the scans match. Reports
-             the delay of a step's last notification and, on Linux, the broker's CPU time
-             and wake-ups, without and with the five limits
+             the delay of a step's last notification and, on Linux, the broker's CPU time,
+             wake-ups, reads and writes, without and with the five limits
   latency    from the Player server's write to the kernel timestamp at the subscriber's
              socket, and to when the subscriber reads the frame ("read", which includes
              waiting for a CPU). The broker is a separate process, and robots use TCP.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -48,7 +47,7 @@ func measureStage(ctx context.Context, v Values, self string, report func(Result
 		for _, rules := range []int{0, len(stageload.RuleConditions)} {
 			c := &stageCase{name: fmt.Sprintf("%s, %d rules, %d robots at once", name, rules, v.Int("stage-robots"))}
 			config := stageload.Config{Robots: v.Int("stage-robots"), Beams: v.Int("beams"), Rules: rules > 0, Dir: dir}
-			if c.load, err = stageload.Start(ctx, exec.Command(program), config); err != nil {
+			if c.load, err = stageload.Start(ctx, program, config); err != nil {
 				return fmt.Errorf("%s: %w", c.name, err)
 			}
 			defer func() { err = errors.Join(err, c.load.Stop()) }()
@@ -112,6 +111,9 @@ func (c *stageCase) report(report func(Result)) error {
 		add("CPU time per reading", (after.cpu-c.before.cpu).Seconds()*1e6/readings, "us")
 		add("wake-ups per step", float64(after.wakeUps-c.before.wakeUps)/steps, "1")
 	}
+	if after.ioCalls > 0 {
+		add("reads and writes per reading", float64(after.ioCalls-c.before.ioCalls)/readings, "1")
+	}
 	slices.Sort(c.delays)
 	add("last notification p50", quantile(c.delays, 0.5).Seconds()*1e6, "us")
 	add("last notification p90", quantile(c.delays, 0.9).Seconds()*1e6, "us")
@@ -122,6 +124,7 @@ func (c *stageCase) report(report func(Result)) error {
 type processUsage struct {
 	cpu     time.Duration
 	wakeUps int // voluntary context switches
+	ioCalls int // system calls that read or write
 }
 
 // readUsage returns zero on systems other than Linux.
@@ -138,17 +141,32 @@ func readUsage(pid int) (u processUsage, err error) {
 		return u, err
 	}
 	for _, thread := range threads {
-		path := fmt.Sprintf("/proc/%d/task/%s/status", pid, thread.Name())
-		status, err := os.ReadFile(path)
+		switches, err := sumProcFields(fmt.Sprintf("/proc/%d/task/%s/status", pid, thread.Name()), "voluntary_ctxt_switches")
 		if err != nil {
 			return u, err
 		}
-		_, value, _ := strings.Cut(string(status), "\nvoluntary_ctxt_switches:")
-		var switches int
-		if _, err := fmt.Sscan(value, &switches); err != nil {
-			return u, fmt.Errorf("%s: context switches: %w", path, err)
-		}
 		u.wakeUps += switches
 	}
-	return u, nil
+	u.ioCalls, err = sumProcFields(fmt.Sprintf("/proc/%d/io", pid), "syscr", "syscw")
+	if errors.Is(err, os.ErrNotExist) { // a kernel without I/O accounting
+		return u, nil
+	}
+	return u, err
+}
+
+// sumProcFields adds up some lines of the form "name: number".
+func sumProcFields(path string, names ...string) (sum int, err error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return 0, err
+	}
+	for _, name := range names {
+		_, value, _ := strings.Cut(string(text), "\n"+name+":")
+		var n int
+		if _, err := fmt.Sscan(value, &n); err != nil {
+			return 0, fmt.Errorf("%s: %s: %w", path, name, err)
+		}
+		sum += n
+	}
+	return sum, nil
 }

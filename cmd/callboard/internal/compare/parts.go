@@ -17,7 +17,8 @@ type part struct {
 }
 
 var parts = []part{
-	{"latency", latency}, {"cpu", cpu}, {"rules", rules}, {"match", match}, {"proximity", proximity},
+	{"latency", latency}, {"cpu", cpu}, {"rules", rules}, {"stage", stage}, {"counts", counts},
+	{"match", match}, {"proximity", proximity},
 	{"tasks", tasks}, {"subscribe", subscribe}, {"idle", idle}, {"sim", simulator},
 }
 
@@ -80,6 +81,24 @@ func rules(ctx context.Context, p pair, t *table) error {
 		without := all.value("", "broker's CPU time without rules")
 		return without * all.value("", "with rules, over without (median of 3)"), err
 	})
+}
+
+// ruleCounts are the numbers of rules with which Stage's load runs.
+var ruleCounts = []int{0, 5}
+
+// stage drives both brokers from the tree's benchmark, because older ones lack this load.
+func stage(ctx context.Context, p pair, t *table) error {
+	all, err := p.tree.bench(ctx, nil, "push", "--only", "stage", "--against", p.ref.program)
+	for _, rules := range ruleCounts {
+		variant := fmt.Sprintf(", %d rules", rules)
+		for _, row := range []struct{ metric, unit string }{
+			{"CPU time per reading", ", µs"}, {"reads and writes per reading", ""}, {"wake-ups per step", ""}, {"last notification p50", ", µs"},
+		} {
+			name := "Stage's load" + variant + ": " + row.metric + row.unit
+			t.add(name, all.value(p.ref.program+variant, row.metric), all.value("callboard"+variant, row.metric))
+		}
+	}
+	return err
 }
 
 func match(ctx context.Context, p pair, t *table) error {

@@ -16,10 +16,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/player/server"
 	"callboard/subscribe/protocol"
-
-	"golang.org/x/sync/errgroup"
 )
 
 // RuleConditions are those of the five rules on each robot. The first holds for one scan in ten.
@@ -31,38 +28,34 @@ const (
 	// Cycle is the number of steps in which each robot sends one matching scan.
 	Cycle = 10
 
-	stepLength  = 0.1 // simulated seconds
 	stepTimeout = 30 * time.Second
 )
 
 // Config describes a load.
 type Config struct {
-	Robots      int // at least Cycle, so that each step has a notification
-	Beams       int
-	Rules       bool          // each of RuleConditions limits each robot
-	RuleTimeout time.Duration // 0: the broker's default
-	Dir         string        // an existing directory for the broker's files
+	Robots int // at least Cycle, so that each step has a notification
+	Beams  int
+	Rules  bool   // each of RuleConditions limits each robot
+	Dir    string // an existing directory for the broker's files
 }
 
 // Load is the robots, the broker and the subscriber.
 type Load struct {
-	robots     []*robot
-	servers    errgroup.Group
+	fleet      fleet
 	cancel     context.CancelFunc
 	broker     *exec.Cmd
 	url        string
 	subscriber *benchtest.Subscriber
 	arrivals   chan time.Time // of notifications, at the subscriber's socket
-	steps      int
 }
 
-// Start appends the arguments of serve to broker, starts it, and waits until it reads all robots.
-func Start(ctx context.Context, broker *exec.Cmd, c Config) (*Load, error) {
+// Start runs callboard serve, and waits until it reads all robots.
+func Start(ctx context.Context, program string, c Config) (*Load, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	l := &Load{cancel: cancel, broker: broker, arrivals: make(chan time.Time, c.Robots)}
-	players, err := l.startRobots(ctx, c)
+	l := &Load{cancel: cancel, broker: exec.Command(program, "serve", "--log-level", "error"), arrivals: make(chan time.Time, c.Robots)}
+	err := l.fleet.start(ctx, c, func() (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") })
 	if err == nil {
-		err = l.startBroker(c, players)
+		err = l.startBroker(c)
 	}
 	if err == nil {
 		err = l.subscribe(ctx)
@@ -73,52 +66,31 @@ func Start(ctx context.Context, broker *exec.Cmd, c Config) (*Load, error) {
 	return l, nil
 }
 
-// startRobots returns the flags that name the robots to a broker.
-func (l *Load) startRobots(ctx context.Context, c Config) (flags []string, err error) {
-	scans := newScans(c.Beams)
-	for i := range c.Robots {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		r := &robot{scans: scans, y: 2 * float64(i)}
-		s, err := server.New(server.Config{Listener: listener, Drivers: []server.Driver{r}})
-		if err != nil {
-			return nil, errors.Join(err, listener.Close())
-		}
-		l.servers.Go(func() error { return s.Run(ctx) })
-		l.robots = append(l.robots, r)
-		flags = append(flags, "--player", fmt.Sprintf("r%d=%s", i, s.Addr()))
-	}
-	return flags, nil
-}
-
-// rulesFile returns the broker's configuration.
-func (c Config) rulesFile() (text []byte) {
-	if !c.Rules {
-		return nil
-	}
-	for i, when := range RuleConditions {
-		text = fmt.Appendf(text, "[[rule]]\nname = \"rule-%d\"\nwhen = %q\nlimit = { forward = 0.1 }\n", i, when)
-		if c.RuleTimeout > 0 {
-			text = fmt.Appendf(text, "timeout = %g\n", c.RuleTimeout.Seconds())
-		}
-	}
-	return text
-}
-
-func (l *Load) startBroker(c Config, players []string) error {
+// writeFile writes the configuration of a broker that reads the fleet.
+func (c Config) writeFile(f *fleet) (path string, err error) {
 	dir, err := os.MkdirTemp(c.Dir, "broker")
+	if err != nil {
+		return "", err
+	}
+	text := fmt.Appendf(nil, "[broker]\nid = 'bench'\nlisten = '127.0.0.1:0'\ndata = %q\n[beacon]\nannounce = false\n", filepath.Join(dir, "data"))
+	for i, r := range f.robots {
+		text = fmt.Appendf(text, "[[player]]\nrobot = 'r%d'\naddress = '%s'\n", i, r.listener.Addr())
+	}
+	if c.Rules {
+		for i, when := range RuleConditions {
+			text = fmt.Appendf(text, "[[rule]]\nname = 'rule-%d'\nwhen = %q\nlimit = { forward = 0.1 }\n", i, when)
+		}
+	}
+	path = filepath.Join(dir, "callboard.toml")
+	return path, os.WriteFile(path, text, 0o600)
+}
+
+func (l *Load) startBroker(c Config) error {
+	path, err := c.writeFile(&l.fleet)
 	if err != nil {
 		return err
 	}
-	rules := filepath.Join(dir, "rules.toml")
-	if err := os.WriteFile(rules, c.rulesFile(), 0o600); err != nil {
-		return err
-	}
-	l.broker.Args = append(l.broker.Args, "serve", "--id", "bench", "--listen", "127.0.0.1:0",
-		"--data", filepath.Join(dir, "data"), "--config", rules, "--log-level", "error")
-	l.broker.Args = append(l.broker.Args, players...)
+	l.broker.Args = append(l.broker.Args, "--config", path)
 	l.broker.Stderr = os.Stderr
 	out, err := l.broker.StdoutPipe()
 	if err != nil {
@@ -136,18 +108,7 @@ func (l *Load) startBroker(c Config, players []string) error {
 }
 
 func (l *Load) subscribe(ctx context.Context) (err error) {
-	err = benchtest.Until(ctx, "the broker has opened all devices", func() (bool, error) {
-		for _, r := range l.robots {
-			if !r.publisher.Opened(base) || !r.publisher.Opened(ranger) {
-				return false, nil
-			}
-		}
-		return true, nil
-	})
-	if err != nil {
-		return err
-	}
-	if err := benchtest.Up(ctx, l.url, len(l.robots)); err != nil {
+	if err := benchtest.Up(ctx, l.url, len(l.fleet.robots)); err != nil {
 		return err
 	}
 	var conn net.Conn
@@ -169,19 +130,10 @@ func (l *Load) subscribe(ctx context.Context) (err error) {
 
 // Step sends one step, and returns the time from its first write to its last notification.
 func (l *Load) Step(ctx context.Context) (time.Duration, error) {
-	l.steps++
-	matching := 0
-	for i, r := range l.robots {
-		isNear := (i+l.steps)%Cycle == 0
-		if isNear {
-			matching++
-		}
-		server.BeginBatch(r.publisher)
-		r.publish(float64(l.steps)*stepLength, isNear)
-	}
 	began := time.Now()
-	for _, r := range l.robots {
-		server.EndBatch(r.publisher)
+	matching, err := l.fleet.step()
+	if err != nil {
+		return 0, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
@@ -190,14 +142,14 @@ func (l *Load) Step(ctx context.Context) (time.Duration, error) {
 		select {
 		case last = <-l.arrivals:
 		case <-ctx.Done():
-			return 0, fmt.Errorf("step %d: %d of %d notifications arrived: %w", l.steps, received, matching, ctx.Err())
+			return 0, fmt.Errorf("step %d: %d of %d notifications arrived: %w", l.fleet.steps.Load(), received, matching, ctx.Err())
 		}
 	}
 	return last.Sub(began), nil
 }
 
 // ReadingsPerStep counts poses and scans. Intensities belong to their scan.
-func (l *Load) ReadingsPerStep() int { return 2 * len(l.robots) }
+func (l *Load) ReadingsPerStep() int { return 2 * len(l.fleet.robots) }
 
 // PID identifies the broker's process.
 func (l *Load) PID() int { return l.broker.Process.Pid }
@@ -212,5 +164,5 @@ func (l *Load) Stop() (err error) {
 		err = errors.Join(err, l.broker.Process.Kill())
 		_ = l.broker.Wait() // reports the kill
 	}
-	return errors.Join(err, l.servers.Wait())
+	return errors.Join(err, l.fleet.servers.Wait())
 }

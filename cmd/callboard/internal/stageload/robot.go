@@ -14,38 +14,52 @@ var (
 	ranger = player.Addr{Interf: player.InterfaceRanger}
 )
 
-// scans are the payloads that all robots share.
+// scans are the encoded bodies that all robots share.
 type scans struct {
-	near, far   iface.RangerDataRange
-	intensities iface.RangerDataIntns
+	beams                  int
+	near, far, intensities []byte
 }
 
-func newScans(beams int) *scans {
-	s := &scans{}
-	for i := range beams {
-		depth := 1 + math.Sin(float64(i)/7)
-		s.near.Ranges = append(s.near.Ranges, 0.5+depth)
-		s.far.Ranges = append(s.far.Ranges, 5+depth)
+func newScans(beams int) (s *scans, err error) {
+	s = &scans{beams: beams}
+	if s.near, err = encodeScan(beams, 0.5); err != nil {
+		return nil, err
 	}
-	s.near.Ranges[beams/2] = 0.5
-	s.intensities.Intensities = slices.Repeat([]float64{1}, beams)
-	return s
+	if s.far, err = encodeScan(beams, 5); err != nil {
+		return nil, err
+	}
+	s.intensities, err = iface.Append(nil, &iface.RangerDataIntns{Intensities: slices.Repeat([]float64{1}, beams)})
+	return s, err
+}
+
+// encodeScan encodes ranges from nearest, straight ahead, to 2 m more.
+func encodeScan(beams int, nearest float64) ([]byte, error) {
+	ranges := make([]float64, beams)
+	for i := range ranges {
+		ranges[i] = nearest + 1 + math.Sin(float64(i)/7)
+	}
+	ranges[beams/2] = nearest
+	return iface.Append(nil, &iface.RangerDataRange{Ranges: ranges})
 }
 
 // robot is a server.Driver with the devices of a Stage model.
 type robot struct {
-	scans     *scans
-	y         float64 // of the line on which it drives, m
-	publisher server.Publisher
+	scans    *scans
+	y        float64 // of the line on which it drives, m
+	listener *tap
+
+	// Reused, so that a step allocates nothing.
+	pose               iface.Position2DData
+	poseBody, messages []byte
 }
 
 func (r *robot) Devices() []server.DeviceInfo {
 	return []server.DeviceInfo{{Interf: base.Interf, Driver: "stage"}, {Interf: ranger.Interf, Driver: "stage"}}
 }
 
-func (r *robot) Attach(p server.Publisher) { r.publisher = p }
-func (r *robot) Open(player.Addr) error    { return nil }
-func (r *robot) Close(player.Addr)         {}
+func (r *robot) Attach(server.Publisher) {}
+func (r *robot) Open(player.Addr) error  { return nil }
+func (r *robot) Close(player.Addr)       {}
 
 func (r *robot) Handle(c *server.Call) {
 	size := iface.BBox3D{Sw: 0.38, Sl: 0.44, Sh: 0.22}
@@ -54,7 +68,7 @@ func (r *robot) Handle(c *server.Call) {
 	case isRanger && c.Header.Subtype == iface.ReqRangerGetGeom:
 		c.Ack(&iface.RangerGeom{Size: size, ElementPoses: []iface.Pose3D{{}}, ElementSizes: []iface.BBox3D{size}})
 	case isRanger && c.Header.Subtype == iface.ReqRangerGetConfig:
-		resolution := math.Pi / float64(len(r.scans.far.Ranges))
+		resolution := math.Pi / float64(r.scans.beams)
 		c.Ack(&iface.RangerConfig{MinAngle: -math.Pi / 2, MaxAngle: math.Pi / 2, AngularRes: resolution, MaxRange: 8})
 	case !isRanger && c.Header.Subtype == iface.ReqPosition2DGetGeom:
 		c.Ack(&iface.Position2DGeom{Size: size})
@@ -63,15 +77,25 @@ func (r *robot) Handle(c *server.Call) {
 	}
 }
 
-// publish sends the messages of one step, at a simulated time in s.
-func (r *robot) publish(now float64, isNear bool) {
+// send writes the messages of one step, at a simulated time in s.
+func (r *robot) send(now float64, isNear bool) (err error) {
 	const speed = 0.05 // m/s, within the rules' limit
-	scan := &r.scans.far
-	if isNear {
-		scan = &r.scans.near
+	r.pose = iface.Position2DData{Pos: iface.Pose2D{Px: speed * now, Py: r.y}, Vel: iface.Pose2D{Px: speed}}
+	if r.poseBody, err = iface.Append(r.poseBody[:0], &r.pose); err != nil {
+		return err
 	}
-	pose := &iface.Position2DData{Pos: iface.Pose2D{Px: speed * now, Py: r.y}, Vel: iface.Pose2D{Px: speed}}
-	r.publisher.Publish(base, iface.DataPosition2DState, now, pose)
-	r.publisher.Publish(ranger, iface.DataRangerRange, now, scan)
-	r.publisher.Publish(ranger, iface.DataRangerIntns, now, &r.scans.intensities)
+	scan := r.scans.far
+	if isNear {
+		scan = r.scans.near
+	}
+	r.messages = r.messages[:0]
+	r.appendMessage(base, iface.DataPosition2DState, now, r.poseBody)
+	r.appendMessage(ranger, iface.DataRangerRange, now, scan)
+	r.appendMessage(ranger, iface.DataRangerIntns, now, r.scans.intensities)
+	return r.listener.write(r.messages)
+}
+
+func (r *robot) appendMessage(device player.Addr, subtype uint8, now float64, body []byte) {
+	header := player.Header{Addr: device, Type: player.Data, Subtype: subtype, Timestamp: now, Size: uint32(len(body))}
+	r.messages = append(header.Append(r.messages), body...)
 }
