@@ -48,7 +48,7 @@ type robot struct {
 	y        float64 // of the line on which it drives, m
 	listener *tap
 
-	// Reused, so that a step allocates nothing.
+	// Reused, to keep the sender's allocations out of the counts.
 	pose               iface.Position2DData
 	poseBody, messages []byte
 }

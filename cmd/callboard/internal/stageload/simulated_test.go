@@ -70,13 +70,14 @@ func startInMemory(t *testing.T, c Config) (*fleet, *benchtest.Subscriber) {
 	ended := make(chan error, 1)
 	go func() { ended <- broker.Run(ctx) }()
 	t.Cleanup(func() { check(t, <-ended) })
+	time.Sleep(time.Second) // the robots connect first, or the subscriber would see a varying number come up
 
 	dial := func(ctx context.Context, _, address string) (net.Conn, error) { return clients.Dial(ctx, address) }
 	subscriber, err := benchtest.Attach(ctx, broker.URL(), "", dial, nil)
 	check(t, err)
 	t.Cleanup(func() { _ = subscriber.Close() }) // the broker may close first
 	check(t, subscriber.Subscribe(ctx, protocol.Subscription{ID: "near", Condition: benchtest.Near}))
-	time.Sleep(time.Second + stepLength/3) // robots connect, and steps do not coincide with timers
+	time.Sleep(stepLength / 3) // so that steps do not coincide with timers
 	return robots, subscriber
 }
 
