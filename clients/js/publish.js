@@ -14,7 +14,8 @@ const maxBurst = 1024; // unconfirmed readings before the event loop gets a turn
 /**
  * @typedef {import("./connection.js").Connection} Connection
  * @typedef {{promise: Promise<void>, resolve: () => void, reject: (error: unknown) => void}} Outcome
- * @typedef {{notice: Record<string, any>, sent: number, rejected: number}} Device with the numbers of its latest such calls
+ * @typedef {{notice: Record<string, any>, sent: number, rejected: number, isOvertaken: boolean}} Device with the numbers of its
+ *   latest such calls, and whether an earlier reading was resent without the one sent last
  * @typedef {{message: Record<string, any>, device: Device, call: number, size: number, admitted: Outcome, confirmed: Outcome}} Publication
  */
 
@@ -101,7 +102,7 @@ export class Publisher {
     if (confirm && this.#lastIds.size < maxLastIds) this.#lastIds.set(key, message.id);
     const size = checkSize(message);
     const notice = { op: "publish", id: noticeId, robot: message.robot, interface: message.interface, index: message.index };
-    const device = this.#devices.get(key) ?? { notice, sent: 0, rejected: 0 };
+    const device = this.#devices.get(key) ?? { notice, sent: 0, rejected: 0, isOvertaken: false };
     if (key) this.#devices.set(key, device);
     const p = { message, device, call, size, admitted: outcome(), confirmed: outcome() };
     if (this.#waitingBytes + p.size > maxWaitingBytes) throw new CallboardError({ code: "overloaded", message: "too many readings are waiting; await each call" });
@@ -141,6 +142,7 @@ export class Publisher {
       this.#waitingBytes -= p.size;
       this.#connection?.send(p.message);
       p.device.sent = p.call;
+      p.device.isOvertaken = false;
       this.#reportIfOutdated(p.device);
       p.admitted.resolve();
     }
@@ -168,8 +170,8 @@ export class Publisher {
     for (const p of this.#pending.values()) connection.send(p.message);
     const lastResent = new Map([...this.#pending.values()].map((p) => [p.device, p.call]));
     for (const device of this.#devices.values()) {
-      const isOvertaken = (lastResent.get(device) ?? device.sent) < device.sent;
-      if (isOvertaken) connection.send(device.notice);
+      device.isOvertaken ||= (lastResent.get(device) ?? device.sent) < device.sent;
+      if (device.isOvertaken) connection.send(device.notice);
       else this.#reportIfOutdated(device);
     }
     this.#admit();
