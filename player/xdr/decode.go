@@ -122,15 +122,9 @@ func (s *step) getArray(b []byte, o int, n uint32, f unsafe.Pointer) (int, *Erro
 		}
 		return o, nil
 	case s.elem == kindFloat32 || s.elem == kindUint32 || s.elem == kindInt32:
-		dst := unsafe.Slice((*uint32)(h.data), h.len)
-		for i := range dst {
-			dst[i] = binary.BigEndian.Uint32(src[4*i : 4*i+4])
-		}
+		getWords32(unsafe.Slice((*uint32)(h.data), h.len), src)
 	case s.elem == kindFloat64 || s.elem == kindInt64:
-		dst := unsafe.Slice((*uint64)(h.data), h.len)
-		for i := range dst {
-			dst[i] = binary.BigEndian.Uint64(src[8*i : 8*i+8])
-		}
+		getWords64(unsafe.Slice((*uint64)(h.data), h.len), src)
 	default:
 		for i := range h.len {
 			setScalar(s.elem, unsafe.Add(h.data, uintptr(i)*s.stride), binary.BigEndian.Uint32(src[4*i:]))
