@@ -112,7 +112,7 @@ func (s *session) advance(now float64) {
 }
 
 func (r *robot) advance(now float64) {
-	r.session.stopwatch.start(r, &r.session.lane, time.Now())
+	r.session.stopwatch.startAtFirstLap(r, &r.session.lane)
 	r.core.Advance(now)
 	if r.delayed {
 		r.matching.Review(now)

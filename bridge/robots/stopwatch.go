@@ -24,6 +24,7 @@ type stopwatch struct {
 	lane     *lane  // nil: it is not running
 	robot    *robot // that is being tested
 
+	awaitsLap   bool // it is running, but has not read the clock yet
 	startedAt   time.Duration
 	lastReading time.Duration // 0: none yet
 
@@ -53,26 +54,40 @@ func (w *stopwatch) noteReading(at time.Time) {
 // start begins to time a robot's matching, which has begun at a time, and applies the policy's
 // decisions to it. A standby's robot follows the active broker's decisions instead.
 func (w *stopwatch) start(r *robot, l *lane, at time.Time) {
+	w.startAtFirstLap(r, l)
+	if w.awaitsLap {
+		w.beginTiming(at.Sub(w.fairness.began))
+	}
+}
+
+// startAtFirstLap is start for work that seldom tests anything. It reads no clock until it does.
+func (w *stopwatch) startAtFirstLap(r *robot, l *lane) {
 	if r.behind() {
 		return
 	}
 	if !r.session.waits.Load() && w.fairness.owner.config.Skipping != nil {
 		w.lane = l
 		w.robot = r
-		w.startedAt = at.Sub(w.fairness.began)
-		w.reportedAt = w.startedAt
-		w.isMetering = int64(w.startedAt) < max(l.meteredUntil.Load(), w.fairness.meteredUntil.Load())
-		w.untimedLaps = 0
+		w.awaitsLap = true
 		r.matching.SetMeter(w)
 	}
 	r.takeSkips()
 	if r.skipsChanged {
 		w.nextReview = 0
+		r.applySkips()
 	}
+}
+
+func (w *stopwatch) beginTiming(at time.Duration) {
+	w.awaitsLap = false
+	w.startedAt = at
+	w.reportedAt = at
+	w.lapAt = at
+	w.untimedLaps = 0
+	w.isMetering = int64(at) < max(w.lane.meteredUntil.Load(), w.fairness.meteredUntil.Load())
 	if w.isMetering && w.needsCPUTime() {
 		w.cpu.start()
 	}
-	r.applySkips()
 }
 
 // reviewSharing updates isShared, now and then.
@@ -98,20 +113,30 @@ func (w *stopwatch) stop() {
 		return
 	}
 	w.robot.applySkips()
+	if !w.awaitsLap {
+		w.endTiming()
+	}
+	w.robot.matching.SetMeter(nil)
+	w.awaitsLap = false
+	w.lane = nil
+}
+
+func (w *stopwatch) endTiming() {
 	if now := w.fairness.now(); now-w.startedAt >= negligible {
 		w.fairness.observe(w.lane, w.startedAt, now)
 		if w.isMetering {
 			w.fairness.charge(w.lane, fair.Work{From: w.reportedAt, To: now}, w.isShared)
 		}
 	}
-	w.robot.matching.SetMeter(nil)
 	w.cpu.stop()
 	w.isMetering = false
-	w.lane = nil
 }
 
 // Start implements subscribe.Meter.
 func (w *stopwatch) Start() {
+	if w.awaitsLap {
+		w.beginTiming(w.fairness.now())
+	}
 	if w.isMetering {
 		w.lapAt = w.fairness.now()
 	}
@@ -129,6 +154,9 @@ func (w *stopwatch) meterIfLong() {
 
 // Lap implements subscribe.Meter.
 func (w *stopwatch) Lap() bool {
+	if w.awaitsLap {
+		w.Start()
+	}
 	if !w.isMetering {
 		w.untimedLaps++
 		if w.untimedLaps%lapsPerCheck == 0 {

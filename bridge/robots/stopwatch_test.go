@@ -84,3 +84,13 @@ func TestTheNextReadingsAfterALongLapAreMeasured(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkWithoutAReadingIsTimedFromItsFirstLap(t *testing.T) {
+	w := stopwatch{fairness: newFairness(new(Robots)), lane: new(lane), awaitsLap: true}
+	w.fairness.began = w.fairness.began.Add(-time.Hour)
+	w.lane.meteredUntil.Store(int64(2 * time.Hour))
+	w.Start()
+	if !w.isMetering || w.startedAt < time.Hour || w.lapAt < w.startedAt {
+		t.Errorf("isMetering is %t since %v, and the lap began at %v", w.isMetering, w.startedAt, w.lapAt)
+	}
+}
