@@ -45,6 +45,7 @@ type robot struct {
 	isRecordDue    atomic.Bool // see noteRecordChange
 	hasServedLimit atomic.Bool // a limit's fleet function has read it; a cut link does not end that
 
+	holdsScan    bool // for completion, since its latest message
 	skipsChanged bool // since the last applySkips
 	inOutage     bool // see followOutage
 

@@ -52,7 +52,7 @@ type session struct {
 
 	decoded time.Time // when the newest message was
 	raw     []byte    // its body
-	holds   bool      // the newest message's robot holds something for completion
+	holders int       // the number of robots whose holdsScan is set
 
 	poseTime atomic.Int64 // µs, of the latest pose reported to the hub
 	pace     poses.Pace   // as reported to the hub
@@ -145,16 +145,16 @@ func newSession(owner *Robots, server Server) (*session, error) {
 			}
 			return ""
 		},
-		Holding: func() bool { return s.holds },
-		Relay:   server.Relay,
-		Raw:     func(body []byte) { s.raw = body },
-		Room:    s.room,
-		Pace:    s.takePace,
-		Clock:   s.takeClock,
-		Logger:  owner.log.With("player", server.Address),
+		Relay:  server.Relay,
+		Raw:    func(body []byte) { s.raw = body },
+		Room:   s.room,
+		Pace:   s.takePace,
+		Clock:  s.takeClock,
+		Logger: owner.log.With("player", server.Address),
 
-		OpenTimeout: server.OpenTimeout,
-		AcceptWorld: s.acceptWorld,
+		StillHolding: func() bool { return s.holders > 0 },
+		OpenTimeout:  server.OpenTimeout,
+		AcceptWorld:  s.acceptWorld,
 	}
 	if server.ROS != nil { // its source does the backing off
 		connection.BackoffMin = 50 * time.Millisecond
@@ -308,7 +308,6 @@ func (s *session) Changed(d client.Device) {
 
 // Message takes one reading.
 func (s *session) Message(h player.Header, payload any) {
-	s.holds = false
 	o := s.devices.Get(device{h.Interf, h.Index})
 	if o == nil {
 		return
@@ -330,7 +329,8 @@ func (s *session) Message(h player.Header, payload any) {
 	reading := player.Reading{Device: o.known, Subtype: h.Subtype, Time: h.Timestamp, Payload: payload, Body: s.raw}
 	s.stopwatch.noteReading(s.decoded)
 	s.stopwatch.start(o.robot, &s.lane, s.decoded)
-	s.holds = o.robot.arrive(reading)
+	holdsScan := o.robot.arrive(reading)
+	s.noteHolding(o.robot, holdsScan)
 	s.stopwatch.stop()
 	o.robot.countReading(o.known.Addr, h.Subtype, h.Timestamp)
 	if s.advanceDue.Load() {
@@ -351,12 +351,24 @@ func (s *session) Message(h player.Header, payload any) {
 	}
 }
 
+// noteHolding counts the robots that wait for a Round.
+func (s *session) noteHolding(r *robot, holdsScan bool) {
+	switch {
+	case holdsScan && !r.holdsScan:
+		s.holders++
+	case !holdsScan && r.holdsScan:
+		s.holders--
+	}
+	r.holdsScan = holdsScan
+}
+
 // Round releases readings that were held for completion.
 func (s *session) Round() {
 	s.testing.Lock()
 	defer s.testing.Unlock()
 	for _, r := range s.robots {
 		r.flush()
+		s.noteHolding(r, false)
 	}
 }
 

@@ -70,9 +70,6 @@ func (s *session) setPace(pace checkpoint.Pace) {
 	if s.cfg.Pace != nil {
 		s.cfg.Pace(s.awaitsClients, s.streaming)
 	}
-	if s.fresh && !s.streaming {
-		s.due(s.lastRead.Add(quiet))
-	}
 }
 
 // hold waits for room, if the server does.

@@ -81,6 +81,10 @@ type Config struct {
 	// reading wakes the process once more. Default: it always waits.
 	Holding func() bool
 
+	// StillHolding is asked when all messages that have arrived are handled. It reports whether any
+	// message still waits for a Round; a later one may have completed it. Default: it does.
+	StillHolding func() bool
+
 	// Silent is told when a device that sends all the time has fallen silent,
 	// while another of its group goes on, and when it is heard again; it is opened
 	// anew meanwhile. It is called where the Handler is. Default: nobody is told.

@@ -86,9 +86,18 @@ func (s *session) deliver(h player.Header, body []byte) error {
 	s.cfg.Handler.Message(h, slot.payload)
 	if s.cfg.Mode == player.Push && !s.fresh && (s.cfg.Holding == nil || s.cfg.Holding()) {
 		s.fresh = true
-		s.due(s.lastRead.Add(quiet))
 	}
 	return nil
+}
+
+// scheduleRound sets the timer for a Round, if the handler still waits for one.
+func (s *session) scheduleRound() {
+	if s.fresh && s.cfg.StillHolding != nil {
+		s.fresh = s.cfg.StillHolding()
+	}
+	if s.fresh && !s.streaming {
+		s.due(s.lastRead.Add(quiet))
+	}
 }
 
 func (d *device) slot(interf player.Interface, subtype uint8) *slot {

@@ -72,7 +72,11 @@ func (s *session) watchGroups(now time.Time) error {
 	for _, g := range s.groups {
 		heard, limit, _ := g.allowance()
 		late := now.Sub(heard)
-		if g.silent || limit == 0 || late < limit/2 {
+		if g.silent || limit == 0 {
+			continue
+		}
+		if late < limit/2 {
+			s.due(heard.Add(limit / 2))
 			continue
 		}
 		if !g.quiet {

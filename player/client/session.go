@@ -190,6 +190,7 @@ func (s *session) work() error {
 			return err
 		}
 	}
+	s.scheduleRound()
 	if !now.Before(s.wake) || now.Sub(s.ticked) > housework/2 { // while awake anyway, which saves a wake-up
 		return s.tick(now)
 	}
