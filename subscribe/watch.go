@@ -2,6 +2,7 @@ package subscribe
 
 import (
 	"maps"
+	"math/bits"
 	"slices"
 
 	"callboard/subscribe/view"
@@ -68,10 +69,9 @@ func (p *policyStates) watchFrom(index *robotIndex, first uint64, only func(*ent
 // watch has an entry see all readings that test it.
 func (p *policyStates) watch(e *entry, st *state) {
 	missing := tested(e.program.program) &^ st.watched
-	for k := range p.watching {
-		if missing.Has(1 << k) {
-			p.watching[k] = append(p.watching[k], watched{e, st})
-		}
+	for left := missing; left != 0; left &= left - 1 {
+		k := bits.TrailingZeros32(uint32(left))
+		p.watching[k] = append(p.watching[k], watched{e, st})
 	}
 	st.watched |= missing
 }
