@@ -1,11 +1,12 @@
 package robots
 
 import (
-	"encoding/json"
+	"maps"
 	"strings"
 
 	"callboard/bridge/internal/members"
 	"callboard/bridge/internal/memo"
+	"callboard/player/input"
 )
 
 // recordParts returns the parts of a robot's record, in the order in which they are restored.
@@ -19,8 +20,8 @@ func recordParts() []recordPart {
 		publishedPart(),
 		{name: "spells", save: saveSpells, restore: restoreSpells},
 		{name: "errors", save: saveErrors, restore: restoreErrors, isOfDevices: true},
-		{name: "streams", save: saveStreams, restore: restoreStreams},
-		{name: "delays", save: saveDelays, restore: restoreDelays, isOfDevices: true},
+		{name: "streams", save: saveStreams, restore: restoreStreams, equal: equalMaps[input.Stream]},
+		{name: "delays", save: saveDelays, restore: restoreDelays, equal: equalMaps[input.Baseline], isOfDevices: true},
 	}
 }
 
@@ -32,9 +33,14 @@ type recordPart struct {
 	save func(*robot) any
 	// restore takes that JSON, before the robot's first connection or at a standby's takeover.
 	restore func(*robot, []byte) error
+	// equal, if set, compares two results of save, so that an unchanged one is not encoded again.
+	// They must then share no memory with the robot.
+	equal func(a, b any) bool
 	// isOfDevices says that the part ends when the robot gets another address or other devices.
 	isOfDevices bool
 }
+
+func equalMaps[V comparable](a, b any) bool { return maps.Equal(a.(map[string]V), b.(map[string]V)) }
 
 // identity returns what identifies the robot in its record.
 func (r *robot) identity() memo.Heir {
@@ -61,9 +67,9 @@ func (r *robot) isNeededByLimit() bool {
 	return r.hasServedLimit.Load() || r.session.owner.rulebook.Load().dependsOn(r.name)
 }
 
-// saveRecord requires the testing lock.
-func (r *robot) saveRecord() memo.Record {
-	record := memo.Record{Of: r.identity().Local, Parts: map[string]string{}}
+// saveRecord brings an entry up to date. It requires the testing lock.
+func (r *robot) saveRecord(entry *memo.Entry) {
+	record := memo.Record{Of: r.identity().Local}
 	switch source := r.session.server.ROSSource; {
 	case source == nil:
 		record.Forgotten = r.forgotten
@@ -71,19 +77,37 @@ func (r *robot) saveRecord() memo.Record {
 	case r.isNeededByLimit():
 		record.ROS = source.LastingIdentity(r.name)
 	}
-	for _, part := range recordParts() {
+	record.Parts = r.saveParts(entry)
+	entry.Set(record)
+}
+
+// saveParts returns the JSON of the parts that are not empty: the entry's own map, if none has changed.
+func (r *robot) saveParts(entry *memo.Entry) map[string]string {
+	type savedPart struct{ name, text string }
+	var saved []savedPart
+	previous := entry.Record().Parts
+	hasChanged := false
+	for _, part := range r.session.owner.records.parts {
 		value := part.save(r)
 		if value == nil {
 			continue
 		}
-		encoded, err := json.Marshal(value)
+		text, err := entry.Encode(part.name, value, part.equal)
 		if err != nil {
 			r.session.owner.ruleLog.Warn("cannot encode a robot's record", "robot", r.name, "part", part.name, "error", err)
 			continue
 		}
-		record.Parts[part.name] = string(encoded)
+		saved = append(saved, savedPart{part.name, text})
+		hasChanged = hasChanged || text != previous[part.name]
 	}
-	return record
+	if !hasChanged && len(saved) == len(previous) {
+		return previous
+	}
+	parts := map[string]string{}
+	for _, part := range saved {
+		parts[part.name] = part.text
+	}
+	return parts
 }
 
 // restoreRecord requires the testing lock.

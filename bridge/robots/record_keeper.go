@@ -25,6 +25,7 @@ type RecordStore = memo.Store
 
 // recordKeeper passes the robots' records on, and mirrors them in the stores.
 type recordKeeper struct {
+	parts   []recordPart
 	claim   func(robot string) RecordStore // see Config.ClaimOf
 	due     chan struct{}                  // holds one: some robot's isRecordDue is set
 	writing chan struct{}                  // holds one during a write
@@ -36,7 +37,7 @@ type recordKeeper struct {
 }
 
 func newRecordKeeper(claim func(robot string) RecordStore) *recordKeeper {
-	return &recordKeeper{claim: claim, due: make(chan struct{}, 1), writing: make(chan struct{}, 1)}
+	return &recordKeeper{parts: recordParts(), claim: claim, due: make(chan struct{}, 1), writing: make(chan struct{}, 1)}
 }
 
 func (k *recordKeeper) wake() { wake.Signal(k.due) }
@@ -122,11 +123,12 @@ func (k *recordKeeper) leave(entries []*memo.Entry, isAwaited func(*memo.Entry) 
 // saveRecords brings the entries of the session's robots up to date: all, or those that are due.
 func (s *session) saveRecords(all bool) {
 	for _, one := range s.robots {
-		if isDue := one.isRecordDue.Swap(false); !isDue && !all {
+		if !all && !one.isRecordDue.Load() {
 			continue
 		}
+		one.isRecordDue.Store(false)
 		s.testing.Lock()
-		one.record.Load().Set(one.saveRecord())
+		one.saveRecord(one.record.Load())
 		s.testing.Unlock()
 	}
 }
@@ -141,7 +143,7 @@ func (s *session) retireRecords() (entries []*memo.Entry) {
 	s.isRetired.Store(true)
 	for _, one := range s.robots {
 		entry := one.record.Swap(new(memo.Entry))
-		entry.Set(one.saveRecord())
+		one.saveRecord(entry)
 		entries = append(entries, entry)
 	}
 	return entries
@@ -156,6 +158,8 @@ func (s *session) recordEntries() (entries []*memo.Entry) {
 	}
 	return entries
 }
+
+func (r *robot) hasUnstoredChange() bool { return r.record.Load().HasChanged() }
 
 // write stores what has changed in the entries of some sessions.
 func (k *recordKeeper) write(ctx context.Context, sessions []*session) error {
@@ -176,10 +180,13 @@ func (k *recordKeeper) write(ctx context.Context, sessions []*session) error {
 	var claims errgroup.Group
 	claims.SetLimit(maxClaimWrites)
 	for _, s := range sessions {
+		if !slices.ContainsFunc(s.robots, (*robot).hasUnstoredChange) {
+			continue
+		}
 		entries := s.recordEntries()
 		if !s.configured.Fleet {
 			own = append(own, entries...)
-		} else if claim := k.claimOf(s); claim != nil && slices.ContainsFunc(entries, (*memo.Entry).HasChanged) {
+		} else if claim := k.claimOf(s); claim != nil {
 			claims.Go(func() error { return memo.Write(ctx, claim, entries) })
 		}
 	}

@@ -2,8 +2,9 @@ package memo
 
 import (
 	"context"
-	"reflect"
+	"maps"
 	"sync"
+	"sync/atomic"
 )
 
 // Store keeps the keys of records. It must be safe for concurrent use.
@@ -20,7 +21,10 @@ type Entry struct {
 	mu      sync.Mutex
 	record  Record
 	stored  map[string]bool // these keys may be in the store, and certainly are if true
-	isDirty bool
+	isDirty atomic.Bool     // written with mu
+
+	encoded map[string]encodedValue // by part; see Encode
+	keys    keyCache
 }
 
 // Record returns the record. The caller must not change its contents.
@@ -30,36 +34,32 @@ func (e *Entry) Record() Record {
 	return e.record
 }
 
-// Set replaces the record.
+// Set replaces the record. The caller must not change its contents afterwards.
 func (e *Entry) Set(r Record) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if !reflect.DeepEqual(r, e.record) {
+	if !r.hasSameHeader(e.record) || !maps.Equal(r.Parts, e.record.Parts) {
 		e.record = r
-		e.isDirty = true
+		e.isDirty.Store(true)
 	}
 }
 
 // HasChanged reports whether the store may lack a change.
-func (e *Entry) HasChanged() bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.isDirty
-}
+func (e *Entry) HasChanged() bool { return e.isDirty.Load() }
 
 // beginWrite returns the changes that the store lacks, and marks their keys as uncertain.
 func (e *Entry) beginWrite() map[string]bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if !e.isDirty {
+	if !e.isDirty.Load() {
 		return nil
 	}
-	e.isDirty = false
+	e.isDirty.Store(false)
 	changes := map[string]bool{}
 	for key := range e.stored {
 		changes[key] = false
 	}
-	for _, key := range e.record.Keys() {
+	for _, key := range e.keys.keysOf(e.record) {
 		changes[key] = true
 		if e.stored[key] {
 			delete(changes, key)
@@ -78,7 +78,7 @@ func (e *Entry) endWrite(changes map[string]bool, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if err != nil {
-		e.isDirty = true
+		e.isDirty.Store(true)
 		return
 	}
 	for key, isAdded := range changes {
@@ -89,17 +89,22 @@ func (e *Entry) endWrite(changes map[string]bool, err error) {
 	}
 }
 
+type entryChanges struct {
+	entry   *Entry
+	changes map[string]bool
+}
+
 // Write brings a store up to date for some entries, in one write. Calls for an entry must not overlap.
 func Write(ctx context.Context, store Store, entries []*Entry) error {
 	all := map[string]bool{}
-	byEntry := map[*Entry]map[string]bool{}
+	var pending []entryChanges
 	for _, e := range entries {
 		if changes := e.beginWrite(); len(changes) > 0 {
-			byEntry[e] = changes
+			pending = append(pending, entryChanges{e, changes})
 		}
 	}
-	for _, changes := range byEntry {
-		for key, isAdded := range changes {
+	for _, p := range pending {
+		for key, isAdded := range p.changes {
 			all[key] = all[key] || isAdded // a robot may be removed and added again
 		}
 	}
@@ -107,8 +112,8 @@ func Write(ctx context.Context, store Store, entries []*Entry) error {
 		return nil
 	}
 	err := store.Write(ctx, all)
-	for e, changes := range byEntry {
-		e.endWrite(changes, err)
+	for _, p := range pending {
+		p.entry.endWrite(p.changes, err)
 	}
 	return err
 }

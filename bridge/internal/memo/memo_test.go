@@ -113,3 +113,41 @@ func TestAssign(t *testing.T) {
 		}
 	}
 }
+
+func TestStoreFollowsEachFieldAndPart(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	store := &flakyStore{keys: map[string]bool{}, random: random}
+	entry := new(Entry)
+	var record Record
+	changes := []func(text string){
+		func(text string) { record.Of.Robot = text },
+		func(string) { record.Forgotten = !record.Forgotten },
+		func(text string) { record.Sensors = []view.Source{{Name: text}} },
+		func(text string) { record.ROS = text },
+		func(text string) { record.Parts = map[string]string{"a": text} },
+		func(text string) { record.Parts = map[string]string{"a": "0", "b": text} },
+	}
+	for range 500 {
+		changes[random.IntN(len(changes))](strconv.Itoa(random.IntN(3)))
+		entry.Set(record)
+		want := slices.Sorted(slices.Values(record.Keys()))
+		if Write(t.Context(), store, []*Entry{entry}) == nil && !slices.Equal(store.Keys(), want) {
+			t.Fatalf("the store has %q, want %q", store.Keys(), want)
+		}
+	}
+}
+
+func TestOnlyChangedValuesAreEncoded(t *testing.T) {
+	var entry Entry
+	for _, value := range []any{10, 20, 10} {
+		want := strconv.Itoa(value.(int))
+		allocations := testing.AllocsPerRun(10, func() {
+			if got, err := entry.Encode("a", value, func(a, b any) bool { return a == b }); err != nil || got != want {
+				t.Fatalf("got %q and %v, want %q", got, err, want)
+			}
+		})
+		if allocations > 0 {
+			t.Errorf("%v allocations for an unchanged value", allocations)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"callboard/bridge/internal/members"
 	"callboard/subscribe/view"
@@ -36,7 +37,21 @@ type piece struct {
 
 // Keys encodes the record as keys without control characters. What release 5e89527e knows keeps
 // that release's form, so that its standby can take over.
-func (r Record) Keys() (keys []string) {
+func (r Record) Keys() []string {
+	keys := r.headerKeys()
+	for name := range r.Parts {
+		keys = append(keys, r.partKeys(name)...)
+	}
+	return keys
+}
+
+// hasSameHeader compares all fields but Parts.
+func (r Record) hasSameHeader(other Record) bool {
+	return r.Of == other.Of && r.Forgotten == other.Forgotten && r.ROS == other.ROS && slices.Equal(r.Sensors, other.Sensors)
+}
+
+// headerKeys encodes all fields but Parts.
+func (r Record) headerKeys() (keys []string) {
 	if r.Forgotten {
 		keys = append(keys, members.Record{Forgotten: r.Of}.Key())
 	}
@@ -46,16 +61,21 @@ func (r Record) Keys() (keys []string) {
 	for _, p := range split(r.Of, "", r.ROS) {
 		keys = append(keys, members.Record{ROS: members.ROSRobot{Of: r.Of, Identity: p.Text, Offset: p.Offset}}.Key())
 	}
-	for name, text := range r.Parts {
-		for _, p := range split(r.Of, name, text) {
-			encoded, _ := json.Marshal(p) // strings and an integer
-			keys = append(keys, keyPrefix+string(encoded))
-		}
+	return keys
+}
+
+func (r Record) partKeys(name string) (keys []string) {
+	for _, p := range split(r.Of, name, r.Parts[name]) {
+		encoded, _ := json.Marshal(p) // strings and an integer
+		keys = append(keys, keyPrefix+string(encoded))
 	}
 	return keys
 }
 
 func split(of members.Local, part, text string) (pieces []piece) {
+	if text != "" && len(text) <= pieceSize && utf8.ValidString(text) {
+		return []piece{{Of: of, Part: part, Text: text}}
+	}
 	for section := range slices.Chunk([]rune(text), pieceSize) {
 		pieces = append(pieces, piece{Of: of, Part: part, Offset: len(pieces) * pieceSize, Text: string(section)})
 	}

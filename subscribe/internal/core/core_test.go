@@ -191,3 +191,19 @@ func TestEachPressLatchesAbsentRobot(t *testing.T) {
 		t.Errorf("%d latches by two presses", r.latches)
 	}
 }
+
+func TestChangedRuleIsStoredUnderAnotherIdentity(t *testing.T) {
+	rule := latchOnStall
+	r := newRig(t, false, rule)
+	r.report(1)
+	before := r.SaveRules().Holding
+	rule.When = "not position.stall"
+	r.setRule(t, rule)
+	r.report(0)
+	after := r.SaveRules().Holding
+	for identity := range before {
+		if _, found := after[identity]; found || len(after) != 1 {
+			t.Errorf("stored %v, and then %v", before, after)
+		}
+	}
+}

@@ -19,8 +19,13 @@ type RuleMemory struct {
 }
 
 // storedIdentity changes with a rule's name or condition.
-func storedIdentity(rule *judge.Rule) string {
-	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", rule.Name, rule.When, rule.Devices)))
+func (s *ruleSet) storedIdentity(i int) string {
+	r := &s.records[i]
+	if r.identity == "" {
+		rule := &s.rules[i]
+		r.identity = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", rule.Name, rule.When, rule.Devices)))
+	}
+	return r.identity
 }
 
 // SaveRules returns the robot's RuleMemory, or nil if it is empty.
@@ -30,20 +35,23 @@ func (r *Robot) SaveRules() *RuleMemory {
 	}
 	r.config.Exclusion.Lock()
 	defer r.config.Exclusion.Unlock()
-	memory := &RuleMemory{Holding: map[string]float64{}, Windows: subscribe.Traces(r.session)}
+	memory := RuleMemory{Windows: subscribe.Traces(r.session)}
 	for i := range r.rules.records {
 		rule := &r.rules.rules[i]
 		if record := &r.rules.records[i]; rule.Limits && record.State.Holds {
-			memory.Holding[storedIdentity(rule)] = record.heldSince
+			if memory.Holding == nil {
+				memory.Holding = map[string]float64{}
+			}
+			memory.Holding[r.rules.storedIdentity(i)] = record.heldSince
 		}
 		if judge.IsCounting(r.monitor, i) {
-			memory.Counting = append(memory.Counting, storedIdentity(rule))
+			memory.Counting = append(memory.Counting, r.rules.storedIdentity(i))
 		}
 	}
 	if len(memory.Holding)+len(memory.Counting)+len(memory.Windows) == 0 {
 		return nil
 	}
-	return memory
+	return new(memory)
 }
 
 // RestoreRules continues the rules that are unchanged since SaveRules.
@@ -63,7 +71,7 @@ func (r *Robot) RestoreRules(memory *RuleMemory) {
 }
 
 func (s *ruleSet) restore(i int, memory *RuleMemory, now float64) {
-	identity := storedIdentity(&s.rules[i])
+	identity := s.storedIdentity(i)
 	if slices.Contains(memory.Counting, identity) {
 		judge.RestoreCountdown(s.monitor, i)
 	}

@@ -35,6 +35,7 @@ type ruleSet struct {
 type record struct {
 	Status
 	restraint Restraint
+	identity  string // caches storedIdentity
 
 	holds            bool    // by its readings, whatever a preview says
 	heldSince        float64 // s, while State holds
@@ -66,6 +67,7 @@ func (s *ruleSet) adopt(rules []judge.Rule, monitor *judge.Monitor, now float64)
 			r.Since = now
 		}
 		r.Rule = i
+		r.identity = ""
 		r.selected = selected
 		r.isInherited = r.isInherited && state.Holds
 		r.holds = state.Holds && !r.isInherited
