@@ -95,10 +95,7 @@ func (h *history) traceOf(operator int, s *series) Trace {
 		return Trace{}
 	}
 	w := &h.operators[operator].Window
-	trace := Trace{Operator: operator, Devices: deviceKey(s.devices), Trace: s.Trace(w, s.clock.now), latest: s.Latest()}
-	if s.clock.isPaced {
-		trace.Lag = new(s.clock.storedLag)
-	}
+	trace := Trace{Operator: operator, Trace: s.Trace(w, s.clock.now), latest: s.Latest()}
 	isInterrupted := s.doubt != nil && s.doubt.lack == interruptedWindow && s.clock.now <= s.doubt.until
 	switch {
 	case isInterrupted && trace.Times == nil:
@@ -106,6 +103,12 @@ func (h *history) traceOf(operator int, s *series) Trace {
 		trace.Times = []float64{s.doubt.until - w.Far}
 	case isInterrupted && w.Function == temporal.Count:
 		trace.IsOpen = true
+	case trace.Times == nil:
+		return Trace{}
+	}
+	trace.Devices = deviceKey(s.devices)
+	if s.clock.isPaced {
+		trace.Lag = new(s.clock.storedLag)
 	}
 	return trace
 }
