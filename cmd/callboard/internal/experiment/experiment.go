@@ -70,6 +70,15 @@ func (c *Config) matching() subscribe.Config {
 	return m
 }
 
+func (c *Config) hasRuleForAllRobots() bool {
+	for _, rule := range c.Scenario.Config.Rules {
+		if len(rule.Robots) == 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // Experiment is one combination of a sweep.
 type Experiment struct {
 	config   Config
@@ -114,7 +123,7 @@ func newExperiment(c Config, team int) (*Experiment, error) {
 	floor := scenario.FloorOf(world)
 	floor.Starts = floor.Starts[:len(floor.Starts)-copies] // each trial places the copies
 	e.warnings = append(e.warnings, setupWarnings(&c, floor, allRobots)...)
-	if len(c.Robots) > 0 && len(c.Scenario.Config.Rules) > 0 {
+	if len(c.Robots) > 0 && c.hasRuleForAllRobots() {
 		e.warnings = append(e.warnings, "--robot does not apply to the rules of --config; set robots in each rule")
 	}
 	if q, err := compile(&c); err != nil {
