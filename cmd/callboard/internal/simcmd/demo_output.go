@@ -18,6 +18,9 @@ import (
 	"callboard/player/problem"
 )
 
+// firstWatch is the command that the README starts with.
+const firstWatch = "watch 'laser.min < 0.35' --trigger rising --select laser.min"
+
 // announce prints where everything is, and what to do next.
 func (d *demoRun) announce(n *demo.Cluster, s *demoFloors) {
 	env := d.env
@@ -49,10 +52,10 @@ func (d *demoRun) announce(n *demo.Cluster, s *demoFloors) {
 	default:
 		env.Say(env.Stderr, "%s drive around in %s. Open the address above in a browser, or watch them from another terminal:", phrase.Plural(robots, "robot"), s.title())
 	}
-	env.Say(env.Stdout, "%s watch 'laser.min < 1'%s", problem.ShellWord(env.CommandName()), broker)
+	env.Say(env.Stdout, "%s %s%s", problem.ShellWord(env.CommandName()), firstWatch, broker)
 	if len(s.worlds) > 1 {
 		env.Say(env.Stderr, "The web UI shows one instance at a time; choose it in the list of worlds. To watch only the second:")
-		env.Say(env.Stdout, "%s watch 'laser.min < 1' --robot '%s*'%s", problem.ShellWord(env.CommandName()), s.worlds[1].Prefix, broker)
+		env.Say(env.Stdout, "%s %s --robot '%s*'%s", problem.ShellWord(env.CommandName()), firstWatch, s.worlds[1].Prefix, broker)
 	}
 	d.suggest(broker)
 	if len(d.planners) > 0 {
