@@ -39,6 +39,16 @@ func testArrowKeys(t *testing.T, chromium context.Context) {
 	p.keyEvent("keyUp", "ArrowLeft")
 	p.until(`callboard.selected === "r0"`)
 
+	p.click("#tab-conditions")
+	p.click("#tab-robot")
+	p.keyEvent("keyDown", "ArrowLeft")
+	if value[bool](p, `document.querySelector("#view-robot").hidden`) {
+		t.Fatal("after a click on the Robot tab, the left arrow switched tabs")
+	}
+	p.untilRobot(turns)
+	p.keyEvent("keyUp", "ArrowLeft")
+	p.untilRobot(stands)
+
 	p.key("m")
 	x := value[float64](p, `callboard.map.x`)
 	p.keyEvent("keyDown", "ArrowLeft")

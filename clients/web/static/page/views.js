@@ -12,7 +12,11 @@ export class Views extends Emitter {
     super();
     for (const name of names) {
       const tab = byId(`tab-${name}`);
-      tab.addEventListener("click", () => this.show(name));
+      tab.addEventListener("click", (e) => {
+        this.show(name);
+        const isByPointer = e.detail > 0;
+        if (isByPointer && name === "robot") byId("view-robot").focus({ preventScroll: true }); // on the tab, Left and Right would not steer
+      });
       tab.addEventListener("keydown", (e) => {
         const step = { ArrowRight: 1, ArrowLeft: -1 }[e.key];
         if (!step) return;
