@@ -49,6 +49,9 @@ func testFailure(t *testing.T, chromium context.Context) {
 	p := open(t, chromium, command(t, dir, 1, append(strings.Fields(failed.View)[1:], "--listen", "127.0.0.1:0")...)[0])
 	p.look(1440, 900, 1, false)
 	p.says("#failure", failed.Message)
+	for _, selector := range []string{"#failure-seek", "#replay-time"} {
+		p.says(selector, fmt.Sprintf("0:%04.1f", failed.Time))
+	}
 	const rows = `callboard.plot?.loading === false && callboard.plot.rows.map((r) => r.expression + " " + r.thresholds)`
 	p.until(rows + `.slice(0, 3).join() === "laser.min 0.7,position.speed 0.2,time 15" && callboard.selected === "r1"`)
 	const near = `callboard.plot.rows[0].lines[0].samples`

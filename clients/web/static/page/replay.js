@@ -2,7 +2,7 @@ import { api } from "./api.js";
 import { Emitter } from "../emitter.js";
 import { byId, h, setText, throttled } from "./dom.js";
 import { text } from "./text.js";
-import { timeAxis } from "./timeaxis.js";
+import { firstLabel, timeAxis } from "./timeaxis.js";
 
 const period = 500; // ms between looks at how it goes
 const speeds = [0.25, 0.5, 1, 2, 4, 8, 16, 0]; // 0: as fast as possible
@@ -135,7 +135,8 @@ export class Replay extends Emitter {
   }
 
   #tell(at) {
-    const said = text.replay.at(at, this.#state.length);
+    const first = firstLabel(this.#state.start);
+    const said = text.replay.at(first + at, first + this.#state.length);
     setText(byId("replay-time"), said);
     this.#slider.setAttribute("aria-valuetext", said);
   }

@@ -3,9 +3,17 @@ import { Clocks, isUnixTime } from "./clocks.js";
 import { clock, fixed, minutes } from "./format.js";
 
 const [minSpan, maxSpan] = [500, 24 * 3600_000];
+const longestStep = 1; // s, of a simulation
 const steps = [0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600, 7200, 14_400].map((s) => s * 1000);
 
 /** @typedef {{robot: string, interface: string, index: number, time: number | null, subscriptions?: {id: string}[]}} Stamped */
+
+/**
+ * Returns the label of a recording's first reading, in s. A simulation's first reading comes one step after 0, and
+ * keeps its time, so that labels agree with the times that commands print. Other recordings count from their start.
+ * @param {number} start the time of that reading, in s
+ */
+export function firstLabel(start = 0) { return start > 0 && start <= longestStep ? start : 0; }
 
 /**
  * The web UI's one clock, with the visible range and the cursor. Axis time is reading time in ms, so it pauses and
@@ -16,7 +24,7 @@ export class TimeAxis extends Emitter {
   #clocks = new Clocks();
   /** @type {WeakMap<Stamped, number>} */
   #placed = new WeakMap();
-  /** @type {{start: number, now: number, playing: boolean} | null} */
+  /** @type {{zero: number, now: number, playing: boolean} | null} */
   #replay = null;
   #span = 60_000;
   /** @type {number | null} null follows now */
@@ -71,7 +79,7 @@ export class TimeAxis extends Emitter {
   replaying({ start = 0, at, length, playing }) {
     if (isUnixTime(length * 1000)) return; // it mixes simulated and Unix time, so its clocks need aligning
     const first = !this.#replay;
-    this.#replay = { start: start * 1000, now: (start + at) * 1000, playing };
+    this.#replay = { zero: (start - firstLabel(start)) * 1000, now: (start + at) * 1000, playing };
     if (first) this.emit("format", null);
   }
 
@@ -96,7 +104,7 @@ export class TimeAxis extends Emitter {
   }
 
   /** The number behind a label, in s: the position in a replay, otherwise reading time. @param {number} at */
-  seconds(at) { return (this.#replay ? at - this.#replay.start : this.#clocks.reading(at)) / 1000; }
+  seconds(at) { return (this.#replay ? at - this.#replay.zero : this.#clocks.reading(at)) / 1000; }
 
   /** Formats as 1:05.3 (replay), 14:02:07.3 (Unix time) or 65.3 s. @param {number} at @param {number} digits @returns {string} */
   format(at, digits = 1) {
