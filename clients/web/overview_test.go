@@ -103,6 +103,8 @@ func testDemo(t *testing.T, chromium context.Context) {
 	marked := value[string](p, `document.querySelector("#robots .matching")?.dataset.robot ?? ""`)
 	p.until(fmt.Sprintf(`!callboard.map.labelled.includes(%q)`, marked))
 
+	p.says("#notices .slip[data-seq] .what", "front 0.")
+
 	p.condition("laser.min < 99")
 	p.until(`callboard.subscriptions.length === 2`)
 	p.fill("#condition", "laser.min < 1 && position.speed > 0.2")

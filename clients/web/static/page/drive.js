@@ -80,7 +80,7 @@ export class Drive extends Emitter {
     const robot = this.#robots.get(this.#robots.selected);
     this.#panel.hidden = !robot || (robot.devices.length > 0 && !robot.devices.some((d) => d.interface === "position2d" && d.driver !== "published"));
     const driver = robot?.driver;
-    setText(byId("drive-driver"), driver ? text.drive.driver(driver, driver.until ? clock(driver.until * 1000) : "") : text.drive.nobody);
+    setText(byId("drive-driver"), driver ? text.drive.driver(driver, driver.until ? clock(driver.until * 1000) : "") : text.drive.nobody(this.#robots.selected));
     this.#showLimits();
   }
 

@@ -180,7 +180,7 @@ export class RobotPanel {
     byId("robot-notices").replaceChildren(...entries.map((entry) => {
       const { watch } = entry.matches[0];
       return h("li", { "data-colour": watch.colour }, h("button", { type: "button", onclick: () => this.#show(entry) },
-        h("span", { class: "dot" }), h("time", {}, timeAxis.format(entry.at, 2)), h("span", { class: "what" }, summary(entry.notification) || watch.spec.condition)));
+        h("span", { class: "dot" }), h("time", {}, timeAxis.format(entry.at, 2)), h("span", { class: "what" }, summary(entry.notification, watch.spec.condition) || watch.spec.condition)));
     }));
   }
 }

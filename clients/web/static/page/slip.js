@@ -38,7 +38,7 @@ export class Slip {
 
   #notification(toggle) {
     const { notification: n, matches } = this.entry;
-    const what = matches[0].values ? values(matches[0].values) : summary(n);
+    const what = matches[0].values ? values(matches[0].values) : summary(n, matches[0].watch.spec.condition);
     const state = matches.find((m) => typeof m.state === "boolean");
     const device = n.interface === "topic" ? n.reading?.topic ?? n.interface : `${n.interface}:${n.index}`;
     this.text = `${n.robot} ${device} ${what}`;
@@ -65,12 +65,16 @@ export class Slip {
   }
 }
 
-/** A notification's reading in a line. */
-export function summary({ interface: interf, reading }) {
+const sectorComparison = /^\s*laser\.(front|left|right)\s*[<>]=?\s*[\d.]+\s*$/;
+
+/** A notification's reading in a line. A scan shows its nearest range, unless the condition only compares one sector. */
+export function summary({ interface: interf, reading }, condition = "") {
   if (!reading) return "";
   if (interf === "topic") return reading.error ?? (reading.message ? values(Object.fromEntries(leaves(reading.message).filter(([name]) => !name.startsWith("header.")).slice(0, 4))) : reading.type);
   if (interf === "proximity") return text.slip.neighbour(reading.nearest);
   if (typeof reading.min === "number" && Array.isArray(reading.ranges)) {
+    const sector = sectorComparison.exec(condition)?.[1];
+    if (sector && Number.isFinite(reading[sector])) return text.slip.sector(sector, reading[sector]);
     return text.slip.nearest(reading);
   }
   if (interf !== "custom" && Number.isFinite(reading.x) && Number.isFinite(reading.y) && reading.speed !== undefined) {

@@ -257,13 +257,14 @@ export const text = {
     true: "became true",
     false: "became false",
     blind: "became false (blind)",
+    sector: (name, range) => `${name} ${fixed(range, 3)} m`,
     nearest: (r) => `nearest ${fixed(r.min, 2)} m${Number.isFinite(r.bearing) ? ` at ${degrees(r.direction ?? r.bearing)}` : ""}`,
     neighbour: (n) => (n.robot ? `${fixed(n.distance, 2)} m from ${n.robot}, at ${degrees(n.bearing)}` : "no other robot"),
     pose: (r) => `${fixed(r.x, 2)}, ${fixed(r.y, 2)} m · ${degrees(r.yaw ?? 0)}${Number.isFinite(r.speed) ? ` · ${fixed(r.speed, 2)} m/s` : ""}${r.stall ? " · stalled" : ""}`,
     about: (n) => `source ${n.source}, sequence number ${n.seq}${n.skipped ? `, ${n.skipped} skipped before it` : ""}`,
   },
   drive: {
-    nobody: "The broker reports no driver.",
+    nobody: (robot) => `No program is driving ${robot}.`,
     /** @type {(driver: {name: string, command: string, tied?: boolean, limited_by?: string[], paused_by?: string[]}, deadline: string) => string} */
     driver: ({ name, command, tied, limited_by: rules, paused_by: pausedBy }, deadline) => `Driven by ${name || "an unnamed client"}: ${command} until ${[deadline, tied && "it disconnects"].filter(Boolean).join(" or ") || "replaced"}.${rules ? ` Reduced by ${rules.join(", ")}.` : ""}${pausedBy ? ` Paused by ${pausedBy.join(", ")}.` : ""}`,
     limits: (rules, replay) => [
