@@ -95,6 +95,17 @@ func (s *session) tellSilent(d *device) {
 	}
 }
 
+// scheduleSilence sets the timer for when a device would be overdue. That takes another device's
+// message after the deadline, so the timer allows a little longer.
+func (s *session) scheduleSilence(d *device, now time.Time) {
+	if d.silent || !d.rhythm.known() {
+		return
+	}
+	if at := d.heard.Add(d.rhythm.maxSilence() + quiet); at.After(now) {
+		s.due(at)
+	}
+}
+
 // revive opens devices again that have fallen silent.
 func (s *session) revive(now time.Time) error {
 	if s.stage.mayBePaused() {
@@ -123,6 +134,7 @@ func (s *session) revive(now time.Time) error {
 		case !closed.IsZero() && closed.Sub(d.heard) <= livelyWithin && now.Sub(d.heard) >= silentFor:
 			s.log.Info("device has fallen silent since another was closed; reopening it", "device", d.Addr.String())
 		default:
+			s.scheduleSilence(d, now)
 			continue
 		}
 		if d.revived = now; !s.mayReopen(d) {
