@@ -50,9 +50,9 @@ type session struct {
 
 	pong atomic.Pointer[roslive.RoundTrip] // of a ROS bridge, until takeClock takes it
 
-	decoded time.Time // when the newest message was
-	raw     []byte    // its body
-	holders int       // the number of robots whose holdsScan is set
+	decoded time.Time    // when the newest message was
+	raw     []byte       // its body
+	holders atomic.Int32 // the number of robots whose holdsScan is set
 
 	poseTime atomic.Int64 // µs, of the latest pose reported to the hub
 	pace     poses.Pace   // as reported to the hub
@@ -152,7 +152,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		Clock:  s.takeClock,
 		Logger: owner.log.With("player", server.Address),
 
-		StillHolding: func() bool { return s.holders > 0 },
+		StillHolding: func() bool { return s.holders.Load() > 0 },
 		OpenTimeout:  server.OpenTimeout,
 		AcceptWorld:  s.acceptWorld,
 	}
@@ -355,9 +355,9 @@ func (s *session) Message(h player.Header, payload any) {
 func (s *session) noteHolding(r *robot, holdsScan bool) {
 	switch {
 	case holdsScan && !r.holdsScan:
-		s.holders++
+		s.holders.Add(1)
 	case !holdsScan && r.holdsScan:
-		s.holders--
+		s.holders.Add(-1)
 	}
 	r.holdsScan = holdsScan
 }
