@@ -35,6 +35,16 @@ func (b build) compile(ctx context.Context) error {
 	return err
 }
 
+// copyProgram returns the path of a copy of the program.
+func (b build) copyProgram() (string, error) {
+	data, err := os.ReadFile(b.program)
+	if err != nil {
+		return "", err
+	}
+	path := b.program + "-copy"
+	return path, os.WriteFile(path, data, 0o700)
+}
+
 // compileNATS builds nats-server beside the program, where bench tasks looks for it.
 func (b build) compileNATS(ctx context.Context) error {
 	_, err := b.goCommand(ctx, "build", "-o", filepath.Join(filepath.Dir(b.program), "nats-server"), "github.com/nats-io/nats-server/v2")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"path/filepath"
 	"regexp"
 	"runtime"
 	"strconv"
@@ -86,16 +87,22 @@ func rules(ctx context.Context, p pair, t *table) error {
 // ruleCounts are the numbers of rules with which Stage's load runs.
 var ruleCounts = []int{0, 5}
 
-// stage drives both brokers from the tree's benchmark, because older ones lack this load.
+// stage drives both brokers from the tree's benchmark, because older ones lack this load. The tree's
+// broker is a copy, which shares no warm code pages with the benchmark.
 func stage(ctx context.Context, p pair, t *table) error {
-	all, err := p.tree.bench(ctx, nil, "push", "--only", "stage", "--against", p.ref.program)
+	copied, err := p.tree.copyProgram()
+	if err != nil {
+		return err
+	}
+	against := p.ref.program + string(filepath.ListSeparator) + copied
+	all, err := p.tree.bench(ctx, nil, "push", "--only", "stage", "--against", against)
 	for _, rules := range ruleCounts {
 		variant := fmt.Sprintf(", %d rules", rules)
 		for _, row := range []struct{ metric, unit string }{
 			{"CPU time per reading", ", µs"}, {"reads and writes per reading", ""}, {"wake-ups per step", ""}, {"last notification p50", ", µs"},
 		} {
 			name := "Stage's load" + variant + ": " + row.metric + row.unit
-			t.add(name, all.value(p.ref.program+variant, row.metric), all.value("callboard"+variant, row.metric))
+			t.add(name, all.value(p.ref.program+variant, row.metric), all.value(copied+variant, row.metric))
 		}
 	}
 	return err
