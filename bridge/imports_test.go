@@ -161,7 +161,7 @@ var siblings = map[string]map[string]string{
 		"callboard/internal/lockstep":   "callboard/internal/procgroup",
 		"callboard/relay":               "callboard/internal/taskbody",
 		"callboard/bench/twins":         "callboard/internal/procgroup",
-		"callboard/bench":               "callboard/bench/lan callboard/bench/network callboard/bench/twins callboard/internal/cores callboard/internal/tempdir",
+		"callboard/bench":               "callboard/bench/lan callboard/bench/network callboard/bench/twins callboard/internal/cores callboard/internal/stageload callboard/internal/tempdir",
 
 		"callboard/internal/sessionfile": "callboard/internal/filelock",
 		"callboard/internal/tempdir":     "callboard/internal/filelock",
