@@ -55,6 +55,9 @@ var limitCauses = map[string]limitCause{
 	"slow-near-robots": {change: enterZone, inputs: func(l *limitTrial) {
 		l.publish("r1", "position", func() map[string]any { return map[string]any{"x": 2.5, "y": 1, "yaw": 0} })
 	}},
+	"too-close": {inputs: func(l *limitTrial) {
+		l.publish("r0", "sonar", func() map[string]any { return map[string]any{"ranges": []float64{2.25 - l.twoIfCaused()}} })
+	}},
 	"low-battery": {inputs: func(l *limitTrial) {
 		l.publish("r0", "power", func() map[string]any { return map[string]any{"percent": 6 - l.twoIfCaused()} })
 	}},
