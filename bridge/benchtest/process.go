@@ -147,6 +147,10 @@ func (p *Process) Signal(s os.Signal) error { return p.cmd.Process.Signal(s) }
 // FreeAddress returns an address that nothing listens on, of a loopback host of its
 // own: no other test takes its port meanwhile.
 func FreeAddress() (string, error) {
+	if runtime.GOOS == "linux" { // elsewhere, Listen may take this lock itself
+		syscall.ForkLock.RLock() // a child that is forked now would keep the port until its exec
+		defer syscall.ForkLock.RUnlock()
+	}
 	l, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.%d:0", 1+rand.N(254), rand.N(256), 1+rand.N(254)))
 	if err != nil {
 		return "", err
