@@ -13,7 +13,7 @@ import (
 // probe is another broker's request for the clock of a robot's server.
 type probe struct {
 	arrivedAt time.Time
-	answer    func(clock float64)
+	answer    func(clock float64, isEcho bool)
 }
 
 // probes are those that wait for a round trip to one server. Its exported methods are for that
@@ -40,13 +40,13 @@ func (p *probes) HasProbes() bool {
 
 // AnswerProbes takes a round trip, in order with the readings. It says nothing about the link
 // after it was sent, so later probes wait for the next one.
-func (p *probes) AnswerProbes(sent time.Time, clock float64) {
+func (p *probes) AnswerProbes(sent time.Time, clock float64, isEcho bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.waiting = slices.DeleteFunc(p.waiting, func(one *probe) bool {
 		isCovered := !sent.Before(one.arrivedAt)
 		if isCovered {
-			one.answer(clock)
+			one.answer(clock, isEcho)
 		}
 		return isCovered
 	})
@@ -60,7 +60,7 @@ func (p *probes) addProbe(one *probe) {
 	}
 	p.mu.Unlock()
 	if ask == nil { // the session reports no round trips, so no delay may be excused
-		one.answer(math.NaN())
+		one.answer(math.NaN(), false)
 		return
 	}
 	ask()
@@ -73,11 +73,11 @@ func (p *probes) removeProbe(one *probe) {
 }
 
 // forwardProbe implements server.Config.Probe.
-func (p *port) forwardProbe(opened []server.Driver, answer func(clock float64)) (cancel func()) {
+func (p *port) forwardProbe(opened []server.Driver, answer func(clock float64, isEcho bool)) (cancel func()) {
 	remotes := p.remotesOf(opened)
 	switch {
 	case len(remotes) == 0:
-		answer(p.now())
+		answer(p.now(), true)
 	case len(remotes) > 1:
 		answer = p.afterAll(len(remotes), answer)
 	}
@@ -107,18 +107,18 @@ func (p *port) remotesOf(opened []server.Driver) map[*remote]bool {
 }
 
 // afterAll joins the answers of several servers. They share no clock, so the port's stands in.
-func (p *port) afterAll(servers int, answer func(clock float64)) func(clock float64) {
+func (p *port) afterAll(servers int, answer func(clock float64, isEcho bool)) func(clock float64, isEcho bool) {
 	var answered atomic.Int64
 	var lacksClock atomic.Bool
-	return func(clock float64) {
+	return func(clock float64, _ bool) {
 		if math.IsNaN(clock) {
 			lacksClock.Store(true)
 		}
 		isLast := answered.Add(1) == int64(servers)
 		if isLast && lacksClock.Load() {
-			answer(math.NaN())
+			answer(math.NaN(), false)
 		} else if isLast {
-			answer(p.now())
+			answer(p.now(), true)
 		}
 	}
 }

@@ -18,9 +18,6 @@ const (
 	odometryEach = 500 * time.Millisecond // how often the frames of compared robots are checked
 )
 
-// replayDriver is the driver of the devices that Player or Callboard replays.
-const replayDriver = "readlog"
-
 // meetDeadlines makes the rules blind whose inputs expire, until ctx ends. It does no work for
 // clients, and never waits for any.
 func (r *Robots) meetDeadlines(ctx context.Context) {
@@ -194,6 +191,9 @@ func (s *session) takeRoundTrip(asked time.Time, serverClock float64) {
 	s.answerProbes(asked, serverClock)
 	sent := s.owner.config.Clock.SecondsAt(asked)
 	for _, r := range s.robots {
+		for _, v := range r.views() {
+			v.Inputs().Echoing = s.client.IsEchoing()
+		}
 		r.core.RoundTrip(sent, serverClock)
 		if r.delayed {
 			r.matching.Inputs().Advance(s.now())
@@ -208,7 +208,7 @@ func (s *session) arrival() float64 { return s.owner.config.Clock.SecondsAt(s.de
 
 // serverKind says whether the time of a robot with some devices can stand still.
 func (s *session) serverKind(devices []*player.Device) input.Server {
-	isVirtual := func(d *player.Device) bool { return d.Simulated() || d.Driver == replayDriver }
+	isVirtual := func(d *player.Device) bool { return d.Simulated() || d.Driver == player.ReplayDriver }
 	base := player.Base(devices)
 	switch {
 	case s.client == nil:

@@ -7,7 +7,7 @@ import "time"
 type probeRelay interface {
 	AttachProbes(ask func())
 	HasProbes() bool
-	AnswerProbes(sent time.Time, clock float64)
+	AnswerProbes(sent time.Time, clock float64, isEcho bool)
 }
 
 func (s *session) isProbed() bool {
@@ -26,6 +26,6 @@ func (s *session) askClock() {
 
 func (s *session) answerProbes(sent time.Time, clock float64) {
 	if relay, ok := s.server.Relay.(probeRelay); ok {
-		relay.AnswerProbes(sent, clock)
+		relay.AnswerProbes(sent, clock, s.client.IsEchoing())
 	}
 }

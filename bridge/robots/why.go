@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/internal/explain"
 	"callboard/bridge/internal/pilot"
 	"callboard/bridge/why"
+	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
@@ -70,7 +71,7 @@ func (e *explanation) answer(q why.Question) (why.Answer, error) {
 func (r *robot) facts(listed Robot) explain.Facts {
 	facts := explain.Facts{Robot: r.name, WorldPaused: listed.Paused}
 	facts.IsReplayed = slices.ContainsFunc(listed.Devices, func(d Device) bool {
-		return d.Interface == "position2d" && d.Driver == replayDriver
+		return d.Interface == "position2d" && d.Driver == player.ReplayDriver
 	})
 	if listed.State != protocol.RobotUp {
 		facts.Absence = cmp.Or(strings.TrimPrefix(listed.Error, "client: "), "it is not connected")

@@ -30,6 +30,10 @@ func (c *Client) SetupRoundTrip() time.Duration {
 	return s.setupRoundTrip
 }
 
+// IsEchoing reports whether the latest answer for Config.Clock may only repeat the stamp of a
+// gateway's last message.
+func (c *Client) IsEchoing() bool { return c.isEchoing.Load() }
+
 // sendsProbes reports whether round trips must reach the robot, and the server may be a gateway.
 func (s *session) sendsProbes() bool {
 	return s.cfg.Clock != nil && strings.HasSuffix(s.version, ours)
@@ -73,6 +77,7 @@ func (s *session) takeClock(a answer) error {
 	if a.err != nil {
 		return nil
 	}
+	s.client.isEchoing.Store(s.sendsProbes() && a.header.Type == player.Nack)
 	clock := a.header.Timestamp
 	if !(clock > 0) && !s.canPause() { // this server leaves the time out
 		clock = s.lastRead.Sub(s.upAt).Seconds() - unstampedOrigin

@@ -2,9 +2,15 @@ package input
 
 import "slices"
 
-// isStraggler reports whether a real robot's stream is late while another input is on time.
+// isStraggler reports whether a real robot's stream is later than any reply can excuse.
 func (r *Record) isStraggler(in *Input, newest front) bool {
-	return r.Server == RealServer && !in.Sparse && in.IsStream() && in.delay-newest.input.delay > MinTimeout
+	switch {
+	case r.Server != RealServer || !in.IsStream():
+		return false
+	case r.Echoing:
+		return in.delay > MinTimeout
+	}
+	return !in.Sparse && in.delay-newest.input.delay > MinTimeout
 }
 
 func (r *Record) hasStraggler(newest front) bool {
@@ -16,6 +22,6 @@ func (r *Record) hasStraggler(newest front) bool {
 // clock is ahead by its delay looks the same. A gateway's echo cannot rule that out for any.
 func (r *Record) compareStragglers(newest front, isEcho bool) {
 	for _, in := range r.inputs {
-		in.isLateWithServer = (in.hasServerTime || isEcho) && r.isStraggler(in, newest)
+		in.isLateWithServer = (in.hasServerTime || isEcho || r.Echoing) && r.isStraggler(in, newest)
 	}
 }

@@ -15,8 +15,11 @@ func (c *conn) probe(h player.Header) {
 	for _, sub := range c.subs {
 		opened = append(opened, sub.dev.driver)
 	}
-	c.cancelProbe = forward(opened, func(clock float64) {
+	c.cancelProbe = forward(opened, func(clock float64, isEcho bool) {
 		h.Type = player.Ack
+		if isEcho {
+			h.Type = player.Nack
+		}
 		h.Timestamp = clock
 		c.queueReply(bodyMessage(h, nil))
 	})

@@ -38,7 +38,7 @@ type Config struct {
 	Clock func() float64
 	// Probe forwards a broker's probe to a relay's own server; see DESIGN.md. It gets the driver of each
 	// device that the broker has open, and must not block. Default: Clock answers at once.
-	Probe func(opened []Driver, answer func(clock float64)) (cancel func())
+	Probe func(opened []Driver, answer func(clock float64, isEcho bool)) (cancel func())
 	// Version stands behind "Player v." in the banner, at most 21 bytes.
 	// Default "3.1.1-callboard", or "3.0.2-callboard" with those Layouts.
 	Version string

@@ -271,6 +271,10 @@ func (b *broker) read() {
 func (b *broker) takeClock(m message) {
 	b.asking = false
 	for _, r := range b.robots {
+		r.clients.Inputs().Echoing = b.world.clocks.hasGateway
+		if rules := r.core.OwnView(); rules != nil {
+			rules.Inputs().Echoing = b.world.clocks.hasGateway
+		}
 		r.core.RoundTrip(m.askedAt, m.clock)
 		if r.ownView {
 			r.clients.Inputs().Advance(epoch + b.world.now)

@@ -10,7 +10,8 @@ import (
 // clocks says where a schedule's stamps come from. In the zero value, all are the server's.
 type clocks struct {
 	scanner, base deviceClock // the scanner is the front one
-	// hasGateway puts a gateway before the server. It answers with the stamp of its last message.
+	// hasGateway puts a gateway before the server that answers with the stamp of its last message.
+	// One that passes on the server's clock is the same as none.
 	hasGateway bool
 }
 

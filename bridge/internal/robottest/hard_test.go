@@ -82,7 +82,17 @@ var hardSchedules = map[string]schedule{
 	"a pause ends on a link that began very slow":   {simulated: true, faults: []fault{during(disconnect, 11.5, 11.55), throttled(10, 21, 0.7), during(pause, 8, 16)}},
 	"a fast simulator's backlog":                    {simulated: true, pace: 2, faults: []fault{throttled(13.26, 21.13, 0.8)}},
 	"a fast simulator's late scanner":               {simulated: true, pace: 2, scanners: 2, faults: []fault{lag(6.68, 4), during(disconnect, 10.72, 11.02)}},
+	"a robot falls behind before a gateway":         {clocks: echoing, faults: []fault{lag(5, 4), {kind: lagOdometry, from: 5, to: 19, size: 4}}},
+	"a clock freezes behind a gateway":              {clocks: echoing, scanners: 2, faults: []fault{lag(8.12, 4), during(freezeClock, 14, 21.51), at(stepClock, 12, -0.9998), during(slowClients, 13.08, 15.22)}},
+	"a late scanner passes silent odometry":         {clocks: echoing, simulated: true, faults: []fault{lag(5, 4), during(dropOdometry, 9, 18)}},
+	"a gateway echoes a frozen scan":                {clocks: echoing, simulated: true, faults: []fault{during(freezeScans, 15.13, 22), during(dropOdometry, 15.12, 20.55)}},
+	"a gateway echoes a world's last pose":          {clocks: echoing, simulated: true, faults: []fault{during(newWorld, 7.64, 7.69), during(dropScans, 7.6, 14.61), during(dropOdometry, 9.28, 16.55)}},
+	"a scanner freezes after another clock's step":  {clocks: clocks{scanner: deviceClock{isOwn: true, ahead: -0.7}}, faults: []fault{at(stepClock, 7.71, 3), during(freezeScans, 8.41, 13.5), throttled(11.2, 13.84, 0.8)}},
+	"a frozen scan hides a step back":               {clocks: clocks{base: deviceClock{isOwn: true, ahead: -2}}, faults: []fault{during(freezeScans, 12.35, 19.41), at(stepClock, 13.38, -0.8998)}},
+	"a stall precedes a pause's last step":          {simulated: true, faults: []fault{during(pause, 12.14, 14.935), during(stall, 14.98, 16.78)}},
 }
+
+var echoing = clocks{hasGateway: true}
 
 func at(k faultKind, time, size float64) fault {
 	return fault{kind: k, from: time, to: time, size: size}

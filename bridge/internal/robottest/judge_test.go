@@ -195,17 +195,27 @@ func (w *world) checkWork(robot int) {
 	w.checkPause(robot)
 }
 
-// hasNoEvidence reports whether the clock has stepped while a robot's scanner was late, or
-// only one of two clocks has frozen. Only then may a healthy robot need a remedy.
+// hasNoEvidence reports whether a late scanner could have sent the same messages and replies. Only
+// then may a healthy robot need a remedy.
 func (w *world) hasNoEvidence(robot int) bool {
 	hasTwoClocks := w.clocks.scanner.isOwn || w.clocks.base.isOwn
-	if hasTwoClocks && w.draws(freezeClock) {
+	if (hasTwoClocks || w.clocks.hasGateway) && w.draws(freezeClock) {
 		return true
 	}
-	return slices.ContainsFunc(w.faults, func(lag fault) bool {
-		stepsDuring := func(f fault) bool { return f.kind == stepClock && f.overlaps(lag) }
-		return lag.kind == lagScans && lag.robot == robot && slices.ContainsFunc(w.faults, stepsDuring)
+	return slices.ContainsFunc(w.faults, func(f fault) bool {
+		return f.kind == stepClock && (w.has(lagScans, robot, f.from) || w.hidesStepBack(robot, f))
 	})
+}
+
+// hidesStepBack reports whether no device of the scanner's clock sends a new stamp until that clock has made up for a step back.
+func (w *world) hidesStepBack(robot int, back fault) bool {
+	for now := back.from + period; now < back.from-back.size-2*period; now += period {
+		hidesScans := w.has(dropScans, robot, now) || w.has(freezeScans, robot, now)
+		if !hidesScans || w.scanners > 1 || !w.clocks.base.isOwn {
+			return false
+		}
+	}
+	return back.size < -input.MinTimeout
 }
 
 func (w *world) isListedAsPaused(robot int) bool {

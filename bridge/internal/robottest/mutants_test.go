@@ -55,6 +55,10 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a silent scanner does not time a restarted simulation", In: "Record.precedesRestart", From: "r.Server == SimulatedServer", To: "false"},
 		{Rule: "a silence hides no step", In: "Record.mayHide", From: "return wasSilent", To: "return false && wasSilent"},
 		{Rule: "a clock that froze alone has a remedy", In: "Record.RoundTrip", From: "r.compareStragglers(newest, upToDate)", To: ""},
+		{Rule: "an echo excuses no real robot", In: "Record.showsLostTime", From: "return false", To: "return true"},
+		{Rule: "a late scanner stays in doubt", In: "Record.showsLostTime", From: "<= r.doubtedAt", To: "<= r.doubtedAt && r.doubtsEchoes()"},
+		{Rule: "an echo of a frozen scan is no pause", In: "Record.doubtsEchoes", From: "|| isFrozen", To: "|| isFrozen && false"},
+		{Rule: "a step that a scanner outlasts is not its own", In: "Record.followSteps", From: "&& wasUnseen", To: "&& (true || wasUnseen)"},
 		{Rule: "a reconnect excuses no backlog in the server", In: "Record.front", From: "case in.inherited:", To: "case false:"},
 	},
 	"../holds": {

@@ -12,6 +12,9 @@ import (
 // usualCount is the number of schedules of each kind in an ordinary test run.
 const usualCount = 60
 
+// mostFailures ends the schedules of one kind.
+const mostFailures = 30
+
 func number(t *testing.T, variable string, fallback uint64) uint64 {
 	t.Helper()
 	n, err := strconv.ParseUint(cmp.Or(os.Getenv(variable), strconv.FormatUint(fallback, 10)), 10, 64)
@@ -30,7 +33,7 @@ func TestSchedules(t *testing.T) {
 			t.Parallel()
 			reached := map[string]int{}
 			failures := 0
-			for seed := first; seed < first+count && failures < 3; seed++ {
+			for seed := first; seed < first+count && failures < mostFailures; seed++ {
 				s := draw(k, seed)
 				marks, err := run(s, nil)
 				if err != nil {

@@ -66,6 +66,8 @@ type server struct {
 	lastStamp   float64 // of the latest message
 	readings    int     // rounds so far
 	alone       float64 // s without an active broker
+	isStill     bool    // it has made no step since a pause began
+	stillUntil  float64 // the last time at which that was so; 0: never
 }
 
 func newServer(s *schedule, random *rand.Rand) *server {
@@ -136,7 +138,12 @@ func (v *server) advance(now float64, commanded bool) {
 			b.velocity = 0
 		}
 	}
-	if v.has(pause, -1, now) {
+	isPaused := v.has(pause, -1, now)
+	if isPaused || v.isStill {
+		v.isStill = true
+		v.stillUntil = now
+	}
+	if isPaused {
 		return
 	}
 	v.elapsed += step * v.pace
@@ -154,6 +161,7 @@ func (v *server) advance(now float64, commanded bool) {
 		return
 	}
 	v.readings++
+	v.isStill = false
 	for i := range v.bodies {
 		v.sense(i, now)
 	}

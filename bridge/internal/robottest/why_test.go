@@ -66,7 +66,7 @@ func (w *world) isTrue(robot int, reason why.Reason) bool {
 		return hasHappened(press)
 	case why.PausedWorld:
 		newsAge := min(1.5, 0.5+2*w.active.link.usualLag) // a link that is slow from its start delays all replies
-		return w.pausedBetween(w.now-newsAge, w.now) > 0 || w.has(pause, -1, w.now)
+		return w.server.stillUntil > max(0, w.now-newsAge)
 	case why.EarlierLimit, why.NoCommand, why.Ended:
 		return w.controllers[robot].sentAt <= j.disturbedAt // a later command would have moved it
 	case why.Starting, why.Unknown:
