@@ -207,15 +207,28 @@ func (w *world) hasNoEvidence(robot int) bool {
 	})
 }
 
-// hidesStepBack reports whether no device of the scanner's clock sends a new stamp until that clock has made up for a step back.
+// hidesStepBack reports whether a step back falls into a gap of the readings that is as long, so that no stamp
+// goes back. A reply still shows the step, unless it is an echo, or the base's clock contradicts it.
 func (w *world) hidesStepBack(robot int, back fault) bool {
-	for now := back.from + period; now < back.from-back.size-2*period; now += period {
-		hidesScans := w.has(dropScans, robot, now) || w.has(freezeScans, robot, now)
-		if !hidesScans || w.scanners > 1 || !w.clocks.base.isOwn {
-			return false
-		}
+	if back.size >= -input.MinTimeout || !w.clocks.hasGateway && !w.clocks.base.isOwn {
+		return false
 	}
-	return back.size < -input.MinTimeout
+	from := back.from - period
+	for w.hidesServerClock(robot, from) {
+		from -= step
+	}
+	to := back.from + period
+	for w.hidesServerClock(robot, to) {
+		to += step
+	}
+	return to-from >= -back.size-2*period
+}
+
+// hidesServerClock reports whether no device with the server's clock delivers a new stamp at a time.
+func (w *world) hidesServerClock(robot int, now float64) bool {
+	hidesScans := w.scanners == 1 && (w.has(dropScans, robot, now) || w.has(freezeScans, robot, now))
+	hidesOdometry := w.clocks.base.isOwn || w.has(dropOdometry, robot, now)
+	return hidesScans && hidesOdometry || w.has(disconnect, -1, now)
 }
 
 func (w *world) isListedAsPaused(robot int) bool {
