@@ -20,6 +20,7 @@ type rig struct {
 	*Robot
 	now      float64
 	latches  int
+	isBlind  bool // by its events
 	limits   []Limit
 	onClient func()
 	matcher  *subscribe.Matcher // of the rules
@@ -75,6 +76,9 @@ func (r *rig) take(ready *Ready) {
 		if event.Kind == Latched {
 			r.latches++
 		}
+		if event.Kind == Blinded || event.Kind == Sighted {
+			r.isBlind = event.Kind == Blinded
+		}
 	}
 }
 
@@ -105,6 +109,25 @@ func TestStandbyLatchesRiseDuringOutage(t *testing.T) {
 				t.Errorf("%d latches after the takeover", r.latches)
 			}
 		})
+	}
+}
+
+func TestBlindnessEndsWhileRuleToggles(t *testing.T) {
+	r := newRig(t, false, latchOnStall)
+	r.report(0)
+	for range 20 {
+		r.now += 0.1
+		r.Advance(r.now)
+	}
+	for i := range uint8(20) {
+		if i < 9 && !r.isBlind {
+			t.Fatalf("not reported as blind after %d readings", i)
+		}
+		r.report(i % 2)
+		r.Advance(r.now)
+	}
+	if r.isBlind {
+		t.Error("still reported as blind after 2 s of readings")
 	}
 }
 

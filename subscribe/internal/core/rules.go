@@ -41,6 +41,7 @@ type record struct {
 	heldSince        float64 // s, while State holds
 	isInherited      bool    // State holds only because it did at an earlier broker
 	roseAt           float64 // s; of a latching rule
+	sightChangedAt   float64 // s, when it last became blind or ceased to be
 	reportedLack     condition.Lack
 	reportedExceeded bool
 
@@ -65,6 +66,7 @@ func (s *ruleSet) adopt(rules []judge.Rule, monitor *judge.Monitor, now float64)
 		state, selected := monitor.State(i)
 		if state != r.State || r.History == nil {
 			r.Since = now
+			r.sightChangedAt = now
 		}
 		r.Rule = i
 		r.identity = ""
@@ -117,6 +119,9 @@ func (s *ruleSet) enter(i int, state judge.State, at float64) {
 	r := &s.records[i]
 	if nameOf(state) != r.Name {
 		r.Since = at
+	}
+	if state.Blind() != r.State.Blind() {
+		r.sightChangedAt = at
 	}
 	r.setState(state)
 	if r.firstSighted == nil && !state.Blind() {
@@ -229,7 +234,7 @@ func (s *ruleSet) reviewBlindness(now float64) {
 		r := &s.records[i]
 		lack := r.State.Lack
 		isNews := lack != r.reportedLack && lack.Cause != condition.Away && lack.Cause != condition.Filling
-		if isNews && now-r.Since >= blindFor {
+		if isNews && now-r.sightChangedAt >= blindFor {
 			r.reportedLack = lack
 			kind := Sighted
 			if r.State.Blind() {
