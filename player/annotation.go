@@ -107,9 +107,6 @@ var converters = []string{
 // Converts reports whether a driver republishes the ranges of another device.
 func Converts(driver string) bool { return slices.Contains(converters, driver) }
 
-// ReplayDriver is the driver name of the devices that Player or Callboard replays.
-const ReplayDriver = "readlog"
-
 // Simulated reports whether the device's readings come from a simulator. For a
 // converter, see Resolved.
 func (d *Device) Simulated() bool {

@@ -18,6 +18,9 @@ const (
 	odometryEach = 500 * time.Millisecond // how often the frames of compared robots are checked
 )
 
+// replayDriver is the driver of the devices that Player or Callboard replays.
+const replayDriver = "readlog"
+
 // meetDeadlines makes the rules blind whose inputs expire, until ctx ends. It does no work for
 // clients, and never waits for any.
 func (r *Robots) meetDeadlines(ctx context.Context) {
@@ -208,7 +211,7 @@ func (s *session) arrival() float64 { return s.owner.config.Clock.SecondsAt(s.de
 
 // serverKind says whether the time of a robot with some devices can stand still.
 func (s *session) serverKind(devices []*player.Device) input.Server {
-	isVirtual := func(d *player.Device) bool { return d.Simulated() || d.Driver == player.ReplayDriver }
+	isVirtual := func(d *player.Device) bool { return d.Simulated() || d.Driver == replayDriver }
 	base := player.Base(devices)
 	switch {
 	case s.client == nil:

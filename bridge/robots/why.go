@@ -12,7 +12,6 @@ import (
 	"callboard/bridge/internal/explain"
 	"callboard/bridge/internal/pilot"
 	"callboard/bridge/why"
-	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
@@ -71,7 +70,7 @@ func (e *explanation) answer(q why.Question) (why.Answer, error) {
 func (r *robot) facts(listed Robot) explain.Facts {
 	facts := explain.Facts{Robot: r.name, WorldPaused: listed.Paused}
 	facts.IsReplayed = slices.ContainsFunc(listed.Devices, func(d Device) bool {
-		return d.Interface == "position2d" && d.Driver == player.ReplayDriver
+		return d.Interface == "position2d" && d.Driver == replayDriver
 	})
 	if listed.State != protocol.RobotUp {
 		facts.Absence = cmp.Or(strings.TrimPrefix(listed.Error, "client: "), "it is not connected")

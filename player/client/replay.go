@@ -11,6 +11,9 @@ import (
 	"callboard/player/internal/checkpoint"
 )
 
+// replayDriver is the driver name of a replay's devices.
+const replayDriver = "readlog"
+
 // ReplayPaused reports whether the server is our replay, and waits for a command to play.
 // It needs Config.Room.
 func (c *Client) ReplayPaused() bool {
@@ -55,7 +58,7 @@ func (s *session) askWorld(listed []player.Addr, take func(world string) error) 
 			return a.err
 		}
 		var info iface.DeviceDriverinfo
-		if a.failed() != nil || iface.Decode(a.body, &info) != nil || iface.GoString(info.DriverName) != player.ReplayDriver {
+		if a.failed() != nil || iface.Decode(a.body, &info) != nil || iface.GoString(info.DriverName) != replayDriver {
 			return take("")
 		}
 		request := &iface.StrpropReq{Key: iface.CString(checkpoint.WorldProperty)}

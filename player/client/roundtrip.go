@@ -2,6 +2,7 @@ package client
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,6 +38,13 @@ func (c *Client) IsEchoing() bool { return c.isEchoing.Load() }
 // sendsProbes reports whether round trips must reach the robot, and the server may be a gateway.
 func (s *session) sendsProbes() bool {
 	return s.cfg.Clock != nil && strings.HasSuffix(s.version, ours)
+}
+
+// isGateway tells a broker's gateway by its blackboard. The simulator and replay of 0.6 refuse probes too, but with their true clock.
+func (s *session) isGateway() bool {
+	hasBlackboard := slices.ContainsFunc(s.listed, func(a player.Addr) bool { return a.Interf == player.InterfaceBlackboard })
+	mayBeCutOff := len(s.listed) >= player.MaxDevices
+	return s.sendsProbes() && (hasBlackboard || mayBeCutOff)
 }
 
 // askFirstProbe delays the setup until the robot has answered. Stamps cannot show a backlog that
@@ -77,7 +85,7 @@ func (s *session) takeClock(a answer) error {
 	if a.err != nil {
 		return nil
 	}
-	s.client.isEchoing.Store(s.sendsProbes() && a.header.Type == player.Nack)
+	s.client.isEchoing.Store(a.header.Type == player.Nack && s.isGateway())
 	clock := a.header.Timestamp
 	if !(clock > 0) && !s.canPause() { // this server leaves the time out
 		clock = s.lastRead.Sub(s.upAt).Seconds() - unstampedOrigin

@@ -73,7 +73,7 @@ func (r *Record) dateReading(in *Input) {
 	mayNeedWarning := r.Server == RealServer && !in.Published && (in.lagCount <= leastSteadyGaps || in.leastBehind > MinTimeout)
 	switch {
 	case in.isMeasured:
-	case r.replied && r.datesByReplies(in):
+	case r.replied && !r.Echoing && r.datesByReplies(in):
 		in.measureDistance(r.serverClock+r.now.arrival-r.repliedAt, true)
 		in.isMeasured = true
 	case in.hasServerClock(), mayNeedWarning: // its first readings may precede those of the others
@@ -83,8 +83,10 @@ func (r *Record) dateReading(in *Input) {
 
 // dateByReply takes a reply that has just arrived.
 func (r *Record) dateByReply(sent, serverClock float64) {
-	// A gateway answers with the stamp of its last message, which may be the late one.
-	if serverClock <= 0 || slices.ContainsFunc(r.inputs, func(in *Input) bool { return in.stamp == serverClock }) {
+	// An echo may be the stamp of the late device, or of another server.
+	if r.Echoing {
+		serverClock = r.newestStamp()
+	} else if serverClock <= 0 || slices.ContainsFunc(r.inputs, func(in *Input) bool { return in.stamp == serverClock }) {
 		serverClock = max(serverClock, r.newestStamp())
 	}
 	hasBacklog := r.Server == RealServer && r.measured && r.now.arrival-sent > r.quickest+MinTimeout

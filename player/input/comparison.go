@@ -96,7 +96,7 @@ func (r *Record) compareWithBaseline(in *Input, known *baseline) {
 
 // compareWithServer takes the stamp of a reply. A gateway's is only that of its last message.
 func (r *Record) compareWithServer(serverClock float64) {
-	isEcho := slices.ContainsFunc(r.inputs, func(in *Input) bool { return in.stamp == serverClock })
+	isEcho := r.Echoing || slices.ContainsFunc(r.inputs, func(in *Input) bool { return in.stamp == serverClock })
 	for _, in := range r.inputs {
 		in.hasServerTime = !isEcho && !r.MayRunAtAnyRate && math.Abs(serverClock-in.stamp) <= minStepForward
 	}

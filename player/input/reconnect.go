@@ -73,7 +73,7 @@ func (r *Record) forgetSimulation() {
 // LateSinceRestart reports whether the input has been late ever since a restart, a reconnect or a step of the clock.
 // Its driver may have restarted on another clock, which looks the same.
 func (in *Input) LateSinceRestart() bool {
-	if in.isLateWithServer && in.delay > MinTimeout {
+	if in.isLateWithServer && in.delay > MinTimeout/2 {
 		return true
 	}
 	// A topic has no delay until its stamps have passed those from before the step.

@@ -33,7 +33,7 @@ type link struct {
 	standing      bool    // the clocks were the same in the last two replies
 	standingSince float64 // arrival time of the first such reply
 	stoodAt       float64 // arrival time of the latest
-	doubtedAt     float64 // arrival time of the latest echo that found a witness out of step
+	doubtedAt     float64 // arrival time of the latest echo that found a main sensor out of sync
 }
 
 // MeasureLink takes the duration of a round trip. RoundTrip does that too, so only those that set

@@ -196,7 +196,8 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 		}
 		isCertain := in.wentBack && shown == 0 && step.seconds > 0
 		lagBeforeStep := in.usualLag + sum - step.seconds
-		wasUnseen := in.running.advanced-in.delay < step.at+minStepForward
+		latency := max(0, lagBeforeStep-step.fromLag) // or a difference of the clocks
+		wasUnseen := in.running.advanced-in.delay-latency < step.at+minStepForward
 		isAssumed := sum < shownSeconds && wasUnseen && step.leftBehind(lagBeforeStep) && r.mayHide(in, grown-sum, now)
 		if isCertain || isAssumed || math.Abs(grown-sum) < math.Abs(grown-shownSeconds) {
 			shown = i + 1

@@ -8,7 +8,7 @@ func (r *Record) isStraggler(in *Input, newest front) bool {
 	case r.Server != RealServer || !in.IsStream():
 		return false
 	case r.Echoing:
-		return in.delay > MinTimeout
+		return in.delay > MinTimeout/2 // a rule may have a shorter timeout
 	}
 	return !in.Sparse && in.delay-newest.input.delay > MinTimeout
 }

@@ -7,6 +7,8 @@ import (
 	"callboard/player/iface"
 )
 
+const replayDriver = "readlog"
+
 // Reckoner preserves a robot's pose when its odometry is zeroed.
 type Reckoner interface {
 	// IsInUse reports whether it wants the readings of the robot's base.
@@ -50,7 +52,7 @@ func (r *robot) findBase() *device {
 
 func (a *Annotator) restsOnOdometry(d *device) bool {
 	source := d.reported.Source
-	isReal := !a.simulated && !d.Annotation.Replayed && d.Driver != player.ReplayDriver
+	isReal := !a.simulated && !d.Annotation.Replayed && d.Driver != replayDriver
 	isCarriedByServer := d.Annotation.Carried && d.Annotation.Source == source // that is another broker's gateway
 	return isReal && !isCarriedByServer && source != player.SourceLocalize && source != player.SourceSimulation
 }

@@ -1,6 +1,7 @@
 package faulttest
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"strings"
@@ -37,13 +38,29 @@ func (p laggingPublisher) Publish(a player.Addr, subtype uint8, stamp float64, p
 	p.Publisher.Publish(a, subtype, stamp, payload)
 }
 
-// behindOldGateway serves a robot as a gateway of 0.6 does, and returns the table that reads it.
+// blackboard is the device that a gateway adds.
+type blackboard struct{ server.Driver }
+
+func (blackboard) Devices() []server.DeviceInfo {
+	return []server.DeviceInfo{{Interf: player.InterfaceBlackboard}}
+}
+
+func (blackboard) Run(ctx context.Context) error {
+	<-ctx.Done()
+	return nil
+}
+
 func (s *site) behindOldGateway(robot *laggingRobot) string {
+	return s.onOldServer(robot, blackboard{&rig.Robot{}})
+}
+
+// onOldServer refuses probes as a server of 0.6 does, and returns the table that reads it.
+func (s *site) onOldServer(robot *laggingRobot, others ...server.Driver) string {
 	echo := func(_ []server.Driver, answer func(float64, bool)) func() {
 		answer(math.Float64frombits(robot.lastStamp.Load()), true)
 		return nil
 	}
-	return s.PlayerWith(server.Config{Drivers: []server.Driver{robot}, Probe: echo}).Table("r0")
+	return s.PlayerWith(server.Config{Drivers: append(others, robot), Probe: echo}).Table("r0")
 }
 
 // behindSharedPort serves a robot on one gateway port with another server's robots, and returns the table that reads it and one of those.
@@ -99,9 +116,9 @@ func TestEchoExcusesSimulatorWhoseDevicesAgree(t *testing.T) {
 		robot.lacksOdometry.Store(false)
 		s.wantDriving(&robot.Robot)
 	})
-	simulateSite(t, "replay whose odometry ends", func(s *site) {
-		robot := &laggingRobot{Robot: rig.Robot{Lasers: 1, Driver: player.ReplayDriver}}
-		s.start(s.behindOldGateway(robot) + limitWhen(nearWall))
+	simulateSite(t, "without a gateway", func(s *site) {
+		robot := &laggingRobot{Robot: rig.Robot{Lasers: 1, Driver: "stage"}}
+		s.start(s.onOldServer(robot) + limitWhen(nearWall))
 		robot.lacksOdometry.Store(true)
 		growTo(&robot.delay, 2*time.Second)
 		s.wantAlwaysClear()

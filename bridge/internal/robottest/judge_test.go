@@ -199,12 +199,32 @@ func (w *world) checkWork(robot int) {
 // then may a healthy robot need a remedy.
 func (w *world) hasNoEvidence(robot int) bool {
 	hasTwoClocks := w.clocks.scanner.isOwn || w.clocks.base.isOwn
-	if (hasTwoClocks || w.clocks.hasGateway) && w.draws(freezeClock) {
-		return true
-	}
 	return slices.ContainsFunc(w.faults, func(f fault) bool {
-		return f.kind == stepClock && (w.has(lagScans, robot, f.from) || w.hidesStepBack(robot, f))
+		switch {
+		case w.now < f.from:
+			return false
+		case f.kind == freezeClock:
+			return hasTwoClocks || w.clocks.hasGateway
+		case f.kind == stepClock:
+			return w.has(lagScans, robot, f.from) || w.hidesStepBack(robot, f) || w.mayHideStepForward(robot, f)
+		}
+		return false
 	})
+}
+
+// mayHideStepForward reports whether a scanner with its own clock stops before its stamps reach a step
+// forward, and for as long as that. One with the server's clock that returns late sends the same stamps.
+func (w *world) mayHideStepForward(robot int, forward fault) bool {
+	own := w.clocks.scanner
+	if !own.isOwn || math.Abs(own.ahead) >= forward.size/2 {
+		return false
+	}
+	reached := forward.from + max(0, -own.ahead)
+	return w.hidesScans(robot, reached+period) && w.hidesScans(robot, reached+forward.size)
+}
+
+func (w *world) hidesScans(robot int, now float64) bool {
+	return w.has(dropScans, robot, now) || w.has(freezeScans, robot, now)
 }
 
 // hidesStepBack reports whether a step back falls into a gap of the readings that is as long, so that no stamp
@@ -213,11 +233,11 @@ func (w *world) hidesStepBack(robot int, back fault) bool {
 	if back.size >= -input.MinTimeout || !w.clocks.hasGateway && !w.clocks.base.isOwn {
 		return false
 	}
-	from := back.from - period
+	from := back.from
 	for w.hidesServerClock(robot, from) {
 		from -= step
 	}
-	to := back.from + period
+	to := back.from
 	for w.hidesServerClock(robot, to) {
 		to += step
 	}
@@ -226,7 +246,7 @@ func (w *world) hidesStepBack(robot int, back fault) bool {
 
 // hidesServerClock reports whether no device with the server's clock delivers a new stamp at a time.
 func (w *world) hidesServerClock(robot int, now float64) bool {
-	hidesScans := w.scanners == 1 && (w.has(dropScans, robot, now) || w.has(freezeScans, robot, now))
+	hidesScans := w.scanners == 1 && w.hidesScans(robot, now)
 	hidesOdometry := w.clocks.base.isOwn || w.has(dropOdometry, robot, now)
 	return hidesScans && hidesOdometry || w.has(disconnect, -1, now)
 }
