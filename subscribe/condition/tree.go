@@ -7,7 +7,10 @@ import (
 )
 
 // childSlots returns the places of a node's children. The name of a called function is none.
-func childSlots(n node) (slots []*node) {
+// It is inlined, so the places of a few children need no allocation.
+func childSlots(n node) []*node { return appendChildSlots(make([]*node, 0, 4), n) }
+
+func appendChildSlots(slots []*node, n node) []*node {
 	each := func(list []node) {
 		for i := range list {
 			slots = append(slots, &list[i])
@@ -15,21 +18,21 @@ func childSlots(n node) (slots []*node) {
 	}
 	switch n := n.(type) {
 	case *ast.UnaryNode:
-		return []*node{&n.Node}
+		return append(slots, &n.Node)
 	case *ast.BinaryNode:
-		return []*node{&n.Left, &n.Right}
+		return append(slots, &n.Left, &n.Right)
 	case *ast.MemberNode:
-		return []*node{&n.Node, &n.Property}
+		return append(slots, &n.Node, &n.Property)
 	case *ast.SliceNode:
-		return []*node{&n.Node, &n.From, &n.To} // a bound may be nil
+		return append(slots, &n.Node, &n.From, &n.To) // a bound may be nil
 	case *ast.PredicateNode:
-		return []*node{&n.Node}
+		return append(slots, &n.Node)
 	case *ast.VariableDeclaratorNode:
-		return []*node{&n.Value, &n.Expr}
+		return append(slots, &n.Value, &n.Expr)
 	case *ast.ConditionalNode:
-		return []*node{&n.Cond, &n.Exp1, &n.Exp2}
+		return append(slots, &n.Cond, &n.Exp1, &n.Exp2)
 	case *ast.PairNode:
-		return []*node{&n.Key, &n.Value}
+		return append(slots, &n.Key, &n.Value)
 	case *ast.CallNode:
 		each(n.Arguments)
 	case *ast.BuiltinNode:
