@@ -18,8 +18,8 @@ import (
 	"callboard/player/problem"
 )
 
-// firstWatch is the command that the README starts with.
-const firstWatch = "watch 'laser.min < 0.35' --trigger rising --select laser.min"
+// firstWatch is the command to try first. In most worlds, robots seldom come much nearer to an obstacle.
+const firstWatch = "watch 'laser.min < 1' --trigger rising --select laser.min"
 
 // announce prints where everything is, and what to do next.
 func (d *demoRun) announce(n *demo.Cluster, s *demoFloors) {
