@@ -107,7 +107,7 @@ func testGoals(t *testing.T, chromium context.Context) {
 	p.says("#drive-driver", "goal")
 	p.click("#drive-stop")
 	p.says("#goal-said", "Stopped.")
-	p.says("#drive-driver", "No program is driving r0.")
+	p.says("#drive-driver", "No program is driving r0 through a broker.")
 
 	p.choose("r2")
 	p.look(390, 844, 1, false)

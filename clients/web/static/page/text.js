@@ -264,7 +264,7 @@ export const text = {
     about: (n) => `source ${n.source}, sequence number ${n.seq}${n.skipped ? `, ${n.skipped} skipped before it` : ""}`,
   },
   drive: {
-    nobody: (robot) => `No program is driving ${robot}.`,
+    nobody: (robot) => `No program is driving ${robot} through a broker.`,
     /** @type {(driver: {name: string, command: string, tied?: boolean, limited_by?: string[], paused_by?: string[]}, deadline: string) => string} */
     driver: ({ name, command, tied, limited_by: rules, paused_by: pausedBy }, deadline) => `Driven by ${name || "an unnamed client"}: ${command} until ${[deadline, tied && "it disconnects"].filter(Boolean).join(" or ") || "replaced"}.${rules ? ` Reduced by ${rules.join(", ")}.` : ""}${pausedBy ? ` Paused by ${pausedBy.join(", ")}.` : ""}`,
     limits: (rules, replay) => [
