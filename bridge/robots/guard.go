@@ -40,6 +40,7 @@ type guard struct {
 	mu       sync.Mutex // taken after session.testing, and before the locks of pilot and clips
 	rules    []config.Rule
 	named    map[string][]string // see rulebook
+	onScans  []bool              // see rulebook
 	latches  []string            // the names of the robot's rules that have a latch
 	limits   []query.Limit
 	excesses *repeats.Log // by rule
@@ -60,6 +61,7 @@ func (g *guard) setRules(book *rulebook) {
 	g.core.SetRules(book.compiled, func() {
 		g.rules = book.rules
 		g.named = book.named
+		g.onScans = book.onScans
 		g.latches = latchesOf(book.rules, g.robot)
 		g.excesses.Reset()
 		g.clips.SetRules(clip.Rules(book.rules, book.compares, g.robot))

@@ -3,8 +3,10 @@ package robots
 import (
 	"encoding/json"
 
+	"callboard/bridge/config"
 	"callboard/subscribe"
 	"callboard/subscribe/query"
+	"callboard/subscribe/view"
 )
 
 // saveRules returns the limits that apply, and what their windows hold.
@@ -24,13 +26,34 @@ func (r *robot) restoreRules(encoded []byte) error {
 	return nil
 }
 
+// followsScans reports whether the latest scans alone decide a rule's limit, and it applies without
+// them. A broker that lacks such a rule's latest change therefore limits the robot no less.
+func followsScans(rule *config.Rule, matcher *subscribe.Matcher) bool {
+	if rule.Latch || rule.For > 0 || rule.Blind == config.BlindIgnore {
+		return false
+	}
+	scans := view.KindLaser.Set() | view.KindSonar.Set()
+	for _, text := range append([]string{rule.When}, rule.Judged().Bounds...) {
+		program, problem := matcher.Expression(text)
+		if problem != nil {
+			return false
+		}
+		readsMore := program.Mentioned()&^scans != 0 || program.UsesWorldFrame() || len(program.Topics()) > 0
+		if readsMore || len(program.Operators()) > 0 {
+			return false
+		}
+	}
+	return true
+}
+
 // carryOut acts on what the core has decided, and only then has it stored.
 func (r *robot) carryOut(ready *query.Ready) {
 	ready.Events = r.reckoning.limits.PostponeLatches(ready.Events, r.guard.rules)
 	r.guard.carryOut(ready)
 	r.reckoning.noteStates(ready)
 	for _, event := range ready.Events {
-		if event.Kind == query.Changed && r.guard.rules[event.Rule].Restricts() {
+		canAwaitReview := r.guard.onScans[event.Rule] && !event.State.Blind()
+		if event.Kind == query.Changed && r.guard.rules[event.Rule].Restricts() && !canAwaitReview {
 			r.noteRecordChange()
 		}
 		if event.Kind == query.Rose && r.guard.rules[event.Rule].Restricts() {

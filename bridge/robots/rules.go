@@ -19,6 +19,7 @@ type rulebook struct {
 	onTicks  []bool              // by index in compiled: it compares robots
 	named    map[string][]string // by rule: the robots that its condition needs by name
 	onPoses  reckon.Rules
+	onScans  []bool // by rule: see followsScans
 
 	limits   []*subscribe.Subscription // the conditions and computed bounds of limits and latches
 	compared []string                  // the patterns of the robots whose poses those read
@@ -99,6 +100,9 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 	}
 	next := &rulebook{rules: rules, compiled: compiled, named: map[string][]string{}}
 	next.findDependencies(r.config.RuleMatcher)
+	for i := range rules {
+		next.onScans = append(next.onScans, followsScans(&rules[i], r.config.RuleMatcher))
+	}
 	next.onPoses = reckon.FindRules(rules, compiled.Subscriptions())
 	r.rulebook.Store(next)
 	r.Memory().NoteChange() // rules decide which ROS robots are stored
