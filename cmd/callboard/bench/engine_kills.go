@@ -23,7 +23,16 @@ const killRate = 400
 func (e *engineRun) killing(ctx context.Context, name string, n *network.Network, kill func(i int, away func() error, goesOn func() (time.Duration, error)) error) error {
 	var mu sync.Mutex
 	last, longest := time.Now(), time.Duration(0)
+	gaps := map[string]int{} // by their cause
+	countGap := func(event client.Event, _ time.Time) {
+		if gap, is := event.(*client.Gap); is {
+			mu.Lock()
+			defer mu.Unlock()
+			gaps[gap.Why]++
+		}
+	}
 	steady, err := e.attach(ctx, n, "steady", func(event client.Event, at time.Time) {
+		countGap(event, at)
 		if _, is := event.(*client.Notification); is {
 			mu.Lock()
 			defer mu.Unlock()
@@ -33,7 +42,7 @@ func (e *engineRun) killing(ctx context.Context, name string, n *network.Network
 	if err != nil {
 		return err
 	}
-	roaming, err := e.attach(ctx, n, "roaming", nil)
+	roaming, err := e.attach(ctx, n, "roaming", countGap)
 	if err != nil {
 		return err
 	}
@@ -64,6 +73,11 @@ func (e *engineRun) killing(ctx context.Context, name string, n *network.Network
 	}
 	e.tell(name, "notifications", float64(v.Counts.Notifications), "")
 	e.tell(name, "lost", float64(v.Counts.Missing+v.Counts.Declared+v.Counts.Ended), "")
+	mu.Lock()
+	for cause, count := range gaps {
+		e.tell(name, "gaps, "+cause, float64(count), "")
+	}
+	mu.Unlock()
 	e.tell(name, "doubled", float64(v.Counts.Doubled), "")
 	e.tell(name, "out of order", float64(v.Counts.Disordered), "")
 	e.tell(name, "unread", float64(v.BeforeAll), "readings")

@@ -31,6 +31,7 @@ func TestEngine(t *testing.T) {
 	if err := runEngine(t.Context(), v, func(r Result) { got[r.Case+": "+r.Metric] = r.Value }); err != nil {
 		t.Fatal(err)
 	}
+	t.Log(got)
 	for _, name := range []string{"takeover", "nats"} {
 		between(t, got, name+": notifications", 100, 1e9)
 		for _, bad := range []string{"lost", "doubled", "out of order"} {
