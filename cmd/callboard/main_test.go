@@ -22,6 +22,7 @@ type suite struct{ tests *testing.M }
 
 func (s suite) Run() int {
 	flag.Parse()
+	shareHelpFlag()
 	systemtest.DisableCache() // callboard processes read the worlds, logs and examples
 	if binary := os.Getenv("CALLBOARD_BINARY"); binary != "" {
 		if err := replaceCallboard(binary); err != nil {
