@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"callboard/bridge/config"
 	"callboard/bridge/internal/rig"
@@ -37,7 +39,8 @@ func heapNow() (m runtime.MemStats) {
 
 func TestPublishedMemoryIsCounted(t *testing.T) {
 	for interf, reading := range map[string]string{"custom": `{"heat":1}`, "laser": `{"ranges":[` + strings.Repeat("1,", 2000) + `1]}`} {
-		t.Run(interf, func(t *testing.T) {
+		// Simulated time stands during a measurement, so the broker's periodic work adds no garbage to it.
+		measure := func(t *testing.T) {
 			b := bare(t, func(c *config.Config) { c.Limits.Memory = 2 << 30 })
 			c := plainHello(t, b.WebSocketURL())
 			c.watch("w", "laser.min < 0.5 || laser.bearing > 9")
@@ -48,6 +51,8 @@ func TestPublishedMemoryIsCounted(t *testing.T) {
 				before := heapNow()
 				publishNames(c, fmt.Sprint("r", round), interf, reading)
 				publishNames(c, fmt.Sprint("s", round), interf, reading)
+				time.Sleep(time.Second) // until the robots' records are stored
+				synctest.Wait()
 				growth = append(growth, float64(heapNow().HeapAlloc)-float64(before.HeapAlloc))
 			}
 			slices.Sort(growth)
@@ -57,7 +62,8 @@ func TestPublishedMemoryIsCounted(t *testing.T) {
 			if counted < used || counted > 4*used {
 				t.Error("want a count of 1 to 4 times the live heap")
 			}
-		})
+		}
+		t.Run(interf, func(t *testing.T) { rig.Simulate(t, measure) })
 	}
 }
 
