@@ -85,7 +85,7 @@ func (s *session) takeClock(a answer) error {
 	if a.err != nil {
 		return nil
 	}
-	s.client.isEchoing.Store(a.header.Type == player.Nack && s.isGateway())
+	s.setEchoing(a.header.Type == player.Nack && s.isGateway())
 	clock := a.header.Timestamp
 	if !(clock > 0) && !s.canPause() { // this server leaves the time out
 		clock = s.lastRead.Sub(s.upAt).Seconds() - unstampedOrigin
@@ -95,4 +95,12 @@ func (s *session) takeClock(a answer) error {
 	}
 	s.reviewGroups(s.lastRead, clock)
 	return nil
+}
+
+func (s *session) setEchoing(isEchoing bool) {
+	wasEchoing := s.client.isEchoing.Swap(isEchoing)
+	if isEchoing && !wasEchoing {
+		s.log.Warn("the gateway does not pass on its server's clock, so a delay before it can look like a slow simulator; " +
+			"upgrade a gateway of 0.6, or put limits on the gateway's broker")
+	}
 }

@@ -115,6 +115,9 @@ func TestEchoExcusesSimulatorWhoseDevicesAgree(t *testing.T) {
 		s.wantStanding(&robot.Robot, "laser:0 is stale")
 		robot.lacksOdometry.Store(false)
 		s.wantDriving(&robot.Robot)
+		if count := strings.Count(s.broker.Log.String(), "does not pass on"); count != 1 {
+			s.Errorf("%d warnings of the gateway, want 1", count)
+		}
 	})
 	simulateSite(t, "without a gateway", func(s *site) {
 		robot := &laggingRobot{Robot: rig.Robot{Lasers: 1, Driver: "stage"}}
