@@ -13,3 +13,5 @@ import (
 func lockDir(path string, _ overlay.BrokerID) (*os.File, error) {
 	return os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 }
+
+func unlockDir(*os.File) error { return nil }

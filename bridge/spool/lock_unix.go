@@ -53,3 +53,6 @@ func lockDir(path string, broker overlay.BrokerID) (*os.File, error) {
 	}
 	return f, nil
 }
+
+// unlockDir releases the lock. Closing the file does not while a forked child still has a copy of it.
+func unlockDir(lock *os.File) error { return unix.Flock(int(lock.Fd()), unix.LOCK_UN) }

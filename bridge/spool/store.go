@@ -453,6 +453,9 @@ func (s *Store) closeFiles() error {
 			errs = append(errs, t.file.Close())
 		}
 	}
+	if s.lock != nil {
+		errs = append(errs, unlockDir(s.lock))
+	}
 	for _, f := range []*os.File{s.marker, s.lock} {
 		if f != nil {
 			errs = append(errs, f.Close())
