@@ -19,12 +19,16 @@ import (
 	"callboard/player/iface"
 	"callboard/player/playertest"
 	"callboard/player/server"
+	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 
 	"github.com/gorilla/websocket"
 )
 
-const patience = slowdown * 20 * time.Second
+const (
+	slowdown = systemtest.Slowdown
+	patience = slowdown * 20 * time.Second
+)
 
 // subscribe asks for a subscription and waits until it is in force.
 func subscribe(t *testing.T, c *callboard.Client, s protocol.Subscription) protocol.Subscribed {

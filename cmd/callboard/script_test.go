@@ -80,7 +80,7 @@ type serving struct {
 }
 
 // limit is how long a test waits for what happens at once.
-const limit = 20 * time.Second
+const limit = systemtest.Slowdown * 20 * time.Second
 
 // startServing is: serve NAME LINES COMMAND…: it starts a callboard command
 // and waits until it has printed so many lines. They become the variables

@@ -32,7 +32,7 @@ import (
 
 const (
 	// watchdogLimit is the real time that one simulation may take, also on a busy machine.
-	watchdogLimit = 3 * time.Minute
+	watchdogLimit = systemtest.Slowdown * 3 * time.Minute
 	// simulatedPatience and realPatience are how long Until waits.
 	simulatedPatience = 20 * time.Second
 	realPatience      = time.Minute

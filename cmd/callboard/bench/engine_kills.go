@@ -13,8 +13,8 @@ import (
 	"callboard/cmd/callboard/bench/network"
 )
 
-// killRate is how many readings a second come while processes are killed.
-const killRate = 400
+// killRate is how many readings a second come while processes are killed. Only tests change it.
+var killRate = 400.0
 
 // killing has readings come to two programs, and calls kill again and again. With away it
 // sends one program away, so that something waits in the store. With goesOn it waits for

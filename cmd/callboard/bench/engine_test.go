@@ -22,6 +22,9 @@ func TestEngine(t *testing.T) {
 	}
 	t.Setenv("PATH", filepath.Dir(program)+string(os.PathListSeparator)+os.Getenv("PATH"))
 	brokerCommand = func(config string) (*exec.Cmd, error) { return benchtest.Command(config), nil }
+	fullRate := killRate
+	t.Cleanup(func() { killRate = fullRate })
+	killRate /= systemtest.Slowdown
 	v := Values{}
 	for _, p := range engine().Parameters {
 		v[p.Name] = p.Default
