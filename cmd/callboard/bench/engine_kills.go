@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -74,8 +75,8 @@ func (e *engineRun) killing(ctx context.Context, name string, n *network.Network
 	e.tell(name, "notifications", float64(v.Counts.Notifications), "")
 	e.tell(name, "lost", float64(v.Counts.Missing+v.Counts.Declared+v.Counts.Ended), "")
 	mu.Lock()
-	for cause, count := range gaps {
-		e.tell(name, "gaps, "+cause, float64(count), "")
+	for _, cause := range slices.Sorted(maps.Keys(gaps)) {
+		e.tell(name, "gaps, "+cause, float64(gaps[cause]), "")
 	}
 	mu.Unlock()
 	e.tell(name, "doubled", float64(v.Counts.Doubled), "")
