@@ -100,7 +100,7 @@ func (s *session) takeClock(a answer) error {
 func (s *session) setEchoing(isEchoing bool) {
 	wasEchoing := s.client.isEchoing.Swap(isEchoing)
 	if isEchoing && !wasEchoing {
-		s.log.Warn("the gateway does not pass on its server's clock, so a delay before it can look like a slow simulator; " +
+		s.log.Warn("the gateway does not pass on its server's clock, so a delay before it can look like a slow simulator or a clock step; " +
 			"upgrade a gateway of 0.6, or put limits on the gateway's broker")
 	}
 }

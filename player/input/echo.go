@@ -21,6 +21,30 @@ func (r *Record) showsLostTime() bool {
 	return !slices.ContainsFunc(r.mainSensors(), func(in *Input) bool { return in.arrival.advanced <= r.doubtedAt })
 }
 
+// noteStartOfDelay takes the running time of a reading. A delay begins anew after an outage.
+func (r *Record) noteStartOfDelay(in *Input, now float64) {
+	if !r.Echoing {
+		return
+	}
+	followsOutage := now-in.running.advanced > in.Period().Seconds()+maxJitter
+	if in.delay <= MinTimeout || followsOutage {
+		in.lateSince = now
+	}
+}
+
+// leapsBehindEcho reports whether a reading's stamp skips part of a lasting delay, and neither a peer nor
+// a round trip can tell that from a step of the clock. The burst that ends an outage is no lasting delay.
+func (r *Record) leapsBehindEcho(in *Input, lag float64) bool {
+	if !r.Echoing || !r.replied {
+		return false
+	}
+	leapt := in.lastLag-lag > minStepForward+in.Period().Seconds()
+	hasLasted := in.running.advanced-in.lateSince > MinTimeout
+	hasPeerOnTime := in.peer != nil && in.peer.delay <= 2*suspectDelay
+	delayOnLink := r.repliedAt - r.askedAt - r.quickest
+	return leapt && hasLasted && !hasPeerOnTime && in.delay-delayOnLink > MinTimeout
+}
+
 // doubtsEchoes reports whether a simulator's main sensor is unread, frozen, or behind another.
 func (r *Record) doubtsEchoes() bool {
 	if !r.Echoing || r.Server == RealServer {

@@ -1,6 +1,7 @@
 package input_test
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"testing"
 
@@ -103,7 +104,18 @@ func TestShortLossBehindEchoHasRemedy(t *testing.T) {
 }
 
 func TestSlowScannerReturnsOneStepLate(t *testing.T) {
-	const latency, stepAt, step = 0.7, 9.99, 3
+	for _, latency := range []float64{0, 0.7, 1.3, 1.9, 2.6} {
+		for _, step := range []float64{1.5, 3, 4, 8} {
+			if step > 2*latency && seesAfterLateReturn(latency, step) {
+				t.Errorf("with a latency of %g s, a scan that is %g s later than usual is current", latency, step)
+			}
+		}
+	}
+}
+
+// seesAfterLateReturn stalls a scanner at a step forward of the clock, and lets it return that much later.
+func seesAfterLateReturn(latency, step float64) bool {
+	const stepAt = 9.99
 	clock := func(now float64) float64 {
 		if now > stepAt {
 			return now + step
@@ -111,7 +123,7 @@ func TestSlowScannerReturnsOneStepLate(t *testing.T) {
 		return now
 	}
 	r := newAskedRobot(false)
-	for i := range 200 {
+	for i := range 300 {
 		now := float64(i) / 10
 		r.send(&r.base, clock(now), now)
 		if taken := now - latency; taken < stepAt {
@@ -121,7 +133,119 @@ func TestSlowScannerReturnsOneStepLate(t *testing.T) {
 		}
 		r.reply(clock(now+0.05), now+0.05)
 	}
-	if r.sees() {
-		t.Error("a scan that is 3 s later than usual is current")
+	return r.sees()
+}
+
+func TestStepOfTheScannersClockIsNoRecovery(t *testing.T) {
+	for _, behind := range []float64{-2, 0, 2, 3, 600} {
+		for _, baseStep := range []float64{0, 3600} {
+			t.Run(fmt.Sprint(behind, baseStep), func(t *testing.T) { stepScannersClock(t, behind, baseStep) })
+		}
+	}
+}
+
+// stepScannersClock steps the base's clock, and later that of two scanners, by the delay of one.
+func stepScannersClock(t *testing.T, behind, baseStep float64) {
+	stepped := func(now, at, step float64) float64 {
+		if now > at {
+			return now + step
+		}
+		return now
+	}
+	r := newAskedRobot(false)
+	rear := input.Input{Name: "rear", Ranges: true}
+	r.Add(&rear)
+	for i := range 300 {
+		now := float64(i) / 10
+		delay := min(3, 0.8*max(0, now-10))
+		r.send(&r.base, stepped(now, 5, baseStep), now)
+		r.send(&rear, stepped(now, 20, 3)-behind, now)
+		r.send(&r.scanner, stepped(now-delay, 20, 3)-behind, now)
+		r.reply(stepped(now+0.05, 5.06, baseStep), now+0.05)
+		if delay > 0.8 && r.sees() {
+			t.Fatalf("at %.1f s, a scan of %.1f s ago is current", now, delay)
+		}
+	}
+}
+
+func TestDroppedBacklogBehindEchoRecovers(t *testing.T) {
+	lagFrom5To10 := func(r *askedRobot, isOnLink bool) {
+		for i := 50; i < 100; i++ {
+			now := float64(i) / 10
+			backlog := min(2, 0.8*(now-5))
+			r.sendAll(now-backlog, now)
+			if isOnLink {
+				r.RoundTrip(100+now-backlog, 1000+now-backlog)
+			} else {
+				r.reply(now-backlog, now+0.05)
+			}
+		}
+	}
+	faults := map[string]func(*askedRobot) (end float64){
+		"in the burst after a stall": func(r *askedRobot) float64 {
+			for i := range 10 {
+				r.sendAll(5+float64(i)/10, 9.9)
+				r.reply(5+float64(i)/10, 9.9)
+			}
+			return 10
+		},
+		"after round trips have shown it": func(r *askedRobot) float64 {
+			lagFrom5To10(r, true)
+			return 10
+		},
+		"in the burst after a delay and a stall": func(r *askedRobot) float64 {
+			lagFrom5To10(r, false)
+			for i := range 10 {
+				r.sendAll(8+float64(i)/10, 14.9)
+			}
+			return 15
+		},
+		"in an outage": func(r *askedRobot) float64 {
+			lagFrom5To10(r, false)
+			return 12
+		},
+	}
+	for name, fault := range faults {
+		r := newAskedRobot(true)
+		runFrom := func(start float64) {
+			for i := range 50 {
+				now := start + float64(i)/10
+				r.sendAll(now, now)
+				r.reply(now, now+0.05)
+			}
+		}
+		runFrom(0)
+		runFrom(fault(r))
+		if !r.sees() {
+			t.Errorf("dropped %s: a new scan is not current", name)
+		}
+	}
+}
+
+func TestStepBehindEchoIsNoRecovery(t *testing.T) {
+	for _, step := range []float64{2.7, 3, 3.2, 5} {
+		r := newAskedRobot(true)
+		sent := 0.0
+		clock := 0.0
+		for i := range 300 {
+			now := float64(i) / 10
+			backlog := min(3, 0.8*max(0, now-5))
+			for sent+0.1 <= now-backlog+1e-6 {
+				sent += 0.1
+				clock = sent
+				if sent > 12 {
+					clock += step
+				}
+				r.sendAll(clock, now)
+			}
+			r.reply(clock, now+0.05)
+			if backlog > 0.8 && r.sees() {
+				t.Errorf("step of %g s: at %.1f s, a scan of %.1f s ago is current", step, now, backlog)
+				break
+			}
+		}
+		if !r.scanner.LateSinceRestart() {
+			t.Errorf("step of %g s: forget does not apply to the scanner", step)
+		}
 	}
 }

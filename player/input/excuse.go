@@ -1,5 +1,7 @@
 package input
 
+import "slices"
+
 // maxExcuses is how many a record keeps. A reading from before them all is long out of date.
 const maxExcuses = 32
 
@@ -24,6 +26,50 @@ func (r *Record) excuseLoss(seconds, taken float64) {
 		r.excuses = append(r.excuses[:0], r.excuses[1:]...)
 	}
 	r.excuses = append(r.excuses, excuse{taken, seconds})
+}
+
+// withdrawExcuse gives back excused running time, as far as an input's new stamp comes too early. It returns
+// the seconds. Jitter, or a reply between two readings of a slow input, makes an excuse too long. Such
+// errors would add up until a late input seemed on time.
+func (r *Record) withdrawExcuse(in *Input, stamp float64) float64 {
+	if len(r.excuses) == 0 || in.lagCount == 0 || !in.IsStream() {
+		return 0
+	}
+	early := in.usualLag - (r.now.running - stamp)
+	if !(early > rounding) {
+		return 0
+	}
+	mayBeStep := early >= minStepForward
+	if mayBeStep || r.mayBeCatchingUp(stamp) {
+		lostAtLastReading := in.arrival.advanced - in.running.advanced
+		early = min(early, r.lost-lostAtLastReading)
+	}
+	seconds := r.shortenExcuses(early)
+	r.lost -= seconds
+	r.now.running += seconds
+	return seconds
+}
+
+// mayBeCatchingUp reports whether a stamp is behind that of a stream that is on time. Its input may have begun in a backlog.
+func (r *Record) mayBeCatchingUp(stamp float64) bool {
+	return slices.ContainsFunc(r.inputs, func(other *Input) bool {
+		isOnTime := other.delay < suspectDelay && r.now.running-other.running.advanced < MinTimeout
+		return other.lagCount > 0 && other.IsStream() && isOnTime && other.stamp > stamp+suspectDelay
+	})
+}
+
+// shortenExcuses takes up to some seconds off the latest excuses, and returns how many it took.
+func (r *Record) shortenExcuses(seconds float64) (taken float64) {
+	for len(r.excuses) > 0 && seconds-taken > rounding {
+		last := &r.excuses[len(r.excuses)-1]
+		part := min(last.seconds, seconds-taken)
+		taken += part
+		last.seconds -= part
+		if last.seconds == 0 {
+			r.excuses = r.excuses[:len(r.excuses)-1]
+		}
+	}
+	return taken
 }
 
 // excusedSince returns the time that a real robot's clock has lost since a reading was taken.

@@ -13,6 +13,7 @@ import (
 const (
 	minStepForward = 0.25 // the least fall below an input's usual lag that is a step of the clock
 	maxSteps       = 16   // that a record keeps
+	maxLatency     = 5    // the longest wait for a slow input to show a step, because a pending step can hide the next
 )
 
 // clockStep is a step of the robot's clock. A step back is positive.
@@ -36,7 +37,8 @@ type ownSteps struct {
 	wentBack bool    // its next stamp follows a step back
 	passed   int     // the steps that its usual lag allows for
 
-	isLateWithServer bool // see Record.compareStragglers
+	isLateWithServer bool    // see Record.compareStragglers
+	lateSince        float64 // see Record.noteStartOfDelay
 
 	// Of its latest reset in a simulation, in running time.
 	wasLate          bool
@@ -112,6 +114,7 @@ func (r *Record) measureAcrossSteps(in *Input, now float64, byStamps bool) {
 	lag := now - in.stamp
 	previousDelay := in.delay
 	wasBacklogged := r.Server == RealServer && in.delay > suspectDelay && r.frontDelay() > suspectDelay
+	r.noteStartOfDelay(in, now)
 	r.takeSteps(in, lag, now)
 	in.wentBack = false
 	r.followPeer(in, lag, now)
@@ -138,7 +141,7 @@ func (r *Record) takeSteps(in *Input, lag, now float64) {
 		return
 	}
 	showsListed := r.followSteps(in, lag, now)
-	leaptWhileLate := in.delay > suspectDelay && in.isAhead(lag) && r.Server == RealServer
+	leaptWhileLate := in.delay > suspectDelay && r.Server == RealServer && (in.isAhead(lag) || r.leapsBehindEcho(in, lag))
 	if !showsListed && (in.wentBack || leaptWhileLate) {
 		r.confirmLeap(in)
 		grown := lag - in.lastLag
@@ -196,8 +199,7 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 		}
 		isCertain := in.wentBack && shown == 0 && step.seconds > 0
 		lagBeforeStep := in.usualLag + sum - step.seconds
-		latency := max(0, lagBeforeStep-step.fromLag) // or a difference of the clocks
-		wasUnseen := in.running.advanced-in.delay-latency < step.at+minStepForward
+		wasUnseen := in.running.advanced-in.delay-step.latency(lagBeforeStep) < step.at+minStepForward
 		isAssumed := sum < shownSeconds && wasUnseen && step.leftBehind(lagBeforeStep) && r.mayHide(in, grown-sum, now)
 		if isCertain || isAssumed || math.Abs(grown-sum) < math.Abs(grown-shownSeconds) {
 			shown = i + 1
@@ -209,7 +211,7 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 	in.shift(shownSeconds)
 	pending = pending[shown:]
 	taken := now - (lag - in.usualLag)
-	for len(pending) > 0 && !in.isAhead(lag) && taken >= pending[0].at+maxJitter { // it was a step of another clock
+	for len(pending) > 0 && !in.isAhead(lag) && taken >= pending[0].dueAt(in.usualLag) { // it was a step of another clock
 		pending = pending[1:]
 	}
 	in.passed = r.stepCount - len(pending)
@@ -219,6 +221,17 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 // leftBehind reports whether it is a step forward of a clock that agreed with an input's usual lag.
 // Any other step is of another clock, or is the recovery of an input that was late from its start.
 func (s clockStep) leftBehind(lag float64) bool { return math.Abs(lag-s.fromLag) < -s.seconds/2 }
+
+// dueAt returns the running time by which an input with a usual lag shows the step, if it is one of its clock.
+func (s clockStep) dueAt(lag float64) float64 {
+	if !s.leftBehind(lag) || s.latency(lag) > maxLatency {
+		return s.at + maxJitter
+	}
+	return s.at + maxJitter + s.latency(lag)
+}
+
+// latency returns how much later an input with a usual lag reaches the step. It may be a difference of the clocks instead.
+func (s clockStep) latency(lag float64) float64 { return max(0, lag-s.fromLag) }
 
 // mayHide reports whether an input has been silent for long enough to return with some added
 // delay. After a step forward, that looks as if its own clock had not stepped.
@@ -287,10 +300,24 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 			in.overPeer = in.usualLag - peer.usualLag
 		}
 	case lag-in.usualLag-peer.delay < suspectDelay/2: // they fall behind together
+	case hasUsualDistance && r.isLateByOtherClock(in, lag):
+		in.inherited = true
 	case hasUsualDistance || r.hasSameStamp(in, peer, now):
 		in.usualLag = lag - peer.delay
 		in.passed = r.stepCount
 	}
+}
+
+// isLateByOtherClock reports whether a third device has an input's clock, and shows it to be late.
+// If its peer has another clock, a step of either changes their distance.
+func (r *Record) isLateByOtherClock(in *Input, lag float64) bool {
+	return r.Server == RealServer && slices.ContainsFunc(r.inputs, func(other *Input) bool {
+		if other == in || other == in.peer || other.Sparse || other.lagCount < learningReadings || other.passed != r.stepCount {
+			return false
+		}
+		hasItsClock := math.Abs(other.usualLag-in.usualLag) < minStepForward
+		return hasItsClock && lag-other.lastLag > MinTimeout
+	})
 }
 
 // hasSameStamp reports whether a simulator has just given an input and its peer the same stamp. Their

@@ -74,7 +74,7 @@ func (s *site) behindSharedPort(robot *laggingRobot) string {
 		fmt.Fprintf(&tables, "other%d = [\"position2d:%d\"]\n", i, i)
 	}
 	s.Broker("g", tables.String()).AwaitRobots(2)
-	return rig.PlayerTable(address, "r0")
+	return fmt.Sprintf("[[player]]\naddress = %q\n[player.robots]\nr0 = ['position2d:0', 'laser:0']\nr1 = ['position2d:1']\n", address)
 }
 
 func TestEchoExcusesNoRealRobot(t *testing.T) {
@@ -93,10 +93,14 @@ func TestEchoExcusesNoRealRobot(t *testing.T) {
 			s.wantDriving(&robot.Robot)
 			growTo(&robot.delay, 2*time.Second)
 			s.wantStanding(&robot.Robot, "its gateway cannot show")
-			robot.delay.Store(0)
+			for robot.delay.Add(-int64(10*time.Millisecond)) > 0 {
+				time.Sleep(10 * time.Millisecond)
+			}
 			s.wantDriving(&robot.Robot)
 
 			growTo(&robot.delay, 2*time.Second)
+			s.wantStanding(&robot.Robot, "send ROBOT forget")
+			robot.delay.Store(0) // or its clock steps forward
 			s.wantStanding(&robot.Robot, "send ROBOT forget")
 			s.forget()
 			s.wantDriving(&robot.Robot)
