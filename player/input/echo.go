@@ -23,7 +23,7 @@ func (r *Record) showsLostTime() bool {
 
 // noteStartOfDelay takes the running time of a reading. A delay begins anew after an outage.
 func (r *Record) noteStartOfDelay(in *Input, now float64) {
-	if !r.Echoing {
+	if !r.repliesLackClock() {
 		return
 	}
 	followsOutage := now-in.running.advanced > in.Period().Seconds()+maxJitter
@@ -35,7 +35,7 @@ func (r *Record) noteStartOfDelay(in *Input, now float64) {
 // leapsBehindEcho reports whether a reading's stamp skips part of a lasting delay, and neither a peer nor
 // a round trip can tell that from a step of the clock. The burst that ends an outage is no lasting delay.
 func (r *Record) leapsBehindEcho(in *Input, lag float64) bool {
-	if !r.Echoing || !r.replied {
+	if !r.repliesLackClock() || !r.replied {
 		return false
 	}
 	leapt := in.lastLag-lag > minStepForward+in.Period().Seconds()

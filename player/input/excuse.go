@@ -32,19 +32,25 @@ func (r *Record) excuseLoss(seconds, taken float64) {
 // the seconds. Jitter, or a reply between two readings of a slow input, makes an excuse too long. Such
 // errors would add up until a late input seemed on time.
 func (r *Record) withdrawExcuse(in *Input, stamp float64) float64 {
-	if len(r.excuses) == 0 || in.lagCount == 0 || !in.IsStream() {
+	if len(r.excuses) == 0 && !r.MayRunAtAnyRate || in.lagCount == 0 || !in.IsStream() {
 		return 0
 	}
 	early := in.usualLag - (r.now.running - stamp)
 	if !(early > rounding) {
 		return 0
 	}
-	mayBeStep := early >= minStepForward
-	if mayBeStep || r.mayBeCatchingUp(stamp) {
+	leastStep := minStepForward
+	if r.MayRunAtAnyRate {
+		leastStep += in.Period().Seconds()
+	}
+	if early >= leastStep || r.mayBeCatchingUp(stamp) {
 		lostAtLastReading := in.arrival.advanced - in.running.advanced
 		early = min(early, r.lost-lostAtLastReading)
 	}
 	seconds := r.shortenExcuses(early)
+	if r.MayRunAtAnyRate { // the gain of a fast simulation would cancel a delay too
+		seconds = max(0, early)
+	}
 	r.lost -= seconds
 	r.now.running += seconds
 	return seconds

@@ -267,7 +267,8 @@ func (r *Record) followServer(newest front, serverClock, sent float64) {
 	isNew := len(r.steps) == 0 || r.steps[len(r.steps)-1].at < r.repliedAt-r.lost
 	// A gateway answers with the stamp of its last message, which may be any device's.
 	isEcho := slices.ContainsFunc(r.inputs, func(in *Input) bool { return in.stamp == serverClock || in.stamp == r.serverClock })
-	isMissed := newest.input.delay > suspectDelay || !isEcho && r.mayMiss(newest, lost)
+	wentBack := serverClock < r.serverClock-minStepForward // a slow input's stamps may never show it
+	isMissed := newest.input.delay > suspectDelay || !isEcho && (wentBack || r.mayMiss(newest, lost))
 	if r.Server == RealServer && isStep && isNew && isMissed {
 		r.addStep(clockStep{seconds: lost, at: r.now.running, fromLag: newest.input.usualLag})
 	}
@@ -284,7 +285,7 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 	peer := in.peer
 	pending := r.pending(in)
 	// It has that distance too if it is as late as a step back that it has yet to reach.
-	mayPrecedeStep := len(pending) > 0 && now-(lag-in.usualLag) < pending[0].at
+	mayPrecedeStep := len(pending) > 0 && now-(lag-in.usualLag) < pending[0].at+minStepForward
 	behindPeer := lag - peer.lastLag - in.overPeer
 	leapt := in.delay > MinTimeout && in.lastLag-lag > minStepForward+in.Period().Seconds()
 	hasUsualDistance := math.Abs(behindPeer) < suspectDelay/2 && !mayPrecedeStep
