@@ -1,6 +1,9 @@
 package input
 
-import "slices"
+import (
+	"math"
+	"slices"
+)
 
 // maxExcuses is how many a record keeps. A reading from before them all is long out of date.
 const maxExcuses = 32
@@ -36,7 +39,10 @@ func (r *Record) withdrawExcuse(in *Input, stamp float64) float64 {
 		return 0
 	}
 	early := in.usualLag - (r.now.running - stamp)
-	if !(early > rounding) {
+	for _, step := range r.pending(in) {
+		early += min(0, step.seconds)
+	}
+	if !(early > rounding) || in.Sparse && !r.agreesWithDevice(stamp) {
 		return 0
 	}
 	leastStep := minStepForward
@@ -50,10 +56,22 @@ func (r *Record) withdrawExcuse(in *Input, stamp float64) float64 {
 	seconds := r.shortenExcuses(early)
 	if r.MayRunAtAnyRate { // the gain of a fast simulation would cancel a delay too
 		seconds = max(0, early)
+		r.gainedSinceReply += seconds
 	}
 	r.lost -= seconds
 	r.now.running += seconds
 	return seconds
+}
+
+// agreesWithDevice reports whether a stamp is close to that of an input for which time is excused.
+func (r *Record) agreesWithDevice(stamp float64) bool {
+	tolerance := minStepForward
+	if r.MayRunAtAnyRate { // a topic that is timed by receipt runs ahead during a pause
+		tolerance = otherClock
+	}
+	return r.allSparse() || slices.ContainsFunc(r.inputs, func(device *Input) bool {
+		return !device.Sparse && math.Abs(stamp-device.stamp) < tolerance
+	})
 }
 
 // mayBeCatchingUp reports whether a stamp is behind that of a stream that is on time. Its input may have begun in a backlog.

@@ -2,6 +2,7 @@ package input_test
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -22,13 +23,15 @@ type rateCase struct {
 	isBaseLate   bool    // by as much
 	isBaseSilent bool    // from 12 s
 	needsForget  bool
+	sway         float64 // of the speed
+	topicClock   string  // of a topic at 1 Hz: "shared" or "own"; "": it has none
 }
 
 func (c rateCase) worldTime(now float64) float64 {
 	if c.speed == 0 {
 		return now
 	}
-	return c.speed * c.clock(now)
+	return c.speed*(c.clock(now)-c.stepAt(now)) + c.sway*math.Sin(now)
 }
 
 func (c rateCase) clock(now float64) float64 {
@@ -42,7 +45,14 @@ func (c rateCase) stamp(now float64) float64 {
 	if c.speed == 0 {
 		return c.clock(now)
 	}
-	return c.worldTime(now)
+	return c.worldTime(now) + c.stepAt(now)
+}
+
+func (c rateCase) stepAt(now float64) float64 {
+	if now < 12 {
+		return 0
+	}
+	return c.step
 }
 
 func (c rateCase) delayAt(now float64) float64 {
@@ -85,6 +95,12 @@ func (c rateCase) run(server string, seed uint64) error {
 	base.next = random.Float64() * base.period
 	scanner := &ratedDevice{input: &r.scanner, period: []float64{0.025, 0.1}[seed/4%2], isLate: true}
 	jitter := []float64{0, 0.03}[seed/8%2]
+	topic := &input.Input{Name: "topic", Topic: true, Sparse: true}
+	topic.Declared.Period = 1
+	if c.topicClock != "" {
+		r.Add(topic)
+	}
+	nextMessage := 0.6
 	nextReply := 0.0
 	for now := 0.0; now < faultTo+6; now += 0.01 {
 		world := c.worldTime(now)
@@ -95,6 +111,11 @@ func (c rateCase) run(server string, seed uint64) error {
 				d.queue = append(d.queue, queuedReading{world, c.stamp(now), now + random.Float64()*jitter})
 			}
 			d.deliver(r, now, c.delayAt(now))
+		}
+		if c.topicClock != "" && world >= nextMessage {
+			nextMessage++
+			stamps := map[string]float64{"shared": c.stamp(now), "own": now + 500}
+			r.send(topic, stamps[c.topicClock], now)
 		}
 		r.Advance(100 + now)
 		if now >= nextReply {
@@ -131,6 +152,9 @@ func TestDevicesWithDifferentRates(t *testing.T) {
 		"late, freeze":            {servers: "real", delay: 2, growth: 1, freeze: 3},
 		"freeze":                  {servers: "real", freeze: 3},
 		"freeze, unstamped":       {servers: "unstamped", freeze: 3, needsForget: true},
+		"freeze, topic":           {servers: "real", freeze: 3, topicClock: "own"},
+		"step, topic":             {servers: "ros", speed: 2, step: 1, topicClock: "shared"},
+		"swaying speed":           {servers: simulated, speed: 1, sway: 0.4},
 		"late, slow":              {servers: simulated, delay: 2, growth: 1, speed: 0.7},
 		"late, paused":            {servers: simulated, delay: 2, growth: 1, speed: 1, freeze: 3},
 		"slowly late, fast":       {servers: simulated, delay: 2, growth: 0.15, speed: 1.2},

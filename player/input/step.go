@@ -262,7 +262,7 @@ func (in *Input) shift(seconds float64) {
 // followServer lists a step that only the server's clock has shown yet, because all inputs are
 // late or silent. They would seem to catch up, or their clock to have lost time.
 func (r *Record) followServer(newest front, serverClock, sent float64) {
-	lost := sent - r.askedAt - (serverClock - r.serverClock)
+	lost := sent - r.askedAt + r.gainedSinceReply - (serverClock - r.serverClock)
 	isStep := serverClock < r.serverClock || -lost > minStepForward+r.now.arrival-sent
 	isNew := len(r.steps) == 0 || r.steps[len(r.steps)-1].at < r.repliedAt-r.lost
 	// A gateway answers with the stamp of its last message, which may be any device's.
