@@ -54,7 +54,8 @@ func (r *Record) withdrawExcuse(in *Input, stamp float64) float64 {
 		early = min(early, r.lost-lostAtLastReading)
 	}
 	seconds := r.shortenExcuses(early)
-	if r.MayRunAtAnyRate { // the gain of a fast simulation would cancel a delay too
+	showsSpeed := !in.Sparse || r.allSparse()
+	if r.MayRunAtAnyRate && showsSpeed { // the gain of a fast simulation would cancel a delay too
 		seconds = max(0, early)
 		r.gainedSinceReply += seconds
 	}
