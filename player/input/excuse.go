@@ -21,7 +21,7 @@ func (r *Record) excuseLoss(seconds, taken float64) {
 	if r.Server != RealServer {
 		return
 	}
-	if last := len(r.excuses) - 1; last >= 0 && r.excuses[last].after == taken {
+	if last := len(r.excuses) - 1; last >= 0 && r.excuses[last].after >= taken {
 		r.excuses[last].seconds += seconds
 		return
 	}

@@ -18,6 +18,7 @@ type rateCase struct {
 	servers      string  // of "real", "unstamped", "ros" and "stage"
 	speed        float64 // of a simulation; 0: real time
 	step, freeze float64 // s, of the clock at 12 s
+	isCorrected  bool    // the clock jumps to the right time after its freeze
 	delay        float64 // s, of the scanner
 	growth       float64 // of that, in s per s
 	isBaseLate   bool    // by as much
@@ -35,7 +36,7 @@ func (c rateCase) worldTime(now float64) float64 {
 }
 
 func (c rateCase) clock(now float64) float64 {
-	if now < 12 {
+	if now < 12 || c.isCorrected && now > 12+c.freeze {
 		return now
 	}
 	return max(12, now-c.freeze) + c.step
@@ -140,25 +141,31 @@ func (c rateCase) run(server string, seed uint64) error {
 func TestDevicesWithDifferentRates(t *testing.T) {
 	const all, real, simulated = "real unstamped ros stage", "real unstamped", "ros stage"
 	cases := map[string]rateCase{
-		"late":                    {servers: all, delay: 1.1, growth: 1},
-		"slowly late":             {servers: all, delay: 2, growth: 0.06},
-		"both late":               {servers: all, delay: 2, growth: 0.5, isBaseLate: true},
-		"late, base silent":       {servers: all, delay: 2, growth: 1, isBaseSilent: true},
-		"late, step forward":      {servers: real, delay: 2, growth: 1, step: 2},
-		"both late, step forward": {servers: real, delay: 2, growth: 0.5, isBaseLate: true, step: 2},
-		"late, step back":         {servers: real, delay: 2, growth: 1, step: -2},
-		"late, short step back":   {servers: real, delay: 1.1, growth: 1, step: -0.8},
-		"short step back":         {servers: real, step: -0.8},
-		"late, freeze":            {servers: "real", delay: 2, growth: 1, freeze: 3},
-		"freeze":                  {servers: "real", freeze: 3},
-		"freeze, unstamped":       {servers: "unstamped", freeze: 3, needsForget: true},
-		"freeze, topic":           {servers: "real", freeze: 3, topicClock: "own"},
-		"step, topic":             {servers: "ros", speed: 2, step: 1, topicClock: "shared"},
-		"swaying speed":           {servers: simulated, speed: 1, sway: 0.4},
-		"late, slow":              {servers: simulated, delay: 2, growth: 1, speed: 0.7},
-		"late, paused":            {servers: simulated, delay: 2, growth: 1, speed: 1, freeze: 3},
-		"slowly late, fast":       {servers: simulated, delay: 2, growth: 0.15, speed: 1.2},
-		"late, very fast":         {servers: simulated, delay: 2, growth: 0.5, speed: 2},
+		"late":                          {servers: all, delay: 1.1, growth: 1},
+		"slowly late":                   {servers: all, delay: 2, growth: 0.06},
+		"both late":                     {servers: all, delay: 2, growth: 0.5, isBaseLate: true},
+		"late, base silent":             {servers: all, delay: 2, growth: 1, isBaseSilent: true},
+		"late, step forward":            {servers: real, delay: 2, growth: 1, step: 2},
+		"both late, step forward":       {servers: real, delay: 2, growth: 0.5, isBaseLate: true, step: 2},
+		"late, step back":               {servers: real, delay: 2, growth: 1, step: -2},
+		"late, short step back":         {servers: real, delay: 1.1, growth: 1, step: -0.8},
+		"short step back":               {servers: real, step: -0.8},
+		"late, freeze":                  {servers: "real", delay: 2, growth: 1, freeze: 3},
+		"both late, freeze":             {servers: "real", delay: 1.2, growth: 1, isBaseLate: true, freeze: 5},
+		"both late, short freeze":       {servers: "real", delay: 3, growth: 1, isBaseLate: true, freeze: 1},
+		"both late, freeze, correction": {servers: "real", delay: 1.2, growth: 1, isBaseLate: true, freeze: 5, isCorrected: true},
+		"both late, as long a freeze":   {servers: "real", delay: 1, growth: 1, isBaseLate: true, freeze: 1, isCorrected: true},
+		"late, freeze, correction":      {servers: "real", delay: 1.2, growth: 1, freeze: 5, isCorrected: true},
+		"freeze, correction":            {servers: "real", freeze: 5, isCorrected: true},
+		"freeze":                        {servers: "real", freeze: 3},
+		"freeze, unstamped":             {servers: "unstamped", freeze: 3, needsForget: true},
+		"freeze, topic":                 {servers: "real", freeze: 3, topicClock: "own"},
+		"step, topic":                   {servers: "ros", speed: 2, step: 1, topicClock: "shared"},
+		"swaying speed":                 {servers: simulated, speed: 1, sway: 0.4},
+		"late, slow":                    {servers: simulated, delay: 2, growth: 1, speed: 0.7},
+		"late, paused":                  {servers: simulated, delay: 2, growth: 1, speed: 1, freeze: 3},
+		"slowly late, fast":             {servers: simulated, delay: 2, growth: 0.15, speed: 1.2},
+		"late, very fast":               {servers: simulated, delay: 2, growth: 0.5, speed: 2},
 	}
 	for name, c := range cases {
 		for server := range strings.FieldsSeq(c.servers) {

@@ -268,7 +268,7 @@ func (r *Record) followServer(newest front, serverClock, sent float64) {
 	// A gateway answers with the stamp of its last message, which may be any device's.
 	isEcho := slices.ContainsFunc(r.inputs, func(in *Input) bool { return in.stamp == serverClock || in.stamp == r.serverClock })
 	wentBack := serverClock < r.serverClock-minStepForward // a slow input's stamps may never show it
-	isMissed := newest.input.delay > suspectDelay || !isEcho && (wentBack || r.mayMiss(newest, lost))
+	isMissed := newest.isBacklogged() || !isEcho && (wentBack || r.mayMiss(newest, lost))
 	if r.Server == RealServer && isStep && isNew && isMissed {
 		r.addStep(clockStep{seconds: lost, at: r.now.running, fromLag: newest.input.usualLag})
 	}
