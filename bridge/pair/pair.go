@@ -102,9 +102,10 @@ type Pair struct {
 	copying     copying
 	outs        []standby.Output // that are to be carried out
 	saving      bool             // they wait for a Save
-	stood       uint64           // how often this side had stood still when it last asked what that has missed
-	life        uint64           // of this process
-	outer       string           // where clients find this side, as the other side says
+	saves       sync.WaitGroup
+	stood       uint64 // how often this side had stood still when it last asked what that has missed
+	life        uint64 // of this process
+	outer       string // where clients find this side, as the other side says
 	failed      bool
 	hung        bool // see watch
 	known       bool // the witness has said on this connection that it knows the pair
@@ -239,7 +240,10 @@ func (p *Pair) end() {
 }
 
 // Close gives the files back, behind Run.
-func (p *Pair) Close() error { return p.state.Close() }
+func (p *Pair) Close() error {
+	p.saves.Wait()
+	return p.state.Close()
+}
 
 // step hands the rules an input, and does what they say.
 func (p *Pair) step(in standby.Input) {
@@ -296,7 +300,7 @@ func (p *Pair) beginSave(state standby.State) {
 	}
 	if state != p.state.stored {
 		p.state.stored, p.saving = state, true
-		go p.save(state)
+		p.saves.Go(func() { p.save(state) })
 	}
 }
 
