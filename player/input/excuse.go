@@ -40,7 +40,9 @@ func (r *Record) withdrawExcuse(in *Input, stamp float64) float64 {
 	}
 	early := in.usualLag - (r.now.running - stamp)
 	for _, step := range r.pending(in) {
-		early += min(0, step.seconds)
+		if step.seconds < 0 && early > -step.seconds/2 { // its stamp shows the step
+			early += step.seconds
+		}
 	}
 	if !(early > rounding) || in.Sparse && !r.agreesWithDevice(stamp) {
 		return 0
@@ -75,11 +77,11 @@ func (r *Record) agreesWithDevice(stamp float64) bool {
 	})
 }
 
-// mayBeCatchingUp reports whether a stamp is behind that of a stream that is on time. Its input may have begun in a backlog.
+// mayBeCatchingUp reports whether a stamp is behind that of a steady device that is on time. Its input may have begun in a backlog.
 func (r *Record) mayBeCatchingUp(stamp float64) bool {
 	return slices.ContainsFunc(r.inputs, func(other *Input) bool {
 		isOnTime := other.delay < suspectDelay && r.now.running-other.running.advanced < MinTimeout
-		return other.lagCount > 0 && other.IsStream() && isOnTime && other.stamp > stamp+suspectDelay
+		return other.lagCount > 0 && !other.Sparse && other.IsStream() && isOnTime && other.stamp > stamp+suspectDelay
 	})
 }
 

@@ -25,7 +25,7 @@ type rateCase struct {
 	isBaseSilent bool    // from 12 s
 	needsForget  bool
 	sway         float64 // of the speed
-	topicClock   string  // of a topic at 1 Hz: "shared" or "own"; "": it has none
+	topicClock   string  // of a topic at 1 Hz: "shared", "own" or "stepping"; "": it has none
 }
 
 func (c rateCase) worldTime(now float64) float64 {
@@ -115,7 +115,7 @@ func (c rateCase) run(server string, seed uint64) error {
 		}
 		if c.topicClock != "" && world >= nextMessage {
 			nextMessage++
-			stamps := map[string]float64{"shared": c.stamp(now), "own": now + 500}
+			stamps := map[string]float64{"shared": c.stamp(now), "own": now + 500, "stepping": world + 30*math.Floor(now/12)}
 			r.send(topic, stamps[c.topicClock], now)
 		}
 		r.Advance(100 + now)
@@ -161,6 +161,7 @@ func TestDevicesWithDifferentRates(t *testing.T) {
 		"freeze, unstamped":             {servers: "unstamped", freeze: 3, needsForget: true},
 		"freeze, topic":                 {servers: "real", freeze: 3, topicClock: "own"},
 		"step, topic":                   {servers: "ros", speed: 2, step: 1, topicClock: "shared"},
+		"late, topic steps":             {servers: "ros", speed: 2, delay: 1, growth: 1, topicClock: "stepping"},
 		"swaying speed":                 {servers: simulated, speed: 1, sway: 0.4},
 		"late, slow":                    {servers: simulated, delay: 2, growth: 1, speed: 0.7},
 		"late, paused":                  {servers: simulated, delay: 2, growth: 1, speed: 1, freeze: 3},
