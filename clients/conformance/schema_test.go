@@ -173,6 +173,8 @@ func TestSchemaFrames(t *testing.T) {
 	f.does("subscribe", object{"id": "change", "condition": "laser.min < 1", "trigger": "change", "robots": []any{"r*"}, "min_interval": 0.5})
 	f.does("subscribe", object{"id": "bad", "condition": "lazer.min < 1"})
 	f.does("subscribe", object{"id": "nobody", "condition": "true", "robots": []any{"r9"}})
+	f.does("subscribe", object{"id": "blind", "condition": "gripper.stored > 0"})
+	f.until("a blind robot", func() bool { return f.others["blind"] > 0 })
 	f.does("update", object{"id": "scan", "select": object{"min": "laser.min", "front": "laser.front"}})
 	f.does("unsubscribe", object{"id": "change"})
 	f.does("command", object{"robot": "r1", "name": "velocity", "args": []any{0.1, 0, 0}, "ttl": 1})
@@ -214,7 +216,7 @@ func TestSchemaFrames(t *testing.T) {
 		}
 	}
 	want := []string{
-		"broker error", "broker gap", "broker heartbeat", "broker notify", "broker reply", "broker robot", "broker seen", "broker subscribed", "broker welcome",
+		"broker blind", "broker error", "broker gap", "broker heartbeat", "broker notify", "broker reply", "broker robot", "broker seen", "broker subscribed", "broker welcome",
 		"client ack", "client command", "client hello", "client list", "client subscribe", "client unsubscribe", "client update",
 	}
 	if diff := cmp.Diff(want, slices.Sorted(maps.Keys(seen))); diff != "" {
