@@ -134,4 +134,7 @@ func (r *robot) restoreRecord(record memo.Record) {
 			r.session.owner.log.Error("cannot restore a robot's record", "robot", r.name, "part", part.name, "error", err)
 		}
 	}
+	if r.isUp() { // after a takeover, a command can precede the next reading
+		r.core.Review()
+	}
 }

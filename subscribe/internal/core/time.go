@@ -24,6 +24,14 @@ func (r *Robot) Advance(now float64) {
 	})
 }
 
+// Review tests at once whether the rules' inputs are current, and puts out their limits. Call it after
+// changing what a live robot's session knows of its inputs.
+func (r *Robot) Review() {
+	if r.monitor != nil {
+		r.step(func() { r.monitor.Review(r.config.Clock()) })
+	}
+}
+
 // CatchUp follows a message of a judged robot, even if it has tested nothing.
 func CatchUp(r *Robot) { r.step(r.evidence.CatchUp) }
 

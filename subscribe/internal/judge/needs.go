@@ -76,7 +76,12 @@ func (m *Monitor) findInputs() {
 			continue
 		}
 		sub := w.probe.Subscription
+		missedSensor := w.missing.Why == remedy.Missing
 		w.needs = needs{missing: sub.Lack(m.name, m.supplied), anyOne: w.limits() && sub.Kinds() == 0, due: math.Inf(1)}
+		isClear := w.test.done && !w.test.holds
+		if isClear && !missedSensor && w.missing.Why == remedy.Missing { // a standby tested it without knowing of that sensor
+			w.test.lack = w.missing
+		}
 		first := len(all)
 		for j, d := range m.supplied.Devices {
 			in := m.session.Inputs().Find(d.Name)
