@@ -21,7 +21,7 @@ func (r *Record) showsLostTime() bool {
 	return !slices.ContainsFunc(r.mainSensors(), func(in *Input) bool { return in.arrival.advanced <= r.doubtedAt })
 }
 
-// noteStartOfDelay takes the running time of a reading. A delay begins anew after an outage.
+// noteStartOfDelay takes the running time of a reading. After an outage, a delay counts as a new one.
 func (r *Record) noteStartOfDelay(in *Input, now float64) {
 	if !r.repliesLackClock() {
 		return
