@@ -9,19 +9,29 @@ import (
 	"callboard/player/input"
 )
 
-// recordParts returns the parts of a robot's record, in the order in which they are restored.
-func recordParts() []recordPart {
+// recordParts returns the parts of a robot's record.
+func recordParts() []recordPart { return append(inputParts(), stateParts()...) }
+
+// inputParts returns the parts that describe inputs. They are restored first,
+// because only a blind rule inherits its limit.
+func inputParts() []recordPart {
+	return []recordPart{
+		publishedPart(),
+		{name: "errors", save: saveErrors, restore: restoreErrors, isOfDevices: true},
+		{name: "streams", save: saveStreams, restore: restoreStreams, equal: equalMaps[input.Stream]},
+		{name: "delays", save: saveDelays, restore: restoreDelays, equal: equalMaps[input.Baseline], isOfDevices: true},
+	}
+}
+
+// stateParts returns the other parts, in the order in which they are restored.
+func stateParts() []recordPart {
 	return []recordPart{
 		{name: "rules", save: (*robot).saveRules, restore: (*robot).restoreRules},
 		{name: "arguments", save: (*robot).saveArguments, restore: (*robot).restoreArguments},
 		armsPart(),
 		placesPart(),
 		posePart(),
-		publishedPart(),
 		{name: "spells", save: saveSpells, restore: restoreSpells},
-		{name: "errors", save: saveErrors, restore: restoreErrors, isOfDevices: true},
-		{name: "streams", save: saveStreams, restore: restoreStreams, equal: equalMaps[input.Stream]},
-		{name: "delays", save: saveDelays, restore: restoreDelays, equal: equalMaps[input.Baseline], isOfDevices: true},
 	}
 }
 
@@ -125,7 +135,13 @@ func (r *robot) restoreRecord(record memo.Record) {
 	if r.session.server.ROSSource != nil && r.isUp() { // a standby's session began before its takeover
 		r.expectROSSensors()
 	}
-	for _, part := range recordParts() {
+	r.restoreParts(inputParts(), record, hasSameDevices)
+	r.restoreParts(stateParts(), record, hasSameDevices)
+}
+
+// restoreParts restores some parts, and then reviews the rules if the robot is up.
+func (r *robot) restoreParts(parts []recordPart, record memo.Record, hasSameDevices bool) {
+	for _, part := range parts {
 		encoded, found := record.Parts[part.name]
 		if !found || part.isOfDevices && !hasSameDevices {
 			continue

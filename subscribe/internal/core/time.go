@@ -24,8 +24,8 @@ func (r *Robot) Advance(now float64) {
 	})
 }
 
-// Review tests at once whether the rules' inputs are current, and puts out their limits. Call it after
-// changing what a live robot's session knows of its inputs.
+// Review checks whether the rules' inputs are current, and outputs the resulting limits. Call it after
+// restoring the faults of a robot's inputs. It requires Config.Clock.
 func (r *Robot) Review() {
 	if r.monitor != nil {
 		r.step(func() { r.monitor.Review(r.config.Clock()) })

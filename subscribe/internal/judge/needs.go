@@ -18,6 +18,8 @@ type needs struct {
 	anyOne  bool // it reads none, but only a reading can test it
 	missing condition.Lack
 
+	missingSensor string // one that the robot had before a reconnect, or ""
+
 	due        float64 // elapsed s; +Inf if none will
 	dueInput   *neededInput
 	dueFault   input.Fault
@@ -76,11 +78,12 @@ func (m *Monitor) findInputs() {
 			continue
 		}
 		sub := w.probe.Subscription
-		missedSensor := w.missing.Why == remedy.Missing
+		wasSensorMissing := w.missingSensor != ""
 		w.needs = needs{missing: sub.Lack(m.name, m.supplied), anyOne: w.limits() && sub.Kinds() == 0, due: math.Inf(1)}
+		w.missingSensor = m.findMissingSensor(sub)
 		isClear := w.test.done && !w.test.holds
-		if isClear && !missedSensor && w.missing.Why == remedy.Missing { // a standby tested it without knowing of that sensor
-			w.test.lack = w.missing
+		if isClear && !wasSensorMissing && w.missingSensor != "" { // a standby tested it without that sensor
+			w.test.lack = condition.Lack{Cause: condition.NoDevice, Of: w.missingSensor, Why: remedy.Missing}
 		}
 		first := len(all)
 		for j, d := range m.supplied.Devices {
@@ -97,6 +100,15 @@ func (m *Monitor) findInputs() {
 		}
 		w.inputs = all[first:]
 	}
+}
+
+func (m *Monitor) findMissingSensor(sub *subscribe.Subscription) string {
+	for _, d := range m.supplied.Devices {
+		if d.Missing && sub.NeedsDevice(m.supplied, d) {
+			return d.Name
+		}
+	}
+	return ""
 }
 
 func (m *Monitor) need(w *watch, d view.Source) input.Need {
