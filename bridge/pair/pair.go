@@ -239,7 +239,7 @@ func (p *Pair) end() {
 	p.stop()
 }
 
-// Close gives the files back, behind Run.
+// Close waits for a running save, and closes the files. Call it after Run.
 func (p *Pair) Close() error {
 	p.saves.Wait()
 	return p.state.Close()

@@ -54,5 +54,5 @@ func lockDir(path string, broker overlay.BrokerID) (*os.File, error) {
 	return f, nil
 }
 
-// unlockDir releases the lock. Closing the file does not while a forked child still has a copy of it.
+// unlockDir releases the lock. Closing the file is not enough while a forked child has a copy of its descriptor.
 func unlockDir(lock *os.File) error { return unix.Flock(int(lock.Fd()), unix.LOCK_UN) }

@@ -10,23 +10,17 @@ import (
 
 // A child process has a copy of each descriptor between its fork and its exec.
 func TestCopyOfDescriptorKeepsNoLock(t *testing.T) {
-	path := t.TempDir() + "/lock"
-	first, err := lockDir(path, "a")
-	if err != nil {
-		t.Fatal(err)
-	}
-	inherited, err := unix.Dup(int(first.Fd()))
+	dir := t.TempDir()
+	first := open(t, dir)
+	inherited, err := unix.Dup(int(first.lock.Fd()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer unix.Close(inherited)
-	if err := unlockDir(first); err != nil {
+	if err := first.Close(); err != nil {
 		t.Fatal(err)
 	}
-	first.Close()
-	second, err := lockDir(path, "a")
-	if err != nil {
+	if err := open(t, dir).Close(); err != nil {
 		t.Fatal(err)
 	}
-	second.Close()
 }

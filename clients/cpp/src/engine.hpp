@@ -65,7 +65,7 @@ class Engine {
 
   void reject_reading(const std::string& robot, const Json& options) {
     auto lock = enter();
-    if (session_.ended) return;  // its events end with its connection
+    if (session_.ended) return;  // a publisher's events end with the connection
     session_.publisher.reject(robot, options);
     network_.wake();
   }
