@@ -281,5 +281,5 @@ func TestKills(t *testing.T) {
 		t.Logf("%s: %v notifications, %d connections lost, %d tasks asked for", f.library.name, f.count, f.others["detached"], f.asked)
 		f.mu.Unlock()
 	}
-	t.Logf("seed %d: %s", seed, strings.Join(trace, ", "))
+	t.Logf("faults of seed %d: %s", seed, strings.Join(trace, ", "))
 }
