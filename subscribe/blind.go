@@ -50,7 +50,7 @@ func (s *Subscription) lack(sight view.Sight) condition.Lack {
 			}
 		}
 		if !present {
-			return s.absenceOf(k)
+			return cmp.Or(s.missingSensorLack(sight), s.absenceOf(k))
 		}
 		later = cmp.Or(later, s.deviceLack(sight, k))
 	}
@@ -61,6 +61,17 @@ func (s *Subscription) lack(sight view.Sight) condition.Lack {
 		return condition.Lack{Cause: condition.NoPose}
 	}
 	return later
+}
+
+// missingSensorLack names a needed sensor that the robot had before a reconnect, or is the zero Lack.
+// It says more than a device that the robot never had, without which the condition may have been false.
+func (s *Subscription) missingSensorLack(sight view.Sight) condition.Lack {
+	for _, d := range sight.Devices {
+		if d.Missing && s.NeedsDevice(sight, d) {
+			return unreadLack(sight, d)
+		}
+	}
+	return condition.Lack{}
 }
 
 // absenceOf returns the lack of a robot that has no device of a kind.

@@ -34,6 +34,9 @@ type contribution struct {
 // skippedArgument is what an argument lacks during a skip, and while its windows reach into one.
 var skippedArgument = condition.Lack{Cause: condition.Failed, Of: "its tests were skipped because matching fell behind"}
 
+// failedSample is what an argument lacks if one of its windows could not sample the latest reading.
+var failedSample = condition.Lack{Cause: condition.Failed, Of: "the argument of a function over time"}
+
 // argumentInput is a device that an argument reads.
 type argumentInput struct {
 	*input.Input
@@ -112,10 +115,21 @@ func (c *contribution) take(x *examiner, state *argumentState, a *view.Arrival, 
 	if c.history != nil {
 		c.history.sample(a, true)
 	}
-	lack, tested := x.examineWith(c.probe.Subscription, a, func(a *view.Arrival) condition.Lack { return c.evaluate(x, state, a, at) })
-	if x.eval.counts.failures != failures {
-		lack = condition.Lack{Cause: condition.Failed, Of: "the argument of a function over time"}
+	tested := c.test(x, state, a, at)
+	if tested && x.eval.counts.failures != failures {
+		c.lack = failedSample
 	}
+	return tested
+}
+
+// hasSamples reports whether the argument has windows, and they took its latest reading.
+func (c *contribution) hasSamples() bool {
+	return c.history != nil && c.tested && c.lack != failedSample
+}
+
+// test is take without the sampling.
+func (c *contribution) test(x *examiner, state *argumentState, a *view.Arrival, at int64) bool {
+	lack, tested := x.examineWith(c.probe.Subscription, a, func(a *view.Arrival) condition.Lack { return c.evaluate(x, state, a, at) })
 	if tested {
 		c.tested = true
 		c.lack = lack

@@ -128,6 +128,17 @@ func (f *feed) endGathering(arrival float64) {
 	}
 }
 
+// examineLatest follows a change of the missing sensors.
+func (f *feed) examineLatest() {
+	f.begin()
+	defer f.end()
+	for _, d := range f.robot.Reporting() {
+		for _, s := range f.sessions {
+			s.examineAgain(d.Addr)
+		}
+	}
+}
+
 // examineAgain follows a change of what a device's latest reading lacks. No subscription's result has changed.
 func (s *Session) examineAgain(device player.Addr) {
 	if s.ticker != nil {

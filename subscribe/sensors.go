@@ -1,6 +1,8 @@
 package subscribe
 
 import (
+	"slices"
+
 	"callboard/subscribe/internal/queue"
 	"callboard/subscribe/view"
 )
@@ -11,12 +13,31 @@ func (s *Session) Sensors() []view.Source { return s.feed.robot.Sensors() }
 // ExpectSensors makes the robot miss the Sensors of an earlier process.
 func (s *Session) ExpectSensors(sensors []view.Source) {
 	s.feed.begin()
-	defer s.feed.end()
 	s.feed.robot.ExpectSensors(sensors)
+	s.feed.end()
+	isMissing := func(d view.Source) bool { return d.Missing }
+	if slices.ContainsFunc(s.Sight().Devices, isMissing) { // a standby has tested readings without knowing that
+		s.feed.examineLatest()
+	}
 }
 
 // ForgetMissing is view.Robot.ForgetMissing.
 func (s *Session) ForgetMissing(isChosen func(name string) bool) []string {
+	isScanner := map[string]bool{}
+	for _, sensor := range s.Sensors() {
+		kind, _ := view.KindNamed(sensor.Kind)
+		isScanner[sensor.Name] = scanKinds.Has(kind.Set())
+	}
+	others := s.dropMissing(func(name string) bool { return !isScanner[name] && isChosen(name) })
+	if len(others) > 0 { // the remaining sensors may report only changes
+		s.feed.examineLatest()
+	}
+	// Dropping a scanner can change the value of a sector, so its rules stay blind until their next test.
+	scanners := s.dropMissing(func(name string) bool { return isScanner[name] && isChosen(name) })
+	return append(others, scanners...)
+}
+
+func (s *Session) dropMissing(isChosen func(name string) bool) []string {
 	s.feed.begin()
 	defer s.feed.end()
 	return s.feed.robot.ForgetMissing(isChosen)

@@ -14,11 +14,13 @@ import (
 type takeover struct {
 	*site
 	phase time.Duration
+
+	afterStandbyStart func()
 }
 
 func eachTakeover(t *testing.T, name string, test func(takeover)) {
 	for phase := time.Duration(0); phase < rig.Period; phase += rig.Period / 2 {
-		eachInterruption(t, fmt.Sprint(name, " ", phase), "takeover", func(s *site) { test(takeover{s, phase}) })
+		eachInterruption(t, fmt.Sprint(name, " ", phase), "takeover", func(s *site) { test(takeover{site: s, phase: phase}) })
 	}
 }
 
@@ -30,6 +32,10 @@ func (s takeover) failOver(probe func(*callboard.Client)) {
 	s.broker.Start()
 	s.pair.AwaitSync()
 	client := s.Client(s.pair.Sides[active], s.broker)
+	if s.afterStandbyStart != nil {
+		time.Sleep(2 * time.Second)
+		s.afterStandbyStart()
+	}
 	time.Sleep(2*time.Second + s.phase)
 	s.pair.Sides[active].Kill()
 	for range 100 {
@@ -79,8 +85,9 @@ func TestAbsentDeviceHidesNoMissingSensorAtTakeover(t *testing.T) {
 		server := s.Player(robot)
 		s.start(server.Table("r0") + limitWhen(nearWall+" || position.x > 50 && sonar.min < 1"))
 		scannerFaults["missing"](server, robot)
-		s.wantStanding(robot, "blind")
+		s.wantStanding(robot, "no laser:1")
 		s.wantNoMove(robot)
+		s.wantStanding(robot, "no laser:1")
 	})
 }
 

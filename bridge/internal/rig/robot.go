@@ -12,9 +12,10 @@ import (
 // it keeps its velocity when its clients leave. The zero value stands at 0 and has no laser.
 // Change its fields only while no Player serves it.
 type Robot struct {
-	Index       uint16  // of its position2d, and of its first laser
+	Index       uint16  // of its position2d, and of its first laser and bumper
 	Driver      string  // name of its devices' driver; default "p2os"
 	Lasers      int     // all look ahead
+	Bumpers     int     // none is ever pressed
 	Wall        float64 // m, the x of a wall across its route; 0: none
 	OnTreadmill bool    // it stays in place whatever its speed
 	TurnRate    float64 // rad/s that it reports; with one, it never counts as parked
@@ -27,6 +28,7 @@ type Robot struct {
 	commands  []Command
 	isStalled bool
 	isCovered bool
+	isMuted   bool // its bumpers send nothing
 	laserLag  time.Duration
 	openedAt  time.Time
 	departed  []server.Client
@@ -124,6 +126,22 @@ func (r *Robot) hasCover(laser int) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.isCovered && laser == r.Lasers-1
+}
+
+// MuteBumpers ends the readings of the robot's bumpers, as if they reported only changes.
+func (r *Robot) MuteBumpers() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.isMuted = true
+}
+
+func (r *Robot) reportingBumpers() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.isMuted {
+		return 0
+	}
+	return r.Bumpers
 }
 
 // OpenedAt returns when a device last got its first client.

@@ -21,6 +21,9 @@ func (r *Robot) Devices() []server.DeviceInfo {
 	for i := range uint16(r.Lasers) {
 		devices = append(devices, server.DeviceInfo{Interf: player.InterfaceLaser, Index: r.Index + i, Driver: driver})
 	}
+	for i := range uint16(r.Bumpers) {
+		devices = append(devices, server.DeviceInfo{Interf: player.InterfaceBumper, Index: r.Index + i, Driver: driver})
+	}
 	return devices
 }
 
@@ -67,6 +70,10 @@ func (r *Robot) Run(ctx context.Context) error {
 		now := stamps.SecondsAt(time.Now())
 		odometry, lag := r.sense()
 		r.publisher.Publish(player.Addr{Interf: player.InterfacePosition2D, Index: r.Index}, iface.DataPosition2DState, now, &odometry)
+		for i := range uint16(r.reportingBumpers()) {
+			bumper := player.Addr{Interf: player.InterfaceBumper, Index: r.Index + i}
+			r.publisher.Publish(bumper, iface.DataBumperState, now, &iface.BumperData{Bumpers: []uint8{0}})
+		}
 		for i := range r.Lasers {
 			stamp := now
 			if i == r.Lasers-1 {

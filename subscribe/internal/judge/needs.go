@@ -18,8 +18,6 @@ type needs struct {
 	anyOne  bool // it reads none, but only a reading can test it
 	missing condition.Lack
 
-	missingSensor string // one that the robot had before a reconnect, or ""
-
 	due        float64 // elapsed s; +Inf if none will
 	dueInput   *neededInput
 	dueFault   input.Fault
@@ -78,13 +76,7 @@ func (m *Monitor) findInputs() {
 			continue
 		}
 		sub := w.probe.Subscription
-		wasSensorMissing := w.missingSensor != ""
 		w.needs = needs{missing: sub.Lack(m.name, m.supplied), anyOne: w.limits() && sub.Kinds() == 0, due: math.Inf(1)}
-		w.missingSensor = m.findMissingSensor(sub)
-		isClear := w.test.done && !w.test.holds
-		if isClear && !wasSensorMissing && w.missingSensor != "" { // a standby tested it without that sensor
-			w.test.lack = condition.Lack{Cause: condition.NoDevice, Of: w.missingSensor, Why: remedy.Missing}
-		}
 		first := len(all)
 		for j, d := range m.supplied.Devices {
 			in := m.session.Inputs().Find(d.Name)
@@ -100,15 +92,6 @@ func (m *Monitor) findInputs() {
 		}
 		w.inputs = all[first:]
 	}
-}
-
-func (m *Monitor) findMissingSensor(sub *subscribe.Subscription) string {
-	for _, d := range m.supplied.Devices {
-		if d.Missing && sub.NeedsDevice(m.supplied, d) {
-			return d.Name
-		}
-	}
-	return ""
 }
 
 func (m *Monitor) need(w *watch, d view.Source) input.Need {

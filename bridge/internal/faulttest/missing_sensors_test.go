@@ -1,0 +1,110 @@
+package faulttest
+
+import (
+	"testing"
+	"time"
+
+	"callboard/bridge/internal/rig"
+	callboard "callboard/clients/go"
+)
+
+const bumperEvents = "[robot.r0]\ndevice.bumper.events = true\n"
+
+var bumperConditions = []string{"bumper.any", "once(bumper.any, 1)", "fleet_count(bumper.any) > 0", "fleet_count(once(bumper.any, 1)) > 0"}
+
+// reconnect restarts a robot's server around a change of its devices.
+func reconnect(server *rig.Player, change func()) {
+	server.Stop()
+	change()
+	server.Start()
+	time.Sleep(3 * time.Second)
+}
+
+func TestKnownMissingSensorHidesNoOtherAtTakeover(t *testing.T) {
+	const farBump = " || position.x > 50 && bumper.any"
+	rules := map[string]string{
+		"readings":     limitWhen(nearWall + farBump),
+		"ticks":        limitWhen(nearWall + farBump + " || nearest.distance < 0.1"),
+		"fleet":        limitWhen("fleet_count(" + nearWall + farBump + ") > 0"),
+		"fleet window": limitWhen("fleet_count(once(" + nearWall + ", 0.2)" + farBump + ") > 0"),
+		"window":       limitWhen("once(" + nearWall + ", 0.2)" + farBump),
+	}
+	for name, rule := range rules {
+		eachTakeover(t, name, func(s takeover) {
+			robot := &rig.Robot{Lasers: 2, Bumpers: 2}
+			server := s.Player(robot)
+			s.start(server.Table("r0") + rule)
+			reconnect(server, func() { robot.Lasers = 1 })
+			s.afterStandbyStart = func() { reconnect(server, func() { robot.Bumpers = 1 }) }
+			s.wantNoMove(robot)
+			s.wantStanding(robot, "forget")
+			s.forget()
+			s.wantDriving(robot)
+		})
+	}
+}
+
+func TestRuleFalseWithoutMissingSensorStaysClearAtTakeover(t *testing.T) {
+	eachTakeover(t, "events", func(s takeover) {
+		robot := &rig.Robot{Lasers: 1, Bumpers: 1}
+		server := s.Player(robot)
+		s.start(server.Table("r0") + limitWhen("bumper.any && "+nearWall) + bumperEvents)
+		reconnect(server, func() { robot.Lasers = 0 })
+		s.afterStandbyStart = robot.MuteBumpers
+		s.failOver(func(*callboard.Client) {})
+		s.wantDriving(robot)
+	})
+}
+
+func TestForgetFreesRobotWithoutAnotherEvent(t *testing.T) {
+	for _, when := range bumperConditions {
+		eachInterruption(t, when, "takeover", func(s *site) {
+			robot := &rig.Robot{Bumpers: 2}
+			server := s.Player(robot)
+			s.start(server.Table("r0") + limitWhen(when) + bumperEvents)
+			reconnect(server, func() { robot.Bumpers = 1 })
+			robot.MuteBumpers()
+			s.wantStanding(robot, "forget")
+			s.forget()
+			s.wantDriving(robot)
+		})
+	}
+}
+
+// Without the selected scanner, the other one answers for the sector. The latest test did not use it.
+func TestForgottenScannerLiftsNoLimitBeforeNextTest(t *testing.T) {
+	eachTakeover(t, "selected", func(s takeover) {
+		robot := &rig.Robot{Lasers: 2, Bumpers: 2}
+		server := s.Player(robot)
+		s.start(server.Table("r0") + limitWhen("bumper.any || laser.front < 0.5") + `devices = ["bumper", "laser:1"]` + "\n")
+		reconnect(server, func() {
+			robot.Lasers = 1
+			robot.Bumpers = 1
+			robot.CoverLastLaser(true)
+		})
+		s.awaitRule("missing")
+		time.Sleep(s.phase)
+		s.Must(rig.Drive(s.Client(s.broker), "r0", 0.5, time.Second))
+		s.forget()
+		s.wantStanding(robot, "active")
+		if robot.HasMoved() {
+			s.Fatalf("the robot drove %.3f m", robot.X())
+		}
+	})
+}
+
+func TestMissingEventSensorLimitsAfterTakeover(t *testing.T) {
+	for _, when := range bumperConditions {
+		eachTakeover(t, when, func(s takeover) {
+			robot := &rig.Robot{Bumpers: 2}
+			server := s.Player(robot)
+			s.start(server.Table("r0") + limitWhen(when) + bumperEvents)
+			reconnect(server, func() { robot.Bumpers = 1 })
+			s.afterStandbyStart = robot.MuteBumpers
+			s.wantNoMove(robot)
+			s.wantStanding(robot, "no bumper:1")
+			s.forget()
+			s.wantDriving(robot)
+		})
+	}
+}
