@@ -50,7 +50,10 @@ func (s *Subscription) lack(sight view.Sight) condition.Lack {
 			}
 		}
 		if !present {
-			return cmp.Or(s.missingSensorLack(sight), s.absenceOf(k))
+			if missing := s.missingSensors(sight); len(missing) > 0 { // the condition may have been false without that kind
+				return unreadLack(sight, missing[0])
+			}
+			return s.absenceOf(k)
 		}
 		later = cmp.Or(later, s.deviceLack(sight, k))
 	}
@@ -63,15 +66,14 @@ func (s *Subscription) lack(sight view.Sight) condition.Lack {
 	return later
 }
 
-// missingSensorLack names a needed sensor that the robot had before a reconnect, or is the zero Lack.
-// It says more than a device that the robot never had, without which the condition may have been false.
-func (s *Subscription) missingSensorLack(sight view.Sight) condition.Lack {
+// missingSensors returns the sensors that the condition needs, and that the robot had only before a reconnect.
+func (s *Subscription) missingSensors(sight view.Sight) (missing []view.Source) {
 	for _, d := range sight.Devices {
 		if d.Missing && s.NeedsDevice(sight, d) {
-			return unreadLack(sight, d)
+			missing = append(missing, d)
 		}
 	}
-	return condition.Lack{}
+	return missing
 }
 
 // absenceOf returns the lack of a robot that has no device of a kind.

@@ -8,6 +8,7 @@ import (
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/eventtime"
 	"callboard/subscribe/internal/queue"
+	"callboard/subscribe/internal/remedy"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
 )
@@ -18,8 +19,9 @@ type contribution struct {
 	*argument
 	history *history // nil without temporal operators
 
-	inputs []argumentInput
-	supply condition.Lack // what the robot's devices lack
+	inputs  []argumentInput
+	supply  condition.Lack // what the robot's devices lack
+	missing []view.Source  // the sensors that it needs, and that the robot had before a reconnect
 
 	tested bool
 	lack   condition.Lack  // at the latest test
@@ -33,9 +35,6 @@ type contribution struct {
 
 // skippedArgument is what an argument lacks during a skip, and while its windows reach into one.
 var skippedArgument = condition.Lack{Cause: condition.Failed, Of: "its tests were skipped because matching fell behind"}
-
-// failedSample is what an argument lacks if one of its windows could not sample the latest reading.
-var failedSample = condition.Lack{Cause: condition.Failed, Of: "the argument of a function over time"}
 
 // argumentInput is a device that an argument reads.
 type argumentInput struct {
@@ -69,6 +68,7 @@ func (c *contribution) findInputs(record *input.Record, sight view.Sight) {
 		return
 	}
 	c.supply = c.probe.lack(sight)
+	c.followMissing(sight)
 	old := c.inputs
 	c.inputs = nil
 	for _, d := range sight.Devices {
@@ -84,6 +84,18 @@ func (c *contribution) findInputs(record *input.Record, sight view.Sight) {
 		}
 		next.source = d
 		c.inputs = append(c.inputs, next)
+	}
+}
+
+// followMissing withdraws a test that did not know of a missing sensor, or that names a forgotten one.
+func (c *contribution) followMissing(sight view.Sight) {
+	before := c.missing
+	c.missing = c.probe.missingSensors(sight)
+	switch {
+	case len(c.missing) > len(before):
+		c.lack = unreadLack(sight, c.missing[0])
+	case len(c.missing) < len(before) && c.lack.Why == remedy.Missing:
+		c.lack = condition.Lack{Cause: condition.NoReading, Of: before[0].Kind}
 	}
 }
 
@@ -115,21 +127,10 @@ func (c *contribution) take(x *examiner, state *argumentState, a *view.Arrival, 
 	if c.history != nil {
 		c.history.sample(a, true)
 	}
-	tested := c.test(x, state, a, at)
-	if tested && x.eval.counts.failures != failures {
-		c.lack = failedSample
-	}
-	return tested
-}
-
-// hasSamples reports whether the argument has windows, and they took its latest reading.
-func (c *contribution) hasSamples() bool {
-	return c.history != nil && c.tested && c.lack != failedSample
-}
-
-// test is take without the sampling.
-func (c *contribution) test(x *examiner, state *argumentState, a *view.Arrival, at int64) bool {
 	lack, tested := x.examineWith(c.probe.Subscription, a, func(a *view.Arrival) condition.Lack { return c.evaluate(x, state, a, at) })
+	if x.eval.counts.failures != failures {
+		lack = condition.Lack{Cause: condition.Failed, Of: "the argument of a function over time"}
+	}
 	if tested {
 		c.tested = true
 		c.lack = lack

@@ -201,17 +201,11 @@ func (c *contributor) take(a *view.Arrival, at view.Moment) bool {
 	return c.evaluate(c.contributions, a, at.Time)
 }
 
-// takeAgain is take for a reading that it has had. Windows do not sample it twice.
+// takeAgain is take for a reading that it has had. It skips the arguments that would sample it twice.
 func (c *contributor) takeAgain(a *view.Arrival, at view.Moment) bool {
 	c.update(at.Epoch)
 	hasHistory := func(k *contribution) bool { return k.history != nil }
-	tested := c.evaluate(slices.DeleteFunc(slices.Clone(c.contributions), hasHistory), a, at.Time)
-	for _, k := range c.contributions {
-		if k.hasSamples() && k.test(c.examiner, c.state, a, at.Time) {
-			tested = true
-		}
-	}
-	return tested
+	return c.evaluate(slices.DeleteFunc(slices.Clone(c.contributions), hasHistory), a, at.Time)
 }
 
 func (c *contributor) evaluate(all []*contribution, a *view.Arrival, at int64) (tested bool) {

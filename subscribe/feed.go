@@ -128,7 +128,7 @@ func (f *feed) endGathering(arrival float64) {
 	}
 }
 
-// examineLatest follows a change of the missing sensors.
+// examineLatest finds out again what the conditions lack on the latest readings.
 func (f *feed) examineLatest() {
 	f.begin()
 	defer f.end()

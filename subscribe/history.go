@@ -104,6 +104,9 @@ func (h *history) time(devices []deviceID, e *condition.Env) float64 {
 func (h *history) devices(dst []deviceID, operator int, e *condition.Env) []deviceID {
 	for left := h.operators[operator].Kinds &^ view.KindTopic.Set(); left != 0; left &= left - 1 {
 		kind := view.Kind(bits.TrailingZeros32(uint32(left)))
+		if !e.Have.Has(kind.Set()) && cmp.Or(h.eval.ahead, h.eval.robot).Several().Has(kind.Set()) {
+			continue // one device's samples say nothing about another that has no reading
+		}
 		if d := h.eval.robot.Source(&e.State, kind); d != nil {
 			if (h.eval.robot.Several() & scanKinds).Has(kind.Set()) {
 				d = cmp.Or(answeringScanner(&h.operators[operator], &e.State, kind, d), d)

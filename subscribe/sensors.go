@@ -21,7 +21,7 @@ func (s *Session) ExpectSensors(sensors []view.Source) {
 	}
 }
 
-// ForgetMissing is view.Robot.ForgetMissing.
+// ForgetMissing forgets the missing sensors whose names are chosen, and returns those names.
 func (s *Session) ForgetMissing(isChosen func(name string) bool) []string {
 	isScanner := map[string]bool{}
 	for _, sensor := range s.Sensors() {

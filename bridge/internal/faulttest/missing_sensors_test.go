@@ -10,7 +10,7 @@ import (
 
 const bumperEvents = "[robot.r0]\ndevice.bumper.events = true\n"
 
-var bumperConditions = []string{"bumper.any", "once(bumper.any, 1)", "fleet_count(bumper.any) > 0", "fleet_count(once(bumper.any, 1)) > 0"}
+var bumperConditions = []string{"bumper.any", "once(bumper.any, 1)", "fleet_count(bumper.any) > 0"}
 
 // reconnect restarts a robot's server around a change of its devices.
 func reconnect(server *rig.Player, change func()) {
@@ -50,7 +50,7 @@ func TestRuleFalseWithoutMissingSensorStaysClearAtTakeover(t *testing.T) {
 		server := s.Player(robot)
 		s.start(server.Table("r0") + limitWhen("bumper.any && "+nearWall) + bumperEvents)
 		reconnect(server, func() { robot.Lasers = 0 })
-		s.afterStandbyStart = robot.MuteBumpers
+		s.afterStandbyStart = func() { robot.MuteBumpers(true) }
 		s.failOver(func(*callboard.Client) {})
 		s.wantDriving(robot)
 	})
@@ -63,7 +63,7 @@ func TestForgetFreesRobotWithoutAnotherEvent(t *testing.T) {
 			server := s.Player(robot)
 			s.start(server.Table("r0") + limitWhen(when) + bumperEvents)
 			reconnect(server, func() { robot.Bumpers = 1 })
-			robot.MuteBumpers()
+			robot.MuteBumpers(true)
 			s.wantStanding(robot, "forget")
 			s.forget()
 			s.wantDriving(robot)
@@ -94,17 +94,87 @@ func TestForgottenScannerLiftsNoLimitBeforeNextTest(t *testing.T) {
 }
 
 func TestMissingEventSensorLimitsAfterTakeover(t *testing.T) {
-	for _, when := range bumperConditions {
+	for _, when := range append([]string{"fleet_count(once(bumper.any, 1)) > 0"}, bumperConditions...) {
 		eachTakeover(t, when, func(s takeover) {
 			robot := &rig.Robot{Bumpers: 2}
 			server := s.Player(robot)
 			s.start(server.Table("r0") + limitWhen(when) + bumperEvents)
 			reconnect(server, func() { robot.Bumpers = 1 })
-			s.afterStandbyStart = robot.MuteBumpers
+			s.afterStandbyStart = func() { robot.MuteBumpers(true) }
 			s.wantNoMove(robot)
 			s.wantStanding(robot, "no bumper:1")
 			s.forget()
+			robot.MuteBumpers(false)
 			s.wantDriving(robot)
 		})
 	}
+}
+
+// A window in a fleet function has its value of the last event, which says nothing about the present.
+func TestFleetWindowAwaitsEventAfterForget(t *testing.T) {
+	eachInterruption(t, "pressed", "takeover", func(s *site) {
+		robot := &rig.Robot{Bumpers: 2}
+		server := s.Player(robot)
+		s.start(server.Table("r0") + limitWhen("fleet_count(elapsed(!bumper.any) > 1) > 0") + bumperEvents)
+		reconnect(server, func() { robot.Bumpers = 1 })
+		robot.PressBumpers(true)
+		time.Sleep(2 * rig.Period)
+		robot.MuteBumpers(true)
+		s.wantStanding(robot, "forget")
+		s.forget()
+		s.wantStanding(robot, "no reading of bumper")
+		robot.PressBumpers(false)
+		robot.MuteBumpers(false)
+		s.wantDriving(robot)
+	})
+}
+
+func TestWindowOfOneSensorDecidesNothingForMissingOne(t *testing.T) {
+	windows := []string{
+		"historically(bumper.any, 1)",
+		"historically(laser.min < 0.5, 1)",
+		"historically(laser.front < 0.5, 1)",
+		"!once(laser.min > 0.5, 1)",
+		"max_over(laser.min, 1) < 0.5",
+		"count_over(laser.min > 0.5, 1) < 3",
+		"elapsed(laser.min > 0.5) > 1",
+	}
+	for _, window := range windows {
+		for _, when := range []string{window, window + " || nearest.distance < 0.1", "fleet_count(" + window + ") > 0"} {
+			eachInterruption(t, when, "crash", func(s *site) {
+				robot := &rig.Robot{Lasers: 2, Bumpers: 2}
+				server := s.Player(robot)
+				s.start(server.Table("r0") + limitWhen(when))
+				reconnect(server, func() {
+					robot.Lasers = 1
+					robot.Bumpers = 1
+				})
+				s.wantStanding(robot, "forget")
+				s.forget()
+				s.wantDriving(robot)
+			})
+		}
+	}
+}
+
+func TestWindowAroundFleetFunctionFollowsEventsAfterForget(t *testing.T) {
+	eachInterruption(t, "pressed", "takeover", func(s *site) {
+		robot := &rig.Robot{Bumpers: 2}
+		server := s.Player(robot)
+		s.start(server.Table("r0") + limitWhen("historically(fleet_count(bumper.any) > 0, 1)") + bumperEvents)
+		reconnect(server, func() { robot.Bumpers = 1 })
+		report := func(isPressed bool) {
+			robot.PressBumpers(isPressed)
+			robot.MuteBumpers(false)
+			time.Sleep(2 * rig.Period)
+			robot.MuteBumpers(true)
+			time.Sleep(2 * time.Second)
+		}
+		s.wantStanding(robot, "forget")
+		s.forget()
+		report(true)
+		s.wantStanding(robot, "active")
+		report(false)
+		s.wantDriving(robot)
+	})
 }

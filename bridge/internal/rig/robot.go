@@ -15,7 +15,7 @@ type Robot struct {
 	Index       uint16  // of its position2d, and of its first laser and bumper
 	Driver      string  // name of its devices' driver; default "p2os"
 	Lasers      int     // all look ahead
-	Bumpers     int     // none is ever pressed
+	Bumpers     int     // each has one switch
 	Wall        float64 // m, the x of a wall across its route; 0: none
 	OnTreadmill bool    // it stays in place whatever its speed
 	TurnRate    float64 // rad/s that it reports; with one, it never counts as parked
@@ -28,6 +28,7 @@ type Robot struct {
 	commands  []Command
 	isStalled bool
 	isCovered bool
+	isPressed bool // its bumpers
 	isMuted   bool // its bumpers send nothing
 	laserLag  time.Duration
 	openedAt  time.Time
@@ -128,11 +129,27 @@ func (r *Robot) hasCover(laser int) bool {
 	return r.isCovered && laser == r.Lasers-1
 }
 
-// MuteBumpers ends the readings of the robot's bumpers, as if they reported only changes.
-func (r *Robot) MuteBumpers() {
+// PressBumpers presses or releases all of the robot's bumpers.
+func (r *Robot) PressBumpers(isPressed bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.isMuted = true
+	r.isPressed = isPressed
+}
+
+func (r *Robot) bumperSwitches() []uint8 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.isPressed {
+		return []uint8{1}
+	}
+	return []uint8{0}
+}
+
+// MuteBumpers ends the readings of the robot's bumpers, as if they reported only changes, or resumes them.
+func (r *Robot) MuteBumpers(isMuted bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.isMuted = isMuted
 }
 
 func (r *Robot) reportingBumpers() int {

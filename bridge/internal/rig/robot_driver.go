@@ -72,7 +72,7 @@ func (r *Robot) Run(ctx context.Context) error {
 		r.publisher.Publish(player.Addr{Interf: player.InterfacePosition2D, Index: r.Index}, iface.DataPosition2DState, now, &odometry)
 		for i := range uint16(r.reportingBumpers()) {
 			bumper := player.Addr{Interf: player.InterfaceBumper, Index: r.Index + i}
-			r.publisher.Publish(bumper, iface.DataBumperState, now, &iface.BumperData{Bumpers: []uint8{0}})
+			r.publisher.Publish(bumper, iface.DataBumperState, now, &iface.BumperData{Bumpers: r.bumperSwitches()})
 		}
 		for i := range r.Lasers {
 			stamp := now
