@@ -8,6 +8,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"callboard/player"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/temporal"
 	"callboard/subscribe/view"
@@ -104,10 +105,7 @@ func (h *history) time(devices []deviceID, e *condition.Env) float64 {
 func (h *history) devices(dst []deviceID, operator int, e *condition.Env) []deviceID {
 	for left := h.operators[operator].Kinds &^ view.KindTopic.Set(); left != 0; left &= left - 1 {
 		kind := view.Kind(bits.TrailingZeros32(uint32(left)))
-		if !e.Have.Has(kind.Set()) && cmp.Or(h.eval.ahead, h.eval.robot).Several().Has(kind.Set()) {
-			continue // one device's samples say nothing about another that has no reading
-		}
-		if d := h.eval.robot.Source(&e.State, kind); d != nil {
+		if d := h.sourceOf(kind, e); d != nil {
 			if (h.eval.robot.Several() & scanKinds).Has(kind.Set()) {
 				d = cmp.Or(answeringScanner(&h.operators[operator], &e.State, kind, d), d)
 			}
@@ -115,6 +113,22 @@ func (h *history) devices(dst []deviceID, operator int, e *condition.Env) []devi
 		}
 	}
 	return dst
+}
+
+// sourceOf returns the device of a kind whose series an evaluation uses, or nil.
+func (h *history) sourceOf(kind view.Kind, e *condition.Env) *player.Device {
+	robot := h.eval.robot
+	if e.Have.Has(kind.Set()) {
+		return robot.Source(&e.State, kind)
+	}
+	current := cmp.Or(h.eval.ahead, robot)
+	switch {
+	case !robot.HasReading(kind): // samples that other inputs decide must outlast the first reading
+		return current.FirstDevice(kind)
+	case current.Several().Has(kind.Set()): // one device's samples say nothing about another without a reading
+		return nil
+	}
+	return robot.Source(&e.State, kind)
 }
 
 func (h *history) find(operator int, devices []deviceID) *series {

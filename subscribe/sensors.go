@@ -29,9 +29,9 @@ func (s *Session) ForgetMissing(isChosen func(name string) bool) []string {
 		isScanner[sensor.Name] = scanKinds.Has(kind.Set())
 	}
 	others := s.dropMissing(func(name string) bool { return !isScanner[name] && isChosen(name) })
-	if len(others) > 0 { // the remaining sensors may report only changes
-		s.feed.examineLatest()
-	}
+	// The remaining sensors may report only changes. A standby that drops nothing may still have
+	// the active broker's results.
+	s.feed.examineLatest()
 	// Dropping a scanner can change the value of a sector, so its rules stay blind until their next test.
 	scanners := s.dropMissing(func(name string) bool { return isScanner[name] && isChosen(name) })
 	return append(others, scanners...)

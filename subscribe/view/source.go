@@ -17,6 +17,17 @@ func (r *Robot) Source(s *State, k Kind) *player.Device {
 	return nil
 }
 
+// FirstDevice returns the first device of a kind, even without a reading, or nil.
+func (r *Robot) FirstDevice(k Kind) *player.Device {
+	if len(r.byKind[k]) == 0 {
+		return nil
+	}
+	return r.byKind[k][0].dev
+}
+
+// HasReading reports whether a device of a kind has a reading. Unlike Have, it is exact for the robot of a Delay.
+func (r *Robot) HasReading(k Kind) bool { return pick(r.byKind[k], 0) != nil }
+
 // Gives reports whether a device gives readings of one of the kinds.
 func (r *Robot) Gives(a player.Addr, kinds Kinds) bool {
 	v := r.devices.get(a)

@@ -1,6 +1,7 @@
 package faulttest
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -177,4 +178,54 @@ func TestWindowAroundFleetFunctionFollowsEventsAfterForget(t *testing.T) {
 		report(false)
 		s.wantDriving(robot)
 	})
+}
+
+func TestForgetReachesStandbyThatNeverHadTheSensor(t *testing.T) {
+	for _, when := range bumperConditions {
+		eachTakeover(t, when, func(s takeover) {
+			robot := &rig.Robot{Bumpers: 2}
+			server := s.Player(robot)
+			s.start(server.Table("r0") + limitWhen(when) + bumperEvents)
+			reconnect(server, func() { robot.Bumpers = 1 })
+			active := s.broker
+			standby := s.pair.Sides[1-s.pair.AwaitSync()]
+			standby.Stop()
+			standby.Start()
+			time.Sleep(500 * time.Millisecond) // it gets readings, but not yet the active broker's state
+			robot.MuteBumpers(true)
+			time.Sleep(3*time.Second + s.phase)
+			s.forget()
+			s.wantDriving(robot)
+			active.Kill()
+			s.broker = standby
+			time.Sleep(time.Second)
+			s.wantDriving(robot)
+		})
+	}
+}
+
+func TestWindowKeepsSampleFromBeforeFirstEvent(t *testing.T) {
+	const window = "once(position.x > 5 || bumper.any, 10)"
+	for _, when := range []string{window, window + " || nearest.distance < 0.1", "fleet_count(" + window + ") > 0"} {
+		for bumpers := 1; bumpers <= 2; bumpers++ {
+			eachInterruption(t, fmt.Sprint(when, " ", bumpers), "crash", func(s *site) {
+				robot := &rig.Robot{Bumpers: 2}
+				server := s.Player(robot)
+				s.start(server.Table("r0") + limitWhen(when) + bumperEvents)
+				robot.MuteBumpers(true)
+				reconnect(server, func() { robot.Bumpers = bumpers })
+				robot.Place(6)
+				time.Sleep(time.Second)
+				robot.Place(2)
+				time.Sleep(time.Second)
+				robot.MuteBumpers(false)
+				if bumpers == 1 {
+					s.forget()
+				}
+				s.wantStanding(robot, "active")
+				time.Sleep(10 * time.Second)
+				s.wantDriving(robot)
+			})
+		}
+	}
 }
