@@ -29,9 +29,11 @@ func (s *Session) ForgetMissing(isChosen func(name string) bool) []string {
 		isScanner[sensor.Name] = scanKinds.Has(kind.Set())
 	}
 	others := s.dropMissing(func(name string) bool { return !isScanner[name] && isChosen(name) })
-	// The remaining sensors may report only changes. A standby that drops nothing may still have
-	// the active broker's results.
-	s.feed.examineLatest()
+	if len(others) > 0 { // the remaining sensors may report only changes
+		s.feed.examineLatest()
+	} else { // a standby that never had the sensor may have copied its lack from the active broker
+		s.evaluateArguments()
+	}
 	// Dropping a scanner can change the value of a sector, so its rules stay blind until their next test.
 	scanners := s.dropMissing(func(name string) bool { return isScanner[name] && isChosen(name) })
 	return append(others, scanners...)
@@ -41,6 +43,16 @@ func (s *Session) dropMissing(isChosen func(name string) bool) []string {
 	s.feed.begin()
 	defer s.feed.end()
 	return s.feed.robot.ForgetMissing(isChosen)
+}
+
+// evaluateArguments reports the arguments of fleet functions for the latest readings again.
+func (s *Session) evaluateArguments() {
+	if s.ticker == nil {
+		return
+	}
+	for _, d := range s.feed.robot.Reporting() {
+		s.ticker.evaluateAgain(d.Addr, s.epoch)
+	}
 }
 
 // ForgetFaults is view.Robot.ForgetFaults.

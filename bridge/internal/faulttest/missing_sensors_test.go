@@ -85,8 +85,12 @@ func TestForgottenScannerLiftsNoLimitBeforeNextTest(t *testing.T) {
 		})
 		s.awaitRule("missing")
 		time.Sleep(s.phase)
-		s.Must(rig.Drive(s.Client(s.broker), "r0", 0.5, time.Second))
+		client := s.Client(s.broker)
+		s.Must(rig.Drive(client, "r0", 0.5, time.Second))
 		s.forget()
+		if _, err := client.Command(s.Context(), callboard.Command{Robot: "r0", Name: "forget"}); err == nil {
+			s.Fatal("a second forget has dropped something")
+		}
 		s.wantStanding(robot, "active")
 		if robot.HasMoved() {
 			s.Fatalf("the robot drove %.3f m", robot.X())
