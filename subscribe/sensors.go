@@ -31,10 +31,10 @@ func (s *Session) ForgetMissing(isChosen func(name string) bool) []string {
 	others := s.dropMissing(func(name string) bool { return !isScanner[name] && isChosen(name) })
 	if len(others) > 0 { // the remaining sensors may report only changes
 		s.feed.examineLatest()
-	} else { // a standby that never had the sensor may have copied its lack from the active broker
+	} else { // a standby that never had the sensor may have copied a blind fleet value from the active broker
 		s.evaluateArguments()
 	}
-	// Dropping a scanner can change the value of a sector, so its rules stay blind until their next test.
+	// Dropping a scanner can change the value of a sector, so only a new evaluation may end the blindness.
 	scanners := s.dropMissing(func(name string) bool { return isScanner[name] && isChosen(name) })
 	return append(others, scanners...)
 }
