@@ -4,8 +4,10 @@ package bridge_test
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -108,4 +110,41 @@ func (d *deployment) startParkedROS(topics ...string) (url string) {
 		}
 	})
 	return ros.URL
+}
+
+// silentArm is the driver of an arm that accepts commands and sends no readings.
+type silentArm struct{ parkedRobot }
+
+func (*silentArm) Devices() []server.DeviceInfo {
+	return []server.DeviceInfo{{Interf: player.InterfaceActarray, Driver: "arm"}}
+}
+
+func (*silentArm) Run(ctx context.Context) error {
+	<-ctx.Done()
+	return nil
+}
+
+// startDiagnosingROS starts the bridge of a ROS robot on which one component keeps reporting a level.
+func (d *deployment) startDiagnosingROS(component string, level byte) (url string) {
+	ros := roslivetest.New(d.t, roslivetest.Config{})
+	ros.Advertise("/odom", "nav_msgs/Odometry")
+	ros.Advertise("/diagnostics", "diagnostic_msgs/DiagnosticArray")
+	d.inBackground(func(ctx context.Context) {
+		for ticks := time.Tick(parkedReadingPeriod); ctx.Err() == nil; <-ticks {
+			now := time.Now().UnixNano()
+			ros.Publish("/odom", ros.Odometry(now, "odom", "base_link", roslivetest.Pose{}, 0, 0))
+			ros.Publish("/diagnostics", encodeDiagnostics(now, component, level))
+		}
+	})
+	return ros.URL
+}
+
+// encodeDiagnostics returns a ROS 1 DiagnosticArray with one status. The stamp is in ns.
+func encodeDiagnostics(stamp int64, component string, level byte) []byte {
+	number := func(n int64) []byte { return binary.LittleEndian.AppendUint32(nil, uint32(n)) }
+	text := func(s string) []byte { return append(number(int64(len(s))), s...) }
+	header := slices.Concat(number(0), number(stamp/1e9), number(stamp%1e9), text(""))
+	values := slices.Concat(number(1), text("celsius"), text("90"))
+	status := slices.Concat([]byte{level}, text(component), text("hot"), text("left"), values)
+	return slices.Concat(header, number(1), status)
 }
