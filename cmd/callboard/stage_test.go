@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -27,14 +28,17 @@ type fakeStage struct {
 	publisher server.Publisher
 	stepTime  time.Duration // real time for 0.1 simulated seconds
 
-	steps     atomic.Int64
-	scheduled atomic.Int64
-	isOpen    atomic.Bool
-	isPaused  atomic.Bool
+	steps          atomic.Int64
+	stepsPerUpdate atomic.Int64
+	scheduled      atomic.Int64
+	readings       atomic.Int64
+	isOpen         atomic.Bool
+	isPaused       atomic.Bool
 }
 
 func newFakeStage(t *testing.T, stepTime time.Duration) *fakeStage {
 	s := &fakeStage{Robot: rigtest.Robot{Driver: "stage"}, stepTime: stepTime}
+	s.stepsPerUpdate.Store(1)
 	s.server = rigtest.Of(t).PlayerWith(server.Config{Drivers: []server.Driver{s}, Version: "3.1.0", Clock: s.clock})
 	return s
 }
@@ -56,15 +60,35 @@ func (s *fakeStage) Run(ctx context.Context) error {
 		if s.isPaused.Load() {
 			continue
 		}
-		s.steps.Add(1)
+		step := s.steps.Add(1)
+		if step%s.stepsPerUpdate.Load() != 0 {
+			continue
+		}
 		if !s.isOpen.Load() {
 			s.scheduled.Store(0)
 		}
 		for range s.scheduled.Load() {
 			s.publisher.Publish(player.Addr{Interf: player.InterfacePosition2D}, iface.DataPosition2DState, s.clock(), &iface.Position2DData{})
+			s.readings.Add(1)
 		}
 	}
 	return nil
+}
+
+// awaitReadings returns between two steps, once the model has sent count more readings.
+func (s *fakeStage) awaitReadings(count int64) {
+	last := s.readings.Load() + count
+	for s.readings.Load() < last {
+		time.Sleep(s.stepTime / 4)
+	}
+}
+
+// requireOneUpdatePerStep fails if the model is silent, or if its readings are duplicated.
+func (s *fakeStage) requireOneUpdatePerStep(t *testing.T) {
+	t.Helper()
+	if updates := s.scheduled.Load(); updates != 1 || !s.isOpen.Load() {
+		t.Fatalf("the model has %d updates per step, want 1", updates)
+	}
 }
 
 func (s *fakeStage) pause() {
@@ -95,6 +119,13 @@ func serveStage(r *reloadRig, stage *fakeStage, rules string) (broker runningCom
 	return broker, log, func(args ...string) string {
 		return string(r.finish(append(args, "--broker", "ws://"+address+"/ws")...))
 	}
+}
+
+// startBroker is serveStage without the wait for the first readings.
+func startBroker(r *reloadRig, stage *fakeStage) *lineLog {
+	r.write("stage.toml", stage.server.Table("r0"))
+	_, log := r.start("serve", "--config", "stage.toml", "--listen", r.address(), "--data", r.TempDir())
+	return log
 }
 
 func requireText(t *testing.T, got, want string) {
@@ -176,6 +207,65 @@ func TestBrokerRestartsWhileStageIsPaused(t *testing.T) {
 			t.Errorf("the robot got %v, want a motion and its stop", stage.Speeds())
 		}
 	})
+}
+
+func TestBrokerReopensAModelThatAnotherClientClosed(t *testing.T) {
+	// A single reading does not show the model's interval.
+	for readings, limit := range map[int64]time.Duration{1: 11 * time.Second, 2: 3 * time.Second, 4: 3 * time.Second, 10: 3 * time.Second} {
+		t.Run(fmt.Sprint(readings, " readings"), func(t *testing.T) {
+			rigtest.Simulate(t, func(t *testing.T) {
+				stage := newFakeStage(t, time.Second/10)
+				log := startBroker(newReloadRig(t), stage)
+				for exit := 1; exit <= 3; exit++ { // the later clients exit just after the reopening
+					stage.awaitReadings(readings)
+					stage.Close(player.Addr{})
+					closedAt := time.Now()
+					rigtest.Of(t).Until("the model is reopened", stage.isOpen.Load)
+					if silence := time.Since(closedAt); silence > limit {
+						t.Errorf("exit %d: the model was reopened after %v, want at most %v", exit, silence, limit)
+					}
+					log.await(exit, "robot away")
+				}
+				time.Sleep(time.Minute)
+				stage.requireOneUpdatePerStep(t)
+				log.await(4, "robot up")
+			})
+		})
+	}
+}
+
+func TestPauseInTheFirstSecondReopensNothing(t *testing.T) {
+	for _, readings := range []int64{1, 2, 4} {
+		for _, pause := range []time.Duration{time.Second, 3 * time.Second, time.Minute} {
+			rigtest.Simulate(t, func(t *testing.T) {
+				stage := newFakeStage(t, time.Second/10)
+				startBroker(newReloadRig(t), stage)
+				stage.awaitReadings(readings)
+				openedAt := stage.OpenedAt()
+				stage.pause()
+				time.Sleep(pause)
+				stage.resume()
+				time.Sleep(time.Minute)
+				if !stage.OpenedAt().Equal(openedAt) {
+					t.Errorf("a pause of %v after %d readings reopened the model", pause, readings)
+				}
+				stage.requireOneUpdatePerStep(t)
+			})
+		}
+	}
+}
+
+func TestSlowModelIsNotReopened(t *testing.T) {
+	for _, stepsPerUpdate := range []int64{10, 25, 60, 90} {
+		rigtest.Simulate(t, func(t *testing.T) {
+			stage := newFakeStage(t, time.Second/10)
+			stage.stepsPerUpdate.Store(stepsPerUpdate)
+			log := startBroker(newReloadRig(t), stage)
+			time.Sleep(5 * time.Minute)
+			log.lacks("robot away")
+			stage.requireOneUpdatePerStep(t)
+		})
+	}
 }
 
 func TestTimedMotionOnAFastClock(t *testing.T) {

@@ -150,7 +150,7 @@ func (s *session) resumeGroup(d *device, now time.Time) {
 		}
 	}
 	for _, o := range g.devices {
-		o.excused = g.based && o.rhythm.known()
+		o.excused = g.based && o.rhythm.measured()
 		if g.silent && o.silent {
 			o.revived = now // it gets time to resume by itself
 		}
@@ -169,5 +169,5 @@ func (s *session) mayReopen(d *device) bool {
 	if d.acts || s.stage.mayBeScheduled(d) {
 		return false
 	}
-	return !d.peers.silent || d.Driver == stageDriver && !strings.HasSuffix(s.version, ours)
+	return !d.peers.silent || s.isStageModel(d)
 }

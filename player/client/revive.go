@@ -75,6 +75,9 @@ func (s *session) hear(d *device, h player.Header) {
 	}
 	d.heard, d.stamp, s.heard = now, h.Timestamp, now
 	d.rhythm.beat(h.Subtype, now, h.Timestamp)
+	if d.rhythm.beats < minBeats && s.isStageModel(d) {
+		s.presumeRhythm(d)
+	}
 	if d.rhythm.beats == minBeats && s.isDeclaredSlower(d) {
 		d.rhythm = rhythm{}
 	}

@@ -32,16 +32,22 @@ type rhythm struct {
 	deviation float64 // mean distance of an interval from step
 
 	longest time.Duration // silence that ended by itself
+
+	isPresumed bool // the driver is periodic, so the rhythm counts before minBeats
 }
 
 // known reports whether the device has a rhythm.
 func (r *rhythm) known() bool {
-	return r.beats >= minBeats && r.step > 0 && r.deviation <= r.step/2
+	hasEvidence := r.beats >= minBeats || r.isPresumed
+	return hasEvidence && r.step > 0 && r.deviation <= r.step/2
 }
+
+// measured reports whether the device has a rhythm whose period is more than a guess.
+func (r *rhythm) measured() bool { return r.known() && r.beats > 0 }
 
 // skips reports whether beats are missing before a message of this time.
 func (r *rhythm) skips(subtype uint8, stamp float64) bool {
-	return r.known() && subtype == r.subtype && stamp-r.stamp > 1.5*r.step+4*r.deviation
+	return r.measured() && subtype == r.subtype && stamp-r.stamp > 1.5*r.step+4*r.deviation
 }
 
 // maxSilence is how long the device may send nothing; without a rhythm it says
@@ -52,7 +58,12 @@ func (r *rhythm) maxSilence() time.Duration {
 
 // patience is how many periods a whole robot may miss: three for an exact rhythm, and up
 // to silentBeats for one that may be chance.
-func (r *rhythm) patience() float64 { return min(3+20*r.deviation/r.step, silentBeats) }
+func (r *rhythm) patience() float64 {
+	if !r.measured() {
+		return silentBeats
+	}
+	return min(3+20*r.deviation/r.step, silentBeats)
+}
 
 // resume continues the rhythm after a gap that does not count.
 func (r *rhythm) resume(now time.Time, stamp float64) {

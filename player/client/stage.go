@@ -19,6 +19,9 @@ const (
 	slowBanner = 500 * time.Millisecond
 	// stageInterval is the default time between two updates of a model, in s.
 	stageInterval = 0.1
+	// guessedInterval is the period of a model that has sent one reading. It is long, because
+	// reopening a model that is merely slow would duplicate its readings.
+	guessedInterval = time.Second
 )
 
 // stageWatch recognises a real Stage that is paused in its window; see DESIGN.md.
@@ -125,6 +128,21 @@ func (s *session) watchStage(now time.Time, silence time.Duration) {
 			s.silenceGroup(g, now)
 		}
 	}
+}
+
+// isStageModel reports whether real Stage's driver provides a device.
+func (s *session) isStageModel(d *device) bool {
+	return d.Driver == stageDriver && !strings.HasSuffix(s.version, ours)
+}
+
+// presumeRhythm lets the silence of a Stage model count from its first reading. Every model
+// sends at a fixed interval, and another client may close it before minBeats have shown that.
+func (s *session) presumeRhythm(d *device) {
+	if d.rhythm.beats == 0 {
+		d.rhythm.period = guessedInterval
+		d.rhythm.step = guessedInterval.Seconds()
+	}
+	d.rhythm.isPresumed = !s.isDeclaredSlower(d)
 }
 
 // mayBeScheduled reports whether Stage may still have an update of a device's model in its queue.
