@@ -36,6 +36,34 @@ func configFor(t *testing.T, text string, brokers int) Config {
 	return Config{Source: source, Folder: filepath.Join(root, "my lab"), Count: 2, Robots: 2, Network: network}
 }
 
+func TestHasWindow(t *testing.T) {
+	for option, want := range map[string]bool{
+		``:               true,
+		`usegui 1`:       true,
+		`usegui "yes"`:   true,
+		`usegui yes`:     true,
+		`usegui true`:    true,
+		`usegui 0`:       false,
+		`usegui "0"`:     false,
+		`usegui "no"`:    false,
+		`usegui no`:      false,
+		`usegui "false"`: false,
+
+		// Player ignores a value that is not one of its booleans.
+		`usegui "No"`:  true,
+		`usegui "off"`: true,
+		`usegui 0.0`:   true,
+
+		// Only the driver that loads the world counts.
+		`) driver ( name "stage" provides [ "simulation:1" ] worldfile "a.world" usegui 0`: true,
+	} {
+		text := strings.Replace(simulation, `"a.world"`, `"a.world" `+option, 1)
+		if got := configFor(t, text, 1).Source.HasWindow(); got != want {
+			t.Errorf("%s: HasWindow() = %t, want %t", option, got, want)
+		}
+	}
+}
+
 func TestCopy(t *testing.T) {
 	for _, c := range []struct{ given, want string }{
 		{"name \"x\" # \"6665:laser:0\" é\r\n", "name \"x\" # \"6665:laser:0\" é\r\n"},

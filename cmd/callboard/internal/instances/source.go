@@ -62,9 +62,17 @@ func (s *Source) folder() string { return filepath.Dir(s.file.Name) }
 
 // HasWindow reports whether Stage opens a window for this configuration.
 func (s *Source) HasWindow() bool {
-	return !slices.ContainsFunc(s.file.Drivers, func(driver *playercfg.Driver) bool {
-		return driver.Name == "stage" && driver.Len("worldfile") > 0 && driver.Int("usegui", 0, 1) == 0
-	})
+	for _, driver := range s.file.Drivers {
+		if driver.Name == "stage" && driver.Len("worldfile") > 0 { // Stage ignores the option in later drivers
+			return !isFalse(driver.Text("usegui", 0, ""))
+		}
+	}
+	return true
+}
+
+// isFalse reports whether Player reads the value of a boolean option as false.
+func isFalse(value string) bool {
+	return value == "0" || value == "no" || value == "false"
 }
 
 // External returns the devices that drivers require from other servers. All instances share them.
