@@ -10,6 +10,7 @@ import (
 	"maps"
 	"math"
 	"net"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -193,6 +194,8 @@ type Robots struct {
 	log     *slog.Logger
 	comings *lograte.Log // of robots
 	active  gate         // open unless this is a standby
+
+	stageWarning sync.Once
 
 	worldChanged  chan struct{} // holds one: a session has a nextWorld
 	supplyChanges atomic.Uint64

@@ -213,6 +213,7 @@ func (s *session) Up(devices []client.Device) {
 	s.testing.Lock()
 	defer s.testing.Unlock()
 	s.resetDevices(true)
+	s.warnOfStage()
 	listed, _ := s.client.Devices() // none, if it has gone away again
 	s.expectListedPoses(listed)
 	s.simulated.Store(s.simulation.Load() != nil || slices.ContainsFunc(listed, func(a player.Addr) bool { return a.Interf == player.InterfaceSimulation }))
@@ -251,6 +252,17 @@ func (s *session) Up(devices []client.Device) {
 	s.wantPlan()
 }
 
+// warnOfStage warns once that a device of real Stage stops for all clients when one closes it.
+func (s *session) warnOfStage() {
+	if !s.client.IsStage() {
+		return
+	}
+	s.owner.stageWarning.Do(func() {
+		s.owner.log.Warn("when this broker exits, Stage stops the readings of other programs that use these devices",
+			"player", s.server.Address, "hint", "connect controllers to the broker's gateway (--gateway), not to Stage")
+	})
+}
+
 // wantPlan has the server asked for its map.
 func (s *session) wantPlan() { wake.Signal(s.upped) }
 
@@ -278,6 +290,7 @@ func (s *session) Changed(d client.Device) {
 			return
 		}
 		s.devices.Put(device{d.Interf, d.Index}, o)
+		s.warnOfStage()
 		defer o.robot.pilot.Opened(layout.Bare(d.Addr))
 	}
 	r := o.robot

@@ -311,3 +311,23 @@ func TestRecordWarnsOfStage(t *testing.T) {
 		record(simulator.Address).lacks("--broker")
 	})
 }
+
+func TestServeWarnsOfStage(t *testing.T) {
+	const warning = "Stage stops the readings of other programs.*--gateway"
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		second := newFakeStage(t, time.Second/10)
+		_, log, _ := serveStage(r, newFakeStage(t, time.Second/10), second.server.Table("r1"))
+		if got := len(log.find(warning)); got != 1 {
+			t.Errorf("%d warnings for two servers, want 1", got)
+		}
+	})
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := newReloadRig(t)
+		simulator := rigtest.Of(t).Player(&rigtest.Robot{Driver: "stage"})
+		_, log := r.start("serve", "--player", "r0="+simulator.Address, "--listen", r.address(), "--data", r.TempDir())
+		log.await(1, "robot up")
+		time.Sleep(3 * time.Second)
+		log.lacks(warning)
+	})
+}
