@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -28,7 +29,9 @@ func Watch(env *cmdutil.Env) cmdutil.Command {
 		About: `Prints a line for each reading that matches the condition: the robot, the device,
 the time in seconds, and the main values or those chosen with --select. Other events,
 such as a disconnected robot, lost notifications or a robot for which the condition
-is blind (it lacks an input), are reported on stderr.
+is blind (it lacks an input), are reported on stderr. Robots that disconnect or
+connect together share one line. The first count of robots may omit those of other
+brokers and those that are away; watch then reports the total a second later.
 
 If the connection fails, watch resumes at another broker (from --broker or learned
 from the network) or waits, without missing or duplicating notifications. It also
@@ -122,6 +125,9 @@ type watcher struct {
 	blind        []callboard.BlindCause
 	failure      error // why printing ended
 	hasMatched   atomic.Bool
+	states       *stateBatch
+	total        *robotTotal
+	reporters    sync.WaitGroup // of states and total
 
 	session *sessionfile.File // nil without --resume
 	resumed bool              // the file had a subscription
@@ -155,11 +161,14 @@ func (w *watcher) run(ctx context.Context) error {
 	} else {
 		w.config.Handle = func(e callboard.Event) { w.handle(e, end) }
 	}
+	w.states = newStateBatch()
+	w.total = newRobotTotal(w.subscription.Robots)
 	client, err := w.dial(ctx)
 	if err == nil {
 		err = w.attached(ctx, client)
 		client.Close() // from here on, nothing else touches w
 	}
+	w.printStates()
 	if w.session != nil && w.session.Err() != nil {
 		return w.session.Err()
 	}
@@ -251,11 +260,20 @@ func (w *watcher) subscribe(ctx context.Context, client *callboard.Client) error
 	if subscribed.Robots == 0 {
 		w.hint(ctx, client)
 	}
+	w.reporters.Go(func() { w.total.report(ctx, client, subscribed.Robots, w.note) })
 	return nil
 }
 
 // attached subscribes if necessary, and waits for the end.
 func (w *watcher) attached(ctx context.Context, client *callboard.Client) error {
+	ctx, stopReporters := context.WithCancel(ctx)
+	defer w.reporters.Wait()
+	defer stopReporters()
+	w.reporters.Go(func() {
+		for w.states.await(ctx) {
+			w.printStates()
+		}
+	})
 	if !w.resumed {
 		if err := w.subscribe(ctx, client); err != nil {
 			return err
@@ -274,6 +292,12 @@ func (w *watcher) attached(ctx context.Context, client *callboard.Client) error 
 		case <-client.Done():
 			return client.Err()
 		}
+	}
+}
+
+func (w *watcher) printStates() {
+	for _, line := range w.states.takeLines() {
+		w.note("%s", safetext.Line(line))
 	}
 }
 
@@ -330,12 +354,18 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 		}
 	case *callboard.Robot:
 		e.Seen = nil // the library's business
-		w.note("%s", safetext.Line(robotState(e)))
+		w.total.noteRobot(e.Robot.Robot)
+		if e.State == protocol.RobotUp || e.State == protocol.RobotAway {
+			w.states.add(e)
+		} else {
+			w.note("%s", safetext.Line(robotState(e)))
+		}
 	case *callboard.Blind:
 		for _, line := range blindChanges(w.blind, e.Causes) {
 			w.note("%s", safetext.Line(line))
 		}
 		w.blind = e.Causes
+		w.total.noteBlindness(e.Causes)
 	case *callboard.Failure:
 		w.note("%s", e.Error.Error())
 		if e.Ended {

@@ -3,7 +3,6 @@ package clientcmd
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -23,8 +22,8 @@ import (
 func (w *watcher) hint(ctx context.Context, client *callboard.Client) {
 	ctx, cancel := context.WithTimeout(ctx, cmdclient.AnswerTime)
 	defer cancel()
-	var robots []node.Robot
-	if list, err := client.List(ctx, "robots"); err != nil || json.Unmarshal(list, &robots) != nil || len(robots) == 0 {
+	robots, err := cmdclient.ListRobots(ctx, client)
+	if err != nil || len(robots) == 0 {
 		return
 	}
 	if line := cmdclient.PatternHint(robots, w.subscription.Robots); line != "" {

@@ -2,7 +2,6 @@ package clientcmd
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"time"
 
@@ -32,8 +31,8 @@ func (w *watcher) explainSilence(ctx context.Context, client *callboard.Client) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, cmdclient.AnswerTime)
 	defer cancel()
-	var robots []node.Robot
-	if list, err := client.List(ctx, "robots"); err != nil || json.Unmarshal(list, &robots) != nil {
+	robots, err := cmdclient.ListRobots(ctx, client)
+	if err != nil {
 		return
 	}
 	answer, ok := w.explain(ctx, robots)
