@@ -33,7 +33,7 @@ func testFleet(t *testing.T, chromium context.Context) {
 		b.brokers = look(0, 1)
 		b.tally = object{"programs": 1, "delivered": 1234, "lost": 0, "doubled": 0, "roams": 0, "recent": []object{}, "guides": object{}}
 		b.subscriptions = []object{
-			{"client": "r1-guide", "id": "near", "condition": "laser.min < 0.4", "broker": "b1", "attached": true, "trigger": "rising", "matching": 2, "sequences": []object{}},
+			{"client": "r1-guide", "id": "near", "condition": "laser.min < 0.4", "broker": "b1", "attached": true, "trigger": "rising", "matching": 0, "allowed": []string{"r[01]"}, "sequences": []object{}},
 			{"client": "r1-guide", "id": "stuck", "condition": "position.stall", "broker": "b1", "attached": true, "robots": []string{"r*"}, "failed": true, "sequences": []object{}},
 			{"client": "", "id": "page.position", "condition": "position.time >= 0", "broker": "b1", "attached": true, "remote": "10.0.0.7:5555", "keep": "latest", "sequences": []object{}},
 		}
@@ -53,10 +53,10 @@ func testFleet(t *testing.T, chromium context.Context) {
 	rows := value[[]string](p, `[...document.querySelectorAll("#fleet-subscriptions tbody tr")].map((r) => r.className + ": " + [...r.querySelectorAll("td")].slice(0, 3).map((c) => c.textContent).join("|"))`)
 	want := []string{
 		"client: r1-guide|b1|attached",
-		"below: laser.min < 0.4|near|rising · 2 robots matched initially",
+		"below: laser.min < 0.4|near|rising · covers 2 robots",
 		"below failed: position.stall|stuck|r* · evaluation failed: treated as false",
 		"client: anonymous, 10.0.0.7:5555|b1|attached",
-		"below: position.time >= 0|page.position|latest · 0 robots matched initially",
+		"below: position.time >= 0|page.position|latest · covers 3 robots",
 	}
 	if diff := cmp.Diff(want, rows); diff != "" {
 		t.Errorf("subscriptions (-want +got):\n%s", diff)

@@ -145,8 +145,9 @@ type Subscription struct {
 	protocol.Subscription
 	Broker   string     `json:"broker"` // where the client hangs, or did last
 	Attached bool       `json:"attached"`
-	Remote   string     `json:"remote,omitempty"` // the client's network address
-	Matching int        `json:"matching"`         // robots that matched when it was installed
+	Remote   string     `json:"remote,omitempty"`  // the client's network address
+	Matching int        `json:"matching"`          // robots that matched when it was installed from Broker; 0 after a move
+	Allowed  []string   `json:"allowed,omitempty"` // robot patterns of the client's token; none: all, or from an older broker
 	Failed   bool       `json:"failed,omitempty"`
 	Sequence []Sequence `json:"sequences"`
 
@@ -475,7 +476,7 @@ func (l *Lists) listSubscriptions(ctx context.Context, grant attach.Grant) ([]Su
 		for _, s := range c.Subscriptions {
 			out = append(out, Subscription{
 				Client: c.Client, Subscription: s.Subscription.Subscription, Broker: string(l.Network.ID), Attached: c.Attached, Remote: remote,
-				Matching: s.Robots, Failed: s.Failed, Sequence: sequences(c.Sources), Blind: l.Blind(c, s.ID),
+				Matching: s.Robots, Allowed: s.Allowed, Failed: s.Failed, Sequence: sequences(c.Sources), Blind: l.Blind(c, s.ID),
 			})
 		}
 	}

@@ -111,7 +111,7 @@ async function start() {
   showLag(() => [mapLag, watches.lag, ...floods.lags]);
   endOnLeave({ connections, drive, watches });
   views.on("show", () => drive.release());
-  new Fleet({ client: viewer, network, views });
+  new Fleet({ client: viewer, network, robots, views });
   new Diagram({ network, robots });
 
   const listNow = async () => {

@@ -1,6 +1,7 @@
 import { api } from "./api.js";
 import { Backlogs } from "./backlog.js";
 import { byId, setText } from "./dom.js";
+import { matchesPattern } from "./draftterms.js";
 import { count, plural, rate, since, size } from "./format.js";
 import { Grid } from "./grid.js";
 import { summarise } from "./options.js";
@@ -11,6 +12,25 @@ const period = 1000; // ms between looks, while somebody looks
 const natural = new Intl.Collator("en", { numeric: true }).compare;
 
 /**
+ * Returns a function that counts the robots that a subscription's patterns and token select.
+ * Subscriptions with the same patterns share one count.
+ * @param {string[]} names
+ * @returns {(subscription: {robots?: string[], allowed?: string[]}) => number}
+ */
+function coverCounter(names) {
+  /** @type {Map<string, number>} */
+  const counts = new Map();
+  /** @param {string[] | undefined} patterns @param {string} name */
+  const selects = (patterns, name) => !patterns?.length || patterns.some((pattern) => matchesPattern(pattern, name));
+  return ({ robots, allowed }) => {
+    const key = JSON.stringify([robots, allowed]);
+    const covered = counts.get(key) ?? names.filter((name) => selects(robots, name) && selects(allowed, name)).length;
+    counts.set(key, covered);
+    return covered;
+  };
+}
+
+/**
  * What the brokers do: everybody's subscriptions and how far behind each client
  * is, queues of tasks, brokers, links, routes, hand-overs, islands, and the pair
  * that this broker is a side of.
@@ -18,6 +38,7 @@ const natural = new Intl.Collator("en", { numeric: true }).compare;
 export class Fleet {
   #client;
   #network;
+  #robots;
   #views;
   #traffic = new Traffic();
   #backlogs = new Backlogs();
@@ -26,9 +47,10 @@ export class Fleet {
   #grids = {};
   #failed = "";
 
-  constructor({ client, network, views }) {
+  constructor({ client, network, robots, views }) {
     this.#client = client;
     this.#network = network;
+    this.#robots = robots;
     this.#views = views;
     for (const name of ["subscriptions", "queues", "brokers", "links", "routes", "moves"]) this.#grids[name] = new Grid(byId(`fleet-${name}`), text.fleet.columns[name]);
     byId("fleet-filter").addEventListener("input", () => this.#show());
@@ -100,6 +122,7 @@ export class Fleet {
       if (s.broker === c.broker && c.subscriptions[0]?.broker !== c.broker) c.subscriptions = [];
       if (s.broker === (c.subscriptions[0] ?? s).broker) c.subscriptions.push(s);
     }
+    const covered = coverCounter(this.#robots.all.map((/** @type {{name: string}} */ robot) => robot.name));
     const rows = [];
     for (const c of [...clients.values()].sort((a, b) => Number(!a.name) - Number(!b.name) || natural(a.key, b.key))) {
       const sum = (f) => c.sequences.reduce((all, s) => all + (f(s) ?? 0), 0);
@@ -110,7 +133,7 @@ export class Fleet {
       const name = c.name || text.fleet.nameless(c.remote);
       rows.push({ key: c.key, kind: c.attached ? "client" : "client away", also: c.subscriptions.map((s) => s.condition).join(" "), cells: [name, c.broker, c.attached ? text.fleet.attached : text.fleet.away(c.since ? now / 1000 - c.since : null), speed === null ? "" : rate(speed), lag, count(sum((s) => s.waiting))] });
       for (const s of c.subscriptions.sort((a, b) => natural(a.id, b.id))) {
-        rows.push({ key: `${c.key}\n${s.id}`, kind: s.failed ? "below failed" : "below", also: name, cells: [s.condition, s.id, [...summarise(s), s.failed ? text.fleet.failed : text.fleet.matching(s.matching ?? 0)].join(" · ")] });
+        rows.push({ key: `${c.key}\n${s.id}`, kind: s.failed ? "below failed" : "below", also: name, cells: [s.condition, s.id, [...summarise(s), s.failed ? text.fleet.failed : text.fleet.covers(covered(s))].join(" · ")] });
       }
     }
     this.#backlogs.forgetBefore(this.#network.listedAt);

@@ -347,7 +347,7 @@ export const text = {
     unnamed: "anonymous",
     attached: "attached",
     away: (s) => (s === null ? "away" : `away for ${since(s)}`),
-    matching: (n) => `${plural(n, "robot")} matched initially`,
+    covers: (n) => `covers ${plural(n, "robot")}`,
     failed: "evaluation failed: treated as false",
     declared: "declared",
     passing: "temporary",

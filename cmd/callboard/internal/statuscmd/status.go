@@ -109,6 +109,8 @@ type lists struct {
 	Brokers       json.RawMessage `json:"brokers"`
 	Robots        json.RawMessage `json:"robots"`
 	Subscriptions json.RawMessage `json:"subscriptions"`
+
+	unfiltered json.RawMessage // Robots before keep; nil without a pattern
 }
 
 // dialToAsk attaches to a broker, of which it only asks for lists.
@@ -137,6 +139,7 @@ func (l *lists) keep(pattern string) error {
 	if pattern == "" {
 		return nil
 	}
+	l.unfiltered = l.Robots
 	var names []string
 	wrong := errors.Join(
 		filter(&l.Robots, func(r node.Robot) bool {
@@ -186,6 +189,13 @@ type network struct {
 	brokers       []node.Broker
 	robots        []node.Robot
 	subscriptions []node.Subscription
+	robotNames    []string // also of the robots that --robot hides
+}
+
+// covers returns the number of robots that a subscription covers now. Its field Matching is from
+// the time of its installation, and 0 once its client has moved.
+func (n network) covers(s node.Subscription) int {
+	return len(cmdclient.Covered(n.robotNames, s.Robots, s.Allowed))
 }
 
 func (l lists) decode() (n network, err error) {
@@ -197,6 +207,14 @@ func (l lists) decode() (n network, err error) {
 			return n, fmt.Errorf("the broker's list: %w", err)
 		}
 	}
+	all := n.robots
+	if l.unfiltered != nil {
+		all = nil
+		if err := json.Unmarshal(l.unfiltered, &all); err != nil {
+			return n, fmt.Errorf("the broker's list: %w", err)
+		}
+	}
+	n.robotNames = cmdclient.RobotNames(all)
 	return n, nil
 }
 
@@ -219,7 +237,7 @@ func printStatus(env *cmdutil.Env, l lists, show shown) error {
 	if env.Terminal(env.Stdout) {
 		n.brokers = withListedClients(n.brokers, clients)
 	}
-	parts := []part{{kind: "robot", title: "Robots", table: robotTable(n.robots, now)}, {kind: "subscription", title: "Subscriptions", table: subscriptionTable(n.subscriptions)}}
+	parts := []part{{kind: "robot", title: "Robots", table: robotTable(n.robots, now)}, {kind: "subscription", title: "Subscriptions", table: subscriptionTable(n)}}
 	if !show.robots {
 		parts = []part{{kind: "broker", title: "Brokers", table: brokerTable(n.brokers)}, {kind: "link", title: "Links", table: linkTable(n.brokers, now)},
 			parts[0], {kind: "queue", title: "Queues", table: queueTable(n.brokers)}, {kind: "client", title: "Clients", table: clientTable(clients)}, parts[1]}

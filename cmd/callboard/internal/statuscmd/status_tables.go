@@ -331,14 +331,14 @@ func clientTable(clients map[clientName]*clientTotals) cmdutil.Table {
 	return t
 }
 
-func subscriptionTable(subscriptions []node.Subscription) cmdutil.Table {
-	t := cmdutil.Table{Headings: []string{"CLIENT", "ID", "ROBOTS", "MATCHING", "OPTIONS", "CONDITION"}, Right: cmdutil.Numbers(3), Spare: []int{4}}
-	for _, s := range subscriptions {
+func subscriptionTable(n network) cmdutil.Table {
+	t := cmdutil.Table{Headings: []string{"CLIENT", "ID", "ROBOTS", "COVERS", "OPTIONS", "CONDITION"}, Right: cmdutil.Numbers(3), Spare: []int{4}}
+	for _, s := range n.subscriptions {
 		robots := "*"
 		if len(s.Robots) > 0 {
 			robots = strings.Join(s.Robots, ",")
 		}
-		t.Add(cmdutil.Dash(s.Client), s.ID, robots, strconv.Itoa(s.Matching), cmdutil.Dash(options(s)), s.Condition)
+		t.Add(cmdutil.Dash(s.Client), s.ID, robots, strconv.Itoa(n.covers(s)), cmdutil.Dash(options(s)), s.Condition)
 	}
 	t.Sort()
 	return t

@@ -49,9 +49,9 @@ robot r2 state=away for=- broker=b1 player=y:1 gateway="127.0.0.1:7001 index 1" 
 robot r3 state=away for=- broker=b1 player=y:1 gateway=- world=- readings=0 matched=0 lost=0 devices=-
 client c1 broker=b1 state=attached address=127.0.0.1:5 subscriptions=2 sources=1 notifications=9 unacknowledged=4 waiting=1 lost=3
 client c2 broker=b2 state=away address=- subscriptions=1 sources=0 notifications=0 unacknowledged=0 waiting=0 lost=-
-subscription - id=x robots=* matching=0 options=- condition=true
-subscription c1 id=far robots=* matching=2 options=- condition="laser.min > 7"
-subscription c1 id=near robots=r* matching=1 options=rising,for=0.5,latest condition="laser.min < 1"
+subscription - id=x robots=* covers=4 options=- condition=true
+subscription c1 id=far robots=* covers=4 options=- condition="laser.min > 7"
+subscription c1 id=near robots=r* covers=4 options=rising,for=0.5,latest condition="laser.min < 1"
 route c2 source=b1.7 acknowledged=4 path=b1→b2
 route c3 source=b3.1 acknowledged=0 path=b3→…
 `

@@ -125,6 +125,7 @@ type subscriptionLoad struct {
 	ID        string `json:"id"`
 	Condition string `json:"condition"`
 	Matching  int    `json:"matching"`
+	Covers    int    `json:"covers"`
 }
 
 // rate is how many came a second, nil if what was before is not known, or begins anew.
@@ -175,7 +176,7 @@ func (c *counts) since(before *counts) load {
 		return cmp.Or(cmp.Compare(b.Behind, a.Behind), cmp.Compare(number(b.Notifications), number(a.Notifications)), phrase.Compare(a.Client, b.Client), phrase.Compare(a.Broker, b.Broker))
 	})
 	for _, s := range c.network.subscriptions {
-		l.Subscriptions = append(l.Subscriptions, subscriptionLoad{s.Client, s.ID, s.Condition, s.Matching})
+		l.Subscriptions = append(l.Subscriptions, subscriptionLoad{s.Client, s.ID, s.Condition, s.Matching, c.network.covers(s)})
 	}
 	slices.SortFunc(l.Subscriptions, func(a, b subscriptionLoad) int {
 		return cmp.Or(phrase.Compare(a.Client, b.Client), phrase.Compare(a.ID, b.ID))
@@ -218,9 +219,9 @@ func (l load) tables() []part {
 		}
 		clients.Add(cmdutil.Dash(c.Client), c.State, perSecond(c.Notifications), strconv.FormatUint(c.Behind, 10), lag, strconv.Itoa(c.Subscriptions), cmdutil.Dash(c.Broker))
 	}
-	subscriptions := cmdutil.Table{Headings: []string{"CLIENT", "ID", "MATCHING", "CONDITION"}, Right: cmdutil.Numbers(2), Spare: []int{0}}
+	subscriptions := cmdutil.Table{Headings: []string{"CLIENT", "ID", "COVERS", "CONDITION"}, Right: cmdutil.Numbers(2), Spare: []int{0}}
 	for _, s := range l.Subscriptions {
-		subscriptions.Add(cmdutil.Dash(s.Client), s.ID, strconv.Itoa(s.Matching), s.Condition)
+		subscriptions.Add(cmdutil.Dash(s.Client), s.ID, strconv.Itoa(s.Covers), s.Condition)
 	}
 	parts := []part{{kind: "robot", title: "Robots", table: robots}, {kind: "client", title: "Clients", table: clients}, {kind: "subscription", title: "Subscriptions", table: subscriptions}}
 	if len(l.Skipped) > 0 {
