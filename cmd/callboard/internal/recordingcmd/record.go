@@ -36,7 +36,8 @@ inside an MCAP file, or as lab.world.zip next to lab.log.
 
 With --rotate-size or --rotate-time, recording continues in lab-2.log, lab-3.log and
 so on. Each file is self-contained. A crash loses at most the last 0.25 s. The command
-prints a line for each completed file.`,
+prints a line for each completed file. If a recording of a broker ends without any
+message, record reports the reason and exits with status 1.`,
 		Examples: []string{
 			"callboard record -o lab.log --player r0=localhost:6665",
 			"callboard worlds export cave && callboard record -o lab.mcap --player-cfg cave.cfg --duration 10m",
@@ -100,6 +101,9 @@ prints a line for each completed file.`,
 				return fmt.Errorf("%w at %s; is one running there? (callboard sim, or player FILE.cfg)", err, addresses(r.Servers))
 			}
 			sumUpRecording(env, recorder.Status())
+			if err == nil && c.IsSet("broker") && recorder.Status().Messages == 0 {
+				return explainEmptyRecording(ctx, env, c, logger, recorder.Status())
+			}
 			return err
 		},
 	}
