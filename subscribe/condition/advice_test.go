@@ -39,6 +39,25 @@ func TestWarningsRecommendAFormWithoutWarnings(t *testing.T) {
 		"let a = 0.5; sector(prev.sonar, -a, a) < 1":        "sector(prev.sonar, -29, 29)",
 		"max(filter(laser.ranges, # < 5)) < 1":              "len(filter(laser.ranges, # < 5)) > 0",
 		"1 >= max(map(filter(fiducial.xs, # > 0), abs(#)))": "len(map(filter(fiducial.xs, # > 0), abs(#))) > 0",
+
+		`robot == "r*"`:                    `robot startsWith "r"`,
+		`"*_left" != nearest.robot`:        `nearest.robot not endsWith "_left"`,
+		`world == "cave?"`:                 `world matches "^cave.$"`,
+		`let p = "r[0-4]"; robot == p`:     `robot matches "^r[0-4]$"`,
+		`robot not in ["a.b", "r*"]`:       `robot not matches "^(a\\.b|r.*)$"`,
+		`interface startsWith "position*"`: `interface startsWith "position"`,
+		`fleet_first(bumper.any) == "r*"`:  `fleet_first(bumper.any) startsWith "r"`,
+		`fleet_count(robot == "r*") > 1`:   `robot startsWith "r"`,
+		`robot matches "r1*"`:              `robot startsWith "r1"`,
+		`world not matches "^cave*"`:       `world not startsWith "cave"`,
+		`robot matches "cave*/r1"`:         `robot matches "^cave.*/r1$"`,
+		`robot matches "r?"`:               `robot matches "^r.$"`,
+		"laser.min in [1, 2]":              "1 <= laser.min <= 2",
+		"laser.min not in [2.5, -1]":       "!(-1 <= laser.min <= 2.5)",
+		"laser.min not in 1..2":            "!(1 <= laser.min <= 2)",
+		"abs(position.vx) * 2 in [0, 1]":   "0 <= (abs(position.vx) * 2) <= 1",
+		"sector(laser, 0, 9) in [1, 2]":    "1 <= sector(laser, 0, 9) <= 2",
+		"pose.yaw in [0, deg(90)]":         "0 <= pose.yaw <= deg(90)",
 	} {
 		p, problem := c.Condition(text)
 		if problem != nil {
@@ -63,6 +82,11 @@ func TestRightConditionsHaveNoWarnings(t *testing.T) {
 		"avg_over(angle_diff(pose.yaw, imu.yaw), 2) > 0.1", "sector(laser, -22.5, 22.5) < 1", "sector(laser, -2, 2) < 1",
 		"max(filter(laser.ranges, # < 5)) > 1", "let v = filter(laser.ranges, # < 5); len(v) > 0 && max(v) < 1",
 		"any(laser.ranges, # < 5) && max(filter(laser.ranges, # < 5)) < 1",
+		`robot == "r1"`, `robot in ["r1", "r2"]`, `custom.key == "*"`, `robot matches "^r1*$"`, `robot matches "r1.*"`, `robot matches "r[0-9]*"`,
+		`robot matches "r0*1"`, `robot matches "robots?_1"`, `custom.code matches "ab*c"`,
+		"index in [1, 2]", "laser.count in [180, 360]", "any(fiducial.ids, # in [1, 2])", "max(fiducial.ids) in [1, 2]", "custom.mode in [1, 2]",
+		`topic("lift").state in [1, 2]`, "round(laser.min) in [1, 2]", "let x = floor(pose.x); abs(x) + 1 in [1, 2]", "laser.max_range in [5, 8]",
+		"laser.min in [0, laser.max_range]", `other("r1", laser.count) in [1, 2]`, "laser.count / 2 in [90, 180]", "power.percent in [10, 20, 30]",
 	} {
 		if p, problem := c.Condition(text); problem != nil {
 			t.Errorf("%s: %v", text, problem)
@@ -111,6 +135,7 @@ func TestHintsLeadToTheRightValue(t *testing.T) {
 		"pow(laser.front, 3)": "8", "pow(-laser.front, 1 + 1)": "4", "math.pow(laser.front + 1, 2)": "9",
 		"time % 4": "2", "(time + 0.5) % (1 + 0.5 * 2)": "0.5", "fmod(time, 1.5)": "1",
 		"sonar.min < sonar.max_range": "true", "prev.time": "9", "prev.time < sonar.time": "0", "position.x - prev.x": "0.75",
+		"50% * laser.count": "2", "laser.ranges < 1.1": "true", "laser.ranges > 1.1": "false", "not laser.min < 1.1": "false",
 	} {
 		refusal := valueText(t, text, testEnv())
 		if got := valueText(t, lastQuote(refusal), testEnv()); got != want {

@@ -8,10 +8,12 @@ import (
 	"github.com/expr-lang/expr/ast"
 )
 
+// maxRepeatedNodes bounds the part of a text that a hint repeats, which may not be checked yet.
+const maxRepeatedNodes = 40
+
 // operatorHint ends the message about a function that conditions write with operators, or returns "".
 func operatorHint(name string, arguments []node) string {
-	const maxRepeated = 40 // nodes; the arguments are not checked yet
-	if len(arguments) != 2 || countNodes(maxRepeated, arguments...) > maxRepeated {
+	if len(arguments) != 2 || countNodes(maxRepeatedNodes, arguments...) > maxRepeatedNodes {
 		arguments = []node{&ast.IdentifierNode{Value: "a"}, &ast.IdentifierNode{Value: "b"}}
 	}
 	switch strings.ToLower(name) {

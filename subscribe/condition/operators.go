@@ -205,7 +205,7 @@ func (c *checker) matches(n *ast.BinaryNode, l, r Type) (Type, *Error) {
 		return Type{}, c.costly(n, "more than %d patterns", maxPatterns)
 	}
 	if why := checkPattern(pattern.Value); why != "" {
-		return Type{}, c.wrong(pattern, "%s", why)
+		return Type{}, c.wrong(pattern, "%s%s", why, c.globHint(n, pattern.Value))
 	}
 	return Bool, nil
 }

@@ -58,8 +58,12 @@ func (l *linter) Visit(at *node) {
 	}
 	switch n := (*at).(type) {
 	case *ast.BinaryNode:
+		l.wildcards(n)
+		if n.Operator == "in" {
+			l.searchedPair(n)
+		}
 		if bounds := rangeOf(n.Right); bounds != nil && n.Operator == "in" {
-			l.searchedRange(n.Left, bounds)
+			l.searchedRange(n, bounds)
 		} else if list, ok := n.Right.(*ast.ArrayNode); ok {
 			for _, element := range list.Nodes {
 				l.operands(n.Left, element)
@@ -127,13 +131,14 @@ func (l *linter) searchResult(x, y node) {
 }
 
 // searchedRange checks x in 1..2, which holds for 1 and 2, but for nothing between them.
-func (l *linter) searchedRange(x node, bounds *ast.BinaryNode) {
+func (l *linter) searchedRange(n, bounds *ast.BinaryNode) {
+	x := n.Left
 	f, _ := calledFunction(x)
 	isRounded := f != nil && slices.Contains([]string{"round", "floor", "ceil"}, f.Name)
 	q := l.known[x]
 	isCounted := q.name != "" && q.unit == "" && l.custom.nodes[x] == ""
 	if l.types[x] != Int && !isRounded && !isCounted {
-		l.warn(bounds, "`in %s` is true only for whole numbers: for an interval, write `%s <= %s <= %s`", bounds, bounds.Left, x, bounds.Right)
+		l.warn(bounds, "`in %s` is true only for whole numbers: for an interval, write `%s`", bounds, l.intervalTest(n, bounds.Left, bounds.Right))
 	}
 }
 

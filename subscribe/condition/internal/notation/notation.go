@@ -18,6 +18,16 @@ type Language struct {
 	Arity func(name string) (int, bool)
 	// InDegrees reports whether a field is in degrees, or a function takes them.
 	InDegrees func(name string) bool
+	// InPercent reports whether a field is in percent.
+	InPercent func(name string) bool
+	// IsReading reports whether a dotted name starts with an interface, or with prev and an interface.
+	IsReading func(name string) bool
+	// ReadsRobot reports whether the value of a name or function depends on the robot that is tested.
+	ReadsRobot func(name string) bool
+	// IsExpression reports whether a text compiles.
+	IsExpression func(text string) bool
+	// IsCondition is false for a selected expression.
+	IsCondition bool
 }
 
 // Correction is a corrected text.
@@ -47,14 +57,17 @@ func Correct(text string, language Language) Correction {
 	c.spelling()
 	c.decimalCommas()
 	c.units()
-	var b strings.Builder
-	for _, t := range c.tokens {
-		if t.spaced && t.text != "" && b.Len() > 0 {
-			b.WriteByte(' ')
-		}
-		b.WriteString(t.text)
-	}
-	c.Text = b.String()
+	c.removeReplaced()
+	c.durations()
+	return c.result()
+}
+
+func (c *corrector) removeReplaced() {
+	c.tokens = slices.DeleteFunc(c.tokens, func(t token) bool { return t.text == "" })
+}
+
+func (c *corrector) result() Correction {
+	c.Text = c.join(span{0, len(c.tokens)})
 	return c.Correction
 }
 
@@ -89,14 +102,19 @@ func (c *corrector) text(i int) string {
 	return c.tokens[i].text
 }
 
-// replace puts text in place of n tokens, starting with token i.
-func (c *corrector) replace(i, n int, text, reason string) {
+// note records a mistake at token i.
+func (c *corrector) note(i int, reason string) {
 	if at := c.tokens[i].at; len(c.Reasons) == 0 || at < c.At {
 		c.At = at
 	}
 	if !slices.Contains(c.Reasons, reason) {
 		c.Reasons = append(c.Reasons, reason)
 	}
+}
+
+// replace puts text in place of n tokens, starting with token i.
+func (c *corrector) replace(i, n int, text, reason string) {
+	c.note(i, reason)
 	for k := range n {
 		c.tokens[i+k].text = ""
 	}
@@ -111,7 +129,7 @@ var symbols = map[string]string{
 	"（": "(", "）": ")", "，": ",", "＜": "<", "＞": ">",
 }
 
-var keywords = strings.Fields("and or not in true false contains matches startsWith endsWith pi inf")
+var keywords = strings.Fields("and or not in true false contains matches startsWith endsWith pi inf for")
 
 // spelling corrects keywords, symbols and quotes.
 func (c *corrector) spelling() {

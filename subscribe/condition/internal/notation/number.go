@@ -46,7 +46,7 @@ func (c *corrector) decimalCommas() {
 		}
 	}
 	c.joinDecimals(open[0])
-	c.tokens = slices.DeleteFunc(c.tokens, func(t token) bool { return t.text == "" })
+	c.removeReplaced()
 }
 
 func (c *corrector) joinDecimals(b bracket) {
@@ -76,7 +76,7 @@ var factors = map[string]float64{
 	"m": 1, "meter": 1, "meters": 1, "metre": 1, "metres": 1, "cm": 0.01, "mm": 0.001, "km": 1000, "ft": 0.3048,
 	"s": 1, "sec": 1, "second": 1, "seconds": 1, "ms": 0.001, "min": 60, "minutes": 60, "h": 3600,
 	"m/s": 1, "cm/s": 0.01, "mm/s": 0.001, "km/h": 1 / 3.6, "rad/s": 1,
-	"%": 1, "percent": 1, "v": 1, "volts": 1, "mv": 0.001, "w": 1, "j": 1, "px": 1,
+	"v": 1, "volts": 1, "mv": 0.001, "w": 1, "j": 1, "px": 1,
 }
 
 // units corrects numbers that are followed by a unit.
@@ -90,10 +90,15 @@ func (c *corrector) units() {
 		if per := c.text(i + 3); c.text(i+2) == "/" && (per == "s" || per == "h") {
 			unit, n = unit+"/"+per, 4
 		}
-		if next := c.text(i + n); startsOperand(next) || unit == "%" && (next == "-" || next == "+") {
+		isPercentage := unit == "%" || unit == "percent"
+		next := c.text(i + n)
+		isShare := isPercentage && next == "of" && startsOperand(c.text(i+n+1))
+		if startsOperand(next) && !isShare || unit == "%" && (next == "-" || next == "+") {
 			continue // a remainder, or a missing operator
 		}
-		if unit == "pi" {
+		if isPercentage {
+			c.percentage(i, value)
+		} else if unit == "pi" {
 			c.replace(i, 2, t.text+" * pi", "multiplication needs `*`")
 		} else if text := c.convert(i, value, unit); text != "" {
 			c.replace(i, n, text, "numbers take no unit")
