@@ -36,6 +36,7 @@ func (s *Session) Precede(next *Session) {
 	s.feed = next.feed
 	s.eval.robot = next.feed.robot
 	s.eval.inputs = &s.feed.health
+	s.eval.parking = &s.feed.parking
 	s.retester.events = &s.feed.health.Events
 	s.feed.health.IsSupplied = s.feed.health.IsSupplied || s.config.Sight != nil
 	s.feed.sessions = slices.Insert(s.feed.sessions, 0, s)

@@ -2,9 +2,12 @@ package subscribe
 
 import (
 	"math"
+	"slices"
 
 	"callboard/player"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/temporal"
+	"callboard/subscribe/view"
 )
 
 // offsetOf returns the seconds that put the times of a series on the robot's clock.
@@ -45,8 +48,10 @@ func (h *history) resample() {
 		if s == nil || !s.isHeld || !o.Ready(&eval.env) {
 			continue
 		}
-		x, y, _ := o.Sample(&eval.machine, &eval.env)
-		if s.latest != sampleBits(x, y) {
+		x, y, err := o.Sample(&eval.machine, &eval.env)
+		if err == temporal.ErrUnknown {
+			s.lacksLatest = true
+		} else if s.lacksLatest || s.latest != sampleBits(x, y) {
 			h.add(i, x, y)
 		}
 	}
@@ -74,4 +79,40 @@ func (h *history) reach() (seconds float64) {
 		seconds += h.operators[i].Window.Reach()/1e6 + pollInterval
 	}
 	return seconds
+}
+
+// holdDelayedEvents extends the latest samples of event inputs up to the delayed reading or tick that the Env has.
+func (h *history) holdDelayedEvents() {
+	eval := h.eval
+	for operator, list := range h.series {
+		o := &h.operators[operator]
+		if o.Every || o.Kinds.Has(view.KindNearest.Set()) {
+			continue
+		}
+		for i := range list {
+			if h.samplesOnlyEvents(o, &list[i]) {
+				h.hold(operator, &list[i], eval.env.Time-instant)
+			}
+		}
+	}
+}
+
+// samplesOnlyEvents reports whether all inputs of a series report only changes, and none is away.
+func (h *history) samplesOnlyEvents(o *condition.Operator, s *series) bool {
+	eval := h.eval
+	for _, d := range eval.delayedStamps.Devices {
+		if !o.Kinds.Has(d.Kind.Set()) {
+			continue
+		}
+		source := eval.describe(d.Input)
+		isDevice := func(id deviceID) bool { return d.Is(player.Addr{Interf: id.interf, Index: id.index}) }
+		if !slices.ContainsFunc(s.devices, isDevice) && !slices.ContainsFunc(o.Topics, source.HasTopic) {
+			continue
+		}
+		isEvent := !d.Input.IsStream() || eval.inputs.Events.Named(d.Input.Name) != nil
+		if !isEvent || source.Silent {
+			return false
+		}
+	}
+	return true
 }

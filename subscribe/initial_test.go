@@ -10,6 +10,7 @@ import (
 func TestInitial(t *testing.T) {
 	for _, primed := range []bool{true, false} { // a reading can overtake Prime
 		far, near := sensor(player.InterfaceLaser, 0), sensor(player.InterfaceLaser, 1)
+		near.Annotation.Declared.Period = 5 // so that its scans leave no gap
 		base, compass := sensor(player.InterfacePosition2D, 0), sensor(player.InterfacePosition2D, 1)
 		p := newProbe(t, []*player.Device{far, near, base, compass})
 		p.send(near, 1, halfCircle(0.4))

@@ -1,10 +1,13 @@
 package subscribe
 
 import (
+	"cmp"
+	"math"
 	"slices"
 	"sort"
 	"time"
 
+	"callboard/subscribe/internal/eventtime"
 	"callboard/subscribe/proximity"
 )
 
@@ -22,14 +25,20 @@ type Offline struct {
 	matcher   *Matcher
 	worlds    []*offlineWorld
 	sessions  int
+	guests    []*Session         // of the robots that are declared as published
 	published []proximity.Report // the latest of each kind from the declared robots, for worlds that appear later
 	now       time.Duration      // input consumed, scaled so that one second is the longest wait
+
+	sharedArrival float64 // s, during shareTime; otherwise 0
 }
 
 type offlineWorld struct {
 	name     string
 	stage    *proximity.Stage
 	sessions []*Session // by robot
+
+	latest   eventtime.Moment // of the latest pose
+	sharedAt float64          // s, when shareTime last passed that on
 }
 
 // A tick waits for a silent robot for this many readings, or more in a large fleet.
@@ -52,6 +61,15 @@ func (o *Offline) NewSession(c SessionConfig) *Session {
 		if r.Kind != proximity.Moved && r.Kind != proximity.Progress && c.Arrival != nil {
 			r.Arrived, _ = proximity.Micros(c.Arrival())
 		}
+		if r.Kind == proximity.Moved {
+			w.latest = eventtime.Moment{Clock: float64(r.Time) / 1e6}
+			if c.Arrival != nil {
+				w.latest.Arrival = c.Arrival()
+			}
+		}
+		if r.Kind == proximity.Valued && o.sharedArrival != 0 {
+			r.Arrived, _ = proximity.Micros(o.sharedArrival)
+		}
 		w.stage.Report(r, o.now)
 		if isPublished {
 			o.reportElsewhere(w, r)
@@ -65,6 +83,9 @@ func (o *Offline) NewSession(c SessionConfig) *Session {
 	at := sort.Search(len(w.sessions), func(i int) bool { return w.sessions[i].config.Robot > c.Robot })
 	w.sessions = slices.Insert(w.sessions, at, s)
 	o.sessions++
+	if isPublished {
+		o.guests = append(o.guests, s)
+	}
 	return s
 }
 
@@ -104,12 +125,33 @@ func (o *Offline) world(name string) *offlineWorld {
 func (o *Offline) Advance() {
 	o.now += time.Second / time.Duration(max(offlineWait, offlineWaitPerRobot*o.sessions))
 	for _, w := range o.worlds {
+		o.shareTime(w)
+	}
+	for _, w := range o.worlds {
 		for f := w.stage.Next(o.now); f != nil; f = w.stage.Next(o.now) {
 			for _, s := range w.sessions {
 				s.Tick(f)
 			}
 		}
 	}
+}
+
+// shareTime passes the time of a world's latest pose to the robots that have only event inputs.
+// Their fleet functions may have windows, and nobody calls Wait in a recording.
+func (o *Offline) shareTime(from *offlineWorld) {
+	now := cmp.Or(from.latest.Arrival, from.latest.Clock)
+	if math.Abs(now-from.sharedAt) < pollInterval {
+		return
+	}
+	from.sharedAt = now
+	if !o.matcher.snapshot.Load().demand.hasWindowsInArguments() {
+		return
+	}
+	o.sharedArrival = from.latest.Arrival
+	for _, s := range slices.Concat(from.sessions, o.guests) {
+		s.waitForOthers(from.latest)
+	}
+	o.sharedArrival = 0
 }
 
 // Settle flushes the sessions and tests all ticks up to the latest reading. Call it at

@@ -6,6 +6,7 @@ import (
 	"callboard/player"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/posereport"
+	"callboard/subscribe/internal/stamps"
 	"callboard/subscribe/internal/ticks"
 	"callboard/subscribe/view"
 )
@@ -127,6 +128,8 @@ func (s *Session) followDemand(sharing *demand) {
 			t.reportValues(s.epoch)
 		}
 		s.ticker = nil
+		s.eval.delayedStamps = stamps.Log{}
+		s.retester.invalidate()
 		return
 	}
 	if s.ticker == nil {
@@ -142,6 +145,8 @@ func (s *Session) followDemand(sharing *demand) {
 		d = nil // it concerns other robots
 	}
 	s.ticker.frames.Follow(d != nil, d.readKinds(), s.epoch)
+	s.eval.delayedStamps.Follow(&s.feed.health.Stamps)
+	s.retester.invalidate()
 	s.ticker.contributor.follow(wanted, s.epoch, s.ticker.poses.TimeOf)
 	s.ticker.contributor.skip(s.ticker.poses.TimeOf)
 	s.reportStanding()

@@ -156,11 +156,17 @@ func (t *ticker) leaveTick() {
 
 // replay takes the delayed readings up to a moment into the histories of ticks.
 func (t *ticker) replay(to view.Moment) {
-	var sample func(*view.Arrival)
-	if slices.ContainsFunc(t.eval.histories, func(h *history) bool { return h.entry.sub.OnTicks() }) {
-		sample = func(a *view.Arrival) { t.eval.sample(t.load, a) }
+	hasWindows := slices.ContainsFunc(t.eval.histories, func(h *history) bool { return h.entry.sub.OnTicks() })
+	if !hasWindows && t.frames.Kinds == view.KindPosition.Set() {
+		t.frames.Delay.Advance(to, nil)
+		return
 	}
-	t.frames.Delay.Advance(to, sample)
+	t.frames.Delay.Advance(to, func(a *view.Arrival) {
+		t.eval.delayedStamps.TakeDelayed(a, t.robot.Inputs(), float64(to.Time)/1e6)
+		if hasWindows {
+			t.eval.sample(t.load, a)
+		}
+	})
 }
 
 // endConnection withdraws the robot from its stage.

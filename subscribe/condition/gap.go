@@ -16,6 +16,8 @@ func (g *gap) affects(n *termNode) bool {
 
 // TestAfterGap is Program.Test while the temporal operators from some number on have missed samples.
 // The terms that use them are unknown, unless a later sample decides them.
+//
+// Deprecated: Program.Test takes account of the gaps in a session's history.
 func (t *Terms) TestAfterGap(m *Machine, e *Env, firstOperator int) (bool, error) {
 	v := evaluation{Terms: t, machine: m, env: e, gap: &gap{firstOperator}}
 	result := v.value(len(t.nodes) - 1)

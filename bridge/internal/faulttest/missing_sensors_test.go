@@ -115,8 +115,8 @@ func TestMissingEventSensorLimitsAfterTakeover(t *testing.T) {
 	}
 }
 
-// A window in a fleet function has its value of the last event, which says nothing about the present.
-func TestFleetWindowAwaitsEventAfterForget(t *testing.T) {
+// The window has followed the press without a further event, so forgetting the other bumper frees no robot.
+func TestFleetWindowKeepsAPressAfterForget(t *testing.T) {
 	eachInterruption(t, "pressed", "takeover", func(s *site) {
 		robot := &rig.Robot{Bumpers: 2}
 		server := s.Player(robot)
@@ -125,9 +125,9 @@ func TestFleetWindowAwaitsEventAfterForget(t *testing.T) {
 		robot.PressBumpers(true)
 		time.Sleep(2 * rig.Period)
 		robot.MuteBumpers(true)
-		s.wantStanding(robot, "forget")
+		s.wantStanding(robot, "active")
 		s.forget()
-		s.wantStanding(robot, "no reading of bumper")
+		s.wantStanding(robot, "active")
 		robot.PressBumpers(false)
 		robot.MuteBumpers(false)
 		s.wantDriving(robot)
@@ -168,18 +168,11 @@ func TestWindowAroundFleetFunctionFollowsEventsAfterForget(t *testing.T) {
 		server := s.Player(robot)
 		s.start(server.Table("r0") + limitWhen("historically(fleet_count(bumper.any) > 0, 1)") + bumperEvents)
 		reconnect(server, func() { robot.Bumpers = 1 })
-		report := func(isPressed bool) {
-			robot.PressBumpers(isPressed)
-			robot.MuteBumpers(false)
-			time.Sleep(2 * rig.Period)
-			robot.MuteBumpers(true)
-			time.Sleep(2 * time.Second)
-		}
 		s.wantStanding(robot, "forget")
 		s.forget()
-		report(true)
+		sendEvent(robot, true)
 		s.wantStanding(robot, "active")
-		report(false)
+		sendEvent(robot, false)
 		s.wantDriving(robot)
 	})
 }

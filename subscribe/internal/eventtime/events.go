@@ -245,6 +245,24 @@ func (e *Inputs) Now() Moment {
 	return Moment{e.Clock, record.Arrival()}
 }
 
+// HasOnlyEvents reports whether all of the robot's devices report only changes.
+func (e *Inputs) HasOnlyEvents() bool {
+	for in := range e.Robot.InputKinds {
+		if in.IsStream() && e.Named(in.Name) == nil {
+			return false
+		}
+	}
+	return true
+}
+
+// Following returns the time that a recorded robot has reached when the others have reached theirs.
+func (e *Inputs) Following(others Moment) Moment {
+	if e.Robot.Inputs().Arrival() == 0 || others.Arrival == 0 { // without arrival times, all share a clock
+		return AtClock(max(e.Clock, others.Clock))
+	}
+	return Moment{e.Clock, others.Arrival}
+}
+
 // hasTimekeeper reports whether a device with a steady rate has reported just now. That stays
 // true while a simulator is paused.
 func (e *Inputs) hasTimekeeper() bool {

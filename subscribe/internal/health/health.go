@@ -8,6 +8,7 @@ import (
 
 	"callboard/player/input"
 	"callboard/subscribe/internal/eventtime"
+	"callboard/subscribe/internal/stamps"
 	"callboard/subscribe/view"
 )
 
@@ -24,6 +25,7 @@ type Inputs struct {
 	Changes    uint64 // counts the changes of what Describe adds
 
 	Events   eventtime.Inputs
+	Stamps   stamps.Log
 	outages  lasting[string, input.Fault] // by input
 	fields   map[string]bool              // of custom readings
 	jumps    jumpDetector
@@ -33,6 +35,7 @@ type Inputs struct {
 // Take takes a reading, before it is tested.
 func (h *Inputs) Take(a *view.Arrival) {
 	h.Events.Take(a)
+	h.Stamps.Take(a, h.Robot.Inputs())
 	if a.IsBase() {
 		h.jumps.take(a)
 	}
@@ -59,6 +62,7 @@ func (h *Inputs) noteFields(c *view.Custom) {
 // ForgetReadings follows the end of a connection.
 func (h *Inputs) ForgetReadings() {
 	h.Events.Clear()
+	h.Stamps = stamps.Log{}
 	h.validity = validities{}
 	h.fields = nil
 }

@@ -1,6 +1,7 @@
 package posereport
 
 import (
+	"math"
 	"sync/atomic"
 
 	"callboard/player/input"
@@ -33,15 +34,34 @@ func (p *Parking) NoteMotion(position *view.Position) {
 
 func moves(p *view.Position) bool { return p.VX != 0 || p.VY != 0 || p.VYaw != 0 }
 
-// parks reports whether a reading of the base keeps the robot placed until the next one.
-func (p *Parking) parks(robot *view.Robot, a *view.Arrival) bool {
-	if moves(a.Now.Position) {
+// IsParked reports whether the base's latest reading stays valid until the next one.
+func (p *Parking) IsParked(robot *view.Robot, latest *view.Position, isPublished bool) bool {
+	if !MayRest(robot.BaseInput(), latest, isPublished) {
 		return false
 	}
-	base := robot.BaseInput()
-	expectedAgain := base.Declared.IsStream() || a.Device.Annotation.Published && base.IsStream()
 	commanded := p.toMove.Load() || p.sincePose.Load()
-	return !commanded && !expectedAgain && !hasStaleBase(robot)
+	return !commanded && !hasStaleBase(robot)
+}
+
+// MayRest reports whether a base may stop reporting after a reading.
+func MayRest(base *input.Input, reading *view.Position, isPublished bool) bool {
+	if moves(reading) {
+		return false
+	}
+	expectedAgain := base.Declared.IsStream() || isPublished && base.IsStream()
+	return !expectedAgain
+}
+
+// restingTolerance is how far, in m, a base may move before it reports again.
+const restingTolerance = 0.1
+
+// HasRested reports whether a base was parked between two readings. The first may be nil.
+func HasRested(base *input.Input, before, after *view.Position) bool {
+	if before == nil || !MayRest(base, before, base.Published) {
+		return false
+	}
+	reach := restingTolerance + input.MinTimeout*math.Hypot(after.VX, after.VY)
+	return math.Hypot(after.X-before.X, after.Y-before.Y) <= reach
 }
 
 func hasStaleBase(robot *view.Robot) bool {

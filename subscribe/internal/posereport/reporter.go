@@ -42,7 +42,7 @@ func (p *Reporter) Take(robot *view.Robot, a *view.Arrival, at view.Moment, devi
 		return false
 	}
 	p.Pose = proximity.Report{Robot: p.Name, Time: at.Time, X: world.X, Y: world.Y, Yaw: world.Yaw, Epoch: at.Epoch}
-	p.Pose.Parked = p.Parking.parks(robot, a)
+	p.Pose.Parked = p.Parking.IsParked(robot, a.Now.Position, a.Device.Annotation.Published)
 	p.Pose.Period = a.Device.Annotation.Declared.Period
 	p.Pose.Lag, p.Pose.Replayed = replayLagOf(a)
 	p.Pose.Through = p.through(devices)

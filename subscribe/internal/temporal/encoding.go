@@ -6,15 +6,16 @@ import (
 )
 
 // Encode returns the exact state of a series as triples of little-endian float64:
-// (first, x, y), (last, folded, 0), then the items. A standby of another release
-// may read it, so the layout must not change.
+// (first, x, y), (last, folded, interruption), then the items. The interruption is 0, or how long
+// after the last sample it has ended. A standby of another release may read it, so the layout must not change.
 func (s *Series) Encode() []byte {
 	if !s.started {
 		return nil
 	}
 	b := make([]byte, 0, (2+s.n)*itemBytes)
 	b = item{s.first, s.x, s.y}.append(b)
-	b = item{s.last, float64(s.folded), 0}.append(b)
+	interruption := max(0, s.InterruptedUntil()-s.last+1)
+	b = item{s.last, float64(s.folded), interruption}.append(b)
 	for i := range s.n {
 		b = s.at(i).append(b)
 	}
@@ -33,6 +34,9 @@ func (s *Series) Decode(data []byte, b Budget) bool {
 		return false
 	}
 	*s = Series{started: true, first: first.t, x: first.x, y: first.y, last: last.t, folded: int(last.x)}
+	if last.y > 0 {
+		s.Interrupt(s.last + last.y - 1)
+	}
 	for i := range n {
 		if !s.push(readItem(data[(2+i)*itemBytes:]), b) {
 			return false

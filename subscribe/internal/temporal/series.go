@@ -59,6 +59,7 @@ type Series struct {
 
 	// Avg, Min and Max: x aggregates the items after the folded ones.
 	// Delta and Moved: the latest sample.
+	// Since: y is the latest p.
 	// Elapsed: x is the latest sample, y the time of the latest true one.
 	// Age: x is the gap before the latest reading. y is Unread while the input has had no reading.
 	x, y float64
@@ -67,6 +68,9 @@ type Series struct {
 	// to the last folded one. Nothing is ever subtracted, so an infinite or huge
 	// sample leaves no trace once it has left the window.
 	folded int
+
+	isInterrupted    bool // see Interrupt
+	interruptedUntil float64
 }
 
 // Add takes a sample. A time before the latest sample's counts as that time. If the
@@ -102,6 +106,7 @@ func (s *Series) Add(w *Window, t, x, y float64, b Budget) bool {
 	case Historically:
 		return s.witness(w, t, x == 0, b)
 	case Since:
+		s.y = x
 		if x == 0 {
 			s.drop(s.n)
 		}
@@ -128,6 +133,9 @@ func (s *Series) Hold(w *Window, t float64) {
 		s.moveNewest(s.last, t)
 	case Once, Historically, Since:
 		s.moveNewest(s.last+w.Far, t+w.Far)
+		if w.Function == Since && s.y == 0 && s.n > 0 { // each repetition would replace the earlier samples
+			s.at(s.n - 1).x = t + w.Near
+		}
 	case Elapsed:
 		if s.x != 0 {
 			s.y = t

@@ -88,6 +88,7 @@ func (s *Series) Resume(w *Window, trace Trace, now float64, b Budget) bool {
 func (s *Series) Shift(w *Window, step float64) {
 	s.first += step
 	s.last += step
+	s.interruptedUntil += step
 	if w.Function == Elapsed {
 		s.y += step
 	}

@@ -1,0 +1,39 @@
+package faulttest
+
+import (
+	"testing"
+	"time"
+
+	"callboard/bridge/internal/rig"
+)
+
+// sendEvent has a robot's bumpers report one state, and then nothing for 2 s.
+func sendEvent(robot *rig.Robot, isPressed bool) {
+	robot.PressBumpers(isPressed)
+	robot.MuteBumpers(false)
+	time.Sleep(2 * rig.Period)
+	robot.MuteBumpers(true)
+	time.Sleep(2 * time.Second)
+}
+
+func TestWindowAcrossRobotsStopsRobotDuringLastingPress(t *testing.T) {
+	for _, when := range []string{
+		"fleet_count(historically(bumper.any, 1)) > 0",
+		"fleet_count(once(bumper.any, 1)) > 0",
+		"fleet_max(elapsed(!bumper.any)) > 1",
+		`other("r0", historically(bumper.any, 1) && position.speed < 9)`,
+		"historically(bumper.any, 1) && nearest.distance > 1",
+		"once(bumper.any, 1) || nearest.distance < 1",
+	} {
+		eachInterruption(t, when, "takeover", func(s *site) {
+			robot := &rig.Robot{Bumpers: 1}
+			s.start(s.Player(robot).Table("r0") + limitWhen(when) + bumperEvents)
+			sendEvent(robot, false)
+			s.wantDriving(robot)
+			sendEvent(robot, true)
+			s.wantStanding(robot, "active")
+			sendEvent(robot, false)
+			s.wantDriving(robot)
+		})
+	}
+}

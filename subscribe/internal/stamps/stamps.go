@@ -1,0 +1,151 @@
+// Package stamps remembers the latest timestamps of a robot's devices. They show which readings are
+// old, and which readings of a simulation step are still to come. Times are in s.
+package stamps
+
+import (
+	"cmp"
+	"math"
+
+	"callboard/player"
+	"callboard/player/input"
+	"callboard/subscribe/view"
+)
+
+// sameStamp is the distance within which two stamps are equal.
+const sameStamp = 2e-6
+
+// Log has the stamps of each device that has had a reading. The zero value is empty.
+type Log struct {
+	Devices []Device
+}
+
+// ID identifies a device of a robot.
+type ID struct {
+	Kind      view.Kind
+	Index     int
+	Interface string // as Player names it
+}
+
+func idOf(a *view.Arrival) ID {
+	return ID{Kind: a.Kind, Index: int(a.Device.Index), Interface: a.Interface}
+}
+
+// Is reports whether an address is the device's.
+func (id ID) Is(a player.Addr) bool {
+	return int(a.Index) == id.Index && a.Interf.String() == id.Interface
+}
+
+// Device is one device of a Log.
+type Device struct {
+	ID
+	Input *input.Input
+
+	stamp     float64    // the highest since the latest reset
+	intervals [3]float64 // between its latest stamps, newest first; 0 if unknown
+	seenAt    float64    // the time at which the stamp counts for ticks; see TakeDelayed
+}
+
+// Take notes a reading. It returns nil if the record has no such device.
+func (l *Log) Take(a *view.Arrival, record *input.Record) *Device {
+	d := l.Find(idOf(a))
+	if d == nil {
+		return l.add(a, record)
+	}
+	interval := a.Steady() - d.stamp
+	switch {
+	case interval > 0:
+		d.intervals[2] = d.intervals[1]
+		d.intervals[1] = d.intervals[0]
+		d.intervals[0] = interval
+	case interval != 0: // a reset, or NaN
+		clear(d.intervals[:])
+	}
+	d.stamp = a.Steady()
+	return d
+}
+
+func (l *Log) add(a *view.Arrival, record *input.Record) *Device {
+	in := record.Find(a.Name)
+	if in == nil {
+		return nil
+	}
+	l.Devices = append(l.Devices, Device{ID: idOf(a), Input: in, stamp: a.Steady()})
+	return &l.Devices[len(l.Devices)-1]
+}
+
+// TakeDelayed is Take for a reading that has waited for the tick at some time. The reading counts as
+// new at that tick, because a device may lag behind the pose by up to input.MaxLag without being late.
+func (l *Log) TakeDelayed(a *view.Arrival, record *input.Record, tick float64) {
+	d := l.Take(a, record)
+	if d == nil {
+		return
+	}
+	d.seenAt = min(tick, d.stamp+input.MaxLag)
+	d.Input = cmp.Or(record.Find(a.Name), d.Input) // each connection has its own
+}
+
+// Follow prepares a log of delayed readings for the devices of the robot's own log.
+func (l *Log) Follow(own *Log) {
+	for _, d := range own.Devices {
+		if kept := l.Find(d.ID); kept != nil {
+			kept.seenAt = max(kept.seenAt, d.Time()) // its readings may not have been delayed so far
+			continue
+		}
+		d.seenAt = d.Time()
+		l.Devices = append(l.Devices, d)
+	}
+}
+
+// Find returns a device, or nil. The result is valid until the log changes.
+func (l *Log) Find(id ID) *Device {
+	for i := range l.Devices {
+		if d := &l.Devices[i]; d.Kind == id.Kind && d.Index == id.Index && d.Interface == id.Interface {
+			return d
+		}
+	}
+	return nil
+}
+
+// Time returns when the latest reading was taken, on the robot's clock.
+func (d *Device) Time() float64 {
+	_, late := d.Input.Delay()
+	return d.stamp + d.Input.Offset() - late
+}
+
+// SeenAt returns the time from which ticks count the age of the latest reading.
+func (d *Device) SeenAt() float64 { return d.seenAt }
+
+// Timeout returns the input's timeout as a distance between stamps. The stamps of a fast simulator
+// can be further apart than a period that was measured or declared in real time.
+func (d *Device) Timeout(need input.Need) float64 {
+	timeout := d.Input.Timeout(need)
+	isConfigured := need.Timeout > 0 || d.Input.Declared.Period > 0
+	if isConfigured && !d.Input.Published {
+		return timeout
+	}
+	usualInterval := min(d.intervals[1], d.intervals[2]) // the latest may be a gap
+	return max(timeout, DefaultTimeout(usualInterval))
+}
+
+// DefaultTimeout returns the timeout of something that comes at regular intervals.
+func DefaultTimeout(interval float64) float64 {
+	const missedIntervals = 3
+	return max(input.MinTimeout, missedIntervals*interval) + sameStamp
+}
+
+// IsDueWith reports whether the device's next reading will have the stamp of another's latest one.
+func (d *Device) IsDueWith(other *Device) bool {
+	wait := other.stamp - d.stamp
+	if !(wait > sameStamp) {
+		return false
+	}
+	keepsBeat := isSame(wait, d.intervals[0]) || isSame(wait, d.intervals[1])
+	// Devices that have shared their stamps so far also share a step of another length.
+	isInLockstep := isSame(wait, other.intervals[0]) && isSame(d.intervals[0], other.intervals[1])
+	if !keepsBeat && !isInLockstep {
+		return false
+	}
+	return d.Input.IsStream() && other.Input.IsStream() && d.Input.Published == other.Input.Published
+}
+
+func isSame(a, b float64) bool { return math.Abs(a-b) < sameStamp }

@@ -1,0 +1,80 @@
+package temporal
+
+import (
+	"errors"
+	"math"
+)
+
+// toleratedShare is the part of a window that one gap may take. So a short dropout does not blind a
+// long window, and none blinds a window without an end.
+const toleratedShare = 0.1
+
+// minCoverage is the part of its window that the samples of a mean must cover.
+const minCoverage = 0.5
+
+// These mark a sample that missing robots or samples could change.
+var (
+	ErrUnknown = errors.New("the sample is unknown")
+	ErrBound   = errors.New("the sample is only a bound of the window's value")
+)
+
+// Tolerates reports whether a time without samples is too short to matter to a span of time.
+func Tolerates(span, gap float64) bool { return gap <= toleratedShare*span }
+
+// NoteGap precedes a sample at time t that comes over a timeout after the previous one. The window is
+// interrupted until that gap no longer matters.
+func (s *Series) NoteGap(w *Window, t, timeout float64) {
+	switch {
+	case w.Function == Avg:
+		s.noteCoverage(w, t, timeout)
+	case w.Function < Elapsed && !Tolerates(w.Far-w.Near, t-s.last):
+		s.Interrupt(t + w.Far - 1)
+	}
+}
+
+// noteCoverage interrupts a mean for as long as gaps take too much of its window.
+func (s *Series) noteCoverage(w *Window, t, timeout float64) {
+	allowance := (1 - minCoverage) * w.Far
+	end := t
+	for i := s.n - 1; i >= -1 && end > t-w.Far; i-- {
+		start := s.last - w.Far // earlier samples have been dropped
+		if i >= 0 {
+			start = s.at(i).t
+		}
+		if gap := end - start; gap > timeout {
+			if gap > allowance {
+				s.Interrupt(end - allowance + w.Far - 1)
+				return
+			}
+			allowance -= gap
+		}
+		end = start
+	}
+}
+
+// Interrupt marks the window as lacking samples up to a time.
+func (s *Series) Interrupt(until float64) {
+	if !s.isInterrupted || until > s.interruptedUntil {
+		s.interruptedUntil = until
+	}
+	s.isInterrupted = true
+}
+
+// EndInterruption follows a sample that makes the missing ones irrelevant.
+func (s *Series) EndInterruption() { s.isInterrupted = false }
+
+// IsInterrupted reports whether the window lacks samples at time t.
+func (s *Series) IsInterrupted(t float64) bool { return s.isInterrupted && t <= s.interruptedUntil }
+
+// InterruptedUntil returns the time up to which the window lacks samples, or -Inf.
+func (s *Series) InterruptedUntil() float64 {
+	if !s.isInterrupted {
+		return math.Inf(-1)
+	}
+	return s.interruptedUntil
+}
+
+// Clear drops the samples. An interruption stays.
+func (s *Series) Clear() {
+	*s = Series{isInterrupted: s.isInterrupted, interruptedUntil: s.interruptedUntil}
+}

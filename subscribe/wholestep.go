@@ -1,0 +1,68 @@
+package subscribe
+
+import "callboard/subscribe/view"
+
+// A simulator gives the readings of one step the same stamp, but sends them one by one. States and
+// windows leave the decision to the last of them, so that they do not combine two steps. Nothing is
+// queued: if a due reading does not come, the next reading decides.
+
+// due returns those of some kinds whose reading of the tested step is still to come, and will test a subscription.
+func (v *evaluator) due(sub *Subscription, kinds view.Kinds) (due view.Kinds) {
+	others := kinds &^ v.kind.Set() &^ view.KindTopic.Set()
+	if others == 0 || v.kind == view.KindTopic {
+		return 0
+	}
+	// With several devices of a kind, the later reading may test another combination. That does
+	// not apply to event inputs, all of which it tests.
+	several := v.robot.Several()
+	tested := v.testedDevice()
+	if tested == nil || several.Has(v.kind.Set()) || others&several&^v.inputs.Events.Kinds != 0 {
+		return 0
+	}
+	others &^= several
+	log := v.stampLog()
+	for i := range log.Devices {
+		d := &log.Devices[i]
+		if others.Has(d.Kind.Set()) && d.IsDueWith(tested) && sub.wantsOfKind(d.Kind, d.Interface, d.Input.Name) {
+			due |= d.Kind.Set()
+		}
+	}
+	return due
+}
+
+// awaitsAnyReading reports whether the step has a further reading for a window that samples on all, as one over age does.
+func (v *evaluator) awaitsAnyReading(sub *Subscription) bool {
+	return v.due(sub, sub.stepKinds()|^v.robot.Several()) != 0
+}
+
+// stepKinds returns the kinds whose readings can change the condition's result.
+func (s *Subscription) stepKinds() view.Kinds {
+	if kinds := s.Kinds(); kinds != 0 {
+		return kinds
+	}
+	kinds := s.program.Mentioned()
+	for _, o := range s.program.Operators() {
+		kinds |= o.Aged
+	}
+	return kinds
+}
+
+// awaitsStep reports whether a test leaves a state as it is, because the rest of its step will decide.
+func (v *evaluator) awaitsStep(e *entry, st *state, truth bool) bool {
+	sub := e.sub
+	due := v.due(sub, sub.stepKinds())
+	switch {
+	case due == 0:
+		return false
+	case !truth:
+		return true
+	case st.lasted: // it can only repeat a notification
+		return false
+	case due&^sub.program.Inputs() != 0: // an age is about to restart, which hiding a reading cannot show
+		return true
+	}
+	missing := v.outdated(sub, sub.program.Inputs())
+	missing.kinds |= due
+	v.recall(e, sub.program)
+	return !v.holdsWithout(sub, missing)
+}
