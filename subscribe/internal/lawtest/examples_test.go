@@ -1,0 +1,309 @@
+package lawtest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"callboard/subscribe/protocol"
+)
+
+var (
+	driving  = value{x: 2, speed: 0.5}
+	standing = value{x: 2}
+	pressed  = value{isOn: true}
+)
+
+func expectTimes(t *testing.T, q question, readings trace, want ...int) {
+	t.Helper()
+	if diff := cmp.Diff(want, ask(t, q, readings).times("r0")); diff != "" {
+		t.Errorf("%+v (-want +got):\n%s", q, diff)
+	}
+}
+
+func rising(condition string) question {
+	return question{condition: condition, trigger: protocol.TriggerRising}
+}
+
+func changes(condition string) question {
+	return question{condition: condition, trigger: protocol.TriggerChange, hasEvents: true}
+}
+
+// expectStates compares the changes of r0's limit from some time on.
+func expectStates(t *testing.T, q question, readings trace, from int, want ...change) {
+	t.Helper()
+	found := ask(t, q, readings)
+	got := []change{{from, found.stateAt("r0", from)}}
+	for _, c := range found.changes["r0"] {
+		if c.time > from && c.state != got[len(got)-1].state {
+			got = append(got, c)
+		}
+	}
+	if !slices.Equal(want, got) {
+		t.Errorf("%s: the limit has the states %v, want %v", q.condition, got, want)
+	}
+}
+
+func TestAlarmsAreThoseOfWholeSteps(t *testing.T) {
+	for seed := range uint64(20) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		readings := randomTrace(random, 1, streams, stepped)
+		isLost := func(r reading) bool { return r.time%2300 == 0 } // a slow reader misses whole steps
+		readings = readings.without(isLost)
+		var want []int
+		held := false
+		for now := range slices.Chunk(readings, len(streams)) {
+			of := func(s sensor) value {
+				return now[slices.IndexFunc(now, func(r reading) bool { return r.sensor == s })].value
+			}
+			holds := float64(min(of(laser).ranges[2], of(laser).ranges[3])) < 2*of(base).speed
+			if holds && !held {
+				want = append(want, now[0].time)
+			}
+			held = holds
+		}
+		q := rising("laser.front < 2 * position.vx")
+		expectTimes(t, q, readings.shuffled(random), want...)
+		q.devices = []string{"laser", "position2d:0"}
+		expectTimes(t, q, readings.shuffled(random), want...)
+	}
+}
+
+func TestEveryTestsEachReading(t *testing.T) {
+	readings := joined(steady("r0", base, 1000, 1300, step, driving), steady("r0", laser, 1000, 1300, step, scan(0.5)))
+	expectTimes(t, question{condition: "laser.front < 2 * position.vx"}, readings, 1000, 1100, 1100, 1200, 1200)
+	expectTimes(t, question{condition: "laser.front < 2 * position.vx && laser.time == position.time"}, readings, 1000, 1100, 1200)
+}
+
+func TestDueReadingThatDoesNotComeDelaysOneStep(t *testing.T) {
+	readings := joined(
+		steady("r0", base, 1000, 2000, step, standing),
+		steady("r0", base, 2000, 3000, step, driving),
+		steady("r0", laser, 1000, 2000, step, scan(0.5)),
+	)
+	expectTimes(t, rising("laser.front < 2 * position.vx"), readings, 2100)
+	expectTimes(t, rising("laser.front < 0.1 || position.vx > 0"), readings, 2000)
+}
+
+func TestDeadLaserIsUnknown(t *testing.T) {
+	readings := joined(
+		steady("r0", base, 1000, 9000, step, value{speed: 0.5}),
+		steady("r0", base, 9000, 9200, step, driving),
+		steady("r0", laser, 1000, 2000, step, scan(5)),
+	)
+	for _, condition := range []string{
+		"laser.front > 2 && position.x > 1",
+		"!(laser.front < 2) && position.x > 1",
+		"prev.laser.front > 2 && position.x > 1",
+		"laser.front > position.x && position.x > 1",
+		"laser.front > 2 && position.x > 1 && nearest.distance > 1",
+		"historically(laser.front > 2, 1) && position.x > 1",
+	} {
+		expectTimes(t, question{condition: condition}, readings)
+		expectTimes(t, rising(condition), readings)
+	}
+	expectTimes(t, question{condition: "laser.front > 2 && position.x > 9 || position.x > 1"}, readings, 9000, 9100)
+}
+
+func TestDeadFrontScannerIsUnknownBesideARearOne(t *testing.T) {
+	for _, front := range []sensor{laser, laser1} {
+		rear := sensor{"laser", 1 - front.index}
+		poses := joined(steady("r0", base, 1000, 9000, step, value{speed: 0.5}), steady("r0", base, 9000, 9200, step, driving))
+		q := question{condition: "laser.front > 2 && position.x > 1", facesBack: rear}
+		lasts := func(s sensor, until int) trace { return steady("r0", s, 1000, until, step, scan(5)) }
+		expectTimes(t, q, joined(poses, lasts(front, 2000), lasts(rear, 9200)))
+		expectTimes(t, q, joined(poses, lasts(front, 9200), lasts(rear, 2000)), 9000, 9000, 9100, 9100)
+	}
+}
+
+func TestParkedBaseKeepsItsPosition(t *testing.T) {
+	scans := joined(steady("r0", laser, 1000, 9000, step, scan(5)), steady("r0", laser, 9000, 9200, step, scan(0.5)))
+	parked := joined(scans, steady("r0", base, 1000, 2000, step, standing))
+	q := question{condition: "laser.min < 1 && position.speed == 0"}
+	expectTimes(t, q, parked, 9000, 9100)
+	expectStates(t, q, parked, 2000, change{2000, isClear}, change{2400, isBlind})
+
+	lost := joined(scans, steady("r0", base, 1000, 2000, step, driving))
+	expectTimes(t, question{condition: "laser.min < 1 && position.speed < 1"}, lost)
+
+	stuck := rising("moved(5) < 0.2")
+	resumed := func(x float64) trace { return joined(parked, steady("r0", base, 9000, 9200, step, value{x: x})) }
+	expectTimes(t, stuck, resumed(2), 9000)
+	expectTimes(t, rising("moved(5) > 1"), resumed(5)) // it was not parked, and may have taken 7 s
+}
+
+func TestSilentNeighbourIsUnknown(t *testing.T) {
+	readings := joined(
+		steady("r0", base, 1000, 9000, step, value{speed: 0.1}),
+		steady("r1", base, 1000, 3000, step, value{x: 0.55, speed: 0.1}),
+	)
+	for _, condition := range []string{
+		"nearest.distance > 3",
+		"neighbours(1) == 0",
+		`occupancy("zone") == 0 && position.speed > 0`,
+		`!(distance_to("r1") < 1)`,
+		"!once(nearest.distance < 1, 2)",
+		"min_over(nearest.distance, 2) > 3",
+	} {
+		inZone := readings.changed(func(r *reading) { r.y = min(r.x, 1) })
+		expectTimes(t, question{condition: condition}, inZone)
+		expectTimes(t, rising(condition), inZone)
+	}
+}
+
+func TestTrueAlarmSurvivesAbsentThirdRobot(t *testing.T) {
+	readings := joined(
+		steady("r0", base, 1000, 9000, step, value{x: 1, y: 1, speed: 0.1}),
+		steady("r1", base, 1000, 5000, step, value{x: 9, speed: 0.1}),
+		steady("r1", base, 5000, 9000, step, value{x: 1.5, y: 1, speed: 0.1}),
+		steady("r2", base, 1000, 2000, step, value{x: 20, speed: 0.1}),
+	)
+	for _, condition := range []string{
+		"nearest.distance < 1",
+		"nearest.distance < 1 && robot < nearest.robot",
+		"neighbours(1) >= 1",
+		`occupancy("zone") > 1`,
+		`distance_to("r1") < 1`,
+		`distance_to("r*") < 1`,
+		"once(nearest.distance < 1, 2)",
+		"min_over(nearest.distance, 2) < 1",
+	} {
+		expectTimes(t, rising(condition), readings, 5000)
+	}
+	expectTimes(t, question{condition: "nearest.distance < 1", trigger: protocol.TriggerRising, wait: 2}, readings, 7000)
+}
+
+func TestTrueAlarmSurvivesSlowSonar(t *testing.T) {
+	for _, period := range []int{1000, 2500, 5000} {
+		readings := joined(
+			steady("r0", sonar, 1000, 30_000, period, scan(0.5)),
+			steady("r0", base, 1000, 1900, step, standing),
+			steady("r0", base, 1900, 15_000, step, driving),
+			steady("r0", base, 15_000, 20_900, step, standing),
+			steady("r0", base, 20_900, 30_000, step, driving),
+		)
+		q := rising("sonar.min < 1 && position.speed > 0")
+		expectTimes(t, q, readings, 1900, 20_900)
+		q.wait = 6
+		expectTimes(t, q, readings, 7900, 26_900)
+	}
+}
+
+func TestTrueAlarmSurvivesShortDropout(t *testing.T) {
+	readings := joined(steady("r0", base, 1000, 30_000, step, driving), steady("r0", laser, 1000, 30_000, step, scan(0.5)))
+	dropout := func(millis int) trace {
+		return readings.without(func(r reading) bool { return r.sensor == laser && r.time%5000 > 2000 && r.time%5000 < 2000+millis })
+	}
+	both := "laser.min < 1 && position.speed > 0"
+	expectTimes(t, rising(both), dropout(900), 1000)
+	expectTimes(t, question{condition: both, trigger: protocol.TriggerRising, wait: 10}, dropout(900), 11_000)
+	expectTimes(t, question{condition: both, trigger: protocol.TriggerRising, wait: 2}, dropout(400), 3000)
+	expectTimes(t, rising("max_over(laser.min, 10) < 1"), dropout(900), 11_000)
+	expectTimes(t, rising("max_over(laser.min, 2) < 1"), dropout(400), 3000)
+	expectTimes(t, rising("min_over(laser.min, 2) < 1"), dropout(900), 3000)
+	expectTimes(t, rising("avg_over(laser.min, 5) < 1"), dropout(900), 6000)
+}
+
+func TestGapIsNoData(t *testing.T) {
+	readings := joined(
+		steady("r0", laser, 1000, 3000, step, scan(5)),
+		steady("r0", laser, 3000, 3100, step, scan(0.5)),
+		steady("r0", laser, 8000, 13_000, step, scan(0.5)),
+	)
+	lasting := question{condition: "laser.min < 1", trigger: protocol.TriggerRising, wait: 4}
+	expectTimes(t, lasting, readings, 12_000)
+	expectTimes(t, lasting, steady("r0", laser, 1000, 7000, 5000, scan(0.5)))
+	expectTimes(t, rising("max_over(laser.min, 2) < 1"), readings, 10_000)
+	expectTimes(t, rising("historically(laser.min < 1, 2)"), readings, 10_000)
+	expectTimes(t, rising("!once(laser.min > 1, 2)"), readings, 10_000)
+	expectTimes(t, rising("abs(delta(laser.min, 2)) < 1"), readings, 10_000)
+	expectTimes(t, rising("count_over(laser.min < 1, 2) >= 3"), readings, 8200)
+	expectTimes(t, rising("count_over(laser.min > 1, 2) == 0"), readings, 10_000)
+}
+
+func TestMeanNeedsHalfOfItsWindow(t *testing.T) {
+	scans := steady("r0", laser, 1000, 40_000, step, scan(0.5))
+	q := question{condition: "avg_over(laser.min, 10) < 1"}
+	lose := func(gaps ...int) trace {
+		return scans.without(func(r reading) bool {
+			for gap := range slices.Chunk(gaps, 2) {
+				if gap[0] < r.time && r.time < gap[1] {
+					return true
+				}
+			}
+			return false
+		})
+	}
+	expectStates(t, q, lose(15_000, 20_000), 20_000, change{20_000, isHeld})
+	expectStates(t, q, lose(15_000, 22_000), 22_000, change{22_000, isBlind}, change{27_000, isHeld})
+	expectStates(t, q, lose(15_000, 18_000, 19_000, 22_000), 22_000, change{22_000, isBlind}, change{26_000, isHeld})
+}
+
+func TestFillingWindowIsUnknown(t *testing.T) {
+	readings := steady("r0", base, 1000, 9000, step, standing)
+	expectTimes(t, rising("!(moved(5) > 0.1)"), readings, 6000)
+	expectTimes(t, rising("historically(position.speed == 0, 5)"), readings, 1000)
+}
+
+func TestSecondBumperCountsAsTheFirst(t *testing.T) {
+	for _, own := range []sensor{bumper, bumper1} {
+		readings := joined(
+			steady("r0", base, 1000, 5000, step, value{speed: 0.5}),
+			steady("r0", base, 5000, 5200, step, driving),
+			steady("r0", base, 5200, 9000, step, value{speed: 0.5}),
+			trace{{1050, "r0", bumper, value{}}, {1050, "r0", bumper1, value{}}, {3050, "r0", own, pressed}},
+		)
+		const condition = "bumper.any && position.x > 1"
+		t.Run(fmt.Sprint(own), func(t *testing.T) {
+			expectTimes(t, question{condition: condition, hasEvents: true}, readings, 5000, 5100)
+			expectTimes(t, changes(condition), readings, 1000, 5000, 5200)
+			expectTimes(t, changes("once("+condition+", 2)"), readings, 1000, 5000, 7200)
+			expectStates(t, changes(condition), readings, 2000, change{2000, isClear}, change{5000, isHeld}, change{5200, isClear})
+			selecting := rising(condition)
+			selecting.hasEvents = true
+			selecting.devices = []string{"position2d", fmt.Sprint("bumper:", own.index)}
+			expectTimes(t, selecting, readings, 5000)
+
+			both := joined(readings, trace{{4050, "r0", bumper, pressed}, {4050, "r0", bumper1, pressed}})
+			expectTimes(t, question{condition: condition, hasEvents: true}, both, 5000, 5100)
+		})
+	}
+}
+
+func TestSinceEndsWithAnEventThatStaysFalse(t *testing.T) {
+	readings := joined(steady("r0", base, 1000, 5000, step, driving), trace{{1020, "r0", bumper, value{}}})
+	expectTimes(t, changes("since(bumper.any, !bumper.any, 1, 2)"), readings, 1020)
+}
+
+func TestWindowAcrossRobotsSeesALastingPress(t *testing.T) {
+	events := func(robot string) trace {
+		return trace{{1020, robot, bumper, value{}}, {3020, robot, bumper, pressed}, {7020, robot, bumper, value{}}}
+	}
+	own := steady("r0", base, 1000, 12_000, step, driving)
+	recordings := map[string]trace{
+		"own bumper":    joined(own, events("r0")),
+		"other robot":   joined(own, events("r1"), steady("r1", base, 1000, 12_000, step, value{speed: 0.5})),
+		"only a button": joined(own, events("r1")),
+	}
+	for _, c := range []struct {
+		recording, condition string
+		from, to             int
+	}{
+		{"own bumper", "historically(bumper.any, 1) && nearest.distance > 1", 4100, 7100},
+		{"own bumper", "once(bumper.any, 2) && nearest.distance > 1", 3100, 9100},
+		{"own bumper", "fleet_count(historically(bumper.any, 1)) > 0", 4100, 7100},
+		{"own bumper", "fleet_count(once(bumper.any, 2) && position.x > 1) > 0", 3100, 9100},
+		{"other robot", `other("r1", historically(bumper.any, 1))`, 4100, 7100},
+		{"other robot", `other("r1", once(bumper.any, 2))`, 3100, 9100},
+		{"only a button", `other("r1", historically(bumper.any, 1))`, 4100, 7100},
+		{"only a button", `other("r1", once(bumper.any, 2))`, 3100, 9100},
+	} {
+		t.Run(c.recording, func(t *testing.T) {
+			want := []change{{2500, isClear}, {c.from, isHeld}, {c.to, isClear}}
+			expectStates(t, changes(c.condition), recordings[c.recording], 2500, want...)
+		})
+	}
+}
