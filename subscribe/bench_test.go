@@ -3,6 +3,7 @@ package subscribe
 import (
 	"fmt"
 	"runtime"
+	"slices"
 	"testing"
 
 	"callboard/player"
@@ -74,6 +75,32 @@ func BenchmarkReading(b *testing.B) {
 				s.Arrive(player.Reading{Device: laser0, Time: float64(i), Payload: data})
 			}
 		})
+	}
+}
+
+// BenchmarkTrigger tests a step of a pose and a scan. A tenth of the scans match, ten in a row.
+func BenchmarkTrigger(b *testing.B) {
+	scans := [2]*iface.LaserData{}
+	for i, distance := range []float32{0.5, 5} {
+		scans[i] = &iface.LaserData{MinAngle: -1, MaxAngle: 1, MaxRange: 8, Ranges: slices.Repeat([]float32{distance}, 181)}
+	}
+	base := &player.Device{Addr: player.Addr{Interf: player.InterfacePosition2D}}
+	pose := &iface.Position2DData{Vel: iface.Pose2D{Px: 0.5}}
+	for name, condition := range map[string]string{"one sensor": "laser.front < 1", "two sensors": "laser.front < 2 * position.vx"} {
+		for _, trigger := range []string{protocol.TriggerEvery, protocol.TriggerRising} {
+			b.Run(name+"/"+trigger, func(b *testing.B) {
+				m := newMatcher(b)
+				m.Install(1, []*Subscription{compile(b, m, protocol.Subscription{ID: "a", Condition: condition, Trigger: trigger})})
+				s := m.NewSession(SessionConfig{Robot: "r1", Emit: func(*Matched) {}})
+				s.Up([]*player.Device{base, laser0})
+				b.ReportAllocs()
+				for i := 0; b.Loop(); i++ {
+					time := float64(i) / 10
+					s.Arrive(player.Reading{Device: base, Subtype: iface.DataPosition2DState, Time: time, Payload: pose})
+					s.Arrive(player.Reading{Device: laser0, Subtype: iface.DataLaserScan, Time: time, Payload: scans[min(i%100/10, 1)]})
+				}
+			})
+		}
 	}
 }
 
