@@ -71,6 +71,7 @@ func TestManualRecipes(t *testing.T) {
 		`delta(laser.min, 2) < -1`:                  "r0 30-32",
 		`count_over(position.stall, 10) >= 3`:       "r0 15-22",
 		`position.stall && once(inside("dock"), 5)`: "r0 11-12",
+		`max_over(laser.min, 2) < 0.7`:              "r0 32-34",
 		`historically(laser.min < 0.7, 2)`:          "r0 32-34",
 		`since(laser.min < 0.7, laser.min < 0.5)`:   "r0 31-34",
 	})
