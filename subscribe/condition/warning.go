@@ -59,6 +59,7 @@ func (l *linter) Visit(at *node) {
 	switch n := (*at).(type) {
 	case *ast.BinaryNode:
 		l.wildcards(n)
+		l.percentAsRemainder(n)
 		if n.Operator == "in" {
 			l.searchedPair(n)
 		}

@@ -15,6 +15,7 @@ var (
 	plainGlob = regexp.MustCompile(`^\^?[\pL\d_/: *?-]+$`)
 	// starAfterWord matches a * that makes little sense as a repetition in a name.
 	starAfterWord = regexp.MustCompile(`[\pL_/-]\*`)
+	wholeGroup    = regexp.MustCompile(`^\^?\((?:\?:)?(.*)\)$`)
 	globPart      = regexp.MustCompile(`(?s)\[[^\]]+\]|\\.|.`)
 )
 
@@ -75,25 +76,48 @@ func (l *linter) wildcardName(comparison *ast.BinaryNode, name node, others []no
 // globAsRegexp checks for x matches "r1*", which holds for every string that has an r.
 func (l *linter) globAsRegexp(n *ast.BinaryNode) {
 	pattern, isString := l.unwrap(n.Right).(*ast.StringNode)
-	if !isString || !plainGlob.MatchString(pattern.Value) {
+	if !isString {
 		return
 	}
-	glob := strings.TrimPrefix(pattern.Value, "^")
-	endsInWildcard := strings.HasSuffix(glob, "*") || strings.HasSuffix(glob, "?")
-	if endsInWildcard || l.isName(n.Left) && starAfterWord.MatchString(glob) {
-		l.warn(n.Right, "`matches` takes a regular expression, in which `*` and `?` make the character before them optional: write `%s`",
-			globTest(n.Left, []string{glob}, l.isNegated(n)))
+	globs := alternativeGlobs(pattern.Value)
+	isMistaken := func(glob string) bool {
+		endsInWildcard := strings.HasSuffix(glob, "*") || strings.HasSuffix(glob, "?")
+		return endsInWildcard || l.isName(n.Left) && starAfterWord.MatchString(glob)
 	}
+	if slices.ContainsFunc(globs, isMistaken) {
+		l.warn(n.Right, "`matches` takes a regular expression, in which `*` and `?` make the character before them optional: write `%s`",
+			globTest(n.Left, globs, l.isNegated(n)))
+	}
+}
+
+// alternativeGlobs splits a pattern such as "r1|r2*" or "^(r1|r2*)". It returns nil if the pattern
+// has any other syntax of a regular expression.
+func alternativeGlobs(pattern string) []string {
+	if group := wholeGroup.FindStringSubmatch(pattern); group != nil {
+		pattern = group[1]
+	}
+	var globs []string
+	for _, alternative := range strings.Split(pattern, "|") {
+		if !strings.ContainsAny(alternative, "*?") {
+			alternative = strings.TrimSuffix(alternative, "$")
+		}
+		if !plainGlob.MatchString(alternative) {
+			return nil
+		}
+		globs = append(globs, strings.TrimPrefix(alternative, "^"))
+	}
+	return globs
 }
 
 // globHint ends the message about an invalid regular expression that is a pattern such as "*_left", or returns "".
 func (c *checker) globHint(n *ast.BinaryNode, pattern string) string {
 	const maxLength = 60 // bytes
-	isGlob := plainGlob.MatchString(pattern) && strings.ContainsAny(pattern, "*?")
+	globs := alternativeGlobs(pattern)
+	isGlob := globs != nil && strings.ContainsAny(pattern, "*?")
 	if !isGlob || len(pattern) > maxLength || countNodes(maxRepeatedNodes, n.Left) > maxRepeatedNodes {
 		return ""
 	}
-	return "; for wildcards, write `" + globTest(n.Left, []string{strings.TrimPrefix(pattern, "^")}, c.isNegated(n)) + "`"
+	return "; for wildcards, write `" + globTest(n.Left, globs, c.isNegated(n)) + "`"
 }
 
 // isNegated reports whether an operator is written as != or with not before it, as in `not in`.
