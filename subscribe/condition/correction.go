@@ -37,7 +37,7 @@ func (c *Compiler) compileOrCorrect(text string, condition bool) (*Program, *Err
 		if strings.HasPrefix(other.Message, "unknown ") {
 			better.Message += "; " + other.Message
 		}
-	} else if !strings.ContainsFunc(fix.Text, func(r rune) bool { return !unicode.IsGraphic(r) }) {
+	} else if !fix.IsAmbiguous && !strings.ContainsFunc(fix.Text, func(r rune) bool { return !unicode.IsGraphic(r) }) {
 		better.Message += ": did you mean `" + fix.Text + "`?"
 	}
 	return nil, better
@@ -51,7 +51,7 @@ const maxRepairs = 6
 func (c *Compiler) correct(text string, condition bool, problem *Error) (notation.Correction, *Error) {
 	language := notation.Language{
 		Arity: maxArity, InDegrees: inDegrees, InPercent: inPercent, IsReading: isReadingName, ReadsRobot: readsRobot,
-		IsExpression: c.isExpression, IsCondition: condition,
+		InSeconds: inSeconds, TakesSeconds: takesSeconds, IsExpression: c.isExpression, IsCondition: condition,
 	}
 	fix := notation.Correct(text, language)
 	if len(fix.Reasons) > 0 {
@@ -143,6 +143,26 @@ func inDegrees(name string) bool { return unitOf(name) == "deg" || name == "sect
 
 // inPercent implements notation.Language.InPercent.
 func inPercent(name string) bool { return unitOf(name) == "%" || unitOf(synonyms[name]) == "%" }
+
+// inSeconds implements notation.Language.InSeconds.
+func inSeconds(name string) bool {
+	return unitOf(name) == "s" || name == "time" || name == "age" || name == "elapsed"
+}
+
+// takesSeconds implements notation.Language.TakesSeconds.
+func takesSeconds(function string, argument int) bool {
+	f := findFunction(function)
+	if f == nil {
+		return false
+	}
+	parameters := strings.Split(f.Args, ", ")
+	if argument >= len(parameters) {
+		return false
+	}
+	name := parameters[argument]
+	isPastBound := parameters[0] == "p" && (name == "a" || name == "b")
+	return name == "T" || isPastBound
+}
 
 // unitOf returns the unit of a field such as prev.laser.min, or "".
 func unitOf(name string) string {

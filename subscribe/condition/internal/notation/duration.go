@@ -42,7 +42,7 @@ func (c *corrector) durations() {
 		if slices.ContainsFunc(c.tokens[held.from+1:i], func(t token) bool { return t.spaced }) {
 			test = "(" + test + ")"
 		}
-		c.rewrite(held, i, "min_over("+test+" ? 1 : 0, "+seconds+") == 1", reason)
+		c.rewrite(held, i, "min_over("+test+" ? 1 : 0, "+seconds+") >= 1", reason)
 		i = held.from
 	}
 }

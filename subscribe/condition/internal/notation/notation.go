@@ -20,6 +20,10 @@ type Language struct {
 	InDegrees func(name string) bool
 	// InPercent reports whether a field is in percent.
 	InPercent func(name string) bool
+	// InSeconds reports whether a field, a variable or the result of a function is in seconds.
+	InSeconds func(name string) bool
+	// TakesSeconds reports whether a function's argument, counted from 0, is in seconds.
+	TakesSeconds func(function string, argument int) bool
 	// IsReading reports whether a dotted name starts with an interface, or with prev and an interface.
 	IsReading func(name string) bool
 	// ReadsRobot reports whether the value of a name or function depends on the robot that is tested.
@@ -35,6 +39,8 @@ type Correction struct {
 	Text    string   // on one line, without comments
 	Reasons []string // the rules that the original breaks; empty if none
 	At      int      // offset of the first mistake, in characters
+	// IsAmbiguous reports that Text still has a mistake with several remedies. It may compile, with another meaning.
+	IsAmbiguous bool
 }
 
 type token struct {
@@ -85,13 +91,51 @@ var tokenPattern = regexp.MustCompile(`(?s)` + strings.Join([]string{
 
 func (c *corrector) scan(text string) {
 	at, spaced := 0, false
-	for _, s := range tokenPattern.FindAllString(text, -1) {
+	for text != "" {
+		s := c.hyphenatedReading(text)
+		if s == "" {
+			s = tokenPattern.FindString(text)
+		}
+		text = text[len(s):]
 		blank := strings.TrimSpace(s) == "" || strings.HasPrefix(s, "//") || strings.HasPrefix(s, "/*")
 		if !blank {
 			c.tokens = append(c.tokens, token{text: s, at: at, spaced: spaced})
 		}
 		at, spaced = at+utf8.RuneCountInString(s), blank
 	}
+}
+
+var hyphenatedPattern = regexp.MustCompile(`^([\pL_][\pL\d_]*)((?:-[\pL\d_]+)+)\.([\pL_][\pL\d_]*(?:\.[\pL_][\pL\d_]*)*)`)
+
+// hyphenatedReading returns a field after a robot's name with hyphens, such as port-6665.laser.min,
+// at the start of the text that is not yet scanned. It returns "" for anything else, such as a subtraction.
+func (c *corrector) hyphenatedReading(rest string) string {
+	match := hyphenatedPattern.FindStringSubmatch(rest)
+	if match == nil || !c.IsReading(match[3]) {
+		return ""
+	}
+	first := match[1]
+	suffix := match[2]
+	previous := len(c.tokens) - 1
+	isFieldOrUnit := c.text(previous) == "." || c.isNumber(previous)
+	if isFieldOrUnit || strings.HasSuffix(suffix, "-prev") {
+		return ""
+	}
+	continuesWithName := !digits(suffix[1:2])
+	if continuesWithName && (c.isDeclared(first) || c.IsExpression(first+" - 1")) {
+		return ""
+	}
+	return match[0]
+}
+
+// isDeclared reports whether a let among the tokens declares a name.
+func (c *corrector) isDeclared(name string) bool {
+	for i, t := range c.tokens {
+		if t.text == "let" && c.text(i+1) == name {
+			return true
+		}
+	}
+	return false
 }
 
 // text returns the text of token i, or "" if there is none.

@@ -93,7 +93,11 @@ func (c *corrector) units() {
 		isPercentage := unit == "%" || unit == "percent"
 		next := c.text(i + n)
 		isShare := isPercentage && next == "of" && startsOperand(c.text(i+n+1))
-		if startsOperand(next) && !isShare || unit == "%" && (next == "-" || next == "+") {
+		if !isPercentage && unit != "pi" && c.wantsSeconds(i) {
+			c.convertDuration(i)
+			continue
+		}
+		if startsOperand(next) && !isShare || unit == "%" && c.isSignedRemainder(i+1) {
 			continue // a remainder, or a missing operator
 		}
 		if isPercentage {

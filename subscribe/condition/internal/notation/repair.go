@@ -27,6 +27,9 @@ func Repair(text string, mistake Mistake, at int, language Language) Correction 
 	if i < 0 {
 		return Correction{}
 	}
+	if hyphenatedPattern.MatchString(c.text(i)) {
+		mistake = UnknownOwner // the compiler's error is about some part of the name
+	}
 	switch mistake {
 	case NegatedValue:
 		c.groupNegation(i)
