@@ -70,16 +70,38 @@ func silenceReason(robots []node.Robot, robotPatterns, devicePatterns []string) 
 	return fmt.Sprintf("%s sent no reading; is the simulation paused, or do the devices report only changes?", phrase.Plural(len(up), "connected robot"))
 }
 
-// awayReason gives the cause for the first of some robots, which are all away.
+// awayReason returns the most common cause for some robots, which are all away.
 func awayReason(away []node.Robot) string {
-	reason := "robot " + away[0].Robot.Robot + " is away"
+	example := robotWithCommonestCause(away)
+	reason := "robot " + example.Robot.Robot + " is away"
 	if len(away) > 1 {
-		reason = fmt.Sprintf("all %d robots are away, such as %s", len(away), away[0].Robot.Robot)
+		reason = fmt.Sprintf("all %d robots are away, such as %s", len(away), example.Robot.Robot)
 	}
-	if away[0].Error != "" {
-		reason += ": " + away[0].Error
+	if example.Error != "" {
+		reason += ": " + example.Error
 	}
 	return reason
+}
+
+// robotWithCommonestCause returns the first robot with the most common of the known causes.
+func robotWithCommonestCause(away []node.Robot) node.Robot {
+	counts := map[string]int{}
+	for _, r := range away {
+		if r.Error != "" {
+			counts[generalCause(r)]++
+		}
+	}
+	return slices.MaxFunc(away, func(a, b node.Robot) int { return counts[generalCause(a)] - counts[generalCause(b)] })
+}
+
+// generalCause returns a robot's error without its name, addresses and times, which differ
+// among robots that are away for the same cause.
+func generalCause(r node.Robot) string {
+	isSpecific := func(word string) bool {
+		isName := strings.Trim(word, `"':,;()`) == r.Robot.Robot
+		return isName || strings.ContainsAny(word, "0123456789")
+	}
+	return strings.Join(slices.DeleteFunc(strings.Fields(r.Error), isSpecific), " ")
 }
 
 // deviceHint lists the robots' devices if the patterns select none of them, or returns "".
