@@ -56,7 +56,7 @@ func (s *Session) findWithSelection(pass int, a *view.Arrival) {
 			s.watchers(k, a)
 		}
 	}
-	if pass != onlyPass || s.unplaced || a.Kind == view.KindTopic || a.HasSeveralScanners() || s.otherEvent() != nil {
+	if pass != onlyPass || s.unplaced || a.Kind == view.KindTopic || a.HasSeveralScanners() || s.otherEvent() != nil || s.eval.isStepOver {
 		kept := slices.DeleteFunc(s.sure[before:], func(e *entry) bool { return !s.tests(e.sub, a) })
 		s.sure = s.sure[:before+len(kept)]
 	}
@@ -68,6 +68,8 @@ func (s *Session) tests(sub *Subscription, a *view.Arrival) bool {
 	switch {
 	case sub.OnTicks():
 		return s.eval.testsAtTick(sub, a)
+	case s.eval.isStepOver && !s.eval.mayHaveWaited(sub):
+		return false
 	case sub.ignoresTopic(a), !sub.wantsArrival(a), s.unplaced && sub.UsesWorldFrame() && !sub.program.Partial():
 		return false
 	case a.HasSeveralScanners() && !s.eval.testsWithScanners(sub, a), s.skipsOtherEvent(sub):

@@ -260,6 +260,9 @@ func (s *Session) Arrive(r player.Reading) {
 	f.begin()
 	defer f.end()
 	f.setArrival(s.config.Arrival)
+	if f.health.Stamps.IsAwaiting() {
+		f.endStep(r)
+	}
 	if f.health.Events.Kinds != 0 {
 		if now, replaces := f.health.Events.Before(r); replaces {
 			f.passUntil(now)

@@ -1,8 +1,6 @@
 package subscribe
 
 import (
-	"math"
-
 	"callboard/player/input"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/health"
@@ -25,24 +23,21 @@ func (v *evaluator) toleratedSilence(sub *Subscription, d *stamps.Device) float6
 	return max(input.MinTimeout, d.Timeout(need))
 }
 
-// toleratedBeforeTest is toleratedSilence for the reading or tick that is being tested.
-func (v *evaluator) toleratedBeforeTest(sub *Subscription) float64 {
+// hasRested reports whether the tested reading is of a base that was parked until then.
+func (v *evaluator) hasRested() bool {
 	d := v.testedDevice()
-	if d != nil && d.Kind == view.KindPosition && posereport.HasRested(d.Input, v.env.Prev.Position, v.env.Position) {
-		return math.Inf(1)
-	}
-	return v.toleratedSilence(sub, d)
+	return d != nil && d.Kind == view.KindPosition && posereport.HasRested(d.Input, v.env.Prev.Position, v.env.Position)
 }
 
 // followGaps restarts a `for` that is still waiting, if no test has confirmed its condition for too long.
 func (v *evaluator) followGaps(sub *Subscription, st *state, time float64, truth bool) {
 	silence := time - st.confirmedAt
 	if st.holds && st.isConfirmed && silence > input.MinTimeout && !temporal.Tolerates(sub.Spec.For, silence) {
-		timeout := v.toleratedBeforeTest(sub)
+		silent := v.testedDevice()
 		if !truth { // another device keeps the state true
-			timeout = v.toleratedSilence(sub, v.stampLog().Find(st.confirmedBy))
+			silent = v.stampLog().Find(st.confirmedBy)
 		}
-		if silence > timeout {
+		if silence > v.toleratedSilence(sub, silent) && !v.hasRested() {
 			st.since = time
 		}
 	}
@@ -54,17 +49,19 @@ func (v *evaluator) followGaps(sub *Subscription, st *state, time float64, truth
 }
 
 // noteGap precedes a sample of x and y at a time in µs. It interrupts the window if earlier samples are missing.
-func (h *history) noteGap(w *temporal.Window, s *series, t, x, y float64) {
+func (h *history) noteGap(operator int, s *series, t, x, y float64) {
+	w := &h.operators[operator].Window
 	if h.isRecovering && !s.Started() {
 		s.doubtPast(w, t)
 	}
-	silence := t - s.Latest()
+	since := s.Latest()
+	if s.isHeld && h.eval.kind == view.KindPosition { // the base may not have been parked after all
+		since = s.sampledAt
+	}
 	// The first sample may bear the stamp of a device that lags, so the time after it is no gap.
 	hasRun := s.Span(s.Latest()) > 0
-	if hasRun && silence > temporal.Micros(input.MinTimeout) {
-		if timeout := temporal.Micros(h.eval.toleratedBeforeTest(h.entry.sub)); silence > timeout {
-			s.NoteGap(w, t, timeout)
-		}
+	if hasRun && t-since > temporal.Micros(input.MinTimeout) {
+		h.followSilence(operator, s, since, t)
 	}
 	beginsLate := s.lacksLatest && !hasRun
 	if beginsLate && w.Function == temporal.Historically && !isUnbounded(w) { // one sample would make it true
@@ -74,6 +71,25 @@ func (h *history) noteGap(w *temporal.Window, s *series, t, x, y float64) {
 	decidesSince := x == 0 || y != 0 && w.Near == 0
 	if w.Function == temporal.Since && decidesSince {
 		s.EndInterruption()
+	}
+	if w.Function == temporal.Elapsed && x != 0 {
+		s.lapse = temporal.Lapse{}
+	}
+}
+
+// followSilence takes a time without samples, in µs, that the tested reading ends.
+func (h *history) followSilence(operator int, s *series, from, to float64) {
+	eval := h.eval
+	w := &h.operators[operator].Window
+	timeout := temporal.Micros(eval.toleratedSilence(h.entry.sub, eval.testedDevice()))
+	switch {
+	case to-from <= timeout:
+	case eval.hasRested():
+		h.hold(operator, s, eval.env.Time+eval.env.Offset-instant)
+	case w.Function == temporal.Elapsed:
+		s.lapse.Take(from, to)
+	default:
+		s.NoteGap(w, from, to, timeout)
 	}
 }
 
@@ -90,17 +106,21 @@ func (h *history) omitSample(operator int) {
 	}
 }
 
-// addBound is add for a sample that only bounds the window's value.
-func (h *history) addBound(operator int, x float64) {
-	h.add(operator, x, 0)
+// addBiased is add for a sample that a missing robot could lower, or else raise.
+func (h *history) addBiased(operator int, x float64, isTooHigh bool) {
 	if s := h.presentSeries(operator); s != nil {
-		s.Interrupt(s.Latest() + h.operators[operator].Window.Far)
+		if s.bias == nil {
+			s.bias = temporal.NewBias()
+		}
+		timeout := temporal.Micros(h.eval.toleratedSilence(h.entry.sub, nil))
+		s.bias.Take(&s.Series, &h.operators[operator].Window, h.time(s.devices, &h.eval.env), timeout, isTooHigh)
 	}
+	h.add(operator, x, 0)
 }
 
-// Gap tells a condition whether an operator's window lacks samples, and returns temporal.Window.Neutral.
+// Gap tells a condition whether an operator's window lacks samples, and returns the bounds of its value.
 // A window that is still filling has no value, except as the sample of another.
-func (h *history) Gap(operator int, e *condition.Env, isSampling bool) (neutral float64, found bool) {
+func (h *history) Gap(operator int, e *condition.Env, isSampling bool) (bounds temporal.Bounds, found bool) {
 	var room [4]deviceID
 	devices := h.devices(room[:0], operator, e)
 	w := &h.operators[operator].Window
@@ -109,9 +129,20 @@ func (h *history) Gap(operator int, e *condition.Env, isSampling bool) (neutral 
 	mustFill := w.Function <= temporal.Moved && !isSampling
 	switch {
 	case mustFill && (s == nil || !s.Filled(w, t)):
-		return math.NaN(), true
+		return temporal.Unbounded(), true
 	case s == nil:
-		return w.Neutral(), h.isRecovering && w.Function != temporal.Age
+		return w.Bounds(), h.isRecovering && w.Function != temporal.Age
 	}
-	return w.Neutral(), s.lacksLatest || s.IsInterrupted(t)
+	hasGap := s.lacksLatest || s.IsInterrupted(t)
+	if lapsed, hasLapsed := s.lapse.At(t); hasLapsed && !hasGap {
+		return lapsed, true
+	}
+	biased, isBiased := s.bias.At(&s.Series, t)
+	switch {
+	case !isBiased:
+		return w.Bounds(), hasGap
+	case hasGap && biased != w.Bounds():
+		return temporal.Unbounded(), true
+	}
+	return biased, true
 }

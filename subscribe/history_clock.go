@@ -94,6 +94,11 @@ func (s *series) shift(w temporal.Window, step float64) {
 		w.Function = temporal.Once
 		s.sampled.Shift(&w, step)
 	}
+	s.sampledAt += step
+	s.lapse.Shift(step)
+	if s.bias != nil {
+		s.bias.Shift(step)
+	}
 	if s.doubt != nil {
 		s.doubt.until += step
 		s.doubt.misledUntil += step

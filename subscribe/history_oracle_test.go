@@ -15,8 +15,10 @@ import (
 	"callboard/subscribe/protocol"
 )
 
+// atXY reports a velocity too, because the last sample of a parked base would last.
 func (r *robot) atXY(time, x, y float64) {
-	r.Arrive(player.Reading{Device: position0, Time: time, Payload: &iface.Position2DData{Pos: iface.Pose2D{Px: x, Py: y}}})
+	data := &iface.Position2DData{Pos: iface.Pose2D{Px: x, Py: y}, Vel: iface.Pose2D{Px: 1}}
+	r.Arrive(player.Reading{Device: position0, Time: time, Payload: data})
 }
 
 // oracleText writes a formula of temporal.json, whose bounds count samples, for 10 Hz.

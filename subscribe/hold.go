@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"callboard/player"
+	"callboard/player/input"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/stamps"
 	"callboard/subscribe/internal/temporal"
 	"callboard/subscribe/view"
 )
@@ -105,8 +107,7 @@ func (h *history) samplesOnlyEvents(o *condition.Operator, s *series) bool {
 			continue
 		}
 		source := eval.describe(d.Input)
-		isDevice := func(id deviceID) bool { return d.Is(player.Addr{Interf: id.interf, Index: id.index}) }
-		if !slices.ContainsFunc(s.devices, isDevice) && !slices.ContainsFunc(o.Topics, source.HasTopic) {
+		if !s.samples(d.ID) && !slices.ContainsFunc(o.Topics, source.HasTopic) {
 			continue
 		}
 		isEvent := !d.Input.IsStream() || eval.inputs.Events.Named(d.Input.Name) != nil
@@ -115,4 +116,42 @@ func (h *history) samplesOnlyEvents(o *condition.Operator, s *series) bool {
 		}
 	}
 	return true
+}
+
+// holdParkedBase extends the latest samples of a base that has parked and fallen silent, up to the
+// reading of another device or the tick that the Env has.
+func (h *history) holdParkedBase() {
+	eval := h.eval
+	base := eval.env.Position
+	if eval.kind == view.KindPosition || base == nil || base.Speed != 0 {
+		return
+	}
+	for operator := range h.series {
+		o := &h.operators[operator]
+		if o.Every || o.Kinds != view.KindPosition.Set() {
+			continue
+		}
+		var room [4]deviceID
+		s := h.find(operator, h.devices(room[:0], operator, &eval.env))
+		if s != nil && s.Started() && h.isOfSilentParkedBase(s) {
+			h.hold(operator, s, eval.env.Time+eval.env.Offset-instant)
+		}
+	}
+}
+
+func (h *history) isOfSilentParkedBase(s *series) bool {
+	eval := h.eval
+	silence := (h.time(s.devices, &eval.env) - s.sampledAt) / 1e6
+	log := eval.stampLog()
+	for i := 0; silence > input.MinTimeout && i < len(log.Devices); i++ {
+		if d := &log.Devices[i]; d.Kind == view.KindPosition && s.samples(d.ID) {
+			return silence > eval.toleratedSilence(h.entry.sub, d) && eval.isParked(d.Input)
+		}
+	}
+	return false
+}
+
+// samples reports whether a device is among the series' own.
+func (s *series) samples(device stamps.ID) bool {
+	return slices.ContainsFunc(s.devices, func(id deviceID) bool { return device.Is(player.Addr{Interf: id.interf, Index: id.index}) })
 }

@@ -31,6 +31,23 @@ func TestReadingsAfterASkipCanDecide(t *testing.T) {
 	}
 }
 
+func TestRecoveryEndsWithoutTheInputOfAWindow(t *testing.T) {
+	m := newMatcher(t)
+	install(t, m, 1, protocol.Subscription{Condition: "once(bumper.any, 2) || position.x > 5"})
+	r := newRobot(m, "r0")
+	r.Skip([]Key{1})
+	r.at(1, 0)
+	r.Skip(nil)
+	r.at(2, 0)
+	if r.Skipped() == nil {
+		t.Error("the window has recovered at once")
+	}
+	r.at(4, 0)
+	if skipped := r.Skipped(); skipped != nil {
+		t.Errorf("after the length of the window, the skip still shows as %v", skipped)
+	}
+}
+
 func TestASkipBeginsWithinASelect(t *testing.T) {
 	const selected = 20
 	spec := protocol.Subscription{Condition: "laser.min < 5", Select: map[string]string{}}

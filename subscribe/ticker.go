@@ -5,6 +5,7 @@ import (
 
 	"callboard/player"
 	"callboard/subscribe/internal/posereport"
+	"callboard/subscribe/internal/stamps"
 	"callboard/subscribe/internal/ticks"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
@@ -70,7 +71,7 @@ func (t *ticker) take(a *view.Arrival, epoch uint32) {
 	}
 	at := view.Moment{Epoch: epoch, Time: time}
 	if t.frames.Kinds.Has(a.Kind.Set()) {
-		if oldest, full := t.frames.Keep(a, at); full {
+		if oldest, full := t.frames.Keep(a, t.onBaseClock(a, at)); full {
 			t.enterTick()
 			t.replay(oldest)
 			t.leaveTick()
@@ -93,6 +94,18 @@ func (t *ticker) take(a *view.Arrival, epoch uint32) {
 	default:
 		t.reportProgress(at)
 	}
+}
+
+// onBaseClock moves the moment of a reading to the clock of the poses, if its stream has another that is behind.
+func (t *ticker) onBaseClock(a *view.Arrival, at view.Moment) view.Moment {
+	if a.IsBase() || t.robot.Positions() == 0 || t.poses.Config.Arrival {
+		return at
+	}
+	if d := t.eval.inputs.Stamps.Find(stamps.IDOf(a)); d != nil && d.Input.IsStream() {
+		behind, _ := proximity.Micros(d.BehindBy(t.robot.BaseInput()))
+		at.Time += behind
+	}
+	return at
 }
 
 // evaluateAgain reports the arguments of fleet functions for a device's latest reading again.

@@ -1,13 +1,30 @@
 package subscribe
 
-import "callboard/subscribe/view"
+import (
+	"callboard/subscribe/condition"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/view"
+)
 
 // A simulator gives the readings of one step the same stamp, but sends them one by one. States and
 // windows leave the decision to the last of them, so that they do not combine two steps. Nothing is
-// queued: if a due reading does not come, the next reading decides.
+// queued, and no timer runs: see incomplete_step.go for a due reading that does not come.
 
-// due returns those of some kinds whose reading of the tested step is still to come, and will test a subscription.
-func (v *evaluator) due(sub *Subscription, kinds view.Kinds) (due view.Kinds) {
+// due returns those of some kinds whose reading of the tested step is still to come, and will test a
+// subscription. The caller must wait for them.
+func (v *evaluator) due(sub *Subscription, kinds view.Kinds) view.Kinds {
+	if v.isStepOver {
+		return 0
+	}
+	due := v.predicted(sub, kinds)
+	if due != 0 && v.ahead == nil {
+		v.inputs.Stamps.Await(v.testedDevice(), due, kinds)
+	}
+	return due
+}
+
+// predicted is due, whether or not the step is over.
+func (v *evaluator) predicted(sub *Subscription, kinds view.Kinds) (due view.Kinds) {
 	others := kinds &^ v.kind.Set() &^ view.KindTopic.Set()
 	if others == 0 || v.kind == view.KindTopic {
 		return 0
@@ -23,16 +40,25 @@ func (v *evaluator) due(sub *Subscription, kinds view.Kinds) (due view.Kinds) {
 	log := v.stampLog()
 	for i := range log.Devices {
 		d := &log.Devices[i]
-		if others.Has(d.Kind.Set()) && d.IsDueWith(tested) && sub.wantsOfKind(d.Kind, d.Interface, d.Input.Name) {
-			due |= d.Kind.Set()
+		if !others.Has(d.Kind.Set()) || !d.IsDueWith(tested) || !sub.wantsOfKind(d.Kind, d.Interface, d.Input.Name) {
+			continue
 		}
+		if v.ahead != nil { // the robot is ahead of its ticks, and knows whether the reading has come
+			if present := v.inputs.Stamps.Find(d.ID); present != nil && present.Lacks(tested) {
+				continue
+			}
+		}
+		due |= d.Kind.Set()
 	}
 	return due
 }
 
-// awaitsAnyReading reports whether the step has a further reading for a window that samples on all, as one over age does.
-func (v *evaluator) awaitsAnyReading(sub *Subscription) bool {
-	return v.due(sub, sub.stepKinds()|^v.robot.Several()) != 0
+// sampledKinds returns the kinds for which an operator waits. One over age samples on all readings.
+func (v *evaluator) sampledKinds(sub *Subscription, o *condition.Operator) view.Kinds {
+	if o.Every {
+		return sub.stepKinds() | ^v.robot.Several()
+	}
+	return o.Kinds
 }
 
 // stepKinds returns the kinds whose readings can change the condition's result.
@@ -50,14 +76,16 @@ func (s *Subscription) stepKinds() view.Kinds {
 // awaitsStep reports whether a test leaves a state as it is, because the rest of its step will decide.
 func (v *evaluator) awaitsStep(e *entry, st *state, truth bool) bool {
 	sub := e.sub
+	repeats := truth && st.lasted && trigger(&sub.Spec) == protocol.TriggerEvery // it then tests each reading
+	if repeats {
+		return v.isStepOver
+	}
 	due := v.due(sub, sub.stepKinds())
 	switch {
 	case due == 0:
 		return false
 	case !truth:
 		return true
-	case st.lasted: // it can only repeat a notification
-		return false
 	case due&^sub.program.Inputs() != 0: // an age is about to restart, which hiding a reading cannot show
 		return true
 	}

@@ -147,6 +147,10 @@ func (g generator) comparison(depth int) expression {
 	if strings.HasPrefix(number.form, "age") {
 		limit /= 20
 	}
+	if number.hasWindow() && !number.comparesRobots() && g.random.IntN(4) == 0 { // a term that is not monotone
+		number = node("abs(%s - 1.5)", number)
+		limit /= 2
+	}
 	return node(fmt.Sprintf("(%%s %s %.5f)", oneOf(g.random, "<", ">"), limit+0.00037), number)
 }
 

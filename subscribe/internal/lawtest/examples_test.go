@@ -78,14 +78,34 @@ func TestEveryTestsEachReading(t *testing.T) {
 	expectTimes(t, question{condition: "laser.front < 2 * position.vx && laser.time == position.time"}, readings, 1000, 1100, 1200)
 }
 
-func TestDueReadingThatDoesNotComeDelaysOneStep(t *testing.T) {
+func TestBriefAlarmSurvivesAStepWithoutItsScan(t *testing.T) {
+	const stalled = "position.stall && laser.min < 1"
+	for _, period := range []int{step, 5 * step} {
+		whole := joined(steady("r0", base, 1000, 9000, step, driving), steady("r0", laser, 1000, 9000, period, scan(0.5)))
+		readings := whole.changed(func(r *reading) { r.isOn = r.time == 5000 }).
+			without(func(r reading) bool { return r.sensor == laser && r.time == 5000 })
+		expectTimes(t, rising(stalled), readings, 5000)
+		expectTimes(t, rising("position.stall || laser.min > 1"), readings, 5000)
+		expectTimes(t, question{condition: stalled}, readings, 5000)
+		expectTimes(t, changes("count_over("+stalled+", 1) == 1"), readings, 1000, 5000, 6100)
+		expectTimes(t, rising("fleet_count("+stalled+") > 0"), readings, 5000)
+		expectStates(t, question{condition: stalled}, readings, 4000, change{4000, isClear}, change{5000, isHeld}, change{5100, isClear})
+	}
+}
+
+func TestStepAfterADropoutIsWhole(t *testing.T) {
 	readings := joined(
-		steady("r0", base, 1000, 2000, step, standing),
-		steady("r0", base, 2000, 3000, step, driving),
+		steady("r0", base, 1000, 2200, step, standing),
+		steady("r0", base, 2200, 3000, step, driving),
 		steady("r0", laser, 1000, 2000, step, scan(0.5)),
+		steady("r0", laser, 2200, 3000, step, scan(5)),
 	)
-	expectTimes(t, rising("laser.front < 2 * position.vx"), readings, 2100)
-	expectTimes(t, rising("laser.front < 0.1 || position.vx > 0"), readings, 2000)
+	expectTimes(t, rising("laser.front < 2 * position.vx"), readings)
+}
+
+func TestForRepeatsOnceForEachReading(t *testing.T) {
+	readings := joined(steady("r0", base, 1000, 1700, step, driving), steady("r0", laser, 1000, 1500, step, scan(0.5)))
+	expectTimes(t, question{condition: "laser.front < 2 * position.vx", wait: 0.3}, readings, 1300, 1400, 1400, 1500, 1600)
 }
 
 func TestDeadLaserIsUnknown(t *testing.T) {
@@ -119,6 +139,34 @@ func TestDeadFrontScannerIsUnknownBesideARearOne(t *testing.T) {
 	}
 }
 
+func TestDeadRearScannerIsUnknownBesideAFrontOne(t *testing.T) {
+	readings := joined(
+		steady("r0", laser, 1000, 7000, step, scan(5)),
+		steady("r0", laser, 7000, 7200, step, scan(0.5)),
+		steady("r0", laser1, 1000, 3000, step, scan(5)),
+	)
+	asked := func(condition string) question { return question{condition: condition, facesBack: laser1} }
+	expectTimes(t, asked("laser.front < 1 && sector(laser, 170, 190) > 2"), readings)
+	expectTimes(t, asked("once(laser.front < 1 && sector(laser, 170, 190) > 2, 1)"), readings)
+	expectTimes(t, asked("laser.front < 1 || sector(laser, 170, 190) < 1"), readings, 7000, 7100)
+}
+
+func TestScannerWithItsOwnClockIsCurrentAtTicks(t *testing.T) {
+	const uptime = 999_000_000
+	readings := joined(
+		steady("r0", base, 1000, 9000, step, driving),
+		steady("r0", laser, 1000, 9000, step, scan(5)),
+	).changed(func(r *reading) {
+		if r.sensor == base {
+			r.time += uptime
+		}
+	})
+	found := ask(t, question{condition: "laser.front > 2 && nearest.distance > 1"}, readings)
+	if len(found.notifications) < 78 {
+		t.Errorf("%d of 80 ticks match", len(found.notifications))
+	}
+}
+
 func TestParkedBaseKeepsItsPosition(t *testing.T) {
 	scans := joined(steady("r0", laser, 1000, 9000, step, scan(5)), steady("r0", laser, 9000, 9200, step, scan(0.5)))
 	parked := joined(scans, steady("r0", base, 1000, 2000, step, standing))
@@ -128,6 +176,14 @@ func TestParkedBaseKeepsItsPosition(t *testing.T) {
 
 	lost := joined(scans, steady("r0", base, 1000, 2000, step, driving))
 	expectTimes(t, question{condition: "laser.min < 1 && position.speed < 1"}, lost)
+
+	slowedDown := joined(scans, steady("r0", base, 1000, 2000, step, driving), steady("r0", base, 2000, 2100, step, standing))
+	expectTimes(t, rising("laser.min > 1 && max_over(position.speed, 3) < 0.01"), slowedDown, 5000)
+	drivesOn := joined(slowedDown, steady("r0", base, 8000, 9000, step, driving))
+	for _, readings := range []trace{drivesOn, drivesOn.without(func(r reading) bool { return r.sensor == laser })} {
+		expectTimes(t, rising("min_over(position.speed, 4) > 0.1"), readings)
+		expectTimes(t, rising("historically(position.speed > 0.1, 4) && time > 3"), readings)
+	}
 
 	stuck := rising("moved(5) < 0.2")
 	resumed := func(x float64) trace { return joined(parked, steady("r0", base, 9000, 9200, step, value{x: x})) }
@@ -147,6 +203,9 @@ func TestSilentNeighbourIsUnknown(t *testing.T) {
 		`!(distance_to("r1") < 1)`,
 		"!once(nearest.distance < 1, 2)",
 		"min_over(nearest.distance, 2) > 3",
+		"max_over(nearest.distance, 2) > 3",
+		"avg_over(nearest.distance, 2) > 3",
+		"max_over(neighbours(1), 2) == 0",
 	} {
 		inZone := readings.changed(func(r *reading) { r.y = min(r.x, 1) })
 		expectTimes(t, question{condition: condition}, inZone)
@@ -172,6 +231,13 @@ func TestTrueAlarmSurvivesAbsentThirdRobot(t *testing.T) {
 		"min_over(nearest.distance, 2) < 1",
 	} {
 		expectTimes(t, rising(condition), readings, 5000)
+	}
+	for _, condition := range []string{
+		"max_over(nearest.distance, 2) < 1",
+		"avg_over(nearest.distance, 2) < 0.6",
+		"min_over(neighbours(1), 2) >= 1",
+	} {
+		expectTimes(t, rising(condition), readings, 7000)
 	}
 	expectTimes(t, question{condition: "nearest.distance < 1", trigger: protocol.TriggerRising, wait: 2}, readings, 7000)
 }
@@ -222,6 +288,35 @@ func TestGapIsNoData(t *testing.T) {
 	expectTimes(t, rising("abs(delta(laser.min, 2)) < 1"), readings, 10_000)
 	expectTimes(t, rising("count_over(laser.min < 1, 2) >= 3"), readings, 8200)
 	expectTimes(t, rising("count_over(laser.min > 1, 2) == 0"), readings, 10_000)
+	expectTimes(t, rising("count_over(laser.min < 1, 2) == 2"), readings)
+	expectTimes(t, rising("min_over(laser.min < 1 ? 1 : 0, 2) == 1"), readings, 10_000)
+	expectTimes(t, rising("abs(max_over(laser.min, 2) - min_over(laser.min, 2)) < 1"), readings, 10_000)
+	expectStates(t, question{condition: "min_over(laser.min < 1 ? 1 : 0, 2) == 1"}, readings, 8000, change{8000, isBlind}, change{10_000, isHeld})
+}
+
+func TestElapsedIsUnknownAfterAGap(t *testing.T) {
+	readings := joined(
+		steady("r0", laser, 1000, 2000, step, scan(0.5)),
+		steady("r0", laser, 2000, 4000, step, scan(5)),
+		steady("r0", laser, 8000, 20_000, step, scan(5)),
+	)
+	expectTimes(t, rising("elapsed(laser.min < 1) > 4"), readings, 12_100)
+	expectTimes(t, rising("elapsed(laser.min < 1) < 30"), readings, 1000)
+	expectStates(t, question{condition: "elapsed(laser.min < 1) < 4"}, readings, 8000, change{8000, isBlind}, change{12_000, isClear})
+}
+
+func TestWindowIsUnknownAfterItsNeighbourWasUnplaced(t *testing.T) {
+	far := value{x: 9, speed: 0.1}
+	readings := func(returnsAt int) trace {
+		return joined(
+			steady("r0", base, 1000, 40_000, step, driving),
+			steady("r1", base, 1000, 15_000, step, far),
+			steady("r1", base, returnsAt, 40_000, step, far),
+		)
+	}
+	q := question{condition: "min_over(nearest.distance, 10) < 1"}
+	expectStates(t, q, readings(16_500), 17_000, change{17_000, isClear})
+	expectStates(t, q, readings(19_000), 19_500, change{19_500, isBlind}, change{29_000, isClear})
 }
 
 func TestMeanNeedsHalfOfItsWindow(t *testing.T) {

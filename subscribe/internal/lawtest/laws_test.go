@@ -159,6 +159,27 @@ func TestOrderWithinAStepChangesNoState(t *testing.T) {
 	})
 }
 
+// If a step lacks a reading that would have repeated the previous one, nothing changes.
+func TestLosingARepeatedReadingChangesNoState(t *testing.T) {
+	setting{streams, stepped, proximate | fleet, nil, reads("laser")}.check(t, func(x example) {
+		var previous value
+		holed := x.readings.without(func(r reading) bool {
+			if r.robot != "r0" || r.sensor != laser {
+				return false
+			}
+			isRepeated := r.value == previous
+			previous = r.value
+			return isRepeated && r.time > settled && r.time%700 == 0
+		})
+		form := oneOf(x.random, "%s && position.stall", "once(%s && position.stall, 0.5)")
+		q := question{condition: node(form, x.condition).String(), trigger: protocol.TriggerChange}
+		want := ask(x, q, x.readings).byStep()
+		got := ask(x, q, holed).byStep()
+		expectNoSurplus(x, q.condition, want, got, settled)
+		expectNoSurplus(x, q.condition, got, want, settled)
+	})
+}
+
 // An event does not wait for the rest of its step, nor does the end of a window wait for an event. So
 // the bumpers change at other times than the streams do, and windows end in between.
 func TestEventsLimitAsStreamsDo(t *testing.T) {

@@ -52,7 +52,7 @@ func MayRest(base *input.Input, reading *view.Position, isPublished bool) bool {
 	return !expectedAgain
 }
 
-// restingTolerance is how far, in m, a base may move before it reports again.
+// restingTolerance is how far, in m and in rad, a base may move before it reports again.
 const restingTolerance = 0.1
 
 // HasRested reports whether a base was parked between two readings. The first may be nil.
@@ -61,7 +61,10 @@ func HasRested(base *input.Input, before, after *view.Position) bool {
 		return false
 	}
 	reach := restingTolerance + input.MinTimeout*math.Hypot(after.VX, after.VY)
-	return math.Hypot(after.X-before.X, after.Y-before.Y) <= reach
+	turn := restingTolerance + input.MinTimeout*math.Abs(after.VYaw)
+	hasMoved := math.Hypot(after.X-before.X, after.Y-before.Y) > reach
+	hasTurned := math.Abs(math.Remainder(after.Yaw-before.Yaw, 2*math.Pi)) > turn
+	return !hasMoved && !hasTurned
 }
 
 func hasStaleBase(robot *view.Robot) bool {

@@ -17,6 +17,7 @@ const sameStamp = 2e-6
 // Log has the stamps of each device that has had a reading. The zero value is empty.
 type Log struct {
 	Devices []Device
+	step    step
 }
 
 // ID identifies a device of a robot.
@@ -26,7 +27,8 @@ type ID struct {
 	Interface string // as Player names it
 }
 
-func idOf(a *view.Arrival) ID {
+// IDOf identifies the device of a reading.
+func IDOf(a *view.Arrival) ID {
 	return ID{Kind: a.Kind, Index: int(a.Device.Index), Interface: a.Interface}
 }
 
@@ -40,6 +42,7 @@ type Device struct {
 	ID
 	Input *input.Input
 
+	addr      player.Addr
 	stamp     float64    // the highest since the latest reset
 	intervals [3]float64 // between its latest stamps, newest first; 0 if unknown
 	seenAt    float64    // the time at which the stamp counts for ticks; see TakeDelayed
@@ -47,7 +50,7 @@ type Device struct {
 
 // Take notes a reading. It returns nil if the record has no such device.
 func (l *Log) Take(a *view.Arrival, record *input.Record) *Device {
-	d := l.Find(idOf(a))
+	d := l.Find(IDOf(a))
 	if d == nil {
 		return l.add(a, record)
 	}
@@ -69,19 +72,20 @@ func (l *Log) add(a *view.Arrival, record *input.Record) *Device {
 	if in == nil {
 		return nil
 	}
-	l.Devices = append(l.Devices, Device{ID: idOf(a), Input: in, stamp: a.Steady()})
+	l.Devices = append(l.Devices, Device{ID: IDOf(a), Input: in, addr: a.Device.Addr, stamp: a.Steady()})
 	return &l.Devices[len(l.Devices)-1]
 }
 
-// TakeDelayed is Take for a reading that has waited for the tick at some time. The reading counts as
-// new at that tick, because a device may lag behind the pose by up to input.MaxLag without being late.
+// TakeDelayed is Take for a reading that has waited for the tick at some time. The reading counts as new
+// at that tick, because its device may have another clock. It is older only if both its stamp and the record say so.
 func (l *Log) TakeDelayed(a *view.Arrival, record *input.Record, tick float64) {
 	d := l.Take(a, record)
 	if d == nil {
 		return
 	}
-	d.seenAt = min(tick, d.stamp+input.MaxLag)
 	d.Input = cmp.Or(record.Find(a.Name), d.Input) // each connection has its own
+	delay, _ := d.Input.Delay()
+	d.seenAt = min(tick, max(d.stamp, tick-delay))
 }
 
 // Follow prepares a log of delayed readings for the devices of the robot's own log.
@@ -107,9 +111,17 @@ func (l *Log) Find(id ID) *Device {
 }
 
 // Time returns when the latest reading was taken, on the robot's clock.
-func (d *Device) Time() float64 {
-	_, late := d.Input.Delay()
-	return d.stamp + d.Input.Offset() - late
+func (d *Device) Time() float64 { return d.stamp + offsetOf(d.Input) }
+
+// BehindBy returns how far the device's clock is behind that of another input, or 0.
+func (d *Device) BehindBy(other *input.Input) float64 {
+	return max(0, offsetOf(d.Input)-offsetOf(other))
+}
+
+// offsetOf returns what puts an input's stamps on the robot's clock, without making up for a delay.
+func offsetOf(in *input.Input) float64 {
+	_, late := in.Delay()
+	return in.Offset() - late
 }
 
 // SeenAt returns the time from which ticks count the age of the latest reading.
@@ -139,13 +151,18 @@ func (d *Device) IsDueWith(other *Device) bool {
 	if !(wait > sameStamp) {
 		return false
 	}
-	keepsBeat := isSame(wait, d.intervals[0]) || isSame(wait, d.intervals[1])
+	keepsBeat := isOnBeat(wait, d.intervals[0]) || isOnBeat(wait, d.intervals[1])
 	// Devices that have shared their stamps so far also share a step of another length.
 	isInLockstep := isSame(wait, other.intervals[0]) && isSame(d.intervals[0], other.intervals[1])
 	if !keepsBeat && !isInLockstep {
 		return false
 	}
 	return d.Input.IsStream() && other.Input.IsStream() && d.Input.Published == other.Input.Published
+}
+
+// isOnBeat reports whether a reading is due after a wait, perhaps because a short dropout ends.
+func isOnBeat(wait, interval float64) bool {
+	return interval > 0 && wait <= DefaultTimeout(interval) && isSame(wait, interval*math.Round(wait/interval))
 }
 
 func isSame(a, b float64) bool { return math.Abs(a-b) < sameStamp }

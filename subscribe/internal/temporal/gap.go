@@ -12,10 +12,11 @@ const toleratedShare = 0.1
 // minCoverage is the part of its window that the samples of a mean must cover.
 const minCoverage = 0.5
 
-// These mark a sample that missing robots or samples could change.
+// These mark a sample that missing robots or samples could change. See Bias for the last two.
 var (
 	ErrUnknown = errors.New("the sample is unknown")
-	ErrBound   = errors.New("the sample is only a bound of the window's value")
+	ErrTooHigh = errors.New("the sample may be too high")
+	ErrTooLow  = errors.New("the sample may be too low")
 )
 
 // Tolerates reports whether a time without samples is too short to matter to a span of time.
@@ -23,11 +24,11 @@ func Tolerates(span, gap float64) bool { return gap <= toleratedShare*span }
 
 // NoteGap precedes a sample at time t that comes over a timeout after the previous one. The window is
 // interrupted until that gap no longer matters.
-func (s *Series) NoteGap(w *Window, t, timeout float64) {
+func (s *Series) NoteGap(w *Window, previous, t, timeout float64) {
 	switch {
 	case w.Function == Avg:
 		s.noteCoverage(w, t, timeout)
-	case w.Function < Elapsed && !Tolerates(w.Far-w.Near, t-s.last):
+	case w.Function < Elapsed && !Tolerates(w.Far-w.Near, t-previous):
 		s.Interrupt(t + w.Far - 1)
 	}
 }
@@ -50,6 +51,34 @@ func (s *Series) noteCoverage(w *Window, t, timeout float64) {
 		}
 		end = start
 	}
+}
+
+// Lapse is the latest gap in the samples of Elapsed, during which its argument may have held. The zero value is none.
+type Lapse struct {
+	isOpen bool
+	end    float64
+	until  float64 // from then on, the gap is short enough to tolerate
+}
+
+// Take notes a gap between two times.
+func (l *Lapse) Take(from, to float64) {
+	until := to + (to-from)/toleratedShare
+	if l.isOpen {
+		until = max(until, l.until)
+	}
+	*l = Lapse{isOpen: true, end: to, until: until}
+}
+
+// At returns the bounds of Elapsed at time t. It reports false if the value counts as exact.
+func (l *Lapse) At(t float64) (Bounds, bool) {
+	sinceGap := max(0, t-l.end) / 1e6
+	return Bounds{Neutral: sinceGap, Extreme: sinceGap, IsTight: true}, l.isOpen && t < l.until
+}
+
+// Shift adds some µs to all times, because the clock has been set.
+func (l *Lapse) Shift(step float64) {
+	l.end += step
+	l.until += step
 }
 
 // Interrupt marks the window as lacking samples up to a time.

@@ -1,0 +1,68 @@
+package subscribe
+
+import (
+	"callboard/player"
+	"callboard/subscribe/view"
+)
+
+// endStep precedes a message. If that shows that an awaited reading will not come, the tests that have
+// waited for it are made with the previous one. Otherwise a short dropout would lose a brief alarm.
+func (f *feed) endStep(next player.Reading) {
+	if f.robot.Holding() { // the held scan may complete the step
+		return
+	}
+	for _, device := range f.health.Stamps.EndStep(next) {
+		for _, s := range f.sessions {
+			if a := f.robot.Last(device); a != nil {
+				s.testWaiting(a)
+			}
+		}
+	}
+}
+
+// testWaiting makes the tests of a reading that have waited for the rest of its step.
+func (s *Session) testWaiting(a *view.Arrival) {
+	s.eval.isStepOver = true
+	defer func() { s.eval.isStepOver = false }()
+	if s.ticker != nil {
+		s.ticker.evaluateWaiting(a, s.epoch)
+	}
+	s.eval.sample(&s.load, a)
+	if s.blind {
+		return
+	}
+	s.findMatches(a)
+	if len(s.found) > 0 {
+		s.emit(a)
+	}
+	if kinds := s.eval.severalEvents(a); kinds != 0 {
+		s.testBesideOtherEvents(a, kinds)
+	}
+	if s.config.Retested != nil {
+		s.config.Retested(a)
+	}
+}
+
+// evaluateWaiting is testWaiting for the arguments of fleet functions.
+func (t *ticker) evaluateWaiting(a *view.Arrival, epoch uint32) {
+	time, ok := t.poses.TimeOf(a.Steady() - t.robot.Lead(a.Device.Addr))
+	if ok && len(t.contributor.contributions) > 0 && t.contributor.take(a, view.Moment{Epoch: epoch, Time: time}) {
+		t.reportValues(epoch)
+	}
+}
+
+// mayHaveWaited reports whether testWaiting concerns a subscription.
+func (v *evaluator) mayHaveWaited(sub *Subscription) bool {
+	return sub.stateful() && v.predicted(sub, sub.stepKinds()) != 0
+}
+
+// sampleHasWaited reports whether testWaiting concerns an operator.
+func (h *history) sampleHasWaited(operator int) bool {
+	eval := h.eval
+	o := &h.operators[operator]
+	if o.Aged != 0 || eval.predicted(h.entry.sub, eval.sampledKinds(h.entry.sub, o)) == 0 {
+		return false
+	}
+	s := h.presentSeries(operator)
+	return s != nil && (!s.Started() || s.Latest() < h.time(s.devices, &eval.env))
+}
