@@ -66,7 +66,11 @@ func (s *Subscription) stepKinds() view.Kinds {
 	if kinds := s.Kinds(); kinds != 0 {
 		return kinds
 	}
-	kinds := s.program.Mentioned()
+	return s.program.Mentioned() | s.agedKinds()
+}
+
+// agedKinds returns the kinds whose age the condition reads.
+func (s *Subscription) agedKinds() (kinds view.Kinds) {
 	for _, o := range s.program.Operators() {
 		kinds |= o.Aged
 	}
@@ -86,7 +90,7 @@ func (v *evaluator) awaitsStep(e *entry, st *state, truth bool) bool {
 		return false
 	case !truth:
 		return true
-	case due&^sub.program.Inputs() != 0: // an age is about to restart, which hiding a reading cannot show
+	case due&sub.agedKinds() != 0: // an age is about to restart, which hiding a reading cannot show
 		return true
 	}
 	missing := v.outdated(sub, sub.program.Inputs())

@@ -93,6 +93,11 @@ func TestBriefAlarmSurvivesAStepWithoutItsScan(t *testing.T) {
 	}
 }
 
+func TestAgeIsThatAtTheEndOfAStep(t *testing.T) {
+	readings := joined(steady("r0", base, 1000, 3000, step, driving), steady("r0", laser, 1000, 3000, step, scan(5)))
+	expectTimes(t, rising("laser.min < 1 || age(laser) > 0.05"), readings)
+}
+
 func TestStepAfterADropoutIsWhole(t *testing.T) {
 	readings := joined(
 		steady("r0", base, 1000, 2200, step, standing),
