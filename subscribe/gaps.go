@@ -44,7 +44,7 @@ func (v *evaluator) followGaps(sub *Subscription, st *state, time float64, truth
 	if truth {
 		st.isConfirmed = true
 		st.confirmedAt = time
-		st.confirmedBy = v.testedID()
+		st.confirmedBy = v.tested
 	}
 }
 
@@ -55,7 +55,7 @@ func (h *history) noteGap(operator int, s *series, t, x, y float64) {
 		s.doubtPast(w, t)
 	}
 	since := s.Latest()
-	if s.isHeld && h.eval.kind == view.KindPosition { // the base may not have been parked after all
+	if s.isHeld && h.eval.tested.Kind == view.KindPosition { // the base may not have been parked after all
 		since = s.sampledAt
 	}
 	// The first sample may bear the stamp of a device that lags, so the time after it is no gap.

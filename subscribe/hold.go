@@ -123,7 +123,7 @@ func (h *history) samplesOnlyEvents(o *condition.Operator, s *series) bool {
 func (h *history) holdParkedBase() {
 	eval := h.eval
 	base := eval.env.Position
-	if eval.kind == view.KindPosition || base == nil || base.Speed != 0 {
+	if eval.tested.Kind == view.KindPosition || base == nil || base.Speed != 0 {
 		return
 	}
 	for operator := range h.series {

@@ -25,15 +25,15 @@ func (v *evaluator) due(sub *Subscription, kinds view.Kinds) view.Kinds {
 
 // predicted is due, whether or not the step is over.
 func (v *evaluator) predicted(sub *Subscription, kinds view.Kinds) (due view.Kinds) {
-	others := kinds &^ v.kind.Set() &^ view.KindTopic.Set()
-	if others == 0 || v.kind == view.KindTopic {
+	others := kinds &^ v.tested.Kind.Set() &^ view.KindTopic.Set()
+	if others == 0 || v.tested.Kind == view.KindTopic {
 		return 0
 	}
 	// With several devices of a kind, the later reading may test another combination. That does
 	// not apply to event inputs, all of which it tests.
 	several := v.robot.Several()
 	tested := v.testedDevice()
-	if tested == nil || several.Has(v.kind.Set()) || others&several&^v.inputs.Events.Kinds != 0 {
+	if tested == nil || several.Has(v.tested.Kind.Set()) || others&several&^v.inputs.Events.Kinds != 0 {
 		return 0
 	}
 	others &^= several

@@ -22,27 +22,25 @@ type Log struct {
 
 // ID identifies a device of a robot.
 type ID struct {
-	Kind      view.Kind
-	Index     int
-	Interface string // as Player names it
+	Interf player.Interface
+	Index  uint16
+	Kind   view.Kind
 }
 
 // IDOf identifies the device of a reading.
 func IDOf(a *view.Arrival) ID {
-	return ID{Kind: a.Kind, Index: int(a.Device.Index), Interface: a.Interface}
+	return ID{Interf: a.Device.Interf, Index: a.Device.Index, Kind: a.Kind}
 }
 
 // Is reports whether an address is the device's.
-func (id ID) Is(a player.Addr) bool {
-	return int(a.Index) == id.Index && a.Interf.String() == id.Interface
-}
+func (id ID) Is(a player.Addr) bool { return a.Interf == id.Interf && a.Index == id.Index }
 
 // Device is one device of a Log.
 type Device struct {
 	ID
-	Input *input.Input
+	Interface string // as Player names it
+	Input     *input.Input
 
-	addr      player.Addr
 	stamp     float64    // the highest since the latest reset
 	intervals [3]float64 // between its latest stamps, newest first; 0 if unknown
 	seenAt    float64    // the time at which the stamp counts for ticks; see TakeDelayed
@@ -54,7 +52,8 @@ func (l *Log) Take(a *view.Arrival, record *input.Record) *Device {
 	if d == nil {
 		return l.add(a, record)
 	}
-	interval := a.Steady() - d.stamp
+	stamp := a.Steady()
+	interval := stamp - d.stamp
 	switch {
 	case interval > 0:
 		d.intervals[2] = d.intervals[1]
@@ -63,7 +62,7 @@ func (l *Log) Take(a *view.Arrival, record *input.Record) *Device {
 	case interval != 0: // a reset, or NaN
 		clear(d.intervals[:])
 	}
-	d.stamp = a.Steady()
+	d.stamp = stamp
 	return d
 }
 
@@ -72,7 +71,7 @@ func (l *Log) add(a *view.Arrival, record *input.Record) *Device {
 	if in == nil {
 		return nil
 	}
-	l.Devices = append(l.Devices, Device{ID: IDOf(a), Input: in, addr: a.Device.Addr, stamp: a.Steady()})
+	l.Devices = append(l.Devices, Device{ID: IDOf(a), Interface: a.Interface, Input: in, stamp: a.Steady()})
 	return &l.Devices[len(l.Devices)-1]
 }
 
@@ -103,7 +102,7 @@ func (l *Log) Follow(own *Log) {
 // Find returns a device, or nil. The result is valid until the log changes.
 func (l *Log) Find(id ID) *Device {
 	for i := range l.Devices {
-		if d := &l.Devices[i]; d.Kind == id.Kind && d.Index == id.Index && d.Interface == id.Interface {
+		if d := &l.Devices[i]; d.ID == id {
 			return d
 		}
 	}

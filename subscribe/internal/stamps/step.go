@@ -39,9 +39,12 @@ func (l *Log) EndStep(next player.Reading) (reported []player.Addr) {
 		return nil
 	}
 	l.step.awaited = 0
-	for i := 0; isLacking && i < len(l.Devices); i++ {
-		if isSame(l.Devices[i].stamp, l.step.stamp) {
-			reported = append(reported, l.Devices[i].addr)
+	if !isLacking {
+		return nil
+	}
+	for _, d := range l.Devices {
+		if isSame(d.stamp, l.step.stamp) {
+			reported = append(reported, player.Addr{Interf: d.Interf, Index: d.Index})
 		}
 	}
 	return reported
