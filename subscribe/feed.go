@@ -261,7 +261,7 @@ func (s *Session) Arrive(r player.Reading) {
 	defer f.end()
 	f.setArrival(s.config.Arrival)
 	if f.health.Stamps.IsAwaiting() {
-		f.endStep(r)
+		f.endSteps(&r)
 	}
 	if f.health.Events.Kinds != 0 {
 		if now, replaces := f.health.Events.Before(r); replaces {
@@ -312,6 +312,7 @@ func (s *Session) Down() {
 	f.begin()
 	defer f.end()
 	f.robot.Flush()
+	f.endSteps(nil)
 	for _, s := range f.sessions {
 		s.leave()
 		s.status.devices.Store(new([]player.Addr))

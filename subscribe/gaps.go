@@ -23,10 +23,21 @@ func (v *evaluator) toleratedSilence(sub *Subscription, d *stamps.Device) float6
 	return max(input.MinTimeout, d.Timeout(need))
 }
 
-// hasRested reports whether the tested reading is of a base that was parked until then.
-func (v *evaluator) hasRested() bool {
-	d := v.testedDevice()
-	return d != nil && d.Kind == view.KindPosition && posereport.HasRested(d.Input, v.env.Prev.Position, v.env.Position)
+// hasRested reports whether the tested reading is of a base that was parked for some seconds, in which
+// no other device of some kinds was due.
+func (v *evaluator) hasRested(sub *Subscription, kinds view.Kinds, silence float64) bool {
+	base := v.testedDevice()
+	if base == nil || base.Kind != view.KindPosition || !base.WasSilentFor(silence) {
+		return false
+	}
+	log := v.stampLog()
+	for i := range log.Devices {
+		d := &log.Devices[i]
+		if d.Kind != view.KindPosition && kinds.Has(d.Kind.Set()) && silence > v.toleratedSilence(sub, d) {
+			return false
+		}
+	}
+	return posereport.HasRested(base.Input, v.env.Prev.Position, v.env.Position)
 }
 
 // followGaps restarts a `for` that is still waiting, if no test has confirmed its condition for too long.
@@ -37,7 +48,7 @@ func (v *evaluator) followGaps(sub *Subscription, st *state, time float64, truth
 		if !truth { // another device keeps the state true
 			silent = v.stampLog().Find(st.confirmedBy)
 		}
-		if silence > v.toleratedSilence(sub, silent) && !v.hasRested() {
+		if silence > v.toleratedSilence(sub, silent) && !v.hasRested(sub, sub.stepKinds(), silence) {
 			st.since = time
 		}
 	}
@@ -84,7 +95,7 @@ func (h *history) followSilence(operator int, s *series, from, to float64) {
 	timeout := temporal.Micros(eval.toleratedSilence(h.entry.sub, eval.testedDevice()))
 	switch {
 	case to-from <= timeout:
-	case eval.hasRested():
+	case eval.hasRested(h.entry.sub, h.operators[operator].Kinds, (to-from)/1e6):
 		h.hold(operator, s, eval.env.Time+eval.env.Offset-instant)
 	case w.Function == temporal.Elapsed:
 		s.lapse.Take(from, to)
@@ -105,6 +116,26 @@ func (h *history) omitSample(operator int) {
 		s.lacksLatest = true
 	}
 }
+
+// postponeSample takes the place of add while the rest of a step is due. If the step ends a gap, the
+// trigger every must not see the window before that is noted.
+func (h *history) postponeSample(operator int) {
+	eval := h.eval
+	var room [4]deviceID
+	s := h.find(operator, h.devices(room[:0], operator, &eval.env))
+	if s == nil || !s.Started() {
+		return
+	}
+	w := &h.operators[operator].Window
+	silence := h.time(s.devices, &eval.env) - s.Latest()
+	mayBeGap := silence > temporal.Micros(input.MinTimeout) && !temporal.Tolerates(w.Far-w.Near, silence)
+	if mayBeGap && silence > temporal.Micros(eval.toleratedSilence(h.entry.sub, eval.testedDevice())) {
+		s.lacksLatest = true
+	}
+}
+
+// doubtedUntil returns the time in µs up to which a bias or a lapse leaves the window open, or -Inf.
+func (s *series) doubtedUntil() float64 { return max(s.bias.Until(), s.lapse.Until()) }
 
 // addBiased is add for a sample that a missing robot could lower, or else raise.
 func (h *history) addBiased(operator int, x float64, isTooHigh bool) {

@@ -5,13 +5,13 @@ import (
 	"callboard/subscribe/view"
 )
 
-// endStep precedes a message. If that shows that an awaited reading will not come, the tests that have
+// endSteps precedes a message, or with nil the end of a connection. If that shows that an awaited reading will not come, the tests that have
 // waited for it are made with the previous one. Otherwise a short dropout would lose a brief alarm.
-func (f *feed) endStep(next player.Reading) {
+func (f *feed) endSteps(next *player.Reading) {
 	if f.robot.Holding() { // the held scan may complete the step
 		return
 	}
-	for _, device := range f.health.Stamps.EndStep(next) {
+	for _, device := range f.health.Stamps.EndSteps(next) {
 		for _, s := range f.sessions {
 			if a := f.robot.Last(device); a != nil {
 				s.testWaiting(a)

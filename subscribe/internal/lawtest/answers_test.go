@@ -34,6 +34,8 @@ type question struct {
 	wait      float64 // s, the option `for`
 	devices   []string
 	hasEvents bool   // bumpers are declared as event inputs
+	endsAway  bool   // the robots disconnect after their last readings
+	otherRule string // a condition that is tested too
 	facesBack sensor // a laser; default none
 }
 
@@ -91,7 +93,10 @@ func (a *answer) sink(robot string) query.Sink {
 			isTrue := n.Subscriptions[0].State == nil || *n.Subscriptions[0].State
 			a.notifications = append(a.notifications, notification{robot, millis(n.Time), sensor{n.Interface, uint16(n.Index)}, isTrue})
 		},
-		Rule: func(_ int, s query.RuleState, at float64) {
+		Rule: func(rule int, s query.RuleState, at float64) {
+			if rule > 0 {
+				return
+			}
 			c := change{millis(at), isClear}
 			if s.Blind() {
 				c.state = isBlind
@@ -141,11 +146,15 @@ func (r reading) message(d *player.Device) player.Reading {
 // ask searches a trace. A robot has the devices that report in it.
 func ask(t failer, q question, readings trace) answer {
 	t.Helper()
+	rules := []query.Rule{{Name: "limit", When: q.condition, For: q.wait, Devices: q.devices, Limits: true}}
+	if q.otherRule != "" {
+		rules = append(rules, query.Rule{Name: "other", When: q.otherRule})
+	}
 	search, err := query.New(query.Config{
 		Zones:         zones,
 		Bare:          true,
 		Subscriptions: []protocol.Subscription{{ID: "asked", Condition: q.condition, Trigger: q.trigger, For: q.wait, Devices: q.devices}},
-		Rules:         []query.Rule{{Name: "limit", When: q.condition, For: q.wait, Devices: q.devices, Limits: true}},
+		Rules:         rules,
 	})
 	if err != nil {
 		t.Fatalf("%s: %v", q.condition, err)
@@ -171,6 +180,9 @@ func ask(t failer, q question, readings trace) answer {
 		robots[r.robot].Arrive(r.message(devices[r.robot][r.sensor]))
 	}
 	for _, name := range names {
+		if q.endsAway {
+			robots[name].Down()
+		}
 		robots[name].End()
 	}
 	return found

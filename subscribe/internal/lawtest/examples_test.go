@@ -93,6 +93,55 @@ func TestBriefAlarmSurvivesAStepWithoutItsScan(t *testing.T) {
 	}
 }
 
+func TestBriefAlarmSurvivesTheEndOfItsConnectionOrClock(t *testing.T) {
+	readings := joined(
+		steady("r0", base, 1000, 5000, step, driving),
+		steady("r0", laser, 1000, 5000, step, scan(0.5)),
+		trace{{5000, "r0", base, pressed}},
+	)
+	q := rising("position.stall && laser.min < 1")
+	expectTimes(t, q, append(slices.Clone(readings), steady("r0", base, 100, 300, step, driving)...), 5000)
+	q.endsAway = true
+	expectTimes(t, q, readings, 5000)
+}
+
+func TestBriefAlarmSurvivesTheWaitOfAnother(t *testing.T) {
+	readings := joined(
+		steady("r0", sonar, 1000, 9000, 2*step, scan(5)),
+		steady("r0", base, 1000, 9000, step, driving).changed(func(r *reading) { r.isOn = r.time == 5100 }),
+		steady("r0", laser, 1000, 9000, step, scan(0.5)).without(func(r reading) bool { return r.time == 5100 }),
+	)
+	q := rising("position.stall && laser.min < 1")
+	q.otherRule = "position.x > 30 && sonar.min < 1"
+	expectTimes(t, q, readings, 5100)
+}
+
+func TestLateScansDoNotMisdateAState(t *testing.T) {
+	readings := joined(
+		steady("r0", base, 1000, 9000, step, driving).changed(func(r *reading) { r.isOn = r.time == 5000 }),
+		steady("r0", laser, 1150, 9000, step, scan(0.5)),
+	).changed(func(r *reading) {
+		if r.sensor == laser {
+			r.time -= 150
+		}
+	})
+	expectTimes(t, rising("position.stall && laser.min < 1"), readings, 5000)
+}
+
+func TestStandingBaseExcusesNoGapOfTheLaser(t *testing.T) {
+	scans := joined(steady("r0", laser, 1000, 4000, step, scan(5)), steady("r0", laser, 8000, 13_000, step, scan(5)))
+	reporting := joined(scans, steady("r0", base, 1000, 13_000, step, standing))
+	silent := reporting.without(func(r reading) bool { return r.time >= 4000 && r.time < 8000 })
+	for _, readings := range []trace{reporting, silent} {
+		const isFree = "position.speed < 0.1 && laser.min > 1"
+		first := ask(t, question{condition: "historically(" + isFree + ", 3) && laser.time > 7"}, readings).times("r0")[0]
+		if first != 11_000 {
+			t.Errorf("the window matches from %d ms on", first)
+		}
+		expectTimes(t, question{condition: isFree, trigger: protocol.TriggerRising, wait: 4}, readings, 12_000)
+	}
+}
+
 func TestAgeIsThatAtTheEndOfAStep(t *testing.T) {
 	readings := joined(steady("r0", base, 1000, 3000, step, driving), steady("r0", laser, 1000, 3000, step, scan(5)))
 	expectTimes(t, rising("laser.min < 1 || age(laser) > 0.05"), readings)
@@ -294,6 +343,7 @@ func TestGapIsNoData(t *testing.T) {
 	expectTimes(t, rising("count_over(laser.min < 1, 2) >= 3"), readings, 8200)
 	expectTimes(t, rising("count_over(laser.min > 1, 2) == 0"), readings, 10_000)
 	expectTimes(t, rising("count_over(laser.min < 1, 2) == 2"), readings)
+	expectTimes(t, rising("count_over(laser.min < 1, 6) > 0.5 * count_over(laser.min > 0, 6)"), readings)
 	expectTimes(t, rising("min_over(laser.min < 1 ? 1 : 0, 2) == 1"), readings, 10_000)
 	expectTimes(t, rising("abs(max_over(laser.min, 2) - min_over(laser.min, 2)) < 1"), readings, 10_000)
 	expectStates(t, question{condition: "min_over(laser.min < 1 ? 1 : 0, 2) == 1"}, readings, 8000, change{8000, isBlind}, change{10_000, isHeld})

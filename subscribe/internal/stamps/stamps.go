@@ -17,7 +17,8 @@ const sameStamp = 2e-6
 // Log has the stamps of each device that has had a reading. The zero value is empty.
 type Log struct {
 	Devices []Device
-	step    step
+	steps   []step  // that are open
+	newest  float64 // the highest stamp since the latest reset
 }
 
 // ID identifies a device of a robot.
@@ -43,6 +44,7 @@ type Device struct {
 
 	stamp     float64    // the highest since the latest reset
 	intervals [3]float64 // between its latest stamps, newest first; 0 if unknown
+	isLagging bool       // its latest reading came after one with a later stamp
 	seenAt    float64    // the time at which the stamp counts for ticks; see TakeDelayed
 }
 
@@ -61,8 +63,13 @@ func (l *Log) Take(a *view.Arrival, record *input.Record) *Device {
 		d.intervals[0] = interval
 	case interval != 0: // a reset, or NaN
 		clear(d.intervals[:])
+		l.newest = math.Inf(-1)
 	}
 	d.stamp = stamp
+	d.isLagging = stamp < l.newest-sameStamp
+	if !d.isLagging {
+		l.newest = stamp
+	}
 	return d
 }
 
@@ -123,6 +130,9 @@ func offsetOf(in *input.Input) float64 {
 	return in.Offset() - late
 }
 
+// WasSilentFor reports whether the device's latest reading has ended a silence of at least some seconds.
+func (d *Device) WasSilentFor(seconds float64) bool { return d.intervals[0] > seconds-sameStamp }
+
 // SeenAt returns the time from which ticks count the age of the latest reading.
 func (d *Device) SeenAt() float64 { return d.seenAt }
 
@@ -150,7 +160,7 @@ func (d *Device) IsDueWith(other *Device) bool {
 	if !(wait > sameStamp) {
 		return false
 	}
-	keepsBeat := isOnBeat(wait, d.intervals[0]) || isOnBeat(wait, d.intervals[1])
+	keepsBeat := d.isOnBeat(wait, d.intervals[0]) || d.isOnBeat(wait, d.intervals[1])
 	// Devices that have shared their stamps so far also share a step of another length.
 	isInLockstep := isSame(wait, other.intervals[0]) && isSame(d.intervals[0], other.intervals[1])
 	if !keepsBeat && !isInLockstep {
@@ -160,7 +170,10 @@ func (d *Device) IsDueWith(other *Device) bool {
 }
 
 // isOnBeat reports whether a reading is due after a wait, perhaps because a short dropout ends.
-func isOnBeat(wait, interval float64) bool {
+func (d *Device) isOnBeat(wait, interval float64) bool {
+	if d.isLagging { // the readings in between may still come
+		return isSame(wait, interval)
+	}
 	return interval > 0 && wait <= DefaultTimeout(interval) && isSame(wait, interval*math.Round(wait/interval))
 }
 

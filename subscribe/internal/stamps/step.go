@@ -1,6 +1,8 @@
 package stamps
 
 import (
+	"slices"
+
 	"callboard/player"
 	"callboard/subscribe/view"
 )
@@ -8,56 +10,71 @@ import (
 // step is a simulation step for whose readings some tests have waited.
 type step struct {
 	stamp   float64
-	awaited view.Kinds // 0: no test waits
+	awaited view.Kinds
 	read    view.Kinds // by those tests
 }
 
 // Await notes that a test of a device's latest reading waits for some of the kinds that it reads.
 func (l *Log) Await(tested *Device, due, read view.Kinds) {
-	if !isSame(l.step.stamp, tested.stamp) {
-		l.step = step{stamp: tested.stamp}
+	i := slices.IndexFunc(l.steps, func(s step) bool { return isSame(s.stamp, tested.stamp) })
+	if i < 0 {
+		i = len(l.steps)
+		l.steps = append(l.steps, step{stamp: tested.stamp})
 	}
-	l.step.awaited |= due
-	l.step.read |= read | tested.Kind.Set()
+	l.steps[i].awaited |= due
+	l.steps[i].read |= read | tested.Kind.Set()
 }
 
-// IsAwaiting reports whether EndStep has work to do.
-func (l *Log) IsAwaiting() bool { return l.step.awaited != 0 }
+// IsAwaiting reports whether EndSteps has work to do.
+func (l *Log) IsAwaiting() bool { return len(l.steps) > 0 }
 
-// EndStep precedes a message. If that ends a step which lacks an awaited reading, it returns the devices
-// that did report in the step.
-func (l *Log) EndStep(next player.Reading) (reported []player.Addr) {
-	if !(next.Time > l.step.stamp+sameStamp) {
-		return nil
-	}
-	isLacking := false
-	for i := range l.Devices {
-		d := &l.Devices[i]
-		isLacking = isLacking || l.step.awaited.Has(d.Kind.Set()) && d.stamp < l.step.stamp-sameStamp
-	}
-	if isLacking && !l.isReadInStep(next.Device) {
-		return nil
-	}
-	l.step.awaited = 0
-	if !isLacking {
-		return nil
-	}
-	for _, d := range l.Devices {
-		if isSame(d.stamp, l.step.stamp) {
-			reported = append(reported, player.Addr{Interf: d.Interf, Index: d.Index})
+// EndSteps precedes a message, which is nil at the end of a connection. If that ends steps which lack
+// an awaited reading, it returns the devices that did report in them.
+func (l *Log) EndSteps(next *player.Reading) (reported []player.Addr) {
+	open := l.steps[:0]
+	for _, s := range l.steps {
+		switch {
+		case !l.isIncomplete(s):
+		case next != nil && !l.isEndedBy(s, next):
+			open = append(open, s)
+		default:
+			reported = l.appendReported(reported, s)
 		}
 	}
+	l.steps = open
 	return reported
 }
 
-// isReadInStep reports whether the waiting tests read a device. Another one may have another clock or latency.
-func (l *Log) isReadInStep(device *player.Device) bool {
+// isIncomplete reports whether a step lacks an awaited reading, and still has a device's latest one.
+func (l *Log) isIncomplete(s step) bool {
+	isLacking := false
+	isLatest := false
 	for i := range l.Devices {
-		if d := &l.Devices[i]; d.Is(device.Addr) {
-			return l.step.read.Has(d.Kind.Set())
+		d := &l.Devices[i]
+		isLacking = isLacking || s.awaited.Has(d.Kind.Set()) && d.stamp < s.stamp-sameStamp
+		isLatest = isLatest || isSame(d.stamp, s.stamp)
+	}
+	return isLacking && isLatest
+}
+
+// isEndedBy reports whether a message is of a later step, or follows a step back of the clock. Only the
+// devices that the waiting tests read count, because another may have another clock or latency.
+func (l *Log) isEndedBy(s step, next *player.Reading) bool {
+	for i := range l.Devices {
+		if d := &l.Devices[i]; d.Is(next.Device.Addr) && s.read.Has(d.Kind.Set()) {
+			return next.Time > s.stamp+sameStamp || next.Time < d.stamp-sameStamp
 		}
 	}
 	return false
+}
+
+func (l *Log) appendReported(dst []player.Addr, s step) []player.Addr {
+	for _, d := range l.Devices {
+		if isSame(d.stamp, s.stamp) {
+			dst = append(dst, player.Addr{Interf: d.Interf, Index: d.Index})
+		}
+	}
+	return dst
 }
 
 // Lacks reports whether a device has had no reading with the latest stamp of a delayed one. It

@@ -71,6 +71,14 @@ func (b *Bias) At(s *Series, t float64) (Bounds, bool) {
 	return b.bounds, b.last == s.last || t <= b.until
 }
 
+// Until returns the time up to which earlier samples keep the value inexact, or -Inf. b may be nil.
+func (b *Bias) Until() float64 {
+	if b == nil {
+		return math.Inf(-1)
+	}
+	return b.until
+}
+
 // Shift adds some µs to all times, because the clock has been set.
 func (b *Bias) Shift(step float64) {
 	b.first += step

@@ -75,6 +75,14 @@ func (l *Lapse) At(t float64) (Bounds, bool) {
 	return Bounds{Neutral: sinceGap, Extreme: sinceGap, IsTight: true}, l.isOpen && t < l.until
 }
 
+// Until returns the time up to which the value is inexact, or -Inf.
+func (l *Lapse) Until() float64 {
+	if !l.isOpen {
+		return math.Inf(-1)
+	}
+	return l.until
+}
+
 // Shift adds some µs to all times, because the clock has been set.
 func (l *Lapse) Shift(step float64) {
 	l.end += step
