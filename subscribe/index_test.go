@@ -10,6 +10,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/player/input"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/condition/conditiontest"
 	"callboard/subscribe/protocol"
@@ -236,6 +237,15 @@ func drawReading(t *rapid.T, time float64) player.Reading {
 	return player.Reading{Device: rapid.SampledFrom([]*player.Device{laser0, laser1}).Draw(t, "laser"), Time: time, Payload: d}
 }
 
+// forgetStamps keeps a session from predicting the readings of a step.
+func forgetStamps(s *Session) {
+	log := &s.feed.health.Stamps
+	for _, d := range log.Devices {
+		device := &player.Device{Addr: player.Addr{Interf: d.Interf, Index: d.Index}}
+		log.Take(&view.Arrival{Device: device, Kind: d.Kind, Time: math.NaN()}, s.Inputs())
+	}
+}
+
 // The matcher matches what plain expr matches, one subscription after another:
 // whatever the conditions, options and readings, also while subscriptions
 // come and go.
@@ -257,6 +267,8 @@ func TestSameAsNaive(t *testing.T) {
 			slices.Sort(found)
 			got.got = append(got.got, fmt.Sprintf("%s:%d@%v %s", m.Interface, m.Index, m.Time, strings.Join(found, " ")))
 		}
+		// Plain expr knows no timeouts and no steps; internal/lawtest has those.
+		got.config.Need = func(*Subscription, view.Source) (input.Need, bool) { return input.Need{Timeout: 1e6}, true }
 		time := 0.0
 		newSet := func() Set {
 			key := Key(rapid.IntRange(1, 3).Draw(t, "key"))
@@ -311,6 +323,7 @@ func TestSameAsNaive(t *testing.T) {
 				want.views.Arrive(r)
 				want.views.Flush()
 				got.feed.health.Events.Clear() // plain expr sees only readings; retest_test.go has the time between them
+				forgetStamps(got.Session)
 				got.Arrive(r)
 				got.Flush()
 			}

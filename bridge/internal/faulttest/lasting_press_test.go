@@ -16,6 +16,13 @@ func sendEvent(robot *rig.Robot, isPressed bool) {
 	time.Sleep(2 * time.Second)
 }
 
+// sendChange is sendEvent just after a report of the opposite state, which is still in a window.
+func sendChange(robot *rig.Robot, isPressed bool) {
+	robot.MuteBumpers(false)
+	time.Sleep(2 * rig.Period)
+	sendEvent(robot, isPressed)
+}
+
 func TestWindowAcrossRobotsStopsRobotDuringLastingPress(t *testing.T) {
 	for _, when := range []string{
 		"fleet_count(historically(bumper.any, 1)) > 0",
@@ -30,9 +37,9 @@ func TestWindowAcrossRobotsStopsRobotDuringLastingPress(t *testing.T) {
 			s.start(s.Player(robot).Table("r0") + limitWhen(when) + bumperEvents)
 			sendEvent(robot, false)
 			s.wantDriving(robot)
-			sendEvent(robot, true)
+			sendChange(robot, true)
 			s.wantStanding(robot, "active")
-			sendEvent(robot, false)
+			sendChange(robot, false)
 			s.wantDriving(robot)
 		})
 	}
