@@ -60,7 +60,7 @@ func (v *evaluator) mayHaveWaited(sub *Subscription) bool {
 func (h *history) sampleHasWaited(operator int) bool {
 	eval := h.eval
 	o := &h.operators[operator]
-	if o.Aged != 0 || eval.predicted(h.entry.sub, eval.sampledKinds(h.entry.sub, o)) == 0 {
+	if o.Aged != 0 || eval.predicted(h.entry.sub, h.entry.sub.sampledKinds(o)) == 0 {
 		return false
 	}
 	s := h.presentSeries(operator)

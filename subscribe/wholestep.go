@@ -53,12 +53,26 @@ func (v *evaluator) predicted(sub *Subscription, kinds view.Kinds) (due view.Kin
 	return due
 }
 
-// sampledKinds returns the kinds for which an operator waits. One over age samples on all readings.
-func (v *evaluator) sampledKinds(sub *Subscription, o *condition.Operator) view.Kinds {
-	if o.Every {
-		return sub.stepKinds() | ^v.robot.Several()
+// sampledKinds returns the kinds for which an operator waits.
+func (s *Subscription) sampledKinds(o *condition.Operator) view.Kinds {
+	if s.samplesAges(o) {
+		return o.Kinds | s.agedKinds()
 	}
 	return o.Kinds
+}
+
+// samplesAges reports whether an operator may read an age. It then samples on the readings of all kinds.
+func (s *Subscription) samplesAges(o *condition.Operator) bool { return o.Every && s.agedKinds() != 0 }
+
+// repeatsStep reports whether a sample of ages only repeats that of its step, on a reading that it does not depend on.
+func (h *history) repeatsStep(operator int, x, y float64) bool {
+	sub := h.entry.sub
+	o := &h.operators[operator]
+	if !sub.samplesAges(o) || sub.sampledKinds(o).Has(h.eval.tested.Kind.Set()) {
+		return false
+	}
+	s := h.presentSeries(operator)
+	return s != nil && s.Started() && s.latest == sampleBits(x, y) && s.Latest() == h.time(s.devices, &h.eval.env)
 }
 
 // stepKinds returns the kinds whose readings can change the condition's result.

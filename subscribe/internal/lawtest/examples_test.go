@@ -145,6 +145,22 @@ func TestStandingBaseExcusesNoGapOfTheLaser(t *testing.T) {
 func TestAgeIsThatAtTheEndOfAStep(t *testing.T) {
 	readings := joined(steady("r0", base, 1000, 3000, step, driving), steady("r0", laser, 1000, 3000, step, scan(5)))
 	expectTimes(t, rising("laser.min < 1 || age(laser) > 0.05"), readings)
+
+	scanFirst := joined(steady("r0", laser, 1000, 3000, step, scan(5)), steady("r0", base, 1000, 3000, step, driving))
+	for _, readings := range []trace{readings, scanFirst} {
+		expectTimes(t, changes("count_over(age(laser) < 0.05, 1) == 11 && time > 2.5"), readings, 1000, 2600)
+	}
+}
+
+func TestSecondStepIsWhole(t *testing.T) {
+	readings := joined(
+		steady("r0", laser, 1000, 1100, step, scan(5)),
+		steady("r0", laser, 1100, 2000, step, scan(0.5)),
+		steady("r0", base, 1000, 1100, step, driving),
+		steady("r0", base, 1100, 2000, step, standing),
+	)
+	expectTimes(t, rising("laser.front < 2 * position.vx"), readings)
+	expectTimes(t, changes("historically(age(position) < 0.05)"), readings, 1000)
 }
 
 func TestStepAfterADropoutIsWhole(t *testing.T) {

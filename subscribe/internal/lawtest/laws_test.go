@@ -145,7 +145,16 @@ func TestDeadLaserMatchesAsNoLaserDoes(t *testing.T) {
 }
 
 func TestOrderWithinAStepChangesNoState(t *testing.T) {
-	setting{streams, stepped, everything, shortSpans, nil}.check(t, func(x example) {
+	for name, features := range map[string]features{"one robot": everything &^ (proximate | fleet), "several robots": everything} {
+		t.Run(name, func(t *testing.T) { checkOrderWithinSteps(t, features) })
+	}
+}
+
+func checkOrderWithinSteps(t *testing.T, features features) {
+	readsTwo := func(e expression) bool {
+		return e.mentions("laser") && e.mentions("position", "sonar", "inside", "moved")
+	}
+	setting{streams, stepped, features, shortSpans, readsTwo}.check(t, func(x example) {
 		q := question{
 			condition: x.condition.String(),
 			trigger:   oneOf(x.random, protocol.TriggerRising, protocol.TriggerChange),

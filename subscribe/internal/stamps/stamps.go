@@ -91,7 +91,8 @@ func (l *Log) TakeDelayed(a *view.Arrival, record *input.Record, tick float64) {
 	}
 	d.Input = cmp.Or(record.Find(a.Name), d.Input) // each connection has its own
 	delay, _ := d.Input.Delay()
-	d.seenAt = min(tick, max(d.stamp, tick-delay))
+	usedUp := max(0, delay-d.Input.Period().Seconds()) // of its timeout, as the record counts it
+	d.seenAt = min(tick, max(d.stamp, tick-usedUp))
 }
 
 // Follow prepares a log of delayed readings for the devices of the robot's own log.
@@ -166,7 +167,13 @@ func (d *Device) IsDueWith(other *Device) bool {
 	if !keepsBeat && !isInLockstep {
 		return false
 	}
-	return d.Input.IsStream() && other.Input.IsStream() && d.Input.Published == other.Input.Published
+	return d.reportsInSteps() && other.reportsInSteps() && d.Input.Published == other.Input.Published
+}
+
+// reportsInSteps reports whether the device is a stream, or odometry that has yet to prove to be one.
+func (d *Device) reportsInSteps() bool {
+	isOdometry := d.Kind == view.KindPosition && !d.Input.Published && !d.Input.Declared.Events
+	return isOdometry || d.Input.IsStream()
 }
 
 // isOnBeat reports whether a reading is due after a wait, perhaps because a short dropout ends.
