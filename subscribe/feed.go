@@ -62,7 +62,7 @@ func (f *feed) test(a *view.Arrival) {
 	isReset := a.Back
 	f.followClocks(isReset)
 	if isReset {
-		f.health.Events.Restart()
+		f.health.Restart()
 	} else if device := a.Device; f.health.Events.Kinds != 0 && f.passToClock(a) {
 		f.robot.Last(device.Addr) // the retests have reused a
 	}
@@ -284,7 +284,7 @@ func (s *Session) Pass(d *player.Device, subtype uint8, time float64) {
 	f.setArrival(s.config.Arrival)
 	isReset := f.robot.Pass(d, subtype, time)
 	if isReset {
-		f.health.Events.Restart()
+		f.health.Restart()
 	} else if f.health.Events.Kinds != 0 {
 		f.passToClock(nil)
 	}

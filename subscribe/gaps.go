@@ -1,6 +1,8 @@
 package subscribe
 
 import (
+	"slices"
+
 	"callboard/player/input"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/health"
@@ -33,7 +35,12 @@ func (v *evaluator) hasRested(sub *Subscription, kinds view.Kinds, silence float
 	log := v.stampLog()
 	for i := range log.Devices {
 		d := &log.Devices[i]
-		if d.Kind != view.KindPosition && kinds.Has(d.Kind.Set()) && silence > v.toleratedSilence(sub, d) {
+		isRead := d.Kind != view.KindPosition && kinds.Has(d.Kind.Set())
+		if isRead && d.Kind == view.KindTopic {
+			source := v.describe(d.Input)
+			isRead = slices.ContainsFunc(sub.program.Topics(), source.HasTopic)
+		}
+		if isRead && silence > v.toleratedSilence(sub, d) {
 			return false
 		}
 	}
@@ -85,6 +92,7 @@ func (h *history) noteGap(operator int, s *series, t, x, y float64) {
 	}
 	if w.Function == temporal.Elapsed && x != 0 {
 		s.lapse = temporal.Lapse{}
+		s.EndInterruption()
 	}
 }
 

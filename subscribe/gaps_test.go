@@ -3,6 +3,8 @@ package subscribe
 import (
 	"testing"
 
+	"callboard/player"
+	"callboard/player/iface"
 	"callboard/subscribe/protocol"
 )
 
@@ -18,5 +20,42 @@ func TestAStandbyKnowsOfEarlierGaps(t *testing.T) {
 		if got := r.take(); len(got) > 0 {
 			t.Errorf("%s: got %q just after a gap", text, got)
 		}
+	}
+}
+
+func TestAStandbyEndsAGapInElapsedAtATrueSample(t *testing.T) {
+	r := watching(t, protocol.Subscription{Condition: "elapsed(laser.min < 1) > 0.25"})
+	for step := range 20 {
+		r.sees(laser0, float64(step)/10, 0.5+float64(step)/100)
+	}
+	r.sees(laser0, 6, 5)
+	r.SetHistories(r.Histories())
+	for step := range 4 {
+		r.sees(laser0, 6.1+float64(step)/10, 0.5+float64(step))
+	}
+	if got := r.take(); len(got) != 1 {
+		t.Errorf("got %q, want a match 0.3 s after the near scan", got)
+	}
+}
+
+func TestAStepBeforeAClockResetIsNoSampleAfterIt(t *testing.T) {
+	r := watching(t, protocol.Subscription{Condition: "min_over(laser.min + position.x, 0.5) > 1"})
+	battery := &player.Device{Addr: player.Addr{Interf: player.InterfacePower}}
+	r.Up([]*player.Device{position0, laser0, battery})
+	steps := func(from float64) {
+		for step := range 10 {
+			time := from + float64(step)/10
+			r.atXY(time, 1, 0)
+			r.sees(laser0, time, 1+float64(step))
+		}
+	}
+	r.Pass(battery, iface.DataPowerState, 100)
+	steps(100)
+	r.atXY(101, 1, 0)
+	r.Pass(battery, iface.DataPowerState, 0.1)
+	r.take()
+	steps(0.1)
+	if got := r.take(); len(got) == 0 {
+		t.Error("the window has not filled after the reset")
 	}
 }

@@ -172,3 +172,25 @@ func TestTopicsBeforeTheRange(t *testing.T) {
 		t.Errorf("the rule is blind for %+v, want from 9 s, because its timeout counts from the message at 7 s", blind)
 	}
 }
+
+func TestOtherTopicLeavesABaseParked(t *testing.T) {
+	parked := protocol.Subscription{ID: "a", Condition: `position.speed == 0 && topic("armed").data > 0`, Trigger: protocol.TriggerRising, For: 3}
+	r := ask(t, query.Config{Bare: true, Subscriptions: []protocol.Subscription{parked, {ID: "b", Condition: `topic("rate").data > 5`}}})
+	armed := numberTopic("r0", "armed", 0)
+	armed.Annotation.Declared.Events = true
+	rate := numberTopic("r0", "rate", 1)
+	r.Up("", []*player.Device{base, armed, rate}, false)
+	send := func(d *player.Device, time float64) {
+		data := binary.LittleEndian.AppendUint64(nil, math.Float64bits(1))
+		r.Arrive(player.Reading{Device: d, Subtype: iface.DataTopicMessage, Time: time, Payload: &iface.TopicData{Data: data}})
+	}
+	send(armed, 1)
+	for step := 10; step <= 70; step++ {
+		time := float64(step) / 10
+		send(rate, time)
+		if step <= 20 || step == 70 {
+			r.at(time, 0)
+		}
+	}
+	r.expect(t, "7 a")
+}

@@ -59,6 +59,12 @@ func (h *Inputs) noteFields(c *view.Custom) {
 	}
 }
 
+// Restart follows a clock reset.
+func (h *Inputs) Restart() {
+	h.Events.Restart()
+	h.Stamps.DropSteps()
+}
+
 // ForgetReadings follows the end of a connection.
 func (h *Inputs) ForgetReadings() {
 	h.Events.Clear()

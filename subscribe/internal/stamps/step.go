@@ -28,6 +28,9 @@ func (l *Log) Await(tested *Device, due, read view.Kinds) {
 // IsAwaiting reports whether EndSteps has work to do.
 func (l *Log) IsAwaiting() bool { return len(l.steps) > 0 }
 
+// DropSteps follows a clock reset. The histories and states that have waited no longer exist.
+func (l *Log) DropSteps() { l.steps = l.steps[:0] }
+
 // EndSteps precedes a message, which is nil at the end of a connection. If that ends steps which lack
 // an awaited reading, it returns the devices that did report in them.
 func (l *Log) EndSteps(next *player.Reading) (reported []player.Addr) {
@@ -57,12 +60,13 @@ func (l *Log) isIncomplete(s step) bool {
 	return isLacking && isLatest
 }
 
-// isEndedBy reports whether a message is of a later step, or follows a step back of the clock. Only the
-// devices that the waiting tests read count, because another may have another clock or latency.
+// isEndedBy reports whether a message follows a step back of the clock, or is of a later step. For the latter,
+// only the devices that the waiting tests read count, because another may have another clock or latency.
 func (l *Log) isEndedBy(s step, next *player.Reading) bool {
 	for i := range l.Devices {
-		if d := &l.Devices[i]; d.Is(next.Device.Addr) && s.read.Has(d.Kind.Set()) {
-			return next.Time > s.stamp+sameStamp || next.Time < d.stamp-sameStamp
+		if d := &l.Devices[i]; d.Is(next.Device.Addr) {
+			isLater := next.Time > s.stamp+sameStamp && s.read.Has(d.Kind.Set())
+			return isLater || next.Time < d.stamp-sameStamp
 		}
 	}
 	return false
