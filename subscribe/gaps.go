@@ -55,15 +55,25 @@ func (v *evaluator) followGaps(sub *Subscription, st *state, time float64, truth
 		if !truth { // another device keeps the state true
 			silent = v.stampLog().Find(st.confirmedBy)
 		}
-		if silence > v.toleratedSilence(sub, silent) && !v.hasRested(sub, sub.stepKinds(), silence) {
+		timeout := v.toleratedSilence(sub, silent)
+		isExcused := v.hasRested(sub, sub.stepKinds(), silence) || v.mayBeClockStep(sub, st, timeout)
+		if silence > timeout && !isExcused {
 			st.since = time
 		}
 	}
 	if truth {
 		st.isConfirmed = true
 		st.confirmedAt = time
+		st.confirmedArrival = v.inputs.Robot.Inputs().Arrival()
 		st.confirmedBy = v.tested
 	}
+}
+
+// mayBeClockStep reports whether a live limit's readings have kept arriving while their stamps have leapt.
+// The limit has not been blind then, so a new `for` would let its robot drive on.
+func (v *evaluator) mayBeClockStep(sub *Subscription, st *state, timeout float64) bool {
+	record := v.inputs.Robot.Inputs()
+	return record.Live && record.Arrival()-st.confirmedArrival <= timeout && v.needOf(sub, view.Source{}).Prompt
 }
 
 // noteGap precedes a sample of x and y at a time in µs. It interrupts the window if earlier samples are missing.
