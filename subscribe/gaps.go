@@ -49,24 +49,35 @@ func (v *evaluator) hasRested(sub *Subscription, kinds view.Kinds, silence float
 
 // followGaps restarts a `for` that is still waiting, if no test has confirmed its condition for too long.
 func (v *evaluator) followGaps(sub *Subscription, st *state, time float64, truth bool) {
-	silence := time - st.confirmedAt
-	if st.holds && st.isConfirmed && silence > input.MinTimeout && !temporal.Tolerates(sub.Spec.For, silence) {
-		silent := v.testedDevice()
-		if !truth { // another device keeps the state true
-			silent = v.stampLog().Find(st.confirmedBy)
-		}
-		timeout := v.toleratedSilence(sub, silent)
-		isExcused := v.hasRested(sub, sub.stepKinds(), silence) || v.mayBeClockStep(sub, st, timeout)
-		if silence > timeout && !isExcused {
-			st.since = time
-		}
+	isWaiting := st.holds && st.isConfirmed
+	if isWaiting && v.isUnconfirmed(sub, st, time-st.confirmedAt, truth) {
+		st.since = time
 	}
-	if truth {
-		st.isConfirmed = true
+	if !truth {
+		return
+	}
+	if !isWaiting || time > st.confirmedAt { // the stamps of another device may lag
 		st.confirmedAt = time
-		st.confirmedArrival = v.inputs.Robot.Inputs().Arrival()
-		st.confirmedBy = v.tested
 	}
+	st.isConfirmed = true
+	st.confirmedArrival = v.inputs.Robot.Inputs().Arrival()
+	st.confirmedBy = v.tested
+}
+
+// isUnconfirmed reports whether the seconds since the latest true test of a state are a gap.
+func (v *evaluator) isUnconfirmed(sub *Subscription, st *state, silence float64, truth bool) bool {
+	if silence <= input.MinTimeout || temporal.Tolerates(sub.Spec.For, silence) {
+		return false
+	}
+	silent := v.testedDevice()
+	if !truth { // another device keeps the state true, and may have another clock
+		silent = v.stampLog().Find(st.confirmedBy)
+		if silent == nil || v.inputs.Robot.Inputs().Expiry(silent.Input, v.needOf(sub, v.describe(silent.Input))).Current() {
+			return false
+		}
+	}
+	timeout := v.toleratedSilence(sub, silent)
+	return silence > timeout && !v.hasRested(sub, sub.stepKinds(), silence) && !v.mayBeClockStep(sub, st, timeout)
 }
 
 // mayBeClockStep reports whether a live limit's readings have kept arriving while their stamps have leapt.

@@ -128,6 +128,26 @@ func TestLateScansDoNotMisdateAState(t *testing.T) {
 	expectTimes(t, rising("position.stall && laser.min < 1"), readings, 5000)
 }
 
+func TestConstantLagIsNoGap(t *testing.T) {
+	lagging := func(other trace) trace {
+		return joined(other, steady("r0", laser, 2000, 9000, step, scan(0.5))).changed(func(r *reading) {
+			if r.sensor == laser {
+				r.time -= 700
+			}
+		})
+	}
+	for condition, readings := range map[string]trace{
+		"laser.min < 1":                       lagging(steady("r0", laser1, 2000, 9000, step, scan(5))),
+		"laser.min < 9":                       lagging(steady("r0", laser1, 2000, 9000, step, scan(5))),
+		"laser.min < 1 && position.speed > 0": lagging(steady("r0", base, 2000, 9000, step, driving)),
+	} {
+		found := ask(t, question{condition: condition, trigger: protocol.TriggerRising, wait: 2}, readings)
+		if times := found.times("r0"); len(times) != 1 || times[0] > 4100 {
+			t.Errorf("%s: the alarms come at %v ms, want one after 2 s", condition, times)
+		}
+	}
+}
+
 func TestStandingBaseExcusesNoGapOfTheLaser(t *testing.T) {
 	scans := joined(steady("r0", laser, 1000, 4000, step, scan(5)), steady("r0", laser, 8000, 13_000, step, scan(5)))
 	reporting := joined(scans, steady("r0", base, 1000, 13_000, step, standing))
