@@ -191,7 +191,7 @@ func (h *history) Gap(operator int, e *condition.Env, isSampling bool) (bounds t
 	case mustFill && (s == nil || !s.Filled(w, t)):
 		return temporal.Unbounded(), true
 	case s == nil:
-		return w.Bounds(), h.isRecovering && w.Function != temporal.Age
+		return temporal.BoundsOf(w), h.isRecovering && w.Function != temporal.Age
 	}
 	hasGap := s.lacksLatest || s.IsInterrupted(t)
 	if lapsed, hasLapsed := s.lapse.At(t); hasLapsed && !hasGap {
@@ -200,8 +200,8 @@ func (h *history) Gap(operator int, e *condition.Env, isSampling bool) (bounds t
 	biased, isBiased := s.bias.At(&s.Series, t)
 	switch {
 	case !isBiased:
-		return w.Bounds(), hasGap
-	case hasGap && biased != w.Bounds():
+		return temporal.BoundsOf(w), hasGap
+	case hasGap && biased != temporal.BoundsOf(w):
 		return temporal.Unbounded(), true
 	}
 	return biased, true

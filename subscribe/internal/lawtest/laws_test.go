@@ -2,6 +2,7 @@ package lawtest
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -234,7 +235,7 @@ func TestEquivalentFormsAgree(t *testing.T) {
 }
 
 func TestShiftingTheClockChangesNoAnswer(t *testing.T) {
-	const shift = 1_700_000_000_000
+	const shift = min(1_700_000_000_000, math.MaxInt/2000*1000) // Unix time, if an int can hold it
 	setting{withBumper, free, everything, shortSpans, nil}.check(t, func(x example) {
 		q := question{condition: x.condition.String(), hasEvents: true}
 		readings := damaged(x.readings)

@@ -18,8 +18,8 @@ func Unbounded() Bounds { return Bounds{Neutral: math.NaN(), Extreme: math.NaN()
 func tooHigh() Bounds { return Bounds{Neutral: math.Inf(1), Extreme: math.Inf(-1)} }
 func tooLow() Bounds  { return Bounds{Neutral: math.Inf(-1), Extreme: math.Inf(1)} }
 
-// Bounds returns those of a window that lacks samples.
-func (w *Window) Bounds() Bounds {
+// BoundsOf returns those of a window that lacks samples.
+func BoundsOf(w *Window) Bounds {
 	const manySamples = 1 << 30
 	switch w.Function {
 	case Min:
