@@ -209,7 +209,12 @@ var behaviours = map[string]func(){
 	"insist":  func() { ownRobot().forwardFor(1000) },
 	"leave":   func() { ownRobot().forwardFor(10) },
 	"crash":   func() { ownRobot().forwardFor(10); fmt.Fprint(os.Stderr, "oops"); os.Exit(3) },
-	"hang":    func() { ownRobot().forwardFor(10); hang() },
+	"hang": func() {
+		c := ownRobot()
+		defer c.Close() // or a garbage collection would close the connection
+		c.forwardFor(10)
+		hang()
+	},
 	"hang-up": func() { c := ownRobot(); c.forwardFor(10); c.Close(); hang() },
 	"close": func() {
 		c := ownRobot()
