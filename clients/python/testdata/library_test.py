@@ -67,7 +67,7 @@ class Broker:
                     await say(op="reply", id=m["id"], ok=True, result=["x"])
                 case "command":  # like a broker that ignores a hold's reason
                     await say(op="reply", id=m["id"], ok=True)
-                case "ack":
+                case "ack" if "num" in m:  # an ack of a task has a key instead
                     self.acked = m["num"]
                 case "request":
                     await say(op="accepted", id=m["id"], key=m["key"], ahead=2)
