@@ -49,19 +49,26 @@ func (v *evaluator) hasRested(sub *Subscription, kinds view.Kinds, silence float
 
 // followGaps restarts a `for` that is still waiting, if no test has confirmed its condition for too long.
 func (v *evaluator) followGaps(sub *Subscription, st *state, time float64, truth bool) {
-	isWaiting := st.holds && st.isConfirmed
-	if isWaiting && v.isUnconfirmed(sub, st, time-st.confirmedAt, truth) {
+	silence := time - st.confirmedAt - st.confirmedLeads.Of(v.tested)
+	hasGap := st.holds && st.isConfirmed && v.isUnconfirmed(sub, st, silence, truth)
+	if hasGap {
 		st.since = time
+	}
+	if hasGap || !st.holds {
+		v.noteLeads(&st.sinceLeads, sub, time)
 	}
 	if !truth {
 		return
 	}
-	if !isWaiting || time > st.confirmedAt { // the stamps of another device may lag
-		st.confirmedAt = time
-	}
 	st.isConfirmed = true
+	st.confirmedAt = time
 	st.confirmedArrival = v.inputs.Robot.Inputs().Arrival()
 	st.confirmedBy = v.tested
+	v.noteLeads(&st.confirmedLeads, sub, time)
+}
+
+func (v *evaluator) noteLeads(leads *stamps.Leads, sub *Subscription, time float64) {
+	leads.Note(v.stampLog(), v.tested, time, sub.policyTime)
 }
 
 // isUnconfirmed reports whether the seconds since the latest true test of a state are a gap.
@@ -70,9 +77,9 @@ func (v *evaluator) isUnconfirmed(sub *Subscription, st *state, silence float64,
 		return false
 	}
 	silent := v.testedDevice()
-	if !truth { // another device keeps the state true, and may have another clock
+	if !truth { // another device keeps the state true
 		silent = v.stampLog().Find(st.confirmedBy)
-		if silent == nil || v.inputs.Robot.Inputs().Expiry(silent.Input, v.needOf(sub, v.describe(silent.Input))).Current() {
+		if silent == nil {
 			return false
 		}
 	}

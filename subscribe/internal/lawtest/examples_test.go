@@ -128,24 +128,75 @@ func TestLateScansDoNotMisdateAState(t *testing.T) {
 	expectTimes(t, rising("position.stall && laser.min < 1"), readings, 5000)
 }
 
+// withLaggingLaser sets the stamps of the first laser back by 0.7 s.
+func withLaggingLaser(parts ...trace) trace {
+	return joined(parts...).changed(func(r *reading) {
+		if r.sensor == laser {
+			r.time -= 700
+		}
+	})
+}
+
 func TestConstantLagIsNoGap(t *testing.T) {
 	lagging := func(other trace) trace {
-		return joined(other, steady("r0", laser, 2000, 9000, step, scan(0.5))).changed(func(r *reading) {
-			if r.sensor == laser {
-				r.time -= 700
-			}
-		})
+		return withLaggingLaser(other, steady("r0", laser, 2000, 9000, step, scan(0.5)))
 	}
+	flickering := steady("r0", laser1, 2000, 9000, step, scan(5)).changed(func(r *reading) {
+		if r.time%1000 == 500 {
+			r.value = scan(0.5)
+		}
+	})
 	for condition, readings := range map[string]trace{
+		"laser.min < 2":                       lagging(flickering),
 		"laser.min < 1":                       lagging(steady("r0", laser1, 2000, 9000, step, scan(5))),
 		"laser.min < 9":                       lagging(steady("r0", laser1, 2000, 9000, step, scan(5))),
 		"laser.min < 1 && position.speed > 0": lagging(steady("r0", base, 2000, 9000, step, driving)),
 	} {
 		found := ask(t, question{condition: condition, trigger: protocol.TriggerRising, wait: 2}, readings)
-		if times := found.times("r0"); len(times) != 1 || times[0] > 4100 {
+		if times := found.times("r0"); len(times) != 1 || times[0] < 3300 || times[0] > 4100 {
 			t.Errorf("%s: the alarms come at %v ms, want one after 2 s", condition, times)
 		}
 	}
+}
+
+func TestConstantLagShortensNoWait(t *testing.T) {
+	readings := withLaggingLaser(
+		steady("r0", laser, 2000, 5900, step, scan(5)),
+		steady("r0", laser, 6000, 6400, step, scan(0.5)),
+		steady("r0", laser, 6500, 9000, step, scan(5)),
+		steady("r0", laser1, 2000, 9000, step, scan(5)),
+	)
+	expectTimes(t, question{condition: "laser.min < 1", trigger: protocol.TriggerRising, wait: 1}, readings)
+}
+
+func TestSecondLaserCompletesNoWaitOfADeadBase(t *testing.T) {
+	readings := joined(
+		steady("r0", base, 1000, 3200, step, driving),
+		steady("r0", laser, 1000, 2900, step, scan(5)),
+		steady("r0", laser, 3000, 12_000, step, scan(0.5)),
+		steady("r0", laser1, 1000, 12_000, step, scan(5)),
+	)
+	expectTimes(t, question{condition: "laser.min < 1 && position.speed > 0", trigger: protocol.TriggerRising, wait: 4}, readings)
+}
+
+func TestJitterOfAnUnreadDeviceEndsNoStep(t *testing.T) {
+	var readings trace
+	for time := 1000; time <= 6000; time += step {
+		pose := reading{time, "r0", base, driving}
+		pose.isOn = time >= 4000
+		touch := reading{time, "r0", bumper, value{}}
+		if time == 4000 {
+			touch.time -= 150
+		}
+		ranges := reading{time, "r0", laser, scan(0.5)}
+		if time >= 4000 {
+			ranges.value = scan(5)
+		}
+		readings = append(readings, pose, touch, ranges)
+	}
+	q := rising("position.stall && laser.min < 1")
+	q.otherRule = "bumper.any"
+	expectTimes(t, q, readings)
 }
 
 func TestStandingBaseExcusesNoGapOfTheLaser(t *testing.T) {

@@ -60,13 +60,12 @@ func (l *Log) isIncomplete(s step) bool {
 	return isLacking && isLatest
 }
 
-// isEndedBy reports whether a message follows a step back of the clock, or is of a later step. For the latter,
-// only the devices that the waiting tests read count, because another may have another clock or latency.
+// isEndedBy reports whether a message is of a later step, or follows a step back of the clock. Only the
+// devices that the waiting tests read count, because another may have another clock or latency.
 func (l *Log) isEndedBy(s step, next *player.Reading) bool {
 	for i := range l.Devices {
-		if d := &l.Devices[i]; d.Is(next.Device.Addr) {
-			isLater := next.Time > s.stamp+sameStamp && s.read.Has(d.Kind.Set())
-			return isLater || next.Time < d.stamp-sameStamp
+		if d := &l.Devices[i]; d.Is(next.Device.Addr) && s.read.Has(d.Kind.Set()) {
+			return next.Time > s.stamp+sameStamp || next.Time < d.stamp-sameStamp
 		}
 	}
 	return false
