@@ -268,6 +268,16 @@ func TestSlowModelIsNotReopened(t *testing.T) {
 	}
 }
 
+func TestReopeningAfterOneReadingNamesThePeriod(t *testing.T) {
+	rigtest.Simulate(t, func(t *testing.T) {
+		stage := newFakeStage(t, time.Second/10)
+		stage.stepsPerUpdate.Store(120)
+		log := startBroker(newReloadRig(t), stage)
+		time.Sleep(time.Minute)
+		log.await(1, "declare its period")
+	})
+}
+
 func TestTimedMotionOnAFastClock(t *testing.T) {
 	const warning = "faster than real time"
 	for stepTime, want := range map[time.Duration]int{time.Second / 100: 1, time.Second / 10: 0} {

@@ -109,6 +109,14 @@ func (s *session) scheduleSilence(d *device, now time.Time) {
 	}
 }
 
+func (s *session) warnOfSilence(d *device, now time.Time) {
+	log := s.log
+	if d.rhythm.isPresumed && !d.rhythm.measured() {
+		log = log.With("hint", "it has sent only one reading; if it is merely slow, declare its period, or Stage will duplicate its readings")
+	}
+	log.Warn("device has fallen silent; reopening it", "device", d.Addr.String(), "for", now.Sub(d.heard).Round(time.Millisecond))
+}
+
 // revive opens devices again that have fallen silent.
 func (s *session) revive(now time.Time) error {
 	if s.stage.mayBePaused() {
@@ -129,7 +137,7 @@ func (s *session) revive(now time.Time) error {
 		case d.silent && now.Sub(d.revived) >= d.pause:
 			d.pause = min(2*d.pause, maxRevivePause)
 		case !d.silent && s.overdue(d, now):
-			s.log.Warn("device has fallen silent; reopening it", "device", d.Addr.String(), "for", now.Sub(d.heard).Round(time.Millisecond))
+			s.warnOfSilence(d, now)
 			d.silent, d.pause = true, d.rhythm.maxSilence()
 			s.count.silences.Add(1)
 			s.tellSilent(d)
