@@ -208,7 +208,7 @@ var siblings = map[string]map[string]string{
 // shared are the packages that all of a room may import: words and tools that
 // import nothing else of it.
 var shared = map[string]string{
-	"bridge": "clock few internal/holds internal/longlock internal/sender internal/wake lograte metric",
+	"bridge": "clock few internal/holds internal/longlock internal/sender internal/unsent internal/wake lograte metric",
 	"player": ". problem",
 }
 

@@ -24,6 +24,10 @@ type conn struct {
 	arrived  int          // how much of that is no longer in flight
 	flights  []flight     // oldest first
 
+	unsent         int // written here, and not in flight yet
+	unsentLimit    int // 0: none
+	isTransmitting bool
+
 	sentEOF     bool
 	receivedEOF bool
 	isClosed    bool
@@ -83,8 +87,10 @@ func (c *conn) Write(b []byte) (int, error) {
 		if c.sentEOF || peerIsGone {
 			return 0, opError("write", c.RemoteAddr(), syscall.EPIPE)
 		}
-		if c.peer.incoming.Len() < window {
-			c.peer.currentFlight().bytes += len(b)
+		isAtLimit := c.unsentLimit > 0 && c.unsent >= c.unsentLimit
+		if c.peer.incoming.Len() < window && !isAtLimit {
+			c.unsent += len(b)
+			c.transmit()
 			return c.peer.incoming.Write(b)
 		}
 		c.changed.Wait()
@@ -113,7 +119,7 @@ func (c *conn) currentFlight() *flight {
 	now := time.Now()
 	if len(c.flights) == 0 || !c.flights[len(c.flights)-1].sentAt.Equal(now) {
 		c.flights = append(c.flights, flight{sentAt: now})
-		time.AfterFunc(Latency, c.landOldestFlight)
+		time.AfterFunc(c.peer.host.delayTo(c.host), c.landOldestFlight)
 	}
 	return &c.flights[len(c.flights)-1]
 }
@@ -138,7 +144,7 @@ func (c *conn) CloseWrite() error {
 func (c *conn) sendEOF() {
 	if !c.sentEOF {
 		c.sentEOF = true
-		c.peer.currentFlight().hasEOF = true
+		c.transmit()
 	}
 	c.changed.Broadcast()
 }

@@ -12,6 +12,7 @@ import (
 type Host struct {
 	network     *Network
 	conns       map[*conn]struct{} // with an end here that is open, or whose peer is
+	directions  map[*Host]*direction
 	isUnplugged bool
 	isStalled   bool
 	hasCrashed  bool
@@ -47,7 +48,7 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	time.Sleep(2 * Latency)
+	time.Sleep(2 * h.delayToPort(port))
 	if err := ctx.Err(); err != nil {
 		return nil, opError("dial", loopback(port), err)
 	}
@@ -69,6 +70,15 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 	l.backlog = append(l.backlog, far)
 	l.changed.Broadcast()
 	return near, nil
+}
+
+func (h *Host) delayToPort(port int) time.Duration {
+	h.network.mu.Lock()
+	defer h.network.mu.Unlock()
+	if l := h.network.listeners[port]; l != nil {
+		return h.delayTo(l.host)
+	}
+	return Latency
 }
 
 // Unplug ends the host's connections, and makes it unreachable until Plug.

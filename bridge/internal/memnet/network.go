@@ -1,5 +1,6 @@
 // Package memnet is a TCP network in memory, for tests in simulated time. All hosts share
-// the ports of 127.0.0.1, and each can be unplugged, stalled or crashed.
+// the ports of 127.0.0.1, and each can be unplugged, stalled or crashed. The path between two
+// hosts can have a bandwidth and a delay.
 package memnet
 
 import (
@@ -34,7 +35,7 @@ func (n *Network) NewHost() *Host {
 	if n.listeners == nil {
 		n.listeners = map[int]*listener{}
 	}
-	h := &Host{network: n, conns: map[*conn]struct{}{}}
+	h := &Host{network: n, conns: map[*conn]struct{}{}, directions: map[*Host]*direction{}}
 	n.hosts = append(n.hosts, h)
 	return h
 }
