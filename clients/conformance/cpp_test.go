@@ -35,7 +35,10 @@ func TestCpp(t *testing.T) {
 	})
 	t.Run("installed", func(t *testing.T) {
 		t.Parallel()
-		testCppExample(t, buildCpp(t, cppByInstall(t), "", "examples/guard.cpp"))
+		build := buildCpp(t, cppByInstall(t), "", "examples/guard.cpp", "examples/watch.cpp", "testdata/slow_name.cpp")
+		testCppExample(t, build)
+		testCppInterrupt(t, build)
+		testCppSlowName(t, build)
 	})
 	t.Run("own-repository", func(t *testing.T) {
 		configureCpp(t, cppByFetchContent(t, "."), "", "examples/guard.cpp")
@@ -87,14 +90,7 @@ func (p *play) playLines(format string, values ...any) {
 
 // testCppExample runs the manual's program. Only a change to true stops a robot.
 func testCppExample(t *testing.T, build string) {
-	source, err := os.ReadFile("../cpp/examples/guard.cpp")
-	if err != nil {
-		t.Fatal(err)
-	}
-	page, err := os.ReadFile("../../docs/cpp.md")
-	if err != nil || !strings.Contains(string(page), string(source)) {
-		t.Errorf("docs/cpp.md does not show examples/guard.cpp: %v", err)
-	}
+	wantOnCppPage(t, "examples/guard.cpp")
 	p := newCppPlay(t, library{})
 	cmd := exec.Command(filepath.Join(build, "guard"))
 	cmd.Env = append(os.Environ(), "CALLBOARD_URL="+p.brokers["a"].url())

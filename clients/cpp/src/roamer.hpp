@@ -87,15 +87,22 @@ class Roamer {
     session_.detach();
   }
 
+  void note_life() {
+    heard_at_ = link_.now;
+    silent_at_ = forever;
+  }
+
   void read_current() {
     std::optional<Ending> ending;
     while (!ending && !current_.socket->received.empty()) {
       const bool was_greeting = greeting();
       ending = session_.receive(current_.take_message());
-      heard_at_ = link_.now;
-      silent_at_ = forever;
+      note_life();
       if (was_greeting && link_.attached) complete_attempt();
     }
+    const std::size_t partial_bytes = current_.socket->partial_bytes();
+    if (partial_bytes != partial_bytes_) note_life();
+    partial_bytes_ = partial_bytes;
     if (!ending) ending = current_.socket->ended;
     if (!ending) ending = check_current();
     if (!ending) return;
@@ -241,6 +248,7 @@ class Roamer {
   Connection current_;  // has sent hello
   double heard_at_ = 0;
   double silent_at_ = forever;
+  std::size_t partial_bytes_ = 0;
 
   std::optional<Attempt> attempt_;
   std::list<Connection> candidates_;  // that the attempt has dialled

@@ -1,4 +1,4 @@
-// The only file that includes Boost, which is slow to compile.
+// The only translation unit that includes Boost, which is slow to compile.
 #include "transport.hpp"
 
 #include <functional>
@@ -10,6 +10,8 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/websocket/stream.hpp>
+
+#include "resolver.hpp"
 
 namespace callboard::detail {
 namespace {
@@ -101,7 +103,7 @@ void async_teardown(beast::role_type /*role*/, Stream& stream, Handler handler) 
 class WebSocket final : public Socket, public std::enable_shared_from_this<WebSocket> {
  public:
   WebSocket(asio::io_context& context, Address address, const std::string& token)
-      : address_(std::move(address)), resolver_(context), close_timer_(context), stream_(context.get_executor()) {
+      : address_(std::move(address)), close_timer_(context), stream_(context.get_executor()) {
     stream_.read_message_max(max_message);
     stream_.auto_fragment(false);
     stream_.set_option(websocket::stream_base::decorator([token](websocket::request_type& request) {
@@ -110,14 +112,14 @@ class WebSocket final : public Socket, public std::enable_shared_from_this<WebSo
     }));
   }
 
-  void start(asio::ssl::context& authorities) {
+  void start(asio::ssl::context& authorities, Resolver& resolver) {
     error_code not_numeric;
     const auto numeric = asio::ip::make_address(address_.host, not_numeric);
     if (address_.tls && !require_certificate(authorities, !not_numeric)) return end({"bad_certificate", "no certificate can have this host name"});
-    // Names are resolved one at a time, so a numeric address must not wait for them.
     if (!not_numeric) return connect({tcp::endpoint(numeric, static_cast<unsigned short>(std::stoi(address_.port)))});
-    resolver_.async_resolve(address_.host, address_.port, [self = shared_from_this()](error_code error, const tcp::resolver::results_type& found) {
-      if (self->succeeded(error)) self->connect({found.begin(), found.end()});
+    resolver.resolve(address_.host, address_.port, [weak = weak_from_this()](error_code error, const std::vector<tcp::endpoint>& found) {
+      const auto self = weak.lock();
+      if (self && self->succeeded(error)) self->connect(found);
     });
   }
 
@@ -136,6 +138,8 @@ class WebSocket final : public Socket, public std::enable_shared_from_this<WebSo
     close_timer_.async_wait([self = shared_from_this()](error_code) { self->end({}); });
     if (unsent_.empty()) write_next();
   }
+
+  std::size_t partial_bytes() const override { return buffer_.size(); }
 
  private:
   bool require_certificate(asio::ssl::context& authorities, bool numeric) {
@@ -221,13 +225,11 @@ class WebSocket final : public Socket, public std::enable_shared_from_this<WebSo
 
   void end(Ending ending) {
     if (!ended) ended = std::move(ending);
-    resolver_.cancel();
     close_timer_.cancel();
     stream_.next_layer().close();
   }
 
   Address address_;
-  tcp::resolver resolver_;
   asio::steady_timer close_timer_;
   websocket::stream<Stream, false> stream_;
   websocket::response_type response_;
@@ -243,6 +245,7 @@ struct Network::Loop {
   bool authorities_loaded = false;
   asio::io_context context{1};
   asio::executor_work_guard<Executor> work{context.get_executor()};
+  Resolver resolver{context};
 };
 
 Network::Network(const std::string& ca_file) : loop_(std::make_unique<Loop>()) {
@@ -259,7 +262,7 @@ std::shared_ptr<Socket> Network::dial(const Address& address, const std::string&
     loop_->authorities_loaded = true;
   }
   auto socket = std::make_shared<WebSocket>(loop_->context, address, token);
-  socket->start(loop_->authorities);
+  socket->start(loop_->authorities, loop_->resolver);
   return socket;
 }
 

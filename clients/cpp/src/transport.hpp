@@ -33,6 +33,8 @@ class Socket {
   virtual void send(std::string text) = 0;
   // Writes the queued messages and a close frame in the background, for at most a second.
   virtual void close(const std::string& reason) = 0;
+  // Returns how many bytes have arrived of a message that is not complete yet.
+  virtual std::size_t partial_bytes() const = 0;
 
   bool opened = false;
   std::deque<std::string> received;

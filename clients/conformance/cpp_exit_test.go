@@ -1,0 +1,80 @@
+//go:build linux
+
+package conformance
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// runCppToExit runs a program beside a script, after which it must exit with status 0.
+func runCppToExit(t *testing.T, cmd *exec.Cmd, script func()) {
+	cmd.Stderr = t.Output()
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer func() {
+		if t.Failed() {
+			cmd.Process.Kill()
+		}
+		if err := cmd.Wait(); err != nil {
+			t.Errorf("%s: %v", filepath.Base(cmd.Path), err)
+		}
+	}()
+	script()
+}
+
+// testCppSlowName checks that a look-up that never ends delays neither another broker nor the exit.
+func testCppSlowName(t *testing.T, build string) {
+	p := newCppPlay(t, library{})
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	byName := strings.Replace(p.brokers["a"].url(), "127.0.0.1", "localhost", 1)
+	cmd := exec.CommandContext(ctx, filepath.Join(build, "slow_name"), "ws://gone.test:1/ws", byName)
+	runCppToExit(t, cmd, func() {
+		p.playLines(`a accept
+			a < hello
+			a > welcome
+			a < list
+			a > reply {"result": []}
+			a gone 1000 goodbye`)
+	})
+}
+
+// testCppInterrupt checks that the manual's program ends its session on Ctrl-C.
+func testCppInterrupt(t *testing.T, build string) {
+	wantOnCppPage(t, "examples/watch.cpp")
+	p := newCppPlay(t, library{})
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, filepath.Join(build, "watch"))
+	cmd.Env = append(os.Environ(), "CALLBOARD_URL="+p.brokers["a"].url())
+	runCppToExit(t, cmd, func() {
+		p.playLines(`a accept
+			a < hello
+			a > welcome
+			a < subscribe {"id": "s1"}
+			a > subscribed {"id": "s1"}
+			a > notify {"seq": 1, "robot": "r0", "subscriptions": [{"id": "s1"}]}
+			a acks s1=1`)
+		if err := cmd.Process.Signal(os.Interrupt); err != nil {
+			t.Fatal(err)
+		}
+		p.playLines("a < unsubscribe\na gone 1000 goodbye")
+	})
+}
+
+func wantOnCppPage(t *testing.T, example string) {
+	source, err := os.ReadFile(filepath.Join("../cpp", example))
+	if err != nil {
+		t.Fatal(err)
+	}
+	page, err := os.ReadFile("../../docs/cpp.md")
+	if err != nil || !strings.Contains(string(page), string(source)) {
+		t.Errorf("docs/cpp.md does not show %s: %v", example, err)
+	}
+}
