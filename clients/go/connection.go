@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"callboard/player/deadline"
@@ -23,7 +24,7 @@ import (
 // is the largest.
 const maxIncoming = 64 << 20
 
-// writeTimeout bounds the writing of one message.
+// writeTimeout bounds the time in which a write makes no progress.
 const writeTimeout = 10 * time.Second
 
 // missedHeartbeats is how many heartbeat periods of silence end a connection.
@@ -41,6 +42,9 @@ type connection struct {
 	leg // guarded by Client.mu
 
 	sides []string // of the pair that the broker is; none: it is none
+
+	writing sync.Mutex             // held while messages or a pong are written
+	pong    atomic.Pointer[string] // the payload of the newest unanswered ping
 
 	mu      sync.Mutex
 	outbox  []outgoing
@@ -101,6 +105,7 @@ func (c *Client) dial(ctx context.Context, url string) (*connection, error) {
 	socket.SetReadLimit(maxIncoming)
 	n := newConnection(url, socket, c.config.ConnectTimeout)
 	n.together = together
+	socket.SetPingHandler(n.answerPing)
 	if c.config.CBOR {
 		n.kind = websocket.BinaryMessage
 	}
@@ -297,6 +302,11 @@ var drafts = sync.Pool{New: func() any { return new([]byte) }}
 
 // writeAll writes messages, as many as there are with one call of the system.
 func (n *connection) writeAll(outbox []outgoing) (err error) {
+	n.writing.Lock()
+	defer n.writing.Unlock()
+	if err := n.writePong(); err != nil {
+		return err
+	}
 	if len(outbox) > 1 {
 		n.together.begin()
 		defer func() { err = errors.Join(err, n.together.end()) }()
@@ -309,17 +319,41 @@ func (n *connection) writeAll(outbox []outgoing) (err error) {
 			*draft = m.asked.written((*draft)[:0])
 			text = *draft
 		}
-		if i%maxLater == 0 {
-			n.socket.SetWriteDeadline(time.Now().Add(writeTimeout))
-		}
 		if err := n.writeMessage(text); err != nil {
 			return err
 		}
 		if m.written != nil {
 			m.written()
 		}
+		if err := n.writePong(); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// answerPing leaves the pong to the writer if that is busy, because the reader must not
+// wait for a slow uplink.
+func (n *connection) answerPing(payload string) error {
+	n.pong.Store(&payload)
+	if !n.writing.TryLock() {
+		signal(n.wake)
+		return nil
+	}
+	defer n.writing.Unlock()
+	if err := n.writePong(); !errors.Is(err, websocket.ErrCloseSent) {
+		return err
+	}
+	return nil
+}
+
+// writePong answers the newest ping, if any is unanswered. writing is held.
+func (n *connection) writePong() error {
+	payload := n.pong.Swap(nil)
+	if payload == nil {
+		return nil
+	}
+	return n.socket.WriteControl(websocket.PongMessage, []byte(*payload), time.Time{})
 }
 
 // writeMessage writes one message.
@@ -373,7 +407,10 @@ func (n *connection) readMessage() (kind int, text []byte, err error) {
 	}
 	scratch := scratches.Get().(*bytes.Buffer)
 	scratch.Reset()
+	n.together.within = n.silence
+	n.together.isInMessage = true
 	_, err = scratch.ReadFrom(r)
+	n.together.isInMessage = false
 	text = bytes.Clone(scratch.Bytes())
 	if scratch.Cap() <= maxScratch {
 		scratches.Put(scratch)

@@ -63,9 +63,10 @@ func TestTogether(t *testing.T) {
 		}
 	}
 	c.begin()
+	earlier := len(to.by)
 	c.SetWriteDeadline(time.Unix(2, 0))
 	write("x")
-	if n := len(to.by); !to.by[n-1].IsZero() {
+	if n := len(to.by); n != earlier {
 		t.Errorf("the deadline %v is set before it is written", to.by[n-1])
 	}
 	if c.end(); !to.by[len(to.by)-1].Equal(time.Unix(2, 0)) {
