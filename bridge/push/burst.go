@@ -23,9 +23,13 @@ type burst struct {
 func (b *burst) add(o *outbox, it item) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.session != o.session || b.buf.length() >= flushAt || !o.next() {
+	if b.session != o.session || b.buf.length() >= o.raw.pacer.PieceSize() || !o.next() {
 		if b.write(); !o.reserve() {
 			o.Notify(it.notify, it.decoded)
+			return
+		}
+		if !o.raw.pacer.IsReady() {
+			o.release([]item{it}, nil)
 			return
 		}
 		b.session = o.session
@@ -51,7 +55,7 @@ func (b *burst) write() {
 		b.items = b.items[:len(b.written)]
 		return
 	}
-	s.raw.written.Add(int64(n))
+	s.raw.wrote(n)
 	s.outbox.release(nil, b.buf.frames[n:])
 	for range pending {
 		b.written = append(b.written, s)

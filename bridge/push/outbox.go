@@ -235,13 +235,16 @@ func (o *outbox) ping() bool {
 	return !o.over
 }
 
-// takePing reports whether a ping is due, which the writer must then write.
-func (o *outbox) takePing() bool {
+// takeControls adds the ping and the pong that have become due to the writer's batch.
+func (o *outbox) takeControls(b *batch) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	due := o.pingDue
+	b.ping = b.ping || o.pingDue
 	o.pingDue = false
-	return due
+	if o.pong != nil {
+		b.pong = o.pong
+		o.pong = nil
+	}
 }
 
 // batch is what the writer takes at once.

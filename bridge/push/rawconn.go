@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"callboard/bridge/internal/unsent"
 	"callboard/player/deadline"
 	"callboard/player/epoll"
 )
@@ -51,6 +52,7 @@ type rawConn struct {
 	parks     bool            // its session can be parked
 	in        bufio.Reader    // what the WebSocket library reads through
 	frames    frameCheck
+	pacer     unsent.Pacer // belongs to whoever has the outbox's turn
 
 	renew   func()       // sets the deadline before the socket is read; nil: it stays
 	late    func() bool  // reports whether a client has more time; nil: it has none
@@ -145,8 +147,8 @@ func (c *rawConn) bursts() bool { return c.socket != nil && !c.secure && !c.defl
 // acknowledgement do not count: the kernel of a frozen client accepts those too.
 func (c *rawConn) taken() (n int64, more bool) {
 	n, waiting := c.written.Load(), c.writing.Load()
-	if queued, unsent, ok := sendQueue(c.socket); ok {
-		return n - queued, unsent > 0 || waiting
+	if queued, held, ok := sendQueue(c.socket); ok {
+		return n - queued, held > 0 || waiting
 	}
 	return n, waiting
 }
@@ -212,12 +214,46 @@ func (c *rawConn) limit(stall time.Duration) (closing bool) {
 // errStalled says that a write made no progress for the stall timeout.
 var errStalled = errors.New("the client does not read")
 
+// wrote counts bytes that the socket has taken.
+func (c *rawConn) wrote(n int) {
+	c.written.Add(int64(n))
+	c.pacer.Wrote(n)
+}
+
+// awaitRoom waits until the kernel has sent most of what was written, so that the backlog
+// stays where answers and pings can overtake it. It fails as writeAll does.
+func (c *rawConn) awaitRoom(stall time.Duration) error {
+	if c.pacer.IsReady() {
+		return nil
+	}
+	c.writing.Store(true)
+	defer c.writing.Store(false)
+	wait := stall / 3
+	lastTaken := int64(-1)
+	for idle := time.Duration(0); idle < stall; {
+		if closing := c.limit(wait); closing {
+			return nil
+		}
+		began := time.Now()
+		if err := c.pacer.Wait(); !errors.Is(err, os.ErrDeadlineExceeded) {
+			return err
+		}
+		idle += min(time.Since(began), wait) // this process may have stalled
+		taken, _ := c.taken()
+		if lastTaken >= 0 && taken > lastTaken {
+			idle = 0
+		}
+		lastTaken = taken
+	}
+	return errStalled
+}
+
 // writeAll writes b. It may take long as long as it makes progress: it fails
 // when the client has taken nothing at all for stall.
 func (c *rawConn) writeAll(b []byte, stall time.Duration) error {
 	if c.socket != nil && !c.secure && len(b) < 2*flushAt { // more would hold the processor for long
 		n := deadline.WriteNow(c.socket, b)
-		c.written.Add(int64(n))
+		c.wrote(n)
 		b = b[n:]
 	}
 	c.writing.Store(len(b) > 0)
@@ -234,7 +270,7 @@ func (c *rawConn) writeAll(b []byte, stall time.Duration) error {
 		closing := c.limit(wait)
 		n, err := c.Conn.Write(part)
 		b = b[n:]
-		c.written.Add(int64(n))
+		c.wrote(n)
 		switch {
 		case err == nil:
 			idle = 0

@@ -7,6 +7,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/unsent"
 	"callboard/subscribe/protocol"
 )
 
@@ -110,6 +111,9 @@ func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, subprotocol str
 		return nil, err
 	}
 	h.conn.handshaken()
+	if s.lockstep == nil {
+		h.conn.pacer = unsent.NewPacer(h.conn.Conn)
+	}
 	session := &session{server: s, key: s.keys.Add(1), ws: ws, raw: h.conn, remoteAddr: r.RemoteAddr}
 	session.outbox = newOutbox(session)
 	return session, nil

@@ -6,14 +6,15 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/internal/unsent"
 	"callboard/player/deadline"
 	"callboard/subscribe/protocol"
 )
 
 const (
-	flushAt   = 64 << 10  // bytes that are gathered for one write
-	keepBelow = 256 << 10 // larger buffers are not kept
-	keepItems = 1024      // longer queues are not kept
+	flushAt   = unsent.MaxPiece // bytes that are gathered for one write on a fast link
+	keepBelow = 256 << 10       // larger buffers are not kept
+	keepItems = 1024            // longer queues are not kept
 	stallFrom = time.Second
 )
 
@@ -58,7 +59,11 @@ func (w *writers) run(s *session) {
 }
 
 // queue is what waits in an outbox. Empty ones are shared by all.
-type queue struct{ items []item }
+type queue struct {
+	items    []item
+	said     int // so many items have been encoded
+	searched int // so many items hold no answer that could overtake
+}
 
 var queues = sync.Pool{New: func() any { return new(queue) }}
 
@@ -68,7 +73,7 @@ func (q *queue) release() {
 		return
 	}
 	clear(q.items)
-	q.items = q.items[:0]
+	*q = queue{items: q.items[:0]}
 	queues.Put(q)
 }
 
@@ -166,12 +171,13 @@ func (s *scratch) keep() bool {
 
 // write writes what the outbox holds until nothing waits. It has the turn.
 func (s *session) write() {
+	busySince := time.Now()
 	for {
 		b, ok := s.outbox.take()
 		if !ok {
 			return
 		}
-		err := s.writeBatch(b)
+		err := s.writeBatch(b, busySince)
 		b.queue.release()
 		switch {
 		case err != nil:
@@ -203,52 +209,91 @@ func (s *session) cut(reason string) {
 	s.cancel()
 }
 
-// writeBatch writes a batch in as few system calls as its size allows.
-func (s *session) writeBatch(b batch) error {
+// writeBatch writes a batch in as few system calls as its size and the link allow. The writer
+// has been busy since the given time.
+func (s *session) writeBatch(b batch, busySince time.Time) error {
 	buf := s.server.buffers.get()
 	defer s.server.buffers.put(buf)
 	buf.begin(s.raw, &s.server.deflater)
 	buf.frames = append(buf.frames, b.rest...)
-	from, items, m := 0, b.items(), s.server.metrics
-	for i := range items {
-		s.say(buf, &items[i])
-		if buf.length() >= flushAt {
-			if err := s.flush(buf, items[from:i+1]); err != nil {
+	var piece []item // whose frames are in buf
+	for len(b.items()) > 0 {
+		if err := s.raw.awaitRoom(s.server.config.StallTimeout); err != nil {
+			return err
+		}
+		isBehind := time.Since(busySince) >= overtakeAfter
+		if isBehind || b.queue.said > 0 {
+			s.outbox.takeControls(&b)
+			s.appendControls(buf, &b)
+		}
+		if isBehind {
+			if err := s.writeAnswers(buf, b.queue); err != nil {
 				return err
 			}
-			from = i + 1
-			if s.outbox.takePing() || b.ping { // it must not wait for the whole backlog
-				buf.frames, b.ping = s.liveness.appendPing(buf.frames), false
-			}
+		}
+		piece = s.sayPiece(buf, b.queue)
+		if b.queue.said == len(b.items()) {
+			break
+		}
+		if err := s.flush(buf, piece); err != nil {
+			return err
 		}
 	}
 	if b.heartbeat != nil {
 		s.speaker.Send(buf, s.tickets.withClock(b.heartbeat))
-		buf.join()
-		m.sent.Of(protocol.OpHeartbeat).Inc()
+		s.server.metrics.sent.Of(protocol.OpHeartbeat).Inc()
 	}
-	if b.pong != nil {
-		buf.frames = appendControl(buf.frames, opPong, b.pong)
-	}
-	if b.ping {
-		buf.frames = s.liveness.appendPing(buf.frames)
-	}
+	s.appendControls(buf, &b)
 	if b.end != nil && b.end.status != 0 {
+		buf.join()
 		buf.frames = appendClose(buf.frames, b.end.status, b.end.text)
 	}
-	return s.flush(buf, items[from:])
+	return s.flush(buf, piece)
+}
+
+// appendControls moves a batch's pong and ping into the buffer.
+func (s *session) appendControls(buf *scratch, b *batch) {
+	if b.pong != nil {
+		buf.join()
+		buf.frames = appendControl(buf.frames, opPong, b.pong)
+		b.pong = nil
+	}
+	if b.ping {
+		buf.join()
+		buf.frames = s.liveness.appendPing(buf.frames)
+		b.ping = false
+	}
+}
+
+// sayPiece encodes a queue's next items, until they fill one write, and returns them.
+func (s *session) sayPiece(buf *scratch, q *queue) []item {
+	from := q.said
+	for q.said < len(q.items) {
+		s.say(buf, &q.items[q.said])
+		q.said++
+		if buf.length() >= s.raw.pacer.PieceSize() {
+			break
+		}
+	}
+	return q.items[from:q.said]
 }
 
 // say has the client's dialect say something.
 func (s *session) say(to *scratch, it *item) {
-	if it.message != nil {
-		if w, is := it.message.(*protocol.Welcome); is {
+	offset := to.length()
+	switch m := it.message.(type) {
+	case nil:
+		s.speaker.Notify(to, &it.notify)
+	case vacated:
+	default:
+		if w, is := m.(*protocol.Welcome); is {
 			s.owed.welcomed(w)
 		}
-		s.carries(it.message)
-		s.speaker.Send(to, s.tickets.withClock(it.message))
-	} else {
-		s.speaker.Notify(to, &it.notify)
+		s.carries(m)
+		s.speaker.Send(to, s.tickets.withClock(m))
+	}
+	if to.length()-offset >= longMessage {
+		s.announce(to, offset)
 	}
 }
 
@@ -273,14 +318,15 @@ func (s *session) flush(buf *scratch, items []item) error {
 	m.sentBytes.Add(length)
 	notifications, replies := 0, 0
 	for i := range items {
-		it := &items[i]
-		if it.message != nil {
+		switch it := &items[i]; it.message.(type) {
+		case nil:
+			notifications++
+			s.notified(it, now)
+		case vacated:
+		default:
 			replies++
 			m.told(it.message)
-			continue
 		}
-		notifications++
-		s.notified(it, now)
 	}
 	if notifications > 0 {
 		m.notifications.Add(notifications)

@@ -51,7 +51,7 @@ func TestConformance(t *testing.T) {
 }
 
 // timedScripts race a deadline of the library in real time.
-var timedScripts = []string{"command_expiry.txt", "silent.txt", "tasks_cancel.txt"}
+var timedScripts = []string{"command_expiry.txt", "long_answer.txt", "long_answer_cut.txt", "silent.txt", "tasks_cancel.txt"}
 
 // runScripts runs the scripts that apply to a library.
 func runScripts(t *testing.T, l library, files []string) {
@@ -352,6 +352,8 @@ func (p *play) peer(c *peer, s step) error {
 		return c.send(op, rest)
 	case "raw":
 		return c.say([]byte(s.rest))
+	case "trickle":
+		return c.trickleReply(s.rest)
 	case "binary":
 		b, err := hex.DecodeString(strings.ReplaceAll(s.rest, " ", ""))
 		return errors.Join(err, c.socket.WriteMessage(websocket.BinaryMessage, b))

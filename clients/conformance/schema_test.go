@@ -95,7 +95,7 @@ func TestSchemaFields(t *testing.T) {
 			t.Errorf("%s (-protocol +schema):\n%s", part, diff)
 		}
 	}
-	for kind, parts := range map[string]int{"client": 14, "broker": 18} {
+	for kind, parts := range map[string]int{"client": 14, "broker": 19} {
 		if n := len(defs[kind].(object)["oneOf"].([]any)); n != parts {
 			t.Errorf("%s has %d messages, want %d", kind, n, parts)
 		}

@@ -4,6 +4,7 @@ import { CallboardError, closeError, unavailable } from "./errors.js";
 const stagger = 250; // ms that a broker may take to answer before the next one is asked besides
 const normal = 1000; // the status of a close frame
 const probeTimeout = 2000; // ms
+const slowestPace = 4; // bytes per ms at which an announced message must arrive
 const certificateCodes = /CERT|UNABLE_TO_VERIFY|INVALID_CA|INVALID_PURPOSE|PATH_LENGTH_EXCEEDED|HOSTNAME_MISMATCH/;
 
 /**
@@ -33,6 +34,7 @@ async function explainTLSFailure(url, event, builtIn) {
 export class Connection {
   welcomed = false;
   heard = performance.now(); // ms, when the broker last said something
+  grace = 0; // ms that the next message may take beyond the usual silence
   attended = 0; // ms, when it was welcomed
   received = () => {}; // a message
   ended = () => {};
@@ -57,6 +59,7 @@ export class Connection {
     };
     socket.onmessage = ({ data }) => {
       this.heard = performance.now();
+      this.grace = 0;
       this.received(data);
     };
     socket.onclose = (e) => this.end(closeError(e));
@@ -71,6 +74,12 @@ export class Connection {
 
   /** @returns {number} bytes that wait for the network */
   get unwritten() { return this.#socket.bufferedAmount ?? 0; }
+
+  /**
+   * Gives the next message time, because a WebSocket does not show part of a message.
+   * @param {number} bytes its announced size
+   */
+  expect(bytes) { this.grace = bytes / slowestPace; }
 
   send(message) {
     if (!this.over && this.#socket.readyState === 1) this.#socket.send(this.#encode(message));

@@ -45,6 +45,7 @@ const fields = {
     ["time", "a number", number],
     ["term", "a non-negative integer", maybeWhole],
   ],
+  announce: [["bytes", "a positive integer", (v) => whole(v, 1)]],
   notify: [
     ["source", "a string", text],
     ["seq", "a positive integer", (v) => whole(v, 1)],

@@ -258,7 +258,7 @@ export class Roamer {
         return;
       }
       this.#spared = false;
-      if (now - connection.heard <= limit) return;
+      if (now - connection.heard <= limit + connection.grace) return;
       const error = unavailable(`no message received for ${Math.round((now - connection.heard) / 100) / 10} s`);
       error.said = true; // it is not expected to be there
       connection.end(error);

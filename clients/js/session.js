@@ -131,7 +131,7 @@ export class Session {
     const tasks = this.#identity.client ? [...this.tasks.words(), ...this.servers.words()] : [];
     const term = this.terms.of(url);
     return {
-      op: "hello", clock: true, ...this.#who(), ...(token && { token }), ...(term && { term }), ...(window && { window }), ...(linger && { linger }),
+      op: "hello", clock: true, announce: true, ...this.#who(), ...(token && { token }), ...(term && { term }), ...(window && { window }), ...(linger && { linger }),
       ...(subscriptions.length > 0 && { subscriptions, blind: true }), ...(tasks.length > 0 && { tasks }), ...this.publisher.hello(),
     };
   }
@@ -249,6 +249,7 @@ export class Session {
     const broken = (why) => this.#connection.end(new CallboardError({ code: "bad_message", message: `the broker violated the protocol: ${why}` }));
     if (wrong) return broken(wrong);
     if (Math.max(this.#sequences.size, this.#robots.come.seen.size) > maxSources) return broken(`more than ${maxSources} sources`);
+    if (m.op === "announce") return this.#connection.expect(m.bytes);
     if (!this.attached) {
       if (m.op === "welcome") return this.#taken(m);
       if (m.op === "error") return this.#connection.end(this.#refused(new CallboardError(m)));

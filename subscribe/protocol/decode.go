@@ -60,7 +60,7 @@ func (o *object) message() (any, *Invalid) {
 			"session": text(&m.Session), "num": counts(&m.Num), "subscriptions": subscriptions(&m.Subscriptions),
 			"window": pointer(&m.Window, count), "linger": count(&m.Linger), "away": pointer(&m.Away, texts),
 			"seen": counts(&m.Seen), "tasks": texts(&m.Tasks), "term": count(&m.Term), "standby": truth(&m.Standby),
-			"clock": truth(&m.Clock), "blind": truth(&m.Blind), "belief": pointer(&m.Belief, belief),
+			"clock": truth(&m.Clock), "announce": truth(&m.Announce), "blind": truth(&m.Blind), "belief": pointer(&m.Belief, belief),
 			"published": texts(&m.Published), "publisher": text(&m.Publisher),
 		})
 	case OpSubscribe:

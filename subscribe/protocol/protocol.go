@@ -146,6 +146,8 @@ type Hello struct {
 	Tasks []string `json:"tasks,omitempty"`
 	// Clock asks for the connection's clock in Welcome and Heartbeat.
 	Clock bool `json:"clock,omitempty"`
+	// Announce asks for a message with the op "announce" before each long message.
+	Announce bool `json:"announce,omitempty"`
 	// Blind asks for a Blind for each of Subscriptions, even for those that lack nothing.
 	Blind bool `json:"blind,omitempty"`
 	// Published has the ID of the last reading that the client has published for each device, and

@@ -19,7 +19,7 @@ const Bytes = 4 << 10
 // If the system or the connection cannot do that, it returns conn itself.
 func Limit(conn net.Conn) net.Conn {
 	switch inner := deadline.Unwrap(conn).(type) {
-	case interface{ LimitUnsent(bytes int) }:
+	case selfLimitingConn:
 		inner.LimitUnsent(Bytes)
 	case *net.TCPConn:
 		socket, err := inner.SyscallConn()
@@ -28,6 +28,12 @@ func Limit(conn net.Conn) net.Conn {
 		}
 	}
 	return conn
+}
+
+// selfLimitingConn is a simulated connection, whose own Write can wait.
+type selfLimitingConn interface {
+	net.Conn
+	LimitUnsent(bytes int)
 }
 
 // limitedConn waits before it writes. TCP_NOTSENT_LOWAT alone does not block a write that
@@ -41,9 +47,16 @@ type limitedConn struct {
 // NetConn returns the wrapped connection.
 func (c *limitedConn) NetConn() net.Conn { return c.Conn }
 
+func (c *limitedConn) awaitRoom() error { return c.socket.Write(isWritable) }
+
+func (c *limitedConn) hasRoom() (hasRoom bool) {
+	err := c.socket.Control(func(fd uintptr) { hasRoom = isWritable(fd) })
+	return hasRoom || err != nil
+}
+
 func (c *limitedConn) Write(b []byte) (int, error) {
 	if c.unchecked.Load() >= Bytes/2 {
-		if err := c.socket.Write(isWritable); err != nil {
+		if err := c.awaitRoom(); err != nil {
 			return 0, err
 		}
 		c.unchecked.Store(0)

@@ -45,6 +45,9 @@ type client struct {
 	dialect *Dialect
 	conn    attach.Conn
 	cbor    bool
+	endings endings
+
+	wantsAnnouncements atomic.Bool
 }
 
 // Receive does what a message asks for.
@@ -124,12 +127,14 @@ func badMessage(format string, args ...any) *protocol.Problem {
 func (c *client) dispatch(ctx context.Context, m any) {
 	switch m := m.(type) {
 	case *protocol.Hello:
+		c.wantsAnnouncements.Store(m.Announce)
 		c.conn.Hello(ctx, *m)
 	case *protocol.Subscribe:
 		c.failed(ctx, m.ID, c.conn.Subscribe(ctx, *m))
 	case *protocol.Update:
 		c.failed(ctx, m.ID, c.conn.Update(ctx, *m))
 	case *protocol.Unsubscribe:
+		c.endings.add(m.ID)
 		c.refused(ctx, m.ID, c.conn.Unsubscribe(ctx, *m))
 	case *protocol.Ack:
 		c.failed(ctx, "", c.conn.Ack(ctx, *m))
@@ -146,6 +151,7 @@ func (c *client) dispatch(ctx context.Context, m any) {
 	case *protocol.Serve:
 		c.failed(ctx, m.ID, c.conn.Task(ctx, m))
 	case *protocol.Unserve:
+		c.endings.add(m.ID)
 		c.refused(ctx, m.ID, c.conn.Task(ctx, m))
 	case *protocol.Cancel, *protocol.Done:
 		c.failed(ctx, "", c.conn.Task(ctx, m))
@@ -219,6 +225,7 @@ const largeBody = 64 << 10
 
 // Send sends any other message.
 func (c *client) Send(to attach.Messages, m any) {
+	c.endings.noteSent(m)
 	if stepped, ok := m.(*protocol.Stepped); ok {
 		c.sendStepped(to, stepped)
 		return

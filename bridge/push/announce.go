@@ -1,0 +1,28 @@
+package push
+
+import "slices"
+
+// longMessage is the size in bytes from which a message is announced.
+const longMessage = 8 << 10
+
+// announcingSpeaker is an attach.Speaker whose clients may be unable to see part of a message.
+type announcingSpeaker interface {
+	// AppendAnnouncement appends a message of at most 125 bytes that announces a long one.
+	// It appends nothing if the client has not asked for that.
+	AppendAnnouncement(dst []byte, size int) []byte
+}
+
+// announce inserts an announcement before the last message, which starts at an offset.
+func (s *session) announce(buf *scratch, offset int) {
+	speaker, ok := s.speaker.(announcingSpeaker)
+	if !ok {
+		return
+	}
+	buf.payload = speaker.AppendAnnouncement(buf.payload[:0], buf.length()-offset)
+	if len(buf.payload) == 0 {
+		return
+	}
+	var room [127]byte
+	frame := appendControl(room[:0], buf.op(), buf.payload) // a short message is framed alike
+	buf.frames = slices.Insert(buf.frames, offset, frame...)
+}
