@@ -2,6 +2,7 @@ package unsent
 
 import (
 	"net"
+	"syscall"
 	"time"
 
 	"callboard/player/deadline"
@@ -46,7 +47,7 @@ func NewPacer(conn net.Conn) Pacer {
 	p := Pacer{piece: idlePiece, checkedAt: time.Now()}
 	switch limited := Limit(deadline.Unwrap(conn)).(type) {
 	case *limitedConn:
-		p.probe = limited
+		p.probe = newSocketProbe(limited.socket)
 	case selfLimitingConn:
 		p.probe = emptyWriteProbe{limited}
 	}
@@ -107,6 +108,26 @@ func (p *Pacer) resize(now time.Time, least int) {
 	p.unchecked = 0
 	p.checkedAt = now
 }
+
+// socketProbe polls a socket that has a low-water mark.
+type socketProbe struct {
+	socket      syscall.RawConn
+	poll        func(fd uintptr) // sets wasWritable; a new closure for each check would allocate
+	wasWritable bool
+}
+
+func newSocketProbe(socket syscall.RawConn) *socketProbe {
+	p := &socketProbe{socket: socket}
+	p.poll = func(fd uintptr) { p.wasWritable = isWritable(fd) }
+	return p
+}
+
+func (p *socketProbe) hasRoom() bool {
+	err := p.socket.Control(p.poll)
+	return p.wasWritable || err != nil // the write reports the error
+}
+
+func (p *socketProbe) awaitRoom() error { return p.socket.Write(isWritable) }
 
 // emptyWriteProbe probes a connection whose Write waits for room even if it has no bytes.
 type emptyWriteProbe struct{ conn net.Conn }

@@ -51,4 +51,7 @@ func TestPacerStopsAWriterWithinAPiece(t *testing.T) {
 	if limit := Bytes + slowPiece + len(message); held > limit {
 		t.Errorf("%d bytes are unsent, want at most %d", held, limit)
 	}
+	if allocations := testing.AllocsPerRun(100, func() { pacer.probe.hasRoom() }); allocations != 0 {
+		t.Errorf("a check takes %v allocations, want none", allocations)
+	}
 }

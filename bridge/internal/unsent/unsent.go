@@ -47,16 +47,9 @@ type limitedConn struct {
 // NetConn returns the wrapped connection.
 func (c *limitedConn) NetConn() net.Conn { return c.Conn }
 
-func (c *limitedConn) awaitRoom() error { return c.socket.Write(isWritable) }
-
-func (c *limitedConn) hasRoom() (hasRoom bool) {
-	err := c.socket.Control(func(fd uintptr) { hasRoom = isWritable(fd) })
-	return hasRoom || err != nil
-}
-
 func (c *limitedConn) Write(b []byte) (int, error) {
 	if c.unchecked.Load() >= Bytes/2 {
-		if err := c.awaitRoom(); err != nil {
+		if err := c.socket.Write(isWritable); err != nil {
 			return 0, err
 		}
 		c.unchecked.Store(0)
