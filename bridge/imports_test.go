@@ -60,7 +60,8 @@ var siblings = map[string]map[string]string{
 		"config":              "internal/certdates",
 		"fleet":               "config engine internal/memo internal/owed",
 		"gateway":             "attach config",
-		"link":                "link/frame multicast overlay",
+		"link":                "internal/sendqueue link/frame multicast overlay",
+		"internal/sendqueue":  "overlay",
 		"link/frame":          "overlay",
 		"node":                "attach internal/blind internal/fair internal/hosting internal/poses internal/published internal/transit link node/internal/blindness node/internal/commands node/internal/listing node/internal/membership node/internal/peers node/internal/posefetch node/internal/queue node/internal/sets node/internal/standing node/internal/stored node/internal/warnings overlay robots shadow why",
 		"pair":                "link/frame overlay spool standby standby/format",
@@ -98,7 +99,7 @@ var siblings = map[string]map[string]string{
 		"node/internal/membership": "attach internal/hosting internal/members internal/memo internal/poses node/internal/peers overlay",
 		"node/internal/peers":      "attach link overlay",
 		"node/internal/posefetch":  "attach internal/blind internal/poses node/internal/blindness node/internal/peers overlay",
-		"node/internal/sets":       "internal/poses node/internal/peers node/internal/queue overlay robots shadow",
+		"node/internal/sets":       "internal/poses internal/sendqueue node/internal/peers node/internal/queue overlay robots shadow",
 		"node/internal/standing":   "attach link node/internal/peers node/internal/stored overlay",
 		"node/internal/stored":     "internal/owed overlay",
 		"node/internal/warnings":   "attach node/internal/listing node/internal/peers overlay robots",
@@ -213,7 +214,7 @@ var shared = map[string]string{
 }
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
-var pure = []string{"cmd/callboard/internal/setup", "player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/blind", "bridge/internal/explain", "bridge/internal/fair", "bridge/internal/layout", "bridge/internal/motion", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
+var pure = []string{"cmd/callboard/internal/setup", "player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/blind", "bridge/internal/explain", "bridge/internal/fair", "bridge/internal/layout", "bridge/internal/motion", "bridge/internal/sendqueue", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
 
 // impure are the packages that a pure room may not import.
 var impure = []string{"net", "os", "sync", "net/http", "log", "log/slog", "math/rand", "context"}

@@ -28,6 +28,7 @@ func (b *life) newLinks() error {
 		Handler:    handler,
 		Served:     handler.Served,
 		Knock:      true,
+		Reorder:    true,
 		Jitter:     b.config.host().Jitter,
 		Logger:     b.config.Logger,
 
@@ -111,7 +112,7 @@ func (b *life) newSegments() ([]link.Segment, error) {
 func neighbours(all []config.Neighbour) []link.Neighbour {
 	out := make([]link.Neighbour, len(all))
 	for i, n := range all {
-		out[i] = link.Neighbour{ID: overlay.BrokerID(n.ID), Address: n.Address, Others: n.Others, Compress: n.Compress}
+		out[i] = link.Neighbour{ID: overlay.BrokerID(n.ID), Address: n.Address, Others: n.Others, Compress: n.Compress, Uncompressed: n.Uncompressed}
 	}
 	return out
 }

@@ -110,7 +110,7 @@ func (b *life) reloadLinks(old, next *settings) error {
 	}
 	for _, n := range next.Neighbours {
 		if slices.ContainsFunc(old.Neighbours, func(o config.Neighbour) bool {
-			return o.ID == n.ID && (o.Address != n.Address || o.Compress != n.Compress || !slices.Equal(o.Others, n.Others))
+			return o.ID == n.ID && (o.Address != n.Address || o.Compress != n.Compress || o.Uncompressed != n.Uncompressed || !slices.Equal(o.Others, n.Others))
 		}) {
 			b.links.Reconnect(overlay.BrokerID(n.ID))
 		}

@@ -115,9 +115,10 @@ type Simulation struct {
 
 // Neighbour is one [[neighbour]]: another broker.
 type Neighbour struct {
-	ID, Address string
-	Others      []string // addresses of its further machines: the other side of a pair
-	Compress    bool     // the link, if both sides ask for it
+	ID, Address  string
+	Others       []string // addresses of its further machines: the other side of a pair
+	Compress     bool     // the link, if both sides ask for it
+	Uncompressed bool     // compress is false. With neither, the broker asks unless the link is on loopback
 }
 
 // Registry is the table [registry].

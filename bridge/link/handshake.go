@@ -48,6 +48,8 @@ type hello struct {
 	Compress  bool   `cbor:"compress"`  // the sender asks for compression
 	Registry  string `cbor:"registry"`  // the sender's overlay.Mode, "one" if left out
 
+	Fragments bool `cbor:"fragments,omitempty"` // the sender joins the fragments of long frames
+
 	RegistryBroker string `cbor:"registry_broker,omitempty"` // that holds the sender's registry; "": all do, or not stated
 
 	Groups []string `cbor:"groups,omitempty"` // of segments that the sender is on
@@ -93,12 +95,12 @@ func checkID(id overlay.BrokerID) error {
 	return nil
 }
 
-func (l *Links) hello(to Neighbour, attempt, served uint64) []byte {
+func (l *Links) hello(to Neighbour, conn net.Conn, attempt, served uint64) []byte {
 	content, err := helloEncoding.Marshal(hello{
 		Protocol: Protocol, Version: spoken.Newest, Oldest: spoken.Oldest, ID: string(l.cfg.Self), To: string(to.ID), Attempt: attempt,
-		MaxFrame: uint64(l.cfg.MaxFrame), Heartbeat: uint64(l.cfg.Heartbeat.Microseconds()), Compress: l.compresses(to),
+		MaxFrame: uint64(l.cfg.MaxFrame), Heartbeat: uint64(l.cfg.Heartbeat.Microseconds()), Compress: l.compresses(to, conn),
 		Registry: string(l.cfg.Registry), Groups: l.groups(), Side: l.side, TakeOverAfter: uint64(l.takeOverAfter.Microseconds()),
-		Term: l.term.Load(), Served: served, RegistryBroker: string(l.cfg.RegistryBroker),
+		Term: l.term.Load(), Served: served, RegistryBroker: string(l.cfg.RegistryBroker), Fragments: true,
 	})
 	if err != nil {
 		panic(err) // a flat struct of texts and numbers
@@ -107,7 +109,13 @@ func (l *Links) hello(to Neighbour, attempt, served uint64) []byte {
 }
 
 // compresses reports whether compression is asked for on a link.
-func (l *Links) compresses(n Neighbour) bool { return l.cfg.Compress || n.Compress }
+func (l *Links) compresses(n Neighbour, conn net.Conn) bool {
+	if l.cfg.Compress || n.Compress {
+		return true
+	}
+	remote, isTCP := conn.RemoteAddr().(*net.TCPAddr)
+	return !n.Uncompressed && isTCP && !remote.IP.IsLoopback()
+}
 
 // decodeHello reads a hello and checks what does not depend on who sent it.
 func decodeHello(content []byte) (hello, error) {
@@ -195,7 +203,7 @@ func (o *opening) answer(err error) {
 // greet is the dialing side's handshake: hello, hello, begin. When it returns,
 // the other side has agreed to a session.
 func (o *opening) greet(l *Links, n Neighbour, attempt, served uint64) (hello, error) {
-	if _, err := o.conn.Write(l.hello(n, attempt, served)); err != nil {
+	if _, err := o.conn.Write(l.hello(n, o.raw, attempt, served)); err != nil {
 		return hello{}, fmt.Errorf("handshake: %w", err)
 	}
 	content, err := o.expect(pieceHello)
@@ -254,7 +262,7 @@ func (o *opening) welcome(l *Links) (*peer, hello, error) {
 		o.answer(err)
 		return p, h, err
 	}
-	if _, err := o.conn.Write(l.hello(n, 0, p.term.Load())); err != nil {
+	if _, err := o.conn.Write(l.hello(n, o.raw, 0, p.term.Load())); err != nil {
 		return p, h, fmt.Errorf("handshake: %w", err)
 	}
 	_, err = o.expect(pieceBegin)

@@ -27,8 +27,8 @@ import (
 type Handler interface {
 	// Up says that a session has begun. Send takes frames for it from now on.
 	Up(neighbour overlay.BrokerID, session uint64)
-	// Frame hands over all that one step of the neighbour sent. The messages
-	// are the handler's. A Frame that blocks holds the neighbour back, and Run
+	// Frame hands over all that one step of the neighbour sent, unless that one has
+	// Config.Reorder. The messages are the handler's. A Frame that blocks holds the neighbour back, and Run
 	// waits for it.
 	Frame(neighbour overlay.BrokerID, session uint64, messages []overlay.Message)
 	// Down says that the session has ended; what it still carried is lost.
@@ -61,6 +61,9 @@ type Config struct {
 	// RegistryBroker holds the registry. A neighbour that names another is reported.
 	// Default: it is not compared.
 	RegistryBroker overlay.BrokerID
+	// Reorder lets a congested link regroup its frames: it sends urgent messages first, serves
+	// clients in turn, and drops readings that a newer one replaces. Default: frames stay whole and in order.
+	Reorder bool
 	// Knock makes Run ask the neighbours with lower ids to dial at once; see Links.Tried.
 	Knock bool
 	// Jitter returns numbers from 0 to below 1 that spread the pauses between dials.

@@ -16,6 +16,8 @@ type Neighbour struct {
 	Others  []string // of further machines that are this neighbour at times
 	// Compress asks for compression of this link, as Config.Compress does for all.
 	Compress bool
+	// Uncompressed turns off the default, which is to ask for compression unless the link is on loopback.
+	Uncompressed bool
 }
 
 func (n Neighbour) addresses() []string { return append([]string{n.Address}, n.Others...) }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/internal/unsent"
 	"callboard/bridge/overlay"
 	"callboard/player/deadline"
 	"callboard/player/listener"
@@ -155,7 +156,7 @@ func (p *peer) dial(ctx context.Context, n Neighbour, address string) (*session,
 	if err != nil {
 		return nil, err
 	}
-	raw = deadline.New(raw)
+	raw = deadline.New(unsent.Limit(raw))
 	defer context.AfterFunc(ctx, func() { raw.SetDeadline(time.Unix(1, 0)) })()
 	attempt := p.links.attempts.Add(1)
 	o, err := p.links.open(ctx, raw, true)
@@ -284,7 +285,7 @@ func (l *Links) accept(ctx context.Context) error {
 // admit does the handshake with who has connected and hands the session to the
 // peer's goroutine.
 func (l *Links) admit(ctx context.Context, place *listener.Conn) {
-	raw := deadline.New(place)
+	raw := deadline.New(unsent.Limit(place))
 	defer context.AfterFunc(ctx, func() { raw.SetDeadline(time.Unix(1, 0)) })()
 	o, err := l.open(ctx, raw, false)
 	if err == nil {

@@ -79,3 +79,42 @@ func deepSize(v reflect.Value) int {
 	}
 	return n
 }
+
+func totalWeight(frames []outgoing) (weight int) {
+	for i := range frames {
+		weight += frames[i].weight
+	}
+	return weight
+}
+
+// isLong reports whether a frame takes more than a round on the wire.
+func isLong(o *outgoing) bool {
+	if o.weight <= maxRoundBytes {
+		return false
+	}
+	bytes := 0
+	for _, m := range o.messages {
+		bytes += wireSize(m)
+	}
+	return bytes > maxRoundBytes
+}
+
+// wireSize estimates the bytes of a message on the link.
+func wireSize(message overlay.Message) int {
+	const each = 24 // of a message or hit, whose names are numbered
+	n := each
+	switch m := message.(type) {
+	case *overlay.NotifyMessage:
+		n += weighReading(m.Reading)
+		for i := range m.Hits {
+			n += each
+			for _, name := range m.Hits[i].Names {
+				n += len(name.Values)
+			}
+		}
+	case *overlay.RefreshMessage, *overlay.HeadMessage:
+	default:
+		n += deepSize(reflect.ValueOf(m))
+	}
+	return n
+}

@@ -23,6 +23,7 @@ const (
 	pieceStream                // a message about a stream on a segment (package multicast)
 	pieceVote                  // between a side of a pair and its witness (package standby)
 	pieceTerm                  // in which a side of a pair sends what follows (8 bytes)
+	pieceFragment              // the next frame piece is a fragment of a frame (fragments.go)
 	pieceUnknown               // this kind and higher ones are skipped after the handshake
 )
 
@@ -34,11 +35,9 @@ const (
 	minMaxFrame = 1 << 16
 	maxMaxFrame = 1 << 30
 	// writeChunk is what is written under one deadline, bytes: a slower link
-	// than that allows is none.
-	writeChunk = 16 << 10
-	// batch is how much is put together before it is written, and readChunk
-	// what is made room for before it has come, bytes.
-	batch     = 64 << 10
+	// than that allows is none. A round and the frame that ends it fit in.
+	writeChunk = 24 << 10
+	// readChunk is what is made room for before it has come, bytes.
 	readChunk = 64 << 10
 	// keptBuffer is the largest buffer that is kept for the next frame, bytes.
 	keptBuffer = 1 << 20

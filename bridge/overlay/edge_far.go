@@ -297,7 +297,9 @@ func (b *edge) deliver(in *inbox, it Item) {
 		b.missed(in, it.To)
 	case ItemPassed:
 		buf.Last = it.To
-		b.missed(in, it.To)
+		if !it.IsReplaced {
+			b.missed(in, it.To)
+		}
 	default:
 		names := in.members.liveThere(it.Names, it.Set)
 		if len(names) < len(it.Names) {

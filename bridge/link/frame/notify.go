@@ -94,6 +94,9 @@ func (d *Decoder) hit(h *overlay.KeyHit) {
 	if d.has(&left) {
 		h.Incarnation = d.uint(math.MaxUint64)
 	}
+	if d.has(&left) {
+		h.IsReplaceable = d.bool()
+	}
 	d.skip(left)
 }
 
@@ -167,12 +170,17 @@ func putList[T any](e *Encoder, all []T, item func(*Encoder, *T)) {
 }
 
 func (e *Encoder) hit(h *overlay.KeyHit) {
+	head := len(e.b)
 	e.b = append(e.b, cbor.Array|5)
 	e.key(&h.Key)
 	e.b = cbor.AppendHead(e.b, cbor.Uint, h.Seq)
 	e.epoch(h.Set())
 	putList(e, h.Names, (*Encoder).matched)
 	e.b = cbor.AppendHead(e.b, cbor.Uint, h.Incarnation)
+	if h.IsReplaceable { // an absent field is false
+		e.b[head] = cbor.Array | 6
+		e.b = appendBool(e.b, true)
+	}
 }
 
 func (e *Encoder) matched(m *protocol.Matched) {

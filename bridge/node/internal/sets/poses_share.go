@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/sendqueue"
 	"callboard/bridge/overlay"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -76,7 +77,7 @@ func (ss *Sets) sharePoses(to *overlay.Install, l *poses.Listener) {
 			continue
 		}
 		ss.Step(ss.Network.Now(), &overlay.Matched{
-			Reading: &overlay.Reading{Robot: "*", Interface: "proximity", Messages: data},
+			Reading: &overlay.Reading{Robot: sendqueue.PosesRobot, Interface: "proximity", Messages: data},
 			Hits:    []overlay.Hit{{Handle: to.Handle, Set: to.Set, Names: []protocol.Matched{{ID: to.Put[0].ID, Values: protocol.NoValues}}}},
 		})
 	}

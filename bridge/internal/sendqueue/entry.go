@@ -1,0 +1,139 @@
+package sendqueue
+
+import (
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
+)
+
+const (
+	// headerBytes is about what a message takes on the wire beside its payload.
+	headerBytes = 48
+	// entryBytes is about what an entry takes in memory beside its payload.
+	entryBytes = 384
+	// longBytes is the longest message that is sent in one piece.
+	longBytes = 8 << 10
+)
+
+// entry is a message, or one key's part of a notification or replay.
+type entry struct {
+	message overlay.Message // nil: it is an item of key
+	key     overlay.Key
+	item    overlay.Item
+	hit     *overlay.KeyHit // the item as it came; nil if it came in a replay
+	shared  *sharedReading  // the item's reading
+	size    int             // estimated bytes on the wire
+
+	lane     *lane     // nil once it has left
+	slot     *slot     // if a newer reading may replace it
+	transfer *transfer // if its first fragment was sent
+}
+
+// sharedReading is a reading that crosses the link once for all keys that are ready for it.
+type sharedReading struct {
+	*overlay.Reading
+	hits  []*entry
+	users int // entries that hold it in memory
+}
+
+func newHitEntry(hit *overlay.KeyHit, shared *sharedReading) *entry {
+	item := overlay.Item{Kind: overlay.ItemNotification, From: hit.Seq, To: hit.Seq, Names: hit.Names, Incarnation: hit.Incarnation}
+	e := &entry{key: hit.Key, item: item, hit: hit, shared: shared}
+	e.size = headerBytes + valueBytes(hit.Names) + partsFor(hit.Names).bytesOf(shared.Reading)
+	shared.hits = append(shared.hits, e)
+	return e
+}
+
+func newItemEntry(key overlay.Key, item overlay.Item) *entry {
+	e := &entry{key: key, item: item, size: headerBytes + valueBytes(item.Names)}
+	if item.Reading != nil {
+		e.shared = &sharedReading{Reading: item.Reading}
+		e.size += allParts.bytesOf(item.Reading)
+	}
+	return e
+}
+
+func valueBytes(names []protocol.Matched) (bytes int) {
+	for i := range names {
+		bytes += len(names[i].Values)
+	}
+	return bytes
+}
+
+// parts says which parts of a reading some subscriptions get.
+type parts struct {
+	hasJSON     bool
+	hasMessages bool
+}
+
+var allParts = parts{hasJSON: true, hasMessages: true}
+
+func partsFor(names []protocol.Matched) parts {
+	return parts{hasJSON: protocol.WantsReading(names), hasMessages: protocol.WantsMessages(names)}
+}
+
+func (p parts) covers(other parts) bool {
+	return (p.hasJSON || !other.hasJSON) && (p.hasMessages || !other.hasMessages)
+}
+
+func (p parts) bytesOf(r *overlay.Reading) (bytes int) {
+	if p.hasJSON {
+		bytes += len(r.JSON)
+	}
+	if p.hasMessages {
+		bytes += len(r.Messages)
+	}
+	return bytes
+}
+
+// of returns a reading without its other parts. It copies field by field, because the broker
+// keeps changing the private ones.
+func (p parts) of(r *overlay.Reading) *overlay.Reading {
+	if p.bytesOf(r) == allParts.bytesOf(r) {
+		return r
+	}
+	stripped := &overlay.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, Arrived: r.Arrived, Turn: r.Turn, Roster: r.Roster}
+	if p.hasJSON {
+		stripped.JSON = r.JSON
+	}
+	if p.hasMessages {
+		stripped.Messages = r.Messages
+	}
+	return stripped
+}
+
+// usage counts the waiting entries and their memory.
+type usage struct {
+	entries int
+	bytes   int
+}
+
+func (u *usage) add(e *entry) {
+	u.entries++
+	u.bytes += ownBytes(e)
+	if e.shared == nil {
+		return
+	}
+	e.shared.users++
+	if e.shared.users == 1 {
+		u.bytes += allParts.bytesOf(e.shared.Reading)
+	}
+}
+
+func (u *usage) remove(e *entry) {
+	u.entries--
+	u.bytes -= ownBytes(e)
+	if e.shared == nil {
+		return
+	}
+	e.shared.users--
+	if e.shared.users == 0 {
+		u.bytes -= allParts.bytesOf(e.shared.Reading)
+	}
+}
+
+func ownBytes(e *entry) int {
+	if e.message != nil {
+		return entryBytes + e.size
+	}
+	return entryBytes + valueBytes(e.item.Names)
+}

@@ -1,0 +1,182 @@
+// Package sendqueue decides what a congested link sends next, so that no client delays the
+// others. It has no clock and no socket. bridge/link/DESIGN.md states the order that it keeps.
+package sendqueue
+
+import "callboard/bridge/overlay"
+
+const (
+	// Urgent lanes may send urgentShare bytes for each byte of the others, and save up maxCredit.
+	urgentShare = 7
+	maxCredit   = 32 << 10
+)
+
+// Config is what a Queue needs to know of the link.
+type Config struct {
+	// Size estimates the bytes of a message other than a notification or replay.
+	Size func(overlay.Message) int
+	// Encode turns a long message into bytes, which are sent in fragments. If it is nil, long
+	// messages are sent whole.
+	Encode func(overlay.Message) ([]byte, error)
+}
+
+// Queue holds the messages that wait for one link.
+type Queue struct {
+	config     Config
+	linkStates []overlay.Message
+	lanes      map[laneID]*lane
+	urgent     tier
+	regular    tier
+	credit     int // bytes that urgent lanes may send before another lane has a turn
+	usage      usage
+	transfers  uint32 // begun so far
+}
+
+// New returns an empty queue.
+func New(config Config) *Queue {
+	return &Queue{config: config, lanes: map[laneID]*lane{}, credit: maxCredit}
+}
+
+// IsEmpty reports whether nothing waits.
+func (q *Queue) IsEmpty() bool { return q.usage.entries == 0 && len(q.linkStates) == 0 }
+
+// Bytes estimates the memory that the waiting messages hold.
+func (q *Queue) Bytes() int { return q.usage.bytes }
+
+// Len returns how many messages and notifications wait.
+func (q *Queue) Len() int { return q.usage.entries + len(q.linkStates) }
+
+// Add takes the messages of a frame. It does not change them.
+func (q *Queue) Add(messages []overlay.Message) {
+	for _, message := range messages {
+		switch m := message.(type) {
+		case *overlay.LinkState:
+			q.linkStates = append(q.linkStates, m)
+		case *overlay.NotifyMessage:
+			q.addNotify(m)
+		case *overlay.ReplayMessage:
+			q.addReplay(m)
+		default:
+			q.addMessage(m)
+		}
+	}
+}
+
+func (q *Queue) addNotify(m *overlay.NotifyMessage) {
+	shared := &sharedReading{Reading: m.Reading}
+	for i := range m.Hits {
+		hit := &m.Hits[i]
+		e := newHitEntry(hit, shared)
+		l := q.laneFor(sequenceLane(hit.Key), isPoses(m.Reading))
+		l.push(e)
+		if hit.IsReplaceable {
+			l.replaceOlder(e)
+		}
+	}
+}
+
+// addReplay leaves out the notifications that are still waiting. An edge asks again for
+// all that it lacks whenever its sequence stalls, which would multiply a backlog.
+func (q *Queue) addReplay(m *overlay.ReplayMessage) {
+	id := sequenceLane(m.Key)
+	waiting := q.lanes[id].waitingNumbers(m)
+	for _, item := range m.Items {
+		isWaiting := item.Kind == overlay.ItemNotification && waiting[number{item.Incarnation, item.To}]
+		if !isWaiting {
+			q.laneFor(id, isPoses(item.Reading)).push(newItemEntry(m.Key, item))
+		}
+	}
+	if m.Last {
+		end := &overlay.ReplayMessage{Key: m.Key, Last: true, ID: m.ID}
+		q.laneFor(id, false).push(&entry{message: end, size: headerBytes})
+	}
+}
+
+func (q *Queue) addMessage(m overlay.Message) {
+	size := q.config.Size(m)
+	id := laneOf(m, size)
+	l := q.laneFor(id, id.isUrgent())
+	if id.kind == rosters {
+		q.prepareRoster(l, m, size)
+	}
+	if size > longBytes && l.holdsCopyOf(m) {
+		return
+	}
+	l.push(&entry{message: m, size: size})
+}
+
+// laneFor returns a lane, which it opens if need be. An urgent lane stays so until it closes.
+func (q *Queue) laneFor(id laneID, isUrgent bool) *lane {
+	l := q.lanes[id]
+	if l == nil {
+		l = &lane{id: id, usage: &q.usage}
+		q.lanes[id] = l
+		q.tierOf(isUrgent).add(l)
+		l.isUrgent = isUrgent
+	}
+	if isUrgent && !l.isUrgent {
+		q.regular.remove(l)
+		q.urgent.add(l)
+		l.isUrgent = true
+	}
+	return l
+}
+
+func (q *Queue) tierOf(isUrgent bool) *tier {
+	if isUrgent {
+		return &q.urgent
+	}
+	return &q.regular
+}
+
+// Take removes what is to be sent next: about so many bytes, and at least one message or fragment.
+func (q *Queue) Take(bytes int) (Round, error) {
+	round := Round{Messages: q.linkStates}
+	q.linkStates = nil
+	for round.bytes < bytes && round.Fragment == nil && q.usage.entries > 0 {
+		l := q.nextLane()
+		before := round.bytes
+		if err := q.takeFrom(l, &round, bytes); err != nil {
+			return Round{}, err
+		}
+		q.charge(l, round.bytes-before)
+	}
+	if q.IsEmpty() {
+		q.reset()
+	}
+	return round, nil
+}
+
+// nextLane returns the lane whose turn it is. Some lane must have an entry.
+func (q *Queue) nextLane() *lane {
+	urgent := q.urgent.next(q.lanes)
+	if urgent != nil && q.credit > 0 {
+		return urgent
+	}
+	regular := q.regular.next(q.lanes)
+	if regular == nil {
+		return urgent
+	}
+	if regular.id.kind == tasks { // a cancel must not overtake its command
+		own := q.lanes[laneID{kind: commands, client: regular.id.client}]
+		if own != nil && !own.isEmpty() {
+			return own
+		}
+	}
+	return regular
+}
+
+func (q *Queue) charge(l *lane, bytes int) {
+	l.deficit -= bytes
+	if l.isUrgent {
+		q.credit = max(0, q.credit-bytes)
+	} else {
+		q.credit = min(maxCredit, q.credit+urgentShare*bytes)
+	}
+}
+
+func (q *Queue) reset() {
+	clear(q.lanes)
+	q.urgent = tier{}
+	q.regular = tier{}
+	q.credit = maxCredit
+}

@@ -1,0 +1,237 @@
+package link
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"time"
+
+	"callboard/bridge/internal/sendqueue"
+	"callboard/bridge/internal/wake"
+	"callboard/bridge/link/frame"
+	"callboard/bridge/overlay"
+)
+
+// writer turns a session's frames into bytes. While the link keeps up, it writes them as they
+// come. Otherwise they wait in a queue, which chooses each round.
+type writer struct {
+	*session
+	encoder *frame.Encoder
+	deflate *deflater
+	plain   []byte
+	out     []byte
+	number  uint32 // of the last frame, on a segment
+
+	waitingMessages *sendqueue.Queue
+	queueWeight     int // its part of session.waiting
+	pace            pace
+}
+
+func newWriter(s *session) *writer {
+	w := &writer{session: s, encoder: frame.NewEncoder(), pace: newPace()}
+	if s.compress {
+		w.deflate = newDeflater()
+	}
+	config := sendqueue.Config{Size: wireSize}
+	if s.takesFragments {
+		config.Encode = w.encodeAlone
+	}
+	w.waitingMessages = sendqueue.New(config)
+	return w
+}
+
+// run sends what waits, and a heartbeat after a silence.
+func (w *writer) run() error {
+	defer func() { w.peer.dropped.Add(uint64(w.waitingMessages.Len())) }()
+	timer := time.NewTimer(w.beat)
+	defer timer.Stop()
+	var frames []outgoing
+	for {
+		var err error
+		select {
+		case <-w.ended:
+			return net.ErrClosed
+		case <-timer.C:
+			w.out = endPiece(beginPiece(w.out, pieceHeartbeat), 0)
+			err = w.flush()
+		case <-w.wake:
+			frames = w.take(frames)
+			err = w.send(frames)
+		}
+		if err != nil {
+			return err
+		}
+		timer.Reset(w.beat)
+	}
+}
+
+// send writes or queues new frames, and writes one round of the queue.
+func (w *writer) send(frames []outgoing) error {
+	if err := w.accept(frames); err != nil {
+		return err
+	}
+	if w.waitingMessages.IsEmpty() {
+		return w.flush()
+	}
+	if err := w.appendRound(); err != nil {
+		return err
+	}
+	if err := w.flush(); err != nil {
+		return err
+	}
+	w.updateQueueWeight()
+	if !w.waitingMessages.IsEmpty() {
+		w.pace.noteBacklog()
+		wake.Signal(w.wake)
+	}
+	return nil
+}
+
+// accept takes new frames. After an error, the others are dropped and counted.
+func (w *writer) accept(frames []outgoing) (err error) {
+	fitsRound := len(frames) == 1 || totalWeight(frames) <= w.pace.roundBytes
+	for i := range frames {
+		o := &frames[i]
+		switch {
+		case err != nil:
+			w.peer.dropped.Add(uint64(len(o.messages) + o.count))
+		case o.piece != nil:
+			w.out = append(w.out, o.piece...)
+		case o.plain != nil:
+			err = w.appendWritten(o)
+		case !w.peer.links.cfg.Reorder:
+			err = w.appendParts(o.messages)
+		case w.waitingMessages.IsEmpty() && (fitsRound || w.pace.isFast()) && !isLong(o):
+			err = w.appendFrame(o.messages)
+		default:
+			w.waitingMessages.Add(o.messages)
+			w.updateQueueWeight()
+		}
+		w.release(o.weight)
+		frames[i] = outgoing{}
+	}
+	return err
+}
+
+// appendParts appends a frame, cut only where it has long replays.
+func (w *writer) appendParts(messages []overlay.Message) (err error) {
+	for part := range overlay.Parts(messages, overlay.ReplayBytes) {
+		if err != nil {
+			w.peer.dropped.Add(uint64(len(part)))
+			continue
+		}
+		err = w.appendFrame(part)
+	}
+	return err
+}
+
+func (w *writer) updateQueueWeight() {
+	weight := w.waitingMessages.Bytes()
+	w.release(w.queueWeight - weight)
+	w.queueWeight = weight
+}
+
+func (w *writer) appendRound() error {
+	round, err := w.waitingMessages.Take(w.pace.roundBytes)
+	if err == nil && len(round.Messages) > 0 {
+		err = w.appendFrame(round.Messages)
+	}
+	if err != nil || round.Fragment == nil {
+		return err
+	}
+	w.out = appendFragmentPiece(w.out, round.Fragment)
+	return w.appendEncoded(round.Fragment.Data)
+}
+
+// encodeAlone encodes a long message without the session's tables of names, because
+// later frames reach the decoder before it.
+func (w *writer) encodeAlone(m overlay.Message) ([]byte, error) {
+	data, err := frame.NewEncoder().Append(nil, []overlay.Message{m})
+	if err != nil {
+		return nil, err
+	}
+	w.peer.sent.count(1, len(data))
+	return data, w.checkLength(len(data))
+}
+
+// appendWritten appends a frame that the segment has encoded.
+func (w *writer) appendWritten(o *outgoing) error {
+	if w.number++; o.number != w.number {
+		start := len(w.out)
+		w.out = endPiece(binary.BigEndian.AppendUint32(beginPiece(w.out, pieceNumber), o.number), start)
+		w.number = o.number
+	}
+	w.peer.sent.count(o.count, len(o.plain))
+	return w.appendEncoded(o.plain)
+}
+
+func (w *writer) appendEncoded(plain []byte) error {
+	start := len(w.out)
+	if w.deflate == nil {
+		w.out = append(beginPiece(w.out, pieceFrame), plain...)
+	} else {
+		w.out = w.deflate.piece(w.out, plain)
+	}
+	return w.endFrame(start)
+}
+
+// appendFrame appends a frame to what is to be written, and writes if that is enough.
+func (w *writer) appendFrame(messages []overlay.Message) error {
+	start := len(w.out)
+	var err error
+	if w.deflate == nil {
+		w.out, err = w.encoder.Append(beginPiece(w.out, pieceFrame), messages)
+		w.peer.sent.count(len(messages), len(w.out)-start-pieceHead)
+	} else {
+		w.plain, err = w.encoder.Append(w.plain[:0], messages)
+		w.peer.sent.count(len(messages), len(w.plain))
+		w.out = w.deflate.piece(w.out, w.plain)
+		w.plain = keep(w.plain)
+	}
+	if err != nil {
+		return err
+	}
+	return w.endFrame(start)
+}
+
+// endFrame completes the piece of a frame that began at start, and writes if that is enough.
+func (w *writer) endFrame(start int) error {
+	if err := w.checkLength(len(w.out) - start - pieceHead); err != nil {
+		return err
+	}
+	endPiece(w.out, start)
+	if len(w.out) >= maxRoundBytes {
+		return w.flush()
+	}
+	return nil
+}
+
+func (w *writer) checkLength(bytes int) error {
+	if bytes > w.maxFrame {
+		return fmt.Errorf("a frame of %d bytes exceeds the neighbour's limit of %d", bytes, w.maxFrame)
+	}
+	return nil
+}
+
+func (w *writer) flush() error {
+	if len(w.out) == 0 {
+		return nil
+	}
+	w.writing.Store(true)
+	began := time.Now()
+	n, err := w.conn.Write(w.out)
+	w.pace.noteWrite(time.Since(began))
+	w.peer.sent.bytes.Add(uint64(n))
+	if err != nil {
+		w.writing.Store(n > 0)
+		if errors.Is(err, os.ErrDeadlineExceeded) {
+			err = fmt.Errorf("%w for %v", errStalled, w.conn.deadline)
+		}
+		return err
+	}
+	w.writing.Store(false)
+	w.out = keep(w.out)
+	return nil
+}
