@@ -88,7 +88,7 @@ func (c *cluster) countSnapshots(messages []overlay.Message) {
 func (c *cluster) crossesOnce(to overlay.BrokerID, messages []overlay.Message) {
 	for i, m := range messages {
 		n, ok := m.(*overlay.NotifyMessage)
-		if !ok || n.Hits[0].Names[0].State != nil { // a state may be told with a reading that went before
+		if !ok || c.splitReadings[n.Reading.Time] || n.Hits[0].Names[0].State != nil { // a state may be told with a reading that went before
 			continue
 		}
 		for _, other := range messages[:i] {
@@ -102,6 +102,9 @@ func (c *cluster) crossesOnce(to overlay.BrokerID, messages []overlay.Message) {
 // deliver hands the next frame of a link over.
 func (c *cluster) deliver(w *way) {
 	f := w.take()
+	if w.congestion != nil {
+		c.noteRound(f.messages)
+	}
 	messages := clone(f.messages)
 	if !c.registryUp {
 		messages = slices.DeleteFunc(slices.Clone(messages), ofRegistry)

@@ -70,6 +70,8 @@ type cluster struct {
 	received  overlay.FrameReceived // the input of each that no broker keeps
 	tested    map[int][]tested      // by reading: what matched, since the last step of its broker
 
+	splitReadings map[float64]bool // by time: those that a round had twice, for lanes that were not ready together
+
 	registry   int
 	registryUp bool
 	sources    []int
@@ -137,7 +139,8 @@ func newClusterOf(choice Choice, n int, links []link, cfg overlay.Config, regist
 		choice: choice, cfg: cfg, queues: queues, now: 1000 * second, links: links, cut: map[link]bool{}, costs: map[link]overlay.Cost{}, between: map[[2]int]*way{}, conns: map[overlay.Conn]*client{}, intruders: map[overlay.Conn]bool{},
 		registry: registry, registryUp: true, appeared: map[int]bool{}, truth: map[overlay.Key]*truth{}, keyOf: map[int]map[overlay.Handle]overlay.Key{},
 		lost: map[overlay.BrokerID]bool{}, marks: map[string]int{}, log: log,
-		tested: map[int][]tested{}, trace: newDigest, stood: map[int]int{}, twins: map[int]bool{}, refused: map[int]map[string]bool{}, claims: map[int]map[string]overlay.Instant{}, held: map[int][]overlay.Input{}, epochs: map[overlay.Key]overlay.Epoch{}, corrects: map[*client]bool{},
+		splitReadings: map[float64]bool{},
+		tested:        map[int][]tested{}, trace: newDigest, stood: map[int]int{}, twins: map[int]bool{}, refused: map[int]map[string]bool{}, claims: map[int]map[string]overlay.Instant{}, held: map[int][]overlay.Input{}, epochs: map[overlay.Key]overlay.Epoch{}, corrects: map[*client]bool{},
 		behind: map[*overlay.Subscription]*asked{}, robots: map[int]*robot{}, heard: map[int]map[overlay.BrokerID]overlay.Instant{}, last: map[int]int{},
 	}
 	for i := range n {

@@ -78,6 +78,14 @@ var kinds = []struct {
 	{"overtakes", Config{Kind: Overtakes}, []string{"changes", "robot away"}},
 	{"mobile", Config{Kind: Mobile}, []string{"notified", "skipped", "gaps", "cuts", "frames lost", "cut replays", "crashes", "paused", "parts", "met", "served by a part", "costs changed", "improved"}},
 	{"amnesia, every", Config{Kind: Amnesia, Every: true}, []string{"notified", "gaps", "cuts", "frames lost", "cut replays", "crashes", "doubles", "intruders", "taken over", "paused", "stores lost", "stores torn", "ends", "parts", "served by a part", "twins", "twin's readings", "refused in the end"}},
+	{"crowded", Config{Kind: Crowded}, []string{"alarms beside a backlog", "replaced on a link", "robot away"}},
+	{"crowded, every", Config{Kind: Crowded, Every: true}, []string{"alarms beside a backlog", "replaced on a link", "robot away"}},
+	{"congested", Config{Kind: NoFaults, Congested: true}, []string{"notified", "replaced on a link", "robot away"}},
+	{"congested, faults", Config{Kind: Faults, Congested: true}, []string{"notified", "replaced on a link", "frames lost", "crashes"}},
+	{"congested, absent, every", Config{Kind: Absent, Congested: true, Every: true}, []string{"notified", "replaced on a link", "changed away"}},
+	{"congested, flapping, every", Config{Kind: Flapping, Congested: true, Every: true}, []string{"robot up", "robot away", "robot overflow"}},
+	{"congested, handover", Config{Kind: Handover, Congested: true}, []string{"changes", "corrected"}},
+	{"congested, detours", Config{Kind: Detours, Congested: true}, []string{"changes", "robot away"}},
 	{"mobile, overdue", Config{Kind: Mobile, Overdue: true}, []string{"notified", "gaps", "cuts", "crashes", "costs changed", "improved", "salvaged"}},
 }
 
@@ -228,6 +236,9 @@ func failed(seed uint64, cfg Config, err error) string {
 	if cfg.Overdue {
 		every += "CALLBOARD_OVERDUE=1 "
 	}
+	if cfg.Congested {
+		every += "CALLBOARD_CONGESTED=1 "
+	}
 	return fmt.Sprintf("seed %d: %v\n(%sCALLBOARD_KIND=%d CALLBOARD_SEED=%d go test -run TestSeed shows its steps)", seed, err, every, cfg.Kind, seed)
 }
 
@@ -340,7 +351,9 @@ func TestSeed(t *testing.T) {
 		t.Fatal(err)
 	}
 	kind, _ := strconv.Atoi(os.Getenv("CALLBOARD_KIND"))
-	if _, err := Run(Seed(seed), Config{Kind: Kind(kind), Every: os.Getenv("CALLBOARD_EVERY") != "", Overdue: os.Getenv("CALLBOARD_OVERDUE") != "", Log: t.Logf}); err != nil {
+	cfg := Config{Kind: Kind(kind), Every: os.Getenv("CALLBOARD_EVERY") != "", Overdue: os.Getenv("CALLBOARD_OVERDUE") != "", Log: t.Logf}
+	cfg.Congested = os.Getenv("CALLBOARD_CONGESTED") != ""
+	if _, err := Run(Seed(seed), cfg); err != nil {
 		t.Fatal(err)
 	}
 }

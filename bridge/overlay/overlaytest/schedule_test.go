@@ -35,6 +35,7 @@ const (
 	Overlaps              // as Faults, and a move's two connections deliver one number with different names (overlaps_test.go)
 	Retained              // as NoFaults, and a client returns to a source that has a match for its previous edge (retained_test.go)
 	Overtakes             // as Faults, on a ring, and a source's rosters take routes of different speed (overtakes_test.go)
+	Crowded               // as NoFaults, and heavy clients fill slow links beside a light one (crowded_test.go)
 )
 
 // Config says what schedules to run.
@@ -44,6 +45,8 @@ type Config struct {
 	Log   func(string, ...any) // every step; nil: none
 
 	Overdue bool // of Mobile: links are overdue at times, so that what was sent over them is salvaged
+
+	Congested bool // links reorder their messages as slow ones do
 
 	Once bool // it runs once: its trace is not hashed
 
@@ -109,6 +112,8 @@ func Run(choice Choice, cfg Config) (result Result, err error) {
 			s.runRetained()
 		case Overtakes:
 			s.runOvertakes()
+		case Crowded:
+			s.runCrowded()
 		case Backups:
 			s.runBackups()
 		case Restores:
@@ -148,7 +153,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		kind = OldStore
 	case Returns:
 		kind = pick(choice, []Kind{Faults, Faults, Faults, OldStore})
-	case Flapping, Ring, Edits, Breaks, Detours, Retained:
+	case Flapping, Ring, Edits, Breaks, Detours, Retained, Crowded:
 		kind = NoFaults
 	case Anew, Mobile, Late, Blackout, Unread, Overlaps, Overtakes:
 		kind = Faults
@@ -171,7 +176,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 			add(linkOf(choice.Intn(n), choice.Intn(n)))
 		}
 	}
-	if cfg.Kind == Detours {
+	if cfg.Kind == Detours || cfg.Kind == Crowded {
 		links = links[:n-1] // the order of events and readings is checked only on a tree
 	}
 	if cfg.Kind == Ring || cfg.Kind == Overtakes {
@@ -186,7 +191,9 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 	if kind == Amnesia {
 		oc.Inbox.Keep = []overlay.Duration{5 * overlay.Second, 12 * overlay.Second}[choice.Intn(2)]
 	}
-	if choice.Intn(4) == 0 {
+	if cfg.Kind == Crowded {
+		oc.Inbox.Count = crowdedSlots * readingsPerSlot
+	} else if choice.Intn(4) == 0 {
 		oc.Inbox.Count, s.limited = 4, true
 	} else if choice.Intn(6) == 0 { // inboxes give way, some always, some now and then
 		oc.Disk, s.limited = int64(2_000+500*choice.Intn(20)), true
@@ -195,7 +202,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		oc.Disk = 2_000
 		s.limited = true
 	}
-	calm := cfg.Kind == NoFaults && choice.Intn(10) < 3
+	calm := cfg.Kind == NoFaults && !cfg.Congested && choice.Intn(10) < 3
 	if calm {
 		oc.ReplayBytes = 1 << 30 // costs are those of replays that are not cut
 	} else if choice.Intn(2) == 0 {
@@ -203,6 +210,9 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 	}
 	s.cluster = newCluster(choice, n, links, oc, choice.Intn(n), cfg.Log)
 	s.traced, s.late = !cfg.Once, cfg.Kind == Late
+	if cfg.Congested {
+		s.congestAtRandom()
+	}
 	if s.mobile {
 		s.alone = choice.Intn(2) == 0
 		for _, l := range links {

@@ -17,6 +17,7 @@ var taskKinds = []struct {
 	{"calm, one", TaskConfig{}}, {"calm, every", TaskConfig{Every: true}},
 	{"faults, one", TaskConfig{Faults: true}}, {"faults, every", TaskConfig{Faults: true, Every: true}},
 	{"rivals", TaskConfig{Rivals: true}},
+	{"calm, congested", TaskConfig{Congested: true}}, {"faults, congested", TaskConfig{Faults: true, Congested: true}},
 }
 
 // knownTasks is how many schedules of tasks a run has of each kind; up to there marks

@@ -18,11 +18,12 @@ var taskQueues = []string{declaredQueue, "p", "q"}
 
 // TaskConfig says what schedules of tasks to run.
 type TaskConfig struct {
-	Faults bool // links are cut, brokers are killed, messages are late
-	Every  bool // each broker has the registry
-	Rivals bool // undeclared queues often start at two brokers at once
-	Once   bool // it runs once: its trace is not hashed
-	Log    func(string, ...any)
+	Congested bool // links reorder their messages as slow ones do
+	Faults    bool // links are cut, brokers are killed, messages are late
+	Every     bool // each broker has the registry
+	Rivals    bool // undeclared queues often start at two brokers at once
+	Once      bool // it runs once: its trace is not hashed
+	Log       func(string, ...any)
 }
 
 // program is a client that asks for tasks, serves queues, or both.
@@ -126,6 +127,9 @@ func newTaskWorld(choice Choice, cfg TaskConfig) *taskWorld {
 	}
 	w.cluster = newClusterOf(choice, n, links, oc, choice.Intn(n), cfg.Log, map[int][]overlay.QueueConfig{w.home: {limit}})
 	w.traced = !cfg.Once
+	if cfg.Congested {
+		w.congestAtRandom()
+	}
 	w.tasksOf, w.stores, w.steps = w.take, w.store, w.stepped
 	for i := range n {
 		w.appeared[i] = true

@@ -23,15 +23,25 @@ type way struct {
 	from, to int
 	queue    []frame // in flight
 	first    int     // those before it have arrived
+
+	congestion *congestion // nil: frames arrive whole and in order
 }
 
 func (w *way) busy() bool { return w.first < len(w.queue) }
 
 func (w *way) next() *frame { return &w.queue[w.first] }
 
-func (w *way) put(f frame) { w.queue = append(w.queue, f) }
+func (w *way) put(f frame) {
+	w.queue = append(w.queue, f)
+	if w.congestion != nil {
+		w.congestion.waiting.Add(f.messages)
+	}
+}
 
 func (w *way) take() frame {
+	if w.congestion != nil {
+		return w.takeRound()
+	}
 	f := w.queue[w.first]
 	w.queue[w.first] = frame{}
 	if w.first++; w.first == len(w.queue) {
@@ -45,5 +55,8 @@ func (w *way) lose() (frames int) {
 	frames = len(w.queue) - w.first
 	clear(w.queue)
 	w.queue, w.first = w.queue[:0], 0
+	if w.congestion != nil {
+		w.congestion.reset()
+	}
 	return frames
 }
