@@ -3,8 +3,11 @@ package callboard
 import (
 	"bytes"
 	"errors"
+	"io"
 	"net"
+	"os"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -78,4 +81,22 @@ func TestTogether(t *testing.T) {
 	if err := c.end(); !errors.Is(err, to.err) {
 		t.Errorf("%v, expected %v", err, to.err)
 	}
+}
+
+func TestWriteLastsWhileItMakesProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		near, far := net.Pipe()
+		defer near.Close()
+		const taken = 5
+		go func() {
+			for range taken {
+				time.Sleep(writeTimeout * 3 / 4)
+				io.CopyN(io.Discard, far, 1)
+			}
+		}()
+		n, err := newTogether(near).Write(make([]byte, 2*taken))
+		if n != taken || !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("wrote %d bytes and got %v, want %d and a timeout", n, err, taken)
+		}
+	})
 }
