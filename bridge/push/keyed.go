@@ -59,7 +59,7 @@ func (s *session) keyedCommand(ctx context.Context, lane string, m protocol.Comm
 			answer(nil, err)
 		}
 	}
-	err := s.later(ctx, lane, onlyErrors, func(ctx context.Context) (any, error) { return nil, send(ctx) })
+	err := s.enqueue(ctx, lane, commandJob(from, m, &ticket), onlyErrors, func(ctx context.Context) (any, error) { return nil, send(ctx) })
 	if err != nil {
 		s.keyed.leaveLane(m.Key)
 	}

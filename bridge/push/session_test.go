@@ -378,7 +378,7 @@ func TestCommandLanes(t *testing.T) {
 	for i := 0; i < maxPending-2; i++ {
 		c.send(fmt.Sprintf(`{"op":"command","id":"x%d","robot":"hangs","name":"stop"}`, i))
 	}
-	c.send(`{"op":"command","id":"y","robot":"r0","name":"stop"}`)
+	c.send(`{"op":"command","id":"y","robot":"r0","name":"get_pose"}`)
 	for range 2 { // the lane of r0 may have room again or not: the count bounds
 		if got := c.next(); strings.Contains(got, `"id":"y"`) && strings.Contains(got, "overloaded") {
 			break
@@ -386,6 +386,8 @@ func TestCommandLanes(t *testing.T) {
 			t.Fatalf("got %s, expected overloaded", got)
 		}
 	}
+	c.send(`{"op":"command","id":"z","robot":"r0","name":"stop"}`)
+	c.expect(`{"op":"reply","id":"z","ok":true}`)
 	close(hang)
 	c.expect(`{"op":"reply","id":"h1","ok":true}`)
 	c.expect(`{"op":"reply","id":"h2","ok":true}`)

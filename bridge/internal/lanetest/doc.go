@@ -1,2 +1,3 @@
-// Package lanetest tests with whole brokers that no interruption changes the order of fleet_first.
+// Package lanetest tests with whole brokers that no interruption changes the order of fleet_first,
+// and that slow links neither delay stops nor deceive rules.
 package lanetest

@@ -44,6 +44,7 @@ type step struct {
 	arrived  time.Time
 	cancel   context.CancelFunc // interrupts prepare
 	canceled bool
+	isSent   bool // the connection has it, and keeps it ahead of later steps
 }
 
 // lane keeps a member's commands to one robot in order.
@@ -79,12 +80,17 @@ func (all *lanes) add(s *step) (start bool, err error) {
 	if s.kind == moving {
 		l.from, l.until = sender.From(s.ctx), s.arrived.Add(2*DriveTime) // its ttl, then its duration
 	}
-	if l.current == nil {
+	if l.current == nil || l.mayPreempt(s) {
 		l.current = s
 		return true, nil
 	}
 	l.waiting = append(l.waiting, s)
 	return false, nil
+}
+
+// mayPreempt reports whether s is a zero velocity that would wait only for the answer to a velocity.
+func (l *lane) mayPreempt(s *step) bool {
+	return s.kind == halting && len(l.waiting) == 0 && l.current.kind == moving && l.current.isSent
 }
 
 // supersede drops the steps that s makes pointless, or that would delay a stop.
@@ -113,6 +119,9 @@ func (all *lanes) finish(s *step, err error) *step {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	l := all.byRobot[s.command.Robot]
+	if l.current != s { // it was preempted
+		return nil
+	}
 	ended := err == nil && (s.kind == halting || s.kind == releasing || s.kind == heading)
 	if ended && !slices.ContainsFunc(l.waiting, func(w *step) bool { return w.kind == moving }) {
 		l.until = time.Time{}
@@ -220,8 +229,12 @@ func (m *Member) send(s *step) error {
 	if command.TTL -= time.Since(s.arrived).Seconds(); command.TTL <= 0 {
 		return &protocol.Problem{Code: protocol.Unavailable, Message: command.Name + " expired while it waited for robot " + command.Robot}
 	}
-	return m.Conn.Command(s.ctx, command, func(result any, err error) {
+	err := m.Conn.Command(s.ctx, command, func(result any, err error) {
 		s.done(result, err)
 		m.advance(s, err)
 	})
+	m.lanes.mu.Lock()
+	defer m.lanes.mu.Unlock()
+	s.isSent = true
+	return err
 }

@@ -28,7 +28,8 @@ func TestCommandOrder(t *testing.T) {
 		"drive map":                   drive + ";r0 release []",
 		"drive drive odom":            drive + ";" + drive + ";r0 goto [0 0 0]",
 		"drive drive off":             drive + ";" + drive + ";r0 motor_power [off]",
-		"drive zero drive zero drive": drive + ";" + zero + ";" + drive,
+		"drive zero drive zero drive": drive + ";" + zero + ";" + zero + ";" + drive, // the first zero does not wait
+		"zero zero drive zero drive":  zero + ";" + zero + ";" + drive,
 		"map cancel":                  "r0 cancel []",
 		"drive odom cancel":           drive + ";r0 cancel []",
 		"odom cancel odom":            "r0 goto [0 0 0];r0 cancel [];r0 goto [0 0 0]",

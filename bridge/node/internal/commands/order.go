@@ -19,6 +19,7 @@ var (
 	errExpired     = errors.New("it expired before it could be sent")
 	errOvertaken   = errors.New("a later command of the same client arrived first")
 	errInterrupted = errors.New("a hold of the same client interrupted it; it may have been executed")
+	errPreempted   = errors.New("a stop of the same client interrupted it; it may have been executed")
 )
 
 // order keeps a client's command to a robot from starting after a later one.
@@ -35,6 +36,7 @@ type turn struct {
 	last      transit.Position // the latest command that has started
 	unheld    transit.Position // the latest release or take that has succeeded
 	running   bool
+	motion    transit.Motion          // of the running command
 	interrupt context.CancelCauseFunc // of the running command; nil for a hold
 	changed   chan struct{}           // closed when that ends; nil if nobody waits
 }
@@ -52,8 +54,8 @@ func (o *order) run(ctx context.Context, e *envelope, command func(context.Conte
 	}
 	result, err := command(ctx)
 	t.leave(e, err == nil)
-	if err != nil && errors.Is(context.Cause(ctx), errInterrupted) {
-		err = &protocol.Problem{Code: protocol.Unavailable, Message: fmt.Sprintf("%s: %.64s: %v", e.Robot, e.Name, errInterrupted)}
+	if cause := context.Cause(ctx); err != nil && (errors.Is(cause, errInterrupted) || errors.Is(cause, errPreempted)) {
+		err = &protocol.Problem{Code: protocol.Unavailable, Message: fmt.Sprintf("%s: %.64s: %v", e.Robot, e.Name, cause)}
 	}
 	return result, err
 }
@@ -62,6 +64,7 @@ func (o *order) run(ctx context.Context, e *envelope, command func(context.Conte
 func (t *turn) enter(ctx context.Context, e *envelope, interrupt context.CancelCauseFunc) error {
 	position := e.Ticket.Position
 	holds := e.Name == protocol.CommandHold
+	motion := transit.MotionOf(e.Sender, e.Command)
 	predecessor := e.Ticket.After.Last(e.Robot)
 	var patience <-chan time.Time
 	overdue := false
@@ -70,6 +73,9 @@ func (t *turn) enter(ctx context.Context, e *envelope, interrupt context.CancelC
 	for t.running || !overdue && !t.hasStarted(position, predecessor) {
 		if holds && overdue && t.interrupt != nil && !position.Precedes(t.unheld) {
 			t.interrupt(errInterrupted)
+		}
+		if overdue && t.running && motion.Preempts(t.motion) && !position.Precedes(t.last) {
+			t.interrupt(errPreempted)
 		}
 		if patience == nil {
 			patience = time.After(patienceOf(e.Name))
@@ -96,6 +102,7 @@ func (t *turn) enter(ctx context.Context, e *envelope, interrupt context.CancelC
 		return errOvertaken
 	}
 	t.running = true
+	t.motion = motion
 	if !holds {
 		t.interrupt = interrupt
 	}
@@ -105,7 +112,7 @@ func (t *turn) enter(ctx context.Context, e *envelope, interrupt context.CancelC
 // patienceOf returns how long a command waits for a predecessor, which may have been lost.
 func patienceOf(command string) time.Duration {
 	if command == "stop" || command == protocol.CommandHold {
-		return 100 * time.Millisecond
+		return transit.StopPatience
 	}
 	return time.Second
 }

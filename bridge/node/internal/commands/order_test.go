@@ -97,3 +97,24 @@ func TestHoldInterruptsAStuckCommand(t *testing.T) {
 		}
 	})
 }
+
+func TestStopInterruptsAStuckVelocityWithoutKey(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for key, want := range map[string]time.Duration{"": 100 * time.Millisecond, "k": time.Second} {
+			var o order
+			velocity := numbered("velocity", 1)
+			velocity.Key = key
+			go o.run(t.Context(), velocity, func(ctx context.Context) (any, error) {
+				ctx, cancel := context.WithTimeout(ctx, time.Second)
+				defer cancel()
+				<-ctx.Done()
+				return nil, ctx.Err()
+			})
+			synctest.Wait()
+			began := time.Now()
+			if _, err := o.run(t.Context(), numbered("stop", 2), succeed); err != nil || time.Since(began) != want {
+				t.Errorf("with the key %q, the stop ended after %v with %v; want %v", key, time.Since(began), err, want)
+			}
+		}
+	})
+}
