@@ -237,6 +237,7 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	n.sets.Start(beside, n.robots)
 	fetching := &posefetch.Clients{Network: n.peers, Hub: n.robots.Poses(), Connect: n.Connect, Disconnect: n.Disconnect, Later: n.later, Step: n.take}
+	fetching.LocalTime = n.commands.Clocks.LocalTime
 	n.running.Go(func() { fetching.Run(beside) })
 	n.running.Go(func() { n.warner.Run(beside) })
 	n.running.Go(func() { n.hosting.Run(beside, n.restored) })

@@ -41,6 +41,7 @@ func (n *Node) addRobotParts() {
 	})
 	n.hosting = newHosting(n)
 	clocks := commands.NewClocks(n.peers)
+	n.sets.Date = clocks.Date
 	peers.Handle(n.peers, "why", n.answerWhy)
 	n.orders = standing.New(standing.Config{Network: n.peers, Store: n.stored, FleetRobots: c.FleetRobots, FindsNeighbours: c.FindsNeighbours})
 	n.lists = listing.New(listing.Config{

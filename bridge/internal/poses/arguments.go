@@ -71,6 +71,7 @@ func (h *Hub) SetArguments(list []condition.Argument) {
 	}
 	arguments := encodeArguments(h.round, list)
 	h.arguments = arguments
+	h.ruleArguments = ruleArgumentsOf(list)
 	for _, w := range h.worlds {
 		switch {
 		case w.stage == nil:

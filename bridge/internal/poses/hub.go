@@ -5,6 +5,7 @@ package poses
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -57,6 +58,8 @@ type Hub struct {
 	resumed   time.Duration               // when that was
 	retired   Stats                       // of stages that have ended
 	room      chan struct{}               // closed after Run's next round; nil if nobody waits
+
+	ruleArguments ruleArguments // among arguments
 }
 
 // world is the state of one world.
@@ -224,10 +227,13 @@ func (h *Hub) Stages() (all []*Stage) {
 func (h *Hub) Unplaced(world string) []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if w := h.worlds[world]; w != nil && w.stage != nil {
-		return w.stage.stage.Unplaced(h.now())
+	w := h.worlds[world]
+	if w == nil || w.stage == nil {
+		return nil
 	}
-	return nil
+	unplaced := slices.Concat(w.stage.stage.Unplaced(h.now()), w.stage.withheld)
+	slices.Sort(unplaced)
+	return slices.Compact(unplaced)
 }
 
 // Run delivers frames until ctx ends.
@@ -244,7 +250,7 @@ func (h *Hub) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		due := h.reviewHandovers()
+		due := min(h.reviewHandovers(), h.sendEmptyBatches())
 		crowded = nil
 		for _, s := range h.Stages() {
 			if wait := s.room(); wait != nil {

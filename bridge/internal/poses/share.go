@@ -4,7 +4,10 @@ import (
 	"errors"
 	"reflect"
 	"slices"
+	"time"
 
+	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/wake"
 	"callboard/bridge/link/frame"
 	"callboard/subscribe/proximity"
 )
@@ -15,6 +18,10 @@ type Batch struct {
 	Backlog bool               `wire:"2"` // the reports precede the request; a batch without this follows
 	// Answers identifies the Arguments whose values the reports carry. An older broker sends 0.
 	Answers uint64 `wire:"3"`
+	// Date is Collected on the sender's clock. A broker of release 0.7 sends none.
+	Date transit.Date `wire:"4"`
+	// Collected is a local time no later than that of the first report; zero if it is not known.
+	Collected time.Time `wire:"-"`
 }
 
 const batchReports = 512
@@ -40,6 +47,8 @@ type Listener struct {
 	ready   func(*Listener)
 	answers uint64 // see Batch
 	batches []Batch
+
+	emptyDue time.Duration // see maxQuiet
 
 	published []string // robots that it takes from any world
 }
@@ -74,10 +83,16 @@ func (p Published) Listen(world string, published []string, after int64, argumen
 	for some := range slices.Chunk(backlog, batchReports) {
 		l.batches = append(l.batches, Batch{Reports: some, Backlog: true})
 	}
-	l.batches = append(l.batches, Batch{})
+	l.openBatch()
 	w.listeners = append(w.listeners, l)
 	ready(l)
+	wake.Signal(h.wake)
 	return l
+}
+
+func (l *Listener) openBatch() {
+	l.batches = append(l.batches, Batch{Collected: time.Now()})
+	l.emptyDue = l.hub.now() + maxQuiet
 }
 
 // wants reports whether a report is to be sent, and removes the values that were not asked for.
@@ -95,7 +110,7 @@ func (l *Listener) add(r proximity.Report) {
 	}
 	n := len(l.batches)
 	if n == 0 || len(l.batches[n-1].Reports) == batchReports {
-		l.batches = append(l.batches, Batch{})
+		l.openBatch()
 	}
 	last := &l.batches[len(l.batches)-1]
 	last.Reports = append(last.Reports, r)

@@ -38,6 +38,8 @@ type Stage struct {
 	due      time.Duration    // when Run looks at it next
 	reached  int64            // µs: the last frame, or else the first pose
 	received uint64
+	receipts map[string]receipt // by broker, of those that date their batches
+	withheld []string           // robots whose delayed poses the latest frame leaves out
 
 	arguments Arguments // that all brokers have answered, except unheard
 	unheard   string
@@ -52,6 +54,7 @@ func (h *Hub) newStage(name string, w *world) *Stage {
 	s.paces = h.pacesOf(name)
 	s.members = w.members
 	s.locals = map[string]bool{}
+	s.receipts = map[string]receipt{}
 	if after, ok := h.resume[name]; ok && now < h.resumed+resumeTimeout {
 		s.After, s.resuming, s.awaited, wait = s.stage.Resume(after), true, map[string]bool{}, resumeTimeout
 		for _, p := range after.Poses {
@@ -117,6 +120,7 @@ func (s *Stage) Receive(broker string, b *Batch) {
 		s.report(broker, r, now)
 	}
 	if !b.Backlog {
+		s.noteReceipt(broker, b, now)
 		s.caughtUp(broker)
 	}
 	s.poll(now)
@@ -190,6 +194,7 @@ func (s *Stage) advance(now time.Duration) time.Duration {
 	if s.frame == nil {
 		s.stage.SetStreaming(s.paces.streaming())
 		s.frame = s.stage.Next(now)
+		s.withholdDelayed(now)
 		s.markUnheard()
 	}
 	if s.frame != nil {

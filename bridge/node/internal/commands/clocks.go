@@ -17,7 +17,7 @@ import (
 const (
 	sampleTime    = 5 * time.Second        // for another broker to report its clock
 	sampleRetry   = 100 * time.Millisecond // while it is unreachable
-	sampleRefresh = time.Second            // while its commands keep arriving
+	sampleRefresh = time.Second            // while its commands or poses keep arriving
 )
 
 // clockID names the clock of one incarnation of a broker.
@@ -37,7 +37,7 @@ type clockAnswer struct {
 	Time  time.Duration `json:"time"`
 }
 
-// Clocks holds samples of the clocks of brokers that send commands here.
+// Clocks holds samples of the clocks of brokers that send commands or poses here.
 type Clocks struct {
 	network *peers.Network
 	own     clockID
@@ -56,19 +56,24 @@ func NewClocks(network *peers.Network) *Clocks {
 }
 
 type remoteClock struct {
-	sample transit.Sample
-	asked  time.Duration // when it was last requested
+	sample    transit.Sample
+	hasSample bool
+	asked     time.Duration // when it was last requested
 }
 
 // get returns the sample of a clock, and whether the caller should refresh it.
 func (c *Clocks) get(id clockID, now time.Duration) (s transit.Sample, known, refresh bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	r, known := c.others[id]
-	if refresh = known && now-r.asked > sampleRefresh; refresh {
-		c.others[id] = remoteClock{r.sample, now}
+	r, wasAsked := c.others[id]
+	if !wasAsked {
+		maps.DeleteFunc(c.others, func(_ clockID, r remoteClock) bool { return now-r.asked > longestTTL })
 	}
-	return r.sample, known, refresh
+	if refresh = !wasAsked || now-r.asked > sampleRefresh; refresh {
+		r.asked = now
+		c.others[id] = r
+	}
+	return r.sample, r.hasSample, refresh
 }
 
 // add records a sample and returns the best one.
@@ -76,17 +81,41 @@ func (c *Clocks) add(id clockID, s transit.Sample) transit.Sample {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := s.Asked
-	if r, known := c.others[id]; known {
+	r := c.others[id]
+	if r.hasSample {
 		s = s.Best(r.sample)
-	} else {
-		maps.DeleteFunc(c.others, func(_ clockID, r remoteClock) bool { return now-r.asked > longestTTL })
 	}
-	c.others[id] = remoteClock{s, now}
+	c.others[id] = remoteClock{sample: s, hasSample: true, asked: max(now, r.asked)}
 	return s
 }
 
 func (c *Clocks) clockAt(t time.Time) time.Duration {
 	return time.Duration(c.network.Clock.MicroAt(t)) * time.Microsecond
+}
+
+// Date returns a local time as other brokers can compare it.
+func (c *Clocks) Date(t time.Time) transit.Date {
+	return transit.Date{Incarnation: c.own.Incarnation, Time: c.clockAt(t)}
+}
+
+// LocalTime returns a local time no later than another broker's date. It never waits, and reports
+// false until that broker's clock has been sampled.
+func (c *Clocks) LocalTime(broker overlay.BrokerID, date transit.Date) (at time.Time, isKnown bool) {
+	id := clockID{broker, date.Incarnation}
+	now := time.Now()
+	s, isKnown, refresh := c.get(id, c.clockAt(now))
+	if refresh {
+		c.sampleSoon(id)
+	}
+	if !isKnown {
+		return time.Time{}, false
+	}
+	return now.Add(-s.Age(date.Time, c.clockAt(now))), true
+}
+
+// sampleSoon samples a clock in the background. On failure, the old sample stays valid.
+func (c *Clocks) sampleSoon(id clockID) {
+	c.network.Running.Go(func() { _, _ = c.sample(c.network.Lifetime, id) })
 }
 
 // localTime returns a local time no later than when a clock showed issued.
@@ -108,7 +137,7 @@ func (c *Clocks) localTime(ctx context.Context, id clockID, issued, lifetime tim
 			return now, err
 		}
 	} else if refresh {
-		c.network.Running.Go(func() { _, _ = c.sample(c.network.Lifetime, id) }) // on failure the old sample stays valid
+		c.sampleSoon(id)
 	}
 	now = time.Now()
 	return now.Add(-s.Age(issued, c.clockAt(now))), nil

@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge/attach"
 	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/transit"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
@@ -24,6 +25,8 @@ type Clients struct {
 	Disconnect func(conn uint64, how attach.Ending)
 	Later      func(func())                         // runs it in the broker's goroutine; never waits
 	Step       func(overlay.Instant, overlay.Input) // only within Later
+
+	LocalTime func(overlay.BrokerID, transit.Date) (at time.Time, isKnown bool) // never waits
 }
 
 const (
@@ -41,6 +44,8 @@ type fetcher struct {
 	sources []string        // brokers that the stage waits for; nil until subscribed
 	heard   map[string]bool // brokers whose backlog has arrived
 	failed  atomic.Bool
+
+	firstDates map[string]firstDate // by broker
 
 	valueRequest
 }
@@ -85,6 +90,7 @@ func (c *Clients) newFetcher(ctx context.Context, stage *poses.Stage, arguments 
 	id := c.Network.ID
 	f := &fetcher{clients: c, stage: stage, heard: map[string]bool{string(id): true}}
 	f.ctx, f.stop = context.WithCancel(ctx)
+	f.firstDates = map[string]firstDate{}
 	f.restart(arguments)
 	f.conn = c.Connect(f, "internal")
 	conn := overlay.Conn(f.conn)
@@ -109,6 +115,7 @@ func (f *fetcher) Notify(m protocol.Notify, _ time.Time) {
 		f.Close(protocol.BadMessage, fmt.Sprintf("broker %s: %v", from, err))
 		return
 	}
+	batch.Collected = f.collectedAt(from, batch.Date)
 	f.stage.Receive(from, batch)
 	f.noteAnswer(from, batch)
 	if !batch.Backlog && !f.heard[from] {

@@ -71,6 +71,9 @@ func (i *installer) updateDemand(changes []*install) {
 // sharePoses turns a listener's batches into notifications of the subscription that asked for them.
 func (ss *Sets) sharePoses(to *overlay.Install, l *poses.Listener) {
 	for _, batch := range l.Take() {
+		if !batch.Backlog {
+			batch.Date = ss.Date(batch.Collected)
+		}
 		data, err := batch.Encode()
 		if err != nil {
 			ss.Network.Log.Error("cannot encode poses for another broker", "error", err)

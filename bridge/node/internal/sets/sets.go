@@ -4,7 +4,9 @@ package sets
 
 import (
 	"context"
+	"time"
 
+	"callboard/bridge/internal/transit"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
@@ -18,6 +20,8 @@ type Config struct {
 	Network  *peers.Network
 	Matcher  *subscribe.Matcher
 	Recorder *shadow.Recorder // nil: the broker is of no pair
+
+	Date func(time.Time) transit.Date // of poses for other brokers
 
 	Later      func(func())                         // runs it in the broker's goroutine; never waits
 	Step       func(overlay.Instant, overlay.Input) // only within Later

@@ -1,0 +1,35 @@
+package poses
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"callboard/subscribe/proximity"
+)
+
+func TestOnlyDatedPosesAreWithheld(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newQueueHub(new(false))
+		stage := h.Stages()[0]
+		stage.Open()
+		var latest *proximity.Frame
+		for tick := range int64(20) {
+			pose := func(robot string) []proximity.Report {
+				return []proximity.Report{{Robot: robot, Time: tick * 100_000, Through: tick * 100_000}}
+			}
+			stage.Receive("a", &Batch{Reports: pose("timely"), Collected: time.Now().Add(-900 * time.Millisecond)})
+			stage.Receive("b", &Batch{Reports: pose("delayed"), Collected: time.Now().Add(-1100 * time.Millisecond)})
+			stage.Receive("c", &Batch{Reports: pose("undated")})
+			for f, _ := stage.take(); f != nil; f, _ = stage.take() {
+				latest = f
+			}
+			time.Sleep(100 * time.Millisecond)
+		}
+		want := []string{"delayed"}
+		if len(latest.Poses) != 2 || !slices.Equal(latest.Unplaced, want) || !slices.Equal(h.Unplaced(""), want) {
+			t.Errorf("the frame has %v and lacks %v, and the hub lacks %v", latest.Poses, latest.Unplaced, h.Unplaced(""))
+		}
+	})
+}
