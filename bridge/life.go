@@ -145,6 +145,7 @@ func (b *life) build(links net.Listener) error {
 	if err := b.newLinks(); err != nil {
 		return err
 	}
+	b.measureLinks(b.metrics)
 	b.measureSegments(b.metrics)
 	b.measureFinder(b.metrics)
 	b.node.Attach(b.robots, b.links)

@@ -49,6 +49,17 @@ var (
 	segmentOffs = metric.NewFamily("callboard_segment_offs_total", "Members that fell back to their link, by reason.", "segment", "reason")
 )
 
+var linkBacklog = metric.NewFamily("callboard_link_backlog_bytes", "Memory of the messages that wait for a link (approximate).", "neighbour")
+
+// measureLinks adds the backlog of each link.
+func (b *life) measureLinks(to *metric.Set) {
+	to.Add(func(scrape *metric.Scrape) {
+		for _, status := range b.links.Status() {
+			scrape.Give(linkBacklog, float64(status.Waiting), string(status.Neighbour.ID))
+		}
+	}, linkBacklog)
+}
+
 // measureSegments adds the figures of segments, if there are any.
 func (b *life) measureSegments(to *metric.Set) {
 	if len(b.segments) == 0 {

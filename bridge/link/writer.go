@@ -91,7 +91,8 @@ func (w *writer) send(frames []outgoing) error {
 
 // accept takes new frames. After an error, the others are dropped and counted.
 func (w *writer) accept(frames []outgoing) (err error) {
-	fitsRound := len(frames) == 1 || totalWeight(frames) <= w.pace.roundBytes
+	isSporadic := len(frames) == 1 && !w.pace.hasBlocked
+	fitsRound := isSporadic || totalWeight(frames) <= w.pace.roundBytes
 	for i := range frames {
 		o := &frames[i]
 		switch {

@@ -5,9 +5,6 @@ import "callboard/bridge/overlay"
 // PosesRobot is the robot of the readings that carry poses and values to another broker's rules.
 const PosesRobot = "*"
 
-// shortCallBytes is the longest call or answer that is urgent.
-const shortCallBytes = 2 << 10
-
 // laneID names messages that keep their order. Different lanes may overtake each other.
 type laneID struct {
 	kind   laneKind
@@ -67,7 +64,7 @@ func laneOf(message overlay.Message, size int) laneID {
 func routedLane(routed *overlay.RoutedMessage, size int) laneID {
 	switch m := routed.Body.(type) {
 	case *overlay.Call, *overlay.CallAnswer, *overlay.Watch:
-		if size > shortCallBytes {
+		if size > longBytes {
 			return laneID{kind: longCalls, broker: routed.From}
 		}
 		return laneID{kind: calls}

@@ -10,8 +10,8 @@ const (
 	headerBytes = 48
 	// entryBytes is about what an entry takes in memory beside its payload.
 	entryBytes = 384
-	// longBytes is the longest message that is sent in one piece.
-	longBytes = 8 << 10
+	// longBytes is the size above which a message may take a noticeable time on a slow link.
+	longBytes = 2 << 10
 )
 
 // entry is a message, or one key's part of a notification or replay.

@@ -33,7 +33,7 @@ func (q *Queue) takeFrom(l *lane, round *Round, bytes int) error {
 		round.addFragment(e.transfer, bytes)
 		return nil
 	}
-	isLong := e.size > longBytes && q.config.Encode != nil
+	isLong := e.size > max(longBytes, bytes) && q.config.Encode != nil
 	if e.message == nil && e.hit == nil && !isLong {
 		round.addItem(l.pop())
 		return nil
