@@ -95,7 +95,11 @@ func (b *edge) current(s *session, v *roster) bool {
 	f.At = min(f.At, v.version) // the source's clock was set back
 	if !f.Loaded {
 		var events []reconcile.Event
-		for _, name := range v.names {
+		names := v.names
+		if f.At == 0 {
+			names = v.namesFor(s)
+		}
+		for _, name := range names {
 			if robot, _ := protocol.SplitAwayName(name); v.robots[name].Changed > f.At && s.wants(robot) {
 				events = appendEvents(events, v.robots[name], nil)
 			}
@@ -136,7 +140,7 @@ func (b *edge) precede(in *inbox, r *Reading) bool {
 			in.roster = r.Roster
 			return true
 		}
-		if v.robots[r.Robot] != nil { // a later roster may have lost it
+		if a := v.robots[r.Robot]; a != nil && !s.beganAfterRemoval(a) { // a later roster may have lost it, and clocks may differ
 			return true
 		}
 	case f.At == 0:

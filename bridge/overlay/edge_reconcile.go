@@ -83,7 +83,7 @@ func (b *edge) markAll(s *session) {
 		names = append(names, in.states.Robots()...)
 	}
 	for v := range b.rostersOf(s) {
-		for _, name := range v.names {
+		for _, name := range v.namesFor(s) {
 			if a := v.robots[name]; !a.Up || v.out || a.Turn != 0 || s.belief.OfRobots == reconcile.Unknown {
 				robot, _ := protocol.SplitAwayName(name)
 				names = append(names, robot)

@@ -211,17 +211,29 @@ func (b *edge) updateRoster(v *roster, m *Robots) {
 		v.put(a)
 		all = appendEvents(all, a, old)
 	}
-	for _, name := range slices.Clone(v.names) {
-		if old := v.robots[name]; m.Whole && !named[name] {
-			v.remove(name)
-			if old.Removed { // that was reported
-				continue
-			}
-			all = appendEvents(all, &Availability{Robot: name, Since: b.now, Changed: v.version, Gone: v.version}, old)
-		}
+	if m.Whole {
+		all = append(all, b.removeUnnamed(v, named)...)
 	}
 	b.keepRoster(v, m)
 	b.queue(v, all)
+}
+
+// removeUnnamed removes the entries that a whole roster lacks, and returns the events of that.
+// A departure has been reported already, and the event of a robot covers its devices.
+func (b *edge) removeUnnamed(v *roster, named map[string]bool) (events []reconcile.Event) {
+	v.removeFunc(func(name string) bool {
+		if named[name] {
+			return false
+		}
+		old := v.robots[name]
+		robot, device := protocol.SplitAwayName(name)
+		isReported := old.Removed || old.Left || device != "" && !named[robot]
+		if !isReported {
+			events = appendEvents(events, &Availability{Robot: name, Since: b.now, Changed: v.version, Gone: v.version}, old)
+		}
+		return true
+	})
+	return events
 }
 
 // beginRoster takes the first word of a source broker's robots since the roster

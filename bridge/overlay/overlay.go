@@ -237,5 +237,6 @@ func (b *Broker) passTime() {
 		b.edge.passRosters() // stored keys may be of brokers that never link again
 	}
 	b.source.forgetClaims()
+	b.source.forgetDeparted()
 	b.tasks.Pass()
 }

@@ -23,6 +23,9 @@ type roster struct {
 	kept    keptRoster
 	guessed bool // from that: only a whole one may follow
 
+	present     []string // names, without removed robots and their devices
+	lastRemoval uint64   // at least the Gone of each removed robot
+
 	asked, answered uint64 // the version that a client waits for; equal if none does
 }
 
@@ -46,6 +49,7 @@ func (v *roster) replace(m *Robots) {
 	if m.Whole {
 		clear(v.robots)
 		v.names = nil
+		v.present = nil
 	}
 	for i := range m.Robots {
 		v.put(&m.Robots[i])
@@ -54,18 +58,71 @@ func (v *roster) replace(m *Robots) {
 
 func (v *roster) put(a *Availability) (old *Availability) {
 	old = v.robots[a.Robot]
-	if v.robots[a.Robot] = a; old == nil {
-		at, _ := slices.BinarySearch(v.names, a.Robot)
-		v.names = slices.Insert(v.names, at, a.Robot)
+	v.robots[a.Robot] = a
+	if a.Removed {
+		v.lastRemoval = max(v.lastRemoval, a.Gone)
+	}
+	if old == nil {
+		v.names = withName(v.names, a.Robot)
+	}
+	if old == nil || old.Removed != a.Removed {
+		v.updatePresent(a.Robot)
 	}
 	return old
 }
 
+// updatePresent puts an entry and those of its devices into present, or takes them out.
+func (v *roster) updatePresent(name string) {
+	robot, _ := protocol.SplitAwayName(name)
+	isRemoved := v.robots[robot] != nil && v.robots[robot].Removed
+	for _, entry := range append(v.devicesOf(name), name) {
+		if isRemoved {
+			v.present = withoutName(v.present, entry)
+		} else {
+			v.present = withName(v.present, entry)
+		}
+	}
+}
+
+// namesFor returns the sorted names that can concern a session, unless it has heard of their robots.
+// A new session's work thus does not grow with the number of removed robots.
+func (v *roster) namesFor(s *session) []string {
+	if s.birth.Revision > v.lastRemoval { // see beganAfterRemoval
+		return v.present
+	}
+	return v.names
+}
+
+func withName(sorted []string, name string) []string {
+	if at, found := slices.BinarySearch(sorted, name); !found {
+		return slices.Insert(sorted, at, name)
+	}
+	return sorted
+}
+
+func withoutName(sorted []string, name string) []string {
+	if at, found := slices.BinarySearch(sorted, name); found {
+		return slices.Delete(sorted, at, at+1)
+	}
+	return sorted
+}
+
 func (v *roster) remove(name string) {
 	delete(v.robots, name)
-	if at, found := slices.BinarySearch(v.names, name); found {
-		v.names = slices.Delete(v.names, at, at+1)
-	}
+	v.names = withoutName(v.names, name)
+	v.present = withoutName(v.present, name)
+}
+
+// removeFunc removes the entries whose names meet a condition. It tests a robot before its devices.
+func (v *roster) removeFunc(meets func(name string) bool) {
+	v.names = slices.DeleteFunc(v.names, func(name string) bool {
+		if !meets(name) {
+			return false
+		}
+		delete(v.robots, name)
+		return true
+	})
+	v.present = slices.DeleteFunc(v.present, func(name string) bool { return v.robots[name] == nil })
 }
 
 // fewRobots are told to the registry and to edges at each change; of more a

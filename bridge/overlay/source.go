@@ -37,6 +37,7 @@ type source struct {
 
 	own      roster  // of this broker's robots
 	ownWhole uint64  // versions before it are not told as differences
+	sweptAt  Instant // when departed robots were last looked for
 	news     bool    // those who watch this broker's robots are to be told at the end of this step
 	newTurn  bool    // it has begun to read a robot of a fleet, and no robot has come up since
 	newsAt   Instant // or of one after this, if robots are many
