@@ -32,7 +32,7 @@ type question struct {
 // orderNews is what a broker sends another of its book, and what that answers.
 type orderNews struct {
 	holds.State
-	HasOrders bool          `json:"has_orders,omitempty"` // otherwise they are left out, because they have not changed
+	HasOrders bool          `json:"has_orders,omitempty"` // all, and so has its answer; otherwise a question has changes, and its answer none
 	Spent     []holds.Stamp `json:"spent,omitempty"`      // in an answer; see holds.Book.Spent
 	IsAsking  bool          `json:"is_asking,omitempty"`  // the broker has just started, and awaits its own neighbours
 }
@@ -52,6 +52,7 @@ type partner struct {
 	isBusy   bool
 	answered bool
 	sent     holds.Version // in the latest answered question
+	orders   []holds.Order // of the book at that version
 	spent    []holds.Stamp // in that answer
 	isOld    bool          // it has no orders
 	isAsking bool          // see orderNews
@@ -147,13 +148,14 @@ func (o *Orders) exchangeIfBehind(ctx context.Context, id overlay.BrokerID, vers
 		return
 	}
 	p.isBusy = true
-	withOrders := !p.answered || asksAgain || p.sent.Orders != version.Orders
+	before := *p
 	o.Network.Running.Go(func() {
 		defer o.Wake()
 		if asksAgain {
 			deadline.Pause(ctx, exchangeRetry/4)
 		}
-		answer, err := o.sendOrders(ctx, id, withOrders)
+		news, orders := o.newsFor(before, version, asksAgain)
+		answer, err := o.sendOrders(ctx, id, news)
 		isOld := err != nil && protocol.ProblemOf(err).Code == protocol.BadMessage
 		if err != nil && !isOld {
 			deadline.Pause(ctx, exchangeRetry)
@@ -161,7 +163,7 @@ func (o *Orders) exchangeIfBehind(ctx context.Context, id overlay.BrokerID, vers
 			return
 		}
 		x.update(func() {
-			*p = partner{answered: true, sent: version, spent: answer.Spent, isOld: isOld, isAsking: answer.IsAsking}
+			*p = partner{answered: true, sent: version, orders: orders, spent: answer.Spent, isOld: isOld, isAsking: answer.IsAsking}
 		})
 	})
 }
@@ -175,11 +177,27 @@ func (o *Orders) ownNews(withOrders bool) *orderNews {
 	return news
 }
 
-// sendOrders sends the book to a broker, and merges that broker's.
-func (o *Orders) sendOrders(ctx context.Context, to overlay.BrokerID, withOrders bool) (answer orderNews, err error) {
+// newsFor returns what a partner lacks, and the orders that it has once it has answered.
+// A partner that restarts loses nothing by that, because its own first question fetches the whole book.
+func (o *Orders) newsFor(p partner, version holds.Version, asksAgain bool) (news *orderNews, orders []holds.Order) {
+	needsAll := !p.answered || asksAgain
+	if !needsAll && p.sent.Orders == version.Orders {
+		return o.ownNews(false), p.orders
+	}
+	news = o.ownNews(true)
+	orders = news.Orders
+	if changes, ok := holds.Changes(p.orders, orders); ok && !needsAll {
+		news.Orders = changes
+		news.HasOrders = false
+	}
+	return news, orders
+}
+
+// sendOrders sends news to a broker, and merges its answer.
+func (o *Orders) sendOrders(ctx context.Context, to overlay.BrokerID, news *orderNews) (answer orderNews, err error) {
 	ctx, cancel := context.WithTimeout(ctx, peers.ListTime)
 	defer cancel()
-	body, err := o.Network.AskUrgently(ctx, to, "", &question{Orders: *o.ownNews(withOrders)})
+	body, err := o.Network.AskUrgently(ctx, to, "", &question{Orders: *news})
 	if err != nil {
 		return answer, err
 	}
