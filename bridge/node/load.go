@@ -58,7 +58,7 @@ func (n *Node) admit(ctx context.Context, c uint64, sub *overlay.Subscription, p
 		p = n.config.Matcher.Admit(l.sum-l.by.Get(sub.ID).counts, program)
 	}
 	if p != nil {
-		return p
+		return n.explainArguments(ctx, p, program, found.grant)
 	}
 	own := program.Load()
 	l.put(sub.ID, load{newest: sub.Hash(), own: own, counts: max(own, l.by.Get(sub.ID).counts)})

@@ -21,6 +21,8 @@ type install struct {
 	restored bool // an earlier life has left it
 
 	marker chan struct{} // instead: closed once the changes before it are visible
+
+	arguments map[overlay.Handle]int // with marker: gets the result of CountArguments; nil: not wanted
 }
 
 // missing counts the subscriptions that have no compiled form yet.
@@ -104,7 +106,7 @@ func (i *installer) run(ctx context.Context) {
 				if some[0].tells {
 					i.tell()
 				} else {
-					close(some[0].marker)
+					i.reachMarker(some[0])
 				}
 				left = left[1:]
 				continue
@@ -118,6 +120,13 @@ func (i *installer) run(ctx context.Context) {
 		}
 		clear(spent)
 	}
+}
+
+func (i *installer) reachMarker(in *install) {
+	if in.arguments != nil {
+		i.demand.countArguments(in.arguments)
+	}
+	close(in.marker)
 }
 
 // install carries changes out, those of one key as one: what came in between

@@ -1,0 +1,38 @@
+package sets
+
+import (
+	"context"
+
+	"callboard/bridge/node/internal/queue"
+	"callboard/bridge/overlay"
+	"callboard/subscribe/condition"
+)
+
+// CountArguments returns how many different arguments of fleet functions each installed key has, if any.
+// Safe for concurrent use.
+func (ss *Sets) CountArguments(ctx context.Context, stopped <-chan struct{}) (map[overlay.Handle]int, error) {
+	in := &install{Install: &overlay.Install{}, marker: make(chan struct{}), arguments: map[overlay.Handle]int{}}
+	ss.installs.Must(in)
+	select {
+	case <-in.marker:
+		return in.arguments, nil
+	case <-stopped:
+		return nil, queue.ErrStopped
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+func (d *demand) countArguments(counts map[overlay.Handle]int) {
+	for h, subs := range d.comparing {
+		different := map[condition.Argument]bool{}
+		for _, sub := range subs {
+			for _, a := range sub.Arguments() {
+				different[a] = true
+			}
+		}
+		if len(different) > 0 {
+			counts[h] = len(different)
+		}
+	}
+}
