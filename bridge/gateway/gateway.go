@@ -19,6 +19,7 @@ import (
 
 	"callboard/bridge/attach"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/filelimit"
 	"callboard/bridge/internal/longlock"
 	"callboard/bridge/metric"
 	"callboard/player"
@@ -135,7 +136,7 @@ func New(c Config) (*Gateway, error) {
 // newPort makes the Player server for a group of robots.
 func (g *Gateway) newPort(on *lease, offset int, group []*robot) (_ *port, err error) {
 	c := &g.config
-	var socket net.Listener = on
+	var socket net.Listener = &filelimit.Listener{Listener: on, Log: g.log}
 	if c.Shut != nil {
 		socket = door{socket, c.Shut}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/metric"
 	"callboard/player/listener"
+	"callboard/subscribe/protocol"
 )
 
 // A connection is silent until a request has come whole, and again until the
@@ -17,6 +18,29 @@ import (
 
 // noRoom is what a client is told that could not be kept.
 const noRoom = "the connection limit is reached, in total or for this address; try again later"
+
+// takePlace keeps the connection of a client that has said hello, or returns why it cannot.
+// Nobody keeps the process's last file. A client that may only want to stop a robot
+// can use it until it is evicted.
+func (s *session) takePlace(m protocol.Hello) (refusal string) {
+	isKept := s.hello.Load() // it has listened
+	if err := s.server.config.checkFiles(); err != nil && !isKept {
+		if mayOnlyStop := m.Client == "" && len(m.Subscriptions) == 0 && !m.Standby; mayOnlyStop {
+			return ""
+		}
+		return err.Error()
+	}
+	if !s.place.Keep() {
+		return noRoom
+	}
+	return ""
+}
+
+// hasOneUnkept reports whether the newest connection is the only one that could be evicted.
+func (s *Server) hasOneUnkept() bool {
+	stats := s.limit.Stats()
+	return stats.Open-stats.Kept == 1
+}
 
 type connKey struct{}
 

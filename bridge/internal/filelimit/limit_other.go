@@ -1,0 +1,5 @@
+//go:build !unix
+
+package filelimit
+
+func processLimit() string { return "unknown" }
