@@ -190,7 +190,7 @@ func (r *reader) document(t *table, c *Config) {
 		t.text("address", &n.Address)
 		t.texts("others", &n.Others)
 		t.boolean("compress", &n.Compress)
-		_, _, isSet := t.get("compress")
+		_, isSet := t.keys["compress"]
 		n.Uncompressed = isSet && !n.Compress
 		c.Neighbours = append(c.Neighbours, n)
 	})

@@ -53,6 +53,7 @@ func BenchmarkLink(b *testing.B) {
 			one := &arrivals{up: make(chan uint64, 1), want: -1}
 			start := func(cfg Config) (*Links, func()) {
 				cfg.Compress = compress
+				cfg.Reorder = true
 				cfg.QueueBytes = 1 << 30
 				l, err := New(cfg)
 				if err != nil {

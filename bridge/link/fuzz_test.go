@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/internal/sendqueue"
 	"callboard/bridge/link/frame"
 	"callboard/bridge/multicast"
 	"callboard/bridge/overlay"
@@ -44,6 +45,9 @@ func FuzzAccept(f *testing.F) {
 	f.Add(hi)
 	f.Add(append(bytes.Clone(hi), textPiece(pieceRefuse, "no")...))
 	f.Add(append(append(bytes.Clone(hi), beginning...), compressed...))
+	first := appendFragmentPiece(nil, &sendqueue.Fragment{Transfer: 1})
+	last := appendFragmentPiece(nil, &sendqueue.Fragment{Transfer: 1, IsLast: true})
+	f.Add(bytes.Join([][]byte{hi, beginning, first, piece(pieceFrame, one[:9]), last, piece(pieceFrame, one[9:])}, nil))
 	onSegment := helloPiece(func(h *hello) { h.Groups = []string{testGroup.String()} })
 	joined := piece(pieceStream, (&multicast.Offer{Group: testGroup, Port: 5, Datagram: 1400, Window: 100}).Append(nil))
 	f.Add(bytes.Join([][]byte{onSegment, beginning, joined, piece(pieceNumber, []byte{0, 0, 0, 2}), piece(pieceFrame, one), piece(pieceNumber, []byte{0, 0, 0, 1}), piece(pieceFrame, one)}, nil))

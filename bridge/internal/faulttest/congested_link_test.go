@@ -33,8 +33,8 @@ func (s *wideScanner) Attach(p server.Publisher) { s.publisher = p }
 func (s *wideScanner) Run(ctx context.Context) error {
 	random := rand.New(rand.NewPCG(1, 2))
 	for ticks := time.Tick(time.Second / 10); ctx.Err() == nil; <-ticks {
-		scan := &iface.LaserData{MinAngle: -2, MaxAngle: 2, Resolution: 0.01, MaxRange: 8}
-		for range 401 {
+		scan := &iface.LaserData{MinAngle: -2, MaxAngle: 2, Resolution: 0.02, MaxRange: 8}
+		for range 201 {
 			scan.Ranges = append(scan.Ranges, 1+6*random.Float32())
 		}
 		s.publisher.Publish(player.Addr{Interf: player.InterfaceLaser}, iface.DataLaserScan, wallSeconds(), scan)
@@ -67,6 +67,7 @@ func newRadioSite(t *testing.T, brokers, scanners, kbit int) *radioSite {
 	s.beforeRadio = row[brokers-2]
 	s.edge = row[brokers-1]
 	s.edge.AwaitRobots(1 + scanners)
+	time.Sleep(time.Second) // a client that connects while a robot comes up also hears of its earlier absence
 	s.beforeRadio.Cable.SetPath(s.edge.Cable, memnet.Path{Kbit: kbit, Delay: 10 * time.Millisecond})
 	s.operator = s.Client(s.edge)
 	s.alarms = s.watch(s.operator, callboard.Subscription{Condition: "bumper.any", Robots: []string{"r0"}, Trigger: protocol.TriggerRising})
@@ -263,7 +264,7 @@ func TestReplaysOnACongestedLink(t *testing.T) {
 
 				backlog, err := s.Metric(s.beforeRadio.URL, `callboard_link_backlog_bytes{neighbour="b2"}`)
 				s.Must(err)
-				if backlog < 500_000 {
+				if backlog < 400_000 {
 					t.Errorf("the metric shows a backlog of %v bytes, want that of about 200 scans", backlog)
 				}
 				s.expectPromptService()

@@ -1,0 +1,235 @@
+package sendqueue
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
+)
+
+func keyOf(client string) overlay.Key { return overlay.Key{Client: client, Source: "b1"} }
+
+func sizeOf(m overlay.Message) int {
+	if routed, isRouted := m.(*overlay.RoutedMessage); isRouted {
+		if request, isRequest := routed.Body.(*overlay.TaskRequest); isRequest {
+			return headerBytes + len(request.Body)
+		}
+	}
+	return headerBytes
+}
+
+func routed(body overlay.RegistryMessage) overlay.Message {
+	return &overlay.RoutedMessage{From: "b1", To: "b2", Body: body}
+}
+
+// scan returns a notification of 2 kB for some clients. Those named "viewer…" keep the latest.
+func scan(robot string, seq uint64, clients ...string) *overlay.NotifyMessage {
+	m := &overlay.NotifyMessage{Reading: &overlay.Reading{Robot: robot, JSON: make([]byte, 1900)}}
+	for _, client := range clients {
+		isLatest := strings.HasPrefix(client, "viewer")
+		m.Hits = append(m.Hits, overlay.KeyHit{Key: keyOf(client), Seq: seq, Names: []protocol.Matched{{ID: "a"}}, IsReplaceable: isLatest})
+	}
+	return m
+}
+
+func replay(client string, from, to uint64) *overlay.ReplayMessage {
+	m := &overlay.ReplayMessage{Key: keyOf(client)}
+	for seq := from; seq <= to; seq++ {
+		m.Items = append(m.Items, overlay.Item{Kind: overlay.ItemNotification, From: seq, To: seq, Reading: scan("r0", seq).Reading})
+	}
+	return m
+}
+
+func describe(message overlay.Message) (words []string) {
+	switch m := message.(type) {
+	case *overlay.NotifyMessage:
+		var hits []string
+		for _, hit := range m.Hits {
+			hits = append(hits, fmt.Sprint(hit.Key.Client, "#", hit.Seq))
+		}
+		return []string{strings.Join(hits, "+")}
+	case *overlay.ReplayMessage:
+		for _, item := range m.Items {
+			if item.IsReplaced {
+				words = append(words, fmt.Sprintf("%s skips %d-%d", m.Key.Client, item.From, item.To))
+			} else {
+				words = append(words, fmt.Sprint(m.Key.Client, "#", item.To))
+			}
+		}
+		return words
+	case *overlay.HeadMessage:
+		return []string{fmt.Sprint(m.Key.Client, " expects ", m.Last)}
+	case *overlay.RoutedMessage:
+		return []string{reflect.TypeOf(m.Body).Elem().Name()}
+	}
+	return []string{reflect.TypeOf(message).Elem().Name()}
+}
+
+func take(t *testing.T, q *Queue, bytes int) Round {
+	t.Helper()
+	round, err := q.Take(bytes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return round
+}
+
+func TestOrder(t *testing.T) {
+	away := routed(&overlay.Robots{Version: 2, Robots: []overlay.Availability{{Robot: "r0"}}})
+	task := func(left overlay.Duration) overlay.Message {
+		return routed(&overlay.TaskRequest{Client: "a", Key: "k", Left: left, Body: make([]byte, 50_000)})
+	}
+	for name, c := range map[string]struct {
+		added []overlay.Message
+		want  string
+	}{
+		"clients take turns": {[]overlay.Message{replay("a", 1, 3), replay("b", 1, 2), scan("r0", 1, "c")}, "a#1, b#1, c#1, a#2, b#2, a#3"},
+		"calls and poses go first": {
+			[]overlay.Message{replay("a", 1, 2), routed(&overlay.Call{}), scan(PosesRobot, 1, "rules"), scan(PosesRobot, 2, "rules"), &overlay.LinkState{}},
+			"LinkState, Call, rules#1, rules#2, a#1, a#2",
+		},
+		"a reading crosses once": {[]overlay.Message{scan("r0", 1, "a", "b"), scan("r0", 2, "a", "b")}, "a#1+b#1, b#2+a#2"},
+		"the latest replaces others": {
+			[]overlay.Message{scan("r0", 1, "viewer"), scan("r0", 2, "viewer"), scan("r0", 3, "viewer")}, "viewer skips 1-2, viewer#3",
+		},
+		"a replay repeats nothing that waits": {[]overlay.Message{replay("a", 2, 3), replay("a", 1, 4)}, "a#2, a#3, a#1, a#4"},
+		"unless the route has changed": {
+			[]overlay.Message{replay("a", 1, 1), &overlay.FetchMessage{Key: keyOf("a")}, replay("a", 1, 1)}, "a#1, FetchMessage, a#1",
+		},
+		"a roster announces what it overtakes": {[]overlay.Message{replay("a", 1, 2), away, away}, "a#1, a expects 2, Robots, Robots, a#2"},
+		"a long task waits once":               {[]overlay.Message{task(2), task(1)}, "TaskRequest"},
+	} {
+		q := New(Config{Size: sizeOf})
+		q.Add(c.added)
+		var got []string
+		for !q.IsEmpty() {
+			for _, m := range take(t, q, 1).Messages {
+				got = append(got, describe(m)...)
+			}
+		}
+		if diff := cmp.Diff(c.want, strings.Join(got, ", ")); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+	}
+}
+
+func TestPosesStarveNoClient(t *testing.T) {
+	q := New(Config{Size: sizeOf})
+	for seq := range uint64(1000) {
+		q.Add([]overlay.Message{scan(PosesRobot, seq+1, "rules")})
+	}
+	q.Add([]overlay.Message{scan("r0", 1, "a")})
+	for range 20 {
+		if slices.Contains(describe(take(t, q, 1).Messages[0]), "a#1") {
+			return
+		}
+	}
+	t.Error("the alarm has waited for 20 batches of poses")
+}
+
+func TestStrippingKeepsTheOtherFields(t *testing.T) {
+	whole := &overlay.Reading{}
+	for field, value := range reflect.ValueOf(whole).Elem().Fields() {
+		switch {
+		case !field.IsExported():
+		case value.CanInt():
+			value.SetInt(1)
+		case value.CanUint():
+			value.SetUint(1)
+		case value.CanFloat():
+			value.SetFloat(1)
+		default:
+			value.Set(reflect.ValueOf("x").Convert(field.Type))
+		}
+	}
+	stripped := parts{hasMessages: true}.of(whole)
+	whole.JSON = nil
+	if !reflect.DeepEqual(stripped, whole) {
+		t.Errorf("got %+v, want %+v", stripped, whole)
+	}
+}
+
+// receiver checks that each client's numbers arrive once and in order.
+type receiver struct {
+	*testing.T
+	last     map[string]uint64
+	replaced map[string]bool // the client's last number
+}
+
+func (r *receiver) take(message overlay.Message) {
+	switch m := message.(type) {
+	case *overlay.NotifyMessage:
+		for _, hit := range m.Hits {
+			r.takeNumbers(hit.Key.Client, hit.Seq, hit.Seq, false)
+		}
+	case *overlay.ReplayMessage:
+		for _, item := range m.Items {
+			r.takeNumbers(m.Key.Client, item.From, item.To, item.IsReplaced)
+		}
+	}
+}
+
+func (r *receiver) takeNumbers(client string, from, to uint64, isReplaced bool) {
+	if from != r.last[client]+1 || isReplaced && !strings.HasPrefix(client, "viewer") {
+		r.Fatalf("%s gets %d to %d after %d, replaced: %v", client, from, to, r.last[client], isReplaced)
+	}
+	r.last[client] = to
+	r.replaced[client] = isReplaced
+}
+
+func TestRandomTrafficKeepsEachSequence(t *testing.T) {
+	for seed := range uint64(200) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		var long []overlay.Message // by transfer
+		encode := func(m overlay.Message) ([]byte, error) {
+			long = append(long, m)
+			return make([]byte, 5000), nil
+		}
+		q := New(Config{Size: sizeOf, Encode: encode})
+		r := &receiver{T: t, last: map[string]uint64{}, replaced: map[string]bool{}}
+		given := map[string]uint64{}
+		for step := 0; step < 200 || !q.IsEmpty(); step++ {
+			if step < 200 && random.IntN(3) > 0 {
+				q.Add([]overlay.Message{randomScan(random, given)})
+			}
+			if q.IsEmpty() || random.IntN(2) == 0 {
+				continue
+			}
+			round := take(t, q, 1<<random.IntN(14))
+			for _, m := range round.Messages {
+				r.take(m)
+			}
+			if f := round.Fragment; f != nil && f.IsLast {
+				r.take(long[f.Transfer-1])
+			}
+		}
+		for client, last := range given {
+			if r.last[client] != last || r.replaced[client] {
+				t.Fatalf("seed %d: %s has had %d of %d, replaced: %v", seed, client, r.last[client], last, r.replaced[client])
+			}
+		}
+		if q.Bytes() != 0 {
+			t.Fatalf("seed %d: the empty queue holds %d bytes", seed, q.Bytes())
+		}
+	}
+}
+
+func randomScan(random *rand.Rand, given map[string]uint64) overlay.Message {
+	clients := []string{"a", "b", "viewer1", "viewer2"}
+	random.Shuffle(len(clients), reflect.Swapper(clients))
+	m := scan(fmt.Sprint("r", random.IntN(3)), 0, clients[random.IntN(len(clients)):]...)
+	m.Reading.JSON = make([]byte, 1+random.IntN(5000))
+	for i := range m.Hits {
+		client := m.Hits[i].Key.Client
+		given[client]++
+		m.Hits[i].Seq = given[client]
+	}
+	return m
+}
