@@ -47,7 +47,7 @@ func FuzzAccept(f *testing.F) {
 	f.Add(append(append(bytes.Clone(hi), beginning...), compressed...))
 	first := appendFragmentPiece(nil, &sendqueue.Fragment{Transfer: 1})
 	last := appendFragmentPiece(nil, &sendqueue.Fragment{Transfer: 1, IsLast: true})
-	f.Add(bytes.Join([][]byte{hi, beginning, first, piece(pieceFrame, one[:9]), last, piece(pieceFrame, one[9:])}, nil))
+	f.Add(bytes.Join([][]byte{hi, beginning, first, piece(pieceFrame, one[:9]), piece(pieceMark, nil), last, piece(pieceFrame, one[9:]), piece(pieceReceipt, make([]byte, receiptBytes))}, nil))
 	onSegment := helloPiece(func(h *hello) { h.Groups = []string{testGroup.String()} })
 	joined := piece(pieceStream, (&multicast.Offer{Group: testGroup, Port: 5, Datagram: 1400, Window: 100}).Append(nil))
 	f.Add(bytes.Join([][]byte{onSegment, beginning, joined, piece(pieceNumber, []byte{0, 0, 0, 2}), piece(pieceFrame, one), piece(pieceNumber, []byte{0, 0, 0, 1}), piece(pieceFrame, one)}, nil))

@@ -49,6 +49,7 @@ type hello struct {
 	Registry  string `cbor:"registry"`  // the sender's overlay.Mode, "one" if left out
 
 	Fragments bool `cbor:"fragments,omitempty"` // the sender joins the fragments of long frames
+	Receipts  bool `cbor:"receipts,omitempty"`  // the sender answers marks
 
 	RegistryBroker string `cbor:"registry_broker,omitempty"` // that holds the sender's registry; "": all do, or not stated
 
@@ -100,7 +101,7 @@ func (l *Links) hello(to Neighbour, conn net.Conn, attempt, served uint64) []byt
 		Protocol: Protocol, Version: spoken.Newest, Oldest: spoken.Oldest, ID: string(l.cfg.Self), To: string(to.ID), Attempt: attempt,
 		MaxFrame: uint64(l.cfg.MaxFrame), Heartbeat: uint64(l.cfg.Heartbeat.Microseconds()), Compress: l.compresses(to, conn),
 		Registry: string(l.cfg.Registry), Groups: l.groups(), Side: l.side, TakeOverAfter: uint64(l.takeOverAfter.Microseconds()),
-		Term: l.term.Load(), Served: served, RegistryBroker: string(l.cfg.RegistryBroker), Fragments: true,
+		Term: l.term.Load(), Served: served, RegistryBroker: string(l.cfg.RegistryBroker), Fragments: true, Receipts: true,
 	})
 	if err != nil {
 		panic(err) // a flat struct of texts and numbers

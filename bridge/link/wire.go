@@ -24,6 +24,8 @@ const (
 	pieceVote                  // between a side of a pair and its witness (package standby)
 	pieceTerm                  // in which a side of a pair sends what follows (8 bytes)
 	pieceFragment              // the next frame piece is a fragment of a frame (fragments.go)
+	pieceMark                  // asks for a receipt; empty
+	pieceReceipt               // when the next mark arrived, in µs since the session began (8 bytes)
 	pieceUnknown               // this kind and higher ones are skipped after the handshake
 )
 

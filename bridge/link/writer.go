@@ -27,10 +27,13 @@ type writer struct {
 	waitingMessages *sendqueue.Queue
 	queueWeight     int // its part of session.waiting
 	pace            pace
+	window          *sendqueue.Window // nil: the neighbour sends no receipts, or the link keeps its order
+	frameBytes      int               // of frames in out
+	lastWrite       time.Time
 }
 
 func newWriter(s *session) *writer {
-	w := &writer{session: s, encoder: frame.NewEncoder(), pace: newPace()}
+	w := &writer{session: s, encoder: frame.NewEncoder(), pace: newPace(), lastWrite: time.Now()}
 	if s.compress {
 		w.deflate = newDeflater()
 	}
@@ -39,6 +42,9 @@ func newWriter(s *session) *writer {
 		config.Encode = w.encodeAlone
 	}
 	w.waitingMessages = sendqueue.New(config)
+	if s.answersMarks && s.peer.links.cfg.Reorder && s.segment == nil {
+		w.window = sendqueue.NewWindow()
+	}
 	return w
 }
 
@@ -49,22 +55,46 @@ func (w *writer) run() error {
 	defer timer.Stop()
 	var frames []outgoing
 	for {
-		var err error
 		select {
 		case <-w.ended:
 			return net.ErrClosed
 		case <-timer.C:
-			w.out = endPiece(beginPiece(w.out, pieceHeartbeat), 0)
-			err = w.flush()
 		case <-w.wake:
-			frames = w.take(frames)
-			err = w.send(frames)
 		}
+		frames = w.take(frames)
+		if err := w.send(frames); err != nil {
+			return err
+		}
+		pause, err := w.sendHeartbeat()
 		if err != nil {
 			return err
 		}
-		timer.Reset(w.beat)
+		if !w.waitingMessages.IsEmpty() {
+			pause = min(pause, w.windowWait())
+		}
+		if pause == 0 {
+			wake.Signal(w.wake)
+		} else {
+			timer.Reset(pause)
+		}
 	}
+}
+
+// sendHeartbeat sends one if it is due, and returns the time until the next.
+func (w *writer) sendHeartbeat() (pause time.Duration, err error) {
+	if silence := time.Since(w.lastWrite); silence < w.beat {
+		return w.beat - silence, nil
+	}
+	w.out = endPiece(beginPiece(w.out, pieceHeartbeat), 0)
+	return w.beat, w.flush()
+}
+
+// windowWait returns how long messages must still wait for the window.
+func (w *writer) windowWait() time.Duration {
+	if w.window == nil || !w.window.IsFull() {
+		return 0
+	}
+	return w.window.Wait(w.age())
 }
 
 // send writes or queues new frames, and writes one round of the queue.
@@ -75,6 +105,11 @@ func (w *writer) send(frames []outgoing) error {
 	if w.waitingMessages.IsEmpty() {
 		return w.flush()
 	}
+	if w.windowWait() > 0 {
+		w.pace.noteFullWindow(time.Now())
+		return w.flush()
+	}
+	w.pace.noteRoom(time.Now())
 	if err := w.appendRound(); err != nil {
 		return err
 	}
@@ -84,7 +119,6 @@ func (w *writer) send(frames []outgoing) error {
 	w.updateQueueWeight()
 	if !w.waitingMessages.IsEmpty() {
 		w.pace.noteBacklog()
-		wake.Signal(w.wake)
 	}
 	return nil
 }
@@ -100,11 +134,13 @@ func (w *writer) accept(frames []outgoing) (err error) {
 			w.peer.dropped.Add(uint64(len(o.messages) + o.count))
 		case o.piece != nil:
 			w.out = append(w.out, o.piece...)
+		case o.receipt != nil:
+			err = w.confirm(o.receipt)
 		case o.plain != nil:
 			err = w.appendWritten(o)
 		case !w.peer.links.cfg.Reorder:
 			err = w.appendParts(o.messages)
-		case w.waitingMessages.IsEmpty() && (fitsRound || w.pace.isFast()) && !isLong(o):
+		case w.waitingMessages.IsEmpty() && (fitsRound || w.pace.isFast()) && !isLong(o) && w.windowWait() == 0:
 			err = w.appendFrame(o.messages)
 		default:
 			w.waitingMessages.Add(o.messages)
@@ -114,6 +150,13 @@ func (w *writer) accept(frames []outgoing) (err error) {
 		frames[i] = outgoing{}
 	}
 	return err
+}
+
+func (w *writer) confirm(r *receipt) error {
+	if w.window == nil || !w.window.Confirm(r.arrivedAt, r.receivedAt) {
+		return errors.New("it sent a receipt that nothing had asked for")
+	}
+	return nil
 }
 
 // appendParts appends a frame, cut only where it has long replays.
@@ -203,6 +246,7 @@ func (w *writer) endFrame(start int) error {
 		return err
 	}
 	endPiece(w.out, start)
+	w.frameBytes += len(w.out) - start
 	if len(w.out) >= maxRoundBytes {
 		return w.flush()
 	}
@@ -220,10 +264,19 @@ func (w *writer) flush() error {
 	if len(w.out) == 0 {
 		return nil
 	}
-	w.writing.Store(true)
 	began := time.Now()
+	hasFrames := w.frameBytes > 0
+	if hasFrames && w.window != nil && w.window.NoteWrite(w.frameBytes, began.Sub(w.since)) {
+		start := len(w.out)
+		w.out = endPiece(beginPiece(w.out, pieceMark), start)
+	}
+	w.frameBytes = 0
+	w.writing.Store(true)
 	n, err := w.conn.Write(w.out)
-	w.pace.noteWrite(time.Since(began))
+	w.lastWrite = time.Now()
+	if hasFrames {
+		w.pace.noteWrite(w.lastWrite.Sub(began))
+	}
 	w.peer.sent.bytes.Add(uint64(n))
 	if err != nil {
 		w.writing.Store(n > 0)

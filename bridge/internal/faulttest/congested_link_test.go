@@ -217,6 +217,19 @@ func expectFreshScans(t *testing.T, viewer *notificationLog, scanners int) {
 	}
 }
 
+func TestDeepQueueOnACongestedLink(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		s := newRadioSite(t, 2, 1, 120)
+		s.source.Cable.SetPath(s.edge.Cable, memnet.Path{Kbit: 120, Delay: 10 * time.Millisecond, HasDeepQueue: true})
+		viewer := s.watch(s.Client(s.edge), latestScans)
+		time.Sleep(2 * time.Minute)
+		s.expectPromptService()
+		viewer.take()
+		time.Sleep(10 * time.Second)
+		expectFreshScans(t, viewer, 1)
+	})
+}
+
 func TestKilledViewerOnACongestedLink(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		s := newRadioSite(t, 2, 1, 120)

@@ -87,8 +87,7 @@ func (c *conn) Write(b []byte) (int, error) {
 		if c.sentEOF || peerIsGone {
 			return 0, opError("write", c.RemoteAddr(), syscall.EPIPE)
 		}
-		isAtLimit := c.unsentLimit > 0 && c.unsent >= c.unsentLimit
-		if c.peer.incoming.Len() < window && !isAtLimit {
+		if c.peer.incoming.Len() < window && !c.isAtUnsentLimit() {
 			c.unsent += len(b)
 			c.transmit()
 			return c.peer.incoming.Write(b)

@@ -10,6 +10,8 @@ const segmentBytes = 1400
 type Path struct {
 	Kbit  int           // bandwidth in kbit/s; 0: unlimited
 	Delay time.Duration // one way, added to Latency
+	// HasDeepQueue lets a router take all bytes at once, so that LimitUnsent has no effect.
+	HasDeepQueue bool
 }
 
 // direction is one direction of a path.
@@ -65,6 +67,12 @@ func (c *conn) LimitUnsent(bytes int) {
 	c.changed.L.Lock()
 	defer c.changed.L.Unlock()
 	c.unsentLimit = bytes
+}
+
+func (c *conn) isAtUnsentLimit() bool {
+	d := c.host.directions[c.peer.host]
+	hasDeepQueue := d != nil && d.HasDeepQueue
+	return c.unsentLimit > 0 && c.unsent >= c.unsentLimit && !hasDeepQueue
 }
 
 // transmit sends the unsent bytes as fast as the path allows, and then an EOF that waits.

@@ -2,6 +2,9 @@ package sendqueue
 
 import "callboard/bridge/overlay"
 
+// minFragmentBytes keeps the headers of fragments from outweighing them.
+const minFragmentBytes = 256
+
 // Round is what a link sends in one write: some messages, and then perhaps a fragment.
 type Round struct {
 	Messages []overlay.Message
@@ -114,8 +117,10 @@ func (q *Queue) beginTransfer(m overlay.Message, lanes []*lane) (*transfer, erro
 	return t, nil
 }
 
+// addFragment fills the round up to about so many bytes.
 func (r *Round) addFragment(t *transfer, bytes int) {
-	data := t.rest[:min(len(t.rest), bytes)]
+	room := max(bytes-r.bytes, minFragmentBytes)
+	data := t.rest[:min(len(t.rest), room)]
 	t.rest = t.rest[len(data):]
 	r.Fragment = &Fragment{Transfer: t.number, Data: data, IsLast: len(t.rest) == 0}
 	r.bytes += len(data)
