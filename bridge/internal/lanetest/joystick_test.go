@@ -286,6 +286,60 @@ func TestBurstOnHealthyLinkIsAnsweredOK(t *testing.T) {
 	})
 }
 
+// burstsByDelay are the sizes of bursts that take over 0.1 s, and less than their ttl.
+var burstsByDelay = map[time.Duration]int{2 * time.Millisecond: 60, 10 * time.Millisecond: 60, 25 * time.Millisecond: 30}
+
+// onHealthyLinks runs a test for each one-way delay of burstsByDelay.
+func onHealthyLinks(t *testing.T, test func(t *testing.T, c *cockpit, robot *rig.Robot, delay time.Duration)) {
+	for delay := range burstsByDelay {
+		t.Run(delay.String(), func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
+				robot, near := farRobot(rig.Of(t), memnet.Path{Delay: delay})
+				test(t, newCockpit(rig.Of(t), near), robot, delay)
+			})
+		})
+	}
+}
+
+func TestLongBurstOnHealthyLinkIsAnsweredOK(t *testing.T) {
+	onHealthyLinks(t, func(t *testing.T, c *cockpit, robot *rig.Robot, delay time.Duration) {
+		count := burstsByDelay[delay]
+		c.steer(count, 0, "r0")
+		time.Sleep(2 * time.Second)
+		for number := range count {
+			c.wantOK(number, 2*time.Second)
+		}
+		c.wantTrueAnswers(robot, count)
+	})
+}
+
+func TestStopDoesNotWaitForLongBurst(t *testing.T) {
+	onHealthyLinks(t, func(t *testing.T, c *cockpit, robot *rig.Robot, delay time.Duration) {
+		c.steer(burstsByDelay[delay], 0, "r0")
+		stop := c.send("r0", "stop")
+		time.Sleep(2 * time.Second)
+		c.wantOK(stop, 100*time.Millisecond+2*delay+slack)
+		wantStoppedInOrder(t, robot, c.sentAt[stop].Add(100*time.Millisecond+delay+slack))
+		c.wantTrueAnswers(robot, stop)
+	})
+}
+
+func TestJoystickFasterThanHealthyLink(t *testing.T) {
+	onHealthyLinks(t, func(t *testing.T, c *cockpit, robot *rig.Robot, delay time.Duration) {
+		const count = 100
+		c.steer(count, delay, "r0")
+		time.Sleep(time.Second)
+		commands := robot.Commands()
+		for number := range count {
+			at := slices.IndexFunc(commands, func(got rig.Command) bool { return got.Speed >= speedOf(number) })
+			if at < 0 || commands[at].At.Sub(c.sentAt[number]) > 100*time.Millisecond+4*delay {
+				t.Fatalf("the robot had no velocity as new as number %d within 0.1 s and two round trips", number)
+			}
+		}
+		c.wantTrueAnswers(robot, count)
+	})
+}
+
 // The commands of each case wait for a velocity that has been in flight for long.
 func TestVelocitiesThatAreKept(t *testing.T) {
 	cases := map[string]func(*cockpit) (kept int){
