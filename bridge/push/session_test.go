@@ -376,7 +376,7 @@ func TestCommandLanes(t *testing.T) {
 	c.send(`{"op":"command","id":"r1","robot":"r0","name":"stop"}`)
 	c.expect(`{"op":"reply","id":"r1","ok":true}`)
 	for i := 0; i < maxPending-2; i++ {
-		c.send(fmt.Sprintf(`{"op":"command","id":"x%d","robot":"hangs","name":"stop"}`, i))
+		c.send(fmt.Sprintf(`{"op":"command","id":"x%d","robot":"hangs","name":"get_pose"}`, i))
 	}
 	c.send(`{"op":"command","id":"y","robot":"r0","name":"get_pose"}`)
 	for range 2 { // the lane of r0 may have room again or not: the count bounds

@@ -380,3 +380,65 @@ func TestVelocitiesThatAreKept(t *testing.T) {
 		})
 	}
 }
+
+func TestJoystickWorksAfterRepeatedStops(t *testing.T) {
+	stop := func(c *cockpit) int { return c.send("r0", "stop") }
+	zero := func(c *cockpit) int { return c.send("r0", "velocity", `"args":[0,0,0]`) }
+	cases := map[string]func(*cockpit) (halt int){
+		"stop":           stop,
+		"zero":           zero,
+		"with a ttl":     func(c *cockpit) int { return c.send("r0", "stop", `"ttl":2`) },
+		"after zero":     func(c *cockpit) int { zero(c); return stop(c) },
+		"after velocity": func(c *cockpit) int { c.drive("r0"); return stop(c) },
+	}
+	for name, sendHalt := range cases {
+		t.Run(name, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
+				robot, near := farRobot(rig.Of(t), memnet.Path{Delay: oneWay})
+				c := newCockpit(rig.Of(t), near)
+				var halts []int
+				for range 600 {
+					time.Sleep(100 * time.Millisecond)
+					halts = append(halts, sendHalt(c))
+				}
+				velocity := c.drive("r0")
+				c.write(`{"op":"list","id":"-1","what":"robots"}`)
+				time.Sleep(4*roundTrip + slack)
+				c.wantOK(velocity, 4*roundTrip+slack) // it may be the first to sample the clock
+				if got := c.answerTo(-1).code; got != "ok" {
+					t.Errorf("the list: %q, want ok", got)
+				}
+				if robot.Speed() != speedOf(velocity) {
+					t.Errorf("the robot has %v m/s, want %v", robot.Speed(), speedOf(velocity))
+				}
+				for _, halt := range halts {
+					c.wantOK(halt, 3*roundTrip+slack)
+					c.wantHaltBeforeAnswer(robot, halt)
+				}
+			})
+		})
+	}
+}
+
+// wantHaltBeforeAnswer expects that the robot got a speed of 0 that left after the command was sent.
+func (c *cockpit) wantHaltBeforeAnswer(robot *rig.Robot, number int) {
+	c.Helper()
+	earliest := c.sentAt[number].Add(oneWay)
+	latest := c.answerTo(number).at
+	isHalt := func(got rig.Command) bool { return got.Speed == 0 && !got.At.Before(earliest) && !got.At.After(latest) }
+	if !slices.ContainsFunc(robot.Commands(), isHalt) {
+		c.Fatalf("command %d was answered, but did not stop the robot", number)
+	}
+}
+
+func TestBurstOfZeroVelocitiesIsAnsweredOK(t *testing.T) {
+	onHealthyLinks(t, func(t *testing.T, c *cockpit, _ *rig.Robot, delay time.Duration) {
+		for range burstsByDelay[delay] {
+			c.send("r0", "velocity", `"args":[0,0,0]`)
+		}
+		time.Sleep(time.Second)
+		for number := range burstsByDelay[delay] {
+			c.wantOK(number, time.Second)
+		}
+	})
+}
