@@ -97,7 +97,7 @@ var siblings = map[string]map[string]string{
 		"node/internal/commands":   "attach internal/transit node/internal/listing node/internal/peers node/internal/standing overlay",
 		"node/internal/listing":    "attach internal/blind internal/fair internal/poses node/internal/peers overlay robots",
 		"node/internal/membership": "attach internal/hosting internal/members internal/memo internal/poses node/internal/peers overlay",
-		"node/internal/peers":      "attach link overlay",
+		"node/internal/peers":      "attach internal/sendqueue link overlay",
 		"node/internal/posefetch":  "attach internal/blind internal/poses internal/transit node/internal/blindness node/internal/peers overlay",
 		"node/internal/sets":       "internal/poses internal/sendqueue internal/transit node/internal/peers node/internal/queue overlay robots shadow",
 		"node/internal/standing":   "attach link node/internal/peers node/internal/stored overlay",

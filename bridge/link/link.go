@@ -49,7 +49,7 @@ type Config struct {
 	Registry   overlay.Mode     // of the network: a neighbour of another one is refused; default overlay.ModeOne
 	Moving     bool             // neighbours come and go: that one is out of reach, or does not know this broker yet, is no warning
 	Compress   bool             // ask for compression of all links; done if both sides ask
-	QueueBytes int              // what may wait to be sent to a neighbour; when more does, the session ends; default 64 MiB
+	QueueBytes int              // what may wait to be sent to a neighbour; when more does, the session ends, or with Reorder backlogs are cut; default 64 MiB
 	MaxFrame   int              // longest frame taken from a neighbour, bytes; default 128 MiB
 	Segments   []Segment        // that the broker is on; default none
 	Handler    Handler          // required
@@ -225,7 +225,7 @@ func (l *Links) Send(frames ...*overlay.Frame) {
 		if len(frame.Messages) == 0 {
 			continue
 		}
-		o := outgoing{messages: frame.Messages, weight: weigh(frame.Messages)}
+		o := outgoing{messages: frame.Messages, weight: l.weighIntake(frame.Messages)}
 		for _, to := range frame.To {
 			if p := l.neighbour(to.Neighbour); p != nil {
 				if g := p.send(to.Session, o); g != nil {

@@ -61,7 +61,7 @@ func (p *peer) status() Status {
 		st.Segment = s.onSegment()
 		st.Up, st.Session, st.Since, st.Compressed = true, s.number, s.since, s.compress
 		s.mu.Lock()
-		st.Waiting = s.waiting
+		st.Waiting = s.waiting + int(s.queued.Load())
 		s.mu.Unlock()
 	}
 	return st

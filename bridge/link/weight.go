@@ -2,6 +2,7 @@ package link
 
 import (
 	"reflect"
+	"slices"
 
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
@@ -34,6 +35,21 @@ func weigh(messages []overlay.Message) int {
 		}
 	}
 	return n
+}
+
+// weighIntake returns what a frame counts against QueueBytes until its writer takes it. A writer that
+// reorders cuts replays down to that limit itself, so they must not end the session before.
+func (l *Links) weighIntake(messages []overlay.Message) int {
+	weight := weigh(messages)
+	if l.cfg.Reorder && len(l.segments) == 0 && slices.ContainsFunc(messages, isReplay) {
+		return min(weight, 2*maxRoundBytes) // it still counts as long
+	}
+	return weight
+}
+
+func isReplay(m overlay.Message) bool {
+	_, is := m.(*overlay.ReplayMessage)
+	return is
 }
 
 func weighReading(r *overlay.Reading) int {

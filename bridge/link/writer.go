@@ -25,7 +25,6 @@ type writer struct {
 	number  uint32 // of the last frame, on a segment
 
 	waitingMessages *sendqueue.Queue
-	queueWeight     int // its part of session.waiting
 	pace            pace
 	window          *sendqueue.Window // nil: the neighbour sends no receipts, or the link keeps its order
 	frameBytes      int               // of frames in out
@@ -37,7 +36,7 @@ func newWriter(s *session) *writer {
 	if s.compress {
 		w.deflate = newDeflater()
 	}
-	config := sendqueue.Config{Size: wireSize}
+	config := sendqueue.Config{Size: wireSize, MaxBytes: s.peer.links.cfg.QueueBytes}
 	if s.takesFragments {
 		config.Encode = w.encodeAlone
 	}
@@ -89,6 +88,10 @@ func (w *writer) sendHeartbeat() (pause time.Duration, err error) {
 	return w.beat, w.flush()
 }
 
+func (w *writer) hasRoomFor(bytes int) bool {
+	return w.window == nil || int64(bytes) <= w.window.Room()
+}
+
 // windowWait returns how long messages must still wait for the window.
 func (w *writer) windowWait() time.Duration {
 	if w.window == nil || !w.window.IsFull() {
@@ -116,7 +119,7 @@ func (w *writer) send(frames []outgoing) error {
 	if err := w.flush(); err != nil {
 		return err
 	}
-	w.updateQueueWeight()
+	w.queued.Store(int64(w.waitingMessages.Bytes()))
 	if !w.waitingMessages.IsEmpty() {
 		w.pace.noteBacklog()
 	}
@@ -125,7 +128,7 @@ func (w *writer) send(frames []outgoing) error {
 
 // accept takes new frames. After an error, the others are dropped and counted.
 func (w *writer) accept(frames []outgoing) (err error) {
-	isSporadic := len(frames) == 1 && !w.pace.hasBlocked
+	isSporadic := len(frames) == 1 && !w.pace.hasBlocked && w.hasRoomFor(frames[0].weight)
 	fitsRound := isSporadic || totalWeight(frames) <= w.pace.roundBytes
 	for i := range frames {
 		o := &frames[i]
@@ -143,8 +146,7 @@ func (w *writer) accept(frames []outgoing) (err error) {
 		case w.waitingMessages.IsEmpty() && (fitsRound || w.pace.isFast()) && !isLong(o) && w.windowWait() == 0:
 			err = w.appendFrame(o.messages)
 		default:
-			w.waitingMessages.Add(o.messages)
-			w.updateQueueWeight()
+			err = w.addToQueue(o.messages)
 		}
 		w.release(o.weight)
 		frames[i] = outgoing{}
@@ -171,10 +173,16 @@ func (w *writer) appendParts(messages []overlay.Message) (err error) {
 	return err
 }
 
-func (w *writer) updateQueueWeight() {
-	weight := w.waitingMessages.Bytes()
-	w.release(w.queueWeight - weight)
-	w.queueWeight = weight
+// addToQueue fails if the queue is far over its limit, because it holds messages that it cannot drop.
+func (w *writer) addToQueue(messages []overlay.Message) error {
+	wasEmpty := w.waitingMessages.IsEmpty()
+	w.waitingMessages.Add(messages, w.age())
+	bytes := w.waitingMessages.Bytes()
+	w.queued.Store(int64(bytes))
+	if !wasEmpty && bytes/2 > w.peer.links.cfg.QueueBytes {
+		return fmt.Errorf("%w: %d bytes", errFull, bytes)
+	}
+	return nil
 }
 
 func (w *writer) appendRound() error {

@@ -73,9 +73,14 @@ func (b *edge) queue(v *roster, events []reconcile.Event) {
 // still lead to an earlier edge, so that readings from before the event have not come this way.
 func (b *edge) doubtRoute(s *session, source BrokerID) {
 	justMoved := s.came != 0 && b.now < s.helloAt+outPeriods*Instant(b.cfg.Heartbeat)
-	if in := s.follower(source); justMoved && in != nil && in.far != nil && !in.far.snapshot.stale {
+	in := s.follower(source)
+	if !justMoved || in == nil || in.far == nil {
+		return
+	}
+	if !in.far.snapshot.stale {
 		b.outdate(in)
 	}
+	in.far.snapshot.roster = b.rosters[source].version
 }
 
 func (v *roster) eventLimit() int { return 3*len(v.names) + spareEvents }

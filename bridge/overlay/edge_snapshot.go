@@ -4,13 +4,14 @@ package overlay
 // last number. It stops knowing them when it resumes, renews or meets a gap, and asks
 // (Recall) once reconciling needs them.
 type snapshot struct {
-	stale bool
-	empty bool    // it became stale with no change subscription, so no state is missing
-	since Epoch   // answers to older questions do not count
-	hole  uint64  // nor do those that end before this number
-	after uint64  // parts up to this number have arrived
-	last  uint64  // the source's last number, by its latest answer
-	asked Instant // the period of the latest question
+	stale  bool
+	empty  bool    // it became stale with no change subscription, so no state is missing
+	since  Epoch   // answers to older questions do not count
+	hole   uint64  // nor do those that end before this number
+	roster uint64  // nor those from before this version of the roster, which has overtaken them
+	after  uint64  // parts up to this number have arrived
+	last   uint64  // the source's last number, by its latest answer
+	asked  Instant // the period of the latest question
 }
 
 // outdate notes that an inbox may have missed states.
@@ -81,7 +82,8 @@ func (b *edge) OnRecalled(m *Recalled) {
 	if last > p.after {
 		p.after, p.asked = last, 0
 	}
-	if !m.More && last >= p.hole {
+	isOvertaken := m.Version != 0 && m.Version < min(p.roster, b.rosters[in.key.Source].version)
+	if !m.More && last >= p.hole && !isOvertaken {
 		p.stale = false
 		p.last = last
 		b.review(s)

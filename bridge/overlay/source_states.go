@@ -86,7 +86,7 @@ func (b *source) OnRecall(from BrokerID, ask *Recall) {
 	if e == nil || e.ended || e.set > e.installed || b.awaitsCheck(e) {
 		return
 	}
-	m := &Recalled{Asked: *ask, Hash: e.members.hash, Last: e.next - 1, Incarnation: e.history.Current(), Roster: e.buf.Roster}
+	m := &Recalled{Asked: *ask, Hash: e.members.hash, Last: e.next - 1, Incarnation: e.history.Current(), Roster: e.buf.Roster, Version: b.own.version}
 	b.markSent(e.sequence, m.Last)
 	size := 0
 	for i, st := range slices.DeleteFunc(e.states.After(ask.After), isFormer) {

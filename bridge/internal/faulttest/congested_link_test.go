@@ -343,3 +343,71 @@ func TestLongTaskOnACongestedLink(t *testing.T) {
 		})
 	}
 }
+
+func TestReplaysBeyondTheQueueOfACongestedLink(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		s := newRadioSite(t, 3, 1, 500)
+		var logs []*notificationLog
+		for range 50 {
+			logs = append(logs, s.watch(s.Client(s.edge), callboard.Subscription{Condition: "laser.count > 0"}))
+		}
+		s.beforeRadio.Cable.Unplug()
+		time.Sleep(35 * time.Second)
+		s.beforeRadio.Cable.Plug()
+		time.Sleep(8 * time.Second)
+		s.alarms.take()
+		s.expectPromptService()
+		s.beforeRadio.Cable.SetPath(s.edge.Cable, memnet.Path{})
+		time.Sleep(10 * time.Second)
+		for _, log := range logs {
+			expectAllScans(t, log)
+		}
+		if sessions := strings.Count(s.edge.Log.String(), "link up"); sessions != 2 {
+			t.Errorf("the link came up %d times, want 2", sessions)
+		}
+	})
+}
+
+func TestSnapshotsOnACongestedLink(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		s := newRadioSite(t, 2, 8, 120)
+		for range 4 {
+			s.watch(s.Client(s.edge), callboard.Subscription{Condition: "laser.count > 0", Trigger: protocol.TriggerChange})
+		}
+		time.Sleep(5 * time.Second)
+		s.source.Cable.Unplug()
+		time.Sleep(5 * time.Second)
+		s.source.Cable.Plug()
+		s.Until("the link is up", func() bool { return strings.Count(s.edge.Log.String(), "link up") == 2 })
+		time.Sleep(promptly)
+		s.alarms.take()
+		s.Must(s.Client(s.source).Publish(t.Context(), callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}))
+		s.expectPromptService() // the alarms wait for the roster with the door
+	})
+}
+
+func TestHoldBesideListsOnACongestedLink(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		const robots = 100
+		r := rig.Of(t)
+		text := ""
+		for i := range robots {
+			text += r.Player(&rig.Robot{}).Table(fmt.Sprint("robot", i))
+		}
+		row := r.Row(text, "")
+		row[1].AwaitRobots(robots)
+		row[0].Cable.SetPath(row[1].Cable, memnet.Path{Kbit: 120, Delay: 10 * time.Millisecond})
+		poller := r.Client(row[1])
+		var polling sync.WaitGroup
+		for range 8 {
+			polling.Go(func() { _, _ = poller.List(t.Context(), "robots") }) // most answers come too late
+		}
+		time.Sleep(time.Second)
+		began := time.Now()
+		result, err := r.Client(row[1]).Hold(t.Context(), "*")
+		if took := time.Since(began); err != nil || len(result.Robots) != robots || took > promptly {
+			t.Errorf("the hold took %v and names %d robots: %v", took, len(result.Robots), err)
+		}
+		polling.Wait()
+	})
+}

@@ -5,6 +5,9 @@ import "callboard/bridge/overlay"
 // PosesRobot is the robot of the readings that carry poses and values to another broker's rules.
 const PosesRobot = "*"
 
+// UrgentMark starts the body of an urgent call, such as a hold, and of its answer. Any JSON reader skips it.
+const UrgentMark = ' '
+
 // laneID names messages that keep their order. Different lanes may overtake each other.
 type laneID struct {
 	kind   laneKind
@@ -15,17 +18,21 @@ type laneID struct {
 type laneKind uint8
 
 const (
-	registry  laneKind = iota // registrations, lookups and all else
-	calls                     // short calls and their answers, and polls
-	commands                  // a client's commands with a key
-	longCalls                 // of one broker
-	rosters                   // of one source, with its snapshots and bulletins
-	sequence                  // of one client and source
-	tasks                     // of one client
-	serving                   // shows that a task's server is alive
+	registry        laneKind = iota // registrations, lookups and all else
+	calls                           // short calls and their answers, and polls
+	commands                        // a client's commands with a key
+	longCalls                       // of one broker
+	longUrgentCalls                 // of one broker
+	rosters                         // of one source, with its bulletins
+	snapshots                       // of one client and source
+	sequence                        // of one client and source
+	tasks                           // of one client
+	serving                         // shows that a task's server is alive
 )
 
-func (id laneID) isUrgent() bool { return id.kind == calls || id.kind == commands }
+func (id laneID) isUrgent() bool {
+	return id.kind == calls || id.kind == commands || id.kind == longUrgentCalls || id.kind == rosters
+}
 
 func isPoses(r *overlay.Reading) bool { return r != nil && r.Robot == PosesRobot }
 
@@ -63,10 +70,11 @@ func laneOf(message overlay.Message, size int) laneID {
 
 func routedLane(routed *overlay.RoutedMessage, size int) laneID {
 	switch m := routed.Body.(type) {
-	case *overlay.Call, *overlay.CallAnswer, *overlay.Watch:
-		if size > longBytes {
-			return laneID{kind: longCalls, broker: routed.From}
-		}
+	case *overlay.Call:
+		return callLane(routed.From, m.Body, size)
+	case *overlay.CallAnswer:
+		return callLane(routed.From, m.Body, size)
+	case *overlay.Watch:
 		return laneID{kind: calls}
 	case *overlay.Robots:
 		if m.Version == 0 { // it only shows that the source is reachable
@@ -76,7 +84,7 @@ func routedLane(routed *overlay.RoutedMessage, size int) laneID {
 	case *overlay.Salvaged:
 		return sequenceLane(m.Key)
 	case *overlay.Recalled:
-		return laneID{kind: rosters, broker: routed.From}
+		return laneID{kind: snapshots, client: m.Asked.Key.Client, broker: routed.From}
 	case *overlay.TaskRequest:
 		if m.Robot != "" {
 			return laneID{kind: commands, client: m.Client}
@@ -90,6 +98,16 @@ func routedLane(routed *overlay.RoutedMessage, size int) laneID {
 		return laneID{kind: tasks, client: client}
 	}
 	return laneID{kind: registry}
+}
+
+func callLane(from overlay.BrokerID, body []byte, size int) laneID {
+	switch {
+	case size <= longBytes:
+		return laneID{kind: calls}
+	case len(body) > 0 && body[0] == UrgentMark:
+		return laneID{kind: longUrgentCalls, broker: from}
+	}
+	return laneID{kind: longCalls, broker: from}
 }
 
 // taskClient returns the client that sends or receives a message about a task.

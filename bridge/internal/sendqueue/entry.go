@@ -1,6 +1,8 @@
 package sendqueue
 
 import (
+	"time"
+
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -22,6 +24,7 @@ type entry struct {
 	hit     *overlay.KeyHit // the item as it came; nil if it came in a replay
 	shared  *sharedReading  // the item's reading
 	size    int             // estimated bytes on the wire
+	addedAt time.Duration   // of a message
 
 	lane     *lane     // nil once it has left
 	slot     *slot     // if a newer reading may replace it

@@ -7,6 +7,8 @@ type lane struct {
 	deficit  int // bytes that it may still send in this turn
 	entries  []*entry
 	usage    *usage // of the whole queue
+	// sharesWith is the hit whose reading the lane has shared last. It may have another hit of that reading.
+	sharesWith *entry
 
 	slots     map[slotID]*slot
 	slotTurns uint64 // orders the slots by the start of their wait

@@ -2,7 +2,11 @@
 // others. It has no clock and no socket. bridge/link/DESIGN.md states the order that it keeps.
 package sendqueue
 
-import "callboard/bridge/overlay"
+import (
+	"time"
+
+	"callboard/bridge/overlay"
+)
 
 const (
 	// Urgent lanes may send urgentShare bytes for each byte of the others, and save up maxCredit.
@@ -17,6 +21,8 @@ type Config struct {
 	// Encode turns a long message into bytes, which are sent in fragments. If it is nil, long
 	// messages are sent whole.
 	Encode func(overlay.Message) ([]byte, error)
+	// MaxBytes is the memory above which backlogs of notifications are cut. 0 means no limit.
+	MaxBytes int
 }
 
 // Queue holds the messages that wait for one link.
@@ -45,8 +51,8 @@ func (q *Queue) Bytes() int { return q.usage.bytes }
 // Len returns how many messages and notifications wait.
 func (q *Queue) Len() int { return q.usage.entries + len(q.linkStates) }
 
-// Add takes the messages of a frame. It does not change them.
-func (q *Queue) Add(messages []overlay.Message) {
+// Add takes the messages of a frame at a time on any steady clock. It does not change them.
+func (q *Queue) Add(messages []overlay.Message, now time.Duration) {
 	for _, message := range messages {
 		switch m := message.(type) {
 		case *overlay.LinkState:
@@ -56,8 +62,9 @@ func (q *Queue) Add(messages []overlay.Message) {
 		case *overlay.ReplayMessage:
 			q.addReplay(m)
 		default:
-			q.addMessage(m)
+			q.addMessage(m, now)
 		}
+		q.shed()
 	}
 }
 
@@ -91,20 +98,25 @@ func (q *Queue) addReplay(m *overlay.ReplayMessage) {
 	}
 }
 
-func (q *Queue) addMessage(m overlay.Message) {
+func (q *Queue) addMessage(m overlay.Message, now time.Duration) {
 	size := q.config.Size(m)
 	id := laneOf(m, size)
 	l := q.laneFor(id, id.isUrgent())
-	if id.kind == rosters {
+	switch id.kind {
+	case rosters:
 		q.prepareRoster(l, m, size)
+	case snapshots:
+		l.dropSnapshots(snapshotOf(m).Asked.Key)
+	case longCalls:
+		l.dropExpired(now)
 	}
 	if size > longBytes && l.holdsCopyOf(m) {
 		return
 	}
-	l.push(&entry{message: m, size: size})
+	l.push(&entry{message: m, size: size, addedAt: now})
 }
 
-// laneFor returns a lane, which it opens if need be. An urgent lane stays so until it closes.
+// laneFor returns the lane for a new entry, and opens it if need be. An urgent lane stays so until it closes.
 func (q *Queue) laneFor(id laneID, isUrgent bool) *lane {
 	l := q.lanes[id]
 	if l == nil {
@@ -118,6 +130,7 @@ func (q *Queue) laneFor(id laneID, isUrgent bool) *lane {
 		q.urgent.add(l)
 		l.isUrgent = true
 	}
+	q.tierOf(l.isUrgent).hasten(l)
 	return l
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -86,6 +87,11 @@ func TestOrder(t *testing.T) {
 	task := func(left overlay.Duration) overlay.Message {
 		return routed(&overlay.TaskRequest{Client: "a", Key: "k", Left: left, Body: make([]byte, 50_000)})
 	}
+	twoSessions := func(seq uint64) overlay.Message {
+		m := scan("r0", seq, "a", "viewer", "viewer")
+		m.Hits[2].Key.Session.Revision = 2
+		return m
+	}
 	for name, c := range map[string]struct {
 		added []overlay.Message
 		want  string
@@ -103,11 +109,12 @@ func TestOrder(t *testing.T) {
 		"unless the route has changed": {
 			[]overlay.Message{replay("a", 1, 1), &overlay.FetchMessage{Key: keyOf("a")}, replay("a", 1, 1)}, "a#1, FetchMessage, a#1",
 		},
-		"a roster announces what it overtakes": {[]overlay.Message{replay("a", 1, 2), away, away}, "a#1, a expects 2, Robots, Robots, a#2"},
+		"a roster announces what it overtakes": {[]overlay.Message{replay("a", 1, 2), away, away}, "a expects 2, Robots, Robots, a#1, a#2"},
+		"two sessions of one client":           {[]overlay.Message{twoSessions(1), twoSessions(2)}, "a#1+viewer#1, viewer#1, a#2+viewer#2, viewer#2"},
 		"a long task waits once":               {[]overlay.Message{task(2), task(1)}, "TaskRequest"},
 	} {
 		q := New(Config{Size: sizeOf})
-		q.Add(c.added)
+		q.Add(c.added, 0)
 		var got []string
 		for !q.IsEmpty() {
 			for _, m := range take(t, q, 1).Messages {
@@ -123,9 +130,9 @@ func TestOrder(t *testing.T) {
 func TestPosesStarveNoClient(t *testing.T) {
 	q := New(Config{Size: sizeOf})
 	for seq := range uint64(1000) {
-		q.Add([]overlay.Message{scan(PosesRobot, seq+1, "rules")})
+		q.Add([]overlay.Message{scan(PosesRobot, seq+1, "rules")}, 0)
 	}
-	q.Add([]overlay.Message{scan("r0", 1, "a")})
+	q.Add([]overlay.Message{scan("r0", 1, "a")}, 0)
 	for range 20 {
 		if slices.Contains(describe(take(t, q, 1).Messages[0]), "a#1") {
 			return
@@ -197,7 +204,7 @@ func TestRandomTrafficKeepsEachSequence(t *testing.T) {
 		given := map[string]uint64{}
 		for step := 0; step < 200 || !q.IsEmpty(); step++ {
 			if step < 200 && random.IntN(3) > 0 {
-				q.Add([]overlay.Message{randomScan(random, given)})
+				q.Add([]overlay.Message{randomScan(random, given)}, 0)
 			}
 			if q.IsEmpty() || random.IntN(2) == 0 {
 				continue
@@ -232,4 +239,14 @@ func randomScan(random *rand.Rand, given map[string]uint64) overlay.Message {
 		m.Hits[i].Seq = given[client]
 	}
 	return m
+}
+
+func TestAbandonedAnswersDoNotPileUp(t *testing.T) {
+	q := New(Config{Size: func(overlay.Message) int { return 50_000 }})
+	for second := range time.Duration(100) {
+		q.Add([]overlay.Message{routed(&overlay.CallAnswer{})}, second*time.Second)
+	}
+	if q.Len() != 31 {
+		t.Errorf("%d answers wait, want those of the last 30 s", q.Len())
+	}
 }

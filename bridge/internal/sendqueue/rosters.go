@@ -12,7 +12,7 @@ import (
 // prepareRoster adds what must precede a message of a source's lane of rosters.
 func (q *Queue) prepareRoster(l *lane, m overlay.Message, size int) {
 	if excuse := excuseFor(m); excuse != nil && (size > longBytes || l.holdsOver(longBytes)) {
-		q.addMessage(excuse)
+		q.laneFor(laneID{kind: calls}, true).push(&entry{message: excuse, size: headerBytes})
 	}
 	if !reportsEvents(m) {
 		return
@@ -66,7 +66,7 @@ func reportsEvents(message overlay.Message) bool {
 // headsOf returns the last waiting number of each of a source's sequences. An edge holds
 // events back until that number has arrived.
 func (q *Queue) headsOf(source overlay.BrokerID) (heads []overlay.HeadMessage) {
-	for _, l := range slices.Concat(q.urgent.all(), q.regular.all()) {
+	for _, l := range slices.Concat(q.urgent.ring, q.regular.ring) {
 		if l.id.kind == sequence && l.id.broker == source {
 			heads = append(heads, l.heads()...)
 		}

@@ -66,7 +66,7 @@ func (r *Round) gatherSharers(e *entry) (lanes []*lane) {
 	sent := partsFor(e.hit.Names)
 	for _, other := range e.shared.hits {
 		l := other.lane
-		isWaiting := l != nil && l != e.lane && other.hit != nil && other.transfer == nil
+		isWaiting := l != nil && l != e.lane && l.sharesWith != e && other.hit != nil && other.transfer == nil
 		if !isWaiting || !sent.covers(partsFor(other.hit.Names)) || !l.canSkipTo(other) {
 			continue
 		}
@@ -76,6 +76,7 @@ func (r *Round) gatherSharers(e *entry) (lanes []*lane) {
 			}
 			r.addItem(l.pop())
 		}
+		l.sharesWith = e
 		lanes = append(lanes, l)
 	}
 	return lanes

@@ -15,6 +15,7 @@ const (
 
 	firstWindow = 16 << 10 // bytes, as TCP's
 	minWindow   = 4 << 10
+	maxGrowth   = 2 // in one round trip
 
 	// A mark follows at least markBytes, and comes each markInterval or quarter of the window.
 	markBytes    = 1 << 10
@@ -57,7 +58,10 @@ type lateRun struct {
 func NewWindow() *Window { return &Window{limit: firstWindow} }
 
 // IsFull reports whether as many bytes are in flight as the link can carry in time.
-func (w *Window) IsFull() bool { return w.written-w.confirmed >= w.limit }
+func (w *Window) IsFull() bool { return w.Room() <= 0 }
+
+// Room returns how many more bytes may be in flight.
+func (w *Window) Room() int64 { return w.limit - (w.written - w.confirmed) }
 
 // Wait returns how long the next round must wait, unless a receipt comes first.
 func (w *Window) Wait(now time.Duration) time.Duration {
@@ -95,7 +99,7 @@ func (w *Window) Confirm(arrivedAt, now time.Duration) (isExpected bool) {
 	queued := w.queueingDelay(arrivedAt-m.sentAt, roundTrip)
 	wantedTrip := roundTrip - queued + targetDelay
 	if queued <= targetDelay {
-		growth := min(2, wantedTrip.Seconds()/roundTrip.Seconds())
+		growth := min(maxGrowth, wantedTrip.Seconds()/roundTrip.Seconds())
 		w.limit = max(w.limit, int64(growth*float64(m.inFlight)))
 		w.late = nil
 	} else {

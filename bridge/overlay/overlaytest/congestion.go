@@ -23,7 +23,7 @@ func (w *way) congest(messageBytes, roundBytes int) {
 	w.congestion = &congestion{messageBytes: messageBytes, roundBytes: roundBytes}
 	w.congestion.reset()
 	for _, f := range w.queue[w.first:] {
-		w.congestion.waiting.Add(f.messages)
+		w.congestion.waiting.Add(f.messages, 0)
 	}
 }
 

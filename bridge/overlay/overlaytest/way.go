@@ -34,7 +34,7 @@ func (w *way) next() *frame { return &w.queue[w.first] }
 func (w *way) put(f frame) {
 	w.queue = append(w.queue, f)
 	if w.congestion != nil {
-		w.congestion.waiting.Add(f.messages)
+		w.congestion.waiting.Add(f.messages, 0)
 	}
 }
 

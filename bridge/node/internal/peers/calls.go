@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"callboard/bridge/internal/sendqueue"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -19,13 +20,10 @@ const (
 	holdReserve  = 4096             // further ones; see admits
 )
 
-// urgentMark starts the body of an urgent question, and of its answer. Any JSON reader skips it.
-const urgentMark = ' '
-
 // IsUrgent reports whether a body is that of an urgent question, or of its answer.
-func IsUrgent(body []byte) bool { return len(body) > 0 && body[0] == urgentMark }
+func IsUrgent(body []byte) bool { return len(body) > 0 && body[0] == sendqueue.UrgentMark }
 
-func markUrgent(body []byte) []byte { return append([]byte{urgentMark}, body...) }
+func markUrgent(body []byte) []byte { return append([]byte{sendqueue.UrgentMark}, body...) }
 
 // Ask has another broker answer a question, the one that reads the robot if none is named, and
 // waits for it.
@@ -62,7 +60,7 @@ func (n *Network) call(ctx context.Context, to overlay.BrokerID, robot string, q
 		if a.Code != "" {
 			return nil, &protocol.Problem{Code: a.Code, Message: a.Message}
 		}
-		return bytes.TrimPrefix(a.Body, []byte{urgentMark}), nil
+		return bytes.TrimPrefix(a.Body, []byte{sendqueue.UrgentMark}), nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

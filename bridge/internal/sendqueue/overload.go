@@ -1,0 +1,76 @@
+package sendqueue
+
+import (
+	"slices"
+	"time"
+
+	"callboard/bridge/overlay"
+)
+
+// maxCallWait is how long a long call or answer may wait. Whoever asked has given up by then,
+// and a client that keeps asking would pile them up.
+const maxCallWait = 30 * time.Second
+
+// dropExpired removes the long calls and answers of a lane that have waited too long.
+func (l *lane) dropExpired(now time.Duration) {
+	l.dropWaiting(func(e *entry) bool { return now-e.addedAt > maxCallWait })
+}
+
+// dropSnapshots removes a lane's waiting snapshots of a key, which a newer one outdates.
+func (l *lane) dropSnapshots(key overlay.Key) {
+	l.dropWaiting(func(e *entry) bool {
+		return e.size > longBytes && snapshotOf(e.message).Asked.Key == key
+	})
+}
+
+// snapshotOf returns the body of a message in a lane of snapshots.
+func snapshotOf(m overlay.Message) *overlay.Recalled {
+	return m.(*overlay.RoutedMessage).Body.(*overlay.Recalled)
+}
+
+// dropWaiting removes the entries that pass a test, unless they are being sent.
+func (l *lane) dropWaiting(drops func(*entry) bool) {
+	l.entries = slices.DeleteFunc(l.entries, func(e *entry) bool {
+		if e.transfer != nil || !drops(e) {
+			return false
+		}
+		l.usage.remove(e)
+		e.lane = nil
+		return true
+	})
+}
+
+// shed keeps the queue within its memory. It drops the later half of the longest backlogs.
+// Their sources retain all that is not acknowledged, so the edges can ask for it again.
+func (q *Queue) shed() {
+	for q.config.MaxBytes > 0 && q.usage.bytes > q.config.MaxBytes {
+		var longest *lane
+		for _, l := range q.regular.ring {
+			if l.id.kind == sequence && (longest == nil || len(l.entries) > len(longest.entries)) {
+				longest = l
+			}
+		}
+		if longest == nil || !longest.dropLaterHalf() {
+			return
+		}
+	}
+}
+
+// dropLaterHalf replaces notifications by the number of the last one, and reports whether
+// that has made the lane shorter.
+func (l *lane) dropLaterHalf() bool {
+	before := len(l.entries)
+	heads := l.heads()
+	seen := 0
+	l.dropWaiting(func(e *entry) bool {
+		seen++
+		return seen > (before+1)/2 && e.slot == nil && headOf(e).Last > 0
+	})
+	if len(l.entries) == before {
+		return false
+	}
+	for _, head := range heads {
+		l.push(&entry{message: &head, size: headerBytes})
+	}
+	return len(l.entries) < before
+}
