@@ -268,13 +268,16 @@ func TestSlowModelIsNotReopened(t *testing.T) {
 	}
 }
 
-func TestReopeningAfterOneReadingNamesThePeriod(t *testing.T) {
+func TestVerySlowModelIsAwayOnlyOnce(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
 		stage := newFakeStage(t, time.Second/10)
 		stage.stepsPerUpdate.Store(120)
 		log := startBroker(newReloadRig(t), stage)
-		time.Sleep(time.Minute)
-		log.await(1, "declare its period")
+		time.Sleep(5 * time.Minute)
+		if count := len(log.find("robot away")); count != 1 {
+			t.Errorf("the robot was away %d times, want only before its second reading", count)
+		}
+		stage.requireOneUpdatePerStep(t)
 	})
 }
 

@@ -65,7 +65,11 @@ func (s *session) hear(d *device, h player.Header) {
 		if now.Sub(d.revived) > max(silentFor, 3*d.rhythm.period) {
 			d.rhythm.longest = max(d.rhythm.longest, gap)
 		}
-		d.rhythm.newest = time.Time{}
+		// A Stage model that resumes with its group after one reading may just be that slow.
+		isFirstInterval := d.rhythm.isPresumed && !d.rhythm.measured() && d.revived.Equal(now)
+		if !isFirstInterval {
+			d.rhythm.newest = time.Time{}
+		}
 		d.silent = false
 		s.log.Info("device is sending again", "device", d.Addr.String(), "after", gap.Round(time.Millisecond))
 		s.tellSilent(d)
