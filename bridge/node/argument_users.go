@@ -49,6 +49,8 @@ func (u argumentUser) describe(ownToken string) string {
 		where = "absent " + where
 	case connectedHere:
 		where = "connected " + where
+	case atAnotherBroker:
+		where += ", perhaps connected"
 	case abandoned:
 		where = "at no reachable broker, so it must expire"
 	}

@@ -26,6 +26,8 @@ import (
 // broker is a scripted broker: it speaks callboard.v1 to the page, and moves
 // its robots when the test says so. It knows the conditions in verdicts.
 type broker struct {
+	replacesVelocities bool // as behind a slow link
+
 	t      *testing.T
 	server *httptest.Server
 
@@ -482,6 +484,12 @@ func (b *broker) list(what string) any {
 }
 
 func (b *broker) command(s *session, m protocol.Command) {
+	if b.replacesVelocities && m.Name == "velocity" {
+		b.commands = append(b.commands, m)
+		problem := &protocol.ErrorInfo{Code: protocol.Unavailable, Message: "a later command of the same client replaced it"}
+		s.send(protocol.Reply{Op: protocol.OpReply, ID: m.ID, Error: problem})
+		return
+	}
 	b.commands = append(b.commands, m)
 	reply := protocol.Reply{Op: protocol.OpReply, ID: m.ID, OK: !b.forbid, Result: b.result}
 	if b.forbid {

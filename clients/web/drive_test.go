@@ -20,6 +20,8 @@ func testDrive(t *testing.T, chromium context.Context) {
 	p.until(`document.activeElement.id === "drive-pad"`)
 	p.run(chromedp.Evaluate[chromedp.Void](`document.activeElement.dispatchEvent(new KeyboardEvent("keydown", {key: "ArrowUp", bubbles: true})); document.activeElement.dispatchEvent(new KeyboardEvent("keydown", {key: "ArrowLeft", bubbles: true})); 0`))
 	b.wait("three velocity commands", func() bool { return len(b.commands) >= 4 })
+	b.do(func() { b.replacesVelocities = true })
+	b.wait("velocities after replaced ones", func() bool { return len(b.commands) >= 9 })
 	p.run(chromedp.Evaluate[chromedp.Void](`document.activeElement.blur(); 0`))
 	b.wait("a stop", func() bool { return b.commands[len(b.commands)-1].Name == "stop" })
 	b.do(func() {
@@ -29,6 +31,9 @@ func testDrive(t *testing.T, chromium context.Context) {
 		}
 		if yaw, _ := third.Args[2].(float64); third.Args[0] != 0.5 || yaw < 0.78 || yaw > 0.79 {
 			t.Errorf("third command %+v, want 0.5 m/s and 45°/s", third)
+		}
+		if stop := b.commands[len(b.commands)-1]; stop.TTL != 0 {
+			t.Errorf("the stop %+v can expire on a slow link", stop)
 		}
 		b.commands, b.forbid = nil, true
 	})

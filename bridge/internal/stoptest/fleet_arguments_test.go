@@ -46,7 +46,7 @@ func TestRefusalNamesTheClientsThatKeepFleetArguments(t *testing.T) {
 		r.Must(subscribe(connect(0, "bob", "running"), 30))
 
 		ada := connect(0, "ada", "new")
-		const all = `"killed" (absent at b0) has 20, "far" (at b1) has 10, "running" of token "bob" (connected at b0) has 30, ` +
+		const all = `"killed" (absent at b0) has 20, "far" (at b1, perhaps connected) has 10, "running" of token "bob" (connected at b0) has 30, ` +
 			`"moved" (at no reachable broker, so it must expire) has 4; to remove`
 		if refusal := fmt.Sprint(subscribe(ada, 1)); !strings.Contains(refusal, all) {
 			t.Errorf("a token for all robots got: %s", refusal)

@@ -188,12 +188,13 @@ export class Drive extends Emitter {
     const answer = byId("drive-answer");
     try {
       if (this.#client.status.name !== "attached") throw new Error(text.drive.detached); // what waits for one would come late
-      const result = await this.#client.command({ robot, name, args, ttl: 1 });
+      const result = await this.#client.command({ robot, name, args, ttl: name === "stop" ? undefined : 1 }); // a late stop must still arrive
       if (robot === this.#robots.selected) this.#reduced(result?.limited_by ?? []);
       if (name === "stop") this.emit("stopped", robot);
       answer.classList.remove("bad");
       setText(answer, result?.limited_by ? text.drive.reduced(done, result.limited_by) : done);
     } catch (error) {
+      if (error.code === "unavailable" && /replaced it/.test(error.message)) return; // the later command has its own reply
       this.#reduced([]);
       answer.classList.add("bad");
       setText(answer, error.code === "forbidden" ? text.drive.forbidden : error.message);
