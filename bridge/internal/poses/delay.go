@@ -16,10 +16,15 @@ const (
 	maxQuiet = 500 * time.Millisecond
 	// harmlessDelay is the shortest default timeout of an input. A delay up to it outdates nothing.
 	harmlessDelay = 500 * time.Millisecond
+	// receiptLinger outlasts the frames that still show the robots of a broker that has left.
+	receiptLinger = 10 * time.Second
 )
 
 // receipt holds the times of a broker's latest batch, on the hub's clock.
-type receipt struct{ collected, arrived time.Duration }
+type receipt struct {
+	collected, arrived time.Duration
+	neededAt           time.Duration // arrived, or a later time at which the broker had a robot here
+}
 
 // delayAt returns how late the broker's reports are. It grows while the next batch is overdue.
 func (r receipt) delayAt(now time.Duration) time.Duration {
@@ -64,7 +69,7 @@ func (s *Stage) noteReceipt(broker string, b *Batch, now time.Duration) {
 		delete(s.receipts, broker)
 		return
 	}
-	s.receipts[broker] = receipt{collected: b.Collected.Sub(s.hub.started), arrived: now}
+	s.receipts[broker] = receipt{collected: b.Collected.Sub(s.hub.started), arrived: now, neededAt: now}
 }
 
 // withholdDelayed replaces a new frame with one that does not trust delayed reports.
@@ -77,10 +82,39 @@ func (s *Stage) withholdDelayed(now time.Duration) {
 		return
 	}
 	for broker, latest := range s.receipts {
-		if delay := latest.delayAt(now); delay > harmlessDelay {
-			s.withhold(broker, delay)
+		delay := latest.delayAt(now)
+		if delay <= harmlessDelay {
+			continue
+		}
+		s.withhold(broker, delay)
+		if s.hasRobotOf(broker) {
+			latest.neededAt = now
+			s.receipts[broker] = latest
+		} else if now-latest.neededAt > s.hub.config.Stage.Lateness+receiptLinger {
+			delete(s.receipts, broker)
 		}
 	}
+}
+
+// lastBrokerOf returns the broker that has reported a robot, even if it is away by now. Frames lag
+// behind reports, so they may still show its pose and values.
+func (s *Stage) lastBrokerOf(robot string) string {
+	if owner, isPresent := s.owners[robot]; isPresent {
+		return owner
+	}
+	if m := s.members[robot]; m != nil {
+		return m.Broker
+	}
+	return local
+}
+
+func (s *Stage) hasRobotOf(broker string) bool {
+	for _, owner := range s.owners {
+		if owner == broker {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *Stage) withhold(broker string, delay time.Duration) {
@@ -94,7 +128,7 @@ func (s *Stage) withhold(broker string, delay time.Duration) {
 	}
 	members := slices.Clone(f.Fleet.Members)
 	for i, m := range members {
-		if m.Values != nil && s.owners[m.Robot] == broker {
+		if m.Values != nil && s.lastBrokerOf(m.Robot) == broker {
 			members[i].Values = s.hub.outdate(m.Values, delay, why)
 		}
 	}
@@ -108,7 +142,7 @@ func (s *Stage) withholdPoses(broker, why string) {
 	var kept []proximity.Pose
 	unplaced := slices.Clone(f.Unplaced)
 	for _, p := range f.Poses {
-		if s.owners[p.Robot] == broker {
+		if s.lastBrokerOf(p.Robot) == broker {
 			unplaced = append(unplaced, p.Robot)
 			s.withheld = append(s.withheld, p.Robot)
 		} else {
