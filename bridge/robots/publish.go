@@ -213,7 +213,9 @@ func (r *robot) takePublished(x *published.Reading, payload any) {
 	if tested.Silent {
 		s.decoded = now.Add(-x.Delay)
 	}
+	r.lateChange.isBeingTested = isLate && !tested.Silent
 	r.testPublished(tested, payload)
+	r.lateChange.isBeingTested = false
 	s.decoded = now
 	r.reviewMembership(in, r.matching)
 	if isLate && !tested.Silent {
@@ -223,6 +225,7 @@ func (r *robot) takePublished(x *published.Reading, payload any) {
 		r.testPublished(&shadow.Published{Addr: x.Addr(), Bearings: x.Bearings, Silent: true, Messages: []shadow.Message{m}}, payload)
 		s.decoded = now
 		r.matched = append(r.matched[:notified], onlyStates(r.matched[notified:])...)
+		r.endLateChange()
 	}
 }
 

@@ -193,5 +193,5 @@ func (k *reckoning) report(report proximity.Report) {
 	if report.Values != nil {
 		k.robot.addSpells(report.Values)
 	}
-	k.robot.session.report(report)
+	k.robot.session.report(k.robot.markLateChange(report))
 }

@@ -51,6 +51,7 @@ type robot struct {
 
 	presses         presses
 	publishedInputs []*publishedInput
+	lateChange      lateChange
 	awayRules       *awayRules   // nil unless a reading was published since its server left
 	limitRoseAt     atomic.Int64 // µs, Unix: when one of its limits or latches last became true
 
