@@ -119,8 +119,8 @@ func (s *Stage) Receive(broker string, b *Batch) {
 		s.hub.observeTickets(r.Values)
 		s.report(broker, r, now)
 	}
+	s.noteReceipt(broker, b, now)
 	if !b.Backlog {
-		s.noteReceipt(broker, b, now)
 		s.caughtUp(broker)
 	}
 	s.poll(now)

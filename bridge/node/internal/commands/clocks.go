@@ -17,7 +17,10 @@ import (
 const (
 	sampleTime    = 5 * time.Second        // for another broker to report its clock
 	sampleRetry   = 100 * time.Millisecond // while it is unreachable
-	sampleRefresh = time.Second            // while its commands or poses keep arriving
+	sampleRefresh = time.Second            // while its commands, poses or readings keep arriving
+
+	firstSampleWait = time.Second    // for which dated reports wait; a longer round trip makes them late anyway
+	unknownAge      = 24 * time.Hour // of a date on a clock without a sample; it exceeds any useful timeout
 )
 
 // clockID names the clock of one incarnation of a broker.
@@ -37,7 +40,7 @@ type clockAnswer struct {
 	Time  time.Duration `json:"time"`
 }
 
-// Clocks holds samples of the clocks of brokers that send commands or poses here.
+// Clocks holds samples of the clocks of brokers that send commands, poses or readings here.
 type Clocks struct {
 	network *peers.Network
 	own     clockID
@@ -59,21 +62,27 @@ type remoteClock struct {
 	sample    transit.Sample
 	hasSample bool
 	asked     time.Duration // when it was last requested
+
+	firstWait    context.Context // ends with the first sample, or after firstSampleWait
+	endFirstWait context.CancelFunc
+	isAwaited    bool // firstWait had not ended when get returned this
 }
 
-// get returns the sample of a clock, and whether the caller should refresh it.
-func (c *Clocks) get(id clockID, now time.Duration) (s transit.Sample, known, refresh bool) {
+// get returns what is known of a clock, and whether the caller should sample it.
+func (c *Clocks) get(id clockID, now time.Duration) (r remoteClock, refresh bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r, wasAsked := c.others[id]
 	if !wasAsked {
 		maps.DeleteFunc(c.others, func(_ clockID, r remoteClock) bool { return now-r.asked > longestTTL })
+		r.firstWait, r.endFirstWait = context.WithTimeout(c.network.Lifetime, firstSampleWait)
 	}
+	r.isAwaited = !r.hasSample && r.firstWait.Err() == nil
 	if refresh = !wasAsked || now-r.asked > sampleRefresh; refresh {
 		r.asked = now
 		c.others[id] = r
 	}
-	return r.sample, r.hasSample, refresh
+	return r, refresh
 }
 
 // add records a sample and returns the best one.
@@ -84,6 +93,9 @@ func (c *Clocks) add(id clockID, s transit.Sample) transit.Sample {
 	r := c.others[id]
 	if r.hasSample {
 		s = s.Best(r.sample)
+	}
+	if r.endFirstWait != nil {
+		r.endFirstWait()
 	}
 	c.others[id] = remoteClock{sample: s, hasSample: true, asked: max(now, r.asked)}
 	return s
@@ -98,19 +110,23 @@ func (c *Clocks) Date(t time.Time) transit.Date {
 	return transit.Date{Incarnation: c.own.Incarnation, Time: c.clockAt(t)}
 }
 
-// LocalTime returns a local time no later than another broker's date. It never waits, and reports
-// false until that broker's clock has been sampled.
-func (c *Clocks) LocalTime(broker overlay.BrokerID, date transit.Date) (at time.Time, isKnown bool) {
+// LocalTime returns a local time no later than another broker's date, and never waits. Until that
+// broker's clock has been sampled, the time is long ago. If pending is not nil, the first sample
+// is in flight: call LocalTime again once it is closed.
+func (c *Clocks) LocalTime(broker overlay.BrokerID, date transit.Date) (at time.Time, pending <-chan struct{}) {
 	id := clockID{broker, date.Incarnation}
 	now := time.Now()
-	s, isKnown, refresh := c.get(id, c.clockAt(now))
+	r, refresh := c.get(id, c.clockAt(now))
 	if refresh {
 		c.sampleSoon(id)
 	}
-	if !isKnown {
-		return time.Time{}, false
+	if r.hasSample {
+		return now.Add(-r.sample.Age(date.Time, c.clockAt(now))), nil
 	}
-	return now.Add(-s.Age(date.Time, c.clockAt(now))), true
+	if r.isAwaited {
+		pending = r.firstWait.Done()
+	}
+	return now.Add(-unknownAge), pending
 }
 
 // sampleSoon samples a clock in the background. On failure, the old sample stays valid.
@@ -129,11 +145,12 @@ func (c *Clocks) localTime(ctx context.Context, id clockID, issued, lifetime tim
 	case id.Broker == c.own.Broker:
 		return now, errRestarted(id)
 	}
-	s, known, refresh := c.get(id, c.clockAt(now))
-	if !known || !s.Suffices(issued, c.clockAt(now), lifetime) {
+	r, refresh := c.get(id, c.clockAt(now))
+	s := r.sample
+	if !r.hasSample || !s.Suffices(issued, c.clockAt(now), lifetime) {
 		if fresh, err := c.sample(ctx, id); err == nil {
 			s = fresh
-		} else if !known {
+		} else if !r.hasSample {
 			return now, err
 		}
 	} else if refresh {

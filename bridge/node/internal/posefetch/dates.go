@@ -3,27 +3,75 @@ package posefetch
 import (
 	"time"
 
+	"callboard/bridge/internal/poses"
 	"callboard/bridge/internal/transit"
 	"callboard/bridge/overlay"
 )
 
-// firstDate notes when a broker's clock has first dated a batch.
-type firstDate struct {
-	incarnation string
-	arrivedAt   time.Time
+// heldReports are a broker's reports whose delay is not known yet. A backlog has no date, and waits
+// for the batch that follows it. Dated batches wait for the first sample of the broker's clock.
+// Passing them on as late instead would blind limits and cost matches on a healthy link.
+type heldReports struct {
+	deliveries []func(collected time.Time) // in order of arrival
+	date       transit.Date                // of the latest batch
+	isSampling bool
 }
 
-// collectedAt returns the local time of a batch's date, or the zero time if it has none. Until the
-// broker's clock has been sampled, all its batches count as being as old as the first.
-func (f *fetcher) collectedAt(broker string, date transit.Date) time.Time {
-	if date == (transit.Date{}) {
-		return time.Time{}
+// takeBatch passes a batch to the stage as soon as its delay is known.
+func (f *fetcher) takeBatch(broker string, batch *poses.Batch) {
+	held := f.held[broker]
+	if held == nil {
+		held = &heldReports{}
+		f.held[broker] = held
 	}
-	if at, isKnown := f.clients.LocalTime(overlay.BrokerID(broker), date); isKnown {
-		return at
+	held.deliveries = append(held.deliveries, func(collected time.Time) {
+		batch.Collected = collected
+		f.deliver(broker, batch)
+	})
+	if batch.Backlog {
+		return
 	}
-	if f.firstDates[broker].incarnation != date.Incarnation {
-		f.firstDates[broker] = firstDate{date.Incarnation, time.Now()}
+	held.date = batch.Date
+	if !held.isSampling {
+		f.release(broker, held)
 	}
-	return f.firstDates[broker].arrivedAt
+}
+
+// takeAway removes a robot from the stage at once, and again after held reports that may show it.
+func (f *fetcher) takeAway(broker, robot string) {
+	f.stage.Away(broker, robot)
+	if held := f.held[broker]; held != nil {
+		held.deliveries = append(held.deliveries, func(time.Time) { f.stage.Away(broker, robot) })
+	}
+}
+
+// release delivers held reports, or waits for the sample that is in flight.
+func (f *fetcher) release(broker string, held *heldReports) {
+	var collected time.Time
+	var pending <-chan struct{}
+	if held.date != (transit.Date{}) {
+		collected, pending = f.clients.LocalTime(overlay.BrokerID(broker), held.date)
+	}
+	if pending != nil {
+		held.isSampling = true
+		f.clients.Network.Running.Go(func() { f.releaseAfter(pending, broker, held) })
+		return
+	}
+	delete(f.held, broker)
+	for _, deliver := range held.deliveries {
+		deliver(collected)
+	}
+}
+
+func (f *fetcher) releaseAfter(pending <-chan struct{}, broker string, held *heldReports) {
+	select {
+	case <-pending:
+	case <-f.ctx.Done():
+		return
+	}
+	f.clients.Later(func() {
+		if f.ctx.Err() == nil {
+			f.release(broker, held)
+		}
+	})
 }

@@ -26,7 +26,7 @@ type Clients struct {
 	Later      func(func())                         // runs it in the broker's goroutine; never waits
 	Step       func(overlay.Instant, overlay.Input) // only within Later
 
-	LocalTime func(overlay.BrokerID, transit.Date) (at time.Time, isKnown bool) // never waits
+	LocalTime func(overlay.BrokerID, transit.Date) (at time.Time, pending <-chan struct{}) // see commands.Clocks
 }
 
 const (
@@ -45,7 +45,7 @@ type fetcher struct {
 	heard   map[string]bool // brokers whose backlog has arrived
 	failed  atomic.Bool
 
-	firstDates map[string]firstDate // by broker
+	held map[string]*heldReports // by broker
 
 	valueRequest
 }
@@ -90,7 +90,7 @@ func (c *Clients) newFetcher(ctx context.Context, stage *poses.Stage, arguments 
 	id := c.Network.ID
 	f := &fetcher{clients: c, stage: stage, heard: map[string]bool{string(id): true}}
 	f.ctx, f.stop = context.WithCancel(ctx)
-	f.firstDates = map[string]firstDate{}
+	f.held = map[string]*heldReports{}
 	f.restart(arguments)
 	f.conn = c.Connect(f, "internal")
 	conn := overlay.Conn(f.conn)
@@ -115,7 +115,10 @@ func (f *fetcher) Notify(m protocol.Notify, _ time.Time) {
 		f.Close(protocol.BadMessage, fmt.Sprintf("broker %s: %v", from, err))
 		return
 	}
-	batch.Collected = f.collectedAt(from, batch.Date)
+	f.takeBatch(from, batch)
+}
+
+func (f *fetcher) deliver(from string, batch *poses.Batch) {
 	f.stage.Receive(from, batch)
 	f.noteAnswer(from, batch)
 	if !batch.Backlog && !f.heard[from] {
@@ -139,7 +142,7 @@ func (f *fetcher) Send(message any) {
 		f.openIfComplete()
 	case *protocol.Robot:
 		if m.State == protocol.RobotAway && m.Device == "" && m.Source != "" {
-			f.stage.Away(brokerOf(m.Source), m.Robot)
+			f.takeAway(brokerOf(m.Source), m.Robot)
 		}
 	case *protocol.Gap:
 		if m.To != nil {
