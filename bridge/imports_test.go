@@ -71,7 +71,7 @@ var siblings = map[string]map[string]string{
 		"push/rosbridge":      "attach push/ros push/rosgraph",
 		"push/rosgraph":       "attach internal/guide push/ros robots",
 		"robots":              "clip config internal/annotate internal/blind internal/clipwriter internal/explain internal/fair internal/guide internal/layout internal/ledger internal/members internal/memo internal/motion internal/owed internal/pilot internal/poses internal/published internal/reckon internal/redial internal/repeats internal/spells overlay shadow why",
-		"internal/hosting":    "internal/published internal/spells overlay robots shadow",
+		"internal/hosting":    "internal/published internal/spells internal/transit overlay robots shadow",
 		"internal/clipwriter": "clip clip/folder config",
 		"internal/rig":        ". benchtest config internal/memnet",
 		"internal/guide":      "internal/motion",

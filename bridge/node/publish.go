@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/internal/hosting"
 	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/transit"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
@@ -58,7 +59,7 @@ func newHosting(n *Node) *hosting.Service {
 	heartbeat, session := n.broker.Periods()
 	own := &n.config.Overlay
 	c := hosting.Config{
-		Broker: &hostingBroker{node: n}, Network: hostingNetwork{n.peers, n.warner.LearnPlacements}, ID: own.ID, Memory: own.Memory, Clock: n.config.Clock, Logger: n.log,
+		Broker: &hostingBroker{node: n}, Network: hostingNetwork{n.peers, n}, ID: own.ID, Memory: own.Memory, Clock: n.config.Clock, Logger: n.log,
 		Heartbeat: time.Duration(heartbeat) * time.Microsecond, SessionTime: time.Duration(session) * time.Microsecond,
 	}
 	if own.Mode != overlay.ModeEvery && own.Registry != own.ID {
@@ -158,10 +159,16 @@ func (b *hostingBroker) FindSessions(ctx context.Context, sessions []string, fou
 // hostingNetwork implements hosting.Network.
 type hostingNetwork struct {
 	*peers.Network
-	learnWorlds func(context.Context)
+	node *Node
 }
 
-func (h hostingNetwork) LearnWorlds(ctx context.Context) { h.learnWorlds(ctx) }
+func (h hostingNetwork) LearnWorlds(ctx context.Context) { h.node.warner.LearnPlacements(ctx) }
+
+func (h hostingNetwork) Date(t time.Time) transit.Date { return h.node.commands.Clocks.Date(t) }
+
+func (h hostingNetwork) LocalTime(broker overlay.BrokerID, date transit.Date) (time.Time, <-chan struct{}) {
+	return h.node.commands.Clocks.LocalTime(broker, date)
+}
 
 func (h hostingNetwork) Unreachable(ctx context.Context) (brokers []string, isWhole bool) {
 	if !h.IsLinked() {

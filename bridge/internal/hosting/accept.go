@@ -24,6 +24,7 @@ func (s *Service) accept(ctx context.Context, p *parcel, previous *Claim) (outco
 	s.awaitRoom(ctx, p.Robot)
 	h := s.lockHost(p.Robot)
 	defer s.unlockHost(h)
+	s.addTransitDelay(ctx, p) // under the lock, so that no later parcel overtakes
 	results := make(outcomes, len(p.Readings))
 	world := ""
 	for _, x := range p.Readings {
@@ -65,10 +66,12 @@ func (s *Service) accept(ctx context.Context, p *parcel, previous *Claim) (outco
 		s.replaceEvents(h, p, fresh, &change)
 		s.commitTested(p, fresh, change)
 	})
-	if err != nil {
+	if err != nil || p.isOvertaken { // these readings must not be restored
 		s.dropEvents(h, func(e *event) bool {
 			return slices.ContainsFunc(fresh, func(x *published.Reading) bool { return x.Device() == e.Reading.Device() })
 		})
+	}
+	if err != nil {
 		return nil, err
 	}
 	s.mirror(h)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/transit"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -54,8 +55,10 @@ type parcel struct {
 	Edge     overlay.BrokerID     `json:"edge"`
 	Stream   uint64               `json:"stream"` // the scope of the readings' ids
 	Readings []*published.Reading `json:"readings"`
+	Date     transit.Date         `json:"date,omitzero"` // up to which the readings' delays count; release 0.7 sends none
 
 	changesPublisher bool // set by the host: a device's previous reading was not of this stream
+	isOvertaken      bool // set by the host: its call has timed out, and a later parcel came first
 }
 
 // outcomes has the error of each reading of a parcel, nil for one that was accepted.

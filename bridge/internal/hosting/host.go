@@ -106,6 +106,10 @@ func (s *Service) notePublisher(h *host, p *parcel, x *published.Reading) {
 		s.doubtEvents(h, p.Session)
 	}
 	one.noteAttached(p.Edge, x.Delay > published.MaxLag)
+	p.isOvertaken = s.isRemoteDate(p.Edge, p.Date) && one.date.Incarnation == p.Date.Incarnation && p.Date.Time < one.date.Time
+	if !p.isOvertaken {
+		one.date = p.Date
+	}
 	device := x.Addr().String()
 	if slices.Contains(one.devices, device) {
 		return

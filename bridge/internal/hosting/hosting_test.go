@@ -15,6 +15,7 @@ import (
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
 	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/transit"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/subscribe"
@@ -75,6 +76,11 @@ func (s *site) FindSessions(_ context.Context, sessions []string, found func(str
 	return nil
 }
 
+// LocalTime takes a date to count from the start of synctest's clock.
+func (*site) LocalTime(_ overlay.BrokerID, date transit.Date) (time.Time, <-chan struct{}) {
+	return time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC).Add(date.Time), nil
+}
+
 func (*site) AwaitStored(context.Context) error             { return nil }
 func (*site) AwaitRoom(context.Context)                     {}
 func (*site) AwaitInstalled(context.Context)                {}
@@ -82,6 +88,7 @@ func (*site) IsLinked() bool                                { return false }
 func (*site) Unreachable(context.Context) ([]string, bool)  { return nil, true }
 func (*site) Contest(string) *overlay.RobotRefused          { return nil }
 func (*site) LearnWorlds(context.Context)                   {}
+func (*site) Date(time.Time) transit.Date                   { return transit.Date{} }
 func (*site) Send(any)                                      {}
 func (*site) Probe()                                        {}
 func (s *site) Lag() (time.Duration, bool)                  { return time.Duration(s.lag.Load()), true }
@@ -175,6 +182,48 @@ func TestEventIsReplacedInOneCommit(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		if _, later := s.deliver(t, door, "3", `{"open":false}`); later != writes {
 			t.Errorf("a repeat caused %d writes", later-writes)
+		}
+	})
+}
+
+func TestOnlyDatedParcelsAreLate(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		date       transit.Date
+		wantSilent bool
+	}{
+		{"undated", transit.Date{}, false},
+		{"timely", transit.Date{Incarnation: "i", Time: 9100 * time.Millisecond}, false},
+		{"late", transit.Date{Incarnation: "i", Time: 8900 * time.Millisecond}, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := start(t, true, map[string]uint64{})
+			time.Sleep(10 * time.Second)
+			door := parcel{Robot: "door", Session: "session", Edge: "peer", Stream: 1}
+			s.deliver(t, door, "1", `{"open":true}`)
+			door.Date = c.date
+			s.deliver(t, door, "2", `{"open":false}`)
+			if isSilent := s.robots.Publishers().Statuses("door")[0].LacksReading; isSilent != c.wantSilent {
+				t.Errorf("%s: silent is %v, want %v", c.name, isSilent, c.wantSilent)
+			}
+		})
+	}
+}
+
+func TestOvertakenEventIsNotRestored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := start(t, true, map[string]uint64{})
+		time.Sleep(10 * time.Second)
+		door := parcel{Robot: "door", Session: "session", Edge: "peer", Stream: 1}
+		door.Date = transit.Date{Incarnation: "i", Time: 10 * time.Second}
+		s.deliver(t, door, "2", `{"open":true}`)
+		door.Date.Time = 5 * time.Second
+		s.deliver(t, door, "1", `{"open":false}`)
+		for range 20 {
+			time.Sleep(probeEach)
+			if !s.robots.Publishers().Statuses("door")[0].LacksReading {
+				t.Fatal("the door counts again with its older reading")
+			}
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/transit"
 	"callboard/bridge/internal/wake"
 	"callboard/bridge/overlay"
 	"callboard/player"
@@ -27,6 +28,7 @@ type publisher struct {
 	graceEnd    time.Time        // after a restart
 	timelySince time.Time        // zero unless it answers pings in time
 	checkedAt   time.Time        // when the latest search for it began
+	date        transit.Date     // of its latest parcel, if that came from edge
 	isLate      bool
 	devices     []string
 }
@@ -304,8 +306,10 @@ func (s *Service) applySighting(h *host, session string, found *sighting, at tim
 	case found.attached:
 		if one.edge != found.edge && one.edge != "" {
 			s.doubtEvents(h, session)
+			one.date = transit.Date{}
 		}
 		one.noteAttached(found.edge, found.marks[lateMark+session])
+		s.refreshClock(one)
 	case !found.exists && absence >= 0 && (found.answered || absence > s.config.SessionTime):
 		s.dropPublisher(h, session)
 		return

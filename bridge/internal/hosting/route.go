@@ -42,6 +42,7 @@ func (s *Service) route(ctx context.Context, session string, some []*queued, pre
 	all := some // a resent reading must not hide the loss of a later one
 	for start := time.Now(); ; {
 		p := &parcel{Robot: some[0].robot, Session: session, Edge: s.config.ID, Stream: some[0].stream}
+		p.Date = s.network.Date(time.Now())
 		for _, q := range some {
 			q.reading.Delay = time.Since(q.sentAt)
 			p.Readings = append(p.Readings, q.reading)

@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/clock"
 	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/transit"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/bridge/shadow"
@@ -46,6 +47,11 @@ type Network interface {
 	Contest(robot string) *overlay.RobotRefused
 	// LearnWorlds lets the local robots know the worlds of the others.
 	LearnWorlds(context.Context)
+	// Date returns a local time as other brokers can compare it.
+	Date(time.Time) transit.Date
+	// LocalTime returns a local time no later than another broker's date, and keeps the sample of
+	// that clock fresh. If pending is not nil, a closer result may be known once it is closed.
+	LocalTime(overlay.BrokerID, transit.Date) (at time.Time, pending <-chan struct{})
 }
 
 // Client is a publisher's connection.

@@ -21,6 +21,7 @@ const (
 	eventButton     = "[robot.button]\npublished = true\ndevice.custom.events = true\n"
 	isPressed       = `other("button", custom.pressed)`
 	lateReports     = "the reports of broker b0 arrive too late"
+	drivePeriod     = 50 * time.Millisecond
 )
 
 func stopRule(when, settings string) string {
@@ -56,6 +57,8 @@ func remoteInputs() []remoteInput {
 		{name: "event", button: eventButton, rule: stopRule(isPressed, ""), why: lateReports},
 		{name: "event latch", button: eventButton, rule: stopRule(isPressed, "latch = true"), why: lateReports},
 		{name: "forwarded", button: streamingButton, rule: stopRule(isPressed, "timeout = 1\nlatch = true"), isForwarded: true, why: "button"},
+		{name: "forwarded stream", button: streamingButton, rule: stopRule(isPressed, "timeout = 1"), isForwarded: true, why: "button"},
+		{name: "forwarded event", button: eventButton, rule: stopRule(isPressed, "latch = true"), isForwarded: true, why: "button"},
 		{name: "pose", rule: stopRule("nearest.distance < 1", ""), why: lateReports},
 		{name: "parked pose", rule: stopRule("nearest.distance < 1", ""), isParked: true, why: lateReports},
 		{name: "fleet", rule: stopRule(`fleet_min(laser.min, "r0") < 1`, ""), why: lateReports},
@@ -130,6 +133,37 @@ func (h *hall) wantNeverStopped() {
 	}
 }
 
+// wantNoMotion sends velocities for a time, and expects that the robot gets only the speed 0.
+func (h *hall) wantNoMotion(span time.Duration) {
+	h.Helper()
+	if h.robot.Speed() != 0 {
+		h.Fatalf("at a delay of %v, the robot still drives: %s", h.delay, h.why())
+	}
+	earlier := len(h.robot.Commands())
+	start := time.Now()
+	driver := dialCockpit(h.Rig, h.near.WebSocketURL())
+	driver.write(`{"op":"hello","version":1}`)
+	driver.steer(int(span/drivePeriod), drivePeriod, "r1")
+	commands := h.robot.Commands()[earlier:]
+	if len(commands) == 0 {
+		h.Fatalf("at a delay of %v, no velocity reached the robot: %s", h.delay, h.why())
+	}
+	for _, got := range commands {
+		if got.Speed != 0 {
+			h.Fatalf("at a delay of %v, the robot got the speed %v after %v", h.delay, got.Speed, got.At.Sub(start))
+		}
+	}
+}
+
+func (h *hall) wantDrivesOnFastLink() {
+	h.Helper()
+	h.setDelay(0)
+	time.Sleep(8 * time.Second)
+	h.driver = h.Client(h.near)
+	h.Must(h.drive())
+	h.Until("the robot drives again", func() bool { return h.robot.Speed() != 0 })
+}
+
 func (h *hall) why() string {
 	response, err := h.HTTP().Post(h.near.URL+"/api/why", "application/json", bytes.NewBufferString(`{"robot":"r1"}`))
 	h.Must(err)
@@ -164,23 +198,84 @@ func TestDelayBlindsLimit(t *testing.T) {
 		h.wantNeverStopped()
 		h.growDelay(1200 * time.Millisecond)
 		time.Sleep(2 * time.Second) // until an empty batch has taken that long
-		if h.robot.Speed() != 0 {
-			t.Fatal("the robot drives at a delay of 1.2 s")
-		}
 		for _, delay := range []time.Duration{h.delay, 5 * time.Second} {
 			h.growDelay(delay)
-			time.Sleep(delay + 3*time.Second) // clocks are aligned meanwhile
-			_ = h.drive()                     // it is reduced to 0
-			time.Sleep(100 * time.Millisecond)
-			if why := h.why(); h.robot.Speed() != 0 || !strings.Contains(why, `"blind"`) || !strings.Contains(why, input.why) {
-				t.Fatalf("at a delay of %v, the speed is %v: %s", delay, h.robot.Speed(), why)
+			h.wantNoMotion(delay + 3*time.Second)
+			if why := h.why(); !strings.Contains(why, `"blind"`) || !strings.Contains(why, input.why) {
+				t.Fatalf("at a delay of %v, the rule is not blind for that cause: %s", delay, why)
 			}
 		}
-		h.setDelay(0)
-		time.Sleep(8 * time.Second)
-		h.Must(h.drive())
-		h.Until("the robot drives again", func() bool { return h.robot.Speed() != 0 })
+		h.wantDrivesOnFastLink()
 	})
+}
+
+// A late change of a field counts for an instant, which must not lift the limit.
+func TestLateReleaseLiftsNoLimit(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		h := newHall(t, remoteInput{button: streamingButton, rule: stopRule(isPressed, "timeout = 1"), isForwarded: true}, 0)
+		h.growDelay(1400 * time.Millisecond)
+		time.Sleep(2 * time.Second)
+		for range 6 {
+			h.isPressed.Store(!h.isPressed.Load())
+			h.wantNoMotion(3100 * time.Millisecond)
+		}
+	})
+}
+
+func TestRestartOnSlowLinkLiftsNoLimit(t *testing.T) {
+	forEachInput(t, func(t *testing.T, input remoteInput) {
+		if !slices.Contains([]string{"stream", "event", "forwarded stream", "pose", "fleet"}, input.name) {
+			return
+		}
+		h := newHall(t, input, 0)
+		h.growDelay(1200 * time.Millisecond)
+		time.Sleep(2 * time.Second)
+		brokers := []*rig.Broker{h.near}
+		if input.button == "" { // a button's program would roam to the near broker
+			brokers = append(brokers, h.far)
+		}
+		for _, restarted := range brokers {
+			restarted.Stop()
+			restarted.Start()
+			h.setDelay(h.delay)
+			h.wantNoMotion(22 * time.Second)
+			h.Until("the late reports are the cause", func() bool { return strings.Contains(h.why(), input.why) })
+		}
+		h.wantDrivesOnFastLink()
+	})
+}
+
+// The side that takes over has a clock that the other broker has not sampled.
+func TestTakeoverOnFastLinkBlindsNoLimit(t *testing.T) {
+	for _, ruleIsAtPair := range []bool{false, true} {
+		rig.Simulate(t, func(t *testing.T) {
+			h := &hall{Rig: rig.Of(t), robot: &rig.Robot{OnTreadmill: true}}
+			other := &rig.Robot{TurnRate: 0.1}
+			other.Place(50)
+			rule := stopRule("nearest.distance < 1", "")
+			config := rig.PairConfig{HasWitness: true, Text: h.Player(other).Table("r0") + rule, WitnessText: h.Player(h.robot).Table("r1") + rule}
+			if ruleIsAtPair {
+				config.Text, config.WitnessText = config.WitnessText, config.Text
+			}
+			pair := h.Pair(config)
+			active := pair.AwaitSync()
+			pair.AwaitAligned(1 - active)
+			h.near = pair.Witness
+			time.Sleep(2 * time.Second)
+			driver := newCockpit(h.Rig, h.near)
+			driver.steer(20, drivePeriod, "r1")
+			earlier := len(h.robot.Speeds())
+			pair.Lose("switched", active)
+			driver.steer(60, drivePeriod, "r1")
+			speeds := h.robot.Speeds()[earlier:]
+			if ruleIsAtPair { // the side that hands over stops the robot
+				speeds = speeds[max(0, slices.IndexFunc(speeds, func(v float64) bool { return v != 0 })):]
+			}
+			if len(speeds) < 50 || slices.Contains(speeds, 0) {
+				t.Fatalf("with the rule at the pair (%v), the robot got the speeds %v", ruleIsAtPair, speeds)
+			}
+		})
+	}
 }
 
 func TestLatePressLatches(t *testing.T) {
