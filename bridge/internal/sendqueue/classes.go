@@ -18,20 +18,24 @@ type laneID struct {
 type laneKind uint8
 
 const (
-	registry        laneKind = iota // registrations, lookups and all else
-	calls                           // short calls and their answers, and polls
-	commands                        // a client's commands with a key
-	longCalls                       // of one broker
-	longUrgentCalls                 // of one broker
-	rosters                         // of one source, with its bulletins
-	snapshots                       // of one client and source
-	sequence                        // of one client and source
-	tasks                           // of one client
-	serving                         // shows that a task's server is alive
+	registry    laneKind = iota // registrations, lookups and all else
+	calls                       // short calls and their answers, and polls
+	commands                    // a client's commands with a key
+	longCalls                   // of one broker
+	markedCalls                 // the long calls of one broker that have the UrgentMark
+	rosters                     // of one source, with its bulletins
+	snapshots                   // of one client and source
+	sequence                    // of one client and source
+	tasks                       // of one client
+	serving                     // shows that a task's server is alive
 )
 
 func (id laneID) isUrgent() bool {
-	return id.kind == calls || id.kind == commands || id.kind == longUrgentCalls || id.kind == rosters
+	switch id.kind {
+	case calls, longCalls, markedCalls, commands, rosters:
+		return true
+	}
+	return false
 }
 
 func isPoses(r *overlay.Reading) bool { return r != nil && r.Robot == PosesRobot }
@@ -105,7 +109,7 @@ func callLane(from overlay.BrokerID, body []byte, size int) laneID {
 	case size <= longBytes:
 		return laneID{kind: calls}
 	case len(body) > 0 && body[0] == UrgentMark:
-		return laneID{kind: longUrgentCalls, broker: from}
+		return laneID{kind: markedCalls, broker: from}
 	}
 	return laneID{kind: longCalls, broker: from}
 }

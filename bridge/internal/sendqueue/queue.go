@@ -11,7 +11,7 @@ import (
 const (
 	// Urgent lanes may send urgentShare bytes for each byte of the others, and save up maxCredit.
 	urgentShare = 7
-	maxCredit   = 32 << 10
+	maxCredit   = 8 << 10
 )
 
 // Config is what a Queue needs to know of the link.

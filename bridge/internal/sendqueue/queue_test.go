@@ -133,12 +133,12 @@ func TestPosesStarveNoClient(t *testing.T) {
 		q.Add([]overlay.Message{scan(PosesRobot, seq+1, "rules")}, 0)
 	}
 	q.Add([]overlay.Message{scan("r0", 1, "a")}, 0)
-	for range 20 {
+	for range 6 {
 		if slices.Contains(describe(take(t, q, 1).Messages[0]), "a#1") {
 			return
 		}
 	}
-	t.Error("the alarm has waited for 20 batches of poses")
+	t.Error("the alarm has waited for 6 batches of poses")
 }
 
 func TestStrippingKeepsTheOtherFields(t *testing.T) {

@@ -10,8 +10,8 @@ const (
 	valveInterval = 250 * time.Millisecond
 	// lateSpan is how long marks must keep arriving late to show a standing queue.
 	lateSpan = 500 * time.Millisecond
-	// minDrain is by how much the delay must fall in that time to show a queue that is draining.
-	minDrain = 50 * time.Millisecond
+	// noticeableDelay is the least delay, or change of it, that shows a queue.
+	noticeableDelay = 50 * time.Millisecond
 
 	firstWindow = 16 << 10 // bytes, as TCP's
 	minWindow   = 4 << 10
@@ -30,6 +30,7 @@ type Window struct {
 	written   int64
 	confirmed int64
 	writtenAt time.Duration
+	knowsRate bool // the limit was fitted to the present path
 
 	marks    []mark // in flight
 	lastMark mark
@@ -100,6 +101,9 @@ func (w *Window) Confirm(arrivedAt, now time.Duration) (isExpected bool) {
 	wantedTrip := roundTrip - queued + targetDelay
 	if queued <= targetDelay {
 		growth := min(maxGrowth, wantedTrip.Seconds()/roundTrip.Seconds())
+		if queued < noticeableDelay && !w.knowsRate {
+			growth = maxGrowth
+		}
 		w.limit = max(w.limit, int64(growth*float64(m.inFlight)))
 		w.late = nil
 	} else {
@@ -121,12 +125,14 @@ func (w *Window) takeLate(latest lateRun, wantedTrip time.Duration) {
 		return
 	}
 	w.late = &latest
-	isDraining := latest.queued < run.queued-minDrain
+	isDraining := latest.queued < run.queued-noticeableDelay
 	if run.isValveOnly && !isDraining { // the path itself has become longer
 		w.baseDelay += latest.queued
+		w.knowsRate = false
 		return
 	}
 	rate := float64(latest.offset-run.offset) / span.Seconds()
+	w.knowsRate = true
 	w.limit = max(minWindow, int64(rate*wantedTrip.Seconds()))
 }
 
