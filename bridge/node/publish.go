@@ -213,6 +213,8 @@ type publishingQuestion struct {
 	Publishing hosting.Question `json:"publishing"`
 }
 
+func (q *publishingQuestion) IsBarrier() bool { return q.Publishing.IsBarrier }
+
 func handlePublishing(network *peers.Network, hosts *hosting.Service) {
 	peers.Handle(network, "publishing", func(ctx context.Context, q *publishingQuestion) ([]byte, error) {
 		result, err := hosts.Answer(ctx, &q.Publishing)

@@ -368,6 +368,26 @@ func TestReplaysBeyondTheQueueOfACongestedLink(t *testing.T) {
 	})
 }
 
+func TestFirstReadingOfANewDeviceOnACongestedLink(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		s := newRadioSite(t, 2, 1, 120)
+		s.watch(s.Client(s.edge), latestScans)
+		publisher := s.Client(s.edge)
+		var logs []*notificationLog
+		for range 10 {
+			logs = append(logs, s.watch(s.Client(s.source), callboard.Subscription{Condition: "custom.open", Robots: []string{"door"}}))
+		}
+		time.Sleep(5 * time.Second)
+		s.Must(publisher.Publish(t.Context(), callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}))
+		time.Sleep(5 * time.Second)
+		for i, log := range logs {
+			if arrivals, _ := log.take(); len(arrivals) != 1 {
+				t.Errorf("client %d got %d notifications, want 1", i, len(arrivals))
+			}
+		}
+	})
+}
+
 func TestSnapshotsOnACongestedLink(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		s := newRadioSite(t, 2, 8, 120)

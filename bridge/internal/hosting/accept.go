@@ -153,7 +153,7 @@ func (s *Service) awaitSubscriptions(ctx context.Context) {
 		within, cancel := context.WithTimeout(ctx, pollTime)
 		if s.config.Registry != "" {
 			// An unreachable registry cannot name new sources, so there is nothing to wait for.
-			_, _ = s.network.Ask(within, s.config.Registry, "", &Question{Flush: true})
+			_, _ = s.network.Ask(within, s.config.Registry, "", &Question{Flush: true, IsBarrier: true})
 		}
 		s.flushLinks(within)
 		cancel()

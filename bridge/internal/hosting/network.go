@@ -26,6 +26,8 @@ type Question struct {
 	Replicas []replica    `json:"replicas,omitempty"`
 	Obstacle string       `json:"obstacle,omitempty"` // a robot; answered by localObstacle
 	Handover *handover    `json:"handover,omitempty"` // answered by takeHandover
+
+	IsBarrier bool `json:"-"` // it must not overtake advertisements and subscriptions
 }
 
 // Answer answers another broker's question. Call it after Resume.
@@ -94,7 +96,7 @@ func poll[T any](ctx context.Context, network Network, questionFor func(overlay.
 
 // flushLinks makes a round trip to each broker, which has then acted on what was sent before.
 func (s *Service) flushLinks(ctx context.Context) {
-	poll[struct{}](ctx, s.network, func(overlay.BrokerID) *Question { return &Question{} })
+	poll[struct{}](ctx, s.network, func(overlay.BrokerID) *Question { return &Question{IsBarrier: true} })
 }
 
 // findReader returns the broker that reads a robot from Player, or "". The registry may not

@@ -22,6 +22,8 @@ const (
 	calls                       // short calls and their answers, and polls
 	commands                    // a client's commands with a key
 	longCalls                   // of one broker
+	longAnswers                 // of one broker
+	barriers                    // calls and answers with the BarrierMark
 	markedCalls                 // the long calls of one broker that have the UrgentMark
 	rosters                     // of one source, with its bulletins
 	snapshots                   // of one client and source
@@ -32,7 +34,7 @@ const (
 
 func (id laneID) isUrgent() bool {
 	switch id.kind {
-	case calls, longCalls, markedCalls, commands, rosters:
+	case calls, longCalls, longAnswers, markedCalls, commands, rosters:
 		return true
 	}
 	return false
@@ -75,9 +77,9 @@ func laneOf(message overlay.Message, size int) laneID {
 func routedLane(routed *overlay.RoutedMessage, size int) laneID {
 	switch m := routed.Body.(type) {
 	case *overlay.Call:
-		return callLane(routed.From, m.Body, size)
+		return callLane(laneID{kind: longCalls, broker: routed.From}, m.Body, size)
 	case *overlay.CallAnswer:
-		return callLane(routed.From, m.Body, size)
+		return callLane(laneID{kind: longAnswers, broker: routed.From}, m.Body, size)
 	case *overlay.Watch:
 		return laneID{kind: calls}
 	case *overlay.Robots:
@@ -104,14 +106,17 @@ func routedLane(routed *overlay.RoutedMessage, size int) laneID {
 	return laneID{kind: registry}
 }
 
-func callLane(from overlay.BrokerID, body []byte, size int) laneID {
+// callLane returns the lane of a call or answer. The first argument is that of a long one without a mark.
+func callLane(long laneID, body []byte, size int) laneID {
 	switch {
+	case len(body) > 0 && body[0] == BarrierMark:
+		return laneID{kind: barriers}
 	case size <= longBytes:
 		return laneID{kind: calls}
 	case len(body) > 0 && body[0] == UrgentMark:
-		return laneID{kind: markedCalls, broker: from}
+		return laneID{kind: markedCalls, broker: long.broker}
 	}
-	return laneID{kind: longCalls, broker: from}
+	return long
 }
 
 // taskClient returns the client that sends or receives a message about a task.

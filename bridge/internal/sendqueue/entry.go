@@ -25,6 +25,7 @@ type entry struct {
 	shared  *sharedReading  // the item's reading
 	size    int             // estimated bytes on the wire
 	addedAt time.Duration   // of a message
+	follows []*entry        // in other lanes
 
 	lane     *lane     // nil once it has left
 	slot     *slot     // if a newer reading may replace it

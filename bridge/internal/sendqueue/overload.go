@@ -60,6 +60,9 @@ func (q *Queue) shed() {
 // that has made the lane shorter.
 func (l *lane) dropLaterHalf() bool {
 	before := len(l.entries)
+	if slices.ContainsFunc(l.entries, endsKey) { // its edge could not ask again
+		return false
+	}
 	heads := l.heads()
 	seen := 0
 	l.dropWaiting(func(e *entry) bool {
@@ -73,4 +76,9 @@ func (l *lane) dropLaterHalf() bool {
 		l.push(&entry{message: &head, size: headerBytes})
 	}
 	return len(l.entries) < before
+}
+
+func endsKey(e *entry) bool {
+	_, isGone := e.message.(*overlay.GoneMessage)
+	return isGone
 }

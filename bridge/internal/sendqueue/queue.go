@@ -101,19 +101,22 @@ func (q *Queue) addReplay(m *overlay.ReplayMessage) {
 func (q *Queue) addMessage(m overlay.Message, now time.Duration) {
 	size := q.config.Size(m)
 	id := laneOf(m, size)
+	e := &entry{message: m, size: size, addedAt: now}
 	l := q.laneFor(id, id.isUrgent())
 	switch id.kind {
 	case rosters:
 		q.prepareRoster(l, m, size)
 	case snapshots:
 		l.dropSnapshots(snapshotOf(m).Asked.Key)
-	case longCalls:
+	case longCalls, longAnswers:
 		l.dropExpired(now)
+	case barriers:
+		e.follows = q.barrierEntries()
 	}
 	if size > longBytes && l.holdsCopyOf(m) {
 		return
 	}
-	l.push(&entry{message: m, size: size, addedAt: now})
+	l.push(e)
 }
 
 // laneFor returns the lane for a new entry, and opens it if need be. An urgent lane stays so until it closes.
@@ -148,7 +151,7 @@ func (q *Queue) Take(bytes int) (Round, error) {
 	for round.bytes < bytes && round.Fragment == nil && q.usage.entries > 0 {
 		l := q.nextLane()
 		before := round.bytes
-		if err := q.takeFrom(l, &round, bytes); err != nil {
+		if err := q.takeFrom(q.laneToServe(l), &round, bytes); err != nil {
 			return Round{}, err
 		}
 		q.charge(l, round.bytes-before)
@@ -168,12 +171,6 @@ func (q *Queue) nextLane() *lane {
 	regular := q.regular.next(q.lanes)
 	if regular == nil {
 		return urgent
-	}
-	if regular.id.kind == tasks { // a cancel must not overtake its command
-		own := q.lanes[laneID{kind: commands, client: regular.id.client}]
-		if own != nil && !own.isEmpty() {
-			return own
-		}
 	}
 	return regular
 }

@@ -111,7 +111,14 @@ func TestOrder(t *testing.T) {
 		},
 		"a roster announces what it overtakes": {[]overlay.Message{replay("a", 1, 2), away, away}, "a expects 2, Robots, Robots, a#1, a#2"},
 		"two sessions of one client":           {[]overlay.Message{twoSessions(1), twoSessions(2)}, "a#1+viewer#1, viewer#1, a#2+viewer#2, viewer#2"},
-		"a long task waits once":               {[]overlay.Message{task(2), task(1)}, "TaskRequest"},
+		"a barrier follows subscriptions, but no backlog": {
+			[]overlay.Message{
+				routed(&overlay.CallAnswer{Body: []byte{BarrierMark}}), replay("a", 1, 4), replay("b", 1, 2), &overlay.SubscribeMessage{Key: keyOf("b")},
+				routed(&overlay.Call{Body: []byte{BarrierMark}}),
+			},
+			"CallAnswer, b#1, a#1, b#2, SubscribeMessage, Call, a#2, a#3, a#4",
+		},
+		"a long task waits once": {[]overlay.Message{task(2), task(1)}, "TaskRequest"},
 	} {
 		q := New(Config{Size: sizeOf})
 		q.Add(c.added, 0)

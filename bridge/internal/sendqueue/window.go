@@ -10,6 +10,8 @@ const (
 	valveInterval = 250 * time.Millisecond
 	// lateSpan is how long marks must keep arriving late to show a standing queue.
 	lateSpan = 500 * time.Millisecond
+	// After maxFits in a row, only the valve sends until the queue has drained or proved to be none.
+	maxFits = 3
 	// noticeableDelay is the least delay, or change of it, that shows a queue.
 	noticeableDelay = 50 * time.Millisecond
 
@@ -38,6 +40,7 @@ type Window struct {
 	hasBase   bool
 	baseDelay time.Duration // least time from a mark to its arrival, with the offset of the clocks
 	late      *lateRun      // nil: the latest mark was in time
+	fits      int           // of the limit, since then
 }
 
 type mark struct {
@@ -62,7 +65,12 @@ func NewWindow() *Window { return &Window{limit: firstWindow} }
 func (w *Window) IsFull() bool { return w.Room() <= 0 }
 
 // Room returns how many more bytes may be in flight.
-func (w *Window) Room() int64 { return w.limit - (w.written - w.confirmed) }
+func (w *Window) Room() int64 {
+	if w.fits >= maxFits {
+		return 0
+	}
+	return w.limit - (w.written - w.confirmed)
+}
 
 // Wait returns how long the next round must wait, unless a receipt comes first.
 func (w *Window) Wait(now time.Duration) time.Duration {
@@ -106,6 +114,7 @@ func (w *Window) Confirm(arrivedAt, now time.Duration) (isExpected bool) {
 		}
 		w.limit = max(w.limit, int64(growth*float64(m.inFlight)))
 		w.late = nil
+		w.fits = 0
 	} else {
 		w.takeLate(lateRun{offset: m.offset, arrivedAt: arrivedAt, queued: queued, isValveOnly: m.isValve}, wantedTrip)
 	}
@@ -129,8 +138,13 @@ func (w *Window) takeLate(latest lateRun, wantedTrip time.Duration) {
 	if run.isValveOnly && !isDraining { // the path itself has become longer
 		w.baseDelay += latest.queued
 		w.knowsRate = false
+		w.fits = 0
 		return
 	}
+	if w.fits >= maxFits { // the valve's rate is not the link's
+		return
+	}
+	w.fits++
 	rate := float64(latest.offset-run.offset) / span.Seconds()
 	w.knowsRate = true
 	w.limit = max(minWindow, int64(rate*wantedTrip.Seconds()))

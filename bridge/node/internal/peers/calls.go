@@ -25,6 +25,12 @@ func IsUrgent(body []byte) bool { return len(body) > 0 && body[0] == sendqueue.U
 
 func markUrgent(body []byte) []byte { return append([]byte{sendqueue.UrgentMark}, body...) }
 
+// barrier is a question that may have to follow the advertisements and subscriptions that were sent
+// before it, even on a congested link. Its answer then does too.
+type barrier interface{ IsBarrier() bool }
+
+func markBarrier(body []byte) []byte { return append([]byte{sendqueue.BarrierMark}, body...) }
+
 // Ask has another broker answer a question, the one that reads the robot if none is named, and
 // waits for it.
 func (n *Network) Ask(ctx context.Context, to overlay.BrokerID, robot string, q any) (json.RawMessage, error) {
@@ -43,6 +49,8 @@ func (n *Network) call(ctx context.Context, to overlay.BrokerID, robot string, q
 	}
 	if urgent {
 		body = markUrgent(body)
+	} else if b, mayBe := q.(barrier); mayBe && b.IsBarrier() {
+		body = markBarrier(body)
 	}
 	until := n.Now() + overlay.Instant(AnswerTime/time.Microsecond)
 	if deadline, ok := ctx.Deadline(); ok {
@@ -94,6 +102,8 @@ func (n *Network) Asked(a *overlay.Asked) {
 		}
 		if IsUrgent(a.Body) {
 			answer.Body = markUrgent(answer.Body)
+		} else if bytes.HasPrefix(a.Body, []byte{sendqueue.BarrierMark}) {
+			answer.Body = markBarrier(answer.Body)
 		}
 		_ = n.Post(n.Lifetime, answer, IsUrgent(a.Body)) // a node that ends answers nothing
 	})
