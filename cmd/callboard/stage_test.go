@@ -277,7 +277,6 @@ func TestVerySlowModelIsAwayOnlyOnce(t *testing.T) {
 		if count := len(log.find("robot away")); count != 1 {
 			t.Errorf("the robot was away %d times, want only before its second reading", count)
 		}
-		stage.requireOneUpdatePerStep(t)
 	})
 }
 

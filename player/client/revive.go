@@ -49,6 +49,7 @@ func (s *session) closedOne(now time.Time) {
 // hear takes a message of a device.
 func (s *session) hear(d *device, h player.Header) {
 	now := s.lastRead
+	sinceReopening := now.Sub(d.revived)
 	if d.peers.quiet && d.wanted {
 		s.resumeGroup(d, now)
 	}
@@ -65,8 +66,8 @@ func (s *session) hear(d *device, h player.Header) {
 		if now.Sub(d.revived) > max(silentFor, 3*d.rhythm.period) {
 			d.rhythm.longest = max(d.rhythm.longest, gap)
 		}
-		// A Stage model that resumes with its group after one reading may just be that slow.
-		isFirstInterval := d.rhythm.isPresumed && !d.rhythm.measured() && d.revived.Equal(now)
+		// A Stage model whose second reading does not follow its reopening is just that slow.
+		isFirstInterval := d.rhythm.isPresumed && !d.rhythm.measured() && sinceReopening > guessedInterval
 		if !isFirstInterval {
 			d.rhythm.newest = time.Time{}
 		}
