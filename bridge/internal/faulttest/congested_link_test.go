@@ -159,9 +159,11 @@ func (s *radioSite) alarmDelay() time.Duration {
 
 // stopDelay returns how long a stop takes until the robot stands and its sender knows.
 func (s *radioSite) stopDelay() time.Duration {
-	s.Must(rig.Drive(s.operator, "r0", 0.3, time.Minute))
+	const ttl = 2 * promptly // the manual asks for twice the round trip
+	_, err := s.operator.Command(s.Context(), callboard.Command{Robot: "r0", Name: "velocity", Args: []any{0.3, 0, 0}, TTL: ttl.Seconds()})
+	s.Must(err)
 	sentAt := time.Now()
-	_, err := s.operator.Command(s.Context(), callboard.Command{Robot: "r0", Name: "stop"})
+	_, err = s.operator.Command(s.Context(), callboard.Command{Robot: "r0", Name: "stop"})
 	s.Must(err)
 	s.Until("the robot stands", s.robot.IsStopped)
 	return time.Since(sentAt)
