@@ -91,7 +91,7 @@ test("another page goes on", async () => {
   const hello = await s.hello();
   assert.deepEqual({ ...hello, client: "" }, {
     belief: { cursors: { s1: { seq: 1 } } },
-    op: "hello", clock: true, blind: true, client: "", attachment: 2, session: "one", num: { s1: 1 }, away: [], seen: {}, subscriptions: [{ id: "near", condition: "laser.min < 1" }],
+    op: "hello", clock: true, announce: true, blind: true, client: "", attachment: 2, session: "one", num: { s1: 1 }, away: [], seen: {}, subscriptions: [{ id: "near", condition: "laser.min < 1" }],
   });
   assert.equal(hello.client, first.client);
   s.welcome(2);
