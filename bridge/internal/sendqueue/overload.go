@@ -44,30 +44,35 @@ func (l *lane) dropWaiting(drops func(*entry) bool) {
 // Their sources retain all that is not acknowledged, so the edges can ask for it again.
 func (q *Queue) shed() {
 	for q.config.MaxBytes > 0 && q.usage.bytes > q.config.MaxBytes {
-		var longest *lane
-		for _, l := range q.regular.ring {
-			if l.id.kind == sequence && (longest == nil || len(l.entries) > len(longest.entries)) {
-				longest = l
-			}
-		}
-		if longest == nil || !longest.dropLaterHalf() {
+		if !q.shortenBacklog() {
 			return
 		}
 	}
 }
 
+// shortenBacklog cuts the longest sequence that can be cut, and reports whether there was one.
+func (q *Queue) shortenBacklog() bool {
+	lanes := slices.Clone(q.regular.ring)
+	slices.SortStableFunc(lanes, func(a, b *lane) int { return len(b.entries) - len(a.entries) })
+	for _, l := range lanes {
+		if l.id.kind == sequence && l.dropLaterHalf() {
+			return true
+		}
+	}
+	return false
+}
+
 // dropLaterHalf replaces notifications by the number of the last one, and reports whether
-// that has made the lane shorter.
+// that has made the lane shorter. Those before a GoneMessage stay: their edge could not ask again.
 func (l *lane) dropLaterHalf() bool {
 	before := len(l.entries)
-	if slices.ContainsFunc(l.entries, endsKey) { // its edge could not ask again
-		return false
-	}
-	heads := l.heads()
+	kept := l.lengthThroughLastGone()
+	heads := headsOfEntries(l.entries[kept:])
+	kept += (before - kept + 1) / 2
 	seen := 0
 	l.dropWaiting(func(e *entry) bool {
 		seen++
-		return seen > (before+1)/2 && e.slot == nil && headOf(e).Last > 0
+		return seen > kept && e.slot == nil && headOf(e).Last > 0
 	})
 	if len(l.entries) == before {
 		return false
@@ -78,7 +83,12 @@ func (l *lane) dropLaterHalf() bool {
 	return len(l.entries) < before
 }
 
-func endsKey(e *entry) bool {
-	_, isGone := e.message.(*overlay.GoneMessage)
-	return isGone
+// lengthThroughLastGone returns the number of entries up to the last GoneMessage, or 0.
+func (l *lane) lengthThroughLastGone() int {
+	for i, e := range slices.Backward(l.entries) {
+		if _, isGone := e.message.(*overlay.GoneMessage); isGone {
+			return i + 1
+		}
+	}
+	return 0
 }

@@ -257,3 +257,31 @@ func TestAbandonedAnswersDoNotPileUp(t *testing.T) {
 		t.Errorf("%d answers wait, want those of the last 30 s", q.Len())
 	}
 }
+
+func TestGoneProtectsOnlyTheNotificationsBeforeIt(t *testing.T) {
+	const maxBytes = 300_000
+	for _, flooded := range []string{"ended", "other"} {
+		q := New(Config{Size: sizeOf, MaxBytes: maxBytes})
+		q.Add([]overlay.Message{replay("ended", 1, 100), &overlay.GoneMessage{Key: keyOf("ended")}}, 0)
+		for seq := range uint64(500) {
+			m := scan("r0", seq+1, flooded)
+			m.Hits[0].Key.Stamp++
+			q.Add([]overlay.Message{m}, 0)
+		}
+		if q.Bytes() > maxBytes {
+			t.Errorf("%s: %d bytes wait, want at most %d", flooded, q.Bytes(), maxBytes)
+		}
+		var sent []string
+		for !q.IsEmpty() {
+			for _, m := range take(t, q, maxBytes).Messages {
+				sent = append(sent, describe(m)...)
+			}
+		}
+		gone := slices.Index(sent, "GoneMessage")
+		for seq := 1; seq <= 100; seq++ {
+			if !slices.Contains(sent[:gone], fmt.Sprint("ended#", seq)) {
+				t.Fatalf("%s: notification %d was not sent before its key ended", flooded, seq)
+			}
+		}
+	}
+}

@@ -68,15 +68,15 @@ func reportsEvents(message overlay.Message) bool {
 func (q *Queue) headsOf(source overlay.BrokerID) (heads []overlay.HeadMessage) {
 	for _, l := range slices.Concat(q.urgent.ring, q.regular.ring) {
 		if l.id.kind == sequence && l.id.broker == source {
-			heads = append(heads, l.heads()...)
+			heads = append(heads, headsOfEntries(l.entries)...)
 		}
 	}
 	return heads
 }
 
-// heads returns the highest number of each key that the lane holds or announces.
-func (l *lane) heads() (heads []overlay.HeadMessage) {
-	for _, e := range l.entries {
+// headsOfEntries returns the highest number of each key that the entries hold or announce.
+func headsOfEntries(entries []*entry) (heads []overlay.HeadMessage) {
+	for _, e := range entries {
 		head := headOf(e)
 		i := slices.IndexFunc(heads, func(other overlay.HeadMessage) bool { return other.Key == head.Key })
 		if i >= 0 {
