@@ -268,16 +268,29 @@ func TestSlowModelIsNotReopened(t *testing.T) {
 	}
 }
 
-func TestVerySlowModelIsAwayOnlyOnce(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		stage := newFakeStage(t, time.Second/10)
-		stage.stepsPerUpdate.Store(120)
-		log := startBroker(newReloadRig(t), stage)
-		time.Sleep(5 * time.Minute)
-		if count := len(log.find("robot away")); count != 1 {
-			t.Errorf("the robot was away %d times, want only before its second reading", count)
-		}
-	})
+// Such a model is reopened until its interval is known, and each reopening adds an update.
+func TestIntervalOfAVerySlowModelIsLearned(t *testing.T) {
+	for _, c := range []struct {
+		stepsPerUpdate, maxUpdates int64
+		timesAway                  int
+	}{
+		{stepsPerUpdate: 120, timesAway: 1, maxUpdates: 2},
+		// The second reading of these follows a reopening, as that of a closed model would.
+		{stepsPerUpdate: 108, timesAway: 2, maxUpdates: 3},
+		{stepsPerUpdate: 308, timesAway: 2, maxUpdates: 5},
+	} {
+		rigtest.Simulate(t, func(t *testing.T) {
+			stage := newFakeStage(t, time.Second/10)
+			stage.stepsPerUpdate.Store(c.stepsPerUpdate)
+			log := startBroker(newReloadRig(t), stage)
+			time.Sleep(5 * time.Minute)
+			timesAway := len(log.find("robot away"))
+			if updates := stage.scheduled.Load(); timesAway != c.timesAway || updates > c.maxUpdates {
+				t.Errorf("%+v: the robot was away %d times, and has %d updates", c, timesAway, updates)
+			}
+			log.await(1, "declare its period")
+		})
+	}
 }
 
 func TestTimedMotionOnAFastClock(t *testing.T) {

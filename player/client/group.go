@@ -127,7 +127,7 @@ func (s *session) canPause() bool {
 
 // silenceGroup reports each device that has sent something.
 func (s *session) silenceGroup(g *group, now time.Time) {
-	s.log.Info("all devices of a robot have fallen silent", "robot", g.name)
+	s.logWithSlowModelHint(g.devices...).Info("all devices of a robot have fallen silent", "robot", g.name)
 	g.silent = true
 	for _, d := range g.devices {
 		if d.wanted && !d.heard.IsZero() && !d.silent {

@@ -1,6 +1,8 @@
 package client
 
 import (
+	"log/slog"
+	"slices"
 	"time"
 
 	"callboard/player"
@@ -67,7 +69,7 @@ func (s *session) hear(d *device, h player.Header) {
 			d.rhythm.longest = max(d.rhythm.longest, gap)
 		}
 		// A Stage model whose second reading does not follow its reopening is just that slow.
-		isFirstInterval := d.rhythm.isPresumed && !d.rhythm.measured() && sinceReopening > guessedInterval
+		isFirstInterval := d.rhythm.isGuessed() && sinceReopening > guessedInterval
 		if !isFirstInterval {
 			d.rhythm.newest = time.Time{}
 		}
@@ -115,11 +117,15 @@ func (s *session) scheduleSilence(d *device, now time.Time) {
 }
 
 func (s *session) warnOfSilence(d *device, now time.Time) {
-	log := s.log
-	if d.rhythm.isPresumed && !d.rhythm.measured() {
-		log = log.With("hint", "it has sent only one reading; if it is merely slow, declare its period, or Stage will duplicate its readings")
+	s.logWithSlowModelHint(d).Warn("device has fallen silent; reopening it", "device", d.Addr.String(), "for", now.Sub(d.heard).Round(time.Millisecond))
+}
+
+// logWithSlowModelHint returns the log, with a remedy if one of the silent devices may be a slow Stage model.
+func (s *session) logWithSlowModelHint(silent ...*device) *slog.Logger {
+	if slices.ContainsFunc(silent, func(d *device) bool { return d.rhythm.isGuessed() }) {
+		return s.log.With("hint", "a device has sent only one reading; if it is merely slow, declare its period, or Stage will duplicate its readings")
 	}
-	log.Warn("device has fallen silent; reopening it", "device", d.Addr.String(), "for", now.Sub(d.heard).Round(time.Millisecond))
+	return s.log
 }
 
 // revive opens devices again that have fallen silent.

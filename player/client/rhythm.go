@@ -45,6 +45,9 @@ func (r *rhythm) known() bool {
 // measured reports whether the device has a rhythm whose period is more than a guess.
 func (r *rhythm) measured() bool { return r.known() && r.beats > 0 }
 
+// isGuessed reports whether the device is periodic, but has not shown its period yet.
+func (r *rhythm) isGuessed() bool { return r.isPresumed && !r.measured() }
+
 // skips reports whether beats are missing before a message of this time.
 func (r *rhythm) skips(subtype uint8, stamp float64) bool {
 	return r.measured() && subtype == r.subtype && stamp-r.stamp > 1.5*r.step+4*r.deviation

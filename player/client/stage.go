@@ -22,6 +22,9 @@ const (
 	// guessedInterval is the period of a model that has sent one reading. It is long, because
 	// reopening a model that is merely slow would duplicate its readings.
 	guessedInterval = time.Second
+	// guessAfterReopening differs from it. A slow model's reading that has followed one reopening
+	// by chance, and was taken for its result, therefore cannot follow the next.
+	guessAfterReopening = 800 * time.Millisecond
 )
 
 // stageWatch recognises a real Stage that is paused in its window; see DESIGN.md.
@@ -139,8 +142,12 @@ func (s *session) isStageModel(d *device) bool {
 // sends at a fixed interval, and another client may close it before minBeats have shown that.
 func (s *session) presumeRhythm(d *device) {
 	if d.rhythm.beats == 0 {
-		d.rhythm.period = guessedInterval
-		d.rhythm.step = guessedInterval.Seconds()
+		guess := guessedInterval
+		if !d.revived.IsZero() {
+			guess = guessAfterReopening
+		}
+		d.rhythm.period = guess
+		d.rhythm.step = guess.Seconds()
 	}
 	d.rhythm.isPresumed = !s.isDeclaredSlower(d)
 }
