@@ -42,6 +42,7 @@ func TestScripts(t *testing.T) {
 				return err
 			}
 			env.Setenv("LOGS", logs)
+			env.Setenv("TRIALS", filepath.Join(filepath.Dir(logs), "trials"))
 			env.Setenv("NOBODY", nobody)
 			env.Values["servers"] = map[string]*serving{}
 			return nil

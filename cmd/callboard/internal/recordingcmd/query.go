@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"callboard/bridge/search"
@@ -22,154 +20,7 @@ import (
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
 	"callboard/subscribe/view"
-
-	"github.com/urfave/cli/v2"
 )
-
-// queryID is the id of the condition that has no other.
-const queryID = "query"
-
-// Query returns the query command.
-func Query(env *cmdutil.Env) cmdutil.Command {
-	minInterval, hold, from, to, coverage := cmdutil.Seconds(), cmdutil.Seconds(), cmdutil.Point(), cmdutil.Point(), cmdresults.Fraction()
-	warmUp := cmdutil.Seconds()
-	return cmdutil.Command{
-		Name: "query", Summary: "search recordings with a condition", Args: "FILE… CONDITION",
-		About: `Evaluates a condition over recordings (Player, CARMEN, ROS bag or MCAP) and prints
-the notifications that watch would have printed live with the same options. Results
-are in recording order, regardless of the number of CPUs. Problems in a file are
-reported on stderr, and the search continues.
-
-Multiple files are merged by timestamp. If two cover the same time of one robot, each
-is searched by itself, and results name the file; --per-file does that for any files.
-NAME=FILE renames the robot in a file, or adds the prefix NAME- if the file has several
-robots. Data before --from is still read.
-
-Without --select, --csv prints the latest values of each interface in the condition.
---summary reports how often and how long the condition was true. --episodes lists each
-interval in which it was, with the range of each --select. --plot draws a timeline
-of matches, the selected values and the robots' paths.
-
---never, --eventually and the [[rule]] tables of --config take the place of CONDITION.
-The command then prints the outcome of each rule and when each limit would have acted,
-and exits with status 1 unless all pass. With a CONDITION, rules are not evaluated.
-
---measure and --per-robot also take the place of CONDITION, and print what run does:
-one row for each run, or for each run and robot.
-
-Run callboard help conditions for the condition language.`,
-		Examples: []string{
-			"callboard query run.log 'laser.min < 0.5'",
-			"callboard query run.log 'laser.min < 0.5' --trigger rising --for 0.3 --summary",
-			"callboard query monday.log tuesday.mcap 'position.stall' --robot 'r*' --json",
-			"callboard query run.log 'sonar.min < 1' --select x=position.x --select y=position.y --csv",
-			"callboard query run.log 'laser.min < 0.5' --condition 'fast=position.speed > 0.3' --plot run.png",
-			"callboard query run.log 'laser.min < 0.5' --select laser.min --episodes",
-			"callboard query run.log --never 'position.speed > 2'",
-			"callboard query run.log --measure speed=position.speed --per-robot",
-			"callboard query trial-*.bag --measure speed=position.speed --per-file --warm-up 5",
-			"callboard query run.mcap --config rules.toml --clips",
-		},
-		Flags: slices.Concat([]cli.Flag{
-			cmdutil.Repeated("condition", "additional condition, `TEXT` or NAME=TEXT (repeatable)"),
-			cmdutil.Repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
-			cmdutil.Repeated("eventually", "fail unless `CONDITION` has held for each robot by the end (repeatable)"),
-			cmdresults.MinCoverageFlag(coverage),
-			cmdutil.Repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
-			&cli.BoolFlag{Name: "per-robot", Usage: "print each robot's distance, collisions, measures and --eventually times"},
-			cmdresults.WarmUpFlag(warmUp),
-			&cli.BoolFlag{Name: "per-file", Usage: "treat each recording as a run of its own, instead of merging them"},
-			&cli.BoolFlag{Name: "allow-damaged", Usage: "let rules pass on a recording that lacks over 1 %, or an unknown amount"},
-		}, cmdclient.OptionFlags(minInterval, hold), []cli.Flag{
-			&cli.StringFlag{Name: "keep", Usage: "accepted for compatibility with watch (all or latest); has no effect"},
-			&cli.GenericFlag{Name: "from", Value: from, Usage: "start at this `TIME` into the recording, or at timestamp @T"},
-			&cli.GenericFlag{Name: "to", Value: to, Usage: "stop at this `TIME` into the recording, or at timestamp @T"},
-			&cli.BoolFlag{Name: "json", Usage: "print the notify objects of the protocol; with --summary, --episodes\nor rules, one JSON object per line"},
-			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
-			&cli.BoolFlag{Name: "summary", Usage: "print how often and how long each condition was true, by robot"},
-			&cli.BoolFlag{Name: "no-total", Usage: "leave the row for all robots, *, out of --summary"},
-			&cli.BoolFlag{Name: "episodes", Usage: "print each interval in which a condition was true, by robot"},
-			&cli.BoolFlag{Name: "clips", Usage: "write the clips of the rules in --config that have record"},
-			&cli.StringFlag{Name: "plot", Usage: "write a plot to `FILE.png` or FILE.svg"},
-			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, to draw the paths in, and for the start\nposes of robots whose recording has only odometry (default the recorded world, or the scans)"},
-			cmdutil.Repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
-			cmdconfig.MsgPathFlag(),
-		}),
-		Run: func(ctx context.Context, c *cli.Context) error {
-			args := c.Args().Slice()
-			judges := c.IsSet("never") || c.IsSet("eventually") || len(cmdconfig.ConfigFiles(c)) > 0 && endsWithFile(args)
-			measures := c.IsSet("measure") || c.Bool("per-robot")
-			if err := filesAndCondition(args); err != nil && !judges && !measures {
-				return err
-			}
-			q := &querier{
-				env: env, json: c.Bool("json"), csv: c.Bool("csv"), summary: c.Bool("summary"), episodes: c.Bool("episodes"), plot: c.String("plot"),
-				inputs: scenario.Inputs{ConfigFiles: cmdconfig.ConfigFiles(c), World: c.String("world"), OtherRobots: true},
-				from:   from.Value, to: to.Value, minCoverage: coverage.Value, robots: cmdutil.TextsOf(c, "robot"), devices: cmdutil.TextsOf(c, "device"),
-			}
-			for _, flag := range []string{"summary", "plot", "trigger", "min-interval"} {
-				if q.episodes && c.IsSet(flag) {
-					return cmdutil.Usagef("--%s cannot be combined with --episodes", flag)
-				}
-			}
-			if cmdutil.Quick && q.plot != "" {
-				return fmt.Errorf("--plot is %w", cmdutil.ErrLeftOut)
-			}
-			if coverage.Given && !judges {
-				return cmdutil.Usagef("--min-coverage needs a rule, such as --never CONDITION")
-			}
-			q.noTotal = c.Bool("no-total")
-			if q.noTotal && !q.summary {
-				return cmdutil.Usagef("--no-total needs --summary")
-			}
-			if measures {
-				if err := q.askMeasures(c); err != nil {
-					return err
-				}
-			}
-			if warmUp.Given && !c.IsSet("measure") {
-				return cmdresults.ErrWarmUpWithoutMeasure()
-			}
-			q.warmUp = warmUp.Value
-			q.perFile = c.Bool("per-file")
-			if q.perFile && q.plot != "" {
-				return cmdutil.Usagef("--per-file cannot be combined with --plot, which draws one run")
-			}
-			q.allowDamaged = c.Bool("allow-damaged")
-			if q.allowDamaged && !judges {
-				return cmdutil.Usagef("--allow-damaged needs a rule, such as --never CONDITION")
-			}
-			if c.Bool("clips") {
-				if !judges || len(cmdconfig.ConfigFiles(c)) == 0 {
-					return cmdutil.Usagef("--clips needs the rules of --config, and no CONDITION")
-				}
-				if measures {
-					return cmdutil.Usagef("--clips cannot be combined with --measure or --per-robot")
-				}
-				q.clips = &queryClips{}
-			}
-			if q.json && q.csv {
-				return cmdutil.Usagef("--json and --csv cannot be combined")
-			}
-			var err error
-			q.judges = judges || measures
-			if q.judges {
-				err = q.askRules(c, hold.Value)
-			} else {
-				err = q.ask(c, args[len(args)-1], minInterval, hold)
-				args = args[:len(args)-1]
-			}
-			if err != nil {
-				return err
-			}
-			if q.bags, err = cmdconfig.ReadBagSettings(env, c); err != nil {
-				return err
-			}
-			defer q.close()
-			return q.run(ctx, args)
-		},
-	}
-}
 
 // querier is a query that is carried out.
 type querier struct {
@@ -209,6 +60,7 @@ type querier struct {
 	faults      faults
 	summaryRows []summaryRow
 	episodeRows []episodeRow
+	plotted     []plottedRun
 	broken      bool // a rule did not pass
 }
 
@@ -226,33 +78,6 @@ func (q *querier) fileOf(robot string, time float64) string {
 		return q.current.FileOf(robot, time)
 	}
 	return ""
-}
-
-// ask makes the subscriptions of the flags.
-func (q *querier) ask(c *cli.Context, condition string, minInterval, hold *cmdutil.FlagValue[time.Duration]) error {
-	for i, text := range append([]string{condition}, cmdutil.TextsOf(c, "condition")...) {
-		id := queryID
-		if i > 0 {
-			id = fmt.Sprintf("%s-%d", queryID, i+1)
-			if name, named := cmdclient.Selection(text); named != "" && name != strings.TrimSpace(text) {
-				id, text = name, named
-			}
-		}
-		sub, err := cmdclient.Subscription(c, text, minInterval.Value, hold.Value)
-		if err != nil {
-			return err
-		}
-		sub.ID = id
-		if slices.ContainsFunc(q.asked, func(o protocol.Subscription) bool { return o.ID == id }) {
-			return cmdutil.Usagef("two conditions are named %q, expected different names", id)
-		}
-		q.asked = append(q.asked, sub)
-	}
-	for _, text := range cmdutil.TextsOf(c, "select") {
-		name, _ := cmdclient.Selection(text)
-		q.names = append(q.names, name)
-	}
-	return nil
 }
 
 // momentOf returns the moment, in s, that a flag names of a run that begins at
@@ -302,7 +127,7 @@ func (q *querier) run(ctx context.Context, files []string) error {
 	case q.episodes:
 		err = q.printEpisodes()
 	}
-	return cmp.Or(err, q.topicMisfit())
+	return cmp.Or(err, q.savePlot(), q.topicMisfit())
 }
 
 // search searches the current run.
@@ -383,7 +208,7 @@ func (q *querier) search(ctx context.Context) error {
 	q.addSummary(result)
 	q.addEpisodes(found.all)
 	if drawn != nil {
-		return drawn.Save(q.plot, result.First, result.Last)
+		q.addPlot(drawn, result)
 	} else if q.measures != nil {
 		return q.addMeasured(ctx, result, states)
 	} else if q.judges {
@@ -450,34 +275,6 @@ func (q *querier) compile(ctx context.Context) (err error) {
 		return nil
 	}
 	return q.out.begin()
-}
-
-// selectAll selects what a table has when nothing is chosen: all single values
-// of what the conditions name. Of a condition that names nothing, the reading.
-func (q *querier) selectAll(c *query.Config, out *queryOutput) error {
-	out.columns = nil
-	for _, k := range q.query.Kinds() {
-		out.columns = append(out.columns, scalars(k)...)
-	}
-	out.columns = append(out.columns, q.query.TopicFields()...)
-	if len(out.columns) == 0 {
-		c.Bare, out.readings = false, true
-	}
-	selected := map[string]string{}
-	for _, name := range out.columns {
-		selected[name] = name
-	}
-	c.Subscriptions = slices.Clone(q.asked)
-	for i := range c.Subscriptions {
-		if len(selected) > 0 {
-			c.Subscriptions[i].Select = selected
-		}
-	}
-	var err error
-	if q.query, err = query.New(*c); err != nil {
-		return q.wrong(err)
-	}
-	return nil
 }
 
 // wrong shows where a condition is wrong.

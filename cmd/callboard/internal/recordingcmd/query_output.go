@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
 
@@ -208,4 +210,32 @@ func scalars(k view.Kind) (names []string) {
 		}
 	}
 	return names
+}
+
+// selectAll selects what a table has when nothing is chosen: all single values
+// of what the conditions name. Of a condition that names nothing, the reading.
+func (q *querier) selectAll(c *query.Config, out *queryOutput) error {
+	out.columns = nil
+	for _, k := range q.query.Kinds() {
+		out.columns = append(out.columns, scalars(k)...)
+	}
+	out.columns = append(out.columns, q.query.TopicFields()...)
+	if len(out.columns) == 0 {
+		c.Bare, out.readings = false, true
+	}
+	selected := map[string]string{}
+	for _, name := range out.columns {
+		selected[name] = name
+	}
+	c.Subscriptions = slices.Clone(q.asked)
+	for i := range c.Subscriptions {
+		if len(selected) > 0 {
+			c.Subscriptions[i].Select = selected
+		}
+	}
+	var err error
+	if q.query, err = query.New(*c); err != nil {
+		return q.wrong(err)
+	}
+	return nil
 }

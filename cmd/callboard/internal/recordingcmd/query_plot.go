@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 
+	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/chart"
 	"callboard/cmd/callboard/internal/cmdresults"
 	"callboard/cmd/callboard/internal/worldmap"
@@ -13,6 +14,26 @@ import (
 	"callboard/player/run"
 	"callboard/sim"
 )
+
+// plottedRun is the chart of a run that has been searched.
+type plottedRun struct {
+	chart       *chart.Chart
+	first, last float64 // s
+}
+
+// addPlot keeps the chart of the current run.
+func (q *querier) addPlot(drawn *chart.Chart, result *search.Result) {
+	q.plotted = append(q.plotted, plottedRun{chart: drawn, first: result.First, last: result.Last})
+}
+
+// savePlot writes the picture, if one is asked for.
+func (q *querier) savePlot() error {
+	if len(q.plotted) == 0 {
+		return nil
+	}
+	only := q.plotted[0]
+	return only.chart.Save(q.plot, only.first, only.last)
+}
 
 // drawing prepares for the picture; nil if none is asked for.
 func (q *querier) drawing() (*chart.Chart, error) {
