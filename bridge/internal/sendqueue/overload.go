@@ -50,12 +50,15 @@ func (q *Queue) shed() {
 	}
 }
 
-// shortenBacklog cuts the longest sequence that can be cut, and reports whether there was one.
+// shortenBacklog cuts the longest sequence that can be cut, and reports whether that has helped.
 func (q *Queue) shortenBacklog() bool {
 	lanes := slices.Clone(q.regular.ring)
 	slices.SortStableFunc(lanes, func(a, b *lane) int { return len(b.entries) - len(a.entries) })
 	for _, l := range lanes {
-		if l.id.kind == sequence && l.dropLaterHalf() {
+		if l.id.kind != sequence {
+			continue
+		}
+		if l.dropLaterHalf() || q.usage.bytes <= q.config.MaxBytes {
 			return true
 		}
 	}

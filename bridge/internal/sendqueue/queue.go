@@ -64,8 +64,8 @@ func (q *Queue) Add(messages []overlay.Message, now time.Duration) {
 		default:
 			q.addMessage(m, now)
 		}
-		q.shed()
 	}
+	q.shed() // only now, since a GoneMessage follows the replay that it protects
 }
 
 func (q *Queue) addNotify(m *overlay.NotifyMessage) {

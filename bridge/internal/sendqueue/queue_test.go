@@ -285,3 +285,11 @@ func TestGoneProtectsOnlyTheNotificationsBeforeIt(t *testing.T) {
 		}
 	}
 }
+
+func TestLastReplayOfAKeyIsNotCut(t *testing.T) {
+	q := New(Config{Size: sizeOf, MaxBytes: 100_000})
+	q.Add([]overlay.Message{replay("ended", 1, 100), &overlay.GoneMessage{Key: keyOf("ended")}}, 0)
+	if q.Len() != 101 {
+		t.Errorf("%d entries wait, want the whole replay and its end", q.Len())
+	}
+}
