@@ -33,6 +33,8 @@ type hearing struct {
 
 	irregular bool // it has no rhythm, and is silent only as long as its group is
 	excused   bool // its next gap was its whole robot's, and says nothing about its rhythm
+
+	usesOtherGuess bool // see otherGuess
 }
 
 // opened begins to listen. To be silent while it was closed was no silence.
@@ -71,6 +73,7 @@ func (s *session) hear(d *device, h player.Header) {
 		// A Stage model whose second reading does not follow its reopening is just that slow.
 		isFirstInterval := d.rhythm.isGuessed() && sinceReopening > guessedInterval
 		if !isFirstInterval {
+			d.usesOtherGuess = d.rhythm.isGuessed() && !d.usesOtherGuess
 			d.rhythm.newest = time.Time{}
 		}
 		d.silent = false

@@ -22,9 +22,9 @@ const (
 	// guessedInterval is the period of a model that has sent one reading. It is long, because
 	// reopening a model that is merely slow would duplicate its readings.
 	guessedInterval = time.Second
-	// guessAfterReopening differs from it. A slow model's reading that has followed one reopening
-	// by chance, and was taken for its result, therefore cannot follow the next.
-	guessAfterReopening = 800 * time.Millisecond
+	// otherGuess alternates with it. A slow model's reading that has followed one reopening
+	// by chance, and was taken for its result, therefore does not follow the next.
+	otherGuess = 800 * time.Millisecond
 )
 
 // stageWatch recognises a real Stage that is paused in its window; see DESIGN.md.
@@ -143,8 +143,8 @@ func (s *session) isStageModel(d *device) bool {
 func (s *session) presumeRhythm(d *device) {
 	if d.rhythm.beats == 0 {
 		guess := guessedInterval
-		if !d.revived.IsZero() {
-			guess = guessAfterReopening
+		if d.usesOtherGuess {
+			guess = otherGuess
 		}
 		d.rhythm.period = guess
 		d.rhythm.step = guess.Seconds()
