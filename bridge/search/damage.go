@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -23,10 +24,32 @@ type runDamage struct {
 	refusals         []string // describe the files that need --allow-damaged
 }
 
+// measuredDamage spares the copies of a Result from reading the files again.
+type measuredDamage struct {
+	sources []*run.File
+	damage  runDamage
+}
+
+func (result *Result) damageOf(sources []Source) (runDamage, error) {
+	var files []*run.File
+	for _, source := range sources {
+		files = append(files, source.File)
+	}
+	known := cmp.Or(result.damage, &measuredDamage{})
+	if slices.Equal(known.sources, files) {
+		return known.damage, nil
+	}
+	damage, err := measureDamage(sources, result.topics)
+	if err == nil {
+		*known = measuredDamage{sources: files, damage: damage}
+	}
+	return damage, err
+}
+
 // ApplyDamage corrects a verdict, which covers only the readable messages, for what the files lack.
 // It reads them again. Unless damage is allowed, too much of it makes an unbroken rule an error.
 func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage float64) error {
-	damage, err := measureDamage(sources, result.topics)
+	damage, err := result.damageOf(sources)
 	if err != nil {
 		return err
 	}

@@ -63,6 +63,7 @@ func (r *record) test() {
 	case pass:
 		r.robot.Pass(r.device, r.subtype, r.time)
 	case up:
+		r.robot.SetTrial(r.up.trial)
 		r.robot.Up(r.up.world, r.up.devices, r.up.goesOn)
 	case known:
 		r.robot.Known(r.device)

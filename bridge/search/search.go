@@ -68,6 +68,9 @@ type Source struct {
 	File *run.File
 	// Name returns another name for a robot of the file; nil: they keep theirs.
 	Name func(robot string) string
+	// Trial differs between files that neither were recorded side by side, nor continue
+	// each other. See query.Robot.SetTrial.
+	Trial int
 }
 
 // Result is what a search has found.
@@ -85,6 +88,7 @@ type Result struct {
 	Verdict       query.Verdict // on the query's rules and measures
 
 	topics func(*player.Topic) bool // that were read
+	damage *measuredDamage          // shared by copies
 }
 
 // Search is a search that may run.
@@ -116,6 +120,7 @@ func New(c Config) (*Search, error) {
 	}
 	s := &Search{config: c, robots: map[string]*robot{}, run: c.Query.NewRun(), at: make([]*findings, c.Processors)}
 	s.result.topics = NamedTopics(c.Query)
+	s.result.damage = &measuredDamage{}
 	for _, source := range c.Sources {
 		s.files = append(s.files, &file{source: source, run: source.File})
 	}

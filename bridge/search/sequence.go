@@ -32,6 +32,7 @@ type session struct {
 	world   string
 	devices []*player.Device
 	goesOn  bool // it began in an earlier file of the same recording
+	trial   int
 }
 
 type kind uint8
@@ -87,7 +88,7 @@ func (s *Search) take(f *file, rec *run.Record, p *problem.Problem) {
 	out := record{robot: s.robot(name), device: rec.Device}
 	switch rec.Kind {
 	case run.Up:
-		out.kind, out.up = up, &session{rec.World, rec.Devices, rec.Continued}
+		out.kind, out.up = up, &session{rec.World, rec.Devices, rec.Continued, f.source.Trial}
 	case run.Known:
 		out.kind = known
 	case run.Down:

@@ -62,11 +62,29 @@ func (q *Query) RuleWarnings() []string { return q.criteria.Warnings() }
 // Verdict judges the robots of a run by Config.Rules and Config.Measures. Call it after
 // Robot.End, with the time in s at which the run ended.
 func (q *Query) Verdict(robots []*Robot, end float64) Verdict {
+	verdict := q.criteria.Verdict(judgedRobots(robots), end)
+	q.withdrawPasses(verdict.Rules, robots)
+	return verdict
+}
+
+// WorldVerdicts is Verdict for each world of the run, by name.
+func (q *Query) WorldVerdicts(robots []*Robot, end float64) map[string]Verdict {
+	verdicts := q.criteria.WorldVerdicts(judgedRobots(robots), end)
+	byWorld := map[string][]*Robot{}
+	for _, r := range robots {
+		world := r.judged.World()
+		byWorld[world] = append(byWorld[world], r)
+	}
+	for world, verdict := range verdicts {
+		q.withdrawPasses(verdict.Rules, byWorld[world])
+	}
+	return verdicts
+}
+
+func judgedRobots(robots []*Robot) []*judge.Robot {
 	judged := make([]*judge.Robot, len(robots))
 	for i, r := range robots {
 		judged[i] = r.judged
 	}
-	verdict := q.criteria.Verdict(judged, end)
-	q.withdrawPasses(verdict.Rules, robots)
-	return verdict
+	return judged
 }

@@ -64,6 +64,7 @@ type Robot struct {
 	ticks       clock
 	arrival     float64 // s; see SetArrival
 	uncorrected bool    // its pose is plain odometry
+	beginsTrial bool    // its next session continues no earlier one
 
 	searched timeRange
 	hasRange bool  // searched is that of its world
@@ -105,7 +106,8 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 	if r.session == nil {
 		r.session = r.core.Follow(r.config(world), r.open)
 	}
-	if r.up && len(r.cutoff.deferred) == 0 && (continued || !r.covers(devices)) {
+	continuesSession := !r.beginsTrial && (continued || !r.covers(devices))
+	if r.up && len(r.cutoff.deferred) == 0 && continuesSession {
 		for _, d := range devices {
 			r.Known(d)
 		}
@@ -120,6 +122,7 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 	r.noteUnfilledVelocities()
 	r.velocities = nil
 	r.up = true
+	r.beginsTrial = false
 	r.devices = slices.Clone(devices)
 	clear(r.annotated)
 	annotated := make([]*player.Device, len(devices))

@@ -64,6 +64,15 @@ func (r *Robot) SetArrival(time float64) {
 	r.arrival = time
 }
 
+// SetTrial precedes Up, and numbers the trial of the next messages. A robot is not silent
+// during trials that it has no part in, nor between two of its own. The default is 0.
+func (r *Robot) SetTrial(trial int) {
+	if r.judged.SetTrial(trial) {
+		r.beginsTrial = true
+		r.pacer = player.Addr{}
+	}
+}
+
 // Wait lets the time pass without a reading, up to an arrival time in s. A simulation calls it
 // after each step, so that rules notice a robot that sends nothing.
 func (r *Robot) Wait(arrival float64) { r.core.Advance(arrival) }

@@ -125,15 +125,14 @@ func (w *watch) miss(causes []condition.Cause, from, seconds float64) {
 }
 
 // coverage sums up a condition over the robots that it selects.
-func (c *Criteria) coverage(i int, robots []*Robot) Coverage {
-	lengths := runLengths(robots)
+func (c *Criteria) coverage(i int, robots []*Robot, lengths lengths) Coverage {
 	var out Coverage
 	var seen, all float64
 	for _, r := range robots {
 		if r.monitor.watches[i].probe == nil {
 			continue
 		}
-		blind, total := r.blindness(i, lengths[r.presence.world])
+		blind, total := r.blindness(i, lengths.of(r))
 		left := total
 		for _, l := range slices.SortedFunc(maps.Keys(blind), func(a, b condition.Lack) int {
 			return cmp.Or(cmp.Compare(blind[b], blind[a]), cmp.Compare(a.String(), b.String()))

@@ -7,9 +7,23 @@ import (
 
 // presence is where and when a robot was recorded.
 type presence struct {
-	world                     string
-	firstArrival, lastArrival float64 // s; 0 if unknown
-	cutoff                    *cutoff // nil: judged to the end of the run
+	stay     // the present one
+	earlier  []stay
+	hasTrial bool
+	cutoff   *cutoff // nil: judged to the end of the run
+}
+
+// place is a world in one trial.
+type place struct {
+	trial int
+	world string
+}
+
+// stay is a robot's part in one trial. Its times are in s.
+type stay struct {
+	place
+	start, end                float64 // of Robot.duration; see Robot.stays
+	firstArrival, lastArrival float64 // 0 if unknown
 }
 
 // cutoff is the last reading time that is judged in a world, and the length of the judged part, in s.
@@ -29,6 +43,30 @@ func (r *Robot) endOf(end float64) float64 {
 // SetWorld notes the robot's world.
 func (r *Robot) SetWorld(world string) { r.presence.world = world }
 
+// World returns the robot's latest world.
+func (r *Robot) World() string { return r.presence.world }
+
+// SetTrial notes the trial of the robot's next session, and reports whether that ends another.
+func (r *Robot) SetTrial(trial int) (endsOther bool) {
+	p := &r.presence
+	if endsOther = p.hasTrial && p.trial != trial; endsOther {
+		p.earlier = r.stays()
+		p.stay = stay{start: r.duration()}
+		r.unwatched.shown = math.NaN()
+		r.monitor.isBetweenTrials = true
+	}
+	p.trial = trial
+	p.hasTrial = true
+	return endsOther
+}
+
+// stays returns the robot's parts in all its trials until now.
+func (r *Robot) stays() []stay {
+	present := r.presence.stay
+	present.end = r.duration()
+	return append(r.presence.earlier, present)
+}
+
 // NoteArrival takes the time in s at which a message was recorded, or 0 if that is unknown.
 func (r *Robot) NoteArrival(time float64) {
 	r.presence.firstArrival = cmp.Or(r.presence.firstArrival, time)
@@ -38,32 +76,46 @@ func (r *Robot) NoteArrival(time float64) {
 // length is the longest time for which any of some robots sent, in s on two clocks.
 type length struct{ reading, arrival float64 }
 
-func (l length) including(r *Robot) length {
+func (l length) including(s stay) length {
 	return length{
-		reading: max(l.reading, r.duration()),
-		arrival: max(l.arrival, r.presence.lastArrival-r.presence.firstArrival),
+		reading: max(l.reading, s.end-s.start),
+		arrival: max(l.arrival, s.lastArrival-s.firstArrival),
 	}
 }
 
-// runLengths returns how long the run lasted in each world, in s. Simulations run at different
-// speeds, so a world lacks only the time that its arrival times lack too, if it has any.
-func runLengths(robots []*Robot) map[string]float64 {
-	var whole length
+// lengths has the seconds for which each trial lasted in each world.
+type lengths map[place]float64
+
+// of returns the seconds for which a robot would have sent, had it been there for all of its trials.
+func (l lengths) of(r *Robot) (seconds float64) {
+	for _, s := range r.stays() {
+		seconds += l[s.place]
+	}
+	return seconds
+}
+
+// runLengths measures the trials of a run. Simulations run at different speeds, so a world
+// lacks only the time that its arrival times lack too, if it has any.
+func runLengths(robots []*Robot) lengths {
 	limit := math.Inf(1)
-	byWorld := map[string]length{}
+	byTrial := map[int]length{}
+	byPlace := map[place]length{}
 	for _, r := range robots {
 		if c := r.presence.cutoff; c != nil {
 			limit = c.length
 		}
-		whole = whole.including(r)
-		byWorld[r.presence.world] = byWorld[r.presence.world].including(r)
-	}
-	lengths := map[string]float64{}
-	for world, own := range byWorld {
-		lengths[world] = whole.reading
-		if own.arrival > 0 && own.reading > 0 {
-			lengths[world] = max(own.reading, min(limit, own.reading+(whole.arrival-own.arrival)))
+		for _, s := range r.stays() {
+			byTrial[s.trial] = byTrial[s.trial].including(s)
+			byPlace[s.place] = byPlace[s.place].including(s)
 		}
 	}
-	return lengths
+	all := lengths{}
+	for p, own := range byPlace {
+		whole := byTrial[p.trial]
+		all[p] = whole.reading
+		if own.arrival > 0 && own.reading > 0 {
+			all[p] = max(own.reading, min(limit, own.reading+(whole.arrival-own.arrival)))
+		}
+	}
+	return all
 }

@@ -25,6 +25,8 @@ type timeline struct {
 	start   float64 // elapsed before this connection
 	step    float64 // the latest advance
 
+	isBetweenTrials bool // the time until its next connection does not count
+
 	pauseEnd float64 // elapsed; until then, a long pause of the recording explains an outdated input
 
 	backdating float64 // see takeRetest
@@ -84,9 +86,10 @@ func (m *Monitor) advance() {
 func (m *Monitor) resume(now, shown float64) {
 	m.running = true
 	m.start = m.now.elapsed - now
-	if m.wasAway && shown > m.now.shown {
+	if m.wasAway && !m.isBetweenTrials && shown > m.now.shown {
 		m.start += shown - m.now.shown
 	}
+	m.isBetweenTrials = false
 }
 
 // pass accounts for the seconds that follow the present, which took longer or shorter to arrive.

@@ -55,18 +55,22 @@ type RobotVerdict struct {
 
 // Verdict judges a run that ended at a time in s. The order of the robots does not matter.
 func (c *Criteria) Verdict(robots []*Robot, end float64) Verdict {
+	return c.verdict(robots, runLengths(robots), end)
+}
+
+func (c *Criteria) verdict(robots []*Robot, lengths lengths, end float64) Verdict {
 	robots = slices.SortedFunc(slices.Values(robots), func(a, b *Robot) int { return cmp.Compare(a.name, b.name) })
 	var v Verdict
 	for i := range c.rules {
-		v.Rules = append(v.Rules, c.result(i, robots, end))
+		v.Rules = append(v.Rules, c.result(i, robots, lengths, end))
 	}
 	for i := range c.conditions {
-		v.Conditions = append(v.Conditions, c.coverage(len(c.rules)+i, robots))
+		v.Conditions = append(v.Conditions, c.coverage(len(c.rules)+i, robots, lengths))
 	}
 	for i, measure := range c.measures {
 		summary := c.summarise(i, robots)
 		if measure.probe != nil {
-			summary.Coverage = new(c.coverage(measure.watch, robots))
+			summary.Coverage = new(c.coverage(measure.watch, robots, lengths))
 			isFailure := func(b Blind) bool { return b.Code == condition.Failed } // Summary.Failure describes it
 			summary.Coverage.Blind = slices.DeleteFunc(summary.Coverage.Blind, isFailure)
 		}
@@ -91,8 +95,8 @@ func (c *Criteria) robotVerdict(r *Robot) RobotVerdict {
 	return v
 }
 
-func (c *Criteria) result(i int, robots []*Robot, end float64) Result {
-	r := Result{Rule: c.rules[i], Outcome: Pass, Coverage: c.coverage(i, robots)}
+func (c *Criteria) result(i int, robots []*Robot, lengths lengths, end float64) Result {
+	r := Result{Rule: c.rules[i], Outcome: Pass, Coverage: c.coverage(i, robots, lengths)}
 	var failed *Failure
 	selected := false
 	for _, robot := range robots {

@@ -12,6 +12,7 @@ import (
 	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdresults"
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/limiting"
 	"callboard/cmd/callboard/internal/runs"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/problem"
@@ -45,6 +46,8 @@ type querier struct {
 	allowDamaged bool
 	noTotal      bool
 	perFile      bool
+	perWorld     bool
+	onlySelects  bool // there is no CONDITION, but --select
 	warmUp       time.Duration
 	measures     *queryMeasures // nil without --measure and --per-robot
 
@@ -62,6 +65,8 @@ type querier struct {
 	episodeRows []episodeRow
 	plotted     []plottedRun
 	broken      bool // a rule did not pass
+
+	hasRuleHeader bool // the CSV of rules has begun
 }
 
 // label returns the name of the run's file, if there are several runs.
@@ -99,14 +104,7 @@ func (q *querier) run(ctx context.Context, files []string) error {
 	}
 	q.several = len(q.files) > 1 || q.perFile
 	q.apart = len(all) > 1 || q.perFile
-	if q.apart && q.plot != "" {
-		return cmdutil.Usagef("--plot draws one run, and these files cover the same time of a robot; rename the robots with NAME=FILE")
-	} else if q.apart && !q.perFile {
-		fmt.Fprintf(q.env.Stderr, "callboard query: the files cover the same time of a robot, so they are searched as %d separate runs\n", len(all))
-	}
-	if pooled := len(all[0].Recordings()); pooled > 1 && q.measures != nil {
-		q.env.Say(q.env.Stderr, "callboard query: the %d recordings are pooled as one run; add --per-file to measure each by itself", pooled)
-	}
+	q.noteGrouping(all)
 	for q.number, q.current = range all {
 		if err := q.search(ctx); err != nil && q.apart {
 			return fmt.Errorf("%s: %w", q.label(), err)
@@ -145,7 +143,7 @@ func (q *querier) search(ctx context.Context) error {
 		return err
 	}
 	var found episodes
-	states := &ruleStates{rules: q.scenario.Config.Rules}
+	states := &ruleStates{rules: q.scenario.Config.Rules, limits: map[string]*limiting.Robot{}}
 	damaged := false
 	report := func(p *problem.Problem) {
 		damaged = damaged || run.IsDamage(p)
@@ -165,7 +163,7 @@ func (q *querier) search(ctx context.Context) error {
 	}
 	if q.measures != nil {
 		q.measures.motions = reportedMotions{}
-		c.Sink = q.measures.motions.follow(c.Sink)
+		c.Sink = q.measures.motions.follow(q.current, c.Sink)
 	}
 	s, err := search.New(c)
 	if err != nil {
@@ -186,17 +184,13 @@ func (q *querier) search(ctx context.Context) error {
 	if err := q.worlds.check(q.from, result.Last); err != nil {
 		return err
 	}
-	if hint := timestampHint("to", q.to, worldSpan{first, result.Last}); hint != "" && first+q.to.Seconds > result.Last+1 {
-		q.env.Say(q.env.Stderr, "callboard query: warning: --to is past the end of the recording%s", hint)
-	}
 	if err := q.checkWarmUp(result.Last); err != nil {
 		return err
 	}
+	q.noteRange(result.Last)
+	parts := q.judgedParts(s, result)
 	if damaged && q.judges {
-		endProgress := q.env.Progress("measuring", true, func(time.Duration) string { return "the damage" })
-		err := result.ApplyDamage(q.current.Sources, q.allowDamaged, q.minCoverage)
-		endProgress()
-		if err != nil {
+		if err := q.applyDamage(result, parts); err != nil {
 			return err
 		}
 	}
@@ -209,12 +203,28 @@ func (q *querier) search(ctx context.Context) error {
 	q.addEpisodes(found.all)
 	if drawn != nil {
 		q.addPlot(drawn, result)
-	} else if q.measures != nil {
-		return q.addMeasured(ctx, result, states)
-	} else if q.judges {
-		return q.verdicts(ctx, result, states)
 	}
-	return nil
+	switch {
+	case !q.judges:
+		return nil
+	case q.measures != nil:
+		err = q.addMeasured(ctx, result, parts, states)
+	default:
+		err = q.printVerdicts(ctx, parts, states)
+	}
+	return cmp.Or(err, q.warnOfUnusedRules(result))
+}
+
+// applyDamage corrects the verdicts of a run and its parts for what its files lack.
+func (q *querier) applyDamage(whole *search.Result, parts []judgedPart) error {
+	defer q.env.Progress("measuring", true, func(time.Duration) string { return "the damage" })()
+	err := whole.ApplyDamage(q.current.Sources, q.allowDamaged, q.minCoverage)
+	for _, part := range parts {
+		if err == nil && part.Result != whole {
+			err = part.ApplyDamage(q.current.Sources, q.allowDamaged, q.minCoverage)
+		}
+	}
+	return err
 }
 
 // compile compiles the conditions, and says how to print what is found.
@@ -250,6 +260,11 @@ func (q *querier) compile(ctx context.Context) (err error) {
 		kind = printLines
 	}
 	c.Bare = kind == printNothing || kind == printCSV
+	if q.onlySelects {
+		if c.Subscriptions, err = q.selectedReadings(c); err != nil {
+			return err
+		}
+	}
 	if q.query, err = query.New(c); err != nil {
 		return q.wrong(err)
 	}

@@ -37,6 +37,7 @@ NAME=FILE renames the robot in a file, or adds the prefix NAME- if the file has 
 robots. Data before --from is still read.
 
 Without --select, --csv prints the latest values of each interface in the condition.
+With --select, CONDITION is optional: each reading of the selected interfaces matches.
 --summary reports how often and how long the condition was true. --episodes lists each
 interval in which it was, with the range of each --select. --plot draws a timeline
 of matches, the selected values and the robots' paths.
@@ -46,7 +47,8 @@ The command then prints the outcome of each rule and when each limit would have 
 and exits with status 1 unless all pass. With a CONDITION, rules are not evaluated.
 
 --measure and --per-robot also take the place of CONDITION, and print what run does:
-one row for each run, or for each run and robot.
+one row for each run, or for each run and robot. --per-world divides a run's row and
+verdicts by world.
 
 Run callboard help conditions for the condition language.`,
 		Examples: []string{
@@ -59,6 +61,8 @@ Run callboard help conditions for the condition language.`,
 			"callboard query run.log --never 'position.speed > 2'",
 			"callboard query run.log --measure speed=position.speed --per-robot",
 			"callboard query trial-*.bag --measure speed=position.speed --per-file --warm-up 5",
+			"callboard query run.mcap --never position.stall --per-world",
+			"callboard query run.log --select position.x --csv",
 			"callboard query run.mcap --config rules.toml --clips",
 		},
 		Flags: slices.Concat([]cli.Flag{
@@ -70,6 +74,7 @@ Run callboard help conditions for the condition language.`,
 			&cli.BoolFlag{Name: "per-robot", Usage: "print each robot's distance, collisions, measures and --eventually times"},
 			cmdresults.WarmUpFlag(warmUp),
 			&cli.BoolFlag{Name: "per-file", Usage: "treat each recording as a run of its own, instead of merging them"},
+			&cli.BoolFlag{Name: "per-world", Usage: "give each world, such as an instance of Stage, its own row and verdict"},
 			&cli.BoolFlag{Name: "allow-damaged", Usage: "let rules pass on a recording that lacks over 1 %, or an unknown amount"},
 		}, cmdclient.OptionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "accepted for compatibility with watch (all or latest); has no effect"},
@@ -88,9 +93,11 @@ Run callboard help conditions for the condition language.`,
 		}),
 		Run: func(ctx context.Context, c *cli.Context) error {
 			args := c.Args().Slice()
-			judges := c.IsSet("never") || c.IsSet("eventually") || len(cmdconfig.ConfigFiles(c)) > 0 && endsWithFile(args)
+			hasRuleFlags := c.IsSet("never") || c.IsSet("eventually")
 			measures := c.IsSet("measure") || c.Bool("per-robot")
-			if err := filesAndCondition(args); err != nil && !judges && !measures {
+			onlySelects := c.IsSet("select") && !hasRuleFlags && !measures && lastIsFile(args)
+			judges := hasRuleFlags || len(cmdconfig.ConfigFiles(c)) > 0 && endsWithFile(args) && !onlySelects
+			if err := filesAndCondition(args); err != nil && !judges && !measures && !onlySelects {
 				return err
 			}
 			q := &querier{
@@ -123,8 +130,9 @@ Run callboard help conditions for the condition language.`,
 			}
 			q.warmUp = warmUp.Value
 			q.perFile = c.Bool("per-file")
-			if q.perFile && q.plot != "" {
-				return cmdutil.Usagef("--per-file cannot be combined with --plot, which draws one run")
+			q.perWorld = c.Bool("per-world")
+			if q.perWorld && !judges && !measures {
+				return cmdutil.Usagef("--per-world needs a rule or a measure, such as --never CONDITION or --measure NAME=EXPR")
 			}
 			q.allowDamaged = c.Bool("allow-damaged")
 			if q.allowDamaged && !judges {
@@ -134,8 +142,8 @@ Run callboard help conditions for the condition language.`,
 				if !judges || len(cmdconfig.ConfigFiles(c)) == 0 {
 					return cmdutil.Usagef("--clips needs the rules of --config, and no CONDITION")
 				}
-				if measures {
-					return cmdutil.Usagef("--clips cannot be combined with --measure or --per-robot")
+				if measures || q.perWorld {
+					return cmdutil.Usagef("--clips cannot be combined with --measure, --per-robot or --per-world")
 				}
 				q.clips = &queryClips{}
 			}
@@ -144,9 +152,12 @@ Run callboard help conditions for the condition language.`,
 			}
 			var err error
 			q.judges = judges || measures
-			if q.judges {
+			switch {
+			case q.judges:
 				err = q.askRules(c, hold.Value)
-			} else {
+			case onlySelects:
+				err = q.askSelection(c, minInterval, hold)
+			default:
 				err = q.ask(c, args[len(args)-1], minInterval, hold)
 				args = args[:len(args)-1]
 			}

@@ -67,6 +67,19 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 	return all, err
 }
 
+// noteGrouping says how several files are grouped into runs, where that may surprise.
+func (q *querier) noteGrouping(all []runs.Run) {
+	switch recordings := len(all[0].Recordings()); {
+	case q.perFile:
+	case q.apart:
+		q.env.Say(q.env.Stderr, "callboard query: the files cover the same time of a robot, so they are searched as %d separate runs", len(all))
+	case recordings > 1 && q.measures != nil:
+		q.env.Say(q.env.Stderr, "callboard query: the %d recordings are pooled as one run; add --per-file to measure each by itself", recordings)
+	case all[0].Trials() > 1:
+		q.env.Say(q.env.Stderr, "callboard query: %d separate trials are merged into one run; add --per-file to search each by itself", all[0].Trials())
+	}
+}
+
 // hasFile reports whether a path is one of the open files.
 func hasFile(files []*run.File, path string) bool {
 	info, err := os.Stat(path)
@@ -123,11 +136,13 @@ func filesAndCondition(args []string) error {
 }
 
 // endsWithFile reports whether the arguments of a query have no condition.
-func endsWithFile(args []string) bool {
+func endsWithFile(args []string) bool { return lastIsFile(args) || len(args) == 1 }
+
+func lastIsFile(args []string) bool {
 	if len(args) == 0 {
 		return false
 	}
 	_, last := namedFile(args[len(args)-1])
 	_, err := os.Stat(last)
-	return err == nil || len(args) == 1
+	return err == nil
 }

@@ -17,7 +17,7 @@ import (
 type ruleStates struct {
 	rules  []config.Rule
 	mu     sync.Mutex
-	limits []*limiting.Robot
+	limits map[string]*limiting.Robot // by name
 }
 
 // sink takes each state of each rule on a robot. Robots run on several goroutines.
@@ -25,8 +25,18 @@ func (s *ruleStates) sink(robot string) query.Sink {
 	r := limiting.NewRobot(robot, s.rules)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.limits = append(s.limits, r)
+	s.limits[robot] = r
 	return query.Sink{Decided: r.Take, End: r.End}
+}
+
+// limitsOf returns what has followed the limits of some robots.
+func (s *ruleStates) limitsOf(robots []query.RobotVerdict) (limits []*limiting.Robot) {
+	for _, robot := range robots {
+		if r := s.limits[robot.Name]; r != nil {
+			limits = append(limits, r)
+		}
+	}
+	return limits
 }
 
 // limitColumns follow the other columns of CSV if a rule has a limit.
@@ -34,7 +44,7 @@ var limitColumns = []string{"from", "to", "state", "cause"}
 
 // printLimits prints when each limit would have acted. JSON has that among the rules.
 // With a goal, CSV has a last column for its time.
-func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool) {
+func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool, world string) {
 	t := &cmdutil.Table{Headings: q.withFile(q.several, "FILE", "LIMIT", "ROBOT", "FROM", "TO", "DURATION", "STATE"), Right: cmdutil.Numbers(2, 3, 4)}
 	var totals []string
 	rows := 0
@@ -42,7 +52,11 @@ func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool) {
 		if rule.Limit == nil {
 			continue
 		}
-		totals = append(totals, fmt.Sprintf("limit %s would have acted %s", rule.Name, cmdresults.LimitText(*rule.Limit)))
+		total := fmt.Sprintf("limit %s would have acted %s", rule.Name, cmdresults.LimitText(*rule.Limit))
+		if world != "" {
+			total += " in world " + safetext.Line(world)
+		}
+		totals = append(totals, total)
 		for _, i := range rule.Limit.Events() {
 			file, state := q.fileOf(i.Robot, i.From), i.State
 			if q.csv {
@@ -51,7 +65,7 @@ func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool) {
 				if hasGoal {
 					cells = append(cells, "")
 				}
-				q.csvRow(cells...)
+				q.csvRow(q.withWorld(cells, world)...)
 				continue
 			}
 			if state == limiting.Held { // for people, only a hold or a latch holds a robot

@@ -45,6 +45,8 @@ type recordedRun struct {
 	Seed       *uint64        `json:"seed"` // nil unless run made the recording
 	Outcome    query.Outcome  `json:"outcome"`
 	Source     string         `json:"source"` // of distance and collisions
+
+	namesRobotsWorld bool // World is empty, or only names the file that several worlds were made from
 }
 
 // Sources of distance and collisions.
@@ -76,10 +78,32 @@ func (m *queryMeasures) compiled(robots []string) []query.Measure {
 }
 
 // addMeasured adds the rows of the run that has been searched.
-func (q *querier) addMeasured(ctx context.Context, result *search.Result, states *ruleStates) error {
+func (q *querier) addMeasured(ctx context.Context, whole *search.Result, parts []judgedPart, states *ruleStates) error {
 	m := q.measures
-	v := &result.Verdict
-	identity, motions := q.identifyRun(v)
+	identity, motions := q.identifyRun()
+	before := len(m.rows)
+	hasOneWorld := onlyWorld(whole.Verdict.Robots) != ""
+	identity.namesRobotsWorld = identity.World == "" || !hasOneWorld
+	for _, part := range parts {
+		identity.Outcome = q.outcomeOf(&part.Verdict)
+		if err := q.addRows(ctx, part, identity, motions, states); err != nil {
+			return err
+		}
+		q.noteRules(part)
+	}
+	if len(m.rows) == before {
+		return fmt.Errorf("there is no robot to measure; %s", q.there())
+	}
+	q.warnOfMeasures(&whole.Verdict)
+	return nil
+}
+
+// addRows adds the row of a part of the run, or of each of its robots.
+func (q *querier) addRows(ctx context.Context, part judgedPart, identity recordedRun, motions map[string]reportedMotion, states *ruleStates) error {
+	m := q.measures
+	v := &part.Verdict
+	var measured []query.RobotVerdict
+	worlds := map[string]string{} // by robot
 	total := experiment.RobotResult{Measured: experiment.NewMeasured(v.Measures[:len(m.asked)])}
 	var robots []experiment.RobotResult
 	allReportStalls := true
@@ -87,6 +111,8 @@ func (q *querier) addMeasured(ctx context.Context, result *search.Result, states
 		if !subscribe.MatchesAny(q.robots, judged.Name) {
 			continue
 		}
+		measured = append(measured, judged)
+		worlds[judged.Name] = judged.World
 		judged.Measures = judged.Measures[:len(m.asked)]
 		robot := experiment.NewRobotResult(judged, v.Rules)
 		if motion, known := motions[judged.Name]; known {
@@ -104,7 +130,7 @@ func (q *querier) addMeasured(ctx context.Context, result *search.Result, states
 		robots = append(robots, robot)
 	}
 	if len(robots) == 0 {
-		return fmt.Errorf("there is no robot to measure; %s", q.there())
+		return nil
 	}
 	if !allReportStalls {
 		total.Collisions = nil
@@ -115,31 +141,40 @@ func (q *querier) addMeasured(ctx context.Context, result *search.Result, states
 	if m.perRobot {
 		experiment.SortRobots(robots)
 		for _, robot := range robots {
-			m.rows = append(m.rows, measuredRow{recordedRun: identity, RobotResult: robot})
+			m.rows = append(m.rows, measuredRow{recordedRun: identity.inWorld(worlds[robot.Robot]), RobotResult: robot})
 		}
-	} else {
-		rules, err := q.ruleResults(ctx, *v, states)
-		if err != nil {
-			return err
-		}
-		m.rows = append(m.rows, measuredRow{identity, total, rules})
+		return nil
 	}
-	q.noteRulesAndMeasures(v)
-	return q.warnOfUnusedRules(result)
+	rules, err := q.ruleResults(ctx, *v, states)
+	m.rows = append(m.rows, measuredRow{identity.inWorld(onlyWorld(measured)), total, rules})
+	return err
+}
+
+// inWorld returns the identity of a row whose robots are all in one world, or else in "".
+func (r recordedRun) inWorld(world string) recordedRun {
+	if r.namesRobotsWorld && world != "" {
+		r.World = world
+	}
+	return r
+}
+
+// outcomeOf returns the outcome of a row.
+func (q *querier) outcomeOf(v *query.Verdict) query.Outcome {
+	if decisive := v.Decisive(); decisive != nil {
+		q.broken = true
+		return decisive.Outcome
+	}
+	isJudged := slices.ContainsFunc(v.Rules, func(r query.Result) bool { return r.Rule.Expect != "" && r.Outcome != query.Skip })
+	if (q.perFile || q.perWorld) && !isJudged { // pass would be taken for the trial's own outcome
+		return query.Skip
+	}
+	return query.Pass
 }
 
 // identifyRun returns what the rows of the current run share, and the motion of each robot that has
 // one. The simulator's counts apply only to the whole recording.
-func (q *querier) identifyRun(v *query.Verdict) (recordedRun, map[string]reportedMotion) {
-	identity := recordedRun{File: q.current.Name(), World: q.scenario.Name, Parameters: map[string]any{}, Outcome: query.Pass, Source: fromReadings}
-	isJudged := slices.ContainsFunc(v.Rules, func(r query.Result) bool { return r.Rule.Expect != "" })
-	if q.perFile && !isJudged { // pass would be taken for the trial's own outcome
-		identity.Outcome = query.Skip
-	}
-	if decisive := v.Decisive(); decisive != nil {
-		identity.Outcome = decisive.Outcome
-		q.broken = true
-	}
+func (q *querier) identifyRun() (recordedRun, map[string]reportedMotion) {
+	identity := recordedRun{File: q.current.Name(), World: q.scenario.Name, Parameters: map[string]any{}, Source: fromReadings}
 	trial, err := recordedTrial(q.current)
 	if err != nil {
 		q.warn(fmt.Sprintf("the seed and parameters are unknown: %v", err))
@@ -169,8 +204,10 @@ func (q *querier) identifyRun(v *query.Verdict) (recordedRun, map[string]reporte
 	return identity, motions
 }
 
-func (q *querier) noteRulesAndMeasures(v *query.Verdict) {
+// noteRules keeps the lines that follow the rows.
+func (q *querier) noteRules(part judgedPart) {
 	m := q.measures
+	v := &part.Verdict
 	m.rules = nil
 	for i := range v.Rules {
 		rule := &v.Rules[i]
@@ -178,14 +215,17 @@ func (q *querier) noteRulesAndMeasures(v *query.Verdict) {
 		if rule.Outcome == query.Pass && (q.json || q.csv) {
 			continue
 		}
-		for _, row := range q.ruleRows(rule) {
+		for _, row := range q.ruleRowsIn(part.world, rule) {
 			m.verdicts = append(m.verdicts, safetext.Line(row.line(rule.Coverage)))
 		}
 	}
+}
+
+func (q *querier) warnOfMeasures(v *query.Verdict) {
 	for _, warning := range experiment.MeasureWarnings(v.Measures) {
 		q.warn(warning)
 	}
-	for _, summary := range v.Measures[:len(m.asked)] {
+	for _, summary := range v.Measures[:len(q.measures.asked)] {
 		if summary.Statistics == nil {
 			q.warn(experiment.NoValueWarning(summary.Name))
 		}
@@ -200,13 +240,21 @@ func (q *querier) warn(text string) {
 	q.env.Say(q.env.Stderr, "callboard query: warning: %s", safetext.Line(text))
 }
 
+// note prints a remark about the current run.
+func (q *querier) note(text string) {
+	if q.apart {
+		text = q.label() + ": " + text
+	}
+	q.env.Say(q.env.Stderr, "callboard query: %s", safetext.Line(text))
+}
+
 // printMeasured prints the rows of all runs, and then the outcomes of rules.
 func (q *querier) printMeasured() error {
 	m := q.measures
 	out := cmdresults.NewResultRows(q.env, q.json, q.csv)
 	parameters := m.parameterNames()
 	for _, row := range m.rows {
-		cells := row.identityCells(parameters, out.IsTable(), q.apart)
+		cells := row.identityCells(parameters, out.IsTable(), q.apart, q.perWorld)
 		if m.perRobot {
 			cells = append(cells, row.Cells(m.asked, m.rules)...)
 		} else {
@@ -246,14 +294,16 @@ func (m *queryMeasures) parameterNames() []string {
 }
 
 // identityCells returns the first columns. A table has only those that tell its rows apart.
-func (r *recordedRun) identityCells(parameters []string, isTable, apart bool) (cells []experiment.Cell) {
+func (r *recordedRun) identityCells(parameters []string, isTable, apart, perWorld bool) (cells []experiment.Cell) {
 	if apart || !isTable {
 		cells = append(cells, experiment.Cell{Name: "file", Value: r.File})
+	}
+	if perWorld || !isTable {
+		cells = append(cells, experiment.Cell{Name: "world", Value: r.World})
 	}
 	if isTable {
 		return cells
 	}
-	cells = append(cells, experiment.Cell{Name: "world", Value: r.World})
 	for _, name := range parameters {
 		value := experiment.Cell{Value: r.Parameters[name]}.Text()
 		cells = append(cells, experiment.Cell{Name: name, Value: experiment.Setting(value)})

@@ -24,11 +24,21 @@ type reportedMotion struct {
 	stalled    bool
 	jumps      int
 	lacksStall bool // its base does not report stalls, so Collisions means nothing
+
+	findTrial   func(runs.Device, float64) int
+	trial       int  // of the latest reading
+	hasPosition bool // in that trial
 }
 
 func (m *reportedMotion) observe(a *view.Arrival) {
-	if !a.IsBase() {
+	isOutOfOrder := a.Slip > 0
+	if !a.IsBase() || isOutOfOrder {
 		return
+	}
+	if trial := m.findTrial(runs.Device{Interf: a.Device.Interf, Index: a.Device.Index}, a.Time); trial != m.trial && !math.IsNaN(a.Time) {
+		m.trial = trial
+		m.hasPosition = false
+		m.stalled = false
 	}
 	p := a.Now.Position
 	m.lacksStall = m.lacksStall || a.Device.Annotation.Unreported&player.UnreportedStall != 0
@@ -40,7 +50,8 @@ func (m *reportedMotion) observe(a *view.Arrival) {
 	switch {
 	case math.IsNaN(step) || math.IsInf(step, 0):
 		return
-	case !m.started:
+	case !m.hasPosition:
+		m.hasPosition = true
 		m.started = true
 	case step > jumpDistance+jumpSpeed*max(a.Time-m.time, 0):
 		m.jumps++
@@ -56,12 +67,12 @@ func (m *reportedMotion) observe(a *view.Arrival) {
 type reportedMotions map[string]*reportedMotion
 
 // follow adds the observation of each robot to the sinks of next, which may be nil.
-func (all reportedMotions) follow(next func(robot string) query.Sink) func(robot string) query.Sink {
+func (all reportedMotions) follow(current runs.Run, next func(robot string) query.Sink) func(robot string) query.Sink {
 	return func(robot string) (sink query.Sink) {
 		if next != nil {
 			sink = next(robot)
 		}
-		m := &reportedMotion{}
+		m := &reportedMotion{findTrial: current.TrialFinder(robot)}
 		all[robot] = m
 		observe := sink.Observe
 		sink.Observe = func(a *view.Arrival, holds func(int) bool) {

@@ -1,15 +1,20 @@
 package recordingcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
+	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player/problem"
 	"callboard/player/replay"
 	"callboard/player/run"
@@ -127,13 +132,65 @@ func (w *worldTimes) check(from replay.Point, last float64) error {
 	return fmt.Errorf("--from is past the end of the recording, which lasts %.3f s%s", length, timestampHint("from", from, worldSpan{w.first, last}))
 }
 
+// noteRange follows a search whose highest time was last. It names the timestamps that were
+// searched, if they differ from the values of --from and --to.
+func (q *querier) noteRange(last float64) {
+	first := q.worlds.first
+	if hint := timestampHint("to", q.to, worldSpan{first, last}); hint != "" && first+q.to.Seconds > last+1 {
+		q.env.Say(q.env.Stderr, "callboard query: warning: --to is past the end of the recording%s", hint)
+	}
+	var stamped []string
+	for _, bound := range []struct {
+		flag string
+		replay.Point
+	}{{"from", q.from}, {"to", q.to}} {
+		if bound.Set && !bound.Absolute {
+			stamped = append(stamped, stampedFlag(bound.flag, bound.Point))
+		}
+	}
+	spans := q.worlds.searchedSpans(last)
+	var ranges []string
+	isShifted := false
+	for _, world := range slices.SortedFunc(maps.Keys(spans), phrase.Compare) {
+		isShifted = isShifted || math.Abs(spans[world].first) >= printRounding
+		ranges = append(ranges, q.describeRange(world, spans[world]))
+	}
+	if len(ranges) > maxNamedRanges {
+		ranges = append(ranges[:maxNamedRanges], "…")
+	}
+	if stamped != nil && isShifted {
+		q.note(fmt.Sprintf("searched the timestamps %s, counted from the first reading; to give timestamps instead, use %s",
+			strings.Join(ranges, ", "), strings.Join(stamped, " ")))
+	}
+}
+
+// maxNamedRanges is the number of worlds whose searched timestamps are named.
+const maxNamedRanges = 3
+
+// describeRange returns the timestamps that --from and --to select in a world.
+func (q *querier) describeRange(world string, recorded worldSpan) string {
+	from := cmp.Or(momentOf(q.from, recorded.first), &recorded.first)
+	to := cmp.Or(momentOf(q.to, recorded.first), &recorded.last)
+	text := fmt.Sprintf("%.3f to %.3f", *from, *to)
+	if world != "" {
+		text += " in " + world
+	}
+	return text
+}
+
+// printRounding is the rounding error of a printed time, in s.
+const printRounding = 0.0005
+
+// stampedFlag returns the flag that takes a point's number as a timestamp.
+func stampedFlag(flag string, p replay.Point) string {
+	return fmt.Sprintf("--%s @%s", flag, strconv.FormatFloat(math.Round(p.Seconds*1e6)/1e6, 'f', -1, 64))
+}
+
 // timestampHint suggests @T for a flag's time that is also another moment's timestamp, or returns "".
 func timestampHint(flag string, p replay.Point, recorded worldSpan) string {
-	const rounding = 0.0005 // s, of a printed time
-	isTimestamp := p.Seconds >= recorded.first-rounding && p.Seconds <= recorded.last+rounding
-	if !p.Set || p.Absolute || !isTimestamp || math.Abs(recorded.first) < rounding {
+	isTimestamp := p.Seconds >= recorded.first-printRounding && p.Seconds <= recorded.last+printRounding
+	if !p.Set || p.Absolute || !isTimestamp || math.Abs(recorded.first) < printRounding {
 		return ""
 	}
-	number := strconv.FormatFloat(math.Round(p.Seconds*1e6)/1e6, 'f', -1, 64)
-	return fmt.Sprintf("; for a time that query printed, use --%s @%s", flag, number)
+	return "; for a time that query printed, use " + stampedFlag(flag, p)
 }

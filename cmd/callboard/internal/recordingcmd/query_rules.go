@@ -65,8 +65,12 @@ func (q *querier) rules() ([]query.Rule, error) {
 		return nil, cmdutil.Usagef("CONDITION missing, and %s has no [[rule]]", q.inputs.ConfigFiles)
 	case configured == 0:
 	case !q.judges:
+		obstacle := "the condition"
+		if q.onlySelects {
+			obstacle = "--select"
+		}
 		if q.number == 0 {
-			q.env.Say(q.env.Stderr, "callboard query: warning: the rules of %s were not evaluated; leave out the condition to evaluate them", q.inputs.ConfigFiles)
+			q.env.Say(q.env.Stderr, "callboard query: warning: the rules of %s were not evaluated; leave out %s to evaluate them", q.inputs.ConfigFiles, obstacle)
 		}
 		return nil, nil
 	case q.misfit != nil && q.flagRules == nil && q.measures == nil:
@@ -85,6 +89,7 @@ type RuleRow struct {
 	Time     *float64      `json:"time,omitempty"`
 	Message  string        `json:"message,omitempty"` // of an error
 	File     string        `json:"file,omitempty"`    // if there are several
+	World    string        `json:"world,omitempty"`   // with --per-world
 	Name     string        `json:"name"`
 	Coverage float64       `json:"coverage"`
 	// Rules has all rules of a run, in the run's last row. A row of its own would not be one
@@ -104,7 +109,19 @@ func (row RuleRow) line(coverage query.Coverage) string {
 	if line += " (coverage " + coverage.Percent(); row.File != "" {
 		line += ", " + row.File
 	}
+	if row.World != "" {
+		line += ", world " + row.World
+	}
 	return line + ")"
+}
+
+// ruleRowsIn is ruleRows for a world of --per-world, or "".
+func (q *querier) ruleRowsIn(world string, r *query.Result) []RuleRow {
+	rows := q.ruleRows(r)
+	for i := range rows {
+		rows[i].World = world
+	}
+	return rows
 }
 
 func (q *querier) ruleRows(r *query.Result) (rows []RuleRow) {
@@ -127,29 +144,47 @@ func (q *querier) warnOfUnusedRules(result *search.Result) error {
 	return q.env.Problems(q.env.Fresh(q.scenario.Config.UnusedRules(robots)))
 }
 
-// verdicts prints the outcome of each rule, and when each limit would have acted.
-func (q *querier) verdicts(ctx context.Context, result *search.Result, states *ruleStates) error {
+// printVerdicts prints the verdict of each part of a run.
+func (q *querier) printVerdicts(ctx context.Context, parts []judgedPart, states *ruleStates) error {
+	for _, part := range parts {
+		if err := q.printVerdict(ctx, part, states); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// withWorld appends the last cell of a row of rules, if it has one for the world.
+func (q *querier) withWorld(cells []string, world string) []string {
+	if q.perWorld {
+		return append(cells, safetext.Cell(world))
+	}
+	return cells
+}
+
+// printVerdict prints the outcome of each rule, and when each limit would have acted.
+func (q *querier) printVerdict(ctx context.Context, part judgedPart, states *ruleStates) error {
 	var more []string
-	v := result.Verdict
+	v := part.Verdict
 	all, err := q.ruleResults(ctx, v, states)
 	if err != nil {
 		return err
 	}
-	err = q.warnOfUnusedRules(result)
 	if slices.ContainsFunc(all, func(r experiment.RuleResult) bool { return r.Limit != nil }) {
 		more = limitColumns
 	}
 	hasGoal := slices.ContainsFunc(v.Rules, func(r query.Result) bool { return r.Rule.Expect == query.Eventually })
-	if q.csv && q.number == 0 {
+	if q.csv && !q.hasRuleHeader {
+		q.hasRuleHeader = true
 		header := append(q.withFile(q.several, "file", "rule", "outcome", "robot", "time", "coverage"), more...)
 		if hasGoal {
 			header = append(header, "arrival")
 		}
-		q.csvRow(header...)
+		q.csvRow(q.withWorld(header, "world")...)
 	}
 	q.broken = q.broken || v.Decisive() != nil
 	for i := range v.Rules {
-		rows := q.ruleRows(&v.Rules[i])
+		rows := q.ruleRowsIn(part.world, &v.Rules[i])
 		if i == len(v.Rules)-1 {
 			rows[len(rows)-1].Rules, rows[len(rows)-1].Clips = all, q.writtenClips()
 		}
@@ -163,14 +198,14 @@ func (q *querier) verdicts(ctx context.Context, result *search.Result, states *r
 				if hasGoal {
 					cells = append(cells, numberCell(all[i].Time))
 				}
-				q.csvRow(cells...)
+				q.csvRow(q.withWorld(cells, part.world)...)
 			default:
 				fmt.Fprintln(q.env.Stdout, safetext.Line(row.line(v.Rules[i].Coverage)))
 			}
 		}
 	}
 	if !q.json {
-		q.printLimits(all, hasGoal)
+		q.printLimits(all, hasGoal, part.world)
 		q.printClips()
 	}
 	return err
@@ -189,5 +224,5 @@ func (q *querier) ruleResults(ctx context.Context, v query.Verdict, states *rule
 		}
 		v.Robots[i].FirstHeld = elapsed
 	}
-	return experiment.RuleResults(v, states.rules, states.limits), q.worlds.err
+	return experiment.RuleResults(v, states.rules, states.limitsOf(v.Robots)), q.worlds.err
 }

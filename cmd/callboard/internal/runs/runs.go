@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"slices"
 
 	"callboard/bridge/search"
@@ -24,18 +25,21 @@ type Run struct {
 // file is what a source holds.
 type file struct {
 	search.Source
-	spans     map[device]span
-	continued bool // it is a later part of a rotated recording
+	spans     map[string]map[Device]span // by robot
+	arrivals  *span                      // nil if it has no arrival times
+	continued bool                       // it is a later part of a rotated recording
 }
 
-type device struct {
-	robot  string
-	interf player.Interface
-	index  uint16
+// Device identifies a device of a robot in all its files.
+type Device struct {
+	Interf player.Interface
+	Index  uint16
 }
 
 // span is the least and greatest reading time, in s.
 type span struct{ first, last float64 }
+
+func (s span) including(time float64) span { return span{min(s.first, time), max(s.last, time)} }
 
 // Split returns one run, unless two files have readings of the same device of a robot for
 // the same time. Then each recording, with its rotated parts, is a run of its own. It reads
@@ -53,11 +57,15 @@ func Split(ctx context.Context, sources []search.Source, scanned func()) ([]Run,
 		files = append(files, f)
 		scanned()
 	}
-	merged := Run{sources, files}
-	if !overlap(files) {
-		return []Run{merged}, nil
+	merged := Run{files: files}
+	if overlap(files) {
+		return merged.Recordings(), nil
 	}
-	return merged.Recordings(), nil
+	numberTrials(files)
+	for _, f := range files {
+		merged.Sources = append(merged.Sources, f.Source)
+	}
+	return []Run{merged}, nil
 }
 
 // Recordings returns a run for each of r's recordings, with its rotated parts.
@@ -97,7 +105,7 @@ func scan(ctx context.Context, s search.Source) (*file, error) {
 		return nil, err
 	}
 	defer r.Close()
-	f := &file{Source: s, spans: map[device]span{}}
+	f := &file{Source: s, spans: map[string]map[Device]span{}}
 	for ctx.Err() == nil {
 		rec, err := r.Next()
 		switch {
@@ -116,27 +124,50 @@ func scan(ctx context.Context, s search.Source) (*file, error) {
 }
 
 func (f *file) add(rec *run.Record) {
-	d, t := device{rec.Robot, rec.Header.Interf, rec.Header.Index}, rec.Header.Timestamp
+	robot, d, t := rec.Robot, Device{rec.Header.Interf, rec.Header.Index}, rec.Header.Timestamp
 	if t != t {
 		return
 	}
 	if f.Name != nil {
-		d.robot = f.Name(d.robot)
+		robot = f.Name(robot)
 	}
-	s, had := f.spans[d]
+	if f.spans[robot] == nil {
+		f.spans[robot] = map[Device]span{}
+	}
+	s, had := f.spans[robot][d]
 	if !had {
 		s = span{t, t}
 	}
-	f.spans[d] = span{min(s.first, t), max(s.last, t)}
+	f.spans[robot][d] = s.including(t)
+	f.addArrival(rec)
+}
+
+func (f *file) addArrival(rec *run.Record) {
+	arrival := float64(rec.Logged.UnixMicro()) / 1e6
+	// MCAP has the timestamp in place of an unknown arrival time.
+	if rec.Logged.IsZero() || math.Abs(arrival-rec.Header.Timestamp) < 2e-6 {
+		return
+	}
+	if f.arrivals == nil {
+		f.arrivals = &span{arrival, arrival}
+	}
+	*f.arrivals = f.arrivals.including(arrival)
 }
 
 // overlap reports whether two files cover the same time of a device. Parts may touch,
 // because one scan can be several messages with the same time.
 func overlap(files []*file) bool {
-	byDevice := map[device][]span{}
+	type robotDevice struct {
+		robot string
+		Device
+	}
+	byDevice := map[robotDevice][]span{}
 	for _, f := range files {
-		for d, s := range f.spans {
-			byDevice[d] = append(byDevice[d], s)
+		for robot, devices := range f.spans {
+			for d, s := range devices {
+				key := robotDevice{robot, d}
+				byDevice[key] = append(byDevice[key], s)
+			}
 		}
 	}
 	for _, spans := range byDevice {
@@ -158,8 +189,8 @@ func (r Run) Name() string { return r.Sources[0].File.Name() }
 func (r Run) FileOf(robot string, time float64) string {
 	name, found, latest := r.Name(), false, 0.0
 	for _, f := range r.files {
-		for d, s := range f.spans {
-			if at := min(s.last, time); d.robot == robot && s.first <= time && (!found || at > latest) {
+		for _, s := range f.spans[robot] {
+			if at := min(s.last, time); s.first <= time && (!found || at > latest) {
 				name, found, latest = f.File.Name(), true, at
 			}
 		}

@@ -1,0 +1,58 @@
+package recordingcmd
+
+import (
+	"maps"
+	"slices"
+
+	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/phrase"
+	"callboard/subscribe/query"
+)
+
+// judgedPart is the result of the robots that share a verdict: those of a run, or with --per-world,
+// those of one world.
+type judgedPart struct {
+	*search.Result
+	world string // "" without --per-world
+}
+
+// judgedParts divides the result of the current run.
+func (q *querier) judgedParts(s *search.Search, whole *search.Result) (parts []judgedPart) {
+	if !q.perWorld {
+		return []judgedPart{{Result: whole}}
+	}
+	var robots []*query.Robot
+	tallies := map[string]query.Tally{}
+	for _, tally := range whole.Robots {
+		robots = append(robots, s.Robot(tally.Robot))
+		tallies[tally.Robot] = tally
+	}
+	verdicts := q.query.WorldVerdicts(robots, q.query.End(whole.Last))
+	for _, world := range slices.SortedFunc(maps.Keys(verdicts), phrase.Compare) {
+		result := *whole
+		result.Verdict = verdicts[world]
+		result.Robots = nil
+		for _, robot := range result.Verdict.Robots {
+			result.Robots = append(result.Robots, tallies[robot.Name])
+		}
+		if !slices.ContainsFunc(result.Robots, func(t query.Tally) bool { return q.query.WantsRobot(t.Robot) }) {
+			continue
+		}
+		if world == "" {
+			q.warn("the recording names no world for " + phrase.Plural(len(result.Robots), "robot") + "; --per-world treats that as one world")
+		}
+		parts = append(parts, judgedPart{Result: &result, world: world})
+	}
+	if parts == nil { // its verdict says that no robot is selected
+		return []judgedPart{{Result: whole}}
+	}
+	return parts
+}
+
+// onlyWorld returns the world that all the robots are in, or "".
+func onlyWorld(robots []query.RobotVerdict) string {
+	if len(robots) == 0 || slices.ContainsFunc(robots, func(r query.RobotVerdict) bool { return r.World != robots[0].World }) {
+		return ""
+	}
+	return robots[0].World
+}

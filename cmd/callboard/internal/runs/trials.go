@@ -1,0 +1,112 @@
+package runs
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// maxPartGap is the longest time, in s, between two files that continue each other.
+const maxPartGap = 5
+
+// presence is a time in which a file was being recorded.
+type presence struct {
+	span
+	file int // index
+}
+
+// fileGroups joins files, by index. Each has the index of a file of its group that is not after it.
+type fileGroups []int
+
+func (g fileGroups) firstOf(file int) int {
+	for g[file] != file {
+		g[file] = g[g[file]]
+		file = g[file]
+	}
+	return file
+}
+
+func (g fileGroups) join(a, b int) {
+	a, b = g.firstOf(a), g.firstOf(b)
+	g[max(a, b)] = min(a, b)
+}
+
+// joinNear joins the files whose times overlap, or are at most gap seconds apart.
+func (g fileGroups) joinNear(times []presence, gap float64) {
+	slices.SortFunc(times, func(a, b presence) int { return cmp.Compare(a.first, b.first) })
+	var latest presence
+	for i, p := range times {
+		if i > 0 && p.first <= latest.last+gap {
+			g.join(latest.file, p.file)
+		}
+		if i == 0 || p.last > latest.last {
+			latest = p
+		}
+	}
+}
+
+// numberTrials gives files the same Trial if they were recorded side by side, or continue each other.
+// Arrival times decide that if all files have them, because each simulation starts its stamps at 0.
+func numberTrials(files []*file) {
+	groups := make(fileGroups, len(files))
+	var arrivals, stamps []presence
+	stampsByRobot := map[string][]presence{}
+	for i, f := range files {
+		groups[i] = i
+		if f.arrivals != nil {
+			arrivals = append(arrivals, presence{*f.arrivals, i})
+		}
+		for robot, devices := range f.spans {
+			for _, s := range devices {
+				stamps = append(stamps, presence{s, i})
+				stampsByRobot[robot] = append(stampsByRobot[robot], presence{s, i})
+			}
+		}
+	}
+	if len(arrivals) < len(files) {
+		groups.joinNear(stamps, maxPartGap)
+	} else {
+		groups.joinNear(arrivals, maxPartGap)
+		for _, times := range stampsByRobot { // such as a localizer's output, recorded from a replay
+			groups.joinNear(times, 0)
+		}
+	}
+	for _, recording := range (Run{files: files}).Recordings() {
+		for _, part := range recording.files[1:] {
+			groups.join(slices.Index(files, recording.files[0]), slices.Index(files, part))
+		}
+	}
+	for i, f := range files {
+		f.Trial = groups.firstOf(i)
+	}
+}
+
+// Trials returns the number of separate trials that the run merges.
+func (r Run) Trials() int {
+	trials := map[int]bool{}
+	for _, source := range r.Sources {
+		trials[source.Trial] = true
+	}
+	return len(trials)
+}
+
+// TrialFinder returns a function that gives the Trial of a reading of one robot, by its device and its time in s.
+func (r Run) TrialFinder(robot string) func(Device, float64) int {
+	timesByDevice := map[Device][]presence{}
+	for i, f := range r.files {
+		for d, s := range f.spans[robot] {
+			timesByDevice[d] = append(timesByDevice[d], presence{s, i})
+		}
+	}
+	for times := range maps.Values(timesByDevice) {
+		slices.SortFunc(times, func(a, b presence) int { return cmp.Compare(a.first, b.first) })
+	}
+	return func(d Device, time float64) int {
+		times := timesByDevice[d]
+		i, _ := slices.BinarySearchFunc(times, time, func(p presence, time float64) int { return cmp.Compare(p.last, time) })
+		if i == len(times) {
+			return 0
+		}
+		return r.files[times[i].file].Trial
+	}
+}
