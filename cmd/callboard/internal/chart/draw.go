@@ -72,7 +72,7 @@ func newCanvas(width, height vg.Length, svg bool) vg.CanvasWriterTo {
 	if svg {
 		return vgsvg.New(width, height)
 	}
-	return vgimg.PngCanvas{Canvas: vgimg.NewWith(vgimg.UseWH(width, height), vgimg.UseDPI(96))}
+	return rasterCanvas{vgimg.PngCanvas{Canvas: vgimg.NewWith(vgimg.UseWH(width, height), vgimg.UseDPI(96))}}
 }
 
 // draw draws the picture as PNG, or as SVG.
