@@ -78,6 +78,11 @@ func newCanvas(width, height vg.Length, svg bool) vg.CanvasWriterTo {
 // draw draws the picture as PNG, or as SVG.
 func (d *Chart) draw(out io.Writer, svg bool) error {
 	slices.SortFunc(d.robots, func(a, b *drawnRobot) int { return phrase.Compare(a.name, b.name) })
+	for _, r := range d.robots {
+		for i := range r.series {
+			r.series[i].flush()
+		}
+	}
 	panels := d.panels()
 	height := px(8)
 	for _, p := range panels {

@@ -3,7 +3,10 @@
 package chart
 
 import (
+	"bytes"
 	"fmt"
+	"image/color"
+	"image/png"
 	"io"
 	"math"
 	"testing"
@@ -51,6 +54,42 @@ func TestLinesAreRasterizedInPieces(t *testing.T) {
 		}
 		if diff := cmp.Diff(whole, joined); diff != "" {
 			t.Fatalf("the pieces differ from the line (-want +got):\n%s", diff)
+		}
+	}
+}
+
+// One high reading among many is visible, also if it is the last.
+func TestSpikeIsDrawn(t *testing.T) {
+	for _, after := range []int{0, 5000} {
+		d := noisyChart(4*maxPoints + 1)
+		values := &d.robots[0].series[0]
+		values.add(4*maxPoints+1, 100)
+		for i := range after {
+			values.add(float64(4*maxPoints+2+i), 0)
+		}
+		d.last = 6 * maxPoints
+		var out bytes.Buffer
+		if err := d.draw(&out, false); err != nil {
+			t.Fatal(err)
+		}
+		picture, err := png.Decode(&out)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var widths []int // of the line, in each row of pixels that it crosses
+		for y := range picture.Bounds().Dy() {
+			width := 0
+			for x := range drawnWidth {
+				if c := color.NRGBAModel.Convert(picture.At(x, y)).(color.NRGBA); int(c.B)-int(c.R) > 60 {
+					width++
+				}
+			}
+			if width > 0 {
+				widths = append(widths, width)
+			}
+		}
+		if len(widths) < valuesHigh/2 || widths[len(widths)/2] > 4 {
+			t.Errorf("with %d readings after the spike, the rows have %v pixels of the line; expected a tall, thin spike", after, widths)
 		}
 	}
 }

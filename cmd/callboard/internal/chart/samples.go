@@ -84,6 +84,14 @@ func (s *series) add(time, value float64) {
 	s.group = 2 * max(s.group, 1)
 }
 
+// flush appends the extremes of an incomplete group, so that the last values are drawn too.
+func (s *series) flush() {
+	if s.n > 0 {
+		s.dots = appendExtremes(s.dots, s.low, s.high)
+		s.n = 0
+	}
+}
+
 // appendExtremes appends two dots in the order of time.
 func appendExtremes(dots []dot, a, b dot) []dot {
 	switch {
