@@ -23,6 +23,7 @@ type Config struct {
 	Values        []Value                 // each gets a panel
 	Walls         []sim.Outline           // drawn under the paths
 	Scans         bool                    // derive a floor plan from the laser scans
+	Earlier       []Trial                 // of the same picture; their scans and these form one floor plan
 }
 
 // Value is a named expression to plot over time.
@@ -34,11 +35,20 @@ type Chart struct {
 	conditions []string // ids
 	texts      []string // of the conditions
 	values     []drawnValue
-	walls      []sim.Outline
-	scans      *scanmap.Map // nil if there is a floor plan
+	floor      *floor
 	robots     []*drawnRobot
+	hasTrials  bool // the robots are from separate runs, and times count from each run's start
+	// extraNameLength is the number of characters by which labels are widened for the names of files.
+	extraNameLength int
 	// The time range, in seconds.
 	first, last float64
+}
+
+// floor is the background of a panel of paths.
+type floor struct {
+	walls [][]sim.Point
+	scans *scanmap.Map // nil if there is a floor plan
+	files []string     // labels of its trials, if other trials have another floor
 }
 
 // drawnValue is a selected expression.
@@ -55,11 +65,18 @@ type drawnRobot struct {
 	spans  []spans // by condition
 	series []series
 	path   trail
+	floor  *floor // nil if the path has no background
+
+	trial    int        // index of the robot's trial
+	searched [2]float64 // s, the time range of that trial; zero without trials
 }
 
 // New returns an empty chart. Fill it by running the query with its Sink, then call Save.
 func New(c Config) (*Chart, error) {
-	d := &Chart{query: c.Query, walls: c.Walls}
+	d := &Chart{query: c.Query, floor: &floor{}}
+	for _, wall := range c.Walls {
+		d.floor.walls = append(d.floor.walls, wall.Points)
+	}
 	for _, s := range c.Subscriptions {
 		d.conditions, d.texts = append(d.conditions, s.ID), append(d.texts, s.Condition)
 	}
@@ -71,7 +88,7 @@ func New(c Config) (*Chart, error) {
 		d.values = append(d.values, drawnValue{v.Name, v.Expression, unitOf(v.Expression), p})
 	}
 	if c.Scans {
-		d.scans = &scanmap.Map{}
+		d.floor.scans = sharedScans(c.Earlier)
 	}
 	return d, nil
 }
@@ -81,7 +98,7 @@ func (d *Chart) Sink(name string) query.Sink {
 	if !d.query.WantsRobot(name) {
 		return query.Sink{}
 	}
-	r := &drawnRobot{name: name, spans: make([]spans, len(d.conditions)), series: make([]series, len(d.values))}
+	r := &drawnRobot{name: name, floor: d.floor, spans: make([]spans, len(d.conditions)), series: make([]series, len(d.values))}
 	d.robots = append(d.robots, r)
 	env, machine := &condition.Env{Robot: name}, &condition.Machine{}
 	var scanners view.Scanners
@@ -89,8 +106,8 @@ func (d *Chart) Sink(name string) query.Sink {
 	onTicks := d.query.OnTicks()
 	var history func(string) condition.History
 	accumulate := func(*view.Arrival) {}
-	if d.scans != nil {
-		accumulate = d.scans.Observer()
+	if d.floor.scans != nil {
+		accumulate = d.floor.scans.Observer()
 	}
 	return query.Sink{
 		Histories: func(of func(string) condition.History) { history = of },
@@ -162,8 +179,14 @@ func numberOf(text []byte) (float64, bool) {
 // first and last timestamps, in seconds, set the time range unless the query uses arrival
 // time.
 func (d *Chart) Save(name string, first, last float64) error {
-	if !d.query.UsesArrival() || d.last == 0 {
-		d.first, d.last = first, last
-	}
+	d.first, d.last = d.timeRange(first, last)
 	return save(name, d.draw)
+}
+
+// timeRange returns the given timestamps, or the range of arrival times if the query uses those.
+func (d *Chart) timeRange(first, last float64) (from, to float64) {
+	if d.query.UsesArrival() && d.last != 0 {
+		return d.first, d.last
+	}
+	return first, last
 }

@@ -3,6 +3,7 @@
 package chart
 
 import (
+	"cmp"
 	"fmt"
 	"image/color"
 	"io"
@@ -31,6 +32,8 @@ const (
 	legendWide = 150 // to the right of all curves
 	rowsHigh   = 960 // maximum height of all rows together
 	maxRows    = rowsHigh / 2
+	thinLine   = 1.4
+	thickLine  = 3.2
 )
 
 // Colours that remain distinct in print and for colour-blind readers. Robots and conditions
@@ -42,6 +45,7 @@ var (
 	conditionColours = []color.NRGBA{
 		{0xd5, 0x5e, 0x00, 0xff}, {0xe6, 0x9f, 0x00, 0xff}, {0x88, 0x22, 0x55, 0xff}, {0x99, 0x99, 0x33, 0xff},
 	}
+	searchedInk = color.NRGBA{0xe8, 0xe8, 0xe8, 0xff} // shows how long a trial lasts
 )
 
 // maxLines is the largest number of robots drawn as lines. More robots get a heat map.
@@ -77,19 +81,22 @@ func newCanvas(width, height vg.Length, svg bool) vg.CanvasWriterTo {
 
 // draw draws the picture as PNG, or as SVG.
 func (d *Chart) draw(out io.Writer, svg bool) error {
-	slices.SortFunc(d.robots, func(a, b *drawnRobot) int { return phrase.Compare(a.name, b.name) })
+	slices.SortFunc(d.robots, func(a, b *drawnRobot) int {
+		return cmp.Or(cmp.Compare(a.trial, b.trial), phrase.Compare(a.name, b.name))
+	})
 	for _, r := range d.robots {
 		for i := range r.series {
 			r.series[i].flush()
 		}
 	}
+	d.extraNameLength = d.measureExtraNameLength()
 	panels := d.panels()
 	height := px(8)
 	for _, p := range panels {
 		height += p.height
 	}
 	canvas := newCanvas(px(drawnWidth), height, svg)
-	all := draw.Crop(draw.New(canvas), px(14), -px(24+legendWide), 0, -px(8))
+	all := draw.Crop(draw.New(canvas), px(14), -px(24+d.legendWidth()), 0, -px(8))
 	// Panels over time have the same left edge.
 	left := vg.Length(0)
 	for _, p := range panels {
@@ -107,7 +114,7 @@ func (d *Chart) draw(out io.Writer, svg bool) error {
 		beside := p.plot.DataCanvas(part)
 		p.legend.Draw(draw.Canvas{Canvas: part.Canvas, Rectangle: vg.Rectangle{
 			Min: vg.Point{X: beside.Max.X + px(12), Y: beside.Min.Y},
-			Max: vg.Point{X: all.Max.X + px(legendWide+16), Y: beside.Max.Y},
+			Max: vg.Point{X: all.Max.X + px(d.legendWidth()+16), Y: beside.Max.Y},
 		}})
 		top -= p.height
 	}
@@ -122,8 +129,8 @@ func (d *Chart) panels() []panel {
 	for i := range d.values {
 		out = append(out, d.valuesOf(i, first, last))
 	}
-	if slices.ContainsFunc(d.robots, func(r *drawnRobot) bool { return len(r.path.places) > 0 }) {
-		out = append(out, d.paths())
+	for _, f := range d.floorsWithPaths() {
+		out = append(out, d.paths(f))
 	}
 	return out
 }
@@ -181,9 +188,11 @@ func newLegend() plot.Legend {
 }
 
 // timeAxis sets up the x axis and returns its origin. Unix times are shown relative to first.
-func timeAxis(p *plot.Plot, first, last float64) (from float64) {
+func (d *Chart) timeAxis(p *plot.Plot, first, last float64) (from float64) {
 	p.X.Label.Text = "s"
-	if first >= 1e8 {
+	if d.hasTrials {
+		p.X.Label.Text = "s since the trial's start"
+	} else if first >= 1e8 {
 		from = first
 		p.X.Label.Text = fmt.Sprintf("s from %.3f (%s)", first, time.UnixMilli(int64(first*1000)).UTC().Format("2006-01-02 15:04:05 UTC"))
 	}
@@ -203,11 +212,12 @@ func (d *Chart) timeline(first, last float64) panel {
 		}
 	}
 	p := newPlot(title)
-	from := timeAxis(p, first, last)
+	from := d.timeAxis(p, first, last)
 	type row struct {
-		name  string
-		spans spans
-		ink   color.NRGBA
+		name     string
+		spans    spans
+		ink      color.NRGBA
+		searched [2]float64
 	}
 	var rows []row
 	for _, r := range d.robots {
@@ -216,7 +226,7 @@ func (d *Chart) timeline(first, last float64) panel {
 			if len(d.conditions) > 1 {
 				name += " " + d.conditions[i]
 			}
-			rows = append(rows, row{name, r.spans[i], conditionInk(i)})
+			rows = append(rows, row{name, r.spans[i], conditionInk(i), r.searched})
 		}
 	}
 	if len(rows) > maxRows {
@@ -226,9 +236,13 @@ func (d *Chart) timeline(first, last float64) panel {
 	names := make([]string, len(rows))
 	for i, r := range rows {
 		names[i] = r.name
-		p.Add(bars{r.spans.all, from, float64(len(rows) - 1 - i), r.ink})
+		y := float64(len(rows) - 1 - i)
+		if r.searched[0] < r.searched[1] {
+			p.Add(bars{[][2]float64{r.searched}, from, y, searchedInk})
+		}
+		p.Add(bars{r.spans.all, from, y, r.ink})
 	}
-	high := nameRows(p, names)
+	high := d.nameRows(p, names)
 	p.X.Min, p.X.Max = first-from, last-from
 	legend := newLegend()
 	for i, name := range d.conditions {
@@ -241,12 +255,12 @@ func (d *Chart) timeline(first, last float64) panel {
 
 // nameRows labels the y axis with rows, the first on top, and returns their total height. It
 // skips labels that would overlap.
-func nameRows(p *plot.Plot, names []string) vg.Length {
+func (d *Chart) nameRows(p *plot.Plot, names []string) vg.Length {
 	high := min(float64(rowHeight), rowsHigh/float64(max(len(names), 1)))
 	every := int(math.Ceil(15 / high))
 	var ticks []plot.Tick
 	for i := 0; i < len(names); i += every {
-		ticks = append(ticks, plot.Tick{Value: float64(len(names) - 1 - i), Label: phrase.Cut(names[i], 32)})
+		ticks = append(ticks, plot.Tick{Value: float64(len(names) - 1 - i), Label: phrase.Cut(names[i], rowNameLength+d.extraNameLength)})
 	}
 	p.Y.Tick.Marker = plot.ConstantTicks(ticks)
 	p.Y.Tick.Length = 0
@@ -285,9 +299,9 @@ func (d *Chart) valuesOf(i int, first, last float64) panel {
 		title += ", " + v.unit
 	}
 	p := newPlot(title)
-	from := timeAxis(p, first, last)
+	from := d.timeAxis(p, first, last)
 	if many := slices.DeleteFunc(slices.Clone(d.robots), func(r *drawnRobot) bool { return len(r.series[i].dots) == 0 }); len(many) > maxLines {
-		return heatOf(p, many, i, from, first, last)
+		return d.heatOf(p, many, i, from, first, last)
 	}
 	legend := newLegend()
 	for k, r := range d.robots {
@@ -295,9 +309,10 @@ func (d *Chart) valuesOf(i int, first, last float64) panel {
 			continue
 		}
 		l := line(r.series[i].dots, from, robotInk(k))
+		l.Width = d.lineWidth(k)
 		p.Add(l)
 		if len(d.robots) > 1 {
-			legend.Add(phrase.Cut(r.name, 20), l)
+			legend.Add(d.legendName(r), l)
 		}
 	}
 	p.Y.Label.Text = v.unit
@@ -320,106 +335,23 @@ func (d *Chart) valuesOf(i int, first, last float64) panel {
 	return panel{p, px(valuesHigh), true, legend}
 }
 
+// lineWidth returns the width of the i-th robot's lines. Earlier trials get wider lines, which
+// stay visible under a later trial with the same values.
+func (d *Chart) lineWidth(i int) vg.Length {
+	last := len(d.robots) - 1
+	if !d.hasTrials || last == 0 || len(d.robots) > maxLines {
+		return px(thinLine)
+	}
+	return px(thinLine + (thickLine-thinLine)*float64(last-i)/float64(last))
+}
+
 // line returns a thin line through the dots.
 func line(dots []dot, from float64, ink color.NRGBA) *plotter.Line {
 	points := make(plotter.XYs, len(dots))
 	for i, d := range dots {
 		points[i] = plotter.XY{X: d.x - from, Y: d.y}
 	}
-	return &plotter.Line{XYs: points, LineStyle: draw.LineStyle{Color: ink, Width: px(1.4)}}
-}
-
-// paths draws where the robots were, and where the conditions held.
-func (d *Chart) paths() panel {
-	p := newPlot("paths and match locations")
-	p.X.Label.Text, p.Y.Label.Text = "x, m", "y, m"
-	if d.scans != nil {
-		if plan := d.scans.Plan(); len(plan.Outlines) > 0 {
-			p.Add(scanCells(plan))
-		}
-	}
-	for _, w := range d.walls {
-		points := make(plotter.XYs, 0, len(w.Points)+1)
-		for _, q := range append(slices.Clone(w.Points), w.Points[0]) {
-			points = append(points, plotter.XY{X: q.X, Y: q.Y})
-		}
-		p.Add(&plotter.Line{XYs: points, LineStyle: draw.LineStyle{Color: color.Gray{0x80}, Width: px(1)}})
-	}
-	legend := newLegend()
-	for i, r := range d.robots {
-		ink := robotInk(i)
-		if len(d.robots) > maxLines { // too many to distinguish by colour
-			ink = color.NRGBA{0x77, 0x77, 0x77, 0xff}
-		}
-		dots := r.path.places
-		if r.path.long {
-			dots = r.path.dots()
-			p.Add(spots{dots, 0, pale(ink, 0.5), px(1)})
-		} else if len(dots) > 0 {
-			points := make([]dot, len(dots))
-			for k, q := range dots {
-				points[k] = q.dot
-			}
-			l := line(points, 0, pale(ink, 0.6))
-			p.Add(l)
-			if len(d.robots) > 1 && len(d.robots) <= maxLines {
-				legend.Add(phrase.Cut(r.name, 20), l)
-			}
-		}
-		for c := range min(len(d.conditions), 8) {
-			p.Add(spots{dots, 1 << c, conditionInk(c), px(2.5 + 1.6*float64(len(d.conditions)-1-c))})
-		}
-	}
-	for c, name := range d.conditions {
-		if len(d.conditions) == 1 {
-			name = "match"
-		}
-		legend.Add(phrase.Cut(name, 20), sample{conditionInk(c)})
-	}
-	square(p)
-	return panel{p, px(pathHigh), false, legend}
-}
-
-// square gives both axes the same scale.
-func square(p *plot.Plot) {
-	const shape = float64(drawnWidth-110-legendWide) / (pathHigh - 90)
-	if !(p.X.Min <= p.X.Max) || !(p.Y.Min <= p.Y.Max) {
-		p.X.Min, p.X.Max, p.Y.Min, p.Y.Max = 0, 1, 0, 1
-	}
-	width, height := max(p.X.Max-p.X.Min, 1e-3)*1.06, max(p.Y.Max-p.Y.Min, 1e-3)*1.06
-	width, height = max(width, height*shape), max(height, width/shape)
-	x, y := (p.X.Min+p.X.Max)/2, (p.Y.Min+p.Y.Max)/2
-	p.X.Min, p.X.Max, p.Y.Min, p.Y.Max = x-width/2, x+width/2, y-height/2, y+height/2
-}
-
-// spots plots the positions where a condition was true, or all positions if holds is 0.
-type spots struct {
-	places []pathDot
-	holds  uint8
-	ink    color.NRGBA
-	radius vg.Length
-}
-
-// Plot implements plot.Plotter.
-func (s spots) Plot(c draw.Canvas, p *plot.Plot) {
-	x, y := p.Transforms(&c)
-	style := draw.GlyphStyle{Color: s.ink, Radius: s.radius, Shape: draw.CircleGlyph{}}
-	for _, q := range s.places {
-		if s.holds == 0 || q.holds&s.holds != 0 {
-			if at := (vg.Point{X: x(q.x), Y: y(q.y)}); c.Contains(at) {
-				c.DrawGlyph(style, at)
-			}
-		}
-	}
-}
-
-// DataRange implements plot.DataRanger.
-func (s spots) DataRange() (xmin, xmax, ymin, ymax float64) {
-	xmin, xmax, ymin, ymax = math.Inf(1), math.Inf(-1), math.Inf(1), math.Inf(-1)
-	for _, q := range s.places {
-		xmin, xmax, ymin, ymax = min(xmin, q.x), max(xmax, q.x), min(ymin, q.y), max(ymax, q.y)
-	}
-	return
+	return &plotter.Line{XYs: points, LineStyle: draw.LineStyle{Color: ink, Width: px(thinLine)}}
 }
 
 // sample is a spot in the legend.

@@ -16,14 +16,20 @@ import (
 )
 
 // plottedRun is the chart of a run that has been searched.
-type plottedRun struct {
-	chart       *chart.Chart
-	first, last float64 // s
-}
+type plottedRun = chart.Trial
 
 // addPlot keeps the chart of the current run.
 func (q *querier) addPlot(drawn *chart.Chart, result *search.Result) {
-	q.plotted = append(q.plotted, plottedRun{chart: drawn, first: result.First, last: result.Last})
+	plotted := plottedRun{File: q.label(), Chart: drawn, Start: q.worlds.first, First: result.First, Last: result.Last}
+	if q.apart {
+		if from := momentOf(q.from, plotted.Start); from != nil {
+			plotted.First = max(plotted.First, *from)
+		}
+		if to := momentOf(q.to, plotted.Start); to != nil {
+			plotted.Last = min(plotted.Last, *to)
+		}
+	}
+	q.plotted = append(q.plotted, plotted)
 }
 
 // savePlot writes the picture, if one is asked for.
@@ -31,8 +37,14 @@ func (q *querier) savePlot() error {
 	if len(q.plotted) == 0 {
 		return nil
 	}
-	only := q.plotted[0]
-	return only.chart.Save(q.plot, only.first, only.last)
+	if !q.apart {
+		only := q.plotted[0]
+		return only.Chart.Save(q.plot, only.First, only.Last)
+	}
+	if floors := chart.CountFloors(q.plotted); floors > chart.MaxFloors {
+		q.env.Say(q.env.Stderr, "warning: the trials have %d different floor plans, so the plot shows no walls; it has room for %d", floors, chart.MaxFloors)
+	}
+	return chart.SaveTrials(q.plot, q.plotted)
 }
 
 // drawing prepares for the picture; nil if none is asked for.
@@ -43,7 +55,7 @@ func (q *querier) drawing() (*chart.Chart, error) {
 	if err := cmdresults.CheckPlotFile(q.plot); err != nil {
 		return nil, err
 	}
-	c := chart.Config{Query: q.query, Subscriptions: q.asked}
+	c := chart.Config{Query: q.query, Subscriptions: q.asked, Earlier: q.plotted}
 	for _, name := range q.names {
 		if text, ok := q.asked[0].Select[name]; ok { // default CSV columns are not plotted
 			c.Values = append(c.Values, chart.Value{Name: name, Expression: text})
