@@ -62,7 +62,7 @@ func (s *bagSource) track(devices []*player.Device) {
 	for _, d := range devices {
 		r := s.robotNamed(d.Robot)
 		r.world = d.World
-		s.devices[place{addr: d.Addr}] = &tracked{robot: r, device: d}
+		s.put(place{addr: d.Addr}, &tracked{robot: r, device: d})
 	}
 }
 

@@ -74,7 +74,7 @@ func (s *mcapSource) restore(at place, text []byte, logged time.Time) error {
 	d := s.devices[at]
 	if d == nil || !sameDevice(d.device, rec.Device) {
 		d = &tracked{robot: r, device: rec.Device}
-		s.devices[at] = d
+		s.put(at, d)
 		if r.up {
 			s.pending = append(s.pending, r.about(Record{Kind: Known, Device: d.device, Logged: logged}))
 		}
@@ -97,17 +97,17 @@ func (s *mcapSource) restoreSiblings(r *robot) {
 	if s.ahead == nil {
 		s.ahead = s.file.firstDevices()
 	}
-	for at, d := range s.ahead {
-		if at.robot == r.name && s.devices[at] == nil {
-			s.devices[at] = &tracked{robot: r, device: d}
+	for at, d := range s.ahead[r.name] {
+		if s.devices[at] == nil {
+			s.put(at, &tracked{robot: r, device: d})
 		}
 	}
 }
 
 // firstDevices returns the described devices with a message in the first
-// lookAhead bytes. It leaves errors for the main pass to report.
-func (f *File) firstDevices() map[place]*player.Device {
-	devices := map[place]*player.Device{}
+// lookAhead bytes, by robot. It leaves errors for the main pass to report.
+func (f *File) firstDevices() map[string]map[place]*player.Device {
+	devices := map[string]map[place]*player.Device{}
 	s, err := newMCAPSource(f, Options{})
 	if err != nil {
 		return devices
@@ -125,9 +125,12 @@ func (f *File) firstDevices() map[place]*player.Device {
 			continue
 		}
 		h, _, text, err := parseMessage(m.Data)
-		if at := mcapPlace(c.robot, h.Addr); err == nil && devices[at] == nil {
+		if at := mcapPlace(c.robot, h.Addr); err == nil && devices[at.robot][at] == nil {
 			if rec, err := parseDescription(c.describe(text), at); err == nil {
-				devices[at] = rec.Device
+				if devices[at.robot] == nil {
+					devices[at.robot] = map[place]*player.Device{}
+				}
+				devices[at.robot][at] = rec.Device
 			}
 		}
 	}

@@ -20,9 +20,9 @@ type mcapSource struct {
 	file     *File
 	options  Options
 	in       messages
-	channels map[uint16]*channel      // that were met
-	ahead    map[place]*player.Device // File.firstDevices, once needed
-	reuse    map[*iface.Message]any   // payloads
+	channels map[uint16]*channel                 // that were met
+	ahead    map[string]map[place]*player.Device // File.firstDevices, once needed
+	reuse    map[*iface.Message]any              // payloads
 	raw      iface.Raw
 	found    bool
 	waiting  bool // out is to be given once what comes before it is

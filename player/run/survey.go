@@ -66,7 +66,7 @@ func (f *File) Survey(ctx context.Context, progress func(offset int64)) (*Survey
 		return nil, err
 	}
 	defer r.Close()
-	s := &surveyor{robots: map[string]*Robot{}, last: map[place]*sender{}}
+	s := newSurveyor()
 	for n := 0; ; n++ {
 		if n%surveyEvery == 0 && ctx.Err() != nil {
 			return nil, ctx.Err()
@@ -108,7 +108,7 @@ func (f *File) Begins() ([]*player.Device, error) {
 		return nil, err
 	}
 	defer r.Close()
-	s := &surveyor{robots: map[string]*Robot{}, last: map[place]*sender{}}
+	s := newSurveyor()
 	for range begins {
 		rec, err := r.Next()
 		if err != nil && !errors.As(err, new(*problem.Problem)) {
@@ -130,6 +130,19 @@ type surveyor struct {
 	clocks worldClocks
 	robots map[string]*Robot
 	last   map[place]*sender
+
+	positions map[place]int // in Robot.Devices
+	answered  map[request]bool
+}
+
+// request is a kind of request to a device.
+type request struct {
+	place
+	subtype uint8
+}
+
+func newSurveyor() *surveyor {
+	return &surveyor{robots: map[string]*Robot{}, last: map[place]*sender{}, positions: map[place]int{}, answered: map[request]bool{}}
 }
 
 func (s *surveyor) robot(rec *Record) *Robot {
@@ -154,11 +167,11 @@ func (s *surveyor) add(rec *Record) {
 	}
 	r := s.robot(rec)
 	for _, d := range rec.Devices {
-		r.know(d)
+		s.noteDevice(r, d)
 	}
 	if rec.Device != nil {
-		r.know(rec.Device)
-		r.answered(rec)
+		s.noteDevice(r, rec.Device)
+		s.noteAnswer(r, rec)
 	}
 	if rec.Kind == Lost {
 		s.out.Lost += rec.Count
@@ -209,19 +222,19 @@ func described(rec *Record) bool {
 	return true
 }
 
-// answered notes an answer.
-func (r *Robot) answered(rec *Record) {
+// noteAnswer keeps a device's first answer of each kind.
+func (s *surveyor) noteAnswer(r *Robot, rec *Record) {
 	h := rec.Header
 	if h.Type != player.Ack || rec.Payload == nil {
 		return
 	}
-	for _, a := range r.Answers {
-		if a.Addr == rec.Device.Addr && a.Subtype == h.Subtype {
-			return
-		}
+	asked := request{place{r.Name, rec.Device.Addr}, h.Subtype}
+	if s.answered[asked] {
+		return
 	}
 	if payload := Copied(h, rec.Payload); payload != nil {
 		r.Answers = append(r.Answers, Answer{rec.Device.Addr, h.Subtype, payload})
+		s.answered[asked] = true
 	}
 }
 
@@ -242,14 +255,14 @@ func Copied(h player.Header, payload any) any {
 	return out
 }
 
-// know notes a device, or what more is known of it.
-func (r *Robot) know(d *player.Device) {
-	for i, old := range r.Devices {
-		if old.Addr == d.Addr {
-			r.Devices[i] = d
-			return
-		}
+// noteDevice notes a robot's device, or what more is known of it.
+func (s *surveyor) noteDevice(r *Robot, d *player.Device) {
+	at := place{r.Name, d.Addr}
+	if i, known := s.positions[at]; known {
+		r.Devices[i] = d
+		return
 	}
+	s.positions[at] = len(r.Devices)
 	r.Devices = append(r.Devices, d)
 }
 

@@ -19,6 +19,8 @@ type robot struct {
 	name, world, player string
 	up                  bool
 	namedHost           bool // its log has a name in the host column
+
+	devices map[place]*tracked // its part of tracker.devices
 }
 
 // tracked is a device that messages are of.
@@ -58,7 +60,7 @@ func (t *tracker) event(rec *Record, where func(*player.Device) place) {
 		r.up = false
 	}
 	tell := func(d *player.Device) {
-		t.devices[where(d)] = &tracked{robot: r, device: d, toldGeometry: d.Geometry != nil, toldConfig: d.Config != nil}
+		t.put(where(d), &tracked{robot: r, device: d, toldGeometry: d.Geometry != nil, toldConfig: d.Config != nil})
 	}
 	for _, d := range rec.Devices {
 		tell(d)
@@ -83,8 +85,20 @@ func (t *tracker) take(into *Record) bool {
 // add notes a device that no event has told of.
 func (t *tracker) add(at place, r *robot, a player.Addr) *tracked {
 	d := &tracked{robot: r, device: &player.Device{Addr: a, Robot: r.name, World: r.world}}
-	t.devices[at] = d
+	t.put(at, d)
 	return d
+}
+
+// put stores a device. It replaces any other at that place, which may be another robot's.
+func (t *tracker) put(at place, d *tracked) {
+	if old := t.devices[at]; old != nil {
+		delete(old.robot.devices, at)
+	}
+	if d.robot.devices == nil {
+		d.robot.devices = map[place]*tracked{}
+	}
+	d.robot.devices[at] = d
+	t.devices[at] = d
 }
 
 // introduce sees to it that the device of a message is known, and its robot
@@ -102,10 +116,8 @@ func (t *tracker) introduce(at place, a player.Addr, owner func() *robot) *track
 	}
 	d.robot.up = true
 	up := d.robot.about(Record{Kind: Up})
-	for _, one := range t.devices {
-		if one.robot == d.robot {
-			up.Devices = append(up.Devices, one.device)
-		}
+	for _, one := range d.robot.devices {
+		up.Devices = append(up.Devices, one.device)
 	}
 	slices.SortFunc(up.Devices, func(a, b *player.Device) int { return compare(a.Addr, b.Addr) })
 	t.pending = append(t.pending, up)
