@@ -1,8 +1,8 @@
 package replay
 
 import (
+	"cmp"
 	"math"
-	"slices"
 
 	"callboard/player"
 	"callboard/player/run"
@@ -14,12 +14,13 @@ type recorded struct {
 	annotation *player.Annotation // resolved, because clients do not see the recorded drivers
 }
 
-// firstAnnotation returns the annotation that d has until the feed has read one.
-func firstAnnotation(d *player.Device, robot run.Robot) player.Annotation {
-	if i := slices.IndexFunc(robot.Begun, func(b *player.Device) bool { return b.Addr == d.Addr }); i >= 0 {
-		d = robot.Begun[i]
+// begunDevices returns a robot's devices as they were when its first session began.
+func begunDevices(robot run.Robot) map[player.Addr]*player.Device {
+	begun := map[player.Addr]*player.Device{}
+	for _, d := range robot.Begun {
+		begun[d.Addr] = cmp.Or(begun[d.Addr], d)
 	}
-	return d.Resolved(robot.Devices)
+	return begun
 }
 
 // annotate notes the annotation of d, which is served as to. Every reading

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"math"
@@ -36,8 +37,6 @@ type Port struct {
 	World string
 
 	replay   *Replay
-	host     uint32
-	dialed   string // the address that the recorder connected to
 	infos    []server.DeviceInfo
 	of       map[string][]string // devices by robot: "laser:0"
 	byKey    map[key]*device
@@ -67,7 +66,7 @@ type device struct {
 	addr player.Addr
 
 	robot []*player.Device  // all recorded devices of its robot
-	first player.Annotation // see firstAnnotation
+	first player.Annotation // until the feed has read one
 
 	connection *connection
 	annotation player.Annotation // as served; belongs to Run
@@ -86,7 +85,7 @@ type device struct {
 // arrange makes the ports, and finds out what cannot be served together.
 func (r *Replay) arrange() error {
 	r.devices = map[place]*device{}
-	a := arrangement{replay: r, robots: map[string]*served{}}
+	a := arrangement{replay: r, robots: map[string]*served{}, ports: map[recordedServer][]*Port{}}
 	r.cfg.Sources = slices.Clone(r.cfg.Sources)
 	for i, s := range r.cfg.Sources {
 		if s.File == nil || s.Survey == nil {
@@ -120,6 +119,13 @@ func (r *Replay) arrange() error {
 type arrangement struct {
 	replay *Replay
 	robots map[string]*served // by name
+	ports  map[recordedServer][]*Port
+}
+
+// recordedServer identifies a Player server within a source.
+type recordedServer struct {
+	host, port    uint32
+	dialed, world string
 }
 
 // served is a robot: in which sources it is, and its port.
@@ -165,12 +171,14 @@ func (a *arrangement) add(source int, robot run.Robot) error {
 		}
 	}
 	known.sources = append(known.sources, source)
+	begun := begunDevices(robot)
 	for _, d := range robot.Devices {
 		if err := known.port.add(place{source, robot.Name, key{d.Interf, d.Index}}, name, d); err != nil {
 			return err
 		}
 		if one := known.port.byKey[key{d.Interf, d.Index}]; one.robot == nil {
-			one.robot, one.first = robot.Devices, firstAnnotation(d, robot)
+			one.robot = robot.Devices
+			one.first = cmp.Or(begun[d.Addr], d).Resolved(robot.Devices)
 			one.connection = &known.connection
 			known.connection.devices = append(known.connection.devices, one)
 		}
@@ -194,13 +202,15 @@ func (a *arrangement) port(source int, addr player.Addr, dialed, world string) *
 	if host == 0 {
 		host = localhost
 	}
-	for _, p := range a.replay.ports {
-		if p.Recorded == addr.Robot && p.host == host && p.dialed == dialed && p.World == world && a.ofSource(p, source) {
+	recorded := recordedServer{host, addr.Robot, dialed, world}
+	for _, p := range a.ports[recorded] {
+		if a.ofSource(p, source) {
 			return p
 		}
 	}
-	p := &Port{Source: source, World: world, Recorded: addr.Robot, host: host, dialed: dialed, replay: a.replay, byKey: map[key]*device{}, of: map[string][]string{}}
+	p := &Port{Source: source, World: world, Recorded: addr.Robot, replay: a.replay, byKey: map[key]*device{}, of: map[string][]string{}}
 	a.replay.ports = append(a.replay.ports, p)
+	a.ports[recorded] = append(a.ports[recorded], p)
 	return p
 }
 
