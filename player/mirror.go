@@ -162,7 +162,7 @@ func (d *Device) SettingsAlias(robot []*Device) (Addr, bool) {
 	isRival := func(other *Device) bool {
 		return !sameDevice(other.Addr, d.Addr) && !other.Annotation.Published && (other.Interf == interf || other.mayActAs(interf))
 	}
-	if !known || slices.ContainsFunc(withUnopened(robot), isRival) {
+	if !known || slices.ContainsFunc(robot, isRival) || slices.ContainsFunc(withUnopened(robot)[len(robot):], isRival) {
 		return Addr{}, false
 	}
 	return Addr{Interf: interf, Index: math.MaxUint16}, true

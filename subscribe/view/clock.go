@@ -48,10 +48,9 @@ func (r *Robot) Clock() (float64, bool) { return r.inputs.Clock() }
 
 // Offset returns the seconds that put a device's times on the robot's clock.
 func (r *Robot) Offset(a player.Addr) float64 {
-	for _, v := range r.sorted {
-		if v.dev.Interf == a.Interf && v.dev.Index == a.Index {
-			return v.offset()
-		}
+	key := tableKey(a)
+	if i := r.sortedFrom(uint64(key)); i < len(r.sorted) && tableKey(r.sorted[i].dev.Addr) == key {
+		return r.sorted[i].offset()
 	}
 	return 0
 }

@@ -80,7 +80,8 @@ func (v *device) learn(d *player.Device) {
 	}
 }
 
-// resolve derives how the device's ranges are read. robot lists all devices.
+// resolve derives how the device's ranges are read. robot lists all devices, or
+// their rangeSources unless it is a ranger.
 func (v *device) resolve(robot []*player.Device) {
 	d := *v.dev
 	d.Geometry, d.Config = v.geom, v.config

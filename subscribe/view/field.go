@@ -32,7 +32,8 @@ type field struct {
 
 // fieldsOf returns the fields of a struct that a state has where at finds it. Its
 // tags say what they are: expr is the name, unit and doc are for people, and when
-// names the field of the struct that is true if JSON has this one. Fields are
+// names the field of the struct that is true if JSON has this one. deferred marks
+// a number of a Laser that needs Laser.complete. Fields are
 // read where they lie: by reflection each would take several times as long.
 func fieldsOf(t reflect.Type, at func(*State) unsafe.Pointer) (all []field) {
 	for i := range t.NumField() {
@@ -68,6 +69,9 @@ func fieldsOf(t reflect.Type, at func(*State) unsafe.Pointer) (all []field) {
 		default:
 			panic(fmt.Sprintf("view: %v.%s is a %v, which conditions do not know", t, f.Name, f.Type))
 		}
+		if f.Tag.Get("deferred") != "" {
+			out.Float = deferredReader(f.Offset)
+		}
 		if condition := f.Tag.Get("when"); condition != "" {
 			c, ok := t.FieldByName(condition)
 			if !ok || c.Type.Kind() != reflect.Bool {
@@ -85,6 +89,14 @@ func reader[V any](at func(*State) unsafe.Pointer, offset uintptr) func(*State) 
 	return func(s *State) V { return *(*V)(unsafe.Add(at(s), offset)) }
 }
 
+// deferredReader reads a number at an offset of a state's laser, once that is complete.
+func deferredReader(offset uintptr) func(*State) float64 {
+	return func(s *State) float64 {
+		s.Laser.complete()
+		return *(*float64)(unsafe.Add(unsafe.Pointer(s.Laser), offset))
+	}
+}
+
 // appender appends a value at an offset of a view.
 func appender[V any](offset uintptr, do func([]byte, V) []byte) func([]byte, unsafe.Pointer) []byte {
 	return func(dst []byte, view unsafe.Pointer) []byte { return do(dst, *(*V)(unsafe.Add(view, offset))) }
@@ -95,6 +107,9 @@ func appendInt(dst []byte, n int) []byte { return strconv.AppendInt(dst, int64(n
 // AppendText appends a view as a JSON object; numbers that are not finite are
 // words for protocol.Seal.
 func AppendText(dst []byte, v View) []byte {
+	if l, ok := v.(*Laser); ok {
+		l.complete()
+	}
 	at := reflect.ValueOf(v)
 	view := at.UnsafePointer()
 	dst = append(dst, '{')

@@ -32,7 +32,9 @@ func (s *scanner) isMissed(look sector) bool {
 
 // group is the selected scanners of one kind, which answer sector terms together.
 type group struct {
-	members    []scanner
+	roster     roster
+	gathered   []scanner // see members
+	isGathered bool
 	tested     scanner // whose reading the other fields describe; a member if it is selected
 	isSelected bool
 	isCleared  bool   // see State.ClearReturns
@@ -44,6 +46,7 @@ func (g *group) cleared() *group {
 	if g == nil {
 		return nil
 	}
+	g.members() // the copy shares them
 	blank := *g
 	blank.isCleared = true
 	return &blank
@@ -84,8 +87,9 @@ func (g *group) nearest(look sector, returnOf func(ranging) float64) float64 {
 	nearest := math.Inf(1)
 	var wholeReach, partReach float64 // m; 0 without such a member
 	var isMissed, isDue bool
-	for i := range g.members {
-		s := &g.members[i]
+	members := g.members()
+	for i := range members {
+		s := &members[i]
 		switch {
 		case s.isMissed(look):
 			isMissed = true
@@ -125,8 +129,9 @@ func (g *group) check(n *Need, own Finding) Finding {
 		return own
 	}
 	var isCovered, isMissed bool
-	for i := range g.members {
-		s := &g.members[i]
+	members := g.members()
+	for i := range members {
+		s := &members[i]
 		isMissed = isMissed || s.isMissed(n.look)
 		if s.reading == nil || !s.reading.overlaps(n.look) {
 			continue
@@ -153,8 +158,9 @@ func (g *group) answering(look sector, own *scanner) *scanner {
 		return nil
 	}
 	var missed *scanner
-	for i := range g.members {
-		s := &g.members[i]
+	members := g.members()
+	for i := range members {
+		s := &members[i]
 		if s.faces(look) {
 			return s
 		}
@@ -196,10 +202,11 @@ func (n *Need) AnsweredFor(s *State, device player.Addr) (*player.Device, bool) 
 	}
 	own := &g.tested
 	for i := 0; !isDevice(own); i++ {
-		if i == len(g.members) {
+		members := g.members()
+		if i == len(members) {
 			return nil, false
 		}
-		own = &g.members[i]
+		own = &members[i]
 	}
 	other := g.answering(n.look, own)
 	if other == nil {
@@ -215,8 +222,9 @@ func (n *Need) Awaits(s *State) bool {
 	if g == nil || !n.IsScan() || n.look.width >= turn {
 		return false
 	}
-	for i := range g.members {
-		if g.members[i].isMissed(n.look) {
+	members := g.members()
+	for i := range members {
+		if members[i].isMissed(n.look) {
 			return math.IsNaN(g.sector(n.look.from/degree, (n.look.from+n.look.width)/degree))
 		}
 	}

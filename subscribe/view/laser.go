@@ -21,9 +21,9 @@ type Laser struct {
 	AngleMax    float64   `expr:"angle_max" unit:"rad" doc:"the bearing of the last range"`
 	Resolution  float64   `expr:"resolution" unit:"rad" doc:"the angle between consecutive ranges"`
 	MaxRange    float64   `expr:"max_range" unit:"m" doc:"the device's maximum range"`
-	Front       float64   `expr:"front" unit:"m" doc:"the nearest range within ±30° of the robot's heading"`
-	Left        float64   `expr:"left" unit:"m" doc:"the nearest range from 30° to 90°, in the robot's axes"`
-	Right       float64   `expr:"right" unit:"m" doc:"the nearest range from -90° to -30°, in the robot's axes"`
+	Front       float64   `expr:"front" deferred:"true" unit:"m" doc:"the nearest range within ±30° of the robot's heading"`
+	Left        float64   `expr:"left" deferred:"true" unit:"m" doc:"the nearest range from 30° to 90°, in the robot's axes"`
+	Right       float64   `expr:"right" deferred:"true" unit:"m" doc:"the nearest range from -90° to -30°, in the robot's axes"`
 	Direction   float64   `expr:"direction" unit:"rad" doc:"the bearing of the nearest range in the robot's axes; 0 for an empty scan"`
 	Invalid     int       `expr:"invalid" doc:"number of ranges that were NaN, negative or below the device's minimum"`
 	Stamp
@@ -39,6 +39,16 @@ type Laser struct {
 	unmounted bool // its direction on the robot is unknown
 
 	group *group // nil unless Scanners has combined it with others
+	// deferred derives Front, Left and Right of a combined scan when one is first read, because
+	// that visits every scanner. It is nil once they are current.
+	deferred func(*Laser)
+}
+
+// complete brings Front, Left and Right up to date.
+func (l *Laser) complete() {
+	if l.deferred != nil {
+		l.deferred(l)
+	}
 }
 
 // limits returns the limits that the scan's ranges were cleaned with.
@@ -148,6 +158,7 @@ func (l *Laser) derive() {
 }
 
 func (l *Laser) deriveSectors() {
+	l.deferred = nil
 	l.Front, l.Left, l.Right = l.Sector(-30, 30), l.Sector(30, 90), l.Sector(-90, -30)
 }
 

@@ -41,7 +41,7 @@ func (r *Robot) overdue(in *input.Input) bool {
 }
 
 func sameIndexOrFirst(list []*device, index uint16) *device {
-	for _, v := range list {
+	for _, v := range narrowToIndex(list, index) {
 		if v.dev.Index == index {
 			return v
 		}

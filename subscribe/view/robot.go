@@ -188,10 +188,7 @@ func (r *Robot) add(d *player.Device) *device {
 	r.inputs.Add(v.input)
 	v.learn(d)
 	r.devices.put(d.Addr, v)
-	r.sorted = append(r.sorted, v)
-	slices.SortStableFunc(r.sorted, func(a, b *device) int {
-		return cmp.Or(cmp.Compare(a.dev.Interf, b.dev.Interf), cmp.Compare(a.dev.Index, b.dev.Index))
-	})
+	r.sorted = slices.Insert(r.sorted, r.sortedFrom(uint64(tableKey(d.Addr))+1), v)
 	return v
 }
 
@@ -203,6 +200,7 @@ func (r *Robot) assign() {
 	for i, v := range r.sorted {
 		all[i] = v.dev
 	}
+	sources := rangeSources(all)
 	for k := range r.byKind {
 		r.byKind[k] = r.byKind[k][:0]
 	}
@@ -211,7 +209,11 @@ func (r *Robot) assign() {
 		usable = usable && !v.isWithdrawn()
 		v.assign(kind, usable, why)
 		v.input.Ranges = usable && (kind == KindLaser || kind == KindSonar)
-		v.resolve(all)
+		if v.dev.Interf == player.InterfaceRanger {
+			v.resolve(all)
+		} else {
+			v.resolve(sources)
+		}
 		if usable {
 			r.byKind[kind] = append(r.byKind[kind], v)
 		}
@@ -340,17 +342,15 @@ func (r *Robot) arrive(v *device) *Arrival {
 // index: the one of the same index, else the lowest, of those that have given
 // a reading.
 func pick(list []*device, index uint16) *device {
-	var lowest *device
-	for _, v := range list {
-		if v.latest == nil {
-			continue
-		}
-		if v.dev.Index == index {
+	for _, v := range narrowToIndex(list, index) {
+		if v.latest != nil && v.dev.Index == index {
 			return v
 		}
-		if lowest == nil {
-			lowest = v
+	}
+	for _, v := range list {
+		if v.latest != nil {
+			return v
 		}
 	}
-	return lowest
+	return nil
 }

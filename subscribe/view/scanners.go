@@ -16,25 +16,24 @@ func (a *Arrival) HasSeveralScanners() bool { return a.several != 0 }
 // Combine replaces the lasers and sonars in copies of an arrival's states by views whose front,
 // left, right, Sector and Corridor use the selected scanners. A selection that is nil, or has
 // no scanner of a kind, includes all of that kind. The views are valid until the next call or reading.
+// They look at the other scanners only when a term needs them, so selects must not change until then.
 func (c *Scanners) Combine(a *Arrival, now, prev *State, selects func(interf, name string) bool) {
 	r := a.Topics.robot
 	for i, k := range [...]Kind{KindLaser, KindSonar} {
 		if !(a.several & a.Have).Has(k.Set()) {
 			continue
 		}
-		standing := now.Of(k)
-		at := slices.IndexFunc(r.byKind[k], func(v *device) bool { return v.latest == standing })
-		if at < 0 || r.byKind[k][at].isUnmounted() {
+		tested := r.standingScanner(now, k)
+		if tested == nil || tested.isUnmounted() {
 			continue
 		}
-		tested := r.byKind[k][at]
 		selection := r.selectionOf(k, selects)
 		for age, state := range [...]*State{now, prev} {
 			if age > 0 && !a.HavePrev.Has(k.Set()) {
 				break
 			}
 			g := &c.groups[i][age]
-			g.gather(r, tested, age > 0, selection)
+			g.begin(roster{r, tested, age > 0, selection})
 			if k == KindLaser {
 				state.Laser = c.lasers[age].join(g)
 			} else {
@@ -44,11 +43,22 @@ func (c *Scanners) Combine(a *Arrival, now, prev *State, selects func(interf, na
 	}
 }
 
+// standingScanner returns the laser or sonar whose latest reading a state has, or nil.
+func (r *Robot) standingScanner(s *State, k Kind) *device {
+	standing := s.Of(k)
+	for _, v := range r.narrowToState(s, k) {
+		if v.latest == standing {
+			return v
+		}
+	}
+	return nil
+}
+
 // join makes l the group's tested scan, with the sectors of the whole group.
 func (l *Laser) join(g *group) *Laser {
 	*l = *g.tested.reading.(*Laser)
 	l.group = g
-	l.deriveSectors()
+	l.deferred = (*Laser).deriveSectors
 	return l
 }
 
@@ -58,36 +68,56 @@ func (s *Sonar) join(g *group) *Sonar {
 	return s
 }
 
-// gather fills the group with the latest or the previous readings of the selected scanners of the
-// tested one's kind. Those whose direction is unknown cannot contribute.
-func (g *group) gather(r *Robot, tested *device, isPrevious bool, selects func(interf, name string) bool) {
-	*g = group{members: g.members[:0]}
-	for _, v := range r.byKind[tested.kind] {
-		s := scanner{name: v.name, dev: v.dev, isDue: v.latest == nil && tested.previous == nil}
-		reading := v.latest
-		if isPrevious {
-			reading = v.previous
-			s.isDue = v.latest != nil && v.previous == nil
-		}
-		if reading != nil && (v == tested || !v.dev.Annotation.Silent) {
-			s.reading = reading.(ranging)
-		} else {
-			s.directions = v.directions()
-		}
-		isSelected := selects == nil || v.isSelected(selects)
-		if v == tested {
-			g.tested = s
-			g.isSelected = isSelected
-		}
-		if isSelected && !v.isUnmounted() {
-			g.members = append(g.members, s)
+// roster says which readings belong to a group: the latest or the previous ones of the selected
+// scanners of the tested one's kind.
+type roster struct {
+	robot      *Robot
+	tested     *device
+	isPrevious bool
+	selects    func(interf, name string) bool // nil: all
+}
+
+func (r *roster) includes(v *device) bool { return r.selects == nil || v.isSelected(r.selects) }
+
+func (r *roster) scannerOf(v *device) scanner {
+	s := scanner{name: v.name, dev: v.dev, isDue: v.latest == nil && r.tested.previous == nil}
+	reading := v.latest
+	if r.isPrevious {
+		reading = v.previous
+		s.isDue = v.latest != nil && v.previous == nil
+	}
+	if reading != nil && (v == r.tested || !v.dev.Annotation.Silent) {
+		s.reading = reading.(ranging)
+	} else {
+		s.directions = v.directions()
+	}
+	return s
+}
+
+// begin makes the group that of a roster.
+func (g *group) begin(r roster) {
+	*g = group{roster: r, gathered: g.gathered[:0], tested: r.scannerOf(r.tested), isSelected: r.includes(r.tested)}
+}
+
+// members returns the scanners of the group. Those whose direction is unknown cannot contribute.
+func (g *group) members() []scanner {
+	if g.isGathered {
+		return g.gathered
+	}
+	g.isGathered = true
+	r := &g.roster
+	kind := r.tested.kind
+	for _, v := range r.robot.byKind[kind] {
+		if r.includes(v) && !v.isUnmounted() {
+			g.gathered = append(g.gathered, r.scannerOf(v))
 		}
 	}
-	for _, d := range r.unready {
-		if d.Kind == tested.kind.String() && (selects == nil || isSelected(selects, d.Interface, d.Name, tested.kind)) {
-			g.members = append(g.members, scanner{name: d.Name, directions: d.Directions})
+	for _, d := range r.robot.unready {
+		if d.Kind == kind.String() && (r.selects == nil || isSelected(r.selects, d.Interface, d.Name, kind)) {
+			g.gathered = append(g.gathered, scanner{name: d.Name, directions: d.Directions})
 		}
 	}
+	return g.gathered
 }
 
 // anyScanner reports whether a test holds for one of the robot's scanners of a kind, including

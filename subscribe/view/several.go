@@ -12,9 +12,15 @@ import (
 func (r *Robot) findUnready() {
 	r.unready = nil
 	r.several = 0
+	type listing struct {
+		name, interf string
+		kind         Kind
+	}
+	listed := map[listing]bool{}
 	add := func(v *device, k Kind) {
 		source := Source{Interface: v.interf, Name: v.name, Kind: k.String(), Unready: true, Secondary: k == KindPosition && r.Positions() > 0}
-		if !slices.Contains(r.unready, source) {
+		if key := (listing{v.name, v.interf, k}); !listed[key] {
+			listed[key] = true
 			r.unready = append(r.unready, source)
 			r.several |= k.Set()
 		}
@@ -65,7 +71,7 @@ func (r *Robot) Several() Kinds { return r.several }
 // device has none, the arrival then lacks that kind.
 func (r *Robot) Substitute(a *Arrival, k Kind, name string) {
 	var latest, previous View
-	for _, v := range r.byKind[k] {
+	for _, v := range r.narrowToName(k, name) {
 		if v.name != name {
 			continue
 		}
@@ -98,7 +104,7 @@ func (r *Robot) NameOf(s *State, k Kind) string {
 	if g := groupOf(s, k); g != nil && g.invalid != "" {
 		return g.invalid
 	}
-	for _, v := range r.byKind[k] {
+	for _, v := range r.narrowToState(s, k) {
 		if v.latest != nil && v.latest == s.reading(k) {
 			return v.name
 		}
