@@ -21,10 +21,12 @@ const (
 // findInPasses tests a reading of a robot with several position devices.
 func (s *Session) findInPasses(a *view.Arrival) {
 	s.findIn(plainPass, a)
-	for base := range s.eval.robot.Positions() {
-		if s.index.snapshot.selectBase == 0 && base != s.eval.robot.Base(nil) {
-			continue
-		}
+	from, to := 0, s.eval.robot.Positions()
+	if to > 0 && s.index.snapshot.selectBase == 0 {
+		from = s.eval.robot.Base(nil)
+		to = from + 1
+	}
+	for base := from; base < to; base++ {
 		if b := s.eval.robot.Rebase(a, base); a.Kind != view.KindPosition || b.IsBase() {
 			s.findIn(base, b)
 		}

@@ -16,6 +16,9 @@ type examiner struct {
 	changes uint64     // of the robot when sight was taken
 	proving bool       // only a device's own evidence counts
 
+	needed      map[view.Kind][]*view.Source // of sight, by sub; see neededOf
+	neededKinds view.Kinds                   // whose lists are current
+
 	combination view.Arrival // with one needed device of each kind
 	other       view.Arrival // for Covers
 	text        []byte       // of a gauge's value
@@ -32,6 +35,9 @@ func (v *evaluator) examiner() *examiner {
 // does not describe the robot.
 func (x *examiner) begin(sub *Subscription) view.Kinds {
 	robot := cmp.Or(x.eval.ahead, x.eval.robot)
+	if x.sub != sub || x.changes != robot.Changes() {
+		x.neededKinds = 0
+	}
 	x.sub = sub
 	x.proving = false
 	if x.changes != robot.Changes() {
@@ -43,6 +49,25 @@ func (x *examiner) begin(sub *Subscription) view.Kinds {
 		several &^= view.KindPosition.Set() // the arrival has the base
 	}
 	return several
+}
+
+// neededOf returns the devices of a kind that the subscription needs.
+func (x *examiner) neededOf(kind view.Kind) []*view.Source {
+	if x.neededKinds.Has(kind.Set()) {
+		return x.needed[kind]
+	}
+	list := x.needed[kind][:0]
+	for i := range x.sight.Devices {
+		if d := &x.sight.Devices[i]; d.Kind == kind.String() && x.sub.NeedsDevice(x.sight, *d) {
+			list = append(list, d)
+		}
+	}
+	if x.needed == nil {
+		x.needed = map[view.Kind][]*view.Source{}
+	}
+	x.needed[kind] = list
+	x.neededKinds |= kind.Set()
+	return list
 }
 
 // NameOf implements condition.Devices.
@@ -106,13 +131,8 @@ func (x *examiner) anyCombination(kinds view.Kinds, unread *view.Source, test fu
 	}
 	kind := view.Kind(bits.TrailingZeros32(uint32(kinds)))
 	kinds &^= kind.Set()
-	needed := false
-	for i := range x.sight.Devices {
-		d := &x.sight.Devices[i]
-		if d.Kind != kind.String() || !x.sub.NeedsDevice(x.sight, *d) {
-			continue
-		}
-		needed = true
+	needed := x.neededOf(kind)
+	for _, d := range needed {
 		x.eval.robot.Substitute(&x.combination, kind, d.Name)
 		if d.Read || unread != nil {
 			d = unread
@@ -121,7 +141,7 @@ func (x *examiner) anyCombination(kinds view.Kinds, unread *view.Source, test fu
 			return true
 		}
 	}
-	return !needed && x.anyCombination(kinds, unread, test)
+	return len(needed) == 0 && x.anyCombination(kinds, unread, test)
 }
 
 // take makes a reading the one that is examined.

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"math"
+	"slices"
 
 	"callboard/player/input"
 	"callboard/subscribe"
@@ -44,14 +45,21 @@ type check struct {
 	expiry input.Expiry
 }
 
-// checkFor returns the check of an earlier input that is the same, or a new one.
-func checkFor(earlier []neededInput, in *input.Input, need input.Need) *check {
-	for i := range earlier {
-		if earlier[i].Input == in && earlier[i].need == need {
-			return earlier[i].check
-		}
+// checks are the checks of one monitor.
+type checks map[checkKey]*check
+
+type checkKey struct {
+	input *input.Input
+	need  input.Need
+}
+
+// of returns the check of an input for a need, which it adds if it is new.
+func (c checks) of(in *input.Input, need input.Need) *check {
+	key := checkKey{in, need}
+	if c[key] == nil {
+		c[key] = new(check)
 	}
-	return new(check)
+	return c[key]
 }
 
 func (in *neededInput) lack(fault input.Fault) condition.Lack {
@@ -70,6 +78,13 @@ func (in *neededInput) lack(fault input.Fault) condition.Lack {
 func (m *Monitor) findInputs() {
 	m.round++
 	all := make([]neededInput, 0, len(m.watches)) // adjacent, because each reading visits them
+	shared := checks{}
+	byName := map[string]*input.Input{}
+	if m.session != nil && len(m.watches) > 0 {
+		for _, in := range slices.Backward(m.session.Inputs().Inputs()) { // the first with a name stays
+			byName[in.Name] = in
+		}
+	}
 	for i := range m.watches {
 		w := &m.watches[i]
 		if w.probe == nil || m.session == nil {
@@ -79,11 +94,11 @@ func (m *Monitor) findInputs() {
 		w.needs = needs{missing: sub.Lack(m.name, m.supplied), anyOne: w.limits() && sub.Kinds() == 0, due: math.Inf(1)}
 		first := len(all)
 		for j, d := range m.supplied.Devices {
-			in := m.session.Inputs().Find(d.Name)
+			in := byName[d.Name]
 			if in != nil && (w.anyOne && d.Topic == "" || sub.NeedsDevice(m.supplied, d)) {
 				kind, _ := view.KindNamed(d.Kind)
 				need := m.need(w, d)
-				all = append(all, neededInput{in, need, kind, &m.supplied.Devices[j], checkFor(all, in, need)})
+				all = append(all, neededInput{in, need, kind, &m.supplied.Devices[j], shared.of(in, need)})
 				w.kinds |= kind.Set()
 			}
 		}
