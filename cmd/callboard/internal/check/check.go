@@ -119,7 +119,7 @@ func (k *Checker) Conditions(settings *config.Config, texts []string) error {
 			k.pointAt(text, problem.Problem{Place: problem.Place{File: name, Line: w.Line, Column: w.Column}, Warning: true, Message: w.Message})
 		}
 	}
-	if len(withPatterns) > 0 {
+	if len(withPatterns) > 0 || len(settings.Robots) > 0 {
 		k.warnOfSetup(settings, withPatterns)
 	}
 	return nil

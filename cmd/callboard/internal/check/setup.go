@@ -15,6 +15,7 @@ import (
 	"callboard/cmd/callboard/internal/setup"
 	"callboard/player"
 	"callboard/player/playercfg"
+	"callboard/player/problem"
 	"callboard/player/regular"
 	"callboard/player/run"
 	"callboard/sim/worldfile"
@@ -43,13 +44,19 @@ func (k *Checker) warnOfSetup(c *config.Config, conditions []setup.Condition) {
 			facts.Floors = append(facts.Floors, scenario.RecordedFloor(f))
 		}
 	}
+	k.reportOnce(scenario.UnusedTableWarnings(context.Background(), c, recordings, facts.Robots))
 	if floors, isComplete := scenario.ServerFloors(c, nil); isComplete || len(facts.Floors) > 0 {
 		facts.Floors = append(facts.Floors, floors...)
 	}
 	if setup.KnowsAllRobots(c) || len(facts.Robots)+len(recordings) > 0 {
 		facts.Robots = append(facts.Robots, c.RobotNames()...)
 	}
-	for _, warning := range scenario.RecordedWarnings(context.Background(), facts, recordings) {
+	k.reportOnce(scenario.RecordedWarnings(context.Background(), facts, recordings))
+}
+
+// reportOnce reports the warnings about the set-up that have not been reported yet.
+func (k *Checker) reportOnce(warnings problem.List) {
+	for _, warning := range warnings {
 		if !slices.Contains(k.setupWarnings, warning) { // a configuration may come both with conditions and alone
 			k.setupWarnings = append(k.setupWarnings, warning)
 			k.report(warning)

@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"time"
 
 	"callboard/cmd/callboard/internal/clips"
@@ -131,10 +129,8 @@ func newExperiment(c Config, team int) (*Experiment, error) {
 	} else if q != nil {
 		e.warnings = append(e.warnings, q.RuleWarnings()...)
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.Scenario.Config.Robots)) {
-		if !slices.Contains(simulation.Robots(), name) && !c.Scenario.Config.Robots[name].Published {
-			e.warnings = append(e.warnings, fmt.Sprintf("[robot.%s] of the configuration matches no robot of this world", name))
-		}
+	for _, name := range scenario.UnusedTables(c.Scenario.Config, simulation.Robots()) {
+		e.warnings = append(e.warnings, scenario.UnusedTableText(name, "this world"))
 	}
 	if c.Player != nil && c.Plan == nil {
 		if plan, err := worldmap.Driver(c.Scenario.Name, world); err != nil {

@@ -35,5 +35,8 @@ func (q *querier) warnOfSetup(ctx context.Context, recordings []scenario.Recordi
 		}
 	}
 	warnings := slices.Concat(cmdconfig.StartWarnings(facts.Floors), scenario.RecordedWarnings(ctx, facts, recordings))
+	if q.number == 0 { // a table is in use if any run has its robot
+		warnings = append(warnings, scenario.UnusedTableWarnings(ctx, q.scenario.Config, q.files, nil)...)
+	}
 	return q.env.Problems(q.env.Fresh(warnings))
 }

@@ -92,7 +92,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 					env.Say(env.Stderr, "paused at %.3f s, where rule %s became true for %s", failure.Times[0], safetext.Line(failure.Rule), safetext.Line(failure.Robot))
 				}
 			}
-			resolved, err := viewScenario(env, c, sources)
+			resolved, err := viewScenario(ctx, env, c, sources)
 			if err != nil {
 				return err
 			}
@@ -163,7 +163,7 @@ func timestamp() *cmdutil.FlagValue[replay.Point] {
 
 // viewScenario resolves the scenario of view, and warns about the broker keys in --config
 // that view does not apply.
-func viewScenario(env *cmdutil.Env, c *cli.Context, sources []replay.Source) (*scenario.Scenario, error) {
+func viewScenario(ctx context.Context, env *cmdutil.Env, c *cli.Context, sources []replay.Source) (*scenario.Scenario, error) {
 	in := scenario.Inputs{ConfigFiles: cmdconfig.ConfigFiles(c), World: c.String("world"), OtherRobots: true}
 	in.Recordings = recordingsOf(sources)
 	s, err := cmdconfig.Resolve(env, in)
@@ -182,5 +182,7 @@ func viewScenario(env *cmdutil.Env, c *cli.Context, sources []replay.Source) (*s
 	if ignored != nil {
 		env.Say(env.Stderr, "%s: warning: view ignores %s; it uses only rules, zones, limits, proximity and robot settings", in.ConfigFiles, strings.Join(ignored, ", "))
 	}
-	return s, env.Problems(s.Config.UnusedRules(replayedRobots(sources)))
+	unusedRules := s.Config.UnusedRules(replayedRobots(sources))
+	unusedTables := scenario.UnusedTableWarnings(ctx, s.Config, in.Recordings, nil)
+	return s, env.Problems(slices.Concat(unusedRules, unusedTables))
 }
