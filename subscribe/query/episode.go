@@ -29,24 +29,50 @@ type Range struct {
 	Max float64 `json:"max"`
 }
 
-// widen adds the selected values of a notification to the ranges of a span.
-func (s *span) widen(values []byte) {
-	var all map[string]json.RawMessage
-	if !s.open || values == nil || json.Unmarshal(protocol.JSON(values), &all) != nil { // the matcher wrote it
+// widen adds the selected values of a notification to the ranges of a condition's span.
+func (r *Robot) widen(condition int, values []byte) {
+	s := &r.held[condition]
+	if !s.open && !s.isFinal {
 		return
 	}
-	for name, text := range all {
-		v, ok := judge.Number(text)
-		if !ok {
-			continue
-		}
-		if s.values == nil {
-			s.values = map[string]Range{}
-		}
-		r, had := s.values[name]
-		if !had {
-			r = Range{v, v}
-		}
-		s.values[name] = Range{min(r.Min, v), max(r.Max, v)}
+	sub := r.query.subs[condition]
+	if !sub.OnTicks() && sub.Kinds()&r.lags.kinds != 0 { // followLaggingDevices finds their span
+		union := &r.unions[condition]
+		union.newValues = addValues(union.newValues, values)
+		return
 	}
+	s.values = addValues(s.values, values)
+}
+
+// addValues widens ranges, which may be nil, to include the numbers among selected values.
+func addValues(ranges map[string]Range, values []byte) map[string]Range {
+	var all map[string]json.RawMessage
+	if values == nil || json.Unmarshal(protocol.JSON(values), &all) != nil { // the matcher wrote it
+		return ranges
+	}
+	for name, text := range all {
+		if v, ok := judge.Number(text); ok {
+			ranges = addRange(ranges, name, Range{v, v})
+		}
+	}
+	return ranges
+}
+
+// mergeRanges widens ranges, which may be nil, to include others.
+func mergeRanges(ranges, others map[string]Range) map[string]Range {
+	for name, other := range others {
+		ranges = addRange(ranges, name, other)
+	}
+	return ranges
+}
+
+func addRange(ranges map[string]Range, name string, added Range) map[string]Range {
+	if ranges == nil {
+		ranges = map[string]Range{}
+	}
+	if known, had := ranges[name]; had {
+		added = Range{min(known.Min, added.Min), max(known.Max, added.Max)}
+	}
+	ranges[name] = added
+	return ranges
 }

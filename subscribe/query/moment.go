@@ -63,7 +63,7 @@ func (s *subject) update(r *Robot, index int) {
 	elapsed := now - s.explainedAt
 	s.explainedAt = now
 	if r.query.config.Explains && index < len(r.held) && !s.isMatch {
-		holds := r.held[index].open
+		holds := r.isInEpisode(index)
 		if hasValue(latest, !holds) && hasValue(s.explanation, holds) {
 			addSilence(&s.explanation, elapsed, condition.Lack{})
 			return
@@ -121,8 +121,8 @@ func (s *subject) isDecidedBy(r *Robot, index int, a *view.Arrival) bool {
 	count := r.tally.Conditions[index]
 	s.isMatch = count.Notifications > s.matches && r.searched.endsAt(count.Last)
 	s.matches = count.Notifications
-	hasChanged := r.held[index].open != s.held
-	s.held = r.held[index].open
+	hasChanged := r.isInEpisode(index) != s.held
+	s.held = r.isInEpisode(index)
 
 	kinds := r.query.subs[index].Kinds()
 	isTested := kinds == 0 || kinds.Has(a.Kind.Set())

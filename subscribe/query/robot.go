@@ -23,7 +23,8 @@ type Sink struct {
 	Notify func(*protocol.Notify)
 	// Span takes a stretch of time in which a condition (its index) held, once
 	// that has ended: from the reading that made it true to the one that made it
-	// false, or to the robot's last.
+	// false, or to the robot's last. Once a device has lagged behind another of its
+	// kind, the stretches are the union of the devices', and come at the end of the run.
 	Span func(condition int, from, to float64)
 	// Episode takes the same stretch, with the ranges of the values that were selected in it.
 	Episode func(Episode)
@@ -87,6 +88,11 @@ type Robot struct {
 	states     map[string]bool // that were last notified, by id
 	held       []span          // by condition
 	tally      Tally
+
+	lags        lags
+	unions      []union // by condition
+	mergesSpans bool    // a device has lagged, so spans wait in unions until the end
+	epoch       int     // counts resets and connections; spans of different epochs are never merged
 }
 
 // NewRobot returns a robot that is alone in a Run.
@@ -177,9 +183,12 @@ func (r *Robot) config(world string) subscribe.SessionConfig {
 		c.Retested = func(a *view.Arrival) { r.moment.observe(r, a) }
 	}
 	readsVelocity := len(r.query.velocityUses) > 0
-	if r.sink.Observe != nil || r.run.offline != nil || readsVelocity || !math.IsInf(r.searched.to, 1) {
+	if r.sink.Observe != nil || r.run.offline != nil || readsVelocity || r.query.config.Spans || !math.IsInf(r.searched.to, 1) {
 		holds := func(condition int) bool { return r.held[condition].open }
 		c.Observe = func(a *view.Arrival) {
+			if r.query.config.Spans {
+				r.followLaggingDevices(a)
+			}
 			r.moment.observe(r, a)
 			if readsVelocity && a.Kind == view.KindPosition {
 				r.velocities.take(a)
@@ -325,7 +334,7 @@ func (r *Robot) End() {
 	}
 	r.noteUnfilledVelocities()
 	for i := range r.held {
-		r.close(i, r.present(i), true)
+		r.endSpans(i)
 	}
 	if r.session != nil && r.wanted {
 		r.tally.stats(r.session.Stats())

@@ -17,6 +17,7 @@ type span struct {
 	from   float64 // s
 	device *player.Device
 	values map[string]Range
+	epoch  int // in which it began
 
 	cut      bool    // the clock has been reset since it began
 	cutAt    float64 // s, the time before that
@@ -79,6 +80,11 @@ func (r *Robot) cut() {
 			s.cutBlind = r.blindTime(i)
 		}
 	}
+	for i := range r.unions {
+		r.unions[i].endAllDeviceSpans(r.epoch, false)
+	}
+	r.lags = lags{}
+	r.epoch++
 }
 
 // changed takes that a condition begins or ceases to hold.
@@ -102,7 +108,7 @@ func (r *Robot) changed(condition int, m *subscribe.Matched, holds bool) {
 	if s.ended && time+offset < s.floor { // this device lags behind the one that ended the last span
 		time = s.floor - offset
 	}
-	*s = span{open: true, from: time, device: m.Device}
+	*s = span{open: true, from: time, device: m.Device, epoch: r.epoch}
 	if r.query.config.Coverage {
 		delay, _ := r.staleBy(m.Device)
 		r.judged.StartEpisode(condition, delay)
@@ -156,16 +162,40 @@ func (r *Robot) close(condition int, to float64, ongoing bool) {
 	s.open = false
 	s.ended = !s.cut && !ticks
 	s.floor = to + r.session.Offset(s.device.Addr)
-	r.tally.held(condition, s.from, to)
+	e := Episode{Start: s.from, End: to, Ongoing: ongoing, Values: s.values, Blind: s.cutBlind}
+	if !s.cut {
+		e.Blind = max(0, r.blindTime(condition)-s.staleEnd)
+	}
+	e.Blind = min(e.Blind, e.Duration())
+	closed := part{Episode: e, epoch: s.epoch, offset: r.session.Offset(s.device.Addr)}
+	union := &r.unions[condition]
+	if r.mergesSpans && !ticks {
+		union.parts = append(union.parts, closed)
+		return
+	}
+	union.reported = &closed
+	r.report(condition, e)
+}
+
+// endSpans ends a condition's spans at the end of the run.
+func (r *Robot) endSpans(condition int) {
+	union := &r.unions[condition]
+	union.endAllDeviceSpans(r.epoch, r.held[condition].open)
+	r.close(condition, r.present(condition), true)
+	for _, e := range union.takeEpisodes() {
+		r.report(condition, e)
+	}
+}
+
+// report counts an episode and passes it to the sink.
+func (r *Robot) report(condition int, e Episode) {
+	e.Robot = r.name
+	e.Condition = condition
+	r.tally.held(condition, e.Start, e.End)
 	if r.sink.Span != nil {
-		r.sink.Span(condition, s.from, to)
+		r.sink.Span(condition, e.Start, e.End)
 	}
 	if r.sink.Episode != nil {
-		e := Episode{Robot: r.name, Condition: condition, Start: s.from, End: to, Ongoing: ongoing, Values: s.values, Blind: s.cutBlind}
-		if !s.cut {
-			e.Blind = max(0, r.blindTime(condition)-s.staleEnd)
-		}
-		e.Blind = min(e.Blind, e.Duration())
 		r.sink.Episode(e)
 	}
 }
