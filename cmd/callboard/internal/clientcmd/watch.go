@@ -47,6 +47,10 @@ If stdout is a pipe on Linux, watch --resume waits until each line is read. A li
 that is unread when watch stops is printed again next time, with a warning. On other
 systems and on sockets, a line counts as read once it is written.
 
+With --csv, watch prints a header and then a row for each notification, with the columns
+of query --csv. Without --select, these are the latest values of each interface in the
+condition. Each watch prints the header and numbers its rows from 1, also with --resume.
+
 With --exec, watch runs a shell command for each notification instead of printing it,
 one at a time and in order. The command gets the notification as JSON on stdin and
 the robot's name in CALLBOARD_ROBOT. A failed command is reported, and watch continues
@@ -58,6 +62,7 @@ Run callboard help conditions for the condition language.`,
 			"callboard watch 'position.speed > 0.2 && sonar.min < 0.5' --robot 'r*' --trigger rising",
 			"callboard watch 'laser.min < 1' --select nearest=laser.min --select 'deg(10) > laser.bearing' --count 3",
 			"callboard watch true --json | head -1",
+			"callboard watch 'position.speed > 0' --select position.x --select position.y --csv --count 3 > path.csv",
 			`callboard watch position.stall --trigger rising --exec 'echo "$CALLBOARD_ROBOT stalled"'`,
 			"callboard watch 'laser.min < 1' --broker ws://b1:8800/ws --broker ws://b2:8800/ws",
 			"callboard watch 'laser.min < 1' --resume near.session --count 3",
@@ -68,6 +73,7 @@ Run callboard help conditions for the condition language.`,
 		}, cmdclient.OptionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "queueing `MODE` while this client is slow or disconnected: all, or latest (per robot and device) (default all)"},
 			&cli.BoolFlag{Name: "json", Usage: "print the notify objects of the protocol"},
+			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
 			&cli.StringFlag{Name: "exec", Usage: "run the shell `COMMAND` for each notification"},
 			&cli.GenericFlag{Name: "count", Value: most, Usage: "exit after `N` notifications"},
 			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "exit after `TIME`, with status 1 if --count was not reached or no broker answered"},
@@ -94,6 +100,11 @@ Run callboard help conditions for the condition language.`,
 			if timeout.Given {
 				w.timeout = timeout.Value
 			}
+			if c.Bool("csv") {
+				if w.table, err = newWatchTable(env, c, &w.subscription); err != nil {
+					return err
+				}
+			}
 			if c.IsSet("exec") {
 				if w.exec = (&execution{line: c.String("exec")}); strings.TrimSpace(w.exec.line) == "" {
 					return cmdutil.Usagef("--exec is empty, expected a shell command")
@@ -118,6 +129,7 @@ type watcher struct {
 	where        beacon.ListenConfig // where brokers are heard
 	given        bool                // the broker was named
 	out          *cmdclient.NotificationPrinter
+	table        *watchTable   // nil without --csv
 	exec         *execution    // nil without --exec
 	most         int           // notifications; 0: no end
 	timeout      time.Duration // 0: none
@@ -279,6 +291,11 @@ func (w *watcher) attached(ctx context.Context, client *callboard.Client) error 
 			return err
 		}
 	}
+	if w.table != nil {
+		if err := w.table.printHeader(); err != nil {
+			return fmt.Errorf("writing to stdout: %w", err)
+		}
+	}
 	var silence <-chan time.Time
 	if w.env.Terminal(w.env.Stdout) && w.env.Terminal(w.env.Stderr) && w.exec == nil && !w.resumed {
 		silence = time.After(ExplainAfter)
@@ -318,7 +335,11 @@ func (w *watcher) print(n *callboard.Notification, end context.CancelCauseFunc) 
 	if w.failure != nil || (w.most > 0 && w.printed >= w.most) {
 		return false
 	}
-	if err := w.out.Print(n); err != nil {
+	write := w.out.Print
+	if w.table != nil {
+		write = w.table.print
+	}
+	if err := write(n); err != nil {
 		w.failure = fmt.Errorf("writing to stdout: %w", err)
 		end(w.failure)
 	}

@@ -12,10 +12,8 @@ import (
 	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/safetext"
-	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
-	"callboard/subscribe/view"
 )
 
 // querySource is the source that a query's notifications name.
@@ -62,17 +60,7 @@ func (o *queryOutput) begin() error {
 	o.printer = cmdclient.NewNotificationPrinter(o.env, false)
 	o.printer.IDs = o.several
 	if o.kind == printCSV {
-		line := []byte("seq,robot,interface,index,time,id,state")
-		for _, name := range o.columns {
-			line = appendCell(append(line, ','), safetext.Cell(name))
-		}
-		if o.readings {
-			line = append(line, ",reading"...)
-		}
-		if o.file != "" {
-			line = append(line, ",file"...)
-		}
-		_, err := o.out.Write(append(line, '\n'))
+		_, err := o.out.Write(o.table().AppendHeader(nil))
 		return err
 	}
 	return nil
@@ -144,89 +132,26 @@ func (o *queryOutput) end() error {
 	return nil
 }
 
+func (o *queryOutput) table() cmdclient.NotificationTable {
+	return cmdclient.NotificationTable{Columns: o.columns, HasReadings: o.readings, File: o.file}
+}
+
 // rows makes a table's row for each condition that a reading matched, without
 // its number.
 func (o *queryOutput) rows(dst []byte, n *protocol.Notify) []byte {
-	for i := range n.Subscriptions {
-		s := &n.Subscriptions[i]
-		dst = appendCell(append(dst, ','), safetext.Cell(n.Robot))
-		dst = append(append(append(dst, ','), n.Interface...), ',')
-		dst = strconv.AppendInt(dst, int64(n.Index), 10)
-		dst = protocol.AppendFloat(append(dst, ','), n.Time)
-		dst = appendCell(append(dst, ','), safetext.Cell(s.ID))
-		dst = append(dst, ',')
-		if s.State != nil {
-			dst = strconv.AppendBool(dst, *s.State)
-		}
-		if len(o.columns) > 0 {
-			values := map[string][]byte{}
-			for name, value := range cmdclient.Members(s.Values) {
-				values[name] = value
-			}
-			for _, name := range o.columns {
-				dst = appendValue(append(dst, ','), values[name])
-			}
-		}
-		if o.readings {
-			dst = appendCell(append(dst, ','), safetext.Line(string(n.Reading)))
-		}
-		if o.file != "" {
-			dst = appendCell(append(dst, ','), safetext.Cell(o.file))
-		}
-		dst = append(dst, '\n')
-	}
-	return dst
+	return o.table().AppendRows(dst, n)
 }
 
-// appendValue appends a JSON value as a cell: null is empty.
-func appendValue(dst, value []byte) []byte {
-	switch {
-	case len(value) == 0, string(value) == "null":
-		return dst
-	case value[0] == '"':
-		var text string
-		if json.Unmarshal(value, &text) == nil {
-			return appendCell(dst, safetext.Cell(text))
-		}
-	}
-	return appendCell(dst, safetext.Line(string(value)))
-}
-
-// appendCell appends a cell, in quotes if it needs them. It must not contain a line end.
-func appendCell(dst []byte, text string) []byte {
-	if !strings.ContainsAny(text, `,"`) && text == strings.TrimSpace(text) {
-		return append(dst, text...)
-	}
-	text = strings.ReplaceAll(text, `"`, `""`)
-	return append(append(append(dst, '"'), text...), '"')
-}
-
-// scalars lists the single values of a kind of view, without those that a row
-// has anyway.
-func scalars(k view.Kind) (names []string) {
-	for _, name := range condition.Scalars(k) {
-		if _, own, _ := strings.Cut(name, "."); own != "time" && own != "index" {
-			names = append(names, name)
-		}
-	}
-	return names
-}
+func appendCell(dst []byte, text string) []byte { return cmdclient.AppendCell(dst, text) }
 
 // selectAll selects what a table has when nothing is chosen: all single values
 // of what the conditions name. Of a condition that names nothing, the reading.
 func (q *querier) selectAll(c *query.Config, out *queryOutput) error {
-	out.columns = nil
-	for _, k := range q.query.Kinds() {
-		out.columns = append(out.columns, scalars(k)...)
-	}
-	out.columns = append(out.columns, q.query.TopicFields()...)
+	out.columns = cmdclient.DefaultColumns(q.query)
 	if len(out.columns) == 0 {
 		c.Bare, out.readings = false, true
 	}
-	selected := map[string]string{}
-	for _, name := range out.columns {
-		selected[name] = name
-	}
+	selected := cmdclient.SelectColumns(out.columns)
 	c.Subscriptions = slices.Clone(q.asked)
 	for i := range c.Subscriptions {
 		if len(selected) > 0 {

@@ -1,0 +1,98 @@
+package clientcmd
+
+import (
+	"errors"
+	"io"
+	"math"
+	"strconv"
+	"sync"
+
+	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/cmdclient"
+	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/query"
+
+	"github.com/expr-lang/expr/file"
+	"github.com/expr-lang/expr/parser/lexer"
+	"github.com/urfave/cli/v2"
+)
+
+// watchTable prints the notifications of watch --csv.
+type watchTable struct {
+	out    io.Writer
+	format cmdclient.NotificationTable
+	rows   uint64
+	// printHeader prints at most once. The first notification may overtake the broker's
+	// confirmation, so both call it.
+	printHeader func() error
+}
+
+// newWatchTable returns the table for the flags. Without --select, it makes s select the default columns.
+func newWatchTable(env *cmdutil.Env, c *cli.Context, s *callboard.Subscription) (*watchTable, error) {
+	if c.Bool("json") {
+		return nil, cmdutil.Usagef("--json and --csv cannot be combined")
+	}
+	if c.IsSet("exec") {
+		return nil, cmdutil.Usagef("--exec and --csv cannot be combined: the command gets each notification as JSON")
+	}
+	columns := cmdclient.SelectedNames(c)
+	if len(columns) == 0 {
+		var err error
+		columns, err = defaultColumns(*s)
+		if err != nil {
+			return nil, err
+		}
+		s.Select = cmdclient.SelectColumns(columns)
+	}
+	t := &watchTable{
+		out:    safetext.Raw(env.Stdout), // the cells are already escaped
+		format: cmdclient.NotificationTable{Columns: columns, HasReadings: len(columns) == 0},
+	}
+	t.printHeader = sync.OnceValue(func() error {
+		_, err := t.out.Write(t.format.AppendHeader(nil))
+		return err
+	})
+	return t, nil
+}
+
+// print writes a notification's row at once. Rows are numbered from 1, because the
+// sequence numbers of several source brokers would repeat.
+func (t *watchTable) print(n *callboard.Notification) error {
+	if err := t.printHeader(); err != nil {
+		return err
+	}
+	t.rows++
+	_, err := t.out.Write(t.format.AppendRows(strconv.AppendUint(nil, t.rows, 10), &n.Notify))
+	return err
+}
+
+// defaultColumns returns the columns that query --csv has for a condition. Zones and limits are
+// left for the broker to check.
+func defaultColumns(s callboard.Subscription) ([]string, error) {
+	q, err := query.New(query.Config{
+		Subscriptions:   []protocol.Subscription{{ID: s.ID, Condition: s.Condition}},
+		Zones:           placeholderZones(s.Condition),
+		ConditionLength: len(s.Condition) + len("true"),
+		HistoryMemory:   math.MaxInt32,
+	})
+	if problem, ok := errors.AsType[*query.Problem](err); ok {
+		return nil, cmdclient.ExplainCondition(s, cmdclient.ClientError(problem))
+	} else if err != nil {
+		return nil, err
+	}
+	return cmdclient.DefaultColumns(q), nil
+}
+
+// placeholderZones returns a zone for each string in a condition, so that it compiles without the broker's zones.
+func placeholderZones(condition string) map[string][][2]float64 {
+	zones := map[string][][2]float64{}
+	tokens, _ := lexer.Lex(file.NewSource(condition)) // the compiler reports the error
+	for _, token := range tokens {
+		if token.Kind == lexer.String {
+			zones[token.Value] = [][2]float64{{0, 0}, {1, 0}, {0, 1}}
+		}
+	}
+	return zones
+}
