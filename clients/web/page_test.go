@@ -112,6 +112,7 @@ func TestPage(t *testing.T) {
 		"at another broker":              testLeave,
 		"a replay in its world":          testReplay,
 		"a replay is controlled":         testReplayBar,
+		"a paused moment matches":        testPausedMatches,
 		"a failure explains itself":      testFailure,
 		"ROS topics":                     testTopics,
 		"why":                            testWhy,

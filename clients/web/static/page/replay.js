@@ -125,6 +125,7 @@ export class Replay extends Emitter {
     const files = state.files.map((f) => f.split(/[\\/]/).at(-1)).join(", ");
     setText(byId("replay-files"), state.searched < 1 ? `${files} · ${text.recorded.reading(state.searched)}` : files);
     if (first) {
+      this.#watches.startWithLatest();
       this.#search();
       this.#arrive();
       if (timeAxis.seekable && state.searched !== undefined) this.emit("ready");

@@ -74,6 +74,7 @@ export class Watches extends Emitter {
   #store;
   #floods;
   #watches = new Map(); // id → Watch
+  #startsWithLatest = false;
   meter = new Meter(); // of all notifications
 
   constructor({ client, store, floods }) {
@@ -104,6 +105,12 @@ export class Watches extends Emitter {
     this.#changed();
   }
 
+  /** Makes all subscriptions, present and future, test the latest readings. A paused replay sends no others. */
+  startWithLatest() {
+    this.#startsWithLatest = true;
+    for (const watch of this.all) this.#testLatest(watch);
+  }
+
   /** Subscribes; rejects with the broker's error, and then nothing is kept. */
   async add(spec) {
     const watch = new Watch({ ...spec, id: this.#freeId() }, this.#freeColour());
@@ -126,6 +133,7 @@ export class Watches extends Emitter {
   /** Changes condition and options; rejects with the broker's error, and then nothing is changed. */
   async change(watch, spec) {
     const changes = { robots: [], trigger: "every", min_interval: 0, for: 0, select: {}, keep: "all", ...spec };
+    if (this.#startsWithLatest) changes.initial = true;
     if (watch.subscription) await watch.subscription.update(changes);
     const whole = { ...spec, id: watch.id };
     if (!watch.subscription) await this.#subscribe(watch, whole);
@@ -202,7 +210,8 @@ export class Watches extends Emitter {
   }
 
   async #subscribe(watch, spec = watch.spec) {
-    watch.subscription = await this.#client.subscribe(spec, {
+    const isInitial = this.#startsWithLatest;
+    watch.subscription = await this.#client.subscribe(isInitial ? { ...spec, initial: true } : spec, {
       changed: () => this.emit("list"),
       error: (error, ended) => {
         watch.problem = error;
@@ -211,6 +220,13 @@ export class Watches extends Emitter {
       },
     });
     if (watch.removed) await this.#leave(watch); // it went while it was waited for
+    else if (this.#startsWithLatest && !isInitial) this.#testLatest(watch);
+  }
+
+  /** Has the broker test the latest readings, unless that could repeat a notification. */
+  #testLatest(watch) {
+    if (watch.meter.total > 0) return;
+    watch.subscription?.update({ initial: true }).catch((error) => { if (error.code !== "closed") console.warn("callboard:", error.message); });
   }
 
   #notified(notification, isSample) {

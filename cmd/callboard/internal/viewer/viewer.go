@@ -22,6 +22,9 @@ import (
 // maxMarks bounds what a condition is said to have found in a run.
 const maxMarks = 20_000
 
+// samePosition is the distance in s within which positions are equal. The web UI's address rounds them to 1 ms.
+const samePosition = 1e-3
+
 // Viewer is a replay as its broker's page controls it: /api/replay says how it goes,
 // and takes what is to change; /api/replay/found says what a condition found in the
 // whole run, and /api/replay/plots and /api/replay/paths give its values.
@@ -119,6 +122,8 @@ func (v *Viewer) control(_ context.Context, body []byte) (any, error) {
 		if err := v.replay.Cue(v.Failure.Cue); err != nil { // unlike a seek, it includes the readings of that moment
 			return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "the failure is outside the replayed part: " + err.Error()}
 		}
+	case want.At != nil && !before.Playing && !before.Ended && math.Abs(*want.At-before.At.Seconds()) < samePosition:
+		// A reloaded web UI asks for the paused position. A seek would omit the readings of that moment.
 	case want.At != nil:
 		v.replay.Seek(time.Duration(min(*want.At, before.Length.Seconds()) * float64(time.Second)))
 	case want.Playing != nil && *want.Playing && before.Ended:

@@ -1,0 +1,34 @@
+package web_test
+
+import (
+	"context"
+	"path/filepath"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+)
+
+// testPausedMatches checks that view shows the matches of a moment at which it is paused.
+func testPausedMatches(t *testing.T, chromium context.Context) {
+	recording, err := filepath.Abs("../../testdata/trials/two-scanners.log")
+	if err != nil {
+		t.Fatal(err)
+	}
+	url := command(t, built(t), 1, "view", recording, "--at", "31.6", "--listen", "127.0.0.1:0")[0]
+	p := open(t, chromium, url)
+	p.look(1440, 900, 1, false)
+	p.until(`callboard.replay?.playing === false && callboard.robots[0]?.scans === 2`)
+
+	p.condition("laser.min < 1 && laser.time > 31.5")
+	p.until(`callboard.subscriptions[0]?.count === 1 && callboard.notifications.listed === 1`)
+
+	// A reloaded page subscribes before it knows of the replay, and asks for the position in its address.
+	p.until(`location.hash.includes("at=") && location.hash.includes("condition=")`)
+	p.run(chromedp.Reload())
+	p.until(`window.callboard?.subscriptions[0]?.count === 1`)
+
+	p.do(`location.hash = "at=2.3"`) // a seek to where laser:0 has the stamp 32.2
+	p.until(`callboard.subscriptions[0].count > 1`)
+	p.condition("laser.time > 32.1")
+	p.until(`callboard.subscriptions[1]?.count === 1`)
+}
