@@ -11,6 +11,9 @@ import (
 	"callboard/subscribe/view"
 )
 
+// maxFollowedDevices bounds the work for each reading. A robot with more devices has only its own spans.
+const maxFollowedDevices = 64
+
 // lags finds the kinds of readings in which one device's stamps lag behind another's. A condition's state
 // follows the order of arrival, so its span misses the time in which only the stamps of such a device held.
 type lags struct {
@@ -52,6 +55,10 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 	if a.Kind == view.KindNearest { // a tick sees delayed copies of the devices
 		return
 	}
+	if len(r.devices) > maxFollowedDevices {
+		r.forgetLags()
+		return
+	}
 	r.lags.take(a)
 	if r.lags.kinds == 0 {
 		return
@@ -82,6 +89,14 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 			union.newValues = nil
 		}
 	}
+}
+
+// forgetLags ends the spans of single devices.
+func (r *Robot) forgetLags() {
+	for i := range r.unions {
+		r.unions[i].endAllDeviceSpans(r.epoch, false)
+	}
+	r.lags = lags{}
 }
 
 // isInEpisode reports whether the robot's span or a device's is open.

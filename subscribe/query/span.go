@@ -80,10 +80,7 @@ func (r *Robot) cut() {
 			s.cutBlind = r.blindTime(i)
 		}
 	}
-	for i := range r.unions {
-		r.unions[i].endAllDeviceSpans(r.epoch, false)
-	}
-	r.lags = lags{}
+	r.forgetLags()
 	r.epoch++
 }
 
