@@ -40,7 +40,8 @@ Without --select, --csv prints the latest values of each interface in the condit
 With --select, CONDITION is optional: each reading of the selected interfaces matches.
 --summary reports how often and how long the condition was true. --episodes lists each
 interval in which it was, with the range of each --select. --plot draws a timeline
-of matches, the selected values and the robots' paths.
+of matches, the selected values and the robots' paths; with --per-file, each trial
+from its own start.
 
 --never, --eventually and the [[rule]] tables of --config take the place of CONDITION.
 The command then prints the outcome of each rule and when each limit would have acted,
@@ -193,9 +194,6 @@ func (q *querier) ask(c *cli.Context, condition string, minInterval, hold *cmdut
 		}
 		q.asked = append(q.asked, sub)
 	}
-	for _, text := range cmdutil.TextsOf(c, "select") {
-		name, _ := cmdclient.Selection(text)
-		q.names = append(q.names, name)
-	}
+	q.names = cmdclient.SelectedNames(c)
 	return nil
 }
