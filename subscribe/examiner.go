@@ -43,6 +43,7 @@ func (x *examiner) begin(sub *Subscription) view.Kinds {
 	if x.changes != robot.Changes() {
 		x.changes = robot.Changes()
 		x.sight = robot.Sight()
+		clear(x.eval.flaws)
 	}
 	several := robot.Several() & sub.program.Inputs()
 	if several != 0 && (sub.program.UsesBase() || sub.OnTicks()) {
@@ -92,13 +93,23 @@ func (x *examiner) Covers(n *condition.Need) bool {
 
 // lack returns the first lack on any needed device, unless another proves the condition true.
 // The session's Env must have the arrival.
-func (x *examiner) lack(p *Probe, a *view.Arrival, silent view.Kinds) (l condition.Lack) {
+func (x *examiner) lack(p *Probe, a *view.Arrival, silent view.Kinds) condition.Lack {
 	eval := x.eval
-	operators := p.program.Operators()
 	several := x.begin(p.Subscription)
 	if several == 0 {
-		return p.Terms.Lack(&eval.machine, &eval.env, operators, silent)
+		return p.Terms.Lack(&eval.machine, &eval.env, p.program.Operators(), silent)
 	}
+	if x.isFlawless(a, several, silent) {
+		eval.see(a)
+		return condition.Lack{}
+	}
+	return x.lackInCombinations(p, a, several, silent)
+}
+
+// lackInCombinations is lack by trying each combination of devices of several kinds. It follows begin.
+func (x *examiner) lackInCombinations(p *Probe, a *view.Arrival, several, silent view.Kinds) (l condition.Lack) {
+	eval := x.eval
+	operators := p.program.Operators()
 	x.combination = *a
 	x.anyCombination(several, nil, func(unread *view.Source) bool {
 		l = p.Terms.Lack(&eval.machine, &eval.env, operators, silent)

@@ -55,6 +55,9 @@ func (s *Session) Close() {
 }
 
 func (f *feed) test(a *view.Arrival) {
+	for _, s := range f.sessions {
+		s.eval.updateFlaws(a)
+	}
 	if f.recalling {
 		f.health.Take(a)
 		return
