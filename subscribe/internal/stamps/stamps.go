@@ -19,7 +19,12 @@ type Log struct {
 	Devices []Device
 	steps   []step  // that are open
 	newest  float64 // the highest stamp since the latest reset
+
+	positions map[ID]int // in Devices, of those after the first fewDevices
 }
+
+// fewDevices is the number of devices that are scanned faster than they are looked up.
+const fewDevices = 8
 
 // ID identifies a device of a robot.
 type ID struct {
@@ -78,8 +83,18 @@ func (l *Log) add(a *view.Arrival, record *input.Record) *Device {
 	if in == nil {
 		return nil
 	}
-	l.Devices = append(l.Devices, Device{ID: IDOf(a), Interface: a.Interface, Input: in, stamp: a.Steady()})
+	l.appendDevice(Device{ID: IDOf(a), Interface: a.Interface, Input: in, stamp: a.Steady()})
 	return &l.Devices[len(l.Devices)-1]
+}
+
+func (l *Log) appendDevice(d Device) {
+	if len(l.Devices) == fewDevices {
+		l.positions = map[ID]int{}
+	}
+	if l.positions != nil {
+		l.positions[d.ID] = len(l.Devices)
+	}
+	l.Devices = append(l.Devices, d)
 }
 
 // TakeDelayed is Take for a reading that has waited for the tick at some time. The reading counts as new
@@ -103,16 +118,19 @@ func (l *Log) Follow(own *Log) {
 			continue
 		}
 		d.seenAt = d.Time()
-		l.Devices = append(l.Devices, d)
+		l.appendDevice(d)
 	}
 }
 
 // Find returns a device, or nil. The result is valid until the log changes.
 func (l *Log) Find(id ID) *Device {
-	for i := range l.Devices {
+	for i := range min(len(l.Devices), fewDevices) {
 		if d := &l.Devices[i]; d.ID == id {
 			return d
 		}
+	}
+	if i, found := l.positions[id]; found {
+		return &l.Devices[i]
 	}
 	return nil
 }
