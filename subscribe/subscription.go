@@ -151,8 +151,10 @@ func (s *Subscription) wantsArrival(a *view.Arrival) bool {
 }
 
 func (s *Subscription) wantsSource(d view.Source) bool {
-	isRanger := d.Interface == player.InterfaceRanger.String()
-	return s.wantsDevice(d.Interface, d.Name) || isRanger && s.wantsDevice(d.Kind, d.Name)
+	if s.wantsDevice(d.Interface, d.Name) {
+		return true
+	}
+	return d.Interface == player.InterfaceRanger.String() && s.wantsDevice(d.Kind, d.Name)
 }
 
 // SelectsDevice is WantsDevice for a described device, so that laser and sonar also select rangers.

@@ -1,6 +1,9 @@
 package view
 
-import "math"
+import (
+	"math"
+	"math/bits"
+)
 
 const degree = math.Pi / 180
 
@@ -40,9 +43,12 @@ func (d *Directions) add(from, width float64) {
 		first = int(math.Round(from / degree))
 		last = first
 	}
-	for i := first; i <= last; i++ {
-		word, bit := degreeBit(i)
-		d[word] |= bit
+	for first <= last {
+		word, bit := degreeBit(first)
+		place := bits.TrailingZeros64(bit)
+		count := min(last-first+1, 64-place, 360-64*word-place) // of the arc's degrees in this word
+		d[word] |= bit<<count - bit
+		first += count
 	}
 }
 

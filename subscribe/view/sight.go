@@ -1,5 +1,7 @@
 package view
 
+import "slices"
+
 // Sight is what a robot supplies to conditions at present.
 type Sight struct {
 	Devices  []Source `json:"devices,omitempty"`  // those that give readings, or should
@@ -29,6 +31,11 @@ type Source struct {
 
 // Sight returns what the robot supplies.
 func (r *Robot) Sight() (s Sight) {
+	count := len(r.unready)
+	for _, usable := range &r.byKind {
+		count += len(usable)
+	}
+	s.Devices = slices.Grow(s.Devices, count)
 	for _, v := range r.sorted {
 		if v.usable {
 			s.Devices = append(s.Devices, Source{Interface: v.interf, Name: v.name, Kind: v.kind.String(), Read: v.latest != nil, Silent: v.dev.Annotation.Silent, Late: v.input.LateSinceRestart(),

@@ -43,23 +43,23 @@ type neededInput struct {
 type check struct {
 	round  uint64 // of the monitor
 	expiry input.Expiry
+
+	need   input.Need
+	isUsed bool   // need is set
+	next   *check // of the same input, for another need
 }
 
-// checks are the checks of one monitor.
-type checks map[checkKey]*check
-
-type checkKey struct {
-	input *input.Input
-	need  input.Need
-}
-
-// of returns the check of an input for a need, which it adds if it is new.
-func (c checks) of(in *input.Input, need input.Need) *check {
-	key := checkKey{in, need}
-	if c[key] == nil {
-		c[key] = new(check)
+// forNeed returns the check of the same input for a need, which it adds if it is new.
+func (c *check) forNeed(need input.Need) *check {
+	for c.isUsed && c.need != need {
+		if c.next == nil {
+			c.next = new(check)
+		}
+		c = c.next
 	}
-	return c[key]
+	c.need = need
+	c.isUsed = true
+	return c
 }
 
 func (in *neededInput) lack(fault input.Fault) condition.Lack {
@@ -77,17 +77,19 @@ func (in *neededInput) lack(fault input.Fault) condition.Lack {
 // findInputs works out which inputs each condition depends on.
 func (m *Monitor) findInputs() {
 	m.round++
+	if m.session == nil || len(m.watches) == 0 {
+		return
+	}
 	all := make([]neededInput, 0, len(m.watches)) // adjacent, because each reading visits them
-	shared := checks{}
-	byName := map[string]*input.Input{}
-	if m.session != nil && len(m.watches) > 0 {
-		for _, in := range slices.Backward(m.session.Inputs().Inputs()) { // the first with a name stays
-			byName[in.Name] = in
-		}
+	checks := make([]check, len(m.supplied.Devices))
+	inputs := m.session.Inputs().Inputs()
+	byName := make(map[string]*input.Input, len(inputs))
+	for _, in := range slices.Backward(inputs) { // the first with a name stays
+		byName[in.Name] = in
 	}
 	for i := range m.watches {
 		w := &m.watches[i]
-		if w.probe == nil || m.session == nil {
+		if w.probe == nil {
 			continue
 		}
 		sub := w.probe.Subscription
@@ -98,7 +100,7 @@ func (m *Monitor) findInputs() {
 			if in != nil && (w.anyOne && d.Topic == "" || sub.NeedsDevice(m.supplied, d)) {
 				kind, _ := view.KindNamed(d.Kind)
 				need := m.need(w, d)
-				all = append(all, neededInput{in, need, kind, &m.supplied.Devices[j], shared.of(in, need)})
+				all = append(all, neededInput{in, need, kind, &m.supplied.Devices[j], checks[j].forNeed(need)})
 				w.kinds |= kind.Set()
 			}
 		}
