@@ -246,6 +246,9 @@ func (r *Robot) Up(devices []*player.Device, server input.Server) {
 		s.Inputs().Server = server
 		s.Up(devices)
 	}
+	if r.session != nil && r.config.Clock == nil {
+		judge.FinishUp(r.monitor)
+	}
 }
 
 // Known takes a device that is new or has changed.

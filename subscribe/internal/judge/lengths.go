@@ -83,15 +83,19 @@ func (l length) including(s stay) length {
 	}
 }
 
-// lengths has the seconds for which each trial lasted in each world.
-type lengths map[place]float64
+// lengths has the seconds for which the trials of a run lasted.
+type lengths struct {
+	byPlace map[place]float64
+	longest float64
+}
 
 // of returns the seconds for which a robot would have sent, had it been there for all of its trials.
+// If those are empty, or outside the searched range, it lacks a whole trial: nothing has tested it.
 func (l lengths) of(r *Robot) (seconds float64) {
 	for _, s := range r.stays() {
-		seconds += l[s.place]
+		seconds += l.byPlace[s.place]
 	}
-	return seconds
+	return cmp.Or(seconds, l.longest)
 }
 
 // runLengths measures the trials of a run. Simulations run at different speeds, so a world
@@ -109,12 +113,13 @@ func runLengths(robots []*Robot) lengths {
 			byPlace[s.place] = byPlace[s.place].including(s)
 		}
 	}
-	all := lengths{}
+	all := lengths{byPlace: map[place]float64{}}
 	for p, own := range byPlace {
 		whole := byTrial[p.trial]
-		all[p] = whole.reading
+		all.longest = max(all.longest, whole.reading)
+		all.byPlace[p] = whole.reading
 		if own.arrival > 0 && own.reading > 0 {
-			all[p] = max(own.reading, min(limit, own.reading+(whole.arrival-own.arrival)))
+			all.byPlace[p] = max(own.reading, min(limit, own.reading+(whole.arrival-own.arrival)))
 		}
 	}
 	return all

@@ -53,6 +53,10 @@ func (m *Monitor) restartTimeline() {
 	}
 }
 
+// FinishUp follows subscribe.Session.Up of a recorded robot. That ends the states of the previous connection, whose
+// time must not be taken for the first time of the new one.
+func FinishUp(m *Monitor) { m.running = false }
+
 // advance moves to the present of the robot's record.
 func (m *Monitor) advance() {
 	m.round++

@@ -130,6 +130,9 @@ func (q *querier) run(ctx context.Context, files []string) error {
 
 // search searches the current run.
 func (q *querier) search(ctx context.Context) error {
+	if robot := q.current.MovedRobot(); robot != "" && q.perWorld {
+		return cmdutil.Usagef("robot %q is in different worlds in these files; add --per-file, or rename it with NAME=FILE", robot)
+	}
 	first, err := q.begin(ctx)
 	if err != nil {
 		return err
@@ -260,16 +263,17 @@ func (q *querier) compile(ctx context.Context) (err error) {
 		kind = printLines
 	}
 	c.Bare = kind == printNothing || kind == printCSV
-	if q.onlySelects {
-		if c.Subscriptions, err = q.selectedReadings(c); err != nil {
-			return err
-		}
-	}
 	if q.query, err = query.New(c); err != nil {
 		return q.wrong(err)
 	}
 	if err := q.checkTopics(ctx); err != nil {
 		return err
+	}
+	if q.onlySelects { // only now, so that errors show the user's own text
+		c.Subscriptions = q.selectedReadings()
+		if q.query, err = query.New(c); err != nil {
+			return q.wrong(err)
+		}
 	}
 	if q.number == 0 {
 		q.out = &queryOutput{env: q.env, kind: kind, several: len(q.asked) > 1, columns: q.names}

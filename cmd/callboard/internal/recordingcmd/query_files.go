@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -120,6 +121,9 @@ func (q *querier) begin(ctx context.Context) (first float64, err error) {
 	return first, q.warnOfSetup(ctx, in.Recordings)
 }
 
+// recordingName matches a mistyped file that is no condition either.
+var recordingName = regexp.MustCompile(`^[\w./-]+\.(log|mcap|bag|db3|gz)$`)
+
 // filesAndCondition returns what is missing in the arguments of a query.
 func filesAndCondition(args []string) error {
 	if len(args) == 0 {
@@ -128,6 +132,11 @@ func filesAndCondition(args []string) error {
 	last := args[len(args)-1]
 	if _, err := os.Stat(last); err == nil {
 		return cmdutil.Usagef("CONDITION missing after %s, as in callboard query %s 'laser.min < 0.5'", last, cmdutil.ShellPath(last))
+	}
+	if _, path := namedFile(last); recordingName.MatchString(path) {
+		if _, err := os.Stat(path); err != nil {
+			return fileError(path, err)
+		}
 	}
 	if len(args) == 1 {
 		return cmdutil.Usagef("FILE missing before the condition %q", last)

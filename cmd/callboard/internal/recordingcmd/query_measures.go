@@ -83,7 +83,7 @@ func (q *querier) addMeasured(ctx context.Context, whole *search.Result, parts [
 	identity, motions := q.identifyRun()
 	before := len(m.rows)
 	hasOneWorld := onlyWorld(whole.Verdict.Robots) != ""
-	identity.namesRobotsWorld = identity.World == "" || !hasOneWorld
+	identity.namesRobotsWorld = (identity.World == "" || !hasOneWorld) && q.current.MovedRobot() == ""
 	for _, part := range parts {
 		identity.Outcome = q.outcomeOf(&part.Verdict)
 		if err := q.addRows(ctx, part, identity, motions, states); err != nil {

@@ -172,6 +172,9 @@ func (q *querier) describeRange(world string, recorded worldSpan) string {
 	from := cmp.Or(momentOf(q.from, recorded.first), &recorded.first)
 	to := cmp.Or(momentOf(q.to, recorded.first), &recorded.last)
 	text := fmt.Sprintf("%.3f to %.3f", *from, *to)
+	if *from > *to {
+		text = "none"
+	}
 	if world != "" {
 		text += " in " + world
 	}

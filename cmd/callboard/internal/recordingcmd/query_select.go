@@ -6,7 +6,6 @@ import (
 
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 
 	"github.com/urfave/cli/v2"
 )
@@ -24,15 +23,12 @@ func (q *querier) askSelection(c *cli.Context, minInterval, hold *cmdutil.FlagVa
 
 // selectedReadings returns a subscription that matches each reading of the inputs that --select names.
 // A condition is tested on the readings that it names, also in a term that cannot change its result.
-func (q *querier) selectedReadings(c query.Config) ([]protocol.Subscription, error) {
-	if _, err := query.New(c); err != nil { // the error must show the user's own text
-		return nil, q.wrong(err)
-	}
+func (q *querier) selectedReadings() []protocol.Subscription {
 	var expressions []string
 	for _, name := range q.names {
 		expressions = append(expressions, "("+q.asked[0].Select[name]+"\n)") // it may end with a comment
 	}
 	sub := q.asked[0]
 	sub.Condition = "true || [" + strings.Join(expressions, ", ") + "] == nil"
-	return []protocol.Subscription{sub}, nil
+	return []protocol.Subscription{sub}
 }

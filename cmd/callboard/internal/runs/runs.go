@@ -27,6 +27,7 @@ type file struct {
 	search.Source
 	spans     map[string]map[Device]span // by robot
 	arrivals  *span                      // nil if it has no arrival times
+	worlds    map[string]string          // by robot
 	continued bool                       // it is a later part of a rotated recording
 }
 
@@ -105,7 +106,7 @@ func scan(ctx context.Context, s search.Source) (*file, error) {
 		return nil, err
 	}
 	defer r.Close()
-	f := &file{Source: s, spans: map[string]map[Device]span{}}
+	f := &file{Source: s, spans: map[string]map[Device]span{}, worlds: map[string]string{}}
 	for ctx.Err() == nil {
 		rec, err := r.Next()
 		switch {
@@ -134,6 +135,7 @@ func (f *file) add(rec *run.Record) {
 	if f.spans[robot] == nil {
 		f.spans[robot] = map[Device]span{}
 	}
+	f.worlds[robot] = rec.World
 	s, had := f.spans[robot][d]
 	if !had {
 		s = span{t, t}
@@ -179,6 +181,20 @@ func overlap(files []*file) bool {
 		}
 	}
 	return false
+}
+
+// MovedRobot returns the first name of a robot that its files have in different worlds, or "".
+func (r Run) MovedRobot() (name string) {
+	worlds := map[string]string{}
+	for _, f := range r.files {
+		for robot, world := range f.worlds {
+			if other, isKnown := worlds[robot]; isKnown && other != world && (name == "" || robot < name) {
+				name = robot
+			}
+			worlds[robot] = world
+		}
+	}
+	return name
 }
 
 // Name returns the name of the run's first file.

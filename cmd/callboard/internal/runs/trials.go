@@ -3,11 +3,12 @@ package runs
 import (
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 )
 
 // maxPartGap is the longest time, in s, between two files that continue each other.
-const maxPartGap = 5
+const maxPartGap = 2
 
 // presence is a time in which a file was being recorded.
 type presence struct {
@@ -45,6 +46,24 @@ func (g fileGroups) joinNear(times []presence, gap float64) {
 	}
 }
 
+// partNumber matches what run.PartName adds to the name of a recording.
+var partNumber = regexp.MustCompile(`-[0-9]+(\.[^./]*(?:\.gz)?)$`)
+
+// joinParts joins the parts of each rotated recording, even if some are missing.
+func (g fileGroups) joinParts(files []*file) {
+	byRecording := map[string]int{}
+	for i, f := range files {
+		name := f.File.Name()
+		if f.continued {
+			name = partNumber.ReplaceAllString(name, "$1")
+		}
+		if other, isKnown := byRecording[name]; isKnown {
+			g.join(other, i)
+		}
+		byRecording[name] = i
+	}
+}
+
 // numberTrials gives files the same Trial if they were recorded side by side, or continue each other.
 // Arrival times decide that if all files have them, because each simulation starts its stamps at 0.
 func numberTrials(files []*file) {
@@ -71,11 +90,7 @@ func numberTrials(files []*file) {
 			groups.joinNear(times, 0)
 		}
 	}
-	for _, recording := range (Run{files: files}).Recordings() {
-		for _, part := range recording.files[1:] {
-			groups.join(slices.Index(files, recording.files[0]), slices.Index(files, part))
-		}
-	}
+	groups.joinParts(files)
 	for i, f := range files {
 		f.Trial = groups.firstOf(i)
 	}

@@ -56,8 +56,8 @@ func TestTrials(t *testing.T) {
 		files []recording
 		want  []int
 	}{
-		"parts":                         {[]recording{{"a", 25, 0}, {"a", 1, 0}, {"a", 12, 0}}, []int{0, 0, 0}},
-		"a pause":                       {[]recording{{"a", 1, 0}, {"a", 17, 0}}, []int{0, 1}},
+		"parts":                         {[]recording{{"a", 24, 0}, {"a", 1, 0}, {"a", 12, 0}}, []int{0, 0, 0}},
+		"a pause":                       {[]recording{{"a", 1, 0}, {"a", 14, 0}}, []int{0, 1}},
 		"another robot bridges a pause": {[]recording{{"a", 1, 0}, {"a", 20, 0}, {"b", 10, 0}}, []int{0, 0, 0}},
 		"simulations on two days":       {[]recording{{"a", 1, monday}, {"b", 1, tuesday}}, []int{0, 1}},
 		"stamps that continue by luck":  {[]recording{{"a", 1, monday}, {"a", 12, tuesday}}, []int{0, 1}},
