@@ -2,6 +2,7 @@ package query
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -13,6 +14,10 @@ import (
 
 // maxFollowedDevices bounds the work for each reading. A robot with more devices has only its own spans.
 const maxFollowedDevices = 64
+
+// settlingTime is the age in s at which an episode is reported. It exceeds the greatest lag, because
+// a device of another kind may lead the robot's clock.
+const settlingTime = 2 * input.MaxLag
 
 // lags finds the kinds of readings in which one device's stamps lag behind another's. A condition's state
 // follows the order of arrival, so its span misses the time in which only the stamps of such a device held.
@@ -46,6 +51,8 @@ type deviceSpan struct {
 	device    player.Addr
 	verdictID string // as in subscribe.Policy.Verdicts
 	from, to  float64
+	offset    float64 // s that put its times on the robot's clock
+	blind     float64 // s, taken from the robot's span
 	values    map[string]Range
 	isFinal   bool // the device has left the searched range
 }
@@ -59,6 +66,7 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 		r.forgetLags()
 		return
 	}
+	knownKinds := r.lags.kinds
 	r.lags.take(a)
 	if r.lags.kinds == 0 {
 		return
@@ -78,7 +86,10 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 			}
 			trueDevices = verdictsOf(policies, sub.Spec.ID)
 		}
-		if a.Offset == 0 && (sub.Kinds() & r.lags.kinds).Has(a.Kind.Set()) {
+		if sub.Kinds()&knownKinds == 0 {
+			r.splitOpenSpan(condition, a, trueDevices)
+		}
+		if (sub.Kinds() & r.lags.kinds).Has(a.Kind.Set()) {
 			r.extendDeviceSpan(condition, a, trueDevices)
 		}
 		union.endDeviceSpans(r.epoch, false, func(d *deviceSpan) bool {
@@ -87,6 +98,63 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 		if union.newValues != nil { // no device's span took them
 			r.held[condition].values = mergeRanges(r.held[condition].values, union.newValues)
 			union.newValues = nil
+		}
+	}
+}
+
+// unitesOnlyDevices reports whether a condition's episodes leave out the robot's span once its devices
+// lag. They need that span for the wait of `for`, and for the tests at readings of other kinds.
+func unitesOnlyDevices(sub *subscribe.Subscription) bool {
+	kinds := sub.Kinds()
+	return sub.Spec.For <= 0 && kinds&(kinds-1) == 0
+}
+
+// isSpanReplaced reports whether the open spans of single devices stand for the robot's.
+func (r *Robot) isSpanReplaced(condition int) bool {
+	return len(r.unions[condition].open) > 0 && unitesOnlyDevices(r.query.subs[condition])
+}
+
+// splitOpenSpan passes the robot's span to the devices that hold it, at the first reading that lags.
+// Their own starts are unknown, so they take its start.
+func (r *Robot) splitOpenSpan(condition int, a *view.Arrival, trueDevices []string) {
+	s := &r.held[condition]
+	if !s.open || s.cut || s.isFinal || !unitesOnlyDevices(r.query.subs[condition]) {
+		return
+	}
+	union := &r.unions[condition]
+	for _, d := range r.devices {
+		id := verdictID(d)
+		if !slices.Contains(trueDevices, id) {
+			continue
+		}
+		offset := r.session.Offset(d.Addr)
+		from := s.from + r.session.Offset(s.device.Addr) - offset
+		if d.Addr == a.Device.Addr {
+			from = min(from, a.Steady())
+		}
+		values := mergeRanges(nil, s.values)
+		union.open = append(union.open, deviceSpan{device: d.Addr, verdictID: id, from: from, to: from, offset: offset, values: values})
+	}
+}
+
+// reportSettledEpisodes reports the united episodes that no later reading can change.
+func (r *Robot) reportSettledEpisodes() {
+	for condition := range r.unions {
+		union := &r.unions[condition]
+		s := &r.held[condition]
+		if len(union.parts) == 0 || s.open && s.cut { // a part of the last epoch is still to come
+			continue
+		}
+		openFrom := math.Inf(1)
+		if s.open && !r.isSpanReplaced(condition) {
+			openFrom = s.from + r.session.Offset(s.device.Addr)
+		}
+		for _, d := range union.open {
+			openFrom = min(openFrom, d.from+d.offset)
+		}
+		now, _ := r.session.Clock()
+		for _, e := range union.takeEpisodes(r.epoch, now-settlingTime, openFrom) {
+			r.report(condition, e)
 		}
 	}
 }
@@ -103,6 +171,9 @@ func (r *Robot) forgetLags() {
 func (r *Robot) isInEpisode(condition int) bool {
 	return r.held[condition].open || len(r.unions[condition].open) > 0
 }
+
+// verdictID returns a device's name in subscribe.Policy.Verdicts.
+func verdictID(d *player.Device) string { return fmt.Sprintf("%d:%d", d.Interf, d.Index) }
 
 // verdictsOf returns the devices for which a condition is true.
 func verdictsOf(policies []subscribe.Policy, id string) []string {
@@ -123,17 +194,18 @@ func (r *Robot) extendDeviceSpan(condition int, a *view.Arrival, trueDevices []s
 		if len(trueDevices) == 0 || r.hides(a.Time) {
 			return
 		}
-		verdictID := fmt.Sprintf("%d:%d", a.Device.Interf, a.Device.Index)
-		if !slices.Contains(trueDevices, verdictID) {
+		id := verdictID(a.Device)
+		if !slices.Contains(trueDevices, id) {
 			return
 		}
 		if s := &r.held[condition]; r.query.subs[condition].Spec.For > 0 { // the wait is the robot's, not a device's
-			time = max(time, s.from+r.session.Offset(s.device.Addr))
+			time = max(time, s.from+r.session.Offset(s.device.Addr)-a.Offset)
 		}
 		i = len(union.open)
-		union.open = append(union.open, deviceSpan{device: a.Device.Addr, verdictID: verdictID, from: time, to: time})
+		union.open = append(union.open, deviceSpan{device: a.Device.Addr, verdictID: id, from: time, to: time})
 	}
 	d := &union.open[i]
+	d.offset = a.Offset
 	d.isFinal = d.isFinal || r.hides(a.Time)
 	d.to = max(d.to, min(time, r.searched.to))
 	d.values = mergeRanges(d.values, union.newValues)

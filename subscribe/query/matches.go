@@ -41,7 +41,7 @@ func (r *Robot) found(m *subscribe.Matched, matches []subscribe.Match) {
 		}
 		r.matched = append(r.matched, protocol.Matched{ID: s.ID, State: s.State, Values: protocol.JSON(s.Values), Blind: s.Blind})
 		whole = whole || s.Values == nil
-		r.tally.notified(r.query.ids[s.ID], m.Time)
+		r.countNotification(r.query.ids[s.ID], m.Time)
 	}
 	if r.sink.Notify == nil || len(r.matched) == 0 {
 		return

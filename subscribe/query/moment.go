@@ -119,7 +119,7 @@ func (s *subject) isDecidedBy(r *Robot, index int, a *view.Arrival) bool {
 		return s.isMatch
 	}
 	count := r.tally.Conditions[index]
-	s.isMatch = count.Notifications > s.matches && r.searched.endsAt(count.Last)
+	s.isMatch = count.Notifications > s.matches && r.searched.endsAt(r.notified[index].latest)
 	s.matches = count.Notifications
 	hasChanged := r.isInEpisode(index) != s.held
 	s.held = r.isInEpisode(index)

@@ -24,7 +24,7 @@ type Sink struct {
 	// Span takes a stretch of time in which a condition (its index) held, once
 	// that has ended: from the reading that made it true to the one that made it
 	// false, or to the robot's last. Once a device has lagged behind another of its
-	// kind, the stretches are the union of the devices', and come at the end of the run.
+	// kind, the stretches are the union of the devices', and come a few seconds after their end.
 	Span func(condition int, from, to float64)
 	// Episode takes the same stretch, with the ranges of the values that were selected in it.
 	Episode func(Episode)
@@ -89,10 +89,11 @@ type Robot struct {
 	states     map[string]bool // that were last notified, by id
 	held       []span          // by condition
 	tally      Tally
+	notified   []notified // by condition
 
 	lags        lags
 	unions      []union // by condition
-	mergesSpans bool    // a device has lagged, so spans wait in unions until the end
+	mergesSpans bool    // a device has lagged, so spans wait in unions until they have settled
 	epoch       int     // counts resets and connections; spans of different epochs are never merged
 }
 
@@ -191,6 +192,9 @@ func (r *Robot) config(world string) subscribe.SessionConfig {
 		c.Observe = func(a *view.Arrival) {
 			if r.query.config.Spans {
 				r.followLaggingDevices(a)
+			}
+			if r.mergesSpans {
+				r.reportSettledEpisodes()
 			}
 			r.moment.observe(r, a)
 			if readsVelocity && a.Kind == view.KindPosition {

@@ -2,6 +2,7 @@ package query
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"callboard/player"
@@ -72,6 +73,9 @@ func (r *Robot) reset(how view.Reset) {
 func (r *Robot) cut() {
 	for i := range r.held {
 		s := &r.held[i]
+		if r.isSpanReplaced(i) {
+			r.close(i, r.present(i), false)
+		}
 		s.ended = false
 		s.isFinal = false
 		if s.open && !s.cut && !r.query.subs[i].OnTicks() {
@@ -155,6 +159,7 @@ func (r *Robot) close(condition int, to float64, ongoing bool) {
 	case ticks && to < s.from:
 		to = r.ticks.peak
 	}
+	end := to // a lagging device's span can end before the robot's began
 	to = max(to, s.from)
 	s.open = false
 	s.ended = !s.cut && !ticks
@@ -163,9 +168,13 @@ func (r *Robot) close(condition int, to float64, ongoing bool) {
 	if !s.cut {
 		e.Blind = max(0, r.blindTime(condition)-s.staleEnd)
 	}
+	union := &r.unions[condition]
+	if !s.cut && r.isSpanReplaced(condition) {
+		union.extendOpenSpans(end+r.session.Offset(s.device.Addr), e.Blind)
+		return
+	}
 	e.Blind = min(e.Blind, e.Duration())
 	closed := part{Episode: e, epoch: s.epoch, offset: r.session.Offset(s.device.Addr)}
-	union := &r.unions[condition]
 	if r.mergesSpans && !ticks {
 		union.parts = append(union.parts, closed)
 		return
@@ -177,9 +186,10 @@ func (r *Robot) close(condition int, to float64, ongoing bool) {
 // endSpans ends a condition's spans at the end of the run.
 func (r *Robot) endSpans(condition int) {
 	union := &r.unions[condition]
-	union.endAllDeviceSpans(r.epoch, r.held[condition].open)
+	ongoing := r.held[condition].open
 	r.close(condition, r.present(condition), true)
-	for _, e := range union.takeEpisodes() {
+	union.endAllDeviceSpans(r.epoch, ongoing)
+	for _, e := range union.takeEpisodes(r.epoch, math.Inf(1), math.Inf(1)) {
 		r.report(condition, e)
 	}
 }

@@ -3,6 +3,7 @@ package query
 import (
 	"slices"
 
+	"callboard/player/input"
 	"callboard/subscribe"
 )
 
@@ -18,7 +19,7 @@ type Tally struct {
 // Count is what was counted of one condition and robot.
 type Count struct {
 	Notifications uint64
-	First, Last   float64 // s, of the first and the last of them
+	First, Last   float64 // s, of the first and the last of them; by stamp where devices lag
 	// Held is how long the condition held, in all; Longest how long at one time,
 	// from LongestFrom on; all in s, and 0 without Config.Spans.
 	Held, Longest, LongestFrom float64
@@ -29,12 +30,29 @@ func newTally(robot string, conditions int) Tally {
 	return Tally{Robot: robot, Conditions: make([]Count, conditions)}
 }
 
-func (t *Tally) notified(condition int, time float64) {
-	c := &t.Conditions[condition]
-	if c.Notifications++; c.Notifications == 1 {
-		c.First = time
+// notified describes a condition's notifications in the order of arrival.
+type notified struct {
+	firstEpoch, latestEpoch int     // see Robot.epoch
+	latest                  float64 // s
+}
+
+// countNotification takes a notification's stamp in s.
+func (r *Robot) countNotification(condition int, time float64) {
+	c := &r.tally.Conditions[condition]
+	n := &r.notified[condition]
+	lagsBehind := func(other float64, epoch int) bool {
+		return epoch == r.epoch && time < other && other-time <= input.MaxLag
 	}
-	c.Last = time
+	c.Notifications++
+	if c.Notifications == 1 || lagsBehind(c.First, n.firstEpoch) {
+		c.First = time
+		n.firstEpoch = r.epoch
+	}
+	if c.Notifications == 1 || !lagsBehind(c.Last, n.latestEpoch) {
+		c.Last = time
+	}
+	n.latest = time
+	n.latestEpoch = r.epoch
 }
 
 func (t *Tally) held(condition int, from, to float64) {
