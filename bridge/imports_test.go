@@ -84,7 +84,7 @@ var siblings = map[string]map[string]string{
 		"internal/poses":      "internal/members internal/transit link/frame",
 		"record":              "config internal/annotate internal/redial",
 		"internal/reckon":     "config",
-		"internal/annotate":   "config internal/guide",
+		"internal/annotate":   "config internal/guide internal/reckon",
 		"segment":             "link",
 		"shadow":              "link/frame overlay standby",
 		"spool":               "overlay",

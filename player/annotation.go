@@ -37,7 +37,7 @@ type Annotation struct {
 	Source     PoseSource // of Correction
 	Pinned     bool       // Source was configured, so a localizer does not replace it
 	Pending    bool       // Source has not answered yet, so the robot has no pose
-	Carried    bool       // Correction includes the travel before the odometry was zeroed
+	Carried    bool       // a broker has decided on Correction and Pending, after a break or a zeroed odometry
 	Correction Transform  // the pose of the odometry frame in the world frame
 	Ordinal    uint32     // its place among the position models of the world file, from 1; 0: unknown
 	// Replayed readings come from a recording, where they arrived Lag s after their timestamps.

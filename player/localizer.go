@@ -103,6 +103,9 @@ func (l *Localizer) Annotate(a Annotation) Annotation {
 		a.Pending = true
 		return a
 	}
+	if a.Carried && a.Source == SourceLocalize { // a broker knows that the estimate is not for this odometry
+		return a
+	}
 	if l.paired && (a.Source == SourceLocalize || a.Source < SourceLocalize && !a.Pinned) {
 		a.Source, a.Correction, a.Pending = SourceLocalize, l.correction, false
 	}

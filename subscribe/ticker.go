@@ -85,7 +85,11 @@ func (t *ticker) take(a *view.Arrival, epoch uint32) {
 	switch {
 	case a.IsBase() && t.poses.Loses(t.robot, a):
 		t.reportValues(epoch)
-		t.poses.ReportLost(at)
+		if doubt := t.contributor.state.poseDoubt; doubt != nil && doubt() != "" {
+			t.poses.ReportNoPose(at) // its report carries the remedy to other brokers
+		} else {
+			t.poses.ReportLost(at)
+		}
 	case a.IsBase() && t.poses.Take(t.robot, a, at, t.devicesThrough(epoch)):
 		t.poses.ReportPose(t.contributor.values())
 	case evaluated || a.IsBase():

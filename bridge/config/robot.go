@@ -20,6 +20,8 @@ type Robot struct {
 	Start      *Start            `json:"start,omitempty"`       // from the world file; nil if that is not known
 	Topics     map[string]Timing `json:"topic,omitempty"`       // by relative or absolute name
 	Published  bool              `json:"published,omitempty"`   // a program publishes it; it is a member from the start
+	// ZeroedOdometry is "origin" or "continue". Default: the pose is then unknown, if a limit reads it.
+	ZeroedOdometry string `json:"zeroed_odometry,omitempty"`
 	Driving
 }
 
@@ -66,6 +68,7 @@ func (r Robot) with(over Robot) Robot {
 	}
 	r.Base, r.PoseSource = cmp.Or(over.Base, r.Base), cmp.Or(over.PoseSource, r.PoseSource)
 	r.PoseTopic = cmp.Or(over.PoseTopic, r.PoseTopic)
+	r.ZeroedOdometry = cmp.Or(over.ZeroedOdometry, r.ZeroedOdometry)
 	r.Model, r.Start = cmp.Or(over.Model, r.Model), cmp.Or(over.Start, r.Start)
 	r.Driving = r.Driving.with(over.Driving)
 	r.Published = r.Published || over.Published

@@ -32,6 +32,7 @@ func (t *table) placement() (r Robot) {
 	t.text("base", &r.Base)
 	t.text("pose_source", &r.PoseSource)
 	t.text("pose_topic", &r.PoseTopic)
+	t.text("zeroed_odometry", &r.ZeroedOdometry)
 	t.text("model", &r.Model)
 	t.sub("device", func(t *table) { r.Devices = byName(t, (*table).device) })
 	t.sub("topic", func(t *table) { r.Topics = byName(t, (*table).timing) })
@@ -120,6 +121,9 @@ func (k *checks) robot(key, name string, r Robot) {
 		k.say(key+".pose_source", fmt.Sprintf("%q is unknown; expected origin, simulation, localize, world or odometry", problem.Short(r.PoseSource)))
 	case source == player.SourceOrigin && r.Origin == nil && k.c.Robot(name).Origin == nil:
 		k.say(key+".pose_source", `is "origin", but the robot has none; expected origin = [x, y, yaw]`)
+	}
+	if !slices.Contains([]string{"", "origin", "continue"}, r.ZeroedOdometry) {
+		k.say(key+".zeroed_odometry", fmt.Sprintf("%q is unknown; expected origin or continue", problem.Short(r.ZeroedOdometry)))
 	}
 	for _, device := range slices.Sorted(maps.Keys(r.Devices)) {
 		k.device(join(key+".device", device), device, r.Devices[device])

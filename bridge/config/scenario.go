@@ -106,6 +106,7 @@ func (r Robot) keys() keys {
 	put(k, "base", r.Base)
 	put(k, "pose_source", r.PoseSource)
 	put(k, "pose_topic", r.PoseTopic)
+	put(k, "zeroed_odometry", r.ZeroedOdometry)
 	put(k, "model", r.Model)
 	put(k, "command_timeout", r.CommandTimeout)
 	put(k, "max_speed", r.MaxSpeed)

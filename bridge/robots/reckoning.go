@@ -1,6 +1,8 @@
 package robots
 
 import (
+	"context"
+	"errors"
 	"math"
 	"slices"
 	"sync/atomic"
@@ -8,19 +10,18 @@ import (
 
 	"callboard/bridge/internal/annotate"
 	"callboard/bridge/internal/reckon"
-	"callboard/player"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/query"
 )
 
-// reckoning preserves a robot's pose, or the limits that rested on it, when its odometry is zeroed.
+// reckoning follows a robot's pose when its odometry is zeroed, and keeps the limits that read it.
 type reckoning struct {
-	isInUse   atomic.Bool
-	isKeeping atomic.Bool            // some limit
-	doubt     atomic.Pointer[string] // see poseDoubt; nil unless a rule compares poses
-	robot     *robot
-	tracker   reckon.Tracker
-	limits    reckon.Limits // guarded by the robot's guard
+	isInUse    atomic.Bool
+	isKeeping  atomic.Bool // some limit
+	isCompared atomic.Bool // a rule compares poses
+	robot      *robot
+	tracker    reckon.Tracker
+	limits     reckon.Limits // guarded by the robot's guard
 }
 
 func (s *session) reckonerOf(name string) annotate.Reckoner {
@@ -45,11 +46,7 @@ func (k *reckoning) setRules(book *rulebook) {
 }
 
 func (k *reckoning) reviewUse(book *rulebook) {
-	var doubt *string
-	if book.onPoses.Compare() {
-		doubt = new(reckon.Explain(k.robot.name))
-	}
-	k.doubt.Store(doubt)
+	k.isCompared.Store(book.onPoses.Compare())
 	k.isInUse.Store(book.onPoses.Read(k.robot.name) || k.tracker.Status().HasOffset)
 	if !k.IsInUse() {
 		k.tracker.Clear()
@@ -72,7 +69,10 @@ func (k *reckoning) changeLimits(change func()) {
 	defer r.guard.Unlock()
 	before := len(k.limits.Kept)
 	change()
-	query.KeepLimits(r.core, k.limits.Lacks(r.name, k.isHere))
+	if k.tracker.Status().Doubt.IsUnknown() { // also the rules that are new since then
+		k.limits.Keep("", reckon.Unknown)
+	}
+	query.KeepLimits(r.core, k.limits.Lacks(r.name, k.isHere, k.explain))
 	k.isKeeping.Store(len(k.limits.Kept) > 0)
 	if len(k.limits.Kept) != before {
 		r.noteRecordChange()
@@ -90,26 +90,47 @@ func (k *reckoning) IsInUse() bool { return k.isInUse.Load() }
 func (k *reckoning) Skip() { k.tracker.Clear() }
 
 // Take implements annotate.Reckoner.
-func (k *reckoning) Take(odometry, velocity player.Transform) player.Transform {
-	offset, event := k.tracker.Take(reckon.Sample{Odometry: odometry, Velocity: velocity, At: time.Now()})
+func (k *reckoning) Take(sample reckon.Sample) reckon.Pose {
+	sample.At = time.Now()
+	pose, event := k.tracker.Take(sample)
 	if event == reckon.None {
-		return offset
+		return pose
 	}
 	r := k.robot
 	defer r.noteRecordChange()
+	changesPose := event != reckon.Sighted || pose != reckon.Pose{}
+	if changesPose && k.isSimulatedByROS() {
+		k.tracker.Clear()
+		return reckon.Pose{}
+	}
 	log := r.session.owner.comings
 	switch {
-	case event == reckon.Sighted, event == reckon.Placed:
-	case k.isSimulatedByROS():
-		k.tracker.Clear()
-		return player.Transform{}
-	case event == reckon.Carried:
-		log.Warn("odometry was zeroed; the pose continues from where the robot was last seen", "robot", r.name, "if_it_has_moved", reckon.Remedy(r.name))
-	default:
+	case event == reckon.Restarted:
 		k.keepLimits(event)
 		log.Warn("odometry was zeroed, so the pose may be wrong; limits that rested on it are kept", "robot", r.name, "remedy", reckon.Remedy(r.name))
+	case event == reckon.Sighted:
+	case pose.IsUnknown:
+		k.keepLimits(reckon.Unknown)
+		log.Warn("the pose is unknown, so all limits that read it apply", "robot", r.name, "cause", k.explain(r.name))
+	case event == reckon.Carried:
+		log.Warn("odometry was zeroed; the pose continues from where the robot was last seen", "robot", r.name, "if_it_has_moved", reckon.Remedy(r.name))
+	case event == reckon.AtOrigin:
+		log.Warn("odometry was zeroed; the robot counts as being at its origin", "robot", r.name, "if_it_is_not", reckon.Remedy(r.name))
 	}
-	return offset
+	return pose
+}
+
+// explain returns the cause and remedy of the doubt about this or another robot's pose.
+func (k *reckoning) explain(name string) string {
+	tracker := &k.tracker
+	if name != k.robot.name {
+		other := k.roster().byName[name]
+		if other == nil {
+			return reckon.Explain(name, reckon.Reset)
+		}
+		tracker = &other.reckoning.tracker
+	}
+	return reckon.Explain(name, tracker.Status().Doubt)
 }
 
 func (k *reckoning) isSimulatedByROS() (simulated bool) {
@@ -132,8 +153,12 @@ func (k *reckoning) keepLimits(event reckon.Event) {
 	}
 }
 
-// review ends the kept limits whose robots have been placed.
+// review ends the kept limits whose robots have been placed. While the pose is unknown, it keeps
+// those of new rules and neighbours.
 func (k *reckoning) review() {
+	if k.isCompared.Load() && k.tracker.Status().Doubt.IsUnknown() {
+		k.keepLimits(reckon.Unknown)
+	}
 	if k.isKeeping.Load() {
 		k.changeLimits(func() {
 			k.limits.Redirect(k.isHere, k.findLostNeighbour)
@@ -152,12 +177,12 @@ func (k *reckoning) isPlaced(other string) bool {
 		return k.robot.isUp()
 	}
 	status := r.reckoning.tracker.Status()
-	source, _ := r.matching.PoseSource()
-	return !status.AwaitsReading && (!status.IsLost || source == player.SourceLocalize)
+	return !status.AwaitsReading && status.Doubt == reckon.NoDoubt
 }
 
-func (k *reckoning) disconnect() {
-	if k.tracker.Disconnect() {
+// disconnect takes the error that has ended a connection.
+func (k *reckoning) disconnect(err error) {
+	if k.tracker.Disconnect(errors.Is(err, context.Canceled), time.Now()) {
 		k.robot.noteRecordChange()
 	}
 }
@@ -165,7 +190,7 @@ func (k *reckoning) disconnect() {
 // findLostNeighbour returns "" if no other robot of the world is lost.
 func (k *reckoning) findLostNeighbour() string {
 	for _, other := range k.roster().inWorld(k.robot.session.server.World) {
-		if other.name != k.robot.name && other.reckoning.tracker.Status().IsLost {
+		if other.name != k.robot.name && other.reckoning.tracker.Status().Doubt != reckon.NoDoubt {
 			return other.name
 		}
 	}
@@ -174,8 +199,11 @@ func (k *reckoning) findLostNeighbour() string {
 
 // poseDoubt returns why other robots must not rely on this one's pose, or "".
 func (k *reckoning) poseDoubt() string {
-	if doubt := k.doubt.Load(); doubt != nil && k.tracker.Status().IsLost && !k.isPlaced("") {
-		return *doubt
+	if !k.isCompared.Load() {
+		return ""
+	}
+	if doubt := k.tracker.Status().Doubt; doubt != reckon.NoDoubt {
+		return reckon.Explain(k.robot.name, doubt)
 	}
 	return ""
 }

@@ -52,7 +52,7 @@ func (c reckonedConnection) Pass(h player.Header, body []byte, answer func(playe
 		return c.Client.Pass(h, body, answer)
 	}
 	odometry := requestedOdometry(&set)
-	isReset = odometry == player.Transform{} // programs set zero when they start, wherever the robot is
+	isReset = odometry.X == 0 && odometry.Y == 0 // programs set zero when they start, wherever the robot is
 	answered := k.tracker.Expect(reckon.Request{Odometry: odometry, IsReset: isReset, At: time.Now(), MayEmulate: k.needsPlacing()})
 	return c.Client.Pass(h, body, func(reply player.Header, body []byte, err error) {
 		if err == nil {
@@ -89,7 +89,7 @@ func (k *reckoning) place(odometry player.Transform) bool {
 
 func (k *reckoning) needsPlacing() bool {
 	status := k.tracker.Status()
-	return status.IsLost || status.HasOffset || k.isKeeping.Load()
+	return status.Doubt != reckon.NoDoubt || status.HasOffset || k.isKeeping.Load()
 }
 
 // placeWithoutDriver carries out a set_odometry that cannot reach the base, because that is a ROS

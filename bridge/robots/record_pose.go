@@ -32,9 +32,9 @@ func restorePose(r *robot, encoded []byte) error {
 		return err
 	}
 	mayBeAnotherRobot := stored.Address != r.identity().Address
-	hasLostOffset := mayBeAnotherRobot && stored.Doubt()
+	hasLostOffset := mayBeAnotherRobot && stored.Distrust()
 	if hasLostOffset {
-		r.session.owner.comings.Warn("a robot with a carried pose has another address, so its pose may be wrong", "robot", r.name, "remedy", reckon.Remedy(r.name))
+		r.session.owner.comings.Warn("a robot with a carried or localized pose has another address, so its pose is unknown", "robot", r.name, "remedy", reckon.Remedy(r.name))
 	}
 	k := &r.reckoning
 	wasWrong := k.tracker.Restore(stored.Memory) || hasLostOffset

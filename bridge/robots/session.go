@@ -415,7 +415,7 @@ func (s *session) Down(err error) {
 	s.setPace(poses.Disconnected)
 	for _, r := range s.robots {
 		r.end()
-		r.reckoning.disconnect()
+		r.reckoning.disconnect(err)
 		r.forgetTopics()
 		r.inOutage = false
 		r.away(err)

@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/internal/guide"
+	"callboard/bridge/internal/reckon"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -70,6 +71,8 @@ type robot struct {
 	devices  []*device
 	reckoner Reckoner // may be nil
 	base     *device  // nil until findBase
+
+	localizer player.Localizer // of its base, for the reckoner
 }
 
 type device struct {
@@ -81,7 +84,8 @@ type device struct {
 	exact         bool  // its odometry is the simulator's true pose
 	poll          *poll // nil: not polled
 
-	offset player.Transform // from its robot's Reckoner
+	plain player.Annotation // reported, without pose
+	pose  reckon.Pose       // from its robot's Reckoner
 }
 
 // New returns an Annotator with its client; Run connects.
@@ -175,7 +179,10 @@ func (a *Annotator) Message(h player.Header, payload any) {
 		a.position(h, payload)
 	}
 	if h.Interf == player.InterfacePosition3D {
-		a.updateOffset(a.devices[key(h.Addr)], payload)
+		a.reckon(a.devices[key(h.Addr)], h.Timestamp, payload)
+	}
+	if estimate, ok := payload.(*iface.LocalizeData); ok {
+		a.locate(h, estimate)
 	}
 	if report, ok := payload.(*iface.PlannerData); ok {
 		payload = a.plannerPayload(h.Addr, report)
@@ -251,7 +258,8 @@ func (a *Annotator) annotate(d *device) client.Device {
 		*n = settings.Annotate(alias, *n)
 	}
 	*n = settings.Annotate(d.Addr, *n)
-	d.applyOffset(n)
+	d.plain = *n
+	applyPose(n, d.pose)
 	d.reported = *n
 	if a.gateway != nil {
 		a.gateway.Annotated(d.Addr, *n)

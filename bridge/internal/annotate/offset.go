@@ -1,46 +1,86 @@
 package annotate
 
 import (
+	"cmp"
 	"slices"
 
+	"callboard/bridge/internal/reckon"
 	"callboard/player"
 	"callboard/player/iface"
 )
 
 const replayDriver = "readlog"
 
-// Reckoner preserves a robot's pose when its odometry is zeroed.
+// Reckoner decides what becomes of a robot's pose when its odometry is zeroed.
 type Reckoner interface {
 	// IsInUse reports whether it wants the readings of the robot's base.
 	IsInUse() bool
-	// Take takes one, and returns the pose of the present odometry frame in the original one.
-	Take(odometry, velocity player.Transform) player.Transform
+	// Take takes one, without its time of arrival.
+	Take(reckon.Sample) reckon.Pose
 	// Skip stands for one whose pose does not rest on the odometry of a real robot.
 	Skip()
 }
 
-// updateOffset passes a position to the robot's Reckoner, and reports a new offset.
-func (a *Annotator) updateOffset(d *device, payload any) {
+// reckon passes a position with its time in s to the robot's Reckoner, and reports a new correction.
+func (a *Annotator) reckon(d *device, time float64, payload any) {
 	if d == nil || d.robot.reckoner == nil {
 		return
 	}
 	reckoner := d.robot.reckoner
-	offset := d.offset
+	pose := d.pose
 	switch {
 	case !reckoner.IsInUse() || d != d.robot.findBase():
-		offset = player.Transform{}
+		pose = reckon.Pose{}
 	case a.restsOnOdometry(d):
 		if odometry, velocity, ok := planarState(payload); ok {
-			offset = reckoner.Take(odometry, velocity)
+			d.robot.localizer.Move(time, odometry)
+			pose = reckoner.Take(d.sample(odometry, velocity))
 		}
-	case !d.reported.Pending:
+	default:
 		reckoner.Skip()
-		offset = player.Transform{}
+		pose = reckon.Pose{}
 	}
-	if offset != d.offset {
-		d.offset = offset
+	if pose != d.pose {
+		d.pose = pose
 		a.refresh(d)
 	}
+}
+
+// sample adds to a reading of a base what its settings and its localizer say.
+func (d *device) sample(odometry, velocity player.Transform) reckon.Sample {
+	sample := reckon.Sample{Odometry: odometry, Velocity: velocity, Meaning: reckon.Meaning(d.robot.settings.ZeroedOdometry)}
+	plain := d.plain
+	if plain.Source == player.SourceOrigin || plain.Source == player.SourceWorld {
+		sample.Start = plain.Correction
+	}
+	switch {
+	case plain.Source == player.SourceLocalize && plain.Pinned:
+		sample.Localizer = reckon.RequiredLocalizer
+	case plain.Source <= player.SourceLocalize && !plain.Pinned:
+		sample.Localizer = reckon.OptionalLocalizer
+	}
+	if localized := d.robot.localizer.Annotate(plain); localized.Source == player.SourceLocalize && !localized.Pending {
+		sample.HasFix = true
+		sample.Fix = localized.Correction
+	}
+	return sample
+}
+
+// locate takes the best hypothesis of the localizer that corrects a base: the one with its index, or else the first.
+func (a *Annotator) locate(h player.Header, estimate *iface.LocalizeData) {
+	d := a.devices[key(h.Addr)]
+	if d == nil || d.robot.base == nil || len(estimate.Hypoths) == 0 {
+		return
+	}
+	baseIndex := d.robot.base.Index
+	isPreferred := func(other *device) bool {
+		return other.Interf == player.InterfaceLocalize && (other.Index == baseIndex || other.Index < d.Index)
+	}
+	if d.Index != baseIndex && slices.ContainsFunc(d.robot.devices, isPreferred) {
+		return
+	}
+	best := slices.MaxFunc(estimate.Hypoths, func(a, b iface.LocalizeHypoth) int { return cmp.Compare(a.Alpha, b.Alpha) })
+	d.robot.localizer.Locate(h.Timestamp, player.Transform{X: best.Mean.Px, Y: best.Mean.Py, Yaw: best.Mean.Pa})
 }
 
 func (r *robot) findBase() *device {
@@ -51,10 +91,9 @@ func (r *robot) findBase() *device {
 }
 
 func (a *Annotator) restsOnOdometry(d *device) bool {
-	source := d.reported.Source
 	isReal := !a.simulated && !d.Annotation.Replayed && d.Driver != replayDriver
-	isCarriedByServer := d.Annotation.Carried && d.Annotation.Source == source // that is another broker's gateway
-	return isReal && !isCarriedByServer && source != player.SourceLocalize && source != player.SourceSimulation
+	isCarriedByServer := d.Annotation.Carried && d.Annotation.Source == d.plain.Source // that is another broker's gateway
+	return isReal && !isCarriedByServer && d.plain.Source != player.SourceSimulation
 }
 
 func planarState(payload any) (odometry, velocity player.Transform, ok bool) {
@@ -67,13 +106,22 @@ func planarState(payload any) (odometry, velocity player.Transform, ok bool) {
 	return odometry, velocity, false
 }
 
-// applyOffset adds the device's offset to a correction.
-func (d *device) applyOffset(n *player.Annotation) {
-	if d.offset == (player.Transform{}) {
+// applyPose changes a correction as the Reckoner has decided.
+func applyPose(n *player.Annotation, pose reckon.Pose) {
+	correction := n.Correction.Apply(pose.Offset)
+	if pose == (reckon.Pose{}) || !correction.Finite() {
 		return
 	}
-	if carried := n.Correction.Apply(d.offset); carried.Finite() {
-		n.Correction = carried
-		n.Carried = true
+	n.Carried = true
+	n.Correction = correction
+	if pose.ReplacesLocalizer {
+		n.Source = player.SourceLocalize
+		n.Correction = pose.Offset
+		n.Pending = false
+	}
+	if pose.IsUnknown {
+		n.Correction = player.Transform{}
+		n.Pending = true
+		n.Pinned = true // no other source takes its place
 	}
 }

@@ -72,7 +72,7 @@ func (a *Annotator) findSimulation() simulation {
 // position updates a device's correction for a message.
 func (a *Annotator) position(h player.Header, payload any) {
 	d := a.devices[key(h.Addr)]
-	a.updateOffset(d, payload)
+	a.reckon(d, h.Timestamp, payload)
 	data, ok := payload.(*iface.Position2DData)
 	if d == nil || !ok || d.decided && d.poll == nil {
 		return
@@ -96,7 +96,7 @@ func (a *Annotator) position(h player.Header, payload any) {
 
 // lacksSource reports whether nothing can supply the correction that is configured for a device.
 func (a *Annotator) lacksSource(d *device) bool {
-	if !d.reported.Pending || d.poll != nil || d.Annotation.Source == d.reported.Source {
+	if !d.plain.Pending || d.poll != nil || d.Annotation.Source == d.reported.Source {
 		return false
 	}
 	return d.reported.Source != player.SourceLocalize || !a.hasLocalizer(d.robot)

@@ -25,8 +25,8 @@ var (
 
 var interruptions = []interruption{
 	{name: "reconnect", do: func(w *world) { w.disconnectRobot(w.outage, false) }},
-	{name: "zeroed", do: func(w *world) { w.disconnectRobot(w.outage, true) }, fits: noticesOdometry},
-	{name: "zeroed-long", do: func(w *world) { w.disconnectRobot(65, true) }, fits: survivesLostPose, hidesTruth: true},
+	{name: "zeroed", do: func(w *world) { w.disconnectRobot(w.outage, true) }, fits: noticesOdometry, hidesTruth: true},
+	{name: "zeroed-long", do: func(w *world) { w.disconnectRobot(65, true) }, fits: readsPose, hidesTruth: true},
 	{name: "reset-odometry", do: func(w *world) { w.send(w.robots[0], "reset_odometry") }, fits: survivesLostPose, hidesTruth: true},
 	{name: "scanner-removed", do: removeScanner, fits: hasSpareScanner, hidesTruth: true},
 	{name: "robot-stalled", do: stallRobot, topologies: simulated},
@@ -58,7 +58,9 @@ func noticesOdometry(s situation) bool {
 	return s.readsPose || s.name == "active" || s.name == "missing" || s.usesGateway
 }
 
-// survivesLostPose leaves out limits that have yet to begin. A robot whose pose is lost
+func readsPose(s situation) bool { return s.readsPose }
+
+// survivesLostPose leaves out limits that have yet to begin. After reset_odometry, a robot
 // starts at its origin, and only the limits that applied are promised to last.
 func survivesLostPose(s situation) bool {
 	return s.readsPose && slices.Contains([]string{"clear", "active", "ending", "owner"}, s.name)

@@ -70,7 +70,7 @@ func TestLostNeighbour(t *testing.T) {
 
 func TestLostRobot(t *testing.T) {
 	simulate(t, "replaced", func(s *site) {
-		s.start(door)
+		s.start(withMeaning(door, "continue"))
 		s.drive(2 * time.Second)
 		s.reconnect()
 		time.Sleep(time.Second) // a reading shows the zeroing
@@ -103,7 +103,7 @@ func TestStandbyLatchesOnlyByTheRightPose(t *testing.T) {
 			s.robot.odometry = 1
 			s.robot.x = 1
 			s.server = s.Player(s.robot)
-			pair := s.Pair(rig.PairConfig{Text: s.server.Table("r0") + door + "[[rule]]\nname = 'fence'\nlatch = true\nwhen = '" + when + "'\n"})
+			pair := s.Pair(rig.PairConfig{Text: s.server.Table("r0") + withMeaning(door, "continue") + "[[rule]]\nname = 'fence'\nlatch = true\nwhen = '" + when + "'\n"})
 			active := pair.AwaitSync()
 			s.broker = pair.Sides[active]
 			standby := pair.Sides[1-active]

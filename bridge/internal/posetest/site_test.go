@@ -24,21 +24,34 @@ const (
 	remedy = "callboard send r0 set_odometry X Y YAW"
 )
 
+// withMeaning gives r0 a value for zeroed_odometry.
+func withMeaning(text, meaning string) string {
+	return strings.Replace(text, "[robot.r0]\n", "[robot.r0]\nzeroed_odometry = '"+meaning+"'\n", 1)
+}
+
 // pioneer drives along x. When its last client leaves, it stops and zeroes its odometry.
 type pioneer struct {
 	keepsOdometry bool
 	refusesToSet  bool
 	ignoresSet    bool
+	hasLocalizer  bool
+	heading       float64 // of its odometry frame against its travel; no zeroing changes it
 	publisher     server.Publisher
 
 	mu       sync.Mutex
 	x        float64
 	odometry float64
 	speed    float64
+
+	zeroReadings int // the next so many are all 0
 }
 
 func (p *pioneer) Devices() []server.DeviceInfo {
-	return []server.DeviceInfo{{Interf: player.InterfacePosition2D, Driver: "p2os"}}
+	devices := []server.DeviceInfo{{Interf: player.InterfacePosition2D, Driver: "p2os"}}
+	if p.hasLocalizer {
+		devices = append(devices, server.DeviceInfo{Interf: player.InterfaceLocalize, Driver: "amcl"})
+	}
+	return devices
 }
 
 func (p *pioneer) Attach(publisher server.Publisher) { p.publisher = publisher }
@@ -85,8 +98,30 @@ func (p *pioneer) advance() *iface.Position2DData {
 	defer p.mu.Unlock()
 	p.x += p.speed * rig.Period.Seconds()
 	p.odometry += p.speed * rig.Period.Seconds()
-	return &iface.Position2DData{Pos: iface.Pose2D{Px: p.odometry}, Vel: iface.Pose2D{Px: p.speed}}
+	if p.zeroReadings > 0 {
+		p.zeroReadings--
+		return &iface.Position2DData{}
+	}
+	sin, cos := math.Sincos(p.heading)
+	return &iface.Position2DData{Pos: iface.Pose2D{Px: p.odometry * cos, Py: p.odometry * sin, Pa: p.heading}, Vel: iface.Pose2D{Px: p.speed}}
 }
+
+// localize reports the true pose of a robot that started at x = -1.
+func (p *pioneer) localize() {
+	estimate := &iface.LocalizeData{Hypoths: []iface.LocalizeHypoth{{Mean: iface.Pose2D{Px: p.trueX() - 1}, Alpha: 1}}}
+	p.publisher.Publish(player.Addr{Interf: player.InterfaceLocalize}, iface.DataLocalizeHypoths, float64(time.Now().UnixMicro())/1e6, estimate)
+}
+
+func (p *pioneer) change(do func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	do()
+}
+
+// restartDriver zeroes x and y on a connection that lasts.
+func (p *pioneer) restartDriver() { p.change(func() { p.odometry = 0 }) }
+
+func (p *pioneer) carryHome() { p.change(func() { p.x = 0 }) }
 
 func (p *pioneer) trueX() float64 {
 	p.mu.Lock()

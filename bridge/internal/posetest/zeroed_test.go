@@ -11,7 +11,11 @@ import (
 func TestPoseIsCarried(t *testing.T) {
 	for name, interrupt := range interruptions() {
 		simulate(t, name+" at the door", func(s *site) {
-			s.start(door)
+			if name == "reconnect" { // that break is not the broker's own
+				s.start(withMeaning(door, "continue"))
+			} else {
+				s.start(door)
+			}
 			s.expectToReach(atDoor)
 			interrupt(s)
 			s.expectToStand()
@@ -20,7 +24,7 @@ func TestPoseIsCarried(t *testing.T) {
 			s.expectToStand()
 		})
 		simulate(t, name+" while driving", func(s *site) {
-			s.start(door)
+			s.start(withMeaning(door, "continue"))
 			s.drive(2 * time.Second)
 			interrupt(s)
 			if name == "crash" { // no one has seen where it stopped
@@ -52,7 +56,8 @@ func TestLimitIsKeptUntilPlaced(t *testing.T) {
 			s.startAfter(61 * time.Second)
 		},
 		"reset after a carry": func(s *site) {
-			s.reconnect()
+			s.restart()
+			time.Sleep(time.Second)
 			s.send("r0", "reset_odometry")
 		},
 	}
@@ -110,16 +115,20 @@ func TestKeptLimits(t *testing.T) {
 }
 
 func TestTakeover(t *testing.T) {
-	for _, name := range []string{"carried", "carried, late standby", "kept", "kept, late standby"} {
+	for _, name := range []string{"carried", "carried, late standby", "kept", "kept, late standby", "unknown", "unknown, late standby"} {
 		simulate(t, name, func(s *site) {
+			text := door
+			if strings.HasPrefix(name, "carried") {
+				text = withMeaning(door, "continue")
+			}
 			s.server = s.Player(s.robot)
-			pair := s.Pair(rig.PairConfig{Text: s.server.Table("r0") + door})
+			pair := s.Pair(rig.PairConfig{Text: s.server.Table("r0") + text})
 			active := pair.AwaitSync()
 			s.broker = pair.Sides[active]
 			standby := pair.Sides[1-active]
 			s.expectToReach(atDoor)
-			isKept := strings.HasPrefix(name, "kept")
-			if isKept {
+			isKept := !strings.HasPrefix(name, "carried")
+			if strings.HasPrefix(name, "kept") {
 				s.send("r0", "reset_odometry")
 			} else {
 				s.reconnect()
@@ -145,7 +154,7 @@ func TestGatewayProgram(t *testing.T) {
 	for name, command := range map[string][]any{"reset_odometry": nil, "set_odometry": {0, 0, 0}} {
 		simulate(t, name, func(s *site) {
 			address := s.FreeAddress()
-			s.start(door + "[gateway]\nlisten = '" + address + "'\n")
+			s.start(withMeaning(door, "continue") + "[gateway]\nlisten = '" + address + "'\n")
 			program := &site{Rig: s.Rig, robot: s.robot, broker: s.Broker("c", rig.PlayerTable(address, "r0")+door)}
 			s.drive(2 * time.Second)
 			s.reconnect()

@@ -14,7 +14,7 @@ func (s Sample) at(seconds float64) Sample {
 
 func TestReturnNearZeroAfterCrash(t *testing.T) {
 	for name, s := range map[string]step{
-		"parked":     {alongX(5, 0), Sample{Odometry: player.Transform{Yaw: 0.008}}},
+		"parked":     {alongX(5, 0), Sample{Odometry: player.Transform{X: 0.03, Yaw: 0.008}}},
 		"rolled out": {alongX(5, 0.5), alongX(0.8, 0)},
 	} {
 		var before, after Tracker
@@ -27,18 +27,21 @@ func TestReturnNearZeroAfterCrash(t *testing.T) {
 }
 
 func TestZeroingThatOnlyTheStandbySaw(t *testing.T) {
-	for _, absence := range []float64{2, 70} {
+	for _, meaning := range []Meaning{Continue, NoMeaning} {
+		const absence = 2
 		var standby Tracker
+		zeroed := alongX(0, 0).at(100 + absence)
+		zeroed.Meaning = meaning
 		standby.Take(alongX(5, 0).at(100))
 		stored := standby.Memory()
-		standby.Disconnect()
-		standby.Take(alongX(0, 0).at(100 + absence))
+		standby.Disconnect(false, zeroed.At)
+		standby.Take(zeroed)
 		standby.Take(alongX(1, 0.5).at(102 + absence))
 		standby.Restore(stored)
-		offset, _ := standby.Take(alongX(1, 0).at(102.1 + absence))
-		isShort := absence < 60
-		if standby.Status().IsLost == isShort || isShort && offset.X != 5 {
-			t.Errorf("after %v s: offset %v, %+v", absence, offset, standby.Status())
+		pose, _ := standby.Take(alongX(1, 0).at(102.1 + absence))
+		continues := meaning == Continue
+		if pose.IsUnknown == continues || continues && pose.Offset.X != 5 {
+			t.Errorf("with %q: %+v, %+v", meaning, pose, standby.Status())
 		}
 	}
 }
@@ -53,8 +56,8 @@ func TestOldRequestPlacesNothing(t *testing.T) {
 		} else {
 			tracker.Expect(Request{At: first.At})
 		}
-		tracker.Disconnect()
-		if _, event := tracker.Take(alongX(0, 0).at(3700)); !tracker.Status().IsLost {
+		tracker.Disconnect(false, first.At)
+		if _, event := tracker.Take(alongX(0, 0).at(3700)); !tracker.Status().Doubt.IsUnknown() {
 			t.Errorf("emulated %t: event %d", isEmulated, event)
 		}
 	}

@@ -106,12 +106,12 @@ func (l *Limits) Redirect(isHere func(other string) bool, findLost func() string
 }
 
 // Lacks returns the cause and remedy of each limit that is kept for a robot, by rule.
-func (l *Limits) Lacks(robot string, isHere func(other string) bool) map[string]condition.Lack {
+func (l *Limits) Lacks(robot string, isHere func(other string) bool, explain func(robot string) string) map[string]condition.Lack {
 	lacks := map[string]condition.Lack{}
 	for _, kept := range l.Kept {
-		lack := condition.Lack{Cause: condition.NoPose, Why: Explain(robot)}
+		lack := condition.Lack{Cause: condition.NoPose, Why: explain(robot)}
 		if isHere(kept.Other) {
-			lack = condition.Lack{Cause: condition.OtherRobot, Of: kept.Other, Why: Explain(kept.Other)}
+			lack = condition.Lack{Cause: condition.OtherRobot, Of: kept.Other, Why: explain(kept.Other)}
 		} else if kept.Other != "" {
 			lack = condition.Lack{Cause: condition.OtherRobot, Of: kept.Other, Why: "it has just been removed"}
 		}
@@ -121,8 +121,17 @@ func (l *Limits) Lacks(robot string, isHere func(other string) bool) map[string]
 }
 
 // Explain returns the cause and remedy of a lost pose.
-func Explain(robot string) string {
-	return "odometry was zeroed; place the robot with `" + Remedy(robot) + "`"
+func Explain(robot string, doubt Doubt) string {
+	place := "place the robot with `" + Remedy(robot) + "`"
+	switch doubt {
+	case Zeroed:
+		return "odometry was zeroed; " + place + `, or set its zeroed_odometry to "origin" or "continue"`
+	case Untraced:
+		return "odometry was zeroed, and zeroed_odometry cannot restore this pose; " + place
+	case Unlocalized:
+		return "odometry was zeroed, and the localizer has not corrected it yet; wait for that, or " + place
+	}
+	return "odometry was zeroed; " + place
 }
 
 // Remedy returns the command that places a robot.

@@ -1,5 +1,5 @@
-// Package reckon preserves a robot's pose when its odometry is zeroed, or else the limits that
-// rested on that pose. See DESIGN.md.
+// Package reckon decides what becomes of a robot's pose when its odometry is zeroed, and keeps
+// the limits that read it. See DESIGN.md.
 package reckon
 
 import (
@@ -29,12 +29,21 @@ type Sample struct {
 	Odometry player.Transform
 	Velocity player.Transform // per s, in the robot's frame
 	At       time.Time        // of its arrival
+
+	Start     player.Transform // the robot's origin, or its start pose in the world file
+	Meaning   Meaning
+	Localizer Localizer
+	HasFix    bool
+	Fix       player.Transform // the localizer's correction
 }
 
 func (s Sample) isAtRest() bool { return size(s.Velocity) < restingRate }
 
 // size returns the larger of a distance and an angle.
 func size(t player.Transform) float64 { return max(math.Hypot(t.X, t.Y), math.Abs(t.Yaw)) }
+
+// distance returns how far x and y are from zero.
+func distance(t player.Transform) float64 { return math.Hypot(t.X, t.Y) }
 
 func apart(a, b player.Transform) float64 {
 	return size(player.Transform{X: a.X - b.X, Y: a.Y - b.Y, Yaw: math.Remainder(a.Yaw-b.Yaw, 2*math.Pi)})
@@ -72,6 +81,41 @@ func (s step) gap() time.Duration { return s.next.At.Sub(s.last.At) }
 
 func (s step) length() float64 { return apart(s.last.Odometry, s.next.Odometry) }
 
+func (s step) planarLength() float64 {
+	return math.Hypot(s.next.Odometry.X-s.last.Odometry.X, s.next.Odometry.Y-s.last.Odometry.Y)
+}
+
+// rollout returns how long the robot may have driven since a zeroing within the step.
+func (s step) rollout() time.Duration { return min(s.gap().Abs()+moment, longestRollout) }
+
+// restartsNearZero reports whether the odometry cannot have continued, and has begun again near zero.
+// If x and y have changed by more than leastChange, the heading does not matter.
+func (s step) restartsNearZero(leastChange float64) bool {
+	if s.isZeroed(s.rollout()) || s.mayBeZeroed() {
+		return true
+	}
+	turn := player.Transform{Yaw: -s.next.Odometry.Yaw}
+	s.last.Odometry = turn.Apply(s.last.Odometry)
+	s.next.Odometry = turn.Apply(s.next.Odometry)
+	return s.planarLength() > leastChange && (s.isZeroed(s.rollout()) || s.mayBeZeroed())
+}
+
+// endsAtExactZero finds the zeroings of odometry that was near zero already.
+func (s step) endsAtExactZero() bool {
+	if s.next.Odometry == (player.Transform{}) {
+		return s.length() > zeroNoise
+	}
+	return distance(s.next.Odometry) == 0 && s.planarLength() > zeroNoise
+}
+
+// zeroFrame returns the odometry just after a zeroing within the step. Some drivers keep the heading.
+func (s step) zeroFrame() player.Transform {
+	if s.isZeroed(s.rollout()) {
+		return player.Transform{}
+	}
+	return player.Transform{Yaw: s.next.Odometry.Yaw}
+}
+
 // deviationFrom returns how far the next odometry is from where either velocity leads from a start.
 func (s step) deviationFrom(start player.Transform, within time.Duration) float64 {
 	moved := start.Inverse().Apply(s.next.Odometry)
@@ -89,8 +133,8 @@ func (s step) isZeroed(ago time.Duration) bool {
 
 // mayBeZeroed reports whether the odometry cannot have continued, and is near zero or a course from there.
 func (s step) mayBeZeroed() bool {
-	isNearerToZero := size(s.next.Odometry) < s.length()
-	return isNearerToZero && !s.mayHaveContinued() && s.deviationFrom(player.Transform{}, min(s.gap().Abs(), longestRollout)) <= nearZero
+	isNearerToZero := size(s.next.Odometry)+zeroNoise < s.length()
+	return isNearerToZero && !s.mayHaveContinued() && s.deviationFrom(player.Transform{}, s.rollout()) <= nearZero
 }
 
 func (s step) mayHaveContinued() bool {

@@ -20,7 +20,7 @@ type Quantity struct {
 
 // StopsBlind reports whether no motion is allowed in a state, because the rule latches and is blind.
 func (a *Action) StopsBlind(s State) bool {
-	return a.Latch && s.Blind() && !s.OfBound && !a.IgnoresBlind
+	return a.Latch && s.Blind() && !s.OfBound && (!a.IgnoresBlind || s.isKept)
 }
 
 // Limits reports whether the rule limits the robot in a state.

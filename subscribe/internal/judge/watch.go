@@ -13,6 +13,8 @@ type State struct {
 	Lack  condition.Lack // the zero value unless it is blind
 	// OfBound says that only one of the rule's Bounds has the Lack.
 	OfBound bool
+
+	isKept bool // see KeepLimit
 }
 
 // Proven reports whether readings show the rule's condition true.
@@ -80,7 +82,7 @@ func (w *watch) setSupply(s supply) {
 // derive returns the state that follows the present one.
 func (w *watch) derive() State {
 	if w.isKept() && w.supply.up {
-		return State{Holds: w.state.Holds || w.rule.Action.IgnoresBlind, Lack: w.kept}
+		return State{Holds: w.state.Holds || w.rule.Action.IgnoresBlind, Lack: w.kept, isKept: true}
 	}
 	s := State{Holds: w.test.holds, Lack: w.lack()}
 	if s.Proven() {

@@ -130,9 +130,14 @@ func (p *Reporter) ReportProgress(at, devices int64) {
 
 // ReportLost leaves the robot out of the ticks from a moment on.
 func (p *Reporter) ReportLost(at view.Moment) {
-	if !p.Placed {
-		return
+	if p.Placed {
+		p.ReportNoPose(at)
 	}
+}
+
+// ReportNoPose is ReportLost, also for a robot that has had no pose on this connection.
+func (p *Reporter) ReportNoPose(at view.Moment) {
+	p.Pose.Robot = p.Name
 	p.Pose.X = math.NaN()
 	p.Pose.Parked = false
 	p.Reached = at.Time

@@ -1,0 +1,263 @@
+package posetest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"callboard/bridge/internal/rig"
+)
+
+const (
+	key = "zeroed_odometry"
+	// shownAfter is the time for the reading that shows a zeroing.
+	shownAfter = 2 * rig.Period
+)
+
+// expectUnknownPose also places the robot, which must then stop at the door.
+func (s *site) expectUnknownPose() {
+	s.Helper()
+	s.expectToStand()
+	s.expectRemedy(remedy, true)
+	s.expectRemedy(key, true)
+	s.send("r0", "set_odometry", s.robot.trueX(), 0, 0)
+	s.expectToReach(atDoor)
+}
+
+// park stops the robot 1 m before the door.
+func (s *site) park() {
+	s.drive(2 * time.Second)
+	time.Sleep(2 * time.Second)
+}
+
+// switchOff stops the robot and the broker for a while.
+func (s *site) switchOff(absence time.Duration, meanwhile func()) {
+	s.server.Stop()
+	time.Sleep(time.Second)
+	s.broker.Stop()
+	meanwhile()
+	time.Sleep(absence)
+	s.server.Start()
+	s.startAfter(0)
+}
+
+func TestPoseIsUnknownAfterAZeroing(t *testing.T) {
+	for name, zero := range map[string]func(*site){
+		"reconnect":      (*site).reconnect,
+		"battery swap":   func(s *site) { s.disconnectFor(65 * time.Second) },
+		"driver restart": func(s *site) { s.robot.restartDriver() },
+		"carried home": func(s *site) {
+			s.robot.carryHome()
+			s.disconnectFor(10 * time.Second)
+		},
+		"carried home while the broker restarts": func(s *site) { s.switchOff(10*time.Second, s.robot.carryHome) },
+		"carried home with odometry that was zero": func(s *site) {
+			s.restart()
+			time.Sleep(time.Second)
+			s.robot.carryHome()
+			s.disconnectFor(10 * time.Second)
+		},
+		"long shutdown": func(s *site) {
+			s.broker.Stop()
+			s.startAfter(61 * time.Second)
+		},
+		"restart in motion": func(s *site) {
+			s.drive(time.Second)
+			s.restart()
+		},
+		"one reading of 0": func(s *site) {
+			s.robot.change(func() { s.robot.keepsOdometry = true })
+			s.server.Stop()
+			s.robot.change(func() { s.robot.zeroReadings = 1000 })
+			s.server.Start()
+			s.broker.AwaitRobots(1)
+			time.Sleep(time.Second)
+			s.robot.change(func() { s.robot.zeroReadings = 0 })
+		},
+	} {
+		for _, blind := range []string{"", "blind = 'ignore'\n"} {
+			simulate(t, name+" "+blind, func(s *site) {
+				s.start(door + blind)
+				s.park()
+				zero(s)
+				time.Sleep(shownAfter)
+				s.expectUnknownPose()
+			})
+		}
+	}
+}
+
+func TestUnknownPoseLasts(t *testing.T) {
+	simulate(t, "through interruptions and a changed rule", func(s *site) {
+		s.start(door + "blind = 'ignore'\n")
+		s.park()
+		s.reconnect()
+		time.Sleep(shownAfter)
+		for _, interrupt := range interruptions() {
+			s.expectToStand()
+			interrupt(s)
+		}
+		s.Edit(s.broker.File, "forward = 0", "speed = 0")
+		s.broker.Reload()
+		s.expectToStand()
+		s.send("r0", "reset_odometry")
+		s.expectUnknownPose()
+	})
+	simulate(t, "though the robot sets off before the reading that shows it", func(s *site) {
+		s.start(door + "blind = 'ignore'\n")
+		s.park()
+		s.restart()
+		time.Sleep(time.Second)
+		s.robot.carryHome()
+		s.reconnect()
+		s.drive(shownAfter)
+		s.expectUnknownPose()
+	})
+	simulate(t, "and stops the robot of a latch without latching", func(s *site) {
+		s.start(gate + "[[rule]]\nname = 'fence'\nwhen = 'pose.x > 9'\nlatch = true\nblind = 'ignore'\n")
+		time.Sleep(2 * time.Second)
+		s.park()
+		s.reconnect()
+		time.Sleep(shownAfter)
+		s.expectToStand()
+		s.send("r0", "set_odometry", 1, 0, 0)
+		time.Sleep(3 * time.Second)
+		s.expectToReach(s.robot.trueX() + 3.5)
+	})
+}
+
+func TestDriverKeepsItsHeading(t *testing.T) {
+	turned := strings.Replace(door, "[-1, 0, 0]", "[-1, 0, -0.6]", 1)
+	for name, zero := range map[string]func(*site){
+		"driver restart": func(s *site) { s.robot.restartDriver() },
+		"reconnect":      (*site).reconnect,
+		"reset":          func(s *site) { s.send("r0", "reset_odometry") },
+	} {
+		simulate(t, name, func(s *site) {
+			s.robot.heading = 0.6
+			s.start(turned)
+			s.expectToReach(atDoor)
+			zero(s)
+			s.expectToStand()
+			s.expectRemedy(remedy, true)
+		})
+	}
+	simulate(t, "restart", func(s *site) {
+		s.robot.heading = 0.6
+		s.start(turned)
+		s.park()
+		s.restart()
+		s.expectToReach(atDoor)
+	})
+}
+
+func TestSettingsSayWhatAZeroingMeans(t *testing.T) {
+	for meaning, overnight := range map[string]func(*pioneer){"origin": (*pioneer).carryHome, "continue": func(*pioneer) {}} {
+		simulate(t, meaning, func(s *site) {
+			s.start(withMeaning(door, meaning))
+			s.park()
+			s.switchOff(time.Hour, func() { overnight(s.robot) })
+			s.expectToReach(atDoor)
+		})
+		simulate(t, meaning+" frees a robot that stands", func(s *site) {
+			s.start(door)
+			s.park()
+			s.switchOff(time.Hour, func() { overnight(s.robot) })
+			s.expectToStand()
+			s.Edit(s.broker.File, "#r0", key+" = '"+meaning+"'")
+			s.broker.Reload()
+			s.expectToReach(atDoor)
+		})
+	}
+	simulate(t, "odometry that returns to its count is not carried twice", func(s *site) {
+		s.start(withMeaning(door, "continue"))
+		s.expectToReach(atDoor)
+		s.robot.change(func() { s.robot.zeroReadings = 1 })
+		s.expectToStand()
+	})
+}
+
+func TestBrokersOwnBreak(t *testing.T) {
+	for name, interrupt := range interruptions() {
+		if name == "reconnect" {
+			continue
+		}
+		simulate(t, name+" after a long rest", func(s *site) {
+			s.start(door)
+			s.park()
+			time.Sleep(5 * time.Minute)
+			interrupt(s)
+			s.expectToReach(atDoor)
+		})
+	}
+	for origin, isAtOrigin := range map[string]bool{"[0, 0, 0]": true, "[-0.5, 0, 0]": false} {
+		simulate(t, "the origin changes to "+origin, func(s *site) {
+			s.start(door)
+			s.park()
+			s.Edit(s.broker.File, "[-1, 0, 0]", origin)
+			s.restart()
+			if isAtOrigin {
+				s.expectToReach(atDoor)
+			} else {
+				s.expectToStand()
+			}
+		})
+	}
+}
+
+func TestRobotThatRestedAtItsOrigin(t *testing.T) {
+	for name, zero := range map[string]func(*site){
+		"night": func(s *site) { s.switchOff(65*time.Second, func() {}) },
+		"reset": func(s *site) { s.send("r0", "reset_odometry") },
+	} {
+		simulate(t, name, func(s *site) {
+			s.robot.odometry = 0.08
+			s.start(lane + "[[rule]]\nname = 'door'\nwhen = 'inside(\"gate\")'\nlimit = { forward = 0 }\n")
+			time.Sleep(2 * time.Second)
+			zero(s)
+			s.expectToReach(atDoor)
+		})
+	}
+}
+
+func TestRobotWithoutARuleOnItsPose(t *testing.T) {
+	simulate(t, "drives on", func(s *site) {
+		s.start(gate + "[[rule]]\nname = 'stall'\nwhen = 'position.stall'\nlimit = { forward = 0 }\n")
+		s.park()
+		s.disconnectFor(65 * time.Second)
+		s.expectToReach(s.robot.trueX() + 3.5)
+	})
+}
+
+func TestNeighbourWithAnUnknownPose(t *testing.T) {
+	for name, rule := range map[string]string{"near": near, "lane": lane, "near, ignoring blindness": near + "blind = 'ignore'\n"} {
+		for _, isLinked := range []bool{false, true} {
+			if isLinked && strings.Contains(rule, "ignore") { // another broker only learns that it is unplaced
+				continue
+			}
+			simulate(t, fmt.Sprint(name, ", linked: ", isLinked), func(s *site) {
+				owner := s.Player(&pioneer{odometry: -7})
+				table := owner.Table("r1") + "[robot.r1]\norigin = [9, 0, 0]\n"
+				if isLinked {
+					s.broker = s.Row(s.Player(s.robot).Table("r0")+rule, table+strings.Replace(rule, "[robot.r0]\norigin = [-1, 0, 0]\n", "", 1))[0]
+				} else {
+					s.start(table + rule)
+				}
+				time.Sleep(3 * time.Second)
+				s.expectToReach(atDoor)
+				owner.Stop()
+				time.Sleep(10 * time.Second)
+				owner.Start()
+				time.Sleep(10 * time.Second)
+				s.expectToStand()
+				s.expectRemedy("send r1 set_odometry", true)
+				s.send("r1", "set_odometry", 5, 0, 0)
+				s.drive(5 * time.Second)
+				if s.robot.trueX() < atDoor+1 {
+					s.Errorf("it still waits: %s", s.why())
+				}
+			})
+		}
+	}
+}
