@@ -21,13 +21,14 @@ func ConfigSections() []configSection {
 }
 
 const rulesIntroduction = `A rule is a condition with a consequence: it slows, stops or holds a robot, records a clip, or
-fails a test. The same file of rules works on live robots, in simulation and on recordings.
+fails a test. Simulations, searches of recordings and brokers all read the same file of rules.
 
 On each robot, a rule is clear (its condition is false), active (it is true) or blind (an input
 is missing or late). By default, a limit also applies while its rule is blind.
 
-Rules are not a certified safety function. A limit acts only while its broker reaches the robot,
-and it cannot see programs that connect directly to Player. Keep the robot's own watchdog on.
+Rules are tested in simulation only, and are no safety function. They do not bind programs that
+connect directly to Player. Before you connect a real robot, read "What rules promise" in the
+manual (docs/rules.md), and turn on the robot's own watchdog.
 
 This rule stops forward motion when an obstacle is within 1 m, in a strip 0.6 m wide:
 
