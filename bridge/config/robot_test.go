@@ -83,6 +83,7 @@ func TestRobotProblems(t *testing.T) {
 		`base = "laser:0"`:                          "not a position device",
 		`base = "position2d"`:                       "not a position device",
 		`pose_source = "gps"`:                       `"gps" is unknown`,
+		`zeroed_odometry = "home"`:                  `"home" is unknown; expected origin or continue`,
 		`pose_source = "origin"`:                    "the robot has none",
 		`open_timeout = -1`:                         "open_timeout: is -1",
 		`device.rangr.min_range = 1`:                "perhaps ranger",

@@ -89,7 +89,7 @@ func (c cell) interrupt(w *world, o *outcome) {
 		backAt = max(backAt, e.at)
 	}
 	o.deadline = backAt + recoveryTime + w.window
-	if !slices.ContainsFunc(c.steps, func(s step) bool { return s.hidesTruth }) {
+	if !slices.ContainsFunc(c.steps, func(s step) bool { return s.hidesTruth || s.hidesPose && w.readsPose }) {
 		return
 	}
 	for _, r := range w.robots {

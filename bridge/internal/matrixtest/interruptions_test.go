@@ -16,6 +16,7 @@ type interruption struct {
 	topologies []topology           // nil: all
 	fits       func(situation) bool // nil: all
 	hidesTruth bool                 // a robot may stand until it gets the remedy that why names
+	hidesPose  bool                 // likewise, if its rule reads the pose
 }
 
 var (
@@ -25,7 +26,7 @@ var (
 
 var interruptions = []interruption{
 	{name: "reconnect", do: func(w *world) { w.disconnectRobot(w.outage, false) }},
-	{name: "zeroed", do: func(w *world) { w.disconnectRobot(w.outage, true) }, fits: noticesOdometry, hidesTruth: true},
+	{name: "zeroed", do: func(w *world) { w.disconnectRobot(w.outage, true) }, fits: noticesOdometry, hidesPose: true},
 	{name: "zeroed-long", do: func(w *world) { w.disconnectRobot(65, true) }, fits: readsPose, hidesTruth: true},
 	{name: "reset-odometry", do: func(w *world) { w.send(w.robots[0], "reset_odometry") }, fits: survivesLostPose, hidesTruth: true},
 	{name: "scanner-removed", do: removeScanner, fits: hasSpareScanner, hidesTruth: true},

@@ -104,6 +104,14 @@ func TestUnknownPoseLasts(t *testing.T) {
 		s.send("r0", "reset_odometry")
 		s.expectUnknownPose()
 	})
+	simulate(t, "for a rule on moved", func(s *site) {
+		s.start(gate + "[[rule]]\nname = 'fast'\nwhen = 'moved(0.2) > 9'\nlimit = { forward = 0 }\n")
+		s.park()
+		s.reconnect()
+		time.Sleep(shownAfter)
+		s.expectToStand()
+		s.expectRemedy(remedy, true)
+	})
 	simulate(t, "though the robot sets off before the reading that shows it", func(s *site) {
 		s.start(door + "blind = 'ignore'\n")
 		s.park()

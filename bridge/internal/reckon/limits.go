@@ -73,7 +73,8 @@ func (l *Limits) Keep(other string, event Event) {
 	for _, rule := range l.rules {
 		state := l.States[rule.ID]
 		hasApplied := rule.Limit != nil && (state == wasActive || state == wasBlind && other == "")
-		readsThatPose := other == "" && rule.readsPlace || rule.Compares
+		readsOwnPose := rule.readsPlace || event == Unknown // moved needs a pose too
+		readsThatPose := other == "" && readsOwnPose || rule.Compares
 		isBlinded := other == "" && rule.Compares && rule.Limits(query.RuleState{Lack: condition.Lack{Cause: condition.NoPose}})
 		if readsThatPose && (hasApplied || isBlinded || event == Unknown) {
 			l.Kept = slices.DeleteFunc(l.Kept, func(k Kept) bool { return k.Rule == rule.ID && k.Other == other })
