@@ -87,7 +87,13 @@ func (k *reckoning) isHere(other string) bool { return k.roster().byName[other] 
 func (k *reckoning) IsInUse() bool { return k.isInUse.Load() }
 
 // Skip implements annotate.Reckoner.
-func (k *reckoning) Skip() { k.tracker.Clear() }
+func (k *reckoning) Skip(isUnknown bool) {
+	if !isUnknown {
+		k.tracker.Clear()
+	} else if k.tracker.Relay() {
+		k.keepLimits(reckon.Unknown)
+	}
+}
 
 // Take implements annotate.Reckoner.
 func (k *reckoning) Take(sample reckon.Sample) reckon.Pose {
@@ -100,6 +106,11 @@ func (k *reckoning) Take(sample reckon.Sample) reckon.Pose {
 	defer r.noteRecordChange()
 	changesPose := event != reckon.Sighted || pose != reckon.Pose{}
 	if changesPose && k.isSimulatedByROS() {
+		k.tracker.Clear()
+		return reckon.Pose{}
+	}
+	if pose.IsUnknown && !r.session.owner.rulebook.Load().onPoses.Read(r.name) { // it had only an offset
+		k.isInUse.Store(false)
 		k.tracker.Clear()
 		return reckon.Pose{}
 	}

@@ -2,6 +2,7 @@ package annotate
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"callboard/bridge/internal/reckon"
@@ -17,8 +18,9 @@ type Reckoner interface {
 	IsInUse() bool
 	// Take takes one, without its time of arrival.
 	Take(reckon.Sample) reckon.Pose
-	// Skip stands for one whose pose does not rest on the odometry of a real robot.
-	Skip()
+	// Skip stands for one whose pose does not rest on the odometry of a real robot, or is decided by
+	// the broker whose gateway serves it. isUnknown is that broker's decision.
+	Skip(isUnknown bool)
 }
 
 // reckon passes a position with its time in s to the robot's Reckoner, and reports a new correction.
@@ -37,7 +39,7 @@ func (a *Annotator) reckon(d *device, time float64, payload any) {
 			pose = reckoner.Take(d.sample(odometry, velocity))
 		}
 	default:
-		reckoner.Skip()
+		reckoner.Skip(d.isCarriedByServer() && d.plain.Pending && !d.Annotation.Replayed)
 		pose = reckon.Pose{}
 	}
 	if pose != d.pose {
@@ -66,10 +68,10 @@ func (d *device) sample(odometry, velocity player.Transform) reckon.Sample {
 	return sample
 }
 
-// locate takes the best hypothesis of the localizer that corrects a base: the one with its index, or else the first.
+// locate takes an estimate of the localizer that corrects a base: the one with its index, or else the first.
 func (a *Annotator) locate(h player.Header, estimate *iface.LocalizeData) {
 	d := a.devices[key(h.Addr)]
-	if d == nil || d.robot.base == nil || len(estimate.Hypoths) == 0 {
+	if d == nil || d.robot.base == nil {
 		return
 	}
 	baseIndex := d.robot.base.Index
@@ -79,8 +81,16 @@ func (a *Annotator) locate(h player.Header, estimate *iface.LocalizeData) {
 	if d.Index != baseIndex && slices.ContainsFunc(d.robot.devices, isPreferred) {
 		return
 	}
+	d.robot.localizer.Locate(h.Timestamp, bestHypothesis(estimate))
+}
+
+// bestHypothesis is not finite if there is none.
+func bestHypothesis(estimate *iface.LocalizeData) player.Transform {
+	if len(estimate.Hypoths) == 0 {
+		return player.Transform{X: math.NaN()}
+	}
 	best := slices.MaxFunc(estimate.Hypoths, func(a, b iface.LocalizeHypoth) int { return cmp.Compare(a.Alpha, b.Alpha) })
-	d.robot.localizer.Locate(h.Timestamp, player.Transform{X: best.Mean.Px, Y: best.Mean.Py, Yaw: best.Mean.Pa})
+	return player.Transform{X: best.Mean.Px, Y: best.Mean.Py, Yaw: best.Mean.Pa}
 }
 
 func (r *robot) findBase() *device {
@@ -92,8 +102,12 @@ func (r *robot) findBase() *device {
 
 func (a *Annotator) restsOnOdometry(d *device) bool {
 	isReal := !a.simulated && !d.Annotation.Replayed && d.Driver != replayDriver
-	isCarriedByServer := d.Annotation.Carried && d.Annotation.Source == d.plain.Source // that is another broker's gateway
-	return isReal && !isCarriedByServer && d.plain.Source != player.SourceSimulation
+	return isReal && !d.isCarriedByServer() && d.plain.Source != player.SourceSimulation
+}
+
+// isCarriedByServer reports whether the server is the gateway of a broker that has decided on the pose.
+func (d *device) isCarriedByServer() bool {
+	return d.Annotation.Carried && d.Annotation.Source == d.plain.Source
 }
 
 func planarState(payload any) (odometry, velocity player.Transform, ok bool) {

@@ -214,6 +214,44 @@ func TestBrokersOwnBreak(t *testing.T) {
 	}
 }
 
+func TestOdometryThatWasZeroAlready(t *testing.T) {
+	simulate(t, "continues by the old origin", func(s *site) {
+		s.start(withMeaning(door, "continue"))
+		s.park()
+		s.restart()
+		time.Sleep(time.Second)
+		s.Edit(s.broker.File, "[-1, 0, 0]", "[-3, 0, 0]")
+		s.restart()
+		s.expectToReach(atDoor)
+	})
+	simulate(t, "is reset without harm to the key", func(s *site) {
+		s.start(door)
+		s.park()
+		s.reconnect()
+		time.Sleep(shownAfter)
+		s.send("r0", "reset_odometry")
+		time.Sleep(shownAfter)
+		s.Edit(s.broker.File, "#r0", key+" = 'continue'")
+		s.broker.Reload()
+		s.expectToReach(atDoor)
+	})
+}
+
+func TestChainedBrokerKeepsItsLimits(t *testing.T) {
+	simulate(t, "door", func(s *site) {
+		address := s.FreeAddress()
+		s.start(strings.Replace(door, "forward = 0", "forward = 0.5", 1) + "[gateway]\nlisten = '" + address + "'\n")
+		chained := &site{Rig: s.Rig, robot: s.robot, broker: s.Broker("c", rig.PlayerTable(address, "r0")+door+"blind = 'ignore'\n")}
+		s.park()
+		s.robot.restartDriver()
+		time.Sleep(time.Second)
+		chained.expectToStand()
+		chained.expectRemedy(remedy, true)
+		s.send("r0", "set_odometry", s.robot.trueX(), 0, 0)
+		chained.expectToReach(atDoor)
+	})
+}
+
 func TestRobotThatRestedAtItsOrigin(t *testing.T) {
 	for name, zero := range map[string]func(*site){
 		"night": func(s *site) { s.switchOff(65*time.Second, func() {}) },
@@ -235,6 +273,20 @@ func TestRobotWithoutARuleOnItsPose(t *testing.T) {
 		s.park()
 		s.disconnectFor(65 * time.Second)
 		s.expectToReach(s.robot.trueX() + 3.5)
+	})
+	simulate(t, "any more", func(s *site) {
+		s.start(door)
+		s.park()
+		s.restart()
+		time.Sleep(time.Second)
+		s.Edit(s.broker.File, `inside("gate")`, "position.stall")
+		s.broker.Reload()
+		s.park()
+		s.reconnect()
+		time.Sleep(time.Second)
+		if strings.Contains(s.broker.Log.String(), "pose is unknown") {
+			s.Error("its pose is unknown")
+		}
 	})
 }
 

@@ -76,3 +76,30 @@ func TestSlowRobotKeepsItsMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestVoidCorrectionStaysVoidAtAnotherAddress(t *testing.T) {
+	localized := func(x, seconds float64) Sample {
+		sample := alongX(x, 0).at(seconds)
+		sample.Localizer = OptionalLocalizer
+		sample.HasFix = true
+		sample.Fix.X = 1
+		return sample
+	}
+	var before, after Tracker
+	before.Take(localized(5, 100))
+	before.Take(localized(0, 100.1))
+	stored := before.Memory()
+	stored.Distrust()
+	after.Restore(stored)
+	if pose, _ := after.Take(localized(0, 103)); !pose.IsUnknown {
+		t.Errorf("the pose is %+v", pose)
+	}
+}
+
+func TestOwnBreakWithIntactOdometryNearZero(t *testing.T) {
+	var tracker Tracker
+	tracker.Restore(Memory{Offset: [3]float64{4}, Odometry: [3]float64{0.05}, State: away, Since: 100_000})
+	if pose, _ := tracker.Take(alongX(0.05, 0).at(105)); pose != (Pose{Offset: player.Transform{X: 4}}) {
+		t.Errorf("the pose is %+v", pose)
+	}
+}

@@ -129,6 +129,8 @@ func Explain(robot string, doubt Doubt) string {
 		return "odometry was zeroed; " + place + `, or set its zeroed_odometry to "origin" or "continue"`
 	case Untraced:
 		return "odometry was zeroed, and zeroed_odometry cannot restore this pose; " + place
+	case Relayed:
+		return "odometry was zeroed; at the broker that reads it directly, " + place
 	case Unlocalized:
 		return "odometry was zeroed, and the localizer has not corrected it yet; wait for that, or " + place
 	}

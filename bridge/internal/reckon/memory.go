@@ -28,7 +28,11 @@ func transformOf(n [3]float64) player.Transform { return player.Transform{X: n[0
 // Distrust takes a memory of what may be another robot. It reports whether that has dropped a correction.
 func (m *Memory) Distrust() (isLost bool) {
 	if m.Offset != [3]float64{} || m.Fix.IsSet {
-		*m = Memory{IsLost: true, Doubt: Untraced, State: away, Since: m.Since}
+		voidFix := m.Fix
+		if voidFix.isCurrent() {
+			voidFix = fix{}
+		}
+		*m = Memory{IsLost: true, Doubt: Untraced, State: away, Since: m.Since, Fix: voidFix}
 		return true
 	}
 	if m.Odometry != [3]float64{} {

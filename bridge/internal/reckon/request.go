@@ -87,10 +87,10 @@ func (t *tracking) place(offset player.Transform, s step) Event {
 func (t *tracking) takeReset(s step) Event {
 	isLocalized := t.fix.isCurrent() || t.doubt == Unlocalized
 	switch {
-	case isLocalized && s.length() > samePlace:
-		return t.voidFix(s)
-	case isLocalized:
+	case s.length() <= samePlace && (isLocalized || t.doubt.IsUnknown()): // it has changed nothing
 		return Sighted
+	case isLocalized:
+		return t.voidFix(s)
 	case t.isAtHome(s) || size(t.lastPlace(s)) <= samePlace:
 		t.offset = t.homeOffset(s)
 		return Sighted

@@ -42,6 +42,7 @@ const (
 	Zeroed      Doubt = "zeroed"      // unknown until the robot's settings say what a zeroing means
 	Untraced    Doubt = "untraced"    // unknown, and no setting can restore it
 	Unlocalized Doubt = "unlocalized" // unknown until the localizer's correction changes
+	Relayed     Doubt = "relayed"     // unknown to the broker whose gateway serves the robot
 )
 
 // IsUnknown reports whether the robot has no pose.
@@ -102,6 +103,9 @@ func (t *Tracker) Take(next Sample) (Pose, Event) {
 	if t.lacksStart {
 		t.last.Start = next.Start
 		t.lacksStart = false
+	}
+	if t.doubt == Relayed {
+		t.doubt = NoDoubt
 	}
 	if next.Localizer == NoLocalizer {
 		t.dropFix()
@@ -228,6 +232,15 @@ func (t *Tracker) Clear() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.tracking = tracking{}
+}
+
+// Relay is Clear for a robot whose pose another broker has reported as unknown. It reports whether that is new.
+func (t *Tracker) Relay() (isNew bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	isNew = t.doubt != Relayed
+	t.tracking = tracking{doubt: Relayed}
+	return isNew
 }
 
 // Status describes a Tracker.

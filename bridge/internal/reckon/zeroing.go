@@ -63,6 +63,7 @@ func (t *tracking) takeZeroing(s step, meaning Meaning) Event {
 		return t.voidFix(s)
 	}
 	isTraced := !t.hasCrashedInMotion()
+	isCleanZero := distance(s.next.Odometry) <= samePlace || s.isZeroed(s.rollout()) // else it may have been driven there
 	isAtHome := t.isAtHome(s)
 	homeOffset := t.homeOffset(s)
 	t.offset = player.Correction(t.lastPlace(s), s.zeroFrame())
@@ -71,7 +72,7 @@ func (t *tracking) takeZeroing(s step, meaning Meaning) Event {
 		t.offset = player.Transform{}
 		t.doubt = NoDoubt
 		return AtOrigin
-	case meaning == Continue && isTraced, t.isOwnBreak(s):
+	case meaning == Continue && isTraced, isCleanZero && t.isOwnBreak(s):
 		return Carried
 	case isAtHome:
 		t.offset = homeOffset
@@ -87,6 +88,9 @@ func (t *tracking) takeZeroing(s step, meaning Meaning) Event {
 // takeHiddenZeroing is takeZeroing without the evidence that would justify moving the pose to the origin.
 func (t *tracking) takeHiddenZeroing(s step) Event {
 	if t.doubt.IsUnknown() || s.next.Meaning == Continue || t.isOwnBreak(s) {
+		if s.last.Start != s.next.Start {
+			t.offset = player.Correction(t.lastPlace(s), s.last.Odometry)
+		}
 		return Sighted
 	}
 	event := t.takeZeroing(s, NoMeaning)
@@ -113,8 +117,7 @@ func (t *tracking) wasAtRest(s step) bool { return s.last.isAtRest() && !t.hasCr
 // isOwnBreak reports whether a short restart, reload or takeover explains the zeroing of a resting robot.
 func (t *tracking) isOwnBreak(s step) bool {
 	isShort := s.gap() > -clockSlack && s.gap() < longestOwnBreak
-	isCleanZero := distance(s.next.Odometry) <= samePlace || s.isZeroed(s.rollout())
-	return t.isInterrupted && !t.wasCutOff && isShort && isCleanZero && t.wasAtRest(s) && s.last.Start == s.next.Start
+	return t.isInterrupted && !t.wasCutOff && isShort && t.wasAtRest(s) && s.last.Start == s.next.Start
 }
 
 // isAtHome reports whether the robot was last seen at rest, with a known pose near its start pose.
