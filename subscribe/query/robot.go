@@ -25,6 +25,7 @@ type Sink struct {
 	// that has ended: from the reading that made it true to the one that made it
 	// false, or to the robot's last. Once a device has lagged behind another of its
 	// kind, the stretches are the union of the devices', and come a few seconds after their end.
+	// Those from the backlog of a stalled device can come after later ones.
 	Span func(condition int, from, to float64)
 	// Episode takes the same stretch, with the ranges of the values that were selected in it.
 	Episode func(Episode)

@@ -100,6 +100,9 @@ func (r *Robot) changed(condition int, m *subscribe.Matched, holds bool) {
 	if !holds {
 		if s.open {
 			s.staleEnd = r.staleEnd(s, m.Device)
+			if r.isSpanReplaced(condition) { // a late reading ends a device's span at its stamp
+				offset = r.clockOffset(m.Device)
+			}
 			r.close(condition, time+(offset-r.session.Offset(s.device.Addr)), false)
 		}
 		return
@@ -119,16 +122,20 @@ func (r *Robot) changed(condition int, m *subscribe.Matched, holds bool) {
 // staleBy returns the delay in s of a device's latest reading, and the part of its offset that makes
 // up for that. Both are 0 if the reading is current.
 func (r *Robot) staleBy(d *player.Device) (seconds, inOffset float64) {
-	name := d.Addr.String()
-	if topic := d.Annotation.Topic; topic != nil {
-		name = view.TopicInput(topic.Name)
-	}
 	record := r.session.Inputs()
-	in := record.Find(name)
+	in := record.Find(inputName(d))
 	if in == nil || record.Expiry(in, input.Need{}).Current() {
 		return 0, 0
 	}
 	return in.Delay()
+}
+
+// inputName returns a device's name in the input record.
+func inputName(d *player.Device) string {
+	if topic := d.Annotation.Topic; topic != nil {
+		return view.TopicInput(topic.Name)
+	}
+	return d.Addr.String()
 }
 
 // staleEnd returns the seconds by which stale readings date the end of a span before the present.
@@ -170,16 +177,16 @@ func (r *Robot) close(condition int, to float64, ongoing bool) {
 	}
 	union := &r.unions[condition]
 	if !s.cut && r.isSpanReplaced(condition) {
-		union.extendOpenSpans(end+r.session.Offset(s.device.Addr), e.Blind)
+		union.extendOpenSpans(end+r.session.Offset(s.device.Addr), r.searched.to, e.Blind)
 		return
 	}
 	e.Blind = min(e.Blind, e.Duration())
-	closed := part{Episode: e, epoch: s.epoch, offset: r.session.Offset(s.device.Addr)}
+	closed := part{Episode: e, epoch: s.epoch, offset: r.clockOffset(s.device)}
 	if r.mergesSpans && !ticks {
 		union.parts = append(union.parts, closed)
 		return
 	}
-	union.reported = &closed
+	union.remember(&closed)
 	r.report(condition, e)
 }
 

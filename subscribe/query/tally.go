@@ -3,7 +3,6 @@ package query
 import (
 	"slices"
 
-	"callboard/player/input"
 	"callboard/subscribe"
 )
 
@@ -19,7 +18,7 @@ type Tally struct {
 // Count is what was counted of one condition and robot.
 type Count struct {
 	Notifications uint64
-	First, Last   float64 // s, of the first and the last of them; by stamp where devices lag
+	First, Last   float64 // s: their least and greatest stamp; across clock resets, of the first and the last stretch
 	// Held is how long the condition held, in all; Longest how long at one time,
 	// from LongestFrom on; all in s, and 0 without Config.Spans.
 	Held, Longest, LongestFrom float64
@@ -40,15 +39,16 @@ type notified struct {
 func (r *Robot) countNotification(condition int, time float64) {
 	c := &r.tally.Conditions[condition]
 	n := &r.notified[condition]
-	lagsBehind := func(other float64, epoch int) bool {
-		return epoch == r.epoch && time < other && other-time <= input.MaxLag
-	}
 	c.Notifications++
-	if c.Notifications == 1 || lagsBehind(c.First, n.firstEpoch) {
+	if c.Notifications == 1 {
 		c.First = time
+		c.Last = time
 		n.firstEpoch = r.epoch
 	}
-	if c.Notifications == 1 || !lagsBehind(c.Last, n.latestEpoch) {
+	if n.firstEpoch == r.epoch && time < c.First {
+		c.First = time
+	}
+	if n.latestEpoch != r.epoch || time > c.Last {
 		c.Last = time
 	}
 	n.latest = time

@@ -5,13 +5,23 @@ import (
 	"slices"
 )
 
+// maxRemembered bounds the reported episodes that are kept to clip late spans.
+const maxRemembered = 256
+
 // union collects the spans of one condition on a robot with a lagging device. They can
 // arrive in any order, so they wait until no late reading can change them.
 type union struct {
 	open      []deviceSpan
 	parts     []part
 	newValues map[string]Range // selected at the reading that is being tested
-	reported  *part            // the latest episode, or nil; later ones must not overlap it
+	reported  []interval       // the latest episodes, by epoch and start; later ones must not overlap them
+	concealed *union           // see Robot.followConcealedSpans; nil if there are none
+}
+
+// interval is the extent of a reported episode.
+type interval struct {
+	epoch      int
+	start, end float64 // s, on the robot's clock
 }
 
 // part is a span of the robot or of one device.
@@ -40,12 +50,29 @@ func (u *union) endAllDeviceSpans(epoch int, ongoing bool) {
 	u.endDeviceSpans(epoch, ongoing, func(*deviceSpan) bool { return true })
 }
 
+// revealConcealed adds the concealed spans that have ended. Robot.splitOpenSpan covers the open ones.
+func (u *union) revealConcealed() {
+	if u.concealed != nil {
+		u.parts = append(u.parts, u.concealed.parts...)
+		u.concealed = nil
+	}
+}
+
+// joinAllParts replaces the parts, which must be of one epoch, by one that includes them and their pauses.
+func (u *union) joinAllParts() {
+	all := slices.MinFunc(u.parts, func(a, b part) int { return cmp.Compare(a.robotStart(), b.robotStart()) })
+	for i := range u.parts {
+		all.End = max(all.End, u.parts[i].robotEnd()-all.offset)
+	}
+	u.parts = append(u.parts[:0], all)
+}
+
 // extendOpenSpans takes the end of the robot's span, on the robot's clock, and its blind time, both in s.
-// At least one span must be open.
-func (u *union) extendOpenSpans(to, blind float64) {
+// No span is extended beyond the stamp limit. At least one must be open.
+func (u *union) extendOpenSpans(to, limit, blind float64) {
 	for i := range u.open {
 		d := &u.open[i]
-		d.to = max(d.to, to-d.offset)
+		d.to = max(d.to, min(to-d.offset, limit))
 	}
 	u.open[0].blind += blind
 }
@@ -59,12 +86,6 @@ func (u *union) takeEpisodes(epoch int, settled, openFrom float64) (episodes []E
 	})
 	joined := u.parts[:0]
 	for _, p := range u.parts {
-		if u.reported != nil && p.epoch == u.reported.epoch && p.robotStart() < u.reported.robotEnd() {
-			if p.robotEnd() <= u.reported.robotEnd() {
-				continue
-			}
-			p.Start = u.reported.robotEnd() - p.offset
-		}
 		if len(joined) > 0 {
 			last := &joined[len(joined)-1]
 			touches := p.robotStart() <= last.robotEnd()+microsecond
@@ -76,17 +97,63 @@ func (u *union) takeEpisodes(epoch int, settled, openFrom float64) (episodes []E
 		}
 		joined = append(joined, p)
 	}
+	taken := 0
 	for _, p := range joined {
 		if p.epoch == epoch && p.robotEnd()+microsecond >= min(settled, openFrom) {
 			break
 		}
-		reported := p
-		reported.Blind = min(p.Blind, p.Duration())
-		u.reported = &reported
-		episodes = append(episodes, reported.Episode)
+		taken++
+		for _, piece := range u.unreportedPieces(p) {
+			piece.Blind = min(p.Blind, piece.Duration())
+			p.Blind -= piece.Blind
+			u.remember(&piece)
+			episodes = append(episodes, piece.Episode)
+		}
 	}
-	u.parts = slices.Delete(joined, 0, len(episodes))
+	u.parts = slices.Delete(joined, 0, taken)
 	return episodes
+}
+
+// countEndedBefore returns the number of parts that end before a time in s on the robot's clock.
+func (u *union) countEndedBefore(time float64) (count int) {
+	for i := range u.parts {
+		if u.parts[i].robotEnd() < time {
+			count++
+		}
+	}
+	return count
+}
+
+// unreportedPieces returns the pieces of a part that lie outside the reported episodes.
+func (u *union) unreportedPieces(rest part) (pieces []part) {
+	for _, known := range u.reported {
+		if known.epoch != rest.epoch || known.end <= rest.robotStart() || known.start > rest.robotEnd() {
+			continue
+		}
+		if known.start > rest.robotStart()+microsecond {
+			before := rest
+			before.End = known.start - rest.offset
+			before.Ongoing = false
+			pieces = append(pieces, before)
+		}
+		if rest.robotEnd() <= known.end+microsecond {
+			return pieces
+		}
+		rest.Start = known.end - rest.offset
+	}
+	return append(pieces, rest)
+}
+
+// remember notes a reported episode, and forgets the earliest beyond maxRemembered.
+func (u *union) remember(p *part) {
+	added := interval{epoch: p.epoch, start: p.robotStart(), end: p.robotEnd()}
+	i, _ := slices.BinarySearchFunc(u.reported, added, func(a, b interval) int {
+		return cmp.Or(cmp.Compare(a.epoch, b.epoch), cmp.Compare(a.start, b.start))
+	})
+	u.reported = slices.Insert(u.reported, i, added)
+	if len(u.reported) > maxRemembered {
+		u.reported = u.reported[1:]
+	}
 }
 
 // join extends a part to include one that begins no earlier.

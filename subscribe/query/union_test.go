@@ -67,35 +67,96 @@ func unite(intervals [][2]float64) (all [][2]float64) {
 	return all
 }
 
-func TestEpisodesEqualUnionOfSingleScanners(t *testing.T) {
-	for seed := range uint64(100) {
-		random := rand.New(rand.NewPCG(seed, 0))
-		scanners := newScanners(2 + random.IntN(2))
-		lags := make([]float64, len(scanners))
-		isNear := make([]bool, len(scanners))
-		for i := range scanners {
-			lags[i] = float64(min(i, 1)*(1+random.IntN(31))) / 32
-			isNear[i] = random.IntN(3) == 0
-		}
-		var scans []player.Reading
-		for step := range 100 {
-			for i, d := range scanners {
-				scans = append(scans, scanAt(d, 10+scanPeriod*float64(step)-lags[i], isNear[i]))
-				if random.IntN(8) == 0 || isNear[i] && random.IntN(4) == 0 {
-					isNear[i] = !isNear[i]
-				}
+// scenario describes random scans. The first scanner neither lags nor stalls.
+type scenario struct {
+	steps    int
+	maxStall int  // steps for which a scanner withholds its scans; 0 for no stalls
+	isInSync bool // the stamps lag only after a stall
+}
+
+func (c scenario) generate(seed uint64) (scanners []*player.Device, scans []player.Reading) {
+	random := rand.New(rand.NewPCG(seed, 0))
+	scanners = newScanners(2 + random.IntN(2))
+	lags := make([]float64, len(scanners))
+	isNear := make([]bool, len(scanners))
+	for i := range scanners {
+		lags[i] = float64(min(i, 1)*(1+random.IntN(31))) / 32
+		isNear[i] = random.IntN(3) == 0
+	}
+	if c.isInSync {
+		clear(lags)
+	}
+	backlogs := make([][]player.Reading, len(scanners))
+	resumesAt := make([]int, len(scanners))
+	for step := range c.steps {
+		for i, d := range scanners {
+			backlogs[i] = append(backlogs[i], scanAt(d, 10+scanPeriod*float64(step)-lags[i], isNear[i]))
+			mayStall := c.maxStall > 0 && i > 0 && step > max(0, resumesAt[i])
+			if mayStall && random.IntN(20) == 0 {
+				resumesAt[i] = min(step+1+random.IntN(c.maxStall), c.steps-1)
+			}
+			if step >= resumesAt[i] {
+				scans = append(scans, backlogs[i]...)
+				backlogs[i] = nil
+			}
+			if random.IntN(8) == 0 || isNear[i] && random.IntN(4) == 0 {
+				isNear[i] = !isNear[i]
 			}
 		}
-		var singles [][2]float64
-		for i := range scanners {
-			alone := nearScan
-			alone.Devices = []string{fmt.Sprint("laser:", i)}
-			singles = append(singles, intervalsOf(t, alone, scanners, scans)...)
-		}
-		want := unite(singles)
-		if got := intervalsOf(t, nearScan, scanners, scans); len(want) == 0 || !slices.Equal(got, want) {
-			t.Fatalf("seed %d, lags %v:\n got %v\nwant %v", seed, lags, got, want)
-		}
+	}
+	return scanners, scans
+}
+
+func unionOfSingleScanners(t *testing.T, scanners []*player.Device, scans []player.Reading) [][2]float64 {
+	t.Helper()
+	var singles [][2]float64
+	for i := range scanners {
+		alone := nearScan
+		alone.Devices = []string{fmt.Sprint("laser:", i)}
+		singles = append(singles, intervalsOf(t, alone, scanners, scans)...)
+	}
+	return unite(singles)
+}
+
+func TestEpisodesEqualUnionOfSingleScanners(t *testing.T) {
+	for name, c := range map[string]scenario{
+		"steady lag": {steps: 100},
+		"stalls":     {steps: 150, maxStall: 45},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for seed := range uint64(100) {
+				scanners, scans := c.generate(seed)
+				want := unionOfSingleScanners(t, scanners, scans)
+				if got := intervalsOf(t, nearScan, scanners, scans); len(want) == 0 || !slices.Equal(got, want) {
+					t.Fatalf("seed %d:\n got %v\nwant %v", seed, got, want)
+				}
+			}
+		})
+	}
+}
+
+func TestBacklogAfterReportedEpisodesLosesNothing(t *testing.T) {
+	for name, c := range map[string]scenario{
+		"long stalls":       {steps: 300, maxStall: 250},
+		"no lag until then": {steps: 150, maxStall: 45, isInSync: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for seed := range uint64(50) {
+				scanners, scans := c.generate(seed)
+				got := intervalsOf(t, nearScan, scanners, scans)
+				covered := unite(got) // sorts got
+				for i := 1; i < len(got); i++ {
+					if got[i][0] < got[i-1][1] && got[i][0] < got[i][1] {
+						t.Fatalf("seed %d: %v overlaps %v", seed, got[i], got[i-1])
+					}
+				}
+				for _, want := range unionOfSingleScanners(t, scanners, scans) {
+					if !slices.ContainsFunc(covered, func(e [2]float64) bool { return e[0] <= want[0] && want[1] <= e[1] }) {
+						t.Fatalf("seed %d: %v is missing from %v", seed, want, covered)
+					}
+				}
+			}
+		})
 	}
 }
 
@@ -109,6 +170,7 @@ func TestPendingPartsStayBounded(t *testing.T) {
 		"short episodes":        {nearInEight: 3, silentFrom: 1000},
 		"one long episode":      {nearInEight: 8, silentFrom: 1000},
 		"silent while it holds": {nearInEight: 8, silentFrom: 10},
+		"silent while false":    {silentFrom: 10},
 		"for":                   {hold: scanPeriod, nearInEight: 3, silentFrom: 1000},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -166,4 +228,18 @@ func TestFirstAndLastFollowStampsBetweenResets(t *testing.T) {
 	r.Arrive(scanAt(scanners[0], 20, false))
 	r.Arrive(scanAt(scanners[0], 9.5, true))
 	expect(9.75, 9.5)
+}
+
+func TestFirstAndLastIncludeBacklog(t *testing.T) {
+	scanners := newScanners(2)
+	r := startRobot(t, nearScan, scanners, query.Sink{})
+	r.Arrive(scanAt(scanners[1], 10, false))
+	for step := range 40 {
+		r.Arrive(scanAt(scanners[0], 10+scanPeriod*float64(step), step == 32))
+	}
+	r.Arrive(scanAt(scanners[1], 11, true))
+	r.End()
+	if c := r.Tally().Conditions[0]; c.First != 11 || c.Last != 14 {
+		t.Errorf("first %g and last %g, expected 11 and 14", c.First, c.Last)
+	}
 }
