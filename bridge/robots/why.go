@@ -42,6 +42,7 @@ func (r *Robots) Why(ctx context.Context, q why.Question, allowed []string) (why
 		hideOtherRobots(&e.facts, listed.Rules)
 	}
 	defer func() { time.AfterFunc(explainRest*e.worked, func() { <-r.explaining }) }()
+	e.addRemedies(listed)
 	answer, err := e.answer(q)
 	if err == nil {
 		undeclared := slices.DeleteFunc(r.Published(), r.Publishers().IsDeclared)

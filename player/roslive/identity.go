@@ -59,7 +59,7 @@ func (s *Source) Remember(robot, identity string) error {
 // Forget drops a robot's sensors that are missing or withdrawn, and the transforms that it has lacked
 // since a reconnect. A robot that is away or has no sensor left loses its whole identity. It drops only
 // what is chosen by name, and returns those names and the consequences. restarts reports whether
-// the robot's Player server is replaced.
+// the robot's Player server is replaced. If nothing is chosen, nothing changes.
 func (s *Source) Forget(robot string, isChosen func(name string) bool) (dropped, warnings []string, restarts bool) {
 	s.arranging.Lock()
 	defer s.arranging.Unlock()
@@ -85,7 +85,7 @@ func (s *Source) Forget(robot string, isChosen func(name string) bool) (dropped,
 	} else {
 		warnings = warnOfDropped(robot, sensors, id.Sensors)
 	}
-	if l != nil {
+	if l != nil && len(dropped) > 0 {
 		l.rearrange()
 	}
 	return dropped, warnings, before != nil && s.portOf(robot) != before

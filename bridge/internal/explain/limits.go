@@ -21,20 +21,23 @@ func (f *Facts) limitReason(l motion.Limit, verb string) why.Reason {
 			bounds = "its velocity"
 		}
 	}
-	if l.Blind == "" {
-		return why.Reason{Code: why.Limit, Rule: l.Rule, Message: fmt.Sprintf("rule %q %s %s%s", l.Rule, verb, bounds, duration)}
-	}
 	rule := f.RuleNamed(l.Rule)
+	if l.Blind == "" {
+		message := rule.withComponents(fmt.Sprintf("rule %q %s %s%s", l.Rule, verb, bounds, duration))
+		return why.Reason{Code: why.Limit, Rule: l.Rule, Message: message, Remedy: rule.Remedy}
+	}
 	if strings.HasPrefix(rule.Lack, l.Blind) { // the rule's state may add a remedy
 		l.Blind = rule.Lack
 	}
 	blind := why.Reason{Code: why.Blind, Rule: l.Rule, Message: fmt.Sprintf("rule %q is blind%s and %s %s: %s", l.Rule, duration, verb, bounds, l.Blind)}
 	if _, command, _ := strings.Cut(l.Blind, "place the robot with "); command != "" {
 		blind.Remedy = "Find out where the robot is, relative to its origin, and run " + strings.TrimSuffix(command, ")") + "."
+	} else if rule.Remedy != "" {
+		blind.Remedy = rule.Remedy
 	} else if rule.mayBeForOtherRobots() {
 		blind.Remedy = "Restore that input. If the rule is not meant for this robot, set its robots."
 	} else if !strings.HasSuffix(l.Blind, "still filling") { // that only takes time
-		blind.Remedy = "Restore that input."
+		blind.Remedy = restoreInput
 	}
 	return blind
 }

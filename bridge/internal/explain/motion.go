@@ -159,8 +159,14 @@ func (f *Facts) uncommandedReasons(isMoving bool) (all []why.Reason) {
 
 func (f *Facts) holdReasons() (all []why.Reason) {
 	release := fmt.Sprintf("callboard send %s release", problem.ShellWord(f.Robot))
-	for _, rule := range f.Latches {
-		all = append(all, why.Reason{Code: why.Latch, Rule: rule, Message: fmt.Sprintf("rule %q has latched, and holds it", rule), Remedy: "When it is safe: " + release})
+	for _, name := range f.Latches {
+		rule := f.RuleNamed(name)
+		message := rule.withComponents(fmt.Sprintf("rule %q has latched, and holds it", name))
+		remedy := "When it is safe: " + release
+		if rule.Components != "" && rule.Remedy != "" {
+			remedy = rule.Remedy + " " + remedy
+		}
+		all = append(all, why.Reason{Code: why.Latch, Rule: name, Message: message, Remedy: remedy})
 	}
 	if f.Live.Holds != "" {
 		all = append(all, why.Reason{Code: why.Hold, Message: "it is held by " + f.Live.Holds, Remedy: "When it is safe: " + release})

@@ -21,6 +21,9 @@ type Rule struct {
 
 	Latches     bool
 	LacksDevice bool // Lack is a device that the robot does not have
+
+	Components string // describes the diagnostic components that keep it active
+	Remedy     string // for Lack or Components; "": none beyond the usual one
 }
 
 // Condition words the explanation of a condition.
@@ -45,9 +48,12 @@ func RuleState(robot string, rule Rule, x subscribe.Explanation) why.Answer {
 	case rule.Lack != "":
 		state = "blind"
 		a.Value = nil
-		a.Reasons = append(a.Reasons, why.Reason{Code: why.Blind, Rule: rule.Name, Message: rule.Lack})
+		a.Reasons = append(a.Reasons, why.Reason{Code: why.Blind, Rule: rule.Name, Message: rule.Lack, Remedy: rule.Remedy})
 	case rule.Holds:
 		state = "active"
+		if rule.Components != "" {
+			a.Reasons = append(a.Reasons, why.Reason{Code: why.Limit, Rule: rule.Name, Message: rule.Components, Remedy: rule.Remedy})
+		}
 	case rule.For > 0 && x.Value != nil && *x.Value:
 		message := fmt.Sprintf("its condition has not been true for %s s yet", formatNumber(rule.For))
 		a.Reasons = append(a.Reasons, why.Reason{Code: why.Waiting, Rule: rule.Name, Message: message})

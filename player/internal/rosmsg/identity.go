@@ -104,13 +104,15 @@ func (l *Live) find(known KnownTopic) *LiveTopic {
 
 // Forget drops the sensors and transforms of an Identity that this connection has not shown, and the
 // sensors that are gone, if they are chosen. The others keep their indexes, so that no rule reads another sensor instead.
+// It asks isChosen only about what it can drop.
 func (l *Live) Forget(id Identity, isGone func(KnownTopic) bool, isChosen func(name string) bool) (sensors []KnownSensor, transforms []string) {
 	for _, known := range id.Sensors {
 		t := l.find(known.KnownTopic)
-		if t == nil || !isChosen(known.Addr().String()) {
+		if t == nil {
 			continue
 		}
-		if !t.surveyed.Empty && !isGone(known.KnownTopic) && !t.surveyed.hasLost(known) {
+		isLost := t.surveyed.Empty || isGone(known.KnownTopic) || t.surveyed.hasLost(known)
+		if !isLost || !isChosen(known.Addr().String()) {
 			continue
 		}
 		sensors = append(sensors, known)
@@ -133,7 +135,7 @@ func (l *Live) Forget(id Identity, isGone func(KnownTopic) bool, isChosen func(n
 			transforms = append(transforms, name)
 		}
 	}
-	l.outdated = true
+	l.outdated = l.outdated || len(sensors)+len(transforms) > 0
 	return sensors, transforms
 }
 
