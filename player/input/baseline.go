@@ -44,7 +44,7 @@ func (r *Record) Baselines() map[string]Baseline {
 			}
 		case !r.isAtBaseline(in):
 			expiry := r.Expiry(in, Need{})
-			isStale := !expiry.Current() && expiry.Fault == Stale
+			isStale := !expiry.Current() && expiry.Fault == Stale && !r.mayHaveChangedClock(in, known)
 			known.Late = known.Late || measured.Late || hasAnchor && isStale
 		case known.Late, measured.SimulatedAt < known.SimulatedAt, math.Abs(measured.Lag-known.Lag) > baselineTolerance:
 			known.Baseline = measured
@@ -72,9 +72,14 @@ func (r *Record) exportBaselines() map[string]Baseline {
 
 // shiftBaselines moves all baselines with the clock of a device that is on time, so that late and
 // silent inputs keep their distances from it. It reports false if there is no such device.
-func (r *Record) shiftBaselines() bool {
+// A device's own clock moves no other baseline.
+func (r *Record) shiftBaselines() (hasAnchor bool) {
 	for _, anchor := range r.inputs {
 		if anchor.Sparse || !r.isAtBaseline(anchor) {
+			continue
+		}
+		if anchor.declaresOwnClock() {
+			hasAnchor = true
 			continue
 		}
 		measured := r.measureBaseline(anchor)
@@ -87,7 +92,7 @@ func (r *Record) shiftBaselines() bool {
 		}
 		return true
 	}
-	return false
+	return hasAnchor
 }
 
 func (r *Record) measureBaseline(in *Input) Baseline {
@@ -118,8 +123,7 @@ func (in *Input) needsBaseline() bool {
 	if in.Sparse {
 		return in.Topic && in.IsStream()
 	}
-	isFrozen := in.arrival.arrived-in.arrival.advanced > MinTimeout
-	return in.KeepsBeat() || in.lagCount >= learningReadings || isFrozen
+	return in.KeepsBeat() || in.lagCount >= learningReadings || in.isFrozen()
 }
 
 func (r *Record) setBaseline(name string, b baseline) {

@@ -55,7 +55,7 @@ func (in *Input) declaredDelay() float64 {
 func (r *Record) newestStamp() float64 {
 	newest := math.Inf(-1)
 	for _, in := range r.inputs {
-		if in.heard && in.stamps.begun && !in.Sparse && !in.Published && in.Declared.Clock != player.OwnClock {
+		if in.heard && in.stamps.begun && !in.Sparse && !in.Published && !in.declaresOwnClock() {
 			newest = max(newest, in.stamp)
 		}
 	}

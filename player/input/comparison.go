@@ -52,6 +52,10 @@ func (r *Record) isNewSimulation() bool {
 }
 
 func (r *Record) compareWithBaseline(in *Input, known *baseline) {
+	if in.declaresOwnClock() && !known.Late {
+		in.adoptOwnClock(known)
+		return
+	}
 	mayStraddleStep := len(r.pending(in)) > 0 || in.lastLag < in.usualLag-minStepForward
 	if in.isBehindBaseline() && mayStraddleStep {
 		return
@@ -125,6 +129,9 @@ func (r *Record) compareWithPeers(in *Input, known *baseline) peerEvidence {
 			hasPeersClock := math.Abs(distance) <= minStepForward
 			if hasPeersClock && (behind < 0 || !known.Late) { // an old difference has ended
 				behind = 0
+			}
+			if peer.declaresOwnClock() && math.Abs(behind) > minStepForward { // that clock may have changed
+				continue
 			}
 			evidence.behind = max(evidence.behind, behind)
 		}

@@ -54,6 +54,9 @@ func (r *Record) resume(in *Input, stamp float64) {
 	in.formerGaps = former.messages.count + 1
 	in.peer = nil
 	in.inherited = true
+	if r.mayRelearnLag(in) {
+		in.lagCount = 0
+	}
 }
 
 // forgetSimulation discards what is known of a simulation that has restarted.

@@ -1,0 +1,147 @@
+package faulttest
+
+import (
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"callboard/bridge/internal/rig"
+	"callboard/player"
+	"callboard/player/server"
+)
+
+const (
+	ownClock = "[robot.r0]\ndevice.laser.clock = \"own\"\n"
+	night    = 70 * time.Second
+)
+
+// uptimeRover is a rover whose scanner stamps with a clock of its own.
+type uptimeRover struct {
+	rover
+	server   *rig.Player
+	zeroedAt atomic.Int64 // ns, Unix, at which that clock was 0
+}
+
+type uptimeStamper struct {
+	server.Publisher
+	rover *uptimeRover
+}
+
+func (r *uptimeRover) Attach(p server.Publisher) { r.rover.Attach(uptimeStamper{p, r}) }
+
+func (p uptimeStamper) Publish(a player.Addr, subtype uint8, stamp float64, payload any) {
+	if a.Interf == player.InterfaceLaser {
+		stamp -= float64(p.rover.zeroedAt.Load()) / 1e9
+	}
+	p.Publisher.Publish(a, subtype, stamp, payload)
+}
+
+func (r *uptimeRover) setUptime(uptime time.Duration) {
+	r.zeroedAt.Store(time.Now().Add(-uptime).UnixNano())
+}
+
+// rest switches the robot off for a night.
+func (r *uptimeRover) rest(nextUptime time.Duration) {
+	r.server.Stop()
+	time.Sleep(night)
+	r.setUptime(nextUptime)
+	r.server.Start()
+}
+
+func (s *site) startUptimeRover(settings string) *uptimeRover {
+	r := new(uptimeRover)
+	r.Lasers = 1
+	r.Bumpers = 1
+	r.setUptime(500 * time.Second)
+	r.server = s.Player(r)
+	s.start(r.server.Table("r0") + limitWhen(nearWall) + settings)
+	return r
+}
+
+func TestOwnClockMayChangeOvernight(t *testing.T) {
+	for _, uptime := range []time.Duration{5 * time.Second, 510 * time.Second, time.Hour} {
+		eachInterruption(t, uptime.String(), "restart crash reconnect", func(s *site) {
+			r := s.startUptimeRover(ownClock)
+			if s.interruption == "reconnect" {
+				r.rest(uptime)
+				s.awaitRule("clear")
+			} else {
+				s.interrupt(func() { r.rest(uptime) })
+			}
+			s.wantDriving(&r.Robot)
+			s.wantDriving(&r.Robot)
+			s.interrupt(nothing)
+			s.wantDriving(&r.Robot)
+		})
+	}
+}
+
+func TestOwnClockHidesNoFault(t *testing.T) {
+	faults := map[string]func(*rover){"late": (*rover).becomeLate, "frozen": (*rover).freeze}
+	for name, begin := range faults {
+		eachInterruption(t, name, "crash takeover", func(s *site) {
+			r := s.startUptimeRover(ownClock)
+			s.interrupt(func() { r.rest(5 * time.Second) })
+			s.wantDriving(&r.Robot)
+			begin(&r.rover)
+			s.wantStanding(&r.Robot, "laser:0 is stale")
+			s.interrupt(nothing)
+			s.wantStanding(&r.Robot, "laser:0 is stale")
+			r.DelayLastLaser(0)
+			r.isFrozen.Store(false)
+			s.wantDriving(&r.Robot)
+		})
+	}
+}
+
+func TestOwnClockThatFreezesInOutageBlinds(t *testing.T) {
+	eachInterruption(t, "frozen", "crash takeover", func(s *site) {
+		r := s.startUptimeRover(ownClock)
+		s.interrupt(r.freeze)
+		s.wantStanding(&r.Robot, "laser:0 is stale")
+	})
+}
+
+func TestLateOwnClockStaysLateOvernight(t *testing.T) {
+	eachInterruption(t, "late", "reconnect", func(s *site) {
+		r := s.startUptimeRover(ownClock)
+		r.becomeLate()
+		reconnect(r.server, func() { time.Sleep(night) })
+		s.awaitRule("laser:0 is stale")
+		s.wantStanding(&r.Robot, "laser:0 is stale")
+	})
+}
+
+func TestWhyNamesOwnClock(t *testing.T) {
+	eachInterruption(t, "undeclared", "restart reload", func(s *site) {
+		r := s.startUptimeRover("[robot.r0]\n")
+		s.broker.Stop()
+		r.rest(5 * time.Second)
+		s.broker.Start()
+		s.wantStanding(&r.Robot, "laser:0 is stale")
+		s.broker.Stop()
+		s.broker.Start()
+		s.wantStanding(&r.Robot, "laser:0 is stale")
+		const line = `device."laser:0".clock = "own"`
+		s.wantAdvice("`"+line+"` to [robot.r0]", forgetR0)
+		s.Edit(s.broker.File, "[robot.r0]\n", "[robot.r0]\n"+line+"\n")
+		if s.interruption == "reload" {
+			s.broker.Reload()
+		} else {
+			s.interrupt(nothing)
+		}
+		s.wantDriving(&r.Robot)
+	})
+}
+
+func TestWhyDoesNotCallADelayAnOwnClock(t *testing.T) {
+	eachInterruption(t, "late in the outage", "crash", func(s *site) {
+		r := s.startRover("")
+		s.interrupt(r.becomeLate)
+		s.wantStanding(&r.Robot, "laser:0 is stale")
+		if advice := s.wantAdvice(forgetR0); strings.Contains(advice, `"own"`) {
+			s.Fatalf("why says %q", advice)
+		}
+	})
+}
