@@ -35,7 +35,7 @@ type ArmMotion struct {
 // ArmMemory is what a machine passes on about arms.
 type ArmMemory struct {
 	Moving   []ArmPart
-	Stopping []ArmPart // their stops are not confirmed
+	Stopping []ArmPart // their stops are not confirmed, or they still move
 	Gripping []ArmPart
 }
 
@@ -59,9 +59,10 @@ type trackedPart struct {
 type arms struct {
 	parts      []trackedPart
 	reported   []ArmPart // moving in the latest readings
-	latches    []string  // the robot's rules that have a latch
-	isEnforced bool      // a hold or latching limit has stopped all known parts
-	hasChanged bool      // see ArmsChanged
+	braking    []brakingJoint
+	latches    []string // the robot's rules that have a latch
+	isEnforced bool     // a hold or latching limit has stopped all known parts
+	hasChanged bool     // see ArmsChanged
 	retryAt    time.Time
 }
 
@@ -103,11 +104,14 @@ func (a *arms) change(from, to partState) {
 	}
 }
 
-func (a *arms) isStopping() bool { return a.has(partStopDue, partStopSent, partStopCovered) }
+func (a *arms) isStopping() bool {
+	return a.has(partStopDue, partStopSent, partStopCovered) || a.stillMoving() != nil
+}
 
 // start notes a command that is being sent.
 func (a *arms) start(command *ArmMotion) {
 	for _, part := range command.Parts {
+		a.endBraking(part)
 		i := a.find(part)
 		keepsGrip := i >= 0 && a.parts[i].state == partGripping && !command.Opens
 		if command.Closes || keepsGrip {
@@ -118,10 +122,13 @@ func (a *arms) start(command *ArmMotion) {
 	}
 }
 
-func (a *arms) noteConfirmation(err error) {
+func (a *arms) noteConfirmation(now time.Time, err error) {
 	if err != nil {
 		a.change(partStopCovered, partStopSent)
 	} else if a.has(partStopCovered) {
+		for _, part := range a.inState(partStopCovered) {
+			a.beginBraking(now, part)
+		}
 		a.parts = slices.DeleteFunc(a.parts, func(t trackedPart) bool { return t.state == partStopCovered })
 		a.hasChanged = true
 	}
@@ -195,6 +202,7 @@ func (m *Machine) ArmReported(device player.Addr, moving []int32) {
 		m.arms.reported = append(m.arms.reported, ArmPart{device, joint})
 	}
 	m.arms.isEnforced = false
+	m.arms.hasChanged = m.arms.hasChanged || m.HasBrakingJoints()
 }
 
 // SetLatches names the robot's rules that have a latch. Their limits also stop arms and joints. Call it before Restrict.
@@ -235,7 +243,7 @@ func (m *Machine) refuseArm(c *Command) bool {
 func (m *Machine) Arms() ArmMemory {
 	return ArmMemory{
 		Moving:   m.arms.inState(partMoving, partUnstopped),
-		Stopping: m.arms.inState(partStopDue, partStopSent, partStopCovered),
+		Stopping: append(m.arms.inState(partStopDue, partStopSent, partStopCovered), m.arms.stillMoving()...),
 		Gripping: m.arms.inState(partGripping),
 	}
 }

@@ -121,7 +121,7 @@ var (
 // Op is an operation that the machine asks its caller to perform.
 type Op uint8
 
-// The operations. The caller finishes Fence, Halt, HaltArms, Reduce, Resend, and Send of a command that is
+// The operations. The caller finishes Fence, Halt, HaltArms, PinJoint, Reduce, Resend, and Send of a command that is
 // not Awaited, before it calls Next again. The others may run in the background. Recall, Park and
 // the Send of a guided goal each cancel the previous one of them and wait for its end.
 const (
@@ -138,21 +138,23 @@ const (
 	Keep               // store Holds durably, then call Kept. The store checks the fence itself
 	Resend             // write Command again with Twist, or a stop for Device if it is nil, then call Resent
 	HaltArms           // write a stop for each of Parts, then call ArmsHalted
+	PinJoint           // write Position as the target of the one joint in Parts, then call JointPinned
 	Exit               // the machine has ended
 )
 
 // Action is an operation with its arguments.
 type Action struct {
-	Op      Op
-	Command *Command
-	Err     error
-	Device  player.Addr
-	Devices []player.Addr
-	Parts   []ArmPart
-	Reason  Reason
-	Owed    bool
-	Holds   holds.List
-	At      time.Time
+	Op       Op
+	Command  *Command
+	Err      error
+	Device   player.Addr
+	Devices  []player.Addr
+	Parts    []ArmPart
+	Position float32 // m or rad
+	Reason   Reason
+	Owed     bool
+	Holds    holds.List
+	At       time.Time
 
 	*Reduction // of a Reduce, or of a Send whose velocity is reduced; else nil
 }

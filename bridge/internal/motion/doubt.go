@@ -16,7 +16,7 @@ func (m *Machine) stopOnly(now time.Time, err error) Action {
 	m.expire(now)
 	m.settleAt = now.Add(settleRetry)
 	if m.connected {
-		if a := m.work(now); a.Op == Halt || a.Op == HaltArms || a.Op == Send || a.Op == Recall || a.Op == Resend && a.Command == nil {
+		if a := m.work(now); a.Op == Halt || a.Op == HaltArms || a.Op == PinJoint || a.Op == Send || a.Op == Recall || a.Op == Resend && a.Command == nil {
 			return m.begin(now, a)
 		}
 	}

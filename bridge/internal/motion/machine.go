@@ -293,7 +293,7 @@ func (m *Machine) Halted(now time.Time, a Action, err error) {
 // Confirmed reports whether the server has read everything sent before the Confirm.
 func (m *Machine) Confirmed(now time.Time, err error) {
 	m.confirming = false
-	m.arms.noteConfirmation(err)
+	m.arms.noteConfirmation(now, err)
 	if m.progress == stopCovered {
 		m.progress = stopConfirmed
 		if err != nil {

@@ -11,7 +11,7 @@ import (
 // Next returns the next action. Actions that write only ever come from Fenced.
 func (m *Machine) Next(now time.Time) Action {
 	a := m.choose(now)
-	if a.Op == Send || a.Op == Halt || a.Op == HaltArms || a.Op == Reduce || a.Op == Resend || a.Op == Record || a.Op == Recall || a.Op == Park {
+	if a.Op == Send || a.Op == Halt || a.Op == HaltArms || a.Op == PinJoint || a.Op == Reduce || a.Op == Resend || a.Op == Record || a.Op == Recall || a.Op == Park {
 		return Action{Op: Fence}
 	}
 	return m.begin(now, a)
@@ -118,6 +118,9 @@ func (m *Machine) work(now time.Time) Action {
 	if m.arms.has(partStopDue) && !now.Before(m.haltAt) && !now.Before(m.arms.retryAt) {
 		return Action{Op: HaltArms, Parts: m.arms.inState(partStopDue)}
 	}
+	if a, due := m.arms.duePin(now); due && !now.Before(m.haltAt) {
+		return a
+	}
 	if m.awaitsRoundTrip() && !m.confirming && !now.Before(m.settleAt) {
 		return Action{Op: Confirm}
 	}
@@ -222,6 +225,8 @@ func (m *Machine) begin(now time.Time, a Action) Action {
 		m.replace(now, a.Device, nil).halted = a.Reason
 	case HaltArms:
 		m.arms.change(partStopDue, partStopSent)
+	case PinJoint:
+		m.arms.endBraking(a.Parts[0])
 	case Recall:
 		return m.beginRecall(now, a)
 	case Park:

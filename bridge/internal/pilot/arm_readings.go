@@ -3,6 +3,7 @@ package pilot
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"callboard/bridge/internal/layout"
 	"callboard/bridge/internal/motion"
@@ -65,5 +66,8 @@ func (p *Pilot) ObserveArm(device player.Addr, payload any) {
 			m.NameJoints(device, firstJoints(jointCount))
 			m.ArmReported(device, moving)
 		})
+	}
+	if state, hasJoints := payload.(*iface.ActarrayData); hasJoints && p.hasBrakingJoints.Load() {
+		p.update(func(m *motion.Machine) { m.JointsRead(time.Now(), device, state.Actuators) })
 	}
 }

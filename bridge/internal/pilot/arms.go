@@ -136,6 +136,20 @@ func (p *Pilot) writeArmStops(parts []motion.ArmPart) (refusal error) {
 	return refusal
 }
 
+// pinJoint stops a joint by making its present position, in m or rad, its target.
+func (p *Pilot) pinJoint(part motion.ArmPart, position float32) {
+	h := player.Header{Addr: part.Device, Type: player.Command, Subtype: iface.CmdActarrayPos}
+	body, _ := iface.Append(nil, &iface.ActarrayPositionCmd{Joint: part.Joint, Position: position}) // two numbers
+	err := p.server.Connection.Pass(h, body, nil)
+	attributes := []any{"robot", p.name, "device", part.Device.String(), "joint", part.Joint}
+	if err == nil {
+		p.config.RobotLog.Warn("a joint ignores speed 0, so it was sent its present position; check that it stands", attributes...)
+	} else {
+		p.config.RobotLog.Warn("could not send a moving joint its present position", append(attributes, "error", err)...)
+	}
+	p.update(func(m *motion.Machine) { m.JointPinned(part, err) })
+}
+
 func (p *Pilot) noteUnstopped(part motion.ArmPart, cause string) error {
 	p.update(func(m *motion.Machine) { m.ArmNotStopped(part) })
 	return fmt.Errorf("%w: %s; once it stands, run `callboard send %s forget`", motion.ErrArmNotStopped, cause, problem.ShellWord(p.name))

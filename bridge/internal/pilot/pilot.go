@@ -42,8 +42,9 @@ type Pilot struct {
 	motorsOff atomic.Bool // a client switched the motors off
 	wantPower atomic.Bool // the base was opened, and motor_power is configured
 
-	clockSpeed  clockSpeed
-	armReadings armReadings
+	clockSpeed       clockSpeed
+	armReadings      armReadings
+	hasBrakingJoints atomic.Bool // the machine needs each reading of an actarray
 
 	guides atomic.Pointer[guide.Set] // of the current connection
 
@@ -216,6 +217,7 @@ func (p *Pilot) next(ctx context.Context) motion.Action {
 	if p.machine.ArmsChanged() {
 		p.robot.ArmsChanged()
 	}
+	p.hasBrakingJoints.Store(p.machine.HasBrakingJoints())
 	p.pause.follow(&p.machine, p.server.Outcomes)
 	return a
 }
@@ -263,6 +265,8 @@ func (p *Pilot) perform(ctx context.Context, a motion.Action) {
 		p.halt(ctx, a)
 	case motion.HaltArms:
 		p.haltArms(a.Parts)
+	case motion.PinJoint:
+		p.pinJoint(a.Parts[0], a.Position)
 	case motion.Reduce:
 		p.reduce(ctx, a)
 	case motion.Resend:
