@@ -95,7 +95,7 @@ func (c *Client) begin(conn *connection, a *attempt) (tried uint64) {
 		conn.began = c.lost
 	}
 	hello := protocol.Hello{Op: protocol.OpHello, Client: c.config.Client, Token: c.config.Token, Term: c.terms[conn.url], Clock: true}
-	if c.conn == nil && len(c.publications.lastIDs) > 0 { // during a move, later readings may take the old connection
+	if c.conn == nil && c.publications.lastIDs != nil { // during a move, later readings may take the old connection
 		hello.Published = slices.Sorted(maps.Values(c.publications.lastIDs))
 		hello.Publisher = c.keyPrefix
 	}

@@ -162,7 +162,10 @@ export class Publisher {
   }
 
   /** @returns {{published?: string[], publisher?: string}} the fields of a hello that name each device's last reading */
-  hello() { return this.#lastIds.size > 0 ? { published: [...this.#lastIds.values()], publisher: this.#name } : {}; }
+  hello() {
+    if (this.#lastIds.size > 0) return { published: [...this.#lastIds.values()], publisher: this.#name };
+    return this.#devices.size > 0 ? { publisher: this.#name } : {};
+  }
 
   /** @param {Connection} connection one that has been welcomed */
   attached(connection) {

@@ -21,7 +21,8 @@ const (
 	lateMark   = "late\t"   // it has not answered in time
 	timelyMark = "timely\t" // it has answered in time on its present connection
 
-	vouchedMark = "vouched\t" // precedes the publisherKey of an event that is its program's last
+	vouchedMark  = "vouched\t"  // precedes the publisherKey of an event that is its program's last
+	disownedMark = "disowned\t" // precedes that of an event that is not
 )
 
 // sender is a session that has published through this broker. Service.mu guards it.
@@ -71,7 +72,7 @@ func (s *Service) findSessions(ctx context.Context, q *Question, isOwn bool) (ma
 			s.markSession(answer, session, clients[session])
 		}
 	}
-	s.markVouched(answer, q.Events, clients)
+	s.markTestimonies(answer, q.Events, clients)
 	s.markMisses(answer, q.Events, isOwn)
 	return answer, nil
 }

@@ -17,6 +17,7 @@ type testimony struct {
 	allows      func(robot string) bool
 	publisher   string
 	earlier     []uint64                  // the ids in its hello
+	namesAll    bool                      // earlier lacks no device whose last reading had an id
 	sent        map[robotDevice]readingID // on this connection
 }
 
@@ -38,6 +39,7 @@ func (s *Service) Greet(client Client, token string, allows func(robot string) b
 	t := &testimony{findSession: findSession, token: token, allows: allows}
 	if len(hello.Publisher) <= protocol.MaxID {
 		t.publisher = hello.Publisher
+		t.namesAll = hello.Publisher != "" && len(hello.Published) < maxTestified
 		for _, id := range hello.Published[:min(len(hello.Published), maxTestified)] {
 			t.earlier = append(t.earlier, published.Hash(id))
 		}
@@ -69,6 +71,7 @@ func (s *Service) noteSent(client Client, q *queued) {
 	key := robotDevice{q.robot, q.reading.Device()}
 	if _, isKnown := t.sent[key]; !isKnown && len(t.sent) >= maxTestified {
 		t.earlier = nil // the reading may replace one of them
+		t.namesAll = false
 		return
 	}
 	if t.sent == nil {
@@ -88,13 +91,27 @@ func (t *testimony) vouches(of robotDevice, id readingID) bool {
 	return slices.Contains(t.earlier, id.ID) && id.Stream == published.Hash(t.token, t.publisher, of.robot) && t.allows(of.robot)
 }
 
-// markVouched adds the events to an answer for which their sessions' connections vouch.
-func (s *Service) markVouched(answer map[string]bool, events []eventQuery, clients map[string]Client) {
+// knowsLast reports whether the connection would vouch for a device's last reading, if that has an id.
+func (t *testimony) knowsLast(of robotDevice) bool {
+	if t == nil {
+		return false
+	}
+	_, hasSent := t.sent[of]
+	return hasSent || t.namesAll
+}
+
+// markTestimonies adds the events to an answer that their sessions' connections vouch for or disown.
+func (s *Service) markTestimonies(answer map[string]bool, events []eventQuery, clients map[string]Client) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, e := range events {
-		if s.testimonies[clients[e.Session]].vouches(robotDevice{e.Robot, e.Address}, e.Reading) {
+		t := s.testimonies[clients[e.Session]]
+		device := robotDevice{e.Robot, e.Address}
+		switch {
+		case t.vouches(device, e.Reading):
 			answer[vouchedMark+e.Device] = true
+		case t.knowsLast(device):
+			answer[disownedMark+e.Device] = true
 		}
 	}
 }

@@ -67,7 +67,7 @@ class Publisher {
   // Names each device's last reading in a hello.
   void greet(Json& hello) const {
     for (const auto& last : last_ids_) hello["published"].push_back(last.second);
-    if (!last_ids_.empty()) hello["publisher"] = name_;
+    if (!last_ids_.empty() || !last_sent_.empty()) hello["publisher"] = name_;
   }
 
   void attach() {

@@ -122,7 +122,9 @@ class Publisher:
 
     def hello(self) -> Message:
         """Returns the fields of a hello that name each device's last reading."""
-        return {"published": list(self._last_ids.values()), "publisher": self._name} if self._last_ids else {}
+        if self._last_ids:
+            return {"published": list(self._last_ids.values()), "publisher": self._name}
+        return {"publisher": self._name} if self._devices else {}
 
     def attached(self, connection: Connection) -> None:
         self._connection = connection
