@@ -10,6 +10,7 @@ func (r *Record) Clear() {
 	next.MayRunAtAnyRate = r.MayRunAtAnyRate
 	next.streams = r.streams
 	next.baselines = r.baselines
+	next.lastMessages = r.lastMessages
 	if r.Live && r.Server != AnyServer {
 		next.former = r.remember()
 		next.clockSteps = r.clockSteps
@@ -64,6 +65,7 @@ func (r *Record) forgetSimulation() {
 		return in != nil && !in.hasPublisher()
 	})
 	r.baselines = nil
+	r.lastMessages = nil
 	for _, in := range r.inputs {
 		in.lagCount = 0
 		in.delay = 0

@@ -119,6 +119,7 @@ func (v *device) fillTopic(t *Topic, m player.Reading) bool {
 	payload, ok := m.Payload.(*iface.TopicData)
 	if ok {
 		*t = Topic{schema: v.schema, data: append(t.data[:0], payload.Data...)}
+		v.input.NoteMessage(payload.Data)
 		v.takeComponents(t)
 	}
 	return ok
