@@ -1,6 +1,7 @@
 package hosting
 
 import (
+	"bytes"
 	"context"
 	"slices"
 	"time"
@@ -9,11 +10,14 @@ import (
 	"callboard/bridge/overlay"
 )
 
+// refreshEach is how often the stored arrival time of a repeated event is updated.
+const refreshEach = time.Minute
+
 // replaceEvents makes readings the latest of their devices, and adds the writes for that to a change.
-// An equal reading is stored too, because its program vouches only for the latest id.
 func (s *Service) replaceEvents(h *host, p *parcel, readings []*published.Reading, change *Change) {
 	for _, x := range readings {
 		next := &event{Session: p.Session, Edge: p.Edge, Stream: p.Stream, ArrivedAt: s.config.Clock.Micro() - x.Delay.Microseconds(), Reading: x}
+		next.storedAt = next.ArrivedAt
 		old := h.events[x.Device()]
 		h.events[x.Device()] = next
 		if old == nil || old.Stream != p.Stream {
@@ -23,12 +27,33 @@ func (s *Service) replaceEvents(h *host, p *parcel, readings []*published.Readin
 		if old == nil || old.key == "" {
 			continue // mirror stores it, if the robot finds that it lasts
 		}
+		if x.ID != 0 && next.repeats(old) && next.ArrivedAt-old.storedAt < refreshEach.Microseconds() {
+			next.key = old.key
+			next.storedAt = old.storedAt
+			next.isUnstoredRepeat = true
+			continue
+		}
 		change.write(old.key, 0)
 		if x.ID != 0 {
 			next.key = next.encode(h.robot)
 			change.write(next.key, 1)
 		}
 	}
+}
+
+// storeLastRepeat stores the last of a run of equal readings, because its program vouches only for that id.
+func (s *Service) storeLastRepeat(h *host, e *event) {
+	isQuiet := s.config.Clock.Micro()-e.ArrivedAt > 2*published.MaxLag.Microseconds()
+	if isQuiet && e.isUnstoredRepeat && e.key != "" {
+		e.isUnstoredRepeat = false
+		e.storedAt = e.ArrivedAt
+		s.replaceKey(&e.key, e.encode(h.robot))
+	}
+}
+
+func (e *event) repeats(old *event) bool {
+	isSameSource := e.Session == old.Session && e.Edge == old.Edge
+	return isSameSource && bytes.Equal(e.Reading.Body, old.Reading.Body) && slices.Equal(e.Reading.Bearings, old.Reading.Bearings)
 }
 
 func (e *event) encode(robot string) string {
@@ -101,19 +126,15 @@ func (s *Service) applyEventChecks(h *host, all sightings, at time.Time) {
 		if found == nil || found.checks[last] == nil {
 			continue
 		}
+		s.storeLastRepeat(h, last)
 		check := found.checks[last]
 		if found.marks[vouchedMark+check.query.Device] { // any miss is older
 			check.isSettled = true
 			check.isMissed = false
-			last.isDisowned = false
-		} else if last.mayBeFromBackup && found.marks[disownedMark+check.query.Device] {
-			last.isDisowned = true
 		}
-		check.isMissed = check.isMissed || last.isDisowned
 		// The doubt lasts with a miss, so that the broker which has it is asked again.
 		if check.isSettled && !check.isMissed && !last.doubtedAt.After(at) {
 			last.isDoubted = false
-			last.mayBeFromBackup = false
 		}
 		switch {
 		case check.isMissed && last.missedSince.IsZero():

@@ -46,12 +46,12 @@ type event struct {
 
 	isLasting   bool
 	key         string    // "" unless it is stored
+	storedAt    int64     // the ArrivedAt in key
 	missedSince time.Time // zero unless a broker reports a later reading
 	isDoubted   bool      // its session may have visited brokers that have yet to answer
 	doubtedAt   time.Time
 
-	mayBeFromBackup bool // it was read from the store, and is still in doubt
-	isDisowned      bool // its program has since named another reading as its last
+	isUnstoredRepeat bool // key has an earlier, equal reading
 }
 
 // publisherKey cannot equal a receipt's key. Names of robots and devices have no tabs.
@@ -178,7 +178,7 @@ func (s *Service) resumeKey(key string, value uint64, worlds map[string]string) 
 		return
 	}
 	h := s.findHost(parts[0])
-	last := &event{key: key, isLasting: true, isDoubted: true, mayBeFromBackup: true}
+	last := &event{key: key, isLasting: true, isDoubted: true}
 	if decodeKey(parts[2], eventPrefix, last) && last.Reading != nil {
 		h.events[last.Reading.Device()] = last
 		return

@@ -105,7 +105,8 @@ func (a *arms) change(from, to partState) {
 }
 
 func (a *arms) isStopping() bool {
-	return a.has(partStopDue, partStopSent, partStopCovered) || a.stillMoving() != nil
+	isReported := func(j brakingJoint) bool { return slices.Contains(a.reported, j.ArmPart) }
+	return a.has(partStopDue, partStopSent, partStopCovered) || slices.ContainsFunc(a.braking, isReported)
 }
 
 // start notes a command that is being sent.
@@ -202,7 +203,6 @@ func (m *Machine) ArmReported(device player.Addr, moving []int32) {
 		m.arms.reported = append(m.arms.reported, ArmPart{device, joint})
 	}
 	m.arms.isEnforced = false
-	m.arms.hasChanged = m.arms.hasChanged || m.HasBrakingJoints()
 }
 
 // SetLatches names the robot's rules that have a latch. Their limits also stop arms and joints. Call it before Restrict.

@@ -54,10 +54,10 @@ func (a *arms) endBraking(part ArmPart) {
 	a.hasChanged = a.hasChanged || len(a.braking) < count
 }
 
-// stillMoving returns the braking joints that report motion, unless they await another stop.
+// stillMoving returns the braking joints whose readings since their stops show motion, unless they await another stop.
 func (a *arms) stillMoving() (parts []ArmPart) {
 	for _, j := range a.braking {
-		if slices.Contains(a.reported, j.ArmPart) && a.find(j.ArmPart) < 0 {
+		if j.latest.State == iface.ActarrayActstateMoving && a.find(j.ArmPart) < 0 {
 			parts = append(parts, j.ArmPart)
 		}
 	}
@@ -85,9 +85,11 @@ func (m *Machine) JointsRead(now time.Time, device player.Addr, joints []iface.A
 			continue
 		}
 		exists := j.Joint >= 0 && int(j.Joint) < len(joints)
+		previousState := j.latest.State
 		if !exists || j.takeReading(now, joints[j.Joint]) {
 			ended = append(ended, j.ArmPart)
 		}
+		m.arms.hasChanged = m.arms.hasChanged || j.latest.State != previousState
 	}
 	for _, part := range ended {
 		m.arms.endBraking(part)
