@@ -13,6 +13,9 @@ import (
 // refreshEach is how often the stored arrival time of a repeated event is updated.
 const refreshEach = time.Minute
 
+// maxQueriedReceipts bounds the ids in an eventQuery.
+const maxQueriedReceipts = 64
+
 // replaceEvents makes readings the latest of their devices, and adds the writes for that to a change.
 func (s *Service) replaceEvents(h *host, p *parcel, readings []*published.Reading, change *Change) {
 	for _, x := range readings {
@@ -69,11 +72,18 @@ type eventCheck struct {
 	isSettled  bool // its program vouches for it, or all brokers have answered
 }
 
-func (s *Service) newEventCheck(robot string, e *event) *eventCheck {
+func (s *Service) newEventCheck(h *host, e *event) *eventCheck {
+	robot := h.robot
 	query := eventQuery{Session: e.Session, Device: publisherKey(robot, e.Reading.Addr().String(), e.Session), Edge: e.Edge}
 	query.Robot = robot
 	query.Address = e.Reading.Device()
 	query.Reading = e.id()
+	if e.mayBeFromBackup {
+		query.DeviceCount = len(h.publishers[e.Session].devices)
+		s.mu.Lock()
+		query.Receipts = s.ledger.Latest(e.Stream, maxQueriedReceipts)
+		s.mu.Unlock()
+	}
 	age := time.Duration(s.config.Clock.Micro()-e.ArrivedAt) * time.Microsecond
 	return &eventCheck{query: query, arrivedAt: time.Now().Add(-age), wasDoubted: e.isDoubted}
 }
@@ -131,10 +141,15 @@ func (s *Service) applyEventChecks(h *host, all sightings, at time.Time) {
 		if found.marks[vouchedMark+check.query.Device] { // any miss is older
 			check.isSettled = true
 			check.isMissed = false
+			last.isDisowned = false
+		} else if last.mayBeFromBackup && found.marks[disownedMark+check.query.Device] {
+			last.isDisowned = true
 		}
+		check.isMissed = check.isMissed || last.isDisowned
 		// The doubt lasts with a miss, so that the broker which has it is asked again.
 		if check.isSettled && !check.isMissed && !last.doubtedAt.After(at) {
 			last.isDoubted = false
+			last.mayBeFromBackup = false
 		}
 		switch {
 		case check.isMissed && last.missedSince.IsZero():

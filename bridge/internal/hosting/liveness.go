@@ -211,7 +211,7 @@ func (s *Service) listSought(robots []string) (sightings, map[string]published.D
 		}
 		for _, d := range h.statuses {
 			if last := h.events[d.Device]; last != nil && (last.isLasting || d.IsWatched && d.IsEvent) {
-				all[last.Session].checks[last] = s.newEventCheck(robot, last)
+				all[last.Session].checks[last] = s.newEventCheck(h, last)
 			}
 			isPosition := d.Interface == player.InterfacePosition2D || d.Interface == player.InterfacePosition3D
 			if isPosition && !d.IsWatched && s.robots.IsPublished(robot) {

@@ -35,6 +35,10 @@ type eventQuery struct {
 	Robot   string           `json:"robot"`
 	Address published.Device `json:"address"`
 	Reading readingID        `json:"reading"`
+
+	// These are set for an event from the store, which may have only the receipts of its repeats.
+	Receipts    []uint64 `json:"receipts,omitempty"`     // the latest ids of its stream
+	DeviceCount int      `json:"device_count,omitempty"` // of its robot, that its session publishes
 }
 
 // noteDelivery records which readings have missed their host.

@@ -22,7 +22,7 @@ const (
 	timelyMark = "timely\t" // it has answered in time on its present connection
 
 	vouchedMark  = "vouched\t"  // precedes the publisherKey of an event that is its program's last
-	disownedMark = "disowned\t" // precedes that of an event that is not
+	disownedMark = "disowned\t" // precedes that of an event whose host lacks its program's last reading
 )
 
 // sender is a session that has published through this broker. Service.mu guards it.

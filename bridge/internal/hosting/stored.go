@@ -52,6 +52,9 @@ type event struct {
 	doubtedAt   time.Time
 
 	isUnstoredRepeat bool // key has an earlier, equal reading
+
+	mayBeFromBackup bool // it was read from the store, and is still in doubt
+	isDisowned      bool // its program's last reading is one that the store lacks
 }
 
 // publisherKey cannot equal a receipt's key. Names of robots and devices have no tabs.
@@ -178,7 +181,7 @@ func (s *Service) resumeKey(key string, value uint64, worlds map[string]string) 
 		return
 	}
 	h := s.findHost(parts[0])
-	last := &event{key: key, isLasting: true, isDoubted: true}
+	last := &event{key: key, isLasting: true, isDoubted: true, mayBeFromBackup: true}
 	if decodeKey(parts[2], eventPrefix, last) && last.Reading != nil {
 		h.events[last.Reading.Device()] = last
 		return

@@ -88,16 +88,29 @@ func (t *testimony) vouches(of robotDevice, id readingID) bool {
 	if last, hasSent := t.sent[of]; hasSent {
 		return last == id
 	}
-	return slices.Contains(t.earlier, id.ID) && id.Stream == published.Hash(t.token, t.publisher, of.robot) && t.allows(of.robot)
+	return t.isNamedInHello(of.robot, id)
 }
 
-// knowsLast reports whether the connection would vouch for a device's last reading, if that has an id.
-func (t *testimony) knowsLast(of robotDevice) bool {
+func (t *testimony) isNamedInHello(robot string, id readingID) bool {
+	return slices.Contains(t.earlier, id.ID) && id.Stream == published.Hash(t.token, t.publisher, robot) && t.allows(robot)
+}
+
+// disowns reports whether the program's last reading of a device may be one that the host lacks.
+func (t *testimony) disowns(of robotDevice, e eventQuery) bool {
 	if t == nil {
 		return false
 	}
-	_, hasSent := t.sent[of]
-	return hasSent || t.namesAll
+	if last, hasSent := t.sent[of]; hasSent {
+		return last.Stream != e.Reading.Stream || !slices.Contains(e.Receipts, last.ID)
+	}
+	// A hello does not say which id belongs to which device, so each device needs a receipt.
+	received := 0
+	for _, id := range e.Receipts {
+		if t.isNamedInHello(of.robot, readingID{e.Reading.Stream, id}) {
+			received++
+		}
+	}
+	return t.namesAll && received < e.DeviceCount
 }
 
 // markTestimonies adds the events to an answer that their sessions' connections vouch for or disown.
@@ -110,7 +123,7 @@ func (s *Service) markTestimonies(answer map[string]bool, events []eventQuery, c
 		switch {
 		case t.vouches(device, e.Reading):
 			answer[vouchedMark+e.Device] = true
-		case t.knowsLast(device):
+		case t.disowns(device, e):
 			answer[disownedMark+e.Device] = true
 		}
 	}

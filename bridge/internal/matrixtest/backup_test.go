@@ -98,3 +98,16 @@ func TestCrashAfterARepeatedEventKeepsTheDoorOpen(t *testing.T) {
 		w.expectSpeed(8, 0, creep)
 	})
 }
+
+func TestReceiptOfAnotherDeviceDoesNotOpenTheDoor(t *testing.T) {
+	playDoor(t, one, func(w *world, door *callboard.Client) {
+		w.Must(door.Publish(w.Context(), doorReading(true)))
+		w.Must(door.Publish(w.Context(), callboard.Reading{Robot: "door", Interface: "power", Fields: map[string]any{"volts": 12}}))
+		w.expectSpeed(3, 0, creep)
+		restore := w.backUp()
+		w.Must(door.Publish(w.Context(), doorReading(false)))
+		w.expectSpeed(3, 0, stands)
+		restore()
+		w.expectStandstill(10)
+	})
+}

@@ -69,6 +69,15 @@ func (l *Ledger) Has(stream, id uint64) bool {
 	return s != nil && slices.Contains(s.ids, id)
 }
 
+// Latest returns at most count of a stream's latest ids.
+func (l *Ledger) Latest(stream uint64, count int) []uint64 {
+	s := l.streams[stream]
+	if s == nil {
+		return nil
+	}
+	return slices.Clone(s.ids[max(0, len(s.ids)-count):])
+}
+
 // Add remembers a receipt, and returns those that it evicts.
 func (l *Ledger) Add(r *Receipt) (evicted []*Receipt) {
 	if l.streams == nil {
