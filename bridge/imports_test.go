@@ -375,6 +375,7 @@ var wallClock = map[string]string{
 	"player/replay/annotation.go":                 "recorded arrival times, beside the stamps",
 	"bridge/search/sequence.go":                   "recorded arrival times, for ticks",
 	"bridge/internal/reckon/memory.go":            "from one process to another",
+	"cmd/callboard/internal/runs/runs.go":         "recorded arrival times, to find trials",
 	"cmd/callboard/internal/brokerfeed/events.go": "the stamp of a recorded event",
 	"bridge/spool/database.go":                    "a file's name",
 	"player/client/request.go":                    "the time that requests tell",
