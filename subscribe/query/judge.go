@@ -69,10 +69,10 @@ func (q *Query) Verdict(robots []*Robot, end float64) Verdict {
 
 // WorldVerdicts is Verdict for each world of the run, by name.
 func (q *Query) WorldVerdicts(robots []*Robot, end float64) map[string]Verdict {
-	verdicts := q.criteria.WorldVerdicts(judgedRobots(robots), end)
+	verdicts := judge.WorldVerdicts(q.criteria, judgedRobots(robots), end)
 	byWorld := map[string][]*Robot{}
 	for _, r := range robots {
-		world := r.judged.World()
+		world := judge.WorldOf(r.judged)
 		byWorld[world] = append(byWorld[world], r)
 	}
 	for world, verdict := range verdicts {

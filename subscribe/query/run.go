@@ -9,6 +9,7 @@ import (
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/internal/core"
+	"callboard/subscribe/internal/judge"
 )
 
 // Run is a set of robots that can see each other. If the query uses proximity, they
@@ -68,7 +69,7 @@ func (r *Robot) SetArrival(time float64) {
 // SetTrial precedes Up, and numbers the trial of the next messages. A robot is not silent
 // during trials that it has no part in, nor between two of its own. The default is 0.
 func (r *Robot) SetTrial(trial int) {
-	if r.judged.SetTrial(trial) {
+	if judge.SetTrial(r.judged, trial) {
 		r.beginsTrial = true
 		r.pacer = player.Addr{}
 	}

@@ -43,11 +43,11 @@ func (r *Robot) endOf(end float64) float64 {
 // SetWorld notes the robot's world.
 func (r *Robot) SetWorld(world string) { r.presence.world = world }
 
-// World returns the robot's latest world.
-func (r *Robot) World() string { return r.presence.world }
+// WorldOf returns a robot's latest world.
+func WorldOf(r *Robot) string { return r.presence.world }
 
-// SetTrial notes the trial of the robot's next session, and reports whether that ends another.
-func (r *Robot) SetTrial(trial int) (endsOther bool) {
+// SetTrial notes the trial of a robot's next session, and reports whether that ends another.
+func SetTrial(r *Robot, trial int) (endsOther bool) {
 	p := &r.presence
 	if endsOther = p.hasTrial && p.trial != trial; endsOther {
 		p.earlier = r.stays()

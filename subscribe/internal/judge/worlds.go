@@ -7,7 +7,7 @@ import (
 
 // WorldVerdicts judges each world of a run by itself, by name. A world whose recording ends
 // early still lacks the rest of the run.
-func (c *Criteria) WorldVerdicts(robots []*Robot, end float64) map[string]Verdict {
+func WorldVerdicts(c *Criteria, robots []*Robot, end float64) map[string]Verdict {
 	lengths := runLengths(robots)
 	byWorld := map[string][]*Robot{}
 	for _, r := range robots {
