@@ -157,7 +157,7 @@ var siblings = map[string]map[string]string{
 		"callboard/internal/brokerfeed": "callboard/internal/brokerapi callboard/internal/scenario",
 		"callboard/internal/viewer":     "callboard/internal/scenario",
 		"callboard/internal/worldmap":   "callboard/internal/scenario",
-		"callboard/internal/scenario":   "callboard/internal/setup callboard/internal/bundled",
+		"callboard/internal/scenario":   "callboard/internal/setup callboard/internal/bundled callboard/internal/phrase",
 		"callboard/internal/setup":      "callboard/internal/phrase",
 		"callboard/internal/lockstep":   "callboard/internal/procgroup",
 		"callboard/relay":               "callboard/internal/taskbody",

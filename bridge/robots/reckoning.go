@@ -31,7 +31,7 @@ func (s *session) reckonerOf(name string) annotate.Reckoner {
 	return nil
 }
 
-// setRules follows guard.setRules. A pose that was carried stays so without rules.
+// setRules follows guard.setRules. An offset or an unknown pose outlasts the rules.
 func (k *reckoning) setRules(book *rulebook) {
 	if k.robot.session.configured.Address == "" { // it is published
 		return
@@ -47,7 +47,8 @@ func (k *reckoning) setRules(book *rulebook) {
 
 func (k *reckoning) reviewUse(book *rulebook) {
 	k.isCompared.Store(book.onPoses.Compare())
-	k.isInUse.Store(book.onPoses.Read(k.robot.name) || k.tracker.Status().HasOffset)
+	status := k.tracker.Status()
+	k.isInUse.Store(book.onPoses.Read(k.robot.name) || status.HasOffset || status.Doubt.IsUnknown())
 	if !k.IsInUse() {
 		k.tracker.Clear()
 	}
@@ -98,19 +99,23 @@ func (k *reckoning) Skip(isUnknown bool) {
 // Take implements annotate.Reckoner.
 func (k *reckoning) Take(sample reckon.Sample) reckon.Pose {
 	sample.At = time.Now()
+	r := k.robot
+	server := r.session.server
+	if server.ROSSource != nil && server.Settings[r.name].PoseTopic == "" && !sample.HasFix && sample.Localizer == reckon.OptionalLocalizer {
+		sample.Localizer = reckon.NoLocalizer // tf has none, or forget has removed it
+	}
 	pose, event := k.tracker.Take(sample)
+	if event != reckon.None {
+		defer r.noteRecordChange()
+	}
+	if pose.IsUnknown && !r.session.owner.rulebook.Load().onPoses.Read(r.name) { // the doubt waits for its next rule
+		return reckon.Pose{}
+	}
 	if event == reckon.None {
 		return pose
 	}
-	r := k.robot
-	defer r.noteRecordChange()
 	changesPose := event != reckon.Sighted || pose != reckon.Pose{}
 	if changesPose && k.isSimulatedByROS() {
-		k.tracker.Clear()
-		return reckon.Pose{}
-	}
-	if pose.IsUnknown && !r.session.owner.rulebook.Load().onPoses.Read(r.name) { // it had only an offset
-		k.isInUse.Store(false)
 		k.tracker.Clear()
 		return reckon.Pose{}
 	}

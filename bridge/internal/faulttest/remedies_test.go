@@ -259,11 +259,11 @@ func TestWhyNamesForgetForReplacedComponent(t *testing.T) {
 		eachInterruption(t, when, "restart", func(s *site) {
 			r := s.newROSRover()
 			r.start(limitWhen(when))
-			r.setStatuses(componentStatus{"motor", "A1", 2})
+			r.setStatuses(componentStatus{"motor", "old-1", 2})
 			r.wantStanding()
-			s.wantAdviceWithoutForget(`component "motor" (hardware_id "A1")`)
-			s.interrupt(func() { r.setStatuses(componentStatus{"motor", "B2", 0}) })
-			r.wantFreedByForget(`component "motor" (hardware_id "A1")`)
+			s.wantAdviceWithoutForget(`component "motor" (hardware_id "old-1")`)
+			s.interrupt(func() { r.setStatuses(componentStatus{"motor", "new-2", 0}) })
+			r.wantFreedByForget(`component "motor" (hardware_id "old-1")`)
 		})
 	}
 }
@@ -273,16 +273,16 @@ func TestWhyNamesNoForgetWhileAComponentReportsAnError(t *testing.T) {
 		eachInterruption(t, name, "restart", func(s *site) {
 			r := s.newROSRover()
 			r.start(limitWhen(anyError))
-			r.setStatuses(componentStatus{"motor", "A1", 2}, componentStatus{"battery", "", 1})
+			r.setStatuses(componentStatus{"motor", "old-1", 2}, componentStatus{"battery", "", 1})
 			r.wantStanding()
-			s.interrupt(func() { r.setStatuses(componentStatus{name, "B2", 2}) })
+			s.interrupt(func() { r.setStatuses(componentStatus{name, "new-2", 2}) })
 			r.wantStanding()
-			s.wantAdviceWithoutForget(`(hardware_id "B2")`)
+			s.wantAdviceWithoutForget(`(hardware_id "new-2")`)
 			if advice := s.advice(""); strings.Contains(advice, "battery") {
 				s.Fatalf("why blames a warning that the rule ignores: %s", advice)
 			}
-			r.setStatuses(componentStatus{name, "B2", 0})
-			r.wantFreedByForget(`(hardware_id "A1")`)
+			r.setStatuses(componentStatus{name, "new-2", 0})
+			r.wantFreedByForget(`(hardware_id "old-1")`)
 		})
 	}
 }
@@ -301,9 +301,9 @@ func TestWhyNamesForgetAndReleaseForLatchedComponent(t *testing.T) {
 	eachInterruption(t, "latch", "restart", func(s *site) {
 		r := s.newROSRover()
 		r.start(strings.Replace(limitWhen(anyError), "limit = { speed = 0 }", "latch = true", 1))
-		r.setStatuses(componentStatus{"motor", "A1", 2})
+		r.setStatuses(componentStatus{"motor", "old-1", 2})
 		r.wantStanding()
-		s.interrupt(func() { r.setStatuses(componentStatus{"motor", "B2", 0}) })
+		s.interrupt(func() { r.setStatuses(componentStatus{"motor", "new-2", 0}) })
 		r.wantStanding()
 		if advice := s.wantAdvice(`component "motor"`, forgetR0); !strings.Contains(advice, "send r0 release") {
 			s.Fatalf("why says %q, want a release too", advice)

@@ -104,6 +104,18 @@ func TestUnknownPoseLasts(t *testing.T) {
 		s.send("r0", "reset_odometry")
 		s.expectUnknownPose()
 	})
+	simulate(t, "while its rule is removed", func(s *site) {
+		s.start(door)
+		s.park()
+		s.reconnect()
+		time.Sleep(shownAfter)
+		s.Edit(s.broker.File, `inside("gate")`, "position.stall")
+		s.broker.Reload()
+		time.Sleep(time.Second)
+		s.Edit(s.broker.File, "position.stall", `inside("gate")`)
+		s.broker.Reload()
+		s.expectUnknownPose()
+	})
 	simulate(t, "for a rule on moved", func(s *site) {
 		s.start(gate + "[[rule]]\nname = 'fast'\nwhen = 'moved(0.2) > 9'\nlimit = { forward = 0 }\n")
 		s.park()

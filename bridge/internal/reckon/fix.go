@@ -14,6 +14,7 @@ const (
 	NoLocalizer       Localizer = iota
 	OptionalLocalizer           // its last correction stays in use without limit
 	RequiredLocalizer           // the robot has no pose once it has stopped
+	LostLocalizer               // the robot's server reports that it has stopped
 )
 
 const (
@@ -44,6 +45,9 @@ func (f *fix) isCurrent() bool { return f.IsSet && f.LeastChange == 0 }
 func (f *fix) standsIn(at Sample) bool {
 	if at.HasFix {
 		return !f.isCurrent()
+	}
+	if at.Localizer == LostLocalizer {
+		return false
 	}
 	travel := distance(transformOf(f.Anchor).Inverse().Apply(at.Odometry))
 	return at.Localizer != RequiredLocalizer || !f.HasLapsed && travel <= maxUpdateStep

@@ -132,7 +132,7 @@ func Explain(robot string, doubt Doubt) string {
 	case Relayed:
 		return "odometry was zeroed; at the broker that reads it directly, " + place
 	case Unlocalized:
-		return "odometry was zeroed, and the localizer has not corrected it yet; wait for that, or " + place
+		return "odometry was zeroed, and the localizer has not corrected it; if that needs motion, " + place
 	}
 	return "odometry was zeroed; " + place
 }

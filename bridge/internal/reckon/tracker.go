@@ -256,5 +256,5 @@ func (t *Tracker) Status() Status {
 	defer t.mu.Unlock()
 	isPlacedBesideLocalizer := t.fix.IsSet && !t.fix.isCurrent()
 	hasOffset := t.offset != player.Transform{} || isPlacedBesideLocalizer
-	return Status{HasOffset: hasOffset && !t.doubt.IsUnknown(), Doubt: t.doubt, AwaitsReading: t.isInterrupted}
+	return Status{HasOffset: hasOffset, Doubt: t.doubt, AwaitsReading: t.isInterrupted}
 }
