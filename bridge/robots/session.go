@@ -360,7 +360,7 @@ func (s *session) Message(h player.Header, payload any) {
 		o.robot.pilot.ObservePosition(h, state)
 	}
 	if h.Interf == player.InterfaceActarray || h.Interf == player.InterfaceLimb {
-		o.robot.pilot.ObserveArm(h.Addr, payload)
+		o.robot.pilot.ObserveArm(h.Addr, h.Timestamp, payload)
 	}
 }
 

@@ -113,6 +113,7 @@ func (a *arms) isStopping() bool {
 func (a *arms) start(command *ArmMotion) {
 	for _, part := range command.Parts {
 		a.endBraking(part)
+		a.cancelPins(part)
 		i := a.find(part)
 		keepsGrip := i >= 0 && a.parts[i].state == partGripping && !command.Opens
 		if command.Closes || keepsGrip {

@@ -42,7 +42,7 @@ func (r *armReadings) jointCount(device player.Addr) int {
 }
 
 // ObserveArm takes a reading of an actarray or a limb. It shows motions that the robot's record lacks.
-func (p *Pilot) ObserveArm(device player.Addr, payload any) {
+func (p *Pilot) ObserveArm(device player.Addr, stamp float64, payload any) {
 	moving := make([]int32, 0, motion.MaxArmParts)
 	var jointCount int
 	switch state := payload.(type) {
@@ -67,7 +67,12 @@ func (p *Pilot) ObserveArm(device player.Addr, payload any) {
 			m.ArmReported(device, moving)
 		})
 	}
-	if state, hasJoints := payload.(*iface.ActarrayData); hasJoints && p.hasBrakingJoints.Load() {
-		p.update(func(m *motion.Machine) { m.JointsRead(time.Now(), device, state.Actuators) })
+	state, hasJoints := payload.(*iface.ActarrayData)
+	if !hasJoints {
+		return
+	}
+	takenAt := p.armClocks.date(device, stamp, time.Now())
+	if p.hasBrakingJoints.Load() {
+		p.update(func(m *motion.Machine) { m.JointsRead(takenAt, device, state.Actuators) })
 	}
 }

@@ -53,7 +53,10 @@ func (p *Pilot) Connected(devices []player.Addr, simulated bool) {
 }
 
 // Disconnected reports the end of the connection.
-func (p *Pilot) Disconnected() { p.update((*motion.Machine).Disconnected) }
+func (p *Pilot) Disconnected() {
+	p.armClocks.reset() // the robot may return with another clock
+	p.update((*motion.Machine).Disconnected)
+}
 
 // Opened reports that a device has been opened.
 func (p *Pilot) Opened(a player.Addr) {

@@ -44,6 +44,7 @@ type Pilot struct {
 
 	clockSpeed       clockSpeed
 	armReadings      armReadings
+	armClocks        armClocks
 	hasBrakingJoints atomic.Bool // the machine needs each reading of an actarray
 
 	guides atomic.Pointer[guide.Set] // of the current connection

@@ -98,8 +98,10 @@ func (s *servo) state() (position float64, targets int) {
 }
 
 // newTurningCell returns a cell whose joint is on its way to a distant target.
-func newTurningCell(t *testing.T, driver *servo) *cell {
-	c := &cell{Rig: rig.Of(t), arm: &driver.arm}
+func newTurningCell(t *testing.T, driver *servo) *cell { return startTurning(t, driver, &driver.arm) }
+
+func startTurning(t *testing.T, driver server.Driver, a *arm) *cell {
+	c := &cell{Rig: rig.Of(t), arm: a}
 	c.player = c.Player(&rig.Robot{}, driver)
 	gateway := c.FreeAddress()
 	c.broker = c.Broker("b", fmt.Sprintf("[gateway]\nlisten = %q\n", gateway)+c.player.Table("r0"))
