@@ -96,7 +96,7 @@ func (c *Client) begin(conn *connection, a *attempt) (tried uint64) {
 	}
 	hello := protocol.Hello{Op: protocol.OpHello, Client: c.config.Client, Token: c.config.Token, Term: c.terms[conn.url], Clock: true}
 	if c.conn == nil && c.publications.lastIDs != nil { // during a move, later readings may take the old connection
-		hello.Published = slices.Sorted(maps.Values(c.publications.lastIDs))
+		hello.Published = append(slices.Sorted(maps.Values(c.publications.lastIDs)), completeMark)
 		hello.Publisher = c.keyPrefix
 	}
 	tried = c.attachment

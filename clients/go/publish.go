@@ -15,6 +15,7 @@ const (
 	maxUnreplied  = 4 << 20   // bytes of readings that are kept for resending
 	maxUnwritten  = 256 << 10 // bytes of unconfirmed readings that wait for a socket
 	maxLastIDs    = 256       // devices whose last readings a hello names
+	completeMark  = "~all"    // ends that list
 )
 
 // publications are the readings that wait for replies. Client.mu guards them.

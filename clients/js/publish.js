@@ -8,6 +8,7 @@ const maxPending = 256; // readings that are kept for resending
 const maxPendingBytes = 4 << 20;
 const maxUnwritten = 256 << 10; // bytes in the socket, above which unconfirmed readings wait
 const maxWaitingBytes = 16 << 20; // of a program that does not await its calls
+const completeMark = "~all"; // ends the list of last readings
 const maxLastIds = 256; // devices whose last readings a hello names
 const maxBurst = 1024; // unconfirmed readings before the event loop gets a turn
 
@@ -93,6 +94,7 @@ export class Publisher {
   #enqueue(reading, call, confirm, signal) {
     const key = deviceKey(reading);
     this.#lastIds.delete(key); // even if this reading is never sent
+    if (!key) this.#lastIds.clear(); // its refusal ends all events
     signal?.throwIfAborted();
     if (this.#ended) throw this.#ended;
     const message = JSON.parse(JSON.stringify({ // a copy, because the caller may reuse its buffers
@@ -163,8 +165,8 @@ export class Publisher {
 
   /** @returns {{published?: string[], publisher?: string}} the fields of a hello that name each device's last reading */
   hello() {
-    if (this.#lastIds.size > 0) return { published: [...this.#lastIds.values()], publisher: this.#name };
-    return this.#devices.size > 0 ? { publisher: this.#name } : {};
+    if (this.#lastIds.size === 0 && this.#devices.size === 0) return {};
+    return { published: [...this.#lastIds.values(), completeMark], publisher: this.#name };
   }
 
   /** @param {Connection} connection one that has been welcomed */
@@ -215,7 +217,9 @@ export class Publisher {
    */
   failed({ id, code, message }) {
     if (id === noticeId) return true;
-    if (code === "bad_message") this.#lastIds.clear(); // it may have been meant for any device
+    if (code === "bad_message") { // it may have been meant for any device
+      for (const [key, last] of this.#lastIds) if (!last.startsWith("?")) this.#lastIds.set(key, "?" + last);
+    }
     return this.replied({ id: id ?? "", ok: false, error: { code, message } });
   }
 }

@@ -3,12 +3,19 @@ package hosting
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"callboard/bridge/internal/published"
 	"callboard/subscribe/protocol"
 )
 
 const maxTestified = 256 // devices of a connection
+
+// Marks in the list of a hello.
+const (
+	completeMark  = "~all" // the last entry: no device whose last reading had an id is missing
+	doubtedPrefix = "?"    // of an id after which a reading of any device may have been refused
+)
 
 // testimony says which readings of a connected program are its last ones. Service.mu guards it.
 type testimony struct {
@@ -17,7 +24,9 @@ type testimony struct {
 	allows      func(robot string) bool
 	publisher   string
 	earlier     []uint64                  // the ids in its hello
-	namesAll    bool                      // earlier lacks no device whose last reading had an id
+	doubted     []uint64                  // those with doubtedPrefix, without it
+	mayNameAll  bool                      // its hello has a publisher, and room for further ids
+	namesAll    bool                      // its hello has completeMark
 	sent        map[robotDevice]readingID // on this connection
 }
 
@@ -39,9 +48,17 @@ func (s *Service) Greet(client Client, token string, allows func(robot string) b
 	t := &testimony{findSession: findSession, token: token, allows: allows}
 	if len(hello.Publisher) <= protocol.MaxID {
 		t.publisher = hello.Publisher
-		t.namesAll = hello.Publisher != "" && len(hello.Published) < maxTestified
-		for _, id := range hello.Published[:min(len(hello.Published), maxTestified)] {
+		ids := hello.Published
+		t.namesAll = len(ids) > 0 && ids[len(ids)-1] == completeMark
+		if t.namesAll {
+			ids = ids[:len(ids)-1]
+		}
+		t.mayNameAll = hello.Publisher != "" && len(ids) < maxTestified
+		for _, id := range ids[:min(len(ids), maxTestified)] {
 			t.earlier = append(t.earlier, published.Hash(id))
+			if bare, isDoubted := strings.CutPrefix(id, doubtedPrefix); isDoubted {
+				t.doubted = append(t.doubted, published.Hash(bare))
+			}
 		}
 	}
 	s.mu.Lock()
@@ -65,13 +82,14 @@ func (s *Service) noteSent(client Client, q *queued) {
 	}
 	if q.robot == allDevices {
 		t.earlier = nil
+		t.doubted = nil
 		t.sent = nil
 		return
 	}
 	key := robotDevice{q.robot, q.reading.Device()}
 	if _, isKnown := t.sent[key]; !isKnown && len(t.sent) >= maxTestified {
 		t.earlier = nil // the reading may replace one of them
-		t.namesAll = false
+		t.mayNameAll = false
 		return
 	}
 	if t.sent == nil {
@@ -88,29 +106,52 @@ func (t *testimony) vouches(of robotDevice, id readingID) bool {
 	if last, hasSent := t.sent[of]; hasSent {
 		return last == id
 	}
-	return t.isNamedInHello(of.robot, id)
+	return slices.Contains(t.earlier, id.ID) && t.ownsStream(of.robot, id.Stream)
 }
 
-func (t *testimony) isNamedInHello(robot string, id readingID) bool {
-	return slices.Contains(t.earlier, id.ID) && id.Stream == published.Hash(t.token, t.publisher, robot) && t.allows(robot)
+func (t *testimony) ownsStream(robot string, stream uint64) bool {
+	return stream == published.Hash(t.token, t.publisher, robot) && t.allows(robot)
 }
 
-// disowns reports whether the program's last reading of a device may be one that the host lacks.
-func (t *testimony) disowns(of robotDevice, e eventQuery) bool {
+// isDisowned reports whether a program's last reading of a device may be one that the host lacks. It requires Service.mu.
+func (s *Service) isDisowned(t *testimony, e eventQuery) bool {
 	if t == nil {
 		return false
 	}
-	if last, hasSent := t.sent[of]; hasSent {
+	if last, hasSent := t.sent[robotDevice{e.Robot, e.Address}]; hasSent {
 		return last.Stream != e.Reading.Stream || !slices.Contains(e.Receipts, last.ID)
+	}
+	if !t.mayNameAll || t.matchesStore(e) {
+		return false
+	}
+	// Libraries of release 0.7 clear their lists after a bad_message, so only a missing receipt shows a backup.
+	lacksReceipt := func(id uint64) bool { return !s.hasReceipt(t, e, id) }
+	return t.namesAll || !t.ownsStream(e.Robot, e.Reading.Stream) || slices.ContainsFunc(t.earlier, lacksReceipt)
+}
+
+// matchesStore reports whether the hello names a stored event, or a repeat of it.
+func (t *testimony) matchesStore(e eventQuery) bool {
+	if !t.ownsStream(e.Robot, e.Reading.Stream) {
+		return false
 	}
 	// A hello does not say which id belongs to which device, so each device needs a receipt.
 	received := 0
 	for _, id := range e.Receipts {
-		if t.isNamedInHello(of.robot, readingID{e.Reading.Stream, id}) {
+		if slices.Contains(t.earlier, id) || slices.Contains(t.doubted, id) {
 			received++
 		}
 	}
-	return t.namesAll && received < e.DeviceCount
+	return received >= e.DeviceCount || slices.Contains(t.doubted, e.Reading.ID)
+}
+
+// hasReceipt reports whether the event's host has a receipt for an id, or this broker has one for another robot.
+func (s *Service) hasReceipt(t *testimony, e eventQuery, id uint64) bool {
+	for robot := range s.hosts {
+		if robot != e.Robot && s.ledger.Has(published.Hash(t.token, t.publisher, robot), id) {
+			return true
+		}
+	}
+	return slices.Contains(e.Receipts, id)
 }
 
 // markTestimonies adds the events to an answer that their sessions' connections vouch for or disown.
@@ -119,11 +160,10 @@ func (s *Service) markTestimonies(answer map[string]bool, events []eventQuery, c
 	defer s.mu.Unlock()
 	for _, e := range events {
 		t := s.testimonies[clients[e.Session]]
-		device := robotDevice{e.Robot, e.Address}
 		switch {
-		case t.vouches(device, e.Reading):
+		case t.vouches(robotDevice{e.Robot, e.Address}, e.Reading):
 			answer[vouchedMark+e.Device] = true
-		case t.disowns(device, e):
+		case e.DeviceCount > 0 && s.isDisowned(t, e):
 			answer[disownedMark+e.Device] = true
 		}
 	}

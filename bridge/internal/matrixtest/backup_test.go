@@ -5,6 +5,8 @@ import (
 	"os"
 	"testing"
 
+	"github.com/gorilla/websocket"
+
 	"callboard/bridge/internal/rig"
 	callboard "callboard/clients/go"
 )
@@ -110,4 +112,79 @@ func TestReceiptOfAnotherDeviceDoesNotOpenTheDoor(t *testing.T) {
 		restore()
 		w.expectStandstill(10)
 	})
+}
+
+func TestUnconfirmedReadingBesideAReceiptDoesNotOpenTheDoor(t *testing.T) {
+	playDoor(t, one, func(w *world, door *callboard.Client) {
+		w.Must(door.Publish(w.Context(), doorReading(true)))
+		w.Must(door.Publish(w.Context(), callboard.Reading{Robot: "door", Interface: "power", Fields: map[string]any{"volts": 12}}))
+		w.expectSpeed(3, 0, creep)
+		restore := w.backUp()
+		w.Must(door.PublishUnconfirmed(w.Context(), doorReading(false)))
+		w.expectSpeed(3, 0, stands)
+		restore()
+		w.expectStandstill(10)
+	})
+}
+
+// greet attaches a program without a library to the first broker.
+func (w *world) greet(hello string) (session string, send func(string)) {
+	conn, _, err := w.NewHost().WebSocket("callboard.v1").Dial(w.brokers[0].WebSocketURL(), nil)
+	w.Must(err)
+	w.Cleanup(func() { conn.Close() })
+	send = func(text string) { w.Must(conn.WriteMessage(websocket.TextMessage, []byte(text))) }
+	send(hello)
+	var welcome struct{ Session string }
+	w.Must(conn.ReadJSON(&welcome))
+	go func() {
+		for {
+			if _, _, err := conn.ReadMessage(); err != nil {
+				return
+			}
+		}
+	}()
+	return welcome.Session, send
+}
+
+// After a bad_message, a library of release 0.7 names only its later readings. A newer one marks the earlier ones.
+func TestDoorEventAfterABadMessage(t *testing.T) {
+	const (
+		publish = `{"op":"publish","publisher":"p","id":"%d","robot":%q,"interface":%q,"reading":%s}`
+		hello   = `{"op":"hello","client":"door","session":%q,"publisher":"p","published":%s}`
+	)
+	for name, c := range map[string]struct {
+		other     string // the robot of the second reading
+		published string
+		isBackup  bool // from before a third reading, which closes the door
+	}{
+		"complete":          {other: "door", published: `["1","2"]`},
+		"0.7":               {other: "door", published: `["2"]`},
+		"0.7 other robot":   {other: "oven", published: `["2"]`},
+		"0.7 backup":        {other: "oven", published: `["2","3"]`, isBackup: true},
+		"marked":            {other: "door", published: `["?1","?2","~all"]`},
+		"marked and stream": {other: "door", published: `["?1","~all"]`},
+		"marked backup":     {other: "door", published: `["?3","?2","~all"]`, isBackup: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			playDoor(t, one, func(w *world, _ *callboard.Client) {
+				session, send := w.greet(`{"op":"hello","client":"door"}`)
+				send(fmt.Sprintf(publish, 1, "door", "custom", `{"open":true}`))
+				send(fmt.Sprintf(publish, 9, c.other, "power", `true`))
+				send(fmt.Sprintf(publish, 2, c.other, "power", `{"volts":12}`))
+				w.expectSpeed(3, 0, creep)
+				restart := w.backUp()
+				if c.isBackup {
+					send(fmt.Sprintf(publish, 3, "door", "custom", `{"open":false}`))
+					w.expectSpeed(3, 0, stands)
+				}
+				restart()
+				w.greet(fmt.Sprintf(hello, session, c.published))
+				if c.isBackup {
+					w.expectStandstill(10)
+				} else {
+					w.expectSpeed(8, 0, creep)
+				}
+			})
+		})
+	}
 }

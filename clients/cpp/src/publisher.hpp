@@ -28,6 +28,7 @@ class Publisher {
   Reading prepare(Json message, bool confirm) {
     const std::string device = notice_for(string_field(message, "robot"), message);
     last_ids_.erase(device);
+    if (device.empty()) last_ids_.clear();  // its refusal ends all events
     if (confirm) {
       counter_++;
       message["id"] = "~p" + std::to_string(counter_);
@@ -66,8 +67,10 @@ class Publisher {
 
   // Names each device's last reading in a hello.
   void greet(Json& hello) const {
+    if (last_ids_.empty() && last_sent_.empty()) return;
     for (const auto& last : last_ids_) hello["published"].push_back(last.second);
-    if (!last_ids_.empty() || !last_sent_.empty()) hello["publisher"] = name_;
+    hello["published"].push_back("~all");  // the list is complete
+    hello["publisher"] = name_;
   }
 
   void attach() {
@@ -99,7 +102,11 @@ class Publisher {
   // Takes a reply or an error, and reports whether it was for a reading.
   bool receive_answer(const Json& message) {
     if (string_field(message, "id") == notice_id) return true;
-    if (field(message, "code") == "bad_message") last_ids_.clear();  // it may have been meant for any device
+    if (field(message, "code") == "bad_message") {  // it may have been meant for any device
+      for (auto& last : last_ids_) {
+        if (last.second.front() != '?') last.second.insert(0, "?");
+      }
+    }
     const std::string id = string_field(message, "id");
     const auto reading = std::find_if(unanswered_.begin(), unanswered_.end(), [&](const Reading& sent) { return sent.id == id; });
     if (reading == unanswered_.end()) return false;

@@ -20,6 +20,7 @@ NOTICE_ID = PREFIX + "0"  # of a publish without a reading, whose refusal ends t
 INTERFACES = ("custom", "laser", "sonar", "position", "power")
 MAX_PENDING = 256  # readings that are kept for resending
 MAX_PENDING_BYTES = 4 << 20
+COMPLETE_MARK = "~all"  # ends the list of last readings
 MAX_LAST_IDS = 256  # devices whose last readings a hello names
 MAX_UNWRITTEN = 256 << 10  # bytes in the outbox, above which unconfirmed readings wait
 
@@ -85,6 +86,8 @@ class Publisher:
     async def _enqueue(self, fields: Message, confirm: bool, call: int) -> asyncio.Future[None]:
         key = _device_key(fields)
         self._last_ids.pop(key, None)  # even if this reading is never sent
+        if not key:  # its refusal ends all events
+            self._last_ids.clear()
         message = {"op": "publish", **_plain(native(fields))}
         if confirm:
             self._counter += 1
@@ -122,9 +125,9 @@ class Publisher:
 
     def hello(self) -> Message:
         """Returns the fields of a hello that name each device's last reading."""
-        if self._last_ids:
-            return {"published": list(self._last_ids.values()), "publisher": self._name}
-        return {"publisher": self._name} if self._devices else {}
+        if not self._last_ids and not self._devices:
+            return {}
+        return {"published": [*self._last_ids.values(), COMPLETE_MARK], "publisher": self._name}
 
     def attached(self, connection: Connection) -> None:
         self._connection = connection
@@ -159,7 +162,7 @@ class Publisher:
         if error.id == NOTICE_ID:
             return True
         if error.code == "bad_message":  # it may have been meant for any device
-            self._last_ids.clear()
+            self._last_ids = {key: "?" + id.lstrip("?") for key, id in self._last_ids.items()}
         return self._finish(error.id or "", error)
 
     def _finish(self, id: str, error: CallboardError | None) -> bool:
