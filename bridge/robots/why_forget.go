@@ -105,12 +105,27 @@ func (r *robot) inputRemedy(sub *subscribe.Subscription, lack string) string {
 		return explain.LateRemedy(r.name, r.ownClockKey(device.Name))
 	case slices.Contains(f.sensors, device.Name) && f.canSpare(r.name, sub, device):
 		return explain.GoneRemedy(r.name, device.Name)
-	case slices.Contains(f.faults, device.Name) && !device.Late && isSilent:
+	case isSilent && !device.Silent && r.hasResentMessage(device.Name):
+		return explain.ResendRemedy(r.name)
+	case slices.Contains(f.faults, device.Name) && !device.Late && isSilent && r.hasLostRhythm(device.Name):
 		return explain.RhythmRemedy(r.name)
 	case isROSScanner && (isSilent || !device.Read) && f.canSpare(r.name, sub, device):
 		return explain.NewFrameRemedy
 	}
 	return ""
+}
+
+// hasResentMessage requires the testing lock.
+func (r *robot) hasResentMessage(name string) bool {
+	in := r.views()[0].Inputs().Find(name)
+	return in != nil && in.IsResent() && !r.hasLostRhythm(name)
+}
+
+// hasLostRhythm requires the testing lock.
+func (r *robot) hasLostRhythm(name string) bool {
+	record := r.views()[0].Inputs()
+	in := record.Find(name)
+	return in != nil && record.HasLostRhythm(in)
 }
 
 // ownClockKey returns the settings key of a late input, or "" if `clock = "own"` would leave it late,
@@ -120,7 +135,7 @@ func (r *robot) ownClockKey(name string) string {
 	in := record.Find(name)
 	baselines := record.Baselines()
 	baseline, isKnown := baselines[name]
-	if in == nil || in.Declared.Clock != "" || !isKnown || baseline.Late {
+	if in == nil || in.Declared.Clock != "" || !isKnown || baseline.Late && !baseline.MayHaveOwnClock {
 		return ""
 	}
 	for _, peer := range record.Inputs() {

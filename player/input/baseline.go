@@ -17,9 +17,14 @@ type Baseline struct {
 	Lag      float64 `json:"lag"`                // the usual arrival time minus the stamp
 	Relative bool    `json:"relative,omitempty"` // only the differences between lags have a meaning
 	Late     bool    `json:"late,omitempty"`     // or frozen
+	// MayHaveOwnClock says that only a change of its clock may have made it Late.
+	MayHaveOwnClock bool `json:"may_have_own_clock,omitempty"`
 	// SimulatedAt is a stamp that the input's simulator has passed, or 0 on a real robot.
 	SimulatedAt float64 `json:"simulated_at,omitempty"`
 }
+
+// isLateOnAnyClock reports whether the input stays late if it declares its own clock.
+func (b Baseline) isLateOnAnyClock() bool { return b.Late && !b.MayHaveOwnClock }
 
 type baseline struct {
 	Baseline
@@ -44,8 +49,11 @@ func (r *Record) Baselines() map[string]Baseline {
 			}
 		case !r.isAtBaseline(in):
 			expiry := r.Expiry(in, Need{})
-			isStale := !expiry.Current() && expiry.Fault == Stale && !r.mayHaveChangedClock(in, known)
-			known.Late = known.Late || measured.Late || hasAnchor && isStale
+			isStale := !expiry.Current() && expiry.Fault == Stale
+			if measured.Late || hasAnchor && isStale {
+				known.MayHaveOwnClock = !measured.Late && !known.isLateOnAnyClock() && r.mayHaveChangedClock(in, known)
+				known.Late = true
+			}
 		case known.Late, measured.SimulatedAt < known.SimulatedAt, math.Abs(measured.Lag-known.Lag) > baselineTolerance:
 			known.Baseline = measured
 		}

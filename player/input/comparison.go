@@ -52,7 +52,7 @@ func (r *Record) isNewSimulation() bool {
 }
 
 func (r *Record) compareWithBaseline(in *Input, known *baseline) {
-	if in.declaresOwnClock() && !known.Late {
+	if in.declaresOwnClock() && !known.isLateOnAnyClock() {
 		in.adoptOwnClock(known)
 		return
 	}

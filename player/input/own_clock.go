@@ -27,8 +27,7 @@ func (r *Record) mayRelearnLag(in *Input) bool {
 }
 
 // mayHaveChangedClock reports whether only its baseline makes an undeclared input late, and its
-// stamps seem to be of another clock. Its baseline is then not marked as late, so that declaring
-// that clock frees it.
+// stamps seem to be of another clock. Declaring that clock then frees it.
 func (r *Record) mayHaveChangedClock(in *Input, known *baseline) bool {
 	if in.Declared.Clock != "" || !in.isBehindBaseline() || in.isFrozen() {
 		return false

@@ -1,6 +1,7 @@
 package input
 
 import (
+	"cmp"
 	"hash/crc32"
 	"math"
 )
@@ -44,20 +45,22 @@ func (r *Record) recognizeResend(in *Input, now float64) {
 	if !r.Live {
 		return
 	}
-	if len(r.lastMessages) > 0 {
+	if r.hasUndatedInputs {
 		r.dateSubscriptions(now)
 	}
 	s := &in.resend
 	if !s.hasChecksum {
 		return
 	}
+	s.subscribedBy = cmp.Or(s.subscribedBy, now) // Input.Forget clears it
 	mayBeFirstLatched := !s.hasMessage && (now-s.subscribedBy <= resendWait || in.isIncomplete)
-	if original, found := r.lastMessages[in.Name]; now > s.burstEnd && (mayBeFirstLatched || s.followsLoss) && found {
+	previous, found := r.lastMessages[in.Name]
+	if now > s.burstEnd && (mayBeFirstLatched || s.followsLoss) && found {
 		s.burstEnd = now + resendBurst
-		s.original = original
+		s.original = previous
 	}
 	isResent := now <= s.burstEnd && s.checksum == s.original.Checksum
-	isSameMessage := s.checksum == r.lastMessages[in.Name].Checksum
+	isSameMessage := s.checksum == previous.Checksum
 	if s.isResent && !isResent && !isSameMessage { // it may share the stamp of the resent one
 		in.refetchedAge = moment{}
 	}
@@ -73,6 +76,7 @@ func (r *Record) recognizeResend(in *Input, now float64) {
 }
 
 func (r *Record) dateSubscriptions(now float64) {
+	r.hasUndatedInputs = false
 	for _, in := range r.inputs {
 		if in.Topic && in.resend.subscribedBy == 0 {
 			in.resend.subscribedBy = now
@@ -85,6 +89,17 @@ func (r *Record) dateSubscriptions(now float64) {
 func (in *Input) backdate(arrivedAt float64) {
 	age := math.Abs(in.arrival.advanced - arrivedAt)
 	in.refetchedAge = moment{arrival: age, running: age}
+}
+
+// IsResent reports whether the input's latest message has the age of an earlier, equal one.
+func (in *Input) IsResent() bool { return in.resend.isResent }
+
+// ForgetResend lets a resent message count from its own arrival.
+func (r *Record) ForgetResend(in *Input) {
+	in.refetchedAge = moment{}
+	in.resend.isResent = false
+	in.resend.burstEnd = 0
+	r.rememberMessage(in.Name, LastMessage{Checksum: in.resend.checksum, ArrivedAt: in.arrival.advanced})
 }
 
 // usualWait returns the s within which a topic that keeps sending has its next message.

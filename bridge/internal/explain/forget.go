@@ -35,6 +35,11 @@ func RhythmRemedy(robot string) string {
 	return fmt.Sprintf("%s If it reports only changes, run %s.", restoreInput, forgetCommand(robot))
 }
 
+// ResendRemedy is for a topic whose latest message has the age of an earlier, equal one.
+func ResendRemedy(robot string) string {
+	return fmt.Sprintf("%s If its node has restarted and sent the same message again, run %s: the timeout then counts from the reconnect.", restoreInput, forgetCommand(robot))
+}
+
 // LateRemedy is for an input that has been late since a reconnect. settingsKey is "" unless
 // declaring its own clock ends the delay.
 func LateRemedy(robot, settingsKey string) string {

@@ -21,6 +21,7 @@ type uptimeRover struct {
 	rover
 	server   *rig.Player
 	zeroedAt atomic.Int64 // ns, Unix, at which that clock was 0
+	isAlone  atomic.Bool  // only the scanner reports
 }
 
 type uptimeStamper struct {
@@ -33,6 +34,8 @@ func (r *uptimeRover) Attach(p server.Publisher) { r.rover.Attach(uptimeStamper{
 func (p uptimeStamper) Publish(a player.Addr, subtype uint8, stamp float64, payload any) {
 	if a.Interf == player.InterfaceLaser {
 		stamp -= float64(p.rover.zeroedAt.Load()) / 1e9
+	} else if p.rover.isAlone.Load() {
+		return
 	}
 	p.Publisher.Publish(a, subtype, stamp, payload)
 }
@@ -143,5 +146,16 @@ func TestWhyDoesNotCallADelayAnOwnClock(t *testing.T) {
 		if advice := s.wantAdvice(forgetR0); strings.Contains(advice, `"own"`) {
 			s.Fatalf("why says %q", advice)
 		}
+	})
+}
+
+func TestVeryLateScannerStaysLateWithoutAWitness(t *testing.T) {
+	eachInterruption(t, "90 s", "restart crash", func(s *site) {
+		r := s.startUptimeRover("")
+		s.interrupt(func() { r.zeroedAt.Add(int64(90 * time.Second)) })
+		s.wantStanding(&r.Robot, "laser:0 is stale")
+		s.interrupt(func() { r.isAlone.Store(true) })
+		time.Sleep(2 * time.Second)
+		s.wantStanding(&r.Robot, "laser:0 is stale")
 	})
 }

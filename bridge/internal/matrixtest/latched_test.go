@@ -189,3 +189,26 @@ func TestEqualMessageOfANewPublisherCounts(t *testing.T) {
 		w.expectSpeed(3, 0, cruise)
 	})
 }
+
+func TestForgetAcceptsAnEqualMessageAfterABoot(t *testing.T) {
+	for _, name := range []string{"reconnect", "restart"} {
+		t.Run(name, func(t *testing.T) {
+			playLift(t, one, liftTimeout+liftEvents, func(w *world, node liftNode) {
+				w.expectSpeed(untilLiftExpiry, 0, stands)
+				if w.applyRemedy(w.robots[0]) {
+					w.Fatal("why names a command for a message that has only timed out")
+				}
+				resubscriptions[name](w, node)
+				w.expectStandstill(4)
+				if !w.applyRemedy(w.robots[0]) {
+					w.Errorf("why names no command: %+v", w.why(w.robots[0]))
+					w.send(w.robots[0], "forget")
+				}
+				w.expectSpeed(2, 0, cruise)
+				resubscriptions["crash"](w, node)
+				w.expectSpeed(4, 0, cruise)
+				w.expectSpeed(untilLiftExpiry, 0, stands)
+			})
+		})
+	}
+}
