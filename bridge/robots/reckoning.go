@@ -101,7 +101,8 @@ func (k *reckoning) Take(sample reckon.Sample) reckon.Pose {
 	sample.At = time.Now()
 	r := k.robot
 	server := r.session.server
-	if server.ROSSource != nil && server.Settings[r.name].PoseTopic == "" && !sample.HasFix && sample.Localizer == reckon.OptionalLocalizer {
+	isPlacedByTF := server.ROSSource != nil && server.Settings[r.name].PoseTopic == ""
+	if isPlacedByTF && !sample.HasFix && !sample.IsLocalizerLost && sample.Localizer == reckon.OptionalLocalizer {
 		sample.Localizer = reckon.NoLocalizer // tf has none, or forget has removed it
 	}
 	pose, event := k.tracker.Take(sample)

@@ -74,10 +74,31 @@ func (r *Robot) ForgetMissing(isChosen func(name string) bool) (names []string) 
 	return names
 }
 
-// ForgetFaults forgets the lag of inputs that are late since a reconnect or a step of the clock, the age of resent
-// messages, and the faults in diagnostics of earlier connections.
+// ForgetFaults forgets the lag of inputs that are late since a reconnect or a step of the clock, and the faults in
+// diagnostics of earlier connections. Only if there are none does it forget the age of resent messages.
 // It asks isChosen about each, and returns the chosen names.
 func (r *Robot) ForgetFaults(isChosen func(name string) bool) (names []string) {
+	hasFault := false
+	names = r.forgetLagsAndErrors(func(name string) bool {
+		hasFault = true
+		return isChosen(name)
+	})
+	if hasFault { // the operator may know only of that
+		return names
+	}
+	for _, v := range r.sorted {
+		if v.input.IsResent() && isChosen(v.name) {
+			r.inputs.ForgetResend(v.input)
+			names = append(names, v.name)
+		}
+	}
+	if len(names) > 0 {
+		r.assign()
+	}
+	return names
+}
+
+func (r *Robot) forgetLagsAndErrors(isChosen func(name string) bool) (names []string) {
 	for _, v := range r.sorted {
 		if v.input.LateSinceRestart() && isChosen(v.name) {
 			v.input.Forget()
@@ -86,9 +107,6 @@ func (r *Robot) ForgetFaults(isChosen func(name string) bool) (names []string) {
 		} else if r.inputs.HasLostRhythm(v.input) && isChosen(v.name) {
 			r.inputs.ForgetRhythm(v.input)
 			r.inputs.ForgetBaseline(v.name)
-			names = append(names, v.name)
-		} else if v.input.IsResent() && isChosen(v.name) {
-			r.inputs.ForgetResend(v.input)
 			names = append(names, v.name)
 		}
 	}

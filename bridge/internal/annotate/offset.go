@@ -56,13 +56,12 @@ func (d *device) sample(odometry, velocity player.Transform) reckon.Sample {
 		sample.Start = plain.Correction
 	}
 	switch {
-	case plain.Source <= player.SourceLocalize && d.Annotation.Pending && d.robot.settings.PoseTopic == "": // tf does not wait for motion
-		sample.Localizer = reckon.LostLocalizer
 	case plain.Source == player.SourceLocalize && plain.Pinned:
 		sample.Localizer = reckon.RequiredLocalizer
 	case plain.Source <= player.SourceLocalize && !plain.Pinned:
 		sample.Localizer = reckon.OptionalLocalizer
 	}
+	sample.IsLocalizerLost = d.Annotation.Pending && d.robot.settings.PoseTopic == "" // tf does not wait for motion
 	if localized := d.robot.localizer.Annotate(plain); localized.Source == player.SourceLocalize && !localized.Pending {
 		sample.HasFix = true
 		sample.Fix = localized.Correction

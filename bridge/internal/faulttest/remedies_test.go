@@ -316,6 +316,25 @@ func TestWhyNamesForgetAndReleaseForLatchedComponent(t *testing.T) {
 	})
 }
 
+func TestForgettingAComponentRenewsNoLatchedMessage(t *testing.T) {
+	eachInterruption(t, "permit", "restart", func(s *site) {
+		r := s.newROSRover()
+		r.bridge.Advertise("/permit", "plant_msgs/Permit", "bool granted")
+		r.bridge.SetNodes("/permit", []string{"/permit_node"}, nil)
+		r.bridge.Latch("/permit", []byte{1})
+		permit := "[[rule]]\nname = 'permit'\nwhen = '!topic(\"/permit\").granted'\nlimit = { speed = 0 }\ntimeout = 60\n"
+		r.start(limitWhen(anyError) + permit)
+		r.setStatuses(componentStatus{"motor", "old-1", 2})
+		time.Sleep(70 * time.Second)
+		s.interrupt(func() { r.setStatuses(componentStatus{"motor", "new-2", 0}) })
+		r.wantStanding()
+		s.forget()
+		r.wantStanding()
+		s.forget()
+		r.wantDriving()
+	})
+}
+
 func TestWhyNamesForgetForChanceRhythm(t *testing.T) {
 	eachInterruption(t, "lift", "none", func(s *site) {
 		r := s.newROSRover()

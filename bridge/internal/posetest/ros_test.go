@@ -86,6 +86,23 @@ func TestROSBaseRestarts(t *testing.T) {
 	}
 }
 
+func TestROSRobotIsPlacedWithoutItsLocalizer(t *testing.T) {
+	simulate(t, "door", func(s *site) {
+		base, table := s.serveROS()
+		base.mapToOdom.Store(&roslivetest.Pose{X: -1})
+		base.start(table + strings.Replace(door, "origin = [-1, 0, 0]", "", 1))
+		time.Sleep(3 * time.Second)
+		s.park()
+		s.broker.Stop()
+		base.mapToOdom.Store(nil)
+		s.robot.restartDriver()
+		s.startAfter(time.Second)
+		s.expectToStand()
+		s.send("r0", "set_odometry", s.robot.trueX()-1, 0, 0)
+		s.expectToReach(atDoor)
+	})
+}
+
 func TestROSLocalizerFollowsAZeroing(t *testing.T) {
 	for _, isPlaced := range []bool{false, true} {
 		simulate(t, fmt.Sprint("placed: ", isPlaced), func(s *site) {

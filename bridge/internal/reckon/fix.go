@@ -14,7 +14,6 @@ const (
 	NoLocalizer       Localizer = iota
 	OptionalLocalizer           // its last correction stays in use without limit
 	RequiredLocalizer           // the robot has no pose once it has stopped
-	LostLocalizer               // the robot's server reports that it has stopped
 )
 
 const (
@@ -46,7 +45,7 @@ func (f *fix) standsIn(at Sample) bool {
 	if at.HasFix {
 		return !f.isCurrent()
 	}
-	if at.Localizer == LostLocalizer {
+	if at.IsLocalizerLost && f.isCurrent() {
 		return false
 	}
 	travel := distance(transformOf(f.Anchor).Inverse().Apply(at.Odometry))

@@ -35,6 +35,8 @@ type Sample struct {
 	Localizer Localizer
 	HasFix    bool
 	Fix       player.Transform // the localizer's correction
+
+	IsLocalizerLost bool // by the report of the robot's server
 }
 
 func (s Sample) isAtRest() bool { return size(s.Velocity) < restingRate }
