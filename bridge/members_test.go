@@ -262,7 +262,7 @@ func TestMembersSensorLostWhileBrokerIsDown(t *testing.T) {
 	})
 }
 
-const acceptedDelay = `,"warnings":["rules now ignore the fault of laser:1: a delay counts as a clock difference, and an old error as ended"]`
+const acceptedDelay = `,"warnings":["rules now ignore the fault of laser:1: a delay counts as a clock difference, an old error as ended, and a resent message as new"]`
 
 func TestMembersForgetLateSensor(t *testing.T) {
 	t.Parallel()

@@ -67,7 +67,7 @@ func (r *robot) forget(isUp bool) (_ *shadow.Forgot, warnings []string) {
 	case keepsFaults:
 		warnings = append(warnings, fmt.Sprintf("%s still has a fault of %s; if its cause is gone, send forget again", r.name, list))
 	default:
-		warnings = append(warnings, fmt.Sprintf("rules now ignore the fault of %s: a delay counts as a clock difference, and an old error as ended", list))
+		warnings = append(warnings, fmt.Sprintf("rules now ignore the fault of %s: a delay counts as a clock difference, an old error as ended, and a resent message as new", list))
 	}
 	return &shadow.Forgot{Robot: r.name, Sensors: sensors, Faults: forgotten, WasAway: !isUp}, warnings
 }
