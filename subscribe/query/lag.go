@@ -19,18 +19,13 @@ const maxFollowedDevices = 64
 // a device of another kind may lead the robot's clock.
 const settlingTime = 2 * input.MaxLag
 
-// maxOverdueParts bounds the episodes of a condition that wait beyond settlingTime for a stalled device.
-const maxOverdueParts = 12
+// maxWaitingParts bounds the episodes of a condition that wait for the backlog of a stalled device.
+const maxWaitingParts = 1000
 
-// lags finds the kinds of readings in which one device's stamps lag behind another's. A condition's state
-// follows the order of arrival, so its span misses the time in which only the stamps of such a device held.
+// lags follows how far each device has delivered its readings. A condition's state follows the order
+// of arrival, so only the spans of single devices are right if one lags behind another of its kind.
 type lags struct {
-	kinds  view.Kinds
-	newest [view.NumKinds]struct {
-		device player.Addr
-		time   float64 // s, steady
-		isSet  bool
-	}
+	kinds   view.Kinds // of which several devices have delivered
 	devices []progress
 }
 
@@ -41,32 +36,19 @@ type progress struct {
 	time   float64 // s, on the robot's clock
 }
 
-// take notes a reading and its Robot.clockOffset. Devices on other clocks are already aligned, and
-// topics are unrelated to each other.
-func (l *lags) take(a *view.Arrival, offset float64) {
-	if a.Kind == view.KindTopic {
+// take notes a reading. Topics are unrelated to each other.
+func (l *lags) take(latest progress) {
+	if latest.kind == view.KindTopic {
 		return
 	}
-	l.noteProgress(progress{device: a.Device.Addr, kind: a.Kind, time: a.Steady() + offset})
-	if offset != 0 {
-		return
-	}
-	newest := &l.newest[a.Kind]
-	if newest.isSet && newest.device != a.Device.Addr && newest.time-a.Steady() > microsecond {
-		l.kinds |= a.Kind.Set()
-		return
-	}
-	newest.device = a.Device.Addr
-	newest.time = a.Steady()
-	newest.isSet = true
-}
-
-func (l *lags) noteProgress(latest progress) {
 	for i := range l.devices {
 		if l.devices[i].device == latest.device {
 			l.devices[i] = latest
 			return
 		}
+	}
+	if slices.ContainsFunc(l.devices, func(d progress) bool { return d.kind == latest.kind }) {
+		l.kinds |= latest.kind.Set()
 	}
 	l.devices = append(l.devices, latest)
 }
@@ -121,7 +103,8 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 	if offset != 0 {
 		offset = r.clockOffset(a.Device)
 	}
-	r.lags.take(a, offset)
+	time := a.Steady() + offset
+	r.lags.take(progress{device: a.Device.Addr, kind: a.Kind, time: time})
 	r.mergesSpans = r.mergesSpans || r.lags.kinds != 0
 	var policies []subscribe.Policy
 	trueDevicesOf := func(sub *subscribe.Subscription) []string {
@@ -132,18 +115,7 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 	}
 	for condition, sub := range r.query.subs {
 		union := &r.unions[condition]
-		if sub.OnTicks() {
-			continue
-		}
-		if sub.Kinds()&r.lags.kinds == 0 {
-			if sub.Kinds() != a.Kind.Set() {
-				continue
-			}
-			if r.mayConcealSpans(condition, a.Steady()+offset) {
-				r.followConcealedSpans(condition, a, offset, trueDevicesOf(sub))
-			} else {
-				union.concealed = nil
-			}
+		if sub.OnTicks() || sub.Kinds()&r.lags.kinds == 0 {
 			continue
 		}
 		var trueDevices []string
@@ -152,11 +124,11 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 			trueDevices = trueDevicesOf(sub)
 		}
 		if sub.Kinds()&knownKinds == 0 {
-			r.splitOpenSpan(condition, a, trueDevices)
-			union.revealConcealed()
+			r.passOpenSpan(condition, a)
 		}
 		if (sub.Kinds() & r.lags.kinds).Has(a.Kind.Set()) {
-			r.extendDeviceSpan(union, condition, a, offset, trueDevices)
+			r.extendDeviceSpan(condition, a, offset, trueDevices)
+			r.hasMissedBacklog = r.hasMissedBacklog || union.hasAssumed(time)
 		}
 		union.endDeviceSpans(r.epoch, false, func(d *deviceSpan) bool {
 			return !d.isFinal && !slices.Contains(trueDevices, d.verdictID)
@@ -168,29 +140,8 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 	}
 }
 
-// mayConcealSpans reports whether the robot's span is open while a device has yet to reach a time in s
-// on the robot's clock. That device's backlog can end the span before the spans of the others.
-func (r *Robot) mayConcealSpans(condition int, time float64) bool {
-	s := &r.held[condition]
-	sub := r.query.subs[condition]
-	return s.open && !s.cut && unitesOnlyDevices(sub) && r.lags.completeUntil(sub.Kinds()) < time
-}
-
-// followConcealedSpans notes the spans of single devices within the robot's, before any has lagged.
-func (r *Robot) followConcealedSpans(condition int, a *view.Arrival, offset float64, trueDevices []string) {
-	if r.unions[condition].concealed == nil {
-		r.unions[condition].concealed = new(union)
-	}
-	concealed := r.unions[condition].concealed
-	r.extendDeviceSpan(concealed, condition, a, offset, trueDevices)
-	concealed.endDeviceSpans(r.epoch, false, func(d *deviceSpan) bool { return !slices.Contains(trueDevices, d.verdictID) })
-	if len(concealed.parts) > maxOverdueParts {
-		concealed.joinAllParts()
-	}
-}
-
-// unitesOnlyDevices reports whether a condition's episodes leave out the robot's span once its devices
-// lag. They need that span for the wait of `for`, and for the tests at readings of other kinds.
+// unitesOnlyDevices reports whether a condition's episodes leave out the robot's span if it has several
+// devices. They need that span for the wait of `for`, and for the tests at readings of other kinds.
 func unitesOnlyDevices(sub *subscribe.Subscription) bool {
 	kinds := sub.Kinds()
 	return sub.Spec.For <= 0 && kinds&(kinds-1) == 0
@@ -201,62 +152,71 @@ func (r *Robot) isSpanReplaced(condition int) bool {
 	return len(r.unions[condition].open) > 0 && unitesOnlyDevices(r.query.subs[condition])
 }
 
-// splitOpenSpan passes the robot's span to the devices that hold it, at the first reading that lags.
-// Their own starts are unknown, so they take its start.
-func (r *Robot) splitOpenSpan(condition int, a *view.Arrival, trueDevices []string) {
+// passOpenSpan passes the robot's span to the device that began it, at the first reading of a second device.
+func (r *Robot) passOpenSpan(condition int, a *view.Arrival) {
 	s := &r.held[condition]
-	if !s.open || s.cut || s.isFinal || !unitesOnlyDevices(r.query.subs[condition]) {
+	if !s.open || s.cut || s.isFinal || s.device.Addr == a.Device.Addr || !unitesOnlyDevices(r.query.subs[condition]) {
 		return
 	}
-	union := &r.unions[condition]
-	for _, d := range r.devices {
-		id := verdictID(d)
-		if !slices.Contains(trueDevices, id) {
-			continue
-		}
-		offset := r.clockOffset(d)
-		from := s.from + r.clockOffset(s.device) - offset
-		if d.Addr == a.Device.Addr {
-			from = min(from, a.Steady())
-		}
-		values := mergeRanges(nil, s.values)
-		union.open = append(union.open, deviceSpan{device: d.Addr, verdictID: id, from: from, to: from, offset: offset, values: values})
+	first := deviceSpan{
+		device:    s.device.Addr,
+		verdictID: verdictID(s.device),
+		from:      s.from,
+		to:        s.from,
+		offset:    r.clockOffset(s.device),
+		values:    s.values,
 	}
+	r.unions[condition].open = append(r.unions[condition].open, first)
 }
 
 // reportSettledEpisodes reports the united episodes that no later reading can change.
 func (r *Robot) reportSettledEpisodes() {
-	for condition := range r.unions {
+	now, _ := r.session.Clock()
+	due := now - settlingTime
+	for condition, sub := range r.query.subs {
 		union := &r.unions[condition]
 		s := &r.held[condition]
-		if len(union.parts) == 0 || s.open && s.cut { // a part of the last epoch is still to come
+		if s.open && s.cut { // a part of the last epoch is still to come
 			continue
 		}
-		openFrom := math.Inf(1)
-		if s.open && !r.isSpanReplaced(condition) {
-			openFrom = s.from + r.clockOffset(s.device)
+		if s.open && !unitesOnlyDevices(sub) {
+			union.assume(due)
 		}
-		for _, d := range union.open {
-			openFrom = min(openFrom, d.from+d.offset)
+		if len(union.parts) == 0 {
+			continue
 		}
-		now, _ := r.session.Clock()
-		due := now - settlingTime
-		complete := r.lags.completeUntil(r.query.subs[condition].Kinds() & r.lags.kinds)
-		episodes := union.takeEpisodes(r.epoch, min(due, complete), openFrom)
-		if union.countEndedBefore(due) > maxOverdueParts {
-			episodes = append(episodes, union.takeEpisodes(r.epoch, due, openFrom)...)
+		settled := min(due, r.lags.completeUntil(sub.Kinds()&r.lags.kinds))
+		if len(union.parts) > maxWaitingParts {
+			settled = due
+			union.assume(due)
 		}
-		for _, e := range episodes {
+		if settled == union.settled {
+			continue
+		}
+		union.settled = settled
+		for _, e := range union.takeEpisodes(r.epoch, settled, r.openFrom(condition)) {
 			r.report(condition, e)
 		}
 	}
+}
+
+// openFrom returns the start of a condition's earliest open span in s on the robot's clock, or infinity.
+func (r *Robot) openFrom(condition int) float64 {
+	from := math.Inf(1)
+	if s := &r.held[condition]; s.open && !r.isSpanReplaced(condition) {
+		from = s.from + r.clockOffset(s.device)
+	}
+	for _, d := range r.unions[condition].open {
+		from = min(from, d.from+d.offset)
+	}
+	return from
 }
 
 // forgetLags ends the spans of single devices.
 func (r *Robot) forgetLags() {
 	for i := range r.unions {
 		r.unions[i].endAllDeviceSpans(r.epoch, false)
-		r.unions[i].concealed = nil
+		r.unions[i].hasAssumption = false
 	}
 	r.lags = lags{}
 }
@@ -280,7 +240,8 @@ func verdictsOf(policies []subscribe.Policy, id string) []string {
 }
 
 // extendDeviceSpan extends the span of a reading's device to the reading, or begins one.
-func (r *Robot) extendDeviceSpan(union *union, condition int, a *view.Arrival, offset float64, trueDevices []string) {
+func (r *Robot) extendDeviceSpan(condition int, a *view.Arrival, offset float64, trueDevices []string) {
+	union := &r.unions[condition]
 	time := a.Steady()
 	i := slices.IndexFunc(union.open, func(d deviceSpan) bool { return d.device == a.Device.Addr })
 	if i < 0 {

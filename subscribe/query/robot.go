@@ -23,8 +23,8 @@ type Sink struct {
 	Notify func(*protocol.Notify)
 	// Span takes a stretch of time in which a condition (its index) held, once
 	// that has ended: from the reading that made it true to the one that made it
-	// false, or to the robot's last. Once a device has lagged behind another of its
-	// kind, the stretches are the union of the devices', and come a few seconds after their end.
+	// false, or to the robot's last. With several devices of a kind, the stretches
+	// are the union of the devices', and come once each device has reported their time.
 	// Those from the backlog of a stalled device can come after later ones.
 	Span func(condition int, from, to float64)
 	// Episode takes the same stretch, with the ranges of the values that were selected in it.
@@ -94,8 +94,10 @@ type Robot struct {
 
 	lags        lags
 	unions      []union // by condition
-	mergesSpans bool    // a device has lagged, so spans wait in unions until they have settled
+	mergesSpans bool    // it has several devices of a kind, so spans wait in unions until they have settled
 	epoch       int     // counts resets and connections; spans of different epochs are never merged
+
+	hasMissedBacklog bool // see union.hasAssumed
 }
 
 // NewRobot returns a robot that is alone in a Run.

@@ -223,8 +223,8 @@ func (r *Robot) noteWarnings() {
 	}
 }
 
-// ResetWarnings describes, after a run, the clock resets, clock differences and duplicate scans
-// that can have changed its results.
+// ResetWarnings describes, after a run, the clock resets, clock differences, duplicate scans
+// and backlogs that can have changed its results.
 func (q *Query) ResetWarnings(robots []*Robot) []string {
 	all := q.describeResets(robots)
 	if i := slices.IndexFunc(robots, func(r *Robot) bool { return r.skew != "" }); i >= 0 {
@@ -232,6 +232,10 @@ func (q *Query) ResetWarnings(robots []*Robot) []string {
 	}
 	if i := slices.IndexFunc(robots, func(r *Robot) bool { return r.mirror != "" }); i >= 0 {
 		all = append(all, fmt.Sprintf("robot %q: %s", robots[i].name, robots[i].mirror))
+	}
+	if i := slices.IndexFunc(robots, func(r *Robot) bool { return r.hasMissedBacklog }); i >= 0 {
+		all = append(all, fmt.Sprintf("robot %q: a device stalled and sent its readings later, so episodes can include "+
+			"pauses; search one device at a time for exact times", robots[i].name))
 	}
 	return all
 }

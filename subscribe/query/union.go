@@ -8,14 +8,17 @@ import (
 // maxRemembered bounds the reported episodes that are kept to clip late spans.
 const maxRemembered = 256
 
-// union collects the spans of one condition on a robot with a lagging device. They can
+// union collects the spans of one condition on a robot with several devices of a kind. They can
 // arrive in any order, so they wait until no late reading can change them.
 type union struct {
 	open      []deviceSpan
 	parts     []part
 	newValues map[string]Range // selected at the reading that is being tested
 	reported  []interval       // the latest episodes, by epoch and start; later ones must not overlap them
-	concealed *union           // see Robot.followConcealedSpans; nil if there are none
+	settled   float64          // s, as last passed to takeEpisodes
+
+	hasAssumption bool
+	assumedUntil  float64 // s, on the robot's clock
 }
 
 // interval is the extent of a reported episode.
@@ -50,22 +53,14 @@ func (u *union) endAllDeviceSpans(epoch int, ongoing bool) {
 	u.endDeviceSpans(epoch, ongoing, func(*deviceSpan) bool { return true })
 }
 
-// revealConcealed adds the concealed spans that have ended. Robot.splitOpenSpan covers the open ones.
-func (u *union) revealConcealed() {
-	if u.concealed != nil {
-		u.parts = append(u.parts, u.concealed.parts...)
-		u.concealed = nil
-	}
+// assume notes that the episodes up to a time in s on the robot's clock take each device's latest result for granted.
+func (u *union) assume(until float64) {
+	u.hasAssumption = true
+	u.assumedUntil = until
 }
 
-// joinAllParts replaces the parts, which must be of one epoch, by one that includes them and their pauses.
-func (u *union) joinAllParts() {
-	all := slices.MinFunc(u.parts, func(a, b part) int { return cmp.Compare(a.robotStart(), b.robotStart()) })
-	for i := range u.parts {
-		all.End = max(all.End, u.parts[i].robotEnd()-all.offset)
-	}
-	u.parts = append(u.parts[:0], all)
-}
+// hasAssumed reports whether a reading with this time comes too late to count in full.
+func (u *union) hasAssumed(time float64) bool { return u.hasAssumption && time < u.assumedUntil }
 
 // extendOpenSpans takes the end of the robot's span, on the robot's clock, and its blind time, both in s.
 // No span is extended beyond the stamp limit. At least one must be open.
@@ -112,16 +107,6 @@ func (u *union) takeEpisodes(epoch int, settled, openFrom float64) (episodes []E
 	}
 	u.parts = slices.Delete(joined, 0, taken)
 	return episodes
-}
-
-// countEndedBefore returns the number of parts that end before a time in s on the robot's clock.
-func (u *union) countEndedBefore(time float64) (count int) {
-	for i := range u.parts {
-		if u.parts[i].robotEnd() < time {
-			count++
-		}
-	}
-	return count
 }
 
 // unreportedPieces returns the pieces of a part that lie outside the reported episodes.

@@ -3,8 +3,10 @@ package query_test
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"callboard/player"
@@ -120,8 +122,10 @@ func unionOfSingleScanners(t *testing.T, scanners []*player.Device, scans []play
 
 func TestEpisodesEqualUnionOfSingleScanners(t *testing.T) {
 	for name, c := range map[string]scenario{
-		"steady lag": {steps: 100},
-		"stalls":     {steps: 150, maxStall: 45},
+		"steady lag":        {steps: 100},
+		"stalls":            {steps: 150, maxStall: 45},
+		"long stalls":       {steps: 300, maxStall: 250},
+		"no lag until then": {steps: 150, maxStall: 45, isInSync: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(100) {
@@ -160,32 +164,80 @@ func TestBacklogAfterReportedEpisodesLosesNothing(t *testing.T) {
 	}
 }
 
+// A scanner stalls while it matches, and its backlog shows that it soon cleared. The other has an episode each second.
+func TestBacklogGivesExactEpisodesOrWarning(t *testing.T) {
+	for name, c := range map[string]struct {
+		stall   int     // s
+		hold    float64 // s
+		isExact bool
+	}{
+		"episodes wait":    {stall: 40, isExact: true},
+		"too many of them": {stall: query.MaxWaitingParts + 40},
+		"for":              {stall: 40, hold: scanPeriod},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sub := nearScan
+			sub.For = c.hold
+			q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{sub}, Spans: true})
+			if err != nil {
+				t.Fatal(err)
+			}
+			scanners := newScanners(2)
+			r := q.NewRobot("r0", query.Sink{})
+			r.Up("", scanners, false)
+			var backlog []player.Reading
+			for step := range 8 * c.stall {
+				time := 10 + scanPeriod*float64(step)
+				r.Arrive(scanAt(scanners[0], time, step%8 == 6))
+				scan := scanAt(scanners[1], time, step == 2 || step == 3)
+				if step <= 3 {
+					r.Arrive(scan)
+				} else {
+					backlog = append(backlog, scan)
+				}
+			}
+			for _, scan := range backlog {
+				r.Arrive(scan)
+			}
+			r.End()
+			warnings := strings.Join(q.ResetWarnings([]*query.Robot{r}), "\n")
+			if strings.Contains(warnings, "a device stalled") == c.isExact {
+				t.Errorf("warnings: %q", warnings)
+			}
+			if got := r.Tally().Conditions[0]; c.isExact && (got.Spans != 41 || got.Held != 5.25) {
+				t.Errorf("%d episodes of %g s in all, expected 41 of 5.25 s", got.Spans, got.Held)
+			}
+		})
+	}
+}
+
 func TestPendingPartsStayBounded(t *testing.T) {
-	const limit = 16
+	const few, waiting = 16, query.MaxWaitingParts
 	for name, c := range map[string]struct {
 		hold        float64 // s
 		nearInEight int     // scans of the leading scanner
 		silentFrom  int     // its first missing scan
+		limit       int
 	}{
-		"short episodes":        {nearInEight: 3, silentFrom: 1000},
-		"one long episode":      {nearInEight: 8, silentFrom: 1000},
-		"silent while it holds": {nearInEight: 8, silentFrom: 10},
-		"silent while false":    {silentFrom: 10},
-		"for":                   {hold: scanPeriod, nearInEight: 3, silentFrom: 1000},
+		"short episodes":        {nearInEight: 3, silentFrom: math.MaxInt, limit: few},
+		"one long episode":      {nearInEight: 8, silentFrom: math.MaxInt, limit: few},
+		"silent while it holds": {nearInEight: 8, silentFrom: 10, limit: waiting},
+		"silent while false":    {silentFrom: 10, limit: waiting},
+		"for":                   {hold: scanPeriod, nearInEight: 3, silentFrom: math.MaxInt, limit: few},
 	} {
 		t.Run(name, func(t *testing.T) {
 			sub := nearScan
 			sub.For = c.hold
 			scanners := newScanners(2)
 			r := startRobot(t, sub, scanners, query.Sink{})
-			for step := range 1000 {
+			for step := range 20 * waiting {
 				time := 10 + scanPeriod*float64(step)
 				if step < c.silentFrom {
 					r.Arrive(scanAt(scanners[0], time, step%8 < c.nearInEight))
 				}
 				r.Arrive(scanAt(scanners[1], time-0.25, step%8 < 3))
-				if pending := r.PendingParts(); pending > limit {
-					t.Fatalf("%d parts are pending after %d steps, expected at most %d", pending, step, limit)
+				if pending := r.PendingParts(); pending > c.limit {
+					t.Fatalf("%d parts are pending after %d steps, expected at most %d", pending, step, c.limit)
 				}
 			}
 		})
