@@ -25,7 +25,8 @@ const maxWaitingParts = 1000
 // lags follows how far each device has delivered its readings. A condition's state follows the order
 // of arrival, so only the spans of single devices are right if one lags behind another of its kind.
 type lags struct {
-	kinds   view.Kinds // of which several devices have delivered
+	kinds   view.Kinds // of which several devices have delivered, all on the robot's clock
+	aligned view.Kinds // of which a device has had another clock, so that only the order of arrival counts
 	devices []progress
 }
 
@@ -36,10 +37,14 @@ type progress struct {
 	time   float64 // s, on the robot's clock
 }
 
-// take notes a reading. Topics are unrelated to each other.
-func (l *lags) take(latest progress) {
+// take notes a reading and its Robot.clockOffset. Topics are unrelated to each other.
+func (l *lags) take(latest progress, offset float64) {
 	if latest.kind == view.KindTopic {
 		return
+	}
+	if math.Abs(offset) > microsecond {
+		l.aligned |= latest.kind.Set()
+		l.kinds &^= l.aligned
 	}
 	for i := range l.devices {
 		if l.devices[i].device == latest.device {
@@ -48,7 +53,7 @@ func (l *lags) take(latest progress) {
 		}
 	}
 	if slices.ContainsFunc(l.devices, func(d progress) bool { return d.kind == latest.kind }) {
-		l.kinds |= latest.kind.Set()
+		l.kinds |= latest.kind.Set() &^ l.aligned
 	}
 	l.devices = append(l.devices, latest)
 }
@@ -104,7 +109,7 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 		offset = r.clockOffset(a.Device)
 	}
 	time := a.Steady() + offset
-	r.lags.take(progress{device: a.Device.Addr, kind: a.Kind, time: time})
+	r.lags.take(progress{device: a.Device.Addr, kind: a.Kind, time: time}, offset)
 	r.mergesSpans = r.mergesSpans || r.lags.kinds != 0
 	var policies []subscribe.Policy
 	trueDevicesOf := func(sub *subscribe.Subscription) []string {
@@ -115,7 +120,13 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 	}
 	for condition, sub := range r.query.subs {
 		union := &r.unions[condition]
-		if sub.OnTicks() || sub.Kinds()&r.lags.kinds == 0 {
+		if sub.OnTicks() {
+			continue
+		}
+		if sub.Kinds()&r.lags.kinds == 0 {
+			if sub.Kinds()&knownKinds != 0 {
+				r.takeBackOpenSpans(condition)
+			}
 			continue
 		}
 		var trueDevices []string
@@ -124,7 +135,7 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 			trueDevices = trueDevicesOf(sub)
 		}
 		if sub.Kinds()&knownKinds == 0 {
-			r.passOpenSpan(condition, a)
+			r.passOpenSpan(condition)
 		}
 		if (sub.Kinds() & r.lags.kinds).Has(a.Kind.Set()) {
 			r.extendDeviceSpan(condition, a, offset, trueDevices)
@@ -153,9 +164,9 @@ func (r *Robot) isSpanReplaced(condition int) bool {
 }
 
 // passOpenSpan passes the robot's span to the device that began it, at the first reading of a second device.
-func (r *Robot) passOpenSpan(condition int, a *view.Arrival) {
+func (r *Robot) passOpenSpan(condition int) {
 	s := &r.held[condition]
-	if !s.open || s.cut || s.isFinal || s.device.Addr == a.Device.Addr || !unitesOnlyDevices(r.query.subs[condition]) {
+	if !s.open || s.cut || s.isFinal || !unitesOnlyDevices(r.query.subs[condition]) {
 		return
 	}
 	first := deviceSpan{
@@ -167,6 +178,25 @@ func (r *Robot) passOpenSpan(condition int, a *view.Arrival) {
 		values:    s.values,
 	}
 	r.unions[condition].open = append(r.unions[condition].open, first)
+}
+
+// takeBackOpenSpans lets the robot's span stand for those of single devices again, whose stamps no longer compare.
+func (r *Robot) takeBackOpenSpans(condition int) {
+	s := &r.held[condition]
+	union := &r.unions[condition]
+	union.endAllDeviceSpans(r.epoch, false)
+	s.values = mergeRanges(s.values, union.newValues)
+	union.newValues = nil
+	if !s.open || s.cut {
+		return
+	}
+	union.parts = slices.DeleteFunc(union.parts, func(p part) bool {
+		isCovered := p.epoch == r.epoch && p.Start >= s.from
+		if isCovered {
+			s.values = mergeRanges(s.values, p.Values)
+		}
+		return isCovered
+	})
 }
 
 // reportSettledEpisodes reports the united episodes that no later reading can change.

@@ -23,6 +23,8 @@ func TestEpisodesOfLaggingScannersAreUnited(t *testing.T) {
 	}{
 		"touching":            {leading: "......44....", lagging: "....22......", lag: 2, want: []string{"10.5-11 {2 4}"}},
 		"same stamps":         {leading: "....44......", lagging: "....22......", lag: 3, want: []string{"10.5-10.75 {2 4}"}},
+		"from the first scan": {leading: "4...........", lagging: "2...........", want: []string{"10-10.125 {2 4}"}},
+		"second begins":       {leading: "............", lagging: "28..........", want: []string{"10-10.25 {2 8}"}},
 		"contained":           {leading: "....4444....", lagging: ".....2......", lag: 3, want: []string{"10.5-11 {2 4}"}},
 		"apart":               {leading: "......44....", lagging: "....2.......", lag: 2, want: []string{"10.5-10.625 {2 2}", "10.75-11 {4 4}"}},
 		"in reverse order":    {leading: "......4.....", lagging: "....2.......", lag: 4, want: []string{"10.5-10.625 {2 2}", "10.75-10.875 {4 4}"}},

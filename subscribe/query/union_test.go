@@ -264,6 +264,22 @@ func TestUnitedEpisodeKeepsBlindTimeAndEndsAtReset(t *testing.T) {
 	}
 }
 
+func TestStepOfOneClockLeavesNoOverlap(t *testing.T) {
+	scanners := newScanners(2)
+	var scans []player.Reading
+	for step := range 64 {
+		time := 10 + scanPeriod*float64(step)
+		scans = append(scans, scanAt(scanners[0], time, step >= 8 && step < 32))
+		if step >= 16 {
+			time += 3
+		}
+		scans = append(scans, scanAt(scanners[1], time, step == 10))
+	}
+	if got := intervalsOf(t, nearScan, scanners, scans); !slices.Equal(got, [][2]float64{{11, 14}}) {
+		t.Errorf("%v, expected one episode from 11 to 14 s", got)
+	}
+}
+
 func TestFirstAndLastFollowStampsBetweenResets(t *testing.T) {
 	scanners := newScanners(2)
 	r := startRobot(t, nearScan, scanners, query.Sink{})
