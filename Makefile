@@ -3,7 +3,8 @@
 export CGO_ENABLED = 0
 # Builds, linters, tests and the go commands that tests start use the same flags, so each
 # package is compiled once. Targets that build a release turn -buildvcs back on.
-export GOFLAGS := $(strip -buildvcs=false -trimpath $(filter-out -buildvcs=false -trimpath,$(shell $(or $(GO),go) env GOFLAGS)))
+# The tag minimal leaves out the plot library's back ends for PDF, EPS and TeX.
+export GOFLAGS := $(strip -buildvcs=false -trimpath -tags=minimal $(filter-out -buildvcs=false -trimpath -tags=minimal,$(shell $(or $(GO),go) env GOFLAGS)))
 
 export GO ?= go
 FUZZTIME ?= 30s

@@ -21,10 +21,10 @@ import (
 // may import what within a room, siblings says.
 var rooms = map[string][]string{
 	"cmd":                     {"bridge", "clients", "sim", "subscribe", "player", "worlds"},
-	"bridge":                  {"subscribe", "player", "bridge/few"},
+	"bridge":                  {"subscribe", "player"},
 	"bridge/internal/rig":     {"subscribe", "player", "clients/go"},
 	"bridge/few":              {},
-	"bridge/overlay":          {"subscribe/protocol", "bridge/few"},
+	"bridge/overlay":          {"subscribe/protocol"},
 	"bridge/attach":           {"subscribe/protocol"},
 	"bridge/push/callboardv1": {"subscribe/protocol"},
 	"bridge/push/ros":         {"subscribe/protocol", "player"},
@@ -209,12 +209,12 @@ var siblings = map[string]map[string]string{
 // shared are the packages that all of a room may import: words and tools that
 // import nothing else of it.
 var shared = map[string]string{
-	"bridge": "clock few internal/holds internal/longlock internal/sender internal/unsent internal/wake lograte metric",
+	"bridge": "clock internal/support/smallmap internal/holds internal/longlock internal/sender internal/unsent internal/wake lograte metric",
 	"player": ". problem",
 }
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
-var pure = []string{"cmd/callboard/internal/setup", "player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/blind", "bridge/internal/explain", "bridge/internal/fair", "bridge/internal/layout", "bridge/internal/motion", "bridge/internal/sendqueue", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
+var pure = []string{"cmd/callboard/internal/setup", "player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/support/smallmap", "bridge/internal/blind", "bridge/internal/explain", "bridge/internal/fair", "bridge/internal/layout", "bridge/internal/motion", "bridge/internal/sendqueue", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
 
 // impure are the packages that a pure room may not import.
 var impure = []string{"net", "os", "sync", "net/http", "log", "log/slog", "math/rand", "context"}

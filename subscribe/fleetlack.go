@@ -12,7 +12,7 @@ func noteFleetLacks(lacks *health.Conditions, d *demand, t *ticker) {
 	}
 	for _, call := range d.calls {
 		if lack := call.value.Lack(t.frames.Now); lack.Cause == condition.OtherRobot { // a window that is filling is not reported
-			lacks.Fleet.Note(call.id, lack)
+			health.NoteFault(&lacks.Fleet, call.id, lack)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"callboard/player"
+	"callboard/subscribe/internal/immutable"
 	"callboard/subscribe/view"
 )
 
@@ -24,7 +25,7 @@ func (s *Session) primeEntries(first uint64, wanted func(*entry) bool) {
 	fresh := map[uint64]*entry{}
 	for k := range s.index.byKind {
 		for _, r := range s.index.byKind[k] {
-			r.states.Each(first, func(n uint64, e *entry) {
+			immutable.Each(r.states, first, func(n uint64, e *entry) {
 				if wanted(e) {
 					fresh[n] = e
 				}

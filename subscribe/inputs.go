@@ -38,7 +38,7 @@ func (s *Session) Review(now float64) {
 	}
 	for _, h := range s.eval.histories {
 		if lack := h.invalidSample(); lack.Cause != "" {
-			s.eval.lacks.Windows.Note(h.entry.sub.Digest(), lack)
+			health.NoteFault(&s.eval.lacks.Windows, h.entry.sub.Digest(), lack)
 		}
 	}
 	s.eval.lacks.Settle(now)

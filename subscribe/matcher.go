@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/immutable"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
 )
@@ -101,7 +102,7 @@ func (m *Matcher) Admit(load int, next *Subscription) *protocol.Problem {
 func (m *Matcher) Version() uint64 { return m.snapshot.Load().version }
 
 // Size counts what is installed. Safe for concurrent use.
-func (m *Matcher) Size() (conditions int) { return m.snapshot.Load().texts.Len() }
+func (m *Matcher) Size() (conditions int) { return immutable.Len(m.snapshot.Load().texts) }
 
 // Keys counts the keys that have subscriptions. Safe for concurrent use.
 func (m *Matcher) Keys() int { return m.snapshot.Load().keys }
@@ -122,7 +123,7 @@ func (m *Matcher) change(put, gone []*entry) *snapshot {
 		s.countBased(e.sub, -1)
 		s.countTopics(e, -1)
 		if len(e.sub.arguments) > 0 {
-			s.fleet = s.fleet.Without(e.number)
+			s.fleet = immutable.Without(s.fleet, e.number)
 		}
 		s.demand = s.demand.add(e.sub, -1)
 		s.temporal -= len(e.sub.tracks)
@@ -140,7 +141,7 @@ func (m *Matcher) change(put, gone []*entry) *snapshot {
 		s.countBased(e.sub, 1)
 		s.countTopics(e, 1)
 		if len(e.sub.arguments) > 0 {
-			s.fleet = s.fleet.With(s.version, e.number, e)
+			s.fleet = immutable.With(s.fleet, s.version, e.number, e)
 		}
 		s.demand = s.demand.add(e.sub, 1)
 		if asks(e) {
@@ -181,7 +182,7 @@ func (m *Matcher) place(s *snapshot, e *entry, put bool) {
 		use = &scopeUse{number: m.scoped}
 		m.scopes[name] = use
 	}
-	in, ok := s.scopes.Get(use.number)
+	in, ok := immutable.Get(s.scopes, use.number)
 	if !ok {
 		in.scope = &scope{robots: robots, allowed: e.sub.Allowed}
 	}
@@ -190,10 +191,10 @@ func (m *Matcher) place(s *snapshot, e *entry, put bool) {
 		use.uses++
 	} else if use.uses--; use.uses == 0 {
 		delete(m.scopes, name)
-		s.scopes = s.scopes.Without(use.number)
+		s.scopes = immutable.Without(s.scopes, use.number)
 		return
 	}
-	s.scopes = s.scopes.With(s.version, use.number, in)
+	s.scopes = immutable.With(s.scopes, s.version, use.number, in)
 }
 
 // intern returns the one program of a text, and counts one more use of it.
@@ -203,8 +204,8 @@ func (m *Matcher) intern(s *snapshot, p *condition.Program, truth bool) *program
 		m.programs++
 		found = &program{number: m.programs, program: p, truth: truth, slots: m.slotsOf(p)}
 		h := hash(m.seed, p.Text())
-		list, _ := s.texts.Get(h)
-		s.texts = s.texts.With(s.version, h, append(slices.Clone(list), found))
+		list, _ := immutable.Get(s.texts, h)
+		s.texts = immutable.With(s.texts, s.version, h, append(slices.Clone(list), found))
 	}
 	found.uses++
 	return found
@@ -249,12 +250,12 @@ func (m *Matcher) release(s *snapshot, e *entry) {
 		}
 		m.freeSlots(p)
 		h := hash(m.seed, p.program.Text())
-		list, _ := s.texts.Get(h)
+		list, _ := immutable.Get(s.texts, h)
 		list = slices.DeleteFunc(slices.Clone(list), func(o *program) bool { return o == p })
 		if len(list) == 0 {
-			s.texts = s.texts.Without(h)
+			s.texts = immutable.Without(s.texts, h)
 		} else {
-			s.texts = s.texts.With(s.version, h, list)
+			s.texts = immutable.With(s.texts, s.version, h, list)
 		}
 	}
 	drop(e.program)

@@ -1,6 +1,10 @@
 package subscribe
 
-import "slices"
+import (
+	"slices"
+
+	"callboard/subscribe/internal/immutable"
+)
 
 // robotIndex is the part of a snapshot that concerns one robot.
 type robotIndex struct {
@@ -19,10 +23,10 @@ func (x *robotIndex) follow(snap *snapshot) {
 	}
 	x.snapshot = snap
 	x.scopes = slices.DeleteFunc(x.scopes, func(n uint64) bool {
-		_, ok := snap.scopes.Get(n)
+		_, ok := immutable.Get(snap.scopes, n)
 		return !ok
 	})
-	snap.scopes.Each(x.upTo+1, func(n uint64, in scoped) {
+	immutable.Each(snap.scopes, x.upTo+1, func(n uint64, in scoped) {
 		x.upTo = n
 		if in.scope.has(x.robot) {
 			x.scopes = append(x.scopes, n)
@@ -52,7 +56,7 @@ func (x *robotIndex) eachBucket(do func(bucket)) {
 	own, _ := x.snapshot.robot(x.robot)
 	do(own)
 	for _, n := range x.scopes {
-		in, _ := x.snapshot.scopes.Get(n)
+		in, _ := immutable.Get(x.snapshot.scopes, n)
 		do(in.bucket)
 	}
 }

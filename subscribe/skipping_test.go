@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"callboard/player"
+	"callboard/subscribe/internal/immutable"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -130,8 +131,8 @@ func TestASkippedKeyCostsNothing(t *testing.T) {
 		t.Errorf("laps by key: %v; %d more failures", after.laps, r.Stats().Failures-failures)
 	}
 	for _, index := range r.index.byKind[view.KindLaser] {
-		if index.values.Len() != 1 || index.rest.Len() != 0 {
-			t.Errorf("readings visit %d values and %d conditions; want only laser.min", index.values.Len(), index.rest.Len())
+		if immutable.Len(index.values) != 1 || immutable.Len(index.rest) != 0 {
+			t.Errorf("readings visit %d values and %d conditions; want only laser.min", immutable.Len(index.values), immutable.Len(index.rest))
 		}
 	}
 	if skipped := r.Skipped(); len(skipped) != 1 || !skipped[2].Ongoing || len(skipped[2].Conditions) != 4 {

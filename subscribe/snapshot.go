@@ -140,7 +140,7 @@ func hash(seed maphash.Seed, s string) uint64 {
 
 // findText returns the installed program of a text and its arguments' freshness, nil if there is none.
 func (s *snapshot) findText(text, freshness string, truth bool) *program {
-	list, _ := s.texts.Get(hash(s.seed, text))
+	list, _ := immutable.Get(s.texts, hash(s.seed, text))
 	for _, p := range list {
 		if p.truth == truth && p.program.Text() == text && p.program.Freshness() == freshness {
 			return p
@@ -151,7 +151,7 @@ func (s *snapshot) findText(text, freshness string, truth bool) *program {
 
 // robot returns what is installed for a robot by its name.
 func (s *snapshot) robot(name string) (b bucket, ok bool) {
-	list, _ := s.robots.Get(hash(s.seed, name))
+	list, _ := immutable.Get(s.robots, hash(s.seed, name))
 	for i := range list {
 		if list[i].robot == name {
 			return list[i].bucket, true
@@ -163,14 +163,14 @@ func (s *snapshot) robot(name string) (b bucket, ok bool) {
 // setRobot changes what is installed for a robot by its name.
 func (s *snapshot) setRobot(name string, b bucket) {
 	h := hash(s.seed, name)
-	list, _ := s.robots.Get(h)
+	list, _ := immutable.Get(s.robots, h)
 	list = slices.DeleteFunc(slices.Clone(list), func(n namedBucket) bool { return n.robot == name })
 	if b.kinds != 0 {
 		list = append(list, namedBucket{name, b})
 	}
 	if len(list) == 0 {
-		s.robots = s.robots.Without(h)
+		s.robots = immutable.Without(s.robots, h)
 		return
 	}
-	s.robots = s.robots.With(s.version, h, list)
+	s.robots = immutable.With(s.robots, s.version, h, list)
 }

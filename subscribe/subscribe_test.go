@@ -7,6 +7,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/subscribe/internal/immutable"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 
@@ -366,7 +367,7 @@ func TestInstall(t *testing.T) {
 	r.at(6, 2)
 	expect(t, r)
 	s := m.snapshot.Load()
-	if s.robots.Len()+s.scopes.Len()+s.texts.Len() != 0 || len(m.keys)+len(m.scopes) != 0 {
+	if immutable.Len(s.robots)+immutable.Len(s.scopes)+immutable.Len(s.texts) != 0 || len(m.keys)+len(m.scopes) != 0 {
 		t.Errorf("something is left: %+v, %v, %v", s, m.keys, m.scopes)
 	}
 	// An id twice: the last counts.

@@ -30,9 +30,9 @@ type Supply struct {
 
 // Supply returns what the robot supplies. SessionConfig.Sight is called when it changes.
 func (s *Session) Supply() Supply {
-	out := Supply{Sight: s.Sight(), Fleet: s.eval.lacks.Fleet.All(), Failures: s.eval.lacks.Failures(digest)}
+	out := Supply{Sight: s.Sight(), Fleet: health.ReportedFaults(&s.eval.lacks.Fleet), Failures: s.eval.lacks.Failures(digest)}
 	out.Validity, out.Fields = s.feed.health.Describe(&out.Sight)
-	if windows := s.eval.lacks.Windows.All(); len(windows) > 0 {
+	if windows := health.ReportedFaults(&s.eval.lacks.Windows); len(windows) > 0 {
 		out.Windows = windows
 	}
 	return out

@@ -7,6 +7,7 @@ import (
 
 	"callboard/player"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/immutable"
 	"callboard/subscribe/internal/remedy"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
@@ -141,16 +142,16 @@ func (s *snapshot) countTopics(e *entry, n int) {
 		return
 	}
 	if n > 0 {
-		s.topical = s.topical.With(s.version, e.number, e)
+		s.topical = immutable.With(s.topical, s.version, e.number, e)
 	} else {
-		s.topical = s.topical.Without(e.number)
+		s.topical = immutable.Without(s.topical, e.number)
 	}
 }
 
 // WantedTopics returns the topics that the installed subscriptions, or the fleet functions of
 // other brokers, need of a robot. The names are as written, sorted. Safe for concurrent use.
 func (m *Matcher) WantedTopics(robot string) (all []string) {
-	m.snapshot.Load().topical.Each(0, func(_ uint64, e *entry) {
+	immutable.Each(m.snapshot.Load().topical, 0, func(_ uint64, e *entry) {
 		if e.sub.wantsRobot(robot) {
 			all = append(all, e.sub.ownTopics()...)
 		}

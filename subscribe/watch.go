@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"callboard/subscribe/internal/immutable"
 	"callboard/subscribe/view"
 )
 
@@ -52,7 +53,7 @@ func (p *policyStates) sweep(index *robotIndex) {
 func (p *policyStates) watchFrom(index *robotIndex, first uint64, only func(*entry) bool) {
 	for k := range index.byKind {
 		for _, r := range index.byKind[k] {
-			r.states.Each(first, func(_ uint64, e *entry) {
+			immutable.Each(r.states, first, func(_ uint64, e *entry) {
 				st := p.states[e]
 				if st == nil {
 					st = &state{}

@@ -51,7 +51,7 @@ func (n *Node) Room() <-chan struct{} {
 	const parts = 8
 	inbox := &n.config.Overlay.Inbox
 	count := min(queue.Little, cmp.Or(inbox.Count, math.MaxInt)/parts+1)
-	return n.queue.Holds(count, cmp.Or(inbox.Bytes, math.MaxInt)/parts+1)
+	return queue.Holds(n.queue, count, cmp.Or(inbox.Bytes, math.MaxInt)/parts+1)
 }
 
 // watchStall names the clients that hold up a replay, for as long as wait lasts.

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -18,7 +19,7 @@ func (n *Node) Connect(out attach.Outbox, remote string) uint64 {
 
 // Disconnect says that the connection has ended.
 func (n *Node) Disconnect(c uint64, how attach.Ending) {
-	n.queue.Must(item{in: &overlay.Disconnected{Conn: overlay.Conn(c), Closed: how.Closed, Goodbye: how.Goodbye}})
+	queue.Must(n.queue, item{in: &overlay.Disconnected{Conn: overlay.Conn(c), Closed: how.Closed, Goodbye: how.Goodbye}})
 	if found := n.conns.find(overlay.Conn(c)); found != nil {
 		n.hosting.Leave(found.out)
 		if found.feed != nil {
@@ -90,7 +91,7 @@ func (n *Node) Subscribe(ctx context.Context, c uint64, m protocol.Subscribe) er
 	}
 	n.hosting.LearnFields(ctx, n.robots, program)
 	n.warner.LearnOdometry(ctx, program)
-	return n.queue.Post(ctx, item{
+	return queue.Post(n.queue, ctx, item{
 		in:       &overlay.Subscribe{Conn: overlay.Conn(c), Subscription: sub},
 		compiled: []*subscribe.Subscription{program},
 	})
@@ -116,7 +117,7 @@ func (n *Node) Update(ctx context.Context, c uint64, m protocol.Update) error {
 	}
 	n.hosting.LearnFields(ctx, n.robots, program)
 	n.warner.LearnOdometry(ctx, program)
-	return n.queue.Post(ctx, item{
+	return queue.Post(n.queue, ctx, item{
 		in:       &overlay.Update{Conn: overlay.Conn(c), Subscription: sub},
 		compiled: []*subscribe.Subscription{program},
 	})
@@ -127,15 +128,15 @@ func (n *Node) Unsubscribe(ctx context.Context, c uint64, m protocol.Unsubscribe
 	if found := n.conns.find(overlay.Conn(c)); found != nil {
 		found.loads.drop(m.ID)
 	}
-	return n.queue.Post(ctx, item{in: &overlay.Unsubscribe{Conn: overlay.Conn(c), ID: m.ID}})
+	return queue.Post(n.queue, ctx, item{in: &overlay.Unsubscribe{Conn: overlay.Conn(c), ID: m.ID}})
 }
 
 // Ack takes an acknowledgement.
 func (n *Node) Ack(ctx context.Context, c uint64, m protocol.Ack) error {
 	if m.Key != "" {
-		return n.queue.Post(ctx, item{in: &overlay.AckTask{Conn: overlay.Conn(c), Key: m.Key}})
+		return queue.Post(n.queue, ctx, item{in: &overlay.AckTask{Conn: overlay.Conn(c), Key: m.Key}})
 	}
-	return n.queue.Post(ctx, item{in: &overlay.Ack{Conn: overlay.Conn(c), Source: m.Source, Num: m.Num}})
+	return queue.Post(n.queue, ctx, item{in: &overlay.Ack{Conn: overlay.Conn(c), Source: m.Source, Num: m.Num}})
 }
 
 // compile checks a subscription and what its client may see. It runs in the

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/link"
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/subscribe"
@@ -86,12 +88,12 @@ func TestCompilesBeside(t *testing.T) {
 
 	n.stepping.Lock() // the broker's goroutine
 	b.subscribeFrom("b2", 1, "laser.min < 1", "laser.min <")
-	n.work(n.queue.Take(nil))
+	n.work(queue.Take(n.queue, nil))
 	if size := n.config.Matcher.Size(); n.sets.Compiling() != 1 || size != 0 {
 		t.Errorf("%d keys wait for their conditions, %d conditions are installed; expected 1 and 0", n.sets.Compiling(), size)
 	}
 	b.subscribeFrom("b2", 2, "laser.min < 2")
-	n.work(n.queue.Take(nil))
+	n.work(queue.Take(n.queue, nil))
 	n.stepping.Unlock()
 
 	if counts := links.counted(2); len(counts) != 1 { // each of the two sets is answered
@@ -125,13 +127,13 @@ func TestInstallsBeside(t *testing.T) {
 	b.subscribeFrom("b2", 1, conditions...)
 	for _, step := range []string{"its set arrives", "its conditions are compiled"} {
 		n.awaitWork()
-		n.work(n.queue.Take(nil))
+		n.work(queue.Take(n.queue, nil))
 		if version := n.config.Matcher.Version(); version != 0 {
 			t.Fatalf("when %s the matcher is at version %d; expected 0", step, version)
 		}
 	}
 	n.awaitWork()
-	published := n.queue.Take(nil)
+	published := queue.Take(n.queue, nil)
 	allocated := mallocs(func() { n.work(published) })
 	version := n.config.Matcher.Version()
 	n.stepping.Unlock()
@@ -163,12 +165,12 @@ func TestLargeSetsOneByOne(t *testing.T) {
 		close(taken)
 	}()
 	n.awaitWork()
-	first, keys := n.queue.Take(nil), 0
-	n.queue.Must(item{ask: func() { keys = len(n.broker.Keys()) }})
+	first, keys := queue.Take(n.queue, nil), 0
+	queue.Must(n.queue, item{ask: func() { keys = len(n.broker.Keys()) }})
 	n.work(first)
 	for keys == 0 {
 		n.awaitWork()
-		n.work(n.queue.Take(nil))
+		n.work(queue.Take(n.queue, nil))
 	}
 	n.stepping.Unlock()
 	if keys != 1 {
@@ -185,7 +187,7 @@ func TestLargeSetsOneByOne(t *testing.T) {
 
 // awaitWork waits until something is posted to the broker's goroutine.
 func (n *Node) awaitWork() {
-	for n.queue.Length() == 0 {
+	for queue.Length(n.queue) == 0 {
 		runtime.Gosched()
 	}
 }
@@ -218,7 +220,7 @@ func TestEndsWhileInstalled(t *testing.T) {
 	}
 	n.stepping.Lock()
 	n.Disconnect(subscribe("", "laser.min < 99"), attach.Ending{}) // without an id its session ends with it
-	n.work(n.queue.Take(nil))
+	n.work(queue.Take(n.queue, nil))
 	n.stepping.Unlock()
 	subscribe("c", "laser.min < 100")
 	<-out.subscribed
@@ -249,7 +251,7 @@ func TestBeginsAnewAtOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	n.queue.Must(item{in: &overlay.RobotState{Robot: "r0", State: protocol.RobotUp}}) // else its states are false
+	queue.Must(n.queue, item{in: &overlay.RobotState{Robot: "r0", State: protocol.RobotUp}}) // else its states are false
 	check(n.Hello(t.Context(), c, protocol.Hello{}, attach.Grant{Subscribe: true}))
 	check(n.Subscribe(t.Context(), c, near))
 	<-out.subscribed
@@ -258,7 +260,7 @@ func TestBeginsAnewAtOnce(t *testing.T) {
 	n.stepping.Lock()
 	check(n.Unsubscribe(t.Context(), c, protocol.Unsubscribe{ID: "near"}))
 	check(n.Subscribe(t.Context(), c, near))
-	n.work(n.queue.Take(nil))
+	n.work(queue.Take(n.queue, nil))
 	n.stepping.Unlock()
 	<-out.subscribed
 	b.scan(2)
@@ -284,7 +286,7 @@ func TestRefusedAreForgotten(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if kept := n.conns.find(overlay.Conn(c)).loads.by.Len(); kept < 10_000 || kept > 11_000 {
+	if kept := smallmap.Len(&n.conns.find(overlay.Conn(c)).loads.by); kept < 10_000 || kept > 11_000 {
 		t.Errorf("%d subscriptions are counted; expected the 10,000 that there are, and at most 1,000 that were refused", kept)
 	}
 }

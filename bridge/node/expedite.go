@@ -15,7 +15,7 @@ const excuseHops = 64
 // Delays reports whether a frame would wait for other work, or keep the next frame waiting.
 func (h *Neighbours) Delays(messages []overlay.Message) bool {
 	n := h.node
-	if n.urgent.backlog.Load() || max(n.queue.Length(), n.sets.Backlog()) >= queue.Little {
+	if n.urgent.backlog.Load() || max(queue.Length(n.queue), n.sets.Backlog()) >= queue.Little {
 		n.urgent.busyAt.Store(int64(n.instant()))
 		return true
 	}

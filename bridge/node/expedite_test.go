@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/internal/blind"
 	"callboard/bridge/node/internal/blindness"
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -27,9 +28,9 @@ func TestPollIsAnsweredBeforeTheBacklog(t *testing.T) {
 	poll := []overlay.Message{routedToB1(&overlay.Watch{Asked: 7})}
 	answered := false
 	for range chunk {
-		n.queue.Must(item{ask: func() {}})
+		queue.Must(n.queue, item{ask: func() {}})
 	}
-	n.queue.Must(item{ask: func() {
+	queue.Must(n.queue, item{ask: func() {
 		for len(links.frames) > 0 {
 			messages := (<-links.frames).Messages
 			if routed, ok := messages[len(messages)-1].(*overlay.RoutedMessage); ok {
@@ -42,7 +43,7 @@ func TestPollIsAnsweredBeforeTheBacklog(t *testing.T) {
 		t.Error("the node reports no backlog")
 	}
 	n.Neighbours().Frame("b2", 1, n.Neighbours().Expedite("b2", 1, poll))
-	n.work(n.queue.Take(nil))
+	n.work(queue.Take(n.queue, nil))
 	if !answered {
 		t.Error("the poll waited for the backlog")
 	}
@@ -125,10 +126,10 @@ func TestUrgentMessagesFollowWhatTheyNeed(t *testing.T) {
 			n.stepping.Lock()
 			defer n.stepping.Unlock()
 			for range chunk {
-				n.queue.Must(item{ask: func() {}})
+				queue.Must(n.queue, item{ask: func() {}})
 			}
 			c.arrive(h)
-			n.work(n.queue.Take(nil))
+			n.work(queue.Take(n.queue, nil))
 			if lost := n.broker.Stats().Undeliverable; lost > 0 {
 				t.Errorf("%d messages were undeliverable", lost)
 			}

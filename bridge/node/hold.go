@@ -95,7 +95,7 @@ func (n *Node) storeSays() error {
 // A Disk may have failed to write it even so.
 func (n *Node) awaitStored(ctx context.Context, store func() (batch uint64)) error {
 	kept := make(chan struct{})
-	err := n.queue.Post(ctx, item{ask: func() {
+	err := queue.Post(n.queue, ctx, item{ask: func() {
 		n.carryOut()
 		batch := store()
 		if n.kept == nil {

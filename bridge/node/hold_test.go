@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/node/storetest"
 	"callboard/subscribe/protocol"
 )
@@ -98,7 +99,7 @@ func TestFullStore(t *testing.T) {
 	for !turned() {
 	}
 	go func() { asked <- b.node.ask(t.Context(), func() {}) }()
-	for b.node.queue.Length() == 0 {
+	for queue.Length(b.node.queue) == 0 {
 		select {
 		case <-asked:
 			t.Fatal("it takes something in")

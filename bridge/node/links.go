@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"sync"
 
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 )
 
@@ -29,7 +30,7 @@ func (h *Neighbours) Up(neighbour overlay.BrokerID, session uint64) {
 	defer h.mu.Unlock()
 	h.sessions[neighbour] = session
 	h.node.urgent.hold(linkSession{neighbour, session})
-	h.node.queue.Must(item{in: &overlay.LinkUp{Neighbour: neighbour, Session: session, Cost: h.costs[neighbour], Foreign: h.foreign[neighbour]}})
+	queue.Must(h.node.queue, item{in: &overlay.LinkUp{Neighbour: neighbour, Session: session, Cost: h.costs[neighbour], Foreign: h.foreign[neighbour]}})
 	delete(h.foreign, neighbour)
 }
 
@@ -54,7 +55,7 @@ func (h *Neighbours) SetCosts(costs map[overlay.BrokerID]overlay.Cost) {
 			in.Links = append(in.Links, overlay.LinkCost{Neighbour: neighbour, Session: session, Cost: cost})
 		}
 	}
-	h.node.queue.Must(item{in: &in})
+	queue.Must(h.node.queue, item{in: &in})
 }
 
 // Frame takes what one step of a neighbour sent. It waits for room, also for
@@ -71,7 +72,7 @@ func (h *Neighbours) Frame(neighbour overlay.BrokerID, session uint64, messages 
 	h.node.sets.AwaitRoom()
 	left := len(messages)
 	for step := range overlay.Steps(messages, overlay.StepMembers) {
-		_ = h.node.queue.Post(context.Background(), item{in: &overlay.FrameReceived{Neighbour: neighbour, Session: session, Messages: step}})
+		_ = queue.Post(h.node.queue, context.Background(), item{in: &overlay.FrameReceived{Neighbour: neighbour, Session: session, Messages: step}})
 		if left -= len(step); left > 0 {
 			h.awaitStep()
 		}
@@ -81,7 +82,7 @@ func (h *Neighbours) Frame(neighbour overlay.BrokerID, session uint64, messages 
 // awaitStep waits until all that was posted has been taken in, or the node ends.
 func (h *Neighbours) awaitStep() {
 	done := make(chan struct{})
-	if h.node.queue.Post(context.Background(), item{ask: func() { close(done) }}) == nil {
+	if queue.Post(h.node.queue, context.Background(), item{ask: func() { close(done) }}) == nil {
 		select {
 		case <-done:
 		case <-h.node.queue.Ended:
@@ -94,7 +95,7 @@ func (h *Neighbours) Down(neighbour overlay.BrokerID, session uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.sessions, neighbour)
-	h.node.queue.Must(item{in: &overlay.LinkDown{Neighbour: neighbour, Session: session}})
+	queue.Must(h.node.queue, item{in: &overlay.LinkDown{Neighbour: neighbour, Session: session}})
 	h.node.later(h.node.orders.Wake)
 }
 

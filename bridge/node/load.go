@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"callboard/bridge/few"
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -14,8 +14,8 @@ import (
 // belongs to the connection's goroutine, and so may be ahead of the state
 // machine, which may yet refuse what is counted here: recount makes it good.
 type loads struct {
-	by  few.Map[string, load] // by subscription
-	sum int                   // of what they count
+	by  smallmap.Map[string, load] // by subscription
+	sum int                        // of what they count
 }
 
 // load is what one subscription takes. Until its newest form is known to be in
@@ -32,13 +32,13 @@ const maxSpare = 1000
 
 func (l *loads) put(id string, to load) {
 	l.drop(id)
-	l.by.Put(id, to)
+	smallmap.Put(&l.by, id, to)
 	l.sum += to.counts
 }
 
 func (l *loads) drop(id string) {
-	l.sum -= l.by.Get(id).counts
-	l.by.Delete(id)
+	l.sum -= smallmap.Get(&l.by, id).counts
+	smallmap.Delete(&l.by, id)
 }
 
 // admit refuses a subscription, or its new form, that would be too much
@@ -49,19 +49,19 @@ func (n *Node) admit(ctx context.Context, c uint64, sub *overlay.Subscription, p
 		return nil
 	}
 	l := &found.loads
-	if l.by.Len() >= max(n.config.Overlay.Subscriptions, 10_000)+maxSpare {
-		n.recount(ctx, c, l, slices.Collect(l.by.Keys()))
+	if smallmap.Len(&l.by) >= max(n.config.Overlay.Subscriptions, 10_000)+maxSpare {
+		n.recount(ctx, c, l, slices.Collect(smallmap.Keys(&l.by)))
 	}
-	p := n.config.Matcher.Admit(l.sum-l.by.Get(sub.ID).counts, program)
-	if p != nil && l.by.Len() > 0 {
-		n.recount(ctx, c, l, slices.Collect(l.by.Keys()))
-		p = n.config.Matcher.Admit(l.sum-l.by.Get(sub.ID).counts, program)
+	p := n.config.Matcher.Admit(l.sum-smallmap.Get(&l.by, sub.ID).counts, program)
+	if p != nil && smallmap.Len(&l.by) > 0 {
+		n.recount(ctx, c, l, slices.Collect(smallmap.Keys(&l.by)))
+		p = n.config.Matcher.Admit(l.sum-smallmap.Get(&l.by, sub.ID).counts, program)
 	}
 	if p != nil {
 		return n.explainArguments(ctx, p, program, found.grant)
 	}
 	own := program.Load()
-	l.put(sub.ID, load{newest: sub.Hash(), own: own, counts: max(own, l.by.Get(sub.ID).counts)})
+	l.put(sub.ID, load{newest: sub.Hash(), own: own, counts: max(own, smallmap.Get(&l.by, sub.ID).counts)})
 	return nil
 }
 
@@ -71,10 +71,10 @@ func (n *Node) inUse(ctx context.Context, c uint64, id string) bool {
 	if found == nil {
 		return false
 	}
-	if found.loads.by.Has(id) {
+	if smallmap.Has(&found.loads.by, id) {
 		n.recount(ctx, c, &found.loads, []string{id})
 	}
-	return found.loads.by.Has(id)
+	return smallmap.Has(&found.loads.by, id)
 }
 
 // recount asks the state machine which of the subscriptions are in force, and
@@ -90,7 +90,7 @@ func (n *Node) recount(ctx context.Context, c uint64, l *loads, ids []string) {
 		return
 	}
 	for i, id := range ids {
-		switch was := l.by.Get(id); {
+		switch was := smallmap.Get(&l.by, id); {
 		case inForce[i] == nil:
 			l.drop(id)
 		case inForce[i].Hash() == was.newest:

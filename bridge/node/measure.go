@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/metric"
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 )
 
@@ -65,7 +66,7 @@ var (
 // measure adds the metrics of the node and of its state machine.
 func (n *Node) measure(to *metric.Set) {
 	n.dropped = to.Counter("callboard_node_readings_dropped_total", "Matched readings dropped because the broker's queue was full.")
-	to.Func("callboard_node_queue_length", "Inputs queued for the broker's event loop.", func() float64 { return float64(n.queue.Length()) })
+	to.Func("callboard_node_queue_length", "Inputs queued for the broker's event loop.", func() float64 { return float64(queue.Length(n.queue)) })
 	families := append([]*metric.Family{overlayLost, overlayGaveWay, overlayRefused}, taskFamilies...)
 	for _, f := range overlayFigures {
 		families = append(families, f.family)

@@ -294,7 +294,7 @@ func (n *Node) Run(ctx context.Context) error {
 
 // close refuses what comes from now on.
 func (n *Node) close() {
-	n.queue.Close()
+	queue.Close(n.queue)
 	n.sets.Close()
 }
 
@@ -304,7 +304,7 @@ func (n *Node) end() {
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
 	n.close()
-	n.work(n.queue.Take(nil))
+	n.work(queue.Take(n.queue, nil))
 	n.backpressure.set(true)
 	n.started = false
 }
@@ -317,7 +317,7 @@ func (n *Node) turn(due bool, spent []item) []item {
 	if due {
 		n.take(n.instant(), &overlay.Tick{})
 	}
-	taken := n.queue.Take(spent)
+	taken := queue.Take(n.queue, spent)
 	n.work(taken)
 	clear(taken)
 	n.tellLost()
@@ -342,10 +342,10 @@ func (n *Node) atOnce(it *item) bool {
 		return false
 	}
 	defer n.stepping.Unlock()
-	if !n.queue.Attend() {
+	if !queue.Attend(n.queue) {
 		return false
 	}
-	defer n.queue.Leave()
+	defer queue.Leave(n.queue)
 	n.step(n.instant(), it)
 	n.carryOutAtOnce()
 	return true
@@ -378,7 +378,7 @@ func (n *Node) carryOutAtOnce() {
 	for n.stepMeanwhile(&left); n.stepped; n.stepMeanwhile(&left) {
 		n.backpressure.set(n.broker.Crowded() == 0)
 		if !n.light() {
-			n.queue.Signal()
+			queue.Signal(n.queue)
 			return
 		}
 		n.carryOut()
@@ -391,7 +391,7 @@ func (n *Node) carryOutAtOnce() {
 // stepMeanwhile takes in the readings that wait, if nothing else has,
 // and they are no more than left.
 func (n *Node) stepMeanwhile(left *int) {
-	taken := n.queue.TakeFew(n.spare, *left, func(it *item) bool { return it.matched != nil })
+	taken := queue.TakeFew(n.queue, n.spare, *left, func(it *item) bool { return it.matched != nil })
 	if taken == nil {
 		return
 	}
@@ -512,7 +512,7 @@ func (n *Node) carryOutStep() {
 // doAll carries outputs out, in order.
 func (n *Node) doAll(outputs []overlay.Output) {
 	later := len(outputs) // up to it notifications are left to the connections' own goroutines
-	if n.queue.Length() == 0 {
+	if queue.Length(n.queue) == 0 {
 		later -= writtenAtOnce
 	}
 	for i, out := range outputs {
@@ -613,7 +613,7 @@ func notification(o *overlay.Notify) protocol.Notify {
 // and waits for it.
 func (n *Node) ask(ctx context.Context, f func()) error {
 	done := make(chan struct{})
-	if err := n.queue.Post(ctx, item{ask: func() { f(); close(done) }}); err != nil {
+	if err := queue.Post(n.queue, ctx, item{ask: func() { f(); close(done) }}); err != nil {
 		return err
 	}
 	select {
@@ -625,4 +625,4 @@ func (n *Node) ask(ctx context.Context, f func()) error {
 }
 
 // later has f run by the broker's goroutine, after all that is queued. It never waits.
-func (n *Node) later(f func()) { n.queue.Must(item{ask: f}) }
+func (n *Node) later(f func()) { queue.Must(n.queue, item{ask: f}) }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/player"
@@ -129,7 +130,7 @@ func (b *bench) attach(t *testing.T, client string) *recorded {
 func (b *bench) rest() {
 	for {
 		b.node.stepping.Lock()
-		idle := b.node.started && !b.node.stepped && b.node.queue.Length() == 0
+		idle := b.node.started && !b.node.stepped && queue.Length(b.node.queue) == 0
 		b.node.stepping.Unlock()
 		if idle {
 			return

@@ -10,6 +10,7 @@ import (
 	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/node/internal/membership"
 	"callboard/bridge/node/internal/peers"
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/node/internal/standing"
 	"callboard/bridge/node/internal/warnings"
 	"callboard/bridge/overlay"
@@ -22,7 +23,7 @@ func newNetwork(n *Node) *peers.Network {
 		Post: func(ctx context.Context, in overlay.Input, urgent bool) error {
 			return n.post(ctx, item{in: in}, urgent)
 		},
-		Enqueue: func(in overlay.Input) { n.queue.Must(item{in: in}) },
+		Enqueue: func(in overlay.Input) { queue.Must(n.queue, item{in: in}) },
 		Inspect: func(ctx context.Context, read func(*overlay.Broker)) error {
 			return n.ask(ctx, func() { read(n.broker) })
 		},

@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/internal/published"
 	"callboard/bridge/internal/transit"
 	"callboard/bridge/node/internal/peers"
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -113,7 +114,7 @@ func (b *hostingBroker) AwaitStored(ctx context.Context) error {
 
 func (b *hostingBroker) AwaitRoom(ctx context.Context) {
 	n := b.node
-	if full := n.queue.Full(); full != nil {
+	if full := queue.Full(n.queue); full != nil {
 		select {
 		case <-full:
 		case <-ctx.Done():

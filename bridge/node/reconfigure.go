@@ -2,6 +2,7 @@ package node
 
 import (
 	"callboard/bridge/internal/wake"
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 )
 
@@ -10,7 +11,7 @@ func (n *Node) Reconfigure(change *overlay.Reconfigure) {
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
 	if n.started {
-		n.queue.Must(item{in: change})
+		queue.Must(n.queue, item{in: change})
 	} else {
 		n.broker.Step(n.instant(), change)
 	}

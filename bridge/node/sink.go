@@ -8,6 +8,7 @@ import (
 	"unsafe"
 
 	"callboard/bridge/internal/wake"
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/bridge/shadow"
@@ -22,11 +23,11 @@ func (n *Node) Matched(robot string, m *subscribe.Matched, decoded time.Time) {
 		return
 	}
 	it := item{matched: m, robot: robot, decoded: overlay.Instant(n.config.Clock.MicroAt(decoded))}
-	if n.atOnce(&it) || n.queue.Offer(it, weight(m)) {
+	if n.atOnce(&it) || queue.Offer(n.queue, it, weight(m)) {
 		return
 	}
 	if changesState(m) {
-		n.queue.Must(it)
+		queue.Must(n.queue, it)
 		return
 	}
 	n.dropped.Inc()
@@ -45,10 +46,10 @@ func (n *Node) Post(robot string, all []*subscribe.Matched, decoded time.Time, p
 		bytes += weight(m)
 	}
 	if len(all) == 0 || slices.ContainsFunc(all, changesState) {
-		n.queue.Must(it)
+		queue.Must(n.queue, it)
 		return
 	}
-	if n.queue.Offer(it, bytes) {
+	if queue.Offer(n.queue, it, bytes) {
 		return
 	}
 	p.Dropped()
@@ -93,12 +94,12 @@ func (n *Node) Robot(e robots.Event) {
 		return
 	}
 	if e.Device == "" && (e.State == protocol.RobotUp || e.State == "") {
-		n.queue.Must(item{in: &overlay.Advertise{Robot: e.Robot, World: e.World, Devices: e.Devices, Bounds: bounds(e.Bounds), Turn: cmp.Or(e.Turn, n.turnOf(e.Robot))}})
+		queue.Must(n.queue, item{in: &overlay.Advertise{Robot: e.Robot, World: e.World, Devices: e.Devices, Bounds: bounds(e.Bounds), Turn: cmp.Or(e.Turn, n.turnOf(e.Robot))}})
 	}
 	if e.State == "" {
 		return
 	}
-	n.queue.Must(item{in: state(e)})
+	queue.Must(n.queue, item{in: state(e)})
 }
 
 // withdraw takes a robot out. What was dropped of it is not told any more: it is away.
@@ -107,7 +108,7 @@ func (n *Node) withdraw(robot string) {
 	n.lostMu.Lock()
 	delete(n.lost, robot)
 	n.lostMu.Unlock()
-	n.queue.Must(item{in: &overlay.Withdraw{Robot: robot}})
+	queue.Must(n.queue, item{in: &overlay.Withdraw{Robot: robot}})
 }
 
 func bounds(all []robots.Bound) []overlay.Bound {
@@ -131,7 +132,7 @@ func (n *Node) Failed(f subscribe.Failure) {
 	if n.rests.Load() { // the active has told it
 		return
 	}
-	n.queue.Must(item{in: &overlay.RunFailed{
+	queue.Must(n.queue, item{in: &overlay.RunFailed{
 		Handle: overlay.Handle(f.Key), ID: f.ID, Code: cmp.Or(f.Code, protocol.BadCondition), Message: f.Message,
 	}})
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -48,7 +49,7 @@ func (n *Node) Task(ctx context.Context, c uint64, m any) error {
 	default:
 		return fmt.Errorf("node: a %T is not about tasks", m)
 	}
-	return n.queue.PostBody(ctx, item{in: in}, len(protocol.Body(m)))
+	return queue.PostBody(n.queue, ctx, item{in: in}, len(protocol.Body(m)))
 }
 
 // lifetime is a time in s as the state machine has it; 0 is its default.

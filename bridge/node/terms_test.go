@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -43,7 +44,7 @@ func TestForeignLink(t *testing.T) {
 	for _, term := range []uint64{2, 1} {
 		h.Served("b2", term)
 		h.Up("b2", term)
-		if up := n.queue.Take(nil)[0].in.(*overlay.LinkUp); up.Foreign != (term != 1) {
+		if up := queue.Take(n.queue, nil)[0].in.(*overlay.LinkUp); up.Foreign != (term != 1) {
 			t.Errorf("served in term %d: %+v", term, up)
 		}
 	}

@@ -37,7 +37,7 @@ func (n *Node) post(ctx context.Context, it item, urgent bool) error {
 	if urgent && n.urgent.offerItem(it) {
 		return nil
 	}
-	return n.queue.Post(ctx, it)
+	return queue.Post(n.queue, ctx, it)
 }
 
 // askUrgently is ask ahead of the queue.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/few"
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay/internal/api"
 	"callboard/bridge/overlay/internal/base"
 	"callboard/bridge/overlay/internal/reconcile"
@@ -21,14 +21,14 @@ type (
 type beliefs struct {
 	belief  reconcile.Belief[*Reading]
 	work    reconcile.Work
-	feeds   few.Map[BrokerID, *reconcile.Feed]
+	feeds   smallmap.Map[BrokerID, *reconcile.Feed]
 	watches []SourceBroker  // of believed robots, even if the session has no key there
 	since   uint64          // where a feed starts that the hello does not name
 	turns   map[string]Turn // by robot of a fleet: the latest that the client has readings of
 	helloAt Instant         // when the hello arrived
 
 	corrections corrections
-	replayEnds  few.Map[string, uint64] // by source: the last number that an earlier connection may have delivered
+	replayEnds  smallmap.Map[string, uint64] // by source: the last number that an earlier connection may have delivered
 
 	reports   bool // the client reports its belief
 	versions  bool // it keeps roster versions
@@ -98,7 +98,7 @@ func (b *edge) takeBelief(s *session, h *Hello, nums []resumed, stayed bool) {
 		}
 		b.readBelief(s, h)
 	}
-	for id, f := range old.feeds.All() { // order does not matter
+	for id, f := range smallmap.All(&old.feeds) { // order does not matter
 		if s.versions && f.Start != 0 { // in case no version has reached the client
 			*s.feed(id) = reconcile.Feed{At: f.Start, Start: f.Start, Untold: h.Seen[string(id)] == 0}
 		}
@@ -111,7 +111,7 @@ func (b *edge) takeBelief(s *session, h *Hello, nums []resumed, stayed bool) {
 			s.skips = s.skips || f.Skipped != reconcile.Range{}
 		}
 	}
-	s.belief.Keep(s.wants)
+	reconcile.Keep(&s.belief, s.wants)
 }
 
 func (b *edge) unwatch(sources []SourceBroker) {
@@ -123,7 +123,7 @@ func (b *edge) unwatch(sources []SourceBroker) {
 func (b *edge) readBelief(s *session, h *Hello) {
 	if h.Away != nil {
 		for _, name := range *h.Away {
-			s.belief.SetAway(name, true, false)
+			reconcile.SetAway(&s.belief, name, true, false)
 		}
 	}
 	if h.Belief == nil {
@@ -134,7 +134,7 @@ func (b *edge) readBelief(s *session, h *Hello) {
 		if err != nil || !s.wants(robot) {
 			continue
 		}
-		s.belief.SetSource(robot, source)
+		reconcile.SetSource(&s.belief, robot, source)
 		if source != b.cfg.ID && s.watched(source) == 0 && len(s.watches) < maxSources {
 			s.watches = append(s.watches, SourceBroker{Broker: source, Stamp: stamp})
 			b.use(source)
@@ -143,7 +143,7 @@ func (b *edge) readBelief(s *session, h *Hello) {
 	for _, st := range h.Belief.States {
 		if s.subs[st.ID] != nil {
 			r := &Reading{Robot: st.Robot, Interface: st.Interface, Index: st.Index, Time: st.Time}
-			s.belief.Set(state{ID: st.ID, Robot: st.Robot, Value: st.State, Reading: r})
+			reconcile.Set(&s.belief, state{ID: st.ID, Robot: st.Robot, Value: st.State, Reading: r})
 		}
 	}
 }
@@ -159,7 +159,7 @@ func (b *edge) assumeBelief(s *session, h *Hello, old *beliefs, stayed bool) {
 	case h.Away != nil:
 	case stayed: // what was written counts as received
 		s.belief = old.belief
-		s.belief.ForgetStates()
+		reconcile.ForgetStates(&s.belief)
 	default:
 		s.belief.OfRobots = reconcile.Assumed
 	}
@@ -172,7 +172,7 @@ func (b *edge) assumeBelief(s *session, h *Hello, old *beliefs, stayed bool) {
 	case s.versions:
 	case stayed:
 		s.since = old.since
-		for id, f := range old.feeds.All() { // order does not matter
+		for id, f := range smallmap.All(&old.feeds) { // order does not matter
 			s.feed(id).At = f.At
 		}
 	default: // versions and revisions are both times
@@ -194,7 +194,7 @@ func (s *beliefs) mayLackCorrection() bool {
 
 // distrust has everything sent again that the client has not reported.
 func (s *session) distrust(mayDrop bool) {
-	s.belief.Distrust(mayDrop)
+	reconcile.Distrust(&s.belief, mayDrop)
 	s.unsettled = true
 	if s.belief.OfRobots == reconcile.Assumed {
 		s.belief.OfRobots = reconcile.Unknown

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
 
@@ -35,7 +36,7 @@ func (b *edge) correct(s *session, st state) (sent bool) {
 	b.stats.Notified++
 	b.put(&Notify{Conn: s.conn.id, Source: protocol.Corrections, Seq: c.last, Skipped: c.last - c.told - 1, Reading: r, Subscriptions: names})
 	c.told, c.flight, c.bytes = c.last, append(c.flight, size), c.bytes+size
-	s.belief.SetCorrected(st)
+	reconcile.SetCorrected(&s.belief, st)
 	return true
 }
 

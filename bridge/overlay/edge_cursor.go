@@ -45,7 +45,7 @@ func (b *edge) onFork(in *inbox, m *ForkMessage) {
 			b.unhold(in, &in.far.held[n-1])
 			in.far.held, in.far.refused = in.far.held[:n-1], true
 		}
-		in.states.Replace(m.From.Seq, math.MaxUint64, nil)
+		reconcile.ReplaceStates(&in.states, m.From.Seq, math.MaxUint64, nil)
 		b.outdate(in)
 		b.inReview = append(b.inReview, in)
 	}

@@ -3,6 +3,7 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay/internal/reconcile"
 )
 
@@ -165,7 +166,7 @@ func (b *edge) handTold(s *session) {
 	}
 	s.belief.MayDrop = s.mayDropReplays() // a later Told must say so too, when the inboxes are gone
 	m := &Told{Client: s.client, Session: s.birth, Attachment: s.epoch.Attachment, Blind: s.mayLackCorrection(), TakesReplays: !s.belief.MayDrop}
-	for _, tested := range s.tested.All() { // order does not matter
+	for _, tested := range smallmap.All(&s.tested) { // order does not matter
 		m.Blind = m.Blind || !s.reports && s.anySub(func(sub *sub) bool { return toChanges(sub) && sub.unheard(tested) })
 	}
 	for _, in := range s.inboxes {

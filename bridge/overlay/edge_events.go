@@ -1,6 +1,7 @@
 package overlay
 
 import (
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
@@ -14,10 +15,10 @@ import (
 const spareEvents = 1024
 
 func (s *session) feed(id BrokerID) *reconcile.Feed {
-	if !s.feeds.Has(id) {
-		s.feeds.Put(id, &reconcile.Feed{At: s.since})
+	if !smallmap.Has(&s.feeds, id) {
+		smallmap.Put(&s.feeds, id, &reconcile.Feed{At: s.since})
 	}
-	return s.feeds.Get(id)
+	return smallmap.Get(&s.feeds, id)
 }
 
 // appendEvents appends what has happened to a robot or device since old, or ever.
@@ -154,8 +155,8 @@ func (b *edge) precede(in *inbox, r *Reading) bool {
 		in.yields, s.waits = true, true
 		return false
 	}
-	if s.belief.Source(r.Robot) == "" { // the roster may never name it
-		s.belief.SetSource(r.Robot, v.broker)
+	if reconcile.Source(&s.belief, r.Robot) == "" { // the roster may never name it
+		reconcile.SetSource(&s.belief, r.Robot, v.broker)
 		s.work.Mark(r.Robot)
 		b.touch(s)
 	}
@@ -190,7 +191,7 @@ func (b *edge) advance(s *session, v *roster, version uint64) {
 // concerns reports whether a client is to hear of an event. A broker that does not speak
 // for the robot has none to report.
 func (b *edge) concerns(s *session, v *roster, robot string, e reconcile.Event) bool {
-	believed := s.belief.Source(robot)
+	believed := reconcile.Source(&s.belief, robot)
 	switch a := v.robots[robot]; {
 	case !s.wants(robot) || !s.conn.rights.allow(robot):
 		return false
@@ -215,10 +216,10 @@ func (b *edge) tellEvent(s *session, v *roster, e reconcile.Event) *protocol.Rob
 	away := e.State == protocol.RobotAway
 	if e.State == protocol.RobotOverflow {
 		e.Since = b.now
-	} else if !s.belief.SetAway(e.Name, away, e.Version != 0) {
+	} else if !reconcile.SetAway(&s.belief, e.Name, away, e.Version != 0) {
 		return nil
 	}
-	s.belief.SetSource(robot, v.broker)
+	reconcile.SetSource(&s.belief, robot, v.broker)
 	if away && device == "" {
 		b.suspectRestarted(s, v.broker, robot)
 	}

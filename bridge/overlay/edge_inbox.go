@@ -3,6 +3,7 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay/internal/api"
 	"callboard/subscribe/protocol"
 )
@@ -27,7 +28,7 @@ type inbox struct {
 
 func (b *edge) addInbox(s *session, in *inbox) {
 	b.use(in.key.Source)
-	if !s.follows(b, in.key.Source) && s.feeds.Has(in.key.Source) {
+	if !s.follows(b, in.key.Source) && smallmap.Has(&s.feeds, in.key.Source) {
 		s.feed(in.key.Source).Unload()
 	}
 	b.review(s)

@@ -1,5 +1,7 @@
 package overlay
 
+import "callboard/bridge/overlay/internal/reconcile"
+
 // Edges notice the start and the end of a source's outage at different times. A client that moves
 // between them would get the outage twice, if its new edge corrected it from older knowledge.
 
@@ -9,7 +11,7 @@ func (b *edge) mayLagClient(s *session, v *roster, robot string, up bool) bool {
 	if v.broker == b.cfg.ID {
 		return false
 	}
-	if s.belief.Away(robot) {
+	if reconcile.Away(&s.belief, robot) {
 		answers := v.heardOf() && b.network.Reaches(v.broker)
 		return up && !answers
 	}

@@ -78,9 +78,9 @@ func (b *edge) reconcile(s *session) {
 
 // markAll marks every robot but those that are up, believed so, and without states.
 func (b *edge) markAll(s *session) {
-	names := s.belief.Robots()
+	names := reconcile.Robots(&s.belief)
 	for _, in := range s.inboxes {
-		names = append(names, in.states.Robots()...)
+		names = append(names, reconcile.TableRobots(&in.states)...)
 	}
 	for v := range b.rostersOf(s) {
 		for _, name := range v.namesFor(s) {
@@ -132,7 +132,7 @@ func (b *edge) reconcileRobot(s *session, robot string) bool {
 	}
 	done := b.reconcileStates(s, v, robot, up)
 	if done && up && a.Turn == 0 {
-		s.belief.Trim(robot)
+		reconcile.Trim(&s.belief, robot)
 	}
 	return done
 }
@@ -140,7 +140,7 @@ func (b *edge) reconcileRobot(s *session, robot string) bool {
 // locate returns the roster that speaks for a robot, and whether the robot is up and
 // reachable. That is not sure while the client has yet to get readings or events before it.
 func (b *edge) locate(s *session, robot string) (at *roster, up, sure bool) {
-	believed := s.belief.Source(robot)
+	believed := reconcile.Source(&s.belief, robot)
 	for v := range b.rostersOf(s) {
 		a, here := v.robots[robot], b.upAt(s, v, robot)
 		switch {
@@ -160,7 +160,7 @@ func (b *edge) locate(s *session, robot string) (at *roster, up, sure bool) {
 
 // lacksSource reports whether a client has a robot's states only from corrections, which name no source.
 func (s *session) lacksSource(robot string) bool {
-	return s.reports && s.belief.Source(robot) == "" && len(s.belief.IDs(robot)) > 0
+	return s.reports && reconcile.Source(&s.belief, robot) == "" && len(reconcile.IDs(&s.belief, robot)) > 0
 }
 
 // guessSource returns an unreachable source, if any, for a robot that no roster names.
@@ -185,7 +185,7 @@ func (b *edge) upAt(s *session, v *roster, robot string) bool {
 
 // reconcileDevices handles the devices of a robot that is up.
 func (b *edge) reconcileDevices(s *session, v *roster, robot string) {
-	for _, name := range append(s.belief.Names(robot), v.devicesOf(robot)...) {
+	for _, name := range append(reconcile.Names(&s.belief, robot), v.devicesOf(robot)...) {
 		if a := v.find(name); name != robot && a.Changed <= s.feed(v.broker).At {
 			e := reconcile.Event{Name: name, State: protocol.RobotAway, Since: a.Since}
 			if a.Up {
@@ -201,7 +201,7 @@ func (b *edge) reconcileStates(s *session, v *roster, robot string, up bool) boo
 	if s.changes == 0 {
 		return true
 	}
-	in, ids, done := s.follower(v.broker), s.belief.IDs(robot), true
+	in, ids, done := s.follower(v.broker), reconcile.IDs(&s.belief, robot), true
 	t := reconcile.Truth[*Reading]{Up: up}
 	if in != nil {
 		if up && !b.complete(in) {
@@ -212,22 +212,22 @@ func (b *edge) reconcileStates(s *session, v *roster, robot string, up bool) boo
 		} else if s.mayLackOutage(v.robots[robot]) {
 			b.suspectRestarted(s, v.broker, robot)
 		}
-		ids = s.belief.IDs(robot)
-		ids, t.Sent, t.Resumed = append(ids, in.states.IDs(robot)...), in.sent(), in.resumed
+		ids = reconcile.IDs(&s.belief, robot)
+		ids, t.Sent, t.Resumed = append(ids, reconcile.TableIDs(&in.states, robot)...), in.sent(), in.resumed
 	}
 	for _, id := range ids {
 		if sub := s.subs[id]; sub == nil || !toChanges(sub) || !sub.selector.Matches(robot) {
 			continue
 		}
 		if in != nil {
-			t.State = in.states.Get(robot, id)
+			t.State = reconcile.GetState(&in.states, robot, id)
 		}
 		if st := t.State; up && st != nil && st.Value && st.Reading.Roster != 0 && st.Reading.Roster < v.robots[robot].Gone {
 			t.State = nil // it ended with an outage, and its false has not arrived
 		}
-		if st, due := s.belief.Correct(robot, id, t); due {
+		if st, due := reconcile.Correct(&s.belief, robot, id, t); due {
 			early := up && t.State == nil && b.behind(s, v) // its false may be in the backlog
-			waits := s.awaitsSubscribed(id) && (up || !s.belief.Outlived(robot, id))
+			waits := s.awaitsSubscribed(id) && (up || !reconcile.Outlived(&s.belief, robot, id))
 			done = !early && !waits && b.correct(s, st) && done
 		}
 	}
@@ -237,14 +237,14 @@ func (b *edge) reconcileStates(s *session, v *roster, robot string, up bool) boo
 // suspect notes that a robot's unknown states may be true: neither its source nor the client has
 // reported them. Reported lists the subscriptions of which the source has.
 func (s *session) suspect(robot string, reported []string) (found bool) {
-	known := append(s.belief.IDs(robot), reported...)
+	known := append(reconcile.IDs(&s.belief, robot), reported...)
 	for _, sub := range s.sorted() {
 		if toChanges(sub) && sub.selector.Matches(robot) && !slices.Contains(known, sub.ID) {
 			r := &Reading{Robot: robot, Interface: "position2d"}
 			if len(sub.Needs) > 0 && len(sub.Needs[0]) > 0 {
 				r.Interface = sub.Needs[0][0]
 			}
-			s.belief.Suspect(state{ID: sub.ID, Robot: robot, Reading: r})
+			reconcile.Suspect(&s.belief, state{ID: sub.ID, Robot: robot, Reading: r})
 			found = true
 		}
 	}
@@ -253,8 +253,8 @@ func (s *session) suspect(robot string, reported []string) (found bool) {
 
 // endStates ends the states of a robot that the client believes true.
 func (b *edge) endStates(s *session, robot string) {
-	for _, id := range s.belief.IDs(robot) {
-		if st, due := s.belief.Correct(robot, id, reconcile.Truth[*Reading]{}); due && toChanges(s.subs[id]) {
+	for _, id := range reconcile.IDs(&s.belief, robot) {
+		if st, due := reconcile.Correct(&s.belief, robot, id, reconcile.Truth[*Reading]{}); due && toChanges(s.subs[id]) {
 			b.correct(s, st)
 		}
 	}
@@ -272,10 +272,10 @@ func (b *edge) news(in *inbox, seq uint64, r *Reading, names []protocol.Matched)
 		return names
 	}
 	names = slices.DeleteFunc(slices.Clone(names), func(n protocol.Matched) bool {
-		return hasState(n) && !s.belief.Accept(stateOf(r, n, seq), in.mayReplay(seq))
+		return hasState(n) && !reconcile.Accept(&s.belief, stateOf(r, n, seq), in.mayReplay(seq))
 	})
 	if len(names) > 0 {
-		s.belief.SetSource(r.Robot, in.key.Source)
+		reconcile.SetSource(&s.belief, r.Robot, in.key.Source)
 	}
 	return names
 }

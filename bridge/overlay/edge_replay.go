@@ -3,6 +3,7 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay/internal/reconcile"
 )
 
@@ -13,7 +14,7 @@ import (
 // findReplayEnd notes a source's last number, once no earlier connection can get a higher one.
 func (b *edge) findReplayEnd(in *inbox) {
 	s := in.session
-	if s.belief.OfStates == reconcile.Exact || in.ended || s.replayEnds.Has(in.word) {
+	if s.belief.OfStates == reconcile.Exact || in.ended || smallmap.Has(&s.replayEnds, in.word) {
 		return
 	}
 	last := in.buf.Last
@@ -24,7 +25,7 @@ func (b *edge) findReplayEnd(in *inbox) {
 		}
 		last = max(last, in.far.snapshot.last)
 	}
-	s.replayEnds.Put(in.word, last)
+	smallmap.Put(&s.replayEnds, in.word, last)
 }
 
 // mayReplay reports whether the client may have had a number without reporting it.
@@ -33,7 +34,7 @@ func (in *inbox) mayReplay(seq uint64) bool {
 	if s.belief.OfStates == reconcile.Exact {
 		return false
 	}
-	return !s.replayEnds.Has(in.word) || seq <= s.replayEnds.Get(in.word)
+	return !smallmap.Has(&s.replayEnds, in.word) || seq <= smallmap.Get(&s.replayEnds, in.word)
 }
 
 // mayDropReplays reports whether a client that leaves may drop the replay of a state that it lacks.
@@ -52,7 +53,7 @@ func (b *edge) suspectRestarted(s *session, source BrokerID, robot string) {
 	if !b.networked || in == nil || !in.mayReplay(1) {
 		return
 	}
-	if s.suspect(robot, in.states.IDs(robot)) {
+	if s.suspect(robot, reconcile.TableIDs(&in.states, robot)) {
 		b.setUnsettled(s, true) // ahead of the event, which the next connection would not repeat
 	}
 }

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
 
@@ -37,7 +39,7 @@ func (b *edge) addSub(s *session, subscription *Subscription, hash Hash, revisio
 		added.since = s.endedAt
 	} else {
 		b.dropStates(s, old)
-		s.belief.Repeat(old.ID)
+		reconcile.Repeat(&s.belief, old.ID)
 	}
 	if !s.anonymous {
 		b.record(&SubscriptionRecord{Client: s.client, Born: added.born, Subscription: subscription})
@@ -49,7 +51,7 @@ func (b *edge) addSub(s *session, subscription *Subscription, hash Hash, revisio
 func (b *edge) endSub(s *session, old *sub) {
 	b.takeSub(s.set, old)
 	b.dropStates(s, old)
-	s.belief.Forget(old.ID)
+	reconcile.Forget(&s.belief, old.ID)
 	s.endedAt = s.epoch
 	s.ends++
 	for s.awaitsSubscribed(old.ID) {
@@ -160,7 +162,7 @@ func (b *edge) unsubscribe(in *Unsubscribe) {
 		b.reviseSet(s)
 		b.recordSession(s)
 		b.endSub(s, old)
-		s.belief.Keep(s.wants)
+		reconcile.Keep(&s.belief, s.wants)
 		b.changeSet(s, before, []string{in.ID}, nil, nil, false)
 	}
 	b.send(in.Conn, reply)
@@ -295,7 +297,7 @@ func (b *edge) tellFailed(s *session, sub *sub, message *protocol.Error) {
 
 // heardOf takes note that a source broker tests readings by a set, or by a later one.
 func (s *session) heardOf(source BrokerID, set Epoch) {
-	s.tested.Put(source, api.Later(s.tested.Get(source), set))
+	smallmap.Put(&s.tested, source, api.Later(smallmap.Get(&s.tested, source), set))
 }
 
 // unheard reports whether a source broker that tests by a set may not have heard that
@@ -305,14 +307,14 @@ func (s *sub) unheard(tested Epoch) bool { return s.began().Compare(tested) > 0 
 // anyUnheard reports whether some subscription, of any trigger, may have begun after the
 // last set that a source broker has heard of.
 func (s *session) anyUnheard(source BrokerID) bool {
-	tested := s.tested.Get(source)
+	tested := smallmap.Get(&s.tested, source)
 	return s.anySub(func(sub *sub) bool { return sub.since.Compare(tested) > 0 })
 }
 
 // unaware returns a source broker in use that may not have heard so; "" if there is none.
 func (s *session) unaware(sub *sub) BrokerID {
 	for _, in := range s.inboxes {
-		if in.far != nil && !in.ended && sub.unheard(s.tested.Get(in.key.Source)) {
+		if in.far != nil && !in.ended && sub.unheard(smallmap.Get(&s.tested, in.key.Source)) {
 			return in.key.Source
 		}
 	}
@@ -323,7 +325,7 @@ func (s *session) unaware(sub *sub) BrokerID {
 func (b *edge) dropStates(s *session, old *sub) {
 	for _, in := range s.inboxes {
 		if in.far != nil {
-			in.states.Forget(old.ID)
+			reconcile.ForgetInTable(&in.states, old.ID)
 			if p := &in.far.snapshot; p.stale && !p.empty {
 				b.outdate(in)
 			}

@@ -3,6 +3,7 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay/internal/api"
 	"callboard/bridge/overlay/internal/buffer"
 	"callboard/bridge/overlay/internal/reconcile"
@@ -44,7 +45,7 @@ func readSkipped(seen protocol.Versions, id BrokerID) (r reconcile.Range) {
 // loses nothing that must be kept.
 func (in *inbox) wasSkipped(it *buffer.Item) bool {
 	s := in.session
-	if in.ended || !s.feeds.Has(in.key.Source) {
+	if in.ended || !smallmap.Has(&s.feeds, in.key.Source) {
 		return false
 	}
 	if f := s.feed(in.key.Source); !f.Skipped.Has(it.From) || it.Reading.Roster >= f.At {

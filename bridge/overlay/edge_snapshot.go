@@ -1,5 +1,7 @@
 package overlay
 
+import "callboard/bridge/overlay/internal/reconcile"
+
 // snapshot tracks whether an inbox of a remote source knows the source's states and its
 // last number. It stops knowing them when it resumes, renews or meets a gap, and asks
 // (Recall) once reconciling needs them.
@@ -78,7 +80,7 @@ func (b *edge) OnRecalled(m *Recalled) {
 	}
 	in.buf.Roster = max(in.buf.Roster, m.Roster)
 	in.far.head = max(in.far.head, m.Last) // as A2, but sooner
-	in.states.Replace(p.after, last, part)
+	reconcile.ReplaceStates(&in.states, p.after, last, part)
 	if last > p.after {
 		p.after, p.asked = last, 0
 	}

@@ -27,7 +27,7 @@ func (b *edge) later(s *session, robot string, t Turn) (latest *Availability) {
 
 // hearFrom notes the broker that reads a robot. One that has moved there was away in between.
 func (b *edge) hearFrom(s *session, v *roster, robot string, t Turn) {
-	if before := s.belief.Source(robot); t != 0 && before != v.broker && before != "" {
+	if before := reconcile.Source(&s.belief, robot); t != 0 && before != v.broker && before != "" {
 		old, since := v, b.now
 		if s.follows(b, before) {
 			old = b.rosters[before]
@@ -39,7 +39,7 @@ func (b *edge) hearFrom(s *session, v *roster, robot string, t Turn) {
 		b.endStates(s, robot)
 		b.tellEvent(s, v, reconcile.Event{Name: robot, State: protocol.RobotUp, Since: since})
 	}
-	if s.belief.SetSource(robot, v.broker); t > s.turns[robot] {
+	if reconcile.SetSource(&s.belief, robot, v.broker); t > s.turns[robot] {
 		if s.turns == nil {
 			s.turns = map[string]Turn{}
 		}
@@ -52,7 +52,7 @@ func (b *edge) hearFrom(s *session, v *roster, robot string, t Turn) {
 func (b *edge) inTurn(in *inbox, r *Reading) (wait, late bool) {
 	s := in.session
 	had, known := s.turns[r.Robot]
-	if believed := s.belief.Source(r.Robot); !known && believed != "" && believed != in.key.Source {
+	if believed := reconcile.Source(&s.belief, r.Robot); !known && believed != "" && believed != in.key.Source {
 		for v := range b.rostersOf(s) {
 			if !v.known() && !v.out && b.network.Reaches(v.broker) {
 				in.yields, s.waits = true, true
@@ -86,7 +86,7 @@ func (b *edge) inTurn(in *inbox, r *Reading) (wait, late bool) {
 // awaitsSources reports whether a source that a returning client has never heard of may hold an
 // earlier turn than r's. The registry or the client's previous edge names it soon, if at all.
 func (b *edge) awaitsSources(s *session, r *Reading) bool {
-	believed := s.belief.Source(r.Robot)
+	believed := reconcile.Source(&s.belief, r.Robot)
 	if !b.networked || believed == "" || b.now >= s.helloAt+Instant(b.cfg.Heartbeat) {
 		return false
 	}
@@ -113,7 +113,7 @@ func (b *edge) mayBringEarlier(in *inbox, r *Reading) bool {
 	}) {
 		return false
 	}
-	if in.key.Source == in.session.belief.Source(r.Robot) {
+	if in.key.Source == reconcile.Source(&in.session.belief, r.Robot) {
 		return true
 	}
 	v := b.rosters[in.key.Source] // the robot may have passed through while the client was absent

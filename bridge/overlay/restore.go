@@ -5,6 +5,7 @@ import (
 
 	"callboard/bridge/overlay/internal/api"
 	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
 
@@ -76,9 +77,9 @@ func (b *Broker) restore(records []Record) {
 			switch e := b.source.entries[r.Handle]; {
 			case e == nil || r.Reading == nil:
 			case r.Seq == 0:
-				e.states.Delete(r.Reading.Robot, r.ID)
+				reconcile.DeleteState(&e.states, r.Reading.Robot, r.ID)
 			default:
-				e.states.Put(stateOf(r.Reading, protocol.Matched{ID: r.ID, State: new(true), Values: r.Values}, r.Seq))
+				reconcile.PutState(&e.states, stateOf(r.Reading, protocol.Matched{ID: r.ID, State: new(true), Values: r.Values}, r.Seq))
 			}
 		case *StatesEnded:
 			switch e := b.source.entries[r.Handle]; {
@@ -86,7 +87,7 @@ func (b *Broker) restore(records []Record) {
 			case r.ID == "":
 				e.states = stateTable{}
 			default:
-				e.states.Forget(r.ID)
+				reconcile.ForgetInTable(&e.states, r.ID)
 			}
 		case *ToldRecord:
 			switch {
@@ -235,7 +236,7 @@ func (b *Broker) start(in *Start) {
 	}
 	for _, h := range base.SortedKeys(b.source.entries) { // all other robots are away now
 		if e := b.source.entries[h]; !e.ended {
-			for _, robot := range e.states.Robots() {
+			for _, robot := range reconcile.TableRobots(&e.states) {
 				if !slices.Contains(in.Robots, robot) {
 					b.source.endStatesOf(e, robot)
 				}

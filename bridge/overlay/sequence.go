@@ -306,7 +306,7 @@ func (b *step) itemsOf(q *sequence, from, to uint64) []Item {
 func (q *sequence) noteStates(r *Reading, names []protocol.Matched, seq uint64) {
 	for i := range names {
 		if hasState(names[i]) {
-			q.states.Put(stateOf(r, names[i], seq))
+			reconcile.PutState(&q.states, stateOf(r, names[i], seq))
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
 
@@ -20,7 +21,7 @@ func isFormer(st state) bool { return strings.HasPrefix(st.ID, formerPrefix) }
 
 // stateIDs lists the subscriptions that have a state or a former state for a robot, sorted.
 func (e *entry) stateIDs(robot string) []string {
-	ids := e.states.IDs(robot)
+	ids := reconcile.TableIDs(&e.states, robot)
 	for i, id := range ids {
 		ids[i] = strings.TrimPrefix(id, formerPrefix)
 	}
@@ -43,7 +44,7 @@ func (b *source) forgetStates(e *entry, drop []string, put []*sub) {
 		b.takeStates(e, id)
 	}
 	for _, st := range former {
-		e.states.Put(st)
+		reconcile.PutState(&e.states, st)
 		if e.stored() {
 			b.record(&StateRecord{Handle: e.handle, ID: st.ID, Seq: st.Seq, Reading: copyOf(st.Reading), Values: st.Values})
 		}
@@ -53,7 +54,7 @@ func (b *source) forgetStates(e *entry, drop []string, put []*sub) {
 // takeStates removes and returns a subscription's states, including the former ones.
 func (b *source) takeStates(e *entry, id string) (all []state) {
 	for _, name := range []string{id, formerID(id)} {
-		removed := e.states.Forget(name)
+		removed := reconcile.ForgetInTable(&e.states, name)
 		if len(removed) > 0 && e.stored() {
 			b.record(&StatesEnded{Handle: e.handle, ID: name})
 		}
@@ -66,10 +67,10 @@ func (b *source) takeStates(e *entry, id string) (all []state) {
 func (b *source) noteStates(e *entry, r *Reading, names []protocol.Matched, seq uint64) {
 	e.noteStates(r, names, seq)
 	for _, name := range names {
-		if !hasState(name) || e.states.Get(r.Robot, formerID(name.ID)) == nil {
+		if !hasState(name) || reconcile.GetState(&e.states, r.Robot, formerID(name.ID)) == nil {
 			continue
 		}
-		e.states.Delete(r.Robot, formerID(name.ID))
+		reconcile.DeleteState(&e.states, r.Robot, formerID(name.ID))
 		if e.stored() {
 			b.record(&StateRecord{Handle: e.handle, ID: formerID(name.ID), Reading: &Reading{Robot: r.Robot}})
 		}

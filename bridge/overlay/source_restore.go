@@ -1,6 +1,9 @@
 package overlay
 
-import "callboard/bridge/overlay/internal/api"
+import (
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/reconcile"
+)
 
 func (b *source) restoreGiven(r *GivenRecord) {
 	for _, hit := range r.Hits {
@@ -10,9 +13,9 @@ func (b *source) restoreGiven(r *GivenRecord) {
 		}
 		for _, n := range hit.Names { // a condensed store has only the true states
 			if hasState(n) && *n.State {
-				e.states.Put(stateOf(r.Reading, n, hit.Seq))
+				reconcile.PutState(&e.states, stateOf(r.Reading, n, hit.Seq))
 			} else if hasState(n) {
-				e.states.Delete(r.Reading.Robot, n.ID)
+				reconcile.DeleteState(&e.states, r.Reading.Robot, n.ID)
 			}
 		}
 		if hit.Seq <= e.buf.Num {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
 
@@ -19,7 +20,7 @@ func (e *entry) falses(robot string) (all [][]protocol.Matched, readings []*Read
 	no := false
 	at := map[device]int{}
 	for _, id := range e.stateIDs(robot) {
-		st := cmp.Or(e.states.Get(robot, id), e.states.Get(robot, formerID(id)))
+		st := cmp.Or(reconcile.GetState(&e.states, robot, id), reconcile.GetState(&e.states, robot, formerID(id)))
 		if !st.Value {
 			continue
 		}
@@ -44,7 +45,7 @@ func (e *entry) falses(robot string) (all [][]protocol.Matched, readings []*Read
 func (b *source) endStates(robot string) {
 	var with []*entry
 	for _, e := range b.entries {
-		if len(e.states.IDs(robot)) > 0 && !e.ended {
+		if len(reconcile.TableIDs(&e.states, robot)) > 0 && !e.ended {
 			with = append(with, e)
 		}
 	}
@@ -58,7 +59,7 @@ func (b *source) endStatesOf(e *entry, robot string) {
 	all, readings := e.falses(robot)
 	for _, names := range all {
 		for i := range names {
-			e.states.Delete(robot, names[i].ID)
+			reconcile.DeleteState(&e.states, robot, names[i].ID)
 		}
 	}
 	for i, names := range all {
@@ -89,7 +90,7 @@ func (b *source) OnRecall(from BrokerID, ask *Recall) {
 	m := &Recalled{Asked: *ask, Hash: e.members.hash, Last: e.next - 1, Incarnation: e.history.Current(), Roster: e.buf.Roster, Version: b.own.version}
 	b.markSent(e.sequence, m.Last)
 	size := 0
-	for i, st := range slices.DeleteFunc(e.states.After(ask.After), isFormer) {
+	for i, st := range slices.DeleteFunc(reconcile.StatesAfter(&e.states, ask.After), isFormer) {
 		if m.More = size >= ReplayBytes && st.Seq > m.States[i-1].Seq; m.More {
 			break
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/player"
 )
 
@@ -68,10 +69,10 @@ func (r *robot) countReading(a player.Addr, subtype uint8, stamp float64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	key := device{a.Interf, a.Index}
-	m := r.meters.Get(key)
+	m := smallmap.Get(&r.meters, key)
 	if m == nil {
 		m = &meter{}
-		r.meters.Put(key, m)
+		smallmap.Put(&r.meters, key, m)
 	}
 	m.add(r.session.decoded, subtype, stamp)
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/player"
 )
 
@@ -72,7 +73,7 @@ func (r *robot) joinOutage(devices []*player.Device) {
 func (r *robot) openDevices() (all []*player.Device) {
 	listed, _ := r.session.client.Devices() // the client's session exists while it calls its handler
 	for _, a := range listed {
-		if o := r.session.devices.Get(device{a.Interf, a.Index}); o != nil && o.robot == r {
+		if o := smallmap.Get(&r.session.devices, device{a.Interf, a.Index}); o != nil && o.robot == r {
 			all = append(all, o.known)
 		}
 	}

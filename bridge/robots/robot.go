@@ -10,11 +10,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/few"
 	"callboard/bridge/internal/clipwriter"
 	"callboard/bridge/internal/explain"
 	"callboard/bridge/internal/memo"
 	"callboard/bridge/internal/pilot"
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/subscribe"
@@ -74,7 +74,7 @@ type robot struct {
 	state   string
 	since   float64 // s, Unix
 	devices []*player.Device
-	meters  few.Map[device, *meter]
+	meters  smallmap.Map[device, *meter]
 	lost    uint64
 	// silent are the devices that were told to be away, since when. What fell
 	// silent in a session is up with the next one.
@@ -121,7 +121,7 @@ func (r *robot) up(devices []*player.Device) {
 	r.state, r.since, r.devices, r.err = protocol.RobotUp, r.session.now(), devices, nil
 	heard := sortedKeys(r.silent)
 	clear(r.silent)
-	r.meters = few.Map[device, *meter]{}
+	r.meters = smallmap.Map[device, *meter]{}
 	r.mu.Unlock()
 	r.session.owner.comings.Info("robot up", "robot", r.name, "player", r.session.server.Address, "devices", len(devices))
 	r.tell(Event{State: protocol.RobotUp, Devices: addresses(devices), Bounds: r.bounds.of(devices)})
@@ -259,7 +259,7 @@ func (r *robot) describe(listed int) Robot {
 	for i, d := range r.devices {
 		out.Devices[i] = newDevice(d, r.devices)
 		out.Devices[i].Silent = r.silent[d.Addr.String()]
-		if m := r.meters.Get(device{d.Interf, d.Index}); m != nil {
+		if m := smallmap.Get(&r.meters, device{d.Interf, d.Index}); m != nil {
 			out.Devices[i].Rate, out.Devices[i].Period = m.rate(time.Now()), m.period()
 		}
 	}

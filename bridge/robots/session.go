@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/few"
 	"callboard/bridge/internal/annotate"
 	"callboard/bridge/internal/clipwriter"
 	"callboard/bridge/internal/guide"
@@ -19,6 +18,7 @@ import (
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/internal/redial"
 	"callboard/bridge/internal/repeats"
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/internal/wake"
 	"callboard/bridge/shadow"
 	"callboard/player"
@@ -39,7 +39,7 @@ type session struct {
 	server  Server
 	client  *client.Client // nil for a published robot
 	robots  []*robot
-	devices few.Map[device, *opened]
+	devices smallmap.Map[device, *opened]
 	begun   bool          // its server is connected, or its published robot is there
 	stop    func()        // of one that was started
 	ending  chan struct{} // closed by it
@@ -109,7 +109,7 @@ func (o *opened) noteVelocity(v iface.Pose2D) {
 
 // resetDevices forgets all devices, as the session begins or ends.
 func (s *session) resetDevices(begun bool) {
-	s.devices = few.Map[device, *opened]{}
+	s.devices = smallmap.Map[device, *opened]{}
 	s.begun = begun
 	s.resetPace(begun)
 }
@@ -117,7 +117,7 @@ func (s *session) resetDevices(begun bool) {
 func (s *session) isDormant(a player.Addr) bool {
 	s.testing.Lock()
 	defer s.testing.Unlock()
-	o := s.devices.Get(device{a.Interf, a.Index})
+	o := smallmap.Get(&s.devices, device{a.Interf, a.Index})
 	return o != nil && o.dormant
 }
 
@@ -227,7 +227,7 @@ func (s *session) Up(devices []client.Device) {
 			topics[r] = append(topics[r], d)
 		} else if r != nil {
 			known := s.describe(r, d)
-			s.devices.Put(device{d.Interf, d.Index}, &opened{robot: r, known: known, guide: r.pilot.NoteDevice(d), dormant: d.Dormant})
+			smallmap.Put(&s.devices, device{d.Interf, d.Index}, &opened{robot: r, known: known, guide: r.pilot.NoteDevice(d), dormant: d.Dormant})
 			byRobot[r] = append(byRobot[r], known)
 		}
 	}
@@ -284,12 +284,12 @@ func (s *session) Changed(d client.Device) {
 		s.takeTopic(d)
 		return
 	}
-	o := s.devices.Get(device{d.Interf, d.Index})
+	o := smallmap.Get(&s.devices, device{d.Interf, d.Index})
 	if o == nil {
 		if o = (&opened{robot: s.robotOf(d.Addr)}); o.robot == nil {
 			return
 		}
-		s.devices.Put(device{d.Interf, d.Index}, o)
+		smallmap.Put(&s.devices, device{d.Interf, d.Index}, o)
 		s.warnOfStage()
 		defer o.robot.pilot.Opened(layout.Bare(d.Addr))
 	}
@@ -321,7 +321,7 @@ func (s *session) Changed(d client.Device) {
 
 // Message takes one reading.
 func (s *session) Message(h player.Header, payload any) {
-	o := s.devices.Get(device{h.Interf, h.Index})
+	o := smallmap.Get(&s.devices, device{h.Interf, h.Index})
 	if o == nil {
 		return
 	}

@@ -2,6 +2,7 @@ package robots
 
 import (
 	"callboard/bridge/internal/explain"
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )
@@ -49,7 +50,7 @@ func (r *robot) reviewSilence(sending *player.Device) {
 	for _, d := range r.devices {
 		if d.Annotation.Silent {
 			someSilent = someSilent || !d.Annotation.Published
-		} else if d == sending || d.Annotation.Published || r.meters.Get(device{d.Interf, d.Index}) != nil {
+		} else if d == sending || d.Annotation.Published || smallmap.Get(&r.meters, device{d.Interf, d.Index}) != nil {
 			someLive = true
 		}
 	}

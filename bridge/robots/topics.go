@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/player"
 	"callboard/player/client"
 )
@@ -55,10 +56,10 @@ func (s *session) takeTopic(d client.Device) {
 	r.topics[d.Index] = d.Annotation.Topic
 	r.mu.Unlock()
 	key := device{d.Interf, d.Index}
-	wasOpen := s.devices.Has(key)
+	wasOpen := smallmap.Has(&s.devices, key)
 	switch {
 	case !d.Dormant:
-		s.devices.Put(key, &opened{robot: r, known: known})
+		smallmap.Put(&s.devices, key, &opened{robot: r, known: known})
 		if wasOpen { // no message may follow that would carry the change
 			s.decoded = time.Now()
 			r.past.add(entry{at: s.decoded, device: known, silent: true})
@@ -66,7 +67,7 @@ func (s *session) takeTopic(d client.Device) {
 	case !wasOpen:
 		return
 	default:
-		s.devices.Delete(key)
+		smallmap.Delete(&s.devices, key)
 		known.Annotation.Topic = nil // its last message must not count when it is opened again
 	}
 	r.changed(known)

@@ -1,7 +1,7 @@
 package spool
 
 import (
-	"callboard/bridge/few"
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay"
 )
 
@@ -34,8 +34,8 @@ func (x *index) put(bucket, key []byte, r overlay.Record) {
 
 // sessionState is what the store has of a session beside its record.
 type sessionState struct {
-	subs few.Map[string, struct{}]
-	told few.Map[string, struct{}] // by what toldOf and toldUpTo name
+	subs smallmap.Map[string, struct{}]
+	told smallmap.Map[string, struct{}] // by what toldOf and toldUpTo name
 }
 
 // toldOf and toldUpTo name what is kept of what a client was told: that a robot
@@ -81,10 +81,10 @@ func (x *index) apply(r overlay.Record, encoded []byte) {
 		x.put(bucketSessions, []byte(r.Client), r)
 	case *overlay.SessionEnded:
 		if s := x.sessions[r.Client]; s != nil {
-			for id := range s.subs.Keys() {
+			for id := range smallmap.Keys(&s.subs) {
 				x.put(bucketSubs, subKey(r.Client, id), nil)
 			}
-			for name := range s.told.Keys() {
+			for name := range smallmap.Keys(&s.told) {
 				x.put(bucketTold, subKey(r.Client, name), nil)
 			}
 			delete(x.sessions, r.Client)
@@ -92,12 +92,12 @@ func (x *index) apply(r overlay.Record, encoded []byte) {
 		}
 	case *overlay.SubscriptionRecord:
 		if s := x.sessions[r.Client]; s != nil {
-			s.subs.Put(r.Subscription.ID, struct{}{})
+			smallmap.Put(&s.subs, r.Subscription.ID, struct{}{})
 			x.put(bucketSubs, subKey(r.Client, r.Subscription.ID), r)
 		}
 	case *overlay.SubscriptionEnded:
-		if s := x.sessions[r.Client]; s != nil && s.subs.Has(r.ID) {
-			s.subs.Delete(r.ID)
+		if s := x.sessions[r.Client]; s != nil && smallmap.Has(&s.subs, r.ID) {
+			smallmap.Delete(&s.subs, r.ID)
 			x.put(bucketSubs, subKey(r.Client, r.ID), nil)
 		}
 	case *overlay.ToldRecord:
@@ -170,16 +170,16 @@ func (x *index) apply(r overlay.Record, encoded []byte) {
 func (x *index) toldRecord(s *sessionState, r *overlay.ToldRecord) {
 	if r.Version > 0 {
 		name := toldUpTo(r.Source)
-		s.told.Put(name, struct{}{})
+		smallmap.Put(&s.told, name, struct{}{})
 		x.put(bucketTold, subKey(r.Client, name), &overlay.ToldRecord{Client: r.Client, Source: r.Source, Version: r.Version})
 	}
 	switch name := toldOf(r.Robot); {
 	case r.Robot == "":
 	case r.Away:
-		s.told.Put(name, struct{}{})
+		smallmap.Put(&s.told, name, struct{}{})
 		x.put(bucketTold, subKey(r.Client, name), &overlay.ToldRecord{Client: r.Client, Source: r.Source, Robot: r.Robot, Away: true})
-	case s.told.Has(name):
-		s.told.Delete(name)
+	case smallmap.Has(&s.told, name):
+		smallmap.Delete(&s.told, name)
 		x.put(bucketTold, subKey(r.Client, name), nil)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/few"
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -34,7 +34,7 @@ type Tracker struct {
 type client struct {
 	id      uint64
 	known   ClientID // see IdentifyConnection; 0: it is never skipped
-	members few.Map[string, *member]
+	members smallmap.Map[string, *member]
 	queue   []*member // whose state the client may not know, oldest first
 }
 
@@ -66,10 +66,10 @@ func (t *Tracker) Put(now time.Duration, conn uint64, sub *subscribe.Subscriptio
 		c = &client{id: conn}
 		t.clients[conn] = c
 	}
-	m := c.members.Get(sub.Spec.ID)
+	m := smallmap.Get(&c.members, sub.Spec.ID)
 	if m == nil {
 		m = &member{client: c}
-		c.members.Put(sub.Spec.ID, m)
+		smallmap.Put(&c.members, sub.Spec.ID, m)
 	}
 	m.sub, m.repeat, m.until = sub, m.repeat || repeat || m.told != digest{}, now+Allowance
 	t.joining = append(t.joining, m)
@@ -85,16 +85,16 @@ func IdentifyConnection(t *Tracker, conn uint64, id ClientID) {
 // Remove ends a subscription.
 func (t *Tracker) Remove(conn uint64, id string) {
 	c := t.clients[conn]
-	if c == nil || !c.members.Has(id) {
+	if c == nil || !smallmap.Has(&c.members, id) {
 		return
 	}
-	m := c.members.Get(id)
+	m := smallmap.Get(&c.members, id)
 	t.leave(m)
 	m.sub = nil
-	if c.members.Delete(id); c.members.Len() == 0 {
+	if smallmap.Delete(&c.members, id); smallmap.Len(&c.members) == 0 {
 		delete(t.clients, conn)
 		delete(t.due, conn)
-	} else if len(c.queue) > 2*c.members.Len() { // a client that does not read gets no Report
+	} else if len(c.queue) > 2*smallmap.Len(&c.members) { // a client that does not read gets no Report
 		c.queue = slices.DeleteFunc(c.queue, func(m *member) bool { return m.sub == nil })
 	}
 }
@@ -102,7 +102,7 @@ func (t *Tracker) Remove(conn uint64, id string) {
 // Disconnect ends all subscriptions of a connection.
 func (t *Tracker) Disconnect(conn uint64) {
 	if c := t.clients[conn]; c != nil {
-		for _, id := range slices.Collect(c.members.Keys()) {
+		for _, id := range slices.Collect(smallmap.Keys(&c.members)) {
 			t.Remove(conn, id)
 		}
 	}
@@ -126,7 +126,7 @@ func (t *Tracker) SetRobots(robots map[string]*Robot) {
 	if !maps.Equal(next.failures, t.fleet.failures) || !maps.Equal(next.skipped, t.fleet.skipped) {
 		for _, c := range t.clients {
 			skipChanged := next.skipped[c.known] != t.fleet.skipped[c.known]
-			for _, m := range c.members.All() {
+			for _, m := range smallmap.All(&c.members) {
 				if d := m.sub.Digest(); skipChanged || next.failures[d] != t.fleet.failures[d] {
 					t.joining = append(t.joining, m)
 				}
@@ -264,7 +264,7 @@ func size(causes []protocol.BlindCause) (n int) {
 // Summary returns a subscription's blindness, or nil. The caller must not change it.
 func (t *Tracker) Summary(conn uint64, id string) *Summary {
 	if c := t.clients[conn]; c != nil {
-		if m := c.members.Get(id); m != nil && m.class != nil {
+		if m := smallmap.Get(&c.members, id); m != nil && m.class != nil {
 			return m.class.summary
 		}
 	}

@@ -85,8 +85,8 @@ func (c *Conditions) Failures(digest func(text string) uint64) (all map[uint64]s
 
 // Settle ends a review of Windows and Fleet at an arrival time in s.
 func (c *Conditions) Settle(now float64) {
-	fleetChanged := c.Fleet.settle(now)
-	windowsChanged := c.Windows.settle(now)
+	fleetChanged := settleFaults(&c.Fleet, now)
+	windowsChanged := settleFaults(&c.Windows, now)
 	if fleetChanged || windowsChanged {
 		c.MarkChanged()
 	}

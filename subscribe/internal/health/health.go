@@ -86,10 +86,10 @@ func (h *Inputs) Review(now float64) {
 		expiry := record.Expiry(in, input.Need{First: FirstTimeout})
 		isExcused := expiry.Current() || expiry.Fault == input.Silent && !in.IsStream()
 		if !isExcused && expiry.Fault != input.Unread {
-			h.outages.Note(in.Name, expiry.Fault)
+			NoteFault(&h.outages, in.Name, expiry.Fault)
 		}
 	}
-	if h.outages.settle(now) {
+	if settleFaults(&h.outages, now) {
 		h.Changes++
 	}
 	if h.IsSupplied && h.ReviewValidity(now) {
@@ -104,7 +104,7 @@ func (h *Inputs) ReviewValidity(now float64) bool { return h.validity.review(h.R
 func (h *Inputs) Describe(out *view.Sight) (validity map[string]*ValiditySamples, fields []string) {
 	for i := range out.Devices {
 		d := &out.Devices[i]
-		fault := h.outages.of(d.Name)
+		fault := reportedFault(&h.outages, d.Name)
 		d.Silent = d.Silent || fault == input.Silent
 		d.Stale = fault == input.Stale
 	}

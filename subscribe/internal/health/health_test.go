@@ -14,15 +14,15 @@ func TestALackIsPublishedOnceItHasLasted(t *testing.T) {
 	conditions.Publish(inputs.Robot, &inputs)
 	notifications = 0
 	for step, want := range []int{0, 0, 1, 1} {
-		conditions.Windows.Note(7, condition.Lack{Cause: condition.Unseen})
+		NoteFault(&conditions.Windows, 7, condition.Lack{Cause: condition.Unseen})
 		conditions.Settle(float64(step) / 2)
 		conditions.Publish(inputs.Robot, &inputs)
-		if lacks := conditions.Windows.All(); len(lacks) != want || notifications != want {
+		if lacks := ReportedFaults(&conditions.Windows); len(lacks) != want || notifications != want {
 			t.Errorf("step %d: lacks %v and %d notifications, want %d of each", step, lacks, notifications, want)
 		}
 	}
 	conditions.ForgetReadings()
-	if lacks := conditions.Windows.All(); len(lacks) != 0 {
+	if lacks := ReportedFaults(&conditions.Windows); len(lacks) != 0 {
 		t.Errorf("%v outlasts the connection", lacks)
 	}
 }

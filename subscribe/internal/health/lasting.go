@@ -27,8 +27,8 @@ type fault[F comparable] struct {
 	lastSeen float64
 }
 
-// Note takes a fault that is present in this review.
-func (l *lasting[K, F]) Note(key K, present F) {
+// NoteFault takes a fault that is present in this review.
+func NoteFault[K comparable, F comparable](l *lasting[K, F], key K, present F) {
 	f := l.faults[key]
 	if f == nil {
 		if l.faults == nil {
@@ -40,8 +40,8 @@ func (l *lasting[K, F]) Note(key K, present F) {
 	f.present = present
 }
 
-// settle ends a review at a time in s, and reports whether a reported fault has changed.
-func (l *lasting[K, F]) settle(now float64) (changed bool) {
+// settleFaults ends a review at a time in s, and reports whether a reported fault has changed.
+func settleFaults[K comparable, F comparable](l *lasting[K, F], now float64) (changed bool) {
 	if len(l.faults) == 0 { // the usual case, and even a loop over an empty map takes time
 		return false
 	}
@@ -50,7 +50,7 @@ func (l *lasting[K, F]) settle(now float64) (changed bool) {
 		before := f.reported
 		switch {
 		case f.present != none:
-			f.persist(now)
+			persistFault(f, now)
 		case now-f.lastSeen >= calmAfter:
 			f.reported = none
 			delete(l.faults, key)
@@ -64,7 +64,7 @@ func (l *lasting[K, F]) settle(now float64) (changed bool) {
 	return changed
 }
 
-func (f *fault[F]) persist(now float64) {
+func persistFault[F comparable](f *fault[F], now float64) {
 	var none F
 	if f.episodes == 0 {
 		f.began = now
@@ -84,23 +84,23 @@ func (f *fault[F]) persist(now float64) {
 	}
 }
 
-// of returns a key's fault, if that has lasted.
-func (l *lasting[K, F]) of(key K) (reported F) {
+// reportedFault returns a key's fault, if that has lasted.
+func reportedFault[K comparable, F comparable](l *lasting[K, F], key K) (reported F) {
 	if f := l.faults[key]; f != nil {
 		return f.reported
 	}
 	return reported
 }
 
-// recurs reports whether a key has had a series of brief faults.
-func (l *lasting[K, F]) recurs(key K) bool {
+// faultRecurs reports whether a key has had a series of brief faults.
+func faultRecurs[K comparable, F comparable](l *lasting[K, F], key K) bool {
 	var none F
 	f := l.faults[key]
 	return f != nil && f.reported != none && f.episodes >= recurrences
 }
 
-// All returns the faults that have lasted. It is not nil.
-func (l *lasting[K, F]) All() map[K]F {
+// ReportedFaults returns the faults that have lasted. It is not nil.
+func ReportedFaults[K comparable, F comparable](l *lasting[K, F]) map[K]F {
 	var none F
 	all := map[K]F{}
 	for key, f := range l.faults {

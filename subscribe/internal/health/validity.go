@@ -54,7 +54,7 @@ func (v *validities) review(robot *view.Robot, now float64) bool {
 	for _, device := range v.darkNow {
 		v.noteDarkScan(robot, device)
 	}
-	v.dark.settle(now)
+	settleFaults(&v.dark, now)
 	due := !(math.Abs(now-v.at) < validityInterval)
 	calmed := v.forgetCalmScanners()
 	if !calmed && !due && v.changes == robot.Changes() {
@@ -88,7 +88,7 @@ func (v *validities) take(a *view.Arrival) {
 }
 
 func (v *validities) noteDarkScan(robot *view.Robot, device string) {
-	v.dark.Note(device, true)
+	NoteFault(&v.dark, device, true)
 	if v.darkScans == nil {
 		v.darkScans = map[string]view.Validity{}
 	}
@@ -114,7 +114,7 @@ func (v *validities) forgetCalmScanners() (forgot bool) {
 }
 
 func (v *validities) after(device string, latest view.Validity, due bool) *ValiditySamples {
-	if v.dark.recurs(device) {
+	if faultRecurs(&v.dark, device) {
 		latest = v.darkScans[device]
 	}
 	return v.samples[device].after(latest, due)

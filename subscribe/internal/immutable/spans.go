@@ -50,24 +50,24 @@ const (
 	maxChildren = 32
 )
 
-// Empty reports whether the set has no item.
-func (s Spans[T]) Empty() bool { return s.root == nil }
+// HasNoSpans reports whether the set has no item.
+func HasNoSpans[T any](s Spans[T]) bool { return s.root == nil }
 
-// With returns the set with an item put, or replaced.
-func (s Spans[T]) With(edit uint64, key Span, item T) Spans[T] {
+// WithSpan returns the set with an item put, or replaced.
+func WithSpan[T any](s Spans[T], edit uint64, key Span, item T) Spans[T] {
 	if s.root == nil {
 		return Spans[T]{&spanNode[T]{edit: edit, keys: []Span{key}, items: []T{item}}}
 	}
-	left, right := s.root.with(edit, key, item)
+	left, right := nodeWith(s.root, edit, key, item)
 	if right == nil {
 		return Spans[T]{left}
 	}
-	return Spans[T]{&spanNode[T]{edit: edit, keys: []Span{left.keys[0], right.keys[0]}, children: []spanChild[T]{left.child(), right.child()}}}
+	return Spans[T]{&spanNode[T]{edit: edit, keys: []Span{left.keys[0], right.keys[0]}, children: []spanChild[T]{asChild(left), asChild(right)}}}
 }
 
-// place returns where a key is or belongs: in a leaf the item's place, in a
+// placeOfSpan returns where a key is or belongs: in a leaf the item's place, in a
 // branch the child's.
-func (n *spanNode[T]) place(key Span) (i int, found bool) {
+func placeOfSpan[T any](n *spanNode[T], key Span) (i int, found bool) {
 	i, found = slices.BinarySearchFunc(n.keys, key, Span.compare)
 	if n.children != nil && !found && i > 0 {
 		i--
@@ -75,9 +75,9 @@ func (n *spanNode[T]) place(key Span) (i int, found bool) {
 	return i, found
 }
 
-// with returns the node with an item, as two if it would be too large.
-func (n *spanNode[T]) with(edit uint64, key Span, item T) (left, right *spanNode[T]) {
-	i, found := n.place(key)
+// nodeWith returns the node with an item, as two if it would be too large.
+func nodeWith[T any](n *spanNode[T], edit uint64, key Span, item T) (left, right *spanNode[T]) {
+	i, found := placeOfSpan(n, key)
 	own := edit != 0 && n.edit == edit
 	if n.children == nil {
 		keys, items := placed(own, n.keys, i, key, found), placed(own, n.items, i, item, found)
@@ -86,12 +86,12 @@ func (n *spanNode[T]) with(edit uint64, key Span, item T) (left, right *spanNode
 		} else {
 			n = &spanNode[T]{edit: edit, keys: keys, items: items}
 		}
-		return n.split(edit)
+		return splitNode(n, edit)
 	}
 	c := n.children[i]
-	child, more := c.node.with(edit, key, item)
+	child, more := nodeWith(c.node, edit, key, item)
 	if more != nil {
-		return n.replaced(edit, i, i+1, child, more).split(edit)
+		return splitNode(replacedChildren(n, edit, i, i+1, child, more), edit)
 	}
 	c.node = child
 	c.bounds.add(bounds{key.Lo, key.Lo, key.Hi, key.Hi})
@@ -104,8 +104,8 @@ func (n *spanNode[T]) with(edit uint64, key Span, item T) (left, right *spanNode
 	return out, nil
 }
 
-// replaced returns a branch with other children instead of those from i to end.
-func (n *spanNode[T]) replaced(edit uint64, i, end int, nodes ...*spanNode[T]) *spanNode[T] {
+// replacedChildren returns a branch with other children instead of those from i to end.
+func replacedChildren[T any](n *spanNode[T], edit uint64, i, end int, nodes ...*spanNode[T]) *spanNode[T] {
 	out := &spanNode[T]{
 		edit:     edit,
 		keys:     append(make([]Span, 0, len(n.keys)+1), n.keys[:i]...),
@@ -113,14 +113,14 @@ func (n *spanNode[T]) replaced(edit uint64, i, end int, nodes ...*spanNode[T]) *
 	}
 	for _, c := range nodes {
 		if c != nil {
-			out.keys, out.children = append(out.keys, c.keys[0]), append(out.children, c.child())
+			out.keys, out.children = append(out.keys, c.keys[0]), append(out.children, asChild(c))
 		}
 	}
 	out.keys, out.children = append(out.keys, n.keys[end:]...), append(out.children, n.children[end:]...)
 	return out
 }
 
-func (n *spanNode[T]) split(edit uint64) (left, right *spanNode[T]) {
+func splitNode[T any](n *spanNode[T], edit uint64) (left, right *spanNode[T]) {
 	most := maxItems
 	if n.children != nil {
 		most = maxChildren
@@ -138,8 +138,8 @@ func (n *spanNode[T]) split(edit uint64) (left, right *spanNode[T]) {
 	return left, right
 }
 
-// child is the node as its branch holds it.
-func (n *spanNode[T]) child() spanChild[T] {
+// asChild is the node as its branch holds it.
+func asChild[T any](n *spanNode[T]) spanChild[T] {
 	b := bounds{math.Inf(1), math.Inf(-1), math.Inf(1), math.Inf(-1)}
 	if n.children == nil {
 		for _, k := range n.keys {
@@ -158,22 +158,22 @@ func (b *bounds) add(o bounds) {
 	b.minHi, b.maxHi = min(b.minHi, o.minHi), max(b.maxHi, o.maxHi)
 }
 
-// Without returns the set without an item.
-func (s Spans[T]) Without(key Span) Spans[T] {
+// WithoutSpan returns the set without an item.
+func WithoutSpan[T any](s Spans[T], key Span) Spans[T] {
 	if s.root == nil {
 		return s
 	}
-	root := s.root.without(key)
+	root := nodeWithout(s.root, key)
 	for root != nil && len(root.children) == 1 {
 		root = root.children[0].node
 	}
 	return Spans[T]{root}
 }
 
-// without returns the node without an item, nil if nothing is left. A child
+// nodeWithout returns the node without an item, nil if nothing is left. A child
 // that becomes small joins the one beside it.
-func (n *spanNode[T]) without(key Span) *spanNode[T] {
-	i, found := n.place(key)
+func nodeWithout[T any](n *spanNode[T], key Span) *spanNode[T] {
+	i, found := placeOfSpan(n, key)
 	if n.children == nil {
 		switch {
 		case !found:
@@ -183,24 +183,24 @@ func (n *spanNode[T]) without(key Span) *spanNode[T] {
 		}
 		return &spanNode[T]{keys: less(n.keys, i), items: less(n.items, i)}
 	}
-	child := n.children[i].node.without(key)
+	child := nodeWithout(n.children[i].node, key)
 	switch {
 	case child == n.children[i].node:
 		return n
 	case child == nil && len(n.keys) == 1:
 		return nil
 	case child == nil:
-		return n.replaced(0, i, i+1)
-	case i > 0 && child.small(n.children[i-1].node):
-		return n.replaced(0, i-1, i+1, n.children[i-1].node.joined(child))
-	case i+1 < len(n.keys) && child.small(n.children[i+1].node):
-		return n.replaced(0, i, i+2, child.joined(n.children[i+1].node))
+		return replacedChildren(n, 0, i, i+1)
+	case i > 0 && areSmall(child, n.children[i-1].node):
+		return replacedChildren(n, 0, i-1, i+1, joinedNodes(n.children[i-1].node, child))
+	case i+1 < len(n.keys) && areSmall(child, n.children[i+1].node):
+		return replacedChildren(n, 0, i, i+2, joinedNodes(child, n.children[i+1].node))
 	}
-	return n.replaced(0, i, i+1, child)
+	return replacedChildren(n, 0, i, i+1, child)
 }
 
-// small reports that two nodes make one that has room left.
-func (n *spanNode[T]) small(beside *spanNode[T]) bool {
+// areSmall reports that two nodes make one that has room left.
+func areSmall[T any](n *spanNode[T], beside *spanNode[T]) bool {
 	most := maxItems
 	if n.children != nil {
 		most = maxChildren
@@ -208,7 +208,7 @@ func (n *spanNode[T]) small(beside *spanNode[T]) bool {
 	return len(n.keys)+len(beside.keys) <= most/2
 }
 
-func (n *spanNode[T]) joined(next *spanNode[T]) *spanNode[T] {
+func joinedNodes[T any](n *spanNode[T], next *spanNode[T]) *spanNode[T] {
 	return &spanNode[T]{keys: slices.Concat(n.keys, next.keys), items: slices.Concat(n.items, next.items), children: slices.Concat(n.children, next.children)}
 }
 
@@ -218,10 +218,10 @@ func less[E any](list []E, i int) []E {
 	return append(append(out, list[:i]...), list[i+1:]...)
 }
 
-// Get returns an item.
-func (s Spans[T]) Get(key Span) (item T, ok bool) {
+// GetSpan returns an item.
+func GetSpan[T any](s Spans[T], key Span) (item T, ok bool) {
 	for n := s.root; n != nil; {
-		i, found := n.place(key)
+		i, found := placeOfSpan(n, key)
 		if n.children == nil {
 			if found {
 				return n.items[i], true
@@ -234,14 +234,14 @@ func (s Spans[T]) Get(key Span) (item T, ok bool) {
 }
 
 // AppendAt appends the items whose interval has x, which is a number.
-func (s Spans[T]) AppendAt(dst []T, x float64) []T {
+func AppendAt[T any](s Spans[T], dst []T, x float64) []T {
 	if s.root == nil {
 		return dst
 	}
-	return s.root.appendAt(dst, x)
+	return appendAt(s.root, dst, x)
 }
 
-func (n *spanNode[T]) appendAt(dst []T, x float64) []T {
+func appendAt[T any](n *spanNode[T], dst []T, x float64) []T {
 	if n.children == nil {
 		for i := range n.keys {
 			if k := &n.keys[i]; k.Lo <= x && x <= k.Hi {
@@ -257,41 +257,43 @@ func (n *spanNode[T]) appendAt(dst []T, x float64) []T {
 			return dst
 		case b.maxHi < x:
 		case b.maxLo <= x && x <= b.minHi:
-			dst = c.node.appendAll(dst)
+			dst = appendAll(c.node, dst)
 		default:
-			dst = c.node.appendAt(dst, x)
+			dst = appendAt(c.node, dst, x)
 		}
 	}
 	return dst
 }
 
 // AppendAll appends all items.
-func (s Spans[T]) AppendAll(dst []T) []T {
+func AppendAll[T any](s Spans[T], dst []T) []T {
 	if s.root == nil {
 		return dst
 	}
-	return s.root.appendAll(dst)
+	return appendAll(s.root, dst)
 }
 
-func (n *spanNode[T]) appendAll(dst []T) []T {
+func appendAll[T any](n *spanNode[T], dst []T) []T {
 	dst = append(dst, n.items...)
 	for i := range n.children {
-		dst = n.children[i].node.appendAll(dst)
+		dst = appendAll(n.children[i].node, dst)
 	}
 	return dst
 }
 
-// All passes the items to yield until that returns false, and reports whether it never has.
-func (s Spans[T]) All(yield func(T) bool) bool { return s.root == nil || s.root.all(yield) }
+// AllSpans passes the items to yield until that returns false, and reports whether it never has.
+func AllSpans[T any](s Spans[T], yield func(T) bool) bool {
+	return s.root == nil || allInNode(s.root, yield)
+}
 
-func (n *spanNode[T]) all(yield func(T) bool) bool {
+func allInNode[T any](n *spanNode[T], yield func(T) bool) bool {
 	for _, item := range n.items {
 		if !yield(item) {
 			return false
 		}
 	}
 	for i := range n.children {
-		if !n.children[i].node.all(yield) {
+		if !allInNode(n.children[i].node, yield) {
 			return false
 		}
 	}

@@ -34,12 +34,12 @@ func TestSpans(t *testing.T) {
 				if (step%2 == 1 || rapid.IntRange(0, 9).Draw(t, "take") == 0) && len(next.want) > 0 {
 					all := sortedSpans(next.want)
 					k = all[rapid.IntRange(0, len(all)-1).Draw(t, "which")]
-					next.spans = next.spans.Without(k)
+					next.spans = WithoutSpan(next.spans, k)
 					delete(next.want, k)
 					continue
 				}
 				v := rapid.Int().Draw(t, "item")
-				next.spans, next.want[k] = next.spans.With(edit, k, v), v
+				next.spans, next.want[k] = WithSpan(next.spans, edit, k, v), v
 			}
 			versions = append(versions, next)
 		}
@@ -51,17 +51,17 @@ func TestSpans(t *testing.T) {
 				if k.Lo <= x && x <= k.Hi {
 					want = append(want, item)
 				}
-				if got, ok := v.spans.Get(k); !ok || got != item {
+				if got, ok := GetSpan(v.spans, k); !ok || got != item {
 					t.Fatalf("%v: %d, %v; expected %d", k, got, ok, item)
 				}
 			}
-			same(t, v.spans.AppendAt(nil, x), want)
-			same(t, v.spans.AppendAll(nil), all)
-			if v.spans.Empty() != (len(v.want) == 0) {
-				t.Fatalf("empty: %v of %d", v.spans.Empty(), len(v.want))
+			same(t, AppendAt(v.spans, nil, x), want)
+			same(t, AppendAll(v.spans, nil), all)
+			if HasNoSpans(v.spans) != (len(v.want) == 0) {
+				t.Fatalf("empty: %v of %d", HasNoSpans(v.spans), len(v.want))
 			}
 			missing := Span{number.Draw(t, "lo"), 77, 77}
-			if _, ok := v.spans.Get(missing); ok || len(v.spans.Without(missing).AppendAll(nil)) != len(v.want) {
+			if _, ok := GetSpan(v.spans, missing); ok || len(AppendAll(WithoutSpan(v.spans, missing), nil)) != len(v.want) {
 				t.Fatalf("%v is there", missing)
 			}
 		}

@@ -31,29 +31,29 @@ type branch[V any] struct {
 	values   []V
 }
 
-// at returns the bit of a key at a level and the place in a branch.
-func (b *branch[V]) at(key uint64, level uint) (bit uint32, place int) {
+// slotOf returns the bit of a key at a level and the place in a branch.
+func slotOf[V any](b *branch[V], key uint64, level uint) (bit uint32, place int) {
 	bit = 1 << (key >> (level * trieBits) & trieMask)
 	return bit, bits.OnesCount32(b.has & (bit - 1))
 }
 
 // holds reports whether a key is within what depth can address.
-func (t Trie[V]) holds(key uint64) bool {
+func holds[V any](t Trie[V], key uint64) bool {
 	s := (t.depth + 1) * trieBits
 	return s >= 64 || key>>s == 0
 }
 
 // Len returns the number of keys.
-func (t Trie[V]) Len() int { return t.size }
+func Len[V any](t Trie[V]) int { return t.size }
 
 // Get returns the value of a key.
-func (t Trie[V]) Get(key uint64) (v V, ok bool) {
-	if t.root == nil || !t.holds(key) {
+func Get[V any](t Trie[V], key uint64) (v V, ok bool) {
+	if t.root == nil || !holds(t, key) {
 		return v, false
 	}
 	b := t.root
 	for level := t.depth; ; level-- {
-		bit, i := b.at(key, level)
+		bit, i := slotOf(b, key, level)
 		if b.has&bit == 0 {
 			return v, false
 		}
@@ -65,11 +65,11 @@ func (t Trie[V]) Get(key uint64) (v V, ok bool) {
 }
 
 // With returns the trie with a value for a key.
-func (t Trie[V]) With(edit, key uint64, v V) Trie[V] {
+func With[V any](t Trie[V], edit, key uint64, v V) Trie[V] {
 	if t.root == nil {
 		t.root, t.depth = &branch[V]{edit: edit}, 0
 	}
-	for !t.holds(key) {
+	for !holds(t, key) {
 		if t.size == 0 {
 			t.root = &branch[V]{edit: edit}
 		} else {
@@ -78,37 +78,37 @@ func (t Trie[V]) With(edit, key uint64, v V) Trie[V] {
 		t.depth++
 	}
 	added := false
-	t.root = t.root.with(edit, key, t.depth, v, &added)
+	t.root = branchWith(t.root, edit, key, t.depth, v, &added)
 	if added {
 		t.size++
 	}
 	return t
 }
 
-func (b *branch[V]) with(edit, key uint64, level uint, v V, added *bool) *branch[V] {
-	bit, i := b.at(key, level)
+func branchWith[V any](b *branch[V], edit, key uint64, level uint, v V, added *bool) *branch[V] {
+	bit, i := slotOf(b, key, level)
 	known := b.has&bit != 0
 	if level == 0 {
 		*added = !known
-		return b.changed(edit, bit, nil, placed(b.own(edit), b.values, i, v, known))
+		return changedBranch(b, edit, bit, nil, placed(isOwn(b, edit), b.values, i, v, known))
 	}
 	child := &branch[V]{edit: edit}
 	if known {
 		child = b.children[i]
 	}
-	next := child.with(edit, key, level-1, v, added)
+	next := branchWith(child, edit, key, level-1, v, added)
 	if known && next == child {
 		return b
 	}
-	return b.changed(edit, bit, placed(b.own(edit), b.children, i, next, known), nil)
+	return changedBranch(b, edit, bit, placed(isOwn(b, edit), b.children, i, next, known), nil)
 }
 
-// own reports that an edit made the branch, and may change it.
-func (b *branch[V]) own(edit uint64) bool { return edit != 0 && b.edit == edit }
+// isOwn reports that an edit made the branch, and may change it.
+func isOwn[V any](b *branch[V], edit uint64) bool { return edit != 0 && b.edit == edit }
 
-// changed returns the branch with another child or value at a bit.
-func (b *branch[V]) changed(edit uint64, bit uint32, children []*branch[V], values []V) *branch[V] {
-	if !b.own(edit) {
+// changedBranch returns the branch with another child or value at a bit.
+func changedBranch[V any](b *branch[V], edit uint64, bit uint32, children []*branch[V], values []V) *branch[V] {
+	if !isOwn(b, edit) {
 		return &branch[V]{edit: edit, has: b.has | bit, children: children, values: values}
 	}
 	b.has, b.children, b.values = b.has|bit, children, values
@@ -139,22 +139,22 @@ func placed[E any](own bool, list []E, i int, e E, replace bool) []E {
 }
 
 // Without returns the trie without a key.
-func (t Trie[V]) Without(key uint64) Trie[V] {
-	if _, ok := t.Get(key); !ok {
+func Without[V any](t Trie[V], key uint64) Trie[V] {
+	if _, ok := Get(t, key); !ok {
 		return t
 	}
 	t.size--
-	if t.root = t.root.without(key, t.depth); t.root == nil {
+	if t.root = branchWithout(t.root, key, t.depth); t.root == nil {
 		return Trie[V]{}
 	}
 	return t
 }
 
-func (b *branch[V]) without(key uint64, level uint) *branch[V] {
-	bit, i := b.at(key, level)
+func branchWithout[V any](b *branch[V], key uint64, level uint) *branch[V] {
+	bit, i := slotOf(b, key, level)
 	n := &branch[V]{has: b.has}
 	if level > 0 {
-		if child := b.children[i].without(key, level-1); child != nil {
+		if child := branchWithout(b.children[i], key, level-1); child != nil {
 			n.children = placed(false, b.children, i, child, true)
 			return n
 		}
@@ -172,13 +172,13 @@ func (b *branch[V]) without(key uint64, level uint) *branch[V] {
 
 // Each calls do for all values with keys from first on, in the order of the
 // keys.
-func (t Trie[V]) Each(first uint64, do func(key uint64, v V)) {
-	if t.root != nil && t.holds(first) {
-		t.root.each(first, 0, t.depth, do)
+func Each[V any](t Trie[V], first uint64, do func(key uint64, v V)) {
+	if t.root != nil && holds(t, first) {
+		eachInBranch(t.root, first, 0, t.depth, do)
 	}
 }
 
-func (b *branch[V]) each(first, prefix uint64, level uint, do func(uint64, V)) {
+func eachInBranch[V any](b *branch[V], first, prefix uint64, level uint, do func(uint64, V)) {
 	i := 0
 	for rest := b.has; rest != 0; rest &= rest - 1 {
 		key := prefix | uint64(bits.TrailingZeros32(rest))<<(level*trieBits)
@@ -186,23 +186,25 @@ func (b *branch[V]) each(first, prefix uint64, level uint, do func(uint64, V)) {
 		case level == 0 && key >= first:
 			do(key, b.values[i])
 		case level > 0 && key|(1<<(level*trieBits)-1) >= first:
-			b.children[i].each(first, key, level-1, do)
+			eachInBranch(b.children[i], first, key, level-1, do)
 		}
 		i++
 	}
 }
 
 // All passes the values to yield until that returns false, and reports whether it never has.
-func (t Trie[V]) All(yield func(V) bool) bool { return t.root == nil || t.root.all(yield) }
+func All[V any](t Trie[V], yield func(V) bool) bool {
+	return t.root == nil || allInBranch(t.root, yield)
+}
 
-func (b *branch[V]) all(yield func(V) bool) bool {
+func allInBranch[V any](b *branch[V], yield func(V) bool) bool {
 	for _, v := range b.values {
 		if !yield(v) {
 			return false
 		}
 	}
 	for _, child := range b.children {
-		if !child.all(yield) {
+		if !allInBranch(child, yield) {
 			return false
 		}
 	}

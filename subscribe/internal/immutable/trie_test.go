@@ -30,11 +30,11 @@ func TestTrie(t *testing.T) {
 					if len(next.want) > 0 && rapid.Bool().Draw(t, "known") {
 						k = rapid.SampledFrom(slices.Sorted(maps.Keys(next.want))).Draw(t, "of")
 					}
-					next.trie = next.trie.Without(k)
+					next.trie = Without(next.trie, k)
 					delete(next.want, k)
 				} else {
 					value := rapid.Int().Draw(t, "value")
-					next.trie = next.trie.With(edit, k, value)
+					next.trie = With(next.trie, edit, k, value)
 					next.want[k] = value
 				}
 			}
@@ -46,7 +46,7 @@ func TestTrie(t *testing.T) {
 			}
 			from := key.Draw(t, "from")
 			var got, want []uint64
-			v.trie.Each(from, func(k uint64, value int) {
+			Each(v.trie, from, func(k uint64, value int) {
 				if value != v.want[k] {
 					t.Fatalf("%d is %d, expected %d", k, value, v.want[k])
 				}
@@ -56,14 +56,14 @@ func TestTrie(t *testing.T) {
 				if k >= from {
 					want = append(want, k)
 				}
-				if value, ok := v.trie.Get(k); !ok || value != v.want[k] {
+				if value, ok := Get(v.trie, k); !ok || value != v.want[k] {
 					t.Fatalf("%d: %d, %v", k, value, ok)
 				}
 			}
 			if !slices.Equal(got, want) {
 				t.Fatalf("from %d: %v, expected %v", from, got, want)
 			}
-			if _, ok := v.trie.Get(from); ok != slices.Contains(want, from) {
+			if _, ok := Get(v.trie, from); ok != slices.Contains(want, from) {
 				t.Fatalf("%d: %v", from, ok)
 			}
 		}

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/few"
 	"callboard/bridge/internal/blind"
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/internal/wake"
 	"callboard/bridge/metric"
 	"callboard/bridge/node/internal/peers"
@@ -64,8 +64,8 @@ type blindEdit struct {
 type Client struct {
 	Conn overlay.Conn
 
-	accepted few.Map[string, blindEdit] // subscriptions that await their subscribed; of the broker's goroutine
-	gone     bool                       // it has ended; under Reporter.editsMu
+	accepted smallmap.Map[string, blindEdit] // subscriptions that await their subscribed; of the broker's goroutine
+	gone     bool                            // it has ended; under Reporter.editsMu
 }
 
 // NewReporter returns a Reporter without subscriptions.
@@ -95,16 +95,16 @@ func (b *Reporter) edit(c *Client, change func(*blindEdits)) {
 // client has its subscribed.
 func (c *Client) Accept(program *subscribe.Subscription, repeat bool) {
 	id := program.Spec.ID
-	c.accepted.Put(id, blindEdit{program, repeat || c.accepted.Get(id).repeat})
+	smallmap.Put(&c.accepted, id, blindEdit{program, repeat || smallmap.Get(&c.accepted, id).repeat})
 }
 
 // Track follows the subscribed of an accepted subscription. name is the client's name in the overlay.
 func (b *Reporter) Track(c *Client, id, name string) {
-	edit, ok := c.accepted.Lookup(id)
+	edit, ok := smallmap.Lookup(&c.accepted, id)
 	if !ok {
 		return
 	}
-	c.accepted.Delete(id)
+	smallmap.Delete(&c.accepted, id)
 	b.edit(c, func(e *blindEdits) {
 		edit.repeat = edit.repeat || e.subs[id].repeat
 		e.subs[id] = edit
@@ -119,7 +119,7 @@ func (b *Reporter) Disconnect(c *Client) {
 
 // Untrack ends a subscription.
 func (b *Reporter) Untrack(c *Client, id string) {
-	c.accepted.Delete(id)
+	smallmap.Delete(&c.accepted, id)
 	b.edit(c, func(e *blindEdits) { e.subs[id] = blindEdit{} })
 }
 

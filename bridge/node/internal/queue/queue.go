@@ -39,7 +39,7 @@ func New[T any](soft, hard int) *Queue[T] {
 }
 
 // Offer puts an input of so many bytes in unless the queue is full or closed.
-func (q *Queue[T]) Offer(in T, bytes int) bool {
+func Offer[T any](q *Queue[T], in T, bytes int) bool {
 	q.mu.Lock()
 	ok := !q.closed && len(q.waiting) < q.hard && (q.MaxBytes == 0 || q.bytes+bytes <= q.MaxBytes || q.bytes == 0)
 	if ok {
@@ -49,13 +49,13 @@ func (q *Queue[T]) Offer(in T, bytes int) bool {
 	wake := ok && !q.attended
 	q.mu.Unlock()
 	if wake {
-		q.Signal()
+		Signal(q)
 	}
 	return ok
 }
 
 // Attend reports whether nothing waits. If so, what is offered wakes nobody until leave.
-func (q *Queue[T]) Attend() bool {
+func Attend[T any](q *Queue[T]) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.attended = len(q.waiting) == 0
@@ -63,7 +63,7 @@ func (q *Queue[T]) Attend() bool {
 }
 
 // TakeFew is take if some inputs wait, up to most, and all of them fit. Else it returns nil.
-func (q *Queue[T]) TakeFew(spent []T, most int, fits func(*T) bool) []T {
+func TakeFew[T any](q *Queue[T], spent []T, most int, fits func(*T) bool) []T {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.waiting) == 0 || len(q.waiting) > most {
@@ -74,29 +74,29 @@ func (q *Queue[T]) TakeFew(spent []T, most int, fits func(*T) bool) []T {
 			return nil
 		}
 	}
-	return q.takeAll(spent)
+	return takeAll(q, spent)
 }
 
 // Leave ends attend, and wakes the consumer for what waits.
-func (q *Queue[T]) Leave() {
+func Leave[T any](q *Queue[T]) {
 	q.mu.Lock()
 	q.attended = false
 	waits := len(q.waiting) > 0
 	q.mu.Unlock()
 	if waits {
-		q.Signal()
+		Signal(q)
 	}
 }
 
 // Must puts an input in whatever waits already: for the few that may neither
 // be refused nor wait, such as the end of a connection.
-func (q *Queue[T]) Must(in T) {
+func Must[T any](q *Queue[T], in T) {
 	q.mu.Lock()
 	if !q.closed {
 		q.waiting = append(q.waiting, in)
 	}
 	q.mu.Unlock()
-	q.Signal()
+	Signal(q)
 }
 
 // maxBodies is how many bytes of tasks' bodies may wait: no limit counts them yet.
@@ -104,10 +104,10 @@ const maxBodies = 16 << 20
 
 // Post puts an input in as soon as there is room. It fails when ctx ends or
 // the queue is closed.
-func (q *Queue[T]) Post(ctx context.Context, in T) error { return q.PostBody(ctx, in, 0) }
+func Post[T any](q *Queue[T], ctx context.Context, in T) error { return PostBody(q, ctx, in, 0) }
 
 // PostBody is post of an input with a body of so many bytes. It waits while maxBodies do.
-func (q *Queue[T]) PostBody(ctx context.Context, in T, bytes int) error {
+func PostBody[T any](q *Queue[T], ctx context.Context, in T, bytes int) error {
 	for {
 		q.mu.Lock()
 		if q.closed {
@@ -118,7 +118,7 @@ func (q *Queue[T]) PostBody(ctx context.Context, in T, bytes int) error {
 			q.bodies += bytes
 			q.waiting = append(q.waiting, in)
 			q.mu.Unlock()
-			q.Signal()
+			Signal(q)
 			return nil
 		}
 		room := q.room
@@ -134,14 +134,14 @@ func (q *Queue[T]) PostBody(ctx context.Context, in T, bytes int) error {
 
 // Take hands over everything that waits and takes spent, an emptied slice, to
 // fill next.
-func (q *Queue[T]) Take(spent []T) []T {
+func Take[T any](q *Queue[T], spent []T) []T {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.takeAll(spent)
+	return takeAll(q, spent)
 }
 
 // takeAll is take. mu is held.
-func (q *Queue[T]) takeAll(spent []T) []T {
+func takeAll[T any](q *Queue[T], spent []T) []T {
 	taken := q.waiting
 	q.waiting, q.bytes, q.bodies = spent[:0], 0, 0
 	if len(taken) >= q.soft || q.watched {
@@ -153,7 +153,7 @@ func (q *Queue[T]) takeAll(spent []T) []T {
 }
 
 // Close refuses what comes from now on and wakes those that wait.
-func (q *Queue[T]) Close() {
+func Close[T any](q *Queue[T]) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if !q.closed {
@@ -170,10 +170,10 @@ const Little = 256
 
 // Full returns nil if little waits, else a channel that is closed when that was
 // taken.
-func (q *Queue[T]) Full() <-chan struct{} { return q.Holds(Little, math.MaxInt) }
+func Full[T any](q *Queue[T]) <-chan struct{} { return Holds(q, Little, math.MaxInt) }
 
 // Holds is full for a limit of so many inputs or bytes.
-func (q *Queue[T]) Holds(count, bytes int) <-chan struct{} {
+func Holds[T any](q *Queue[T], count, bytes int) <-chan struct{} {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.waiting) < count && q.bytes < bytes && (q.MaxBytes == 0 || q.bytes < q.MaxBytes/4) || q.closed {
@@ -184,14 +184,14 @@ func (q *Queue[T]) Holds(count, bytes int) <-chan struct{} {
 }
 
 // Length is how many inputs wait.
-func (q *Queue[T]) Length() int {
+func Length[T any](q *Queue[T]) int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return len(q.waiting)
 }
 
 // Signal wakes the consumer.
-func (q *Queue[T]) Signal() {
+func Signal[T any](q *Queue[T]) {
 	select {
 	case q.Ready <- struct{}{}:
 	default:

@@ -12,7 +12,7 @@ import (
 // Safe for concurrent use.
 func (ss *Sets) CountArguments(ctx context.Context, stopped <-chan struct{}) (map[overlay.Handle]int, error) {
 	in := &install{Install: &overlay.Install{}, marker: make(chan struct{}), arguments: map[overlay.Handle]int{}}
-	ss.installs.Must(in)
+	queue.Must(ss.installs, in)
 	select {
 	case <-in.marker:
 		return in.arguments, nil

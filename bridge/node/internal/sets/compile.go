@@ -4,6 +4,7 @@ import (
 	"context"
 	"runtime"
 
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 )
 
@@ -32,7 +33,7 @@ func (ss *Sets) compileLater(in *install) {
 	w.installs = append(w.installs, in)
 	if in.missing() > 0 {
 		w.jobs++
-		ss.jobs.Must(&job{key: w, install: in})
+		queue.Must(ss.jobs, &job{key: w, install: in})
 	}
 }
 
@@ -44,7 +45,7 @@ func (ss *Sets) compileAll(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		for _, j := range ss.jobs.Take(nil) {
+		for _, j := range queue.Take(ss.jobs, nil) {
 			if !ss.compileJob(ctx, j) {
 				return
 			}
@@ -85,7 +86,7 @@ func giveWay() { runtime.Gosched() }
 // changes are carried out once none of them waits.
 func (ss *Sets) compiledJob(j *job) {
 	if j.install.marker != nil {
-		ss.installs.Must(j.install)
+		queue.Must(ss.installs, j.install)
 		return
 	}
 	h := j.install.Handle
@@ -98,7 +99,7 @@ func (ss *Sets) compiledJob(j *job) {
 	if j.key.jobs--; j.key.jobs == 0 {
 		delete(ss.waiting, h)
 		for _, in := range j.key.installs {
-			ss.installs.Must(in)
+			queue.Must(ss.installs, in)
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"callboard/bridge/internal/support/smallmap"
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/subscribe"
@@ -66,7 +68,7 @@ func (ss *Sets) Install(o *overlay.Install, compiled map[*overlay.Subscription]*
 	if ss.waiting[o.Handle] != nil || in.missing() > 0 {
 		ss.compileLater(in)
 	} else {
-		ss.installs.Must(in)
+		queue.Must(ss.installs, in)
 	}
 }
 
@@ -74,7 +76,7 @@ func (ss *Sets) Install(o *overlay.Install, compiled map[*overlay.Subscription]*
 func (ss *Sets) Uninstall(h overlay.Handle) {
 	ss.endWaiting(h)
 	delete(ss.tested, h)
-	ss.installs.Must(&install{Install: &overlay.Install{Handle: h}, ends: true})
+	queue.Must(ss.installs, &install{Install: &overlay.Install{Handle: h}, ends: true})
 }
 
 // maxTogether is how many changes are carried out as one: so many keys the
@@ -99,7 +101,7 @@ func (i *installer) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		spent = i.shared.installs.Take(spent)
+		spent = queue.Take(i.shared.installs, spent)
 		for left := spent; len(left) > 0; {
 			some := left[:min(len(left), maxTogether)]
 			if at := slices.IndexFunc(some, func(in *install) bool { return in.tells || in.marker != nil }); at == 0 {
@@ -155,7 +157,7 @@ func (i *installer) install(ctx context.Context, some []*install) bool {
 		counts := make(map[string]int, len(in.Count))
 		if s := i.sets[in.Handle]; s != nil {
 			for _, id := range in.Count {
-				if sub := s.members.Get(id); sub != nil {
+				if sub := smallmap.Get(&s.members, id); sub != nil {
 					counts[id] = i.robots.Count(sub)
 				}
 			}

@@ -7,6 +7,7 @@ import (
 
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/internal/sendqueue"
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -48,7 +49,7 @@ func (i *installer) updateDemand(changes []*install) {
 			d.asked[h] = arguments
 		}
 		if s := i.sets[h]; s != nil {
-			for _, sub := range s.comparing.All() {
+			for _, sub := range smallmap.All(&s.comparing) {
 				d.comparing[h], changed = append(d.comparing[h], sub), true
 			}
 		}

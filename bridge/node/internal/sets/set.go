@@ -1,15 +1,15 @@
 package sets
 
 import (
-	"callboard/bridge/few"
+	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay"
 	"callboard/subscribe"
 )
 
 // set is what the matcher holds for one key.
 type set struct {
-	members   few.Map[string, *subscribe.Subscription]
-	comparing few.Map[string, *subscribe.Subscription] // the members that use proximity
+	members   smallmap.Map[string, *subscribe.Subscription]
+	comparing smallmap.Map[string, *subscribe.Subscription] // the members that use proximity
 }
 
 // matcherEdits collects changes of sets for one change of the matcher.
@@ -35,8 +35,8 @@ func (edits matcherEdits) apply(sets map[overlay.Handle]*set, in *install) bool 
 		edit.Subscriptions = map[string]*subscribe.Subscription{}
 	}
 	for _, id := range in.Drop {
-		s.members.Delete(id)
-		s.comparing.Delete(id)
+		smallmap.Delete(&s.members, id)
+		smallmap.Delete(&s.comparing, id)
 		edit.Subscriptions[id] = nil
 	}
 	for i, sub := range in.Put {
@@ -50,12 +50,12 @@ func (edits matcherEdits) apply(sets map[overlay.Handle]*set, in *install) bool 
 
 // put adds or updates a member, and returns it.
 func (s *set) put(id string, c *subscribe.Subscription) *subscribe.Subscription {
-	if old := s.members.Get(id); old != nil {
+	if old := smallmap.Get(&s.members, id); old != nil {
 		c = c.Updating(old)
 	}
-	s.members.Put(id, c)
-	if s.comparing.Delete(id); c.UsesProximity() {
-		s.comparing.Put(id, c)
+	smallmap.Put(&s.members, id, c)
+	if smallmap.Delete(&s.comparing, id); c.UsesProximity() {
+		smallmap.Put(&s.comparing, id, c)
 	}
 	return c
 }

@@ -63,16 +63,16 @@ func (ss *Sets) Start(ctx context.Context, local *robots.Robots) {
 
 // Close refuses further changes.
 func (ss *Sets) Close() {
-	ss.jobs.Close()
-	ss.installs.Close()
+	queue.Close(ss.jobs)
+	queue.Close(ss.installs)
 }
 
 // Backlog returns the length of the longer queue.
-func (ss *Sets) Backlog() int { return max(ss.jobs.Length(), ss.installs.Length()) }
+func (ss *Sets) Backlog() int { return max(queue.Length(ss.jobs), queue.Length(ss.installs)) }
 
 // AwaitRoom waits while many changes are queued.
 func (ss *Sets) AwaitRoom() {
-	for _, full := range []<-chan struct{}{ss.jobs.Full(), ss.installs.Full()} {
+	for _, full := range []<-chan struct{}{queue.Full(ss.jobs), queue.Full(ss.installs)} {
 		if full != nil {
 			<-full
 		}
@@ -81,7 +81,7 @@ func (ss *Sets) AwaitRoom() {
 
 // Mark closes done once the changes so far are visible.
 func (ss *Sets) Mark(done chan struct{}) {
-	ss.jobs.Must(&job{install: &install{Install: &overlay.Install{}, marker: done}})
+	queue.Must(ss.jobs, &job{install: &install{Install: &overlay.Install{}, marker: done}})
 }
 
 // Keys counts the keys that are installed, or will be.

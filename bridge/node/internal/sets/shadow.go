@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"callboard/bridge/internal/support/smallmap"
+	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/bridge/shadow"
 	"callboard/subscribe"
@@ -17,7 +19,7 @@ import (
 func (ss *Sets) TellAll() {
 	if ss.Recorder != nil {
 		ss.Recorder.Want(true)
-		ss.installs.Must(&install{tells: true})
+		queue.Must(ss.installs, &install{tells: true})
 	}
 }
 
@@ -62,7 +64,7 @@ func (i *installer) tell() {
 	}
 	for h, s := range i.sets { // each by itself: order decides nothing
 		c := shadow.SetChange{Handle: h, Whole: true}
-		for _, sub := range s.members.All() {
+		for _, sub := range smallmap.All(&s.members) {
 			c.Put = append(c.Put, &overlay.Subscription{Subscription: sub.Spec, Allowed: sub.Allowed})
 		}
 		changes = append(changes, c)
@@ -174,7 +176,7 @@ func (f *followed) program(h overlay.Handle, sub *overlay.Subscription) *subscri
 	if f.keys[h] == nil || f.hashes[h][sub.ID] != bare([]*overlay.Subscription{sub})[0].Hash() {
 		return nil
 	}
-	return f.keys[h].members.Get(sub.ID)
+	return smallmap.Get(&f.keys[h].members, sub.ID)
 }
 
 // tellArguments sends the standby the arguments that other brokers ask for. It evaluates them

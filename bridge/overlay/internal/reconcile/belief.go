@@ -56,14 +56,14 @@ const (
 	fromEither // a replay has followed a correction, so the client may have either value
 )
 
-func (b *Belief[R]) edit(name string) *robot[R] {
+func editRobot[R any](b *Belief[R], name string) *robot[R] {
 	if b.robots[name] == nil {
 		put(&b.robots, name, &robot[R]{})
 	}
 	return b.robots[name]
 }
 
-func (b *Belief[R]) view(name string) (r robot[R]) {
+func viewRobot[R any](b *Belief[R], name string) (r robot[R]) {
 	if found := b.robots[name]; found != nil {
 		r = *found
 	}
@@ -71,32 +71,34 @@ func (b *Belief[R]) view(name string) (r robot[R]) {
 }
 
 // Robots lists the robots that have an entry, sorted.
-func (b *Belief[R]) Robots() []string { return keys(b.robots) }
+func Robots[R any](b *Belief[R]) []string { return keys(b.robots) }
 
 // IDs lists the subscriptions that have a state for a robot, sorted.
-func (b *Belief[R]) IDs(robot string) []string { return keys(b.view(robot).states) }
+func IDs[R any](b *Belief[R], robot string) []string { return keys(viewRobot(b, robot).states) }
 
 // Names lists the entries for a robot's availability and that of its devices, sorted.
-func (b *Belief[R]) Names(robot string) []string { return keys(b.view(robot).away) }
+func Names[R any](b *Belief[R], robot string) []string { return keys(viewRobot(b, robot).away) }
 
 // Source returns the broker from which the client last heard of a robot, if that was noted.
-func (b *Belief[R]) Source(robot string) base.BrokerID { return b.view(robot).source }
+func Source[R any](b *Belief[R], robot string) base.BrokerID { return viewRobot(b, robot).source }
 
 // SetSource notes that broker.
-func (b *Belief[R]) SetSource(robot string, source base.BrokerID) { b.edit(robot).source = source }
+func SetSource[R any](b *Belief[R], robot string, source base.BrokerID) {
+	editRobot(b, robot).source = source
+}
 
 // Away reports whether a robot is believed to be away.
-func (b *Belief[R]) Away(robot string) bool { return b.view(robot).away[robot] }
+func Away[R any](b *Belief[R], robot string) bool { return viewRobot(b, robot).away[robot] }
 
 // SetAway notes the availability of a robot or device, and reports whether it is news.
 // Event says that it has just changed.
-func (b *Belief[R]) SetAway(name string, away, event bool) (news bool) {
+func SetAway[R any](b *Belief[R], name string, away, event bool) (news bool) {
 	of, _ := protocol.SplitAwayName(name)
-	was, known := b.view(of).away[name]
+	was, known := viewRobot(b, of).away[name]
 	if was == away && (known || b.OfRobots == Exact || b.OfRobots == Assumed && !event) {
 		return false
 	}
-	r := b.edit(of)
+	r := editRobot(b, of)
 	r.wasAway = r.wasAway || away && name == of && !event
 	if away && name == of {
 		for _, s := range r.states { // order does not matter
@@ -112,13 +114,13 @@ func (b *Belief[R]) SetAway(name string, away, event bool) (news bool) {
 }
 
 // Set notes that the client has a state.
-func (b *Belief[R]) Set(s State[R]) { b.setFrom(s, fromSequence) }
+func Set[R any](b *Belief[R], s State[R]) { setFrom(b, s, fromSequence) }
 
-func (b *Belief[R]) setFrom(s State[R], from origin) {
+func setFrom[R any](b *Belief[R], s State[R], from origin) {
 	if !s.Value && b.OfStates == Exact { // otherwise a false may have to be sent again
 		s = State[R]{ID: s.ID, Robot: s.Robot}
 	}
-	r := b.edit(s.Robot)
+	r := editRobot(b, s.Robot)
 	if r.states[s.ID] == nil {
 		put(&r.states, s.ID, &believed[R]{})
 	}
@@ -128,11 +130,11 @@ func (b *Belief[R]) setFrom(s State[R], from origin) {
 }
 
 // SetCorrected notes that the client has been sent a correction.
-func (b *Belief[R]) SetCorrected(s State[R]) { b.setFrom(s, fromCorrection) }
+func SetCorrected[R any](b *Belief[R], s State[R]) { setFrom(b, s, fromCorrection) }
 
 // Suspect notes that the client may have either value of a state from before an outage, so the next one is news.
-func (b *Belief[R]) Suspect(s State[R]) {
-	b.setFrom(s, fromEither)
+func Suspect[R any](b *Belief[R], s State[R]) {
+	setFrom(b, s, fromEither)
 	had := b.robots[s.Robot].states[s.ID]
 	had.repeat = true
 	had.ended = true
@@ -140,9 +142,9 @@ func (b *Belief[R]) Suspect(s State[R]) {
 
 // Distrust withdraws the assumption that the client believes what its sequences carried.
 // States that this connection has sent still count, unless the client may have dropped them.
-func (b *Belief[R]) Distrust(mayDrop bool) {
+func Distrust[R any](b *Belief[R], mayDrop bool) {
 	if b.OfStates == Exact { // its false states have no reading to send again
-		b.ForgetStates()
+		ForgetStates(b)
 	}
 	doubtsSent := mayDrop && !b.MayDrop
 	b.OfStates = Unknown
@@ -160,8 +162,8 @@ func (b *Belief[R]) Distrust(mayDrop bool) {
 
 // Accept takes the next state of a sequence, and reports whether it is news.
 // Replay says that the client may have had the notification before.
-func (b *Belief[R]) Accept(s State[R], replay bool) (news bool) {
-	had := b.view(s.Robot).states[s.ID]
+func Accept[R any](b *Belief[R], s State[R], replay bool) (news bool) {
+	had := viewRobot(b, s.Robot).states[s.ID]
 	if had != nil && had.Value == s.Value && !had.repeat {
 		return false
 	}
@@ -170,9 +172,9 @@ func (b *Belief[R]) Accept(s State[R], replay bool) (news bool) {
 		corrected = had.origin == fromCorrection || had.origin == fromEither
 	}
 	if replay && corrected {
-		b.setFrom(s, fromEither)
+		setFrom(b, s, fromEither)
 	} else {
-		b.Set(s)
+		Set(b, s)
 	}
 	return true
 }
@@ -187,8 +189,8 @@ type Truth[R any] struct {
 
 // Correct returns the state that the client needs to believe `state && up`, if any.
 // The caller sends it and calls SetCorrected.
-func (b *Belief[R]) Correct(robot, id string, t Truth[R]) (s State[R], due bool) {
-	r := b.view(robot)
+func Correct[R any](b *Belief[R], robot, id string, t Truth[R]) (s State[R], due bool) {
+	r := viewRobot(b, robot)
 	had := r.states[id]
 	if t.State == nil {
 		if had == nil || !had.Value && had.origin != fromEither {
@@ -212,7 +214,7 @@ func (b *Belief[R]) Correct(robot, id string, t Truth[R]) (s State[R], due bool)
 		had.ended = had.ended && !want
 	case b.OfStates == Assumed && s.Seq <= t.Resumed:
 		if due = s.Value && (!t.Up || r.wasAway); !due {
-			b.setFrom(s, fromEarlier)
+			setFrom(b, s, fromEarlier)
 		}
 	default:
 		due = true
@@ -224,13 +226,13 @@ func (b *Belief[R]) Correct(robot, id string, t Truth[R]) (s State[R], due bool)
 
 // Outlived reports whether a state from before an update is believed true of a robot that has
 // been away since. Its false must not wait for the update to be confirmed.
-func (b *Belief[R]) Outlived(robot, id string) bool {
-	s := b.view(robot).states[id]
+func Outlived[R any](b *Belief[R], robot, id string) bool {
+	s := viewRobot(b, robot).states[id]
 	return s != nil && s.Value && s.repeat && s.ended
 }
 
 // Repeat lets the next states of an updated subscription pass even if they are no news.
-func (b *Belief[R]) Repeat(id string) {
+func Repeat[R any](b *Belief[R], id string) {
 	for _, r := range b.robots { // order does not matter
 		if s := r.states[id]; s != nil {
 			s.repeat = true
@@ -239,21 +241,21 @@ func (b *Belief[R]) Repeat(id string) {
 }
 
 // Forget drops the states of a subscription.
-func (b *Belief[R]) Forget(id string) {
+func Forget[R any](b *Belief[R], id string) {
 	for _, r := range b.robots { // order does not matter
 		delete(r.states, id)
 	}
 }
 
 // ForgetStates drops all states.
-func (b *Belief[R]) ForgetStates() {
+func ForgetStates[R any](b *Belief[R]) {
 	for _, r := range b.robots { // order does not matter
 		r.states = nil
 	}
 }
 
 // Keep drops the robots that are not wanted.
-func (b *Belief[R]) Keep(wanted func(robot string) bool) {
+func Keep[R any](b *Belief[R], wanted func(robot string) bool) {
 	for name := range b.robots { // order does not matter
 		if !wanted(name) {
 			delete(b.robots, name)
@@ -262,7 +264,7 @@ func (b *Belief[R]) Keep(wanted func(robot string) bool) {
 }
 
 // Trim drops the entry of a robot if it has only a source.
-func (b *Belief[R]) Trim(robot string) {
+func Trim[R any](b *Belief[R], robot string) {
 	if r := b.robots[robot]; r != nil && len(r.away)+len(r.states) == 0 {
 		delete(b.robots, robot)
 	}

@@ -6,11 +6,11 @@ import "testing"
 // has been away since that state and the source has not confirmed it.
 func TestUpdateAfterOutage(t *testing.T) {
 	held := State[int]{ID: "a", Robot: "r", Value: true}
-	set := func(b *Belief[int]) { b.Set(held) }
-	away := func(b *Belief[int]) { b.SetAway("r", true, false) }
-	up := func(b *Belief[int]) { b.SetAway("r", false, false) }
-	silent := func(b *Belief[int]) { b.SetAway("r laser:0", true, false) }
-	confirm := func(b *Belief[int]) { b.Correct("r", "a", Truth[int]{Up: true, State: &held}) }
+	set := func(b *Belief[int]) { Set(b, held) }
+	away := func(b *Belief[int]) { SetAway(b, "r", true, false) }
+	up := func(b *Belief[int]) { SetAway(b, "r", false, false) }
+	silent := func(b *Belief[int]) { SetAway(b, "r laser:0", true, false) }
+	confirm := func(b *Belief[int]) { Correct(b, "r", "a", Truth[int]{Up: true, State: &held}) }
 	for name, c := range map[string]struct {
 		steps []func(*Belief[int])
 		ends  bool
@@ -26,8 +26,8 @@ func TestUpdateAfterOutage(t *testing.T) {
 		for _, step := range c.steps {
 			step(&b)
 		}
-		b.Repeat("a")
-		if s, due := b.Correct("r", "a", Truth[int]{Up: true}); due != c.ends || due && s.Value {
+		Repeat(&b, "a")
+		if s, due := Correct(&b, "r", "a", Truth[int]{Up: true}); due != c.ends || due && s.Value {
 			t.Errorf("%s: a correction to %v is due: %v", name, s.Value, due)
 		}
 	}

@@ -8,12 +8,12 @@ func TestDoubt(t *testing.T) {
 	held := State[int]{ID: "a", Robot: "r", Value: true, Seq: 1}
 	ended := State[int]{ID: "a", Robot: "r"}
 	truth := Truth[int]{Up: true, State: &held, Sent: 1, Resumed: 1}
-	assume := func(b *Belief[int]) { b.Correct("r", "a", truth) }
-	correct := func(b *Belief[int]) { b.SetCorrected(ended) }
-	replay := func(b *Belief[int]) { b.Accept(held, true) }
-	suspect := func(b *Belief[int]) { b.Suspect(held) }
-	warn := func(b *Belief[int]) { b.Distrust(false) }
-	warnOfDrops := func(b *Belief[int]) { b.Distrust(true) }
+	assume := func(b *Belief[int]) { Correct(b, "r", "a", truth) }
+	correct := func(b *Belief[int]) { SetCorrected(b, ended) }
+	replay := func(b *Belief[int]) { Accept(b, held, true) }
+	suspect := func(b *Belief[int]) { Suspect(b, held) }
+	warn := func(b *Belief[int]) { Distrust(b, false) }
+	warnOfDrops := func(b *Belief[int]) { Distrust(b, true) }
 	for name, c := range map[string]struct {
 		before           []step
 		news, correction bool
@@ -31,8 +31,8 @@ func TestDoubt(t *testing.T) {
 		for _, do := range c.before {
 			do(&b)
 		}
-		news := b.Accept(held, false)
-		if _, due := b.Correct("r", "a", truth); news != c.news || due != c.correction {
+		news := Accept(&b, held, false)
+		if _, due := Correct(&b, "r", "a", truth); news != c.news || due != c.correction {
 			t.Errorf("%s: news is %v and a correction is due: %v", name, news, due)
 		}
 	}

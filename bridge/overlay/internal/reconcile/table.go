@@ -22,9 +22,9 @@ type Table[R any] struct {
 	counts map[string]int // of states by subscription, so that Forget need not search for a new one
 }
 
-// Put adds a state, unless a newer one is there.
-func (t *Table[R]) Put(s State[R]) {
-	switch old := t.Get(s.Robot, s.ID); {
+// PutState adds a state, unless a newer one is there.
+func PutState[R any](t *Table[R], s State[R]) {
+	switch old := GetState(t, s.Robot, s.ID); {
 	case old == nil:
 		if t.robots[s.Robot] == nil {
 			put(&t.robots, s.Robot, map[string]*State[R]{})
@@ -36,12 +36,12 @@ func (t *Table[R]) Put(s State[R]) {
 	}
 }
 
-// Get returns a state, or nil.
-func (t *Table[R]) Get(robot, id string) *State[R] { return t.robots[robot][id] }
+// GetState returns a state, or nil.
+func GetState[R any](t *Table[R], robot, id string) *State[R] { return t.robots[robot][id] }
 
-// Delete removes a state.
-func (t *Table[R]) Delete(robot, id string) {
-	if t.Get(robot, id) == nil {
+// DeleteState removes a state.
+func DeleteState[R any](t *Table[R], robot, id string) {
+	if GetState(t, robot, id) == nil {
 		return
 	}
 	t.counts[id]--
@@ -53,8 +53,8 @@ func (t *Table[R]) Delete(robot, id string) {
 	}
 }
 
-// Forget removes a subscription's states, and returns them sorted by robot.
-func (t *Table[R]) Forget(id string) (removed []State[R]) {
+// ForgetInTable removes a subscription's states, and returns them sorted by robot.
+func ForgetInTable[R any](t *Table[R], id string) (removed []State[R]) {
 	count := t.counts[id]
 	for robot, states := range t.robots { // sorted below
 		if len(removed) == count {
@@ -62,21 +62,21 @@ func (t *Table[R]) Forget(id string) (removed []State[R]) {
 		}
 		if s := states[id]; s != nil {
 			removed = append(removed, *s)
-			t.Delete(robot, id)
+			DeleteState(t, robot, id)
 		}
 	}
 	slices.SortFunc(removed, func(a, b State[R]) int { return cmp.Compare(a.Robot, b.Robot) })
 	return removed
 }
 
-// Robots lists the robots that have states, sorted.
-func (t *Table[R]) Robots() []string { return keys(t.robots) }
+// TableRobots lists the robots that have states, sorted.
+func TableRobots[R any](t *Table[R]) []string { return keys(t.robots) }
 
-// IDs lists the subscriptions that have a state for a robot, sorted.
-func (t *Table[R]) IDs(robot string) []string { return keys(t.robots[robot]) }
+// TableIDs lists the subscriptions that have a state for a robot, sorted.
+func TableIDs[R any](t *Table[R], robot string) []string { return keys(t.robots[robot]) }
 
-// After returns the states numbered above seq, in sequence.
-func (t *Table[R]) After(seq uint64) (all []State[R]) {
+// StatesAfter returns the states numbered above seq, in sequence.
+func StatesAfter[R any](t *Table[R], seq uint64) (all []State[R]) {
 	for _, states := range t.robots { // sorted below
 		for _, s := range states {
 			if s.Seq > seq {
@@ -90,17 +90,17 @@ func (t *Table[R]) After(seq uint64) (all []State[R]) {
 	return all
 }
 
-// Replace substitutes part of a snapshot for the states numbered after+1 to last.
-func (t *Table[R]) Replace(after, last uint64, part []State[R]) {
+// ReplaceStates substitutes part of a snapshot for the states numbered after+1 to last.
+func ReplaceStates[R any](t *Table[R], after, last uint64, part []State[R]) {
 	for _, states := range t.robots { // order does not matter
 		for _, s := range states {
 			if after < s.Seq && s.Seq <= last {
-				t.Delete(s.Robot, s.ID)
+				DeleteState(t, s.Robot, s.ID)
 			}
 		}
 	}
 	for _, s := range part {
-		t.Put(s)
+		PutState(t, s)
 	}
 }
 

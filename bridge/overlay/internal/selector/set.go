@@ -1,6 +1,6 @@
 package selector
 
-import "callboard/bridge/few"
+import "callboard/bridge/internal/support/smallmap"
 
 const (
 	indexFrom = 8  // selectors from which a set keeps an index
@@ -9,27 +9,27 @@ const (
 
 // Set counts the selectors of one client's subscriptions. The zero value is empty.
 type Set struct {
-	uses  few.Map[*Selector, int]
+	uses  smallmap.Map[*Selector, int]
 	index *index // nil while the set is small
 }
 
 // index finds a robot without asking the selectors that name others.
 type index struct {
-	named  few.Map[string, int]
-	others few.Map[*Selector, int]
+	named  smallmap.Map[string, int]
+	others smallmap.Map[*Selector, int]
 }
 
 // Uses returns how many subscriptions have the selector.
-func (s *Set) Uses(sel *Selector) int { return s.uses.Get(sel) }
+func (s *Set) Uses(sel *Selector) int { return smallmap.Get(&s.uses, sel) }
 
 // Add changes the uses of a selector by delta.
 func (s *Set) Add(sel *Selector, delta int) {
 	addCount(&s.uses, sel, delta)
 	if s.index != nil {
 		s.index.add(sel, delta)
-	} else if s.uses.Len() >= indexFrom {
+	} else if smallmap.Len(&s.uses) >= indexFrom {
 		s.index = &index{}
-		for one, uses := range s.uses.All() { // order does not matter
+		for one, uses := range smallmap.All(&s.uses) { // order does not matter
 			s.index.add(one, uses)
 		}
 	}
@@ -47,11 +47,11 @@ func (x *index) add(sel *Selector, delta int) {
 	}
 }
 
-func addCount[K comparable](counts *few.Map[K, int], key K, delta int) {
-	if count := counts.Get(key) + delta; count > 0 {
-		counts.Put(key, count)
+func addCount[K comparable](counts *smallmap.Map[K, int], key K, delta int) {
+	if count := smallmap.Get(counts, key) + delta; count > 0 {
+		smallmap.Put(counts, key, count)
 	} else {
-		counts.Delete(key)
+		smallmap.Delete(counts, key)
 	}
 }
 
@@ -59,12 +59,12 @@ func addCount[K comparable](counts *few.Map[K, int], key K, delta int) {
 func (s *Set) Selects(robot string, matches func(*Selector, string) bool) bool {
 	candidates := &s.uses
 	if s.index != nil {
-		if s.index.named.Has(robot) {
+		if smallmap.Has(&s.index.named, robot) {
 			return true
 		}
 		candidates = &s.index.others
 	}
-	for sel := range candidates.Keys() { // order does not matter
+	for sel := range smallmap.Keys(candidates) { // order does not matter
 		if matches(sel, robot) {
 			return true
 		}
