@@ -119,7 +119,7 @@ func TestEchoExcusesSimulatorWhoseDevicesAgree(t *testing.T) {
 		s.wantStanding(&robot.Robot, "laser:0 is stale")
 		robot.lacksOdometry.Store(false)
 		s.wantDriving(&robot.Robot)
-		if count := strings.Count(s.broker.Log.String(), "does not pass on"); count != 1 {
+		if count := strings.Count(s.Active.Log.String(), "does not pass on"); count != 1 {
 			s.Errorf("%d warnings of the gateway, want 1", count)
 		}
 	})

@@ -20,7 +20,7 @@ func TestEventLostBeforeGateway(t *testing.T) {
 			for _, id := range gateways {
 				table = s.behindGateway(id, table)
 			}
-			s.broker = s.Broker("a", table+limitWhen(nearWall)+"[robot.r0]\ndevice.laser.events = true\n")
+			s.Active = s.Broker("a", table+limitWhen(nearWall)+"[robot.r0]\ndevice.laser.events = true\n")
 			time.Sleep(5 * time.Second)
 			robot.maySend.Store(true)
 			s.awaitRule("clear")

@@ -93,7 +93,7 @@ func (s *site) behindGateway(id, table string) string {
 
 func simulateSite(t *testing.T, name string, test func(*site)) {
 	t.Run(name, func(t *testing.T) {
-		rig.Simulate(t, func(t *testing.T) { test(&site{Rig: rig.Of(t), robot: "r0"}) })
+		rig.Simulate(t, func(t *testing.T) { test(&site{Site: rig.NewSite(t), robot: "r0"}) })
 	})
 }
 
@@ -139,7 +139,7 @@ func TestBrokerJoinsGatewayDuringBacklog(t *testing.T) {
 			link := s.newSlowLink(s.Player(robot).Address)
 			table := s.behindGateway("g", rig.PlayerTable(link.address, "r0"))
 			growTo(&link.delay, delay)
-			s.broker = s.Broker("a", table+limitWhen(nearWall))
+			s.Active = s.Broker("a", table+limitWhen(nearWall))
 			if distance := s.travel(robot, 20*time.Second); distance > 0 {
 				s.Fatalf("the robot drove %.3f m", distance)
 			}

@@ -85,7 +85,7 @@ func TestForgottenScannerLiftsNoLimitBeforeNextTest(t *testing.T) {
 		})
 		s.awaitRule("missing")
 		time.Sleep(s.phase)
-		client := s.Client(s.broker)
+		client := s.Client(s.Active)
 		s.Must(rig.Drive(client, "r0", 0.5, time.Second))
 		s.forget()
 		if _, err := client.Command(s.Context(), callboard.Command{Robot: "r0", Name: "forget"}); err == nil {
@@ -184,8 +184,8 @@ func TestForgetReachesStandbyThatNeverHadTheSensor(t *testing.T) {
 			server := s.Player(robot)
 			s.start(server.Table("r0") + limitWhen(when) + bumperEvents)
 			reconnect(server, func() { robot.Bumpers = 1 })
-			active := s.broker
-			standby := s.pair.Sides[1-s.pair.AwaitSync()]
+			active := s.Active
+			standby := s.Paired.Sides[1-s.Paired.AwaitSync()]
 			standby.Stop()
 			standby.Start()
 			time.Sleep(500 * time.Millisecond) // it gets readings, but not yet the active broker's state
@@ -194,7 +194,7 @@ func TestForgetReachesStandbyThatNeverHadTheSensor(t *testing.T) {
 			s.forget()
 			s.wantDriving(robot)
 			active.Kill()
-			s.broker = standby
+			s.Active = standby
 			time.Sleep(time.Second)
 			s.wantDriving(robot)
 		})

@@ -119,18 +119,18 @@ func TestLateOwnClockStaysLateOvernight(t *testing.T) {
 func TestWhyNamesOwnClock(t *testing.T) {
 	eachInterruption(t, "undeclared", "restart reload", func(s *site) {
 		r := s.startUptimeRover("[robot.r0]\n")
-		s.broker.Stop()
+		s.Active.Stop()
 		r.rest(5 * time.Second)
-		s.broker.Start()
+		s.Active.Start()
 		s.wantStanding(&r.Robot, "laser:0 is stale")
-		s.broker.Stop()
-		s.broker.Start()
+		s.Active.Stop()
+		s.Active.Start()
 		s.wantStanding(&r.Robot, "laser:0 is stale")
 		const line = `device."laser:0".clock = "own"`
 		s.wantAdvice("`"+line+"` to [robot.r0]", forgetR0)
-		s.Edit(s.broker.File, "[robot.r0]\n", "[robot.r0]\n"+line+"\n")
+		s.Edit(s.Active.File, "[robot.r0]\n", "[robot.r0]\n"+line+"\n")
 		if s.interruption == "reload" {
-			s.broker.Reload()
+			s.Active.Reload()
 		} else {
 			s.interrupt(nothing)
 		}

@@ -30,7 +30,7 @@ func TestPoolMoveKeepsFaults(t *testing.T) {
 	for cause, damage := range faults {
 		t.Run(cause, func(t *testing.T) {
 			t.Parallel()
-			s := &site{Rig: rig.Of(t), robot: "r0"}
+			s := &site{Site: rig.NewSite(t), robot: "r0"}
 			robot := &rig.Robot{Lasers: 2}
 			server := s.Player(robot)
 			pool := cause[:2]
@@ -40,7 +40,7 @@ func TestPoolMoveKeepsFaults(t *testing.T) {
 			claims, err := js.KeyValue(t.Context(), "callboard-fleet-"+pool)
 			s.Must(err)
 			tables := "[pool]\nname = \"" + pool + "\"\n" + nats.TOML() + limitWhen(nearWall)
-			s.broker = s.Broker("a", tables)
+			s.Active = s.Broker("a", tables)
 			s.Until("the claim has the lags of all devices", func() bool {
 				keys, _ := claims.Keys(t.Context()) // an error leaves none
 				return slices.ContainsFunc(keys, func(key string) bool {
@@ -48,12 +48,12 @@ func TestPoolMoveKeepsFaults(t *testing.T) {
 					return err == nil && strings.Count(string(entry.Value()), `"lag`) == 3
 				})
 			})
-			s.broker.Stop()
+			s.Active.Stop()
 			server.Stop()
 			damage(robot)
 			server.Start()
-			s.broker = s.Broker("b", tables)
-			s.broker.AwaitRobots(1)
+			s.Active = s.Broker("b", tables)
+			s.Active.AwaitRobots(1)
 			s.wantStanding(robot, cause)
 		})
 	}

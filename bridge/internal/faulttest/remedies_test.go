@@ -28,7 +28,7 @@ const (
 func (s *site) advice(rule string) (text string) {
 	s.Helper()
 	question := fmt.Sprintf(`{"robot":"r0","condition":%q}`, rule)
-	response, err := s.HTTP().Post(s.broker.URL+"/api/why", "application/json", strings.NewReader(question))
+	response, err := s.HTTP().Post(s.Active.URL+"/api/why", "application/json", strings.NewReader(question))
 	s.Must(err)
 	defer response.Body.Close()
 	var answer why.Answer
@@ -310,7 +310,7 @@ func TestWhyNamesForgetAndReleaseForLatchedComponent(t *testing.T) {
 		}
 		s.forget()
 		r.wantStanding()
-		_, err := s.Client(s.broker).Command(s.Context(), callboard.Command{Robot: "r0", Name: "release"})
+		_, err := s.Client(s.Active).Command(s.Context(), callboard.Command{Robot: "r0", Name: "release"})
 		s.Must(err)
 		r.wantDriving()
 	})

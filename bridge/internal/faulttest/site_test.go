@@ -2,7 +2,6 @@
 package faulttest
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -11,7 +10,6 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
 	"callboard/bridge/internal/rig"
-	callboard "callboard/clients/go"
 )
 
 func TestMain(m *testing.M) {
@@ -27,11 +25,9 @@ func limitWhen(condition string) string {
 
 // site is a broker or pair that reads one robot.
 type site struct {
-	*rig.Rig
+	*rig.Site
 	interruption string
 	robot        string
-	broker       *rig.Broker // the active one
-	pair         *rig.Pair
 }
 
 // eachInterruption runs a test in simulated time for each of some interruptions.
@@ -39,7 +35,7 @@ func eachInterruption(t *testing.T, name, interruptions string, test func(*site)
 	for interruption := range strings.FieldsSeq(interruptions) {
 		t.Run(name+"/"+interruption, func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
-				test(&site{Rig: rig.Of(t), interruption: interruption, robot: "r0"})
+				test(&site{Site: rig.NewSite(t), interruption: interruption, robot: "r0"})
 			})
 		})
 	}
@@ -47,10 +43,9 @@ func eachInterruption(t *testing.T, name, interruptions string, test func(*site)
 
 func (s *site) start(tables string) {
 	if s.interruption == "takeover" {
-		s.pair = s.Pair(rig.PairConfig{Text: tables})
-		s.broker = s.pair.Sides[s.pair.AwaitSync()]
+		s.StartPair(tables)
 	} else {
-		s.broker = s.Broker("a", tables)
+		s.Use(s.Broker("a", tables))
 	}
 	s.awaitRule("clear")
 	time.Sleep(2 * time.Second)
@@ -60,33 +55,33 @@ func (s *site) start(tables string) {
 func (s *site) interrupt(meanwhile func()) {
 	switch s.interruption {
 	case "crash":
-		s.broker.Kill()
+		s.Active.Kill()
 		meanwhile()
-		s.broker.Start()
+		s.Active.Start()
 	case "restart":
-		s.broker.Stop()
+		s.Active.Stop()
 		meanwhile()
-		s.broker.Start()
+		s.Active.Start()
 	case "reload":
-		s.Edit(s.broker.File, "\nrobot = ", "\nworld = \"yard\"\nrobot = ")
-		s.broker.Reload()
+		s.Edit(s.Active.File, "\nrobot = ", "\nworld = \"yard\"\nrobot = ")
+		s.Active.Reload()
 		s.interruption = "crash"
 	case "rename":
-		s.Edit(s.broker.File, `"r0"`, `"r1"`)
-		s.Edit(s.broker.File, `"r0"`, `"r1"`)
+		s.Edit(s.Active.File, `"r0"`, `"r1"`)
+		s.Edit(s.Active.File, `"r0"`, `"r1"`)
 		s.robot = "r1"
-		s.broker.Reload()
+		s.Active.Reload()
 		s.interruption = "crash"
 	case "takeover":
-		standby := 1 - s.pair.AwaitSync()
-		s.pair.Sides[standby].Stop()
+		standby := 1 - s.Paired.AwaitSync()
+		s.Paired.Sides[standby].Stop()
 		meanwhile()
-		s.pair.Sides[standby].Start()
-		s.pair.AwaitSync()
+		s.Paired.Sides[standby].Start()
+		s.Paired.AwaitSync()
 		time.Sleep(2 * time.Second)
-		mend := s.pair.Lose("killed", 1-standby)
-		s.Until("the standby is active", func() bool { return s.pair.Standing(standby).Active })
-		s.broker = s.pair.Sides[standby]
+		mend := s.Paired.Lose("killed", 1-standby)
+		s.Until("the standby is active", func() bool { return s.Paired.Standing(standby).Active })
+		s.Active = s.Paired.Sides[standby]
 		mend()
 	}
 }
@@ -98,7 +93,7 @@ func (s *site) rule() string {
 	var robots []struct {
 		Rules []struct{ State, Cause string }
 	}
-	if s.GetJSON(s.broker.URL+"/api/robots", &robots) != nil || len(robots) == 0 || len(robots[0].Rules) == 0 {
+	if s.GetJSON(s.Active.URL+"/api/robots", &robots) != nil || len(robots) == 0 || len(robots[0].Rules) == 0 {
 		return ""
 	}
 	return robots[0].Rules[0].State + ": " + robots[0].Rules[0].Cause
@@ -113,7 +108,7 @@ func (s *site) awaitRule(part string) {
 
 // travel returns how far a robot gets under a controller that keeps sending.
 func (s *site) travel(robot *rig.Robot, duration time.Duration) float64 {
-	client := s.Client(s.broker)
+	client := s.Client(s.Active)
 	defer client.Close()
 	from := robot.X()
 	for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(40 * time.Millisecond) {
@@ -139,19 +134,16 @@ func (s *site) wantDriving(robot *rig.Robot) {
 
 func (s *site) forget() {
 	s.Helper()
-	client := s.Client(s.broker)
-	defer client.Close()
-	_, err := client.Command(context.Background(), callboard.Command{Robot: s.robot, Name: "forget"})
-	s.Must(err)
+	s.Send(s.robot, "forget")
 }
 
 func (s *site) wantNoWrites() {
 	s.Helper()
 	const writes = "callboard_spool_records_total"
-	before, err := s.Metric(s.broker.URL, writes)
+	before, err := s.Metric(s.Active.URL, writes)
 	s.Must(err)
 	time.Sleep(10 * time.Second)
-	after, err := s.Metric(s.broker.URL, writes)
+	after, err := s.Metric(s.Active.URL, writes)
 	s.Must(err)
 	if after != before {
 		s.Fatalf("the store got %g records while nothing happened", after-before)

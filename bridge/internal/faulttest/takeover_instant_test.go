@@ -26,23 +26,23 @@ func eachTakeover(t *testing.T, name string, test func(takeover)) {
 
 // failOver restarts the standby, kills the active broker, and calls probe many times between two readings.
 func (s takeover) failOver(probe func(*callboard.Client)) {
-	active := s.pair.AwaitSync()
-	s.broker = s.pair.Sides[1-active]
-	s.broker.Stop()
-	s.broker.Start()
-	s.pair.AwaitSync()
-	client := s.Client(s.pair.Sides[active], s.broker)
+	active := s.Paired.AwaitSync()
+	s.Active = s.Paired.Sides[1-active]
+	s.Active.Stop()
+	s.Active.Start()
+	s.Paired.AwaitSync()
+	client := s.Client(s.Paired.Sides[active], s.Active)
 	if s.afterStandbyStart != nil {
 		time.Sleep(2 * time.Second)
 		s.afterStandbyStart()
 	}
 	time.Sleep(2*time.Second + s.phase)
-	s.pair.Sides[active].Kill()
+	s.Paired.Sides[active].Kill()
 	for range 100 {
 		probe(client)
 		time.Sleep(2 * time.Millisecond)
 	}
-	if !s.pair.Standing(1 - active).Active {
+	if !s.Paired.Standing(1 - active).Active {
 		s.Fatal("the standby has not taken over")
 	}
 }
@@ -162,7 +162,7 @@ func TestSilentMemberLimitsFirstCommandAfterTakeover(t *testing.T) {
 	eachTakeover(t, "published", func(s takeover) {
 		robot := &rig.Robot{Lasers: 1}
 		s.start(s.Player(robot).Table("r0") + limitWhen(nearWall))
-		program := s.Client(s.broker)
+		program := s.Client(s.Active)
 		scan := map[string]any{"ranges": []float64{3, 3, 3}, "angle_min": -1, "resolution": 1, "max_range": 8}
 		for range 10 {
 			s.Must(program.Publish(s.Context(), callboard.Reading{Robot: "r0", Interface: "laser", Index: 5, Fields: scan}))

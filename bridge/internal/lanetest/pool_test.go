@@ -27,12 +27,12 @@ func (s *site) deployPool(t *testing.T, nats enginetest.Servers) {
 	bucket, err := fleet.Create(t.Context(), conn, "lab", 1)
 	s.Must(err)
 	text := "[fleet]\nname = \"lab\"\n" + nats.TOML() + laneRule
-	s.brokers = s.Mesh(text, text)
-	s.brokers[1].Stop()
+	s.Brokers = s.Mesh(text, text)
+	s.Brokers[1].Stop()
 	for _, c := range s.carts {
 		s.Must(bucket.Add(t.Context(), []config.Player{{Address: c.player.Address, Robot: c.name()}}))
 	}
-	s.brokers[0].AwaitRobots(2)
+	s.Brokers[0].AwaitRobots(2)
 }
 
 // awaitMove waits until a broker has opened a cart anew, and the owner has driven on.
@@ -58,11 +58,11 @@ func TestOrderStaysInPool(t *testing.T) {
 	s := newSite(t, realDriver)
 	s.deployPool(t, enginetest.For(t, 1))
 	s.owner.Place(2)
-	s.control(s.owner, s.Client(s.brokers...))
+	s.control(s.owner, s.Client(s.Brokers...))
 	s.awaitProgress()
 	s.waiter.Place(2)
 	s.awaitProgress()
-	s.control(s.waiter, s.Client(s.brokers...))
-	s.awaitMove(s.brokers[1].Start)
-	s.awaitMove(s.brokers[0].Kill)
+	s.control(s.waiter, s.Client(s.Brokers...))
+	s.awaitMove(s.Brokers[1].Start)
+	s.awaitMove(s.Brokers[0].Kill)
 }

@@ -52,15 +52,13 @@ func (p shiftedPublisher) Publish(device player.Addr, subtype uint8, stamp float
 
 // site is two carts and their brokers. The waiter would win a tie.
 type site struct {
-	*rig.Rig
+	*rig.Site
 	carts         []*cart
 	waiter, owner *cart
-	brokers       []*rig.Broker
-	pair          *rig.Pair
 }
 
 func newSite(t *testing.T, driver string) *site {
-	s := &site{Rig: rig.Of(t)}
+	s := &site{Site: rig.NewSite(t)}
 	for number := range 2 {
 		c := &cart{number: number}
 		c.Driver = driver
@@ -76,24 +74,22 @@ func (s *site) deploy(layout string) {
 	both := s.waiter.table() + s.owner.table() + laneRule
 	switch layout {
 	case "one":
-		s.brokers = []*rig.Broker{s.Broker("a", both)}
+		s.Use(s.Broker("a", both))
 	case "linked":
-		s.brokers = s.Mesh(s.waiter.table()+laneRule, s.owner.table()+laneRule)
+		s.Use(s.Mesh(s.waiter.table()+laneRule, s.owner.table()+laneRule)...)
 	case "foreign": // the owner's broker has no rule
-		s.brokers = s.Mesh(s.waiter.table()+laneRule, s.owner.table()+laneZone)
+		s.Use(s.Mesh(s.waiter.table()+laneRule, s.owner.table()+laneZone)...)
 	case "pair":
-		s.pair = s.Pair(rig.PairConfig{Text: both})
-		s.brokers = s.pair.Sides[:]
-		s.pair.AwaitSync()
+		s.StartPair(both)
 	}
 	time.Sleep(4 * time.Second)
 }
 
 func (s *site) brokersOf(c *cart) []*rig.Broker {
-	if s.pair != nil || len(s.brokers) == 1 {
-		return s.brokers
+	if s.Paired != nil || len(s.Brokers) == 1 {
+		return s.Brokers
 	}
-	return s.brokers[c.number : c.number+1]
+	return s.Brokers[c.number : c.number+1]
 }
 
 // enter puts the owner into the lane, and the waiter after a gap. Controllers then keep commanding both.
@@ -109,14 +105,11 @@ func (s *site) enter(gap time.Duration) {
 }
 
 func (s *site) control(c *cart, client *callboard.Client) {
-	s.Go(func(ctx context.Context) error {
-		for ticks := time.Tick(80 * time.Millisecond); ctx.Err() == nil; <-ticks {
-			attempt, cancel := context.WithTimeout(ctx, time.Second)
-			// The command is refused while the robot waits or is away.
-			_, _ = client.Command(attempt, callboard.Command{Robot: c.name(), Name: "velocity", Args: []any{0.5, 0, 0, 0.5}})
-			cancel()
-		}
-		return nil
+	s.Repeat(80*time.Millisecond, func(ctx context.Context) {
+		attempt, cancel := context.WithTimeout(ctx, time.Second)
+		// The command is refused while the robot waits or is away.
+		_, _ = client.Command(attempt, callboard.Command{Robot: c.name(), Name: "velocity", Args: []any{0.5, 0, 0, 0.5}})
+		cancel()
 	})
 }
 
@@ -146,8 +139,8 @@ func (s *site) reload(c *cart, old, replacement string) {
 // replaceBroker ends a cart's active broker, does something meanwhile, and starts the broker again.
 func (s *site) replaceBroker(c *cart, end func(*rig.Broker), meanwhile func()) {
 	b := s.brokersOf(c)[0]
-	if s.pair != nil {
-		b = s.brokers[s.pair.AwaitSync()]
+	if s.Paired != nil {
+		b = s.Brokers[s.Paired.AwaitSync()]
 	}
 	end(b)
 	meanwhile()

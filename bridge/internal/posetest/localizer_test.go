@@ -39,11 +39,11 @@ func TestLocalizedPoseIsUnknownAfterAZeroing(t *testing.T) {
 		"reboot":         (*site).reconnect,
 		"restart":        (*site).restart,
 		"driver restart": func(s *site) { s.robot.restartDriver() },
-		"reset":          func(s *site) { s.send("r0", "reset_odometry") },
+		"reset":          func(s *site) { s.Send("r0", "reset_odometry") },
 	}
 	remedies := map[string]func(*site){
 		"a new correction": func(s *site) { s.robot.localize() },
-		"placing":          func(s *site) { s.send("r0", "set_odometry", s.robot.trueX()-1, 0, 0) },
+		"placing":          func(s *site) { s.Send("r0", "set_odometry", s.robot.trueX()-1, 0, 0) },
 	}
 	for name, zero := range zeroings {
 		for remedyName, free := range remedies {

@@ -21,24 +21,24 @@ func (s *site) neighbour() string {
 func TestLostNeighbour(t *testing.T) {
 	lose := func(s *site) {
 		s.expectToReach(atDoor)
-		s.send("r1", "reset_odometry")
+		s.Send("r1", "reset_odometry")
 		s.expectToStand()
 	}
 	simulate(t, "renamed", func(s *site) {
 		other := s.neighbour()
 		s.start(other + near + "blind = 'ignore'\n")
 		lose(s)
-		s.Edit(s.broker.File, other, strings.ReplaceAll(other, "r1", "r2"))
-		s.broker.Reload()
+		s.Edit(s.Active.File, other, strings.ReplaceAll(other, "r1", "r2"))
+		s.Active.Reload()
 		s.expectToStand()
 		s.expectRemedy("send r2 set_odometry", true)
-		s.send("r2", "set_odometry", -6, 0, 0)
+		s.Send("r2", "set_odometry", -6, 0, 0)
 		s.expectToReach(atDoor + 1)
 	})
 	simulate(t, "while the limit is clear", func(s *site) {
 		s.start(s.neighbour() + near)
 		time.Sleep(2 * time.Second)
-		s.send("r1", "reset_odometry")
+		s.Send("r1", "reset_odometry")
 		time.Sleep(time.Second)
 		s.expectToStand()
 		s.expectRemedy("send r1 set_odometry", true)
@@ -47,22 +47,22 @@ func TestLostNeighbour(t *testing.T) {
 		other := s.neighbour()
 		s.start(other + near + "[[rule]]\nname = 'end'\nwhen = 'pose.x > 2'\nlimit = { forward = 0 }\n")
 		lose(s)
-		s.Edit(s.broker.File, other, "")
-		s.broker.Reload()
+		s.Edit(s.Active.File, other, "")
+		s.Active.Reload()
 		s.expectToReach(atDoor + 1)
 	})
 	for name, rule := range map[string]string{"near": near, "lane": lane} {
 		simulate(t, name+" at another broker", func(s *site) {
-			s.broker = s.Row(s.Player(s.robot).Table("r0")+rule, s.neighbour()+strings.Replace(rule, "[robot.r0]\norigin = [-1, 0, 0]\n", "", 1))[0]
+			s.Active = s.Row(s.Player(s.robot).Table("r0")+rule, s.neighbour()+strings.Replace(rule, "[robot.r0]\norigin = [-1, 0, 0]\n", "", 1))[0]
 			time.Sleep(3 * time.Second)
 			lose(s)
 			s.expectRemedy("send r1 set_odometry", true)
-			s.send("r1", "set_odometry", -7, 0, 0)
+			s.Send("r1", "set_odometry", -7, 0, 0)
 			s.expectToStand()
-			s.send("r1", "set_odometry", 5, 0, 0)
+			s.Send("r1", "set_odometry", 5, 0, 0)
 			s.drive(5 * time.Second)
 			if s.robot.trueX() < atDoor+1 {
-				s.Errorf("it still waits: %s", s.why())
+				s.Errorf("it still waits: %s", s.Why("r0"))
 			}
 		})
 	}
@@ -75,23 +75,23 @@ func TestLostRobot(t *testing.T) {
 		s.reconnect()
 		time.Sleep(time.Second) // a reading shows the zeroing
 		s.robot = &pioneer{x: 0.5, odometry: 0.5}
-		s.Edit(s.broker.File, s.server.Table("r0"), s.Player(s.robot).Table("r0"))
-		s.broker.Reload()
+		s.Edit(s.Active.File, s.server.Table("r0"), s.Player(s.robot).Table("r0"))
+		s.Active.Reload()
 		s.expectToStand()
 		s.expectRemedy(remedy, true)
-		if !strings.Contains(s.broker.Log.String(), "has another address") {
+		if !strings.Contains(s.Active.Log.String(), "has another address") {
 			s.Error("there is no warning")
 		}
-		s.send("r0", "set_odometry", 0.5, 0, 0)
+		s.Send("r0", "set_odometry", 0.5, 0, 0)
 		s.expectToReach(atDoor)
 	})
 	simulate(t, "its driver ignores set_odometry", func(s *site) {
 		s.robot.ignoresSet = true
 		s.start(door)
 		s.expectToReach(atDoor)
-		s.send("r0", "reset_odometry")
+		s.Send("r0", "reset_odometry")
 		s.expectToStand()
-		s.send("r0", "set_odometry", 1, 0, 0)
+		s.Send("r0", "set_odometry", 1, 0, 0)
 		time.Sleep(5 * time.Second)
 		s.expectToReach(atDoor + 1)
 	})
@@ -105,17 +105,17 @@ func TestStandbyLatchesOnlyByTheRightPose(t *testing.T) {
 			s.server = s.Player(s.robot)
 			pair := s.Pair(rig.PairConfig{Text: s.server.Table("r0") + withMeaning(door, "continue") + "[[rule]]\nname = 'fence'\nlatch = true\nwhen = '" + when + "'\n"})
 			active := pair.AwaitSync()
-			s.broker = pair.Sides[active]
+			s.Active = pair.Sides[active]
 			standby := pair.Sides[1-active]
 			time.Sleep(time.Second)
 			s.reconnect()
 			standby.Stop()
 			standby.Start()
 			pair.AwaitSync()
-			s.send("r0", "release")
+			s.Send("r0", "release")
 			time.Sleep(2 * time.Second)
-			s.broker.Kill()
-			s.broker = standby
+			s.Active.Kill()
+			s.Active = standby
 			if name == "wrong pose" {
 				s.expectToReach(atDoor)
 			} else {

@@ -49,8 +49,8 @@ func (s *site) serveROS() (*rosBase, string) {
 }
 
 func (b *rosBase) start(text string) {
-	b.broker = b.Broker("b", text)
-	b.broker.AwaitRobots(1)
+	b.Use(b.Broker("b", text))
+	b.Active.AwaitRobots(1)
 }
 
 func (b *rosBase) restartBase(absence time.Duration) {
@@ -79,7 +79,7 @@ func TestROSBaseRestarts(t *testing.T) {
 			base.restartBase(absence)
 			s.expectToStand()
 			s.expectRemedy(remedy, true)
-			s.send("r0", "set_odometry", -1, 0, 0)
+			s.Send("r0", "set_odometry", -1, 0, 0)
 			s.restart()
 			s.expectToReach(atDoor + 1)
 		})
@@ -93,12 +93,12 @@ func TestROSRobotIsPlacedWithoutItsLocalizer(t *testing.T) {
 		base.start(table + strings.Replace(door, "origin = [-1, 0, 0]", "", 1))
 		time.Sleep(3 * time.Second)
 		s.park()
-		s.broker.Stop()
+		s.Active.Stop()
 		base.mapToOdom.Store(nil)
 		s.robot.restartDriver()
 		s.startAfter(time.Second)
 		s.expectToStand()
-		s.send("r0", "set_odometry", s.robot.trueX()-1, 0, 0)
+		s.Send("r0", "set_odometry", s.robot.trueX()-1, 0, 0)
 		s.expectToReach(atDoor)
 	})
 }
@@ -117,7 +117,7 @@ func TestROSLocalizerFollowsAZeroing(t *testing.T) {
 			s.expectToStand()
 			s.expectRemedy("localizer", true)
 			if isPlaced { // both say that it is 1 m before the gate
-				s.send("r0", "set_odometry", 0, 0, 0)
+				s.Send("r0", "set_odometry", 0, 0, 0)
 			} else {
 				base.mapToOdom.Store(&roslivetest.Pose{X: 0.001})
 			}

@@ -2,7 +2,6 @@ package posetest
 
 import (
 	"context"
-	"io"
 	"math"
 	"strings"
 	"sync"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"callboard/bridge/internal/rig"
-	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -131,37 +129,27 @@ func (p *pioneer) trueX() float64 {
 
 // site is the robot r0 and its broker.
 type site struct {
-	*rig.Rig
+	*rig.Site
 	robot  *pioneer
 	server *rig.Player
-	broker *rig.Broker
 }
 
 func simulate(t *testing.T, name string, test func(*site)) {
-	t.Run(name, func(t *testing.T) {
-		t.Parallel()
-		rig.Simulate(t, func(t *testing.T) { test(&site{Rig: rig.Of(t), robot: &pioneer{}}) })
-	})
+	rig.SimulateSite(t, name, func(s *rig.Site) { test(&site{Site: s, robot: &pioneer{}}) })
 }
 
 func (s *site) start(text string) {
 	s.server = s.Player(s.robot)
-	s.broker = s.Broker("b", s.server.Table("r0")+text)
-	s.broker.AwaitRobots(1)
+	s.Use(s.Broker("b", s.server.Table("r0")+text))
+	s.Active.AwaitRobots(1)
 }
 
 // drive keeps asking for 0.5 m/s.
 func (s *site) drive(duration time.Duration) {
-	client := s.Client(s.broker)
+	client := s.Client(s.Active)
 	for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		_ = rig.Drive(client, "r0", 0.5, 300*time.Millisecond) // the true position judges
 	}
-}
-
-func (s *site) send(robot, name string, args ...any) {
-	s.Helper()
-	_, err := s.Client(s.broker).Command(s.Context(), callboard.Command{Robot: robot, Name: name, Args: args})
-	s.Must(err)
 }
 
 func (s *site) expectToStand() {
@@ -177,22 +165,13 @@ func (s *site) expectToReach(want float64) {
 	s.Helper()
 	s.drive(7 * time.Second)
 	if x := s.robot.trueX(); math.Abs(x-want) > 0.2 {
-		s.Fatalf("it is at %.2f, want %.2f: %s", x, want, s.why())
+		s.Fatalf("it is at %.2f, want %.2f: %s", x, want, s.Why("r0"))
 	}
-}
-
-func (s *site) why() string {
-	response, err := s.HTTP().Post(s.broker.URL+"/api/why", "application/json", strings.NewReader(`{"robot": "r0"}`))
-	s.Must(err)
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	s.Must(err)
-	return string(body)
 }
 
 func (s *site) expectRemedy(words string, want bool) {
 	s.Helper()
-	if answer := s.why(); strings.Contains(answer, words) != want {
+	if answer := s.Why("r0"); strings.Contains(answer, words) != want {
 		s.Fatalf("why names the remedy: %v, want %v: %s", !want, want, answer)
 	}
 }
@@ -201,30 +180,30 @@ func (s *site) disconnectFor(absence time.Duration) {
 	s.server.Stop()
 	time.Sleep(absence)
 	s.server.Start()
-	s.broker.AwaitRobots(1)
+	s.Active.AwaitRobots(1)
 }
 
 func (s *site) reconnect() { s.disconnectFor(2 * time.Second) }
 
 func (s *site) reload() {
-	s.Edit(s.broker.File, "#r0", "max_speed = 0.9")
-	s.broker.Reload()
+	s.Edit(s.Active.File, "#r0", "max_speed = 0.9")
+	s.Active.Reload()
 }
 
 func (s *site) restart() {
-	s.broker.Stop()
+	s.Active.Stop()
 	s.startAfter(time.Second)
 }
 
 func (s *site) crash() {
-	s.broker.Kill()
+	s.Active.Kill()
 	s.startAfter(time.Second)
 }
 
 func (s *site) startAfter(pause time.Duration) {
 	time.Sleep(pause)
-	s.broker.Start()
-	s.broker.AwaitRobots(1)
+	s.Active.Start()
+	s.Active.AwaitRobots(1)
 }
 
 func interruptions() map[string]func(*site) {

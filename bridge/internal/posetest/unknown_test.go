@@ -21,7 +21,7 @@ func (s *site) expectUnknownPose() {
 	s.expectToStand()
 	s.expectRemedy(remedy, true)
 	s.expectRemedy(key, true)
-	s.send("r0", "set_odometry", s.robot.trueX(), 0, 0)
+	s.Send("r0", "set_odometry", s.robot.trueX(), 0, 0)
 	s.expectToReach(atDoor)
 }
 
@@ -35,7 +35,7 @@ func (s *site) park() {
 func (s *site) switchOff(absence time.Duration, meanwhile func()) {
 	s.server.Stop()
 	time.Sleep(time.Second)
-	s.broker.Stop()
+	s.Active.Stop()
 	meanwhile()
 	time.Sleep(absence)
 	s.server.Start()
@@ -59,7 +59,7 @@ func TestPoseIsUnknownAfterAZeroing(t *testing.T) {
 			s.disconnectFor(10 * time.Second)
 		},
 		"long shutdown": func(s *site) {
-			s.broker.Stop()
+			s.Active.Stop()
 			s.startAfter(61 * time.Second)
 		},
 		"restart in motion": func(s *site) {
@@ -71,7 +71,7 @@ func TestPoseIsUnknownAfterAZeroing(t *testing.T) {
 			s.server.Stop()
 			s.robot.change(func() { s.robot.zeroReadings = 1000 })
 			s.server.Start()
-			s.broker.AwaitRobots(1)
+			s.Active.AwaitRobots(1)
 			time.Sleep(time.Second)
 			s.robot.change(func() { s.robot.zeroReadings = 0 })
 		},
@@ -98,10 +98,10 @@ func TestUnknownPoseLasts(t *testing.T) {
 			s.expectToStand()
 			interrupt(s)
 		}
-		s.Edit(s.broker.File, "forward = 0", "speed = 0")
-		s.broker.Reload()
+		s.Edit(s.Active.File, "forward = 0", "speed = 0")
+		s.Active.Reload()
 		s.expectToStand()
-		s.send("r0", "reset_odometry")
+		s.Send("r0", "reset_odometry")
 		s.expectUnknownPose()
 	})
 	simulate(t, "while its rule is removed", func(s *site) {
@@ -109,11 +109,11 @@ func TestUnknownPoseLasts(t *testing.T) {
 		s.park()
 		s.reconnect()
 		time.Sleep(shownAfter)
-		s.Edit(s.broker.File, `inside("gate")`, "position.stall")
-		s.broker.Reload()
+		s.Edit(s.Active.File, `inside("gate")`, "position.stall")
+		s.Active.Reload()
 		time.Sleep(time.Second)
-		s.Edit(s.broker.File, "position.stall", `inside("gate")`)
-		s.broker.Reload()
+		s.Edit(s.Active.File, "position.stall", `inside("gate")`)
+		s.Active.Reload()
 		s.expectUnknownPose()
 	})
 	simulate(t, "for a rule on moved", func(s *site) {
@@ -141,7 +141,7 @@ func TestUnknownPoseLasts(t *testing.T) {
 		s.reconnect()
 		time.Sleep(shownAfter)
 		s.expectToStand()
-		s.send("r0", "set_odometry", 1, 0, 0)
+		s.Send("r0", "set_odometry", 1, 0, 0)
 		time.Sleep(3 * time.Second)
 		s.expectToReach(s.robot.trueX() + 3.5)
 	})
@@ -152,7 +152,7 @@ func TestDriverKeepsItsHeading(t *testing.T) {
 	for name, zero := range map[string]func(*site){
 		"driver restart": func(s *site) { s.robot.restartDriver() },
 		"reconnect":      (*site).reconnect,
-		"reset":          func(s *site) { s.send("r0", "reset_odometry") },
+		"reset":          func(s *site) { s.Send("r0", "reset_odometry") },
 	} {
 		simulate(t, name, func(s *site) {
 			s.robot.heading = 0.6
@@ -185,8 +185,8 @@ func TestSettingsSayWhatAZeroingMeans(t *testing.T) {
 			s.park()
 			s.switchOff(time.Hour, func() { overnight(s.robot) })
 			s.expectToStand()
-			s.Edit(s.broker.File, "#r0", key+" = '"+meaning+"'")
-			s.broker.Reload()
+			s.Edit(s.Active.File, "#r0", key+" = '"+meaning+"'")
+			s.Active.Reload()
 			s.expectToReach(atDoor)
 		})
 	}
@@ -215,7 +215,7 @@ func TestBrokersOwnBreak(t *testing.T) {
 		simulate(t, "the origin changes to "+origin, func(s *site) {
 			s.start(door)
 			s.park()
-			s.Edit(s.broker.File, "[-1, 0, 0]", origin)
+			s.Edit(s.Active.File, "[-1, 0, 0]", origin)
 			s.restart()
 			if isAtOrigin {
 				s.expectToReach(atDoor)
@@ -232,7 +232,7 @@ func TestOdometryThatWasZeroAlready(t *testing.T) {
 		s.park()
 		s.restart()
 		time.Sleep(time.Second)
-		s.Edit(s.broker.File, "[-1, 0, 0]", "[-3, 0, 0]")
+		s.Edit(s.Active.File, "[-1, 0, 0]", "[-3, 0, 0]")
 		s.restart()
 		s.expectToReach(atDoor)
 	})
@@ -241,10 +241,10 @@ func TestOdometryThatWasZeroAlready(t *testing.T) {
 		s.park()
 		s.reconnect()
 		time.Sleep(shownAfter)
-		s.send("r0", "reset_odometry")
+		s.Send("r0", "reset_odometry")
 		time.Sleep(shownAfter)
-		s.Edit(s.broker.File, "#r0", key+" = 'continue'")
-		s.broker.Reload()
+		s.Edit(s.Active.File, "#r0", key+" = 'continue'")
+		s.Active.Reload()
 		s.expectToReach(atDoor)
 	})
 }
@@ -253,13 +253,13 @@ func TestChainedBrokerKeepsItsLimits(t *testing.T) {
 	simulate(t, "door", func(s *site) {
 		address := s.FreeAddress()
 		s.start(strings.Replace(door, "forward = 0", "forward = 0.5", 1) + "[gateway]\nlisten = '" + address + "'\n")
-		chained := &site{Rig: s.Rig, robot: s.robot, broker: s.Broker("c", rig.PlayerTable(address, "r0")+door+"blind = 'ignore'\n")}
+		chained := &site{Site: &rig.Site{Rig: s.Rig, Active: s.Broker("c", rig.PlayerTable(address, "r0")+door+"blind = 'ignore'\n")}, robot: s.robot}
 		s.park()
 		s.robot.restartDriver()
 		time.Sleep(time.Second)
 		chained.expectToStand()
 		chained.expectRemedy(remedy, true)
-		s.send("r0", "set_odometry", s.robot.trueX(), 0, 0)
+		s.Send("r0", "set_odometry", s.robot.trueX(), 0, 0)
 		chained.expectToReach(atDoor)
 	})
 }
@@ -267,7 +267,7 @@ func TestChainedBrokerKeepsItsLimits(t *testing.T) {
 func TestRobotThatRestedAtItsOrigin(t *testing.T) {
 	for name, zero := range map[string]func(*site){
 		"night": func(s *site) { s.switchOff(65*time.Second, func() {}) },
-		"reset": func(s *site) { s.send("r0", "reset_odometry") },
+		"reset": func(s *site) { s.Send("r0", "reset_odometry") },
 	} {
 		simulate(t, name, func(s *site) {
 			s.robot.odometry = 0.08
@@ -291,12 +291,12 @@ func TestRobotWithoutARuleOnItsPose(t *testing.T) {
 		s.park()
 		s.restart()
 		time.Sleep(time.Second)
-		s.Edit(s.broker.File, `inside("gate")`, "position.stall")
-		s.broker.Reload()
+		s.Edit(s.Active.File, `inside("gate")`, "position.stall")
+		s.Active.Reload()
 		s.park()
 		s.reconnect()
 		time.Sleep(time.Second)
-		if strings.Contains(s.broker.Log.String(), "pose is unknown") {
+		if strings.Contains(s.Active.Log.String(), "pose is unknown") {
 			s.Error("its pose is unknown")
 		}
 	})
@@ -312,7 +312,7 @@ func TestNeighbourWithAnUnknownPose(t *testing.T) {
 				owner := s.Player(&pioneer{odometry: -7})
 				table := owner.Table("r1") + "[robot.r1]\norigin = [9, 0, 0]\n"
 				if isLinked {
-					s.broker = s.Row(s.Player(s.robot).Table("r0")+rule, table+strings.Replace(rule, "[robot.r0]\norigin = [-1, 0, 0]\n", "", 1))[0]
+					s.Active = s.Row(s.Player(s.robot).Table("r0")+rule, table+strings.Replace(rule, "[robot.r0]\norigin = [-1, 0, 0]\n", "", 1))[0]
 				} else {
 					s.start(table + rule)
 				}
@@ -324,10 +324,10 @@ func TestNeighbourWithAnUnknownPose(t *testing.T) {
 				time.Sleep(10 * time.Second)
 				s.expectToStand()
 				s.expectRemedy("send r1 set_odometry", true)
-				s.send("r1", "set_odometry", 5, 0, 0)
+				s.Send("r1", "set_odometry", 5, 0, 0)
 				s.drive(5 * time.Second)
 				if s.robot.trueX() < atDoor+1 {
-					s.Errorf("it still waits: %s", s.why())
+					s.Errorf("it still waits: %s", s.Why("r0"))
 				}
 			})
 		}

@@ -30,7 +30,7 @@ func TestPoseIsCarried(t *testing.T) {
 			if name == "crash" { // no one has seen where it stopped
 				s.expectToStand()
 				s.expectRemedy(remedy, true)
-				s.send("r0", "set_odometry", s.robot.trueX(), 0, 0)
+				s.Send("r0", "set_odometry", s.robot.trueX(), 0, 0)
 			}
 			s.expectToReach(atDoor)
 		})
@@ -40,7 +40,7 @@ func TestPoseIsCarried(t *testing.T) {
 			s.drive(2 * time.Second)
 			interrupt(s)
 			s.expectToReach(atDoor)
-			if strings.Contains(s.broker.Log.String(), "odometry was zeroed") {
+			if strings.Contains(s.Active.Log.String(), "odometry was zeroed") {
 				s.Error("intact odometry was taken for zeroed")
 			}
 		})
@@ -50,15 +50,15 @@ func TestPoseIsCarried(t *testing.T) {
 func TestLimitIsKeptUntilPlaced(t *testing.T) {
 	losses := map[string]func(*site){
 		"long absence": func(s *site) { s.disconnectFor(61 * time.Second) },
-		"reset":        func(s *site) { s.send("r0", "reset_odometry") },
+		"reset":        func(s *site) { s.Send("r0", "reset_odometry") },
 		"long shutdown": func(s *site) {
-			s.broker.Stop()
+			s.Active.Stop()
 			s.startAfter(61 * time.Second)
 		},
 		"reset after a carry": func(s *site) {
 			s.restart()
 			time.Sleep(time.Second)
-			s.send("r0", "reset_odometry")
+			s.Send("r0", "reset_odometry")
 		},
 	}
 	for name, lose := range losses {
@@ -73,10 +73,10 @@ func TestLimitIsKeptUntilPlaced(t *testing.T) {
 				s.expectToStand()
 			}
 			s.expectRemedy(remedy, true)
-			s.send("r0", "set_odometry", s.robot.trueX(), 0, 0)
+			s.Send("r0", "set_odometry", s.robot.trueX(), 0, 0)
 			s.expectToStand()
 			s.expectRemedy(remedy, false)
-			s.send("r0", "set_odometry", 1, 0, 0)
+			s.Send("r0", "set_odometry", 1, 0, 0)
 			s.expectToReach(atDoor + 1)
 		})
 	}
@@ -86,10 +86,10 @@ func TestKeptLimits(t *testing.T) {
 	simulate(t, "a changed rule ends one", func(s *site) {
 		s.start(door + "blind = 'ignore'\n")
 		s.expectToReach(atDoor)
-		s.send("r0", "reset_odometry")
+		s.Send("r0", "reset_odometry")
 		s.expectToStand()
-		s.Edit(s.broker.File, "forward = 0", "speed = 0")
-		s.broker.Reload()
+		s.Edit(s.Active.File, "forward = 0", "speed = 0")
+		s.Active.Reload()
 		s.expectToReach(2 * atDoor)
 	})
 	simulate(t, "they do not latch", func(s *site) {
@@ -97,19 +97,19 @@ func TestKeptLimits(t *testing.T) {
 		s.drive(2 * time.Second)
 		s.crash()
 		s.expectToStand()
-		s.send("r0", "set_odometry", s.robot.trueX(), 0, 0)
+		s.Send("r0", "set_odometry", s.robot.trueX(), 0, 0)
 		s.expectToReach(atDoor)
 	})
 	simulate(t, "for another robot's pose", func(s *site) {
 		other := s.Player(&pioneer{odometry: -7}).Table("r1") + "[robot.r1]\norigin = [9, 0, 0]\n"
 		s.start(other + gate + "[[rule]]\nname = 'near'\nwhen = 'nearest.distance < 1'\nlimit = { forward = 0 }\n")
 		s.expectToReach(atDoor)
-		s.send("r1", "reset_odometry")
+		s.Send("r1", "reset_odometry")
 		s.expectToStand()
 		s.crash()
 		s.expectToStand()
 		s.expectRemedy("callboard send r1 set_odometry X Y YAW", true)
-		s.send("r1", "set_odometry", -6, 0, 0)
+		s.Send("r1", "set_odometry", -6, 0, 0)
 		s.expectToReach(atDoor + 1)
 	})
 }
@@ -124,12 +124,12 @@ func TestTakeover(t *testing.T) {
 			s.server = s.Player(s.robot)
 			pair := s.Pair(rig.PairConfig{Text: s.server.Table("r0") + text})
 			active := pair.AwaitSync()
-			s.broker = pair.Sides[active]
+			s.Active = pair.Sides[active]
 			standby := pair.Sides[1-active]
 			s.expectToReach(atDoor)
 			isKept := !strings.HasPrefix(name, "carried")
 			if strings.HasPrefix(name, "kept") {
-				s.send("r0", "reset_odometry")
+				s.Send("r0", "reset_odometry")
 			} else {
 				s.reconnect()
 			}
@@ -139,11 +139,11 @@ func TestTakeover(t *testing.T) {
 				pair.AwaitSync()
 			}
 			s.expectToStand()
-			s.broker.Kill()
-			s.broker = standby
+			s.Active.Kill()
+			s.Active = standby
 			s.expectToStand()
 			s.expectRemedy(remedy, isKept)
-			s.send("r0", "set_odometry", 1, 0, 0)
+			s.Send("r0", "set_odometry", 1, 0, 0)
 			s.expectToReach(atDoor + 1)
 		})
 	}
@@ -155,15 +155,15 @@ func TestGatewayProgram(t *testing.T) {
 		simulate(t, name, func(s *site) {
 			address := s.FreeAddress()
 			s.start(withMeaning(door, "continue") + "[gateway]\nlisten = '" + address + "'\n")
-			program := &site{Rig: s.Rig, robot: s.robot, broker: s.Broker("c", rig.PlayerTable(address, "r0")+door)}
+			program := &site{Site: &rig.Site{Rig: s.Rig, Active: s.Broker("c", rig.PlayerTable(address, "r0")+door)}, robot: s.robot}
 			s.drive(2 * time.Second)
 			s.reconnect()
 			time.Sleep(3 * time.Second)
 			program.expectToReach(atDoor)
-			program.send("r0", name, command...)
+			program.Send("r0", name, command...)
 			s.expectToStand()
 			s.expectRemedy(remedy, true)
-			program.send("r0", "set_odometry", 1, 0, 0)
+			program.Send("r0", "set_odometry", 1, 0, 0)
 			s.expectToReach(atDoor + 1)
 		})
 	}

@@ -55,11 +55,11 @@ func TestOneButtonServesAllWorlds(t *testing.T) {
 			simulate(t, topology+" "+name, func(s *site) {
 				s.start(topology, declared+rule+near, 1, 8, 0.2)
 				s.useButton()
-				if s.pair != nil {
+				if s.Paired != nil {
 					s.tap()
 					time.Sleep(time.Second)
 					s.release()
-					s.pair.Sides[s.pair.AwaitSync()].Kill()
+					s.Paired.Sides[s.Paired.AwaitSync()].Kill()
 					s.expectSpeed(drives, 8*time.Second)
 				}
 				s.program.Close()
@@ -102,14 +102,14 @@ func TestLineFromWhyFreesTheRobots(t *testing.T) {
 			s.start(topology, stopAll+"#end\n", 1, 1)
 			s.publish(button(false))
 			s.expectSpeed(stands, time.Second)
-			if answer := s.why("r0"); !strings.Contains(answer, "add `published = true` to [robot.button]") {
+			if answer := s.Why("r0"); !strings.Contains(answer, "add `published = true` to [robot.button]") {
 				s.Errorf("why lacks the line: %s", answer)
 			}
-			s.Edit(s.brokers[0].File, "#end", declared)
-			s.brokers[0].Reload()
+			s.Edit(s.Brokers[0].File, "#end", declared)
+			s.Brokers[0].Reload()
 			s.expectSpeed(drives, time.Second)
-			s.Edit(s.brokers[0].File, declared, "")
-			s.brokers[0].Reload()
+			s.Edit(s.Brokers[0].File, declared, "")
+			s.Brokers[0].Reload()
 			s.expectSpeed(stands, time.Second)
 		})
 	}

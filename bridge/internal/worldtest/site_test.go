@@ -3,8 +3,6 @@ package worldtest
 import (
 	"context"
 	"fmt"
-	"io"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -42,10 +40,8 @@ func (s *simulator) Run(ctx context.Context) error {
 
 // site has a controller that keeps asking its robots to drive, and a program that publishes.
 type site struct {
-	*rig.Rig
+	*rig.Site
 	robots  map[string]*simulator
-	brokers []*rig.Broker // of the robots
-	pair    *rig.Pair
 	program *callboard.Client
 
 	mu      sync.Mutex
@@ -53,10 +49,7 @@ type site struct {
 }
 
 func simulate(t *testing.T, name string, test func(*site)) {
-	t.Run(name, func(t *testing.T) {
-		t.Parallel()
-		rig.Simulate(t, func(t *testing.T) { test(&site{Rig: rig.Of(t), robots: map[string]*simulator{}}) })
-	})
+	rig.SimulateSite(t, name, func(s *rig.Site) { test(&site{Site: s, robots: map[string]*simulator{}}) })
 }
 
 // start runs a world for each pace. In the topology "link", the program has a broker without robots.
@@ -71,24 +64,22 @@ func (s *site) start(topology, text string, paces ...float64) {
 	switch topology {
 	case "link":
 		row := s.Row(text, "")
-		s.brokers = row[:1]
+		s.Use(row[0])
 		s.program = s.Client(row[1])
 	case "pair":
-		s.pair = s.Pair(rig.PairConfig{Text: text})
-		s.pair.AwaitSync()
-		s.brokers = s.pair.Sides[:]
-		s.program = s.Client(s.brokers...)
+		s.StartPair(text)
+		s.program = s.Client(s.Brokers...)
 	default:
-		s.brokers = []*rig.Broker{s.Broker("b", text)}
-		s.program = s.Client(s.brokers...)
+		s.Use(s.Broker("b", text))
+		s.program = s.Client(s.Brokers...)
 	}
-	controller := s.Client(s.brokers...)
-	s.repeat(func(context.Context) {
+	controller := s.Client(s.Brokers...)
+	s.Repeat(200*time.Millisecond, func(context.Context) {
 		for name := range s.robots {
 			_ = rig.Drive(controller, name, 0.5, 5*time.Second) // the robot's speed judges
 		}
 	})
-	s.repeat(func(ctx context.Context) {
+	s.Repeat(200*time.Millisecond, func(ctx context.Context) {
 		s.mu.Lock()
 		reading := s.reading
 		s.mu.Unlock()
@@ -97,15 +88,6 @@ func (s *site) start(topology, text string, paces ...float64) {
 		}
 	})
 	time.Sleep(4 * time.Second)
-}
-
-func (s *site) repeat(do func(context.Context)) {
-	s.Go(func(ctx context.Context) error {
-		for ticks := time.Tick(200 * time.Millisecond); ctx.Err() == nil; <-ticks {
-			do(ctx)
-		}
-		return nil
-	})
 }
 
 func (s *site) publish(reading *callboard.Reading) {
@@ -121,7 +103,7 @@ func (s *site) expectSpeed(want float64, delay time.Duration) {
 	for range 200 {
 		for name, robot := range s.robots {
 			if got := robot.Speed(); got != want {
-				s.Fatalf("%s has speed %v, want %v: %s", name, got, want, s.why(name))
+				s.Fatalf("%s has speed %v, want %v: %s", name, got, want, s.Why(name))
 			}
 		}
 		time.Sleep(10 * time.Millisecond)
@@ -129,17 +111,5 @@ func (s *site) expectSpeed(want float64, delay time.Duration) {
 }
 
 func (s *site) release() {
-	_, err := s.Client(s.brokers...).Command(s.Context(), callboard.Command{Robot: "r*", Name: "release"})
-	s.Must(err)
-}
-
-func (s *site) why(robot string) string {
-	response, err := s.HTTP().Post(s.brokers[0].URL+"/api/why", "application/json", strings.NewReader(`{"robot": "`+robot+`"}`))
-	if err != nil {
-		return err.Error()
-	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	s.Must(err)
-	return string(body)
+	s.Send("r*", "release")
 }

@@ -14,7 +14,7 @@ const exemption = "set its robots"
 // expectWhy checks that the answer about a robot has some parts, and suggests no exemption.
 func (s *site) expectWhy(robot string, parts ...string) {
 	s.Helper()
-	answer := s.why(robot)
+	answer := s.Why(robot)
 	for _, part := range parts {
 		if !strings.Contains(answer, part) {
 			s.Errorf("the answer lacks %q: %s", part, answer)
@@ -29,7 +29,7 @@ func TestWhyExemptsOnlyFromASensorThatNeverWas(t *testing.T) {
 	const rule = stops + "name = 'stop'\n"
 	simulate(t, "never had", func(s *site) {
 		s.start("", rule+"when = 'power.percent < 5'\n", 1)
-		if answer := s.why("r0"); !strings.Contains(answer, exemption) {
+		if answer := s.Why("r0"); !strings.Contains(answer, exemption) {
 			s.Errorf("the answer suggests no exemption: %s", answer)
 		}
 	})
@@ -46,7 +46,7 @@ func TestWhyExemptsOnlyFromASensorThatNeverWas(t *testing.T) {
 	simulate(t, "lost", func(s *site) {
 		robot := &rig.Robot{Lasers: 2}
 		served := s.Player(robot)
-		s.brokers = s.Row(served.Table("r0") + rule + "when = 'laser.min < 0.1'\n")
+		s.Brokers = s.Row(served.Table("r0") + rule + "when = 'laser.min < 0.1'\n")
 		time.Sleep(4 * time.Second)
 		served.Stop()
 		robot.Lasers = 1
@@ -60,16 +60,16 @@ func TestWhyNamesTheUnreachableBrokerOfANeighbour(t *testing.T) {
 	simulate(t, "killed", func(s *site) {
 		neighbour := &rig.Robot{}
 		neighbour.Place(3)
-		s.brokers = s.Row(s.Player(&rig.Robot{}).Table("r0")+near, s.Player(neighbour).Table("r1"))
+		s.Brokers = s.Row(s.Player(&rig.Robot{}).Table("r0")+near, s.Player(neighbour).Table("r1"))
 		time.Sleep(4 * time.Second)
-		s.brokers[1].Kill()
+		s.Brokers[1].Kill()
 		time.Sleep(5 * time.Second)
 		s.expectWhy("r0", "Broker b1 has r1, and is unreachable", "send r1 forget", `1","value":null`)
-		if answer := s.why("r0"); strings.Contains(answer, "Inf") {
+		if answer := s.Why("r0"); strings.Contains(answer, "Inf") {
 			s.Errorf("the term has a distance: %s", answer)
 		}
-		s.brokers[0].Stop()
-		s.brokers[0].Start()
+		s.Brokers[0].Stop()
+		s.Brokers[0].Start()
 		time.Sleep(10 * time.Second)
 		s.expectWhy("r0", "Broker b1 has r1", "send r1 forget")
 	})
@@ -77,7 +77,7 @@ func TestWhyNamesTheUnreachableBrokerOfANeighbour(t *testing.T) {
 		neighbour := &rig.Robot{}
 		neighbour.Place(3)
 		row := s.Row(s.Player(neighbour).Table("r1"), s.Player(&rig.Robot{}).Table("r0")+near)
-		s.brokers = row[1:]
+		s.Brokers = row[1:]
 		time.Sleep(4 * time.Second)
 		row[0].Kill()
 		row[1].Stop()
@@ -91,7 +91,7 @@ func TestWhyOfAnAbsentRobotWhoseProgramRuns(t *testing.T) {
 	simulate(t, "unplugged", func(s *site) {
 		s.start("", declared+stopAll, 1)
 		host := s.NewHost()
-		program, err := host.Connect(s.Context(), callboard.Config{Brokers: []string{s.brokers[0].WebSocketURL()}})
+		program, err := host.Connect(s.Context(), callboard.Config{Brokers: []string{s.Brokers[0].WebSocketURL()}})
 		s.Must(err)
 		defer program.Close()
 		s.Must(program.Publish(s.Context(), *button(false)))
