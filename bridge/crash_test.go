@@ -19,7 +19,8 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-func TestMain(m *testing.M) {
+// runTests runs a package's tests, unless this process was started as a broker or a driving program.
+func runTests(m *testing.M) {
 	benchtest.ServeIfAsked(bridge.Config{Logger: slog.New(slog.NewTextHandler(os.Stderr, nil))})
 	driveIfAsked()
 	os.Exit(m.Run())

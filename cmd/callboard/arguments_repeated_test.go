@@ -8,13 +8,14 @@ import (
 
 	"callboard/cmd/callboard/internal/cmdline"
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/program"
 
 	"github.com/urfave/cli/v2"
 )
 
 // Each flag of each command either keeps both values, as its help says, or warns.
 func TestNoRepeatedFlagIsDroppedSilently(t *testing.T) {
-	app := newApp(&cmdutil.Env{})
+	app := program.NewApp(&cmdutil.Env{})
 	warningsOf := func(path []string, flags ...string) []string {
 		arranged, err := cmdline.ArrangeAll(app, slices.Concat(path, flags))
 		if err != nil {

@@ -15,6 +15,7 @@ import (
 
 	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/program"
 )
 
 // runningCommand is a callboard command: a real process, or a simulated one.
@@ -90,7 +91,7 @@ func (r *reloadRig) spawn(data, input string, output io.Writer, args []string) r
 			Getenv: func(string) string { return "" },
 			Host:   host,
 		}
-		if status := runArguments(ctx, env, args); status != cmdutil.ExitOK {
+		if status := program.Run(ctx, env, args); status != cmdutil.ExitOK {
 			return exitStatusError(status)
 		}
 		return nil

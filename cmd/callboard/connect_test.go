@@ -12,6 +12,7 @@ import (
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/cmdclient"
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/program"
 	"callboard/player/playertest"
 )
 
@@ -21,7 +22,7 @@ func TestBrokerFromEnvironment(t *testing.T) {
 		env := &cmdutil.Env{Name: "callboard", Stdout: &out, Stderr: &out, Getenv: func(name string) string {
 			return map[string]string{"CALLBOARD_URL": url}[name]
 		}}
-		runArguments(t.Context(), env, args)
+		program.Run(t.Context(), env, args)
 		return out.String()
 	}
 	// The missing token ends the command before it can dial the default address.

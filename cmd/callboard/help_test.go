@@ -11,6 +11,7 @@ import (
 	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/helpcmd"
+	"callboard/cmd/callboard/internal/program"
 	"callboard/worlds"
 
 	"github.com/google/go-cmp/cmp"
@@ -22,7 +23,7 @@ var runTogether = regexp.MustCompile(`(?m)^  --[\w-]+ [A-Z:]+[a-z].*`)
 // it anew. It has an example that begins with the command, and no long lines.
 func TestHelp(t *testing.T) {
 	env := &cmdutil.Env{Getenv: os.Getenv}
-	texts := map[string]string{"callboard": helpcmd.AppHelp(listedCommands(env))}
+	texts := map[string]string{"callboard": helpcmd.AppHelp(program.Commands(env))}
 	var add func(list []cmdutil.Command)
 	add = func(list []cmdutil.Command) {
 		for _, c := range list {
@@ -45,7 +46,7 @@ func TestHelp(t *testing.T) {
 			add(c.Subcommands)
 		}
 	}
-	add(listedCommands(env))
+	add(program.Commands(env))
 	for name, text := range texts {
 		golden := filepath.Join("testdata", "help", strings.ReplaceAll(name, " ", "-")+".txt")
 		if os.Getenv("CALLBOARD_UPDATE") != "" {
@@ -96,5 +97,5 @@ func TestExamplesHaveTheirFiles(t *testing.T) {
 			look(c.Subcommands)
 		}
 	}
-	look(listedCommands(env))
+	look(program.Commands(env))
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"callboard/bridge/tooltest"
+	command "callboard/cmd/callboard/internal/program"
 	"callboard/player/systemtest"
 )
 
@@ -43,7 +44,7 @@ func TestInstall(t *testing.T) {
 
 	t.Run("version", func(t *testing.T) {
 		got := says(t, nil, program, "--version")
-		want := regexp.QuoteMeta("callboard " + releaseVersion + " " + runtime.Version())
+		want := regexp.QuoteMeta("callboard " + command.Version + " " + runtime.Version())
 		if info, err := os.Stat("../../.git"); err == nil && info.IsDir() { // go reads the commit only there
 			commit := says(t, nil, "git", "rev-parse", "--short=12", "HEAD")
 			want += ` \(commit ` + strings.TrimSpace(commit) + `(, modified)?\)`
@@ -134,8 +135,8 @@ func testDebian(t *testing.T, dir, program string) {
 	says(t, nil, "make", "deb", "BIN="+program, "DEB="+filepath.Join(dir, "callboard.deb"))
 	t.Run("version", func(t *testing.T) {
 		got := strings.TrimSpace(says(t, nil, "dpkg-deb", "--field", filepath.Join(dir, "callboard.deb"), "Version"))
-		if got != releaseVersion {
-			t.Errorf("the package has version %q, expected %s", got, releaseVersion)
+		if got != command.Version {
+			t.Errorf("the package has version %q, expected %s", got, command.Version)
 		}
 		const packageOfRelease05 = "0~20261230065530.b60bbd7c2053"
 		says(t, nil, "dpkg", "--compare-versions", got, "gt", packageOfRelease05)

@@ -8,13 +8,17 @@ import (
 	"runtime"
 	"testing"
 
+	"callboard/cmd/callboard/internal/program"
 	"callboard/player/systemtest"
 
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-func TestMain(m *testing.M) {
-	testscript.Main(suite{m}, map[string]func(){"callboard": main})
+func TestMain(m *testing.M) { runSuite(m) }
+
+// runSuite runs a package's tests with the command callboard on the PATH.
+func runSuite(m *testing.M) {
+	testscript.Main(suite{m}, map[string]func(){"callboard": func() { os.Exit(program.Execute()) }})
 }
 
 // suite runs the tests after testscript has put the test binary on the PATH, as callboard.
@@ -35,7 +39,7 @@ func (s suite) Run() int {
 
 // replaceCallboard replaces testscript's callboard with a copy of a binary.
 func replaceCallboard(binary string) error {
-	program, err := os.ReadFile(binary)
+	content, err := os.ReadFile(binary)
 	if err != nil {
 		return err
 	}
@@ -46,5 +50,5 @@ func replaceCallboard(binary string) error {
 	if err := os.Remove(path); err != nil { // it may be a hard link to the test binary
 		return err
 	}
-	return os.WriteFile(path, program, 0o755)
+	return os.WriteFile(path, content, 0o755)
 }

@@ -10,6 +10,7 @@ import (
 
 	"callboard/cmd/callboard/internal/cmdutil"
 	"callboard/cmd/callboard/internal/helpcmd"
+	"callboard/cmd/callboard/internal/program"
 )
 
 var (
@@ -76,9 +77,9 @@ func commandSection(c cmdutil.Command, shared []string) string {
 
 func commandReference() string {
 	env := &cmdutil.Env{Name: "callboard", Getenv: func(string) string { return "" }}
-	commands := withSubcommands(listedCommands(env))
+	commands := withSubcommands(program.Commands(env))
 	shared := sharedFlagEntries(commands)
-	usage, rest, _ := strings.Cut(helpcmd.AppHelp(listedCommands(env)), "[FLAG…]\n")
+	usage, rest, _ := strings.Cut(helpcmd.AppHelp(program.Commands(env)), "[FLAG…]\n")
 	groups, more, _ := strings.Cut(rest, "\nMore help:")
 
 	var page strings.Builder

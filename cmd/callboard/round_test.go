@@ -24,6 +24,7 @@ import (
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/cmdconfig"
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/program"
 	"callboard/cmd/callboard/internal/recordingcmd"
 	"callboard/cmd/callboard/internal/simcmd"
 	"callboard/cmd/callboard/internal/worldmap"
@@ -224,7 +225,7 @@ func queried(t *testing.T, name string, asked []protocol.Subscription) []string 
 		for _, d := range s.Devices {
 			args = append(args, "--device", d)
 		}
-		if code := runArguments(t.Context(), env, args); code != 0 {
+		if code := program.Run(t.Context(), env, args); code != 0 {
 			t.Fatalf("%v ended with %d", args, code)
 		}
 		for line := range strings.Lines(out.String()) {

@@ -27,13 +27,40 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-func TestScripts(t *testing.T) {
+func TestScripts(t *testing.T) { runScripts(t) }
+
+// TestSystemScripts runs the scripts that do more without -short.
+func TestSystemScripts(t *testing.T) { runSystemScripts(t) }
+
+// runScripts runs testdata/script. Those scripts run only once, so none may depend on -short.
+func runScripts(t *testing.T) {
+	names, _ := filepath.Glob("testdata/script/*.txt") // the pattern is valid
+	for _, name := range names {
+		text, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if bytes.Contains(text, []byte("short]")) {
+			t.Errorf("%s has the condition short; move it to testdata/system", name)
+		}
+	}
+	testscript.Run(t, scriptParams(t, "testdata/script"))
+}
+
+// runSystemScripts runs testdata/system, whose scripts may also use [short], [tool:NAME] and address.
+func runSystemScripts(t *testing.T) {
+	params := scriptParams(t, "testdata/system")
+	params.Condition = toolCondition(t)
+	params.Cmds["address"] = takeAddress
+	testscript.Run(t, params)
+}
+
+func scriptParams(t *testing.T, dir string) testscript.Params {
 	nobody := playertest.RefusingAddress(t)
-	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata/script",
+	return testscript.Params{
+		Dir:                 dir,
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
-		Condition:           toolCondition(t),
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("XDG_STATE_HOME", filepath.Join(env.WorkDir, "state"))
 			env.Setenv("TMPDIR", env.WorkDir)
@@ -49,10 +76,10 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"serve": startServing, "down": stopServing, "absent": absent,
-			"ended": waitEnded, "endless": writeEndless, "address": takeAddress, "certificate": certificate, "sequences": sequences,
+			"ended": waitEnded, "endless": writeEndless, "certificate": certificate, "sequences": sequences,
 			"plan": waitPlan, "until": repeatUntil, "expand": expandFile,
 		},
-	})
+	}
 }
 
 // toolCondition implements [tool:NAME], which holds without -short if the program exists. Unlike

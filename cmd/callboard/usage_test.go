@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/program"
 	"callboard/player/playertest"
 	"callboard/subscribe/condition"
 )
@@ -15,7 +16,7 @@ import (
 func runProgram(ctx context.Context, args ...string) (code int, stdout, stderr string) {
 	var out, log bytes.Buffer
 	env := &cmdutil.Env{Name: "callboard", Stdout: &out, Stderr: &log, Getenv: func(string) string { return "" }}
-	code = runArguments(ctx, env, args)
+	code = program.Run(ctx, env, args)
 	return code, out.String(), log.String()
 }
 

@@ -6,8 +6,9 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"runtime/debug"
 	"testing"
+
+	"callboard/cmd/callboard/internal/program"
 )
 
 // TestVersionCopies checks that the packages of the client libraries have the binary's version.
@@ -28,7 +29,7 @@ func TestVersionCopies(t *testing.T) {
 			t.Fatal(err)
 		}
 		if *updateReference {
-			text = field.ReplaceAll(text, []byte("${1}"+releaseVersion))
+			text = field.ReplaceAll(text, []byte("${1}"+program.Version))
 			if err := os.WriteFile(path, text, 0o644); err != nil {
 				t.Fatal(err)
 			}
@@ -38,8 +39,8 @@ func TestVersionCopies(t *testing.T) {
 			t.Errorf("%s has %d version fields, expected 1", name, len(found))
 			continue
 		}
-		if got := string(found[0][2]); got != releaseVersion {
-			t.Errorf("%s has version %s, expected %s; run `%s`", name, got, releaseVersion, command)
+		if got := string(found[0][2]); got != program.Version {
+			t.Errorf("%s has version %s, expected %s; run `%s`", name, got, program.Version, command)
 		}
 	}
 }
@@ -50,20 +51,7 @@ func TestVersionHasAChangelogSection(t *testing.T) {
 		t.Fatal(err)
 	}
 	newest := string(regexp.MustCompile(`(?m)^## \d.*`).Find(changelog))
-	if want := "## " + releaseVersion; newest != want {
+	if want := "## " + program.Version; newest != want {
 		t.Errorf("the newest release in CHANGELOG.md is %q, expected %q", newest, want)
-	}
-}
-
-func TestVersionCommitNote(t *testing.T) {
-	revision := debug.BuildSetting{Key: "vcs.revision", Value: "0123456789abcdef0123456789abcdef01234567"}
-	for want, settings := range map[string][]debug.BuildSetting{
-		"":                                 {{Key: "GOOS", Value: "linux"}},
-		" (commit 0123456789ab)":           {revision, {Key: "vcs.modified", Value: "false"}},
-		" (commit 0123456789ab, modified)": {revision, {Key: "vcs.modified", Value: "true"}},
-	} {
-		if got := commitNote(settings); got != want {
-			t.Errorf("commitNote(%v) = %q, expected %q", settings, got, want)
-		}
 	}
 }

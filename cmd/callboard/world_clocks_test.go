@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/program"
 	"callboard/cmd/callboard/internal/recordingcmd"
 	"callboard/player"
 	"callboard/player/iface"
@@ -118,7 +119,7 @@ func TestReplayOfWorldClocksFinishes(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(limited)
 	defer cancel(nil)
 	env := &cmdutil.Env{Name: "callboard", Stdout: io.Discard, Stderr: finishWatcher(cancel), Getenv: func(string) string { return "" }}
-	runArguments(ctx, env, []string{"view", path, "--once", "--speed", "20", "--listen", "127.0.0.1:0"})
+	program.Run(ctx, env, []string{"view", path, "--once", "--speed", "20", "--listen", "127.0.0.1:0"})
 	if got := fmt.Sprint(context.Cause(ctx)); got != "finished: 130 messages" {
 		t.Errorf("got %s, want all 130 messages", got)
 	}

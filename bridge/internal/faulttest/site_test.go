@@ -1,4 +1,3 @@
-// Package faulttest tests that the faults of a robot's inputs outlast its broker.
 package faulttest
 
 import (
@@ -7,15 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge"
-	"callboard/bridge/benchtest"
 	"callboard/bridge/internal/rig"
 )
-
-func TestMain(m *testing.M) {
-	benchtest.ServeIfAsked(bridge.Config{})
-	m.Run()
-}
 
 const nearWall = "laser.min < 0.5"
 

@@ -1,23 +1,14 @@
 package lanetest
 
 import (
-	"log/slog"
-	"os"
 	"testing"
 	"time"
 
-	"callboard/bridge"
-	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
 	"callboard/bridge/engine/enginetest"
 	"callboard/bridge/fleet"
 )
-
-func TestMain(m *testing.M) {
-	benchtest.ServeIfAsked(bridge.Config{Logger: slog.New(slog.NewTextHandler(os.Stderr, nil))})
-	os.Exit(m.Run())
-}
 
 // deployPool starts two linked brokers, and stops the second before the carts join the pool.
 func (s *site) deployPool(t *testing.T, nats enginetest.Servers) {

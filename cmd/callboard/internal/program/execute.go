@@ -1,6 +1,5 @@
-// Command callboard stands between Player/Stage robots and the programs that
-// act on them; see README.md.
-package main
+// Package program is the callboard command: it lists the subcommands, and handles signals.
+package program
 
 import (
 	"context"
@@ -17,10 +16,8 @@ import (
 // stopTime is how long a command may take to stop once it is asked to.
 const stopTime = 5 * time.Second
 
-func main() { os.Exit(execute()) }
-
-// execute runs the binary until its command ends.
-func execute() int {
+// Execute runs the binary until its command ends, and returns the exit status.
+func Execute() int {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	signals := make(chan os.Signal, 2)
@@ -43,7 +40,7 @@ func execute() int {
 		stopped(env, signals)
 		os.Exit(cmdutil.ExitFailed)
 	}()
-	return runArguments(ctx, env, os.Args[1:])
+	return Run(ctx, env, os.Args[1:])
 }
 
 // stopped returns when a command that was asked to stop has had its time: that

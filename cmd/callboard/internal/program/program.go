@@ -1,4 +1,4 @@
-package main
+package program
 
 import (
 	"context"
@@ -20,14 +20,14 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// listedCommands lists the subcommands in the order of the man page.
-func listedCommands(env *cmdutil.Env) []cmdutil.Command {
+// Commands lists the subcommands in the order of the man page.
+func Commands(env *cmdutil.Env) []cmdutil.Command {
 	help := &helpcmd.Help{
 		Stdout:           env.Stdout,
-		Version:          releaseVersion,
-		Commands:         func() []cmdutil.Command { return listedCommands(env) },
+		Version:          Version,
+		Commands:         func() []cmdutil.Command { return Commands(env) },
 		AcceptedCommands: func() []cmdutil.Command { return acceptedCommands(env) },
-		App:              func() *cli.App { return newApp(env) },
+		App:              func() *cli.App { return NewApp(env) },
 	}
 	return []cmdutil.Command{
 		simcmd.Demo(env, recordingcmd.ClipViewer), servecmd.Serve(env, recordingcmd.ClipViewer), initcmd.Init(env),
@@ -46,11 +46,11 @@ func acceptedCommands(env *cmdutil.Env) []cmdutil.Command {
 	fleet := poolCommand(env, "fleet")
 	fleet.Hidden = true
 	fleet.About = "This is the old name of callboard pool.\n\n" + fleet.About
-	return append(listedCommands(env), fleet)
+	return append(Commands(env), fleet)
 }
 
-// newApp makes the urfave/cli application.
-func newApp(env *cmdutil.Env) *cli.App {
+// NewApp makes the urfave/cli application.
+func NewApp(env *cmdutil.Env) *cli.App {
 	app := &cli.App{
 		Name:                      "callboard",
 		Usage:                     "subscribe to conditions on robot sensor readings",
@@ -77,10 +77,10 @@ func newApp(env *cmdutil.Env) *cli.App {
 	return app
 }
 
-// runArguments carries out the arguments (without the program's name) and returns the
+// Run carries out the arguments (without the program's name) and returns the
 // exit code.
-func runArguments(ctx context.Context, env *cmdutil.Env, arguments []string) int {
-	app := newApp(env)
+func Run(ctx context.Context, env *cmdutil.Env, arguments []string) int {
+	app := NewApp(env)
 	arranged, err := cmdline.ArrangeAll(app, arguments)
 	if err == nil {
 		for _, warning := range cmdline.OverriddenFlags(app, arranged) {

@@ -1,4 +1,4 @@
-package main
+package program
 
 import (
 	"context"
@@ -11,9 +11,9 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// releaseVersion is the only source of the version number. The Debian package reads it from
+// Version is the only source of the version number. The Debian package reads it from
 // the binary, and TestVersionCopies writes it into the packages of the client libraries.
-const releaseVersion = "0.7.0"
+const Version = "0.7.0"
 
 func versionCommand(env *cmdutil.Env) cmdutil.Command {
 	return cmdutil.Command{
@@ -30,7 +30,7 @@ func versionCommand(env *cmdutil.Env) cmdutil.Command {
 }
 
 func printVersion(env *cmdutil.Env) error {
-	text := "callboard " + releaseVersion + " " + runtime.Version()
+	text := "callboard " + Version + " " + runtime.Version()
 	if info, ok := debug.ReadBuildInfo(); ok {
 		text += commitNote(info.Settings)
 	}

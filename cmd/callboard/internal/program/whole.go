@@ -1,6 +1,6 @@
 //go:build !quick
 
-package main
+package program
 
 import (
 	"callboard/cmd/callboard/internal/benchcmd"
