@@ -10,7 +10,7 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -buildvcs=auto -ldflags='-s -w' -o /out/usr/bin/callboard ./cmd/callboard
+RUN CGO_ENABLED=0 go build -tags minimal -trimpath -buildvcs=auto -ldflags='-s -w' -o /out/usr/bin/callboard ./cmd/callboard
 RUN mkdir -p /out/data /out/tmp
 
 FROM scratch

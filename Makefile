@@ -51,31 +51,46 @@ deb: build ## build/callboard_ARCH.deb, for DEB_ARCH (amd64, arm64, armhf)
 
 # Seeds are fixed, so that a failure is caused by the change under test. No result is cached.
 # The compiler and the linker are faster with fewer garbage collections; the tests keep the default.
-GO_TEST = RAPID_SEED=$(SEED) $(GO) run ./cmd/callboard/internal/testreport -skips '$(ALLOWED_SKIPS)' -- \
+GO_TEST = RAPID_SEED=$(SEED) $(GO) run ./cmd/callboard/internal/tools/testreport -skips '$(ALLOWED_SKIPS)' $(REPORT_FLAGS) -- \
 	$(GO) test -json -toolexec 'env GOGC=400' -vet=off -count 1 -timeout 40m -p $(TEST_JOBS)
 TEST_JOBS ?= $(shell echo $$(( $$(getconf _NPROCESSORS_ONLN) + 1 )))
 
-# These packages take longest. They start first, and the others use the CPU meanwhile.
-SLOWEST := ./cmd/callboard ./bridge/internal/matrixtest ./clients/web ./bridge ./clients/conformance ./cmd/callboard/bench
+BROKER_E2E  := ./bridge/internal/e2e
+COMMAND_E2E := ./cmd/callboard/internal/e2e
 
-test: build ## units, brokers in simulated time, and the binary; needs only Go, and installs nothing
-	CALLBOARD_BINARY='$(abspath $(BIN))' $(GO_TEST) -short $(SLOWEST) ./...
+# The long scenarios of the extensions, which only make test-system runs.
+EXTENSIONS := $(BROKER_E2E)/rules $(BROKER_E2E)/failover $(BROKER_E2E)/ros $(BROKER_E2E)/releases ./bridge/internal/stress/... \
+	$(COMMAND_E2E)/extensions $(COMMAND_E2E)/ros ./cmd/callboard/internal/experiments/experiment
+
+# These packages take longest. They start first, and the others use the CPU meanwhile.
+SLOWEST        := $(COMMAND_E2E)/mainjob $(BROKER_E2E)/mainjob ./clients/conformance ./cmd/callboard/bench
+SLOWEST_SYSTEM := $(COMMAND_E2E)/manual ./bridge/internal/stress/matrixtest ./clients/conformance ./clients/web $(COMMAND_E2E)/extensions
+
+# The tests that make test has run in full. A change to any file outdates the list.
+COMPLETE := build/complete-tests.txt
+
+test: REPORT_FLAGS = -complete $(COMPLETE)
+test: build ## units, and the main job end to end; needs only Go, and installs nothing
+	@rm -f $(COMPLETE)
+	packages=$$($(GO) list ./... | grep -vxF "$$($(GO) list $(EXTENSIONS))") && \
+		CALLBOARD_BINARY='$(abspath $(BIN))' $(GO_TEST) -short $(SLOWEST) $$packages
 
 test-system: setup build lint ## all other tests, the linters and make race; installs their tools
 	@# Build nats-server now, or each package that needs it would compile it at the same time.
 	GOGC=400 $(GO) tool -n nats-server >/dev/null
-	packages=$$(.ci/system-packages) && CALLBOARD_BINARY='$(abspath $(BIN))' CALLBOARD_SEEDS_FOR=$(SEEDS_FOR) \
-		$(GO_TEST) $(SLOWEST) $$packages
+	@[ -f $(COMPLETE) ] && [ -z "$$(find $(SOURCES) docs testdata *.md -type f -newer $(COMPLETE) -print -quit)" ] || rm -f $(COMPLETE)
+	tests=$$(.ci/system-tests $(COMPLETE) $(EXTENSIONS)) && CALLBOARD_BINARY='$(abspath $(BIN))' CALLBOARD_SEEDS_FOR=$(SEEDS_FOR) \
+		$(GO_TEST) $(SLOWEST_SYSTEM) $$tests
 	@$(MAKE) --no-print-directory race
 
 check: lint test ## the linters, then make test
 
 compat: ## check for incompatible changes since the last release
-	@$(GO_TEST) ./cmd/callboard/internal/compat
+	@$(GO_TEST) ./cmd/callboard/internal/tools/compat
 
 CONCURRENT := player/client player/replay player/roslive player/server clients/go bridge/fleet bridge/gateway \
-	bridge/internal/poses bridge/internal/rig bridge/link bridge/node bridge/node/internal/... bridge/pair bridge/push bridge/push/rosgraph \
-	bridge/record bridge/robots bridge/segment cmd/callboard/internal/lockstep
+	bridge/internal/readings/poses bridge/internal/testing/rig bridge/link bridge/node bridge/node/internal/... bridge/pair bridge/push bridge/push/rosgraph \
+	bridge/record bridge/robots bridge/segment cmd/callboard/internal/experiments/lockstep
 
 # In Go 1.26, the timers of a synctest bubble share one context of the detector, which crashes
 # if two threads use it at once. -cpu 1 prevents that; the detector needs no parallelism.
@@ -98,7 +113,7 @@ build/nats-server: go.mod
 bench: build build/nats-server ## Go benchmarks, then callboard bench
 	@.ci/setup mosquitto g++ libnorm-dev cmake libboost-dev libssl-dev nlohmann-json3-dev
 	$(GO) test -run '^$$' -bench . -benchmem $$($(GO) list ./... | grep -v /scaletest)
-	$(GO) test -run '^$$' -bench . -benchtime 1x -timeout 1h ./bridge/internal/scaletest
+	$(GO) test -run '^$$' -bench . -benchtime 1x -timeout 1h ./bridge/internal/stress/scaletest
 	$(BIN) bench match
 	$(BIN) bench mcap
 	$(BIN) bench player
@@ -115,7 +130,7 @@ bench: build build/nats-server ## Go benchmarks, then callboard bench
 
 compare: ## REF=COMMIT: alternate that commit with the working tree, and print ratios
 	@.ci/setup mosquitto valgrind
-	@$(GO) run ./cmd/callboard/internal/compare $(FLAGS) -- "$$REF"
+	@$(GO) run ./cmd/callboard/internal/tools/compare $(FLAGS) -- "$$REF"
 
 fuzz: ## every fuzz target for FUZZTIME each
 	@set -e; for file in $$(grep -rl --include='*_test.go' '^func Fuzz' . | sort); do \

@@ -20,7 +20,7 @@ import (
 	"callboard/bridge/attach"
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/longlock"
+	"callboard/bridge/internal/support/longlock"
 	"callboard/bridge/metric"
 	"callboard/bridge/node"
 	"callboard/bridge/overlay"

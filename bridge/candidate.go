@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"time"
 
-	"callboard/bridge/internal/holds"
+	"callboard/bridge/internal/driving/holds"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/bridge/stream"

@@ -15,7 +15,7 @@ import (
 
 	"callboard/bridge/attach"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/clipview"
+	"callboard/bridge/internal/clips/clipview"
 	"callboard/bridge/push"
 	"callboard/bridge/robots"
 	"callboard/player"

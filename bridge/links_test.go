@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/player/playertest"
 	"callboard/subscribe/protocol"
@@ -18,7 +19,7 @@ import (
 func TestLinksComeAndGo(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		robot := playertest.Fake(rig.Of(t), playertest.Good)
-		all := row(t, 3, map[int]config.Player{2: {Address: robot.Addr(), Robot: "r0"}})
+		all := brokertest.Row(t, 3, map[int]config.Player{2: {Address: robot.Addr(), Robot: "r0"}})
 		b1, b2, b3 := all[0], all[1], all[2]
 		steps := []func() error{
 			func() error { return errors.Join(b1.SetNeighbours(b2, b3), b3.SetNeighbours(b2, b1)) }, // a triangle
@@ -30,11 +31,11 @@ func TestLinksComeAndGo(t *testing.T) {
 			},
 			func() error { return b1.SetNeighbours() },
 		}
-		c := attach(t, b1)
-		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
+		c := brokertest.Attach(t, b1)
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
 		const each = 20 // notifications between two steps
 		last, alone := uint64(0), 0
-		for count, end := 0, time.After(3*patience); count < each*(len(steps)+1); {
+		for count, end := 0, time.After(3*brokertest.Patience); count < each*(len(steps)+1); {
 			var silent <-chan time.Time
 			if count >= each*len(steps) && alone == 0 { // b1 has no link
 				silent = time.After(time.Second)

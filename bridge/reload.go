@@ -9,7 +9,7 @@ import (
 
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
 )

@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/members"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/remembered/members"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/player/roslive"

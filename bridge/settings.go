@@ -7,7 +7,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/gateway"
-	"callboard/bridge/internal/certdates"
+	"callboard/bridge/internal/support/certdates"
 	"callboard/bridge/link"
 	"callboard/bridge/overlay"
 	"callboard/bridge/push"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/holds"
+	"callboard/bridge/internal/driving/holds"
 	"callboard/bridge/robots"
 	"callboard/bridge/standby"
 )

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"sync"
 
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/robots"
 )
 

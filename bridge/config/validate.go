@@ -15,7 +15,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"callboard/bridge/internal/certdates"
+	"callboard/bridge/internal/support/certdates"
 	"callboard/player/iface"
 	"callboard/player/problem"
 	"callboard/player/regular"

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"callboard/bridge/engine"
-	"callboard/bridge/internal/memo"
-	"callboard/bridge/internal/owed"
+	"callboard/bridge/internal/driving/owed"
+	"callboard/bridge/internal/remembered/memo"
 )
 
 // holdsHeader marks the beats of a broker that enforces the holds in its claims.

@@ -15,7 +15,7 @@ import (
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
-	"callboard/bridge/internal/owed"
+	"callboard/bridge/internal/driving/owed"
 	"callboard/bridge/metric"
 	"callboard/player/deadline"
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"callboard/bridge/engine"
-	"callboard/bridge/internal/memo"
-	"callboard/bridge/internal/owed"
+	"callboard/bridge/internal/driving/owed"
+	"callboard/bridge/internal/remembered/memo"
 	"callboard/player/deadline"
 )
 

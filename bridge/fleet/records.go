@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"callboard/bridge/engine"
-	"callboard/bridge/internal/memo"
-	"callboard/bridge/internal/owed"
+	"callboard/bridge/internal/driving/owed"
+	"callboard/bridge/internal/remembered/memo"
 )
 
 // Records returns the claim as the store of its robots' records.

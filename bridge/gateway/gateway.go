@@ -19,8 +19,8 @@ import (
 
 	"callboard/bridge/attach"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/filelimit"
-	"callboard/bridge/internal/longlock"
+	"callboard/bridge/internal/support/filelimit"
+	"callboard/bridge/internal/support/longlock"
 	"callboard/bridge/metric"
 	"callboard/player"
 	"callboard/player/client"

@@ -5,7 +5,7 @@ import (
 	"crypto/rand"
 	"time"
 
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/player"
 	"callboard/player/server"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/player/iface"
 	"callboard/player/server"
 	"callboard/subscribe/protocol"

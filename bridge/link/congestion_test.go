@@ -11,8 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/bridge/internal/memnet"
-	"callboard/bridge/internal/sendqueue"
+	"callboard/bridge/internal/sending/sendqueue"
+	"callboard/bridge/internal/testing/memnet"
 	"callboard/bridge/overlay"
 )
 

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"callboard/bridge/internal/sendqueue"
+	"callboard/bridge/internal/sending/sendqueue"
 )
 
 const (

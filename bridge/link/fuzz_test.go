@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/sendqueue"
+	"callboard/bridge/internal/sending/sendqueue"
 	"callboard/bridge/link/frame"
 	"callboard/bridge/multicast"
 	"callboard/bridge/overlay"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"sync"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/link/frame"
 	"callboard/bridge/multicast"
 )

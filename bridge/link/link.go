@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/lograte"
 	"callboard/bridge/overlay"
 	"callboard/player/listener"

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/unsent"
+	"callboard/bridge/internal/sending/unsent"
 	"callboard/bridge/overlay"
 	"callboard/player/deadline"
 	"callboard/player/listener"

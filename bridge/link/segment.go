@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/multicast"
 	"callboard/player/deadline"
 )

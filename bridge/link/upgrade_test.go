@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/bridge/internal/wiretest"
+	"callboard/bridge/internal/testing/wiretest"
 	"callboard/bridge/multicast"
 	"callboard/bridge/overlay"
 )

@@ -8,8 +8,8 @@ import (
 	"os"
 	"time"
 
-	"callboard/bridge/internal/sendqueue"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/sending/sendqueue"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/link/frame"
 	"callboard/bridge/overlay"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/blind"
+	"callboard/bridge/internal/readings/blind"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/hosting"
+	"callboard/bridge/internal/publishing/hosting"
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/warnings"
 	"callboard/bridge/overlay"

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/sender"
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/sender"
+	"callboard/bridge/internal/driving/transit"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/bridge/shadow"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/bridge/internal/blind"
+	"callboard/bridge/internal/readings/blind"
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"

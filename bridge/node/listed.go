@@ -1,7 +1,7 @@
 package node
 
 import (
-	"callboard/bridge/internal/blind"
+	"callboard/bridge/internal/readings/blind"
 	"callboard/bridge/node/internal/listing"
 )
 

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"callboard/bridge/clock"
-	"callboard/bridge/internal/hosting"
+	"callboard/bridge/internal/publishing/hosting"
 	"callboard/bridge/metric"
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/commands"

@@ -3,8 +3,8 @@ package node
 import (
 	"context"
 
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/commands"
 	"callboard/bridge/node/internal/listing"

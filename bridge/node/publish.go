@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/hosting"
-	"callboard/bridge/internal/published"
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/internal/publishing/hosting"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"

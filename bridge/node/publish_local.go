@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
-	"callboard/bridge/internal/hosting"
-	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/publishing/hosting"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/subscribe/protocol"

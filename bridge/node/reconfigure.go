@@ -1,7 +1,7 @@
 package node
 
 import (
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 	"unsafe"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"

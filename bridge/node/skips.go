@@ -5,8 +5,8 @@ import (
 	"strings"
 	"unicode"
 
-	"callboard/bridge/internal/blind"
-	"callboard/bridge/internal/fair"
+	"callboard/bridge/internal/readings/blind"
+	"callboard/bridge/internal/readings/fair"
 	"callboard/bridge/overlay"
 	"callboard/subscribe"
 )

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/overlay"
 )
 

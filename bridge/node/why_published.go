@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/hosting"
+	"callboard/bridge/internal/publishing/hosting"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/robots"
 	"callboard/bridge/why"

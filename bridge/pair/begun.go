@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/overlay"
 	"callboard/bridge/standby"
 )

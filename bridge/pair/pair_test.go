@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/internal/memnet"
+	"callboard/bridge/internal/testing/memnet"
 	"callboard/bridge/spool"
 	"callboard/bridge/standby"
 	"callboard/player/playertest"

@@ -3,7 +3,7 @@ package pair
 import (
 	"sync"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 )
 
 // maxWaiting is how many bytes may wait to be written on a line: what is not

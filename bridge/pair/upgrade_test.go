@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/wiretest"
+	"callboard/bridge/internal/testing/wiretest"
 	"callboard/bridge/standby"
 )
 

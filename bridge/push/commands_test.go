@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/internal/sender"
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/sender"
+	"callboard/bridge/internal/driving/transit"
 	"callboard/subscribe/protocol"
 )
 

@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/sender"
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/sender"
+	"callboard/bridge/internal/driving/transit"
 	"callboard/subscribe/protocol"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/subscribe/protocol"
 )
 

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"callboard/bridge/internal/unsent"
+	"callboard/bridge/internal/sending/unsent"
 	"callboard/player/deadline"
 	"callboard/player/epoll"
 )

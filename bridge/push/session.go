@@ -16,7 +16,7 @@ import (
 
 	"callboard/bridge/attach"
 	"callboard/bridge/clock"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/player/deadline"
 	"callboard/player/listener"
 	"callboard/subscribe/protocol"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"callboard/bridge/clock"
-	"callboard/bridge/internal/sender"
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/sender"
+	"callboard/bridge/internal/driving/transit"
 	"callboard/subscribe/protocol"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/bridge/push/rosgraph"
 	"callboard/subscribe/protocol"
 )

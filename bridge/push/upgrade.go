@@ -7,7 +7,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/unsent"
+	"callboard/bridge/internal/sending/unsent"
 	"callboard/subscribe/protocol"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/unsent"
+	"callboard/bridge/internal/sending/unsent"
 	"callboard/player/deadline"
 	"callboard/subscribe/protocol"
 )

@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"callboard/bridge/internal/annotate"
-	"callboard/bridge/internal/redial"
+	"callboard/bridge/internal/readings/annotate"
+	"callboard/bridge/internal/readings/redial"
 	"callboard/player"
 	"callboard/player/run"
 )

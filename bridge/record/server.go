@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/annotate"
-	"callboard/bridge/internal/redial"
+	"callboard/bridge/internal/readings/annotate"
+	"callboard/bridge/internal/readings/redial"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"

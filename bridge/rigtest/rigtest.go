@@ -1,11 +1,11 @@
-// Package rigtest lends bridge/internal/rig to this module's tests outside bridge, which Go
+// Package rigtest lends bridge/internal/testing/rig to this module's tests outside bridge, which Go
 // does not let import it. It is internal too: any release may change it.
 package rigtest
 
 import (
 	"testing"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 // These are the rig's types.

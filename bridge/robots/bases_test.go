@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/internal/plannertest"
+	"callboard/bridge/internal/testing/plannertest"
 	"callboard/bridge/robots"
 	"callboard/player/server"
 	"callboard/subscribe"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/bridge/metric"
 	"callboard/bridge/robots"
 	"callboard/bridge/shadow"

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"callboard/bridge/internal/layout"
-	"callboard/bridge/internal/motion"
-	"callboard/bridge/internal/pilot"
+	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/internal/driving/motion"
+	"callboard/bridge/internal/driving/pilot"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/subscribe/protocol"

@@ -3,7 +3,7 @@ package robots
 import (
 	"context"
 
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/sender"
 )
 
 // ConnectionOf identifies the client's connection in a call from a push.Server, for Local.Command.

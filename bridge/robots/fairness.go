@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/fair"
+	"callboard/bridge/internal/readings/fair"
 	"callboard/subscribe"
 )
 

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/plannertest"
-	"callboard/bridge/internal/sender"
-	"callboard/bridge/internal/soaktest"
+	"callboard/bridge/internal/driving/sender"
+	"callboard/bridge/internal/testing/plannertest"
+	"callboard/bridge/internal/testing/soaktest"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/player/client"

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/subscribe/query"
 )
 

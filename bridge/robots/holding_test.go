@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/player/iface"

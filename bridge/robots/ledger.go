@@ -3,8 +3,8 @@ package robots
 import (
 	"context"
 
-	"callboard/bridge/internal/ledger"
-	"callboard/bridge/internal/owed"
+	"callboard/bridge/internal/driving/ledger"
+	"callboard/bridge/internal/driving/owed"
 )
 
 // OwedStop is a stop that is owed to a device of a Player server.

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/layout"
-	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/subscribe/protocol"

@@ -3,8 +3,8 @@ package robots
 import (
 	"slices"
 
-	"callboard/bridge/internal/memo"
-	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/readings/poses"
+	"callboard/bridge/internal/remembered/memo"
 	"callboard/player/input"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"

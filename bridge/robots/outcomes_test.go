@@ -5,8 +5,8 @@ import (
 	"sync"
 	"testing"
 
-	"callboard/bridge/internal/annotate"
-	"callboard/bridge/internal/plannertest"
+	"callboard/bridge/internal/readings/annotate"
+	"callboard/bridge/internal/testing/plannertest"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/player/client"

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/layout"
-	"callboard/bridge/internal/ledger"
-	"callboard/bridge/internal/pilot"
+	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/internal/driving/ledger"
+	"callboard/bridge/internal/driving/pilot"
 	"callboard/player"
 	"callboard/subscribe"
 )

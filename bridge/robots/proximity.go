@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/poses"
-	"callboard/bridge/internal/spells"
+	"callboard/bridge/internal/publishing/spells"
+	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/metric"
 	"callboard/player"
 	"callboard/subscribe"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/layout"
-	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/player/iface"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/player/iface"

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/bridge/shadow"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"

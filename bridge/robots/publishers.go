@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/bridge/shadow"
 	"callboard/subscribe"
 	"callboard/subscribe/proximity"

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/annotate"
-	"callboard/bridge/internal/reckon"
+	"callboard/bridge/internal/readings/annotate"
+	"callboard/bridge/internal/remembered/reckon"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/query"
 )

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"callboard/bridge/internal/layout"
-	"callboard/bridge/internal/reckon"
+	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/internal/remembered/reckon"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"strings"
 
-	"callboard/bridge/internal/members"
-	"callboard/bridge/internal/memo"
+	"callboard/bridge/internal/remembered/members"
+	"callboard/bridge/internal/remembered/memo"
 	"callboard/player/input"
 )
 

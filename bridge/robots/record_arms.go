@@ -3,7 +3,7 @@ package robots
 import (
 	"encoding/json"
 
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/player"
 )
 

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/memo"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/remembered/memo"
+	"callboard/bridge/internal/support/wake"
 	"callboard/player/deadline"
 
 	"golang.org/x/sync/errgroup"

@@ -3,7 +3,7 @@ package robots
 import (
 	"encoding/json"
 
-	"callboard/bridge/internal/reckon"
+	"callboard/bridge/internal/remembered/reckon"
 )
 
 // storedPose is the part of a record that outlasts zeroed odometry.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/spells"
+	"callboard/bridge/internal/publishing/spells"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/proximity"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"callboard/bridge/internal/pilot"
+	"callboard/bridge/internal/driving/pilot"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/reckon"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/remembered/reckon"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/metric"
 	"callboard/subscribe"
 	"callboard/subscribe/query"

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"callboard/bridge/clip"
-	"callboard/bridge/internal/layout"
+	"callboard/bridge/internal/driving/layout"
 	"callboard/bridge/overlay"
 	"callboard/bridge/shadow"
 	"callboard/player"

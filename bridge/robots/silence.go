@@ -1,7 +1,7 @@
 package robots
 
 import (
-	"callboard/bridge/internal/explain"
+	"callboard/bridge/internal/driving/explain"
 	"callboard/bridge/internal/support/smallmap"
 	"callboard/player"
 	"callboard/subscribe/protocol"

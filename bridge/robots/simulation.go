@@ -3,7 +3,7 @@ package robots
 import (
 	"sync"
 
-	"callboard/bridge/internal/pilot"
+	"callboard/bridge/internal/driving/pilot"
 	"callboard/player/client"
 )
 

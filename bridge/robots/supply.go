@@ -1,7 +1,7 @@
 package robots
 
 import (
-	"callboard/bridge/internal/blind"
+	"callboard/bridge/internal/readings/blind"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"

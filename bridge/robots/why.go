@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/explain"
-	"callboard/bridge/internal/pilot"
+	"callboard/bridge/internal/driving/explain"
+	"callboard/bridge/internal/driving/pilot"
 	"callboard/bridge/why"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/bridge/internal/explain"
+	"callboard/bridge/internal/driving/explain"
 	"callboard/subscribe"
 	"callboard/subscribe/query"
 	"callboard/subscribe/view"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/explain"
+	"callboard/bridge/internal/driving/explain"
 	"callboard/player/input"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"

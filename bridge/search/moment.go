@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/internal/explain"
+	"callboard/bridge/internal/driving/explain"
 	"callboard/bridge/why"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/query"

@@ -137,14 +137,9 @@ func TestSameInAllFormats(t *testing.T) {
 	}
 }
 
-// corpus holds logs as people have them, read from outside the tree.
-const corpus = "../../../shared/corpus"
-
 // Logs of others are searched as one loop does that reads every message.
 func TestCorpus(t *testing.T) {
-	if _, err := os.Stat(corpus); err != nil {
-		t.Skip("no corpus beside the tree")
-	}
+	corpus := systemtest.PublicData(t, "corpus")
 	found := 0
 	err := filepath.WalkDir(corpus, func(name string, d os.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(name, ".log") {

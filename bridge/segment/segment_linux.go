@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/link"
 
 	"golang.org/x/net/ipv4"

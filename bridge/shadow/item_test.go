@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"callboard/bridge/internal/wiretest"
+	"callboard/bridge/internal/testing/wiretest"
 	"callboard/bridge/overlay"
 	"callboard/player"
 	"callboard/subscribe"

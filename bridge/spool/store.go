@@ -18,7 +18,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/overlay"
 )
 

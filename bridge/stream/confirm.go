@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/player/deadline"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/engine"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 
 	"github.com/nats-io/nats.go/jetstream"
 )

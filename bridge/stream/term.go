@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/overlay"
 	"callboard/bridge/spool"
 	"callboard/player/deadline"

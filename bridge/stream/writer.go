@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/engine"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/player/deadline"
 
 	"github.com/nats-io/nats.go/jetstream"

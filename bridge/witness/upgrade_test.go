@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"callboard/bridge/internal/wiretest"
+	"callboard/bridge/internal/testing/wiretest"
 	"callboard/bridge/link"
 	"callboard/bridge/standby"
 	"callboard/bridge/standby/format"

@@ -10,18 +10,17 @@ import (
 	"testing"
 
 	"callboard/player/playercfg"
+	"callboard/player/systemtest"
 )
-
-// corpusDir holds configurations as people have them, read from outside the tree.
-const corpusDir = "../../../shared/corpus"
 
 // TestCorpus reads wild configurations. Real Player parses all of them; what is
 // refused has devices that Player 3.1 does not know, twice or not at all. The
 // devices that are provided are those that the corpus counted.
 func TestCorpus(t *testing.T) {
+	corpusDir := systemtest.PublicData(t, "corpus")
 	table, err := os.ReadFile(filepath.Join(corpusDir, "MANIFEST.tsv"))
 	if err != nil {
-		t.Skip("no corpus beside the tree")
+		t.Fatal(err)
 	}
 	total, loaded := 0, 0
 	refused := map[string]int{}

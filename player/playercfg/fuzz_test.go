@@ -20,7 +20,8 @@ func FuzzLoad(f *testing.F) {
 	} {
 		f.Add(text, "b 2\n")
 	}
-	if seeds, err := filepath.Glob(corpusDir + "/*/*/*.cfg"); err == nil {
+	public := os.Getenv("CALLBOARD_PUBLIC_DATA")
+	if seeds, err := filepath.Glob(public + "/corpus/*/*/*.cfg"); err == nil && public != "" {
 		for i := 0; i < len(seeds); i += 10 {
 			if text, err := os.ReadFile(seeds[i]); err == nil && len(text) < 4000 {
 				f.Add(string(text), "")

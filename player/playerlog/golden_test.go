@@ -16,6 +16,7 @@ import (
 	"callboard/player/iface"
 	"callboard/player/playerlog"
 	"callboard/player/playertest"
+	"callboard/player/systemtest"
 )
 
 const (
@@ -214,12 +215,12 @@ func TestGoldenGeometry(t *testing.T) {
 
 // The logs of the corpus are read without a fault.
 func TestCorpus(t *testing.T) {
-	const corpus = "../../../shared/corpus"
+	corpus := systemtest.PublicData(t, "corpus")
 	for name, want := range map[string]int{"_recorded/all_sensors.log": 767, "yakub77+hospirfidbot/hallway1.log": 169,
 		"yakub77+hospirfidbot/logs/rfidheatmap_1/localized.log": 369} {
 		file, err := os.Open(filepath.Join(corpus, name))
 		if err != nil {
-			t.Skip("no corpus beside the tree")
+			t.Fatal(err)
 		}
 		n := 0
 		all(t, reader(t, name, file), func(l *playerlog.Line) {

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"callboard/player/systemtest"
 )
 
 // TestRead: what is no regular file is refused at once, and what is too long.
@@ -45,7 +47,7 @@ func TestRead(t *testing.T) {
 		"/dev/zero":        "is a device",
 		"/dev/null":        "is a device",
 	}
-	if runtime.GOOS == "linux" && !testing.Short() {
+	if runtime.GOOS == "linux" && !systemtest.IsShort(t) {
 		wantErrors["/proc/self/maps"] = "has more than 100 bytes" // though it says that it has none
 	}
 	for name, want := range wantErrors {

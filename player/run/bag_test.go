@@ -14,6 +14,7 @@ import (
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/run"
+	"callboard/player/systemtest"
 )
 
 func openedBag(t *testing.T, name string) *run.File {
@@ -43,10 +44,10 @@ func TestBagFloorPlan(t *testing.T) {
 
 // TestPublicBags compares counts with those of an independent reader.
 func TestPublicBags(t *testing.T) {
-	const dir = "../../../shared/recordings"
+	dir := systemtest.PublicData(t, "recordings")
 	text, err := os.ReadFile(filepath.Join(dir, "expected.json"))
 	if err != nil {
-		t.Skip("the public recordings are not available")
+		t.Fatal(err)
 	}
 	var expected struct {
 		Files map[string]struct {

@@ -19,10 +19,10 @@ import (
 
 func TestCARMENPublicLogs(t *testing.T) {
 	systemtest.Require(t)
-	const folder = "../../../shared/recordings/"
+	folder := systemtest.PublicData(t, "recordings") + "/"
 	text, err := os.ReadFile(folder + "expected.json")
 	if err != nil {
-		t.Skip("the public recordings are not available")
+		t.Fatal(err)
 	}
 	type counts struct{ Scans, Near, Positions, Warnings int }
 	var expected struct {

@@ -24,6 +24,30 @@ func Require(t testing.TB) {
 	DisableCache()
 }
 
+// IsShort reports whether -short is set. A test that then does less must ask this function, so that
+// make test-system runs it again.
+func IsShort(t testing.TB) bool {
+	t.Helper()
+	if testing.Short() {
+		t.Log("shortened by -short")
+	}
+	return testing.Short()
+}
+
+// PublicData returns a folder of other people's files in $CALLBOARD_PUBLIC_DATA, or skips the test.
+func PublicData(t testing.TB, folder string) string {
+	t.Helper()
+	root := os.Getenv("CALLBOARD_PUBLIC_DATA")
+	if root == "" {
+		t.Skip("CALLBOARD_PUBLIC_DATA is not set")
+	}
+	path := filepath.Join(root, folder)
+	if _, err := os.Stat(path); err != nil {
+		t.Fatalf("CALLBOARD_PUBLIC_DATA: %v", err)
+	}
+	return path
+}
+
 // DisableCache keeps go test from caching the result of this run of the package. Call it if
 // another process reads a test's inputs, because go test sees only what the test process reads.
 // TestMain may call it after flag.Parse.

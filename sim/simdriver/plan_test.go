@@ -267,16 +267,11 @@ func TestServeRefuses(t *testing.T) {
 	}
 }
 
-// corpusDir holds configurations as people have them, outside the tree.
-const corpusDir = "../../../shared/corpus"
-
 // TestPlanCorpus: the configurations of the corpus whose worlds load are served
 // without losing a model.
 func TestPlanCorpus(t *testing.T) {
 	systemtest.Require(t)
-	if _, err := os.Stat(corpusDir); err != nil {
-		t.Skip("no corpus beside the tree")
-	}
+	corpusDir := systemtest.PublicData(t, "corpus")
 	open := func(name string) ([]byte, error) {
 		if filepath.IsAbs(name) {
 			return nil, os.ErrNotExist

@@ -15,16 +15,14 @@ import (
 	"testing"
 )
 
-// corpusDir holds worlds as people have them, read from outside the tree.
-const corpusDir = "../../../shared/corpus"
-
 // TestCorpus loads wild worlds and compares models, robots, rangers and bitmaps
 // with what the corpus expects of them.
 func TestCorpus(t *testing.T) {
 	systemtest.Require(t)
+	corpusDir := systemtest.PublicData(t, "corpus")
 	table, err := os.ReadFile(filepath.Join(corpusDir, "EXPECT.tsv"))
 	if err != nil {
-		t.Skip("no corpus beside the tree")
+		t.Fatal(err)
 	}
 	loaded, right, refused, total := 0, 0, 0, 0
 	for i, line := range strings.Split(strings.TrimSpace(string(table)), "\n") {

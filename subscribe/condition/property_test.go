@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"callboard/player/systemtest"
 	"callboard/subscribe/condition/conditiontest"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
@@ -48,7 +49,7 @@ func TestSameAsExpr(t *testing.T) {
 			t.Fatalf("%s = %v, %v; plain expr: %v, %v\nlaser %+v\nposition %+v", text, got, gotErr, want, wantErr, e.Laser, e.Position)
 		}
 	})
-	if !testing.Short() && (accepted == 0 || closures == 0 || closures == accepted) { // short runs draw too few
+	if !systemtest.IsShort(t) && (accepted == 0 || closures == 0 || closures == accepted) { // short runs draw too few
 		t.Errorf("of %d conditions %d were closures: the test does not see both", accepted, closures)
 	}
 }
@@ -97,7 +98,7 @@ func TestPlan(t *testing.T) {
 			nothing++
 		}
 	})
-	if !testing.Short() && (exact == 0 || found == 0 || nothing == 0) {
+	if !systemtest.IsShort(t) && (exact == 0 || found == 0 || nothing == 0) {
 		t.Errorf("%d exact, %d found, %d not: the test does not see all", exact, found, nothing)
 	}
 }

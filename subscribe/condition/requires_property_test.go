@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"callboard/player/systemtest"
 	"callboard/subscribe/condition/conditiontest"
 
 	"pgregory.net/rapid"
@@ -38,7 +39,7 @@ func TestRequiresIsNeverFalse(t *testing.T) {
 			}
 		}
 	})
-	if !testing.Short() && (told == 0 || held == 0) { // short runs draw too few
+	if !systemtest.IsShort(t) && (told == 0 || held == 0) { // short runs draw too few
 		t.Errorf("%d conditions required something, %d were seen to hold: the test sees nothing", told, held)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"callboard/bridge/internal/wiretest"
+	"callboard/bridge/internal/testing/wiretest"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )

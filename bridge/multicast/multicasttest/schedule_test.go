@@ -7,8 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/soaktest"
+	"callboard/bridge/internal/testing/soaktest"
 	"callboard/bridge/multicast"
+	"callboard/player/systemtest"
 )
 
 // TestSchedules runs random schedules of each kind, CALLBOARD_SOAK of them, and sees
@@ -34,7 +35,7 @@ func TestSchedules(t *testing.T) {
 				sum.Received.Add(&c.Received)
 			}
 			for mark, n := range marks(kind, &sum) {
-				if n == 0 && !testing.Short() {
+				if !systemtest.IsShort(t) && n == 0 {
 					t.Errorf("no schedule has reached: %s", mark)
 				}
 			}
@@ -83,7 +84,7 @@ func TestSeed(t *testing.T) {
 func count(t *testing.T, variable string, otherwise int) int {
 	s := os.Getenv(variable)
 	switch {
-	case s == "" && testing.Short():
+	case s == "" && systemtest.IsShort(t):
 		return otherwise / 4
 	case s == "":
 		return otherwise

@@ -3,7 +3,7 @@ package overlaytest
 import (
 	"slices"
 
-	"callboard/bridge/internal/sendqueue"
+	"callboard/bridge/internal/sending/sendqueue"
 	"callboard/bridge/overlay"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/internal/soaktest"
+	"callboard/bridge/internal/testing/soaktest"
 	"callboard/bridge/overlay"
 )
 
@@ -13,7 +13,7 @@ import (
 func TestFleetBacklog(t *testing.T) {
 	for name, route := range map[string][]int{"once": {2}, "twice": {2, 3}, "there and back": {2, 1}, "back and on": {2, 1, 3}} {
 		t.Run(name, func(t *testing.T) {
-			for seed := range soaktest.Count(120) {
+			for seed := range soaktest.Count(t, 120) {
 				if err := holds(func() { newFleet(Seed(seed), nil).backlog(route, seed&1 != 0, seed&2 != 0) }); err != nil {
 					t.Fatalf("seed %d: %v", seed, err)
 				}

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"callboard/bridge/internal/soaktest"
+	"callboard/bridge/internal/testing/soaktest"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -224,7 +224,7 @@ func (f *fleet) run() {
 // commands find it, whatever the broker before says or does not say. With CALLBOARD_SEED it
 // shows the steps of one schedule.
 func TestFleet(t *testing.T) {
-	from, count, log := soaktest.FirstSeed(t), soaktest.Count(known), (func(string, ...any))(nil)
+	from, count, log := soaktest.FirstSeed(t), soaktest.Count(t, known), (func(string, ...any))(nil)
 	if n, err := strconv.ParseUint(os.Getenv("CALLBOARD_SOAK"), 10, 64); err == nil {
 		count = n
 	}

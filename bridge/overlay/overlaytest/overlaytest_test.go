@@ -14,7 +14,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"callboard/bridge/internal/soaktest"
+	"callboard/bridge/internal/testing/soaktest"
+	"callboard/player/systemtest"
 )
 
 // TestMain lets garbage grow: schedules make much of it, and keep little. And
@@ -103,7 +104,7 @@ const (
 // CALLBOARD_SOAK says how many seeds, or how long, on all processors;
 // CALLBOARD_SOAK_FROM the first.
 func TestSchedules(t *testing.T) {
-	plan := seeds{count: soaktest.Count(known)}
+	plan := seeds{count: soaktest.Count(t, known)}
 	workers := 1
 	if plan.length = share(t); plan.length > 0 {
 		plan.most = held
@@ -147,7 +148,7 @@ func TestSchedules(t *testing.T) {
 // the whole package, divided equally among the kinds of TestSchedules and TestTasks.
 // Under -short there is no budget, so every run has the same seeds.
 func share(t *testing.T) time.Duration {
-	if testing.Short() {
+	if systemtest.IsShort(t) {
 		return 0
 	}
 	budget, err := time.ParseDuration(cmp.Or(os.Getenv("CALLBOARD_SEEDS_FOR"), "0"))

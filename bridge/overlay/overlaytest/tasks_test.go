@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/soaktest"
+	"callboard/bridge/internal/testing/soaktest"
 )
 
 var taskKinds = []struct {
@@ -34,7 +34,7 @@ func TestTasks(t *testing.T) {
 	length := share(t)
 	count, err := strconv.ParseUint(os.Getenv("CALLBOARD_SOAK"), 10, 64)
 	if err != nil {
-		count = soaktest.Count(knownTasks)
+		count = soaktest.Count(t, knownTasks)
 	}
 	first := soaktest.FirstSeed(t)
 	for k, kind := range taskKinds {

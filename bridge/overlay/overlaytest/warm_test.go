@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"callboard/bridge/internal/soaktest"
+	"callboard/bridge/internal/testing/soaktest"
 	"callboard/bridge/overlay"
 )
 
@@ -13,14 +13,14 @@ import (
 func TestWarm(t *testing.T) {
 	for _, kind := range []Kind{Faults, Amnesia} {
 		starts := 0
-		for seed := range soaktest.Count(200) {
+		for seed := range soaktest.Count(t, 200) {
 			r, err := Run(Seed(seed), Config{Kind: kind, Warm: true})
 			if err != nil {
 				t.Fatalf("kind %d, seed %d: %v", kind, seed, err)
 			}
 			starts += r.Marks["warm starts"]
 		}
-		if uint64(starts) < soaktest.Count(20) {
+		if uint64(starts) < soaktest.Count(t, 20) {
 			t.Errorf("kind %d: %d warm starts only", kind, starts)
 		}
 	}

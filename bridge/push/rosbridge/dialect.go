@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/bridge/push/rosgraph"
 	"callboard/subscribe/protocol"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/sender"
 )
 
 // maxLogged is how many status messages of a client are logged per minute.

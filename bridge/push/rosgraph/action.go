@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/guide"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/guide"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/bridge/push/ros"
 	"callboard/player"
 	"callboard/subscribe/protocol"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/subscribe/protocol"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/push/ros"
 	"callboard/player"
 	"callboard/subscribe/protocol"

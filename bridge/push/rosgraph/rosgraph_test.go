@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/bridge/push/ros"
 	"callboard/bridge/robots"
 	"callboard/player"

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/bridge/push/ros"
 	"callboard/player"
 	"callboard/subscribe/protocol"

@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"callboard/bridge/internal/soaktest"
+	"callboard/bridge/internal/testing/soaktest"
 	"callboard/bridge/overlay/overlaytest"
 )
 
@@ -39,7 +39,7 @@ const known = 300
 // TestSchedules runs random schedules of each kind from seed 0. CALLBOARD_SOAK says
 // how many.
 func TestSchedules(t *testing.T) {
-	count := soaktest.Count(known)
+	count := soaktest.Count(t, known)
 	if text := os.Getenv("CALLBOARD_SOAK"); text != "" {
 		var err error
 		if count, err = strconv.ParseUint(text, 10, 64); err != nil {
@@ -80,7 +80,7 @@ func TestEven(t *testing.T) {
 	for i, k := range kinds {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
-			for seed := range soaktest.Count(known) {
+			for seed := range soaktest.Count(t, known) {
 				if _, err := Run(overlaytest.Seed(seed), Config{Faults: k.faults, Witness: k.witness, Holds: true, Even: true}); err != nil {
 					t.Fatalf("kind %d, seed %d: %v", i, seed, err)
 				}
@@ -92,7 +92,7 @@ func TestEven(t *testing.T) {
 // TestSame: the same choices make the same trace.
 func TestSame(t *testing.T) {
 	for _, k := range kinds {
-		for seed := range soaktest.Count(10) {
+		for seed := range soaktest.Count(t, 10) {
 			trace := func() uint64 {
 				h := fnv.New64a()
 				if _, err := Run(overlaytest.Seed(seed), Config{Faults: k.faults, Witness: k.witness, Holds: true, Log: func(format string, args ...any) { fmt.Fprintf(h, format, args...) }}); err != nil {

@@ -14,7 +14,7 @@ import (
 	"callboard/bridge/engine/enginetest"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/bench/network"
-	"callboard/cmd/callboard/internal/tempdir"
+	"callboard/cmd/callboard/internal/support/tempdir"
 )
 
 func engine() Workload {

@@ -12,7 +12,7 @@ import (
 	"callboard/bridge/benchtest"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/bench/network"
-	"callboard/cmd/callboard/internal/tempdir"
+	"callboard/cmd/callboard/internal/support/tempdir"
 	"callboard/subscribe/protocol"
 )
 

@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"callboard/cmd/callboard/internal/tempdir"
+	"callboard/cmd/callboard/internal/support/tempdir"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/mcap"

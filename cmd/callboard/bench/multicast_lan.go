@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/bench/lan"
-	"callboard/cmd/callboard/internal/tempdir"
+	"callboard/cmd/callboard/internal/support/tempdir"
 
 	"golang.org/x/sync/errgroup"
 )

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/cmd/callboard/internal/tempdir"
+	"callboard/cmd/callboard/internal/support/tempdir"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/listener"

@@ -8,8 +8,8 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/stageload"
-	"callboard/cmd/callboard/internal/tempdir"
+	"callboard/cmd/callboard/internal/support/tempdir"
+	"callboard/cmd/callboard/internal/tools/stageload"
 )
 
 // push measures a whole broker.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/cmd/callboard/internal/tempdir"
+	"callboard/cmd/callboard/internal/support/tempdir"
 )
 
 // warmUpTime is how long the systems run before they are measured: until the

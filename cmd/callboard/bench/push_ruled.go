@@ -9,7 +9,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/stageload"
+	"callboard/cmd/callboard/internal/tools/stageload"
 	"callboard/subscribe/protocol"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/cmd/callboard/internal/stageload"
-	"callboard/cmd/callboard/internal/tempdir"
+	"callboard/cmd/callboard/internal/support/tempdir"
+	"callboard/cmd/callboard/internal/tools/stageload"
 )
 
 // stageCase is one broker under Stage's load.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/cmd/callboard/internal/tempdir"
+	"callboard/cmd/callboard/internal/support/tempdir"
 	"callboard/subscribe/protocol"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/tempdir"
+	"callboard/cmd/callboard/internal/support/tempdir"
 	"callboard/player/run"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"

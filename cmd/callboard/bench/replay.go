@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/cmd/callboard/internal/tempdir"
+	"callboard/cmd/callboard/internal/support/tempdir"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"

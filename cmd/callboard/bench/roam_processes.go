@@ -14,7 +14,7 @@ import (
 	"callboard/bridge/benchtest"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/bench/network"
-	"callboard/cmd/callboard/internal/tempdir"
+	"callboard/cmd/callboard/internal/support/tempdir"
 )
 
 // runRoamProcesses runs cases through brokers in processes.

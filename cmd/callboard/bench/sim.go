@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"time"
 
-	"callboard/cmd/callboard/internal/cores"
+	"callboard/cmd/callboard/internal/support/cores"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 )

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/cmd/callboard/internal/tempdir"
+	"callboard/cmd/callboard/internal/support/tempdir"
 )
 
 // stageProgram returns real Stage's program, "" if there is none or none is wanted.

@@ -16,7 +16,7 @@ import (
 	"callboard/bridge/config"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/bench/twins"
-	"callboard/cmd/callboard/internal/tempdir"
+	"callboard/cmd/callboard/internal/support/tempdir"
 	"callboard/player/deadline"
 	"callboard/subscribe/protocol"
 )

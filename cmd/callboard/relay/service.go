@@ -12,7 +12,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/taskbody"
+	"callboard/cmd/callboard/internal/support/taskbody"
 	"callboard/subscribe/protocol"
 
 	"github.com/nats-io/nats.go"

@@ -77,7 +77,7 @@ func containers(t testing.TB, all messages) map[string][]byte {
 		"ros1": bagtest.ROS1(all...), "lz4": bagtest.CompressedROS1("lz4", packLZ4, all...),
 		"mcap": bagtest.MCAP("cdr", all...), "mcap-ros1": bagtest.MCAP("ros1", all...), "sqlite": db,
 	}
-	if !testing.Short() {
+	if !systemtest.IsShort(t) {
 		bzip2 := systemtest.Program(t, "bzip2")
 		out["bz2"] = bagtest.CompressedROS1("bz2", func(b []byte) []byte {
 			cmd := exec.Command(bzip2, "-1")
@@ -237,10 +237,10 @@ func TestWriteAheadLog(t *testing.T) {
 }
 
 func TestRealRecordings(t *testing.T) {
-	const dir = "../../../../shared/recordings/"
+	dir := systemtest.PublicData(t, "recordings") + "/"
 	text, err := os.ReadFile(dir + "expected.json")
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	var expected struct {
 		Files map[string]struct {

@@ -9,7 +9,7 @@ import (
 
 	"callboard/bridge/clip"
 	"callboard/bridge/clip/folder"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"callboard/bridge/clip"
 	"callboard/bridge/clip/folder"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/lograte"
 	"callboard/bridge/metric"
 	"callboard/player/run"

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/internal/motion"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/motion"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/bridge/why"
 	"callboard/player/problem"
 )

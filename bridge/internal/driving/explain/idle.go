@@ -3,7 +3,7 @@ package explain
 import (
 	"slices"
 
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/bridge/why"
 )
 

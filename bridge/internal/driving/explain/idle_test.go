@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/subscribe/view"
 )
 

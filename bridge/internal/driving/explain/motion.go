@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/bridge/why"
 	"callboard/player/problem"
 	"callboard/subscribe/query"

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/bridge/why"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/player"
 	"callboard/player/iface"
 )

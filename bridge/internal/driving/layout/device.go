@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/bridge/internal/guide"
+	"callboard/bridge/internal/driving/guide"
 	"callboard/player"
 	"callboard/subscribe"
 )

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/layout"
-	"callboard/bridge/internal/owed"
+	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/internal/driving/owed"
 )
 
 // heirs are the robots that can inherit stops or holds.

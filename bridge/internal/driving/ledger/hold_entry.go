@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/owed"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/owed"
 )
 
 const maxStoredPatterns = 2048 // bytes; a robot with more counts as having all devices

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/owed"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/owed"
 )
 
 // StoreHold records the holds of a robot that has inherited. Calls for one robot

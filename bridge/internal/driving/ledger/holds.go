@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/owed"
+	"callboard/bridge/internal/driving/owed"
 )
 
 // holdBook tracks which robot each stored hold belongs to. The ledger's lock guards it.

@@ -7,9 +7,9 @@ import (
 	"log/slog"
 	"sync"
 
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/layout"
-	"callboard/bridge/internal/owed"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/internal/driving/owed"
 )
 
 // StopStore durably records the stops that are owed. It must be safe for concurrent use.

@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"callboard/bridge/internal/layout"
-	"callboard/bridge/internal/owed"
+	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/internal/driving/owed"
 	"callboard/player"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/sender"
 )
 
 // rivalTime is how long a sender counts as a rival after another has replaced its command.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/player"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/holds"
+	"callboard/bridge/internal/driving/holds"
 )
 
 // holdAccount is the world's own account of one broker's hold.

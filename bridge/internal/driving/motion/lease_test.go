@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/player"
 )
 

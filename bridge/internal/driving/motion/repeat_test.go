@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/player"
 )
 

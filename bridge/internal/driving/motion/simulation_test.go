@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/soaktest"
+	"callboard/bridge/internal/testing/soaktest"
 )
 
 const schedules = 1000
@@ -14,7 +14,7 @@ const schedules = 1000
 func TestSimulation(t *testing.T) {
 	first, stops, reductions := soaktest.FirstSeed(t), map[Reason]int{}, 0
 	resumptions := 0
-	for seed := first; seed < first+soaktest.Count(schedules); seed++ {
+	for seed := first; seed < first+soaktest.Count(t, schedules); seed++ {
 		w := simulate(seed, mutant{})
 		if len(w.broken) > 0 {
 			t.Fatalf("seed %d breaks rules: %v", seed, w.broken)

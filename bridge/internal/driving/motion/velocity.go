@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/holds"
+	"callboard/bridge/internal/driving/holds"
 )
 
 // Twist is a velocity in the robot's frame.

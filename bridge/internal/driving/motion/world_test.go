@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/player"
 )
 

@@ -1,8 +1,8 @@
 package pilot
 
 import (
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/motion"
 )
 
 // Adopt adds a hold that another owner of the robot has made. It does not block. isStored reports

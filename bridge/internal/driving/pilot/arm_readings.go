@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/layout"
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/player"
 	"callboard/player/iface"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"

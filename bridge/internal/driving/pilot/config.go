@@ -8,9 +8,9 @@ import (
 
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/guide"
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/ledger"
+	"callboard/bridge/internal/driving/guide"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/ledger"
 	"callboard/bridge/lograte"
 	"callboard/player"
 )

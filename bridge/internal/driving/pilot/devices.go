@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/guide"
-	"callboard/bridge/internal/layout"
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/guide"
+	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"

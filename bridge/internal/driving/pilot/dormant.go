@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync/atomic"
 
-	"callboard/bridge/internal/guide"
+	"callboard/bridge/internal/driving/guide"
 	"callboard/player"
 	"callboard/player/iface"
 )

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"callboard/bridge/internal/motion"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/motion"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe/protocol"

@@ -3,7 +3,7 @@ package pilot
 import (
 	"time"
 
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/layout"
-	"callboard/bridge/internal/motion"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/internal/driving/motion"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"

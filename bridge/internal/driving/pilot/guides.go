@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"callboard/bridge/internal/guide"
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/guide"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/player"
 	"callboard/player/iface"
 )

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/motion"
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/motion"
+	"callboard/bridge/internal/driving/transit"
 	"callboard/subscribe/protocol"
 )
 

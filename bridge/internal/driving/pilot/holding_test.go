@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/motion"
 )
 
 // A broker of release 0.6 names the token only in the sender.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/ledger"
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/ledger"
+	"callboard/bridge/internal/driving/motion"
 )
 
 // inherit passes on the stop and the holds that an earlier broker or pilot left.

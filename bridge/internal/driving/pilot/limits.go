@@ -6,7 +6,7 @@ import (
 	"math"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/player"
 	"callboard/player/iface"
 )

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"callboard/bridge/internal/guide"
-	"callboard/bridge/internal/layout"
-	"callboard/bridge/internal/motion"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/guide"
+	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/internal/driving/motion"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/player"
 	"callboard/player/iface"
 )

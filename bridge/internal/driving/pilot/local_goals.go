@@ -1,9 +1,9 @@
 package pilot
 
 import (
-	"callboard/bridge/internal/guide"
-	"callboard/bridge/internal/layout"
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/guide"
+	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/player"
 	"callboard/player/iface"
 )

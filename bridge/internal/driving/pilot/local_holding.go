@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"callboard/bridge/internal/holds"
+	"callboard/bridge/internal/driving/holds"
 	"callboard/subscribe/protocol"
 )
 

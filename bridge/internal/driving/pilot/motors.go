@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"callboard/bridge/internal/guide"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/guide"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/subscribe/protocol"
 )
 

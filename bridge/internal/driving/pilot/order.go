@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"callboard/bridge/internal/motion"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/motion"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )

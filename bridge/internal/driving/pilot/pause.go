@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"callboard/bridge/internal/guide"
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/guide"
+	"callboard/bridge/internal/driving/motion"
 )
 
 // shownPause is the paused goal that a planner's state shows as being followed.

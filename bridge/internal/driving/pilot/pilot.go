@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/guide"
-	"callboard/bridge/internal/motion"
-	"callboard/bridge/internal/repeats"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/driving/guide"
+	"callboard/bridge/internal/driving/motion"
+	"callboard/bridge/internal/support/repeats"
+	"callboard/bridge/internal/support/wake"
 	"callboard/player"
 	"callboard/player/iface"
 )

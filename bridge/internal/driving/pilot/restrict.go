@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/player"
 )
 

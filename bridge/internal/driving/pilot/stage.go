@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/layout"
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/player"
 	"callboard/player/client"
 )

@@ -4,7 +4,7 @@ import (
 	"math"
 	"sync"
 
-	"callboard/bridge/internal/layout"
+	"callboard/bridge/internal/driving/layout"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe/view"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/player"
 )
 

@@ -1,7 +1,7 @@
 package pilot
 
 import (
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/driving/motion"
 	"callboard/player/iface"
 )
 

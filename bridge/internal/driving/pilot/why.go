@@ -3,8 +3,8 @@ package pilot
 import (
 	"time"
 
-	"callboard/bridge/internal/explain"
-	"callboard/bridge/internal/holds"
+	"callboard/bridge/internal/driving/explain"
+	"callboard/bridge/internal/driving/holds"
 )
 
 // AddFacts adds what the pilot knows of the robot's motion.

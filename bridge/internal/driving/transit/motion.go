@@ -3,7 +3,7 @@ package transit
 import (
 	"time"
 
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/subscribe/protocol"
 )
 

@@ -6,7 +6,7 @@ import (
 	"context"
 	"time"
 
-	"callboard/bridge/internal/holds"
+	"callboard/bridge/internal/driving/holds"
 )
 
 // Ticket is what a client's connection knows about one of its commands.

@@ -1,9 +1,8 @@
-package bridge_test
+package failover
 
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,20 +10,13 @@ import (
 	"time"
 
 	"callboard/bridge"
-	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/player/playertest"
 	"callboard/subscribe/protocol"
 )
-
-// runTests runs a package's tests, unless this process was started as a broker or a driving program.
-func runTests(m *testing.M) {
-	benchtest.ServeIfAsked(bridge.Config{Logger: slog.New(slog.NewTextHandler(os.Stderr, nil))})
-	driveIfAsked()
-	os.Exit(m.Run())
-}
 
 // TestKilledBroker kills the broker, again and again, while notifications
 // flow: the client goes on by itself, and its one sequence goes on without a
@@ -39,14 +31,14 @@ func TestKilledBroker(t *testing.T) {
 			t.Fatal(err)
 		}
 		broker := rig.Of(t).Serve(file)
-		ctx, cancel := context.WithTimeout(context.Background(), 2*patience)
+		ctx, cancel := context.WithTimeout(context.Background(), 2*brokertest.Patience)
 		defer cancel()
 		c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{broker.URL}, Client: "c1", BackoffMax: 200 * time.Millisecond})
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
 		source, last, lives := "", uint64(0), 0
 		for count := 0; lives < 5; {
 			select {

@@ -1,4 +1,4 @@
-package faulttest
+package failover
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/server"
 )
@@ -50,12 +50,12 @@ func (blackboard) Run(ctx context.Context) error {
 	return nil
 }
 
-func (s *site) behindOldGateway(robot *laggingRobot) string {
+func (s *faultSite) behindOldGateway(robot *laggingRobot) string {
 	return s.onOldServer(robot, blackboard{&rig.Robot{}})
 }
 
 // onOldServer refuses probes as a server of 0.6 does, and returns the table that reads it.
-func (s *site) onOldServer(robot *laggingRobot, others ...server.Driver) string {
+func (s *faultSite) onOldServer(robot *laggingRobot, others ...server.Driver) string {
 	echo := func(_ []server.Driver, answer func(float64, bool)) func() {
 		answer(math.Float64frombits(robot.lastStamp.Load()), true)
 		return nil
@@ -64,7 +64,7 @@ func (s *site) onOldServer(robot *laggingRobot, others ...server.Driver) string 
 }
 
 // behindSharedPort serves a robot on one gateway port with another server's robots, and returns the table that reads it and one of those.
-func (s *site) behindSharedPort(robot *laggingRobot) string {
+func (s *faultSite) behindSharedPort(robot *laggingRobot) string {
 	address := s.FreeAddress()
 	var tables strings.Builder
 	fmt.Fprintf(&tables, "[gateway]\nlisten = %q\n", address)
@@ -78,15 +78,15 @@ func (s *site) behindSharedPort(robot *laggingRobot) string {
 }
 
 func TestEchoExcusesNoRealRobot(t *testing.T) {
-	routes := map[string]func(*site, *laggingRobot) string{
-		"old gateway": (*site).behindOldGateway,
-		"shared port": (*site).behindSharedPort,
-		"old and new gateway": func(s *site, robot *laggingRobot) string {
+	routes := map[string]func(*faultSite, *laggingRobot) string{
+		"old gateway": (*faultSite).behindOldGateway,
+		"shared port": (*faultSite).behindSharedPort,
+		"old and new gateway": func(s *faultSite, robot *laggingRobot) string {
 			return s.behindGateway("g", s.behindOldGateway(robot))
 		},
 	}
 	for name, route := range routes {
-		simulateSite(t, name, func(s *site) {
+		simulateSite(t, name, func(s *faultSite) {
 			robot := &laggingRobot{Robot: rig.Robot{Lasers: 1}}
 			s.start(route(s, robot) + limitWhen(nearWall))
 			s.wantAlwaysClear()
@@ -109,7 +109,7 @@ func TestEchoExcusesNoRealRobot(t *testing.T) {
 }
 
 func TestEchoExcusesSimulatorWhoseDevicesAgree(t *testing.T) {
-	simulateSite(t, "simulator", func(s *site) {
+	simulateSite(t, "simulator", func(s *faultSite) {
 		robot := &laggingRobot{Robot: rig.Robot{Lasers: 1, Driver: "stage"}}
 		s.start(s.behindOldGateway(robot) + limitWhen(nearWall))
 		growTo(&robot.delay, 2*time.Second)
@@ -123,7 +123,7 @@ func TestEchoExcusesSimulatorWhoseDevicesAgree(t *testing.T) {
 			s.Errorf("%d warnings of the gateway, want 1", count)
 		}
 	})
-	simulateSite(t, "without a gateway", func(s *site) {
+	simulateSite(t, "without a gateway", func(s *faultSite) {
 		robot := &laggingRobot{Robot: rig.Robot{Lasers: 1, Driver: "stage"}}
 		s.start(s.onOldServer(robot) + limitWhen(nearWall))
 		robot.lacksOdometry.Store(true)

@@ -1,11 +1,11 @@
-package faulttest
+package failover
 
 import (
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/server"
 )
@@ -13,7 +13,7 @@ import (
 // The scanner stands for any device that reports only changes.
 func TestEventLostBeforeGateway(t *testing.T) {
 	for name, gateways := range map[string][]string{"direct": nil, "one": {"g"}, "two": {"g", "h"}} {
-		simulateSite(t, name, func(s *site) {
+		simulateSite(t, name, func(s *faultSite) {
 			robot := &mutedScanner{Robot: rig.Robot{Lasers: 1}}
 			source := s.PlayerWith(server.Config{Drivers: []server.Driver{robot}})
 			table := source.Table("r0")

@@ -1,4 +1,4 @@
-package faulttest
+package failover
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/roslive/roslivetest"
 	"callboard/player/server"
@@ -23,7 +23,7 @@ type slowLink struct {
 	delay   atomic.Int64 // ns
 }
 
-func (s *site) newSlowLink(serverAddress string) *slowLink {
+func (s *faultSite) newSlowLink(serverAddress string) *slowLink {
 	link := &slowLink{address: s.FreeAddress()}
 	host := s.NewHost()
 	listener, err := host.Listen(link.address)
@@ -85,19 +85,19 @@ func growTo(delay *atomic.Int64, limit time.Duration) {
 }
 
 // behindGateway starts a broker that reads a robot, and returns the table that reads its gateway.
-func (s *site) behindGateway(id, table string) string {
+func (s *faultSite) behindGateway(id, table string) string {
 	address := s.FreeAddress()
 	s.Broker(id, fmt.Sprintf("[gateway]\nlisten = %q\n", address)+table).AwaitRobots(1)
 	return rig.PlayerTable(address, "r0")
 }
 
-func simulateSite(t *testing.T, name string, test func(*site)) {
+func simulateSite(t *testing.T, name string, test func(*faultSite)) {
 	t.Run(name, func(t *testing.T) {
-		rig.Simulate(t, func(t *testing.T) { test(&site{Site: rig.NewSite(t), robot: "r0"}) })
+		rig.Simulate(t, func(t *testing.T) { test(&faultSite{Site: rig.NewSite(t), robot: "r0"}) })
 	})
 }
 
-func (s *site) wantAlwaysClear() {
+func (s *faultSite) wantAlwaysClear() {
 	s.Helper()
 	for range 100 {
 		if state := s.rule(); !strings.HasPrefix(state, "clear") {
@@ -110,7 +110,7 @@ func (s *site) wantAlwaysClear() {
 func TestBacklogBeforeGateway(t *testing.T) {
 	for _, driver := range []string{"p2os", "stage"} {
 		for _, gateways := range []string{"g", "g h"} {
-			simulateSite(t, driver+" "+gateways, func(s *site) {
+			simulateSite(t, driver+" "+gateways, func(s *faultSite) {
 				robot := &rig.Robot{Lasers: 1, Driver: driver}
 				link := s.newSlowLink(s.Player(robot).Address)
 				link.delay.Store(int64(100 * time.Millisecond))
@@ -134,7 +134,7 @@ func TestBacklogBeforeGateway(t *testing.T) {
 
 func TestBrokerJoinsGatewayDuringBacklog(t *testing.T) {
 	for _, delay := range []time.Duration{2 * time.Second, 10 * time.Second} {
-		simulateSite(t, delay.String(), func(s *site) {
+		simulateSite(t, delay.String(), func(s *faultSite) {
 			robot := &rig.Robot{Lasers: 1}
 			link := s.newSlowLink(s.Player(robot).Address)
 			table := s.behindGateway("g", rig.PlayerTable(link.address, "r0"))
@@ -163,7 +163,7 @@ func (p halfSpeed) Publish(a player.Addr, subtype uint8, stamp float64, payload 
 
 // Only probes can excuse the lost time, so they must also resume after an outage.
 func TestSlowSimulationBehindGateway(t *testing.T) {
-	simulateSite(t, "outage", func(s *site) {
+	simulateSite(t, "outage", func(s *faultSite) {
 		robot := &slowSimulation{rig.Robot{Lasers: 1, Driver: "stage"}}
 		var replies atomic.Int64
 		clock := func() float64 {
@@ -189,7 +189,7 @@ func TestSlowSimulationBehindGateway(t *testing.T) {
 
 func TestROSBacklogBeforeGateway(t *testing.T) {
 	for _, place := range []string{"in the bridge", "before the bridge"} {
-		simulateSite(t, place, func(s *site) {
+		simulateSite(t, place, func(s *faultSite) {
 			var delay atomic.Int64
 			ros := roslivetest.New(s.Rig, roslivetest.Config{SDK: true})
 			ros.Advertise("/scan", "sensor_msgs/LaserScan")

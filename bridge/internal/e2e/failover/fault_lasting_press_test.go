@@ -1,10 +1,10 @@
-package faulttest
+package failover
 
 import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 // sendEvent has a robot's bumpers report one state, and then nothing for 2 s.
@@ -32,7 +32,7 @@ func TestWindowAcrossRobotsStopsRobotDuringLastingPress(t *testing.T) {
 		"historically(bumper.any, 1) && nearest.distance > 1",
 		"once(bumper.any, 1) || nearest.distance < 1",
 	} {
-		eachInterruption(t, when, "takeover", func(s *site) {
+		eachInterruption(t, when, "takeover", func(s *faultSite) {
 			robot := &rig.Robot{Bumpers: 1}
 			s.start(s.Player(robot).Table("r0") + limitWhen(when) + bumperEvents)
 			sendEvent(robot, false)

@@ -1,11 +1,11 @@
-package faulttest
+package failover
 
 import (
 	"fmt"
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 )
 
@@ -59,7 +59,7 @@ func TestRuleFalseWithoutMissingSensorStaysClearAtTakeover(t *testing.T) {
 
 func TestForgetFreesRobotWithoutAnotherEvent(t *testing.T) {
 	for _, when := range bumperConditions {
-		eachInterruption(t, when, "takeover", func(s *site) {
+		eachInterruption(t, when, "takeover", func(s *faultSite) {
 			robot := &rig.Robot{Bumpers: 2}
 			server := s.Player(robot)
 			s.start(server.Table("r0") + limitWhen(when) + bumperEvents)
@@ -117,7 +117,7 @@ func TestMissingEventSensorLimitsAfterTakeover(t *testing.T) {
 
 // The window has followed the press without a further event, so forgetting the other bumper frees no robot.
 func TestFleetWindowKeepsAPressAfterForget(t *testing.T) {
-	eachInterruption(t, "pressed", "takeover", func(s *site) {
+	eachInterruption(t, "pressed", "takeover", func(s *faultSite) {
 		robot := &rig.Robot{Bumpers: 2}
 		server := s.Player(robot)
 		s.start(server.Table("r0") + limitWhen("fleet_count(elapsed(!bumper.any) > 1) > 0") + bumperEvents)
@@ -146,7 +146,7 @@ func TestWindowOfOneSensorDecidesNothingForMissingOne(t *testing.T) {
 	}
 	for _, window := range windows {
 		for _, when := range []string{window, window + " || nearest.distance < 0.1", "fleet_count(" + window + ") > 0"} {
-			eachInterruption(t, when, "crash", func(s *site) {
+			eachInterruption(t, when, "crash", func(s *faultSite) {
 				robot := &rig.Robot{Lasers: 2, Bumpers: 2}
 				server := s.Player(robot)
 				s.start(server.Table("r0") + limitWhen(when))
@@ -163,7 +163,7 @@ func TestWindowOfOneSensorDecidesNothingForMissingOne(t *testing.T) {
 }
 
 func TestWindowAroundFleetFunctionFollowsEventsAfterForget(t *testing.T) {
-	eachInterruption(t, "pressed", "takeover", func(s *site) {
+	eachInterruption(t, "pressed", "takeover", func(s *faultSite) {
 		robot := &rig.Robot{Bumpers: 2}
 		server := s.Player(robot)
 		s.start(server.Table("r0") + limitWhen("historically(fleet_count(bumper.any) > 0, 1)") + bumperEvents)
@@ -205,7 +205,7 @@ func TestWindowKeepsSampleFromBeforeFirstEvent(t *testing.T) {
 	const window = "once(position.x > 5 || bumper.any, 10)"
 	for _, when := range []string{window, window + " || nearest.distance < 0.1", "fleet_count(" + window + ") > 0"} {
 		for bumpers := 1; bumpers <= 2; bumpers++ {
-			eachInterruption(t, fmt.Sprint(when, " ", bumpers), "crash", func(s *site) {
+			eachInterruption(t, fmt.Sprint(when, " ", bumpers), "crash", func(s *faultSite) {
 				robot := &rig.Robot{Bumpers: 2}
 				server := s.Player(robot)
 				s.start(server.Table("r0") + limitWhen(when) + bumperEvents)

@@ -1,4 +1,4 @@
-package faulttest
+package failover
 
 import (
 	"strings"
@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/server"
 )
@@ -18,7 +18,7 @@ const (
 
 // uptimeRover is a rover whose scanner stamps with a clock of its own.
 type uptimeRover struct {
-	rover
+	faultRover
 	server   *rig.Player
 	zeroedAt atomic.Int64 // ns, Unix, at which that clock was 0
 	isAlone  atomic.Bool  // only the scanner reports
@@ -29,7 +29,7 @@ type uptimeStamper struct {
 	rover *uptimeRover
 }
 
-func (r *uptimeRover) Attach(p server.Publisher) { r.rover.Attach(uptimeStamper{p, r}) }
+func (r *uptimeRover) Attach(p server.Publisher) { r.faultRover.Attach(uptimeStamper{p, r}) }
 
 func (p uptimeStamper) Publish(a player.Addr, subtype uint8, stamp float64, payload any) {
 	if a.Interf == player.InterfaceLaser {
@@ -52,7 +52,7 @@ func (r *uptimeRover) rest(nextUptime time.Duration) {
 	r.server.Start()
 }
 
-func (s *site) startUptimeRover(settings string) *uptimeRover {
+func (s *faultSite) startUptimeRover(settings string) *uptimeRover {
 	r := new(uptimeRover)
 	r.Lasers = 1
 	r.Bumpers = 1
@@ -64,7 +64,7 @@ func (s *site) startUptimeRover(settings string) *uptimeRover {
 
 func TestOwnClockMayChangeOvernight(t *testing.T) {
 	for _, uptime := range []time.Duration{5 * time.Second, 510 * time.Second, time.Hour} {
-		eachInterruption(t, uptime.String(), "restart crash reconnect", func(s *site) {
+		eachInterruption(t, uptime.String(), "restart crash reconnect", func(s *faultSite) {
 			r := s.startUptimeRover(ownClock)
 			if s.interruption == "reconnect" {
 				r.rest(uptime)
@@ -81,13 +81,13 @@ func TestOwnClockMayChangeOvernight(t *testing.T) {
 }
 
 func TestOwnClockHidesNoFault(t *testing.T) {
-	faults := map[string]func(*rover){"late": (*rover).becomeLate, "frozen": (*rover).freeze}
+	faults := map[string]func(*faultRover){"late": (*faultRover).becomeLate, "frozen": (*faultRover).freeze}
 	for name, begin := range faults {
-		eachInterruption(t, name, "crash takeover", func(s *site) {
+		eachInterruption(t, name, "crash takeover", func(s *faultSite) {
 			r := s.startUptimeRover(ownClock)
 			s.interrupt(func() { r.rest(5 * time.Second) })
 			s.wantDriving(&r.Robot)
-			begin(&r.rover)
+			begin(&r.faultRover)
 			s.wantStanding(&r.Robot, "laser:0 is stale")
 			s.interrupt(nothing)
 			s.wantStanding(&r.Robot, "laser:0 is stale")
@@ -99,7 +99,7 @@ func TestOwnClockHidesNoFault(t *testing.T) {
 }
 
 func TestOwnClockThatFreezesInOutageBlinds(t *testing.T) {
-	eachInterruption(t, "frozen", "crash takeover", func(s *site) {
+	eachInterruption(t, "frozen", "crash takeover", func(s *faultSite) {
 		r := s.startUptimeRover(ownClock)
 		s.interrupt(r.freeze)
 		s.wantStanding(&r.Robot, "laser:0 is stale")
@@ -107,7 +107,7 @@ func TestOwnClockThatFreezesInOutageBlinds(t *testing.T) {
 }
 
 func TestLateOwnClockStaysLateOvernight(t *testing.T) {
-	eachInterruption(t, "late", "reconnect", func(s *site) {
+	eachInterruption(t, "late", "reconnect", func(s *faultSite) {
 		r := s.startUptimeRover(ownClock)
 		r.becomeLate()
 		reconnect(r.server, func() { time.Sleep(night) })
@@ -117,7 +117,7 @@ func TestLateOwnClockStaysLateOvernight(t *testing.T) {
 }
 
 func TestWhyNamesOwnClock(t *testing.T) {
-	eachInterruption(t, "undeclared", "restart reload", func(s *site) {
+	eachInterruption(t, "undeclared", "restart reload", func(s *faultSite) {
 		r := s.startUptimeRover("[robot.r0]\n")
 		s.Active.Stop()
 		r.rest(5 * time.Second)
@@ -139,7 +139,7 @@ func TestWhyNamesOwnClock(t *testing.T) {
 }
 
 func TestWhyDoesNotCallADelayAnOwnClock(t *testing.T) {
-	eachInterruption(t, "late in the outage", "crash", func(s *site) {
+	eachInterruption(t, "late in the outage", "crash", func(s *faultSite) {
 		r := s.startRover("")
 		s.interrupt(r.becomeLate)
 		s.wantStanding(&r.Robot, "laser:0 is stale")
@@ -150,7 +150,7 @@ func TestWhyDoesNotCallADelayAnOwnClock(t *testing.T) {
 }
 
 func TestVeryLateScannerStaysLateWithoutAWitness(t *testing.T) {
-	eachInterruption(t, "90 s", "restart crash", func(s *site) {
+	eachInterruption(t, "90 s", "restart crash", func(s *faultSite) {
 		r := s.startUptimeRover("")
 		s.interrupt(func() { r.zeroedAt.Add(int64(90 * time.Second)) })
 		s.wantStanding(&r.Robot, "laser:0 is stale")

@@ -1,11 +1,11 @@
-package faulttest
+package failover
 
 import (
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/server"
 )
@@ -15,8 +15,8 @@ const (
 	allKinds  = "crash restart reload rename takeover"
 )
 
-// rover is a robot whose clock can step, and whose scanner can freeze.
-type rover struct {
+// faultRover is a robot whose clock can step, and whose scanner can freeze.
+type faultRover struct {
 	rig.Robot
 	step     atomic.Int64 // s
 	isFrozen atomic.Bool
@@ -24,11 +24,11 @@ type rover struct {
 
 type restamper struct {
 	server.Publisher
-	rover    *rover
+	rover    *faultRover
 	lastScan float64
 }
 
-func (r *rover) Attach(p server.Publisher) { r.Robot.Attach(&restamper{Publisher: p, rover: r}) }
+func (r *faultRover) Attach(p server.Publisher) { r.Robot.Attach(&restamper{Publisher: p, rover: r}) }
 
 func (p *restamper) Publish(a player.Addr, subtype uint8, stamp float64, payload any) {
 	stamp += float64(p.rover.step.Load())
@@ -41,26 +41,26 @@ func (p *restamper) Publish(a player.Addr, subtype uint8, stamp float64, payload
 	p.Publisher.Publish(a, subtype, stamp, payload)
 }
 
-func (s *site) startRover(driver string) *rover {
-	r := &rover{Robot: rig.Robot{Lasers: 1, Driver: driver}}
+func (s *faultSite) startRover(driver string) *faultRover {
+	r := &faultRover{Robot: rig.Robot{Lasers: 1, Driver: driver}}
 	clock := func() float64 { return float64(time.Now().UnixNano())/1e9 + float64(r.step.Load()) }
 	s.start(s.PlayerWith(server.Config{Drivers: []server.Driver{r}, Clock: clock}).Table("r0") + limitWhen(nearWall))
 	return r
 }
 
-func (r *rover) becomeLate() {
+func (r *faultRover) becomeLate() {
 	r.DelayLastLaser(scanDelay)
 	time.Sleep(scanDelay + time.Second)
 }
 
-func (r *rover) freeze() {
+func (r *faultRover) freeze() {
 	r.isFrozen.Store(true)
 	time.Sleep(time.Second)
 }
 
 func TestLateScannerStaysLate(t *testing.T) {
 	for _, driver := range []string{"p2os", "stage"} {
-		eachInterruption(t, driver, allKinds, func(s *site) {
+		eachInterruption(t, driver, allKinds, func(s *faultSite) {
 			r := s.startRover(driver)
 			r.becomeLate()
 			for range 2 {
@@ -74,7 +74,7 @@ func TestLateScannerStaysLate(t *testing.T) {
 }
 
 func TestAcceptedDelayStaysAccepted(t *testing.T) {
-	eachInterruption(t, "late in the outage", "crash takeover", func(s *site) {
+	eachInterruption(t, "late in the outage", "crash takeover", func(s *faultSite) {
 		r := s.startRover("")
 		s.interrupt(r.becomeLate)
 		s.wantStanding(&r.Robot, "send ROBOT forget")
@@ -88,7 +88,7 @@ func TestAcceptedDelayStaysAccepted(t *testing.T) {
 
 func TestFrozenScannerIsNeverFresh(t *testing.T) {
 	for _, driver := range []string{"p2os", "stage"} {
-		eachInterruption(t, driver, "crash takeover", func(s *site) {
+		eachInterruption(t, driver, "crash takeover", func(s *faultSite) {
 			r := s.startRover(driver)
 			for range 2 {
 				s.interrupt(r.freeze)
@@ -102,7 +102,7 @@ func TestFrozenScannerIsNeverFresh(t *testing.T) {
 
 func TestClockStepInOutage(t *testing.T) {
 	for name, seconds := range map[string]int64{"back": -10, "forward": 10, "reboot": -1e9} {
-		eachInterruption(t, name, "crash", func(s *site) {
+		eachInterruption(t, name, "crash", func(s *faultSite) {
 			r := s.startRover("")
 			r.becomeLate()
 			s.interrupt(func() { r.step.Add(seconds) })
@@ -117,7 +117,7 @@ func TestClockStepInOutage(t *testing.T) {
 }
 
 func TestRestartedSimulatorStartsAfresh(t *testing.T) {
-	eachInterruption(t, "late", "crash", func(s *site) {
+	eachInterruption(t, "late", "crash", func(s *faultSite) {
 		r := s.startRover("stage")
 		r.becomeLate()
 		s.interrupt(func() { r.step.Add(-1000) })
@@ -126,7 +126,7 @@ func TestRestartedSimulatorStartsAfresh(t *testing.T) {
 }
 
 func TestDelaysCauseNoWrites(t *testing.T) {
-	eachInterruption(t, "late", "crash", func(s *site) {
+	eachInterruption(t, "late", "crash", func(s *faultSite) {
 		r := s.startRover("")
 		s.wantNoWrites()
 		r.becomeLate()

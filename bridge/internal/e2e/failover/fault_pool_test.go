@@ -1,6 +1,6 @@
 //go:build unix
 
-package faulttest
+package failover
 
 import (
 	"slices"
@@ -11,7 +11,7 @@ import (
 	"callboard/bridge/engine"
 	"callboard/bridge/engine/enginetest"
 	"callboard/bridge/fleet"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -30,7 +30,7 @@ func TestPoolMoveKeepsFaults(t *testing.T) {
 	for cause, damage := range faults {
 		t.Run(cause, func(t *testing.T) {
 			t.Parallel()
-			s := &site{Site: rig.NewSite(t), robot: "r0"}
+			s := &faultSite{Site: rig.NewSite(t), robot: "r0"}
 			robot := &rig.Robot{Lasers: 2}
 			server := s.Player(robot)
 			pool := cause[:2]

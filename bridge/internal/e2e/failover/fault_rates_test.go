@@ -1,4 +1,4 @@
-package faulttest
+package failover
 
 import (
 	"fmt"
@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/server"
 )
@@ -40,7 +40,7 @@ func (p *thinningPublisher) Publish(a player.Addr, subtype uint8, stamp float64,
 
 func TestLateScannerStaysLateBesideSlowOdometry(t *testing.T) {
 	for _, scans := range []int{1, 2, 3, 4, 8} {
-		simulateSite(t, fmt.Sprint(scans), func(s *site) {
+		simulateSite(t, fmt.Sprint(scans), func(s *faultSite) {
 			robot := &slowOdometry{Robot: rig.Robot{Lasers: 1}, scansPerPosition: scans}
 			s.start(s.Player(robot).Table("r0") + limitWhen(nearWall))
 			s.wantAlwaysClear()

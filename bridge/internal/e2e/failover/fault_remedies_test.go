@@ -1,4 +1,4 @@
-package faulttest
+package failover
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/why"
 	callboard "callboard/clients/go"
 	"callboard/player/roslive/roslivetest"
@@ -25,7 +25,7 @@ const (
 )
 
 // advice returns the reasons and remedies of why. An empty rule asks about the robot's motion.
-func (s *site) advice(rule string) (text string) {
+func (s *faultSite) advice(rule string) (text string) {
 	s.Helper()
 	question := fmt.Sprintf(`{"robot":"r0","condition":%q}`, rule)
 	response, err := s.HTTP().Post(s.Active.URL+"/api/why", "application/json", strings.NewReader(question))
@@ -40,7 +40,7 @@ func (s *site) advice(rule string) (text string) {
 }
 
 // wantAdvice returns the advice on the robot's motion. That on its rule must have the parts too.
-func (s *site) wantAdvice(parts ...string) (advice string) {
+func (s *faultSite) wantAdvice(parts ...string) (advice string) {
 	s.Helper()
 	for _, rule := range []string{"guard", ""} {
 		advice = s.advice(rule)
@@ -53,7 +53,7 @@ func (s *site) wantAdvice(parts ...string) (advice string) {
 	return advice
 }
 
-func (s *site) wantAdviceWithoutForget(parts ...string) {
+func (s *faultSite) wantAdviceWithoutForget(parts ...string) {
 	s.Helper()
 	if advice := s.wantAdvice(parts...); strings.Contains(advice, forgetR0) {
 		s.Fatalf("why says %q, but forget cannot help", advice)
@@ -78,7 +78,7 @@ func encodeStatuses(stamp int64, statuses []componentStatus) []byte {
 
 // rosRover is a ROS robot whose navigation stack keeps asking for 0.5 m/s.
 type rosRover struct {
-	site   *site
+	site   *faultSite
 	bridge *roslivetest.Bridge
 	moves  atomic.Int64 // the commands other than stops that have reached its base
 
@@ -88,7 +88,7 @@ type rosRover struct {
 	transforms [][2]string // parent and child
 }
 
-func (s *site) newROSRover() *rosRover {
+func (s *faultSite) newROSRover() *rosRover {
 	r := &rosRover{site: s, frames: map[string]string{}}
 	r.bridge = roslivetest.New(s.Rig, roslivetest.Config{Published: func(topic, _ string, twist []byte) {
 		if topic == "/cmd_vel_safe" && math.Float64frombits(binary.LittleEndian.Uint64(twist)) > 0 {
@@ -185,7 +185,7 @@ func (r *rosRover) wantFreedByForget(advice ...string) {
 }
 
 func TestWhyNamesForgetForNewFrame(t *testing.T) {
-	eachInterruption(t, "scan", "restart", func(s *site) {
+	eachInterruption(t, "scan", "restart", func(s *faultSite) {
 		r := s.newROSRover()
 		r.start(limitWhen(nearWall))
 		s.interrupt(func() {
@@ -207,7 +207,7 @@ func TestWhyNamesForgetForEndedScanTopic(t *testing.T) {
 	}
 	for name, end := range endings {
 		for _, when := range []string{nearWall, "fleet_count(" + nearWall + ") > 0"} {
-			eachInterruption(t, name+" "+when, "none", func(s *site) {
+			eachInterruption(t, name+" "+when, "none", func(s *faultSite) {
 				r := s.newROSRover()
 				r.start(limitWhen(when))
 				r.startScans("/scan2", "base_link")
@@ -224,7 +224,7 @@ func TestWhyNamesForgetForEndedScanTopic(t *testing.T) {
 
 func TestWhyNamesNoForgetForNeededScanner(t *testing.T) {
 	for name, devices := range map[string]string{"only": "", "selected": "devices = [\"laser:0\"]\n"} {
-		eachInterruption(t, name, "none", func(s *site) {
+		eachInterruption(t, name, "none", func(s *faultSite) {
 			r := s.newROSRover()
 			if devices != "" {
 				r.startScans("/scan2", "base_link")
@@ -241,7 +241,7 @@ func TestWhyNamesNoForgetForNeededScanner(t *testing.T) {
 }
 
 func TestWhyNamesForgetForMissingPlayerScanner(t *testing.T) {
-	eachInterruption(t, "second", "none", func(s *site) {
+	eachInterruption(t, "second", "none", func(s *faultSite) {
 		robot := &rig.Robot{Lasers: 2}
 		server := s.Player(robot)
 		s.start(server.Table("r0") + limitWhen(nearWall))
@@ -256,7 +256,7 @@ func TestWhyNamesForgetForMissingPlayerScanner(t *testing.T) {
 
 func TestWhyNamesForgetForReplacedComponent(t *testing.T) {
 	for _, when := range []string{anyError, "!all(topic('/diagnostics').components, .level < 2)", "once(" + anyError + ", 1)"} {
-		eachInterruption(t, when, "restart", func(s *site) {
+		eachInterruption(t, when, "restart", func(s *faultSite) {
 			r := s.newROSRover()
 			r.start(limitWhen(when))
 			r.setStatuses(componentStatus{"motor", "old-1", 2})
@@ -270,7 +270,7 @@ func TestWhyNamesForgetForReplacedComponent(t *testing.T) {
 
 func TestWhyNamesNoForgetWhileAComponentReportsAnError(t *testing.T) {
 	for _, name := range []string{"motor", "lidar"} {
-		eachInterruption(t, name, "restart", func(s *site) {
+		eachInterruption(t, name, "restart", func(s *faultSite) {
 			r := s.newROSRover()
 			r.start(limitWhen(anyError))
 			r.setStatuses(componentStatus{"motor", "old-1", 2}, componentStatus{"battery", "", 1})
@@ -288,7 +288,7 @@ func TestWhyNamesNoForgetWhileAComponentReportsAnError(t *testing.T) {
 }
 
 func TestWhyNamesForgetForLostTransform(t *testing.T) {
-	eachInterruption(t, "map", "restart", func(s *site) {
+	eachInterruption(t, "map", "restart", func(s *faultSite) {
 		r := s.newROSRover()
 		r.change(func() { r.transforms = [][2]string{{"map", "odom"}, {"odom", "base_link"}} })
 		r.start(limitWhen("pose.x > 5"))
@@ -298,7 +298,7 @@ func TestWhyNamesForgetForLostTransform(t *testing.T) {
 }
 
 func TestWhyNamesForgetAndReleaseForLatchedComponent(t *testing.T) {
-	eachInterruption(t, "latch", "restart", func(s *site) {
+	eachInterruption(t, "latch", "restart", func(s *faultSite) {
 		r := s.newROSRover()
 		r.start(strings.Replace(limitWhen(anyError), "limit = { speed = 0 }", "latch = true", 1))
 		r.setStatuses(componentStatus{"motor", "old-1", 2})
@@ -317,7 +317,7 @@ func TestWhyNamesForgetAndReleaseForLatchedComponent(t *testing.T) {
 }
 
 func TestForgettingAComponentRenewsNoLatchedMessage(t *testing.T) {
-	eachInterruption(t, "permit", "restart", func(s *site) {
+	eachInterruption(t, "permit", "restart", func(s *faultSite) {
 		r := s.newROSRover()
 		r.bridge.Advertise("/permit", "plant_msgs/Permit", "bool granted")
 		r.bridge.SetNodes("/permit", []string{"/permit_node"}, nil)
@@ -336,7 +336,7 @@ func TestForgettingAComponentRenewsNoLatchedMessage(t *testing.T) {
 }
 
 func TestWhyNamesForgetForChanceRhythm(t *testing.T) {
-	eachInterruption(t, "lift", "none", func(s *site) {
+	eachInterruption(t, "lift", "none", func(s *faultSite) {
 		r := s.newROSRover()
 		height := func(metres float64) []byte { return binary.LittleEndian.AppendUint64(nil, math.Float64bits(metres)) }
 		r.bridge.Advertise("/lift", "plant_msgs/Lift", "float64 height")

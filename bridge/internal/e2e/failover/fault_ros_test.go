@@ -1,4 +1,4 @@
-package faulttest
+package failover
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player/roslive/roslivetest"
 )
 
@@ -30,7 +30,7 @@ func diagnostics(stamp int64, name string, level byte) []byte {
 }
 
 // startROS starts a robot whose stamps are some time ahead of its bridge's clock.
-func (s *site) startROS(condition string, ahead time.Duration) *rosRobot {
+func (s *faultSite) startROS(condition string, ahead time.Duration) *rosRobot {
 	r := new(rosRobot)
 	ros := roslivetest.New(s.Rig, roslivetest.Config{})
 	ros.Advertise("/scan", "sensor_msgs/LaserScan")
@@ -60,7 +60,7 @@ func (s *site) startROS(condition string, ahead time.Duration) *rosRobot {
 	return r
 }
 
-func (s *site) wantNeverClear(state string) {
+func (s *faultSite) wantNeverClear(state string) {
 	s.Helper()
 	for range 175 {
 		if strings.HasPrefix(s.rule(), "clear") {
@@ -72,7 +72,7 @@ func (s *site) wantNeverClear(state string) {
 }
 
 // wantFaultUntilForget expects a state of the rule across two interruptions.
-func (s *site) wantFaultUntilForget(state string) {
+func (s *faultSite) wantFaultUntilForget(state string) {
 	s.Helper()
 	for range 2 {
 		s.interrupt(nothing)
@@ -87,7 +87,7 @@ func (s *site) wantFaultUntilForget(state string) {
 
 func TestROSScansStayLate(t *testing.T) {
 	for ahead, interruptions := range map[time.Duration]string{0: allKinds, -time.Hour: "crash"} {
-		eachInterruption(t, ahead.String(), interruptions, func(s *site) {
+		eachInterruption(t, ahead.String(), interruptions, func(s *faultSite) {
 			s.startROS(nearWall, ahead).isLate.Store(true)
 			time.Sleep(2 * scanDelay)
 			s.wantFaultUntilForget("send ROBOT forget")
@@ -96,7 +96,7 @@ func TestROSScansStayLate(t *testing.T) {
 }
 
 func TestROSErrorOutlastsItsNode(t *testing.T) {
-	eachInterruption(t, "motor", allKinds, func(s *site) {
+	eachInterruption(t, "motor", allKinds, func(s *faultSite) {
 		r := s.startROS(motorError, 0)
 		r.hasError.Store(true)
 		time.Sleep(2 * time.Second)

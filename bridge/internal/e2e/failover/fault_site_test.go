@@ -1,4 +1,4 @@
-package faulttest
+package failover
 
 import (
 	"fmt"
@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 const nearWall = "laser.min < 0.5"
@@ -15,25 +15,25 @@ func limitWhen(condition string) string {
 	return fmt.Sprintf("[[rule]]\nname = \"guard\"\nrobots = [\"r0\"]\nwhen = %q\nlimit = { speed = 0 }\n", condition)
 }
 
-// site is a broker or pair that reads one robot.
-type site struct {
+// faultSite is a broker or pair that reads one robot.
+type faultSite struct {
 	*rig.Site
 	interruption string
 	robot        string
 }
 
 // eachInterruption runs a test in simulated time for each of some interruptions.
-func eachInterruption(t *testing.T, name, interruptions string, test func(*site)) {
+func eachInterruption(t *testing.T, name, interruptions string, test func(*faultSite)) {
 	for interruption := range strings.FieldsSeq(interruptions) {
 		t.Run(name+"/"+interruption, func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
-				test(&site{Site: rig.NewSite(t), interruption: interruption, robot: "r0"})
+				test(&faultSite{Site: rig.NewSite(t), interruption: interruption, robot: "r0"})
 			})
 		})
 	}
 }
 
-func (s *site) start(tables string) {
+func (s *faultSite) start(tables string) {
 	if s.interruption == "takeover" {
 		s.StartPair(tables)
 	} else {
@@ -44,7 +44,7 @@ func (s *site) start(tables string) {
 }
 
 // interrupt calls meanwhile while the next broker is not running. A takeover is by a standby that has just started.
-func (s *site) interrupt(meanwhile func()) {
+func (s *faultSite) interrupt(meanwhile func()) {
 	switch s.interruption {
 	case "crash":
 		s.Active.Kill()
@@ -81,7 +81,7 @@ func (s *site) interrupt(meanwhile func()) {
 func nothing() {}
 
 // rule returns the state of the rule, with its cause.
-func (s *site) rule() string {
+func (s *faultSite) rule() string {
 	var robots []struct {
 		Rules []struct{ State, Cause string }
 	}
@@ -91,7 +91,7 @@ func (s *site) rule() string {
 	return robots[0].Rules[0].State + ": " + robots[0].Rules[0].Cause
 }
 
-func (s *site) awaitRule(part string) {
+func (s *faultSite) awaitRule(part string) {
 	s.Helper()
 	if !s.Eventually(func() bool { return strings.Contains(s.rule(), part) }) {
 		s.Fatalf("the rule is %q, want %q", s.rule(), part)
@@ -99,7 +99,7 @@ func (s *site) awaitRule(part string) {
 }
 
 // travel returns how far a robot gets under a controller that keeps sending.
-func (s *site) travel(robot *rig.Robot, duration time.Duration) float64 {
+func (s *faultSite) travel(robot *rig.Robot, duration time.Duration) float64 {
 	client := s.Client(s.Active)
 	defer client.Close()
 	from := robot.X()
@@ -109,7 +109,7 @@ func (s *site) travel(robot *rig.Robot, duration time.Duration) float64 {
 	return robot.X() - from
 }
 
-func (s *site) wantStanding(robot *rig.Robot, cause string) {
+func (s *faultSite) wantStanding(robot *rig.Robot, cause string) {
 	s.Helper()
 	if distance := s.travel(robot, 2*time.Second); distance > 0 {
 		s.Fatalf("the robot drove %.3f m; the rule is %s", distance, s.rule())
@@ -117,19 +117,19 @@ func (s *site) wantStanding(robot *rig.Robot, cause string) {
 	s.awaitRule(cause)
 }
 
-func (s *site) wantDriving(robot *rig.Robot) {
+func (s *faultSite) wantDriving(robot *rig.Robot) {
 	s.Helper()
 	if distance := s.travel(robot, 2*time.Second); distance < 0.5 || robot.Speed() == 0 {
 		s.Fatalf("the robot drove only %.3f m; the rule is %s", distance, s.rule())
 	}
 }
 
-func (s *site) forget() {
+func (s *faultSite) forget() {
 	s.Helper()
 	s.Send(s.robot, "forget")
 }
 
-func (s *site) wantNoWrites() {
+func (s *faultSite) wantNoWrites() {
 	s.Helper()
 	const writes = "callboard_spool_records_total"
 	before, err := s.Metric(s.Active.URL, writes)

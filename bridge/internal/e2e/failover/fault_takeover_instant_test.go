@@ -1,4 +1,4 @@
-package faulttest
+package failover
 
 import (
 	"fmt"
@@ -6,13 +6,13 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 )
 
 // takeover is a pair whose active broker fails at some phase of the robot's readings.
 type takeover struct {
-	*site
+	*faultSite
 	phase time.Duration
 
 	afterStandbyStart func()
@@ -20,7 +20,7 @@ type takeover struct {
 
 func eachTakeover(t *testing.T, name string, test func(takeover)) {
 	for phase := time.Duration(0); phase < rig.Period; phase += rig.Period / 2 {
-		eachInterruption(t, fmt.Sprint(name, " ", phase), "takeover", func(s *site) { test(takeover{site: s, phase: phase}) })
+		eachInterruption(t, fmt.Sprint(name, " ", phase), "takeover", func(s *faultSite) { test(takeover{faultSite: s, phase: phase}) })
 	}
 }
 

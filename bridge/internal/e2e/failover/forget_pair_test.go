@@ -1,6 +1,6 @@
 //go:build unix
 
-package bridge_test
+package failover
 
 import (
 	"context"
@@ -8,7 +8,8 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 )
 
@@ -35,8 +36,8 @@ limit = { speed = 0 }
 		far := newSite(t, "z", r2, "")
 		far.config.Neighbours = []config.Neighbour{{ID: "p", Address: rig.Of(t).FreeAddress()}}
 		far.start()
-		pair := newTwinsWith(t, false, r0.Address, fmt.Sprintf(tables, r1.Address, far.config.Broker.Links), "")
-		ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+		pair := brokertest.NewTwinsWith(t, false, r0.Address, fmt.Sprintf(tables, r1.Address, far.config.Broker.Links), "")
+		ctx, cancel := context.WithTimeout(t.Context(), 4*brokertest.Patience)
 		defer cancel()
 		dial := func(side int) *site {
 			client, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{pair.Sides[side].WebSocketURL()}})
@@ -47,7 +48,7 @@ limit = { speed = 0 }
 			return &site{t: t, client: client}
 		}
 		awaitDriving := func(s *site, when string) {
-			until(t, "r0 drives "+when, func() bool {
+			brokertest.Until(t, "r0 drives "+when, func() bool {
 				speed, _ := s.drive(r0)
 				return speed > 0
 			})
@@ -58,7 +59,7 @@ limit = { speed = 0 }
 		r1.awaitReaders(2)
 
 		forget := func(robot string) {
-			until(t, robot+" is forgotten", func() bool { return before.forget(robot) != "not_found" })
+			brokertest.Until(t, robot+" is forgotten", func() bool { return before.forget(robot) != "not_found" })
 			awaitDriving(before, "without "+robot)
 			r0.awaitReaders(2)
 		}
@@ -69,7 +70,7 @@ limit = { speed = 0 }
 
 		pair.AwaitSync()
 		pair.Sides[active].Kill()
-		until(t, "the standby has taken over", func() bool { return pair.Standing(1 - active).Active })
+		brokertest.Until(t, "the standby has taken over", func() bool { return pair.Standing(1 - active).Active })
 		r0.awaitReaders(1)
 		awaitDriving(dial(1-active), "after the takeover")
 	})

@@ -1,228 +1,163 @@
 //go:build unix
 
-package bridge_test
+package failover
 
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 )
 
-// forbidden is the speed, in m/s, that tests send to held robots.
-const forbidden = 0.9
-
-// order sends a command without arguments, and returns its result.
-func (s *succession) order(c *callboard.Client, robot, name string) string {
-	s.Helper()
-	result, err := c.Command(s.ctx, callboard.Command{Robot: robot, Name: name})
-	s.must(err)
-	return string(result)
-}
-
-// wantHeld checks that a robot refuses a velocity, and returns the refusal.
-func (s *succession) wantHeld(c *callboard.Client, robot string) string {
-	s.Helper()
-	_, err := c.Command(s.ctx, callboard.Command{Robot: robot, Name: "velocity", Args: []any{forbidden, 0, 0}})
-	if err == nil || !strings.Contains(err.Error(), "conflict") {
-		s.Fatalf("a velocity for the held robot %s: %v", robot, err)
-	}
-	return ages.ReplaceAllString(err.Error(), "(for some time")
-}
-
-var ages = regexp.MustCompile(`\(for [0-9hms]+`)
-
-// wantMotions is wantSpeeds without the stops.
-func (s *succession) wantMotions(want ...float64) {
-	s.Helper()
-	s.awaitSpeed(want[len(want)-1])
-	if got := slices.DeleteFunc(s.robot.Speeds(), func(v float64) bool { return v == 0 }); !slices.Equal(got, want) {
-		s.Errorf("the robot received the motions %v, want %v", got, want)
-	}
-}
-
-// failOver kills the active broker, and returns a client of its successor.
-func (s *succession) failOver() *callboard.Client {
-	s.Helper()
-	if s.twins != nil {
-		return s.loseSide("killed")
-	}
-	s.active.Kill()
-	s.active = s.next()
-	return s.connect(s.active)
-}
-
-func (s *succession) loseSide(how string) *callboard.Client {
-	active := s.twins.AwaitSync()
-	mend := s.twins.Lose(how, active)
-	s.active = s.twins.Sides[1-active]
-	c := s.connect(s.active)
-	mend()
-	return c
-}
-
 // The take becomes a plain hold of the same holder.
 func TestStoredHoldAfterKill(t *testing.T) {
-	eachSuccession(t, allDeployments+" real-restart real-pair", func(s *succession) {
-		c := s.connect(s.active)
-		if result := s.order(c, "r0", "hold"); strings.Contains(result, "warnings") {
+	brokertest.EachSuccession(t, allDeployments+" real-restart real-pair", func(s *brokertest.Succession) {
+		c := s.Connect(s.Active)
+		if result := s.Order(c, "r0", "hold"); strings.Contains(result, "warnings") {
 			s.Errorf("the hold has the result %s", result)
 		}
-		refusal := s.wantHeld(c, "r0")
-		s.order(c, "r0", "take")
-		s.drive(c, 0.5)
-		c = s.failOver()
-		s.awaitSpeed(0)
-		if got := s.wantHeld(c, "r0"); got != refusal {
+		refusal := s.WantHeld(c, "r0")
+		s.Order(c, "r0", "take")
+		s.Drive(c, 0.5)
+		c = s.FailOver()
+		s.AwaitSpeed(0)
+		if got := s.WantHeld(c, "r0"); got != refusal {
 			s.Errorf("the successor answers %q, want %q", got, refusal)
 		}
-		s.order(c, "r0", "release")
-		s.drive(s.failOver(), 0.2)
-		s.wantMotions(0.5, 0.2)
+		s.Order(c, "r0", "release")
+		s.Drive(s.FailOver(), 0.2)
+		s.WantMotions(0.5, 0.2)
 	})
 }
 
 // The standby returns with an empty store, and so gets the hold in a snapshot.
 func TestStoredHoldWithoutStandby(t *testing.T) {
-	eachSuccession(t, "pair", func(s *succession) {
-		w := s.twins
+	brokertest.EachSuccession(t, "pair", func(s *brokertest.Succession) {
+		w := s.Twins
 		standby := 1 - w.AwaitSync()
 		mend := w.Lose("killed", standby)
-		if result := s.order(s.connect(s.active), "r0", "hold"); !strings.Contains(result, "not in sync") {
+		if result := s.Order(s.Connect(s.Active), "r0", "hold"); !strings.Contains(result, "not in sync") {
 			s.Errorf("the hold has the result %s", result)
 		}
-		s.must(os.RemoveAll(w.Sides[standby].DataDir()))
+		s.Must(os.RemoveAll(w.Sides[standby].DataDir()))
 		mend()
-		s.wantHeld(s.loseSide("switched"), "r0")
-		c := s.loseSide("ended")
-		s.wantHeld(c, "r0")
-		s.order(c, "r0", "release")
-		s.drive(c, 0.2)
-		s.wantMotions(0.2)
+		s.WantHeld(s.LoseSide("switched"), "r0")
+		c := s.LoseSide("ended")
+		s.WantHeld(c, "r0")
+		s.Order(c, "r0", "release")
+		s.Drive(c, 0.2)
+		s.WantMotions(0.2)
 	})
 }
 
 func TestStoredHoldAfterPowerCut(t *testing.T) {
-	eachSuccession(t, "restart", func(s *succession) {
+	brokertest.EachSuccession(t, "restart", func(s *brokertest.Succession) {
 		cutPower := func() *callboard.Client {
-			s.active.Kill()
-			s.must(os.Truncate(filepath.Join(s.active.DataDir(), "tail-0"), 0))
-			s.must(os.Truncate(filepath.Join(s.active.DataDir(), "tail-1"), 0))
-			s.must(os.Remove(filepath.Join(s.active.DataDir(), "marker")))
-			return s.failOver()
+			s.Active.Kill()
+			s.Must(os.Truncate(filepath.Join(s.Active.DataDir(), "tail-0"), 0))
+			s.Must(os.Truncate(filepath.Join(s.Active.DataDir(), "tail-1"), 0))
+			s.Must(os.Remove(filepath.Join(s.Active.DataDir(), "marker")))
+			return s.FailOver()
 		}
-		s.order(s.connect(s.active), "r0", "hold")
+		s.Order(s.Connect(s.Active), "r0", "hold")
 		c := cutPower()
-		s.wantHeld(c, "r0")
-		s.order(c, "r0", "release")
-		s.drive(cutPower(), 0.2)
-		s.wantMotions(0.2)
+		s.WantHeld(c, "r0")
+		s.Order(c, "r0", "release")
+		s.Drive(cutPower(), 0.2)
+		s.WantMotions(0.2)
 	})
 }
 
 func TestStoredHoldWithoutNATS(t *testing.T) {
-	eachSuccession(t, "fleet", func(s *succession) {
-		c := s.connect(s.active)
-		s.drive(c, 0.5)
-		s.nats[0].Kill()
-		if result := s.order(c, "r0", "hold"); !strings.Contains(result, "not stored") {
+	brokertest.EachSuccession(t, "fleet", func(s *brokertest.Succession) {
+		c := s.Connect(s.Active)
+		s.Drive(c, 0.5)
+		s.NATS[0].Kill()
+		if result := s.Order(c, "r0", "hold"); !strings.Contains(result, "not stored") {
 			s.Errorf("the hold has the result %s", result)
 		}
-		s.awaitSpeed(0)
-		s.must(s.nats[0].Start())
-		s.awaitHoldStored()
-		s.wantHeld(s.failOver(), "r0")
+		s.AwaitSpeed(0)
+		s.Must(s.NATS[0].Start())
+		s.AwaitHoldStored()
+		s.WantHeld(s.FailOver(), "r0")
 	})
 }
 
 // A process that steps down for lack of NATS stores the hold in its next term.
 func TestStoredHoldAfterSteppingDown(t *testing.T) {
 	t.Parallel()
-	s := newSuccession(t, "store")
-	s.active.Stop()
-	rig.Of(s).Edit(s.file, "lease = 1", "lease = 3") // leaves time for the hold
-	s.active = s.next()
-	c := s.connect(s.active)
-	s.drive(c, 0.5)
-	s.nats[0].Kill()
-	if result := s.order(c, "r0", "hold"); !strings.Contains(result, "not stored") {
+	s := brokertest.NewSuccession(t, "store")
+	s.Active.Stop()
+	rig.Of(s).Edit(s.File, "lease = 1", "lease = 3") // leaves time for the hold
+	s.Active = s.Next()
+	c := s.Connect(s.Active)
+	s.Drive(c, 0.5)
+	s.NATS[0].Kill()
+	if result := s.Order(c, "r0", "hold"); !strings.Contains(result, "not stored") {
 		s.Errorf("the hold has the result %s", result)
 	}
-	s.awaitSpeed(0)
-	s.until("the process steps down", func() bool { return s.metric("callboard_store_stepped_down_total") > 0 })
-	s.must(s.nats[0].Start())
-	s.wantHeld(s.connect(s.active), "r0")
-	s.awaitHoldStored()
-	s.wantHeld(s.failOver(), "r0")
-}
-
-func (s *succession) awaitHoldStored() {
-	s.Helper()
-	s.until("the hold is stored", func() bool {
-		answer, err := rig.Of(s).HTTP().Get(s.active.URL + "/api/robots")
-		s.must(err)
-		defer answer.Body.Close()
-		list, err := io.ReadAll(answer.Body)
-		s.must(err)
-		return strings.Contains(string(list), `"hold":`) && !strings.Contains(string(list), `"unstored"`)
-	})
+	s.AwaitSpeed(0)
+	s.Until("the process steps down", func() bool { return s.Metric("callboard_store_stepped_down_total") > 0 })
+	s.Must(s.NATS[0].Start())
+	s.WantHeld(s.Connect(s.Active), "r0")
+	s.AwaitHoldStored()
+	s.WantHeld(s.FailOver(), "r0")
 }
 
 // The hold follows a new name and a new address, and its release clears the records of both.
 func TestStoredHoldInChangingFleet(t *testing.T) {
-	eachSuccession(t, "fleet", func(s *succession) {
-		c := s.connect(s.active)
+	brokertest.EachSuccession(t, "fleet", func(s *brokertest.Succession) {
+		c := s.Connect(s.Active)
 		replace := func(address, robot string) {
-			s.removeFromFleet()
-			s.until("the robot is removed", func() bool { return s.metric("callboard_fleet_servers") == 0 })
-			s.must(s.bucket.Add(s.ctx, []config.Player{{Address: address, Robot: robot}}))
-			c = s.connect(s.active)
+			s.RemoveFromFleet()
+			s.Until("the robot is removed", func() bool { return s.Metric("callboard_fleet_servers") == 0 })
+			s.Must(s.Bucket.Add(s.Ctx, []config.Player{{Address: address, Robot: robot}}))
+			c = s.Connect(s.Active)
 		}
-		s.order(c, "r0", "hold")
-		for _, address := range []string{s.address, respell(s.address)} {
+		s.Order(c, "r0", "hold")
+		for _, address := range []string{s.Address, respell(s.Address)} {
 			replace(address, "new")
-			s.wantHeld(c, "new")
-			s.awaitHoldStored()
+			s.WantHeld(c, "new")
+			s.AwaitHoldStored()
 		}
-		s.order(c, "new", "release")
-		replace(s.address, "r0")
-		s.drive(c, 0.2)
-		s.wantMotions(0.2)
+		s.Order(c, "new", "release")
+		replace(s.Address, "r0")
+		s.Drive(c, 0.2)
+		s.WantMotions(0.2)
 	})
 }
 
 func TestStoredHoldOfRemovedRobot(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		s := newSuccession(t, "restart")
-		s.order(s.connect(s.active), "r0", "hold")
-		s.active.Kill()
-		table := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", s.address)
-		rig.Of(s).Edit(s.file, table, "# removed")
-		p, awaitWarning := s.startLogged(s.file, "a hold remains")
-		awaitWarning(s.address)
+		s := brokertest.NewSuccession(t, "restart")
+		s.Order(s.Connect(s.Active), "r0", "hold")
+		s.Active.Kill()
+		table := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", s.Address)
+		rig.Of(s).Edit(s.File, table, "# removed")
+		p, awaitWarning := s.StartLogged(s.File, "a hold remains")
+		awaitWarning(s.Address)
 		p.Stop()
-		rig.Of(s).Edit(s.file, "# removed", table)
-		s.wantHeld(s.failOver(), "r0")
+		rig.Of(s).Edit(s.File, "# removed", table)
+		s.WantHeld(s.FailOver(), "r0")
 	})
 }
 
 func TestHoldInDoubtIsLogged(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		s := newSuccession(t, "restart")
-		s.order(s.connect(s.active), "r0", "hold")
-		s.active.Kill()
-		rig.Of(s).Edit(s.file, `robot = "r0"`, fmt.Sprintf("robot = \"r1\"\n[[player]]\naddress = %q\nrobot = \"r0\"", rig.Of(t).FreeAddress()))
-		_, awaitWarning := s.startLogged(s.file, "cannot be identified for certain")
+		s := brokertest.NewSuccession(t, "restart")
+		s.Order(s.Connect(s.Active), "r0", "hold")
+		s.Active.Kill()
+		rig.Of(s).Edit(s.File, `robot = "r0"`, fmt.Sprintf("robot = \"r1\"\n[[player]]\naddress = %q\nrobot = \"r0\"", rig.Of(t).FreeAddress()))
+		_, awaitWarning := s.StartLogged(s.File, "cannot be identified for certain")
 		awaitWarning("r1, r0")
 	})
 }
@@ -251,8 +186,8 @@ func TestStoredHoldFollowsDevices(t *testing.T) {
 				rig.Simulate(t, func(t *testing.T) {
 					ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 					defer cancel()
-					s := &succession{TB: t, ctx: ctx}
-					bases := []*rig.Robot{&s.robot, {Index: 1}, {}}
+					s := &brokertest.Succession{TB: t, Ctx: ctx}
+					bases := []*rig.Robot{&s.Robot, {Index: 1}, {}}
 					fill := strings.NewReplacer("$A", rig.Of(s).Player(bases[0], bases[1]).Address, "$B", rig.Of(s).Player(bases[2]).Address, "$X", rig.Of(t).FreeAddress()).Replace
 					file := rig.Of(s).Configure("a", fill(c.before))
 					p := rig.Of(t).Serve(file)
@@ -260,7 +195,7 @@ func TestStoredHoldFollowsDevices(t *testing.T) {
 						p.Stop()
 						p.Start()
 					}
-					client := s.connect(p)
+					client := s.Connect(p)
 					_, err := client.Command(ctx, callboard.Command{Robot: "r0", Name: "hold"})
 					if (err != nil) != (name == "away") {
 						t.Fatalf("hold: %v", err)
@@ -270,20 +205,20 @@ func TestStoredHoldFollowsDevices(t *testing.T) {
 					map[string]func(){"reload": p.Reload, "restart": restart}[how]()
 					free := strings.Fields(c.free)
 					for robot := range strings.FieldsSeq(c.held) { // each release frees only its robot, for good
-						s.probe(p, 0.1, free...)
-						client = s.connect(p)
-						s.wantHeld(client, robot)
-						s.order(client, robot, "release")
+						s.Probe(p, 0.1, free...)
+						client = s.Connect(p)
+						s.WantHeld(client, robot)
+						s.Order(client, robot, "release")
 						client.Close()
 						free = append(free, robot)
 						restart()
 					}
 					rig.Of(s).Edit(file, fill(c.after), fill(one("$A", "r0")))
 					restart()
-					s.probe(p, 0.2, "r0")
-					s.awaitSpeed(0.2)
+					s.Probe(p, 0.2, "r0")
+					s.AwaitSpeed(0.2)
 					for i, base := range bases {
-						if slices.ContainsFunc(base.Commands(), func(c rig.Command) bool { return c.Speed == forbidden }) {
+						if slices.ContainsFunc(base.Commands(), func(c rig.Command) bool { return c.Speed == brokertest.Forbidden }) {
 							t.Errorf("base %d moved while it was held", i)
 						}
 					}

@@ -1,6 +1,6 @@
 //go:build unix
 
-package bridge_test
+package failover
 
 import (
 	"context"
@@ -9,7 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 )
@@ -18,12 +19,12 @@ import (
 func TestMembersAcrossTakeovers(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		r0 := newRover(t, "r0", 0)
-		w := newTwinsWith(t, true, r0.Address, "[[rule]]\nname = \"guard\"\nwhen = \"laser.min < 0.5\"\nlimit = { speed = 0 }\n", "")
-		ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+		w := brokertest.NewTwinsWith(t, true, r0.Address, "[[rule]]\nname = \"guard\"\nwhen = \"laser.min < 0.5\"\nlimit = { speed = 0 }\n", "")
+		ctx, cancel := context.WithTimeout(t.Context(), 4*brokertest.Patience)
 		defer cancel()
 		awaitCause := func(side int, cause string) {
-			until(t, "the cause is "+cause, func() bool {
-				return slices.ContainsFunc(apiList[node.Robot](t, w.Sides[side].URL, "robots"), func(r node.Robot) bool {
+			brokertest.Until(t, "the cause is "+cause, func() bool {
+				return slices.ContainsFunc(brokertest.APIList[node.Robot](t, w.Sides[side].URL, "robots"), func(r node.Robot) bool {
 					return len(r.Rules) > 0 && strings.HasPrefix(r.Rules[0].State+": "+r.Rules[0].Cause, cause)
 				})
 			})
@@ -49,7 +50,7 @@ func TestMembersAcrossTakeovers(t *testing.T) {
 		if got := s.forget("r0"); !strings.Contains(got, `[{"broker":"p","devices":["laser:1"]}]`) {
 			t.Fatalf("forget: got %s", got)
 		}
-		until(t, "the robot drives", func() bool {
+		brokertest.Until(t, "the robot drives", func() bool {
 			speed, _ := s.drive(r0)
 			return speed > 0
 		})
@@ -62,8 +63,8 @@ func TestMembersForgetOutlastsTakeover(t *testing.T) {
 		t.Run(fault, func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
 				r0 := newRover(t, "r0", 0)
-				w := newTwinsWith(t, true, r0.Address, "[[rule]]\nname = \"guard\"\nwhen = \"laser.min < 0.5\"\nlimit = { speed = 0 }\n", "")
-				ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+				w := brokertest.NewTwinsWith(t, true, r0.Address, "[[rule]]\nname = \"guard\"\nwhen = \"laser.min < 0.5\"\nlimit = { speed = 0 }\n", "")
+				ctx, cancel := context.WithTimeout(t.Context(), 4*brokertest.Patience)
 				defer cancel()
 				dial := func(side int) *site {
 					c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{w.Sides[side].WebSocketURL()}})
@@ -74,15 +75,15 @@ func TestMembersForgetOutlastsTakeover(t *testing.T) {
 					return &site{t: t, client: c}
 				}
 				awaitDriving := func(s *site) {
-					until(t, "the robot drives", func() bool {
+					brokertest.Until(t, "the robot drives", func() bool {
 						speed, _ := s.drive(r0)
 						return speed > 0
 					})
 				}
 				active := w.AwaitSync()
 				awaitCause := func(part string) {
-					until(t, "the cause has "+part, func() bool {
-						return slices.ContainsFunc(apiList[node.Robot](t, w.Sides[active].URL, "robots"), func(r node.Robot) bool {
+					brokertest.Until(t, "the cause has "+part, func() bool {
+						return slices.ContainsFunc(brokertest.APIList[node.Robot](t, w.Sides[active].URL, "robots"), func(r node.Robot) bool {
 							return len(r.Rules) > 0 && strings.Contains(r.Rules[0].Cause, part)
 						})
 					})

@@ -1,4 +1,4 @@
-package bridge_test
+package failover
 
 import (
 	"errors"
@@ -9,7 +9,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/subscribe/protocol"
@@ -33,9 +34,9 @@ func newRover(t *testing.T, name string, x float64) *rover {
 // awaitReaders waits until some clients are connected, and have been sent readings for a while.
 func (r *rover) awaitReaders(clients int) {
 	const readings = 100
-	until(r.t, "all clients are connected", func() bool { return r.Server.Stats().Clients == clients })
+	brokertest.Until(r.t, "all clients are connected", func() bool { return r.Server.Stats().Clients == clients })
 	before := r.Server.Stats().Published
-	until(r.t, "they have been sent readings", func() bool { return r.Server.Stats().Published > before+readings })
+	brokertest.Until(r.t, "they have been sent readings", func() bool { return r.Server.Stats().Published > before+readings })
 }
 
 func (r *rover) restartWith(lasers int) {
@@ -57,12 +58,12 @@ type site struct {
 
 // newSite configures a broker. Unless when is "", it is the condition of a limit on its robot.
 func newSite(t *testing.T, id string, r *rover, when string) *site {
-	c := patientConfig(t, id, r.player())
+	c := brokertest.PatientConfig(t, id, r.player())
 	c.Proximity.Lateness = 0
 	c.Broker.Links = rig.Of(t).FreeAddress()
 	c.Registry.Mode = "every"
 	if when != "" {
-		c.Rules = []config.Rule{halting("guard", when)}
+		c.Rules = []config.Rule{brokertest.Halting("guard", when)}
 		c.Rules[0].Robots = []string{"r0"}
 	}
 	return &site{t: t, config: c}
@@ -90,7 +91,7 @@ func (s *site) start() {
 		s.t.Fatal(err)
 	}
 	stop := rig.Of(s.t).Go(s.Bridge.Run)
-	client := attach(s.t, s.Bridge)
+	client := brokertest.Attach(s.t, s.Bridge)
 	s.client = client
 	s.stop = func() {
 		client.Close()
@@ -118,13 +119,13 @@ func (s *site) drive(r *rover) (float64, bool) {
 	if _, err := s.client.Command(s.t.Context(), callboard.Command{Robot: "r0", Name: "velocity", Args: []any{0.5, 0, 0}}); err != nil {
 		return 0, false
 	}
-	until(s.t, "the robot has the command", func() bool { return len(r.Commands()) > before })
+	brokertest.Until(s.t, "the robot has the command", func() bool { return len(r.Commands()) > before })
 	return r.Speed(), true
 }
 
 // guard returns the state of r0's rule, such as "blind: no laser".
 func (s *site) guard() string {
-	for _, r := range apiList[node.Robot](s.t, s.URL(), "robots") {
+	for _, r := range brokertest.APIList[node.Robot](s.t, s.URL(), "robots") {
 		if r.Robot.Robot == "r0" && len(r.Rules) > 0 {
 			return r.Rules[0].State + ": " + r.Rules[0].Cause
 		}

@@ -1,4 +1,4 @@
-package bridge_test
+package failover
 
 import (
 	"errors"
@@ -8,7 +8,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/subscribe/protocol"
 )
@@ -50,8 +51,8 @@ func TestMembersAfterRestart(t *testing.T) {
 		a, _, r0 := loseNeighbour(t)
 		a.restart()
 		a.neverDrives(r0, "blind: r1 cannot be placed", "send r1 forget")
-		subscribe(t, a.client, protocol.Subscription{ID: "near", Condition: keepApart, Robots: []string{"r0"}})
-		awaitBlind(t, a.client, "near", "[r0] r1 cannot be placed (if it is gone for good, use `send r1 forget`)")
+		brokertest.Subscribe(t, a.client, protocol.Subscription{ID: "near", Condition: keepApart, Robots: []string{"r0"}})
+		brokertest.AwaitBlind(t, a.client, "near", "[r0] r1 cannot be placed (if it is gone for good, use `send r1 forget`)")
 		a.wantForgotten("r1", `{"forgotten":[{"broker":"a","robot":true}],"unreachable":["b"]}`)
 		a.awaitDriving(r0)
 		a.wantNothingToForget("r1")
@@ -282,12 +283,12 @@ func TestMembersForgetLateSensor(t *testing.T) {
 
 func TestMembersForgetIsChecked(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		c := patientConfig(t, "a")
+		c := brokertest.PatientConfig(t, "a")
 		c.Tokens = []config.Token{
 			{Name: "some", SecretFile: "some", Secret: strings.Repeat("s", 32), Robots: []string{"r1"}},
 			{Name: "all", SecretFile: "all", Secret: strings.Repeat("a", 32)},
 		}
-		b := startAs(t, bridge.Config{Config: c})
+		b := brokertest.StartAs(t, bridge.Config{Config: c})
 		for _, tt := range []struct {
 			token   int
 			command callboard.Command
@@ -314,8 +315,8 @@ func TestMembersForgetIsChecked(t *testing.T) {
 
 func TestMembersForgetTakesNoKey(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		c := plainHello(t, startAs(t, bridge.Config{Config: patientConfig(t, "a")}).WebSocketURL())
-		c.say(`{"op":"command","id":"f","robot":"r1","name":"forget","key":"k"}`)
-		c.expect("reply", "bad_message", "cannot have a key")
+		c := brokertest.PlainHello(t, brokertest.StartAs(t, bridge.Config{Config: brokertest.PatientConfig(t, "a")}).WebSocketURL())
+		c.Say(`{"op":"command","id":"f","robot":"r1","name":"forget","key":"k"}`)
+		c.Expect("reply", "bad_message", "cannot have a key")
 	})
 }

@@ -1,6 +1,6 @@
 //go:build unix
 
-package bridge_test
+package failover
 
 import (
 	"context"
@@ -10,7 +10,8 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/gateway"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/sim/simtest"
 )
 
@@ -18,8 +19,8 @@ import (
 // standby is out of date without knowing it, and must still take over after take_over_after.
 func TestPairTakesOverAfterLosingItsActive(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		w := newTwinsWith(t, true, simtest.Wander(rig.Of(t), 5, "r0")[0], "take_over_after = 2.0\n", "")
-		ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
+		w := brokertest.NewTwinsWith(t, true, simtest.Wander(rig.Of(t), 5, "r0")[0], "take_over_after = 2.0\n", "")
+		ctx, cancel := context.WithTimeout(context.Background(), 4*brokertest.Patience)
 		defer cancel()
 		active := w.AwaitSync()
 		standby := 1 - active

@@ -1,6 +1,6 @@
 //go:build unix
 
-package bridge_test
+package failover
 
 import (
 	"context"
@@ -10,7 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/client"
@@ -24,8 +25,8 @@ import (
 func TestPairReadings(t *testing.T) {
 	rig.SimulatedAndReal(t, func(t *testing.T) {
 		robot := simtest.Wander(rig.Of(t), 5, "r0")[0]
-		w := newTwinsWith(t, true, robot, "", "")
-		ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
+		w := brokertest.NewTwinsWith(t, true, robot, "", "")
+		ctx, cancel := context.WithTimeout(context.Background(), 4*brokertest.Patience)
 		defer cancel()
 		sent := hearRobot(t, robot)
 		w.AwaitSync()
@@ -45,15 +46,15 @@ func TestPairReadings(t *testing.T) {
 			{ID: "all", Condition: "position.x > -1000"},
 			{ID: "seldom", Condition: "position.x > -1000", MinInterval: interval},
 		} {
-			subscribe(t, c, s)
+			brokertest.Subscribe(t, c, s)
 		}
-		h := &program{t: t, c: c}
+		h := &brokertest.Program{T: t, C: c}
 		got := &policies{t: t}
-		h.each = got.take
+		h.Each = got.take
 		// The first state comes from an earlier reading, so the comparison begins with "all".
 		for begun := false; !begun; {
-			n := notified(t, c)
-			h.source, h.last, h.newest = n.Source, n.Seq, n.Time
+			n := brokertest.Notified(t, c)
+			h.Source, h.Last, h.Newest = n.Source, n.Seq, n.Time
 			if begun = n.Subscriptions[0].ID == "all"; begun {
 				got.take(n)
 			} else {
@@ -62,16 +63,16 @@ func TestPairReadings(t *testing.T) {
 			}
 		}
 		for i, way := range []string{"killed", "switched", "frozen", "ended", "killed"} {
-			h.more(ctx, 20)
+			h.More(ctx, 20)
 			active := w.AwaitSync()
 			w.AwaitAligned(1 - active)
 			mend := w.Lose(way, active)
-			if !h.at(ctx, urls[1-active], 3*time.Second) {
+			if !h.At(ctx, urls[1-active], 3*time.Second) {
 				t.Fatalf("%s: the other side does not go on", way)
 			}
-			h.more(ctx, 20)
+			h.More(ctx, 20)
 			mend()
-			if h.told > 0 {
+			if h.Told > 0 {
 				t.Fatalf("takeover %d, %s: the program is told that its robot begins anew", i, way)
 			}
 		}
@@ -90,29 +91,29 @@ func TestPairReadings(t *testing.T) {
 // by a side that has taken over since.
 func TestPairTellsOfThePast(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		w := newTwins(t, false)
-		ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
+		w := brokertest.NewTwins(t, false)
+		ctx, cancel := context.WithTimeout(context.Background(), 4*brokertest.Patience)
 		defer cancel()
-		dial := func(resume *callboard.State) *program {
+		dial := func(resume *callboard.State) *brokertest.Program {
 			active := w.AwaitSync()
 			c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{w.Sides[active].Address(), w.Sides[1-active].Address()}, Client: "c1", Resume: resume})
 			if err != nil {
 				t.Fatal(err)
 			}
 			t.Cleanup(func() { c.Close() })
-			return &program{t: t, c: c}
+			return &brokertest.Program{T: t, C: c}
 		}
 		h := dial(nil)
-		subscribe(t, h.c, protocol.Subscription{ID: "a", Condition: "position.x > -1000"})
-		h.more(ctx, 1)
-		h.c.Close()
+		brokertest.Subscribe(t, h.C, protocol.Subscription{ID: "a", Condition: "position.x > -1000"})
+		h.More(ctx, 1)
+		h.C.Close()
 		for _, mend := range []func(){w.Lose("killed", 0), w.Lose("killed", 1)} {
 			mend()
 		}
 		active := w.AwaitSync()
 		w.AwaitAligned(1 - active)
 		w.Lose("ended", active)()
-		for c := dial(new(h.c.State())).c; ; {
+		for c := dial(new(h.C.State())).C; ; {
 			select {
 			case e := <-c.Events():
 				if r, is := e.(*callboard.Robot); is && r.State == protocol.RobotAway {

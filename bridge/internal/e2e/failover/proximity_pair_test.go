@@ -1,6 +1,6 @@
 //go:build unix
 
-package bridge_test
+package failover
 
 import (
 	"context"
@@ -9,7 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/subscribe/protocol"
 )
@@ -18,7 +19,7 @@ import (
 // arrives once, including those during an outage.
 func TestProximityAcrossTakeovers(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		own, other := newPuppets(t, "r0"), newPuppets(t, "far")
+		own, other := brokertest.NewPuppets(t, "r0"), brokertest.NewPuppets(t, "far")
 		near := func(tick int) bool { return tick/7%2 == 0 }
 		rig.Of(t).Go(func(ctx context.Context) error {
 			pace := time.NewTicker(20 * time.Millisecond)
@@ -29,16 +30,16 @@ func TestProximityAcrossTakeovers(t *testing.T) {
 				if near(tick) {
 					x = 0.25
 				}
-				own.scan(0, at)
-				own.move(0, at, 0, 0)
-				other.move(0, at, x, 0)
+				own.Scan(0, at)
+				own.Move(0, at, 0, 0)
+				other.Move(0, at, x, 0)
 			}
 			return nil
 		})
-		w := newTwinsWith(t, true, own.player.Address, "[proximity]\nlateness = 30\n", fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"far\"\n", other.player.Address))
-		ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+		w := brokertest.NewTwinsWith(t, true, own.Player.Address, "[proximity]\nlateness = 30\n", fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"far\"\n", other.Player.Address))
+		ctx, cancel := context.WithTimeout(t.Context(), 4*brokertest.Patience)
 		defer cancel()
-		awaitPuppets(t, w.Sides[w.AwaitSync()].URL, 2)
+		brokertest.AwaitPuppets(t, w.Sides[w.AwaitSync()].URL, 2)
 		urls := []string{w.Sides[0].WebSocketURL(), w.Sides[1].WebSocketURL()}
 		c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: urls, Client: "c1", BackoffMax: 200 * time.Millisecond, Choose: func(current string, _ []callboard.Broker) []string {
 			if current != "" {
@@ -50,12 +51,12 @@ func TestProximityAcrossTakeovers(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		subscribe(t, c, protocol.Subscription{ID: "close", Robots: []string{"r0"}, Condition: "nearest.distance < 0.5 && laser.min > 0", Trigger: protocol.TriggerChange})
-		awaitEvent(t, c, func(n *callboard.Notification) bool { return *n.Subscriptions[0].State })
-		subscribe(t, c, protocol.Subscription{ID: "all", Robots: []string{"r0"}, Condition: "neighbours(9) == 1"})
-		first := awaitEvent(t, c, func(n *callboard.Notification) bool { return n.Subscriptions[0].ID == "all" })
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "close", Robots: []string{"r0"}, Condition: "nearest.distance < 0.5 && laser.min > 0", Trigger: protocol.TriggerChange})
+		brokertest.AwaitEvent(t, c, func(n *callboard.Notification) bool { return *n.Subscriptions[0].State })
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "all", Robots: []string{"r0"}, Condition: "neighbours(9) == 1"})
+		first := brokertest.AwaitEvent(t, c, func(n *callboard.Notification) bool { return n.Subscriptions[0].ID == "all" })
 		tick := int(math.Round(first.Time * 10))
-		h := &program{t: t, c: c, source: first.Source, last: first.Seq, each: func(n *callboard.Notification) {
+		h := &brokertest.Program{T: t, C: c, Source: first.Source, Last: first.Seq, Each: func(n *callboard.Notification) {
 			tick++
 			changed := len(n.Subscriptions) == 2
 			if n.Time != float64(tick)/10 || changed != (near(tick) != near(tick-1)) || changed && *n.Subscriptions[1].State != near(tick) {
@@ -65,12 +66,12 @@ func TestProximityAcrossTakeovers(t *testing.T) {
 		for _, way := range []string{"killed", "switched", "ended"} {
 			active := w.AwaitSync()
 			w.AwaitAligned(1 - active)
-			h.more(ctx, 20)
+			h.More(ctx, 20)
 			mend := w.Lose(way, active)
-			if !h.at(ctx, urls[1-active], patience) {
+			if !h.At(ctx, urls[1-active], brokertest.Patience) {
 				t.Fatalf("%s: no takeover", way)
 			}
-			h.more(ctx, 100)
+			h.More(ctx, 100)
 			mend()
 		}
 	})

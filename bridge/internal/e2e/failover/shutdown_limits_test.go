@@ -1,12 +1,13 @@
 //go:build unix
 
-package bridge_test
+package failover
 
 import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 )
 
 func TestShutdownStopsRobotsWithLimitRules(t *testing.T) {
@@ -15,12 +16,12 @@ func TestShutdownStopsRobotsWithLimitRules(t *testing.T) {
 	const limit = rule + "limit = { forward = 0 }\nblind = 'ignore'\n"
 	for deployment := range strings.FieldsSeq(allDeployments) {
 		t.Run(deployment, func(t *testing.T) {
-			inDeployment(t, deployment, func(t *testing.T) {
-				s := newSuccessionWith(t, deployment, limit)
-				s.drive(s.connect(s.active), 0.5)
-				s.active.Stop()
-				s.awaitSpeed(0)
-				s.wantSpeeds(0.5, 0)
+			brokertest.InDeployment(t, deployment, func(t *testing.T) {
+				s := brokertest.NewSuccessionWith(t, deployment, limit)
+				s.Drive(s.Connect(s.Active), 0.5)
+				s.Active.Stop()
+				s.AwaitSpeed(0)
+				s.WantSpeeds(0.5, 0)
 			})
 		})
 	}
@@ -34,14 +35,14 @@ func TestShutdownStopsRobotsWithLimitRules(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
-				s := newSuccessionWith(t, "restart", c.tables)
-				client := s.connect(s.active)
+				s := brokertest.NewSuccessionWith(t, "restart", c.tables)
+				client := s.Connect(s.Active)
 				for _, speed := range c.speeds {
-					s.drive(client, speed)
+					s.Drive(client, speed)
 				}
-				s.active.Stop()
-				s.drive(s.connect(s.next()), 0.2)
-				s.wantSpeeds(append(c.speeds, 0.2)...)
+				s.Active.Stop()
+				s.Drive(s.Connect(s.Next()), 0.2)
+				s.WantSpeeds(append(c.speeds, 0.2)...)
 			})
 		})
 	}
@@ -52,11 +53,11 @@ func TestSideStopsBoundedMotionBeforeHandover(t *testing.T) {
 	for _, way := range []string{"switched", "ended"} {
 		t.Run(way, func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
-				s := newSuccession(t, "pair")
-				motion := s.drive(s.connect(s.active), 0.5, 600)
-				s.twins.Lose(way, s.twins.AwaitSync())
-				s.awaitSpeed(0)
-				if stop := s.robot.Commands()[1]; stop.Speed != 0 || stop.From != motion.From {
+				s := brokertest.NewSuccession(t, "pair")
+				motion := s.Drive(s.Connect(s.Active), 0.5, 600)
+				s.Twins.Lose(way, s.Twins.AwaitSync())
+				s.AwaitSpeed(0)
+				if stop := s.Robot.Commands()[1]; stop.Speed != 0 || stop.From != motion.From {
 					t.Errorf("the next command is %+v, want a stop from the sender of %+v", stop, motion)
 				}
 			})
@@ -66,9 +67,9 @@ func TestSideStopsBoundedMotionBeforeHandover(t *testing.T) {
 
 func TestHandoverKeepsUnboundedMotion(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		s := newSuccession(t, "pair")
-		s.drive(s.connect(s.active), 0.5)
-		s.drive(s.loseSide("switched"), 0.2)
-		s.wantSpeeds(0.5, 0.2)
+		s := brokertest.NewSuccession(t, "pair")
+		s.Drive(s.Connect(s.Active), 0.5)
+		s.Drive(s.LoseSide("switched"), 0.2)
+		s.WantSpeeds(0.5, 0.2)
 	})
 }

@@ -1,11 +1,11 @@
-package sidetest
+package failover
 
 import (
 	"fmt"
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 )
 

@@ -1,4 +1,4 @@
-package sidetest
+package failover
 
 import (
 	"fmt"
@@ -10,7 +10,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 func (d *drivingPair) configOf(side *rig.Broker) *config.Config {

@@ -1,4 +1,4 @@
-package sidetest
+package failover
 
 import (
 	"fmt"
@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 )
 

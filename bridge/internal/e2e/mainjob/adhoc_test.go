@@ -1,6 +1,6 @@
 //go:build linux
 
-package bridge_test
+package mainjob
 
 import (
 	"fmt"
@@ -13,7 +13,8 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/beacon"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player/playertest"
 	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
@@ -79,7 +80,7 @@ func TestBrokersFindEachOther(t *testing.T) {
 	}
 	until := func(what string, is func() bool) {
 		t.Helper()
-		for deadline := time.Now().Add(patience); !is(); <-time.After(10 * time.Millisecond) {
+		for deadline := time.Now().Add(brokertest.Patience); !is(); <-time.After(10 * time.Millisecond) {
 			if time.Now().After(deadline) {
 				t.Fatalf("%s: %+v", what, neighboursOf(t, one, "b1"))
 			}
@@ -88,11 +89,11 @@ func TestBrokersFindEachOther(t *testing.T) {
 	stop := start("b2", "field", key)
 	start("b3", "field", key)
 	until("no links", func() bool { return slices.Equal(linked(), []string{"b2", "b3"}) })
-	c := attach(t, one)
-	subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
+	c := brokertest.Attach(t, one)
+	brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
 	last := uint64(0)
 	for range 20 {
-		got := notified(t, c)
+		got := brokertest.Notified(t, c)
 		if got.Seq != last+1+got.Skipped || got.Robot != "r0" {
 			t.Fatalf("%+v after %d", got.Notify, last)
 		}
@@ -103,7 +104,7 @@ func TestBrokersFindEachOther(t *testing.T) {
 	start("x2", "field", "another network's key")
 	start("b1", "field", key)
 	counted := func(outcome string) bool {
-		for _, f := range scrape(t, one) {
+		for _, f := range brokertest.Scrape(t, one) {
 			if f.Name != "callboard_adhoc_beacons_total" {
 				continue
 			}

@@ -1,4 +1,4 @@
-package bridge_test
+package mainjob
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/beacon"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/testing/brokertest"
 	"callboard/player/systemtest"
 )
 
@@ -31,7 +32,7 @@ func announced(t *testing.T, group string, change func(*config.Config)) *bridge.
 	c.Broker.ID, c.Broker.Listen, c.Broker.Data, c.Broker.Heartbeat = "b1", "127.0.0.1:0", t.TempDir(), 0.1
 	c.Beacon.Group = group
 	change(c)
-	return startAs(t, bridge.Config{Config: c})
+	return brokertest.StartAs(t, bridge.Config{Config: c})
 }
 
 // TestABrokerAnnouncesItself: who listens on the loopback hears its id and
@@ -44,7 +45,7 @@ func TestABrokerAnnouncesItself(t *testing.T) {
 	at := group(t)
 	b := announced(t, at, func(*config.Config) {})
 	announced(t, at, func(c *config.Config) { c.Broker.ID, c.Beacon.Announce = "silent", false })
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), brokertest.Patience)
 	defer cancel()
 	heard := 0
 	if err := beacon.Listen(ctx, beacon.ListenConfig{Network: beacon.Network{Group: netip.MustParseAddrPort(at), Interfaces: beacon.Loopback()}}, func(got beacon.Beacon) {

@@ -1,4 +1,4 @@
-package bridge_test
+package mainjob
 
 import (
 	"bufio"
@@ -13,7 +13,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"
@@ -43,7 +44,7 @@ func newBoardReplay(t *testing.T, rises int, speed float64) *boardReplay {
 			t.Fatal(err)
 		}
 	}
-	sources := []replay.Source{recorded(t, "rises.log", text.Bytes())}
+	sources := []replay.Source{brokertest.Recorded(t, "rises.log", text.Bytes())}
 	_, addresses := serveReplay(t, replay.Config{Sources: sources, Paused: true, Speed: speed})
 	c := config.Default()
 	c.Broker.Listen = "127.0.0.1:0"
@@ -52,14 +53,14 @@ func newBoardReplay(t *testing.T, rises int, speed float64) *boardReplay {
 	c.Limits.Inbox.Count = 400
 	c.Players = []config.Player{{Address: addresses[0], Robot: "r0"}}
 	log := rig.Of(t).NewLog("broker")
-	broker := startAs(t, bridge.Config{Config: c, Logger: log.Logger()})
+	broker := brokertest.StartAs(t, bridge.Config{Config: c, Logger: log.Logger()})
 	time.Sleep(time.Second)
 	return &boardReplay{t: t, broker: broker, log: log}
 }
 
 func (r *boardReplay) resume() {
 	command := callboard.Command{Robot: "r0", Name: "pause", Args: []any{"off"}}
-	if _, err := attach(r.t, r.broker).Command(r.t.Context(), command); err != nil {
+	if _, err := brokertest.Attach(r.t, r.broker).Command(r.t.Context(), command); err != nil {
 		r.t.Fatal(err)
 	}
 }

@@ -1,4 +1,4 @@
-package bridge_test
+package mainjob
 
 import (
 	"context"
@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -34,7 +35,7 @@ func (u *updates) Message(_ player.Header, payload any) {
 // to a condition, and is told when it becomes true.
 func TestConditionsOfPlayerPrograms(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		b := simulated(t, func(c *config.Config) { c.Gateway.Listen = "127.0.0.1:0" }, "r0")
+		b := brokertest.Simulated(t, func(c *config.Config) { c.Gateway.Listen = "127.0.0.1:0" }, "r0")
 		u := &updates{make(chan struct{}, 10), make(chan iface.BlackboardEntry, 10)}
 		c, err := client.New(client.Config{
 			Dial:    rig.Of(t).Dial,
@@ -43,7 +44,7 @@ func TestConditionsOfPlayerPrograms(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), brokertest.Patience)
 		done := make(chan error, 1)
 		go func() { done <- c.Run(ctx) }()
 		defer func() { cancel(); <-done }()
@@ -67,10 +68,10 @@ func TestConditionsOfPlayerPrograms(t *testing.T) {
 				Values map[string]float64
 			}
 			if err := json.Unmarshal([]byte(iface.GoString(string(e.Data))), &told); err != nil || told.Robot != "r0" || told.Time <= 0 ||
-				!near(told.Values["laser.min"], 2.8) || told.Values["position.x"] != 0 || len(told.Values) != 2 {
+				!brokertest.IsNear(told.Values["laser.min"], 2.8) || told.Values["position.x"] != 0 || len(told.Values) != 2 {
 				t.Errorf("told %s (%v)", e.Data, err)
 			}
-		case <-time.After(patience):
+		case <-time.After(brokertest.Patience):
 			t.Fatal("no update")
 		}
 	})

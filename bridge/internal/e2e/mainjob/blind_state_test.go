@@ -1,9 +1,10 @@
-package bridge_test
+package mainjob
 
 import (
 	"testing"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"
@@ -14,13 +15,13 @@ func TestFalseBecauseBlind(t *testing.T) {
 	for _, lost := range []string{"robot", "broker"} {
 		t.Run(lost, func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
-				far := newPuppets(t, "r1")
-				brokers, stops := spread(t, "every", newPuppets(t, "r0"), far)
-				c := attach(t, brokers[0])
-				subscribe(t, c, protocol.Subscription{ID: "near", Condition: "laser.min < 1 || position.stall", Trigger: protocol.TriggerChange, Robots: []string{"r1"}})
+				far := brokertest.NewPuppets(t, "r1")
+				brokers, stops := brokertest.Spread(t, "every", brokertest.NewPuppets(t, "r0"), far)
+				c := brokertest.Attach(t, brokers[0])
+				brokertest.Subscribe(t, c, protocol.Subscription{ID: "near", Condition: "laser.min < 1 || position.stall", Trigger: protocol.TriggerChange, Robots: []string{"r1"}})
 				expect := func(state, blind bool) {
 					t.Helper()
-					awaitEvent(t, c, func(n *callboard.Notification) bool {
+					brokertest.AwaitEvent(t, c, func(n *callboard.Notification) bool {
 						if m := n.Subscriptions[0]; *m.State != state || m.Blind != blind {
 							t.Errorf("at %v: state %v and blind %v, want %v and %v", n.Time, *m.State, m.Blind, state, blind)
 						}
@@ -28,19 +29,19 @@ func TestFalseBecauseBlind(t *testing.T) {
 					})
 				}
 				scan := func(at float64, distance float32) {
-					far.pub.Publish(player.Addr{Interf: player.InterfaceLaser}, 1, at, &iface.LaserData{MinAngle: -1, MaxAngle: 1, Resolution: 1, MaxRange: 8, Ranges: []float32{distance, distance, distance}})
+					far.Pub.Publish(player.Addr{Interf: player.InterfaceLaser}, 1, at, &iface.LaserData{MinAngle: -1, MaxAngle: 1, Resolution: 1, MaxRange: 8, Ranges: []float32{distance, distance, distance}})
 				}
 				scan(1, 5)
 				expect(false, true) // no position yet
 				scan(1.1, 0.5)
 				expect(true, false)
-				far.move(0, 1.2, 0, 0)
+				far.Move(0, 1.2, 0, 0)
 				scan(1.2, 5)
 				expect(false, false)
 				scan(1.3, 0.5)
 				expect(true, false)
 				if lost == "robot" {
-					far.stop()
+					far.Stop()
 				} else {
 					stops[1]()
 				}

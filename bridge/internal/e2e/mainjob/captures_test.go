@@ -1,11 +1,10 @@
-package bridge_test
+package mainjob
 
 import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"math"
 	"net"
 	"slices"
@@ -15,7 +14,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/playertest"
@@ -33,34 +33,7 @@ func startWith(t *testing.T, with bridge.Config, players ...config.Player) *brid
 	c.Broker.ID, c.Broker.Listen, c.Broker.Data = "b1", "127.0.0.1:0", t.TempDir()
 	c.Players = players
 	with.Config = c
-	return startAs(t, with)
-}
-
-// startAs runs a broker until the test ends, whose configuration it completes.
-func startAs(t *testing.T, with bridge.Config) *bridge.Bridge {
-	t.Helper()
-	with.Config.Complete()
-	if err := with.Config.Validate().Err(); err != nil {
-		t.Fatal(err)
-	}
-	b, err := rig.Of(t).NewBridge(with)
-	if err != nil {
-		t.Fatal(err)
-	}
-	rig.Of(t).Go(b.Run)
-	return b
-}
-
-func attach(t *testing.T, b *bridge.Bridge) *callboard.Client {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-	c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{b.WebSocketURL()}, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	return c
+	return brokertest.StartAs(t, with)
 }
 
 // late returns a client whose subscription is in place before the bridge's
@@ -77,7 +50,7 @@ func late(t *testing.T, capture *playertest.Capture, sub protocol.Subscription) 
 		}
 		return rig.Of(t).Dial(ctx, address)
 	}}, config.Player{Address: server.Addr(), Robot: "r0"})
-	client = attach(t, b)
+	client = brokertest.Attach(t, b)
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	if _, err := client.Subscribe(ctx, sub); err != nil {
@@ -223,7 +196,7 @@ func TestCapturesReachClients(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			rig.Simulate(t, func(t *testing.T) {
-				capture, err := playertest.Load("../testdata/captures", name)
+				capture, err := playertest.Load("../../../../testdata/captures", name)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -356,7 +329,7 @@ func TestFurtherReachClients(t *testing.T) {
 		t.Run(x.capture, func(t *testing.T) {
 			t.Parallel()
 			rig.Simulate(t, func(t *testing.T) {
-				capture, err := playertest.Load("../testdata/captures", x.capture)
+				capture, err := playertest.Load("../../../../testdata/captures", x.capture)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -378,7 +351,7 @@ func TestFurtherReachClients(t *testing.T) {
 				}
 				begin()
 				for range sent {
-					n := next(t, client)
+					n := brokertest.Next(t, client)
 					var whole, parts map[string]any
 					for _, s := range n.Subscriptions {
 						if s.ID == "parts" {
@@ -398,27 +371,5 @@ func TestFurtherReachClients(t *testing.T) {
 				}
 			})
 		})
-	}
-}
-
-// next waits for a notification.
-func next(t *testing.T, c *callboard.Client) *callboard.Notification {
-	t.Helper()
-	deadline := time.After(10 * time.Second)
-	for {
-		select {
-		case e, ok := <-c.Events():
-			if !ok {
-				t.Fatalf("the client ended: %v", c.Err())
-			}
-			switch e := e.(type) {
-			case *callboard.Notification:
-				return e
-			case *callboard.Gap, *callboard.Fault, *callboard.Failure:
-				t.Fatalf("unexpected %T %+v", e, e)
-			}
-		case <-deadline:
-			t.Fatal("no more notifications came")
-		}
 	}
 }

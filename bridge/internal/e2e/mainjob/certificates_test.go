@@ -1,4 +1,4 @@
-package bridge_test
+package mainjob
 
 import (
 	"crypto/ed25519"
@@ -14,7 +14,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 )
 
 // datedCertificate writes a certificate that is valid between two offsets from now.
@@ -90,7 +91,7 @@ func TestCertificateDatesAreLogged(t *testing.T) {
 				if !strings.Contains(line, want) {
 					t.Fatalf("logged %q, want %q", line, want)
 				}
-			case <-time.After(patience):
+			case <-time.After(brokertest.Patience):
 				t.Fatalf("%q was not logged", want)
 			}
 		}
@@ -98,7 +99,7 @@ func TestCertificateDatesAreLogged(t *testing.T) {
 		c.Broker.ID, c.Broker.Listen, c.Broker.Data = "b1", "127.0.0.1:0", t.TempDir()
 		c.TLS.Cert, c.TLS.Key = datedCertificate(t, time.Hour, 2*time.Hour)
 		c.TLS.ClientCA, _ = datedCertificate(t, -time.Hour, time.Hour)
-		b := startAs(t, bridge.Config{Config: c, Logger: slog.New(slog.NewTextHandler(log, nil))})
+		b := brokertest.StartAs(t, bridge.Config{Config: c, Logger: slog.New(slog.NewTextHandler(log, nil))})
 		logged("tls.cert holds a certificate that is not valid until")
 		reload := func(cert, ca time.Duration) {
 			t.Helper()

@@ -1,4 +1,4 @@
-package bridge_test
+package mainjob
 
 import (
 	"context"
@@ -11,7 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"
@@ -45,7 +46,7 @@ func replyOnce(t *testing.T, url string, velocity int) (reply protocol.Reply) {
 		t.Fatal(err)
 	}
 	defer ws.Close()
-	ws.SetReadDeadline(time.Now().Add(patience))
+	ws.SetReadDeadline(time.Now().Add(brokertest.Patience))
 	if err := ws.WriteJSON(&protocol.Hello{Op: protocol.OpHello, Client: "once"}); err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +85,7 @@ func TestCommandKey(t *testing.T) {
 			t.Fatal(err)
 		}
 		broker := rig.Of(t).Serve(file)
-		ctx, cancel := context.WithTimeout(context.Background(), 3*patience)
+		ctx, cancel := context.WithTimeout(context.Background(), 3*brokertest.Patience)
 		defer cancel()
 		c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{broker.URL}, Client: "pilot", BackoffMax: 200 * time.Millisecond, Handle: func(callboard.Event) {}})
 		if err != nil {

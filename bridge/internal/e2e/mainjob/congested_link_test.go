@@ -1,4 +1,4 @@
-package faulttest
+package mainjob
 
 import (
 	"context"
@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/memnet"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/memnet"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"

@@ -1,17 +1,17 @@
-package bridge_test
+package mainjob
 
 import (
 	"bytes"
 	"context"
 	"fmt"
 	"net"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/testing/brokertest"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/player"
@@ -21,68 +21,23 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// overloadBeams is the length of a scan on which subscribeCostly's conditions take far too long.
-const overloadBeams = 10_000
-
-func scanOf(beams int) *iface.LaserData {
-	return &iface.LaserData{MinAngle: -1, MaxAngle: 1, Resolution: 2 / float32(beams-1), MaxRange: 8, Ranges: slices.Repeat([]float32{2}, beams)}
-}
-
-// subscribeCostly makes subscriptions that share no work, and never match.
-func subscribeCostly(t *testing.T, c *callboard.Client, count int) {
-	t.Helper()
-	for i := range count {
-		condition := fmt.Sprintf("mean(filter(laser.ranges, sqrt(#) * # < %d)) < 0.01", 10+i)
-		subscribe(t, c, protocol.Subscription{ID: fmt.Sprint("costly", i), Condition: condition})
-	}
-}
-
-// keepScanningWith returns the number of beams that a server's first robot sends, at first 3.
-func keepScanningWith(t *testing.T, p *puppets) *atomic.Int32 {
-	beams := new(atomic.Int32)
-	beams.Store(3)
-	keepScanning(t, func(at float64) {
-		p.pub.Publish(player.Addr{Interf: player.InterfaceLaser}, 1, at, scanOf(int(beams.Load())))
-	})
-	return beams
-}
-
-func dialAs(t *testing.T, id string, urls ...string) *callboard.Client {
-	t.Helper()
-	c, err := callboard.Dial(t.Context(), callboard.Config{Brokers: urls, Client: id})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { c.Close() })
-	return c
-}
-
-func awaitState(t *testing.T, c *callboard.Client, want bool) {
-	t.Helper()
-	awaitEvent(t, c, func(n *callboard.Notification) bool {
-		return n.Subscriptions[0].State != nil && *n.Subscriptions[0].State == want
-	})
-}
-
-var seesWall = protocol.Subscription{ID: "wall", Condition: "laser.min < 5", Robots: []string{"r0"}, Trigger: protocol.TriggerChange}
-
 func TestTheCostliestClientIsSkipped(t *testing.T) {
 	for edge, name := range []string{"at the robot's broker", "at another broker"} {
 		t.Run(name, func(t *testing.T) {
-			near := newPuppets(t, "r0")
-			brokers, _ := spread(t, "one", near, newPuppets(t, "r1"))
-			beams := keepScanningWith(t, near)
-			modest := dialAs(t, "modest", brokers[edge].WebSocketURL())
-			greedy := dialAs(t, "greedy", brokers[edge].WebSocketURL())
-			subscribeCostly(t, greedy, 100)
+			near := brokertest.NewPuppets(t, "r0")
+			brokers, _ := brokertest.Spread(t, "one", near, brokertest.NewPuppets(t, "r1"))
+			beams := brokertest.KeepScanningWith(t, near)
+			modest := brokertest.DialAs(t, "modest", brokers[edge].WebSocketURL())
+			greedy := brokertest.DialAs(t, "greedy", brokers[edge].WebSocketURL())
+			brokertest.SubscribeCostly(t, greedy, 100)
 			for _, c := range []*callboard.Client{modest, greedy} {
-				subscribe(t, c, seesWall)
-				awaitState(t, c, true)
+				brokertest.Subscribe(t, c, brokertest.SeesWall)
+				brokertest.AwaitState(t, c, true)
 			}
 
-			beams.Store(overloadBeams)
+			beams.Store(brokertest.OverloadBeams)
 			var gap, overflow, ended bool
-			awaitEvent(t, greedy, func(e callboard.Event) bool {
+			brokertest.AwaitEvent(t, greedy, func(e callboard.Event) bool {
 				switch e := e.(type) {
 				case *callboard.Gap:
 					gap = e.Why == "overflow"
@@ -93,21 +48,21 @@ func TestTheCostliestClientIsSkipped(t *testing.T) {
 				}
 				return gap && overflow && ended
 			})
-			awaitBlind(t, greedy, "wall", "[r0] the evaluation failed: matching fell behind, so this client is skipped")
-			listed := apiList[node.Broker](t, brokers[0].URL(), "brokers")[0].Skipped
+			brokertest.AwaitBlind(t, greedy, "wall", "[r0] the evaluation failed: matching fell behind, so this client is skipped")
+			listed := brokertest.APIList[node.Broker](t, brokers[0].URL(), "brokers")[0].Skipped
 			if len(listed) != 1 || listed[0].Client != "greedy" {
 				t.Errorf("the broker lists %+v as skipped", listed)
 			}
-			if families := scrape(t, brokers[0]); sum(families, "callboard_client_skips_total") == 0 || !strings.Contains(fmt.Sprint(families), "greedy") {
+			if families := brokertest.Scrape(t, brokers[0]); brokertest.Sum(families, "callboard_client_skips_total") == 0 || !strings.Contains(fmt.Sprint(families), "greedy") {
 				t.Error("no metric names the client")
 			}
 
 			beams.Store(3)
-			awaitBlind(t, greedy, "wall")
-			subscribe(t, modest, protocol.Subscription{ID: "last", Condition: "laser.count == 3", Robots: []string{"r0"}})
+			brokertest.AwaitBlind(t, greedy, "wall")
+			brokertest.Subscribe(t, modest, protocol.Subscription{ID: "last", Condition: "laser.count == 3", Robots: []string{"r0"}})
 			var states []string
 			wasSilent := false // as a stalled machine makes a laser, which ends its states
-			awaitEvent(t, modest, func(e callboard.Event) bool {
+			brokertest.AwaitEvent(t, modest, func(e callboard.Event) bool {
 				switch e := e.(type) {
 				case *callboard.Gap:
 					t.Errorf("the other client got %+v", e)
@@ -144,11 +99,11 @@ func TestAReplayWaitsForACostlyClient(t *testing.T) {
 	}
 	for i := range scans {
 		h := player.Header{Addr: player.Addr{Robot: 6665, Interf: player.InterfaceLaser}, Type: player.Data, Subtype: 1, Timestamp: float64(i) / 10}
-		if err := w.Write(h, scanOf(1000)); err != nil {
+		if err := w.Write(h, brokertest.ScanOf(1000)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	_, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{recorded(t, "a.log", text.Bytes())}})
+	_, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{brokertest.Recorded(t, "a.log", text.Bytes())}})
 	gate := make(chan struct{})
 	b := startWith(t, bridge.Config{Dial: func(ctx context.Context, address string) (net.Conn, error) {
 		select {
@@ -158,13 +113,13 @@ func TestAReplayWaitsForACostlyClient(t *testing.T) {
 		}
 		return new(net.Dialer).DialContext(ctx, "tcp", address)
 	}}, config.Player{Address: addresses[0], Robot: "r0"})
-	subscribe(t, dialAs(t, "modest", b.WebSocketURL()), seesWall)
-	greedy := dialAs(t, "greedy", b.WebSocketURL())
-	subscribeCostly(t, greedy, 100)
-	subscribe(t, greedy, protocol.Subscription{ID: "all", Condition: "laser.min < 5"})
+	brokertest.Subscribe(t, brokertest.DialAs(t, "modest", b.WebSocketURL()), brokertest.SeesWall)
+	greedy := brokertest.DialAs(t, "greedy", b.WebSocketURL())
+	brokertest.SubscribeCostly(t, greedy, 100)
+	brokertest.Subscribe(t, greedy, protocol.Subscription{ID: "all", Condition: "laser.min < 5"})
 	close(gate)
 	got := 0
-	awaitEvent(t, greedy, func(e callboard.Event) bool {
+	brokertest.AwaitEvent(t, greedy, func(e callboard.Event) bool {
 		switch e.(type) {
 		case *callboard.Gap:
 			t.Fatalf("a gap after %d scans", got)
@@ -176,32 +131,32 @@ func TestAReplayWaitsForACostlyClient(t *testing.T) {
 }
 
 func TestRulesAndStopsBesideACostlyClient(t *testing.T) {
-	base := newScanningBase(t)
+	base := brokertest.NewScanningBase(t)
 	var scan atomic.Pointer[iface.LaserData]
-	scan.Store(scanOf(3))
-	keepScanning(t, func(at float64) { base.pub.Publish(player.Addr{Interf: player.InterfaceLaser}, 1, at, scan.Load()) })
-	b := base.broker("b", func(c *config.Config) {
-		c.Players = []config.Player{{Address: base.address, Robot: "r0"}}
-		c.Rules = nearRule(0.25)
+	scan.Store(brokertest.ScanOf(3))
+	brokertest.KeepScanning(t, func(at float64) { base.Pub.Publish(player.Addr{Interf: player.InterfaceLaser}, 1, at, scan.Load()) })
+	b := base.Broker("b", func(c *config.Config) {
+		c.Players = []config.Player{{Address: base.Address, Robot: "r0"}}
+		c.Rules = brokertest.NearRule(0.25)
 		c.Rules[0].Blind = config.BlindIgnore // only the wall may slow the robot
 	})
-	operator := base.client(b)
-	awaitRule(t, b.URL(), "near", "clear")
-	greedy := dialAs(t, "greedy", b.WebSocketURL())
-	subscribeCostly(t, greedy, 100)
+	operator := base.Client(b)
+	brokertest.AwaitRule(t, b.URL(), "near", "clear")
+	greedy := brokertest.DialAs(t, "greedy", b.WebSocketURL())
+	brokertest.SubscribeCostly(t, greedy, 100)
 	_, err := operator.Command(t.Context(), callboard.Command{Robot: "r0", Name: "velocity", Args: []any{0.5, 0, 0}})
-	base.must(err)
-	base.gets(0.5)
+	base.Must(err)
+	base.Gets(0.5)
 
-	scan.Store(scanOf(overloadBeams))
+	scan.Store(brokertest.ScanOf(brokertest.OverloadBeams))
 	for range 2 { // the second skip ends an attempt to resume
-		awaitEvent(t, greedy, func(g *callboard.Gap) bool { return g.Why == "overflow" })
+		brokertest.AwaitEvent(t, greedy, func(g *callboard.Gap) bool { return g.Why == "overflow" })
 	}
-	wall := scanOf(overloadBeams)
-	wall.Ranges[overloadBeams/2] = 0.5
+	wall := brokertest.ScanOf(brokertest.OverloadBeams)
+	wall.Ranges[brokertest.OverloadBeams/2] = 0.5
 	scan.Store(wall)
-	base.gets(0.25)
+	base.Gets(0.25)
 	_, err = operator.Command(t.Context(), callboard.Command{Robot: "r0", Name: "stop"})
-	base.must(err)
-	base.gets(0)
+	base.Must(err)
+	base.Gets(0)
 }

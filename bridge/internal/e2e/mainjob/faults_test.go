@@ -1,10 +1,8 @@
-package bridge_test
+package mainjob
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"math"
 	"slices"
 	"strings"
@@ -13,92 +11,13 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
-	callboard "callboard/clients/go"
-	"callboard/player"
-	"callboard/player/iface"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player/playertest"
-	"callboard/player/server"
-	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 
 	"github.com/gorilla/websocket"
 )
-
-const (
-	slowdown = systemtest.Slowdown
-	patience = slowdown * 20 * time.Second
-)
-
-// subscribe asks for a subscription and waits until it is in force.
-func subscribe(t *testing.T, c *callboard.Client, s protocol.Subscription) protocol.Subscribed {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	got, err := c.Subscribe(ctx, s)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return got
-}
-
-// flows waits for n notifications of a robot; gaps and faults fail the test.
-func flows(t *testing.T, c *callboard.Client, robot string, n int) {
-	t.Helper()
-	deadline := time.After(patience)
-	for n > 0 {
-		select {
-		case e, ok := <-c.Events():
-			switch e := e.(type) {
-			case *callboard.Notification:
-				if e.Robot == robot {
-					n--
-				}
-			case *callboard.Gap, *callboard.Fault, *callboard.Failure, *callboard.Detached:
-				t.Fatalf("unexpected %T %+v", e, e)
-			}
-			if !ok {
-				t.Fatalf("the client ended: %v", c.Err())
-			}
-		case <-deadline:
-			t.Fatalf("no notification of %s any more, %d missing", robot, n)
-		}
-	}
-}
-
-// robotNow is a robot as /api/robots shows it.
-type robotNow struct {
-	Robot, State, Error string
-	Readings, Lost      uint64
-	Skipped             map[string]uint64
-}
-
-func robotsNow(t *testing.T, b *bridge.Bridge) map[string]robotNow {
-	t.Helper()
-	resp, err := rig.Of(t).HTTP().Get(b.URL() + "/api/robots")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	body, err := io.ReadAll(resp.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var all []robotNow
-	if err := json.Unmarshal(body, &all); err != nil {
-		t.Fatalf("%v in %s", err, body)
-	}
-	by := map[string]robotNow{}
-	for _, r := range all {
-		by[r.Robot] = r
-	}
-	return by
-}
-
-func until(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	rig.Of(t).Until(what, ok)
-}
 
 // TestBadPlayerServers: whatever a Player server does, the broker says what is
 // wrong with it, and another robot's readings flow on.
@@ -124,51 +43,35 @@ func TestBadPlayerServers(t *testing.T) {
 				good, bad := playertest.Fake(rig.Of(t), playertest.Good), playertest.Fake(rig.Of(t), tt.fault)
 				b := startWith(t, bridge.Config{},
 					config.Player{Address: good.Addr(), Robot: "good"}, config.Player{Address: bad.Addr(), Robot: "bad"})
-				c := attach(t, b)
-				subscribe(t, c, protocol.Subscription{ID: "all", Condition: "position.x >= 0", Robots: []string{"good", "bad"}})
-				flows(t, c, "good", 20)
-				until(t, "the bad robot's state", func() bool {
-					r := robotsNow(t, b)["bad"]
+				c := brokertest.Attach(t, b)
+				brokertest.Subscribe(t, c, protocol.Subscription{ID: "all", Condition: "position.x >= 0", Robots: []string{"good", "bad"}})
+				brokertest.Flows(t, c, "good", 20)
+				brokertest.Until(t, "the bad robot's state", func() bool {
+					r := brokertest.RobotsNow(t, b)["bad"]
 					if tt.says == "up" {
 						return r.State == protocol.RobotUp && r.Readings > 3
 					}
 					return r.Error != "" && strings.Contains(r.Error, tt.says)
 				})
-				flows(t, c, "good", 20)
+				brokertest.Flows(t, c, "good", 20)
 			})
 		})
 	}
-}
-
-// lasers is a driver that publishes one scan whenever it is told.
-type lasers struct{ publisher server.Publisher }
-
-func (l *lasers) Devices() []server.DeviceInfo {
-	return []server.DeviceInfo{{Interf: player.InterfaceLaser, Driver: "test"}}
-}
-func (l *lasers) Attach(p server.Publisher) { l.publisher = p }
-func (l *lasers) Open(player.Addr) error    { return nil }
-func (l *lasers) Close(player.Addr)         {}
-func (l *lasers) Handle(c *server.Call)     { c.Nack(nil) }
-func (l *lasers) scan(at float64, ranges ...float32) {
-	l.publisher.Publish(player.Addr{Interf: player.InterfaceLaser}, iface.DataLaserScan, at, &iface.LaserData{
-		MinAngle: -1, MaxAngle: 1, Resolution: 0.5, MaxRange: 8, Ranges: ranges,
-	})
 }
 
 // TestNotFinite: NaN and +Inf in a scan count as the maximum range and -Inf as
 // the minimum, so the notification is valid JSON.
 func TestNotFinite(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		l := &lasers{}
+		l := &brokertest.Lasers{}
 		b := startWith(t, bridge.Config{}, config.Player{Address: rig.Of(t).Player(l).Address, Robot: "r0"})
-		c := attach(t, b)
-		until(t, "r0 is up", func() bool { return robotsNow(t, b)["r0"].State == protocol.RobotUp })
-		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "(laser.min >= 2 or laser.min < 0.03) and laser.max == 8"})
+		c := brokertest.Attach(t, b)
+		brokertest.Until(t, "r0 is up", func() bool { return brokertest.RobotsNow(t, b)["r0"].State == protocol.RobotUp })
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "(laser.min >= 2 or laser.min < 0.03) and laser.max == 8"})
 		nan, inf := float32(math.NaN()), float32(math.Inf(1))
-		l.scan(1, 1, 2, 3)
-		l.scan(2, nan, 2, inf, -inf, 9)
-		l.scan(3, nan, nan, nan)
+		l.Scan(1, 1, 2, 3)
+		l.Scan(2, nan, 2, inf, -inf, 9)
+		l.Scan(3, nan, nan, nan)
 		got := collect(t, c, 2)
 		want := [][]float64{{8, 2, 8, 0.02, 8}, {8, 8, 8}}
 		for i, r := range got {
@@ -200,7 +103,7 @@ func say(t *testing.T, ws *websocket.Conn, text string) map[string]any {
 		}
 	}
 	for {
-		if err := ws.SetReadDeadline(time.Now().Add(patience)); err != nil {
+		if err := ws.SetReadDeadline(time.Now().Add(brokertest.Patience)); err != nil {
 			t.Fatal(err)
 		}
 		_, got, err := ws.ReadMessage()
@@ -223,9 +126,9 @@ func TestBadClients(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		good := playertest.Fake(rig.Of(t), playertest.Good)
 		b := startWith(t, bridge.Config{}, config.Player{Address: good.Addr(), Robot: "r0"})
-		c := attach(t, b)
-		subscribe(t, c, protocol.Subscription{ID: "all", Condition: "true"})
-		flows(t, c, "r0", 5)
+		c := brokertest.Attach(t, b)
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "all", Condition: "true"})
+		brokertest.Flows(t, c, "r0", 5)
 		ws := raw(t, b)
 		if m := say(t, ws, `{"op":"hello"}`); m["op"] != "welcome" {
 			t.Fatalf("hello was answered by %v", m)
@@ -264,7 +167,7 @@ func TestBadClients(t *testing.T) {
 		if m := say(t, ws, condition("laser.min < 100")); m["op"] != "subscribed" {
 			t.Errorf("after all that a right condition was answered by %v", m)
 		}
-		flows(t, c, "r0", 20)
+		brokertest.Flows(t, c, "r0", 20)
 	})
 }
 
@@ -272,7 +175,7 @@ func TestBadClients(t *testing.T) {
 // notifications, and what cannot be kept for it is bounded.
 func TestSilentReader(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		l := &lasers{}
+		l := &brokertest.Lasers{}
 		b := startWith(t, bridge.Config{}, config.Player{Address: rig.Of(t).Player(l).Address, Robot: "r0"})
 		silent := raw(t, b)
 		if m := say(t, silent, `{"op":"hello","client":"silent"}`); m["op"] != "welcome" {
@@ -281,17 +184,17 @@ func TestSilentReader(t *testing.T) {
 		if m := say(t, silent, `{"op":"subscribe","id":"a","condition":"true"}`); m["op"] != "subscribed" {
 			t.Fatal(m)
 		}
-		c := attach(t, b)
-		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "true"})
-		until(t, "r0 is up", func() bool { return robotsNow(t, b)["r0"].State == protocol.RobotUp })
+		c := brokertest.Attach(t, b)
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "true"})
+		brokertest.Until(t, "r0 is up", func() bool { return brokertest.RobotsNow(t, b)["r0"].State == protocol.RobotUp })
 		ranges := make([]float32, 181)
 		const batch, batches = 500, 30 // 15,000 scans: more than the inbox may hold
 		for i := range batches {
 			for j := range batch {
 				ranges[0] = float32(j)
-				l.scan(float64(i*batch+j), ranges...)
+				l.Scan(float64(i*batch+j), ranges...)
 			}
-			flows(t, c, "r0", batch)
+			brokertest.Flows(t, c, "r0", batch)
 		}
 		resp, err := rig.Of(t).HTTP().Get(b.URL() + "/api/brokers")
 		if err != nil {
@@ -390,7 +293,7 @@ func TestEachIsAnswered(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		robot := playertest.Fake(rig.Of(t), playertest.Good)
 		b := startWith(t, bridge.Config{}, config.Player{Address: robot.Addr(), Robot: "r0"})
-		until(t, "r0 is up", func() bool { return robotsNow(t, b)["r0"].State == protocol.RobotUp })
+		brokertest.Until(t, "r0 is up", func() bool { return brokertest.RobotsNow(t, b)["r0"].State == protocol.RobotUp })
 		ws := raw(t, b)
 		if m := say(t, ws, `{"op":"hello"}`); m["op"] != "welcome" {
 			t.Fatal(m)
@@ -404,7 +307,7 @@ func TestEachIsAnswered(t *testing.T) {
 			{[]string{update, subscribe, `{"op":"subscribe","id":%q,"condition":"position.x >"}`}, []string{"error", "error", "subscribed"}},
 		}
 		const rounds = 200
-		ws.SetReadDeadline(time.Now().Add(patience))
+		ws.SetReadDeadline(time.Now().Add(brokertest.Patience))
 		written := make(chan struct{})
 		defer func() { ws.Close(); <-written }()
 		go func() { // what it fails to write is missed below

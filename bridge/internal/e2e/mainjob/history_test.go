@@ -1,6 +1,6 @@
 //go:build unix
 
-package bridge_test
+package mainjob
 
 import (
 	"context"
@@ -16,8 +16,9 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/longlock"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/support/longlock"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/sim/simtest"
 	"callboard/subscribe/protocol"
@@ -42,8 +43,8 @@ func counted(t *testing.T) func(*callboard.Notification) {
 
 func TestHistorySurvivesRoamAbsenceAndUpdate(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		brokers := row(t, 3, map[int]config.Player{1: {Address: simtest.Wander(rig.Of(t), 5, "r0")[0], Robot: "r0"}})
-		ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
+		brokers := brokertest.Row(t, 3, map[int]config.Player{1: {Address: simtest.Wander(rig.Of(t), 5, "r0")[0], Robot: "r0"}})
+		ctx, cancel := context.WithTimeout(t.Context(), 3*brokertest.Patience)
 		defer cancel()
 		var network longlock.Mutex // held while the client is absent
 		var conn net.Conn
@@ -57,14 +58,14 @@ func TestHistorySurvivesRoamAbsenceAndUpdate(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		subscribe(t, c, counting)
-		h := &program{t: t, c: c, each: counted(t)}
+		brokertest.Subscribe(t, c, counting)
+		h := &brokertest.Program{T: t, C: c, Each: counted(t)}
 		for i, to := range []int{2, 1, 0} {
-			h.more(ctx, 5)
+			h.More(ctx, 5)
 			if err := c.Move(ctx, brokers[to].WebSocketURL()); err != nil {
 				t.Fatal(err)
 			}
-			h.more(ctx, 5)
+			h.More(ctx, 5)
 			interval := float64(i+1) / 1000
 			if _, err := c.Update(ctx, protocol.Update{ID: "a", MinInterval: &interval}); err != nil {
 				t.Fatal(err)
@@ -74,19 +75,19 @@ func TestHistorySurvivesRoamAbsenceAndUpdate(t *testing.T) {
 			network.Lock()
 			defer network.Unlock()
 			conn.Close()
-			other := attach(t, brokers[0])
-			subscribe(t, other, counting)
-			(&program{t: t, c: other, each: counted(t)}).more(ctx, 10)
+			other := brokertest.Attach(t, brokers[0])
+			brokertest.Subscribe(t, other, counting)
+			(&brokertest.Program{T: t, C: other, Each: counted(t)}).More(ctx, 10)
 		}()
-		h.more(ctx, 50)
+		h.More(ctx, 50)
 	})
 }
 
 // After the first takeover, the standby has restarted and needs the active's history.
 func TestHistorySurvivesTakeover(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		w := newTwins(t, true)
-		ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+		w := brokertest.NewTwins(t, true)
+		ctx, cancel := context.WithTimeout(t.Context(), 4*brokertest.Patience)
 		defer cancel()
 		w.AwaitSync()
 		urls := []string{w.Sides[0].WebSocketURL(), w.Sides[1].WebSocketURL()}
@@ -100,8 +101,8 @@ func TestHistorySurvivesTakeover(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		subscribe(t, c, counting)
-		h := &program{t: t, c: c, each: counted(t)}
+		brokertest.Subscribe(t, c, counting)
+		h := &brokertest.Program{T: t, C: c, Each: counted(t)}
 		for i, way := range []string{"killed", "switched", "killed"} {
 			active := w.AwaitSync()
 			w.AwaitAligned(1 - active)
@@ -109,12 +110,12 @@ func TestHistorySurvivesTakeover(t *testing.T) {
 			if _, err := c.Update(ctx, protocol.Update{ID: "a", MinInterval: &interval}); err != nil {
 				t.Fatal(err)
 			}
-			h.more(ctx, 10)
+			h.More(ctx, 10)
 			mend := w.Lose(way, active)
-			if !h.at(ctx, urls[1-active], patience) {
+			if !h.At(ctx, urls[1-active], brokertest.Patience) {
 				t.Fatalf("%s: the standby did not take over", way)
 			}
-			h.more(ctx, 50)
+			h.More(ctx, 50)
 			mend()
 		}
 	})
@@ -125,13 +126,13 @@ func TestHistoryTooCostlyAtRunTime(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		settings := config.Default()
 		settings.Broker.Listen, settings.Broker.Data, settings.Limits.Memory = "127.0.0.1:0", t.TempDir(), 16<<20
-		settings.Players = []config.Player{{Address: simtest.Wander(rig.Of(t), 20.0/slowdown, "r0")[0], Robot: "r0"}}
+		settings.Players = []config.Player{{Address: simtest.Wander(rig.Of(t), 20.0/brokertest.Slowdown, "r0")[0], Robot: "r0"}}
 		// On a busy machine a live broker would skip this client, which empties its windows.
-		c := attach(t, startAs(t, bridge.Config{Config: settings, Recorded: true}))
+		c := brokertest.Attach(t, brokertest.StartAs(t, bridge.Config{Config: settings, Recorded: true}))
 		for i := range 40 {
-			subscribe(t, c, protocol.Subscription{ID: strconv.Itoa(i), Condition: strings.Repeat("moved(100) + ", 30) + "1 < 0"})
+			brokertest.Subscribe(t, c, protocol.Subscription{ID: strconv.Itoa(i), Condition: strings.Repeat("moved(100) + ", 30) + "1 < 0"})
 		}
-		for deadline := time.After(patience); ; {
+		for deadline := time.After(brokertest.Patience); ; {
 			select {
 			case e := <-c.Events():
 				if f, ok := e.(*callboard.Failure); ok {
@@ -149,7 +150,7 @@ func TestHistoryTooCostlyAtRunTime(t *testing.T) {
 
 // A query skips the devices that it does not need. Adding `false` makes it read them all.
 func TestHistoryInQueryThatSkipsDevices(t *testing.T) {
-	names, _ := filepath.Glob("../testdata/logs/*.log")
+	names, _ := filepath.Glob("../../../../testdata/logs/*.log")
 	for _, s := range []protocol.Subscription{
 		{Condition: "age(power) > 1"},
 		{Condition: "moved(1) > 0.01"},
@@ -164,7 +165,7 @@ func TestHistoryInQueryThatSkipsDevices(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			file := recorded(t, name, content).File
+			file := brokertest.Recorded(t, name, content).File
 			got, n, _ := queried(t, file, []protocol.Subscription{s})
 			want, _, _ := queried(t, file, []protocol.Subscription{s, {ID: "b", Condition: "false"}})
 			if total += n; !reflect.DeepEqual(got, want) {

@@ -1,11 +1,12 @@
-package bridge_test
+package mainjob
 
 import (
 	"testing"
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/sim/simtest"
 )
 
@@ -13,7 +14,7 @@ import (
 func TestSubscribedPrecedesTheInitialState(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		robots := simtest.Wander(rig.Of(t), 4, "r0", "r1")
-		brokers := row(t, 4, map[int]config.Player{0: {Address: robots[0], Robot: "r0"}, 3: {Address: robots[1], Robot: "r1"}})
+		brokers := brokertest.Row(t, 4, map[int]config.Player{0: {Address: robots[0], Robot: "r0"}, 3: {Address: robots[1], Robot: "r1"}})
 		ws, _, err := rig.Of(t).WebSocket().Dial(brokers[3].WebSocketURL(), nil)
 		if err != nil {
 			t.Fatal(err)
@@ -25,7 +26,7 @@ func TestSubscribedPrecedesTheInitialState(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		check(ws.SetReadDeadline(time.Now().Add(patience)))
+		check(ws.SetReadDeadline(time.Now().Add(brokertest.Patience)))
 		check(ws.WriteJSON(map[string]string{"op": "hello"}))
 		for _, id := range "abcdefgh" {
 			check(ws.WriteJSON(map[string]string{"op": "subscribe", "id": string(id), "condition": "position.time >= 0", "trigger": "change"}))

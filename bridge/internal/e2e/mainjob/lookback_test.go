@@ -1,4 +1,4 @@
-package bridge_test
+package mainjob
 
 import (
 	"encoding/json"
@@ -11,7 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/robots"
 	"callboard/sim/simtest"
 )
@@ -51,7 +52,7 @@ token = [
 			return h, string(b)
 		}
 		const scans = `{"op":"subscribe","id":"a","condition":"laser.count > 0"`
-		late, polls := time.After(patience), time.Tick(50*time.Millisecond)
+		late, polls := time.After(brokertest.Patience), time.Tick(50*time.Millisecond)
 		for _, robot := range []string{"r0", "r1"} {
 			for h, text := ask("all", ""); h.Fired < 3; h, text = ask("all", scans+`,"robots":["`+robot+`"]}`) {
 				select {

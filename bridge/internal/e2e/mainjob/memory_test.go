@@ -1,14 +1,13 @@
-package bridge_test
+package mainjob
 
 import (
 	"context"
 	"fmt"
-	"runtime"
 	"slices"
 	"testing"
-	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/testing/brokertest"
 	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 
@@ -66,42 +65,19 @@ func subscriptionMemory(t testing.TB, count, clients int, identical bool) float6
 		must(all[i].Subscribe(ctx, protocol.Subscription{ID: "first", Condition: "laser.min < 0"}))
 	}
 	must(readOne(ctx, broker, 1))
-	before := settledHeap()
+	before := brokertest.SettledHeap()
 	var subscribing errgroup.Group
 	for i, c := range all {
 		subscribing.Go(func() error { return subscribeAll(ctx, c, i, clients, count, identical) })
 	}
 	must(subscribing.Wait())
 	must(readOne(ctx, broker, 2)) // the robot's session meets them
-	each := (float64(settledHeap()) - float64(before)) / float64(count)
+	each := (float64(brokertest.SettledHeap()) - float64(before)) / float64(count)
 	for _, c := range all {
 		must(c.Close())
 	}
 	must(broker.Stop())
 	return each
-}
-
-// heap is the live memory.
-func heap() uint64 {
-	runtime.GC()
-	var m runtime.MemStats
-	runtime.ReadMemStats(&m)
-	return m.HeapAlloc
-}
-
-// settledHeap is the live memory once what was left behind is gone: pools, and
-// what timers of a broker that has ended still hold.
-func settledHeap() uint64 {
-	last := heap()
-	for range 20 {
-		time.Sleep(50 * time.Millisecond)
-		now := heap()
-		if now > last-last/200 {
-			return min(now, last)
-		}
-		last = now
-	}
-	return last
 }
 
 // readOne has the robot give a scan that nobody wants, and waits until it is the

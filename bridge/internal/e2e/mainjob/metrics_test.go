@@ -1,9 +1,8 @@
-package bridge_test
+package mainjob
 
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"slices"
@@ -12,43 +11,14 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/metric/metrictest"
 	"callboard/player/playertest"
 	"callboard/subscribe/protocol"
 
 	"github.com/google/go-cmp/cmp"
 )
-
-func scrape(t *testing.T, b *bridge.Bridge) []metrictest.Family {
-	t.Helper()
-	response, err := rig.Of(t).HTTP().Get(b.URL() + "/metrics")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	families, err := metrictest.Parse(string(text))
-	if err != nil {
-		t.Fatalf("%v in\n%s", err, text)
-	}
-	return families
-}
-
-// sum adds up all samples of a name.
-func sum(families []metrictest.Family, name string) (n float64) {
-	for _, f := range families {
-		for _, s := range f.Samples {
-			if s.Name == name {
-				n += s.Value
-			}
-		}
-	}
-	return n
-}
 
 // TestMetrics: what operators build upon (names, types, labels, help) is as
 // testdata/metrics.txt has it, and two brokers in a process count for
@@ -60,9 +30,9 @@ func TestMetrics(t *testing.T) {
 			c := config.Default()
 			c.Broker.ID, c.Broker.Listen, c.Broker.Data, c.Gateway.Listen = "b1", "127.0.0.1:0", t.TempDir(), "127.0.0.1:0"
 			c.Players = players
-			return startAs(t, bridge.Config{Config: c})
+			return brokertest.StartAs(t, bridge.Config{Config: c})
 		}
-		ranger, err := playertest.Load("../testdata/captures", "c_ranger_push")
+		ranger, err := playertest.Load("../../../../testdata/captures", "c_ranger_push")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -71,9 +41,9 @@ func TestMetrics(t *testing.T) {
 			config.Player{Address: playertest.Play(rig.Of(t), ranger, playertest.Options{Open: opened(ranger)}).Addr(), Robot: names[1]})
 		idle := start()
 
-		c := attach(t, busy)
-		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
-		flows(t, c, names[0], 3)
+		c := brokertest.Attach(t, busy)
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
+		brokertest.Flows(t, c, names[0], 3)
 		if _, err := c.Subscribe(context.Background(), protocol.Subscription{ID: "b", Condition: "1 +"}); err == nil {
 			t.Error("a condition that ends too early was taken")
 		}
@@ -90,9 +60,9 @@ func TestMetrics(t *testing.T) {
 		}
 
 		var families []metrictest.Family
-		until(t, "what comes by itself", func() bool {
-			families = scrape(t, busy)
-			return sum(families, "callboard_push_closed_total") > 0 && sum(families, "callboard_robots_messages_skipped_total") > 0
+		brokertest.Until(t, "what comes by itself", func() bool {
+			families = brokertest.Scrape(t, busy)
+			return brokertest.Sum(families, "callboard_push_closed_total") > 0 && brokertest.Sum(families, "callboard_robots_messages_skipped_total") > 0
 		})
 		var got strings.Builder
 		for _, f := range families {
@@ -105,20 +75,20 @@ func TestMetrics(t *testing.T) {
 				}
 			}
 		}
-		want, err := os.ReadFile("testdata/metrics.txt")
+		want, err := os.ReadFile("../../../testdata/metrics.txt")
 		if err != nil {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(string(want), got.String()); diff != "" {
 			t.Errorf("-want +got:\n%s", diff)
 		}
-		others := scrape(t, idle)
+		others := brokertest.Scrape(t, idle)
 		for _, name := range []string{
 			"callboard_overlay_readings_total", "callboard_push_messages_received_total", "callboard_push_notifications_total",
 			"callboard_push_delivery_seconds_count", "callboard_push_refused_total", "callboard_robots_readings_total",
 		} {
-			if sum(families, name) == 0 || sum(others, name) != 0 {
-				t.Errorf("%s: %v, and %v at the idle broker", name, sum(families, name), sum(others, name))
+			if brokertest.Sum(families, name) == 0 || brokertest.Sum(others, name) != 0 {
+				t.Errorf("%s: %v, and %v at the idle broker", name, brokertest.Sum(families, name), brokertest.Sum(others, name))
 			}
 		}
 	})

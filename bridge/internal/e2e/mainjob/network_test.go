@@ -1,10 +1,9 @@
-package bridge_test
+package mainjob
 
 import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -13,7 +12,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/player"
@@ -22,45 +22,17 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// row runs brokers b1…bn in a row, the registry on b1. Each is told of its
-// neighbours; robots says which broker reads which Player servers.
-func row(t *testing.T, n int, robots map[int]config.Player) []*bridge.Bridge {
-	t.Helper()
-	links := make([]string, n)
-	for i := range links {
-		links[i] = rig.Of(t).FreeAddress()
-	}
-	brokers := make([]*bridge.Bridge, n)
-	for i := range brokers {
-		c := config.Default()
-		c.Broker.ID, c.Broker.Listen, c.Broker.Links, c.Broker.Data = fmt.Sprint("b", i+1), "127.0.0.1:0", links[i], t.TempDir()
-		c.Broker.Heartbeat = 0.2
-		c.Registry.Broker = "b1"
-		for _, j := range []int{i - 1, i + 1} {
-			if j >= 0 && j < n {
-				// the first link is compressed, the second only one side asks for
-				c.Neighbours = append(c.Neighbours, config.Neighbour{ID: fmt.Sprint("b", j+1), Address: links[j], Compress: min(i, j) == 0 || i < j && i == 1})
-			}
-		}
-		if p, ok := robots[i]; ok {
-			c.Players = []config.Player{p}
-		}
-		brokers[i] = startAs(t, bridge.Config{Config: c})
-	}
-	return brokers
-}
-
 // TestNotificationsCrossBrokers: a client at one end of a row gets what a
 // robot at the other end gives, each once and in order.
 func TestNotificationsCrossBrokers(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		robot := playertest.Fake(rig.Of(t), playertest.Good)
-		brokers := row(t, 4, map[int]config.Player{3: {Address: robot.Addr(), Robot: "r0"}})
-		c := attach(t, brokers[0])
-		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
+		brokers := brokertest.Row(t, 4, map[int]config.Player{3: {Address: robot.Addr(), Robot: "r0"}})
+		c := brokertest.Attach(t, brokers[0])
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
 		last := uint64(0)
 		var at []float64
-		for deadline := time.After(patience); last < 100; {
+		for deadline := time.After(brokertest.Patience); last < 100; {
 			select {
 			case e := <-c.Events():
 				switch e := e.(type) {
@@ -89,12 +61,12 @@ func TestNotificationsCrossBrokers(t *testing.T) {
 func TestMessagesCrossBrokers(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		robot := playertest.Fake(rig.Of(t), playertest.Good)
-		brokers := row(t, 3, map[int]config.Player{2: {Address: robot.Addr(), Robot: "r0"}})
-		recorder, other := attach(t, brokers[0]), attach(t, brokers[1])
-		subscribe(t, recorder, protocol.Subscription{ID: "a", Condition: "position.x >= 0", Messages: true})
-		subscribe(t, other, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
+		brokers := brokertest.Row(t, 3, map[int]config.Player{2: {Address: robot.Addr(), Robot: "r0"}})
+		recorder, other := brokertest.Attach(t, brokers[0]), brokertest.Attach(t, brokers[1])
+		brokertest.Subscribe(t, recorder, protocol.Subscription{ID: "a", Condition: "position.x >= 0", Messages: true})
+		brokertest.Subscribe(t, other, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
 		for range 20 {
-			n := notified(t, recorder)
+			n := brokertest.Notified(t, recorder)
 			all, err := player.SplitMessages(n.Messages)
 			if err != nil || len(all) != 1 || n.Reading != nil {
 				t.Fatalf("%d messages (%v) and the reading %s", len(all), err, n.Reading)
@@ -103,7 +75,7 @@ func TestMessagesCrossBrokers(t *testing.T) {
 			if err := iface.Decode(all[0].Body, &p); err != nil || all[0].Interf != player.InterfacePosition2D || all[0].Timestamp != n.Time {
 				t.Fatalf("%s with %+v (%v), of a reading at %g", all[0].Header, p, err, n.Time)
 			}
-			if n = notified(t, other); n.Messages != nil || n.Reading == nil {
+			if n = brokertest.Notified(t, other); n.Messages != nil || n.Reading == nil {
 				t.Fatalf("who does not ask gets messages of %d bytes and the reading %s", len(n.Messages), n.Reading)
 			}
 		}
@@ -115,10 +87,10 @@ func TestMessagesCrossBrokers(t *testing.T) {
 func TestRoam(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		robot := playertest.Fake(rig.Of(t), playertest.Good)
-		brokers := row(t, 4, map[int]config.Player{1: {Address: robot.Addr(), Robot: "r0"}})
-		c := attach(t, brokers[0])
-		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
-		ctx, cancel := context.WithTimeout(context.Background(), 3*patience)
+		brokers := brokertest.Row(t, 4, map[int]config.Player{1: {Address: robot.Addr(), Robot: "r0"}})
+		c := brokertest.Attach(t, brokers[0])
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
+		ctx, cancel := context.WithTimeout(context.Background(), 3*brokertest.Patience)
 		defer cancel()
 		moves := []int{3, 0, 2, 1, 3, 2, 0}
 		source, last := "", uint64(0)
@@ -156,11 +128,11 @@ func TestRoam(t *testing.T) {
 func TestCommandsCrossBrokers(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		robot := playertest.Fake(rig.Of(t), playertest.Good)
-		brokers := row(t, 3, map[int]config.Player{2: {Address: robot.Addr(), Robot: "r0"}})
-		c := attach(t, brokers[1])
-		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
-		notified(t, c) // so the robot is there
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		brokers := brokertest.Row(t, 3, map[int]config.Player{2: {Address: robot.Addr(), Robot: "r0"}})
+		c := brokertest.Attach(t, brokers[1])
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
+		brokertest.Notified(t, c) // so the robot is there
+		ctx, cancel := context.WithTimeout(context.Background(), brokertest.Patience)
 		defer cancel()
 		for range 2 { // by way of the registry, then straight
 			if _, err := c.Command(ctx, callboard.Command{Robot: "r0", Name: "velocity", Args: []any{0.5}, TTL: 10}); err != nil {
@@ -188,12 +160,12 @@ func TestCommandsCrossBrokers(t *testing.T) {
 func TestListsAreOfTheNetwork(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		robot := playertest.Fake(rig.Of(t), playertest.Good)
-		brokers := row(t, 3, map[int]config.Player{0: {Address: robot.Addr(), Robot: "r0"}})
-		c := attach(t, brokers[2])
-		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
-		notified(t, c)
-		other := attach(t, brokers[1])
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		brokers := brokertest.Row(t, 3, map[int]config.Player{0: {Address: robot.Addr(), Robot: "r0"}})
+		c := brokertest.Attach(t, brokers[2])
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
+		brokertest.Notified(t, c)
+		other := brokertest.Attach(t, brokers[1])
+		ctx, cancel := context.WithTimeout(context.Background(), brokertest.Patience)
 		defer cancel()
 		var robots []node.Robot
 		list(t, ctx, other, "robots", &robots)
@@ -222,21 +194,6 @@ func TestListsAreOfTheNetwork(t *testing.T) {
 	})
 }
 
-// notified waits for a notification.
-func notified(t *testing.T, c *callboard.Client) *callboard.Notification {
-	t.Helper()
-	for deadline := time.After(patience); ; {
-		select {
-		case e := <-c.Events():
-			if n, ok := e.(*callboard.Notification); ok {
-				return n
-			}
-		case <-deadline:
-			t.Fatal("no notification came")
-		}
-	}
-}
-
 func list(t *testing.T, ctx context.Context, c *callboard.Client, what string, into any) {
 	t.Helper()
 	text, err := c.List(ctx, what)
@@ -253,9 +210,9 @@ func list(t *testing.T, ctx context.Context, c *callboard.Client, what string, i
 func TestARobotsNameIsOneBrokers(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		first, second := playertest.Fake(rig.Of(t), playertest.Good), playertest.Fake(rig.Of(t), playertest.Good)
-		brokers := row(t, 3, map[int]config.Player{0: {Address: first.Addr(), Robot: "r0"}, 2: {Address: second.Addr(), Robot: "r0"}})
-		c := attach(t, brokers[1])
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		brokers := brokertest.Row(t, 3, map[int]config.Player{0: {Address: first.Addr(), Robot: "r0"}, 2: {Address: second.Addr(), Robot: "r0"}})
+		c := brokertest.Attach(t, brokers[1])
+		ctx, cancel := context.WithTimeout(context.Background(), brokertest.Patience)
 		defer cancel()
 		for {
 			var robots []node.Robot
@@ -285,11 +242,11 @@ func TestARobotsNameIsOneBrokers(t *testing.T) {
 func TestWarningAboutNobody(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		robot := playertest.Fake(rig.Of(t), playertest.Good)
-		brokers := row(t, 2, map[int]config.Player{1: {Address: robot.Addr(), Robot: "r0"}})
-		c := attach(t, brokers[0])
-		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
-		notified(t, c) // so the registry knows the robot
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		brokers := brokertest.Row(t, 2, map[int]config.Player{1: {Address: robot.Addr(), Robot: "r0"}})
+		c := brokertest.Attach(t, brokers[0])
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
+		brokertest.Notified(t, c) // so the registry knows the robot
+		ctx, cancel := context.WithTimeout(context.Background(), brokertest.Patience)
 		defer cancel()
 		for _, want := range []struct {
 			s      callboard.Subscription
@@ -329,9 +286,9 @@ func TestRequirementsAreStored(t *testing.T) {
 			t.Fatal(err)
 		}
 		stop := rig.Of(t).Go(b.Run)
-		client := attach(t, b)
-		subscribe(t, client, protocol.Subscription{ID: "a", Condition: "position.x >= 0 && position.y < 1e9"})
-		notified(t, client)
+		client := brokertest.Attach(t, b)
+		brokertest.Subscribe(t, client, protocol.Subscription{ID: "a", Condition: "position.x >= 0 && position.y < 1e9"})
+		brokertest.Notified(t, client)
 		stop()
 		if strings.Contains(log.String(), "level=ERROR") {
 			t.Errorf("the broker logged: %s", log)

@@ -1,4 +1,4 @@
-package bridge_test
+package mainjob
 
 import (
 	"context"
@@ -13,7 +13,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/record"
 	"callboard/bridge/search"
 	callboard "callboard/clients/go"
@@ -27,24 +28,24 @@ func TestProximityOnSeparateClocks(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		const offset = 30
 		question := protocol.Subscription{ID: "close", Robots: []string{"a"}, Condition: "nearest.distance < 0.5", For: 1, Trigger: protocol.TriggerRising}
-		a, b := newPuppets(t, "a"), newPuppets(t, "b")
+		a, b := brokertest.NewPuppets(t, "a"), brokertest.NewPuppets(t, "b")
 		recording := record.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
-		for _, p := range []*puppets{a, b} {
-			recording.Servers = append(recording.Servers, record.Server{Address: p.player.Address, Robots: p.player.Robots, Dial: rig.Of(t).Dial})
+		for _, p := range []*brokertest.Puppets{a, b} {
+			recording.Servers = append(recording.Servers, record.Server{Address: p.Player.Address, Robots: p.Player.Robots, Dial: rig.Of(t).Dial})
 		}
 		recorder, err := record.New(recording)
 		if err != nil {
 			t.Fatal(err)
 		}
 		finish := rig.Of(t).Go(recorder.Run)
-		single := startAs(t, bridge.Config{Config: patientConfig(t, "single", a.player, b.player)})
-		awaitPuppets(t, single.URL(), 2)
-		brokers, _ := spread(t, "one", a, b)
-		clients := []*callboard.Client{attach(t, single), attach(t, brokers[0])}
+		single := brokertest.StartAs(t, bridge.Config{Config: brokertest.PatientConfig(t, "single", a.Player, b.Player)})
+		brokertest.AwaitPuppets(t, single.URL(), 2)
+		brokers, _ := brokertest.Spread(t, "one", a, b)
+		clients := []*callboard.Client{brokertest.Attach(t, single), brokertest.Attach(t, brokers[0])}
 		for _, c := range clients {
-			subscribe(t, c, question)
+			brokertest.Subscribe(t, c, question)
 		}
-		until(t, "the recorder is connected", func() bool { return recorder.Status().Up == 2 })
+		brokertest.Until(t, "the recorder is connected", func() bool { return recorder.Status().Up == 2 })
 		stop := rig.Of(t).Go(func(ctx context.Context) error {
 			began, steps := time.Now(), time.NewTicker(50*time.Millisecond)
 			defer steps.Stop()
@@ -52,19 +53,19 @@ func TestProximityOnSeparateClocks(t *testing.T) {
 				select {
 				case <-steps.C:
 					at := math.Round(time.Since(began).Seconds()*1000) / 1000
-					a.move(0, at, at, 0)
-					b.move(0, at+offset, at, 0.2)
+					a.Move(0, at, at, 0)
+					b.Move(0, at+offset, at, 0.2)
 				case <-ctx.Done():
 					return nil
 				}
 			}
 		})
 		for _, c := range clients {
-			if n := notification(t, c, 1); n.Time >= offset {
+			if n := brokertest.Notification(t, c, 1); n.Time >= offset {
 				t.Errorf("%s is not on a's clock", n.Raw)
 			}
 		}
-		until(t, "enough is recorded", func() bool { return recorder.Status().Messages >= 120 })
+		brokertest.Until(t, "enough is recorded", func() bool { return recorder.Status().Messages >= 120 })
 		stop()
 		finish()
 
@@ -72,7 +73,7 @@ func TestProximityOnSeparateClocks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		source := recorded(t, "run.mcap", content)
+		source := brokertest.Recorded(t, "run.mcap", content)
 		q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{question}})
 		if err != nil {
 			t.Fatal(err)
@@ -85,22 +86,22 @@ func TestProximityOnSeparateClocks(t *testing.T) {
 			t.Fatalf("the query gives %+v, %v", result, err)
 		}
 
-		played, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{source}, Settle: patience / 2}) // as fast as possible
+		played, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{source}, Settle: brokertest.Patience / 2}) // as fast as possible
 		var players []config.Player
 		for i, port := range played.Ports() {
 			players = append(players, config.Player{Address: addresses[i], Robot: port.Robots[0]})
 		}
 		c, open := gatedClient(t, players...)
-		subscribe(t, c, question)
+		brokertest.Subscribe(t, c, question)
 		open()
-		notification(t, c, 1)
+		brokertest.Notification(t, c, 1)
 	})
 }
 
 // gatedClient attaches to a new broker, which connects to its Player servers once open is called.
 func gatedClient(t *testing.T, players ...config.Player) (c *callboard.Client, open func()) {
 	gate := make(chan struct{})
-	return attach(t, startAs(t, bridge.Config{Config: patientConfig(t, "gated", players...), Dial: func(ctx context.Context, address string) (net.Conn, error) {
+	return brokertest.Attach(t, brokertest.StartAs(t, bridge.Config{Config: brokertest.PatientConfig(t, "gated", players...), Dial: func(ctx context.Context, address string) (net.Conn, error) {
 		select {
 		case <-gate:
 		case <-ctx.Done():
@@ -111,30 +112,30 @@ func gatedClient(t *testing.T, players ...config.Player) (c *callboard.Client, o
 
 func TestProximityWarnsOfRobotsThatComeUpLater(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		p := newPuppets(t, "a", "b")
-		c, open := gatedClient(t, p.player)
-		if warning := subscribe(t, c, neighboursOfA).Warning; warning != "" {
+		p := brokertest.NewPuppets(t, "a", "b")
+		c, open := gatedClient(t, p.Player)
+		if warning := brokertest.Subscribe(t, c, neighboursOfA).Warning; warning != "" {
 			t.Fatalf("warning %q without robots", warning)
 		}
 		open()
-		awaitEvent(t, c, func(r *callboard.Robot) bool { return r.Robot.Robot == "b" && r.State == protocol.RobotUp })
-		p.move(0, 0.1, 0, 0)
-		p.move(1, 0.1, 1, 0)
-		awaitEvent(t, c, func(s *callboard.Resubscribed) bool { return strings.Contains(s.Warning, "only odometry") })
+		brokertest.AwaitEvent(t, c, func(r *callboard.Robot) bool { return r.Robot.Robot == "b" && r.State == protocol.RobotUp })
+		p.Move(0, 0.1, 0, 0)
+		p.Move(1, 0.1, 1, 0)
+		brokertest.AwaitEvent(t, c, func(s *callboard.Resubscribed) bool { return strings.Contains(s.Warning, "only odometry") })
 	})
 }
 
 func TestProximityOfPublishedRobotsInWorlds(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		p := newPuppets(t, "a")
-		p.player.World = "hall"
-		cfg := patientConfig(t, "b0", p.player)
+		p := brokertest.NewPuppets(t, "a")
+		p.Player.World = "hall"
+		cfg := brokertest.PatientConfig(t, "b0", p.Player)
 		cfg.Proximity.Lateness = 0.05
-		b := startAs(t, bridge.Config{Config: cfg})
-		awaitPuppets(t, b.URL(), 1)
-		c := attach(t, b)
-		subscribe(t, c, neighboursOfA)
-		p.move(0, 0.1, 0, 0)
+		b := brokertest.StartAs(t, bridge.Config{Config: cfg})
+		brokertest.AwaitPuppets(t, b.URL(), 1)
+		c := brokertest.Attach(t, b)
+		brokertest.Subscribe(t, c, neighboursOfA)
+		p.Move(0, 0.1, 0, 0)
 		expectNeighbours(t, c, 0.1, 0)
 		publish := func(robot, world string) error { // on the broker's clock
 			return c.Publish(t.Context(), callboard.Reading{Robot: robot, World: world, Interface: "position", Fields: map[string]any{"x": 1, "y": 0}})
@@ -142,7 +143,7 @@ func TestProximityOfPublishedRobotsInWorlds(t *testing.T) {
 		if err := errors.Join(publish("joins", ""), publish("names", "hall"), publish("elsewhere", "yard")); err != nil {
 			t.Fatal(err)
 		}
-		p.move(0, 0.5, 0, 0)
+		p.Move(0, 0.5, 0, 0)
 		expectNeighbours(t, c, 0.5, 2)
 		for _, robot := range []string{"a", "joins"} {
 			if e, ok := errors.AsType[*callboard.Error](publish(robot, "yard")); !ok || e.Code != protocol.Conflict {

@@ -1,4 +1,4 @@
-package bridge_test
+package mainjob
 
 import (
 	"context"
@@ -14,7 +14,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
 	"callboard/bridge/record"
 	"callboard/bridge/robots"
@@ -56,14 +57,14 @@ func (a fleetAnswers) add(t *testing.T, text []byte) {
 
 // askFleet subscribes, and returns a function that collects the answers.
 func askFleet(t *testing.T, b *bridge.Bridge) func() fleetAnswers {
-	c := attach(t, b)
+	c := brokertest.Attach(t, b)
 	for _, s := range fleetQuestions {
-		subscribe(t, c, s)
+		brokertest.Subscribe(t, c, s)
 	}
 	return func() fleetAnswers {
 		got := fleetAnswers{}
 		for len(got["end"]) < fleetSize {
-			got.add(t, notification(t, c, fleetSize-len(got["end"])).Raw)
+			got.add(t, brokertest.Notification(t, c, fleetSize-len(got["end"])).Raw)
 		}
 		return got
 	}
@@ -71,10 +72,10 @@ func askFleet(t *testing.T, b *bridge.Bridge) func() fleetAnswers {
 
 // driveFleet moves the robots in overlapping circles, each with its own timestamps. One leaves
 // the dock, some get stuck and some lose their laser.
-func driveFleet(servers []*puppets) (messages uint64) {
+func driveFleet(servers []*brokertest.Puppets) (messages uint64) {
 	for step := 1; step <= 4*fleetSeconds+1; step++ {
 		for _, p := range servers {
-			p.time.Store(new(min(float64(step)/4, fleetSeconds)))
+			p.Time.Store(new(min(float64(step)/4, fleetSeconds)))
 		}
 		for i := range fleetSize {
 			p, index := servers[i%len(servers)], i/len(servers)
@@ -83,7 +84,7 @@ func driveFleet(servers []*puppets) (messages uint64) {
 				continue // it has reached the end
 			}
 			if step%4 == 2 && (i%11 != 5 || at < 30) {
-				p.scan(index, at)
+				p.Scan(index, at)
 				messages++
 			}
 			driven := at
@@ -95,7 +96,7 @@ func driveFleet(servers []*puppets) (messages uint64) {
 			if i == 0 {
 				x -= at / 2
 			}
-			p.move(index, at, x, y)
+			p.Move(index, at, x, y)
 			messages++
 		}
 	}
@@ -106,7 +107,7 @@ func driveFleet(servers []*puppets) (messages uint64) {
 // recording is then queried and replayed.
 func TestProximityIsTheSameEverywhere(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		var servers []*puppets
+		var servers []*brokertest.Puppets
 		var players []config.Player
 		recording := record.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
 		for k := range 3 {
@@ -114,36 +115,36 @@ func TestProximityIsTheSameEverywhere(t *testing.T) {
 			for i := k; i < fleetSize; i += 3 {
 				names = append(names, fmt.Sprint("r", i))
 			}
-			p := newPuppets(t, names...)
-			servers, players = append(servers, p), append(players, p.player)
-			recording.Servers = append(recording.Servers, record.Server{Address: p.player.Address, Robots: p.player.Robots, Dial: rig.Of(t).Dial})
+			p := brokertest.NewPuppets(t, names...)
+			servers, players = append(servers, p), append(players, p.Player)
+			recording.Servers = append(recording.Servers, record.Server{Address: p.Player.Address, Robots: p.Player.Robots, Dial: rig.Of(t).Dial})
 		}
 		recorder, err := record.New(recording)
 		if err != nil {
 			t.Fatal(err)
 		}
 		finish := rig.Of(t).Go(recorder.Run)
-		single := startAs(t, bridge.Config{Config: patientConfig(t, "single", players...)})
-		awaitPuppets(t, single.URL(), fleetSize)
+		single := brokertest.StartAs(t, bridge.Config{Config: brokertest.PatientConfig(t, "single", players...)})
+		brokertest.AwaitPuppets(t, single.URL(), fleetSize)
 		runs := map[string]func() fleetAnswers{"one broker": askFleet(t, single)}
 		for _, mode := range []string{"one", "every"} {
-			brokers, _ := spread(t, mode, servers...)
+			brokers, _ := brokertest.Spread(t, mode, servers...)
 			runs["three brokers in mode "+mode] = askFleet(t, brokers[2])
-			awaitFetchers(t, brokers[0].URL(), 2, "b0", "b1", "b2")
+			brokertest.AwaitFetchers(t, brokers[0].URL(), 2, "b0", "b1", "b2")
 		}
-		until(t, "the recorder is connected", func() bool { return recorder.Status().Up == fleetSize })
+		brokertest.Until(t, "the recorder is connected", func() bool { return recorder.Status().Up == fleetSize })
 		messages := driveFleet(servers)
 		got := map[string]fleetAnswers{}
 		for name, collect := range runs {
 			got[name] = collect()
 		}
-		until(t, "all is recorded", func() bool { return recorder.Status().Messages >= messages })
+		brokertest.Until(t, "all is recorded", func() bool { return recorder.Status().Messages >= messages })
 		finish()
 		content, err := os.ReadFile(recording.Output)
 		if err != nil {
 			t.Fatal(err)
 		}
-		source := recorded(t, "run.mcap", content)
+		source := brokertest.Recorded(t, "run.mcap", content)
 		got["replay"] = replayFleet(t, source, players)
 		want := queryFleet(t, source)
 		for _, s := range fleetQuestions {
@@ -160,14 +161,14 @@ func TestProximityIsTheSameEverywhere(t *testing.T) {
 }
 
 func replayFleet(t *testing.T, source replay.Source, live []config.Player) fleetAnswers {
-	played, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{source}, Settle: patience / 2})
+	played, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{source}, Settle: brokertest.Patience / 2})
 	var players []config.Player
 	for i, port := range played.Ports() {
 		k := slices.IndexFunc(live, func(p config.Player) bool { return p.Robots[port.Robots[0]] != nil })
 		players = append(players, config.Player{Address: addresses[i], Robots: live[k].Robots})
 	}
 	subscribed := make(chan struct{})
-	collect := askFleet(t, startAs(t, bridge.Config{Config: patientConfig(t, "replay", players...), Dial: func(ctx context.Context, address string) (net.Conn, error) {
+	collect := askFleet(t, brokertest.StartAs(t, bridge.Config{Config: brokertest.PatientConfig(t, "replay", players...), Dial: func(ctx context.Context, address string) (net.Conn, error) {
 		select {
 		case <-subscribed:
 		case <-ctx.Done():
@@ -179,7 +180,7 @@ func replayFleet(t *testing.T, source replay.Source, live []config.Player) fleet
 }
 
 func queryFleet(t *testing.T, source replay.Source) fleetAnswers {
-	q, err := query.New(query.Config{Subscriptions: fleetQuestions, Zones: dockZone})
+	q, err := query.New(query.Config{Subscriptions: fleetQuestions, Zones: brokertest.DockZone})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -199,7 +200,7 @@ func queryFleet(t *testing.T, source replay.Source) fleetAnswers {
 
 func expectNeighbours(t *testing.T, c *callboard.Client, at float64, count int) {
 	t.Helper()
-	n := awaitEvent(t, c, func(n *callboard.Notification) bool { return n.Time >= at })
+	n := brokertest.AwaitEvent(t, c, func(n *callboard.Notification) bool { return n.Time >= at })
 	if n.Time != at || n.Robot != "a" || string(n.Subscriptions[0].Values) != fmt.Sprintf(`{"n":%d}`, count) {
 		t.Fatalf("got %s, expected %d neighbours at %g", n.Raw, count, at)
 	}
@@ -212,35 +213,35 @@ func TestProximityOfUnselectedRobots(t *testing.T) {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
 			rig.Simulate(t, func(t *testing.T) {
-				servers := []*puppets{newPuppets(t, "a"), newPuppets(t, "elsewhere"), newPuppets(t, "b"), newPuppets(t, "c")}
-				servers[1].player.World = "other"
-				brokers, stops := spread(t, mode, servers...)
-				c := attach(t, brokers[1])
-				if warning := subscribe(t, c, neighboursOfA).Warning; !strings.Contains(warning, "robots a, b, c have only odometry") {
+				servers := []*brokertest.Puppets{brokertest.NewPuppets(t, "a"), brokertest.NewPuppets(t, "elsewhere"), brokertest.NewPuppets(t, "b"), brokertest.NewPuppets(t, "c")}
+				servers[1].Player.World = "other"
+				brokers, stops := brokertest.Spread(t, mode, servers...)
+				c := brokertest.Attach(t, brokers[1])
+				if warning := brokertest.Subscribe(t, c, neighboursOfA).Warning; !strings.Contains(warning, "robots a, b, c have only odometry") {
 					t.Errorf("warning %q", warning)
 				}
-				awaitFetchers(t, brokers[0].URL(), 3, "b0")
+				brokertest.AwaitFetchers(t, brokers[0].URL(), 3, "b0")
 				step := func(at float64, neighbours int) {
 					for i, p := range servers {
-						p.move(0, at, float64(i), 0)
+						p.Move(0, at, float64(i), 0)
 					}
 					expectNeighbours(t, c, at, neighbours)
 				}
 				step(0.1, 2)
-				servers[2].stop()
-				awaitEvent(t, c, func(r *callboard.Robot) bool {
+				servers[2].Stop()
+				brokertest.AwaitEvent(t, c, func(r *callboard.Robot) bool {
 					return r.Robot.Robot == "b" && r.Device == "" && r.State == protocol.RobotAway
 				})
 				step(0.2, 1)
 				stops[3]()
-				awaitEvent(t, c, func(r *callboard.Robot) bool {
+				brokertest.AwaitEvent(t, c, func(r *callboard.Robot) bool {
 					return r.Robot.Robot == "c" && r.Device == "" && r.State == protocol.RobotAway
 				})
 				step(0.3, 0)
 				if err := c.Unsubscribe(t.Context(), "n"); err != nil {
 					t.Fatal(err)
 				}
-				awaitFetchers(t, brokers[0].URL(), 0)
+				brokertest.AwaitFetchers(t, brokers[0].URL(), 0)
 			})
 		})
 	}
@@ -248,13 +249,13 @@ func TestProximityOfUnselectedRobots(t *testing.T) {
 
 func TestProximityWithLateAndReloadedRobots(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		p, added := newPuppets(t, "a", "b"), newPuppets(t, "c")
-		cfg := patientConfig(t, "b0", p.player)
+		p, added := brokertest.NewPuppets(t, "a", "b"), brokertest.NewPuppets(t, "c")
+		cfg := brokertest.PatientConfig(t, "b0", p.Player)
 		cfg.Proximity.Lateness = 0.05
-		b := startAs(t, bridge.Config{Config: cfg})
-		awaitPuppets(t, b.URL(), 2)
-		c := attach(t, b)
-		if warning := subscribe(t, c, neighboursOfA).Warning; !strings.Contains(warning, "robots a, b have only odometry") {
+		b := brokertest.StartAs(t, bridge.Config{Config: cfg})
+		brokertest.AwaitPuppets(t, b.URL(), 2)
+		c := brokertest.Attach(t, b)
+		if warning := brokertest.Subscribe(t, c, neighboursOfA).Warning; !strings.Contains(warning, "robots a, b have only odometry") {
 			t.Errorf("warning %q", warning)
 		}
 		lookBack := func() (h robots.Hindsight) {
@@ -268,37 +269,37 @@ func TestProximityWithLateAndReloadedRobots(t *testing.T) {
 			}
 			return h
 		}
-		p.move(1, 0.1, 1, 0)
-		p.move(0, 0.2, 0, 0)
+		p.Move(1, 0.1, 1, 0)
+		p.Move(0, 0.2, 0, 0)
 		expectNeighbours(t, c, 0.2, 1) // the timer closes this tick
-		p.move(1, 0.2, 1, 0)
-		until(t, "the late pose is counted", func() bool {
-			stats := apiList[node.Broker](t, b.URL(), "brokers")[0].Proximity
+		p.Move(1, 0.2, 1, 0)
+		brokertest.Until(t, "the late pose is counted", func() bool {
+			stats := brokertest.APIList[node.Broker](t, b.URL(), "brokers")[0].Proximity
 			return stats.Late == 1 && stats.LastLate == "b"
 		})
 		next := *cfg
-		next.Players = append(slices.Clone(cfg.Players), added.player)
+		next.Players = append(slices.Clone(cfg.Players), added.Player)
 		next.Complete()
 		if _, err := b.Reload(func() (*config.Config, error) { return &next, nil }); err != nil {
 			t.Fatal(err)
 		}
-		awaitPuppets(t, b.URL(), 3)
-		added.move(0, 0.3, 2, 0)
+		brokertest.AwaitPuppets(t, b.URL(), 3)
+		added.Move(0, 0.3, 2, 0)
 		expectNeighbours(t, c, 0.3, 2)
 		lookBack() // starts keeping readings
-		p.move(0, 0.4, 0, 0)
-		p.move(1, 0.4, 1, 0)
-		added.move(0, 0.4, 2, 0)
-		until(t, "looking back finds the tick", func() bool { return lookBack().Fired == 1 })
+		p.Move(0, 0.4, 0, 0)
+		p.Move(1, 0.4, 1, 0)
+		added.Move(0, 0.4, 2, 0)
+		brokertest.Until(t, "looking back finds the tick", func() bool { return lookBack().Fired == 1 })
 	})
 }
 
 func TestProximityOfPublishedRobots(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		cfg := patientConfig(t, "b0")
+		cfg := brokertest.PatientConfig(t, "b0")
 		cfg.Proximity.Lateness = 0.05
-		c := attach(t, startAs(t, bridge.Config{Config: cfg}))
-		subscribe(t, c, neighboursOfA)
+		c := brokertest.Attach(t, brokertest.StartAs(t, bridge.Config{Config: cfg}))
+		brokertest.Subscribe(t, c, neighboursOfA)
 		publish := func(robot string, at float64) {
 			if err := c.Publish(t.Context(), callboard.Reading{Robot: robot, Interface: "position", Time: &at, Fields: map[string]any{"x": 1, "y": 2, "yaw": 0}}); err != nil {
 				t.Fatal(err)
@@ -306,21 +307,21 @@ func TestProximityOfPublishedRobots(t *testing.T) {
 		}
 		publish("a", 0.1)
 		expectNeighbours(t, c, 0.1, 0)
-		subscribe(t, c, protocol.Subscription{ID: "newcomer", Robots: []string{"b"}, Condition: `nearest.robot == "a"`})
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "newcomer", Robots: []string{"b"}, Condition: `nearest.robot == "a"`})
 		publish("b", 0.2)
 		expectNeighbours(t, c, 0.2, 1)
-		flows(t, c, "b", 1)
+		brokertest.Flows(t, c, "b", 1)
 	})
 }
 
 func TestProximityNeedsAllRobots(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		cfg := patientConfig(t, "b0")
+		cfg := brokertest.PatientConfig(t, "b0")
 		cfg.Tokens = []config.Token{
 			{Name: "some", SecretFile: "some", Secret: strings.Repeat("s", 32), Robots: []string{"a"}},
 			{Name: "all", SecretFile: "all", Secret: strings.Repeat("a", 32)},
 		}
-		b := startAs(t, bridge.Config{Config: cfg})
+		b := brokertest.StartAs(t, bridge.Config{Config: cfg})
 		for _, token := range cfg.Tokens {
 			c, err := rig.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}, Token: token.Secret})
 			if err != nil {

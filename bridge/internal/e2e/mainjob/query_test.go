@@ -1,4 +1,4 @@
-package bridge_test
+package mainjob
 
 import (
 	"context"
@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/search"
 	callboard "callboard/clients/go"
 	"callboard/player/replay"
@@ -73,7 +73,7 @@ func queried(t *testing.T, file *runs.File, subs []protocol.Subscription) (all m
 // TestQueryAsLive: a log that is played into a whole broker gives a client the
 // same notifications as a query of the log, of each robot in the same order.
 func TestQueryAsLive(t *testing.T) {
-	names, err := filepath.Glob("../testdata/logs/*.log")
+	names, err := filepath.Glob("../../../../testdata/logs/*.log")
 	if err != nil || len(names) != 4 {
 		t.Fatal(names, err)
 	}
@@ -84,7 +84,7 @@ func TestQueryAsLive(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				source := recorded(t, name, content)
+				source := brokertest.Recorded(t, name, content)
 				var subs []protocol.Subscription
 				for _, s := range asked {
 					if _, n, _ := queried(t, source.File, []protocol.Subscription{s}); n > 0 || s.ID == "near" {
@@ -109,14 +109,14 @@ func TestQueryAsLive(t *testing.T) {
 					}
 					return rig.Of(t).Dial(ctx, address)
 				}}, players...)
-				c := attach(t, b)
+				c := brokertest.Attach(t, b)
 				for _, s := range subs {
-					subscribe(t, c, s)
+					brokertest.Subscribe(t, c, s)
 				}
 				close(gate)
 				got := map[string][]string{}
 				for seq := range total {
-					n := notification(t, c, total-seq)
+					n := brokertest.Notification(t, c, total-seq)
 					if n.Seq != uint64(seq+1) || n.Skipped != 0 {
 						t.Fatalf("notification %d, %d skipped, expected %d", n.Seq, n.Skipped, seq+1)
 					}
@@ -131,8 +131,8 @@ func TestQueryAsLive(t *testing.T) {
 				if diff := cmp.Diff(want, got); diff != "" {
 					t.Error(diff)
 				}
-				until(t, "all readings are tested", func() bool {
-					for robot, now := range robotsNow(t, b) {
+				brokertest.Until(t, "all readings are tested", func() bool {
+					for robot, now := range brokertest.RobotsNow(t, b) {
 						if now.Readings < readings[robot] {
 							return false
 						}
@@ -151,32 +151,10 @@ func TestQueryAsLive(t *testing.T) {
 	}
 }
 
-// notification waits for the next one.
-func notification(t *testing.T, c *callboard.Client, missing int) *callboard.Notification {
-	t.Helper()
-	deadline := time.After(patience)
-	for {
-		select {
-		case e, ok := <-c.Events():
-			switch e := e.(type) {
-			case *callboard.Notification:
-				return e
-			case *callboard.Gap, *callboard.Fault, *callboard.Failure, *callboard.Detached:
-				t.Fatalf("unexpected %T %+v", e, e)
-			}
-			if !ok {
-				t.Fatalf("the client ended: %v", c.Err())
-			}
-		case <-deadline:
-			t.Fatalf("no notification any more, %d missing", missing)
-		}
-	}
-}
-
 // TestQueryOfParts: a run in several files, in whatever order they are given,
 // and in other formats, has the answers of one file.
 func TestQueryOfParts(t *testing.T) {
-	content, err := os.ReadFile("../testdata/logs/two-robots-laser-sonar.log")
+	content, err := os.ReadFile("../../../../testdata/logs/two-robots-laser-sonar.log")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -189,7 +167,7 @@ func TestQueryOfParts(t *testing.T) {
 	find := func(texts ...string) (out []string) {
 		var sources []search.Source
 		for i, text := range texts {
-			f, err := fileOf(fmt.Sprintf("part-%d.log", i), []byte(text))
+			f, err := brokertest.FileOf(fmt.Sprintf("part-%d.log", i), []byte(text))
 			if err != nil {
 				t.Fatal(err)
 			}

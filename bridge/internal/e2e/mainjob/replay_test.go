@@ -1,4 +1,4 @@
-package bridge_test
+package mainjob
 
 import (
 	"bytes"
@@ -11,12 +11,12 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playerlog"
 	"callboard/player/replay"
-	runs "callboard/player/run"
 	"callboard/player/server"
 	"callboard/subscribe/protocol"
 
@@ -59,24 +59,6 @@ func serveReplay(t *testing.T, cfg replay.Config) (*replay.Replay, []string) {
 	return r, addresses
 }
 
-// recorded opens a recorded run from memory.
-func recorded(t *testing.T, name string, content []byte) replay.Source {
-	t.Helper()
-	f, err := fileOf(name, content)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := f.Survey(t.Context(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return replay.Source{File: f, Survey: s}
-}
-
-func fileOf(name string, content []byte) (*runs.File, error) {
-	return runs.New(runs.Config{R: bytes.NewReader(content), Size: int64(len(content)), Name: name})
-}
-
 // TestReplayWaitsForSubscribers: a replay as fast as possible goes as fast as
 // the slowest subscriber that keeps all takes it. It loses nothing to one that
 // does not read at all for a while, although the run has several times what an
@@ -95,7 +77,7 @@ func TestReplayWaitsForSubscribers(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		_, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{recorded(t, "a.log", text.Bytes())}})
+		_, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{brokertest.Recorded(t, "a.log", text.Bytes())}})
 		gate := make(chan struct{})
 		b := startWith(t, bridge.Config{Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			select {
@@ -109,14 +91,14 @@ func TestReplayWaitsForSubscribers(t *testing.T) {
 		slow := raw(t, b)
 		say(t, slow, `{"op":"hello","client":"slow"}`)
 		say(t, slow, `{"op":"subscribe","id":"a","condition":"position.x >= 0","select":{"x":"position.x"}}`)
-		c := attach(t, b)
-		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
+		c := brokertest.Attach(t, b)
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
 		close(gate)
-		flows(t, c, "r0", 3000)
+		brokertest.Flows(t, c, "r0", 3000)
 		stuck, looks := uint64(0), 0
-		until(t, "the replay is held back", func() bool {
+		brokertest.Until(t, "the replay is held back", func() bool {
 			looks++
-			if now := robotsNow(t, b)["r0"].Readings; now != stuck {
+			if now := brokertest.RobotsNow(t, b)["r0"].Readings; now != stuck {
 				stuck, looks = now, 0
 			}
 			return looks == 50
@@ -125,7 +107,7 @@ func TestReplayWaitsForSubscribers(t *testing.T) {
 			t.Fatalf("all %d messages were read while a subscriber took none", n)
 		}
 		done := make(chan struct{})
-		go func() { defer close(done); flows(t, c, "r0", n-3000) }()
+		go func() { defer close(done); brokertest.Flows(t, c, "r0", n-3000) }()
 		for i := 1; i <= n; i++ {
 			source := expectSeq(t, slow, i)
 			if i%500 == 0 {
@@ -149,7 +131,7 @@ func expectSeq(t *testing.T, ws *websocket.Conn, i int) string {
 			Seq           int
 			Subscriptions []struct{ Values map[string]float64 }
 		}
-		if err := ws.SetReadDeadline(time.Now().Add(patience)); err != nil {
+		if err := ws.SetReadDeadline(time.Now().Add(brokertest.Patience)); err != nil {
 			t.Fatal(err)
 		}
 		if err := ws.ReadJSON(&m); err != nil {

@@ -1,4 +1,4 @@
-package bridge_test
+package mainjob
 
 import (
 	"bytes"
@@ -10,7 +10,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"
@@ -68,7 +69,7 @@ func smallInboxBrokers(t *testing.T, addresses []string, log stallLog) []*bridge
 				c.Players = append(c.Players, config.Player{Address: address, Robot: fmt.Sprint("r", n)})
 			}
 		}
-		brokers = append(brokers, startAs(t, bridge.Config{Config: c, Logger: slog.New(slog.NewTextHandler(log, nil))}))
+		brokers = append(brokers, brokertest.StartAs(t, bridge.Config{Config: c, Logger: slog.New(slog.NewTextHandler(log, nil))}))
 	}
 	return brokers
 }
@@ -89,13 +90,13 @@ func TestWholeReplayReachesAStalledSubscriber(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 				defer cancel()
-				convoy := recorded(t, "convoy.log", convoyLog(t, robots, steps))
+				convoy := brokertest.Recorded(t, "convoy.log", convoyLog(t, robots, steps))
 				playback, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{convoy}, Paused: true, Settle: 5 * time.Second})
 				stalled, reportStall := context.WithCancel(ctx)
 				defer reportStall()
 				brokers := smallInboxBrokers(t, addresses, stallLog(reportStall))
-				operator := attach(t, brokers[1])
-				until(t, "the other broker reaches the paused replay", func() bool {
+				operator := brokertest.Attach(t, brokers[1])
+				brokertest.Until(t, "the other broker reaches the paused replay", func() bool {
 					state, err := operator.Command(ctx, callboard.Command{Robot: "r0", Name: "get_paused"})
 					return err == nil && string(state) == `{"paused":true}`
 				})
@@ -110,10 +111,10 @@ func TestWholeReplayReachesAStalledSubscriber(t *testing.T) {
 				}
 				defer slow.Close()
 				slow.Events() // a client that never listens delays nobody
-				subscribe(t, slow, protocol.Subscription{ID: "a", Condition: c.condition})
+				brokertest.Subscribe(t, slow, protocol.Subscription{ID: "a", Condition: c.condition})
 				if c.publishes {
 					door := callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}
-					if err := attach(t, brokers[0]).Publish(ctx, door); err != nil {
+					if err := brokertest.Attach(t, brokers[0]).Publish(ctx, door); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -128,7 +129,7 @@ func TestWholeReplayReachesAStalledSubscriber(t *testing.T) {
 
 				counts := map[string]int{}
 				for range robots * steps {
-					n := notified(t, slow)
+					n := brokertest.Notified(t, slow)
 					counts[n.Robot]++
 					if want := float64(counts[n.Robot]) / 10; n.Time != want {
 						t.Fatalf("%s: got the time %v, expected %v", n.Robot, n.Time, want)

@@ -1,4 +1,4 @@
-package bridge_test
+package mainjob
 
 import (
 	"encoding/json"
@@ -14,7 +14,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player/playertest"
 	"callboard/subscribe/protocol"
 )
@@ -33,7 +34,7 @@ func listen(t *testing.T, ws *websocket.Conn, enough func(*heard) bool) *heard {
 	t.Helper()
 	h := &heard{fields: map[string]any{}}
 	for !enough(h) {
-		_ = ws.SetReadDeadline(time.Now().Add(patience))
+		_ = ws.SetReadDeadline(time.Now().Add(brokertest.Patience))
 		_, text, err := ws.ReadMessage()
 		if err != nil {
 			return h
@@ -172,7 +173,7 @@ func TestRights(t *testing.T) {
 		}
 
 		// The token is for fewer robots now: of the others nothing that waits comes.
-		until(t, "more waits", func() bool {
+		brokertest.Until(t, "more waits", func() bool {
 			_, text := get(b1, "/api/brokers", "lab")
 			var all []struct{ Waiting int }
 			return json.Unmarshal([]byte(text), &all) == nil && all[0].Waiting > 100

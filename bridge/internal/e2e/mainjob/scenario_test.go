@@ -1,4 +1,4 @@
-package bridge_test
+package mainjob
 
 import (
 	"io"
@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 func TestScenarioShowsOnlyTheRobotsOfAToken(t *testing.T) {

@@ -1,6 +1,6 @@
 //go:build linux
 
-package bridge_test
+package mainjob
 
 import (
 	"encoding/json"
@@ -13,7 +13,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
 	"callboard/bridge/segment"
 	callboard "callboard/clients/go"
@@ -90,9 +91,9 @@ func TestBrokersOnASegment(t *testing.T) {
 		if i == 0 {
 			c.Players = []config.Player{{Address: robot.Addr(), Robot: "r0"}}
 		}
-		brokers[i] = startAs(t, bridge.Config{Config: c})
+		brokers[i] = brokertest.StartAs(t, bridge.Config{Config: c})
 	}
-	for deadline := time.Now().Add(patience); ; <-time.After(10 * time.Millisecond) {
+	for deadline := time.Now().Add(brokertest.Patience); ; <-time.After(10 * time.Millisecond) {
 		by, why := 0, ""
 		for _, one := range neighboursOf(t, brokers[0], "b1") {
 			if one.Segment != nil && one.Segment.Multicast && one.Segment.Group == group && one.Segment.Since > 0 {
@@ -110,25 +111,25 @@ func TestBrokersOnASegment(t *testing.T) {
 	}
 	var clients []*callboard.Client
 	for i := 1; i < n; i++ {
-		c := attach(t, brokers[i])
-		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "laser.min >= 0"})
+		c := brokertest.Attach(t, brokers[i])
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "laser.min >= 0"})
 		clients = append(clients, c)
 	}
 	for _, c := range clients {
 		last := uint64(0)
 		for range 50 {
-			got := notified(t, c)
+			got := brokertest.Notified(t, c)
 			if got.Seq != last+1+got.Skipped || got.Robot != "r0" {
 				t.Fatalf("%+v after %d", got.Notify, last)
 			}
 			last = got.Seq
 		}
 	}
-	families := scrape(t, brokers[0])
-	if datagrams, saved, members := sum(families, "callboard_segment_datagrams_total"), sum(families, "callboard_segment_saved_bytes_total"), sum(families, "callboard_segment_members"); datagrams < 30 || saved < 1000 || members != n-2 {
+	families := brokertest.Scrape(t, brokers[0])
+	if datagrams, saved, members := brokertest.Sum(families, "callboard_segment_datagrams_total"), brokertest.Sum(families, "callboard_segment_saved_bytes_total"), brokertest.Sum(families, "callboard_segment_members"); datagrams < 30 || saved < 1000 || members != n-2 {
 		t.Errorf("%v datagrams saved %v bytes, %v members", datagrams, saved, members)
 	}
-	if n := sum(scrape(t, brokers[1]), "callboard_segment_received_datagrams_total"); n < 30 {
+	if n := brokertest.Sum(brokertest.Scrape(t, brokers[1]), "callboard_segment_received_datagrams_total"); n < 30 {
 		t.Errorf("a member has received %v datagrams", n)
 	}
 }

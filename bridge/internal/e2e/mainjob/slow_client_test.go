@@ -1,4 +1,4 @@
-package faulttest
+package mainjob
 
 import (
 	"context"
@@ -12,9 +12,9 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/bridge/internal/memnet"
-	"callboard/bridge/internal/rig"
-	"callboard/bridge/internal/unsent"
+	"callboard/bridge/internal/sending/unsent"
+	"callboard/bridge/internal/testing/memnet"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/subscribe/protocol"
 )

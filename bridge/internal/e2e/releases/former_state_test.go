@@ -1,12 +1,12 @@
 //go:build linux
 
-package bridge_test
+package releases
 
 import (
 	"fmt"
 	"testing"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 // updateTrueState makes a state of r0 true, and updates it to a condition that r0 cannot answer.

@@ -1,4 +1,4 @@
-package bridge_test
+package releases
 
 import (
 	"context"
@@ -8,7 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/player/playertest"
 	"callboard/subscribe/protocol"
@@ -33,14 +34,14 @@ func TestOldStore(t *testing.T) {
 		}
 		sourceFile := file(1, fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", robot.Addr()))
 		source, edge := rig.Of(t).Serve(sourceFile), rig.Of(t).Serve(file(2, ""))
-		ctx, cancel := context.WithTimeout(context.Background(), 2*patience)
+		ctx, cancel := context.WithTimeout(context.Background(), 2*brokertest.Patience)
 		defer cancel()
 		c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{edge.URL}, Client: "c1"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x >= 0"})
 
 		last, told := map[string]uint64{}, (*callboard.Gap)(nil)
 		newest := ""

@@ -1,6 +1,6 @@
 //go:build linux
 
-package bridge_test
+package releases
 
 import (
 	"flag"
@@ -12,7 +12,8 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 )
 
 var besideBinary = flag.String("beside", "", "run brokers beside this `binary` of the last release; see .ci/released-clients")
@@ -74,9 +75,9 @@ func TestBesideReleaseLink(t *testing.T) {
 			}
 		}
 		c.velocity("r0", 0.5, 0, 0, 600)
-		r0.awaitSpeed(0.5)
+		r0.AwaitSpeed(0.5)
 		c.send("command", wireObject{"id": "s", "robot": "r0", "name": "stop"})
-		r0.awaitSpeed(0)
+		r0.AwaitSpeed(0)
 		c.send("subscribe", wireObject{"id": "b", "condition": "bumper.any || position.stall"})
 		if m := fmt.Sprint(c.next("blind")); !strings.Contains(m, "message:no bumper of:bumper robots:[r0]") || !strings.Contains(m, "ids:[b]") {
 			t.Fatalf("got %s; expected that r0 has no bumper", m)
@@ -119,25 +120,25 @@ func TestBesideReleaseTakeover(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			eachOrder(t, func(t *testing.T, start func(int, string) func()) {
 				d := newDeployment(t, "", kind)
-				r0 := &succession{TB: t, ctx: t.Context()}
+				r0 := &brokertest.Succession{TB: t, Ctx: t.Context()}
 				outer, _, kills := d.startBoth(kind, r0, start)
 				hello := d.updateTrueState()
 				d.hello(wireObject{}).velocity("r0", 0.5, 0, 0, 600)
-				r0.awaitSpeed(0.5)
+				r0.AwaitSpeed(0.5)
 				kills[0]()
-				r0.awaitSpeed(0)
+				r0.AwaitSpeed(0)
 				d.awaitRobot(outer[1])
 				d.hello(hello).next("subscribed")
 				d.hello(wireObject{}).velocity("r0", 0.2, 0, 0)
-				r0.awaitSpeed(0.2)
+				r0.AwaitSpeed(0.2)
 			})
 		})
 	}
 }
 
 // startBoth starts a broker that reads r0, and its successor.
-func (d *deployment) startBoth(kind string, r0 *succession, start func(int, string) func()) (outer, files [2]string, kills [2]func()) {
-	robot := rig.Of(r0).Player(&r0.robot).Address
+func (d *deployment) startBoth(kind string, r0 *brokertest.Succession, start func(int, string) func()) (outer, files [2]string, kills [2]func()) {
+	robot := rig.Of(r0).Player(&r0.Robot).Address
 	player := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", robot)
 	ids := []string{"b1", "b1"}
 	outer = [2]string{rig.Of(d.t).FreeAddress(), rig.Of(d.t).FreeAddress()}
@@ -152,7 +153,7 @@ func (d *deployment) startBoth(kind string, r0 *succession, start func(int, stri
 		tables[0] = player + d.store + "lease = 2\n"
 		tables[1] = tables[0]
 	case "fleet":
-		ids[1], tables[0] = "b2", r0.createFleet(robot)
+		ids[1], tables[0] = "b2", r0.CreateFleet(robot)
 		tables[1] = tables[0]
 	}
 	for i := range files {
@@ -177,23 +178,23 @@ func TestBesideReleaseHold(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			eachOrder(t, func(t *testing.T, start func(int, string) func()) {
 				d := newDeployment(t, "", kind)
-				r0 := &succession{TB: t, ctx: t.Context()}
+				r0 := &brokertest.Succession{TB: t, Ctx: t.Context()}
 				outer, files, kills := d.startBoth(kind, r0, start)
 				current := &rig.Broker{URL: "http://" + outer[0]}
-				c := r0.connect(current)
-				r0.order(c, "r0", "hold")
+				c := r0.Connect(current)
+				r0.Order(c, "r0", "hold")
 				c.Close()
 				kills[0]()
 				d.awaitRobot(outer[1])
-				r0.wantHeld(r0.connect(&rig.Broker{URL: "http://" + outer[1]}), "r0")
+				r0.WantHeld(r0.Connect(&rig.Broker{URL: "http://" + outer[1]}), "r0")
 				start(0, files[0])
 				if kind == "pair" {
 					d.awaitSync(outer[0])
 					d.awaitSync(outer[1])
 				}
 				kills[1]()
-				r0.wantHeld(r0.connect(current), "r0")
-				r0.awaitSpeed(0)
+				r0.WantHeld(r0.Connect(current), "r0")
+				r0.AwaitSpeed(0)
 			})
 		})
 	}
@@ -210,19 +211,19 @@ func TestBesideReleaseOrders(t *testing.T) {
 		start(0, d.configure("b1", rig.Of(t).FreeAddress(), fmt.Sprintf(network, links[0], "b2", links[1])+player))
 		start(1, d.configure("b2", edge, fmt.Sprintf(network, links[1], "b1", links[0])))
 		d.awaitRobot(edge)
-		c := r0.connect(&rig.Broker{URL: "http://" + edge})
-		r0.drive(c, 0.5)
+		c := r0.Connect(&rig.Broker{URL: "http://" + edge})
+		r0.Drive(c, 0.5)
 		for _, robots := range []string{"*", "r0"} {
 			result, err := c.LockOut(t.Context(), robots, "repair")
 			if err != nil || len(result.Warnings) > 0 {
 				t.Errorf("the hold on %s warns of %q: %v", robots, result.Warnings, err)
 			}
-			r0.awaitSpeed(0)
-			if refusal := r0.wantHeld(c, "r0"); !strings.Contains(refusal, `locked out: "repair"`) {
+			r0.AwaitSpeed(0)
+			if refusal := r0.WantHeld(c, "r0"); !strings.Contains(refusal, `locked out: "repair"`) {
 				t.Errorf("got %s; expected the reason of the hold on %s", refusal, robots)
 			}
-			r0.order(c, robots, "release")
-			r0.drive(c, 0.2)
+			r0.Order(c, robots, "release")
+			r0.Drive(c, 0.2)
 		}
 	})
 }

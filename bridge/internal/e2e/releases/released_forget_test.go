@@ -1,13 +1,13 @@
 //go:build linux
 
-package bridge_test
+package releases
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 // A forget reaches a broker of the other version, which drops its robot once that is absent.

@@ -1,6 +1,6 @@
 //go:build linux
 
-package bridge_test
+package releases
 
 import (
 	"fmt"
@@ -10,13 +10,13 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 // TestReleasedHolds starts brokers on stores in which a release held r0, had released r1,
 // and kept the state of a subscription from before its update.
 func TestReleasedHolds(t *testing.T) {
-	files, _ := filepath.Glob("testdata/releases/*/held/*.zip")
+	files, _ := filepath.Glob("../../../testdata/releases/*/held/*.zip")
 	if len(files) < 3 {
 		t.Fatalf("found only %v", files)
 	}
@@ -48,10 +48,10 @@ func TestReleasedHolds(t *testing.T) {
 				t.Errorf("got %v; expected that r0 is held", m)
 			}
 			c.velocity("r1", 0.2, 0, 0)
-			r1.wantMotions(0.2)
+			r1.WantMotions(0.2)
 			c.order("r0", "release")
 			c.velocity("r0", 0.3, 0, 0)
-			r0.wantMotions(0.3)
+			r0.WantMotions(0.3)
 		})
 	}
 }
@@ -87,7 +87,7 @@ func TestWriteReleasedHolds(t *testing.T) {
 			if kind == "stream" {
 				d.writeJSON(filepath.Join(out, "stream.json"), d.dumpStream())
 			}
-			d.pack(out, filepath.Join("testdata/releases", release, "held"))
+			d.pack(out, filepath.Join("../../../testdata/releases", release, "held"))
 		})
 	}
 }

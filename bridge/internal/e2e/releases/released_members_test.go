@@ -1,6 +1,6 @@
 //go:build linux
 
-package bridge_test
+package releases
 
 import (
 	"fmt"
@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/members"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/remembered/members"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/overlay"
 )
 

@@ -1,6 +1,6 @@
 //go:build linux
 
-package bridge_test
+package releases
 
 import (
 	"fmt"
@@ -10,13 +10,14 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 )
 
 // TestReleasedOwedStops starts brokers on stores in which a release owed r0 a stop, and
 // had cleared the stop that it owed r1.
 func TestReleasedOwedStops(t *testing.T) {
-	files, _ := filepath.Glob("testdata/releases/*/owed/*.zip")
+	files, _ := filepath.Glob("../../../testdata/releases/*/owed/*.zip")
 	if len(files) < 3 {
 		t.Fatalf("found only %v", files)
 	}
@@ -32,11 +33,11 @@ func TestReleasedOwedStops(t *testing.T) {
 			r0, player0 := d.runaway("r0")
 			r1, player1 := d.runaway("r1")
 			d.start(player0+player1, func(file string) { rig.Of(t).Serve(file) })
-			r0.awaitSpeed(0)
+			r0.AwaitSpeed(0)
 			d.must(benchtest.Up(d.ctx, "http://"+d.address, 2))
 			d.hello(wireObject{}).velocity("r1", 0.2, 0, 0)
-			r1.awaitSpeed(0.2)
-			r1.wantSpeeds(0.2)
+			r1.AwaitSpeed(0.2)
+			r1.WantSpeeds(0.2)
 		})
 	}
 }
@@ -71,22 +72,22 @@ func TestWriteReleasedOwedStops(t *testing.T) {
 			c.velocity("r1", 0.3, 0, 0)
 			d.until("the stop of r1 is cleared", func() bool { return records() > before })
 			c.velocity("r0", 0.5, 0, 0, 600)
-			r0.awaitSpeed(0.5)
+			r0.AwaitSpeed(0.5)
 			stop(os.Kill)
-			r0.wantSpeeds(0.5)
+			r0.WantSpeeds(0.5)
 			d.must(os.CopyFS(out, os.DirFS(d.dir)))
 			if kind == "stream" {
 				d.writeJSON(filepath.Join(out, "stream.json"), d.dumpStream())
 			}
-			d.pack(out, filepath.Join("testdata/releases", release, "owed"))
+			d.pack(out, filepath.Join("../../../testdata/releases", release, "owed"))
 		})
 	}
 }
 
 // runaway starts a base without a watchdog, and returns it with its [[player]] table.
-func (d *deployment) runaway(name string) (s *succession, table string) {
-	s = &succession{TB: d.t, ctx: d.t.Context()}
-	return s, fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n", rig.Of(s).Player(&s.robot).Address, name)
+func (d *deployment) runaway(name string) (s *brokertest.Succession, table string) {
+	s = &brokertest.Succession{TB: d.t, Ctx: d.t.Context()}
+	return s, fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n", rig.Of(s).Player(&s.Robot).Address, name)
 }
 
 // velocity sends the command and waits for its reply.

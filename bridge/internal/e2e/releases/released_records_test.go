@@ -1,6 +1,6 @@
 //go:build linux
 
-package bridge_test
+package releases
 
 import (
 	"context"
@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/memo"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/remembered/memo"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/overlay"
 	"callboard/bridge/spool"
 	"callboard/player"

@@ -1,6 +1,6 @@
 //go:build linux
 
-package bridge_test
+package releases
 
 import (
 	"fmt"
@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 
 	"github.com/google/go-cmp/cmp"
 )

@@ -1,6 +1,6 @@
 //go:build linux
 
-package bridge_test
+package releases
 
 import (
 	"archive/zip"
@@ -23,7 +23,8 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/engine/enginetest"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/overlay"
 	"callboard/bridge/spool"
 
@@ -55,7 +56,7 @@ type storedStream struct {
 
 // TestReleasedStores starts brokers on the data of each release; see testdata/releases/README.md.
 func TestReleasedStores(t *testing.T) {
-	files, _ := filepath.Glob("testdata/releases/*/*.zip")
+	files, _ := filepath.Glob("../../../testdata/releases/*/*.zip")
 	if len(files) < 10 {
 		t.Fatalf("found only %v", files)
 	}
@@ -77,7 +78,7 @@ func TestReleasedStores(t *testing.T) {
 
 // eachArchive runs a test on each release's unpacked archives in a folder, of which there must be atLeast.
 func eachArchive(t *testing.T, folder string, atLeast int, test func(*testing.T, *deployment)) {
-	files, _ := filepath.Glob(filepath.Join("testdata/releases/*", folder, "*.zip"))
+	files, _ := filepath.Glob(filepath.Join("../../../testdata/releases/*", folder, "*.zip"))
 	if len(files) < atLeast {
 		t.Fatalf("found only %v", files)
 	}
@@ -220,7 +221,7 @@ type deployment struct {
 }
 
 func newDeployment(t *testing.T, release, kind string) *deployment {
-	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*brokertest.Patience)
 	t.Cleanup(cancel)
 	d := &deployment{t: t, ctx: ctx, release: release, kind: kind, dir: t.TempDir(), sides: []string{"A"}}
 	switch kind {
@@ -372,7 +373,7 @@ func (c *wireClient) ack(m wireObject) {
 // next returns the next message that has one of ops.
 func (c *wireClient) next(ops ...any) wireObject {
 	c.d.t.Helper()
-	c.d.must(c.SetReadDeadline(time.Now().Add(patience)))
+	c.d.must(c.SetReadDeadline(time.Now().Add(brokertest.Patience)))
 	for {
 		var m wireObject
 		if err := c.ReadJSON(&m); err != nil || m["op"] == "error" {

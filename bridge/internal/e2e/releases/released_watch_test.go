@@ -1,6 +1,6 @@
 //go:build linux
 
-package bridge_test
+package releases
 
 import (
 	"encoding/json"
@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/tooltest"
 )
 

@@ -1,6 +1,6 @@
 //go:build linux
 
-package bridge_test
+package releases
 
 import (
 	"archive/zip"
@@ -56,7 +56,7 @@ func TestWriteReleasedStores(t *testing.T) {
 				}
 			}
 			d.writeJSON(filepath.Join(out, "clients.json"), clients)
-			d.pack(out, filepath.Join("testdata/releases", release))
+			d.pack(out, filepath.Join("../../../testdata/releases", release))
 		})
 	}
 }
@@ -80,7 +80,7 @@ func writeArchives(t *testing.T, folder string, kinds []string, populate func(*d
 			if kind == "stream" {
 				d.writeJSON(filepath.Join(d.dir, "stream.json"), d.dumpStream())
 			}
-			d.pack(d.dir, filepath.Join("testdata/releases", release, folder))
+			d.pack(d.dir, filepath.Join("../../../testdata/releases", release, folder))
 		})
 	}
 }

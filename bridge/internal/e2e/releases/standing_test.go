@@ -1,6 +1,6 @@
 //go:build linux
 
-package bridge_test
+package releases
 
 import (
 	"context"
@@ -13,7 +13,8 @@ import (
 	"time"
 
 	"callboard/bridge/engine/enginetest"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/player/server"
@@ -23,7 +24,7 @@ import (
 // campus is a network of broker processes b0, b1 and so on, each with a Player server of robots.
 // Robot r12 is the third of b1, if each has ten.
 type campus struct {
-	*succession
+	*brokertest.Succession
 	bases   [][]*rig.Robot
 	brokers []*rig.Broker
 }
@@ -31,7 +32,7 @@ type campus struct {
 func newCampus(t testing.TB, brokers, robotsEach int, tables func(broker int) string) *campus {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	t.Cleanup(cancel)
-	d := &campus{succession: &succession{TB: t, ctx: ctx}, bases: make([][]*rig.Robot, brokers)}
+	d := &campus{Succession: &brokertest.Succession{TB: t, Ctx: ctx}, bases: make([][]*rig.Robot, brokers)}
 	var texts []string
 	for b := range brokers {
 		var drivers []server.Driver
@@ -58,27 +59,27 @@ func newCampus(t testing.TB, brokers, robotsEach int, tables func(broker int) st
 // client returns a client of a broker. Without a name, it is anonymous.
 func (d *campus) client(broker int, name string) *callboard.Client {
 	d.Helper()
-	c, err := rig.Of(d).Connect(d.ctx, callboard.Config{Brokers: []string{d.brokers[broker].URL}, Client: name, Anonymous: name == ""})
-	d.must(err)
+	c, err := rig.Of(d).Connect(d.Ctx, callboard.Config{Brokers: []string{d.brokers[broker].URL}, Client: name, Anonymous: name == ""})
+	d.Must(err)
 	d.Cleanup(c.Close)
 	return c
 }
 
 func (d *campus) push(c *callboard.Client, robot string, speed float64) error {
-	_, err := c.Command(d.ctx, callboard.Command{Robot: robot, Name: "velocity", Args: []any{speed}})
+	_, err := c.Command(d.Ctx, callboard.Command{Robot: robot, Name: "velocity", Args: []any{speed}})
 	return err
 }
 
 func (d *campus) awaitFree(c *callboard.Client, robot string) {
 	d.Helper()
-	d.until(robot+" drives", func() bool { return d.push(c, robot, 0.2) == nil })
+	d.Until(robot+" drives", func() bool { return d.push(c, robot, 0.2) == nil })
 }
 
 func (d *campus) standing(c *callboard.Client) (all []protocol.HoldEntry) {
-	text, err := c.List(d.ctx, "brokers")
-	d.must(err)
+	text, err := c.List(d.Ctx, "brokers")
+	d.Must(err)
 	var brokers []node.Broker
-	d.must(json.Unmarshal(text, &brokers))
+	d.Must(json.Unmarshal(text, &brokers))
 	for _, b := range brokers {
 		all = append(all, b.Standing...)
 	}
@@ -87,7 +88,7 @@ func (d *campus) standing(c *callboard.Client) (all []protocol.HoldEntry) {
 
 func (d *campus) awaitStill(bases ...*rig.Robot) {
 	d.Helper()
-	d.until("the robots stand", func() bool { return !slices.ContainsFunc(bases, func(r *rig.Robot) bool { return !r.IsStopped() }) })
+	d.Until("the robots stand", func() bool { return !slices.ContainsFunc(bases, func(r *rig.Robot) bool { return !r.IsStopped() }) })
 }
 
 // addRobot gives a broker that is down a further server.
@@ -97,7 +98,7 @@ func (d *campus) addRobot(broker int, name string) {
 
 // control drives a broker's robots through that broker, as fast as it answers, until the test ends.
 func (d *campus) control(broker int) {
-	ctx, cancel := context.WithCancel(d.ctx)
+	ctx, cancel := context.WithCancel(d.Ctx)
 	var running sync.WaitGroup
 	d.Cleanup(running.Wait)
 	d.Cleanup(cancel)
@@ -122,7 +123,7 @@ func TestFleetStaysHeldThroughKills(t *testing.T) {
 			return count
 		}
 		awaitMotion := func() {
-			d.until("all robots drive", func() bool {
+			d.Until("all robots drive", func() bool {
 				return !slices.ContainsFunc(all, func(r *rig.Robot) bool { return len(r.Commands()) == 0 || r.IsStopped() })
 			})
 		}
@@ -131,7 +132,7 @@ func TestFleetStaysHeldThroughKills(t *testing.T) {
 		}
 		awaitMotion()
 		d.brokers[2].Kill()
-		if result, err := d.client(0, "").Hold(d.ctx, "*"); err == nil || !slices.Equal(result.Unreachable, []string{"b2"}) {
+		if result, err := d.client(0, "").Hold(d.Ctx, "*"); err == nil || !slices.Equal(result.Unreachable, []string{"b2"}) {
 			t.Fatalf("the hold has the unreachable brokers %v: %v", result.Unreachable, err)
 		}
 		d.awaitStill(all[:2*robotsEach]...)
@@ -140,14 +141,14 @@ func TestFleetStaysHeldThroughKills(t *testing.T) {
 			d.brokers[b].Kill()
 			d.brokers[b].Start()
 			d.brokers[b].AwaitRobots(len(all))
-			d.wantHeld(d.client(b, ""), fmt.Sprint("r", b*robotsEach))
+			d.WantHeld(d.client(b, ""), fmt.Sprint("r", b*robotsEach))
 			d.awaitStill(all...)
 		}
 		if after := motions(); after != before {
 			t.Fatalf("held robots were sent %d motions", after-before)
 		}
-		_, err := d.client(1, "").Release(d.ctx, "*")
-		d.must(err)
+		_, err := d.client(1, "").Release(d.Ctx, "*")
+		d.Must(err)
 		awaitMotion()
 	})
 }
@@ -158,17 +159,17 @@ func TestReturningBrokerAsksBeforeAnyMotion(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		d := newCampus(t, 2, 1, nil)
 		d.brokers[1].Kill()
-		_, _ = d.client(0, "ada").Hold(d.ctx, "*") // b1 is unreachable
+		_, _ = d.client(0, "ada").Hold(d.Ctx, "*") // b1 is unreachable
 		d.brokers[0].Kill()
 		wrongAddress := fmt.Sprintf("id = \"b1\"\naddress = %q\n# address", rig.Of(t).FreeAddress())
 		rig.Of(d).Edit(d.brokers[0].File, "id = \"b1\"\naddress", wrongAddress)
 		d.brokers[0].Start()
 		d.brokers[1].Start()
 		c := d.client(1, "")
-		d.order(c, "r1", "stop") // a stop does not wait
+		d.Order(c, "r1", "stop") // a stop does not wait
 		refusal := make(chan error, 1)
 		go func() {
-			_, err := c.Command(d.ctx, callboard.Command{Robot: "r1", Name: "velocity", Args: []any{forbidden}, TTL: 60})
+			_, err := c.Command(d.Ctx, callboard.Command{Robot: "r1", Name: "velocity", Args: []any{brokertest.Forbidden}, TTL: 60})
 			refusal <- err
 		}()
 		d.brokers[1].AwaitRobots(1)
@@ -189,7 +190,7 @@ func TestUnreachableNeighbourBlocksNoRobot(t *testing.T) {
 			d.brokers[0].Kill()
 			d.brokers[1].Kill()
 			d.brokers[b].Start()
-			d.must(d.push(d.client(b, ""), robot, 0.2))
+			d.Must(d.push(d.client(b, ""), robot, 0.2))
 		}
 	})
 }
@@ -205,18 +206,18 @@ func TestOrderHoldsLaterRobotsUntilAllAreReleased(t *testing.T) {
 			d.brokers[0].AwaitRobots(robots)
 		}
 		c := d.client(0, "ada")
-		if _, err := c.Hold(d.ctx, "x*"); err == nil || !strings.Contains(err.Error(), "not_found") {
+		if _, err := c.Hold(d.Ctx, "x*"); err == nil || !strings.Contains(err.Error(), "not_found") {
 			t.Errorf("a hold without a match: %v", err)
 		}
-		d.order(c, "r*", "hold")
-		d.order(c, "r0", "release")
+		d.Order(c, "r*", "hold")
+		d.Order(c, "r0", "release")
 		restartWith("r2", 3)
 		d.awaitFree(c, "r0")
-		d.wantHeld(c, "r1")
-		d.wantHeld(c, "r2")
-		d.order(c, "r1", "release")
-		d.order(c, "r2", "release")
-		d.until("the order ends", func() bool { return d.standing(c) == nil })
+		d.WantHeld(c, "r1")
+		d.WantHeld(c, "r2")
+		d.Order(c, "r1", "release")
+		d.Order(c, "r2", "release")
+		d.Until("the order ends", func() bool { return d.standing(c) == nil })
 		restartWith("r3", 4)
 		restartWith("x0", 5)
 		d.awaitFree(c, "r3")
@@ -227,18 +228,18 @@ func TestOrderHoldsLaterRobotsUntilAllAreReleased(t *testing.T) {
 func TestReloadAddsARobotUnderAStoredOrder(t *testing.T) {
 	t.Parallel()
 	rig.Simulate(t, func(t *testing.T) {
-		s := &succession{TB: t, ctx: t.Context()}
+		s := &brokertest.Succession{TB: t, Ctx: t.Context()}
 		table := func(name string) string {
 			return fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n", rig.Of(s).Player(&rig.Robot{}).Address, name)
 		}
 		file := rig.Of(s).Configure("a", table("r0"))
 		p := rig.Of(t).Serve(file)
-		s.order(s.connect(p), "*", "hold")
+		s.Order(s.Connect(p), "*", "hold")
 		p.Stop()
 		p.Start()
 		rig.Of(s).Edit(file, "[[player]]", table("r1")+"[[player]]")
 		p.Reload()
-		s.wantHeld(s.connect(p), "r1")
+		s.WantHeld(s.Connect(p), "r1")
 	})
 }
 
@@ -247,9 +248,9 @@ func TestReleaseReachesABrokerThatWasDown(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		d := newCampus(t, 2, 1, nil)
 		c := d.client(0, "ada")
-		d.order(c, "*", "hold")
+		d.Order(c, "*", "hold")
 		d.brokers[1].Kill()
-		d.order(c, "*", "release")
+		d.Order(c, "*", "release")
 		d.brokers[1].Start()
 		d.awaitFree(c, "r1")
 	})
@@ -259,20 +260,20 @@ func TestQueuedReleaseEndsNoLaterHold(t *testing.T) {
 	t.Parallel()
 	rig.Simulate(t, func(t *testing.T) {
 		d := newCampus(t, 2, 1, nil)
-		d.order(d.client(1, "early"), "r1", "hold")
+		d.Order(d.client(1, "early"), "r1", "hold")
 		d.brokers[1].Kill()
 		ada := d.client(0, "ada")
-		d.until("b1 is unreachable", func() bool { return rig.Of(t).RobotsUp(d.brokers[0].URL) < 2 })
+		d.Until("b1 is unreachable", func() bool { return rig.Of(t).RobotsUp(d.brokers[0].URL) < 2 })
 		raw := d.wire(0).hello(wireObject{"client": "queuer"})
 		raw.send("command", wireObject{"id": "1", "robot": "r1", "name": "release", "key": "k", "ttl": 600})
 		raw.send("list", wireObject{"id": "2", "what": "robots"})
 		raw.next("reply")           // so the broker has read the release
-		_, _ = ada.Hold(d.ctx, "*") // b1 is unreachable
+		_, _ = ada.Hold(d.Ctx, "*") // b1 is unreachable
 		d.brokers[1].Start()
 		if reply := fmt.Sprint(raw.next("reply")); !strings.Contains(reply, "held by ada") || !strings.Contains(reply, "ended only the hold by early") {
 			t.Errorf("the release has the reply %s", reply)
 		}
-		d.wantHeld(ada, "r1")
+		d.WantHeld(ada, "r1")
 	})
 }
 
@@ -283,13 +284,13 @@ func TestResentReleaseEndsNoHold(t *testing.T) {
 		ada := d.client(0, "ada")
 		welcome := d.wire(0).hello(wireObject{"client": "queuer"}).welcome
 		issued := float64(time.Now().UnixMicro()) / 1e6
-		d.order(ada, "*", "hold")
+		d.Order(ada, "*", "hold")
 		again := d.wire(0).hello(wireObject{"client": "queuer", "session": welcome["session"]})
 		again.send("command", wireObject{"id": "1", "robot": "r0", "name": "release", "key": "k", "ttl": 600, "issued": issued})
 		if reply := fmt.Sprint(again.next("reply")); !strings.Contains(reply, "issued before a reconnect") {
 			t.Errorf("the release has the reply %s", reply)
 		}
-		d.wantHeld(ada, "r0")
+		d.WantHeld(ada, "r0")
 	})
 }
 
@@ -305,29 +306,29 @@ func TestLockout(t *testing.T) {
 		d := newCampus(t, 2, 1, nil)
 		ada := d.client(0, "ada")
 		bob := d.client(1, "bob")
-		if result, err := ada.LockOut(d.ctx, "r*", "new wheels"); err != nil || result.Warnings != nil {
+		if result, err := ada.LockOut(d.Ctx, "r*", "new wheels"); err != nil || result.Warnings != nil {
 			t.Fatalf("the lock-out warns of %v: %v", result.Warnings, err)
 		}
-		d.order(bob, "r1", "hold")
+		d.Order(bob, "r1", "hold")
 		d.brokers[1].Kill()
 		d.brokers[1].Start()
 		d.brokers[0].AwaitRobots(2)
 		d.brokers[1].AwaitRobots(2)
-		if refusal := d.wantHeld(ada, "r1"); !strings.Contains(refusal, "the robot is held by ada (for ") || !strings.Contains(refusal, `"new wheels") and bob (for `) {
+		if refusal := d.WantHeld(ada, "r1"); !strings.Contains(refusal, "the robot is held by ada (for ") || !strings.Contains(refusal, `"new wheels") and bob (for `) {
 			t.Errorf("the refusal is %s", refusal)
 		}
-		if _, err := bob.Take(d.ctx, "r1"); err == nil || !strings.Contains(err.Error(), "new wheels") {
+		if _, err := bob.Take(d.Ctx, "r1"); err == nil || !strings.Contains(err.Error(), "new wheels") {
 			t.Errorf("take: %v", err)
 		}
-		if _, err := bob.Release(d.ctx, "*"); err == nil || !strings.Contains(err.Error(), "still held by ada") {
+		if _, err := bob.Release(d.Ctx, "*"); err == nil || !strings.Contains(err.Error(), "still held by ada") {
 			t.Errorf("a release of another pattern: %v", err)
 		}
-		if result, err := bob.Release(d.ctx, "r0"); err != nil || len(result.Released) != 1 || result.Released[0].Reason != "new wheels" {
+		if result, err := bob.Release(d.Ctx, "r0"); err != nil || len(result.Released) != 1 || result.Released[0].Reason != "new wheels" {
 			t.Errorf("a release by name has ended %+v: %v", result.Released, err)
 		}
 		d.awaitFree(bob, "r0")
-		d.wantHeld(bob, "r1")
-		if result, err := bob.Release(d.ctx, "r*"); err != nil || len(result.Ended) != 1 {
+		d.WantHeld(bob, "r1")
+		if result, err := bob.Release(d.Ctx, "r*"); err != nil || len(result.Ended) != 1 {
 			t.Errorf("a release of the same pattern has ended %+v: %v", result.Ended, err)
 		}
 		d.awaitFree(bob, "r1")
@@ -338,14 +339,14 @@ func TestLockout(t *testing.T) {
 func newStoredCampus(t testing.TB, robotsEach int, lease float64) *campus {
 	nats := enginetest.For(t, 1)
 	d := newCampus(t, 2, robotsEach, func(int) string { return fmt.Sprintf("[store]\nlease = %v\n%s", lease, nats.TOML()) })
-	d.nats = nats
+	d.NATS = nats
 	t.Cleanup(func() { _ = nats[0].Thaw() })
 	for b := range d.brokers {
-		c, err := rig.Of(t).Connect(d.ctx, callboard.Config{Brokers: []string{d.brokers[b].URL}, Client: fmt.Sprint("watcher", b), Handle: func(callboard.Event) {}})
-		d.must(err)
+		c, err := rig.Of(t).Connect(d.Ctx, callboard.Config{Brokers: []string{d.brokers[b].URL}, Client: fmt.Sprint("watcher", b), Handle: func(callboard.Event) {}})
+		d.Must(err)
 		t.Cleanup(c.Close)
-		_, err = c.Subscribe(d.ctx, callboard.Subscription{ID: "all", Condition: "position.x == 0"})
-		d.must(err)
+		_, err = c.Subscribe(d.Ctx, callboard.Subscription{ID: "all", Condition: "position.x == 0"})
+		d.Must(err)
 	}
 	return d
 }
@@ -356,10 +357,10 @@ func (d *campus) stall() {
 	for b := range d.brokers {
 		clients = append(clients, d.client(b, fmt.Sprint("staller", b)))
 	}
-	d.must(d.nats[0].Freeze())
+	d.Must(d.NATS[0].Freeze())
 	for b, c := range clients {
 		robot := fmt.Sprint("r", b*len(d.bases[b]))
-		if _, err := c.Command(d.ctx, callboard.Command{Robot: robot, Name: "velocity", Args: []any{0.1, 0, 0, 60}, TTL: 0.3}); err == nil {
+		if _, err := c.Command(d.Ctx, callboard.Command{Robot: robot, Name: "velocity", Args: []any{0.1, 0, 0, 60}, TTL: 0.3}); err == nil {
 			d.Fatal("a motion that must be stored first has started")
 		}
 	}
@@ -367,7 +368,7 @@ func (d *campus) stall() {
 
 func (d *campus) pushAll(c *callboard.Client) {
 	for i := range slices.Concat(d.bases...) {
-		d.must(d.push(c, fmt.Sprint("r", i), 0.5))
+		d.Must(d.push(c, fmt.Sprint("r", i), 0.5))
 	}
 }
 
@@ -378,18 +379,18 @@ func TestNoStopWaitsForTheStore(t *testing.T) {
 			d := newStoredCampus(t, 1, 120)
 			d.pushAll(d.client(0, ""))
 			d.stall()
-			_, err := d.client(0, "").Command(d.ctx, command)
-			d.must(err)
+			_, err := d.client(0, "").Command(d.Ctx, command)
+			d.Must(err)
 			d.awaitStill(d.bases[1]...)
 		})
 	}
 }
 
 func TestSteppingDownStopsTheRobots(t *testing.T) {
-	eachSuccession(t, "store", func(s *succession) {
-		s.drive(s.connect(s.active), 0.5)
-		s.nats[0].Kill()
-		s.awaitSpeed(0)
+	brokertest.EachSuccession(t, "store", func(s *brokertest.Succession) {
+		s.Drive(s.Connect(s.Active), 0.5)
+		s.NATS[0].Kill()
+		s.AwaitSpeed(0)
 	})
 }
 
@@ -407,7 +408,7 @@ func BenchmarkHoldAll(b *testing.B) {
 					d.stall()
 				}
 				began := time.Now()
-				d.order(d.client(0, ""), "*", "hold")
+				d.Order(d.client(0, ""), "*", "hold")
 				d.awaitStill(all...)
 				var slowest time.Duration
 				for _, base := range all {
@@ -416,8 +417,8 @@ func BenchmarkHoldAll(b *testing.B) {
 					slowest = max(slowest, commands[first].At.Sub(began))
 				}
 				total += slowest
-				d.must(d.nats[0].Thaw())
-				d.order(c, "*", "release")
+				d.Must(d.NATS[0].Thaw())
+				d.Order(c, "*", "release")
 			}
 			b.ReportMetric(total.Seconds()*1000/float64(b.N), "ms/last-stop")
 		})
@@ -429,14 +430,14 @@ func TestSwapReleasesNoRobotOfAnOrder(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		d := newCampus(t, 1, 2, nil)
 		c := d.client(0, "ada")
-		d.order(c, "*", "hold")
-		d.order(c, "r0", "release")
+		d.Order(c, "*", "hold")
+		d.Order(c, "r0", "release")
 		d.brokers[0].Kill()
 		rig.Of(d).Edit(d.brokers[0].File, "r0 = [\"position2d:0\"]\nr1 =", "r1 = [\"position2d:0\"]\nr0 =")
 		d.brokers[0].Start()
 		d.brokers[0].AwaitRobots(2)
-		d.wantHeld(c, "r0")
-		d.order(c, "r1", "release")
-		d.wantHeld(c, "r0")
+		d.WantHeld(c, "r0")
+		d.Order(c, "r1", "release")
+		d.WantHeld(c, "r0")
 	})
 }

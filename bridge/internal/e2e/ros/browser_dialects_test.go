@@ -1,4 +1,4 @@
-package bridge_test
+package ros
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/internal/testing/brokertest"
 	"callboard/player/systemtest"
 
 	"github.com/chromedp/chromedp"
@@ -52,8 +53,8 @@ func TestStockProgramInABrowser(t *testing.T) {
 	known, other := httptest.NewServer(pages), httptest.NewServer(pages)
 	t.Cleanup(known.Close)
 	t.Cleanup(other.Close)
-	b := simulated(t, func(c *config.Config) { c.Broker.Origins = []string{known.URL} }, "r0")
-	speak(t, b, "/rosbridge", nil).message("/odom", "nav_msgs/Odometry")
+	b := brokertest.Simulated(t, func(c *config.Config) { c.Broker.Origins = []string{known.URL} }, "r0")
+	brokertest.Speak(t, b, "/rosbridge", nil).Message("/odom", "nav_msgs/Odometry")
 
 	allocator, cancel := chromedp.NewExecAllocator(context.Background(), chromedp.ExecPath(path), chromedp.WSURLReadTimeout(time.Minute),
 		chromedp.UserDataDir(t.TempDir()), chromedp.NoFirstRun, chromedp.NoDefaultBrowserCheck, chromedp.Headless, chromedp.NoSandbox, chromedp.DisableGPU)

@@ -1,4 +1,4 @@
-package bridge_test
+package ros
 
 import (
 	"bufio"
@@ -12,13 +12,14 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/push/ros"
 )
 
 // dialectCaptures are recordings of real programs with real servers of the two
-// dialects. They are not in this repository.
-const dialectCaptures = "../../shared/dialects/captures"
+// dialects.
+const dialectCaptures = "testdata/captures"
 
 // line is a line of one: a message, or what became of a connection.
 type line struct {
@@ -31,9 +32,7 @@ type line struct {
 func capture(t *testing.T, name string) []line {
 	t.Helper()
 	f, err := os.Open(filepath.Join(dialectCaptures, name+".jsonl"))
-	if os.IsNotExist(err) {
-		t.Skip("the captures are not here")
-	} else if err != nil {
+	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
@@ -110,23 +109,23 @@ func TestRosbridgeCaptures(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
 				lines := capture(t, name)
-				b := simulated(t, nil, robots...)
-				first := speak(t, b, "/rosbridge", nil)
-				first.knows(robots...)
-				replay := &rosReplay{t: t, programs: map[int]*dialectProgram{}, answers: map[string]map[string]any{}, told: map[string]bool{}}
-				values, _ := first.answer("/rosapi/topics", "{}")
-				for _, topic := range at(values, "topics").([]any) {
+				b := brokertest.Simulated(t, nil, robots...)
+				first := brokertest.Speak(t, b, "/rosbridge", nil)
+				first.Knows(robots...)
+				replay := &rosReplay{t: t, programs: map[int]*brokertest.DialectProgram{}, answers: map[string]map[string]any{}, told: map[string]bool{}}
+				values, _ := first.Answer("/rosapi/topics", "{}")
+				for _, topic := range brokertest.ValueAt(values, "topics").([]any) {
 					replay.topics = append(replay.topics, topic.(string))
 				}
-				services, _ := first.answer("/rosapi/services", "{}")
-				for _, service := range at(services, "services").([]any) {
+				services, _ := first.Answer("/rosapi/services", "{}")
+				for _, service := range brokertest.ValueAt(services, "services").([]any) {
 					replay.services = append(replay.services, service.(string))
 				}
 				for i := range lines {
 					l := &lines[i]
 					switch {
 					case l.Kind == "open" && l.Dir == "c2s":
-						replay.programs[l.Conn] = speak(t, b, "/rosbridge", nil)
+						replay.programs[l.Conn] = brokertest.Speak(t, b, "/rosbridge", nil)
 					case l.Dir == "c2s" && l.Kind == "text":
 						replay.says(l)
 					case l.Dir == "s2c":
@@ -145,7 +144,7 @@ func TestRosbridgeCaptures(t *testing.T) {
 // rosReplay says what a program has said, and hears what it has heard.
 type rosReplay struct {
 	t                *testing.T
-	programs         map[int]*dialectProgram
+	programs         map[int]*brokertest.DialectProgram
 	topics, services []string
 	answers          map[string]map[string]any
 	told             map[string]bool // topics of which a message was compared since the program spoke last
@@ -154,7 +153,7 @@ type rosReplay struct {
 
 func (r *rosReplay) says(l *line) {
 	p := r.programs[l.Conn]
-	p.say(l.Data)
+	p.Say(l.Data)
 	clear(r.told)
 	if topic, ok := l.object["topic"].(string); ok && l.object["condition"] != nil {
 		r.told[topic] = true // the real server knows no conditions
@@ -182,7 +181,7 @@ func (r *rosReplay) hears(l *line) {
 			return
 		}
 		got := r.answerTo(l.Conn, id)
-		if now, ok := at(l.object, "values", "time").(map[string]any); ok { // get_time also has the ROS 2 fields
+		if now, ok := brokertest.ValueAt(l.object, "values", "time").(map[string]any); ok { // get_time also has the ROS 2 fields
 			now["sec"], now["nanosec"] = now["secs"], now["nsecs"]
 		}
 		r.compared++
@@ -199,7 +198,7 @@ func (r *rosReplay) hears(l *line) {
 			return
 		}
 		r.told[topic] = true
-		got := r.programs[l.Conn].hearsText(`"op":"publish"`, fmt.Sprintf(`"topic":%q`, topic))
+		got := r.programs[l.Conn].HearsText(`"op":"publish"`, fmt.Sprintf(`"topic":%q`, topic))
 		r.compared++
 		if !alike(got["msg"], l.object["msg"]) {
 			r.t.Errorf("%s: %.400s, expected %.400s", topic, shape(got["msg"]), shape(l.object["msg"]))
@@ -214,7 +213,7 @@ func (r *rosReplay) answerTo(conn int, id any) map[string]any {
 	key := fmt.Sprint(conn, " ", id)
 	if r.answers[key] == nil {
 		whole := ""
-		r.programs[conn].hears("the answer to "+key, func(binary bool, text []byte) bool {
+		r.programs[conn].Hears("the answer to "+key, func(binary bool, text []byte) bool {
 			var m map[string]any
 			if binary || json.Unmarshal(text, &m) != nil {
 				return false
@@ -246,52 +245,52 @@ func TestFoxgloveCaptures(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
 				lines := capture(t, name)
-				b := simulated(t, nil, "r0")
+				b := brokertest.Simulated(t, nil, "r0")
 				theirs := map[string]string{} // topics by number there
-				programs := map[int]*viewer{}
+				programs := map[int]*brokertest.Viewer{}
 				compared := 0
 				for i := range lines {
 					l := &lines[i]
 					v := programs[l.Conn]
 					switch {
 					case l.Kind == "open" && l.Dir == "c2s":
-						v = watching(t, b, "/foxglove", nil)
-						v.advertised("/odom")
+						v = brokertest.Watching(t, b, "/foxglove", nil)
+						v.Advertised("/odom")
 						programs[l.Conn] = v
 					case l.Dir == "s2c" && l.object["op"] == "advertise":
 						for _, ch := range l.object["channels"].([]any) {
-							theirs[fmt.Sprint(at(ch, "id"))] = strings.TrimPrefix(at(ch, "topic").(string), "/robot_0")
+							theirs[fmt.Sprint(brokertest.ValueAt(ch, "id"))] = strings.TrimPrefix(brokertest.ValueAt(ch, "topic").(string), "/robot_0")
 						}
 					case l.Dir == "c2s" && l.object["op"] == "subscribe":
 						subs, _ := l.object["subscriptions"].([]any)
 						for _, sub := range subs {
-							topic := theirs[fmt.Sprint(at(sub, "channelId"))]
-							ch := v.channels[topic]
+							topic := theirs[fmt.Sprint(brokertest.ValueAt(sub, "channelId"))]
+							ch := v.Channels[topic]
 							if ch == nil {
 								continue
 							}
-							id := int(at(sub, "id").(float64))
-							v.say(fmt.Sprintf(`{"op":"subscribe","subscriptions":[{"id":%d,"channelId":%v}]}`, id, ch["id"]))
-							if v.twice(id, topic) {
+							id := int(brokertest.ValueAt(sub, "id").(float64))
+							v.Say(fmt.Sprintf(`{"op":"subscribe","subscriptions":[{"id":%d,"channelId":%v}]}`, id, ch["id"]))
+							if v.Twice(id, topic) {
 								continue
 							}
-							if _, err := ros.Lookup(ch["schemaName"].(string)).FromROS1(v.data(id)); err != nil {
+							if _, err := ros.Lookup(ch["schemaName"].(string)).FromROS1(v.Data(id)); err != nil {
 								t.Errorf("%s: %v", topic, err)
 							}
 							compared++
 						}
 					case l.Dir == "c2s" && l.Kind == "text":
-						v.say(l.Data)
+						v.Say(l.Data)
 					case l.Dir == "c2s" && l.Kind == "binary":
 						b, err := base64.StdEncoding.DecodeString(l.Base64)
 						if err != nil {
 							t.Fatal(err)
 						}
 						if len(b) == 0 || b[0] == 1 {
-							v.send(b)
+							v.Send(b)
 						}
 					case l.Dir == "s2c" && l.object["op"] == "parameterValues" && l.object["id"] == "get-all-params":
-						if got := v.hearsText(`"parameterValues"`); got["id"] != "get-all-params" {
+						if got := v.HearsText(`"parameterValues"`); got["id"] != "get-all-params" {
 							t.Errorf("got %v", got)
 						}
 						compared++
@@ -303,11 +302,4 @@ func TestFoxgloveCaptures(t *testing.T) {
 			})
 		})
 	}
-}
-
-// twice reports whether a topic is subscribed to already: then a status says so.
-func (v *viewer) twice(id int, topic string) bool {
-	before, there := v.taken[topic]
-	v.taken[topic] = id
-	return there && before != id
 }

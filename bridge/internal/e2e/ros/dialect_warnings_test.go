@@ -1,26 +1,27 @@
-package bridge_test
+package ros
 
 import (
 	"testing"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 )
 
 func TestDialectsGetConditionWarnings(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		const condition = `"condition":"position.yaw > deg(270)"}`
-		b := simulated(t, nil, "r0", "r1")
-		rosbridge := speak(t, b, "/rosbridge", nil)
-		rosbridge.knows("r0", "r1")
-		rosbridge.say(`{"op":"set_level","level":"warning"}`)
+		b := brokertest.Simulated(t, nil, "r0", "r1")
+		rosbridge := brokertest.Speak(t, b, "/rosbridge", nil)
+		rosbridge.Knows("r0", "r1")
+		rosbridge.Say(`{"op":"set_level","level":"warning"}`)
 		for _, topic := range []string{"/r0/odom", "/callboard/condition/c"} {
-			rosbridge.say(`{"op":"subscribe","topic":"` + topic + `",` + condition)
-			rosbridge.hearsText(`"status"`, "-pi to pi")
+			rosbridge.Say(`{"op":"subscribe","topic":"` + topic + `",` + condition)
+			rosbridge.HearsText(`"status"`, "-pi to pi")
 		}
 
-		foxglove := watching(t, b, "/foxglove", nil)
-		foxglove.say(`{"op":"advertise","channels":[{"id":3,"topic":"/callboard/subscribe","encoding":"json","schemaName":"x"}]}`)
-		foxglove.send([]byte("\x01\x03\x00\x00\x00" + `{"id":"c",` + condition))
-		foxglove.hearsText(`"status"`, "-pi to pi")
+		foxglove := brokertest.Watching(t, b, "/foxglove", nil)
+		foxglove.Say(`{"op":"advertise","channels":[{"id":3,"topic":"/callboard/subscribe","encoding":"json","schemaName":"x"}]}`)
+		foxglove.Send([]byte("\x01\x03\x00\x00\x00" + `{"id":"c",` + condition))
+		foxglove.HearsText(`"status"`, "-pi to pi")
 	})
 }

@@ -1,4 +1,4 @@
-package bridge_test
+package ros
 
 import (
 	"bytes"
@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/subscribe/protocol"
 
 	"github.com/gorilla/websocket"

@@ -1,4 +1,4 @@
-package bridge_test
+package ros
 
 import (
 	"context"
@@ -13,7 +13,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 
 	"github.com/gorilla/websocket"
 )
@@ -35,7 +36,7 @@ func (c *stallingConn) Write(b []byte) (int, error) {
 
 // stalledProgram is a client whose messages wait until release.
 type stalledProgram struct {
-	*dialectProgram
+	*brokertest.DialectProgram
 	conn *stallingConn
 }
 
@@ -51,27 +52,15 @@ func stallable(t *testing.T, b *bridge.Bridge, path string, subprotocols ...stri
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { ws.Close() })
-	return stalledProgram{&dialectProgram{ws, t}, conn}
+	return stalledProgram{&brokertest.DialectProgram{ws, t}, conn}
 }
 
 func (p stalledProgram) release() {
-	p.t.Helper()
+	p.T.Helper()
 	p.conn.stalled = false
 	if _, err := p.conn.Write(p.conn.held); err != nil {
-		p.t.Fatal(err)
+		p.T.Fatal(err)
 	}
-}
-
-// answersPings reads until the client has answered n more pings. It needs a subscription.
-func (p *dialectProgram) answersPings(n int) {
-	p.t.Helper()
-	answer := p.PingHandler()
-	defer p.SetPingHandler(answer)
-	p.SetPingHandler(func(payload string) error {
-		n--
-		return answer(payload)
-	})
-	p.hears("pings", func(bool, []byte) bool { return n <= 0 })
 }
 
 // rosFragment returns one half of a rosbridge message.
@@ -99,70 +88,60 @@ const (
 		`{"id":2,"topic":"/cmd_vel","encoding":"ros1","schemaName":"geometry_msgs/Twist"}]}`
 )
 
-// neverMoved checks that the robot is still at the start, after any command in flight.
-func (p *dialectProgram) neverMoved() {
-	p.t.Helper()
-	p.answersPings(1)
-	odom := at(p.hearsText(`"/odom"`), "msg")
-	if x, v := at(odom, "pose", "pose", "position", "x"), at(odom, "twist", "twist", "linear", "x"); x != 0.0 || v != 0.0 {
-		p.t.Fatalf("the robot is at %v m, at %v m/s; want it at rest at the start", x, v)
-	}
-}
-
 // All clients share one stall, which lasts for six pings. Each message is its client's first,
 // and precedes its first pong.
 func TestStalledMotionIsDropped(t *testing.T) {
 	t.Parallel()
 	rig.Simulate(t, func(t *testing.T) {
-		b := simulated(t, func(c *config.Config) { c.Broker.RequirePongs = true }, "r0")
-		watcher := navigator(t, b, "")
+		b := brokertest.Simulated(t, func(c *config.Config) { c.Broker.RequirePongs = true }, "r0")
+		watcher := brokertest.Navigator(t, b, "")
 		var stalled []stalledProgram
 		for _, message := range []string{
-			driveAhead, rosSimpleGoal, rosActionGoal, moveBaseGoal("late", -100),
+			driveAhead, rosSimpleGoal, rosActionGoal, brokertest.MoveBaseGoal("late", -100),
 			`{"op":"call_service","service":"/motors","args":{"data":true}}`,
 		} {
 			p := stallable(t, b, "/rosbridge")
 			p.conn.stalled = true
-			p.say(message)
+			p.Say(message)
 			stalled = append(stalled, p)
 		}
 		for _, message := range [][]byte{[]byte("\x01\x01\x00\x00\x00" + `{"linear":{"x":0.25}}`), rosTwist(2, [6]float64{0.25})} {
 			p := stallable(t, b, "/foxglove", "foxglove.sdk.v1")
 			p.conn.stalled = true
-			p.say(twistTopics)
-			(&viewer{dialectProgram: p.dialectProgram}).send(message)
+			p.Say(twistTopics)
+			(&brokertest.Viewer{DialectProgram: p.DialectProgram}).Send(message)
 			stalled = append(stalled, p)
 		}
 		stop, cancel := stallable(t, b, "/rosbridge"), stallable(t, b, "/rosbridge")
 		stop.conn.stalled, cancel.conn.stalled = true, true
-		stop.say(`{"op":"publish","topic":"/cmd_vel","msg":{}}`)
-		cancel.say(rosCancelAll)
+		stop.Say(`{"op":"publish","topic":"/cmd_vel","msg":{}}`)
+		cancel.Say(rosCancelAll)
 
-		watcher.say(rosFragment(driveAhead, 0))
-		watcher.answersPings(6)
-		watcher.say(rosFragment(driveAhead, 1)) // its connection is live, but the message is old
-		watcher.hearsText("was dropped")
+		watcher.Say(rosFragment(driveAhead, 0))
+		watcher.AnswersPings(6)
+		watcher.Say(rosFragment(driveAhead, 1)) // its connection is live, but the message is old
+		watcher.HearsText("was dropped")
 		for _, p := range stalled {
 			p.release()
-			p.hearsText("was dropped")
+			p.HearsText("was dropped")
 		}
-		watcher.neverMoved()
-		if n := sum(scrape(t, b), "callboard_push_motions_dropped_total"); int(n) != len(stalled)+1 {
+		watcher.NeverMoved()
+		if n := brokertest.Sum(brokertest.Scrape(t, b), "callboard_push_motions_dropped_total"); int(n) != len(stalled)+1 {
 			t.Errorf("%v drops were counted, want %d", n, len(stalled)+1)
 		}
 
 		for _, p := range []stalledProgram{stop, cancel} {
-			watcher.say(rosSimpleGoal)
-			watcher.speed("/odom", 0.4)
+			watcher.Say(rosSimpleGoal)
+			watcher.Speed("/odom", 0.4)
 			p.release()
-			watcher.speed("/odom", 0)
+			watcher.Speed("/odom", 0)
 		}
 
 		recovered := stalled[0]
-		recovered.say(`{"op":"subscribe","topic":"/odom"}`)
-		recovered.hearsText(`"/odom"`) // it has answered all earlier pings now
-		recovered.say(driveAhead)
-		recovered.speed("/odom", 0.25)
+		recovered.Say(`{"op":"subscribe","topic":"/odom"}`)
+		recovered.HearsText(`"/odom"`) // it has answered all earlier pings now
+		recovered.Say(driveAhead)
+		recovered.Speed("/odom", 0.25)
 	})
 }
 
@@ -170,20 +149,20 @@ func TestStalledMotionIsDropped(t *testing.T) {
 func TestFrozenClientLosesGoal(t *testing.T) {
 	t.Parallel()
 	rig.Simulate(t, func(t *testing.T) {
-		b := simulated(t, nil, "r0")
-		watcher, p := navigator(t, b, ""), navigator(t, b, "")
-		p.say(rosActionGoal)
-		p.answersPings(1)
+		b := brokertest.Simulated(t, nil, "r0")
+		watcher, p := brokertest.Navigator(t, b, ""), brokertest.Navigator(t, b, "")
+		p.Say(rosActionGoal)
+		p.AnswersPings(1)
 		var last string
 		p.SetPingHandler(func(payload string) error {
 			last = payload
 			return p.WriteMessage(websocket.PongMessage, []byte(payload))
 		})
-		p.answersPings(1)
+		p.AnswersPings(1)
 		froze := time.Now()
-		watcher.speed("/odom", 0.4)
-		watcher.hears("the end of the goal", func(_ bool, text []byte) bool {
-			p.say(`{"op":"set_level","level":"error"}`)
+		watcher.Speed("/odom", 0.4)
+		watcher.Hears("the end of the goal", func(_ bool, text []byte) bool {
+			p.Say(`{"op":"set_level","level":"error"}`)
 			for _, payload := range []string{last, last + "0", "", "999999999"} {
 				if err := p.WriteMessage(websocket.PongMessage, []byte(payload)); err != nil {
 					t.Fatal(err)
@@ -191,36 +170,36 @@ func TestFrozenClientLosesGoal(t *testing.T) {
 			}
 			return strings.Contains(string(text), "has not answered") || time.Since(froze) > 5*time.Second
 		})
-		watcher.speed("/odom", 0)
+		watcher.Speed("/odom", 0)
 		if took := time.Since(froze); took < 2*time.Second || took > 5*time.Second {
 			t.Fatalf("the robot stopped after %v, want about 3 s", took)
 		}
-		p.hearsText(`"action_result"`, `"status":6`, "has not answered") // the connection is still open
+		p.HearsText(`"action_result"`, `"status":6`, "has not answered") // the connection is still open
 	})
 }
 
 func TestScriptThatNeverReadsDrives(t *testing.T) {
 	t.Parallel()
 	rig.Simulate(t, func(t *testing.T) {
-		b := simulated(t, nil, "r0")
-		watcher := navigator(t, b, "")
-		script := speak(t, b, "/rosbridge", nil)
-		foxglove := &viewer{dialectProgram: speak(t, b, "/foxglove", nil, "foxglove.sdk.v1")}
-		foxglove.say(twistTopics)
-		frozen := navigator(t, b, "")
-		frozen.answersPings(1)
-		watcher.answersPings(8)
+		b := brokertest.Simulated(t, nil, "r0")
+		watcher := brokertest.Navigator(t, b, "")
+		script := brokertest.Speak(t, b, "/rosbridge", nil)
+		foxglove := &brokertest.Viewer{DialectProgram: brokertest.Speak(t, b, "/foxglove", nil, "foxglove.sdk.v1")}
+		foxglove.Say(twistTopics)
+		frozen := brokertest.Navigator(t, b, "")
+		frozen.AnswersPings(1)
+		watcher.AnswersPings(8)
 
-		frozen.say(driveAhead) // one pong is enough to be protected
-		frozen.hearsText("was dropped")
-		watcher.neverMoved()
+		frozen.Say(driveAhead) // one pong is enough to be protected
+		frozen.HearsText("was dropped")
+		watcher.NeverMoved()
 
-		script.say(driveAhead)
-		watcher.speed("/odom", 0.25)
-		watcher.speed("/odom", 0) // it expires
-		foxglove.send(rosTwist(2, [6]float64{0.125}))
-		watcher.speed("/odom", 0.125)
-		script.say(moveBaseGoal("unread", 1.2))
-		watcher.goalEnds("unread", 3, "")
+		script.Say(driveAhead)
+		watcher.Speed("/odom", 0.25)
+		watcher.Speed("/odom", 0) // it expires
+		foxglove.Send(rosTwist(2, [6]float64{0.125}))
+		watcher.Speed("/odom", 0.125)
+		script.Say(brokertest.MoveBaseGoal("unread", 1.2))
+		watcher.GoalEnds("unread", 3, "")
 	})
 }

@@ -1,4 +1,4 @@
-package bridge_test
+package ros
 
 import (
 	"context"
@@ -8,8 +8,9 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/plannertest"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/plannertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -81,17 +82,17 @@ func TestNavigationWithPlanner(t *testing.T) {
 		c := config.Default()
 		c.Broker.ID, c.Broker.Listen, c.Broker.Data = "b1", "127.0.0.1:0", t.TempDir()
 		c.Players = []config.Player{{Address: listener.Addr().String(), Robot: "r0"}}
-		b := startAs(t, bridge.Config{Config: c})
+		b := brokertest.StartAs(t, bridge.Config{Config: c})
 
-		p := navigator(t, b, "")
-		p.say(moveBaseGoal("near", 0.6))
-		p.goalEnds("near", 3, "reached")
+		p := brokertest.Navigator(t, b, "")
+		p.Say(brokertest.MoveBaseGoal("near", 0.6))
+		p.GoalEnds("near", 3, "reached")
 		for topic, text := range map[string]string{"/move_base/cancel": "canceled", "/cmd_vel": "took over"} {
-			p.say(moveBaseGoal(text, 100))
-			p.speed("/odom", 1)
-			p.say(`{"op":"publish","topic":"` + topic + `"}`)
-			p.goalEnds(text, 2, text)
-			p.stands("/odom")
+			p.Say(brokertest.MoveBaseGoal(text, 100))
+			p.Speed("/odom", 1)
+			p.Say(`{"op":"publish","topic":"` + topic + `"}`)
+			p.GoalEnds(text, 2, text)
+			p.Stands("/odom")
 		}
 	})
 }
@@ -117,7 +118,7 @@ func withPlanner(t *testing.T, robot *plannertest.Robot) *bridge.Bridge {
 	if !robot.Wavefront {
 		c.Robots = map[string]config.Robot{"r0": {Origin: []float64{-6, 0, 0}}}
 	}
-	return startAs(t, bridge.Config{Config: c})
+	return brokertest.StartAs(t, bridge.Config{Config: c})
 }
 
 func TestCancelWithPlayersPlanners(t *testing.T) {
@@ -125,28 +126,28 @@ func TestCancelWithPlayersPlanners(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			rig.Simulate(t, func(t *testing.T) {
-				p := navigator(t, withPlanner(t, robot), "")
-				p.say(`{"op":"subscribe","topic":"/odom_0"}`)
+				p := brokertest.Navigator(t, withPlanner(t, robot), "")
+				p.Say(`{"op":"subscribe","topic":"/odom_0"}`)
 				if robot.State().Powered {
 					t.Error("reading the robot switched its motors on")
 				}
-				p.say(moveBaseGoal("far", 9))
-				p.speed("/odom_0", 0.5)
-				p.say(`{"op":"publish","topic":"/move_base/cancel"}`)
-				if p.goalEnds("far", 2, "canceled"); robot.State().Moving() {
+				p.Say(brokertest.MoveBaseGoal("far", 9))
+				p.Speed("/odom_0", 0.5)
+				p.Say(`{"op":"publish","topic":"/move_base/cancel"}`)
+				if p.GoalEnds("far", 2, "canceled"); robot.State().Moving() {
 					t.Errorf("the goal is canceled, and the robot is %+v", robot.State())
 				}
-				p.stands("/odom_0")
-				p.say(`{"op":"publish","topic":"/move_base_simple/goal","msg":{"header":{"frame_id":"map"},"pose":{"position":{"x":9},"orientation":{"w":1}}}}`)
-				p.speed("/odom_0", 0.5)
-				p.say(`{"op":"publish","topic":"/move_base/cancel"}`)
-				p.stands("/odom_0")
+				p.Stands("/odom_0")
+				p.Say(`{"op":"publish","topic":"/move_base_simple/goal","msg":{"header":{"frame_id":"map"},"pose":{"position":{"x":9},"orientation":{"w":1}}}}`)
+				p.Speed("/odom_0", 0.5)
+				p.Say(`{"op":"publish","topic":"/move_base/cancel"}`)
+				p.Stands("/odom_0")
 				if robot.Wavefront {
-					p.say(moveBaseGoal("outside", 50))
-					p.goalEnds("outside", 4, "no path")
+					p.Say(brokertest.MoveBaseGoal("outside", 50))
+					p.GoalEnds("outside", 4, "no path")
 				} else {
-					p.say(moveBaseGoal("near", robot.State().Pose.Px-6+0.6))
-					p.goalEnds("near", 3, "reached")
+					p.Say(brokertest.MoveBaseGoal("near", robot.State().Pose.Px-6+0.6))
+					p.GoalEnds("near", 3, "reached")
 				}
 			})
 		})

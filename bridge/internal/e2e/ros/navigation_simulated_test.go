@@ -1,13 +1,13 @@
-package bridge_test
+package ros
 
 import (
 	"encoding/json"
-	"fmt"
 	"testing"
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player/playercfg"
 	"callboard/player/server"
 	"callboard/sim"
@@ -17,7 +17,7 @@ import (
 )
 
 // inOffice connects a ROS client to a broker for r0 of office.cfg.
-func inOffice(t *testing.T, rules ...config.Rule) *dialectProgram {
+func inOffice(t *testing.T, rules ...config.Rule) *brokertest.DialectProgram {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -46,27 +46,23 @@ func inOffice(t *testing.T, rules ...config.Rule) *dialectProgram {
 	c.Broker.ID, c.Broker.Listen, c.Broker.Data = "b1", "127.0.0.1:0", t.TempDir()
 	c.Players, c.Rules = []config.Player{{Address: listener.Addr().String(), Robot: "r0"}}, rules
 	c.Complete()
-	p := navigator(t, startAs(t, bridge.Config{Config: c}), "")
-	p.say(`{"op":"subscribe","topic":"/odom_0"}`)
+	p := brokertest.Navigator(t, brokertest.StartAs(t, bridge.Config{Config: c}), "")
+	p.Say(`{"op":"subscribe","topic":"/odom_0"}`)
 	return p
-}
-
-func (p *dialectProgram) goTo(id string, x, y float64) {
-	p.say(moveBaseGoal(id, fmt.Sprintf(`%v,"y":%v`, x, y)))
 }
 
 func TestSimulatedPlannerArrivesOrFails(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		p := inOffice(t)
-		p.goTo("next room", -3, 3)
-		p.goalEnds("next room", 3, "reached")
-		p.goTo("outside", 50, 0)
-		p.goalEnds("outside", 4, "no path")
-		p.goTo("desk", -3.4, 5.3) // which is not on the map
-		p.goalEnds("desk", 4, "gave up")
-		p.stands("/odom_0")
-		p.goTo("back", -3, 3)
-		p.goalEnds("back", 3, "reached")
+		p.GoTo("next room", -3, 3)
+		p.GoalEnds("next room", 3, "reached")
+		p.GoTo("outside", 50, 0)
+		p.GoalEnds("outside", 4, "no path")
+		p.GoTo("desk", -3.4, 5.3) // which is not on the map
+		p.GoalEnds("desk", 4, "gave up")
+		p.Stands("/odom_0")
+		p.GoTo("back", -3, 3)
+		p.GoalEnds("back", 3, "reached")
 	})
 }
 
@@ -82,15 +78,15 @@ func TestSimulatedPlannerLetsGo(t *testing.T) {
 			{"velocity", `"/cmd_vel","msg":{"linear":{"x":0.03125}}`, "took over", 0.03125},
 			{"again", `"/move_base/cancel"`, "canceled", 0},
 		} {
-			p.goTo(c.id, 7, 2)
-			p.hears("motion", func(_ bool, text []byte) bool {
+			p.GoTo(c.id, 7, 2)
+			p.Hears("motion", func(_ bool, text []byte) bool {
 				var m map[string]any
-				return json.Unmarshal(text, &m) == nil && m["topic"] == "/odom_0" && at(m, "msg", "twist", "twist", "linear", "x").(float64) > 0.3
+				return json.Unmarshal(text, &m) == nil && m["topic"] == "/odom_0" && brokertest.ValueAt(m, "msg", "twist", "twist", "linear", "x").(float64) > 0.3
 			})
-			p.say(`{"op":"publish","topic":` + c.message + `}`)
-			p.goalEnds(c.id, 2, c.text)
-			if p.speed("/odom_0", c.speed); c.speed == 0 {
-				p.stands("/odom_0")
+			p.Say(`{"op":"publish","topic":` + c.message + `}`)
+			p.GoalEnds(c.id, 2, c.text)
+			if p.Speed("/odom_0", c.speed); c.speed == 0 {
+				p.Stands("/odom_0")
 			}
 		}
 	})
@@ -98,17 +94,17 @@ func TestSimulatedPlannerLetsGo(t *testing.T) {
 
 func TestLimitEndsASimulatedPlannersGoal(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		p := inOffice(t, halting("corridor", "pose.y < 1"))
-		p.speed("/odom_0", 0)
-		p.goTo("first", -7.5, 2)
-		p.goalEnds("first", 3, "reached")
-		p.goTo("far", 7, 2)
-		p.goalEnds("far", 4, "corridor")
-		p.stands("/odom_0")
-		if x := at(p.message("/robot_pose", "geometry_msgs/Pose"), "position", "x").(float64); x > -4 {
+		p := inOffice(t, brokertest.Halting("corridor", "pose.y < 1"))
+		p.Speed("/odom_0", 0)
+		p.GoTo("first", -7.5, 2)
+		p.GoalEnds("first", 3, "reached")
+		p.GoTo("far", 7, 2)
+		p.GoalEnds("far", 4, "corridor")
+		p.Stands("/odom_0")
+		if x := brokertest.ValueAt(p.Message("/robot_pose", "geometry_msgs/Pose"), "position", "x").(float64); x > -4 {
 			t.Errorf("the robot drove on to x = %v", x)
 		}
-		p.goTo("limited", -7.5, 3)
-		p.goalEnds("limited", 4, "corridor")
+		p.GoTo("limited", -7.5, 3)
+		p.GoalEnds("limited", 4, "corridor")
 	})
 }

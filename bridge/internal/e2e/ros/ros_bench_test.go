@@ -1,4 +1,4 @@
-package bridge_test
+package ros
 
 import (
 	"encoding/binary"
@@ -12,7 +12,8 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player/roslive/roslivetest"
 )
 
@@ -74,15 +75,15 @@ func guardBenchRobots(b *testing.B, fleet ...*benchRobot) *rig.Broker {
 // BenchmarkROSLimit measures the time from the bridge's write of a scan until it has read the
 // reduced velocity. The time of an input velocity through the broker is the baseline.
 func BenchmarkROSLimit(b *testing.B) {
-	speeds := make(chan receivedSpeed, 1000)
-	r := newBenchRobot(b, func(speed float64) { speeds <- receivedSpeed{speed, time.Now()} })
+	speeds := make(chan brokertest.ReceivedSpeed, 1000)
+	r := newBenchRobot(b, func(speed float64) { speeds <- brokertest.ReceivedSpeed{speed, time.Now()} })
 	guardBenchRobots(b, r)
 	awaitSpeed := func(want float64, timeout time.Duration) (at time.Time, ok bool) {
 		for deadline := time.After(timeout); ; {
 			select {
 			case got := <-speeds:
-				if got.speed == want {
-					return got.at, true
+				if got.Speed == want {
+					return got.At, true
 				}
 			case <-deadline:
 				return at, false
@@ -90,7 +91,7 @@ func BenchmarkROSLimit(b *testing.B) {
 		}
 	}
 	drive := func() time.Duration {
-		for began := time.Now(); time.Since(began) < patience; {
+		for began := time.Now(); time.Since(began) < brokertest.Patience; {
 			r.publishStep()
 			time.Sleep(2 * time.Millisecond) // each measured message finds the broker idle
 			sent := time.Now()
@@ -108,7 +109,7 @@ func BenchmarkROSLimit(b *testing.B) {
 		inputs = append(inputs, drive())
 		time.Sleep(2 * time.Millisecond)
 		sent := r.publishScan(0.5)
-		at, ok := awaitSpeed(0.25, patience)
+		at, ok := awaitSpeed(0.25, brokertest.Patience)
 		if !ok {
 			b.Fatal("the velocity was not reduced")
 		}
@@ -163,7 +164,7 @@ func benchmarkROSFleet(b *testing.B, load fleetLoad) {
 		for i, began := 0, time.Now(); i < robots; {
 			if unlimited[i].Load() {
 				i++
-			} else if step(true); time.Since(began) > patience {
+			} else if step(true); time.Since(began) > brokertest.Patience {
 				b.Fatalf("r%d does not get its input", i)
 			}
 		}

@@ -1,4 +1,4 @@
-package bridge_test
+package ros
 
 import (
 	"bufio"
@@ -16,7 +16,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
 	"callboard/player/systemtest"
@@ -140,14 +141,14 @@ func (n *npmBridge) must(err error) {
 // await polls at intervals, because busy polling would starve the robots' process.
 func (n *npmBridge) await(what string, ok func() bool) {
 	n.t.Helper()
-	ctx, cancel := context.WithTimeout(n.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(n.t.Context(), brokertest.Patience)
 	defer cancel()
 	for ticks := time.Tick(20 * time.Millisecond); !ok(); <-ticks {
 		if ctx.Err() == nil {
 			continue
 		}
 		if n.Bridge != nil {
-			n.t.Logf("robots: %s", apiList[json.RawMessage](n.t, n.URL(), "robots"))
+			n.t.Logf("robots: %s", brokertest.APIList[json.RawMessage](n.t, n.URL(), "robots"))
 		}
 		n.t.Fatalf("timed out: %s", what)
 	}
@@ -177,7 +178,7 @@ func (n *npmBridge) awaitVelocity(robot string, want [3]float64) (latest npmRepo
 func (n *npmBridge) awaitRule(robot, rule, want string) (state robots.RuleState) {
 	n.t.Helper()
 	n.await(fmt.Sprintf("rule %s is %s on %s", rule, want, robot), func() bool {
-		for _, listed := range apiList[node.Robot](n.t, n.URL(), "robots") {
+		for _, listed := range brokertest.APIList[node.Robot](n.t, n.URL(), "robots") {
 			for _, state = range listed.Rules {
 				if listed.Robot.Robot == robot && state.Name == rule {
 					return state.State == want || state.Code == want

@@ -1,4 +1,4 @@
-package bridge_test
+package ros
 
 import (
 	"encoding/json"
@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/internal/testing/brokertest"
 	callboard "callboard/clients/go"
 	"callboard/subscribe/protocol"
 
@@ -42,9 +43,9 @@ func eachROS(t *testing.T, robots []string, test func(*testing.T, npmOptions)) {
 // firstValues subscribes, and returns the selected values of the first notification.
 func firstValues(t *testing.T, c *callboard.Client, s protocol.Subscription) map[string]any {
 	t.Helper()
-	subscribe(t, c, s)
+	brokertest.Subscribe(t, c, s)
 	defer c.Unsubscribe(t.Context(), s.ID)
-	for deadline := time.After(patience); ; {
+	for deadline := time.After(brokertest.Patience); ; {
 		select {
 		case event := <-c.Events():
 			if n, ok := event.(*callboard.Notification); ok && n.Values(s.ID) != nil {
@@ -63,8 +64,8 @@ func (n *npmBridge) send(c *callboard.Client, robot, name string, args ...any) (
 func TestNPMBridgeReading(t *testing.T) {
 	eachROS(t, []string{"r0"}, func(t *testing.T, options npmOptions) {
 		n := startNPMBridge(t, options, "")
-		c := attach(t, n.Bridge)
-		n.await("r0 is up", func() bool { return robotsNow(t, n.Bridge)["r0"].State == protocol.RobotUp })
+		c := brokertest.Attach(t, n.Bridge)
+		n.await("r0 is up", func() bool { return brokertest.RobotsNow(t, n.Bridge)["r0"].State == protocol.RobotUp })
 		got := firstValues(t, c, protocol.Subscription{
 			ID:        "sensors",
 			Condition: "corridor(laser, 0.01) < 8 && pose.y > 1",
@@ -116,7 +117,7 @@ func TestNPMBridgeDriving(t *testing.T) {
 }
 
 func driveNPMRobot(t *testing.T, n *npmBridge) {
-	c := attach(t, n.Bridge)
+	c := brokertest.Attach(t, n.Bridge)
 	n.awaitRule("r0", "wall", "clear")
 	_, err := n.send(c, "r0", "velocity", 0.5, 0.125, -0.25, 60)
 	n.must(err)
@@ -144,7 +145,7 @@ func driveNPMRobot(t *testing.T, n *npmBridge) {
 func TestNPMBridgeStopNeedsRest(t *testing.T) {
 	t.Parallel()
 	n := startNPMBridge(t, npmOptions{Encoding: "cdr", Twist: "Twist", Robots: []string{"r0"}}, guardedBase)
-	c := attach(t, n.Bridge)
+	c := brokertest.Attach(t, n.Bridge)
 	n.awaitRule("r0", "wall", "clear")
 	_, err := n.send(c, "r0", "velocity", 0.5, 0, 0, 60)
 	n.must(err)
@@ -164,7 +165,7 @@ func TestNPMBridgeForbidsPublishing(t *testing.T) {
 	n := startNPMBridge(t, npmOptions{Encoding: "cdr", Twist: "Twist", Robots: []string{"r0"}, ReadOnly: true}, guardedBase)
 	n.awaitRule("r0", "wall", "clear")
 	velocity := callboard.Command{Robot: "r0", Name: "velocity", Args: []any{0.5, 0, 0}, TTL: 0.5}
-	if _, err := attach(t, n.Bridge).Command(t.Context(), velocity); err == nil || !strings.Contains(err.Error(), "clientPublish") {
+	if _, err := brokertest.Attach(t, n.Bridge).Command(t.Context(), velocity); err == nil || !strings.Contains(err.Error(), "clientPublish") {
 		t.Errorf("got %v, want an error that names the capability", err)
 	}
 }
@@ -222,9 +223,9 @@ limit = { speed = 0 }
 		n := startNPMBridge(t, options, rules)
 		n.change("r0", "input", 0.5)
 		n.awaitRule("r0", "expected", "clear")
-		c := attach(t, n.Bridge)
-		subscribe(t, c, protocol.Subscription{ID: "steady", Condition: `topic("cmd_vel").linear.x > 0`})
-		flows(t, c, "r0", 60)
+		c := brokertest.Attach(t, n.Bridge)
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "steady", Condition: `topic("cmd_vel").linear.x > 0`})
+		brokertest.Flows(t, c, "r0", 60)
 		n.change("r0", "input", 0)
 		n.awaitRule("r0", "limited", "silent")
 		n.awaitRule("r0", "expected", "silent")

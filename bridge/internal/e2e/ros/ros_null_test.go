@@ -1,20 +1,21 @@
-package bridge_test
+package ros
 
 import (
 	"math"
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 )
 
 // JavaScript writes NaN and infinity as null.
 func TestROSCommandsRefuseNonNumbers(t *testing.T) {
 	t.Parallel()
 	rig.Simulate(t, func(t *testing.T) {
-		b := simulated(t, nil, "r0")
-		p := navigator(t, b, "")
-		p.say(`{"op":"advertise","topic":"/r0/cmd_vel","type":"geometry_msgs/TwistStamped"}`)
+		b := brokertest.Simulated(t, nil, "r0")
+		p := brokertest.Navigator(t, b, "")
+		p.Say(`{"op":"advertise","topic":"/r0/cmd_vel","type":"geometry_msgs/TwistStamped"}`)
 		const turn = `{"op":"publish","topic":"/cmd_vel","msg":{"linear":{"x":0.25},"angular":{"z":null}}}`
 		for _, tt := range []struct{ message, want string }{
 			{turn, "angular.z: null"},
@@ -28,25 +29,25 @@ func TestROSCommandsRefuseNonNumbers(t *testing.T) {
 			{strings.Replace(rosActionGoal, `"w":1`, `"w":1,"z":null`, 1), "pose.orientation.z: null"},
 			{`{"op":"call_service","service":"/motors","args":{"data":null}}`, "data: null"},
 		} {
-			p.say(tt.message)
-			p.hearsText(tt.want)
+			p.Say(tt.message)
+			p.HearsText(tt.want)
 		}
-		p.say(rosFragment(turn, 0))
-		p.say(rosFragment(turn, 1))
-		p.hearsText("angular.z: null")
-		p.say(moveBaseGoal("null", "null"))
-		p.goalEnds("null", 5, "position.x: null")
+		p.Say(rosFragment(turn, 0))
+		p.Say(rosFragment(turn, 1))
+		p.HearsText("angular.z: null")
+		p.Say(brokertest.MoveBaseGoal("null", "null"))
+		p.GoalEnds("null", 5, "position.x: null")
 
-		v := watching(t, b, "/foxglove", nil)
-		v.say(twistTopics)
-		v.send([]byte("\x01\x01\x00\x00\x00" + `{"linear":{"x":0.25},"angular":{"z":null}}`))
-		v.hearsText("angular.z: null")
-		v.send(rosTwist(2, [6]float64{0.25, 0, math.NaN()}))
-		v.hearsText("linear.z: NaN")
-		p.neverMoved()
+		v := brokertest.Watching(t, b, "/foxglove", nil)
+		v.Say(twistTopics)
+		v.Send([]byte("\x01\x01\x00\x00\x00" + `{"linear":{"x":0.25},"angular":{"z":null}}`))
+		v.HearsText("angular.z: null")
+		v.Send(rosTwist(2, [6]float64{0.25, 0, math.NaN()}))
+		v.HearsText("linear.z: NaN")
+		p.NeverMoved()
 
 		// This is the default header of roslibpy.
-		p.say(`{"op":"publish","topic":"/r0/cmd_vel","msg":{"header":{"seq":null,"stamp":null,"frame_id":null},"twist":{"linear":{"x":0.25}}}}`)
-		p.speed("/odom", 0.25)
+		p.Say(`{"op":"publish","topic":"/r0/cmd_vel","msg":{"header":{"seq":null,"stamp":null,"frame_id":null},"twist":{"linear":{"x":0.25}}}}`)
+		p.Speed("/odom", 0.25)
 	})
 }

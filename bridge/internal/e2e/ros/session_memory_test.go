@@ -1,4 +1,4 @@
-package bridge_test
+package ros
 
 import (
 	"bufio"
@@ -14,7 +14,8 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/sim/simtest"
 
 	"golang.org/x/sync/errgroup"
@@ -137,7 +138,7 @@ func sessionMemory(t testing.TB, count int, kind string) (heap, stack float64) {
 	all := make([]net.Conn, count)
 	open := func(from, to int) { openSessions(t, broker.URL(), kind, all, from, to) }
 	settled := func() (heap, stack float64) {
-		h := settledHeap()
+		h := brokertest.SettledHeap()
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
 		return float64(h), float64(m.StackInuse)

@@ -1,4 +1,4 @@
-package bridge_test
+package ros
 
 import (
 	"bytes"
@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/testing/brokertest"
 
 	"github.com/gorilla/websocket"
 )
@@ -75,14 +76,14 @@ func TestSlowProgramsOfDialects(t *testing.T) {
 		}, "Send buffer limit reached"},
 	} {
 		t.Run(path[1:], func(t *testing.T) {
-			b := simulatedAt(t, 50, func(c *config.Config) { c.Limits.Inbox.Count = 50 }, "r0", "r1")
+			b := brokertest.SimulatedAt(t, 50, func(c *config.Config) { c.Limits.Inbox.Count = 50 }, "r0", "r1")
 			small.Subprotocols = []string{"foxglove.sdk.v1"}
 			ws, _, err := small.Dial("ws"+strings.TrimPrefix(b.URL(), "http")+path, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer ws.Close()
-			p := &dialectProgram{ws, t}
+			p := &brokertest.DialectProgram{ws, t}
 			slow.asks(func(text string) {
 				kind := websocket.TextMessage
 				if text[0] < ' ' {
@@ -92,7 +93,7 @@ func TestSlowProgramsOfDialects(t *testing.T) {
 					t.Fatal(err)
 				}
 			}, func(words ...string) []byte {
-				return p.hears(fmt.Sprint(words), func(_ bool, m []byte) bool {
+				return p.Hears(fmt.Sprint(words), func(_ bool, m []byte) bool {
 					for _, w := range words {
 						if !bytes.Contains(m, []byte(w)) {
 							return false
@@ -101,14 +102,14 @@ func TestSlowProgramsOfDialects(t *testing.T) {
 					return true
 				})
 			})
-			other := speak(t, b, "/rosbridge", nil)
-			for end := time.Now().Add(3 * patience); lost(t, b) == 0; {
-				other.message("/r1/odom", "nav_msgs/Odometry") // it goes on
+			other := brokertest.Speak(t, b, "/rosbridge", nil)
+			for end := time.Now().Add(3 * brokertest.Patience); lost(t, b) == 0; {
+				other.Message("/r1/odom", "nav_msgs/Odometry") // it goes on
 				if time.Now().After(end) {
 					t.Fatal("nothing is dropped")
 				}
 			}
-			p.hearsText(`"op":"status"`, slow.told)
+			p.HearsText(`"op":"status"`, slow.told)
 		})
 	}
 }

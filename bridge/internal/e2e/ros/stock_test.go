@@ -1,10 +1,11 @@
-package bridge_test
+package ros
 
 import (
 	"slices"
 	"strings"
 	"testing"
 
+	"callboard/bridge/internal/testing/brokertest"
 	"callboard/player/nodetest"
 
 	"github.com/google/go-cmp/cmp"
@@ -14,8 +15,8 @@ import (
 // with, as npm has them, find a robot, read it and drive it.
 func TestStockPrograms(t *testing.T) {
 	modules := stockModules(t)
-	b := simulated(t, nil, "r0")
-	speak(t, b, "/rosbridge", nil).message("/odom", "nav_msgs/Odometry")
+	b := brokertest.Simulated(t, nil, "r0")
+	brokertest.Speak(t, b, "/rosbridge", nil).Message("/odom", "nav_msgs/Odometry")
 	out := nodetest.Run(t, "testdata/dialects.mjs", modules, strings.TrimPrefix(b.URL(), "http://"))
 	const ros = `scan ["base_laser_link",9,true]
 topics ["/base_scan","/cmd_vel","/map","/odom","/rosout","/tf"]

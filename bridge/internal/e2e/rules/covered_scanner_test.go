@@ -1,4 +1,4 @@
-package bridge_test
+package rules
 
 import (
 	"fmt"
@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 func TestCoveredScannerStopsTheRobot(t *testing.T) {

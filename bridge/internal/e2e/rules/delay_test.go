@@ -1,4 +1,4 @@
-package lanetest
+package rules
 
 import (
 	"bytes"
@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/memnet"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/memnet"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 )
 

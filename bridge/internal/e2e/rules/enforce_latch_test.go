@@ -1,6 +1,6 @@
 //go:build unix
 
-package bridge_test
+package rules
 
 import (
 	"fmt"
@@ -9,13 +9,14 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 )
 
 func (r *ruled) awaitMetric(name string, want float64) {
 	r.t.Helper()
-	until(r.t, fmt.Sprint(name, " is ", want), func() bool {
+	brokertest.Until(r.t, fmt.Sprint(name, " is ", want), func() bool {
 		got, err := rig.Of(r.t).Metric(r.URL(), name)
 		return err == nil && got == want
 	})
@@ -64,36 +65,36 @@ func TestLatchOnlyAtRise(t *testing.T) {
 func TestEmergencyStopRecipe(t *testing.T) {
 	t.Parallel()
 	rig.Simulate(t, func(t *testing.T) {
-		manual, err := os.ReadFile("../docs/rules.md")
+		manual, err := os.ReadFile("../../../../docs/rules.md")
 		if err != nil {
 			t.Fatal(err)
 		}
 		_, recipe, _ := strings.Cut(string(manual), `name = "emergency"`)
 		recipe, _, _ = strings.Cut(recipe, "```")
-		s := newSuccessionWith(t, "restart", "[[rule]]\nname = 'emergency'"+recipe)
-		c := s.connect(s.active)
+		s := brokertest.NewSuccessionWith(t, "restart", "[[rule]]\nname = 'emergency'"+recipe)
+		c := s.Connect(s.Active)
 		driveWith := func(pressed bool) error {
-			s.must(c.Publish(s.ctx, callboard.Reading{Robot: "r0", Interface: "custom", Fields: map[string]any{"pressed": pressed}}))
-			return s.velocity(c, 0.5)
+			s.Must(c.Publish(s.Ctx, callboard.Reading{Robot: "r0", Interface: "custom", Fields: map[string]any{"pressed": pressed}}))
+			return s.Velocity(c, 0.5)
 		}
 		awaitDriving := func() {
-			s.until("the robot drives", func() bool {
-				s.must(driveWith(false))
-				speeds := s.robot.Speeds()
+			s.Until("the robot drives", func() bool {
+				s.Must(driveWith(false))
+				speeds := s.Robot.Speeds()
 				return len(speeds) > 0 && speeds[len(speeds)-1] == 0.5
 			})
 		}
 		awaitDriving()
-		s.awaitSpeed(0) // the button is silent
+		s.AwaitSpeed(0) // the button is silent
 		awaitDriving()
 		for _, pressed := range []bool{true, false} {
 			if err := driveWith(pressed); err == nil || !strings.Contains(err.Error(), "emergency") {
 				t.Fatalf("a velocity after the button was pressed: %v", err)
 			}
 		}
-		s.awaitSpeed(0)
-		_, err = c.Command(s.ctx, callboard.Command{Robot: "r0", Name: "release"})
-		s.must(err)
+		s.AwaitSpeed(0)
+		_, err = c.Command(s.Ctx, callboard.Command{Robot: "r0", Name: "release"})
+		s.Must(err)
 		awaitDriving()
 	})
 }
@@ -104,20 +105,20 @@ func TestReleasedLatchAtTakeover(t *testing.T) {
 		t.Run(when, func(t *testing.T) {
 			t.Parallel()
 			rig.Simulate(t, func(t *testing.T) {
-				s := newSuccessionWith(t, "pair", fmt.Sprintf("[[rule]]\nname = 'it'\nlatch = true\ntimeout = 60\nwhen = %q\n"+
+				s := brokertest.NewSuccessionWith(t, "pair", fmt.Sprintf("[[rule]]\nname = 'it'\nlatch = true\ntimeout = 60\nwhen = %q\n"+
 					"[[rule]]\nname = 'later'\nexpect = 'eventually'\nwhen = '%s > 120'\n", when, readings))
-				c := s.connect(s.active)
-				awaitRule(t, s.active.URL, "later", "active")
-				_, err := c.Command(s.ctx, callboard.Command{Robot: "r0", Name: "release"})
-				s.must(err)
-				s.drive(c, 0.5)
-				s.active.Kill()
-				err = s.velocity(s.connect(s.next()), 0.6)
+				c := s.Connect(s.Active)
+				brokertest.AwaitRule(t, s.Active.URL, "later", "active")
+				_, err := c.Command(s.Ctx, callboard.Command{Robot: "r0", Name: "release"})
+				s.Must(err)
+				s.Drive(c, 0.5)
+				s.Active.Kill()
+				err = s.Velocity(s.Connect(s.Next()), 0.6)
 				if latches != (err != nil) {
 					t.Fatalf("a velocity after the takeover: %v", err)
 				}
 				if latches {
-					s.awaitSpeed(0)
+					s.AwaitSpeed(0)
 				}
 			})
 		})

@@ -1,11 +1,9 @@
-package bridge_test
+package rules
 
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"log/slog"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -14,8 +12,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
-	"callboard/bridge/node"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/player/iface"
@@ -27,7 +25,7 @@ type ruled struct {
 	*bridge.Bridge
 	t       *testing.T
 	config  *config.Config
-	puppets *puppets
+	puppets *brokertest.Puppets
 	x       [2]atomic.Int64 // m, of each robot
 	dark    atomic.Bool     // the lasers send nothing
 	lost    atomic.Bool     // the second robot sends nothing
@@ -43,9 +41,9 @@ func (r *ruled) Write(p []byte) (int, error) {
 }
 
 func newRuled(t *testing.T, rules ...config.Rule) *ruled {
-	r := &ruled{t: t, puppets: newPuppets(t, "r0", "r1")}
+	r := &ruled{t: t, puppets: brokertest.NewPuppets(t, "r0", "r1")}
 	r.x[1].Store(10)
-	r.config = patientConfig(t, "b", r.puppets.player)
+	r.config = brokertest.PatientConfig(t, "b", r.puppets.Player)
 	r.config.Rules, r.config.Proximity.Lateness = rules, 0
 	r.config.Complete()
 	var err error
@@ -53,7 +51,7 @@ func newRuled(t *testing.T, rules ...config.Rule) *ruled {
 		t.Fatal(err)
 	}
 	rig.Of(t).Go(r.Bridge.Run)
-	awaitPuppets(t, r.URL(), 2)
+	brokertest.AwaitPuppets(t, r.URL(), 2)
 	rig.Of(t).Go(func(ctx context.Context) error {
 		for began, ticks := time.Now(), time.Tick(20*time.Millisecond); ctx.Err() == nil; <-ticks {
 			for i := range r.x {
@@ -61,9 +59,9 @@ func newRuled(t *testing.T, rules ...config.Rule) *ruled {
 					continue
 				}
 				moving := &iface.Position2DData{Pos: iface.Pose2D{Px: float64(r.x[i].Load())}, Vel: iface.Pose2D{Pa: 1}} // a parked robot would keep its pose
-				r.puppets.pub.Publish(player.Addr{Interf: player.InterfacePosition2D, Index: uint16(i)}, iface.DataPosition2DState, time.Since(began).Seconds(), moving)
+				r.puppets.Pub.Publish(player.Addr{Interf: player.InterfacePosition2D, Index: uint16(i)}, iface.DataPosition2DState, time.Since(began).Seconds(), moving)
 				if !r.dark.Load() {
-					r.puppets.scan(i, time.Since(began).Seconds())
+					r.puppets.Scan(i, time.Since(began).Seconds())
 				}
 			}
 		}
@@ -72,40 +70,14 @@ func newRuled(t *testing.T, rules ...config.Rule) *ruled {
 	return r
 }
 
-// awaitRule waits until a rule has a state on r0, such as "blind limiting: no bumper"; "": none.
-func awaitRule(t *testing.T, url, rule, want string) (state robots.RuleState) {
-	t.Helper()
-	until(t, fmt.Sprintf("rule %s is %q", rule, want), func() bool {
-		all := apiList[node.Robot](t, url, "robots")
-		r0 := slices.IndexFunc(all, func(r node.Robot) bool { return r.Robot.Robot == "r0" })
-		if r0 < 0 {
-			return false
-		}
-		i := slices.IndexFunc(all[r0].Rules, func(s robots.RuleState) bool { return s.Name == rule })
-		if i < 0 {
-			return want == ""
-		}
-		state = all[r0].Rules[i]
-		got := state.State
-		if state.Limiting {
-			got += " limiting"
-		}
-		if state.Cause != "" {
-			got += ": " + state.Cause
-		}
-		return got == want
-	})
-	return state
-}
-
 func (r *ruled) await(rule, want string) robots.RuleState {
 	r.t.Helper()
-	return awaitRule(r.t, r.URL(), rule, want)
+	return brokertest.AwaitRule(r.t, r.URL(), rule, want)
 }
 
 func (r *ruled) awaitLog(line string) {
 	r.t.Helper()
-	until(r.t, "the log has "+line, func() bool {
+	brokertest.Until(r.t, "the log has "+line, func() bool {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		return strings.Contains(r.log.String(), line)
@@ -119,15 +91,11 @@ func (r *ruled) reload(rules ...config.Rule) error {
 	return err
 }
 
-func halting(name, when string) config.Rule {
-	return config.Rule{Name: name, When: when, Limit: &config.Limit{Speed: new(0.0)}}
-}
-
 func TestRuleWithoutInput(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		ignoring := halting("ignoring", "laser.min < 0.5")
+		ignoring := brokertest.Halting("ignoring", "laser.min < 0.5")
 		ignoring.Blind = config.BlindIgnore
-		r := newRuled(t, halting("scan", "laser.min < 0.5"), ignoring, halting("bump", "bumper.any"), halting("door", "custom.open == true"))
+		r := newRuled(t, brokertest.Halting("scan", "laser.min < 0.5"), ignoring, brokertest.Halting("bump", "bumper.any"), brokertest.Halting("door", "custom.open == true"))
 		r.await("scan", "clear")
 		r.await("bump", "blind limiting: no bumper")
 		r.awaitLog(`msg="rule is blind" rule=bump robot=r0 cause="no bumper" limiting=true`)
@@ -137,20 +105,20 @@ func TestRuleWithoutInput(t *testing.T) {
 		r.dark.Store(false)
 		r.await("scan", "clear")
 		r.await("door", "blind limiting: no custom device (nothing has published custom.open)")
-		r.puppets.stop()
+		r.puppets.Stop()
 		r.await("scan", "blind limiting: the robot is away")
 	})
 }
 
 func TestRuleOnPublishedReading(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		hot := halting("hot", "custom.heat > 50")
+		hot := brokertest.Halting("hot", "custom.heat > 50")
 		hot.Timeout = 3600
 		r := newRuled(t, hot)
-		c := plainHello(t, r.WebSocketURL())
-		c.heat("r0", 20)
+		c := brokertest.PlainHello(t, r.WebSocketURL())
+		c.Heat("r0", 20)
 		r.await("hot", "clear")
-		c.heat("r0", 80)
+		c.Heat("r0", 80)
 		r.await("hot", "active limiting")
 		hot.Timeout = 0.05
 		if err := r.reload(hot); err != nil {
@@ -162,10 +130,10 @@ func TestRuleOnPublishedReading(t *testing.T) {
 
 func TestRuleAcrossRobots(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		r := newRuled(t, halting("near", "nearest.distance < 2"))
+		r := newRuled(t, brokertest.Halting("near", "nearest.distance < 2"))
 		r.await("near", "clear")
-		c := attach(t, r.Bridge) // a client's demand for poses comes and goes
-		subscribe(t, c, protocol.Subscription{ID: "near", Condition: "nearest.distance < 1"})
+		c := brokertest.Attach(t, r.Bridge) // a client's demand for poses comes and goes
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "near", Condition: "nearest.distance < 1"})
 		c.Close()
 		r.x[1].Store(1)
 		r.await("near", "active limiting")
@@ -201,21 +169,21 @@ func TestReloadRules(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		visited := halting("visited", "once(position.x > 5, 3600)")
+		visited := brokertest.Halting("visited", "once(position.x > 5, 3600)")
 		must(visited)
 		r.x[0].Store(6)
 		r.await("visited", "active limiting")
 		r.x[0].Store(0)
-		must(halting("dock", `inside("dock")`), visited)
+		must(brokertest.Halting("dock", `inside("dock")`), visited)
 		r.await("dock", "active limiting")
 		if s := r.await("visited", "active limiting"); s.Count != 1 {
 			t.Errorf("an unchanged rule became true %d times", s.Count)
 		}
-		if err := r.reload(halting("dock", `inside("nowhere")`)); err == nil || !strings.Contains(err.Error(), "rule[0].when") {
+		if err := r.reload(brokertest.Halting("dock", `inside("nowhere")`)); err == nil || !strings.Contains(err.Error(), "rule[0].when") {
 			t.Errorf("a bad rule: %v", err)
 		}
 		r.await("visited", "active limiting")
-		must(halting("dock", `!inside("dock")`))
+		must(brokertest.Halting("dock", `!inside("dock")`))
 		r.await("dock", "clear")
 		r.await("visited", "")
 		must()

@@ -1,6 +1,6 @@
 //go:build unix
 
-package bridge_test
+package rules
 
 import (
 	"context"
@@ -8,7 +8,8 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 )
@@ -22,7 +23,7 @@ type trolley struct {
 
 // depot is trolleys named r0, r1 and so on, and a broker or pair that reads them.
 type depot struct {
-	*succession
+	*brokertest.Succession
 	t        *testing.T
 	trolleys []*trolley
 	client   *callboard.Client
@@ -45,15 +46,15 @@ func newPairedDepot(t *testing.T, tables, witnessTables string) *depot {
 	if witnessTables != "" {
 		witnessTables += d.addTrolley()
 	}
-	d.twins = newTwinsWith(t, true, d.trolleys[0].player.Address, tables, witnessTables)
-	d.use(d.twins.Sides[d.twins.AwaitSync()])
+	d.Twins = brokertest.NewTwinsWith(t, true, d.trolleys[0].player.Address, tables, witnessTables)
+	d.use(d.Twins.Sides[d.Twins.AwaitSync()])
 	return d
 }
 
 func newEmptyDepot(t *testing.T) *depot {
-	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*brokertest.Patience)
 	t.Cleanup(cancel)
-	return &depot{succession: &succession{TB: t, ctx: ctx}, t: t}
+	return &depot{Succession: &brokertest.Succession{TB: t, Ctx: ctx}, t: t}
 }
 
 // addTrolley returns the table that configures it.
@@ -66,25 +67,25 @@ func (d *depot) addTrolley() string {
 
 // takeOver kills the active side once the standby follows it, and returns a function that restarts it.
 func (d *depot) takeOver() (mend func()) {
-	active := d.twins.AwaitSync()
-	d.twins.AwaitAligned(1 - active)
-	mend = d.twins.Lose("killed", active)
-	d.use(d.twins.Sides[1-active])
+	active := d.Twins.AwaitSync()
+	d.Twins.AwaitAligned(1 - active)
+	mend = d.Twins.Lose("killed", active)
+	d.use(d.Twins.Sides[1-active])
 	return mend
 }
 
 // use connects to a broker once it reads all trolleys.
 func (d *depot) use(broker *rig.Broker) {
-	d.active = broker
-	d.until("the trolleys are up", func() bool { return rig.Of(d).RobotsUp(broker.URL) >= len(d.trolleys) })
-	c, err := rig.Of(d).Connect(d.ctx, callboard.Config{Brokers: []string{broker.URL}})
-	d.must(err)
+	d.Active = broker
+	d.Until("the trolleys are up", func() bool { return rig.Of(d).RobotsUp(broker.URL) >= len(d.trolleys) })
+	c, err := rig.Of(d).Connect(d.Ctx, callboard.Config{Brokers: []string{broker.URL}})
+	d.Must(err)
 	d.Cleanup(c.Close)
 	d.client = c
 }
 
 func (d *depot) status(c *trolley) node.Robot {
-	all := apiList[node.Robot](d.t, d.active.URL, "robots")
+	all := brokertest.APIList[node.Robot](d.t, d.Active.URL, "robots")
 	if i := slices.IndexFunc(all, func(r node.Robot) bool { return r.Robot.Robot == c.name }); i >= 0 {
 		return all[i]
 	}
@@ -94,7 +95,7 @@ func (d *depot) status(c *trolley) node.Robot {
 // awaitState waits until a trolley's first rule has a state.
 func (d *depot) awaitState(c *trolley, state string) {
 	d.Helper()
-	d.until(c.name+" is "+state, func() bool {
+	d.Until(c.name+" is "+state, func() bool {
 		rules := d.status(c).Rules
 		return len(rules) > 0 && rules[0].State == state
 	})
@@ -102,16 +103,16 @@ func (d *depot) awaitState(c *trolley, state string) {
 
 func (d *depot) awaitHeld(c *trolley) {
 	d.Helper()
-	d.until(c.name+" is held", func() bool { return d.status(c).Hold != nil })
+	d.Until(c.name+" is held", func() bool { return d.status(c).Hold != nil })
 }
 
 func (d *depot) unplug(c *trolley) {
 	c.player.Cable.Unplug()
-	d.until(c.name+" is away", func() bool { return d.status(c).State == "away" })
+	d.Until(c.name+" is away", func() bool { return d.status(c).State == "away" })
 }
 
 func (d *depot) push(c *trolley) error {
-	_, err := d.client.Command(d.ctx, callboard.Command{Robot: c.name, Name: "velocity", Args: []any{0.5, 0, 0, 60}})
+	_, err := d.client.Command(d.Ctx, callboard.Command{Robot: c.name, Name: "velocity", Args: []any{0.5, 0, 0, 60}})
 	return err
 }
 
@@ -119,20 +120,20 @@ func (d *depot) push(c *trolley) error {
 func (d *depot) awaitDriving(c *trolley) {
 	d.Helper()
 	before := len(c.Commands())
-	d.until(c.name+" drives", func() bool { return d.push(c) == nil && len(c.Commands()) > before && c.Speed() == 0.5 })
+	d.Until(c.name+" drives", func() bool { return d.push(c) == nil && len(c.Commands()) > before && c.Speed() == 0.5 })
 }
 
 func (d *depot) awaitStopped(c *trolley) {
 	d.Helper()
-	d.until(c.name+" stops", func() bool { return c.Speed() == 0 })
+	d.Until(c.name+" stops", func() bool { return c.Speed() == 0 })
 }
 
 func (d *depot) release(c *trolley) {
 	d.Helper()
-	_, err := d.client.Command(d.ctx, callboard.Command{Robot: c.name, Name: "release"})
-	d.must(err)
+	_, err := d.client.Command(d.Ctx, callboard.Command{Robot: c.name, Name: "release"})
+	d.Must(err)
 }
 
 func (d *depot) setButton(pressed bool) {
-	d.must(d.client.Publish(d.ctx, callboard.Reading{Robot: "button", Fields: map[string]any{"pressed": pressed}}))
+	d.Must(d.client.Publish(d.Ctx, callboard.Reading{Robot: "button", Fields: map[string]any{"pressed": pressed}}))
 }

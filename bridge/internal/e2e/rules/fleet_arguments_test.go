@@ -1,6 +1,6 @@
 //go:build unix
 
-package bridge_test
+package rules
 
 import (
 	"fmt"
@@ -9,7 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/subscribe/protocol"
@@ -52,8 +53,8 @@ func TestFleetLatchWaitsForItsTimeout(t *testing.T) {
 			d.setButton(false)
 		}
 		d.awaitDriving(r0)
-		subscribe(t, d.client, protocol.Subscription{ID: "s", Robots: []string{"r0"}, Condition: `!other("button", custom.pressed)`, Trigger: protocol.TriggerChange})
-		awaitEvent(t, d.client, func(n *callboard.Notification) bool { return !*n.Subscriptions[0].State }) // a subscriber has no timeout
+		brokertest.Subscribe(t, d.client, protocol.Subscription{ID: "s", Robots: []string{"r0"}, Condition: `!other("button", custom.pressed)`, Trigger: protocol.TriggerChange})
+		brokertest.AwaitEvent(t, d.client, func(n *callboard.Notification) bool { return !*n.Subscriptions[0].State }) // a subscriber has no timeout
 		if rule := d.status(r0).Rules[0]; r0.Speed() == 0 || rule.State != "clear" {
 			t.Errorf("the speed is %v, and the rule %s: %s", r0.Speed(), rule.State, rule.Cause)
 		}
@@ -84,20 +85,20 @@ func TestFleetLatchOnLastPress(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		d := newDepot(t, 1, buttonLatch("600"))
 		r0 := d.trolleys[0]
-		operator := rig.Of(t).Client(d.active)
+		operator := rig.Of(t).Client(d.Active)
 		for range 6 {
-			publisher, err := rig.Of(t).Connect(d.ctx, callboard.Config{Brokers: []string{d.active.URL}})
-			d.must(err)
-			d.must(publisher.Publish(d.ctx, callboard.Reading{Robot: "button", Fields: map[string]any{"pressed": false}}))
+			publisher, err := rig.Of(t).Connect(d.Ctx, callboard.Config{Brokers: []string{d.Active.URL}})
+			d.Must(err)
+			d.Must(publisher.Publish(d.Ctx, callboard.Reading{Robot: "button", Fields: map[string]any{"pressed": false}}))
 			d.awaitDriving(r0)
-			d.must(publisher.Publish(d.ctx, callboard.Reading{Robot: "button", Fields: map[string]any{"pressed": true}}))
+			d.Must(publisher.Publish(d.Ctx, callboard.Reading{Robot: "button", Fields: map[string]any{"pressed": true}}))
 			publisher.Close()
 			d.awaitHeld(r0)
-			d.until("the button is forgotten", func() bool {
-				_, err := operator.Command(d.ctx, callboard.Command{Robot: "button", Name: "forget"})
+			d.Until("the button is forgotten", func() bool {
+				_, err := operator.Command(d.Ctx, callboard.Command{Robot: "button", Name: "forget"})
 				return err == nil
 			})
-			d.until("the button is gone", func() bool { return len(apiList[node.Robot](t, d.active.URL, "robots")) == 1 })
+			d.Until("the button is gone", func() bool { return len(brokertest.APIList[node.Robot](t, d.Active.URL, "robots")) == 1 })
 			d.awaitState(r0, "blind")
 			d.release(r0)
 		}
@@ -154,7 +155,7 @@ func TestFleetCountLatchesWithOneRobotOff(t *testing.T) {
 
 // laneTables returns the manual's lane rule, and a second rule that shows the lane's owner.
 func laneTables(t *testing.T) string {
-	manual, err := os.ReadFile("../docs/fleets.md")
+	manual, err := os.ReadFile("../../../../docs/fleets.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +167,7 @@ func laneTables(t *testing.T) string {
 // enterLane makes r1 the owner of the lane. r0, which would win a tie, waits.
 func (d *depot) enterLane() {
 	d.trolleys[1].Place(2)
-	d.until("r1 is in the lane", func() bool { return d.status(d.trolleys[1]).Rules[1].State == "active" })
+	d.Until("r1 is in the lane", func() bool { return d.status(d.trolleys[1]).Rules[1].State == "active" })
 	d.trolleys[0].Place(2)
 	d.awaitState(d.trolleys[0], "active")
 }
@@ -177,7 +178,7 @@ func (d *depot) wantLaneKept() {
 	waiter := d.trolleys[0]
 	owner := d.trolleys[1]
 	before := len(owner.Commands())
-	d.until("a robot drives", func() bool {
+	d.Until("a robot drives", func() bool {
 		_ = d.push(waiter) // it is refused while a robot is away
 		_ = d.push(owner)
 		return waiter.HasMoved() || len(owner.Commands()) > before && owner.Speed() > 0
@@ -241,7 +242,7 @@ func TestFleetLatchIsNotRepeatedAtTakeover(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		d := newPairedDepot(t, buttonLatch("600"), "")
 		r0 := d.trolleys[0]
-		d.twins.AwaitAligned(1 - d.twins.AwaitSync())
+		d.Twins.AwaitAligned(1 - d.Twins.AwaitSync())
 		d.setButton(false)
 		d.awaitState(r0, "clear")
 		d.setButton(true)

@@ -1,4 +1,4 @@
-package bridge_test
+package rules
 
 import (
 	"encoding/json"
@@ -13,7 +13,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/record"
 	"callboard/bridge/search"
 	callboard "callboard/clients/go"
@@ -43,7 +44,7 @@ func (v valuesByTick) add(t *testing.T, text []byte) {
 }
 
 // driveAtRandom moves six robots on two servers, and returns what a naive evaluator makes of that.
-func driveAtRandom(servers []*puppets, random *rand.Rand) (want valuesByTick, messages uint64) {
+func driveAtRandom(servers []*brokertest.Puppets, random *rand.Rand) (want valuesByTick, messages uint64) {
 	want = valuesByTick{}
 	xs := make([]float64, 6)
 	highs := make([]float64, len(xs))
@@ -52,8 +53,8 @@ func driveAtRandom(servers []*puppets, random *rand.Rand) (want valuesByTick, me
 		var count, sum float64
 		for i := range xs {
 			xs[i] = float64(random.IntN(10))
-			servers[i%2].time.Store(&at)
-			servers[i%2].move(i/2, at, xs[i], 0)
+			servers[i%2].Time.Store(&at)
+			servers[i%2].Move(i/2, at, xs[i], 0)
 			messages++
 			sum += xs[i]
 			if xs[i] > 4 {
@@ -70,32 +71,32 @@ func driveAtRandom(servers []*puppets, random *rand.Rand) (want valuesByTick, me
 
 func TestFleetFunctionsOnTwoBrokersAndInQuery(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		servers := []*puppets{newPuppets(t, "r0", "r2", "r4"), newPuppets(t, "r1", "r3", "r5")}
+		servers := []*brokertest.Puppets{brokertest.NewPuppets(t, "r0", "r2", "r4"), brokertest.NewPuppets(t, "r1", "r3", "r5")}
 		recording := record.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
 		for _, p := range servers {
-			recording.Servers = append(recording.Servers, record.Server{Address: p.player.Address, Robots: p.player.Robots, Dial: rig.Of(t).Dial})
+			recording.Servers = append(recording.Servers, record.Server{Address: p.Player.Address, Robots: p.Player.Robots, Dial: rig.Of(t).Dial})
 		}
 		recorder, err := record.New(recording)
 		if err != nil {
 			t.Fatal(err)
 		}
 		finish := rig.Of(t).Go(recorder.Run)
-		brokers, _ := spread(t, "one", servers...)
-		c := attach(t, brokers[1])
-		subscribe(t, c, fleetValues)
-		awaitFetchers(t, brokers[0].URL(), 1, "b0", "b1")
-		until(t, "the recorder is connected", func() bool { return recorder.Status().Up == 6 })
+		brokers, _ := brokertest.Spread(t, "one", servers...)
+		c := brokertest.Attach(t, brokers[1])
+		brokertest.Subscribe(t, c, fleetValues)
+		brokertest.AwaitFetchers(t, brokers[0].URL(), 1, "b0", "b1")
+		brokertest.Until(t, "the recorder is connected", func() bool { return recorder.Status().Up == 6 })
 
 		want, messages := driveAtRandom(servers, rand.New(rand.NewPCG(1, 2)))
 		live := valuesByTick{}
 		for len(live) < len(want) {
-			live.add(t, notification(t, c, len(want)-len(live)).Raw)
+			live.add(t, brokertest.Notification(t, c, len(want)-len(live)).Raw)
 		}
 		if diff := cmp.Diff(want, live); diff != "" {
 			t.Errorf("live (-naive +got):\n%.2000s", diff)
 		}
 
-		until(t, "all is recorded", func() bool { return recorder.Status().Messages >= messages })
+		brokertest.Until(t, "all is recorded", func() bool { return recorder.Status().Messages >= messages })
 		finish()
 		content, err := os.ReadFile(recording.Output)
 		if err != nil {
@@ -107,7 +108,7 @@ func TestFleetFunctionsOnTwoBrokersAndInQuery(t *testing.T) {
 		}
 		queried := valuesByTick{}
 		s, err := search.New(search.Config{
-			Sources: []search.Source{{File: recorded(t, "run.mcap", content).File}}, Query: q, Format: protocol.AppendNotifyTail,
+			Sources: []search.Source{{File: brokertest.Recorded(t, "run.mcap", content).File}}, Query: q, Format: protocol.AppendNotifyTail,
 			Write: func(_ uint64, tail []byte) error {
 				queried.add(t, append([]byte(`{"op":"notify"`), tail...))
 				return nil
@@ -128,13 +129,13 @@ func TestFleetFunctionsOnTwoBrokersAndInQuery(t *testing.T) {
 // A door is published at a broker that reads no position in its world.
 func TestDoorAtAnotherBroker(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		robots := newPuppets(t, "r0")
-		elsewhere := newPuppets(t, "far")
-		robots.player.World = "hall"
-		elsewhere.player.World = "yard"
-		brokers, _ := spread(t, "one", robots, elsewhere)
-		c := attach(t, brokers[0])
-		publisher := attach(t, brokers[1])
+		robots := brokertest.NewPuppets(t, "r0")
+		elsewhere := brokertest.NewPuppets(t, "far")
+		robots.Player.World = "hall"
+		elsewhere.Player.World = "yard"
+		brokers, _ := brokertest.Spread(t, "one", robots, elsewhere)
+		c := brokertest.Attach(t, brokers[0])
+		publisher := brokertest.Attach(t, brokers[1])
 		setOpen := func(open bool) {
 			if err := publisher.Publish(t.Context(), callboard.Reading{Robot: "door", World: "hall", Fields: map[string]any{"open": open}}); err != nil {
 				t.Fatal(err)
@@ -145,12 +146,12 @@ func TestDoorAtAnotherBroker(t *testing.T) {
 		defer pace.Stop()
 		await := func(what string, accept func(callboard.Event) bool) {
 			t.Helper()
-			for deadline := time.After(patience); ; {
+			for deadline := time.After(brokertest.Patience); ; {
 				select {
 				case <-pace.C:
 					step++
-					robots.time.Store(new(step / 10))
-					robots.move(0, step/10, 0, 0)
+					robots.Time.Store(new(step / 10))
+					robots.Move(0, step/10, 0, 0)
 				case e := <-c.Events():
 					if accept(e) {
 						return
@@ -167,7 +168,7 @@ func TestDoorAtAnotherBroker(t *testing.T) {
 			}
 		}
 		watch := func(id, condition string) {
-			subscribe(t, c, protocol.Subscription{ID: id, Robots: []string{"r0"}, Condition: condition, Trigger: protocol.TriggerChange})
+			brokertest.Subscribe(t, c, protocol.Subscription{ID: id, Robots: []string{"r0"}, Condition: condition, Trigger: protocol.TriggerChange})
 		}
 
 		setOpen(false)
@@ -177,7 +178,7 @@ func TestDoorAtAnotherBroker(t *testing.T) {
 		await("the door is closed", state("closed", true))
 		watch("two", `fleet_count(true) == 2`)
 		await("a second argument has values", state("two", true))
-		subscribe(t, c, protocol.Subscription{ID: "wrong", Robots: []string{"r0"}, Condition: `fleet_count(robot != "") != 2`})
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "wrong", Robots: []string{"r0"}, Condition: `fleet_count(robot != "") != 2`})
 		setOpen(true)
 		await("the door is open", func(e callboard.Event) bool {
 			if n, ok := e.(*callboard.Notification); ok && strings.Contains(string(n.Raw), `"wrong"`) {
@@ -194,9 +195,9 @@ func TestDoorAtAnotherBroker(t *testing.T) {
 
 func TestFleetFunctionsNeedAllRobots(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		cfg := patientConfig(t, "b0")
+		cfg := brokertest.PatientConfig(t, "b0")
 		cfg.Tokens = []config.Token{{Name: "some", SecretFile: "some", Secret: strings.Repeat("s", 32), Robots: []string{"a"}}}
-		b := startAs(t, bridge.Config{Config: cfg})
+		b := brokertest.StartAs(t, bridge.Config{Config: cfg})
 		c, err := rig.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}, Token: cfg.Tokens[0].Secret})
 		if err != nil {
 			t.Fatal(err)

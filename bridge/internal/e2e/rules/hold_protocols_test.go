@@ -1,4 +1,4 @@
-package bridge_test
+package rules
 
 import (
 	"context"
@@ -11,7 +11,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/player"
@@ -22,7 +23,7 @@ import (
 // twoSites has r0 at the broker home, and r1 at the broker far.
 type twoSites struct {
 	*testing.T
-	r0, r1    *scanningBase
+	r0, r1    *brokertest.ScanningBase
 	home, far *bridge.Bridge
 	stopFar   context.CancelFunc
 }
@@ -37,15 +38,15 @@ func (t stoppableTest) Context() context.Context { return t.ctx }
 
 func newTwoSites(t *testing.T, rules ...config.Rule) *twoSites {
 	ctx, cancel := context.WithCancel(t.Context())
-	s := &twoSites{T: t, r0: newScanningBase(t), r1: newScanningBase(stoppableTest{t, ctx}), stopFar: cancel}
+	s := &twoSites{T: t, r0: brokertest.NewScanningBase(t), r1: brokertest.NewScanningBase(stoppableTest{t, ctx}), stopFar: cancel}
 	links := map[string]string{"home": rig.Of(t).FreeAddress(), "far": rig.Of(t).FreeAddress()}
-	start := func(base *scanningBase, robot, id, other string) *bridge.Bridge {
-		return base.broker(id, func(c *config.Config) {
+	start := func(base *brokertest.ScanningBase, robot, id, other string) *bridge.Bridge {
+		return base.Broker(id, func(c *config.Config) {
 			c.Broker.Links = links[id]
 			c.Broker.Heartbeat = 1
 			c.Registry.Broker = "home"
 			c.Neighbours = []config.Neighbour{{ID: other, Address: links[other]}}
-			c.Players = []config.Player{{Address: base.address, Robot: robot}}
+			c.Players = []config.Player{{Address: base.Address, Robot: robot}}
 			c.Gateway.Listen = "127.0.0.1:0"
 			c.Rules = slices.Clone(rules)
 		})
@@ -54,7 +55,7 @@ func newTwoSites(t *testing.T, rules ...config.Rule) *twoSites {
 	s.far = start(s.r1, "r1", "far", "home")
 	for b, robot := range map[*bridge.Bridge]string{s.home: "r1", s.far: "r0"} {
 		c := s.dial(b, "", nil)
-		until(t, robot+" takes commands from the other broker", func() bool {
+		brokertest.Until(t, robot+" takes commands from the other broker", func() bool {
 			return rig.Of(t).RobotsUp(b.URL()) >= 2 && s.send(c, robot, "release") == nil
 		})
 	}
@@ -67,7 +68,7 @@ func (s *twoSites) dial(b *bridge.Bridge, name string, goals chan<- string) *cal
 			goals <- goal.Text()
 		}
 	}})
-	s.r0.must(err)
+	s.r0.Must(err)
 	s.Cleanup(c.Close)
 	return c
 }
@@ -84,7 +85,9 @@ func (s *twoSites) refuses(err error, code protocol.Code, text string) {
 	}
 }
 
-func (s *twoSites) listedR0() node.Robot { return apiList[node.Robot](s.T, s.home.URL(), "robots")[0] }
+func (s *twoSites) listedR0() node.Robot {
+	return brokertest.APIList[node.Robot](s.T, s.home.URL(), "robots")[0]
+}
 
 func TestHoldOnEveryProtocol(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
@@ -94,40 +97,40 @@ func TestHoldOnEveryProtocol(t *testing.T) {
 		if err != nil || len(result.Robots) != 2 {
 			t.Fatalf("hold: %+v, %v", result, err)
 		}
-		s.r0.gets(0)
-		s.r1.gets(0)
+		s.r0.Gets(0)
+		s.r1.Gets(0)
 		for _, b := range []*bridge.Bridge{s.home, s.far} {
 			for _, key := range []string{"", "key"} {
 				_, err := s.dial(b, "", nil).Command(t.Context(), callboard.Command{Robot: "r0", Name: "velocity", Args: []any{1}, Key: key})
 				s.refuses(err, protocol.Conflict, "the robot is held by ada") // the libraries look for this text
 			}
-			viewer := watching(t, b, "/foxglove", nil)
-			viewer.advertised("/r0/odom")
-			viewer.say(`{"op":"advertise","channels":[{"id":1,"topic":"/r0/cmd_vel","encoding":"json","schemaName":"geometry_msgs/Twist"}]}`)
-			viewer.send([]byte("\x01\x01\x00\x00\x00" + `{"linear":{"x":1},"angular":{}}`))
-			viewer.hearsText(`"level":2`, "held by ada")
+			viewer := brokertest.Watching(t, b, "/foxglove", nil)
+			viewer.Advertised("/r0/odom")
+			viewer.Say(`{"op":"advertise","channels":[{"id":1,"topic":"/r0/cmd_vel","encoding":"json","schemaName":"geometry_msgs/Twist"}]}`)
+			viewer.Send([]byte("\x01\x01\x00\x00\x00" + `{"linear":{"x":1},"angular":{}}`))
+			viewer.HearsText(`"level":2`, "held by ada")
 
-			ros := speak(t, b, "/rosbridge", nil)
-			ros.say(`{"op":"set_level","level":"warning"}`)
-			ros.say(`{"op":"publish","topic":"/r0/cmd_vel","msg":{"linear":{"x":1}}}`)
-			ros.hearsText(`"error"`, "held by ada")
+			ros := brokertest.Speak(t, b, "/rosbridge", nil)
+			ros.Say(`{"op":"set_level","level":"warning"}`)
+			ros.Say(`{"op":"publish","topic":"/r0/cmd_vel","msg":{"linear":{"x":1}}}`)
+			ros.HearsText(`"error"`, "held by ada")
 		}
 
 		program, err := rig.Of(t).Dial(t.Context(), s.home.GatewayPorts()[0].Address)
-		s.r0.must(err)
+		s.r0.Must(err)
 		defer program.Close()
 		for _, speed := range []float64{1, 0} {
 			body, err := iface.Append(nil, &iface.Position2DCmdVel{Vel: iface.Pose2D{Px: speed}, State: 1})
-			s.r0.must(err)
+			s.r0.Must(err)
 			h := player.Header{Addr: player.Addr{Interf: player.InterfacePosition2D}, Type: player.Command, Subtype: iface.CmdPosition2DVel, Size: uint32(len(body))}
 			_, err = program.Write(append(h.Append(nil), body...))
-			s.r0.must(err)
+			s.r0.Must(err)
 		}
-		s.r0.gets(0)
+		s.r0.Gets(0)
 
-		s.r0.must(s.send(ada, "?0", "release"))
-		s.r0.must(s.send(ada, "r0", "velocity", 0.5))
-		s.r0.gets(0.5)
+		s.r0.Must(s.send(ada, "?0", "release"))
+		s.r0.Must(s.send(ada, "r0", "velocity", 0.5))
+		s.r0.Gets(0.5)
 		s.refuses(s.send(ada, "r1", "velocity", 0.5), protocol.Conflict, "held by ada")
 	})
 }
@@ -135,25 +138,25 @@ func TestHoldOnEveryProtocol(t *testing.T) {
 func TestPatternsKeepAConnectionsOrder(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		s := newTwoSites(t)
-		p := speak(t, s.far, "/ws", nil)
-		p.say(`{"op":"hello"}`)
+		p := brokertest.Speak(t, s.far, "/ws", nil)
+		p.Say(`{"op":"hello"}`)
 		for range 10 {
-			p.say(`{"op":"command","id":"a","robot":"*","name":"hold"}`)
-			p.say(`{"op":"command","id":"b","robot":"r0","name":"release","ttl":60}`)
-			p.say(`{"op":"command","id":"c","robot":"r0","name":"velocity","args":[0.5],"ttl":60}`)
-			s.r0.gets(0)
-			s.r0.gets(0.5)
-			p.say(`{"op":"command","id":"d","robot":"r0","name":"velocity","args":[0.25]}`)
-			p.say(`{"op":"command","id":"e","robot":"*","name":"stop"}`)
+			p.Say(`{"op":"command","id":"a","robot":"*","name":"hold"}`)
+			p.Say(`{"op":"command","id":"b","robot":"r0","name":"release","ttl":60}`)
+			p.Say(`{"op":"command","id":"c","robot":"r0","name":"velocity","args":[0.5],"ttl":60}`)
+			s.r0.Gets(0)
+			s.r0.Gets(0.5)
+			p.Say(`{"op":"command","id":"d","robot":"r0","name":"velocity","args":[0.25]}`)
+			p.Say(`{"op":"command","id":"e","robot":"*","name":"stop"}`)
 			overtaken := false // allowed if the velocity takes over 0.1 s
 			for range 5 {
-				reply := p.hearsText(`"reply"`)
+				reply := p.HearsText(`"reply"`)
 				overtaken = overtaken || reply["id"] == "d" && reply["ok"] == false
 			}
 			if !overtaken {
-				s.r0.gets(0.25)
+				s.r0.Gets(0.25)
 			}
-			s.r0.gets(0)
+			s.r0.Gets(0)
 		}
 	})
 }
@@ -165,15 +168,15 @@ func TestPatternReportsAnUnreachableBroker(t *testing.T) {
 		s.refuses(s.send(c, "x*", "hold"), protocol.NotFound, "matches")
 		s.refuses(s.send(c, "[", "hold"), protocol.BadMessage, "not a valid pattern")
 		s.stopFar()
-		until(t, "r1 is unreachable", func() bool {
-			return slices.ContainsFunc(apiList[node.Robot](t, s.home.URL(), "robots"), func(r node.Robot) bool { return r.Unreachable })
+		brokertest.Until(t, "r1 is unreachable", func() bool {
+			return slices.ContainsFunc(brokertest.APIList[node.Robot](t, s.home.URL(), "robots"), func(r node.Robot) bool { return r.Unreachable })
 		})
 		result, err := c.Hold(t.Context(), "r*")
 		s.refuses(err, protocol.Unavailable, "1 of 2 robots did not confirm; r1: broker far is unreachable")
 		if fmt.Sprint(result.Unreachable) != "[far]" {
 			t.Errorf("unreachable: %v", result.Unreachable)
 		}
-		s.r0.gets(0)
+		s.r0.Gets(0)
 	})
 }
 
@@ -182,16 +185,16 @@ func TestTakeEndsWithItsConnection(t *testing.T) {
 		s := newTwoSites(t)
 		ada := s.dial(s.far, "ada", nil)
 		_, err := ada.Take(t.Context(), "r0")
-		s.r0.must(err)
-		s.r0.gets(0)
-		s.r0.must(s.send(ada, "r0", "velocity", 0.5, 0, 0, 2)) // longer than the lease
-		s.r0.gets(0.5)
+		s.r0.Must(err)
+		s.r0.Gets(0)
+		s.r0.Must(s.send(ada, "r0", "velocity", 0.5, 0, 0, 2)) // longer than the lease
+		s.r0.Gets(0.5)
 		s.refuses(s.send(s.dial(s.home, "", nil), "r0", "velocity", 1), protocol.Conflict, "held by ada")
-		s.r0.gets(0)
-		s.r0.must(s.send(ada, "r0", "velocity", 0.25))
-		s.r0.gets(0.25)
+		s.r0.Gets(0)
+		s.r0.Must(s.send(ada, "r0", "velocity", 0.25))
+		s.r0.Gets(0.25)
 		ada.Close()
-		s.r0.gets(0)
+		s.r0.Gets(0)
 		if hold := s.listedR0().Hold; hold == nil || hold.Taken {
 			t.Errorf("the hold is %+v", hold)
 		}
@@ -201,15 +204,15 @@ func TestTakeEndsWithItsConnection(t *testing.T) {
 func TestFrozenClientLosesTake(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		s := newTwoSites(t)
-		p := speak(t, s.far, "/ws", nil)
-		p.say(`{"op":"hello"}`)
-		p.say(`{"op":"command","id":"a","robot":"r0","name":"take"}`)
-		p.hearsText(`"id":"a"`, `"ok":true`)
-		p.say(`{"op":"command","id":"b","robot":"r0","name":"velocity","args":[0.5]}`)
-		p.hearsText(`"id":"b"`, `"ok":true`)
-		s.r0.gets(0)
-		began := s.r0.gets(0.5)
-		if took := s.r0.gets(0).Sub(began); took > 20*time.Second { // the connection itself lasts 45 s
+		p := brokertest.Speak(t, s.far, "/ws", nil)
+		p.Say(`{"op":"hello"}`)
+		p.Say(`{"op":"command","id":"a","robot":"r0","name":"take"}`)
+		p.HearsText(`"id":"a"`, `"ok":true`)
+		p.Say(`{"op":"command","id":"b","robot":"r0","name":"velocity","args":[0.5]}`)
+		p.HearsText(`"id":"b"`, `"ok":true`)
+		s.r0.Gets(0)
+		began := s.r0.Gets(0.5)
+		if took := s.r0.Gets(0).Sub(began); took > 20*time.Second { // the connection itself lasts 45 s
 			t.Errorf("the robot drove for %v", took)
 		}
 	})
@@ -217,7 +220,7 @@ func TestFrozenClientLosesTake(t *testing.T) {
 
 func TestSenderLearnsOfPauses(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		rule := nearRule(0)[0]
+		rule := brokertest.NearRule(0)[0]
 		rule.Goals = config.GoalsPause
 		s := newTwoSites(t, rule)
 		goals := make(chan string, 16)
@@ -231,9 +234,9 @@ func TestSenderLearnsOfPauses(t *testing.T) {
 		distance := float32(0.5)
 		learns := func(want string) {
 			t.Helper()
-			until(t, want, func() bool {
+			brokertest.Until(t, want, func() bool {
 				<-scans
-				s.r0.sees(distance)
+				s.r0.Sees(distance)
 				return len(goals) > 0
 			})
 			if got := <-goals; !strings.Contains(got, want) {
@@ -254,34 +257,34 @@ func TestSenderLearnsOfPauses(t *testing.T) {
 		distance = 0.5
 		learns("paused by rule near")
 		bob := s.dial(s.home, "bob", nil)
-		s.r0.must(s.send(bob, "r0", "hold"))
+		s.r0.Must(s.send(bob, "r0", "hold"))
 		learns("cancelled: the robot is held by bob")
 
-		s.r0.must(s.send(ada, "r0", "take"))
+		s.r0.Must(s.send(ada, "r0", "take"))
 		pausedGoal("")
-		s.r0.must(s.send(bob, "r0", "stop"))
+		s.r0.Must(s.send(bob, "r0", "stop"))
 		learns("cancelled")
-		s.r0.must(s.send(bob, "r0", "release"))
+		s.r0.Must(s.send(bob, "r0", "release"))
 
 		pausedGoal("")
 		ada.Close()
-		until(t, "the goal ends with its connection", func() bool { return s.listedR0().Driver == nil })
+		brokertest.Until(t, "the goal ends with its connection", func() bool { return s.listedR0().Driver == nil })
 	})
 }
 
 func TestActionPausesAndAHoldAbortsIt(t *testing.T) {
 	t.Parallel()
 	rig.Simulate(t, func(t *testing.T) {
-		b := simulatedAt(t, 5, func(c *config.Config) {
+		b := brokertest.SimulatedAt(t, 5, func(c *config.Config) {
 			c.Rules = []config.Rule{{Name: "fence", When: "position.x > 0.5", Timeout: 600, Goals: config.GoalsPause, Limit: &config.Limit{Forward: new(0.0)}}}
 		}, "r0")
-		p := navigator(t, b, "")
-		p.say(`{"op":"subscribe","topic":"/move_base/status"}`)
-		p.say(moveBaseGoal("far", 3))
-		p.hearsText(`"/move_base/status"`, `"status":1`, "paused by rule fence")
-		if _, err := attach(t, b).Hold(t.Context(), "r0"); err != nil {
+		p := brokertest.Navigator(t, b, "")
+		p.Say(`{"op":"subscribe","topic":"/move_base/status"}`)
+		p.Say(brokertest.MoveBaseGoal("far", 3))
+		p.HearsText(`"/move_base/status"`, `"status":1`, "paused by rule fence")
+		if _, err := brokertest.Attach(t, b).Hold(t.Context(), "r0"); err != nil {
 			t.Fatal(err)
 		}
-		p.goalEnds("far", 4, "held by")
+		p.GoalEnds("far", 4, "held by")
 	})
 }

@@ -1,4 +1,4 @@
-package lanetest
+package rules
 
 import (
 	"encoding/json"
@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/memnet"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/memnet"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/subscribe/protocol"
 
 	"github.com/gorilla/websocket"

@@ -1,4 +1,4 @@
-package lanetest
+package rules
 
 import (
 	"testing"
@@ -11,7 +11,7 @@ import (
 )
 
 // deployPool starts two linked brokers, and stops the second before the carts join the pool.
-func (s *site) deployPool(t *testing.T, nats enginetest.Servers) {
+func (s *laneSite) deployPool(t *testing.T, nats enginetest.Servers) {
 	conn, err := engine.Connect(t.Context(), config.NATS{Servers: nats.URLs()}, engine.Options{})
 	s.Must(err)
 	t.Cleanup(conn.Close)
@@ -27,7 +27,7 @@ func (s *site) deployPool(t *testing.T, nats enginetest.Servers) {
 }
 
 // awaitMove waits until a broker has opened a cart anew, and the owner has driven on.
-func (s *site) awaitMove(cause func()) {
+func (s *laneSite) awaitMove(cause func()) {
 	s.Helper()
 	began := time.Now()
 	cause()
@@ -35,7 +35,7 @@ func (s *site) awaitMove(cause func()) {
 	s.awaitProgress()
 }
 
-func (s *site) awaitProgress() {
+func (s *laneSite) awaitProgress() {
 	s.Helper()
 	goal := s.owner.X() + 0.5
 	s.Until("a cart drives", func() bool { return s.owner.X() > goal || s.waiter.HasMoved() })

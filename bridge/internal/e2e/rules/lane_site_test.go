@@ -1,4 +1,4 @@
-package lanetest
+package rules
 
 import (
 	"context"
@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/server"
@@ -50,15 +50,15 @@ func (p shiftedPublisher) Publish(device player.Addr, subtype uint8, stamp float
 	p.Publisher.Publish(device, subtype, stamp+time.Duration(p.cart.ahead.Load()).Seconds(), payload)
 }
 
-// site is two carts and their brokers. The waiter would win a tie.
-type site struct {
+// laneSite is two carts and their brokers. The waiter would win a tie.
+type laneSite struct {
 	*rig.Site
 	carts         []*cart
 	waiter, owner *cart
 }
 
-func newSite(t *testing.T, driver string) *site {
-	s := &site{Site: rig.NewSite(t)}
+func newSite(t *testing.T, driver string) *laneSite {
+	s := &laneSite{Site: rig.NewSite(t)}
 	for number := range 2 {
 		c := &cart{number: number}
 		c.Driver = driver
@@ -70,7 +70,7 @@ func newSite(t *testing.T, driver string) *site {
 	return s
 }
 
-func (s *site) deploy(layout string) {
+func (s *laneSite) deploy(layout string) {
 	both := s.waiter.table() + s.owner.table() + laneRule
 	switch layout {
 	case "one":
@@ -85,7 +85,7 @@ func (s *site) deploy(layout string) {
 	time.Sleep(4 * time.Second)
 }
 
-func (s *site) brokersOf(c *cart) []*rig.Broker {
+func (s *laneSite) brokersOf(c *cart) []*rig.Broker {
 	if s.Paired != nil || len(s.Brokers) == 1 {
 		return s.Brokers
 	}
@@ -93,7 +93,7 @@ func (s *site) brokersOf(c *cart) []*rig.Broker {
 }
 
 // enter puts the owner into the lane, and the waiter after a gap. Controllers then keep commanding both.
-func (s *site) enter(gap time.Duration) {
+func (s *laneSite) enter(gap time.Duration) {
 	s.owner.Place(2)
 	time.Sleep(gap)
 	s.waiter.Place(2)
@@ -104,7 +104,7 @@ func (s *site) enter(gap time.Duration) {
 	time.Sleep(time.Second)
 }
 
-func (s *site) control(c *cart, client *callboard.Client) {
+func (s *laneSite) control(c *cart, client *callboard.Client) {
 	s.Repeat(80*time.Millisecond, func(ctx context.Context) {
 		attempt, cancel := context.WithTimeout(ctx, time.Second)
 		// The command is refused while the robot waits or is away.
@@ -114,7 +114,7 @@ func (s *site) control(c *cart, client *callboard.Client) {
 }
 
 // wantOrderKept expects the owner to drive, and the waiter to stand until the owner has left.
-func (s *site) wantOrderKept() {
+func (s *laneSite) wantOrderKept() {
 	s.Helper()
 	time.Sleep(5 * time.Second)
 	before := s.owner.X()
@@ -129,7 +129,7 @@ func (s *site) wantOrderKept() {
 	s.Until("the waiter has its turn", s.waiter.HasMoved)
 }
 
-func (s *site) reload(c *cart, old, replacement string) {
+func (s *laneSite) reload(c *cart, old, replacement string) {
 	for _, b := range s.brokersOf(c) {
 		s.Edit(b.File, old, replacement)
 		b.Reload()
@@ -137,7 +137,7 @@ func (s *site) reload(c *cart, old, replacement string) {
 }
 
 // replaceBroker ends a cart's active broker, does something meanwhile, and starts the broker again.
-func (s *site) replaceBroker(c *cart, end func(*rig.Broker), meanwhile func()) {
+func (s *laneSite) replaceBroker(c *cart, end func(*rig.Broker), meanwhile func()) {
 	b := s.brokersOf(c)[0]
 	if s.Paired != nil {
 		b = s.Brokers[s.Paired.AwaitSync()]

@@ -1,4 +1,4 @@
-package lanetest
+package rules
 
 import (
 	"flag"
@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 const (
@@ -22,55 +22,55 @@ var layouts = []string{"one", "linked", "foreign", "pair"}
 
 type interruption struct {
 	name  string
-	apply func(*site, *cart)
+	apply func(*laneSite, *cart)
 }
 
 func kill(b *rig.Broker) { b.Kill() }
 
 func brokerInterruptions() []interruption {
 	return []interruption{
-		{"restart", func(s *site, c *cart) { s.replaceBroker(c, (*rig.Broker).Stop, func() {}) }},
-		{"crash", func(s *site, c *cart) { s.replaceBroker(c, kill, func() {}) }},
-		{"crash-while-away", func(s *site, c *cart) {
+		{"restart", func(s *laneSite, c *cart) { s.replaceBroker(c, (*rig.Broker).Stop, func() {}) }},
+		{"crash", func(s *laneSite, c *cart) { s.replaceBroker(c, kill, func() {}) }},
+		{"crash-while-away", func(s *laneSite, c *cart) {
 			s.replaceBroker(c, kill, c.player.Stop)
 			time.Sleep(3 * time.Second)
 			c.player.Start()
 		}},
-		{"reload", func(s *site, c *cart) {
+		{"reload", func(s *laneSite, c *cart) {
 			setting := c.name() + "\"\nmax_speed = 1."
 			s.reload(c, setting, setting+"1")
 		}},
-		{"rename", func(s *site, c *cart) {
+		{"rename", func(s *laneSite, c *cart) {
 			old := c.name()
 			c.renames.Add(1)
 			s.reload(c, old, c.name())
 		}},
-		{"cut", func(s *site, c *cart) {
+		{"cut", func(s *laneSite, c *cart) {
 			cable := s.brokersOf(c)[0].Cable
 			cable.Unplug()
 			time.Sleep(4 * time.Second)
 			cable.Plug()
 		}},
-		{"crash-twice", func(s *site, c *cart) { // a pair's second takeover is by an unaligned standby
+		{"crash-twice", func(s *laneSite, c *cart) { // a pair's second takeover is by an unaligned standby
 			s.replaceBroker(c, kill, func() {})
 			s.replaceBroker(c, kill, func() {})
 		}},
 	}
 }
 
-func interruptions() []interruption {
+func laneInterruptions() []interruption {
 	all := brokerInterruptions()
 	for _, size := range []time.Duration{600 * time.Millisecond, 10 * time.Second, time.Hour} {
 		for _, step := range []time.Duration{size, -size} {
-			running := func(_ *site, c *cart) { c.stepClock(step) }
-			unseen := func(s *site, c *cart) { s.replaceBroker(c, kill, func() { c.stepClock(step) }) }
+			running := func(_ *laneSite, c *cart) { c.stepClock(step) }
+			unseen := func(s *laneSite, c *cart) { s.replaceBroker(c, kill, func() { c.stepClock(step) }) }
 			all = append(all, interruption{fmt.Sprint("step", step), running}, interruption{fmt.Sprint("crash-step", step), unseen})
 		}
 	}
 	return all
 }
 
-func simulate(t *testing.T, name, driver string, test func(*site)) {
+func simulateLane(t *testing.T, name, driver string, test func(*laneSite)) {
 	t.Run(name, func(t *testing.T) {
 		rig.Simulate(t, func(t *testing.T) { test(newSite(t, driver)) })
 	})
@@ -78,13 +78,13 @@ func simulate(t *testing.T, name, driver string, test func(*site)) {
 
 func TestOrderStays(t *testing.T) {
 	for row, layout := range layouts {
-		for column, one := range interruptions() {
+		for column, one := range laneInterruptions() {
 			for number, role := range []string{"waiter", "owner"} {
 				isSampled := layout == "one" || (column+number)%len(layouts) == row
 				if !isSampled && !*runsAll {
 					continue
 				}
-				simulate(t, layout+"/"+one.name+"/"+role, realDriver, func(s *site) {
+				simulateLane(t, layout+"/"+one.name+"/"+role, realDriver, func(s *laneSite) {
 					s.deploy(layout)
 					s.enter(shortGap)
 					one.apply(s, s.carts[number])
@@ -97,7 +97,7 @@ func TestOrderStays(t *testing.T) {
 
 func TestOrderStaysInRunningSimulator(t *testing.T) {
 	for _, one := range brokerInterruptions() {
-		simulate(t, one.name, simulatedDriver, func(s *site) {
+		simulateLane(t, one.name, simulatedDriver, func(s *laneSite) {
 			s.deploy("one")
 			s.enter(shortGap)
 			one.apply(s, s.owner)
@@ -107,7 +107,7 @@ func TestOrderStaysInRunningSimulator(t *testing.T) {
 }
 
 func TestRestartedSimulatorStartsAfresh(t *testing.T) {
-	simulate(t, "one", simulatedDriver, func(s *site) {
+	simulateLane(t, "one", simulatedDriver, func(s *laneSite) {
 		s.deploy("one")
 		s.enter(shortGap)
 		s.replaceBroker(s.owner, kill, func() {
@@ -119,7 +119,7 @@ func TestRestartedSimulatorStartsAfresh(t *testing.T) {
 }
 
 func TestPlaceEndsOutsideTheLane(t *testing.T) {
-	simulate(t, "one", realDriver, func(s *site) {
+	simulateLane(t, "one", realDriver, func(s *laneSite) {
 		s.deploy("one")
 		s.enter(shortGap)
 		s.replaceBroker(s.owner, kill, func() { s.owner.Place(-5) })
@@ -132,13 +132,13 @@ func TestPlaceEndsOutsideTheLane(t *testing.T) {
 
 // The robots' clocks differ, and half of the entries are races.
 func TestRandomInterruptions(t *testing.T) {
-	all := interruptions()
+	all := laneInterruptions()
 	seeds := 8
 	if *runsAll {
 		seeds = 40
 	}
 	for seed := range seeds {
-		simulate(t, fmt.Sprint(seed), realDriver, func(s *site) {
+		simulateLane(t, fmt.Sprint(seed), realDriver, func(s *laneSite) {
 			random := rand.New(rand.NewPCG(uint64(seed), 1))
 			layout := layouts[seed%len(layouts)]
 			s.owner.stepClock(time.Duration(random.IntN(200_000)-100_000) * time.Millisecond)
@@ -161,7 +161,7 @@ func TestRandomInterruptions(t *testing.T) {
 }
 
 // race lets both carts enter at once, and makes the one that drives the owner.
-func (s *site) race() {
+func (s *laneSite) race() {
 	s.enter(0)
 	if s.carts[0].HasMoved() {
 		s.owner = s.carts[0]

@@ -1,4 +1,4 @@
-package posetest
+package rules
 
 import (
 	"strings"
@@ -7,7 +7,7 @@ import (
 )
 
 // startLocalized returns once a localizer, which reports only when the test says so, has corrected the pose.
-func (s *site) startLocalized(settings string) {
+func (s *poseSite) startLocalized(settings string) {
 	s.robot.hasLocalizer = true
 	s.start(strings.Replace(door, "origin = [-1, 0, 0]", settings, 1))
 	time.Sleep(time.Second)
@@ -16,14 +16,14 @@ func (s *site) startLocalized(settings string) {
 }
 
 func TestLastCorrectionOutlastsABreak(t *testing.T) {
-	for name, interrupt := range interruptions() {
-		simulate(t, name, func(s *site) {
+	for name, interrupt := range poseInterruptions() {
+		simulatePose(t, name, func(s *poseSite) {
 			s.robot.keepsOdometry = true
 			s.startLocalized("")
 			interrupt(s)
 			s.expectToReach(atDoor)
 		})
-		simulate(t, name+" with pose_source", func(s *site) { // only until the localizer must have reported
+		simulatePose(t, name+" with pose_source", func(s *poseSite) { // only until the localizer must have reported
 			s.robot.keepsOdometry = true
 			s.startLocalized("pose_source = 'localize'")
 			interrupt(s)
@@ -35,19 +35,19 @@ func TestLastCorrectionOutlastsABreak(t *testing.T) {
 }
 
 func TestLocalizedPoseIsUnknownAfterAZeroing(t *testing.T) {
-	zeroings := map[string]func(*site){
-		"reboot":         (*site).reconnect,
-		"restart":        (*site).restart,
-		"driver restart": func(s *site) { s.robot.restartDriver() },
-		"reset":          func(s *site) { s.Send("r0", "reset_odometry") },
+	zeroings := map[string]func(*poseSite){
+		"reboot":         (*poseSite).reconnect,
+		"restart":        (*poseSite).restart,
+		"driver restart": func(s *poseSite) { s.robot.restartDriver() },
+		"reset":          func(s *poseSite) { s.Send("r0", "reset_odometry") },
 	}
-	remedies := map[string]func(*site){
-		"a new correction": func(s *site) { s.robot.localize() },
-		"placing":          func(s *site) { s.Send("r0", "set_odometry", s.robot.trueX()-1, 0, 0) },
+	remedies := map[string]func(*poseSite){
+		"a new correction": func(s *poseSite) { s.robot.localize() },
+		"placing":          func(s *poseSite) { s.Send("r0", "set_odometry", s.robot.trueX()-1, 0, 0) },
 	}
 	for name, zero := range zeroings {
 		for remedyName, free := range remedies {
-			simulate(t, name+" until "+remedyName, func(s *site) {
+			simulatePose(t, name+" until "+remedyName, func(s *poseSite) {
 				s.startLocalized("")
 				s.drive(time.Second)
 				time.Sleep(time.Second)

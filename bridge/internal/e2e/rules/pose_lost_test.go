@@ -1,32 +1,32 @@
-package posetest
+package rules
 
 import (
 	"strings"
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 const (
-	near = gate + "[[rule]]\nname = 'near'\nwhen = 'nearest.distance < 1'\nlimit = { forward = 0 }\n"
-	lane = gate + "[[rule]]\nname = 'lane'\nwhen = 'inside(\"gate\") && fleet_first(inside(\"gate\")) != robot'\nlimit = { forward = 0 }\n"
+	poseNear = gate + "[[rule]]\nname = 'near'\nwhen = 'nearest.distance < 1'\nlimit = { forward = 0 }\n"
+	lane     = gate + "[[rule]]\nname = 'lane'\nwhen = 'inside(\"gate\") && fleet_first(inside(\"gate\")) != robot'\nlimit = { forward = 0 }\n"
 )
 
 // neighbour returns the tables of r1, which stands in the gate.
-func (s *site) neighbour() string {
+func (s *poseSite) neighbour() string {
 	return s.Player(&pioneer{odometry: -7}).Table("r1") + "[robot.r1]\norigin = [9, 0, 0]\n"
 }
 
 func TestLostNeighbour(t *testing.T) {
-	lose := func(s *site) {
+	lose := func(s *poseSite) {
 		s.expectToReach(atDoor)
 		s.Send("r1", "reset_odometry")
 		s.expectToStand()
 	}
-	simulate(t, "renamed", func(s *site) {
+	simulatePose(t, "renamed", func(s *poseSite) {
 		other := s.neighbour()
-		s.start(other + near + "blind = 'ignore'\n")
+		s.start(other + poseNear + "blind = 'ignore'\n")
 		lose(s)
 		s.Edit(s.Active.File, other, strings.ReplaceAll(other, "r1", "r2"))
 		s.Active.Reload()
@@ -35,24 +35,24 @@ func TestLostNeighbour(t *testing.T) {
 		s.Send("r2", "set_odometry", -6, 0, 0)
 		s.expectToReach(atDoor + 1)
 	})
-	simulate(t, "while the limit is clear", func(s *site) {
-		s.start(s.neighbour() + near)
+	simulatePose(t, "while the limit is clear", func(s *poseSite) {
+		s.start(s.neighbour() + poseNear)
 		time.Sleep(2 * time.Second)
 		s.Send("r1", "reset_odometry")
 		time.Sleep(time.Second)
 		s.expectToStand()
 		s.expectRemedy("send r1 set_odometry", true)
 	})
-	simulate(t, "removed", func(s *site) {
+	simulatePose(t, "removed", func(s *poseSite) {
 		other := s.neighbour()
-		s.start(other + near + "[[rule]]\nname = 'end'\nwhen = 'pose.x > 2'\nlimit = { forward = 0 }\n")
+		s.start(other + poseNear + "[[rule]]\nname = 'end'\nwhen = 'pose.x > 2'\nlimit = { forward = 0 }\n")
 		lose(s)
 		s.Edit(s.Active.File, other, "")
 		s.Active.Reload()
 		s.expectToReach(atDoor + 1)
 	})
-	for name, rule := range map[string]string{"near": near, "lane": lane} {
-		simulate(t, name+" at another broker", func(s *site) {
+	for name, rule := range map[string]string{"near": poseNear, "lane": lane} {
+		simulatePose(t, name+" at another broker", func(s *poseSite) {
 			s.Active = s.Row(s.Player(s.robot).Table("r0")+rule, s.neighbour()+strings.Replace(rule, "[robot.r0]\norigin = [-1, 0, 0]\n", "", 1))[0]
 			time.Sleep(3 * time.Second)
 			lose(s)
@@ -69,7 +69,7 @@ func TestLostNeighbour(t *testing.T) {
 }
 
 func TestLostRobot(t *testing.T) {
-	simulate(t, "replaced", func(s *site) {
+	simulatePose(t, "replaced", func(s *poseSite) {
 		s.start(withMeaning(door, "continue"))
 		s.drive(2 * time.Second)
 		s.reconnect()
@@ -85,7 +85,7 @@ func TestLostRobot(t *testing.T) {
 		s.Send("r0", "set_odometry", 0.5, 0, 0)
 		s.expectToReach(atDoor)
 	})
-	simulate(t, "its driver ignores set_odometry", func(s *site) {
+	simulatePose(t, "its driver ignores set_odometry", func(s *poseSite) {
 		s.robot.ignoresSet = true
 		s.start(door)
 		s.expectToReach(atDoor)
@@ -99,7 +99,7 @@ func TestLostRobot(t *testing.T) {
 
 func TestStandbyLatchesOnlyByTheRightPose(t *testing.T) {
 	for name, when := range map[string]string{"wrong pose": "pose.x < -0.5", "both poses": "pose.x < 5"} {
-		simulate(t, name, func(s *site) {
+		simulatePose(t, name, func(s *poseSite) {
 			s.robot.odometry = 1
 			s.robot.x = 1
 			s.server = s.Player(s.robot)

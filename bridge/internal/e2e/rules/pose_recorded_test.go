@@ -1,4 +1,4 @@
-package posetest
+package rules
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package posetest
+package rules
 
 import (
 	"context"
@@ -10,20 +10,20 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/roslive/roslivetest"
 )
 
 // rosBase serves the robot through a bridge that relays no /clock.
 type rosBase struct {
-	*site
+	*poseSite
 	isDown    atomic.Bool
 	mapToOdom atomic.Pointer[roslivetest.Pose] // nil: there is no localizer
 }
 
-func (s *site) serveROS() (*rosBase, string) {
-	base := &rosBase{site: s}
+func (s *poseSite) serveROS() (*rosBase, string) {
+	base := &rosBase{poseSite: s}
 	bridge := roslivetest.New(s.Rig, roslivetest.Config{Published: func(_, _ string, twist []byte) {
 		s.robot.change(func() { s.robot.speed = math.Float64frombits(binary.LittleEndian.Uint64(twist)) })
 	}})
@@ -61,7 +61,7 @@ func (b *rosBase) restartBase(absence time.Duration) {
 }
 
 func TestROSBaseRestarts(t *testing.T) {
-	simulate(t, "it continues", func(s *site) {
+	simulatePose(t, "it continues", func(s *poseSite) {
 		base, table := s.serveROS()
 		base.start(table + withMeaning(door, "continue"))
 		s.drive(2 * time.Second)
@@ -71,7 +71,7 @@ func TestROSBaseRestarts(t *testing.T) {
 		s.expectToStand()
 	})
 	for _, absence := range []time.Duration{2 * time.Second, 61 * time.Second} {
-		simulate(t, fmt.Sprint("its simulation restarts in ", absence), func(s *site) {
+		simulatePose(t, fmt.Sprint("its simulation restarts in ", absence), func(s *poseSite) {
 			base, table := s.serveROS()
 			base.start(table + door)
 			s.expectToReach(atDoor)
@@ -87,7 +87,7 @@ func TestROSBaseRestarts(t *testing.T) {
 }
 
 func TestROSRobotIsPlacedWithoutItsLocalizer(t *testing.T) {
-	simulate(t, "door", func(s *site) {
+	simulatePose(t, "door", func(s *poseSite) {
 		base, table := s.serveROS()
 		base.mapToOdom.Store(&roslivetest.Pose{X: -1})
 		base.start(table + strings.Replace(door, "origin = [-1, 0, 0]", "", 1))
@@ -105,7 +105,7 @@ func TestROSRobotIsPlacedWithoutItsLocalizer(t *testing.T) {
 
 func TestROSLocalizerFollowsAZeroing(t *testing.T) {
 	for _, isPlaced := range []bool{false, true} {
-		simulate(t, fmt.Sprint("placed: ", isPlaced), func(s *site) {
+		simulatePose(t, fmt.Sprint("placed: ", isPlaced), func(s *poseSite) {
 			base, table := s.serveROS()
 			base.mapToOdom.Store(&roslivetest.Pose{X: -1})
 			base.start(table + strings.Replace(door, "origin = [-1, 0, 0]", "pose_source = 'localize'", 1))

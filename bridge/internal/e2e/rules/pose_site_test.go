@@ -1,4 +1,4 @@
-package posetest
+package rules
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -127,32 +127,32 @@ func (p *pioneer) trueX() float64 {
 	return p.x
 }
 
-// site is the robot r0 and its broker.
-type site struct {
+// poseSite is the robot r0 and its broker.
+type poseSite struct {
 	*rig.Site
 	robot  *pioneer
 	server *rig.Player
 }
 
-func simulate(t *testing.T, name string, test func(*site)) {
-	rig.SimulateSite(t, name, func(s *rig.Site) { test(&site{Site: s, robot: &pioneer{}}) })
+func simulatePose(t *testing.T, name string, test func(*poseSite)) {
+	rig.SimulateSite(t, name, func(s *rig.Site) { test(&poseSite{Site: s, robot: &pioneer{}}) })
 }
 
-func (s *site) start(text string) {
+func (s *poseSite) start(text string) {
 	s.server = s.Player(s.robot)
 	s.Use(s.Broker("b", s.server.Table("r0")+text))
 	s.Active.AwaitRobots(1)
 }
 
 // drive keeps asking for 0.5 m/s.
-func (s *site) drive(duration time.Duration) {
+func (s *poseSite) drive(duration time.Duration) {
 	client := s.Client(s.Active)
 	for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		_ = rig.Drive(client, "r0", 0.5, 300*time.Millisecond) // the true position judges
 	}
 }
 
-func (s *site) expectToStand() {
+func (s *poseSite) expectToStand() {
 	s.Helper()
 	before := s.robot.trueX()
 	s.drive(3 * time.Second)
@@ -161,7 +161,7 @@ func (s *site) expectToStand() {
 	}
 }
 
-func (s *site) expectToReach(want float64) {
+func (s *poseSite) expectToReach(want float64) {
 	s.Helper()
 	s.drive(7 * time.Second)
 	if x := s.robot.trueX(); math.Abs(x-want) > 0.2 {
@@ -169,43 +169,43 @@ func (s *site) expectToReach(want float64) {
 	}
 }
 
-func (s *site) expectRemedy(words string, want bool) {
+func (s *poseSite) expectRemedy(words string, want bool) {
 	s.Helper()
 	if answer := s.Why("r0"); strings.Contains(answer, words) != want {
 		s.Fatalf("why names the remedy: %v, want %v: %s", !want, want, answer)
 	}
 }
 
-func (s *site) disconnectFor(absence time.Duration) {
+func (s *poseSite) disconnectFor(absence time.Duration) {
 	s.server.Stop()
 	time.Sleep(absence)
 	s.server.Start()
 	s.Active.AwaitRobots(1)
 }
 
-func (s *site) reconnect() { s.disconnectFor(2 * time.Second) }
+func (s *poseSite) reconnect() { s.disconnectFor(2 * time.Second) }
 
-func (s *site) reload() {
+func (s *poseSite) reload() {
 	s.Edit(s.Active.File, "#r0", "max_speed = 0.9")
 	s.Active.Reload()
 }
 
-func (s *site) restart() {
+func (s *poseSite) restart() {
 	s.Active.Stop()
 	s.startAfter(time.Second)
 }
 
-func (s *site) crash() {
+func (s *poseSite) crash() {
 	s.Active.Kill()
 	s.startAfter(time.Second)
 }
 
-func (s *site) startAfter(pause time.Duration) {
+func (s *poseSite) startAfter(pause time.Duration) {
 	time.Sleep(pause)
 	s.Active.Start()
 	s.Active.AwaitRobots(1)
 }
 
-func interruptions() map[string]func(*site) {
-	return map[string]func(*site){"reconnect": (*site).reconnect, "reload": (*site).reload, "restart": (*site).restart, "crash": (*site).crash}
+func poseInterruptions() map[string]func(*poseSite) {
+	return map[string]func(*poseSite){"reconnect": (*poseSite).reconnect, "reload": (*poseSite).reload, "restart": (*poseSite).restart, "crash": (*poseSite).crash}
 }

@@ -1,4 +1,4 @@
-package posetest
+package rules
 
 import (
 	"fmt"
@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 const (
@@ -16,7 +16,7 @@ const (
 )
 
 // expectUnknownPose also places the robot, which must then stop at the door.
-func (s *site) expectUnknownPose() {
+func (s *poseSite) expectUnknownPose() {
 	s.Helper()
 	s.expectToStand()
 	s.expectRemedy(remedy, true)
@@ -26,13 +26,13 @@ func (s *site) expectUnknownPose() {
 }
 
 // park stops the robot 1 m before the door.
-func (s *site) park() {
+func (s *poseSite) park() {
 	s.drive(2 * time.Second)
 	time.Sleep(2 * time.Second)
 }
 
 // switchOff stops the robot and the broker for a while.
-func (s *site) switchOff(absence time.Duration, meanwhile func()) {
+func (s *poseSite) switchOff(absence time.Duration, meanwhile func()) {
 	s.server.Stop()
 	time.Sleep(time.Second)
 	s.Active.Stop()
@@ -43,30 +43,30 @@ func (s *site) switchOff(absence time.Duration, meanwhile func()) {
 }
 
 func TestPoseIsUnknownAfterAZeroing(t *testing.T) {
-	for name, zero := range map[string]func(*site){
-		"reconnect":      (*site).reconnect,
-		"battery swap":   func(s *site) { s.disconnectFor(65 * time.Second) },
-		"driver restart": func(s *site) { s.robot.restartDriver() },
-		"carried home": func(s *site) {
+	for name, zero := range map[string]func(*poseSite){
+		"reconnect":      (*poseSite).reconnect,
+		"battery swap":   func(s *poseSite) { s.disconnectFor(65 * time.Second) },
+		"driver restart": func(s *poseSite) { s.robot.restartDriver() },
+		"carried home": func(s *poseSite) {
 			s.robot.carryHome()
 			s.disconnectFor(10 * time.Second)
 		},
-		"carried home while the broker restarts": func(s *site) { s.switchOff(10*time.Second, s.robot.carryHome) },
-		"carried home with odometry that was zero": func(s *site) {
+		"carried home while the broker restarts": func(s *poseSite) { s.switchOff(10*time.Second, s.robot.carryHome) },
+		"carried home with odometry that was zero": func(s *poseSite) {
 			s.restart()
 			time.Sleep(time.Second)
 			s.robot.carryHome()
 			s.disconnectFor(10 * time.Second)
 		},
-		"long shutdown": func(s *site) {
+		"long shutdown": func(s *poseSite) {
 			s.Active.Stop()
 			s.startAfter(61 * time.Second)
 		},
-		"restart in motion": func(s *site) {
+		"restart in motion": func(s *poseSite) {
 			s.drive(time.Second)
 			s.restart()
 		},
-		"one reading of 0": func(s *site) {
+		"one reading of 0": func(s *poseSite) {
 			s.robot.change(func() { s.robot.keepsOdometry = true })
 			s.server.Stop()
 			s.robot.change(func() { s.robot.zeroReadings = 1000 })
@@ -77,7 +77,7 @@ func TestPoseIsUnknownAfterAZeroing(t *testing.T) {
 		},
 	} {
 		for _, blind := range []string{"", "blind = 'ignore'\n"} {
-			simulate(t, name+" "+blind, func(s *site) {
+			simulatePose(t, name+" "+blind, func(s *poseSite) {
 				s.start(door + blind)
 				s.park()
 				zero(s)
@@ -89,12 +89,12 @@ func TestPoseIsUnknownAfterAZeroing(t *testing.T) {
 }
 
 func TestUnknownPoseLasts(t *testing.T) {
-	simulate(t, "through interruptions and a changed rule", func(s *site) {
+	simulatePose(t, "through interruptions and a changed rule", func(s *poseSite) {
 		s.start(door + "blind = 'ignore'\n")
 		s.park()
 		s.reconnect()
 		time.Sleep(shownAfter)
-		for _, interrupt := range interruptions() {
+		for _, interrupt := range poseInterruptions() {
 			s.expectToStand()
 			interrupt(s)
 		}
@@ -104,7 +104,7 @@ func TestUnknownPoseLasts(t *testing.T) {
 		s.Send("r0", "reset_odometry")
 		s.expectUnknownPose()
 	})
-	simulate(t, "while its rule is removed", func(s *site) {
+	simulatePose(t, "while its rule is removed", func(s *poseSite) {
 		s.start(door)
 		s.park()
 		s.reconnect()
@@ -116,7 +116,7 @@ func TestUnknownPoseLasts(t *testing.T) {
 		s.Active.Reload()
 		s.expectUnknownPose()
 	})
-	simulate(t, "for a rule on moved", func(s *site) {
+	simulatePose(t, "for a rule on moved", func(s *poseSite) {
 		s.start(gate + "[[rule]]\nname = 'fast'\nwhen = 'moved(0.2) > 9'\nlimit = { forward = 0 }\n")
 		s.park()
 		s.reconnect()
@@ -124,7 +124,7 @@ func TestUnknownPoseLasts(t *testing.T) {
 		s.expectToStand()
 		s.expectRemedy(remedy, true)
 	})
-	simulate(t, "though the robot sets off before the reading that shows it", func(s *site) {
+	simulatePose(t, "though the robot sets off before the reading that shows it", func(s *poseSite) {
 		s.start(door + "blind = 'ignore'\n")
 		s.park()
 		s.restart()
@@ -134,7 +134,7 @@ func TestUnknownPoseLasts(t *testing.T) {
 		s.drive(shownAfter)
 		s.expectUnknownPose()
 	})
-	simulate(t, "and stops the robot of a latch without latching", func(s *site) {
+	simulatePose(t, "and stops the robot of a latch without latching", func(s *poseSite) {
 		s.start(gate + "[[rule]]\nname = 'fence'\nwhen = 'pose.x > 9'\nlatch = true\nblind = 'ignore'\n")
 		time.Sleep(2 * time.Second)
 		s.park()
@@ -149,12 +149,12 @@ func TestUnknownPoseLasts(t *testing.T) {
 
 func TestDriverKeepsItsHeading(t *testing.T) {
 	turned := strings.Replace(door, "[-1, 0, 0]", "[-1, 0, -0.6]", 1)
-	for name, zero := range map[string]func(*site){
-		"driver restart": func(s *site) { s.robot.restartDriver() },
-		"reconnect":      (*site).reconnect,
-		"reset":          func(s *site) { s.Send("r0", "reset_odometry") },
+	for name, zero := range map[string]func(*poseSite){
+		"driver restart": func(s *poseSite) { s.robot.restartDriver() },
+		"reconnect":      (*poseSite).reconnect,
+		"reset":          func(s *poseSite) { s.Send("r0", "reset_odometry") },
 	} {
-		simulate(t, name, func(s *site) {
+		simulatePose(t, name, func(s *poseSite) {
 			s.robot.heading = 0.6
 			s.start(turned)
 			s.expectToReach(atDoor)
@@ -163,7 +163,7 @@ func TestDriverKeepsItsHeading(t *testing.T) {
 			s.expectRemedy(remedy, true)
 		})
 	}
-	simulate(t, "restart", func(s *site) {
+	simulatePose(t, "restart", func(s *poseSite) {
 		s.robot.heading = 0.6
 		s.start(turned)
 		s.park()
@@ -174,13 +174,13 @@ func TestDriverKeepsItsHeading(t *testing.T) {
 
 func TestSettingsSayWhatAZeroingMeans(t *testing.T) {
 	for meaning, overnight := range map[string]func(*pioneer){"origin": (*pioneer).carryHome, "continue": func(*pioneer) {}} {
-		simulate(t, meaning, func(s *site) {
+		simulatePose(t, meaning, func(s *poseSite) {
 			s.start(withMeaning(door, meaning))
 			s.park()
 			s.switchOff(time.Hour, func() { overnight(s.robot) })
 			s.expectToReach(atDoor)
 		})
-		simulate(t, meaning+" frees a robot that stands", func(s *site) {
+		simulatePose(t, meaning+" frees a robot that stands", func(s *poseSite) {
 			s.start(door)
 			s.park()
 			s.switchOff(time.Hour, func() { overnight(s.robot) })
@@ -190,7 +190,7 @@ func TestSettingsSayWhatAZeroingMeans(t *testing.T) {
 			s.expectToReach(atDoor)
 		})
 	}
-	simulate(t, "odometry that returns to its count is not carried twice", func(s *site) {
+	simulatePose(t, "odometry that returns to its count is not carried twice", func(s *poseSite) {
 		s.start(withMeaning(door, "continue"))
 		s.expectToReach(atDoor)
 		s.robot.change(func() { s.robot.zeroReadings = 1 })
@@ -199,11 +199,11 @@ func TestSettingsSayWhatAZeroingMeans(t *testing.T) {
 }
 
 func TestBrokersOwnBreak(t *testing.T) {
-	for name, interrupt := range interruptions() {
+	for name, interrupt := range poseInterruptions() {
 		if name == "reconnect" {
 			continue
 		}
-		simulate(t, name+" after a long rest", func(s *site) {
+		simulatePose(t, name+" after a long rest", func(s *poseSite) {
 			s.start(door)
 			s.park()
 			time.Sleep(5 * time.Minute)
@@ -212,7 +212,7 @@ func TestBrokersOwnBreak(t *testing.T) {
 		})
 	}
 	for origin, isAtOrigin := range map[string]bool{"[0, 0, 0]": true, "[-0.5, 0, 0]": false} {
-		simulate(t, "the origin changes to "+origin, func(s *site) {
+		simulatePose(t, "the origin changes to "+origin, func(s *poseSite) {
 			s.start(door)
 			s.park()
 			s.Edit(s.Active.File, "[-1, 0, 0]", origin)
@@ -227,7 +227,7 @@ func TestBrokersOwnBreak(t *testing.T) {
 }
 
 func TestOdometryThatWasZeroAlready(t *testing.T) {
-	simulate(t, "continues by the old origin", func(s *site) {
+	simulatePose(t, "continues by the old origin", func(s *poseSite) {
 		s.start(withMeaning(door, "continue"))
 		s.park()
 		s.restart()
@@ -236,7 +236,7 @@ func TestOdometryThatWasZeroAlready(t *testing.T) {
 		s.restart()
 		s.expectToReach(atDoor)
 	})
-	simulate(t, "is reset without harm to the key", func(s *site) {
+	simulatePose(t, "is reset without harm to the key", func(s *poseSite) {
 		s.start(door)
 		s.park()
 		s.reconnect()
@@ -250,10 +250,10 @@ func TestOdometryThatWasZeroAlready(t *testing.T) {
 }
 
 func TestChainedBrokerKeepsItsLimits(t *testing.T) {
-	simulate(t, "door", func(s *site) {
+	simulatePose(t, "door", func(s *poseSite) {
 		address := s.FreeAddress()
 		s.start(strings.Replace(door, "forward = 0", "forward = 0.5", 1) + "[gateway]\nlisten = '" + address + "'\n")
-		chained := &site{Site: &rig.Site{Rig: s.Rig, Active: s.Broker("c", rig.PlayerTable(address, "r0")+door+"blind = 'ignore'\n")}, robot: s.robot}
+		chained := &poseSite{Site: &rig.Site{Rig: s.Rig, Active: s.Broker("c", rig.PlayerTable(address, "r0")+door+"blind = 'ignore'\n")}, robot: s.robot}
 		s.park()
 		s.robot.restartDriver()
 		time.Sleep(time.Second)
@@ -265,11 +265,11 @@ func TestChainedBrokerKeepsItsLimits(t *testing.T) {
 }
 
 func TestRobotThatRestedAtItsOrigin(t *testing.T) {
-	for name, zero := range map[string]func(*site){
-		"night": func(s *site) { s.switchOff(65*time.Second, func() {}) },
-		"reset": func(s *site) { s.Send("r0", "reset_odometry") },
+	for name, zero := range map[string]func(*poseSite){
+		"night": func(s *poseSite) { s.switchOff(65*time.Second, func() {}) },
+		"reset": func(s *poseSite) { s.Send("r0", "reset_odometry") },
 	} {
-		simulate(t, name, func(s *site) {
+		simulatePose(t, name, func(s *poseSite) {
 			s.robot.odometry = 0.08
 			s.start(lane + "[[rule]]\nname = 'door'\nwhen = 'inside(\"gate\")'\nlimit = { forward = 0 }\n")
 			time.Sleep(2 * time.Second)
@@ -280,13 +280,13 @@ func TestRobotThatRestedAtItsOrigin(t *testing.T) {
 }
 
 func TestRobotWithoutARuleOnItsPose(t *testing.T) {
-	simulate(t, "drives on", func(s *site) {
+	simulatePose(t, "drives on", func(s *poseSite) {
 		s.start(gate + "[[rule]]\nname = 'stall'\nwhen = 'position.stall'\nlimit = { forward = 0 }\n")
 		s.park()
 		s.disconnectFor(65 * time.Second)
 		s.expectToReach(s.robot.trueX() + 3.5)
 	})
-	simulate(t, "any more", func(s *site) {
+	simulatePose(t, "any more", func(s *poseSite) {
 		s.start(door)
 		s.park()
 		s.restart()
@@ -303,12 +303,12 @@ func TestRobotWithoutARuleOnItsPose(t *testing.T) {
 }
 
 func TestNeighbourWithAnUnknownPose(t *testing.T) {
-	for name, rule := range map[string]string{"near": near, "lane": lane, "near, ignoring blindness": near + "blind = 'ignore'\n"} {
+	for name, rule := range map[string]string{"near": poseNear, "lane": lane, "near, ignoring blindness": poseNear + "blind = 'ignore'\n"} {
 		for _, isLinked := range []bool{false, true} {
 			if isLinked && strings.Contains(rule, "ignore") { // another broker only learns that it is unplaced
 				continue
 			}
-			simulate(t, fmt.Sprint(name, ", linked: ", isLinked), func(s *site) {
+			simulatePose(t, fmt.Sprint(name, ", linked: ", isLinked), func(s *poseSite) {
 				owner := s.Player(&pioneer{odometry: -7})
 				table := owner.Table("r1") + "[robot.r1]\norigin = [9, 0, 0]\n"
 				if isLinked {

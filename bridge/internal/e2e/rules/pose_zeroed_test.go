@@ -1,16 +1,16 @@
-package posetest
+package rules
 
 import (
 	"strings"
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 func TestPoseIsCarried(t *testing.T) {
-	for name, interrupt := range interruptions() {
-		simulate(t, name+" at the door", func(s *site) {
+	for name, interrupt := range poseInterruptions() {
+		simulatePose(t, name+" at the door", func(s *poseSite) {
 			if name == "reconnect" { // that break is not the broker's own
 				s.start(withMeaning(door, "continue"))
 			} else {
@@ -23,7 +23,7 @@ func TestPoseIsCarried(t *testing.T) {
 			s.crash()
 			s.expectToStand()
 		})
-		simulate(t, name+" while driving", func(s *site) {
+		simulatePose(t, name+" while driving", func(s *poseSite) {
 			s.start(withMeaning(door, "continue"))
 			s.drive(2 * time.Second)
 			interrupt(s)
@@ -34,7 +34,7 @@ func TestPoseIsCarried(t *testing.T) {
 			}
 			s.expectToReach(atDoor)
 		})
-		simulate(t, name+" with intact odometry", func(s *site) {
+		simulatePose(t, name+" with intact odometry", func(s *poseSite) {
 			s.robot.keepsOdometry = true
 			s.start(door)
 			s.drive(2 * time.Second)
@@ -48,21 +48,21 @@ func TestPoseIsCarried(t *testing.T) {
 }
 
 func TestLimitIsKeptUntilPlaced(t *testing.T) {
-	losses := map[string]func(*site){
-		"long absence": func(s *site) { s.disconnectFor(61 * time.Second) },
-		"reset":        func(s *site) { s.Send("r0", "reset_odometry") },
-		"long shutdown": func(s *site) {
+	losses := map[string]func(*poseSite){
+		"long absence": func(s *poseSite) { s.disconnectFor(61 * time.Second) },
+		"reset":        func(s *poseSite) { s.Send("r0", "reset_odometry") },
+		"long shutdown": func(s *poseSite) {
 			s.Active.Stop()
 			s.startAfter(61 * time.Second)
 		},
-		"reset after a carry": func(s *site) {
+		"reset after a carry": func(s *poseSite) {
 			s.restart()
 			time.Sleep(time.Second)
 			s.Send("r0", "reset_odometry")
 		},
 	}
 	for name, lose := range losses {
-		simulate(t, name, func(s *site) {
+		simulatePose(t, name, func(s *poseSite) {
 			s.robot.refusesToSet = name == "reset"
 			s.start(door)
 			s.expectToReach(atDoor)
@@ -83,7 +83,7 @@ func TestLimitIsKeptUntilPlaced(t *testing.T) {
 }
 
 func TestKeptLimits(t *testing.T) {
-	simulate(t, "a changed rule ends one", func(s *site) {
+	simulatePose(t, "a changed rule ends one", func(s *poseSite) {
 		s.start(door + "blind = 'ignore'\n")
 		s.expectToReach(atDoor)
 		s.Send("r0", "reset_odometry")
@@ -92,7 +92,7 @@ func TestKeptLimits(t *testing.T) {
 		s.Active.Reload()
 		s.expectToReach(2 * atDoor)
 	})
-	simulate(t, "they do not latch", func(s *site) {
+	simulatePose(t, "they do not latch", func(s *poseSite) {
 		s.start(door + "[[rule]]\nname = 'fence'\nwhen = 'pose.x > 5'\nlatch = true\n")
 		s.drive(2 * time.Second)
 		s.crash()
@@ -100,7 +100,7 @@ func TestKeptLimits(t *testing.T) {
 		s.Send("r0", "set_odometry", s.robot.trueX(), 0, 0)
 		s.expectToReach(atDoor)
 	})
-	simulate(t, "for another robot's pose", func(s *site) {
+	simulatePose(t, "for another robot's pose", func(s *poseSite) {
 		other := s.Player(&pioneer{odometry: -7}).Table("r1") + "[robot.r1]\norigin = [9, 0, 0]\n"
 		s.start(other + gate + "[[rule]]\nname = 'near'\nwhen = 'nearest.distance < 1'\nlimit = { forward = 0 }\n")
 		s.expectToReach(atDoor)
@@ -116,7 +116,7 @@ func TestKeptLimits(t *testing.T) {
 
 func TestTakeover(t *testing.T) {
 	for _, name := range []string{"carried", "carried, late standby", "kept", "kept, late standby", "unknown", "unknown, late standby"} {
-		simulate(t, name, func(s *site) {
+		simulatePose(t, name, func(s *poseSite) {
 			text := door
 			if strings.HasPrefix(name, "carried") {
 				text = withMeaning(door, "continue")
@@ -152,10 +152,10 @@ func TestTakeover(t *testing.T) {
 // A second broker is the Player program here. It also shows that a pose is not carried twice.
 func TestGatewayProgram(t *testing.T) {
 	for name, command := range map[string][]any{"reset_odometry": nil, "set_odometry": {0, 0, 0}} {
-		simulate(t, name, func(s *site) {
+		simulatePose(t, name, func(s *poseSite) {
 			address := s.FreeAddress()
 			s.start(withMeaning(door, "continue") + "[gateway]\nlisten = '" + address + "'\n")
-			program := &site{Site: &rig.Site{Rig: s.Rig, Active: s.Broker("c", rig.PlayerTable(address, "r0")+door)}, robot: s.robot}
+			program := &poseSite{Site: &rig.Site{Rig: s.Rig, Active: s.Broker("c", rig.PlayerTable(address, "r0")+door)}, robot: s.robot}
 			s.drive(2 * time.Second)
 			s.reconnect()
 			time.Sleep(3 * time.Second)

@@ -1,4 +1,4 @@
-package bridge_test
+package rules
 
 import (
 	"fmt"
@@ -10,21 +10,22 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player/systemtest"
 )
 
 // publishNames publishes one reading under each of 500 names, and returns how many were refused.
-func publishNames(c *plainClient, prefix, interf, reading string) (refused int) {
+func publishNames(c *brokertest.PlainClient, prefix, interf, reading string) (refused int) {
 	for batch := range 5 {
 		for i := range 100 {
-			c.say(publishText("1", fmt.Sprint(prefix, "_", batch, "_", i), interf, reading))
+			c.Say(brokertest.PublishText("1", fmt.Sprint(prefix, "_", batch, "_", i), interf, reading))
 		}
 		for range 100 {
-			if reply := c.expect("reply"); strings.Contains(reply, "raise limits.memory") {
+			if reply := c.Expect("reply"); strings.Contains(reply, "raise limits.memory") {
 				refused++
 			} else if !strings.Contains(reply, `"ok":true`) {
-				c.t.Fatal(reply)
+				c.T.Fatal(reply)
 			}
 		}
 	}
@@ -41,9 +42,9 @@ func TestPublishedMemoryIsCounted(t *testing.T) {
 	for interf, reading := range map[string]string{"custom": `{"heat":1}`, "laser": `{"ranges":[` + strings.Repeat("1,", 2000) + `1]}`} {
 		// Simulated time stands during a measurement, so the broker's periodic work adds no garbage to it.
 		measure := func(t *testing.T) {
-			b := bare(t, func(c *config.Config) { c.Limits.Memory = 2 << 30 })
-			c := plainHello(t, b.WebSocketURL())
-			c.watch("w", "laser.min < 0.5 || laser.bearing > 9")
+			b := brokertest.BareBroker(t, func(c *config.Config) { c.Limits.Memory = 2 << 30 })
+			c := brokertest.PlainHello(t, b.WebSocketURL())
+			c.Watch("w", "laser.min < 0.5 || laser.bearing > 9")
 			// The heap varies by about 2 MB, and earlier tests release memory. The median of large rounds is steady.
 			const rounds = 5
 			var growth []float64
@@ -57,7 +58,7 @@ func TestPublishedMemoryIsCounted(t *testing.T) {
 			}
 			slices.Sort(growth)
 			used := growth[rounds/2]
-			counted := sum(scrape(t, b), "callboard_overlay_memory_bytes") / rounds
+			counted := brokertest.Sum(brokertest.Scrape(t, b), "callboard_overlay_memory_bytes") / rounds
 			t.Logf("the rounds added %.0f bytes; each counted %.0f", growth, counted)
 			if counted < used || counted > 4*used {
 				t.Error("want a count of 1 to 4 times the live heap")
@@ -69,16 +70,16 @@ func TestPublishedMemoryIsCounted(t *testing.T) {
 
 func TestPublishedMemoryIsLimited(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
-		b := bare(t, func(c *config.Config) { c.Limits.Memory = 20 << 20 })
-		c := plainHello(t, b.WebSocketURL())
+		b := brokertest.BareBroker(t, func(c *config.Config) { c.Limits.Memory = 20 << 20 })
+		c := brokertest.PlainHello(t, b.WebSocketURL())
 		refused := publishNames(c, "r", "custom", `{"heat":1}`)
-		if n := len(robotsNow(t, b)); refused < 200 || refused > 300 || n != 500-refused {
+		if n := len(brokertest.RobotsNow(t, b)); refused < 200 || refused > 300 || n != 500-refused {
 			t.Errorf("%d names were refused and %d are listed, want about 250 each", refused, n)
 		}
-		c.heat("r_0_0", 2) // existing robots continue
-		c.goodbye()
-		until(t, "the memory is released", func() bool { return sum(scrape(t, b), "callboard_overlay_memory_bytes") < 1<<20 })
-		plainHello(t, b.WebSocketURL()).heat("new", 1)
+		c.Heat("r_0_0", 2) // existing robots continue
+		c.Goodbye()
+		brokertest.Until(t, "the memory is released", func() bool { return brokertest.Sum(brokertest.Scrape(t, b), "callboard_overlay_memory_bytes") < 1<<20 })
+		brokertest.PlainHello(t, b.WebSocketURL()).Heat("new", 1)
 	})
 }
 
@@ -88,9 +89,9 @@ func TestPublishingNamesIsLinear(t *testing.T) {
 	for _, condition := range []string{"custom.heat > 5", "nearest.distance < 1"} {
 		t.Run(condition, func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
-				b := bare(t, func(c *config.Config) { c.Broker.Heartbeat, c.Limits.Memory = 30, 1<<30 })
-				c := plainHello(t, b.WebSocketURL())
-				plainHello(t, b.WebSocketURL()).watch("w", condition, `"robots":["r0_0_0"]`)
+				b := brokertest.BareBroker(t, func(c *config.Config) { c.Broker.Heartbeat, c.Limits.Memory = 30, 1<<30 })
+				c := brokertest.PlainHello(t, b.WebSocketURL())
+				brokertest.PlainHello(t, b.WebSocketURL()).Watch("w", condition, `"robots":["r0_0_0"]`)
 				var allocated []uint64
 				for round := range 5 {
 					before := heapNow()

@@ -1,4 +1,4 @@
-package bridge_test
+package rules
 
 import (
 	"strings"
@@ -6,7 +6,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 )
 
 func TestDefaultRegistriesDisagree(t *testing.T) {
@@ -14,16 +15,16 @@ func TestDefaultRegistriesDisagree(t *testing.T) {
 		ids, links := []string{"b1", "b2"}, []string{rig.Of(t).FreeAddress(), rig.Of(t).FreeAddress()}
 		var all []*bridge.Bridge
 		for i := range ids {
-			all = append(all, bare(t, func(c *config.Config) {
+			all = append(all, brokertest.BareBroker(t, func(c *config.Config) {
 				c.Broker.ID, c.Broker.Links = ids[i], links[i]
 				c.Neighbours = []config.Neighbour{{ID: ids[1-i], Address: links[1-i]}}
 			}))
 		}
 		for _, b := range all {
-			c := plainHello(t, b.WebSocketURL())
-			until(t, "both brokers list the disagreement", func() bool {
-				c.say(`{"op":"list","id":"l","what":"brokers"}`)
-				return strings.Count(c.expect("reply"), "neither sees the other's robots") == 2
+			c := brokertest.PlainHello(t, b.WebSocketURL())
+			brokertest.Until(t, "both brokers list the disagreement", func() bool {
+				c.Say(`{"op":"list","id":"l","what":"brokers"}`)
+				return strings.Count(c.Expect("reply"), "neither sees the other's robots") == 2
 			})
 		}
 	})

@@ -1,4 +1,4 @@
-package bridge_test
+package rules
 
 import (
 	"context"
@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/brokertest"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -67,39 +68,39 @@ func TestSilentRobotIsAwayAndCanBeStopped(t *testing.T) {
 		var serving sync.WaitGroup
 		serving.Go(func() { _ = served.Run(t.Context()) })
 		t.Cleanup(serving.Wait)
-		b := bare(t, func(c *config.Config) {
+		b := brokertest.BareBroker(t, func(c *config.Config) {
 			quickHeartbeat(c)
 			c.Players = []config.Player{{Address: socket.Addr().String(), Robot: "r0"}}
 		})
-		until(t, "the period is known", func() bool { return robotsNow(t, b)["r0"].Readings > 20 })
-		c := plainHello(t, b.WebSocketURL())
-		c.watch("stall", "position.stall", `"trigger":"change"`)
-		c.expect("notify", `"state":true`)
+		brokertest.Until(t, "the period is known", func() bool { return brokertest.RobotsNow(t, b)["r0"].Readings > 20 })
+		c := brokertest.PlainHello(t, b.WebSocketURL())
+		c.Watch("stall", "position.stall", `"trigger":"change"`)
+		c.Expect("notify", `"state":true`)
 		robotIs := func(state string) {
 			t.Helper()
 			for m := ""; !strings.Contains(m, `"state":"`+state+`"`) || strings.Contains(m, `"device"`); {
-				m = c.expect("robot")
+				m = c.Expect("robot")
 			}
-			if got := robotsNow(t, b)["r0"]; got.State != state || strings.Contains(got.Error, "silent") != (state == "away") {
+			if got := brokertest.RobotsNow(t, b)["r0"]; got.State != state || strings.Contains(got.Error, "silent") != (state == "away") {
 				t.Fatalf("listed as %s (%s), want %s", got.State, got.Error, state)
 			}
 		}
 
 		base.muted.Store(true)
-		c.expect("notify", `"state":false,"blind":true`)
+		c.Expect("notify", `"state":false,"blind":true`)
 		robotIs("away")
 		before := base.commands.Load()
-		c.say(`{"op":"command","id":"c","robot":"r0","name":"stop"}`)
-		c.expect("reply", `"ok":true`)
-		until(t, "the stop arrives", func() bool { return base.commands.Load() > before })
+		c.Say(`{"op":"command","id":"c","robot":"r0","name":"stop"}`)
+		c.Expect("reply", `"ok":true`)
+		brokertest.Until(t, "the stop arrives", func() bool { return base.commands.Load() > before })
 
 		base.muted.Store(false)
 		robotIs("up")
-		c.expect("notify", `"state":true`)
+		c.Expect("notify", `"state":true`)
 
 		base.muted.Store(true)
 		robotIs("away")
-		c.heat("r0", 41)
+		c.Heat("r0", 41)
 		robotIs("up")
 	})
 }

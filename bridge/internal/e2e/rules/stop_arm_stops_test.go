@@ -1,4 +1,4 @@
-package stoptest
+package rules
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/player/iface"
 )
@@ -58,7 +58,7 @@ func TestArmStopsAfterInterruptions(t *testing.T) {
 	}
 	for name, interrupt := range interruptions {
 		for _, command := range []string{"stop", "hold"} {
-			simulate(t, command+" after "+name, func(t *testing.T) {
+			simulateStop(t, command+" after "+name, func(t *testing.T) {
 				c := newCell(t, &arm{}, "")
 				c.forward(gripper, iface.CmdGripperOpen, nil)
 				c.forward(gripper, iface.CmdGripperClose, nil)
@@ -78,7 +78,7 @@ func TestArmStopsAfterInterruptions(t *testing.T) {
 
 func TestArmStopsAfterTakeover(t *testing.T) {
 	for _, how := range []string{"killed", "switched"} {
-		simulate(t, how, func(t *testing.T) {
+		simulateStop(t, how, func(t *testing.T) {
 			c := &cell{Rig: rig.Of(t), arm: &arm{}}
 			pair := c.Pair(rig.PairConfig{Text: c.Player(&rig.Robot{}, c.arm).Table("r0")})
 			active := pair.AwaitSync()
@@ -130,7 +130,7 @@ func TestArmThatOnlyReadingsShowMoving(t *testing.T) {
 func TestHomingArmStopsOrTheReplySaysSo(t *testing.T) {
 	for _, isSilent := range []bool{false, true} {
 		for _, command := range []string{"stop", "hold"} {
-			simulate(t, fmt.Sprint(command, " silent=", isSilent), func(t *testing.T) {
+			simulateStop(t, fmt.Sprint(command, " silent=", isSilent), func(t *testing.T) {
 				c := newCell(t, &arm{isSilent: isSilent}, "")
 				c.forward(actarray, iface.CmdActarrayHome, &iface.ActarrayHomeCmd{Joint: -1})
 				c.wantTurning(true)
@@ -202,7 +202,7 @@ func TestOnlyALimitWithALatchStopsArms(t *testing.T) {
 
 func TestUnstoppedArmFailsEveryStop(t *testing.T) {
 	for _, remedy := range []string{"reading", "forget"} {
-		simulate(t, remedy, func(t *testing.T) {
+		simulateStop(t, remedy, func(t *testing.T) {
 			c := newCell(t, &arm{isSilent: true}, "")
 			c.forward(actarray, iface.CmdActarrayHome, &iface.ActarrayHomeCmd{Joint: -1})
 			for _, command := range []string{"stop", "stop", "hold", "hold"} {

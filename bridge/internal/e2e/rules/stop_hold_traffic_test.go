@@ -1,4 +1,4 @@
-package stoptest
+package rules
 
 import (
 	"fmt"
@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/memnet"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/memnet"
+	"callboard/bridge/internal/testing/rig"
 )
 
 func TestHoldsOnPatternsSendOnlyChanges(t *testing.T) {
@@ -42,7 +42,7 @@ func TestHoldsOnPatternsSendOnlyChanges(t *testing.T) {
 // The operator's broker is dead when the robot's broker returns, so only the one between them can tell it.
 func TestBrokerLearnsTheHoldsThatItMissed(t *testing.T) {
 	for _, fault := range []string{"killed", "store lost", "stalled"} {
-		simulate(t, fault, func(t *testing.T) {
+		simulateStop(t, fault, func(t *testing.T) {
 			r := rig.Of(t)
 			robot := &rig.Robot{}
 			brokers := r.Row(r.Player(robot).Table("r0"), "", r.Player(&rig.Robot{}).Table("r1"))

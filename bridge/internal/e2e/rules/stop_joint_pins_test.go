@@ -1,4 +1,4 @@
-package stoptest
+package rules
 
 import (
 	"context"
@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -42,7 +42,7 @@ func (s *distantServo) Attach(p server.Publisher) {
 
 func TestBacklogDoesNotDriveAJointBack(t *testing.T) {
 	for name, brakeTime := range map[string]time.Duration{"pioneer": 0, "obedient": 400 * time.Millisecond} {
-		simulate(t, name, func(t *testing.T) {
+		simulateStop(t, name, func(t *testing.T) {
 			driver := &distantServo{servo: servo{brakeTime: brakeTime}}
 			c := startTurning(t, driver, &driver.arm)
 			c.Must(c.send("hold"))
@@ -125,7 +125,7 @@ func TestPinSparesOtherInterfaces(t *testing.T) {
 		{steps: "open wait stop close", fingersMove: true},
 		{steps: "open wait stop open", fingersMove: true},
 	} {
-		simulate(t, want.steps, func(t *testing.T) {
+		simulateStop(t, want.steps, func(t *testing.T) {
 			driver := new(pioneerArm)
 			c := startTurning(t, driver, &driver.arm)
 			for step := range strings.FieldsSeq(want.steps) {

@@ -1,4 +1,4 @@
-package stoptest
+package rules
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player/iface"
 	"callboard/player/server"
 )
@@ -132,7 +132,7 @@ func TestJointThatIgnoresSpeedZero(t *testing.T) {
 	}
 	for name, want := range cases {
 		for _, command := range []string{"stop", "hold"} {
-			simulate(t, name+" "+command, func(t *testing.T) {
+			simulateStop(t, name+" "+command, func(t *testing.T) {
 				driver := want.driver()
 				c := newTurningCell(t, driver)
 				before, _ := driver.state()

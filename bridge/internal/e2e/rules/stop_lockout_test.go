@@ -1,4 +1,4 @@
-package stoptest
+package rules
 
 import (
 	"fmt"
@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 )
 
@@ -34,7 +34,7 @@ func TestReleaseLeavesTheLockoutOfAnotherToken(t *testing.T) {
 		{"r*", "r*", []string{"r0"}, "ada"},
 		{"r0", "r*", []string{"r*", "r0"}, "bob"},
 	} {
-		simulate(t, fmt.Sprint(c), func(t *testing.T) {
+		simulateStop(t, fmt.Sprint(c), func(t *testing.T) {
 			r := rig.Of(t)
 			robot := &rig.Robot{}
 			tokens := tokenTables(r, "ada", "bob", "eve")

@@ -1,4 +1,4 @@
-package stoptest
+package rules
 
 import (
 	"math"
@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"
@@ -50,7 +50,7 @@ func serveYard(r *rig.Rig) (*rig.Player, *simdriver.Simulation) {
 
 func TestSimulatedPlannerWithAlwaysOnStops(t *testing.T) {
 	for _, ending := range []string{"hold", "stop", "crash"} {
-		simulate(t, ending, func(t *testing.T) {
+		simulateStop(t, ending, func(t *testing.T) {
 			c := &cell{Rig: rig.Of(t)}
 			yard, simulation := serveYard(c.Rig)
 			position := func() (x float64) {

@@ -1,4 +1,4 @@
-package stoptest
+package rules
 
 import (
 	"testing"

@@ -1,4 +1,4 @@
-package worldtest
+package rules
 
 import (
 	"fmt"
@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	declared = "[robot.button]\npublished = true\n"
-	stops    = "[[rule]]\nrobots = ['r*']\nlimit = { speed = 0, turn = 0 }\n"
-	latches  = stops + "name = 'stop-all'\nlatch = true\ntimeout = { custom = 1 }\n"
-	stopAll  = latches + "when = 'other(\"button\", custom.pressed)'\n"
-	anyPress = latches + "when = 'fleet_count(custom.pressed, \"button*\") > 0'\n"
-	near     = stops + "name = 'near'\nwhen = 'nearest.distance < 1'\n"
+	declared  = "[robot.button]\npublished = true\n"
+	stops     = "[[rule]]\nrobots = ['r*']\nlimit = { speed = 0, turn = 0 }\n"
+	latches   = stops + "name = 'stop-all'\nlatch = true\ntimeout = { custom = 1 }\n"
+	stopAll   = latches + "when = 'other(\"button\", custom.pressed)'\n"
+	anyPress  = latches + "when = 'fleet_count(custom.pressed, \"button*\") > 0'\n"
+	worldNear = stops + "name = 'near'\nwhen = 'nearest.distance < 1'\n"
 
 	drives  = 0.5
 	stands  = 0
@@ -30,12 +30,12 @@ func person(x float64) *callboard.Reading {
 	return &callboard.Reading{Robot: "person", Interface: "position", Fields: map[string]any{"x": x, "y": 0, "yaw": 0, "vx": 0.1}}
 }
 
-func (s *site) tap() {
+func (s *worldSite) tap() {
 	s.Must(s.program.Publish(s.Context(), *button(true)))
 	s.Must(s.program.Publish(s.Context(), *button(false)))
 }
 
-func (s *site) useButton() {
+func (s *worldSite) useButton() {
 	s.expectSpeed(stands, 0)
 	s.publish(button(false))
 	s.expectSpeed(drives, 2*time.Second)
@@ -52,8 +52,8 @@ func (s *site) useButton() {
 func TestOneButtonServesAllWorlds(t *testing.T) {
 	for _, topology := range []string{"broker", "link", "pair"} {
 		for name, rule := range map[string]string{"other": stopAll, "count": anyPress} {
-			simulate(t, topology+" "+name, func(s *site) {
-				s.start(topology, declared+rule+near, 1, 8, 0.2)
+			simulateWorld(t, topology+" "+name, func(s *worldSite) {
+				s.start(topology, declared+rule+worldNear, 1, 8, 0.2)
 				s.useButton()
 				if s.Paired != nil {
 					s.tap()
@@ -72,7 +72,7 @@ func TestOneButtonServesAllWorlds(t *testing.T) {
 func TestButtonInItsOwnWorld(t *testing.T) {
 	for name, declaration := range map[string]string{"declared": declared, "undeclared": ""} {
 		for _, pace := range []float64{8, 0.2} {
-			simulate(t, fmt.Sprint(name, pace), func(s *site) {
+			simulateWorld(t, fmt.Sprint(name, pace), func(s *worldSite) {
 				s.start("broker", declaration+stopAll, pace)
 				s.useButton()
 			})
@@ -81,8 +81,8 @@ func TestButtonInItsOwnWorld(t *testing.T) {
 }
 
 func TestButtonInAPausedWorld(t *testing.T) {
-	for name, fault := range map[string]func(*site){"press": (*site).tap, "hang": func(s *site) { s.publish(nil) }} {
-		simulate(t, name, func(s *site) {
+	for name, fault := range map[string]func(*worldSite){"press": (*worldSite).tap, "hang": func(s *worldSite) { s.publish(nil) }} {
+		simulateWorld(t, name, func(s *worldSite) {
 			s.start("broker", declared+stopAll, 1, 1)
 			s.publish(button(false))
 			s.expectSpeed(drives, time.Second)
@@ -98,7 +98,7 @@ func TestButtonInAPausedWorld(t *testing.T) {
 
 func TestLineFromWhyFreesTheRobots(t *testing.T) {
 	for _, topology := range []string{"broker", "link"} {
-		simulate(t, topology, func(s *site) {
+		simulateWorld(t, topology, func(s *worldSite) {
 			s.start(topology, stopAll+"#end\n", 1, 1)
 			s.publish(button(false))
 			s.expectSpeed(stands, time.Second)
@@ -119,8 +119,8 @@ func TestTrackerIsNearInAllWorlds(t *testing.T) {
 	const tracker = "[robot.person]\npublished = true\ndevice.position2d.period = 0.2\n"
 	for _, topology := range []string{"broker", "link"} {
 		for _, paces := range [][]float64{{1, 8, 0.2}, {8}, {0.2}} {
-			simulate(t, fmt.Sprint(topology, paces), func(s *site) {
-				s.start(topology, tracker+near, paces...)
+			simulateWorld(t, fmt.Sprint(topology, paces), func(s *worldSite) {
+				s.start(topology, tracker+worldNear, paces...)
 				s.expectSpeed(stands, 0)
 				s.publish(person(5))
 				s.expectSpeed(drives, 2*time.Second)

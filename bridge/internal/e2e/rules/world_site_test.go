@@ -1,4 +1,4 @@
-package worldtest
+package rules
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"
@@ -38,8 +38,8 @@ func (s *simulator) Run(ctx context.Context) error {
 	return nil
 }
 
-// site has a controller that keeps asking its robots to drive, and a program that publishes.
-type site struct {
+// worldSite has a controller that keeps asking its robots to drive, and a program that publishes.
+type worldSite struct {
 	*rig.Site
 	robots  map[string]*simulator
 	program *callboard.Client
@@ -48,12 +48,12 @@ type site struct {
 	reading *callboard.Reading // that the program repeats; nil while it hangs
 }
 
-func simulate(t *testing.T, name string, test func(*site)) {
-	rig.SimulateSite(t, name, func(s *rig.Site) { test(&site{Site: s, robots: map[string]*simulator{}}) })
+func simulateWorld(t *testing.T, name string, test func(*worldSite)) {
+	rig.SimulateSite(t, name, func(s *rig.Site) { test(&worldSite{Site: s, robots: map[string]*simulator{}}) })
 }
 
 // start runs a world for each pace. In the topology "link", the program has a broker without robots.
-func (s *site) start(topology, text string, paces ...float64) {
+func (s *worldSite) start(topology, text string, paces ...float64) {
 	for i, pace := range paces {
 		name := fmt.Sprint("r", i)
 		robot := &simulator{Robot: rig.Robot{Driver: "stage"}, pace: pace}
@@ -90,14 +90,14 @@ func (s *site) start(topology, text string, paces ...float64) {
 	time.Sleep(4 * time.Second)
 }
 
-func (s *site) publish(reading *callboard.Reading) {
+func (s *worldSite) publish(reading *callboard.Reading) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.reading = reading
 }
 
 // expectSpeed checks that all robots have a speed after a delay, and get no other for 2 s.
-func (s *site) expectSpeed(want float64, delay time.Duration) {
+func (s *worldSite) expectSpeed(want float64, delay time.Duration) {
 	s.Helper()
 	time.Sleep(delay)
 	for range 200 {
@@ -110,6 +110,6 @@ func (s *site) expectSpeed(want float64, delay time.Duration) {
 	}
 }
 
-func (s *site) release() {
+func (s *worldSite) release() {
 	s.Send("r*", "release")
 }

@@ -1,18 +1,18 @@
-package worldtest
+package rules
 
 import (
 	"strings"
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 )
 
 const exemption = "set its robots"
 
 // expectWhy checks that the answer about a robot has some parts, and suggests no exemption.
-func (s *site) expectWhy(robot string, parts ...string) {
+func (s *worldSite) expectWhy(robot string, parts ...string) {
 	s.Helper()
 	answer := s.Why(robot)
 	for _, part := range parts {
@@ -27,7 +27,7 @@ func (s *site) expectWhy(robot string, parts ...string) {
 
 func TestWhyExemptsOnlyFromASensorThatNeverWas(t *testing.T) {
 	const rule = stops + "name = 'stop'\n"
-	simulate(t, "never had", func(s *site) {
+	simulateWorld(t, "never had", func(s *worldSite) {
 		s.start("", rule+"when = 'power.percent < 5'\n", 1)
 		if answer := s.Why("r0"); !strings.Contains(answer, exemption) {
 			s.Errorf("the answer suggests no exemption: %s", answer)
@@ -38,12 +38,12 @@ func TestWhyExemptsOnlyFromASensorThatNeverWas(t *testing.T) {
 		"unpublished": "when = 'custom.estop'\n",
 		"other robot": "when = 'other(\"button\", custom.pressed)'\n",
 	} {
-		simulate(t, name, func(s *site) {
+		simulateWorld(t, name, func(s *worldSite) {
 			s.start("", rule+keys, 1)
 			s.expectWhy("r0", "is blind")
 		})
 	}
-	simulate(t, "lost", func(s *site) {
+	simulateWorld(t, "lost", func(s *worldSite) {
 		robot := &rig.Robot{Lasers: 2}
 		served := s.Player(robot)
 		s.Brokers = s.Row(served.Table("r0") + rule + "when = 'laser.min < 0.1'\n")
@@ -57,10 +57,10 @@ func TestWhyExemptsOnlyFromASensorThatNeverWas(t *testing.T) {
 }
 
 func TestWhyNamesTheUnreachableBrokerOfANeighbour(t *testing.T) {
-	simulate(t, "killed", func(s *site) {
+	simulateWorld(t, "killed", func(s *worldSite) {
 		neighbour := &rig.Robot{}
 		neighbour.Place(3)
-		s.Brokers = s.Row(s.Player(&rig.Robot{}).Table("r0")+near, s.Player(neighbour).Table("r1"))
+		s.Brokers = s.Row(s.Player(&rig.Robot{}).Table("r0")+worldNear, s.Player(neighbour).Table("r1"))
 		time.Sleep(4 * time.Second)
 		s.Brokers[1].Kill()
 		time.Sleep(5 * time.Second)
@@ -73,10 +73,10 @@ func TestWhyNamesTheUnreachableBrokerOfANeighbour(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		s.expectWhy("r0", "Broker b1 has r1", "send r1 forget")
 	})
-	simulate(t, "registry killed", func(s *site) {
+	simulateWorld(t, "registry killed", func(s *worldSite) {
 		neighbour := &rig.Robot{}
 		neighbour.Place(3)
-		row := s.Row(s.Player(neighbour).Table("r1"), s.Player(&rig.Robot{}).Table("r0")+near)
+		row := s.Row(s.Player(neighbour).Table("r1"), s.Player(&rig.Robot{}).Table("r0")+worldNear)
 		s.Brokers = row[1:]
 		time.Sleep(4 * time.Second)
 		row[0].Kill()
@@ -88,7 +88,7 @@ func TestWhyNamesTheUnreachableBrokerOfANeighbour(t *testing.T) {
 }
 
 func TestWhyOfAnAbsentRobotWhoseProgramRuns(t *testing.T) {
-	simulate(t, "unplugged", func(s *site) {
+	simulateWorld(t, "unplugged", func(s *worldSite) {
 		s.start("", declared+stopAll, 1)
 		host := s.NewHost()
 		program, err := host.Connect(s.Context(), callboard.Config{Brokers: []string{s.Brokers[0].WebSocketURL()}})

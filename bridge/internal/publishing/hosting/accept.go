@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/bridge/overlay"
 	"callboard/bridge/shadow"
 	"callboard/subscribe"

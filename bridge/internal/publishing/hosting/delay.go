@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/transit"
 	"callboard/bridge/overlay"
 )
 

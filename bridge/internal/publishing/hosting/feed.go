@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/published"
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/internal/spells"
+	"callboard/bridge/internal/publishing/spells"
 	"callboard/player/deadline"
 )
 

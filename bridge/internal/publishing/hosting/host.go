@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/longlock"
-	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/publishing/published"
+	"callboard/bridge/internal/support/longlock"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"

@@ -14,8 +14,8 @@ import (
 
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/published"
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/subscribe"

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/published"
-	"callboard/bridge/internal/transit"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/internal/publishing/published"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/overlay"
 	"callboard/player"
 	"callboard/player/deadline"

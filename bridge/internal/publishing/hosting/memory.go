@@ -1,7 +1,7 @@
 package hosting
 
 import (
-	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )

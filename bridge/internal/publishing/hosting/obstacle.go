@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/publishing/published"
 )
 
 // Obstacle returns a remedy if an unreachable broker or a refused reading keeps a robot's published

@@ -11,7 +11,7 @@ import (
 
 // TestReleasedKeys checks that the keys which a release has stored are read without loss.
 func TestReleasedKeys(t *testing.T) {
-	files, _ := filepath.Glob("../../testdata/releases/*/events/killed.zip")
+	files, _ := filepath.Glob("../../../testdata/releases/*/events/killed.zip")
 	if len(files) == 0 {
 		t.Fatal("found no release's events")
 	}

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"callboard/bridge/clock"
-	"callboard/bridge/internal/published"
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/bridge/shadow"

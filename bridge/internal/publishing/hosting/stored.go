@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/subscribe/proximity"

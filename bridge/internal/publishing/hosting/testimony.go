@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/published"
+	"callboard/bridge/internal/publishing/published"
 	"callboard/subscribe/protocol"
 )
 

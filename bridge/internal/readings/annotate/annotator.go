@@ -11,8 +11,8 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/guide"
-	"callboard/bridge/internal/reckon"
+	"callboard/bridge/internal/driving/guide"
+	"callboard/bridge/internal/remembered/reckon"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"

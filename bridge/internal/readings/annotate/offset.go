@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"callboard/bridge/internal/reckon"
+	"callboard/bridge/internal/remembered/reckon"
 	"callboard/player"
 	"callboard/player/iface"
 )

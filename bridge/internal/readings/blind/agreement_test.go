@@ -9,7 +9,7 @@ import (
 
 	"callboard/bridge/clip"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/blind"
+	"callboard/bridge/internal/readings/blind"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"

@@ -6,7 +6,7 @@ import (
 	"hash/fnv"
 	"slices"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/proximity"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/clock"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/lograte"
 	"callboard/subscribe/proximity"
 )

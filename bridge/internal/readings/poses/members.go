@@ -1,8 +1,8 @@
 package poses
 
 import (
-	"callboard/bridge/internal/members"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/remembered/members"
+	"callboard/bridge/internal/support/wake"
 	"callboard/subscribe/proximity"
 )
 

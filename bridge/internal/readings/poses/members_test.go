@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/members"
+	"callboard/bridge/internal/remembered/members"
 	"callboard/subscribe/proximity"
 )
 

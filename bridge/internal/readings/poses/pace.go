@@ -1,6 +1,6 @@
 package poses
 
-import "callboard/bridge/internal/wake"
+import "callboard/bridge/internal/support/wake"
 
 // Pace says whether a connection's readings can wait.
 type Pace int

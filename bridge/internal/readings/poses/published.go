@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/subscribe/proximity"
 )
 

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"time"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/subscribe/proximity"
 )
 

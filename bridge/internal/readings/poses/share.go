@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/transit"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/link/frame"
 	"callboard/subscribe/proximity"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/wiretest"
+	"callboard/bridge/internal/testing/wiretest"
 	"callboard/subscribe/proximity"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/subscribe/proximity"
 )
 

@@ -1,6 +1,6 @@
 package memo
 
-import "callboard/bridge/internal/members"
+import "callboard/bridge/internal/remembered/members"
 
 // Heir is a robot that may inherit a record.
 type Heir struct {

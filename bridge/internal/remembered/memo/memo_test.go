@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/members"
+	"callboard/bridge/internal/remembered/members"
 	"callboard/subscribe/view"
 
 	"github.com/google/go-cmp/cmp"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"callboard/bridge/internal/members"
+	"callboard/bridge/internal/remembered/members"
 	"callboard/subscribe/view"
 )
 

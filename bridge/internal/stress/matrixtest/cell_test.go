@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 const usualOutage = 2.0 // s

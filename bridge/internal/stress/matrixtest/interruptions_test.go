@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 // interruption disturbs a world. When do returns, everything that the robots need is back.

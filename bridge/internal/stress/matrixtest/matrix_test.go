@@ -15,7 +15,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/soaktest"
+	"callboard/bridge/internal/testing/soaktest"
+	"callboard/player/systemtest"
 )
 
 // sampleOneIn is the share of the cells that run under -short.
@@ -78,7 +79,7 @@ func TestMatrix(t *testing.T) {
 	for _, top := range simulated {
 		for _, s := range situations {
 			for _, c := range cellsOf(top, s) {
-				if c.isInMatrix() && (c.isInSample() || !testing.Short()) {
+				if c.isInMatrix() && (c.isInSample() || !systemtest.IsShort(t)) {
 					t.Run(c.String(), c.check)
 				}
 			}
@@ -113,7 +114,7 @@ func TestRandomCells(t *testing.T) {
 		if t.Run(fmt.Sprint(seed), c.check) {
 			continue
 		}
-		t.Logf("seed %d: %s; repeat with: CALLBOARD_SOAK_FROM=%[1]d go test ./bridge/internal/matrixtest -run TestRandomCells", seed, c)
+		t.Logf("seed %d: %s; repeat with: CALLBOARD_SOAK_FROM=%[1]d go test ./bridge/internal/stress/matrixtest -run TestRandomCells", seed, c)
 		for _, s := range c.steps {
 			t.Logf("  %s after %.3f s, with an outage of %.3f s", s.name, s.pause, s.outage)
 		}

@@ -36,7 +36,7 @@ var tomlBlock = regexp.MustCompile("(?s)```toml\n(.*?)```")
 
 // loadRecipes returns the whole TOML block of each limit and latch, by the rule's name.
 var loadRecipes = sync.OnceValues(func() (map[string]string, error) {
-	root := os.DirFS("../../..")
+	root := os.DirFS("../../../..")
 	recipes := maps.Clone(extraRecipes)
 	visit := func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".md") {

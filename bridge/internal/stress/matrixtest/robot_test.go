@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/memnet"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/memnet"
+	"callboard/bridge/internal/testing/rig"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"callboard/bridge/engine"
 	"callboard/bridge/engine/enginetest"
 	"callboard/bridge/fleet"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 )
 
 type topology string

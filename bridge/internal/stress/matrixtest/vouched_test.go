@@ -11,7 +11,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
 )
 

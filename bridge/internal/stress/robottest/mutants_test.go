@@ -8,7 +8,7 @@ import (
 
 // mutants switch off one promise each, by the directory of their package.
 var mutants = map[string][]mutanttest.Mutant{
-	"../../../player/input": {
+	"../../../../player/input": {
 		{Rule: "a short step back is no delay", In: "Input.noticeShortStep", From: "in.Topic ||", To: "true ||"},
 		{Rule: "a step forward hides no delay", In: "Record.measureAcrossSteps", From: "r.addOwnStep(in, -fall, now)", To: ""},
 		{Rule: "a step forward ends no backlog", In: "Record.takeSteps", From: "|| leaptWhileLate", To: "|| leaptWhileLate && false"},
@@ -61,7 +61,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a step that a scanner outlasts is not its own", In: "Record.followSteps", From: "&& wasUnseen", To: "&& (true || wasUnseen)"},
 		{Rule: "a reconnect excuses no backlog in the server", In: "Record.front", From: "case in.inherited:", To: "case false:"},
 	},
-	"../holds": {
+	"../../driving/holds": {
 		{Rule: "a release ends no later hold", In: "Release.Ends", From: " && r.Seen.Has(h.Stamp)", To: ""},
 		{Rule: "a lock-out needs its name or pattern", In: "Release.IsFor", From: "!h.IsLockout()", To: "true"},
 		{Rule: "a label ends only its holds", In: "Release.SelectsLabel", From: `r.Label == ""`, To: "true"},
@@ -70,14 +70,14 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "an order ends only if no broker needs it", In: "Book.End", From: "!isNeeded", To: "(!isNeeded || len(o.Released) > 0)"},
 		{Rule: "an order ends with its last robot", In: "Book.End", From: "o.Ended = true", To: ""},
 	},
-	"../../../subscribe/view": {
+	"../../../../subscribe/view": {
 		{Rule: "a sensor is missed after a reconnect", In: "Robot.Up", From: "r.noteMissing()", To: ""},
 		{Rule: "a new world misses no sensor", In: "Robot.Sensors", From: "r.inputs.Server != input.RealServer", To: "r.inputs.Server == input.AnyServer"},
 	},
-	"../../../subscribe/query": {
+	"../../../../subscribe/query": {
 		{Rule: "a stale end shortens an episode's blindness", In: "Robot.staleEnd", From: "delay-added+subtracted", To: "0*(delay-added+subtracted)"},
 	},
-	"../../../subscribe": {
+	"../../../../subscribe": {
 		{Rule: "a pause blinds no limit", In: "freshness.Policy.Need", From: "&& server != input.SimulatedServer", To: ""},
 		{Rule: "clients delay no deadline", In: "core.Robot.Expire", From: "judge.Expire(r.monitor, now)", To: ""},
 		{Rule: "a reloaded rule needs no new event", In: "core.Robot.SetRules", From: "r.session.PrimeEvents()", To: ""},

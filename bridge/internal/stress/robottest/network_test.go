@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/motion"
-	"callboard/bridge/internal/soaktest"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/motion"
+	"callboard/bridge/internal/testing/soaktest"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"testing"
 
-	"callboard/bridge/internal/soaktest"
+	"callboard/bridge/internal/testing/soaktest"
 )
 
 // usualCount is the number of schedules of each kind in an ordinary test run.
@@ -25,7 +25,7 @@ func number(t *testing.T, variable string, fallback uint64) uint64 {
 }
 
 func TestSchedules(t *testing.T) {
-	count := number(t, "CALLBOARD_SOAK", soaktest.Count(usualCount))
+	count := number(t, "CALLBOARD_SOAK", soaktest.Count(t, usualCount))
 	first := soaktest.FirstSeed(t)
 	t.Run("fleet", func(t *testing.T) { runFleetSchedules(t, first, count) })
 	for i, k := range kinds {

@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"callboard/bridge/internal/layout"
+	"callboard/bridge/internal/driving/layout"
 	"callboard/player"
 	"callboard/player/iface"
 )

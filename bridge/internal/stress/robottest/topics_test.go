@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/internal/soaktest"
+	"callboard/bridge/internal/testing/soaktest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/input"

@@ -3,8 +3,8 @@ package robottest
 import (
 	"slices"
 
-	"callboard/bridge/internal/explain"
-	"callboard/bridge/internal/holds"
+	"callboard/bridge/internal/driving/explain"
+	"callboard/bridge/internal/driving/holds"
 	"callboard/bridge/why"
 	"callboard/subscribe/query"
 	"callboard/subscribe/view"

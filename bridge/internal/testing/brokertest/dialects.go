@@ -1,10 +1,11 @@
-package bridge_test
+package brokertest
 
 import (
 	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"net/http"
 	"strings"
 	"sync"
@@ -13,7 +14,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/player/floorplan"
 	"callboard/player/server"
 	"callboard/sim"
@@ -23,6 +24,13 @@ import (
 	"github.com/gorilla/websocket"
 )
 
+// Twice reports whether a topic is subscribed to already: then a status says so.
+func (v *Viewer) Twice(id int, topic string) bool {
+	before, there := v.taken[topic]
+	v.taken[topic] = id
+	return there && before != id
+}
+
 // yard is a world with a robot of everything that simulated ones have.
 const yard = `
 define scanner ranger ( sensor ( range [0 8] fov 180 samples 9 ) pose [0.1 0 0.1 0] )
@@ -31,15 +39,15 @@ define rover position ( size [0.4 0.4 0.3] drive "diff" scanner() ring() fiducia
 model ( size [0.2 6 1] pose [3 0 0 0] fiducial_return 5 )
 `
 
-// simulated runs a world with robots and a broker that reads them, until the test
+// Simulated runs a world with robots and a broker that reads them, until the test
 // ends.
-func simulated(t *testing.T, change func(*config.Config), robots ...string) *bridge.Bridge {
+func Simulated(t *testing.T, change func(*config.Config), robots ...string) *bridge.Bridge {
 	t.Helper()
-	return simulatedAt(t, 1, change, robots...)
+	return SimulatedAt(t, 1, change, robots...)
 }
 
-// simulatedAt is simulated at a multiple of real time.
-func simulatedAt(t *testing.T, speed float64, change func(*config.Config), robots ...string) *bridge.Bridge {
+// SimulatedAt is simulated at a multiple of real time.
+func SimulatedAt(t *testing.T, speed float64, change func(*config.Config), robots ...string) *bridge.Bridge {
 	t.Helper()
 	var text strings.Builder
 	text.WriteString(yard)
@@ -98,18 +106,18 @@ func simulatedAt(t *testing.T, speed float64, change func(*config.Config), robot
 	if change != nil {
 		change(c)
 	}
-	b := startAs(t, bridge.Config{Config: c})
+	b := StartAs(t, bridge.Config{Config: c})
 	return b
 }
 
 // program is a program that speaks one of the dialects.
-type dialectProgram struct {
+type DialectProgram struct {
 	*websocket.Conn
-	t testing.TB
+	T testing.TB
 }
 
-// speak connects to a dialect.
-func speak(t testing.TB, b *bridge.Bridge, path string, header http.Header, subprotocols ...string) *dialectProgram {
+// Speak connects to a dialect.
+func Speak(t testing.TB, b *bridge.Bridge, path string, header http.Header, subprotocols ...string) *DialectProgram {
 	t.Helper()
 	d := rig.Of(t).WebSocket(subprotocols...)
 	ws, _, err := d.Dial("ws"+strings.TrimPrefix(b.URL(), "http")+path, header)
@@ -117,25 +125,25 @@ func speak(t testing.TB, b *bridge.Bridge, path string, header http.Header, subp
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { ws.Close() })
-	return &dialectProgram{ws, t}
+	return &DialectProgram{ws, t}
 }
 
-func (p *dialectProgram) say(text string) {
-	p.t.Helper()
+func (p *DialectProgram) Say(text string) {
+	p.T.Helper()
 	if err := p.WriteMessage(websocket.TextMessage, []byte(text)); err != nil {
-		p.t.Fatal(err)
+		p.T.Fatal(err)
 	}
 }
 
-// hears returns the next message for which is says so, and what it holds.
-func (p *dialectProgram) hears(what string, is func(binary bool, message []byte) bool) []byte {
-	p.t.Helper()
-	_ = p.SetReadDeadline(time.Now().Add(patience))
+// Hears returns the next message for which is says so, and what it holds.
+func (p *DialectProgram) Hears(what string, is func(binary bool, message []byte) bool) []byte {
+	p.T.Helper()
+	_ = p.SetReadDeadline(time.Now().Add(Patience))
 	var last []byte
 	for {
 		kind, message, err := p.ReadMessage()
 		if err != nil {
-			p.t.Fatalf("waiting for %s: %v; heard last: %.300q", what, err, last)
+			p.T.Fatalf("waiting for %s: %v; heard last: %.300q", what, err, last)
 		}
 		if is(kind == websocket.BinaryMessage, message) {
 			return message
@@ -144,10 +152,10 @@ func (p *dialectProgram) hears(what string, is func(binary bool, message []byte)
 	}
 }
 
-// hearsText returns the next text in which all words stand.
-func (p *dialectProgram) hearsText(words ...string) map[string]any {
-	p.t.Helper()
-	text := p.hears(strings.Join(words, " "), func(binary bool, message []byte) bool {
+// HearsText returns the next text in which all words stand.
+func (p *DialectProgram) HearsText(words ...string) map[string]any {
+	p.T.Helper()
+	text := p.Hears(strings.Join(words, " "), func(binary bool, message []byte) bool {
 		for _, w := range words {
 			if binary || !bytes.Contains(message, []byte(w)) {
 				return false
@@ -157,16 +165,107 @@ func (p *dialectProgram) hearsText(words ...string) map[string]any {
 	})
 	var m map[string]any
 	if err := json.Unmarshal(text, &m); err != nil {
-		p.t.Fatalf("%.300s: %v", text, err)
+		p.T.Fatalf("%.300s: %v", text, err)
 	}
 	return m
 }
 
-// at returns what stands at a path of names in an object.
-func at(m any, path ...string) any {
+// ValueAt returns what stands at a path of names in an object.
+func ValueAt(m any, path ...string) any {
 	for _, name := range path {
 		object, _ := m.(map[string]any)
 		m = object[name]
 	}
 	return m
+}
+
+// Settled waits until the broker has handled the client's messages, and fails if it
+// sends anything meanwhile.
+func (p *DialectProgram) Settled() {
+	p.T.Helper()
+	p.Say(`{"op":"call_service","service":"/rosapi/nodes"}`)
+	if m := p.HearsText(`"op"`); m["op"] != "service_response" {
+		p.T.Fatalf("got %v, want nothing", m)
+	}
+}
+
+func (p *DialectProgram) Chat(text string) {
+	p.T.Helper()
+	p.Say(fmt.Sprintf(`{"op":"publish","topic":"/chatter","msg":{"data":%q}}`, text))
+}
+
+// Next fails unless the next message contains the text.
+func (p *DialectProgram) Next(want string) {
+	p.T.Helper()
+	if got := p.Hears(want, func(bool, []byte) bool { return true }); !bytes.Contains(got, []byte(want)) {
+		p.T.Fatalf("got %.300q, want %q", got, want)
+	}
+}
+
+// BareBroker is a broker without robots.
+func BareBroker(t *testing.T, change func(*config.Config)) *bridge.Bridge {
+	t.Helper()
+	c := config.Default()
+	c.Broker.ID, c.Broker.Listen, c.Broker.Data = "b1", "127.0.0.1:0", t.TempDir()
+	if change != nil {
+		change(c)
+	}
+	return StartAs(t, bridge.Config{Config: c})
+}
+
+// Offers has a program offer a service, and waits until the broker has it.
+func (p *DialectProgram) Offers(service, kind string) {
+	p.T.Helper()
+	p.Say(fmt.Sprintf(`{"op":"advertise_service","service":%q,"type":%q}`, service, kind))
+	if values, ok := p.Answer("/rosapi/service_type", fmt.Sprintf(`{"service":%q}`, service)); !ok || ValueAt(values, "type") != kind {
+		p.T.Fatalf("%s is %v", service, values)
+	}
+}
+
+// Called waits for a call of a service that the program offers, and returns its id and
+// arguments.
+func (p *DialectProgram) Called(service string) (id string, args any) {
+	p.T.Helper()
+	m := p.HearsText(`"call_service"`, fmt.Sprintf(`"service":%q`, service))
+	return m["id"].(string), m["args"]
+}
+
+// Answer calls a service and returns what comes of it.
+func (p *DialectProgram) Answer(service, args string) (values any, ok bool) {
+	p.T.Helper()
+	p.Say(fmt.Sprintf(`{"op":"call_service","id":"asked","service":%q,"args":%s}`, service, args))
+	m := p.HearsText(`"service_response"`, `"asked"`)
+	return m["values"], m["result"] == true
+}
+
+// Message subscribes to a topic, and returns its first message.
+func (p *DialectProgram) Message(topic, kind string) map[string]any {
+	p.T.Helper()
+	p.Say(fmt.Sprintf(`{"op":"subscribe","id":"one","topic":%q,"type":%q}`, topic, kind))
+	m := p.HearsText(`"publish"`, fmt.Sprintf(`"topic":%q`, topic))
+	p.Say(fmt.Sprintf(`{"op":"unsubscribe","id":"one","topic":%q}`, topic))
+	return m["msg"].(map[string]any)
+}
+
+// Knows waits until robots are there, with their names in the topics.
+func (p *DialectProgram) Knows(robots ...string) {
+	p.T.Helper()
+	for _, robot := range robots {
+		p.Message("/"+robot+"/odom", "nav_msgs/Odometry")
+	}
+}
+
+// IsNear reports whether a number is as it should be.
+func IsNear(v any, want float64) bool {
+	f, ok := v.(float64)
+	return ok && math.Abs(f-want) < 0.06
+}
+
+// Speed waits until a robot goes so fast.
+func (p *DialectProgram) Speed(topic string, want float64) {
+	p.T.Helper()
+	p.Hears(fmt.Sprintf("%s at %v m/s", topic, want), func(_ bool, text []byte) bool {
+		var m map[string]any
+		return json.Unmarshal(text, &m) == nil && m["topic"] == topic && ValueAt(m, "msg", "twist", "twist", "linear", "x") == want
+	})
 }

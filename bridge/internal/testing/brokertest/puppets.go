@@ -1,4 +1,4 @@
-package bridge_test
+package brokertest
 
 import (
 	"encoding/json"
@@ -10,7 +10,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/rig"
+	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/player"
@@ -19,81 +19,81 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// puppets is a Player server whose robots send what the test dictates. Robot i has the
+// Puppets is a Player server whose robots send what the test dictates. Robot i has the
 // position and the laser with index i.
-type puppets struct {
-	player config.Player
-	pub    server.Publisher
-	stop   func()
-	time   atomic.Pointer[float64] // s; if set, the server's clock, so that a stalled test is a paused simulation
+type Puppets struct {
+	Player config.Player
+	Pub    server.Publisher
+	Stop   func()
+	Time   atomic.Pointer[float64] // s; if set, the server's clock, so that a stalled test is a paused simulation
 }
 
-func (p *puppets) clock() float64 {
-	if t := p.time.Load(); t != nil {
+func (p *Puppets) Clock() float64 {
+	if t := p.Time.Load(); t != nil {
 		return *t
 	}
 	return float64(time.Now().UnixMicro()) / 1e6
 }
 
-func newPuppets(t *testing.T, names ...string) *puppets {
+func NewPuppets(t *testing.T, names ...string) *Puppets {
 	t.Helper()
 	listener, err := rig.Of(t).Listen("127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &puppets{player: config.Player{Address: listener.Addr().String(), Robots: map[string][]string{}}}
+	p := &Puppets{Player: config.Player{Address: listener.Addr().String(), Robots: map[string][]string{}}}
 	for i, name := range names {
-		p.player.Robots[name] = []string{fmt.Sprint("position2d:", i), fmt.Sprint("laser:", i)}
+		p.Player.Robots[name] = []string{fmt.Sprint("position2d:", i), fmt.Sprint("laser:", i)}
 	}
-	s, err := server.New(server.Config{Listener: listener, Drivers: []server.Driver{p}, QueueLength: 1 << 16, Clock: p.clock})
+	s, err := server.New(server.Config{Listener: listener, Drivers: []server.Driver{p}, QueueLength: 1 << 16, Clock: p.Clock})
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.stop = rig.Of(t).Go(s.Run)
+	p.Stop = rig.Of(t).Go(s.Run)
 	return p
 }
 
-func (p *puppets) Devices() (all []server.DeviceInfo) {
-	for i := range uint16(len(p.player.Robots)) {
+func (p *Puppets) Devices() (all []server.DeviceInfo) {
+	for i := range uint16(len(p.Player.Robots)) {
 		all = append(all, server.DeviceInfo{Interf: player.InterfacePosition2D, Index: i, Driver: "puppet"}, server.DeviceInfo{Interf: player.InterfaceLaser, Index: i, Driver: "puppet"})
 	}
 	return all
 }
 
-func (p *puppets) Attach(pub server.Publisher) { p.pub = pub }
-func (p *puppets) Open(player.Addr) error      { return nil }
-func (p *puppets) Close(player.Addr)           {}
-func (p *puppets) Handle(c *server.Call)       { c.Nack(nil) }
+func (p *Puppets) Attach(pub server.Publisher) { p.Pub = pub }
+func (p *Puppets) Open(player.Addr) error      { return nil }
+func (p *Puppets) Close(player.Addr)           {}
+func (p *Puppets) Handle(c *server.Call)       { c.Nack(nil) }
 
-func (p *puppets) move(robot int, at, x, y float64) {
-	p.pub.Publish(player.Addr{Interf: player.InterfacePosition2D, Index: uint16(robot)}, 1, at, &iface.Position2DData{Pos: iface.Pose2D{Px: x, Py: y}})
+func (p *Puppets) Move(robot int, at, x, y float64) {
+	p.Pub.Publish(player.Addr{Interf: player.InterfacePosition2D, Index: uint16(robot)}, 1, at, &iface.Position2DData{Pos: iface.Pose2D{Px: x, Py: y}})
 }
 
-func (p *puppets) scan(robot int, at float64) {
-	p.pub.Publish(player.Addr{Interf: player.InterfaceLaser, Index: uint16(robot)}, 1, at, &iface.LaserData{MinAngle: -1, MaxAngle: 1, Resolution: 1, MaxRange: 8, Ranges: []float32{1, 2, 3}})
+func (p *Puppets) Scan(robot int, at float64) {
+	p.Pub.Publish(player.Addr{Interf: player.InterfaceLaser, Index: uint16(robot)}, 1, at, &iface.LaserData{MinAngle: -1, MaxAngle: 1, Resolution: 1, MaxRange: 8, Ranges: []float32{1, 2, 3}})
 }
 
-var dockZone = map[string][][2]float64{"dock": {{-1, -1}, {3, -1}, {3, 3}, {-1, 3}}}
+var DockZone = map[string][][2]float64{"dock": {{-1, -1}, {3, -1}, {3, 3}, {-1, 3}}}
 
-// patientConfig is that of a broker for which no pose is late.
-func patientConfig(t *testing.T, id string, players ...config.Player) *config.Config {
+// PatientConfig is that of a broker for which no pose is late.
+func PatientConfig(t *testing.T, id string, players ...config.Player) *config.Config {
 	c := config.Default()
 	c.Broker.ID, c.Broker.Listen, c.Broker.Data = id, "127.0.0.1:0", t.TempDir()
-	c.Players, c.Zones, c.Proximity.Lateness = players, dockZone, 30
+	c.Players, c.Zones, c.Proximity.Lateness = players, DockZone, 30
 	c.Limits.Inbox.Count = 100_000 // a client may read a whole run at its end
 	return c
 }
 
-// spread runs a row of brokers, one for each Player server, and waits until all know all robots.
-func spread(t *testing.T, mode string, servers ...*puppets) (brokers []*bridge.Bridge, stops []func()) {
+// Spread runs a row of brokers, one for each Player server, and waits until all know all robots.
+func Spread(t *testing.T, mode string, servers ...*Puppets) (brokers []*bridge.Bridge, stops []func()) {
 	t.Helper()
 	var links []string
 	robots := 0
 	for _, p := range servers {
-		links, robots = append(links, rig.Of(t).FreeAddress()), robots+len(p.player.Robots)
+		links, robots = append(links, rig.Of(t).FreeAddress()), robots+len(p.Player.Robots)
 	}
 	for i, p := range servers {
-		c := patientConfig(t, fmt.Sprint("b", i), p.player)
+		c := PatientConfig(t, fmt.Sprint("b", i), p.Player)
 		c.Broker.Links, c.Registry.Mode = links[i], mode
 		if mode == "one" {
 			c.Registry.Broker = "b0"
@@ -111,18 +111,18 @@ func spread(t *testing.T, mode string, servers ...*puppets) (brokers []*bridge.B
 		brokers, stops = append(brokers, b), append(stops, rig.Of(t).Go(b.Run))
 	}
 	for _, b := range brokers {
-		awaitPuppets(t, b.URL(), robots)
-		c := attach(t, b)
-		until(t, "the registry knows all brokers", func() bool {
+		AwaitPuppets(t, b.URL(), robots)
+		c := Attach(t, b)
+		Until(t, "the registry knows all brokers", func() bool {
 			defer c.Unsubscribe(t.Context(), "probe")
-			return len(subscribe(t, c, protocol.Subscription{ID: "probe", Condition: "position.x > 1e9"}).Sources) == len(servers)
+			return len(Subscribe(t, c, protocol.Subscription{ID: "probe", Condition: "position.x > 1e9"}).Sources) == len(servers)
 		})
 		c.Close()
 	}
 	return brokers, stops
 }
 
-func apiList[T any](t *testing.T, url, what string) (all []T) {
+func APIList[T any](t *testing.T, url, what string) (all []T) {
 	t.Helper()
 	r, err := rig.Of(t).HTTP().Get(url + "/api/" + what)
 	if err != nil {
@@ -135,19 +135,19 @@ func apiList[T any](t *testing.T, url, what string) (all []T) {
 	return all
 }
 
-func awaitPuppets(t *testing.T, url string, robots int) {
+func AwaitPuppets(t *testing.T, url string, robots int) {
 	t.Helper()
-	until(t, "all devices are open", func() bool {
-		return len(slices.DeleteFunc(apiList[node.Robot](t, url, "robots"), func(r node.Robot) bool { return len(r.Devices) != 2 })) == robots
+	Until(t, "all devices are open", func() bool {
+		return len(slices.DeleteFunc(APIList[node.Robot](t, url, "robots"), func(r node.Robot) bool { return len(r.Devices) != 2 })) == robots
 	})
 }
 
-// awaitFetchers waits until exactly these brokers fetch poses, each from so many sources.
-func awaitFetchers(t *testing.T, url string, sources int, brokers ...string) {
+// AwaitFetchers waits until exactly these brokers fetch poses, each from so many sources.
+func AwaitFetchers(t *testing.T, url string, sources int, brokers ...string) {
 	t.Helper()
-	until(t, fmt.Sprint("poses are fetched by ", brokers), func() bool {
+	Until(t, fmt.Sprint("poses are fetched by ", brokers), func() bool {
 		var got []string
-		for _, s := range apiList[node.Subscription](t, url, "subscriptions") {
+		for _, s := range APIList[node.Subscription](t, url, "subscriptions") {
 			if s.ID != "poses" || !s.Attached {
 				continue
 			}
@@ -159,10 +159,10 @@ func awaitFetchers(t *testing.T, url string, sources int, brokers ...string) {
 	})
 }
 
-// awaitEvent skips events until one of type T is accepted.
-func awaitEvent[T callboard.Event](t *testing.T, c *callboard.Client, accept func(T) bool) (found T) {
+// AwaitEvent skips events until one of type T is accepted.
+func AwaitEvent[T callboard.Event](t *testing.T, c *callboard.Client, accept func(T) bool) (found T) {
 	t.Helper()
-	for deadline := time.After(patience); ; {
+	for deadline := time.After(Patience); ; {
 		select {
 		case e := <-c.Events():
 			if e, ok := e.(T); ok && accept(e) {

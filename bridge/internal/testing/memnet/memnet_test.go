@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/internal/memnet"
+	"callboard/bridge/internal/testing/memnet"
 
 	"golang.org/x/net/nettest"
 )

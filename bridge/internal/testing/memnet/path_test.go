@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/internal/memnet"
-	"callboard/bridge/internal/unsent"
+	"callboard/bridge/internal/sending/unsent"
+	"callboard/bridge/internal/testing/memnet"
 )
 
 func TestPathHasBandwidthAndDelay(t *testing.T) {

@@ -1,5 +1,5 @@
 // Package plannertest is a robot with drivers that behave as Player's vfh and wavefront
-// do, including their faults. See bridge/internal/guide/DESIGN.md for the list.
+// do, including their faults. See bridge/internal/driving/guide/DESIGN.md for the list.
 package plannertest
 
 import (

@@ -12,7 +12,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/memnet"
+	"callboard/bridge/internal/testing/memnet"
 )
 
 // Broker is a broker process with a configuration file. In real time, the package's TestMain

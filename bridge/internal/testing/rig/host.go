@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/clock"
-	"callboard/bridge/internal/memnet"
+	"callboard/bridge/internal/testing/memnet"
 	callboard "callboard/clients/go"
 
 	"github.com/gorilla/websocket"

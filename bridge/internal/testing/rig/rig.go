@@ -26,7 +26,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/memnet"
+	"callboard/bridge/internal/testing/memnet"
 	"callboard/player/systemtest"
 )
 

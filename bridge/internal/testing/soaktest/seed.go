@@ -6,6 +6,8 @@ import (
 	"os"
 	"strconv"
 	"testing"
+
+	"callboard/player/systemtest"
 )
 
 // FirstSeed returns the seed of a test's first schedule: CALLBOARD_SOAK_FROM, or 0.
@@ -19,8 +21,8 @@ func FirstSeed(t testing.TB) uint64 {
 }
 
 // Count returns the number of schedules to run: full, or a twentieth of it under -short.
-func Count(full uint64) uint64 {
-	if testing.Short() {
+func Count(t testing.TB, full uint64) uint64 {
+	if systemtest.IsShort(t) {
 		return max(1, full/20)
 	}
 	return full

@@ -3,7 +3,7 @@ package blindness
 import (
 	"testing"
 
-	"callboard/bridge/internal/blind"
+	"callboard/bridge/internal/readings/blind"
 	"callboard/bridge/node/internal/peers/peerstest"
 )
 

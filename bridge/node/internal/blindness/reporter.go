@@ -1,5 +1,5 @@
 // Package blindness collects what the robots of all brokers supply, and reports to clients which
-// inputs their subscriptions lack. The rules are in bridge/internal/blind.
+// inputs their subscriptions lack. The rules are in bridge/internal/readings/blind.
 package blindness
 
 import (
@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/blind"
+	"callboard/bridge/internal/readings/blind"
 	"callboard/bridge/internal/support/smallmap"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/metric"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/blind"
-	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/readings/blind"
+	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"

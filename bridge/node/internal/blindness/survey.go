@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/blind"
-	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/readings/blind"
+	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/overlay"
 	"callboard/player/deadline"
 )

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/transit"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 )

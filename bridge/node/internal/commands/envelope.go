@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/sender"
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/sender"
+	"callboard/bridge/internal/driving/transit"
 	"callboard/bridge/node/internal/peers"
 	"callboard/subscribe/protocol"
 )

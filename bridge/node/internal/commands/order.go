@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/transit"
 	"callboard/subscribe/protocol"
 )
 

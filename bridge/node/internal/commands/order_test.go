@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/transit"
 	"callboard/subscribe/protocol"
 )
 

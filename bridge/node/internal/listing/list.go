@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/blind"
-	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/readings/blind"
+	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"

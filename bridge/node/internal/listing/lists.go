@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/blind"
-	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/readings/blind"
+	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/fair"
+	"callboard/bridge/internal/readings/fair"
 	"callboard/bridge/metric"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"

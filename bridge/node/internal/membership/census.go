@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"time"
 
-	"callboard/bridge/internal/hosting"
-	"callboard/bridge/internal/members"
-	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/publishing/hosting"
+	"callboard/bridge/internal/readings/poses"
+	"callboard/bridge/internal/remembered/members"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/player/deadline"

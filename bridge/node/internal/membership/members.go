@@ -1,5 +1,5 @@
 // Package membership stores which robots of other brokers are remembered, and forgets them on
-// command or when no configuration has them. The rules are in bridge/internal/members.
+// command or when no configuration has them. The rules are in bridge/internal/remembered/members.
 package membership
 
 import (
@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/members"
-	"callboard/bridge/internal/memo"
-	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/readings/poses"
+	"callboard/bridge/internal/remembered/members"
+	"callboard/bridge/internal/remembered/memo"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/player/deadline"

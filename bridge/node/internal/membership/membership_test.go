@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
-	"callboard/bridge/internal/members"
-	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/readings/poses"
+	"callboard/bridge/internal/remembered/members"
 	"callboard/bridge/node/internal/peers/peerstest"
 	"callboard/subscribe/protocol"
 )

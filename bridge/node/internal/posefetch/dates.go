@@ -3,8 +3,8 @@ package posefetch
 import (
 	"time"
 
-	"callboard/bridge/internal/poses"
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/overlay"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/poses"
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/node/internal/peers/peerstest"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/blind"
-	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/readings/blind"
+	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/overlay"
 	"callboard/player/deadline"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/poses"
-	"callboard/bridge/internal/sendqueue"
+	"callboard/bridge/internal/readings/poses"
+	"callboard/bridge/internal/sending/sendqueue"
 	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay"
 	"callboard/subscribe"

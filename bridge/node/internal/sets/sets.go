@@ -6,7 +6,7 @@ import (
 	"context"
 	"time"
 
-	"callboard/bridge/internal/transit"
+	"callboard/bridge/internal/driving/transit"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/link"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"

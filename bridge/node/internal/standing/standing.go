@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/stored"
 	"callboard/bridge/overlay"

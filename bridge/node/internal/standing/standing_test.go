@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/sender"
 	"callboard/bridge/node/internal/peers/peerstest"
 	"callboard/bridge/node/internal/stored"
 	"callboard/subscribe/protocol"

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/owed"
+	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/internal/driving/owed"
 	"callboard/bridge/overlay"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"sync"
 
-	"callboard/bridge/internal/owed"
+	"callboard/bridge/internal/driving/owed"
 	"callboard/bridge/overlay"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"callboard/bridge/internal/owed"
+	"callboard/bridge/internal/driving/owed"
 	"callboard/bridge/overlay"
 )
 

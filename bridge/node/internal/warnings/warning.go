@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/wake"
+	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"

@@ -21,7 +21,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/procgroup"
+	"callboard/cmd/callboard/internal/support/procgroup"
 )
 
 // Config says what pair to run.

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/support/safetext"
 )
 
 // stopTime is how long a command may take to stop once it is asked to.

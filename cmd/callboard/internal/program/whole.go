@@ -3,8 +3,8 @@
 package program
 
 import (
-	"callboard/cmd/callboard/internal/benchcmd"
-	"callboard/cmd/callboard/internal/natscmd"
+	"callboard/cmd/callboard/internal/commands/benchcmd"
+	"callboard/cmd/callboard/internal/commands/natscmd"
 
 	_ "modernc.org/sqlite" // the database driver for ROS 2 bags
 )

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/bench"
-	"callboard/cmd/callboard/internal/cmdline"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdline"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 
 	"github.com/urfave/cli/v2"
 )

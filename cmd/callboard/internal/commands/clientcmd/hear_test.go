@@ -14,8 +14,8 @@ import (
 	"callboard/bridge/beacon"
 	"callboard/bridge/config"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/player/playertest"
 	"callboard/player/systemtest"
 )

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/readingtext"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/commands/readingtext"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"

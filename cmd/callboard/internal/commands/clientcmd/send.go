@@ -12,9 +12,9 @@ import (
 
 	"callboard/bridge/robots"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/support/safetext"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/subscribe/protocol"
 )
 

@@ -12,10 +12,10 @@ import (
 
 	"callboard/bridge/beacon"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/safetext"
-	"callboard/cmd/callboard/internal/sessionfile"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/commands/sessionfile"
+	"callboard/cmd/callboard/internal/support/safetext"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"

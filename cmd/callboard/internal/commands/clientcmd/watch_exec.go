@@ -11,10 +11,10 @@ import (
 	"slices"
 
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/phrase"
-	"callboard/cmd/callboard/internal/procgroup"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/cmd/callboard/internal/support/procgroup"
+	"callboard/cmd/callboard/internal/support/safetext"
 )
 
 // execBacklog is the number of waiting notifications at which watch warns of a slow command.

@@ -5,7 +5,7 @@ import (
 	"io"
 	"time"
 
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 
 	"golang.org/x/sys/unix"
 )

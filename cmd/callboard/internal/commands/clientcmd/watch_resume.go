@@ -13,10 +13,10 @@ import (
 
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/phrase"
-	"callboard/cmd/callboard/internal/sessionfile"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/commands/sessionfile"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player/problem"
 	"callboard/subscribe/protocol"
 )

@@ -8,8 +8,8 @@ import (
 
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player/deadline"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"

@@ -8,8 +8,8 @@ import (
 	"callboard/bridge/node"
 	"callboard/bridge/why"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/support/safetext"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )

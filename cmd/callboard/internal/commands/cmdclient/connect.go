@@ -17,7 +17,7 @@ import (
 	"callboard/bridge/beacon"
 	"callboard/bridge/clock"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/player/regular"
 	"callboard/subscribe/protocol"
 

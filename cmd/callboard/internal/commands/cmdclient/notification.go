@@ -11,9 +11,9 @@ import (
 	"unicode/utf8"
 
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/phrase"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/cmd/callboard/internal/support/safetext"
 )
 
 // NotificationPrinter prints notifications, one a line.

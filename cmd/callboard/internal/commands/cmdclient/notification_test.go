@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )

@@ -11,8 +11,8 @@ import (
 
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"

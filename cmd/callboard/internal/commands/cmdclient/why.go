@@ -14,7 +14,7 @@ import (
 
 	"callboard/bridge/why"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/support/safetext"
 	"callboard/subscribe/protocol"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/player"
 	"callboard/player/rosdef"
 	"callboard/player/run"

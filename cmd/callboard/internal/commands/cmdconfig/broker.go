@@ -2,8 +2,8 @@ package cmdconfig
 
 import (
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 
 	"github.com/urfave/cli/v2"
 )

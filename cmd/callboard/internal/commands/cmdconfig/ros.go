@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/player/roslive"
 
 	"github.com/urfave/cli/v2"

@@ -6,9 +6,9 @@ import (
 	"os"
 	"strings"
 
-	"callboard/cmd/callboard/internal/bundled"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/scenarios/bundled"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 
 	"github.com/urfave/cli/v2"
 )

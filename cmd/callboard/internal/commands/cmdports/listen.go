@@ -8,7 +8,7 @@ import (
 	"syscall"
 
 	"callboard/bridge"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 )
 
 // PrintGateway prints a line for each port where Player programs find robots.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 
 	"github.com/urfave/cli/v2"
 )

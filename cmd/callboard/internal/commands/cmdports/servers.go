@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/support/safetext"
 	"callboard/player/replay"
 	"callboard/player/server"
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
 

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/experiment"
-	"callboard/cmd/callboard/internal/limiting"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/experiments/experiment"
+	"callboard/cmd/callboard/internal/experiments/limiting"
+	"callboard/cmd/callboard/internal/support/phrase"
 )
 
 // ResultRows prints results as JSON lines or CSV as they come, or as a table at the end.

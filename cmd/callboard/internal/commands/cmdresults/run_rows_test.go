@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/experiments/experiment"
 )
 
 func TestCSVWithoutRowsHasAHeader(t *testing.T) {

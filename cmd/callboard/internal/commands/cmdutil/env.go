@@ -11,7 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 
 	"github.com/urfave/cli/v2"
 )

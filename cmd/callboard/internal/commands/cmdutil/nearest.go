@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"callboard/cmd/callboard/internal/bundled"
+	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/player/problem"
 	"callboard/player/regular"
 )

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/support/safetext"
 )
 
 // progressPeriod is how often progress is told, and progressDelay when first:

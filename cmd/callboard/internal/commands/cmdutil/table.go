@@ -9,8 +9,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"callboard/cmd/callboard/internal/phrase"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/cmd/callboard/internal/support/safetext"
 )
 
 // Table is rows of cells under headings.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/cmd/callboard/internal/cmdline"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdline"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/worlds"
 
 	"github.com/urfave/cli/v2"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 )
 
 // commandGroups orders the commands by task, the main one first.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/cmdline"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdline"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/subscribe/condition"
 
 	"github.com/urfave/cli/v2"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 )
 
 func TestOldNamesHaveHelpButAreNotOffered(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/subscribe/condition"
 
 	"github.com/urfave/cli/v2"

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"callboard/cmd/callboard/internal/authority"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/netplan"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/scaffold/authority"
+	"callboard/cmd/callboard/internal/scaffold/netplan"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 
 	"github.com/urfave/cli/v2"
 )

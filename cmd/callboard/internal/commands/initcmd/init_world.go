@@ -6,12 +6,12 @@ import (
 	"path/filepath"
 	"strings"
 
-	"callboard/cmd/callboard/internal/bundled"
-	"callboard/cmd/callboard/internal/cmdconfig"
-	"callboard/cmd/callboard/internal/cmdports"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/scenario"
-	"callboard/cmd/callboard/internal/stagecfg"
+	"callboard/cmd/callboard/internal/commands/cmdconfig"
+	"callboard/cmd/callboard/internal/commands/cmdports"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/scenarios/bundled"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/cmd/callboard/internal/scenarios/stagecfg"
 
 	"github.com/urfave/cli/v2"
 )

@@ -12,8 +12,8 @@ import (
 	"callboard/clients/cpp"
 	"callboard/clients/js"
 	"callboard/clients/python"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/newfiles"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/support/newfiles"
 	"callboard/player/problem"
 
 	"github.com/urfave/cli/v2"

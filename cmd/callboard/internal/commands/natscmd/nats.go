@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/player/regular"
 
 	"github.com/nats-io/nats.go"

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/relay"
 
 	"github.com/urfave/cli/v2"

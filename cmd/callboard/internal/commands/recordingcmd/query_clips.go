@@ -5,10 +5,10 @@ import (
 
 	"callboard/bridge/clip/folder"
 	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/clips"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/safetext"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/experiments/clips"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/cmd/callboard/internal/support/safetext"
 	"callboard/subscribe/query"
 )
 

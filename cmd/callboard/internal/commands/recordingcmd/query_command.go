@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/cmdconfig"
-	"callboard/cmd/callboard/internal/cmdresults"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdconfig"
+	"callboard/cmd/callboard/internal/commands/cmdresults"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"

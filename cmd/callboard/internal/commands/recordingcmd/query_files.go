@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/check"
-	"callboard/cmd/callboard/internal/cmdconfig"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/runs"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/commands/cmdconfig"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/recordings/runs"
+	"callboard/cmd/callboard/internal/scenarios/check"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player/run"
 )
 

@@ -5,11 +5,11 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/cmdresults"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/experiment"
-	"callboard/cmd/callboard/internal/limiting"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/commands/cmdresults"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/experiments/experiment"
+	"callboard/cmd/callboard/internal/experiments/limiting"
+	"callboard/cmd/callboard/internal/support/safetext"
 	"callboard/subscribe/query"
 )
 

@@ -8,11 +8,11 @@ import (
 	"slices"
 
 	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/cmdresults"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/experiment"
-	"callboard/cmd/callboard/internal/phrase"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/commands/cmdresults"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/experiments/experiment"
+	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/cmd/callboard/internal/support/safetext"
 	"callboard/subscribe"
 	"callboard/subscribe/query"
 

@@ -3,7 +3,7 @@ package recordingcmd
 import (
 	"math"
 
-	"callboard/cmd/callboard/internal/runs"
+	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/player"
 	"callboard/player/run"
 	"callboard/subscribe/query"

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/chart"
-	"callboard/cmd/callboard/internal/cmdresults"
-	"callboard/cmd/callboard/internal/worldmap"
+	"callboard/cmd/callboard/internal/commands/cmdresults"
+	"callboard/cmd/callboard/internal/recordings/chart"
+	"callboard/cmd/callboard/internal/scenarios/worldmap"
 	"callboard/player"
 	"callboard/player/run"
 	"callboard/sim"

@@ -14,7 +14,7 @@ import (
 	"sync"
 
 	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player/problem"
 	"callboard/player/replay"
 	"callboard/player/run"

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/clips"
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/experiment"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/experiments/clips"
+	"callboard/cmd/callboard/internal/experiments/experiment"
+	"callboard/cmd/callboard/internal/support/safetext"
 	"callboard/subscribe/query"
 
 	"github.com/urfave/cli/v2"

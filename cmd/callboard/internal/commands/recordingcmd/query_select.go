@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"

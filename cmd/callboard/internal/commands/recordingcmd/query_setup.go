@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/cmd/callboard/internal/cmdconfig"
-	"callboard/cmd/callboard/internal/scenario"
-	"callboard/cmd/callboard/internal/setup"
+	"callboard/cmd/callboard/internal/commands/cmdconfig"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/cmd/callboard/internal/scenarios/setup"
 )
 
 // warnOfSetup prints the warnings about the set-up of the current run.

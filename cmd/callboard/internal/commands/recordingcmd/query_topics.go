@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/scenarios/check"
 	"callboard/player"
 	"callboard/player/run"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/subscribe/query"
 )
 

@@ -11,11 +11,11 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/record"
-	"callboard/cmd/callboard/internal/cmdconfig"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/phrase"
-	"callboard/cmd/callboard/internal/scenario"
-	"callboard/cmd/callboard/internal/worldmap"
+	"callboard/cmd/callboard/internal/commands/cmdconfig"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/cmd/callboard/internal/scenarios/worldmap"
+	"callboard/cmd/callboard/internal/support/phrase"
 
 	"github.com/urfave/cli/v2"
 )

@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"callboard/bridge/record"
-	"callboard/cmd/callboard/internal/brokerfeed"
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/cmdconfig"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdconfig"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/recordings/brokerfeed"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player/run"
 
 	"github.com/urfave/cli/v2"

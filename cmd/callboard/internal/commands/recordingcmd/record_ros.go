@@ -7,8 +7,8 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/config"
 	"callboard/bridge/record"
-	"callboard/cmd/callboard/internal/cmdconfig"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdconfig"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/player/roslive"
 )
 

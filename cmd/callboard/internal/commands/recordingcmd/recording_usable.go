@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/check"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/scenarios/check"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player"
 	"callboard/player/run"
 	"callboard/subscribe/view"

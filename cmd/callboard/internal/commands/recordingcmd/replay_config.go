@@ -4,10 +4,10 @@ import (
 	"log/slog"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/cmdconfig"
-	"callboard/cmd/callboard/internal/cmdports"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/commands/cmdconfig"
+	"callboard/cmd/callboard/internal/commands/cmdports"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player/replay"
 	"callboard/player/run"
 )

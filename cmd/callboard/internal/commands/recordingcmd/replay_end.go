@@ -4,8 +4,8 @@ import (
 	"sync"
 	"time"
 
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player/replay"
 )
 

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/scanmap"
-	"callboard/cmd/callboard/internal/scenario"
-	"callboard/cmd/callboard/internal/worldmap"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/recordings/scanmap"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/cmd/callboard/internal/scenarios/worldmap"
 	"callboard/player/floorplan"
 	"callboard/player/replay"
 )

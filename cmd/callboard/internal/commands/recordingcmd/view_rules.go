@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/safetext"
-	"callboard/cmd/callboard/internal/viewer"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/recordings/viewer"
+	"callboard/cmd/callboard/internal/support/safetext"
 	"callboard/player/replay"
 )
 

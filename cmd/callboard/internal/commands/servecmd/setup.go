@@ -3,9 +3,9 @@ package servecmd
 import (
 	"slices"
 
-	"callboard/cmd/callboard/internal/cmdconfig"
-	"callboard/cmd/callboard/internal/scenario"
-	"callboard/cmd/callboard/internal/setup"
+	"callboard/cmd/callboard/internal/commands/cmdconfig"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/cmd/callboard/internal/scenarios/setup"
 	"callboard/player/problem"
 )
 

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/filelock"
+	"callboard/cmd/callboard/internal/support/filelock"
 	"callboard/subscribe/protocol"
 )
 

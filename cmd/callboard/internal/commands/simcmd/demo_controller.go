@@ -4,10 +4,10 @@ import (
 	"context"
 	"strings"
 
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/demo"
-	"callboard/cmd/callboard/internal/lockstep"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/experiments/lockstep"
+	"callboard/cmd/callboard/internal/support/safetext"
 )
 
 // controller returns the command of --controller, or "".

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/cmdconfig"
-	"callboard/cmd/callboard/internal/setup"
+	"callboard/cmd/callboard/internal/commands/cmdconfig"
+	"callboard/cmd/callboard/internal/scenarios/setup"
 )
 
 // settings returns the configuration of one broker. Its rules may select any of the demo's robots.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/demo"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player/problem"
 
 	"golang.org/x/sync/errgroup"

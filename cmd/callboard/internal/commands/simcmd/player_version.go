@@ -1,7 +1,7 @@
 package simcmd
 
 import (
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/player/iface"
 
 	"github.com/urfave/cli/v2"

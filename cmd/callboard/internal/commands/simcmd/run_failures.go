@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"callboard/cmd/callboard/internal/experiment"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/experiments/experiment"
+	"callboard/cmd/callboard/internal/support/safetext"
 )
 
 // failureNotes describes the runs that did not pass. It shows each distinct stderr once.

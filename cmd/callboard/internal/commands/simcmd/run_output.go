@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/player/problem"
 
 	"github.com/urfave/cli/v2"

@@ -4,10 +4,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"callboard/cmd/callboard/internal/cmdconfig"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/experiment"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/commands/cmdconfig"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/experiments/experiment"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 
 	"github.com/urfave/cli/v2"
 )

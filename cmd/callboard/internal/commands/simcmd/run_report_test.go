@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/cmdresults"
-	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/commands/cmdresults"
+	"callboard/cmd/callboard/internal/experiments/experiment"
 )
 
 func TestSharesAreRoundedButNotToAllOrNone(t *testing.T) {

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/cmd/callboard/internal/chart"
-	"callboard/cmd/callboard/internal/cmdresults"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/experiment"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/commands/cmdresults"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/experiments/experiment"
+	"callboard/cmd/callboard/internal/recordings/chart"
+	"callboard/cmd/callboard/internal/support/phrase"
 
 	"github.com/urfave/cli/v2"
 )

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/cmd/callboard/internal/bundled"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/worlds"
 
 	"github.com/urfave/cli/v2"

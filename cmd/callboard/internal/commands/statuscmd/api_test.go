@@ -9,7 +9,7 @@ import (
 
 	"callboard/bridge/why"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
 )
 
 func TestAPIBehindAProxy(t *testing.T) {

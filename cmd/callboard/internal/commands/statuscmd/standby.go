@@ -12,8 +12,8 @@ import (
 
 	"callboard/bridge"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 
 	"github.com/urfave/cli/v2"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"callboard/bridge/node"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 )
 
 // blindTable lists why subscriptions are blind, one row for each cause.

@@ -10,7 +10,7 @@ import (
 	"callboard/bridge/benchtest"
 	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 
@@ -69,7 +69,7 @@ func TestStatusCountsClientsBeyondTheListedOnes(t *testing.T) {
 	if !strings.Contains(rows, fmt.Sprintf(" listed=%d\n", listedSessions)) {
 		t.Errorf("status assumes lists of %d entries, but the broker has another bound", listedSessions)
 	}
-	script, err := os.ReadFile("../../../../clients/web/static/page/network.js")
+	script, err := os.ReadFile("../../../../../clients/web/static/page/network.js")
 	check(err)
 	if !strings.Contains(string(script), fmt.Sprintf("const listedSessions = %d;", listedSessions)) {
 		t.Errorf("the web UI does not assume lists of %d entries", listedSessions)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"callboard/bridge/node"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 )
 
 // driverTable shows who is driving each robot. Deadlines are by the clock of the robot's

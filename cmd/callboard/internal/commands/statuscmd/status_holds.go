@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"callboard/bridge/node"
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/subscribe/protocol"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"callboard/bridge/node"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )

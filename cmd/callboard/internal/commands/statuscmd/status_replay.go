@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"callboard/bridge/node"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/player/problem"
 )
 

@@ -9,7 +9,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 )
 
 // ruleTable lists the rules' states. Robots that agree on a rule share a row, which names

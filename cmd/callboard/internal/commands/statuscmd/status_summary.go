@@ -8,8 +8,8 @@ import (
 
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/subscribe/protocol"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"callboard/bridge/node"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )

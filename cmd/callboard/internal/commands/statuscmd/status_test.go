@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 
 	"github.com/google/go-cmp/cmp"
 )

@@ -2,8 +2,8 @@ package statuscmd
 
 import (
 	"callboard/bridge/node"
-	"callboard/cmd/callboard/internal/cmdconfig"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdconfig"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 )
 
 // topicTable lists what becomes of the topics of ROS robots.

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"callboard/bridge/node"
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/phrase"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/cmd/callboard/internal/support/safetext"
 
 	"github.com/urfave/cli/v2"
 )

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/cmdclient"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/phrase"
-	"callboard/cmd/callboard/internal/safetext"
-	"callboard/cmd/callboard/internal/taskbody"
+	"callboard/cmd/callboard/internal/commands/cmdclient"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/cmd/callboard/internal/support/taskbody"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"

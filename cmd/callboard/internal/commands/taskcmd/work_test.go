@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 
 	"github.com/urfave/cli/v2"
 )

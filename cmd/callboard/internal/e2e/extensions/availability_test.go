@@ -1,4 +1,4 @@
-package main
+package extensions
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/benchtest"
 	callboard "callboard/clients/go"
 	processes "callboard/cmd/callboard/bench/network"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 
@@ -111,11 +112,11 @@ func testAvailability(t *testing.T, every bool) {
 		}
 		clients = append(clients, c)
 	}
-	awaitFirst(ctx, t, n, programs)
+	commandtest.AwaitFirst(ctx, t, n, programs)
 	n.Begin() // a subscription may reach b3 later than it is confirmed
 	are := func(states ...string) {
 		t.Helper()
-		waitFor(ctx, t, "programs are told of robots", func() bool {
+		commandtest.WaitFor(ctx, t, "programs are told of robots", func() bool {
 			return !slices.ContainsFunc(programs, func(p *processes.Program) bool {
 				return p.State(0) != states[0] || p.State(1) != states[1]
 			})
@@ -124,7 +125,7 @@ func testAvailability(t *testing.T, every bool) {
 	// states waits until the last state of each robot is the one that is wanted.
 	states := func(state bool) {
 		t.Helper()
-		waitFor(ctx, t, "programs are told of changes", func() bool {
+		commandtest.WaitFor(ctx, t, "programs are told of changes", func() bool {
 			if state {
 				n.Robots.Publish(0)
 				n.Robots.Publish(1)
@@ -191,7 +192,7 @@ func testAvailability(t *testing.T, every bool) {
 	are(up, up)
 	states(true)
 	check("a robot that died behind a cut link", away, up)
-	settle(ctx, t, n, programs)
+	commandtest.Settle(ctx, t, n, programs)
 	v := n.Judge(programs)
 	for _, f := range v.Faults {
 		t.Error(f)
@@ -218,7 +219,7 @@ func TestBlackout(t *testing.T) {
 	if _, err := c.Subscribe(ctx, protocol.Subscription{ID: "change", Condition: benchtest.Near, Trigger: protocol.TriggerChange}); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(ctx, t, "the state is true, and the edge knows the robot", func() bool {
+	commandtest.WaitFor(ctx, t, "the state is true, and the edge knows the robot", func() bool {
 		n.Robots.Publish(0)
 		return h.last("r0") && c.State().Seen["b2"] != 0
 	})
@@ -226,14 +227,14 @@ func TestBlackout(t *testing.T) {
 	if err := errors.Join(edge.Kill(), source.Kill(), edge.Start(ctx)); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(ctx, t, "the state is false", func() bool { return !h.last("r0") })
+	commandtest.WaitFor(ctx, t, "the state is false", func() bool { return !h.last("r0") })
 	if told, _ := h.taken("r0"); len(told) == 0 || told[len(told)-1] != protocol.RobotAway {
 		t.Errorf("the program was told %v of its robot, expected away", told)
 	}
 	if err := source.Start(ctx); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(ctx, t, "the state is true again, and the robot up", func() bool {
+	commandtest.WaitFor(ctx, t, "the state is true again, and the robot up", func() bool {
 		n.Robots.Publish(0)
 		return h.last("r0") && len(c.State().Away) == 0
 	})

@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package extensions
 
 import (
 	"encoding/json"
@@ -11,8 +11,9 @@ import (
 	"testing"
 
 	"callboard/bridge/rigtest"
-	"callboard/cmd/callboard/internal/clips"
-	"callboard/cmd/callboard/internal/recordingcmd"
+	"callboard/cmd/callboard/internal/commands/recordingcmd"
+	"callboard/cmd/callboard/internal/experiments/clips"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -21,52 +22,52 @@ import (
 // that reads a fast replay of that.
 func TestRunQueryAndBrokerCutTheSameClips(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		const record = "before = 1.5, after = 0.8, longest = 3"
-		rules := recordingRule("wall", "time > 4 && time < 25 && laser.min < 0.9", record) + recordingRule("near", "time > 4 && time < 25 && nearest.distance < 5", record)
+		rules := commandtest.RecordingRule("wall", "time > 4 && time < 25 && laser.min < 0.9", record) + commandtest.RecordingRule("near", "time > 4 && time < 25 && nearest.distance < 5", record)
 		// cut returns the readings of clips by their rule, robot and events.
 		cut := func(files []clips.File) map[string][]string {
 			all := map[string][]string{}
 			for _, f := range files {
-				c, readings := r.readClip(f.File)
+				c, readings := r.ReadClip(f.File)
 				all[fmt.Sprintf("%s %s %.3f %q", c.Rule, c.Robot, c.Events, c.Notes)] = readings
 			}
 			return all
 		}
-		args := []string{"cave", "--wander", "--scatter", "--seeds", "3", "--duration", "30", "--never", "true", "--record-failures", r.dir}
+		args := []string{"cave", "--wander", "--scatter", "--seeds", "3", "--duration", "30", "--never", "true", "--record-failures", r.Dir}
 		plain, ran := runResults(t, args...)[0], runResults(t, append(args, "--config", rulesFile(t, rules))...)[0]
 		want, kinds := cut(ran.Clips), map[string]bool{}
 		for _, f := range ran.Clips {
 			kinds[f.Rule] = true
-			c, _ := r.readClip(f.File)
-			r.contains(f.File, "-seed-3-")
-			r.contains(r.output("query", f.File, c.When, "--robot", f.Robot, "--trigger", "rising", "--json"), fmt.Sprintf(`"time":%g,`, f.Time))
+			c, _ := r.ReadClip(f.File)
+			r.Contains(f.File, "-seed-3-")
+			r.Contains(r.CommandOutput("query", f.File, c.When, "--robot", f.Robot, "--trigger", "rising", "--json"), fmt.Sprintf(`"time":%g,`, f.Time))
 		}
 		if plain.Digest != ran.Digest || len(kinds) != 2 {
 			t.Fatalf("digests %s and %s, with clips %v", plain.Digest, ran.Digest, ran.Clips)
 		}
 
 		file := rulesFile(t, rules)
-		r.output("query", ran.Recording, "--config", file)
+		r.CommandOutput("query", ran.Recording, "--config", file)
 		if entries, _ := os.ReadDir(filepath.Dir(file)); len(entries) != 1 {
 			t.Errorf("query without --clips wrote %v", entries)
 		}
 		var queried recordingcmd.RuleRow
-		lines := strings.Split(strings.TrimSpace(r.output("query", ran.Recording, "--config", file, "--clips", "--json")), "\n")
-		r.must(json.Unmarshal([]byte(lines[len(lines)-1]), &queried))
+		lines := strings.Split(strings.TrimSpace(r.CommandOutput("query", ran.Recording, "--config", file, "--clips", "--json")), "\n")
+		r.Must(json.Unmarshal([]byte(lines[len(lines)-1]), &queried))
 		if diff := cmp.Diff(want, cut(queried.Clips)); diff != "" {
 			t.Errorf("run and query differ: %.2000s", diff)
 		}
 
-		_, replay := r.start("replay", ran.Recording, "--listen", "127.0.0.1:0", "--speed", "10")
+		_, replay := r.Start("replay", ran.Recording, "--listen", "127.0.0.1:0", "--speed", "10")
 		players := "[proximity]\nlateness = 10\n"
 		for i := range 3 {
-			players += fmt.Sprintf("[[player]]\nrobot = \"r%d\"\nworld = \"cave\"\naddress = %q\n", i, replay.await(i+1, `player://(\S+) `))
+			players += fmt.Sprintf("[[player]]\nrobot = \"r%d\"\nworld = \"cave\"\naddress = %q\n", i, replay.Await(i+1, `player://(\S+) `))
 		}
-		b := r.serve("a", "127.0.0.1:0", players+rules)
+		b := r.Serve("a", "127.0.0.1:0", players+rules)
 		var live []clips.File
-		until(t, "the broker has written all clips", func() bool {
-			paths, _ := filepath.Glob(filepath.Join(b.dir, "clips", "*.mcap"))
+		commandtest.Until(t, "the broker has written all clips", func() bool {
+			paths, _ := filepath.Glob(filepath.Join(b.Dir, "clips", "*.mcap"))
 			live = nil
 			for _, path := range paths {
 				live = append(live, clips.File{File: path})
@@ -80,68 +81,68 @@ func TestRunQueryAndBrokerCutTheSameClips(t *testing.T) {
 }
 
 func TestViewShowsTheOthersOfAClipAtItsEvent(t *testing.T) {
-	r := newReloadRig(t)
+	r := commandtest.NewReloadRig(t)
 	const when = "time > 2 && neighbours(100) == 2"
 	settings := "[robot.r2]\norigin = [1, 2, 3]\n" // which must not move r2 twice
-	file := rulesFile(t, settings+recordingRule("all", when, "before = 1, after = 1")+`robots = ["r0"]`)
-	ran := runResults(t, "cave", "--wander", "--duration", "4", "--config", file, "--never", "true", "--record-failures", r.dir)[0]
+	file := rulesFile(t, settings+commandtest.RecordingRule("all", when, "before = 1, after = 1")+`robots = ["r0"]`)
+	ran := runResults(t, "cave", "--wander", "--duration", "4", "--config", file, "--never", "true", "--record-failures", r.Dir)[0]
 	distance := func(recording string) (value float64) {
-		out := r.output("query", recording, "--config", file, when, "--robot", "r0", "--trigger", "rising", "--select", `d=distance_to("r2")`)
+		out := r.CommandOutput("query", recording, "--config", file, when, "--robot", "r0", "--trigger", "rising", "--select", `d=distance_to("r2")`)
 		_, err := fmt.Sscan(out[strings.Index(out, "d=")+2:], &value)
-		r.must(err)
+		r.Must(err)
 		return value
 	}
 	if got, want := distance(ran.Clips[0].File), distance(ran.Recording); got != want {
 		t.Errorf("r2 is %g m away in the clip, and %g m in the recording", got, want)
 	}
-	_, view := r.start("view", ran.Clips[0].File, "--listen", "127.0.0.1:0")
-	page := &reloadable{reloadRig: r, url: view.await(1, `(?m)^(http\S+)\n`)}
-	c := page.client("")
-	c.subscribe("all", "r0", when+" && time < 2.15")
-	c.state(1, "all", true)
+	_, view := r.Start("view", ran.Clips[0].File, "--listen", "127.0.0.1:0")
+	page := &commandtest.Reloadable{ReloadRig: r, URL: view.Await(1, `(?m)^(http\S+)\n`)}
+	c := page.Client("")
+	c.Subscribe("all", "r0", when+" && time < 2.15")
+	c.State(1, "all", true)
 }
 
 func TestRunKeepsClipsWithinKeep(t *testing.T) {
-	r := newReloadRig(t)
+	r := commandtest.NewReloadRig(t)
 	const keep = 300_000
-	file := rulesFile(t, recordingRule("late", "time > 1 && position.speed >= 0", fmt.Sprint("before = 0.5, after = 0.5, keep = ", keep)))
-	code, stdout, stderr := runProgram(t.Context(), "run", "cave", "--wander", "--scatter", "--seeds", "1-8", "--jobs", "4", "--duration", "2", "--config", file)
+	file := rulesFile(t, commandtest.RecordingRule("late", "time > 1 && position.speed >= 0", fmt.Sprint("before = 0.5, after = 0.5, keep = ", keep)))
+	code, stdout, stderr := commandtest.RunProgram(t.Context(), "run", "cave", "--wander", "--scatter", "--seeds", "1-8", "--jobs", "4", "--duration", "2", "--config", file)
 	entries, err := os.ReadDir(filepath.Join(filepath.Dir(file), "clips"))
-	r.must(err)
+	r.Must(err)
 	total := int64(0)
 	for _, e := range entries {
 		info, err := e.Info()
-		r.must(err)
+		r.Must(err)
 		total += info.Size()
-		r.contains(stdout, e.Name())
+		r.Contains(stdout, e.Name())
 	}
 	if code != 0 || total > keep || total < keep/2 || strings.Count(stdout, ".mcap") != len(entries) {
 		t.Errorf("status %d, %d bytes in %d clips:\n%s", code, total, len(entries), stdout)
 	}
-	r.contains(stderr, fmt.Sprintf("%d of the new clips were deleted", 8*3-len(entries)))
+	r.Contains(stderr, fmt.Sprintf("%d of the new clips were deleted", 8*3-len(entries)))
 }
 
 func TestRunRecordsTheControllersCommands(t *testing.T) {
-	r := newReloadRig(t)
-	file := rulesFile(t, recordingRule("moves", "position.speed > 0.05", "after = 0.2"))
+	r := commandtest.NewReloadRig(t)
+	file := rulesFile(t, commandtest.RecordingRule("moves", "position.speed > 0.05", "after = 0.2"))
 	ran := runResults(t, "cave", "--duration", "1", "--controller", blindController(t), "--config", file)[0]
-	if c, _ := r.readClip(ran.Clips[0].File); c.Commands == 0 {
+	if c, _ := r.ReadClip(ran.Clips[0].File); c.Commands == 0 {
 		t.Errorf("the clip has no commands: %+v", c)
 	}
 }
 
 func TestClipsThatCannotBeWrittenAreReported(t *testing.T) {
-	r := newReloadRig(t)
-	recording := runResults(t, "cave", "--duration", "1", "--never", "true", "--record-failures", r.dir)[0].Recording
-	unusable := rulesFile(t, recordingRule("a", "position.speed >= 0", `dir = "rules.toml/clips"`))
+	r := commandtest.NewReloadRig(t)
+	recording := runResults(t, "cave", "--duration", "1", "--never", "true", "--record-failures", r.Dir)[0].Recording
+	unusable := rulesFile(t, commandtest.RecordingRule("a", "position.speed >= 0", `dir = "rules.toml/clips"`))
 	for want, args := range map[string][]string{
 		"run: rule a cannot write clips":   {"run", "cave", "--duration", "1", "--config", unusable},
 		"query: rule a cannot write clips": {"query", recording, "--config", unusable, "--clips"},
-		"larger than keep":                 {"query", recording, "--config", rulesFile(t, recordingRule("a", "position.speed >= 0", "keep = 10")), "--clips"},
+		"larger than keep":                 {"query", recording, "--config", rulesFile(t, commandtest.RecordingRule("a", "position.speed >= 0", "keep = 10")), "--clips"},
 		"--clips needs the rules":          {"query", recording, "true", "--clips"},
 		"--clips needs a rule with record": {"query", recording, "--config", rulesFile(t, ""), "--never", "false", "--clips"},
 	} {
-		if code, _, stderr := runProgram(t.Context(), args...); code == 0 || !strings.Contains(stderr, want) {
+		if code, _, stderr := commandtest.RunProgram(t.Context(), args...); code == 0 || !strings.Contains(stderr, want) {
 			t.Errorf("%q exited with %d and %q, want %q", args, code, stderr, want)
 		}
 	}

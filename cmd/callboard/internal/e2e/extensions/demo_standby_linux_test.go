@@ -1,4 +1,4 @@
-package main
+package extensions
 
 import (
 	"context"
@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"callboard/cmd/callboard/internal/testing/commandtest"
 )
 
 // isInCommandLine reports whether the command line of some process contains a text.
@@ -25,35 +27,35 @@ func isInCommandLine(text string) bool {
 // A terminal sends its interrupt to the whole process group.
 func TestStandbyDemoInterruptedWhileItsBrokersStart(t *testing.T) {
 	t.Parallel()
-	r := newReloadRig(t)
-	log := r.newLog("demo")
+	r := commandtest.NewReloadRig(t)
+	log := r.NewLog("demo")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	demo := exec.CommandContext(ctx, "callboard", "demo", "--standby", "--robots", "1", "--player-port", "0")
-	demo.Env = append(os.Environ(), "TMPDIR="+r.dir)
+	demo.Env = append(os.Environ(), "TMPDIR="+r.Dir)
 	demo.Stdout = log
 	demo.Stderr = log
 	demo.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	r.must(demo.Start())
-	until(t, "a broker's process has started", func() bool { return isInCommandLine(r.dir) })
+	r.Must(demo.Start())
+	commandtest.Until(t, "a broker's process has started", func() bool { return isInCommandLine(r.Dir) })
 
-	r.must(syscall.Kill(-demo.Process.Pid, syscall.SIGINT))
-	r.must(demo.Wait())
+	r.Must(syscall.Kill(-demo.Process.Pid, syscall.SIGINT))
+	r.Must(demo.Wait())
 }
 
 func TestBrokersEndWithKilledStandbyDemo(t *testing.T) {
 	t.Parallel()
-	r := newReloadRig(t)
-	demo, log := r.start("demo", "--standby", "--robots", "1", "--player-port", "0")
-	log.await(1, "standby status")
+	r := commandtest.NewReloadRig(t)
+	demo, log := r.Start("demo", "--standby", "--robots", "1", "--player-port", "0")
+	log.Await(1, "standby status")
 
-	r.must(demo.Signal(os.Kill))
+	r.Must(demo.Signal(os.Kill))
 	for broker := 1; broker <= 3; broker++ {
-		address := log.await(broker, `(?m)^http://(\S+)\n`)
-		until(t, "nothing listens on "+address, func() bool {
+		address := log.Await(broker, `(?m)^http://(\S+)\n`)
+		commandtest.Until(t, "nothing listens on "+address, func() bool {
 			conn, err := net.Dial("tcp", address)
 			if err == nil {
-				r.must(conn.Close())
+				r.Must(conn.Close())
 			}
 			return err != nil
 		})

@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package extensions
 
 import (
 	"bufio"
@@ -15,7 +15,8 @@ import (
 
 	"callboard/bridge/engine/enginetest"
 	processes "callboard/cmd/callboard/bench/network"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/subscribe/protocol"
 )
 
@@ -69,7 +70,7 @@ func (o *onNATS) goesOn() {
 // says waits until a process is not ready, for a reason.
 func (o *onNATS) says(b *processes.Broker, why string) {
 	o.Helper()
-	waitFor(o.ctx, o.T, b.Name+" says: "+why, func() bool { return strings.Contains(fmt.Sprint(b.Ready(o.ctx)), why) })
+	commandtest.WaitFor(o.ctx, o.T, b.Name+" says: "+why, func() bool { return strings.Contains(fmt.Sprint(b.Ready(o.ctx)), why) })
 }
 
 // judge fails if a program has missed what the other has got, or was told of a gap.
@@ -82,17 +83,10 @@ func (o *onNATS) judge() {
 	}
 }
 
-func natsFor(t *testing.T, servers int) enginetest.Servers {
-	if testing.Short() {
-		t.Skip("-short")
-	}
-	return enginetest.For(t, servers)
-}
-
 // TestMinority: a broker that is left with one server of three promises nothing, and steps
 // down. It goes on when a majority is back.
 func TestMinority(t *testing.T) {
-	servers := natsFor(t, 3)
+	servers := commandtest.NATSFor(t, 3)
 	o := startOnNATS(t, processes.Config{Brokers: 1, Sources: []int{0, 0}, More: func(int) string { return "[store]\n" + servers.TOML() }})
 	o.goesOn()
 	leader, err := servers.Leader(o.ctx, "callboard-b1")
@@ -113,7 +107,7 @@ func TestMinority(t *testing.T) {
 // TestProcessesOfOneBroker: one that is cut off from NATS steps down and follows. One that
 // stood still while another took over ends with an error. One that is stopped hands over.
 func TestProcessesOfOneBroker(t *testing.T) {
-	server := natsFor(t, 1)
+	server := commandtest.NATSFor(t, 1)
 	var lines []*processes.Proxy
 	for range 2 {
 		line, err := processes.NewProxy(0)
@@ -152,7 +146,7 @@ func TestProcessesOfOneBroker(t *testing.T) {
 
 // TestFleetCommands: what people do with a fleet, whose brokers have their stores with NATS too.
 func TestFleetCommands(t *testing.T) {
-	server := natsFor(t, 1)
+	server := commandtest.NATSFor(t, 1)
 	fleet := func(args ...string) *exec.Cmd {
 		return exec.CommandContext(t.Context(), "callboard", slices.Concat([]string{"fleet"}, args, []string{"--name", "lab", "--nats", server.URL()})...)
 	}
@@ -165,7 +159,7 @@ func TestFleetCommands(t *testing.T) {
 	}
 	expect(cmdutil.ExitFailed, "there is no pool lab", "list")
 	expect(cmdutil.ExitUsage, "HOST:PORT missing", "add")
-	expect(cmdutil.ExitOK, "added 127.0.0.9:6666 r1", "add", "--player-cfg", "../../worlds/cave.cfg", "--host", "127.0.0.9")
+	expect(cmdutil.ExitOK, "added 127.0.0.9:6666 r1", "add", "--player-cfg", "../../../../../worlds/cave.cfg", "--host", "127.0.0.9")
 	expect(cmdutil.ExitOK, "127.0.0.9:6666\tr1\tcave\t-\twaiting", "list")
 	listed, err := exec.CommandContext(t.Context(), "callboard", "pool", "list", "--name", "lab", "--nats", server.URL()).Output()
 	if err != nil || !strings.Contains(string(listed), "127.0.0.9:6666\tr1") {
@@ -201,5 +195,5 @@ func TestFleetCommands(t *testing.T) {
 	expect(cmdutil.ExitOK, `"robots":["r0"],"broker":"b2","state":"claimed"`, "list", "--json")
 	expect(cmdutil.ExitOK, "removed", "remove", "r0")
 	shows("r0 removed")
-	waitFor(o.ctx, t, "r0 is told to be away", func() bool { return o.programs[0].State(0) == protocol.RobotAway })
+	commandtest.WaitFor(o.ctx, t, "r0 is told to be away", func() bool { return o.programs[0].State(0) == protocol.RobotAway })
 }

@@ -1,4 +1,4 @@
-package main
+package extensions
 
 import (
 	"bufio"
@@ -20,6 +20,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
 	"callboard/bridge/engine/enginetest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 
 	"github.com/nats-io/jwt/v2"
 	"github.com/nats-io/nats.go/jetstream"
@@ -198,7 +199,7 @@ func TestNATSDeployments(t *testing.T) {
 			js := s.jetStream(settings.Store.NATS)
 			var stream jetstream.Stream
 			for _, name := range []string{"callboard-b1", "callboard-relay-alarms"} {
-				waitFor(s.ctx, t, "messages in "+name, func() bool {
+				commandtest.WaitFor(s.ctx, t, "messages in "+name, func() bool {
 					stream, _ = engine.Look(s.ctx, js, name)
 					return stream != nil && stream.CachedInfo().State.Msgs > 0
 				})
@@ -213,7 +214,7 @@ func TestNATSDeployments(t *testing.T) {
 			if got, err := snapshots.GetString(s.ctx, "probe"); got != "state" {
 				t.Errorf("reading a snapshot: %q, %v", got, err)
 			}
-			waitFor(s.ctx, t, "b1 claims r0", func() bool {
+			commandtest.WaitFor(s.ctx, t, "b1 claims r0", func() bool {
 				out, _ := s.command("fleet list --config b.toml").Output()
 				return strings.Contains(string(out), "b1\tclaimed")
 			})

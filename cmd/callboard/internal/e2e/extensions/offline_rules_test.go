@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package extensions
 
 import (
 	"bufio"
@@ -14,8 +14,9 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/experiment"
-	"callboard/cmd/callboard/internal/recordingcmd"
+	"callboard/cmd/callboard/internal/commands/recordingcmd"
+	"callboard/cmd/callboard/internal/experiments/experiment"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player/systemtest"
 	"callboard/subscribe/query"
 )
@@ -23,7 +24,7 @@ import (
 func blindController(t *testing.T) string {
 	systemtest.Require(t)
 	path := filepath.Join(t.TempDir(), "blind")
-	if out, err := exec.Command("go", "build", "-o", path, "callboard/cmd/callboard/testdata/blind").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-o", path, "callboard/cmd/callboard/internal/e2e/extensions/testdata/blind").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return path
@@ -31,7 +32,7 @@ func blindController(t *testing.T) string {
 
 func runResults(t *testing.T, args ...string) (all []experiment.Result) {
 	t.Helper()
-	_, stdout, stderr := runProgram(t.Context(), append([]string{"run", "--json"}, args...)...)
+	_, stdout, stderr := commandtest.RunProgram(t.Context(), append([]string{"run", "--json"}, args...)...)
 	for line := range strings.Lines(stdout) {
 		var r experiment.Result
 		if err := json.Unmarshal([]byte(line), &r); err != nil {
@@ -55,7 +56,7 @@ func rulesFile(t *testing.T, text string) string {
 
 func TestWarehouseRulesStopABlindController(t *testing.T) {
 	dir := t.TempDir()
-	if code, _, stderr := runProgram(t.Context(), "worlds", "export", "warehouse", dir); code != 0 {
+	if code, _, stderr := commandtest.RunProgram(t.Context(), "worlds", "export", "warehouse", dir); code != 0 {
 		t.Fatal(stderr)
 	}
 	args := []string{"warehouse", "--scatter", "--seeds", "1-20", "--duration", "6", "--controller", blindController(t)}

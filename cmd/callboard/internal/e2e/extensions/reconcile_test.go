@@ -1,4 +1,4 @@
-package main
+package extensions
 
 import (
 	"bufio"
@@ -16,7 +16,8 @@ import (
 	"callboard/bridge/engine/enginetest"
 	callboard "callboard/clients/go"
 	processes "callboard/cmd/callboard/bench/network"
-	"callboard/cmd/callboard/internal/brokerfeed"
+	"callboard/cmd/callboard/internal/recordings/brokerfeed"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player/run"
 	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
@@ -80,13 +81,13 @@ func (o *oneRobot) reported(parts ...string) []string {
 // await waits for a line that contains part.
 func (o *oneRobot) await(part string) {
 	o.t.Helper()
-	waitFor(o.ctx, o.t, "the client reports "+part, func() bool { return len(o.reported(part)) > 0 })
+	commandtest.WaitFor(o.ctx, o.t, "the client reports "+part, func() bool { return len(o.reported(part)) > 0 })
 }
 
 // publishUntil publishes readings until count lines contain part.
 func (o *oneRobot) publishUntil(part string, count int) {
 	o.t.Helper()
-	waitFor(o.ctx, o.t, "the client reports "+part, func() bool {
+	commandtest.WaitFor(o.ctx, o.t, "the client reports "+part, func() bool {
 		o.Robots.Publish(0)
 		return len(o.reported(part)) >= count
 	})
@@ -97,7 +98,7 @@ func (o *oneRobot) observer() *processes.Program {
 	p, err := o.NewProgram(o.ctx, "observer", 0, []int{0}, nil)
 	o.must(err)
 	o.t.Cleanup(p.Close)
-	awaitFirst(o.ctx, o.t, o.Network, []*processes.Program{p})
+	commandtest.AwaitFirst(o.ctx, o.t, o.Network, []*processes.Program{p})
 	return p
 }
 
@@ -105,13 +106,13 @@ func (o *oneRobot) observer() *processes.Program {
 func (o *oneRobot) publish(observer *processes.Program, count int) {
 	for i := count - 1; i >= 0; i-- {
 		if o.Robots.Publish(0); i%20 == 0 {
-			waitFor(o.ctx, o.t, "b1 has the readings", func() bool { return observer.Last(0) == o.Robots.Given(0) })
+			commandtest.WaitFor(o.ctx, o.t, "b1 has the readings", func() bool { return observer.Last(0) == o.Robots.Given(0) })
 		}
 	}
 }
 
 // relay starts a relay, and reports the messages that it publishes.
-func (o *oneRobot) relay(arguments ...string) *relayProcess {
+func (o *oneRobot) relay(arguments ...string) *commandtest.RelayProcess {
 	url := enginetest.For(o.t, 1).URL()
 	conn, err := nats.Connect(url)
 	o.must(err)
@@ -125,12 +126,12 @@ func (o *oneRobot) relay(arguments ...string) *relayProcess {
 	})
 	o.must(err)
 	o.must(conn.Flush())
-	r := &relayProcess{arguments: append([]string{"relay", "near=true", "--client", "c", "--subject", "alarms", "--nats", url}, arguments...)}
+	r := &commandtest.RelayProcess{Arguments: append([]string{"relay", "near=true", "--client", "c", "--subject", "alarms", "--nats", url}, arguments...)}
 	for _, broker := range o.URLs() {
-		r.arguments = append(r.arguments, "--broker", broker)
+		r.Arguments = append(r.Arguments, "--broker", broker)
 	}
-	o.must(r.start())
-	o.t.Cleanup(r.kill)
+	o.must(r.Start())
+	o.t.Cleanup(r.Kill)
 	return r
 }
 
@@ -179,14 +180,14 @@ func TestReconcileRelay(t *testing.T) {
 	o := startOneRobot(t, processes.Config{Brokers: 2})
 	relay := o.relay("--trigger", "change")
 	o.publishUntil("true", 1)
-	relay.kill()
+	relay.Kill()
 	o.must(o.Brokers()[0].Kill())
-	o.must(relay.start())
+	o.must(relay.Start())
 	o.await("away")
 	o.await("false")
-	relay.kill()
+	relay.Kill()
 	o.must(o.Brokers()[0].Start(o.ctx))
-	o.must(relay.start())
+	o.must(relay.Start())
 	o.publishUntil("true", 2)
 	o.expectStates("true", "false", "true")
 }
@@ -238,9 +239,9 @@ func (o *oneRobot) expectOutageInOrder(pause, resume func()) {
 	o.publish(observer, 1200)
 	last := fmt.Sprint("reading ", o.Robots.Given(0))
 	o.Player(0).Cut()
-	waitFor(o.ctx, o.t, "the robot is away", func() bool { return observer.State(0) == protocol.RobotAway })
+	commandtest.WaitFor(o.ctx, o.t, "the robot is away", func() bool { return observer.State(0) == protocol.RobotAway })
 	o.Player(0).Heal()
-	waitFor(o.ctx, o.t, "the robot is up", func() bool { return observer.State(0) == protocol.RobotUp })
+	commandtest.WaitFor(o.ctx, o.t, "the robot is up", func() bool { return observer.State(0) == protocol.RobotUp })
 	o.publish(observer, 1)
 	next := fmt.Sprint("reading ", o.Robots.Given(0))
 	resume()
@@ -254,7 +255,7 @@ func (o *oneRobot) expectOutageInOrder(pause, resume func()) {
 func TestOutageOrderInRelay(t *testing.T) {
 	o := startOneRobot(t, processes.Config{Brokers: 1, PlayerLinks: true})
 	relay := o.relay()
-	o.expectOutageInOrder(relay.kill, func() { o.must(relay.start()) })
+	o.expectOutageInOrder(relay.Kill, func() { o.must(relay.Start()) })
 }
 
 func TestOutageOrderInRecording(t *testing.T) {

@@ -1,4 +1,4 @@
-package main
+package extensions
 
 import (
 	"regexp"
@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 )
 
 // TestRelayConditions finds temporal, proximity and published matches under their subjects.
@@ -16,7 +17,7 @@ func TestRelayConditions(t *testing.T) {
 		" --client alarms --subject alarms.{id}.{robot}.{interface} --nats " + address + broker)
 	js := s.jetStream(config.NATS{Servers: []string{address}})
 	expect := func(subject, body string) {
-		waitFor(s.ctx, t, "a message on "+subject, func() bool {
+		commandtest.WaitFor(s.ctx, t, "a message on "+subject, func() bool {
 			stream, err := engine.Look(s.ctx, js, "callboard-relay-alarms")
 			if err != nil {
 				return false

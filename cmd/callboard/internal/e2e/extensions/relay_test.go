@@ -1,4 +1,4 @@
-package main
+package extensions
 
 import (
 	"bufio"
@@ -17,6 +17,7 @@ import (
 	"callboard/bridge/engine"
 	"callboard/bridge/engine/enginetest"
 	processes "callboard/cmd/callboard/bench/network"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -154,21 +155,21 @@ func relayThroughKills(t *testing.T, servers enginetest.Servers) {
 			t.Error(err)
 		}
 	}()
-	relay := &relayProcess{arguments: []string{
+	relay := &commandtest.RelayProcess{Arguments: []string{
 		"relay", "near=true", "--client", "alarms", "--subject", "alarms.{robot}.{id}", "--nats", servers.URL(), "--replicas", strconv.Itoa(len(servers)),
 		"--broker", n.URLs()[0], "--broker", n.URLs()[1],
 	}}
-	if err := relay.start(); err != nil {
+	if err := relay.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer relay.kill()
+	defer relay.Kill()
 	reference, err := n.NewProgram(ctx, "reference", 0, []int{0, 1}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer reference.Close()
 	programs := []*processes.Program{reference}
-	awaitFirst(ctx, t, n, programs)
+	commandtest.AwaitFirst(ctx, t, n, programs)
 	read := func() *relayed {
 		got, err := readRelayed(ctx, servers.URL(), "callboard-relay-alarms")
 		if err != nil {
@@ -176,7 +177,7 @@ func relayThroughKills(t *testing.T, servers enginetest.Servers) {
 		}
 		return got
 	}
-	waitFor(ctx, t, "the relay gets readings", func() bool {
+	commandtest.WaitFor(ctx, t, "the relay gets readings", func() bool {
 		n.Robots.Publish(0)
 		n.Robots.Publish(1)
 		return len(read().last) == 2
@@ -221,9 +222,9 @@ func relayThroughKills(t *testing.T, servers enginetest.Servers) {
 				err = b.Start(ctx)
 			}
 		default:
-			relay.kill()
+			relay.Kill()
 			pause(100 * time.Millisecond)
-			err = relay.start()
+			err = relay.Start()
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -231,9 +232,9 @@ func relayThroughKills(t *testing.T, servers enginetest.Servers) {
 	}
 	stop()
 	<-published
-	settle(ctx, t, n, programs)
+	commandtest.Settle(ctx, t, n, programs)
 	var got *relayed
-	waitFor(ctx, t, "the stream has all that the program has", func() bool {
+	commandtest.WaitFor(ctx, t, "the stream has all that the program has", func() bool {
 		got = read()
 		return got.last["r0"] >= reference.Last(0) && got.last["r1"] >= reference.Last(1)
 	})
@@ -257,38 +258,9 @@ func relayThroughKills(t *testing.T, servers enginetest.Servers) {
 		t.Errorf("%d of %d readings are missing in the stream; the program lacks %d", missing, all, lost)
 	}
 	t.Logf("%d readings, %d of which were lost on the way to their broker", all, verdict.BeforeAll)
-	if err := relay.end(); err != nil {
+	if err := relay.End(); err != nil {
 		t.Error(err)
 	}
-}
-
-// relayProcess is a relay that can be killed and started again.
-type relayProcess struct {
-	arguments []string
-	process   *exec.Cmd
-	said      *strings.Builder
-}
-
-func (r *relayProcess) start() error {
-	r.process, r.said = exec.Command("callboard", r.arguments...), &strings.Builder{}
-	r.process.Stderr = r.said
-	return r.process.Start()
-}
-
-func (r *relayProcess) kill() {
-	_ = r.process.Process.Kill()
-	_ = r.process.Wait()
-}
-
-// end asks it to end, which is no error.
-func (r *relayProcess) end() error {
-	if err := r.process.Process.Signal(os.Interrupt); err != nil {
-		return err
-	}
-	if err := r.process.Wait(); err != nil {
-		return fmt.Errorf("the relay, which was asked to end: %w: %s", err, r.said)
-	}
-	return nil
 }
 
 // TestRelayAnswers: requests from NATS become commands and tasks, and are answered.
@@ -317,14 +289,14 @@ func TestRelayAnswers(t *testing.T) {
 	}
 	broker := strings.Replace(strings.TrimSpace(address), "http://", "ws://", 1)
 	work := exec.CommandContext(ctx, "callboard", "work", "echo", "--broker", broker, "--", "tr", "a-z", "A-Z")
-	relay := &relayProcess{arguments: []string{"relay", "position.speed > 100", "--client", "alarms", "--nats", server.URL(), "--broker", broker}}
-	if err := errors.Join(work.Start(), relay.start()); err != nil {
+	relay := &commandtest.RelayProcess{Arguments: []string{"relay", "position.speed > 100", "--client", "alarms", "--nats", server.URL(), "--broker", broker}}
+	if err := errors.Join(work.Start(), relay.Start()); err != nil {
 		t.Fatal(err)
 	}
 	defer func() {
 		_ = work.Process.Kill()
 		_ = work.Wait()
-		if err := relay.end(); err != nil {
+		if err := relay.End(); err != nil {
 			t.Error(err)
 		}
 	}()
@@ -341,7 +313,7 @@ func TestRelayAnswers(t *testing.T) {
 		}
 		return string(got.Data), got.Header.Get("Nats-Service-Error-Code")
 	}
-	waitFor(ctx, t, "the relay and the program that serves answer", func() bool {
+	commandtest.WaitFor(ctx, t, "the relay and the program that serves answer", func() bool {
 		_, code := ask("callboard.request.echo", "x", nats.Header{"Callboard-TTL": {"1"}})
 		return code == ""
 	})

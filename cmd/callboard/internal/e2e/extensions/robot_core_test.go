@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package extensions
 
 import (
 	"fmt"
@@ -10,21 +10,22 @@ import (
 	"testing"
 
 	"callboard/bridge/rigtest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 )
 
 const touchingRule = "[[rule]]\nname = \"touching\"\nwhen = \"laser.min < 0.01\"\nlimit = { forward = 0 }\n"
 
 func TestPausedSimulatorBlindsNoLimit(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
-		b := r.serve("a", "127.0.0.1:0", r.players()[0]+touchingRule+"timeout = 1\n")
+		r := commandtest.NewReloadRig(t)
+		b := r.Serve("a", "127.0.0.1:0", r.Players()[0]+touchingRule+"timeout = 1\n")
 		send := func(command string) string {
-			return r.succeed(append(strings.Fields("send r0 "+command), "--broker", b.url)...)
+			return r.Succeed(append(strings.Fields("send r0 "+command), "--broker", b.URL)...)
 		}
-		b.shows("/api/robots", `"state":"clear"`, true)
+		b.Shows("/api/robots", `"state":"clear"`, true)
 		send("pause on")
-		b.shows("/api/robots", `"paused":true`, true)
-		r.contains(r.succeed("status", "--broker", b.url), "robot r0 state=paused", "rule touching state=clear")
+		b.Shows("/api/robots", `"paused":true`, true)
+		r.Contains(r.Succeed("status", "--broker", b.URL), "robot r0 state=paused", "rule touching state=clear")
 		before := send("get_pose")
 		if reply := send("velocity 0.2"); reply != "ok\n" {
 			t.Errorf("a velocity was answered with %q", reply)
@@ -34,16 +35,16 @@ func TestPausedSimulatorBlindsNoLimit(t *testing.T) {
 			t.Errorf("the robot stands at %s", after)
 		}
 		send("pause off")
-		b.shows("/api/robots", `"paused":true`, false)
+		b.Shows("/api/robots", `"paused":true`, false)
 	})
 }
 
 func TestLimitActsWithinABatchOfSteps(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
-		b := r.serve("a", "127.0.0.1:0", r.players()[0]+"[[rule]]\nname = 'turning'\nwhen = 'abs(position.vyaw) > 0.01'\nlimit = { turn = 0 }\ntimeout = 1\n")
+		r := commandtest.NewReloadRig(t)
+		b := r.Serve("a", "127.0.0.1:0", r.Players()[0]+"[[rule]]\nname = 'turning'\nwhen = 'abs(position.vyaw) > 0.01'\nlimit = { turn = 0 }\ntimeout = 1\n")
 		send := func(command string) string {
-			return r.succeed(append(strings.Fields("send r0 "+command), "--broker", b.url)...)
+			return r.Succeed(append(strings.Fields("send r0 "+command), "--broker", b.URL)...)
 		}
 		heading := func() float64 {
 			var x, y, yaw float64
@@ -52,7 +53,7 @@ func TestLimitActsWithinABatchOfSteps(t *testing.T) {
 			}
 			return yaw
 		}
-		b.shows("/api/robots", `"state":"clear"`, true)
+		b.Shows("/api/robots", `"state":"clear"`, true)
 		send("pause on")
 		before := heading()
 		send("velocity 0 0 0.1")
@@ -64,14 +65,14 @@ func TestLimitActsWithinABatchOfSteps(t *testing.T) {
 }
 
 func TestViewShowsTheBlindnessOfQuery(t *testing.T) {
-	r := newReloadRig(t)
-	r.write("rules.toml", touchingRule)
-	rules := filepath.Join(r.dir, "rules.toml")
-	r.output("run", "cave", "--duration", "12", "--fault", "freeze:laser@3-9", "--record", r.dir)
-	recording := filepath.Join(r.dir, "cave-seed-1.mcap")
-	r.contains(r.output("query", recording, "--config", rules), "5.600  blind: ranger:0 is stale")
-	_, view := r.start("view", recording, "--config", rules, "--speed", "2", "--listen", "127.0.0.1:0")
-	page := &reloadable{reloadRig: r, url: view.await(1, `(?m)^(http\S+)\n`)}
-	page.shows("/api/robots", `"state":"blind","cause":"ranger:0 is stale"`, true)
-	page.shows("/api/robots", `"state":"clear"`, true)
+	r := commandtest.NewReloadRig(t)
+	r.WriteFile("rules.toml", touchingRule)
+	rules := filepath.Join(r.Dir, "rules.toml")
+	r.CommandOutput("run", "cave", "--duration", "12", "--fault", "freeze:laser@3-9", "--record", r.Dir)
+	recording := filepath.Join(r.Dir, "cave-seed-1.mcap")
+	r.Contains(r.CommandOutput("query", recording, "--config", rules), "5.600  blind: ranger:0 is stale")
+	_, view := r.Start("view", recording, "--config", rules, "--speed", "2", "--listen", "127.0.0.1:0")
+	page := &commandtest.Reloadable{ReloadRig: r, URL: view.Await(1, `(?m)^(http\S+)\n`)}
+	page.Shows("/api/robots", `"state":"blind","cause":"ranger:0 is stale"`, true)
+	page.Shows("/api/robots", `"state":"clear"`, true)
 }

@@ -1,4 +1,4 @@
-package main
+package extensions
 
 import (
 	"log/slog"
@@ -8,7 +8,8 @@ import (
 	"callboard/bridge/record"
 	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/brokerfeed"
+	"callboard/cmd/callboard/internal/recordings/brokerfeed"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/subscribe/protocol"
 
 	"github.com/google/go-cmp/cmp"
@@ -22,21 +23,21 @@ func TestSameAnswersOfPublishedReadings(t *testing.T) {
 	for _, name := range []string{"run.mcap", "run.log"} {
 		t.Run(name, func(t *testing.T) {
 			rigtest.Simulate(t, func(t *testing.T) {
-				running, output := inBackground(t), filepath.Join(t.TempDir(), name)
-				b, _ := gatedBroker(t, running, nil)
-				events, publisher := subscribedTo(t, b, asked), subscribedTo(t, b, nil)
+				running, output := commandtest.InBackground(t), filepath.Join(t.TempDir(), name)
+				b, _ := commandtest.GatedBroker(t, running, nil)
+				events, publisher := commandtest.SubscribedTo(t, b, asked), commandtest.SubscribedTo(t, b, nil)
 				publish := func(robot, interf string, at float64, fields map[string]any) {
 					if err := publisher.Publish(t.Context(), callboard.Reading{Robot: robot, Interface: interf, Time: &at, Fields: fields}); err != nil {
 						t.Fatal(err)
 					}
 				}
 				publish("oven", "custom", 0, nil)
-				r, err := record.New(record.Config{Output: output, Source: brokerfeed.Source(subscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler))})
+				r, err := record.New(record.Config{Output: output, Source: brokerfeed.Source(commandtest.SubscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler))})
 				if err != nil {
 					t.Fatal(err)
 				}
-				end := running.run("recording", r.Run)
-				until(t, "the recorder has subscribed", func() bool { return r.Status().Up == 1 })
+				end := running.Run("recording", r.Run)
+				commandtest.Until(t, "the recorder has subscribed", func() bool { return r.Status().Up == 1 })
 				for _, at := range []float64{1, 2, 2} {
 					publish("oven", "custom", at, map[string]any{"heat": at / 3, "mode": "a 'b'\nü", "on": true})
 					publish("cart", "laser", at, map[string]any{"ranges": []float64{1, 2}, "intensities": []float64{3, 4}, "angle_min": -1, "angle_max": 1})
@@ -46,13 +47,13 @@ func TestSameAnswersOfPublishedReadings(t *testing.T) {
 					publish("cart", "power", at, map[string]any{"volts": 12})
 				}
 				publisher.Close()
-				until(t, "all is recorded", func() bool { s := r.Status(); return s.Messages == 18 && s.Up == 0 })
+				commandtest.Until(t, "all is recorded", func() bool { s := r.Status(); return s.Messages == 18 && s.Up == 0 })
 				end()
-				live := notifications(t, events, 20)
-				if diff := cmp.Diff(live, queried(t, output, asked)); diff != "" {
+				live := commandtest.Notifications(t, events, 20)
+				if diff := cmp.Diff(live, commandtest.Queried(t, output, asked)); diff != "" {
 					t.Errorf("live (-) and query (+):\n%s", diff)
 				}
-				if diff := cmp.Diff(live, replayedFor(t, output, asked, len(live))); diff != "" {
+				if diff := cmp.Diff(live, commandtest.ReplayedFor(t, output, asked, len(live))); diff != "" {
 					t.Errorf("live (-) and replay (+):\n%s", diff)
 				}
 			})
@@ -64,29 +65,29 @@ func TestSameAnswersOfPublishedReadings(t *testing.T) {
 func TestRecordOfBriefPublishers(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
 		asked := []protocol.Subscription{{ID: "hot", Condition: "custom.heat > 0"}}
-		running, output := inBackground(t), filepath.Join(t.TempDir(), "run.mcap")
-		b, _ := gatedBroker(t, running, nil)
-		events := subscribedTo(t, b, asked)
+		running, output := commandtest.InBackground(t), filepath.Join(t.TempDir(), "run.mcap")
+		b, _ := commandtest.GatedBroker(t, running, nil)
+		events := commandtest.SubscribedTo(t, b, asked)
 		publish := func(c *callboard.Client, robot string, heat int) {
 			if err := c.Publish(t.Context(), callboard.Reading{Robot: robot, Fields: map[string]any{"heat": heat}}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		publish(events, "probe", 0)
-		r, err := record.New(record.Config{Output: output, Source: brokerfeed.Source(subscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler))})
+		r, err := record.New(record.Config{Output: output, Source: brokerfeed.Source(commandtest.SubscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler))})
 		if err != nil {
 			t.Fatal(err)
 		}
-		end := running.run("recording", r.Run)
-		until(t, "the recorder has subscribed", func() bool { return r.Status().Up == 1 })
+		end := running.Run("recording", r.Run)
+		commandtest.Until(t, "the recorder has subscribed", func() bool { return r.Status().Up == 1 })
 		for i := range 3 {
-			c := subscribedTo(t, b, nil)
+			c := commandtest.SubscribedTo(t, b, nil)
 			publish(c, "oven", i+1)
 			c.Close()
-			until(t, "the robot is recorded as away", func() bool { s := r.Status(); return s.Messages == uint64(i+1) && s.Up == 1 })
+			commandtest.Until(t, "the robot is recorded as away", func() bool { s := r.Status(); return s.Messages == uint64(i+1) && s.Up == 1 })
 		}
 		end()
-		if diff := cmp.Diff(notifications(t, events, 3), replayedFor(t, output, asked, 3)); diff != "" {
+		if diff := cmp.Diff(commandtest.Notifications(t, events, 3), commandtest.ReplayedFor(t, output, asked, 3)); diff != "" {
 			t.Errorf("live (-) and replay (+):\n%s", diff)
 		}
 	})

@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package extensions
 
 import (
 	"bufio"
@@ -16,7 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/experiments/experiment"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player/systemtest"
 )
 
@@ -82,7 +83,7 @@ func TestRunAppliesLimitsAndReportsRefusals(t *testing.T) {
 	if err := os.WriteFile(file, []byte("[robot.r0]\nmax_speed = 0.01\n[robot.typo]\nmax_speed = 1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, _, stderr := runProgram(t.Context(), "run", "cave", "--duration", "1", "--controller", avoid, "--config", file)
+	_, _, stderr := commandtest.RunProgram(t.Context(), "run", "cave", "--duration", "1", "--controller", avoid, "--config", file)
 	for _, want := range []string{"commands were refused, the first at", "max_speed", "[robot.typo]"} {
 		if !strings.Contains(stderr, want) {
 			t.Errorf("stderr lacks %q:\n%s", want, stderr)

@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package extensions
 
 import (
 	"encoding/json"
@@ -10,12 +10,14 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"callboard/cmd/callboard/internal/testing/commandtest"
 )
 
 // jsonRows runs a command and returns some keys of each row that it prints.
 func jsonRows(t *testing.T, keys []string, args ...string) (rows []map[string]any) {
 	t.Helper()
-	_, stdout, stderr := runProgram(t.Context(), append(args, "--json")...)
+	_, stdout, stderr := commandtest.RunProgram(t.Context(), append(args, "--json")...)
 	for line := range strings.Lines(stdout) {
 		var whole map[string]any
 		if err := json.Unmarshal([]byte(line), &whole); err != nil {

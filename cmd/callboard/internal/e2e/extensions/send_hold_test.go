@@ -1,20 +1,21 @@
 //go:build unix
 
-package main
+package extensions
 
 import (
 	"strings"
 	"testing"
 
 	"callboard/bridge/rigtest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 )
 
 func TestSendPatterns(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
-		away := "[[player]]\nrobot = \"away\"\naddress = \"" + r.address() + "\"\n"
-		tokens := r.token("admin") + r.token("some") + "robots = [\"r1\"]\n" + r.token("reader") + "may = [\"subscribe\"]\n"
-		b := r.serve("a", "127.0.0.1:0", strings.Join(r.players(), "")+away+tokens)
+		r := commandtest.NewReloadRig(t)
+		away := "[[player]]\nrobot = \"away\"\naddress = \"" + r.Address() + "\"\n"
+		tokens := r.Token("admin") + r.Token("some") + "robots = [\"r1\"]\n" + r.Token("reader") + "may = [\"subscribe\"]\n"
+		b := r.Serve("a", "127.0.0.1:0", strings.Join(r.Players(), "")+away+tokens)
 		for _, c := range []struct {
 			token, args string
 			status      int
@@ -41,10 +42,10 @@ func TestSendPatterns(t *testing.T) {
 			{"admin", "send x* hold", 1, "no robot"},
 			{"admin", "send * velocity 1", 2, "only stop, hold and release"},
 		} {
-			args := append(strings.Fields(c.args), "--broker", b.url, "--token-file", r.dir+"/"+c.token)
-			command, output := r.start(args...)
-			if status := awaitExit(command); status != c.status || !strings.Contains(string(output.text), c.want) {
-				t.Errorf("%s exited with %d, want %d and %q:\n%s", c.args, status, c.status, c.want, output.text)
+			args := append(strings.Fields(c.args), "--broker", b.URL, "--token-file", r.Dir+"/"+c.token)
+			command, output := r.Start(args...)
+			if status := commandtest.AwaitExit(command); status != c.status || !strings.Contains(string(output.Text), c.want) {
+				t.Errorf("%s exited with %d, want %d and %q:\n%s", c.args, status, c.status, c.want, output.Text)
 			}
 		}
 	})
@@ -52,19 +53,19 @@ func TestSendPatterns(t *testing.T) {
 
 func TestSendWaitsForAPausedGoal(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
-		players := r.players()[0]
-		b := r.serve("a", "127.0.0.1:0", players+"[[rule]]\nname = \"wait\"\nwhen = \"position.x < 1000\"\nlimit = { speed = 0 }\ngoals = \"pause\"\n")
+		r := commandtest.NewReloadRig(t)
+		players := r.Players()[0]
+		b := r.Serve("a", "127.0.0.1:0", players+"[[rule]]\nname = \"wait\"\nwhen = \"position.x < 1000\"\nlimit = { speed = 0 }\ngoals = \"pause\"\n")
 		for _, resumes := range []bool{false, true} {
-			send, output := r.start("send", "r0", "goto", "1", "0", "0", "--ttl", "60", "--broker", b.url)
-			output.await(1, `(ok, paused by rule wait)`)
-			r.contains(r.succeed("status", "--broker", b.url), "paused r0", "rules=wait")
+			send, output := r.Start("send", "r0", "goto", "1", "0", "0", "--ttl", "60", "--broker", b.URL)
+			output.Await(1, `(ok, paused by rule wait)`)
+			r.Contains(r.Succeed("status", "--broker", b.URL), "paused r0", "rules=wait")
 			if resumes {
-				b.reload(players)
-				output.await(1, `(has resumed)`)
+				b.Reload(players)
+				output.Await(1, `(has resumed)`)
 			} else {
-				r.succeed("send", "r0", "stop", "--broker", b.url)
-				output.await(1, `(was cancelled)`)
+				r.Succeed("send", "r0", "stop", "--broker", b.URL)
+				output.Await(1, `(was cancelled)`)
 			}
 			if err := send.Wait(); (err == nil) != resumes {
 				t.Errorf("resumes %v: send ended with %v", resumes, err)

@@ -1,9 +1,8 @@
 //go:build unix
 
-package main
+package extensions
 
 import (
-	"encoding/json"
 	"fmt"
 	"net"
 	"strings"
@@ -11,33 +10,33 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge"
 	"callboard/bridge/rigtest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 )
 
 const noHandover = "stopping without a confirmed handover"
 
 // servePair returns the sides of a pair with one robot, once they are in sync.
-func servePair(t *testing.T) (active, standby *reloadable) {
+func servePair(t *testing.T) (active, standby *commandtest.Reloadable) {
 	t.Helper()
 	const table = "[standby]\nside = %q\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.2\n"
-	r := newReloadRig(t)
-	player := r.players()[0]
-	listen := []string{r.address(), r.address()}
-	inner := []string{r.address(), r.address()}
-	var sides []*reloadable
+	r := commandtest.NewReloadRig(t)
+	player := r.Players()[0]
+	listen := []string{r.Address(), r.Address()}
+	inner := []string{r.Address(), r.Address()}
+	var sides []*commandtest.Reloadable
 	for i, name := range []string{"A", "B"} {
-		sides = append(sides, r.serve("p", listen[i], player+fmt.Sprintf(table, name, inner[i], inner[1-i], listen[1-i])))
+		sides = append(sides, r.Serve("p", listen[i], player+fmt.Sprintf(table, name, inner[i], inner[1-i], listen[1-i])))
 	}
-	until(t, "a side is active and in sync", func() bool {
+	commandtest.Until(t, "a side is active and in sync", func() bool {
 		for i, side := range sides {
-			if now := side.standing(); now.Active && now.InStep {
+			if now := side.Standing(); now.Active && now.InStep {
 				active, standby = side, sides[1-i]
 			}
 		}
 		return active != nil
 	})
-	active.await(1, "robot up")
+	active.Await(1, "robot up")
 	return active, standby
 }
 
@@ -47,10 +46,10 @@ func TestActiveSideExitsCleanlyAfterHandover(t *testing.T) {
 	rigtest.SimulatedAndReal(t, func(t *testing.T) {
 		active, standby := servePair(t)
 
-		active.signal(syscall.SIGTERM)
-		active.must(active.process.Wait())
-		until(t, "the other side is active", func() bool { return standby.standing().Active })
-		active.lacks(noHandover)
+		active.Signal(syscall.SIGTERM)
+		active.Must(active.Process.Wait())
+		commandtest.Until(t, "the other side is active", func() bool { return standby.Standing().Active })
+		active.Lacks(noHandover)
 	})
 }
 
@@ -59,9 +58,9 @@ func TestStandbyExitsWithoutWarning(t *testing.T) {
 	rigtest.SimulatedAndReal(t, func(t *testing.T) {
 		_, standby := servePair(t)
 
-		standby.signal(syscall.SIGTERM)
-		standby.must(standby.process.Wait())
-		standby.lacks(noHandover)
+		standby.Signal(syscall.SIGTERM)
+		standby.Must(standby.Process.Wait())
+		standby.Lacks(noHandover)
 	})
 }
 
@@ -69,12 +68,12 @@ func TestActiveSideWarnsIfStandbyIsOutOfSync(t *testing.T) {
 	t.Parallel()
 	rigtest.SimulatedAndReal(t, func(t *testing.T) {
 		active, standby := servePair(t)
-		standby.signal(syscall.SIGKILL)
-		until(t, "the active side is alone", func() bool { return active.standing().Stands == "alone" })
+		standby.Signal(syscall.SIGKILL)
+		commandtest.Until(t, "the active side is alone", func() bool { return active.Standing().Stands == "alone" })
 
-		active.signal(syscall.SIGTERM)
-		active.must(active.process.Wait())
-		active.await(1, noHandover+".*not in sync")
+		active.Signal(syscall.SIGTERM)
+		active.Must(active.Process.Wait())
+		active.Await(1, noHandover+".*not in sync")
 	})
 }
 
@@ -82,13 +81,13 @@ func TestActiveSideWarnsIfStandbyStalls(t *testing.T) {
 	t.Parallel()
 	rigtest.SimulatedAndReal(t, func(t *testing.T) {
 		active, standby := servePair(t)
-		standby.pause()
-		connections := len(active.find("robot up"))
+		standby.Pause()
+		connections := len(active.Find("robot up"))
 
-		active.signal(syscall.SIGTERM)
-		active.await(1, noHandover)
-		active.must(active.process.Wait())
-		if len(active.find("robot up")) > connections {
+		active.Signal(syscall.SIGTERM)
+		active.Await(1, noHandover)
+		active.Must(active.Process.Wait())
+		if len(active.Find("robot up")) > connections {
 			t.Error("the side rebuilt its broker while it was stopping")
 		}
 	})
@@ -98,18 +97,18 @@ func TestActiveSideWarnsIfStandbyStalls(t *testing.T) {
 func TestSideExitsCleanlyWhileItDialsASilentSide(t *testing.T) {
 	t.Parallel()
 	const table = "[standby]\nside = \"A\"\ninner = [%q, %q]\nouter = %q\nheartbeat = 1\n"
-	r := newReloadRig(t)
+	r := commandtest.NewReloadRig(t)
 	silent, err := rigtest.Of(t).Listen("127.0.0.1:0")
-	r.must(err)
+	r.Must(err)
 	defer silent.Close()
-	side := r.serve("p", r.address(), r.players()[0]+fmt.Sprintf(table, r.address(), silent.Addr(), r.address()))
-	r.must(silent.(*net.TCPListener).SetDeadline(time.Now().Add(limit)))
+	side := r.Serve("p", r.Address(), r.Players()[0]+fmt.Sprintf(table, r.Address(), silent.Addr(), r.Address()))
+	r.Must(silent.(*net.TCPListener).SetDeadline(time.Now().Add(commandtest.Patience)))
 	dialed, err := silent.Accept()
-	r.must(err)
+	r.Must(err)
 	defer dialed.Close()
 
-	side.signal(syscall.SIGTERM)
-	side.must(side.process.Wait())
+	side.Signal(syscall.SIGTERM)
+	side.Must(side.Process.Wait())
 }
 
 // The heartbeat is 0.2 s, and a side waits 3 s for its handover.
@@ -122,16 +121,16 @@ func TestSlowStandbyTakesOverUnlessWarned(t *testing.T) {
 		t.Run(delay.String(), func(t *testing.T) {
 			rigtest.Simulate(t, func(t *testing.T) {
 				active, standby := servePair(t)
-				time.AfterFunc(delay, standby.pause())
+				time.AfterFunc(delay, standby.Pause())
 
-				active.signal(syscall.SIGTERM)
-				active.must(active.process.Wait())
+				active.Signal(syscall.SIGTERM)
+				active.Must(active.Process.Wait())
 				if !takesOver {
-					active.await(1, noHandover)
+					active.Await(1, noHandover)
 					return
 				}
-				active.lacks(noHandover)
-				if !standby.standing().Active {
+				active.Lacks(noHandover)
+				if !standby.Standing().Active {
 					t.Error("the side has exited, and the other is not active")
 				}
 			})
@@ -139,51 +138,25 @@ func TestSlowStandbyTakesOverUnlessWarned(t *testing.T) {
 	}
 }
 
-func (b *reloadable) signal(s syscall.Signal) {
-	b.Helper()
-	b.must(b.process.Signal(s))
-}
-
-// pause returns once all threads of the process have stopped. In simulated time, it stalls the network.
-func (b *reloadable) pause() (resume func()) {
-	b.Helper()
-	if simulated, ok := b.process.(*rigtest.Process); ok {
-		simulated.Cable.Stall()
-		return simulated.Cable.Resume
-	}
-	b.signal(syscall.SIGSTOP)
-	_, err := syscall.Wait4(pidOf(b.process), nil, syscall.WUNTRACED, nil)
-	b.must(err)
-	return func() { b.signal(syscall.SIGCONT) }
-}
-
-func (b *reloadable) standing() (now bridge.Standing) {
-	answer, err := rigtest.Of(b.T).HTTP().Get(b.url + "/api/standby")
-	b.must(err)
-	defer answer.Body.Close()
-	b.must(json.NewDecoder(answer.Body).Decode(&now))
-	return now
-}
-
 func TestSwitchSucceedsOnlyIfStandbyAnswers(t *testing.T) {
 	t.Parallel()
-	switchOver := func(side *reloadable) error {
-		command, _ := side.start("standby", "switch", "--broker", "ws"+strings.TrimPrefix(side.url, "http")+"/ws")
+	switchOver := func(side *commandtest.Reloadable) error {
+		command, _ := side.Start("standby", "switch", "--broker", "ws"+strings.TrimPrefix(side.URL, "http")+"/ws")
 		return command.Wait()
 	}
 	t.Run("healthy", func(t *testing.T) {
 		t.Parallel()
 		rigtest.SimulatedAndReal(t, func(t *testing.T) {
 			active, standby := servePair(t)
-			active.must(switchOver(active))
-			until(t, "the other side is active", func() bool { return standby.standing().Active })
+			active.Must(switchOver(active))
+			commandtest.Until(t, "the other side is active", func() bool { return standby.Standing().Active })
 		})
 	})
 	t.Run("stalled", func(t *testing.T) {
 		t.Parallel()
 		rigtest.SimulatedAndReal(t, func(t *testing.T) {
 			active, standby := servePair(t)
-			standby.pause()
+			standby.Pause()
 			if switchOver(active) == nil {
 				t.Error("the switch succeeded although the standby is paused")
 			}

@@ -1,4 +1,4 @@
-package main
+package extensions
 
 import (
 	"context"
@@ -17,6 +17,7 @@ import (
 	"callboard/bridge/benchtest"
 	callboard "callboard/clients/go"
 	processes "callboard/cmd/callboard/bench/network"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/subscribe/protocol"
 )
 
@@ -95,12 +96,12 @@ func testTaskSoak(t *testing.T, every bool) {
 			t.Error(err)
 		}
 	}()
-	waitFor(ctx, t, "all brokers reach each other", func() bool { return allReached(t, n) })
+	commandtest.WaitFor(ctx, t, "all brokers reach each other", func() bool { return allReached(t, n) })
 	happened, err := s.run(ctx, t, n)
 	if err != nil {
 		t.Error(err)
 	}
-	waitFor(ctx, t, "nothing waits, and nothing is in hand", func() bool { return nothingLeft(t, n) })
+	commandtest.WaitFor(ctx, t, "nothing waits, and nothing is in hand", func() bool { return nothingLeft(t, n) })
 	s.judge(t, happened, time.Since(began))
 }
 
@@ -145,8 +146,8 @@ func (s *taskSoak) run(ctx context.Context, t *testing.T, n *processes.Network) 
 	var failed error
 	for _, kind := range []string{"kill", "cut"} { // each from the beginning
 		troubles.Go(func() {
-			some := &trouble{seed: s.seed, kinds: []string{kind}, every: 1500 * time.Millisecond, longest: 3 * time.Second, log: s.log}
-			count, err := some.run(troubled, n)
+			some := &commandtest.Trouble{Seed: s.seed, Kinds: []string{kind}, Every: 1500 * time.Millisecond, Longest: 3 * time.Second, Log: s.log}
+			count, err := some.Run(troubled, n)
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			happened[kind] = count[kind]

@@ -1,4 +1,4 @@
-package main
+package extensions
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playertest"
@@ -61,7 +62,7 @@ func (s *transitSite) speeds() (all []int) {
 
 func (s *transitSite) expectSpeeds(want []int) {
 	s.Helper()
-	waitFor(s.ctx, s.T, "the robot has the commands", func() bool { return len(s.speeds()) >= len(want) })
+	commandtest.WaitFor(s.ctx, s.T, "the robot has the commands", func() bool { return len(s.speeds()) >= len(want) })
 	if got := s.speeds(); !slices.Equal(got, want) {
 		s.Errorf("the robot got %v, want %v", got, want)
 	}
@@ -76,7 +77,7 @@ func TestTransitOrderThroughTheRelay(t *testing.T) {
 	s.check(err)
 	defer conn.Close()
 	const subject = "callboard.command.r0"
-	waitFor(s.ctx, t, "the relay reaches the robot", func() bool {
+	commandtest.WaitFor(s.ctx, t, "the relay reaches the robot", func() bool {
 		m, err := conn.RequestWithContext(s.ctx, subject, []byte("stop"))
 		return err == nil && string(m.Data) == "null"
 	})

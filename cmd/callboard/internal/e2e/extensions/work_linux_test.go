@@ -1,7 +1,6 @@
-package main
+package extensions
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"io"
@@ -15,45 +14,15 @@ import (
 	"testing"
 	"time"
 
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player/systemtest"
 )
 
-// against returns a callboard process that uses a broker and ends with the test.
-func against(t *testing.T, broker, command string, args ...string) *exec.Cmd {
-	ctx, cancel := context.WithTimeout(t.Context(), 2*limit)
-	cmd := exec.CommandContext(ctx, "callboard", append([]string{command, "--broker", broker}, args...)...)
-	t.Cleanup(func() {
-		cancel()
-		cmd.Wait()
-	})
-	return cmd
-}
-
-// startWorker starts callboard work and waits until it serves its queue.
-func startWorker(t *testing.T, broker string, args ...string) *exec.Cmd {
-	t.Helper()
-	cmd := against(t, broker, "work", args...)
-	log, err := cmd.StderrPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	for lines := bufio.NewScanner(log); lines.Scan(); {
-		if strings.Contains(lines.Text(), "msg=serving") {
-			return cmd
-		}
-	}
-	t.Fatal("the worker did not start")
-	return nil
-}
-
 func TestWorkCarriesBytes(t *testing.T) {
-	broker := newBroker(t)
-	startWorker(t, broker, "echo", "--", "cat")
-	startWorker(t, broker, "exact", "--binary", "--", "cat")
-	startWorker(t, broker, "skip", "--", "tail", "-c", "+2")
+	broker := commandtest.NewBroker(t)
+	commandtest.StartWorker(t, broker, "echo", "--", "cat")
+	commandtest.StartWorker(t, broker, "exact", "--binary", "--", "cat")
+	commandtest.StartWorker(t, broker, "skip", "--", "tail", "-c", "+2")
 	noise := make([]byte, 785_000)
 	rand.NewChaCha8([32]byte{}).Read(noise)
 	for args, bodies := range map[string][]string{
@@ -61,7 +30,7 @@ func TestWorkCarriesBytes(t *testing.T) {
 		"exact - --binary": {"", "text", "\n\n", ` "json" `, `{"$bytes":"AA=="}`},
 	} {
 		for _, body := range bodies {
-			cmd := against(t, broker, "request", strings.Fields(args)...)
+			cmd := commandtest.Against(t, broker, "request", strings.Fields(args)...)
 			cmd.Stdin = strings.NewReader(body)
 			if got, err := cmd.CombinedOutput(); err != nil || string(got) != body {
 				t.Errorf("%s: sent %.20q, got %.100q, %v", args, body, got, err)
@@ -90,10 +59,10 @@ await client.close();`, broker)
 
 // wantPNG runs a program in a client's folder and checks the bytes that it prints in hex.
 func wantPNG(t *testing.T, client, name string, args ...string) {
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), commandtest.Patience)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir, cmd.Stderr = "../../clients/"+client, t.Output()
+	cmd.Dir, cmd.Stderr = "../../../../../clients/"+client, t.Output()
 	if got, err := cmd.Output(); err != nil || string(got) != "89504e47ff\n" {
 		t.Errorf("got %q, %v", got, err)
 	}
@@ -107,7 +76,7 @@ func TestWorkEndsProcessGroup(t *testing.T) {
 		stubborn = `trap '' TERM; (echo up; sleep 60) > "$0" & wait`
 		detached = `(echo up; read line < "$0.gate"; echo alive) > "$0" 2>&1 &`
 	)
-	broker := newBroker(t)
+	broker := commandtest.NewBroker(t)
 	for name, c := range map[string]struct{ script, ttl, want string }{
 		"expired": {polite, "2", "term\n"}, "cancelled": {polite, "60", "term\n"}, "stopped": {polite, "60", "term\n"},
 		"stubborn": {stubborn, "60", ""}, "killed": {stubborn, "60", ""}, "finished": {detached, "60", "alive\n"},
@@ -121,12 +90,12 @@ func TestWorkEndsProcessGroup(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer child.Close()
-			worker := startWorker(t, broker, name, "--", "sh", "-c", c.script, path)
-			request := against(t, broker, "request", name, "--ttl", c.ttl)
+			worker := commandtest.StartWorker(t, broker, name, "--", "sh", "-c", c.script, path)
+			request := commandtest.Against(t, broker, "request", name, "--ttl", c.ttl)
 			if err := request.Start(); err != nil {
 				t.Fatal(err)
 			}
-			child.SetReadDeadline(time.Now().Add(limit))
+			child.SetReadDeadline(time.Now().Add(commandtest.Patience))
 			if _, err := io.ReadFull(child, make([]byte, len("up\n"))); err != nil {
 				t.Fatal(err)
 			}
@@ -154,7 +123,7 @@ func TestWorkEndsProcessGroup(t *testing.T) {
 func awaitWatchdog(t *testing.T, worker int) {
 	t.Helper()
 	child := regexp.MustCompile(fmt.Sprintf(`\(sh\) . %d `, worker))
-	for deadline := time.Now().Add(limit); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(commandtest.Patience); time.Now().Before(deadline); {
 		shells := 0
 		paths, _ := filepath.Glob("/proc/[0-9]*/stat")
 		for _, path := range paths {

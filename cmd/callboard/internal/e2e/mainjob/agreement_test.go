@@ -1,4 +1,4 @@
-package main
+package mainjob
 
 import (
 	"cmp"
@@ -9,7 +9,8 @@ import (
 	"testing"
 
 	"callboard/bridge/rigtest"
-	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/experiments/experiment"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/subscribe/protocol"
 )
 
@@ -42,7 +43,7 @@ func TestRunQueryAndBrokerAgree(t *testing.T) {
 		for seed := range uint64(3) {
 			random, folder := rand.New(rand.NewPCG(seed, 0)), t.TempDir()
 			run := func(more ...string) (r experiment.Result) {
-				_, out, errs := runProgram(t.Context(), append([]string{"run", "cave", "--wander", "--scatter", "--json", "--seeds", fmt.Sprint(seed), "--duration", fmt.Sprint(duration)}, more...)...)
+				_, out, errs := commandtest.RunProgram(t.Context(), append([]string{"run", "cave", "--wander", "--scatter", "--json", "--seeds", fmt.Sprint(seed), "--duration", fmt.Sprint(duration)}, more...)...)
 				if err := json.Unmarshal([]byte(out), &r); err != nil {
 					t.Fatal(err, errs)
 				}
@@ -63,7 +64,7 @@ func TestRunQueryAndBrokerAgree(t *testing.T) {
 				r := run(flag, s.Condition)
 				ran := outcome{Outcome: string(r.Outcome), Robot: r.Robot, Time: *cmp.Or(r.Time, new(0.0))}
 				var queried outcome
-				_, out, errs := runProgram(t.Context(), "query", file, "--json", flag, s.Condition)
+				_, out, errs := commandtest.RunProgram(t.Context(), "query", file, "--json", flag, s.Condition)
 				if err := json.NewDecoder(strings.NewReader(out)).Decode(&queried); err != nil {
 					t.Fatal(err, errs)
 				}
@@ -92,11 +93,11 @@ func TestRunQueryAndBrokerAgree(t *testing.T) {
 func firstMatches(t *testing.T, file string, subs []protocol.Subscription) map[string]map[string]float64 {
 	count := 0
 	for _, s := range subs {
-		_, out, _ := runProgram(t.Context(), "query", file, s.Condition, "--trigger", "rising")
+		_, out, _ := commandtest.RunProgram(t.Context(), "query", file, s.Condition, "--trigger", "rising")
 		count += strings.Count(out, "\n")
 	}
 	first := map[string]map[string]float64{}
-	for _, line := range replayedFor(t, file, subs, count) {
+	for _, line := range commandtest.ReplayedFor(t, file, subs, count) {
 		id, text, _ := strings.Cut(line, " ")
 		var n outcome
 		if err := json.Unmarshal([]byte(text), &n); err != nil {

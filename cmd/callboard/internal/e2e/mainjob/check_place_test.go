@@ -1,4 +1,4 @@
-package main
+package mainjob
 
 import (
 	"bytes"
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/mcap"
@@ -20,7 +21,7 @@ import (
 // place: line and column, or the byte.
 func TestPlaces(t *testing.T) {
 	systemtest.Require(t)
-	log, err := os.ReadFile("../../testdata/logs/beta-laser-odom.log")
+	log, err := os.ReadFile("../../../../../testdata/logs/beta-laser-odom.log")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +58,7 @@ func TestPlaces(t *testing.T) {
 				if err := os.WriteFile(name, b, 0o644); err != nil {
 					t.Fatal(err)
 				}
-				_, stdout, _ := runProgram(t.Context(), "check", name)
+				_, stdout, _ := commandtest.RunProgram(t.Context(), "check", name)
 				for line := range strings.Lines(stdout) {
 					if about.MatchString(line) && !placed.MatchString(line) && !counted.MatchString(line) {
 						t.Fatalf("%.300q: a problem without a place: %s", b, line)

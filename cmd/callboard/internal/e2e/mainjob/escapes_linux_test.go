@@ -1,4 +1,4 @@
-package main
+package mainjob
 
 import (
 	"os"
@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"callboard/cmd/callboard/internal/testing/commandtest"
 )
 
 // Foreign text is escaped on terminals and in pipes, and the program's own sequences are not.
@@ -14,9 +16,9 @@ func TestForeignTextIsEscaped(t *testing.T) {
 		foreign = "x\x1b]0;\a\u009b\u202e"
 		escaped = `x\x1b]0;\x07\u009b\u202e`
 	)
-	broker := newBroker(t)
-	startWorker(t, broker, "echo", "--client", "c\u202e", "--", "cat")
-	startWorker(t, broker, "fail\u009b", "--", "sh", "-c", "cat >&2; exit 1")
+	broker := commandtest.NewBroker(t)
+	commandtest.StartWorker(t, broker, "echo", "--client", "c\u202e", "--", "cat")
+	commandtest.StartWorker(t, broker, "fail\u009b", "--", "sh", "-c", "cat >&2; exit 1")
 	log := filepath.Join(t.TempDir(), foreign+".log")
 	if err := os.WriteFile(log, []byte("## Player version 3.0.2\n## File version 0.3.0\n1.0 16777343 6665 position2d 00 001 001 0 0 0 0 0 0 0\n"), 0o644); err != nil {
 		t.Fatal(err)

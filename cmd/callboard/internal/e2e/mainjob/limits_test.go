@@ -1,4 +1,4 @@
-package main
+package mainjob
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
 	"callboard/bridge/engine/enginetest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playertest"
@@ -40,7 +41,7 @@ func TestSendAndRelayNameTheRule(t *testing.T) {
 	running.Go(func() { _ = b.Run(ctx) })
 	defer running.Wait()
 	defer cancel()
-	waitFor(ctx, t, "the robot is up", func() bool { return benchtest.Up(ctx, b.URL(), 1) == nil })
+	commandtest.WaitFor(ctx, t, "the robot is up", func() bool { return benchtest.Up(ctx, b.URL(), 1) == nil })
 
 	out, err := exec.CommandContext(ctx, "callboard", "send", "--broker", b.WebSocketURL(), "r0", "velocity", "1").CombinedOutput()
 	if err != nil || string(out) != "ok, limited by rule slow\n" {
@@ -48,21 +49,21 @@ func TestSendAndRelayNameTheRule(t *testing.T) {
 	}
 
 	server := enginetest.For(t, 1)
-	relay := &relayProcess{arguments: []string{"relay", "position.speed > 100", "--client", "alarms", "--nats", server.URL(), "--broker", b.WebSocketURL()}}
-	must(relay.start())
-	defer func() { must(relay.end()) }()
+	relay := &commandtest.RelayProcess{Arguments: []string{"relay", "position.speed > 100", "--client", "alarms", "--nats", server.URL(), "--broker", b.WebSocketURL()}}
+	must(relay.Start())
+	defer func() { must(relay.End()) }()
 	conn, err := nats.Connect(server.URL())
 	must(err)
 	defer conn.Close()
 	var answer *nats.Msg
-	waitFor(ctx, t, "the relay answers", func() bool {
+	commandtest.WaitFor(ctx, t, "the relay answers", func() bool {
 		answer, err = conn.RequestWithContext(ctx, "callboard.command.r0", []byte("velocity -1"))
 		return err == nil
 	})
 	if string(answer.Data) != `{"limited_by":["slow"]}` {
 		t.Errorf("the relay answered %s", answer.Data)
 	}
-	waitFor(ctx, t, "the robot has both reduced velocities", func() bool {
+	commandtest.WaitFor(ctx, t, "the robot has both reduced velocities", func() bool {
 		speeds := map[float64]bool{}
 		for _, m := range robot.Received() {
 			var v iface.Position2DCmdVel

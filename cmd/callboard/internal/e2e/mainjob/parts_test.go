@@ -1,4 +1,4 @@
-package main
+package mainjob
 
 import (
 	"bufio"
@@ -16,6 +16,7 @@ import (
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	processes "callboard/cmd/callboard/bench/network"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/subscribe/protocol"
 )
 
@@ -90,7 +91,7 @@ func TestParts(t *testing.T) {
 		return p
 	}
 	programs := []*processes.Program{start("near b1", 1), start("near b4", 2)}
-	awaitFirst(ctx, t, n, programs)
+	commandtest.AwaitFirst(ctx, t, n, programs)
 	n.Begin()
 	readings, stopReadings := context.WithCancel(ctx)
 	var streaming sync.WaitGroup
@@ -100,7 +101,7 @@ func TestParts(t *testing.T) {
 
 	states := func(what string, want ...string) {
 		t.Helper()
-		waitFor(ctx, t, what, func() bool {
+		commandtest.WaitFor(ctx, t, what, func() bool {
 			return programs[0].State(1) == want[0] && programs[1].State(0) == want[1]
 		})
 	}
@@ -119,7 +120,7 @@ func TestParts(t *testing.T) {
 	}
 	twins := func(what string) {
 		t.Helper()
-		waitFor(ctx, t, what, func() bool { return refusedTwins(ctx, t, n.URLs()[1]) == "b4" })
+		commandtest.WaitFor(ctx, t, what, func() bool { return refusedTwins(ctx, t, n.URLs()[1]) == "b4" })
 	}
 	moves(1, "s4", true)
 	twins("b4's twin is refused")
@@ -127,7 +128,7 @@ func TestParts(t *testing.T) {
 	n.Link(1, 2).Cut()
 	states("what is out of reach is away", protocol.RobotAway, protocol.RobotAway)
 	late := []*processes.Program{start("late near b1", 0), start("late near b4", 3)}
-	waitFor(ctx, t, "new subscriptions are served by each part", func() bool { return late[0].Last(0) > 0 && late[1].Last(1) > 0 })
+	commandtest.WaitFor(ctx, t, "new subscriptions are served by each part", func() bool { return late[0].Last(0) > 0 && late[1].Last(1) > 0 })
 	for _, c := range []struct {
 		at      int
 		robot   string
@@ -136,17 +137,17 @@ func TestParts(t *testing.T) {
 		moves(c.at, c.robot, c.reached)
 	}
 	before := programs[0].Last(0)
-	waitFor(ctx, t, "readings go on", func() bool { return programs[0].Last(0) > before+50 }) // 2 s, and so longer than a lease
+	commandtest.WaitFor(ctx, t, "readings go on", func() bool { return programs[0].Last(0) > before+50 }) // 2 s, and so longer than a lease
 
 	n.Link(1, 2).Heal()
 	states("all robots are back", protocol.RobotUp, protocol.RobotUp)
-	waitFor(ctx, t, "the late ones get what the other part has", func() bool { return late[0].Last(1) > 0 && late[1].Last(0) > 0 })
+	commandtest.WaitFor(ctx, t, "the late ones get what the other part has", func() bool { return late[0].Last(1) > 0 && late[1].Last(0) > 0 })
 	moves(1, "s4", true)
 	moves(2, "s1", true)
 	twins("b4's twin is refused still")
 	stopReadings()
 	streaming.Wait()
-	settle(ctx, t, n, programs)
+	commandtest.Settle(ctx, t, n, programs)
 	v := n.Judge(programs)
 	for _, f := range v.Faults {
 		t.Error(f)

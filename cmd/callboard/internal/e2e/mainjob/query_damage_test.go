@@ -1,4 +1,4 @@
-package main
+package mainjob
 
 import (
 	"bytes"
@@ -12,7 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/recordingcmd"
+	"callboard/cmd/callboard/internal/commands/recordingcmd"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/subscribe/query"
 )
 
@@ -24,7 +25,7 @@ func TestDamagedRecordings(t *testing.T) {
 		}
 		return data
 	}
-	bag := func(name string) []byte { return read(filepath.Join("../../testdata/bags", name)) }
+	bag := func(name string) []byte { return read(filepath.Join("../../../../../testdata/bags", name)) }
 	// textLog has 200 lines, of which those in [from, to) are unreadable.
 	textLog := func(format string, from, to int) (text []byte) {
 		for i := range 200 {
@@ -52,7 +53,7 @@ func TestDamagedRecordings(t *testing.T) {
 		return data
 	}
 	dir := t.TempDir()
-	if code, _, stderr := runProgram(t.Context(), "run", "cave", "--wander", "--duration", "200", "--record", dir); code != 0 {
+	if code, _, stderr := commandtest.RunProgram(t.Context(), "run", "cave", "--wander", "--duration", "200", "--record", dir); code != 0 {
 		t.Fatal(stderr)
 	}
 	own := read(filepath.Join(dir, "cave-seed-1.mcap"))
@@ -106,7 +107,7 @@ func TestDamagedRecordings(t *testing.T) {
 			}
 			judge := func(want query.Outcome, args ...string) (row recordingcmd.RuleRow) {
 				t.Helper()
-				code, stdout, stderr := runProgram(t.Context(), append([]string{"query", path, "--json", "--never"}, args...)...)
+				code, stdout, stderr := commandtest.RunProgram(t.Context(), append([]string{"query", path, "--json", "--never"}, args...)...)
 				err := json.NewDecoder(strings.NewReader(stdout)).Decode(&row)
 				if err != nil || row.Outcome != want || (code == 0) != (want == query.Pass) {
 					t.Fatalf("%q: want %s, got status %d:\n%s%s", args, want, code, stdout, stderr)

@@ -1,4 +1,4 @@
-package main
+package mainjob
 
 import (
 	"io"
@@ -10,7 +10,8 @@ import (
 	"callboard/bridge/record"
 	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/brokerfeed"
+	"callboard/cmd/callboard/internal/recordings/brokerfeed"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/run"
@@ -32,10 +33,10 @@ func TestRecordAnnotationsOfABroker(t *testing.T) {
 		}
 		server.Annotate(c.pub, laser, want[0])
 		server.Annotate(c.pub, base, want[1])
-		running := inBackground(t)
-		b, gate := gatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}})
+		running := commandtest.InBackground(t)
+		b, gate := commandtest.GatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}})
 		close(gate)
-		until(t, "the broker reads the robot", func() bool { return robotsUp(t, b) == 1 })
+		commandtest.Until(t, "the broker reads the robot", func() bool { return robotsUp(t, b) == 1 })
 		client, err := rigtest.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}})
 		if err != nil {
 			t.Fatal(err)
@@ -45,14 +46,14 @@ func TestRecordAnnotationsOfABroker(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		end := running.run("recording", r.Run)
-		until(t, "the recorder is up", func() bool { return r.Status().Up == 1 })
+		end := running.Run("recording", r.Run)
+		commandtest.Until(t, "the recorder is up", func() bool { return r.Status().Up == 1 })
 		c.pub.Publish(laser, iface.DataLaserScan, 0, &iface.LaserData{MaxAngle: 1, Resolution: 1, MaxRange: 8, Ranges: []float32{1, 2}})
 		for i, a := range want[1:] {
 			server.Annotate(c.pub, base, a)
 			c.pub.Publish(base, iface.DataPosition2DState, float64(i+1), &iface.Position2DData{})
 		}
-		until(t, "all is recorded", func() bool { return r.Status().Messages == uint64(len(want)) })
+		commandtest.Until(t, "all is recorded", func() bool { return r.Status().Messages == uint64(len(want)) })
 		end()
 		if diff := cmp.Diff(want, annotationsOfReadings(t, output)); diff != "" {
 			t.Errorf("annotations (-sent +recorded):\n%s", diff)

@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package mainjob
 
 import (
 	"fmt"
@@ -10,35 +10,36 @@ import (
 	"testing"
 
 	"callboard/bridge/rigtest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 )
 
 func TestRecordExplainsEmptyRecording(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
-		absent := fmt.Sprintf("[[player]]\nrobot = \"gone\"\naddress = %q\n", r.address())
-		empty := r.serve("empty", r.address(), "")
-		b := &execRig{reloadable: r.serve("b", r.address(), r.players()[0]+absent)}
-		b.shows("/api/robots", `"state":"up"`, true)
-		b.client("").send(`{"op":"publish","robot":"oven","interface":"custom","reading":{"n":1}}`)
-		b.shows("/api/robots", `"oven"`, true)
+		r := commandtest.NewReloadRig(t)
+		absent := fmt.Sprintf("[[player]]\nrobot = \"gone\"\naddress = %q\n", r.Address())
+		empty := r.Serve("empty", r.Address(), "")
+		b := &execRig{Reloadable: r.Serve("b", r.Address(), r.Players()[0]+absent)}
+		b.Shows("/api/robots", `"state":"up"`, true)
+		b.Client("").Send(`{"op":"publish","robot":"oven","interface":"custom","reading":{"n":1}}`)
+		b.Shows("/api/robots", `"oven"`, true)
 		output := func() string { return filepath.Join(t.TempDir(), "run.mcap") }
 		for reason, flags := range map[string][]string{
-			"the broker has no robots":                            {"--broker", empty.url},
-			"--robot x* matches no robot; the robots are gone":    {"--broker", b.url, "--robot", "x*"},
-			"robot gone is away: ":                                {"--broker", b.url, "--robot", "gone"},
-			"--device gps matches no device; the devices are cus": {"--broker", b.url, "--device", "gps"},
-			"1 connected robot sent no reading":                   {"--broker", b.url, "--robot", "oven"},
+			"the broker has no robots":                            {"--broker", empty.URL},
+			"--robot x* matches no robot; the robots are gone":    {"--broker", b.URL, "--robot", "x*"},
+			"robot gone is away: ":                                {"--broker", b.URL, "--robot", "gone"},
+			"--device gps matches no device; the devices are cus": {"--broker", b.URL, "--device", "gps"},
+			"1 connected robot sent no reading":                   {"--broker", b.URL, "--robot", "oven"},
 		} {
-			b.watch, b.out = r.start(append([]string{"record", "-o", output(), "--duration", "1"}, flags...)...)
+			b.watch, b.out = r.Start(append([]string{"record", "-o", output(), "--duration", "1"}, flags...)...)
 			b.exits(1)
-			b.out.await(1, "nothing was recorded: "+regexp.QuoteMeta(reason))
+			b.out.Await(1, "nothing was recorded: "+regexp.QuoteMeta(reason))
 		}
-		r.succeed("record", "-o", output(), "--duration", "1", "--broker", b.url, "--device", "laser")
+		r.Succeed("record", "-o", output(), "--duration", "1", "--broker", b.URL, "--device", "laser")
 
-		b.watch, b.out = r.start("record", "-o", output(), "--broker", b.url, "--robot", "gone")
-		b.shows("/api/subscriptions", `"readings"`, true)
-		r.must(b.watch.Signal(os.Interrupt))
+		b.watch, b.out = r.Start("record", "-o", output(), "--broker", b.URL, "--robot", "gone")
+		b.Shows("/api/subscriptions", `"readings"`, true)
+		r.Must(b.watch.Signal(os.Interrupt))
 		b.exits(1)
-		b.out.await(1, "nothing was recorded: robot gone is away")
+		b.out.Await(1, "nothing was recorded: robot gone is away")
 	})
 }

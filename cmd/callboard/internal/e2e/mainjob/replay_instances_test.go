@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package mainjob
 
 import (
 	"encoding/json"
@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"callboard/bridge/rigtest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/run"
@@ -23,32 +24,32 @@ import (
 )
 
 // recordInstances records copies of the cave, each in a world of its own, to lab.mcap.
-func recordInstances(r *reloadRig, instances int, settings string) {
+func recordInstances(r *commandtest.ReloadRig, instances int, settings string) {
 	var tables strings.Builder
 	for i := range instances {
-		simulator, log := r.start("sim", "cave", "--wander", "--seed", fmt.Sprint(i+1), "--listen", "127.0.0.1:0")
-		defer func() { r.must(simulator.Signal(syscall.SIGTERM)) }()
+		simulator, log := r.Start("sim", "cave", "--wander", "--seed", fmt.Sprint(i+1), "--listen", "127.0.0.1:0")
+		defer func() { r.Must(simulator.Signal(syscall.SIGTERM)) }()
 		for robot := range 3 {
-			address := log.await(robot+1, `player://(\S+) `)
+			address := log.Await(robot+1, `player://(\S+) `)
 			fmt.Fprintf(&tables, "[[player]]\nrobot = 'i%d-r%d'\nworld = 'i%[1]d-cave'\naddress = %[3]q\n", i, robot, address)
 		}
 	}
-	r.write("lab.toml", tables.String()+settings)
-	r.succeed("record", "-o", filepath.Join(r.dir, "lab.mcap"), "--config", "lab.toml", "--duration", "3", "--plain")
+	r.WriteFile("lab.toml", tables.String()+settings)
+	r.Succeed("record", "-o", filepath.Join(r.Dir, "lab.mcap"), "--config", "lab.toml", "--duration", "3", "--plain")
 }
 
 // replayTables returns the [[player]] tables that --player would give for the ports of a replay.
-func replayTables(replay *lineLog, ports int) (tables string) {
+func replayTables(replay *commandtest.LineLog, ports int) (tables string) {
 	const portLine = `player://(\S+) +(\S+)`
-	replay.await(ports, portLine)
-	for _, port := range replay.find(portLine) {
+	replay.Await(ports, portLine)
+	for _, port := range replay.Find(portLine) {
 		tables += fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n", port[1], port[2])
 	}
 	return tables
 }
 
 // notificationsByRobot returns the times and selected values in the output of watch or query.
-func notificationsByRobot(r *reloadRig, output string) map[string][]string {
+func notificationsByRobot(r *commandtest.ReloadRig, output string) map[string][]string {
 	all := map[string][]string{}
 	for line := range strings.Lines(output) {
 		if !strings.HasPrefix(line, "{") {
@@ -59,7 +60,7 @@ func notificationsByRobot(r *reloadRig, output string) map[string][]string {
 			Time    float64
 			Matches []struct{ Values map[string]any } `json:"subscriptions"`
 		}
-		r.must(json.Unmarshal([]byte(line), &n))
+		r.Must(json.Unmarshal([]byte(line), &n))
 		if len(n.Matches) > 0 {
 			all[n.Robot] = append(all[n.Robot], fmt.Sprint(n.Time, n.Matches[0].Values["v"].(float64)))
 		}
@@ -68,21 +69,21 @@ func notificationsByRobot(r *reloadRig, output string) map[string][]string {
 }
 
 // compareWithQuery resumes a paused replay. selections has a number to select for each condition.
-func compareWithQuery(r *reloadRig, files []string, replay *lineLog, listen, robot string, selections map[string]string) {
+func compareWithQuery(r *commandtest.ReloadRig, files []string, replay *commandtest.LineLog, listen, robot string, selections map[string]string) {
 	r.Helper()
 	broker := "--broker=ws://" + listen + "/ws"
-	watches := map[string]*lineLog{}
+	watches := map[string]*commandtest.LineLog{}
 	for condition, value := range selections {
-		_, watches[condition] = r.start("watch", condition, "--json", "--select", "v="+value, broker)
+		_, watches[condition] = r.Start("watch", condition, "--json", "--select", "v="+value, broker)
 	}
 	time.Sleep(5 * time.Second)
-	r.succeed("send", robot, "pause", "off", broker)
-	replay.await(1, "finished")
+	r.Succeed("send", robot, "pause", "off", broker)
+	replay.Await(1, "finished")
 	time.Sleep(3 * time.Second)
 	for _, condition := range slices.Sorted(maps.Keys(selections)) {
 		query := slices.Concat([]string{"query"}, files, []string{condition, "--json", "--select", "v=" + selections[condition]})
-		want := notificationsByRobot(r, r.succeed(query...))
-		got := notificationsByRobot(r, watches[condition].await(1, `(?s).*`))
+		want := notificationsByRobot(r, r.Succeed(query...))
+		got := notificationsByRobot(r, watches[condition].Await(1, `(?s).*`))
 		if diff := cmp.Diff(want, got); diff != "" || len(want) == 0 {
 			r.Errorf("%s matches %d robots (-query +broker):\n%.1500s", condition, len(want), diff)
 		}
@@ -91,11 +92,11 @@ func compareWithQuery(r *reloadRig, files []string, replay *lineLog, listen, rob
 
 func TestReplayedInstancesKeepTheirWorlds(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		recordInstances(r, 2, "")
-		_, replay := r.start("replay", "lab.mcap", "--listen", "127.0.0.1:0", "--speed", "max", "--paused")
-		listen := r.address()
-		r.serve("b", listen, replayTables(replay, 6))
+		_, replay := r.Start("replay", "lab.mcap", "--listen", "127.0.0.1:0", "--speed", "max", "--paused")
+		listen := r.Address()
+		r.Serve("b", listen, replayTables(replay, 6))
 		compareWithQuery(r, []string{"lab.mcap"}, replay, listen, "i0-r0", map[string]string{
 			"nearest.distance < 99":                 "nearest.distance",
 			`world == "i1-cave" && laser.count > 0`: "laser.min",
@@ -105,17 +106,17 @@ func TestReplayedInstancesKeepTheirWorlds(t *testing.T) {
 
 func TestTenReplayedInstancesInThreeBrokers(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		recordInstances(r, 10, "[zones]\nwest = [[-99, -99], [0, -99], [0, 99], [-99, 99]]\n[proximity]\ntick = 0.2\n")
 		args := []string{"replay", "lab.mcap", "--listen", "127.0.0.1:0", "--speed", "max", "--paused"}
 		var files, links []string
 		for i := range 3 {
-			files = append(files, filepath.Join(r.dir, fmt.Sprintf("robots%d.toml", i)))
-			links = append(links, r.address())
+			files = append(files, filepath.Join(r.Dir, fmt.Sprintf("robots%d.toml", i)))
+			links = append(links, r.Address())
 			args = append(args, "--write-config", files[i])
 		}
-		_, replay := r.start(args...)
-		replay.await(30, "player://")
+		_, replay := r.Start(args...)
+		replay.Await(30, "player://")
 		var listen string
 		for i, file := range files {
 			network := fmt.Sprintf("links = %q\n[registry]\nbroker = 'b0'\n", links[i])
@@ -123,9 +124,9 @@ func TestTenReplayedInstancesInThreeBrokers(t *testing.T) {
 				network += fmt.Sprintf("[[neighbour]]\nid = 'b%d'\naddress = %q\n", other, links[other])
 			}
 			written, err := os.ReadFile(file)
-			r.must(err)
-			listen = r.address()
-			r.serve(fmt.Sprint("b", i), listen, network+string(written)).await(9, "robot up")
+			r.Must(err)
+			listen = r.Address()
+			r.Serve(fmt.Sprint("b", i), listen, network+string(written)).Await(9, "robot up")
 		}
 		compareWithQuery(r, []string{"lab.mcap"}, replay, listen, "i0-r0", map[string]string{
 			"laser.min < 2":                     "laser.min",
@@ -145,10 +146,10 @@ type hallRecording struct {
 	continued    bool
 }
 
-func (h hallRecording) write(r *reloadRig, name string) {
+func (h hallRecording) write(r *commandtest.ReloadRig, name string) {
 	var out strings.Builder
 	writer, err := run.NewMCAPWriter(run.MCAPConfig{W: &out, Plain: true})
-	r.must(err)
+	r.Must(err)
 	bases := []*player.Device{
 		{Robot: "a", World: h.world, Addr: player.Addr{Robot: 6665, Interf: player.InterfacePosition2D}},
 		{Robot: "b", World: h.world, Addr: player.Addr{Robot: 6666, Interf: player.InterfacePosition2D, Index: 1}},
@@ -162,7 +163,7 @@ func (h hallRecording) write(r *reloadRig, name string) {
 				rec.Robot = base.Robot
 				rec.World = h.world
 				rec.Logged = time.Unix(1e9, int64(step)*1e8)
-				r.must(writer.Write(&rec))
+				r.Must(writer.Write(&rec))
 			}
 			isB := i == 1
 			if isB && step == h.down {
@@ -179,8 +180,8 @@ func (h hallRecording) write(r *reloadRig, name string) {
 			put(run.Record{Kind: run.Data, Device: base, Header: header, Payload: state})
 		}
 	}
-	r.must(writer.Close())
-	r.write(name, out.String())
+	r.Must(writer.Close())
+	r.WriteFile(name, out.String())
 }
 
 func TestReplayedOutageResetsHistory(t *testing.T) {
@@ -195,19 +196,19 @@ func TestReplayedOutageResetsHistory(t *testing.T) {
 		for _, speed := range []string{"1", "max"} {
 			t.Run(name+"/"+speed, func(t *testing.T) {
 				rigtest.Simulate(t, func(t *testing.T) {
-					r := newReloadRig(t)
+					r := commandtest.NewReloadRig(t)
 					var files []string
 					for i, part := range parts {
 						files = append(files, fmt.Sprintf("hall%d.mcap", i))
 						part.write(r, files[i])
 					}
-					file := filepath.Join(r.dir, "robots.toml")
-					_, replay := r.start(append([]string{"replay", "--listen", "127.0.0.1:0", "--speed", speed, "--paused", "--write-config", file}, files...)...)
-					replay.await(1, "player://")
+					file := filepath.Join(r.Dir, "robots.toml")
+					_, replay := r.Start(append([]string{"replay", "--listen", "127.0.0.1:0", "--speed", speed, "--paused", "--write-config", file}, files...)...)
+					replay.Await(1, "player://")
 					written, err := os.ReadFile(file)
-					r.must(err)
-					listen := r.address()
-					r.serve("b", listen, string(written))
+					r.Must(err)
+					listen := r.Address()
+					r.Serve("b", listen, string(written))
 					compareWithQuery(r, files, replay, listen, "a", map[string]string{
 						"position.x > prev.position.x": "prev.position.x",
 						"min_over(position.x, 1) > 0":  "min_over(position.x, 1)",
@@ -221,29 +222,29 @@ func TestReplayedOutageResetsHistory(t *testing.T) {
 
 func TestPausedReplayNamesPauseOff(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		hallRecording{world: "hall", from: 1, to: 100}.write(r, "hall.mcap")
-		_, replay := r.start("replay", "hall.mcap", "--listen", "127.0.0.1:0", "--paused")
-		listen := r.address()
-		r.serve("b", listen, replayTables(replay, 2))
+		_, replay := r.Start("replay", "hall.mcap", "--listen", "127.0.0.1:0", "--paused")
+		listen := r.Address()
+		r.Serve("b", listen, replayTables(replay, 2))
 		broker := "--broker=ws://" + listen + "/ws"
 		expectHint := func(want bool) {
 			t.Helper()
 			time.Sleep(time.Second)
 			for _, command := range [][]string{{"why", "a"}, {"why", "a", "position.x > 9"}, {"status"}} {
-				output := string(r.finish(append(command, broker)...))
+				output := string(r.Finish(append(command, broker)...))
 				if strings.Contains(output, "callboard send a pause off") != want || strings.Contains(output, "velocity 0.2") && want {
 					t.Errorf("%q: want the hint: %v, got:\n%s", command, want, output)
 				}
 			}
 		}
 		expectHint(true)
-		r.succeed("send", "a", "pause", "off", broker)
+		r.Succeed("send", "a", "pause", "off", broker)
 		expectHint(false)
-		r.succeed("send", "a", "pause", "on", broker)
+		r.Succeed("send", "a", "pause", "on", broker)
 		expectHint(true)
-		r.succeed("send", "a", "pause", "off", broker)
-		replay.await(1, "finished")
+		r.Succeed("send", "a", "pause", "off", broker)
+		replay.Await(1, "finished")
 		expectHint(false)
 	})
 }
@@ -251,21 +252,21 @@ func TestPausedReplayNamesPauseOff(t *testing.T) {
 // The broker, its subscriber and the command all precede each replay.
 func TestBrokerFollowsTheWorldOfEachReplay(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
-		address := r.address()
-		listen := r.address()
-		r.serve("b", listen, fmt.Sprintf("[[player]]\nrobot = 'a'\naddress = %q\ndevices = ['position2d:0']\n[gateway]\nlisten = %q\n", address, r.address()))
+		r := commandtest.NewReloadRig(t)
+		address := r.Address()
+		listen := r.Address()
+		r.Serve("b", listen, fmt.Sprintf("[[player]]\nrobot = 'a'\naddress = %q\ndevices = ['position2d:0']\n[gateway]\nlisten = %q\n", address, r.Address()))
 		broker := "--broker=ws://" + listen + "/ws"
-		_, watch := r.start("watch", "position.x > 0", "--select", "w=world", "--json", broker)
+		_, watch := r.Start("watch", "position.x > 0", "--select", "w=world", "--json", broker)
 		for _, world := range []string{"hall", "yard", ""} {
 			hallRecording{world: world, from: 1, to: 11, sharesServer: true}.write(r, "hall.mcap")
-			resume, _ := r.start("send", "a", "pause", "off", "--ttl", "30", broker)
+			resume, _ := r.Start("send", "a", "pause", "off", "--ttl", "30", broker)
 			time.Sleep(time.Second)
-			replay, _ := r.start("replay", "hall.mcap", "--listen", address, "--speed", "max", "--paused")
-			r.must(resume.Wait())
-			watch.await(10, fmt.Sprintf(`"w":%q`, world))
-			r.must(replay.Signal(syscall.SIGTERM))
-			r.must(replay.Wait())
+			replay, _ := r.Start("replay", "hall.mcap", "--listen", address, "--speed", "max", "--paused")
+			r.Must(resume.Wait())
+			watch.Await(10, fmt.Sprintf(`"w":%q`, world))
+			r.Must(replay.Signal(syscall.SIGTERM))
+			r.Must(replay.Wait())
 			time.Sleep(time.Second)
 		}
 	})
@@ -273,20 +274,20 @@ func TestBrokerFollowsTheWorldOfEachReplay(t *testing.T) {
 
 func TestWriteConfigReplacesOnlyItsOwnFiles(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		hallRecording{from: 1, to: 3}.write(r, "hall.mcap")
-		r.write("own.toml", "# mine\n")
-		file := filepath.Join(r.dir, "robots.toml")
+		r.WriteFile("own.toml", "# mine\n")
+		file := filepath.Join(r.Dir, "robots.toml")
 		replay := []string{"replay", "hall.mcap", "--listen", "127.0.0.1:0", "--write-config", file}
 		for range 2 {
-			_, log := r.start(replay...)
-			address := log.await(1, `player://(\S+) `)
+			_, log := r.Start(replay...)
+			address := log.Await(1, `player://(\S+) `)
 			written, err := os.ReadFile(file)
-			r.must(err)
-			r.contains(string(written), address)
+			r.Must(err)
+			r.Contains(string(written), address)
 		}
 		for second, want := range map[string]string{"own.toml": "replay did not write it", file: "given twice", file + "2": "at most 1"} {
-			r.contains(string(r.finish(append(replay, "--write-config", second)...)), want)
+			r.Contains(string(r.Finish(append(replay, "--write-config", second)...)), want)
 		}
 	})
 }

@@ -1,4 +1,4 @@
-package main
+package mainjob
 
 import (
 	"encoding/json"
@@ -17,7 +17,8 @@ import (
 	"callboard/bridge/record"
 	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/brokerfeed"
+	"callboard/cmd/callboard/internal/recordings/brokerfeed"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playerlog"
@@ -50,10 +51,10 @@ func TestRecordOfARobotThatIsUp(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
 		c := &choir{}
 		address := c.serve(t)
-		running := inBackground(t)
-		b, gate := gatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}, {Address: address, Robot: "other"}})
+		running := commandtest.InBackground(t)
+		b, gate := commandtest.GatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}, {Address: address, Robot: "other"}})
 		close(gate)
-		until(t, "the broker reads the robots", func() bool { return robotsUp(t, b) == 2 })
+		commandtest.Until(t, "the broker reads the robots", func() bool { return robotsUp(t, b) == 2 })
 		client, err := rigtest.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}})
 		if err != nil {
 			t.Fatal(err)
@@ -66,8 +67,8 @@ func TestRecordOfARobotThatIsUp(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		end := running.run("recording", r.Run)
-		until(t, "a robot counts as up", func() bool { return r.Status().Up > 0 })
+		end := running.Run("recording", r.Run)
+		commandtest.Until(t, "a robot counts as up", func() bool { return r.Status().Up > 0 })
 		end()
 		if s := r.Status(); s.Robots != 1 {
 			t.Errorf("%d robots are recorded, expected the one that is asked for", s.Robots)
@@ -82,8 +83,8 @@ func TestSameAnswersOfEveryInterface(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
 		c := &choir{rng: rand.New(rand.NewPCG(1, 2))}
 		address := c.serve(t)
-		running := inBackground(t)
-		b, gate := gatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}})
+		running := commandtest.InBackground(t)
+		b, gate := commandtest.GatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}})
 		subscriptions := []protocol.Subscription{{ID: "all", Condition: "true"}}
 		for k := range view.Kind(view.NumKinds) {
 			if k == view.KindNearest { // no device gives it
@@ -91,7 +92,7 @@ func TestSameAnswersOfEveryInterface(t *testing.T) {
 			}
 			subscriptions = append(subscriptions, protocol.Subscription{ID: k.String(), Condition: choirAsks[k]})
 		}
-		events := subscribedTo(t, b, subscriptions)
+		events := commandtest.SubscribedTo(t, b, subscriptions)
 		dir := t.TempDir()
 		file := func(name string) string { return filepath.Join(dir, name) }
 		recorders := map[string]*record.Recorder{}
@@ -111,25 +112,25 @@ func TestSameAnswersOfEveryInterface(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			recorders[name], ends[name] = r, running.run("recording "+name, r.Run)
+			recorders[name], ends[name] = r, running.Run("recording "+name, r.Run)
 		}
 		close(gate)
 		for _, r := range recorders {
-			until(t, "the recorder is up", func() bool { return r.Status().Up == 1 })
+			commandtest.Until(t, "the recorder is up", func() bool { return r.Status().Up == 1 })
 		}
-		until(t, "the broker reads the robot", func() bool { return robotsUp(t, b) == 1 })
+		commandtest.Until(t, "the broker reads the robot", func() bool { return robotsUp(t, b) == 1 })
 		const rounds = 20
 		for range rounds {
 			sent := c.sing()
 			for name, r := range recorders {
-				until(t, "all is recorded: "+name, func() bool { s := r.Status(); return s.Messages+s.Unwritable >= sent })
+				commandtest.Until(t, "all is recorded: "+name, func() bool { s := r.Status(); return s.Messages+s.Unwritable >= sent })
 			}
 		}
 		for _, end := range ends {
 			end()
 		}
-		found := queried(t, file("player.mcap"), subscriptions)
-		live := notifications(t, events, len(found))
+		found := commandtest.Queried(t, file("player.mcap"), subscriptions)
+		live := commandtest.Notifications(t, events, len(found))
 		for k := range view.Kind(view.NumKinds) {
 			if k == view.KindNearest { // no device gives it
 				continue
@@ -141,7 +142,7 @@ func TestSameAnswersOfEveryInterface(t *testing.T) {
 		if diff := cmp.Diff(live, found); diff != "" {
 			t.Errorf("the live run (-) and a query of its MCAP file (+) differ:\n%s", diff)
 		}
-		if diff := cmp.Diff(live, queried(t, file("broker.mcap"), subscriptions)); diff != "" {
+		if diff := cmp.Diff(live, commandtest.Queried(t, file("broker.mcap"), subscriptions)); diff != "" {
 			t.Errorf("the live run (-) and a query of the MCAP file from the broker (+) differ:\n%s", diff)
 		}
 		if diff := cmp.Diff(bodiesIn(t, file("player.mcap")), bodiesIn(t, file("broker.mcap"))); diff != "" {
@@ -149,7 +150,7 @@ func TestSameAnswersOfEveryInterface(t *testing.T) {
 		}
 		held := matched(t, slices.DeleteFunc(live, func(line string) bool { return c.unheld(line) }))
 		for _, name := range []string{"player.log", "broker.log"} {
-			if diff := cmp.Diff(held, matched(t, queried(t, file(name), subscriptions))); diff != "" {
+			if diff := cmp.Diff(held, matched(t, commandtest.Queried(t, file(name), subscriptions))); diff != "" {
 				t.Errorf("the live run (-) and a query of %s (+) match other readings:\n%s", name, diff)
 			}
 		}
@@ -211,7 +212,7 @@ func (c *choir) serve(t *testing.T) (address string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	inBackground(t).run("the choir", s.Run)
+	commandtest.InBackground(t).Run("the choir", s.Run)
 	return listener.Addr().String()
 }
 

@@ -1,4 +1,4 @@
-package main
+package mainjob
 
 import (
 	"bufio"
@@ -14,6 +14,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player/systemtest"
 
 	"golang.org/x/sys/unix"
@@ -71,7 +72,7 @@ func readUntilExit(terminal *os.File, cmd *exec.Cmd) ([]byte, error) {
 // TestOnTerminal: on narrow terminals no line is wider than they are, and a picture no
 // higher; q ends what shows pictures in place, and what was there before is there again.
 func TestOnTerminal(t *testing.T) {
-	broker := newBroker(t)
+	broker := commandtest.NewBroker(t)
 	for _, columns := range []uint16{80, 40, 20} {
 		for name, args := range map[string][]string{
 			"status": {"status", "--watch", "--interval", "0.1"},
@@ -84,7 +85,7 @@ func TestOnTerminal(t *testing.T) {
 				var said bytes.Buffer
 				chunk := make([]byte, 1<<16)
 				for pictures := 0; ; {
-					terminal.SetReadDeadline(time.Now().Add(limit))
+					terminal.SetReadDeadline(time.Now().Add(commandtest.Patience))
 					n, err := terminal.Read(chunk)
 					said.Write(chunk[:n])
 					if n := bytes.Count(said.Bytes(), []byte("\x1b[H")); n > pictures && n >= 3 {
@@ -124,36 +125,11 @@ func TestOnTerminal(t *testing.T) {
 	}
 }
 
-// newBroker starts a broker with simulated robots, and returns where it is.
-func newBroker(t *testing.T) (url string) {
-	t.Helper()
-	systemtest.Require(t)
-	cmd := exec.Command("callboard", "demo", "--listen", "127.0.0.1:0", "--log-level", "error")
-	cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		cmd.Process.Signal(os.Interrupt)
-		cmd.Wait()
-	})
-	var address string
-	if _, err := fmt.Fscanln(out, &address); err != nil {
-		t.Fatal(err)
-	}
-	go io.Copy(io.Discard, out)
-	return "ws" + strings.TrimPrefix(address, "http") + "/ws"
-}
-
 func TestSharedPortOnTerminal(t *testing.T) {
 	terminal, cmd := onTerminal(t, 80, 24, "sim", "--robots", "300", "--listen", "127.0.0.1:0")
 	defer cmd.Wait()
 	defer cmd.Process.Kill()
-	terminal.SetReadDeadline(time.Now().Add(limit))
+	terminal.SetReadDeadline(time.Now().Add(commandtest.Patience))
 	lines := bufio.NewScanner(terminal)
 	for lines.Scan() && !strings.Contains(lines.Text(), "player://") {
 	}

@@ -1,4 +1,4 @@
-package main
+package mainjob
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	processes "callboard/cmd/callboard/bench/network"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/subscribe/protocol"
 
 	"golang.org/x/sync/errgroup"
@@ -126,7 +127,7 @@ func testNetworkSoak(t *testing.T, every bool) {
 		t.Fatal(err)
 	}
 	defer absent.Close()
-	awaitFirst(ctx, t, n, append(programs, absent))
+	commandtest.AwaitFirst(ctx, t, n, append(programs, absent))
 	n.Begin()
 	readings, stopReadings := context.WithCancel(ctx)
 	var streaming sync.WaitGroup
@@ -149,8 +150,8 @@ func testNetworkSoak(t *testing.T, every bool) {
 	if text := os.Getenv("CALLBOARD_SOAK_TROUBLE"); text != "" {
 		kinds = strings.Split(text, ",")
 	}
-	some := &trouble{seed: s.seed, kinds: kinds, every: time.Second, longest: 4 * time.Second, log: logf}
-	happened, err := some.run(run, n)
+	some := &commandtest.Trouble{Seed: s.seed, Kinds: kinds, Every: time.Second, Longest: 4 * time.Second, Log: logf}
+	happened, err := some.Run(run, n)
 	if err != nil {
 		t.Error(err)
 	}
@@ -212,42 +213,6 @@ func startPrograms(ctx context.Context, t *testing.T, n *processes.Network, s so
 	return programs
 }
 
-// awaitFirst waits until all programs get readings of all robots that they
-// have asked for.
-func awaitFirst(ctx context.Context, t *testing.T, n *processes.Network, programs []*processes.Program) {
-	t.Helper()
-	waitFor(ctx, t, "the first readings come", func() bool {
-		for r := range n.Robots.Len() {
-			n.Robots.Publish(r)
-		}
-		for _, p := range programs {
-			for _, r := range p.Robots {
-				if p.Last(r) == 0 {
-					return false
-				}
-			}
-		}
-		return true
-	})
-}
-
-// waitFor looks until something is so.
-func waitFor(ctx context.Context, t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(ctx, 90*time.Second)
-	defer cancel()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Errorf("waited in vain: %s", what)
-			return
-		}
-	}
-}
-
 // roam has a program move at random, and be away at times.
 func roam(ctx context.Context, p *processes.Program, rng *rand.Rand, brokers int) {
 	for ctx.Err() == nil {
@@ -291,63 +256,11 @@ func change(ctx context.Context, p *processes.Program, rng *rand.Rand) {
 	}
 }
 
-// settle waits until the last readings have come to all. What was given while
-// a source broker was dead nobody gets: robots give one more reading now and
-// then, until one comes to all. A busy machine may take long to bring what is
-// under way: a program is stuck once nothing has come to it for 90 s.
-func settle(ctx context.Context, t *testing.T, n *processes.Network, programs []*processes.Program) {
-	t.Helper()
-	const patience = 90 * time.Second
-	type progress struct {
-		came  uint64
-		since time.Time
-	}
-	seen := map[*processes.Program]progress{}
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for looked := 0; ; looked++ {
-		if looked%40 == 0 {
-			for r := range n.Robots.Len() {
-				n.Robots.Publish(r)
-			}
-		}
-		waiting, stuck := 0, ""
-		for _, p := range programs {
-			if !slices.ContainsFunc(p.Robots, func(r int) bool { return p.Last(r) < n.Robots.Given(r) }) {
-				delete(seen, p)
-				continue
-			}
-			waiting++
-			counts := p.Counts()
-			came, last := counts.Notifications+counts.Declared, seen[p]
-			switch {
-			case last.since.IsZero() || came != last.came:
-				seen[p] = progress{came, time.Now()}
-			case time.Since(last.since) > patience:
-				stuck += " " + p.Name
-			}
-		}
-		switch {
-		case waiting == 0:
-			return
-		case stuck != "":
-			t.Errorf("%d programs wait for the last readings, and for %v nothing has come to%s", waiting, patience, stuck)
-			return
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Errorf("no time is left: %d programs still wait for the last readings", waiting)
-			return
-		}
-	}
-}
-
 // settleAndJudge waits until all have come to rest, and looks what they got.
 func settleAndJudge(ctx context.Context, t *testing.T, n *processes.Network, programs []*processes.Program, absent *processes.Program, happened map[string]int, s soak) {
 	t.Helper()
-	settle(ctx, t, n, append(programs, absent))
-	waitFor(ctx, t, "all know that the robots are up", func() bool {
+	commandtest.Settle(ctx, t, n, append(programs, absent))
+	commandtest.WaitFor(ctx, t, "all know that the robots are up", func() bool {
 		for _, p := range append(programs, absent) {
 			if slices.ContainsFunc(p.Robots, func(r int) bool { return p.State(r) == protocol.RobotAway }) {
 				return false

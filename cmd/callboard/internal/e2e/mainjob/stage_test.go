@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package mainjob
 
 import (
 	"context"
@@ -14,7 +14,8 @@ import (
 	"time"
 
 	"callboard/bridge/rigtest"
-	"callboard/cmd/callboard/internal/initcmd"
+	"callboard/cmd/callboard/internal/commands/initcmd"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -111,20 +112,20 @@ func (s *fakeStage) resume() {
 }
 
 // serveStage starts a broker, and returns a function that runs a command against it.
-func serveStage(r *reloadRig, stage *fakeStage, rules string) (broker runningCommand, log *lineLog, ask func(...string) string) {
-	r.write("stage.toml", stage.server.Table("r0")+rules)
-	address := r.address()
-	broker, log = r.start("serve", "--config", "stage.toml", "--listen", address, "--data", r.TempDir())
+func serveStage(r *commandtest.ReloadRig, stage *fakeStage, rules string) (broker commandtest.RunningCommand, log *commandtest.LineLog, ask func(...string) string) {
+	r.WriteFile("stage.toml", stage.server.Table("r0")+rules)
+	address := r.Address()
+	broker, log = r.Start("serve", "--config", "stage.toml", "--listen", address, "--data", r.TempDir())
 	time.Sleep(3 * time.Second)
 	return broker, log, func(args ...string) string {
-		return string(r.finish(append(args, "--broker", "ws://"+address+"/ws")...))
+		return string(r.Finish(append(args, "--broker", "ws://"+address+"/ws")...))
 	}
 }
 
 // startBroker is serveStage without the wait for the first readings.
-func startBroker(r *reloadRig, stage *fakeStage) *lineLog {
-	r.write("stage.toml", stage.server.Table("r0"))
-	_, log := r.start("serve", "--config", "stage.toml", "--listen", r.address(), "--data", r.TempDir())
+func startBroker(r *commandtest.ReloadRig, stage *fakeStage) *commandtest.LineLog {
+	r.WriteFile("stage.toml", stage.server.Table("r0"))
+	_, log := r.Start("serve", "--config", "stage.toml", "--listen", r.Address(), "--data", r.TempDir())
 	return log
 }
 
@@ -140,7 +141,7 @@ func TestPausedStageKeepsItsConnection(t *testing.T) {
 	for _, pause := range []time.Duration{3 * time.Second, 14 * time.Second, 2 * time.Minute} {
 		rigtest.Simulate(t, func(t *testing.T) {
 			stage := newFakeStage(t, time.Second/10)
-			_, _, ask := serveStage(newReloadRig(t), stage, rule)
+			_, _, ask := serveStage(commandtest.NewReloadRig(t), stage, rule)
 			openedAt := stage.OpenedAt()
 			ask("send", "r0", "velocity", "0.05", "0", "0")
 
@@ -172,7 +173,7 @@ func TestOnlyMotionsFromBeforeAPauseContinue(t *testing.T) {
 	for isSentInPause, want := range map[bool]float64{false: 0.2, true: 0} {
 		rigtest.Simulate(t, func(t *testing.T) {
 			stage := newFakeStage(t, time.Second/10)
-			_, _, ask := serveStage(newReloadRig(t), stage, "")
+			_, _, ask := serveStage(commandtest.NewReloadRig(t), stage, "")
 			ask("send", "r0", "velocity", "0.2", "0", "0")
 			time.Sleep(time.Second)
 			stage.pause()
@@ -190,12 +191,12 @@ func TestOnlyMotionsFromBeforeAPauseContinue(t *testing.T) {
 
 func TestBrokerRestartsWhileStageIsPaused(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		stage := newFakeStage(t, time.Second/10)
 		first, _, _ := serveStage(r, stage, "")
 		stage.pause()
-		r.must(first.Signal(syscall.SIGTERM))
-		awaitExit(first)
+		r.Must(first.Signal(syscall.SIGTERM))
+		commandtest.AwaitExit(first)
 		_, _, ask := serveStage(r, stage, "")
 		stage.resume()
 		if updates := stage.scheduled.Load(); updates != 1 {
@@ -215,7 +216,7 @@ func TestBrokerReopensAModelThatAnotherClientClosed(t *testing.T) {
 		t.Run(fmt.Sprint(readings, " readings"), func(t *testing.T) {
 			rigtest.Simulate(t, func(t *testing.T) {
 				stage := newFakeStage(t, time.Second/10)
-				log := startBroker(newReloadRig(t), stage)
+				log := startBroker(commandtest.NewReloadRig(t), stage)
 				for exit := 1; exit <= 3; exit++ { // the later clients exit just after the reopening
 					stage.awaitReadings(readings)
 					stage.Close(player.Addr{})
@@ -224,11 +225,11 @@ func TestBrokerReopensAModelThatAnotherClientClosed(t *testing.T) {
 					if silence := time.Since(closedAt); silence > limit {
 						t.Errorf("exit %d: the model was reopened after %v, want at most %v", exit, silence, limit)
 					}
-					log.await(exit, "robot away")
+					log.Await(exit, "robot away")
 				}
 				time.Sleep(time.Minute)
 				stage.requireOneUpdatePerStep(t)
-				log.await(4, "robot up")
+				log.Await(4, "robot up")
 			})
 		})
 	}
@@ -239,7 +240,7 @@ func TestPauseInTheFirstSecondReopensNothing(t *testing.T) {
 		for _, pause := range []time.Duration{time.Second, 3 * time.Second, time.Minute} {
 			rigtest.Simulate(t, func(t *testing.T) {
 				stage := newFakeStage(t, time.Second/10)
-				startBroker(newReloadRig(t), stage)
+				startBroker(commandtest.NewReloadRig(t), stage)
 				stage.awaitReadings(readings)
 				openedAt := stage.OpenedAt()
 				stage.pause()
@@ -260,9 +261,9 @@ func TestSlowModelIsNotReopened(t *testing.T) {
 		rigtest.Simulate(t, func(t *testing.T) {
 			stage := newFakeStage(t, time.Second/10)
 			stage.stepsPerUpdate.Store(stepsPerUpdate)
-			log := startBroker(newReloadRig(t), stage)
+			log := startBroker(commandtest.NewReloadRig(t), stage)
 			time.Sleep(5 * time.Minute)
-			log.lacks("robot away")
+			log.Lacks("robot away")
 			stage.requireOneUpdatePerStep(t)
 		})
 	}
@@ -282,13 +283,13 @@ func TestIntervalOfAVerySlowModelIsLearned(t *testing.T) {
 		rigtest.Simulate(t, func(t *testing.T) {
 			stage := newFakeStage(t, time.Second/10)
 			stage.stepsPerUpdate.Store(c.stepsPerUpdate)
-			log := startBroker(newReloadRig(t), stage)
+			log := startBroker(commandtest.NewReloadRig(t), stage)
 			time.Sleep(5 * time.Minute)
-			timesAway := len(log.find("robot away"))
+			timesAway := len(log.Find("robot away"))
 			if updates := stage.scheduled.Load(); timesAway != c.timesAway || updates > c.maxUpdates {
 				t.Errorf("%+v: the robot was away %d times, and has %d updates", c, timesAway, updates)
 			}
-			log.await(1, "declare its period")
+			log.Await(1, "declare its period")
 		})
 	}
 }
@@ -297,15 +298,15 @@ func TestTimedMotionOnAFastClock(t *testing.T) {
 	const warning = "faster than real time"
 	for stepTime, want := range map[time.Duration]int{time.Second / 100: 1, time.Second / 10: 0} {
 		rigtest.Simulate(t, func(t *testing.T) {
-			_, log, ask := serveStage(newReloadRig(t), newFakeStage(t, stepTime), "")
+			_, log, ask := serveStage(commandtest.NewReloadRig(t), newFakeStage(t, stepTime), "")
 			ask("send", "r0", "velocity", "0.3", "0", "0")
 			time.Sleep(3 * time.Second)
-			log.lacks(warning)
+			log.Lacks(warning)
 			for range 3 {
 				ask("send", "r0", "velocity", "0.3", "0", "0", "0.5")
 				time.Sleep(3 * time.Second)
 			}
-			if got := len(log.find(warning)); got != want {
+			if got := len(log.Find(warning)); got != want {
 				t.Errorf("steps of %v: %d warnings, want %d", stepTime, got, want)
 			}
 		})
@@ -325,34 +326,34 @@ func TestInitOpensNoDevice(t *testing.T) {
 
 func TestRecordWarnsOfStage(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
-		record := func(address string) *lineLog {
-			_, log := r.start("record", "-o", filepath.Join(t.TempDir(), "run.mcap"), "--player", "r0="+address)
+		r := commandtest.NewReloadRig(t)
+		record := func(address string) *commandtest.LineLog {
+			_, log := r.Start("record", "-o", filepath.Join(t.TempDir(), "run.mcap"), "--player", "r0="+address)
 			time.Sleep(3 * time.Second)
 			return log
 		}
-		record(newFakeStage(t, time.Second/10).server.Address).await(1, "Stage stops the readings of other programs.*--broker")
+		record(newFakeStage(t, time.Second/10).server.Address).Await(1, "Stage stops the readings of other programs.*--broker")
 		simulator := rigtest.Of(t).Player(&rigtest.Robot{Driver: "stage"})
-		record(simulator.Address).lacks("--broker")
+		record(simulator.Address).Lacks("--broker")
 	})
 }
 
 func TestServeWarnsOfStage(t *testing.T) {
 	const warning = "Stage stops the readings of other programs.*--gateway"
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		second := newFakeStage(t, time.Second/10)
 		_, log, _ := serveStage(r, newFakeStage(t, time.Second/10), second.server.Table("r1"))
-		if got := len(log.find(warning)); got != 1 {
+		if got := len(log.Find(warning)); got != 1 {
 			t.Errorf("%d warnings for two servers, want 1", got)
 		}
 	})
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		simulator := rigtest.Of(t).Player(&rigtest.Robot{Driver: "stage"})
-		_, log := r.start("serve", "--player", "r0="+simulator.Address, "--listen", r.address(), "--data", r.TempDir())
-		log.await(1, "robot up")
+		_, log := r.Start("serve", "--player", "r0="+simulator.Address, "--listen", r.Address(), "--data", r.TempDir())
+		log.Await(1, "robot up")
 		time.Sleep(3 * time.Second)
-		log.lacks(warning)
+		log.Lacks(warning)
 	})
 }

@@ -1,23 +1,25 @@
-package main
+package mainjob
 
 import (
 	"regexp"
 	"strings"
 	"testing"
 	"time"
+
+	"callboard/cmd/callboard/internal/testing/commandtest"
 )
 
 func TestStatusOfAHeldFleetOnATerminal(t *testing.T) {
-	r := newReloadRig(t)
-	address := r.address()
-	_, log := r.start("demo", "--robots", "100", "--player-port", "0", "--listen", address)
-	log.await(1, `http://`)
+	r := commandtest.NewReloadRig(t)
+	address := r.Address()
+	_, log := r.Start("demo", "--robots", "100", "--player-port", "0", "--listen", address)
+	log.Await(1, `http://`)
 	broker := []string{"--broker", "ws://" + address + "/ws"}
-	r.prints(`robots=100 away=0`, append([]string{"status"}, broker...)...)
-	r.prints(`.`, append([]string{"send", "*", "hold", "--reason", "lunch"}, broker...)...)
+	r.Prints(`robots=100 away=0`, append([]string{"status"}, broker...)...)
+	r.Prints(`.`, append([]string{"send", "*", "hold", "--reason", "lunch"}, broker...)...)
 	show := func(flags ...string) string {
 		terminal, cmd := onTerminal(t, 120, 40, append(append([]string{"status"}, flags...), broker...)...)
-		r.must(terminal.SetReadDeadline(time.Now().Add(limit)))
+		r.Must(terminal.SetReadDeadline(time.Now().Add(commandtest.Patience)))
 		text, _ := readUntilExit(terminal, cmd)
 		return regexp.MustCompile("\r|\x1b\\[[0-9;]*m").ReplaceAllString(string(text), "")
 	}

@@ -1,12 +1,13 @@
 //go:build unix
 
-package main
+package mainjob
 
 import (
 	"os/exec"
 	"testing"
 
 	"callboard/bridge/rigtest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player/problem"
 )
 
@@ -24,9 +25,9 @@ func TestWhyQuotesTheRobotInItsRemedies(t *testing.T) {
 		network := rigtest.Of(t)
 		broker := network.Broker("b", network.Player(&rigtest.Robot{}).Table("a;b"))
 		broker.AwaitRobots(1)
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		ask := func(args ...string) string {
-			return string(r.finish(append(args, "--broker", broker.WebSocketURL())...))
+			return string(r.Finish(append(args, "--broker", broker.WebSocketURL())...))
 		}
 		requireText(t, ask("why", "a;b"), "callboard send 'a;b' velocity")
 		ask("send", "a;b", "hold")

@@ -1,24 +1,15 @@
-package main
+package mainjob
 
 import (
-	"bytes"
 	"context"
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/program"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player/playertest"
 	"callboard/subscribe/condition"
 )
-
-// runProgram runs the program in this process.
-func runProgram(ctx context.Context, args ...string) (code int, stdout, stderr string) {
-	var out, log bytes.Buffer
-	env := &cmdutil.Env{Name: "callboard", Stdout: &out, Stderr: &log, Getenv: func(string) string { return "" }}
-	code = program.Run(ctx, env, args)
-	return code, out.String(), log.String()
-}
 
 // Wrong use ends with 2 and says what is right; what fails ends with 1.
 func TestWrongUse(t *testing.T) {
@@ -64,7 +55,7 @@ func TestWrongUse(t *testing.T) {
 		{1, []string{"status", "--broker", nobody}, "no broker answers"},
 		{1, []string{"watch", "true", "--token-file", "absent"}, "reading the token"},
 	} {
-		code, stdout, stderr := runProgram(t.Context(), c.args...)
+		code, stdout, stderr := commandtest.RunProgram(t.Context(), c.args...)
 		if code != c.code || stdout != "" || !strings.Contains(stderr, c.want) {
 			t.Errorf("%q ends with %d, expected %d with %q: %s%s", c.args, code, c.code, c.want, stdout, stderr)
 		}
@@ -88,7 +79,7 @@ func TestHelpAsked(t *testing.T) {
 		{[]string{"help", "conditions"}, "sector("},
 		{[]string{"--version"}, "callboard "},
 	} {
-		code, stdout, stderr := runProgram(t.Context(), c.args...)
+		code, stdout, stderr := commandtest.RunProgram(t.Context(), c.args...)
 		if code != cmdutil.ExitOK || stderr != "" || !strings.Contains(stdout, c.want) {
 			t.Errorf("%q ends with %d, expected %q: %s%s", c.args, code, c.want, stdout, stderr)
 		}
@@ -98,7 +89,7 @@ func TestHelpAsked(t *testing.T) {
 // The examples of the help of conditions are right.
 func TestConditionExamples(t *testing.T) {
 	for _, e := range condition.Examples() {
-		code, stdout, stderr := runProgram(t.Context(), "check", "--condition", e.Condition)
+		code, stdout, stderr := commandtest.RunProgram(t.Context(), "check", "--condition", e.Condition)
 		if code != cmdutil.ExitOK {
 			t.Errorf("%s: %s%s", e.Condition, stdout, stderr)
 		}
@@ -109,7 +100,7 @@ func TestConditionExamples(t *testing.T) {
 func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	code, stdout, stderr := runProgram(ctx, "status", "--broker", playertest.RefusingAddress(t))
+	code, stdout, stderr := commandtest.RunProgram(ctx, "status", "--broker", playertest.RefusingAddress(t))
 	if code != cmdutil.ExitFailed || stdout != "" || stderr != "callboard status: interrupted\n" {
 		t.Errorf("ends with %d: %s%s", code, stdout, stderr)
 	}

@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package mainjob
 
 import (
 	"bytes"
@@ -11,7 +11,8 @@ import (
 	"testing"
 
 	"callboard/bridge/rigtest"
-	"callboard/cmd/callboard/internal/worldmap"
+	"callboard/cmd/callboard/internal/scenarios/worldmap"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/run"
@@ -47,12 +48,12 @@ func TestScanMapsKeepWorldsApart(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "worlds.mcap")
 	check(os.WriteFile(path, out.Bytes(), 0o600))
 
-	rig := newReloadRig(t)
-	_, log := rig.start("view", path, "--paused", "--listen", "127.0.0.1:0")
-	viewer := &reloadable{reloadRig: rig, url: log.await(1, `(?m)^(http\S+)\n`)}
+	rig := commandtest.NewReloadRig(t)
+	_, log := rig.Start("view", path, "--paused", "--listen", "127.0.0.1:0")
+	viewer := &commandtest.Reloadable{ReloadRig: rig, URL: log.Await(1, `(?m)^(http\S+)\n`)}
 	for i, world := range worlds {
-		viewer.shows("/api/worlds/"+world, "^200", true)
-		_, body, _ := strings.Cut(viewer.get("/api/worlds/"+world), "\n")
+		viewer.Shows("/api/worlds/"+world, "^200", true)
+		_, body, _ := strings.Cut(viewer.Get("/api/worlds/"+world), "\n")
 		var plan worldmap.Plan
 		check(json.Unmarshal([]byte(body), &plan))
 		if x := float64(100 * i); plan.Bounds[0] < x || plan.Bounds[2] > x+3 {
@@ -65,12 +66,12 @@ func TestScanMapsKeepWorldsApart(t *testing.T) {
 func TestViewDrawsWallsOfRecordedSimulator(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "run.mcap")
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
-		_, log := r.start("sim", "--robots", "1", "--wander", "--player-port", "0")
-		r.succeed("record", "-o", path, "--player", "r0="+log.await(1, `player://(\S+) r0`), "--duration", "3s")
+		r := commandtest.NewReloadRig(t)
+		_, log := r.Start("sim", "--robots", "1", "--wander", "--player-port", "0")
+		r.Succeed("record", "-o", path, "--player", "r0="+log.Await(1, `player://(\S+) r0`), "--duration", "3s")
 	})
-	r := newReloadRig(t)
-	_, log := r.start("view", path, "--paused", "--listen", "127.0.0.1:0")
-	viewer := &reloadable{reloadRig: r, url: log.await(1, `(?m)^(http\S+)\n`)}
-	viewer.shows("/api/worlds/scans", `"outlines":\[\{"points"`, true)
+	r := commandtest.NewReloadRig(t)
+	_, log := r.Start("view", path, "--paused", "--listen", "127.0.0.1:0")
+	viewer := &commandtest.Reloadable{ReloadRig: r, URL: log.Await(1, `(?m)^(http\S+)\n`)}
+	viewer.Shows("/api/worlds/scans", `"outlines":\[\{"points"`, true)
 }

@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package mainjob
 
 import (
 	"bufio"
@@ -15,38 +15,39 @@ import (
 	"testing"
 
 	"callboard/bridge/rigtest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 )
 
 // newResumeRig returns two linked brokers with one working directory.
 func newResumeRig(t *testing.T, tables string) (a, b *execRig) {
-	rig := newReloadRig(t)
-	links := []string{rig.address(), rig.address()}
+	rig := commandtest.NewReloadRig(t)
+	links := []string{rig.Address(), rig.Address()}
 	var brokers []*execRig
 	for i := range links {
-		text := fmt.Sprintf("links = %q\n[registry]\nbroker = \"b0\"\n", links[i]) + neighbourTable(fmt.Sprint("b", 1-i), links[1-i])
-		broker := rig.serve(fmt.Sprint("b", i), rig.address(), text+tables)
-		brokers = append(brokers, &execRig{reloadable: broker, ws: broker.url})
+		text := fmt.Sprintf("links = %q\n[registry]\nbroker = \"b0\"\n", links[i]) + commandtest.NeighbourTable(fmt.Sprint("b", 1-i), links[1-i])
+		broker := rig.Serve(fmt.Sprint("b", i), rig.Address(), text+tables)
+		brokers = append(brokers, &execRig{Reloadable: broker, ws: broker.URL})
 	}
-	brokers[1].shows("/api/brokers", `"links":\["b1"\]`, true)
+	brokers[1].Shows("/api/brokers", `"links":\["b1"\]`, true)
 	return brokers[0], brokers[1]
 }
 
 func (r *execRig) resume(condition string, flags ...string) {
-	r.watch, r.out = r.start(append([]string{"watch", condition, "--broker", r.ws, "--resume", filepath.Join(r.dir, "session"), "--timeout", "60"}, flags...)...)
+	r.watch, r.out = r.Start(append([]string{"watch", condition, "--broker", r.ws, "--resume", filepath.Join(r.Dir, "session"), "--timeout", "60"}, flags...)...)
 }
 
 func (r *execRig) stopAfter(pattern string, signal os.Signal, status int) {
 	r.Helper()
-	r.out.await(1, pattern)
-	r.must(r.watch.Signal(signal))
+	r.out.Await(1, pattern)
+	r.Must(r.watch.Signal(signal))
 	r.exits(status)
 }
 
 // numbers returns the values of n that the last watch printed.
 func (r *execRig) numbers() (all []int) {
-	for _, match := range r.out.find(`(?: n=|"n":)(\d+)`) {
+	for _, match := range r.out.Find(`(?: n=|"n":)(\d+)`) {
 		n, err := strconv.Atoi(string(match[1]))
-		r.must(err)
+		r.Must(err)
 		all = append(all, n)
 	}
 	return all
@@ -61,39 +62,37 @@ func (r *execRig) printed(from, to int) {
 	if got := r.numbers(); !slices.Equal(got, want) {
 		r.Fatalf("watch printed %v, want %d to %d", got, from, to)
 	}
-	r.out.lacks("lost|missing|warning|violated")
+	r.out.Lacks("lost|missing|warning|violated")
 }
-
-const anyNumber = "custom.n >= 0"
 
 func TestResumeAtAnotherBroker(t *testing.T) {
 	t.Parallel()
 	a, b := newResumeRig(t, "")
-	a.resume(anyNumber)
+	a.resume(commandtest.AnyNumber)
 	a.stopAfter("watching", os.Interrupt, 0)
 	a.publish("oven", 2000)
-	b.resume(anyNumber, "--count", "7")
+	b.resume(commandtest.AnyNumber, "--count", "7")
 	b.exits(0)
 	b.printed(0, 6)
-	a.resume(anyNumber, "--count", "3", "--exec", "cat", "--trigger", "every")
+	a.resume(commandtest.AnyNumber, "--count", "3", "--exec", "cat", "--trigger", "every")
 	a.exits(0)
 	a.printed(7, 9)
-	b.resume(anyNumber, "--exec", "echo started; sleep 600")
+	b.resume(commandtest.AnyNumber, "--exec", "echo started; sleep 600")
 	b.stopAfter("started", os.Interrupt, 0)
 
-	a.resume(anyNumber, "--exec", `grep -v '"n":100[,}]' || { echo stalled; while echo; do sleep 0.1; done; }`)
+	a.resume(commandtest.AnyNumber, "--exec", `grep -v '"n":100[,}]' || { echo stalled; while echo; do sleep 0.1; done; }`)
 	a.stopAfter("stalled", os.Kill, -1)
 	a.printed(10, 99)
-	b.resume(anyNumber)
+	b.resume(commandtest.AnyNumber)
 	b.stopAfter("n=1999", os.Interrupt, 0)
 	b.printed(min(100, max(10, b.numbers()[0])), 1999)
 
 	a.publish("oven", 1)
-	a.resume(anyNumber, "--count", "1")
+	a.resume(commandtest.AnyNumber, "--count", "1")
 	a.exits(0)
 	a.printed(0, 0)
-	info, err := os.Stat(filepath.Join(a.dir, "session"))
-	a.must(err)
+	info, err := os.Stat(filepath.Join(a.Dir, "session"))
+	a.Must(err)
 	if info.Mode().Perm() != 0o600 {
 		t.Errorf("the file has mode %v", info.Mode())
 	}
@@ -105,15 +104,15 @@ func TestResumeAfterClosedPipe(t *testing.T) {
 		t.Skip("only Linux shows the unread bytes of a pipe")
 	}
 	a, b := newResumeRig(t, "")
-	a.resume(anyNumber)
+	a.resume(commandtest.AnyNumber)
 	a.stopAfter("watching", os.Interrupt, 0)
 	a.publish("oven", 100)
 	for i, r := range []*execRig{b, a, b} {
-		r.out = r.newLog("head")
-		shell := exec.Command("sh", "-c", `callboard watch "$0" --resume session --broker "$1" --timeout 20 | head -3`, anyNumber, r.ws)
-		shell.Dir = r.dir
+		r.out = r.NewLog("head")
+		shell := exec.Command("sh", "-c", `callboard watch "$0" --resume session --broker "$1" --timeout 20 | head -3`, commandtest.AnyNumber, r.ws)
+		shell.Dir = r.Dir
 		shell.Stdout = r.out
-		r.must(shell.Run())
+		r.Must(shell.Run())
 		r.printed(3*i, 3*i+2)
 	}
 }
@@ -129,7 +128,7 @@ func TestResumeKeepsStates(t *testing.T) {
 			r.resume(condition, "--trigger", "change", "--count", "1", "--json")
 			r.exits(0)
 			r.printed(n, n)
-			r.out.await(1, fmt.Sprintf(`"state":%v`, n%2 == 1))
+			r.out.Await(1, fmt.Sprintf(`"state":%v`, n%2 == 1))
 		}
 	})
 }
@@ -139,11 +138,11 @@ func TestResumeRefusals(t *testing.T) {
 		a, b := newResumeRig(t, "")
 		a.resume("lasr.min < 1") // must not bind the file to the typo
 		a.exits(2)
-		a.resume(anyNumber)
-		a.out.await(1, "watching")
-		b.resume(anyNumber)
+		a.resume(commandtest.AnyNumber)
+		a.out.Await(1, "watching")
+		b.resume(commandtest.AnyNumber)
 		b.exits(1)
-		b.out.await(1, "another watch is using it")
+		b.out.Await(1, "another watch is using it")
 		a.stopAfter("watching", os.Interrupt, 0)
 		saved := a.read("session")
 		for _, c := range []struct {
@@ -157,10 +156,10 @@ func TestResumeRefusals(t *testing.T) {
 			{"[broker]\n", "", "not a session file", 1},
 			{"{}", "", "not a session file", 1},
 		} {
-			a.write("session", c.file)
-			a.resume(anyNumber, strings.Fields(c.flags)...)
+			a.WriteFile("session", c.file)
+			a.resume(commandtest.AnyNumber, strings.Fields(c.flags)...)
 			a.exits(c.status)
-			a.out.await(1, c.want)
+			a.out.Await(1, c.want)
 			if a.read("session") != c.file {
 				t.Errorf("%s: the file was changed", c.want)
 			}
@@ -171,15 +170,15 @@ func TestResumeRefusals(t *testing.T) {
 func TestResumeAcknowledgesOnlyWhatIsSaved(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
 		a, b := newResumeRig(t, "")
-		a.resume(anyNumber)
-		a.out.await(1, "watching")
-		obstacle := filepath.Join(a.dir, ".session.new")
-		a.must(os.MkdirAll(filepath.Join(obstacle, "full"), 0o700))
+		a.resume(commandtest.AnyNumber)
+		a.out.Await(1, "watching")
+		obstacle := filepath.Join(a.Dir, ".session.new")
+		a.Must(os.MkdirAll(filepath.Join(obstacle, "full"), 0o700))
 		a.publish("oven", 3)
 		a.exits(1)
-		a.out.await(1, "cannot save the session")
-		a.must(os.RemoveAll(obstacle))
-		b.resume(anyNumber, "--count", "3")
+		a.out.Await(1, "cannot save the session")
+		a.Must(os.RemoveAll(obstacle))
+		b.resume(commandtest.AnyNumber, "--count", "3")
 		b.exits(0)
 		b.printed(0, 2)
 	})
@@ -188,14 +187,14 @@ func TestResumeAcknowledgesOnlyWhatIsSaved(t *testing.T) {
 func TestResumeExpired(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
 		a, b := newResumeRig(t, "[limits.inbox]\nseconds = 1\n")
-		a.resume(anyNumber, "--count", "1")
-		a.out.await(1, "watching")
+		a.resume(commandtest.AnyNumber, "--count", "1")
+		a.out.Await(1, "watching")
 		a.publish("oven", 3)
 		a.exits(0)
-		a.shows("/api/subscriptions", "custom", false)
-		b.resume(anyNumber)
-		b.out.await(1, "notifications may be missing: the session has expired")
-		until(t, "the watch continues", func() bool {
+		a.Shows("/api/subscriptions", "custom", false)
+		b.resume(commandtest.AnyNumber)
+		b.out.Await(1, "notifications may be missing: the session has expired")
+		commandtest.Until(t, "the watch continues", func() bool {
 			a.publish("oven", 1)
 			return len(b.numbers()) > 0
 		})
@@ -205,12 +204,12 @@ func TestResumeExpired(t *testing.T) {
 func TestWatchWarnsOfDiscardedNotifications(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
 		a, b := newResumeRig(t, "")
-		a.watch, a.out = a.start("watch", anyNumber, "--client", "me", "--broker", a.ws)
+		a.watch, a.out = a.Start("watch", commandtest.AnyNumber, "--client", "me", "--broker", a.ws)
 		a.stopAfter("watching", os.Interrupt, 0)
-		a.out.lacks("warning")
+		a.out.Lacks("warning")
 		a.publish("oven", 5)
-		_, out := b.start("watch", anyNumber, "--client", "me", "--broker", b.ws)
-		out.await(1, `warning: .*"me" at b0, and discarding 5 waiting notifications; --resume`)
+		_, out := b.Start("watch", commandtest.AnyNumber, "--client", "me", "--broker", b.ws)
+		out.Await(1, `warning: .*"me" at b0, and discarding 5 waiting notifications; --resume`)
 	})
 }
 
@@ -231,25 +230,25 @@ func TestResumeFromAnOlderCopy(t *testing.T) {
 				a, b := newResumeRig(t, "")
 				atEdge := map[bool]*execRig{false: a, true: b}
 				used := atEdge[c.usedAtEdge]
-				used.resume(anyNumber)
+				used.resume(commandtest.AnyNumber)
 				used.stopAfter("watching", os.Interrupt, 0)
 				a.publish("oven", 10)
 				if c.knowsSource {
-					used.resume(anyNumber, "--count", "1")
+					used.resume(commandtest.AnyNumber, "--count", "1")
 					used.exits(0)
 				}
 				older := a.read("session")
-				used.resume(anyNumber, "--count", "5")
+				used.resume(commandtest.AnyNumber, "--count", "5")
 				used.exits(0)
-				a.write("session", older)
+				a.WriteFile("session", older)
 				resumed := atEdge[c.isResumedAtEdge]
-				resumed.resume(anyNumber)
+				resumed.resume(commandtest.AnyNumber)
 				resumed.stopAfter("n=9", os.Interrupt, 0)
-				resumed.out.lacks("violated")
+				resumed.out.Lacks("violated")
 				if c.usedAtEdge && !c.isResumedAtEdge && resumed.numbers()[0] == 0 {
 					return // the source hears of an edge's acknowledgements only each period
 				}
-				resumed.out.await(1, "another watch has received them")
+				resumed.out.Await(1, "another watch has received them")
 			})
 		})
 	}
@@ -258,16 +257,16 @@ func TestResumeFromAnOlderCopy(t *testing.T) {
 func TestResumeExpiredBeforeAnySource(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
 		a, b := newResumeRig(t, "[limits.inbox]\nseconds = 1\n")
-		a.resume(anyNumber)
+		a.resume(commandtest.AnyNumber)
 		a.stopAfter("watching", os.Interrupt, 0)
 		a.publish("oven", 3)
-		a.shows("/api/subscriptions", "custom", false)
+		a.Shows("/api/subscriptions", "custom", false)
 		saved := a.read("session")
 		for _, r := range []*execRig{a, b} {
-			a.write("session", saved)
-			r.resume(anyNumber)
+			a.WriteFile("session", saved)
+			r.resume(commandtest.AnyNumber)
 			r.stopAfter("notifications may be missing: the session has expired", os.Interrupt, 0)
-			a.shows("/api/subscriptions", "custom", false)
+			a.Shows("/api/subscriptions", "custom", false)
 		}
 	})
 }
@@ -275,13 +274,13 @@ func TestResumeExpiredBeforeAnySource(t *testing.T) {
 func TestResumeAfterTheEdgeFailed(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
 		a, b := newResumeRig(t, "")
-		b.resume(anyNumber, "--count", "1")
-		b.out.await(1, "watching")
+		b.resume(commandtest.AnyNumber, "--count", "1")
+		b.out.Await(1, "watching")
 		a.publish("oven", 3)
 		b.exits(0)
-		b.must(b.process.Signal(os.Kill))
-		a.shows("/api/brokers", `"links":\["b1"\]`, false)
-		a.resume(anyNumber, "--count", "2")
+		b.Must(b.Process.Signal(os.Kill))
+		a.Shows("/api/brokers", `"links":\["b1"\]`, false)
+		a.resume(commandtest.AnyNumber, "--count", "2")
 		a.exits(0)
 		a.printed(1, 2)
 	})
@@ -293,15 +292,15 @@ func (r *execRig) resumeIntoPipe(flags ...string) *os.File {
 		r.Skip("only Linux shows the unread bytes of a pipe")
 	}
 	reader, writer, err := os.Pipe()
-	r.must(err)
+	r.Must(err)
 	defer writer.Close()
-	r.out = r.newLog("watch")
-	watch := exec.CommandContext(r.Context(), "callboard", append([]string{"watch", anyNumber, "--broker", r.ws, "--resume", "session"}, flags...)...)
-	watch.Dir = r.dir
+	r.out = r.NewLog("watch")
+	watch := exec.CommandContext(r.Context(), "callboard", append([]string{"watch", commandtest.AnyNumber, "--broker", r.ws, "--resume", "session"}, flags...)...)
+	watch.Dir = r.Dir
 	watch.Stdout = writer
 	watch.Stderr = r.out
-	r.must(watch.Start())
-	r.watch = realCommand{watch}
+	r.Must(watch.Start())
+	r.watch = commandtest.RealCommand{watch}
 	r.Cleanup(func() { reader.Close() })
 	return reader
 }
@@ -309,21 +308,21 @@ func (r *execRig) resumeIntoPipe(flags ...string) *os.File {
 func TestResumeWaitsForALateReader(t *testing.T) {
 	t.Parallel()
 	a, _ := newResumeRig(t, "")
-	a.resume(anyNumber)
+	a.resume(commandtest.AnyNumber)
 	a.stopAfter("watching", os.Interrupt, 0)
 	a.publish("oven", 20)
 	for n, flags := range [][]string{nil, {"--count", "1"}} {
 		pipe := a.resumeIntoPipe(flags...)
-		a.out.await(1, "waiting for the reader of stdout")
+		a.out.Await(1, "waiting for the reader of stdout")
 		line, err := bufio.NewReader(pipe).ReadString('\n')
-		a.must(err)
-		a.must(pipe.Close())
+		a.Must(err)
+		a.Must(pipe.Close())
 		a.exits(0)
 		if !strings.Contains(line, fmt.Sprint(" n=", n)) {
 			t.Fatalf("read %q, want n=%d", line, n)
 		}
 	}
-	a.resume(anyNumber, "--count", "18")
+	a.resume(commandtest.AnyNumber, "--count", "18")
 	a.exits(0)
 	a.printed(2, 19)
 }
@@ -331,13 +330,13 @@ func TestResumeWaitsForALateReader(t *testing.T) {
 func TestResumeRepeatsALineUnreadAtAStop(t *testing.T) {
 	t.Parallel()
 	a, _ := newResumeRig(t, "")
-	a.resume(anyNumber)
+	a.resume(commandtest.AnyNumber)
 	a.stopAfter("watching", os.Interrupt, 0)
 	a.publish("oven", 3)
 	a.resumeIntoPipe()
 	a.stopAfter("waiting for the reader of stdout", os.Interrupt, 0)
-	a.out.await(1, "warning: the last line is still unread")
-	a.resume(anyNumber, "--count", "3")
+	a.out.Await(1, "warning: the last line is still unread")
+	a.resume(commandtest.AnyNumber, "--count", "3")
 	a.exits(0)
 	a.printed(0, 2)
 }
@@ -345,10 +344,10 @@ func TestResumeRepeatsALineUnreadAtAStop(t *testing.T) {
 func TestResumeBesideAStalledBroker(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
 		a, b := newResumeRig(t, "")
-		a.resume(anyNumber)
+		a.resume(commandtest.AnyNumber)
 		a.stopAfter("watching", os.Interrupt, 0)
-		b.pause()
-		a.resume(anyNumber)
+		b.Pause()
+		a.resume(commandtest.AnyNumber)
 		a.stopAfter("cannot check whether the session has expired: a broker does not answer within 1s", os.Interrupt, 0)
 	})
 }

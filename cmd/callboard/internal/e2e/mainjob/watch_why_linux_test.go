@@ -1,4 +1,4 @@
-package main
+package mainjob
 
 import (
 	"bufio"
@@ -6,12 +6,13 @@ import (
 	"testing"
 	"time"
 
-	"callboard/cmd/callboard/internal/clientcmd"
+	"callboard/cmd/callboard/internal/commands/clientcmd"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 )
 
 func TestWatchShowsTheTermsWithoutAMatch(t *testing.T) {
-	terminal, _ := onTerminal(t, 120, 24, "watch", "position.speed > 90", "--robot", "r0", "--broker", newBroker(t))
-	if err := terminal.SetReadDeadline(time.Now().Add(limit + clientcmd.ExplainAfter)); err != nil {
+	terminal, _ := onTerminal(t, 120, 24, "watch", "position.speed > 90", "--robot", "r0", "--broker", commandtest.NewBroker(t))
+	if err := terminal.SetReadDeadline(time.Now().Add(commandtest.Patience + clientcmd.ExplainAfter)); err != nil {
 		t.Fatal(err)
 	}
 	term := regexp.MustCompile(`^  position.speed > 90 +false `)

@@ -1,4 +1,4 @@
-package main
+package mainjob
 
 import (
 	"bytes"
@@ -13,9 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/commands/recordingcmd"
 	"callboard/cmd/callboard/internal/program"
-	"callboard/cmd/callboard/internal/recordingcmd"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/run"
@@ -78,7 +79,7 @@ func TestQueryRangeOfWorldClocks(t *testing.T) {
 		{speeds, `--from 2 --never position.x<2 --min-coverage 1`, `^pass`},
 		{speeds, `--from 10 --never position.x<10`, `coverage (49|50)`},
 	} {
-		_, stdout, stderr := runProgram(t.Context(), append([]string{"query", c.file}, strings.Fields(c.flags)...)...)
+		_, stdout, stderr := commandtest.RunProgram(t.Context(), append([]string{"query", c.file}, strings.Fields(c.flags)...)...)
 		if !regexp.MustCompile(c.want).MatchString(stdout + stderr) {
 			t.Errorf("%s: got %q, want %s", c.flags, stdout+stderr, c.want)
 		}
@@ -114,7 +115,7 @@ func (w finishWatcher) Write(line []byte) (int, error) {
 // The replay does not wait for the 50 minutes between the clocks, and reports its end without a terminal.
 func TestReplayOfWorldClocksFinishes(t *testing.T) {
 	path := recordClockedWorlds(t, clockedWorld{"b", 2, 1}, clockedWorld{"a", 3002, 1})
-	limited, stop := context.WithTimeout(t.Context(), limit)
+	limited, stop := context.WithTimeout(t.Context(), commandtest.Patience)
 	defer stop()
 	ctx, cancel := context.WithCancelCause(limited)
 	defer cancel(nil)

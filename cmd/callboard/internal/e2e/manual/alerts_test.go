@@ -1,6 +1,6 @@
 //go:build linux && !quick
 
-package main
+package manual
 
 import (
 	"net/http/httptest"
@@ -16,7 +16,7 @@ import (
 )
 
 func TestAlertRules(t *testing.T) {
-	promtool := tooltest.Find(t, "../..", "promtool")
+	promtool := tooltest.Find(t, "../../../../..", "promtool")
 	says(t, nil, promtool, "check", "rules", "docs/examples/alerts.yml")
 	says(t, nil, promtool, "test", "rules", "cmd/callboard/testdata/alerts_test.yml")
 }
@@ -40,7 +40,7 @@ func TestAlertMetrics(t *testing.T) {
 	}
 	names := regexp.MustCompile(`\b(callboard|process)_\w+`)
 	for _, file := range []string{"examples/alerts.yml", "operations.md"} {
-		text, err := os.ReadFile("../../docs/" + file)
+		text, err := os.ReadFile("../../../../../docs/" + file)
 		if err != nil {
 			t.Fatal(err)
 		}

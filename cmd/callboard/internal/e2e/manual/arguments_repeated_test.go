@@ -1,4 +1,4 @@
-package main
+package manual
 
 import (
 	"regexp"
@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/cmdline"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdline"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/program"
 
 	"github.com/urfave/cli/v2"

@@ -1,4 +1,4 @@
-package main
+package manual
 
 import (
 	"os"
@@ -6,14 +6,15 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/helpcmd"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/commands/helpcmd"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 )
 
 // The output of help config, and the example and the keys of help rules, pass callboard check.
 func TestHelpTopicsAreValid(t *testing.T) {
-	_, configuration, _ := runProgram(t.Context(), "help", "config")
-	_, rules, _ := runProgram(t.Context(), "help", "rules")
+	_, configuration, _ := commandtest.RunProgram(t.Context(), "help", "config")
+	_, rules, _ := commandtest.RunProgram(t.Context(), "help", "rules")
 	_, ruleKeys, _ := strings.Cut(rules, helpcmd.RulesUsage)
 	for _, c := range []struct{ name, text, want string }{
 		{"configuration", configuration, "\n#[pool]\n"},
@@ -27,7 +28,7 @@ func TestHelpTopicsAreValid(t *testing.T) {
 		if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if code, stdout, stderr := runProgram(t.Context(), "check", file); code != cmdutil.ExitOK || strings.Contains(stdout+stderr, "warning: ") {
+		if code, stdout, stderr := commandtest.RunProgram(t.Context(), "check", file); code != cmdutil.ExitOK || strings.Contains(stdout+stderr, "warning: ") {
 			t.Errorf("%s: status %d: %s%s", c.name, code, stdout, stderr)
 		}
 	}
@@ -42,7 +43,7 @@ func TestHelpTopicsAreOffered(t *testing.T) {
 		{"help --man", ".SH RULES\n.nf\nA rule is"},
 		{"help --man", ".SH CONFIGURATION\n.nf\n# Callboard configuration"},
 	} {
-		if _, stdout, _ := runProgram(t.Context(), strings.Fields(c.command)...); !strings.Contains(stdout, c.want) {
+		if _, stdout, _ := commandtest.RunProgram(t.Context(), strings.Fields(c.command)...); !strings.Contains(stdout, c.want) {
 			t.Errorf("callboard %s does not print %q", c.command, c.want)
 		}
 	}
@@ -51,7 +52,7 @@ func TestHelpTopicsAreOffered(t *testing.T) {
 // The old name of pool works, but is not offered.
 func TestOldCommandName(t *testing.T) {
 	for _, command := range []string{"help", "help --man", "completion bash -- fl", "completion bash -- help fl", "flet"} {
-		_, stdout, stderr := runProgram(t.Context(), strings.Fields(command)...)
+		_, stdout, stderr := commandtest.RunProgram(t.Context(), strings.Fields(command)...)
 		for _, offer := range []string{"fleet      manage", "callboard fleet", "\nfleet\t", "\nfleet\n", "mean fleet"} {
 			if strings.Contains("\n"+stdout+stderr, offer) {
 				t.Errorf("callboard %s prints %q", command, offer)
@@ -59,7 +60,7 @@ func TestOldCommandName(t *testing.T) {
 		}
 	}
 	for _, command := range []string{"help fleet", "fleet --help"} {
-		if _, stdout, _ := runProgram(t.Context(), strings.Fields(command)...); !strings.HasPrefix(stdout, "callboard fleet - ") {
+		if _, stdout, _ := commandtest.RunProgram(t.Context(), strings.Fields(command)...); !strings.HasPrefix(stdout, "callboard fleet - ") {
 			t.Errorf("callboard %s prints %q", command, stdout)
 		}
 	}

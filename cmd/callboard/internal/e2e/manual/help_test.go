@@ -1,4 +1,4 @@
-package main
+package manual
 
 import (
 	"os"
@@ -8,10 +8,10 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"callboard/cmd/callboard/internal/bundled"
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/helpcmd"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/commands/helpcmd"
 	"callboard/cmd/callboard/internal/program"
+	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/worlds"
 
 	"github.com/google/go-cmp/cmp"

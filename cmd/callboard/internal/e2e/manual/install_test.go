@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package manual
 
 import (
 	"bytes"
@@ -22,7 +22,7 @@ import (
 func says(t *testing.T, env []string, name string, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), name, args...)
-	cmd.Dir, cmd.Env = "../..", append(os.Environ(), env...)
+	cmd.Dir, cmd.Env = "../../../../..", append(os.Environ(), env...)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, out)
@@ -45,7 +45,7 @@ func TestInstall(t *testing.T) {
 	t.Run("version", func(t *testing.T) {
 		got := says(t, nil, program, "--version")
 		want := regexp.QuoteMeta("callboard " + command.Version + " " + runtime.Version())
-		if info, err := os.Stat("../../.git"); err == nil && info.IsDir() { // go reads the commit only there
+		if info, err := os.Stat("../../../../../.git"); err == nil && info.IsDir() { // go reads the commit only there
 			commit := says(t, nil, "git", "rev-parse", "--short=12", "HEAD")
 			want += ` \(commit ` + strings.TrimSpace(commit) + `(, modified)?\)`
 		} else {
@@ -142,7 +142,7 @@ func testDebian(t *testing.T, dir, program string) {
 		says(t, nil, "dpkg", "--compare-versions", got, "gt", packageOfRelease05)
 	})
 	t.Run("lintian", func(t *testing.T) {
-		t.Log(says(t, nil, tooltest.Find(t, "../..", "lintian"), "--fail-on", "error", filepath.Join(dir, "callboard.deb")))
+		t.Log(says(t, nil, tooltest.Find(t, "../../../../..", "lintian"), "--fail-on", "error", filepath.Join(dir, "callboard.deb")))
 	})
 	t.Run("links", func(t *testing.T) {
 		root := t.TempDir()

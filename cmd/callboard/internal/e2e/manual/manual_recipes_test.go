@@ -1,4 +1,4 @@
-package main
+package manual
 
 import (
 	"encoding/json"
@@ -107,7 +107,7 @@ func checkRecipes(t *testing.T, page string, logs, answers map[string]string) {
 	for robot, log := range logs {
 		args = append(args, robot+"="+write(robot+".log", log))
 	}
-	for _, b := range manualBlocks(t, "../../docs/"+page, "condition") {
+	for _, b := range manualBlocks(t, "../../../../../docs/"+page, "condition") {
 		for line := range strings.Lines(b.text) {
 			recipe, _, _ := strings.Cut(line, "  ")
 			query := exec.CommandContext(t.Context(), "callboard", append(args, strings.TrimSpace(line))...)

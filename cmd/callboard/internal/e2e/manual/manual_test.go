@@ -1,4 +1,4 @@
-package main
+package manual
 
 import (
 	"cmp"
@@ -16,6 +16,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player/systemtest"
 )
 
@@ -29,38 +30,14 @@ type manualBlock struct {
 
 func (b manualBlock) has(directive string) bool { return b.directives[directive] != nil }
 
-var (
-	fencedBlock    = regexp.MustCompile("(?m)((?:^<!-- .* -->\n)*)^ *```(\\w*)\n((?s:.*?))^ *```$")
-	blockDirective = regexp.MustCompile(`^<!-- (?:(given|expect|without|rare|fails|skip): (.+)|(fails|continue|checkout|empty-folder)) -->\n$`)
-)
-
-// manualPages returns the paths of the pages whose examples are tested.
-func manualPages(t *testing.T) []string {
-	t.Helper()
-	pages, err := filepath.Glob("../../docs/*.md")
-	if err != nil || len(pages) == 0 {
-		t.Fatalf("no pages in docs: %v", err)
-	}
-	return append(pages, "../../README.md")
-}
-
-func readMarkdown(t *testing.T, path string) string {
-	t.Helper()
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
-
 // manualBlocks returns a page's blocks in one language, except skipped ones.
 func manualBlocks(t *testing.T, page, language string) (blocks []manualBlock) {
 	t.Helper()
-	text := readMarkdown(t, page)
-	for _, m := range fencedBlock.FindAllStringSubmatchIndex(text, -1) {
+	text := commandtest.ReadMarkdown(t, page)
+	for _, m := range commandtest.FencedBlock.FindAllStringSubmatchIndex(text, -1) {
 		b := manualBlock{1 + strings.Count(text[:m[4]], "\n"), text[m[4]:m[5]], text[m[6]:m[7]], map[string][]string{}}
 		for line := range strings.Lines(text[m[2]:m[3]]) {
-			d := blockDirective.FindStringSubmatch(line)
+			d := commandtest.BlockDirective.FindStringSubmatch(line)
 			if d == nil {
 				t.Fatalf("%s:%d: unknown directive %s", page, b.line, line)
 			}
@@ -103,7 +80,7 @@ func exampleKeyPair(t *testing.T) map[string]string {
 func TestManualSnippets(t *testing.T) {
 	systemtest.Require(t)
 	dir := t.TempDir()
-	if err := os.CopyFS(filepath.Join(dir, "worlds"), os.DirFS("../../worlds")); err != nil {
+	if err := os.CopyFS(filepath.Join(dir, "worlds"), os.DirFS("../../../../../worlds")); err != nil {
 		t.Fatal(err)
 	}
 	write := func(name, text string) {
@@ -114,7 +91,7 @@ func TestManualSnippets(t *testing.T) {
 	write("zones.toml", "[zones]\ndock = [[0, 0], [2, 0], [2, 1]]\n")
 	pems := exampleKeyPair(t)
 	secretFile := regexp.MustCompile(`"(\w+\.(?:key|crt|token|creds))"`)
-	for _, page := range manualPages(t) {
+	for _, page := range commandtest.ManualPages(t) {
 		check := func(b manualBlock, args ...string) {
 			cmd := exec.CommandContext(t.Context(), "callboard", append([]string{"check"}, args...)...)
 			cmd.Dir = dir
@@ -143,7 +120,7 @@ func TestManualSnippets(t *testing.T) {
 func markdownAnchors(text string) (anchors []string) {
 	punctuation := regexp.MustCompile(`\]\(.*?\)|[^\pL\pN_ -]`)
 	seen := map[string]int{}
-	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(fencedBlock.ReplaceAllString(text, ""), -1) {
+	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(commandtest.FencedBlock.ReplaceAllString(text, ""), -1) {
 		anchor := strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-")
 		if seen[anchor]++; seen[anchor] > 1 {
 			anchor += "-" + strconv.Itoa(seen[anchor]-1)
@@ -154,7 +131,7 @@ func markdownAnchors(text string) (anchors []string) {
 }
 
 // TestManualLinks checks the relative links and anchors of every Markdown file.
-func TestManualLinks(t *testing.T) { checkMarkdownLinks(t, "../..") }
+func TestManualLinks(t *testing.T) { checkMarkdownLinks(t, "../../../../..") }
 
 func checkMarkdownLinks(t *testing.T, root string) {
 	code := regexp.MustCompile("`[^`]*`")
@@ -168,7 +145,7 @@ func checkMarkdownLinks(t *testing.T, root string) {
 		case filepath.Ext(page) != ".md":
 			return nil
 		}
-		prose := code.ReplaceAllString(fencedBlock.ReplaceAllString(readMarkdown(t, page), ""), "")
+		prose := code.ReplaceAllString(commandtest.FencedBlock.ReplaceAllString(commandtest.ReadMarkdown(t, page), ""), "")
 		for _, m := range link.FindAllStringSubmatch(prose, -1) {
 			checkMarkdownLink(t, page, m[1])
 		}
@@ -195,19 +172,19 @@ func checkMarkdownLink(t *testing.T, page, link string) {
 	}
 	if _, err := os.Stat(target); err != nil {
 		t.Errorf("%s: broken link %s", page, link)
-	} else if u.Fragment != "" && filepath.Ext(target) == ".md" && !slices.Contains(markdownAnchors(readMarkdown(t, target)), u.Fragment) {
+	} else if u.Fragment != "" && filepath.Ext(target) == ".md" && !slices.Contains(markdownAnchors(commandtest.ReadMarkdown(t, target)), u.Fragment) {
 		t.Errorf("%s: no heading for %s", page, link)
 	}
 }
 
 // TestManualFrontPage checks that the README is short and links to every page.
 func TestManualFrontPage(t *testing.T) {
-	text := readMarkdown(t, "../../README.md")
+	text := commandtest.ReadMarkdown(t, "../../../../../README.md")
 	if words := len(strings.Fields(text)); words > 1000 {
 		t.Errorf("the README has %d words; the limit is 1000", words)
 	}
-	for _, page := range manualPages(t) {
-		if name, ok := strings.CutPrefix(filepath.ToSlash(page), "../../docs/"); ok && !strings.Contains(text, "(docs/"+name) {
+	for _, page := range commandtest.ManualPages(t) {
+		if name, ok := strings.CutPrefix(filepath.ToSlash(page), "../../../../../docs/"); ok && !strings.Contains(text, "(docs/"+name) {
 			t.Errorf("the README does not link to docs/%s", name)
 		}
 	}

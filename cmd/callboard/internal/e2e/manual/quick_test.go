@@ -1,4 +1,4 @@
-package main
+package manual
 
 import (
 	"bufio"
@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/player/systemtest"
 )
 
@@ -18,7 +18,7 @@ import (
 func TestQuickBuild(t *testing.T) {
 	systemtest.Require(t)
 	binary := filepath.Join(t.TempDir(), "callboard")
-	if out, err := exec.Command("go", "build", "-tags", "quick", "-ldflags=-s -w", "-o", binary, ".").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-tags", "quick", "-ldflags=-s -w", "-o", binary, "callboard/cmd/callboard").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
 	if out, err := exec.Command("go", "version", "-m", binary).CombinedOutput(); err != nil || strings.Contains(string(out), "nats-io") || strings.Contains(string(out), "gonum.org/v1/plot") {

@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package manual
 
 import (
 	"bufio"
@@ -19,7 +19,7 @@ func BenchmarkMakeDemo(b *testing.B) {
 	waited := time.Duration(0)
 	for b.Loop() {
 		demo := exec.Command("make", "demo", "BIN="+filepath.Join(b.TempDir(), "callboard"))
-		demo.Dir = "../.."
+		demo.Dir = "../../../../.."
 		demo.Env = append(os.Environ(), "GOCACHE="+b.TempDir(), "GOFLAGS=")
 		demo.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 		demo.Stderr = os.Stderr

@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package manual
 
 import (
 	"bufio"
@@ -18,7 +18,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player/systemtest"
 )
 
@@ -37,7 +38,7 @@ var records = map[string]int64{"run.log": 8 << 20, "run.mcap": 1 << 17, "fleet.m
 // See docs/writing-examples.md.
 func TestReadme(t *testing.T) {
 	systemtest.Require(t)
-	for _, page := range manualPages(t) {
+	for _, page := range commandtest.ManualPages(t) {
 		blocks := manualBlocks(t, page, "sh")
 		if len(blocks) == 0 {
 			continue
@@ -70,7 +71,7 @@ func apart(t *testing.T, page string) {
 	}
 	systemtest.Program(t, "node")
 	path := filepath.Dir(systemtest.Python(t)) + ":" + os.Getenv("PATH")
-	if strings.Contains(readMarkdown(t, page), "nats-server --") {
+	if strings.Contains(commandtest.ReadMarkdown(t, page), "nats-server --") {
 		out, err := exec.CommandContext(t.Context(), "go", "tool", "-n", "nats-server").CombinedOutput() // it needs a network
 		if err != nil {
 			t.Fatalf("building nats-server: %v\n%s", err, out)
@@ -112,7 +113,7 @@ func newReader(t *testing.T) *reader {
 	if err != nil {
 		t.Fatal(err)
 	}
-	library, err := filepath.Abs("../../clients/python")
+	library, err := filepath.Abs("../../../../../clients/python")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +127,7 @@ func newReader(t *testing.T) *reader {
 // checkout makes the folder look like a checkout after make build.
 func (r *reader) checkout(t *testing.T) {
 	t.Helper()
-	here, err := filepath.Abs("../..")
+	here, err := filepath.Abs("../../../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -311,7 +312,7 @@ func (c *typed) stays(patterns ...string) {
 func (c *typed) says(patterns ...string) {
 	c.t.Helper()
 	patterns = slices.Clone(patterns)
-	late := time.After(2 * limit)
+	late := time.After(2 * commandtest.Patience)
 	for len(patterns) > 0 {
 		select {
 		case line, open := <-c.lines:
@@ -330,7 +331,7 @@ func (c *typed) says(patterns ...string) {
 func (c *typed) grows(file string, size int64) {
 	c.t.Helper()
 	size = cmp.Or(size, 1)
-	for late := time.After(3 * limit); ; {
+	for late := time.After(3 * commandtest.Patience); ; {
 		if info, err := os.Stat(file); err == nil && info.Size() >= size {
 			return
 		}
@@ -354,7 +355,7 @@ func (c *typed) stop() {
 // ends waits for its end, which is as expected.
 func (c *typed) ends(well bool) {
 	c.t.Helper()
-	for late := time.After(3 * limit); ; {
+	for late := time.After(3 * commandtest.Patience); ; {
 		select {
 		case line, open := <-c.lines:
 			if open {

@@ -1,6 +1,6 @@
 //go:build !quick
 
-package main
+package manual
 
 import (
 	"fmt"
@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/cmd/callboard/internal/cmdutil"
-	"callboard/cmd/callboard/internal/helpcmd"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/commands/helpcmd"
 	"callboard/cmd/callboard/internal/program"
 )
 

@@ -1,6 +1,6 @@
 //go:build !quick
 
-package main
+package manual
 
 import (
 	"fmt"
@@ -27,7 +27,7 @@ type declaredMetric struct {
 func declaredMetrics(t *testing.T) []declaredMetric {
 	t.Helper()
 	var all []declaredMetric
-	err := filepath.WalkDir("../../bridge", func(path string, _ fs.DirEntry, err error) error {
+	err := filepath.WalkDir("../../../../../bridge", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
 		}
@@ -174,7 +174,7 @@ func TestReferenceCoversScrape(t *testing.T) {
 	for _, m := range declaredMetrics(t) {
 		declared[fmt.Sprintf("%s %s {%s} %s\n", m.name, m.kind, strings.Join(m.labels, ","), m.help)] = true
 	}
-	scraped, err := os.ReadFile("../../bridge/testdata/metrics.txt")
+	scraped, err := os.ReadFile("../../../../../bridge/testdata/metrics.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

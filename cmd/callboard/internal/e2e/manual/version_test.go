@@ -1,6 +1,6 @@
 //go:build !quick
 
-package main
+package manual
 
 import (
 	"os"
@@ -13,7 +13,7 @@ import (
 
 // TestVersionCopies checks that the packages of the client libraries have the binary's version.
 func TestVersionCopies(t *testing.T) {
-	const command = "go test ./cmd/callboard -run TestVersionCopies -update"
+	const command = "go test ./cmd/callboard/internal/e2e/manual -run TestVersionCopies -update"
 	inJSON := regexp.MustCompile(`(?m)^(  "version": ")([^"]*)`)
 	inTOML := regexp.MustCompile(`(?m)^(version = ")([^"]*)`)
 	inCMake := regexp.MustCompile(`(?m)^(project\(callboard VERSION )(\S*)`)
@@ -23,7 +23,7 @@ func TestVersionCopies(t *testing.T) {
 		"clients/python/pyproject.toml": inTOML,
 		"clients/cpp/CMakeLists.txt":    inCMake,
 	} {
-		path := filepath.Join("../..", name)
+		path := filepath.Join("../../../../..", name)
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -46,7 +46,7 @@ func TestVersionCopies(t *testing.T) {
 }
 
 func TestVersionHasAChangelogSection(t *testing.T) {
-	changelog, err := os.ReadFile("../../CHANGELOG.md")
+	changelog, err := os.ReadFile("../../../../../CHANGELOG.md")
 	if err != nil {
 		t.Fatal(err)
 	}

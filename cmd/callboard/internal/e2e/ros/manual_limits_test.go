@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package ros
 
 import (
 	"cmp"
@@ -19,6 +19,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 )
 
 // limitTrial is a broker with one rule, and a base that is asked to drive at 1 m/s throughout.
@@ -97,13 +98,13 @@ func (l *limitTrial) repeat(send func()) {
 }
 
 func (l *limitTrial) publish(robot, interf string, fields func() map[string]any) {
-	client, err := rigtest.Of(l.t).Connect(l.t.Context(), callboard.Config{Brokers: []string{"ws" + strings.TrimPrefix(l.url, "http") + "/ws"}})
-	l.must(err)
+	client, err := rigtest.Of(l.t).Connect(l.t.Context(), callboard.Config{Brokers: []string{"ws" + strings.TrimPrefix(l.URL, "http") + "/ws"}})
+	l.Must(err)
 	l.t.Cleanup(func() { client.Close() })
 	send := func() error {
 		return client.Publish(l.t.Context(), callboard.Reading{Robot: robot, Interface: interf, Fields: fields()})
 	}
-	l.must(send())
+	l.Must(send())
 	l.repeat(func() {
 		if err := send(); err != nil && l.t.Context().Err() == nil {
 			l.t.Error(err)
@@ -120,8 +121,8 @@ var (
 // the rule's cause, and does not average more than the limit with it.
 func TestManualLimits(t *testing.T) {
 	found := map[string]bool{}
-	for _, page := range manualPages(t) {
-		for _, block := range fencedBlock.FindAllString(readMarkdown(t, page), -1) {
+	for _, page := range commandtest.ManualPages(t) {
+		for _, block := range commandtest.FencedBlock.FindAllString(commandtest.ReadMarkdown(t, page), -1) {
 			for _, table := range manualRuleTable.FindAllString(block, -1) {
 				text := manualZonesTable.FindString(block) + table
 				c, problems := config.Parse(page, text, nil)
@@ -155,7 +156,7 @@ func judgeLimit(t *testing.T, rule config.Rule, text string) {
 		t.Fatal("add this rule's cause to limitCauses")
 	}
 	limit := *cmp.Or(rule.Limit.Forward, rule.Limit.Speed, &cause.computed)
-	l := &limitTrial{t: t, rosDriver: driveTwistBase(t, withInput+"[proximity]\nclock = \"arrival\"\n"+text)}
+	l := &limitTrial{t: t, rosDriver: driveTwistBase(t, commandtest.WithInput+"[proximity]\nclock = \"arrival\"\n"+text)}
 	l.base.change(wallAt(5))
 	if cause.inputs != nil {
 		cause.inputs(l)
@@ -167,10 +168,10 @@ func judgeLimit(t *testing.T, rule config.Rule, text string) {
 	if cause.change != nil {
 		l.base.change(cause.change)
 	}
-	l.shows("/api/robots", fmt.Sprintf(`"name":%q.*"state":"active"`, rule.Name), true) // not merely blind
-	until(t, "the base has slowed down", func() bool { return l.base.state().speed <= limit+tolerance })
+	l.Shows("/api/robots", fmt.Sprintf(`"name":%q.*"state":"active"`, rule.Name), true) // not merely blind
+	commandtest.Until(t, "the base has slowed down", func() bool { return l.base.state().speed <= limit+tolerance })
 	before := l.base.state()
-	until(t, "the steps have passed", func() bool { return l.base.state().steps >= before.steps+steps })
+	commandtest.Until(t, "the steps have passed", func() bool { return l.base.state().steps >= before.steps+steps })
 	after := l.base.state()
 	seconds := float64(after.steps-before.steps) * baseStep.Seconds()
 	if average := (after.distance - before.distance) / seconds; average > limit+tolerance {

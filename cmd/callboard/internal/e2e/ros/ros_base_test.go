@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package ros
 
 import (
 	"encoding/binary"
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/rigtest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player/roslive/roslivetest"
 )
 
@@ -140,14 +141,14 @@ func (b *lossyBase) state() baseState {
 
 func (b *lossyBase) awaitSpeed(speed float64) {
 	b.t.Helper()
-	until(b.t, "the base has the expected speed", func() bool { return b.state().speed == speed })
+	commandtest.Until(b.t, "the base has the expected speed", func() bool { return b.state().speed == speed })
 }
 
 // keepsSpeed checks that the base obeys no other speed for a number of steps.
 func (b *lossyBase) keepsSpeed(speed float64, steps int) {
 	b.t.Helper()
 	before := b.state()
-	until(b.t, "the steps have passed", func() bool { return b.state().steps >= before.steps+steps })
+	commandtest.Until(b.t, "the steps have passed", func() bool { return b.state().steps >= before.steps+steps })
 	speeds := append([]float64{before.speed}, b.state().obeyed[len(before.obeyed):]...)
 	if slices.ContainsFunc(speeds, func(v float64) bool { return v != speed }) {
 		b.t.Fatalf("the base obeyed %v, want only %v", speeds, speed)

@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package ros
 
 import (
 	"fmt"
@@ -14,29 +14,24 @@ import (
 	"time"
 
 	"callboard/bridge/rigtest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/roslive/roslivetest"
 )
 
-const (
-	withOutput = "output = \"cmd_vel_safe\"\n"
-	withInput  = withOutput + "input = \"cmd_vel\"\n"
-	accepted   = `"ok":true`
-)
-
 // rosDriver is a broker process that drives a lossyBase named r0, and a client of it.
 type rosDriver struct {
-	*reloadable
+	*commandtest.Reloadable
 	base           *lossyBase
 	listen, tables string
-	commander      *reloadClient
+	commander      *commandtest.ReloadClient
 	commands       int
 }
 
 func driveROS(t *testing.T, base *lossyBase, keys string) *rosDriver {
-	rig := newReloadRig(t)
-	d := &rosDriver{base: base, listen: rig.address(), tables: fmt.Sprintf("[[ros]]\naddress = %q\nrobot = \"r0\"\n%s", base.URL, keys)}
+	rig := commandtest.NewReloadRig(t)
+	d := &rosDriver{base: base, listen: rig.Address(), tables: fmt.Sprintf("[[ros]]\naddress = %q\nrobot = \"r0\"\n%s", base.URL, keys)}
 	d.startBroker(rig)
 	return d
 }
@@ -47,15 +42,15 @@ func driveTwistBase(t *testing.T, keys string) *rosDriver {
 	return driveROS(t, base, keys)
 }
 
-func (d *rosDriver) startBroker(rig *reloadRig) {
-	d.reloadable = rig.serve("a", d.listen, d.tables)
-	d.shows("/api/robots", `"state":"up"`, true)
-	d.commander = d.client("")
+func (d *rosDriver) startBroker(rig *commandtest.ReloadRig) {
+	d.Reloadable = rig.Serve("a", d.listen, d.tables)
+	d.Shows("/api/robots", `"state":"up"`, true)
+	d.commander = d.Client("")
 }
 
 func (d *rosDriver) killBroker() {
-	d.must(d.process.Signal(os.Kill))
-	_ = d.process.Wait() // it reports the signal
+	d.Must(d.Process.Signal(os.Kill))
+	_ = d.Process.Wait() // it reports the signal
 }
 
 // command sends a command such as "velocity 0.5", and matches its answer with a pattern.
@@ -63,30 +58,30 @@ func (d *rosDriver) command(text, want string) {
 	d.Helper()
 	d.commands++
 	words := strings.Fields(text)
-	d.commander.send(`{"op":"command","id":"c%d","robot":"r0","name":%q,"args":[%s]}`, d.commands, words[0], strings.Join(words[1:], ","))
-	if got := d.commander.await(1, fmt.Sprintf(`.*"id":"c%d".*`, d.commands)); !regexp.MustCompile(want).MatchString(got) {
+	d.commander.Send(`{"op":"command","id":"c%d","robot":"r0","name":%q,"args":[%s]}`, d.commands, words[0], strings.Join(words[1:], ","))
+	if got := d.commander.Await(1, fmt.Sprintf(`.*"id":"c%d".*`, d.commands)); !regexp.MustCompile(want).MatchString(got) {
 		d.Fatalf("%s: got %s, want %s", text, got, want)
 	}
 }
 
 func (d *rosDriver) drive(speed float64) {
 	d.Helper()
-	d.command(fmt.Sprint("velocity ", speed), accepted)
+	d.command(fmt.Sprint("velocity ", speed), commandtest.Accepted)
 	d.base.awaitSpeed(speed)
 }
 
 func (d *rosDriver) stop() {
 	d.Helper()
-	d.command("stop", accepted)
+	d.command("stop", commandtest.Accepted)
 	d.base.keepsSpeed(0, 1)
 }
 
 // warns waits for a warning in the log and in the output of status.
 func (d *rosDriver) warns(pattern string) {
 	d.Helper()
-	d.await(1, pattern)
-	_, status := d.start("status", "--broker", "ws"+strings.TrimPrefix(d.url, "http")+"/ws")
-	status.await(1, pattern)
+	d.Await(1, pattern)
+	_, status := d.Start("status", "--broker", "ws"+strings.TrimPrefix(d.URL, "http")+"/ws")
+	status.Await(1, pattern)
 }
 
 func TestROSDrivingTypes(t *testing.T) {
@@ -96,7 +91,7 @@ func TestROSDrivingTypes(t *testing.T) {
 				t.Parallel()
 				rigtest.Simulate(t, func(t *testing.T) {
 					base := newLossyBase(t, roslivetest.Config{ROS2: ros2}, twistType, twistType)
-					d := driveROS(t, base, withOutput)
+					d := driveROS(t, base, commandtest.WithOutput)
 					d.drive(0.25)
 					d.command("goto 1 0 0", "conflict.*only velocities")
 					d.command("goal 1 0 0", "conflict.*only velocities")
@@ -126,7 +121,7 @@ func TestROSDrivingRefusals(t *testing.T) {
 			t.Parallel()
 			rigtest.Simulate(t, func(t *testing.T) {
 				base := newLossyBase(t, roslivetest.Config{ROS2: true, Capabilities: tt.capabilities}, "Twist", tt.listed...)
-				d := driveROS(t, base, withOutput)
+				d := driveROS(t, base, commandtest.WithOutput)
 				d.command("velocity 0.5", tt.want)
 				d.command("stop", tt.want)
 				d.warns("driving is refused.*" + tt.want)
@@ -154,7 +149,7 @@ func TestROSDrivingWrongType(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
 		base := newLossyBase(t, roslivetest.Config{ROS2: true}, "TwistStamped", "TwistStamped")
 		base.change(func(s *baseState) { s.speed = 0.25 })
-		d := driveROS(t, base, withOutput+"output_type = \"Twist\"\n")
+		d := driveROS(t, base, commandtest.WithOutput+"output_type = \"Twist\"\n")
 		d.warns("output_type is Twist, but the bridge lists /cmd_vel_safe as TwistStamped")
 		d.command("stop", "not known to be at rest: its odometry shows 0.25 m/s")
 	})
@@ -162,13 +157,13 @@ func TestROSDrivingWrongType(t *testing.T) {
 
 func TestROSDrivingGraph(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		d := driveTwistBase(t, withOutput)
+		d := driveTwistBase(t, commandtest.WithOutput)
 		d.base.SetNodes(baseOutput, []string{"/foxglove_bridge", "/teleop"}, []string{"/foxglove_bridge"})
 		d.warns("another node publishes on /cmd_vel_safe and bypasses the rules: /teleop")
 		d.warns("no node subscribes to /cmd_vel_safe")
 
 		base := newLossyBase(t, roslivetest.Config{Capabilities: []string{"clientPublish"}}, "Twist", "Twist")
-		driveROS(t, base, withOutput).warns("the bridge offers no connection graph")
+		driveROS(t, base, commandtest.WithOutput).warns("the bridge offers no connection graph")
 	})
 }
 
@@ -181,7 +176,7 @@ func TestROSDrivingStopNeedsEvidence(t *testing.T) {
 	} {
 		t.Run(fault, func(t *testing.T) {
 			rigtest.Simulate(t, func(t *testing.T) {
-				d := driveTwistBase(t, withOutput)
+				d := driveTwistBase(t, commandtest.WithOutput)
 				d.drive(0.2)
 				d.base.change(func(s *baseState) {
 					s.odometry = fault
@@ -199,24 +194,24 @@ func TestROSDrivingStopNeedsEvidence(t *testing.T) {
 
 func TestROSDrivingInput(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		d := driveTwistBase(t, withInput)
+		d := driveTwistBase(t, commandtest.WithInput)
 		steer := func(speed float64) { d.base.change(func(s *baseState) { s.input = speed }) }
 		steer(0.25)
 		d.base.awaitSpeed(0.25)
 
 		d.drive(-0.5)
 		d.base.keepsSpeed(-0.5, 10)
-		d.command("stop", accepted)
+		d.command("stop", commandtest.Accepted)
 		d.base.awaitSpeed(0.25)
 
-		d.command("hold", accepted)
+		d.command("hold", commandtest.Accepted)
 		d.base.keepsSpeed(0, 10)
-		d.command("release", accepted)
+		d.command("release", commandtest.Accepted)
 		d.base.awaitSpeed(0.25)
 
 		steer(math.NaN())
 		d.base.awaitSpeed(0)
-		d.await(1, "refused a velocity of the input topic")
+		d.Await(1, "refused a velocity of the input topic")
 		steer(0.25)
 		d.base.awaitSpeed(0.25)
 		steer(0)
@@ -229,9 +224,9 @@ func TestROSDrivingInput(t *testing.T) {
 
 func TestROSDrivingStopsBeforeWall(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		d := driveTwistBase(t, withInput+"[[rule]]\nname = \"wall\"\nwhen = \"laser.min < 2.5\"\nlimit = { forward = 0 }\n")
+		d := driveTwistBase(t, commandtest.WithInput+"[[rule]]\nname = \"wall\"\nwhen = \"laser.min < 2.5\"\nlimit = { forward = 0 }\n")
 		d.base.change(func(s *baseState) { s.input = 1 })
-		until(t, "the base is near the wall", func() bool { return d.base.state().x > 0.5 })
+		commandtest.Until(t, "the base is near the wall", func() bool { return d.base.state().x > 0.5 })
 		d.base.awaitSpeed(0)
 		d.base.keepsSpeed(0, 15)
 		if x := d.base.state().x; x >= baseWall {
@@ -243,13 +238,13 @@ func TestROSDrivingStopsBeforeWall(t *testing.T) {
 
 func TestROSDrivingStalledLink(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		d := driveTwistBase(t, withInput)
+		d := driveTwistBase(t, commandtest.WithInput)
 		d.drive(0.25)
 		resume := d.base.Stall()
 		defer resume()
-		until(t, "the broker has ended the velocity", func() bool { return !strings.Contains(d.get("/api/robots"), `"driver":{`) })
+		commandtest.Until(t, "the broker has ended the velocity", func() bool { return !strings.Contains(d.Get("/api/robots"), `"driver":{`) })
 		d.base.Publish("/cmd_vel", d.base.Twist(0.75, 0))
-		d.await(1, "velocities that arrive late are dropped")
+		d.Await(1, "velocities that arrive late are dropped")
 		d.command("velocity 0.75", "stalled")
 		d.command("stop", "not known to be at rest: the link to its bridge is stalled")
 		resume()
@@ -265,7 +260,7 @@ func TestROSDrivingStalledLink(t *testing.T) {
 
 func TestROSDrivingReconnect(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		d := driveTwistBase(t, withOutput)
+		d := driveTwistBase(t, commandtest.WithOutput)
 		d.drive(0.25)
 		d.base.Disconnect()
 		d.base.awaitSpeed(0)
@@ -276,22 +271,22 @@ func TestROSDrivingReconnect(t *testing.T) {
 
 func TestROSDrivingShutdown(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		d := driveTwistBase(t, withOutput)
+		d := driveTwistBase(t, commandtest.WithOutput)
 		d.drive(0.25)
 		d.base.change(func(s *baseState) { s.greeted = false }) // it loses one more message
-		d.must(d.process.Signal(syscall.SIGTERM))
-		d.must(d.process.Wait())
+		d.Must(d.Process.Signal(syscall.SIGTERM))
+		d.Must(d.Process.Wait())
 		d.base.keepsSpeed(0, 1)
 
 		d.base.change(func(s *baseState) { s.speed = 0.125 })
-		d.startBroker(d.reloadRig)
+		d.startBroker(d.ReloadRig)
 		d.base.keepsSpeed(0.125, 15) // no stop is owed
 	})
 }
 
 func TestROSDrivingOwedStop(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		d := driveTwistBase(t, withOutput)
+		d := driveTwistBase(t, commandtest.WithOutput)
 		d.drive(0.25)
 		d.killBroker()
 		d.base.keepsSpeed(0.25, 5)
@@ -301,34 +296,34 @@ func TestROSDrivingOwedStop(t *testing.T) {
 			s.odometry = "frozen"
 			s.deaf = true
 		})
-		d.startBroker(d.reloadRig)
+		d.startBroker(d.ReloadRig)
 		d.base.keepsSpeed(0.25, 30)
-		d.must(d.process.Signal(syscall.SIGTERM))
-		d.must(d.process.Wait())
+		d.Must(d.Process.Signal(syscall.SIGTERM))
+		d.Must(d.Process.Wait())
 
 		d.base.change(func(s *baseState) {
 			s.odometry = "missing"
 			s.deaf = false
 		})
 		d.base.Unadvertise("/odom")
-		d.startBroker(d.reloadRig)
+		d.startBroker(d.ReloadRig)
 		d.base.awaitSpeed(0)
 	})
 }
 
 func TestROSDrivingHoldOutlastsCrash(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		d := driveTwistBase(t, withInput)
+		d := driveTwistBase(t, commandtest.WithInput)
 		d.base.change(func(s *baseState) { s.input = 0.25 })
 		d.base.awaitSpeed(0.25)
-		d.command("hold", accepted)
+		d.command("hold", commandtest.Accepted)
 		d.killBroker()
 		d.base.change(func(s *baseState) { s.speed = 0.5 })
-		d.startBroker(d.reloadRig)
+		d.startBroker(d.ReloadRig)
 		d.base.awaitSpeed(0)
 		d.command("velocity 0.5", "conflict.*held")
 		d.base.keepsSpeed(0, 15)
-		d.command("take", accepted)
+		d.command("take", commandtest.Accepted)
 		d.drive(-0.25)
 		d.base.keepsSpeed(-0.25, 10)
 	})
@@ -336,38 +331,38 @@ func TestROSDrivingHoldOutlastsCrash(t *testing.T) {
 
 func TestROSHoldOutlastsAChangeOfTheRobotKey(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		d := driveTwistBase(t, withOutput)
-		d.command("hold", accepted)
-		d.reload(strings.Replace(d.tables, "robot = \"r0\"\n", "", 1))
-		d.shows("/api/robots", `"robot":"robot".*"state":"up".*"hold":`, true)
-		d.await(1, "cannot be identified for certain")
-		d.commander.send(`{"op":"command","id":"renamed","robot":"robot","name":"velocity","args":[0.5]}`)
-		d.commander.await(1, `is held by.*"id":"renamed"`)
-		d.reload(d.tables)
-		d.shows("/api/robots", `"robot":"r0".*"state":"up"`, true)
+		d := driveTwistBase(t, commandtest.WithOutput)
+		d.command("hold", commandtest.Accepted)
+		d.Reload(strings.Replace(d.tables, "robot = \"r0\"\n", "", 1))
+		d.Shows("/api/robots", `"robot":"robot".*"state":"up".*"hold":`, true)
+		d.Await(1, "cannot be identified for certain")
+		d.commander.Send(`{"op":"command","id":"renamed","robot":"robot","name":"velocity","args":[0.5]}`)
+		d.commander.Await(1, `is held by.*"id":"renamed"`)
+		d.Reload(d.tables)
+		d.Shows("/api/robots", `"robot":"r0".*"state":"up"`, true)
 		d.command("velocity 0.5", "conflict.*held")
 		d.base.keepsSpeed(0, 5)
-		d.command("release", accepted)
+		d.command("release", commandtest.Accepted)
 		d.drive(0.25)
 	})
 }
 
 func TestROSDrivingThroughGateway(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		gateway := newReloadRig(t).address()
+		gateway := commandtest.NewReloadRig(t).Address()
 		rule := "[[rule]]\nname = \"slow\"\nwhen = \"laser.min > 0\"\nlimit = { speed = 0.25 }\n"
-		d := driveTwistBase(t, fmt.Sprintf("%s%s[gateway]\nlisten = %q\n", withOutput, rule, gateway))
+		d := driveTwistBase(t, fmt.Sprintf("%s%s[gateway]\nlisten = %q\n", commandtest.WithOutput, rule, gateway))
 		program, err := rigtest.Of(t).Dial(t.Context(), gateway)
-		d.must(err)
+		d.Must(err)
 		defer program.Close()
 		send := func(subtype uint8, command any) {
 			message, err := iface.AppendMessage(nil, player.Header{Addr: player.Addr{Interf: player.InterfacePosition2D}, Type: player.Command, Subtype: subtype}, command)
-			d.must(err)
+			d.Must(err)
 			_, err = program.Write(message)
-			d.must(err)
+			d.Must(err)
 		}
 		drive := func() {
-			until(t, "the base has the reduced speed", func() bool {
+			commandtest.Until(t, "the base has the reduced speed", func() bool {
 				send(iface.CmdPosition2DVel, &iface.Position2DCmdVel{Vel: iface.Pose2D{Px: 1}, State: 1})
 				return d.base.state().speed == 0.25
 			})
@@ -375,10 +370,10 @@ func TestROSDrivingThroughGateway(t *testing.T) {
 		}
 		drive()
 		send(iface.CmdPosition2DPos, &iface.Position2DCmdPos{State: 1})
-		d.await(1, "only velocities")
+		d.Await(1, "only velocities")
 		d.base.awaitSpeed(0)
 		drive()
-		d.must(program.Close())
+		d.Must(program.Close())
 		d.base.awaitSpeed(0)
 	})
 }
@@ -387,18 +382,18 @@ func TestROSDrivingSimulatedTime(t *testing.T) {
 	t.Parallel()
 	rigtest.Simulate(t, func(t *testing.T) {
 		base := newLossyBase(t, roslivetest.Config{ROS2: true}, "TwistStamped")
-		d := driveROS(t, base, withOutput+"output_type = \"TwistStamped\"\n")
+		d := driveROS(t, base, commandtest.WithOutput+"output_type = \"TwistStamped\"\n")
 		base.SetTime(int64(42 * time.Second))
 		d.drive(0.25)
-		until(t, "the stamp is the simulated time", func() bool { return base.state().stamp == int64(42*time.Second) })
+		commandtest.Until(t, "the stamp is the simulated time", func() bool { return base.state().stamp == int64(42*time.Second) })
 	})
 }
 
 func TestROSDrivingReloadStopsOldOutput(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		d := driveTwistBase(t, withOutput)
+		d := driveTwistBase(t, commandtest.WithOutput)
 		d.drive(0.25)
-		d.reload(strings.Replace(d.tables, "cmd_vel_safe", "other", 1))
+		d.Reload(strings.Replace(d.tables, "cmd_vel_safe", "other", 1))
 		d.base.keepsSpeed(0, 5)
 	})
 }

@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package ros
 
 import (
 	"encoding/binary"
@@ -13,7 +13,8 @@ import (
 	"time"
 
 	"callboard/bridge/rigtest"
-	"callboard/cmd/callboard/internal/sdktest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/cmd/callboard/internal/testing/sdktest"
 	"callboard/player/roslive/roslivetest"
 	"callboard/player/systemtest"
 )
@@ -67,11 +68,11 @@ func (b sdkEventBridge) setWeakLink(isWeak bool) {
 
 // eventRobot is a ROS robot r0 with a broker, and a controller that insists on driving.
 type eventRobot struct {
-	*reloadable
+	*commandtest.Reloadable
 	bridge    eventBridge
 	address   string
 	encoder   *roslivetest.Bridge
-	commander *reloadClient
+	commander *commandtest.ReloadClient
 	askedAt   time.Time
 	isMoving  atomic.Bool
 	starts    atomic.Int64 // commands other than zero
@@ -80,7 +81,7 @@ type eventRobot struct {
 // onMockBridge runs a test in simulated time.
 func onMockBridge(t *testing.T, test func(*eventRobot)) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := &eventRobot{reloadable: &reloadable{reloadRig: newReloadRig(t)}}
+		r := &eventRobot{Reloadable: &commandtest.Reloadable{ReloadRig: commandtest.NewReloadRig(t)}}
 		obey := func(topic, _ string, twist []byte) { r.obey(topic, twist) }
 		r.encoder = roslivetest.New(rigtest.Of(t), roslivetest.Config{ROS2: true, SDK: true, Published: obey})
 		r.bridge = mockEventBridge{r.encoder}
@@ -102,7 +103,7 @@ func onBothBridges(t *testing.T, test func(*eventRobot)) {
 		r := &eventRobot{encoder: roslivetest.New(t, roslivetest.Config{ROS2: true})}
 		server := sdktest.New(t, sdktest.Config{Published: r.obey, Topics: eventTopics})
 		link := sdktest.NewLink(t, server)
-		r.reloadable = &reloadable{reloadRig: newReloadRig(t)}
+		r.Reloadable = &commandtest.Reloadable{ReloadRig: commandtest.NewReloadRig(t)}
 		r.bridge = sdkEventBridge{server, link}
 		r.address = link.URL
 		test(r)
@@ -141,8 +142,8 @@ func (r *eventRobot) driveUnless(condition, more string) {
 		r.bridge.Publish("/odom", r.encoder.Odometry(stamp, "odom", "base_link", roslivetest.Pose{}, 0, 0))
 	})
 	const tables = "[[ros]]\naddress = %q\nrobot = 'r0'\n%s[[rule]]\nname = 'guard'\nwhen = %q\nlimit = { speed = 0, turn = 0 }\n%s"
-	r.reloadable = r.serve("a", r.reloadRig.address(), fmt.Sprintf(tables, r.address, withOutput, condition, more))
-	r.commander = r.client("")
+	r.Reloadable = r.Serve("a", r.ReloadRig.Address(), fmt.Sprintf(tables, r.address, commandtest.WithOutput, condition, more))
+	r.commander = r.Client("")
 	r.drives()
 }
 
@@ -151,12 +152,12 @@ func (r *eventRobot) insistUntil(what string, done func() bool) {
 	isDone := rigtest.Of(r.T).Eventually(func() bool {
 		if time.Since(r.askedAt) > 100*time.Millisecond {
 			r.askedAt = time.Now()
-			r.commander.send(`{"op":"command","id":"c%d","robot":"r0","name":"velocity","args":[0.5]}`, r.askedAt.UnixNano())
+			r.commander.Send(`{"op":"command","id":"c%d","robot":"r0","name":"velocity","args":[0.5]}`, r.askedAt.UnixNano())
 		}
 		return done()
 	})
 	if !isDone {
-		r.Fatalf("timed out waiting until %s: %s", what, r.get("/api/robots"))
+		r.Fatalf("timed out waiting until %s: %s", what, r.Get("/api/robots"))
 	}
 }
 
@@ -175,7 +176,7 @@ func (r *eventRobot) drives() {
 func (r *eventRobot) stops(state string) {
 	r.Helper()
 	r.insistUntil("the robot stands with "+state, func() bool {
-		return !r.isMoving.Load() && strings.Contains(r.get("/api/robots"), state)
+		return !r.isMoving.Load() && strings.Contains(r.Get("/api/robots"), state)
 	})
 	r.starts.Store(0)
 }
@@ -183,16 +184,16 @@ func (r *eventRobot) stops(state string) {
 // keepsStanding waits for a state of the rule and another second. The robot must not have started since stops.
 func (r *eventRobot) keepsStanding(state string) {
 	r.Helper()
-	r.insistUntil("the rule has "+state, func() bool { return strings.Contains(r.get("/api/robots"), state) })
+	r.insistUntil("the rule has "+state, func() bool { return strings.Contains(r.Get("/api/robots"), state) })
 	r.insistFor(time.Second)
 	if r.starts.Load() > 0 {
-		r.Fatalf("the robot has driven: %s", r.get("/api/robots"))
+		r.Fatalf("the robot has driven: %s", r.Get("/api/robots"))
 	}
 }
 
 func (r *eventRobot) whySays(pattern string) {
 	r.Helper()
-	r.prints(pattern, "why", "r0", "--broker", "ws"+strings.TrimPrefix(r.url, "http")+"/ws")
+	r.Prints(pattern, "why", "r0", "--broker", "ws"+strings.TrimPrefix(r.URL, "http")+"/ws")
 }
 
 // flood publishes messages that the broker subscribes to, but that no rule reads.

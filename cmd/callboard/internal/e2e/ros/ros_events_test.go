@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package ros
 
 import (
 	"regexp"
@@ -185,13 +185,13 @@ func TestROSEventsInClip(t *testing.T) {
 				r.bridge.SetLatched("/stop", nil)
 				fault(r)
 				r.insistFor(12 * time.Second)
-				name := regexp.MustCompile(`"name":"([^"]+)"`).FindStringSubmatch(r.get("/api/clips"))
+				name := regexp.MustCompile(`"name":"([^"]+)"`).FindStringSubmatch(r.Get("/api/clips"))
 				if name == nil {
 					r.Fatal("no clip is listed")
 				}
-				_, clip, _ := strings.Cut(r.get("/api/clips/"+name[1]), "\n")
-				r.write("clip.mcap", clip)
-				if output := r.finish("query", "--never", stopIsPressed, "--for", "5", "clip.mcap"); !strings.Contains(string(output), cause) {
+				_, clip, _ := strings.Cut(r.Get("/api/clips/"+name[1]), "\n")
+				r.WriteFile("clip.mcap", clip)
+				if output := r.Finish("query", "--never", stopIsPressed, "--for", "5", "clip.mcap"); !strings.Contains(string(output), cause) {
 					r.Errorf("the query does not say %q:\n%s", cause, output)
 				}
 			})

@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package ros
 
 import (
 	"fmt"
@@ -14,6 +14,7 @@ import (
 
 	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player/roslive/roslivetest"
 )
 
@@ -23,7 +24,7 @@ func TestROSDrivingBaseClockStepsBack(t *testing.T) {
 		const step = -3 * time.Second
 		base := newLossyBase(t, roslivetest.Config{ROS2: true}, "TwistStamped", "TwistStamped")
 		base.Advertise("/cmd_vel", "geometry_msgs/Twist")
-		d := driveROS(t, base, withInput)
+		d := driveROS(t, base, commandtest.WithInput)
 		d.stop()
 		base.change(func(s *baseState) { s.clockStep = step })
 		base.keepsSpeed(0, 3)
@@ -39,12 +40,12 @@ func TestROSDrivingBaseClockStepsBack(t *testing.T) {
 
 func TestROSDrivingReportsInputBehindAnUnconfirmedStop(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		d := driveTwistBase(t, withInput)
+		d := driveTwistBase(t, commandtest.WithInput)
 		d.drive(0.25)
 		d.base.change(func(s *baseState) { s.odometry = "frozen" })
 		d.command("stop", "not known to be at rest")
 		d.base.change(func(s *baseState) { s.input = 0.5 })
-		d.await(1, "input topic.*not known to be at rest.*does not advance")
+		d.Await(1, "input topic.*not known to be at rest.*does not advance")
 		d.base.keepsSpeed(0, 5)
 	})
 }
@@ -58,7 +59,7 @@ func TestROSDrivingStopJudgesTheConfiguredBase(t *testing.T) {
 			now := base.state()
 			return base.Odometry(stamp+baseClock, "odom", "base_link", roslivetest.Pose{X: now.x}, now.speed, 0)
 		})
-		d := driveROS(t, base, withOutput+"[robot.r0]\nbase = \"position2d:1\"\n")
+		d := driveROS(t, base, commandtest.WithOutput+"[robot.r0]\nbase = \"position2d:1\"\n")
 		d.drive(0.2)
 		base.change(func(s *baseState) { s.deaf = true })
 		d.command("stop", `not known to be at rest: its odometry shows 0\.20 m/s`)
@@ -102,7 +103,7 @@ func TestROSTakeoverWithAnEventTopicLosesNoScan(t *testing.T) {
 
 // takeOverWithEventTopic hangs the active side of a pair. A client must get each scan and each press once.
 func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
-	r := newReloadRig(t)
+	r := commandtest.NewReloadRig(t)
 	ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{ReceiveSkew: 200 * time.Microsecond})
 	ros.Advertise("/estop", "std_msgs/Bool", "bool data")
 	released := []byte{0}
@@ -116,33 +117,33 @@ func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 		}
 		return ros.Scan(int64(1000*time.Second)+scans.Add(1)*int64(50*time.Millisecond), "base_link", 3, 3, 3)
 	})
-	listen := [2]string{r.address(), r.address()}
-	inner := [2]string{r.address(), r.address()}
-	var sides [2]*reloadable
+	listen := [2]string{r.Address(), r.Address()}
+	inner := [2]string{r.Address(), r.Address()}
+	var sides [2]*commandtest.Reloadable
 	startSide := func(i int) {
-		const tables = "[standby]\nside = \"%c\"\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.15\n[[ros]]\naddress = %q\nrobot = \"r0\"\n" + withOutput
+		const tables = "[standby]\nside = \"%c\"\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.15\n[[ros]]\naddress = %q\nrobot = \"r0\"\n" + commandtest.WithOutput
 		const rule = "[[rule]]\nname = \"estop\"\nwhen = 'topic(\"estop\").data'\nlatch = true\n"
-		sides[i] = r.serve("b", listen[i], fmt.Sprintf(tables, 'A'+i, inner[i], inner[1-i], listen[1-i], ros.URL)+rule)
+		sides[i] = r.Serve("b", listen[i], fmt.Sprintf(tables, 'A'+i, inner[i], inner[1-i], listen[1-i], ros.URL)+rule)
 	}
 	startSide(0)
 	startSide(1)
 	active := 0
 	awaitPair := func() {
-		until(t, "a side is active, and the other in step", func() bool {
+		commandtest.Until(t, "a side is active, and the other in step", func() bool {
 			active = 1 - active
-			isInStep := strings.Contains(sides[1-active].get("/api/standby"), `"in_step":true`)
-			return isInStep && strings.HasPrefix(sides[active].get("/readyz"), "200")
+			isInStep := strings.Contains(sides[1-active].Get("/api/standby"), `"in_step":true`)
+			return isInStep && strings.HasPrefix(sides[active].Get("/readyz"), "200")
 		})
 	}
 	awaitPair()
-	sides[active].shows("/api/robots", `"state":"up"`, true)
+	sides[active].Shows("/api/robots", `"state":"up"`, true)
 
 	if c.lateStandby {
-		r.must(sides[1-active].process.Signal(os.Kill))
-		_ = sides[1-active].process.Wait() // it reports the signal
-		until(t, "the rule has the event", func() bool {
+		r.Must(sides[1-active].Process.Signal(os.Kill))
+		_ = sides[1-active].Process.Wait() // it reports the signal
+		commandtest.Until(t, "the rule has the event", func() bool {
 			ros.Publish("/estop", released)
-			return strings.Contains(sides[active].get("/api/robots"), `"state":"clear"`)
+			return strings.Contains(sides[active].Get("/api/robots"), `"state":"clear"`)
 		})
 		ros.Publish("/estop", released) // the rule may have had the latched one
 		if c.newTopic {
@@ -150,7 +151,7 @@ func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 		}
 		startSide(1 - active)
 	}
-	sides[1-active].await(1, "robot up")
+	sides[1-active].Await(1, "robot up")
 	awaitPair()
 
 	var mu sync.Mutex
@@ -167,12 +168,12 @@ func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 			}
 		},
 	})
-	r.must(err)
+	r.Must(err)
 	defer client.Close()
 	_, err = client.Subscribe(t.Context(), callboard.Subscription{ID: "scans", Condition: "laser.min > 0"})
-	r.must(err)
+	r.Must(err)
 	_, err = client.Subscribe(t.Context(), callboard.Subscription{ID: "presses", Condition: `topic("estop").data`})
-	r.must(err)
+	r.Must(err)
 	received := func(id string) []float64 {
 		mu.Lock()
 		defer mu.Unlock()
@@ -180,7 +181,7 @@ func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 	}
 	awaitScans := func(n int) {
 		before := len(received("scans"))
-		until(t, "scans arrive", func() bool { return len(received("scans")) >= before+n })
+		commandtest.Until(t, "scans arrive", func() bool { return len(received("scans")) >= before+n })
 	}
 	presses := 0
 	press := func() {
@@ -188,15 +189,15 @@ func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 		ros.Publish("/estop", []byte{1})
 	}
 	awaitScans(40)
-	sides[1-active].shows("/api/standby", `"in_step":true`, true)
-	until(t, "the standby is aligned, or has had 6 s for it", func() bool {
-		return strings.Contains(sides[1-active].get("/api/standby"), `"robots_unaligned":0`) || len(received("scans")) > 120
+	sides[1-active].Shows("/api/standby", `"in_step":true`, true)
+	commandtest.Until(t, "the standby is aligned, or has had 6 s for it", func() bool {
+		return strings.Contains(sides[1-active].Get("/api/standby"), `"robots_unaligned":0`) || len(received("scans")) > 120
 	})
 	if c.pressesFirst {
 		press()
-		until(t, "the press arrives", func() bool { return len(received("presses")) > 0 })
+		commandtest.Until(t, "the press arrives", func() bool { return len(received("presses")) > 0 })
 	}
-	sides[active].pause()
+	sides[active].Pause()
 	if c.pressesLater {
 		press()
 	}

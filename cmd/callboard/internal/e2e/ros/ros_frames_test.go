@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package ros
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"callboard/bridge/rigtest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player/roslive/roslivetest"
 )
 
@@ -22,7 +23,7 @@ func (s *sharedTopic) setFrames(frames ...string) { s.frames.Store(&frames) }
 
 func (s *sharedTopic) hasIndex(frame string, index int) {
 	s.Helper()
-	s.shows("/api/robots", fmt.Sprintf(`"device":"%s:%d","frame":%q`, s.kind, index, frame), true)
+	s.Shows("/api/robots", fmt.Sprintf(`"device":"%s:%d","frame":%q`, s.kind, index, frame), true)
 }
 
 func (s *sharedTopic) refusesToDrive() {
@@ -57,8 +58,8 @@ func withSharedTopic(t *testing.T, test func(*testing.T, *sharedTopic)) {
 					return base.Range(stamp+baseClock, frame, distance)
 				})
 				base.Advertise("/cmd_vel", "geometry_msgs/Twist")
-				s.rosDriver = driveROS(t, base, withInput+limitWhen(kind+".min < 0.5"))
-				s.guardIs("clear")
+				s.rosDriver = driveROS(t, base, commandtest.WithInput+limitWhen(kind+".min < 0.5"))
+				s.GuardIs("clear")
 				test(t, s)
 			})
 		})
@@ -82,24 +83,24 @@ func TestROSSharedTopicMissesASilentFrame(t *testing.T) {
 		isBlind := func() {
 			s.Helper()
 			s.refusesToDrive()
-			s.guardIsBlind(`[^"]*` + s.kind + ":0")
+			s.GuardIsBlind(`[^"]*` + s.kind + ":0")
 			s.hasIndex("left", 1)
 			s.hasIndex("top", 4)
 		}
 		s.drive(0.1)
 		s.setFrames("top", "right", "left", "rear")
 		isBlind()
-		s.reconnectROS(s.base.Bridge)
+		s.ReconnectROS(s.base.Bridge)
 		isBlind()
-		s.reloadable = s.restartWith(s.tables)
-		s.shows("/api/robots", `"state":"up"`, true)
-		s.commander = s.client("")
+		s.Reloadable = s.RestartWith(s.tables)
+		s.Shows("/api/robots", `"state":"up"`, true)
+		s.commander = s.Client("")
 		isBlind()
 
 		s.setFrames("aft", "top", "right", "left", "rear", "front")
 		s.hasIndex("aft", 5)
 		s.hasIndex("front", 0)
-		s.guardIs("clear")
+		s.GuardIs("clear")
 		s.drive(0.1)
 	})
 }
@@ -112,9 +113,9 @@ func TestROSSharedTopicForgetsOnlyALostFrame(t *testing.T) {
 		}
 		s.refusesToDrive()
 		s.command("forget", s.kind+":1 was left on /ring; .*:0 .front on /ring")
-		s.guardIs("clear")
-		s.reconnectROS(s.base.Bridge)
-		s.guardIs("clear")
+		s.GuardIs("clear")
+		s.ReconnectROS(s.base.Bridge)
+		s.GuardIs("clear")
 		s.hasIndex("rear", 2)
 		s.drive(0.1)
 	})
@@ -132,13 +133,13 @@ func TestROSTooManyFramesBlindTheLimit(t *testing.T) {
 			}
 			return base.Range(stamp+baseClock, "last", 4)
 		})
-		d := driveROS(t, base, withOutput+limitWhen("sonar.min < 0.5"))
-		d.guardIs("clear")
+		d := driveROS(t, base, commandtest.WithOutput+limitWhen("sonar.min < 0.5"))
+		d.GuardIs("clear")
 		d.drive(0.1)
 		sonars.Store(70)
 		d.warns("/ring has too many frames")
 		base.awaitSpeed(0)
-		d.guardIsBlind("no reading of sonar:64")
+		d.GuardIsBlind("no reading of sonar:64")
 		d.command("velocity 0.5", ".")
 		base.keepsSpeed(0, 200)
 	})

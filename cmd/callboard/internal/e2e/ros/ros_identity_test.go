@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package ros
 
 import (
 	"fmt"
@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"callboard/bridge/rigtest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player/roslive/roslivetest"
 )
 
@@ -26,57 +27,23 @@ func bridgeTable(ros *roslivetest.Bridge, keys string) string {
 	return fmt.Sprintf("[[ros]]\naddress = %q\n%s", ros.URL, keys)
 }
 
-func (b *reloadable) guardIs(state string) {
-	b.Helper()
-	b.shows("/api/robots", `"name":"guard".*"state":"`+state, true)
-}
-
-func (b *reloadable) guardIsBlind(cause string) {
-	b.Helper()
-	b.guardIs(`blind","cause":"` + cause)
-}
-
-// restartWith restarts the broker on its data directory.
-func (b *reloadable) restartWith(configuration string) *reloadable {
-	b.must(b.process.Signal(os.Interrupt))
-	b.must(b.process.Wait())
-	return b.serve("a", strings.TrimSuffix(b.file, ".toml"), configuration)
-}
-
-func (b *reloadable) forgetROS(robot string) {
-	b.Helper()
-	c := b.client("")
-	c.send(`{"op":"command","id":"f","robot":%q,"name":"forget"}`, robot)
-	if got := c.await(1, `.*"id":"f".*`); !strings.Contains(got, accepted) {
-		b.Fatalf("forget: %s", got)
-	}
-}
-
-// reconnectROS waits until the broker has a robot up again.
-func (b *reloadable) reconnectROS(ros *roslivetest.Bridge) {
-	b.Helper()
-	before := len(b.find("robot up"))
-	ros.Disconnect()
-	b.await(before+1, "robot up")
-}
-
 func TestROSThrottledLinkBlindsTheRule(t *testing.T) {
 	t.Parallel()
 	rigtest.Simulate(t, func(t *testing.T) {
 		base := newLossyBase(t, roslivetest.Config{SDK: true}, "Twist", "Twist")
-		d := driveROS(t, base, withOutput+limitWhen("laser.min < 0.5"))
-		d.guardIs("clear")
+		d := driveROS(t, base, commandtest.WithOutput+limitWhen("laser.min < 0.5"))
+		d.GuardIs("clear")
 		base.Throttle(0.6)
 		d.drive(0.5)
-		until(t, "the base has stopped", func() bool { return base.state().speed == 0 })
+		commandtest.Until(t, "the base has stopped", func() bool { return base.state().speed == 0 })
 		if x := base.state().x; x > baseWall-0.5 {
 			t.Fatalf("the base stopped at %.2f m, and the wall is at %g m", x, baseWall)
 		}
-		d.guardIsBlind("laser:0 is stale")
+		d.GuardIsBlind("laser:0 is stale")
 		d.command("velocity 0.5", ".")
 		base.keepsSpeed(0, 100)
 		base.Throttle(1)
-		d.guardIs("clear")
+		d.GuardIs("clear")
 		d.drive(0.25)
 	})
 }
@@ -87,8 +54,8 @@ func TestROSSlowLink(t *testing.T) {
 		t.Parallel()
 		rigtest.Simulate(t, func(t *testing.T) {
 			base := newLossyBase(t, roslivetest.Config{PongDelay: 570 * time.Millisecond}, "Twist", "Twist")
-			d := driveROS(t, base, withOutput+limitWhen("laser.min < 0.5"))
-			d.guardIs("clear")
+			d := driveROS(t, base, commandtest.WithOutput+limitWhen("laser.min < 0.5"))
+			d.GuardIs("clear")
 			d.drive(0.25)
 			base.keepsSpeed(0.25, 75)
 		})
@@ -98,9 +65,9 @@ func TestROSSlowLink(t *testing.T) {
 		rigtest.Simulate(t, func(t *testing.T) {
 			base := newLossyBase(t, roslivetest.Config{PongDelay: 1200 * time.Millisecond}, "Twist", "Twist")
 			d := driveROS(t, base, limitWhen("laser.min < 0.5"))
-			d.guardIsBlind("laser:0 is stale .*slow to answer.*raise the rule's timeout")
-			d.reload(d.tables + "timeout = 2\n")
-			d.guardIs("clear")
+			d.GuardIsBlind("laser:0 is stale .*slow to answer.*raise the rule's timeout")
+			d.Reload(d.tables + "timeout = 2\n")
+			d.GuardIs("clear")
 		})
 	})
 }
@@ -112,7 +79,7 @@ func TestROSSlowSimulationIsNotLate(t *testing.T) {
 		t.Run(fmt.Sprint("relays=", relays), func(t *testing.T) {
 			t.Parallel()
 			rigtest.Simulate(t, func(t *testing.T) {
-				r := newReloadRig(t)
+				r := commandtest.NewReloadRig(t)
 				ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{SDK: true})
 				began := time.Now().UnixNano()
 				var scans atomic.Int32
@@ -124,13 +91,13 @@ func TestROSSlowSimulationIsNotLate(t *testing.T) {
 					scans.Add(1)
 					return ros.Scan(stamp, "base_link", 3, 3, 3)
 				})
-				b := r.serve("a", r.address(), bridgeTable(ros, limitWhen("laser.min < 0.5")))
-				b.guardIs("clear")
+				b := r.Serve("a", r.Address(), bridgeTable(ros, limitWhen("laser.min < 0.5")))
+				b.GuardIs("clear")
 				enough := scans.Load() + 60
-				until(t, "the simulation has lost 1.5 s", func() bool { return scans.Load() > enough })
-				b.guardIs("clear")
+				commandtest.Until(t, "the simulation has lost 1.5 s", func() bool { return scans.Load() > enough })
+				b.GuardIs("clear")
 				ros.Throttle(0.3)
-				b.guardIsBlind("laser:0 is stale")
+				b.GuardIsBlind("laser:0 is stale")
 			})
 		})
 	}
@@ -143,28 +110,28 @@ func TestROSCrashedScannerIsMissedUntilForget(t *testing.T) {
 		repeatROS(t, base.Bridge, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte {
 			return base.Scan(stamp+baseClock, "base_link", slices.Repeat([]float32{9}, 9)...)
 		})
-		d := driveROS(t, base, withOutput+limitWhen("laser.min < 0.5"))
-		d.guardIs("clear")
+		d := driveROS(t, base, commandtest.WithOutput+limitWhen("laser.min < 0.5"))
+		d.GuardIs("clear")
 		base.Unadvertise("/scan")
 		staysBlind := func() {
 			t.Helper()
-			d.guardIsBlind("no laser:0 .*send ROBOT forget")
-			d.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
+			d.GuardIsBlind("no laser:0 .*send ROBOT forget")
+			d.Shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
 			d.command("velocity 0.5", ".")
 			base.keepsSpeed(0, 25)
 		}
-		d.reconnectROS(base.Bridge)
+		d.ReconnectROS(base.Bridge)
 		staysBlind()
-		d.reloadable = d.restartWith(d.tables)
-		d.commander = d.client("")
+		d.Reloadable = d.RestartWith(d.tables)
+		d.commander = d.Client("")
 		staysBlind()
 
-		d.forgetROS("r0")
-		d.guardIs("clear")
-		d.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
-		restarted := d.restartWith(d.tables)
-		restarted.guardIs("clear")
-		restarted.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
+		d.ForgetROS("r0")
+		d.GuardIs("clear")
+		d.Shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
+		restarted := d.RestartWith(d.tables)
+		restarted.GuardIs("clear")
+		restarted.Shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
 	})
 }
 
@@ -174,7 +141,7 @@ func TestROSForgetDropsOnlyTheLostScanner(t *testing.T) {
 		t.Run(loss, func(t *testing.T) {
 			t.Parallel()
 			rigtest.Simulate(t, func(t *testing.T) {
-				r := newReloadRig(t)
+				r := commandtest.NewReloadRig(t)
 				ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
 				addROSRobot(t, ros, "", "base_link")
 				ros.Unadvertise("/scan")
@@ -183,12 +150,12 @@ func TestROSForgetDropsOnlyTheLostScanner(t *testing.T) {
 				const frontRule = "[[rule]]\nname = \"front\"\ndevices = [\"laser:0\"]\nwhen = \"laser.min < 0.5\"\nlimit = { forward = 0 }\n"
 				ros.Advertise(front, "sensor_msgs/LaserScan")
 				ros.SetNodes(front, []string{"/driver"}, nil)
-				b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+frontRule+limitWhen("laser.min < 0.5")))
+				b := r.Serve("a", r.Address(), bridgeTable(ros, "robot = \"r0\"\n"+frontRule+limitWhen("laser.min < 0.5")))
 				scanUntilClear := func() {
 					t.Helper()
-					until(t, "the rule reads both scanners", func() bool {
+					commandtest.Until(t, "the rule reads both scanners", func() bool {
 						ros.Publish(front, ros.Scan(time.Now().UnixNano(), "base_link", 3, 3, 3))
-						listed := b.get("/api/robots")
+						listed := b.Get("/api/robots")
 						return strings.Contains(listed, `"device":"laser:0"`) && strings.Contains(listed, `"state":"clear"`)
 					})
 				}
@@ -198,23 +165,23 @@ func TestROSForgetDropsOnlyTheLostScanner(t *testing.T) {
 					ros.Unadvertise(front)
 				}
 				if loss == "reconnected" {
-					b.reconnectROS(ros)
+					b.ReconnectROS(ros)
 				}
-				b.guardIsBlind(".*laser:0")
+				b.GuardIsBlind(".*laser:0")
 
-				forget := []string{"send", "r0", "forget", "--broker", "ws" + strings.TrimPrefix(b.url, "http") + "/ws"}
-				b.prints(`forgot laser:0 of r0\nwarning: laser:0 was /scan_front; rules on laser now read only laser:1 \(/scan_rear\)\n`, forget...)
-				b.guardIs("clear")
-				b.shows("/api/robots", `"device":"laser:0"`, false)
-				b.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
-				b.shows("/api/robots", `"name":"front".*"state":"blind","cause":"no device laser:0 .*"name":"guard"`, true)
-				b.prints("nothing to forget", forget...)
+				forget := []string{"send", "r0", "forget", "--broker", "ws" + strings.TrimPrefix(b.URL, "http") + "/ws"}
+				b.Prints(`forgot laser:0 of r0\nwarning: laser:0 was /scan_front; rules on laser now read only laser:1 \(/scan_rear\)\n`, forget...)
+				b.GuardIs("clear")
+				b.Shows("/api/robots", `"device":"laser:0"`, false)
+				b.Shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
+				b.Shows("/api/robots", `"name":"front".*"state":"blind","cause":"no device laser:0 .*"name":"guard"`, true)
+				b.Prints("nothing to forget", forget...)
 
 				if loss != "unpublished" {
 					ros.Advertise(front, "sensor_msgs/LaserScan")
 				}
 				scanUntilClear()
-				b.shows("/api/robots", `"topic":"/scan_front"[^}]*"laser:0"`, true)
+				b.Shows("/api/robots", `"topic":"/scan_front"[^}]*"laser:0"`, true)
 			})
 		})
 	}
@@ -223,27 +190,27 @@ func TestROSForgetDropsOnlyTheLostScanner(t *testing.T) {
 func TestROSForgetWarnsOfRenumberingWhenNoSensorRemains(t *testing.T) {
 	t.Parallel()
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "/r0", "base_link")
-		b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen("laser.min < 0.5")))
-		b.guardIs("clear")
+		b := r.Serve("a", r.Address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen("laser.min < 0.5")))
+		b.GuardIs("clear")
 		ros.Unadvertise("/r0/scan")
 		ros.Unadvertise("/r0/odom")
-		b.guardIs("blind")
-		b.prints(`warning: r0 had .*laser:0 \(/r0/scan\); its sensors may have other indexes`, "send", "r0", "forget", "--broker", "ws"+strings.TrimPrefix(b.url, "http")+"/ws")
-		b.shows("/api/robots", `"device":"laser:0"`, false)
-		b.shows("/api/robots", `"name":"guard".*"state":"clear"`, false)
+		b.GuardIs("blind")
+		b.Prints(`warning: r0 had .*laser:0 \(/r0/scan\); its sensors may have other indexes`, "send", "r0", "forget", "--broker", "ws"+strings.TrimPrefix(b.URL, "http")+"/ws")
+		b.Shows("/api/robots", `"device":"laser:0"`, false)
+		b.Shows("/api/robots", `"name":"guard".*"state":"clear"`, false)
 	})
 }
 
 // rosPair is a pair of brokers with a limit on a ROS robot that has two scanners.
 type rosPair struct {
-	rig           *reloadRig
+	rig           *commandtest.ReloadRig
 	ros           *roslivetest.Bridge
 	bridges       [2]*roslivetest.Bridge // by side; usually both are ros
 	listen, inner [2]string
-	sides         [2]*reloadable
+	sides         [2]*commandtest.Reloadable
 	active        int
 }
 
@@ -255,32 +222,32 @@ func newROSPair(t *testing.T) *rosPair {
 }
 
 func startROSPair(t *testing.T, bridges [2]*roslivetest.Bridge) *rosPair {
-	r := newReloadRig(t)
-	p := &rosPair{rig: r, ros: bridges[0], bridges: bridges, listen: [2]string{r.address(), r.address()}, inner: [2]string{r.address(), r.address()}}
+	r := commandtest.NewReloadRig(t)
+	p := &rosPair{rig: r, ros: bridges[0], bridges: bridges, listen: [2]string{r.Address(), r.Address()}, inner: [2]string{r.Address(), r.Address()}}
 	p.start(0)
 	p.start(1)
-	until(t, "a side is active", func() bool {
+	commandtest.Until(t, "a side is active", func() bool {
 		p.active = 1 - p.active
-		return strings.HasPrefix(p.sides[p.active].get("/readyz"), "200")
+		return strings.HasPrefix(p.sides[p.active].Get("/readyz"), "200")
 	})
-	p.sides[p.active].guardIs("clear")
+	p.sides[p.active].GuardIs("clear")
 	return p
 }
 
 func (p *rosPair) start(i int) {
 	pair := fmt.Sprintf("[standby]\nside = \"%c\"\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.15\n", 'A'+i, p.inner[i], p.inner[1-i], p.listen[1-i])
-	p.sides[i] = p.rig.serve("b", p.listen[i], pair+bridgeTable(p.bridges[i], "robot = \"r0\"\n"+withOutput+limitWhen("laser.min < 0.5")))
+	p.sides[i] = p.rig.Serve("b", p.listen[i], pair+bridgeTable(p.bridges[i], "robot = \"r0\"\n"+commandtest.WithOutput+limitWhen("laser.min < 0.5")))
 }
 
 func (p *rosPair) kill(i int) {
-	p.rig.must(p.sides[i].process.Signal(os.Kill))
-	_ = p.sides[i].process.Wait() // it reports the signal
+	p.rig.Must(p.sides[i].Process.Signal(os.Kill))
+	_ = p.sides[i].Process.Wait() // it reports the signal
 }
 
-func (p *rosPair) awaitStandby() *reloadable {
+func (p *rosPair) awaitStandby() *commandtest.Reloadable {
 	standby := p.sides[1-p.active]
-	standby.await(1, "robot up")
-	standby.shows("/api/standby", `"in_step":true.*"robots_unaligned":0`, true)
+	standby.Await(1, "robot up")
+	standby.Shows("/api/standby", `"in_step":true.*"robots_unaligned":0`, true)
 	return standby
 }
 
@@ -291,13 +258,13 @@ func TestROSCrashedScannerIsMissedAfterATakeover(t *testing.T) {
 		p := newROSPair(t)
 		p.kill(1 - p.active)
 		p.ros.Unadvertise("/scan_rear")
-		p.sides[p.active].reconnectROS(p.ros)
-		p.sides[p.active].guardIsBlind("no laser:1")
+		p.sides[p.active].ReconnectROS(p.ros)
+		p.sides[p.active].GuardIsBlind("no laser:1")
 
 		p.start(1 - p.active)
 		standby := p.awaitStandby()
 		p.kill(p.active)
-		standby.guardIsBlind("no laser:1")
+		standby.GuardIsBlind("no laser:1")
 	})
 }
 
@@ -308,74 +275,74 @@ func TestROSForgottenScannerStaysForgottenAfterATakeover(t *testing.T) {
 		standby := p.awaitStandby()
 		active := p.sides[p.active]
 		p.ros.Unadvertise("/scan_rear")
-		active.guardIsBlind(".*laser:1")
-		active.forgetROS("r0")
-		active.guardIs("clear")
-		standby.await(2, "robot up") // without the scanner
-		standby.shows("/api/standby", `"in_step":true`, true)
+		active.GuardIsBlind(".*laser:1")
+		active.ForgetROS("r0")
+		active.GuardIs("clear")
+		standby.Await(2, "robot up") // without the scanner
+		standby.Shows("/api/standby", `"in_step":true`, true)
 
 		p.kill(p.active)
-		standby.shows("/readyz", "^200", true)
-		standby.guardIs("clear")
-		standby.shows("/api/robots", `"device":"laser:1"`, false)
+		standby.Shows("/readyz", "^200", true)
+		standby.GuardIs("clear")
+		standby.Shows("/api/robots", `"device":"laser:1"`, false)
 	})
 }
 
 func TestROSTopicWithTwoTypesIsNotReadInPart(t *testing.T) {
 	t.Parallel()
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "base_link")
 		ros.Advertise("/estop", "std_msgs/Bool", "bool data")
-		b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
+		b := r.Serve("a", r.Address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
 		publishUntil := func(data byte, state string) {
 			t.Helper()
-			until(t, "the rule shows "+state, func() bool {
+			commandtest.Until(t, "the rule shows "+state, func() bool {
 				ros.Publish("/estop", []byte{data})
-				return strings.Contains(b.get("/api/robots"), state)
+				return strings.Contains(b.Get("/api/robots"), state)
 			})
 		}
 		publishUntil(0, `"state":"clear"`)
 		ros.Advertise("/estop", "lab/Stop", "bool data")
 		publishUntil(0, "messages of both std_msgs/Bool and lab/Stop")
-		b.guardIsBlind(".*messages of both")
+		b.GuardIsBlind(".*messages of both")
 		ros.Unadvertise("/estop") // the older type
 		publishUntil(1, `"state":"active"`)
 
 		ros.Unadvertise("/estop") // its node restarts
 		ros.Advertise("/alarm", "std_msgs/Bool", "bool data")
-		b.shows("/api/robots", `"topic":"/alarm"`, true)
-		b.guardIsBlind(`.*no node publishes it.*"limiting":true`)
+		b.Shows("/api/robots", `"topic":"/alarm"`, true)
+		b.GuardIsBlind(`.*no node publishes it.*"limiting":true`)
 	})
 }
 
 func TestROSTopicGainsATypeWithoutDefinition(t *testing.T) {
 	t.Parallel()
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "base_link")
 		ros.Advertise("/estop", "std_msgs/Bool", "bool data")
-		b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
+		b := r.Serve("a", r.Address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
 		publishUntil := func(state string) {
 			t.Helper()
-			until(t, "the rule shows "+state, func() bool {
+			commandtest.Until(t, "the rule shows "+state, func() bool {
 				ros.Publish("/estop", []byte{0})
-				return strings.Contains(b.get("/api/robots"), state)
+				return strings.Contains(b.Get("/api/robots"), state)
 			})
 		}
 		publishUntil(`"state":"clear"`)
 		ros.Advertise("/estop", "lab/Stop", "module lab { module msg { struct Stop { boolean data; }; }; };")
 		publishUntil("messages of both std_msgs/Bool and lab/Stop")
-		b.guardIsBlind(".*messages of both")
+		b.GuardIsBlind(".*messages of both")
 	})
 }
 
 func TestROSFrozenScannerStaysStaleAfterAReconnect(t *testing.T) {
 	t.Parallel()
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "base_link")
 		var frozenAt atomic.Int64
@@ -385,21 +352,21 @@ func TestROSFrozenScannerStaysStaleAfterAReconnect(t *testing.T) {
 			}
 			return ros.Scan(stamp, "base_link", 3, 3, 3)
 		})
-		b := r.serve("a", r.address(), bridgeTable(ros, limitWhen("laser.min < 0.5")))
-		b.guardIs("clear")
+		b := r.Serve("a", r.Address(), bridgeTable(ros, limitWhen("laser.min < 0.5")))
+		b.GuardIs("clear")
 		frozenAt.Store(time.Now().UnixNano())
-		b.guardIsBlind("laser:1 is stale")
-		b.reconnectROS(ros)
-		b.guardIsBlind("laser:1 is stale")
+		b.GuardIsBlind("laser:1 is stale")
+		b.ReconnectROS(ros)
+		b.GuardIsBlind("laser:1 is stale")
 		frozenAt.Store(0)
-		b.guardIs("clear")
+		b.GuardIs("clear")
 	})
 }
 
 func TestROSMountAndPoseFrameOutlastAReconnect(t *testing.T) {
 	t.Parallel()
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "laser")
 		repeatROS(t, ros, "/tf", "tf2_msgs/TFMessage", func(stamp int64) []byte {
@@ -410,72 +377,72 @@ func TestROSMountAndPoseFrameOutlastAReconnect(t *testing.T) {
 			ros.Latch("/tf_static", ros.Transform(0, parent, "laser", roslivetest.Pose{Yaw: yaw}))
 		}
 		mount("base_link", math.Pi)
-		b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen("pose.x < 6")))
-		b.guardIs("clear")
+		b := r.Serve("a", r.Address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen("pose.x < 6")))
+		b.GuardIs("clear")
 
 		ros.Unadvertise("/tf")
 		ros.Unadvertise("/tf_static")
-		b.reconnectROS(ros)
-		b.shows("/api/robots", `lacked map -\S+ odom since a reconnect.*send ROBOT forget`, true)
-		b.guardIsBlind("its pose is not known")
-		c := b.client("")
-		c.subscribe("back", "r0", "sector(laser, 150, 210) == 3")
-		c.state(1, "back", true)
-		b.forgetROS("r0")
-		b.guardIs("active")
+		b.ReconnectROS(ros)
+		b.Shows("/api/robots", `lacked map -\S+ odom since a reconnect.*send ROBOT forget`, true)
+		b.GuardIsBlind("its pose is not known")
+		c := b.Client("")
+		c.Subscribe("back", "r0", "sector(laser, 150, 210) == 3")
+		c.State(1, "back", true)
+		b.ForgetROS("r0")
+		b.GuardIs("active")
 
 		mount("base_link", 0)
-		c.subscribe("front", "r0", "laser.front == 3")
-		c.state(1, "front", true)
+		c.Subscribe("front", "r0", "laser.front == 3")
+		c.State(1, "front", true)
 	})
 }
 
 func TestROSRobotNeverSwitchesItsNamespace(t *testing.T) {
 	t.Parallel()
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "/robot1", "base_link")
 		addROSRobot(t, ros, "/robot2", "base_link")
 		tables := bridgeTable(ros, "robot = \"robot1\"\n"+limitWhen("laser.min < 0.5"))
-		b := r.serve("a", r.address(), tables)
-		b.guardIs("clear")
+		b := r.Serve("a", r.Address(), tables)
+		b.GuardIs("clear")
 		ros.Unadvertise("/robot1/scan")
 		ros.Unadvertise("/robot1/odom")
 		ros.Disconnect()
 		const away = `"state":"away".*no sensors of robot1 in the namespace /robot1.*send robot1 forget`
-		b.shows("/api/robots", away, true)
-		b = b.restartWith(tables)
-		b.shows("/api/robots", away, true)
-		b.forgetROS("robot1")
-		b.shows("/api/robots", `"state":"away".*only another robot, in /robot2`, true)
+		b.Shows("/api/robots", away, true)
+		b = b.RestartWith(tables)
+		b.Shows("/api/robots", away, true)
+		b.ForgetROS("robot1")
+		b.Shows("/api/robots", `"state":"away".*only another robot, in /robot2`, true)
 
-		b = b.restartWith(bridgeTable(ros, "namespace = \"robot1\"\n"))
-		b.shows("/api/robots", `"robot":"robot1".*"state":"away".*no robot in the namespace /robot1; it has /robot2`, true)
-		b.reload(bridgeTable(ros, "robot = \"renamed\"\n"))
-		b.shows("/api/robots", `"robot":"renamed".*"state":"up".*stands for the robot in /robot2`, true)
+		b = b.RestartWith(bridgeTable(ros, "namespace = \"robot1\"\n"))
+		b.Shows("/api/robots", `"robot":"robot1".*"state":"away".*no robot in the namespace /robot1; it has /robot2`, true)
+		b.Reload(bridgeTable(ros, "robot = \"renamed\"\n"))
+		b.Shows("/api/robots", `"robot":"renamed".*"state":"up".*stands for the robot in /robot2`, true)
 	})
 }
 
 func TestROSFoundRobotOutlastsARestartWhileItsBridgeIsConfigured(t *testing.T) {
 	t.Parallel()
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "/a", "base_link")
 		addROSRobot(t, ros, "/b", "base_link")
 		tables := bridgeTable(ros, limitWhen("laser.min < 0.5"))
-		b := r.serve("a", r.address(), tables)
-		b.await(2, "robot up")
+		b := r.Serve("a", r.Address(), tables)
+		b.Await(2, "robot up")
 		ros.Unadvertise("/a/scan")
 		ros.Unadvertise("/a/odom")
-		b.reconnectROS(ros)
-		b = b.restartWith(tables)
-		b.shows("/api/robots", `"robot":"a".*"state":"away".*send a forget`, true)
+		b.ReconnectROS(ros)
+		b = b.RestartWith(tables)
+		b.Shows("/api/robots", `"robot":"a".*"state":"away".*send a forget`, true)
 
-		b = b.restartWith(bridgeTable(ros, "world = \"other\"\n"+limitWhen("laser.min < 0.5")))
-		b.guardIs("clear")
-		if got := b.get("/api/robots"); strings.Contains(got, `"robot":"a"`) {
+		b = b.RestartWith(bridgeTable(ros, "world = \"other\"\n"+limitWhen("laser.min < 0.5")))
+		b.GuardIs("clear")
+		if got := b.Get("/api/robots"); strings.Contains(got, `"robot":"a"`) {
 			t.Errorf("another world has the robot a: %s", got)
 		}
 	})
@@ -484,70 +451,70 @@ func TestROSFoundRobotOutlastsARestartWhileItsBridgeIsConfigured(t *testing.T) {
 func TestROSPartThatStartsFirstIsNoRobot(t *testing.T) {
 	t.Parallel()
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
 		ros.Advertise("/d435/imu", "sensor_msgs/Imu")
 		ros.SetNodes("/d435/imu", []string{"/d435"}, nil)
-		b := r.serve("a", r.address(), bridgeTable(ros, ""))
-		b.shows("/api/robots", `"robot":"d435"`, true)
+		b := r.Serve("a", r.Address(), bridgeTable(ros, ""))
+		b.Shows("/api/robots", `"robot":"d435"`, true)
 		addROSRobot(t, ros, "", "base_link")
-		b.shows("/api/robots", `"robot":"robot".*"state":"up".*imu:0`, true)
-		b.shows("/api/robots", `"robot":"d435"`, false)
+		b.Shows("/api/robots", `"robot":"robot".*"state":"up".*imu:0`, true)
+		b.Shows("/api/robots", `"robot":"d435"`, false)
 	})
 }
 
 func TestROSEventOutlastsANewSensor(t *testing.T) {
 	t.Parallel()
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "base_link")
 		ros.Advertise("/estop", "std_msgs/Bool", "bool data")
-		b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
-		until(t, "the topic is subscribed", func() bool { return ros.Subscribed("/estop") })
+		b := r.Serve("a", r.Address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
+		commandtest.Until(t, "the topic is subscribed", func() bool { return ros.Subscribed("/estop") })
 		ros.Publish("/estop", []byte{0})
-		b.guardIs("clear")
+		b.GuardIs("clear")
 		repeatROS(t, ros, "/a_scan", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
-		b.await(2, "robot up")
-		b.guardIs("clear")
+		b.Await(2, "robot up")
+		b.GuardIs("clear")
 	})
 }
 
 func TestROSBlindCausesNameTheRemedy(t *testing.T) {
 	t.Parallel()
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
+		r := commandtest.NewReloadRig(t)
 		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "laser")
 		ros.Advertise("/heat", "lab/Heat", "module lab { struct Heat { uint8 level; }; };")
-		b := r.serve("a", r.address(), bridgeTable(ros, limitWhen("laser.front < 1")))
+		b := r.Serve("a", r.Address(), bridgeTable(ros, limitWhen("laser.front < 1")))
 		const unmounted = "the mount of laser:0 is unknown .*set its mount"
-		b.guardIsBlind(unmounted)
-		c := b.client("")
-		c.subscribe("near", "robot", "laser.front < 1")
-		c.await(1, unmounted)
-		b.reload(bridgeTable(ros, limitWhen(`topic("heat").level > 5`)))
-		b.guardIsBlind(".*only in IDL.*--msg-path")
+		b.GuardIsBlind(unmounted)
+		c := b.Client("")
+		c.Subscribe("near", "robot", "laser.front < 1")
+		c.Await(1, unmounted)
+		b.Reload(bridgeTable(ros, limitWhen(`topic("heat").level > 5`)))
+		b.GuardIsBlind(".*only in IDL.*--msg-path")
 	})
 }
 
 func TestROSInitWaitsForDiscovery(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
-		r := newReloadRig(t)
-		t.Chdir(r.dir)
+		r := commandtest.NewReloadRig(t)
+		t.Chdir(r.Dir)
 		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{SDK: true})
 		addROSRobot(t, ros, "/a", "base_link")
-		process, log := r.start("init", "--ros", ros.URL)
-		until(t, "init has connected", func() bool { return ros.Subscribed("/a/scan") })
+		process, log := r.Start("init", "--ros", ros.URL)
+		commandtest.Until(t, "init has connected", func() bool { return ros.Subscribed("/a/scan") })
 		discoveries := time.Tick(400 * time.Millisecond)
 		for _, prefix := range []string{"/b", "/c"} {
 			<-discoveries
 			addROSRobot(t, ros, prefix, "base_link")
 		}
-		log.await(1, "callboard.toml")
-		r.must(process.Wait())
-		text, err := os.ReadFile(filepath.Join(r.dir, "callboard.toml"))
-		r.must(err)
+		log.Await(1, "callboard.toml")
+		r.Must(process.Wait())
+		text, err := os.ReadFile(filepath.Join(r.Dir, "callboard.toml"))
+		r.Must(err)
 		if n := strings.Count(string(text), "/scan is laser:0"); n != 3 {
 			t.Errorf("init found %d of 3 robots:\n%s", n, text)
 		}
@@ -573,13 +540,13 @@ func TestROSStandbyForgetsOnlyWhatTheActiveHas(t *testing.T) {
 		bridges[1-p.active].Unadvertise("/scan1")
 		bridges[0].Unadvertise("/scan2")
 		bridges[1].Unadvertise("/scan2")
-		active.guardIsBlind(".*laser:2")
-		active.forgetROS("r0")
-		active.guardIs("clear")
-		standby.await(2, "robot up") // without laser:2
+		active.GuardIsBlind(".*laser:2")
+		active.ForgetROS("r0")
+		active.GuardIs("clear")
+		standby.Await(2, "robot up") // without laser:2
 
 		p.kill(p.active)
-		standby.shows("/readyz", "^200", true)
-		standby.guardIsBlind(".*laser:1")
+		standby.Shows("/readyz", "^200", true)
+		standby.GuardIsBlind(".*laser:1")
 	})
 }

@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package ros
 
 import (
 	"cmp"
@@ -15,7 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/cmd/callboard/internal/sdktest"
+	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/cmd/callboard/internal/testing/sdktest"
 	"callboard/player/roslive/roslivetest"
 	"callboard/player/systemtest"
 )
@@ -120,22 +121,22 @@ func driveOnThrottledLink(t *testing.T, firstBreak time.Duration) {
 	const longConnection = 12 * time.Second
 	robot := newSDKRobot(t, 5)
 	link := sdktest.NewLink(t, robot.server)
-	rig := newReloadRig(t)
-	broker := rig.serve("a", rig.address(), fmt.Sprintf("[[ros]]\naddress = %q\nrobot = \"r0\"\n%s%s", link.URL, withOutput, sdkRule))
-	commander := broker.client("")
+	rig := commandtest.NewReloadRig(t)
+	broker := rig.Serve("a", rig.Address(), fmt.Sprintf("[[ros]]\naddress = %q\nrobot = \"r0\"\n%s%s", link.URL, commandtest.WithOutput, sdkRule))
+	commander := broker.Client("")
 
 	// The controller insists, whatever the broker answers.
 	var sentAt time.Time
 	driveUntil := func(what string, done func(sdkRobotState) bool) {
 		t.Helper()
-		until(t, what, func() bool {
+		commandtest.Until(t, what, func() bool {
 			if time.Since(sentAt) > 100*time.Millisecond {
 				sentAt = time.Now()
-				commander.send(`{"op":"command","id":"c%d","robot":"r0","name":"velocity","args":[%v]}`, sentAt.UnixNano(), sdkSpeed)
+				commander.Send(`{"op":"command","id":"c%d","robot":"r0","name":"velocity","args":[%v]}`, sentAt.UnixNano(), sdkSpeed)
 			}
 			now := robot.state()
 			if now.x >= now.wall {
-				t.Fatalf("the robot has hit the wall; the broker says %s", broker.get("/api/robots"))
+				t.Fatalf("the robot has hit the wall; the broker says %s", broker.Get("/api/robots"))
 			}
 			return done(now)
 		})
@@ -152,7 +153,7 @@ func driveOnThrottledLink(t *testing.T, firstBreak time.Duration) {
 	driveFor(firstBreak)
 	link.Disconnect()
 	driveFor(longConnection)
-	if status := broker.get("/api/robots"); !strings.Contains(status, `"blind"`) || isMoving(robot.state()) {
+	if status := broker.Get("/api/robots"); !strings.Contains(status, `"blind"`) || isMoving(robot.state()) {
 		t.Errorf("the scans are seconds old, but the rule is not blind or the robot moves: %s", status)
 	}
 	link.Disconnect()

@@ -12,7 +12,7 @@ import (
 	"callboard/bridge/clip"
 	"callboard/bridge/clip/folder"
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player"
 	"callboard/player/run"
 	"callboard/subscribe/query"

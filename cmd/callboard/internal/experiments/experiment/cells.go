@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/support/safetext"
 )
 
 // Cell is a value in a named column: a string, a Setting, a number, or a pointer to a number that

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"callboard/bridge/robots"
-	"callboard/cmd/callboard/internal/lockstep"
+	"callboard/cmd/callboard/internal/experiments/lockstep"
 	"callboard/player"
 	"callboard/player/iface"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/sim"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/cmd/callboard/internal/fault"
+	"callboard/cmd/callboard/internal/experiments/fault"
 	"callboard/player"
 	"callboard/sim"
 	"callboard/sim/simdriver"

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/cmd/callboard/internal/fault"
+	"callboard/cmd/callboard/internal/experiments/fault"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/run"

@@ -8,8 +8,8 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/robots"
-	"callboard/cmd/callboard/internal/clips"
-	"callboard/cmd/callboard/internal/limiting"
+	"callboard/cmd/callboard/internal/experiments/clips"
+	"callboard/cmd/callboard/internal/experiments/limiting"
 	"callboard/player"
 	"callboard/sim/simdriver"
 	"callboard/subscribe/query"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/subscribe"
 	"callboard/subscribe/query"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/cmd/callboard/internal/lockstep"
+	"callboard/cmd/callboard/internal/experiments/lockstep"
 	"callboard/player"
 	"callboard/player/run"
 	"callboard/subscribe"

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/clips"
-	"callboard/cmd/callboard/internal/limiting"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/experiments/clips"
+	"callboard/cmd/callboard/internal/experiments/limiting"
+	"callboard/cmd/callboard/internal/support/safetext"
 	"callboard/subscribe/query"
 )
 

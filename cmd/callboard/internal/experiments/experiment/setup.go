@@ -3,8 +3,8 @@ package experiment
 import (
 	"slices"
 
-	"callboard/cmd/callboard/internal/scenario"
-	"callboard/cmd/callboard/internal/setup"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/cmd/callboard/internal/scenarios/setup"
 	"callboard/player/problem"
 )
 

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 
 	"callboard/bridge/clip/folder"
-	"callboard/cmd/callboard/internal/clips"
+	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/player/run"
 )
 

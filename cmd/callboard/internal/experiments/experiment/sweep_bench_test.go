@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/cmd/callboard/internal/cores"
+	"callboard/cmd/callboard/internal/support/cores"
 )
 
 // busyCores returns the CPU time that a function used, divided by its wall time.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/cmd/callboard/internal/clips"
+	"callboard/cmd/callboard/internal/experiments/clips"
 )
 
 // maxWarnings bounds the warnings of single trials that a sweep repeats.

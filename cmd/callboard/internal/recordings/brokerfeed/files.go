@@ -15,8 +15,8 @@ import (
 
 	"callboard/bridge/config"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/brokerapi"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/cmd/callboard/internal/support/brokerapi"
 	"callboard/player/run"
 )
 

@@ -7,7 +7,7 @@ import (
 	"cmp"
 	"strconv"
 
-	"callboard/cmd/callboard/internal/scanmap"
+	"callboard/cmd/callboard/internal/recordings/scanmap"
 	"callboard/sim"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"

@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/vg"

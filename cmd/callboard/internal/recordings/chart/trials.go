@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"callboard/cmd/callboard/internal/scanmap"
+	"callboard/cmd/callboard/internal/recordings/scanmap"
 )
 
 // MaxFloors is the largest number of floor plans that get a panel of paths each.

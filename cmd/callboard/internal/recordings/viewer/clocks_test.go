@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player/replay"
 )
 

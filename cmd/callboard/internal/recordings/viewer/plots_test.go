@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player/replay"
 
 	"github.com/google/go-cmp/cmp"

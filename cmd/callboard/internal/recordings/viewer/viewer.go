@@ -12,7 +12,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player"
 	"callboard/player/replay"
 	"callboard/subscribe/protocol"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playerlog"

@@ -4,7 +4,7 @@ import (
 	"image/color"
 	"testing"
 
-	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 )

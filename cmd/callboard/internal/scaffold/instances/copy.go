@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/cmd/callboard/internal/netplan"
+	"callboard/cmd/callboard/internal/scaffold/netplan"
 	"callboard/player/playercfg"
 	"callboard/player/problem"
 	"callboard/player/problem/lexer"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/netplan"
+	"callboard/cmd/callboard/internal/scaffold/netplan"
 
 	"github.com/google/go-cmp/cmp"
 )

@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/netplan"
+	"callboard/cmd/callboard/internal/scaffold/netplan"
 	"callboard/player"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/cmd/callboard/internal/netplan"
+	"callboard/cmd/callboard/internal/scaffold/netplan"
 )
 
 //go:embed start.sh

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"time"
 
-	"callboard/cmd/callboard/internal/authority"
+	"callboard/cmd/callboard/internal/scaffold/authority"
 )
 
 // The files that belong to the whole network.

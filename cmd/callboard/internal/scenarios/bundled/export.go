@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/cmd/callboard/internal/newfiles"
-	"callboard/cmd/callboard/internal/stagecfg"
+	"callboard/cmd/callboard/internal/scenarios/stagecfg"
+	"callboard/cmd/callboard/internal/support/newfiles"
 	"callboard/player/run"
 	"callboard/sim/worldfile"
 	"callboard/worlds"

@@ -6,7 +6,7 @@ import (
 	"io"
 	"slices"
 
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player/problem"
 	"callboard/player/run"
 )

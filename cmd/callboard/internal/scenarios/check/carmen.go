@@ -5,7 +5,7 @@ import (
 	"errors"
 	"io"
 
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player/problem"
 	"callboard/player/run"
 )

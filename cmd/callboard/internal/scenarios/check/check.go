@@ -11,9 +11,9 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/bundled"
-	"callboard/cmd/callboard/internal/scenario"
-	"callboard/cmd/callboard/internal/setup"
+	"callboard/cmd/callboard/internal/scenarios/bundled"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/cmd/callboard/internal/scenarios/setup"
 	"callboard/player/problem"
 	"callboard/player/run"
 	"callboard/subscribe/condition"

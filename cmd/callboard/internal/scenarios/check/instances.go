@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player/playercfg"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playerlog"

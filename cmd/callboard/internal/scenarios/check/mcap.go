@@ -8,7 +8,7 @@ import (
 	"os"
 	"slices"
 
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player/mcap"
 	"callboard/player/problem"
 	"callboard/player/regular"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player/playercfg"
 	"callboard/player/problem"
 	"callboard/player/regular"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"callboard/cmd/callboard/internal/phrase"
-	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/cmd/callboard/internal/support/safetext"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/problem"

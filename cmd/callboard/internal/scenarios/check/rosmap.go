@@ -1,7 +1,7 @@
 package check
 
 import (
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player/regular"
 	"callboard/sim"
 	"callboard/sim/worldfile"

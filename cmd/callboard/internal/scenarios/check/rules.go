@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/bundled"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/scenarios/bundled"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player/problem"
 	"callboard/player/run"
 	"callboard/sim/worldfile"

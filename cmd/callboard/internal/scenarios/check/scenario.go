@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/cmd/callboard/internal/bundled"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/scenarios/bundled"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player/problem"
 	"callboard/player/run"
 )

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/bundled"
-	"callboard/cmd/callboard/internal/scenario"
-	"callboard/cmd/callboard/internal/setup"
+	"callboard/cmd/callboard/internal/scenarios/bundled"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/cmd/callboard/internal/scenarios/setup"
 	"callboard/player"
 	"callboard/player/playercfg"
 	"callboard/player/problem"

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player"
 	"callboard/player/problem"
 	"callboard/player/run"

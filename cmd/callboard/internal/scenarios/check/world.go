@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/cmd/callboard/internal/bundled"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/scenarios/bundled"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player/problem"
 	"callboard/sim"
 	"callboard/sim/worldfile"

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/bundled"
+	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/player/problem"
 	"callboard/sim/worldfile"
 )

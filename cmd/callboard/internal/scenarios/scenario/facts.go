@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/setup"
+	"callboard/cmd/callboard/internal/scenarios/setup"
 	"callboard/player"
 	"callboard/sim"
 	"callboard/sim/simdriver"

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/cmd/callboard/internal/setup"
+	"callboard/cmd/callboard/internal/scenarios/setup"
 	"callboard/player"
 	"callboard/player/problem"
 	"callboard/player/run"

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/bundled"
+	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/player/playercfg"
 	"callboard/player/problem"
 	"callboard/player/regular"

@@ -14,7 +14,7 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/bundled"
+	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/player"
 	"callboard/player/problem"
 	"callboard/player/run"

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/player/problem"
 	"callboard/player/run"
 )

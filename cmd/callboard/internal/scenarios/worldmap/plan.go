@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player/run"
 	"callboard/sim"
 	"callboard/sim/worldfile"

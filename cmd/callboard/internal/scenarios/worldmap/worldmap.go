@@ -9,7 +9,7 @@ import (
 	"log/slog"
 	"slices"
 
-	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player"
 	"callboard/player/floorplan"
 	"callboard/player/iface"

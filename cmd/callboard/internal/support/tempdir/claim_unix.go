@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"callboard/cmd/callboard/internal/filelock"
+	"callboard/cmd/callboard/internal/support/filelock"
 )
 
 // shareWithChildren makes child processes inherit the lock. They may outlive a killed parent and

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"callboard/cmd/callboard/internal/filelock"
+	"callboard/cmd/callboard/internal/support/filelock"
 )
 
 const (

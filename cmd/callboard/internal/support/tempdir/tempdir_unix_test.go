@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"callboard/cmd/callboard/internal/filelock"
+	"callboard/cmd/callboard/internal/support/filelock"
 	"callboard/player/systemtest"
 )
 

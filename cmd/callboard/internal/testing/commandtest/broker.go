@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package commandtest
 
 import (
 	"crypto/tls"
@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -20,176 +19,184 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/engine/enginetest"
 	"callboard/bridge/rigtest"
 
 	"github.com/gorilla/websocket"
 )
 
-// reloadRig runs callboard commands on the rig, with their files in a temporary directory.
-type reloadRig struct {
-	*testing.T
-	dir string
+func NATSFor(t *testing.T, servers int) enginetest.Servers {
+	if testing.Short() {
+		t.Skip("-short")
+	}
+	return enginetest.For(t, servers)
 }
 
-func newReloadRig(t *testing.T) *reloadRig { return &reloadRig{t, t.TempDir()} }
+// ReloadRig runs callboard commands on the rig, with their files in a temporary directory.
+type ReloadRig struct {
+	*testing.T
+	Dir string
+}
 
-func (r *reloadRig) must(err error) {
+func NewReloadRig(t *testing.T) *ReloadRig { return &ReloadRig{t, t.TempDir()} }
+
+func (r *ReloadRig) Must(err error) {
 	r.Helper()
 	if err != nil {
 		r.Fatal(err)
 	}
 }
 
-func (r *reloadRig) write(name, text string) {
-	r.must(os.WriteFile(filepath.Join(r.dir, name), []byte(text), 0o600))
+func (r *ReloadRig) WriteFile(name, text string) {
+	r.Must(os.WriteFile(filepath.Join(r.Dir, name), []byte(text), 0o600))
 }
 
-func (r *reloadRig) address() string { return rigtest.Of(r).FreeAddress() }
+func (r *ReloadRig) Address() string { return rigtest.Of(r).FreeAddress() }
 
-// token writes a secret file and returns its table. The secret is the name.
-func (r *reloadRig) token(name string) string {
-	r.write(name, name)
+// Token writes a secret file and returns its table. The secret is the name.
+func (r *ReloadRig) Token(name string) string {
+	r.WriteFile(name, name)
 	return fmt.Sprintf("[[token]]\nname = %q\nsecret_file = %[1]q\n", name)
 }
 
-// lineLog collects the output of a process or a connection.
-type lineLog struct {
+// LineLog collects the output of a process or a connection.
+type LineLog struct {
 	t    *testing.T
 	mu   sync.Mutex
-	text []byte
+	Text []byte
 }
 
-func (l *lineLog) Write(b []byte) (int, error) {
+func (l *LineLog) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.text = append(l.text, b...)
+	l.Text = append(l.Text, b...)
 	return len(b), nil
 }
 
-func (l *lineLog) find(pattern string) [][][]byte { return l.matches(regexp.MustCompile(pattern)) }
+func (l *LineLog) Find(pattern string) [][][]byte { return l.matches(regexp.MustCompile(pattern)) }
 
-func (l *lineLog) matches(re *regexp.Regexp) [][][]byte {
+func (l *LineLog) matches(re *regexp.Regexp) [][][]byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return re.FindAllSubmatch(l.text, -1)
+	return re.FindAllSubmatch(l.Text, -1)
 }
 
-// await waits for the n-th match of a pattern and returns its last group.
-func (l *lineLog) await(n int, pattern string) string {
+// Await waits for the n-th match of a pattern and returns its last group.
+func (l *LineLog) Await(n int, pattern string) string {
 	l.t.Helper()
 	re := regexp.MustCompile(pattern)
-	until(l.t, fmt.Sprintf("match %d of %s", n, pattern), func() bool { return len(l.matches(re)) >= n })
-	groups := l.find(pattern)[n-1]
+	Until(l.t, fmt.Sprintf("match %d of %s", n, pattern), func() bool { return len(l.matches(re)) >= n })
+	groups := l.Find(pattern)[n-1]
 	return string(groups[len(groups)-1])
 }
 
-func (l *lineLog) lacks(pattern string) {
+func (l *LineLog) Lacks(pattern string) {
 	l.t.Helper()
-	if found := l.find(pattern); found != nil {
+	if found := l.Find(pattern); found != nil {
 		l.t.Fatalf("unexpected %s", found[0][0])
 	}
 }
 
-func (r *reloadRig) newLog(name string) *lineLog {
-	l := &lineLog{t: r.T}
+func (r *ReloadRig) NewLog(name string) *LineLog {
+	l := &LineLog{t: r.T}
 	r.Cleanup(func() {
 		if r.Failed() {
-			r.Logf("%s:\n%s", name, l.text[max(0, len(l.text)-2000):])
+			r.Logf("%s:\n%s", name, l.Text[max(0, len(l.Text)-2000):])
 		}
 	})
 	return l
 }
 
-// players simulates the robots r0, r1 and r2, and returns their [[player]] tables.
-func (r *reloadRig) players() (tables []string) {
-	world, err := filepath.Abs("../../worlds/cave.world")
-	r.must(err)
-	_, log := r.start("sim", world, "--listen", "127.0.0.1:0")
+// Players simulates the robots r0, r1 and r2, and returns their [[player]] tables.
+func (r *ReloadRig) Players() (tables []string) {
+	world, err := filepath.Abs("../../../../../worlds/cave.world")
+	r.Must(err)
+	_, log := r.Start("sim", world, "--listen", "127.0.0.1:0")
 	for i := range 3 {
-		tables = append(tables, fmt.Sprintf("[[player]]\nrobot = \"r%d\"\naddress = %q\n", i, log.await(i+1, `player://(\S+) `)))
+		tables = append(tables, fmt.Sprintf("[[player]]\nrobot = \"r%d\"\naddress = %q\n", i, log.Await(i+1, `player://(\S+) `)))
 	}
 	return tables
 }
 
-// reloadable is a serve process. Its configuration continues the [broker] table.
-type reloadable struct {
-	*reloadRig
-	*lineLog
-	process         runningCommand
-	file, head, url string
+// Reloadable is a serve process. Its configuration continues the [broker] table.
+type Reloadable struct {
+	*ReloadRig
+	*LineLog
+	Process         RunningCommand
+	File, head, URL string
 }
 
-func (r *reloadRig) serve(id, listen, configuration string) *reloadable {
-	b := &reloadable{reloadRig: r, file: listen + ".toml"}
+func (r *ReloadRig) Serve(id, listen, configuration string) *Reloadable {
+	b := &Reloadable{ReloadRig: r, File: listen + ".toml"}
 	b.head = fmt.Sprintf("[beacon]\nannounce = false\n[broker]\nid = %q\nlisten = %q\ndata = %[2]q\n", id, listen)
-	r.write(b.file, b.head+configuration)
-	b.process, b.lineLog = r.startWithData(filepath.Join(r.dir, listen), "serve", "--config", b.file)
-	b.url = b.await(1, `(?m)^(http\S+)\n`)
+	r.WriteFile(b.File, b.head+configuration)
+	b.Process, b.LineLog = r.startWithData(filepath.Join(r.Dir, listen), "serve", "--config", b.File)
+	b.URL = b.Await(1, `(?m)^(http\S+)\n`)
 	return b
 }
 
-func (b *reloadable) hangUp(configuration, want string) {
+func (b *Reloadable) HangUp(configuration, want string) {
 	b.Helper()
 	const outcome = "configuration reloaded|reload failed"
-	n := len(b.find(outcome))
-	b.write(b.file, b.head+configuration)
-	b.must(b.process.Signal(syscall.SIGHUP))
-	if got := b.await(n+1, outcome); got != want {
+	n := len(b.Find(outcome))
+	b.WriteFile(b.File, b.head+configuration)
+	b.Must(b.Process.Signal(syscall.SIGHUP))
+	if got := b.Await(n+1, outcome); got != want {
 		b.Fatalf("got %q, want %q", got, want)
 	}
 }
 
-func (b *reloadable) reload(configuration string) {
+func (b *Reloadable) Reload(configuration string) {
 	b.Helper()
-	b.hangUp(configuration, "configuration reloaded")
+	b.HangUp(configuration, "configuration reloaded")
 }
 
-// get returns the status and the body, for the token "admin".
-func (b *reloadable) get(path string) string {
+// Get returns the status and the body, for the token "admin".
+func (b *Reloadable) Get(path string) string {
 	transport := &http.Transport{DialContext: rigtest.Of(b.T).DialContext, DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
-	response, err := (&http.Client{Transport: transport}).Get(strings.Replace(b.url, "://", "://:admin@", 1) + path)
-	b.must(err)
+	response, err := (&http.Client{Transport: transport}).Get(strings.Replace(b.URL, "://", "://:admin@", 1) + path)
+	b.Must(err)
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
-	b.must(err)
+	b.Must(err)
 	return response.Status + "\n" + string(body)
 }
 
-func (b *reloadable) shows(path, pattern string, want bool) {
+func (b *Reloadable) Shows(path, pattern string, want bool) {
 	b.Helper()
 	re := regexp.MustCompile(pattern)
-	until(b.T, fmt.Sprintf("%s matches %s: %v", path, pattern, want), func() bool { return re.MatchString(b.get(path)) == want })
+	Until(b.T, fmt.Sprintf("%s matches %s: %v", path, pattern, want), func() bool { return re.MatchString(b.Get(path)) == want })
 }
 
-func (b *reloadable) metric(name string) float64 {
+func (b *Reloadable) Metric(name string) float64 {
 	b.Helper()
-	_, rest, _ := strings.Cut(b.get("/metrics"), "\ncallboard_"+name+" ")
+	_, rest, _ := strings.Cut(b.Get("/metrics"), "\ncallboard_"+name+" ")
 	text, _, _ := strings.Cut(rest, "\n")
 	value, err := strconv.ParseFloat(text, 64)
-	b.must(err)
+	b.Must(err)
 	return value
 }
 
-// reloadClient logs each message with sorted keys, and then "closed STATUS".
-type reloadClient struct {
-	*lineLog
-	ws *websocket.Conn
+// ReloadClient logs each message with sorted keys, and then "closed STATUS".
+type ReloadClient struct {
+	*LineLog
+	WS *websocket.Conn
 }
 
-func (b *reloadable) dial(path string, header http.Header) *reloadClient {
+func (b *Reloadable) Dial(path string, header http.Header) *ReloadClient {
 	b.Helper()
 	dialer := websocket.Dialer{NetDialContext: rigtest.Of(b.T).DialContext, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	if !strings.HasPrefix(path, "/rosbridge") {
 		dialer.Subprotocols = []string{"callboard.v1", "foxglove.websocket.v1"}
 	}
-	c := &reloadClient{lineLog: b.newLog(path)}
-	ws, response, err := dialer.Dial("ws"+strings.TrimPrefix(b.url, "http")+path, header)
+	c := &ReloadClient{LineLog: b.NewLog(path)}
+	ws, response, err := dialer.Dial("ws"+strings.TrimPrefix(b.URL, "http")+path, header)
 	if errors.Is(err, websocket.ErrBadHandshake) {
 		fmt.Fprintln(c, "refused", response.StatusCode)
 		return c
 	}
-	b.must(err)
-	c.ws = ws
+	b.Must(err)
+	c.WS = ws
 	ws.SetCloseHandler(func(int, string) error { return nil }) // so that a test can keep sending
 	var reading sync.WaitGroup
 	reading.Go(func() {
@@ -209,75 +216,82 @@ func (b *reloadable) dial(path string, header http.Header) *reloadClient {
 	return c
 }
 
-func (b *reloadable) client(token string) *reloadClient {
+func (b *Reloadable) Client(token string) *ReloadClient {
 	b.Helper()
-	c := b.dial("/ws", nil)
-	c.send(`{"op":"hello","token":%q}`, token)
-	c.await(1, `"welcome"`)
+	c := b.Dial("/ws", nil)
+	c.Send(`{"op":"hello","token":%q}`, token)
+	c.Await(1, `"welcome"`)
 	return c
 }
 
-func (c *reloadClient) send(format string, args ...any) {
+func (c *ReloadClient) Send(format string, args ...any) {
 	c.t.Helper()
-	if err := c.ws.WriteMessage(websocket.TextMessage, fmt.Appendf(nil, format, args...)); err != nil {
+	if err := c.WS.WriteMessage(websocket.TextMessage, fmt.Appendf(nil, format, args...)); err != nil {
 		c.t.Fatal(err)
 	}
 }
 
-func (c *reloadClient) subscribe(id, robot, condition string) {
-	c.send(`{"op":"subscribe","id":%q,"robots":[%q],"condition":%q,"trigger":"change"}`, id, robot, condition)
+func (c *ReloadClient) Subscribe(id, robot, condition string) {
+	c.Send(`{"op":"subscribe","id":%q,"robots":[%q],"condition":%q,"trigger":"change"}`, id, robot, condition)
 }
 
-// state waits until a subscription has reported a state n times.
-func (c *reloadClient) state(n int, id string, state bool) {
+// State waits until a subscription has reported a state n times.
+func (c *ReloadClient) State(n int, id string, state bool) {
 	c.t.Helper()
-	c.await(n, fmt.Sprintf(`"id":%q,"state":%v`, id, state))
+	c.Await(n, fmt.Sprintf(`"id":%q,"state":%v`, id, state))
 }
 
-func (c *reloadClient) request(id, queue, want string) {
+func (c *ReloadClient) Request(id, queue, want string) {
 	c.t.Helper()
-	c.send(`{"op":"request","id":%q,"queue":%q,"body":%[1]q,"ttl":300}`, id, queue)
-	if got := c.await(1, fmt.Sprintf(`.*"id":%q.*`, id)); !strings.Contains(got, want) {
+	c.Send(`{"op":"request","id":%q,"queue":%q,"body":%[1]q,"ttl":300}`, id, queue)
+	if got := c.Await(1, fmt.Sprintf(`.*"id":%q.*`, id)); !strings.Contains(got, want) {
 		c.t.Fatalf("got %s, want %s", got, want)
 	}
 }
 
-// finish answers the task that a request created.
-func (c *reloadClient) finish(id string) {
+// Finish answers the task that a request created.
+func (c *ReloadClient) Finish(id string) {
 	c.t.Helper()
-	c.send(`{"op":"done","task":%q,"body":"finished %s"}`, c.await(1, fmt.Sprintf(`"body":%q.*"task":"([^"]+)"`, id)), id)
+	c.Send(`{"op":"done","task":%q,"body":"finished %s"}`, c.Await(1, fmt.Sprintf(`"body":%q.*"task":"([^"]+)"`, id)), id)
 }
 
-// undisturbed checks that the connection works and has seen no interruption.
-func (c *reloadClient) undisturbed() {
+// Undisturbed checks that the connection works and has seen no interruption.
+func (c *ReloadClient) Undisturbed() {
 	c.t.Helper()
-	c.send(`{"op":"unsubscribe","id":"probe"}`)
-	c.await(1, `"id":"probe"`)
-	c.lacks(`closed|"gap"|"state":"away"`)
+	c.Send(`{"op":"unsubscribe","id":"probe"}`)
+	c.Await(1, `"id":"probe"`)
+	c.Lacks(`closed|"gap"|"state":"away"`)
 }
 
-func portAfter(address string, n int) string {
-	host, port, _ := net.SplitHostPort(address)
-	first, _ := strconv.Atoi(port)
-	return net.JoinHostPort(host, strconv.Itoa(first+n))
-}
-
-// throughGateway starts a broker that reads a gateway port, and waits for a reading.
-func (r *reloadRig) throughGateway(address string) *reloadClient {
+// ThroughGateway starts a broker that reads a gateway port, and waits for a reading.
+func (r *ReloadRig) ThroughGateway(address string) *ReloadClient {
 	r.Helper()
-	b := r.serve("reader", r.address(), fmt.Sprintf("[[player]]\nrobot = \"r\"\naddress = %q\n", address))
-	b.shows("/api/robots", `"state":"up"`, true)
-	c := b.client("")
-	c.subscribe("any", "r", "position.x < 1000")
-	c.state(1, "any", true)
+	b := r.Serve("reader", r.Address(), fmt.Sprintf("[[player]]\nrobot = \"r\"\naddress = %q\n", address))
+	b.Shows("/api/robots", `"state":"up"`, true)
+	c := b.Client("")
+	c.Subscribe("any", "r", "position.x < 1000")
+	c.State(1, "any", true)
 	return c
 }
 
-// certificate writes NAME.crt and NAME.key, and returns the self-signed certificate.
-func (r *reloadRig) certificate(name string, expiry time.Time) string {
+// Certificate writes NAME.crt and NAME.key, and returns the self-signed certificate.
+func (r *ReloadRig) Certificate(name string, expiry time.Time) string {
 	cert, key, err := selfSigned(name, expiry)
-	r.must(err)
-	r.write(name+".crt", string(cert))
-	r.write(name+".key", string(key))
+	r.Must(err)
+	r.WriteFile(name+".crt", string(cert))
+	r.WriteFile(name+".key", string(key))
 	return string(cert)
 }
+
+func NeighbourTable(id, address string) string {
+	return fmt.Sprintf("[[neighbour]]\nid = %q\naddress = %q\n", id, address)
+}
+
+func (r *ReloadRig) PrintsText(want string, args ...string) {
+	r.Helper()
+	if got := r.Succeed(args...); !strings.Contains(got, want) {
+		r.Errorf("%s printed\n%s\nwant %q", args, got, want)
+	}
+}
+
+const AnyNumber = "custom.n >= 0"

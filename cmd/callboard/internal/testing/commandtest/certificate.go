@@ -1,4 +1,4 @@
-package main
+package commandtest
 
 import (
 	"crypto/ecdsa"

@@ -1,32 +1,36 @@
 //go:build unix
 
-package main
+package commandtest
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
+	"callboard/bridge"
 	"callboard/bridge/rigtest"
-	"callboard/cmd/callboard/internal/cmdutil"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/program"
 )
 
-// runningCommand is a callboard command: a real process, or a simulated one.
-type runningCommand interface {
+// RunningCommand is a callboard command: a real process, or a simulated one.
+type RunningCommand interface {
 	Signal(os.Signal) error
 	Wait() error
 }
 
-type realCommand struct{ *exec.Cmd }
+type RealCommand struct{ *exec.Cmd }
 
-func (c realCommand) Signal(s os.Signal) error { return c.Process.Signal(s) }
+func (c RealCommand) Signal(s os.Signal) error { return c.Process.Signal(s) }
 
 type exitStatusError int
 
@@ -34,8 +38,8 @@ func (e exitStatusError) Error() string { return fmt.Sprint("exit status ", int(
 
 func (e exitStatusError) ExitCode() int { return int(e) }
 
-// awaitExit returns a command's exit status, or -1 if it was killed.
-func awaitExit(c runningCommand) int {
+// AwaitExit returns a command's exit status, or -1 if it was killed.
+func AwaitExit(c RunningCommand) int {
 	err := c.Wait()
 	if err == nil {
 		return 0
@@ -47,36 +51,36 @@ func awaitExit(c runningCommand) int {
 	return -1
 }
 
-func pidOf(c runningCommand) int { return c.(realCommand).Process.Pid }
+func pidOf(c RunningCommand) int { return c.(RealCommand).Process.Pid }
 
-// start runs a command until the test ends. In simulated time, it cannot be demo, run
+// Start runs a command until the test ends. In simulated time, it cannot be demo, run
 // or view, which open real sockets.
-func (r *reloadRig) start(args ...string) (runningCommand, *lineLog) {
+func (r *ReloadRig) Start(args ...string) (RunningCommand, *LineLog) {
 	return r.startWithData("", args...)
 }
 
 // startWithData is start for a command whose data directory matters after a kill.
-func (r *reloadRig) startWithData(data string, args ...string) (runningCommand, *lineLog) {
-	log := r.newLog(strings.Join(args, " "))
-	return r.spawn(data, "", log, args), log
+func (r *ReloadRig) startWithData(data string, args ...string) (RunningCommand, *LineLog) {
+	log := r.NewLog(strings.Join(args, " "))
+	return r.Spawn(data, "", log, args), log
 }
 
-// finish runs a command to its end, and returns its output whether or not it failed.
-func (r *reloadRig) finish(args ...string) []byte {
-	output := &lineLog{t: r.T}
-	_ = r.spawn("", "", output, args).Wait()
-	return output.text
+// Finish runs a command to its end, and returns its output whether or not it failed.
+func (r *ReloadRig) Finish(args ...string) []byte {
+	output := &LineLog{t: r.T}
+	_ = r.Spawn("", "", output, args).Wait()
+	return output.Text
 }
 
-// succeed runs a command that must exit with status 0, and returns its output.
-func (r *reloadRig) succeed(args ...string) string {
+// Succeed runs a command that must exit with status 0, and returns its output.
+func (r *ReloadRig) Succeed(args ...string) string {
 	r.Helper()
-	command, output := r.start(args...)
-	r.must(command.Wait())
-	return string(output.text)
+	command, output := r.Start(args...)
+	r.Must(command.Wait())
+	return string(output.Text)
 }
 
-func (r *reloadRig) spawn(data, input string, output io.Writer, args []string) runningCommand {
+func (r *ReloadRig) Spawn(data, input string, output io.Writer, args []string) RunningCommand {
 	rig := rigtest.Of(r)
 	if !rig.IsSimulated() {
 		return r.spawnReal(input, output, args)
@@ -99,10 +103,10 @@ func (r *reloadRig) spawn(data, input string, output io.Writer, args []string) r
 }
 
 // resolveFiles completes the names of existing files, because a simulated process has no working directory.
-func (r *reloadRig) resolveFiles(args []string) []string {
+func (r *ReloadRig) resolveFiles(args []string) []string {
 	args = slices.Clone(args)
 	for i, arg := range args {
-		path := filepath.Join(r.dir, arg)
+		path := filepath.Join(r.Dir, arg)
 		if _, err := os.Stat(path); err == nil && filepath.Ext(arg) != "" {
 			args[i] = path
 		}
@@ -110,17 +114,84 @@ func (r *reloadRig) resolveFiles(args []string) []string {
 	return args
 }
 
-func (r *reloadRig) spawnReal(input string, output io.Writer, args []string) runningCommand {
+func (r *ReloadRig) spawnReal(input string, output io.Writer, args []string) RunningCommand {
 	command := exec.Command("callboard", args...)
-	command.Dir = r.dir
+	command.Dir = r.Dir
 	command.Stdin = strings.NewReader(input)
 	command.Stdout = output
 	command.Stderr = output
 	command.Env = append(os.Environ(), "TMPDIR="+r.TempDir()) // a killed viewer leaves its data behind
-	r.must(command.Start())
+	r.Must(command.Start())
 	r.Cleanup(func() {
 		_ = command.Process.Kill()
 		_ = command.Wait()
 	})
-	return realCommand{command}
+	return RealCommand{command}
+}
+
+func (b *Reloadable) Signal(s syscall.Signal) {
+	b.Helper()
+	b.Must(b.Process.Signal(s))
+}
+
+// Pause returns once all threads of the process have stopped. In simulated time, it stalls the network.
+func (b *Reloadable) Pause() (resume func()) {
+	b.Helper()
+	if simulated, ok := b.Process.(*rigtest.Process); ok {
+		simulated.Cable.Stall()
+		return simulated.Cable.Resume
+	}
+	b.Signal(syscall.SIGSTOP)
+	_, err := syscall.Wait4(pidOf(b.Process), nil, syscall.WUNTRACED, nil)
+	b.Must(err)
+	return func() { b.Signal(syscall.SIGCONT) }
+}
+
+func (b *Reloadable) Standing() (now bridge.Standing) {
+	answer, err := rigtest.Of(b.T).HTTP().Get(b.URL + "/api/standby")
+	b.Must(err)
+	defer answer.Body.Close()
+	b.Must(json.NewDecoder(answer.Body).Decode(&now))
+	return now
+}
+
+// Request returns the status and body, without following redirects.
+func (b *Reloadable) Request(method, path, token, origin string) (int, string, http.Header) {
+	b.Helper()
+	request, err := http.NewRequest(method, b.URL+path, strings.NewReader("{}"))
+	b.Must(err)
+	if token != "" {
+		request.SetBasicAuth("", token)
+	}
+	if origin != "" {
+		request.Header.Set("Origin", origin)
+	}
+	response, err := (&http.Transport{DialContext: rigtest.Of(b.T).DialContext, DisableKeepAlives: true}).RoundTrip(request)
+	b.Must(err)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	b.Must(err)
+	return response.StatusCode, string(body), response.Header
+}
+
+// ServeFleet spreads the robots of one simulator over three brokers in a row, and waits until each has sent a reading.
+func (r *ReloadRig) ServeFleet(robots int) (simulator RunningCommand, brokers []*Reloadable) {
+	simulator, log := r.Start("sim", "--robots", fmt.Sprint(robots), "--listen", "127.0.0.1:0")
+	links := []string{r.Address(), r.Address(), r.Address()}
+	for i := range links {
+		text := fmt.Sprintf("links = %q\n[registry]\nbroker = \"b0\"\n", links[i])
+		for _, neighbour := range []int{i - 1, i + 1} {
+			if neighbour >= 0 && neighbour < len(links) {
+				text += NeighbourTable(fmt.Sprint("b", neighbour), links[neighbour])
+			}
+		}
+		for robot := i; robot < robots; robot += len(links) {
+			address := log.Await(robot+1, `player://(\S+) `)
+			text += fmt.Sprintf("[[player]]\nrobot = \"r%d\"\naddress = %q\ndevices = [\"position2d\"]\n", robot, address)
+		}
+		brokers = append(brokers, r.Serve(fmt.Sprint("b", i), r.Address(), text))
+	}
+	Until(r.T, "all robots are up", func() bool { return strings.Count(brokers[0].Get("/api/robots"), `"state":"up"`) == robots })
+	brokers[0].Shows("/api/robots", `"readings":0\b`, false)
+	return simulator, brokers
 }

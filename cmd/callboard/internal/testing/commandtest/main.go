@@ -1,6 +1,8 @@
-package main
+package commandtest
 
 import (
+	"bytes"
+	"context"
 	"flag"
 	"fmt"
 	"os"
@@ -8,16 +10,27 @@ import (
 	"runtime"
 	"testing"
 
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/program"
 	"callboard/player/systemtest"
 
 	"github.com/rogpeppe/go-internal/testscript"
+	"github.com/urfave/cli/v2"
 )
 
-func TestMain(m *testing.M) { runSuite(m) }
+// sharedFlag is a flag that several commands may parse at once. A cli.BoolFlag writes to itself then.
+type sharedFlag struct{ *cli.BoolFlag }
 
-// runSuite runs a package's tests with the command callboard on the PATH.
-func runSuite(m *testing.M) {
+func (f sharedFlag) Apply(set *flag.FlagSet) error {
+	own := *f.BoolFlag
+	return own.Apply(set)
+}
+
+// shareHelpFlag lets simulated processes start together. The help flag is a global of its library.
+func shareHelpFlag() { cli.HelpFlag = sharedFlag{cli.HelpFlag.(*cli.BoolFlag)} }
+
+// RunSuite runs a package's tests with the command callboard on the PATH.
+func RunSuite(m *testing.M) {
 	testscript.Main(suite{m}, map[string]func(){"callboard": func() { os.Exit(program.Execute()) }})
 }
 
@@ -51,4 +64,12 @@ func replaceCallboard(binary string) error {
 		return err
 	}
 	return os.WriteFile(path, content, 0o755)
+}
+
+// RunProgram runs the program in this process.
+func RunProgram(ctx context.Context, args ...string) (code int, stdout, stderr string) {
+	var out, log bytes.Buffer
+	env := &cmdutil.Env{Name: "callboard", Stdout: &out, Stderr: &log, Getenv: func(string) string { return "" }}
+	code = program.Run(ctx, env, args)
+	return code, out.String(), log.String()
 }

@@ -1,4 +1,4 @@
-package main
+package commandtest
 
 import (
 	"bufio"
@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -19,7 +20,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/cmd/callboard/internal/worldmap"
+	"callboard/cmd/callboard/internal/scenarios/worldmap"
 	"callboard/player/playertest"
 	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
@@ -27,13 +28,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-func TestScripts(t *testing.T) { runScripts(t) }
-
-// TestSystemScripts runs the scripts that do more without -short.
-func TestSystemScripts(t *testing.T) { runSystemScripts(t) }
-
-// runScripts runs testdata/script. Those scripts run only once, so none may depend on -short.
-func runScripts(t *testing.T) {
+// RunScripts runs testdata/script. Those scripts run only once, so none may depend on -short.
+func RunScripts(t *testing.T) {
 	names, _ := filepath.Glob("testdata/script/*.txt") // the pattern is valid
 	for _, name := range names {
 		text, err := os.ReadFile(name)
@@ -47,8 +43,8 @@ func runScripts(t *testing.T) {
 	testscript.Run(t, scriptParams(t, "testdata/script"))
 }
 
-// runSystemScripts runs testdata/system, whose scripts may also use [short], [tool:NAME] and address.
-func runSystemScripts(t *testing.T) {
+// RunSystemScripts runs testdata/system, whose scripts may also use [short], [tool:NAME] and address.
+func RunSystemScripts(t *testing.T) {
 	params := scriptParams(t, "testdata/system")
 	params.Condition = toolCondition(t)
 	params.Cmds["address"] = takeAddress
@@ -64,7 +60,7 @@ func scriptParams(t *testing.T, dir string) testscript.Params {
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("XDG_STATE_HOME", filepath.Join(env.WorkDir, "state"))
 			env.Setenv("TMPDIR", env.WorkDir)
-			logs, err := filepath.Abs("../../testdata/logs")
+			logs, err := filepath.Abs("../../../../../testdata/logs")
 			if err != nil {
 				return err
 			}
@@ -88,7 +84,7 @@ func toolCondition(t *testing.T) func(string) (bool, error) {
 	available := map[string]bool{}
 	for _, name := range []string{"bash", "fish", "groff", "script", "zsh"} {
 		_, err := exec.LookPath(name)
-		available["tool:"+name] = err == nil && !testing.Short()
+		available["tool:"+name] = err == nil && !systemtest.IsShort(t)
 		t.Run("tool:"+name, func(t *testing.T) { systemtest.Program(t, name) })
 	}
 	return func(condition string) (bool, error) {
@@ -107,8 +103,8 @@ type serving struct {
 	rest    chan string // what it printed behind its addresses
 }
 
-// limit is how long a test waits for what happens at once.
-const limit = systemtest.Slowdown * 20 * time.Second
+// Patience is how long a test waits for what happens at once.
+const Patience = systemtest.Slowdown * 20 * time.Second
 
 // startServing is: serve NAME LINES COMMAND…: it starts a callboard command
 // and waits until it has printed so many lines. They become the variables
@@ -163,7 +159,7 @@ func startServing(ts *testscript.TestScript, neg bool, args []string) {
 				ts.Setenv(name+"_"+robot, address)
 				ts.Setenv(name+"_PLAYER", address)
 			}
-		case <-time.After(limit):
+		case <-time.After(Patience):
 			ts.Fatalf("%s printed no line %d in time: %s", name, n+1, s.stderr.String())
 		}
 	}
@@ -195,7 +191,7 @@ func stopServing(ts *testscript.TestScript, neg bool, args []string) {
 	select {
 	case rest := <-s.rest:
 		ts.Logf("%s", rest)
-	case <-time.After(limit):
+	case <-time.After(Patience):
 		ts.Fatalf("%s did not end: %s", args[0], s.stderr.String())
 	}
 	err := s.process.Wait()
@@ -224,7 +220,7 @@ func waitEnded(ts *testscript.TestScript, neg bool, args []string) {
 	select {
 	case rest := <-s.rest:
 		ts.Check(os.WriteFile(ts.MkAbs(args[1]), []byte(rest), 0o644))
-	case <-time.After(limit):
+	case <-time.After(Patience):
 		ts.Fatalf("%s did not end: %s", args[0], s.stderr.String())
 	}
 	err := s.process.Wait()
@@ -260,7 +256,7 @@ func sequences(ts *testscript.TestScript, neg bool, args []string) {
 // waitPlan is: plan ADDRESS WORLD OUTLINES: it waits until the broker there has the
 // floor plan of a world, which has so many outlines.
 func waitPlan(ts *testscript.TestScript, neg bool, args []string) {
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	ctx, cancel := context.WithTimeout(context.Background(), Patience)
 	defer cancel()
 	ts.Check(benchtest.Until(ctx, "there is the plan of "+args[1], func() (bool, error) {
 		answer, err := http.Get("http://" + args[0] + "/api/worlds/" + args[1])
@@ -308,4 +304,18 @@ func environment(ts *testscript.TestScript) []string {
 func expandFile(ts *testscript.TestScript, _ bool, args []string) {
 	text := os.Expand(ts.ReadFile(args[0]), ts.Getenv)
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(text), 0o600))
+}
+
+// repeatUntil is: until PATTERN COMMAND…: it repeats a callboard command until its output matches.
+func repeatUntil(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) < 2 {
+		ts.Fatalf("usage: until PATTERN COMMAND…")
+	}
+	pattern := regexp.MustCompile("(?m)" + args[0])
+	for deadline := time.Now().Add(2 * Patience); time.Now().Before(deadline); {
+		if ts.Exec("callboard", args[1:]...) == nil && pattern.MatchString(ts.ReadFile("stdout")) {
+			return
+		}
+	}
+	ts.Fatalf("no output has matched %s", args[0])
 }

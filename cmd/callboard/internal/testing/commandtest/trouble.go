@@ -1,4 +1,4 @@
-package main
+package commandtest
 
 import (
 	"context"
@@ -11,25 +11,25 @@ import (
 	processes "callboard/cmd/callboard/bench/network"
 )
 
-// trouble is what happens to a network in a soak: one thing after another,
+// Trouble is what happens to a network in a soak: one thing after another,
 // chosen by chance.
-type trouble struct {
-	seed    uint64
-	every   time.Duration // from one trouble's beginning to the next, about
-	longest time.Duration // that one lasts
-	kinds   []string      // of troubleKinds; default all
-	log     func(format string, args ...any)
+type Trouble struct {
+	Seed    uint64
+	Every   time.Duration // from one trouble's beginning to the next, about
+	Longest time.Duration // that one lasts
+	Kinds   []string      // of troubleKinds; default all
+	Log     func(format string, args ...any)
 }
 
 // troubleKinds are all kinds of trouble: kill -9 and a new start; SIGSTOP and
 // SIGCONT; a full disk; a link that ends, and one that holds all back.
 var troubleKinds = []string{"kill", "pause", "full", "cut", "stall"}
 
-// run makes trouble until ctx ends, then repairs all. It returns how often each
+// Run makes trouble until ctx ends, then repairs all. It returns how often each
 // kind happened.
-func (t *trouble) run(ctx context.Context, n *processes.Network) (map[string]int, error) {
-	rng := rand.New(rand.NewPCG(t.seed, 0x7e0b1e))
-	kinds := t.kinds
+func (t *Trouble) Run(ctx context.Context, n *processes.Network) (map[string]int, error) {
+	rng := rand.New(rand.NewPCG(t.Seed, 0x7e0b1e))
+	kinds := t.Kinds
 	if len(kinds) == 0 {
 		kinds = troubleKinds
 	}
@@ -37,11 +37,11 @@ func (t *trouble) run(ctx context.Context, n *processes.Network) (map[string]int
 	links := n.Links()
 	for ctx.Err() == nil {
 		kind := kinds[rng.IntN(len(kinds))]
-		length := t.longest/20 + time.Duration(rng.Int64N(int64(t.longest)))
+		length := t.Longest/20 + time.Duration(rng.Int64N(int64(t.Longest)))
 		broker, link := rng.IntN(len(n.Brokers())), links[rng.IntN(len(links))]
 		h.begin(ctx, t, kind, broker, link, length)
 		select {
-		case <-time.After(t.every/2 + time.Duration(rng.Int64N(int64(t.every)))):
+		case <-time.After(t.Every/2 + time.Duration(rng.Int64N(int64(t.Every)))):
 		case <-ctx.Done():
 		}
 	}
@@ -61,7 +61,7 @@ type happening struct {
 }
 
 // begin makes one trouble, unless the broker or link has some already.
-func (h *happening) begin(ctx context.Context, t *trouble, kind string, broker int, link [2]int, length time.Duration) {
+func (h *happening) begin(ctx context.Context, t *Trouble, kind string, broker int, link [2]int, length time.Duration) {
 	b, p := h.n.Brokers()[broker], h.n.Link(link[0], link[1])
 	what, start, end := b.Name, b.Kill, func() error { return b.Start(context.WithoutCancel(ctx)) }
 	switch kind {
@@ -89,8 +89,8 @@ func (h *happening) begin(ctx context.Context, t *trouble, kind string, broker i
 	}
 	h.busy[what] = true
 	h.count[kind]++
-	if t.log != nil {
-		t.log("%s %s for %s", kind, what, length.Round(time.Millisecond))
+	if t.Log != nil {
+		t.Log("%s %s for %s", kind, what, length.Round(time.Millisecond))
 	}
 	h.note(start())
 	h.running.Go(func() {

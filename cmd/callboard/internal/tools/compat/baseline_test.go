@@ -15,7 +15,7 @@ import (
 	"callboard/player/systemtest"
 )
 
-const root = "../../../.."
+const root = "../../../../.."
 
 var release = flag.String("release", "", "rewrite the baselines from the release whose source is in this absolute `directory`")
 

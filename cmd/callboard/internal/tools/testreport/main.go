@@ -1,6 +1,6 @@
 // Command testreport runs go test, and prints its results with every test that was skipped.
 //
-//	go run ./cmd/callboard/internal/testreport -skips .ci/skips.txt -- go test -json ./...
+//	go run ./cmd/callboard/internal/tools/testreport -skips .ci/skips.txt -- go test -json ./...
 package main
 
 import (
@@ -17,6 +17,7 @@ import (
 
 func main() {
 	skips := flag.String("skips", "", "`FILE` that lists the allowed skips; any other skip fails the run")
+	complete := flag.String("complete", "", "`FILE` to write, which lists the tests that passed and that -short has not shortened")
 	flag.Usage = func() {
 		fmt.Fprintln(os.Stderr, "Example: testreport -skips .ci/skips.txt -- go test -json ./...")
 		flag.PrintDefaults()
@@ -26,13 +27,13 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if err := run(*skips, flag.Args()); err != nil {
+	if err := run(*skips, *complete, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "testreport:", err)
 		os.Exit(1)
 	}
 }
 
-func run(skipsFile string, args []string) error {
+func run(skipsFile, completeFile string, args []string) error {
 	r := newReport(os.Stdout)
 	r.isShort = slices.Contains(args, "-short")
 	if skipsFile != "" {
@@ -57,5 +58,8 @@ func run(skipsFile string, args []string) error {
 	readErr := r.read(events)
 	events.Close()
 	exitErr := command.Wait()
-	return errors.Join(readErr, r.summarize(), exitErr)
+	if err := errors.Join(readErr, r.summarize(), exitErr); err != nil || completeFile == "" {
+		return err
+	}
+	return os.WriteFile(completeFile, []byte(r.completeTests()), 0o644)
 }

@@ -34,10 +34,12 @@ type report struct {
 	failed   []string
 	skipped  map[string]int // by description
 	deferred int            // to make test-system
+
+	isComplete map[string]bool // by package and top-level test: -short has made no difference
 }
 
 func newReport(out io.Writer) *report {
-	return &report{out: out, output: map[string]map[string][]string{}, skipped: map[string]int{}}
+	return &report{out: out, output: map[string]map[string][]string{}, skipped: map[string]int{}, isComplete: map[string]bool{}}
 }
 
 // allowOnly takes a list with the description of a skip on each line. A comment matches no skip.
@@ -92,6 +94,7 @@ func (r *report) keepOutput(e event) {
 func (r *report) endTest(e event) {
 	output := r.output[e.Package][e.Test]
 	delete(r.output[e.Package], e.Test)
+	r.noteCompleteness(e, output)
 	switch e.Action {
 	case "pass":
 		r.passed++
@@ -101,6 +104,29 @@ func (r *report) endTest(e event) {
 	case "skip":
 		r.countSkip(e, skipReason(output))
 	}
+}
+
+// shortened matches the output of a test that is skipped, of systemtest.IsShort, and of rapid, which draws fewer cases.
+var shortened = regexp.MustCompile(`-short\n|\[rapid\]`)
+
+// noteCompleteness takes the end of a test or subtest.
+func (r *report) noteCompleteness(e event, output []string) {
+	parent, _, _ := strings.Cut(e.Test, "/")
+	name := e.Package + " " + parent
+	wasComplete, isKnown := r.isComplete[name]
+	isWhole := e.Action == "pass" && !slices.ContainsFunc(output, shortened.MatchString)
+	r.isComplete[name] = isWhole && (wasComplete || !isKnown)
+}
+
+// completeTests returns a line with the package and name of each test that need not run again.
+func (r *report) completeTests() string {
+	var lines strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(r.isComplete)) {
+		if r.isComplete[name] {
+			fmt.Fprintln(&lines, name)
+		}
+	}
+	return lines.String()
 }
 
 func (r *report) countSkip(e event, reason string) {

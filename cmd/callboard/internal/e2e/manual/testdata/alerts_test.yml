@@ -1,5 +1,5 @@
 # Each alert must fire for the instance "bad" only.
-rule_files: [../../../docs/examples/alerts.yml]
+rule_files: [../../../../../../docs/examples/alerts.yml]
 tests:
   - interval: 1m
     input_series:

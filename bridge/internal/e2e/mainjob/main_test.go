@@ -1,0 +1,9 @@
+package mainjob
+
+import (
+	"testing"
+
+	"callboard/bridge/internal/testing/brokertest"
+)
+
+func TestMain(m *testing.M) { brokertest.RunTests(m) }

@@ -1,0 +1,3 @@
+// Package releases opens the data of earlier releases, and runs broker processes beside those of the last
+// one.
+package releases

@@ -1,0 +1,2 @@
+// Package ros tests whole brokers with ROS programs, Foxglove and ROS robots.
+package ros

@@ -1,2 +1,0 @@
-// Package posetest tests whole brokers with robots whose odometry is zeroed.
-package posetest

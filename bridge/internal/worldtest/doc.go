@@ -1,3 +1,0 @@
-// Package worldtest tests whole brokers with published robots that serve several worlds, and
-// simulators of any speed.
-package worldtest

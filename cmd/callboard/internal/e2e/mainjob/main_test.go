@@ -1,0 +1,9 @@
+package mainjob
+
+import (
+	"testing"
+
+	"callboard/cmd/callboard/internal/testing/commandtest"
+)
+
+func TestMain(m *testing.M) { commandtest.RunSuite(m) }

@@ -1,0 +1,2 @@
+// Package ros tests callboard serve with ROS robots.
+package ros

@@ -1,0 +1,3 @@
+// Package experiments groups the packages of the extension callboard run. They may import scenarios and
+// support.
+package experiments

@@ -1,0 +1,2 @@
+// Package support groups small tools for text, files and processes. They import no other group.
+package support
