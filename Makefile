@@ -66,7 +66,7 @@ EXTENSIONS := $(BROKER_E2E)/rules $(BROKER_E2E)/failover $(BROKER_E2E)/ros $(BRO
 SLOWEST        := $(COMMAND_E2E)/mainjob $(BROKER_E2E)/mainjob ./clients/conformance ./cmd/callboard/bench
 SLOWEST_SYSTEM := $(COMMAND_E2E)/manual ./bridge/internal/stress/matrixtest ./clients/conformance ./clients/web $(COMMAND_E2E)/extensions
 
-# The tests that make test has run in full. A change to any file outdates the list.
+# The tests that make test has run in full. An edit of a source, test or page outdates the list.
 COMPLETE := build/complete-tests.txt
 
 test: REPORT_FLAGS = -complete $(COMPLETE)

@@ -387,6 +387,7 @@ var wallClock = map[string]string{
 	"player/server/server.go":                                "the time that replies tell",
 	"cmd/callboard/internal/demo/patrol.go":                  "told: the time of a coverage",
 	"cmd/callboard/bench/lan/peer_linux.go":                  "from one process to another",
+	"bridge/internal/testing/brokertest/puppets.go":          "the stamps of robots in tests",
 	"bridge/benchtest/arrival.go":                            "beside the kernel's stamp of a frame, which is of the wall clock",
 }
 

@@ -34,6 +34,9 @@ func TestRuleNumbersResolve(t *testing.T) {
 			return err
 		}
 		folders := strings.Split(path.Dir(name), "/")
+		if strings.HasPrefix(name, "bridge/internal/e2e/") { // these test the package bridge
+			folders = folders[:1]
+		}
 		protocol := ruleProtocols[path.Join(folders[:min(2, len(folders))]...)]
 		for _, number := range citation.FindAll(text, -1) {
 			cited[rule{protocol, string(number)}] = name

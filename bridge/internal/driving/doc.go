@@ -1,3 +1,3 @@
-// Package driving groups the packages that carry commands to a robot, hold it and stop it. They may import
-// support, and the public packages config and why.
+// Package driving groups the packages that assign devices to a robot, carry commands to it, hold it and stop
+// it. They import no other group but support.
 package driving

@@ -1,2 +1,2 @@
-// Package support groups small tools that know nothing of robots. They import no other package of the broker.
+// Package support groups small tools that know nothing of robots. They import no other group.
 package support

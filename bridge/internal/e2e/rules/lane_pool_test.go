@@ -18,7 +18,7 @@ func (s *laneSite) deployPool(t *testing.T, nats enginetest.Servers) {
 	bucket, err := fleet.Create(t.Context(), conn, "lab", 1)
 	s.Must(err)
 	text := "[fleet]\nname = \"lab\"\n" + nats.TOML() + laneRule
-	s.Brokers = s.Mesh(text, text)
+	s.Use(s.Mesh(text, text)...)
 	s.Brokers[1].Stop()
 	for _, c := range s.carts {
 		s.Must(bucket.Add(t.Context(), []config.Player{{Address: c.player.Address, Robot: c.name()}}))

@@ -46,7 +46,7 @@ func TestWhyExemptsOnlyFromASensorThatNeverWas(t *testing.T) {
 	simulateWorld(t, "lost", func(s *worldSite) {
 		robot := &rig.Robot{Lasers: 2}
 		served := s.Player(robot)
-		s.Brokers = s.Row(served.Table("r0") + rule + "when = 'laser.min < 0.1'\n")
+		s.Use(s.Row(served.Table("r0") + rule + "when = 'laser.min < 0.1'\n")...)
 		time.Sleep(4 * time.Second)
 		served.Stop()
 		robot.Lasers = 1
@@ -60,7 +60,7 @@ func TestWhyNamesTheUnreachableBrokerOfANeighbour(t *testing.T) {
 	simulateWorld(t, "killed", func(s *worldSite) {
 		neighbour := &rig.Robot{}
 		neighbour.Place(3)
-		s.Brokers = s.Row(s.Player(&rig.Robot{}).Table("r0")+worldNear, s.Player(neighbour).Table("r1"))
+		s.Use(s.Row(s.Player(&rig.Robot{}).Table("r0")+worldNear, s.Player(neighbour).Table("r1"))...)
 		time.Sleep(4 * time.Second)
 		s.Brokers[1].Kill()
 		time.Sleep(5 * time.Second)

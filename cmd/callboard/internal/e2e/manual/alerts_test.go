@@ -18,7 +18,7 @@ import (
 func TestAlertRules(t *testing.T) {
 	promtool := tooltest.Find(t, "../../../../..", "promtool")
 	says(t, nil, promtool, "check", "rules", "docs/examples/alerts.yml")
-	says(t, nil, promtool, "test", "rules", "cmd/callboard/testdata/alerts_test.yml")
+	says(t, nil, promtool, "test", "rules", "cmd/callboard/internal/e2e/manual/testdata/alerts_test.yml")
 }
 
 // TestAlertMetrics checks that the metrics in the rules and the operations page exist,

@@ -62,13 +62,13 @@ func TestInstall(t *testing.T) {
 	})
 	t.Run("go install", func(t *testing.T) {
 		bin := filepath.Join(dir, "bin")
-		says(t, []string{"GOBIN=" + bin, "GOFLAGS=-trimpath", "CGO_ENABLED=0"}, "go", "install", "-buildvcs=auto", "./cmd/callboard")
+		says(t, []string{"GOBIN=" + bin, "GOFLAGS=-trimpath", "CGO_ENABLED=0"}, "go", "install", "-tags", "minimal", "-buildvcs=auto", "./cmd/callboard")
 		sameBytes(t, filepath.Join(bin, "callboard"), built)
 	})
 	t.Run("static", func(t *testing.T) { testScratch(t, dir, program) })
 	t.Run("deb", func(t *testing.T) { testDebian(t, dir, program) })
 	t.Run("virtual address", func(t *testing.T) {
-		apartScript(t, program, "cd "+t.TempDir()+"\nTOP=$OLDPWD\n. \"$TOP\"/cmd/callboard/testdata/virtual-address.sh")
+		apartScript(t, program, "cd "+t.TempDir()+"\nTOP=$OLDPWD\n. \"$TOP\"/cmd/callboard/internal/e2e/manual/testdata/virtual-address.sh")
 	})
 }
 
