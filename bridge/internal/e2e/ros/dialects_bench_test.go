@@ -10,13 +10,13 @@ import (
 	"os"
 	"os/exec"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/bridge/internal/testing/brokertest"
 	"callboard/bridge/internal/testing/rig"
 	"callboard/subscribe/protocol"
 
@@ -107,7 +107,7 @@ func (d *dialectLoad) run(b *testing.B, together bool) {
 	ctx, cancel := context.WithCancel(b.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- fleet.Run(ctx) }()
-	broker := rig.Of(b).Serve(fleetFile(b, fleet.Addresses()...))
+	broker := rig.Of(b).Serve(brokertest.FleetFile(b, fleet.Addresses()...))
 	if err := benchtest.Up(ctx, broker.URL, robots); err != nil {
 		b.Fatal(err)
 	}
@@ -281,19 +281,4 @@ func (d *dialectLoad) read(ws *websocket.Conn, to chan<- arrival) {
 			to <- arrival{time.Duration(at.UnixNano()) - stamp, len(m)}
 		}
 	}
-}
-
-// fleetFile writes the configuration of a broker that reads the robots r0, r1, …
-func fleetFile(b *testing.B, addresses ...string) string {
-	b.Helper()
-	dir := b.TempDir()
-	text := "[broker]\nid = \"bench\"\nlisten = \"127.0.0.1:0\"\ndata = \"data\"\n"
-	for i, address := range addresses {
-		text += fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r%d\"\n", address, i)
-	}
-	file := filepath.Join(dir, "callboard.toml")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		b.Fatal(err)
-	}
-	return file
 }

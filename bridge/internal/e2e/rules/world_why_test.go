@@ -77,7 +77,7 @@ func TestWhyNamesTheUnreachableBrokerOfANeighbour(t *testing.T) {
 		neighbour := &rig.Robot{}
 		neighbour.Place(3)
 		row := s.Row(s.Player(neighbour).Table("r1"), s.Player(&rig.Robot{}).Table("r0")+worldNear)
-		s.Brokers = row[1:]
+		s.Use(row[1:]...)
 		time.Sleep(4 * time.Second)
 		row[0].Kill()
 		row[1].Stop()

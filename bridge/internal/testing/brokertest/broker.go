@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"runtime"
 	"testing"
 	"time"
@@ -159,4 +161,19 @@ func Notified(t *testing.T, c *callboard.Client) *callboard.Notification {
 			t.Fatal("no notification came")
 		}
 	}
+}
+
+// FleetFile writes the configuration of a broker that reads the robots r0, r1, …
+func FleetFile(b *testing.B, addresses ...string) string {
+	b.Helper()
+	dir := b.TempDir()
+	text := "[broker]\nid = \"bench\"\nlisten = \"127.0.0.1:0\"\ndata = \"data\"\n"
+	for i, address := range addresses {
+		text += fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r%d\"\n", address, i)
+	}
+	file := filepath.Join(dir, "callboard.toml")
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		b.Fatal(err)
+	}
+	return file
 }

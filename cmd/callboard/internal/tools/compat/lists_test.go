@@ -126,7 +126,7 @@ func keys(t *testing.T, binary, prefix, document string) (list []string) {
 }
 
 // metrics lists the types and labels in the metric reference, which TestReference in
-// cmd/callboard keeps current, and the runtime metrics of a running broker.
+// e2e/manual keeps current, and the runtime metrics of a running broker.
 func metrics(t *testing.T, binary, tree string) (list []string) {
 	row := regexp.MustCompile("(?m)^\\| `(\\w+)` \\| (\\w+) \\| (.*?) \\|")
 	for _, m := range row.FindAllStringSubmatch(read(t, tree, "docs/reference/metrics.md"), -1) {

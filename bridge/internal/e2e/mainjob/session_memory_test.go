@@ -1,4 +1,4 @@
-package ros
+package mainjob
 
 import (
 	"bufio"
@@ -48,7 +48,7 @@ func BenchmarkSessionResident(b *testing.B) {
 			beats := time.NewTicker(time.Second)
 			defer beats.Stop()
 			for b.Loop() {
-				broker, all := rig.Of(b).Serve(fleetFile(b, robot)), make([]net.Conn, count)
+				broker, all := rig.Of(b).Serve(brokertest.FleetFile(b, robot)), make([]net.Conn, count)
 				resident := func() float64 {
 					bytes, err := benchtest.Metric(broker.URL, "process_resident_memory_bytes")
 					if err != nil {
