@@ -71,7 +71,7 @@ var siblings = map[string]map[string]string{
 		"push/foxglove":               "attach push/ros push/rosgraph",
 		"push/rosbridge":              "attach push/ros push/rosgraph",
 		"push/rosgraph":               "attach internal/driving/guide push/ros robots",
-		"robots":                      "clip config internal/readings/annotate internal/readings/blind internal/clips/clipwriter internal/driving/explain internal/readings/fair internal/driving/guide internal/driving/layout internal/driving/ledger internal/remembered/members internal/remembered/memo internal/driving/motion internal/driving/owed internal/driving/pilot internal/readings/poses internal/publishing/published internal/remembered/reckon internal/readings/redial internal/support/repeats internal/publishing/spells overlay shadow why",
+		"robots":                      "clip config internal/readings/annotate internal/readings/behind internal/readings/blind internal/clips/clipwriter internal/driving/explain internal/readings/fair internal/driving/guide internal/driving/layout internal/driving/ledger internal/remembered/members internal/remembered/memo internal/driving/motion internal/driving/owed internal/driving/pilot internal/readings/poses internal/publishing/published internal/remembered/reckon internal/readings/redial internal/support/repeats internal/publishing/spells overlay shadow why",
 		"internal/publishing/hosting": "internal/publishing/published internal/publishing/spells internal/driving/transit overlay robots shadow",
 		"internal/clips/clipwriter":   "clip clip/folder config",
 		"internal/testing/rig":        ". benchtest config internal/testing/memnet",
@@ -96,7 +96,7 @@ var siblings = map[string]map[string]string{
 
 		"node/internal/blindness":  "attach internal/readings/blind internal/readings/poses node/internal/listing node/internal/peers overlay robots",
 		"node/internal/commands":   "attach internal/driving/transit node/internal/listing node/internal/peers node/internal/standing overlay",
-		"node/internal/listing":    "attach internal/readings/blind internal/readings/fair internal/readings/poses node/internal/peers overlay robots",
+		"node/internal/listing":    "attach internal/readings/behind internal/readings/blind internal/readings/fair internal/readings/poses node/internal/peers overlay robots",
 		"node/internal/membership": "attach internal/publishing/hosting internal/remembered/members internal/remembered/memo internal/readings/poses node/internal/peers overlay",
 		"node/internal/peers":      "attach internal/sending/sendqueue link overlay",
 		"node/internal/posefetch":  "attach internal/readings/blind internal/readings/poses internal/driving/transit node/internal/blindness node/internal/peers overlay",
@@ -216,7 +216,7 @@ var shared = map[string]string{
 }
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
-var pure = []string{"cmd/callboard/internal/scenarios/setup", "player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/support/smallmap", "bridge/internal/readings/blind", "bridge/internal/driving/explain", "bridge/internal/readings/fair", "bridge/internal/driving/layout", "bridge/internal/driving/motion", "bridge/internal/sending/sendqueue", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
+var pure = []string{"cmd/callboard/internal/scenarios/setup", "player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/support/smallmap", "bridge/internal/readings/behind", "bridge/internal/readings/blind", "bridge/internal/driving/explain", "bridge/internal/readings/fair", "bridge/internal/driving/layout", "bridge/internal/driving/motion", "bridge/internal/sending/sendqueue", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
 
 // impure are the packages that a pure room may not import.
 var impure = []string{"net", "os", "sync", "net/http", "log", "log/slog", "math/rand", "context"}

@@ -1,6 +1,8 @@
 package robots
 
 import (
+	"runtime/pprof"
+	"sync"
 	"testing"
 	"time"
 
@@ -44,5 +46,39 @@ func TestShortReadingsAreChargedTogether(t *testing.T) {
 	defer cpu.stop()
 	if _, earlier := cpu.limit(0, quantum); earlier != quantum {
 		t.Errorf("%v of work on the reading before cost %v", quantum, earlier)
+	}
+}
+
+// On a busy machine, each robot's goroutine waits for a CPU in the middle of a reading.
+func TestWaitingRobotsKeepFewThreads(t *testing.T) {
+	if _, known := threadTime(); !known {
+		t.Skip("this system does not report the CPU time of a thread")
+	}
+	robots := int(maxTimed) + 400
+	before := pprof.Lookup("threadcreate").Count()
+	var started, ended sync.WaitGroup
+	resume := make(chan struct{})
+	started.Add(robots)
+	for range robots {
+		ended.Go(func() {
+			var cpu cpuTime
+			cpu.start()
+			started.Done()
+			<-resume
+			cpu.stop()
+		})
+	}
+	started.Wait()
+	added := pprof.Lookup("threadcreate").Count() - before
+	close(resume)
+	ended.Wait()
+	if added > int(maxTimed)+100 {
+		t.Errorf("%d robots took %d threads, expected about %d", robots, added, maxTimed)
+	}
+	var cpu cpuTime
+	cpu.start()
+	defer cpu.stop()
+	if !cpu.isRunning {
+		t.Error("the threads were not given back")
 	}
 }

@@ -200,6 +200,7 @@ type Robots struct {
 	worldChanged  chan struct{} // holds one: a session has a nextWorld
 	supplyChanges atomic.Uint64
 	fairness      *fairness
+	backlogs      backlogMeter
 	explaining    chan struct{} // holds one while Why works or rests
 
 	rulebook atomic.Pointer[rulebook]

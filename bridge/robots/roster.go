@@ -89,6 +89,7 @@ func (r *Robots) Run(ctx context.Context) error {
 	polling.Go(func() { r.followOrders(ctx) })
 	polling.Go(func() { r.meetDeadlines(ctx) })
 	polling.Go(func() { r.keepTime(ctx) })
+	polling.Go(func() { r.watchBacklogs(ctx) })
 	polling.Go(func() { r.followWorlds(ctx) })
 	polling.Go(func() { r.keepRecords(ctx) })
 	r.changing.Lock()

@@ -66,6 +66,7 @@ type session struct {
 
 	lane      lane
 	stopwatch stopwatch
+	backlog   backlog
 
 	// testing is held while readings are tested, see Robots.Barrier.
 	testing    sync.Mutex
@@ -131,7 +132,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 	s.expectConfiguredPoses()
 	connection := client.Config{
 		Address: server.Address,
-		Dial:    server.Dial,
+		Dial:    s.dial,
 		Jitter:  server.Jitter,
 		Open: func(a player.Addr) bool {
 			return s.robotOf(a) != nil && a.Interf != player.InterfaceTopic || a.Interf == player.InterfaceMap

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/readings/behind"
 	"callboard/bridge/internal/readings/blind"
 	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/node/internal/peers"
@@ -75,6 +76,7 @@ type Broker struct {
 	Proximity *poses.Stats `json:"proximity,omitempty"` // once a tick has closed; needs a token for all robots
 
 	Skipped []SkippedClient `json:"skipped,omitempty"` // clients whose tests it has skipped, wherever they are connected
+	Behind  *behind.Status  `json:"behind,omitempty"`  // while readings wait for it, and for a while after
 }
 
 // OtherBroker is another broker of the network that did not tell of itself.
@@ -344,6 +346,9 @@ func (l *Lists) listBroker(ctx context.Context, grant attach.Grant) (Broker, []o
 	}
 	b.Standing = l.Standing(grant)
 	b.Skipped = l.Skips.list(grant)
+	if watched, ok := l.Robots.(interface{ Backlog() *behind.Status }); ok {
+		b.Behind = watched.Backlog()
+	}
 	if b.RegistryMode == string(overlay.ModeOne) {
 		b.Registry = cmp.Or(b.Registry, b.ID)
 	}

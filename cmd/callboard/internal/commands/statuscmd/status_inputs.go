@@ -1,6 +1,7 @@
 package statuscmd
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -34,6 +35,11 @@ func warningTable(brokers []node.Broker, robots []node.Robot) cmdutil.Table {
 		slices.Sort(choices)
 		t.Add("registry", "the brokers disagree, so robots are missing ("+strings.Join(choices, ", ")+"); set the same registry.broker on all")
 	}
+	for _, b := range brokers {
+		if b.Behind != nil {
+			t.Add(b.ID, describeBacklog(b))
+		}
+	}
 	addPausedReplay(&t, robots)
 	for _, r := range robots {
 		if r.State == protocol.RobotUp && r.Error != "" {
@@ -53,4 +59,12 @@ func warningTable(brokers []node.Broker, robots []node.Robot) cmdutil.Table {
 		}
 	}
 	return t
+}
+
+// describeBacklog words the state of a broker that is behind, or recently was.
+func describeBacklog(b node.Broker) string {
+	if b.Behind.Seconds == 0 {
+		return fmt.Sprintf("the broker caught up %.0f s ago; it was %g s behind", b.Behind.CaughtUp, b.Behind.Worst)
+	}
+	return fmt.Sprintf("the broker is %g s behind, so matches are late; give it more CPU time or fewer robots", b.Behind.Seconds)
 }

@@ -60,6 +60,9 @@ func problemTable(n network) cmdutil.Table {
 		if b.Source == "" {
 			add(b.ID, "the broker does not answer")
 		}
+		if b.Behind != nil && b.Behind.Seconds > 0 {
+			add(b.ID, "the broker is behind")
+		}
 		for _, neighbour := range b.Neighbours {
 			if !neighbour.Up {
 				add(min(b.ID, neighbour.ID)+"-"+max(b.ID, neighbour.ID), "the link is down")

@@ -1,0 +1,104 @@
+package robots
+
+import (
+	"context"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"callboard/bridge/internal/readings/behind"
+)
+
+// backlog follows the readings that wait in a session's socket.
+type backlog struct {
+	conn atomic.Pointer[net.Conn] // the latest
+
+	// These belong to Robots.watchBacklogs.
+	socket behind.Socket
+	read   uint64 // bytes, at the last sample
+}
+
+// backlogMeter is the behind.Meter of all sessions.
+type backlogMeter struct {
+	mu    sync.Mutex
+	meter behind.Meter
+}
+
+// dial connects to the session's server, and keeps the connection for its backlog.
+func (s *session) dial(ctx context.Context, address string) (conn net.Conn, err error) {
+	if s.server.Dial != nil {
+		conn, err = s.server.Dial(ctx, address)
+	} else {
+		conn, err = new(net.Dialer).DialContext(ctx, "tcp", address)
+	}
+	if err == nil {
+		s.backlog.conn.Store(&conn)
+	}
+	return conn, err
+}
+
+// sampleBacklog returns how long the session's readings have waited. stall is the time for which the whole process has just stalled.
+func (s *session) sampleBacklog(now, stall time.Duration) time.Duration {
+	b := &s.backlog
+	conn := b.conn.Load()
+	if conn == nil {
+		return 0
+	}
+	read := s.client.Counters().Bytes
+	unread := unreadBytes(*conn)
+	if s.waits.Load() { // a replay that waits for its clients has a backlog by design
+		b.socket = behind.Socket{}
+		return 0
+	}
+	wait := b.socket.Sample(now, read, unread)
+	if unread > 0 || read != b.read {
+		wait = max(wait, stall)
+	}
+	b.read = read
+	return wait
+}
+
+// watchBacklogs logs when the broker falls behind and catches up, until ctx ends. It takes no lock
+// that a session holds, because it must run when the sessions do not.
+func (r *Robots) watchBacklogs(ctx context.Context) {
+	timer := time.NewTimer(behind.Period)
+	defer timer.Stop()
+	for {
+		due := r.fairness.now() + behind.Period
+		timer.Reset(behind.Period)
+		select {
+		case <-timer.C:
+		case <-ctx.Done():
+			return
+		}
+		now := r.fairness.now()
+		var longest time.Duration
+		for _, s := range r.now().sessions {
+			longest = max(longest, s.sampleBacklog(now, now-due))
+		}
+		r.reportBacklog(now, longest)
+	}
+}
+
+func (r *Robots) reportBacklog(now, wait time.Duration) {
+	r.backlogs.mu.Lock()
+	change := r.backlogs.meter.Take(now, wait)
+	status := r.backlogs.meter.Status(now)
+	r.backlogs.mu.Unlock()
+	switch change {
+	case behind.FellBehind:
+		r.log.Warn("the broker is behind, so matches are late; give it more CPU time or fewer robots", "seconds", status.Seconds)
+	case behind.CaughtUp:
+		if status != nil {
+			r.log.Info("the broker has caught up", "worst_seconds", status.Worst)
+		}
+	}
+}
+
+// Backlog returns nil unless readings wait for the broker, or recently did.
+func (r *Robots) Backlog() *behind.Status {
+	r.backlogs.mu.Lock()
+	defer r.backlogs.mu.Unlock()
+	return r.backlogs.meter.Status(r.fairness.now())
+}

@@ -1,0 +1,37 @@
+package robots_test
+
+import (
+	"strings"
+	"testing"
+
+	"callboard/bridge/internal/testing/rig"
+	"callboard/bridge/robots"
+	"callboard/subscribe"
+)
+
+// The session gets no turn until its event is taken, while the rest of the process runs.
+func TestUnreadReadingsAreReported(t *testing.T) {
+	r := rig.Of(t) // with real sockets
+	matcher, err := subscribe.New(subscribe.Config{})
+	r.Must(err)
+	log := r.NewLog("broker")
+	blocking := &sink{events: make(chan robots.Event)}
+	servers := []robots.Server{{Address: r.Player(&rig.Robot{}).Address, Robot: "r0"}}
+	all, err := robots.New(robots.Config{Servers: servers, Matcher: matcher, Sink: blocking, Logger: log.Logger()})
+	r.Must(err)
+	stop := r.Go(all.Run)
+	isBehind := r.Eventually(func() bool { return all.Backlog() != nil && all.Backlog().Seconds >= 2 })
+	go func() {
+		for range blocking.events {
+		}
+	}()
+	defer close(blocking.events)
+	defer stop()
+	if !isBehind || !strings.Contains(log.String(), "the broker is behind") {
+		t.Fatalf("status %+v, and log: %s", all.Backlog(), log)
+	}
+	r.Until("it has caught up", func() bool { return strings.Contains(log.String(), "the broker has caught up") })
+	if got := all.Backlog(); got.Seconds != 0 || got.Worst < 2 {
+		t.Errorf("%+v, expected a past wait of 2 s or more", got)
+	}
+}
