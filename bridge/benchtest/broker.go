@@ -37,6 +37,7 @@ func StartWith(ctx context.Context, fleet *Fleet, dir string, rules []config.Rul
 	c := config.Default()
 	c.Broker.ID, c.Broker.Listen, c.Broker.Data = "bench", "127.0.0.1:0", dir
 	c.Players, c.Rules = fleet.Players(), rules
+	c.Beacon.Announce = false
 	c.Complete()
 	if err := c.Validate().Err(); err != nil {
 		return nil, err

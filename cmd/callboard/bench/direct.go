@@ -69,7 +69,11 @@ func measureDirect(ctx context.Context, v Values, way string, report func(Result
 	meters := append(programs.meters(), processMeter("simulator", simulator))
 	connect := func(ctx context.Context) error { return programs.readDirectly(ctx, players) }
 	if way != "direct" {
-		url, broker, failed := startProgram(serveArguments(dir, players)...)
+		args, failed := serveArguments(dir, players)
+		if failed != nil {
+			return failed
+		}
+		url, broker, failed := startProgram(args...)
 		if failed != nil {
 			return failed
 		}

@@ -23,6 +23,8 @@ func push() Workload {
              10 % of the readings match. A control run measures the CPU time of the
              robots, which is subtracted
   rules      CPU time of the same load with five limits on each robot, over that with none
+  spread     the load of the part robots, but over TCP and to a broker in a separate process,
+             and then to mosquitto. Needs Linux
   stage      Stage's load: all robots send a pose and a scan (two readings) at one instant,
              over TCP, to a broker in a separate process. 10 % of the scans match. Reports
              the delay of a step's last notification and, on Linux, the broker's CPU time,
@@ -32,7 +34,9 @@ func push() Workload {
              waiting for a CPU). The broker is a separate process, and robots use TCP.
              Runs alternate with mosquitto (QoS 0, TCP_NODELAY) at the same rate with
              the same messages, to subscribers on WebSocket and on plain TCP. Warm-up
-             takes 6 s. mosquitto is skipped if it is not in PATH or /usr/sbin
+             takes 6 s. mosquitto is skipped if it is not in PATH or /usr/sbin. With
+             --lasting, the subscribers have IDs, and durable consumers of a JetStream file
+             stream run too, if nats-server is next to this program or in PATH
   subscribe  time from subscribe to subscribed for one more subscription, when a client
              holds a tenth of --subscriptions, and when it holds nearly all
   fairness   one client's delay, from when a scan is due to when the client reads it, while
@@ -46,7 +50,7 @@ code pages with the benchmark, which saves it about 3 % of latency; list a copy 
 			"callboard bench push --only robots --robots 200",
 		},
 		Parameters: []Parameter{
-			{"only", "`PART` to measure: robots, rules, stage, latency, subscribe or fairness (default all)", ""},
+			{"only", "`PART` to measure: robots, rules, spread, stage, latency, subscribe or fairness (default all)", ""},
 			{"beams", "number `N` of ranges per scan", 181},
 			{"robots", "number `N` of concurrent robots", 1000},
 			{"rate", "reading rate per robot, in `HZ`", 10.0},
@@ -56,8 +60,8 @@ code pages with the benchmark, which saves it about 3 % of latency; list a copy 
 			{"latency-subscribers", "number `N` of subscribers that each get all readings", 10},
 			{"latency-time", "how long the latency, and each case of fairness, is measured, in `SECONDS`", 15 * time.Second},
 			{"subscriptions", "number `N` of subscriptions in the subscribe part", 10_000},
-			{"against", "other callboard `PROGRAMS` for the stage, latency and subscribe parts, separated as in PATH", ""},
-			{"lasting", "use durable subscribers in the latency and subscribe parts", false},
+			{"against", "other callboard `PROGRAMS` for the spread, stage, latency and subscribe parts, separated as in PATH", ""},
+			{"lasting", "give the subscribers IDs in the spread, latency and subscribe parts", false},
 		},
 		Run: runPush,
 	}
@@ -70,6 +74,7 @@ var parts = []struct {
 }{
 	{"robots", runRobots},
 	{"rules", runRuled},
+	{"spread", runSpread},
 	{"stage", runStage},
 	{"latency", runLatency},
 	{"subscribe", runSubscribe},
@@ -99,7 +104,7 @@ func runPush(ctx context.Context, v Values, report func(Result)) error {
 		}
 	}
 	if !known {
-		return fmt.Errorf("--only is %q, expected robots, rules, stage, latency, subscribe or fairness", only)
+		return fmt.Errorf("--only is %q, expected robots, rules, spread, stage, latency, subscribe or fairness", only)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"math"
 	"net"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"sync"
@@ -122,17 +123,26 @@ func builds(v Values) []build {
 // servingBroker starts callboard serve as a process of its own.
 func servingBroker(start func(args ...string) (string, *exec.Cmd, error)) startBroker {
 	return func(_ context.Context, dir string, players []string) (url string, stop func() error, err error) {
-		url, process, err := start(serveArguments(dir, players)...)
+		args, err := serveArguments(dir, players)
+		if err != nil {
+			return "", nil, err
+		}
+		url, process, err := start(args...)
 		return url, func() error { return terminate(process) }, err
 	}
 }
 
-func serveArguments(dir string, players []string) []string {
-	args := []string{"serve", "--id", "bench", "--listen", "127.0.0.1:0", "--data", dir, "--log-level", "error"}
+// serveArguments returns the arguments of a broker that does not announce itself, and writes its configuration into dir.
+func serveArguments(dir string, players []string) ([]string, error) {
+	config := filepath.Join(dir, "quiet.toml")
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+	args := []string{"serve", "--config", config, "--id", "bench", "--listen", "127.0.0.1:0", "--data", dir, "--log-level", "error"}
 	for i, p := range players {
 		args = append(args, "--player", fmt.Sprintf("r%d=%s", i, p))
 	}
-	return args
+	return args, os.WriteFile(config, []byte("[beacon]\nannounce = false\n"), 0o600)
 }
 
 // stampingListener puts the time of their write into the readings that its

@@ -153,6 +153,13 @@ func measureLatency(ctx context.Context, v Values, brokers []build, report func(
 			all = append(all, theirs)
 		}
 	}
+	if path := findNATS(); path != "" && v.Switch("lasting") {
+		theirs := &measured{name: jetStreamName}
+		if theirs.system, err = newJetStreamRelay(ctx, c, path, filepath.Join(dir, "nats"), template, time0, &theirs.delays); err != nil {
+			return err
+		}
+		all = append(all, theirs)
+	}
 	warm := min(warmUpTime, v.Duration("latency-time"))
 	if _, err := interleave(ctx, all, c.robots, v.Float("rate"), warm); err != nil {
 		return err
@@ -224,6 +231,9 @@ func reportLatency(v Values, c crowding, all []*measured, report func(Result)) {
 	}
 	if findMosquitto() == "" {
 		report(Result{Case: "mosquitto (not found)" + at, Metric: "messages received", Value: 0, Unit: "1"})
+	}
+	if findNATS() == "" && v.Switch("lasting") {
+		report(Result{Case: jetStreamName + " (nats-server not found)" + at, Metric: "messages received", Value: 0, Unit: "1"})
 	}
 	ours := all[0]
 	for _, theirs := range all[1:] {

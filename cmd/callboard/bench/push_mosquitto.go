@@ -1,11 +1,9 @@
 package bench
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"sync"
 	"sync/atomic"
 )
@@ -20,7 +18,7 @@ type relay struct {
 	stopping   atomic.Bool
 	failed     chan error
 	clock      clock
-	head, tail []byte // of a message, around its time
+	template   messageTemplate
 }
 
 // publisher is a robot's connection. As a Player server's, a goroutine of its
@@ -35,13 +33,11 @@ type publisher struct {
 // template is a notification of ours: the messages are that, each with its own
 // time.
 func newMosquitto(ctx context.Context, c crowding, path, dir string, webSockets bool, template []byte, time0 clock, to *delays) (*relay, error) {
-	at := bytes.Index(template, []byte(`"time":`)) + len(`"time":`)
-	end := bytes.IndexByte(template[at:], ',')
-	if end < 0 {
-		return nil, fmt.Errorf("no time in %.80s", template)
-	}
-	r := &relay{clock: time0, head: template[:at], tail: template[at+end:], failed: make(chan error, c.robots+c.subscribers)}
+	r := &relay{clock: time0, failed: make(chan error, c.robots+c.subscribers)}
 	var err error
+	if r.template, err = newMessageTemplate(template); err != nil {
+		return nil, err
+	}
 	if r.broker, err = startMosquitto(ctx, path, dir); err != nil {
 		return nil, fmt.Errorf("starting mosquitto: %w", err)
 	}
@@ -94,9 +90,7 @@ func (r *relay) publish(robot int) error {
 func (r *relay) send(p *publisher) {
 	var text []byte
 	for range p.due {
-		text = append(text[:0], r.head...)
-		text = strconv.AppendFloat(text, r.clock.seconds(), 'f', -1, 64)
-		text = append(text, r.tail...)
+		text = r.template.appendMessage(text[:0], r.clock)
 		if err := p.client.publish(p.topic, text); err != nil {
 			r.failed <- fmt.Errorf("mosquitto's publisher: %w", err)
 			return
