@@ -86,6 +86,7 @@ func (r *Robots) reportBacklog(now, wait time.Duration) {
 	change := r.backlogs.meter.Take(now, wait)
 	status := r.backlogs.meter.Status(now)
 	r.backlogs.mu.Unlock()
+	r.turns.isOn.Store(status != nil && status.Seconds > 0)
 	switch change {
 	case behind.FellBehind:
 		r.log.Warn("the broker is behind, so matches are late; give it more CPU time or fewer robots", "seconds", status.Seconds)

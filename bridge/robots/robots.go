@@ -201,6 +201,7 @@ type Robots struct {
 	supplyChanges atomic.Uint64
 	fairness      *fairness
 	backlogs      backlogMeter
+	turns         turns
 	explaining    chan struct{} // holds one while Why works or rests
 
 	rulebook atomic.Pointer[rulebook]

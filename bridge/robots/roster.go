@@ -90,6 +90,8 @@ func (r *Robots) Run(ctx context.Context) error {
 	polling.Go(func() { r.meetDeadlines(ctx) })
 	polling.Go(func() { r.keepTime(ctx) })
 	polling.Go(func() { r.watchBacklogs(ctx) })
+	r.turns.grants = make(chan struct{})
+	polling.Go(func() { r.turns.run(ctx) })
 	polling.Go(func() { r.followWorlds(ctx) })
 	polling.Go(func() { r.keepRecords(ctx) })
 	r.changing.Lock()

@@ -68,6 +68,8 @@ type session struct {
 	stopwatch stopwatch
 	backlog   backlog
 
+	lateReadings uint // taken while the broker was behind
+
 	// testing is held while readings are tested, see Robots.Barrier.
 	testing    sync.Mutex
 	advanceDue atomic.Bool // the next reading is to call advance
@@ -322,6 +324,7 @@ func (s *session) Changed(d client.Device) {
 
 // Message takes one reading.
 func (s *session) Message(h player.Header, payload any) {
+	s.owner.turns.takeReading(&s.lateReadings)
 	o := smallmap.Get(&s.devices, device{h.Interf, h.Index})
 	if o == nil {
 		return

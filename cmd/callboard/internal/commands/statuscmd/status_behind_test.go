@@ -12,8 +12,8 @@ func TestStatusSaysHowFarABrokerIsBehind(t *testing.T) {
 		warning  string
 		problems int
 	}{
-		`{"seconds": 9.5, "worst": 12}`:  {"the broker is 9.5 s behind", 1},
-		`{"worst": 12, "caught_up": 30}`: {"the broker caught up 30 s ago; it was 12 s behind", 0},
+		`{"seconds": 9.5, "worst": 12}`:  {"the broker is at least 9.5 s behind", 1},
+		`{"worst": 12, "caught_up": 30}`: {"the broker caught up 30 s ago; it was at least 12 s behind", 0},
 	} {
 		var n network
 		if err := json.Unmarshal([]byte(`[{"id": "b1", "source": "s", "behind": `+state+`}]`), &n.brokers); err != nil {

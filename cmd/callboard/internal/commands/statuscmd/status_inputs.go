@@ -64,7 +64,7 @@ func warningTable(brokers []node.Broker, robots []node.Robot) cmdutil.Table {
 // describeBacklog words the state of a broker that is behind, or recently was.
 func describeBacklog(b node.Broker) string {
 	if b.Behind.Seconds == 0 {
-		return fmt.Sprintf("the broker caught up %.0f s ago; it was %g s behind", b.Behind.CaughtUp, b.Behind.Worst)
+		return fmt.Sprintf("the broker caught up %.0f s ago; it was at least %g s behind", b.Behind.CaughtUp, b.Behind.Worst)
 	}
-	return fmt.Sprintf("the broker is %g s behind, so matches are late; give it more CPU time or fewer robots", b.Behind.Seconds)
+	return fmt.Sprintf("the broker is at least %g s behind, so matches are late; give it more CPU time or fewer robots", b.Behind.Seconds)
 }

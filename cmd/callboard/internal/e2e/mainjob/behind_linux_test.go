@@ -20,5 +20,5 @@ func TestBrokerWithoutCPUTimeSaysThatItIsBehind(t *testing.T) {
 	resume()
 	b.Await(1, `WARN.*the broker is behind.* seconds=[1-9]`)
 	b.Await(1, `the broker has caught up.* worst_seconds=[1-9]`)
-	b.StatusShows(`warning b1 .*the broker caught up \d+ s ago; it was [1-9][\d.]* s behind`)
+	b.StatusShows(`warning b1 .*the broker caught up \d+ s ago; it was at least [1-9][\d.]* s behind`)
 }
