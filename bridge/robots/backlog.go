@@ -15,8 +15,9 @@ type backlog struct {
 	conn atomic.Pointer[net.Conn] // the latest
 
 	// These belong to Robots.watchBacklogs.
-	socket behind.Socket
-	read   uint64 // bytes, at the last sample
+	sampled *net.Conn // to which socket applies
+	socket  behind.Socket
+	read    uint64 // bytes, at the last sample
 }
 
 // backlogMeter is the behind.Meter of all sessions.
@@ -47,6 +48,10 @@ func (s *session) sampleBacklog(now, stall time.Duration) time.Duration {
 	}
 	read := s.client.Counters().Bytes
 	unread := unreadBytes(*conn)
+	if conn != b.sampled {
+		b.sampled = conn
+		b.socket = behind.Socket{}
+	}
 	if s.waits.Load() { // a replay that waits for its clients has a backlog by design
 		b.socket = behind.Socket{}
 		return 0
@@ -74,22 +79,27 @@ func (r *Robots) watchBacklogs(ctx context.Context) {
 		}
 		now := r.fairness.now()
 		var longest time.Duration
+		var latestServer string
 		for _, s := range r.now().sessions {
-			longest = max(longest, s.sampleBacklog(now, now-due))
+			wait := s.sampleBacklog(now, now-due)
+			s.turn.isLate.Store(wait >= behind.Period)
+			if wait > longest {
+				longest = wait
+				latestServer = s.server.Address
+			}
 		}
-		r.reportBacklog(now, longest)
+		r.reportBacklog(now, longest, latestServer)
 	}
 }
 
-func (r *Robots) reportBacklog(now, wait time.Duration) {
+func (r *Robots) reportBacklog(now, wait time.Duration, server string) {
 	r.backlogs.mu.Lock()
 	change := r.backlogs.meter.Take(now, wait)
 	status := r.backlogs.meter.Status(now)
 	r.backlogs.mu.Unlock()
-	r.turns.isOn.Store(status != nil && status.Seconds > 0)
 	switch change {
 	case behind.FellBehind:
-		r.log.Warn("the broker is behind, so matches are late; give it more CPU time or fewer robots", "seconds", status.Seconds)
+		r.log.Warn("the broker is behind, so matches are late; give it more CPU time or fewer robots", "seconds", status.Seconds, "player", server)
 	case behind.CaughtUp:
 		if status != nil {
 			r.log.Info("the broker has caught up", "worst_seconds", status.Worst)

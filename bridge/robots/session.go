@@ -67,8 +67,7 @@ type session struct {
 	lane      lane
 	stopwatch stopwatch
 	backlog   backlog
-
-	lateReadings uint // taken while the broker was behind
+	turn      turn
 
 	// testing is held while readings are tested, see Robots.Barrier.
 	testing    sync.Mutex
@@ -324,7 +323,7 @@ func (s *session) Changed(d client.Device) {
 
 // Message takes one reading.
 func (s *session) Message(h player.Header, payload any) {
-	s.owner.turns.takeReading(&s.lateReadings)
+	s.owner.turns.takeReading(&s.turn, len(s.robots))
 	o := smallmap.Get(&s.devices, device{h.Interf, h.Index})
 	if o == nil {
 		return

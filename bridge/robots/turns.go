@@ -6,38 +6,48 @@ import (
 	"sync/atomic"
 )
 
-// readingsPerTurn is long enough to pay for a session's cold caches.
-const readingsPerTurn = 32
+const (
+	readingsPerTurn = 32 // for each robot; enough to pay for a session's cold caches
+	turnsPerRound   = 8  // so that the sessions get their share beside a goroutine that computes for a whole time slice
+)
 
-// turns makes the sessions of a broker that is behind wait outside the scheduler's queue. In it,
-// each would work off its whole backlog before any command, client or status got the CPU.
+// turns makes late sessions wait outside the scheduler's queue. In it, each would work off its
+// whole backlog before any command, client or punctual robot got the CPU.
 //
 // A turn is never given back, so a session that blocks holds up no other.
 type turns struct {
-	isOn   atomic.Bool
 	grants chan struct{} // closed when run has ended
 }
 
-// run grants one turn whenever all other goroutines have had theirs, until ctx ends.
+// run grants a few turns whenever all other goroutines have had theirs, until ctx ends.
 func (t *turns) run(ctx context.Context) {
 	defer close(t.grants)
 	for {
-		select {
-		case t.grants <- struct{}{}:
-			runtime.Gosched()
-		case <-ctx.Done():
-			return
+		for range turnsPerRound {
+			select {
+			case t.grants <- struct{}{}:
+			case <-ctx.Done():
+				return
+			}
 		}
+		runtime.Gosched()
 	}
 }
 
-// takeReading waits for a turn if a session has used up its last. count is the session's own.
-func (t *turns) takeReading(count *uint) {
-	if !t.isOn.Load() {
+// turn is a session's use of its turns.
+type turn struct {
+	isLate   atomic.Bool // its readings have waited for behind.Period or more
+	readings int         // belongs to the session's goroutine
+}
+
+// takeReading waits if a late session with a number of robots has used up its turn.
+func (t *turns) takeReading(own *turn, robots int) {
+	if !own.isLate.Load() {
 		return
 	}
-	*count++
-	if *count%readingsPerTurn == 0 {
+	own.readings++
+	if own.readings >= readingsPerTurn*robots {
+		own.readings = 0
 		<-t.grants
 	}
 }

@@ -7,14 +7,15 @@ import (
 	"testing/synctest"
 )
 
-func TestSessionsWaitForTurnsOnlyWhileTheBrokerIsBehind(t *testing.T) {
+func TestSessionsWaitForTurnsOnlyWhileTheyAreLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := &turns{grants: make(chan struct{})}
 		var taken atomic.Int64
-		session := func() {
-			var count uint
+		session := func(isLate bool) {
+			var own turn
+			own.isLate.Store(isLate)
 			for range 100 {
-				all.takeReading(&count)
+				all.takeReading(&own, 2)
 				taken.Add(1)
 			}
 		}
@@ -25,16 +26,15 @@ func TestSessionsWaitForTurnsOnlyWhileTheBrokerIsBehind(t *testing.T) {
 				t.Errorf("%d readings were taken, want %d", got, want)
 			}
 		}
-		go session()
+		go session(true)
+		expect(2*readingsPerTurn - 1)
+		go session(false)
 		expect(100)
-		all.isOn.Store(true)
-		go session()
-		expect(readingsPerTurn - 1)
 		ctx, stop := context.WithCancel(t.Context())
 		go all.run(ctx)
-		expect(100 - readingsPerTurn + 1)
+		expect(100 - 2*readingsPerTurn + 1)
 		stop()
-		go session() // a broker that stops must not leave it waiting
+		go session(true) // a broker that stops must not leave it waiting
 		expect(100)
 	})
 }

@@ -25,9 +25,9 @@ const maxWaitingParts = 1000
 // lags follows how far each device has delivered its readings. A condition's state follows the order
 // of arrival, so only the spans of single devices are right if one lags behind another of its kind.
 type lags struct {
-	kinds   view.Kinds // of which several devices have delivered, all on the robot's clock
-	aligned view.Kinds // of which a device has had another clock, so that only the order of arrival counts
-	devices []progress
+	kinds     view.Kinds // of which several devices have delivered, all on the robot's clock
+	byArrival view.Kinds // of which a device has had another clock, so that only the order of arrival counts
+	devices   []progress
 }
 
 // progress is the time of a device's latest reading. A backlog continues from there.
@@ -43,8 +43,8 @@ func (l *lags) take(latest progress, offset float64) {
 		return
 	}
 	if math.Abs(offset) > microsecond {
-		l.aligned |= latest.kind.Set()
-		l.kinds &^= l.aligned
+		l.byArrival |= latest.kind.Set()
+		l.kinds &^= l.byArrival
 	}
 	for i := range l.devices {
 		if l.devices[i].device == latest.device {
@@ -53,7 +53,7 @@ func (l *lags) take(latest progress, offset float64) {
 		}
 	}
 	if slices.ContainsFunc(l.devices, func(d progress) bool { return d.kind == latest.kind }) {
-		l.kinds |= latest.kind.Set() &^ l.aligned
+		l.kinds |= latest.kind.Set() &^ l.byArrival
 	}
 	l.devices = append(l.devices, latest)
 }

@@ -101,7 +101,7 @@ func (r *jetStreamRelay) connect(ctx context.Context, subscription string, to *d
 
 // receive measures and acknowledges messages, and answers pings.
 func (r *jetStreamRelay) receive(conn net.Conn, to *delays) error {
-	const messagesPerAck = 10 // one acknowledges all before it, as in Callboard's protocol
+	const messagesPerAck = 64 // as for benchtest.Subscriber; one acknowledges all before it
 	in := bufio.NewReaderSize(conn, 64<<10)
 	for count := 0; ; {
 		line, err := in.ReadString('\n')
