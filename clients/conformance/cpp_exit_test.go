@@ -73,8 +73,8 @@ func wantOnCppPage(t *testing.T, example string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile("../../docs/cpp.md")
+	page, err := os.ReadFile("../../docs/4-programs/cpp.md")
 	if err != nil || !strings.Contains(string(page), string(source)) {
-		t.Errorf("docs/cpp.md does not show %s: %v", example, err)
+		t.Errorf("docs/4-programs/cpp.md does not show %s: %v", example, err)
 	}
 }

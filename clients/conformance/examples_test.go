@@ -67,7 +67,7 @@ func runs(t *testing.T, l library, example string, args ...string) *program {
 // readme starts the program that the manual shows for a library.
 func readme(t *testing.T, l library, broker string) *program {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/client-libraries.md")
+	text, err := os.ReadFile("../../docs/4-programs/python.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -70,7 +70,7 @@ func TestReadmeTasks(t *testing.T) {
 
 // TestReadmeShowsThat: what stands there is what TestReadmeTasks runs, to the letter.
 func TestReadmeShowsThat(t *testing.T) {
-	readme, err := os.ReadFile("../../docs/tasks.md")
+	readme, err := os.ReadFile("../../docs/extensions/tasks.md")
 	if err != nil {
 		t.Fatal(err)
 	}

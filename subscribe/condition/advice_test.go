@@ -106,12 +106,12 @@ func TestRightConditionsHaveNoWarnings(t *testing.T) {
 // Each line and each quoted string of the manual's code blocks counts if it compiles.
 func TestManualConditionsHaveNoWarnings(t *testing.T) {
 	c := newCompiler(t)
-	guides, _ := filepath.Glob("../../docs/*.md")
-	references, _ := filepath.Glob("../../docs/reference/*.md")
+	guides, _ := filepath.Glob("../../docs/*/*.md")
+	extensions, _ := filepath.Glob("../../docs/extensions/*/*.md")
 	codeBlock := regexp.MustCompile("(?s)```.*?```")
 	quote := regexp.MustCompile(`'.*?'|".*?"`)
 	compiled := 0
-	for _, page := range append(guides, references...) {
+	for _, page := range append(guides, extensions...) {
 		content, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

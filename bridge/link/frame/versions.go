@@ -14,7 +14,7 @@ func (v Versions) Negotiate(peer Versions) (uint64, error) {
 	common := min(v.Newest, peer.Newest)
 	if common < max(v.Oldest, peer.Oldest) {
 		// Both ends log this text, so the advice names neither "this broker" nor "the peer".
-		return 0, fmt.Errorf("it speaks protocol %v; expected %v: upgrade the broker with the lower version (see docs/upgrading.md)", peer, v)
+		return 0, fmt.Errorf("it speaks protocol %v; expected %v: upgrade the broker with the lower version (see docs/6-brokers/upgrading.md)", peer, v)
 	}
 	return common, nil
 }

@@ -90,7 +90,7 @@ func (p *client) believe(m *overlay.Notify, replaced ...string) {
 		b.replaced[k] = slices.Contains(replaced, n.ID)
 		if was, had := b.states[n.ID][r.Robot]; had && was.State == *n.State {
 			b.repeats[k]++
-			// Each term is a case of docs/guarantees.md#repeated-and-missing-states.
+			// Each term is a case of docs/4-programs/delivery.md#repeated-and-missing-states.
 			inDoubt := !p.c.calmRobots || p.c.corrects[p] || conflates || movedTooSoon
 			if b.repeats[k] > b.updates[n.ID] && (p.current() || !inDoubt) {
 				failf("%s is told twice that %s of %s is %v, now as %s #%d", p.name, n.ID, r.Robot, was.State, m.Source, m.Seq)

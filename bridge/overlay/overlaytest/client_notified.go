@@ -78,7 +78,7 @@ func (p *client) notified(m *overlay.Notify) {
 }
 
 // knowsHistory reports whether a rollback must be noticed. A client without cursors relies
-// on brokers that remember its numbers (docs/guarantees.md#restored-data).
+// on brokers that remember its numbers (docs/4-programs/delivery.md#restored-data).
 func (p *client) knowsHistory(t *truth) bool { return p.current() || !t.unknown }
 
 // acknowledgeOne acknowledges a source, sooner or later.

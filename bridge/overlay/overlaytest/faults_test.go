@@ -29,7 +29,7 @@ func (s *schedule) fault() {
 		s.crash(s.older)
 	case s.kind == OldStore && !s.allCurrent():
 		// A client without cursors is promised its gap only after a single rollback, with no further
-		// restart and no second process with its id (docs/guarantees.md#restored-data).
+		// restart and no second process with its id (docs/4-programs/delivery.md#restored-data).
 		if !s.wasBack {
 			s.crash(s.older)
 		}

@@ -159,7 +159,7 @@ func TestEndedStatesOfTwoLivesShareAReading(t *testing.T) {
 }
 
 // An edge that knows fewer numbers than the client renews first, so the restored source sends numbers
-// that it has reused. Only the client's cursor can then reveal the rollback (docs/guarantees.md#restored-data).
+// that it has reused. Only the client's cursor can then reveal the rollback (docs/4-programs/delivery.md#restored-data).
 func TestRollbackIsRevealedByCursorAlone(t *testing.T) {
 	for name, commands := range map[string]string{
 		"the client has left its edge": "cut b1 b2, roam c b1, publish b1 2, settle, detach c, restore",

@@ -19,7 +19,7 @@ type truth struct {
 	over bool // it has ended, with its session
 
 	// unknown is set if a move or a change of route lets the source send reused numbers before it hears
-	// of its rollback. Only a client's cursor can then reveal it (docs/guarantees.md#restored-data).
+	// of its rollback. Only a client's cursor can then reveal it (docs/4-programs/delivery.md#restored-data).
 	unknown bool
 }
 

@@ -14,5 +14,5 @@ assert licences == [(checkout / "LICENSE").read_text("utf-8")], "the package lac
 # The conformance tests run the manual's program against a broker.
 program = re.search(r"(?s)```python\n.*?```", package.read_text("METADATA") or "")
 assert program, "the package has no README with a program"
-assert program[0] in (checkout / "docs/client-libraries.md").read_text("utf-8"), "the program differs from the manual's"
+assert program[0] in (checkout / "docs/4-programs/python.md").read_text("utf-8"), "the program differs from the manual's"
 print("done")

@@ -65,7 +65,7 @@ func TestLatchOnlyAtRise(t *testing.T) {
 func TestEmergencyStopRecipe(t *testing.T) {
 	t.Parallel()
 	rig.Simulate(t, func(t *testing.T) {
-		manual, err := os.ReadFile("../../../../docs/rules.md")
+		manual, err := os.ReadFile("../../../../docs/extensions/rules/README.md")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -155,7 +155,7 @@ func TestFleetCountLatchesWithOneRobotOff(t *testing.T) {
 
 // laneTables returns the manual's lane rule, and a second rule that shows the lane's owner.
 func laneTables(t *testing.T) string {
-	manual, err := os.ReadFile("../../../../docs/fleets.md")
+	manual, err := os.ReadFile("../../../../docs/extensions/rules/fleets.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ is missing or late). By default, a limit also applies while its rule is blind.
 
 Rules are tested in simulation only, and are no safety function. They do not bind programs that
 connect directly to Player. Before you connect a real robot, read "What rules promise" in the
-manual (docs/rules.md), and turn on the robot's own watchdog.
+manual (docs/extensions/rules/README.md), and turn on the robot's own watchdog.
 
 This rule stops forward motion when an obstacle is within 1 m, in a strip 0.6 m wide:
 

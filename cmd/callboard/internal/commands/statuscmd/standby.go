@@ -54,7 +54,7 @@ is unreachable but still active, both sides will be active.`,
 		Name: "standby", Summary: "inspect or switch an active/standby pair",
 		Args: "status|switch|take-over",
 		About: `A broker can run as a pair of machines, called sides. The standby takes over when the
-active side fails. Configure this with [standby]; see docs/high-availability.md.`,
+active side fails. Configure this with [standby]; see docs/extensions/standby.md.`,
 		Examples: []string{"callboard standby status", "callboard standby switch"},
 		Run: func(_ context.Context, c *cli.Context) error {
 			if c.NArg() == 0 {

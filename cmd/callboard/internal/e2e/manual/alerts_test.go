@@ -39,7 +39,7 @@ func TestAlertMetrics(t *testing.T) {
 		exists[m.name] = true
 	}
 	names := regexp.MustCompile(`\b(callboard|process)_\w+`)
-	for _, file := range []string{"examples/alerts.yml", "operations.md"} {
+	for _, file := range []string{"examples/alerts.yml", "6-brokers/operations.md"} {
 		text, err := os.ReadFile("../../../../../docs/" + file)
 		if err != nil {
 			t.Fatal(err)

@@ -63,7 +63,7 @@ func crowdedRun() map[string]string {
 // at which each robot's state becomes true and false.
 func TestManualRecipes(t *testing.T) {
 	systemtest.Require(t)
-	checkRecipes(t, "temporal.md", lonelyRun(), map[string]string{
+	checkRecipes(t, "3-conditions/over-time.md", lonelyRun(), map[string]string{
 		`moved(10) < 0.1`:                           "r0 25-",
 		`elapsed(inside("dock")) > 60`:              "r0 68-",
 		`age(laser) > 2`:                            "r0 43-50",
@@ -75,14 +75,14 @@ func TestManualRecipes(t *testing.T) {
 		`historically(laser.min < 0.7, 2)`:          "r0 32-34",
 		`since(laser.min < 0.7, laser.min < 0.5)`:   "r0 31-34",
 	})
-	checkRecipes(t, "fleets.md", convoyRun(), map[string]string{
+	checkRecipes(t, "extensions/rules/fleets.md", convoyRun(), map[string]string{
 		`fleet_avg(moved(10) < 0.1) > 0.3`:                                          "r0 15-, r1 15-",
 		`hypot(fleet_avg(cos(pose.yaw)), fleet_avg(sin(pose.yaw))) > 0.9`:           "r0 1-, r1 1-",
 		`hypot(pose.x - other("r0", pose.x) + 1, pose.y - other("r0", pose.y)) > 2`: "r1 7-",
 		`fleet_max(pose.x) - fleet_min(pose.x) > 9`:                                 "r0 11-, r1 11-",
 		`nearest.distance < 2 && other(nearest.robot, position.speed) > 1`:          "r0 1-6, r1 1-6",
 	})
-	checkRecipes(t, "proximity.md", crowdedRun(), map[string]string{
+	checkRecipes(t, "3-conditions/across-robots.md", crowdedRun(), map[string]string{
 		`nearest.distance < 0.5`:                                 "r0 5-20, r3 5-20",
 		`nearest.distance < 0.5 && robot < nearest.robot`:        "r0 5-20",
 		`nearest.distance < 1 && abs(nearest.bearing) < deg(30)`: "r0 5-20",

@@ -21,7 +21,7 @@ import (
 )
 
 // manualBlock is a fenced code block with the directives above it.
-// docs/writing-examples.md describes the directives.
+// docs/contributing/writing-examples.md describes the directives.
 type manualBlock struct {
 	line           int
 	language, text string
@@ -177,15 +177,24 @@ func checkMarkdownLink(t *testing.T, page, link string) {
 	}
 }
 
-// TestManualFrontPage checks that the README is short and links to every page.
+// TestManualFrontPage checks that the README is short, and that an index links to every page.
 func TestManualFrontPage(t *testing.T) {
 	text := commandtest.ReadMarkdown(t, "../../../../../README.md")
 	if words := len(strings.Fields(text)); words > 1000 {
 		t.Errorf("the README has %d words; the limit is 1000", words)
 	}
+	if !strings.Contains(text, "(docs/README.md)") {
+		t.Error("the README does not link to the manual's index")
+	}
+	const docs = "../../../../../docs/"
+	index := commandtest.ReadMarkdown(t, docs+"README.md")
+	extensions := commandtest.ReadMarkdown(t, docs+"extensions/README.md")
 	for _, page := range commandtest.ManualPages(t) {
-		if name, ok := strings.CutPrefix(filepath.ToSlash(page), "../../../../../docs/"); ok && !strings.Contains(text, "(docs/"+name) {
-			t.Errorf("the README does not link to docs/%s", name)
+		name, isInManual := strings.CutPrefix(filepath.ToSlash(page), docs)
+		extension, isExtension := strings.CutPrefix(name, "extensions/")
+		isListed := strings.Contains(index, "("+name) || isExtension && strings.Contains(extensions, "("+extension)
+		if isInManual && name != "README.md" && !isListed {
+			t.Errorf("no index links to docs/%s", name)
 		}
 	}
 }

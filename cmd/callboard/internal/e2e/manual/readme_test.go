@@ -35,7 +35,7 @@ const notified = `^\S+ \w+:\d+ \d`
 var records = map[string]int64{"run.log": 8 << 20, "run.mcap": 1 << 17, "fleet.mcap": 1 << 18}
 
 // TestReadme runs the shell examples of the README and the manual as written.
-// See docs/writing-examples.md.
+// See docs/contributing/writing-examples.md.
 func TestReadme(t *testing.T) {
 	systemtest.Require(t)
 	for _, page := range commandtest.ManualPages(t) {
@@ -43,7 +43,7 @@ func TestReadme(t *testing.T) {
 		if len(blocks) == 0 {
 			continue
 		}
-		t.Run(filepath.Base(page), func(t *testing.T) {
+		t.Run(pageName(page), func(t *testing.T) {
 			if os.Getenv(insideReadme) == "" {
 				t.Parallel()
 				apart(t, page)
@@ -61,6 +61,15 @@ func TestReadme(t *testing.T) {
 			}
 		})
 	}
+}
+
+// pageName returns the name of a page's subtest, such as 1-start_stage.md.
+func pageName(page string) string {
+	name := strings.TrimPrefix(strings.TrimLeft(filepath.ToSlash(page), "./"), "docs/")
+	if name == "README.md" && strings.Contains(page, "docs") {
+		return "index.md"
+	}
+	return strings.ReplaceAll(name, "/", "_")
 }
 
 // apart runs a page's test again in its own network namespace.
@@ -87,7 +96,7 @@ func apart(t *testing.T, page string) {
 		t.Skipf("this machine has no network namespace for us: %v %s", err, out)
 	}
 	const enter = `mount --bind "$HOSTS" /etc/hosts && ip link set lo up && exec "$0" "$@"`
-	cmd := exec.CommandContext(t.Context(), "unshare", append(args, "--", "sh", "-c", enter, os.Args[0], "-test.run=^TestReadme$/^"+regexp.QuoteMeta(filepath.Base(page))+"$", "-test.v")...)
+	cmd := exec.CommandContext(t.Context(), "unshare", append(args, "--", "sh", "-c", enter, os.Args[0], "-test.run=^TestReadme$/^"+regexp.QuoteMeta(pageName(page))+"$", "-test.v")...)
 	cmd.Env = append(os.Environ(), insideReadme+"=1", "HOSTS="+hosts, "PATH="+path)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	out, err := cmd.CombinedOutput()
@@ -95,7 +104,7 @@ func apart(t *testing.T, page string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(string(out), "--- PASS: TestReadme/"+filepath.Base(page)) || strings.Contains(string(out), "--- SKIP") {
+	if !strings.Contains(string(out), "--- PASS: TestReadme/"+pageName(page)) || strings.Contains(string(out), "--- SKIP") {
 		t.Error("not all of the page's examples ran")
 	}
 }

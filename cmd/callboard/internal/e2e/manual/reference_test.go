@@ -23,7 +23,6 @@ const referenceCommand = "go test ./cmd/callboard/internal/e2e/manual -run TestR
 // TestReference checks that the generated pages in docs/reference are current.
 func TestReference(t *testing.T) {
 	for name, page := range map[string]string{
-		"commands.md":      commandReference(),
 		"conditions.md":    conditionReference(),
 		"configuration.md": configurationReference(),
 		"metrics.md":       metricReference(declaredMetrics(t)),
@@ -72,7 +71,7 @@ func conditionReference() string {
 func configurationReference() string {
 	var page strings.Builder
 	page.WriteString("# Configuration reference\n\n`callboard help config` prints the same text as one file. " +
-		"[Configuration](../configuration.md) explains how to use it.\n")
+		"[Player servers](../2-robots/player-servers.md) explains how to use it.\n")
 	for _, section := range helpcmd.ConfigSections() {
 		if section.Title != "" {
 			fmt.Fprintf(&page, "\n## %s\n", section.Title)

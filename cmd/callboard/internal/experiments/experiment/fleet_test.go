@@ -36,7 +36,7 @@ func driveAbreast() {
 
 // pathsUnderRecipe returns each robot's x at every step under a rules file of the manual.
 func pathsUnderRecipe(t *testing.T, zone string) map[string][]float64 {
-	manual, err := os.ReadFile("../../../../../docs/fleets.md")
+	manual, err := os.ReadFile("../../../../../docs/extensions/rules/fleets.md")
 	must(err)
 	_, recipe, _ := strings.Cut(string(manual), "[zones]\n"+zone)
 	recipe, _, _ = strings.Cut(recipe, "```")

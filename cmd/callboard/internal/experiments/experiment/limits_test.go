@@ -161,7 +161,7 @@ func TestWanderingObeysLatch(t *testing.T) {
 
 // speedsUnderRecipe returns the speed of robot a at each step, under a rule of the manual.
 func speedsUnderRecipe(t *testing.T, c Config, name string) (speeds []float64) {
-	manual, err := os.ReadFile("../../../../../docs/rules.md")
+	manual, err := os.ReadFile("../../../../../docs/extensions/rules/README.md")
 	must(err)
 	_, recipe, _ := strings.Cut(string(manual), fmt.Sprintf("name = %q\n", name))
 	recipe, _, _ = strings.Cut(recipe, "```")

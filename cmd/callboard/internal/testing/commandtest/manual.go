@@ -1,9 +1,11 @@
 package commandtest
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 )
 
@@ -15,7 +17,13 @@ var (
 // ManualPages returns the paths of the pages whose examples are tested.
 func ManualPages(t *testing.T) []string {
 	t.Helper()
-	pages, err := filepath.Glob("../../../../../docs/*.md")
+	var pages []string
+	err := filepath.WalkDir("../../../../../docs", func(path string, _ fs.DirEntry, err error) error {
+		if err == nil && filepath.Ext(path) == ".md" && !strings.HasPrefix(ReadMarkdown(t, path), "<!-- Generated") {
+			pages = append(pages, path)
+		}
+		return err
+	})
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("no pages in docs: %v", err)
 	}

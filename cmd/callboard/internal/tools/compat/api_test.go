@@ -16,7 +16,7 @@ import (
 )
 
 // growing lists the counts and format versions whose value may increase.
-// docs/upgrading.md must name each one.
+// docs/6-brokers/upgrading.md must name each one.
 var growing = []string{"subscribe/view.NumKinds"}
 
 func TestGoAPI(t *testing.T) {
@@ -29,10 +29,10 @@ func TestGoAPI(t *testing.T) {
 		t.Error(change)
 	}
 	checkAdditions(t, "go", exportedNames(t, released), exportedNames(t, current))
-	manual := read(t, root, "docs/upgrading.md")
+	manual := read(t, root, "docs/6-brokers/upgrading.md")
 	for _, name := range growing {
 		if !strings.Contains(manual, name[strings.LastIndex(name, "/")+1:]) {
-			t.Errorf("docs/upgrading.md does not mention %s", name)
+			t.Errorf("docs/6-brokers/upgrading.md does not mention %s", name)
 		}
 	}
 }
