@@ -58,14 +58,14 @@ but later exits with status 1. After --resume, an interrupted command runs again
 
 Run callboard help conditions for the condition language.`,
 		Examples: []string{
-			"callboard watch 'laser.min < 1'",
+			"callboard watch 'laser.min < 0.35' --trigger rising",
 			"callboard watch 'position.speed > 0.2 && sonar.min < 0.5' --robot 'r*' --trigger rising",
-			"callboard watch 'laser.min < 1' --select nearest=laser.min --select 'deg(10) > laser.bearing' --count 3",
+			"callboard watch 'laser.min < 0.35' --select nearest=laser.min --select 'deg(10) > laser.bearing' --count 3",
 			"callboard watch true --json | head -1",
 			"callboard watch 'position.speed > 0' --select position.x --select position.y --csv --count 3 > path.csv",
 			`callboard watch position.stall --trigger rising --exec 'echo "$CALLBOARD_ROBOT stalled"'`,
-			"callboard watch 'laser.min < 1' --broker ws://b1:8800/ws --broker ws://b2:8800/ws",
-			"callboard watch 'laser.min < 1' --resume near.session --count 3",
+			"callboard watch 'laser.min < 0.35' --broker ws://b1:8800/ws --broker ws://b2:8800/ws",
+			"callboard watch 'laser.min < 0.35' --resume near.session --count 3",
 		},
 		Flags: slices.Concat(cmdclient.Flags(), cmdclient.BeaconFlags(), []cli.Flag{
 			&cli.StringFlag{Name: "client", Usage: "client `ID` (default a random one)"},

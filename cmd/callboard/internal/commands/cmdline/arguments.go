@@ -142,6 +142,9 @@ func ArrangeAll(app *cli.App, arguments []string) ([]string, error) {
 	}
 	name := arguments[at]
 	command := app.Command(name)
+	if command == nil && name == "subscribe" {
+		return nil, cmdutil.Usagef("unknown command %q; did you mean watch?", name)
+	}
 	if command == nil {
 		return nil, cmdutil.Usagef("unknown command %q%s", name, Suggest("", name, commandNames(app)))
 	}

@@ -43,7 +43,7 @@ Flags can appear anywhere before --. Times are in seconds (20, 0.5) or have a un
 
 Examples:
   callboard demo
-  callboard watch 'laser.min < 1'
+  callboard watch 'laser.min < 0.35' --trigger rising
 `)
 	return b.String()
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"path/filepath"
 	"slices"
 
 	"callboard/bridge"
@@ -15,6 +16,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdports"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
+	"callboard/player/problem"
 	"callboard/player/rosdef"
 
 	"github.com/urfave/cli/v2"
@@ -53,6 +55,9 @@ SIGHUP reloads the configuration.`,
 			&cli.StringFlag{Name: "data", Usage: "`DIR` for durable state (default $XDG_STATE_HOME/callboard/ID)"},
 		}, cmdutil.LogFlags("info")),
 		Run: func(ctx context.Context, c *cli.Context) error {
+			if err := refuseFileArgument(c.Args().First()); err != nil {
+				return err
+			}
 			_, logger, err := env.Begin(c, 0, 0, "")
 			if err != nil {
 				return err
@@ -127,4 +132,13 @@ func serveConfiguration(env *cmdutil.Env, c *cli.Context, logger *slog.Logger) (
 	}
 	plans, err := worldmap.OfScenario(s, logger)
 	return s.Config, &plans, err
+}
+
+// refuseFileArgument names the flag for a file that was given without one.
+func refuseFileArgument(argument string) error {
+	flag, isKnown := map[string]string{".cfg": "--player-cfg", ".toml": "--config"}[filepath.Ext(argument)]
+	if !isKnown {
+		return nil
+	}
+	return cmdutil.Usagef("unexpected argument %q; did you mean %s %s?", argument, flag, problem.ShellWord(argument))
 }

@@ -54,7 +54,7 @@ func (d *demoRun) announce(n *demo.Cluster, s *demoFloors) {
 	}
 	env.Say(env.Stdout, "%s %s%s", problem.ShellWord(env.CommandName()), firstWatch, broker)
 	if len(s.worlds) > 1 {
-		env.Say(env.Stderr, "The web UI shows one instance at a time; choose it in the list of worlds. To watch only the second:")
+		env.Say(env.Stderr, "The web UI shows the instances side by side. To watch only the second:")
 		env.Say(env.Stdout, "%s %s --robot '%s*'%s", problem.ShellWord(env.CommandName()), firstWatch, s.worlds[1].Prefix, broker)
 	}
 	d.suggest(broker)

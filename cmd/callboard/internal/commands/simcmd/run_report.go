@@ -245,7 +245,7 @@ func (o *runReport) printRuleTotals() {
 	}
 	fmt.Fprintln(o.env.Stdout)
 	t.Print(o.env.Stdout, cmdutil.Style{On: o.env.Colours(o.env.Stdout)}, 0)
-	o.env.Say(o.env.Stdout, "\nPASSED counts the runs in which that one rule passed, of those that reached their end.")
+	o.env.Say(o.env.Stdout, "\nPASSED counts the runs in which that rule passed. Runs that ended early are left out.")
 	if slices.ContainsFunc(o.rules, func(rule query.Rule) bool { return rule.Expect == "" }) {
 		o.env.Say(o.env.Stdout, "To make a run fail when a rule's condition is true, add expect = \"never\" to that rule.")
 	}

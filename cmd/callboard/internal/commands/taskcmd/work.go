@@ -47,7 +47,7 @@ before) and CALLBOARD_LEFT (seconds remaining).`,
 		},
 		Flags: slices.Concat(cmdclient.Flags(), []cli.Flag{
 			&cli.IntFlag{Name: "at-once", Usage: "run up to `N` commands at a time, at most 1000", Value: 1},
-			&cli.IntFlag{Name: "count", Usage: "exit after `N` tasks (default no limit)"},
+			&cli.IntFlag{Name: "count", Usage: "exit after `N` tasks; 0 for no limit"},
 			&cli.BoolFlag{Name: "binary", Usage: "return the output as bytes, even if it looks like text or JSON"},
 			clientFlag(),
 		}, cmdutil.LogFlags("info")),

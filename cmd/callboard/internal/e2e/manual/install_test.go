@@ -147,7 +147,10 @@ func testDebian(t *testing.T, dir, program string) {
 	t.Run("links", func(t *testing.T) {
 		root := t.TempDir()
 		says(t, nil, "dpkg-deb", "-x", filepath.Join(dir, "callboard.deb"), root)
-		says(t, nil, "diff", "-r", "docs", root+"/usr/share/doc/callboard/docs")
+		says(t, nil, "diff", "-r", "-x", "contributing", "-I", `DESIGN\|TASKS\|CONTRIBUTING\|contributing/\|in the source code`, "docs", root+"/usr/share/doc/callboard/docs")
+		if shipped := says(t, nil, "find", root, "-name", "DESIGN.md"); strings.TrimSpace(shipped) != "" {
+			t.Errorf("the package has pages for contributors: %s", shipped)
+		}
 		checkMarkdownLinks(t, root)
 	})
 	try := exec.Command("unshare", "--mount", "sh", "-c", overRoot)
