@@ -59,11 +59,17 @@ func crowdedRun() map[string]string {
 	return logs
 }
 
-// TestManualRecipes queries a scripted run with each recipe. An answer lists the seconds
-// at which each robot's state becomes true and false.
+// A scriptedRun has the answers of some recipes. An answer lists the seconds at which each
+// robot's state becomes true and false.
+type scriptedRun struct {
+	logs    map[string]string // by robot
+	answers map[string]string // by recipe
+}
+
+// TestManualRecipes queries a scripted run with each recipe.
 func TestManualRecipes(t *testing.T) {
 	systemtest.Require(t)
-	checkRecipes(t, "3-conditions/over-time.md", lonelyRun(), map[string]string{
+	lonely := scriptedRun{lonelyRun(), map[string]string{
 		`moved(10) < 0.1`:                           "r0 25-",
 		`elapsed(inside("dock")) > 60`:              "r0 68-",
 		`age(laser) > 2`:                            "r0 43-50",
@@ -74,15 +80,15 @@ func TestManualRecipes(t *testing.T) {
 		`max_over(laser.min, 2) < 0.7`:              "r0 32-34",
 		`historically(laser.min < 0.7, 2)`:          "r0 32-34",
 		`since(laser.min < 0.7, laser.min < 0.5)`:   "r0 31-34",
-	})
-	checkRecipes(t, "extensions/rules/fleets.md", convoyRun(), map[string]string{
+	}}
+	convoy := scriptedRun{convoyRun(), map[string]string{
 		`fleet_avg(moved(10) < 0.1) > 0.3`:                                          "r0 15-, r1 15-",
 		`hypot(fleet_avg(cos(pose.yaw)), fleet_avg(sin(pose.yaw))) > 0.9`:           "r0 1-, r1 1-",
 		`hypot(pose.x - other("r0", pose.x) + 1, pose.y - other("r0", pose.y)) > 2`: "r1 7-",
 		`fleet_max(pose.x) - fleet_min(pose.x) > 9`:                                 "r0 11-, r1 11-",
 		`nearest.distance < 2 && other(nearest.robot, position.speed) > 1`:          "r0 1-6, r1 1-6",
-	})
-	checkRecipes(t, "3-conditions/across-robots.md", crowdedRun(), map[string]string{
+	}}
+	crowded := scriptedRun{crowdedRun(), map[string]string{
 		`nearest.distance < 0.5`:                                 "r0 5-20, r3 5-20",
 		`nearest.distance < 0.5 && robot < nearest.robot`:        "r0 5-20",
 		`nearest.distance < 1 && abs(nearest.bearing) < deg(30)`: "r0 5-20",
@@ -91,10 +97,44 @@ func TestManualRecipes(t *testing.T) {
 		`distance_to("r*") < 0.5`:                                "r0 5-20, r3 5-20",
 		`distance_to("r2") > 8`:                                  "r3 1-5 20-",
 		`moved(10) < 0.1 && nearest.distance < 0.5`:              "r0 11-20, r3 15-20",
-	})
+	}}
+	checkRecipes(t, "3-conditions/over-time.md", lonely)
+	checkRecipes(t, "3-conditions/across-robots.md", crowded, convoy)
 }
 
-func checkRecipes(t *testing.T, page string, logs, answers map[string]string) {
+// checkRecipes requires that the page has exactly the recipes that the runs answer.
+func checkRecipes(t *testing.T, page string, runs ...scriptedRun) {
+	unchecked := map[string]string{} // each recipe's line, with its comment
+	for _, b := range manualBlocks(t, "../../../../../docs/"+page, "condition") {
+		for line := range strings.Lines(b.text) {
+			recipe, _, _ := strings.Cut(line, "  ")
+			unchecked[recipe] = strings.TrimSpace(line)
+		}
+	}
+	for _, run := range runs {
+		args := recipeQueryArgs(t, run.logs)
+		for recipe, want := range run.answers {
+			line, isOnPage := unchecked[recipe]
+			if !isOnPage {
+				t.Errorf("%s lacks the recipe %s", page, recipe)
+				continue
+			}
+			delete(unchecked, recipe)
+			query := exec.CommandContext(t.Context(), "callboard", append(args, line)...)
+			query.Stderr = t.Output()
+			out, err := query.Output()
+			if got := trueIntervals(t, string(out)); err != nil || got != want {
+				t.Errorf("%s: %s gives %q, %v; want %q", page, recipe, got, err, want)
+			}
+		}
+	}
+	for recipe := range unchecked {
+		t.Errorf("%s: no run answers the recipe %s", page, recipe)
+	}
+}
+
+// recipeQueryArgs writes the logs to files, and returns a query of them that lacks only its condition.
+func recipeQueryArgs(t *testing.T, logs map[string]string) []string {
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		path := filepath.Join(dir, name)
@@ -107,21 +147,7 @@ func checkRecipes(t *testing.T, page string, logs, answers map[string]string) {
 	for robot, log := range logs {
 		args = append(args, robot+"="+write(robot+".log", log))
 	}
-	for _, b := range manualBlocks(t, "../../../../../docs/"+page, "condition") {
-		for line := range strings.Lines(b.text) {
-			recipe, _, _ := strings.Cut(line, "  ")
-			query := exec.CommandContext(t.Context(), "callboard", append(args, strings.TrimSpace(line))...)
-			query.Stderr = t.Output()
-			out, err := query.Output()
-			if got := trueIntervals(t, string(out)); err != nil || got == "" || got != answers[recipe] {
-				t.Errorf("%s: %s gives %q, %v; want %q", page, recipe, got, err, answers[recipe])
-			}
-			delete(answers, recipe)
-		}
-	}
-	for recipe := range answers {
-		t.Errorf("%s lacks the recipe %s", page, recipe)
-	}
+	return args
 }
 
 // trueIntervals summarizes a change subscription's notifications as "r0 5-20, r3 1-5 20-".
