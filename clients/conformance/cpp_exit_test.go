@@ -45,7 +45,7 @@ func testCppSlowName(t *testing.T, build string) {
 	})
 }
 
-// testCppInterrupt checks that the manual's program ends its session on Ctrl-C.
+// testCppInterrupt checks that the manual's program prints a match, and ends its session on Ctrl-C.
 func testCppInterrupt(t *testing.T, build string) {
 	wantOnCppPage(t, "examples/watch.cpp")
 	p := newCppPlay(t, library{})
@@ -53,19 +53,24 @@ func testCppInterrupt(t *testing.T, build string) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(build, "watch"))
 	cmd.Env = append(os.Environ(), "CALLBOARD_URL="+p.brokers["a"].url())
+	var output strings.Builder
+	cmd.Stdout = &output
 	runCppToExit(t, cmd, func() {
 		p.playLines(`a accept
 			a < hello
 			a > welcome
-			a < subscribe {"id": "s1"}
+			a < subscribe {"id": "s1", "condition": "laser.min < 0.35", "trigger": "rising", "select": {"min": "laser.min"}}
 			a > subscribed {"id": "s1"}
-			a > notify {"seq": 1, "robot": "r0", "subscriptions": [{"id": "s1"}]}
+			a > notify {"seq": 1, "robot": "r0", "time": 2.5, "subscriptions": [{"id": "s1", "values": {"min": 0.25}}]}
 			a acks s1=1`)
 		if err := cmd.Process.Signal(os.Interrupt); err != nil {
 			t.Fatal(err)
 		}
 		p.playLines("a < unsubscribe\na gone 1000 goodbye")
 	})
+	if got, want := output.String(), "r0 2.5 0.25\n"; got != want {
+		t.Errorf("it printed %q, expected %q", got, want)
+	}
 }
 
 func wantOnCppPage(t *testing.T, example string) {

@@ -88,9 +88,8 @@ func (p *play) playLines(format string, values ...any) {
 	}
 }
 
-// testCppExample runs the manual's program. Only a change to true stops a robot.
+// testCppExample runs guard.cpp. Only a change to true stops a robot.
 func testCppExample(t *testing.T, build string) {
-	wantOnCppPage(t, "examples/guard.cpp")
 	p := newCppPlay(t, library{})
 	cmd := exec.Command(filepath.Join(build, "guard"))
 	cmd.Env = append(os.Environ(), "CALLBOARD_URL="+p.brokers["a"].url())

@@ -20,8 +20,7 @@ import (
 	"callboard/worlds"
 )
 
-// floor is a room with a robot that is led by the test, and one for programs.
-const floor = `
+const room = `
 resolution 0.02
 interval_sim 100
 include "rover.inc"
@@ -30,13 +29,26 @@ fence ( name "north" size [ 16 0.2 1 ] pose [ 0 5 0 0 ] )
 fence ( name "south" size [ 16 0.2 1 ] pose [ 0 -5 0 0 ] )
 fence ( name "east" size [ 0.2 10 1 ] pose [ 8 0 0 0 ] )
 fence ( name "west" size [ 0.2 10 1 ] pose [ -8 0 0 0 ] )
+`
+
+// floor has a robot that is led by the test, and one for programs.
+const floor = room + `
 rover ( name "r0" pose [ 0 0 0 90 ] )
 rover ( name "r1" pose [ -4 0 0 0 ] )
 `
 
+// walls has robots for the manual's condition: r1 matches where it stands, and r0 once it drives forward.
+const walls = room + `
+rover ( name "r0" pose [ 0 4.3 0 90 ] )
+rover ( name "r1" pose [ -4 4.6 0 0 ] )
+`
+
 func openFloor(name string) ([]byte, error) {
-	if name == "floor.world" {
+	switch name {
+	case "floor.world":
 		return []byte(floor), nil
+	case "walls.world":
+		return []byte(walls), nil
 	}
 	return worlds.Open(name)
 }
@@ -64,18 +76,27 @@ func runs(t *testing.T, l library, example string, args ...string) *program {
 	return begin(t, cmd)
 }
 
-// readme starts the program that the manual shows for a library.
+// readme starts the first program that the manual shows for a library.
 func readme(t *testing.T, l library, broker string) *program {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/4-programs/python.md")
+	return startManualProgram(t, l, 0, strings.NewReplacer(manualBroker, broker))
+}
+
+const manualBroker = "ws://127.0.0.1:8800/ws"
+
+// startManualProgram starts the code block with the given index on a library's page.
+func startManualProgram(t *testing.T, l library, index int, replacer *strings.Replacer) *program {
+	t.Helper()
+	page := map[string]string{"go": "go.md", "js": "javascript.md", "python": "python.md"}[l.name]
+	text, err := os.ReadFile("../../docs/4-programs/" + page)
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := regexp.MustCompile("(?s)```" + l.name + "\n(.*?)```").FindSubmatch(text)
-	if m == nil {
-		t.Fatalf("the manual has no program in %s", l.name)
+	blocks := regexp.MustCompile("(?s)```"+l.name+"\n(.*?)```").FindAllSubmatch(text, -1)
+	if index >= len(blocks) {
+		t.Fatalf("%s has only %d programs", page, len(blocks))
 	}
-	program := strings.ReplaceAll(string(m[1]), "ws://127.0.0.1:8800/ws", broker)
+	program := replacer.Replace(string(blocks[index][1]))
 	file := filepath.Join(t.TempDir(), "program."+map[string]string{"go": "go", "js": "mjs", "python": "py"}[l.name])
 	if err := os.WriteFile(file, []byte(program), 0o600); err != nil {
 		t.Fatal(err)
@@ -166,6 +187,63 @@ func (p *program) ends() {
 	}
 }
 
+// nextLine waits for the next line of output.
+func (p *program) nextLine() string {
+	p.t.Helper()
+	select {
+	case line, open := <-p.lines:
+		if !open {
+			p.t.Fatal("the program has exited")
+		}
+		return line
+	case <-time.After(2 * patience):
+		p.t.Fatal("the program prints nothing")
+		return ""
+	}
+}
+
+// interrupt sends Ctrl-C, and waits for the program to exit.
+func (p *program) interrupt() {
+	p.t.Helper()
+	if err := p.cmd.Process.Signal(os.Interrupt); err != nil {
+		p.t.Fatal(err)
+	}
+	kill := time.AfterFunc(patience, func() { _ = p.cmd.Process.Kill() })
+	for range p.lines {
+	}
+	if !kill.Stop() {
+		p.t.Fatal("the program did not exit")
+	}
+}
+
+// TestManualPrograms runs both programs of each library's page. The second is stopped during
+// a match, and must print that match when it resumes at another broker.
+func TestManualPrograms(t *testing.T) {
+	systemtest.Require(t)
+	for _, l := range libraries {
+		t.Run(l.name, func(t *testing.T) {
+			p := newPair(t, 0.4, [2]string{}, simtest.Serve(t, openFloor, "walls.world", simdriver.Config{Speed: 2}, "r0", "r1"), nil)
+			here, there := p.relays[0].url(), p.relays[1].url()
+			stateFile := filepath.Join(t.TempDir(), "watcher.json")
+			startResuming := func(broker string) *program {
+				return startManualProgram(t, l, 1, strings.NewReplacer(manualBroker, broker, "watcher.json", stateFile))
+			}
+			first := readme(t, l, here)
+			first.says(`r1 [\d.]+ 0\.\d+`)
+			resuming := startResuming(here)
+			resuming.says(`r1 [\d.]+ 0\.\d+`)
+			resuming.interrupt()
+
+			driver := libraries[0].start(t, object{"brokers": []any{here}, "client": "driver"})
+			driver.say(t, object{"tag": "1", "do": "command", "args": object{"robot": "r0", "name": "velocity", "args": []any{0.4, 0, 0}}})
+			missed := first.nextLine()
+			if got := startResuming(there).nextLine(); got != missed {
+				t.Errorf("the resumed program printed %q, expected %q", got, missed)
+			}
+		})
+	}
+}
+
 // orders asks the example that serves orders to drive r1 a metre, and then far too many,
 // which is taken back.
 func orders(t *testing.T, l library, broker string, fleet *program) {
@@ -217,8 +295,6 @@ func TestExamples(t *testing.T) {
 			near.ends()
 			fleet.says(`r1 moves at .*`)
 			fleet.says(`r1 stands at -[01]\.\d\d -?0\.\d\d`)
-
-			readme(t, l, here).says(`r1 [\d.]+ 0\.\d+`)
 
 			led := libraries[0].start(t, object{"brokers": []any{here}, "client": "leader", "backoff": []any{0.02, 0.2}})
 			led.say(t, object{"tag": "1", "do": "command", "args": object{"robot": "r0", "name": "velocity", "args": []any{0.4, 0, 0.2}}})

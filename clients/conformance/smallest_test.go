@@ -25,7 +25,7 @@ func TestSmallestClient(t *testing.T) {
 	if block == nil {
 		t.Fatal("PROTOCOL.md does not begin with a program")
 	}
-	robots := simtest.Serve(t, openFloor, "floor.world", simdriver.Config{Speed: 2}, "r0", "r1")
+	robots := simtest.Serve(t, openFloor, "walls.world", simdriver.Config{Speed: 2}, "r0", "r1")
 	brokers := newPair(t, 0.4, [2]string{}, robots, nil)
 	source := strings.ReplaceAll(string(block[1]), "ws://127.0.0.1:8800/ws", brokers.relays[0].url())
 	file := filepath.Join(t.TempDir(), "smallest.py")
@@ -34,5 +34,5 @@ func TestSmallestClient(t *testing.T) {
 	}
 	cmd := pythonCommand(t, file)
 	cmd.Env = append(cmd.Env, "PYTHONUNBUFFERED=1")
-	begin(t, cmd).says(`r0 \d\.\d+`)
+	begin(t, cmd).says(`r1 [\d.]+ 0\.\d+`)
 }

@@ -4,7 +4,7 @@
 //	client, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{"ws://127.0.0.1:8800/ws"}})
 //	…
 //	defer client.Close()
-//	_, err = client.Subscribe(ctx, callboard.Subscription{ID: "near", Condition: "laser.min < 1"})
+//	_, err = client.Subscribe(ctx, callboard.Subscription{ID: "near", Condition: "laser.min < 0.35", Trigger: "rising"})
 //	…
 //	for event := range client.Events() {
 //		switch e := event.(type) {

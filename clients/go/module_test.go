@@ -73,7 +73,7 @@ func useFromAnotherModule(t *testing.T, hasCheckout bool) {
 	slices.Sort(want)
 	want = slices.Compact(want)
 
-	text, err := os.ReadFile("../../docs/4-programs/python.md")
+	text, err := os.ReadFile("../../docs/4-programs/go.md")
 	if err != nil {
 		t.Fatal(err)
 	}

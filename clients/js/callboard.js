@@ -5,14 +5,14 @@
  *     import { Client } from "./callboard.js";
  *
  *     const client = await Client.dial({ brokers: ["ws://127.0.0.1:8800/ws"] });
- *     await client.subscribe({ id: "near", condition: "laser.min < 1" });
+ *     await client.subscribe({ id: "near", condition: "laser.min < 0.35", trigger: "rising" });
  *     for await (const event of client.events()) {
  *       if (event.type === "notification") console.log(event.robot, event.time, event.reading.min);
  *     }
  *
  * The library handles the handshake, acknowledgements and heartbeats. After a
  * lost connection it resumes the session, on another broker if necessary. See
- * callboard.d.ts for the API and DESIGN.md for the design.
+ * callboard.d.ts for the API.
  */
 import { Delivery } from "./delivery.js";
 import { CallboardError } from "./errors.js";

@@ -90,7 +90,7 @@ func checkInstall(t *testing.T, tsc, source, library string) {
 
 	// The conformance tests run the manual's program against a broker.
 	program := regexp.MustCompile("(?s)```js\n(.*?)```").FindStringSubmatch(readText(t, installed, library, "README.md"))
-	if program == nil || !strings.Contains(readText(t, "../../docs/4-programs/python.md"), program[0]) {
+	if program == nil || !strings.Contains(readText(t, "../../docs/4-programs/javascript.md"), program[0]) {
 		t.Fatal("the README lacks the manual's program")
 	}
 	if err := os.WriteFile(filepath.Join(project, "watch.mts"), []byte(program[1]), 0o600); err != nil {

@@ -9,11 +9,13 @@ std::atomic<bool> interrupted{false};
 
 int main() try {
   callboard::Client client;
-  client.subscribe("laser.front < 0.8", {{"trigger", "rising"}});
+  const auto near = client.subscribe("laser.min < 0.35", {{"trigger", "rising"}, {"select", {{"min", "laser.min"}}}});
   std::signal(SIGINT, [](int) { interrupted = true; });
   while (!interrupted) {
     const auto event = client.next(std::chrono::milliseconds(100));
-    if (event && event->is_match()) std::cout << event->robot() << '\n';
+    if (event && event->is_match()) {
+      std::cout << event->robot() << ' ' << event->time() << ' ' << event->values(near.id).at("min") << std::endl;
+    }
   }
 } catch (const std::exception& error) {
   std::cerr << error.what() << '\n';

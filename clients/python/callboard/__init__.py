@@ -8,7 +8,7 @@ in order::
 
     async def main():
         async with callboard.Client("ws://127.0.0.1:8800/ws") as client:
-            await client.subscribe("near", "laser.min < 1")
+            await client.subscribe("near", "laser.min < 0.35", trigger="rising")
             async for event in client:
                 if isinstance(event, callboard.Notification):
                     print(event.robot, event.time, event.reading["min"])
@@ -17,7 +17,7 @@ in order::
 
 The library handles the handshake, acknowledgements and heartbeats. After a
 lost connection it resumes the session, on another broker if necessary. Use
-callboard.blocking in scripts without asyncio. See DESIGN.md for the design.
+callboard.blocking in scripts without asyncio.
 """
 
 from .binary import decode_bytes, encode_bytes

@@ -6,7 +6,7 @@ It runs in a thread of its own::
     from callboard.blocking import Client
 
     with Client("ws://127.0.0.1:8800/ws") as client:
-        client.subscribe("near", "laser.min < 1")
+        client.subscribe("near", "laser.min < 0.35", trigger="rising")
         for event in client:
             if isinstance(event, Notification):
                 print(event.robot, event.time, event.reading["min"])
