@@ -12,7 +12,7 @@ import (
 )
 
 // forgetUsage describes the one command that brokers carry out, rather than a robot's pilot.
-const forgetUsage = protocol.CommandForget + " (no arguments; stop waiting for an absent robot, or for its missing sensors)"
+const forgetUsage = protocol.CommandForget + " (no arguments; stop waiting for an absent robot or sensor, or accept a fault)"
 
 // Memory is what a broker remembers of its own robots. It is safe for concurrent use.
 type Memory struct{ robots *Robots }
