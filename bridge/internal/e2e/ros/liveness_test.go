@@ -52,7 +52,7 @@ func stallable(t *testing.T, b *bridge.Bridge, path string, subprotocols ...stri
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { ws.Close() })
-	return stalledProgram{&brokertest.DialectProgram{ws, t}, conn}
+	return stalledProgram{&brokertest.DialectProgram{Conn: ws, T: t}, conn}
 }
 
 func (p stalledProgram) release() {

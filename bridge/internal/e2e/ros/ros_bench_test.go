@@ -76,7 +76,7 @@ func guardBenchRobots(b *testing.B, fleet ...*benchRobot) *rig.Broker {
 // reduced velocity. The time of an input velocity through the broker is the baseline.
 func BenchmarkROSLimit(b *testing.B) {
 	speeds := make(chan brokertest.ReceivedSpeed, 1000)
-	r := newBenchRobot(b, func(speed float64) { speeds <- brokertest.ReceivedSpeed{speed, time.Now()} })
+	r := newBenchRobot(b, func(speed float64) { speeds <- brokertest.ReceivedSpeed{Speed: speed, At: time.Now()} })
 	guardBenchRobots(b, r)
 	awaitSpeed := func(want float64, timeout time.Duration) (at time.Time, ok bool) {
 		for deadline := time.After(timeout); ; {

@@ -83,7 +83,7 @@ func TestSlowProgramsOfDialects(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer ws.Close()
-			p := &brokertest.DialectProgram{ws, t}
+			p := &brokertest.DialectProgram{Conn: ws, T: t}
 			slow.asks(func(text string) {
 				kind := websocket.TextMessage
 				if text[0] < ' ' {

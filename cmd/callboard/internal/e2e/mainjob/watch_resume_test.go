@@ -300,7 +300,7 @@ func (r *execRig) resumeIntoPipe(flags ...string) *os.File {
 	watch.Stdout = writer
 	watch.Stderr = r.out
 	r.Must(watch.Start())
-	r.watch = commandtest.RealCommand{watch}
+	r.watch = commandtest.RealCommand{Cmd: watch}
 	r.Cleanup(func() { reader.Close() })
 	return reader
 }
