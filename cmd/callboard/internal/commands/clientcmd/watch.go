@@ -233,7 +233,7 @@ func (w *watcher) dial(ctx context.Context) (*callboard.Client, error) {
 		if cmdclient.OutOfReach(err) && !w.given && config.Token == "" && ctx.Err() == nil {
 			if url := cmdclient.Hear(ctx, w.where); url != "" {
 				config.Brokers = []string{url}
-				if client, err = w.dialOnce(ctx, config); err == nil {
+				if client, err = w.dialOnce(ctx, config); err == nil && url != cmdclient.DefaultBroker {
 					w.note("no broker at %s; discovered one at %s", cmdclient.DefaultBroker, url)
 				}
 			}

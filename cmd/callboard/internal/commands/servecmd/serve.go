@@ -92,7 +92,7 @@ SIGHUP reloads the configuration.`,
 				return cmdports.ListenError(settings.Broker.Listen, err)
 			case err != nil:
 				return err
-			case len(settings.Players) == 0 && !settings.FindsRobots():
+			case len(settings.Players) == 0 && len(settings.Neighbours) == 0 && !settings.FindsRobots():
 				logger.Warn("no Player server to read; add one with --player NAME=HOST:PORT, or in the configuration")
 			}
 			if cmdutil.Quick {
