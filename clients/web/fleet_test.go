@@ -79,6 +79,37 @@ func testFleet(t *testing.T, chromium context.Context) {
 	p.until(`!document.querySelector("#fleet-links").hidden && document.querySelector("#fleet-pair").hidden`)
 }
 
+// testWhoIsBehind checks that the Brokers tab reports slow brokers and programs, but not the web UI itself.
+func testWhoIsBehind(t *testing.T, chromium context.Context) {
+	b := newBroker(t, three()...)
+	p := open(t, chromium, b.server.URL)
+	tab := value[string](p, `callboard.client.id`)
+	stalled := []object{{"source": "b1.1", "num": 10, "last": 15, "sent": 2, "waiting": 3}}
+	brokers := row(0, 1)
+	brokers[0]["sessions"] = []object{
+		{"client": "closed", "attached": false, "attachment": 1, "subscriptions": 1, "sequences": stalled},
+		{"client": tab, "attached": true, "attachment": 1, "subscriptions": 1, "sequences": stalled},
+		{"client": "slow", "attached": true, "attachment": 1, "subscriptions": 1, "sequences": stalled},
+		{"client": "", "remote": "10.0.0.7:5555", "attached": true, "attachment": 1, "subscriptions": 1, "sequences": stalled},
+	}
+	brokers[1]["behind"] = object{"seconds": 2.5, "worst": 4, "caught_up": 0}
+	brokers[2]["behind"] = object{"seconds": 0, "worst": 1.5, "caught_up": 20}
+	b.do(func() {
+		b.brokers = brokers
+		b.tally = object{}
+		b.subscriptions = []object{{"client": "", "id": "page.position", "condition": "position.time >= 0", "broker": "b1", "attached": true, "remote": "10.0.0.7:5555"}}
+	})
+	p.click("#tab-fleet")
+	p.says("#fleet-behind", "b2 is behind: readings wait 2.5 s for it (at worst 4.0 s). b3 was up to 1.5 s behind, and caught up 20 s ago.")
+	got := value[map[string]string](p, `Object.fromEntries([...document.querySelectorAll("#fleet-subscriptions tr.client")].map((r) => [r.cells[0].textContent, r.cells[4].textContent]))`)
+	want := map[string]string{"closed": "", tab + " (this tab)": "", "slow": "5", "anonymous, 10.0.0.7:5555": ""}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("the Lag column (-want +got):\n%s", diff)
+	}
+	b.do(func() { b.brokers = row(0, 1) })
+	p.until(`document.querySelector("#fleet-behind").hidden`)
+}
+
 // testPair: a broker that is a side of a pair says how the pair stands.
 func testPair(t *testing.T, chromium context.Context) {
 	b := newBroker(t, three()...)

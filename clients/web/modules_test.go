@@ -25,6 +25,8 @@ func testModules(t *testing.T, chromium context.Context) {
 		{"a robot stands at the pose of its base", `import("/page/robots.js").then(({Robots}) => { const all = new Robots(); all.listed([{robot: "r", base: "position2d:1"}]); const r = all.get("r");
 			r.moved({x: 0, y: 0, yaw: 0, pose: null}, 1, 0); const pending = r.placed; r.moved({x: 0, y: 0, yaw: 0, pose: {x: 3, y: 4, yaw: 1, source: "origin"}}, 2, 0); const {x, y, yaw} = r.position; r.put(5, 6, 0);
 			return [r.standsOn("position2d:0"), r.standsOn("position2d:1"), pending, x, y, yaw, r.poseSource, r.position.x].join(); })`, "false,true,false,3,4,1,origin,5"},
+		{"a robot is stale while its pose is unknown", `Promise.all([import("/page/robots.js"), import("/page/text.js")]).then(([{Robot}, {text}]) => { const r = new Robot("r");
+			return [undefined, null, undefined].map((pose, time) => { r.moved({x: 1, y: 2, yaw: 0, pose}, time, 0); return r.isStale + " " + text.map.name(r); }).join(); })`, "false r,true r · pose unknown,false r"},
 		{"an upside-down scanner's left is the robot's right", `Promise.all(["mount", "polar", "paint"].map((m) => import("/page/" + m + ".js"))).then(([{Mount, compose}, {polar}, {paintScan}]) => {
 			const mount = Mount.of({mount: [0, 0, 0, Math.PI, 0, 0]}), reading = {ranges: [2], angle_min: Math.PI / 2, max_range: 8}, c = document.createElement("canvas").getContext("2d"); let hit;
 			c.fillRect = (x, y) => { hit = c.getTransform().transformPoint({x, y}); }; paintScan(c, {apply() {}, scale: 1e6}, {}, 1, {reading}, compose({x: 0, y: 0, yaw: 0}, mount));

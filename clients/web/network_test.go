@@ -7,6 +7,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 	"github.com/google/go-cmp/cmp"
+
+	"callboard/subscribe/protocol"
 )
 
 // object is one of JSON.
@@ -75,7 +77,8 @@ func testRoam(t *testing.T, chromium context.Context) {
 		t.Errorf("paths: %v", got)
 	}
 	p.until(`document.querySelector("#hand-overs").innerText.replace(/\s+/g, " ").trim() === "r1-guide b1 → b3 12 ms"`)
-	p.until(`document.querySelector("#network-focus").textContent === "Routes of r1-guide, at b3" && document.querySelectorAll(".net-routes line").length === 2`)
+	p.until(`document.querySelector("#network-focus").textContent === "routes to r1-guide at b3" && document.querySelectorAll(".net-routes line").length === 2`)
+	p.says("#hand-overs-title", "of all clients")
 	p.shot("network")
 	frames := value[int](p, `callboard.map.frames`)
 	p.until(fmt.Sprintf(`callboard.map.frames > %d`, frames+3)) // the routes flow
@@ -105,6 +108,50 @@ func testRoam(t *testing.T, chromium context.Context) {
 	// A broker alone is no network.
 	b.do(func() { b.brokers = row(0, 3)[:1] })
 	p.until(`document.querySelector("#network").hidden`)
+}
+
+// testPlainNetwork checks the network panel of brokers that have no coverage and no demo.
+func testPlainNetwork(t *testing.T, chromium context.Context) {
+	b := newBroker(t, three()...)
+	p := open(t, chromium, b.server.URL)
+	p.look(1366, 650, 1, false)
+	brokers := row(2, 1)
+	for i, broker := range brokers {
+		delete(broker, "coverage")
+		broker["robots"] = i
+	}
+	brokers[0]["sessions"] = []object{
+		{"client": "<b>logger</b>", "attached": false, "attachment": 1},
+		{"client": value[string](p, `callboard.client.id`), "attached": true, "attachment": 1},
+	}
+	b.do(func() { b.brokers = brokers })
+	const texts = `((selector) => [...document.querySelectorAll(selector)].map((e) => e.textContent).sort().join("|"))`
+	p.until(texts + `(".net-nodes .reads") === "0 robots|1 robot|2 robots"`)
+	p.until(texts + `("#network-clients button") === "<b>logger</b> at b1|r1-guide at b3|this tab at b1"`)
+	p.until(texts + `("#network-clients .away") === "<b>logger</b> at b1"`)
+	p.says("#network-legend", "link down")
+	p.until(`document.querySelector("#network-legend").getBoundingClientRect().bottom < innerHeight && document.querySelector("#hand-overs-part").hidden`)
+	p.click(`#network-clients [title="r1-guide at b3"]`)
+	p.until(`document.querySelector("#network-focus").textContent === "routes to r1-guide at b3" && document.querySelectorAll(".net-routes line").length === 2`)
+}
+
+// testNamesAvoidBrokers puts a robot just above a broker, where its name would cover the broker's.
+func testNamesAvoidBrokers(t *testing.T, chromium context.Context) {
+	b := newBroker(t, robot{name: "r0", x: 0, y: 0.8, state: protocol.RobotUp})
+	b.do(func() {
+		b.brokers = row(0, 1)
+		b.tally = object{}
+	})
+	p := open(t, chromium, b.server.URL)
+	b.attached()
+	p.do(`window.painted = {};
+		const context = document.querySelector("#map").getContext("2d"), fillText = context.fillText;
+		context.fillText = (text, x, y) => { painted[text] = y; fillText.call(context, text, x, y); }`)
+	b.step()
+	p.until(`painted.r0 < painted.b2 - 17`)
+	p.subscribe(b, "position.y > 0", 1)
+	b.step()
+	p.until(`callboard.map.labelled.includes("r0") && painted.r0 < painted.b2 - 17`)
 }
 
 // testField: where robots carry brokers the page shows links and rings in the colours of

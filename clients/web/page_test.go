@@ -59,6 +59,9 @@ func TestPage(t *testing.T) {
 		"plot export":                    testPlotExport,
 		"plot model":                     testPlotModel,
 		"a program roams":                testRoam,
+		"a plain network":                testPlainNetwork,
+		"names avoid brokers":            testNamesAvoidBrokers,
+		"who is behind":                  testWhoIsBehind,
 		"brokers on robots":              testField,
 		"resume after a lost connection": testResume,
 		"resume after a reload":          testReload,
@@ -122,6 +125,7 @@ func TestPage(t *testing.T) {
 		"goals":                          testGoals,
 		"screen readers and contrast":    testAccessible,
 		"pictures":                       testPictures,
+		"pictures of roaming":            testRoamPicture,
 		"modules":                        testModules,
 	} {
 		t.Run(name, func(t *testing.T) {

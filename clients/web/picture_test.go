@@ -4,14 +4,13 @@ import (
 	"context"
 	"flag"
 	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/chromedp/chromedp"
 )
 
 // pictures makes the README's pictures anew.
-var pictures = flag.Bool("pictures", false, "write the README's pictures of the page into testdata")
+var pictures = flag.Bool("pictures", false, "write the README's pictures of the web UI into testdata and docs/images")
 
 // testPictures visits the screens of the demo that the README shows.
 func testPictures(t *testing.T, chromium context.Context) {
@@ -21,22 +20,33 @@ func testPictures(t *testing.T, chromium context.Context) {
 	p.until(`callboard.map.plan && callboard.subscriptions.length === 1`)
 	p.choose("r1")
 	p.until(`document.querySelector("#sensors canvas[title]") !== null && callboard.sensors.every((d) => d.rate > 0)`)
-	p.picture("robot")
+	p.picture("testdata/robot.png")
 	p.look(1360, 800, 1, false)
 	p.click("#tab-conditions")
 	p.write("sonar.min < 1 and laser.l")
 	p.until(`document.querySelectorAll("#condition-completion:not([hidden]) li").length > 0`)
-	p.picture("page")
+	p.picture("testdata/page.png")
 
 	p = open(t, chromium, command(t, dir, 1, "demo", "--instances", "6", "--listen", "127.0.0.1:0")[0])
 	p.look(1360, 800, 1, false)
 	p.says("#overview-count", "6")
 	p.click("#robots-matching-first")
-	p.picture("instances")
+	p.picture("testdata/instances.png")
+}
+
+// testRoamPicture makes the picture of demo --roam.
+func testRoamPicture(t *testing.T, chromium context.Context) {
+	if !*pictures {
+		t.Skip("only with -pictures")
+	}
+	p := open(t, chromium, command(t, built(t), 1, "demo", "--roam", "--listen", "127.0.0.1:0")[0])
+	p.look(1360, 800, 1, false)
+	p.says("#network-legend", "-guide")
+	p.picture("../../docs/images/roam.png")
 }
 
 // picture writes a picture for the README, if asked for.
-func (p *page) picture(name string) {
+func (p *page) picture(file string) {
 	p.t.Helper()
 	if !*pictures {
 		return
@@ -49,7 +59,7 @@ func (p *page) picture(name string) {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join("testdata", name+".png"), png, 0o644); err != nil {
+	if err := os.WriteFile(file, png, 0o644); err != nil {
 		p.t.Fatal(err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"embed"
 	"errors"
 	"io/fs"
+	"os"
 	"slices"
 	"strings"
 
@@ -22,13 +23,17 @@ import (
 var Files embed.FS
 
 // FS returns the page's files, rooted where index.html is, and among them those of
-// the client library.
+// the client library. The installed manual is under manual/, which is not listed.
 func FS() fs.FS {
 	root, err := fs.Sub(Files, "static")
 	if err != nil {
 		panic(err) // "static" is a valid path: fs.Sub fails for nothing else
 	}
-	return both{root, js.Files}
+	var installed manual
+	if executable, err := os.Executable(); err == nil {
+		installed = findManual(executable)
+	}
+	return both{both{root, js.Files}, installed}
 }
 
 // both is two file systems in one. Of a name that both have, the first one's counts.

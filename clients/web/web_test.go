@@ -67,7 +67,7 @@ var references = map[string]*regexp.Regexp{
 // every file is named by another, and every icon that is used is there.
 func TestReferences(t *testing.T) {
 	files := read(t)
-	named := map[string]bool{"index.html": true, "lib/uplot/LICENSE": true}
+	named := map[string]bool{"index.html": true, "lib/uplot/LICENSE": true, "manual.css": true}
 	for name, body := range files {
 		pattern := references[path.Ext(name)]
 		if pattern == nil {
@@ -75,8 +75,8 @@ func TestReferences(t *testing.T) {
 		}
 		for _, m := range pattern.FindAllStringSubmatch(body, -1) {
 			target := path.Join(path.Dir(name), m[1])
-			if strings.HasPrefix(target, "api/") {
-				continue // the broker's
+			if strings.HasPrefix(target, "api/") || strings.HasPrefix(target, "manual/") {
+				continue // the broker's, or on disk
 			}
 			if _, ok := files[target]; !ok {
 				t.Errorf("%s names %q, which is not in the page", name, m[1])

@@ -140,9 +140,27 @@ function paintProgram(c, camera, theme, network, masts, robot, now) {
   return true;
 }
 
-function paintMast(c, theme, broker, [x, y]) {
+/**
+ * Returns where the brokers' names are, so that robots' names can avoid them.
+ * @param {import("./map.js").Frame} frame
+ * @param {Network} network
+ * @returns {import("./labels.js").Label[]}
+ */
+export function mastLabels({ c, camera, theme, world }, network) {
+  return covering(network, world).map((b) => {
+    const [x, y] = camera.toScreen(b.coverage.x, b.coverage.y);
+    return { x, y, width: measureMast(c, theme, b) };
+  });
+}
+
+/** Sets the font of a broker's name, and returns the width of its frame in px. */
+function measureMast(c, theme, broker) {
   c.font = `650 11px ${theme.font}`;
-  const width = Math.max(26, c.measureText(broker.id).width + 12);
+  return Math.max(26, c.measureText(broker.id).width + 12);
+}
+
+function paintMast(c, theme, broker, [x, y]) {
+  const width = measureMast(c, theme, broker);
   c.beginPath();
   c.roundRect(x - width / 2, y - 9, width, 18, 4);
   c.fillStyle = theme.paper;

@@ -32,35 +32,35 @@ export function paintCrowd(c, theme, ratio, shown) {
   let count = 0;
   const others = [];
   for (const one of shown) {
-    if (isLeast(one.o) && !one.robot.away) least[count++] = one.o;
+    if (isLeast(one.o) && !one.robot.isStale) least[count++] = one.o;
     else others.push(one);
   }
   least.length = count;
   const left = arrows.paint(c, least, leastOfMany, ratio, theme.ink) ? others : shown;
-  for (const away of [true, false]) {
-    const all = left.filter(({ robot }) => robot.away === away);
-    for (let i = 0; i < all.length; i += together) paintLike(c, theme, all.slice(i, i + together), away);
+  for (const stale of [true, false]) {
+    const all = left.filter(({ robot }) => robot.isStale === stale);
+    for (let i = 0; i < all.length; i += together) paintLike(c, theme, all.slice(i, i + together), stale);
   }
   paintStalled(c, theme, shown);
 }
 
-/** Robots that are all away, or all there. */
-function paintLike(c, theme, some, away) {
-  const ink = away ? theme["ink-3"] : theme.ink;
+/** Robots that are all stale, or all current. */
+function paintLike(c, theme, some, stale) {
+  const ink = stale ? theme["ink-3"] : theme.ink;
   if (some.some(({ o }) => o.length >= small)) {
     c.beginPath();
     for (const { o } of some) if (o.length >= small) box(c, o);
     c.fillStyle = theme.paper;
     c.fill();
     c.strokeStyle = ink;
-    c.setLineDash(away ? [3, 3] : []);
+    c.setLineDash(stale ? [3, 3] : []);
     c.stroke();
     c.setLineDash([]);
   }
   c.beginPath();
   for (const { o } of some) heading(c, o);
   c.fillStyle = ink;
-  if (away) c.stroke();
+  if (stale) c.stroke();
   else c.fill();
 }
 

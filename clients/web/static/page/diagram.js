@@ -5,26 +5,30 @@ import { Network } from "./network.js";
 
 const ns = "http://www.w3.org/2000/svg";
 const width = 248;
-const [flat, tall] = [84, 168]; // heights: of a row of brokers, of others
+const [flat, twoRows, tall] = [62, 134, 168]; // heights: of a row of brokers, of two rows, of others
+const margin = 30; // above a broker for its robots, and below it for its clients
+const mostWithWords = 8; // brokers; more have room only for the number of their robots
+const mostClients = 200;
 
 /** The Network section: a diagram of brokers and links, who hangs where, what roamed, and a demo's count. */
 export class Diagram {
   #network;
-  #robots;
+  #tabClient;
   #section = byId("network");
   #layers = {};
   #nodes = new Map(); // broker → parts
   #dots = new Map(); // client → circle
+  #clientRows = new Map(); // client → parts
   #links = new Map(); // "a\nb" → line
   #hops = [];
   #rows = new Map(); // broker → parts
   #open = null; // the broker whose facts are shown
   #places = new Map(); // broker → [x, y]
 
-  /** @param {{network: object, robots: object}} parts */
-  constructor({ network, robots }) {
+  /** @param {{network: Network, tabClient: {id: string}}} parts */
+  constructor({ network, tabClient }) {
     this.#network = network;
-    this.#robots = robots;
+    this.#tabClient = tabClient;
     for (const name of ["links", "routes", "dots", "nodes"]) byId("network-diagram").append((this.#layers[name] = svg("g", { class: `net-${name}` })));
     network.on("change", throttled(100, () => this.#arrange()));
   }
@@ -37,7 +41,9 @@ export class Diagram {
     this.#drawLinks();
     this.#drawRoutes();
     this.#drawNodes();
-    this.#drawDots();
+    const clients = network.clients.sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true })).slice(0, mostClients);
+    this.#drawDots(clients);
+    this.#listClients(clients);
     this.#tell();
     this.#list();
   }
@@ -51,15 +57,15 @@ export class Diagram {
     if (brokers.every((b) => b.coverage && b.coverage.world === world)) {
       const xs = brokers.map((b) => b.coverage.x);
       const ys = brokers.map((b) => b.coverage.y);
-      if (Math.min(...ys) === Math.max(...ys)) height = flat;
+      height = [flat, twoRows][new Set(ys).size - 1] ?? tall;
       const along = scale(Math.min(...xs), Math.max(...xs), 34, width - 34);
-      const across = scale(Math.max(...ys), Math.min(...ys), 38, height - 38);
+      const across = scale(Math.max(...ys), Math.min(...ys), margin, height - margin);
       for (const b of brokers) places.set(b.id, [along(b.coverage.x), across(b.coverage.y)]);
     } else {
-      brokers.forEach((b, i) => {
-        const a = (2 * Math.PI * i) / brokers.length - Math.PI / 2;
-        places.set(b.id, [width / 2 + (width / 2 - 36) * Math.cos(a), height / 2 + (height / 2 - 32) * Math.sin(a)]);
-      });
+      const angles = brokers.map((_, i) => (2 * Math.PI * i) / brokers.length - Math.PI / 2);
+      if (brokers.length <= 3) height = twoRows;
+      const across = scale(-1, Math.max(...angles.map(Math.sin)), margin, height - margin);
+      brokers.forEach((b, i) => places.set(b.id, [width / 2 + (width / 2 - 36) * Math.cos(angles[i]), across(Math.sin(angles[i]))]));
     }
     this.#places = places;
     byId("network-diagram").setAttribute("viewBox", `0 0 ${width} ${height}`);
@@ -93,9 +99,9 @@ export class Diagram {
 
   #drawNodes() {
     const make = (b) => {
-      const parts = { frame: svg("rect", { width: 34, height: 20, x: -17, y: -10, rx: 4 }), name: svg("text", { y: 0.5 }) };
+      const parts = { frame: svg("rect", { width: 34, height: 20, x: -17, y: -10, rx: 4 }), name: svg("text", { y: 0.5 }), reads: svg("text", { class: "reads", y: -18 }), title: svg("title", {}) };
       parts.item = svg("g", {});
-      parts.item.append(parts.frame, parts.name);
+      parts.item.append(parts.title, parts.reads, parts.frame, parts.name);
       parts.item.addEventListener("click", () => this.#show(b.id));
       this.#layers.nodes.append(parts.item);
       return parts;
@@ -106,13 +112,14 @@ export class Diagram {
       parts.item.setAttribute("class", `${b.error ? "gone" : ""} ${b.here ? "here" : ""}`);
       parts.item.dataset.colour = b.colour % 8;
       setText(parts.name, b.id.length > 5 ? `${b.id.slice(0, 4)}…` : b.id);
+      setText(parts.reads, b.error ? "" : said.network.reads(b.robots, this.#network.size > mostWithWords));
+      setText(parts.title, said.network.broker(b));
     });
   }
 
   /** A dot for each client, around its broker; it glides to the next one. */
-  #drawDots() {
+  #drawDots(clients) {
     const network = this.#network;
-    const clients = network.clients.sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true })).slice(0, 200);
     const number = new Map(); // of a broker's clients, so far
     const crowd = new Map(); // and in all
     for (const c of clients) crowd.set(c.broker, (crowd.get(c.broker) ?? 0) + 1);
@@ -139,6 +146,30 @@ export class Diagram {
     });
   }
 
+  /**
+   * Names each client and its broker. Selecting one shows its routes.
+   * @param {{name: string, broker: string, attached: boolean}[]} clients
+   */
+  #listClients(clients) {
+    const network = this.#network;
+    const list = byId("network-clients");
+    const make = (/** @type {{name: string}} */ { name }) => {
+      const parts = { name: h("span"), broker: h("span", { class: "at" }) };
+      parts.button = h("button", { type: "button", onclick: () => network.setFocus(network.focus === name ? null : name) }, parts.name, " ", parts.broker);
+      parts.item = list.appendChild(h("li", {}, parts.button));
+      return parts;
+    };
+    sync(this.#clientRows, clients, (c) => c.name, make, (row, c) => {
+      setText(row.name, c.name === this.#tabClient.id ? said.network.thisTab : c.name);
+      setText(row.broker, said.network.at(c.broker));
+      row.button.title = said.network.client(c);
+      row.button.dataset.colour = (network.broker(c.broker)?.colour ?? 7) % 8;
+      row.button.classList.toggle("away", !c.attached);
+      row.button.setAttribute("aria-pressed", String(network.focus === c.name));
+    });
+    byId("network-clients-part").hidden = clients.length === 0;
+  }
+
   #tell() {
     const network = this.#network;
     const up = network.links().filter((l) => l.up).length;
@@ -156,14 +187,16 @@ export class Diagram {
       else setText(byId("tally-times"), t.roams ? said.network.times(milliseconds(t.p50), milliseconds(t.p99)) : "");
     }
     const client = network.shownClient;
-    setText(byId("network-focus"), client ? said.network.routes(client.name, client.broker) : "");
+    setText(byId("network-focus"), client ? said.network.routes(client.name, client.broker) : said.network.noRoutes);
+    byId("network-focus").dataset.colour = (network.broker(client?.broker)?.colour ?? 7) % 8;
     this.#moves(t);
   }
 
   /** The newest hand-overs: a demo knows how long they took. */
   #moves(tally) {
     const moves = tally?.recent?.length ? tally.recent.map((r) => ({ client: r.program, ...r })) : this.#network.moves;
-    const text = moves.slice(0, 4).map((m) => [m.client, m.from, m.to, m.took ? milliseconds(m.took) : ""]);
+    byId("hand-overs-part").hidden = moves.length === 0;
+    const text = moves.slice(0, 3).map((m) => [m.client, m.from, m.to, m.took ? milliseconds(m.took) : ""]);
     const list = byId("hand-overs");
     const key = JSON.stringify(text);
     if (list.dataset.key === key) return;

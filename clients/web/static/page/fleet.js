@@ -37,6 +37,7 @@ function coverCounter(names) {
  */
 export class Fleet {
   #client;
+  #tabClient; // has the user's subscriptions
   #network;
   #robots;
   #views;
@@ -47,8 +48,9 @@ export class Fleet {
   #grids = {};
   #failed = "";
 
-  constructor({ client, network, robots, views }) {
+  constructor({ client, tabClient, network, robots, views }) {
     this.#client = client;
+    this.#tabClient = tabClient;
     this.#network = network;
     this.#robots = robots;
     this.#views = views;
@@ -86,12 +88,25 @@ export class Fleet {
     fill("links", brokers.flatMap((b) => this.#links(b, now)));
     fill("routes", this.#routes(brokers));
     fill("moves", this.#network.moves.map((m, i) => ({ key: `${m.client} ${m.at}`, cells: [m.client, `${m.from} → ${m.to}`, since((performance.now() - m.at) / 1000)], at: i })));
+    this.#showBehind(brokers);
     setText(byId("fleet-islands"), this.#islands());
     byId("fleet-islands").hidden = !this.#islands();
     setText(byId("fleet-pair"), this.#standing ? text.fleet.pair(this.#standing) : "");
     byId("fleet-pair").hidden = !this.#standing;
     setText(byId("fleet-problem"), this.#failed);
     byId("fleet-problem").hidden = !this.#failed;
+  }
+
+  /**
+   * Names the brokers for which readings wait, or recently did.
+   * @param {{id: string, behind?: {seconds: number, worst: number, caught_up: number}}[]} brokers
+   */
+  #showBehind(brokers) {
+    const slow = brokers.filter((b) => b.behind);
+    const note = byId("fleet-behind");
+    setText(note, slow.map((b) => text.fleet.brokerBehind(b.id, b.behind)).join(" "));
+    note.classList.toggle("bad", slow.some((b) => b.behind.seconds > 0));
+    note.hidden = slow.length === 0;
   }
 
   /** Rows that have the filter's words. */
@@ -129,8 +144,12 @@ export class Fleet {
       const given = sum((s) => s.last);
       const behind = this.#backlogs.behind(c, this.#network.listedAt);
       const speed = this.#traffic.rate(c.key, given, this.#network.listedAt);
-      const lag = behind === 0 ? text.fleet.none : text.fleet.behind(behind, speed);
-      const name = c.name || text.fleet.nameless(c.remote);
+      const isThisTab = Boolean(c.name) && c.name === this.#tabClient.id;
+      const feedsMap = !c.name && c.subscriptions.some((s) => s.id.startsWith("page."));
+      // The header shows the web UI's own lag. A client that is away, such as a closed tab, only has notifications waiting.
+      const showsLag = c.attached && !isThisTab && !feedsMap;
+      const lag = !showsLag ? "" : behind === 0 ? text.fleet.none : text.fleet.behind(behind, speed);
+      const name = isThisTab ? text.fleet.ownClient(c.name) : c.name || text.fleet.nameless(c.remote);
       rows.push({ key: c.key, kind: c.attached ? "client" : "client away", also: c.subscriptions.map((s) => s.condition).join(" "), cells: [name, c.broker, c.attached ? text.fleet.attached : text.fleet.away(c.since ? now / 1000 - c.since : null), speed === null ? "" : rate(speed), lag, count(sum((s) => s.waiting))] });
       for (const s of c.subscriptions.sort((a, b) => natural(a.id, b.id))) {
         rows.push({ key: `${c.key}\n${s.id}`, kind: s.failed ? "below failed" : "below", also: name, cells: [s.condition, s.id, [...summarise(s), s.failed ? text.fleet.failed : text.fleet.covers(covered(s))].join(" · ")] });

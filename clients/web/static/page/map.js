@@ -9,7 +9,7 @@ import { Box } from "./floorplan.js";
 import { leastOfMany, outline, traceOutline } from "./outline.js";
 import * as paint from "./paint.js";
 import { paintCrowd, paintCrowdMatches } from "./crowd.js";
-import { paintCoverage, paintNetwork } from "./coverage.js";
+import { mastLabels, paintCoverage, paintNetwork } from "./coverage.js";
 import { paintMatchLabels } from "./matchlabels.js";
 import { Pairs } from "./pairs.js";
 import { paintZones } from "./zones.js";
@@ -391,9 +391,11 @@ export class WorldMap extends Emitter {
     paint.paintScale(c, this.#camera, this.#theme, this.#ratio);
   }
 
+  get #showsNetwork() { return this.#layers.shows("network") && this.#network.size > 1; }
+
   /** What brokers cover, below the robots. Returns whether another frame is needed. */
   #paintNetwork(robots, now) {
-    if (!this.#layers.shows("network") || this.#network.size < 2) return false;
+    if (!this.#showsNetwork) return false;
     const [c, camera, theme, ratio, network, world] = [this.#context, this.#camera, this.#theme, this.#ratio, this.#network, this.#world];
     paintCoverage(c, camera, theme, ratio, network, world);
     return paintNetwork(c, camera, theme, ratio, { network, world, robots, selected: this.#robots.selected, now });
@@ -425,14 +427,16 @@ export class WorldMap extends Emitter {
     const carried = this.#carried;
     if (carried) paint.paintRobot(c, theme, ratio, carried.robot, outline(camera, carried.robot.body, { ...carried, yaw: carried.robot.position.yaw }), true);
     const named = this.#layers.shows("names") ? single : selected ? [selected] : [];
-    this.#labelled = this.#layers.shows("names") ? paintMatchLabels({ c, camera, theme, ratio }, shown, this.#matches) : [];
-    for (const one of named) if (!this.#labelled.includes(one.robot.name)) paint.paintName(c, theme, ratio, one.robot, one.o, one === selected);
+    const frame = { c, camera, theme, ratio, world: this.#world };
+    const masts = this.#showsNetwork ? mastLabels(frame, this.#network) : [];
+    this.#labelled = this.#layers.shows("names") ? paintMatchLabels(frame, shown, this.#matches, masts) : [];
+    for (const one of named) if (!this.#labelled.includes(one.robot.name)) paint.paintName(c, theme, ratio, one.robot, one.o, one === selected, masts);
     this.#marks.paint(c, ratio, shown, crowded);
     return glowing;
   }
 
   #paintSenses(robot, senses, now) {
-    if (robot.away) return;
+    if (robot.isStale) return;
     const [c, camera, theme, ratio] = [this.#context, this.#camera, this.#theme, this.#ratio];
     const { time } = robot.poses.at(-1);
     const place = (reading) => {

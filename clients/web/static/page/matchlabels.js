@@ -1,16 +1,19 @@
+import { coversAny } from "./labels.js";
+
 const height = 16; // px
 const areaPerLabel = 6000; // square px: more labels would hide the robots
 const maxLabels = 60;
 
 /**
  * Names matching robots in their subscription's colour. A label goes below its robot, or else above it. It is left out
- * if it would cover another label in both places.
+ * if it would cover another label or a broker's name in both places.
  * @param {Omit<import("./map.js").Frame, "world">} frame
  * @param {{robot: {name: string}, o: {x: number, y: number, reach: number}}[]} shown
  * @param {import("./matches.js").Matches} matches
+ * @param {import("./labels.js").Label[]} [masts] the brokers' names
  * @returns {string[]} the names that were painted
  */
-export function paintMatchLabels({ c, camera, theme, ratio }, shown, matches) {
+export function paintMatchLabels({ c, camera, theme, ratio }, shown, matches, masts = []) {
   /** @type {{name: string, x: number, y: number, width: number}[]} */
   const labels = [];
   const limit = Math.min(maxLabels, (camera.width * camera.height) / areaPerLabel);
@@ -24,7 +27,7 @@ export function paintMatchLabels({ c, camera, theme, ratio }, shown, matches) {
     if (!watch || o.x < 0 || o.x > camera.width) continue;
     const width = c.measureText(name).width + 10;
     const x = Math.max(width / 2, Math.min(camera.width - width / 2, o.x));
-    const isFree = (/** @type {number} */ y) => labels.every((other) => Math.abs(other.y - y) > height || 2 * Math.abs(other.x - x) > other.width + width);
+    const isFree = (/** @type {number} */ y) => !coversAny({ x, y, width }, labels) && !coversAny({ x, y, width }, masts);
     const offset = o.reach + 13;
     const y = [o.y + offset, o.y - offset].find((at) => at + height / 2 < camera.height && isFree(at));
     if (y === undefined) continue;

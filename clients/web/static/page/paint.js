@@ -3,10 +3,13 @@
  * draw; colours come from the theme. Metres where the camera is applied,
  * CSS pixels elsewhere.
  */
+import { coversAny } from "./labels.js";
 import { traceOutline } from "./outline.js";
+import { text } from "./text.js";
 
 const tau = 2 * Math.PI;
 const stale = 3000; // ms after which a scan is not shown any more
+const marksHeight = 16; // px above a robot
 export const flash = 900; // ms that a match glows
 
 export function paintGrid(c, camera, theme, ratio) {
@@ -131,18 +134,18 @@ function isRed(colour) {
 }
 
 export function paintRobot(c, theme, ratio, robot, o, selected) {
-  const ink = robot.away ? theme["ink-3"] : selected ? theme.c5 : theme.ink;
+  const ink = robot.isStale ? theme["ink-3"] : selected ? theme.c5 : theme.ink;
   traceOutline(c, o, ratio);
   c.lineWidth = selected ? 3 : 1.5;
   c.lineJoin = "round";
   c.fillStyle = theme.paper;
   c.fill();
-  if (robot.colour && !isRed(robot.colour) && !robot.away) { // thinned, so that the heading is seen on every colour
+  if (robot.colour && !isRed(robot.colour) && !robot.isStale) { // thinned, so that the heading is seen on every colour
     c.fillStyle = `${robot.colour}99`;
     c.fill();
   }
   c.strokeStyle = ink;
-  c.setLineDash(robot.away ? [3, 3] : []);
+  c.setLineDash(robot.isStale ? [3, 3] : []);
   c.stroke();
   c.setLineDash([]);
   const r = Math.min(o.length, o.width) / 2; // of the heading mark, which stands at the front
@@ -154,7 +157,7 @@ export function paintRobot(c, theme, ratio, robot, o, selected) {
   c.lineTo(at - r * 0.5, -r * 0.56);
   c.closePath();
   c.fillStyle = ink;
-  if (!robot.away) c.fill();
+  if (!robot.isStale) c.fill();
   else c.stroke();
   if (robot.position?.stall && !robot.away) {
     c.beginPath();
@@ -196,8 +199,9 @@ export function paintMatches(c, theme, ratio, robot, { x, y, reach }, now) {
   return glows;
 }
 
-export function paintName(c, theme, ratio, robot, { x, y: centre, reach }, selected) {
-  const below = centre + reach + 13 + 4 * robot.matches.size; // clear of the rings
+/** Paints a robot's name below it, or above it if one of masts, the brokers' names, is in the way. */
+export function paintName(c, theme, ratio, robot, { x, y: centre, reach }, selected, masts) {
+  const offset = reach + 13 + 4 * robot.matches.size; // clear of the rings
   c.setTransform(ratio, 0, 0, ratio, 0, 0);
   c.font = `${selected ? 600 : 500} 11px ${theme.font}`;
   c.textAlign = "center";
@@ -205,10 +209,13 @@ export function paintName(c, theme, ratio, robot, { x, y: centre, reach }, selec
   c.lineJoin = "round";
   c.strokeStyle = theme.floor;
   c.lineWidth = 3.5;
-  const text = robot.away ? `${robot.name} · away` : robot.name;
-  c.strokeText(text, x, below);
-  c.fillStyle = robot.away ? theme["ink-3"] : selected ? theme.c5 : theme["ink-2"];
-  c.fillText(text, x, below);
+  const name = text.map.name(robot);
+  const width = masts.length ? c.measureText(name).width + c.lineWidth : 0;
+  const places = [centre + offset, centre - offset - (robot.marks.length ? marksHeight : 0)];
+  const y = places.find((at) => !coversAny({ x, y: at, width }, masts)) ?? places[0];
+  c.strokeText(name, x, y);
+  c.fillStyle = robot.isStale ? theme["ink-3"] : selected ? theme.c5 : theme["ink-2"];
+  c.fillText(name, x, y);
 }
 
 /** The scale bar at the lower left: some 90 px, a round length. */
@@ -229,8 +236,8 @@ export function paintScale(c, camera, theme, ratio) {
   c.textAlign = "left";
   c.textBaseline = "alphabetic";
   c.fillStyle = theme["ink-2"];
-  const text = length >= 1000 ? `${length / 1000} km` : length >= 1 ? `${length} m` : `${Math.round(length * 100)} cm`;
-  c.fillText(text, x + 6, y - 5);
+  const label = length >= 1000 ? `${length / 1000} km` : length >= 1 ? `${length} m` : `${Math.round(length * 100)} cm`;
+  c.fillText(label, x + 6, y - 5);
 }
 
 /** Whether a scan or sonar reading is recent enough to be shown. */

@@ -49,6 +49,7 @@ export class Robot {
   position = null; // the latest reading of its base, with x, y and yaw in the world frame
   base = ""; // "position2d:0"; empty until the broker lists it
   poseSource = ""; // as conditions see pose.source
+  isPoseUnknown = false; // its latest reading had no place in the world
   driver = null; // {name, command, until, tied} of its current motion
   rules = []; // the state of each rule that selects it
   hold = null; // why it refuses motions
@@ -78,6 +79,8 @@ export class Robot {
     return this.position.speed > standstill.speed || Math.abs(this.position.vyaw) > standstill.turn;
   }
   get away() { return this.state === "away"; }
+  /** Whether it may no longer be where it is drawn. */
+  get isStale() { return this.away || this.isPoseUnknown; }
   /** Its body's Mount, or null: not told, or without a size. */
   get body() {
     const mount = this.mounts.get(this.#mover);
@@ -114,7 +117,8 @@ export class Robot {
 
   /** A position reading has come, at now (ms). */
   moved(reading, time, now) {
-    if (reading.pose === null) return; // its place in the world is not known yet
+    this.isPoseUnknown = reading.pose === null;
+    if (this.isPoseUnknown) return;
     const { x, y, yaw } = reading.pose ?? reading;
     if (![x, y, yaw].every(Number.isFinite)) return;
     const last = this.poses[this.poses.length - 1];
