@@ -137,7 +137,7 @@ func testPlainNetwork(t *testing.T, chromium context.Context) {
 
 // testNamesAvoidBrokers puts a robot just above a broker, where its name would cover the broker's.
 func testNamesAvoidBrokers(t *testing.T, chromium context.Context) {
-	b := newBroker(t, robot{name: "r0", x: 0, y: 0.8, state: protocol.RobotUp})
+	b := newBroker(t, robot{name: "r0", x: 4, y: 0.8, state: protocol.RobotUp})
 	b.do(func() {
 		b.brokers = row(0, 1)
 		b.tally = object{}
@@ -148,10 +148,10 @@ func testNamesAvoidBrokers(t *testing.T, chromium context.Context) {
 		const context = document.querySelector("#map").getContext("2d"), fillText = context.fillText;
 		context.fillText = (text, x, y) => { painted[text] = y; fillText.call(context, text, x, y); }`)
 	b.step()
-	p.until(`painted.r0 < painted.b2 - 17`)
-	p.subscribe(b, "position.y > 0", 1)
+	p.until(`painted.r0 < painted.b3 - 17`)
+	p.subscribe(b, "position.x > 2", 1)
 	b.step()
-	p.until(`callboard.map.labelled.includes("r0") && painted.r0 < painted.b2 - 17`)
+	p.until(`callboard.map.labelled.includes("r0") && painted.r0 < painted.b3 - 17`)
 }
 
 // testField: where robots carry brokers the page shows links and rings in the colours of

@@ -34,11 +34,8 @@ func testPictures(t *testing.T, chromium context.Context) {
 	p.picture("testdata/instances.png")
 }
 
-// testRoamPicture makes the picture of demo --roam.
+// testRoamPicture visits demo --roam, which the README shows too.
 func testRoamPicture(t *testing.T, chromium context.Context) {
-	if !*pictures {
-		t.Skip("only with -pictures")
-	}
 	p := open(t, chromium, command(t, built(t), 1, "demo", "--roam", "--listen", "127.0.0.1:0")[0])
 	p.look(1360, 800, 1, false)
 	p.says("#network-legend", "-guide")
