@@ -7,7 +7,7 @@ const ns = "http://www.w3.org/2000/svg";
 const width = 248;
 const [flat, twoRows, tall] = [62, 134, 168]; // heights: of a row of brokers, of two rows, of others
 const margin = 30; // above a broker for its robots, and below it for its clients
-const mostWithWords = 8; // brokers; more have room only for the number of their robots
+const mostWithCounts = 8; // brokers; more leave no room, so only their tooltips and the list count their robots
 const mostClients = 200;
 
 /** The Network section: a diagram of brokers and links, who hangs where, what roamed, and a demo's count. */
@@ -112,7 +112,7 @@ export class Diagram {
       parts.item.setAttribute("class", `${b.error ? "gone" : ""} ${b.here ? "here" : ""}`);
       parts.item.dataset.colour = b.colour % 8;
       setText(parts.name, b.id.length > 5 ? `${b.id.slice(0, 4)}…` : b.id);
-      setText(parts.reads, b.error ? "" : said.network.reads(b.robots, this.#network.size > mostWithWords));
+      setText(parts.reads, b.error || this.#network.size > mostWithCounts ? "" : said.network.reads(b.robots));
       setText(parts.title, said.network.broker(b));
     });
   }

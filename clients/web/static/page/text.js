@@ -107,7 +107,7 @@ export const text = {
     about: (b) => `${plural(b.robots, "robot")} · ${plural(b.attached, "client")}`,
     routes: (client, broker) => `routes to ${client} at ${broker}`,
     noRoutes: "routes to the client that you select",
-    reads: (robots, isBrief) => (isBrief ? count(robots) : plural(robots, "robot")),
+    reads: (robots) => plural(robots, "robot"),
     broker: (b) => (b.error ? `${b.id}: ${b.error}` : `${b.id} reads ${plural(b.robots, "robot")}${b.here ? ", and this tab is connected to it" : ""}`),
     at: (broker) => `at ${broker}`,
     thisTab: "this tab",
