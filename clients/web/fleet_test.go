@@ -84,9 +84,13 @@ func testWhoIsBehind(t *testing.T, chromium context.Context) {
 	b := newBroker(t, three()...)
 	p := open(t, chromium, b.server.URL)
 	tab := value[string](p, `callboard.client.id`)
+	p.write("position.x > 1")
+	b.wait("the editor tries the condition", func() bool { return b.drafts() != nil })
 	stalled := []object{{"source": "b1.1", "num": 10, "last": 15, "sent": 2, "waiting": 3}}
 	brokers := row(0, 1)
 	brokers[0]["sessions"] = []object{
+		{"client": "", "remote": "10.0.0.7:5556", "attached": true, "attachment": 1, "subscriptions": 1, "sequences": stalled},
+		{"client": "", "remote": "10.0.0.8:5555", "attached": true, "attachment": 1, "subscriptions": 1, "sequences": stalled},
 		{"client": "closed", "attached": false, "attachment": 1, "subscriptions": 1, "sequences": stalled},
 		{"client": tab, "attached": true, "attachment": 1, "subscriptions": 1, "sequences": stalled},
 		{"client": "slow", "attached": true, "attachment": 1, "subscriptions": 1, "sequences": stalled},
@@ -97,12 +101,16 @@ func testWhoIsBehind(t *testing.T, chromium context.Context) {
 	b.do(func() {
 		b.brokers = brokers
 		b.tally = object{}
-		b.subscriptions = []object{{"client": "", "id": "page.position", "condition": "position.time >= 0", "broker": "b1", "attached": true, "remote": "10.0.0.7:5555"}}
+		b.subscriptions = []object{
+			{"client": "", "id": "page.position", "condition": "position.time >= 0", "broker": "b1", "attached": true, "remote": "10.0.0.7:5555"},
+			{"client": "", "id": "draft.state", "condition": "position.x > 1", "broker": "b1", "attached": true, "remote": "10.0.0.7:5556"},
+			{"client": "", "id": "near", "condition": "position.x > 1", "broker": "b1", "attached": true, "remote": "10.0.0.8:5555"},
+		}
 	})
 	p.click("#tab-fleet")
 	p.says("#fleet-behind", "b2 is behind: readings wait 2.5 s for it (at worst 4.0 s). b3 was up to 1.5 s behind, and caught up 20 s ago.")
 	got := value[map[string]string](p, `Object.fromEntries([...document.querySelectorAll("#fleet-subscriptions tr.client")].map((r) => [r.cells[0].textContent, r.cells[4].textContent]))`)
-	want := map[string]string{"closed": "", tab + " (this tab)": "", "slow": "5", "anonymous, 10.0.0.7:5555": ""}
+	want := map[string]string{"closed": "", tab + " (this tab)": "", "slow": "5", "anonymous, 10.0.0.7:5555": "", "anonymous, 10.0.0.7:5556": "", "anonymous, 10.0.0.8:5555": "5"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("the Lag column (-want +got):\n%s", diff)
 	}

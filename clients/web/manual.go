@@ -52,12 +52,22 @@ type manual struct {
 // findManual looks for the manual of an executable in a Debian package, and then in a checkout.
 func findManual(executable string) manual {
 	parent := filepath.Dir(filepath.Dir(executable))
-	for _, folder := range []string{filepath.Join(parent, "share", "doc", "callboard"), parent} {
+	folders := []string{filepath.Join(parent, "share", "doc", "callboard")}
+	if isCheckout(parent) {
+		folders = append(folders, parent)
+	}
+	for _, folder := range folders {
 		if _, err := os.Stat(filepath.Join(folder, manualIndex)); err == nil {
 			return manual{folder: folder}
 		}
 	}
 	return manual{}
+}
+
+// isCheckout tells Callboard's source from another project that happens to hold the executable.
+func isCheckout(folder string) bool {
+	module, err := os.ReadFile(filepath.Join(folder, "go.mod"))
+	return err == nil && slices.Contains(strings.Split(strings.ReplaceAll(string(module), "\r", ""), "\n"), "module callboard")
 }
 
 // Open implements fs.FS. It opens no folders.

@@ -51,13 +51,17 @@ func TestHelpLinksToManual(t *testing.T) {
 	if _, err := FS().Open(string(link[1])); err != nil {
 		t.Error(err)
 	}
-	for _, c := range []struct{ what, executable, folder, want string }{
-		{"a Debian package", "bin/callboard", "share/doc/callboard", ">Index</h1>"},
-		{"a checkout", "build/callboard", ".", ">Index</h1>"},
-		{"no manual", "bin/callboard", "elsewhere", "/usr/share/doc/callboard"},
+	for _, c := range []struct{ what, executable, folder, module, want string }{
+		{"a Debian package", "bin/callboard", "share/doc/callboard", "", ">Index</h1>"},
+		{"a checkout", "build/callboard", ".", "module callboard\n", ">Index</h1>"},
+		{"another project", "bin/callboard", ".", "module lab\n", "is not installed"},
+		{"no manual", "bin/callboard", "elsewhere", "", "/usr/share/doc/callboard"},
 	} {
 		top := t.TempDir()
 		install(t, filepath.Join(top, c.folder))
+		if err := os.WriteFile(filepath.Join(top, "go.mod"), []byte(c.module), 0o644); err != nil {
+			t.Fatal(err)
+		}
 		page := get(findManual(filepath.Join(top, c.executable)), string(link[1])).Body.String()
 		if !strings.Contains(page, c.want) {
 			t.Errorf("%s: no %q in\n%s", c.what, c.want, page)

@@ -111,8 +111,8 @@ async function start() {
   showLag(() => [mapLag, watches.lag, ...floods.lags]);
   endOnLeave({ connections, drive, watches });
   views.on("show", () => drive.release());
-  new Fleet({ client: viewer, tabClient: client, network, robots, views });
-  new Diagram({ network, tabClient: client });
+  new Fleet({ client: viewer, connections, network, robots, views });
+  new Diagram({ network, connections });
 
   const listNow = async () => {
     if (viewer.status.name !== "attached") return;

@@ -35,6 +35,16 @@ export class Connections {
     return client;
   }
 
+  /**
+   * Reports whether a client in a broker's list is one of this tab's. An anonymous one is known only by its subscriptions.
+   * @param {string} name @param {readonly {id: string, condition: string}[]} [subscriptions]
+   */
+  owns(name, subscriptions = []) {
+    const own = [...this.#open];
+    if (name) return own.some((client) => client.id === name);
+    return subscriptions.some((listed) => own.some((client) => client.subscriptions.get(listed.id)?.spec.condition === listed.condition));
+  }
+
   closeAll() {
     for (const client of this.#open) client.close();
   }

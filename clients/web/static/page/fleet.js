@@ -37,7 +37,7 @@ function coverCounter(names) {
  */
 export class Fleet {
   #client;
-  #tabClient; // has the user's subscriptions
+  #connections;
   #network;
   #robots;
   #views;
@@ -48,9 +48,9 @@ export class Fleet {
   #grids = {};
   #failed = "";
 
-  constructor({ client, tabClient, network, robots, views }) {
+  constructor({ client, connections, network, robots, views }) {
     this.#client = client;
-    this.#tabClient = tabClient;
+    this.#connections = connections;
     this.#network = network;
     this.#robots = robots;
     this.#views = views;
@@ -144,12 +144,12 @@ export class Fleet {
       const given = sum((s) => s.last);
       const behind = this.#backlogs.behind(c, this.#network.listedAt);
       const speed = this.#traffic.rate(c.key, given, this.#network.listedAt);
-      const isThisTab = Boolean(c.name) && c.name === this.#tabClient.id;
+      const isThisTab = this.#connections.owns(c.name, c.subscriptions);
       const feedsMap = !c.name && c.subscriptions.some((s) => s.id.startsWith("page."));
       // The header shows the web UI's own lag. A client that is away, such as a closed tab, only has notifications waiting.
       const showsLag = c.attached && !isThisTab && !feedsMap;
       const lag = !showsLag ? "" : behind === 0 ? text.fleet.none : text.fleet.behind(behind, speed);
-      const name = isThisTab ? text.fleet.ownClient(c.name) : c.name || text.fleet.nameless(c.remote);
+      const name = isThisTab && c.name ? text.fleet.ownClient(c.name) : c.name || text.fleet.nameless(c.remote);
       rows.push({ key: c.key, kind: c.attached ? "client" : "client away", also: c.subscriptions.map((s) => s.condition).join(" "), cells: [name, c.broker, c.attached ? text.fleet.attached : text.fleet.away(c.since ? now / 1000 - c.since : null), speed === null ? "" : rate(speed), lag, count(sum((s) => s.waiting))] });
       for (const s of c.subscriptions.sort((a, b) => natural(a.id, b.id))) {
         rows.push({ key: `${c.key}\n${s.id}`, kind: s.failed ? "below failed" : "below", also: name, cells: [s.condition, s.id, [...summarise(s), s.failed ? text.fleet.failed : text.fleet.covers(covered(s))].join(" · ")] });
