@@ -84,8 +84,11 @@ func testWhoIsBehind(t *testing.T, chromium context.Context) {
 	b := newBroker(t, three()...)
 	p := open(t, chromium, b.server.URL)
 	tab := value[string](p, `callboard.client.id`)
-	p.write("position.x > 1")
-	b.wait("the editor tries the condition", func() bool { return b.drafts() != nil })
+	p.write("position.x > 2")
+	b.wait("the editor tries the condition", func() bool {
+		s := b.drafts()
+		return s.subs["draft.state"].Condition == "position.x > 2"
+	})
 	stalled := []object{{"source": "b1.1", "num": 10, "last": 15, "sent": 2, "waiting": 3}}
 	brokers := row(0, 1)
 	brokers[0]["sessions"] = []object{
@@ -103,8 +106,8 @@ func testWhoIsBehind(t *testing.T, chromium context.Context) {
 		b.tally = object{}
 		b.subscriptions = []object{
 			{"client": "", "id": "page.position", "condition": "position.time >= 0", "broker": "b1", "attached": true, "remote": "10.0.0.7:5555"},
-			{"client": "", "id": "draft.state", "condition": "position.x > 1", "broker": "b1", "attached": true, "remote": "10.0.0.7:5556"},
-			{"client": "", "id": "near", "condition": "position.x > 1", "broker": "b1", "attached": true, "remote": "10.0.0.8:5555"},
+			{"client": "", "id": "draft.state", "condition": "position.x > 2", "broker": "b1", "attached": true, "remote": "10.0.0.7:5556"},
+			{"client": "", "id": "near", "condition": "position.x > 2", "broker": "b1", "attached": true, "remote": "10.0.0.8:5555"},
 		}
 	})
 	p.click("#tab-fleet")
