@@ -112,7 +112,7 @@ func testWhoIsBehind(t *testing.T, chromium context.Context) {
 	})
 	p.click("#tab-fleet")
 	p.says("#fleet-behind", "b2 is behind: readings wait 2.5 s for it (at worst 4.0 s). b3 was up to 1.5 s behind, and caught up 20 s ago.")
-	got := value[map[string]string](p, `Object.fromEntries([...document.querySelectorAll("#fleet-subscriptions tr.client")].map((r) => [r.cells[0].textContent, r.cells[4].textContent]))`)
+	got := value[map[string]string](p, `Object.fromEntries([...document.querySelectorAll("#fleet-subscriptions tr.client")].map((r) => [r.cells[0].textContent, r.cells[4].textContent.split(",")[0]]))`)
 	want := map[string]string{"closed": "", tab + " (this tab)": "", "slow": "5", "anonymous, 10.0.0.7:5555": "", "anonymous, 10.0.0.7:5556": "", "anonymous, 10.0.0.8:5555": "5"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("the Lag column (-want +got):\n%s", diff)

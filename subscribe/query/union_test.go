@@ -212,7 +212,8 @@ func TestBacklogGivesExactEpisodesOrWarning(t *testing.T) {
 }
 
 func TestPendingPartsStayBounded(t *testing.T) {
-	const few, waiting = 16, query.MaxWaitingParts
+	const few = 16
+	const waiting = query.MaxWaitingParts
 	for name, c := range map[string]struct {
 		hold        float64 // s
 		nearInEight int     // scans of the leading scanner

@@ -112,7 +112,7 @@ async function start() {
   endOnLeave({ connections, drive, watches });
   views.on("show", () => drive.release());
   new Fleet({ client: viewer, connections, network, robots, views });
-  new Diagram({ network, connections });
+  new Diagram({ network, tabClient: client });
 
   const listNow = async () => {
     if (viewer.status.name !== "attached") return;

@@ -13,7 +13,7 @@ const mostClients = 200;
 /** The Network section: a diagram of brokers and links, who hangs where, what roamed, and a demo's count. */
 export class Diagram {
   #network;
-  #connections;
+  #tabClient;
   #section = byId("network");
   #layers = {};
   #nodes = new Map(); // broker → parts
@@ -25,10 +25,10 @@ export class Diagram {
   #open = null; // the broker whose facts are shown
   #places = new Map(); // broker → [x, y]
 
-  /** @param {{network: Network, connections: {owns: (name: string) => boolean}}} parts */
-  constructor({ network, connections }) {
+  /** @param {{network: Network, tabClient: {id: string}}} parts */
+  constructor({ network, tabClient }) {
     this.#network = network;
-    this.#connections = connections;
+    this.#tabClient = tabClient;
     for (const name of ["links", "routes", "dots", "nodes"]) byId("network-diagram").append((this.#layers[name] = svg("g", { class: `net-${name}` })));
     network.on("change", throttled(100, () => this.#arrange()));
   }
@@ -160,7 +160,7 @@ export class Diagram {
       return parts;
     };
     sync(this.#clientRows, clients, (c) => c.name, make, (row, c) => {
-      setText(row.name, this.#connections.owns(c.name) ? said.network.thisTab : c.name);
+      setText(row.name, c.name === this.#tabClient.id ? said.network.thisTab : c.name);
       setText(row.broker, said.network.at(c.broker));
       row.button.title = said.network.client(c);
       row.button.dataset.colour = (network.broker(c.broker)?.colour ?? 7) % 8;
