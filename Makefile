@@ -79,8 +79,8 @@ test-system: setup build lint ## all other tests, the linters and make race; ins
 	@# Build nats-server now, or each package that needs it would compile it at the same time.
 	GOGC=400 $(GO) tool -n nats-server >/dev/null
 	@[ -f $(COMPLETE) ] && [ -z "$$(find $(SOURCES) docs testdata *.md -type f -newer $(COMPLETE) -print -quit)" ] || rm -f $(COMPLETE)
-	tests=$$(.ci/system-tests $(COMPLETE) $(EXTENSIONS)) && CALLBOARD_BINARY='$(abspath $(BIN))' CALLBOARD_SEEDS_FOR=$(SEEDS_FOR) \
-		$(GO_TEST) $(SLOWEST_SYSTEM) $$tests
+	tests=$$(.ci/system-tests $(COMPLETE) $(SLOWEST_SYSTEM) $(EXTENSIONS)) && CALLBOARD_BINARY='$(abspath $(BIN))' CALLBOARD_SEEDS_FOR=$(SEEDS_FOR) \
+		$(GO_TEST) $$tests
 	@$(MAKE) --no-print-directory race
 
 check: lint test ## the linters, then make test

@@ -53,3 +53,16 @@ func TestShortIsAlwaysReported(t *testing.T) {
 		t.Fatalf("found %d calls: %v", count, err)
 	}
 }
+
+func TestNamedPackagesMustHaveAResult(t *testing.T) {
+	r := newReport(io.Discard)
+	args := []string{"go", "test", "callboard/a", "-skip=X", "callboard/b"}
+	r.handle(event{Package: "callboard/a", Action: "pass"})
+	if err := r.requirePackages(args); err == nil || !strings.Contains(err.Error(), "callboard/b") {
+		t.Errorf("got %v, want an error about callboard/b", err)
+	}
+	r.handle(event{Package: "callboard/b", Action: "skip"}) // it has no tests
+	if err := r.requirePackages(args); err != nil {
+		t.Error(err)
+	}
+}

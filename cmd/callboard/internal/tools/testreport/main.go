@@ -58,7 +58,7 @@ func run(skipsFile, completeFile string, args []string) error {
 	readErr := r.read(events)
 	events.Close()
 	exitErr := command.Wait()
-	if err := errors.Join(readErr, r.summarize(), exitErr); err != nil || completeFile == "" {
+	if err := errors.Join(readErr, r.summarize(), r.requirePackages(args), exitErr); err != nil || completeFile == "" {
 		return err
 	}
 	return os.WriteFile(completeFile, []byte(r.completeTests()), 0o644)

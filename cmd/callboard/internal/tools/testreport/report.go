@@ -36,10 +36,11 @@ type report struct {
 	deferred int            // to make test-system
 
 	isComplete map[string]bool // by package and top-level test: -short has made no difference
+	hasEnded   map[string]bool // by package
 }
 
 func newReport(out io.Writer) *report {
-	return &report{out: out, output: map[string]map[string][]string{}, skipped: map[string]int{}, isComplete: map[string]bool{}}
+	return &report{out: out, output: map[string]map[string][]string{}, skipped: map[string]int{}, isComplete: map[string]bool{}, hasEnded: map[string]bool{}}
 }
 
 // allowOnly takes a list with the description of a skip on each line. A comment matches no skip.
@@ -162,6 +163,7 @@ func skipReason(output []string) string {
 }
 
 func (r *report) endPackage(e event) {
+	r.hasEnded[e.Package] = true
 	unfinished := r.output[e.Package]
 	delete(r.output, e.Package)
 	switch e.Action {
@@ -180,6 +182,17 @@ func (r *report) printUnfinished(outputByTest map[string][]string) {
 	for _, test := range slices.Backward(slices.Sorted(maps.Keys(outputByTest))) {
 		fmt.Fprint(r.out, strings.Join(outputByTest[test], ""))
 	}
+}
+
+// requirePackages returns an error if a package that the arguments name by its import path has no
+// result. go test silently takes those that follow a flag for arguments of the tests.
+func (r *report) requirePackages(args []string) error {
+	for _, arg := range args {
+		if strings.HasPrefix(arg, "callboard/") && !r.hasEnded[arg] {
+			return fmt.Errorf("the package %s was not tested", arg)
+		}
+	}
+	return nil
 }
 
 // summarize prints the skips and totals, and returns an error unless the run has passed.
