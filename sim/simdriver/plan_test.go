@@ -273,7 +273,8 @@ func TestPlanCorpus(t *testing.T) {
 	systemtest.Require(t)
 	corpusDir := systemtest.PublicData(t, "corpus")
 	open := func(name string) ([]byte, error) {
-		if filepath.IsAbs(name) {
+		// Some files name paths on their author's machine.
+		if !strings.HasPrefix(name, corpusDir) {
 			return nil, os.ErrNotExist
 		}
 		return os.ReadFile(name)
