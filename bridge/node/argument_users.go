@@ -78,9 +78,10 @@ func (n *Node) findArgumentUsers(ctx context.Context) ([]argumentUser, error) {
 	}
 	var users []argumentUser
 	err = n.ask(ctx, func() {
+		sessions := n.broker.Clients()
 		for handle, count := range counts {
 			if key, found := n.broker.KeyOf(handle); found {
-				users = append(users, n.argumentUserOf(key, count))
+				users = append(users, n.argumentUserOf(key, count, sessions))
 			}
 		}
 	})
@@ -91,12 +92,16 @@ func (n *Node) findArgumentUsers(ctx context.Context) ([]argumentUser, error) {
 }
 
 // argumentUserOf belongs to the broker's goroutine.
-func (n *Node) argumentUserOf(key overlay.Key, arguments int) argumentUser {
+func (n *Node) argumentUserOf(key overlay.Key, arguments int, sessions []overlay.ClientInfo) argumentUser {
 	token, id := overlay.ClientOf(key.Client)
 	user := argumentUser{id: id, token: token, broker: n.peers.ID, arguments: arguments}
 	route, isRouted := n.broker.Route(key)
-	switch isAttached, isHere := n.broker.FindSessionOf(key); {
-	case isAttached:
+	index := slices.IndexFunc(sessions, func(s overlay.ClientInfo) bool {
+		return s.Owner == token && s.Client == id && strings.HasSuffix(s.Session, key.Session.String()) && !s.Elsewhere
+	})
+	isHere := index >= 0
+	switch {
+	case isHere && sessions[index].Attached:
 		user.presence = connectedHere
 	case isHere:
 		user.presence = absentHere

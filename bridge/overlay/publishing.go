@@ -48,13 +48,6 @@ func (b *Broker) FindSession(name string) (attached, found bool) {
 	return found && s.conn != nil, found
 }
 
-// FindSessionOf is FindSession for the session of a key.
-func (b *Broker) FindSessionOf(k Key) (attached, found bool) {
-	s := b.edge.sessions[k.Client]
-	found = s != nil && s.birth == k.Session && s.elsewhere == 0
-	return found && s.conn != nil, found
-}
-
 // SessionConn returns the connection of a named session, or 0.
 func (b *Broker) SessionConn(name string) Conn {
 	if attached, _ := b.FindSession(name); !attached {

@@ -107,8 +107,13 @@ func (r *Robots) reportBacklog(now, wait time.Duration, server string) {
 	}
 }
 
-// Backlog returns nil unless readings wait for the broker, or recently did.
-func (r *Robots) Backlog() *behind.Status {
+func init() { behind.StatusOf = backlogStatus }
+
+func backlogStatus(robots any) *behind.Status {
+	r, isMetered := robots.(*Robots)
+	if !isMetered {
+		return nil
+	}
 	r.backlogs.mu.Lock()
 	defer r.backlogs.mu.Unlock()
 	return r.backlogs.meter.Status(r.fairness.now())

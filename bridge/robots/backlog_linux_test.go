@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/internal/readings/behind"
 	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/robots"
 	"callboard/subscribe"
@@ -20,7 +21,7 @@ func TestUnreadReadingsAreReported(t *testing.T) {
 	all, err := robots.New(robots.Config{Servers: servers, Matcher: matcher, Sink: blocking, Logger: log.Logger()})
 	r.Must(err)
 	stop := r.Go(all.Run)
-	isBehind := r.Eventually(func() bool { return all.Backlog() != nil && all.Backlog().Seconds >= 2 })
+	isBehind := r.Eventually(func() bool { return behind.StatusOf(all) != nil && behind.StatusOf(all).Seconds >= 2 })
 	go func() {
 		for range blocking.events {
 		}
@@ -28,10 +29,10 @@ func TestUnreadReadingsAreReported(t *testing.T) {
 	defer close(blocking.events)
 	defer stop()
 	if !isBehind || !strings.Contains(log.String(), "the broker is behind") {
-		t.Fatalf("status %+v, and log: %s", all.Backlog(), log)
+		t.Fatalf("status %+v, and log: %s", behind.StatusOf(all), log)
 	}
 	r.Until("it has caught up", func() bool { return strings.Contains(log.String(), "the broker has caught up") })
-	if got := all.Backlog(); got.Seconds != 0 || got.Worst < 2 {
+	if got := behind.StatusOf(all); got.Seconds != 0 || got.Worst < 2 {
 		t.Errorf("%+v, expected a past wait of 2 s or more", got)
 	}
 }

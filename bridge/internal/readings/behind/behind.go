@@ -41,6 +41,10 @@ func (s *Socket) Sample(now time.Duration, read, unread uint64) time.Duration {
 	return now - s.arrivals[0].by
 }
 
+// StatusOf returns nil unless readings wait for a *robots.Robots, or recently did.
+// Package robots sets it, and so needs no exported method.
+var StatusOf func(robots any) *Status
+
 // Status describes a broker that is behind, or recently was.
 type Status struct {
 	Seconds  float64 `json:"seconds"`   // that readings wait; 0 once it has caught up

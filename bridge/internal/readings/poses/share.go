@@ -18,26 +18,46 @@ type Batch struct {
 	Backlog bool               `wire:"2"` // the reports precede the request; a batch without this follows
 	// Answers identifies the Arguments whose values the reports carry. An older broker sends 0.
 	Answers uint64 `wire:"3"`
-	// Date is Collected on the sender's clock. A broker of release 0.7 sends none.
+
+	dates Dates
+}
+
+// Dates say when a batch was collected.
+type Dates struct {
+	Local  time.Time    // no later than the first report; zero if it is not known
+	Sender transit.Date // on the sender's clock. A broker of release 0.7 sends none
+}
+
+// DatesOf returns a batch's dates. It is no method, because Batch is part of the released API.
+func DatesOf(b *Batch) *Dates { return &b.dates }
+
+// datedBatch is the wire form of a Batch.
+type datedBatch struct {
+	Batch
 	Date transit.Date `wire:"4"`
-	// Collected is a local time no later than that of the first report; zero if it is not known.
-	Collected time.Time `wire:"-"`
 }
 
 const batchReports = 512
 
-var codec = frame.NewCodec(frame.Types{1: reflect.TypeFor[Batch]()})
+var codec = frame.NewCodec(frame.Types{1: reflect.TypeFor[datedBatch]()})
 
 // Encode returns the batch's wire form.
-func (b *Batch) Encode() ([]byte, error) { return codec.Append(nil, b) }
+func (b *Batch) Encode() ([]byte, error) {
+	return codec.Append(nil, &datedBatch{Batch: *b, Date: b.dates.Sender})
+}
 
 // Decode reverses Encode.
 func Decode(data []byte) (*Batch, error) {
 	message, _, err := codec.Next(data)
-	if b, ok := message.(*Batch); ok || err != nil {
-		return b, err
+	if err != nil {
+		return nil, err
 	}
-	return nil, errors.New("not a batch of poses")
+	dated, ok := message.(*datedBatch)
+	if !ok {
+		return nil, errors.New("not a batch of poses")
+	}
+	dated.dates.Sender = dated.Date
+	return &dated.Batch, nil
 }
 
 // Listener collects a world's local reports for another broker.
@@ -91,7 +111,7 @@ func (p Published) Listen(world string, published []string, after int64, argumen
 }
 
 func (l *Listener) openBatch() {
-	l.batches = append(l.batches, Batch{Collected: time.Now()})
+	l.batches = append(l.batches, Batch{dates: Dates{Local: time.Now()}})
 	l.emptyDue = l.hub.now() + maxQuiet
 }
 

@@ -5,12 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/internal/driving/transit"
 	"callboard/bridge/internal/testing/wiretest"
 	"callboard/subscribe/proximity"
 )
 
 func TestWireIsPinned(t *testing.T) {
 	want := &Batch{Backlog: true, Reports: []proximity.Report{{Robot: "r", Kind: proximity.Standing, Time: -5, Through: proximity.Never, X: 0.1, Y: 2, Yaw: 3, Epoch: 4}}}
+	want.dates.Sender = transit.Date{Incarnation: "b1", Time: 7}
 	data, err := want.Encode()
 	if err != nil {
 		t.Fatal(err)

@@ -346,9 +346,7 @@ func (l *Lists) listBroker(ctx context.Context, grant attach.Grant) (Broker, []o
 	}
 	b.Standing = l.Standing(grant)
 	b.Skipped = l.Skips.list(grant)
-	if watched, ok := l.Robots.(interface{ Backlog() *behind.Status }); ok {
-		b.Behind = watched.Backlog()
-	}
+	b.Behind = behind.StatusOf(l.Robots)
 	if b.RegistryMode == string(overlay.ModeOne) {
 		b.Registry = cmp.Or(b.Registry, b.ID)
 	}

@@ -25,13 +25,13 @@ func (f *fetcher) takeBatch(broker string, batch *poses.Batch) {
 		f.held[broker] = held
 	}
 	held.deliveries = append(held.deliveries, func(collected time.Time) {
-		batch.Collected = collected
+		poses.DatesOf(batch).Local = collected
 		f.deliver(broker, batch)
 	})
 	if batch.Backlog {
 		return
 	}
-	held.date = batch.Date
+	held.date = poses.DatesOf(batch).Sender
 	if !held.isSampling {
 		f.release(broker, held)
 	}

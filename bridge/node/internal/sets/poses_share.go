@@ -73,7 +73,8 @@ func (i *installer) updateDemand(changes []*install) {
 func (ss *Sets) sharePoses(to *overlay.Install, l *poses.Listener) {
 	for _, batch := range l.Take() {
 		if !batch.Backlog {
-			batch.Date = ss.Date(batch.Collected)
+			dates := poses.DatesOf(&batch)
+			dates.Sender = ss.Date(dates.Local)
 		}
 		data, err := batch.Encode()
 		if err != nil {
