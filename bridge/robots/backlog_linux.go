@@ -2,6 +2,7 @@ package robots
 
 import (
 	"net"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -17,7 +18,10 @@ func unreadBytes(conn net.Conn) (bytes uint64) {
 		return 0
 	}
 	_ = socket.Control(func(fd uintptr) { // it fails only if the socket is closed
-		if count, err := unix.IoctlGetUint32(int(fd), unix.SIOCINQ); err == nil {
+		// The call does not block. An ordinary one would wake the runtime's monitor thread, which costs more than the call.
+		var count uint32
+		_, _, errno := unix.RawSyscall(unix.SYS_IOCTL, fd, unix.SIOCINQ, uintptr(unsafe.Pointer(&count)))
+		if errno == 0 {
 			bytes = uint64(count)
 		}
 	})
