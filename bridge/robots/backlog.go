@@ -67,13 +67,13 @@ func (s *session) sampleBacklog(now, stall time.Duration) time.Duration {
 // watchBacklogs logs when the broker falls behind and catches up, until ctx ends. It takes no lock
 // that a session holds, because it must run when the sessions do not.
 func (r *Robots) watchBacklogs(ctx context.Context) {
-	timer := time.NewTimer(behind.Period)
-	defer timer.Stop()
+	ticker := time.NewTicker(behind.Period) // it does not drift, so it shares its wake-ups with keepTime
+	defer ticker.Stop()
 	for {
-		due := r.fairness.now() + behind.Period
-		timer.Reset(behind.Period)
+		var stall time.Duration
 		select {
-		case <-timer.C:
+		case due := <-ticker.C:
+			stall = time.Since(due)
 		case <-ctx.Done():
 			return
 		}
@@ -81,7 +81,7 @@ func (r *Robots) watchBacklogs(ctx context.Context) {
 		var longest time.Duration
 		var latestServer string
 		for _, s := range r.now().sessions {
-			wait := s.sampleBacklog(now, now-due)
+			wait := s.sampleBacklog(now, stall)
 			s.turn.isLate.Store(wait >= behind.Period)
 			if wait > longest {
 				longest = wait
