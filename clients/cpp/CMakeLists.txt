@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.18)
-project(callboard VERSION 0.7.0 LANGUAGES CXX)
+project(callboard VERSION 0.8.0 LANGUAGES CXX)
 
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)
