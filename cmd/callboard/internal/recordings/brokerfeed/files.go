@@ -23,6 +23,7 @@ import (
 const (
 	maxAnswer     = 64 << 20         // bytes
 	answerTimeout = 10 * time.Second // in which a broker is to answer
+	noticeAfter   = 2 * time.Second  // of waiting for floor plans
 )
 
 // Files returns what to store with a recording of a broker: its scenario, and its floor
@@ -68,6 +69,10 @@ func brokerScenario(ctx context.Context, c callboard.Config, world *run.World) (
 // brokerPlans returns the floor plans that a broker has of its robots' worlds, to be
 // kept with what is recorded; nil: there are none.
 func brokerPlans(ctx context.Context, client *callboard.Client, config callboard.Config, log *slog.Logger) (*run.World, error) {
+	notice := time.AfterFunc(noticeAfter, func() {
+		log.Warn("the recording has not started yet; waiting for the broker's floor plans")
+	})
+	defer notice.Stop()
 	answer, err := client.List(ctx, "robots")
 	if err != nil {
 		return nil, fmt.Errorf("asking for the robots: %w", err)

@@ -60,7 +60,7 @@ type brokerRobot struct {
 	heard               map[string]bool // devices that have sent a reading
 	current             []run.Record    // events from before the recording, until they are stamped
 	up                  bool
-	state               string // as listed last
+	state               string // as listed last; "" if it has not been listed since it left
 	since               float64
 }
 
@@ -278,14 +278,22 @@ func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 	}
 	switch e.State {
 	case protocol.RobotUp:
-		if r.up && e.Since < r.since+1e-3 { // the list has told it
+		isListed := e.Since < r.since+1e-3
+		if r.up && isListed {
 			return nil
 		}
-		if err := b.list(ctx); err != nil {
-			return err
+		// A list can take seconds, so one serves all robots that came up together.
+		if !isListed || r.state != protocol.RobotUp {
+			if err := b.list(ctx); err != nil {
+				return err
+			}
+		}
+		if r.state == "" {
+			b.log.Warn("the broker did not list a robot; it may be recorded without its world and geometry", "robot", r.name)
 		}
 		b.begin(r)
 	case protocol.RobotAway:
+		r.state = ""
 		if r.up {
 			r.up = false
 			b.tell(r, run.Record{Kind: run.Down})
