@@ -85,7 +85,7 @@ On a terminal, it shows the problems first, and the first rows of each table.`,
 			if err != nil {
 				return err
 			}
-			if n, err := l.decode(); err == nil && pattern != "" && len(n.robots) > 0 { // print reports an error
+			if n, err := l.decode(); err == nil && pattern != "" && len(n.robots) > 0 && len(n.late) == 0 { // print reports an error
 				if hint := cmdclient.PatternHint(n.robots, []string{pattern}); hint != "" {
 					fmt.Fprintln(env.Stderr, "callboard status:", safetext.Line(strings.TrimPrefix(hint, "--robot ")))
 				}
@@ -189,7 +189,8 @@ type network struct {
 	brokers       []node.Broker
 	robots        []node.Robot
 	subscriptions []node.Subscription
-	robotNames    []string // also of the robots that --robot hides
+	robotNames    []string      // also of the robots that --robot hides
+	late          []node.Broker // whose robots the list lacks
 }
 
 // covers returns the number of robots that a subscription covers now. Its field Matching is from
@@ -215,6 +216,7 @@ func (l lists) decode() (n network, err error) {
 		}
 	}
 	n.robotNames = cmdclient.RobotNames(all)
+	n.late = lateBrokers(n.brokers, all)
 	return n, nil
 }
 
@@ -270,7 +272,9 @@ func printStatus(env *cmdutil.Env, l lists, show shown) error {
 	if drivers := driverTable(n.robots); len(drivers.Rows) > 0 {
 		parts = append(parts, part{kind: "driver", title: "Drivers", table: drivers})
 	}
-	if warnings := warningTable(n.brokers, n.robots); len(warnings.Rows) > 0 {
+	warnings := warningTable(n.brokers, n.robots)
+	addLateBrokers(&warnings, n.late)
+	if len(warnings.Rows) > 0 {
 		parts = append(parts, part{kind: "warning", title: "Warnings", table: warnings})
 	}
 	if show.routes {
