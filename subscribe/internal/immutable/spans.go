@@ -243,9 +243,11 @@ func AppendAt[T any](s Spans[T], dst []T, x float64) []T {
 
 func appendAt[T any](n *spanNode[T], dst []T, x float64) []T {
 	if n.children == nil {
-		for i := range n.keys {
-			if k := &n.keys[i]; k.Lo <= x && x <= k.Hi {
-				dst = append(dst, n.items[i])
+		keys := n.keys // read once: the compiler would read both slices again after each append
+		items := n.items[:len(keys)]
+		for i := range keys {
+			if k := &keys[i]; k.Lo <= x && x <= k.Hi {
+				dst = append(dst, items[i])
 			}
 		}
 		return dst
