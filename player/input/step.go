@@ -289,6 +289,7 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 	behindPeer := lag - peer.lastLag - in.overPeer
 	leapt := in.delay > MinTimeout && in.lastLag-lag > minStepForward+in.Period().Seconds()
 	hasUsualDistance := math.Abs(behindPeer) < suspectDelay/2 && !mayPrecedeStep
+	isFallingBehind := in.delay > MinTimeout && lag-in.lastLag > suspectDelay/2
 	switch {
 	case peer.lagCount == 0, peer.delay > 2*suspectDelay, peer.passed != r.stepCount, r.precedesRestart(in):
 	case leapt && behindPeer > minStepForward && r.Server == RealServer: // it may be a step that a backlog hid in the peer
@@ -301,6 +302,7 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 			in.overPeer = in.usualLag - peer.usualLag
 		}
 	case lag-in.usualLag-peer.delay < suspectDelay/2: // they fall behind together
+	case isFallingBehind && r.Server == RealServer: // its delay only passes the size of another clock's step
 	case hasUsualDistance && r.isLateByOtherClock(in, lag):
 		in.inherited = true
 	case hasUsualDistance || r.hasSameStamp(in, peer, now):

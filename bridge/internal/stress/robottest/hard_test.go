@@ -92,6 +92,7 @@ var hardSchedules = map[string]schedule{
 	"a stall precedes a pause's last step":          {simulated: true, faults: []fault{during(pause, 12.14, 14.935), during(stall, 14.98, 16.78)}},
 	"an outage hides a step back behind a gateway":  {clocks: echoing, faults: []fault{during(disconnect, 11.46, 12.96), at(stepClock, 11.69, -0.9999)}},
 	"a scanner outlasts another clock's step":       {clocks: clocks{scanner: deviceClock{isOwn: true, ahead: 0.03}}, faults: []fault{at(stepClock, 7.71, 3), during(freezeScans, 8.41, 13.5), throttled(11.2, 13.84, 0.8)}},
+	"a delay grows past another clock's step":       {clocks: clocks{scanner: deviceClock{isOwn: true, ahead: 4000}}, scanners: 2, faults: []fault{lag(14.48, 4), at(stepClock, 15.4, -1.4999)}},
 }
 
 var echoing = clocks{hasGateway: true}
