@@ -128,7 +128,9 @@ func (s *session) saveRecords(all bool) {
 		}
 		one.isRecordDue.Store(false)
 		s.testing.Lock()
-		one.saveRecord(one.record.Load())
+		if !s.isRetired.Load() { // its successor now changes the same maps, under another lock
+			one.saveRecord(one.record.Load())
+		}
 		s.testing.Unlock()
 	}
 }
