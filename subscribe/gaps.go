@@ -101,7 +101,8 @@ func (h *history) noteGap(operator int, s *series, t, x, y float64) {
 		s.doubtPast(w, t)
 	}
 	since := s.Latest()
-	if s.isHeld && h.eval.tested.Kind == view.KindPosition { // the base may not have been parked after all
+	readsBase := h.operators[operator].Kinds.Has(view.KindPosition.Set())
+	if s.isHeld && readsBase && h.eval.tested.Kind == view.KindPosition { // the base may not have been parked after all
 		since = s.sampledAt
 	}
 	// The first sample may bear the stamp of a device that lags, so the time after it is no gap.

@@ -515,6 +515,13 @@ func TestSinceEndsWithAnEventThatStaysFalse(t *testing.T) {
 	expectTimes(t, changes("since(bumper.any, !bumper.any, 1, 2)"), readings, 1020)
 }
 
+func TestOdometryMakesNoGapInANestedWindowOfEvents(t *testing.T) {
+	events := trace{{1000, "r0", bumper, pressed}, {4000, "r0", bumper, value{}}}
+	readings := joined(steady("r0", base, 1000, 9000, step, driving), events)
+	q := changes("position.x > 1 && historically(once(bumper.any, 1), 0.5, 1)")
+	expectStates(t, q, readings, 3000, change{3000, isHeld}, change{5500, isClear})
+}
+
 func TestWindowAcrossRobotsSeesALastingPress(t *testing.T) {
 	events := func(robot string) trace {
 		return trace{{1020, robot, bumper, value{}}, {3020, robot, bumper, pressed}, {7020, robot, bumper, value{}}}
