@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -58,6 +59,8 @@ type page struct {
 
 	mu       sync.Mutex
 	problems []string // what the page's console and the browser complained of
+
+	missingPlan string // see expectNoFloorPlan
 }
 
 // open opens the page of a broker and waits until it is attached.
@@ -110,15 +113,25 @@ func (p *page) listen(event any) {
 			return
 		}
 		if e.Entry.Level == log.EntryLevelError && !strings.Contains(e.Entry.Text, "WebSocket connection to") && !strings.HasSuffix(e.Entry.URL, "?diagnose") {
-			p.problems = append(p.problems, e.Entry.Text)
+			p.problems = append(p.problems, e.Entry.Text+" "+e.Entry.URL)
 		}
 	}
+}
+
+// expectNoFloorPlan accepts the 404 with which a broker says that it has no plan of a world.
+// The browser logs that as an error.
+func (p *page) expectNoFloorPlan(world string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.missingPlan = "/api/worlds/" + world
 }
 
 func (p *page) complaints() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return append([]string(nil), p.problems...)
+	return slices.DeleteFunc(slices.Clone(p.problems), func(problem string) bool {
+		return p.missingPlan != "" && strings.Contains(problem, "404") && strings.HasSuffix(problem, p.missingPlan)
+	})
 }
 
 // run carries out actions; none may take longer than a test may.
