@@ -41,8 +41,14 @@ func (r *Record) leapsBehindEcho(in *Input, lag float64) bool {
 	leapt := in.lastLag-lag > minStepForward+in.Period().Seconds()
 	hasLasted := in.running.advanced-in.lateSince > MinTimeout
 	hasPeerOnTime := in.peer != nil && in.peer.delay <= 2*suspectDelay
-	delayOnLink := r.repliedAt - r.askedAt - r.quickest
-	return leapt && hasLasted && !hasPeerOnTime && in.delay-delayOnLink > MinTimeout
+	return leapt && hasLasted && !hasPeerOnTime && r.isLateBeforeLink(in)
+}
+
+// isLateBeforeLink reports whether the link's backlog does not explain an input's delay.
+func (r *Record) isLateBeforeLink(in *Input) bool {
+	unanswered := in.arrival.advanced - r.repliedAt // a late robot is asked again at once
+	delayOnLink := max(r.repliedAt-r.askedAt, unanswered) - r.quickest
+	return in.delay-delayOnLink > MinTimeout
 }
 
 // doubtsEchoes reports whether a simulator's main sensor is unread, frozen, or behind another.

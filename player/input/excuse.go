@@ -66,6 +66,45 @@ func (r *Record) withdrawExcuse(in *Input, stamp float64) float64 {
 	return seconds
 }
 
+// stall is the longest recent wait for a new stamp of an input.
+type stall struct {
+	seconds float64
+	stamp   float64 // that ended it
+}
+
+// noteStall takes a new stamp before the input does.
+func (in *Input) noteStall(stamp, arrival float64) {
+	seconds := arrival - in.arrival.advanced
+	isRecent := math.Abs(in.stamp-in.stall.stamp) < MinTimeout
+	if seconds >= in.stall.seconds || !isRecent {
+		in.stall = stall{seconds: seconds, stamp: stamp}
+	}
+}
+
+// withdrawPassedExcuse gives back excused running time that a late input's stamps pass without a stall. It
+// returns the seconds. The input has another clock, which has not lost them, so it has not caught up.
+func (r *Record) withdrawPassedExcuse(in *Input, stamp, arrival float64) float64 {
+	if in.excused <= MinTimeout || in.Sparse || !(stamp > in.stamp) || len(r.pending(in)) > 0 {
+		return 0
+	}
+	if in.lagCount < learningReadings { // it may have begun during the stall
+		return 0
+	}
+	waited := arrival - in.arrival.advanced
+	if isCatchingUp := stamp-in.stamp > waited+suspectDelay/2; isCatchingUp {
+		return 0
+	}
+	excused := r.excusedSince(in.stamp+in.usualLag, true)
+	passed := excused - r.excusedSince(stamp+in.usualLag, true)
+	if passed <= max(waited, in.stall.seconds)+minStepForward {
+		return 0
+	}
+	seconds := r.shortenExcuses(excused)
+	r.lost -= seconds
+	r.now.running += seconds
+	return seconds
+}
+
 // agreesWithDevice reports whether a stamp is close to that of an input for which time is excused.
 func (r *Record) agreesWithDevice(stamp float64) bool {
 	tolerance := minStepForward
@@ -80,7 +119,7 @@ func (r *Record) agreesWithDevice(stamp float64) bool {
 // mayBeCatchingUp reports whether a stamp is behind that of a steady device that is on time. Its input may have begun in a backlog.
 func (r *Record) mayBeCatchingUp(stamp float64) bool {
 	return slices.ContainsFunc(r.inputs, func(other *Input) bool {
-		isOnTime := other.delay < suspectDelay && r.now.running-other.running.advanced < MinTimeout
+		isOnTime := other.delay < suspectDelay && r.now.arrival-other.arrival.advanced < MinTimeout
 		return other.lagCount > 0 && !other.Sparse && other.IsStream() && isOnTime && other.stamp > stamp+suspectDelay
 	})
 }

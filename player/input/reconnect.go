@@ -32,7 +32,11 @@ func (r *Record) remember() map[string]freshness {
 		if all == nil {
 			all = map[string]freshness{}
 		}
-		all[in.Name] = in.freshness
+		former := in.freshness
+		if !r.isLateBeforeLink(in) { // its delay ends with the connection
+			former.lateSince = in.running.advanced
+		}
+		all[in.Name] = former
 	}
 	return all
 }

@@ -33,6 +33,7 @@ type clockSteps struct {
 type ownSteps struct {
 	hasLower bool
 	lower    float64 // its latest stamp, which is below its highest
+	lowerLag float64 // when that stamp first arrived
 	peak     float64 // its highest stamp before its latest short step back
 	wentBack bool    // its next stamp follows a step back
 	passed   int     // the steps that its usual lag allows for
@@ -93,8 +94,11 @@ func (in *Input) keepDistance() {
 
 // noticeShortStep takes any other stamp that is not above the input's highest. A backlog never
 // makes stamps go back, so two such stamps that advance show a step, unless the input repeats them.
-func (in *Input) noticeShortStep(stamp float64, byStamps bool) {
+func (in *Input) noticeShortStep(stamp, now float64, byStamps bool) {
 	first := in.lower
+	if !in.hasLower || stamp != first {
+		in.lowerLag = now - stamp
+	}
 	continues := in.hasLower && stamp > first && in.stamp != in.peak
 	in.hasLower = stamp < in.stamp
 	in.lower = stamp
@@ -107,6 +111,16 @@ func (in *Input) noticeShortStep(stamp float64, byStamps bool) {
 	in.peak = in.stamp
 	in.stamp = first
 	in.wentBack = true
+}
+
+// confirmShortStep takes a stamp above the input's highest. After a gap, the second stamp of a short
+// step back may already be that high, but it has the lag of the first.
+func (in *Input) confirmShortStep(stamp, now float64, byStamps bool) {
+	hasSameLag := math.Abs(now-stamp-in.lowerLag) < suspectDelay
+	isStep := in.lowerLag-in.lastLag > MinTimeout
+	if in.hasLower && hasSameLag && isStep && !in.Topic && !byStamps {
+		in.wentBack = true
+	}
 }
 
 // measureAcrossSteps is measureDelay, without the steps of the clock.
@@ -144,6 +158,7 @@ func (r *Record) takeSteps(in *Input, lag, now float64) {
 	leaptWhileLate := in.delay > suspectDelay && r.Server == RealServer && (in.isAhead(lag) || r.leapsBehindEcho(in, lag))
 	if !showsListed && (in.wentBack || leaptWhileLate) {
 		r.confirmLeap(in)
+		in.inherited = in.inherited || !in.wentBack // it may have recovered instead
 		grown := lag - in.lastLag
 		in.shift(grown)
 		r.addOwnStep(in, grown, now)
@@ -287,13 +302,20 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 	// It has that distance too if it is as late as a step back that it has yet to reach.
 	mayPrecedeStep := len(pending) > 0 && now-(lag-in.usualLag) < pending[0].at+minStepForward
 	behindPeer := lag - peer.lastLag - in.overPeer
-	leapt := in.delay > MinTimeout && in.lastLag-lag > minStepForward+in.Period().Seconds()
+	isCatchingUp := in.delay > MinTimeout && in.lastLag-lag > suspectDelay/2
+	leapt := isCatchingUp && in.lastLag-lag > minStepForward+in.Period().Seconds()
+	// A reading is newer than the one before. A greater distance includes a step of the peer's clock alone.
+	tolerance := suspectDelay / 2
+	if leapt {
+		tolerance = now - in.running.advanced + maxJitter
+	}
+	isDistanceADelay := behindPeer > minStepForward && behindPeer < in.delay+in.excused+tolerance
 	hasUsualDistance := math.Abs(behindPeer) < suspectDelay/2 && !mayPrecedeStep
 	isFallingBehind := in.delay > MinTimeout && lag-in.lastLag > suspectDelay/2
 	switch {
 	case peer.lagCount == 0, peer.delay > 2*suspectDelay, peer.passed != r.stepCount, r.precedesRestart(in):
-	case leapt && behindPeer > minStepForward && r.Server == RealServer: // it may be a step that a backlog hid in the peer
-		if now-peer.running.advanced > MinTimeout { // a silent peer cannot rule out a step
+	case isCatchingUp && isDistanceADelay && r.Server == RealServer: // it may be a step that a backlog hid in the peer
+		if leapt && now-peer.running.advanced > MinTimeout { // a silent peer cannot rule out a step
 			in.shift(lag - in.lastLag)
 		}
 		in.usualLag = min(in.usualLag, lag-behindPeer-peer.delay)
@@ -302,9 +324,9 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 			in.overPeer = in.usualLag - peer.usualLag
 		}
 	case lag-in.usualLag-peer.delay < suspectDelay/2: // they fall behind together
-	case isFallingBehind && r.Server == RealServer: // its delay only passes the size of another clock's step
 	case hasUsualDistance && r.isLateByOtherClock(in, lag):
 		in.inherited = true
+	case isFallingBehind && r.Server == RealServer: // its delay only passes the size of another clock's step
 	case hasUsualDistance || r.hasSameStamp(in, peer, now):
 		in.usualLag = lag - peer.delay
 		in.passed = r.stepCount

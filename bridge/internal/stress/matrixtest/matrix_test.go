@@ -122,6 +122,17 @@ func TestRandomCells(t *testing.T) {
 	t.Logf("%d cells", seed-first)
 }
 
+// The stall hides part of the step, which the odometry then shows little by little.
+func TestStallJustAfterAStepForward(t *testing.T) {
+	named := func(name string) interruption {
+		return interruptions[slices.IndexFunc(interruptions, func(in interruption) bool { return in.name == name })]
+	}
+	c := cell{topology: pair}
+	c.situation, _ = findSituation("hysteresis/late")
+	c.steps = []step{{named("clock-forward"), 2.803, 0.999}, {named("broker-stalled"), 0.032, 4.783}}
+	c.check(t)
+}
+
 // The new side must not wait for other brokers to report a robot of its own.
 func TestTakeoverJustAfterARobotLeft(t *testing.T) {
 	for _, names := range [][]string{{"reconnect", "crash"}, {"rename", "switch"}} {

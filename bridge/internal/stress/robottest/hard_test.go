@@ -93,9 +93,20 @@ var hardSchedules = map[string]schedule{
 	"an outage hides a step back behind a gateway":  {clocks: echoing, faults: []fault{during(disconnect, 11.46, 12.96), at(stepClock, 11.69, -0.9999)}},
 	"a scanner outlasts another clock's step":       {clocks: clocks{scanner: deviceClock{isOwn: true, ahead: 0.03}}, faults: []fault{at(stepClock, 7.71, 3), during(freezeScans, 8.41, 13.5), throttled(11.2, 13.84, 0.8)}},
 	"a delay grows past another clock's step":       {clocks: clocks{scanner: deviceClock{isOwn: true, ahead: 4000}}, scanners: 2, faults: []fault{lag(14.48, 4), at(stepClock, 15.4, -1.4999)}},
+	"a stall follows a step forward":                {faults: []fault{lag(3, 2.4), at(stepClock, 12.28, 30), during(stall, 12.33, 17.12)}},
+	"a stall covers a step forward":                 {faults: []fault{lag(6, 2.4), at(stepClock, 12.48, 30), during(stall, 12.33, 17.12)}},
+	"a late scanner passes another clock's freeze":  {clocks: ownScanner(-0.03), faults: []fault{lag(14.18, 4), during(freezeClock, 17.33, 23.36)}},
+	"a late scanner outlasts a frozen clock":        {clocks: ownScanner(30), faults: []fault{lag(5, 4), during(freezeClock, 13.5, 17.3)}},
+	"a scanner recovers at another clock's step":    {clocks: ownScanner(-0.7), faults: []fault{{kind: lagScans, from: 10.14, to: 14.14, size: 1}, at(stepClock, 14.37, 1000), during(dropScans, 13.13, 18.43)}},
+	"a scan freezes just after a step back":         {clocks: clocks{base: deviceClock{isOwn: true, ahead: -0.7}}, faults: []fault{at(stepClock, 7.43, -0.9998), during(freezeScans, 7.57, 14.71)}},
+	"a frozen scanner returns after a freeze":       {clocks: ownScanner(4000), faults: []fault{during(freezeClock, 5.88, 7.46), during(dropScans, 8.66, 13.14), during(freezeClock, 9.13, 9.39), during(freezeScans, 10.55, 15.28)}},
+	"a lag ends while another clock is frozen":      {clocks: ownScanner(-30), scanners: 2, faults: []fault{{kind: lagScans, from: 7.82, to: 11.82, size: 1}, during(freezeClock, 11.09, 16.04), at(stepClock, 12.68, 1000)}},
+	"a gateway's backlog ends with its connection":  {clocks: echoing, faults: []fault{throttled(7.86, 10.02, 0.3), during(disconnect, 9.93, 10.23)}},
 }
 
 var echoing = clocks{hasGateway: true}
+
+func ownScanner(ahead float64) clocks { return clocks{scanner: deviceClock{isOwn: true, ahead: ahead}} }
 
 func at(k faultKind, time, size float64) fault {
 	return fault{kind: k, from: time, to: time, size: size}

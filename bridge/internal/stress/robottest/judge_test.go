@@ -289,6 +289,9 @@ func (w *world) checkSubscriber(robot int) {
 			j.untold[i] = untold{state.Lack, w.now}
 		}
 	}
+	if r.state.Lack.Cause == condition.Away { // it can end between two supplies
+		j.agreedAt = w.now
+	}
 	if math.Mod(w.now+step/2, 0.1) > step { // a supply is expensive
 		return
 	}
@@ -309,6 +312,9 @@ func (w *world) checkSubscriber(robot int) {
 		j.wasTold = isTold
 		j.agreedAt = w.now
 	}
+	if told.Cause == condition.Filling && w.hasJustStepped() { // a subscriber's window is in reading time
+		j.agreedAt = w.now
+	}
 	if cause := r.state.Lack.Cause; cause != "" && cause != j.lastCause { // each fault must last by itself
 		j.lastCause = cause
 		j.agreedAt = w.now
@@ -322,6 +328,12 @@ func (w *world) checkSubscriber(robot int) {
 	if isLate || flaps {
 		w.fail("the rule of %s has %+v, but its subscriber has %t and lacks %q", b.name, r.state, r.notified, told)
 	}
+}
+
+func (w *world) hasJustStepped() bool {
+	return slices.ContainsFunc(w.faults, func(f fault) bool {
+		return f.kind == stepClock && f.from <= w.now && w.now < f.from+2*period
+	})
 }
 
 func isUnreported(state query.RuleState) bool {

@@ -1,6 +1,7 @@
 package robottest
 
 import (
+	"math"
 	"slices"
 
 	"callboard/bridge/internal/driving/explain"
@@ -42,6 +43,15 @@ func (w *world) factsAtRest(robot int) explain.Facts {
 	return facts
 }
 
+// echoesAPause reports whether a robot's only scanner and its odometry have stopped at the same
+// step behind a gateway. The gateway then sends the same as for a paused simulator.
+func (w *world) echoesAPause(robot int) bool {
+	scans, lacksScans := w.current(dropScans, robot, w.now)
+	poses, lacksPoses := w.current(dropOdometry, robot, w.now)
+	stopTogether := lacksScans && lacksPoses && math.Abs(scans.from-poses.from)*w.pace < period
+	return w.clocks.hasGateway && !w.server.twoScanners && stopTogether
+}
+
 // isTrue compares a reason with the schedule, the bodies and the states of the rules.
 func (w *world) isTrue(robot int, reason why.Reason) bool {
 	r := w.active.robots[robot]
@@ -66,7 +76,7 @@ func (w *world) isTrue(robot int, reason why.Reason) bool {
 		return hasHappened(press)
 	case why.PausedWorld:
 		newsAge := min(1.5, 0.5+2*w.active.link.usualLag) // a link that is slow from its start delays all replies
-		return w.server.stillUntil > max(0, w.now-newsAge)
+		return w.server.stillUntil > max(0, w.now-newsAge) || w.echoesAPause(robot)
 	case why.EarlierLimit, why.NoCommand, why.Ended:
 		return w.controllers[robot].sentAt <= j.disturbedAt // a later command would have moved it
 	case why.Starting, why.Unknown:
