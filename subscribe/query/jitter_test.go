@@ -131,7 +131,7 @@ func TestLaggingDeviceDoesNotUndoFor(t *testing.T) {
 		r.Arrive(position(second, time-0.25, 2))
 	}
 	r.End()
-	r.expect(t, "11 r", "0 held 11 to 12")
+	r.expect(t, "11 r", "0 held 10.75 to 12") // the second base has held since 9.75
 }
 
 // The span ends at the reset, even if the new clock is past the span's start.

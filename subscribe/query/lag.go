@@ -138,6 +138,9 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 			r.passOpenSpan(condition)
 		}
 		if (sub.Kinds() & r.lags.kinds).Has(a.Kind.Set()) {
+			if sub.Spec.For > 0 {
+				union.noteVerdict(a, slices.Contains(trueDevicesOf(sub), verdictID(a.Device)))
+			}
 			r.extendDeviceSpan(condition, a, offset, trueDevices)
 			r.hasMissedBacklog = r.hasMissedBacklog || union.hasAssumed(time)
 		}
@@ -247,6 +250,7 @@ func (r *Robot) forgetLags() {
 	for i := range r.unions {
 		r.unions[i].endAllDeviceSpans(r.epoch, false)
 		r.unions[i].hasAssumption = false
+		r.unions[i].trueSince = nil
 	}
 	r.lags = lags{}
 }
@@ -269,6 +273,20 @@ func verdictsOf(policies []subscribe.Policy, id string) []string {
 	return nil
 }
 
+// noteVerdict takes whether a condition is true for the device of a reading.
+func (u *union) noteVerdict(a *view.Arrival, isTrue bool) {
+	if !isTrue {
+		delete(u.trueSince, a.Device.Addr)
+		return
+	}
+	if u.trueSince == nil {
+		u.trueSince = map[player.Addr]float64{}
+	}
+	if _, wasTrue := u.trueSince[a.Device.Addr]; !wasTrue {
+		u.trueSince[a.Device.Addr] = a.Steady()
+	}
+}
+
 // extendDeviceSpan extends the span of a reading's device to the reading, or begins one.
 func (r *Robot) extendDeviceSpan(condition int, a *view.Arrival, offset float64, trueDevices []string) {
 	union := &r.unions[condition]
@@ -282,7 +300,9 @@ func (r *Robot) extendDeviceSpan(condition int, a *view.Arrival, offset float64,
 		if !slices.Contains(trueDevices, id) {
 			return
 		}
-		if s := &r.held[condition]; r.query.subs[condition].Spec.For > 0 { // the wait is the robot's, not a device's
+		wait := r.query.subs[condition].Spec.For
+		hasWaited := time >= union.trueSince[a.Device.Addr]+wait-microsecond
+		if s := &r.held[condition]; wait > 0 && !hasWaited { // then only the robot's wait has passed
 			time = max(time, s.from+r.clockOffset(s.device)-offset)
 		}
 		i = len(union.open)

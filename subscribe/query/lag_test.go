@@ -30,7 +30,8 @@ func TestEpisodesOfLaggingScannersAreUnited(t *testing.T) {
 		"in reverse order":    {leading: "......4.....", lagging: "....2.......", lag: 4, want: []string{"10.5-10.625 {2 2}", "10.75-10.875 {4 4}"}},
 		"only one matches":    {leading: "............", lagging: "....22..3...", lag: 2, want: []string{"10.5-10.75 {2 2}", "11-11.125 {3 3}"}},
 		"ongoing":             {leading: "......444444", lagging: "....22......", lag: 2, want: []string{"10.5-11.375 {2 4} ongoing"}},
-		"for":                 {leading: "....4444....", lagging: "..2222......", lag: 2, hold: 0.25, want: []string{"10.75-11 {2 4}"}},
+		"for":                 {leading: "....4444....", lagging: "..2222......", lag: 2, hold: 0.25, want: []string{"10.5-11 {2 4}"}},
+		"for, only lagging":   {leading: "............", lagging: "..22222.....", lag: 3, hold: 0.25, want: []string{"10.5-10.875 {2 2}"}},
 		"cut by the end":      {leading: "......44....", lagging: "....22......", lag: 2, to: 10.875, want: []string{"10.5-10.875 {2 4} ongoing"}},
 		"other after the end": {leading: ".......444..", lagging: ".....2222...", lag: 3, to: 10.75, want: []string{"10.625-10.75 {2 2} ongoing"}},
 	} {

@@ -3,6 +3,8 @@ package query
 import (
 	"cmp"
 	"slices"
+
+	"callboard/player"
 )
 
 // maxRemembered bounds the reported episodes that are kept to clip late spans.
@@ -16,6 +18,8 @@ type union struct {
 	newValues map[string]Range // selected at the reading that is being tested
 	reported  []interval       // the latest episodes, by epoch and start; later ones must not overlap them
 	settled   float64          // s, as last passed to takeEpisodes
+
+	trueSince map[player.Addr]float64 // s, by each device's own stamps; only with `for`
 
 	hasAssumption bool
 	assumedUntil  float64 // s, on the robot's clock
