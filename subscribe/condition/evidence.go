@@ -156,7 +156,9 @@ func (t *Terms) SampleLack(m *Machine, e *Env, operators []Operator, operator in
 		var l Lack
 		if conditions != nil {
 			l = conditions[i].Lack(m, e, operators, 0)
-		} else {
+		}
+		mayHideInvalid := l.Cause != "" && l.Cause != Unseen && l.Cause != NoValue // only one lack is named
+		if conditions == nil || mayHideInvalid {
 			l = argument.unmetNeed(e)
 		}
 		if l.Cause == Unseen || l.Cause == NoValue {

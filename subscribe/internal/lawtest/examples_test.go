@@ -461,6 +461,21 @@ func TestWindowIsUnknownAfterItsNeighbourWasUnplaced(t *testing.T) {
 	expectStates(t, q, readings(19_000), 19_500, change{19_500, isBlind}, change{29_000, isClear})
 }
 
+func TestCoveredScanIsNoSampleBesideAnotherUnknownTerm(t *testing.T) {
+	readings := joined(
+		steady("r0", base, 1000, 25_000, step, driving),
+		steady("r0", laser, 1000, 25_000, step, scan(0.5)),
+	).changed(func(r *reading) {
+		if inGap(*r, laser) {
+			r.value = scan(0)
+		}
+	})
+	q := question{condition: `historically(other("r0", mean(laser.ranges) < 1) && laser.min < 1, 2)`}
+	if got := ask(t, q, readings).stateAt("r0", 20_000); got == isClear {
+		t.Errorf("the limit is %v while its window has covered scans", got)
+	}
+}
+
 func TestMeanNeedsHalfOfItsWindow(t *testing.T) {
 	scans := steady("r0", laser, 1000, 40_000, step, scan(0.5))
 	q := question{condition: "avg_over(laser.min, 10) < 1"}
