@@ -367,6 +367,7 @@ func TestROSForgetKeepsAnErrorOfThePresentConnection(t *testing.T) {
 		ros.Publish("/diagnostics", diagnostics(time.Now().UnixNano(), "camera", 0))
 		ros.Publish("/diagnostics", diagnostics(time.Now().UnixNano(), "motor", 2))
 		b.GuardIs("active")
+		time.Sleep(time.Second) // a new connection begins with the topic's latest message, which must not be the error
 
 		ros.Unadvertise("/scan_rear")
 		forget := []string{"send", "r0", "forget", "--broker", "ws" + strings.TrimPrefix(b.URL, "http") + "/ws"}
