@@ -164,6 +164,7 @@ func newTicker(s *Session) *ticker {
 			robot:      s.feed.robot,
 			examiner:   s.eval.examiner(),
 			events:     &s.feed.health.Events,
+			ticks:      &s.matcher.proximity,
 			hadReading: s.hadReading,
 			state:      &s.arguments,
 			load:       &s.load,
