@@ -67,7 +67,7 @@ func (s *session) sampleBacklog(now, stall time.Duration) time.Duration {
 // watchBacklogs logs when the broker falls behind and catches up, until ctx ends. It takes no lock
 // that a session holds, because it must run when the sessions do not.
 func (r *Robots) watchBacklogs(ctx context.Context) {
-	ticker := time.NewTicker(behind.Period) // it does not drift, so it shares its wake-ups with keepTime
+	ticker := time.NewTicker(behind.Period) // it starts with those of keepTime, so they usually wake the process together
 	defer ticker.Stop()
 	for {
 		var stall time.Duration

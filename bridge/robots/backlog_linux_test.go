@@ -20,6 +20,7 @@ func TestUnreadReadingsAreReported(t *testing.T) {
 	servers := []robots.Server{{Address: r.Player(&rig.Robot{}).Address, Robot: "r0"}}
 	all, err := robots.New(robots.Config{Servers: servers, Matcher: matcher, Sink: blocking, Logger: log.Logger()})
 	r.Must(err)
+	hasWaitedForTurn := robots.UseUpTurn(all)
 	stop := r.Go(all.Run)
 	isBehind := r.Eventually(func() bool { return behind.StatusOf(all) != nil && behind.StatusOf(all).Seconds >= 2 })
 	go func() {
@@ -34,5 +35,9 @@ func TestUnreadReadingsAreReported(t *testing.T) {
 	r.Until("it has caught up", func() bool { return strings.Contains(log.String(), "the broker has caught up") })
 	if got := behind.StatusOf(all); got.Seconds != 0 || got.Worst < 2 {
 		t.Errorf("%+v, expected a past wait of 2 s or more", got)
+	}
+	stop()
+	if !hasWaitedForTurn() {
+		t.Error("the late session worked off its backlog without waiting for a turn")
 	}
 }
