@@ -101,6 +101,7 @@ func testWhoIsBehind(t *testing.T, chromium context.Context) {
 	}
 	brokers[1]["behind"] = object{"seconds": 2.5, "worst": 4, "caught_up": 0}
 	brokers[2]["behind"] = object{"seconds": 0, "worst": 1.5, "caught_up": 20}
+	brokers[2]["unlisted"] = []string{"robots"}
 	b.do(func() {
 		b.brokers = brokers
 		b.tally = object{}
@@ -111,7 +112,8 @@ func testWhoIsBehind(t *testing.T, chromium context.Context) {
 		}
 	})
 	p.click("#tab-fleet")
-	p.says("#fleet-behind", "b2 is behind: readings wait 2.5 s for it (at worst 4.0 s). b3 was up to 1.5 s behind, and caught up 20 s ago.")
+	p.says("#fleet-behind", "b2 is behind: readings wait at least 2.5 s for it (highest so far: 4.0 s). b3 was at least 1.5 s behind, and caught up 20 s ago. "+
+		"b3 did not list its robots in time. Open its own web UI to see them.")
 	got := value[map[string]string](p, `Object.fromEntries([...document.querySelectorAll("#fleet-subscriptions tr.client")].map((r) => [r.cells[0].textContent, r.cells[4].textContent.split(",")[0]]))`)
 	want := map[string]string{"closed": "", tab + " (this tab)": "", "slow": "5", "anonymous, 10.0.0.7:5555": "", "anonymous, 10.0.0.7:5556": "", "anonymous, 10.0.0.8:5555": "5"}
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -77,6 +77,8 @@ type Broker struct {
 
 	Skipped []SkippedClient `json:"skipped,omitempty"` // clients whose tests it has skipped, wherever they are connected
 	Behind  *behind.Status  `json:"behind,omitempty"`  // while readings wait for it, and for a while after
+
+	Unlisted []string `json:"unlisted,omitempty"` // "robots" or "subscriptions", if the latest such list lacked its part
 }
 
 // OtherBroker is another broker of the network that did not tell of itself.
@@ -215,10 +217,13 @@ func whole[T any](ctx context.Context, l *Lists, what string, grant attach.Grant
 	if err != nil {
 		return nil, err
 	}
-	others, err := Elsewhere[json.RawMessage](ctx, l.Network, what, grant, nil)
+	var silent []overlay.BrokerID
+	noteSilence := func(id overlay.BrokerID, _ error) { silent = append(silent, id) }
+	others, err := Elsewhere[json.RawMessage](ctx, l.Network, what, grant, noteSilence)
 	if err != nil {
 		return nil, err
 	}
+	l.omissions.record(what, silent)
 	list := make([]listed[T], 0, len(own)+len(others))
 	for _, one := range own {
 		list = append(list, listed[T]{value: one})
@@ -317,6 +322,7 @@ func (l *Lists) listBrokers(ctx context.Context, grant attach.Grant) (any, error
 		}
 		if at := slices.IndexFunc(others, func(b Broker) bool { return b.ID == id }); at >= 0 {
 			others[at].Here = false
+			others[at].Unlisted = l.omissions.listsWithout(s.Broker)
 			all = append(all, others[at])
 			continue
 		}

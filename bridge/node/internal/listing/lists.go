@@ -42,11 +42,14 @@ type LocalRobots interface {
 }
 
 // Lists answers clients and other brokers.
-type Lists struct{ Config }
+type Lists struct {
+	Config
+	omissions omissions
+}
 
 // New registers the question "plan", and takes all unknown questions for lists.
 func New(c Config) *Lists {
-	l := &Lists{c}
+	l := &Lists{Config: c}
 	peers.Handle(c.Network, "plan", l.answerPlan)
 	peers.Handle(c.Network, "", func(ctx context.Context, q *peers.Scope) ([]byte, error) {
 		list, err := l.listHere(ctx, q.List, attach.Grant{Robots: q.Robots, Token: q.Token, Queues: q.Queues})

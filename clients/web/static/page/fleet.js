@@ -98,15 +98,20 @@ export class Fleet {
   }
 
   /**
-   * Names the brokers for which readings wait, or recently did.
-   * @param {{id: string, behind?: {seconds: number, worst: number, caught_up: number}}[]} brokers
+   * Names the brokers for which readings wait, or recently did, and those whose lists are missing.
+   * @param {{id: string, unlisted?: string[], behind?: {seconds: number, worst: number, caught_up: number}}[]} brokers
    */
   #showBehind(brokers) {
     const slow = brokers.filter((b) => b.behind);
+    const unlisted = brokers.filter((b) => b.unlisted);
+    const sentences = [
+      ...slow.map((b) => text.fleet.brokerBehind(b.id, b.behind)),
+      ...unlisted.map((b) => text.fleet.brokerUnlisted(b.id, b.unlisted)),
+    ];
     const note = byId("fleet-behind");
-    setText(note, slow.map((b) => text.fleet.brokerBehind(b.id, b.behind)).join(" "));
-    note.classList.toggle("bad", slow.some((b) => b.behind.seconds > 0));
-    note.hidden = slow.length === 0;
+    setText(note, sentences.join(" "));
+    note.classList.toggle("bad", unlisted.length > 0 || slow.some((b) => b.behind.seconds > 0));
+    note.hidden = sentences.length === 0;
   }
 
   /** Rows that have the filter's words. */

@@ -351,8 +351,9 @@ export const text = {
     behind: (n, perSecond) => (perSecond > 0 ? `${count(n)}, ${fixed(n / perSecond, 1)} s` : count(n)),
     ownClient: (name) => `${name} (this tab)`,
     brokerBehind: (id, { seconds, worst, caught_up: caughtUp }) => (seconds > 0
-      ? `${id} is behind: readings wait ${fixed(seconds, 1)} s for it (at worst ${fixed(worst, 1)} s).`
-      : `${id} was up to ${fixed(worst, 1)} s behind, and caught up ${since(caughtUp)} ago.`),
+      ? `${id} is behind: readings wait at least ${fixed(seconds, 1)} s for it (highest so far: ${fixed(worst, 1)} s).`
+      : `${id} was at least ${fixed(worst, 1)} s behind, and caught up ${since(caughtUp)} ago.`),
+    brokerUnlisted: (id, lists) => `${id} did not list its ${lists.join(" and ")} in time. Open its own web UI to see them.`,
     nameless: (remote) => `anonymous${remote ? `, ${remote}` : ""}`,
     unnamed: "anonymous",
     attached: "attached",

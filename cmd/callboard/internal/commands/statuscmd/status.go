@@ -85,8 +85,11 @@ On a terminal, it shows the problems first, and the first rows of each table.`,
 			if err != nil {
 				return err
 			}
-			if n, err := l.decode(); err == nil && pattern != "" && len(n.robots) > 0 && len(n.late) == 0 { // print reports an error
+			if n, err := l.decode(); err == nil && pattern != "" && len(n.robots) > 0 { // print reports an error
 				if hint := cmdclient.PatternHint(n.robots, []string{pattern}); hint != "" {
+					if lacksRobots(n.brokers) {
+						hint += "; however, a broker did not list its robots in time"
+					}
 					fmt.Fprintln(env.Stderr, "callboard status:", safetext.Line(strings.TrimPrefix(hint, "--robot ")))
 				}
 			}
@@ -123,10 +126,9 @@ func dialToAsk(ctx context.Context, config callboard.Config) (*callboard.Client,
 func ask(ctx context.Context, client *callboard.Client) (l lists, err error) {
 	ctx, cancel := context.WithTimeout(ctx, cmdclient.AnswerTime)
 	defer cancel()
-	for what, into := range map[string]*json.RawMessage{
-		"brokers": &l.Brokers, "robots": &l.Robots, "subscriptions": &l.Subscriptions,
-	} {
-		if *into, err = client.List(ctx, what); err != nil {
+	into := map[string]*json.RawMessage{"brokers": &l.Brokers, "robots": &l.Robots, "subscriptions": &l.Subscriptions}
+	for _, what := range []string{"robots", "subscriptions", "brokers"} { // the last says what the others lack
+		if *into[what], err = client.List(ctx, what); err != nil {
 			return l, fmt.Errorf("asking for the list of %s: %w", what, err)
 		}
 	}
@@ -189,8 +191,7 @@ type network struct {
 	brokers       []node.Broker
 	robots        []node.Robot
 	subscriptions []node.Subscription
-	robotNames    []string      // also of the robots that --robot hides
-	late          []node.Broker // whose robots the list lacks
+	robotNames    []string // also of the robots that --robot hides
 }
 
 // covers returns the number of robots that a subscription covers now. Its field Matching is from
@@ -216,7 +217,6 @@ func (l lists) decode() (n network, err error) {
 		}
 	}
 	n.robotNames = cmdclient.RobotNames(all)
-	n.late = lateBrokers(n.brokers, all)
 	return n, nil
 }
 
@@ -272,9 +272,7 @@ func printStatus(env *cmdutil.Env, l lists, show shown) error {
 	if drivers := driverTable(n.robots); len(drivers.Rows) > 0 {
 		parts = append(parts, part{kind: "driver", title: "Drivers", table: drivers})
 	}
-	warnings := warningTable(n.brokers, n.robots)
-	addLateBrokers(&warnings, n.late)
-	if len(warnings.Rows) > 0 {
+	if warnings := warningTable(n.brokers, n.robots); len(warnings.Rows) > 0 {
 		parts = append(parts, part{kind: "warning", title: "Warnings", table: warnings})
 	}
 	if show.routes {

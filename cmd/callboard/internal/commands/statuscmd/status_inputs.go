@@ -1,6 +1,7 @@
 package statuscmd
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -39,6 +40,9 @@ func warningTable(brokers []node.Broker, robots []node.Robot) cmdutil.Table {
 		if b.Behind != nil {
 			t.Add(b.ID, describeBacklog(b))
 		}
+		if len(b.Unlisted) > 0 {
+			t.Add(b.ID, describeUnlisted(b))
+		}
 	}
 	addPausedReplay(&t, robots)
 	for _, r := range robots {
@@ -59,6 +63,16 @@ func warningTable(brokers []node.Broker, robots []node.Robot) cmdutil.Table {
 		}
 	}
 	return t
+}
+
+func describeUnlisted(b node.Broker) string {
+	lists := strings.Join(b.Unlisted, " and ")
+	return fmt.Sprintf("its %s are missing, because it did not list them in time; use --broker %s", lists, cmp.Or(b.URL, "URL"))
+}
+
+// lacksRobots reports whether the list of robots lacks a broker's part.
+func lacksRobots(brokers []node.Broker) bool {
+	return slices.ContainsFunc(brokers, func(b node.Broker) bool { return slices.Contains(b.Unlisted, "robots") })
 }
 
 // describeBacklog words the state of a broker that is behind, or recently was.

@@ -12,10 +12,9 @@ func TestStatusWarnsOfAMissingListOfRobots(t *testing.T) {
 	for _, pattern := range []string{"", "r1"} {
 		answers := lists{
 			Brokers: json.RawMessage(`[
-				{"id": "b1", "source": "s1", "robots": 1}, {"id": "b2", "source": "s2", "robots": 1},
-				{"id": "slow", "source": "s3", "url": "ws://slow/ws", "robots": 12}, {"id": "empty", "source": "s4"},
-				{"id": "own", "source": "s5", "here": true, "robots": 1}]`),
-			Robots:        json.RawMessage(`[{"robot": "r1", "broker": "b1"}, {"robot": "r2", "broker": "b2"}]`),
+				{"id": "b1", "source": "s1", "robots": 1},
+				{"id": "slow", "source": "s3", "url": "ws://slow/ws", "robots": 12, "unlisted": ["robots", "subscriptions"]}]`),
+			Robots:        json.RawMessage(`[{"robot": "r1", "broker": "b1"}]`),
 			Subscriptions: json.RawMessage(`[]`),
 		}
 		if err := answers.keep(pattern); err != nil {
@@ -26,7 +25,7 @@ func TestStatusWarnsOfAMissingListOfRobots(t *testing.T) {
 		if err := printStatus(env, answers, shown{robots: pattern != ""}); err != nil {
 			t.Fatal(err)
 		}
-		const want = `warning slow problem="the list lacks its 12 robots; if its link is slow, use --broker ws://slow/ws"`
+		const want = `warning slow problem="its robots and subscriptions are missing, because it did not list them in time; use --broker ws://slow/ws"`
 		if got := out.String(); !strings.Contains(got, want) || strings.Count(got, "\nwarning ") != 1 {
 			t.Errorf("pattern %q: want only %s in\n%s", pattern, want, got)
 		}

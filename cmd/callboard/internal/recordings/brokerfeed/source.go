@@ -174,6 +174,9 @@ func (b *brokerSource) tell(r *brokerRobot, rec run.Record) {
 
 // begin records that a robot is up, with its devices.
 func (b *brokerSource) begin(r *brokerRobot) {
+	if r.state != protocol.RobotUp {
+		b.log.Warn("the broker did not list a robot as up; it may be recorded without its world and geometry", "robot", r.name)
+	}
 	up := run.Record{Kind: run.Up}
 	for _, d := range r.devices {
 		up.Devices = append(up.Devices, d)
@@ -287,9 +290,6 @@ func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 			if err := b.list(ctx); err != nil {
 				return err
 			}
-		}
-		if r.state == "" {
-			b.log.Warn("the broker did not list a robot; it may be recorded without its world and geometry", "robot", r.name)
 		}
 		b.begin(r)
 	case protocol.RobotAway:

@@ -1,0 +1,38 @@
+package listing
+
+import (
+	"slices"
+	"sync"
+
+	"callboard/bridge/overlay"
+)
+
+// omissions remembers whose parts the latest list of each kind lacked. A list of robots or
+// subscriptions is a plain array, so only the list of brokers can report that.
+type omissions struct {
+	mu     sync.Mutex
+	byList map[string][]overlay.BrokerID
+}
+
+// record takes the brokers that did not answer for a list.
+func (o *omissions) record(what string, silent []overlay.BrokerID) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.byList == nil {
+		o.byList = map[string][]overlay.BrokerID{}
+	}
+	o.byList[what] = silent
+}
+
+// listsWithout returns the sorted names of the lists that lack a broker's part.
+func (o *omissions) listsWithout(id overlay.BrokerID) (lists []string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for what, silent := range o.byList {
+		if slices.Contains(silent, id) {
+			lists = append(lists, what)
+		}
+	}
+	slices.Sort(lists)
+	return lists
+}
