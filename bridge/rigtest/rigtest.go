@@ -5,6 +5,7 @@ package rigtest
 import (
 	"testing"
 
+	"callboard/bridge/internal/testing/memnet"
 	"callboard/bridge/internal/testing/rig"
 )
 
@@ -15,6 +16,7 @@ type (
 	Player  = rig.Player
 	Process = rig.Process
 	Robot   = rig.Robot
+	Path    = memnet.Path
 )
 
 // Simulate is rig.Simulate.

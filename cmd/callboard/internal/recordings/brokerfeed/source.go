@@ -62,6 +62,7 @@ type brokerRobot struct {
 	up                  bool
 	state               string // as listed last; "" if it has not been listed since it left
 	since               float64
+	delay               delay
 }
 
 func (b *brokerSource) run(ctx context.Context) error {
@@ -86,6 +87,7 @@ func (b *brokerSource) run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
+			b.warnOfBacklog(ctx)
 			return ctx.Err()
 		case e, ok := <-events:
 			if !ok {
@@ -186,6 +188,7 @@ func (b *brokerSource) begin(r *brokerRobot) {
 	})
 	r.up = true
 	r.current = nil
+	r.delay = delay{}
 	clear(r.heard)
 	b.tell(r, up)
 }
@@ -249,6 +252,9 @@ func (b *brokerSource) message(r *brokerRobot, m *player.Message, object []byte)
 	if m.Type == player.Data {
 		h := m.Header
 		h.Addr = d.Addr
+		if h.Interf != player.InterfaceTopic { // a latched message may be of any age
+			r.delay.take(h.Timestamp, time.Now())
+		}
 		b.recordCurrentEvents(r, h.Timestamp)
 		b.tell(r, run.Record{Kind: run.Data, Device: d, Header: h, Payload: payload, Object: object})
 		return nil
