@@ -114,6 +114,7 @@ type lists struct {
 	Subscriptions json.RawMessage `json:"subscriptions"`
 
 	unfiltered json.RawMessage // Robots before keep; nil without a pattern
+	askedAt    time.Time       // for Robots
 }
 
 // dialToAsk attaches to a broker, of which it only asks for lists.
@@ -126,6 +127,7 @@ func dialToAsk(ctx context.Context, config callboard.Config) (*callboard.Client,
 func ask(ctx context.Context, client *callboard.Client) (l lists, err error) {
 	ctx, cancel := context.WithTimeout(ctx, cmdclient.AnswerTime)
 	defer cancel()
+	l.askedAt = time.Now()
 	into := map[string]*json.RawMessage{"brokers": &l.Brokers, "robots": &l.Robots, "subscriptions": &l.Subscriptions}
 	for _, what := range []string{"robots", "subscriptions", "brokers"} { // the last says what the others lack
 		if *into[what], err = client.List(ctx, what); err != nil {

@@ -2,9 +2,12 @@ package statuscmd
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"callboard/bridge/node"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 )
 
@@ -29,5 +32,30 @@ func TestStatusWarnsOfAMissingListOfRobots(t *testing.T) {
 		if got := out.String(); !strings.Contains(got, want) || strings.Count(got, "\nwarning ") != 1 {
 			t.Errorf("pattern %q: want only %s in\n%s", pattern, want, got)
 		}
+	}
+}
+
+func TestALinkShowsTheBacklogOfItsOtherEnd(t *testing.T) {
+	brokers := []node.Broker{
+		{ID: "edge", Neighbours: []node.Neighbour{{ID: "source", Up: true}}},
+		{ID: "source", Neighbours: []node.Neighbour{{ID: "edge", Up: true, Waiting: 4_400_000}}},
+	}
+	rows := linkTable(brokers, time.Now()).Rows
+	if len(rows) != 1 || !slices.Contains(rows[0], cmdutil.Size(4_400_000)) {
+		t.Errorf("the links are %v", rows)
+	}
+}
+
+func TestALateAnswerDoesNotChangeARobotsRate(t *testing.T) {
+	countsAt := func(asked, answered int64, readings uint64) *counts {
+		var robot node.Robot
+		robot.Readings = readings
+		c := countsOf(network{robots: []node.Robot{robot}}, time.Unix(answered, 0))
+		c.robotsAt = time.Unix(asked, 0)
+		return c
+	}
+	got := countsAt(1, 3, 30).since(countsAt(0, 0, 0))
+	if perSecond := number(got.Robots[0].Readings); perSecond != 30 {
+		t.Errorf("%g readings a second, want 30", perSecond)
 	}
 }

@@ -72,6 +72,12 @@ func sendings(cost float64) string {
 func linkTable(brokers []node.Broker, now time.Time) cmdutil.Table {
 	t := cmdutil.Table{Headings: []string{"LINK", "STATE", "FOR", "SENT", "RECEIVED", "WAITING", "COMPRESSED", "COST", "MULTICAST", "PROBLEM"}, Right: cmdutil.Numbers(2, 3, 4, 5, 7), Spare: []int{6, 5}}
 	seen := map[[2]string]bool{}
+	waitingFor := map[[2]string]int{} // bytes, by sender and receiver
+	for _, b := range brokers {
+		for _, n := range b.Neighbours {
+			waitingFor[[2]string{b.ID, n.ID}] = n.Waiting
+		}
+	}
 	for _, b := range brokers {
 		for _, n := range b.Neighbours {
 			if seen[[2]string{n.ID, b.ID}] {
@@ -82,7 +88,8 @@ func linkTable(brokers []node.Broker, now time.Time) cmdutil.Table {
 			if n.Up {
 				state = "up"
 			}
-			t.Add(b.ID+"-"+n.ID, state, ago(now, n.Since), cmdutil.Size(n.Sent), cmdutil.Size(n.Received), cmdutil.Size(uint64(n.Waiting)), strconv.FormatBool(n.Compressed), sendings(n.Cost), multicast(now, n.Segment), cmdutil.Dash(n.Problem))
+			waiting := n.Waiting + waitingFor[[2]string{n.ID, b.ID}]
+			t.Add(b.ID+"-"+n.ID, state, ago(now, n.Since), cmdutil.Size(n.Sent), cmdutil.Size(n.Received), cmdutil.Size(uint64(waiting)), strconv.FormatBool(n.Compressed), sendings(n.Cost), multicast(now, n.Segment), cmdutil.Dash(n.Problem))
 		}
 	}
 	t.Sort()

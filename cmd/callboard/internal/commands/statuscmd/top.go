@@ -55,6 +55,7 @@ Otherwise it prints one line per item, or with --json one object per update.`,
 					return err
 				}
 				after := countsOf(n, now)
+				after.robotsAt = l.askedAt
 				load := after.since(before)
 				before = after
 				if c.Bool("json") {
@@ -70,6 +71,7 @@ Otherwise it prints one line per item, or with --json one object per update.`,
 // counts is what has been counted up to a time.
 type counts struct {
 	at       time.Time
+	robotsAt time.Time // of the request, because a congested link delays the answer
 	network  network
 	readings map[string]uint64 // by robot
 	matched  map[string]uint64
@@ -77,7 +79,7 @@ type counts struct {
 }
 
 func countsOf(n network, now time.Time) *counts {
-	c := &counts{at: now, network: n, readings: map[string]uint64{}, matched: map[string]uint64{}, clients: clientsOf(n.brokers, n.subscriptions)}
+	c := &counts{at: now, robotsAt: now, network: n, readings: map[string]uint64{}, matched: map[string]uint64{}, clients: clientsOf(n.brokers, n.subscriptions)}
 	for _, r := range n.robots {
 		if !r.Refused { // another one of the name is in force
 			c.readings[r.Robot.Robot], c.matched[r.Robot.Robot] = r.Readings, r.Matched
@@ -144,6 +146,7 @@ func (c *counts) since(before *counts) load {
 	}
 	l := load{Robots: []robotLoad{}, Clients: []clientLoad{}, Subscriptions: []subscriptionLoad{}}
 	seconds := c.at.Sub(before.at).Seconds()
+	robotSeconds := c.robotsAt.Sub(before.robotsAt).Seconds()
 	for _, r := range c.network.robots {
 		name, state := r.Robot.Robot, r.State
 		if r.Refused {
@@ -151,7 +154,7 @@ func (c *counts) since(before *counts) load {
 		}
 		readings, known := before.readings[name]
 		l.Robots = append(l.Robots, robotLoad{name, r.Broker, state,
-			rate(r.Readings, readings, known && !r.Refused, seconds), rate(r.Matched, before.matched[name], known && !r.Refused, seconds), r.Lost})
+			rate(r.Readings, readings, known && !r.Refused, robotSeconds), rate(r.Matched, before.matched[name], known && !r.Refused, robotSeconds), r.Lost})
 	}
 	slices.SortFunc(l.Robots, func(a, b robotLoad) int {
 		return cmp.Or(cmp.Compare(number(b.Readings), number(a.Readings)), phrase.Compare(a.Robot, b.Robot), phrase.Compare(a.Broker, b.Broker))
