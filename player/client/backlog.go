@@ -36,14 +36,45 @@ func (b *backlog) take(now time.Time) (full bool) {
 	return b.count > serverQueue
 }
 
-// findOverflow reports what a server that pushes does not: it has dropped readings if a
-// whole queue of messages comes behind a pause, and then a regular device skips a beat.
+// queueProbe counts the messages that precede the reply to a request. They were all queued when it was sent.
+type queueProbe struct {
+	count     int
+	fullUntil time.Time // when the messages that were queued behind a late reply have arrived
+	told      bool      // that some were dropped
+}
+
+// take counts a DATA message. It reports whether the server's queue may have been full before that one.
+func (p *queueProbe) take(now time.Time, awaitsReply bool) (full bool) {
+	if awaitsReply {
+		p.count++
+	}
+	return p.count > serverQueue || now.Before(p.fullUntil)
+}
+
+// end takes the reply to a request.
+func (p *queueProbe) end(asked, now time.Time) {
+	wasFull := p.count > serverQueue
+	*p = queueProbe{}
+	if wasFull {
+		p.fullUntil = now.Add(now.Sub(asked))
+	}
+}
+
+// findOverflow reports what a server that pushes does not: it has dropped readings if a whole queue
+// of messages comes after a pause or before a reply, and then a regular device skips a beat.
 func (s *session) findOverflow(d *device, h player.Header) {
-	if s.cfg.Mode != player.Push || s.awaitsClients || !s.backlog.take(s.lastRead) {
+	if s.cfg.Mode != player.Push || s.awaitsClients {
 		return
 	}
-	if !s.backlog.told && d.rhythm.skips(h.Subtype, h.Timestamp) {
+	followsPause := s.backlog.take(s.lastRead) && !s.backlog.told
+	isNearReply := s.queueProbe.take(s.lastRead, s.askingClock)
+	if !isNearReply { // otherwise the rhythm would learn the drops
+		d.longestBeat = d.rhythm.longestBeat()
+	}
+	isReportable := followsPause || isNearReply && !s.queueProbe.told
+	if isReportable && d.rhythm.skips(h.Subtype, h.Timestamp, d.longestBeat) {
 		s.backlog.told = true
+		s.queueProbe.told = true
 		s.count.overflows.Add(1)
 		s.cfg.Handler.Overflow(0)
 	}

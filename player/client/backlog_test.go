@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -47,6 +48,48 @@ func TestOverflowInPush(t *testing.T) {
 					t.Errorf("%d overflows; expected %d, and the handler to be told", got, tt.want)
 				}
 			})
+		})
+	}
+}
+
+// A client that is always too slow sees no pause, but the server's reply waits behind the whole queue.
+func TestOverflowShowsInALateReply(t *testing.T) {
+	for queued, want := range map[int]uint64{1100: 1, 500: 0} {
+		var holdsReplies atomic.Bool
+		prepare := func(f *fake) {
+			f.on = func(*fake, player.Message) bool { return holdsReplies.Load() }
+		}
+		config := client.Config{Mode: player.Push, Clock: func(time.Time, float64) {}}
+		one(t, config, []player.Addr{laser0}, prepare, func(t *testing.T, f *fake, r *running) {
+			stamp := 0.0
+			send := func(count int) {
+				for range count {
+					stamp++
+					f.data(laser0, iface.DataLaserScan, stamp, laserScan(1))
+					time.Sleep(time.Duration(1+int(stamp)%2*2) * time.Millisecond) // uneven, so that no gap is a pause
+				}
+			}
+			send(2000)
+			holdsReplies.Store(true)
+			r.AskClock()
+			send(queued)
+			for range 100 { // the rhythm gets used to the drops
+				stamp += 20
+				send(1)
+			}
+			synctest.Wait()
+			if got := r.Counters().Overflows; got != want {
+				t.Errorf("%d overflows behind %d messages, want %d", got, queued, want)
+			}
+			requests := f.received()
+			f.answer(requests[len(requests)-1])
+			synctest.Wait()
+			stamp += 20
+			send(1)
+			synctest.Wait()
+			if got := r.Counters().Overflows; got != 2*want {
+				t.Errorf("%d overflows after the reply, want %d", got, 2*want)
+			}
 		})
 	}
 }

@@ -24,6 +24,8 @@ const (
 
 // hearing is what is known of a device's silence.
 type hearing struct {
+	longestBeat float64 // s, of the rhythm before the server's queue was full
+
 	rhythm  rhythm
 	heard   time.Time // when its newest DATA came; zero: none since it was opened
 	stamp   float64   // s, the time in it

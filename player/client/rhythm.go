@@ -48,9 +48,17 @@ func (r *rhythm) measured() bool { return r.known() && r.beats > 0 }
 // isGuessed reports whether the device is periodic, but has not shown its period yet.
 func (r *rhythm) isGuessed() bool { return r.isPresumed && !r.measured() }
 
+// longestBeat returns the longest step between stamps that is no skip, in s, or 0 if that is unknown.
+func (r *rhythm) longestBeat() float64 {
+	if !r.measured() {
+		return 0
+	}
+	return 1.5*r.step + 4*r.deviation
+}
+
 // skips reports whether beats are missing before a message of this time.
-func (r *rhythm) skips(subtype uint8, stamp float64) bool {
-	return r.measured() && subtype == r.subtype && stamp-r.stamp > 1.5*r.step+4*r.deviation
+func (r *rhythm) skips(subtype uint8, stamp, longestBeat float64) bool {
+	return longestBeat > 0 && subtype == r.subtype && stamp-r.stamp > longestBeat
 }
 
 // maxSilence is how long the device may send nothing; without a rhythm it says

@@ -81,6 +81,7 @@ func (s *session) askClock(now time.Time) error {
 
 func (s *session) takeClock(a answer) error {
 	s.askingClock = false
+	s.queueProbe.end(s.clockAt, s.lastRead)
 	s.clockWanted.Store(false)
 	if a.err != nil {
 		return nil

@@ -51,11 +51,13 @@ type session struct {
 	lastRead time.Time
 	probing  bool // silent for Idle: a sign of life was asked for
 	backlog  backlog
-	fresh    bool   // pushed data came that waits for a Round
-	pull     []byte // the DATA request
-	dataAcks int    // DATA requests whose ACK is to come
-	pulling  bool   // a round is on its way
-	warned   map[uint64]bool
+
+	queueProbe queueProbe
+	fresh      bool   // pushed data came that waits for a Round
+	pull       []byte // the DATA request
+	dataAcks   int    // DATA requests whose ACK is to come
+	pulling    bool   // a round is on its way
+	warned     map[uint64]bool
 
 	stopping      <-chan struct{} // closed when Run is to end
 	awaitsClients bool            // the server waits for its clients
