@@ -12,7 +12,8 @@ import (
 
 // backlog follows the readings that wait in a session's socket.
 type backlog struct {
-	conn atomic.Pointer[net.Conn] // the latest
+	conn    atomic.Pointer[net.Conn] // the latest
+	askedAt atomic.Int64             // a time.Duration of fairness.now, of the unanswered request for the server's clock; 0: none
 
 	// These belong to Robots.watchBacklogs.
 	sampled *net.Conn // to which socket applies
@@ -34,6 +35,7 @@ func (s *session) dial(ctx context.Context, address string) (conn net.Conn, err 
 		conn, err = new(net.Dialer).DialContext(ctx, "tcp", address)
 	}
 	if err == nil {
+		s.backlog.askedAt.Store(0)
 		s.backlog.conn.Store(&conn)
 	}
 	return conn, err
@@ -57,6 +59,9 @@ func (s *session) sampleBacklog(now, stall time.Duration) time.Duration {
 		return 0
 	}
 	wait := b.socket.Sample(now, read, unread)
+	if askedAt := b.askedAt.Load(); askedAt != 0 {
+		wait = max(wait, b.socket.WaitOfRequest(now, time.Duration(askedAt)))
+	}
 	if unread > 0 || read != b.read {
 		wait = max(wait, stall)
 	}

@@ -167,6 +167,7 @@ func (r *robot) warnOfMirrors() {
 func (s *session) takeClock(asked time.Time, serverClock float64) {
 	s.testing.Lock()
 	defer s.testing.Unlock()
+	s.backlog.askedAt.Store(0)
 	if s.server.ROSSource != nil {
 		s.takeROSClock(asked, serverClock)
 		return

@@ -20,6 +20,7 @@ func (s *session) askClock() {
 	if s.server.ROSSource != nil {
 		s.server.ROSSource.Ping(s.server.Robot, s.takePong)
 	} else {
+		s.backlog.askedAt.CompareAndSwap(0, int64(s.owner.fairness.now()))
 		s.client.AskClock()
 	}
 }

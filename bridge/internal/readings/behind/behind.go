@@ -10,6 +10,8 @@ const (
 	// Period is the time between two samples.
 	Period = 500 * time.Millisecond
 
+	leastFill = 32 << 10 // bytes
+
 	threshold    = time.Second      // a broker is behind from this wait on
 	recoveryTime = 2 * time.Second  // it has caught up once no reading has waited for a whole period for this long
 	memoryTime   = 10 * time.Minute // Meter.Status reports that for this long
@@ -18,6 +20,9 @@ const (
 // Socket follows the unread bytes of one connection.
 type Socket struct {
 	arrivals []arrival // that have not been read in full, oldest first
+
+	isFilled    bool
+	filledSince time.Duration // it has had leastFill unread bytes at each sample
 }
 
 // arrival says that a number of bytes in all had arrived by a time.
@@ -28,6 +33,10 @@ type arrival struct {
 
 // Sample takes the bytes read so far and those that wait. It returns how long the oldest has waited at least.
 func (s *Socket) Sample(now time.Duration, read, unread uint64) time.Duration {
+	if !s.isFilled {
+		s.filledSince = now
+	}
+	s.isFilled = unread >= leastFill
 	if unread == 0 {
 		s.arrivals = nil
 		return 0
@@ -39,6 +48,15 @@ func (s *Socket) Sample(now time.Duration, read, unread uint64) time.Duration {
 		s.arrivals = append(s.arrivals, arrival{by: now, total: read + unread})
 	}
 	return now - s.arrivals[0].by
+}
+
+// WaitOfRequest returns how long an unanswered request has waited because of the broker. Its reply
+// follows the readings that wait at the server, which the socket's own bytes do not show.
+func (s *Socket) WaitOfRequest(now, askedAt time.Duration) time.Duration {
+	if !s.isFilled { // the link or the server is slow
+		return 0
+	}
+	return now - max(askedAt, s.filledSince)
 }
 
 // StatusOf returns nil unless readings wait for a *robots.Robots, or recently did.

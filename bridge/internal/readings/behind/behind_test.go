@@ -73,3 +73,16 @@ func TestMeterReportsGrowthAndRecoveryOnce(t *testing.T) {
 	now += memoryTime
 	expect(take(0), []Change{CaughtUp}, nil)
 }
+
+func TestARequestShowsTheWaitBeyondAFilledSocket(t *testing.T) {
+	const askedAt, perPeriod = 2 * Period, 1 << 20
+	for unread, want := range map[uint64]time.Duration{100_000: 8 * Period, 100: 0} {
+		var s Socket
+		for i := range uint64(11) {
+			s.Sample(time.Duration(i)*Period, i*perPeriod, unread)
+		}
+		if got := s.WaitOfRequest(10*Period, askedAt); got != want {
+			t.Errorf("with %d unread bytes: %v, want %v", unread, got, want)
+		}
+	}
+}
