@@ -32,6 +32,7 @@ func TestEpisodesOfLaggingScannersAreUnited(t *testing.T) {
 		"ongoing":             {leading: "......444444", lagging: "....22......", lag: 2, want: []string{"10.5-11.375 {2 4} ongoing"}},
 		"for":                 {leading: "....4444....", lagging: "..2222......", lag: 2, hold: 0.25, want: []string{"10.5-11 {2 4}"}},
 		"for, only lagging":   {leading: "............", lagging: "..22222.....", lag: 3, hold: 0.25, want: []string{"10.5-10.875 {2 2}"}},
+		"for, under the lag":  {leading: "............", lagging: "..222.......", lag: 3, hold: 0.25, want: []string{"10.5-10.625 {2 2}"}},
 		"cut by the end":      {leading: "......44....", lagging: "....22......", lag: 2, to: 10.875, want: []string{"10.5-10.875 {2 4} ongoing"}},
 		"other after the end": {leading: ".......444..", lagging: ".....2222...", lag: 3, to: 10.75, want: []string{"10.625-10.75 {2 2} ongoing"}},
 	} {

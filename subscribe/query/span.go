@@ -176,7 +176,8 @@ func (r *Robot) close(condition int, to float64, ongoing bool) {
 		e.Blind = max(0, r.blindTime(condition)-s.staleEnd)
 	}
 	union := &r.unions[condition]
-	if !s.cut && r.isSpanReplaced(condition) {
+	isAfterDeviceSpan := end < s.from && len(union.open) > 0
+	if !s.cut && (r.isSpanReplaced(condition) || isAfterDeviceSpan) {
 		union.extendOpenSpans(end+r.session.Offset(s.device.Addr), r.searched.to, e.Blind)
 		return
 	}
