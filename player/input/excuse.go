@@ -66,43 +66,36 @@ func (r *Record) withdrawExcuse(in *Input, stamp float64) float64 {
 	return seconds
 }
 
-// stall is the longest recent wait for a new stamp of an input.
-type stall struct {
-	seconds float64
-	stamp   float64 // that ended it
-}
-
-// noteStall takes a new stamp before the input does.
-func (in *Input) noteStall(stamp, arrival float64) {
-	seconds := arrival - in.arrival.advanced
-	isRecent := math.Abs(in.stamp-in.stall.stamp) < MinTimeout
-	if seconds >= in.stall.seconds || !isRecent {
-		in.stall = stall{seconds: seconds, stamp: stamp}
-	}
-}
-
-// withdrawPassedExcuse gives back excused running time that a late input's stamps pass without a stall. It
-// returns the seconds. The input has another clock, which has not lost them, so it has not caught up.
-func (r *Record) withdrawPassedExcuse(in *Input, stamp, arrival float64) float64 {
+// withdrawPassedExcuse gives back excused running time that a late input's stamps pass, if it has another
+// clock. That clock has not lost the time, so the input has not caught up. It returns the seconds.
+func (r *Record) withdrawPassedExcuse(in *Input, stamp float64) float64 {
 	if in.excused <= MinTimeout || in.Sparse || !(stamp > in.stamp) || len(r.pending(in)) > 0 {
 		return 0
 	}
-	if in.lagCount < learningReadings { // it may have begun during the stall
-		return 0
-	}
-	waited := arrival - in.arrival.advanced
-	if isCatchingUp := stamp-in.stamp > waited+suspectDelay/2; isCatchingUp {
-		return 0
-	}
 	excused := r.excusedSince(in.stamp+in.usualLag, true)
-	passed := excused - r.excusedSince(stamp+in.usualLag, true)
-	if passed <= max(waited, in.stall.seconds)+minStepForward {
+	if excused-r.excusedSince(stamp+in.usualLag, true) <= MinTimeout {
+		return 0
+	}
+	isReplyRecent := r.now.arrival-r.askedAt < MinTimeout
+	in.hasOtherClock = in.hasOtherClock || in.ranWhileFrozen && isReplyRecent
+	if !in.hasOtherClock {
 		return 0
 	}
 	seconds := r.shortenExcuses(excused)
 	r.lost -= seconds
 	r.now.running += seconds
 	return seconds
+}
+
+// noteFrozenServer takes the server's clock in a reply, before the record does.
+func (r *Record) noteFrozenServer(serverClock float64) {
+	isFrozen := r.replied && serverClock == r.serverClock
+	for _, in := range r.inputs {
+		in.ranWhileFrozen = isFrozen && in.arrival.advanced > r.repliedAt
+		if !isFrozen && math.Abs(serverClock-in.stamp) <= minStepForward { // a slow input has dated the freeze too early
+			in.hasOtherClock = false
+		}
+	}
 }
 
 // agreesWithDevice reports whether a stamp is close to that of an input for which time is excused.

@@ -196,3 +196,20 @@ func TestLoopEndsTheLagOfItsRecording(t *testing.T) {
 		}
 	}
 }
+
+// A server with a full queue drops readings, so the few that arrive are both late and far apart.
+func TestReadingsThatABacklogDropsLengthenNoTimeout(t *testing.T) {
+	record := input.Record{Live: true, Server: input.SimulatedServer}
+	scanner := &input.Input{Name: "scanner"}
+	record.Add(scanner)
+	for i := range 50 {
+		record.Take(scanner, float64(i)/10, 100+float64(i)/10)
+	}
+	const delay, gap = 6, 3 // s
+	for stamp := 5.0; stamp < 60; stamp += gap {
+		record.Take(scanner, stamp, 100+stamp+delay)
+		if record.Expiry(scanner, input.Need{}).Current() {
+			t.Fatalf("a scan is current at %g s, although it is %d s late", stamp, delay)
+		}
+	}
+}

@@ -38,6 +38,8 @@ type ownSteps struct {
 	wentBack bool    // its next stamp follows a step back
 	passed   int     // the steps that its usual lag allows for
 
+	followsStep bool // it has shown a listed step, and has been catching up since
+
 	isLateWithServer bool    // see Record.compareStragglers
 	lateSince        float64 // see Record.noteStartOfDelay
 
@@ -154,7 +156,9 @@ func (r *Record) takeSteps(in *Input, lag, now float64) {
 		in.passed = r.stepCount
 		return
 	}
+	isCatchingUp := in.lastLag-lag > suspectDelay/2
 	showsListed := r.followSteps(in, lag, now)
+	in.followsStep = showsListed || in.followsStep && isCatchingUp
 	leaptWhileLate := in.delay > suspectDelay && r.Server == RealServer && (in.isAhead(lag) || r.leapsBehindEcho(in, lag))
 	if !showsListed && (in.wentBack || leaptWhileLate) {
 		r.confirmLeap(in)
@@ -314,7 +318,7 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 	isFallingBehind := in.delay > MinTimeout && lag-in.lastLag > suspectDelay/2
 	switch {
 	case peer.lagCount == 0, peer.delay > 2*suspectDelay, peer.passed != r.stepCount, r.precedesRestart(in):
-	case isCatchingUp && isDistanceADelay && r.Server == RealServer: // it may be a step that a backlog hid in the peer
+	case (leapt || isCatchingUp && in.followsStep) && isDistanceADelay && r.Server == RealServer: // it may be a step that a backlog hid in the peer
 		if leapt && now-peer.running.advanced > MinTimeout { // a silent peer cannot rule out a step
 			in.shift(lag - in.lastLag)
 		}

@@ -117,7 +117,7 @@ func (w *world) checkEvidence(robot int) {
 	}
 	justStarted := w.now < r.firstScanAt+quickRecovery/min(1, w.pace) // one scan cannot show that it is frozen
 	age := w.server.elapsed - r.scannedAt
-	if age > (oldestScan+w.active.link.usualLag)*max(1, w.pace) && !justStarted {
+	if age > (oldestScan+w.active.link.usualLag)*max(1, w.pace) && !justStarted && !w.echoesAPause(robot) {
 		w.fail("the rule of r%d is clear by a scan that is %.2f s old", robot, age)
 	}
 }

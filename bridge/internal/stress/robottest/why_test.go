@@ -46,10 +46,11 @@ func (w *world) factsAtRest(robot int) explain.Facts {
 // echoesAPause reports whether a robot's only scanner and its odometry have stopped at the same
 // step behind a gateway. The gateway then sends the same as for a paused simulator.
 func (w *world) echoesAPause(robot int) bool {
-	scans, lacksScans := w.current(dropScans, robot, w.now)
-	poses, lacksPoses := w.current(dropOdometry, robot, w.now)
+	lastStep := w.now - period/w.pace - step // a sensor that returns sends at the next one
+	scans, lacksScans := w.current(dropScans, robot, lastStep)
+	poses, lacksPoses := w.current(dropOdometry, robot, lastStep)
 	stopTogether := lacksScans && lacksPoses && math.Abs(scans.from-poses.from)*w.pace < period
-	return w.clocks.hasGateway && !w.server.twoScanners && stopTogether
+	return w.simulated && w.clocks.hasGateway && !w.server.twoScanners && stopTogether
 }
 
 // isTrue compares a reason with the schedule, the bodies and the states of the rules.
