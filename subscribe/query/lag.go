@@ -139,7 +139,9 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 		}
 		if (sub.Kinds() & r.lags.kinds).Has(a.Kind.Set()) {
 			if sub.Spec.For > 0 {
-				union.noteVerdict(a, slices.Contains(trueDevicesOf(sub), verdictID(a.Device)))
+				isTrue := slices.Contains(trueDevicesOf(sub), verdictID(a.Device))
+				union.noteVerdict(a, isTrue)
+				r.held[condition].noteVerdict(a, isTrue)
 			}
 			r.extendDeviceSpan(condition, a, offset, trueDevices)
 			r.hasMissedBacklog = r.hasMissedBacklog || union.hasAssumed(time)
@@ -284,6 +286,14 @@ func (u *union) noteVerdict(a *view.Arrival, isTrue bool) {
 	}
 	if _, wasTrue := u.trueSince[a.Device.Addr]; !wasTrue {
 		u.trueSince[a.Device.Addr] = a.Steady()
+	}
+}
+
+// noteVerdict takes whether a condition is true for the device of a reading.
+func (s *span) noteVerdict(a *view.Arrival, isTrue bool) {
+	if s.open && s.device.Addr == a.Device.Addr {
+		isFirst := a.Steady() == s.from
+		s.isBorrowed = !isTrue && (isFirst || s.isBorrowed)
 	}
 }
 

@@ -27,7 +27,8 @@ type span struct {
 	ended    bool    // the next must not begin before floor
 	floor    float64 // s, on the robot's clock
 
-	isFinal bool // the condition has changed after the range, so late readings cannot change it within
+	isBorrowed bool // it began at a reading that only ended the wait of another device
+	isFinal    bool // the condition has changed after the range, so late readings cannot change it within
 }
 
 // clock follows the times of a robot's ticks, in s. They run backwards only at a reset.
@@ -176,7 +177,7 @@ func (r *Robot) close(condition int, to float64, ongoing bool) {
 		e.Blind = max(0, r.blindTime(condition)-s.staleEnd)
 	}
 	union := &r.unions[condition]
-	isAfterDeviceSpan := end < s.from && len(union.open) > 0
+	isAfterDeviceSpan := s.isBorrowed && end < s.from && len(union.open) > 0
 	if !s.cut && (r.isSpanReplaced(condition) || isAfterDeviceSpan) {
 		union.extendOpenSpans(end+r.session.Offset(s.device.Addr), r.searched.to, e.Blind)
 		return
