@@ -18,17 +18,19 @@ const (
 
 // delay follows how far a robot's readings have fallen behind real time.
 type delay struct {
-	isKnown   bool
-	leastLag  float64 // s from a stamp to its arrival
+	began     time.Time // at the first reading
+	leastLag  float64   // s from a stamp to its arrival, plus a constant
 	latestLag float64
 }
 
-func (d *delay) take(stamp float64, arrival time.Time) {
-	d.latestLag = float64(arrival.UnixMicro())/1e6 - stamp
-	if !d.isKnown || d.latestLag < d.leastLag {
-		d.leastLag = d.latestLag
+// take takes the stamp of a reading that has just arrived.
+func (d *delay) take(stamp float64) {
+	if d.began.IsZero() {
+		d.began = time.Now()
+		d.leastLag = -stamp
 	}
-	d.isKnown = true
+	d.latestLag = time.Since(d.began).Seconds() - stamp
+	d.leastLag = min(d.leastLag, d.latestLag)
 }
 
 // warnOfBacklog follows the end of the recording, and warns if readings were still in flight.

@@ -253,7 +253,7 @@ func (b *brokerSource) message(r *brokerRobot, m *player.Message, object []byte)
 		h := m.Header
 		h.Addr = d.Addr
 		if h.Interf != player.InterfaceTopic { // a latched message may be of any age
-			r.delay.take(h.Timestamp, time.Now())
+			r.delay.take(h.Timestamp)
 		}
 		b.recordCurrentEvents(r, h.Timestamp)
 		b.tell(r, run.Record{Kind: run.Data, Device: d, Header: h, Payload: payload, Object: object})
