@@ -68,7 +68,7 @@ func (s *session) findOverflow(d *device, h player.Header) {
 	}
 	followsPause := s.backlog.take(s.lastRead) && !s.backlog.told
 	isNearReply := s.queueProbe.take(s.lastRead, s.askingClock)
-	if !isNearReply { // otherwise the rhythm would learn the drops
+	if !isNearReply || d.rhythm.isExact() { // otherwise it would learn the drops
 		d.longestBeat = d.rhythm.longestBeat()
 	}
 	isReportable := followsPause || isNearReply && !s.queueProbe.told

@@ -73,8 +73,8 @@ func TestOverflowShowsInALateReply(t *testing.T) {
 			holdsReplies.Store(true)
 			r.AskClock()
 			send(queued)
-			for range 100 { // the rhythm gets used to the drops
-				stamp += 20
+			for i := range 100 { // the rhythm gets used to the drops
+				stamp += float64(10 + i%3*10)
 				send(1)
 			}
 			synctest.Wait()

@@ -202,14 +202,30 @@ func TestReadingsThatABacklogDropsLengthenNoTimeout(t *testing.T) {
 	record := input.Record{Live: true, Server: input.SimulatedServer}
 	scanner := &input.Input{Name: "scanner"}
 	record.Add(scanner)
-	for i := range 50 {
+	for i := range 10 {
 		record.Take(scanner, float64(i)/10, 100+float64(i)/10)
 	}
 	const delay, gap = 6, 3 // s
-	for stamp := 5.0; stamp < 60; stamp += gap {
+	for stamp := 1.0; stamp < 60; stamp += gap {
 		record.Take(scanner, stamp, 100+stamp+delay)
 		if record.Expiry(scanner, input.Need{}).Current() {
 			t.Fatalf("a scan is current at %g s, although it is %d s late", stamp, delay)
 		}
+	}
+}
+
+func TestASensorWithinItsTimeoutMayLowerItsRate(t *testing.T) {
+	record := input.Record{Live: true, Server: input.SimulatedServer}
+	sensor := &input.Input{Name: "sensor"}
+	record.Add(sensor)
+	for stamp := 0.0; stamp < 30; stamp++ {
+		record.Take(sensor, stamp, 100+stamp)
+	}
+	const delay, period = 0.6, 5 // s
+	for stamp := 30.0; stamp < 100; stamp += period {
+		record.Take(sensor, stamp, 100+stamp+delay)
+	}
+	if left := record.Expiry(sensor, input.Need{}).Left; left < period {
+		t.Errorf("a reading expires after %.1f s, before the next", left)
 	}
 }
