@@ -23,7 +23,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a simulator may be fast before its first reply", In: "Record.mayOutrunBacklog", From: "r.measured", To: "r.replies > 0"},
 		{Rule: "a fast simulator's catching up proves nothing", In: "Record.unconfirmed", From: "r.askedAt", To: "max(r.askedAt, r.repliedAt)"},
 		{Rule: "a step back is no period", In: "Record.take", From: "advances && followsStep", To: "false && followsStep"},
-		{Rule: "a leap ends a delay only beside the peer", In: "Record.followPeer", From: "case leapt &&", To: "case false && leapt &&"},
+		{Rule: "a leap ends a delay only beside the peer", In: "Record.followPeer", From: "case (leapt ||", To: "case (false && leapt ||"},
 		{Rule: "a late input passes a step only by going back", In: "Input.mayShow", From: "in.wentBack && ", To: ""},
 		{Rule: "a late input passes no step that it outruns", In: "Input.mayShow", From: " && lag > in.usualLag+seconds-minStepForward", To: ""},
 		{Rule: "a small step ends no excuse", In: "Record.excusedSince", From: "blur = minStepForward", To: ""},
