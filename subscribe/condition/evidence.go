@@ -155,17 +155,34 @@ func (t *Terms) SampleLack(m *Machine, e *Env, operators []Operator, operator in
 	for i, argument := range operators[operator].args {
 		var l Lack
 		if conditions != nil {
-			l = conditions[i].Lack(m, e, operators, 0)
-		}
-		mayHideInvalid := l.Cause != "" && l.Cause != Unseen && l.Cause != NoValue // only one lack is named
-		if conditions == nil || mayHideInvalid {
+			l = conditions[i].invalidLack(m, e, operators)
+		} else {
 			l = argument.unmetNeed(e)
 		}
-		if l.Cause == Unseen || l.Cause == NoValue {
+		if l.isInvalid() {
 			return l
 		}
 	}
 	return Lack{}
+}
+
+func (l Lack) isInvalid() bool { return l.Cause == Unseen || l.Cause == NoValue }
+
+// invalidLack is Lack, but prefers an invalid input to any other cause.
+func (t *Terms) invalidLack(m *Machine, e *Env, operators []Operator) Lack {
+	blamed := t.Lack(m, e, operators, 0)
+	if blamed.Cause == "" || blamed.isInvalid() {
+		return blamed
+	}
+	for i := range t.nodes {
+		if t.nodes[i].op != opTest {
+			continue
+		}
+		if l := t.nodes[i].lack(m, e, operators, 0); l.isInvalid() {
+			return l
+		}
+	}
+	return blamed
 }
 
 // Proves reports whether the condition is true by terms that lack no input.

@@ -476,6 +476,11 @@ func TestCoveredScanIsNoSampleBesideAnotherUnknownTerm(t *testing.T) {
 	}
 }
 
+func TestAWindowsArgumentMayLackItsScanner(t *testing.T) {
+	readings := steady("r0", base, 1000, 5000, step, driving)
+	expectTimes(t, rising("historically(once(position.speed > 1, 0.3, 1) || position.speed > 1 && laser.min > 1)"), readings)
+}
+
 func TestMeanNeedsHalfOfItsWindow(t *testing.T) {
 	scans := steady("r0", laser, 1000, 40_000, step, scan(0.5))
 	q := question{condition: "avg_over(laser.min, 10) < 1"}
