@@ -115,12 +115,12 @@ func (in *Input) noticeShortStep(stamp, now float64, byStamps bool) {
 	in.wentBack = true
 }
 
-// confirmShortStep takes a stamp above the input's highest. After a gap, the second stamp of a short
-// step back may already be that high, but it has the lag of the first.
+// confirmShortStep takes a stamp above the input's highest that follows one below it. After a gap, the
+// second stamp of a short step back may already be that high, but it has the lag of the first.
 func (in *Input) confirmShortStep(stamp, now float64, byStamps bool) {
 	hasSameLag := math.Abs(now-stamp-in.lowerLag) < suspectDelay
 	isStep := in.lowerLag-in.lastLag > MinTimeout
-	if in.hasLower && hasSameLag && isStep && !in.Topic && !byStamps {
+	if hasSameLag && isStep && !in.Topic && !byStamps {
 		in.wentBack = true
 	}
 }
