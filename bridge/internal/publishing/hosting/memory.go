@@ -9,7 +9,7 @@ import (
 // Bytes that publishing takes, as TestPublishedMemoryIsCounted measures them, with room for
 // the garbage collector.
 const (
-	RobotMemory     = 20 << 10
+	RobotMemory     = 22 << 10
 	deviceMemory    = 2 << 10
 	PublisherMemory = 1 << 10
 	bodyFactor      = 8 // per byte of a device's largest reading, which its views hold decoded
