@@ -17,6 +17,16 @@ type Doubts interface {
 	Doubt(operator int, e *Env) (l Lack, misled bool)
 }
 
+// isMisled reports whether invalid samples may have changed an operator's value.
+func isMisled(operator int, e *Env) bool {
+	doubts, ok := e.History.(Doubts)
+	if !ok {
+		return false
+	}
+	_, misled := doubts.Doubt(operator, e)
+	return misled
+}
+
 // invalidInput returns the lack of a term that reads an invalid scan, field or sample.
 func (n *termNode) invalidInput(e *Env) Lack {
 	if l := n.program.unmetNeed(e); l.Cause != "" || len(n.operators) == 0 {

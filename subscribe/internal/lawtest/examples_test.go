@@ -470,9 +470,20 @@ func TestCoveredScanIsNoSampleBesideAnotherUnknownTerm(t *testing.T) {
 			r.value = scan(0)
 		}
 	})
-	q := question{condition: `historically(other("r0", mean(laser.ranges) < 1) && laser.min < 1, 2)`}
-	if got := ask(t, q, readings).stateAt("r0", 20_000); got == isClear {
-		t.Errorf("the limit is %v while its window has covered scans", got)
+	for _, condition := range []string{
+		`historically(other("r0", mean(laser.ranges) < 1) && laser.min < 1, 2)`,
+		`historically(other("r0", laser.min < 1) && laser.min < 1, 2)`,
+		`historically(laser.min <= other("r0", mean(laser.ranges)), 2)`,
+		`historically(sonar.min < 1 && laser.min < 1, 2)`,
+		`!once(sonar.min < 1 || laser.min > 1, 2)`,
+	} {
+		answer := ask(t, question{condition: condition}, readings)
+		for at := gapStart + 500; at <= gapEnd+1000; at += 500 {
+			if answer.stateAt("r0", at) == isClear {
+				t.Errorf("%s is clear at %d ms, while its window has covered scans", condition, at)
+				break
+			}
+		}
 	}
 }
 
