@@ -36,7 +36,8 @@ func (b *backlog) take(now time.Time) (full bool) {
 	return b.count > serverQueue
 }
 
-// queueProbe counts the messages that precede the reply to a request. They were all queued when it was sent.
+// queueProbe counts the messages that arrive while the reply to a request is overdue. They were all queued when it
+// reached the server. Those that arrive sooner may only have been on their way.
 type queueProbe struct {
 	count     int
 	fullUntil time.Time // when the messages that were queued behind a late reply have arrived
@@ -44,8 +45,8 @@ type queueProbe struct {
 }
 
 // take counts a DATA message. It reports whether the server's queue may have been full before that one.
-func (p *queueProbe) take(now time.Time, awaitsReply bool) (full bool) {
-	if awaitsReply {
+func (p *queueProbe) take(now time.Time, isOverdue bool) (full bool) {
+	if isOverdue {
 		p.count++
 	}
 	return p.count > serverQueue || now.Before(p.fullUntil)
@@ -67,8 +68,9 @@ func (s *session) findOverflow(d *device, h player.Header) {
 		return
 	}
 	followsPause := s.backlog.take(s.lastRead) && !s.backlog.told
-	isNearReply := s.queueProbe.take(s.lastRead, s.askingClock)
-	if !isNearReply || d.rhythm.isExact() { // otherwise it would learn the drops
+	isOverdue := s.askingClock && s.lastRead.Sub(s.clockAt) >= s.quickestRoundTrip
+	isNearReply := s.queueProbe.take(s.lastRead, isOverdue)
+	if !isNearReply { // otherwise it would learn the drops
 		d.longestBeat = d.rhythm.longestBeat()
 	}
 	isReportable := followsPause || isNearReply && !s.queueProbe.told

@@ -54,6 +54,11 @@ func TestOverflowInPush(t *testing.T) {
 
 // A client that is always too slow sees no pause, but the server's reply waits behind the whole queue.
 func TestOverflowShowsInALateReply(t *testing.T) {
+	t.Run("even drops", func(t *testing.T) { testOverflowInALateReply(t, []float64{20}) })
+	t.Run("uneven drops", func(t *testing.T) { testOverflowInALateReply(t, []float64{10, 20, 30}) })
+}
+
+func testOverflowInALateReply(t *testing.T, drops []float64) {
 	for queued, want := range map[int]uint64{1100: 1, 500: 0} {
 		var holdsReplies atomic.Bool
 		prepare := func(f *fake) {
@@ -74,7 +79,7 @@ func TestOverflowShowsInALateReply(t *testing.T) {
 			r.AskClock()
 			send(queued)
 			for i := range 100 { // the rhythm gets used to the drops
-				stamp += float64(10 + i%3*10)
+				stamp += drops[i%len(drops)]
 				send(1)
 			}
 			synctest.Wait()
@@ -92,4 +97,42 @@ func TestOverflowShowsInALateReply(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A long link carries more than a queue of messages, without any that wait at the server.
+func TestALowerRateOnALongLinkIsNoOverflow(t *testing.T) {
+	const (
+		inFlight = 1300
+		apart    = 200 * time.Microsecond
+	)
+	var holdsReplies atomic.Bool
+	prepare := func(f *fake) {
+		f.on = func(*fake, player.Message) bool {
+			if !holdsReplies.Load() {
+				time.Sleep(inFlight * apart)
+			}
+			return holdsReplies.Load()
+		}
+	}
+	config := client.Config{Mode: player.Push, Clock: func(time.Time, float64) {}}
+	one(t, config, []player.Addr{laser0}, prepare, func(t *testing.T, f *fake, r *running) {
+		time.Sleep(10 * inFlight * apart) // until the setup is over
+		holdsReplies.Store(true)
+		stamp := 0.0
+		for _, step := range []float64{1, 1, 2, 2, 2} {
+			r.AskClock()
+			synctest.Wait()
+			for i := range inFlight {
+				stamp += step
+				f.data(laser0, iface.DataLaserScan, stamp, laserScan(1))
+				time.Sleep(apart/2 + time.Duration(i%2)*apart) // uneven, so that no gap is a pause
+			}
+			requests := f.received()
+			f.answer(requests[len(requests)-1])
+			synctest.Wait()
+		}
+		if got := r.Counters(); got.Overflows != 0 || got.Readings != 5*inFlight {
+			t.Errorf("%d overflows in %d readings, want none in %d", got.Overflows, got.Readings, 5*inFlight)
+		}
+	})
 }

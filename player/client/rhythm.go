@@ -56,9 +56,6 @@ func (r *rhythm) longestBeat() float64 {
 	return 1.5*r.step + 4*r.deviation
 }
 
-// isExact reports whether the stamps have lately been evenly spaced.
-func (r *rhythm) isExact() bool { return r.measured() && r.deviation < r.step/10 }
-
 // skips reports whether beats are missing before a message of this time.
 func (r *rhythm) skips(subtype uint8, stamp, longestBeat float64) bool {
 	return longestBeat > 0 && subtype == r.subtype && stamp-r.stamp > longestBeat

@@ -60,6 +60,7 @@ func (s *session) askFirstProbe(now time.Time) error {
 
 func (s *session) endFirstRoundTrip(sent time.Time) error {
 	s.setupRoundTrip = time.Since(sent)
+	s.quickestRoundTrip = s.setupRoundTrip
 	return s.own(time.Now(), player.Addr{Interf: player.InterfacePlayer}, player.PlayerDevlist, nil, s.checkWorld)
 }
 
@@ -86,6 +87,7 @@ func (s *session) takeClock(a answer) error {
 	if a.err != nil {
 		return nil
 	}
+	s.quickestRoundTrip = min(s.quickestRoundTrip, s.lastRead.Sub(s.clockAt))
 	s.setEchoing(a.header.Type == player.Nack && s.isGateway())
 	clock := a.header.Timestamp
 	if !(clock > 0) && !s.canPause() { // this server leaves the time out

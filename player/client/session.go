@@ -75,7 +75,8 @@ type session struct {
 	askingClock bool        // the answer is to come
 	clockWanted atomic.Bool // by AskClock
 
-	setupRoundTrip time.Duration // of the first request; fixed before the session is up
+	setupRoundTrip    time.Duration // of the first request; fixed before the session is up
+	quickestRoundTrip time.Duration // of that one and those for the clock
 
 	slowOpenAt   time.Time // when a slow open was last answered
 	timedOut     bool      // the server's silence has ended this session
