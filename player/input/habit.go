@@ -186,4 +186,5 @@ func (r *Record) ForgetRhythm(in *Input) {
 	in.formerGaps = 0
 	in.arrival.period = Period{}
 	in.running.period = Period{}
+	in.onTimePeriod = 0
 }

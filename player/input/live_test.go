@@ -229,3 +229,28 @@ func TestASensorWithinItsTimeoutMayLowerItsRate(t *testing.T) {
 		t.Errorf("a reading expires after %.1f s, before the next", left)
 	}
 }
+
+func TestAGrowingBacklogDoesNotExcuseItself(t *testing.T) {
+	for _, server := range []input.Server{input.SimulatedServer, input.RealServer} {
+		record := input.Record{Live: true, Server: server}
+		scanner := &input.Input{Name: "scanner"}
+		record.Add(scanner)
+		stamp := 0.0
+		for _, phase := range []struct {
+			gap, delay float64 // s
+			isCurrent  bool
+		}{{1, 0, true}, {3, 2.5, true}, {3, 6, false}, {7, 8, false}, {7, 2.5, true}, {7, 0, true}, {1, 0, true}} {
+			for range 20 {
+				stamp += phase.gap
+				record.Take(scanner, stamp, 100+stamp+phase.delay)
+				record.RoundTrip(100+stamp, stamp) // its reply waits behind the scan
+				if !phase.isCurrent && record.Expiry(scanner, input.Need{}).Current() {
+					t.Fatalf("a scan of a 1 Hz scanner is current at %g s, although it is %g s late", stamp, phase.delay)
+				}
+			}
+			if phase.isCurrent && !record.Expiry(scanner, input.Need{}).Current() {
+				t.Errorf("a scan is not current at %g s, although it is only %g s late", stamp, phase.delay)
+			}
+		}
+	}
+}

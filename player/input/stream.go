@@ -85,7 +85,11 @@ func (r *Record) mayBeLeftOver(in *Input, need Need) bool {
 
 // withLeastTimeout returns the need with a default timeout, if the input's latest gaps do not give that.
 func (in *Input) withLeastTimeout(need Need) Need {
-	measured := in.running.period.seconds
+	return in.withLeastTimeoutAt(in.running.period.seconds, need)
+}
+
+// withLeastTimeoutAt is withLeastTimeout for a given measured period.
+func (in *Input) withLeastTimeoutAt(measured float64, need Need) Need {
 	switch {
 	case in.isHeldUp:
 		need.Timeout = MinTimeout
