@@ -110,6 +110,9 @@ func newBroker(t *testing.T, crew ...robot) *broker {
 		files.ServeHTTP(w, r)
 	})
 	mux.HandleFunc("/ws", b.serve)
+	mux.HandleFunc("/elsewhere", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `<!doctype html><title>Elsewhere</title><link rel="icon" href="data:,">`)
+	})
 	mux.HandleFunc("/api/worlds/{name}", func(w http.ResponseWriter, r *http.Request) {
 		if r.PathValue("name") != "hall" {
 			http.NotFound(w, r)

@@ -76,7 +76,8 @@ func testLeavingThePage(t *testing.T, chromium context.Context) {
 	p.run(chromedp.Focus(chromedp.CSS("#drive-pad")))
 	p.keyEvent("keyDown", "ArrowUp")
 	b.wait("a velocity", func() bool { return len(b.commands) > 0 })
-	p.run(chromedp.Navigate("about:blank"))
+	// After a move to another site, Chromium ends a process that is busy for 0.5 s, without a pagehide.
+	p.run(chromedp.Navigate(b.server.URL + "/elsewhere"))
 	b.wait("a stop, and no subscription or connection", func() bool {
 		for _, s := range b.sessions {
 			if s.conn != nil || len(s.subs) > 0 {
