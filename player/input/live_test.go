@@ -254,3 +254,25 @@ func TestAGrowingBacklogDoesNotExcuseItself(t *testing.T) {
 		}
 	}
 }
+
+// A reply that has the stamp of an event says nothing about the devices.
+func TestAnEventOnTimeExcusesNoLateScanner(t *testing.T) {
+	record := input.Record{Live: true, Server: input.RealServer}
+	scanner := &input.Input{Name: "scanner"}
+	button := &input.Input{Name: "button", Topic: true, Sparse: true}
+	record.Add(scanner)
+	record.Add(button)
+	record.Take(button, 5000, 100)
+	for i := 1; i < 200; i++ {
+		now := float64(i) / 10
+		delay := min(max(0, now-5)/2, 4)
+		record.Take(scanner, 5000+now-delay, 100+now)
+		if i == 150 {
+			record.Take(button, 5000+now, 100+now)
+		}
+		record.RoundTrip(100+now, 5000+now)
+		if delay > 1 && record.Expiry(scanner, input.Need{}).Current() {
+			t.Fatalf("a scan is current at %g s, although it is %g s late", now, delay)
+		}
+	}
+}
