@@ -70,7 +70,7 @@ func (s *session) findOverflow(d *device, h player.Header) {
 	followsPause := s.backlog.take(s.lastRead) && !s.backlog.told
 	isOverdue := s.askingClock && s.lastRead.Sub(s.clockAt) >= s.quickestRoundTrip
 	isNearReply := s.queueProbe.take(s.lastRead, isOverdue)
-	if !isNearReply { // otherwise it would learn the drops
+	if !isNearReply || d.longestBeat == 0 { // otherwise it would learn the drops
 		d.longestBeat = d.rhythm.longestBeat()
 	}
 	isReportable := followsPause || isNearReply && !s.queueProbe.told

@@ -136,3 +136,48 @@ func TestALowerRateOnALongLinkIsNoOverflow(t *testing.T) {
 		}
 	})
 }
+
+// Neither drops before the queue shows, nor a slow first reply, may hide those that follow.
+func TestOverflowInBursts(t *testing.T) {
+	const (
+		firstReply = 500 * time.Millisecond
+		replies    = 5
+	)
+	var hasReplied, holdsReplies atomic.Bool
+	prepare := func(f *fake) {
+		f.on = func(*fake, player.Message) bool {
+			if !hasReplied.Swap(true) {
+				time.Sleep(firstReply)
+			}
+			return holdsReplies.Load()
+		}
+	}
+	config := client.Config{Mode: player.Push, Clock: func(time.Time, float64) {}}
+	one(t, config, []player.Addr{laser0}, prepare, func(t *testing.T, f *fake, r *running) {
+		time.Sleep(2 * firstReply)
+		stamp := 0.0
+		send := func(count int, drops float64) {
+			for i := range count {
+				stamp++
+				if i%60 == 59 {
+					stamp += drops
+				}
+				f.data(laser0, iface.DataLaserScan, stamp, laserScan(1))
+				time.Sleep(time.Duration(1+i%2*2) * time.Millisecond) // uneven, so that no gap is a pause
+			}
+		}
+		send(2000, 0)
+		holdsReplies.Store(true)
+		for range replies {
+			r.AskClock()
+			synctest.Wait()
+			send(1200, 20)
+			requests := f.received()
+			f.answer(requests[len(requests)-1])
+			synctest.Wait()
+		}
+		if got := r.Counters().Overflows; got != replies {
+			t.Errorf("%d overflows, want one for each of %d late replies", got, replies)
+		}
+	})
+}

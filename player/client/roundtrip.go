@@ -60,8 +60,15 @@ func (s *session) askFirstProbe(now time.Time) error {
 
 func (s *session) endFirstRoundTrip(sent time.Time) error {
 	s.setupRoundTrip = time.Since(sent)
-	s.quickestRoundTrip = s.setupRoundTrip
 	return s.own(time.Now(), player.Addr{Interf: player.InterfacePlayer}, player.PlayerDevlist, nil, s.checkWorld)
+}
+
+// noteRoundTrip takes the reply to a request.
+func (s *session) noteRoundTrip(x *exchange) {
+	if took := s.lastRead.Sub(x.at); !s.hasRoundTrip || took < s.quickestRoundTrip {
+		s.quickestRoundTrip = took
+		s.hasRoundTrip = true
+	}
 }
 
 // askClock sends a request that the server answers itself, however busy its drivers are.
@@ -87,7 +94,6 @@ func (s *session) takeClock(a answer) error {
 	if a.err != nil {
 		return nil
 	}
-	s.quickestRoundTrip = min(s.quickestRoundTrip, s.lastRead.Sub(s.clockAt))
 	s.setEchoing(a.header.Type == player.Nack && s.isGateway())
 	clock := a.header.Timestamp
 	if !(clock > 0) && !s.canPause() { // this server leaves the time out

@@ -76,7 +76,8 @@ type session struct {
 	clockWanted atomic.Bool // by AskClock
 
 	setupRoundTrip    time.Duration // of the first request; fixed before the session is up
-	quickestRoundTrip time.Duration // of that one and those for the clock
+	quickestRoundTrip time.Duration // of all requests so far
+	hasRoundTrip      bool
 
 	slowOpenAt   time.Time // when a slow open was last answered
 	timedOut     bool      // the server's silence has ended this session
@@ -397,6 +398,7 @@ func (s *session) answer(h player.Header, body []byte) error {
 		s.count.unsolicited.Add(1)
 		return nil
 	}
+	s.noteRoundTrip(x)
 	if h.Type == player.Nack {
 		s.count.nacks.Add(1)
 	}
