@@ -1,32 +1,27 @@
 package input
 
 // A full queue delays readings and drops most of them. A timeout that grew with their period would make
-// those that remain current, so a delay is judged by the period that the input had while it was on time.
+// those that remain current, so the period by which a delay is judged grows only while the input is on time.
 
-// noteOnTimePeriod follows a reading. An input that has always been late keeps its first period.
+// noteOnTimePeriod follows a reading.
 func (in *Input) noteOnTimePeriod() {
+	period := in.running.period.seconds
 	isMeasured := in.Period().Regular() || in.lagCount > learningReadings
-	if isMeasured && (in.delay <= MinTimeout || in.onTimePeriod == 0) {
-		in.onTimePeriod = in.running.period.seconds
+	if isMeasured && (period < in.onTimePeriod || in.onTimePeriod == 0 || in.isNearlyOnTime()) {
+		in.onTimePeriod = period
 	}
 }
 
-// mayBeThinned reports whether the readings have become rarer since they were last on time.
-func (in *Input) mayBeThinned() bool {
-	return in.onTimePeriod > 0 && in.running.period.seconds > evenRatio*in.onTimePeriod
+// isNearlyOnTime reports whether the delay is at most MinTimeout of the robot's own time. A slow simulator
+// that answers only between its steps always seems late by a step or two.
+func (in *Input) isNearlyOnTime() bool {
+	return in.delay <= MinTimeout || in.delay*in.running.period.seconds < MinTimeout*in.arrival.period.seconds
 }
 
-// isLateAtFormerRate reports whether the delay exceeds the timeout that the input had while it was on time.
-func (in *Input) isLateAtFormerRate(need Need) bool {
-	return in.delay > in.withLeastTimeoutAt(in.onTimePeriod, need).timeout(in.onTimePeriod)+rounding
-}
-
-// mayFollowDrops reports whether a late reading ends an unusually long gap, which is then no period.
-func (in *Input) mayFollowDrops(now, addedDelay float64) bool {
-	if in.delay <= MinTimeout || in.onTimePeriod == 0 {
-		return false
+// keptShare returns the share of its former rate at which a late input's readings arrive, or 1.
+func (in *Input) keptShare() float64 {
+	if period := in.running.period.seconds; period > in.onTimePeriod && in.onTimePeriod > 0 {
+		return in.onTimePeriod / period
 	}
-	gap := now - in.running.advanced - addedDelay
-	isLate := in.delay > Need{}.timeout(in.onTimePeriod)
-	return isLate && gap > evenRatio*in.running.period.seconds
+	return 1
 }

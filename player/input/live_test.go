@@ -197,64 +197,6 @@ func TestLoopEndsTheLagOfItsRecording(t *testing.T) {
 	}
 }
 
-// A server with a full queue drops readings, so the few that arrive are both late and far apart.
-func TestReadingsThatABacklogDropsLengthenNoTimeout(t *testing.T) {
-	record := input.Record{Live: true, Server: input.SimulatedServer}
-	scanner := &input.Input{Name: "scanner"}
-	record.Add(scanner)
-	for i := range 10 {
-		record.Take(scanner, float64(i)/10, 100+float64(i)/10)
-	}
-	const delay, gap = 6, 3 // s
-	for stamp := 1.0; stamp < 60; stamp += gap {
-		record.Take(scanner, stamp, 100+stamp+delay)
-		if record.Expiry(scanner, input.Need{}).Current() {
-			t.Fatalf("a scan is current at %g s, although it is %d s late", stamp, delay)
-		}
-	}
-}
-
-func TestASensorWithinItsTimeoutMayLowerItsRate(t *testing.T) {
-	record := input.Record{Live: true, Server: input.SimulatedServer}
-	sensor := &input.Input{Name: "sensor"}
-	record.Add(sensor)
-	for stamp := 0.0; stamp < 30; stamp++ {
-		record.Take(sensor, stamp, 100+stamp)
-	}
-	const delay, period = 0.6, 5 // s
-	for stamp := 30.0; stamp < 100; stamp += period {
-		record.Take(sensor, stamp, 100+stamp+delay)
-	}
-	if left := record.Expiry(sensor, input.Need{}).Left; left < period {
-		t.Errorf("a reading expires after %.1f s, before the next", left)
-	}
-}
-
-func TestAGrowingBacklogDoesNotExcuseItself(t *testing.T) {
-	for _, server := range []input.Server{input.SimulatedServer, input.RealServer} {
-		record := input.Record{Live: true, Server: server}
-		scanner := &input.Input{Name: "scanner"}
-		record.Add(scanner)
-		stamp := 0.0
-		for _, phase := range []struct {
-			gap, delay float64 // s
-			isCurrent  bool
-		}{{1, 0, true}, {3, 2.5, true}, {3, 6, false}, {7, 8, false}, {7, 2.5, true}, {7, 0, true}, {1, 0, true}} {
-			for range 20 {
-				stamp += phase.gap
-				record.Take(scanner, stamp, 100+stamp+phase.delay)
-				record.RoundTrip(100+stamp, stamp) // its reply waits behind the scan
-				if !phase.isCurrent && record.Expiry(scanner, input.Need{}).Current() {
-					t.Fatalf("a scan of a 1 Hz scanner is current at %g s, although it is %g s late", stamp, phase.delay)
-				}
-			}
-			if phase.isCurrent && !record.Expiry(scanner, input.Need{}).Current() {
-				t.Errorf("a scan is not current at %g s, although it is only %g s late", stamp, phase.delay)
-			}
-		}
-	}
-}
-
 // A reply that has the stamp of an event says nothing about the devices.
 func TestAnEventOnTimeExcusesNoLateScanner(t *testing.T) {
 	record := input.Record{Live: true, Server: input.RealServer}

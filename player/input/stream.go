@@ -85,11 +85,7 @@ func (r *Record) mayBeLeftOver(in *Input, need Need) bool {
 
 // withLeastTimeout returns the need with a default timeout, if the input's latest gaps do not give that.
 func (in *Input) withLeastTimeout(need Need) Need {
-	return in.withLeastTimeoutAt(in.running.period.seconds, need)
-}
-
-// withLeastTimeoutAt is withLeastTimeout for a given measured period.
-func (in *Input) withLeastTimeoutAt(measured float64, need Need) Need {
+	measured := in.running.period.seconds
 	switch {
 	case in.isHeldUp:
 		need.Timeout = MinTimeout
