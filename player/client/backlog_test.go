@@ -101,14 +101,23 @@ func testOverflowInALateReply(t *testing.T, drops []float64) {
 
 // A long link carries more than a queue of messages, without any that wait at the server.
 func TestALowerRateOnALongLinkIsNoOverflow(t *testing.T) {
+	t.Run("direct", func(t *testing.T) { testLongLink(t, false) })
+	t.Run("behind a gateway", func(t *testing.T) { testLongLink(t, true) })
+}
+
+func testLongLink(t *testing.T, hasGateway bool) {
 	const (
 		inFlight = 1300
 		apart    = 200 * time.Microsecond
 	)
 	var holdsReplies atomic.Bool
 	prepare := func(f *fake) {
-		f.on = func(*fake, player.Message) bool {
-			if !holdsReplies.Load() {
+		if hasGateway {
+			f.conn = ourServer{f.conn}
+		}
+		f.on = func(_ *fake, m player.Message) bool {
+			crossesLink := !hasGateway || m.Subtype == iface.ReqPlayerProbe
+			if crossesLink && !holdsReplies.Load() {
 				time.Sleep(inFlight * apart)
 			}
 			return holdsReplies.Load()

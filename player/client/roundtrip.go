@@ -63,8 +63,12 @@ func (s *session) endFirstRoundTrip(sent time.Time) error {
 	return s.own(time.Now(), player.Addr{Interf: player.InterfacePlayer}, player.PlayerDevlist, nil, s.checkWorld)
 }
 
-// noteRoundTrip takes the reply to a request.
+// noteRoundTrip takes the reply to a request. A gateway answers most of them without the link to its robot.
 func (s *session) noteRoundTrip(x *exchange) {
+	isProbe := x.id == id(player.Addr{Interf: player.InterfacePlayer}) && x.subtype == iface.ReqPlayerProbe
+	if s.sendsProbes() && !isProbe {
+		return
+	}
 	if took := s.lastRead.Sub(x.at); !s.hasRoundTrip || took < s.quickestRoundTrip {
 		s.quickestRoundTrip = took
 		s.hasRoundTrip = true

@@ -76,7 +76,7 @@ type session struct {
 	clockWanted atomic.Bool // by AskClock
 
 	setupRoundTrip    time.Duration // of the first request; fixed before the session is up
-	quickestRoundTrip time.Duration // of all requests so far
+	quickestRoundTrip time.Duration // see noteRoundTrip
 	hasRoundTrip      bool
 
 	slowOpenAt   time.Time // when a slow open was last answered
