@@ -1,6 +1,7 @@
 package input_test
 
 import (
+	"math/rand/v2"
 	"testing"
 
 	"callboard/player/input"
@@ -55,7 +56,7 @@ func TestAGrowingBacklogDoesNotExcuseItself(t *testing.T) {
 			record.Add(scanner)
 			stamp := 0.0
 			for _, phase := range phases {
-				for range 20 {
+				for range 50 {
 					stamp += phase.gap
 					record.Take(scanner, stamp, 100+stamp+phase.delay)
 					record.RoundTrip(100+stamp, stamp) // its reply waits behind the scan
@@ -95,6 +96,28 @@ func TestASlowSimulatorsScannerMayLowerItsRate(t *testing.T) {
 			now += 0.1
 		} else {
 			now++
+		}
+	}
+}
+
+func TestAnUnevenSensorDoesNotStayLateByChance(t *testing.T) {
+	const delay = 0.7 // s; its usual timeout is twice that
+	for seed := range uint64(20) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		record := input.Record{Live: true, Server: input.RealServer}
+		sensor := &input.Input{Name: "sensor"}
+		record.Add(sensor)
+		stamp := 0.0
+		lateCount := 0
+		for i := range 2000 {
+			stamp += 0.1 + 0.5*random.Float64()
+			record.Take(sensor, stamp, 100+stamp+delay*float64(min(1, i/100)))
+			if !record.Expiry(sensor, input.Need{}).Current() {
+				lateCount++
+			}
+		}
+		if lateCount > 100 {
+			t.Errorf("seed %d: %d of 2000 readings are late", seed, lateCount)
 		}
 	}
 }
