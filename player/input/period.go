@@ -52,6 +52,14 @@ func (p *Period) steady() bool { return p.credit > 0 }
 // proven reports whether the gaps have been even for longer than a person keeps up a rhythm.
 func (p *Period) proven() bool { return p.credit > maxSteadyCredit/2 }
 
+// longestRecentGap returns 0 while there are too few gaps to tell.
+func (p *Period) longestRecentGap() float64 {
+	if p.count < leastRegularGaps {
+		return 0
+	}
+	return float64(slices.Max(p.gaps[:]))
+}
+
 // estimate takes the upper quartile, so that neither a burst nor one outage is the period.
 func (p *Period) estimate() {
 	sorted := p.gaps

@@ -105,6 +105,7 @@ var hardSchedules = map[string]schedule{
 	"a scan freezes just after a step back":         {clocks: clocks{base: deviceClock{isOwn: true, ahead: -0.7}}, faults: []fault{at(stepClock, 7.43, -0.9998), during(freezeScans, 7.57, 14.71)}},
 	"a frozen scanner returns after a freeze":       {clocks: ownScanner(4000), faults: []fault{during(freezeClock, 5.88, 7.46), during(dropScans, 8.66, 13.14), during(freezeClock, 9.13, 9.39), during(freezeScans, 10.55, 15.28)}},
 	"a lag ends while another clock is frozen":      {clocks: ownScanner(-30), scanners: 2, faults: []fault{{kind: lagScans, from: 7.82, to: 11.82, size: 1}, during(freezeClock, 11.09, 16.04), at(stepClock, 12.68, 1000)}},
+	"two outages follow the first scans":            {faults: []fault{during(dropOdometry, 0.42, 1.29), during(dropScans, 0.5, 6.57), lag(2.8, 4), during(freezeScans, 6.08, 13.93)}},
 	"a reply has the stamp of a press":              {clocks: ownScanner(2), faults: []fault{{kind: lagOdometry, from: 5.62, to: 19.62, size: 4}, during(press, 12.4, 15.35), lag(7.39, 4)}},
 	"a gateway's backlog ends with its connection":  {clocks: echoing, faults: []fault{throttled(7.86, 10.02, 0.3), during(disconnect, 9.93, 10.23)}},
 }

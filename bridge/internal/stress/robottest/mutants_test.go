@@ -31,7 +31,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a pending step dates no reading", In: "Record.undated", From: "|| len(r.pending(in)) > 0", To: ""},
 		{Rule: "a repeated reading ages with the simulator", In: "Record.RoundTrip", From: "r.measureRepeats(serverClock)", To: ""},
 		{Rule: "a simulator's equal stamps are equally late", In: "Record.followPeer", From: "|| r.hasSameStamp(in, peer, now)", To: ""},
-		{Rule: "a late reading is stale before its period is known", In: "pace.expiry", From: "(Need{Timeout: need.Timeout}).timeout(period)", To: "timeout"},
+		{Rule: "a late reading is stale before its period is known", In: "pace.expiry", From: "(Need{Timeout: need.Timeout}).timeout(periodForDelay)", To: "timeout"},
 		{Rule: "a reconnect turns no delay into an offset", In: "Record.leftBehind", From: "!in.inherited", To: "true"},
 		{Rule: "a reconnect dates no reading", In: "Record.undated", From: "in.inherited ||", To: ""},
 		{Rule: "a step beside silent inputs is no lost time", In: "Record.mayMiss", From: "|| r.isOverdue(newest) && math.Abs(seconds) > maxJitter", To: ""},
