@@ -35,10 +35,11 @@ func (d *delay) take(stamp float64) {
 
 // warnOfBacklog follows the end of the recording, and warns if readings were still in flight.
 func (b *brokerSource) warnOfBacklog(ctx context.Context) {
-	seconds := 0.0
+	silence := time.Since(b.heardAt).Seconds()
+	seconds := b.slowestList.Seconds() // a robot's first readings wait that long, and then show no delay
 	for _, r := range b.robots {
-		if r.up {
-			seconds = max(seconds, r.delay.latestLag-r.delay.leastLag)
+		if r.up && !r.delay.began.IsZero() {
+			seconds = max(seconds, r.delay.latestLag-r.delay.leastLag+silence)
 		}
 	}
 	if seconds > tolerableDelay && b.mayHaveBacklog(ctx) {

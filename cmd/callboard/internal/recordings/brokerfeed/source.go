@@ -37,7 +37,11 @@ func Source(client *callboard.Client, asked []callboard.Subscription, log *slog.
 	return func(ctx context.Context, put func(*run.Record)) error {
 		defer client.Close()
 		b.put = put
-		return b.run(ctx)
+		err := b.run(ctx)
+		if ctx.Err() != nil {
+			b.warnOfBacklog(ctx)
+		}
+		return err
 	}
 }
 
@@ -50,6 +54,9 @@ type brokerSource struct {
 	robots map[string]*brokerRobot
 	ports  uint32                    // given so far
 	told   map[player.Interface]bool // interfaces of which something was left out
+
+	heardAt     time.Time // of the latest reading that a delay has taken
+	slowestList time.Duration
 }
 
 // brokerRobot is a robot whose readings come.
@@ -87,7 +94,6 @@ func (b *brokerSource) run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
-			b.warnOfBacklog(ctx)
 			return ctx.Err()
 		case e, ok := <-events:
 			if !ok {
@@ -102,7 +108,9 @@ func (b *brokerSource) run(ctx context.Context) error {
 
 // list asks the broker for its robots: it alone knows their geometry.
 func (b *brokerSource) list(ctx context.Context) error {
+	asked := time.Now()
 	answer, err := b.client.List(ctx, "robots")
+	b.slowestList = max(b.slowestList, time.Since(asked))
 	if err != nil {
 		return fmt.Errorf("asking for the robots: %w", err)
 	}
@@ -254,6 +262,7 @@ func (b *brokerSource) message(r *brokerRobot, m *player.Message, object []byte)
 		h.Addr = d.Addr
 		if h.Interf != player.InterfaceTopic { // a latched message may be of any age
 			r.delay.take(h.Timestamp)
+			b.heardAt = time.Now()
 		}
 		b.recordCurrentEvents(r, h.Timestamp)
 		b.tell(r, run.Record{Kind: run.Data, Device: d, Header: h, Payload: payload, Object: object})
