@@ -3,8 +3,10 @@ package brokerfeed
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"callboard/bridge/node"
@@ -12,53 +14,99 @@ import (
 
 const (
 	tolerableDelay = 2               // s by which readings may fall behind without a warning
-	leastBacklog   = 16 << 10        // bytes
+	leastBacklog   = 4               // notifications
 	backlogTimeout = 5 * time.Second // for the list that shows a backlog
 )
 
-// delay follows how far a robot's readings have fallen behind real time.
+// delay follows how far a robot's readings have fallen behind real time. Its first reading counts
+// as taken when the recording of the robot began, because stamps cannot show how long it has waited.
 type delay struct {
-	began     time.Time // at the first reading
+	began     time.Time // zero while the robot is away
+	arrivedAt time.Time // of the latest reading; zero before the first
+	stamp     float64   // of that reading
 	leastLag  float64   // s from a stamp to its arrival, plus a constant
-	latestLag float64
 }
 
 // take takes the stamp of a reading that has just arrived.
 func (d *delay) take(stamp float64) {
-	if d.began.IsZero() {
-		d.began = time.Now()
+	if d.arrivedAt.IsZero() {
 		d.leastLag = -stamp
 	}
-	d.latestLag = time.Since(d.began).Seconds() - stamp
-	d.leastLag = min(d.leastLag, d.latestLag)
+	d.arrivedAt = time.Now()
+	d.stamp = stamp
+	d.leastLag = min(d.leastLag, d.arrivedAt.Sub(d.began).Seconds()-stamp)
+}
+
+// at returns how many seconds the latest reading is behind at some time.
+func (d *delay) at(now time.Time) float64 {
+	return now.Sub(d.began).Seconds() - d.stamp - d.leastLag
+}
+
+// isLate reports whether the latest reading was late when it arrived.
+func (d *delay) isLate() bool {
+	return !d.arrivedAt.IsZero() && d.at(d.arrivedAt) > tolerableDelay
+}
+
+// newDelay returns the delay of a robot that has been up since some Unix time of its broker's clock.
+func (b *brokerSource) newDelay(since float64) delay {
+	upFor := max(0, time.Since(time.UnixMilli(int64(since*1000))))
+	return delay{began: time.Now().Add(-min(upFor, time.Since(b.startedAt)))}
+}
+
+// warnOfUnheardSources follows the end of the recording, and warns of brokers whose robots it has never learnt of.
+func (b *brokerSource) warnOfUnheardSources() {
+	if len(b.unheard) > 0 {
+		b.log.Warn("the recording lacks the robots of a broker that has not answered; see callboard status",
+			"sources", strings.Join(slices.Sorted(maps.Keys(b.unheard)), " "))
+	}
 }
 
 // warnOfBacklog follows the end of the recording, and warns if readings were still in flight.
+// A slow simulator or an idle robot falls behind too, so the robot's broker must show a cause.
 func (b *brokerSource) warnOfBacklog(ctx context.Context) {
-	silence := time.Since(b.heardAt).Seconds()
-	seconds := b.slowestList.Seconds() // a robot's first readings wait that long, and then show no delay
-	for _, r := range b.robots {
-		if r.up && !r.delay.began.IsZero() {
-			seconds = max(seconds, r.delay.latestLag-r.delay.leastLag+silence)
+	endedAt := time.Now()
+	suspects := slices.DeleteFunc(slices.Collect(maps.Values(b.robots)), func(r *brokerRobot) bool {
+		return r.delay.began.IsZero() || r.delay.at(endedAt) <= tolerableDelay
+	})
+	if len(suspects) == 0 {
+		return
+	}
+	perSecond := float64(b.notifications) / endedAt.Sub(b.startedAt).Seconds()
+	brokers := b.answeringBrokers(ctx)
+	var worst *brokerRobot
+	for _, r := range suspects {
+		broker, hasAnswered := brokers[r.broker]
+		isHeldUp := !hasAnswered || r.delay.isLate() && hasBacklog(broker, perSecond)
+		if isHeldUp && (worst == nil || r.delay.at(endedAt) > worst.delay.at(endedAt)) {
+			worst = r
 		}
 	}
-	if seconds > tolerableDelay && b.mayHaveBacklog(ctx) {
-		b.log.Warn("the recording lacks the last readings, because they arrived too slowly; record at the robots' broker, or fewer robots",
-			"missing_seconds", math.Round(seconds))
+	if worst != nil {
+		b.log.Warn("the recording may lack the last readings, because a broker or the link to it is slow; see callboard status",
+			"robot", worst.name, "broker", worst.broker, "missing_seconds", math.Round(worst.delay.at(endedAt)))
 	}
 }
 
-// mayHaveBacklog reports false if the brokers have nothing to send. The delay is then that of a slow simulator.
-func (b *brokerSource) mayHaveBacklog(ctx context.Context) bool {
+// answeringBrokers returns the brokers that answer in time, by ID.
+func (b *brokerSource) answeringBrokers(ctx context.Context) map[string]node.Broker {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), backlogTimeout)
 	defer cancel()
 	answer, err := b.client.List(ctx, "brokers")
-	var brokers []node.Broker
-	if err != nil || json.Unmarshal(answer, &brokers) != nil {
-		return true
+	var list []node.Broker
+	if err != nil || json.Unmarshal(answer, &list) != nil {
+		return nil
 	}
-	isCongested := func(link node.Neighbour) bool { return link.Waiting > leastBacklog }
-	return slices.ContainsFunc(brokers, func(broker node.Broker) bool {
-		return broker.Error != "" || broker.Bytes > leastBacklog || slices.ContainsFunc(broker.Neighbours, isCongested)
-	})
+	brokers := map[string]node.Broker{}
+	for _, broker := range list {
+		if broker.Error == "" {
+			brokers[broker.ID] = broker
+		}
+	}
+	return brokers
+}
+
+// hasBacklog reports whether readings wait for a broker, or it holds more notifications than the recorder gets in a second.
+func hasBacklog(broker node.Broker, perSecond float64) bool {
+	isBehind := broker.Behind != nil && broker.Behind.Seconds > 0
+	return isBehind || float64(broker.Waiting) > max(perSecond, leastBacklog)
 }

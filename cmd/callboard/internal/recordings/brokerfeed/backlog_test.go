@@ -7,8 +7,23 @@ import (
 	"time"
 
 	"callboard/bridge/rigtest"
+	callboard "callboard/clients/go"
 	"callboard/player/run"
 )
+
+// record records what a client gets, and returns the recorder's warning of missing readings, or "".
+func record(r *rigtest.Rig, client *callboard.Client, duration time.Duration) string {
+	log := r.NewLog("recorder")
+	ctx, cancel := context.WithTimeout(context.Background(), duration)
+	defer cancel()
+	_ = Source(client, Subscriptions("run.log", nil, nil), log.Logger())(ctx, func(*run.Record) {}) // it ends with ctx
+	for line := range strings.Lines(log.String()) {
+		if strings.Contains(line, "see callboard status") {
+			return line
+		}
+	}
+	return ""
+}
 
 func TestRecorderWarnsOfReadingsThatAreStillInFlight(t *testing.T) {
 	for kbit, want := range map[int]bool{20: true, 10_000: false} {
@@ -17,28 +32,98 @@ func TestRecorderWarnsOfReadingsThatAreStillInFlight(t *testing.T) {
 			row := r.Row(r.Player(&rigtest.Robot{Lasers: 8}).Table("r0"), "")
 			row[1].AwaitRobots(1)
 			row[0].Cable.SetPath(row[1].Cable, rigtest.Path{Kbit: kbit})
-			log := r.NewLog("recorder")
-			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-			defer cancel()
-			_ = Source(r.Client(row[1]), Subscriptions("run.log", nil, nil), log.Logger())(ctx, func(*run.Record) {}) // it ends with ctx
-			if got := strings.Contains(log.String(), "lacks the last readings"); got != want {
-				t.Errorf("at %d kbit/s, the log is %q", kbit, log)
+			if warning := record(r, r.Client(row[1]), 20*time.Second); (warning != "") != want {
+				t.Errorf("at %d kbit/s, the warning is %q", kbit, warning)
 			}
 		})
 	}
 }
 
-func TestRecorderWarnsOfALinkThatStallsAtTheEnd(t *testing.T) {
+func TestRecorderWarnsOfALinkThatStalls(t *testing.T) {
+	for name, tt := range map[string]struct {
+		hasNearRobot bool
+		stallsAfter  time.Duration
+		missing      string
+	}{
+		"at the end":                {false, 5 * time.Second, "broker=b1 missing_seconds=3"},
+		"while another robot sends": {true, 5 * time.Second, "broker=b1 missing_seconds=3"},
+		"before the first reading":  {true, 0, "sources=b1."},
+	} {
+		t.Run(name, func(t *testing.T) {
+			rigtest.Simulate(t, func(t *testing.T) {
+				r := rigtest.Of(t)
+				near, count := "", 1
+				if tt.hasNearRobot {
+					near, count = r.Player(&rigtest.Robot{Lasers: 1}).Table("near"), 2
+				}
+				row := r.Row(near, r.Player(&rigtest.Robot{Lasers: 8}).Table("far"))
+				row[0].AwaitRobots(count)
+				time.AfterFunc(tt.stallsAfter, func() { row[1].Cable.SetPath(row[0].Cable, rigtest.Path{Delay: time.Minute}) })
+				if warning := record(r, r.Client(row[0]), 8*time.Second); !strings.Contains(warning, tt.missing) {
+					t.Errorf("the warning is %q, want %s", warning, tt.missing)
+				}
+			})
+		})
+	}
+}
+
+// A robot that sends rarely is silent, but its readings are not on their way.
+func TestAnIdleRobotGivesNoWarning(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
 		r := rigtest.Of(t)
-		row := r.Row(r.Player(&rigtest.Robot{Lasers: 8}).Table("r0"), "")
-		row[1].AwaitRobots(1)
-		time.AfterFunc(5*time.Second, func() { row[0].Cable.SetPath(row[1].Cable, rigtest.Path{Kbit: 1}) })
+		row := r.Row("", "")
+		publisher := r.Client(row[0])
+		absent := r.Client(row[0])
+		_, err := absent.Subscribe(t.Context(), callboard.Subscription{ID: "all", Condition: "true"})
+		r.Must(err)
+		absent.Close()
+		row[1].Stop()
+		time.AfterFunc(7*time.Second, func() {
+			for range 100 {
+				r.Must(publisher.Publish(t.Context(), callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}))
+			}
+		})
+		if warning := record(r, r.Client(row[0]), 12*time.Second); warning != "" {
+			t.Errorf("the warning is %q", warning)
+		}
+	})
+}
+
+// The readings of a slow simulator fall behind real time, and some always await their acknowledgement.
+func TestASlowSimulatorGivesNoWarning(t *testing.T) {
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := rigtest.Of(t)
+		broker := r.Broker("b0", "")
+		publisher := r.Client(broker)
+		r.Go(func(ctx context.Context) error {
+			steps := time.NewTicker(50 * time.Millisecond)
+			defer steps.Stop()
+			for stamp := 0.0; ctx.Err() == nil; stamp += 0.01 {
+				<-steps.C
+				for index := range 8 {
+					reading := callboard.Reading{Robot: "r0", Index: index, Time: &stamp, Fields: map[string]any{"level": 1}}
+					if err := publisher.Publish(ctx, reading); err != nil && ctx.Err() == nil {
+						return err
+					}
+				}
+			}
+			return nil
+		})
+		if warning := record(r, r.Client(broker), 5030*time.Millisecond); warning != "" {
+			t.Errorf("the warning is %q", warning)
+		}
+	})
+}
+
+func TestRecorderPassesOnTheBrokersWarning(t *testing.T) {
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := rigtest.Of(t)
+		broker := r.Broker("b0", r.Player(&rigtest.Robot{}).Table("r0"))
 		log := r.NewLog("recorder")
-		ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
-		_ = Source(r.Client(row[1]), Subscriptions("run.log", nil, nil), log.Logger())(ctx, func(*run.Record) {}) // it ends with ctx
-		if !strings.Contains(log.String(), "lacks the last readings") {
+		_ = Source(r.Client(broker), Subscriptions("run.mcap", []string{"typo"}, nil), log.Logger())(ctx, func(*run.Record) {}) // it ends with ctx
+		if strings.Count(log.String(), "no registered robot can match") != 1 {
 			t.Errorf("the log is %q", log)
 		}
 	})

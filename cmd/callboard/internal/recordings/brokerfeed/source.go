@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"callboard/bridge/robots"
+	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"
@@ -37,8 +37,10 @@ func Source(client *callboard.Client, asked []callboard.Subscription, log *slog.
 	return func(ctx context.Context, put func(*run.Record)) error {
 		defer client.Close()
 		b.put = put
+		b.startedAt = time.Now()
 		err := b.run(ctx)
 		if ctx.Err() != nil {
+			b.warnOfUnheardSources()
 			b.warnOfBacklog(ctx)
 		}
 		return err
@@ -55,13 +57,15 @@ type brokerSource struct {
 	ports  uint32                    // given so far
 	told   map[player.Interface]bool // interfaces of which something was left out
 
-	heardAt     time.Time // of the latest reading that a delay has taken
-	slowestList time.Duration
+	startedAt     time.Time
+	unheard       map[string]bool // sources of the subscriptions that have neither listed a robot nor sent a reading
+	notifications int             // so far
 }
 
 // brokerRobot is a robot whose readings come.
 type brokerRobot struct {
 	name, world, player string
+	broker              string // that reads it; "" if it has not been listed
 	port                uint32 // in the recording: a broker does not tell the server's
 	devices             map[string]*player.Device
 	heard               map[string]bool // devices that have sent a reading
@@ -74,10 +78,8 @@ type brokerRobot struct {
 
 func (b *brokerSource) run(ctx context.Context) error {
 	events := b.client.Events() // from now on, the broker keeps what does not fit into the queue
-	for _, s := range b.asked {
-		if _, err := b.client.Subscribe(ctx, s); err != nil {
-			return err
-		}
+	if err := b.subscribe(ctx); err != nil {
+		return err
 	}
 	if err := b.list(ctx); err != nil {
 		return err
@@ -106,20 +108,37 @@ func (b *brokerSource) run(ctx context.Context) error {
 	}
 }
 
+func (b *brokerSource) subscribe(ctx context.Context) error {
+	b.unheard = map[string]bool{}
+	for i, s := range b.asked {
+		subscribed, err := b.client.Subscribe(ctx, s)
+		if err != nil {
+			return err
+		}
+		if i == 0 && subscribed.Warning != "" {
+			b.log.Warn("the recording may lack robots", "why", subscribed.Warning)
+		}
+		for _, source := range subscribed.Sources {
+			b.unheard[source] = true
+		}
+	}
+	return nil
+}
+
 // list asks the broker for its robots: it alone knows their geometry.
 func (b *brokerSource) list(ctx context.Context) error {
-	asked := time.Now()
 	answer, err := b.client.List(ctx, "robots")
-	b.slowestList = max(b.slowestList, time.Since(asked))
 	if err != nil {
 		return fmt.Errorf("asking for the robots: %w", err)
 	}
-	var list []robots.Robot
+	var list []node.Robot
 	if err := json.Unmarshal(answer, &list); err != nil {
 		return fmt.Errorf("the list of robots: %w", err)
 	}
 	for _, one := range list {
-		r := b.robot(one.Robot)
+		r := b.robot(one.Robot.Robot)
+		delete(b.unheard, one.Source)
+		r.broker = one.Broker
 		r.world, r.player, r.state, r.since = one.World, one.Player, one.State, one.Since
 		for _, d := range one.Devices {
 			if known := d.Device(); known != nil {
@@ -155,6 +174,8 @@ func (r *brokerRobot) device(i player.Interface, index int) *player.Device {
 func (b *brokerSource) take(ctx context.Context, event callboard.Event) error {
 	switch e := event.(type) {
 	case *callboard.Notification:
+		b.notifications++
+		delete(b.unheard, e.Source)
 		if err := b.listLateDevice(ctx, e); err != nil && ctx.Err() == nil {
 			b.log.Warn("a device may be recorded without its geometry", "robot", e.Robot, "err", err)
 		}
@@ -196,7 +217,7 @@ func (b *brokerSource) begin(r *brokerRobot) {
 	})
 	r.up = true
 	r.current = nil
-	r.delay = delay{}
+	r.delay = b.newDelay(r.since)
 	clear(r.heard)
 	b.tell(r, up)
 }
@@ -262,7 +283,6 @@ func (b *brokerSource) message(r *brokerRobot, m *player.Message, object []byte)
 		h.Addr = d.Addr
 		if h.Interf != player.InterfaceTopic { // a latched message may be of any age
 			r.delay.take(h.Timestamp)
-			b.heardAt = time.Now()
 		}
 		b.recordCurrentEvents(r, h.Timestamp)
 		b.tell(r, run.Record{Kind: run.Data, Device: d, Header: h, Payload: payload, Object: object})
@@ -300,6 +320,7 @@ func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 		if r.up && isListed {
 			return nil
 		}
+		r.delay = b.newDelay(e.Since)
 		// A list can take seconds, so one serves all robots that came up together.
 		if !isListed || r.state != protocol.RobotUp {
 			if err := b.list(ctx); err != nil {
@@ -309,6 +330,7 @@ func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 		b.begin(r)
 	case protocol.RobotAway:
 		r.state = ""
+		r.delay = delay{}
 		if r.up {
 			r.up = false
 			b.tell(r, run.Record{Kind: run.Down})
