@@ -4,7 +4,7 @@ import "testing"
 
 // After a silence, an input resumes 2 s late. Rules call it silent while it is in a burst.
 func TestOnlyAShrinkingDelayIsABurst(t *testing.T) {
-	for gain, want := range map[float64]bool{0: false, 0.02: true} {
+	for gain, want := range map[float64]bool{0: false, 0.00002: false, 0.02: true} {
 		record := &Record{Live: true, Server: RealServer}
 		in := &Input{}
 		record.Add(in)
