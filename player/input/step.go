@@ -231,23 +231,10 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 	pending = pending[shown:]
 	taken := now - (lag - in.usualLag)
 	for len(pending) > 0 && !in.isAhead(lag) && taken >= pending[0].dueAt(in.usualLag) { // it was a step of another clock
-		in.notePeersStep(pending[0])
 		pending = pending[1:]
 	}
 	in.passed = r.stepCount - len(pending)
 	return shown > 0
-}
-
-// notePeersStep takes a step that the input has passed without showing it. If that has moved only its peer's
-// clock forward, their old distance would make the input late by the step.
-func (in *Input) notePeersStep(step clockStep) {
-	if in.peer == nil || step.seconds >= 0 || step.leftBehind(in.usualLag) {
-		return
-	}
-	distance := in.usualLag - in.peer.usualLag
-	if math.Abs(distance-in.overPeer+step.seconds) < suspectDelay {
-		in.overPeer = distance
-	}
 }
 
 // leftBehind reports whether it is a step forward of a clock that agreed with an input's usual lag.

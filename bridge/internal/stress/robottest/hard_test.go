@@ -107,7 +107,7 @@ var hardSchedules = map[string]schedule{
 	"a lag ends while another clock is frozen":      {clocks: ownScanner(-30), scanners: 2, faults: []fault{{kind: lagScans, from: 7.82, to: 11.82, size: 1}, during(freezeClock, 11.09, 16.04), at(stepClock, 12.68, 1000)}},
 	"two outages follow the first scans":            {faults: []fault{during(dropOdometry, 0.42, 1.29), during(dropScans, 0.5, 6.57), lag(2.8, 4), during(freezeScans, 6.08, 13.93)}},
 	"a reply has the stamp of a press":              {clocks: ownScanner(2), faults: []fault{{kind: lagOdometry, from: 5.62, to: 19.62, size: 4}, during(press, 12.4, 15.35), lag(7.39, 4)}},
-	"an outage follows another clock's step":        {clocks: ownScanner(30), scanners: 2, faults: []fault{at(stepClock, 10.14, 3), during(stall, 10.76, 15.69), during(dropScans, 11.52, 18.45)}},
+	"another clock steps forward and back":          {clocks: ownScanner(30), faults: []fault{lag(3, 1.5), at(stepClock, 8, 1.5), at(stepClock, 11, -1.5)}},
 	"a gateway's backlog ends with its connection":  {clocks: echoing, faults: []fault{throttled(7.86, 10.02, 0.3), during(disconnect, 9.93, 10.23)}},
 }
 
