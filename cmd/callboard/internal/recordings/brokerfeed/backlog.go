@@ -14,14 +14,14 @@ import (
 
 const (
 	tolerableDelay = 2               // s by which readings may fall behind without a warning
-	leastBacklog   = 4               // notifications
+	leastBacklog   = 16 << 10        // bytes
 	backlogTimeout = 5 * time.Second // for the list that shows a backlog
 )
 
 // delay follows how far a robot's readings have fallen behind real time. Its first reading counts
 // as taken when the recording of the robot began, because stamps cannot show how long it has waited.
 type delay struct {
-	began     time.Time // zero while the robot is away
+	began     time.Time // zero until the robot has been up
 	arrivedAt time.Time // of the latest reading; zero before the first
 	stamp     float64   // of that reading
 	leastLag  float64   // s from a stamp to its arrival, plus a constant
@@ -62,7 +62,7 @@ func (b *brokerSource) warnOfUnheardSources() {
 }
 
 // warnOfBacklog follows the end of the recording, and warns if readings were still in flight.
-// A slow simulator or an idle robot falls behind too, so the robot's broker must show a cause.
+// A slow simulator or an idle robot falls behind too, so the brokers must show a cause.
 func (b *brokerSource) warnOfBacklog(ctx context.Context) {
 	endedAt := time.Now()
 	suspects := slices.DeleteFunc(slices.Collect(maps.Values(b.robots)), func(r *brokerRobot) bool {
@@ -73,40 +73,38 @@ func (b *brokerSource) warnOfBacklog(ctx context.Context) {
 	}
 	perSecond := float64(b.notifications) / endedAt.Sub(b.startedAt).Seconds()
 	brokers := b.answeringBrokers(ctx)
+	isAnyBacklogged := slices.ContainsFunc(brokers, func(broker node.Broker) bool { return hasBacklog(broker, perSecond) })
 	var worst *brokerRobot
 	for _, r := range suspects {
-		broker, hasAnswered := brokers[r.broker]
-		isHeldUp := !hasAnswered || r.delay.isLate() && hasBacklog(broker, perSecond)
+		hasAnswered := slices.ContainsFunc(brokers, func(broker node.Broker) bool { return broker.Source == r.source })
+		isHeldUp := !hasAnswered || r.delay.isLate() && isAnyBacklogged
 		if isHeldUp && (worst == nil || r.delay.at(endedAt) > worst.delay.at(endedAt)) {
 			worst = r
 		}
 	}
 	if worst != nil {
-		b.log.Warn("the recording may lack the last readings, because a broker or the link to it is slow; see callboard status",
-			"robot", worst.name, "broker", worst.broker, "missing_seconds", math.Round(worst.delay.at(endedAt)))
+		b.log.Warn("the recording may lack the last readings, because a broker or link is slow or down; see callboard status",
+			"robot", worst.name, "missing_seconds", math.Round(worst.delay.at(endedAt)))
 	}
 }
 
-// answeringBrokers returns the brokers that answer in time, by ID.
-func (b *brokerSource) answeringBrokers(ctx context.Context) map[string]node.Broker {
+// answeringBrokers returns the brokers that answer in time.
+func (b *brokerSource) answeringBrokers(ctx context.Context) []node.Broker {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), backlogTimeout)
 	defer cancel()
 	answer, err := b.client.List(ctx, "brokers")
-	var list []node.Broker
-	if err != nil || json.Unmarshal(answer, &list) != nil {
+	var brokers []node.Broker
+	if err != nil || json.Unmarshal(answer, &brokers) != nil {
 		return nil
 	}
-	brokers := map[string]node.Broker{}
-	for _, broker := range list {
-		if broker.Error == "" {
-			brokers[broker.ID] = broker
-		}
-	}
-	return brokers
+	return slices.DeleteFunc(brokers, func(broker node.Broker) bool { return broker.Error != "" })
 }
 
-// hasBacklog reports whether readings wait for a broker, or it holds more notifications than the recorder gets in a second.
+// hasBacklog reports whether a broker is behind with its readings, its links or its clients. Some notifications
+// always await their acknowledgement, but fewer than the recorder gets in a second.
 func hasBacklog(broker node.Broker, perSecond float64) bool {
 	isBehind := broker.Behind != nil && broker.Behind.Seconds > 0
-	return isBehind || float64(broker.Waiting) > max(perSecond, leastBacklog)
+	hasCongestedLink := slices.ContainsFunc(broker.Neighbours, func(link node.Neighbour) bool { return link.Waiting > leastBacklog })
+	hasSlowClient := broker.Bytes > leastBacklog && float64(broker.Waiting) > perSecond
+	return isBehind || hasCongestedLink || hasSlowClient
 }

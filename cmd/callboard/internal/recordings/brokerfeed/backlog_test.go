@@ -45,8 +45,8 @@ func TestRecorderWarnsOfALinkThatStalls(t *testing.T) {
 		stallsAfter  time.Duration
 		missing      string
 	}{
-		"at the end":                {false, 5 * time.Second, "broker=b1 missing_seconds=3"},
-		"while another robot sends": {true, 5 * time.Second, "broker=b1 missing_seconds=3"},
+		"at the end":                {false, 5 * time.Second, "robot=far missing_seconds=3"},
+		"while another robot sends": {true, 5 * time.Second, "robot=far missing_seconds=3"},
 		"before the first reading":  {true, 0, "sources=b1."},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -65,6 +65,36 @@ func TestRecorderWarnsOfALinkThatStalls(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The broker answers across a link of 35 kbit/s or more. A link of 3 kbit/s goes down.
+func TestRecorderWarnsOfALinkThatSlowsDown(t *testing.T) {
+	for _, kbit := range []int{3, 35, 40} {
+		rigtest.Simulate(t, func(t *testing.T) {
+			r := rigtest.Of(t)
+			row := r.Row(r.Player(&rigtest.Robot{Lasers: 8}).Table("near"), r.Player(&rigtest.Robot{Lasers: 1}).Table("far"))
+			row[0].AwaitRobots(2)
+			time.AfterFunc(3*time.Second, func() { row[1].Cable.SetPath(row[0].Cable, rigtest.Path{Kbit: kbit}) })
+			if warning := record(r, r.Client(row[0]), 20*time.Second); !strings.Contains(warning, "robot=far") {
+				t.Errorf("at %d kbit/s, the warning is %q", kbit, warning)
+			}
+		})
+	}
+}
+
+func TestRecorderWarnsOfItsOwnSlowLink(t *testing.T) {
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := rigtest.Of(t)
+		broker := r.Broker("b0", r.Player(&rigtest.Robot{Lasers: 8}).Table("r0"))
+		broker.AwaitRobots(1)
+		host := r.NewHost()
+		broker.Cable.SetPath(host.Cable, rigtest.Path{Kbit: 200})
+		client, err := host.Connect(t.Context(), callboard.Config{Brokers: []string{broker.URL}})
+		r.Must(err)
+		if warning := record(r, client, 20*time.Second); !strings.Contains(warning, "robot=r0") {
+			t.Errorf("the warning is %q", warning)
+		}
+	})
 }
 
 // A robot that sends rarely is silent, but its readings are not on their way.
@@ -95,13 +125,17 @@ func TestASlowSimulatorGivesNoWarning(t *testing.T) {
 		r := rigtest.Of(t)
 		broker := r.Broker("b0", "")
 		publisher := r.Client(broker)
+		fields := map[string]any{}
+		for _, name := range strings.Split("abcdefghijklmnop", "") {
+			fields[name] = strings.Repeat("x", 250)
+		}
 		r.Go(func(ctx context.Context) error {
 			steps := time.NewTicker(50 * time.Millisecond)
 			defer steps.Stop()
 			for stamp := 0.0; ctx.Err() == nil; stamp += 0.01 {
 				<-steps.C
 				for index := range 8 {
-					reading := callboard.Reading{Robot: "r0", Index: index, Time: &stamp, Fields: map[string]any{"level": 1}}
+					reading := callboard.Reading{Robot: "r0", Index: index, Time: &stamp, Fields: fields}
 					if err := publisher.Publish(ctx, reading); err != nil && ctx.Err() == nil {
 						return err
 					}

@@ -2,6 +2,7 @@
 package brokerfeed
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -65,7 +66,7 @@ type brokerSource struct {
 // brokerRobot is a robot whose readings come.
 type brokerRobot struct {
 	name, world, player string
-	broker              string // that reads it; "" if it has not been listed
+	source              string // of its notifications
 	port                uint32 // in the recording: a broker does not tell the server's
 	devices             map[string]*player.Device
 	heard               map[string]bool // devices that have sent a reading
@@ -138,7 +139,7 @@ func (b *brokerSource) list(ctx context.Context) error {
 	for _, one := range list {
 		r := b.robot(one.Robot.Robot)
 		delete(b.unheard, one.Source)
-		r.broker = one.Broker
+		r.source = cmp.Or(one.Source, r.source)
 		r.world, r.player, r.state, r.since = one.World, one.Player, one.State, one.Since
 		for _, d := range one.Devices {
 			if known := d.Device(); known != nil {
@@ -225,6 +226,7 @@ func (b *brokerSource) begin(r *brokerRobot) {
 // notification takes the messages that a reading came of.
 func (b *brokerSource) notification(n *callboard.Notification) error {
 	r := b.robot(n.Robot)
+	r.source = n.Source
 	if !r.up {
 		b.begin(r)
 	}
@@ -320,6 +322,7 @@ func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 		if r.up && isListed {
 			return nil
 		}
+		r.source = e.Source
 		r.delay = b.newDelay(e.Since)
 		// A list can take seconds, so one serves all robots that came up together.
 		if !isListed || r.state != protocol.RobotUp {
@@ -330,7 +333,6 @@ func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 		b.begin(r)
 	case protocol.RobotAway:
 		r.state = ""
-		r.delay = delay{}
 		if r.up {
 			r.up = false
 			b.tell(r, run.Record{Kind: run.Down})
