@@ -1,6 +1,7 @@
 package brokerfeed
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/node"
+	"callboard/bridge/overlay"
 )
 
 const (
@@ -53,39 +55,57 @@ func (b *brokerSource) newDelay(since float64) delay {
 	return delay{began: time.Now().Add(-min(upFor, time.Since(b.startedAt)))}
 }
 
-// warnOfUnheardSources follows the end of the recording, and warns of brokers whose robots it has never learnt of.
-func (b *brokerSource) warnOfUnheardSources() {
-	if len(b.unheard) > 0 {
-		b.log.Warn("the recording lacks the robots of a broker that has not answered; see callboard status",
-			"sources", strings.Join(slices.Sorted(maps.Keys(b.unheard)), " "))
-	}
+// brokerOf returns the ID of a source's broker, which outlasts the loss of its store.
+func brokerOf(source string) string {
+	id, _, _ := overlay.ParseSourceWord(source)
+	return string(id)
 }
 
-// warnOfBacklog follows the end of the recording, and warns if readings were still in flight.
-// A slow simulator or an idle robot falls behind too, so the brokers must show a cause.
-func (b *brokerSource) warnOfBacklog(ctx context.Context) {
+// warnOfLosses follows the end of the recording. A slow simulator or an idle robot falls behind too,
+// so a warning needs a broker that has a backlog or does not answer.
+func (b *brokerSource) warnOfLosses(ctx context.Context) {
 	endedAt := time.Now()
 	suspects := slices.DeleteFunc(slices.Collect(maps.Values(b.robots)), func(r *brokerRobot) bool {
 		return r.delay.began.IsZero() || r.delay.at(endedAt) <= tolerableDelay
 	})
-	if len(suspects) == 0 {
-		return
+	var brokers []node.Broker
+	if len(suspects) > 0 {
+		brokers = b.answeringBrokers(ctx)
 	}
 	perSecond := float64(b.notifications) / endedAt.Sub(b.startedAt).Seconds()
-	brokers := b.answeringBrokers(ctx)
 	isAnyBacklogged := slices.ContainsFunc(brokers, func(broker node.Broker) bool { return hasBacklog(broker, perSecond) })
-	var worst *brokerRobot
+	silentBrokers := slices.Collect(maps.Keys(b.unheard))
+	var late []*brokerRobot
 	for _, r := range suspects {
-		hasAnswered := slices.ContainsFunc(brokers, func(broker node.Broker) bool { return broker.Source == r.source })
-		isHeldUp := !hasAnswered || r.delay.isLate() && isAnyBacklogged
-		if isHeldUp && (worst == nil || r.delay.at(endedAt) > worst.delay.at(endedAt)) {
-			worst = r
+		hasAnswered := slices.ContainsFunc(brokers, func(broker node.Broker) bool { return broker.ID == r.broker })
+		switch {
+		case r.isAway && !hasAnswered: // it may have left, or only be out of reach
+			silentBrokers = append(silentBrokers, r.broker)
+		case r.isAway:
+		case !hasAnswered, r.delay.isLate() && isAnyBacklogged:
+			late = append(late, r)
 		}
 	}
-	if worst != nil {
-		b.log.Warn("the recording may lack the last readings, because a broker or link is slow or down; see callboard status",
-			"robot", worst.name, "missing_seconds", math.Round(worst.delay.at(endedAt)))
+	b.warnOfLateRobots(late, endedAt)
+	b.warnOfSilentBrokers(silentBrokers)
+}
+
+func (b *brokerSource) warnOfLateRobots(late []*brokerRobot, endedAt time.Time) {
+	if len(late) == 0 {
+		return
 	}
+	latest := slices.MaxFunc(late, func(x, y *brokerRobot) int { return cmp.Compare(x.delay.at(endedAt), y.delay.at(endedAt)) })
+	b.log.Warn("the recording may lack the last readings, because a broker or link is slow or down; see callboard status",
+		"robot", latest.name, "missing_seconds", math.Round(latest.delay.at(endedAt)))
+}
+
+func (b *brokerSource) warnOfSilentBrokers(ids []string) {
+	if len(ids) == 0 {
+		return
+	}
+	slices.Sort(ids)
+	b.log.Warn("the recording may lack the robots of a broker that does not answer; see callboard status",
+		"brokers", strings.Join(slices.Compact(ids), " "))
 }
 
 // answeringBrokers returns the brokers that answer in time.

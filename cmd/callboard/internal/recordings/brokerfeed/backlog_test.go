@@ -2,6 +2,7 @@ package brokerfeed
 
 import (
 	"context"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -47,7 +48,7 @@ func TestRecorderWarnsOfALinkThatStalls(t *testing.T) {
 	}{
 		"at the end":                {false, 5 * time.Second, "robot=far missing_seconds=3"},
 		"while another robot sends": {true, 5 * time.Second, "robot=far missing_seconds=3"},
-		"before the first reading":  {true, 0, "sources=b1."},
+		"before the first reading":  {true, 0, "brokers=b1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rigtest.Simulate(t, func(t *testing.T) {
@@ -69,13 +70,13 @@ func TestRecorderWarnsOfALinkThatStalls(t *testing.T) {
 
 // The broker answers across a link of 35 kbit/s or more. A link of 3 kbit/s goes down.
 func TestRecorderWarnsOfALinkThatSlowsDown(t *testing.T) {
-	for _, kbit := range []int{3, 35, 40} {
+	for kbit, want := range map[int]string{3: "brokers=b1", 35: "robot=far", 40: "robot=far"} {
 		rigtest.Simulate(t, func(t *testing.T) {
 			r := rigtest.Of(t)
 			row := r.Row(r.Player(&rigtest.Robot{Lasers: 8}).Table("near"), r.Player(&rigtest.Robot{Lasers: 1}).Table("far"))
 			row[0].AwaitRobots(2)
 			time.AfterFunc(3*time.Second, func() { row[1].Cable.SetPath(row[0].Cable, rigtest.Path{Kbit: kbit}) })
-			if warning := record(r, r.Client(row[0]), 20*time.Second); !strings.Contains(warning, "robot=far") {
+			if warning := record(r, r.Client(row[0]), 20*time.Second); !strings.Contains(warning, want) {
 				t.Errorf("at %d kbit/s, the warning is %q", kbit, warning)
 			}
 		})
@@ -92,6 +93,34 @@ func TestRecorderWarnsOfItsOwnSlowLink(t *testing.T) {
 		client, err := host.Connect(t.Context(), callboard.Config{Brokers: []string{broker.URL}})
 		r.Must(err)
 		if warning := record(r, client, 20*time.Second); !strings.Contains(warning, "robot=r0") {
+			t.Errorf("the warning is %q", warning)
+		}
+	})
+}
+
+func TestADepartedRobotIsNotMissing(t *testing.T) {
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := rigtest.Of(t)
+		departing := r.Player(&rigtest.Robot{Lasers: 1})
+		row := r.Row("", departing.Table("gone")+r.Player(&rigtest.Robot{Lasers: 1}).Table("busy"))
+		row[0].AwaitRobots(2)
+		time.AfterFunc(3*time.Second, departing.Stop)
+		time.AfterFunc(17*time.Second, func() { row[1].Cable.SetPath(row[0].Cable, rigtest.Path{Delay: time.Minute}) })
+		if warning := record(r, r.Client(row[0]), 20*time.Second); !strings.Contains(warning, "robot=busy missing_seconds=3") {
+			t.Errorf("the warning is %q", warning)
+		}
+	})
+}
+
+func TestABrokerThatReturnsWithoutItsStoreGivesNoWarning(t *testing.T) {
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := rigtest.Of(t)
+		row := r.Row("", r.Player(&rigtest.Robot{Lasers: 1}).Table("far"))
+		row[0].AwaitRobots(1)
+		row[1].Stop()
+		r.Must(os.RemoveAll(row[1].DataDir()))
+		time.AfterFunc(5*time.Second, row[1].Start)
+		if warning := record(r, r.Client(row[0]), 40*time.Second); warning != "" {
 			t.Errorf("the warning is %q", warning)
 		}
 	})

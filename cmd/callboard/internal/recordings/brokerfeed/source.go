@@ -2,7 +2,6 @@
 package brokerfeed
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -41,8 +40,7 @@ func Source(client *callboard.Client, asked []callboard.Subscription, log *slog.
 		b.startedAt = time.Now()
 		err := b.run(ctx)
 		if ctx.Err() != nil {
-			b.warnOfUnheardSources()
-			b.warnOfBacklog(ctx)
+			b.warnOfLosses(ctx)
 		}
 		return err
 	}
@@ -59,19 +57,20 @@ type brokerSource struct {
 	told   map[player.Interface]bool // interfaces of which something was left out
 
 	startedAt     time.Time
-	unheard       map[string]bool // sources of the subscriptions that have neither listed a robot nor sent a reading
+	unheard       map[string]bool // brokers of the selected robots that have neither listed a robot nor sent a reading
 	notifications int             // so far
 }
 
 // brokerRobot is a robot whose readings come.
 type brokerRobot struct {
 	name, world, player string
-	source              string // of its notifications
+	broker              string // that reads it
 	port                uint32 // in the recording: a broker does not tell the server's
 	devices             map[string]*player.Device
 	heard               map[string]bool // devices that have sent a reading
 	current             []run.Record    // events from before the recording, until they are stamped
 	up                  bool
+	isAway              bool   // it has not been announced since it left
 	state               string // as listed last; "" if it has not been listed since it left
 	since               float64
 	delay               delay
@@ -120,7 +119,7 @@ func (b *brokerSource) subscribe(ctx context.Context) error {
 			b.log.Warn("the recording may lack robots", "why", subscribed.Warning)
 		}
 		for _, source := range subscribed.Sources {
-			b.unheard[source] = true
+			b.unheard[brokerOf(source)] = true
 		}
 	}
 	return nil
@@ -138,8 +137,10 @@ func (b *brokerSource) list(ctx context.Context) error {
 	}
 	for _, one := range list {
 		r := b.robot(one.Robot.Robot)
-		delete(b.unheard, one.Source)
-		r.source = cmp.Or(one.Source, r.source)
+		r.broker = one.Broker
+		if !one.Unreachable {
+			delete(b.unheard, one.Broker)
+		}
 		r.world, r.player, r.state, r.since = one.World, one.Player, one.State, one.Since
 		for _, d := range one.Devices {
 			if known := d.Device(); known != nil {
@@ -176,7 +177,7 @@ func (b *brokerSource) take(ctx context.Context, event callboard.Event) error {
 	switch e := event.(type) {
 	case *callboard.Notification:
 		b.notifications++
-		delete(b.unheard, e.Source)
+		delete(b.unheard, brokerOf(e.Source))
 		if err := b.listLateDevice(ctx, e); err != nil && ctx.Err() == nil {
 			b.log.Warn("a device may be recorded without its geometry", "robot", e.Robot, "err", err)
 		}
@@ -217,6 +218,7 @@ func (b *brokerSource) begin(r *brokerRobot) {
 		return int(a.Interf)<<16 + int(a.Index) - int(b.Interf)<<16 - int(b.Index)
 	})
 	r.up = true
+	r.isAway = false
 	r.current = nil
 	r.delay = b.newDelay(r.since)
 	clear(r.heard)
@@ -226,7 +228,7 @@ func (b *brokerSource) begin(r *brokerRobot) {
 // notification takes the messages that a reading came of.
 func (b *brokerSource) notification(n *callboard.Notification) error {
 	r := b.robot(n.Robot)
-	r.source = n.Source
+	r.broker = brokerOf(n.Source)
 	if !r.up {
 		b.begin(r)
 	}
@@ -322,7 +324,8 @@ func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 		if r.up && isListed {
 			return nil
 		}
-		r.source = e.Source
+		r.broker = brokerOf(e.Source)
+		r.isAway = false
 		r.delay = b.newDelay(e.Since)
 		// A list can take seconds, so one serves all robots that came up together.
 		if !isListed || r.state != protocol.RobotUp {
@@ -333,6 +336,7 @@ func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 		b.begin(r)
 	case protocol.RobotAway:
 		r.state = ""
+		r.isAway = true
 		if r.up {
 			r.up = false
 			b.tell(r, run.Record{Kind: run.Down})
