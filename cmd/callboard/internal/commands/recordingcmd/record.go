@@ -82,6 +82,14 @@ message, record reports the reason and exits with status 1.`,
 			if err != nil {
 				return err
 			}
+			awaitWarnings := func() {}
+			if c.IsSet("broker") {
+				feed, err := recordBroker(ctx, env, c, &r, devices)
+				if err != nil {
+					return err
+				}
+				awaitWarnings = feed.Wait
+			}
 			disconnect, err := recordBridges(ctx, env, settings, &r, devices)
 			defer disconnect()
 			if err != nil {
@@ -97,6 +105,7 @@ message, record reports the reason and exits with status 1.`,
 			stop := showProgress(env, recorder)
 			err = recorder.Run(ctx)
 			stop()
+			awaitWarnings()
 			if errors.Is(err, record.ErrNoAnswer) {
 				return fmt.Errorf("%w at %s; is one running there? (callboard sim, or player FILE.cfg)", err, addresses(r.Servers))
 			}
@@ -110,7 +119,7 @@ message, record reports the reason and exits with status 1.`,
 }
 
 // recordFrom fills in where the recording comes from, and what is stored with it. It returns
-// the configuration, whose ROS bridges it leaves out.
+// the configuration, whose ROS bridges it leaves out, as it does a broker.
 func recordFrom(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record.Config, devices []string) (*config.Config, error) {
 	players, err := cmdconfig.PlayerFlags(c)
 	if err != nil {
@@ -127,7 +136,7 @@ func recordFrom(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record
 	case c.IsSet("config") && c.IsSet("broker"):
 		return nil, cmdutil.Usagef("--config and --broker cannot be combined: the broker's own configuration applies")
 	case c.IsSet("broker"):
-		return config.Default(), recordBroker(ctx, env, c, r, devices)
+		return config.Default(), nil
 	}
 	var playerConfigs []string
 	for _, player := range players {

@@ -24,29 +24,30 @@ func recordBrokerFlags() []cli.Flag {
 }
 
 // recordBroker makes a broker what the recording comes from.
-func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record.Config, devices []string) error {
+func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record.Config, devices []string) (*brokerfeed.Feed, error) {
 	config, err := cmdclient.Connection(env, c, r.Logger)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var given *run.World
 	if name := c.String("world"); name != "" {
 		s, err := cmdconfig.Resolve(env, scenario.Inputs{World: name})
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if given, err = s.Stored(); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	client, err := cmdclient.Dial(ctx, config)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if r.World, err = brokerfeed.Files(ctx, client, config, given, r.Logger); err != nil {
 		client.Close()
-		return err
+		return nil, err
 	}
-	r.Source = brokerfeed.Source(client, brokerfeed.Subscriptions(r.Output, cmdutil.TextsOf(c, "robot"), devices), r.Logger)
-	return nil
+	feed := brokerfeed.NewFeed(client, brokerfeed.Subscriptions(r.Output, cmdutil.TextsOf(c, "robot"), devices), r.Logger)
+	r.Source = feed.Run
+	return feed, nil
 }

@@ -264,7 +264,7 @@ func TestOutageOrderInRecording(t *testing.T) {
 	o.must(err)
 	defer c.Close()
 	var disk sync.Mutex // locked while it stalls
-	source := brokerfeed.Source(c, brokerfeed.Subscriptions("run.log", nil, nil), slog.New(slog.DiscardHandler))
+	source := brokerfeed.NewFeed(c, brokerfeed.Subscriptions("run.log", nil, nil), slog.New(slog.DiscardHandler)).Run
 	go source(o.ctx, func(r *run.Record) {
 		disk.Lock()
 		defer disk.Unlock()

@@ -32,7 +32,7 @@ func TestSameAnswersOfPublishedReadings(t *testing.T) {
 					}
 				}
 				publish("oven", "custom", 0, nil)
-				r, err := record.New(record.Config{Output: output, Source: brokerfeed.Source(commandtest.SubscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler))})
+				r, err := record.New(record.Config{Output: output, Source: brokerfeed.NewFeed(commandtest.SubscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)).Run})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -74,7 +74,7 @@ func TestRecordOfBriefPublishers(t *testing.T) {
 			}
 		}
 		publish(events, "probe", 0)
-		r, err := record.New(record.Config{Output: output, Source: brokerfeed.Source(commandtest.SubscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler))})
+		r, err := record.New(record.Config{Output: output, Source: brokerfeed.NewFeed(commandtest.SubscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)).Run})
 		if err != nil {
 			t.Fatal(err)
 		}

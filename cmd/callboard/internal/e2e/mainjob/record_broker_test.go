@@ -42,7 +42,7 @@ func TestRecordAnnotationsOfABroker(t *testing.T) {
 			t.Fatal(err)
 		}
 		output := filepath.Join(t.TempDir(), "broker.log")
-		r, err := record.New(record.Config{Output: output, Source: brokerfeed.Source(client, brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler))})
+		r, err := record.New(record.Config{Output: output, Source: brokerfeed.NewFeed(client, brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)).Run})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -62,7 +62,7 @@ func TestRecordOfARobotThatIsUp(t *testing.T) {
 		output := filepath.Join(t.TempDir(), "broker.mcap")
 		r, err := record.New(record.Config{
 			Output: output,
-			Source: brokerfeed.Source(client, brokerfeed.Subscriptions(output, []string{"r*"}, nil), slog.New(slog.DiscardHandler)),
+			Source: brokerfeed.NewFeed(client, brokerfeed.Subscriptions(output, []string{"r*"}, nil), slog.New(slog.DiscardHandler)).Run,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -106,7 +106,7 @@ func TestSameAnswersOfEveryInterface(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				config.Source = brokerfeed.Source(client, brokerfeed.Subscriptions(name, nil, nil), slog.New(slog.DiscardHandler))
+				config.Source = brokerfeed.NewFeed(client, brokerfeed.Subscriptions(name, nil, nil), slog.New(slog.DiscardHandler)).Run
 			}
 			r, err := record.New(config)
 			if err != nil {

@@ -8,16 +8,18 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"callboard/bridge/node"
 	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
 )
 
 const (
 	tolerableDelay = 2               // s by which readings may fall behind without a warning
 	leastBacklog   = 16 << 10        // bytes
-	backlogTimeout = 5 * time.Second // for the list that shows a backlog
+	backlogTimeout = 3 * time.Second // for the lists; a command has 5 s to stop after Ctrl-C
 )
 
 // delay follows how far a robot's readings have fallen behind real time. Its first reading counts
@@ -68,21 +70,26 @@ func (b *brokerSource) warnOfLosses(ctx context.Context) {
 	suspects := slices.DeleteFunc(slices.Collect(maps.Values(b.robots)), func(r *brokerRobot) bool {
 		return r.delay.began.IsZero() || r.delay.at(endedAt) <= tolerableDelay
 	})
-	var brokers []node.Broker
-	if len(suspects) > 0 {
-		brokers = b.answeringBrokers(ctx)
+	if len(suspects) == 0 && len(b.unheard) == 0 {
+		return
 	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), backlogTimeout)
+	defer cancel()
+	brokers := b.answeringBrokers(ctx)
+	answers := func(id string) bool {
+		return slices.ContainsFunc(brokers, func(broker node.Broker) bool { return broker.ID == id })
+	}
+	upRobots := sync.OnceValue(func() map[string]bool { return b.upRobots(ctx) })
 	perSecond := float64(b.notifications) / endedAt.Sub(b.startedAt).Seconds()
 	isAnyBacklogged := slices.ContainsFunc(brokers, func(broker node.Broker) bool { return hasBacklog(broker, perSecond) })
-	silentBrokers := slices.Collect(maps.Keys(b.unheard))
+	silentBrokers := slices.DeleteFunc(slices.Collect(maps.Keys(b.unheard)), func(id string) bool { return answers(id) && !isAnyBacklogged })
 	var late []*brokerRobot
 	for _, r := range suspects {
-		hasAnswered := slices.ContainsFunc(brokers, func(broker node.Broker) bool { return broker.ID == r.broker })
 		switch {
-		case r.isAway && !hasAnswered: // it may have left, or only be out of reach
+		case r.isAway && !answers(r.broker): // it may have left, or only be unreachable
 			silentBrokers = append(silentBrokers, r.broker)
-		case r.isAway:
-		case !hasAnswered, r.delay.isLate() && isAnyBacklogged:
+		case r.isAway && !upRobots()[r.name]: // it has left
+		case r.isAway, !answers(r.broker), r.delay.isLate() && isAnyBacklogged:
 			late = append(late, r)
 		}
 	}
@@ -104,20 +111,34 @@ func (b *brokerSource) warnOfSilentBrokers(ids []string) {
 		return
 	}
 	slices.Sort(ids)
-	b.log.Warn("the recording may lack the robots of a broker that does not answer; see callboard status",
+	b.log.Warn("the recording may lack the robots of a broker that is slow or unreachable; see callboard status",
 		"brokers", strings.Join(slices.Compact(ids), " "))
 }
 
 // answeringBrokers returns the brokers that answer in time.
 func (b *brokerSource) answeringBrokers(ctx context.Context) []node.Broker {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), backlogTimeout)
-	defer cancel()
 	answer, err := b.client.List(ctx, "brokers")
 	var brokers []node.Broker
 	if err != nil || json.Unmarshal(answer, &brokers) != nil {
 		return nil
 	}
 	return slices.DeleteFunc(brokers, func(broker node.Broker) bool { return broker.Error != "" })
+}
+
+// upRobots returns the robots that the brokers list as up in time.
+func (b *brokerSource) upRobots(ctx context.Context) map[string]bool {
+	answer, err := b.client.List(ctx, "robots")
+	var robots []node.Robot
+	if err != nil || json.Unmarshal(answer, &robots) != nil {
+		return nil
+	}
+	isUp := map[string]bool{}
+	for _, r := range robots {
+		if r.State == protocol.RobotUp {
+			isUp[r.Robot.Robot] = true
+		}
+	}
+	return isUp
 }
 
 // hasBacklog reports whether a broker is behind with its readings, its links or its clients. Some notifications

@@ -17,7 +17,9 @@ func record(r *rigtest.Rig, client *callboard.Client, duration time.Duration) st
 	log := r.NewLog("recorder")
 	ctx, cancel := context.WithTimeout(context.Background(), duration)
 	defer cancel()
-	_ = Source(client, Subscriptions("run.log", nil, nil), log.Logger())(ctx, func(*run.Record) {}) // it ends with ctx
+	feed := NewFeed(client, Subscriptions("run.log", nil, nil), log.Logger())
+	_ = feed.Run(ctx, func(*run.Record) {}) // it ends with ctx
+	feed.Wait()
 	for line := range strings.Lines(log.String()) {
 		if strings.Contains(line, "see callboard status") {
 			return line
@@ -126,6 +128,27 @@ func TestABrokerThatReturnsWithoutItsStoreGivesNoWarning(t *testing.T) {
 	})
 }
 
+// The robot is away for the recorder, and the news of its return waits behind its readings.
+func TestRecorderWarnsOfALinkThatReturnsAtTheEnd(t *testing.T) {
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := rigtest.Of(t)
+		row := r.Row("", r.Player(&rigtest.Robot{Lasers: 1}).Table("far"))
+		row[0].AwaitRobots(1)
+		log := r.NewLog("recorder")
+		feed := NewFeed(r.Client(row[0]), nil, log.Logger())
+		feed.source.startedAt = time.Now()
+		far := feed.source.robot("far")
+		far.broker = "b1"
+		far.isAway = true
+		far.delay.began = time.Now()
+		time.Sleep(9 * time.Second)
+		feed.source.warnOfLosses(t.Context())
+		if !strings.Contains(log.String(), "robot=far missing_seconds=9") {
+			t.Errorf("the log is %q", log)
+		}
+	})
+}
+
 // A robot that sends rarely is silent, but its readings are not on their way.
 func TestAnIdleRobotGivesNoWarning(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
@@ -185,7 +208,7 @@ func TestRecorderPassesOnTheBrokersWarning(t *testing.T) {
 		log := r.NewLog("recorder")
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
-		_ = Source(r.Client(broker), Subscriptions("run.mcap", []string{"typo"}, nil), log.Logger())(ctx, func(*run.Record) {}) // it ends with ctx
+		_ = NewFeed(r.Client(broker), Subscriptions("run.mcap", []string{"typo"}, nil), log.Logger()).Run(ctx, func(*run.Record) {}) // it ends with ctx
 		if strings.Count(log.String(), "no registered robot can match") != 1 {
 			t.Errorf("the log is %q", log)
 		}

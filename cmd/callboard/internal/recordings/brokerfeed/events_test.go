@@ -52,7 +52,7 @@ func TestRecordingBeginsWithCurrentEvents(t *testing.T) {
 		var got [][]iface.CustomField
 		recording, stop := context.WithTimeout(ctx, 3*time.Second)
 		defer stop()
-		source := Source(connect(), Subscriptions("run.mcap", nil, nil), slog.New(slog.DiscardHandler))
+		source := NewFeed(connect(), Subscriptions("run.mcap", nil, nil), slog.New(slog.DiscardHandler)).Run
 		running.Go(func() {
 			time.Sleep(time.Second)
 			if err := door.Publish(ctx, callboard.Reading{Robot: "door", Fields: map[string]any{"open": false}}); err != nil {

@@ -31,21 +31,6 @@ func Subscriptions(output string, robots, devices []string) []callboard.Subscrip
 	return asked
 }
 
-// Source returns what a client of a broker is told as records.
-func Source(client *callboard.Client, asked []callboard.Subscription, log *slog.Logger) func(context.Context, func(*run.Record)) error {
-	b := &brokerSource{client: client, asked: asked, log: log, robots: map[string]*brokerRobot{}, told: map[player.Interface]bool{}}
-	return func(ctx context.Context, put func(*run.Record)) error {
-		defer client.Close()
-		b.put = put
-		b.startedAt = time.Now()
-		err := b.run(ctx)
-		if ctx.Err() != nil {
-			b.warnOfLosses(ctx)
-		}
-		return err
-	}
-}
-
 // brokerSource returns what a broker sends as records.
 type brokerSource struct {
 	client *callboard.Client
