@@ -25,6 +25,7 @@ const (
 // delay follows how far a robot's readings have fallen behind real time. Its first reading counts
 // as taken when the recording of the robot began, because stamps cannot show how long it has waited.
 type delay struct {
+	since     float64   // see beginDelay
 	began     time.Time // zero until the robot has been up
 	arrivedAt time.Time // of the latest reading; zero before the first
 	stamp     float64   // of that reading
@@ -46,15 +47,22 @@ func (d *delay) at(now time.Time) float64 {
 	return now.Sub(d.began).Seconds() - d.stamp - d.leastLag
 }
 
-// isLate reports whether the latest reading was late when it arrived.
-func (d *delay) isLate() bool {
-	return !d.arrivedAt.IsZero() && d.at(d.arrivedAt) > tolerableDelay
+// beginDelay takes the Unix time of its broker's clock since which a robot has been up. That
+// time stays the same, and so does the delay, if the robot has only been unreachable.
+func (b *brokerSource) beginDelay(r *brokerRobot, since float64) {
+	if !r.delay.began.IsZero() && math.Abs(since-r.delay.since) < 1e-3 {
+		return
+	}
+	upFor := max(0, time.Since(time.UnixMilli(int64(since*1000))))
+	r.delay = delay{since: since, began: time.Now().Add(-min(upFor, time.Since(b.startedAt)))}
 }
 
-// newDelay returns the delay of a robot that has been up since some Unix time of its broker's clock.
-func (b *brokerSource) newDelay(since float64) delay {
-	upFor := max(0, time.Since(time.UnixMilli(int64(since*1000))))
-	return delay{began: time.Now().Add(-min(upFor, time.Since(b.startedAt)))}
+// mayAwaitBacklog reports whether the robot's latest reading was late, or it has sent none since its return.
+func (r *brokerRobot) mayAwaitBacklog() bool {
+	if r.delay.arrivedAt.IsZero() {
+		return false
+	}
+	return r.delay.at(r.delay.arrivedAt) > tolerableDelay || len(r.heard) == 0
 }
 
 // brokerOf returns the ID of a source's broker, which outlasts the loss of its store.
@@ -89,7 +97,7 @@ func (b *brokerSource) warnOfLosses(ctx context.Context) {
 		case r.isAway && !answers(r.broker): // it may have left, or only be unreachable
 			silentBrokers = append(silentBrokers, r.broker)
 		case r.isAway && !upRobots()[r.name]: // it has left
-		case r.isAway, !answers(r.broker), r.delay.isLate() && isAnyBacklogged:
+		case r.isAway, !answers(r.broker), r.mayAwaitBacklog() && isAnyBacklogged:
 			late = append(late, r)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
 	"callboard/player/run"
+	"callboard/subscribe/protocol"
 )
 
 // record records what a client gets, and returns the recorder's warning of missing readings, or "".
@@ -128,25 +129,36 @@ func TestABrokerThatReturnsWithoutItsStoreGivesNoWarning(t *testing.T) {
 	})
 }
 
-// The robot is away for the recorder, and the news of its return waits behind its readings.
-func TestRecorderWarnsOfALinkThatReturnsAtTheEnd(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		r := rigtest.Of(t)
-		row := r.Row("", r.Player(&rigtest.Robot{Lasers: 1}).Table("far"))
-		row[0].AwaitRobots(1)
-		log := r.NewLog("recorder")
-		feed := NewFeed(r.Client(row[0]), nil, log.Logger())
-		feed.source.startedAt = time.Now()
-		far := feed.source.robot("far")
-		far.broker = "b1"
-		far.isAway = true
-		far.delay.began = time.Now()
-		time.Sleep(9 * time.Second)
-		feed.source.warnOfLosses(t.Context())
-		if !strings.Contains(log.String(), "robot=far missing_seconds=9") {
-			t.Errorf("the log is %q", log)
-		}
-	})
+// The robot's readings wait behind a slow link, with or without the news that it is reachable again.
+func TestRecorderWarnsOfARobotThatReturnsAtTheEnd(t *testing.T) {
+	for _, states := range [][]string{{protocol.RobotAway}, {protocol.RobotAway, protocol.RobotUp}} {
+		rigtest.Simulate(t, func(t *testing.T) {
+			r := rigtest.Of(t)
+			broker := r.Broker("b0", r.Player(&rigtest.Robot{Lasers: 8}).Table("r0"))
+			broker.AwaitRobots(1)
+			backlogged := r.Client(broker)
+			_, err := backlogged.Subscribe(t.Context(), callboard.Subscription{ID: "all", Condition: "true"})
+			r.Must(err)
+			backlogged.Events() // which nobody reads
+			log := r.NewLog("recorder")
+			source := NewFeed(r.Client(broker), nil, log.Logger()).source
+			source.put = func(*run.Record) {}
+			source.startedAt = time.Now()
+			r.Must(source.list(t.Context()))
+			robot := source.robot("r0")
+			source.begin(robot)
+			robot.delay.take(0)
+			time.Sleep(time.Minute)
+			for _, state := range states {
+				event := protocol.Robot{Robot: "r0", Source: "b0.1", State: state, Since: robot.since}
+				r.Must(source.take(t.Context(), &callboard.Robot{Robot: event}))
+			}
+			source.warnOfLosses(t.Context())
+			if !strings.Contains(log.String(), "robot=r0 missing_seconds=60") {
+				t.Errorf("after %v, the log is %q", states, log)
+			}
+		})
+	}
 }
 
 // A robot that sends rarely is silent, but its readings are not on their way.

@@ -205,7 +205,7 @@ func (b *brokerSource) begin(r *brokerRobot) {
 	r.up = true
 	r.isAway = false
 	r.current = nil
-	r.delay = b.newDelay(r.since)
+	b.beginDelay(r, r.since)
 	clear(r.heard)
 	b.tell(r, up)
 }
@@ -311,7 +311,7 @@ func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 		}
 		r.broker = brokerOf(e.Source)
 		r.isAway = false
-		r.delay = b.newDelay(e.Since)
+		b.beginDelay(r, e.Since)
 		// A list can take seconds, so one serves all robots that came up together.
 		if !isListed || r.state != protocol.RobotUp {
 			if err := b.list(ctx); err != nil {
