@@ -47,22 +47,24 @@ func (d *delay) at(now time.Time) float64 {
 	return now.Sub(d.began).Seconds() - d.stamp - d.leastLag
 }
 
-// beginDelay takes the Unix time of its broker's clock since which a robot has been up. That
-// time stays the same, and so does the delay, if the robot has only been unreachable.
+// isLate reports whether the latest reading was late when it arrived.
+func (d *delay) isLate() bool {
+	return !d.arrivedAt.IsZero() && d.at(d.arrivedAt) > tolerableDelay
+}
+
+// isOf reports whether the delay is that of the robot's connection at some Unix time. The time
+// stays the same if the robot has only been unreachable.
+func (d *delay) isOf(since float64) bool {
+	return !d.began.IsZero() && math.Abs(since-d.since) < 1e-3
+}
+
+// beginDelay takes the Unix time of its broker's clock since which a robot has been up.
 func (b *brokerSource) beginDelay(r *brokerRobot, since float64) {
-	if !r.delay.began.IsZero() && math.Abs(since-r.delay.since) < 1e-3 {
+	if r.delay.isOf(since) {
 		return
 	}
 	upFor := max(0, time.Since(time.UnixMilli(int64(since*1000))))
 	r.delay = delay{since: since, began: time.Now().Add(-min(upFor, time.Since(b.startedAt)))}
-}
-
-// mayAwaitBacklog reports whether the robot's latest reading was late, or it has sent none since its return.
-func (r *brokerRobot) mayAwaitBacklog() bool {
-	if r.delay.arrivedAt.IsZero() {
-		return false
-	}
-	return r.delay.at(r.delay.arrivedAt) > tolerableDelay || len(r.heard) == 0
 }
 
 // brokerOf returns the ID of a source's broker, which outlasts the loss of its store.
@@ -72,7 +74,7 @@ func brokerOf(source string) string {
 }
 
 // warnOfLosses follows the end of the recording. A slow simulator or an idle robot falls behind too,
-// so a warning needs a broker that has a backlog or does not answer.
+// so a warning needs a broker that has a backlog, does not answer, or has only just returned.
 func (b *brokerSource) warnOfLosses(ctx context.Context) {
 	endedAt := time.Now()
 	suspects := slices.DeleteFunc(slices.Collect(maps.Values(b.robots)), func(r *brokerRobot) bool {
@@ -97,7 +99,7 @@ func (b *brokerSource) warnOfLosses(ctx context.Context) {
 		case r.isAway && !answers(r.broker): // it may have left, or only be unreachable
 			silentBrokers = append(silentBrokers, r.broker)
 		case r.isAway && !upRobots()[r.name]: // it has left
-		case r.isAway, !answers(r.broker), r.mayAwaitBacklog() && isAnyBacklogged:
+		case r.isAway, !answers(r.broker), b.interrupted[r.broker], r.delay.isLate() && isAnyBacklogged:
 			late = append(late, r)
 		}
 	}

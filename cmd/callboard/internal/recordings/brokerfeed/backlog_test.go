@@ -129,17 +129,13 @@ func TestABrokerThatReturnsWithoutItsStoreGivesNoWarning(t *testing.T) {
 	})
 }
 
-// The robot's readings wait behind a slow link, with or without the news that it is reachable again.
+// The brokers answer again, but the readings of the outage have yet to arrive.
 func TestRecorderWarnsOfARobotThatReturnsAtTheEnd(t *testing.T) {
-	for _, states := range [][]string{{protocol.RobotAway}, {protocol.RobotAway, protocol.RobotUp}} {
+	for _, states := range [][]string{{protocol.RobotAway}, {protocol.RobotAway, protocol.RobotUp}, nil} {
 		rigtest.Simulate(t, func(t *testing.T) {
 			r := rigtest.Of(t)
 			broker := r.Broker("b0", r.Player(&rigtest.Robot{Lasers: 8}).Table("r0"))
 			broker.AwaitRobots(1)
-			backlogged := r.Client(broker)
-			_, err := backlogged.Subscribe(t.Context(), callboard.Subscription{ID: "all", Condition: "true"})
-			r.Must(err)
-			backlogged.Events() // which nobody reads
 			log := r.NewLog("recorder")
 			source := NewFeed(r.Client(broker), nil, log.Logger()).source
 			source.put = func(*run.Record) {}
@@ -149,6 +145,9 @@ func TestRecorderWarnsOfARobotThatReturnsAtTheEnd(t *testing.T) {
 			source.begin(robot)
 			robot.delay.take(0)
 			time.Sleep(time.Minute)
+			if states == nil {
+				r.Must(source.take(t.Context(), &callboard.Detached{}))
+			}
 			for _, state := range states {
 				event := protocol.Robot{Robot: "r0", Source: "b0.1", State: state, Since: robot.since}
 				r.Must(source.take(t.Context(), &callboard.Robot{Robot: event}))

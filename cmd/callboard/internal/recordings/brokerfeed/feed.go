@@ -19,7 +19,11 @@ type Feed struct {
 
 // NewFeed returns a feed, which closes the client after its run.
 func NewFeed(client *callboard.Client, asked []callboard.Subscription, log *slog.Logger) *Feed {
-	return &Feed{source: &brokerSource{client: client, asked: asked, log: log, robots: map[string]*brokerRobot{}, told: map[player.Interface]bool{}}}
+	return &Feed{source: &brokerSource{
+		client: client, asked: asked, log: log,
+		robots: map[string]*brokerRobot{}, told: map[player.Interface]bool{},
+		unheard: map[string]bool{}, interrupted: map[string]bool{},
+	}}
 }
 
 // Run is a record.Config.Source. Its warnings of losses need the brokers, so they follow in the

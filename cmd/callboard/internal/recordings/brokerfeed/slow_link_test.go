@@ -54,7 +54,7 @@ func TestOneListServesRobotsThatCameUpTogether(t *testing.T) {
 		client := brokerOfWorlds(r, "a", "b", "c")
 		log := r.NewLog("recorder")
 		var up []string
-		source := &brokerSource{client: client, robots: map[string]*brokerRobot{}, log: log.Logger()}
+		source := NewFeed(client, nil, log.Logger()).source
 		source.put = func(record *run.Record) {
 			if record.Kind == run.Up && len(record.Devices) > 0 {
 				up = append(up, record.Robot)

@@ -43,6 +43,7 @@ type brokerSource struct {
 
 	startedAt     time.Time
 	unheard       map[string]bool // brokers of the selected robots that have neither listed a robot nor sent a reading
+	interrupted   map[string]bool // brokers that have sent no reading since they were unreachable
 	notifications int             // so far
 }
 
@@ -94,7 +95,6 @@ func (b *brokerSource) run(ctx context.Context) error {
 }
 
 func (b *brokerSource) subscribe(ctx context.Context) error {
-	b.unheard = map[string]bool{}
 	for i, s := range b.asked {
 		subscribed, err := b.client.Subscribe(ctx, s)
 		if err != nil {
@@ -163,12 +163,17 @@ func (b *brokerSource) take(ctx context.Context, event callboard.Event) error {
 	case *callboard.Notification:
 		b.notifications++
 		delete(b.unheard, brokerOf(e.Source))
+		delete(b.interrupted, brokerOf(e.Source))
 		if err := b.listLateDevice(ctx, e); err != nil && ctx.Err() == nil {
 			b.log.Warn("a device may be recorded without its geometry", "robot", e.Robot, "err", err)
 		}
 		return b.notification(e)
 	case *callboard.Robot:
 		return b.state(ctx, e)
+	case *callboard.Detached:
+		for _, r := range b.robots {
+			b.interrupted[r.broker] = true
+		}
 	case *callboard.Gap:
 		b.log.Warn("the broker dropped readings", "source", e.Source, "why", e.Why)
 		for _, r := range b.robots {
@@ -310,6 +315,9 @@ func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 			return nil
 		}
 		r.broker = brokerOf(e.Source)
+		if r.isAway && r.delay.isOf(e.Since) {
+			b.interrupted[r.broker] = true
+		}
 		r.isAway = false
 		b.beginDelay(r, e.Since)
 		// A list can take seconds, so one serves all robots that came up together.
