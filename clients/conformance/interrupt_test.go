@@ -3,12 +3,14 @@
 package conformance
 
 import (
+	"context"
 	"os"
 	"testing"
 	"time"
 
 	"github.com/gorilla/websocket"
 
+	callboard "callboard/clients/go"
 	"callboard/player/systemtest"
 	"callboard/sim/simdriver"
 	"callboard/sim/simtest"
@@ -48,12 +50,37 @@ func awaitSubscriptions(t *testing.T, broker string, some bool) {
 	}
 }
 
+// awaitRobot stops a robot as soon as a broker can. The registry may learn of a new neighbour's robots only at the next heartbeat.
+func awaitRobot(t *testing.T, broker, robot string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	client, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{broker}, Anonymous: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	poll := time.NewTicker(20 * time.Millisecond)
+	defer poll.Stop()
+	for range poll.C {
+		_, err := client.Command(ctx, callboard.Command{Robot: robot, Name: "stop"})
+		if err == nil {
+			return
+		}
+		if ctx.Err() != nil {
+			t.Fatalf("waiting for %s: %v", robot, err)
+		}
+	}
+}
+
 func TestInterruptedProgramsUnsubscribe(t *testing.T) {
 	systemtest.Require(t)
 	for _, l := range libraries {
 		t.Run(l.name, func(t *testing.T) {
 			p := newPair(t, 0.4, [2]string{}, simtest.Serve(t, openFloor, "floor.world", simdriver.Config{Speed: 1}, "r0", "r1"), nil)
 			broker := p.relays[0].url()
+			awaitRobot(t, broker, "r0")
+			awaitRobot(t, broker, "r1")
 			t.Setenv("CALLBOARD_URL", broker)
 			for _, args := range [][]string{{"manual"}, {"fleet", broker, "r*"}, {"near", broker, "r1"}, {"drive", broker, "r1"}, {"follow", "r0", "r1", broker}, {"avoid"}} {
 				t.Run(args[0], func(t *testing.T) {
