@@ -19,6 +19,7 @@ import (
 const (
 	tolerableDelay = 2               // s by which readings may fall behind without a warning
 	leastBacklog   = 16 << 10        // bytes
+	resendTime     = 5 * time.Second // after an outage, within which its first reading arrives
 	backlogTimeout = 3 * time.Second // for the lists; a command has 5 s to stop after Ctrl-C
 )
 
@@ -52,7 +53,7 @@ func (d *delay) isLate() bool {
 	return !d.arrivedAt.IsZero() && d.at(d.arrivedAt) > tolerableDelay
 }
 
-// isOf reports whether the delay is that of the robot's connection at some Unix time. The time
+// isOf reports whether the delay belongs to the connection that began at since. That time
 // stays the same if the robot has only been unreachable.
 func (d *delay) isOf(since float64) bool {
 	return !d.began.IsZero() && math.Abs(since-d.since) < 1e-3
@@ -65,6 +66,17 @@ func (b *brokerSource) beginDelay(r *brokerRobot, since float64) {
 	}
 	upFor := max(0, time.Since(time.UnixMilli(int64(since*1000))))
 	r.delay = delay{since: since, began: time.Now().Add(-min(upFor, time.Since(b.startedAt)))}
+}
+
+// noteAttachment takes a new connection of the client.
+func (b *brokerSource) noteAttachment() {
+	if !b.isDetached {
+		return
+	}
+	b.isDetached = false
+	for _, r := range b.robots {
+		b.returnedAt[r.broker] = time.Now()
+	}
 }
 
 // brokerOf returns the ID of a source's broker, which outlasts the loss of its store.
@@ -95,11 +107,13 @@ func (b *brokerSource) warnOfLosses(ctx context.Context) {
 	silentBrokers := slices.DeleteFunc(slices.Collect(maps.Keys(b.unheard)), func(id string) bool { return answers(id) && !isAnyBacklogged })
 	var late []*brokerRobot
 	for _, r := range suspects {
+		mayResend := b.isDetached || endedAt.Sub(b.returnedAt[r.broker]) < resendTime
+		isHeldUp := r.delay.isLate() && isAnyBacklogged
 		switch {
 		case r.isAway && !answers(r.broker): // it may have left, or only be unreachable
 			silentBrokers = append(silentBrokers, r.broker)
 		case r.isAway && !upRobots()[r.name]: // it has left
-		case r.isAway, !answers(r.broker), b.interrupted[r.broker], r.delay.isLate() && isAnyBacklogged:
+		case r.isAway, !answers(r.broker), mayResend, isHeldUp:
 			late = append(late, r)
 		}
 	}

@@ -160,6 +160,31 @@ func TestRecorderWarnsOfARobotThatReturnsAtTheEnd(t *testing.T) {
 	}
 }
 
+func TestAnEarlierOutageGivesNoWarningOfAnIdleRobot(t *testing.T) {
+	for _, isOwnLink := range []bool{true, false} {
+		rigtest.Simulate(t, func(t *testing.T) {
+			r := rigtest.Of(t)
+			row := r.Row("", "")
+			host := r.NewHost()
+			client, err := host.Connect(t.Context(), callboard.Config{Brokers: []string{row[0].URL}})
+			r.Must(err)
+			publisher := r.Client(row[1])
+			peer := row[1].Cable
+			if isOwnLink {
+				peer = host.Cable
+			}
+			time.AfterFunc(3*time.Second, func() {
+				r.Must(publisher.Publish(t.Context(), callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}))
+			})
+			time.AfterFunc(5*time.Second, func() { peer.SetPath(row[0].Cable, rigtest.Path{Delay: 20 * time.Second}) })
+			time.AfterFunc(25*time.Second, func() { peer.SetPath(row[0].Cable, rigtest.Path{}) })
+			if warning := record(r, client, 2*time.Minute); warning != "" {
+				t.Errorf("with its own link stalled (%v), the warning is %q", isOwnLink, warning)
+			}
+		})
+	}
+}
+
 // A robot that sends rarely is silent, but its readings are not on their way.
 func TestAnIdleRobotGivesNoWarning(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"callboard/player/run"
 )
 
-// Feed supplies a recorder with what a client of a broker is told.
+// Feed supplies a recorder with what a client of a broker receives.
 type Feed struct {
 	source *brokerSource
 	ending sync.WaitGroup
@@ -22,7 +22,7 @@ func NewFeed(client *callboard.Client, asked []callboard.Subscription, log *slog
 	return &Feed{source: &brokerSource{
 		client: client, asked: asked, log: log,
 		robots: map[string]*brokerRobot{}, told: map[player.Interface]bool{},
-		unheard: map[string]bool{}, interrupted: map[string]bool{},
+		unheard: map[string]bool{}, returnedAt: map[string]time.Time{},
 	}}
 }
 

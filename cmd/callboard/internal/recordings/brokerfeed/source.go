@@ -42,9 +42,10 @@ type brokerSource struct {
 	told   map[player.Interface]bool // interfaces of which something was left out
 
 	startedAt     time.Time
-	unheard       map[string]bool // brokers of the selected robots that have neither listed a robot nor sent a reading
-	interrupted   map[string]bool // brokers that have sent no reading since they were unreachable
-	notifications int             // so far
+	unheard       map[string]bool      // brokers of the selected robots that have neither listed a robot nor sent a reading
+	returnedAt    map[string]time.Time // of brokers that have sent no reading since an outage ended
+	isDetached    bool                 // the client has lost its connection
+	notifications int                  // so far
 }
 
 // brokerRobot is a robot whose readings come.
@@ -56,7 +57,7 @@ type brokerRobot struct {
 	heard               map[string]bool // devices that have sent a reading
 	current             []run.Record    // events from before the recording, until they are stamped
 	up                  bool
-	isAway              bool   // it has not been announced since it left
+	isAway              bool   // nothing has been heard of it since it left
 	state               string // as listed last; "" if it has not been listed since it left
 	since               float64
 	delay               delay
@@ -163,7 +164,7 @@ func (b *brokerSource) take(ctx context.Context, event callboard.Event) error {
 	case *callboard.Notification:
 		b.notifications++
 		delete(b.unheard, brokerOf(e.Source))
-		delete(b.interrupted, brokerOf(e.Source))
+		delete(b.returnedAt, brokerOf(e.Source))
 		if err := b.listLateDevice(ctx, e); err != nil && ctx.Err() == nil {
 			b.log.Warn("a device may be recorded without its geometry", "robot", e.Robot, "err", err)
 		}
@@ -171,9 +172,9 @@ func (b *brokerSource) take(ctx context.Context, event callboard.Event) error {
 	case *callboard.Robot:
 		return b.state(ctx, e)
 	case *callboard.Detached:
-		for _, r := range b.robots {
-			b.interrupted[r.broker] = true
-		}
+		b.isDetached = true
+	case *callboard.Attached:
+		b.noteAttachment()
 	case *callboard.Gap:
 		b.log.Warn("the broker dropped readings", "source", e.Source, "why", e.Why)
 		for _, r := range b.robots {
@@ -316,7 +317,7 @@ func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 		}
 		r.broker = brokerOf(e.Source)
 		if r.isAway && r.delay.isOf(e.Since) {
-			b.interrupted[r.broker] = true
+			b.returnedAt[r.broker] = time.Now()
 		}
 		r.isAway = false
 		b.beginDelay(r, e.Since)
