@@ -116,6 +116,7 @@ func TestPage(t *testing.T) {
 		"a replay in its world":          testReplay,
 		"a replay is controlled":         testReplayBar,
 		"a paused moment matches":        testPausedMatches,
+		"each scanner is shown":          testEachScannerIsShown,
 		"a failure explains itself":      testFailure,
 		"ROS topics":                     testTopics,
 		"why":                            testWhy,

@@ -32,3 +32,23 @@ func testPausedMatches(t *testing.T, chromium context.Context) {
 	p.condition("laser.time > 32.1")
 	p.until(`callboard.subscriptions[1]?.count === 1`)
 }
+
+// testEachScannerIsShown checks that a scanner whose stamps lag behind those of another still reaches the map.
+func testEachScannerIsShown(t *testing.T, chromium context.Context) {
+	recording, err := filepath.Abs("../../testdata/trials/two-scanners.log")
+	if err != nil {
+		t.Fatal(err)
+	}
+	url := command(t, built(t), 1, "view", recording, "--paused", "--listen", "127.0.0.1:0")[0]
+	p := open(t, chromium, url)
+	p.look(1440, 900, 1, false)
+
+	// The page must subscribe before the first scan, because a new subscription gets the latest scan of every device.
+	p.do(`window.subscribed = false; (async () => {
+		while (!subscribed) subscribed = (await fetch("/api/subscriptions").then((answer) => answer.text())).includes('"page.laser"');
+	})()`)
+	p.until(`subscribed && callboard.replay?.playing === false && callboard.robots[0]?.scans === 0`)
+
+	p.click("#replay-play")
+	p.until(`callboard.robots[0].scans === 2`)
+}

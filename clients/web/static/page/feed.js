@@ -12,6 +12,7 @@ const crowd = 40; // robots in view; above that only the selected one's scans ar
 const lookPeriod = 1000; // ms between looks at who is in view
 const slowInterval = 1; // s between a robot's readings in an overloaded browser
 const few = 8; // robots whose readings are never slowed
+const maxOwnTurns = 8; // scanners of one kind with a subscription each; further ones share their robot's turns
 
 // How often, in s, a robot's reading is asked for, by how many are asked for.
 const often = [[12, 0.1], [Infinity, 0.2]];
@@ -44,6 +45,8 @@ export class Feed {
   #live = new Map(); // kind → {text: wanted, applied: text, done: promise of the subscription}
   #changed;
   #basesOnly = false;
+  /** @type {Record<string, string[]>} by kind, the scanners that have a subscription of their own */
+  #ownTurns = { laser: [], sonar: [] };
   #slowed = false;
 
   /** @param {{inView: () => string[], changed: function}} parts inView names the robots that the map shows; changed is called for what came */
@@ -79,9 +82,24 @@ export class Feed {
     for (const kind of ["laser", "sonar"]) {
       const shown = this.#layers.shows(kind === "laser" ? "scans" : "sonar");
       const selected = this.#robots.selected;
-      if (!shown || !isListed || (this.crowded && !selected)) this.#want(kind, null);
-      else this.#want(kind, this.crowded ? [exactly(selected)] : near);
+      if (!shown || !isListed || (this.crowded && !selected)) this.#wantScans(kind, null);
+      else this.#wantScans(kind, this.crowded ? [exactly(selected)] : near);
     }
+  }
+
+  /**
+   * `min_interval` counts per robot, so one scanner could take all the turns of another. Each of several therefore gets a subscription.
+   * @param {"laser" | "sonar"} kind
+   * @param {?string[]} robots patterns; null for none
+   */
+  #wantScans(kind, robots) {
+    const devices = competingScanners(this.#robots.all, kind).slice(0, maxOwnTurns);
+    for (const device of this.#ownTurns[kind]) {
+      if (!devices.includes(device)) this.#want(kind, null, device);
+    }
+    for (const device of devices) this.#want(kind, robots, device);
+    this.#ownTurns[kind] = devices;
+    this.#want(kind, robots);
   }
 
   /** Looks who is in view. The set stays while it serves, since each change is a message. */
@@ -92,19 +110,20 @@ export class Feed {
     if (!whole || this.#near.size > 2 * seen.length + 10) this.#near = new Set(seen);
   }
 
-  #want(kind, robots) {
+  #want(kind, robots, device) {
+    const name = device ? `${kind}.${device}` : kind;
     const count = robots?.length || this.#robots.size;
     const condition = kinds[kind].condition.replaceAll("position.", this.#basesOnly ? "pose." : "position.");
     const usual = kinds[kind].intervals.find(([most]) => count <= most)[1];
     const interval = this.#slowed && count > few ? Math.max(usual, slowInterval) : usual;
-    const wanted = robots && { condition, min_interval: interval, robots };
+    const wanted = robots && { condition, min_interval: interval, robots, devices: device && [device] };
     const text = JSON.stringify(wanted);
-    const live = this.#live.get(kind) ?? { text: "null", done: Promise.resolve(null) };
+    const live = this.#live.get(name) ?? { name, text: "null", done: Promise.resolve(null) };
     if (live.text === text) return;
-    this.#live.set(kind, live);
+    this.#live.set(name, live);
     live.text = text;
     live.done = live.done.then((subscription) => this.#change(kind, subscription, live)).catch((error) => {
-      if (error.code !== "closed") console.warn(`callboard: ${kind} subscription failed:`, error.message);
+      if (error.code !== "closed") console.warn(`callboard: ${name} subscription failed:`, error.message);
       live.text = live.applied = "null"; // asked for again when what is shown changes
       return null;
     });
@@ -116,8 +135,8 @@ export class Feed {
     if (!wanted) {
       await subscription?.unsubscribe();
       live.applied = "null";
-      if (kind === "laser") this.#robots.all.forEach((r) => r.scans.clear());
-      if (kind === "sonar") this.#robots.all.forEach((r) => r.sonars.clear());
+      if (live.name === "laser") this.#robots.all.forEach((r) => r.scans.clear());
+      if (live.name === "sonar") this.#robots.all.forEach((r) => r.sonars.clear());
       return null;
     }
     if (subscription) {
@@ -126,7 +145,7 @@ export class Feed {
       return subscription;
     }
     live.applied = live.text;
-    const spec = { id: `page.${kind}`, keep: "latest", initial: true, trigger: kinds[kind].trigger, ...wanted };
+    const spec = { id: `page.${live.name}`, keep: "latest", initial: true, trigger: kinds[kind].trigger, ...wanted };
     return this.#client.subscribe(spec, { notify: (n) => this.#arrived(kind, n) });
   }
 
@@ -155,6 +174,33 @@ export class Feed {
 function basesOnly(robots) {
   const positions = (r) => r.devices.reduce((n, d) => n + (d.interface === "position2d" || d.interface === "position3d"), 0);
   return robots.some((r) => positions(r) > 1) && robots.every((r) => r.base || !positions(r));
+}
+
+/**
+ * Returns the names of the scanners whose robot has several of their kind.
+ * @param {import("./robots.js").Robot[]} robots
+ * @param {"laser" | "sonar"} kind
+ * @returns {string[]}
+ */
+function competingScanners(robots, kind) {
+  const names = new Set();
+  for (const robot of robots) {
+    const scanners = robot.devices.filter((device) => kindOf(device) === kind);
+    if (scanners.length < 2) continue;
+    for (const device of scanners) names.add(`${device.interface}:${device.index}`);
+  }
+  return [...names].sort();
+}
+
+/**
+ * Returns the name under which conditions see a scanner. For a ranger, that depends on its elements.
+ * @param {{interface: string, geometry?: {elements?: number[][]}}} device
+ * @returns {string}
+ */
+function kindOf(device) {
+  const elements = device.geometry?.elements?.length ?? 0;
+  if (device.interface !== "ranger" || elements === 0) return device.interface;
+  return elements === 1 ? "laser" : "sonar";
 }
 
 /** A pattern that matches this name only. */
