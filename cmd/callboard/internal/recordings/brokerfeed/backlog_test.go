@@ -185,6 +185,27 @@ func TestAnEarlierOutageGivesNoWarningOfAnIdleRobot(t *testing.T) {
 	}
 }
 
+// The last delayed packet arrives at 45 s, so the client reconnects just before the end.
+func TestAReadingAfterAnOutageEndsTheWarningOfAnIdleRobot(t *testing.T) {
+	rigtest.Simulate(t, func(t *testing.T) {
+		r := rigtest.Of(t)
+		broker := r.Broker("b0", r.Player(&rigtest.Robot{Lasers: 1}).Table("busy"))
+		broker.AwaitRobots(1)
+		host := r.NewHost()
+		client, err := host.Connect(t.Context(), callboard.Config{Brokers: []string{broker.URL}})
+		r.Must(err)
+		publisher := r.Client(broker)
+		time.AfterFunc(3*time.Second, func() {
+			r.Must(publisher.Publish(t.Context(), callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}))
+		})
+		time.AfterFunc(5*time.Second, func() { host.Cable.SetPath(broker.Cable, rigtest.Path{Delay: 20 * time.Second}) })
+		time.AfterFunc(25*time.Second, func() { host.Cable.SetPath(broker.Cable, rigtest.Path{}) })
+		if warning := record(r, client, 50*time.Second); warning != "" {
+			t.Errorf("the warning is %q", warning)
+		}
+	})
+}
+
 // A robot that sends rarely is silent, but its readings are not on their way.
 func TestAnIdleRobotGivesNoWarning(t *testing.T) {
 	rigtest.Simulate(t, func(t *testing.T) {
