@@ -50,7 +50,7 @@ func awaitSubscriptions(t *testing.T, broker string, some bool) {
 	}
 }
 
-// awaitRobot stops a robot as soon as a broker can. The registry may learn of a new neighbour's robots only at the next heartbeat.
+// awaitRobot waits until a broker accepts a stop for a robot. The registry may learn of a new neighbour's robots only at the next heartbeat.
 func awaitRobot(t *testing.T, broker, robot string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -62,14 +62,16 @@ func awaitRobot(t *testing.T, broker, robot string) {
 	defer client.Close()
 	poll := time.NewTicker(20 * time.Millisecond)
 	defer poll.Stop()
+	var refusal error
 	for range poll.C {
 		_, err := client.Command(ctx, callboard.Command{Robot: robot, Name: "stop"})
 		if err == nil {
 			return
 		}
 		if ctx.Err() != nil {
-			t.Fatalf("waiting for %s: %v", robot, err)
+			t.Fatalf("waiting for %s: %v; the last refusal was: %v", robot, err, refusal)
 		}
+		refusal = err
 	}
 }
 

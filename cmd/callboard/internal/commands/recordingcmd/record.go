@@ -119,7 +119,7 @@ message, record reports the reason and exits with status 1.`,
 }
 
 // recordFrom fills in where the recording comes from, and what is stored with it. It returns
-// the configuration, whose ROS bridges it leaves out, as it does a broker.
+// the configuration. The caller adds the ROS bridges or the broker as sources.
 func recordFrom(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record.Config, devices []string) (*config.Config, error) {
 	players, err := cmdconfig.PlayerFlags(c)
 	if err != nil {
