@@ -71,6 +71,7 @@ func (b *brokerSource) run(ctx context.Context) error {
 	if err := b.list(ctx); err != nil {
 		return err
 	}
+	b.warnOfUnmatchedPatterns()
 	// The broker does not announce robots that were up before it knew of the subscription.
 	for _, name := range slices.Sorted(maps.Keys(b.robots)) {
 		if r := b.robots[name]; r.state == protocol.RobotUp && subscribe.MatchesAny(b.asked[0].Robots, name) {
