@@ -24,27 +24,29 @@ func expectWhy(r *rig.Rig, broker *rig.Broker, condition, want string) {
 	}
 }
 
+// publishHeat publishes a regular stream for r0.
+func publishHeat(r *rig.Rig, publisher *callboard.Client, count int) {
+	for range count {
+		r.Must(publisher.Publish(r.Context(), callboard.Reading{Robot: "r0", Fields: map[string]any{"heat": 3}}))
+		time.Sleep(rig.Period)
+	}
+}
+
 func TestWhyCallsASilentInputUnknown(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		r := rig.Of(t)
 		broker := r.Broker("b0", "")
 		publisher := r.Client(broker)
-		publish := func(times int) {
-			for range times {
-				r.Must(publisher.Publish(t.Context(), callboard.Reading{Robot: "r0", Fields: map[string]any{"heat": 3}}))
-				time.Sleep(rig.Period)
-			}
-		}
-		publish(40)
+		publishHeat(r, publisher, 40)
 		expectWhy(r, broker, "custom.heat > 0", `"summary":"true"`)
 		time.Sleep(3 * time.Second)
 		expectWhy(r, broker, "custom.heat > 0", `"summary":"unknown: custom:0 is silent"`)
-		publish(5)
+		publishHeat(r, publisher, 5)
 		expectWhy(r, broker, "custom.heat > 0", `"summary":"true"`)
 	})
 }
 
-// Subscribers are told that the condition is blind, but its scans still match.
+// Subscribers are notified that the condition is blind, but its scans still match.
 func TestWhyEvaluatesALateScanner(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		r := rig.Of(t)
@@ -54,5 +56,37 @@ func TestWhyEvaluatesALateScanner(t *testing.T) {
 		robot.DelayLastLaser(time.Second)
 		time.Sleep(5 * time.Second)
 		expectWhy(r, broker, "laser.min > 0", `"summary":"true"`)
+	})
+}
+
+func TestWhyEvaluatesAnInputThatSendsBesideASilentOne(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		broker := r.Broker("b0", "")
+		publisher := r.Client(broker)
+		for i := range 70 {
+			if i < 40 {
+				r.Must(publisher.Publish(t.Context(), callboard.Reading{Robot: "r0", Fields: map[string]any{"heat": 3}}))
+			}
+			r.Must(publisher.Publish(t.Context(), callboard.Reading{Robot: "r0", Index: 1, Fields: map[string]any{"door": 1}}))
+			time.Sleep(rig.Period)
+		}
+		expectWhy(r, broker, "custom.door > 0", `"summary":"true"`)
+		expectWhy(r, broker, "custom.heat > 0", `"summary":"unknown: `)
+	})
+}
+
+// The blind report of a series of gaps outlasts each of them, but the readings between them match.
+func TestWhyEvaluatesAnInputBetweenItsGaps(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		broker := r.Broker("b0", "[robot.r0]\npublished = true\ndevice.custom.period = 0.1\n")
+		publisher := r.Client(broker)
+		publishHeat(r, publisher, 40)
+		for range 6 {
+			time.Sleep(800 * time.Millisecond)
+			publishHeat(r, publisher, 16)
+			expectWhy(r, broker, "custom.heat > 0", `"summary":"true"`)
+		}
 	})
 }
