@@ -19,7 +19,7 @@ import (
 const (
 	tolerableDelay = 2               // s by which readings may fall behind without a warning
 	leastBacklog   = 16 << 10        // bytes
-	resendTime     = 5 * time.Second // after an outage, within which its first reading arrives
+	resendTime     = 5 * time.Second // by which the first reading follows the end of an outage
 	backlogTimeout = 3 * time.Second // for the lists; a command has 5 s to stop after Ctrl-C
 )
 
@@ -68,7 +68,7 @@ func (b *brokerSource) beginDelay(r *brokerRobot, since float64) {
 	r.delay = delay{since: since, began: time.Now().Add(-min(upFor, time.Since(b.startedAt)))}
 }
 
-// noteAttachment takes a new connection of the client.
+// noteAttachment starts resendTime for every broker when the client has reconnected.
 func (b *brokerSource) noteAttachment() {
 	if !b.isDetached {
 		return

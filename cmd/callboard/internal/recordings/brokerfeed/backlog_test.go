@@ -131,7 +131,8 @@ func TestABrokerThatReturnsWithoutItsStoreGivesNoWarning(t *testing.T) {
 
 // The brokers answer again, but the readings of the outage have yet to arrive.
 func TestRecorderWarnsOfARobotThatReturnsAtTheEnd(t *testing.T) {
-	for _, states := range [][]string{{protocol.RobotAway}, {protocol.RobotAway, protocol.RobotUp}, nil} {
+	const detached, attached = "detached", "attached"
+	for _, states := range [][]string{{protocol.RobotAway}, {protocol.RobotAway, protocol.RobotUp}, {detached}, {detached, attached}} {
 		rigtest.Simulate(t, func(t *testing.T) {
 			r := rigtest.Of(t)
 			broker := r.Broker("b0", r.Player(&rigtest.Robot{Lasers: 8}).Table("r0"))
@@ -145,12 +146,17 @@ func TestRecorderWarnsOfARobotThatReturnsAtTheEnd(t *testing.T) {
 			source.begin(robot)
 			robot.delay.take(0)
 			time.Sleep(time.Minute)
-			if states == nil {
-				r.Must(source.take(t.Context(), &callboard.Detached{}))
-			}
 			for _, state := range states {
-				event := protocol.Robot{Robot: "r0", Source: "b0.1", State: state, Since: robot.since}
-				r.Must(source.take(t.Context(), &callboard.Robot{Robot: event}))
+				var event callboard.Event
+				switch state {
+				case detached:
+					event = &callboard.Detached{}
+				case attached:
+					event = &callboard.Attached{}
+				default:
+					event = &callboard.Robot{Robot: protocol.Robot{Robot: "r0", Source: "b0.1", State: state, Since: robot.since}}
+				}
+				r.Must(source.take(t.Context(), event))
 			}
 			source.warnOfLosses(t.Context())
 			if !strings.Contains(log.String(), "robot=r0 missing_seconds=60") {

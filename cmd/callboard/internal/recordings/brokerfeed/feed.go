@@ -37,6 +37,7 @@ func (f *Feed) Run(ctx context.Context, put func(*run.Record)) error {
 	f.ending.Go(func() {
 		defer b.client.Close()
 		if wasStopped {
+			b.checkPatterns()
 			b.warnOfLosses(ctx)
 		}
 	})

@@ -7,7 +7,14 @@ import (
 	"callboard/subscribe"
 )
 
-// warnOfUnmatchedPatterns follows the first list of robots. If no pattern matches, the broker has warned already.
+// checkPatterns warns once of mistyped patterns, but not while a broker's robots are unknown.
+func (b *brokerSource) checkPatterns() {
+	if len(b.unheard) == 0 {
+		b.patternCheck.Do(b.warnOfUnmatchedPatterns)
+	}
+}
+
+// warnOfUnmatchedPatterns is silent if no pattern matches, because the command then fails with that reason.
 func (b *brokerSource) warnOfUnmatchedPatterns() {
 	names := slices.Collect(maps.Keys(b.robots))
 	matchesARobot := func(pattern string) bool {

@@ -11,18 +11,27 @@ import (
 )
 
 func TestRecorderWarnsOfAMistypedRobotBesideOthers(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		r := rigtest.Of(t)
-		broker := r.Broker("b0", r.Player(&rigtest.Robot{}).Table("r0"))
-		broker.AwaitRobots(1)
-		log := r.NewLog("recorder")
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		feed := NewFeed(r.Client(broker), Subscriptions("run.log", []string{"r0", "rl", "r*"}, nil), log.Logger())
-		_ = feed.Run(ctx, func(*run.Record) {}) // it ends with ctx
-		feed.Wait()
-		if got := log.String(); strings.Count(got, "pattern=") != 1 || !strings.Contains(got, "pattern=rl") {
-			t.Errorf("the log is %q, want one warning of rl", got)
-		}
-	})
+	for _, linkDelay := range []time.Duration{0, 2500 * time.Millisecond} {
+		rigtest.Simulate(t, func(t *testing.T) {
+			r := rigtest.Of(t)
+			row := r.Row(r.Player(&rigtest.Robot{}).Table("near"), r.Player(&rigtest.Robot{}).Table("far"))
+			row[0].AwaitRobots(2)
+			time.Sleep(3 * time.Second) // until the registry has both robots
+			row[1].Cable.SetPath(row[0].Cable, rigtest.Path{Delay: linkDelay})
+			time.AfterFunc(3*time.Second, func() { row[1].Cable.SetPath(row[0].Cable, rigtest.Path{}) })
+			log := r.NewLog("recorder")
+			ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
+			defer cancel()
+			feed := NewFeed(r.Client(row[0]), Subscriptions("run.log", []string{"n*", "typo", "far"}, nil), log.Logger())
+			_ = feed.Run(ctx, func(*run.Record) {}) // it ends with ctx
+			hasWarnedEarly := strings.Contains(log.String(), "pattern=typo")
+			feed.Wait()
+			if got := log.String(); strings.Count(got, "pattern=") != 1 || !strings.Contains(got, "pattern=typo") {
+				t.Errorf("with a delay of %v, the log is %q, want one warning of typo", linkDelay, got)
+			}
+			if linkDelay == 0 && !hasWarnedEarly {
+				t.Error("the warning came only after the recording")
+			}
+		})
+	}
 }
