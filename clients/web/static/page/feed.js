@@ -12,7 +12,7 @@ const crowd = 40; // robots in view; above that only the selected one's scans ar
 const lookPeriod = 1000; // ms between looks at who is in view
 const slowInterval = 1; // s between a robot's readings in an overloaded browser
 const few = 8; // robots whose readings are never slowed
-const maxOwnTurns = 8; // scanners of one kind with a subscription each; further ones share their robot's turns
+const maxSeparate = 8; // scanners of one kind with a subscription each; further ones share one
 
 // How often, in s, a robot's reading is asked for, by how many are asked for.
 const often = [[12, 0.1], [Infinity, 0.2]];
@@ -42,11 +42,11 @@ export class Feed {
   #layers;
   #inView;
   #near = new Set(); // names that are subscribed to as in view
-  #live = new Map(); // kind → {text: wanted, applied: text, done: promise of the subscription}
+  #live = new Map(); // kind, or kind.device → {name, text: wanted, applied: text, done: promise of the subscription}
   #changed;
   #basesOnly = false;
   /** @type {Record<string, string[]>} by kind, the scanners that have a subscription of their own */
-  #ownTurns = { laser: [], sonar: [] };
+  #separate = { laser: [], sonar: [] };
   #slowed = false;
 
   /** @param {{inView: () => string[], changed: function}} parts inView names the robots that the map shows; changed is called for what came */
@@ -88,18 +88,26 @@ export class Feed {
   }
 
   /**
-   * `min_interval` counts per robot, so one scanner could take all the turns of another. Each of several therefore gets a subscription.
+   * `min_interval` counts per robot, so one scanner's readings could suppress all of another's. Each of several therefore gets a subscription.
    * @param {"laser" | "sonar"} kind
    * @param {?string[]} robots patterns; null for none
    */
   #wantScans(kind, robots) {
-    const devices = competingScanners(this.#robots.all, kind).slice(0, maxOwnTurns);
-    for (const device of this.#ownTurns[kind]) {
+    const robotsByDevice = competingScanners(robots ? this.#scanned() : [], kind);
+    const devices = [...robotsByDevice.keys()].sort().slice(0, maxSeparate);
+    for (const device of this.#separate[kind]) {
       if (!devices.includes(device)) this.#want(kind, null, device);
     }
-    for (const device of devices) this.#want(kind, robots, device);
-    this.#ownTurns[kind] = devices;
+    for (const device of devices) this.#want(kind, robotsByDevice.get(device).map(exactly), device);
+    this.#separate[kind] = devices;
     this.#want(kind, robots);
+  }
+
+  /** @returns {import("./robots.js").Robot[]} those whose scans the map shows */
+  #scanned() {
+    if (!this.crowded && !this.#near.size) return this.#robots.all;
+    const names = this.crowded ? [this.#robots.selected] : [...this.#near];
+    return names.map((name) => this.#robots.get(name)).filter(Boolean);
   }
 
   /** Looks who is in view. The set stays while it serves, since each change is a message. */
@@ -177,19 +185,22 @@ function basesOnly(robots) {
 }
 
 /**
- * Returns the names of the scanners whose robot has several of their kind.
+ * Returns, by the name of a scanner, the robots that have it beside another of its kind.
  * @param {import("./robots.js").Robot[]} robots
  * @param {"laser" | "sonar"} kind
- * @returns {string[]}
+ * @returns {Map<string, string[]>}
  */
 function competingScanners(robots, kind) {
-  const names = new Set();
+  const robotsByDevice = new Map();
   for (const robot of robots) {
     const scanners = robot.devices.filter((device) => kindOf(device) === kind);
     if (scanners.length < 2) continue;
-    for (const device of scanners) names.add(`${device.interface}:${device.index}`);
+    for (const device of scanners) {
+      const name = `${device.interface}:${device.index}`;
+      robotsByDevice.set(name, [...(robotsByDevice.get(name) ?? []), robot.name]);
+    }
   }
-  return [...names].sort();
+  return robotsByDevice;
 }
 
 /**
