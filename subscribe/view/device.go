@@ -52,8 +52,8 @@ type device struct {
 
 	aperture aperture // of its scans
 
-	localizer player.Localizer // of a position device
-	schema    *topicSchema     // of a topic
+	localization *localization // of a position device; nil until the robot has a localize device
+	schema       *topicSchema  // of a topic
 
 	components *components // of a diagnostics topic
 
@@ -181,7 +181,7 @@ func (v *device) keep(m player.Reading, first bool) {
 		}
 		isDeclared := v.dev.Annotation.Declared != player.Declaration{}
 		if p, ok := v.spare.(*Position); ok && (p.corrected || p.pending || v.dev.Annotation.Tilt != player.Tilt{}) || v.dev.Annotation.Published || v.kind == KindTopic || isDeclared {
-			v.messages = iface.AppendAnnotation(v.messages, header(player.Ack, iface.SubtypeAnnotation), v.annotation())
+			v.messages = iface.AppendAnnotation(v.messages, header(player.Ack, iface.SubtypeAnnotation), *v.annotation())
 		}
 	}
 	h := header(player.Data, m.Subtype)

@@ -5,9 +5,28 @@ import (
 	"callboard/player/input"
 )
 
-// annotation returns the device's annotation with the localizer's correction applied.
-func (v *device) annotation() player.Annotation {
-	return v.localizer.Annotate(v.dev.Annotation)
+// localization is what a localize device has contributed to the pose of a position device.
+type localization struct {
+	player.Localizer
+	annotation player.Annotation // the latest result of device.annotation
+}
+
+// annotation returns the device's annotation with the localizer's correction applied. The result
+// is read-only and valid until the next call, because a copy for each reading is costly.
+func (v *device) annotation() *player.Annotation {
+	if v.localization == nil {
+		return &v.dev.Annotation
+	}
+	v.localization.annotation = v.localization.Annotate(v.dev.Annotation)
+	return &v.localization.annotation
+}
+
+// localizer returns the device's localizer, which it creates on first use.
+func (v *device) localizer() *player.Localizer {
+	if v.localization == nil {
+		v.localization = new(localization)
+	}
+	return &v.localization.Localizer
 }
 
 // locate applies the reading in a device's spare view to the robot's pose.
@@ -18,17 +37,16 @@ func (r *Robot) locate(v *device) {
 		if len(localizers) > 0 {
 			stamps := v.input.Stamps() // a copy: note takes the stamp
 			time, _ := stamps.Take(view.Time)
-			v.localizer.Move(time, view.odometry())
+			v.localizer().Move(time, view.odometry())
 			if in := sameIndexOrFirst(localizers, v.dev.Index).input; r.overdue(in) {
-				v.localizer.Overdue(in.IsStream())
+				v.localizer().Overdue(in.IsStream())
 			}
 		}
-		a := v.annotation()
-		view.place(&a)
+		view.place(v.annotation())
 	case *Localize:
 		for _, p := range r.byKind[KindPosition] {
 			if sameIndexOrFirst(localizers, p.dev.Index) == v {
-				p.localizer.Locate(view.Time, player.Transform{X: view.X, Y: view.Y, Yaw: view.Yaw})
+				p.localizer().Locate(view.Time, player.Transform{X: view.X, Y: view.Y, Yaw: view.Yaw})
 			}
 		}
 	}
