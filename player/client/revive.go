@@ -55,7 +55,7 @@ func (s *session) closedOne(now time.Time) {
 // hear takes a message of a device.
 func (s *session) hear(d *device, h player.Header) {
 	now := s.lastRead
-	sinceReopening := now.Sub(d.revived)
+	reopenedAt := d.revived // resumeGroup may change it
 	if d.peers.quiet && d.wanted {
 		s.resumeGroup(d, now)
 	}
@@ -73,7 +73,7 @@ func (s *session) hear(d *device, h player.Header) {
 			d.rhythm.longest = max(d.rhythm.longest, gap)
 		}
 		// A Stage model whose second reading does not follow its reopening is just that slow.
-		isFirstInterval := d.rhythm.isGuessed() && sinceReopening > guessedInterval
+		isFirstInterval := d.rhythm.isGuessed() && now.Sub(reopenedAt) > guessedInterval
 		if !isFirstInterval {
 			d.usesOtherGuess = d.rhythm.isGuessed() && !d.usesOtherGuess
 			d.rhythm.newest = time.Time{}

@@ -312,7 +312,17 @@ func (r *Robot) Last(of player.Addr) *Arrival {
 // arrive describes a device's latest reading and what stands beside it.
 func (r *Robot) arrive(v *device) *Arrival {
 	a := &r.arrival
-	*a = Arrival{Device: v.dev, Interface: v.interf, Name: v.name, Kind: v.kind, Time: v.time, Offset: v.offset(), Slip: v.slip, View: v.latest, Messages: v.messages, Topics: Topics{r}}
+	*a = Arrival{} // a literal with these fields would be built elsewhere and then copied
+	a.Device = v.dev
+	a.Interface = v.interf
+	a.Name = v.name
+	a.Kind = v.kind
+	a.Time = v.time
+	a.Offset = v.offset()
+	a.Slip = v.slip
+	a.View = v.latest
+	a.Messages = v.messages
+	a.Topics = Topics{r}
 	a.several = r.several & scanKinds
 	for left := r.have | v.kind.Set(); left != 0; left &= left - 1 {
 		k := Kind(bits.TrailingZeros32(uint32(left)))
