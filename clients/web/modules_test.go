@@ -34,6 +34,12 @@ func testModules(t *testing.T, chromium context.Context) {
 		{"a compass does not take the base's turns", `Promise.all([import("/page/feed.js"), import("/page/robots.js")]).then(([{Feed}, {Robots}]) => Promise.all(["position2d:0", undefined].map((base) => new Promise((done) => {
 			const robots = new Robots(); robots.listed([{robot: "r", base, devices: [0, 1].map((index) => ({interface: "position2d", index}))}]);
 			new Feed({client: {subscribe: (s) => done(s.condition)}, robots, layers: {on() {}, shows: () => false}, inView: () => []}); })))).then(String)`, "pose.time >= 0,position.time >= 0"},
+		{"each of several scanners has a subscription, for its own robot", `Promise.all([import("/page/feed.js"), import("/page/robots.js")]).then(([{Feed}, {Robots}]) => {
+			const laser = (index) => ({interface: "laser", index}), robots = new Robots(), asked = [];
+			robots.listed([0, 1, 2, 3, 4, 5].map((i) => ({robot: "r" + i, devices: i < 5 ? [laser(2 * i), laser(2 * i + 1)] : [laser(0)]})));
+			new Feed({client: {subscribe: (s) => asked.push(s)}, robots, layers: {on() {}, shows: () => true}, inView: () => []});
+			return new Promise((done) => setTimeout(done)).then(() => asked.filter((s) => s.devices).map((s) => s.robots + "/" + s.devices).join(" ")); })`,
+			"r0/laser:0 r0/laser:1 r1/laser:2 r1/laser:3 r2/laser:4 r2/laser:5 r3/laser:6 r3/laser:7 r4/laser:8 r4/laser:9"},
 		{"geometry that says nothing", `import("/page/mount.js").then(({Mount}) => ({of: (geometry) => Mount.of({geometry})})).then((M) => [M.of(undefined), M.of({}), M.of({pose: [0, null, 0, 0, 0, 0]}), M.of({pose: [0, 0, 0, 0, 0, 0], size: [1e9, 1, 1]}).sized, M.of({pose: [0, 0, 0, 0, 0, 0]}).sized, M.of({pose: [0, 0, 0, 0, 0, 0], size: [0.4, 0.3, 0]}).sized].join())`, ",,,false,false,true"},
 		{"an anonymous client has no store", `import("/callboard.js").then(({Client: C}) => { try { new C({brokers: ["ws://x/"], anonymous: true, store: {}}); return "made"; } catch (e) { return e.name; } })`, "TypeError"},
 		{"a URL with a password", `import("/page/identity.js").then(({besidePage: u}) => u("http://me:secret@b.example/"))`, "ws://b.example/ws"},

@@ -12,7 +12,6 @@ const crowd = 40; // robots in view; above that only the selected one's scans ar
 const lookPeriod = 1000; // ms between looks at who is in view
 const slowInterval = 1; // s between a robot's readings in an overloaded browser
 const few = 8; // robots whose readings are never slowed
-const maxSeparate = 8; // scanners of one kind with a subscription each; further ones share one
 
 // How often, in s, a robot's reading is asked for, by how many are asked for.
 const often = [[12, 0.1], [Infinity, 0.2]];
@@ -94,12 +93,11 @@ export class Feed {
    */
   #wantScans(kind, robots) {
     const robotsByDevice = competingScanners(robots ? this.#scanned() : [], kind);
-    const devices = [...robotsByDevice.keys()].sort().slice(0, maxSeparate);
     for (const device of this.#separate[kind]) {
-      if (!devices.includes(device)) this.#want(kind, null, device);
+      if (!robotsByDevice.has(device)) this.#want(kind, null, { device });
     }
-    for (const device of devices) this.#want(kind, robotsByDevice.get(device).map(exactly), device);
-    this.#separate[kind] = devices;
+    for (const [device, names] of robotsByDevice) this.#want(kind, robots, { device, robots: names.map(exactly) });
+    this.#separate[kind] = [...robotsByDevice.keys()];
     this.#want(kind, robots);
   }
 
@@ -118,13 +116,18 @@ export class Feed {
     if (!whole || this.#near.size > 2 * seen.length + 10) this.#near = new Set(seen);
   }
 
-  #want(kind, robots, device) {
-    const name = device ? `${kind}.${device}` : kind;
+  /**
+   * @param {string} kind
+   * @param {?string[]} robots patterns, whose number sets the interval; null for none
+   * @param {{device: string, robots?: string[]}} [scanner] makes it a separate subscription to one device of some of them
+   */
+  #want(kind, robots, scanner) {
+    const name = scanner ? `${kind}.${scanner.device}` : kind;
     const count = robots?.length || this.#robots.size;
     const condition = kinds[kind].condition.replaceAll("position.", this.#basesOnly ? "pose." : "position.");
     const usual = kinds[kind].intervals.find(([most]) => count <= most)[1];
     const interval = this.#slowed && count > few ? Math.max(usual, slowInterval) : usual;
-    const wanted = robots && { condition, min_interval: interval, robots, devices: device && [device] };
+    const wanted = robots && { condition, min_interval: interval, robots: scanner?.robots ?? robots, devices: scanner && [scanner.device] };
     const text = JSON.stringify(wanted);
     const live = this.#live.get(name) ?? { name, text: "null", done: Promise.resolve(null) };
     if (live.text === text) return;
