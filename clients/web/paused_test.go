@@ -23,7 +23,8 @@ func testPausedMatches(t *testing.T, chromium context.Context) {
 	p.until(`callboard.subscriptions[0]?.count === 1 && callboard.notifications.listed === 1`)
 
 	// A reloaded page subscribes before it knows of the replay, and asks for the position in its address.
-	p.until(`location.hash.includes("at=") && location.hash.includes("condition=")`)
+	// That is 2.0 until the replay has begun, because the log's first timestamp is not its lowest.
+	p.until(`location.hash.includes("at=1.6") && location.hash.includes("condition=")`)
 	p.run(chromedp.Reload())
 	p.until(`window.callboard?.subscriptions[0]?.count === 1`)
 
