@@ -6,6 +6,7 @@ import (
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/input"
+	"callboard/subscribe/protocol"
 )
 
 func TestAFrozenSimulatorHasNoBaseReading(t *testing.T) {
@@ -23,5 +24,26 @@ func TestAFrozenSimulatorHasNoBaseReading(t *testing.T) {
 	s.Review(now + 2)
 	if _, ok := s.BaseReading(); ok {
 		t.Error("a reading that is 2 s old counts as current")
+	}
+}
+
+func TestOnlyAParkedBaseOutlastsItsSilenceInAnExplanation(t *testing.T) {
+	for speed, wantsValue := range map[float64]bool{0: true, 0.3: false} {
+		now := 100.0
+		m := newMatcher(t)
+		s := m.NewSession(SessionConfig{Robot: "r0", Live: true, Arrival: func() float64 { return now }, Emit: func(*Matched) {}})
+		s.Up([]*player.Device{position0})
+		for range 40 {
+			now += 0.1
+			s.Arrive(player.Reading{Device: position0, Subtype: 1, Time: now, Payload: &iface.Position2DData{Vel: iface.Pose2D{Px: speed}}})
+		}
+		s.Review(now + 2)
+		explainer, problem := m.NewExplainer(compile(t, m, protocol.Subscription{ID: "why", Condition: "position.speed < 1"}))
+		if problem != nil {
+			t.Fatal(problem)
+		}
+		if got := s.Explain(explainer, func() bool { return false }); (got.Value != nil) != wantsValue {
+			t.Errorf("after a speed of %v, the terms are %+v", speed, got.Terms)
+		}
 	}
 }

@@ -83,8 +83,10 @@ func (h *Inputs) BeginConnection() {
 func (h *Inputs) Review(now float64) {
 	record := h.Robot.Inputs()
 	for in := range h.Robot.InputKinds {
-		if fault := PresentFault(record, in); fault != input.Unread {
-			NoteFault(&h.outages, in.Name, fault)
+		expiry := record.Expiry(in, input.Need{First: FirstTimeout})
+		isExcused := expiry.Current() || expiry.Fault == input.Silent && !in.IsStream()
+		if !isExcused && expiry.Fault != input.Unread {
+			NoteFault(&h.outages, in.Name, expiry.Fault)
 		}
 	}
 	if settleFaults(&h.outages, now) {
@@ -93,15 +95,6 @@ func (h *Inputs) Review(now float64) {
 	if h.IsSupplied && h.ReviewValidity(now) {
 		h.Changes++
 	}
-}
-
-// PresentFault returns an input's fault, however brief. Unread, the zero value, stands for none.
-func PresentFault(record *input.Record, in *input.Input) input.Fault {
-	expiry := record.Expiry(in, input.Need{First: FirstTimeout})
-	if expiry.Current() || expiry.Fault == input.Silent && !in.IsStream() {
-		return input.Unread
-	}
-	return expiry.Fault
 }
 
 // ReviewValidity is the part of Review that samples the latest readings. It reports whether the samples have changed.

@@ -72,7 +72,7 @@ func TestWhyEvaluatesAnInputThatSendsBesideASilentOne(t *testing.T) {
 			time.Sleep(rig.Period)
 		}
 		expectWhy(r, broker, "custom.door > 0", `"summary":"true"`)
-		expectWhy(r, broker, "custom.heat > 0", `"summary":"unknown: `)
+		expectWhy(r, broker, "custom.heat > 0", `"summary":"unknown: custom:0 is silent"`)
 	})
 }
 
@@ -88,5 +88,43 @@ func TestWhyEvaluatesAnInputBetweenItsGaps(t *testing.T) {
 			publishHeat(r, publisher, 16)
 			expectWhy(r, broker, "custom.heat > 0", `"summary":"true"`)
 		}
+	})
+}
+
+func TestWhyCallsASilentInputUnknownBesideAScanner(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		broker := r.Broker("b0", r.Player(&rig.Robot{Lasers: 1}).Table("r0"))
+		broker.AwaitRobots(1)
+		publisher := r.Client(broker)
+		r.Must(publisher.Publish(t.Context(), callboard.Reading{Robot: "r0", Index: 1, Fields: map[string]any{"door": 1}}))
+		publishHeat(r, publisher, 40)
+		time.Sleep(4 * time.Second)
+		expectWhy(r, broker, "custom.heat > 0 && laser.min > 0", `"summary":"unknown: custom:0 is silent"`)
+	})
+}
+
+func TestWhyUsesAReadingWhosePeriodIsUnknown(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		broker := r.Broker("b0", r.Player(&rig.Robot{Lasers: 1}).Table("r0"))
+		broker.AwaitRobots(1)
+		fields := map[string]any{"ranges": []float64{1, 2}, "bearings": []float64{0, 1}}
+		r.Must(r.Client(broker).Publish(t.Context(), callboard.Reading{Robot: "r0", Interface: "sonar", Fields: fields}))
+		time.Sleep(4 * time.Second)
+		expectWhy(r, broker, "sonar.min > 0 && laser.min > 0", `"summary":"true"`)
+	})
+}
+
+// The rule is blind because the robot has no power device.
+func TestWhyKeepsTheTimeoutOfABlindRule(t *testing.T) {
+	const rule = "[[rule]]\nname = 'hot'\nwhen = 'custom.heat > 5 || power.volts < 3'\ntimeout = 30\nexpect = 'never'\n"
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		broker := r.Broker("b0", r.Player(&rig.Robot{}).Table("r0")+rule)
+		broker.AwaitRobots(1)
+		publishHeat(r, r.Client(broker), 40)
+		time.Sleep(4 * time.Second)
+		expectWhy(r, broker, "hot", `"value":false`)
 	})
 }
