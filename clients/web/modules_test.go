@@ -40,6 +40,12 @@ func testModules(t *testing.T, chromium context.Context) {
 			new Feed({client: {subscribe: (s) => asked.push(s)}, robots, layers: {on() {}, shows: () => true}, inView: () => []});
 			return new Promise((done) => setTimeout(done)).then(() => asked.filter((s) => s.devices).map((s) => s.robots + "/" + s.devices).join(" ")); })`,
 			"r0/laser:0 r0/laser:1 r1/laser:2 r1/laser:3 r2/laser:4 r2/laser:5 r3/laser:6 r3/laser:7 r4/laser:8 r4/laser:9"},
+		{"a ranger that a laser may mirror is no second scanner", `Promise.all([import("/page/feed.js"), import("/page/robots.js")]).then(([{Feed}, {Robots}]) => {
+			const devices = (distinct) => [{interface: "laser", index: 0}, {interface: "ranger", index: 0, geometry: {elements: [[0, 0, 0, 0, 0, 0]]}, annotation: {distinct}}], robots = new Robots(), asked = [];
+			robots.listed([{robot: "mirrored", devices: devices(undefined)}, {robot: "two", devices: devices(true)}]);
+			new Feed({client: {subscribe: (s) => asked.push(s)}, robots, layers: {on() {}, shows: () => true}, inView: () => []});
+			return new Promise((done) => setTimeout(done)).then(() => asked.filter((s) => s.devices).map((s) => s.robots + "/" + s.devices).join(" ")); })`,
+			"two/laser:0 two/ranger:0"},
 		{"geometry that says nothing", `import("/page/mount.js").then(({Mount}) => ({of: (geometry) => Mount.of({geometry})})).then((M) => [M.of(undefined), M.of({}), M.of({pose: [0, null, 0, 0, 0, 0]}), M.of({pose: [0, 0, 0, 0, 0, 0], size: [1e9, 1, 1]}).sized, M.of({pose: [0, 0, 0, 0, 0, 0]}).sized, M.of({pose: [0, 0, 0, 0, 0, 0], size: [0.4, 0.3, 0]}).sized].join())`, ",,,false,false,true"},
 		{"an anonymous client has no store", `import("/callboard.js").then(({Client: C}) => { try { new C({brokers: ["ws://x/"], anonymous: true, store: {}}); return "made"; } catch (e) { return e.name; } })`, "TypeError"},
 		{"a URL with a password", `import("/page/identity.js").then(({besidePage: u}) => u("http://me:secret@b.example/"))`, "ws://b.example/ws"},

@@ -196,7 +196,10 @@ function basesOnly(robots) {
 function competingScanners(robots, kind) {
   const robotsByDevice = new Map();
   for (const robot of robots) {
-    const scanners = robot.devices.filter((device) => kindOf(device) === kind);
+    // A subscription to a ranger that a laser or sonar mirrors would be blind.
+    const mayHaveConverter = robot.devices.some((device) => device.interface === kind);
+    const mayBeMirrored = (device) => mayHaveConverter && device.interface === "ranger" && !device.annotation?.distinct;
+    const scanners = robot.devices.filter((device) => kindOf(device) === kind && !mayBeMirrored(device));
     if (scanners.length < 2) continue;
     for (const device of scanners) {
       const name = `${device.interface}:${device.index}`;
