@@ -37,7 +37,7 @@ func (f *Feed) Run(ctx context.Context, put func(*run.Record)) error {
 	f.ending.Go(func() {
 		defer b.client.Close()
 		if wasStopped {
-			b.checkPatterns()
+			b.warnOfUnmatchedPatterns()
 			b.warnOfLosses(ctx)
 		}
 	})

@@ -1,24 +1,22 @@
 package brokerfeed
 
 import (
-	"maps"
 	"slices"
 
 	"callboard/subscribe"
 )
 
-// checkPatterns warns once of mistyped patterns, but not while a broker's robots are unknown.
-func (b *brokerSource) checkPatterns() {
-	if len(b.unheard) == 0 {
-		b.patternCheck.Do(b.warnOfUnmatchedPatterns)
-	}
-}
-
-// warnOfUnmatchedPatterns is silent if no pattern matches, because the command then fails with that reason.
+// warnOfUnmatchedPatterns follows the end of the recording, because robots and brokers may join late.
+// It is silent if no pattern matches, since the command then fails with the reason.
 func (b *brokerSource) warnOfUnmatchedPatterns() {
-	names := slices.Collect(maps.Keys(b.robots))
+	var recorded []string
+	for name, r := range b.robots {
+		if !r.delay.began.IsZero() {
+			recorded = append(recorded, name)
+		}
+	}
 	matchesARobot := func(pattern string) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return subscribe.MatchesAny([]string{pattern}, name) })
+		return slices.ContainsFunc(recorded, func(name string) bool { return subscribe.MatchesAny([]string{pattern}, name) })
 	}
 	patterns := b.asked[0].Robots
 	if !slices.ContainsFunc(patterns, matchesARobot) {
@@ -26,7 +24,7 @@ func (b *brokerSource) warnOfUnmatchedPatterns() {
 	}
 	for _, pattern := range patterns {
 		if !matchesARobot(pattern) {
-			b.log.Warn("a --robot pattern matches no robot so far; callboard status lists the robots", "pattern", pattern)
+			b.log.Warn("the recording has no robot for a --robot pattern; it is mistyped, or its robots were away or unreachable", "pattern", pattern)
 		}
 	}
 }

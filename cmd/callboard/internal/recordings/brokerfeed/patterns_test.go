@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/rigtest"
+	callboard "callboard/clients/go"
 	"callboard/player/run"
 )
 
@@ -19,18 +20,18 @@ func TestRecorderWarnsOfAMistypedRobotBesideOthers(t *testing.T) {
 			time.Sleep(3 * time.Second) // until the registry has both robots
 			row[1].Cable.SetPath(row[0].Cable, rigtest.Path{Delay: linkDelay})
 			time.AfterFunc(3*time.Second, func() { row[1].Cable.SetPath(row[0].Cable, rigtest.Path{}) })
+			publisher := r.Client(row[0])
+			time.AfterFunc(8*time.Second, func() {
+				r.Must(publisher.Publish(t.Context(), callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}))
+			})
 			log := r.NewLog("recorder")
 			ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
 			defer cancel()
-			feed := NewFeed(r.Client(row[0]), Subscriptions("run.log", []string{"n*", "typo", "far"}, nil), log.Logger())
+			feed := NewFeed(r.Client(row[0]), Subscriptions("run.log", []string{"n*", "typo", "far", "door"}, nil), log.Logger())
 			_ = feed.Run(ctx, func(*run.Record) {}) // it ends with ctx
-			hasWarnedEarly := strings.Contains(log.String(), "pattern=typo")
 			feed.Wait()
 			if got := log.String(); strings.Count(got, "pattern=") != 1 || !strings.Contains(got, "pattern=typo") {
 				t.Errorf("with a delay of %v, the log is %q, want one warning of typo", linkDelay, got)
-			}
-			if linkDelay == 0 && !hasWarnedEarly {
-				t.Error("the warning came only after the recording")
 			}
 		})
 	}

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"callboard/bridge/node"
@@ -42,8 +41,6 @@ type brokerSource struct {
 	ports  uint32                    // given so far
 	told   map[player.Interface]bool // interfaces of which something was left out
 
-	patternCheck sync.Once
-
 	startedAt     time.Time
 	unheard       map[string]bool      // brokers of the selected robots that have neither listed a robot nor sent a reading
 	returnedAt    map[string]time.Time // of brokers that have sent no reading since an outage ended
@@ -74,7 +71,6 @@ func (b *brokerSource) run(ctx context.Context) error {
 	if err := b.list(ctx); err != nil {
 		return err
 	}
-	b.checkPatterns()
 	// The broker does not announce robots that were up before it knew of the subscription.
 	for _, name := range slices.Sorted(maps.Keys(b.robots)) {
 		if r := b.robots[name]; r.state == protocol.RobotUp && subscribe.MatchesAny(b.asked[0].Robots, name) {
