@@ -34,12 +34,12 @@ func testModules(t *testing.T, chromium context.Context) {
 		{"a compass does not take the base's turns", `Promise.all([import("/page/feed.js"), import("/page/robots.js")]).then(([{Feed}, {Robots}]) => Promise.all(["position2d:0", undefined].map((base) => new Promise((done) => {
 			const robots = new Robots(); robots.listed([{robot: "r", base, devices: [0, 1].map((index) => ({interface: "position2d", index}))}]);
 			new Feed({client: {subscribe: (s) => done(s.condition)}, robots, layers: {on() {}, shows: () => false}, inView: () => []}); })))).then(String)`, "pose.time >= 0,position.time >= 0"},
-		{"each of several scanners has a subscription, for its own robot", `Promise.all([import("/page/feed.js"), import("/page/robots.js")]).then(([{Feed}, {Robots}]) => {
+		{"a robot's scanners are in different subscriptions", `Promise.all([import("/page/feed.js"), import("/page/robots.js")]).then(([{Feed}, {Robots}]) => {
 			const laser = (index) => ({interface: "laser", index}), robots = new Robots(), asked = [];
-			robots.listed([0, 1, 2, 3, 4, 5].map((i) => ({robot: "r" + i, devices: i < 5 ? [laser(2 * i), laser(2 * i + 1)] : [laser(0)]})));
+			robots.listed([[0, 1], [2, 3], [1, 2], [0, 2], [0]].map((indexes, i) => ({robot: "r" + i, devices: indexes.map(laser)})));
 			new Feed({client: {subscribe: (s) => asked.push(s)}, robots, layers: {on() {}, shows: () => true}, inView: () => []});
 			return new Promise((done) => setTimeout(done)).then(() => asked.filter((s) => s.devices).map((s) => s.robots + "/" + s.devices).join(" ")); })`,
-			"r0/laser:0 r0/laser:1 r1/laser:2 r1/laser:3 r2/laser:4 r2/laser:5 r3/laser:6 r3/laser:7 r4/laser:8 r4/laser:9"},
+			"r0,r3,r1/laser:0,laser:3 r0,r2/laser:1 r1,r2,r3/laser:2"},
 		{"a ranger that a laser may mirror is no second scanner", `Promise.all([import("/page/feed.js"), import("/page/robots.js")]).then(([{Feed}, {Robots}]) => {
 			const devices = (distinct) => [{interface: "laser", index: 0}, {interface: "ranger", index: 0, geometry: {elements: [[0, 0, 0, 0, 0, 0]]}, annotation: {distinct}}], robots = new Robots(), asked = [];
 			robots.listed([{robot: "mirrored", devices: devices(undefined)}, {robot: "two", devices: devices(true)}]);

@@ -41,11 +41,10 @@ export class Feed {
   #layers;
   #inView;
   #near = new Set(); // names that are subscribed to as in view
-  #live = new Map(); // kind, or kind.device → {name, text: wanted, applied: text, done: promise of the subscription}
+  #live = new Map(); // kind, or kind.index of a group → {name, text: wanted, applied: text, done: promise of the subscription}
   #changed;
   #basesOnly = false;
-  /** @type {Record<string, string[]>} by kind, the scanners that have a subscription of their own */
-  #separate = { laser: [], sonar: [] };
+  #groupCounts = { laser: 0, sonar: 0 }; // of the subscriptions to groups of scanners
   #slowed = false;
 
   /** @param {{inView: () => string[], changed: function}} parts inView names the robots that the map shows; changed is called for what came */
@@ -87,17 +86,15 @@ export class Feed {
   }
 
   /**
-   * `min_interval` counts per robot, so one scanner's readings could suppress all of another's. Each of several therefore gets a subscription.
+   * `min_interval` counts per robot, so one scanner's readings could suppress all of another's. They therefore get different subscriptions.
    * @param {"laser" | "sonar"} kind
    * @param {?string[]} robots patterns; null for none
    */
   #wantScans(kind, robots) {
-    const robotsByDevice = competingScanners(robots ? this.#scanned() : [], kind);
-    for (const device of this.#separate[kind]) {
-      if (!robotsByDevice.has(device)) this.#want(kind, null, { device });
-    }
-    for (const [device, names] of robotsByDevice) this.#want(kind, robots, { device, robots: names.map(exactly) });
-    this.#separate[kind] = [...robotsByDevice.keys()];
+    const groups = groupScanners(competingScanners(robots ? this.#scanned() : [], kind));
+    for (let index = groups.length; index < this.#groupCounts[kind]; index++) this.#want(kind, null, { index });
+    for (const group of groups) this.#want(kind, robots, group);
+    this.#groupCounts[kind] = groups.length;
     this.#want(kind, robots);
   }
 
@@ -119,15 +116,15 @@ export class Feed {
   /**
    * @param {string} kind
    * @param {?string[]} robots patterns, whose number sets the interval; null for none
-   * @param {{device: string, robots?: string[]}} [scanner] makes it a separate subscription to one device of some of them
+   * @param {{index: number, devices?: string[], robots?: string[]}} [group] makes it a separate subscription to some of their scanners
    */
-  #want(kind, robots, scanner) {
-    const name = scanner ? `${kind}.${scanner.device}` : kind;
+  #want(kind, robots, group) {
+    const name = group ? `${kind}.${group.index}` : kind;
     const count = robots?.length || this.#robots.size;
     const condition = kinds[kind].condition.replaceAll("position.", this.#basesOnly ? "pose." : "position.");
     const usual = kinds[kind].intervals.find(([most]) => count <= most)[1];
     const interval = this.#slowed && count > few ? Math.max(usual, slowInterval) : usual;
-    const wanted = robots && { condition, min_interval: interval, robots: scanner?.robots ?? robots, devices: scanner && [scanner.device] };
+    const wanted = robots && { condition, min_interval: interval, robots: group?.robots.map(exactly) ?? robots, devices: group?.devices };
     const text = JSON.stringify(wanted);
     const live = this.#live.get(name) ?? { name, text: "null", done: Promise.resolve(null) };
     if (live.text === text) return;
@@ -207,6 +204,25 @@ function competingScanners(robots, kind) {
     }
   }
   return robotsByDevice;
+}
+
+/**
+ * Puts scanners into few groups, in each of which a robot has at most one.
+ * @param {Map<string, string[]>} robotsByDevice
+ * @returns {{index: number, devices: string[], robots: string[]}[]}
+ */
+function groupScanners(robotsByDevice) {
+  const groups = [];
+  for (const [device, robots] of robotsByDevice) {
+    const found = groups.find((group) => !robots.some((name) => group.robots.includes(name)));
+    if (found) {
+      found.devices.push(device);
+      found.robots.push(...robots);
+    } else {
+      groups.push({ index: groups.length, devices: [device], robots: [...robots] });
+    }
+  }
+  return groups;
 }
 
 /**
