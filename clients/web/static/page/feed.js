@@ -185,7 +185,7 @@ function basesOnly(robots) {
 }
 
 /**
- * Returns, by the name of a scanner, the robots that have it beside another of its kind.
+ * Maps each scanner's name to the robots that have it and at least one more scanner of that kind.
  * @param {import("./robots.js").Robot[]} robots
  * @param {"laser" | "sonar"} kind
  * @returns {Map<string, string[]>}
