@@ -5,6 +5,8 @@ import (
 	"reflect"
 
 	"callboard/subscribe/view"
+
+	"github.com/expr-lang/expr/builtin"
 )
 
 // Zones are the zones that Condition names: rectangles, as polygons.
@@ -41,6 +43,8 @@ func (p Plain) Env() map[string]any {
 		"cos":        func(a any) float64 { return math.Cos(number(a)) },
 		"hypot":      func(x, y any) float64 { return math.Hypot(number(x), number(y)) },
 		"atan2":      func(y, x any) float64 { return math.Atan2(number(y), number(x)) },
+		"min":        skippingNaN("min"),
+		"max":        skippingNaN("max"),
 		"pi":         math.Pi,
 		"inf":        math.Inf(1),
 	}
@@ -59,6 +63,17 @@ func (p Plain) Env() map[string]any {
 		env[now.Type().Field(i).Tag.Get("expr")] = now.Field(i).Interface()
 	}
 	return env
+}
+
+// skippingNaN returns expr's min or max with a documented difference: of two numbers, a NaN does not hide the second.
+func skippingNaN(name string) func(...any) (any, error) {
+	extreme := builtin.Builtins[builtin.Index[name]].Func
+	return func(args ...any) (any, error) {
+		if first, isFloat := args[0].(float64); isFloat && math.IsNaN(first) && len(args) == 2 {
+			return args[1], nil
+		}
+		return extreme(args...)
+	}
 }
 
 func number(v any) float64 {
