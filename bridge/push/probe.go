@@ -14,6 +14,14 @@ type probe struct {
 	hasAnswered bool
 }
 
+// takeHello counts the time from the handshake to the first hello as a round trip. It dates the
+// readings that arrive before the first probe is answered.
+func (p *probe) takeHello(now int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.roundTrip = now
+}
+
 // takePong takes the answer to the ping that was written at a time.
 func (p *probe) takePong(pingedAt, now int64) {
 	p.mu.Lock()
@@ -40,7 +48,7 @@ func (o *outbox) Probe() {
 	}
 }
 
-// Lag returns how long the client takes to answer probes, and whether it has ever answered one.
+// Lag returns the client's latest round trip, and whether it has ever answered a probe.
 func (o *outbox) Lag() (lag time.Duration, hasAnswered bool) {
 	p := &o.session.probe
 	p.mu.Lock()

@@ -103,6 +103,7 @@ type publication struct {
 	isChangesOnly bool
 	freezes       bool   // when it hangs
 	recipeText    string // replaces that of the recipe
+	firstFault    fault  // it has this from before its first connection
 }
 
 // frozen is a program that neither publishes nor answers pings.
@@ -128,7 +129,7 @@ type publisher struct {
 }
 
 func startPublisher(w *world, what *publication) *publisher {
-	p := &publisher{publication: what, world: w, host: w.NewHost(), changes: []bool{false}}
+	p := &publisher{publication: what, world: w, host: w.NewHost(), changes: []bool{false}, fault: what.firstFault}
 	w.Cleanup(p.delayed.Wait)
 	p.client = w.connect(p.dial)
 	w.repeat(0.067, programPeriod, p.publish)

@@ -137,3 +137,40 @@ func TestLongCutsOfPublishedInputs(t *testing.T) {
 		t.Run(c.String(), c.check)
 	}
 }
+
+// No broker has pinged the second program when its first readings arrive.
+func TestNewPublisherOnASlowLinkLiftsNoLimit(t *testing.T) {
+	s, _ := findSituation("emergency/published-exited")
+	for _, top := range []topology{one, linked} {
+		cell{topology: top, situation: s}.simulate(t, func(w *world, _ *outcome) {
+			w.sleepUntil(breakAt)
+			r := w.robots[0]
+			button := switchOf("", "pressed", false)
+			button.index = 1
+			button.firstFault = late
+			successor := startPublisher(w, button)
+			sleep(10)
+			track := r.trackSoFar()
+			if moved := track.travelAt(w.now()) - track.travelAt(breakAt); moved > 0 {
+				w.Errorf("%s: the robot drove %.2f m on late readings", top, moved)
+			}
+			successor.fail("")
+			sleep(recoveryTime)
+			if r.truth().speed != cruise {
+				w.Errorf("%s: the robot stands after the link has recovered: %+v", top, w.why(r))
+			}
+		})
+	}
+}
+
+// The last active side has no record of the publisher, because the rename preceded its readings.
+func TestThrottledPublisherAfterARenameAndTwoTakeovers(t *testing.T) {
+	c := cell{topology: witness}
+	c.situation, _ = findSituation("emergency/published-throttled")
+	pauses := map[string]float64{"rename": 0, "switch": 0.136, "crash": 0.769}
+	for _, name := range []string{"rename", "switch", "crash"} {
+		i := slices.IndexFunc(interruptions, func(in interruption) bool { return in.name == name })
+		c.steps = append(c.steps, step{interruptions[i], pauses[name], 3.5})
+	}
+	c.check(t)
+}
