@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// slowRoundTrip is the time above which a client is probed even if it has not published.
+const slowRoundTrip = 500 * time.Millisecond
+
 // probe measures how far a publisher is behind, with one ping at a time. Times are those of liveness.
 type probe struct {
 	mu          sync.Mutex
@@ -14,23 +17,26 @@ type probe struct {
 	hasAnswered bool
 }
 
-// takeHello counts the time from the handshake to the first hello as a round trip. It dates the
-// readings that arrive before the first probe is answered.
-func (p *probe) takeHello(now int64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.roundTrip = now
+// probeSlowStart measures a client whose hello took long, before it can publish. That time is no
+// round trip itself, because a library may delay its hello during a move.
+func (s *session) probeSlowStart() {
+	if !s.hello.Load() && time.Since(s.liveness.began) > slowRoundTrip {
+		s.outbox.Probe()
+	}
 }
 
-// takePong takes the answer to the ping that was written at a time.
-func (p *probe) takePong(pingedAt, now int64) {
+// takePong takes the answer to the ping that was written at a time. After a slow answer, the caller
+// must probe again, so that an old round trip does not make a later reading late.
+func (p *probe) takePong(pingedAt, now int64) (wasSlow bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.isPending && pingedAt >= p.askedAt {
-		p.isPending = false
-		p.hasAnswered = true
-		p.roundTrip = now - p.askedAt
+	if !p.isPending || pingedAt < p.askedAt {
+		return false
 	}
+	p.isPending = false
+	p.hasAnswered = true
+	p.roundTrip = now - p.askedAt
+	return time.Duration(p.roundTrip) > slowRoundTrip
 }
 
 // Probe pings the client, unless it has yet to answer the previous probe.
@@ -48,7 +54,7 @@ func (o *outbox) Probe() {
 	}
 }
 
-// Lag returns the client's latest round trip, and whether it has ever answered a probe.
+// Lag returns how long the client takes to answer probes, and whether it has ever answered one.
 func (o *outbox) Lag() (lag time.Duration, hasAnswered bool) {
 	p := &o.session.probe
 	p.mu.Lock()

@@ -93,7 +93,9 @@ func (s *session) serve(ctx context.Context, dialect attach.Dialect) {
 	})
 	s.ws.SetPongHandler(func(payload string) error {
 		if at, ok := s.liveness.pong(payload); ok {
-			s.probe.takePong(at, s.liveness.now())
+			if wasSlow := s.probe.takePong(at, s.liveness.now()); wasSlow {
+				s.outbox.Probe()
+			}
 			s.pinged(s.ctx, at)
 		}
 		return s.afterControl()

@@ -1,6 +1,7 @@
 package matrixtest
 
 import (
+	"context"
 	"net"
 	"slices"
 	"testing"
@@ -173,4 +174,48 @@ func TestThrottledPublisherAfterARenameAndTwoTakeovers(t *testing.T) {
 		c.steps = append(c.steps, step{interruptions[i], pauses[name], 3.5})
 	}
 	c.check(t)
+}
+
+// A limit that reads age never takes a late event back, so a false delay would stop the robot for good.
+func TestSlowStartDoesNotMakeALaterEventLate(t *testing.T) {
+	closed := stopRule("door", `other("door", !custom.open || age(custom) > 1000)`) + "robots = ['r*']\n"
+	door := variant("door", changesOnly(switchOf("door", "open", true)), closed)
+	s := door.alone("published-replaced", stands, fail(earlyAt, program, dead))
+	for name, tt := range map[string]struct{ slowTime, idleTime float64 }{
+		"only hello is delayed, as in a move": {slowTime: 1.5},
+		"the first pong is delayed too":       {slowTime: 3, idleTime: 2},
+	} {
+		cell{topology: one, situation: s}.simulate(t, func(w *world, _ *outcome) {
+			w.sleepUntil(breakAt)
+			host := w.NewHost()
+			c := w.connect(func(ctx context.Context, _, address string) (net.Conn, error) {
+				conn, err := host.Dial(ctx, address)
+				return &slowStartConn{Conn: conn, world: w, slowUntil: breakAt + tt.slowTime}, err
+			})
+			sleep(tt.idleTime)
+			w.Must(c.Publish(w.Context(), callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}))
+			sleep(recoveryTime)
+			if r := w.robots[0]; r.truth().speed != cruise {
+				w.Errorf("%s: the robot stands: %s", name, w.why(r).Summary)
+			}
+		})
+	}
+}
+
+// slowStartConn delays each write after the handshake by 1.5 s, until a time.
+type slowStartConn struct {
+	net.Conn
+	world     *world
+	slowUntil float64
+	writes    time.Duration // keeps the writes of one instant in order
+}
+
+func (c *slowStartConn) Write(b []byte) (int, error) {
+	c.writes++
+	if c.writes == 1 || c.world.now() > c.slowUntil-0.1 {
+		return c.Conn.Write(b)
+	}
+	data := slices.Clone(b)
+	time.AfterFunc(1500*time.Millisecond+c.writes, func() { _, _ = c.Conn.Write(data) })
+	return len(b), nil
 }
