@@ -554,6 +554,7 @@ func TestMutantsFit(t *testing.T) { mutanttest.Fit(t, "..", mutants) }
 // TestMutants sees that schedules or transcripts catch each mutant.
 func TestMutants(t *testing.T) {
 	mutanttest.Hunt(t, "..", mutants,
+		mutanttest.Tests{Package: "../internal/reconcile"},
 		mutanttest.Tests{Package: "..", Run: "^TestTrailIsBounded$|^TestRepeatedLookup$|^TestRenewalIsStored$|^TestRevivedKey$|^TestRobotIsAwayAfter"},
 		mutanttest.Tests{Run: "^TestAvailability|^TestReplay|^TestRestartedState|^TestStateWithoutSource$"},
 		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet|^TestSuccessor|^TestRollback|^TestEmptySnapshot"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldIsTimely$"})
