@@ -3,9 +3,11 @@ package push
 import (
 	"sync"
 	"time"
+
+	"callboard/subscribe/protocol"
 )
 
-// slowRoundTrip is the time above which a client is probed even if it has not published.
+// slowRoundTrip is the time above which a new client is probed even if it has not published.
 const slowRoundTrip = 500 * time.Millisecond
 
 // probe measures how far a publisher is behind, with one ping at a time. Times are those of liveness.
@@ -15,19 +17,21 @@ type probe struct {
 	askedAt     int64
 	roundTrip   int64
 	hasAnswered bool
+	isRegular   bool // Probe is being called, so a slow answer needs no repeat
 }
 
 // probeSlowStart measures a client whose hello took long, before it can publish. That time is no
-// round trip itself, because a library may delay its hello during a move.
-func (s *session) probeSlowStart() {
-	if !s.hello.Load() && time.Since(s.liveness.began) > slowRoundTrip {
-		s.outbox.Probe()
+// round trip itself, because a library may delay its hello during a move. Only a client that follows
+// the broker's clock is known to keep reading; a script may leave a ping unread on a fast link.
+func (s *session) probeSlowStart(m protocol.Hello) {
+	if m.Clock && !s.hello.Load() && time.Since(s.liveness.began) > slowRoundTrip {
+		s.outbox.sendProbe()
 	}
 }
 
-// takePong takes the answer to the ping that was written at a time. After a slow answer, the caller
-// must probe again, so that an old round trip does not make a later reading late.
-func (p *probe) takePong(pingedAt, now int64) (wasSlow bool) {
+// takePong takes the answer to the ping that was written at a time. It asks for a repeat if a slow
+// round trip would otherwise stay, and make a later reading late.
+func (p *probe) takePong(pingedAt, now int64) (needsRepeat bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.isPending || pingedAt < p.askedAt {
@@ -36,11 +40,19 @@ func (p *probe) takePong(pingedAt, now int64) (wasSlow bool) {
 	p.isPending = false
 	p.hasAnswered = true
 	p.roundTrip = now - p.askedAt
-	return time.Duration(p.roundTrip) > slowRoundTrip
+	return !p.isRegular && time.Duration(p.roundTrip) > slowRoundTrip
 }
 
 // Probe pings the client, unless it has yet to answer the previous probe.
 func (o *outbox) Probe() {
+	p := &o.session.probe
+	p.mu.Lock()
+	p.isRegular = true
+	p.mu.Unlock()
+	o.sendProbe()
+}
+
+func (o *outbox) sendProbe() {
 	p := &o.session.probe
 	p.mu.Lock()
 	wasPending := p.isPending

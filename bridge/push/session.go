@@ -93,8 +93,8 @@ func (s *session) serve(ctx context.Context, dialect attach.Dialect) {
 	})
 	s.ws.SetPongHandler(func(payload string) error {
 		if at, ok := s.liveness.pong(payload); ok {
-			if wasSlow := s.probe.takePong(at, s.liveness.now()); wasSlow {
-				s.outbox.Probe()
+			if needsRepeat := s.probe.takePong(at, s.liveness.now()); needsRepeat {
+				s.outbox.sendProbe()
 			}
 			s.pinged(s.ctx, at)
 		}
