@@ -17,12 +17,13 @@ type probe struct {
 	askedAt     int64
 	roundTrip   int64
 	hasAnswered bool
-	isRegular   bool // Probe is being called, so a slow answer needs no repeat
+	isRegular   bool // Probe has been called, and its caller sets the pace
 }
 
 // probeSlowStart measures a client whose hello took long, before it can publish. That time is no
 // round trip itself, because a library may delay its hello during a move. Only a client that follows
 // the broker's clock is known to keep reading; a script may leave a ping unread on a fast link.
+// The time until a second hello, which follows a takeover, says nothing about the link.
 func (s *session) probeSlowStart(m protocol.Hello) {
 	if m.Clock && !s.hello.Load() && time.Since(s.liveness.began) > slowRoundTrip {
 		s.outbox.sendProbe()

@@ -2,6 +2,7 @@ package push
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"callboard/subscribe/protocol"
@@ -24,6 +25,16 @@ func TestOnlyAClientThatKeepsReadingIsProbedAfterASlowHello(t *testing.T) {
 			t.Errorf("hello has clock: %v; a ping is due: %v", hasClock, s.outbox.pingDue)
 		}
 	}
+}
+
+func TestPromptHelloIsNotProbed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := connectedFor(slowRoundTrip)
+		s.probeSlowStart(protocol.Hello{Clock: true})
+		if s.outbox.pingDue {
+			t.Error("a ping is due")
+		}
+	})
 }
 
 // A program that sleeps 1 s between its readings would keep an immediate repeat waiting for all that time.
