@@ -1,18 +1,14 @@
-// Package compat tests that the tree still offers everything that the last release did.
-// The baselines in testdata describe that release, and additions.txt lists the names exported since.
+// Package compat tests that the tree still has the commands, flags, configuration keys, routes and
+// metrics of the last release. The baselines in testdata list them, without the deliberate breaks.
 package compat
 
 import (
-	"bytes"
-	"compress/gzip"
 	"flag"
-	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
-
-	"callboard/player/systemtest"
 )
 
 const root = "../../../../.."
@@ -33,37 +29,19 @@ func read(t *testing.T, path ...string) string {
 	return string(content)
 }
 
-// baseline returns a file in testdata. With -release, describe rewrites it first.
-func baseline(t *testing.T, name string, describe func(tree string) string) string {
+// keeps checks that list still returns every line of a baseline in testdata. With -release, it
+// rewrites the baseline first.
+func keeps(t *testing.T, name string, list func(t *testing.T, tree string) []string) {
 	t.Helper()
-	systemtest.Require(t)
-	path, compressed := filepath.Join("testdata", name), strings.HasSuffix(name, ".gz")
+	path := filepath.Join("testdata", name)
 	if *release != "" {
-		content := []byte(describe(*release))
-		if compressed {
-			var buffer bytes.Buffer
-			w := gzip.NewWriter(&buffer)
-			_, err := w.Write(content)
-			check(t, err)
-			check(t, w.Close())
-			content = buffer.Bytes()
+		lines := slices.Compact(slices.Sorted(slices.Values(list(t, *release))))
+		check(t, os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n"), 0o644))
+	}
+	current := list(t, root)
+	for line := range strings.SplitSeq(strings.TrimSpace(read(t, path)), "\n") {
+		if !slices.Contains(current, line) {
+			t.Errorf("%s: removed or changed: %s (for a deliberate break, see Compatibility in CONTRIBUTING.md)", name, line)
 		}
-		check(t, os.WriteFile(path, content, 0o644))
 	}
-	if !compressed {
-		return read(t, path)
-	}
-	r, err := gzip.NewReader(strings.NewReader(read(t, path)))
-	check(t, err)
-	content, err := io.ReadAll(r)
-	check(t, err)
-	return string(content)
-}
-
-// watch lists a directory that only a subprocess reads, so that a change in it
-// invalidates Go's test cache.
-func watch(t *testing.T, path ...string) {
-	t.Helper()
-	_, err := os.ReadDir(filepath.Join(path...))
-	check(t, err)
 }

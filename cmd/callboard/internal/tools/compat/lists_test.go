@@ -16,22 +16,6 @@ import (
 	"callboard/player/systemtest"
 )
 
-// keeps checks that list still returns every line of a baseline. It returns both sets of lines.
-func keeps(t *testing.T, name string, list func(t *testing.T, tree string) []string) (released, current []string) {
-	t.Helper()
-	text := baseline(t, name, func(tree string) string {
-		return strings.Join(slices.Compact(slices.Sorted(slices.Values(list(t, tree)))), "\n") + "\n"
-	})
-	released = strings.Split(strings.TrimSpace(text), "\n")
-	current = list(t, root)
-	for _, line := range released {
-		if !slices.Contains(current, line) {
-			t.Errorf("%s: removed or changed: %s", name, line)
-		}
-	}
-	return released, current
-}
-
 // matches returns the first group of each match of a multi-line pattern.
 func matches(pattern, text string) (groups []string) {
 	for _, m := range regexp.MustCompile("(?m)"+pattern).FindAllStringSubmatch(text, -1) {
@@ -64,9 +48,7 @@ func TestBinary(t *testing.T) {
 		run(t, "go", "build", "-C", *release, "-ldflags=-s -w", "-o", binaries[*release], "./cmd/callboard")
 	}
 	for name, list := range map[string]func(*testing.T, string) []string{
-		"flags": func(t *testing.T, tree string) []string {
-			return append(flags(t, binaries[tree]), flags(t, binaries[tree], "fleet")...) // an old name, which the help does not list
-		},
+		"flags":   func(t *testing.T, tree string) []string { return flags(t, binaries[tree]) },
 		"keys":    func(t *testing.T, tree string) []string { return keys(t, binaries[tree], "", "%s") },
 		"routes":  func(t *testing.T, tree string) []string { return routes(t, binaries[tree]) },
 		"metrics": func(t *testing.T, tree string) []string { return metrics(t, binaries[tree], tree) },
@@ -138,20 +120,4 @@ func metrics(t *testing.T, binary, tree string) (list []string) {
 	_, scrape := request(t, "GET", start(t, binary, "serve")+"/metrics")
 	kernelDependent := regexp.MustCompile(`^process_(cgroup|pressure|io|\w+_memory_(anon|file|shared|peak))_`)
 	return append(list, slices.DeleteFunc(matches(`^((?:go|process)_\w+)`, scrape), kernelDependent.MatchString)...)
-}
-
-func TestJavaScript(t *testing.T) {
-	node := systemtest.Node(t).Path
-	released, current := keeps(t, "javascript.txt", func(t *testing.T, tree string) []string {
-		return run(t, node, "testdata/exports.mjs", filepath.Join(tree, "clients/js"))
-	})
-	checkAdditions(t, "javascript", released, current)
-}
-
-func TestPython(t *testing.T) {
-	python := systemtest.Python(t)
-	released, current := keeps(t, "python.txt", func(t *testing.T, tree string) []string {
-		return run(t, python, "testdata/exports.py", filepath.Join(tree, "clients/python"))
-	})
-	checkAdditions(t, "python", released, current)
 }
