@@ -82,6 +82,7 @@ func TestReleasedRecords(t *testing.T) {
 		d.dropCache()
 		var brokers []*rig.Broker
 		d.start(absent.tables(), func(file string) { brokers = append(brokers, rig.Of(t).Serve(file)) })
+		d.awaitCommit() // a broker that stops right after its start may save nothing
 		for _, broker := range brokers {
 			broker.Stop()
 		}
@@ -165,7 +166,11 @@ func (deafProgram) Down(error)                 {}
 func (d *deployment) loadRecords(current recordAddresses) {
 	var stored recordAddresses
 	d.readJSON("addresses.json", &stored)
-	addresses := strings.NewReplacer(stored.R0, current.R0, stored.R1, current.R1, stored.Cart, current.Cart)
+	d.loadReplaced(strings.NewReplacer(stored.R0, current.R0, stored.R1, current.R1, stored.Cart, current.Cart))
+}
+
+// loadReplaced loads the store, and replaces the addresses in its keys.
+func (d *deployment) loadReplaced(addresses *strings.Replacer) {
 	d.loadEdited(func(records []overlay.Record) {
 		for _, record := range records {
 			if key, _, ok := overlay.ParsePublishing(record); ok {

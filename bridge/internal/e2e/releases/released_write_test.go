@@ -106,6 +106,11 @@ func (d *deployment) writeJSON(path string, v any) {
 func (d *deployment) startRelease(players string) (stop func(os.Signal)) {
 	var all []*exec.Cmd
 	stop = func(signal os.Signal) {
+		if signal == os.Kill { // freeze both sides first, so that neither takes over and writes more
+			for _, cmd := range all {
+				_ = cmd.Process.Signal(syscall.SIGSTOP)
+			}
+		}
 		for _, cmd := range all {
 			_ = cmd.Process.Signal(signal) // it may have been stopped already
 		}
