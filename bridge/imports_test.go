@@ -24,7 +24,6 @@ var rooms = map[string][]string{
 	"bridge":                             {"subscribe", "player"},
 	"bridge/internal/testing":            {"subscribe", "player", "clients/go"},
 	"bridge/internal/testing/brokertest": {"subscribe", "player", "clients/go", "sim", "worlds"},
-	"bridge/few":                         {},
 	"bridge/overlay":                     {"subscribe/protocol"},
 	"bridge/attach":                      {"subscribe/protocol"},
 	"bridge/push/callboardv1":            {"subscribe/protocol"},
@@ -216,7 +215,7 @@ var shared = map[string]string{
 }
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
-var pure = []string{"cmd/callboard/internal/scenarios/setup", "player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/support/smallmap", "bridge/internal/readings/behind", "bridge/internal/readings/blind", "bridge/internal/driving/explain", "bridge/internal/readings/fair", "bridge/internal/driving/layout", "bridge/internal/driving/motion", "bridge/internal/sending/sendqueue", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
+var pure = []string{"cmd/callboard/internal/scenarios/setup", "player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/internal/support/smallmap", "bridge/internal/readings/behind", "bridge/internal/readings/blind", "bridge/internal/driving/explain", "bridge/internal/readings/fair", "bridge/internal/driving/layout", "bridge/internal/driving/motion", "bridge/internal/sending/sendqueue", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
 
 // impure are the packages that a pure room may not import.
 var impure = []string{"net", "os", "sync", "net/http", "log", "log/slog", "math/rand", "context"}

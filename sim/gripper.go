@@ -54,23 +54,14 @@ func (g *Gripper) Open() { g.shut, g.told = false, true }
 // Close lets the paddles close until they hold something or meet.
 func (g *Gripper) Close() { g.shut, g.told = true, true }
 
-// Lift lets the paddles rise or come down.
-func (g *Gripper) Lift(up bool) { g.up, g.lifting = up, true }
-
 // Paddles returns what the paddles do.
 func (g *Gripper) Paddles() Paddles { return g.paddles }
 
 // Closed is how far the paddles are closed, 0 to 1.
 func (g *Gripper) Closed() float64 { return g.closed }
 
-// Raised is how far the paddles are lifted, 0 to 1.
-func (g *Gripper) Raised() float64 { return g.lift }
-
 // Beams returns which light barriers are broken, the inner one first.
 func (g *Gripper) Beams() [2]bool { return [2]bool{g.beams[0] != nil, g.beams[1] != nil} }
-
-// Contacts returns which paddles, left and right, touch something.
-func (g *Gripper) Contacts() [2]bool { return [2]bool{g.contacts[0] != nil, g.contacts[1] != nil} }
 
 // Held is what the gripper holds, or nil.
 func (g *Gripper) Held() *Model { return g.held }

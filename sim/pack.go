@@ -33,17 +33,11 @@ func (p *Pack) start() {
 	*p = Pack{model: p.model, stored: p.model.spec.Pack.Joules, capacity: p.model.spec.Pack.Capacity}
 }
 
-// Model is what the pack is on.
-func (p *Pack) Model() *Model { return p.model }
-
 // Stored is the charge, J; below 0 it is endless.
 func (p *Pack) Stored() float64 { return p.stored }
 
 // Capacity is how much the pack can hold, J.
 func (p *Pack) Capacity() float64 { return p.capacity }
-
-// Dissipated is what has been drawn from the pack since the start, J.
-func (p *Pack) Dissipated() float64 { return p.dissipated }
 
 // Watts is the power drawn in the last step.
 func (p *Pack) Watts() float64 { return p.drawn / energyPeriod }

@@ -83,13 +83,6 @@ func (p *Position) Goto(x, y, a float64) {
 	p.order, p.command = orderGoto, Pose{X: finite(x), Y: finite(y), A: worldfile.NormalizeAngle(a)}
 }
 
-// Accelerate commands an acceleration in the robot's frame, m/s² and rad/s²,
-// within the bounds of the file. A car does not know the command and keeps its
-// velocity.
-func (p *Position) Accelerate(x, y, a float64) {
-	p.order, p.command = orderAccelerate, Pose{X: finite(x), Y: finite(y), A: finite(a)}
-}
-
 // Reported is the pose that odometry or GPS tells: in the world's frame for
 // GPS, one step behind the true pose.
 func (p *Position) Reported() Pose { return p.reported }

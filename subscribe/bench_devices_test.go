@@ -30,7 +30,7 @@ func BenchmarkDevices(b *testing.B) {
 				devices = append(devices, sensor(player.InterfacePosition2D, index), sensor(player.InterfaceLaser, index))
 			}
 			start := func() *query.Robot {
-				r := q.NewRobot("r0", query.Sink{})
+				r := q.NewRun().NewRobot("r0", query.Sink{})
 				r.Up("", devices, false)
 				for i := range count {
 					r.Arrive(nthReading(devices, i))

@@ -27,12 +27,8 @@ const (
 )
 
 // Open returns JetStream at a connection, or says that the server is too old for Read.
-func Open(conn *nats.Conn, options ...jetstream.JetStreamOpt) (jetstream.JetStream, error) {
-	return OpenDomain(conn, "", options...)
-}
-
-// OpenDomain is like Open for a JetStream domain; "" is that of the connected server.
-func OpenDomain(conn *nats.Conn, domain string, options ...jetstream.JetStreamOpt) (jetstream.JetStream, error) {
+// The domain "" is that of the connected server.
+func Open(conn *nats.Conn, domain string, options ...jetstream.JetStreamOpt) (jetstream.JetStream, error) {
 	var major, minor int
 	version := conn.ConnectedServerVersion()
 	if n, _ := fmt.Sscanf(version, "%d.%d", &major, &minor); n == 2 && major == 2 && minor < 11 {
@@ -41,7 +37,7 @@ func OpenDomain(conn *nats.Conn, domain string, options ...jetstream.JetStreamOp
 	return JetStream(conn, domain, options...)
 }
 
-// JetStream is OpenDomain without the version check, for callers that do not use Read.
+// JetStream is Open without the version check, for callers that do not use Read.
 func JetStream(conn *nats.Conn, domain string, options ...jetstream.JetStreamOpt) (jetstream.JetStream, error) {
 	if domain != "" {
 		return jetstream.NewWithDomain(conn, domain, options...)

@@ -21,7 +21,7 @@ func TestReadStartsAtDeletedMessage(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	js, err := engine.Open(conn)
+	js, err := engine.Open(conn, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -49,7 +49,7 @@ func Open(ctx context.Context, conn *nats.Conn, name string) (*Bucket, error) {
 
 // OpenConfigured is like Open, in the fleet's JetStream domain.
 func OpenConfigured(ctx context.Context, conn *nats.Conn, c config.Fleet) (*Bucket, error) {
-	js, err := engine.OpenDomain(conn, c.Domain)
+	js, err := engine.Open(conn, c.Domain)
 	if err != nil {
 		return nil, err
 	}
@@ -65,14 +65,9 @@ func OpenConfigured(ctx context.Context, conn *nats.Conn, c config.Fleet) (*Buck
 	return &Bucket{js, keys}, nil
 }
 
-// Create returns a fleet's bucket, which is made on so many servers if it is missing.
-func Create(ctx context.Context, conn *nats.Conn, name string, replicas int) (*Bucket, error) {
-	return CreateConfigured(ctx, conn, config.Fleet{Name: name, Replicas: replicas})
-}
-
-// CreateConfigured is like Create, with the fleet's JetStream domain and size limit.
-func CreateConfigured(ctx context.Context, conn *nats.Conn, c config.Fleet) (*Bucket, error) {
-	js, err := engine.OpenDomain(conn, c.Domain)
+// Create returns a pool's bucket, and creates it if it is missing.
+func Create(ctx context.Context, conn *nats.Conn, c config.Fleet) (*Bucket, error) {
+	js, err := engine.Open(conn, c.Domain)
 	if err != nil {
 		return nil, err
 	}

@@ -158,7 +158,7 @@ func (m *Member) runConnected(ctx context.Context, conn *nats.Conn) error {
 
 func (m *Member) open(ctx context.Context, conn *nats.Conn) error {
 	for {
-		bucket, err := CreateConfigured(ctx, conn, m.config.Fleet)
+		bucket, err := Create(ctx, conn, m.config.Fleet)
 		if err == nil {
 			m.bucket.Store(bucket)
 		}

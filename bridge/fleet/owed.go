@@ -106,11 +106,6 @@ func (h *Holding) OwedStops() (stops []owed.Stop) {
 	return stops
 }
 
-// Owe is OweStops for a robot whose devices are unknown.
-func (h *Holding) Owe(ctx context.Context, robot string, due bool) error {
-	return h.OweStops(ctx, []owed.Stop{{Robot: robot}}, due)
-}
-
 // OweStops records in the claim whether stops are owed. Claims are written by
 // revision, so either the next broker inherits the record or OweStops fails.
 func (h *Holding) OweStops(ctx context.Context, stops []owed.Stop, due bool) error {

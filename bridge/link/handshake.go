@@ -21,11 +21,6 @@ import (
 // Protocol is the name of the link protocol.
 const Protocol = "callboard.link"
 
-// Version is the last protocol version that had to be equal at both ends.
-//
-// Deprecated: Links negotiate a later version and refuse this one.
-const Version = 2
-
 // spoken is the range of protocol versions of this release. frame/DESIGN.md says when it changes.
 var spoken = frame.Versions{Oldest: 3, Newest: 3}
 

@@ -54,15 +54,6 @@ type Bounded interface {
 	Full() bool
 }
 
-// Disk is a store that reports a batch as kept even if it could not write it, so that
-// delivery continues on a full disk.
-type Disk interface {
-	// Err returns why a killed process would lose appended batches, or nil.
-	Err() error
-	// Sync waits until the appended batches would survive a power cut.
-	Sync() error
-}
-
 // Links carries frames to neighbours.
 type Links interface {
 	// Send sends frames over the sessions that they name, all of a step at once; to

@@ -24,11 +24,6 @@ func (n *Node) OwedStops() []robots.OwedStop {
 	return n.stored.OwedStops()
 }
 
-// Owe is OweStops for a robot whose devices are unknown.
-func (n *Node) Owe(ctx context.Context, robot string, owed bool) error {
-	return n.OweStops(ctx, []robots.OwedStop{{Robot: robot}}, owed)
-}
-
 // OweStops records whether stops are owed, and waits until the record would survive a
 // crash or a takeover. After an error it may still be stored. Clearing succeeds even
 // on a full disk, because losing that record causes only a needless stop.

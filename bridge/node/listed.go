@@ -14,10 +14,8 @@ type (
 	Neighbour     = listing.Neighbour     // a configured broker, and the link to it
 	Segment       = listing.Segment       // a neighbour's use of multicast
 	Session       = listing.Session       // a client at its edge broker
-	Route         = listing.Route         // a hop of one client's notifications from one source
 	Subscription  = listing.Subscription  // a subscription of one client
 	Sequence      = listing.Sequence      // the progress of one client's notifications from one source
-	Queue         = listing.Queue         // a queue of tasks
 	SkippedClient = listing.SkippedClient // a client whose tests were skipped because matching fell behind
 )
 

@@ -351,11 +351,6 @@ func (n *Node) atOnce(it *item) bool {
 	return true
 }
 
-// Burst calls read.
-//
-// Deprecated: Readings are delivered as they arrive.
-func (n *Node) Burst(read func()) { read() }
-
 // tryStepping takes the lock stepping, if that is free and a reading's step can be carried out
 // at once.
 func (n *Node) tryStepping() bool {

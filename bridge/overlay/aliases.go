@@ -34,7 +34,6 @@ type (
 	ClientInfo       = api.ClientInfo
 	SubscriptionInfo = api.SubscriptionInfo
 	SourceInfo       = api.SourceInfo
-	RobotInfo        = api.RobotInfo
 	KeyInfo          = api.KeyInfo
 	RouteInfo        = network.RouteInfo
 	TaskCounts       = tasks.TaskCounts

@@ -84,8 +84,8 @@ func TestCountersCannotBeExhausted(t *testing.T) {
 			body(&Register{Stamp: Stamp(n & math.MaxInt64), Version: n, Refusals: n}), body(&RegisterAgain{Version: n}), body(&Refusals{Version: n}),
 			body(&Lookup{Clients: []ClientLookup{{Client: "c", Session: session, Attachment: n, Version: n}}}),
 			body(&Sources{Clients: []ClientSources{{Client: "c", Session: b.edge.sessions["c"].birth, Version: n, Newest: huge, Sources: []SourceBroker{{Broker: "b2", Stamp: Stamp(n & math.MaxInt64)}}}}}),
-			body(&Watch{Version: n}), body(&Watch{Again: []StateAgain{{Key: mine, ID: "a", Since: huge}}}), body(&Robots{From: n, Version: n, Robots: []Availability{{Robot: "r", Changed: n, Gone: n, Dropped: n}}}),
-			body(&Told{Client: "c", Session: session, Attachment: n, Seen: []SeenSource{{Broker: "b2", Version: n, At: n}}, Awaited: []SeenSource{{Broker: "b2", Version: n, At: n}}, Begun: []Begun{{ID: "a", Since: huge}}}),
+			body(&Watch{Version: n}), body(&Robots{From: n, Version: n, Robots: []Availability{{Robot: "r", Changed: n, Gone: n, Dropped: n}}}),
+			body(&Told{Client: "c", Session: session, Attachment: n, Named: []SourceBroker{{Broker: "b2", Stamp: Stamp(n & math.MaxInt64)}}}),
 		} {
 			b.Step(now, &FrameReceived{Neighbour: "b2", Session: 1, Messages: []Message{m}})
 		}

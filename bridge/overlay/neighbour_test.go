@@ -55,7 +55,7 @@ func testStrangeMessages(t *testing.T, mode Mode) {
 					&RoutedMessage{To: "b1", From: "b2", Body: &Watch{Version: 1 << 63}}, &RoutedMessage{To: "b1", From: "b9", Body: &Watch{}},
 					&RoutedMessage{To: "b1", From: k.Source, Body: &Robots{Version: 1, Whole: true, Robots: []Availability{{Robot: "r"}, {Robot: "r", Up: true}}}},
 					&RoutedMessage{To: "b1", From: k.Source, Body: &Robots{From: 7, Version: 3, Robots: []Availability{{}}}},
-					&RoutedMessage{To: "b1", From: "b2", Body: &Told{Client: k.Client, Session: k.Session, Seen: []SeenSource{{}}, Away: []AwayRobot{{}}}},
+					&RoutedMessage{To: "b1", From: "b2", Body: &Told{Client: k.Client, Session: k.Session, Named: []SourceBroker{{}}}},
 					&RoutedMessage{To: "b1", From: "b2", Body: &Recall{Key: k}}, &RoutedMessage{To: "b1", From: k.Source, Body: &Recalled{Asked: Recall{Key: k}, States: []HeldState{{}}, More: true}},
 					&RoutedMessage{To: "b1", From: "b1", Body: &Sources{Clients: []ClientSources{{Client: "c", Sources: []SourceBroker{{}, {Broker: "b1"}, {Broker: "b2", Stamp: 5}}}}}},
 					&RoutedMessage{To: "b1", From: "b9", Body: &Salvaged{Key: k}}, &RoutedMessage{To: "b1", From: "b9", Body: &Salvaged{Key: k, Item: Item{Kind: ItemNotification, From: 1, To: 1}}},

@@ -68,16 +68,6 @@ func (in *inbox) unannounced() uint64 {
 	return to - from
 }
 
-// Robots describes all robots that are registered, by name.
-func (b *Broker) Robots() []RobotInfo {
-	all := make([]RobotInfo, 0, len(b.source.robots.names))
-	for _, name := range b.source.robots.names {
-		r := b.source.robots.named[name]
-		all = append(all, RobotInfo{Robot: r.name, World: r.world, Devices: r.devices, Up: r.now.Up, Since: r.now.Since})
-	}
-	return all
-}
-
 // Stamp returns the stamp that new keys get.
 func (b *Broker) Stamp() Stamp { return b.source.stamp }
 

@@ -47,7 +47,7 @@ func benchmarkNotify(b *testing.B, subscribers int, secure bool) {
 	if secure {
 		certFile, keyFile, roots := certificate(b)
 		var err error
-		if c.TLS, err = LoadTLS(certFile, keyFile); err != nil {
+		if c.TLS, err = loadTLS(certFile, keyFile); err != nil {
 			b.Fatal(err)
 		}
 		dialer.TLSClientConfig = c.TLS.Clone()

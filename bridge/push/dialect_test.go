@@ -12,6 +12,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"callboard/bridge/attach"
+	"callboard/player/regular"
 	"callboard/subscribe/protocol"
 )
 
@@ -74,7 +75,7 @@ func (p *pairSpeaker) End() { close(p.over) }
 // message comes whole and in order, and rights are those of the token.
 func TestAnyDialect(t *testing.T) {
 	certFile, keyFile, roots := certificate(t)
-	secure, err := LoadTLS(certFile, keyFile)
+	secure, err := loadTLS(certFile, keyFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,4 +151,13 @@ func TestAnyDialect(t *testing.T) {
 			}
 		})
 	}
+}
+
+// loadTLS makes a TLS configuration (TLS 1.2 or later) from PEM files.
+func loadTLS(certFile, keyFile string) (*tls.Config, error) {
+	cert, err := regular.KeyPair(certFile, keyFile)
+	if err != nil {
+		return nil, fmt.Errorf("push: loading certificate %s: %w", certFile, err)
+	}
+	return &tls.Config{Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12}, nil
 }

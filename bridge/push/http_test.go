@@ -274,7 +274,7 @@ func (s *started) waitForNone(t *testing.T) {
 
 func TestTLS(t *testing.T) {
 	certFile, keyFile, roots := certificate(t)
-	secure, err := LoadTLS(certFile, keyFile)
+	secure, err := loadTLS(certFile, keyFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -295,7 +295,7 @@ func TestTLS(t *testing.T) {
 	if _, _, err := old.Dial("wss://"+s.addr+"/ws", nil); err == nil {
 		t.Error("TLS 1.1 was spoken")
 	}
-	if _, err := LoadTLS(certFile, certFile); err == nil {
+	if _, err := loadTLS(certFile, certFile); err == nil {
 		t.Error("a certificate served as its key")
 	}
 }

@@ -32,7 +32,7 @@ func TestStoodStill(t *testing.T) {
 		config, dialer := Config{Listener: still.Listen(listener)}, (*websocket.Dialer)(nil)
 		if secure {
 			certFile, keyFile, roots := certificate(t)
-			if config.TLS, err = LoadTLS(certFile, keyFile); err != nil {
+			if config.TLS, err = loadTLS(certFile, keyFile); err != nil {
 				t.Fatal(err)
 			}
 			dialer = &websocket.Dialer{Subprotocols: []string{protocol.Subprotocol}, TLSClientConfig: &tls.Config{RootCAs: roots}}

@@ -89,12 +89,6 @@ func (r *Robots) Release(ctx context.Context, robot string, devices ...player.Ad
 	}
 }
 
-// StopGuarded sends the stops of BeginHandover, and then accepts new motions at once.
-func (r *Robots) StopGuarded() {
-	resume := r.BeginHandover()
-	resume()
-}
-
 // BeginHandover stops all bounded motions, and all motions of the robots with limit rules. It waits
 // up to a second for their servers. New motions are refused until resume is called. After the
 // handover the fence refuses stops, and the successor may be late or may not know of the motions.

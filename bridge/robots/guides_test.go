@@ -120,11 +120,7 @@ func (g *guided) start() {
 	}
 	broker, err := robots.New(robots.Config{
 		Servers: []robots.Server{{Address: "robot", Robot: "r0", Dial: dial, Relay: g.relay, Settings: map[string]config.Robot{"r0": g.settings}}},
-		Matcher: matcher, Sink: ignore{}, Owed: func(string) bool { return g.owed.Load() },
-		Owe: func(_ context.Context, _ string, owed bool) error {
-			g.owed.Store(owed)
-			return nil
-		},
+		Matcher: matcher, Sink: ignore{}, Stops: stopFuncs{isOwed: g.owed.Load, record: g.owed.Store},
 		Fence: func(context.Context, string) error {
 			if dead.Load() {
 				return net.ErrClosed

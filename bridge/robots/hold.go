@@ -35,29 +35,6 @@ func HoldOf(l query.Limit) Hold {
 	}
 }
 
-// Holds returns the rules that limit a robot, given their states by index. It has no measurements,
-// so computed bounds act as 0 and goals pause.
-//
-// Deprecated: Use the limits of a [query.Core].
-func Holds(rules []config.Rule, state func(rule int) query.RuleState) (holds []Hold) {
-	for i := range rules {
-		if s := state(i); rules[i].Limits(s) && !rules[i].Passive {
-			holds = append(holds, holdOf(&rules[i], s))
-		}
-	}
-	return holds
-}
-
-// holdOf requires a state in which the rule limits the robot.
-func holdOf(rule *config.Rule, s query.RuleState) Hold {
-	h := Hold{Rule: rule.Name, Limit: fullStop, Blind: s.Lack.String(), Pauses: rule.Goals == config.GoalsPause}
-	h.Exceeded = h.Pauses
-	if !rule.StopsBlind(s) {
-		h.Limit = *rule.Limit
-	}
-	return h
-}
-
 // motionLimit takes computed bounds for 0.
 func (h Hold) motionLimit() motion.Limit {
 	bound := func(v *float64, expression string) float64 {

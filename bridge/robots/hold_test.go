@@ -104,7 +104,7 @@ func TestLimitReducesQueuedVelocity(t *testing.T) {
 		close(release)
 	}, func(c *robots.Config) {
 		release = make(chan struct{}) // of the bubble
-		c.Owe = func(context.Context, string, bool) error { <-release; return nil }
+		c.Stops = stopFuncs{isOwed: func() bool { return false }, record: func(bool) { <-release }}
 	})
 }
 

@@ -124,8 +124,7 @@ func TestRecordAndFence(t *testing.T) {
 		deposed.Store(false)
 		d.at(30.1, stops)
 	}, func(c *robots.Config) {
-		c.Owed = func(string) bool { return true }
-		c.Owe = func(_ context.Context, _ string, v bool) error { writes.Add(1); owed.Store(v); return nil }
+		c.Stops = stopFuncs{isOwed: func() bool { return true }, record: func(v bool) { writes.Add(1); owed.Store(v) }}
 		c.Fence = func(context.Context, string) error {
 			if deposed.Load() {
 				return errors.New("deposed")
@@ -217,4 +216,22 @@ func TestStopReachesEveryPositionDevice(t *testing.T) {
 		d.send("", "stop")
 		d.at(0, "REQ 2 of planner:0: 0", "REQ 2 of planner:0: 0")
 	})
+}
+
+// stopFuncs is a robots.StopStore for the robot r0.
+type stopFuncs struct {
+	isOwed func() bool
+	record func(set bool)
+}
+
+func (s stopFuncs) Record(_ context.Context, _ string, _ []robots.OwedStop, set bool) error {
+	s.record(set)
+	return nil
+}
+
+func (s stopFuncs) Owed() []robots.OwedStop {
+	if !s.isOwed() {
+		return nil
+	}
+	return []robots.OwedStop{{Robot: "r0"}}
 }

@@ -42,12 +42,10 @@ func (r *Robots) Poses() *poses.Hub { return r.comparing.hub }
 // robots. It is safe for concurrent use. The caller must not change the result.
 func (r *Robots) Unplaced(world string) []string { return r.comparing.hub.Unplaced(world) }
 
-// Compare takes all installed subscriptions that use proximity, and whether another broker
-// needs poses. When it returns, the hub has the pose of every robot that is needed.
-func (r *Robots) Compare(subs []*subscribe.Subscription, share bool) { r.CompareWith(subs, share, nil) }
-
-// CompareWith is Compare with the arguments of fleet functions that other brokers need.
-func (r *Robots) CompareWith(subs []*subscribe.Subscription, share bool, asked []condition.Argument) {
+// Compare takes all installed subscriptions that use proximity, whether another broker needs
+// poses, and the arguments of fleet functions that other brokers need. When it returns, the hub
+// has the pose of every robot that is needed.
+func (r *Robots) Compare(subs []*subscribe.Subscription, share bool, asked []condition.Argument) {
 	c := &r.comparing
 	c.changing.Lock()
 	defer c.changing.Unlock()

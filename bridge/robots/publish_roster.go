@@ -41,10 +41,8 @@ func (r *Robots) Published() (names []string) {
 	return names
 }
 
-// AddPublished adds a published robot, unless a robot has the name. It is away until
+// addPublished adds a published robot, unless a robot has the name. It is away until
 // a device opens.
-func (r *Robots) AddPublished(name string) error { return r.addPublished(name, r.findWorld("")) }
-
 func (r *Robots) addPublished(name string, world worldOf) error {
 	if why := config.RobotNameProblem(name); why != "" {
 		return fail(protocol.BadMessage, "`robot`: %s", why)

@@ -108,18 +108,8 @@ type Config struct {
 	// Skipping takes the decisions to skip a client's tests when matching falls behind. It must not
 	// block or call the Robots. Default: nobody is skipped.
 	Skipping func(fair.Event)
-	// Deprecated: Burst is never called.
-	Burst func(read func())
-	// Owe durably records whether a robot is owed a stop. A motion that must end
-	// with a stop starts only after Owe(true) has succeeded. Calls for one robot
-	// never overlap. Default: nothing is recorded.
-	Owe func(ctx context.Context, robot string, owed bool) error
-	// Owed returns what Owe last recorded, at any broker. It is called from the
-	// robot's own goroutine after Run, Add or Replace starts its session, or after
-	// GoOn on a standby. Default: false.
-	Owed func(robot string) bool
 	// Stops records owed stops by device, so that they survive a change of names.
-	// It makes Owe and Owed unnecessary. Default: nothing is recorded.
+	// Default: nothing is recorded.
 	Stops StopStore
 	// Holds records holds. Default: they end with the process.
 	Holds HoldStore
@@ -240,7 +230,7 @@ func New(c Config) (*Robots, error) {
 	r.records = newRecordKeeper(c.ClaimOf)
 	r.worldChanged = make(chan struct{}, 1)
 	r.explaining = make(chan struct{}, 1)
-	r.ledger = ledger.New(ledger.Config{Stops: c.Stops, Holds: c.Holds, Owe: c.Owe, Owed: c.Owed, Logger: c.Logger})
+	r.ledger = ledger.New(ledger.Config{Stops: c.Stops, Holds: c.Holds, Logger: c.Logger})
 	r.comparing.hub = poses.New(poses.Config{Stage: c.Proximity, Standby: c.Shadow, Deliver: r.deliver, Room: c.Room, Logger: c.Logger, Clock: c.Clock, IsPooled: c.IsPooled})
 	if !c.Shadow {
 		r.active.open()

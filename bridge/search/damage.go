@@ -84,7 +84,7 @@ func measureDamage(sources []Source, topics func(*player.Topic) bool) (total run
 	var files []run.Damage
 	fileSeconds := 0.0
 	for _, source := range sources {
-		d, err := source.File.DamageWith(topics)
+		d, err := source.File.Damage(topics)
 		if err != nil {
 			return total, fmt.Errorf("%s: %w", source.File.Name(), err)
 		}

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"callboard/bridge/search"
+	"callboard/player"
 	"callboard/player/problem"
 	"callboard/player/run"
 	"callboard/subscribe/protocol"
@@ -96,7 +97,7 @@ func plainly(t tester, q *query.Query, f *run.File) (out []string, tallies []que
 	var order []*query.Robot
 	robot := func(name string) *query.Robot {
 		if robots[name] == nil {
-			robots[name] = q.NewRobot(name, query.Sink{Notify: func(n *protocol.Notify) {
+			robots[name] = q.NewRun().NewRobot(name, query.Sink{Notify: func(n *protocol.Notify) {
 				out = append(out, fmt.Sprint(len(out)+1, " ", string(word(nil, n))))
 			}})
 			order = append(order, robots[name])
@@ -127,7 +128,7 @@ func plainly(t tester, q *query.Query, f *run.File) (out []string, tallies []que
 			one.Down()
 		case run.Data:
 			if rec.Payload != nil && q.Choose(rec.Header.Interf) != query.Nothing {
-				one.Arrive(rec.Reading())
+				one.Arrive(player.Reading{Device: rec.Device, Subtype: rec.Header.Subtype, Time: rec.Header.Timestamp, Payload: rec.Payload})
 			}
 		}
 	}

@@ -118,7 +118,7 @@ func (s *Stream) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if s.js, err = engine.OpenDomain(conn, s.config.Store.Domain, jetstream.WithPublishAsyncTimeout(ackWait)); err != nil {
+	if s.js, err = engine.Open(conn, s.config.Store.Domain, jetstream.WithPublishAsyncTimeout(ackWait)); err != nil {
 		conn.Close()
 		return err
 	}

@@ -22,13 +22,8 @@ const (
 	renewal  = 500 * time.Millisecond
 )
 
-// Hold gives the interface the address until ctx ends, and announces it: at once,
-// and after each of later.
-func Hold(ctx context.Context, c Config, later ...time.Duration) error {
-	return hold(ctx, c, func(error) {}, later)
-}
-
-// Keep is like Hold, but retries after a failure until ctx ends. It calls report with the
+// Keep gives the interface the address until ctx ends, and announces it: at once, and after
+// each of later. It retries after a failure. It calls report with the
 // result of each attempt: nil once the address is assigned and announced.
 func Keep(ctx context.Context, c Config, report func(error), later ...time.Duration) {
 	for ctx.Err() == nil {
@@ -42,7 +37,7 @@ func Keep(ctx context.Context, c Config, report func(error), later ...time.Durat
 	}
 }
 
-// Check reports a missing interface or permission that would make Hold fail.
+// Check reports a missing interface or permission that would make Keep fail.
 // It changes nothing and sends nothing.
 func Check(c Config) error {
 	link, err := netlink.LinkByName(c.Interface)

@@ -8,9 +8,6 @@ import (
 	"time"
 )
 
-// Hold is not done here.
-func Hold(_ context.Context, c Config, _ ...time.Duration) error { return Check(c) }
-
 // Keep reports Check's error and returns.
 func Keep(_ context.Context, c Config, report func(error), _ ...time.Duration) { report(Check(c)) }
 

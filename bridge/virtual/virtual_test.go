@@ -59,7 +59,7 @@ func TestHold(t *testing.T) {
 					defer close(lost)
 					<-ctx.Done()
 				}()
-				if err := Hold(ctx, Config{Address: address, Interface: "v0"}, 10*time.Millisecond, 100*time.Millisecond); err != nil {
+				if err := hold(ctx, Config{Address: address, Interface: "v0"}, func(error) {}, []time.Duration{10 * time.Millisecond, 100 * time.Millisecond}); err != nil {
 					t.Error(err)
 				}
 				<-lost
@@ -73,7 +73,7 @@ func TestHold(t *testing.T) {
 		})
 	}
 	inNamespace(t, func() {
-		if err := Hold(t.Context(), Config{Address: netip.MustParsePrefix("10.98.0.100/24"), Interface: "none"}); err == nil || !strings.Contains(err.Error(), "none") {
+		if err := hold(t.Context(), Config{Address: netip.MustParsePrefix("10.98.0.100/24"), Interface: "none"}, func(error) {}, nil); err == nil || !strings.Contains(err.Error(), "none") {
 			t.Errorf("an interface that is none: %v", err)
 		}
 	})

@@ -114,9 +114,6 @@ type Config struct {
 	// valid until that returns. Default: nobody wants it.
 	Raw func(body []byte)
 
-	// Deprecated: Poller has no effect.
-	Poller *Poller
-
 	Handler Handler      // takes what comes; needed
 	Relay   Relay        // takes it as it comes, to pass it on; default: none
 	Logger  *slog.Logger // default: none

@@ -152,3 +152,12 @@ func TestOpenOfThreadedDriver(t *testing.T) {
 		})
 	}
 }
+
+// By default everything is opened but what sends images and the like.
+func TestDevicesOpenedByDefault(t *testing.T) {
+	devices := []player.Addr{laser0, addr(player.InterfaceCamera, 0), addr(player.InterfaceStereo, 0), addr(player.InterfacePointcloud3D, 0),
+		addr(player.InterfaceAudio, 0), addr(player.InterfaceSimulation, 0), addr(player.InterfaceGPS, 0), addr(777, 0)}
+	one(t, client.Config{}, devices, nil, func(t *testing.T, f *fake, r *running) {
+		f.opens(t, "+laser:0 +gps:0")
+	})
+}

@@ -38,7 +38,7 @@ func TestCapturesThroughTheClient(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no captures: %v", err)
 	}
-	played, poller := 0, client.NewPoller(func(read func()) { read() })
+	played := 0
 	for _, f := range files {
 		name := strings.TrimSuffix(filepath.Base(f), ".s2c.bin")
 		c, err := playertest.Load(filepath.Dir(f), name)
@@ -53,11 +53,9 @@ func TestCapturesThroughTheClient(t *testing.T) {
 			name string
 			mode uint8
 			leak bool
-			by   *client.Poller
-		}{{"push", player.Push, false, nil}, {"pull", player.Pull, false, nil}, {"leaky pull", player.Pull, true, nil},
-			{"deprecated poller", player.Push, false, poller}} {
+		}{{"push", player.Push, false}, {"pull", player.Pull, false}, {"leaky pull", player.Pull, true}} {
 			t.Run(name+" "+o.name, func(t *testing.T) {
-				playCapture(t, c, o.mode, o.leak, o.by)
+				playCapture(t, c, o.mode, o.leak)
 			})
 		}
 	}
@@ -66,11 +64,11 @@ func TestCapturesThroughTheClient(t *testing.T) {
 	}
 }
 
-func playCapture(t *testing.T, c *playertest.Capture, mode uint8, leak bool, by *client.Poller) {
+func playCapture(t *testing.T, c *playertest.Capture, mode uint8, leak bool) {
 	server := playertest.Play(t, c, playertest.Options{Leak: leak})
 	events := newEvents()
 	events.show = shown
-	r := start(t, client.Config{Address: server.Addr(), Mode: mode, Poller: by, Handler: events, SetupTimeout: 100 * time.Millisecond,
+	r := start(t, client.Config{Address: server.Addr(), Mode: mode, Handler: events, SetupTimeout: 100 * time.Millisecond,
 		Open: func(player.Addr) bool { return true }})
 	var want []string
 	for _, m := range c.Data() {

@@ -44,11 +44,10 @@ func (o Opcode) String() string {
 
 // Sizes in bytes.
 const (
-	recordHead  = 1 + 8             // opcode and length
-	messageHead = 2 + 4 + 8 + 8     // of a message record's content, before its data
-	indexEntry  = 8 + 8             // of a message in a message index
-	footerSize  = 8 + 8 + 4         // of the footer's content
-	chunkHead   = 8 + 8 + 8 + 4 + 4 // of a chunk's content, before the name of its compression
+	recordHead  = 1 + 8         // opcode and length
+	messageHead = 2 + 4 + 8 + 8 // of a message record's content, before its data
+	indexEntry  = 8 + 8         // of a message in a message index
+	footerSize  = 8 + 8 + 4     // of the footer's content
 )
 
 // Schema says what the messages of a channel are.

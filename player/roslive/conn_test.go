@@ -45,7 +45,7 @@ func TestDialNamesTheCause(t *testing.T) {
 	}
 	cases["ws://"+playertest.RefusingAddress(t)] = "start foxglove_bridge"
 	for address, want := range cases {
-		if _, err := Dial(context.Background(), address, nil); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := dialWith(context.Background(), dialTCP, address, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -26,16 +26,12 @@ type serverInfo struct {
 	Encodings    []string `json:"supportedEncodings"`
 }
 
-// Dial connects to a foxglove_bridge at a ws:// or wss:// address. A nil security
-// trusts the system's certificates. Call Run or Close on the result.
-func Dial(ctx context.Context, address string, security *tls.Config) (*Conn, error) {
-	return dialWith(ctx, dialTCP, address, security)
-}
-
 func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", address)
 }
 
+// dialWith connects to a foxglove_bridge at a ws:// or wss:// address. A nil security
+// trusts the system's certificates. Call Run or Close on the result.
 func dialWith(ctx context.Context, connect func(context.Context, string) (net.Conn, error), address string, security *tls.Config) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()

@@ -55,7 +55,7 @@ func TestLastingBacklogIsNoDrift(t *testing.T) {
 }
 
 func TestLastingBacklogEndsTheConnection(t *testing.T) {
-	conn, err := Dial(t.Context(), roslivetest.New(t, roslivetest.Config{SDK: true}).URL, nil)
+	conn, err := dialWith(t.Context(), dialTCP, roslivetest.New(t, roslivetest.Config{SDK: true}).URL, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,12 +19,9 @@ type Damage struct {
 	Seconds float64          // duration of the recording, with the missing part
 }
 
-// Damage reads the whole recording and measures what it lacks. The cut last line of a text log
-// is not damage.
-func (f *File) Damage() (Damage, error) { return f.DamageWith(nil) }
-
-// DamageWith is Damage for a reader with Options.Topics.
-func (f *File) DamageWith(topics func(*player.Topic) bool) (Damage, error) {
+// Damage reads the whole recording and measures what it lacks for a reader with Options.Topics.
+// The cut last line of a text log is not damage.
+func (f *File) Damage(topics func(*player.Topic) bool) (Damage, error) {
 	if f.format == Bag {
 		return f.bag.damage(topics)
 	}

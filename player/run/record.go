@@ -73,8 +73,3 @@ type Record struct {
 	Offset int64            // byte at which it begins in the file, unpacked
 	Odd    *problem.Problem // what was tolerated in it, nil: nothing
 }
-
-// Reading returns a Data record as what a live session hands over.
-func (r *Record) Reading() player.Reading {
-	return player.Reading{Device: r.Device, Subtype: r.Header.Subtype, Time: r.Header.Timestamp, Payload: r.Payload}
-}

@@ -61,7 +61,7 @@ func newConvoy(t testing.TB, floor image.Image, scale float64, vfhOptions string
 
 func loadConvoy(t testing.TB, open func(string) ([]byte, error), name string) *convoy {
 	world, plan := loadPlanned(t, open, name)
-	stepper, err := NewPlannedStepper(Config{World: world}, "a", plan)
+	stepper, err := NewStepper(Config{World: world}, "a", plan)
 	if err != nil {
 		t.Fatal(err)
 	}

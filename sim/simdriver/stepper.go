@@ -29,15 +29,10 @@ type Stepper struct {
 	receiver   Receiver // nil before the first step
 }
 
-// NewStepper opens the devices of all robots, and labels them with a world name.
-// Speed, Duration and Paused of cfg have no effect.
-func NewStepper(cfg Config, world string) (*Stepper, error) {
-	return NewPlannedStepper(cfg, world, nil)
-}
-
-// NewPlannedStepper is NewStepper with the avoiders, planners and localizers of a plan, which
-// may be nil. Each becomes a device of its robot, at the lowest free index.
-func NewPlannedStepper(cfg Config, world string, plan *Plan) (*Stepper, error) {
+// NewStepper opens the devices of all robots, and labels them with a world name. Speed, Duration
+// and Paused of cfg have no effect. Each avoider, planner and localizer of the plan, which may
+// be nil, becomes a device of its robot, at the lowest free index.
+func NewStepper(cfg Config, world string, plan *Plan) (*Stepper, error) {
 	simulation, err := New(cfg)
 	if err != nil {
 		return nil, err

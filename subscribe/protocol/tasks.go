@@ -23,10 +23,9 @@ const (
 
 // Limits of tasks.
 const (
-	MaxQueue     = 200    // characters of a queue's name
-	MaxAtOnce    = 1000   // tasks of one serve in hand at a time
-	MaxTTL       = 86_400 // s
-	MaxTaskWords = 1 << 17
+	MaxQueue  = 200    // characters of a queue's name
+	MaxAtOnce = 1000   // tasks of one serve in hand at a time
+	MaxTTL    = 86_400 // s
 )
 
 // Serve says that a client does the tasks of a queue.

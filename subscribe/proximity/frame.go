@@ -63,17 +63,8 @@ func (f *Frame) Find(robot string, hint int) (int, bool) {
 	return slices.BinarySearchFunc(f.Poses, robot, func(p Pose, name string) int { return strings.Compare(p.Robot, name) })
 }
 
-// Nearest returns the robot nearest to robot i, its distance, and its bearing from
-// i's heading in (−π, π]. Ties go by name. A lone robot gets "", +Inf and NaN.
-func (f *Frame) Nearest(i int) (robot string, distance, bearing float64) {
-	index, distance, bearing := f.NearestIndex(i)
-	if index < 0 {
-		return "", distance, bearing
-	}
-	return f.Poses[index].Robot, distance, bearing
-}
-
-// NearestIndex is Nearest with the robot's index, which is -1 for a lone robot.
+// NearestIndex returns the index of the robot nearest to robot i, its distance, and its bearing
+// from i's heading in (−π, π]. Ties go by name. A lone robot gets -1, +Inf and NaN.
 func (f *Frame) NearestIndex(i int) (index int, distance, bearing float64) {
 	p := &f.Poses[i]
 	other, square := f.grid.nearest(point{p.X, p.Y, i})

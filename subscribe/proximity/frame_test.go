@@ -48,3 +48,12 @@ func TestFrameEqualsAllPairs(t *testing.T) {
 		}
 	}
 }
+
+// Nearest is NearestIndex with the robot's name.
+func (f *Frame) Nearest(i int) (robot string, distance, bearing float64) {
+	index, distance, bearing := f.NearestIndex(i)
+	if index < 0 {
+		return "", distance, bearing
+	}
+	return f.Poses[index].Robot, distance, bearing
+}

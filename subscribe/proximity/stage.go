@@ -1,7 +1,6 @@
 package proximity
 
 import (
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -358,17 +357,6 @@ func (s *Stage) Settle() {
 	for _, l := range s.lines {
 		l.settled = l.front
 	}
-}
-
-// Latest returns each robot's newest pose as a Standing report, sorted by name.
-func (s *Stage) Latest() (all []Report) {
-	s.release(0, true)
-	for _, name := range slices.Sorted(maps.Keys(s.robots)) {
-		t := s.robots[name]
-		c := t.newest()
-		all = append(all, Report{Robot: name, Kind: Standing, Time: c.time - c.shift, Through: t.through - c.shift, X: c.x, Y: c.y, Yaw: c.yaw, Epoch: c.epoch, Parked: c.parked, Period: t.declaredPeriod})
-	}
-	return all
 }
 
 // Stats returns the stage's counts. It visits every robot.

@@ -13,7 +13,7 @@ func TestBoundOnSeveralDevices(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &monitored{Robot: q.NewRobot("r0", query.Sink{})}
+	m := &monitored{Robot: q.NewRun().NewRobot("r0", query.Sink{})}
 	m.Up("", []*player.Device{base, frontLaser, rearLaser}, false)
 	expect := func(want float64, cause string) {
 		t.Helper()

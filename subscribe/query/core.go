@@ -21,8 +21,6 @@ type (
 	RuleStatus = core.Status
 	// Limit is the bound that a rule puts on a robot's velocity.
 	Limit = core.Limit
-	// Restraint decides what one rule does to one robot.
-	Restraint = core.Restraint
 	// Action is what a rule does to a robot.
 	Action = judge.Action
 	// Velocity has the bounds of a rule's limit.

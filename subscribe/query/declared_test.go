@@ -34,7 +34,7 @@ func TestRecordedTopicAndItsDeclarations(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		robot := q.NewRobot("r1", query.Sink{})
+		robot := q.NewRun().NewRobot("r1", query.Sink{})
 		base := &player.Device{Addr: player.Addr{Interf: player.InterfacePosition2D}, Robot: "r1"}
 		lift := numberTopic("r1", "lift", 0)
 		lift.Annotation.Declared = c.declared

@@ -28,7 +28,7 @@ func TestRestingDoorInRecording(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		robot := q.NewRobot("r0", query.Sink{})
+		robot := q.NewRun().NewRobot("r0", query.Sink{})
 		door := *buttonDevice
 		door.Annotation.Declared = c.declared
 		open := &iface.CustomData{Fields: []iface.CustomField{{Name: "closed", Type: iface.CustomBool}}}

@@ -71,7 +71,7 @@ func TestJitterChangesNoResult(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := q.NewRobot("r0", query.Sink{Span: func(c int, from, to float64) { note("span", c, from, to) }})
+		r := q.NewRun().NewRobot("r0", query.Sink{Span: func(c int, from, to float64) { note("span", c, from, to) }})
 		devices := []*player.Device{base, second, battery}
 		live.Up(devices)
 		r.Up("", devices, false)
@@ -140,7 +140,7 @@ func TestResetEndsSpanAndWarns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := q.NewRobot("r0", query.Sink{})
+	r := q.NewRun().NewRobot("r0", query.Sink{})
 	r.Up("", []*player.Device{base}, false)
 	r.Arrive(position(base, 1, 2))
 	r.Arrive(position(base, 20, 2))
@@ -161,7 +161,7 @@ func TestMissingMessagesLowerCoverage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := q.NewRobot("r0", query.Sink{})
+		r := q.NewRun().NewRobot("r0", query.Sink{})
 		r.Up("", []*player.Device{base}, false)
 		for i := range 9 {
 			if i == before {

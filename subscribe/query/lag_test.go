@@ -47,7 +47,7 @@ func TestEpisodesOfLaggingScannersAreUnited(t *testing.T) {
 				t.Fatal(err)
 			}
 			var got []string
-			r := q.NewRobot("r0", query.Sink{Episode: func(e query.Episode) {
+			r := q.NewRun().NewRobot("r0", query.Sink{Episode: func(e query.Episode) {
 				text := fmt.Sprintf("%g-%g %v", e.Start, e.End, e.Values["dm"])
 				if e.Ongoing {
 					text += " ongoing"

@@ -76,7 +76,7 @@ func searchMessages(t *testing.T, messages []recordedMessage, when string, confi
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.robot = q.NewRobot("r0", query.Sink{
+	s.robot = q.NewRun().NewRobot("r0", query.Sink{
 		Notify: func(n *protocol.Notify) { s.matches = append(s.matches, n.Time) },
 		Span:   func(_ int, from, to float64) { s.spans = append(s.spans, [2]float64{from, to}) },
 		Rule:   func(_ int, state query.RuleState, at float64) { s.changes = append(s.changes, stateChange{state, at}) },
@@ -198,7 +198,7 @@ func TestMomentBetweenEvents(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := q.NewRobot("r0", query.Sink{})
+		r := q.NewRun().NewRobot("r0", query.Sink{})
 		r.Up("", []*player.Device{button}, false)
 		for i, time := range []float64{100, 110, 140} {
 			r.Arrive(player.Reading{Device: button, Subtype: iface.DataBumperState, Time: time, Payload: &iface.BumperData{Bumpers: []uint8{uint8(i % 2)}}})

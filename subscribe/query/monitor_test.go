@@ -129,7 +129,7 @@ func ruleStates(t *testing.T, rule query.Rule, devices []*player.Device, run fun
 		t.Fatal(err)
 	}
 	m := &monitored{}
-	m.Robot = q.NewRobot("r0", query.Sink{Rule: func(_ int, s query.RuleState, at float64) {
+	m.Robot = q.NewRun().NewRobot("r0", query.Sink{Rule: func(_ int, s query.RuleState, at float64) {
 		text := fmt.Sprintf("%.1f %v", at, s.Holds)
 		if s.Blind() {
 			text += " " + s.Lack.String()

@@ -4,7 +4,7 @@
 // processors, is not its business.
 //
 //	q, err := query.New(query.Config{Subscriptions: …})
-//	r := q.NewRobot("r0", query.Sink{Notify: …})
+//	r := q.NewRun().NewRobot("r0", query.Sink{Notify: …})
 //	r.Up("cave", devices)
 //	r.Arrive(reading)
 //	…

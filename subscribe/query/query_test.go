@@ -33,7 +33,7 @@ func ask(t *testing.T, c query.Config) *robot {
 		t.Fatal(err)
 	}
 	r := &robot{}
-	r.Robot = q.NewRobot("r0", query.Sink{
+	r.Robot = q.NewRun().NewRobot("r0", query.Sink{
 		Notify: func(n *protocol.Notify) {
 			text := fmt.Sprintf("%g", n.Time)
 			for _, s := range n.Subscriptions {
@@ -234,7 +234,7 @@ func TestFailure(t *testing.T) {
 	}
 	told := 0
 	laser := device(player.InterfaceLaser)
-	r := q.NewRobot("r0", query.Sink{Failed: func(f subscribe.Failure) { told++ }})
+	r := q.NewRun().NewRobot("r0", query.Sink{Failed: func(f subscribe.Failure) { told++ }})
 	r.Up("", []*player.Device{laser}, false)
 	for i := range 3 {
 		r.Arrive(player.Reading{Device: laser, Subtype: iface.DataLaserScan, Time: float64(i), Payload: &iface.LaserData{MaxRange: 8, Ranges: []float32{1}}})

@@ -100,9 +100,6 @@ type Robot struct {
 	hasMissedBacklog bool // see union.hasAssumed
 }
 
-// NewRobot returns a robot that is alone in a Run.
-func (q *Query) NewRobot(name string, sink Sink) *Robot { return q.NewRun().NewRobot(name, sink) }
-
 // Up begins a session with these devices. continued: it is the one that is up
 // already, at the beginning of the next file of a recording. The session of a
 // robot that is up goes on, too, when another recorder reports other devices

@@ -28,7 +28,7 @@ func playTopics(t *testing.T, c query.Config) (notified []string, verdict query.
 	if err != nil {
 		t.Fatal(err)
 	}
-	robot := q.NewRobot("r1", query.Sink{Notify: func(n *protocol.Notify) {
+	robot := q.NewRun().NewRobot("r1", query.Sink{Notify: func(n *protocol.Notify) {
 		text, _ := n.Subscriptions[0].Values.MarshalJSON()
 		notified = append(notified, string(text))
 	}})

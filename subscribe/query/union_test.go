@@ -41,7 +41,7 @@ func startRobot(t *testing.T, sub protocol.Subscription, devices []*player.Devic
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := q.NewRobot("r0", sink)
+	r := q.NewRun().NewRobot("r0", sink)
 	r.Up("", devices, false)
 	return r
 }
@@ -183,7 +183,7 @@ func TestBacklogGivesExactEpisodesOrWarning(t *testing.T) {
 				t.Fatal(err)
 			}
 			scanners := newScanners(2)
-			r := q.NewRobot("r0", query.Sink{})
+			r := q.NewRun().NewRobot("r0", query.Sink{})
 			r.Up("", scanners, false)
 			var backlog []player.Reading
 			for step := range 8 * c.stall {

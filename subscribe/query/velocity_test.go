@@ -48,7 +48,7 @@ func TestUnfilledVelocities(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r := q.NewRobot("r0", query.Sink{})
+			r := q.NewRun().NewRobot("r0", query.Sink{})
 			r.Up("", []*player.Device{base}, false)
 			for step := range 1000 {
 				time := float64(step) / 10

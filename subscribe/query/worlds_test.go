@@ -19,7 +19,7 @@ func TestCoverageOfSeveralWorlds(t *testing.T) {
 			t.Fatal(err)
 		}
 		record := func(name, world string, readings int, speed float64) *query.Robot {
-			r := q.NewRobot(name, query.Sink{})
+			r := q.NewRun().NewRobot(name, query.Sink{})
 			r.Up(world, []*player.Device{base}, false)
 			for i := range readings {
 				r.SetArrival(1000 + float64(i)/10/speed)

@@ -1,7 +1,6 @@
 package frame
 
 import (
-	"hash/fnv"
 	"reflect"
 
 	"callboard/bridge/overlay"
@@ -62,12 +61,3 @@ var registryTypes = Types{
 
 // messages is the plan of everything that a frame can carry.
 var messages = newPlans().union("message", messageTypes)
-
-// Format returns a hash of the numbers and encodings of all messages and fields.
-//
-// Deprecated: Brokers with different formats interoperate. Links negotiate a version instead.
-func Format() uint64 {
-	h := fnv.New64a()
-	messages.walk("", func(path string, f field) { h.Write([]byte(path + " " + f.shape + ";")) })
-	return h.Sum64()
-}

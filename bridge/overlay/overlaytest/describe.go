@@ -261,11 +261,7 @@ func Describe(m overlay.Message) string {
 		case *overlay.Salvaged:
 			return fmt.Sprintf("salvaged to %s: %s %d…%d", m.To, describeKey(body.Key), body.Item.From, body.Item.To)
 		case *overlay.Told:
-			text := fmt.Sprintf("told to %s of %s under %d: whole=%v %v awaited %v away %v", m.To, body.Client, body.Attachment, body.Whole, body.Seen, body.Awaited, body.Away)
-			for _, h := range body.States {
-				text += fmt.Sprintf(" %s of %s #%d over=%d", h.ID, h.Source, h.Seq, h.Over)
-			}
-			return text
+			return fmt.Sprintf("told to %s of %s under %d: blind=%v named %v", m.To, body.Client, body.Attachment, body.Blind, body.Named)
 		}
 		if name := fmt.Sprintf("%T", m.Body); strings.HasPrefix(name, "*api.Task") {
 			return fmt.Sprintf("%s to %s", fieldsOf(m.Body), m.To)

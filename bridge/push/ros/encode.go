@@ -24,9 +24,6 @@ const (
 	AllFormats               // the number of formats
 )
 
-// NumFormats is the number of formats without ROS 2 fields.
-const NumFormats = JSON2
-
 // maxDepth is how deep messages are nested: more than any that are written here.
 const maxDepth = 12
 

@@ -125,13 +125,6 @@ func writeLocalized(e *Encoder, r *Reading) bool {
 	return true
 }
 
-// Base returns where a frame is, on the ground, in which something is at inner and
-// which itself stands so that this is at.
-func Base(at, inner player.Pose) player.Pose {
-	c := player.Correction(player.Transform{X: at.X, Y: at.Y, Yaw: at.Yaw}, player.Transform{X: inner.X, Y: inner.Y, Yaw: inner.Yaw})
-	return player.Pose{X: c.X, Y: c.Y, Yaw: c.Yaw}
-}
-
 // Turn returns an angle from −π to π.
 func Turn(a float64) float64 { return math.Remainder(a, 2*math.Pi) }
 

@@ -99,9 +99,6 @@ func New(c Config) *Graph {
 // Now returns wall time. For a time that a client sees, use Member.Now.
 func Now() ros.Stamp { return ros.StampOf(float64(time.Now().UnixMicro()) / 1e6) }
 
-// Started returns when the graph was made.
-func (g *Graph) Started() ros.Stamp { return g.started }
-
 // Logger returns the log of the ROS dialects.
 func (g *Graph) Logger() *slog.Logger { return g.log }
 

@@ -36,7 +36,6 @@ type Gauges interface {
 
 // Restraint decides what one rule does to one robot. The zero value does nothing.
 type Restraint struct {
-	risen    bool    // readings have shown a latching rule true, and not false since
 	applies  bool    // its limit does
 	limit    Limit   // if it applies
 	deadline float64 // s; the odometry of a pausing limit is current until then
@@ -45,14 +44,6 @@ type Restraint struct {
 	aboveSince float64
 	aboveLimit Limit // as it was then
 	exceeded   bool
-}
-
-// Latches takes the rule's next state, and reports whether that is a rise which holds the robot.
-// It is for callers without a Robot, whose monitor also knows of latches that no state shows.
-func (r *Restraint) Latches(rule *judge.Rule, s judge.State) bool {
-	before := r.risen
-	r.risen = rule.Action.Latch && (s.Proven() || before && s.Holds)
-	return r.risen && !before
 }
 
 // Update works out the limit of the rule with an index, and reports whether that has changed.
@@ -84,9 +75,6 @@ func (r *Restraint) Update(index int, rule *judge.Rule, s judge.State, gauges Ga
 	r.limit = limit
 	return changed
 }
-
-// Exceeded reports whether the robot has been measured above the limit for over a second.
-func (r *Restraint) Exceeded() bool { return r.exceeded }
 
 // Limit returns the limit of the latest Update. It reports false if none applies.
 func (r *Restraint) Limit() (Limit, bool) { return r.limit, r.applies }

@@ -71,7 +71,7 @@ func NewLive(config Config) *Robot {
 // NewJudged returns a robot of a recording or simulation, and the evidence for its verdict.
 func NewJudged(config Config, criteria *judge.Criteria) (*Robot, *judge.Robot) {
 	r := NewLive(config)
-	r.evidence = criteria.NewWatchedRobot(config.Name, r.rules.change)
+	r.evidence = criteria.NewRobot(config.Name, r.rules.change)
 	r.monitor = r.evidence.Monitor()
 	r.rules.adopt(judge.RulesOf(criteria), r.monitor, 0)
 	return r, r.evidence

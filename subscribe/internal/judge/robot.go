@@ -36,11 +36,8 @@ type finding struct {
 	failed *subscribe.Failure // the first evaluation that failed
 }
 
-// NewRobot returns a robot that has had no reading.
-func (c *Criteria) NewRobot(name string) *Robot { return c.NewWatchedRobot(name, nil) }
-
-// NewWatchedRobot is NewRobot with a MonitorConfig.Changed.
-func (c *Criteria) NewWatchedRobot(name string, changed func(rule int, s State, at float64)) *Robot {
+// NewRobot returns a robot that has had no reading. changed is its MonitorConfig.Changed.
+func (c *Criteria) NewRobot(name string, changed func(rule int, s State, at float64)) *Robot {
 	return &Robot{
 		criteria:  c,
 		name:      name,

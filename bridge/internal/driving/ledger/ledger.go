@@ -34,11 +34,8 @@ type HoldStore interface {
 
 // Config is what a Ledger needs. Without a store, its records end with the process.
 type Config struct {
-	Stops StopStore
-	Holds HoldStore
-	// Owe and Owed, if set, record owed stops by the robot's name.
-	Owe    func(ctx context.Context, robot string, set bool) error
-	Owed   func(robot string) bool
+	Stops  StopStore
+	Holds  HoldStore
 	Logger *slog.Logger
 }
 
@@ -125,14 +122,6 @@ func (l *Ledger) SetServers(servers []*Server, ended []Legacy, running bool) {
 // Inherit returns what earlier brokers or servers have left to a robot. Its pilot calls it once,
 // when the broker is active and before it sends anything, and then stores the hold again.
 func (l *Ledger) Inherit(r Robot) Legacy {
-	legacy := l.inherit(r)
-	if !legacy.OwesStop && l.config.Owed != nil {
-		legacy.OwesStop = l.config.Owed(r.name())
-	}
-	return legacy
-}
-
-func (l *Ledger) inherit(r Robot) Legacy {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if _, seen := l.stops.due[r]; !seen {

@@ -74,15 +74,10 @@ func (l *Ledger) ClearStops(ctx context.Context, r Robot) error {
 }
 
 func (l *Ledger) recordStops(ctx context.Context, r Robot, stops []owed.Stop, set bool) error {
-	if store := l.config.Stops; store != nil {
-		if err := store.Record(ctx, r.name(), stops, set); err != nil {
-			return err
-		}
-	}
-	if l.config.Owe == nil {
+	if l.config.Stops == nil {
 		return nil
 	}
-	return l.config.Owe(ctx, r.name(), set)
+	return l.config.Stops.Record(ctx, r.name(), stops, set)
 }
 
 func stopsOf(r Robot, listed []player.Addr) (stops []owed.Stop) {

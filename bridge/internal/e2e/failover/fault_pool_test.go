@@ -34,7 +34,7 @@ func TestPoolMoveKeepsFaults(t *testing.T) {
 			robot := &rig.Robot{Lasers: 2}
 			server := s.Player(robot)
 			pool := cause[:2]
-			bucket, err := fleet.Create(t.Context(), conn, pool, 1)
+			bucket, err := fleet.Create(t.Context(), conn, config.Fleet{Name: pool, Replicas: 1})
 			s.Must(err)
 			s.Must(bucket.Add(t.Context(), []config.Player{{Address: server.Address, Robot: "r0"}}))
 			claims, err := js.KeyValue(t.Context(), "callboard-fleet-"+pool)

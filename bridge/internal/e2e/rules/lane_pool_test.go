@@ -15,7 +15,7 @@ func (s *laneSite) deployPool(t *testing.T, nats enginetest.Servers) {
 	conn, err := engine.Connect(t.Context(), config.NATS{Servers: nats.URLs()}, engine.Options{})
 	s.Must(err)
 	t.Cleanup(conn.Close)
-	bucket, err := fleet.Create(t.Context(), conn, "lab", 1)
+	bucket, err := fleet.Create(t.Context(), conn, config.Fleet{Name: "lab", Replicas: 1})
 	s.Must(err)
 	text := "[fleet]\nname = \"lab\"\n" + nats.TOML() + laneRule
 	s.Use(s.Mesh(text, text)...)

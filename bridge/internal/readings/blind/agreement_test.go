@@ -154,7 +154,7 @@ func (f inputFault) recorded(t *testing.T, rule query.Rule) (limit blindness, re
 		Robot: "r0", Pool: &clip.Pool{Bytes: 1 << 24}, Cut: func(c *clip.Clip) { clips = append(clips, c) },
 		Rules: []*clip.Rule{{Name: "clip", Record: config.Record{Before: 1, After: 1, Longest: 9}, Compares: q.OnTicks()}},
 	})
-	r := q.NewRobot("r0", query.Sink{
+	r := q.NewRun().NewRobot("r0", query.Sink{
 		Observe: func(a *view.Arrival, _ func(int) bool) { cutter.Observe(a) },
 		Rule: func(rule int, s query.RuleState, at float64) {
 			if rule == 0 {

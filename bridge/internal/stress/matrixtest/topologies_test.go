@@ -139,7 +139,7 @@ func (w *world) deployPool() {
 	conn, err := engine.Connect(w.Context(), config.NATS{Servers: w.nats.URLs()}, engine.Options{})
 	w.Must(err)
 	defer conn.Close()
-	bucket, err := fleet.Create(w.Context(), conn, "lab", 1)
+	bucket, err := fleet.Create(w.Context(), conn, config.Fleet{Name: "lab", Replicas: 1})
 	w.Must(err)
 	w.Must(bucket.Add(w.Context(), []config.Player{{Address: w.robots[0].address, Robot: "r0"}}))
 	text := w.tables(w.robots) + "[pool]\nname = 'lab'\n" + w.nats.TOML()

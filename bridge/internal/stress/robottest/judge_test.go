@@ -392,7 +392,7 @@ func (w *world) checkRecording() {
 			episodes[i]++
 			seenTrue[i] += e.Duration() - e.Blind
 		}
-		robots = append(robots, q.NewRobot(b.name, query.Sink{Episode: addEpisode}))
+		robots = append(robots, q.NewRun().NewRobot(b.name, query.Sink{Episode: addEpisode}))
 		robots[i].Up("", w.server.devices(i, 0), false)
 	}
 	for _, m := range w.recording {

@@ -220,7 +220,7 @@ func (s *Succession) CreateFleet(address string) (table string) {
 	conn, err := engine.Connect(s.Ctx, config.NATS{Servers: s.NATS.URLs()}, engine.Options{})
 	s.Must(err)
 	s.Cleanup(conn.Close)
-	bucket, err := fleet.Create(s.Ctx, conn, "lab", 1)
+	bucket, err := fleet.Create(s.Ctx, conn, config.Fleet{Name: "lab", Replicas: 1})
 	s.Must(err)
 	s.Must(bucket.Add(s.Ctx, []config.Player{{Address: address, Robot: "r0"}}))
 	s.Bucket = bucket

@@ -58,7 +58,7 @@ func (i *installer) updateDemand(changes []*install) {
 		return
 	}
 	comparing := slices.Concat(slices.Collect(maps.Values(d.comparing))...)
-	i.robots.CompareWith(comparing, len(d.listeners)+len(requests) > 0, slices.Concat(slices.Collect(maps.Values(d.asked))...))
+	i.robots.Compare(comparing, len(d.listeners)+len(requests) > 0, slices.Concat(slices.Collect(maps.Values(d.asked))...))
 	i.tellArguments()
 	for _, in := range requests {
 		asked := in.Put[0].Poses

@@ -159,17 +159,8 @@ func (c *counters) body(m RegistryMessage) {
 	case *Told:
 		c.session(m.Session)
 		c.number(m.Attachment)
-		for _, seen := range [][]SeenSource{m.Seen, m.Awaited} {
-			for i := range seen {
-				c.number(seen[i].Version, seen[i].At)
-			}
-		}
 		for _, source := range m.Named {
 			c.stamp(source.Stamp)
-		}
-		c.epoch(m.Ended)
-		for i := range m.Begun {
-			c.epoch(m.Begun[i].Since)
 		}
 	}
 }

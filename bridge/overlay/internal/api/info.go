@@ -33,14 +33,6 @@ type SourceInfo struct {
 	Ended   bool
 }
 
-// RobotInfo describes one robot.
-type RobotInfo struct {
-	Robot, World string
-	Devices      []string // nil: not known yet
-	Up           bool
-	Since        Instant
-}
-
 // KeyInfo describes one key of the local registry.
 type KeyInfo struct {
 	Handle   Handle

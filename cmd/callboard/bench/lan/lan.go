@@ -24,11 +24,6 @@ const (
 	NORM      System = "NORM"      // RFC 5740, by libnorm; see BuildNORM
 )
 
-// Stream measures the same as Callboard.
-//
-// Deprecated: Use [Callboard].
-const Stream System = "stream"
-
 // Load is a stream, and the network that it crosses.
 type Load struct {
 	Members  int

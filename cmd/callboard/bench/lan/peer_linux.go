@@ -67,7 +67,7 @@ func PeerIfAsked() {
 	p.deliveries = make([]byte, 0, p.messages*deliverySize)
 	begin := make(chan struct{})
 	go func() {
-		send := map[System]func() sendFunc{Callboard: p.openLinks, Stream: p.openLinks, UDP: p.openUDP, TCP: p.openTCP}[p.system]()
+		send := map[System]func() sendFunc{Callboard: p.openLinks, UDP: p.openUDP, TCP: p.openTCP}[p.system]()
 		fmt.Println("ready")
 		<-begin
 		p.sendAll(send)

@@ -245,9 +245,6 @@ func (s *Side) Kill() error {
 	return err
 }
 
-// Runs reports whether the process was started and not killed.
-func (s *Side) Runs() bool { return s.now != nil }
-
 // Pid is that of its process.
 func (s *Side) Pid() int { return s.now.Process.Pid }
 

@@ -150,7 +150,7 @@ func withFleet(ctx context.Context, env *cmdutil.Env, c *cli.Context, create boo
 			if !create {
 				return fmt.Errorf("there is no pool %s at %s; callboard pool add creates it", f.Name, f.NATS)
 			}
-			bucket, err = fleet.CreateConfigured(ctx, conn, f)
+			bucket, err = fleet.Create(ctx, conn, f)
 		}
 		if err == nil {
 			err = do(bucket)

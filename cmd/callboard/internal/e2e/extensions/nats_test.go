@@ -97,7 +97,7 @@ func (s natsSite) jetStream(c config.NATS) jetstream.JetStream {
 	conn, err := engine.Connect(s.ctx, c, engine.Options{})
 	s.check(err)
 	s.Cleanup(conn.Close)
-	js, err := engine.OpenDomain(conn, c.Domain)
+	js, err := engine.Open(conn, c.Domain)
 	s.check(err)
 	return js
 }

@@ -54,7 +54,7 @@ func recordTape(t *testing.T, seed uint64, steps int) *tape {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stepper, err := simdriver.NewStepper(simdriver.Config{World: world, Wander: true, Seed: seed}, "cave")
+	stepper, err := simdriver.NewStepper(simdriver.Config{World: world, Wander: true, Seed: seed}, "cave", nil)
 	if err != nil {
 		t.Fatal(err)
 	}

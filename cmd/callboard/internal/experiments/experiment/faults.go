@@ -22,7 +22,7 @@ func (e *Experiment) checkFaults() error {
 	if err != nil {
 		return err
 	}
-	stepper, err := simdriver.NewPlannedStepper(simdriver.Config{World: world}, c.Scenario.Name, c.Plan)
+	stepper, err := simdriver.NewStepper(simdriver.Config{World: world}, c.Scenario.Name, c.Plan)
 	if err != nil {
 		return err
 	}

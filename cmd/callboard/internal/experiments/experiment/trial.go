@@ -108,7 +108,7 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 		}
 	}
 	simulation := simdriver.Config{World: t.world, Wander: t.config.Wander, Seed: t.seed, Logger: t.log.logger()}
-	if t.stepper, err = simdriver.NewPlannedStepper(simulation, t.config.Scenario.Name, t.config.Plan); err != nil {
+	if t.stepper, err = simdriver.NewStepper(simulation, t.config.Scenario.Name, t.config.Plan); err != nil {
 		return err
 	}
 	t.injectFaults()

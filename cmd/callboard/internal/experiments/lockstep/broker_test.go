@@ -97,7 +97,7 @@ func startBroker(t *testing.T) string {
 // startLockstep serves the same world and settings without a process.
 func startLockstep(t *testing.T) *Controller {
 	world, settings := testWorld(), testConfig(t)
-	stepper := must(simdriver.NewStepper(simdriver.Config{World: world}, "three"))
+	stepper := must(simdriver.NewStepper(simdriver.Config{World: world}, "three", nil))
 	c := must(open(Config{Stepper: stepper, Settings: settings.Robot, Limits: settings.Limits, Timeout: time.Hour}))
 	c.process = &process{}
 	background(t, func(ctx context.Context) error {

@@ -94,7 +94,7 @@ func (r receiver) Arrive(_ int, m player.Reading)  { r.c.Arrive(m) }
 func run(ctx context.Context, config Config) error {
 	file, problems := worldfile.Load(func(string) ([]byte, error) { return []byte(`position(name "r0" localization "gps")`), nil }, "one.world")
 	world := must(sim.New(sim.Config{World: must(file, problems.First())}))
-	stepper := must(simdriver.NewStepper(simdriver.Config{World: world}, "one"))
+	stepper := must(simdriver.NewStepper(simdriver.Config{World: world}, "one", nil))
 	config.Stepper = stepper
 	c := must(Start(config))
 	defer c.Close()

@@ -97,7 +97,7 @@ func SimulatedDevices(c *config.Config, file *worldfile.World, plan *simdriver.P
 	if err != nil {
 		return nil
 	}
-	stepper, err := simdriver.NewPlannedStepper(simdriver.Config{World: world}, "", plan)
+	stepper, err := simdriver.NewStepper(simdriver.Config{World: world}, "", plan)
 	if err != nil {
 		return nil
 	}

@@ -1,6 +1,0 @@
-package condition
-
-// MostGuards is the former name of [MaxGuards].
-//
-// Deprecated: Use [MaxGuards].
-const MostGuards = MaxGuards
