@@ -3,7 +3,6 @@ package bridge
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"callboard/bridge/robots"
 )
@@ -48,17 +47,9 @@ func (b holdStore) Holds() []robots.StoredHold {
 	return holds
 }
 
-func (b holdStore) Caveat(robot string) string {
-	if b.checkActive() != nil {
+func (b holdStore) Caveat(string) string {
+	if b.side == nil || b.checkActive() != nil {
 		return ""
 	}
-	if claim := b.claim(robot); claim != nil {
-		if old := claim.IgnoringHolds(); len(old) > 0 {
-			return "the robot may move to a broker of an older release, which cannot keep a hold; upgrade " + strings.Join(old, ", ")
-		}
-	}
-	if b.side != nil {
-		return b.side.pair.HoldCaveat()
-	}
-	return ""
+	return b.side.pair.HoldCaveat()
 }

@@ -15,7 +15,6 @@ type fleetClaim interface {
 	OwedStops() []robots.OwedStop
 	StoreHolds(ctx context.Context, add, remove []robots.StoredHold) error
 	StoredHolds() []robots.StoredHold
-	IgnoringHolds() []string
 	Records() robots.RecordStore
 }
 

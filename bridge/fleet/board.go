@@ -21,7 +21,7 @@ type Board struct {
 	beats    map[string]beat
 	limits   map[string]string
 
-	keepsHolds map[string]bool // by whole key: the last beat had holdsHeader
+	ignoresHolds map[string]bool // by broker: its last beat lacked holdsHeader
 }
 
 // player is a Player server in the bucket.
@@ -51,7 +51,7 @@ type beat struct {
 }
 
 func newBoard() *Board {
-	return &Board{players: map[string]*player{}, claims: map[string]claim{}, beats: map[string]beat{}, limits: map[string]string{}, keepsHolds: map[string]bool{}}
+	return &Board{players: map[string]*player{}, claims: map[string]claim{}, beats: map[string]beat{}, limits: map[string]string{}, ignoresHolds: map[string]bool{}}
 }
 
 // take takes in a change of the bucket. A key without a value is gone.

@@ -118,9 +118,7 @@ func (b *Bucket) update(ctx context.Context, board *Board) (err error) {
 		more, err = engine.Read(ctx, b.js, "KV_"+b.keys.Bucket(), board.revision+1, func(m *jetstream.RawStreamMsg) error {
 			key := strings.TrimPrefix(m.Subject, b.subject(""))
 			board.take(key, m.Data, m.Sequence)
-			if strings.HasPrefix(key, brokerKey) {
-				board.keepsHolds[key] = m.Header.Get(holdsHeader) != ""
-			}
+			board.noteHoldsHeader(key, m)
 			return nil
 		})
 	}

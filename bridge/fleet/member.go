@@ -80,9 +80,9 @@ type Member struct {
 	warned  map[string]uint64 // by key: the turn of a claim that warnAbandoned has logged
 	failing bool
 
-	ignoringHolds atomic.Value // []string: see Holding.IgnoringHolds
-	robots        atomic.Value // []string: see Robots
-	warnedHolds   map[owed.Hold]bool
+	refused     []string     // live brokers that admitted has logged
+	robots      atomic.Value // []string: see Robots
+	warnedHolds map[owed.Hold]bool
 
 	differing []string // brokers with other limits
 	differ    *metric.Gauge
@@ -187,7 +187,7 @@ func (m *Member) beat(ctx context.Context) {
 	for goOn := true; goOn; goOn = deadline.Pause(ctx, beatEach) {
 		sent := time.Now()
 		asking, cancel := context.WithTimeout(ctx, engine.AskWait)
-		message := &nats.Msg{Subject: m.bucket.Load().writeSubject(brokerKey + engine.Key(id)), Data: []byte(id), Header: nats.Header{holdsHeader: {"1"}}}
+		message := &nats.Msg{Subject: m.bucket.Load().writeSubject(brokerKey + engine.Key(id)), Data: []byte(id), Header: nats.Header{holdsHeader: {poolVersion}}}
 		ack, err := m.bucket.Load().js.PublishMsg(asking, message, jetstream.WithMsgTTL(brokerTTL), jetstream.WithRetryAttempts(0))
 		cancel()
 		m.up.Set(metric.Bool(err == nil))
@@ -222,11 +222,10 @@ func (m *Member) round(ctx context.Context) (wrote bool, err error) {
 		m.robots.Store(m.board.robotNames())
 	}
 	m.checkHoldings(steady)
-	m.ignoringHolds.Store(m.board.ignoringHolds())
 	if m.pulse.take(m.board, beaten); m.pulse.beats < joinAfter || m.board.revision < m.written {
 		return false, nil
 	}
-	now := settled{m.board.edited, m.pulse.living(m.config.Broker)}
+	now := settled{m.board.edited, m.admitted(m.pulse.living(m.config.Broker))}
 	if now.edited == m.settled.edited && slices.Equal(now.brokers, m.settled.brokers) {
 		return false, m.compareLimits(ctx, now.brokers)
 	}

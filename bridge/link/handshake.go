@@ -43,6 +43,7 @@ type hello struct {
 	Compress  bool   `cbor:"compress"`  // the sender asks for compression
 	Registry  string `cbor:"registry"`  // the sender's overlay.Mode, "one" if left out
 
+	// Both are required. Brokers before release 0.8 state the same version, but neither of these.
 	Fragments bool `cbor:"fragments,omitempty"` // the sender joins the fragments of long frames
 	Receipts  bool `cbor:"receipts,omitempty"`  // the sender answers marks
 
@@ -75,11 +76,14 @@ func must[T any](value T, err error) T {
 }
 
 // refusal is an error that the other side is told.
-type refusal struct{ reason string }
+type refusal struct {
+	reason       string
+	needsUpgrade bool // the other side is an authenticated neighbour whose release is too old
+}
 
 func (r *refusal) Error() string { return r.reason }
 
-func refuse(format string, args ...any) error { return &refusal{fmt.Sprintf(format, args...)} }
+func refuse(format string, args ...any) error { return &refusal{reason: fmt.Sprintf(format, args...)} }
 
 func checkID(id overlay.BrokerID) error {
 	switch {
@@ -255,6 +259,9 @@ func (o *opening) welcome(l *Links) (*peer, hello, error) {
 		}
 	}
 	if err != nil {
+		if r, ok := errors.AsType[*refusal](err); ok && r.needsUpgrade {
+			p.noteRefusal(r)
+		}
 		o.answer(err)
 		return p, h, err
 	}
@@ -289,6 +296,9 @@ func (o *opening) checkPeer(l *Links, h hello, n Neighbour) error {
 	}
 	if err := l.cfg.Transport.Verify(o.conn, n); err != nil {
 		return refuse("%v", err)
+	}
+	if !h.Fragments || !h.Receipts {
+		return &refusal{needsUpgrade: true, reason: fmt.Sprintf("broker %q runs a release before 0.8; upgrade that broker to 0.8 or later (see docs/6-brokers/upgrading.md)", h.ID)}
 	}
 	return nil
 }

@@ -149,6 +149,15 @@ func (p *peer) logProblem(err error) {
 	}
 }
 
+// noteRefusal shows in the status why a neighbour that dials this broker has no session.
+func (p *peer) noteRefusal(r *refusal) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.current == nil {
+		p.problem = r.reason
+	}
+}
+
 func (p *peer) dial(ctx context.Context, n Neighbour, address string) (*session, error) {
 	ctx, cancel := context.WithTimeout(ctx, p.links.cfg.Handshake)
 	defer cancel()

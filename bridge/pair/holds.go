@@ -6,16 +6,13 @@ import "callboard/bridge/standby"
 func (p *Pair) HoldCaveat() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	switch {
-	case p.otherIgnoresHolds:
-		return "the standby runs an older release, which cannot keep a hold after a takeover; upgrade it"
-	case p.m.Stands != standby.Both:
+	if p.m.Stands != standby.Both {
 		return "the standby is not in sync, and may lack the hold until it is"
 	}
 	return ""
 }
 
-// SendHolds passes a message to Config.OnHolds of the other side. It may be lost, and release 0.6 skips it.
+// SendHolds passes a message to Config.OnHolds of the other side. It may be lost.
 func (p *Pair) SendHolds(message []byte) {
 	for _, which := range []standby.Line{standby.Inner, standby.Outer} {
 		if l := p.lines[which].Load(); l != nil {

@@ -126,7 +126,6 @@ func (p *Pair) pairKey() []byte {
 func (p *Pair) learn(h *hello) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.otherIgnoresHolds = !h.Holds
 	if h.Outer != "" && h.Outer != p.outer {
 		p.outer = h.Outer
 		close(p.changed)

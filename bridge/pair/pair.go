@@ -110,8 +110,6 @@ type Pair struct {
 	hung        bool // see watch
 	known       bool // the witness has said on this connection that it knows the pair
 	acks, holds stopwatch
-
-	otherIgnoresHolds bool // according to its last hello
 }
 
 // Status is how a side stands.

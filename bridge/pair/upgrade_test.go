@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/internal/testing/wiretest"
+	"callboard/bridge/link/frame"
 	"callboard/bridge/standby"
 )
 
@@ -22,7 +23,7 @@ func TestSideOfALaterRelease(t *testing.T) {
 	defer far.Close()
 	// Literal keys pin the hello.
 	b := appendFrame(nil, kindHello, fmt.Appendf(nil, `{"protocol":"callboard.pair","oldest":%d,"version":%d,"id":"p","side":"A",
-		"records":{"oldest":1,"newest":99,"writes":%d},"nonce":"AAAAAAAAAAAAAAAAAAAAAA==","new":true}`, spoken.Newest, spoken.Newest+1, ownRecords.Writes))
+		"records":{"oldest":1,"newest":99,"writes":%d},"nonce":"AAAAAAAAAAAAAAAAAAAAAA==","holds":true,"new":true}`, spoken.Newest, spoken.Newest+1, ownRecords.Writes))
 	b = appendFrame(b, 200, []byte("new"))
 	b = appendFrame(b, kindMessage, []byte(wiretest.UnknownMessage))
 	b = appendFrame(b, kindMessage, wiretest.WithField(encoded(&standby.Beat{Life: 1, Number: 1})))
@@ -41,6 +42,19 @@ func TestSideOfALaterRelease(t *testing.T) {
 	err = l.carry(t.Context())
 	if s, _ := p.Status(); !errors.Is(err, io.EOF) || !s.Other || l.version != spoken.Newest {
 		t.Errorf("%v, beat received: %v, version %d", err, s.Other, l.version)
+	}
+}
+
+func TestVersionBesideRelease08(t *testing.T) {
+	released := frame.Versions{Oldest: 4, Newest: 4}
+	if version, err := spoken.Negotiate(released); version != 4 || err != nil {
+		t.Errorf("this side chooses version %d, %v; expected 4", version, err)
+	}
+	if version, err := released.Negotiate(spoken); version != 4 || err != nil {
+		t.Errorf("a side of 0.8 chooses version %d, %v; expected 4", version, err)
+	}
+	if spoken.Newest <= released.Newest {
+		t.Errorf("this side speaks %v, so a later release cannot distinguish it from 0.8", spoken)
 	}
 }
 

@@ -38,7 +38,8 @@ const (
 const protocol = "callboard.pair"
 
 // spoken is the range of protocol versions of this release. link/frame/DESIGN.md says when it changes.
-var spoken = frame.Versions{Oldest: 4, Newest: 4}
+// Version 5 has the messages of version 4. It only identifies the releases after 0.8.
+var spoken = frame.Versions{Oldest: 4, Newest: 5}
 
 // hello is the first that each side says on a connection.
 type hello struct {
@@ -51,7 +52,7 @@ type hello struct {
 	Nonce    []byte   `json:"nonce"`
 	Key      []byte   `json:"key,omitempty"`   // of the pair, on the inner line
 	Outer    string   `json:"outer,omitempty"` // where the sender reaches the other side on the outer line
-	Holds    bool     `json:"holds,omitempty"` // the sender enforces the stored holds of robots
+	Holds    bool     `json:"holds,omitempty"` // the sender enforces the stored holds of robots; required
 
 	agreed uint64 // the negotiated version, set by check
 }
@@ -98,6 +99,8 @@ func (h *hello) check(own *hello) (err error) {
 		return fmt.Errorf("it has stored records of version %d, and this side reads %d to %d; expected the older program to be updated", h.Records.Writes, own.Records.Oldest, own.Records.Newest)
 	case !h.Records.reads(own.Records):
 		return fmt.Errorf("it reads records of versions %d to %d, and this side has stored %d; expected the older program to be updated", h.Records.Oldest, h.Records.Newest, own.Records.Writes)
+	case !h.Holds:
+		return errors.New("it runs a release that does not enforce holds; upgrade that side to 0.8 or later (see docs/6-brokers/upgrading.md)")
 	case len(h.Nonce) < 16 || len(h.Nonce) > 64:
 		return errors.New("its hello has no nonce")
 	case h.Key != nil && len(h.Key) != keySize:
