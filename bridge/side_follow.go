@@ -47,7 +47,6 @@ func (s *side) follow(b standby.Batch) {
 		case *shadow.Sets:
 			l.robots.Follow(items[from:i], l.node.By)
 			l.node.FollowSets(x)
-			s.activeLimits.CompareAndSwap(nil, new("")) // an earlier release has none
 			from = i + 1
 		}
 	}

@@ -143,7 +143,7 @@ func (c *holdCourier) forgetReplicated(ctx context.Context, unshared holdSet) {
 
 func (c *holdCourier) offer(unshared holdSet) {
 	for _, hold := range unshared.Holds {
-		c.warnOnce(hold, "passing a hold to the active side; if that runs an older release, hold the robot there")
+		c.warnOnce(hold, "passing a hold to the active side")
 	}
 	c.send(holdMessage{Offered: unshared})
 }

@@ -62,7 +62,6 @@ func (m *Matcher) compileArgument(a condition.Argument) *argument {
 }
 
 // PurposeOf reports whether an argument is of a rule that restricts robots, and of one that latches.
-// A broker of release 0.6 does not mark its latches.
 func PurposeOf(a condition.Argument) (restricts, latches bool) {
 	policy, err := freshness.Decode(a.Freshness)
 	if err != nil { // a subscription has none, and compileArgument reports an unreadable one

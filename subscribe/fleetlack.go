@@ -20,9 +20,6 @@ func noteFleetLacks(lacks *health.Conditions, d *demand, t *ticker) {
 // fleetLack returns what the condition's fleet functions lack at a robot's ticks.
 func (s *Subscription) fleetLack(from *Supply) condition.Lack {
 	for _, call := range s.program.FleetCalls() {
-		if from.Fleet == nil {
-			return condition.Lack{Cause: condition.Failed, Of: "the robot's broker is too old for fleet functions"}
-		}
 		if lack := from.Fleet[call.Key()]; lack.Cause != "" {
 			return lack
 		}

@@ -40,7 +40,6 @@ func (x *robotIndex) enterIndexes(skipped *skipping) {
 		clear(x.byKind[k])
 		x.byKind[k] = x.byKind[k][:0]
 	}
-	skipped.conditions = nil
 	x.eachBucket(func(b bucket) {
 		b.each(func(k int, r *kindIndex) {
 			if len(skipped.keys) > 0 {

@@ -18,13 +18,11 @@ type Supply struct {
 	Fields []string `json:"fields,omitzero"`
 	// Failures are the errors of the conditions that fail at present, by Subscription.Digest.
 	Failures map[uint64]string `json:"failures,omitempty"`
-	// Validity describes recent readings, by device. It is immutable. Older brokers do not send it.
+	// Validity describes recent readings, by device. It is immutable.
 	Validity map[string]*ValiditySamples `json:"validity,omitempty"`
 	// Fleet is what the fleet functions lack at the robot's ticks, by condition.FleetCall.Key.
-	// It is nil from a broker that has no fleet functions.
 	Fleet map[uint64]condition.Lack `json:"fleet,omitzero"`
 	// Windows are the invalid samples in the windows of installed conditions, by Subscription.Digest.
-	// Older brokers do not send it.
 	Windows map[uint64]condition.Lack `json:"windows,omitempty"`
 }
 

@@ -42,7 +42,7 @@ func (p *peer) awaitFirstTry(ctx context.Context) {
 		if !p.knock(ctx) {
 			return
 		}
-		wait += p.links.cfg.DialMax // a neighbour of an earlier release keeps to its back-off
+		wait += p.links.cfg.DialMax // the neighbour may have to finish an earlier dial first
 	}
 	select {
 	case <-p.tried:

@@ -11,7 +11,7 @@ func TestRegistryDisagreementIsReported(t *testing.T) {
 	for name, tt := range map[string]struct {
 		b1, b2   overlay.BrokerID
 		disagree bool
-	}{"each its own": {"b1", "b2", true}, "the same": {"b2", "b2", false}, "an earlier release": {"b1", "", false}} {
+	}{"each its own": {"b1", "b2", true}, "the same": {"b2", "b2", false}, "not stated": {"b1", "", false}} {
 		t.Run(name, func(t *testing.T) {
 			b1, b2 := pair(t, networks(t)[1], func(c *Config) {
 				c.RegistryBroker = map[overlay.BrokerID]overlay.BrokerID{"b1": tt.b1, "b2": tt.b2}[c.Self]

@@ -26,7 +26,7 @@ type writer struct {
 
 	waitingMessages *sendqueue.Queue
 	pace            pace
-	window          *sendqueue.Window // nil: the neighbour sends no receipts, or the link keeps its order
+	window          *sendqueue.Window // nil: the link keeps its order
 	frameBytes      int               // of frames in out
 	lastWrite       time.Time
 }
@@ -36,12 +36,8 @@ func newWriter(s *session) *writer {
 	if s.compress {
 		w.deflate = newDeflater()
 	}
-	config := sendqueue.Config{Size: wireSize, MaxBytes: s.peer.links.cfg.QueueBytes}
-	if s.takesFragments {
-		config.Encode = w.encodeAlone
-	}
-	w.waitingMessages = sendqueue.New(config)
-	if s.answersMarks && s.peer.links.cfg.Reorder && s.segment == nil {
+	w.waitingMessages = sendqueue.New(sendqueue.Config{Size: wireSize, MaxBytes: s.peer.links.cfg.QueueBytes, Encode: w.encodeAlone})
+	if s.peer.links.cfg.Reorder && s.segment == nil {
 		w.window = sendqueue.NewWindow()
 	}
 	return w

@@ -33,13 +33,9 @@ func (n *Node) Why(ctx context.Context, q why.Question, grant attach.Grant) (why
 	if !n.peers.IsLinked() || n.peers.Reads(q.Robot) {
 		return explainOwn(ctx, n.robots, n.hosting, n.peers, q, grant.Robots)
 	}
-	// A broker that does not know Why takes the question for one about an unknown list.
-	body, err := n.peers.Ask(ctx, "", q.Robot, &whyQuestion{Why: q, Scope: peers.Scope{List: "why", Robots: grant.Robots, Token: grant.Token}})
+	body, err := n.peers.Ask(ctx, "", q.Robot, &whyQuestion{Why: q, Scope: peers.Scope{Robots: grant.Robots, Token: grant.Token}})
 	if errors.Is(err, context.DeadlineExceeded) {
 		return why.Answer{}, &protocol.Problem{Code: protocol.Unavailable, Message: fmt.Sprintf("the broker that reads %s did not answer within %v", q.Robot, peers.ListTime)}
-	}
-	if p, ok := errors.AsType[*protocol.Problem](err); ok && p.Code == protocol.BadMessage {
-		return why.Answer{}, &protocol.Problem{Code: protocol.Conflict, Message: fmt.Sprintf("the broker that reads %s is too old for why; upgrade it", q.Robot)}
 	}
 	if isAwaited(n.robots, q.Robot, err) {
 		return explainAwaited(q.Robot), nil

@@ -1,7 +1,7 @@
 package overlay
 
 // smallSet is the size up to which a set goes to the central registry whole. A difference would
-// save nothing, and costs a round trip at a registry that does not know G4.
+// save nothing.
 const smallSet = 2
 
 // setEdit is a client's change of its set. Looking it up takes no time for the rest of the set (G4).

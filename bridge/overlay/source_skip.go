@@ -1,7 +1,5 @@
 package overlay
 
-import "callboard/subscribe/protocol"
-
 // testsSkipped reports to a client that its tests are being skipped. The gap reaches it wherever it
 // is, also after an absence; it has one number, because the count of lost matches is unknown.
 func (b *source) testsSkipped(in *TestsSkipped) {
@@ -14,9 +12,7 @@ func (b *source) testsSkipped(in *TestsSkipped) {
 	e.next++
 	b.stats.Given++
 	b.lose(e, seq, seq)
-	// An older edge ignores an error of no subscription. Without one, it would take the message for counts.
-	ignored := &protocol.Error{Op: protocol.OpError, Code: protocol.Overloaded}
-	b.network.Down(e.key, &EventMessage{Key: e.key, Error: ignored, Skipped: in.Robots})
+	b.network.Down(e.key, &EventMessage{Key: e.key, Skipped: in.Robots})
 }
 
 // KeyOf returns the key of a handle, unless it has ended.

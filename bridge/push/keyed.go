@@ -124,31 +124,14 @@ func (k *keyed) addPredecessors(robots string, before *transit.Predecessors) {
 	}
 }
 
-// interceptKeyedReply notes the reply to a command with a key, and reports whether another
-// will be sent in its place. It does not block.
-func (s *session) interceptKeyedReply(reply *protocol.Reply) bool {
+// noteKeyedReply notes the reply to a command with a key. It does not block.
+func (s *session) noteKeyedReply(reply *protocol.Reply) {
 	c, found := s.keyed.answered(reply.Key)
-	if !found || s.server.lockstep != nil {
-		return false
+	if !found || s.server.lockstep != nil || reply.Error != nil {
+		return
 	}
 	m := protocol.Command{Robot: c.robot, Name: c.name}
-	grant := s.credential.Load().grant
-	if reply.Error == nil {
-		s.finishTied(s.beginTied(c.from, grant, m), m, reply.Result, nil)
-		return false
-	}
-	if !protocol.PredatesHolds(reply.Error.Code, reply.Error.Message) || !s.server.enter() {
-		return false
-	}
-	defer s.server.running.Done()
-	// Without a key, the broker stops the robot instead and explains why.
-	s.startDirect(func(result any, err error) {
-		outcome := protocol.NewRobotResult(m.Robot, result, err)
-		s.Send(&protocol.Reply{ID: reply.ID, Key: reply.Key, OK: outcome.OK, Result: result, Error: outcome.Error})
-	}, func(ctx context.Context) (any, error) {
-		return s.sendCommand(transit.With(ctx, c.ticket), c.from, grant, m)
-	})
-	return true
+	s.finishTied(s.beginTied(c.from, s.credential.Load().grant, m), m, reply.Result, nil)
 }
 
 // await waits until the commands sent to m's robot are answered or have expired, or

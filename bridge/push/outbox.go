@@ -152,9 +152,7 @@ func (o *outbox) Send(m any) {
 	case *protocol.Welcome:
 		o.session.tickets.welcomed(m)
 	case *protocol.Reply:
-		if o.session.interceptKeyedReply(m) {
-			return
-		}
+		o.session.noteKeyedReply(m)
 	case *protocol.Stepped:
 		o.session.patterns.restoreIndexes(m.Errors)
 	}

@@ -43,9 +43,6 @@ func MovesBase(device player.Addr, body any) (moves, relevant bool) {
 // Command carries one command to its robot, after its sender's earlier ones,
 // and waits for the answer.
 func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
-	if c.Name == protocol.CommandForget { // a current broker carries it out before it gets here
-		return nil, fail(protocol.Conflict, "the broker that you are connected to is too old for forget; upgrade it, or connect to another")
-	}
 	one := r.find(c.Robot)
 	if one == nil {
 		return nil, noRobot(c.Robot)

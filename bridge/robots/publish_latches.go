@@ -48,7 +48,7 @@ func newAwayRules(r *robot, book *rulebook) *awayRules {
 }
 
 // shareWhileAway shows a reading to the fleet functions of latches for one tick. The robot stays away.
-func (r *robot) shareWhileAway(reading player.Reading, isLate bool) {
+func (r *robot) shareWhileAway(reading player.Reading) {
 	away := r.awayRules
 	away.arguments.Changed(reading.Device)
 	away.values = nil
@@ -60,9 +60,7 @@ func (r *robot) shareWhileAway(reading player.Reading, isLate bool) {
 	shown := &proximity.Values{Time: at, Timed: true}
 	for _, v := range away.values.List {
 		p := r.session.owner.comparing.findPurpose(v.Argument)
-		// A broker of release 0.6 does not mark its latches. A condition that is true now is no wrong answer for a limit.
-		mayLatch := p.latches || p.isCondition && v.Number != 0 && !isLate
-		if mayLatch && v.Event && v.Until >= away.values.Time {
+		if p.latches && v.Event && v.Until >= away.values.Time {
 			shown.List = append(shown.List, proximity.Value{
 				Argument: v.Argument, Number: v.Number, Text: v.Text, Since: at, Until: at, Event: true, Late: true,
 				Cause: string(condition.Silent), Of: reading.Device.Addr.String(),
@@ -88,7 +86,7 @@ func (r *robot) testWhileAway(in *publishedInput, reading player.Reading) {
 	core := r.awayRules.core
 	core.Known(reading.Device)
 	core.Arrive(reading)
-	r.shareWhileAway(reading, in.wasLate)
+	r.shareWhileAway(reading)
 	wasStream := in.use.IsRead && !in.use.IsEvent // this view has seen too little to tell
 	r.reviewMembership(in, r.awayRules.arguments)
 	in.use.IsEvent = in.use.IsEvent && !wasStream

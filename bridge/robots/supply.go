@@ -2,7 +2,6 @@ package robots
 
 import (
 	"callboard/bridge/internal/readings/blind"
-	"callboard/player"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -46,28 +45,4 @@ func (r *robot) reviewStart(now float64) {
 		r.startingUntil = 0
 		r.session.owner.supplyChanges.Add(1)
 	}
-}
-
-// ListedSupply returns what a listed robot supplies, as far as its devices show. A broker of
-// release ddb30a9 reports no more.
-func ListedSupply(r Robot) blind.Robot {
-	var devices []*player.Device
-	silent := map[string]bool{}
-	for _, listed := range r.Devices {
-		if d := listed.Device(); d != nil {
-			if d.Interf == player.InterfaceRanger { // lists lack it, and a ranger needs one
-				d.Config = &player.RangerConfig{}
-			}
-			devices, silent[d.Addr.String()] = append(devices, d), listed.Silent != 0
-		}
-	}
-	roles := view.NewRobot(func(*view.Arrival) {})
-	roles.Up(devices)
-	sources := roles.Sight().Devices
-	for i := range sources {
-		sources[i].Read, sources[i].Silent = !sources[i].Unready, silent[sources[i].Name]
-	}
-	out := blind.Robot{Name: r.Robot, World: r.World, AnyWorld: true, Away: r.State != protocol.RobotUp}
-	out.Devices = sources
-	return out
 }

@@ -19,7 +19,7 @@ func topicName(d *player.Device) string {
 }
 
 // ownAddress returns this side's address of one of the active's devices, or false for a topic that
-// is not open here. An active of an earlier release sends no names, so the indexes must agree.
+// is not open here. Other devices have the same address on both sides.
 func (r *Robot) ownAddress(a player.Addr, topic string) (player.Addr, bool) {
 	a = address(a)
 	if topic == "" {

@@ -40,7 +40,7 @@ func (s *session) sendsProbes() bool {
 	return s.cfg.Clock != nil && strings.HasSuffix(s.version, ours)
 }
 
-// isGateway tells a broker's gateway by its blackboard. The simulator and replay of 0.6 refuse probes too, but with their true clock.
+// isGateway tells a broker's gateway by its blackboard.
 func (s *session) isGateway() bool {
 	hasBlackboard := slices.ContainsFunc(s.listed, func(a player.Addr) bool { return a.Interf == player.InterfaceBlackboard })
 	mayBeCutOff := len(s.listed) >= player.MaxDevices
@@ -114,6 +114,6 @@ func (s *session) setEchoing(isEchoing bool) {
 	wasEchoing := s.client.isEchoing.Swap(isEchoing)
 	if isEchoing && !wasEchoing {
 		s.log.Warn("the gateway does not pass on its server's clock, so a delay before it can look like a slow simulator or a clock step; " +
-			"upgrade a gateway of 0.6, or put limits on the gateway's broker")
+			"put limits on the gateway's broker")
 	}
 }

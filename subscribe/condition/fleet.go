@@ -43,7 +43,7 @@ func (p *Program) Freshness() string {
 // withType completes a call whose argument has a type.
 func (c FleetCall) withType(t Type) *FleetCall {
 	c.Argument.Type = argumentTypeOf(t)
-	c.selection = proximity.Selection{Argument: c.Argument.ID(), Fallback: c.Argument.Plain().ID(), Pattern: c.robots}
+	c.selection = proximity.Selection{Argument: c.Argument.ID(), Pattern: c.robots}
 	c.key = identify(fmt.Sprintf("%s %t %q %d", c.function, c.ofNearest, c.robots, c.selection.Argument))
 	return &c
 }
@@ -59,11 +59,11 @@ func (c *FleetCall) otherValue(n *view.Nearest) (*proximity.Value, proximity.Mis
 	f, _ := n.Frame()
 	switch {
 	case !c.ofNearest:
-		return f.SelectedValue(c.robots, -1, c.selection)
+		return f.ValueOf(c.robots, -1, c.selection.Argument)
 	case n.Robot == "":
 		return &noRobot, proximity.Missing{}
 	}
-	return f.SelectedValue(n.Robot, n.IndexInFrame(), c.selection)
+	return f.ValueOf(n.Robot, n.IndexInFrame(), c.selection.Argument)
 }
 
 func (c *FleetCall) summary(n *view.Nearest) *proximity.Summary {
@@ -110,7 +110,7 @@ func (c *FleetCall) lackOf(m proximity.Missing) Lack {
 	case proximity.Away:
 		l.Why = Lack{Cause: Away}.String() + c.remedy(m.Robot, "if it is gone for good")
 	case proximity.Unsent:
-		l.Why = "no value of the argument has arrived; its broker may be unreachable or too old"
+		l.Why = "no value of the argument has arrived; its broker may be unreachable"
 	case proximity.Unheard:
 		l.Of = "broker " + m.Robot
 		l.Why = "its robots are not known yet"

@@ -28,11 +28,6 @@ func fleetFunctions() []Function {
 	}
 }
 
-// IsFleetFunction reports whether a name is that of other or of a fleet_ function.
-func IsFleetFunction(name string) bool {
-	return slices.ContainsFunc(fleetFunctions(), func(f Function) bool { return f.Name == name })
-}
-
 // fleetUses is what the checker has found of fleet functions.
 type fleetUses struct {
 	found    bool

@@ -18,7 +18,7 @@ func (c *FleetCall) Guesses(n *view.Nearest, yield func(robot, setting string)) 
 		if !c.reads(member, n) {
 			continue
 		}
-		value, missing := frame.SelectedValue(member.Robot, i, c.selection)
+		value, missing := frame.ValueOf(member.Robot, i, c.selection.Argument)
 		if value = cmp.Or(value, missing.Value); value != nil && value.Guess != "" {
 			yield(member.Robot, value.Guess)
 		}

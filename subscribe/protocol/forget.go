@@ -7,7 +7,6 @@ const CommandForget = "forget"
 type ForgetResult struct {
 	Forgotten   []Forgotten `json:"forgotten"`             // by broker
 	Unreachable []string    `json:"unreachable,omitempty"` // brokers that may still remember the robot
-	Outdated    []string    `json:"outdated,omitempty"`    // brokers that are too old for the command
 }
 
 // Forgotten is what one broker has dropped.

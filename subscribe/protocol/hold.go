@@ -30,7 +30,7 @@ type Hold struct {
 	Confirmed bool `json:"confirmed"`
 	// Unstored says why the hold may not survive a restart or a takeover; "": it will.
 	Unstored string `json:"unstored,omitempty"`
-	// All lists each of the robot's holds, oldest first. A broker of release b60bbd7c leaves it out.
+	// All lists each of the robot's holds, oldest first.
 	All *[]HoldEntry `json:"all,omitempty"`
 }
 
@@ -99,7 +99,7 @@ func (c *Command) checkHoldTexts() *Invalid {
 // HoldResult is the result of a hold, take or release that has something to add. Others have no result.
 type HoldResult struct {
 	Warnings []string `json:"warnings"`
-	// LockedOut confirms a hold's reason. A broker of release b60bbd7c ignores the reason.
+	// LockedOut confirms a hold's reason.
 	LockedOut bool        `json:"locked_out,omitempty"`
 	Released  []HoldEntry `json:"released,omitempty"` // the holds that a release has ended
 }

@@ -26,18 +26,6 @@ func TestResumedStageShowsOnlyNewPresses(t *testing.T) {
 	}
 }
 
-func TestOnlyOlderBrokerFallsBack(t *testing.T) {
-	for _, timed := range []bool{false, true} {
-		values := buttonValues(0, 1)
-		values.Timed = timed
-		f := NewFrame(0, nil, nil, false)
-		f.Fleet = &Fleet{Members: []Member{{Robot: "button", Values: values}}}
-		if v, _ := f.SelectedValue("button", -1, Selection{Argument: 2, Fallback: 1}); (v == nil) != timed {
-			t.Errorf("timed %t: got %+v", timed, v)
-		}
-	}
-}
-
 func TestRemovedRobotShowsItsLastPress(t *testing.T) {
 	s := NewStage(Config{Reading: true})
 	tick := func(at int64) *Frame {

@@ -30,8 +30,6 @@ type Fleet struct {
 type Selection struct {
 	Argument uint64
 	Pattern  string // "": all
-	// Fallback replaces Argument on a robot whose broker does not apply timeouts; see Values.Timed.
-	Fallback uint64
 }
 
 // Reason is why a robot has no value.
@@ -71,26 +69,21 @@ func findMember(members []Member, robot string) (int, bool) {
 // ValueOf returns a robot's value of an argument, or nil and what is missing. hint is the
 // robot's likely index in Poses.
 func (f *Frame) ValueOf(robot string, hint int, argument uint64) (*Value, Missing) {
-	return f.SelectedValue(robot, hint, Selection{Argument: argument})
-}
-
-// SelectedValue is ValueOf with a selection's fallback. It ignores the pattern.
-func (f *Frame) SelectedValue(robot string, hint int, of Selection) (*Value, Missing) {
 	if f.Fleet == nil {
 		return nil, Missing{Reason: Unsent, Robot: robot}
 	}
 	members := f.Fleet.Members
 	if uint(hint) < uint(len(members)) && members[hint].Robot == robot {
-		return members[hint].valueAt(f.Time, of)
+		return members[hint].valueAt(f.Time, argument)
 	}
 	i, found := findMember(members, robot)
 	if !found {
 		return nil, Missing{Reason: Absent, Robot: robot}
 	}
-	return members[i].valueAt(f.Time, of)
+	return members[i].valueAt(f.Time, argument)
 }
 
-func (m *Member) valueAt(tick int64, of Selection) (*Value, Missing) {
+func (m *Member) valueAt(tick int64, argument uint64) (*Value, Missing) {
 	switch {
 	case m.Declared && (m.Values == nil || m.Values.Away):
 		return nil, Missing{Reason: Unpublished, Robot: m.Robot}
@@ -98,10 +91,6 @@ func (m *Member) valueAt(tick int64, of Selection) (*Value, Missing) {
 		return nil, Missing{Reason: Unsent, Robot: m.Robot}
 	case m.Values.Away:
 		return nil, Missing{Reason: Away, Robot: m.Robot}
-	}
-	argument := of.Argument
-	if !m.Values.Timed && of.Fallback != 0 {
-		argument = of.Fallback
 	}
 	for i := range m.Values.List {
 		switch v := &m.Values.List[i]; {
@@ -146,7 +135,7 @@ func (f *Frame) summarize(of Selection) *Summary {
 		if of.Pattern != "" && !matches(of.Pattern, m.Robot) {
 			continue
 		}
-		v, missing := m.valueAt(f.Time, of)
+		v, missing := m.valueAt(f.Time, of.Argument)
 		if v == nil {
 			summary.Missing = cmp.Or(summary.Missing, missing)
 			summary.Lacking++

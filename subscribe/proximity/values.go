@@ -40,8 +40,7 @@ type Values struct {
 	List []Value `wire:"2"`
 	Away bool    `wire:"3"`
 	New  bool    `wire:"4"` // the robot has had no reading yet, so earlier ticks do not miss it
-	// Timed is set if the robot's broker applies the timeouts of rules. An older one reports each
-	// argument only as a subscription has it.
+	// Timed is set with every List. Without it, release 0.8 would ignore the timeouts of rules.
 	Timed bool `wire:"5"`
 	// Spells are the recent past of the conditions that latches read, oldest first. A stage only passes them on.
 	Spells []Spell `wire:"6"`
@@ -247,7 +246,7 @@ func (s *Stage) fleet(f *Frame, sampleOf func(*contributor) valueSample) *Fleet 
 	return &Fleet{Members: withOthers(members, f)}
 }
 
-// withOthers adds the frame's robots that have sent no values, as those of an older broker have not.
+// withOthers adds the frame's robots that have sent no values yet.
 func withOthers(members []Member, f *Frame) []Member {
 	valued := len(members)
 	next := 0

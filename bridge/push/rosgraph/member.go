@@ -257,8 +257,7 @@ func (m *Member) Places() []ros.Transform {
 	if !ok {
 		return nil
 	}
-	// An older broker lists no pose source and does not apply a localizer.
-	if a, sent := m.reading.Annotation(); !a.Pending && (sent || r.poseSource != "" || !r.Localized()) {
+	if a, _ := m.reading.Annotation(); !a.Pending {
 		c := a.Correction
 		m.places = append(m.places, ros.Transform{Parent: mapFrame, Child: r.Frames + ros.FrameOdom, Pose: player.Pose{X: c.X, Y: c.Y, Yaw: c.Yaw}})
 	}

@@ -69,7 +69,7 @@ type Robot struct {
 	byDevice   map[address]*Device
 	base       *Device // nil if it has no position device
 	published  bool    // it has no Player server
-	poseSource string  // as listed; "" from an older broker
+	poseSource string  // as listed; "" without a base
 }
 
 type address struct {

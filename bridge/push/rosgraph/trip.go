@@ -299,9 +299,6 @@ func (t *trip) notePause(rules []string) {
 func (t *trip) renew(ctx context.Context) (r sender.Renewal, err error) {
 	answer, err := t.command(ctx, sender.Renew)
 	if err != nil {
-		if protocol.ProblemOf(err).Code == protocol.BadMessage {
-			err = errors.New("the robot's broker does not support navigation actions; upgrade it")
-		}
 		return r, err
 	}
 	err = json.Unmarshal(protocol.AppendJSON(nil, answer), &r)

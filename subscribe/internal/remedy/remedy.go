@@ -5,7 +5,7 @@ package remedy
 const (
 	Missing = "it is missing since a reconnect; if it was removed, use `send ROBOT forget`"
 	Late    = "it has been late since a reconnect or a step of the clock; only if it has no real delay, use `send ROBOT forget`"
-	Echoed  = "its gateway cannot show whether it is really late; upgrade a gateway of 0.6, or move the rule to the gateway's broker; " +
+	Echoed  = "its gateway cannot show whether it is really late; move the rule to the gateway's broker; " +
 		"only if it has no real delay, use `send ROBOT forget`"
 )
 

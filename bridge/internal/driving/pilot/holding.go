@@ -40,7 +40,7 @@ func (c *holdChange) apply(now time.Time, m *motion.Machine, before holds.List) 
 	switch {
 	case c.Release != nil:
 		release := *c.Release
-		release.Token = cmp.Or(release.Token, c.From.Token) // a broker of release 0.6 accepts it without one
+		release.Token = cmp.Or(release.Token, c.From.Token) // a task that release 0.6 has stored has none
 		c.Release = release.Among(c.book.Apply(c.name, current))
 		m.SetHolds(c.book.Release(c.name, current, c.Release))
 		c.ended = current.Without(m.HoldState().Holds)

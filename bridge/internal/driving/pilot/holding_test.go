@@ -8,7 +8,7 @@ import (
 	"callboard/bridge/internal/driving/motion"
 )
 
-// A broker of release 0.6 names the token only in the sender.
+// A task that release 0.6 has stored names the token only in the sender.
 func TestReleaseThroughAnEarlierBrokerLeavesAnotherLockout(t *testing.T) {
 	var m motion.Machine
 	m.SetHolds(holds.List{{Token: "ada", Reason: "wheel"}, {Token: "bob", Reason: "battery"}})

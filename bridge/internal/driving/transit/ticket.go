@@ -16,7 +16,7 @@ type Ticket struct {
 	Position  Position     `json:"position,omitzero"`
 	Cancelled bool         `json:"cancelled,omitempty"` // before it left the connection
 	After     Predecessors `json:"after,omitempty"`
-	// Accepted is the zero value if the client's broker is of release b60bbd7c.
+	// Accepted is the zero value in a task that release 0.5 has stored.
 	Accepted holds.Request `json:"accepted,omitzero"`
 }
 

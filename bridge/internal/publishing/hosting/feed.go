@@ -55,7 +55,7 @@ type parcel struct {
 	Edge     overlay.BrokerID     `json:"edge"`
 	Stream   uint64               `json:"stream"` // the scope of the readings' ids
 	Readings []*published.Reading `json:"readings"`
-	Date     transit.Date         `json:"date,omitzero"` // up to which the readings' delays count; release 0.7 sends none
+	Date     transit.Date         `json:"date,omitzero"` // up to which the readings' delays count
 
 	changesPublisher bool // set by the host: a device's previous reading was not of this stream
 	isOvertaken      bool // set by the host: its call has timed out, and a later parcel came first

@@ -59,7 +59,7 @@ func (s *Service) offerHandovers(ctx context.Context) {
 	}
 }
 
-// sendHandover reports whether another broker has stored the spells. One of release 0.6 never does.
+// sendHandover reports whether another broker has stored the spells.
 func (s *Service) sendHandover(ctx context.Context, one *handover) bool {
 	ctx, cancel := context.WithTimeout(ctx, pollTime)
 	defer cancel()

@@ -32,7 +32,7 @@ func (s *Service) Obstacle(ctx context.Context, robot string) string {
 	}
 	remedy := fmt.Sprintf("Broker %s has %s, and is unreachable. Start or reconnect that broker", claim.Broker, robot)
 	if !claim.IsPublished {
-		return remedy + ". A published robot cannot leave a broker of release 0.6."
+		return remedy + "."
 	}
 	return remedy + ", or make the program publish again at another one."
 }

@@ -16,7 +16,7 @@ const (
 )
 
 // An answer about sessions maps each to whether it is attached. It also has these marks, followed
-// by a session, and the publisherKey of each outdated event. Earlier releases ignore them, and send none.
+// by a session, and the publisherKey of each outdated event.
 const (
 	lateMark   = "late\t"   // it has not answered in time
 	timelyMark = "timely\t" // it has answered in time on its present connection

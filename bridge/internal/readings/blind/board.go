@@ -20,7 +20,7 @@ type Robot struct {
 	Away     bool `json:"away,omitempty"`
 	Silent   bool `json:"silent,omitempty"`   // it is connected, but all of its devices are silent
 	Starting bool `json:"starting,omitempty"` // it is within its Allowance
-	// Skips are the clients that a skip makes blind. Older brokers neither send nor read it.
+	// Skips are the clients that a skip makes blind.
 	Skips map[ClientID]Skip `json:"skips,omitempty"`
 	// SkippedKeys is the same as the robot's own broker knows it.
 	SkippedKeys map[subscribe.Key]subscribe.Skipped `json:"-"`

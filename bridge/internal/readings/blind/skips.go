@@ -2,7 +2,6 @@ package blind
 
 import (
 	"hash/fnv"
-	"maps"
 	"slices"
 
 	"callboard/subscribe"
@@ -38,14 +37,10 @@ func IdentifyClients(r *Robot, clientOf func(subscribe.Key) (string, bool)) {
 		if !known {
 			continue
 		}
-		skip := Skip{Ongoing: skipped.Ongoing}
-		if !skip.Ongoing {
-			skip.Windows = skipped.Conditions
-		}
 		if r.Skips == nil {
 			r.Skips = map[ClientID]Skip{}
 		}
-		r.Skips[IDOf(client)] = skip
+		r.Skips[IDOf(client)] = Skip{Ongoing: skipped.Ongoing, Windows: skipped.Conditions}
 	}
 }
 
@@ -62,31 +57,4 @@ func (r *Robot) skipLack(client ClientID, sub *subscribe.Subscription) condition
 		return skippedWindow
 	}
 	return condition.Lack{}
-}
-
-// maxSkippedFailures bounds the failures that SkipsAsFailures adds to one answer.
-const maxSkippedFailures = 8192
-
-// SkipsAsFailures returns the changes for a broker that does not know Robot.Skips. That can only
-// be told of conditions, whichever client has them.
-func (c Changes) SkipsAsFailures() Changes {
-	const message = "skipped by overload"
-	c.Robots = slices.Clone(c.Robots)
-	for i := range c.Robots {
-		r := &c.Robots[i]
-		var digests []uint64
-		for _, key := range slices.Sorted(maps.Keys(r.SkippedKeys)) {
-			digests = append(digests, r.SkippedKeys[key].Conditions...)
-		}
-		if len(digests) == 0 {
-			continue
-		}
-		failures := map[uint64]string{}
-		for _, d := range digests[:min(len(digests), max(1, maxSkippedFailures/len(c.Robots)))] {
-			failures[d] = message
-		}
-		maps.Copy(failures, r.Failures)
-		r.Failures = failures
-	}
-	return c
 }

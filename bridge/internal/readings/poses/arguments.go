@@ -127,18 +127,3 @@ func (s *Stage) markUnheard() {
 		s.frame.Fleet.Unheard = AnyBroker
 	}
 }
-
-// SetUnvalued takes the robots that an older broker has gained and lost. It reports neither
-// values nor the robots without a pose, and a robot's first pose may be later than the next tick.
-// Fleet functions must leave out none of them.
-func (s *Stage) SetUnvalued(broker string, gained, lost []string) {
-	s.hub.mu.Lock()
-	defer s.hub.mu.Unlock()
-	now := s.hub.now()
-	for _, robot := range gained {
-		s.report(broker, proximity.Report{Robot: robot, Kind: proximity.Valued, Values: &proximity.Values{}}, now)
-	}
-	for _, robot := range lost {
-		s.report(broker, proximity.Report{Robot: robot, Kind: proximity.Valued, Values: &proximity.Values{Away: true}, Removed: true}, now)
-	}
-}

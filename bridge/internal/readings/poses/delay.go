@@ -65,11 +65,11 @@ func (h *Hub) sendEmptyBatches() (due time.Duration) {
 }
 
 func (s *Stage) noteReceipt(broker string, b *Batch, now time.Duration) {
-	if b.dates.Local.IsZero() {
+	if b.Dates.Local.IsZero() {
 		delete(s.receipts, broker)
 		return
 	}
-	s.receipts[broker] = receipt{collected: b.dates.Local.Sub(s.hub.started), arrived: now, neededAt: now}
+	s.receipts[broker] = receipt{collected: b.Dates.Local.Sub(s.hub.started), arrived: now, neededAt: now}
 }
 
 // withholdDelayed replaces a new frame with one that does not trust delayed reports.

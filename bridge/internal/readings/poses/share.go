@@ -16,20 +16,17 @@ import (
 type Batch struct {
 	Reports []proximity.Report `wire:"1"`
 	Backlog bool               `wire:"2"` // the reports precede the request; a batch without this follows
-	// Answers identifies the Arguments whose values the reports carry. An older broker sends 0.
+	// Answers identifies the Arguments whose values the reports carry. It is 0 without arguments.
 	Answers uint64 `wire:"3"`
 
-	dates Dates
+	Dates Dates `wire:"-"` // Sender is sent; see datedBatch
 }
 
 // Dates say when a batch was collected.
 type Dates struct {
 	Local  time.Time    // no later than the first report; zero if it is not known
-	Sender transit.Date // on the sender's clock. A broker of release 0.7 sends none
+	Sender transit.Date // on the sender's clock
 }
-
-// DatesOf returns a batch's dates. It is no method, because Batch is part of the released API.
-func DatesOf(b *Batch) *Dates { return &b.dates }
 
 // datedBatch is the wire form of a Batch.
 type datedBatch struct {
@@ -43,7 +40,7 @@ var codec = frame.NewCodec(frame.Types{1: reflect.TypeFor[datedBatch]()})
 
 // Encode returns the batch's wire form.
 func (b *Batch) Encode() ([]byte, error) {
-	return codec.Append(nil, &datedBatch{Batch: *b, Date: b.dates.Sender})
+	return codec.Append(nil, &datedBatch{Batch: *b, Date: b.Dates.Sender})
 }
 
 // Decode reverses Encode.
@@ -56,7 +53,7 @@ func Decode(data []byte) (*Batch, error) {
 	if !ok {
 		return nil, errors.New("not a batch of poses")
 	}
-	dated.dates.Sender = dated.Date
+	dated.Dates.Sender = dated.Date
 	return &dated.Batch, nil
 }
 
@@ -111,7 +108,7 @@ func (p Published) Listen(world string, published []string, after int64, argumen
 }
 
 func (l *Listener) openBatch() {
-	l.batches = append(l.batches, Batch{dates: Dates{Local: time.Now()}})
+	l.batches = append(l.batches, Batch{Dates: Dates{Local: time.Now()}})
 	l.emptyDue = l.hub.now() + maxQuiet
 }
 

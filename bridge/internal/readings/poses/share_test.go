@@ -12,7 +12,7 @@ import (
 
 func TestWireIsPinned(t *testing.T) {
 	want := &Batch{Backlog: true, Reports: []proximity.Report{{Robot: "r", Kind: proximity.Standing, Time: -5, Through: proximity.Never, X: 0.1, Y: 2, Yaw: 3, Epoch: 4}}}
-	want.dates.Sender = transit.Date{Incarnation: "b1", Time: 7}
+	want.Dates.Sender = transit.Date{Incarnation: "b1", Time: 7}
 	data, err := want.Encode()
 	if err != nil {
 		t.Fatal(err)

@@ -11,19 +11,15 @@ import (
 
 	"callboard/bridge/internal/readings/blind"
 	"callboard/bridge/internal/readings/poses"
-	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
-	"callboard/bridge/robots"
 	"callboard/player/deadline"
-	"callboard/subscribe/protocol"
 )
 
 // Times of polls.
 const (
 	supplyWait  = 3 * time.Second // how long a poll waits for a change, at most
 	SupplyRetry = time.Second     // after a failed poll
-	listedEvery = 3 * time.Second // between lists of a broker that cannot be polled
 
 	busyHeartbeats = 30 // for which a backlog excuses failed polls of a broker that is still linked
 )
@@ -102,9 +98,6 @@ func (s *Supplies) Register() { peers.Handle(s.Network, "supplies", s.answerSupp
 func (s *Supplies) answerSupplies(ctx context.Context, q *Question) ([]byte, error) {
 	for waitEnd := time.Now().Add(untilMultiple(s.Network, supplyWait) - blindEvery/2); ; {
 		if changes := s.suppliesSince(q.After); changes.Cursor != q.After || !time.Now().Before(waitEnd) {
-			if !q.KnowsSkips {
-				changes = changes.SkipsAsFailures()
-			}
 			return json.Marshal(changes)
 		}
 		if !deadline.Pause(ctx, untilMultiple(s.Network, blindEvery)) {
@@ -129,12 +122,12 @@ const (
 type Question struct {
 	peers.Scope
 	After      blind.Cursor `json:"supplies"`
-	KnowsSkips bool         `json:"skips,omitempty"` // see blind.Robot.Skips
+	KnowsSkips bool         `json:"skips,omitempty"` // always set: release 0.8 otherwise reports skips as failures
 }
 
 // NewQuestion asks for the changes after a cursor.
 func NewQuestion(c blind.Cursor) *Question {
-	return &Question{After: c, KnowsSkips: true, Scope: peers.Scope{List: "robots"}} // an older broker answers the list
+	return &Question{After: c, KnowsSkips: true, Scope: peers.Scope{List: "robots"}} // as in QuestionPrefix
 }
 
 // AskSupplies polls a broker once, and returns how long to wait before the next time.
@@ -145,22 +138,6 @@ func AskSupplies(ctx context.Context, network *peers.Network, id overlay.BrokerI
 	if err != nil {
 		return changes, 0, err
 	}
-	if len(body) == 0 || body[0] != '[' {
-		err = json.Unmarshal(body, &changes)
-		return changes, untilMultiple(network, blindEvery/2), err
-	}
-	var listed []listing.Robot
-	if err := json.Unmarshal(body, &listed); err != nil {
-		return changes, 0, err
-	}
-	changes.Whole = true
-	for _, r := range listed {
-		if !r.Refused && !r.Unreachable {
-			one := robots.ListedSupply(r.Robot)
-			age := time.Since(time.UnixMicro(int64(r.Since * 1e6))).Abs()
-			one.Starting = age < blind.Allowance && (r.State == protocol.RobotUp || r.Readings == 0)
-			changes.Robots = append(changes.Robots, one)
-		}
-	}
-	return changes, listedEvery, nil
+	err = json.Unmarshal(body, &changes)
+	return changes, untilMultiple(network, blindEvery/2), err
 }

@@ -45,8 +45,8 @@ func (rt *Router) deliver(ctx context.Context, e *envelope) (any, error) {
 	if !rt.Robots.Reads(m.Robot) {
 		return nil, &protocol.Problem{Code: protocol.NotFound, Message: fmt.Sprintf("no robot is named %q here", m.Robot)}
 	}
-	if m.Name == protocol.CommandTake && e.Sender.Lease <= 0 { // it would outlast its connection
-		return nil, &protocol.Problem{Code: protocol.Conflict, Message: m.Robot + " was not taken: the broker that you are connected to is too old for take; upgrade it, or send hold"}
+	if m.Name == protocol.CommandTake && e.Sender.Lease <= 0 { // as in a stored task; it would outlast its connection
+		return nil, &protocol.Problem{Code: protocol.Conflict, Message: m.Robot + " was not taken: a take needs a connection that renews it; send it without a key, or send hold"}
 	}
 	lifetime, limited := m.Lifetime()
 	limited = limited && !e.Sender.Release // a late release ends no one else's motion

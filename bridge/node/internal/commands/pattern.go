@@ -18,7 +18,7 @@ import (
 type patternPart struct {
 	protocol.PatternResult
 	Fleet []string `json:"fleet,omitempty"` // the matching robots of its fleet
-	// HasOrders says that the broker is later than release b60bbd7c.
+	// HasOrders is always set. Release 0.8 warns of a broker that leaves it out.
 	HasOrders bool `json:"has_orders,omitempty"`
 }
 
@@ -28,7 +28,6 @@ type patternParts struct {
 	robots   map[string]protocol.RobotResult
 	answered map[string]bool // by broker, of all that any part knows
 	fleet    []string
-	old      []string // brokers without orders
 }
 
 // add records a broker's part, or with an error that it has none.
@@ -37,9 +36,6 @@ func (p *patternParts) add(broker overlay.BrokerID, part patternPart, err error)
 	defer p.mu.Unlock()
 	p.answered[string(broker)] = err == nil
 	p.fleet = append(p.fleet, part.Fleet...)
-	if err == nil && !part.HasOrders {
-		p.old = append(p.old, string(broker))
-	}
 	for _, id := range part.Unreachable {
 		if _, known := p.answered[id]; !known {
 			p.answered[id] = false
@@ -130,7 +126,6 @@ func (rt *Router) commandPattern(ctx context.Context, grant attach.Grant, e *env
 	for _, name := range slices.Sorted(maps.Keys(parts.robots)) {
 		result.Robots = append(result.Robots, parts.robots[name])
 	}
-	result.Warnings = append(result.Warnings, warnOfOldBrokers(e.Command, parts.old)...)
 	rt.Orders.FinishPattern(ctx, e.Ticket.Accepted, standing, &result)
 	if len(result.Robots)+len(result.Unreachable)+len(result.Ended) == 0 {
 		return nil, protocol.NoMatch(e.Robot)
@@ -138,14 +133,13 @@ func (rt *Router) commandPattern(ctx context.Context, grant attach.Grant, e *env
 	return result, nil
 }
 
-// answerPattern returns this broker's part of another's command. The hold of an earlier release does not stand.
+// answerPattern returns this broker's part of another's command.
 func (rt *Router) answerPattern(ctx context.Context, grant attach.Grant, e envelope) (patternPart, error) {
 	book := rt.Orders.Book
 	if hold := e.Ticket.Accepted.Hold; hold != nil {
 		book.Add(*hold)       // that broker has warned if there is no room
 		defer book.Announce() // in case that broker fails before it does
 	}
-	rt.acceptOnce(grant, &e)
 	return rt.deliverPattern(ctx, grant, e)
 }
 
@@ -171,8 +165,6 @@ func (rt *Router) forwardPattern(ctx context.Context, to overlay.BrokerID, grant
 	body, err := rt.Network.AskUrgently(ctx, to, "", &question{Command: *e, Scope: peers.Scope{Robots: grant.Robots, Token: grant.Token}})
 	if err == nil {
 		err = json.Unmarshal(body, &part)
-	} else if protocol.ProblemOf(err).Code == protocol.NotFound { // it took the pattern for a name
-		return rt.expandForOldBroker(ctx, to, grant, e)
 	}
 	return part, err
 }
@@ -204,7 +196,7 @@ func (rt *Router) deliverPattern(ctx context.Context, grant attach.Grant, e enve
 	})
 	within, cancel := context.WithTimeout(ctx, e.patternTime())
 	defer cancel()
-	part.Robots = e.forEach(names, len(names), func(one *envelope) (any, error) { return rt.deliver(within, one) })
+	part.Robots = e.forEach(names, func(one *envelope) (any, error) { return rt.deliver(within, one) })
 	if fleet := rt.FleetRobots; fleet != nil {
 		part.Fleet = slices.DeleteFunc(slices.Clone(fleet()), func(robot string) bool { return !grant.Allows(robot) || !e.Matches(robot) })
 	}
@@ -212,19 +204,16 @@ func (rt *Router) deliverPattern(ctx context.Context, grant attach.Grant, e enve
 	return part, err
 }
 
-// forEach runs a copy of the command for each robot, atOnce at a time.
-func (e *envelope) forEach(robots []string, atOnce int, run func(*envelope) (any, error)) []protocol.RobotResult {
+// forEach runs a copy of the command for each robot, all at once.
+func (e *envelope) forEach(robots []string, run func(*envelope) (any, error)) []protocol.RobotResult {
 	results := make([]protocol.RobotResult, len(robots))
-	room := make(chan struct{}, atOnce)
 	var running sync.WaitGroup
 	for i, robot := range robots {
-		room <- struct{}{}
 		running.Go(func() {
 			one := *e
 			one.Robot = robot
 			result, err := run(&one)
 			results[i] = protocol.NewRobotResult(robot, result, err)
-			<-room
 		})
 	}
 	running.Wait()

@@ -86,26 +86,20 @@ func (rt *Router) Command(ctx context.Context, grant attach.Grant, m protocol.Co
 	if lifetime, limited := m.Lifetime(); limited && !e.Sender.Release && time.Since(e.Ticket.Issued) >= lifetime {
 		return nil, e.dropped(errExpired.Error())
 	}
-	result, err := rt.forwardCommand(ctx, "", grant, e)
-	if p := (*protocol.Problem)(nil); errors.As(err, &p) && protocol.PredatesHolds(p.Code, p.Message) {
-		return rt.substituteForHold(ctx, "", grant, *e)
-	}
+	result, err := rt.forwardCommand(ctx, grant, e)
 	if p := (*protocol.Problem)(nil); m.Name == protocol.CommandHold && errors.As(err, &p) && strings.HasSuffix(p.Message, "is unreachable") {
 		return nil, &protocol.Problem{Code: p.Code, Message: p.Message + ", so the hold was not delivered; a hold on a pattern would reach it when it returns"}
-	}
-	if err == nil && m.Reason != "" && !protocol.IsLockedOut(result) {
-		return withWarnings(result, protocol.NoLockout), nil
 	}
 	return result, err
 }
 
-// forwardCommand sends a command to a broker, by default the one that reads the robot.
-func (rt *Router) forwardCommand(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (any, error) {
+// forwardCommand sends a command to the broker that reads the robot.
+func (rt *Router) forwardCommand(ctx context.Context, grant attach.Grant, e *envelope) (any, error) {
 	m := e.Command
 	wait := e.answerTime()
 	within, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	body, err := rt.Network.AskUrgently(within, to, m.Robot, &question{Command: *e, Scope: peers.Scope{Robots: grant.Robots, Token: grant.Token}})
+	body, err := rt.Network.AskUrgently(within, "", m.Robot, &question{Command: *e, Scope: peers.Scope{Robots: grant.Robots, Token: grant.Token}})
 	switch {
 	case err == nil && len(body) > 0 && string(body) != "null":
 		if !json.Valid(protocol.JSON(body)) {

@@ -130,7 +130,7 @@ type Session struct {
 	Since         float64    `json:"since,omitempty"`  // s, Unix: when it went away
 	Subscriptions int        `json:"subscriptions"`
 	Sequences     []Sequence `json:"sequences"`      // its inboxes
-	Lost          *uint64    `json:"lost,omitempty"` // notifications in its gaps at this broker; nil from an older broker
+	Lost          *uint64    `json:"lost,omitempty"` // notifications in its gaps at this broker
 }
 
 // Route is a step of the way of one client's notifications of one source.
@@ -151,7 +151,7 @@ type Subscription struct {
 	Attached bool       `json:"attached"`
 	Remote   string     `json:"remote,omitempty"`  // the client's network address
 	Matching int        `json:"matching"`          // robots that matched when it was installed from Broker; 0 after a move
-	Allowed  []string   `json:"allowed,omitempty"` // robot patterns of the client's token; none: all, or from an older broker
+	Allowed  []string   `json:"allowed,omitempty"` // robot patterns of the client's token; none: all
 	Failed   bool       `json:"failed,omitempty"`
 	Sequence []Sequence `json:"sequences"`
 

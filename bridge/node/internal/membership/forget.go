@@ -34,15 +34,12 @@ type forgetting struct {
 	upAt        string
 	forgotten   map[string]protocol.Forgotten // by broker
 	unreachable map[string]bool
-	outdated    map[string]bool
 }
 
 func (f *forgetting) add(broker string, answer forgetAnswer, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
-	case err != nil && protocol.ProblemOf(err).Code == protocol.BadMessage: // it took the question for a list
-		f.outdated[broker] = true
 	case err != nil:
 		f.unreachable[broker] = true
 	case answer.Robot || len(answer.Devices) > 0:
@@ -59,7 +56,7 @@ func (f *forgetting) add(broker string, answer forgetAnswer, err error) {
 }
 
 func (f *forgetting) result(robot string) (any, error) {
-	result := protocol.ForgetResult{Unreachable: slices.Sorted(maps.Keys(f.unreachable)), Outdated: slices.Sorted(maps.Keys(f.outdated))}
+	result := protocol.ForgetResult{Unreachable: slices.Sorted(maps.Keys(f.unreachable))}
 	for _, broker := range slices.Sorted(maps.Keys(f.forgotten)) {
 		result.Forgotten = append(result.Forgotten, f.forgotten[broker])
 	}
@@ -72,9 +69,6 @@ func (f *forgetting) result(robot string) (any, error) {
 	}
 	if len(result.Unreachable) > 0 {
 		why += "; unreachable brokers: " + strings.Join(result.Unreachable, ", ")
-	}
-	if len(result.Outdated) > 0 {
-		why += "; brokers that are too old for forget: " + strings.Join(result.Outdated, ", ")
 	}
 	return nil, &protocol.Problem{Code: protocol.NotFound, Message: why}
 }
@@ -102,7 +96,7 @@ func (r *Roll) Forget(ctx context.Context, grant attach.Grant, m protocol.Comman
 	if err := r.Network.Inspect(ctx, func(broker *overlay.Broker) { others = broker.Reachable() }); err != nil {
 		return nil, err
 	}
-	f := &forgetting{forgotten: map[string]protocol.Forgotten{}, unreachable: map[string]bool{}, outdated: map[string]bool{}}
+	f := &forgetting{forgotten: map[string]protocol.Forgotten{}, unreachable: map[string]bool{}}
 	unreachable, err := r.Network.UnreachableBrokers(ctx)
 	if err != nil {
 		return nil, err

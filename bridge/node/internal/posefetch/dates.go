@@ -25,13 +25,13 @@ func (f *fetcher) takeBatch(broker string, batch *poses.Batch) {
 		f.held[broker] = held
 	}
 	held.deliveries = append(held.deliveries, func(collected time.Time) {
-		poses.DatesOf(batch).Local = collected
+		batch.Dates.Local = collected
 		f.deliver(broker, batch)
 	})
 	if batch.Backlog {
 		return
 	}
-	held.date = poses.DatesOf(batch).Sender
+	held.date = batch.Dates.Sender
 	if !held.isSampling {
 		f.release(broker, held)
 	}

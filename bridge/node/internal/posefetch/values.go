@@ -7,11 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/readings/blind"
 	"callboard/bridge/internal/readings/poses"
-	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/overlay"
-	"callboard/player/deadline"
 	"callboard/subscribe/protocol"
 )
 
@@ -26,16 +23,11 @@ type valueRequest struct {
 	unsettled  int             // requests whose sources are not known yet
 	noRegistry bool            // the latest answer could not name the sources
 	known      map[string]bool // brokers whose robots the stage has, with or without a pose
-	unlist     map[string]context.CancelFunc
 }
 
 // restart notes a new request.
 func (f *fetcher) restart(arguments poses.Arguments) {
 	if !arguments.Continues(f.arguments) {
-		for _, stop := range f.unlist {
-			stop()
-		}
-		f.unlist = map[string]context.CancelFunc{}
 		f.known = map[string]bool{string(f.clients.Network.ID): true}
 	}
 	f.arguments = arguments
@@ -81,19 +73,10 @@ func (f *fetcher) noteSubscribed(m *protocol.Subscribed) {
 
 // noteAnswer follows a batch that the stage has taken.
 func (f *fetcher) noteAnswer(broker string, batch *poses.Batch) {
-	switch {
-	case f.arguments == "" || batch.Backlog:
-	case batch.Answers == f.answers && (!f.known[broker] || f.unlist[broker] != nil):
-		if stop := f.unlist[broker]; stop != nil {
-			stop()
-			delete(f.unlist, broker)
-		}
+	answersRequest := f.arguments != "" && !batch.Backlog && batch.Answers == f.answers
+	if answersRequest && !f.known[broker] {
 		f.known[broker] = true
 		f.reportUnheard()
-	case batch.Answers == 0 && f.unlist[broker] == nil:
-		ctx, stop := context.WithCancel(f.ctx)
-		f.unlist[broker] = stop
-		f.clients.Network.Running.Go(func() { f.listRobots(ctx, broker) })
 	}
 }
 
@@ -112,42 +95,4 @@ func (f *fetcher) unheard() string {
 		return f.sources[i]
 	}
 	return ""
-}
-
-// listRobots follows the robots of a broker that sends no values, until ctx ends.
-func (f *fetcher) listRobots(ctx context.Context, broker string) {
-	var board blind.Copy
-	listed := map[string]*blind.Robot{}
-	for {
-		changes, wait, err := blindness.AskSupplies(ctx, f.clients.Network, overlay.BrokerID(broker), board.Cursor)
-		if err != nil {
-			wait = blindness.SupplyRetry
-		} else if board.Apply(changes) {
-			all := map[string]*blind.Robot{}
-			board.MergeInto(all, false)
-			gained := f.robotsOnlyIn(all, listed)
-			lost := f.robotsOnlyIn(listed, all)
-			listed = all
-			f.clients.Later(func() {
-				if ctx.Err() == nil {
-					f.stage.SetUnvalued(broker, gained, lost)
-					f.known[broker] = true
-					f.reportUnheard()
-				}
-			})
-		}
-		if !deadline.Pause(ctx, wait) {
-			return
-		}
-	}
-}
-
-// robotsOnlyIn returns the robots of the stage's world that are in one set, but not in another.
-func (f *fetcher) robotsOnlyIn(set, other map[string]*blind.Robot) (names []string) {
-	for name, r := range set {
-		if o := other[name]; r.World == f.stage.World && (o == nil || o.World != r.World) {
-			names = append(names, name)
-		}
-	}
-	return names
 }

@@ -73,8 +73,7 @@ func (i *installer) updateDemand(changes []*install) {
 func (ss *Sets) sharePoses(to *overlay.Install, l *poses.Listener) {
 	for _, batch := range l.Take() {
 		if !batch.Backlog {
-			dates := poses.DatesOf(&batch)
-			dates.Sender = ss.Date(dates.Local)
+			batch.Dates.Sender = ss.Date(batch.Dates.Local)
 		}
 		data, err := batch.Encode()
 		if err != nil {

@@ -15,7 +15,6 @@ import (
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/player/deadline"
-	"callboard/subscribe/protocol"
 )
 
 const (
@@ -54,7 +53,6 @@ type partner struct {
 	sent     holds.Version // in the latest answered question
 	orders   []holds.Order // of the book at that version
 	spent    []holds.Stamp // in that answer
-	isOld    bool          // it has no orders
 	isAsking bool          // see orderNews
 }
 
@@ -156,14 +154,13 @@ func (o *Orders) exchangeIfBehind(ctx context.Context, id overlay.BrokerID, vers
 		}
 		news, orders := o.newsFor(before, version, asksAgain)
 		answer, err := o.sendOrders(ctx, id, news)
-		isOld := err != nil && protocol.ProblemOf(err).Code == protocol.BadMessage
-		if err != nil && !isOld {
+		if err != nil {
 			deadline.Pause(ctx, exchangeRetry)
 			x.update(func() { p.isBusy = false })
 			return
 		}
 		x.update(func() {
-			*p = partner{answered: true, sent: version, orders: orders, spent: answer.Spent, isOld: isOld, isAsking: answer.IsAsking}
+			*p = partner{answered: true, sent: version, orders: orders, spent: answer.Spent, isAsking: answer.IsAsking}
 		})
 	})
 }
@@ -248,12 +245,11 @@ func (o *Orders) endSpentOrders(ctx context.Context) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, id := range reachable {
-		switch p := x.partners[id]; {
-		case p == nil || !p.answered || p.sent.Orders < version.Orders:
+		p := x.partners[id]
+		if p == nil || !p.answered || p.sent.Orders < version.Orders {
 			return
-		case !p.isOld:
-			answers = append(answers, p.spent)
 		}
+		answers = append(answers, p.spent)
 	}
 	o.Book.End(answers)
 }

@@ -13,7 +13,6 @@ import (
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/subscribe"
-	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 )
 
@@ -93,8 +92,6 @@ func (wr *Warner) Add(to *Client, message any) any {
 		if w.answer = nil; odometry == "" && (w.program.UsesWorldFrame() || w.program.UsesProximity()) {
 			w.answer, recheck = m, true
 		}
-	case *protocol.Error:
-		explainOldSource(m)
 	case *protocol.Robot:
 		recheck = len(to.warnings) > 0 && m.State == protocol.RobotUp
 	}
@@ -102,17 +99,6 @@ func (wr *Warner) Add(to *Client, message any) any {
 		wake.Signal(wr.recheck)
 	}
 	return message
-}
-
-// explainOldSource rewords the error of a source broker that does not know a fleet function.
-// This broker has compiled the condition, and tests it on the other robots.
-func explainOldSource(e *protocol.Error) {
-	name, unknown := strings.CutPrefix(e.Message, "unknown function `")
-	name, _, _ = strings.Cut(name, "`")
-	if unknown && condition.IsFleetFunction(name) {
-		e.Message = "a broker of an earlier release does not know `" + name + "`, so its robots are blind; upgrade it"
-		e.Position = nil
-	}
 }
 
 // fieldWarning names a subscription's custom fields that nobody has published, or returns "".

@@ -108,13 +108,9 @@ func sendCommand(ctx context.Context, env *cmdutil.Env, config callboard.Config,
 		fmt.Fprintln(env.Stderr, "a take ends with its connection, so this one becomes a plain hold; to drive, take the robot in the web UI or a program")
 		command.Name = protocol.CommandHold
 	}
-	result, err := commandOrSubstitute(ctx, client, command)
+	result, err := commandInTime(ctx, client, command)
 	if err != nil {
 		return cmdclient.ExplainCommand(err)
-	}
-	isReported := slices.Contains(protocol.NewRobotResult("", result, nil).Warnings, protocol.NoLockout)
-	if command.Reason != "" && !protocol.IsLockedOut(result) && !isReported {
-		fmt.Fprintln(env.Stderr, "warning:", protocol.NoLockout)
 	}
 	if command.HasPattern() {
 		return printPatternResult(env, result, asJSON)

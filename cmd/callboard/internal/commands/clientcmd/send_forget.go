@@ -31,8 +31,5 @@ func printForgotten(env *cmdutil.Env, robot string, text json.RawMessage) error 
 	for _, broker := range result.Unreachable {
 		fmt.Fprintf(env.Stdout, "broker %s is unreachable, and may still remember %s\n", broker, robot)
 	}
-	for _, broker := range result.Outdated {
-		fmt.Fprintf(env.Stdout, "broker %s is too old for forget; upgrade or restart it\n", broker)
-	}
 	return nil
 }

@@ -47,7 +47,7 @@ func (w goalWatch) handle(event callboard.Event) {
 func awaitResume(ctx context.Context, env *cmdutil.Env, w goalWatch) error {
 	fmt.Fprintln(env.Stderr, "waiting for the goal to resume; interrupt to cancel it")
 	timeout := time.After(cmdclient.AnswerTime)
-	why := "the broker is too old to report pauses"
+	why := "the broker has not reported the pause"
 	for {
 		select {
 		case <-w.paused:

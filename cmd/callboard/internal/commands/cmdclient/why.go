@@ -31,7 +31,7 @@ func AskWhy(ctx context.Context, config callboard.Config, q why.Question) (answe
 			return answer, json.Unmarshal(text, &answer)
 		}
 		if errors.Is(err, ErrNoRoute) {
-			err = fmt.Errorf("broker %s is too old for why; upgrade it, or let its proxy forward api/ beside the WebSocket", broker)
+			err = fmt.Errorf("broker %s does not serve api/why; let its proxy forward api/ beside the WebSocket", broker)
 		}
 		if refusal, ok := errors.AsType[*callboard.Error](err); ok && refusal.Code != protocol.Conflict {
 			break

@@ -44,7 +44,7 @@ func holdTable(robots []node.Robot) cmdutil.Table {
 	return t
 }
 
-// holdsOf returns the holds of a held robot. An older broker lists only one.
+// holdsOf returns the holds of a held robot. The protocol does not require Hold.All.
 func holdsOf(r node.Robot) []protocol.HoldEntry {
 	if r.Hold.All != nil {
 		return *r.Hold.All

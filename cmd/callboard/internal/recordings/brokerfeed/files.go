@@ -51,7 +51,7 @@ func brokerScenario(ctx context.Context, c callboard.Config, world *run.World) (
 		return nil, err
 	}
 	if text == nil {
-		return nil, errors.New("the broker has no /api/scenario; it may run an earlier release")
+		return nil, errors.New("the broker has no /api/scenario; let its proxy forward api/ beside the WebSocket")
 	}
 	s, problems := config.ParseScenario("/api/scenario", text)
 	if err := problems.First(); err != nil {
