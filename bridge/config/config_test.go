@@ -247,7 +247,7 @@ devices = "laser:0"
 7:1: player[0].adress: unknown key; expected perhaps address
 9:1: player[1].address: "localhost" is not an address; expected HOST:PORT
 10:1: player[1].devices: is the string "laser:0"; expected an array of strings, such as ["r*"]
-11:1: nonsense: unknown key; expected one of adhoc, beacon, broker, fleet, gateway, limits, neighbour, player, pool, proximity, queue, registry, robot, ros, rule, segment, standby, store, tls, token or zones`},
+11:1: nonsense: unknown key; expected one of adhoc, beacon, broker, gateway, limits, neighbour, player, pool, proximity, queue, registry, robot, ros, rule, segment, standby, store, tls, token or zones`},
 		{"syntax", "[broker]\nid = \n", `2:6: broker.id: expected value but found '\n' instead; expected TOML 1.0`},
 		{"key twice", "[broker]\nid = \"a\"\nid = \"b\"\n", `3:10: broker.id: Key 'broker.id' has already been defined; expected TOML 1.0`},
 		{"not UTF-8", "[broker]\nid = \"\xff\"\n", `2:7: not UTF-8; expected TOML, which is always UTF-8`},
@@ -308,14 +308,12 @@ devices = "laser:0"
 4:1: standby.outer: "nowhere" is not an address; expected HOST:PORT
 5:1: standby.interface: is set without an address; expected standby.address too`},
 		{"standby as it should be", "[standby]\nside = \"B\"\ninner = [\"10.1.0.1:8805\", \"10.1.0.2:8805\"]\nouter = \"10.0.0.2:8800\"\non_active = [\"x\", \"y\"]", ``},
-		{"fleet, empty", "[fleet]", `1:1: fleet.name: "" is not a valid pool name; expected up to 200 letters, digits, - and _
-1:1: fleet: names no server; expected nats = ["nats://HOST:PORT"], here or in [store]`},
-		{"fleet with the store's servers", "[fleet]\nname = \"a.b\"\nreplicas = 7\n[store]\nnats = [\"a\"]", `2:1: fleet.name: "a.b" is not a valid pool name; expected up to 200 letters, digits, - and _
-3:1: fleet.replicas: is 7; expected 1 to 5 servers
+		{"pool with the store's servers", "[pool]\nname = \"a.b\"\nreplicas = 7\n[store]\nnats = [\"a\"]", `2:1: pool.name: "a.b" is not a valid pool name; expected up to 200 letters, digits, - and _
+3:1: pool.replicas: is 7; expected 1 to 5 servers
 5:9: store.nats[0]: "a" is not an address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT`},
 		{"pool, empty", "[pool]", `1:1: pool.name: "" is not a valid pool name; expected up to 200 letters, digits, - and _
 1:1: pool: names no server; expected nats = ["nats://HOST:PORT"], here or in [store]`},
-		{"pool under both names", "[pool]\nname = 'a'\nnats = ['nats://a']\n[fleet]\nname = 'b'\nnats = ['nats://a']", `4:1: fleet: is the old name of [pool], which is also set; expected only [pool]`},
+		{"fleet is no table", "[fleet]\nname = 'b'\nnats = ['nats://a']", `1:1: fleet: unknown key; expected one of adhoc, beacon, broker, gateway, limits, neighbour, player, pool, proximity, queue, registry, robot, ros, rule, segment, standby, store, tls, token or zones`},
 		{"store, empty", "[store]", `1:1: store: names no server; expected nats = ["nats://HOST:PORT"]`},
 		{"store", "[broker]\nid = \"b.1\"\n[store]\nnats = [\"nats://a:4222\", \"a:4222\", \"nats://u:p@a\", \"http://a\"]\nuser = \"me\"\nstream = \"a.b\"\nreplicas = 6\nlease = 0.1\ncredentials_file = \"none.creds\"\ntls = { ca_file = \"lab.token\", cert_file = \"b1.crt\" }\nspare = 1", `4:26: store.nats[1]: "a:4222" is not an address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT
 4:36: store.nats[2]: contains a user name, but credentials do not belong in this file; expected the keys user and password_file, token_file, or credentials_file

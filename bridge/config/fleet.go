@@ -15,29 +15,9 @@ type Fleet struct {
 	Replicas int    // how many servers keep the bucket, if it is made; default: as in [store], else 1
 }
 
-// The table's name, and the old name that still works.
-const (
-	poolTable    = "pool"
-	oldPoolTable = "fleet"
-)
-
-// pool reads the table under either name, after [store].
+// pool reads the table [pool], after [store].
 func (r *reader) pool(document *table, c *Config) {
-	document.sub(poolTable, func(t *table) { c.Fleet = r.fleet(t, c.Store) })
-	document.sub(oldPoolTable, func(t *table) {
-		if c.Fleet != nil {
-			r.problem(oldPoolTable, "is the old name of [pool], which is also set; expected only [pool]")
-		}
-		c.Fleet = r.fleet(t, c.Store)
-	})
-}
-
-// poolKey returns the table's name as the file has it.
-func (c *Config) poolKey() string {
-	if c.Sets(oldPoolTable) {
-		return oldPoolTable
-	}
-	return poolTable
+	document.sub("pool", func(t *table) { c.Fleet = r.fleet(t, c.Store) })
 }
 
 // fleet reads the table. store is nil if there is none.
@@ -58,7 +38,7 @@ func (k *checks) fleet() {
 	if f == nil {
 		return
 	}
-	key := k.c.poolKey()
+	const key = "pool"
 	k.say(key+".name", FleetNameProblem(f.Name))
 	switch {
 	case store != nil && sameConnection(f.NATS, store.NATS): // what is wrong with it has been said

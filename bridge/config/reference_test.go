@@ -79,8 +79,7 @@ func TestReferenceHasEveryKey(t *testing.T) {
 		described = append(described, chosenNames.Replace(e.path()))
 	}
 	accepted := slices.DeleteFunc(acceptedKeys("", "%s"), func(key string) bool {
-		isOldName := strings.HasPrefix(key, oldPoolTable+".")
-		return isOldName || key == "player.pose_topic" // read only to warn that it has no effect
+		return key == "player.pose_topic" // read only to warn that it has no effect
 	})
 	slices.Sort(described)
 	slices.Sort(accepted)

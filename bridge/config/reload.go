@@ -28,13 +28,6 @@ func (c *Config) Reloaded(file *Config) (next *Config, restart []string) {
 		n.TLS.ClientCA = file.TLS.ClientCA
 	}
 	restart = slices.Compact(changedKeys("", reflect.ValueOf(n), reflect.ValueOf(*file)))
-	if c.poolKey() == poolTable && file.poolKey() == poolTable {
-		for i, key := range restart {
-			if rest, found := strings.CutPrefix(key, oldPoolTable); found { // named after Config.Fleet
-				restart[i] = poolTable + rest
-			}
-		}
-	}
 	return &n, restart
 }
 
@@ -68,7 +61,7 @@ func changedKeys(key string, a, b reflect.Value) (keys []string) {
 
 // irregularKeys are the keys that are not their field's name in snake case.
 var irregularKeys = map[string]string{
-	"Config.Players": "player", "Config.Robots": "robot", "Config.Segments": "segment", "Adhoc.Key": "key_file",
+	"Config.Fleet": "pool", "Config.Players": "player", "Config.Robots": "robot", "Config.Segments": "segment", "Adhoc.Key": "key_file",
 	"NATS.Servers": "nats", "NATS.Password": "password_file", "NATS.Token": "token_file", "NATSTLS.CAFile": "ca_file",
 }
 

@@ -192,7 +192,7 @@ func (all Servers) Leader(ctx context.Context, stream string) (leader *Server, e
 	return leader, err
 }
 
-// TOML returns the keys by which [store] or [fleet] uses all of them.
+// TOML returns the keys by which [store] or [pool] uses all of them.
 func (all Servers) TOML() string {
 	return fmt.Sprintf("nats = [\"%s\"]\nreplicas = %d\n", strings.Join(all.URLs(), `", "`), len(all))
 }

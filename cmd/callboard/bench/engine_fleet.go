@@ -92,7 +92,7 @@ func (e *engineRun) startFleet(ctx context.Context, robots int) (*network.Networ
 	for i := range fleetBrokers {
 		c.Links = append(c.Links, [2]int{i, (i + 1) % fleetBrokers})
 	}
-	n, servers, err := e.start(ctx, 3, "[fleet]\nname = \"bench\"\n", c)
+	n, servers, err := e.start(ctx, 3, "[pool]\nname = \"bench\"\n", c)
 	if err != nil {
 		return nil, err
 	}

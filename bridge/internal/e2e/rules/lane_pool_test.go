@@ -17,7 +17,7 @@ func (s *laneSite) deployPool(t *testing.T, nats enginetest.Servers) {
 	t.Cleanup(conn.Close)
 	bucket, err := fleet.Create(t.Context(), conn, config.Fleet{Name: "lab", Replicas: 1})
 	s.Must(err)
-	text := "[fleet]\nname = \"lab\"\n" + nats.TOML() + laneRule
+	text := "[pool]\nname = \"lab\"\n" + nats.TOML() + laneRule
 	s.Use(s.Mesh(text, text)...)
 	s.Brokers[1].Stop()
 	for _, c := range s.carts {

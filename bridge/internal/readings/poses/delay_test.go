@@ -20,8 +20,8 @@ func TestOnlyDatedPosesAreWithheld(t *testing.T) {
 			pose := func(robot string) []proximity.Report {
 				return []proximity.Report{{Robot: robot, Time: tick * 100_000, Through: tick * 100_000}}
 			}
-			stage.Receive("a", &Batch{Reports: pose("timely"), dates: Dates{Local: time.Now().Add(-900 * time.Millisecond)}})
-			stage.Receive("b", &Batch{Reports: pose("delayed"), dates: Dates{Local: time.Now().Add(-1100 * time.Millisecond)}})
+			stage.Receive("a", &Batch{Reports: pose("timely"), Dates: Dates{Local: time.Now().Add(-900 * time.Millisecond)}})
+			stage.Receive("b", &Batch{Reports: pose("delayed"), Dates: Dates{Local: time.Now().Add(-1100 * time.Millisecond)}})
 			stage.Receive("c", &Batch{Reports: pose("undated")})
 			for f, _ := stage.take(); f != nil; f, _ = stage.take() {
 				latest = f
@@ -40,12 +40,12 @@ func TestReceiptLeavesWithItsBroker(t *testing.T) {
 		stage := newQueueHub(new(false)).Stages()[0]
 		stage.Open()
 		for _, broker := range []string{"departed", "silent"} {
-			stage.Receive(broker, &Batch{Reports: []proximity.Report{{Robot: broker}}, dates: Dates{Local: time.Now()}})
+			stage.Receive(broker, &Batch{Reports: []proximity.Report{{Robot: broker}}, Dates: Dates{Local: time.Now()}})
 		}
 		stage.Away("departed", "departed")
 		for tick := range int64(150) {
 			pose := proximity.Report{Robot: "timely", Time: tick * 100_000, Through: tick * 100_000}
-			stage.Receive("timely", &Batch{Reports: []proximity.Report{pose}, dates: Dates{Local: time.Now()}})
+			stage.Receive("timely", &Batch{Reports: []proximity.Report{pose}, Dates: Dates{Local: time.Now()}})
 			for f, _ := stage.take(); f != nil; f, _ = stage.take() {
 			}
 			time.Sleep(100 * time.Millisecond)

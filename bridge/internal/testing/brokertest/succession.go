@@ -228,7 +228,7 @@ func (s *Succession) CreateFleet(address string) (table string) {
 	s.Must(err)
 	s.Claims, err = js.KeyValue(s.Ctx, "callboard-fleet-lab")
 	s.Must(err)
-	return "[fleet]\nname = \"lab\"\n" + s.NATS.TOML()
+	return "[pool]\nname = \"lab\"\n" + s.NATS.TOML()
 }
 
 // Connect waits until a broker reads the robot, and returns a client of it.

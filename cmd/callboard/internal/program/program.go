@@ -23,30 +23,21 @@ import (
 // Commands lists the subcommands in the order of the man page.
 func Commands(env *cmdutil.Env) []cmdutil.Command {
 	help := &helpcmd.Help{
-		Stdout:           env.Stdout,
-		Version:          Version,
-		Commands:         func() []cmdutil.Command { return Commands(env) },
-		AcceptedCommands: func() []cmdutil.Command { return acceptedCommands(env) },
-		App:              func() *cli.App { return NewApp(env) },
+		Stdout:   env.Stdout,
+		Version:  Version,
+		Commands: func() []cmdutil.Command { return Commands(env) },
+		App:      func() *cli.App { return NewApp(env) },
 	}
 	return []cmdutil.Command{
 		simcmd.Demo(env, recordingcmd.ClipViewer), servecmd.Serve(env, recordingcmd.ClipViewer), initcmd.Init(env),
 		simcmd.Sim(env), simcmd.Worlds(env), simcmd.Run(env),
 		recordingcmd.Replay(env), recordingcmd.View(env),
 		clientcmd.Watch(env), clientcmd.Send(env), clientcmd.Publish(env),
-		statuscmd.Status(env), recordingcmd.Why(env), statuscmd.Top(env), statuscmd.Standby(env), poolCommand(env, "pool"),
+		statuscmd.Status(env), recordingcmd.Why(env), statuscmd.Top(env), statuscmd.Standby(env), poolCommand(env),
 		recordingcmd.Record(env), recordingcmd.Query(env),
 		taskcmd.Request(env), taskcmd.Work(env), relayCommand(env),
 		initcmd.Library(env), checkcmd.Check(env), benchCommand(env), help.Command(), help.Completion(), versionCommand(env),
 	}
-}
-
-// acceptedCommands lists the subcommands, followed by their old names.
-func acceptedCommands(env *cmdutil.Env) []cmdutil.Command {
-	fleet := poolCommand(env, "fleet")
-	fleet.Hidden = true
-	fleet.About = "This is the old name of callboard pool.\n\n" + fleet.About
-	return append(Commands(env), fleet)
 }
 
 // NewApp makes the urfave/cli application.
@@ -69,7 +60,7 @@ func NewApp(env *cmdutil.Env) *cli.App {
 			return cmdutil.Usagef("no command given; callboard --help lists them")
 		},
 	}
-	commands := acceptedCommands(env)
+	commands := Commands(env)
 	for _, c := range commands {
 		app.Commands = append(app.Commands, c.CLI())
 	}

@@ -18,8 +18,8 @@ func relayCommand(*cmdutil.Env) cmdutil.Command {
 	return leftOut("relay", "CONDITION", "publish notifications to NATS")
 }
 
-func poolCommand(_ *cmdutil.Env, name string) cmdutil.Command {
-	return leftOut(name, "add|remove|list|watch", "manage Player servers shared among brokers")
+func poolCommand(*cmdutil.Env) cmdutil.Command {
+	return leftOut("pool", "add|remove|list|watch", "manage Player servers shared among brokers")
 }
 
 // leftOut is a command that this build lacks.

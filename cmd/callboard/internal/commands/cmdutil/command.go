@@ -15,7 +15,6 @@ type Command struct {
 	Args     string   // "CONDITION", "FILE…"
 	About    string   // a paragraph or two, wrapped at 80
 	Examples []string // each was run
-	Hidden   bool     // an old name: it works, but is not listed or suggested
 	Flags    []cli.Flag
 	Run      func(ctx context.Context, c *cli.Context) error
 
@@ -43,7 +42,7 @@ func (c Command) FullName() string { return strings.TrimPrefix(c.Parent+" "+c.Na
 // CLI makes the urfave/cli command.
 func (c Command) CLI() *cli.Command {
 	made := &cli.Command{
-		Name: c.Name, Usage: c.Summary, ArgsUsage: c.Args, Flags: c.Flags, Hidden: c.Hidden,
+		Name: c.Name, Usage: c.Summary, ArgsUsage: c.Args, Flags: c.Flags,
 		HideHelpCommand:    true,
 		CustomHelpTemplate: Template(c.Help()),
 		OnUsageError: func(_ *cli.Context, err error, _ bool) error {

@@ -122,7 +122,7 @@ const filesFollow = ":files\n"
 // and what it is for; or filesFollow.
 func (h *Help) complete(words []string) string {
 	app := h.App()
-	at := cmdutil.Command{Subcommands: h.AcceptedCommands(), Flags: app.Flags}
+	at := cmdutil.Command{Subcommands: h.Commands(), Flags: app.Flags}
 	table := cmdline.TableOf(app.Flags)
 	cmdline.AddFlags(table, app.Commands) // flags may stand before their command
 	var before []string                   // the command's arguments
@@ -162,9 +162,7 @@ func (h *Help) complete(words []string) string {
 	}
 	var b strings.Builder
 	for _, sub := range at.Subcommands {
-		if !sub.Hidden {
-			offer(&b, sub.Name, word, sub.Summary)
-		}
+		offer(&b, sub.Name, word, sub.Summary)
 	}
 	if at.Words != nil {
 		for _, name := range at.Words(before) {

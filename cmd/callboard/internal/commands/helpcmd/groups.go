@@ -25,7 +25,7 @@ var commandGroups = []struct {
 func groupedCommands(commands []cmdutil.Command) string {
 	const row = "  %-10s %s\n"
 	var text strings.Builder
-	rest := slices.DeleteFunc(slices.Clone(commands), func(c cmdutil.Command) bool { return c.Hidden })
+	rest := slices.Clone(commands)
 	for _, group := range commandGroups {
 		fmt.Fprintf(&text, "\n%s:\n", group.title)
 		for _, name := range group.names {

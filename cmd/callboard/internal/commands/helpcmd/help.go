@@ -16,11 +16,10 @@ import (
 
 // Help describes a program's commands. The lists are functions because they include help itself.
 type Help struct {
-	Stdout           io.Writer
-	Version          string
-	Commands         func() []cmdutil.Command // in the order of the help
-	AcceptedCommands func() []cmdutil.Command // also the old names
-	App              func() *cli.App
+	Stdout   io.Writer
+	Version  string
+	Commands func() []cmdutil.Command // in the order of the help
+	App      func() *cli.App
 }
 
 // AppHelp is the text of callboard --help.
@@ -120,7 +119,7 @@ func (h *Help) helpOn(args []string) (string, error) {
 		}
 		return text(), nil
 	}
-	found, rest := cmdutil.Command{Subcommands: h.AcceptedCommands()}.Find(args)
+	found, rest := cmdutil.Command{Subcommands: h.Commands()}.Find(args)
 	switch {
 	case found.Name == "":
 		return "", cmdutil.Usagef("no help on %q%s", name, cmdline.Suggest("", name, h.helpTopics()))

@@ -24,8 +24,8 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// Pool is the command of that name, or of its old name.
-func Pool(env *cmdutil.Env, name string) cmdutil.Command {
+// Pool returns the pool command.
+func Pool(env *cmdutil.Env) cmdutil.Command {
 	asJSON := func() []cli.Flag {
 		return []cli.Flag{&cli.BoolFlag{Name: "json", Usage: "print one JSON object per Player server"}}
 	}
@@ -66,14 +66,14 @@ or moved to another broker.`,
 		Examples: []string{"callboard pool watch --name lab"},
 	}}
 	for i := range all {
-		all[i].Parent = name
+		all[i].Parent = "pool"
 		all[i].Flags = slices.Concat([]cli.Flag{
-			&cli.StringFlag{Name: "name", Aliases: []string{"fleet"}, Usage: "`NAME` of the pool"},
+			&cli.StringFlag{Name: "name", Usage: "`NAME` of the pool"},
 			cmdutil.Repeated("config", "broker configuration `FILE` with the pool name and NATS address in [pool] (repeatable)"),
 		}, all[i].Flags, natsFlags(), cmdutil.LogFlags("error"))
 	}
 	return cmdutil.Command{
-		Name: name, Summary: "manage Player servers shared among brokers", Args: "add|remove|list|watch",
+		Name: "pool", Summary: "manage Player servers shared among brokers", Args: "add|remove|list|watch",
 		About: `Brokers with the same [pool] configuration share the Player servers listed in a NATS
 bucket. One broker reads each server. When a broker fails or joins, as few servers
 as possible are reassigned.`,

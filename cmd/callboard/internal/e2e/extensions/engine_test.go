@@ -148,7 +148,7 @@ func TestProcessesOfOneBroker(t *testing.T) {
 func TestFleetCommands(t *testing.T) {
 	server := commandtest.NATSFor(t, 1)
 	fleet := func(args ...string) *exec.Cmd {
-		return exec.CommandContext(t.Context(), "callboard", slices.Concat([]string{"fleet"}, args, []string{"--name", "lab", "--nats", server.URL()})...)
+		return exec.CommandContext(t.Context(), "callboard", slices.Concat([]string{"pool"}, args, []string{"--name", "lab", "--nats", server.URL()})...)
 	}
 	expect := func(code int, want string, args ...string) {
 		t.Helper()
@@ -163,14 +163,14 @@ func TestFleetCommands(t *testing.T) {
 	expect(cmdutil.ExitOK, "127.0.0.9:6666\tr1\tcave\t-\twaiting", "list")
 	listed, err := exec.CommandContext(t.Context(), "callboard", "pool", "list", "--name", "lab", "--nats", server.URL()).Output()
 	if err != nil || !strings.Contains(string(listed), "127.0.0.9:6666\tr1") {
-		t.Errorf("pool list does not show what fleet add has added: %v: %s", err, listed)
+		t.Errorf("pool list does not show what pool add has added: %v: %s", err, listed)
 	}
 	expect(cmdutil.ExitFailed, "the pool has a robot r1 at 127.0.0.9:6666", "add", "r1=localhost:1")
 	expect(cmdutil.ExitFailed, `no robot or Player server "r9"`, "remove", "r9")
 	expect(cmdutil.ExitOK, "removed 127.0.0.9:6666 r1", "remove", "r0", "127.0.0.9:6666", "r2")
 
 	o := startOnNATS(t, processes.Config{Brokers: 2, Every: true, Sources: []int{processes.Nobody, processes.Nobody}, More: func(int) string {
-		return "[fleet]\nname = \"lab\"\n[store]\n" + server.TOML()
+		return "[pool]\nname = \"lab\"\n[store]\n" + server.TOML()
 	}})
 	watch := fleet("watch")
 	out, err := watch.StdoutPipe()

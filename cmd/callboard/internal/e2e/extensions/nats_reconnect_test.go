@@ -71,7 +71,7 @@ func TestUnknownNATSErrorIsFollowedByAReconnect(t *testing.T) {
 	}
 	for stream, start := range map[string]func(s natsSite, url string){
 		"KV_b-lease":             func(s natsSite, url string) { serve(s, "[store]\nstream = 'b'\nlease = 1", url) },
-		"KV_callboard-fleet-lab": func(s natsSite, url string) { serve(s, "[fleet]\nname = 'lab'", url) },
+		"KV_callboard-fleet-lab": func(s natsSite, url string) { serve(s, "[pool]\nname = 'lab'", url) },
 		"callboard-relay-me": func(s natsSite, url string) {
 			s.start("relay laser.count>0 --client me --subject scans --nats " + url + " --broker " + s.demo())
 		},

@@ -189,10 +189,10 @@ func TestNATSDeployments(t *testing.T) {
 			s.write("secret", "sesame\n")
 			address := c.server(s).URL()
 			flags := " --nats " + address + " " + c.flags
-			settings, problems := config.Load(s.write("b.toml", fmt.Sprintf("[broker]\nid = 'b1'\n[fleet]\nname = 'lab'\n[store]\nnats = [%q]\n%s\n", address, c.keys)), nil)
+			settings, problems := config.Load(s.write("b.toml", fmt.Sprintf("[broker]\nid = 'b1'\n[pool]\nname = 'lab'\n[store]\nnats = [%q]\n%s\n", address, c.keys)), nil)
 			s.check(problems.Err())
-			if out, err := s.command("fleet add r0=" + s.silentAddress() + " --name lab" + flags).CombinedOutput(); err != nil {
-				t.Fatalf("fleet add: %v: %s", err, out)
+			if out, err := s.command("pool add r0=" + s.silentAddress() + " --name lab" + flags).CombinedOutput(); err != nil {
+				t.Fatalf("pool add: %v: %s", err, out)
 			}
 			s.start("serve --config b.toml --listen 127.0.0.1:0 --data data --log-level warn")
 			s.start("relay true --min-interval 1 --client alarms --broker " + s.demo() + flags)
@@ -215,7 +215,7 @@ func TestNATSDeployments(t *testing.T) {
 				t.Errorf("reading a snapshot: %q, %v", got, err)
 			}
 			commandtest.WaitFor(s.ctx, t, "b1 claims r0", func() bool {
-				out, _ := s.command("fleet list --config b.toml").Output()
+				out, _ := s.command("pool list --config b.toml").Output()
 				return strings.Contains(string(out), "b1\tclaimed")
 			})
 		})

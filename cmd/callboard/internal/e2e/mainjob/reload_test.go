@@ -354,9 +354,9 @@ func testReloadTakeover(r *commandtest.ReloadRig, listen [2]string, role func(in
 
 func TestReloadFleet(t *testing.T) {
 	r := commandtest.NewReloadRig(t)
-	fleet, player := "[fleet]\nname = \"lab\"\n"+commandtest.NATSFor(t, 1).TOML(), r.Players()[0]
+	fleet, player := "[pool]\nname = \"lab\"\n"+commandtest.NATSFor(t, 1).TOML(), r.Players()[0]
 	b := r.Serve("b", r.Address(), fleet)
-	add, _ := r.Start("fleet", "add", "r0="+strings.Split(player, `"`)[3], "--config", filepath.Join(r.Dir, b.File))
+	add, _ := r.Start("pool", "add", "r0="+strings.Split(player, `"`)[3], "--config", filepath.Join(r.Dir, b.File))
 	r.Must(add.Wait())
 	c := b.Client("")
 	c.Subscribe("near", "r0", "pose.x < 400")

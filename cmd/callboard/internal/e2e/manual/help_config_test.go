@@ -48,20 +48,3 @@ func TestHelpTopicsAreOffered(t *testing.T) {
 		}
 	}
 }
-
-// The old name of pool works, but is not offered.
-func TestOldCommandName(t *testing.T) {
-	for _, command := range []string{"help", "help --man", "completion bash -- fl", "completion bash -- help fl", "flet"} {
-		_, stdout, stderr := commandtest.RunProgram(t.Context(), strings.Fields(command)...)
-		for _, offer := range []string{"fleet      manage", "callboard fleet", "\nfleet\t", "\nfleet\n", "mean fleet"} {
-			if strings.Contains("\n"+stdout+stderr, offer) {
-				t.Errorf("callboard %s prints %q", command, offer)
-			}
-		}
-	}
-	for _, command := range []string{"help fleet", "fleet --help"} {
-		if _, stdout, _ := commandtest.RunProgram(t.Context(), strings.Fields(command)...); !strings.HasPrefix(stdout, "callboard fleet - ") {
-			t.Errorf("callboard %s prints %q", command, stdout)
-		}
-	}
-}

@@ -34,7 +34,7 @@ func TestQuickBuild(t *testing.T) {
 		{[]string{"check", "--condition", "laser.min < 1"}, cmdutil.ExitOK, ""},
 		{[]string{"bench", "match"}, cmdutil.ExitFailed, "callboard bench: " + cmdutil.ErrLeftOut.Error()},
 		{[]string{"relay", "true"}, cmdutil.ExitFailed, "callboard relay: " + cmdutil.ErrLeftOut.Error()},
-		{[]string{"fleet", "list"}, cmdutil.ExitFailed, "callboard fleet: " + cmdutil.ErrLeftOut.Error()},
+		{[]string{"pool", "list"}, cmdutil.ExitFailed, "callboard pool: " + cmdutil.ErrLeftOut.Error()},
 		{[]string{"query", "absent.log", "true", "--plot", picture}, cmdutil.ExitFailed, "callboard query: --plot is " + cmdutil.ErrLeftOut.Error()},
 	} {
 		out, err := exec.Command(binary, c.args...).CombinedOutput()
