@@ -14,8 +14,8 @@ import (
 
 func TestBrokerWithoutUsableScenario(t *testing.T) {
 	for want, handler := range map[string]http.HandlerFunc{
-		"no route":      http.NotFound,
-		"expected TOML": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") },
+		"let its proxy forward": http.NotFound,
+		"expected TOML":         func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") },
 	} {
 		broker := httptest.NewServer(handler)
 		defer broker.Close()
