@@ -115,8 +115,9 @@ func testHoldProblems(t *testing.T, chromium context.Context) {
 
 	b.do(func() {
 		b.forbid = false
-		b.listed = map[string]object{"r0": {"hold": protocol.Hold{Confirmed: true}}, "r1": {"hold": protocol.Hold{}}}
-		b.result = protocol.PatternResult{Unreachable: []string{"b7"}, Warnings: []string{"broker b3 is old"}, Robots: []protocol.RobotResult{
+		holdAll := &[]protocol.HoldEntry{{Pattern: "*", Label: "hold-all"}}
+		b.listed = map[string]object{"r0": {"hold": protocol.Hold{Confirmed: true, All: holdAll}}, "r1": {"hold": protocol.Hold{All: holdAll}}}
+		b.result = protocol.PatternResult{Unreachable: []string{"b7"}, Warnings: []string{"broker b3 has not stored it"}, Robots: []protocol.RobotResult{
 			{Robot: "r0", OK: true, Warnings: []string{"the disk is full"}},
 			{Robot: "r1", Error: &protocol.ErrorInfo{Message: "robot r1 is silent"}},
 			{Robot: "r2", Error: &protocol.ErrorInfo{Message: "robot r2 is silent"}},
@@ -124,7 +125,7 @@ func testHoldProblems(t *testing.T, chromium context.Context) {
 	})
 	p.click("#hold-all")
 	p.says("#holds-summary", "1 of 3 robots held")
-	for _, note := range []string{"did not reach b7", "Warning: broker b3 is old", "Not confirmed for 2 robots (the robot is silent): r1, r2", "(the disk is full): r0"} {
+	for _, note := range []string{"did not reach b7", "Warning: broker b3 has not stored it", "Not confirmed for 2 robots (the robot is silent): r1, r2", "(the disk is full): r0"} {
 		p.says("#holds-notes", note)
 	}
 	b.do(func() { b.listed["r1"] = b.listed["r0"] })
@@ -146,7 +147,7 @@ func testHoldProblems(t *testing.T, chromium context.Context) {
 	p.until(`callboard.connection === "waiting" && callboard.viewing === "waiting"`)
 	p.says("#holds-summary", "unknown")
 	p.click("#release-all")
-	p.says("#release-question", "also ends every other hold of r0") // its hold has no list
+	p.says("#release-question", "Release the robots that Hold all stopped?")
 	p.click("#release-confirm")
 	p.says("#holds-notes", "End Hold all failed")
 	p.click("#hold-all")
@@ -166,9 +167,9 @@ func testMarks(t *testing.T, chromium context.Context) {
 	b := newBroker(t, three()...)
 	b.do(func() {
 		b.listed = map[string]object{
-			"r0": {"rules": []object{{"name": "crash", "expect": "never", "state": "active", "since": 1, "count": 1}, {"name": "slow", "state": "active", "since": 1, "exceeded": true}}},
-			"r1": {"rules": []object{{"name": "crash", "expect": "never", "state": "clear", "since": 1, "count": 174}}, "driver": object{"command": "goal", "paused_by": []string{"slow"}}},
-			"r2": {"rules": []object{{"name": "slow", "state": "blind", "since": 1, "limiting": true}}, "hold": protocol.Hold{Rule: "bump", Confirmed: true}},
+			"r0": {"rules": []object{{"name": "crash", "expect": "never", "state": "active", "since": 1, "history": [][]any{{1, "active"}}, "count": 1}, {"name": "slow", "state": "active", "since": 1, "history": [][]any{{1, "active"}}, "exceeded": true}}},
+			"r1": {"rules": []object{{"name": "crash", "expect": "never", "state": "clear", "since": 1, "history": [][]any{{1, "clear"}}, "count": 174}}, "driver": object{"command": "goal", "paused_by": []string{"slow"}}},
+			"r2": {"rules": []object{{"name": "slow", "state": "blind", "since": 1, "history": [][]any{{1, "blind"}}, "limiting": true}}, "hold": protocol.Hold{Rule: "bump", Confirmed: true, All: &[]protocol.HoldEntry{{Rule: "bump"}}}},
 		}
 	})
 	p := open(t, chromium, b.server.URL)

@@ -31,8 +31,8 @@ func testModules(t *testing.T, chromium context.Context) {
 			const mount = Mount.of({mount: [0, 0, 0, Math.PI, 0, 0]}), reading = {ranges: [2], angle_min: Math.PI / 2, max_range: 8}, c = document.createElement("canvas").getContext("2d"); let hit;
 			c.fillRect = (x, y) => { hit = c.getTransform().transformPoint({x, y}); }; paintScan(c, {apply() {}, scale: 1e6}, {}, 1, {reading}, compose({x: 0, y: 0, yaw: 0}, mount));
 			return [Math.round(hit.y), polar(reading, mount).querySelector(".hits").getAttribute("d").split(" ")[0]].join(); })`, "-2,M90.0"},
-		{"a compass does not take the base's turns", `Promise.all([import("/page/feed.js"), import("/page/robots.js")]).then(([{Feed}, {Robots}]) => Promise.all(["position2d:0", undefined].map((base) => new Promise((done) => {
-			const robots = new Robots(); robots.listed([{robot: "r", base, devices: [0, 1].map((index) => ({interface: "position2d", index}))}]);
+		{"a compass does not take the base's turns", `Promise.all([import("/page/feed.js"), import("/page/robots.js")]).then(([{Feed}, {Robots}]) => Promise.all([[0, 1], [0]].map((indexes) => new Promise((done) => {
+			const robots = new Robots(); robots.listed([{robot: "r", base: "position2d:0", devices: indexes.map((index) => ({interface: "position2d", index}))}]);
 			new Feed({client: {subscribe: (s) => done(s.condition)}, robots, layers: {on() {}, shows: () => false}, inView: () => []}); })))).then(String)`, "pose.time >= 0,position.time >= 0"},
 		{"a robot's scanners are in different subscriptions", `Promise.all([import("/page/feed.js"), import("/page/robots.js")]).then(([{Feed}, {Robots}]) => {
 			const laser = (index) => ({interface: "laser", index}), robots = new Robots(), asked = [];
@@ -46,7 +46,7 @@ func testModules(t *testing.T, chromium context.Context) {
 			new Feed({client: {subscribe: (s) => asked.push(s)}, robots, layers: {on() {}, shows: () => true}, inView: () => []});
 			return new Promise((done) => setTimeout(done)).then(() => asked.filter((s) => s.devices).map((s) => s.robots + "/" + s.devices).join(" ")); })`,
 			"two/laser:0 two/ranger:0"},
-		{"geometry that says nothing", `import("/page/mount.js").then(({Mount}) => ({of: (geometry) => Mount.of({geometry})})).then((M) => [M.of(undefined), M.of({}), M.of({pose: [0, null, 0, 0, 0, 0]}), M.of({pose: [0, 0, 0, 0, 0, 0], size: [1e9, 1, 1]}).sized, M.of({pose: [0, 0, 0, 0, 0, 0]}).sized, M.of({pose: [0, 0, 0, 0, 0, 0], size: [0.4, 0.3, 0]}).sized].join())`, ",,,false,false,true"},
+		{"geometry that says nothing", `import("/page/mount.js").then(({Mount}) => ({of: (geometry) => Mount.of({mount: geometry?.pose, geometry})})).then((M) => [M.of(undefined), M.of({}), M.of({pose: [0, null, 0, 0, 0, 0]}), M.of({pose: [0, 0, 0, 0, 0, 0], size: [1e9, 1, 1]}).sized, M.of({pose: [0, 0, 0, 0, 0, 0]}).sized, M.of({pose: [0, 0, 0, 0, 0, 0], size: [0.4, 0.3, 0]}).sized].join())`, ",,,false,false,true"},
 		{"an anonymous client has no store", `import("/callboard.js").then(({Client: C}) => { try { new C({brokers: ["ws://x/"], anonymous: true, store: {}}); return "made"; } catch (e) { return e.name; } })`, "TypeError"},
 		{"a URL with a password", `import("/page/identity.js").then(({besidePage: u}) => u("http://me:secret@b.example/"))`, "ws://b.example/ws"},
 		{"a name that looks like a pattern", `import("/page/identity.js").then(({besidePage: u}) => u("https://b.example/x/?a#b"))`, "wss://b.example/x/ws"},

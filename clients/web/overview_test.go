@@ -22,7 +22,7 @@ func testOverview(t *testing.T, chromium context.Context) {
 		listed[name] = object{"world": fmt.Sprintf("w%d", i)}
 	}
 	crew[48].state = protocol.RobotAway
-	listed["r2"]["rules"] = []object{{"name": "crash", "when": "position.stall", "expect": "never", "state": "active"}}
+	listed["r2"]["rules"] = []object{{"name": "crash", "when": "position.stall", "expect": "never", "state": "active", "history": [][]any{{1, "active"}}}}
 	b := newBroker(t, crew...)
 	b.do(func() { b.listed = listed })
 	mux := http.NewServeMux()

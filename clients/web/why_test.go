@@ -95,8 +95,6 @@ func testWhyFails(t *testing.T, chromium context.Context) {
 	}
 	close(answered)
 	p.says("#robot-why", "refused to explain: the token does not allow subscriptions")
-	b.do(func() { b.why = http.NotFound })
-	p.says("#robot-why", "too old")
 	b.do(func() { b.why = nil })
 	p.says("#robot-why", "stands")
 	b.do(func() { b.why = func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) } })
@@ -105,6 +103,6 @@ func testWhyFails(t *testing.T, chromium context.Context) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.problems = slices.DeleteFunc(p.problems, func(problem string) bool {
-		return strings.Contains(problem, "status of 403") || strings.Contains(problem, "status of 404")
+		return strings.Contains(problem, "status of 403")
 	})
 }

@@ -175,13 +175,13 @@ export class Feed {
 
 /**
  * Reports whether to subscribe to `pose`, which only bases trigger. `min_interval` counts per robot, so a second position
- * device could take all of the base's turns. Older brokers list no base and do not know `pose`.
+ * device could take all of the base's turns.
  * @param {import("./robots.js").Robot[]} robots
  * @returns {boolean}
  */
 function basesOnly(robots) {
   const positions = (r) => r.devices.reduce((n, d) => n + (d.interface === "position2d" || d.interface === "position3d"), 0);
-  return robots.some((r) => positions(r) > 1) && robots.every((r) => r.base || !positions(r));
+  return robots.some((r) => positions(r) > 1);
 }
 
 /**

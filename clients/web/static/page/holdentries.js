@@ -12,8 +12,8 @@ export const holdAllLabel = "hold-all";
 /** @param {Entry} entry */
 export function isHoldAll(entry) { return entry.label === holdAllLabel; }
 
-/** A broker of release b60bbd7c reports only the latest hold. @param {{hold: Hold | null}} robot @returns {Entry[]} oldest first */
-export function holdsOf({ hold }) { return hold ? hold.all ?? [hold] : []; }
+/** @param {{hold: Hold | null}} robot @returns {Entry[]} oldest first */
+export function holdsOf({ hold }) { return hold?.all ?? []; }
 
 /** Returns each standing hold once, although every broker lists it. @param {{objects: {standing?: Entry[]}[]}} network @returns {Entry[]} */
 export function standingHolds(network) {

@@ -180,15 +180,13 @@ export class Holds {
     return text.holds.count(all.filter((robot) => robot.stoppedByHold).length, all.filter((robot) => robot.hold?.taken).length, all.length + this.#missing.length);
   }
 
-  /** Offers End Hold all while it may have something to end. A broker of release b60bbd7c knows no labels. */
+  /** Offers End Hold all while it may have something to end. */
   #showRelease() {
     const { robots, network } = this.#parts;
-    const unlabelled = robots.all.filter((robot) => robot.hold && !robot.hold.all).map((robot) => robot.name);
     const entries = [...standingHolds(network), ...robots.all.flatMap(holdsOf)];
-    const isOffered = entries.some(isHoldAll) || unlabelled.length > 0;
+    const isOffered = entries.some(isHoldAll);
     byId("release-all").hidden = !isOffered;
     if (!isOffered) byId("release-question").hidden = true;
-    setText(byId("release-warning"), text.holds.question(unlabelled));
   }
 
   #show() {

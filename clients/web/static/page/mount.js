@@ -6,13 +6,13 @@ const largest = 100; // m; a longer robot is a number that was never set
 
 export class Mount {
   /**
-   * Returns the mount of a listed device, or null if it is unknown. Older brokers list only the geometry.
+   * Returns the mount of a listed device, or null if it is unknown.
    * @param {{mount?: number[], element_mounts?: number[][], geometry?: object}} device
    * @returns {Mount | null}
    */
   static of({ mount, element_mounts: elements, geometry }) {
-    const at = flat(mount ?? geometry?.pose);
-    return at && new Mount(at, geometry?.size ?? [], elements ?? geometry?.elements ?? []);
+    const at = flat(mount);
+    return at && new Mount(at, geometry?.size ?? [], elements ?? []);
   }
 
   constructor(at, size, elements) {

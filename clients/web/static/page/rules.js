@@ -12,7 +12,7 @@ const natural = new Intl.Collator("en", { numeric: true }).compare;
 /**
  * One rule on one robot, as the broker lists it.
  * @typedef {{name: string, when: string, expect?: string, limit?: Record<string, number>, record?: boolean,
- *   computed?: Record<string, string>, latch?: boolean, goals?: string, exceeded?: boolean, history?: [number, string][],
+ *   computed?: Record<string, string>, latch?: boolean, goals?: string, exceeded?: boolean, history: [number, string][],
  *   state: string, cause?: string, limiting?: boolean, since: number, count: number}} RuleState
  * @typedef {{name: string, rules: RuleState[]}} RuledRobot
  * @typedef {{robots: import("./robots.js").Robots, views: import("./views.js").Views, words: import("./words.js").Words}} Parts

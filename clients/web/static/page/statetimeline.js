@@ -19,8 +19,8 @@ const rowHeight = 32;
 const clipSlots = 8; // so that links do not overlap on a phone
 const natural = new Intl.Collator("en", { numeric: true }).compare;
 
-/** A broker of an earlier release lists only the latest change. @param {Member} member @returns {[number, string][]} */
-function historyOf({ rule }) { return rule.history ?? [[rule.since, rule.state]]; }
+/** @param {Member} member @returns {[number, string][]} */
+function historyOf({ rule }) { return rule.history; }
 
 /** Returns the time until which a rule was last active or blind. @param {Member} member */
 function lastEvent(member) {

@@ -22,7 +22,6 @@ export const text = {
   },
   why: {
     also: (message) => `Also, ${message}.`,
-    oldBroker: "No explanation: this broker is too old. Upgrade it.",
     refused: (message) => `The broker refused to explain: ${message}`,
     noAnswer: "No explanation: the broker that served the web UI did not answer.",
     value: (value) => String(value ?? "unknown"),
@@ -178,10 +177,6 @@ export const text = {
     failed: (command, time, why) => `${fleetCommands[command]} failed at ${time}: ${why}`,
     noResults: "the broker reported no results",
     unreachable: (command, time, brokers) => `${fleetCommands[command]} at ${time} did not reach ${brokers.join(", ")}. ${command === "hold" ? "Robots there may move until their broker is reachable again; it then holds them." : "Robots there are released when their broker is reachable again."}`,
-    question: (unlabelled) => [
-      "Release the robots that Hold all stopped? Controllers can then drive those without another hold at once.",
-      unlabelled.length > 0 && `A broker of an earlier release also ends every other hold of ${unlabelled.slice(0, 8).join(", ")}${unlabelled.length > 8 ? ` and ${count(unlabelled.length - 8)} more` : ""}.`,
-    ].filter(Boolean).join(" "),
     standing: "New robots may be held",
     newRobots: "New robots",
     release: "Release",

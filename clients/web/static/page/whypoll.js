@@ -14,7 +14,6 @@ async function ask(question, signal) {
   try {
     const response = await api("why", { method: "POST", body: JSON.stringify(question), signal });
     if (response.ok) return { question, answer: await response.json() };
-    if (response.status === 404 || response.status === 405) return { question, problem: text.why.oldBroker };
     const refusal = await response.json().catch(() => null); // a proxy answers with HTML
     return { question, problem: text.why.refused(refusal?.message ?? `HTTP ${response.status}`) };
   } catch {
