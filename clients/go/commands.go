@@ -14,7 +14,7 @@ const (
 	keepClock  = 30 * time.Second // how long a reading is preferred to newer ones
 )
 
-// brokerClock is a reading of a connection's clock. It is zero if the broker reports none.
+// brokerClock is a reading of a connection's clock. It is zero until the welcome.
 type brokerClock struct {
 	seconds  float64
 	received time.Time
@@ -33,13 +33,11 @@ func (b *brokerClock) observe(seconds float64, now time.Time) {
 	}
 }
 
-// date makes a command count from when it was issued. A broker without a clock gets
-// the wait deducted instead.
-func (b *brokerClock) date(command Command, issued time.Time, wait time.Duration) Command {
-	if b.seconds == 0 {
-		return command.After(wait)
+// date makes a command count from when it was issued, once the clock is known.
+func (b *brokerClock) date(command Command, issued time.Time) Command {
+	if b.seconds > 0 {
+		command.Issued = b.at(issued)
 	}
-	command.Issued = b.at(issued)
 	return command
 }
 
@@ -49,14 +47,14 @@ func errExpired(id string) error {
 
 // sendCommand sends a command with a key, once the welcome has brought the clock.
 // Client.mu is held.
-func (a *asked) sendCommand(conn *connection, wait time.Duration) {
+func (a *asked) sendCommand(conn *connection) {
 	if !conn.ready {
 		conn.deferred = append(conn.deferred, a)
 		return
 	}
 	command := *a.command
 	command.ID, command.TTL = a.id, a.deadline.Sub(a.issued).Seconds()
-	_ = conn.send(conn.clock.date(command, a.issued, wait)) // check has encoded it before
+	_ = conn.send(conn.clock.date(command, a.issued)) // check has encoded it before
 }
 
 // sendWaiting sends the commands and lists that waited for a welcome, in the order
@@ -69,7 +67,7 @@ func (c *Client) sendWaiting(conn *connection) {
 	var all []waiting
 	for _, a := range conn.deferred {
 		if c.asked[a.key] == a {
-			all = append(all, waiting{a.number, func() { a.sendCommand(conn, time.Since(a.issued)) }})
+			all = append(all, waiting{a.number, func() { a.sendCommand(conn) }})
 		}
 	}
 	for _, r := range c.requests {

@@ -21,7 +21,7 @@ func TestIssueTimeIsALowerBound(t *testing.T) {
 			clock.observe(broker(now), now.Add(stall))
 			now = now.Add(stall)
 			issued := now.Add(apart)
-			early := broker(issued) - clock.date(Command{}, issued, 0).Issued
+			early := broker(issued) - clock.date(Command{}, issued).Issued
 			if most := stall.Seconds() + 2*clockDrift*(stall+apart.Abs()).Seconds(); early < -1e-5 || early > most+1e-5 {
 				t.Fatalf("seed %d, step %d: early by %g s, want 0 to %g", seed, i, early, most)
 			}

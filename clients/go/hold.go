@@ -11,9 +11,6 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// ErrOldBroker wraps the *Error of a broker that knows neither holds nor patterns.
-var ErrOldBroker = errors.New("callboard: unsupported command")
-
 // Goal reports that a goal of this connection was paused, resumed or cancelled.
 type Goal struct{ protocol.Goal }
 
@@ -45,8 +42,8 @@ func (c *Client) LockOut(ctx context.Context, robot, reason string) (HoldResult,
 		return HoldResult{}, err
 	}
 	result, err := requireConfirmed(text)
-	if !protocol.IsLockedOut(text) && !slices.Contains(result.Warnings, protocol.NoLockout) {
-		result.Warnings = append(result.Warnings, protocol.NoLockout)
+	if err == nil && !protocol.IsLockedOut(text) {
+		err = &Error{Code: protocol.Unavailable, Message: "the broker did not confirm the lock-out, so any release may end the hold"}
 	}
 	return result, err
 }
@@ -96,21 +93,6 @@ func requireConfirmed(text json.RawMessage) (result HoldResult, err error) {
 		return result, &Error{Code: protocol.Unavailable, Message: strings.Join(problems, "; ")}
 	}
 	return result, nil
-}
-
-// explainOldBroker rewords the error of a broker that did not understand a hold or a pattern.
-func explainOldBroker(command Command, err error) error {
-	var e *Error
-	if !errors.As(err, &e) {
-		return err
-	}
-	aboutOneRobot := slices.ContainsFunc([]string{"no robot is named", "the token does not allow commands to robot", "the registry at broker"},
-		func(prefix string) bool { return strings.HasPrefix(e.Message, prefix) })
-	if protocol.PredatesHolds(e.Code, e.Message) || command.HasPattern() && aboutOneRobot {
-		const message = "the broker is too old for hold, take, release and patterns, so nothing was done; upgrade it, or send stop to each robot"
-		return fmt.Errorf("%w: %w", ErrOldBroker, &Error{ID: e.ID, Code: e.Code, Message: message})
-	}
-	return err
 }
 
 // refusedByHold reports whether an error is a held robot's refusal of a motion.

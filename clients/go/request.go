@@ -35,14 +35,12 @@ func (c *Client) Command(ctx context.Context, command Command) (json.RawMessage,
 	}
 	command.Op, command.Issued = protocol.OpCommand, 0
 	if command.Key != "" {
-		result, err := c.commandOnce(ctx, command)
-		return result, explainOldBroker(command, err)
+		return c.commandOnce(ctx, command)
 	}
-	result, err := c.request(ctx, func(id string) any {
+	return c.request(ctx, func(id string) any {
 		command.ID = id
 		return command
 	})
-	return result, explainOldBroker(command, err)
 }
 
 // LimitedBy returns the rules that reduced a velocity, given the result of its Command.
@@ -128,7 +126,7 @@ func (c *Client) sendRequest(r *request, wait time.Duration) {
 	}
 	m := r.message
 	if command, is := m.(Command); is {
-		m = c.conn.clock.date(command, r.issued, wait)
+		m = c.conn.clock.date(command, r.issued)
 	}
 	r.conn = c.conn
 	c.conn.requests++
@@ -166,11 +164,6 @@ func (c *Client) takeReply(conn *connection, text []byte) error {
 	}
 	if isPublication(r.ID) {
 		return c.takePublished(r.ID, a.err)
-	}
-	if keyed := c.askedOf(r.ID); keyed != nil && a.err != nil { // release 0.6 refuses without the key
-		c.forgetAsked(keyed)
-		keyed.answer <- a
-		return nil
 	}
 	return c.settle(func() {
 		if e := c.entries[r.ID]; e != nil && e.ending() {

@@ -88,7 +88,7 @@ func (a *asked) sendOn(conn *connection) {
 	switch {
 	case conn == nil:
 	case a.command != nil:
-		a.sendCommand(conn, 0)
+		a.sendCommand(conn)
 	default:
 		a.mu.Lock()
 		a.queued++

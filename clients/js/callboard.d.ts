@@ -160,7 +160,7 @@ export interface HoldEntry {
 /** The result of hold, take and release. A name gives released, and a pattern robots, unreachable and ended. */
 export interface HoldResult {
   warnings: string[];
-  /** Confirms a hold's reason, except at the brokers that the warnings name. */
+  /** Confirms a hold's reason. */
   locked_out: boolean;
   robots: { robot: string; ok: boolean; error?: { code: string; message: string }; warnings?: string[]; released?: HoldEntry[] }[];
   /** Brokers. */
@@ -440,12 +440,6 @@ export class Client {
    */
   on<T extends Event["type"]>(type: T, handler: (event: Extract<Event, { type: T }>) => unknown): () => void;
   on(type: "status", handler: (status: Status) => void): () => void;
-  /** @deprecated Use "status". */
-  on(type: "state", handler: (status: Status) => void): () => void;
-  /** @deprecated Use "notification". */
-  on(type: "notify", handler: (event: Extract<Event, { type: "notification" }>) => unknown): () => void;
-  /** @deprecated Use "failure", which also reports the errors of subscriptions. */
-  on(type: "error", handler: (error: CallboardError) => unknown): () => void;
 
   /** All events, to one reader. An event is handled when the next one is asked for. It ends with close(), and throws what ended the client otherwise. */
   events(): AsyncGenerator<Event, void, void>;
@@ -473,7 +467,7 @@ export class Client {
    * Stops a robot, or all that match a pattern, until release. It rejects unless every robot and broker has confirmed.
    *
    * A reason makes it a lock-out: it refuses take, and a release must name the robot or repeat
-   * the pattern. If an older broker ignores the reason, the result has a warning.
+   * the pattern. It rejects unless the broker confirms the lock-out.
    */
   hold(robot: string, options?: { reason?: string; signal?: AbortSignal }): Promise<HoldResult>;
   /** Holds one robot, but lets the current connection drive it. It becomes a plain hold when that connection ends. */
@@ -510,7 +504,7 @@ export class Client {
 
 /** What a broker, or the connection, could not do. */
 export class CallboardError extends Error {
-  /** Of a hold or release for a pattern that some robots or brokers did not confirm. */
+  /** Of a hold or release for a pattern that some robots or brokers did not confirm, or of an unconfirmed lock-out. */
   result?: HoldResult;
   /** As in the protocol, or taken_over, closed, lost, overtaken, bad_certificate. */
   readonly code: string;

@@ -17,7 +17,7 @@
 import { Delivery } from "./delivery.js";
 import { CallboardError } from "./errors.js";
 import { Emitter } from "./emitter.js";
-import { explainOldBroker, requireConfirmed, warnUnlessLockedOut } from "./hold.js";
+import { requireConfirmed, requireLockedOut } from "./hold.js";
 import { Lockstep } from "./lockstep.js";
 import { checkSurplus, checked, shapes } from "./options.js";
 import { Queue } from "./queue.js";
@@ -98,7 +98,7 @@ export class Client extends Emitter {
 
   on(name, handler, ...surplus) {
     checked(shapes.on, { type: name, handler }, surplus);
-    if (name !== "status" && name !== "state") this.#queue.listenerAdded();
+    if (name !== "status") this.#queue.listenerAdded();
     return super.on(name, handler);
   }
 
@@ -146,18 +146,14 @@ export class Client extends Emitter {
     command = checked(shapes.command, command, surplus);
     const { signal } = checked(shapes.commandOptions, options);
     const message = { op: "command", ...command };
-    try {
-      return await (command.key ? this.#session.tasks.ask(message, { ttl: command.ttl, signal }) : this.#session.request(message, signal));
-    } catch (error) {
-      throw explainOldBroker(command, error);
-    }
+    return command.key ? this.#session.tasks.ask(message, { ttl: command.ttl, signal }) : this.#session.request(message, signal);
   }
 
   async hold(robot, options = {}, ...surplus) {
     const { reason, signal } = checked(shapes.holdOptions, options, surplus);
     if (reason === "") throw new CallboardError({ code: "bad_message", message: "a lock-out needs a reason" });
-    const reply = await this.command({ robot, name: "hold", reason }, { signal });
-    return requireConfirmed(reason === undefined ? reply : warnUnlessLockedOut(reply));
+    const result = requireConfirmed(await this.command({ robot, name: "hold", reason }, { signal }));
+    return reason === undefined ? result : requireLockedOut(result);
   }
 
   async take(robot, ...options) { return requireConfirmed(await this.command({ robot, name: "take" }, ...options)); }
@@ -199,7 +195,6 @@ export class Client extends Emitter {
   #told(status) {
     this.#status = status;
     this.emit("status", status);
-    this.emit("state", status); // deprecated name
     if (!this.#delivery.reader) return;
     this.#delivery.reader.ended = this.#ended;
     this.#delivery.reader.waiting?.();

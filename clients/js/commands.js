@@ -1,7 +1,6 @@
 const defaultTTL = 2; // s, of a command without a key
 const drift = 200e-6; // the assumed limit on how much clock rates differ
 const keepClock = 30; // s that a reading is preferred to newer ones
-const expired = 1e-6; // s; a ttl of 0 would mean the default
 
 /** @typedef {{op: string, name?: string, args?: unknown[], ttl?: number, issued?: number}} Message */
 /** @typedef {{number: number, issued: number}} Ticket */
@@ -55,7 +54,7 @@ export class Commands {
     sendWaiting();
     const waited = this.#waited.sort((a, b) => a[1].number - b[1].number);
     this.#waited = null;
-    for (const [m, ticket] of waited) this.send(this.#clock ? m : deductWait(m, ticket), ticket);
+    for (const [m, ticket] of waited) this.send(m, ticket);
   }
 
   /**
@@ -85,16 +84,3 @@ export class Commands {
  * @returns {number} a lower bound on what the connection's clock showed then
  */
 function clockAt({ seconds, received }, time) { return seconds + (time - received) - Math.abs(time - received) * drift; }
-
-/**
- * @param {Message} m
- * @param {Ticket} ticket
- * @returns {Message} shortened by its wait, for a broker that reports no clock
- */
-function deductWait(m, ticket) {
-  const left = remaining(m, ticket);
-  if (left === Infinity) return m;
-  const shortened = { ...m, ttl: Math.max(left, expired) };
-  if (duration(m) < Infinity) shortened.args = m.args?.map((v, i) => (i === 3 ? Math.max(duration(m) - (now() - ticket.issued), expired) : v));
-  return shortened;
-}

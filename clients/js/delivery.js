@@ -44,7 +44,7 @@ export class Delivery {
     if (this.#takesAll()) return this.#unread.take();
     if (this.#unread.hasNumbered && this.#isListening()) return this.#unread.take(); // their subscriptions have ended
     if (!this.#hasNewListener) return undefined;
-    const item = this.#unread.take(({ event }) => this.#hasHandler(event) && !this.#mustFollowUnread(event));
+    const item = this.#unread.take(({ event }) => this.#has(event.type) && !this.#mustFollowUnread(event));
     this.#hasNewListener = Boolean(item);
     return item;
   }
@@ -98,15 +98,9 @@ export class Delivery {
   #has(type) { return Boolean(this.#handlersOf(type)?.size); }
 
   /** @param {any} event */
-  #hasHandler(event) { return this.#has(event.type) || (this.#isClientError(event) && this.#has("error")); }
-
-  /** @param {any} event */
-  #isClientError(event) { return event.type === "failure" && !event.ended && !this.#session.subscriptions.has(event.id); }
-
-  /** @param {any} event */
   #mustFollowUnread(event) { return event.type === "gap" && this.#unread.hasNumbered; }
 
-  #takesAll() { return this.reader !== null || this.#has("notification") || this.#has("notify"); }
+  #takesAll() { return this.reader !== null || this.#has("notification"); }
 
   /** Whether the notifications of every subscription have a listener. */
   #isListening() {
@@ -119,7 +113,7 @@ export class Delivery {
   #isTaken({ event, matched }) {
     if (this.#takesAll()) return true;
     if (matched) return (matched.length > 0 && matched.every((s) => s?.notify)) || this.#isListening();
-    return this.#isListening() || (this.#hasHandler(event) && !this.#mustFollowUnread(event));
+    return this.#isListening() || (this.#has(event.type) && !this.#mustFollowUnread(event));
   }
 
   /**
@@ -141,7 +135,6 @@ export class Delivery {
     if (!matched) {
       item.offered ||= this.#has(event.type);
       if (!offered) emit(event.type, event);
-      if (this.#isClientError(event)) emit("error", event.error); // deprecated name
       return later;
     }
     item.offered = true;
@@ -149,10 +142,7 @@ export class Delivery {
       const notify = this.#session.subscriptions.get(match.id)?.notify;
       if (notify) call(notify, event, match);
     }
-    if (isTaken) {
-      emit("notification", event);
-      emit("notify", event); // deprecated name
-    }
+    if (isTaken) emit("notification", event);
     return later;
   }
 

@@ -1,8 +1,6 @@
-import { CallboardError, unavailable } from "./errors.js";
+import { unavailable } from "./errors.js";
 
 /** @typedef {import("./callboard.js").HoldResult} HoldResult */
-
-const noLockout = "the hold is no lock-out, because a broker of an earlier release has ignored its reason; upgrade it";
 
 /**
  * @param {{robot: string, name: string}} command
@@ -17,13 +15,13 @@ export function hasPattern({ robot, name }) { return ["stop", "hold", "release"]
 export function refusedByHold({ code, message }) { return code === "conflict" && Boolean(message?.includes("the robot is held by ")); }
 
 /**
- * @param {Partial<HoldResult> | null} reply to a hold with a reason
- * @returns {Partial<HoldResult> | null} the reply, with a warning unless it confirms the lock-out
+ * Throws unless the result of a hold with a reason confirms the lock-out.
+ * @param {HoldResult} result
+ * @returns {HoldResult}
  */
-export function warnUnlessLockedOut(reply) {
-  const warnings = reply?.warnings ?? [];
-  if (reply?.locked_out || warnings.includes(noLockout)) return reply;
-  return { ...reply, warnings: [...warnings, noLockout] };
+export function requireLockedOut(result) {
+  if (result.locked_out) return result;
+  throw Object.assign(unavailable("the broker did not confirm the lock-out, so any release may end the hold"), { result });
 }
 
 /**
@@ -43,18 +41,4 @@ export function requireConfirmed(reply) {
   if (result.unreachable.length > 0) problems.push(`unreachable brokers: ${result.unreachable.join(", ")}`);
   if (problems.length > 0) throw Object.assign(unavailable(problems.join("; ")), { result });
   return result;
-}
-
-/**
- * Rewords the error of a broker that did not understand a hold or a pattern.
- * @param {{robot: string, name: string}} command
- * @param {unknown} error
- */
-export function explainOldBroker(command, error) {
-  if (!(error instanceof CallboardError)) return error;
-  const unknown = /^unknown command "(hold|take|release)"/.test(error.message);
-  const aboutOneRobot = /^(no robot is named|the token does not allow commands to robot|the registry at broker)/.test(error.message);
-  if (!unknown && !(hasPattern(command) && aboutOneRobot)) return error;
-  const message = "the broker is too old for hold, take, release and patterns, so nothing was done; upgrade it, or send stop to each robot";
-  return new CallboardError({ code: error.code, id: error.id ?? undefined, message });
 }

@@ -115,7 +115,7 @@ export const shapes = {
   on: {
     call: "on", local: true, required: ["type", "handler"],
     rules: {
-      type: choice("notification", "gap", "robot", "blind", "goal", "failure", "fault", "resubscribed", "attached", "stayed", "detached", "status", "state", "notify", "error"),
+      type: choice("notification", "gap", "robot", "blind", "goal", "failure", "fault", "resubscribed", "attached", "stayed", "detached", "status"),
       handler: rule("a function", (v) => typeof v === "function"),
     },
   },

@@ -461,8 +461,6 @@ export class Session {
   }
 
   #replied(m) {
-    // A broker of release 0.6 refuses a keyed command without its key.
-    if (!m.key && !m.ok && this.tasks.failed(new CallboardError({ message: "the broker gave no reason", ...m.error, id: m.id }))) return;
     if (m.key) this.tasks.replied(m);
     else if (!this.#requests.replied(m) && !this.publisher.replied(m)) this.subscriptions.get(m.id)?.replied();
   }

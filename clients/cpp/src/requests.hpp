@@ -87,8 +87,7 @@ class Requests {
     if (request != requests_.end()) request->accepted = true;
   }
 
-  // Takes a reply or an error, and reports whether it was for a request. The refusal of a
-  // command with a key may have only the ID.
+  // Takes a reply or an error, and reports whether it was for a request.
   bool receive_answer(const Json& message) {
     const bool is_reply = field(message, "op") == "reply";
     const std::string key = is_reply ? string_field(message, "key") : "";
@@ -96,7 +95,7 @@ class Requests {
     const auto request = key.empty() ? find("id", string_field(message, "id")) : find("key", key);
     if (request == requests_.end()) return false;
     if (is_reply && field(message, "ok") == true) resolve(*request, field(message, "result"));
-    else request->answer.reject(explain_old_broker(request->message, broker_error(is_reply ? field(message, "error") : message)));
+    else request->answer.reject(broker_error(is_reply ? field(message, "error") : message));
     requests_.erase(request);
     return true;
   }
@@ -104,7 +103,6 @@ class Requests {
  private:
   static constexpr std::size_t max_requests = 65536;
   static constexpr double reply_grace = 10;  // s beyond the ttl of a command with a key
-  static constexpr double expired = 1e-6;    // s; 0 would mean the default
 
   struct Request {
     Json message;
@@ -138,13 +136,7 @@ class Requests {
 
   void send(Request& request) {
     Json message = request.message;
-    const double waited = link_.now - request.issued;
-    if (clock_.known() && !request.is_list()) {
-      message["issued"] = clock_.at(request.issued);
-    } else if (waited > 0 && request.ttl() < forever) {
-      message["ttl"] = std::max(std::min(request.ttl(), request.duration()) - waited, expired);
-      if (request.duration() < forever) message["args"][3] = std::max(request.duration() - waited, expired);
-    }
+    if (clock_.known() && !request.is_list()) message["issued"] = clock_.at(request.issued);
     link_.send(message);
     request.sent = true;
   }
@@ -165,9 +157,10 @@ class Requests {
     return request.is_list();
   }
 
-  static void resolve(Request& request, Json result) {
-    if (field(request.message, "name") == "hold" && request.message.contains("reason")) warn_unless_locked_out(result);
-    const std::string problem = takes_pattern(request.message) ? unconfirmed_part(result) : "";
+  static void resolve(Request& request, const Json& result) {
+    std::string problem = takes_pattern(request.message) ? unconfirmed_part(result) : "";
+    const bool lacks_lock_out = is_lock_out(request.message) && field(result, "locked_out") != true;
+    if (problem.empty() && lacks_lock_out) problem = "the broker did not confirm the lock-out, so any release may end the hold";
     if (problem.empty()) request.answer.resolve(result);
     else request.answer.reject({"unavailable", problem, {{"result", result}}});
   }

@@ -187,23 +187,3 @@ test("an anonymous client has no store, and addresses are completed", () => {
   assert.throws(() => new Client({ brokers: [], WebSocket: Socket }), TypeError);
   assert.throws(() => new Client({ brokers: ["ftp://b"], WebSocket: Socket }), /scheme/);
 });
-
-test("deprecated event names still fire", async (t) => {
-  const client = new Client({ brokers: ["b"], WebSocket: Socket });
-  t.after(() => client.close());
-  const seen = [];
-  client.on("state", (status) => seen.push(status.name));
-  Socket.made.length = 0;
-  client.connect();
-  const socket = await Socket.next();
-  await socket.hello();
-  socket.welcome(1);
-  await new Promise(setImmediate);
-  socket.say({ op: "notify", source: "b1", seq: 1, robot: "r0", interface: "laser", index: 0, time: 1, subscriptions: [{ id: "a", state: true }], reading: {} });
-  socket.say({ op: "error", code: "overloaded", message: "busy" });
-  await new Promise(setImmediate); // a "state" handler alone must not consume these
-  client.on("notify", (n) => seen.push(n.robot));
-  client.on("error", (error) => seen.push(`${error.name} ${error.code}`));
-  await new Promise(setImmediate);
-  assert.deepEqual(seen, ["connecting", "attached", "r0", "CallboardError overloaded"]);
-});

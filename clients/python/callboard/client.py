@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Callable, cast
 
 from .errors import CallboardError, closed, forked
 from .events import BlindCause, Event, State, Subscribed
-from .hold import HoldResult, raise_if_old_broker, require_confirmed, warn_unless_locked_out
+from .hold import HoldResult, require_confirmed, require_locked_out
 from .lockstep import Step, Steps
 from .options import checked, checked_reading
 from .queue import Item, Queue
@@ -336,23 +336,19 @@ class Client:
         self._open()
         fields = _fields(args=list(args) or None, interface=interface, index=index, ttl=ttl, key=key, reason=reason, label=label)
         message = {"op": "command", "robot": robot, "name": name, **fields}
-        try:
-            return await (self._session.tasks.ask(message, ttl) if key else self._session.request(message))
-        except CallboardError as error:
-            raise_if_old_broker(message, error)
-            raise
+        return await (self._session.tasks.ask(message, ttl) if key else self._session.request(message))
 
     @checked
     async def hold(self, robot: str, *, reason: str | None = None) -> HoldResult:
         """Stops a robot, or all that match a pattern, until release. Raises unless every robot and broker has confirmed.
 
         A reason makes it a lock-out: it refuses take, and a release must name the robot or
-        repeat the pattern. If an older broker ignores the reason, the result has a warning.
+        repeat the pattern. Raises unless the broker confirms the lock-out.
         """
         if reason == "":
             raise CallboardError("bad_message", "a lock-out needs a reason")
-        reply = await self.command(robot, "hold", reason=reason)
-        return require_confirmed(reply if reason is None else warn_unless_locked_out(reply))
+        result = require_confirmed(await self.command(robot, "hold", reason=reason))
+        return result if reason is None else require_locked_out(result)
 
     async def take(self, robot: str) -> HoldResult:
         """Holds one robot, but lets the current connection drive it. It becomes a plain hold when that connection ends."""

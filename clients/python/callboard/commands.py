@@ -13,7 +13,6 @@ from .messages import Message
 DEFAULT_TTL = 2.0  # s, of a command without a key
 DRIFT = 200e-6  # the assumed limit on how much clock rates differ
 KEEP_CLOCK = 30.0  # s that a reading is preferred to newer ones
-EXPIRED = 1e-6  # s; a ttl of 0 would mean the default
 
 
 class Ticket(NamedTuple):
@@ -51,7 +50,7 @@ class Commands:
         yield
         waited, self._waited = self._waited, None
         for ticket, m in sorted(waited.items()):
-            self.send(m if self._clock else _deduct_wait(m, ticket), ticket)
+            self.send(m, ticket)
 
     def observe(self, seconds: object) -> None:
         """Takes a reading of the clock, unless a recent one was delayed less."""
@@ -82,14 +81,3 @@ def _duration(m: Message) -> float:
     if m["name"] == "velocity" and len(args) == 4 and isinstance(args[3], int | float) and args[3] > 0:
         return float(args[3])
     return math.inf
-
-
-def _deduct_wait(m: Message, ticket: Ticket) -> Message:
-    """Returns a command shortened by its wait, for a broker that reports no clock."""
-    left = remaining(m, ticket)
-    if left == math.inf:
-        return m
-    shortened: Message = {**m, "ttl": max(left, EXPIRED)}
-    if _duration(m) < math.inf:
-        shortened["args"] = [*m["args"][:3], max(_duration(m) - (time.monotonic() - ticket.issued), EXPIRED)]
-    return shortened

@@ -26,7 +26,7 @@ class CallboardError(Exception):
         self.id = id
         self.position = position
         self.attachment = attachment
-        self.result: dict[str, Any] | None = None  # of a pattern that some robots or brokers did not confirm
+        self.result: dict[str, Any] | None = None  # of a pattern or a lock-out that was not confirmed
         # What the library makes of it.
         self.fatal = False  # trying again would not help
         self.renumbered = False  # the same broker will take the next hello

@@ -2,22 +2,17 @@
 
 from __future__ import annotations
 
-import re
 from typing import Any, TypedDict, cast
 
 from .errors import CallboardError, unavailable
 from .messages import Message
-
-_ABOUT_ONE_ROBOT = ("no robot is named", "the token does not allow commands to robot", "the registry at broker")
-_TOO_OLD = "the broker is too old for hold, take, release and patterns, so nothing was done; upgrade it, or send stop to each robot"
-_NO_LOCKOUT = "the hold is no lock-out, because a broker of an earlier release has ignored its reason; upgrade it"
 
 
 class HoldResult(TypedDict):
     """The result of hold, take and release. A name gives released, and a pattern robots, unreachable and ended."""
 
     warnings: list[str]
-    locked_out: bool  # confirms a hold's reason, except at the brokers that the warnings name
+    locked_out: bool  # confirms a hold's reason
     robots: list[dict[str, Any]]
     unreachable: list[str]  # brokers
     released: list[dict[str, Any]]
@@ -33,13 +28,13 @@ def refused_by_hold(error: CallboardError) -> bool:
     return error.code == "conflict" and "the robot is held by " in error.message
 
 
-def warn_unless_locked_out(reply: dict[str, Any] | None) -> dict[str, Any]:
-    """Returns the reply to a hold with a reason, with a warning unless it confirms the lock-out."""
-    reply = reply or {}
-    warnings = reply.get("warnings") or []
-    if reply.get("locked_out") or _NO_LOCKOUT in warnings:
-        return reply
-    return {**reply, "warnings": [*warnings, _NO_LOCKOUT]}
+def require_locked_out(result: HoldResult) -> HoldResult:
+    """Raises unless the result of a hold with a reason confirms the lock-out."""
+    if result["locked_out"]:
+        return result
+    error = unavailable("the broker did not confirm the lock-out, so any release may end the hold")
+    error.result = dict(result)
+    raise error
 
 
 def require_confirmed(reply: dict[str, Any] | None) -> HoldResult:
@@ -56,10 +51,3 @@ def require_confirmed(reply: dict[str, Any] | None) -> HoldResult:
         error.result = result
         raise error
     return cast(HoldResult, result)
-
-
-def raise_if_old_broker(command: Message, error: CallboardError) -> None:
-    """Rewords the error of a broker that did not understand a hold or a pattern."""
-    unknown = re.match(r'unknown command "(hold|take|release)"', error.message)
-    if unknown or (has_pattern(command) and error.message.startswith(_ABOUT_ONE_ROBOT)):
-        raise CallboardError(error.code, _TOO_OLD, id=error.id) from None

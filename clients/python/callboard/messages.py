@@ -255,7 +255,7 @@ def check_size(message: Message, is_cbor: bool = False) -> int:
     if size > MAX_MESSAGE:
         raise CallboardError("bad_message", f"the message is {size} bytes, the limit is {MAX_MESSAGE}")
     id_size = len(message.get("id", "").encode(errors="replace"))
-    if id_size > MAX_ID:  # a broker of release 0.6 would not say which message it refuses
+    if id_size > MAX_ID:  # the broker would not say which message it refuses
         raise CallboardError("bad_message", f"the id is {id_size} bytes, the limit is {MAX_ID}")
     return size
 

@@ -460,8 +460,6 @@ class Session:
     def _replied(self, m: Message, size: int) -> None:
         if m.get("key"):
             self.tasks.replied(m)
-        elif not m["ok"] and self.tasks.failed(CallboardError.of(m.get("error") or {}, m["id"])):
-            return  # a broker of release 0.6 refuses a keyed command without its key
         elif not self._requests.replied(m) and not self.publisher.replied(m):
             s = self.subscriptions.get(m["id"])
             if s and s.ending:  # not_found is what was asked for, too

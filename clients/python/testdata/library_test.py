@@ -121,7 +121,8 @@ class Blocking(unittest.TestCase):
     def test_lock_out(self) -> None:
         with Client(self.broker.url) as client:
             self.assertEqual(client.hold("r0")["warnings"], [])
-            self.assertRegex(str(client.hold("r0", reason="wheel off")["warnings"]), "no lock-out")
+            with self.assertRaisesRegex(callboard.CallboardError, "did not confirm the lock-out"):
+                client.hold("r0", reason="wheel off")
 
     def test_tasks(self) -> None:
         told: list[Any] = []
