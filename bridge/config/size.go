@@ -2,9 +2,12 @@ package config
 
 import (
 	"errors"
-	"os"
+	"math"
+	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
 // sizeUnits are the units that a size may have.
@@ -43,46 +46,20 @@ func ParseRate(text string) (float64, error) {
 // bytes.
 const unknownMemory = 4 << 30
 
-// machineMemory returns the bytes of memory that this process can have: the
-// machine's, or those of the control group (a container) that it runs in.
-func machineMemory() int64 {
-	return smallest(
-		meminfo("/proc/meminfo"),
-		number("/sys/fs/cgroup/memory.max"),
-		number("/sys/fs/cgroup/memory/memory.limit_in_bytes"),
-	)
-}
+// machineMemory returns the bytes of memory that this process can use: the machine's,
+// or the limit of its control group if that is lower.
+func machineMemory() int64 { return lowestLimit(memlimit.FromSystem, memlimit.FromCgroup) }
 
-// smallest returns the least of the sizes that are known (not 0).
-func smallest(sizes ...int64) int64 {
-	least := int64(0)
-	for _, size := range sizes {
-		if size > 0 && (least == 0 || size < least) {
-			least = size
+// lowestLimit returns the lowest limit that a provider reports, or unknownMemory.
+func lowestLimit(providers ...memlimit.Provider) int64 {
+	var limits []uint64
+	for _, provider := range providers {
+		if limit, err := provider(); err == nil && limit > 0 {
+			limits = append(limits, limit)
 		}
 	}
-	if least == 0 {
+	if len(limits) == 0 {
 		return unknownMemory
 	}
-	return least
-}
-
-// meminfo reads MemTotal of a file as Linux's /proc/meminfo, in bytes; 0 if it
-// does not tell.
-func meminfo(path string) int64 {
-	text, _ := os.ReadFile(path) // elsewhere there is none
-	for line := range strings.Lines(string(text)) {
-		if rest, found := strings.CutPrefix(line, "MemTotal:"); found {
-			kib, _ := strconv.ParseInt(strings.TrimSuffix(strings.TrimSpace(rest), " kB"), 10, 64)
-			return kib << 10
-		}
-	}
-	return 0
-}
-
-// number reads a file that holds one number; 0 if it does not.
-func number(path string) int64 {
-	text, _ := os.ReadFile(path)
-	n, _ := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
-	return n
+	return int64(min(slices.Min(limits), math.MaxInt64))
 }

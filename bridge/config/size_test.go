@@ -1,9 +1,9 @@
 package config
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
 func TestParseSize(t *testing.T) {
@@ -22,24 +22,20 @@ func TestParseSize(t *testing.T) {
 }
 
 func TestMachineMemory(t *testing.T) {
-	dir := t.TempDir()
-	write := func(name, text string) string {
-		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
+	unlimited := func() (uint64, error) { return 0, memlimit.ErrNoLimit }
+	machine := memlimit.Limit(16 << 30)
+	for name, c := range map[string]struct {
+		system, group memlimit.Provider
+		want          int64
+	}{
+		"lower limit":  {machine, memlimit.Limit(1 << 30), 1 << 30},
+		"higher limit": {machine, memlimit.Limit(32 << 30), 16 << 30},
+		"no limit":     {machine, unlimited, 16 << 30},
+		"unknown":      {unlimited, unlimited, unknownMemory},
+	} {
+		if got := lowestLimit(c.system, c.group); got != c.want {
+			t.Errorf("%s: got %d, want %d", name, got, c.want)
 		}
-		return path
-	}
-	info := meminfo(write("meminfo", "MemFree:  1 kB\nMemTotal:       16000000 kB\n"))
-	group, none := number(write("memory.max", "4294967296\n")), number(write("unlimited", "max\n"))
-	if info != 16_000_000<<10 || group != 4<<30 || none != 0 {
-		t.Errorf("read %d, %d, %d", info, group, none)
-	}
-	if got := smallest(info, group, none); got != 4<<30 {
-		t.Errorf("in a control group of 4 GiB: %d", got)
-	}
-	if got := smallest(0, 0); got != unknownMemory {
-		t.Errorf("on a machine that does not tell: %d", got)
 	}
 }
 
