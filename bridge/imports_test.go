@@ -93,12 +93,12 @@ var siblings = map[string]map[string]string{
 		"stream":                      "config engine overlay spool",
 		"witness":                     "link overlay standby standby/format",
 
-		"node/internal/blindness":  "attach internal/readings/blind internal/readings/poses node/internal/peers overlay",
+		"node/internal/blindness":  "attach internal/readings/blind internal/readings/poses node/internal/listing node/internal/peers overlay robots",
 		"node/internal/commands":   "attach internal/driving/transit node/internal/listing node/internal/peers node/internal/standing overlay",
 		"node/internal/listing":    "attach internal/readings/behind internal/readings/blind internal/readings/fair internal/readings/poses node/internal/peers overlay robots",
 		"node/internal/membership": "attach internal/publishing/hosting internal/remembered/members internal/remembered/memo internal/readings/poses node/internal/peers overlay",
 		"node/internal/peers":      "attach internal/sending/sendqueue link overlay",
-		"node/internal/posefetch":  "attach internal/readings/poses internal/driving/transit node/internal/peers overlay",
+		"node/internal/posefetch":  "attach internal/readings/blind internal/readings/poses internal/driving/transit node/internal/blindness node/internal/peers overlay",
 		"node/internal/sets":       "internal/readings/poses internal/sending/sendqueue internal/driving/transit node/internal/peers node/internal/queue overlay robots shadow",
 		"node/internal/standing":   "attach link node/internal/peers node/internal/stored overlay",
 		"node/internal/stored":     "internal/driving/owed overlay",
@@ -174,15 +174,17 @@ var siblings = map[string]map[string]string{
 		"foxglove":  "iface",
 		"iface":     "xdr",
 		"mcap":      "internal/sparse",
-		"playercfg": "problem/lexer",
-		"playerlog": "iface",
+		"playercfg": "problem/charset problem/lexer",
+		"playerlog": "iface problem/charset",
+		"regular":   "problem/charset",
 		"replay":    "iface input internal/checkpoint run server",
 		"roslive":   "deadline iface internal/rosmsg rosdef server",
-		"run":       "floorplan foxglove iface input internal/carmen internal/rosbag internal/rosmsg mcap playerlog regular rosdef",
+		"run":       "floorplan foxglove iface input internal/carmen internal/rosbag internal/rosmsg mcap playerlog problem/charset regular rosdef",
 		"server":    "deadline iface listener",
 
 		"internal/rosmsg": "iface rosdef",
-		"internal/rosbag": "internal/sparse mcap regular",
+		"internal/rosbag": "internal/sparse mcap problem/charset regular",
+		"problem/lexer":   "problem/charset",
 	},
 	"sim": {
 		".":            "worldfile",
@@ -215,7 +217,7 @@ var shared = map[string]string{
 }
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
-var pure = []string{"cmd/callboard/internal/scenarios/setup", "player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/internal/support/smallmap", "bridge/internal/readings/behind", "bridge/internal/readings/blind", "bridge/internal/driving/explain", "bridge/internal/readings/fair", "bridge/internal/driving/layout", "bridge/internal/driving/motion", "bridge/internal/sending/sendqueue", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
+var pure = []string{"cmd/callboard/internal/scenarios/setup", "player/problem", "player/problem/charset", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/internal/support/smallmap", "bridge/internal/readings/behind", "bridge/internal/readings/blind", "bridge/internal/driving/explain", "bridge/internal/readings/fair", "bridge/internal/driving/layout", "bridge/internal/driving/motion", "bridge/internal/sending/sendqueue", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
 
 // impure are the packages that a pure room may not import.
 var impure = []string{"net", "os", "sync", "net/http", "log", "log/slog", "math/rand", "context"}

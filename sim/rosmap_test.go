@@ -27,6 +27,7 @@ func loadROSMap(text, picture string) (*worldfile.World, problem.List) {
 
 func TestROSMap(t *testing.T) {
 	const grey = "P2 3 2 255  0 128 128  100 128 254\n"
+	wideHead := strings.Join(strings.Split("%YAML 1.2\n---\n"+rosMapHead, ""), "\x00")
 	var alpha bytes.Buffer
 	if err := png.Encode(&alpha, &image.NRGBA{Pix: []byte{0, 0, 0, 9, 255, 0, 0, 255}, Stride: 8, Rect: image.Rect(0, 0, 2, 1)}); err != nil {
 		t.Fatal(err)
@@ -38,6 +39,8 @@ func TestROSMap(t *testing.T) {
 		"plain":     {rosMapHead, grey, [4]float64{10, 20.5, 10.5, 21}},
 		"OpenCV":    {"%YAML:1.0\n" + rosMapHead, grey, [4]float64{10, 20.5, 10.5, 21}},
 		"YAML 1.2":  {"\ufeff%YAML 1.2\r\n---\r\n" + rosMapHead, grey, [4]float64{10, 20.5, 10.5, 21}},
+		"UTF-16LE":  {"\xff\xfe" + wideHead + "\x00", grey, [4]float64{10, 20.5, 10.5, 21}},
+		"UTF-16BE":  {"\xfe\xff\x00" + wideHead, grey, [4]float64{10, 20.5, 10.5, 21}},
 		"negate":    {rosMapHead + "negate: 1", grey, [4]float64{11, 20, 11.5, 20.5}},
 		"threshold": {rosMapHead + "occupied_thresh: 0.55", grey, [4]float64{10, 20, 10.5, 21}},
 		"raw":       {rosMapHead + "mode: raw", grey, [4]float64{10, 20, 10.5, 20.5}},
@@ -60,6 +63,8 @@ func TestROSMap(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
+		"\x00" + wideHead:                            "maps/m:1:1: found a NUL byte",
+		"\xff\xfe" + wideHead:                        "maps/m:5:20: found an invalid UTF-16 character",
 		"image: m.pgm":                               "resolution is missing",
 		rosMapHead + "mode: odd":                     "maps/m:4:7: invalid mode",
 		strings.Replace(rosMapHead, "0.5", "0,5", 1): "maps/m:2:13: invalid resolution",

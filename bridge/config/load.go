@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"callboard/player/problem"
+	"callboard/player/problem/charset"
 	"callboard/player/regular"
 
 	"github.com/BurntSushi/toml"
@@ -115,8 +116,14 @@ func decode(name, text string, read func(*reader, *table, *Config)) (*Config, pr
 }
 
 // parseTOML returns the values of a text and their places.
-func parseTOML(name, text string) (map[string]any, *source, problem.List) {
+func parseTOML(name, contents string) (map[string]any, *source, problem.List) {
+	decoded, invalid := charset.Decode(name, []byte(contents))
+	text := string(decoded)
 	src, excess := scan(name, text)
+	if invalid != nil {
+		invalid.Message = problem.Expecting(invalid.Message, "TOML in UTF-8")
+		return nil, src, problem.List{*invalid}
+	}
 	if !utf8.ValidString(text) {
 		valid := strings.ToValidUTF8(text, "\x00")
 		at := strings.IndexByte(valid, 0)
@@ -210,7 +217,7 @@ func (r *reader) document(t *table, c *Config) {
 		t.texts("interfaces", &a.Interfaces)
 		t.filePath("key_file", &a.KeyFile)
 		if a.KeyFile != "" {
-			a.Key = []byte(r.secret(join(t.path, "key_file"), a.KeyFile, "the network's key"))
+			a.Key = r.networkKey(join(t.path, "key_file"), a.KeyFile)
 		}
 		c.Adhoc = &a
 	})
@@ -335,9 +342,24 @@ func (r *reader) token(t *table) Token {
 	return k
 }
 
-// secret reads a secret from its file; "" if it cannot be had.
+// networkKey reads the key of an ad hoc network. The key may be binary, so it is not decoded.
+func (r *reader) networkKey(key, file string) []byte {
+	networkKey := []byte(r.readSecret(regular.Read, key, file, "the network's key"))
+	if charset.Marked(networkKey) != "" {
+		p := r.source.problem(key, file+" starts with a byte order mark, which counts as part of the key; expected the same bytes on every broker")
+		p.Warning = true
+		r.problems = append(r.problems, p)
+	}
+	return networkKey
+}
+
+// secret reads a secret from a text file. It returns "" after an error.
 func (r *reader) secret(key, file, what string) string {
-	text, err := regular.ReadText(file, maxSecret)
+	return r.readSecret(regular.ReadText, key, file, what)
+}
+
+func (r *reader) readSecret(readFile func(string, int64) ([]byte, error), key, file, what string) string {
+	text, err := readFile(file, maxSecret)
 	if err != nil {
 		r.problem(key, "%s", problem.Expecting(problem.OfNamedFile(file, err), "a file that holds "+what))
 		return ""

@@ -25,7 +25,7 @@ func LoadFiles(paths []string, override func(*Config)) (*Config, problem.List) {
 		if path == "" || slices.ContainsFunc(paths[:i], func(earlier string) bool { return sameFile(earlier, path) }) {
 			continue
 		}
-		text, err := regular.ReadNamedText(path, maxFile)
+		text, err := regular.ReadNamed(path, maxFile)
 		if err != nil {
 			unreadable = append(unreadable, problem.Problem{Place: problem.Place{File: path}, Message: problem.Expecting(problem.OfFile(err), "a TOML file")})
 			continue

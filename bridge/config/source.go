@@ -93,9 +93,6 @@ type excess struct {
 // parser, if anything.
 func scan(name, text string) (*source, *excess) {
 	s := &scanner{text: text, line: 1, places: map[string]place{}, arrays: map[string]int{}, room: 64<<10 + placesPerByte*len(text)}
-	if strings.HasPrefix(text, "\ufeff") {
-		s.pos, s.start = 3, 3
-	}
 	table, depth := "", 0
 	for ok := true; ok; {
 		s.blanks(true)

@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"callboard/player/problem/charset"
+
 	"github.com/BurntSushi/toml"
 	"github.com/google/go-cmp/cmp"
 )
@@ -40,7 +42,7 @@ func selfSigned(t testing.TB) (cert, key string) {
 }
 
 func TestScanPlaces(t *testing.T) {
-	text := "\ufeff# a comment = [1]\r\n" +
+	text := "# a comment = [1]\r\n" +
 		"top.level = \"a # no comment ] \\\" \"   # one\n" +
 		"[a . \"b.c\"]\n" +
 		"  x = '''\ny = 1\n'''''\n" +
@@ -151,6 +153,11 @@ func FuzzParse(f *testing.F) {
 		if len(text) > 2_000 {
 			return
 		}
+		decoded, invalid := charset.Decode("f.toml", []byte(text))
+		if invalid != nil {
+			return
+		}
+		text = string(decoded)
 		src, excess := scan("f.toml", text)
 		var document map[string]any
 		if excess != nil {

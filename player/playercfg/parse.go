@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"callboard/player/problem"
+	"callboard/player/problem/charset"
 	"callboard/player/problem/lexer"
 )
 
@@ -113,9 +114,12 @@ func (p *parser) body(l *lexer.Lexer, s *Section, depth int, top bool) {
 
 // wrong reports a token and goes to the end of its line.
 func (p *parser) wrong(l *lexer.Lexer, t lexer.Token, what string) {
-	if t.Unclosed() {
+	switch {
+	case strings.HasPrefix(t.Text, "\x00"):
+		p.errorf(t.Pos, "%s; expected UTF-8", charset.NULMessage)
+	case t.Unclosed():
 		p.errorf(t.Pos, "the string %s is not closed; expected \" on the same line", problem.Short(t.Text))
-	} else {
+	default:
 		p.errorf(t.Pos, "%s %s", t, what)
 	}
 	l.SkipLine()

@@ -19,6 +19,8 @@ type Cutter struct {
 	rest []byte // what has been read of the next block
 	end  error  // what ended the input
 	torn bool   // the input is compressed and ends early
+
+	fromUTF16 bool
 }
 
 // NewCutter makes a Cutter. It reads as far as it needs to see whether the
@@ -30,11 +32,11 @@ func NewCutter(c ReaderConfig) (*Cutter, error) {
 	if c.Name == "" {
 		c.Name = "log"
 	}
-	in, err := openText(c)
+	in, fromUTF16, err := openText(c)
 	if err != nil {
 		return nil, err
 	}
-	return &Cutter{name: c.Name, in: in}, nil
+	return &Cutter{name: c.Name, in: in, fromUTF16: fromUTF16}, nil
 }
 
 // Next fills a block. io.EOF is the end, anything else an error that ends the
@@ -42,6 +44,7 @@ func NewCutter(c ReaderConfig) (*Cutter, error) {
 // ends where it does, with a warning.
 func (c *Cutter) Next(b *Block) error {
 	b.reset(c.name)
+	b.fromUTF16 = c.fromUTF16
 	if cap(b.text) > 8*BlockSize { // it had a long line
 		b.text = nil
 	}

@@ -6,8 +6,9 @@ import (
 	"fmt"
 	"io"
 
+	"callboard/player/problem/charset"
+
 	"github.com/klauspost/compress/gzip"
-	"golang.org/x/text/encoding/unicode"
 )
 
 const (
@@ -16,35 +17,25 @@ const (
 )
 
 // openText returns a log as UTF-8 whose lines end in LF or CRLF. It decodes
-// gzip, UTF-16 and CR line endings.
-func openText(c ReaderConfig) (*bufio.Reader, error) {
-	in := bufio.NewReaderSize(&stickyReader{r: c.R}, bufferSize)
+// gzip, a byte order mark and CR line endings.
+func openText(c ReaderConfig) (in *bufio.Reader, fromUTF16 bool, err error) {
+	in = bufio.NewReaderSize(&stickyReader{r: c.R}, bufferSize)
 	if head, _ := in.Peek(2); string(head) == "\x1f\x8b" {
 		z, err := gzip.NewReader(in)
 		if err != nil {
-			return nil, fmt.Errorf("playerlog: reading %s: %w", c.Name, err)
+			return nil, false, fmt.Errorf("playerlog: reading %s: %w", c.Name, err)
 		}
 		in = bufio.NewReaderSize(&stickyReader{r: z}, bufferSize)
 	}
-	if order, ok := utf16Order(in); ok {
-		in = bufio.NewReaderSize(unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(in), bufferSize)
+	head, _ := in.Peek(charset.MaxMark)
+	encoding := charset.Marked(head)
+	if encoding != "" { // the conversion copies all input, so plain logs bypass it
+		in = bufio.NewReaderSize(charset.NewReader(in), bufferSize)
 	}
 	if endsLinesWithCR(in) {
 		in = bufio.NewReaderSize(crReader{in}, bufferSize)
 	}
-	return in, nil
-}
-
-// utf16Order detects UTF-16 by its byte order mark or by two ASCII characters.
-func utf16Order(in *bufio.Reader) (order unicode.Endianness, ok bool) {
-	switch b, _ := in.Peek(4); {
-	case len(b) < 4:
-	case b[0] == 0xff && b[1] == 0xfe, b[0] != 0 && b[1] == 0 && b[2] != 0 && b[3] == 0:
-		return unicode.LittleEndian, true
-	case b[0] == 0xfe && b[1] == 0xff, b[0] == 0 && b[1] != 0 && b[2] == 0 && b[3] != 0:
-		return unicode.BigEndian, true
-	}
-	return order, false
+	return in, encoding == charset.UTF16, nil
 }
 
 // endsLinesWithCR reports whether the first line ends in CR alone. It waits for

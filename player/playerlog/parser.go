@@ -7,6 +7,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/problem"
+	"callboard/player/problem/charset"
 )
 
 // prefixTokens is the number of tokens before the payload: time, host, robot,
@@ -25,6 +26,8 @@ type parser struct {
 	remark  func([]byte) error
 	// payloadOf returns the struct that a message of a kind is read into.
 	payloadOf func(kind uint32, l layout) any
+	// fromUTF16 is set for a converted log, in which U+FFFD replaces invalid input.
+	fromUTF16 bool
 }
 
 // problem makes a Problem of the line that is read now; at is a byte of it.
@@ -41,6 +44,11 @@ func (r *parser) parse(line *Line) (message bool, err error) {
 	if at := zeroedAt(l.in); at >= 0 {
 		return false, r.problem(at, false, zeroedMessage)
 	}
+	if r.fromUTF16 {
+		if at := bytes.IndexRune(l.in, utf8.RuneError); at >= 0 {
+			return false, r.problem(at, false, charset.InvalidUTF16Message)
+		}
+	}
 	first, at := l.token()
 	if len(first) > 0 && first[0] == '#' && (len(first) == 1 || string(first) == "##") {
 		return false, r.head(first)
@@ -50,6 +58,9 @@ func (r *parser) parse(line *Line) (message bool, err error) {
 	}
 	l.at = at
 	if message, err := r.prefix(line); !message {
+		if at := bytes.IndexByte(l.in, 0); at >= 0 && err != nil {
+			return false, r.problem(at, false, charset.NULMessage)
+		}
 		return false, err
 	}
 	line.Number, line.Offset = r.number, r.offset

@@ -70,11 +70,11 @@ func NewReader(c ReaderConfig) (*Reader, error) {
 	if c.Name == "" {
 		c.Name = "log"
 	}
-	in, err := openText(c)
+	in, fromUTF16, err := openText(c)
 	if err != nil {
 		return nil, err
 	}
-	r := &Reader{parser: parser{name: c.Name, want: c.Want, remark: c.Remark}, in: in, reuse: map[uint32]any{}}
+	r := &Reader{parser: parser{name: c.Name, want: c.Want, remark: c.Remark, fromUTF16: fromUTF16}, in: in, reuse: map[uint32]any{}}
 	r.payloadOf = func(k uint32, l layout) any {
 		p := r.reuse[k]
 		if p == nil {

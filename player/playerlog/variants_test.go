@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/player/problem/charset"
+
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/text/encoding/unicode"
 )
@@ -31,12 +33,28 @@ func TestVariantsReadLikeTheOriginal(t *testing.T) {
 		"BOM":            "\ufeff" + log,
 		"UTF-16LE":       utf16(unicode.LittleEndian, unicode.UseBOM),
 		"UTF-16BE":       utf16(unicode.BigEndian, unicode.UseBOM),
-		"UTF-16, no BOM": utf16(unicode.LittleEndian, unicode.IgnoreBOM),
 	} {
 		if !cmp.Equal(want, told(t, text)) {
 			t.Errorf("%s: the messages differ from the original", name)
 		}
 		if !cmp.Equal(byReader(t, strings.NewReader(text)), byBlocks(t, strings.NewReader(text))) {
+			t.Errorf("%s: the blocks differ from the reader", name)
+		}
+	}
+}
+
+func TestUndecodableLinesAreErrors(t *testing.T) {
+	const line = "1.000 lab 6665 aio 00 001 001 1 2.5\n"
+	wide := strings.Join(strings.Split(line, ""), "\x00")
+	for name, c := range map[string]struct{ text, want string }{
+		"UTF-16LE without a mark": {wide + "\x00", "x.log:1:2: " + charset.NULMessage},
+		"UTF-16BE without a mark": {"\x00" + wide, "x.log:1:1: " + charset.NULMessage},
+		"lone surrogate":          {"\xff\xfe" + strings.Replace(wide, "b\x00", "\x00\xd8", 1) + "\x00", "x.log:1:9: " + charset.InvalidUTF16Message},
+	} {
+		if got := told(t, c.text); len(got) == 0 || got[0] != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+		if !cmp.Equal(byReader(t, strings.NewReader(c.text)), byBlocks(t, strings.NewReader(c.text))) {
 			t.Errorf("%s: the blocks differ from the reader", name)
 		}
 	}

@@ -4,21 +4,24 @@ import (
 	"crypto/x509"
 	"fmt"
 
-	"callboard/player/problem"
+	"callboard/player/problem/charset"
 )
 
-// ReadText is Read for a text file. It converts UTF-16 to UTF-8 and removes a byte
-// order mark.
-func ReadText(name string, most int64) ([]byte, error) { return decoded(Read(name, most)) }
+// ReadText is Read for a text file, which it converts to UTF-8 with charset.Decode.
+func ReadText(name string, most int64) ([]byte, error) { return readText(Read, name, most) }
 
-// ReadNamedText is ReadNamed with the conversions of ReadText.
-func ReadNamedText(name string, most int64) ([]byte, error) { return decoded(ReadNamed(name, most)) }
+// ReadNamedText is ReadNamed with the conversion of ReadText.
+func ReadNamedText(name string, most int64) ([]byte, error) { return readText(ReadNamed, name, most) }
 
-func decoded(data []byte, err error) ([]byte, error) {
+func readText(readFile func(string, int64) ([]byte, error), name string, most int64) ([]byte, error) {
+	data, err := readFile(name, most)
 	if err != nil {
 		return nil, err
 	}
-	text, _ := problem.DecodeText(data)
+	text, invalid := charset.Decode(name, data)
+	if invalid != nil {
+		return nil, invalid
+	}
 	return text, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"unicode/utf16"
 )
@@ -17,17 +18,13 @@ func TestReadText(t *testing.T) {
 		return string(b)
 	}
 	const token = "sécret-0123456789\r\n"
-	const key = "\x9c\x41\x07\xe2\x55\x10\xb3\x7a\x21\x8f\xc4\x66\x02\x39"
 	for name, c := range map[string]struct{ file, want string }{
-		"UTF-8":                  {token, token},
-		"UTF-8 with BOM":         {"\ufeff" + token, token},
-		"UTF-16LE":               {wide(binary.LittleEndian, "\ufeff"+token), token},
-		"UTF-16BE":               {wide(binary.BigEndian, "\ufeff"+token), token},
-		"UTF-16LE without BOM":   {wide(binary.LittleEndian, token), token},
-		"UTF-16BE without BOM":   {wide(binary.BigEndian, token), token},
-		"empty UTF-16":           {"\xff\xfe", ""},
-		"binary key like UTF-16": {"\xff\xfe" + key, "\xff\xfe" + key},
-		"binary key like UTF-8":  {"\ufeff" + key, "\ufeff" + key},
+		"UTF-8":          {token, token},
+		"UTF-8 with BOM": {"\ufeff" + token, token},
+		"UTF-16LE":       {wide(binary.LittleEndian, "\ufeff"+token), token},
+		"UTF-16BE":       {wide(binary.BigEndian, "\ufeff"+token), token},
+		"empty UTF-16":   {"\xff\xfe", ""},
+		"Latin-1":        {"s\xe9cret", "s\xe9cret"},
 	} {
 		path := filepath.Join(t.TempDir(), "token")
 		if err := os.WriteFile(path, []byte(c.file), 0o600); err != nil {
@@ -37,6 +34,22 @@ func TestReadText(t *testing.T) {
 			if got, err := read(path, 100); err != nil || string(got) != c.want {
 				t.Errorf("%s: got %q, %v; want %q", name, got, err, c.want)
 			}
+		}
+	}
+}
+
+func TestReadTextRefusesUndecodableFile(t *testing.T) {
+	for file, want := range map[string]string{
+		"a\x00b\x00":            "token:1:2: found a NUL byte",
+		"\x00a\x00b":            "token:1:1: found a NUL byte",
+		"\xff\xfea\x00\x00\xd8": "token:1:2: found an invalid UTF-16 character",
+	} {
+		path := filepath.Join(t.TempDir(), "token")
+		if err := os.WriteFile(path, []byte(file), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := ReadText(path, 100); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %q, %v; want %s", file, got, err, want)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"callboard/player/iface"
 	"callboard/player/internal/carmen"
 	"callboard/player/problem"
+	"callboard/player/problem/charset"
 )
 
 // CARMEN is a log of the CARMEN toolkit: plain, gzip or bzip2.
@@ -42,7 +43,7 @@ func (f *File) readLayout() (*carmen.Layout, error) {
 	if err != nil {
 		return nil, err
 	}
-	return carmen.ReadLayout(decoded(in)), nil
+	return carmen.ReadLayout(charset.NewReader(in)), nil
 }
 
 func newCARMENSource(f *File, raw io.Reader, o Options) (*carmenSource, error) {
@@ -55,7 +56,7 @@ func newCARMENSource(f *File, raw io.Reader, o Options) (*carmenSource, error) {
 		return nil, err
 	}
 	s := &carmenSource{
-		name: f.name, options: o, layout: layout, in: carmen.NewReader(decoded(in), f.name, layout),
+		name: f.name, options: o, layout: layout, in: carmen.NewReader(charset.NewReader(in), f.name, layout),
 		byTag: map[string]*player.Device{}, counts: map[[2]string]int{},
 	}
 	up := Record{Kind: Up, Robot: carmenRobot}

@@ -15,9 +15,7 @@ import (
 	"callboard/player/internal/carmen"
 	"callboard/player/internal/rosbag"
 	"callboard/player/problem"
-
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"callboard/player/problem/charset"
 )
 
 // headSize is how many unpacked bytes decide a file's format.
@@ -47,7 +45,7 @@ func (f *File) detect() error {
 	case err != nil && err != io.ErrUnexpectedEOF:
 		return fmt.Errorf("run: reading %s: %w", f.name, err)
 	}
-	text, _ := io.ReadAll(decoded(bytes.NewReader(head))) // the head may end inside a character
+	text := charset.Convert(head) // the head may end inside a character
 	switch {
 	case bytes.HasPrefix(head, mcapMagic):
 		f.format = MCAP
@@ -82,11 +80,6 @@ func (f *File) notBag(head []byte) error {
 // Recognized reports whether the file begins like a supported format. Other
 // files are read as Player logs, whose beginning may be damaged.
 func (f *File) Recognized() bool { return !f.unknown }
-
-// decoded converts text with a byte order mark to plain UTF-8.
-func decoded(r io.Reader) io.Reader {
-	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
-}
 
 // unpack decompresses a stream of the file's bytes.
 func (f *File) unpack(raw io.Reader) (io.Reader, error) {

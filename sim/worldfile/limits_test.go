@@ -81,6 +81,7 @@ func TestMessages(t *testing.T) {
 		{"model ( ) )", `a.world:1:11: ")" closes nothing; expected a type, a property, define or include`},
 		{"model ( size [ ] )", `a.world:1:9: size has 0 values; expected [x y z]`},
 		{"\xFF\xFEm\x00o\x00", `a.world:1:1: the file is in UTF-16, which Stage cannot read; expected UTF-8 without a byte order mark`},
+		{"m\x00o\x00", `a.world:1:2: found a NUL byte: the file is binary, or UTF-16 without a byte order mark; expected UTF-8`},
 		{"\xEF\xBB\xBFmodel ( )", `a.world:1:1: a byte order mark is not allowed here; expected a word, a number, a string, a bracket or a comment`},
 		{"model ( sensor ( ) )", `a.world:1:9: sensor is not allowed in a model; expected it in a ranger`},
 		{"model ( obstacle_retrun 1 )", `a.world:1:9: warning: "obstacle_retrun" is not a property of model and has no effect; did you mean "obstacle_return"?`},

@@ -2,6 +2,7 @@ package worldfile
 
 import (
 	"callboard/player/problem"
+	"callboard/player/problem/charset"
 	"callboard/player/problem/lexer"
 	"fmt"
 	"path"
@@ -148,9 +149,12 @@ func (r *reader) read(passing ...lexer.Kind) (lexer.Token, bool) {
 	case t.Unclosed():
 		r.broken = true
 		return t, r.fail(t.Pos, "the string is not closed; expected \" on the same line")
-	case t.Kind == lexer.Wrong && r.lex.Encoding() == "UTF-16":
+	case t.Kind == lexer.Wrong && r.lex.Encoding() == charset.UTF16:
 		r.broken = true
 		return t, r.fail(t.Pos, "the file is in UTF-16, which Stage cannot read; expected UTF-8 without a byte order mark")
+	case t.Kind == lexer.Wrong && strings.HasPrefix(t.Text, "\x00"):
+		r.broken = true
+		return t, r.fail(t.Pos, "%s; expected UTF-8", charset.NULMessage)
 	case t.Kind == lexer.Wrong:
 		r.broken = true
 		return t, r.fail(t.Pos, "%s is not allowed here; expected a word, a number, a string, a bracket or a comment", character(t.Text))

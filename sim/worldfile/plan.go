@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"callboard/player/problem"
+	"callboard/player/problem/charset"
 )
 
 // Grey levels of ReadPlan.
@@ -32,7 +33,7 @@ func ReadPlan(open Open, name string) (pixels *image.Gray, resolution float64, o
 		problems.Errorf(at, "%s", problem.OfFile(err))
 	case isBlank(data):
 		problems.Errorf(at, "the file is empty; expected a picture, or a ROS map with image, resolution and origin")
-	case !isPicture(data) && (IsROSMap(data) || isYAMLName(name)):
+	case !isPicture(data) && (IsROSMap(data) || IsYAMLName(name)):
 		return readROSPlan(open, name, data)
 	default:
 		if pixels, err = decodeLevels(data, brightness); err != nil {
@@ -112,12 +113,21 @@ func decodeLevels(data []byte, level func(grey float64, alpha uint8) uint8) (*im
 	return pixels, nil
 }
 
-// refuseOtherFile returns an error for a picture or an empty YAML file that was given as a world.
+// refuseOtherFile returns an error for a picture, or an empty or undecodable YAML file, that
+// was given as a world.
 func refuseOtherFile(name string, data []byte) (problems problem.List) {
 	at := problem.Place{File: name}
 	if isPicture(data) {
 		problems.Errorf(at, "this is a picture, not a world; to make a world from it, use callboard init DIR --plan FILE --scale METRES_PER_PIXEL")
-	} else if isYAMLName(name) && isBlank(data) {
+		return problems
+	}
+	if !IsYAMLName(name) {
+		return nil
+	}
+	if _, invalid := charset.Decode(name, data); invalid != nil {
+		return problem.List{*invalid}
+	}
+	if isBlank(data) {
 		problems.Errorf(at, "the file is empty; a ROS map needs image, resolution and origin")
 	}
 	return problems
@@ -138,9 +148,10 @@ func isPicture(data []byte) bool {
 	return format != ""
 }
 
-func isBlank(data []byte) bool { return len(bytes.Trim(data, "\ufeff \t\r\n")) == 0 }
+func isBlank(data []byte) bool { return len(bytes.Trim(charset.Convert(data), " \t\r\n")) == 0 }
 
-func isYAMLName(name string) bool {
+// IsYAMLName reports whether a file name ends in .yaml or .yml.
+func IsYAMLName(name string) bool {
 	extension := strings.ToLower(filepath.Ext(name))
 	return extension == ".yaml" || extension == ".yml"
 }

@@ -1,13 +1,13 @@
 package worldfile
 
 import (
-	"bytes"
 	"math"
 	"regexp"
 	"strconv"
 	"strings"
 
 	"callboard/player/problem"
+	"callboard/player/problem/charset"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -15,16 +15,16 @@ import (
 // MaxROSMap is the maximum size of a ROS map's YAML file, in bytes.
 const MaxROSMap = 64 << 10
 
-// rosMapKey matches a line that starts with a key of a map, after any byte order mark.
-var rosMapKey = regexp.MustCompile(`(^|[\r\n])[\x{feff}\x{fffd} \t{"']*(image|resolution|origin|negate|mode|occupied_thresh|free_thresh)["']?[ \t]*:`)
+// rosMapKey matches a line that starts with a key of a map.
+var rosMapKey = regexp.MustCompile(`(^|[\r\n])[ \t{"']*(image|resolution|origin|negate|mode|occupied_thresh|free_thresh)["']?[ \t]*:`)
 
 // yamlVersion matches a version directive. The YAML library accepts only
 // "%YAML 1.1", and OpenCV writes "%YAML:1.0".
-var yamlVersion = regexp.MustCompile(`(?m)^(\x{feff}?)%YAML[: ] *1\.\d`)
+var yamlVersion = regexp.MustCompile(`(?m)^%YAML[: ] *1\.\d`)
 
 // IsROSMap reports whether a file's content is the YAML description of a ROS map.
 func IsROSMap(text []byte) bool {
-	return len(text) <= MaxROSMap && rosMapKey.Match(bytes.ReplaceAll(text, []byte{0}, nil)) // YAML may be UTF-16
+	return len(text) <= MaxROSMap && rosMapKey.Match(charset.Convert(text))
 }
 
 // rosMap is the description of a map, as map_server reads it.
@@ -39,9 +39,13 @@ type rosMap struct {
 	mode       string
 }
 
-func parseROSMap(name string, text []byte) (m rosMap, problems problem.List) {
+func parseROSMap(name string, data []byte) (m rosMap, problems problem.List) {
+	text, invalid := charset.Decode(name, data)
+	if invalid != nil {
+		return m, problem.List{*invalid}
+	}
 	var keys map[string]yaml.Node
-	if err := yaml.Unmarshal(yamlVersion.ReplaceAll(text, []byte("$1#")), &keys); err != nil {
+	if err := yaml.Unmarshal(yamlVersion.ReplaceAll(text, []byte("#")), &keys); err != nil {
 		problems.Errorf(problem.Place{File: name}, "invalid ROS map: %s", strings.Join(strings.Fields(err.Error()), " "))
 		return m, problems
 	}

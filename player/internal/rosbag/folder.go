@@ -14,6 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"callboard/player/problem/charset"
 	"callboard/player/regular"
 )
 
@@ -23,8 +24,7 @@ const maxMetadata = 16 << 20 // bytes of metadata.yaml
 func Resolve(name string) string {
 	if filepath.Base(name) == "metadata.yaml" {
 		text, _ := regular.Read(name, maxMetadata) // the caller reports a file that it cannot open
-		// YAML may be UTF-16.
-		if bytes.Contains(bytes.ReplaceAll(text, []byte{0}, nil), []byte("rosbag2_bagfile_information")) {
+		if bytes.Contains(charset.Convert(text), []byte("rosbag2_bagfile_information")) {
 			return filepath.Dir(name)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"callboard/player/problem"
+	"callboard/player/problem/charset"
 )
 
 // Kind of a token.
@@ -81,11 +82,8 @@ func Stage(file, text string) Lexer { return Lexer{text: text, file: file, line:
 // Offset returns how many bytes have been read.
 func (l *Lexer) Offset() int { return l.at }
 
-// Encoding names the file's encoding, as problem.DecodeText does.
-func (l *Lexer) Encoding() string {
-	_, encoding := problem.DecodeText([]byte(l.text))
-	return encoding
-}
+// Encoding returns the encoding that the file's byte order mark selects, as charset.Marked does.
+func (l *Lexer) Encoding() string { return charset.Marked([]byte(l.text)) }
 
 // Rest returns what has not been read.
 func (l *Lexer) Rest() string { return l.text[l.at:] }

@@ -17,10 +17,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	callboard "callboard/clients/go"
+	"callboard/player/problem/charset"
 	"callboard/subscribe/protocol"
 )
 
@@ -37,7 +35,7 @@ var errTooLong = errors.New("the line is longer than 1 MiB")
 // defaults. A read error is the last line.
 func Lines(input io.Reader, defaults callboard.Reading) iter.Seq[Line] {
 	return func(yield func(Line) bool) {
-		lines := bufio.NewReaderSize(transform.NewReader(input, unicode.BOMOverride(transform.Nop)), protocol.MaxMessage)
+		lines := bufio.NewReaderSize(charset.NewReader(input), protocol.MaxMessage)
 		var err error
 		for number := 1; err == nil; number++ {
 			var text []byte

@@ -13,6 +13,7 @@ import (
 
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/support/filelock"
+	"callboard/player/problem/charset"
 	"callboard/subscribe/protocol"
 )
 
@@ -144,12 +145,15 @@ func encode(state callboard.State) ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-func decode(text []byte) (state callboard.State, err error) {
+func decode(data []byte) (state callboard.State, err error) {
+	text := charset.Convert(data) // the checksum detects a replaced character
 	var content envelope
-	err = json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &content)
+	err = json.Unmarshal(text, &content)
 	switch {
 	case err != nil && bytes.Contains(text, []byte(`"`+format+`"`)):
 		return state, damaged(err)
+	case bytes.IndexByte(text, 0) >= 0:
+		return state, fmt.Errorf("%w (%s)", errForeign, charset.NULMessage)
 	case err != nil || content.Format != format:
 		return state, errForeign
 	case content.Version != version:

@@ -2,6 +2,7 @@ package check
 
 import (
 	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/player/problem/charset"
 	"callboard/player/regular"
 	"callboard/sim"
 	"callboard/sim/worldfile"
@@ -9,7 +10,13 @@ import (
 
 // rosMap checks a file if it is a ROS map, and reports whether it is one.
 func (k *Checker) rosMap(name string) bool {
-	if text, err := regular.Read(name, worldfile.MaxROSMap); err != nil || !worldfile.IsROSMap(text) {
+	text, err := regular.Read(name, worldfile.MaxROSMap)
+	if err != nil {
+		return false
+	}
+	_, invalid := charset.Decode(name, text)
+	undecodableYAML := invalid != nil && worldfile.IsYAMLName(name) // Load reports the cause
+	if !worldfile.IsROSMap(text) && !undecodableYAML {
 		return false
 	}
 	file, problems := worldfile.Load(k.Open, name)
