@@ -127,8 +127,5 @@ type RobotResult struct {
 	Released []HoldEntry `json:"released,omitempty"` // see HoldResult
 }
 
-// NoLockout is the warning for a hold with a reason whose result does not confirm that.
-const NoLockout = "the hold is no lock-out, because a broker of an earlier release has ignored its reason; upgrade it"
-
 // IsLockedOut reports whether the result of a hold, decoded or not, confirms its reason.
 func IsLockedOut(result any) bool { return resultAs[HoldResult](result).LockedOut }

@@ -69,13 +69,3 @@ func resultAs[T any](result any) T {
 	}
 	return converted
 }
-
-// PredatesHolds reports whether an error is that of a broker without hold, take and release.
-func PredatesHolds(code Code, message string) bool {
-	for _, name := range []string{CommandHold, CommandTake, CommandRelease} {
-		if code == BadMessage && strings.HasPrefix(message, `unknown command "`+name+`"`) {
-			return true
-		}
-	}
-	return false
-}

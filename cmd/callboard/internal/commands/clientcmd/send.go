@@ -115,6 +115,9 @@ func sendCommand(ctx context.Context, env *cmdutil.Env, config callboard.Config,
 	if command.HasPattern() {
 		return printPatternResult(env, result, asJSON)
 	}
+	if command.Reason != "" && !protocol.IsLockedOut(result) {
+		return errors.New("the broker did not confirm the lock-out, so any release may end the hold")
+	}
 	if command.Name == protocol.CommandForget && !asJSON {
 		return printForgotten(env, command.Robot, result)
 	}

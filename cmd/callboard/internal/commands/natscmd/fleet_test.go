@@ -14,7 +14,7 @@ import (
 func TestPoolNeedsAName(t *testing.T) {
 	var out strings.Builder
 	env := &cmdutil.Env{Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }}
-	app := &cli.App{Commands: []*cli.Command{Pool(env, "pool").CLI()}}
+	app := &cli.App{Commands: []*cli.Command{Pool(env).CLI()}}
 	err := app.RunContext(t.Context(), []string{"callboard", "pool", "list"})
 	const want = `pool list: missing pool name`
 	if cmdutil.ExitCode(err) != cmdutil.ExitUsage || !strings.Contains(err.Error(), want) {
