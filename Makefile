@@ -12,7 +12,7 @@ SOAK_TIME ?= 60m
 SEEDS_FOR ?= 60s
 SEED     ?= 1
 BIN     := build/callboard
-SOURCES := Makefile go.mod go.sum bridge clients cmd player sim subscribe worlds
+SOURCES := Makefile go.mod go.sum bridge clients cmd internal player sim subscribe worlds
 
 .DEFAULT_GOAL := help
 PLATFORMS := linux/amd64 linux/arm64 linux/arm windows/amd64 darwin/arm64 darwin/amd64
@@ -63,7 +63,7 @@ EXTENSIONS := $(BROKER_E2E)/rules $(BROKER_E2E)/failover $(BROKER_E2E)/ros $(BRO
 	$(COMMAND_E2E)/extensions $(COMMAND_E2E)/ros ./cmd/callboard/internal/experiments/experiment
 
 # These packages take longest. They start first, and the others use the CPU meanwhile.
-SLOWEST        := $(COMMAND_E2E)/mainjob $(BROKER_E2E)/mainjob ./clients/conformance ./cmd/callboard/bench
+SLOWEST        := $(COMMAND_E2E)/mainjob $(BROKER_E2E)/mainjob ./clients/conformance ./cmd/callboard/internal/bench
 SLOWEST_SYSTEM := $(COMMAND_E2E)/manual ./bridge/internal/stress/matrixtest ./clients/conformance ./clients/web $(COMMAND_E2E)/extensions
 
 # The tests that make test has run in full. An edit of a source, test or page outdates the list.
@@ -88,9 +88,9 @@ check: lint test ## the linters, then make test
 compat: ## check for incompatible changes since the last release
 	@$(GO_TEST) ./cmd/callboard/internal/tools/compat
 
-CONCURRENT := player/client player/replay player/roslive player/server clients/go bridge/fleet bridge/gateway \
-	bridge/internal/readings/poses bridge/internal/testing/rig bridge/link bridge/node bridge/node/internal/... bridge/pair bridge/push bridge/push/rosgraph \
-	bridge/record bridge/robots bridge/segment cmd/callboard/internal/experiments/lockstep
+CONCURRENT := player/client bridge/recording/replay bridge/extensions/ros/roslive player/server clients/go bridge/extensions/nats/pool bridge/gateway \
+	bridge/robots/poses internal/testing/rig bridge/link bridge/node bridge/node/internal/... bridge/extensions/standby/pair bridge/push bridge/extensions/ros/rosgraph \
+	bridge/recording/recorder bridge/robots bridge/link/multicast/socket cmd/callboard/internal/experiments/lockstep
 
 # In Go 1.26, the timers of a synctest bubble share one context of the detector, which crashes
 # if two threads use it at once. -cpu 1 prevents that; the detector needs no parallelism.

@@ -8,7 +8,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/overlay"
-	"callboard/bridge/spool"
+	"callboard/bridge/store"
 )
 
 func TestAliveCountsOnlyForTheLastProcess(t *testing.T) {
@@ -34,7 +34,7 @@ func TestAliveCountsOnlyForTheLastProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	// An older release, or a side of a pair, uses the store and leaves the file alone.
-	store, err := spool.Open(spool.Config{Dir: c.Broker.Data, Broker: overlay.BrokerID(c.Broker.ID)})
+	store, err := store.Open(store.Config{Dir: c.Broker.Data, Broker: overlay.BrokerID(c.Broker.ID)})
 	if err != nil {
 		t.Fatal(err)
 	}

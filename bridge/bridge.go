@@ -17,20 +17,20 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/clock"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/support/longlock"
-	"callboard/bridge/metric"
+	"callboard/bridge/extensions/standby/pair"
+	"callboard/bridge/extensions/standby/witness"
 	"callboard/bridge/node"
 	"callboard/bridge/overlay"
-	"callboard/bridge/pair"
 	"callboard/bridge/push"
-	"callboard/bridge/spool"
-	"callboard/bridge/witness"
+	"callboard/bridge/store"
+	"callboard/internal/clock"
+	"callboard/internal/longlock"
+	"callboard/internal/metric"
+	"callboard/internal/rosdef"
 	"callboard/player"
 	"callboard/player/floorplan"
-	"callboard/player/rosdef"
 	"callboard/subscribe/condition"
 
 	"golang.org/x/sync/errgroup"
@@ -77,7 +77,7 @@ type Config struct {
 	Host Host
 	// Dial connects to Player servers; nil: Host does.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
-	// Stop ends New with spool.ErrStopped, however much of an earlier life there
+	// Stop ends New with store.ErrStopped, however much of an earlier life there
 	// is to read; nil: nothing does.
 	Stop   <-chan struct{}
 	Logger *slog.Logger // default: discard
@@ -96,7 +96,7 @@ type Bridge struct {
 	config   Config // as at startup
 	clock    clock.Clock
 	listener net.Listener
-	store    *spool.Store
+	store    *store.Store
 	stopped  overlay.Instant // when the previous process last ran; 0: unknown
 	metrics  *metric.Set
 	push     *push.Server
@@ -168,11 +168,11 @@ func (b *Bridge) build() error {
 		}
 	}
 	b.stopped = b.lastAlive()
-	store := spool.Config{Dir: c.Broker.Data, Broker: overlay.BrokerID(c.Broker.ID), Logger: b.config.Logger, Stop: b.config.Stop}
+	storeConfig := store.Config{Dir: c.Broker.Data, Broker: overlay.BrokerID(c.Broker.ID), Logger: b.config.Logger, Stop: b.config.Stop}
 	if b.config.Host != nil {
-		store.BootID = simulatedBootID
+		storeConfig.BootID = simulatedBootID
 	}
-	if b.store, err = spool.Open(store); err != nil {
+	if b.store, err = store.Open(storeConfig); err != nil {
 		return err
 	}
 	b.measureStore(b.metrics)
@@ -227,13 +227,13 @@ func (b *Bridge) words() any {
 }
 
 // scenario answers GET /api/scenario.
-func (b *Bridge) scenario(grant attach.Grant) ([]byte, error) {
+func (b *Bridge) scenario(grant clientapi.Grant) ([]byte, error) {
 	s := b.settings.Load().Scenario()
 	maps.DeleteFunc(s.Robots, func(name string, _ config.Robot) bool { return !grant.Allows(name) })
 	return s.Text()
 }
 
-func (b *Bridge) newPush(broker attach.Broker) error {
+func (b *Bridge) newPush(broker clientapi.Broker) error {
 	c := b.config.Config
 	usesProximity := func(condition string) bool {
 		program, problem := b.settings.Load().compiler.Condition(condition)
@@ -268,7 +268,7 @@ func (b *Bridge) newPush(broker attach.Broker) error {
 
 // plan returns a world's floor plan: the one that was handed in, or what a Player
 // server has told. It is for those who may see a robot there.
-func (b *Bridge) plan(ctx context.Context, world string, grant attach.Grant) ([]byte, bool) {
+func (b *Bridge) plan(ctx context.Context, world string, grant clientapi.Grant) ([]byte, bool) {
 	l := b.life.Load()
 	if l == nil || !grant.AllRobots() && !l.node.AnyIn(ctx, world, grant) {
 		return nil, false
@@ -300,14 +300,14 @@ func (b *Bridge) grid(world string) *floorplan.Grid {
 
 // measureStore adds what the store counts.
 func (b *Bridge) measureStore(metrics *metric.Set) {
-	add := func(name, help string, value func(spool.Stats) float64) {
+	add := func(name, help string, value func(store.Stats) float64) {
 		metrics.Func("callboard_spool_"+name, help, func() float64 { return value(b.store.Stats()) })
 	}
-	add("records_total", "Records appended.", func(s spool.Stats) float64 { return float64(s.Records) })
-	add("bytes_total", "Bytes appended.", func(s spool.Stats) float64 { return float64(s.Bytes) })
-	add("commits_total", "Commits to the disk.", func(s spool.Stats) float64 { return float64(s.Commits) })
-	add("failures_total", "Commits that failed.", func(s spool.Stats) float64 { return float64(s.Failures) })
-	add("waiting_bytes", "Bytes appended and not on the disk yet.", func(s spool.Stats) float64 { return float64(s.Waiting) })
+	add("records_total", "Records appended.", func(s store.Stats) float64 { return float64(s.Records) })
+	add("bytes_total", "Bytes appended.", func(s store.Stats) float64 { return float64(s.Bytes) })
+	add("commits_total", "Commits to the disk.", func(s store.Stats) float64 { return float64(s.Commits) })
+	add("failures_total", "Commits that failed.", func(s store.Stats) float64 { return float64(s.Failures) })
+	add("waiting_bytes", "Bytes appended and not on the disk yet.", func(s store.Stats) float64 { return float64(s.Waiting) })
 }
 
 // Run serves until ctx ends. It can be called once, and closes the Bridge.
@@ -421,7 +421,7 @@ func queues(all []config.Queue) []overlay.QueueConfig {
 func tokens(all []config.Token) []push.Token {
 	out := make([]push.Token, len(all))
 	for i, t := range all {
-		g := attach.Grant{Token: t.Name, Robots: t.Robots, Queues: t.Queues}
+		g := clientapi.Grant{Token: t.Name, Robots: t.Robots, Queues: t.Queues}
 		for _, may := range t.May {
 			g.Subscribe = g.Subscribe || may == config.MaySubscribe
 			g.Command = g.Command || may == config.MayCommand

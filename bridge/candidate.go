@@ -9,10 +9,10 @@ import (
 	"fmt"
 	"time"
 
-	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/drive/holds"
+	"callboard/bridge/extensions/nats/natsstore"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
-	"callboard/bridge/stream"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -21,7 +21,7 @@ import (
 // stream until it has the lease, and is the broker for a term.
 type candidate struct {
 	*Bridge
-	stream *stream.Stream
+	stream *natsstore.Stream
 	next   *life // restores, and is to be started
 
 	unstoredHolds []robots.StoredHold // of its last term
@@ -31,7 +31,7 @@ type candidate struct {
 func (b *Bridge) newCandidate() error {
 	c := b.config.Config
 	b.store.Restored() // let go of it: the stream says what there is
-	p := &candidate{Bridge: b, stream: stream.New(stream.Config{
+	p := &candidate{Bridge: b, stream: natsstore.New(natsstore.Config{
 		Store: *c.Store, Broker: c.Broker.ID, URL: b.WebSocketURL(), Cache: b.store, Metrics: b.metrics, Logger: b.config.Logger,
 	})}
 	b.role, b.gate = p, newGate(p.why)
@@ -55,7 +55,7 @@ func (p *candidate) why() string {
 	return "this process is waiting for the broker's lease"
 }
 
-// Replace implements stream.Follower.
+// Replace implements natsstore.Follower.
 func (p *candidate) Replace(records []overlay.Record) (err error) {
 	if p.next, err = p.newLife(nil); err == nil {
 		p.Restore(records)
@@ -63,10 +63,10 @@ func (p *candidate) Replace(records []overlay.Record) (err error) {
 	return err
 }
 
-// Restore implements stream.Follower.
+// Restore implements natsstore.Follower.
 func (p *candidate) Restore(records []overlay.Record) { p.next.node.Restore(records) }
 
-// Held implements stream.Follower.
+// Held implements natsstore.Follower.
 func (p *candidate) Held() {
 	p.gate.turnAway()
 	for _, h := range p.unstoredHolds { // the other process may release the robot
@@ -84,7 +84,7 @@ func (p *candidate) run(ctx context.Context) error {
 			if err == nil {
 				err = p.serve(running, term)
 			}
-			if errors.Is(err, stream.ErrSteppedDown) {
+			if errors.Is(err, natsstore.ErrSteppedDown) {
 				p.config.Logger.Error("this process is no longer the broker; it is now a follower", "why", err)
 			} else if running.Err() == nil {
 				return err
@@ -96,7 +96,7 @@ func (p *candidate) run(ctx context.Context) error {
 }
 
 // serve is the broker until ctx ends, or the term does.
-func (p *candidate) serve(ctx context.Context, term *stream.Term) error {
+func (p *candidate) serve(ctx context.Context, term *natsstore.Term) error {
 	l := p.next
 	p.next = nil
 	storing, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -106,7 +106,7 @@ func (p *candidate) serve(ctx context.Context, term *stream.Term) error {
 	l.tenure = term
 	l.stranded = func() bool {
 		_, refused := term.Kept()
-		return errors.Is(refused, stream.ErrSteppedDown)
+		return errors.Is(refused, natsstore.ErrSteppedDown)
 	}
 	l.node.Begin(term, term.Lost, nil)
 	err := l.build(nil)

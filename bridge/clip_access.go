@@ -13,14 +13,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/clips/clipview"
+	"callboard/bridge/extensions/rules/clip/clipview"
 	"callboard/bridge/push"
+	"callboard/bridge/recording"
 	"callboard/bridge/robots"
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
-	"callboard/player/run"
 	"callboard/subscribe/protocol"
 )
 
@@ -58,7 +58,7 @@ type foundClip struct {
 	at   time.Time
 }
 
-func (c *clips) List(grant attach.Grant) ([]robots.Clip, error) {
+func (c *clips) List(grant clientapi.Grant) ([]robots.Clip, error) {
 	l := c.bridge.life.Load()
 	switch {
 	case !grant.Subscribe:
@@ -69,7 +69,7 @@ func (c *clips) List(grant attach.Grant) ([]robots.Clip, error) {
 	return slices.DeleteFunc(append([]robots.Clip{}, l.robots.Clips()...), func(one robots.Clip) bool { return !grant.Allows(one.Robot) }), nil
 }
 
-func (c *clips) Find(ctx context.Context, name string, grant attach.Grant) (robots.Clip, error) {
+func (c *clips) Find(ctx context.Context, name string, grant clientapi.Grant) (robots.Clip, error) {
 	clip, err := c.lookUp(name, grant)
 	if err != nil || grant.AllRobots() {
 		return clip, err
@@ -89,7 +89,7 @@ func (c *clips) Find(ctx context.Context, name string, grant attach.Grant) (robo
 }
 
 // lookUp reuses a recent result, because a viewer makes many requests and List reads folders.
-func (c *clips) lookUp(name string, grant attach.Grant) (robots.Clip, error) {
+func (c *clips) lookUp(name string, grant clientapi.Grant) (robots.Clip, error) {
 	const reuseFor = time.Second
 	if last := c.found.Load(); last != nil && last.clip.Name == name && time.Since(last.at) < reuseFor && grant.Subscribe && grant.Allows(last.clip.Robot) {
 		return last.clip, nil
@@ -109,7 +109,7 @@ func (c *clips) contentsOf(ctx context.Context, clip robots.Clip) (clipContents,
 	if contents, ok := c.surveyed[clip]; ok {
 		return contents, nil
 	}
-	file, err := run.Open(clip.Path)
+	file, err := recording.Open(clip.Path)
 	if err != nil {
 		return clipContents{}, err
 	}
@@ -133,8 +133,8 @@ func (c *clips) contentsOf(ctx context.Context, clip robots.Clip) (clipContents,
 }
 
 // hasForeignTopic looks at each message, because a survey has no description of a topic that was closed.
-func hasForeignTopic(ctx context.Context, file *run.File) (bool, error) {
-	reader, err := file.Reader(run.Options{Want: func(*player.Device, uint8) bool { return false }})
+func hasForeignTopic(ctx context.Context, file *recording.File) (bool, error) {
+	reader, err := file.Reader(recording.Options{Want: func(*player.Device, uint8) bool { return false }})
 	if err != nil {
 		return false, err
 	}
@@ -147,7 +147,7 @@ func hasForeignTopic(ctx context.Context, file *run.File) (bool, error) {
 		case errors.As(err, new(*problem.Problem)): // skipped, as in a survey
 		case err != nil:
 			return false, err
-		case record.Kind == run.Data && record.Device.Annotation.Topic != nil && record.Device.Annotation.Topic.Foreign:
+		case record.Kind == recording.Data && record.Device.Annotation.Topic != nil && record.Device.Annotation.Topic.Foreign:
 			return true, nil
 		}
 	}

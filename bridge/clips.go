@@ -1,9 +1,9 @@
 package bridge
 
-import "callboard/player/run"
+import "callboard/bridge/recording"
 
 // clipFiles returns what is attached to a clip: the floor plan of its world, and the scenario.
-func (b *life) clipFiles(world string) (*run.World, error) {
+func (b *life) clipFiles(world string) (*recording.World, error) {
 	var plan []byte
 	if b.config.World != nil {
 		plan, _ = b.config.World(world)
@@ -11,11 +11,11 @@ func (b *life) clipFiles(world string) (*run.World, error) {
 	if plan == nil {
 		plan, _ = b.robots.Plan(world)
 	}
-	files := &run.World{}
+	files := &recording.World{}
 	if plan != nil {
-		files.Files = append(files.Files, run.PlanFile(world, plan))
+		files.Files = append(files.Files, recording.PlanFile(world, plan))
 	}
 	text, err := b.settings.Load().Scenario().Text()
-	files.Files = append(files.Files, run.WorldFile{Name: run.ScenarioFile, Data: text})
+	files.Files = append(files.Files, recording.WorldFile{Name: recording.ScenarioFile, Data: text})
 	return files, err
 }

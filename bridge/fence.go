@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"callboard/bridge/robots"
-	"callboard/player/deadline"
+	"callboard/internal/deadline"
 )
 
 // tenure is a right to command robots that another process can take over: being a

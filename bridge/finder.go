@@ -13,15 +13,15 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/adhoc"
 	"callboard/bridge/beacon"
-	"callboard/bridge/clock"
 	"callboard/bridge/config"
 	"callboard/bridge/link"
-	"callboard/bridge/lograte"
-	"callboard/bridge/metric"
+	"callboard/bridge/link/adhoc"
 	"callboard/bridge/node"
 	"callboard/bridge/overlay"
+	"callboard/internal/clock"
+	"callboard/internal/lograte"
+	"callboard/internal/metric"
 )
 
 // heardBeacons is how many datagrams may wait to be looked at; more are lost, as on

@@ -6,13 +6,13 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
+	"callboard/bridge/extensions/standby/pair"
 	"callboard/bridge/node"
-	"callboard/bridge/pair"
 	"callboard/subscribe/protocol"
 )
 
-// gate is what clients attach to (attach.Broker) at a process that is the broker only at
+// gate is what clients attach to (clientapi.Broker) at a process that is the broker only at
 // times: the broker while it is, else nothing but the word of where that is.
 type gate struct {
 	why  func() string // it is shut
@@ -32,7 +32,7 @@ type gate struct {
 
 // gated is a client's connection.
 type gated struct {
-	out    attach.Outbox
+	out    clientapi.Outbox
 	remote string
 
 	node    *node.Node // that it is attached to; nil: to none yet
@@ -102,7 +102,7 @@ func (g *gate) isOpen() bool {
 }
 
 // RemotePlan returns another broker's floor plan while the gate is open.
-func (g *gate) RemotePlan(ctx context.Context, world string, grant attach.Grant) ([]byte, bool) {
+func (g *gate) RemotePlan(ctx context.Context, world string, grant clientapi.Grant) ([]byte, bool) {
 	g.mu.Lock()
 	n := g.node
 	g.mu.Unlock()
@@ -158,8 +158,8 @@ func (g *gate) word() any {
 	return &protocol.Standby{Op: protocol.OpStandby, Term: g.term, URL: g.side.otherURL()}
 }
 
-// Connect implements attach.Broker.
-func (g *gate) Connect(out attach.Outbox, remote string) uint64 {
+// Connect implements clientapi.Broker.
+func (g *gate) Connect(out clientapi.Outbox, remote string) uint64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.last++
@@ -167,8 +167,8 @@ func (g *gate) Connect(out attach.Outbox, remote string) uint64 {
 	return g.last
 }
 
-// Disconnect implements attach.Broker.
-func (g *gate) Disconnect(conn uint64, how attach.Ending) {
+// Disconnect implements clientapi.Broker.
+func (g *gate) Disconnect(conn uint64, how clientapi.Ending) {
 	g.mu.Lock()
 	c := g.conns[conn]
 	delete(g.conns, conn)
@@ -178,8 +178,8 @@ func (g *gate) Disconnect(conn uint64, how attach.Ending) {
 	}
 }
 
-// Hello implements attach.Broker.
-func (g *gate) Hello(ctx context.Context, conn uint64, m protocol.Hello, grant attach.Grant) error {
+// Hello implements clientapi.Broker.
+func (g *gate) Hello(ctx context.Context, conn uint64, m protocol.Hello, grant clientapi.Grant) error {
 	g.await(ctx)
 	g.mu.Lock()
 	c, n, begun := g.conns[conn], g.node, g.begun
@@ -231,7 +231,7 @@ func (g *gate) of(conn uint64) (*node.Node, uint64, error) {
 	return nil, 0, unavailable("this connection only reports which side of the pair is active")
 }
 
-// Subscribe implements attach.Broker, as do those that follow.
+// Subscribe implements clientapi.Broker, as do those that follow.
 func (g *gate) Subscribe(ctx context.Context, conn uint64, m protocol.Subscribe) error {
 	n, c, err := g.of(conn)
 	if err != nil {
@@ -297,7 +297,7 @@ func (g *gate) now(ctx context.Context) (*node.Node, error) {
 	return g.node, nil
 }
 
-func (g *gate) Command(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
+func (g *gate) Command(ctx context.Context, grant clientapi.Grant, m protocol.Command) (any, error) {
 	n, err := g.now(ctx)
 	if err != nil {
 		return nil, err
@@ -306,7 +306,7 @@ func (g *gate) Command(ctx context.Context, grant attach.Grant, m protocol.Comma
 }
 
 // Accept does not wait at a shut gate. The broker then accepts the command when it gets it.
-func (g *gate) Accept(ctx context.Context, grant attach.Grant, m protocol.Command) context.Context {
+func (g *gate) Accept(ctx context.Context, grant clientapi.Grant, m protocol.Command) context.Context {
 	g.mu.Lock()
 	n := g.node
 	g.mu.Unlock()
@@ -316,7 +316,7 @@ func (g *gate) Accept(ctx context.Context, grant attach.Grant, m protocol.Comman
 	return n.Accept(ctx, grant, m)
 }
 
-func (g *gate) List(ctx context.Context, what string, grant attach.Grant) (any, error) {
+func (g *gate) List(ctx context.Context, what string, grant clientapi.Grant) (any, error) {
 	n, err := g.now(ctx)
 	if err != nil {
 		return nil, err

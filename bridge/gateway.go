@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"callboard/bridge/gateway"
+	"callboard/internal/connlimit"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/listener"
 )
 
 // newGateway makes the Player servers that programs attach to, if any.
@@ -17,7 +17,7 @@ func (b *life) newGateway() error {
 	}
 	cfg := gateway.Config{
 		Listen: c.Gateway.Listen, Players: c.gatewayPlayers(), Offsets: c.ports, Broker: b.node, Owner: gatewayOwner{b},
-		Limits: listener.Limits{Connections: c.Limits.Connections}, Metrics: b.metrics, Logger: b.config.Logger,
+		Limits: connlimit.Limits{Connections: c.Limits.Connections}, Metrics: b.metrics, Logger: b.config.Logger,
 		Layouts: iface.Version(c.Gateway.PlayerVersion), Bind: b.config.host().Listen,
 	}
 	if b.side != nil {

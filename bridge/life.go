@@ -9,16 +9,16 @@ import (
 
 	"callboard/bridge/beacon"
 	"callboard/bridge/config"
+	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/gateway"
 	"callboard/bridge/link"
-	"callboard/bridge/metric"
+	"callboard/bridge/link/multicast/socket"
 	"callboard/bridge/node"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
-	"callboard/bridge/segment"
-	"callboard/bridge/shadow"
+	"callboard/internal/deadline"
+	"callboard/internal/metric"
 	"callboard/player/client"
-	"callboard/player/deadline"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 
@@ -45,7 +45,7 @@ type life struct {
 	links        *link.Links      // nil until it is built
 	linksRest    time.Duration    // before they begin
 	finder       *finder          // nil: its neighbours are configured
-	segments     []*segment.Segment
+	segments     []*socket.Segment
 	beacon       *beacon.Sender              // nil: it is not announced
 	member       func(context.Context) error // has it read its share of a fleet; nil: of none
 	shares       map[string]share            // by address; guarded by reloading

@@ -9,8 +9,8 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/link"
+	"callboard/bridge/link/multicast/socket"
 	"callboard/bridge/overlay"
-	"callboard/bridge/segment"
 )
 
 // newLinks makes the links. A broker without neighbours has them too, since a reload may add some.
@@ -99,7 +99,7 @@ func (b *life) newSegments() ([]link.Segment, error) {
 		if err != nil {
 			return nil, fmt.Errorf("segment %s: %w", c.Group, err)
 		}
-		s, err := segment.Open(segment.Config{Interface: c.Interface, Group: group, Datagram: c.Datagram, Logger: b.config.Logger})
+		s, err := socket.Open(socket.Config{Interface: c.Interface, Group: group, Datagram: c.Datagram, Logger: b.config.Logger})
 		if err != nil {
 			return nil, err
 		}

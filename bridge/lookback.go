@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -18,7 +18,7 @@ const (
 // lookBack answers POST /api/lookback: how often the subscribe in the body would have
 // fired in the last minute. Any request, also an empty one, has that minute kept for
 // the next.
-func (b *Bridge) lookBack(ctx context.Context, body []byte, grant attach.Grant) (any, error) {
+func (b *Bridge) lookBack(ctx context.Context, body []byte, grant clientapi.Grant) (any, error) {
 	l, c := b.life.Load(), b.config.Config
 	if l == nil {
 		return nil, errors.New("this broker is not reading any robots")

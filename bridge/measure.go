@@ -2,7 +2,7 @@ package bridge
 
 import (
 	"callboard/bridge/link"
-	"callboard/bridge/metric"
+	"callboard/internal/metric"
 )
 
 // segmentFigure is one number of a segment.

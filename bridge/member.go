@@ -5,7 +5,7 @@ package bridge
 import (
 	"context"
 
-	"callboard/bridge/fleet"
+	"callboard/bridge/extensions/nats/pool"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 )
@@ -13,7 +13,7 @@ import (
 // newMember returns what has the broker read its share of a fleet.
 func (b *life) newMember() (func(context.Context) error, error) {
 	c := b.settings.Load()
-	member := fleet.New(fleet.Config{
+	member := pool.New(pool.Config{
 		Fleet: *c.Fleet, Broker: c.Broker.ID, Own: c.Players, Reader: shareReader{b}, Clock: b.clock, Metrics: b.metrics, Logger: b.config.Logger,
 		Limits: func() string { return b.settings.Load().limits },
 	})
@@ -36,10 +36,10 @@ func (b *life) newMember() (func(context.Context) error, error) {
 	return member.Run, nil
 }
 
-// shareReader implements fleet.Reader.
+// shareReader implements pool.Reader.
 type shareReader struct{ *life }
 
-func (r shareReader) Add(shares []fleet.Share) error {
+func (r shareReader) Add(shares []pool.Share) error {
 	r.reloading.Lock()
 	defer r.reloading.Unlock()
 	var servers []robots.Server

@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"callboard/bridge/internal/support/wake"
+	"callboard/internal/wake"
 )
 
 // orders are what a side is to do, in order. Putting one in waits for nothing.

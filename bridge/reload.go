@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/clock"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/readings/poses"
-	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
+	"callboard/bridge/robots/poses"
+	"callboard/internal/clock"
+	"callboard/internal/metric"
 )
 
 // Reload applies the configuration that load returns, which must be completed and valid.

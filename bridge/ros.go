@@ -7,11 +7,11 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/remembered/members"
-	"callboard/bridge/internal/support/wake"
+	"callboard/bridge/extensions/ros/roslive"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/members"
+	"callboard/internal/wake"
 	"callboard/player"
-	"callboard/player/roslive"
 )
 
 // rosSource is the connection to the bridge of one [[ros]].

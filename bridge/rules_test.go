@@ -5,18 +5,25 @@ import (
 	"os"
 	"path"
 	"regexp"
-	"strings"
 	"testing"
 )
 
 // ruleProtocols maps a folder to the protocol whose rules it cites, as listed in
 // CONTRIBUTING.md.
 var ruleProtocols = map[string]string{
-	"bridge/overlay": "overlay", "bridge/adhoc": "overlay", "bridge/mutanttest": "overlay", "clients/go": "overlay",
-	"bridge/standby": "standby", "bridge/pair": "standby", "bridge/shadow": "standby",
-	"bridge/node": "standby", "bridge/robots": "standby", "bridge": "standby",
-	"bridge/multicast": "multicast",
-	"bridge/stream":    "NATS", "bridge/fleet": "NATS",
+	"bridge/overlay": "overlay", "bridge/link/adhoc": "overlay", "bridge/extensions/tasks": "overlay", "clients/go": "overlay",
+	"bridge/extensions/standby": "standby", "bridge": "standby",
+	"bridge/link/multicast":            "multicast",
+	"bridge/extensions/nats/natsstore": "NATS", "bridge/extensions/nats/pool": "NATS",
+}
+
+// protocolOf returns the protocol of the nearest listed folder above a file.
+func protocolOf(name string) string {
+	folder := path.Dir(name)
+	for ruleProtocols[folder] == "" {
+		folder = path.Dir(folder)
+	}
+	return ruleProtocols[folder]
 }
 
 func TestRuleNumbersResolve(t *testing.T) {
@@ -33,11 +40,7 @@ func TestRuleNumbersResolve(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		folders := strings.Split(path.Dir(name), "/")
-		if strings.HasPrefix(name, "bridge/internal/e2e/") { // these test the package bridge
-			folders = folders[:1]
-		}
-		protocol := ruleProtocols[path.Join(folders[:min(2, len(folders))]...)]
+		protocol := protocolOf(name)
 		for _, number := range citation.FindAll(text, -1) {
 			cited[rule{protocol, string(number)}] = name
 		}

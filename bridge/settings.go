@@ -7,11 +7,11 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/gateway"
-	"callboard/bridge/internal/support/certdates"
 	"callboard/bridge/link"
 	"callboard/bridge/overlay"
 	"callboard/bridge/push"
-	"callboard/player/regular"
+	"callboard/internal/certdates"
+	"callboard/internal/safefile"
 	"callboard/subscribe/condition"
 )
 
@@ -55,7 +55,7 @@ func newSettings(c *config.Config, ports map[string]int) (s *settings, err error
 		if s.linkTLS, err = link.LoadTLS(c.TLS.Cert, c.TLS.Key, c.TLS.ClientCA); err != nil {
 			return nil, err
 		}
-		text, err := regular.ReadText(c.TLS.ClientCA, regular.MaxPEM)
+		text, err := safefile.ReadText(c.TLS.ClientCA, safefile.MaxPEM)
 		if err != nil {
 			return nil, err
 		}
@@ -68,7 +68,7 @@ func newSettings(c *config.Config, ports map[string]int) (s *settings, err error
 }
 
 func (s *settings) loadCertificate() (err error) {
-	if s.certificate, err = regular.KeyPair(s.TLS.Cert, s.TLS.Key); err != nil {
+	if s.certificate, err = safefile.KeyPair(s.TLS.Cert, s.TLS.Key); err != nil {
 		return err
 	}
 	s.chain = certdates.Chain(s.certificate.Certificate)

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/extensions/standby"
+	"callboard/bridge/extensions/standby/pair"
 	"callboard/bridge/link"
-	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
-	"callboard/bridge/pair"
-	"callboard/bridge/spool"
-	"callboard/bridge/standby"
+	"callboard/bridge/store"
+	"callboard/internal/metric"
 	"callboard/subscribe/protocol"
 
 	"golang.org/x/sync/errgroup"
@@ -151,7 +151,7 @@ func (s *side) Wanted(what string) {
 }
 
 // Replace implements pair.Role.
-func (s *side) Replace(with *spool.Snapshot) {
+func (s *side) Replace(with *store.Snapshot) {
 	s.rebuild(func(ctx context.Context) error { return s.renew(ctx, with) })
 }
 
@@ -251,7 +251,7 @@ func (s *side) restore(number uint64, b standby.Batch) {
 }
 
 // renew puts a broker that has restored a snapshot in the place of the one there was.
-func (s *side) renew(ctx context.Context, with *spool.Snapshot) error {
+func (s *side) renew(ctx context.Context, with *store.Snapshot) error {
 	l, err := s.newLife(nil)
 	if err := errors.Join(err, s.drop()); err != nil {
 		return err

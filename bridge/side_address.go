@@ -8,15 +8,15 @@ import (
 	"os/exec"
 	"syscall"
 
-	"callboard/bridge/metric"
-	"callboard/bridge/virtual"
+	"callboard/bridge/extensions/standby/virtualip"
+	"callboard/internal/metric"
 )
 
 // virtualAddress returns standby.address, and whether it is set.
-func (s *side) virtualAddress() (virtual.Config, bool) {
+func (s *side) virtualAddress() (virtualip.Config, bool) {
 	c := s.config.Config.Standby
 	address, err := netip.ParsePrefix(c.Address) // validated with the configuration
-	return virtual.Config{Address: address, Interface: c.Interface}, err == nil
+	return virtualip.Config{Address: address, Interface: c.Interface}, err == nil
 }
 
 // monitorAddress adds the address metric, and logs a problem before a takeover depends on it.
@@ -36,7 +36,7 @@ func (s *side) move(ctx context.Context) {
 	c := s.config.Config.Standby
 	if address, ok := s.virtualAddress(); ok {
 		t := seconds(c.Heartbeat)
-		s.moving.Go(func() { virtual.Keep(ctx, address, s.recordAddress, t, 10*t) })
+		s.moving.Go(func() { virtualip.Keep(ctx, address, s.recordAddress, t, 10*t) })
 	}
 	if len(c.OnActive) > 0 {
 		s.moving.Go(func() {
@@ -77,7 +77,7 @@ func (s *side) addressProblem() string {
 	if result := s.addressResult.Load(); result != nil {
 		err = *result
 	} else if address, ok := s.virtualAddress(); ok {
-		err = explainAddress(virtual.Check(address))
+		err = explainAddress(virtualip.Check(address))
 	}
 	if err != nil {
 		return err.Error()

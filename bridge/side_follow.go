@@ -4,12 +4,12 @@ import (
 	"context"
 	"time"
 
-	"callboard/bridge/shadow"
-	"callboard/bridge/standby"
+	"callboard/bridge/extensions/standby"
+	"callboard/bridge/extensions/standby/shadow"
 )
 
 // What a standby makes of what the active tells beside its records: which readings it
-// has tested, and by which sets (bridge/shadow).
+// has tested, and by which sets (bridge/extensions/standby/shadow).
 
 // What is lacking is looked for so often, and asked for again after so long.
 const (

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/drive/holds"
+	"callboard/bridge/extensions/standby"
 	"callboard/bridge/robots"
-	"callboard/bridge/standby"
 )
 
 // holdMessage passes between the sides.

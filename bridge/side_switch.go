@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"callboard/bridge/pair"
-	"callboard/bridge/standby"
+	"callboard/bridge/extensions/standby"
+	"callboard/bridge/extensions/standby/pair"
 )
 
 // switchWait is how long a switch waits for commands, and then for the other side to answer.

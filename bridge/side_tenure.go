@@ -3,7 +3,7 @@ package bridge
 import (
 	"sync/atomic"
 
-	"callboard/bridge/pair"
+	"callboard/bridge/extensions/standby/pair"
 )
 
 // sideTenure is the tenure of a pair's active side.

@@ -12,9 +12,9 @@ import (
 	"slices"
 	"sync"
 
-	"callboard/bridge/internal/driving/holds"
-	"callboard/bridge/internal/support/wake"
+	"callboard/bridge/drive/holds"
 	"callboard/bridge/robots"
+	"callboard/internal/wake"
 )
 
 // robotHold is one hold of one robot.

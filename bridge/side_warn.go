@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"callboard/bridge/pair"
+	"callboard/bridge/extensions/standby/pair"
 )
 
 // A pair that is not in step for so long, and a witness that is away for so long,

@@ -6,13 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/why"
+	"callboard/bridge/clientapi"
+	"callboard/bridge/extensions/rules/why"
 	"callboard/subscribe/protocol"
 )
 
 // why answers POST /api/why.
-func (b *Bridge) why(ctx context.Context, body []byte, grant attach.Grant) (any, error) {
+func (b *Bridge) why(ctx context.Context, body []byte, grant clientapi.Grant) (any, error) {
 	l := b.life.Load()
 	if l == nil {
 		return nil, errors.New("this broker is not reading any robots")

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 )

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"callboard/subscribe/condition"
+	"callboard/subscribe/input/freshness"
 	"callboard/subscribe/internal/eventtime"
-	"callboard/subscribe/internal/freshness"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )

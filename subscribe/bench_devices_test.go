@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"testing"
 
+	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 )
 
 // BenchmarkDevices judges one robot, half of whose devices are lasers. An operation is one reading.

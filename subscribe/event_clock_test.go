@@ -6,7 +6,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/input"
+	"callboard/subscribe/input"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )

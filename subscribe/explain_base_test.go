@@ -5,7 +5,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/input"
+	"callboard/subscribe/input"
 	"callboard/subscribe/protocol"
 )
 

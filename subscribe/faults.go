@@ -1,7 +1,7 @@
 package subscribe
 
 import (
-	"callboard/player/input"
+	"callboard/subscribe/input"
 	"callboard/subscribe/view"
 )
 

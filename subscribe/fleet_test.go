@@ -10,8 +10,8 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/input"
 	"callboard/subscribe"
+	"callboard/subscribe/input"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"

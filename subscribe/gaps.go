@@ -3,8 +3,8 @@ package subscribe
 import (
 	"slices"
 
-	"callboard/player/input"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/input"
 	"callboard/subscribe/internal/health"
 	"callboard/subscribe/internal/posereport"
 	"callboard/subscribe/internal/stamps"

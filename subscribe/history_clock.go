@@ -3,7 +3,7 @@ package subscribe
 import (
 	"math"
 
-	"callboard/player/input"
+	"callboard/subscribe/input"
 	"callboard/subscribe/internal/temporal"
 )
 

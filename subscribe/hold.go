@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"callboard/player"
-	"callboard/player/input"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/input"
 	"callboard/subscribe/internal/stamps"
 	"callboard/subscribe/internal/temporal"
 	"callboard/subscribe/view"

@@ -10,9 +10,9 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/input"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/condition/conditiontest"
+	"callboard/subscribe/input"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 
@@ -267,7 +267,7 @@ func TestSameAsNaive(t *testing.T) {
 			slices.Sort(found)
 			got.got = append(got.got, fmt.Sprintf("%s:%d@%v %s", m.Interface, m.Index, m.Time, strings.Join(found, " ")))
 		}
-		// Plain expr knows no timeouts and no steps; internal/lawtest has those.
+		// Plain expr knows no timeouts and no steps; the package lawtest has those.
 		got.config.Need = func(*Subscription, view.Source) (input.Need, bool) { return input.Need{Timeout: 1e6}, true }
 		time := 0.0
 		newSet := func() Set {

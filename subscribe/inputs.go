@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"callboard/player/input"
+	"callboard/subscribe/input"
 	"callboard/subscribe/internal/health"
 	"callboard/subscribe/view"
 )

@@ -2,7 +2,7 @@ package subscribe
 
 import (
 	"callboard/player"
-	"callboard/player/input"
+	"callboard/subscribe/input"
 	"callboard/subscribe/view"
 )
 

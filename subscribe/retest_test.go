@@ -9,7 +9,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/input"
+	"callboard/subscribe/input"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )

@@ -7,8 +7,8 @@ import (
 
 	"callboard/player"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/input/remedy"
 	"callboard/subscribe/internal/immutable"
-	"callboard/subscribe/internal/remedy"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )

@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 	"callboard/sim"
 )
 

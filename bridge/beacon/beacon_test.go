@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 
 	"github.com/fxamacker/cbor/v2"
 	"github.com/google/go-cmp/cmp"

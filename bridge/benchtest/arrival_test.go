@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // What the reader waited after a message had arrived is not in its time.

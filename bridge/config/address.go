@@ -8,8 +8,8 @@ import (
 	"strings"
 	"unicode"
 
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
 )
 
 // maxName bounds the names of robots, brokers and tokens, in bytes.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"regexp"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 // Advice returns warnings about a valid file that a running broker does not repeat: settings that may be

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"callboard/internal/problem"
+	"callboard/internal/safefile"
 	"callboard/player/playercfg"
-	"callboard/player/problem"
-	"callboard/player/regular"
 	"callboard/subscribe"
 )
 
@@ -62,7 +62,7 @@ func (c *Config) expand() problem.List {
 // readCFG returns a Player for each port of a Player configuration.
 func (c *Config) readCFG(key string, p Player) ([]Player, problem.List) {
 	file, problems := playercfg.Load(playercfg.Config{Name: p.CFG, Open: func(name string) ([]byte, error) {
-		return regular.Read(name, maxFile)
+		return safefile.Read(name, maxFile)
 	}})
 	if file == nil {
 		return nil, problems

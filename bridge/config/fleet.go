@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 // Fleet is the table [pool]: brokers of one name share out the Player servers that a

@@ -12,9 +12,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"callboard/player/problem"
-	"callboard/player/problem/charset"
-	"callboard/player/regular"
+	"callboard/internal/charset"
+	"callboard/internal/problem"
+	"callboard/internal/safefile"
 
 	"github.com/BurntSushi/toml"
 )
@@ -344,7 +344,7 @@ func (r *reader) token(t *table) Token {
 
 // networkKey reads the key of an ad hoc network. The key may be binary, so it is not decoded.
 func (r *reader) networkKey(key, file string) []byte {
-	networkKey := []byte(r.readSecret(regular.Read, key, file, "the network's key"))
+	networkKey := []byte(r.readSecret(safefile.Read, key, file, "the network's key"))
 	if charset.Marked(networkKey) != "" {
 		p := r.source.problem(key, file+" starts with a byte order mark, which counts as part of the key; expected the same bytes on every broker")
 		p.Warning = true
@@ -355,7 +355,7 @@ func (r *reader) networkKey(key, file string) []byte {
 
 // secret reads a secret from a text file. It returns "" after an error.
 func (r *reader) secret(key, file, what string) string {
-	return r.readSecret(regular.ReadText, key, file, what)
+	return r.readSecret(safefile.ReadText, key, file, what)
 }
 
 func (r *reader) readSecret(readFile func(string, int64) ([]byte, error), key, file, what string) string {

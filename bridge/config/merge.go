@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/player/problem"
-	"callboard/player/regular"
+	"callboard/internal/problem"
+	"callboard/internal/safefile"
 )
 
 // LoadFiles is like Load for any number of files. It merges their tables key by key, and
@@ -25,7 +25,7 @@ func LoadFiles(paths []string, override func(*Config)) (*Config, problem.List) {
 		if path == "" || slices.ContainsFunc(paths[:i], func(earlier string) bool { return sameFile(earlier, path) }) {
 			continue
 		}
-		text, err := regular.ReadNamed(path, maxFile)
+		text, err := safefile.ReadNamed(path, maxFile)
 		if err != nil {
 			unreadable = append(unreadable, problem.Problem{Place: problem.Place{File: path}, Message: problem.Expecting(problem.OfFile(err), "a TOML file")})
 			continue

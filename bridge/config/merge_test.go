@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 // loadMerged loads texts as the files a/f.toml, b/f.toml and so on.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
 )
 
 // publishable are the interfaces besides custom that a program may publish at any time.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 // NATS says how the servers of NATS are reached. It stands among the keys of the

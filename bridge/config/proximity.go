@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 	"callboard/subscribe/proximity"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
 )
 
 const (

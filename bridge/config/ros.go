@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/player/problem"
-	"callboard/player/regular"
+	"callboard/internal/problem"
+	"callboard/internal/safefile"
 )
 
 // ROS is one [[ros]]: a foxglove_bridge to read.
@@ -48,7 +48,7 @@ func (r ROS) TLS() (*tls.Config, error) {
 	if r.CAFile == "" {
 		return nil, nil
 	}
-	text, err := regular.ReadText(r.CAFile, regular.MaxPEM)
+	text, err := safefile.ReadText(r.CAFile, safefile.MaxPEM)
 	if err != nil {
 		return nil, err
 	}

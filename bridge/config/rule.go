@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/recording/query"
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
 

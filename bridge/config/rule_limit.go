@@ -5,8 +5,8 @@ import (
 	"math"
 	"strings"
 
-	"callboard/player/problem"
-	"callboard/subscribe/query"
+	"callboard/bridge/recording/query"
+	"callboard/internal/problem"
 )
 
 // Limit bounds a robot's velocity while its rule holds. A nil field bounds nothing, unless

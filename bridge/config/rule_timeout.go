@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
 )

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 
 	"github.com/BurntSushi/toml"
 )

@@ -1,12 +1,13 @@
 package config
 
 import (
-	"callboard/player/problem"
 	"fmt"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"callboard/internal/problem"
 )
 
 // The TOML parser recurses into arrays and inline tables, and takes memory by

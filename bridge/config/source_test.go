@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/player/problem/charset"
+	"callboard/internal/charset"
 
 	"github.com/BurntSushi/toml"
 	"github.com/google/go-cmp/cmp"

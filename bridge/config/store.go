@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 // Bounds of the table [store]: of the lease in s, of the copies of the stream.

@@ -1,12 +1,13 @@
 package config
 
 import (
-	"callboard/player/problem"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"time"
+
+	"callboard/internal/problem"
 )
 
 // reader turns a decoded TOML document into a Config and collects problems.

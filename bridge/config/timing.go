@@ -7,8 +7,8 @@ import (
 	"regexp"
 	"slices"
 
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
 )
 
 // Timing holds the settings that declare how a device or topic reports.

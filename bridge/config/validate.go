@@ -15,10 +15,10 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"callboard/bridge/internal/support/certdates"
+	"callboard/internal/certdates"
+	"callboard/internal/problem"
+	"callboard/internal/safefile"
 	"callboard/player/iface"
-	"callboard/player/problem"
-	"callboard/player/regular"
 )
 
 // checks collects what is wrong with a configuration.
@@ -138,7 +138,7 @@ func (k *checks) tls() {
 
 // keyPair checks a certificate chain and its private key.
 func (k *checks) keyPair(key, certFile, keyFile string) {
-	pair, err := regular.KeyPair(certFile, keyFile)
+	pair, err := safefile.KeyPair(certFile, keyFile)
 	if err != nil {
 		k.say(key, fmt.Sprintf("cannot be used with its key: %v; expected PEM files that belong together", err))
 	}
@@ -147,7 +147,7 @@ func (k *checks) keyPair(key, certFile, keyFile string) {
 
 // authorities checks a file of certificates to trust.
 func (k *checks) authorities(key, path string) {
-	text, err := regular.ReadText(path, regular.MaxPEM)
+	text, err := safefile.ReadText(path, safefile.MaxPEM)
 	switch {
 	case err != nil:
 		k.say(key, problem.Expecting(problem.OfNamedFile(path, err), "a PEM file"))
@@ -493,7 +493,7 @@ func element(key string, i int) string { return key + "[" + strconv.Itoa(i) + "]
 
 // exists returns what is wrong with a file that is to be read.
 func exists(path string) string {
-	if info, err := regular.Stat(path); err != nil {
+	if info, err := safefile.Stat(path); err != nil {
 		return problem.Expecting(problem.OfNamedFile(path, err), "a file")
 	} else if info.IsDir() {
 		return fmt.Sprintf("%s is a directory; expected a file", path)

@@ -1,6 +1,6 @@
 package config
 
-import "callboard/player/problem"
+import "callboard/internal/problem"
 
 // Warning returns a warning at a key's place in the configuration. The key is given by its
 // parts, such as "zones", "dock".

@@ -6,7 +6,7 @@ import (
 	"math"
 	"sync"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -31,7 +31,7 @@ const (
 // subscribes to a key of the group callboard gets an UPDATE when the condition
 // that the key is becomes true.
 type board struct {
-	broker attach.Broker
+	broker clientapi.Broker
 	robots []string // of the port; none: all
 	log    *slog.Logger
 
@@ -49,7 +49,7 @@ type watched struct {
 	latest   *iface.BlackboardEntry // nil: it was not true yet
 }
 
-func newBoard(broker attach.Broker, robots []string, log *slog.Logger) *board {
+func newBoard(broker clientapi.Broker, robots []string, log *slog.Logger) *board {
 	return &board{broker: broker, robots: robots, log: log}
 }
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playertest"
@@ -23,20 +23,20 @@ import (
 // asked is a broker that notes what it is asked, and takes every condition but
 // "wrong".
 type asked struct {
-	attach.Broker
+	clientapi.Broker
 	mu    sync.Mutex
-	outs  []attach.Outbox
+	outs  []clientapi.Outbox
 	calls chan string
 }
 
-func (a *asked) Connect(out attach.Outbox, _ string) uint64 {
+func (a *asked) Connect(out clientapi.Outbox, _ string) uint64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.outs = append(a.outs, out)
 	return 7
 }
 
-func (a *asked) outbox() attach.Outbox {
+func (a *asked) outbox() clientapi.Outbox {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.outs[len(a.outs)-1]
@@ -47,7 +47,7 @@ func (a *asked) note(what string, v any) {
 	a.calls <- what + " " + string(text)
 }
 
-func (a *asked) Hello(_ context.Context, _ uint64, _ protocol.Hello, g attach.Grant) error {
+func (a *asked) Hello(_ context.Context, _ uint64, _ protocol.Hello, g clientapi.Grant) error {
 	a.note("hello", g)
 	return nil
 }
@@ -75,7 +75,7 @@ func (a *asked) Ack(_ context.Context, _ uint64, m protocol.Ack) error {
 	return nil
 }
 
-func (a *asked) Disconnect(uint64, attach.Ending) { a.note("disconnect", nil) }
+func (a *asked) Disconnect(uint64, clientapi.Ending) { a.note("disconnect", nil) }
 
 func (a *asked) expect(t *testing.T, want string) {
 	t.Helper()

@@ -17,15 +17,15 @@ import (
 	"syscall"
 	"time"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/support/filelimit"
-	"callboard/bridge/internal/support/longlock"
-	"callboard/bridge/metric"
+	"callboard/internal/connlimit"
+	"callboard/internal/filelimit"
+	"callboard/internal/longlock"
+	"callboard/internal/metric"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
-	"callboard/player/listener"
 	"callboard/player/server"
 
 	"golang.org/x/sync/errgroup"
@@ -44,7 +44,7 @@ type Config struct {
 	Players []Player
 	// Broker has conditions tested that programs subscribe to by blackboard:0; nil:
 	// there is none.
-	Broker attach.Broker
+	Broker clientapi.Broker
 	// Layouts are those that programs receive. Default: those of each robot's server.
 	Layouts iface.Version
 	// Shut reports whether programs that connect now are turned away. Default: never.
@@ -54,7 +54,7 @@ type Config struct {
 	Confirm func(context.Context) error
 	// Limits are those of the connections of all ports together. A program that
 	// has no device open may have to give way to a new one.
-	Limits listener.Limits
+	Limits connlimit.Limits
 	// Metrics gets callboard_gateway_*. Default: none.
 	Metrics *metric.Set
 	// Logger takes what happens to connections. Default: discarded.
@@ -94,7 +94,7 @@ type Gateway struct {
 	log     *slog.Logger
 	confirm func(context.Context) error
 	config  Config
-	limit   *listener.Limit
+	limit   *connlimit.Limit
 	layout  atomic.Pointer[layout]
 	stop    context.Context // ended: devices are not waited for; set by Run
 
@@ -116,7 +116,7 @@ type port struct {
 // New listens; Run serves. Each Player server's session must be given its Relay
 // and be told to Attach before it runs. A Gateway that is not run must be closed.
 func New(c Config) (*Gateway, error) {
-	g := &Gateway{confirm: c.Confirm, log: c.Logger, limit: listener.New(c.Limits), config: c, stop: context.Background()}
+	g := &Gateway{confirm: c.Confirm, log: c.Logger, limit: connlimit.New(c.Limits), config: c, stop: context.Background()}
 	if g.log == nil {
 		g.log = slog.New(slog.DiscardHandler)
 	}

@@ -14,11 +14,11 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/gateway"
+	"callboard/internal/testing/systemtest"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
 	"callboard/player/server"
-	"callboard/player/systemtest"
 )
 
 func bodyOf(t testing.TB, payload any) []byte {

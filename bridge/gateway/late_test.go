@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"callboard/bridge/gateway"
+	"callboard/internal/testing/systemtest"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
-	"callboard/player/systemtest"
 )
 
 // sleeper is a Player server whose only driver does not run: what it is asked

@@ -1,7 +1,7 @@
 package gateway
 
 import (
-	"callboard/bridge/metric"
+	"callboard/internal/metric"
 	"callboard/player/server"
 )
 

@@ -5,7 +5,7 @@ import (
 	"crypto/rand"
 	"time"
 
-	"callboard/bridge/internal/driving/sender"
+	"callboard/bridge/drive/sender"
 	"callboard/player"
 	"callboard/player/server"
 )

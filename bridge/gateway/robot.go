@@ -11,9 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/internal/deadline"
 	"callboard/player"
 	"callboard/player/client"
-	"callboard/player/deadline"
 	"callboard/player/server"
 )
 

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/support/wake"
+	"callboard/bridge/clientapi"
+	"callboard/internal/wake"
 	"callboard/player/iface"
 	"callboard/player/server"
 	"callboard/subscribe/protocol"
@@ -24,7 +24,7 @@ const ackRetry = 100 * time.Millisecond
 // subscriber is one program's client of the broker, without an id. Each program has its own, so
 // that a slow one fills only its own inbox.
 type subscriber struct {
-	broker  attach.Broker
+	broker  clientapi.Broker
 	robots  []string // of the port; none: all
 	client  server.Client
 	log     *slog.Logger
@@ -48,7 +48,7 @@ type job struct {
 	unsubscribe string // an id
 }
 
-func newSubscriber(broker attach.Broker, robots []string, client server.Client, log *slog.Logger) *subscriber {
+func newSubscriber(broker clientapi.Broker, robots []string, client server.Client, log *slog.Logger) *subscriber {
 	return &subscriber{
 		broker: broker, robots: robots, client: client, log: log, wake: make(chan struct{}, 1),
 		asked: map[string]*watched{}, watched: map[string]*watched{}, acks: map[string]uint64{},
@@ -176,7 +176,7 @@ func (s *subscriber) run(ctx context.Context) {
 	var conn uint64
 	disconnect := func() {
 		if conn != 0 {
-			s.broker.Disconnect(conn, attach.Ending{Closed: true})
+			s.broker.Disconnect(conn, clientapi.Ending{Closed: true})
 			conn = 0
 		}
 	}
@@ -239,9 +239,9 @@ func (s *subscriber) perform(ctx context.Context, conn uint64, j job) uint64 {
 	var err error
 	if conn == 0 {
 		conn = s.broker.Connect(outbox{s}, "gateway")
-		err = s.broker.Hello(ctx, conn, protocol.Hello{}, attach.Grant{Subscribe: true})
+		err = s.broker.Hello(ctx, conn, protocol.Hello{}, clientapi.Grant{Subscribe: true})
 		if err != nil {
-			s.broker.Disconnect(conn, attach.Ending{Closed: true})
+			s.broker.Disconnect(conn, clientapi.Ending{Closed: true})
 			conn = 0
 		}
 	}

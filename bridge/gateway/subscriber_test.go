@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -27,7 +27,7 @@ type failingBroker struct {
 	acknowledged   atomic.Uint64
 }
 
-func (b *failingBroker) Hello(context.Context, uint64, protocol.Hello, attach.Grant) error {
+func (b *failingBroker) Hello(context.Context, uint64, protocol.Hello, clientapi.Grant) error {
 	b.connections.Add(1)
 	if b.helloFailsLate.Swap(false) {
 		b.outbox().Send(&protocol.Error{Code: protocol.Overloaded, Message: "full"})
@@ -39,7 +39,7 @@ func (b *failingBroker) Hello(context.Context, uint64, protocol.Hello, attach.Gr
 	return nil
 }
 
-func (b *failingBroker) Disconnect(uint64, attach.Ending) { b.connections.Add(-1) }
+func (b *failingBroker) Disconnect(uint64, clientapi.Ending) { b.connections.Add(-1) }
 
 func (b *failingBroker) Ack(_ context.Context, _ uint64, m protocol.Ack) error {
 	b.acknowledged.Store(m.Num)

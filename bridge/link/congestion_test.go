@@ -11,9 +11,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/bridge/internal/sending/sendqueue"
-	"callboard/bridge/internal/testing/memnet"
+	"callboard/bridge/link/sendqueue"
 	"callboard/bridge/overlay"
+	"callboard/internal/testing/memnet"
 )
 
 // memnetTransport dials from a host of a simulated network.

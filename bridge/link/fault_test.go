@@ -18,7 +18,7 @@ import (
 
 	"callboard/bridge/link/frame"
 	"callboard/bridge/overlay"
-	"callboard/player/deadline/deadlinetest"
+	"callboard/internal/deadline/deadlinetest"
 	"callboard/player/playertest"
 	"callboard/subscribe/protocol"
 )

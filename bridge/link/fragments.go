@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"callboard/bridge/internal/sending/sendqueue"
+	"callboard/bridge/link/sendqueue"
 )
 
 const (

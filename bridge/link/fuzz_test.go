@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/sending/sendqueue"
 	"callboard/bridge/link/frame"
-	"callboard/bridge/multicast"
+	"callboard/bridge/link/multicast"
+	"callboard/bridge/link/sendqueue"
 	"callboard/bridge/overlay"
 )
 

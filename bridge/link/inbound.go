@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"sync"
 
-	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/link/frame"
-	"callboard/bridge/multicast"
+	"callboard/bridge/link/multicast"
+	"callboard/internal/wake"
 )
 
 // maxReadAhead is how much may wait for the handler before no more is read from the

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/support/wake"
-	"callboard/player/deadline"
+	"callboard/internal/deadline"
+	"callboard/internal/wake"
 )
 
 // A broker that starts must know soon which neighbours it can reach. One that is to be dialed

@@ -15,10 +15,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/support/wake"
-	"callboard/bridge/lograte"
 	"callboard/bridge/overlay"
-	"callboard/player/listener"
+	"callboard/internal/connlimit"
+	"callboard/internal/lograte"
+	"callboard/internal/wake"
 )
 
 // Handler is told what happens on the links. Calls about one neighbour come
@@ -78,7 +78,7 @@ type Links struct {
 	sessions   atomic.Uint64 // numbers given
 	attempts   atomic.Uint64 // dials made; begins with the time
 	term       atomic.Uint64 // that was announced last
-	limit      *listener.Limit
+	limit      *connlimit.Limit
 	tried      chan struct{}
 
 	side          string        // of a pair, for Call
@@ -100,7 +100,7 @@ func New(cfg Config) (*Links, error) {
 	if err := cfg.complete(); err != nil {
 		return nil, fmt.Errorf("links of broker %q: %w", cfg.Self, err)
 	}
-	l := &Links{cfg: cfg, log: lograte.New(cfg.Logger), limit: listener.New(listener.Limits{}), leaving: map[overlay.BrokerID]<-chan struct{}{}}
+	l := &Links{cfg: cfg, log: lograte.New(cfg.Logger), limit: connlimit.New(connlimit.Limits{}), leaving: map[overlay.BrokerID]<-chan struct{}{}}
 	for _, s := range cfg.Segments {
 		l.segments = append(l.segments, newSegment(l, s))
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"callboard/bridge/overlay"
-	"callboard/player/listener"
+	"callboard/internal/connlimit"
 )
 
 // Neighbour is another broker that this one has a link with. Of two
@@ -52,7 +52,7 @@ func (l *Links) Set(all []Neighbour) error {
 		next.byID[n.ID] = p
 	}
 	each := 4 * (len(all) + 1) // kept: each neighbour's old connection and its new one, at least
-	l.limit.Change(listener.Limits{Connections: each, Address: each, Reserve: maxOpening})
+	l.limit.Change(connlimit.Limits{Connections: each, Address: each, Reserve: maxOpening})
 	l.neighbours.Store(next)
 	for _, p := range old.all {
 		if next.byID[p.id] == nil && p.stop != nil {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/overlay"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // set is Set where it cannot fail.

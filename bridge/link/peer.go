@@ -11,10 +11,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/sending/unsent"
 	"callboard/bridge/overlay"
-	"callboard/player/deadline"
-	"callboard/player/listener"
+	"callboard/internal/connlimit"
+	"callboard/internal/deadline"
+	"callboard/internal/unsent"
 )
 
 // peer is what is known of one neighbour. Its goroutine dials or waits to be
@@ -287,13 +287,13 @@ func (l *Links) accept(ctx context.Context) error {
 			}
 			continue
 		}
-		l.wg.Go(func() { l.admit(ctx, raw.(*listener.Conn)) })
+		l.wg.Go(func() { l.admit(ctx, raw.(*connlimit.Conn)) })
 	}
 }
 
 // admit does the handshake with who has connected and hands the session to the
 // peer's goroutine.
-func (l *Links) admit(ctx context.Context, place *listener.Conn) {
+func (l *Links) admit(ctx context.Context, place *connlimit.Conn) {
 	raw := deadline.New(unsent.Limit(place))
 	defer context.AfterFunc(ctx, func() { raw.SetDeadline(time.Unix(1, 0)) })()
 	o, err := l.open(ctx, raw, false)

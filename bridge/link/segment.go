@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/support/wake"
-	"callboard/bridge/multicast"
-	"callboard/player/deadline"
+	"callboard/bridge/link/multicast"
+	"callboard/internal/deadline"
+	"callboard/internal/wake"
 )
 
 // Group is how datagrams go to the brokers of a segment, and come from them: by

@@ -17,9 +17,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"callboard/bridge/multicast"
+	"callboard/bridge/link/multicast"
 	"callboard/bridge/overlay"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // lossyNet is a segment in memory: datagrams are lost, and take their time.

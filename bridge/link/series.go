@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/multicast"
+	"callboard/bridge/link/multicast"
 	"callboard/bridge/overlay"
 )
 

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/multicast"
+	"callboard/bridge/link/multicast"
 )
 
 // Status is what is known of the link with a neighbour. Counts go on from

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"callboard/bridge/overlay"
-	"callboard/player/regular"
+	"callboard/internal/safefile"
 )
 
 // TLS is the transport over TCP in which both sides show certificates: what a
@@ -24,11 +24,11 @@ type TLS struct {
 // LoadTLS reads PEM files: the broker's certificate and key, and the
 // certificates of those who may sign its neighbours'.
 func LoadTLS(cert, key, authorities string) (*TLS, error) {
-	own, err := regular.KeyPair(cert, key)
+	own, err := safefile.KeyPair(cert, key)
 	if err != nil {
 		return nil, fmt.Errorf("certificate %s with key %s for links: %w", cert, key, err)
 	}
-	pem, err := regular.ReadText(authorities, regular.MaxPEM)
+	pem, err := safefile.ReadText(authorities, safefile.MaxPEM)
 	if err != nil {
 		return nil, fmt.Errorf("authorities for links: %w", err)
 	}

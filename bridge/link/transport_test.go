@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"callboard/bridge/overlay"
-	"callboard/player/deadline/deadlinetest"
-	"callboard/player/systemtest"
+	"callboard/internal/deadline/deadlinetest"
+	"callboard/internal/testing/systemtest"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"

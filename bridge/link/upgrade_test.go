@@ -8,9 +8,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/bridge/internal/testing/wiretest"
-	"callboard/bridge/multicast"
+	"callboard/bridge/link/multicast"
 	"callboard/bridge/overlay"
+	"callboard/internal/testing/wiretest"
 )
 
 const upgradeAdvice = "upgrade that broker to 0.8 or later"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"callboard/bridge/overlay"
-	"callboard/player/deadline"
+	"callboard/internal/deadline"
 )
 
 // Votes is the witness of pairs of brokers. What its callers say is messages of

@@ -8,10 +8,10 @@ import (
 	"os"
 	"time"
 
-	"callboard/bridge/internal/sending/sendqueue"
-	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/link/frame"
+	"callboard/bridge/link/sendqueue"
 	"callboard/bridge/overlay"
+	"callboard/internal/wake"
 )
 
 // writer turns a session's frames into bytes. While the link keeps up, it writes them as they

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/overlay"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -59,7 +59,7 @@ func (u argumentUser) describe(ownToken string) string {
 
 // explainArguments adds the clients that use up the arguments to a refusal at that limit.
 // It returns other refusals unchanged. Only a token for all robots may see the clients of all tokens.
-func (n *Node) explainArguments(ctx context.Context, refusal *protocol.Problem, program *subscribe.Subscription, grant attach.Grant) *protocol.Problem {
+func (n *Node) explainArguments(ctx context.Context, refusal *protocol.Problem, program *subscribe.Subscription, grant clientapi.Grant) *protocol.Problem {
 	withoutLoad := n.config.Matcher.Admit(-program.Load(), program)
 	if withoutLoad == nil || withoutLoad.Message != refusal.Message || !grant.AllRobots() {
 		return refusal

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/readings/blind"
+	"callboard/bridge/robots/blind"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"

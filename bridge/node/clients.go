@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/subscribe"
@@ -13,12 +13,12 @@ import (
 )
 
 // Connect makes a client's connection known.
-func (n *Node) Connect(out attach.Outbox, remote string) uint64 {
+func (n *Node) Connect(out clientapi.Outbox, remote string) uint64 {
 	return uint64(n.conns.add(out, remote))
 }
 
 // Disconnect says that the connection has ended.
-func (n *Node) Disconnect(c uint64, how attach.Ending) {
+func (n *Node) Disconnect(c uint64, how clientapi.Ending) {
 	queue.Must(n.queue, item{in: &overlay.Disconnected{Conn: overlay.Conn(c), Closed: how.Closed, Goodbye: how.Goodbye}})
 	if found := n.conns.find(overlay.Conn(c)); found != nil {
 		n.hosting.Leave(found.out)
@@ -31,7 +31,7 @@ func (n *Node) Disconnect(c uint64, how attach.Ending) {
 }
 
 // Hello takes a client in, with all subscriptions that are to go on.
-func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant attach.Grant) error {
+func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant clientapi.Grant) error {
 	if found := n.conns.find(overlay.Conn(c)); found != nil {
 		found.grant = grant
 		if grant.Publish {
@@ -71,7 +71,7 @@ func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant atta
 
 // seen returns the patterns of the robots that a grant lets be seen: nil means
 // all, and one that may not subscribe sees none.
-func seen(grant attach.Grant) []string {
+func seen(grant clientapi.Grant) []string {
 	if !grant.Subscribe {
 		return []string{}
 	}
@@ -141,7 +141,7 @@ func (n *Node) Ack(ctx context.Context, c uint64, m protocol.Ack) error {
 
 // compile checks a subscription and what its client may see. It runs in the
 // connection's goroutine, so that a costly condition delays nobody else.
-func (n *Node) compile(s protocol.Subscription, grant attach.Grant) (*overlay.Subscription, *subscribe.Subscription, *protocol.Problem) {
+func (n *Node) compile(s protocol.Subscription, grant clientapi.Grant) (*overlay.Subscription, *subscribe.Subscription, *protocol.Problem) {
 	if p := permitted(s, grant); p != nil {
 		return nil, nil, p
 	}
@@ -175,7 +175,7 @@ func finite(v float64) float64 { return max(-math.MaxFloat64, min(math.MaxFloat6
 
 // permitted refuses robots that are named and not granted. Patterns are
 // narrowed to what is granted instead.
-func permitted(s protocol.Subscription, grant attach.Grant) *protocol.Problem {
+func permitted(s protocol.Subscription, grant clientapi.Grant) *protocol.Problem {
 	if !grant.Subscribe {
 		return &protocol.Problem{Code: protocol.Forbidden, Message: "the token may not subscribe"}
 	}

@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/support/smallmap"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/link"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
+	"callboard/internal/smallmap"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -210,7 +210,7 @@ func TestEndsWhileInstalled(t *testing.T) {
 	out := &recorded{subscribed: make(chan struct{}, 8)}
 	subscribe := func(client, condition string) uint64 {
 		c := n.Connect(out, "test")
-		if err := n.Hello(t.Context(), c, protocol.Hello{Client: client}, attach.Grant{Subscribe: true}); err != nil {
+		if err := n.Hello(t.Context(), c, protocol.Hello{Client: client}, clientapi.Grant{Subscribe: true}); err != nil {
 			t.Fatal(err)
 		}
 		if err := n.Subscribe(t.Context(), c, protocol.Subscribe{Subscription: protocol.Subscription{ID: "all", Condition: condition}}); err != nil {
@@ -219,7 +219,7 @@ func TestEndsWhileInstalled(t *testing.T) {
 		return c
 	}
 	n.stepping.Lock()
-	n.Disconnect(subscribe("", "laser.min < 99"), attach.Ending{}) // without an id its session ends with it
+	n.Disconnect(subscribe("", "laser.min < 99"), clientapi.Ending{}) // without an id its session ends with it
 	n.work(queue.Take(n.queue, nil))
 	n.stepping.Unlock()
 	subscribe("c", "laser.min < 100")
@@ -252,7 +252,7 @@ func TestBeginsAnewAtOnce(t *testing.T) {
 		}
 	}
 	queue.Must(n.queue, item{in: &overlay.RobotState{Robot: "r0", State: protocol.RobotUp}}) // else its states are false
-	check(n.Hello(t.Context(), c, protocol.Hello{}, attach.Grant{Subscribe: true}))
+	check(n.Hello(t.Context(), c, protocol.Hello{}, clientapi.Grant{Subscribe: true}))
 	check(n.Subscribe(t.Context(), c, near))
 	<-out.subscribed
 	b.scan(1)
@@ -277,7 +277,7 @@ func TestRefusedAreForgotten(t *testing.T) {
 	b.rest()
 	n := b.node
 	c := n.Connect(&recorded{subscribed: make(chan struct{}, 20_000)}, "test")
-	if err := n.Hello(t.Context(), c, protocol.Hello{}, attach.Grant{Subscribe: true}); err != nil {
+	if err := n.Hello(t.Context(), c, protocol.Hello{}, clientapi.Grant{Subscribe: true}); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 13_000 {

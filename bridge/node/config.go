@@ -4,17 +4,17 @@ import (
 	"log/slog"
 	"time"
 
-	"callboard/bridge/clock"
+	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/link"
-	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
-	"callboard/bridge/shadow"
+	"callboard/internal/clock"
+	"callboard/internal/metric"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
 
-// Store keeps what must outlive a crash. bridge/node/storetest holds every kind of
+// Store keeps what must outlive a crash. bridge/store/storetest holds every kind of
 // store against this.
 type Store interface {
 	// Append takes the records of the steps since the last call as one batch, and

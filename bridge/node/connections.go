@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/publishing/hosting"
+	"callboard/bridge/clientapi"
+	"callboard/bridge/extensions/publishing/hosting"
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/warnings"
 	"callboard/bridge/overlay"
@@ -16,10 +16,10 @@ import (
 // conn is a client's connection.
 type conn struct {
 	id     overlay.Conn
-	out    attach.Outbox
+	out    clientapi.Outbox
 	remote string
-	grant  attach.Grant // set by Hello, in the connection's goroutine
-	loads  loads        // of that goroutine too
+	grant  clientapi.Grant // set by Hello, in the connection's goroutine
+	loads  loads           // of that goroutine too
 
 	feed     *hosting.Feed // of that goroutine too; nil until it publishes
 	warnings warnings.Client
@@ -35,7 +35,7 @@ type connections struct {
 	last overlay.Conn
 }
 
-func (cs *connections) add(out attach.Outbox, remote string) overlay.Conn {
+func (cs *connections) add(out clientapi.Outbox, remote string) overlay.Conn {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	cs.last++
@@ -61,11 +61,11 @@ func (cs *connections) find(c overlay.Conn) *conn {
 	return cs.byID[c]
 }
 
-func (cs *connections) grant(c uint64) attach.Grant {
+func (cs *connections) grant(c uint64) clientapi.Grant {
 	if found := cs.find(overlay.Conn(c)); found != nil {
 		return found.grant
 	}
-	return attach.Grant{}
+	return clientapi.Grant{}
 }
 
 func (cs *connections) remote(c overlay.ClientInfo) string {
@@ -90,7 +90,7 @@ func (cs *connections) beat(m *protocol.Heartbeat) {
 	}
 }
 
-func (cs *connections) outbox(c overlay.Conn) attach.Outbox {
+func (cs *connections) outbox(c overlay.Conn) clientapi.Outbox {
 	if found := cs.find(c); found != nil {
 		return found.out
 	}

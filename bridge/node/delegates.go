@@ -4,12 +4,12 @@ import (
 	"context"
 	"slices"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/driving/sender"
-	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/clientapi"
+	"callboard/bridge/drive/expiry"
+	"callboard/bridge/drive/sender"
+	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
-	"callboard/bridge/shadow"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -44,19 +44,19 @@ func (n *Node) StoreHolds(ctx context.Context, add, remove []robots.StoredHold) 
 
 // Accept fixes the place of a hold, take or release among all holds, and returns the context with
 // which to send it. Call it in the order of a connection's commands. It does not block.
-func (n *Node) Accept(ctx context.Context, grant attach.Grant, m protocol.Command) context.Context {
-	ticket := transit.From(ctx)
+func (n *Node) Accept(ctx context.Context, grant clientapi.Grant, m protocol.Command) context.Context {
+	ticket := expiry.From(ctx)
 	ticket.Accepted = n.orders.Accept(m, sender.From(ctx), grant)
-	return transit.With(ctx, ticket)
+	return expiry.With(ctx, ticket)
 }
 
 // List returns what a list's reply carries, as far as the grant lets it be seen.
-func (n *Node) List(ctx context.Context, what string, grant attach.Grant) (any, error) {
+func (n *Node) List(ctx context.Context, what string, grant clientapi.Grant) (any, error) {
 	return n.lists.List(ctx, what, grant)
 }
 
 // AnyIn reports whether a robot that the grant covers is in the world.
-func (n *Node) AnyIn(ctx context.Context, world string, grant attach.Grant) bool {
+func (n *Node) AnyIn(ctx context.Context, world string, grant clientapi.Grant) bool {
 	robots, err := n.lists.AllRobots(ctx, grant)
 	return err == nil && slices.ContainsFunc(robots, func(r Robot) bool { return r.World == world })
 }
@@ -79,7 +79,7 @@ func (n *Node) Addresses(ctx context.Context) []string {
 
 // RemotePlan returns a world's floor plan, as JSON, from another broker that reads a
 // robot there which the grant covers.
-func (n *Node) RemotePlan(ctx context.Context, world string, grant attach.Grant) ([]byte, bool) {
+func (n *Node) RemotePlan(ctx context.Context, world string, grant clientapi.Grant) ([]byte, bool) {
 	return n.lists.RemotePlan(ctx, world, grant)
 }
 
@@ -92,7 +92,7 @@ func (n *Node) Drain(ctx context.Context) (resume func()) {
 // Command carries a command to a robot of this broker, or by the broker that
 // reads it. What has no lifetime of its own waits for the other broker so
 // long as for one of this.
-func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
+func (n *Node) Command(ctx context.Context, grant clientapi.Grant, m protocol.Command) (any, error) {
 	if m.Name == protocol.CommandForget {
 		return n.members.Forget(ctx, grant, m)
 	}

@@ -7,10 +7,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/bridge/internal/readings/blind"
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
+	"callboard/bridge/robots/blind"
 	"callboard/subscribe/protocol"
 )
 

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"testing"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/node/storetest"
+	"callboard/bridge/store/storetest"
 	"callboard/subscribe/protocol"
 )
 
@@ -19,7 +19,7 @@ func TestOutputsWaitForTheStore(t *testing.T) {
 	b := begin(t, store)
 	out := &recorded{subscribed: make(chan struct{}, 1)}
 	c := b.node.Connect(out, "test")
-	if err := b.node.Hello(t.Context(), c, protocol.Hello{Client: "c1"}, attach.Grant{Subscribe: true}); err != nil {
+	if err := b.node.Hello(t.Context(), c, protocol.Hello{Client: "c1"}, clientapi.Grant{Subscribe: true}); err != nil {
 		t.Fatal(err)
 	}
 	if err := b.node.Subscribe(t.Context(), c, protocol.Subscribe{Subscription: protocol.Subscription{ID: "all", Condition: "laser.min < 100"}}); err != nil {
@@ -67,7 +67,7 @@ func TestRefused(t *testing.T) {
 	go func() { ended <- b.node.Run(t.Context()) }()
 	out := &recorded{subscribed: make(chan struct{}, 1)}
 	c := b.node.Connect(out, "test")
-	if err := b.node.Hello(t.Context(), c, protocol.Hello{Client: "c1"}, attach.Grant{Subscribe: true}); err != nil {
+	if err := b.node.Hello(t.Context(), c, protocol.Hello{Client: "c1"}, clientapi.Grant{Subscribe: true}); err != nil {
 		t.Fatal(err)
 	}
 	if err := b.node.Subscribe(t.Context(), c, protocol.Subscribe{Subscription: protocol.Subscription{ID: "all", Condition: "laser.min < 100"}}); err != nil {

@@ -1,8 +1,8 @@
 package node
 
 import (
-	"callboard/bridge/internal/readings/blind"
 	"callboard/bridge/node/internal/listing"
+	"callboard/bridge/robots/blind"
 )
 
 // The elements of lists.

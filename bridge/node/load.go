@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay"
+	"callboard/internal/smallmap"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )

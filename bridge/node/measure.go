@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/metric"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
+	"callboard/internal/metric"
 )
 
 // figure is one of the state machine's own counts.

@@ -15,9 +15,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/clock"
-	"callboard/bridge/internal/publishing/hosting"
-	"callboard/bridge/metric"
+	"callboard/bridge/extensions/publishing/hosting"
+	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/commands"
 	"callboard/bridge/node/internal/listing"
@@ -31,7 +30,8 @@ import (
 	"callboard/bridge/node/internal/warnings"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
-	"callboard/bridge/shadow"
+	"callboard/internal/clock"
+	"callboard/internal/metric"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )

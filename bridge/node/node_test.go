@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
@@ -113,7 +113,7 @@ func (b *bench) attach(t *testing.T, client string) *recorded {
 	t.Helper()
 	out := &recorded{subscribed: make(chan struct{}, 1)}
 	c := b.node.Connect(out, "test")
-	grant := attach.Grant{Subscribe: true}
+	grant := clientapi.Grant{Subscribe: true}
 	if err := b.node.Hello(t.Context(), c, protocol.Hello{Client: client}, grant); err != nil {
 		t.Fatal(err)
 	}

@@ -3,8 +3,7 @@ package node
 import (
 	"context"
 
-	"callboard/bridge/internal/driving/holds"
-	"callboard/bridge/internal/readings/poses"
+	"callboard/bridge/drive/holds"
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/commands"
 	"callboard/bridge/node/internal/listing"
@@ -15,6 +14,7 @@ import (
 	"callboard/bridge/node/internal/warnings"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/poses"
 )
 
 func newNetwork(n *Node) *peers.Network {

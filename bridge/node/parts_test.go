@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers/peerstest"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
@@ -21,7 +21,7 @@ func TestCallsBeforeAttach(t *testing.T) {
 		}
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()
-		all := attach.Grant{Subscribe: true, Command: true}
+		all := clientapi.Grant{Subscribe: true, Command: true}
 
 		n.Restore(nil)
 		resume := n.Drain(t.Context())

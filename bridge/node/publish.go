@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/driving/transit"
-	"callboard/bridge/internal/publishing/hosting"
-	"callboard/bridge/internal/publishing/published"
+	"callboard/bridge/drive/expiry"
+	"callboard/bridge/extensions/publishing/hosting"
+	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
@@ -165,9 +165,9 @@ type hostingNetwork struct {
 
 func (h hostingNetwork) LearnWorlds(ctx context.Context) { h.node.warner.LearnPlacements(ctx) }
 
-func (h hostingNetwork) Date(t time.Time) transit.Date { return h.node.commands.Clocks.Date(t) }
+func (h hostingNetwork) Date(t time.Time) expiry.Date { return h.node.commands.Clocks.Date(t) }
 
-func (h hostingNetwork) LocalTime(broker overlay.BrokerID, date transit.Date) (time.Time, <-chan struct{}) {
+func (h hostingNetwork) LocalTime(broker overlay.BrokerID, date expiry.Date) (time.Time, <-chan struct{}) {
 	return h.node.commands.Clocks.LocalTime(broker, date)
 }
 

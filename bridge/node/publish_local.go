@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
-	"callboard/bridge/internal/publishing/hosting"
-	"callboard/bridge/internal/publishing/published"
+	"callboard/bridge/extensions/publishing/hosting"
+	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/subscribe/protocol"

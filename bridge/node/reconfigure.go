@@ -1,9 +1,9 @@
 package node
 
 import (
-	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
+	"callboard/internal/wake"
 )
 
 // Reconfigure applies a change before any later client message. It may be called before Run.

@@ -7,11 +7,11 @@ import (
 	"time"
 	"unsafe"
 
-	"callboard/bridge/internal/support/wake"
+	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
-	"callboard/bridge/shadow"
+	"callboard/internal/wake"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )

@@ -5,19 +5,19 @@ import (
 	"strings"
 	"unicode"
 
-	"callboard/bridge/internal/readings/blind"
-	"callboard/bridge/internal/readings/fair"
 	"callboard/bridge/overlay"
+	"callboard/bridge/robots/blind"
+	"callboard/bridge/robots/fairness"
 	"callboard/subscribe"
 )
 
 // Skipping takes a change in whether a client's subscriptions are tested. It never waits.
-func (n *Node) Skipping(e fair.Event) {
+func (n *Node) Skipping(e fairness.Event) {
 	n.later(func() { n.reportSkip(e) })
 }
 
 // reportSkip runs in the broker's goroutine.
-func (n *Node) reportSkip(e fair.Event) {
+func (n *Node) reportSkip(e fairness.Event) {
 	handle := overlay.Handle(e.Key)
 	key, known := n.broker.KeyOf(handle)
 	if !known {
@@ -25,11 +25,11 @@ func (n *Node) reportSkip(e fair.Event) {
 	}
 	client := n.skips.Note(handle, e.State, func() (string, string) { return n.describeClient(key) })
 	switch e.State {
-	case fair.Begun:
+	case fairness.Begun:
 		n.take(n.instant(), &overlay.TestsSkipped{Handle: handle, Robots: e.Robots})
 		n.log.Warn("matching is behind, so the costliest client's tests are skipped; give it fewer or cheaper conditions, or fewer robots",
 			"client", client.Client, "for", e.Length, "again", e.Again)
-	case fair.Cleared:
+	case fairness.Cleared:
 		n.log.Info("matching keeps up with a client that was skipped", "client", client.Client)
 	}
 }

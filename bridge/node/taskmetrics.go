@@ -1,8 +1,8 @@
 package node
 
 import (
-	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
+	"callboard/internal/metric"
 )
 
 // maxQueueLabels bounds the queues that metrics tell of, each by its name.

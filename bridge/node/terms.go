@@ -3,8 +3,8 @@ package node
 import (
 	"time"
 
+	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/overlay"
-	"callboard/bridge/shadow"
 	"callboard/subscribe/protocol"
 )
 

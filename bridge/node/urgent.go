@@ -5,8 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/overlay"
+	"callboard/internal/wake"
 )
 
 // maxUrgent bounds the urgent inputs of a node that has stalled. Further ones keep their place.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/subscribe/protocol"
 )
 
@@ -23,7 +23,7 @@ func (o *warningOutbox) Send(m any) {
 
 func TestSubscribedCarriesWarnings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n, ctx, grant := begin(t, nil).node, t.Context(), attach.Grant{Subscribe: true}
+		n, ctx, grant := begin(t, nil).node, t.Context(), clientapi.Grant{Subscribe: true}
 		out := &warningOutbox{warnings: make(chan string, 8)}
 		expect := func(err error, want ...string) {
 			t.Helper()

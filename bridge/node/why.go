@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
+	"callboard/bridge/extensions/rules/why"
 	"callboard/bridge/node/internal/peers"
-	"callboard/bridge/why"
 	"callboard/subscribe/protocol"
 )
 
@@ -24,7 +24,7 @@ type whyAnswer struct {
 }
 
 // Why answers a question about a robot of any broker.
-func (n *Node) Why(ctx context.Context, q why.Question, grant attach.Grant) (why.Answer, error) {
+func (n *Node) Why(ctx context.Context, q why.Question, grant clientapi.Grant) (why.Answer, error) {
 	if !grant.Allows(q.Robot) {
 		return why.Answer{}, &protocol.Problem{Code: protocol.Forbidden, Message: fmt.Sprintf("the token does not allow robot %q", q.Robot)}
 	}

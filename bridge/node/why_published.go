@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/publishing/hosting"
+	"callboard/bridge/extensions/publishing/hosting"
+	"callboard/bridge/extensions/rules/why"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/robots"
-	"callboard/bridge/why"
-	"callboard/player/problem"
+	"callboard/internal/problem"
 	"callboard/subscribe/protocol"
 )
 

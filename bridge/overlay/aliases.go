@@ -3,9 +3,9 @@ package overlay
 import (
 	"iter"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/extensions/tasks"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/network"
-	"callboard/bridge/overlay/internal/tasks"
 )
 
 // Configuration, identifiers and statistics.

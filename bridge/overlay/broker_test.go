@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/buffer"
 	"callboard/subscribe/protocol"
 )

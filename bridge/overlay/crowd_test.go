@@ -3,7 +3,7 @@ package overlay
 import (
 	"testing"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/buffer"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 

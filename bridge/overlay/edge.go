@@ -1,6 +1,6 @@
 package overlay
 
-import "callboard/bridge/overlay/internal/api"
+import "callboard/bridge/overlay/api"
 
 // edge is the broker as the edge of its clients: sessions, connections, inboxes,
 // and what clients believe.

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/internal/support/smallmap"
-	"callboard/bridge/overlay/internal/api"
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/base"
 	"callboard/bridge/overlay/internal/reconcile"
+	"callboard/internal/smallmap"
 	"callboard/subscribe/protocol"
 )
 

@@ -3,8 +3,8 @@ package overlay
 import (
 	"slices"
 
-	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay/internal/reconcile"
+	"callboard/internal/smallmap"
 )
 
 // Unsubscribed ends a key that a neighbour has ended.

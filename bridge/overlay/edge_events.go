@@ -1,8 +1,8 @@
 package overlay
 
 import (
-	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay/internal/reconcile"
+	"callboard/internal/smallmap"
 	"callboard/subscribe/protocol"
 )
 

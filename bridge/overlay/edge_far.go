@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sort"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/network"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strconv"
 
-	"callboard/bridge/overlay/internal/api"
-	"callboard/bridge/overlay/internal/base"
-	"callboard/bridge/overlay/internal/tasks"
+	"callboard/bridge/extensions/tasks"
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/base"
 	"callboard/subscribe/protocol"
 )
 

@@ -3,8 +3,8 @@ package overlay
 import (
 	"slices"
 
-	"callboard/bridge/internal/support/smallmap"
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
+	"callboard/internal/smallmap"
 	"callboard/subscribe/protocol"
 )
 

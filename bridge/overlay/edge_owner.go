@@ -3,7 +3,7 @@ package overlay
 import (
 	"slices"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/selector"
 	"callboard/subscribe/protocol"
 )

@@ -3,8 +3,8 @@ package overlay
 import (
 	"slices"
 
-	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay/internal/reconcile"
+	"callboard/internal/smallmap"
 )
 
 // A client that reports no belief may have received more than its hello says: notifications

@@ -4,7 +4,7 @@ import (
 	"iter"
 	"slices"
 
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/base"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )

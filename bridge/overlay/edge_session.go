@@ -7,8 +7,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"callboard/bridge/internal/support/smallmap"
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
+	"callboard/internal/smallmap"
 	"callboard/subscribe/protocol"
 )
 

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/internal/support/smallmap"
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/reconcile"
+	"callboard/internal/smallmap"
 	"callboard/subscribe/protocol"
 )
 

@@ -3,10 +3,10 @@ package overlay
 import (
 	"slices"
 
-	"callboard/bridge/internal/support/smallmap"
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/buffer"
 	"callboard/bridge/overlay/internal/reconcile"
+	"callboard/internal/smallmap"
 	"callboard/subscribe/protocol"
 )
 

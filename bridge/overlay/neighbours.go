@@ -4,7 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 )
 
 // A subscription that compares robots depends on robots that it does not select. Its client

@@ -7,17 +7,17 @@
 //
 // Most types are aliases, documented at their declarations:
 //
-//	go doc callboard/bridge/overlay/internal/api.Hello
+//	go doc callboard/bridge/overlay/api.Hello
 package overlay
 
 import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/extensions/tasks"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/network"
 	"callboard/bridge/overlay/internal/reconcile"
-	"callboard/bridge/overlay/internal/tasks"
 	"callboard/subscribe/protocol"
 )
 

@@ -3,8 +3,8 @@ package overlay
 import (
 	"strings"
 
-	"callboard/bridge/overlay/internal/api"
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/base"
 )
 
 // publishSource marks the ToldRecords that store the state of publishing. See stopsSource.

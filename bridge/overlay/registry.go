@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"callboard/bridge/overlay/internal/api"
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/base"
 	"callboard/bridge/overlay/internal/selector"
 )
 

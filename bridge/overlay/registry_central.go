@@ -1,7 +1,7 @@
 package overlay
 
 import (
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/network"
 )
 

@@ -1,6 +1,6 @@
 package overlay
 
-import "callboard/bridge/overlay/internal/api"
+import "callboard/bridge/overlay/api"
 
 // directory is what brokers advertise, and whose each robot's name is.
 type directory struct {

@@ -1,8 +1,8 @@
 package overlay
 
 import (
-	"callboard/bridge/overlay/internal/api"
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/base"
 )
 
 // flooded is the registry of mode every: each broker has what all brokers say of

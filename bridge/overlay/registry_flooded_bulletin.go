@@ -3,7 +3,7 @@ package overlay
 import (
 	"slices"
 
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/base"
 )
 
 // bulletin is what a broker says of itself.

@@ -1,8 +1,8 @@
 package overlay
 
 import (
-	"callboard/bridge/overlay/internal/api"
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/base"
 )
 
 // place is where a client is attached, or was last.

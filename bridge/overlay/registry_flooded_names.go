@@ -3,8 +3,8 @@ package overlay
 import (
 	"slices"
 
-	"callboard/bridge/overlay/internal/api"
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/base"
 )
 
 // A robot's name that several brokers advertise is that of the older claim, then of

@@ -3,8 +3,8 @@ package overlay
 import (
 	"slices"
 
-	"callboard/bridge/overlay/internal/api"
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/base"
 )
 
 // A robot's name is one broker's in the whole network: that of the broker which

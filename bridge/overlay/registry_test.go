@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/base"
 )
 
 // answers is the network of a registry by itself: it keeps what that says.

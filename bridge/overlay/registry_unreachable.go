@@ -1,6 +1,6 @@
 package overlay
 
-import "callboard/bridge/overlay/internal/base"
+import "callboard/bridge/overlay/base"
 
 // UnreachableRobot is a robot whose broker cannot be reached.
 type UnreachableRobot struct {

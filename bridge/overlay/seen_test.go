@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/base"
 	"callboard/subscribe/protocol"
 )
 

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/selector"
 	"callboard/subscribe/protocol"
 )

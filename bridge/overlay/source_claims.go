@@ -1,6 +1,6 @@
 package overlay
 
-import "callboard/bridge/overlay/internal/base"
+import "callboard/bridge/overlay/base"
 
 // A broker stores which robots it reads, and since when. The older claim to a name counts
 // (D4). And a robot that it does not read any more when it begins again is away: nobody

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/base"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )

@@ -3,7 +3,7 @@ package overlay
 import (
 	"strconv"
 
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/base"
 )
 
 // A source detects a rolled-back store when a client resumes above the highest number

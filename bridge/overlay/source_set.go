@@ -3,7 +3,7 @@ package overlay
 import (
 	"slices"
 
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/base"
 	"callboard/subscribe/protocol"
 )
 

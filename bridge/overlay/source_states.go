@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )

@@ -3,7 +3,7 @@ package overlay
 import (
 	"slices"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 )
 
 // Stats returns the counts as they are now.

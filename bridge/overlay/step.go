@@ -3,8 +3,8 @@ package overlay
 import (
 	"fmt"
 
-	"callboard/bridge/overlay/internal/api"
-	"callboard/bridge/overlay/internal/env"
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/env"
 	"callboard/bridge/overlay/internal/network"
 	"callboard/bridge/overlay/internal/selector"
 	"callboard/subscribe/protocol"

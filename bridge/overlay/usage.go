@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/buffer"
 	"callboard/subscribe/protocol"
 )

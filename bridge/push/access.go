@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/subscribe/protocol"
 )
 
@@ -46,7 +46,7 @@ func (s *Server) SetAccess(a *Access) {
 // credential is a presented secret and the rights that it had at the time.
 type credential struct {
 	secret digest
-	grant  attach.Grant
+	grant  clientapi.Grant
 }
 
 func (s *Server) authenticate(secret string) (c credential, ok bool) {

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/player/deadline"
+	"callboard/internal/deadline"
 )
 
 // burst writes notifications to idle connections in the caller's goroutine, because waking

@@ -17,7 +17,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/robots"
 	"callboard/subscribe/protocol"
 )
@@ -25,9 +25,9 @@ import (
 // Clips are the files that a broker's rules have recorded.
 type Clips interface {
 	// List returns the clips that the grant covers, newest first.
-	List(grant attach.Grant) ([]robots.Clip, error)
+	List(grant clientapi.Grant) ([]robots.Clip, error)
 	// Find returns a listed clip, if the grant covers every robot in it.
-	Find(ctx context.Context, name string, grant attach.Grant) (robots.Clip, error)
+	Find(ctx context.Context, name string, grant clientapi.Grant) (robots.Clip, error)
 	// View connects to the HTTP server of a clip's viewer. Each opening has its own.
 	View(ctx context.Context, clip robots.Clip, opening string) (net.Conn, error)
 }

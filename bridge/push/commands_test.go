@@ -8,14 +8,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/internal/driving/sender"
-	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/drive/expiry"
+	"callboard/bridge/drive/sender"
 	"callboard/subscribe/protocol"
 )
 
 // runStalled queues commands after one that stalls, and numbers them from 1. It returns the numbers
 // of those that ran. Each fails, and must get the error of the next one that ran.
-func runStalled(t *testing.T, commands []protocol.Command, tickets map[uint64]transit.Ticket) (ran []uint64) {
+func runStalled(t *testing.T, commands []protocol.Command, tickets map[uint64]expiry.Ticket) (ran []uint64) {
 	t.Helper()
 	s := &session{server: &Server{}}
 	resume := make(chan struct{})
@@ -59,7 +59,7 @@ func TestRepeatedStopsAreMerged(t *testing.T) {
 	step := protocol.Command{Name: "step"}
 	cases := map[string]struct {
 		commands []protocol.Command
-		tickets  map[uint64]transit.Ticket
+		tickets  map[uint64]expiry.Ticket
 		wantRan  []uint64
 	}{
 		"identical":               {[]protocol.Command{stop, {Name: "stop", ID: "a", Issued: 1}, stop}, nil, []uint64{3}},
@@ -67,8 +67,8 @@ func TestRepeatedStopsAreMerged(t *testing.T) {
 		"with another ttl":        {[]protocol.Command{stop, {Name: "stop", TTL: 1}}, nil, []uint64{1, 2}},
 		"of another device":       {[]protocol.Command{stop, {Name: "stop", Index: new(1)}}, nil, []uint64{1, 2}},
 		"around other commands":   {[]protocol.Command{stop, step, step, stop}, nil, []uint64{1, 2, 3, 4}},
-		"around a hold":           {[]protocol.Command{stop, stop}, map[uint64]transit.Ticket{2: {After: transit.Predecessors{"r*": 1}}}, []uint64{1, 2}},
-		"issued in another order": {[]protocol.Command{stop, stop}, map[uint64]transit.Ticket{1: {Issued: time.Unix(1, 0)}}, []uint64{1, 2}},
+		"around a hold":           {[]protocol.Command{stop, stop}, map[uint64]expiry.Ticket{2: {After: expiry.Predecessors{"r*": 1}}}, []uint64{1, 2}},
+		"issued in another order": {[]protocol.Command{stop, stop}, map[uint64]expiry.Ticket{1: {Issued: time.Unix(1, 0)}}, []uint64{1, 2}},
 		"beyond the bound":        {slices.Repeat([]protocol.Command{stop}, maxMerged+2), nil, []uint64{maxMerged + 1, maxMerged + 2}},
 	}
 	for name, tt := range cases {

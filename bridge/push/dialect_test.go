@@ -11,8 +11,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/bridge/attach"
-	"callboard/player/regular"
+	"callboard/bridge/clientapi"
+	"callboard/internal/safefile"
 	"callboard/subscribe/protocol"
 )
 
@@ -24,13 +24,13 @@ func (pair) Choose(offered []string) (string, bool) {
 	return "pair.v1", len(offered) > 0 && offered[0] == "pair.v1"
 }
 
-func (p pair) Attach(ctx context.Context, c attach.Conn, _ string) attach.Speaker {
+func (p pair) Attach(ctx context.Context, c clientapi.Conn, _ string) clientapi.Speaker {
 	c.Hello(ctx, protocol.Hello{})
 	return &pairSpeaker{c, p.over}
 }
 
 type pairSpeaker struct {
-	conn attach.Conn
+	conn clientapi.Conn
 	over chan struct{}
 }
 
@@ -44,7 +44,7 @@ func (p *pairSpeaker) Receive(ctx context.Context, binary bool, message []byte) 
 	case !binary:
 		return &protocol.Problem{ID: "x", Code: protocol.BadMessage, Message: "a text"}
 	case message[0] == 0:
-		return attach.ErrTooLarge
+		return clientapi.ErrTooLarge
 	case message[0] == 1:
 		if g := p.conn.Grant(); !p.conn.Known() || !g.Allows("r0") || g.Allows("x0") {
 			return &protocol.Problem{Message: "not what the token allows"}
@@ -57,7 +57,7 @@ func (p *pairSpeaker) Receive(ctx context.Context, binary bool, message []byte) 
 	})
 }
 
-func (p *pairSpeaker) Notify(to attach.Messages, n *protocol.Notify) {
+func (p *pairSpeaker) Notify(to clientapi.Messages, n *protocol.Notify) {
 	if n.Reading == nil {
 		return
 	}
@@ -65,7 +65,7 @@ func (p *pairSpeaker) Notify(to attach.Messages, n *protocol.Notify) {
 	to.EndWith(append(to.Begin(true), 1, 2), n.Reading, nil)
 }
 
-func (p *pairSpeaker) Send(to attach.Messages, m any) {
+func (p *pairSpeaker) Send(to clientapi.Messages, m any) {
 	to.End(fmt.Appendf(to.Begin(false), "%T", m))
 }
 
@@ -90,7 +90,7 @@ func TestAnyDialect(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			over := make(chan struct{})
-			tt.config.dialects = map[string]attach.Dialect{"/ws": pair{over}}
+			tt.config.dialects = map[string]clientapi.Dialect{"/ws": pair{over}}
 			tt.config.Tokens = labTokens
 			s := start(t, tt.config)
 			if tt.config.TLS == nil {
@@ -155,7 +155,7 @@ func TestAnyDialect(t *testing.T) {
 
 // loadTLS makes a TLS configuration (TLS 1.2 or later) from PEM files.
 func loadTLS(certFile, keyFile string) (*tls.Config, error) {
-	cert, err := regular.KeyPair(certFile, keyFile)
+	cert, err := safefile.KeyPair(certFile, keyFile)
 	if err != nil {
 		return nil, fmt.Errorf("push: loading certificate %s: %w", certFile, err)
 	}

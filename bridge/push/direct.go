@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"sync"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/driving/sender"
-	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/clientapi"
+	"callboard/bridge/drive/expiry"
+	"callboard/bridge/drive/sender"
 	"callboard/subscribe/protocol"
 )
 
@@ -20,7 +20,7 @@ func isDirect(m protocol.Command) bool { return m.Name == protocol.CommandHold |
 
 // accepter is a broker that orders holds and releases by when it has read them.
 type accepter interface {
-	Accept(ctx context.Context, grant attach.Grant, m protocol.Command) context.Context
+	Accept(ctx context.Context, grant clientapi.Grant, m protocol.Command) context.Context
 }
 
 func changesHold(m protocol.Command) bool {
@@ -43,7 +43,7 @@ type directKind struct {
 }
 
 // predecessors returns the pending commands that m could overtake.
-func (u *unanswered) predecessors(m protocol.Command) (before transit.Predecessors) {
+func (u *unanswered) predecessors(m protocol.Command) (before expiry.Predecessors) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for number, robots := range u.direct {
@@ -94,10 +94,10 @@ func (u *unanswered) remove(m protocol.Command, number uint64) {
 }
 
 // ticket returns the ticket of a command that has just been read.
-func (s *session) ticket(ctx context.Context, from sender.Sender, m protocol.Command) transit.Ticket {
+func (s *session) ticket(ctx context.Context, from sender.Sender, m protocol.Command) expiry.Ticket {
 	ticket := s.tickets.next(m)
 	if broker, ok := s.server.config.Broker.(accepter); ok && changesHold(m) {
-		ticket.Accepted = transit.From(broker.Accept(sender.With(ctx, from), *s.grant, m)).Accepted
+		ticket.Accepted = expiry.From(broker.Accept(sender.With(ctx, from), *s.grant, m)).Accepted
 	}
 	if release := ticket.Accepted.Release; release != nil && m.Key != "" && s.tickets.predatesResume(ticket) {
 		release.Seen = nil
@@ -111,7 +111,7 @@ func (s *session) ticket(ctx context.Context, from sender.Sender, m protocol.Com
 }
 
 // startDirect runs a job at once. The end of the connection does not cancel it.
-func (s *session) startDirect(answer attach.Answer, job func(context.Context) (any, error)) {
+func (s *session) startDirect(answer clientapi.Answer, job func(context.Context) (any, error)) {
 	s.server.running.Go(func() {
 		result, err := job(s.server.sessionContext)
 		if s.ctx.Err() == nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/gorilla/websocket"
 	"go.uber.org/goleak"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/subscribe/protocol"
 )
 
@@ -28,26 +28,26 @@ const patience = 20 * time.Second
 type fakeBroker struct {
 	mu      sync.Mutex
 	next    uint64
-	outs    map[uint64]attach.Outbox
+	outs    map[uint64]clientapi.Outbox
 	calls   chan string // what was called, in order; big enough for each test
 	command func(ctx context.Context, m protocol.Command) (any, error)
-	hello   func(out attach.Outbox, m protocol.Hello) error
+	hello   func(out clientapi.Outbox, m protocol.Hello) error
 	warning string // that subscribed carries
 }
 
 func newFakeBroker() *fakeBroker {
-	return &fakeBroker{outs: map[uint64]attach.Outbox{}, calls: make(chan string, 100_000)}
+	return &fakeBroker{outs: map[uint64]clientapi.Outbox{}, calls: make(chan string, 100_000)}
 }
 
 func (b *fakeBroker) note(format string, args ...any) { b.calls <- fmt.Sprintf(format, args...) }
 
-func (b *fakeBroker) out(conn uint64) attach.Outbox {
+func (b *fakeBroker) out(conn uint64) clientapi.Outbox {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.outs[conn]
 }
 
-func (b *fakeBroker) Connect(out attach.Outbox, remote string) uint64 {
+func (b *fakeBroker) Connect(out clientapi.Outbox, remote string) uint64 {
 	b.mu.Lock()
 	b.next++
 	n := b.next
@@ -57,7 +57,7 @@ func (b *fakeBroker) Connect(out attach.Outbox, remote string) uint64 {
 	return n
 }
 
-func (b *fakeBroker) Hello(_ context.Context, conn uint64, m protocol.Hello, g attach.Grant) error {
+func (b *fakeBroker) Hello(_ context.Context, conn uint64, m protocol.Hello, g clientapi.Grant) error {
 	text, _ := json.Marshal(m)
 	b.note("hello %d %s %q", conn, text, g.Token)
 	if b.hello != nil {
@@ -103,7 +103,7 @@ func (b *fakeBroker) Task(_ context.Context, conn uint64, m any) error {
 	return nil
 }
 
-func (b *fakeBroker) Disconnect(conn uint64, how attach.Ending) {
+func (b *fakeBroker) Disconnect(conn uint64, how clientapi.Ending) {
 	if how.Goodbye {
 		b.note("disconnect %d goodbye", conn)
 	} else {
@@ -111,14 +111,14 @@ func (b *fakeBroker) Disconnect(conn uint64, how attach.Ending) {
 	}
 }
 
-func (b *fakeBroker) Command(ctx context.Context, g attach.Grant, m protocol.Command) (any, error) {
+func (b *fakeBroker) Command(ctx context.Context, g clientapi.Grant, m protocol.Command) (any, error) {
 	if b.command != nil {
 		return b.command(ctx, m)
 	}
 	return map[string]any{"did": m.Name, "args": m.Args}, nil
 }
 
-func (b *fakeBroker) List(_ context.Context, what string, g attach.Grant) (any, error) {
+func (b *fakeBroker) List(_ context.Context, what string, g clientapi.Grant) (any, error) {
 	return []map[string]string{{"what": what, "token": g.Token}}, nil
 }
 

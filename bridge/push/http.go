@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/subscribe/protocol"
 )
 
@@ -64,12 +64,12 @@ func (s *Server) handler() http.Handler {
 	}
 	if s.config.LookBack != nil {
 		mux.Handle("POST /api/lookback", s.ours(s.allowed(s.action(subscribes, "subscriptions", func(ctx context.Context, body []byte) (any, error) {
-			return s.config.LookBack(ctx, body, ctx.Value(grantKey{}).(attach.Grant))
+			return s.config.LookBack(ctx, body, ctx.Value(grantKey{}).(clientapi.Grant))
 		}))))
 	}
 	if s.config.Why != nil {
 		mux.Handle("POST /api/why", s.ours(s.allowed(s.action(subscribes, "subscriptions", func(ctx context.Context, body []byte) (any, error) {
-			return s.config.Why(ctx, body, ctx.Value(grantKey{}).(attach.Grant))
+			return s.config.Why(ctx, body, ctx.Value(grantKey{}).(clientapi.Grant))
 		}))))
 	}
 	api("worlds/{name}", http.HandlerFunc(s.world))
@@ -94,11 +94,11 @@ func (s *Server) scenario(w http.ResponseWriter, r *http.Request) {
 	text(w, http.StatusOK, string(body))
 }
 
-func commandsAll(g *attach.Grant) bool { return g.Command && g.AllRobots() }
+func commandsAll(g *clientapi.Grant) bool { return g.Command && g.AllRobots() }
 
 // action does something, if the token allows that, and it is not a page of another site
 // that asks for it.
-func (s *Server) action(allows func(*attach.Grant) bool, what string, do func(context.Context, []byte) (any, error)) http.Handler {
+func (s *Server) action(allows func(*clientapi.Grant) bool, what string, do func(context.Context, []byte) (any, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		grant := grantOf(r)
 		switch {
@@ -238,8 +238,8 @@ func realm(id string) string {
 type grantKey struct{}
 
 // grantOf returns what the token of a request that was allowed lets it see.
-func grantOf(r *http.Request) attach.Grant {
-	grant, _ := r.Context().Value(grantKey{}).(attach.Grant)
+func grantOf(r *http.Request) clientapi.Grant {
+	grant, _ := r.Context().Value(grantKey{}).(clientapi.Grant)
 	return grant
 }
 
@@ -299,7 +299,7 @@ func (s *Server) list(what string) http.Handler {
 
 // planFetcher is a broker that can ask other brokers for a floor plan.
 type planFetcher interface {
-	RemotePlan(ctx context.Context, world string, grant attach.Grant) ([]byte, bool)
+	RemotePlan(ctx context.Context, world string, grant clientapi.Grant) ([]byte, bool)
 }
 
 func (s *Server) world(w http.ResponseWriter, r *http.Request) {

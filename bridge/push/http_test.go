@@ -23,14 +23,14 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/subscribe/protocol"
 )
 
 var labTokens = []Token{
-	{Secret: "s3cret", Grant: attach.Grant{Token: "lab", Robots: []string{"r*"}, Subscribe: true, Command: true}},
-	{Secret: "look", Grant: attach.Grant{Token: "watcher", Subscribe: true}},
-	{Secret: "drive", Grant: attach.Grant{Token: "driver", Command: true}},
+	{Secret: "s3cret", Grant: clientapi.Grant{Token: "lab", Robots: []string{"r*"}, Subscribe: true, Command: true}},
+	{Secret: "look", Grant: clientapi.Grant{Token: "watcher", Subscribe: true}},
+	{Secret: "drive", Grant: clientapi.Grant{Token: "driver", Command: true}},
 }
 
 func bearer(token string) func(*http.Request) {
@@ -41,7 +41,7 @@ func TestHTTP(t *testing.T) {
 	var ready atomic.Bool
 	s := start(t, Config{
 		Page: fstest.MapFS{"index.html": {Data: []byte("<h1>Callboard</h1>")}, "app.js": {Data: []byte("x")}},
-		World: func(_ context.Context, name string, _ attach.Grant) ([]byte, bool) {
+		World: func(_ context.Context, name string, _ clientapi.Grant) ([]byte, bool) {
 			return []byte(`{"name":"cave"}`), name == "cave"
 		},
 		Actions: map[string]func(context.Context, []byte) (any, error){"echo": func(_ context.Context, body []byte) (any, error) {

@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/driving/sender"
-	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/clientapi"
+	"callboard/bridge/drive/expiry"
+	"callboard/bridge/drive/sender"
 	"callboard/subscribe/protocol"
 )
 
@@ -26,13 +26,13 @@ type keyedCommand struct {
 	robot    string
 	name     string
 	from     sender.Sender
-	ticket   transit.Ticket
+	ticket   expiry.Ticket
 	expires  time.Time
 	answered chan struct{}
 }
 
 // keyedCommand passes a command with a key to the broker, after the commands in its lane.
-func (s *session) keyedCommand(ctx context.Context, lane string, m protocol.Command, answer attach.Answer) error {
+func (s *session) keyedCommand(ctx context.Context, lane string, m protocol.Command, answer clientapi.Answer) error {
 	if m.Name == protocol.CommandTake {
 		return badMessage("a take ends with its connection, so it cannot have a key; send it without one")
 	}
@@ -44,7 +44,7 @@ func (s *session) keyedCommand(ctx context.Context, lane string, m protocol.Comm
 	send := func(ctx context.Context) error {
 		ticket.Cancelled = s.keyed.leaveLane(m.Key)
 		s.keyed.add(m, from, ticket)
-		err := s.server.config.Broker.Task(transit.With(sender.With(ctx, from), ticket), s.conn, &m)
+		err := s.server.config.Broker.Task(expiry.With(sender.With(ctx, from), ticket), s.conn, &m)
 		if err != nil {
 			s.keyed.answered(m.Key)
 		}
@@ -92,7 +92,7 @@ func (k *keyed) cancel(key string) {
 	}
 }
 
-func (k *keyed) add(m protocol.Command, from sender.Sender, ticket transit.Ticket) {
+func (k *keyed) add(m protocol.Command, from sender.Sender, ticket expiry.Ticket) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if _, again := k.sent[m.Key]; again || len(k.sent) >= maxKeyed {
@@ -116,7 +116,7 @@ func (k *keyed) answered(key string) (c keyedCommand, found bool) {
 }
 
 // addPredecessors adds the unanswered commands that a direct command for some robots could overtake.
-func (k *keyed) addPredecessors(robots string, before *transit.Predecessors) {
+func (k *keyed) addPredecessors(robots string, before *expiry.Predecessors) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, c := range k.sent {

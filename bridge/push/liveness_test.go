@@ -6,26 +6,26 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/lograte"
+	"callboard/bridge/clientapi"
+	"callboard/internal/lograte"
 	"callboard/subscribe/protocol"
 )
 
-type tiedSpeaker struct{ attach.Speaker }
+type tiedSpeaker struct{ clientapi.Speaker }
 
 func (tiedSpeaker) TiesMotion() {}
 
 func TestOnlyClientsThatCanDriveArePingedOften(t *testing.T) {
 	for _, tt := range []struct {
 		name       string
-		speaker    attach.Speaker
+		speaker    clientapi.Speaker
 		credential *credential
 		want       time.Duration
 	}{
-		{"ROS driver", tiedSpeaker{}, &credential{grant: attach.Grant{Command: true}}, motionPingInterval},
+		{"ROS driver", tiedSpeaker{}, &credential{grant: clientapi.Grant{Command: true}}, motionPingInterval},
 		{"ROS before auth", tiedSpeaker{}, nil, motionPingInterval},
-		{"ROS viewer", tiedSpeaker{}, &credential{grant: attach.Grant{Subscribe: true}}, time.Minute},
-		{"callboard.v1", nil, &credential{grant: attach.Grant{Command: true}}, time.Minute},
+		{"ROS viewer", tiedSpeaker{}, &credential{grant: clientapi.Grant{Subscribe: true}}, time.Minute},
+		{"callboard.v1", nil, &credential{grant: clientapi.Grant{Command: true}}, time.Minute},
 	} {
 		s := &session{server: &Server{config: Config{PingInterval: time.Minute}}, speaker: tt.speaker}
 		if s.credential.Store(tt.credential); s.pingInterval() != tt.want {

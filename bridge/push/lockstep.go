@@ -4,14 +4,14 @@ import (
 	"context"
 	"iter"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/subscribe/protocol"
 )
 
 // Lockstep is a Broker whose clients advance a simulation with step messages. A Server
 // speaks only callboard.v1 for it, and handles each connection's messages strictly in order.
 type Lockstep interface {
-	attach.Broker
+	clientapi.Broker
 	// Step applies the commands and advances the simulation. It returns once the answer is
 	// in the Outbox. A command that could not be decoded comes with an error.
 	Step(ctx context.Context, conn uint64, commands iter.Seq2[protocol.Command, error]) error
@@ -21,9 +21,9 @@ type Lockstep interface {
 }
 
 // lockstepDialect offers its dialect connections that take steps.
-type lockstepDialect struct{ attach.Dialect }
+type lockstepDialect struct{ clientapi.Dialect }
 
-func (d lockstepDialect) Attach(ctx context.Context, c attach.Conn, subprotocol string) attach.Speaker {
+func (d lockstepDialect) Attach(ctx context.Context, c clientapi.Conn, subprotocol string) clientapi.Speaker {
 	return d.Dialect.Attach(ctx, lockstepSession{c.(*session)}, subprotocol)
 }
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/subscribe/protocol"
 )
 
@@ -101,7 +101,7 @@ func (s *session) message(ctx context.Context, kind int, r io.Reader) error {
 		defer s.server.decoded.Release(size)
 	}
 	switch err := s.speaker.Receive(ctx, kind == websocket.BinaryMessage, text); {
-	case errors.Is(err, attach.ErrTooLarge):
+	case errors.Is(err, clientapi.ErrTooLarge):
 		s.tooLarge(protocol.MaxMessage)
 	case err != nil:
 		s.said("bad")

@@ -1,7 +1,7 @@
 package push
 
 import (
-	"callboard/bridge/metric"
+	"callboard/internal/metric"
 	"callboard/subscribe/protocol"
 )
 

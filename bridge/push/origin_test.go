@@ -12,8 +12,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/metric"
+	"callboard/bridge/clientapi"
+	"callboard/internal/metric"
 )
 
 // Pages of configured origins may open the WebSocket and read the API, as the
@@ -89,9 +89,9 @@ func TestRightsOfWhatIsShown(t *testing.T) {
 		to.Give(g, 1, "lab:6665")
 	}, f, g)
 	s := start(t, Config{
-		Tokens: append(labTokens, Token{Secret: "boss", Grant: attach.Grant{Token: "operator", Robots: []string{"*"}}}), Metrics: metrics, Page: fstest.MapFS{},
+		Tokens: append(labTokens, Token{Secret: "boss", Grant: clientapi.Grant{Token: "operator", Robots: []string{"*"}}}), Metrics: metrics, Page: fstest.MapFS{},
 		Extra: map[string]func() any{"roam": func() any { return "all programs" }},
-		World: func(_ context.Context, name string, grant attach.Grant) ([]byte, bool) {
+		World: func(_ context.Context, name string, grant clientapi.Grant) ([]byte, bool) {
 			return []byte(`{}`), name == "cave" && grant.Token == "lab"
 		},
 	})
@@ -196,7 +196,7 @@ func TestRefusedOriginIsLogged(t *testing.T) {
 // A listed origin can post JSON, and read both answers and refusals.
 func TestOriginsPost(t *testing.T) {
 	const listed = "https://lab.example.org"
-	ask := func(context.Context, []byte, attach.Grant) (any, error) { return nil, nil }
+	ask := func(context.Context, []byte, clientapi.Grant) (any, error) { return nil, nil }
 	act := func(context.Context, []byte) (any, error) { return nil, nil }
 	s := start(t, Config{
 		Tokens: labTokens, Origins: []string{listed}, Why: ask, LookBack: ask,

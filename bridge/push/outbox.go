@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/support/wake"
+	"callboard/bridge/clientapi"
+	"callboard/internal/wake"
 	"callboard/subscribe/protocol"
 )
 
@@ -92,7 +92,7 @@ func (o *outbox) push(it item) {
 	o.queue.items = append(o.queue.items, it)
 }
 
-// Notify implements attach.Outbox.
+// Notify implements clientapi.Outbox.
 func (o *outbox) Notify(n protocol.Notify, decoded time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -102,12 +102,12 @@ func (o *outbox) Notify(n protocol.Notify, decoded time.Time) {
 	}
 }
 
-// NotifySoon implements attach.Outbox.
+// NotifySoon implements clientapi.Outbox.
 func (o *outbox) NotifySoon(n protocol.Notify, decoded time.Time) {
 	o.server.burst.add(o, item{notify: n, decoded: decoded})
 }
 
-// Flush implements attach.Outbox.
+// Flush implements clientapi.Outbox.
 func (o *outbox) Flush() { o.server.burst.flush(o.server.metrics) }
 
 // reserve keeps the connection for the burst, if it may write and nothing is to
@@ -146,7 +146,7 @@ func (o *outbox) release(unwritten []item, rest []byte) {
 	o.run()
 }
 
-// Send implements attach.Outbox.
+// Send implements clientapi.Outbox.
 func (o *outbox) Send(m any) {
 	switch m := m.(type) {
 	case *protocol.Welcome:
@@ -185,7 +185,7 @@ func (o *outbox) Send(m any) {
 // operation returns a message's operation, "" if it is no message.
 func operation(m any) string {
 	switch m := m.(type) {
-	case attach.Said:
+	case clientapi.Said:
 		return m.Op()
 	case *protocol.Stepped:
 		return protocol.OpStepped
@@ -193,7 +193,7 @@ func operation(m any) string {
 	return protocol.Operation(m)
 }
 
-// Close implements attach.Outbox.
+// Close implements clientapi.Outbox.
 func (o *outbox) Close(code protocol.Code, reason string) {
 	why := string(code)
 	if code == "" {
@@ -300,7 +300,7 @@ func (o *outbox) stop() {
 	wake.Signal(o.room)
 }
 
-// Roomy implements attach.PacedOutbox. It is stricter than roomy, because those messages are large.
+// Roomy implements clientapi.PacedOutbox. It is stricter than roomy, because those messages are large.
 func (o *outbox) Roomy() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -4,7 +4,7 @@ import (
 	"iter"
 	"sync"
 
-	"callboard/player/epoll"
+	"callboard/internal/epoll"
 )
 
 // parkAbove is how many sessions a server has before it parks any. Waking one

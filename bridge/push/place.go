@@ -6,8 +6,8 @@ import (
 	"net"
 	"net/http"
 
-	"callboard/bridge/metric"
-	"callboard/player/listener"
+	"callboard/internal/connlimit"
+	"callboard/internal/metric"
 	"callboard/subscribe/protocol"
 )
 
@@ -50,16 +50,16 @@ func withConn(ctx context.Context, c net.Conn) context.Context {
 }
 
 // connOf returns a request's connection.
-func connOf(r *http.Request) *listener.Conn {
-	return r.Context().Value(connKey{}).(*listener.Conn) // withConn put it there
+func connOf(r *http.Request) *connlimit.Conn {
+	return r.Context().Value(connKey{}).(*connlimit.Conn) // withConn put it there
 }
 
 // placeOf returns the connection that counts, beneath TLS.
-func placeOf(c net.Conn) *listener.Conn {
+func placeOf(c net.Conn) *connlimit.Conn {
 	if secure, ok := c.(*tls.Conn); ok {
 		c = secure.NetConn()
 	}
-	return c.(*listener.Conn) // the server listens through a Limit
+	return c.(*connlimit.Conn) // the server listens through a Limit
 }
 
 // busy marks connections while a request that has come whole is answered.
@@ -74,10 +74,10 @@ func busy(next http.Handler) http.Handler {
 
 // measureConnections adds what the limit of connections counts.
 func (s *Server) measureConnections(to *metric.Set) {
-	add := func(name, help string, value func(listener.Stats) float64) {
+	add := func(name, help string, value func(connlimit.Stats) float64) {
 		to.Func("callboard_push_connections"+name, help, func() float64 { return value(s.limit.Stats()) })
 	}
-	add("", "Connections that are open, those of HTTP requests included.", func(s listener.Stats) float64 { return float64(s.Open) })
-	add("_gave_way_total", "Connections without a complete request or hello that were evicted for new ones.", func(s listener.Stats) float64 { return float64(s.GaveWay) })
-	add("_refused_total", "New connections closed immediately because no idle connection could be evicted.", func(s listener.Stats) float64 { return float64(s.Refused) })
+	add("", "Connections that are open, those of HTTP requests included.", func(s connlimit.Stats) float64 { return float64(s.Open) })
+	add("_gave_way_total", "Connections without a complete request or hello that were evicted for new ones.", func(s connlimit.Stats) float64 { return float64(s.GaveWay) })
+	add("_refused_total", "New connections closed immediately because no idle connection could be evicted.", func(s connlimit.Stats) float64 { return float64(s.Refused) })
 }

@@ -10,8 +10,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/player/listener"
-	"callboard/player/systemtest"
+	"callboard/internal/connlimit"
+	"callboard/internal/testing/systemtest"
 	"callboard/subscribe/protocol"
 )
 
@@ -42,7 +42,7 @@ func eof(t testing.TB, conn net.Conn) {
 // that do not say hello keep nobody out: the oldest of them give way. Who has said
 // hello stays.
 func TestSilentSocketsKeepNobodyOut(t *testing.T) {
-	s := start(t, Config{MaxSessions: 40, limits: listener.Limits{Reserve: 8}, PingInterval: time.Hour, HelloTimeout: time.Hour})
+	s := start(t, Config{MaxSessions: 40, limits: connlimit.Limits{Reserve: 8}, PingInterval: time.Hour, HelloTimeout: time.Hour})
 	c := s.greeted(t)
 	for _, begin := range []string{
 		"",
@@ -71,7 +71,7 @@ func TestSilentSocketsKeepNobodyOut(t *testing.T) {
 // the address is told that there is no room, whether it comes now or has come
 // before.
 func TestOperatorsKeepAPlace(t *testing.T) {
-	s := start(t, Config{MaxSessions: 16, limits: listener.Limits{Reserve: 4}})
+	s := start(t, Config{MaxSessions: 16, limits: connlimit.Limits{Reserve: 4}})
 	early := s.dial(t, nil, nil)
 	var clients []*client
 	for range 4 { // a quarter

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/subscribe/protocol"
 )
 
@@ -26,7 +26,7 @@ func (s *session) NoteRefusedReading(ctx context.Context, m *protocol.Publish) {
 
 // Publish checks the client's rights and passes a reading to the broker.
 func (s *session) Publish(ctx context.Context, m *protocol.Publish) error {
-	if err := s.may(protocol.OpPublish, func(g *attach.Grant) bool { return g.Publish }); err != nil {
+	if err := s.may(protocol.OpPublish, func(g *clientapi.Grant) bool { return g.Publish }); err != nil {
 		s.NoteRefusedReading(ctx, m)
 		return err
 	}
@@ -34,7 +34,7 @@ func (s *session) Publish(ctx context.Context, m *protocol.Publish) error {
 		s.NoteRefusedReading(ctx, m)
 		return &protocol.Problem{Code: protocol.Forbidden, Message: fmt.Sprintf("the token does not allow publishing for robot %.64q", m.Robot)}
 	}
-	broker, ok := s.server.config.Broker.(attach.PublishBroker)
+	broker, ok := s.server.config.Broker.(clientapi.PublishBroker)
 	if !ok {
 		return badMessage("this broker does not accept published readings")
 	}

@@ -15,9 +15,9 @@ import (
 	"syscall"
 	"time"
 
-	"callboard/bridge/internal/sending/unsent"
-	"callboard/player/deadline"
-	"callboard/player/epoll"
+	"callboard/internal/deadline"
+	"callboard/internal/epoll"
+	"callboard/internal/unsent"
 )
 
 // sendBuffer is the socket's, in bytes: small, so that a client that does not

@@ -14,11 +14,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/clock"
-	"callboard/bridge/internal/driving/sender"
-	"callboard/player/deadline"
-	"callboard/player/listener"
+	"callboard/bridge/clientapi"
+	"callboard/bridge/drive/sender"
+	"callboard/internal/clock"
+	"callboard/internal/connlimit"
+	"callboard/internal/deadline"
 	"callboard/subscribe/protocol"
 
 	"github.com/gorilla/websocket"
@@ -45,28 +45,28 @@ type session struct {
 	cancel  context.CancelFunc
 	pings   *time.Timer
 	probe   probe
-	key     uint64         // among the server's sessions
-	conn    uint64         // at the broker
-	speaker attach.Speaker // speaks the client's dialect
+	key     uint64            // among the server's sessions
+	conn    uint64            // at the broker
+	speaker clientapi.Speaker // speaks the client's dialect
 
 	unanswered unanswered
 	ties       ties
 	patterns   *lockstepPatterns // nil until a controller needs them
 
-	place      *listener.Conn // kept once hello was said
-	grant      *attach.Grant  // nil until a token was shown
-	hello      atomic.Bool    // hello was said and taken
-	helloBy    time.Time      // when it must have begun
-	anonymous  atomic.Bool    // hello gave no client id
-	client     string         // the id that it gave
-	listens    bool           // it only asked which side of a pair is active: another hello may follow
-	inMessage  bool           // a message has begun: pings do not give it more time
-	messageBy  time.Time      // when that must be complete
-	stale      bool           // a message has begun or ended since the deadline was set
-	taken      int64          // what the client had taken when nothing else was heard of it in time
-	doubted    bool           // that is known: it was not heard of since
-	goodbye    bool           // the client has said that it does not come back
-	lastLarge  uint8          // its last large message had less than 2 to the power of so many bytes
+	place      *connlimit.Conn  // kept once hello was said
+	grant      *clientapi.Grant // nil until a token was shown
+	hello      atomic.Bool      // hello was said and taken
+	helloBy    time.Time        // when it must have begun
+	anonymous  atomic.Bool      // hello gave no client id
+	client     string           // the id that it gave
+	listens    bool             // it only asked which side of a pair is active: another hello may follow
+	inMessage  bool             // a message has begun: pings do not give it more time
+	messageBy  time.Time        // when that must be complete
+	stale      bool             // a message has begun or ended since the deadline was set
+	taken      int64            // what the client had taken when nothing else was heard of it in time
+	doubted    bool             // that is known: it was not heard of since
+	goodbye    bool             // the client has said that it does not come back
+	lastLarge  uint8            // its last large message had less than 2 to the power of so many bytes
 	owed       owed
 	liveness   liveness
 	remoteAddr string
@@ -77,7 +77,7 @@ type session struct {
 }
 
 // serve begins the session.
-func (s *session) serve(ctx context.Context, dialect attach.Dialect) {
+func (s *session) serve(ctx context.Context, dialect clientapi.Dialect) {
 	s.tickets.id, s.tickets.clock = rand.Text(), clock.New()
 	s.liveness.began, s.liveness.prefix = time.Now(), s.tickets.id[:6]
 	s.ctx, s.cancel = context.WithCancel(sender.With(ctx, sender.Sender{ID: s.tickets.id, Name: s.remoteAddr}))
@@ -201,7 +201,7 @@ func (s *session) end() {
 	if s.hello.Load() {
 		s.logConnection("client disconnected", end.reason != byClient, "reason", end.reason)
 	}
-	s.server.config.Broker.Disconnect(s.conn, attach.Ending{Closed: end.reason == byClient, Goodbye: s.goodbye})
+	s.server.config.Broker.Disconnect(s.conn, clientapi.Ending{Closed: end.reason == byClient, Goodbye: s.goodbye})
 	s.server.metrics.sessions.Dec()
 	s.server.remove(s)
 }

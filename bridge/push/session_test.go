@@ -14,9 +14,9 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/bridge/attach"
-	"callboard/player/deadline/deadlinetest"
-	"callboard/player/systemtest"
+	"callboard/bridge/clientapi"
+	"callboard/internal/deadline/deadlinetest"
+	"callboard/internal/testing/systemtest"
 	"callboard/subscribe/protocol"
 )
 
@@ -199,7 +199,7 @@ func TestBeforeHello(t *testing.T) {
 func TestHelloThatTheBrokerRefuses(t *testing.T) {
 	newest := uint64(7)
 	s := start(t, Config{})
-	s.broker.hello = func(out attach.Outbox, m protocol.Hello) error {
+	s.broker.hello = func(out clientapi.Outbox, m protocol.Hello) error {
 		if m.Attachment != nil {
 			return &protocol.Problem{Code: protocol.Conflict, Message: "a newer attachment is known", Attachment: &newest}
 		}
@@ -338,7 +338,7 @@ func TestLastWords(t *testing.T) {
 	}
 	s := start(t, Config{})
 	greeting, busy := make(chan *outbox), make(chan struct{})
-	s.broker.hello = func(out attach.Outbox, _ protocol.Hello) error {
+	s.broker.hello = func(out clientapi.Outbox, _ protocol.Hello) error {
 		greeting <- out.(*outbox)
 		<-busy
 		return nil

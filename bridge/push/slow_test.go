@@ -12,7 +12,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 	"callboard/subscribe/protocol"
 )
 

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/clock"
-	"callboard/bridge/internal/driving/sender"
-	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/drive/expiry"
+	"callboard/bridge/drive/sender"
+	"callboard/internal/clock"
 	"callboard/subscribe/protocol"
 )
 
@@ -17,27 +17,27 @@ type tickets struct {
 	id      string      // of the connection, unique in the network
 	clock   clock.Clock // in which the client states issue times
 	reports atomic.Bool // the client asked for the clock
-	session atomic.Pointer[transit.Position]
+	session atomic.Pointer[expiry.Position]
 	last    atomic.Uint64
 
 	resumedAt time.Time // of the hello, if that has resumed a session
 }
 
 // predatesResume reports whether a command was issued before this connection resumed its session.
-func (t *tickets) predatesResume(ticket transit.Ticket) bool {
+func (t *tickets) predatesResume(ticket expiry.Ticket) bool {
 	return ticket.Issued.Before(t.resumedAt)
 }
 
 // welcomed orders later commands after those of the session's earlier connections.
 func (t *tickets) welcomed(w *protocol.Welcome) {
 	if w.Client != "" {
-		t.session.Store(&transit.Position{Stream: w.Session + " " + w.Client, Attachment: w.Attachment})
+		t.session.Store(&expiry.Position{Stream: w.Session + " " + w.Client, Attachment: w.Attachment})
 	}
 }
 
 // next returns the ticket of a command that has just been read.
-func (t *tickets) next(m protocol.Command) transit.Ticket {
-	p := transit.Position{Stream: t.id}
+func (t *tickets) next(m protocol.Command) expiry.Ticket {
+	p := expiry.Position{Stream: t.id}
 	if session := t.session.Load(); session != nil {
 		p = *session
 	}
@@ -46,7 +46,7 @@ func (t *tickets) next(m protocol.Command) transit.Ticket {
 	if micro := m.Issued * 1e6; micro != 0 && micro < float64(t.clock.MicroAt(issued)) {
 		issued = t.clock.Time(int64(max(micro, 0)))
 	}
-	return transit.Ticket{Issued: issued, Position: p}
+	return expiry.Ticket{Issued: issued, Position: p}
 }
 
 // withClock adds the clock to a welcome or heartbeat, if the client asked for it.

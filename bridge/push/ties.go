@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/driving/sender"
-	"callboard/bridge/push/rosgraph"
+	"callboard/bridge/clientapi"
+	"callboard/bridge/drive/sender"
+	"callboard/bridge/extensions/ros/rosgraph"
 	"callboard/subscribe/protocol"
 )
 
@@ -28,7 +28,7 @@ type ties struct {
 type tie struct {
 	robot string
 	from  sender.Sender
-	grant attach.Grant
+	grant clientapi.Grant
 
 	// ties.mu guards these.
 	sending  int       // commands in flight
@@ -49,7 +49,7 @@ func (t *ties) close() {
 func isGoal(m protocol.Command) bool { return m.Name == "goal" || m.Name == "goto" }
 
 // sendCommand passes a command without a key to the broker.
-func (s *session) sendCommand(ctx context.Context, from sender.Sender, grant attach.Grant, m protocol.Command) (any, error) {
+func (s *session) sendCommand(ctx context.Context, from sender.Sender, grant clientapi.Grant, m protocol.Command) (any, error) {
 	t := s.beginTied(from, grant, m)
 	if m.Name == protocol.CommandTake {
 		from.Lease = takeLease
@@ -61,7 +61,7 @@ func (s *session) sendCommand(ctx context.Context, from sender.Sender, grant att
 
 // beginTied returns the tie of a take or goal, and nil for other commands. The tie begins
 // before the answer, because a take applies before its stop is confirmed.
-func (s *session) beginTied(from sender.Sender, grant attach.Grant, m protocol.Command) *tie {
+func (s *session) beginTied(from sender.Sender, grant clientapi.Grant, m protocol.Command) *tie {
 	takes := m.Name == protocol.CommandTake
 	renewsItself := from.Lease > 0 // a ROS action
 	if renewsItself || !takes && !isGoal(m) {
@@ -192,7 +192,7 @@ func endReason(r sender.Renewal) string {
 func (s *session) followsGoal(t *tie) (bool, error) {
 	ctx, cancel := context.WithTimeout(s.ctx, motionPingInterval) // the take must not lapse meanwhile
 	defer cancel()
-	list, err := s.server.config.Broker.List(ctx, "robots", attach.Grant{Robots: []string{t.robot}})
+	list, err := s.server.config.Broker.List(ctx, "robots", clientapi.Grant{Robots: []string{t.robot}})
 	if err != nil {
 		return false, err
 	}

@@ -5,17 +5,17 @@ import (
 	"crypto/subtle"
 	"strings"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 )
 
 // Token is a secret and what it allows.
 type Token struct {
 	Secret string
-	Grant  attach.Grant
+	Grant  clientapi.Grant
 }
 
 // everything is the grant of a broker without tokens.
-var everything = attach.Grant{Subscribe: true, Command: true, Serve: true, Request: true, Publish: true}
+var everything = clientapi.Grant{Subscribe: true, Command: true, Serve: true, Request: true, Publish: true}
 
 // digest is the hash of a secret that a client presented.
 type digest [sha256.Size]byte
@@ -25,7 +25,7 @@ func digestOf(secret string) digest { return sha256.Sum256([]byte(strings.TrimSp
 // tokens finds what a secret allows.
 type tokens struct {
 	hashes [][sha256.Size]byte
-	grants []attach.Grant
+	grants []clientapi.Grant
 }
 
 func newTokens(list []Token) *tokens {
@@ -42,7 +42,7 @@ func (t *tokens) required() bool { return len(t.grants) > 0 }
 
 // grant returns what a secret allows. It takes as long whichever it is: equal
 // lengths are compared, all of them, in constant time.
-func (t *tokens) grant(hash digest) (attach.Grant, bool) {
+func (t *tokens) grant(hash digest) (clientapi.Grant, bool) {
 	if !t.required() {
 		return everything, true
 	}
@@ -53,7 +53,7 @@ func (t *tokens) grant(hash digest) (attach.Grant, bool) {
 		}
 	}
 	if found < 0 {
-		return attach.Grant{}, false
+		return clientapi.Grant{}, false
 	}
 	return t.grants[found], true
 }

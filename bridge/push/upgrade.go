@@ -6,8 +6,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/sending/unsent"
+	"callboard/bridge/clientapi"
+	"callboard/internal/unsent"
 	"callboard/subscribe/protocol"
 )
 
@@ -42,7 +42,7 @@ func (s *Server) dialectPath(offered []string) string {
 }
 
 // webSocket upgrades requests and serves the sessions.
-func (s *Server) webSocket(dialect attach.Dialect) http.Handler {
+func (s *Server) webSocket(dialect clientapi.Dialect) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		origin := s.listedOrigin(r)
 		if !s.mayUse(r) && !s.peer(r) {
@@ -86,9 +86,9 @@ func (s *Server) webSocket(dialect attach.Dialect) http.Handler {
 }
 
 // dialectFor lets a dialect adapt its defaults to the handshake.
-func dialectFor(d attach.Dialect, r *http.Request) attach.Dialect {
+func dialectFor(d clientapi.Dialect, r *http.Request) clientapi.Dialect {
 	if adaptable, ok := d.(interface {
-		ForRequest(*http.Request) attach.Dialect
+		ForRequest(*http.Request) clientapi.Dialect
 	}); ok {
 		return adaptable.ForRequest(r)
 	}

@@ -5,7 +5,7 @@ import (
 	"net"
 	"sync"
 
-	"callboard/player/deadline"
+	"callboard/internal/deadline"
 	"callboard/subscribe/protocol"
 )
 

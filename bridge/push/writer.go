@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/sending/unsent"
-	"callboard/player/deadline"
+	"callboard/internal/deadline"
+	"callboard/internal/unsent"
 	"callboard/subscribe/protocol"
 )
 

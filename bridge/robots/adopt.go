@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/drive/holds"
 )
 
 // AdoptHold adds the hold in a record's Detail to the robot that the record names. It does not

@@ -7,24 +7,24 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/readings/behind"
+	"callboard/bridge/robots/backlog"
 )
 
-// backlog follows the readings that wait in a session's socket.
-type backlog struct {
+// backlogWatch follows the readings that wait in a session's socket.
+type backlogWatch struct {
 	conn    atomic.Pointer[net.Conn] // the latest
 	askedAt atomic.Int64             // a time.Duration of fairness.now, of the unanswered request for the server's clock; 0: none
 
 	// These belong to Robots.watchBacklogs.
 	sampled *net.Conn // to which socket applies
-	socket  behind.Socket
+	socket  backlog.Socket
 	read    uint64 // bytes, at the last sample
 }
 
-// backlogMeter is the behind.Meter of all sessions.
+// backlogMeter is the backlog.Meter of all sessions.
 type backlogMeter struct {
 	mu    sync.Mutex
-	meter behind.Meter
+	meter backlog.Meter
 }
 
 // dial connects to the session's server, and keeps the connection for its backlog.
@@ -52,10 +52,10 @@ func (s *session) sampleBacklog(now, stall time.Duration) time.Duration {
 	unread := unreadBytes(*conn)
 	if conn != b.sampled {
 		b.sampled = conn
-		b.socket = behind.Socket{}
+		b.socket = backlog.Socket{}
 	}
 	if s.waits.Load() { // a replay that waits for its clients has a backlog by design
-		b.socket = behind.Socket{}
+		b.socket = backlog.Socket{}
 		return 0
 	}
 	wait := b.socket.Sample(now, read, unread)
@@ -72,7 +72,7 @@ func (s *session) sampleBacklog(now, stall time.Duration) time.Duration {
 // watchBacklogs logs when the broker falls behind and catches up, until ctx ends. It takes no lock
 // that a session holds, because it must run when the sessions do not.
 func (r *Robots) watchBacklogs(ctx context.Context) {
-	ticker := time.NewTicker(behind.Period) // it starts with those of keepTime, so they usually wake the process together
+	ticker := time.NewTicker(backlog.Period) // it starts with those of keepTime, so they usually wake the process together
 	defer ticker.Stop()
 	for {
 		var stall time.Duration
@@ -87,7 +87,7 @@ func (r *Robots) watchBacklogs(ctx context.Context) {
 		var latestServer string
 		for _, s := range r.now().sessions {
 			wait := s.sampleBacklog(now, stall)
-			s.turn.isLate.Store(wait >= behind.Period)
+			s.turn.isLate.Store(wait >= backlog.Period)
 			if wait > longest {
 				longest = wait
 				latestServer = s.server.Address
@@ -103,18 +103,18 @@ func (r *Robots) reportBacklog(now, wait time.Duration, server string) {
 	status := r.backlogs.meter.Status(now)
 	r.backlogs.mu.Unlock()
 	switch change {
-	case behind.FellBehind:
+	case backlog.FellBehind:
 		r.log.Warn("the broker is behind, so matches are late; give it more CPU time or fewer robots", "seconds", status.Seconds, "player", server)
-	case behind.CaughtUp:
+	case backlog.CaughtUp:
 		if status != nil {
 			r.log.Info("the broker has caught up", "worst_seconds", status.Worst)
 		}
 	}
 }
 
-func init() { behind.StatusOf = backlogStatus }
+func init() { backlog.StatusOf = backlogStatus }
 
-func backlogStatus(robots any) *behind.Status {
+func backlogStatus(robots any) *backlog.Status {
 	r, isMetered := robots.(*Robots)
 	if !isMetered {
 		return nil

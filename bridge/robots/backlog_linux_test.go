@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/readings/behind"
-	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/backlog"
+	"callboard/internal/testing/rig"
 	"callboard/subscribe"
 )
 
@@ -22,7 +22,7 @@ func TestUnreadReadingsAreReported(t *testing.T) {
 	r.Must(err)
 	hasWaitedForTurn := robots.UseUpTurn(all)
 	stop := r.Go(all.Run)
-	isBehind := r.Eventually(func() bool { return behind.StatusOf(all) != nil && behind.StatusOf(all).Seconds >= 2 })
+	isBehind := r.Eventually(func() bool { return backlog.StatusOf(all) != nil && backlog.StatusOf(all).Seconds >= 2 })
 	go func() {
 		for range blocking.events {
 		}
@@ -30,10 +30,10 @@ func TestUnreadReadingsAreReported(t *testing.T) {
 	defer close(blocking.events)
 	defer stop()
 	if !isBehind || !strings.Contains(log.String(), "the broker is behind") {
-		t.Fatalf("status %+v, and log: %s", behind.StatusOf(all), log)
+		t.Fatalf("status %+v, and log: %s", backlog.StatusOf(all), log)
 	}
 	r.Until("it has caught up", func() bool { return strings.Contains(log.String(), "the broker has caught up") })
-	if got := behind.StatusOf(all); got.Seconds != 0 || got.Worst < 2 {
+	if got := backlog.StatusOf(all); got.Seconds != 0 || got.Worst < 2 {
 		t.Errorf("%+v, expected a past wait of 2 s or more", got)
 	}
 	stop()

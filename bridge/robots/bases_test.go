@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/internal/testing/plannertest"
 	"callboard/bridge/robots"
+	"callboard/internal/testing/plannertest"
 	"callboard/player/server"
 	"callboard/subscribe"
 )

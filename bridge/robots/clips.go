@@ -1,6 +1,6 @@
 package robots
 
-import "callboard/bridge/internal/clips/clipwriter"
+import "callboard/bridge/extensions/rules/clip/clipwriter"
 
 // Clip describes a file that a rule has recorded.
 type Clip = clipwriter.Clip

@@ -11,13 +11,13 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/publishing/published"
-	"callboard/bridge/metric"
+	"callboard/bridge/extensions/publishing/published"
+	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/recording"
 	"callboard/bridge/robots"
-	"callboard/bridge/shadow"
+	"callboard/internal/metric"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/run"
 	"callboard/subscribe"
 )
 
@@ -62,7 +62,7 @@ func recordEvents(t *testing.T, c robots.Config, dir string, done func()) *robot
 
 func TestSlowDiskLosesClipsButDelaysNoReading(t *testing.T) {
 	dir, disk, metrics := t.TempDir(), make(chan struct{}), metric.New()
-	hang := func(string) (*run.World, error) { <-disk; return nil, nil }
+	hang := func(string) (*recording.World, error) { <-disk; return nil, nil }
 	r := recordEvents(t, robots.Config{ClipMemory: 40_000, ClipFiles: hang, Metrics: metrics}, dir, func() { close(disk) })
 	page := httptest.NewRecorder()
 	metrics.Handler(func(*http.Request) func(string, string) bool { return nil }).ServeHTTP(page, httptest.NewRequest("GET", "/", nil))

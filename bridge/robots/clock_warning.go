@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"callboard/player/input"
+	"callboard/subscribe/input"
 )
 
 // clockWarning describes a sensor that has always been behind its server's clock.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"callboard/bridge/internal/driving/layout"
-	"callboard/bridge/internal/driving/motion"
-	"callboard/bridge/internal/driving/pilot"
+	"callboard/bridge/drive/motion"
+	"callboard/bridge/drive/pilot"
+	"callboard/bridge/robots/layout"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/subscribe/protocol"

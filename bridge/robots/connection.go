@@ -3,7 +3,7 @@ package robots
 import (
 	"context"
 
-	"callboard/bridge/internal/driving/sender"
+	"callboard/bridge/drive/sender"
 )
 
 // ConnectionOf identifies the client's connection in a call from a push.Server, for Local.Command.

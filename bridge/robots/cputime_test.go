@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 func TestALapWithoutTheCPUCostsNothing(t *testing.T) {

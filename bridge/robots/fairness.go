@@ -8,12 +8,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/readings/fair"
+	"callboard/bridge/robots/fairness"
 	"callboard/subscribe"
 )
 
-// fairness runs the policy that skips the costliest client when matching falls behind.
-type fairness struct {
+// fairShares runs the policy that skips the costliest client when matching falls behind.
+type fairShares struct {
 	owner *Robots
 	began time.Time
 
@@ -22,7 +22,7 @@ type fairness struct {
 	cpuUntil     atomic.Int64                    // up to which metered work is limited to its thread's CPU time
 
 	mu     sync.Mutex // guards the policy and all its queues
-	policy *fair.Policy
+	policy *fairness.Policy
 	ticks  lane
 
 	runnable  [1]metrics.Sample
@@ -31,21 +31,21 @@ type fairness struct {
 
 // lane is a queue of the policy, for work that is done one piece after another.
 type lane struct {
-	queue        fair.Queue
+	queue        fairness.Queue
 	meteredUntil atomic.Int64 // the queue's
 }
 
-func newFairness(owner *Robots) *fairness {
-	f := &fairness{owner: owner, began: time.Now(), policy: fair.New(runtime.GOMAXPROCS(0))}
+func newFairness(owner *Robots) *fairShares {
+	f := &fairShares{owner: owner, began: time.Now(), policy: fairness.New(runtime.GOMAXPROCS(0))}
 	f.skipped.Store(new([]subscribe.Key))
 	f.runnable[0].Name = "/sched/goroutines/runnable:goroutines"
 	return f
 }
 
-func (f *fairness) now() time.Duration { return time.Since(f.began) }
+func (f *fairShares) now() time.Duration { return time.Since(f.began) }
 
 // measureCPUUntil extends cpuUntil.
-func (f *fairness) measureCPUUntil(end time.Duration) {
+func (f *fairShares) measureCPUUntil(end time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.cpuUntil.Store(max(f.cpuUntil.Load(), int64(end)))
@@ -61,7 +61,7 @@ func (r *Robots) Installing(key subscribe.Key) {
 }
 
 // publish lets the sessions see the policy's decisions. It requires mu.
-func (f *fairness) publish() {
+func (f *fairShares) publish() {
 	if until := int64(f.policy.MeteredUntil()); until != f.meteredUntil.Load() {
 		f.meteredUntil.Store(until)
 	}
@@ -71,7 +71,7 @@ func (f *fairness) publish() {
 }
 
 // sampleRunnable gives the policy the length of the scheduler's queue, once in an interval. It requires mu.
-func (f *fairness) sampleRunnable(now, interval time.Duration) {
+func (f *fairShares) sampleRunnable(now, interval time.Duration) {
 	if now-f.sampledAt >= interval {
 		f.sampledAt = now
 		metrics.Read(f.runnable[:])
@@ -80,45 +80,45 @@ func (f *fairness) sampleRunnable(now, interval time.Duration) {
 }
 
 // advance resumes the clients whose skip is over.
-func (f *fairness) advance() {
+func (f *fairShares) advance() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	resumed, cleared := f.policy.Advance(f.now())
 	f.publish()
 	for _, key := range resumed {
-		f.owner.config.Skipping(fair.Event{Key: key, State: fair.Ended})
+		f.owner.config.Skipping(fairness.Event{Key: key, State: fairness.Ended})
 	}
 	for _, key := range cleared {
-		f.owner.config.Skipping(fair.Event{Key: key, State: fair.Cleared})
+		f.owner.config.Skipping(fairness.Event{Key: key, State: fairness.Cleared})
 	}
 }
 
-func (f *fairness) observe(l *lane, from, to time.Duration) {
+func (f *fairShares) observe(l *lane, from, to time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.sampleRunnable(to, fair.Suspicious/2)
+	f.sampleRunnable(to, fairness.Suspicious/2)
 	f.policy.Observe(&l.queue, from, to)
 	l.meteredUntil.Store(int64(l.queue.MeteredUntil()))
 	f.publish()
 }
 
-func (f *fairness) stalled(now, gap time.Duration) {
+func (f *fairShares) stalled(now, gap time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.policy.Stalled(now, gap)
 }
 
-func (f *fairness) charge(l *lane, w fair.Work, isShared bool) {
+func (f *fairShares) charge(l *lane, w fairness.Work, isShared bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.sampleRunnable(w.To, 2*time.Millisecond)
 	hasOtherClients := f.owner.config.Matcher.Keys()-len(f.policy.Skipped()) > 1
 	hasRules := len(f.owner.rulebook.Load().rules) > 0
-	audience := fair.Audience{Anywhere: hasOtherClients || hasRules}
+	audience := fairness.Audience{Anywhere: hasOtherClients || hasRules}
 	audience.AtQueue = audience.Anywhere && isShared
 	skip, isSkipped := f.policy.Charge(&l.queue, w, audience)
 	if isSkipped {
-		f.owner.config.Skipping(fair.Event{Key: skip.Key, State: fair.Begun, Length: skip.Length, Again: skip.Again, Robots: f.owner.skippableRobots()})
+		f.owner.config.Skipping(fairness.Event{Key: skip.Key, State: fairness.Begun, Length: skip.Length, Again: skip.Again, Robots: f.owner.skippableRobots()})
 		f.publish()
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/shadow"
+	"callboard/bridge/extensions/standby/shadow"
 	"callboard/subscribe/protocol"
 )
 

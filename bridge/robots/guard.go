@@ -6,17 +6,17 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"callboard/bridge/clip"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/clips/clipwriter"
-	"callboard/bridge/internal/driving/motion"
-	"callboard/bridge/internal/driving/pilot"
-	"callboard/bridge/internal/readings/blind"
-	"callboard/bridge/internal/support/repeats"
-	"callboard/bridge/lograte"
+	"callboard/bridge/drive/motion"
+	"callboard/bridge/drive/pilot"
+	"callboard/bridge/extensions/rules/clip"
+	"callboard/bridge/extensions/rules/clip/clipwriter"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/blind"
+	"callboard/internal/lograte"
+	"callboard/internal/repeats"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
-	"callboard/subscribe/query"
 )
 
 // The histories of all rules in a list share listedChanges, but each has at least minHistory.

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/driving/sender"
-	"callboard/bridge/internal/testing/plannertest"
-	"callboard/bridge/internal/testing/soaktest"
+	"callboard/bridge/drive/sender"
 	"callboard/bridge/robots"
+	"callboard/internal/testing/plannertest"
+	"callboard/internal/testing/soaktest"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"

@@ -4,8 +4,8 @@ import (
 	"math"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/driving/motion"
-	"callboard/subscribe/query"
+	"callboard/bridge/drive/motion"
+	"callboard/bridge/recording/query"
 )
 
 // Hold is a rule that limits a robot at present.

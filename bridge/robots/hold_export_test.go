@@ -1,6 +1,6 @@
 package robots
 
-import "callboard/bridge/internal/driving/motion"
+import "callboard/bridge/drive/motion"
 
 // Restrict gives a robot limits without a rule.
 func (r *Robots) Restrict(robot string, holds ...Hold) {

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/internal/driving/sender"
+	"callboard/bridge/drive/sender"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/player/iface"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"callboard/player"
-	"callboard/player/input"
 	"callboard/subscribe"
+	"callboard/subscribe/input"
 )
 
 const (

@@ -3,18 +3,18 @@ package robots
 import (
 	"context"
 
-	"callboard/bridge/internal/driving/ledger"
-	"callboard/bridge/internal/driving/owed"
+	"callboard/bridge/drive/ledger"
+	"callboard/bridge/drive/stopkeys"
 )
 
 // OwedStop is a stop that is owed to a device of a Player server.
-type OwedStop = owed.Stop
+type OwedStop = stopkeys.Stop
 
 // StopStore durably records the stops that are owed. It must be safe for concurrent use.
 type StopStore = ledger.StopStore
 
 // StoredHold is the record of a held robot.
-type StoredHold = owed.Hold
+type StoredHold = stopkeys.Hold
 
 // HoldStore durably records holds. It must be safe for concurrent use.
 type HoldStore = ledger.HoldStore

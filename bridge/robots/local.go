@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/driving/pilot"
+	"callboard/bridge/drive/pilot"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe/protocol"

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/driving/layout"
-	"callboard/bridge/internal/publishing/published"
-	"callboard/bridge/shadow"
+	"callboard/bridge/extensions/publishing/published"
+	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/robots/layout"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )

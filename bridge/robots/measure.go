@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/metric"
+	"callboard/internal/metric"
 	"callboard/player/client"
 	"callboard/subscribe/protocol"
 )

@@ -3,10 +3,10 @@ package robots
 import (
 	"slices"
 
-	"callboard/bridge/internal/readings/poses"
-	"callboard/bridge/internal/remembered/memo"
-	"callboard/player/input"
+	"callboard/bridge/robots/memory"
+	"callboard/bridge/robots/poses"
 	"callboard/subscribe"
+	"callboard/subscribe/input"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -52,8 +52,8 @@ func (m Memory) KeepIn(store RecordStore) { m.restore(store.Keys(), store) }
 func (m Memory) restore(keys []string, store RecordStore) {
 	m.robots.changing.Lock()
 	defer m.robots.changing.Unlock()
-	entries := memo.Decode(keys)
-	isOnBridge := map[*memo.Entry]bool{}
+	entries := memory.Decode(keys)
+	isOnBridge := map[*memory.Entry]bool{}
 	for _, entry := range entries {
 		isOnBridge[entry] = m.restoreROS(entry.Record())
 	}
@@ -64,7 +64,7 @@ func (m Memory) restore(keys []string, store RecordStore) {
 	if store != nil {
 		keeper.store = store
 	}
-	keeper.leave(left, func(entry *memo.Entry) bool { return isOnBridge[entry] })
+	keeper.leave(left, func(entry *memory.Entry) bool { return isOnBridge[entry] })
 }
 
 // dismiss takes a robot that is away out of its world. It requires the testing lock.

@@ -3,7 +3,7 @@ package robots
 import (
 	"context"
 
-	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/drive/holds"
 )
 
 // Orders returns the book of holds on patterns, which the robots obey.

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"testing"
 
-	"callboard/bridge/internal/readings/annotate"
-	"callboard/bridge/internal/testing/plannertest"
+	"callboard/bridge/robots/annotate"
+	"callboard/internal/testing/plannertest"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"

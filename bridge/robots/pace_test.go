@@ -3,7 +3,7 @@ package robots_test
 import (
 	"testing"
 
-	"callboard/bridge/internal/publishing/published"
+	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/subscribe"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/driving/sender"
+	"callboard/bridge/drive/sender"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/player/client"

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/driving/layout"
-	"callboard/bridge/internal/driving/ledger"
-	"callboard/bridge/internal/driving/pilot"
+	"callboard/bridge/drive/ledger"
+	"callboard/bridge/drive/pilot"
+	"callboard/bridge/robots/layout"
 	"callboard/player"
 	"callboard/subscribe"
 )

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/publishing/spells"
-	"callboard/bridge/internal/readings/poses"
-	"callboard/bridge/metric"
+	"callboard/bridge/extensions/publishing/presses"
+	"callboard/bridge/robots/poses"
+	"callboard/internal/metric"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -235,7 +235,7 @@ func (r *Robots) deliver(world string, f *proximity.Frame) {
 		number = r.config.Recorder.Frame(f)
 	}
 	closed := time.Now()
-	sources := spells.Sources(f)
+	sources := presses.Sources(f)
 	for _, one := range r.now().inWorld(world) {
 		one.tick(f, sources, number, closed)
 	}

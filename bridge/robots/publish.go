@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/driving/layout"
-	"callboard/bridge/internal/publishing/published"
-	"callboard/bridge/shadow"
+	"callboard/bridge/extensions/publishing/published"
+	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/robots/layout"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"

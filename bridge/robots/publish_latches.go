@@ -3,12 +3,12 @@ package robots
 import (
 	"cmp"
 
+	"callboard/bridge/recording/query"
 	"callboard/player"
-	"callboard/player/input"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/input"
 	"callboard/subscribe/proximity"
-	"callboard/subscribe/query"
 )
 
 // awayRules tests a robot's rules on its published readings while its Player server is away. Only

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/publishing/published"
-	"callboard/bridge/shadow"
+	"callboard/bridge/extensions/publishing/published"
+	"callboard/bridge/extensions/standby/shadow"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"

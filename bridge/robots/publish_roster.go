@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/publishing/published"
-	"callboard/bridge/shadow"
+	"callboard/bridge/extensions/publishing/published"
+	"callboard/bridge/extensions/standby/shadow"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )

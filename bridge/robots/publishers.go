@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/publishing/published"
-	"callboard/bridge/shadow"
+	"callboard/bridge/extensions/publishing/published"
+	"callboard/bridge/extensions/standby/shadow"
 	"callboard/subscribe"
 	"callboard/subscribe/proximity"
 )

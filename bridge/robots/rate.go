@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/support/smallmap"
+	"callboard/internal/smallmap"
 	"callboard/player"
 )
 

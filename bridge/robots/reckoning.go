@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/readings/annotate"
-	"callboard/bridge/internal/remembered/reckon"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/annotate"
+	"callboard/bridge/robots/odometry"
 	"callboard/subscribe/proximity"
-	"callboard/subscribe/query"
 )
 
 // reckoning follows a robot's pose when its odometry is zeroed, and keeps the limits that read it.
@@ -20,8 +20,8 @@ type reckoning struct {
 	isKeeping  atomic.Bool // some limit
 	isCompared atomic.Bool // a rule compares poses
 	robot      *robot
-	tracker    reckon.Tracker
-	limits     reckon.Limits // guarded by the robot's guard
+	tracker    odometry.Tracker
+	limits     odometry.Limits // guarded by the robot's guard
 }
 
 func (s *session) reckonerOf(name string) annotate.Reckoner {
@@ -71,7 +71,7 @@ func (k *reckoning) changeLimits(change func()) {
 	before := len(k.limits.Kept)
 	change()
 	if k.tracker.Status().Doubt.IsUnknown() { // also the rules that are new since then
-		k.limits.Keep("", reckon.Unknown)
+		k.limits.Keep("", odometry.Unknown)
 	}
 	query.KeepLimits(r.core, k.limits.Lacks(r.name, k.isHere, k.explain))
 	k.isKeeping.Store(len(k.limits.Kept) > 0)
@@ -92,47 +92,47 @@ func (k *reckoning) Skip(isUnknown bool) {
 	if !isUnknown {
 		k.tracker.Clear()
 	} else if k.tracker.Relay() {
-		k.keepLimits(reckon.Unknown)
+		k.keepLimits(odometry.Unknown)
 	}
 }
 
 // Take implements annotate.Reckoner.
-func (k *reckoning) Take(sample reckon.Sample) reckon.Pose {
+func (k *reckoning) Take(sample odometry.Sample) odometry.Pose {
 	sample.At = time.Now()
 	r := k.robot
 	server := r.session.server
 	isPlacedByTF := server.ROSSource != nil && server.Settings[r.name].PoseTopic == ""
-	if isPlacedByTF && !sample.HasFix && !sample.IsLocalizerLost && sample.Localizer == reckon.OptionalLocalizer {
-		sample.Localizer = reckon.NoLocalizer // tf has none, or forget has removed it
+	if isPlacedByTF && !sample.HasFix && !sample.IsLocalizerLost && sample.Localizer == odometry.OptionalLocalizer {
+		sample.Localizer = odometry.NoLocalizer // tf has none, or forget has removed it
 	}
 	pose, event := k.tracker.Take(sample)
-	if event != reckon.None {
+	if event != odometry.None {
 		defer r.noteRecordChange()
 	}
 	if pose.IsUnknown && !r.session.owner.rulebook.Load().onPoses.Read(r.name) { // the doubt waits for its next rule
-		return reckon.Pose{}
+		return odometry.Pose{}
 	}
-	if event == reckon.None {
+	if event == odometry.None {
 		return pose
 	}
-	changesPose := event != reckon.Sighted || pose != reckon.Pose{}
+	changesPose := event != odometry.Sighted || pose != odometry.Pose{}
 	if changesPose && k.isSimulatedByROS() {
 		k.tracker.Clear()
-		return reckon.Pose{}
+		return odometry.Pose{}
 	}
 	log := r.session.owner.comings
 	switch {
-	case event == reckon.Restarted:
+	case event == odometry.Restarted:
 		k.keepLimits(event)
-		log.Warn("odometry was zeroed, so the pose may be wrong; limits that rested on it are kept", "robot", r.name, "remedy", reckon.Remedy(r.name))
-	case event == reckon.Sighted:
+		log.Warn("odometry was zeroed, so the pose may be wrong; limits that rested on it are kept", "robot", r.name, "remedy", odometry.Remedy(r.name))
+	case event == odometry.Sighted:
 	case pose.IsUnknown:
-		k.keepLimits(reckon.Unknown)
+		k.keepLimits(odometry.Unknown)
 		log.Warn("the pose is unknown, so all limits that read it apply", "robot", r.name, "cause", k.explain(r.name))
-	case event == reckon.Carried:
-		log.Warn("odometry was zeroed; the pose continues from where the robot was last seen", "robot", r.name, "if_it_has_moved", reckon.Remedy(r.name))
-	case event == reckon.AtOrigin:
-		log.Warn("odometry was zeroed; the robot counts as being at its origin", "robot", r.name, "if_it_is_not", reckon.Remedy(r.name))
+	case event == odometry.Carried:
+		log.Warn("odometry was zeroed; the pose continues from where the robot was last seen", "robot", r.name, "if_it_has_moved", odometry.Remedy(r.name))
+	case event == odometry.AtOrigin:
+		log.Warn("odometry was zeroed; the robot counts as being at its origin", "robot", r.name, "if_it_is_not", odometry.Remedy(r.name))
 	}
 	return pose
 }
@@ -143,11 +143,11 @@ func (k *reckoning) explain(name string) string {
 	if name != k.robot.name {
 		other := k.roster().byName[name]
 		if other == nil {
-			return reckon.Explain(name, reckon.Reset)
+			return odometry.Explain(name, odometry.Reset)
 		}
 		tracker = &other.reckoning.tracker
 	}
-	return reckon.Explain(name, tracker.Status().Doubt)
+	return odometry.Explain(name, tracker.Status().Doubt)
 }
 
 func (k *reckoning) isSimulatedByROS() (simulated bool) {
@@ -158,7 +158,7 @@ func (k *reckoning) isSimulatedByROS() (simulated bool) {
 }
 
 // keepLimits keeps the limits that rested on the robot's pose, also those of its neighbours.
-func (k *reckoning) keepLimits(event reckon.Event) {
+func (k *reckoning) keepLimits(event odometry.Event) {
 	r := k.robot
 	k.changeLimits(func() { k.limits.Keep("", event) })
 	for _, s := range k.roster().players {
@@ -174,7 +174,7 @@ func (k *reckoning) keepLimits(event reckon.Event) {
 // those of new rules and neighbours.
 func (k *reckoning) review() {
 	if k.isCompared.Load() && k.tracker.Status().Doubt.IsUnknown() {
-		k.keepLimits(reckon.Unknown)
+		k.keepLimits(odometry.Unknown)
 	}
 	if k.isKeeping.Load() {
 		k.changeLimits(func() {
@@ -194,7 +194,7 @@ func (k *reckoning) isPlaced(other string) bool {
 		return k.robot.isUp()
 	}
 	status := r.reckoning.tracker.Status()
-	return !status.AwaitsReading && status.Doubt == reckon.NoDoubt
+	return !status.AwaitsReading && status.Doubt == odometry.NoDoubt
 }
 
 // disconnect takes the error that has ended a connection.
@@ -207,7 +207,7 @@ func (k *reckoning) disconnect(err error) {
 // findLostNeighbour returns "" if no other robot of the world is lost.
 func (k *reckoning) findLostNeighbour() string {
 	for _, other := range k.roster().inWorld(k.robot.session.server.World) {
-		if other.name != k.robot.name && other.reckoning.tracker.Status().Doubt != reckon.NoDoubt {
+		if other.name != k.robot.name && other.reckoning.tracker.Status().Doubt != odometry.NoDoubt {
 			return other.name
 		}
 	}
@@ -219,8 +219,8 @@ func (k *reckoning) poseDoubt() string {
 	if !k.isCompared.Load() {
 		return ""
 	}
-	if doubt := k.tracker.Status().Doubt; doubt != reckon.NoDoubt {
-		return reckon.Explain(k.robot.name, doubt)
+	if doubt := k.tracker.Status().Doubt; doubt != odometry.NoDoubt {
+		return odometry.Explain(k.robot.name, doubt)
 	}
 	return ""
 }

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"callboard/bridge/internal/driving/layout"
-	"callboard/bridge/internal/remembered/reckon"
+	"callboard/bridge/robots/layout"
+	"callboard/bridge/robots/odometry"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -25,7 +25,7 @@ func (c reckonedConnection) Request(ctx context.Context, a player.Addr, subtype 
 	if k == nil {
 		return c.Client.Request(ctx, a, subtype, req, resp)
 	}
-	request := reckon.Request{IsReset: isReset, At: time.Now(), MayEmulate: k.needsPlacing()}
+	request := odometry.Request{IsReset: isReset, At: time.Now(), MayEmulate: k.needsPlacing()}
 	if set, ok := req.(*iface.Position2DSetOdomReq); ok {
 		request.Odometry = requestedOdometry(set)
 	}
@@ -51,9 +51,9 @@ func (c reckonedConnection) Pass(h player.Header, body []byte, answer func(playe
 	if k == nil || !isReset && iface.Decode(body, &set) != nil {
 		return c.Client.Pass(h, body, answer)
 	}
-	odometry := requestedOdometry(&set)
-	isReset = odometry.X == 0 && odometry.Y == 0 // programs set zero when they start, wherever the robot is
-	answered := k.tracker.Expect(reckon.Request{Odometry: odometry, IsReset: isReset, At: time.Now(), MayEmulate: k.needsPlacing()})
+	requested := requestedOdometry(&set)
+	isReset = requested.X == 0 && requested.Y == 0 // programs set zero when they start, wherever the robot is
+	answered := k.tracker.Expect(odometry.Request{Odometry: requested, IsReset: isReset, At: time.Now(), MayEmulate: k.needsPlacing()})
 	return c.Client.Pass(h, body, func(reply player.Header, body []byte, err error) {
 		if err == nil {
 			answered(reply.Type == player.Ack)
@@ -89,7 +89,7 @@ func (k *reckoning) place(odometry player.Transform) bool {
 
 func (k *reckoning) needsPlacing() bool {
 	status := k.tracker.Status()
-	return status.Doubt != reckon.NoDoubt || status.HasOffset || k.isKeeping.Load()
+	return status.Doubt != odometry.NoDoubt || status.HasOffset || k.isKeeping.Load()
 }
 
 // placeWithoutDriver carries out a set_odometry that cannot reach the base, because that is a ROS

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"strings"
 
-	"callboard/bridge/internal/remembered/members"
-	"callboard/bridge/internal/remembered/memo"
-	"callboard/player/input"
+	"callboard/bridge/robots/members"
+	"callboard/bridge/robots/memory"
+	"callboard/subscribe/input"
 )
 
 // recordParts returns the parts of a robot's record.
@@ -54,9 +54,9 @@ type recordPart struct {
 func equalMaps[V comparable](a, b any) bool { return maps.Equal(a.(map[string]V), b.(map[string]V)) }
 
 // identity returns what identifies the robot in its record.
-func (r *robot) identity() memo.Heir {
+func (r *robot) identity() memory.Heir {
 	server := r.session.server
-	heir := memo.Heir{Local: members.Local{Robot: r.name, World: server.configuredWorld(), Address: server.Address}}
+	heir := memory.Heir{Local: members.Local{Robot: r.name, World: server.configuredWorld(), Address: server.Address}}
 	if server.ROS != nil {
 		heir.Address, _, heir.IsFound = strings.Cut(server.Address, "#")
 	} else {
@@ -79,8 +79,8 @@ func (r *robot) isNeededByLimit() bool {
 }
 
 // saveRecord brings an entry up to date. It requires the testing lock.
-func (r *robot) saveRecord(entry *memo.Entry) {
-	record := memo.Record{Of: r.identity().Local}
+func (r *robot) saveRecord(entry *memory.Entry) {
+	record := memory.Record{Of: r.identity().Local}
 	switch source := r.session.server.ROSSource; {
 	case source == nil:
 		record.Forgotten = r.forgotten
@@ -93,7 +93,7 @@ func (r *robot) saveRecord(entry *memo.Entry) {
 }
 
 // saveParts returns the JSON of the parts that are not empty: the entry's own map, if none has changed.
-func (r *robot) saveParts(entry *memo.Entry) map[string]string {
+func (r *robot) saveParts(entry *memory.Entry) map[string]string {
 	type savedPart struct{ name, text string }
 	var saved []savedPart
 	previous := entry.Record().Parts
@@ -122,7 +122,7 @@ func (r *robot) saveParts(entry *memo.Entry) map[string]string {
 }
 
 // restoreRecord requires the testing lock.
-func (r *robot) restoreRecord(record memo.Record) {
+func (r *robot) restoreRecord(record memory.Record) {
 	id := r.identity().Local
 	hasSameDevices := record.Of.Address == id.Address && record.Of.Devices == id.Devices
 	if record.Forgotten && record.Of == id && !r.isUp() {
@@ -141,7 +141,7 @@ func (r *robot) restoreRecord(record memo.Record) {
 }
 
 // restoreParts restores some parts, and then reviews the rules if the robot is up.
-func (r *robot) restoreParts(parts []recordPart, record memo.Record, hasSameDevices bool) {
+func (r *robot) restoreParts(parts []recordPart, record memory.Record, hasSameDevices bool) {
 	for _, part := range parts {
 		encoded, found := record.Parts[part.name]
 		if !found || part.isOfDevices && !hasSameDevices {

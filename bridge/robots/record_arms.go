@@ -3,7 +3,7 @@ package robots
 import (
 	"encoding/json"
 
-	"callboard/bridge/internal/driving/motion"
+	"callboard/bridge/drive/motion"
 	"callboard/player"
 )
 

@@ -3,8 +3,8 @@ package robots
 import (
 	"encoding/json"
 
-	"callboard/player/input"
 	"callboard/subscribe"
+	"callboard/subscribe/input"
 	"callboard/subscribe/view"
 )
 

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/remembered/memo"
-	"callboard/bridge/internal/support/wake"
-	"callboard/player/deadline"
+	"callboard/bridge/robots/memory"
+	"callboard/internal/deadline"
+	"callboard/internal/wake"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -21,7 +21,7 @@ const (
 )
 
 // RecordStore keeps the records of robots as a set of keys.
-type RecordStore = memo.Store
+type RecordStore = memory.Store
 
 // recordKeeper passes the robots' records on, and mirrors them in the stores.
 type recordKeeper struct {
@@ -31,9 +31,9 @@ type recordKeeper struct {
 	writing chan struct{}                  // holds one during a write
 
 	mu      sync.Mutex
-	store   RecordStore   // nil until the broker is active
-	awaited []*memo.Entry // of ROS robots that their bridges have yet to list
-	ended   []*memo.Entry // empty, but the store may not know that yet
+	store   RecordStore     // nil until the broker is active
+	awaited []*memory.Entry // of ROS robots that their bridges have yet to list
+	ended   []*memory.Entry // empty, but the store may not know that yet
 }
 
 func newRecordKeeper(claim func(robot string) RecordStore) *recordKeeper {
@@ -51,16 +51,16 @@ func (k *recordKeeper) claimOf(s *session) RecordStore {
 }
 
 // bequeath gives entries to the robots of some sessions, and returns those that none inherits.
-func bequeath(entries []*memo.Entry, sessions []*session) (left []*memo.Entry) {
+func bequeath(entries []*memory.Entry, sessions []*session) (left []*memory.Entry) {
 	var robots []*robot
-	var heirs []memo.Heir
+	var heirs []memory.Heir
 	for _, s := range sessions {
 		for _, one := range s.robots {
 			robots = append(robots, one)
 			heirs = append(heirs, one.identity())
 		}
 	}
-	inherited, left := memo.Assign(entries, heirs)
+	inherited, left := memory.Assign(entries, heirs)
 	for i, one := range robots {
 		one.session.testing.Lock()
 		if inherited[i] != nil {
@@ -76,8 +76,8 @@ func bequeath(entries []*memo.Entry, sessions []*session) (left []*memo.Entry) {
 // handOver passes the records of ended sessions to new ones, which have not started.
 func (k *recordKeeper) handOver(gone, added []*session) {
 	isPooled := func(s *session) bool { return s.configured.Fleet }
-	var own []*memo.Entry
-	var pooled []*memo.Entry
+	var own []*memory.Entry
+	var pooled []*memory.Entry
 	for _, s := range gone {
 		if isPooled(s) {
 			pooled = append(pooled, s.retireRecords()...)
@@ -89,13 +89,13 @@ func (k *recordKeeper) handOver(gone, added []*session) {
 		claim := k.claimOf(s)
 		wasRead := slices.ContainsFunc(gone, func(old *session) bool { return isPooled(old) && old.server.Address == s.server.Address })
 		if claim != nil && !wasRead {
-			bequeath(memo.Decode(claim.Keys()), []*session{s})
+			bequeath(memory.Decode(claim.Keys()), []*session{s})
 		} else if isPooled(s) {
 			pooled = bequeath(pooled, []*session{s})
 		}
 	}
 	for _, entry := range pooled { // its robot may have entered the configuration, and so another store
-		moved := new(memo.Entry)
+		moved := new(memory.Entry)
 		moved.Set(entry.Record())
 		own = append(own, moved)
 	}
@@ -103,17 +103,17 @@ func (k *recordKeeper) handOver(gone, added []*session) {
 	defer k.mu.Unlock()
 	left := bequeath(slices.Concat(own, k.awaited), slices.DeleteFunc(slices.Clone(added), isPooled))
 	wasAwaited := k.awaited
-	k.leave(left, func(e *memo.Entry) bool { return slices.Contains(wasAwaited, e) })
+	k.leave(left, func(e *memory.Entry) bool { return slices.Contains(wasAwaited, e) })
 }
 
 // leave takes the entries that no robot has. It requires k.mu.
-func (k *recordKeeper) leave(entries []*memo.Entry, isAwaited func(*memo.Entry) bool) {
+func (k *recordKeeper) leave(entries []*memory.Entry, isAwaited func(*memory.Entry) bool) {
 	k.awaited = nil
 	for _, entry := range entries {
 		if isAwaited(entry) {
 			k.awaited = append(k.awaited, entry)
 		} else if k.store != nil {
-			entry.Set(memo.Record{})
+			entry.Set(memory.Record{})
 			k.ended = append(k.ended, entry)
 		}
 	}
@@ -136,7 +136,7 @@ func (s *session) saveRecords(all bool) {
 }
 
 // retireRecords returns the last entries of an ended session, which can no longer change them.
-func (s *session) retireRecords() (entries []*memo.Entry) {
+func (s *session) retireRecords() (entries []*memory.Entry) {
 	if s.client == nil {
 		return nil
 	}
@@ -144,14 +144,14 @@ func (s *session) retireRecords() (entries []*memo.Entry) {
 	defer s.testing.Unlock()
 	s.isRetired.Store(true)
 	for _, one := range s.robots {
-		entry := one.record.Swap(new(memo.Entry))
+		entry := one.record.Swap(new(memory.Entry))
 		one.saveRecord(entry)
 		entries = append(entries, entry)
 	}
 	return entries
 }
 
-func (s *session) recordEntries() (entries []*memo.Entry) {
+func (s *session) recordEntries() (entries []*memory.Entry) {
 	for _, one := range s.robots {
 		entries = append(entries, one.record.Load())
 	}
@@ -189,10 +189,10 @@ func (k *recordKeeper) write(ctx context.Context, sessions []*session) error {
 		if !s.configured.Fleet {
 			own = append(own, entries...)
 		} else if claim := k.claimOf(s); claim != nil {
-			claims.Go(func() error { return memo.Write(ctx, claim, entries) })
+			claims.Go(func() error { return memory.Write(ctx, claim, entries) })
 		}
 	}
-	err := memo.Write(ctx, store, own)
+	err := memory.Write(ctx, store, own)
 	if err == nil {
 		k.mu.Lock()
 		k.ended = k.ended[endedCount:]

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"math"
 
-	"callboard/player/input"
+	"callboard/subscribe/input"
 )
 
 // saveLastMessages includes the topics that keep sending only when the session ends, so that they cause no writes.

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"callboard/bridge/internal/readings/poses"
+	"callboard/bridge/robots/poses"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/proximity"

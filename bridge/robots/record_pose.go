@@ -3,14 +3,14 @@ package robots
 import (
 	"encoding/json"
 
-	"callboard/bridge/internal/remembered/reckon"
+	"callboard/bridge/robots/odometry"
 )
 
 // storedPose is the part of a record that outlasts zeroed odometry.
 type storedPose struct {
 	Address string `json:"address"` // of the server that had this odometry
-	reckon.Memory
-	reckon.Limits
+	odometry.Memory
+	odometry.Limits
 }
 
 func posePart() recordPart { return recordPart{name: "pose", save: savePose, restore: restorePose} }
@@ -18,7 +18,7 @@ func posePart() recordPart { return recordPart{name: "pose", save: savePose, res
 func savePose(r *robot) any {
 	k := &r.reckoning
 	memory := k.tracker.Memory()
-	if memory == (reckon.Memory{}) && !k.isKeeping.Load() {
+	if memory == (odometry.Memory{}) && !k.isKeeping.Load() {
 		return nil
 	}
 	r.guard.Lock()
@@ -34,7 +34,7 @@ func restorePose(r *robot, encoded []byte) error {
 	mayBeAnotherRobot := stored.Address != r.identity().Address
 	hasLostOffset := mayBeAnotherRobot && stored.Distrust()
 	if hasLostOffset {
-		r.session.owner.comings.Warn("a robot with a carried or localized pose has another address, so its pose is unknown", "robot", r.name, "remedy", reckon.Remedy(r.name))
+		r.session.owner.comings.Warn("a robot with a carried or localized pose has another address, so its pose is unknown", "robot", r.name, "remedy", odometry.Remedy(r.name))
 	}
 	k := &r.reckoning
 	wasWrong := k.tracker.Restore(stored.Memory) || hasLostOffset

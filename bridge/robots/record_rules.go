@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording/query"
 	"callboard/subscribe"
-	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
 

@@ -5,16 +5,16 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/publishing/spells"
+	"callboard/bridge/extensions/publishing/presses"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/proximity"
 )
 
-// presses is what a robot needs so that no latch misses a press. It needs the testing lock.
-type presses struct {
-	Own   spells.Log    `json:"own,omitempty"`
-	Taken spells.Reader `json:"taken,omitempty"`
+// robotPresses is what a robot needs so that no latch misses a press. It needs the testing lock.
+type robotPresses struct {
+	Own   presses.Log    `json:"own,omitempty"`
+	Taken presses.Reader `json:"taken,omitempty"`
 
 	book       *rulebook // that Taken follows
 	valuesTime int64     // µs on the robot's clock, of the latest values that it has reported
@@ -119,7 +119,7 @@ func (r *robot) followLatches(book *rulebook) {
 	r.presses.Taken = r.presses.Taken.Following(arguments, r.session.owner.config.Clock.Micro())
 }
 
-func (r *robot) latchFor(spell spells.Missed) {
+func (r *robot) latchFor(spell presses.Missed) {
 	absentee := &condition.Absentee{Robot: r.name, World: r.session.server.World}
 	for _, latch := range r.presses.book.fleetLatches {
 		holds := func(f *proximity.Frame) bool {
@@ -140,7 +140,7 @@ func saveSpells(r *robot) any {
 }
 
 func restoreSpells(r *robot, encoded []byte) error {
-	stored := presses{valuesTime: r.presses.valuesTime}
+	stored := robotPresses{valuesTime: r.presses.valuesTime}
 	if err := json.Unmarshal(encoded, &stored); err != nil {
 		return err
 	}

@@ -3,7 +3,7 @@ package robots
 import (
 	"encoding/json"
 
-	"callboard/player/input"
+	"callboard/subscribe/input"
 )
 
 func saveStreams(r *robot) any {

@@ -1,6 +1,6 @@
 package robots
 
-import "callboard/bridge/internal/driving/motion"
+import "callboard/bridge/drive/motion"
 
 // Reduce returns a forward speed in m/s and a turn rate in rad/s within the limits, for
 // motion that does not pass through a motion owner.

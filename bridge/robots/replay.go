@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"callboard/bridge/internal/driving/pilot"
+	"callboard/bridge/drive/pilot"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"callboard/bridge/internal/support/smallmap"
+	"callboard/internal/smallmap"
 	"callboard/player"
 )
 

@@ -3,7 +3,7 @@ package robots
 import (
 	"context"
 
-	"callboard/bridge/internal/support/wake"
+	"callboard/internal/wake"
 )
 
 // A server without a configured world takes the one that a replay names. A session's world is

@@ -10,16 +10,16 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/clips/clipwriter"
-	"callboard/bridge/internal/driving/explain"
-	"callboard/bridge/internal/driving/pilot"
-	"callboard/bridge/internal/remembered/memo"
-	"callboard/bridge/internal/support/smallmap"
-	"callboard/bridge/shadow"
+	"callboard/bridge/drive/pilot"
+	"callboard/bridge/extensions/rules/clip/clipwriter"
+	"callboard/bridge/extensions/rules/explain"
+	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/memory"
+	"callboard/internal/smallmap"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 )
 
 // robot is one robot: its readings' matching, its commands, and its state.
@@ -41,7 +41,7 @@ type robot struct {
 	forgetting bool // forget has dropped an open ROS sensor, and the next session has yet to begin; guarded by the testing lock
 	forgotten  bool // its world does not miss it; guarded by the testing lock
 
-	record         atomic.Pointer[memo.Entry]
+	record         atomic.Pointer[memory.Entry]
 	isRecordDue    atomic.Bool // see noteRecordChange
 	hasServedLimit atomic.Bool // a limit's fleet function has read it; a cut link does not end that
 
@@ -49,7 +49,7 @@ type robot struct {
 	skipsChanged bool // since the last applySkips
 	inOutage     bool // see followOutage
 
-	presses         presses
+	presses         robotPresses
 	publishedInputs []*publishedInput
 	lateChange      lateChange
 	awayRules       *awayRules   // nil unless a reading was published since its server left

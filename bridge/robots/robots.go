@@ -14,29 +14,29 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/clock"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/clips/clipwriter"
-	"callboard/bridge/internal/driving/holds"
-	"callboard/bridge/internal/driving/ledger"
-	"callboard/bridge/internal/readings/annotate"
-	"callboard/bridge/internal/readings/fair"
-	"callboard/bridge/internal/readings/poses"
-	"callboard/bridge/internal/readings/redial"
-	"callboard/bridge/internal/remembered/members"
-	"callboard/bridge/internal/support/longlock"
-	"callboard/bridge/lograte"
-	"callboard/bridge/metric"
+	"callboard/bridge/drive/holds"
+	"callboard/bridge/drive/ledger"
+	"callboard/bridge/extensions/ros/roslive"
+	"callboard/bridge/extensions/rules/clip/clipwriter"
+	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/overlay"
-	"callboard/bridge/shadow"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/annotate"
+	"callboard/bridge/robots/fairness"
+	"callboard/bridge/robots/members"
+	"callboard/bridge/robots/poses"
+	"callboard/bridge/robots/redial"
+	"callboard/internal/clock"
+	"callboard/internal/lograte"
+	"callboard/internal/longlock"
+	"callboard/internal/metric"
 	"callboard/player"
 	"callboard/player/client"
-	"callboard/player/roslive"
-	"callboard/player/run"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
-	"callboard/subscribe/query"
 )
 
 // Server is one Player server to read.
@@ -107,7 +107,7 @@ type Config struct {
 	Room func() <-chan struct{}
 	// Skipping takes the decisions to skip a client's tests when matching falls behind. It must not
 	// block or call the Robots. Default: nobody is skipped.
-	Skipping func(fair.Event)
+	Skipping func(fairness.Event)
 	// Stops records owed stops by device, so that they survive a change of names.
 	// Default: nothing is recorded.
 	Stops StopStore
@@ -140,7 +140,7 @@ type Config struct {
 	// ClipMemory bounds the bytes of clips in memory; default 256 MiB.
 	ClipMemory int64
 	// ClipFiles returns what to attach to a clip in a world. Default: nothing.
-	ClipFiles func(world string) (*run.World, error)
+	ClipFiles func(world string) (*recording.World, error)
 }
 
 // Sink takes what comes from the robots. Its methods are called from the
@@ -189,7 +189,7 @@ type Robots struct {
 
 	worldChanged  chan struct{} // holds one: a session has a nextWorld
 	supplyChanges atomic.Uint64
-	fairness      *fairness
+	fairness      *fairShares
 	backlogs      backlogMeter
 	turns         turns
 	explaining    chan struct{} // holds one while Why works or rests

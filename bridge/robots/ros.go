@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/remembered/members"
-	"callboard/bridge/internal/remembered/memo"
+	"callboard/bridge/extensions/ros/roslive"
+	"callboard/bridge/robots/members"
+	"callboard/bridge/robots/memory"
 	"callboard/player"
-	"callboard/player/roslive"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
 )
@@ -98,7 +98,7 @@ func (m Memory) rosBridges() []members.Bridge {
 }
 
 // restoreROS gives a record's identity to its bridge, and reports whether there is one.
-func (m Memory) restoreROS(record memo.Record) bool {
+func (m Memory) restoreROS(record memory.Record) bool {
 	bridges := m.rosBridges()
 	i := slices.IndexFunc(bridges, func(b members.Bridge) bool { return b.Has(members.ROSRobot{Of: record.Of}) })
 	if i >= 0 && record.ROS != "" {

@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/remembered/reckon"
-	"callboard/bridge/internal/support/wake"
-	"callboard/bridge/metric"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/odometry"
+	"callboard/internal/metric"
+	"callboard/internal/wake"
 	"callboard/subscribe"
-	"callboard/subscribe/query"
 )
 
 // rulebook is the rules in force. It is immutable.
@@ -18,7 +18,7 @@ type rulebook struct {
 	compiled *query.Rulebook
 	onTicks  []bool              // by index in compiled: it compares robots
 	named    map[string][]string // by rule: the robots that its condition needs by name
-	onPoses  reckon.Rules
+	onPoses  odometry.Rules
 	onScans  []bool // by rule: see followsScans
 
 	limits   []*subscribe.Subscription // the conditions and computed bounds of limits and latches
@@ -103,7 +103,7 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 	for i := range rules {
 		next.onScans = append(next.onScans, followsScans(&rules[i], r.config.RuleMatcher))
 	}
-	next.onPoses = reckon.FindRules(rules, compiled.Subscriptions())
+	next.onPoses = odometry.FindRules(rules, compiled.Subscriptions())
 	r.rulebook.Store(next)
 	r.Memory().NoteChange() // rules decide which ROS robots are stored
 	wake.Signal(r.ruled)

@@ -8,27 +8,27 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/clips/clipwriter"
-	"callboard/bridge/internal/driving/guide"
-	"callboard/bridge/internal/driving/layout"
-	"callboard/bridge/internal/driving/ledger"
-	"callboard/bridge/internal/driving/pilot"
-	"callboard/bridge/internal/readings/annotate"
-	"callboard/bridge/internal/readings/poses"
-	"callboard/bridge/internal/readings/redial"
-	"callboard/bridge/internal/remembered/memo"
-	"callboard/bridge/internal/support/repeats"
-	"callboard/bridge/internal/support/smallmap"
-	"callboard/bridge/internal/support/wake"
-	"callboard/bridge/shadow"
+	"callboard/bridge/drive/ledger"
+	"callboard/bridge/drive/pilot"
+	"callboard/bridge/drive/planners"
+	"callboard/bridge/extensions/ros/roslive"
+	"callboard/bridge/extensions/rules/clip/clipwriter"
+	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/annotate"
+	"callboard/bridge/robots/layout"
+	"callboard/bridge/robots/memory"
+	"callboard/bridge/robots/poses"
+	"callboard/bridge/robots/redial"
+	"callboard/internal/repeats"
+	"callboard/internal/smallmap"
+	"callboard/internal/wake"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
-	"callboard/player/roslive"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
-	"callboard/subscribe/query"
 )
 
 // session is the connection with one Player server, and its robots. It is the
@@ -45,7 +45,7 @@ type session struct {
 	ending  chan struct{} // closed by it
 
 	annotator *annotate.Annotator // between the client and the session
-	outcomes  guide.Outcomes
+	outcomes  planners.Outcomes
 	redial    *redial.Server // nil for a ROS or published robot
 
 	pong atomic.Pointer[roslive.RoundTrip] // of a ROS bridge, until takeClock takes it
@@ -66,7 +66,7 @@ type session struct {
 
 	lane      lane
 	stopwatch stopwatch
-	backlog   backlog
+	backlog   backlogWatch
 	turn      turn
 
 	// testing is held while readings are tested, see Robots.Barrier.
@@ -428,7 +428,7 @@ func (s *session) Down(err error) {
 func (s *session) addRobot(name string, patterns []string) *robot {
 	s.stopwatch.fairness = s.owner.fairness
 	r := &robot{name: name, patterns: patterns, session: s, state: protocol.RobotAway, since: s.now()}
-	r.record.Store(new(memo.Entry))
+	r.record.Store(new(memory.Entry))
 	r.pilot = s.owner.newPilot(r, len(s.robots))
 	s.robots = append(s.robots, r)
 	c := &s.owner.config

@@ -3,10 +3,10 @@ package robots
 import (
 	"time"
 
-	"callboard/bridge/clip"
-	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/extensions/rules/clip"
+	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/overlay"
-	"callboard/bridge/shadow"
+	"callboard/bridge/robots/layout"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"

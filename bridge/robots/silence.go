@@ -1,8 +1,8 @@
 package robots
 
 import (
-	"callboard/bridge/internal/driving/explain"
-	"callboard/bridge/internal/support/smallmap"
+	"callboard/bridge/extensions/rules/explain"
+	"callboard/internal/smallmap"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )

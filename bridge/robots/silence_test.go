@@ -11,9 +11,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/metric"
-	"callboard/bridge/metric/metrictest"
 	"callboard/bridge/robots"
+	"callboard/internal/metric"
+	"callboard/internal/metric/metrictest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"

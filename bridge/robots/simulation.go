@@ -3,7 +3,7 @@ package robots
 import (
 	"sync"
 
-	"callboard/bridge/internal/driving/pilot"
+	"callboard/bridge/drive/pilot"
 	"callboard/player/client"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // A dense scan may come long after the subscriptions that make it expensive.

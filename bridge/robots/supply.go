@@ -1,7 +1,7 @@
 package robots
 
 import (
-	"callboard/bridge/internal/readings/blind"
+	"callboard/bridge/robots/blind"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )

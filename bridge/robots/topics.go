@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/internal/support/smallmap"
+	"callboard/internal/smallmap"
 	"callboard/player"
 	"callboard/player/client"
 )

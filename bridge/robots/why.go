@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/driving/explain"
-	"callboard/bridge/internal/driving/pilot"
-	"callboard/bridge/why"
+	"callboard/bridge/drive/pilot"
+	"callboard/bridge/extensions/rules/explain"
+	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/recording/query"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 )
 
 // An explanation keeps a robot's readings waiting, so explanations take turns, and rest after their work.

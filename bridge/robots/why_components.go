@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/bridge/internal/driving/explain"
+	"callboard/bridge/extensions/rules/explain"
+	"callboard/bridge/recording/query"
 	"callboard/subscribe"
-	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
 

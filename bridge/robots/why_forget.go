@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/driving/explain"
-	"callboard/player/input"
+	"callboard/bridge/extensions/rules/explain"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/input"
 	"callboard/subscribe/view"
 )
 

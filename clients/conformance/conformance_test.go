@@ -23,7 +23,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // driving tells this program, started anew, to be the Go library's driver.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"callboard/clients/cpp"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 func runTool(t testing.TB, name string, args ...string) {

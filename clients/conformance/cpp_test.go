@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 	"callboard/sim/simtest"
 )
 

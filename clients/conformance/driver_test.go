@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // library is a client library, with what runs its driver.

@@ -11,7 +11,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	callboard "callboard/clients/go"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 	"callboard/sim/simdriver"
 	"callboard/sim/simtest"
 	"callboard/subscribe/protocol"

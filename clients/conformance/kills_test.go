@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 	"callboard/sim/simtest"
 )
 

@@ -10,8 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/tooltest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 const publishedRules = `
@@ -32,7 +31,7 @@ expect = "eventually"
 func TestControllersPublish(t *testing.T) {
 	systemtest.Require(t)
 	t.Parallel()
-	binary := tooltest.Callboard(t)
+	binary := systemtest.Callboard(t)
 	output := func(t *testing.T, args ...string) string {
 		t.Helper()
 		out, _ := exec.Command(binary, args...).CombinedOutput() // the callers check the text

@@ -12,8 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/tooltest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 const arenaRobots = 10
@@ -62,7 +61,7 @@ func experiment(t testing.TB, binary string, controller []string, flags ...strin
 func TestControllers(t *testing.T) {
 	systemtest.Require(t)
 	t.Parallel()
-	binary := tooltest.Callboard(t)
+	binary := systemtest.Callboard(t)
 	digests := map[string][]string{}
 	for _, l := range libraries {
 		t.Run("avoid/"+l.name, func(t *testing.T) {
@@ -85,7 +84,7 @@ func TestControllers(t *testing.T) {
 // BenchmarkPythonController runs 300 simulated seconds, sending three selected values
 // or whole scans. It counts the CPU time of both processes, including their startup.
 func BenchmarkPythonController(b *testing.B) {
-	binary := tooltest.Callboard(b)
+	binary := systemtest.Callboard(b)
 	for _, c := range []struct{ name, program string }{{"select", "examples/avoid"}, {"scans", "testdata/avoid_scans"}} {
 		b.Run(c.name, func(b *testing.B) {
 			avoid := controller(b, "python", c.program)

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 	"callboard/sim/simdriver"
 	"callboard/sim/simtest"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // process is a real broker in a process of its own.

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/player/deadline/deadlinetest"
+	"callboard/internal/deadline/deadlinetest"
 	"callboard/subscribe/protocol"
 
 	"github.com/google/go-cmp/cmp"

@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/player/deadline"
+	"callboard/internal/deadline"
 	"callboard/subscribe/protocol"
 
 	"github.com/gorilla/websocket"

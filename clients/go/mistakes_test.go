@@ -13,7 +13,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
-	"callboard/clients/internal/clienttest"
+	"callboard/internal/testing/clienttest"
 )
 
 // logLines receives what slog.Default prints.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // manualRepository is the address of Callboard's repository in the manual's example.

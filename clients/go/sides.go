@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/player/deadline"
+	"callboard/internal/deadline"
 	"callboard/subscribe/protocol"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // TestNode runs what is written for node's own test runner.

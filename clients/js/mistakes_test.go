@@ -3,8 +3,8 @@ package js_test
 import (
 	"testing"
 
-	"callboard/clients/internal/clienttest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/clienttest"
+	"callboard/internal/testing/systemtest"
 )
 
 func TestMistakes(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"callboard/clients/js"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 
 	"github.com/google/go-cmp/cmp"
 )

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/clients/internal/clienttest"
 	library "callboard/clients/python"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/clienttest"
+	"callboard/internal/testing/systemtest"
 )
 
 // withEachWebsockets runs a test with a current websockets, and with the oldest supported one.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"

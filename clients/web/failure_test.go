@@ -12,14 +12,14 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"callboard/bridge/tooltest"
+	"callboard/internal/testing/systemtest"
 )
 
 // built returns a directory with the callboard binary.
 func built(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.Symlink(tooltest.Callboard(t), filepath.Join(dir, "callboard")); err != nil {
+	if err := os.Symlink(systemtest.Callboard(t), filepath.Join(dir, "callboard")); err != nil {
 		t.Fatal(err)
 	}
 	return dir

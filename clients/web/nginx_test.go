@@ -18,7 +18,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/tooltest"
+	"callboard/internal/testing/systemtest"
 	"callboard/sim/simtest"
 )
 
@@ -57,7 +57,7 @@ func testNginx(t *testing.T, chromium context.Context) {
 // startNginx runs the example on loopback with one replacement, and returns its address.
 func startNginx(t *testing.T, broker, from, to string) string {
 	t.Helper()
-	nginx, dir := tooltest.Find(t, "../..", "nginx"), t.TempDir()
+	nginx, dir := systemtest.Tool(t, "../..", "nginx"), t.TempDir()
 	example, err := os.ReadFile("../../docs/examples/nginx.conf")
 	if err != nil {
 		t.Fatal(err)

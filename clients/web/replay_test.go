@@ -10,12 +10,12 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/replay"
 	"callboard/clients/web"
 	"callboard/player"
 	"callboard/player/floorplan"
 	"callboard/player/iface"
-	"callboard/player/replay"
-	"callboard/player/run"
 	"callboard/player/server"
 )
 
@@ -72,7 +72,7 @@ func testReplay(t *testing.T, chromium context.Context) {
 func circles(t *testing.T) replay.Source {
 	t.Helper()
 	var out bytes.Buffer
-	w, err := run.NewLogWriter(&out)
+	w, err := recording.NewLogWriter(&out)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,17 +80,17 @@ func circles(t *testing.T) replay.Source {
 		Addr: player.Addr{Host: 0x0100007f, Robot: 6665, Interf: player.InterfacePosition2D}, Robot: "r0",
 		Geometry: &player.Geometry{Size: player.Size{W: 0.4, L: 0.5}},
 	}
-	write := func(rec run.Record) {
+	write := func(rec recording.Record) {
 		rec.Robot, rec.Player = "r0", "127.0.0.1:6665"
 		if err := w.Write(&rec); err != nil {
 			t.Fatal(err)
 		}
 	}
-	write(run.Record{Kind: run.Up, Devices: []*player.Device{device}})
+	write(recording.Record{Kind: recording.Up, Devices: []*player.Device{device}})
 	for i := range 40 {
 		angle := float64(i) * math.Pi / 20
-		write(run.Record{
-			Kind: run.Data, Device: device,
+		write(recording.Record{
+			Kind: recording.Data, Device: device,
 			Header:  player.Header{Addr: device.Addr, Type: player.Data, Subtype: iface.DataPosition2DState, Timestamp: float64(i) / 10},
 			Payload: &iface.Position2DData{Pos: iface.Pose2D{Px: 1.5 * math.Cos(angle), Py: math.Sin(angle), Pa: angle + math.Pi/2}},
 		})
@@ -98,7 +98,7 @@ func circles(t *testing.T) replay.Source {
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	f, err := run.New(run.Config{R: bytes.NewReader(out.Bytes()), Size: int64(out.Len()), Name: "circles.log"})
+	f, err := recording.New(recording.Config{R: bytes.NewReader(out.Bytes()), Size: int64(out.Len()), Name: "circles.log"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"callboard/player/run"
+	"callboard/bridge/recording"
 )
 
 const testedRules = `[[rule]]
@@ -150,7 +150,7 @@ func testRules(t *testing.T, chromium context.Context) {
 
 func eventOf(t *testing.T, path string) float64 {
 	t.Helper()
-	file, err := run.Open(path)
+	file, err := recording.Open(path)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"callboard/player"
+	"callboard/player/checkpoint"
 	"callboard/player/iface"
-	"callboard/player/internal/checkpoint"
 )
 
 // waits is the property of a log device that is 0 when a replay goes as fast as

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 func TestIsHostSilent(t *testing.T) {

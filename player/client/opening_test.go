@@ -8,11 +8,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"callboard/internal/testing/systemtest"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
 	"callboard/player/server"
-	"callboard/player/systemtest"
 )
 
 // readingEvents notes each reading as "reading".

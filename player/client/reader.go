@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	deadlines "callboard/internal/deadline"
 	"callboard/player"
-	deadlines "callboard/player/deadline"
 )
 
 const (

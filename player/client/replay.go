@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"callboard/player"
+	"callboard/player/checkpoint"
 	"callboard/player/iface"
-	"callboard/player/internal/checkpoint"
 )
 
 // replayDriver is the driver name of a replay's devices.

@@ -7,8 +7,8 @@ import (
 	"reflect"
 	"time"
 
+	"callboard/internal/deadline"
 	"callboard/player"
-	"callboard/player/deadline"
 	"callboard/player/iface"
 )
 

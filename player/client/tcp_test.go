@@ -13,11 +13,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/internal/testing/systemtest"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
 	"callboard/player/playertest"
-	"callboard/player/systemtest"
 )
 
 // The tests here run over real TCP.

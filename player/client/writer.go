@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"callboard/internal/deadline"
 	"callboard/player"
-	"callboard/player/deadline"
 )
 
 // maxQueued is how many bytes may wait to be written before a further request

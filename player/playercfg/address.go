@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
 )
 
 const defaultPort = player.DefaultPort

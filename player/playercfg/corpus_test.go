@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/internal/testing/systemtest"
 	"callboard/player/playercfg"
-	"callboard/player/systemtest"
 )
 
 // TestCorpus reads wild configurations. Real Player parses all of them; what is

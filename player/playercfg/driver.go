@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
 )
 
 // Driver is a driver section.

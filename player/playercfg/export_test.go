@@ -1,6 +1,6 @@
 package playercfg
 
-import "callboard/player/problem"
+import "callboard/internal/problem"
 
 // ParseAddress reads a device address alone.
 func ParseAddress(text string, port int) (Address, error) {

@@ -1,9 +1,10 @@
 package playercfg
 
 import (
-	"callboard/player/problem"
 	"slices"
 	"strings"
+
+	"callboard/internal/problem"
 )
 
 // Config says what to load.

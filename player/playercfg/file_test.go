@@ -8,8 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"callboard/internal/problem"
 	"callboard/player/playercfg"
-	"callboard/player/problem"
 )
 
 func load(t *testing.T, text string) (*playercfg.File, problem.List) {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"callboard/player/problem"
-	"callboard/player/problem/charset"
-	"callboard/player/problem/lexer"
+	"callboard/internal/charset"
+	"callboard/internal/lexer"
+	"callboard/internal/problem"
 )
 
 // Limits of what is read, for files from strangers.

@@ -1,12 +1,13 @@
 package playercfg
 
 import (
-	"callboard/player/problem"
-	"callboard/player/problem/lexer"
 	"math"
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"callboard/internal/lexer"
+	"callboard/internal/problem"
 )
 
 // Section is a section of the file, or the whole file (the global section,

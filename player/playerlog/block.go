@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"fmt"
 
+	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/problem"
 )
 
 // Choice is what is to be made of the lines of an interface.

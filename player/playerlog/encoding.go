@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"callboard/player/problem/charset"
+	"callboard/internal/charset"
 
 	"github.com/klauspost/compress/gzip"
 )

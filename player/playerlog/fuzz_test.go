@@ -11,8 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/internal/problem"
 	"callboard/player/playerlog"
-	"callboard/player/problem"
 )
 
 // FuzzReader: any bytes are lines and problems with places, up to the end or an

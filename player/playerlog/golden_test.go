@@ -12,11 +12,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/internal/testing/systemtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playerlog"
 	"callboard/player/playertest"
-	"callboard/player/systemtest"
 )
 
 const (

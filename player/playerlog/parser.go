@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"callboard/internal/charset"
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
-	"callboard/player/problem/charset"
 )
 
 // prefixTokens is the number of tokens before the payload: time, host, robot,

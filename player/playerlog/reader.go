@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"io"
 
+	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/problem"
 )
 
 // Limits of Player's own reader.

@@ -16,10 +16,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playerlog"
-	"callboard/player/problem"
 )
 
 // told reads a text and writes down what comes: messages, oddities, faults.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/player/problem/charset"
+	"callboard/internal/charset"
 
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/text/encoding/unicode"

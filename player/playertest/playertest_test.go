@@ -13,8 +13,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"callboard/internal/testing/systemtest"
 	"callboard/player/playertest"
-	"callboard/player/systemtest"
 )
 
 const captures = "../../testdata/captures"

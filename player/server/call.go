@@ -4,8 +4,8 @@ import (
 	"sync"
 	"time"
 
+	"callboard/internal/deadline"
 	"callboard/player"
-	"callboard/player/deadline"
 	"callboard/player/iface"
 )
 

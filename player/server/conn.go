@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"callboard/internal/connlimit"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/listener"
 )
 
 // Bounds of what one client may have outstanding before no more is read from
@@ -24,7 +24,7 @@ const (
 // what is due from its queue.
 type conn struct {
 	server  *Server
-	nc      *listener.Conn
+	nc      *connlimit.Conn
 	log     *slog.Logger
 	subs    map[uint32]*subscription // of the reading goroutine
 	body    []byte                   // of the reading goroutine, used again
@@ -53,7 +53,7 @@ type conn struct {
 	gone     bool       // over, but what has arrived is still read
 }
 
-func newConn(s *Server, nc *listener.Conn) *conn {
+func newConn(s *Server, nc *connlimit.Conn) *conn {
 	c := &conn{
 		server: s, nc: nc,
 		log:     s.log.With(slog.String("client", nc.RemoteAddr().String()), slog.Uint64("port", uint64(s.port))),

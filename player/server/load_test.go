@@ -19,9 +19,9 @@ import (
 
 	"go.uber.org/goleak"
 
+	"callboard/internal/connlimit"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/listener"
 	"callboard/player/server"
 )
 
@@ -157,7 +157,7 @@ func TestAFloodOfRequestsIsNotReadFurther(t *testing.T) {
 // Clients without a device give way to new ones, the longest silent first;
 // those that have one stay, and if all have, the new one is refused.
 func TestSilentClientsGiveWay(t *testing.T) {
-	limit := listener.New(listener.Limits{Connections: 8, Reserve: 3})
+	limit := connlimit.New(connlimit.Limits{Connections: 8, Reserve: 3})
 	inBubble(t, func(cfg *server.Config) { cfg.Limit = limit }, func(t *testing.T, r *rig) {
 		reader, asker := r.client(), r.client()
 		reader.open(position)

@@ -19,10 +19,10 @@ import (
 	"testing"
 	"time"
 
+	"callboard/internal/connlimit"
 	"callboard/player"
 	playerclient "callboard/player/client"
 	"callboard/player/iface"
-	"callboard/player/listener"
 	"callboard/player/server"
 )
 
@@ -42,7 +42,7 @@ func serveScans(rate int) error {
 	}
 	f := newFake()
 	s, err := server.New(server.Config{Listener: l, Drivers: []server.Driver{f},
-		Limit: listener.New(listener.Limits{Connections: 1 << 16, Address: 1 << 16})})
+		Limit: connlimit.New(connlimit.Limits{Connections: 1 << 16, Address: 1 << 16})})
 	if err != nil {
 		return err
 	}

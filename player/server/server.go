@@ -14,9 +14,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"callboard/internal/connlimit"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/listener"
 )
 
 // Config says what a Server serves and where.
@@ -54,7 +54,7 @@ type Config struct {
 	// Limit bounds the connections, of several servers together if they are given
 	// the same. A client that has no device open may have to give way to a new
 	// one. Default: one of the server's own, with default Limits.
-	Limit *listener.Limit
+	Limit *connlimit.Limit
 	// MaxBody is the largest body taken from a client, in bytes. A larger one
 	// ends the connection. Default player.MaxBody.
 	MaxBody uint32
@@ -156,7 +156,7 @@ func (cfg *Config) setDefaults() {
 	cfg.QueueLength = cmp.Or(cfg.QueueLength, player.QueueLength)
 	cfg.QueueBytes = cmp.Or(cfg.QueueBytes, 2*player.MaxMessage)
 	if cfg.Limit == nil {
-		cfg.Limit = listener.New(listener.Limits{})
+		cfg.Limit = connlimit.New(connlimit.Limits{})
 	}
 	cfg.MaxBody = cmp.Or(cfg.MaxBody, player.MaxBody)
 	cfg.AnswerTimeout = cmp.Or(cfg.AnswerTimeout, 4*time.Second)
@@ -247,12 +247,12 @@ func (s *Server) accept(ctx context.Context) error {
 			continue
 		}
 		pause = 5 * time.Millisecond
-		s.welcome(nc.(*listener.Conn))
+		s.welcome(nc.(*connlimit.Conn))
 	}
 }
 
 // welcome starts serving a connection.
-func (s *Server) welcome(nc *listener.Conn) {
+func (s *Server) welcome(nc *connlimit.Conn) {
 	if tcp, ok := nc.Conn.(*net.TCPConn); ok {
 		tcp.SetNoDelay(true)
 	}

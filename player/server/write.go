@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/player/deadline"
+	"callboard/internal/deadline"
 )
 
 // chunk is the most that one write takes, in bytes. A PULL round of ordinary

@@ -3,9 +3,9 @@ package simdriver
 import (
 	"fmt"
 
+	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/problem"
 	"callboard/player/server"
 )
 

@@ -8,9 +8,9 @@ import (
 	imagecolor "image/color"
 	"sync"
 
+	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/problem"
 	"callboard/player/server"
 	"callboard/sim/internal/nav"
 	"callboard/sim/worldfile"

@@ -3,9 +3,9 @@ package simdriver
 import (
 	"math"
 
+	"callboard/internal/lexer"
+	"callboard/internal/problem"
 	"callboard/player/playercfg"
-	"callboard/player/problem"
-	"callboard/player/problem/lexer"
 )
 
 // maxOption bounds every option, so that no sum of them overflows.

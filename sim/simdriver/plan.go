@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/player/playercfg"
-	"callboard/player/problem"
 	"callboard/sim/worldfile"
 )
 

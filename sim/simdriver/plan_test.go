@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/internal/problem"
+	"callboard/internal/testing/systemtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playercfg"
-	"callboard/player/problem"
-	"callboard/player/systemtest"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/player/playercfg"
-	"callboard/player/problem"
 	"callboard/sim/internal/nav"
 	"callboard/sim/worldfile"
 )

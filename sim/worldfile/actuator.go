@@ -1,8 +1,9 @@
 package worldfile
 
 import (
-	"callboard/player/problem"
 	"math"
+
+	"callboard/internal/problem"
 )
 
 // Actuator holds an actuator's settings: how far it can slide (m) or turn (rad)

@@ -1,7 +1,6 @@
 package worldfile
 
 import (
-	"callboard/player/problem"
 	_ "embed"
 	"image/color"
 	"maps"
@@ -10,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"callboard/internal/problem"
 )
 
 // colorTable is the X11 colour list: red, green, blue and name in each line.

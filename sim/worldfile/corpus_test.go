@@ -1,8 +1,6 @@
 package worldfile
 
 import (
-	"callboard/player/problem"
-	"callboard/player/systemtest"
 	"fmt"
 	"math"
 	"os"
@@ -13,6 +11,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"callboard/internal/problem"
+	"callboard/internal/testing/systemtest"
 )
 
 // TestCorpus loads wild worlds and compares models, robots, rangers and bitmaps

@@ -1,8 +1,9 @@
 package worldfile
 
 import (
-	"callboard/player/problem"
 	"math"
+
+	"callboard/internal/problem"
 )
 
 // Gripper holds a gripper's settings.

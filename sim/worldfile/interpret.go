@@ -1,13 +1,14 @@
 package worldfile
 
 import (
-	"callboard/player/problem"
-	"callboard/player/problem/lexer"
 	"image/color"
 	"math"
 	"path"
 	"strings"
 	"time"
+
+	"callboard/internal/lexer"
+	"callboard/internal/problem"
 )
 
 // maxLength is the largest length or coordinate that a file may give, m.

@@ -1,11 +1,12 @@
 package worldfile
 
 import (
-	"callboard/player/problem"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"callboard/internal/problem"
 )
 
 // words makes a table of names.

@@ -3,7 +3,7 @@ package worldfile
 import (
 	"slices"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 // Open opens a file by a name that is relative as the world file's own name is,

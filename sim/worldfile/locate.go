@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 // locate finds an include or a bitmap that the world file top names. It calls read

@@ -1,9 +1,10 @@
 package worldfile
 
 import (
-	"callboard/player/problem"
-	"callboard/player/problem/lexer"
 	"fmt"
+
+	"callboard/internal/lexer"
+	"callboard/internal/problem"
 )
 
 // define parses a macro; the first of a name is kept. As in Stage its body ends

@@ -1,13 +1,14 @@
 package worldfile
 
 import (
-	"callboard/player/problem"
 	"fmt"
 	"image/color"
 	"math"
 	"slices"
 	"strings"
 	"time"
+
+	"callboard/internal/problem"
 )
 
 // modelType is what a built-in type of model begins with.

@@ -1,13 +1,14 @@
 package worldfile
 
 import (
-	"callboard/player/problem"
-	"callboard/player/problem/charset"
-	"callboard/player/problem/lexer"
 	"fmt"
 	"path"
 	"strings"
 	"unicode/utf8"
+
+	"callboard/internal/charset"
+	"callboard/internal/lexer"
+	"callboard/internal/problem"
 )
 
 // Limits that keep what a file can ask for in bounds.

@@ -2,7 +2,6 @@ package worldfile
 
 import (
 	"bytes"
-	"callboard/player/problem"
 	"fmt"
 	"image"
 	"image/color"
@@ -10,6 +9,8 @@ import (
 	_ "image/jpeg" // likewise
 	_ "image/png"  // likewise
 	"strings"
+
+	"callboard/internal/problem"
 
 	_ "golang.org/x/image/bmp" // likewise
 )

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"callboard/player/problem"
-	"callboard/player/problem/charset"
+	"callboard/internal/charset"
+	"callboard/internal/problem"
 )
 
 // Grey levels of ReadPlan.

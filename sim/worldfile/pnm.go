@@ -1,8 +1,9 @@
 package worldfile
 
 import (
-	"callboard/player/problem/lexer"
 	"fmt"
+
+	"callboard/internal/lexer"
 )
 
 // decodePNM reads PBM, PGM and PPM pictures, as text (P1 to P3) or bytes (P4

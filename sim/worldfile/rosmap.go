@@ -7,7 +7,7 @@ import (
 	"math"
 	"strings"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 // maxMapCorners keeps a ROS map within what Player's map interface can serve as

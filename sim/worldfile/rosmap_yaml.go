@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/player/problem"
-	"callboard/player/problem/charset"
+	"callboard/internal/charset"
+	"callboard/internal/problem"
 
 	"go.yaml.in/yaml/v3"
 )

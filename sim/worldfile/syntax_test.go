@@ -1,7 +1,6 @@
 package worldfile
 
 import (
-	"callboard/player/problem"
 	"fmt"
 	"math"
 	"os"
@@ -10,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"callboard/internal/problem"
 
 	"github.com/google/go-cmp/cmp"
 )

@@ -1,10 +1,11 @@
 package worldfile
 
 import (
-	"callboard/player/problem"
 	"image/color"
 	"math"
 	"time"
+
+	"callboard/internal/problem"
 )
 
 // Pose is a place in m and a heading in rad, anticlockwise from x, seen from

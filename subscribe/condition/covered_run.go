@@ -4,7 +4,7 @@ import (
 	"math"
 	"reflect"
 
-	"callboard/player/rosdef"
+	"callboard/internal/rosdef"
 
 	"github.com/expr-lang/expr/ast"
 )

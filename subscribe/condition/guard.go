@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 	"callboard/subscribe/protocol"
 
 	"github.com/expr-lang/expr/ast"

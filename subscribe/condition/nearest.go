@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
 	"callboard/subscribe/view"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 	"callboard/subscribe/condition/conditiontest"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"

@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 // remedy returns the advice for a robot that leaves an aggregate without a value, or "" for a

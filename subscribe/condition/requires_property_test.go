@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 	"callboard/subscribe/condition/conditiontest"
 
 	"pgregory.net/rapid"

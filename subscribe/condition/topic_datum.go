@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"callboard/player/rosdef"
+	"callboard/internal/rosdef"
 	"callboard/subscribe/view"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/internal/problem"
+	"callboard/internal/rosdef"
 	"callboard/player"
-	"callboard/player/problem"
-	"callboard/player/rosdef"
 	"callboard/subscribe/view"
 
 	"github.com/expr-lang/expr/ast"

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"callboard/player/problem"
-	"callboard/player/rosdef"
+	"callboard/internal/problem"
+	"callboard/internal/rosdef"
 	"callboard/subscribe/view"
 
 	"github.com/expr-lang/expr/vm/runtime"

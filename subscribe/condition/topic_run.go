@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"callboard/player/rosdef"
+	"callboard/internal/rosdef"
 
 	"github.com/expr-lang/expr/ast"
 )

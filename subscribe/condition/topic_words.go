@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"callboard/internal/rosdef"
 	"callboard/player"
-	"callboard/player/rosdef"
 	"callboard/subscribe/view"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"callboard/subscribe/internal/decimal"
-	"callboard/subscribe/protocol/cbor"
+	"callboard/internal/cborhead"
+	"callboard/internal/decimal"
 )
 
 // AppendNotify appends a notification in JSON: a head of its own and the
@@ -38,8 +38,8 @@ func AppendNotifyCBOR(dst []byte, n *Notify, text []byte) (_, used []byte) {
 	text = append(appendNotifyParts(appendNotifyNumbers(text[:0], n), n, true), '}')
 	dst = AppendCBOR(dst, text)
 	if n.Reading != nil {
-		dst = cbor.AppendText(dst[:len(dst)-1], "reading") // before the end of the map
-		dst = append(AppendObjectCBOR(dst, n.Reading), cbor.Break)
+		dst = cborhead.AppendText(dst[:len(dst)-1], "reading") // before the end of the map
+		dst = append(AppendObjectCBOR(dst, n.Reading), cborhead.Break)
 	}
 	return dst, text
 }

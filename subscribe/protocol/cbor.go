@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"callboard/subscribe/protocol/cbor"
+	"callboard/internal/cborhead"
 )
 
 // callboard.v1.cbor carries the same objects as the JSON protocol, so both
@@ -23,19 +23,19 @@ func AppendCBOR(dst, text []byte) []byte {
 	for i := 0; i < len(text); {
 		switch c := text[i]; c {
 		case '{':
-			dst = append(dst, cbor.Map|cbor.Indefinite)
+			dst = append(dst, cborhead.Map|cborhead.Indefinite)
 			i++
 		case '[':
-			dst = append(dst, cbor.Array|cbor.Indefinite)
+			dst = append(dst, cborhead.Array|cborhead.Indefinite)
 			i++
 		case '}', ']':
-			dst = append(dst, cbor.Break)
+			dst = append(dst, cborhead.Break)
 			i++
 		case ',', ':', ' ', '\t', '\n', '\r':
 			i++
 		case '"':
 			end := skipValue(text, i)
-			dst = cbor.AppendText(dst, unquote(text[i:end]))
+			dst = cborhead.AppendText(dst, unquote(text[i:end]))
 			i = end
 		default:
 			end := skipValue(text, i)
@@ -47,14 +47,14 @@ func AppendCBOR(dst, text []byte) []byte {
 }
 
 func appendCBORScalar(dst []byte, word string) []byte {
-	half := func(bits uint16) []byte { return binary.BigEndian.AppendUint16(append(dst, cbor.Float16), bits) }
+	half := func(bits uint16) []byte { return binary.BigEndian.AppendUint16(append(dst, cborhead.Float16), bits) }
 	switch word {
 	case "true":
-		return append(dst, cbor.True)
+		return append(dst, cborhead.True)
 	case "false":
-		return append(dst, cbor.False)
+		return append(dst, cborhead.False)
 	case "null":
-		return append(dst, cbor.Null)
+		return append(dst, cborhead.Null)
 	case wordNaN:
 		return half(0x7e00)
 	case wordInfinite:
@@ -64,14 +64,14 @@ func appendCBORScalar(dst []byte, word string) []byte {
 	}
 	if !strings.ContainsAny(word, ".eE") && word != "-0" {
 		if n, err := strconv.ParseUint(word, 10, 64); err == nil {
-			return cbor.AppendHead(dst, cbor.Uint, n)
+			return cborhead.AppendHead(dst, cborhead.Uint, n)
 		}
 		if n, err := strconv.ParseInt(word, 10, 64); err == nil {
-			return cbor.AppendHead(dst, cbor.Negative, uint64(-(n + 1)))
+			return cborhead.AppendHead(dst, cborhead.Negative, uint64(-(n + 1)))
 		}
 	}
 	f, _ := strconv.ParseFloat(word, 64) // valid; out of range is infinite
-	return binary.BigEndian.AppendUint64(append(dst, cbor.Float64), math.Float64bits(f))
+	return binary.BigEndian.AppendUint64(append(dst, cborhead.Float64), math.Float64bits(f))
 }
 
 // maxRecursion bounds the stack while an item that is nested too deep is read.
@@ -131,8 +131,8 @@ func (r *cborReader) head() (major, info byte, n uint64) {
 	}
 	first := r.b[r.at]
 	r.at++
-	major, info = first&cbor.Major, first&^cbor.Major
-	if info < 24 || info == cbor.Indefinite {
+	major, info = first&cborhead.Major, first&^cborhead.Major
+	if info < 24 || info == cborhead.Indefinite {
 		return major, info, uint64(info)
 	}
 	size := 1 << (info - 24)
@@ -163,21 +163,21 @@ func (r *cborReader) item(depth int) {
 		return
 	}
 	switch major {
-	case cbor.Uint, cbor.Negative:
+	case cborhead.Uint, cborhead.Negative:
 		r.integer(major, info, n)
-	case cbor.Text:
+	case cborhead.Text:
 		r.out = AppendText(r.out, r.text(info, n))
-	case cbor.Array:
+	case cborhead.Array:
 		r.list(info, n, depth)
-	case cbor.Map:
+	case cborhead.Map:
 		r.object(info, n, depth)
-	case cbor.Tag:
-		if info == cbor.Indefinite {
+	case cborhead.Tag:
+		if info == cborhead.Indefinite {
 			r.wrong("a tag without a number")
 			return
 		}
 		r.item(depth + 1)
-	case cbor.Simple:
+	case cborhead.Simple:
 		r.simple(info, n)
 	default:
 		r.wrong("a byte string")
@@ -186,9 +186,9 @@ func (r *cborReader) item(depth int) {
 
 func (r *cborReader) integer(major, info byte, n uint64) {
 	switch {
-	case info == cbor.Indefinite:
+	case info == cborhead.Indefinite:
 		r.wrong("an integer without a length")
-	case major == cbor.Uint:
+	case major == cborhead.Uint:
 		r.out = strconv.AppendUint(r.out, n, 10)
 	case n > math.MaxInt64:
 		r.float(-1 - float64(n))
@@ -199,7 +199,7 @@ func (r *cborReader) integer(major, info byte, n uint64) {
 
 // text reads what a text says, in pieces if its length is not told.
 func (r *cborReader) text(info byte, n uint64) string {
-	if info != cbor.Indefinite {
+	if info != cborhead.Indefinite {
 		if uint64(len(r.b)-r.at) < n {
 			r.wrong("the data is truncated")
 			return ""
@@ -214,7 +214,7 @@ func (r *cborReader) text(info byte, n uint64) string {
 	var all strings.Builder
 	for !r.broke() && r.err == nil {
 		major, info, n := r.head()
-		if major != cbor.Text || info == cbor.Indefinite {
+		if major != cborhead.Text || info == cborhead.Indefinite {
 			r.wrong("a string chunk of the wrong type")
 			break
 		}
@@ -225,7 +225,7 @@ func (r *cborReader) text(info byte, n uint64) string {
 
 // broke passes the end of an item without a length, if it is there.
 func (r *cborReader) broke() bool {
-	if r.at < len(r.b) && r.b[r.at] == cbor.Break {
+	if r.at < len(r.b) && r.b[r.at] == cborhead.Break {
 		r.at++
 		return true
 	}
@@ -238,7 +238,7 @@ func (r *cborReader) more(info byte, n uint64, i uint64) bool {
 	if r.err != nil {
 		return false
 	}
-	if info == cbor.Indefinite {
+	if info == cborhead.Indefinite {
 		return !r.broke()
 	}
 	return i < n
@@ -262,7 +262,7 @@ func (r *cborReader) object(info byte, n uint64, depth int) {
 			r.out = append(r.out, ',')
 		}
 		major, info, n := r.head()
-		if major != cbor.Text {
+		if major != cborhead.Text {
 			r.wrong("a key that is not a string")
 			return
 		}

@@ -2,13 +2,14 @@ package protocol
 
 import (
 	"bytes"
-	"callboard/player/problem"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"callboard/internal/problem"
 )
 
 // Decode decodes a client's message, JSON text, strictly: one object, no key

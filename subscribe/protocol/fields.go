@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 // fields says how each field is decoded.

@@ -1,11 +1,12 @@
 package protocol
 
 import (
-	"callboard/player/problem"
 	"fmt"
 	"math"
 	"path"
 	"slices"
+
+	"callboard/internal/problem"
 )
 
 // MaxID is how many bytes an id may have.

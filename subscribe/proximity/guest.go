@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/player/input"
+	"callboard/subscribe/input"
 )
 
 // guest is a robot whose reports age in real time, whatever the world's clock does. See DESIGN.md.

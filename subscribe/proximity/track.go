@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"callboard/player/input"
+	"callboard/subscribe/input"
 )
 
 // maxQueued bounds the ticks that a robot can be ahead of its timeline.

@@ -2,7 +2,7 @@ package view
 
 import (
 	"callboard/player"
-	"callboard/player/input"
+	"callboard/subscribe/input"
 )
 
 // Inputs returns the record of the devices' clocks, periods and delays.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 
+	"callboard/internal/rosdef"
 	"callboard/player"
-	"callboard/player/input"
-	"callboard/player/rosdef"
+	"callboard/subscribe/input"
 )
 
 const (

@@ -3,7 +3,7 @@ package view
 import (
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/input"
+	"callboard/subscribe/input"
 )
 
 // Reason says why a message gave no reading.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"callboard/subscribe/internal/decimal"
+	"callboard/internal/decimal"
 	"callboard/subscribe/protocol"
 )
 

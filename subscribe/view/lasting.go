@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/player/input"
-	"callboard/player/rosdef"
+	"callboard/internal/rosdef"
+	"callboard/subscribe/input"
 )
 
 // LastingError is a real robot's warning or error in diagnostics. Its JSON is a stored format.

@@ -2,7 +2,7 @@ package view
 
 import (
 	"callboard/player"
-	"callboard/player/input"
+	"callboard/subscribe/input"
 )
 
 // localization is what a localize device has contributed to the pose of a position device.

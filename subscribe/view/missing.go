@@ -3,7 +3,7 @@ package view
 import (
 	"slices"
 
-	"callboard/player/input"
+	"callboard/subscribe/input"
 )
 
 // A real robot that returns without one of its sensors may have lost it. The sensor therefore

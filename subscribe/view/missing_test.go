@@ -5,7 +5,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/input"
+	"callboard/subscribe/input"
 )
 
 // A reload replaces a robot's state, but the robot has only reconnected.

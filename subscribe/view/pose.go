@@ -2,7 +2,7 @@ package view
 
 import (
 	"callboard/player"
-	"callboard/player/input"
+	"callboard/subscribe/input"
 )
 
 // Pose is where a robot is in the world frame: a Position with its correction

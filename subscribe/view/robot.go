@@ -7,7 +7,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/input"
+	"callboard/subscribe/input"
 )
 
 // Arrival is one reading of a robot, with all that conditions may ask about.

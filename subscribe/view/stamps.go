@@ -1,6 +1,6 @@
 package view
 
-import "callboard/player/input"
+import "callboard/subscribe/input"
 
 // Stamps follows the timestamps of one device, and tells a clock reset from jitter.
 type Stamps = input.Stamps

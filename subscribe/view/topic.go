@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strconv"
 
+	"callboard/internal/rosdef"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/rosdef"
 )
 
 // maxShownMessage is the size in bytes of the largest message that a reading's JSON contains.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"callboard/subscribe/protocol/cbor"
+	"callboard/internal/cborhead"
 )
 
 // Of CBOR frames have integers, texts, bytes, arrays and simple values. Lengths are
@@ -13,24 +13,24 @@ import (
 
 func appendInt(b []byte, n int64) []byte {
 	if n < 0 {
-		return cbor.AppendHead(b, cbor.Negative, uint64(^n))
+		return cborhead.AppendHead(b, cborhead.Negative, uint64(^n))
 	}
-	return cbor.AppendHead(b, cbor.Uint, uint64(n))
+	return cborhead.AppendHead(b, cborhead.Uint, uint64(n))
 }
 
 func appendBool(b []byte, value bool) []byte {
 	if value {
-		return append(b, cbor.True)
+		return append(b, cborhead.True)
 	}
-	return append(b, cbor.False)
+	return append(b, cborhead.False)
 }
 
 // appendFloat keeps every bit: four bytes where they hold the value.
 func appendFloat(b []byte, f float64) []byte {
 	if short := float32(f); math.Float64bits(float64(short)) == math.Float64bits(f) {
-		return binary.BigEndian.AppendUint32(append(b, cbor.Float32), math.Float32bits(short))
+		return binary.BigEndian.AppendUint32(append(b, cborhead.Float32), math.Float32bits(short))
 	}
-	return binary.BigEndian.AppendUint64(append(b, cbor.Float64), math.Float64bits(f))
+	return binary.BigEndian.AppendUint64(append(b, cborhead.Float64), math.Float64bits(f))
 }
 
 // input reads data items one after the other. The first error stays, and
@@ -71,11 +71,11 @@ func (in *input) head(major byte, what string) uint64 {
 	if in.err != nil {
 		return 0
 	}
-	if first&cbor.Major != major {
+	if first&cborhead.Major != major {
 		in.fail("0x%02x; expected %s", first, what)
 		return 0
 	}
-	short := uint64(first &^ cbor.Major)
+	short := uint64(first &^ cborhead.Major)
 	size := 1 << (short - 24) // 1, 2, 4, 8
 	if short > 27 {
 		in.fail("0x%02x; expected %s of a definite length", first, what)
@@ -98,7 +98,7 @@ func (in *input) head(major byte, what string) uint64 {
 }
 
 func (in *input) uint(limit uint64) uint64 {
-	n := in.head(cbor.Uint, "a whole number")
+	n := in.head(cborhead.Uint, "a whole number")
 	if n > limit {
 		in.fail("%d; expected up to %d", n, limit)
 		return 0
@@ -108,16 +108,16 @@ func (in *input) uint(limit uint64) uint64 {
 
 // int takes a number of the given size in bits.
 func (in *input) int(bits int) int64 {
-	major := byte(cbor.Uint)
-	if in.peek()&cbor.Major == cbor.Negative {
-		major = cbor.Negative
+	major := byte(cborhead.Uint)
+	if in.peek()&cborhead.Major == cborhead.Negative {
+		major = cborhead.Negative
 	}
 	n := in.head(major, "a number")
 	if n > 1<<(bits-1)-1 {
 		in.fail("%d does not fit into %d bits", n, bits)
 		return 0
 	}
-	if major == cbor.Negative {
+	if major == cborhead.Negative {
 		return ^int64(n)
 	}
 	return int64(n)
@@ -138,10 +138,10 @@ func (in *input) raw(major byte, what string) []byte {
 func (in *input) bool() bool {
 	switch b := in.peek(); {
 	case in.err != nil:
-	case b == cbor.True:
+	case b == cborhead.True:
 		in.at++
 		return true
-	case b == cbor.False:
+	case b == cborhead.False:
 		in.at++
 	default:
 		in.fail("0x%02x; expected true or false", b)
@@ -151,7 +151,7 @@ func (in *input) bool() bool {
 
 // null takes a null, if one comes next.
 func (in *input) null() bool {
-	if in.peek() != cbor.Null || in.err != nil {
+	if in.peek() != cborhead.Null || in.err != nil {
 		return false
 	}
 	in.at++
@@ -162,11 +162,11 @@ func (in *input) float() float64 {
 	first := in.peek()
 	switch {
 	case in.err != nil:
-	case first == cbor.Float32 && in.rest() >= 5:
+	case first == cborhead.Float32 && in.rest() >= 5:
 		bits := binary.BigEndian.Uint32(in.data[in.at+1:])
 		in.at += 5
 		return float64(math.Float32frombits(bits))
-	case first == cbor.Float64 && in.rest() >= 9:
+	case first == cborhead.Float64 && in.rest() >= 9:
 		bits := binary.BigEndian.Uint64(in.data[in.at+1:])
 		in.at += 9
 		return math.Float64frombits(bits)
@@ -178,7 +178,7 @@ func (in *input) float() float64 {
 
 // array takes the head of an array of exactly n items.
 func (in *input) array(n int, what string) {
-	if got := in.head(cbor.Array, what); in.err == nil && got != uint64(n) {
+	if got := in.head(cborhead.Array, what); in.err == nil && got != uint64(n) {
 		in.fail("%s of %d fields; expected %d", what, got, n)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"callboard/bridge/overlay"
-	"callboard/subscribe/protocol/cbor"
+	"callboard/internal/cborhead"
 )
 
 // Memory that a frame's messages may take: so many bytes for each of the
@@ -111,7 +111,7 @@ func (d *Decoder) charge(bytes int) {
 // length takes the head of an array whose items take at least so many bytes
 // in the frame, and size in memory. It is 0 after an error.
 func (d *Decoder) length(least, size int) int {
-	n := d.head(cbor.Array, "an array")
+	n := d.head(cborhead.Array, "an array")
 	if n > uint64(d.rest()/least) {
 		d.fail("an array of %d items where %d bytes are left", n, d.rest())
 		return 0
@@ -124,7 +124,7 @@ func (d *Decoder) length(least, size int) int {
 }
 
 func (d *Decoder) text() string {
-	raw := d.raw(cbor.Text, "text")
+	raw := d.raw(cborhead.Text, "text")
 	if !d.anyText && !utf8.Valid(raw) {
 		d.fail("the preceding string is not UTF-8")
 		return ""
@@ -137,7 +137,7 @@ func (d *Decoder) bytes() []byte {
 	if d.null() {
 		return nil
 	}
-	raw := d.raw(cbor.Bytes, "bytes")
+	raw := d.raw(cborhead.Bytes, "bytes")
 	d.charge(len(raw))
 	if d.err != nil {
 		return nil
@@ -147,17 +147,17 @@ func (d *Decoder) bytes() []byte {
 
 func (d *Decoder) name() string {
 	switch d.peek() & 0xe0 {
-	case cbor.Uint:
-		n := d.head(cbor.Uint, "the number of a name")
+	case cborhead.Uint:
+		n := d.head(cborhead.Uint, "the number of a name")
 		name, ok := d.texts.get(n)
 		if !ok {
 			d.fail("name number %d was not defined", n)
 		}
 		return name
-	case cbor.Tag:
+	case cborhead.Tag:
 		d.tag(tagName, "a name")
 		d.array(2, "a name")
-		n := d.head(cbor.Uint, "the number of a name")
+		n := d.head(cborhead.Uint, "the number of a name")
 		name := d.text()
 		if len(name) > maxName {
 			d.fail("a name of %d bytes; expected up to %d", len(name), maxName)
@@ -173,7 +173,7 @@ func (d *Decoder) name() string {
 // plainName reads a name that is written out. Most come again and again.
 func (d *Decoder) plainName() string {
 	at := d.at
-	raw := d.raw(cbor.Text, "text")
+	raw := d.raw(cborhead.Text, "text")
 	for _, name := range d.plain {
 		if name == string(raw) {
 			return name
@@ -188,8 +188,8 @@ func (d *Decoder) plainName() string {
 }
 
 func (d *Decoder) key(k *overlay.Key) {
-	if d.peek()&0xe0 == cbor.Uint {
-		n := d.head(cbor.Uint, "the number of a key")
+	if d.peek()&0xe0 == cborhead.Uint {
+		n := d.head(cborhead.Uint, "the number of a key")
 		known, ok := d.keys.get(n)
 		if !ok {
 			d.fail("key number %d was not defined", n)
@@ -199,7 +199,7 @@ func (d *Decoder) key(k *overlay.Key) {
 	}
 	d.tag(tagKey, "a key")
 	d.array(5, "a key")
-	n := d.head(cbor.Uint, "the number of a key")
+	n := d.head(cborhead.Uint, "the number of a key")
 	k.Client = d.name()
 	k.Session = overlay.Session(d.epoch())
 	k.Source = overlay.BrokerID(d.name())
@@ -210,8 +210,8 @@ func (d *Decoder) key(k *overlay.Key) {
 }
 
 func (d *Decoder) epoch() overlay.Epoch {
-	if d.peek()&0xe0 == cbor.Uint {
-		n := d.head(cbor.Uint, "the number of an epoch")
+	if d.peek()&0xe0 == cborhead.Uint {
+		n := d.head(cborhead.Uint, "the number of an epoch")
 		known, ok := d.epochs.get(n)
 		if !ok {
 			d.fail("epoch number %d was not defined", n)
@@ -220,10 +220,10 @@ func (d *Decoder) epoch() overlay.Epoch {
 	}
 	d.tag(tagEpoch, "an epoch")
 	d.array(4, "an epoch")
-	n := d.head(cbor.Uint, "the number of an epoch")
-	epoch := overlay.Epoch{Attachment: d.head(cbor.Uint, "an attachment")}
+	n := d.head(cborhead.Uint, "the number of an epoch")
+	epoch := overlay.Epoch{Attachment: d.head(cborhead.Uint, "an attachment")}
 	epoch.Edge = overlay.BrokerID(d.name())
-	epoch.Revision = d.head(cbor.Uint, "a revision")
+	epoch.Revision = d.head(cborhead.Uint, "a revision")
 	if d.err == nil && !d.epochs.put(n, epoch) {
 		d.fail("an epoch gets the number %d; expected up to %d", n, min(len(d.epochs.known), d.epochs.limit-1))
 	}
@@ -234,8 +234,8 @@ func (d *Decoder) path(p *[]overlay.BrokerID) {
 	if d.null() {
 		return
 	}
-	if d.peek()&0xe0 == cbor.Uint {
-		n := d.head(cbor.Uint, "the number of a path")
+	if d.peek()&0xe0 == cborhead.Uint {
+		n := d.head(cborhead.Uint, "the number of a path")
 		if n >= uint64(len(d.paths)) {
 			d.fail("path number %d of the frame was not defined", n)
 			return
@@ -262,13 +262,13 @@ func (d *Decoder) reading() *overlay.Reading {
 	if d.null() {
 		return nil
 	}
-	if d.peek()&0xe0 != cbor.Uint {
+	if d.peek()&0xe0 != cborhead.Uint {
 		d.tag(tagReading, "a reading")
 		r := d.readingFields()
 		d.readings = append(d.readings, r)
 		return r
 	}
-	n := d.head(cbor.Uint, "the number of a reading")
+	n := d.head(cborhead.Uint, "the number of a reading")
 	if n >= uint64(len(d.readings)) {
 		d.fail("reading number %d of the frame was not defined", n)
 		return nil

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"callboard/bridge/overlay"
-	"callboard/subscribe/protocol/cbor"
+	"callboard/internal/cborhead"
 )
 
 // Encoder is the sending end. It belongs to one goroutine.
@@ -50,7 +50,7 @@ func (e *Encoder) Append(b []byte, all []overlay.Message, shared ...*overlay.Rea
 	}
 	clear(e.paths)
 	e.paths = e.paths[:0]
-	e.b = cbor.AppendHead(e.b, cbor.Array, uint64(len(all)))
+	e.b = cborhead.AppendHead(e.b, cborhead.Array, uint64(len(all)))
 	for i := range all {
 		if n, is := all[i].(*overlay.NotifyMessage); is && n != nil {
 			e.notify(n)
@@ -87,26 +87,26 @@ func (e *Encoder) fail(format string, args ...any) {
 // text, or the text alone if it is too long to be remembered.
 func (e *Encoder) name(s string) {
 	if len(s) > maxName || s == "" || e.plain {
-		e.b = cbor.AppendText(e.b, s)
+		e.b = cborhead.AppendText(e.b, s)
 		return
 	}
 	n, known := e.texts.number(s)
 	if known {
-		e.b = cbor.AppendHead(e.b, cbor.Uint, uint64(n))
+		e.b = cborhead.AppendHead(e.b, cborhead.Uint, uint64(n))
 		return
 	}
-	e.b = cbor.AppendHead(append(e.b, tagName, cbor.Array|2), cbor.Uint, uint64(n))
-	e.b = cbor.AppendText(e.b, s)
+	e.b = cborhead.AppendHead(append(e.b, tagName, cborhead.Array|2), cborhead.Uint, uint64(n))
+	e.b = cborhead.AppendText(e.b, s)
 }
 
 // key writes a key's number, or number and key.
 func (e *Encoder) key(k *overlay.Key) {
 	n, known := e.keys.number(*k)
 	if known {
-		e.b = cbor.AppendHead(e.b, cbor.Uint, uint64(n))
+		e.b = cborhead.AppendHead(e.b, cborhead.Uint, uint64(n))
 		return
 	}
-	e.b = cbor.AppendHead(append(e.b, tagKey, cbor.Array|5), cbor.Uint, uint64(n))
+	e.b = cborhead.AppendHead(append(e.b, tagKey, cborhead.Array|5), cborhead.Uint, uint64(n))
 	e.name(k.Client)
 	e.epoch(overlay.Epoch(k.Session))
 	e.name(string(k.Source))
@@ -117,13 +117,13 @@ func (e *Encoder) key(k *overlay.Key) {
 func (e *Encoder) epoch(epoch overlay.Epoch) {
 	n, known := e.epochs.number(epoch)
 	if known {
-		e.b = cbor.AppendHead(e.b, cbor.Uint, uint64(n))
+		e.b = cborhead.AppendHead(e.b, cborhead.Uint, uint64(n))
 		return
 	}
-	e.b = cbor.AppendHead(append(e.b, tagEpoch, cbor.Array|4), cbor.Uint, uint64(n))
-	e.b = cbor.AppendHead(e.b, cbor.Uint, epoch.Attachment)
+	e.b = cborhead.AppendHead(append(e.b, tagEpoch, cborhead.Array|4), cborhead.Uint, uint64(n))
+	e.b = cborhead.AppendHead(e.b, cborhead.Uint, epoch.Attachment)
 	e.name(string(epoch.Edge))
-	e.b = cbor.AppendHead(e.b, cbor.Uint, epoch.Revision)
+	e.b = cborhead.AppendHead(e.b, cborhead.Uint, epoch.Revision)
 }
 
 // pathsCompared is how many of the frame's paths a path is compared with.
@@ -133,17 +133,17 @@ const pathsCompared = 32
 func (e *Encoder) path(p *[]overlay.BrokerID) {
 	path := *p
 	if path == nil {
-		e.b = append(e.b, cbor.Null)
+		e.b = append(e.b, cborhead.Null)
 		return
 	}
 	for i := len(e.paths) - 1; i >= max(0, len(e.paths)-pathsCompared); i-- {
 		if slices.Equal(e.paths[i], path) {
-			e.b = cbor.AppendHead(e.b, cbor.Uint, uint64(i))
+			e.b = cborhead.AppendHead(e.b, cborhead.Uint, uint64(i))
 			return
 		}
 	}
 	e.paths = append(e.paths, path)
-	e.b = cbor.AppendHead(append(e.b, tagPath), cbor.Array, uint64(len(path)))
+	e.b = cborhead.AppendHead(append(e.b, tagPath), cborhead.Array, uint64(len(path)))
 	for _, id := range path {
 		e.name(string(id))
 	}
@@ -152,11 +152,11 @@ func (e *Encoder) path(p *[]overlay.BrokerID) {
 // reading writes a reading once a frame.
 func (e *Encoder) reading(r *overlay.Reading) {
 	if r == nil {
-		e.b = append(e.b, cbor.Null)
+		e.b = append(e.b, cborhead.Null)
 		return
 	}
 	if n, ok := e.readings[r]; ok {
-		e.b = cbor.AppendHead(e.b, cbor.Uint, uint64(n))
+		e.b = cborhead.AppendHead(e.b, cborhead.Uint, uint64(n))
 		return
 	}
 	e.readings[r] = len(e.readings)
@@ -166,20 +166,20 @@ func (e *Encoder) reading(r *overlay.Reading) {
 
 func (e *Encoder) bytes(value []byte) {
 	if value == nil {
-		e.b = append(e.b, cbor.Null)
+		e.b = append(e.b, cborhead.Null)
 		return
 	}
-	e.b = cbor.AppendBytes(e.b, value)
+	e.b = cborhead.AppendBytes(e.b, value)
 }
 
 func (e *Encoder) textMap(m map[string]string) {
 	if m == nil {
-		e.b = append(e.b, cbor.Null)
+		e.b = append(e.b, cborhead.Null)
 		return
 	}
-	e.b = cbor.AppendHead(e.b, cbor.Array, uint64(2*len(m)))
+	e.b = cborhead.AppendHead(e.b, cborhead.Array, uint64(2*len(m)))
 	for _, name := range slices.Sorted(maps.Keys(m)) {
-		e.b = cbor.AppendText(e.b, name)
-		e.b = cbor.AppendText(e.b, m[name])
+		e.b = cborhead.AppendText(e.b, name)
+		e.b = cborhead.AppendText(e.b, m[name])
 	}
 }

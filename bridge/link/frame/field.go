@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"callboard/bridge/overlay"
-	"callboard/subscribe/protocol/cbor"
+	"callboard/internal/cborhead"
 )
 
 // maxField bounds field numbers, since each unused number below the highest costs a byte.
@@ -36,7 +36,7 @@ func (p *plans) structure(t reflect.Type) *plan {
 	}
 	return &plan{
 		encode: func(e *Encoder, v reflect.Value) {
-			e.b = cbor.AppendHead(e.b, cbor.Array, uint64(len(slots)))
+			e.b = cborhead.AppendHead(e.b, cborhead.Array, uint64(len(slots)))
 			for _, f := range slots {
 				if f == nil {
 					e.b = append(e.b, absent)
@@ -46,7 +46,7 @@ func (p *plans) structure(t reflect.Type) *plan {
 			}
 		},
 		decode: func(d *Decoder, v reflect.Value) {
-			left := d.head(cbor.Array, name)
+			left := d.head(cborhead.Array, name)
 			for _, f := range slots {
 				switch present := d.has(&left); {
 				case present && f != nil:

@@ -86,7 +86,7 @@ func TestAllMessagesHaveANumber(t *testing.T) {
 		slices.Sort(got[method])
 	}
 	want := map[string][]string{}
-	files, err := filepath.Glob("../../overlay/internal/api/*.go")
+	files, err := filepath.Glob("../../overlay/api/*.go")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("the overlay's files: %v, %v", files, err)
 	}

@@ -6,8 +6,8 @@ import (
 	"unsafe"
 
 	"callboard/bridge/overlay"
+	"callboard/internal/cborhead"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/protocol/cbor"
 )
 
 // Notifications are nearly all that a link carries, so they are written and read without
@@ -33,7 +33,7 @@ func (d *Decoder) notify(left int) *overlay.NotifyMessage {
 	}
 	d.at += len(notifyHead)
 	d.charge(int(unsafe.Sizeof(overlay.NotifyMessage{})))
-	fields := d.head(cbor.Array, "NotifyMessage")
+	fields := d.head(cborhead.Array, "NotifyMessage")
 	var reading *overlay.Reading
 	if d.has(&fields) {
 		reading = d.reading()
@@ -50,7 +50,7 @@ func (d *Decoder) notify(left int) *overlay.NotifyMessage {
 
 // withHits reads a notification's hits and allocates the message with them.
 func (d *Decoder) withHits(reading *overlay.Reading, left int) *overlay.NotifyMessage {
-	if d.peek() != cbor.Array|1 {
+	if d.peek() != cborhead.Array|1 {
 		return &overlay.NotifyMessage{Reading: reading, Hits: list(d, (*Decoder).hit)}
 	}
 	d.length(1, int(unsafe.Sizeof(overlay.KeyHit{})))
@@ -77,12 +77,12 @@ func list[T any](d *Decoder, item func(*Decoder, *T)) (all []T) {
 }
 
 func (d *Decoder) hit(h *overlay.KeyHit) {
-	left := d.head(cbor.Array, "KeyHit")
+	left := d.head(cborhead.Array, "KeyHit")
 	if d.has(&left) {
 		d.key(&h.Key)
 	}
 	if d.has(&left) {
-		h.Seq = d.head(cbor.Uint, "a whole number")
+		h.Seq = d.head(cborhead.Uint, "a whole number")
 	}
 	if d.has(&left) {
 		set := d.epoch()
@@ -101,7 +101,7 @@ func (d *Decoder) hit(h *overlay.KeyHit) {
 }
 
 func (d *Decoder) matched(m *protocol.Matched) {
-	left := d.head(cbor.Array, "Matched")
+	left := d.head(cborhead.Array, "Matched")
 	if d.has(&left) {
 		m.ID = d.name()
 	}
@@ -119,7 +119,7 @@ func (d *Decoder) matched(m *protocol.Matched) {
 
 func (d *Decoder) readingFields() *overlay.Reading {
 	d.charge(int(unsafe.Sizeof(overlay.Reading{})))
-	r, left := new(overlay.Reading), d.head(cbor.Array, "Reading")
+	r, left := new(overlay.Reading), d.head(cborhead.Array, "Reading")
 	if d.has(&left) {
 		r.Robot = d.name()
 	}
@@ -152,7 +152,7 @@ func (d *Decoder) readingFields() *overlay.Reading {
 }
 
 func (e *Encoder) notify(m *overlay.NotifyMessage) {
-	e.b = append(append(e.b, notifyHead...), cbor.Array|2)
+	e.b = append(append(e.b, notifyHead...), cborhead.Array|2)
 	e.reading(m.Reading)
 	putList(e, m.Hits, (*Encoder).hit)
 }
@@ -160,10 +160,10 @@ func (e *Encoder) notify(m *overlay.NotifyMessage) {
 // putList writes an array of structs, or null.
 func putList[T any](e *Encoder, all []T, item func(*Encoder, *T)) {
 	if all == nil {
-		e.b = append(e.b, cbor.Null)
+		e.b = append(e.b, cborhead.Null)
 		return
 	}
-	e.b = cbor.AppendHead(e.b, cbor.Array, uint64(len(all)))
+	e.b = cborhead.AppendHead(e.b, cborhead.Array, uint64(len(all)))
 	for i := range all {
 		item(e, &all[i])
 	}
@@ -171,40 +171,40 @@ func putList[T any](e *Encoder, all []T, item func(*Encoder, *T)) {
 
 func (e *Encoder) hit(h *overlay.KeyHit) {
 	head := len(e.b)
-	e.b = append(e.b, cbor.Array|5)
+	e.b = append(e.b, cborhead.Array|5)
 	e.key(&h.Key)
-	e.b = cbor.AppendHead(e.b, cbor.Uint, h.Seq)
+	e.b = cborhead.AppendHead(e.b, cborhead.Uint, h.Seq)
 	e.epoch(h.Set())
 	putList(e, h.Names, (*Encoder).matched)
-	e.b = cbor.AppendHead(e.b, cbor.Uint, h.Incarnation)
+	e.b = cborhead.AppendHead(e.b, cborhead.Uint, h.Incarnation)
 	if h.IsReplaceable { // an absent field is false
-		e.b[head] = cbor.Array | 6
+		e.b[head] = cborhead.Array | 6
 		e.b = appendBool(e.b, true)
 	}
 }
 
 func (e *Encoder) matched(m *protocol.Matched) {
 	head := len(e.b)
-	e.b = append(e.b, cbor.Array|3)
+	e.b = append(e.b, cborhead.Array|3)
 	if e.name(m.ID); m.State == nil {
-		e.b = append(e.b, cbor.Null)
+		e.b = append(e.b, cborhead.Null)
 	} else {
 		e.b = appendBool(e.b, *m.State)
 	}
 	e.bytes(m.Values)
 	if m.Blind { // an absent field is false
-		e.b[head] = cbor.Array | 4
+		e.b[head] = cborhead.Array | 4
 		e.b = appendBool(e.b, true)
 	}
 }
 
 func (e *Encoder) readingFields(r *overlay.Reading) {
-	e.b = append(e.b, cbor.Array|9)
+	e.b = append(e.b, cborhead.Array|9)
 	e.name(r.Robot)
 	e.name(r.Interface)
 	e.b = appendFloat(appendInt(e.b, int64(r.Index)), r.Time)
 	e.bytes(r.JSON)
 	e.bytes(r.Messages)
-	e.b = cbor.AppendHead(appendInt(e.b, int64(r.Arrived)), cbor.Uint, uint64(r.Turn))
-	e.b = cbor.AppendHead(e.b, cbor.Uint, r.Roster)
+	e.b = cborhead.AppendHead(appendInt(e.b, int64(r.Arrived)), cborhead.Uint, uint64(r.Turn))
+	e.b = cborhead.AppendHead(e.b, cborhead.Uint, r.Roster)
 }

@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"callboard/bridge/overlay"
-	"callboard/subscribe/protocol/cbor"
+	"callboard/internal/cborhead"
 )
 
 // plan encodes and decodes the values of one type. Plans are built once, by reflection.
@@ -102,7 +102,7 @@ func (p *plans) make(t reflect.Type) *plan {
 	case reflect.Uint64, reflect.Uint32, reflect.Uint16, reflect.Uint8:
 		limit := ^uint64(0) >> (64 - t.Bits())
 		return &plan{
-			encode: func(e *Encoder, v reflect.Value) { e.b = cbor.AppendHead(e.b, cbor.Uint, v.Uint()) },
+			encode: func(e *Encoder, v reflect.Value) { e.b = cborhead.AppendHead(e.b, cborhead.Uint, v.Uint()) },
 			decode: func(d *Decoder, v reflect.Value) { v.SetUint(d.uint(limit)) },
 			least:  1, shape: t.Kind().String(),
 		}
@@ -120,7 +120,7 @@ func (p *plans) make(t reflect.Type) *plan {
 		}
 	case reflect.String:
 		return &plan{
-			encode: func(e *Encoder, v reflect.Value) { e.b = cbor.AppendText(e.b, v.String()) },
+			encode: func(e *Encoder, v reflect.Value) { e.b = cborhead.AppendText(e.b, v.String()) },
 			decode: func(d *Decoder, v reflect.Value) { v.SetString(d.text()) },
 			least:  1, shape: "text",
 		}
@@ -149,11 +149,11 @@ func (p *plans) slice(t reflect.Type) *plan {
 	return &plan{
 		encode: func(e *Encoder, v reflect.Value) {
 			if v.IsNil() {
-				e.b = append(e.b, cbor.Null)
+				e.b = append(e.b, cborhead.Null)
 				return
 			}
 			n := v.Len()
-			e.b = cbor.AppendHead(e.b, cbor.Array, uint64(n))
+			e.b = cborhead.AppendHead(e.b, cborhead.Array, uint64(n))
 			for i := range n {
 				inner.encode(e, v.Index(i))
 			}
@@ -179,7 +179,7 @@ func (p *plans) pointer(t reflect.Type) *plan {
 	return &plan{
 		encode: func(e *Encoder, v reflect.Value) {
 			if v.IsNil() {
-				e.b = append(e.b, cbor.Null)
+				e.b = append(e.b, cborhead.Null)
 				return
 			}
 			inner.encode(e, v.Elem())
@@ -237,7 +237,7 @@ func (p *plans) union(name string, types Types) *plan {
 				e.fail("%s: no format for a %v", name, v.Type())
 				return
 			}
-			e.b = cbor.AppendHead(append(e.b, cbor.Array|2), cbor.Uint, n)
+			e.b = cborhead.AppendHead(append(e.b, cborhead.Array|2), cborhead.Uint, n)
 			inner[n].encode(e, v.Elem())
 		},
 		decode: func(d *Decoder, v reflect.Value) {

@@ -5,8 +5,8 @@ import (
 	"unsafe"
 
 	"callboard/bridge/overlay"
+	"callboard/internal/cborhead"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/protocol/cbor"
 )
 
 // Refreshes are nearly all that an idle link carries, so they avoid reflection, like notifications.
@@ -18,11 +18,11 @@ func (e *Encoder) refresh(m *overlay.RefreshMessage) {
 	e.b = append(e.b, refreshHead...)
 	e.key(&m.Key)
 	e.epoch(m.Epoch)
-	e.b = cbor.AppendHead(e.b, cbor.Uint, m.Num)
-	e.b = cbor.AppendHead(e.b, cbor.Uint, m.Known)
-	e.b = append(e.b, cbor.Array|2)
-	e.b = cbor.AppendHead(e.b, cbor.Uint, m.Cursor.Incarnation)
-	e.b = cbor.AppendHead(e.b, cbor.Uint, m.Cursor.Seq)
+	e.b = cborhead.AppendHead(e.b, cborhead.Uint, m.Num)
+	e.b = cborhead.AppendHead(e.b, cborhead.Uint, m.Known)
+	e.b = append(e.b, cborhead.Array|2)
+	e.b = cborhead.AppendHead(e.b, cborhead.Uint, m.Cursor.Incarnation)
+	e.b = cborhead.AppendHead(e.b, cborhead.Uint, m.Cursor.Seq)
 }
 
 // refresh reads the next message if it begins with refreshHead, and returns nil otherwise.
@@ -33,7 +33,7 @@ func (d *Decoder) refresh() *overlay.RefreshMessage {
 	d.at += len(refreshHead) - 1
 	d.charge(int(unsafe.Sizeof(overlay.RefreshMessage{})))
 	m := &overlay.RefreshMessage{}
-	left := d.head(cbor.Array, "RefreshMessage")
+	left := d.head(cborhead.Array, "RefreshMessage")
 	if d.has(&left) {
 		d.key(&m.Key)
 	}
@@ -53,7 +53,7 @@ func (d *Decoder) refresh() *overlay.RefreshMessage {
 }
 
 func (d *Decoder) cursor() (c protocol.Cursor) {
-	left := d.head(cbor.Array, "Cursor")
+	left := d.head(cborhead.Array, "Cursor")
 	if d.has(&left) {
 		c.Incarnation = d.uint(math.MaxUint64)
 	}

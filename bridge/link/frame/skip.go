@@ -2,13 +2,13 @@ package frame
 
 import (
 	"callboard/bridge/overlay"
-	"callboard/subscribe/protocol/cbor"
+	"callboard/internal/cborhead"
 )
 
 // A CBOR tag precedes each definition that later data may refer to by number. A decoder
 // therefore finds the definitions inside fields and messages that it does not know.
 const (
-	tagName = cbor.Tag | (6 + iota)
+	tagName = cborhead.Tag | (6 + iota)
 	tagEpoch
 	tagKey
 	tagPath
@@ -67,17 +67,17 @@ func (d *Decoder) skipItem() {
 		d.path(new([]overlay.BrokerID))
 	case tagReading:
 		d.reading()
-	case cbor.False, cbor.True, cbor.Null, absent:
+	case cborhead.False, cborhead.True, cborhead.Null, absent:
 		d.at++
-	case cbor.Float32, cbor.Float64:
+	case cborhead.Float32, cborhead.Float64:
 		d.float()
 	default:
-		switch major := first & cbor.Major; major {
-		case cbor.Uint, cbor.Negative:
+		switch major := first & cborhead.Major; major {
+		case cborhead.Uint, cborhead.Negative:
 			d.head(major, "a number")
-		case cbor.Bytes, cbor.Text:
+		case cborhead.Bytes, cborhead.Text:
 			d.raw(major, "a string")
-		case cbor.Array:
+		case cborhead.Array:
 			d.skip(d.head(major, "an array"))
 		default:
 			d.fail("0x%02x; expected a number, string, array, simple value or definition", first)

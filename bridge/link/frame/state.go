@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"callboard/bridge/overlay"
-	"callboard/subscribe/protocol/cbor"
+	"callboard/internal/cborhead"
 )
 
 // Where brokers move, link states are nearly all that is sent beside readings, and most differ
@@ -46,16 +46,16 @@ func (e *Encoder) costs(m overlay.Message) bool {
 	if !known || s.Number < last.Number || s.URL != last.URL || !slices.Equal(s.Neighbours, last.Neighbours) {
 		return false
 	}
-	e.b = append(e.b, cbor.Array|3)
+	e.b = append(e.b, cborhead.Array|3)
 	e.name(string(s.Broker))
-	e.b = cbor.AppendHead(e.b, cbor.Uint, s.Number-last.Number)
-	putList(e, s.Costs, func(e *Encoder, c *overlay.Cost) { e.b = cbor.AppendHead(e.b, cbor.Uint, uint64(*c)) })
+	e.b = cborhead.AppendHead(e.b, cborhead.Uint, s.Number-last.Number)
+	putList(e, s.Costs, func(e *Encoder, c *overlay.Cost) { e.b = cborhead.AppendHead(e.b, cborhead.Uint, uint64(*c)) })
 	return true
 }
 
 // costs reads the next message if it is such a link state; else it returns nil.
 func (d *Decoder) costs() *overlay.LinkState {
-	if d.rest() == 0 || d.peek() != cbor.Array|3 {
+	if d.rest() == 0 || d.peek() != cborhead.Array|3 {
 		return nil
 	}
 	d.at++

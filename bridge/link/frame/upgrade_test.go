@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"callboard/bridge/internal/testing/wiretest"
 	"callboard/bridge/overlay"
+	"callboard/internal/testing/wiretest"
 	"callboard/subscribe/protocol"
 )
 

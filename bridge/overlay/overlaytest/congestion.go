@@ -3,7 +3,7 @@ package overlaytest
 import (
 	"slices"
 
-	"callboard/bridge/internal/sending/sendqueue"
+	"callboard/bridge/link/sendqueue"
 	"callboard/bridge/overlay"
 )
 

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"callboard/bridge/adhoc"
+	"callboard/bridge/link/adhoc"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/internal/testing/soaktest"
 	"callboard/bridge/overlay"
+	"callboard/internal/testing/soaktest"
 )
 
 // TestFleetBacklog moves a robot along a route of brokers while the client is absent. The

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"testing"
 
-	"callboard/bridge/internal/testing/soaktest"
 	"callboard/bridge/overlay"
+	"callboard/internal/testing/soaktest"
 	"callboard/subscribe/protocol"
 )
 

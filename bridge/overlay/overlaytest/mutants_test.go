@@ -3,7 +3,7 @@ package overlaytest
 import (
 	"testing"
 
-	"callboard/bridge/mutanttest"
+	"callboard/internal/testing/mutanttest"
 )
 
 // mutants are brokers with one rule switched off or bent.

@@ -14,8 +14,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"callboard/bridge/internal/testing/soaktest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/soaktest"
+	"callboard/internal/testing/systemtest"
 )
 
 // TestMain lets garbage grow: schedules make much of it, and keep little. And

@@ -3,7 +3,7 @@ package overlaytest
 import (
 	"testing"
 
-	"callboard/bridge/mutanttest"
+	"callboard/internal/testing/mutanttest"
 )
 
 // taskMutants are brokers with one rule of tasks switched off or bent.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/soaktest"
+	"callboard/internal/testing/soaktest"
 )
 
 var taskKinds = []struct {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"callboard/bridge/internal/testing/soaktest"
 	"callboard/bridge/overlay"
+	"callboard/internal/testing/soaktest"
 )
 
 // TestWarm: a broker that was restored record by record while another one lived

@@ -10,11 +10,11 @@ import (
 	"sync/atomic"
 	"unsafe"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/subscribe/protocol"
 )
 
-// Dialect is callboard.v1. It is an attach.Dialect.
+// Dialect is callboard.v1. It is an clientapi.Dialect.
 type Dialect struct {
 	maxSubscriptions int       // in one hello
 	texts            sync.Pool // of *[]byte: what CBOR is made of
@@ -36,14 +36,14 @@ func (d *Dialect) Choose(offered []string) (string, bool) {
 }
 
 // Attach begins to speak with a client, who says hello.
-func (d *Dialect) Attach(_ context.Context, c attach.Conn, subprotocol string) attach.Speaker {
+func (d *Dialect) Attach(_ context.Context, c clientapi.Conn, subprotocol string) clientapi.Speaker {
 	return &client{dialect: d, conn: c, cbor: subprotocol == protocol.SubprotocolCBOR}
 }
 
 // client is one client that speaks it.
 type client struct {
 	dialect *Dialect
-	conn    attach.Conn
+	conn    clientapi.Conn
 	cbor    bool
 	endings endings
 
@@ -55,7 +55,7 @@ func (c *client) Receive(ctx context.Context, binary bool, message []byte) error
 	m, text, problem := c.decode(binary, message)
 	if _, hello := m.(*protocol.Hello); len(message) > protocol.MaxMessage && !hello && !protocol.SaysHello(text) {
 		c.noteMalformed(ctx, message, nil)
-		return attach.ErrTooLarge
+		return clientapi.ErrTooLarge
 	}
 	if isProbe(problem) {
 		c.failed(ctx, problem.ID, problem)
@@ -159,7 +159,7 @@ func (c *client) dispatch(ctx context.Context, m any) {
 }
 
 func (c *client) publish(ctx context.Context, m *protocol.Publish) {
-	switch conn, ok := c.conn.(attach.PublishConn); {
+	switch conn, ok := c.conn.(clientapi.PublishConn); {
 	case !ok:
 		c.failed(ctx, m.ID, badMessage("this connection does not accept published readings"))
 	case m.ID == "":
@@ -191,7 +191,7 @@ func (c *client) refusedWithKey(ctx context.Context, id, key string, err error) 
 }
 
 // replyTo replies to a command or a list.
-func (c *client) replyTo(id, key string) attach.Answer {
+func (c *client) replyTo(id, key string) clientapi.Answer {
 	return func(result any, err error) {
 		r := &protocol.Reply{ID: id, Key: key, OK: err == nil, Result: result}
 		if err != nil {
@@ -206,7 +206,7 @@ func (c *client) replyTo(id, key string) attach.Answer {
 var behind = []byte("}")
 
 // Notify sends a notification: a head of its own and the reading's shared bytes.
-func (c *client) Notify(to attach.Messages, n *protocol.Notify) {
+func (c *client) Notify(to clientapi.Messages, n *protocol.Notify) {
 	switch {
 	case c.cbor:
 		text, b := c.dialect.text(), to.Begin(true)
@@ -224,7 +224,7 @@ func (c *client) Notify(to attach.Messages, n *protocol.Notify) {
 const largeBody = 64 << 10
 
 // Send sends any other message.
-func (c *client) Send(to attach.Messages, m any) {
+func (c *client) Send(to clientapi.Messages, m any) {
 	c.endings.noteSent(m)
 	if stepped, ok := m.(*protocol.Stepped); ok {
 		c.sendStepped(to, stepped)

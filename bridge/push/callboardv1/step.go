@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"iter"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/subscribe/protocol"
 )
 
@@ -59,7 +59,7 @@ func (s step) commands(yield func(protocol.Command, error) bool) {
 	}
 }
 
-func (c *client) sendStepped(to attach.Messages, m *protocol.Stepped) {
+func (c *client) sendStepped(to clientapi.Messages, m *protocol.Stepped) {
 	if c.cbor {
 		to.End(protocol.AppendCBOR(to.Begin(true), protocol.AppendJSON(nil, m)))
 	} else {

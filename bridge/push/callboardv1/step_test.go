@@ -5,11 +5,11 @@ import (
 	"iter"
 	"testing"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/subscribe/protocol"
 )
 
-type stepping struct{ attach.Conn }
+type stepping struct{ clientapi.Conn }
 
 func (stepping) Step(context.Context, iter.Seq2[protocol.Command, error]) error { return nil }
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"callboard/player"
-	"callboard/player/input"
+	"callboard/subscribe/input"
 	"callboard/subscribe/view"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/player/input"
+	"callboard/subscribe/input"
 	"callboard/subscribe/internal/eventtime"
 	"callboard/subscribe/internal/stamps"
 	"callboard/subscribe/view"

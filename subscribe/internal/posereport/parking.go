@@ -4,7 +4,7 @@ import (
 	"math"
 	"sync/atomic"
 
-	"callboard/player/input"
+	"callboard/subscribe/input"
 	"callboard/subscribe/internal/health"
 	"callboard/subscribe/view"
 )

@@ -4,7 +4,7 @@ package queue
 import (
 	"slices"
 
-	"callboard/player/input"
+	"callboard/subscribe/input"
 	"callboard/subscribe/proximity"
 )
 

@@ -3,7 +3,7 @@ package queue
 import (
 	"testing"
 
-	"callboard/player/input"
+	"callboard/subscribe/input"
 	"callboard/subscribe/proximity"
 )
 

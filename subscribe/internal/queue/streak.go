@@ -3,7 +3,7 @@ package queue
 import (
 	"math"
 
-	"callboard/player/input"
+	"callboard/subscribe/input"
 )
 
 // maxClockDrift is by how many µs a real robot's clock may differ from arrival time across a

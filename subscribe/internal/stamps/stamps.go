@@ -7,7 +7,7 @@ import (
 	"math"
 
 	"callboard/player"
-	"callboard/player/input"
+	"callboard/subscribe/input"
 	"callboard/subscribe/view"
 )
 

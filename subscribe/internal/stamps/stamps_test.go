@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"callboard/player"
-	"callboard/player/input"
+	"callboard/subscribe/input"
 	"callboard/subscribe/view"
 )
 

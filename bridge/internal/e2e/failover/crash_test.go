@@ -11,9 +11,9 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 	"callboard/player/playertest"
 	"callboard/subscribe/protocol"
 )

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 const slowRule = "[[rule]]\nname = 'slow'\nwhen = 'position.x < 1'\nlimit.forward = 0.25\ntimeout = 60\n"

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
+	"callboard/internal/testing/rig"
 	"callboard/player"
-	"callboard/player/roslive/roslivetest"
 	"callboard/player/server"
 )
 

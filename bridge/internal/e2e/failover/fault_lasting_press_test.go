@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/rig"
 )
 
 // sendEvent has a robot's bumpers report one state, and then nothing for 2 s.

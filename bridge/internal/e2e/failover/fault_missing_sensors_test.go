@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 )
 
 const bumperEvents = "[robot.r0]\ndevice.bumper.events = true\n"

@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
-	"callboard/bridge/engine"
-	"callboard/bridge/engine/enginetest"
-	"callboard/bridge/fleet"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/bridge/extensions/nats/natsconn"
+	"callboard/bridge/extensions/nats/natstest"
+	"callboard/bridge/extensions/nats/pool"
+	"callboard/internal/testing/rig"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -21,8 +21,8 @@ func TestPoolMoveKeepsFaults(t *testing.T) {
 		"no laser:1":       func(r *rig.Robot) { r.Lasers = 1 },
 		"laser:1 is stale": func(r *rig.Robot) { r.DelayLastLaser(scanDelay) },
 	}
-	nats := enginetest.For(t, 1)
-	conn, err := engine.Connect(t.Context(), config.NATS{Servers: nats.URLs()}, engine.Options{})
+	nats := natstest.For(t, 1)
+	conn, err := natsconn.Connect(t.Context(), config.NATS{Servers: nats.URLs()}, natsconn.Options{})
 	rig.Of(t).Must(err)
 	t.Cleanup(conn.Close)
 	js, err := jetstream.New(conn)
@@ -33,13 +33,13 @@ func TestPoolMoveKeepsFaults(t *testing.T) {
 			s := &faultSite{Site: rig.NewSite(t), robot: "r0"}
 			robot := &rig.Robot{Lasers: 2}
 			server := s.Player(robot)
-			pool := cause[:2]
-			bucket, err := fleet.Create(t.Context(), conn, config.Fleet{Name: pool, Replicas: 1})
+			name := cause[:2]
+			bucket, err := pool.Create(t.Context(), conn, config.Fleet{Name: name, Replicas: 1})
 			s.Must(err)
 			s.Must(bucket.Add(t.Context(), []config.Player{{Address: server.Address, Robot: "r0"}}))
-			claims, err := js.KeyValue(t.Context(), "callboard-fleet-"+pool)
+			claims, err := js.KeyValue(t.Context(), "callboard-fleet-"+name)
 			s.Must(err)
-			tables := "[pool]\nname = \"" + pool + "\"\n" + nats.TOML() + limitWhen(nearWall)
+			tables := "[pool]\nname = \"" + name + "\"\n" + nats.TOML() + limitWhen(nearWall)
 			s.Active = s.Broker("a", tables)
 			s.Until("the claim has the lags of all devices", func() bool {
 				keys, _ := claims.Keys(t.Context()) // an error leaves none

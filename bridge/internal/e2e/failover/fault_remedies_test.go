@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
-	"callboard/bridge/why"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
+	"callboard/bridge/extensions/rules/why"
 	callboard "callboard/clients/go"
-	"callboard/player/roslive/roslivetest"
+	"callboard/internal/testing/rig"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
-	"callboard/player/roslive/roslivetest"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
+	"callboard/internal/testing/rig"
 )
 
 const motorError = `any(topic("/diagnostics").components, .level >= 2 && .message == "hot" && .values[0].key == "at")`

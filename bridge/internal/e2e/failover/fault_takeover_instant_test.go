@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 )
 
 // takeover is a pair whose active broker fails at some phase of the robot's readings.

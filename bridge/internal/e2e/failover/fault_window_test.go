@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/rig"
 )
 
 // Each robot stalls for a second. Its broker crashes some seconds after the stall began.

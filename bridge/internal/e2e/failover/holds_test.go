@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 // The take becomes a plain hold of the same holder.

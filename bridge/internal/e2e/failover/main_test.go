@@ -3,7 +3,7 @@ package failover
 import (
 	"testing"
 
-	"callboard/bridge/internal/testing/brokertest"
+	"callboard/internal/testing/brokertest"
 )
 
 func TestMain(m *testing.M) { brokertest.RunTests(m) }

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 // The side that takes over last has never seen the second laser.

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/testing/brokertest"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/brokertest"
 
 	"golang.org/x/sys/unix"
 )

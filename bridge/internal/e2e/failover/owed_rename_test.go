@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 func respell(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }

@@ -10,8 +10,8 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/gateway"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 	"callboard/sim/simtest"
 )
 

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
 )
 

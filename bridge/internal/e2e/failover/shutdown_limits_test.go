@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 func TestShutdownStopsRobotsWithLimitRules(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 )
 
 func (d *drivingPair) order(side *rig.Broker, name, robot string) {

@@ -10,7 +10,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/rig"
 )
 
 func (d *drivingPair) configOf(side *rig.Broker) *config.Config {

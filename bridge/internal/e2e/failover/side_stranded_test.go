@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 )
 
 // drivingPair is a pair whose robot has an unbounded velocity.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 // driver starts a program that drives by a dialect of a broker.

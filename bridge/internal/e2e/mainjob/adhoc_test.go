@@ -13,10 +13,10 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/beacon"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
+	"callboard/internal/testing/systemtest"
 	"callboard/player/playertest"
-	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 )
 

@@ -10,8 +10,8 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/beacon"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/systemtest"
 )
 
 // group returns a multicast group of the test's own.

@@ -3,9 +3,9 @@ package mainjob
 import (
 	"testing"
 
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe/protocol"

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/memnet"
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/memnet"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"

@@ -11,13 +11,13 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
 	"callboard/bridge/node"
+	"callboard/bridge/recording/replay"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/brokertest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playerlog"
-	"callboard/player/replay"
 	"callboard/subscribe/protocol"
 )
 

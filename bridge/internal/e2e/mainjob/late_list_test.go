@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/memnet"
-	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
+	"callboard/internal/testing/memnet"
+	"callboard/internal/testing/rig"
 )
 
 func TestBrokersNameAListThatCameTooLate(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/robots"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 	"callboard/sim/simtest"
 )
 

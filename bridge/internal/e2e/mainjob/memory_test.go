@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/systemtest"
 	"callboard/subscribe/protocol"
 
 	"golang.org/x/sync/errgroup"

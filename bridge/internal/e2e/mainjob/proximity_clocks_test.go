@@ -13,14 +13,14 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
-	"callboard/bridge/record"
-	"callboard/bridge/search"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/recorder"
+	"callboard/bridge/recording/replay"
+	"callboard/bridge/recording/search"
 	callboard "callboard/clients/go"
-	"callboard/player/replay"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 )
 
 // Two robots drive side by side at 1 m/s, so they are close only if their clocks are aligned.
@@ -29,11 +29,11 @@ func TestProximityOnSeparateClocks(t *testing.T) {
 		const offset = 30
 		question := protocol.Subscription{ID: "close", Robots: []string{"a"}, Condition: "nearest.distance < 0.5", For: 1, Trigger: protocol.TriggerRising}
 		a, b := brokertest.NewPuppets(t, "a"), brokertest.NewPuppets(t, "b")
-		recording := record.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
+		recording := recorder.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
 		for _, p := range []*brokertest.Puppets{a, b} {
-			recording.Servers = append(recording.Servers, record.Server{Address: p.Player.Address, Robots: p.Player.Robots, Dial: rig.Of(t).Dial})
+			recording.Servers = append(recording.Servers, recorder.Server{Address: p.Player.Address, Robots: p.Player.Robots, Dial: rig.Of(t).Dial})
 		}
-		recorder, err := record.New(recording)
+		recorder, err := recorder.New(recording)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,16 +14,16 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
-	"callboard/bridge/record"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/recorder"
+	"callboard/bridge/recording/replay"
+	"callboard/bridge/recording/search"
 	"callboard/bridge/robots"
-	"callboard/bridge/search"
 	callboard "callboard/clients/go"
-	"callboard/player/replay"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -109,7 +109,7 @@ func TestProximityIsTheSameEverywhere(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		var servers []*brokertest.Puppets
 		var players []config.Player
-		recording := record.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
+		recording := recorder.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
 		for k := range 3 {
 			var names []string
 			for i := k; i < fleetSize; i += 3 {
@@ -117,9 +117,9 @@ func TestProximityIsTheSameEverywhere(t *testing.T) {
 			}
 			p := brokertest.NewPuppets(t, names...)
 			servers, players = append(servers, p), append(players, p.Player)
-			recording.Servers = append(recording.Servers, record.Server{Address: p.Player.Address, Robots: p.Player.Robots, Dial: rig.Of(t).Dial})
+			recording.Servers = append(recording.Servers, recorder.Server{Address: p.Player.Address, Robots: p.Player.Robots, Dial: rig.Of(t).Dial})
 		}
-		recorder, err := record.New(recording)
+		recorder, err := recorder.New(recording)
 		if err != nil {
 			t.Fatal(err)
 		}

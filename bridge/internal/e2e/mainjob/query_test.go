@@ -12,14 +12,14 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
-	"callboard/bridge/search"
+	runs "callboard/bridge/recording"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/replay"
+	"callboard/bridge/recording/search"
 	callboard "callboard/clients/go"
-	"callboard/player/replay"
-	runs "callboard/player/run"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 
 	"github.com/google/go-cmp/cmp"
 )

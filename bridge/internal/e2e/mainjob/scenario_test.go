@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/rig"
 )
 
 func TestScenarioShowsOnlyTheRobotsOfAToken(t *testing.T) {

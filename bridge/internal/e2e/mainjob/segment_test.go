@@ -13,13 +13,13 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/bridge/link/multicast/socket"
 	"callboard/bridge/node"
-	"callboard/bridge/segment"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
+	"callboard/internal/testing/systemtest"
 	"callboard/player/playertest"
-	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 )
 
@@ -32,7 +32,7 @@ func freeGroup(t *testing.T) string {
 	}
 	group := fmt.Sprintf("239.255.67.69:%d", conn.LocalAddr().(*net.UDPAddr).Port)
 	conn.Close()
-	s, err := segment.Open(segment.Config{Interface: "lo", Group: netip.MustParseAddrPort(group)})
+	s, err := socket.Open(socket.Config{Interface: "lo", Group: netip.MustParseAddrPort(group)})
 	if err != nil {
 		t.Skipf("this machine has no segment on the loopback: %v", err)
 	}

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 	"callboard/sim/simtest"
 
 	"golang.org/x/sync/errgroup"

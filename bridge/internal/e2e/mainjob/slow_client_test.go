@@ -12,10 +12,10 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/bridge/internal/sending/unsent"
-	"callboard/bridge/internal/testing/memnet"
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/memnet"
+	"callboard/internal/testing/rig"
+	"callboard/internal/unsent"
 	"callboard/subscribe/protocol"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 )
 
 // expectWhy checks a part of a broker's explanation of a condition for r0.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"testing"
 
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 // The standby must know that the skip has made the state false, or it would never report it as true again.

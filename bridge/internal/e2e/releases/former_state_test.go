@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/rig"
 )
 
 // updateTrueState makes a state of r0 true, and updates it to a condition that r0 cannot answer.

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 var besideBinary = flag.String("beside", "", "run brokers beside this `binary` of the last release; see .ci/released-clients")

@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/roslive/roslivetest"
 	"callboard/player/server"
 
 	"github.com/google/go-cmp/cmp"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/rig"
 )
 
 const storedEventRules = `
@@ -43,7 +43,7 @@ limit = { speed = 0 }
 
 // TestReleasedEvents starts brokers on stores in which a release knew that door and gate were open,
 // and had then refused a reading of gate. Their program resumes its session, and publishes nothing.
-// TestReleasedKeys in internal/publishing/hosting checks each field of these stores' keys.
+// TestReleasedKeys in extensions/publishing/hosting checks each field of these stores' keys.
 func TestReleasedEvents(t *testing.T) {
 	eachArchive(t, "events", 3, func(t *testing.T, d *deployment) {
 		d.loadStream(func(message []byte) []byte { return message })

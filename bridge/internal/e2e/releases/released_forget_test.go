@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/rig"
 )
 
 // A forget reaches a broker of the other version, which drops its robot once that is absent.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/rig"
 )
 
 // TestReleasedHolds starts brokers on stores in which a release held r0, had released r1,

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/remembered/members"
-	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/overlay"
+	"callboard/bridge/robots/members"
+	"callboard/internal/testing/rig"
 )
 
 const storedMemberRules = `

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 // TestReleasedOwedStops starts brokers on stores in which a release owed r0 a stop, and

@@ -13,10 +13,10 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/remembered/memo"
-	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/overlay"
-	"callboard/bridge/spool"
+	"callboard/bridge/robots/memory"
+	"callboard/bridge/store"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -183,7 +183,7 @@ func (d *deployment) loadReplaced(addresses *strings.Replacer) {
 // partsOf returns the JSON of the records' parts, by "ROBOT PART".
 func partsOf(keys []string) map[string]string {
 	parts := map[string]string{}
-	for _, entry := range memo.Decode(keys) {
+	for _, entry := range memory.Decode(keys) {
 		record := entry.Record()
 		for name, text := range record.Parts {
 			parts[record.Of.Robot+" "+name] = text
@@ -214,7 +214,7 @@ func (d *deployment) readKeys(side string) ([]string, error) {
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join(d.dir, side))); err != nil {
 		return nil, err
 	}
-	store, err := spool.Open(spool.Config{Dir: dir, Broker: "b1"})
+	store, err := store.Open(store.Config{Dir: dir, Broker: "b1"})
 	if err != nil {
 		return nil, err
 	}

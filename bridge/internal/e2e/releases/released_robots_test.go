@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/roslive/roslivetest"
 	"callboard/player/server"
 )
 

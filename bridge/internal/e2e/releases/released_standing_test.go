@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/rig"
 
 	"github.com/google/go-cmp/cmp"
 )

@@ -22,11 +22,11 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/engine/enginetest"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/bridge/extensions/nats/natstest"
 	"callboard/bridge/overlay"
-	"callboard/bridge/spool"
+	"callboard/bridge/store"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/gorilla/websocket"
@@ -156,18 +156,18 @@ func (d *deployment) checkInboxes() {
 func (d *deployment) loadEdited(edit func([]overlay.Record)) {
 	d.loadStream(func(message []byte) []byte {
 		const header = 18
-		records, err := spool.DecodeRecords(message[header:])
+		records, err := store.DecodeRecords(message[header:])
 		d.must(err)
 		edit(records)
 		message = message[:header]
 		for _, r := range records {
-			message, err = spool.AppendRecord(message, r)
+			message, err = store.AppendRecord(message, r)
 			d.must(err)
 		}
 		return message
 	})
 	for _, side := range d.sides {
-		store, err := spool.Open(spool.Config{Dir: filepath.Join(d.dir, side), Broker: "b1"})
+		store, err := store.Open(store.Config{Dir: filepath.Join(d.dir, side), Broker: "b1"})
 		d.must(err)
 		all, err := store.Snapshot()
 		d.must(err)
@@ -228,7 +228,7 @@ func newDeployment(t *testing.T, release, kind string) *deployment {
 	case "pair":
 		d.sides = []string{"A", "B"}
 	case "stream":
-		servers := enginetest.For(t, 1)
+		servers := natstest.For(t, 1)
 		conn, err := nats.Connect(servers.URL())
 		d.must(err)
 		t.Cleanup(conn.Close)

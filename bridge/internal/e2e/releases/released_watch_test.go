@@ -13,14 +13,14 @@ import (
 	"syscall"
 	"testing"
 
-	"callboard/bridge/internal/testing/rig"
-	"callboard/bridge/tooltest"
+	"callboard/internal/testing/rig"
+	"callboard/internal/testing/systemtest"
 )
 
 // TestReleasedWatchSessions resumes the file of a release's watch --resume. That watch
 // printed notifications 1 and 2, and the broker's store has 3 and 4.
 func TestReleasedWatchSessions(t *testing.T) {
-	binary := tooltest.Callboard(t)
+	binary := systemtest.Callboard(t)
 	eachArchive(t, "watch", 1, func(t *testing.T, d *deployment) {
 		d.start("", func(file string) { rig.Of(t).Serve(file) })
 		d.publishHeat(45)

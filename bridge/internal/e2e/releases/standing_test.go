@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/engine/enginetest"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/bridge/extensions/nats/natstest"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 	"callboard/player/server"
 	"callboard/subscribe/protocol"
 )
@@ -337,7 +337,7 @@ func TestLockout(t *testing.T) {
 
 // newStoredCampus has brokers whose store is NATS, each with a subscriber whose notifications wait for that.
 func newStoredCampus(t testing.TB, robotsEach int, lease float64) *campus {
-	nats := enginetest.For(t, 1)
+	nats := natstest.For(t, 1)
 	d := newCampus(t, 2, robotsEach, func(int) string { return fmt.Sprintf("[store]\nlease = %v\n%s", lease, nats.TOML()) })
 	d.NATS = nats
 	t.Cleanup(func() { _ = nats[0].Thaw() })

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/systemtest"
 
 	"github.com/chromedp/chromedp"
 )

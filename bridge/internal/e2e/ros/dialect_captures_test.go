@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
-	"callboard/bridge/push/ros"
+	"callboard/bridge/extensions/ros/messages"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 // dialectCaptures are recordings of real programs with real servers of the two
@@ -274,7 +274,7 @@ func TestFoxgloveCaptures(t *testing.T) {
 							if v.Twice(id, topic) {
 								continue
 							}
-							if _, err := ros.Lookup(ch["schemaName"].(string)).FromROS1(v.Data(id)); err != nil {
+							if _, err := messages.Lookup(ch["schemaName"].(string)).FromROS1(v.Data(id)); err != nil {
 								t.Errorf("%s: %v", topic, err)
 							}
 							compared++

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"callboard/bridge"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 
 	"github.com/gorilla/websocket"
 )

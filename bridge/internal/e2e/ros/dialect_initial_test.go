@@ -6,8 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 // TestDialectsInitial checks that initial, and nothing else, delivers an earlier reading.

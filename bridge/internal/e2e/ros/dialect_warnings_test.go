@@ -3,8 +3,8 @@ package ros
 import (
 	"testing"
 
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 func TestDialectsGetConditionWarnings(t *testing.T) {

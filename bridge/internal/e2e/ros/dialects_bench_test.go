@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
 
 	"github.com/gorilla/websocket"

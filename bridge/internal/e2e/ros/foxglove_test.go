@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
-	"callboard/bridge/push/ros"
+	"callboard/bridge/extensions/ros/messages"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 
 	"github.com/gorilla/websocket"
 )
@@ -37,7 +37,7 @@ func TestFoxgloveChannels(t *testing.T) {
 		}
 		v.Subscribe(4, "/tf")
 		for topic, ch := range v.Channels {
-			if kind := ros.Lookup(ch["schemaName"].(string)); kind == nil || ch["schema"] != kind.Text() || ch["encoding"] != "ros1" {
+			if kind := messages.Lookup(ch["schemaName"].(string)); kind == nil || ch["schema"] != kind.Text() || ch["encoding"] != "ros1" {
 				t.Errorf("%s: %v", topic, ch)
 			}
 		}
@@ -77,7 +77,7 @@ func TestFoxgloveDrives(t *testing.T) {
 		speed := func(want float64) {
 			t.Helper()
 			for {
-				odom, err := ros.Lookup("nav_msgs/Odometry").FromROS1(v.Data(0))
+				odom, err := messages.Lookup("nav_msgs/Odometry").FromROS1(v.Data(0))
 				if err != nil {
 					t.Fatal(err)
 				}

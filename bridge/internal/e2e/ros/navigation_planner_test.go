@@ -8,9 +8,9 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/plannertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/plannertest"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"

@@ -5,16 +5,16 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
-	"callboard/player/nodetest"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
+	"callboard/internal/testing/systemtest"
 )
 
 func TestNavigationWithRoslib(t *testing.T) {
 	modules := stockModules(t)
 	b := brokertest.SimulatedAt(t, 5, nil, "r0", "r1")
 	brokertest.Speak(t, b, "/rosbridge", nil).Knows("r0", "r1")
-	if out := string(nodetest.Run(t, "testdata/navigation.mjs", modules, strings.TrimPrefix(b.URL(), "http://"))); !strings.HasSuffix(out, "done\n") {
+	if out := string(systemtest.RunNode(t, "testdata/navigation.mjs", modules, strings.TrimPrefix(b.URL(), "http://"))); !strings.HasSuffix(out, "done\n") {
 		t.Error(out)
 	}
 }

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
-	"callboard/player/roslive/roslivetest"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 // benchRobot is a ROS 1 robot with a bridge of its own.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 func TestCancelEndsSimpleGoal(t *testing.T) {

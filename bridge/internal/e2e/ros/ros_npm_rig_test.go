@@ -16,11 +16,11 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
+	"callboard/internal/testing/systemtest"
 )
 
 // npmOptions is Options of testdata/ros_robots.mjs.

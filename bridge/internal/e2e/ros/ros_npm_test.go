@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/brokertest"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/brokertest"
 	"callboard/subscribe/protocol"
 
 	"github.com/google/go-cmp/cmp"

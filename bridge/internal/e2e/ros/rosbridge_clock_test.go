@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 func TestRosbridgeClockBeforeTheSimulator(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"testing"
 
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 // The robot r1 starts at 0, 2 in the world, with its odometry at 0, 0. The client

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 const advertiseChatter = `{"op":"advertise","topic":"/chatter","type":"std_msgs/String"}`

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 func TestRosbridgeROS2Fields(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
+	"callboard/internal/testing/brokertest"
 
 	"github.com/gorilla/websocket"
 )

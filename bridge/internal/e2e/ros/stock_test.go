@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/player/nodetest"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/systemtest"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -17,7 +17,7 @@ func TestStockPrograms(t *testing.T) {
 	modules := stockModules(t)
 	b := brokertest.Simulated(t, nil, "r0")
 	brokertest.Speak(t, b, "/rosbridge", nil).Message("/odom", "nav_msgs/Odometry")
-	out := nodetest.Run(t, "testdata/dialects.mjs", modules, strings.TrimPrefix(b.URL(), "http://"))
+	out := systemtest.RunNode(t, "testdata/dialects.mjs", modules, strings.TrimPrefix(b.URL(), "http://"))
 	const ros = `scan ["base_laser_link",9,true]
 topics ["/base_scan","/cmd_vel","/map","/odom","/rosout","/tf"]
 type "nav_msgs/Odometry"

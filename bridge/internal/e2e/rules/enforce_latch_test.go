@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 func (r *ruled) awaitMetric(name string, want float64) {

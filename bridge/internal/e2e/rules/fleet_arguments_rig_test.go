@@ -8,10 +8,10 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 )
 
 // trolley is a robot that stands where the test puts it.

@@ -13,13 +13,13 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
-	"callboard/bridge/record"
-	"callboard/bridge/search"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/recorder"
+	"callboard/bridge/recording/search"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -72,11 +72,11 @@ func driveAtRandom(servers []*brokertest.Puppets, random *rand.Rand) (want value
 func TestFleetFunctionsOnTwoBrokersAndInQuery(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		servers := []*brokertest.Puppets{brokertest.NewPuppets(t, "r0", "r2", "r4"), brokertest.NewPuppets(t, "r1", "r3", "r5")}
-		recording := record.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
+		recording := recorder.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
 		for _, p := range servers {
-			recording.Servers = append(recording.Servers, record.Server{Address: p.Player.Address, Robots: p.Player.Robots, Dial: rig.Of(t).Dial})
+			recording.Servers = append(recording.Servers, recorder.Server{Address: p.Player.Address, Robots: p.Player.Robots, Dial: rig.Of(t).Dial})
 		}
-		recorder, err := record.New(recording)
+		recorder, err := recorder.New(recording)
 		if err != nil {
 			t.Fatal(err)
 		}

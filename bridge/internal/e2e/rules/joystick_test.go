@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/memnet"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/memnet"
+	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
 
 	"github.com/gorilla/websocket"

@@ -5,17 +5,17 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/engine"
-	"callboard/bridge/engine/enginetest"
-	"callboard/bridge/fleet"
+	"callboard/bridge/extensions/nats/natsconn"
+	"callboard/bridge/extensions/nats/natstest"
+	"callboard/bridge/extensions/nats/pool"
 )
 
 // deployPool starts two linked brokers, and stops the second before the carts join the pool.
-func (s *laneSite) deployPool(t *testing.T, nats enginetest.Servers) {
-	conn, err := engine.Connect(t.Context(), config.NATS{Servers: nats.URLs()}, engine.Options{})
+func (s *laneSite) deployPool(t *testing.T, nats natstest.Servers) {
+	conn, err := natsconn.Connect(t.Context(), config.NATS{Servers: nats.URLs()}, natsconn.Options{})
 	s.Must(err)
 	t.Cleanup(conn.Close)
-	bucket, err := fleet.Create(t.Context(), conn, config.Fleet{Name: "lab", Replicas: 1})
+	bucket, err := pool.Create(t.Context(), conn, config.Fleet{Name: "lab", Replicas: 1})
 	s.Must(err)
 	text := "[pool]\nname = \"lab\"\n" + nats.TOML() + laneRule
 	s.Use(s.Mesh(text, text)...)
@@ -47,7 +47,7 @@ func (s *laneSite) awaitProgress() {
 // One cart is handed over to a broker that joins, and the other follows after a crash.
 func TestOrderStaysInPool(t *testing.T) {
 	s := newSite(t, realDriver)
-	s.deployPool(t, enginetest.For(t, 1))
+	s.deployPool(t, natstest.For(t, 1))
 	s.owner.Place(2)
 	s.control(s.owner, s.Client(s.Brokers...))
 	s.awaitProgress()

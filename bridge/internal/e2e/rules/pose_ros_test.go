@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
+	"callboard/internal/testing/rig"
 	"callboard/player"
-	"callboard/player/roslive/roslivetest"
 )
 
 // rosBase serves the robot through a bridge that relays no /clock.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/rig"
 )
 
 func TestPoseIsCarried(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/testing/brokertest"
-	"callboard/bridge/internal/testing/rig"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/brokertest"
+	"callboard/internal/testing/rig"
+	"callboard/internal/testing/systemtest"
 )
 
 // publishNames publishes one reading under each of 500 names, and returns how many were refused.

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"

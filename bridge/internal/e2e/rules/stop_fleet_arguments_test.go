@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 )
 
 func TestRefusalNamesTheClientsThatKeepFleetArguments(t *testing.T) {

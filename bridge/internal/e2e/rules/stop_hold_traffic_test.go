@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/memnet"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/memnet"
+	"callboard/internal/testing/rig"
 )
 
 func TestHoldsOnPatternsSendOnlyChanges(t *testing.T) {

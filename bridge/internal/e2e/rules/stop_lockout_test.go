@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 )
 
 func tokenTables(r *rig.Rig, names ...string) (text string) {

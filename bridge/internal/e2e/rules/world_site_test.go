@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"

@@ -7,8 +7,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 )
 
 // playDoor runs a robot that creeps through the zone of the manual's door.

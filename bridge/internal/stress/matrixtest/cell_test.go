@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/rig"
 )
 
 const usualOutage = 2.0 // s

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
-	"callboard/bridge/why"
+	"callboard/bridge/extensions/rules/why"
+	"callboard/internal/testing/rig"
 )
 
 // guessSituations have an undeclared, latched lift, which moves for so long that it seems to be a

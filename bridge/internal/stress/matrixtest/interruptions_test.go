@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/rig"
 )
 
 // interruption disturbs a world. When do returns, everything that the robots need is back.
@@ -46,7 +46,7 @@ var interruptions = []interruption{
 	{name: "switch", do: switchSides, topologies: pairs},
 	{name: "new-standby", do: takeOverByNewStandby, topologies: pairs},
 	{name: "witness-crash", do: crashWitness, topologies: []topology{witness}},
-	{name: "nats-crash", do: crashNATS, topologies: []topology{pool}},
+	{name: "nats-crash", do: crashNATS, topologies: []topology{pooled}},
 }
 
 func (in interruption) appliesTo(top topology, s situation) bool {
@@ -128,7 +128,7 @@ func rename(w *world) {
 // restart is a takeover in a pair, and a move in a pool.
 func (w *world) restart(b *rig.Broker, end func(*rig.Broker)) {
 	end(b)
-	if w.pair != nil || w.topology == pool {
+	if w.pair != nil || w.topology == pooled {
 		w.awaitSuccessor(b)
 		sleep(w.outage)
 		b.Start()
@@ -143,7 +143,7 @@ func (w *world) restart(b *rig.Broker, end func(*rig.Broker)) {
 }
 
 func (w *world) hasSuccessor(lost *rig.Broker) bool {
-	if w.topology == pool {
+	if w.topology == pooled {
 		return w.readsRobot(w.peerOf(lost))
 	}
 	return w.pair != nil && w.pair.Standing(1-slices.Index(w.brokers, lost)).Active

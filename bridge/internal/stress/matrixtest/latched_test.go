@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
-	"callboard/player/roslive/roslivetest"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
+	"callboard/internal/testing/rig"
 )
 
 const (

@@ -15,8 +15,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
-	"callboard/bridge/internal/testing/soaktest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/soaktest"
+	"callboard/internal/testing/systemtest"
 )
 
 // sampleOneIn is the share of the cells that run under -short.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 )
 
 // The cells have no broker that stays away, and only one kind of registry.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 )
 
 // playEvent runs linked brokers with a rule, and two robots that try to drive. Only the test

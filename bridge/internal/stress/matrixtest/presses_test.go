@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 )
 
 func latchOn(when string) string {

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"testing"
 
-	"callboard/bridge/why"
-	"callboard/player/systemtest"
+	"callboard/bridge/extensions/rules/why"
+	"callboard/internal/testing/systemtest"
 )
 
 // realScript stops the first robot and frees it again. It waits for effects instead of times,
@@ -114,5 +114,5 @@ func TestRealProcesses(t *testing.T) {
 func TestPool(t *testing.T) {
 	missing, _ := findSituation("obstacle/missing")
 	latched, _ := findSituation("emergency/active")
-	checkAllInRealTime(t, append(cellsOf(pool, missing), cellsOf(pool, latched)...))
+	checkAllInRealTime(t, append(cellsOf(pooled, missing), cellsOf(pooled, latched)...))
 }

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/testing/memnet"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/internal/testing/memnet"
+	"callboard/internal/testing/rig"
 )
 
 const (

@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
-	"callboard/bridge/engine"
-	"callboard/bridge/engine/enginetest"
-	"callboard/bridge/fleet"
-	"callboard/bridge/internal/testing/rig"
+	"callboard/bridge/extensions/nats/natsconn"
+	"callboard/bridge/extensions/nats/natstest"
+	"callboard/bridge/extensions/nats/pool"
+	"callboard/internal/testing/rig"
 )
 
 type topology string
@@ -23,7 +23,7 @@ const (
 	linked  topology = "linked" // each broker has one of the robots
 	pair    topology = "pair"
 	witness topology = "witness" // a pair with one
-	pool    topology = "pool"    // only in real time
+	pooled  topology = "pool"    // only in real time
 )
 
 // deployment is the running brokers of a topology.
@@ -33,7 +33,7 @@ type deployment struct {
 	gateways []string      // of the first robot
 	pair     *rig.Pair
 	link     *rig.Host // carries the traffic between linked brokers
-	nats     enginetest.Servers
+	nats     natstest.Servers
 }
 
 func (w *world) deploy(top topology) {
@@ -47,7 +47,7 @@ func (w *world) deploy(top topology) {
 		w.pair = w.Pair(rig.PairConfig{Text: w.tables(w.robots), Heartbeat: 0.4, HasWitness: top == witness})
 		w.brokers = w.pair.Sides[:]
 		w.gateways = w.pair.Gateways[:]
-	case pool:
+	case pooled:
 		w.deployPool()
 	}
 }
@@ -79,7 +79,7 @@ func (w *world) tables(robots []*robot) string {
 				w.Fatalf("the recipe's bridge is not at %s", rosAddress)
 			}
 			text += strings.Replace(table, rosAddress, r.address, 1)
-		} else if w.topology != pool {
+		} else if w.topology != pooled {
 			text += rig.PlayerTable(r.address, name) + "world = 'w'\n"
 		}
 		heading := "[robot." + name + "]"
@@ -135,11 +135,11 @@ func (w *world) relayTo(target string) string {
 }
 
 func (w *world) deployPool() {
-	w.nats = enginetest.For(w, 1)
-	conn, err := engine.Connect(w.Context(), config.NATS{Servers: w.nats.URLs()}, engine.Options{})
+	w.nats = natstest.For(w, 1)
+	conn, err := natsconn.Connect(w.Context(), config.NATS{Servers: w.nats.URLs()}, natsconn.Options{})
 	w.Must(err)
 	defer conn.Close()
-	bucket, err := fleet.Create(w.Context(), conn, config.Fleet{Name: "lab", Replicas: 1})
+	bucket, err := pool.Create(w.Context(), conn, config.Fleet{Name: "lab", Replicas: 1})
 	w.Must(err)
 	w.Must(bucket.Add(w.Context(), []config.Player{{Address: w.robots[0].address, Robot: "r0"}}))
 	text := w.tables(w.robots) + "[pool]\nname = 'lab'\n" + w.nats.TOML()
@@ -152,7 +152,7 @@ func (w *world) owner() *rig.Broker {
 		return w.brokers[w.pair.AwaitSync()]
 	}
 	index := 0
-	if w.topology == pool {
+	if w.topology == pooled {
 		w.Until("a broker has claimed the robot", func() bool {
 			index = slices.IndexFunc(w.brokers, w.readsRobot)
 			return index >= 0

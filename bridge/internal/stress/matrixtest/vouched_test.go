@@ -11,8 +11,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"callboard/bridge/internal/testing/rig"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 )
 
 func sharedButtonRule(timing string) string {

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/testing/rig"
-	"callboard/bridge/why"
+	"callboard/bridge/extensions/rules/why"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 )
 
 func duration(seconds float64) time.Duration { return time.Duration(math.Round(seconds * 1e9)) }

@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/input"
 	"callboard/subscribe"
+	"callboard/subscribe/input"
 	"callboard/subscribe/proximity"
-	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
 

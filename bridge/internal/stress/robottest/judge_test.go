@@ -5,13 +5,13 @@ import (
 	"math"
 	"slices"
 
-	"callboard/bridge/clip"
+	"callboard/bridge/extensions/rules/clip"
+	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/input"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/input"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 )
 
 // Allowances in s.

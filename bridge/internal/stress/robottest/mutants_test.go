@@ -3,12 +3,12 @@ package robottest
 import (
 	"testing"
 
-	"callboard/bridge/mutanttest"
+	"callboard/internal/testing/mutanttest"
 )
 
 // mutants switch off one promise each, by the directory of their package.
 var mutants = map[string][]mutanttest.Mutant{
-	"../../../../player/input": {
+	"../../../../subscribe/input": {
 		{Rule: "a short step back is no delay", In: "Input.noticeShortStep", From: "in.Topic ||", To: "true ||"},
 		{Rule: "a step forward hides no delay", In: "Record.measureAcrossSteps", From: "r.addOwnStep(in, -fall, now)", To: ""},
 		{Rule: "a step forward ends no backlog", In: "Record.takeSteps", From: "|| leaptWhileLate", To: "|| leaptWhileLate && false"},
@@ -61,7 +61,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a step that a scanner outlasts is not its own", In: "Record.followSteps", From: "&& wasUnseen", To: "&& (true || wasUnseen)"},
 		{Rule: "a reconnect excuses no backlog in the server", In: "Record.front", From: "case in.inherited:", To: "case false:"},
 	},
-	"../../driving/holds": {
+	"../../../drive/holds": {
 		{Rule: "a release ends no later hold", In: "Release.Ends", From: " && r.Seen.Has(h.Stamp)", To: ""},
 		{Rule: "a lock-out needs its name or pattern", In: "Release.IsFor", From: "!h.IsLockout()", To: "true"},
 		{Rule: "a label ends only its holds", In: "Release.SelectsLabel", From: `r.Label == ""`, To: "true"},
@@ -74,7 +74,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a sensor is missed after a reconnect", In: "Robot.Up", From: "r.noteMissing()", To: ""},
 		{Rule: "a new world misses no sensor", In: "Robot.Sensors", From: "r.inputs.Server != input.RealServer", To: "r.inputs.Server == input.AnyServer"},
 	},
-	"../../../../subscribe/query": {
+	"../../../recording/query": {
 		{Rule: "a stale end shortens an episode's blindness", In: "Robot.staleEnd", From: "delay-added+subtracted", To: "0*(delay-added+subtracted)"},
 	},
 	"../../../../subscribe": {

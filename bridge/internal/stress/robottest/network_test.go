@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/driving/holds"
-	"callboard/bridge/internal/driving/motion"
-	"callboard/bridge/internal/testing/soaktest"
+	"callboard/bridge/drive/holds"
+	"callboard/bridge/drive/motion"
+	"callboard/internal/testing/soaktest"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )

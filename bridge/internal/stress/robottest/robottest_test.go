@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"testing"
 
-	"callboard/bridge/internal/testing/soaktest"
+	"callboard/internal/testing/soaktest"
 )
 
 // usualCount is the number of schedules of each kind in an ordinary test run.

@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"callboard/bridge/internal/driving/layout"
+	"callboard/bridge/robots/layout"
 	"callboard/player"
 	"callboard/player/iface"
 )

@@ -8,14 +8,14 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/internal/testing/soaktest"
+	"callboard/bridge/recording/query"
+	"callboard/internal/testing/soaktest"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/input"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/input"
 	"callboard/subscribe/proximity"
-	"callboard/subscribe/query"
 )
 
 // comingTopic is a topic of a ROS robot that comes and goes, with a limit on its value.

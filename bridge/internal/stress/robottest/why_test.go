@@ -4,10 +4,10 @@ import (
 	"math"
 	"slices"
 
-	"callboard/bridge/internal/driving/explain"
-	"callboard/bridge/internal/driving/holds"
-	"callboard/bridge/why"
-	"callboard/subscribe/query"
+	"callboard/bridge/drive/holds"
+	"callboard/bridge/extensions/rules/explain"
+	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/recording/query"
 	"callboard/subscribe/view"
 )
 

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/driving/holds"
+	"callboard/bridge/drive/holds"
 	"callboard/player"
 )
 

@@ -3,8 +3,8 @@ package blindness
 import (
 	"testing"
 
-	"callboard/bridge/internal/readings/blind"
 	"callboard/bridge/node/internal/peers/peerstest"
+	"callboard/bridge/robots/blind"
 )
 
 func TestPollNamesLocalRobots(t *testing.T) {

@@ -1,5 +1,5 @@
 // Package blindness collects what the robots of all brokers supply, and reports to clients which
-// inputs their subscriptions lack. The rules are in bridge/internal/readings/blind.
+// inputs their subscriptions lack. The rules are in bridge/robots/blind.
 package blindness
 
 import (
@@ -8,14 +8,14 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/readings/blind"
-	"callboard/bridge/internal/support/smallmap"
-	"callboard/bridge/internal/support/wake"
-	"callboard/bridge/metric"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
-	"callboard/player/deadline"
+	"callboard/bridge/robots/blind"
+	"callboard/internal/deadline"
+	"callboard/internal/metric"
+	"callboard/internal/smallmap"
+	"callboard/internal/wake"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
@@ -30,8 +30,8 @@ type Config struct {
 	Matcher            *subscribe.Matcher
 	Heartbeat, Session time.Duration // the overlay's periods
 
-	Outbox     func(overlay.Conn) attach.Outbox // nil if the connection has ended
-	BusyWithin func(heartbeats int64) bool      // the broker had a backlog
+	Outbox     func(overlay.Conn) clientapi.Outbox // nil if the connection has ended
+	BusyWithin func(heartbeats int64) bool         // the broker had a backlog
 }
 
 // Reporter reports to clients for which robots their subscriptions lack an input. The broker's
@@ -203,7 +203,7 @@ func (b *Reporter) reportBlindness(now time.Duration, incomplete bool) {
 		if out == nil {
 			continue
 		}
-		if paced, ok := out.(attach.PacedOutbox); ok && !paced.Roomy() {
+		if paced, ok := out.(clientapi.PacedOutbox); ok && !paced.Roomy() {
 			continue
 		}
 		var messages []*protocol.Blind

@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/readings/blind"
-	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
-	"callboard/player/deadline"
+	"callboard/bridge/robots/blind"
+	"callboard/bridge/robots/poses"
+	"callboard/internal/deadline"
 )
 
 // Times of polls.

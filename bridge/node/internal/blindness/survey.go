@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/readings/blind"
-	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/overlay"
-	"callboard/player/deadline"
+	"callboard/bridge/robots/blind"
+	"callboard/bridge/robots/poses"
+	"callboard/internal/deadline"
 )
 
 // network is what the robots of all brokers supply. It belongs to the goroutine of Run.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/drive/expiry"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 )
@@ -59,7 +59,7 @@ func NewClocks(network *peers.Network) *Clocks {
 }
 
 type remoteClock struct {
-	sample    transit.Sample
+	sample    expiry.Sample
 	hasSample bool
 	asked     time.Duration // when it was last requested
 
@@ -86,7 +86,7 @@ func (c *Clocks) get(id clockID, now time.Duration) (r remoteClock, refresh bool
 }
 
 // add records a sample and returns the best one.
-func (c *Clocks) add(id clockID, s transit.Sample) transit.Sample {
+func (c *Clocks) add(id clockID, s expiry.Sample) expiry.Sample {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := s.Asked
@@ -106,14 +106,14 @@ func (c *Clocks) clockAt(t time.Time) time.Duration {
 }
 
 // Date returns a local time as other brokers can compare it.
-func (c *Clocks) Date(t time.Time) transit.Date {
-	return transit.Date{Incarnation: c.own.Incarnation, Time: c.clockAt(t)}
+func (c *Clocks) Date(t time.Time) expiry.Date {
+	return expiry.Date{Incarnation: c.own.Incarnation, Time: c.clockAt(t)}
 }
 
 // LocalTime returns a local time no later than another broker's date, and never waits. Until that
 // broker's clock has been sampled, the time is long ago. If pending is not nil, the first sample
 // is in flight: call LocalTime again once it is closed.
-func (c *Clocks) LocalTime(broker overlay.BrokerID, date transit.Date) (at time.Time, pending <-chan struct{}) {
+func (c *Clocks) LocalTime(broker overlay.BrokerID, date expiry.Date) (at time.Time, pending <-chan struct{}) {
 	id := clockID{broker, date.Incarnation}
 	now := time.Now()
 	r, refresh := c.get(id, c.clockAt(now))
@@ -161,7 +161,7 @@ func (c *Clocks) localTime(ctx context.Context, id clockID, issued, lifetime tim
 }
 
 // sample reads another broker's clock.
-func (c *Clocks) sample(ctx context.Context, id clockID) (transit.Sample, error) {
+func (c *Clocks) sample(ctx context.Context, id clockID) (expiry.Sample, error) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTime)
 	defer cancel()
 	for {
@@ -170,14 +170,14 @@ func (c *Clocks) sample(ctx context.Context, id clockID) (transit.Sample, error)
 		var a clockAnswer
 		if err == nil && json.Unmarshal(body, &a) == nil && a.Nonce == nonce {
 			if a.Clock != id {
-				return transit.Sample{}, errRestarted(id)
+				return expiry.Sample{}, errRestarted(id)
 			}
-			return c.add(id, transit.Sample{Asked: asked, Remote: a.Time}), nil
+			return c.add(id, expiry.Sample{Asked: asked, Remote: a.Time}), nil
 		}
 		select {
 		case <-time.After(sampleRetry):
 		case <-ctx.Done():
-			return transit.Sample{}, fmt.Errorf("broker %s, which accepted it, did not answer in time", id.Broker)
+			return expiry.Sample{}, fmt.Errorf("broker %s, which accepted it, did not answer in time", id.Broker)
 		}
 	}
 }

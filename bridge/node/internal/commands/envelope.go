@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/driving/holds"
-	"callboard/bridge/internal/driving/sender"
-	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/clientapi"
+	"callboard/bridge/drive/expiry"
+	"callboard/bridge/drive/holds"
+	"callboard/bridge/drive/sender"
 	"callboard/bridge/node/internal/peers"
 	"callboard/subscribe/protocol"
 )
@@ -17,16 +17,16 @@ import (
 // releases have only the command's own fields.
 type envelope struct {
 	protocol.Command
-	Sender sender.Sender  `json:"sender,omitzero"`
-	Ticket transit.Ticket `json:"ticket,omitzero"`
-	Origin clockID        `json:"origin,omitzero"`
-	Time   time.Duration  `json:"time,omitempty"` // of issue, by the clock of Origin
+	Sender sender.Sender `json:"sender,omitzero"`
+	Ticket expiry.Ticket `json:"ticket,omitzero"`
+	Origin clockID       `json:"origin,omitzero"`
+	Time   time.Duration `json:"time,omitempty"` // of issue, by the clock of Origin
 }
 
 // wrap puts a command into an envelope, with the sender and ticket of ctx.
 func (rt *Router) wrap(ctx context.Context, m protocol.Command) *envelope {
 	m.Issued = 0 // meaningful only on the client's connection
-	e := &envelope{Command: m, Sender: sender.From(ctx), Ticket: transit.From(ctx), Origin: rt.Clocks.own}
+	e := &envelope{Command: m, Sender: sender.From(ctx), Ticket: expiry.From(ctx), Origin: rt.Clocks.own}
 	if e.Ticket.Issued.IsZero() {
 		e.Ticket.Issued = time.Now()
 	}
@@ -40,7 +40,7 @@ func (rt *Router) deliver(ctx context.Context, e *envelope) (any, error) {
 	if e.Ticket.Cancelled {
 		return nil, &protocol.Problem{Code: protocol.Cancelled, Message: "the command was cancelled before it started"}
 	}
-	ctx = transit.With(sender.With(ctx, e.Sender), e.Ticket)
+	ctx = expiry.With(sender.With(ctx, e.Sender), e.Ticket)
 	m := e.Command
 	if !rt.Robots.Reads(m.Robot) {
 		return nil, &protocol.Problem{Code: protocol.NotFound, Message: fmt.Sprintf("no robot is named %q here", m.Robot)}
@@ -85,7 +85,7 @@ func (e *envelope) dropped(why string) error {
 }
 
 // acceptOnce accepts a command that its client's broker has not.
-func (rt *Router) acceptOnce(grant attach.Grant, e *envelope) {
+func (rt *Router) acceptOnce(grant clientapi.Grant, e *envelope) {
 	if e.Ticket.Accepted == (holds.Request{}) {
 		e.Ticket.Accepted = rt.Orders.Accept(e.Command, e.Sender, grant)
 	}

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/drive/expiry"
 	"callboard/subscribe/protocol"
 )
 
@@ -33,10 +33,10 @@ type turn struct {
 	used time.Time // guarded by order.mu
 
 	mu        sync.Mutex
-	last      transit.Position // the latest command that has started
-	unheld    transit.Position // the latest release or take that has succeeded
+	last      expiry.Position // the latest command that has started
+	unheld    expiry.Position // the latest release or take that has succeeded
 	running   bool
-	motion    transit.Motion          // of the running command
+	motion    expiry.Motion           // of the running command
 	interrupt context.CancelCauseFunc // of the running command; nil for a hold
 	changed   chan struct{}           // closed when that ends; nil if nobody waits
 }
@@ -64,7 +64,7 @@ func (o *order) run(ctx context.Context, e *envelope, command func(context.Conte
 func (t *turn) enter(ctx context.Context, e *envelope, interrupt context.CancelCauseFunc) error {
 	position := e.Ticket.Position
 	holds := e.Name == protocol.CommandHold
-	motion := transit.MotionOf(e.Sender, e.Command)
+	motion := expiry.MotionOf(e.Sender, e.Command)
 	predecessor := e.Ticket.After.Last(e.Robot)
 	var patience <-chan time.Time
 	overdue := false
@@ -112,13 +112,13 @@ func (t *turn) enter(ctx context.Context, e *envelope, interrupt context.CancelC
 // patienceOf returns how long a command waits for a predecessor, which may have been lost.
 func patienceOf(command string) time.Duration {
 	if command == "stop" || command == protocol.CommandHold {
-		return transit.StopPatience
+		return expiry.StopPatience
 	}
 	return time.Second
 }
 
 // hasStarted reports whether the command with a number on p's connection, or a later one, has started.
-func (t *turn) hasStarted(p transit.Position, number uint64) bool {
+func (t *turn) hasStarted(p expiry.Position, number uint64) bool {
 	return number == 0 || t.last.Connection == p.Connection && t.last.Number >= number
 }
 

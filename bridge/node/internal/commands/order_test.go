@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/drive/expiry"
 	"callboard/subscribe/protocol"
 )
 
@@ -22,8 +22,8 @@ func TestOvertakenCommandsAreDropped(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		for _, i := range r.Perm(12) {
 			robot, stream := strconv.Itoa(r.IntN(2)), strconv.Itoa(r.IntN(2))
-			position := transit.Position{Stream: stream, Attachment: uint64(i / 4), Connection: strconv.Itoa(i / 4), Number: uint64(i % 4)}
-			_, err := o.run(t.Context(), &envelope{Command: protocol.Command{Robot: robot}, Ticket: transit.Ticket{Position: position}}, succeed)
+			position := expiry.Position{Stream: stream, Attachment: uint64(i / 4), Connection: strconv.Itoa(i / 4), Number: uint64(i % 4)}
+			_, err := o.run(t.Context(), &envelope{Command: protocol.Command{Robot: robot}, Ticket: expiry.Ticket{Position: position}}, succeed)
 			if (err != nil) != (i < newest[robot+stream]) {
 				t.Fatalf("seed %d: command %d after %d: %v", seed, i, newest[robot+stream], err)
 			}
@@ -38,8 +38,8 @@ func succeed(context.Context) (any, error) { return nil, nil }
 
 // numbered returns a command for r0 that follows a pending one for a pattern.
 func numbered(name string, number uint64) *envelope {
-	position := transit.Position{Stream: "s", Connection: "c", Number: number}
-	return &envelope{Command: protocol.Command{Robot: "r0", Name: name}, Ticket: transit.Ticket{Position: position, After: transit.Predecessors{"r*": number - 1, "x*": 99}}}
+	position := expiry.Position{Stream: "s", Connection: "c", Number: number}
+	return &envelope{Command: protocol.Command{Robot: "r0", Name: name}, Ticket: expiry.Ticket{Position: position, After: expiry.Predecessors{"r*": number - 1, "x*": 99}}}
 }
 
 func TestCommandsWaitForPredecessors(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
@@ -87,7 +87,7 @@ func (p *patternParts) unreachable() []string {
 }
 
 // commandPattern has every broker run a command on its matching robots. None waits for another.
-func (rt *Router) commandPattern(ctx context.Context, grant attach.Grant, e *envelope) (any, error) {
+func (rt *Router) commandPattern(ctx context.Context, grant clientapi.Grant, e *envelope) (any, error) {
 	parts := patternParts{robots: map[string]protocol.RobotResult{}, answered: map[string]bool{}}
 	standing := rt.Orders.Book.Standing()
 	warnings := rt.Orders.BeginPattern(e.Ticket.Accepted)
@@ -134,7 +134,7 @@ func (rt *Router) commandPattern(ctx context.Context, grant attach.Grant, e *env
 }
 
 // answerPattern returns this broker's part of another's command.
-func (rt *Router) answerPattern(ctx context.Context, grant attach.Grant, e envelope) (patternPart, error) {
+func (rt *Router) answerPattern(ctx context.Context, grant clientapi.Grant, e envelope) (patternPart, error) {
 	book := rt.Orders.Book
 	if hold := e.Ticket.Accepted.Hold; hold != nil {
 		book.Add(*hold)       // that broker has warned if there is no room
@@ -144,7 +144,7 @@ func (rt *Router) answerPattern(ctx context.Context, grant attach.Grant, e envel
 }
 
 // addUnconfirmed adds a failure for each known robot that matches and has no result.
-func (rt *Router) addUnconfirmed(ctx context.Context, grant attach.Grant, m protocol.Command, results map[string]protocol.RobotResult) {
+func (rt *Router) addUnconfirmed(ctx context.Context, grant clientapi.Grant, m protocol.Command, results map[string]protocol.RobotResult) {
 	ctx, cancel := context.WithTimeout(ctx, 2*peers.ListTime) // a stalled store delays lists
 	defer cancel()
 	known, _ := rt.AllRobots(ctx, grant) // without a list, the result still names the brokers
@@ -159,7 +159,7 @@ func (rt *Router) addUnconfirmed(ctx context.Context, grant attach.Grant, m prot
 }
 
 // forwardPattern returns another broker's part.
-func (rt *Router) forwardPattern(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (part patternPart, err error) {
+func (rt *Router) forwardPattern(ctx context.Context, to overlay.BrokerID, grant clientapi.Grant, e *envelope) (part patternPart, err error) {
 	ctx, cancel := context.WithTimeout(ctx, e.patternTime()+peers.ListTime)
 	defer cancel()
 	body, err := rt.Network.AskUrgently(ctx, to, "", &question{Command: *e, Scope: peers.Scope{Robots: grant.Robots, Token: grant.Token}})
@@ -179,7 +179,7 @@ func (e *envelope) patternTime() time.Duration {
 }
 
 // deliverPattern returns this broker's part.
-func (rt *Router) deliverPattern(ctx context.Context, grant attach.Grant, e envelope) (part patternPart, err error) {
+func (rt *Router) deliverPattern(ctx context.Context, grant clientapi.Grant, e envelope) (part patternPart, err error) {
 	part.HasOrders = true
 	if lifetime, limited := e.Lifetime(); limited { // one sample of the sender's clock serves all robots
 		issued, err := rt.Clocks.localTime(ctx, e.Origin, e.Time, lifetime)

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/standing"
@@ -26,7 +26,7 @@ type Config struct {
 	Robots  LocalRobots
 
 	FleetRobots func() []string // nil: none
-	AllRobots   func(context.Context, attach.Grant) ([]listing.Robot, error)
+	AllRobots   func(context.Context, clientapi.Grant) ([]listing.Robot, error)
 	Confirm     func(context.Context) error // waits until a pair has stored all answers
 }
 
@@ -61,7 +61,7 @@ func (rt *Router) answer(ctx context.Context, q *question) ([]byte, error) {
 		result, err := rt.deliverNamed(ctx, &q.Command)
 		return protocol.Object(result), err
 	}
-	part, err := rt.answerPattern(ctx, attach.Grant{Robots: q.Robots}, q.Command)
+	part, err := rt.answerPattern(ctx, clientapi.Grant{Robots: q.Robots}, q.Command)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +71,7 @@ func (rt *Router) answer(ctx context.Context, q *question) ([]byte, error) {
 // Command carries a command to a robot of this broker, or by the broker that
 // reads it. What has no lifetime of its own waits for the other broker so
 // long as for one of this.
-func (rt *Router) Command(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
+func (rt *Router) Command(ctx context.Context, grant clientapi.Grant, m protocol.Command) (any, error) {
 	e := rt.wrap(ctx, m)
 	rt.acceptOnce(grant, e)
 	if m.HasPattern() {
@@ -94,7 +94,7 @@ func (rt *Router) Command(ctx context.Context, grant attach.Grant, m protocol.Co
 }
 
 // forwardCommand sends a command to the broker that reads the robot.
-func (rt *Router) forwardCommand(ctx context.Context, grant attach.Grant, e *envelope) (any, error) {
+func (rt *Router) forwardCommand(ctx context.Context, grant clientapi.Grant, e *envelope) (any, error) {
 	m := e.Command
 	wait := e.answerTime()
 	within, cancel := context.WithTimeout(ctx, wait)
@@ -115,7 +115,7 @@ func (rt *Router) forwardCommand(ctx context.Context, grant attach.Grant, e *env
 // EncodeTask accepts a command with a key, and returns the body of its task.
 func (rt *Router) EncodeTask(ctx context.Context, m protocol.Command) (body []byte, issued time.Time, err error) {
 	e := rt.wrap(ctx, m)
-	rt.acceptOnce(attach.Grant{}, e) // it names one robot
+	rt.acceptOnce(clientapi.Grant{}, e) // it names one robot
 	body, err = json.Marshal(e)
 	return body, e.Ticket.Issued, err
 }

@@ -3,13 +3,13 @@ package listing
 import (
 	"slices"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/robots"
 	"callboard/subscribe/protocol"
 )
 
 // withAwaited adds the robots that are declared as published, and that no broker lists. They have no broker yet.
-func withAwaited(list []listed[Robot], declared []string, grant attach.Grant) []listed[Robot] {
+func withAwaited(list []listed[Robot], declared []string, grant clientapi.Grant) []listed[Robot] {
 	for _, name := range declared {
 		isListed := slices.ContainsFunc(list, func(r listed[Robot]) bool { return r.value.Robot.Robot == name })
 		if isListed || !grant.Allows(name) {

@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/readings/behind"
-	"callboard/bridge/internal/readings/blind"
-	"callboard/bridge/internal/readings/poses"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/backlog"
+	"callboard/bridge/robots/blind"
+	"callboard/bridge/robots/poses"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 )
@@ -76,7 +76,7 @@ type Broker struct {
 	Proximity *poses.Stats `json:"proximity,omitempty"` // once a tick has closed; needs a token for all robots
 
 	Skipped []SkippedClient `json:"skipped,omitempty"` // clients whose tests it has skipped, wherever they are connected
-	Behind  *behind.Status  `json:"behind,omitempty"`  // while readings wait for it, and for a while after
+	Behind  *backlog.Status `json:"behind,omitempty"`  // while readings wait for it, and for a while after
 
 	Unlisted []string `json:"unlisted,omitempty"` // "robots" or "subscriptions", if the latest such list lacked its part
 }
@@ -169,7 +169,7 @@ type Sequence struct {
 }
 
 // List returns what a list's reply carries, as far as the grant lets it be seen.
-func (l *Lists) List(ctx context.Context, what string, grant attach.Grant) (any, error) {
+func (l *Lists) List(ctx context.Context, what string, grant clientapi.Grant) (any, error) {
 	switch what {
 	case "robots":
 		list, err := l.wholeRobots(ctx, grant)
@@ -189,7 +189,7 @@ func unknownList(what string) error {
 }
 
 // listHere is the part of a list that this broker knows, for another one.
-func (l *Lists) listHere(ctx context.Context, what string, grant attach.Grant) (any, error) {
+func (l *Lists) listHere(ctx context.Context, what string, grant clientapi.Grant) (any, error) {
 	switch what {
 	case "robots":
 		return l.listRobots(ctx, grant)
@@ -212,7 +212,7 @@ type listed[T any] struct {
 }
 
 // whole puts a list of this broker and those of the others together.
-func whole[T any](ctx context.Context, l *Lists, what string, grant attach.Grant, here func(context.Context, attach.Grant) ([]T, error), compare func(a, b T) int) ([]listed[T], error) {
+func whole[T any](ctx context.Context, l *Lists, what string, grant clientapi.Grant, here func(context.Context, clientapi.Grant) ([]T, error), compare func(a, b T) int) ([]listed[T], error) {
 	own, err := here(ctx, grant)
 	if err != nil {
 		return nil, err
@@ -253,14 +253,14 @@ func told[T any](list []listed[T], err error) (any, error) {
 }
 
 // wholeRobots lists the robots of the network.
-func (l *Lists) wholeRobots(ctx context.Context, grant attach.Grant) ([]listed[Robot], error) {
+func (l *Lists) wholeRobots(ctx context.Context, grant clientapi.Grant) ([]listed[Robot], error) {
 	list, err := whole(ctx, l, "robots", grant, l.listRobots, func(a, b Robot) int {
 		return cmp.Or(strings.Compare(a.Robot.Robot, b.Robot.Robot), strings.Compare(a.Broker, b.Broker))
 	})
 	return dropRedundant(list), err
 }
 
-func (l *Lists) listRobots(ctx context.Context, grant attach.Grant) ([]Robot, error) {
+func (l *Lists) listRobots(ctx context.Context, grant clientapi.Grant) ([]Robot, error) {
 	var source string
 	var unreachable []overlay.UnreachableRobot
 	if err := l.Network.Inspect(ctx, func(broker *overlay.Broker) { source, unreachable = broker.Source(), broker.UnreachableRobots() }); err != nil {
@@ -298,7 +298,7 @@ func (l *Lists) listRobots(ctx context.Context, grant attach.Grant) ([]Robot, er
 
 // listBrokers lists this broker first, then of the others by id: of those
 // that do not answer what their links' states tell.
-func (l *Lists) listBrokers(ctx context.Context, grant attach.Grant) (any, error) {
+func (l *Lists) listBrokers(ctx context.Context, grant clientapi.Grant) (any, error) {
 	own, states, err := l.listBroker(ctx, grant)
 	if err != nil {
 		return nil, err
@@ -340,7 +340,7 @@ func links(s overlay.LinkState) []string {
 }
 
 // listBroker describes this broker.
-func (l *Lists) listBroker(ctx context.Context, grant attach.Grant) (Broker, []overlay.LinkState, error) {
+func (l *Lists) listBroker(ctx context.Context, grant clientapi.Grant) (Broker, []overlay.LinkState, error) {
 	var stats overlay.Stats
 	var states []overlay.LinkState
 	var clients []overlay.ClientInfo
@@ -352,7 +352,7 @@ func (l *Lists) listBroker(ctx context.Context, grant attach.Grant) (Broker, []o
 	}
 	b.Standing = l.Standing(grant)
 	b.Skipped = l.Skips.list(grant)
-	b.Behind = behind.StatusOf(l.Robots)
+	b.Behind = backlog.StatusOf(l.Robots)
 	if b.RegistryMode == string(overlay.ModeOne) {
 		b.Registry = cmp.Or(b.Registry, b.ID)
 	}
@@ -471,7 +471,7 @@ func (l *Lists) neighbours() []Neighbour {
 
 // listSubscriptions shows a token's holder the subscriptions made under the same
 // token, and all of them if it is for all robots.
-func (l *Lists) listSubscriptions(ctx context.Context, grant attach.Grant) ([]Subscription, error) {
+func (l *Lists) listSubscriptions(ctx context.Context, grant clientapi.Grant) ([]Subscription, error) {
 	var clients []overlay.ClientInfo
 	if err := l.Network.Inspect(ctx, func(broker *overlay.Broker) { clients = broker.Clients() }); err != nil {
 		return nil, err

@@ -7,12 +7,12 @@ import (
 	"encoding/json"
 	"slices"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/readings/blind"
-	"callboard/bridge/internal/readings/poses"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/blind"
+	"callboard/bridge/robots/poses"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -29,7 +29,7 @@ type Config struct {
 	Overlay  *overlay.Config
 
 	Plan     func(world string) ([]byte, bool) // a configured floor plan; nil: none
-	Standing func(attach.Grant) []protocol.HoldEntry
+	Standing func(clientapi.Grant) []protocol.HoldEntry
 	Remote   func(overlay.ClientInfo) string // a client's network address
 	Blind    func(c overlay.ClientInfo, subscription string) *blind.Summary
 }
@@ -52,14 +52,14 @@ func New(c Config) *Lists {
 	l := &Lists{Config: c}
 	peers.Handle(c.Network, "plan", l.answerPlan)
 	peers.Handle(c.Network, "", func(ctx context.Context, q *peers.Scope) ([]byte, error) {
-		list, err := l.listHere(ctx, q.List, attach.Grant{Robots: q.Robots, Token: q.Token, Queues: q.Queues})
+		list, err := l.listHere(ctx, q.List, clientapi.Grant{Robots: q.Robots, Token: q.Token, Queues: q.Queues})
 		return protocol.AppendJSON(nil, list), err
 	})
 	return l
 }
 
 // AllRobots returns the robots of the network that a grant covers.
-func (l *Lists) AllRobots(ctx context.Context, grant attach.Grant) (all []Robot, err error) {
+func (l *Lists) AllRobots(ctx context.Context, grant clientapi.Grant) (all []Robot, err error) {
 	list, err := l.wholeRobots(ctx, grant)
 	for _, robot := range list {
 		all = append(all, robot.value)
@@ -69,7 +69,7 @@ func (l *Lists) AllRobots(ctx context.Context, grant attach.Grant) (all []Robot,
 
 // Elsewhere asks all brokers in reach for a list of theirs. Of those that
 // do not answer failed tells.
-func Elsewhere[T any](ctx context.Context, network *peers.Network, what string, grant attach.Grant, failed func(overlay.BrokerID, error)) ([]T, error) {
+func Elsewhere[T any](ctx context.Context, network *peers.Network, what string, grant clientapi.Grant, failed func(overlay.BrokerID, error)) ([]T, error) {
 	if !network.IsLinked() {
 		return nil, nil
 	}

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
@@ -21,7 +21,7 @@ const maxSharedPlan = 16 << 20
 
 // RemotePlan returns a world's floor plan, as JSON, from another broker that reads a
 // robot there which the grant covers.
-func (l *Lists) RemotePlan(ctx context.Context, world string, grant attach.Grant) ([]byte, bool) {
+func (l *Lists) RemotePlan(ctx context.Context, world string, grant clientapi.Grant) ([]byte, bool) {
 	if !l.Network.IsLinked() || world == "" {
 		return nil, false
 	}

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"sync"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/readings/fair"
-	"callboard/bridge/metric"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
+	"callboard/bridge/robots/fairness"
+	"callboard/internal/metric"
 )
 
 // SkippedClient is a client whose tests a broker has skipped because matching fell behind.
@@ -30,14 +30,14 @@ type Skips struct {
 }
 
 // Note updates a client, and returns it.
-func (s *Skips) Note(h overlay.Handle, state fair.State, describe func() (name, owner string)) SkippedClient {
+func (s *Skips) Note(h overlay.Handle, state fairness.State, describe func() (name, owner string)) SkippedClient {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	client, known := s.clients[h]
 	if !known {
 		client.Client, client.owner = describe()
 	}
-	client.Ongoing = state == fair.Begun
+	client.Ongoing = state == fairness.Begun
 	if client.Ongoing {
 		client.Skips++
 	}
@@ -56,7 +56,7 @@ func (s *Skips) Forget(h overlay.Handle) {
 }
 
 // list returns the clients that a grant may see, by name.
-func (s *Skips) list(grant attach.Grant) []SkippedClient {
+func (s *Skips) list(grant clientapi.Grant) []SkippedClient {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := slices.SortedFunc(maps.Values(s.clients), func(a, b SkippedClient) int { return cmp.Compare(a.Client, b.Client) })
@@ -73,7 +73,7 @@ func (s *Skips) Measure(to *metric.Set) { to.Add(s.figures, skippedClients, clie
 
 func (s *Skips) figures(to *metric.Scrape) {
 	byName := map[string]SkippedClient{} // clients of different tokens can have one name
-	for _, c := range s.list(attach.Grant{}) {
+	for _, c := range s.list(clientapi.Grant{}) {
 		c.Ongoing = c.Ongoing || byName[c.Client].Ongoing
 		c.Skips += byName[c.Client].Skips
 		byName[c.Client] = c

@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"time"
 
-	"callboard/bridge/internal/publishing/hosting"
-	"callboard/bridge/internal/readings/poses"
-	"callboard/bridge/internal/remembered/members"
+	"callboard/bridge/extensions/publishing/hosting"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
-	"callboard/player/deadline"
+	"callboard/bridge/robots/members"
+	"callboard/bridge/robots/poses"
+	"callboard/internal/deadline"
 )
 
 // reviewMembersEach is the time between two reviews of the absent members.

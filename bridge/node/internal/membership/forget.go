@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
@@ -73,7 +73,7 @@ func (f *forgetting) result(robot string) (any, error) {
 	return nil, &protocol.Problem{Code: protocol.NotFound, Message: why}
 }
 
-func checkForget(grant attach.Grant, m protocol.Command) error {
+func checkForget(grant clientapi.Grant, m protocol.Command) error {
 	switch {
 	case !grant.AllRobots():
 		return &protocol.Problem{Code: protocol.Forbidden, Message: "forget can let other robots move, so it needs a token for all robots"}
@@ -88,7 +88,7 @@ func checkForget(grant attach.Grant, m protocol.Command) error {
 }
 
 // Forget carries out the command at all reachable brokers.
-func (r *Roll) Forget(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
+func (r *Roll) Forget(ctx context.Context, grant clientapi.Grant, m protocol.Command) (any, error) {
 	if err := checkForget(grant, m); err != nil {
 		return nil, err
 	}

@@ -1,5 +1,5 @@
 // Package membership stores which robots of other brokers are remembered, and forgets them on
-// command or when no configuration has them. The rules are in bridge/internal/remembered/members.
+// command or when no configuration has them. The rules are in bridge/robots/members.
 package membership
 
 import (
@@ -9,12 +9,12 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/internal/readings/poses"
-	"callboard/bridge/internal/remembered/members"
-	"callboard/bridge/internal/remembered/memo"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
-	"callboard/player/deadline"
+	"callboard/bridge/robots/members"
+	"callboard/bridge/robots/memory"
+	"callboard/bridge/robots/poses"
+	"callboard/internal/deadline"
 	"callboard/subscribe/protocol"
 )
 
@@ -59,7 +59,7 @@ func (r *Roll) Restore(keys []string) (local []string) {
 	for _, key := range keys {
 		record, ok := members.Parse(key)
 		switch {
-		case memo.IsKey(key):
+		case memory.IsKey(key):
 			local = append(local, key)
 			continue
 		case !ok:

@@ -4,9 +4,9 @@ import (
 	"context"
 	"testing"
 
-	"callboard/bridge/internal/readings/poses"
-	"callboard/bridge/internal/remembered/members"
 	"callboard/bridge/node/internal/peers/peerstest"
+	"callboard/bridge/robots/members"
+	"callboard/bridge/robots/poses"
 	"callboard/subscribe/protocol"
 )
 

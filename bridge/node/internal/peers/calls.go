@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"callboard/bridge/internal/sending/sendqueue"
+	"callboard/bridge/link/sendqueue"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )

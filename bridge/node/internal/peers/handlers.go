@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/subscribe/protocol"
 )
 
@@ -21,7 +21,9 @@ type Scope struct {
 
 // MaySee reports whether a grant lets the clients of a token be seen: its own ones,
 // or all if it is for all robots.
-func MaySee(grant attach.Grant, owner string) bool { return grant.AllRobots() || grant.Token == owner }
+func MaySee(grant clientapi.Grant, owner string) bool {
+	return grant.AllRobots() || grant.Token == owner
+}
 
 type handler struct {
 	key    string

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"callboard/bridge/clock"
 	"callboard/bridge/link"
 	"callboard/bridge/overlay"
+	"callboard/internal/clock"
 )
 
 // Config is what a Network needs of the broker.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
-	"callboard/bridge/clock"
 	"callboard/bridge/overlay"
+	"callboard/internal/clock"
 	"callboard/subscribe/protocol"
 )
 

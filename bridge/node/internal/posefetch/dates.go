@@ -3,9 +3,9 @@ package posefetch
 import (
 	"time"
 
-	"callboard/bridge/internal/driving/transit"
-	"callboard/bridge/internal/readings/poses"
+	"callboard/bridge/drive/expiry"
 	"callboard/bridge/overlay"
+	"callboard/bridge/robots/poses"
 )
 
 // heldReports are a broker's reports whose delay is not known yet. A backlog has no date, and waits
@@ -13,7 +13,7 @@ import (
 // Passing them on as late instead would blind limits and cost matches on a healthy link.
 type heldReports struct {
 	deliveries []func(collected time.Time) // in order of arrival
-	date       transit.Date                // of the latest batch
+	date       expiry.Date                 // of the latest batch
 	isSampling bool
 }
 
@@ -49,7 +49,7 @@ func (f *fetcher) takeAway(broker, robot string) {
 func (f *fetcher) release(broker string, held *heldReports) {
 	var collected time.Time
 	var pending <-chan struct{}
-	if held.date != (transit.Date{}) {
+	if held.date != (expiry.Date{}) {
 		collected, pending = f.clients.LocalTime(overlay.BrokerID(broker), held.date)
 	}
 	if pending != nil {

@@ -8,11 +8,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/driving/transit"
-	"callboard/bridge/internal/readings/poses"
+	"callboard/bridge/clientapi"
+	"callboard/bridge/drive/expiry"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
+	"callboard/bridge/robots/poses"
 	"callboard/subscribe/protocol"
 )
 
@@ -21,12 +21,12 @@ type Clients struct {
 	Network *peers.Network
 	Hub     *poses.Hub
 
-	Connect    func(out attach.Outbox, remote string) uint64
-	Disconnect func(conn uint64, how attach.Ending)
+	Connect    func(out clientapi.Outbox, remote string) uint64
+	Disconnect func(conn uint64, how clientapi.Ending)
 	Later      func(func())                         // runs it in the broker's goroutine; never waits
 	Step       func(overlay.Instant, overlay.Input) // only within Later
 
-	LocalTime func(overlay.BrokerID, transit.Date) (at time.Time, pending <-chan struct{}) // see commands.Clocks
+	LocalTime func(overlay.BrokerID, expiry.Date) (at time.Time, pending <-chan struct{}) // see commands.Clocks
 }
 
 const (
@@ -36,7 +36,7 @@ const (
 )
 
 // fetcher is an internal client that feeds a stage with other brokers' poses. Its
-// attach.Outbox methods run in the broker's goroutine.
+// clientapi.Outbox methods run in the broker's goroutine.
 type fetcher struct {
 	clients *Clients
 	stage   *poses.Stage
@@ -65,7 +65,7 @@ func (c *Clients) Run(ctx context.Context) {
 		for stage, f := range fetchers {
 			if f.failed.Load() || !slices.Contains(stages, stage) {
 				f.stop()
-				c.Disconnect(f.conn, attach.Ending{Goodbye: true})
+				c.Disconnect(f.conn, clientapi.Ending{Goodbye: true})
 				delete(fetchers, stage)
 			}
 		}

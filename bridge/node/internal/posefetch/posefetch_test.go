@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/node/internal/peers/peerstest"
 	"callboard/bridge/overlay"
+	"callboard/bridge/robots/poses"
 	"callboard/subscribe/protocol"
 )
 

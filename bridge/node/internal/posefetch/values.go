@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/readings/poses"
 	"callboard/bridge/overlay"
+	"callboard/bridge/robots/poses"
 	"callboard/subscribe/protocol"
 )
 

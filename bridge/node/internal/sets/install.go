@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
+	"callboard/internal/smallmap"
 	"callboard/subscribe"
 )
 

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/readings/poses"
-	"callboard/bridge/internal/sending/sendqueue"
-	"callboard/bridge/internal/support/smallmap"
+	"callboard/bridge/link/sendqueue"
 	"callboard/bridge/overlay"
+	"callboard/bridge/robots/poses"
+	"callboard/internal/smallmap"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"

@@ -1,8 +1,8 @@
 package sets
 
 import (
-	"callboard/bridge/internal/support/smallmap"
 	"callboard/bridge/overlay"
+	"callboard/internal/smallmap"
 	"callboard/subscribe"
 )
 

@@ -6,12 +6,12 @@ import (
 	"context"
 	"time"
 
-	"callboard/bridge/internal/driving/transit"
+	"callboard/bridge/drive/expiry"
+	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
-	"callboard/bridge/shadow"
 	"callboard/subscribe"
 )
 
@@ -21,7 +21,7 @@ type Config struct {
 	Matcher  *subscribe.Matcher
 	Recorder *shadow.Recorder // nil: the broker is of no pair
 
-	Date func(time.Time) transit.Date // of poses for other brokers
+	Date func(time.Time) expiry.Date // of poses for other brokers
 
 	Later      func(func())                         // runs it in the broker's goroutine; never waits
 	Step       func(overlay.Instant, overlay.Input) // only within Later

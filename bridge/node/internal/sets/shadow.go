@@ -4,10 +4,10 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/internal/support/smallmap"
+	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
-	"callboard/bridge/shadow"
+	"callboard/internal/smallmap"
 	"callboard/subscribe"
 )
 

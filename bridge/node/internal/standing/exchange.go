@@ -9,12 +9,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/driving/holds"
-	"callboard/bridge/internal/support/wake"
+	"callboard/bridge/drive/holds"
 	"callboard/bridge/link"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
-	"callboard/player/deadline"
+	"callboard/internal/deadline"
+	"callboard/internal/wake"
 )
 
 const (

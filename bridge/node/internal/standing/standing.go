@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/driving/holds"
-	"callboard/bridge/internal/driving/sender"
+	"callboard/bridge/clientapi"
+	"callboard/bridge/drive/holds"
+	"callboard/bridge/drive/sender"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/stored"
 	"callboard/bridge/overlay"
@@ -50,7 +50,7 @@ func (o *Orders) Start(ctx context.Context) {
 const orderStoreTime = time.Second
 
 // Accept fixes the place of a hold, take or release among all holds.
-func (o *Orders) Accept(m protocol.Command, from sender.Sender, grant attach.Grant) holds.Request {
+func (o *Orders) Accept(m protocol.Command, from sender.Sender, grant clientapi.Grant) holds.Request {
 	return o.Book.Accept(m, holds.Owner{Name: from.Name, Token: from.Token}, grant.Robots, o.Network.Now().Seconds())
 }
 
@@ -124,6 +124,6 @@ func (o *Orders) FinishPattern(ctx context.Context, request holds.Request, befor
 }
 
 // List returns the orders that a token may see.
-func (o *Orders) List(grant attach.Grant) []protocol.HoldEntry {
+func (o *Orders) List(grant clientapi.Grant) []protocol.HoldEntry {
 	return o.Book.Standing().Select(func(h holds.Hold) bool { return peers.MaySee(grant, h.Token) }).Entries()
 }

@@ -4,9 +4,9 @@ import (
 	"context"
 	"testing"
 
-	"callboard/bridge/attach"
-	"callboard/bridge/internal/driving/holds"
-	"callboard/bridge/internal/driving/sender"
+	"callboard/bridge/clientapi"
+	"callboard/bridge/drive/holds"
+	"callboard/bridge/drive/sender"
 	"callboard/bridge/node/internal/peers/peerstest"
 	"callboard/bridge/node/internal/stored"
 	"callboard/subscribe/protocol"
@@ -25,7 +25,7 @@ func TestHoldSurvivesRestartAndIsShared(t *testing.T) {
 		return orders
 	}
 	first := restart()
-	first.BeginPattern(first.Accept(protocol.Command{Robot: "r*", Name: protocol.CommandHold}, sender.Sender{Name: "ann"}, attach.Grant{}))
+	first.BeginPattern(first.Accept(protocol.Command{Robot: "r*", Name: protocol.CommandHold}, sender.Sender{Name: "ann"}, clientapi.Grant{}))
 	if warnings := first.Settle(t.Context()); warnings != nil {
 		t.Fatal(warnings)
 	}

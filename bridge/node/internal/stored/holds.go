@@ -6,13 +6,13 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/internal/driving/holds"
-	"callboard/bridge/internal/driving/owed"
+	"callboard/bridge/drive/holds"
+	"callboard/bridge/drive/stopkeys"
 	"callboard/bridge/overlay"
 )
 
 // StoredHolds returns the holds in the store.
-func (m *Mirror) StoredHolds() []owed.Hold {
+func (m *Mirror) StoredHolds() []stopkeys.Hold {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.holds.Holds()
@@ -20,9 +20,9 @@ func (m *Mirror) StoredHolds() []owed.Hold {
 
 // StoreHolds adds and removes holds in one batch, and waits until it would survive a
 // takeover or a power cut. After an error it may still be stored.
-func (m *Mirror) StoreHolds(ctx context.Context, add, remove []owed.Hold) error {
+func (m *Mirror) StoreHolds(ctx context.Context, add, remove []stopkeys.Hold) error {
 	var records []overlay.Record
-	for key, held := range owed.HoldChanges(add, remove) {
+	for key, held := range stopkeys.HoldChanges(add, remove) {
 		records = append(records, overlay.NewHoldRecord(key, held))
 	}
 	return m.storeKeys(ctx, func() []overlay.Record { return records })
@@ -55,7 +55,7 @@ func (m *Mirror) storeKeys(ctx context.Context, changes func() []overlay.Record)
 // mirrorHold applies a record, if it is that of a hold or an order. The caller holds the lock.
 func (m *Mirror) mirrorHold(r overlay.Record) {
 	key, value, _ := overlay.ParsePublishing(r)
-	_, isHold := owed.ParseHold(key)
+	_, isHold := stopkeys.ParseHold(key)
 	switch {
 	case holds.IsKey(key) && value == 0:
 		delete(m.orders, key)

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"sync"
 
-	"callboard/bridge/internal/driving/owed"
+	"callboard/bridge/drive/stopkeys"
 	"callboard/bridge/overlay"
 )
 
@@ -25,15 +25,15 @@ type Mirror struct {
 	awaitStored func(context.Context, func() uint64) error
 
 	mu     sync.Mutex
-	keys   owed.Keys          // a key that was ever set stays, as false
-	synced map[owed.Stop]bool // their keys survive a power cut
-	holds  owed.Keys          // apart from keys, which AssumeOwed revives
-	orders map[string]bool    // the keys of the holds.State
+	keys   stopkeys.Keys          // a key that was ever set stays, as false
+	synced map[stopkeys.Stop]bool // their keys survive a power cut
+	holds  stopkeys.Keys          // apart from keys, which AssumeOwed revives
+	orders map[string]bool        // the keys of the holds.State
 }
 
 // New returns an empty mirror. awaitStored calls store between two steps, and waits until its batch is kept.
 func New(awaitStored func(ctx context.Context, store func() (batch uint64)) error) *Mirror {
-	return &Mirror{awaitStored: awaitStored, keys: owed.Keys{}, synced: map[owed.Stop]bool{}, holds: owed.Keys{}, orders: map[string]bool{}}
+	return &Mirror{awaitStored: awaitStored, keys: stopkeys.Keys{}, synced: map[stopkeys.Stop]bool{}, holds: stopkeys.Keys{}, orders: map[string]bool{}}
 }
 
 // Owed reports whether a robot is owed a stop.
@@ -44,7 +44,7 @@ func (m *Mirror) Owed(robot string) bool {
 }
 
 // OwedStops returns all stops that are owed.
-func (m *Mirror) OwedStops() []owed.Stop {
+func (m *Mirror) OwedStops() []stopkeys.Stop {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.keys.Stops("")
@@ -53,9 +53,9 @@ func (m *Mirror) OwedStops() []owed.Stop {
 // OweStops records whether stops are owed, and waits until the record would survive a
 // crash or a takeover. After an error it may still be stored. Clearing succeeds even
 // on a full disk, because losing that record causes only a needless stop.
-func (m *Mirror) OweStops(ctx context.Context, stops []owed.Stop, due bool) error {
+func (m *Mirror) OweStops(ctx context.Context, stops []stopkeys.Stop, due bool) error {
 	err := m.awaitStored(ctx, func() uint64 {
-		return m.storeOwed(func(k owed.Keys) owed.Keys { return k.Changes(stops, due) })
+		return m.storeOwed(func(k stopkeys.Keys) stopkeys.Keys { return k.Changes(stops, due) })
 	})
 	if err != nil {
 		return fmt.Errorf("waiting for the store: %w", err)
@@ -70,9 +70,9 @@ func (m *Mirror) OweStops(ctx context.Context, stops []owed.Stop, due bool) erro
 
 // secure returns an error unless the disk has the stops that were just appended. Only a
 // stop's first record needs a sync: from then on, AssumeOwed covers a power cut.
-func (m *Mirror) secure(disk disk, stops []owed.Stop) error {
+func (m *Mirror) secure(disk disk, stops []stopkeys.Stop) error {
 	m.mu.Lock()
-	first := slices.ContainsFunc(stops, func(s owed.Stop) bool { return !m.synced[s] })
+	first := slices.ContainsFunc(stops, func(s stopkeys.Stop) bool { return !m.synced[s] })
 	m.mu.Unlock()
 	if err := disk.Err(); err != nil || !first {
 		return err
@@ -89,7 +89,7 @@ func (m *Mirror) secure(disk disk, stops []owed.Stop) error {
 }
 
 // storeOwed appends the changes that change returns for the current keys, as one batch.
-func (m *Mirror) storeOwed(change func(owed.Keys) owed.Keys) (batch uint64) {
+func (m *Mirror) storeOwed(change func(stopkeys.Keys) stopkeys.Keys) (batch uint64) {
 	m.mu.Lock()
 	changes := change(m.keys)
 	maps.Copy(m.keys, changes)
@@ -119,5 +119,5 @@ func (m *Mirror) Restore(records []overlay.Record) {
 // AssumeOwed handles a store that lost its latest records: every device that was ever
 // owed a stop may be owed one now. Robots that the broker only observes are left alone.
 func (m *Mirror) AssumeOwed() {
-	m.storeOwed(func(k owed.Keys) owed.Keys { return owed.NewKeys(slices.Collect(maps.Keys(k))) })
+	m.storeOwed(func(k stopkeys.Keys) stopkeys.Keys { return stopkeys.NewKeys(slices.Collect(maps.Keys(k))) })
 }

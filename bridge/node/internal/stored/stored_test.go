@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"callboard/bridge/internal/driving/owed"
+	"callboard/bridge/drive/stopkeys"
 	"callboard/bridge/overlay"
 )
 
@@ -25,7 +25,7 @@ func TestLossRevivesClearedStop(t *testing.T) {
 	first := New(storeAtOnce)
 	first.Store = &store
 	for _, due := range []bool{true, false} {
-		if err := first.OweStops(t.Context(), []owed.Stop{{Robot: "r0"}}, due); err != nil {
+		if err := first.OweStops(t.Context(), []stopkeys.Stop{{Robot: "r0"}}, due); err != nil {
 			t.Fatal(err)
 		}
 		next := New(storeAtOnce)

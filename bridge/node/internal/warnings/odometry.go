@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/robots"
 	"callboard/subscribe"
@@ -40,7 +40,7 @@ func (wr *Warner) LearnPlacements(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, odometryWait)
 	defer cancel()
-	remote, _ := listing.Elsewhere[robots.Placement](ctx, wr.Network, "robots", attach.Grant{}, nil) // a partial list only shortens the warning
+	remote, _ := listing.Elsewhere[robots.Placement](ctx, wr.Network, "robots", clientapi.Grant{}, nil) // a partial list only shortens the warning
 	wr.Robots.SetRemotePlacements(remote)
 	wr.odometryAt.Store(new(time.Now()))
 }

@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/internal/support/wake"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
+	"callboard/internal/wake"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )

@@ -4,7 +4,7 @@ package buffer
 import (
 	"sort"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 )
 
 // Buffer holds what a client has not acknowledged of one key, in sequence.

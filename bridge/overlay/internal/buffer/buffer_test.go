@@ -3,7 +3,7 @@ package buffer
 import (
 	"testing"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 )
 
 // TestBufferKeepsRoom has a client acknowledge each 64 notifications, all or

@@ -3,7 +3,7 @@ package buffer
 import (
 	"slices"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 )
 
 // RestoreGap replaces the items that a stored gap covers.

@@ -1,8 +1,8 @@
 package network
 
 import (
-	"callboard/bridge/overlay/internal/api"
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/base"
 	"callboard/subscribe/protocol"
 )
 

@@ -3,7 +3,7 @@ package network
 import (
 	"slices"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 )
 
 // IsDead reports whether a tombstone of the key stands here (U3).

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 

@@ -7,9 +7,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/env"
 	"callboard/bridge/overlay/internal/buffer"
-	"callboard/bridge/overlay/internal/env"
 	"callboard/subscribe/protocol"
 )
 

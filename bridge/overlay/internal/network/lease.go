@@ -3,7 +3,7 @@ package network
 import (
 	"slices"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 )
 
 // onRefresh renews the lease of a route: L1, L2, A1, A2.

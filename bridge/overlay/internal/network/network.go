@@ -3,8 +3,8 @@
 package network
 
 import (
-	"callboard/bridge/overlay/internal/api"
-	"callboard/bridge/overlay/internal/env"
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/env"
 	"callboard/bridge/overlay/internal/topology"
 )
 

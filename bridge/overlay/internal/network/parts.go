@@ -1,7 +1,7 @@
 package network
 
 import (
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 

@@ -1,6 +1,6 @@
 package network
 
-import "callboard/bridge/overlay/internal/api"
+import "callboard/bridge/overlay/api"
 
 // Salvaging (H8). A link that is gone holds up what was sent over it, until the edge has heard
 // of that and has asked the source again. So whoever sent it keeps it for a moment, and sends it

@@ -3,7 +3,7 @@ package network
 import (
 	"testing"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 )
 
 // TestTrailIsBounded: of much that is sent over a link at once its trail keeps the newest

@@ -3,7 +3,7 @@ package network
 import (
 	"slices"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 )
 
 // Path returns the cheapest path to a broker, or nil.

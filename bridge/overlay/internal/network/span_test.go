@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 )
 
 // TestPaths: the path to each broker is the cheapest, and of several the one with the

@@ -5,7 +5,7 @@
 package reconcile
 
 import (
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/base"
 	"callboard/subscribe/protocol"
 )
 

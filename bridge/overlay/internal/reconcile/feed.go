@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/base"
 )
 
 // Event is a change in a source's roster.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 )
 
 // Selector is the part of a subscription that robots' names must match. Equal

@@ -3,7 +3,7 @@ package selector
 import (
 	"testing"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 )
 
 // No pattern means all robots, whether a client left the list out or sent an

@@ -1,6 +1,6 @@
 package selector
 
-import "callboard/bridge/internal/support/smallmap"
+import "callboard/internal/smallmap"
 
 const (
 	indexFrom = 8  // selectors from which a set keeps an index

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/api"
 
 	"pgregory.net/rapid"
 )

@@ -5,7 +5,7 @@ package topology
 import (
 	"slices"
 
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/base"
 )
 
 // Cost is the expected number of transmissions of a message over a link, in quarters.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/base"
 )
 
 // Session returns the session of the link to a neighbour, if the link is up.

@@ -4,7 +4,7 @@ import (
 	"container/heap"
 	"slices"
 
-	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/base"
 )
 
 // span is the tree of the cheapest paths from this broker to all others. Where brokers move

@@ -10,7 +10,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/robots"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/bench/twins"
+	"callboard/cmd/callboard/internal/demo/pairprocess"
 	"callboard/sim"
 	"callboard/subscribe/protocol"
 )
@@ -26,17 +26,17 @@ const (
 
 // Pair is an active broker, a standby and a witness in child processes, with clients.
 type Pair struct {
-	twins    *twins.Twins
-	programs []*twins.Program
+	twins    *pairprocess.Twins
+	programs []*pairprocess.Program
 	observer *callboard.Client // lists the holds for wandering
 }
 
 // Failover describes the result of killing the active side once.
 type Failover struct {
 	Killed        time.Time
-	From, To      string        // names of the sides
-	Took          time.Duration // until every client had its next reading
-	Before, After twins.Counts  // summed over the clients
+	From, To      string             // names of the sides
+	Took          time.Duration      // until every client had its next reading
+	Before, After pairprocess.Counts // summed over the clients
 }
 
 // StartPair starts the processes, with their data in dir, and connects the clients. The
@@ -44,7 +44,7 @@ type Failover struct {
 func StartPair(ctx context.Context, worlds []World, dir string, logger *slog.Logger) (*Pair, error) {
 	w := worlds[0]
 	players := allPlayers(worlds)
-	t, err := twins.Start(twins.Config{
+	t, err := pairprocess.Start(pairprocess.Config{
 		Dir: dir, Players: players, Witness: true, Heartbeat: pairHeartbeat, More: w.zonesTOML() + modelsTOML(players),
 		Log: func(line string) { logger.Debug(line) },
 	})
@@ -135,7 +135,7 @@ func (p *Pair) Run(ctx context.Context, every time.Duration, report func(Failove
 		if err != nil {
 			return err
 		}
-		before := twins.Sum(programs)
+		before := pairprocess.Sum(programs)
 		lost, other := t.Sides[active], t.Sides[1-active]
 		killed := time.Now()
 		if err := lost.Kill(); err != nil {
@@ -157,7 +157,7 @@ func (p *Pair) Run(ctx context.Context, every time.Duration, report func(Failove
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		now := twins.Sum(programs)
+		now := pairprocess.Sum(programs)
 		report(Failover{Killed: killed, From: lost.Name, To: other.Name, Took: longest, Before: before, After: now})
 		if now.Bad() > 0 {
 			return fmt.Errorf("clients saw %d lost and %d duplicated readings out of %d; expected none", now.Lost, now.Doubled, now.Readings)

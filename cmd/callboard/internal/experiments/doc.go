@@ -1,3 +1,2 @@
-// Package experiments groups the packages of the extension callboard run. They may import scenarios and
-// support.
+// Package experiments groups the packages of the extension callboard run.
 package experiments

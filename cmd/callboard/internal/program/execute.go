@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/safetext"
 )
 
 // stopTime is how long a command may take to stop once it is asked to.

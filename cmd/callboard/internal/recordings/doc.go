@@ -1,3 +1,2 @@
-// Package recordings groups the packages that record, divide, view and plot recorded runs. They may import
-// scenarios and support.
+// Package recordings groups the packages that record, divide, view and plot recorded runs.
 package recordings

@@ -1,3 +1,2 @@
-// Package scaffold groups the packages that write the files of callboard init. They may import scenarios,
-// experiments and support.
+// Package scaffold groups the packages that write the files of callboard init.
 package scaffold

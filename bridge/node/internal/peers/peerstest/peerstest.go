@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/clock"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
+	"callboard/internal/clock"
 	"callboard/subscribe"
 )
 

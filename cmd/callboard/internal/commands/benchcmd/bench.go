@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"callboard/cmd/callboard/bench"
+	"callboard/cmd/callboard/internal/bench"
 	"callboard/cmd/callboard/internal/commands/cmdline"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 

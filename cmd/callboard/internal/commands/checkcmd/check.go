@@ -9,15 +9,15 @@ import (
 	"os"
 	"slices"
 
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/check"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/cmd/callboard/internal/support/safetext"
-	"callboard/player/problem"
-	"callboard/player/run"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
+	"callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
@@ -76,7 +76,7 @@ and validates its messages.`,
 			}
 			out := &checkOutput{env: env, json: c.Bool("json")}
 			k := &check.Checker{Open: scenario.ReadFile, Report: out.print, Files: files, Topics: topics, Cache: &env.Scenarios}
-			k.PrepareBag = func(f *run.File) { bags.Apply(f, "") }
+			k.PrepareBag = func(f *recording.File) { bags.Apply(f, "") }
 			if len(texts) > 0 {
 				s, err := k.Scenario(settings, files)
 				if wrong, ok := errors.AsType[*scenario.Error](err); ok {
@@ -115,7 +115,7 @@ and validates its messages.`,
 // mayBeBag reports whether a file is a ROS bag, or has a problem that its check will report.
 func mayBeBag(file string) bool {
 	_, err := os.Stat(file)
-	return err != nil || run.IsBag(file)
+	return err != nil || recording.IsBag(file)
 }
 
 // finding is a problem as --json prints it, or what else there is to say of a
@@ -149,7 +149,7 @@ func (o *checkOutput) print(f check.Finding) {
 	case o.json:
 		o.object(struct {
 			finding
-			*run.Topic
+			*recording.Topic
 		}{note, f.Topic})
 	case f.Topic != nil, f.Detail:
 		fmt.Fprintln(o.env.Stdout, "  "+safetext.Line(f.Note))

@@ -16,8 +16,8 @@ import (
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/internal/testing/systemtest"
 	"callboard/player/playertest"
-	"callboard/player/systemtest"
 )
 
 // TestWatchHearsABroker: a watch that was not told of a broker finds one that

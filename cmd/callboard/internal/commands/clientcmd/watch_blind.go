@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 	"callboard/subscribe/protocol"
 )
 

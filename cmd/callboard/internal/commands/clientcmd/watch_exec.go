@@ -12,9 +12,9 @@ import (
 
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/cmd/callboard/internal/support/procgroup"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/phrase"
+	"callboard/internal/procgroup"
+	"callboard/internal/safetext"
 )
 
 // execBacklog is the number of waiting notifications at which watch warns of a slow command.

@@ -8,12 +8,12 @@ import (
 	"strconv"
 	"strings"
 
+	"callboard/bridge/extensions/rules/why"
 	"callboard/bridge/node"
-	"callboard/bridge/why"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/phrase"
+	"callboard/internal/safetext"
 	"callboard/player"
 )
 

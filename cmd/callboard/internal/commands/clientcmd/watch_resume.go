@@ -16,8 +16,8 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/commands/sessionfile"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/problem"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
 	"callboard/subscribe/protocol"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
-	"callboard/player/deadline"
+	"callboard/internal/deadline"
 )
 
 // A batch of state changes ends after stateQuiet without another, or after maxStateDelay.

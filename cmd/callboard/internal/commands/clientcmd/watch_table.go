@@ -7,12 +7,12 @@ import (
 	"strconv"
 	"sync"
 
+	"callboard/bridge/recording/query"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/safetext"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 
 	"github.com/expr-lang/expr/file"
 	"github.com/expr-lang/expr/parser/lexer"

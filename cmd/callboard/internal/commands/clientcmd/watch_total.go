@@ -9,8 +9,8 @@ import (
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/deadline"
+	"callboard/internal/deadline"
+	"callboard/internal/phrase"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 )

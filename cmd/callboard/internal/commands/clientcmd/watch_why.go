@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/extensions/rules/why"
 	"callboard/bridge/node"
-	"callboard/bridge/why"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/safetext"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )

@@ -10,7 +10,7 @@ import (
 	"net/url"
 
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/support/brokerapi"
+	"callboard/cmd/callboard/internal/brokerapi"
 	"callboard/subscribe/protocol"
 )
 

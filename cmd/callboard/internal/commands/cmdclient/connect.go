@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"callboard/bridge/beacon"
-	"callboard/bridge/clock"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/player/regular"
+	"callboard/internal/clock"
+	"callboard/internal/safefile"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
@@ -59,7 +59,7 @@ func Connection(env *cmdutil.Env, c *cli.Context, logger *slog.Logger) (callboar
 		}
 	}
 	if file := c.String("token-file"); file != "" {
-		token, err := regular.ReadNamedText(file, regular.MaxPEM)
+		token, err := safefile.ReadNamedText(file, safefile.MaxPEM)
 		if err != nil {
 			return config, fmt.Errorf("reading the token: %w", err)
 		}
@@ -68,7 +68,7 @@ func Connection(env *cmdutil.Env, c *cli.Context, logger *slog.Logger) (callboar
 		}
 	}
 	if file := c.String("ca"); file != "" {
-		roots, err := regular.CertPool(file)
+		roots, err := safefile.CertPool(file)
 		if err != nil {
 			return config, fmt.Errorf("reading the certificates: %w", err)
 		}

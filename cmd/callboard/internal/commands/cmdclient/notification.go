@@ -12,8 +12,8 @@ import (
 
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/phrase"
+	"callboard/internal/safetext"
 )
 
 // NotificationPrinter prints notifications, one a line.

@@ -5,11 +5,11 @@ import (
 	"strconv"
 	"strings"
 
+	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/safetext"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 
 	"github.com/urfave/cli/v2"
 )

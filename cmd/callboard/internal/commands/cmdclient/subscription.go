@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"callboard/bridge/node"
+	"callboard/bridge/recording/query"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 
 	"github.com/urfave/cli/v2"
 )

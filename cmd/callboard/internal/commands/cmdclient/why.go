@@ -12,9 +12,9 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"callboard/bridge/why"
+	"callboard/bridge/extensions/rules/why"
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 )
 

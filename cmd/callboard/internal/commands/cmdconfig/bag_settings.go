@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/internal/rosdef"
 	"callboard/player"
-	"callboard/player/rosdef"
-	"callboard/player/run"
 
 	"github.com/urfave/cli/v2"
 )
@@ -49,11 +49,11 @@ func ReadBagSettings(env *cmdutil.Env, c *cli.Context) (s BagSettings, err error
 }
 
 // Apply passes the settings to a file that was given as NAME=FILE, or without a name.
-func (s BagSettings) Apply(f *run.File, name string) {
-	poses := map[string]run.PoseSetting{}
-	renamed := map[string]run.PoseSetting{}
+func (s BagSettings) Apply(f *recording.File, name string) {
+	poses := map[string]recording.PoseSetting{}
+	renamed := map[string]recording.PoseSetting{}
 	for robot, r := range s.robots {
-		setting := run.PoseSetting{Topic: r.PoseTopic, Localized: r.PoseSource == player.SourceLocalize.String()}
+		setting := recording.PoseSetting{Topic: r.PoseTopic, Localized: r.PoseSource == player.SourceLocalize.String()}
 		recorded, hasPrefix := strings.CutPrefix(robot, name+"-")
 		switch {
 		case name != "" && robot == name:
@@ -65,5 +65,5 @@ func (s BagSettings) Apply(f *run.File, name string) {
 		}
 	}
 	maps.Copy(poses, renamed)
-	f.SetBagSettings(run.BagSettings{Poses: poses, Types: s.types})
+	f.SetBagSettings(recording.BagSettings{Poses: poses, Types: s.types})
 }

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/extensions/ros/roslive"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/player/roslive"
 
 	"github.com/urfave/cli/v2"
 )

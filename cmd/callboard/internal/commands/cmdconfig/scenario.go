@@ -7,7 +7,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/setup"
-	"callboard/player/problem"
+	"callboard/internal/problem"
 
 	"github.com/urfave/cli/v2"
 )

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording/replay"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/safetext"
-	"callboard/player/replay"
+	"callboard/internal/safetext"
 	"callboard/player/server"
 
 	"golang.org/x/sync/errgroup"

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 
 	"github.com/urfave/cli/v2"
 )

@@ -10,7 +10,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/cmd/callboard/internal/experiments/limiting"
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 )
 
 // ResultRows prints results as JSON lines or CSV as they come, or as a table at the end.

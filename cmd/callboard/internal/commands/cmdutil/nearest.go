@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/scenarios/bundled"
-	"callboard/player/problem"
-	"callboard/player/regular"
+	"callboard/internal/problem"
+	"callboard/internal/safefile"
 )
 
 // Nearest returns the name that word was perhaps meant to be, "" if none is
@@ -38,7 +38,7 @@ func NoFile(name string, err error) string {
 
 // MeantFile returns "; did you mean …?" if there is such a file or bundled world.
 func MeantFile(name string) string {
-	if _, err := regular.Stat(name); problem.Suggestion(err) != "" {
+	if _, err := safefile.Stat(name); problem.Suggestion(err) != "" {
 		return problem.Suggestion(err)
 	}
 	if near := nearFile(name); near != "" {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 
 	"golang.org/x/term"
 )

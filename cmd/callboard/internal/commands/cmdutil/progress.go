@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/safetext"
 )
 
 // progressPeriod is how often progress is told, and progressDelay when first:

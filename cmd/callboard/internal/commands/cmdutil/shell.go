@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 // ShellPath quotes a path so that it is not read as a flag.

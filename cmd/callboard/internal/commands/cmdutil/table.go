@@ -9,8 +9,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/phrase"
+	"callboard/internal/safetext"
 )
 
 // Table is rows of cells under headings.

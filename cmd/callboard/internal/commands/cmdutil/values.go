@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/player/replay"
+	"callboard/bridge/recording/replay"
 
 	"github.com/urfave/cli/v2"
 )

@@ -16,8 +16,8 @@ import (
 	"callboard/cmd/callboard/internal/scaffold/instances"
 	"callboard/cmd/callboard/internal/scaffold/netplan"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/problem"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
 
 	"github.com/urfave/cli/v2"
 )

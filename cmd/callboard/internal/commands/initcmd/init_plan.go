@@ -15,9 +15,9 @@ import (
 	"callboard/cmd/callboard/internal/scaffold/building"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/stagecfg"
-	"callboard/cmd/callboard/internal/support/newfiles"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/problem"
+	"callboard/internal/newfiles"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
 	"callboard/sim/worldfile"
 
 	"github.com/urfave/cli/v2"

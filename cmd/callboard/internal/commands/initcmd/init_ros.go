@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/bridge/extensions/ros/roslive"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/safetext"
-	"callboard/player/roslive"
+	"callboard/internal/safetext"
 )
 
 // addBridge asks a bridge what it offers, and takes it into the plan.

@@ -13,8 +13,8 @@ import (
 	"callboard/clients/js"
 	"callboard/clients/python"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/newfiles"
-	"callboard/player/problem"
+	"callboard/internal/newfiles"
+	"callboard/internal/problem"
 
 	"github.com/urfave/cli/v2"
 )

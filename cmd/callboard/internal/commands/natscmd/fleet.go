@@ -14,12 +14,12 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/engine"
-	"callboard/bridge/fleet"
+	"callboard/bridge/extensions/nats/natsconn"
+	"callboard/bridge/extensions/nats/pool"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/player/deadline"
+	"callboard/internal/deadline"
 
 	"github.com/urfave/cli/v2"
 )
@@ -121,7 +121,7 @@ const natsWait = 20 * time.Second
 
 // withFleet does something with the fleet's bucket, again while NATS cannot answer.
 // create has the bucket made if it is missing.
-func withFleet(ctx context.Context, env *cmdutil.Env, c *cli.Context, create bool, do func(*fleet.Bucket) error) error {
+func withFleet(ctx context.Context, env *cmdutil.Env, c *cli.Context, create bool, do func(*pool.Bucket) error) error {
 	logger, err := env.Logger(c)
 	if err != nil {
 		return err
@@ -132,7 +132,7 @@ func withFleet(ctx context.Context, env *cmdutil.Env, c *cli.Context, create boo
 	}
 	waiting, cancel := context.WithTimeout(ctx, natsWait)
 	defer cancel()
-	conn, err := engine.Connect(waiting, f.NATS, engine.Options{
+	conn, err := natsconn.Connect(waiting, f.NATS, natsconn.Options{
 		Name: "callboard pool", Logger: logger,
 		Waits: func() {
 			fmt.Fprintf(env.Stderr, "callboard pool: no NATS server answers at %s; waiting for it\n", f.NATS)
@@ -145,17 +145,17 @@ func withFleet(ctx context.Context, env *cmdutil.Env, c *cli.Context, create boo
 	}
 	defer conn.Close()
 	for {
-		bucket, err := fleet.OpenConfigured(ctx, conn, f)
-		if errors.Is(err, fleet.ErrNoFleet) {
+		bucket, err := pool.OpenConfigured(ctx, conn, f)
+		if errors.Is(err, pool.ErrNoFleet) {
 			if !create {
 				return fmt.Errorf("there is no pool %s at %s; callboard pool add creates it", f.Name, f.NATS)
 			}
-			bucket, err = fleet.Create(ctx, conn, f)
+			bucket, err = pool.Create(ctx, conn, f)
 		}
 		if err == nil {
 			err = do(bucket)
 		}
-		if !engine.Passes(err) || !deadline.Pause(waiting, engine.AskWait) {
+		if !natsconn.Passes(err) || !deadline.Pause(waiting, natsconn.AskWait) {
 			return err
 		}
 	}
@@ -166,7 +166,7 @@ func fleetAdd(ctx context.Context, env *cmdutil.Env, c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := withFleet(ctx, env, c, true, func(b *fleet.Bucket) error { return b.Add(ctx, players) }); err != nil {
+	if err := withFleet(ctx, env, c, true, func(b *pool.Bucket) error { return b.Add(ctx, players) }); err != nil {
 		return err
 	}
 	for _, one := range players {
@@ -233,8 +233,8 @@ func fleetRemove(ctx context.Context, env *cmdutil.Env, c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	var gone []fleet.Server
-	err = withFleet(ctx, env, c, false, func(b *fleet.Bucket) error {
+	var gone []pool.Server
+	err = withFleet(ctx, env, c, false, func(b *pool.Bucket) error {
 		if gone == nil { // else some may be gone by a try before
 			board, err := b.Read(ctx)
 			if err != nil {
@@ -256,8 +256,8 @@ func fleetRemove(ctx context.Context, env *cmdutil.Env, c *cli.Context) error {
 }
 
 // namedServers returns the servers that words name, by address or by their one robot.
-func namedServers(all []fleet.Server, words []string) (named []fleet.Server, err error) {
-	by := map[string]fleet.Server{}
+func namedServers(all []pool.Server, words []string) (named []pool.Server, err error) {
+	by := map[string]pool.Server{}
 	for _, s := range all {
 		by[s.Address] = s
 		for _, robot := range s.Robots {
@@ -281,7 +281,7 @@ func fleetList(ctx context.Context, env *cmdutil.Env, c *cli.Context) error {
 	if _, err := cmdutil.Arguments(c, 0, 0, ""); err != nil {
 		return err
 	}
-	return withFleet(ctx, env, c, false, func(b *fleet.Bucket) error {
+	return withFleet(ctx, env, c, false, func(b *pool.Bucket) error {
 		board, err := b.Read(ctx)
 		if err != nil {
 			return err
@@ -313,8 +313,8 @@ func fleetWatch(ctx context.Context, env *cmdutil.Env, c *cli.Context) error {
 	if _, err := cmdutil.Arguments(c, 0, 0, ""); err != nil {
 		return err
 	}
-	return withFleet(ctx, env, c, false, func(b *fleet.Bucket) error {
-		var before []fleet.Server
+	return withFleet(ctx, env, c, false, func(b *pool.Bucket) error {
+		var before []pool.Server
 		for failing := false; ctx.Err() == nil; deadline.Pause(ctx, 250*time.Millisecond) {
 			board, err := b.Read(ctx)
 			if err != nil && !failing && ctx.Err() == nil {
@@ -334,8 +334,8 @@ func fleetWatch(ctx context.Context, env *cmdutil.Env, c *cli.Context) error {
 }
 
 // changedServers returns the servers that are not as they were before, and those that are gone.
-func changedServers(before, now []fleet.Server) (changed []fleet.Server) {
-	left := map[string]fleet.Server{}
+func changedServers(before, now []pool.Server) (changed []pool.Server) {
+	left := map[string]pool.Server{}
 	for _, s := range before {
 		left[s.Address] = s
 	}
@@ -346,13 +346,13 @@ func changedServers(before, now []fleet.Server) (changed []fleet.Server) {
 		delete(left, s.Address)
 	}
 	for _, address := range slices.Sorted(maps.Keys(left)) {
-		changed = append(changed, fleet.Server{Address: address, Robots: left[address].Robots, State: "removed"})
+		changed = append(changed, pool.Server{Address: address, Robots: left[address].Robots, State: "removed"})
 	}
 	return changed
 }
 
 // printServers prints a line for each.
-func printServers(env *cmdutil.Env, all []fleet.Server, asJSON bool) error {
+func printServers(env *cmdutil.Env, all []pool.Server, asJSON bool) error {
 	for _, s := range all {
 		line := fmt.Appendf(nil, "%s %s %s", s.Address, someNames(s.Robots), strings.TrimSpace(string(s.State)+" "+s.Broker+s.Error))
 		if asJSON {

@@ -9,7 +9,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/player/regular"
+	"callboard/internal/safefile"
 
 	"github.com/nats-io/nats.go"
 	"github.com/urfave/cli/v2"
@@ -39,7 +39,7 @@ func natsOf(c *cli.Context, to *config.NATS) error {
 		to.Servers = []string{nats.DefaultURL}
 	}
 	if file := c.String("nats-credentials"); file != "" {
-		if _, err := regular.Stat(file); err != nil {
+		if _, err := safefile.Stat(file); err != nil {
 			return fmt.Errorf("reading the NATS credentials: %w", err)
 		}
 		to.CredentialsFile = file
@@ -49,7 +49,7 @@ func natsOf(c *cli.Context, to *config.NATS) error {
 		if file == "" {
 			return cmdutil.Usagef("--nats-user %s requires --nats-password-file", user)
 		}
-		password, err := regular.ReadNamedText(file, regular.MaxPEM)
+		password, err := safefile.ReadNamedText(file, safefile.MaxPEM)
 		if err != nil {
 			return fmt.Errorf("reading the NATS password: %w", err)
 		}
@@ -59,7 +59,7 @@ func natsOf(c *cli.Context, to *config.NATS) error {
 		if c.String("nats-user") != "" {
 			return cmdutil.Usagef("--nats-token-file conflicts with --nats-user; expected only one of them")
 		}
-		token, err := regular.ReadNamedText(file, regular.MaxPEM)
+		token, err := safefile.ReadNamedText(file, safefile.MaxPEM)
 		if err != nil {
 			return fmt.Errorf("reading the NATS token: %w", err)
 		}

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/extensions/nats/relay"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/relay"
 
 	"github.com/urfave/cli/v2"
 )

@@ -18,7 +18,7 @@ import (
 	"unicode/utf8"
 
 	callboard "callboard/clients/go"
-	"callboard/player/problem/charset"
+	"callboard/internal/charset"
 	"callboard/subscribe/protocol"
 )
 

@@ -7,7 +7,10 @@ import (
 	"fmt"
 	"time"
 
-	"callboard/bridge/search"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/replay"
+	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
@@ -15,11 +18,8 @@ import (
 	"callboard/cmd/callboard/internal/experiments/limiting"
 	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/player/problem"
-	"callboard/player/replay"
-	"callboard/player/run"
+	"callboard/internal/problem"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
 
@@ -149,7 +149,7 @@ func (q *querier) search(ctx context.Context) error {
 	states := &ruleStates{rules: q.scenario.Config.Rules, limits: map[string]*limiting.Robot{}}
 	damaged := false
 	report := func(p *problem.Problem) {
-		damaged = damaged || run.IsDamage(p)
+		damaged = damaged || recording.IsDamage(p)
 		q.faults.add(q.env, p)
 	}
 	c := search.Config{Sources: q.current.Sources, Query: q.query, Problem: report, Format: q.out.format, Write: q.out.write}

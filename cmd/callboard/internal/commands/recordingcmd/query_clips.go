@@ -3,13 +3,13 @@ package recordingcmd
 import (
 	"fmt"
 
-	"callboard/bridge/clip/folder"
-	"callboard/bridge/search"
+	"callboard/bridge/extensions/rules/clip/folder"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/cmd/callboard/internal/support/safetext"
-	"callboard/subscribe/query"
+	"callboard/internal/safetext"
 )
 
 // queryClips is the state of --clips.

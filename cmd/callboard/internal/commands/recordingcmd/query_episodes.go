@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"callboard/subscribe/query"
+	"callboard/bridge/recording/query"
 )
 
 // episodeRow is an interval in which a condition held for a robot. Times are in s.

@@ -9,25 +9,25 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/search"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/cmd/callboard/internal/scenarios/check"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/player/run"
 )
 
 // open opens the files, and divides them into runs.
 func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 	var names []string
-	byName := map[string][]*run.File{}
+	byName := map[string][]*recording.File{}
 	for _, arg := range args {
 		name, path := namedFile(arg)
 		if name == "" && hasFile(byName[""], path) {
 			return nil, cmdutil.Usagef("%s is given twice: its readings would count twice; use NAME=FILE to load it as another robot", path)
 		}
-		f, err := run.Open(path)
+		f, err := recording.Open(path)
 		if err != nil {
 			return nil, fileError(path, err)
 		}
@@ -38,7 +38,7 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 	}
 	if !q.perFile { // separate trials must not share their mounts
 		for _, files := range byName {
-			run.Join(files...)
+			recording.Join(files...)
 		}
 	}
 	var sources []search.Source
@@ -82,9 +82,9 @@ func (q *querier) noteGrouping(all []runs.Run) {
 }
 
 // hasFile reports whether a path is one of the open files.
-func hasFile(files []*run.File, path string) bool {
+func hasFile(files []*recording.File, path string) bool {
 	info, err := os.Stat(path)
-	return err == nil && slices.ContainsFunc(files, func(f *run.File) bool {
+	return err == nil && slices.ContainsFunc(files, func(f *recording.File) bool {
 		other, err := os.Stat(f.Name())
 		return err == nil && os.SameFile(info, other)
 	})

@@ -5,12 +5,12 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/cmd/callboard/internal/experiments/limiting"
-	"callboard/cmd/callboard/internal/support/safetext"
-	"callboard/subscribe/query"
+	"callboard/internal/safetext"
 )
 
 // ruleStates follows the rules of --config on the robots of one run.

@@ -7,14 +7,14 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/search"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/phrase"
+	"callboard/internal/safetext"
 	"callboard/subscribe"
-	"callboard/subscribe/query"
 
 	"github.com/urfave/cli/v2"
 )

@@ -3,10 +3,10 @@ package recordingcmd
 import (
 	"math"
 
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/player"
-	"callboard/player/run"
-	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
 
@@ -18,7 +18,7 @@ const (
 
 // reportedMotion derives a robot's distance and collisions from the readings of its base.
 type reportedMotion struct {
-	run.Motion
+	recording.Motion
 	started    bool
 	x, y, time float64 // of the latest finite position
 	stalled    bool
@@ -87,7 +87,7 @@ func (all reportedMotions) follow(current runs.Run, next func(robot string) quer
 
 // recordedTrial returns the description that run has stored in a recording, with the robots under
 // their present names. It returns nil for any other recording, and for several merged files.
-func recordedTrial(r runs.Run) (*run.Trial, error) {
+func recordedTrial(r runs.Run) (*recording.Trial, error) {
 	if len(r.Sources) != 1 {
 		return nil, nil
 	}

@@ -8,12 +8,12 @@ import (
 	"strconv"
 	"strings"
 
+	"callboard/bridge/recording/query"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/safetext"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 )
 
 // querySource is the source that a query's notifications name.

@@ -6,12 +6,12 @@ import (
 	"reflect"
 	"slices"
 
-	"callboard/bridge/search"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/recordings/chart"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
 	"callboard/player"
-	"callboard/player/run"
 	"callboard/sim"
 )
 
@@ -76,7 +76,7 @@ func (q *querier) drawing() (*chart.Chart, error) {
 
 // plottedPlan returns the stored floor plan of the robots that the query selects.
 // It warns if they have several.
-func (q *querier) plottedPlan(file *run.File, stored *run.World) (worldmap.Plan, error) {
+func (q *querier) plottedPlan(file *recording.File, stored *recording.World) (worldmap.Plan, error) {
 	var plans []worldmap.Plan
 	for _, data := range stored.Plans() {
 		var plan worldmap.Plan

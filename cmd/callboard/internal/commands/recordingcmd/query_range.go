@@ -13,11 +13,11 @@ import (
 	"strings"
 	"sync"
 
-	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/problem"
-	"callboard/player/replay"
-	"callboard/player/run"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/replay"
+	"callboard/bridge/recording/search"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
 )
 
 // splitPoint returns a point as either a timestamp or a time since the start, in s.
@@ -80,7 +80,7 @@ func (w *worldTimes) scan(ctx context.Context) {
 }
 
 // readWorldSpans reads a whole file, or only its first message.
-func readWorldSpans(ctx context.Context, file *run.File, whole bool) (map[string]worldSpan, error) {
+func readWorldSpans(ctx context.Context, file *recording.File, whole bool) (map[string]worldSpan, error) {
 	reader, err := file.Reader(file.TimeOptions())
 	if err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ func readWorldSpans(ctx context.Context, file *run.File, whole bool) (map[string
 		case errors.As(err, new(*problem.Problem)): // the search reports it
 		case err != nil:
 			return nil, err
-		case rec.Kind == run.Data:
+		case rec.Kind == recording.Data:
 			stamp := rec.Header.Timestamp
 			span, known := spans[rec.World]
 			if !known {

@@ -9,13 +9,13 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/search"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/experiments/experiment"
-	"callboard/cmd/callboard/internal/support/safetext"
-	"callboard/subscribe/query"
+	"callboard/internal/safetext"
 
 	"github.com/urfave/cli/v2"
 )

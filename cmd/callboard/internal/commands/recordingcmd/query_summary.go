@@ -8,13 +8,13 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/search"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/check"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/problem"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
 	"callboard/subscribe"
-	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
 

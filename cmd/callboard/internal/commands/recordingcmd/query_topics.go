@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"callboard/bridge/search"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/scenarios/check"
 	"callboard/player"
-	"callboard/player/run"
 )
 
 // checkTopics refuses a topic or field that the current run does not have, and a query
@@ -17,7 +17,7 @@ func (q *querier) checkTopics(ctx context.Context) error {
 	if named == nil {
 		for _, source := range q.current.Sources {
 			if source.File.TimingTopics() != nil {
-				return check.NoMessages(source.File, &run.Survey{})
+				return check.NoMessages(source.File, &recording.Survey{})
 			}
 		}
 		return nil
@@ -41,8 +41,8 @@ func (q *querier) checkTopics(ctx context.Context) error {
 }
 
 // devicesOf returns at least the topic devices of a recording.
-func (q *querier) devicesOf(ctx context.Context, f *run.File, named func(*player.Topic) bool) (devices []*player.Device, err error) {
-	if f.Format() == run.Bag {
+func (q *querier) devicesOf(ctx context.Context, f *recording.File, named func(*player.Topic) bool) (devices []*player.Device, err error) {
+	if f.Format() == recording.Bag {
 		return f.TopicDevices(named)
 	}
 	survey, err := surveyFile(ctx, q.env, f) // a clip has the topics of its rule

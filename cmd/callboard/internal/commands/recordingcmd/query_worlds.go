@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/subscribe/query"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/search"
+	"callboard/internal/phrase"
 )
 
 // judgedPart is the result of the robots that share a verdict: those of a run, or with --per-world,

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/record"
+	"callboard/bridge/recording/recorder"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 
 	"github.com/urfave/cli/v2"
 )
@@ -73,10 +73,10 @@ message, record reports the reason and exits with status 1.`,
 					return cmdutil.Usagef("--device %q is not a valid pattern, expected a name with optional * and ? wildcards", pattern)
 				}
 			}
-			r := record.Config{
+			r := recorder.Config{
 				Output: c.String("o"), Plain: c.Bool("plain"), Logger: logger,
 				Duration: duration.Value, RotateTime: rotateTime.Value, RotateSize: rotateSize.Value,
-				Closed: func(part record.Part) { printPart(env, part) }, Answer: timeout.Value,
+				Closed: func(part recorder.Part) { printPart(env, part) }, Answer: timeout.Value,
 			}
 			settings, err := recordFrom(ctx, env, c, &r, devices)
 			if err != nil {
@@ -98,20 +98,20 @@ message, record reports the reason and exits with status 1.`,
 			if !strings.EqualFold(path.Ext(r.Output), ".mcap") && scenario.IsEmpty(r.World) {
 				r.World = nil // no archive beside the log
 			}
-			recorder, err := record.New(r)
+			running, err := recorder.New(r)
 			if err != nil {
 				return err
 			}
-			stop := showProgress(env, recorder)
-			err = recorder.Run(ctx)
+			stop := showProgress(env, running)
+			err = running.Run(ctx)
 			stop()
 			awaitWarnings()
-			if errors.Is(err, record.ErrNoAnswer) {
+			if errors.Is(err, recorder.ErrNoAnswer) {
 				return fmt.Errorf("%w at %s; is one running there? (callboard sim, or player FILE.cfg)", err, addresses(r.Servers))
 			}
-			sumUpRecording(env, recorder.Status())
-			if err == nil && c.IsSet("broker") && recorder.Status().Messages == 0 {
-				return explainEmptyRecording(ctx, env, c, logger, recorder.Status())
+			sumUpRecording(env, running.Status())
+			if err == nil && c.IsSet("broker") && running.Status().Messages == 0 {
+				return explainEmptyRecording(ctx, env, c, logger, running.Status())
 			}
 			return err
 		},
@@ -120,7 +120,7 @@ message, record reports the reason and exits with status 1.`,
 
 // recordFrom fills in where the recording comes from, and what is stored with it. It returns
 // the configuration. The caller adds the ROS bridges or the broker as sources.
-func recordFrom(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record.Config, devices []string) (*config.Config, error) {
+func recordFrom(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *recorder.Config, devices []string) (*config.Config, error) {
 	players, err := cmdconfig.PlayerFlags(c)
 	if err != nil {
 		return nil, err
@@ -164,7 +164,7 @@ func recordFrom(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record
 		if len(devices) > 0 {
 			player.Devices = devices
 		}
-		r.Servers = append(r.Servers, record.Server{
+		r.Servers = append(r.Servers, recorder.Server{
 			Dial:    env.Dialer(),
 			Address: player.Address, Robot: player.Robot, Robots: player.Robots, World: player.World, Devices: player.Devices,
 			Settings: player.Settings, Simulation: player.Simulation, OpenTimeout: time.Duration(player.OpenTimeout * float64(time.Second)),
@@ -175,7 +175,7 @@ func recordFrom(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record
 }
 
 // addresses lists where Player servers are.
-func addresses(servers []record.Server) string {
+func addresses(servers []recorder.Server) string {
 	var all []string
 	for _, s := range servers {
 		all = append(all, s.Address)
@@ -185,13 +185,13 @@ func addresses(servers []record.Server) string {
 }
 
 // printPart prints a file that is complete.
-func printPart(env *cmdutil.Env, part record.Part) {
+func printPart(env *cmdutil.Env, part recorder.Part) {
 	env.ClearLine() // of progress, which goes on below
 	fmt.Fprintf(env.Stdout, "%s %d messages %s\n", part.Name, part.Messages, cmdutil.Size(uint64(part.Bytes)))
 }
 
 // sumUpRecording prints what is missing in the recording.
-func sumUpRecording(env *cmdutil.Env, s record.Status) {
+func sumUpRecording(env *cmdutil.Env, s recorder.Status) {
 	for _, missing := range []struct {
 		n    uint64
 		what string
@@ -210,7 +210,7 @@ func sumUpRecording(env *cmdutil.Env, s record.Status) {
 const progressEvery = 500 * time.Millisecond
 
 // showProgress shows on a terminal how a recording goes, until it is stopped.
-func showProgress(env *cmdutil.Env, r *record.Recorder) (stop func()) {
+func showProgress(env *cmdutil.Env, r *recorder.Recorder) (stop func()) {
 	begun := time.Now()
 	before, at := r.Status(), begun
 	return env.StatusLine(progressEvery, func(now time.Time) string {
@@ -222,7 +222,7 @@ func showProgress(env *cmdutil.Env, r *record.Recorder) (stop func()) {
 }
 
 // progressLine is how a recording goes, in one line.
-func progressLine(s record.Status, rate float64, elapsed time.Duration) string {
+func progressLine(s recorder.Status, rate float64, elapsed time.Duration) string {
 	line := fmt.Sprintf("%s  %s  %d messages  %.0f/s  %s  %d of %s up",
 		s.Name, cmdutil.Size(uint64(s.Bytes)), s.Messages, rate, elapsed.Truncate(time.Second), s.Up, phrase.Plural(s.Robots, "robot"))
 	if s.Dropped > 0 {

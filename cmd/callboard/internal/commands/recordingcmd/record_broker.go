@@ -4,13 +4,13 @@ import (
 	"context"
 	"slices"
 
-	"callboard/bridge/record"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/recorder"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/recordings/brokerfeed"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/player/run"
 
 	"github.com/urfave/cli/v2"
 )
@@ -24,12 +24,12 @@ func recordBrokerFlags() []cli.Flag {
 }
 
 // recordBroker makes a broker what the recording comes from.
-func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record.Config, devices []string) (*brokerfeed.Feed, error) {
+func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *recorder.Config, devices []string) (*brokerfeed.Feed, error) {
 	config, err := cmdclient.Connection(env, c, r.Logger)
 	if err != nil {
 		return nil, err
 	}
-	var given *run.World
+	var given *recording.World
 	if name := c.String("world"); name != "" {
 		s, err := cmdconfig.Resolve(env, scenario.Inputs{World: name})
 		if err != nil {

@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"callboard/bridge/node"
-	"callboard/bridge/record"
+	"callboard/bridge/recording/recorder"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/phrase"
+	"callboard/internal/safetext"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 
@@ -21,7 +21,7 @@ import (
 )
 
 // explainEmptyRecording returns the error for a recording of a broker that has no message.
-func explainEmptyRecording(ctx context.Context, env *cmdutil.Env, c *cli.Context, logger *slog.Logger, status record.Status) error {
+func explainEmptyRecording(ctx context.Context, env *cmdutil.Env, c *cli.Context, logger *slog.Logger, status recorder.Status) error {
 	if received := status.Dropped + status.Unwritable; received > 0 { // sumUpRecording has given the reason
 		return fmt.Errorf("nothing was recorded: %s could not be written", phrase.Plural(int(received), "message"))
 	}

@@ -6,15 +6,15 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/record"
+	"callboard/bridge/extensions/ros/roslive"
+	"callboard/bridge/recording/recorder"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/player/roslive"
 )
 
 // recordBridges adds the robots that the configuration's bridges have now to a recording. Call stop
 // after the recording, even if it fails.
-func recordBridges(ctx context.Context, env *cmdutil.Env, c *config.Config, r *record.Config, devices []string) (stop func(), err error) {
+func recordBridges(ctx context.Context, env *cmdutil.Env, c *config.Config, r *recorder.Config, devices []string) (stop func(), err error) {
 	var stops []func()
 	stop = func() {
 		for _, one := range stops {
@@ -43,7 +43,7 @@ func recordBridges(ctx context.Context, env *cmdutil.Env, c *config.Config, r *r
 	for _, robot := range all.Players {
 		if robot.ROS != nil {
 			dial := sources[robot.ROS.Address].Dialer(robot.Robot)
-			r.Servers = append(r.Servers, record.Server{Address: robot.Address, Robot: robot.Robot, World: robot.World, Devices: devices, Settings: all.Settings(robot), Dial: dial})
+			r.Servers = append(r.Servers, recorder.Server{Address: robot.Address, Robot: robot.Robot, World: robot.World, Devices: devices, Settings: all.Settings(robot), Dial: dial})
 		}
 	}
 	return stop, nil

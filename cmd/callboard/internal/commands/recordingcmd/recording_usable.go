@@ -5,18 +5,18 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/search"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/check"
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 	"callboard/player"
-	"callboard/player/run"
 	"callboard/subscribe/view"
 )
 
 // playable refuses a recording that has nothing to replay, and warns of one
 // that is only partly usable.
-func playable(env *cmdutil.Env, f *run.File, s *run.Survey) error {
+func playable(env *cmdutil.Env, f *recording.File, s *recording.Survey) error {
 	if len(s.Robots) == 0 || s.Messages == 0 && len(f.Objects()) == 0 {
 		return check.NoMessages(f, s)
 	}

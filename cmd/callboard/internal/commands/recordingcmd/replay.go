@@ -14,16 +14,16 @@ import (
 	"strings"
 	"time"
 
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/replay"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdports"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/check"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/cmd/callboard/internal/support/safetext"
-	"callboard/player/listener"
-	"callboard/player/replay"
-	"callboard/player/run"
+	"callboard/internal/connlimit"
+	"callboard/internal/phrase"
+	"callboard/internal/safetext"
 	"callboard/player/server"
 
 	"github.com/urfave/cli/v2"
@@ -130,10 +130,10 @@ func OpenReplay(ctx context.Context, env *cmdutil.Env, files []string, b playbac
 // OpenRuns opens recorded runs and looks at what is in them.
 func OpenRuns(ctx context.Context, env *cmdutil.Env, args []string, bags cmdconfig.BagSettings, tempDir string) ([]replay.Source, error) {
 	var sources []replay.Source
-	byName := map[string][]*run.File{}
+	byName := map[string][]*recording.File{}
 	for _, arg := range args {
 		name, path := namedFile(arg)
-		file, err := run.OpenWithTempDir(path, tempDir)
+		file, err := recording.OpenWithTempDir(path, tempDir)
 		if err != nil {
 			return sources, fileError(path, err)
 		}
@@ -143,7 +143,7 @@ func OpenRuns(ctx context.Context, env *cmdutil.Env, args []string, bags cmdconf
 		byName[name] = append(byName[name], file)
 	}
 	for _, files := range byName {
-		run.Join(files...)
+		recording.Join(files...)
 	}
 	for i, s := range sources {
 		file := s.File
@@ -183,10 +183,10 @@ func namedFile(arg string) (name, path string) {
 
 // fileError words that a file cannot be opened.
 func fileError(path string, err error) error {
-	if errors.Is(err, fs.ErrNotExist) && !run.IsBag(path) {
+	if errors.Is(err, fs.ErrNotExist) && !recording.IsBag(path) {
 		return fmt.Errorf("%s: %s", path, cmdutil.NoFile(path, err))
 	}
-	if info, is := os.Stat(path); is == nil && info.IsDir() && !run.IsBag(path) {
+	if info, is := os.Stat(path); is == nil && info.IsDir() && !recording.IsBag(path) {
 		return fmt.Errorf("%s is a directory; expected a recording file or a ROS bag folder", path)
 	}
 	return err
@@ -194,7 +194,7 @@ func fileError(path string, err error) error {
 
 // surveyFile finds out what is in a recorded run; that takes its time with a large
 // one, so people are told.
-func surveyFile(ctx context.Context, env *cmdutil.Env, file *run.File) (*run.Survey, error) {
+func surveyFile(ctx context.Context, env *cmdutil.Env, file *recording.File) (*recording.Survey, error) {
 	tell := func(int64) {}
 	if env.Terminal(env.Stderr) {
 		begun := time.Now()
@@ -219,7 +219,7 @@ func ReplayServers(bind cmdutil.BindFunc, r *replay.Replay, maps worldmap.Maps, 
 			return nil, err
 		}
 	}
-	limit := listener.New(listener.Limits{})
+	limit := connlimit.New(connlimit.Limits{})
 	for i, port := range r.Ports() {
 		socket, err := listenRecorded(bind, listen, i, port.Recorded)
 		if err != nil {

@@ -4,12 +4,12 @@ import (
 	"log/slog"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/replay"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdports"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/player/replay"
-	"callboard/player/run"
 )
 
 // replayedPlayers returns the servers of a replay in their recorded worlds.
@@ -40,7 +40,7 @@ func writeReplayConfigs(env *cmdutil.Env, paths []string, sources []replay.Sourc
 // warnOfProximitySettings names the recordings whose ticks differ from those of an unconfigured broker.
 func warnOfProximitySettings(sources []replay.Source, logger *slog.Logger) {
 	for _, s := range sources {
-		if s.File.Format() == run.Bag { // it has no scenario, and finding its map is slow
+		if s.File.Format() == recording.Bag { // it has no scenario, and finding its map is slow
 			continue
 		}
 		world, _ := s.File.World() // worldmap.Recorded reports the error

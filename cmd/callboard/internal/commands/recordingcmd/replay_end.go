@@ -4,9 +4,9 @@ import (
 	"sync"
 	"time"
 
+	"callboard/bridge/recording/replay"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/replay"
+	"callboard/internal/phrase"
 )
 
 // reportReplayEnd prints a line each time a replay has finished, until it is stopped.

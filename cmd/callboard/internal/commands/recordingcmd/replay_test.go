@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/player/replay"
+	"callboard/bridge/recording/replay"
 )
 
 func TestReplayLine(t *testing.T) {

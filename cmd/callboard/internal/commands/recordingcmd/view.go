@@ -9,7 +9,9 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/spool"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/replay"
+	"callboard/bridge/store"
 	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdports"
@@ -18,10 +20,8 @@ import (
 	"callboard/cmd/callboard/internal/recordings/viewer"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
-	"callboard/cmd/callboard/internal/support/safetext"
-	"callboard/cmd/callboard/internal/support/tempdir"
-	"callboard/player/replay"
-	"callboard/subscribe/query"
+	"callboard/internal/safetext"
+	"callboard/internal/tempdir"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sync/errgroup"
@@ -131,7 +131,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 				Config: settings, Page: web.FS(), Recorded: true, Topics: topics, World: plans, Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(), Logger: logger,
 			})
 			switch {
-			case errors.Is(err, spool.ErrStopped):
+			case errors.Is(err, store.ErrStopped):
 				return servers.Close()
 			case cmdports.IsListenTaken(err):
 				return errors.Join(cmdports.ListenError(settings.Broker.Listen, err), servers.Close())

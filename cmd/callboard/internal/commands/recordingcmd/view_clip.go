@@ -20,8 +20,8 @@ import (
 	"callboard/cmd/callboard/internal/recordings/viewer"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
-	"callboard/cmd/callboard/internal/support/tempdir"
-	"callboard/player/listener"
+	"callboard/internal/connlimit"
+	"callboard/internal/tempdir"
 	"callboard/player/server"
 
 	"golang.org/x/sync/errgroup"
@@ -60,9 +60,9 @@ func ClipViewer(logger *slog.Logger) bridge.ClipViewer {
 			return err
 		}
 		var servers cmdports.PlayerServers
-		pipes := map[string]*listener.Pipe{}
+		pipes := map[string]*connlimit.Pipe{}
 		for i, port := range r.Ports() {
-			address, pipe := fmt.Sprintf("clip:%d", i+1), listener.NewPipe()
+			address, pipe := fmt.Sprintf("clip:%d", i+1), connlimit.NewPipe()
 			made, err := server.New(server.Config{Listener: pipe, Drivers: worldmap.WithMap(port, maps), Clock: port.Clock, Logger: quiet, WriteTimeout: replayWriteTimeout})
 			if err != nil {
 				return err

@@ -6,13 +6,13 @@ import (
 	"log/slog"
 	"time"
 
-	"callboard/bridge/search"
+	"callboard/bridge/recording/replay"
+	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/recordings/scanmap"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
 	"callboard/player/floorplan"
-	"callboard/player/replay"
 )
 
 // viewMaps returns the maps of the sources: the world file if there is one, else

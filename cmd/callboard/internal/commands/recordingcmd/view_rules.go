@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording/replay"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/recordings/viewer"
-	"callboard/cmd/callboard/internal/support/safetext"
-	"callboard/player/replay"
+	"callboard/internal/safetext"
 )
 
 // ShownRules returns rules as the broker of view runs them: they send no commands and write no clips.

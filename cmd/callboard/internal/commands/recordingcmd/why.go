@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/why"
+	"callboard/bridge/extensions/rules/why"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"

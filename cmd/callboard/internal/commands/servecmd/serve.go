@@ -10,14 +10,14 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/spool"
+	"callboard/bridge/store"
 	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdports"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
-	"callboard/player/problem"
-	"callboard/player/rosdef"
+	"callboard/internal/problem"
+	"callboard/internal/rosdef"
 
 	"github.com/urfave/cli/v2"
 )
@@ -84,9 +84,9 @@ SIGHUP reloads the configuration.`,
 				Serves: func() { cmdports.PrintGateway(env, b) }, Host: env.Host,
 			})
 			switch {
-			case errors.Is(err, spool.ErrStopped):
+			case errors.Is(err, store.ErrStopped):
 				return nil
-			case errors.Is(err, spool.ErrInUse):
+			case errors.Is(err, store.ErrInUse):
 				return fmt.Errorf("%w; each broker needs its own, so choose another with --data DIR", err)
 			case cmdports.IsListenTaken(err):
 				return cmdports.ListenError(settings.Broker.Listen, err)

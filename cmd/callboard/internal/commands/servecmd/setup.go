@@ -6,7 +6,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/setup"
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 // servedWarnings returns the warnings about a broker's set-up. They depend only on its files, not on

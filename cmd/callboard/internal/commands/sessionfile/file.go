@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 
 	callboard "callboard/clients/go"
-	"callboard/cmd/callboard/internal/support/filelock"
-	"callboard/player/problem/charset"
+	"callboard/internal/charset"
+	"callboard/internal/filelock"
 	"callboard/subscribe/protocol"
 )
 

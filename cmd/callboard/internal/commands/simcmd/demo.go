@@ -17,7 +17,7 @@ import (
 	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
-	"callboard/cmd/callboard/internal/support/tempdir"
+	"callboard/internal/tempdir"
 	"callboard/sim"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"

@@ -7,7 +7,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/demo"
 	"callboard/cmd/callboard/internal/experiments/lockstep"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/safetext"
 )
 
 // controller returns the command of --controller, or "".

@@ -13,7 +13,7 @@ import (
 	"callboard/cmd/callboard/internal/demo"
 	"callboard/cmd/callboard/internal/scaffold/instances"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
 

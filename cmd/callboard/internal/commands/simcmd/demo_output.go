@@ -13,9 +13,9 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdports"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/demo"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/cmd/callboard/internal/support/safetext"
-	"callboard/player/problem"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
+	"callboard/internal/safetext"
 )
 
 // firstWatch is the command to try first. In most worlds, robots seldom come much nearer to an obstacle.

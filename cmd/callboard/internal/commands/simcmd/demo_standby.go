@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/demo"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/problem"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
 
 	"golang.org/x/sync/errgroup"
 )

@@ -9,13 +9,13 @@ import (
 	"sync"
 	"time"
 
+	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/cmd/callboard/internal/experiments/fault"
-	"callboard/cmd/callboard/internal/support/safetext"
-	"callboard/subscribe/query"
+	"callboard/internal/safetext"
 
 	"github.com/urfave/cli/v2"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/experiments/experiment"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/safetext"
 )
 
 // failureNotes describes the runs that did not pass. It shows each distinct stderr once.

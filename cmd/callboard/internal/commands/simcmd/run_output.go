@@ -6,7 +6,7 @@ import (
 
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
-	"callboard/player/problem"
+	"callboard/internal/problem"
 
 	"github.com/urfave/cli/v2"
 )

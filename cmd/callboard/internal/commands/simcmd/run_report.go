@@ -6,11 +6,11 @@ import (
 	"io"
 	"slices"
 
+	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/cmd/callboard/internal/experiments/limiting"
-	"callboard/subscribe/query"
 
 	"github.com/urfave/cli/v2"
 )

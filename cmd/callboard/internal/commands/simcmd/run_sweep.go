@@ -9,7 +9,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/cmd/callboard/internal/recordings/chart"
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 
 	"github.com/urfave/cli/v2"
 )

@@ -12,9 +12,9 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/check"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/internal/safefile"
 	"callboard/player"
 	"callboard/player/playercfg"
-	"callboard/player/regular"
 	"callboard/player/server"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
@@ -38,7 +38,7 @@ func loadPlayerPlan(env *cmdutil.Env, name, listen string) (*worldfile.World, *p
 	if !ok {
 		return nil, nil, fmt.Errorf("%s simulates nothing; expected a driver \"stage\" with a worldfile", name)
 	}
-	if _, err := regular.Stat(file); err != nil {
+	if _, err := safefile.Stat(file); err != nil {
 		return nil, nil, fmt.Errorf("%s: %s", pos, check.NoWorldfile(file, err))
 	}
 	world, err := cmdconfig.LoadWorld(env, scenario.ReadFile, file)

@@ -13,10 +13,10 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
-	"callboard/cmd/callboard/internal/support/cores"
+	"callboard/internal/connlimit"
+	"callboard/internal/cores"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/listener"
 	"callboard/player/server"
 	"callboard/sim"
 	"callboard/sim/simdriver"
@@ -34,9 +34,9 @@ type Simulation struct {
 	world  *sim.World
 	driver *simdriver.Simulation
 	Ports  cmdports.PlayerServers
-	limit  *listener.Limit // of the connections of all ports
-	speed  float64         // times real time; 0: as fast as it goes
-	lasts  time.Duration   // simulated; 0: for ever
+	limit  *connlimit.Limit // of the connections of all ports
+	speed  float64          // times real time; 0: as fast as it goes
+	lasts  time.Duration    // simulated; 0: for ever
 }
 
 // SimulationConfig says what is simulated and where it is served.
@@ -67,7 +67,7 @@ func NewSimulation(c SimulationConfig) (*Simulation, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Simulation{file: c.File, world: world, driver: driver, limit: listener.New(listener.Limits{}), speed: c.Driver.Speed, lasts: c.Driver.Duration}
+	s := &Simulation{file: c.File, world: world, driver: driver, limit: connlimit.New(connlimit.Limits{}), speed: c.Driver.Speed, lasts: c.Driver.Duration}
 	listen := s.listenRobots
 	if c.player != nil {
 		listen = s.listenPlanned

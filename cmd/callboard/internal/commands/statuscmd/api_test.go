@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/why"
+	"callboard/bridge/extensions/rules/why"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 )

@@ -16,8 +16,8 @@ import (
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/phrase"
+	"callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"

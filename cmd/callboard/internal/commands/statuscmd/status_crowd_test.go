@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/rig"
+	"callboard/internal/testing/systemtest"
 	"callboard/subscribe/protocol"
 
 	"github.com/gorilla/websocket"
@@ -49,7 +49,7 @@ func TestStatusCountsClientsBeyondTheListedOnes(t *testing.T) {
 	check(err)
 	defer client.Close()
 	// The lists of a status are separate requests, so they agree only once nothing changes.
-	rigtest.Of(t).Until("the broker has seen all subscribers leave", func() bool {
+	rig.Of(t).Until("the broker has seen all subscribers leave", func() bool {
 		text, err := client.List(t.Context(), "subscriptions")
 		check(err)
 		return !strings.Contains(string(text), `"attached":true`)

@@ -8,7 +8,7 @@ import (
 
 	"callboard/bridge/node"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )

@@ -5,7 +5,7 @@ import (
 
 	"callboard/bridge/node"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 // addPausedReplay adds one warning for all robots whose replay is paused.

@@ -9,7 +9,7 @@ import (
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 	"callboard/subscribe/protocol"
 )
 

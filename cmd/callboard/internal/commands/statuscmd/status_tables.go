@@ -10,7 +10,7 @@ import (
 
 	"callboard/bridge/node"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )

@@ -9,12 +9,12 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/extensions/tasks/taskbody"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/cmd/callboard/internal/support/safetext"
-	"callboard/cmd/callboard/internal/support/taskbody"
+	"callboard/internal/phrase"
+	"callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"

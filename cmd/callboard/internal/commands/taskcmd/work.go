@@ -13,11 +13,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/extensions/tasks/taskbody"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/support/procgroup"
-	"callboard/cmd/callboard/internal/support/taskbody"
+	"callboard/internal/procgroup"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"

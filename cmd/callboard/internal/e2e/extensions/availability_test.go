@@ -10,9 +10,9 @@ import (
 
 	"callboard/bridge/benchtest"
 	callboard "callboard/clients/go"
-	processes "callboard/cmd/callboard/bench/network"
+	processes "callboard/cmd/callboard/internal/bench/network"
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 	"callboard/subscribe/protocol"
 
 	"github.com/google/go-cmp/cmp"

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 )
 
 func TestClipHasCommandsAndSurvivesReloadAndShutdown(t *testing.T) {
@@ -46,7 +46,7 @@ func TestClipHasCommandsAndSurvivesReloadAndShutdown(t *testing.T) {
 }
 
 func TestClipsOfAPublishedRobotAndAnUnusableFolder(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		r.WriteFile("file", "")
 		b := r.Serve("a", "127.0.0.1:0", commandtest.RecordingRule("hot", "custom.heat > 50", "before = 2, after = 60")+commandtest.RecordingRule("lost", "custom.heat > 50", `dir = "file/clips"`))
@@ -68,7 +68,7 @@ func TestClipsOfAPublishedRobotAndAnUnusableFolder(t *testing.T) {
 }
 
 func TestClipHasThePosesOfAnotherBroker(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		players, links := r.Players(), []string{r.Address(), r.Address()}
 		const neighbour = "links = %q\n[registry]\nbroker = \"a\"\n[[neighbour]]\nid = %q\naddress = %q\n"

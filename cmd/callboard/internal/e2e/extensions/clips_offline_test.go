@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/commands/recordingcmd"
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -21,7 +21,7 @@ import (
 // TestRunQueryAndBrokerCutTheSameClips cuts clips in a run, from its recording, and in a broker
 // that reads a fast replay of that.
 func TestRunQueryAndBrokerCutTheSameClips(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		const record = "before = 1.5, after = 0.8, longest = 3"
 		rules := commandtest.RecordingRule("wall", "time > 4 && time < 25 && laser.min < 0.9", record) + commandtest.RecordingRule("near", "time > 4 && time < 25 && nearest.distance < 5", record)

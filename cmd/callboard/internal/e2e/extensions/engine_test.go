@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/engine/enginetest"
-	processes "callboard/cmd/callboard/bench/network"
+	"callboard/bridge/extensions/nats/natstest"
+	processes "callboard/cmd/callboard/internal/bench/network"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/subscribe/protocol"
@@ -91,7 +91,7 @@ func TestMinority(t *testing.T) {
 	o.goesOn()
 	leader, err := servers.Leader(o.ctx, "callboard-b1")
 	o.must(err)
-	others := slices.DeleteFunc(slices.Clone(servers), func(s *enginetest.Server) bool { return s == leader })
+	others := slices.DeleteFunc(slices.Clone(servers), func(s *natstest.Server) bool { return s == leader })
 	others[0].Kill()
 	o.must(others[1].Freeze())
 	given := o.Robots.Given(0) + 10 // a signal takes its time

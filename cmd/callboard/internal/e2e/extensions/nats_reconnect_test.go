@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
-	"callboard/bridge/rigtest"
+	"callboard/internal/testing/rig"
 )
 
 // erringNATS forwards connections to a NATS server. After a call of fail, each existing one gets
@@ -60,7 +60,7 @@ func erringNATS(s natsSite, server string) (url string, fail func()) {
 	})
 	return "nats://" + listener.Addr().String(), func() {
 		generation.Add(1)
-		rigtest.Of(s.T).Until("the client has hung up", func() bool { return failures.Load() > 0 })
+		rig.Of(s.T).Until("the client has hung up", func() bool { return failures.Load() > 0 })
 	}
 }
 
@@ -90,10 +90,10 @@ func TestUnknownNATSErrorIsFollowedByAReconnect(t *testing.T) {
 			}
 			url, fail := erringNATS(s, server)
 			start(s, url)
-			rigtest.Of(t).Until("it writes", func() bool { return written() > 0 })
+			rig.Of(t).Until("it writes", func() bool { return written() > 0 })
 			fail()
 			before := written()
-			rigtest.Of(t).Until("it writes again", func() bool { return written() > before+10 })
+			rig.Of(t).Until("it writes again", func() bool { return written() > before+10 })
 		})
 	}
 }

@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/engine"
-	"callboard/bridge/engine/enginetest"
+	"callboard/bridge/extensions/nats/natsconn"
+	"callboard/bridge/extensions/nats/natstest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
 
 	"github.com/nats-io/jwt/v2"
@@ -56,8 +56,8 @@ func (s natsSite) write(name, text string) string {
 	return path
 }
 
-func (s natsSite) server(settings string) *enginetest.Server {
-	return enginetest.For(s, 1, "--config", s.write("nats.conf", "debug: false\n"+settings))[0]
+func (s natsSite) server(settings string) *natstest.Server {
+	return natstest.For(s, 1, "--config", s.write("nats.conf", "debug: false\n"+settings))[0]
 }
 
 func (s natsSite) command(line string) *exec.Cmd {
@@ -94,16 +94,16 @@ func (s natsSite) silentAddress() string {
 }
 
 func (s natsSite) jetStream(c config.NATS) jetstream.JetStream {
-	conn, err := engine.Connect(s.ctx, c, engine.Options{})
+	conn, err := natsconn.Connect(s.ctx, c, natsconn.Options{})
 	s.check(err)
 	s.Cleanup(conn.Close)
-	js, err := engine.Open(conn, c.Domain)
+	js, err := natsconn.Open(conn, c.Domain)
 	s.check(err)
 	return js
 }
 
 // leaf starts a hub and a leaf node whose own JetStream has no room for anything.
-func (s natsSite) leaf() *enginetest.Server {
+func (s natsSite) leaf() *natstest.Server {
 	hub := s.server("")
 	address, err := url.Parse(hub.URL())
 	s.check(err)
@@ -117,7 +117,7 @@ func (s natsSite) leaf() *enginetest.Server {
 }
 
 // mutualTLS starts a TLS-first server that requires the certificate cert.pem.
-func (s natsSite) mutualTLS() *enginetest.Server {
+func (s natsSite) mutualTLS() *natstest.Server {
 	server := s.server("") // the certificate needs its address
 	server.Kill()
 	address, err := url.Parse(server.URL())
@@ -137,7 +137,7 @@ func (s natsSite) mutualTLS() *enginetest.Server {
 }
 
 // operator starts a server in operator mode that accepts user.creds.
-func (s natsSite) operator() *enginetest.Server {
+func (s natsSite) operator() *natstest.Server {
 	pair := func(kind nkeys.PrefixByte) (nkeys.KeyPair, string) {
 		key, err := nkeys.CreatePair(kind)
 		s.check(err)
@@ -167,12 +167,12 @@ func (s natsSite) operator() *enginetest.Server {
 
 // TestNATSDeployments runs the store, a fleet and the relay against each kind of server.
 func TestNATSDeployments(t *testing.T) {
-	with := func(settings string) func(natsSite) *enginetest.Server {
-		return func(s natsSite) *enginetest.Server { return s.server(settings) }
+	with := func(settings string) func(natsSite) *natstest.Server {
+		return func(s natsSite) *natstest.Server { return s.server(settings) }
 	}
 	for _, c := range []struct {
 		name        string
-		server      func(natsSite) *enginetest.Server
+		server      func(natsSite) *natstest.Server
 		keys, flags string
 		relayBytes  int64
 	}{
@@ -200,7 +200,7 @@ func TestNATSDeployments(t *testing.T) {
 			var stream jetstream.Stream
 			for _, name := range []string{"callboard-b1", "callboard-relay-alarms"} {
 				commandtest.WaitFor(s.ctx, t, "messages in "+name, func() bool {
-					stream, _ = engine.Look(s.ctx, js, name)
+					stream, _ = natsconn.Look(s.ctx, js, name)
 					return stream != nil && stream.CachedInfo().State.Msgs > 0
 				})
 			}

@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/commands/recordingcmd"
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/systemtest"
-	"callboard/subscribe/query"
+	"callboard/internal/testing/systemtest"
 )
 
 func blindController(t *testing.T) string {

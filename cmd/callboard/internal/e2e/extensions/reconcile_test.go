@@ -13,13 +13,13 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/engine/enginetest"
+	"callboard/bridge/extensions/nats/natstest"
+	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
-	processes "callboard/cmd/callboard/bench/network"
+	processes "callboard/cmd/callboard/internal/bench/network"
 	"callboard/cmd/callboard/internal/recordings/brokerfeed"
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/run"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 	"callboard/subscribe/protocol"
 
 	"github.com/google/go-cmp/cmp"
@@ -113,7 +113,7 @@ func (o *oneRobot) publish(observer *processes.Program, count int) {
 
 // relay starts a relay, and reports the messages that it publishes.
 func (o *oneRobot) relay(arguments ...string) *commandtest.RelayProcess {
-	url := enginetest.For(o.t, 1).URL()
+	url := natstest.For(o.t, 1).URL()
 	conn, err := nats.Connect(url)
 	o.must(err)
 	o.t.Cleanup(conn.Close)
@@ -265,15 +265,15 @@ func TestOutageOrderInRecording(t *testing.T) {
 	defer c.Close()
 	var disk sync.Mutex // locked while it stalls
 	source := brokerfeed.NewFeed(c, brokerfeed.Subscriptions("run.log", nil, nil), slog.New(slog.DiscardHandler)).Run
-	go source(o.ctx, func(r *run.Record) {
+	go source(o.ctx, func(r *recording.Record) {
 		disk.Lock()
 		defer disk.Unlock()
 		switch r.Kind {
-		case run.Data:
+		case recording.Data:
 			o.report("reading", r.Header.Timestamp)
-		case run.Down:
+		case recording.Down:
 			o.report("away")
-		case run.Up:
+		case recording.Up:
 			o.report("up")
 		}
 	})

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
-	"callboard/bridge/engine"
+	"callboard/bridge/extensions/nats/natsconn"
 	"callboard/cmd/callboard/internal/testing/commandtest"
 )
 
@@ -18,7 +18,7 @@ func TestRelayConditions(t *testing.T) {
 	js := s.jetStream(config.NATS{Servers: []string{address}})
 	expect := func(subject, body string) {
 		commandtest.WaitFor(s.ctx, t, "a message on "+subject, func() bool {
-			stream, err := engine.Look(s.ctx, js, "callboard-relay-alarms")
+			stream, err := natsconn.Look(s.ctx, js, "callboard-relay-alarms")
 			if err != nil {
 				return false
 			}

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/engine"
-	"callboard/bridge/engine/enginetest"
-	processes "callboard/cmd/callboard/bench/network"
+	"callboard/bridge/extensions/nats/natsconn"
+	"callboard/bridge/extensions/nats/natstest"
+	processes "callboard/cmd/callboard/internal/bench/network"
 	"callboard/cmd/callboard/internal/testing/commandtest"
 
 	"github.com/nats-io/nats.go"
@@ -45,7 +45,7 @@ func readRelayed(ctx context.Context, url, name string) (*relayed, error) {
 	if err != nil {
 		return nil, err
 	}
-	stream, err := engine.Look(ctx, js, name)
+	stream, err := natsconn.Look(ctx, js, name)
 	if err != nil {
 		return nil, err
 	}
@@ -136,11 +136,11 @@ func TestRelay(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short")
 	}
-	t.Run("one server", func(t *testing.T) { relayThroughKills(t, enginetest.For(t, 1)) })
-	t.Run("a cluster", func(t *testing.T) { relayThroughKills(t, enginetest.For(t, 3)) })
+	t.Run("one server", func(t *testing.T) { relayThroughKills(t, natstest.For(t, 1)) })
+	t.Run("a cluster", func(t *testing.T) { relayThroughKills(t, natstest.For(t, 3)) })
 }
 
-func relayThroughKills(t *testing.T, servers enginetest.Servers) {
+func relayThroughKills(t *testing.T, servers natstest.Servers) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	n, err := processes.Start(ctx, processes.Config{
@@ -268,7 +268,7 @@ func TestRelayAnswers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short")
 	}
-	server := enginetest.For(t, 1)
+	server := natstest.For(t, 1)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	demo := exec.CommandContext(ctx, "callboard", "demo", "--listen", "127.0.0.1:0")

@@ -9,14 +9,14 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 )
 
 const touchingRule = "[[rule]]\nname = \"touching\"\nwhen = \"laser.min < 0.01\"\nlimit = { forward = 0 }\n"
 
 func TestPausedSimulatorBlindsNoLimit(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		b := r.Serve("a", "127.0.0.1:0", r.Players()[0]+touchingRule+"timeout = 1\n")
 		send := func(command string) string {
@@ -40,7 +40,7 @@ func TestPausedSimulatorBlindsNoLimit(t *testing.T) {
 }
 
 func TestLimitActsWithinABatchOfSteps(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		b := r.Serve("a", "127.0.0.1:0", r.Players()[0]+"[[rule]]\nname = 'turning'\nwhen = 'abs(position.vyaw) > 0.01'\nlimit = { turn = 0 }\ntimeout = 1\n")
 		send := func(command string) string {

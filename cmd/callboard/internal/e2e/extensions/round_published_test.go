@@ -5,11 +5,11 @@ import (
 	"path/filepath"
 	"testing"
 
-	"callboard/bridge/record"
-	"callboard/bridge/rigtest"
+	"callboard/bridge/recording/recorder"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/recordings/brokerfeed"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
 
 	"github.com/google/go-cmp/cmp"
@@ -22,7 +22,7 @@ func TestSameAnswersOfPublishedReadings(t *testing.T) {
 	}
 	for _, name := range []string{"run.mcap", "run.log"} {
 		t.Run(name, func(t *testing.T) {
-			rigtest.Simulate(t, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
 				running, output := commandtest.InBackground(t), filepath.Join(t.TempDir(), name)
 				b, _ := commandtest.GatedBroker(t, running, nil)
 				events, publisher := commandtest.SubscribedTo(t, b, asked), commandtest.SubscribedTo(t, b, nil)
@@ -32,7 +32,7 @@ func TestSameAnswersOfPublishedReadings(t *testing.T) {
 					}
 				}
 				publish("oven", "custom", 0, nil)
-				r, err := record.New(record.Config{Output: output, Source: brokerfeed.NewFeed(commandtest.SubscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)).Run})
+				r, err := recorder.New(recorder.Config{Output: output, Source: brokerfeed.NewFeed(commandtest.SubscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)).Run})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -63,7 +63,7 @@ func TestSameAnswersOfPublishedReadings(t *testing.T) {
 
 // The robot is forgotten after each reading, as with callboard publish.
 func TestRecordOfBriefPublishers(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		asked := []protocol.Subscription{{ID: "hot", Condition: "custom.heat > 0"}}
 		running, output := commandtest.InBackground(t), filepath.Join(t.TempDir(), "run.mcap")
 		b, _ := commandtest.GatedBroker(t, running, nil)
@@ -74,7 +74,7 @@ func TestRecordOfBriefPublishers(t *testing.T) {
 			}
 		}
 		publish(events, "probe", 0)
-		r, err := record.New(record.Config{Output: output, Source: brokerfeed.NewFeed(commandtest.SubscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)).Run})
+		r, err := recorder.New(recorder.Config{Output: output, Source: brokerfeed.NewFeed(commandtest.SubscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)).Run})
 		if err != nil {
 			t.Fatal(err)
 		}

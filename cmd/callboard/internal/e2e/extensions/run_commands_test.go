@@ -18,7 +18,7 @@ import (
 
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 func TestRunPrintsWorkingCommands(t *testing.T) {

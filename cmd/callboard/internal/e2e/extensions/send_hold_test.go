@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 )
 
 func TestSendPatterns(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		away := "[[player]]\nrobot = \"away\"\naddress = \"" + r.Address() + "\"\n"
 		tokens := r.Token("admin") + r.Token("some") + "robots = [\"r1\"]\n" + r.Token("reader") + "may = [\"subscribe\"]\n"
@@ -52,7 +52,7 @@ func TestSendPatterns(t *testing.T) {
 }
 
 func TestSendWaitsForAPausedGoal(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		players := r.Players()[0]
 		b := r.Serve("a", "127.0.0.1:0", players+"[[rule]]\nname = \"wait\"\nwhen = \"position.x < 1000\"\nlimit = { speed = 0 }\ngoals = \"pause\"\n")

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 )
 
 const noHandover = "stopping without a confirmed handover"
@@ -43,7 +43,7 @@ func servePair(t *testing.T) (active, standby *commandtest.Reloadable) {
 // A service manager takes any other status for a failure.
 func TestActiveSideExitsCleanlyAfterHandover(t *testing.T) {
 	t.Parallel()
-	rigtest.SimulatedAndReal(t, func(t *testing.T) {
+	rig.SimulatedAndReal(t, func(t *testing.T) {
 		active, standby := servePair(t)
 
 		active.Signal(syscall.SIGTERM)
@@ -55,7 +55,7 @@ func TestActiveSideExitsCleanlyAfterHandover(t *testing.T) {
 
 func TestStandbyExitsWithoutWarning(t *testing.T) {
 	t.Parallel()
-	rigtest.SimulatedAndReal(t, func(t *testing.T) {
+	rig.SimulatedAndReal(t, func(t *testing.T) {
 		_, standby := servePair(t)
 
 		standby.Signal(syscall.SIGTERM)
@@ -66,7 +66,7 @@ func TestStandbyExitsWithoutWarning(t *testing.T) {
 
 func TestActiveSideWarnsIfStandbyIsOutOfSync(t *testing.T) {
 	t.Parallel()
-	rigtest.SimulatedAndReal(t, func(t *testing.T) {
+	rig.SimulatedAndReal(t, func(t *testing.T) {
 		active, standby := servePair(t)
 		standby.Signal(syscall.SIGKILL)
 		commandtest.Until(t, "the active side is alone", func() bool { return active.Standing().Stands == "alone" })
@@ -79,7 +79,7 @@ func TestActiveSideWarnsIfStandbyIsOutOfSync(t *testing.T) {
 
 func TestActiveSideWarnsIfStandbyStalls(t *testing.T) {
 	t.Parallel()
-	rigtest.SimulatedAndReal(t, func(t *testing.T) {
+	rig.SimulatedAndReal(t, func(t *testing.T) {
 		active, standby := servePair(t)
 		standby.Pause()
 		connections := len(active.Find("robot up"))
@@ -98,7 +98,7 @@ func TestSideExitsCleanlyWhileItDialsASilentSide(t *testing.T) {
 	t.Parallel()
 	const table = "[standby]\nside = \"A\"\ninner = [%q, %q]\nouter = %q\nheartbeat = 1\n"
 	r := commandtest.NewReloadRig(t)
-	silent, err := rigtest.Of(t).Listen("127.0.0.1:0")
+	silent, err := rig.Of(t).Listen("127.0.0.1:0")
 	r.Must(err)
 	defer silent.Close()
 	side := r.Serve("p", r.Address(), r.Players()[0]+fmt.Sprintf(table, r.Address(), silent.Addr(), r.Address()))
@@ -119,7 +119,7 @@ func TestSlowStandbyTakesOverUnlessWarned(t *testing.T) {
 		4 * time.Second:        false,
 	} {
 		t.Run(delay.String(), func(t *testing.T) {
-			rigtest.Simulate(t, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
 				active, standby := servePair(t)
 				time.AfterFunc(delay, standby.Pause())
 
@@ -146,7 +146,7 @@ func TestSwitchSucceedsOnlyIfStandbyAnswers(t *testing.T) {
 	}
 	t.Run("healthy", func(t *testing.T) {
 		t.Parallel()
-		rigtest.SimulatedAndReal(t, func(t *testing.T) {
+		rig.SimulatedAndReal(t, func(t *testing.T) {
 			active, standby := servePair(t)
 			active.Must(switchOver(active))
 			commandtest.Until(t, "the other side is active", func() bool { return standby.Standing().Active })
@@ -154,7 +154,7 @@ func TestSwitchSucceedsOnlyIfStandbyAnswers(t *testing.T) {
 	})
 	t.Run("stalled", func(t *testing.T) {
 		t.Parallel()
-		rigtest.SimulatedAndReal(t, func(t *testing.T) {
+		rig.SimulatedAndReal(t, func(t *testing.T) {
 			active, standby := servePair(t)
 			standby.Pause()
 			if switchOver(active) == nil {

@@ -12,13 +12,13 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/rigtest"
 	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 )
 
 func TestStatusShowsRulesOfTheNetwork(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		links, players := r.Address(), r.Players()
 		const registry = "[registry]\nmode = \"every\"\n"

@@ -16,7 +16,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	callboard "callboard/clients/go"
-	processes "callboard/cmd/callboard/bench/network"
+	processes "callboard/cmd/callboard/internal/bench/network"
 	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/subscribe/protocol"
 )

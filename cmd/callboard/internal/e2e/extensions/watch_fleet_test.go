@@ -6,12 +6,12 @@ import (
 	"os"
 	"testing"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 )
 
 func TestWatchReportsTotalAndGroupsStates(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		simulator, brokers := r.ServeFleet(150)
 		// The initial states are matches, which make the broker confirm before the others have counted.
@@ -25,7 +25,7 @@ func TestWatchReportsTotalAndGroupsStates(t *testing.T) {
 }
 
 func TestWatchCountsRobotsThatAppearLater(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		b := r.Serve("b", r.Address(), "")
 		publisher := b.Client("")

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 func TestWorkCarriesBytes(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
 )
 
@@ -37,7 +37,7 @@ type outcome struct {
 // TestRunQueryAndBrokerAgree judges random rules in a run, in a query of its recording, and
 // by the notifications of a broker that reads its replay.
 func TestRunQueryAndBrokerAgree(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		const duration = 6
 		seen := map[string]int{}
 		for seed := range uint64(3) {

@@ -3,14 +3,14 @@ package mainjob
 import (
 	"testing"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 )
 
 func TestBrokerWithoutCPUTimeSaysThatItIsBehind(t *testing.T) {
-	rig := rigtest.Of(t) // with real processes
+	network := rig.Of(t) // with real processes
 	r := commandtest.NewReloadRig(t)
-	served := rig.Player(&rigtest.Robot{})
+	served := network.Player(&rig.Robot{})
 	b := r.Serve("b1", r.Address(), served.Table("r0"))
 	other := r.Serve("b2", r.Address(), served.Table("r0"))
 	other.StatusShows(`robot r0 state=up`)

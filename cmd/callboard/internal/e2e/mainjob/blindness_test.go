@@ -6,12 +6,12 @@ import (
 	"slices"
 	"testing"
 
+	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/sim"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
-	"callboard/subscribe/query"
 	"callboard/worlds"
 )
 

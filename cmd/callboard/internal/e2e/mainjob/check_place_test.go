@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/mcap"
+	"callboard/internal/testing/systemtest"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/mcap"
-	"callboard/player/run"
-	"callboard/player/systemtest"
 )
 
 // TestPlaces: whatever is done to a file, each problem that check finds in it has a
@@ -98,15 +98,15 @@ func damage(random *rand.Rand, n int, whole []byte) []byte {
 func recordedMCAP(t *testing.T) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	w, err := run.NewMCAPWriter(run.MCAPConfig{W: &b})
+	w, err := recording.NewMCAPWriter(recording.MCAPConfig{W: &b})
 	if err != nil {
 		t.Fatal(err)
 	}
 	d := &player.Device{Addr: player.Addr{Interf: player.InterfacePosition2D}, Robot: "r0", Geometry: &player.Geometry{}}
-	records := []run.Record{{Kind: run.Up, Robot: "r0", Devices: []*player.Device{d}}}
+	records := []recording.Record{{Kind: recording.Up, Robot: "r0", Devices: []*player.Device{d}}}
 	for n := range 20 {
-		records = append(records, run.Record{
-			Kind: run.Data, Robot: "r0", Device: d, Header: player.Header{Addr: d.Addr, Type: player.Data, Subtype: 1, Timestamp: float64(n)},
+		records = append(records, recording.Record{
+			Kind: recording.Data, Robot: "r0", Device: d, Header: player.Header{Addr: d.Addr, Type: player.Data, Subtype: 1, Timestamp: float64(n)},
 			Payload: &iface.Position2DData{},
 		})
 	}

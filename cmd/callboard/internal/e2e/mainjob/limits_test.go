@@ -10,7 +10,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
-	"callboard/bridge/engine/enginetest"
+	"callboard/bridge/extensions/nats/natstest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player"
 	"callboard/player/iface"
@@ -48,7 +48,7 @@ func TestSendAndRelayNameTheRule(t *testing.T) {
 		t.Errorf("send printed %q (%v)", out, err)
 	}
 
-	server := enginetest.For(t, 1)
+	server := natstest.For(t, 1)
 	relay := &commandtest.RelayProcess{Arguments: []string{"relay", "position.speed > 100", "--client", "alarms", "--nats", server.URL(), "--broker", b.WebSocketURL()}}
 	must(relay.Start())
 	defer func() { must(relay.End()) }()

@@ -9,40 +9,40 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
 )
 
 func TestOutageStartsWhenTheBrokerDies(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		rig := commandtest.NewReloadRig(t)
-		players := rig.Players()
-		address := rig.Address()
-		broker := rig.Serve("b", address, players[0]+players[1])
+	rig.Simulate(t, func(t *testing.T) {
+		r := commandtest.NewReloadRig(t)
+		players := r.Players()
+		address := r.Address()
+		broker := r.Serve("b", address, players[0]+players[1])
 		broker.Shows("/api/brokers", `"up":2`, true)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		client, err := rigtest.Of(t).Connect(ctx, callboard.Config{Brokers: []string{broker.URL}})
-		rig.Must(err)
+		client, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{broker.URL}})
+		r.Must(err)
 		defer client.Close()
 		context.AfterFunc(ctx, client.Close)
 		_, err = client.Subscribe(ctx, callboard.Subscription{ID: "a", Condition: "position.x > 1000", Robots: []string{"r0"}})
-		rig.Must(err)
+		r.Must(err)
 
 		runningAt := time.Now()
 		commandtest.Until(t, "a heartbeat", func() bool {
-			info, err := os.Stat(filepath.Join(rig.Dir, address, "alive"))
+			info, err := os.Stat(filepath.Join(r.Dir, address, "alive"))
 			return err == nil && info.ModTime().After(runningAt) && !info.ModTime().After(time.Now()) // a new file has a real date
 		})
-		rig.Must(broker.Process.Signal(os.Kill))
+		r.Must(broker.Process.Signal(os.Kill))
 		_ = broker.Process.Wait() // it reports the signal
 		deadAt := time.Now()
-		broker = rig.Serve("b", address, players[0])
+		broker = r.Serve("b", address, players[0])
 
-		watch, out := rig.Start("watch", "true", "--count", "5", "--timeout", "60", "--broker", broker.URL)
-		rig.Must(watch.Wait())
+		watch, out := r.Start("watch", "true", "--count", "5", "--timeout", "60", "--broker", broker.URL)
+		r.Must(watch.Wait())
 		out.Lacks("r1")
 
 		for event := range client.Events() {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 func TestPlayer30Program(t *testing.T) {

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/commands/recordingcmd"
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/subscribe/query"
 )
 
 func TestDamagedRecordings(t *testing.T) {

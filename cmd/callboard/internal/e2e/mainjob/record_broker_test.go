@@ -7,21 +7,21 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
-	"callboard/bridge/record"
-	"callboard/bridge/rigtest"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/recorder"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/recordings/brokerfeed"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/run"
 	"callboard/player/server"
 
 	"github.com/google/go-cmp/cmp"
 )
 
 func TestRecordAnnotationsOfABroker(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		c := &choir{}
 		address := c.serve(t)
 		base, laser := player.Addr{Interf: player.InterfacePosition2D}, player.Addr{Interf: player.InterfaceLaser}
@@ -37,12 +37,12 @@ func TestRecordAnnotationsOfABroker(t *testing.T) {
 		b, gate := commandtest.GatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}})
 		close(gate)
 		commandtest.Until(t, "the broker reads the robot", func() bool { return robotsUp(t, b) == 1 })
-		client, err := rigtest.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}})
+		client, err := rig.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		output := filepath.Join(t.TempDir(), "broker.log")
-		r, err := record.New(record.Config{Output: output, Source: brokerfeed.NewFeed(client, brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)).Run})
+		r, err := recorder.New(recorder.Config{Output: output, Source: brokerfeed.NewFeed(client, brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)).Run})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -63,12 +63,12 @@ func TestRecordAnnotationsOfABroker(t *testing.T) {
 
 func annotationsOfReadings(t *testing.T, name string) (all []player.Annotation) {
 	t.Helper()
-	f, err := run.Open(name)
+	f, err := recording.Open(name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	r, err := f.Reader(run.Options{})
+	r, err := f.Reader(recording.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func annotationsOfReadings(t *testing.T, name string) (all []player.Annotation) 
 			return all
 		case err != nil:
 			t.Fatal(err)
-		case rec.Kind == run.Data:
+		case rec.Kind == recording.Data:
 			all = append(all, rec.Device.Annotation)
 		}
 	}

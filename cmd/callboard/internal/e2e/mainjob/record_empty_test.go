@@ -9,12 +9,12 @@ import (
 	"regexp"
 	"testing"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 )
 
 func TestRecordExplainsEmptyRecording(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		absent := fmt.Sprintf("[[player]]\nrobot = \"gone\"\naddress = %q\n", r.Address())
 		empty := r.Serve("empty", r.Address(), "")

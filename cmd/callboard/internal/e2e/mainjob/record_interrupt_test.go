@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 )
 
 // A process has 5 s after Ctrl-C, and a broker that is down must not use them up.
 func TestRecordClosesItsFileBeforeItAwaitsTheBroker(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		b := &execRig{Reloadable: r.Serve("b", r.Address(), r.Players()[0])}
 		b.Shows("/api/robots", `"state":"up"`, true)

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 	"callboard/player/playertest"
 )
 
@@ -28,7 +28,7 @@ const (
 )
 
 func TestReloadPlayers(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		p, first := r.Players(), r.Address()
 		gateway := fmt.Sprintf("[gateway]\nlisten = %q\n", first)
@@ -38,7 +38,7 @@ func TestReloadPlayers(t *testing.T) {
 		bystander.State(1, "any", true)
 		c.Subscribe("far", "r2", "pose.x > 400")
 
-		taken, err := rigtest.Of(t).Listen(portAfter(first, 2))
+		taken, err := rig.Of(t).Listen(portAfter(first, 2))
 		r.Must(err)
 		b.HangUp(gateway+p[0]+farOrigin+p[1]+p[2]+nearZone, "reload failed")
 		b.Await(1, "is taken")
@@ -57,7 +57,7 @@ func TestReloadPlayers(t *testing.T) {
 		c.State(1, "near", true)
 		b.Await(1, "a restart will renumber")
 		b.Shows("/api/robots", `"r0"`, false)
-		released, err := rigtest.Of(t).Listen(first)
+		released, err := rig.Of(t).Listen(first)
 		r.Must(err)
 		r.Must(released.Close())
 		program.Undisturbed()
@@ -92,7 +92,7 @@ driver(name "stage" provides ["%[2]d:position2d:0"] model "r1")`, ports...))
 }
 
 func TestReloadZones(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		player := r.Players()[0]
 		b := r.Serve("b", r.Address(), player)
@@ -117,7 +117,7 @@ func TestReloadZones(t *testing.T) {
 }
 
 func TestReloadTokens(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		base := queueQ + r.Token("admin")
 		b := r.Serve("b", r.Address(), "")
@@ -161,7 +161,7 @@ func TestReloadTokens(t *testing.T) {
 }
 
 func TestReloadOrigins(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		b := r.Serve("b", r.Address(), "")
 		from := func(origin string) *commandtest.ReloadClient {
@@ -179,7 +179,7 @@ func TestReloadOrigins(t *testing.T) {
 }
 
 func TestReloadQueues(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		b := r.Serve("b", r.Address(), "")
 		c := b.Client("")
@@ -214,7 +214,7 @@ func TestReloadQueues(t *testing.T) {
 }
 
 func TestReloadNeighbours(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		links := r.Address()
 		const registry = "[registry]\nmode = \"every\"\n"
@@ -234,7 +234,7 @@ func TestReloadNeighbours(t *testing.T) {
 }
 
 func TestReloadCertificates(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		links, expiry := r.Address(), time.Now().Add(time.Hour).Truncate(time.Second)
 		const table = "[tls]\ncert = \"%s.crt\"\nkey = \"%[1]s.key\"\nclient_ca = \"ca\"\n[registry]\nmode = \"every\"\n"
@@ -264,7 +264,7 @@ func TestReloadCertificates(t *testing.T) {
 }
 
 func TestReloadErrors(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		b := r.Serve("b", r.Address(), "")
 		const successful, timestamp = "config_last_reload_successful", "config_last_reload_success_timestamp_seconds"
@@ -289,7 +289,7 @@ func TestReloadErrors(t *testing.T) {
 }
 
 func TestReloadPair(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		listen, inner := [2]string{r.Address(), r.Address()}, [2]string{r.Address(), r.Address()}
 		testReloadTakeover(r, listen, func(i int) string {
@@ -372,7 +372,7 @@ func TestReloadFleet(t *testing.T) {
 }
 
 func TestReloadWitness(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		links := r.Address()
 		r.Serve("w", r.Address(), fmt.Sprintf("links = %q\n", links)+commandtest.NeighbourTable("b", r.Address()))

@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/run"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -91,7 +91,7 @@ func compareWithQuery(r *commandtest.ReloadRig, files []string, replay *commandt
 }
 
 func TestReplayedInstancesKeepTheirWorlds(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		recordInstances(r, 2, "")
 		_, replay := r.Start("replay", "lab.mcap", "--listen", "127.0.0.1:0", "--speed", "max", "--paused")
@@ -105,7 +105,7 @@ func TestReplayedInstancesKeepTheirWorlds(t *testing.T) {
 }
 
 func TestTenReplayedInstancesInThreeBrokers(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		recordInstances(r, 10, "[zones]\nwest = [[-99, -99], [0, -99], [0, 99], [-99, 99]]\n[proximity]\ntick = 0.2\n")
 		args := []string{"replay", "lab.mcap", "--listen", "127.0.0.1:0", "--speed", "max", "--paused"}
@@ -148,7 +148,7 @@ type hallRecording struct {
 
 func (h hallRecording) write(r *commandtest.ReloadRig, name string) {
 	var out strings.Builder
-	writer, err := run.NewMCAPWriter(run.MCAPConfig{W: &out, Plain: true})
+	writer, err := recording.NewMCAPWriter(recording.MCAPConfig{W: &out, Plain: true})
 	r.Must(err)
 	bases := []*player.Device{
 		{Robot: "a", World: h.world, Addr: player.Addr{Robot: 6665, Interf: player.InterfacePosition2D}},
@@ -159,7 +159,7 @@ func (h hallRecording) write(r *commandtest.ReloadRig, name string) {
 	}
 	for step := h.from; step < h.to; step++ {
 		for i, base := range bases {
-			put := func(rec run.Record) {
+			put := func(rec recording.Record) {
 				rec.Robot = base.Robot
 				rec.World = h.world
 				rec.Logged = time.Unix(1e9, int64(step)*1e8)
@@ -167,17 +167,17 @@ func (h hallRecording) write(r *commandtest.ReloadRig, name string) {
 			}
 			isB := i == 1
 			if isB && step == h.down {
-				put(run.Record{Kind: run.Down})
+				put(recording.Record{Kind: recording.Down})
 			}
 			if isB && h.down <= step && step < h.up {
 				continue
 			}
 			if step == h.from || isB && step == h.up {
-				put(run.Record{Kind: run.Up, Devices: []*player.Device{base}, Continued: h.continued})
+				put(recording.Record{Kind: recording.Up, Devices: []*player.Device{base}, Continued: h.continued})
 			}
 			header := player.Header{Addr: base.Addr, Type: player.Data, Subtype: iface.DataPosition2DState, Timestamp: float64(step) / 10}
 			state := &iface.Position2DData{Pos: iface.Pose2D{Px: float64(step*(i+1)) / 64}}
-			put(run.Record{Kind: run.Data, Device: base, Header: header, Payload: state})
+			put(recording.Record{Kind: recording.Data, Device: base, Header: header, Payload: state})
 		}
 	}
 	r.Must(writer.Close())
@@ -195,7 +195,7 @@ func TestReplayedOutageResetsHistory(t *testing.T) {
 	} {
 		for _, speed := range []string{"1", "max"} {
 			t.Run(name+"/"+speed, func(t *testing.T) {
-				rigtest.Simulate(t, func(t *testing.T) {
+				rig.Simulate(t, func(t *testing.T) {
 					r := commandtest.NewReloadRig(t)
 					var files []string
 					for i, part := range parts {
@@ -221,7 +221,7 @@ func TestReplayedOutageResetsHistory(t *testing.T) {
 }
 
 func TestPausedReplayNamesPauseOff(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		hallRecording{world: "hall", from: 1, to: 100}.write(r, "hall.mcap")
 		_, replay := r.Start("replay", "hall.mcap", "--listen", "127.0.0.1:0", "--paused")
@@ -251,7 +251,7 @@ func TestPausedReplayNamesPauseOff(t *testing.T) {
 
 // The broker, its subscriber and the command all precede each replay.
 func TestBrokerFollowsTheWorldOfEachReplay(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		address := r.Address()
 		listen := r.Address()
@@ -273,7 +273,7 @@ func TestBrokerFollowsTheWorldOfEachReplay(t *testing.T) {
 }
 
 func TestWriteConfigReplacesOnlyItsOwnFiles(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		hallRecording{from: 1, to: 3}.write(r, "hall.mcap")
 		r.WriteFile("own.toml", "# mine\n")

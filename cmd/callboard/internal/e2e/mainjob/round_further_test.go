@@ -14,15 +14,15 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
-	"callboard/bridge/record"
-	"callboard/bridge/rigtest"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/recorder"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/recordings/brokerfeed"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playerlog"
-	"callboard/player/run"
 	"callboard/player/server"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
@@ -48,19 +48,19 @@ var choirAsks = map[view.Kind]string{
 // A recorder that comes to a broker whose robots are up counts those that it
 // asks for as up, though nothing comes of them.
 func TestRecordOfARobotThatIsUp(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		c := &choir{}
 		address := c.serve(t)
 		running := commandtest.InBackground(t)
 		b, gate := commandtest.GatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}, {Address: address, Robot: "other"}})
 		close(gate)
 		commandtest.Until(t, "the broker reads the robots", func() bool { return robotsUp(t, b) == 2 })
-		client, err := rigtest.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}})
+		client, err := rig.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		output := filepath.Join(t.TempDir(), "broker.mcap")
-		r, err := record.New(record.Config{
+		r, err := recorder.New(recorder.Config{
 			Output: output,
 			Source: brokerfeed.NewFeed(client, brokerfeed.Subscriptions(output, []string{"r*"}, nil), slog.New(slog.DiscardHandler)).Run,
 		})
@@ -80,7 +80,7 @@ func TestRecordOfARobotThatIsUp(t *testing.T) {
 // conditions know: the broker's notifications, and what queries find in
 // recordings of the Player server and of the broker, in both formats.
 func TestSameAnswersOfEveryInterface(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		c := &choir{rng: rand.New(rand.NewPCG(1, 2))}
 		address := c.serve(t)
 		running := commandtest.InBackground(t)
@@ -95,20 +95,20 @@ func TestSameAnswersOfEveryInterface(t *testing.T) {
 		events := commandtest.SubscribedTo(t, b, subscriptions)
 		dir := t.TempDir()
 		file := func(name string) string { return filepath.Join(dir, name) }
-		recorders := map[string]*record.Recorder{}
+		recorders := map[string]*recorder.Recorder{}
 		ends := map[string]func(){}
 		for _, name := range []string{"player.mcap", "player.log", "broker.mcap", "broker.log"} {
-			config := record.Config{Output: file(name)}
+			config := recorder.Config{Output: file(name)}
 			if strings.HasPrefix(name, "player") {
-				config.Servers = []record.Server{{Dial: rigtest.Of(t).Dial, Address: address, Robot: "r0"}}
+				config.Servers = []recorder.Server{{Dial: rig.Of(t).Dial, Address: address, Robot: "r0"}}
 			} else {
-				client, err := rigtest.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}})
+				client, err := rig.Of(t).Connect(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}})
 				if err != nil {
 					t.Fatal(err)
 				}
 				config.Source = brokerfeed.NewFeed(client, brokerfeed.Subscriptions(name, nil, nil), slog.New(slog.DiscardHandler)).Run
 			}
-			r, err := record.New(config)
+			r, err := recorder.New(config)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -160,12 +160,12 @@ func TestSameAnswersOfEveryInterface(t *testing.T) {
 // bodiesIn lists the messages of a recording, to the bit.
 func bodiesIn(t *testing.T, name string) (all []string) {
 	t.Helper()
-	f, err := run.Open(name)
+	f, err := recording.Open(name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	r, err := f.Reader(run.Options{Bodies: true})
+	r, err := f.Reader(recording.Options{Bodies: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -178,7 +178,7 @@ func bodiesIn(t *testing.T, name string) (all []string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if rec.Kind == run.Data {
+		if rec.Kind == recording.Data {
 			all = append(all, fmt.Sprintf("%s %s %d at %g: %x", rec.Robot, rec.Device, rec.Header.Subtype, rec.Header.Timestamp, rec.Payload.(*iface.Raw).Body))
 		}
 	}
@@ -204,7 +204,7 @@ func (c *choir) serve(t *testing.T) (address string) {
 			c.devices = append(c.devices, server.DeviceInfo{Interf: i, Driver: "choir"})
 		}
 	}
-	listener, err := rigtest.Of(t).Listen("127.0.0.1:0")
+	listener, err := rig.Of(t).Listen("127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

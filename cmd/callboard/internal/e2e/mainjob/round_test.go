@@ -13,12 +13,12 @@ import (
 	"testing"
 
 	"callboard/bridge"
-	"callboard/bridge/record"
-	"callboard/bridge/rigtest"
+	"callboard/bridge/recording/recorder"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/commands/simcmd"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -43,7 +43,7 @@ var asked = []protocol.Subscription{
 // log has three decimals: its query and its replay are the same as each other,
 // and, where no value is within them of a threshold, the same readings match.
 func TestSameAnswers(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		dir := t.TempDir()
 		names := []string{filepath.Join(dir, "run.mcap"), filepath.Join(dir, "run.log")}
 		live := liveRun(t, names)
@@ -77,7 +77,7 @@ func liveRun(t *testing.T, outputs []string) []string {
 		t.Fatal(err)
 	}
 	s, err := simcmd.NewSimulation(simcmd.SimulationConfig{
-		Bind: rigtest.Of(t).Listen, File: file, Listen: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler),
+		Bind: rig.Of(t).Listen, File: file, Listen: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler),
 		Driver: simdriver.Config{Speed: 1, Wander: true, Paused: true, Seed: 7},
 	})
 	if err != nil {
@@ -88,14 +88,14 @@ func liveRun(t *testing.T, outputs []string) []string {
 	b, gate := commandtest.GatedBroker(t, running, s.Ports.Players(""))
 	events := commandtest.SubscribedTo(t, b, asked)
 	close(gate)
-	var recorders []*record.Recorder
+	var recorders []*recorder.Recorder
 	ends := make([]func(), len(outputs))
 	for i, name := range outputs {
-		var servers []record.Server
+		var servers []recorder.Server
 		for _, port := range s.Ports {
-			servers = append(servers, record.Server{Dial: rigtest.Of(t).Dial, Address: port.Address, Robot: port.Robots[0]})
+			servers = append(servers, recorder.Server{Dial: rig.Of(t).Dial, Address: port.Address, Robot: port.Robots[0]})
 		}
-		r, err := record.New(record.Config{Output: name, Servers: servers})
+		r, err := recorder.New(recorder.Config{Output: name, Servers: servers})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -124,7 +124,7 @@ func liveRun(t *testing.T, outputs []string) []string {
 func drive(t *testing.T, s *simcmd.Simulation, rounds, steps int) {
 	t.Helper()
 	up := make(chan struct{})
-	c, err := client.New(client.Config{Dial: rigtest.Of(t).Dial, Address: s.Ports[0].Address, Open: func(player.Addr) bool { return false }, Handler: waiting{up: up}})
+	c, err := client.New(client.Config{Dial: rig.Of(t).Dial, Address: s.Ports[0].Address, Open: func(player.Addr) bool { return false }, Handler: waiting{up: up}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,7 +190,7 @@ func matched(t *testing.T, lines []string) []string {
 
 func robotsUp(t *testing.T, b *bridge.Bridge) int {
 	t.Helper()
-	answer, err := rigtest.Of(t).HTTP().Get(b.URL() + "/api/robots")
+	answer, err := rig.Of(t).HTTP().Get(b.URL() + "/api/robots")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 	"unicode/utf8"
 
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 
 	"golang.org/x/sys/unix"
 )

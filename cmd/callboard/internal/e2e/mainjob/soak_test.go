@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	processes "callboard/cmd/callboard/bench/network"
+	processes "callboard/cmd/callboard/internal/bench/network"
 	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/subscribe/protocol"
 

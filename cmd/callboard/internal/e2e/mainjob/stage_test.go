@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/commands/initcmd"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -24,8 +24,8 @@ import (
 // fakeStage is a base that has real Stage's banner, and is scheduled as Stage schedules a model:
 // each opening queues an update, and an update queues the next one only while the model is open.
 type fakeStage struct {
-	rigtest.Robot
-	server    *rigtest.Player
+	rig.Robot
+	server    *rig.Player
 	publisher server.Publisher
 	stepTime  time.Duration // real time for 0.1 simulated seconds
 
@@ -38,9 +38,9 @@ type fakeStage struct {
 }
 
 func newFakeStage(t *testing.T, stepTime time.Duration) *fakeStage {
-	s := &fakeStage{Robot: rigtest.Robot{Driver: "stage"}, stepTime: stepTime}
+	s := &fakeStage{Robot: rig.Robot{Driver: "stage"}, stepTime: stepTime}
 	s.stepsPerUpdate.Store(1)
-	s.server = rigtest.Of(t).PlayerWith(server.Config{Drivers: []server.Driver{s}, Version: "3.1.0", Clock: s.clock})
+	s.server = rig.Of(t).PlayerWith(server.Config{Drivers: []server.Driver{s}, Version: "3.1.0", Clock: s.clock})
 	return s
 }
 
@@ -139,7 +139,7 @@ func requireText(t *testing.T, got, want string) {
 func TestPausedStageKeepsItsConnection(t *testing.T) {
 	const rule = "[[rule]]\nname = 'stall'\nwhen = 'position.stall'\nlimit = { speed = 0.1 }\n"
 	for _, pause := range []time.Duration{3 * time.Second, 14 * time.Second, 2 * time.Minute} {
-		rigtest.Simulate(t, func(t *testing.T) {
+		rig.Simulate(t, func(t *testing.T) {
 			stage := newFakeStage(t, time.Second/10)
 			_, _, ask := serveStage(commandtest.NewReloadRig(t), stage, rule)
 			openedAt := stage.OpenedAt()
@@ -164,14 +164,14 @@ func TestPausedStageKeepsItsConnection(t *testing.T) {
 				t.Errorf("after %v, the robot got %v; want only a stop during the pause", pause, stage.Speeds())
 			}
 			ask("send", "r0", "velocity", "0.3", "0", "0")
-			rigtest.Of(t).Until("the robot drives without a limit", func() bool { return stage.Speed() == 0.3 })
+			rig.Of(t).Until("the robot drives without a limit", func() bool { return stage.Speed() == 0.3 })
 		})
 	}
 }
 
 func TestOnlyMotionsFromBeforeAPauseContinue(t *testing.T) {
 	for isSentInPause, want := range map[bool]float64{false: 0.2, true: 0} {
-		rigtest.Simulate(t, func(t *testing.T) {
+		rig.Simulate(t, func(t *testing.T) {
 			stage := newFakeStage(t, time.Second/10)
 			_, _, ask := serveStage(commandtest.NewReloadRig(t), stage, "")
 			ask("send", "r0", "velocity", "0.2", "0", "0")
@@ -190,7 +190,7 @@ func TestOnlyMotionsFromBeforeAPauseContinue(t *testing.T) {
 }
 
 func TestBrokerRestartsWhileStageIsPaused(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		stage := newFakeStage(t, time.Second/10)
 		first, _, _ := serveStage(r, stage, "")
@@ -214,14 +214,14 @@ func TestBrokerReopensAModelThatAnotherClientClosed(t *testing.T) {
 	// A single reading does not show the model's interval.
 	for readings, limit := range map[int64]time.Duration{1: 11 * time.Second, 2: 3 * time.Second, 4: 3 * time.Second, 10: 3 * time.Second} {
 		t.Run(fmt.Sprint(readings, " readings"), func(t *testing.T) {
-			rigtest.Simulate(t, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
 				stage := newFakeStage(t, time.Second/10)
 				log := startBroker(commandtest.NewReloadRig(t), stage)
 				for exit := 1; exit <= 3; exit++ { // the later clients exit just after the reopening
 					stage.awaitReadings(readings)
 					stage.Close(player.Addr{})
 					closedAt := time.Now()
-					rigtest.Of(t).Until("the model is reopened", stage.isOpen.Load)
+					rig.Of(t).Until("the model is reopened", stage.isOpen.Load)
 					if silence := time.Since(closedAt); silence > limit {
 						t.Errorf("exit %d: the model was reopened after %v, want at most %v", exit, silence, limit)
 					}
@@ -238,7 +238,7 @@ func TestBrokerReopensAModelThatAnotherClientClosed(t *testing.T) {
 func TestPauseInTheFirstSecondReopensNothing(t *testing.T) {
 	for _, readings := range []int64{1, 2, 4} {
 		for _, pause := range []time.Duration{time.Second, 3 * time.Second, time.Minute} {
-			rigtest.Simulate(t, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
 				stage := newFakeStage(t, time.Second/10)
 				startBroker(commandtest.NewReloadRig(t), stage)
 				stage.awaitReadings(readings)
@@ -258,7 +258,7 @@ func TestPauseInTheFirstSecondReopensNothing(t *testing.T) {
 
 func TestSlowModelIsNotReopened(t *testing.T) {
 	for _, stepsPerUpdate := range []int64{10, 25, 60, 90} {
-		rigtest.Simulate(t, func(t *testing.T) {
+		rig.Simulate(t, func(t *testing.T) {
 			stage := newFakeStage(t, time.Second/10)
 			stage.stepsPerUpdate.Store(stepsPerUpdate)
 			log := startBroker(commandtest.NewReloadRig(t), stage)
@@ -280,7 +280,7 @@ func TestIntervalOfAVerySlowModelIsLearned(t *testing.T) {
 		{stepsPerUpdate: 108, timesAway: 2, maxUpdates: 3},
 		{stepsPerUpdate: 308, timesAway: 2, maxUpdates: 5},
 	} {
-		rigtest.Simulate(t, func(t *testing.T) {
+		rig.Simulate(t, func(t *testing.T) {
 			stage := newFakeStage(t, time.Second/10)
 			stage.stepsPerUpdate.Store(c.stepsPerUpdate)
 			log := startBroker(commandtest.NewReloadRig(t), stage)
@@ -297,7 +297,7 @@ func TestIntervalOfAVerySlowModelIsLearned(t *testing.T) {
 func TestTimedMotionOnAFastClock(t *testing.T) {
 	const warning = "faster than real time"
 	for stepTime, want := range map[time.Duration]int{time.Second / 100: 1, time.Second / 10: 0} {
-		rigtest.Simulate(t, func(t *testing.T) {
+		rig.Simulate(t, func(t *testing.T) {
 			_, log, ask := serveStage(commandtest.NewReloadRig(t), newFakeStage(t, stepTime), "")
 			ask("send", "r0", "velocity", "0.3", "0", "0")
 			time.Sleep(3 * time.Second)
@@ -325,7 +325,7 @@ func TestInitOpensNoDevice(t *testing.T) {
 }
 
 func TestRecordWarnsOfStage(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		record := func(address string) *commandtest.LineLog {
 			_, log := r.Start("record", "-o", filepath.Join(t.TempDir(), "run.mcap"), "--player", "r0="+address)
@@ -333,14 +333,14 @@ func TestRecordWarnsOfStage(t *testing.T) {
 			return log
 		}
 		record(newFakeStage(t, time.Second/10).server.Address).Await(1, "Stage stops the readings of other programs.*--broker")
-		simulator := rigtest.Of(t).Player(&rigtest.Robot{Driver: "stage"})
+		simulator := rig.Of(t).Player(&rig.Robot{Driver: "stage"})
 		record(simulator.Address).Lacks("--broker")
 	})
 }
 
 func TestServeWarnsOfStage(t *testing.T) {
 	const warning = "Stage stops the readings of other programs.*--gateway"
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		second := newFakeStage(t, time.Second/10)
 		_, log, _ := serveStage(r, newFakeStage(t, time.Second/10), second.server.Table("r1"))
@@ -348,9 +348,9 @@ func TestServeWarnsOfStage(t *testing.T) {
 			t.Errorf("%d warnings for two servers, want 1", got)
 		}
 	})
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		simulator := rigtest.Of(t).Player(&rigtest.Robot{Driver: "stage"})
+		simulator := rig.Of(t).Player(&rig.Robot{Driver: "stage"})
 		_, log := r.Start("serve", "--player", "r0="+simulator.Address, "--listen", r.Address(), "--data", r.TempDir())
 		log.Await(1, "robot up")
 		time.Sleep(3 * time.Second)

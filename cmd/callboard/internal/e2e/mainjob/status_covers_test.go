@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 )
 
 func TestStatusCoversRobotsOfMovedClient(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		_, brokers := commandtest.NewReloadRig(t).ServeFleet(3)
 		a := &execRig{Reloadable: brokers[0], ws: brokers[0].URL}
 		b := &execRig{Reloadable: brokers[2], ws: brokers[2].URL}
@@ -29,7 +29,7 @@ func TestStatusCoversRobotsOfMovedClient(t *testing.T) {
 }
 
 func TestStatusCoversOnlyRobotsOfToken(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		tokens := r.Token("admin") + r.Token("user") + "robots = [\"r1\"]\n"
 		b := r.Serve("b", r.Address(), strings.Join(r.Players(), "")+tokens)

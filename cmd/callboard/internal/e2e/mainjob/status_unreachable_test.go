@@ -6,20 +6,20 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 )
 
 // The broker that answers is neither the registry nor the robot's.
 func TestStatusListsRobotsOfUnreachableBrokers(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		rig := rigtest.Of(t)
+	rig.Simulate(t, func(t *testing.T) {
+		network := rig.Of(t)
 		r := commandtest.NewReloadRig(t)
-		brokers := rig.Row("", "", rig.Player(&rigtest.Robot{}).Table("r0"))
+		brokers := network.Row("", "", network.Player(&rig.Robot{}).Table("r0"))
 		brokers[1].AwaitRobots(1)
 		brokers[2].Cable.Unplug()
 		var status string
-		rig.Until("r0 is listed as away", func() bool {
+		network.Until("r0 is listed as away", func() bool {
 			status = string(r.Finish("status", "--broker", brokers[1].URL))
 			return strings.Contains(status, "\nrobot r0 state=away ")
 		})

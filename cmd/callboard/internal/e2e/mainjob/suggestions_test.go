@@ -6,9 +6,9 @@ import (
 	"os/exec"
 	"testing"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/problem"
+	"callboard/internal/problem"
+	"callboard/internal/testing/rig"
 )
 
 func TestShellWordSurvivesAShell(t *testing.T) {
@@ -21,9 +21,9 @@ func TestShellWordSurvivesAShell(t *testing.T) {
 }
 
 func TestWhyQuotesTheRobotInItsRemedies(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		network := rigtest.Of(t)
-		broker := network.Broker("b", network.Player(&rigtest.Robot{}).Table("a;b"))
+	rig.Simulate(t, func(t *testing.T) {
+		network := rig.Of(t)
+		broker := network.Broker("b", network.Player(&rig.Robot{}).Table("a;b"))
 		broker.AwaitRobots(1)
 		r := commandtest.NewReloadRig(t)
 		ask := func(args ...string) string {

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/rigtest"
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/run"
 )
 
 func TestScanMapsKeepWorldsApart(t *testing.T) {
@@ -26,20 +26,20 @@ func TestScanMapsKeepWorldsApart(t *testing.T) {
 		}
 	}
 	var out bytes.Buffer
-	writer, err := run.NewMCAPWriter(run.MCAPConfig{W: &out, Plain: true})
+	writer, err := recording.NewMCAPWriter(recording.MCAPConfig{W: &out, Plain: true})
 	check(err)
 	worlds := []string{"a", "b"}
 	for i, world := range worlds {
 		base := &player.Device{Addr: player.Addr{Robot: uint32(6665 + i), Interf: player.InterfacePosition2D}, Robot: world, World: world}
 		laser := &player.Device{Addr: player.Addr{Robot: uint32(6665 + i), Interf: player.InterfaceLaser}, Robot: world, World: world}
-		check(writer.Write(&run.Record{Kind: run.Up, Robot: world, World: world, Devices: []*player.Device{base, laser}}))
-		check(writer.Write(&run.Record{
-			Kind: run.Data, Robot: world, World: world, Device: base,
+		check(writer.Write(&recording.Record{Kind: recording.Up, Robot: world, World: world, Devices: []*player.Device{base, laser}}))
+		check(writer.Write(&recording.Record{
+			Kind: recording.Data, Robot: world, World: world, Device: base,
 			Header:  player.Header{Addr: base.Addr, Type: player.Data, Subtype: iface.DataPosition2DState, Timestamp: 1},
 			Payload: &iface.Position2DData{Pos: iface.Pose2D{Px: float64(100 * i)}},
 		}))
-		check(writer.Write(&run.Record{
-			Kind: run.Data, Robot: world, World: world, Device: laser,
+		check(writer.Write(&recording.Record{
+			Kind: recording.Data, Robot: world, World: world, Device: laser,
 			Header:  player.Header{Addr: laser.Addr, Type: player.Data, Subtype: iface.DataLaserScan, Timestamp: 1},
 			Payload: &iface.LaserData{MinAngle: -1, MaxAngle: 1, Resolution: 1, MaxRange: 8, Ranges: []float32{2, 2, 2}},
 		}))
@@ -65,7 +65,7 @@ func TestScanMapsKeepWorldsApart(t *testing.T) {
 // The simulator has a map device, which a recording lists without its cells.
 func TestViewDrawsWallsOfRecordedSimulator(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "run.mcap")
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		_, log := r.Start("sim", "--robots", "1", "--wander", "--player-port", "0")
 		r.Succeed("record", "-o", path, "--player", "r0="+log.Await(1, `player://(\S+) r0`), "--duration", "3s")

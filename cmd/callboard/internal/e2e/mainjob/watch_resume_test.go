@@ -14,8 +14,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 )
 
 // newResumeRig returns two linked brokers with one working directory.
@@ -118,7 +118,7 @@ func TestResumeAfterClosedPipe(t *testing.T) {
 }
 
 func TestResumeKeepsStates(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		a, b := newResumeRig(t, "")
 		const condition = "custom.n == 1 || custom.n == 3"
 		a.resume(condition, "--trigger", "change")
@@ -134,7 +134,7 @@ func TestResumeKeepsStates(t *testing.T) {
 }
 
 func TestResumeRefusals(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		a, b := newResumeRig(t, "")
 		a.resume("lasr.min < 1") // must not bind the file to the typo
 		a.exits(2)
@@ -168,7 +168,7 @@ func TestResumeRefusals(t *testing.T) {
 }
 
 func TestResumeAcknowledgesOnlyWhatIsSaved(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		a, b := newResumeRig(t, "")
 		a.resume(commandtest.AnyNumber)
 		a.out.Await(1, "watching")
@@ -185,7 +185,7 @@ func TestResumeAcknowledgesOnlyWhatIsSaved(t *testing.T) {
 }
 
 func TestResumeExpired(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		a, b := newResumeRig(t, "[limits.inbox]\nseconds = 1\n")
 		a.resume(commandtest.AnyNumber, "--count", "1")
 		a.out.Await(1, "watching")
@@ -202,7 +202,7 @@ func TestResumeExpired(t *testing.T) {
 }
 
 func TestWatchWarnsOfDiscardedNotifications(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		a, b := newResumeRig(t, "")
 		a.watch, a.out = a.Start("watch", commandtest.AnyNumber, "--client", "me", "--broker", a.ws)
 		a.stopAfter("watching", os.Interrupt, 0)
@@ -226,7 +226,7 @@ func TestResumeFromAnOlderCopy(t *testing.T) {
 		{name: "moving to the source", usedAtEdge: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			rigtest.Simulate(t, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
 				a, b := newResumeRig(t, "")
 				atEdge := map[bool]*execRig{false: a, true: b}
 				used := atEdge[c.usedAtEdge]
@@ -255,7 +255,7 @@ func TestResumeFromAnOlderCopy(t *testing.T) {
 }
 
 func TestResumeExpiredBeforeAnySource(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		a, b := newResumeRig(t, "[limits.inbox]\nseconds = 1\n")
 		a.resume(commandtest.AnyNumber)
 		a.stopAfter("watching", os.Interrupt, 0)
@@ -272,7 +272,7 @@ func TestResumeExpiredBeforeAnySource(t *testing.T) {
 }
 
 func TestResumeAfterTheEdgeFailed(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		a, b := newResumeRig(t, "")
 		b.resume(commandtest.AnyNumber, "--count", "1")
 		b.out.Await(1, "watching")
@@ -342,7 +342,7 @@ func TestResumeRepeatsALineUnreadAtAStop(t *testing.T) {
 }
 
 func TestResumeBesideAStalledBroker(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		a, b := newResumeRig(t, "")
 		a.resume(commandtest.AnyNumber)
 		a.stopAfter("watching", os.Interrupt, 0)

@@ -13,13 +13,13 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/commands/recordingcmd"
 	"callboard/cmd/callboard/internal/program"
 	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/run"
 )
 
 // clockedWorld is a world with one robot of the same name, whose x is the time since start.
@@ -37,7 +37,7 @@ func recordClockedWorlds(t *testing.T, worlds ...clockedWorld) string {
 		}
 	}
 	var out bytes.Buffer
-	writer, err := run.NewMCAPWriter(run.MCAPConfig{W: &out, Plain: true})
+	writer, err := recording.NewMCAPWriter(recording.MCAPConfig{W: &out, Plain: true})
 	check(err)
 	for step := range 65 {
 		logged := time.Unix(1e9, 0).Add(time.Duration(step) * time.Second / 16)
@@ -45,11 +45,11 @@ func recordClockedWorlds(t *testing.T, worlds ...clockedWorld) string {
 			addr := player.Addr{Robot: uint32(6665 + i), Interf: player.InterfacePosition2D}
 			base := &player.Device{Addr: addr, Robot: world.name, World: world.name}
 			if step == 0 {
-				check(writer.Write(&run.Record{Kind: run.Up, Robot: world.name, World: world.name, Logged: logged, Devices: []*player.Device{base}}))
+				check(writer.Write(&recording.Record{Kind: recording.Up, Robot: world.name, World: world.name, Logged: logged, Devices: []*player.Device{base}}))
 			}
 			elapsed := float64(step) / 16 * world.speed
-			check(writer.Write(&run.Record{
-				Kind: run.Data, Robot: world.name, World: world.name, Logged: logged, Device: base,
+			check(writer.Write(&recording.Record{
+				Kind: recording.Data, Robot: world.name, World: world.name, Logged: logged, Device: base,
 				Header:  player.Header{Addr: addr, Type: player.Data, Subtype: iface.DataPosition2DState, Timestamp: world.start + elapsed},
 				Payload: &iface.Position2DData{Pos: iface.Pose2D{Px: elapsed}},
 			}))

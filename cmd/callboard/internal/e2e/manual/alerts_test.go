@@ -9,14 +9,13 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/metric"
-	"callboard/bridge/metric/metrictest"
-	"callboard/bridge/tooltest"
-	"callboard/player/systemtest"
+	"callboard/internal/metric"
+	"callboard/internal/metric/metrictest"
+	"callboard/internal/testing/systemtest"
 )
 
 func TestAlertRules(t *testing.T) {
-	promtool := tooltest.Find(t, "../../../../..", "promtool")
+	promtool := systemtest.Tool(t, "../../../../..", "promtool")
 	says(t, nil, promtool, "check", "rules", "docs/examples/alerts.yml")
 	says(t, nil, promtool, "test", "rules", "cmd/callboard/internal/e2e/manual/testdata/alerts_test.yml")
 }

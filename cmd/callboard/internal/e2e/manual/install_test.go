@@ -13,9 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/tooltest"
 	command "callboard/cmd/callboard/internal/program"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // says runs a command at the top of the checkout and returns what it prints.
@@ -142,7 +141,7 @@ func testDebian(t *testing.T, dir, program string) {
 		says(t, nil, "dpkg", "--compare-versions", got, "gt", packageOfRelease05)
 	})
 	t.Run("lintian", func(t *testing.T) {
-		t.Log(says(t, nil, tooltest.Find(t, "../../../../..", "lintian"), "--fail-on", "error", filepath.Join(dir, "callboard.deb")))
+		t.Log(says(t, nil, systemtest.Tool(t, "../../../../..", "lintian"), "--fail-on", "error", filepath.Join(dir, "callboard.deb")))
 	})
 	t.Run("links", func(t *testing.T) {
 		root := t.TempDir()

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 const logHeader = "## Player version 3.0.2\n## File version 0.3.0\n"

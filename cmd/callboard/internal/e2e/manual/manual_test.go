@@ -17,7 +17,7 @@ import (
 	"testing"
 
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // manualBlock is a fenced code block with the directives above it.

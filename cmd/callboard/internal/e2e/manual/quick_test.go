@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // The quick build is another binary: it says so, and refuses what it lacks

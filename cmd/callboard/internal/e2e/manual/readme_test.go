@@ -18,9 +18,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/cmd/callboard/internal/support/phrase"
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/systemtest"
+	"callboard/internal/phrase"
+	"callboard/internal/testing/systemtest"
 )
 
 // insideReadme is set in the process of TestReadme that has a network, and an

@@ -9,14 +9,14 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 )
 
 func TestROSDrivesInWorldOrder(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		rover, crate := r.OrderedWorld()
 		linkA, linkB := r.Address(), r.Address()
@@ -72,7 +72,7 @@ func TestKilledGatewayProgramStopsItsRobot(t *testing.T) {
 }
 
 func TestWorldFileGivesOrdinals(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		r.WriteFile("w.world", `model ( name "wall" ) position ( name "rover" ) position ( name "crate" )`)
 		s, err := scenario.Resolve(scenario.Inputs{World: filepath.Join(r.Dir, "w.world"), Flags: func(c *config.Config) {

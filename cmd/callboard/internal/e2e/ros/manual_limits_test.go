@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 )
 
 // limitTrial is a broker with one rule, and a base that is asked to drive at 1 m/s throughout.
@@ -98,7 +98,7 @@ func (l *limitTrial) repeat(send func()) {
 }
 
 func (l *limitTrial) publish(robot, interf string, fields func() map[string]any) {
-	client, err := rigtest.Of(l.t).Connect(l.t.Context(), callboard.Config{Brokers: []string{"ws" + strings.TrimPrefix(l.URL, "http") + "/ws"}})
+	client, err := rig.Of(l.t).Connect(l.t.Context(), callboard.Config{Brokers: []string{"ws" + strings.TrimPrefix(l.URL, "http") + "/ws"}})
 	l.Must(err)
 	l.t.Cleanup(func() { client.Close() })
 	send := func() error {
@@ -132,7 +132,7 @@ func TestManualLimits(t *testing.T) {
 				if rule := c.Rules[0]; rule.Limit != nil {
 					found[rule.Name] = true
 					t.Run(filepath.Base(page)+"/"+rule.Name, func(t *testing.T) {
-						rigtest.Simulate(t, func(t *testing.T) { judgeLimit(t, rule, text) })
+						rig.Simulate(t, func(t *testing.T) { judgeLimit(t, rule, text) })
 					})
 				}
 			}

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/roslive/roslivetest"
+	"callboard/internal/testing/rig"
 )
 
 const (
@@ -57,7 +57,7 @@ type baseState struct {
 func newLossyBase(t *testing.T, config roslivetest.Config, twistType string, listedTypes ...string) *lossyBase {
 	b := &lossyBase{t: t, baseState: baseState{twistType: twistType}}
 	config.Published = b.receive
-	b.Bridge = roslivetest.New(rigtest.Of(t), config)
+	b.Bridge = roslivetest.New(rig.Of(t), config)
 	b.Advertise("/odom", "nav_msgs/Odometry")
 	b.Advertise("/scan", "sensor_msgs/LaserScan")
 	for _, listed := range listedTypes {

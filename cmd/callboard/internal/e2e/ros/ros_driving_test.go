@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/roslive/roslivetest"
 )
 
 // rosDriver is a broker process that drives a lossyBase named r0, and a client of it.
@@ -89,7 +89,7 @@ func TestROSDrivingTypes(t *testing.T) {
 		for _, twistType := range []string{"Twist", "TwistStamped"} {
 			t.Run(fmt.Sprint(twistType, ros2), func(t *testing.T) {
 				t.Parallel()
-				rigtest.Simulate(t, func(t *testing.T) {
+				rig.Simulate(t, func(t *testing.T) {
 					base := newLossyBase(t, roslivetest.Config{ROS2: ros2}, twistType, twistType)
 					d := driveROS(t, base, commandtest.WithOutput)
 					d.drive(0.25)
@@ -119,7 +119,7 @@ func TestROSDrivingRefusals(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			rigtest.Simulate(t, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
 				base := newLossyBase(t, roslivetest.Config{ROS2: true, Capabilities: tt.capabilities}, "Twist", tt.listed...)
 				d := driveROS(t, base, commandtest.WithOutput)
 				d.command("velocity 0.5", tt.want)
@@ -132,7 +132,7 @@ func TestROSDrivingRefusals(t *testing.T) {
 }
 
 func TestROSDrivingReadOnly(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		d := driveTwistBase(t, "[[rule]]\nname = \"slow\"\nwhen = \"laser.min > 0\"\nlimit = { speed = 0 }\n")
 		for _, command := range []string{"velocity 0.5", "velocity 0", "stop", "hold", "take"} {
 			d.command(command, "conflict.*read-only; set output")
@@ -146,7 +146,7 @@ func TestROSDrivingReadOnly(t *testing.T) {
 
 func TestROSDrivingWrongType(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		base := newLossyBase(t, roslivetest.Config{ROS2: true}, "TwistStamped", "TwistStamped")
 		base.change(func(s *baseState) { s.speed = 0.25 })
 		d := driveROS(t, base, commandtest.WithOutput+"output_type = \"Twist\"\n")
@@ -156,7 +156,7 @@ func TestROSDrivingWrongType(t *testing.T) {
 }
 
 func TestROSDrivingGraph(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		d := driveTwistBase(t, commandtest.WithOutput)
 		d.base.SetNodes(baseOutput, []string{"/foxglove_bridge", "/teleop"}, []string{"/foxglove_bridge"})
 		d.warns("another node publishes on /cmd_vel_safe and bypasses the rules: /teleop")
@@ -175,7 +175,7 @@ func TestROSDrivingStopNeedsEvidence(t *testing.T) {
 		"noisy":   `its odometry shows 0\.[12]\d m/s`,
 	} {
 		t.Run(fault, func(t *testing.T) {
-			rigtest.Simulate(t, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
 				d := driveTwistBase(t, commandtest.WithOutput)
 				d.drive(0.2)
 				d.base.change(func(s *baseState) {
@@ -193,7 +193,7 @@ func TestROSDrivingStopNeedsEvidence(t *testing.T) {
 }
 
 func TestROSDrivingInput(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		d := driveTwistBase(t, commandtest.WithInput)
 		steer := func(speed float64) { d.base.change(func(s *baseState) { s.input = speed }) }
 		steer(0.25)
@@ -223,7 +223,7 @@ func TestROSDrivingInput(t *testing.T) {
 }
 
 func TestROSDrivingStopsBeforeWall(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		d := driveTwistBase(t, commandtest.WithInput+"[[rule]]\nname = \"wall\"\nwhen = \"laser.min < 2.5\"\nlimit = { forward = 0 }\n")
 		d.base.change(func(s *baseState) { s.input = 1 })
 		commandtest.Until(t, "the base is near the wall", func() bool { return d.base.state().x > 0.5 })
@@ -237,7 +237,7 @@ func TestROSDrivingStopsBeforeWall(t *testing.T) {
 }
 
 func TestROSDrivingStalledLink(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		d := driveTwistBase(t, commandtest.WithInput)
 		d.drive(0.25)
 		resume := d.base.Stall()
@@ -259,7 +259,7 @@ func TestROSDrivingStalledLink(t *testing.T) {
 }
 
 func TestROSDrivingReconnect(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		d := driveTwistBase(t, commandtest.WithOutput)
 		d.drive(0.25)
 		d.base.Disconnect()
@@ -270,7 +270,7 @@ func TestROSDrivingReconnect(t *testing.T) {
 }
 
 func TestROSDrivingShutdown(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		d := driveTwistBase(t, commandtest.WithOutput)
 		d.drive(0.25)
 		d.base.change(func(s *baseState) { s.greeted = false }) // it loses one more message
@@ -285,7 +285,7 @@ func TestROSDrivingShutdown(t *testing.T) {
 }
 
 func TestROSDrivingOwedStop(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		d := driveTwistBase(t, commandtest.WithOutput)
 		d.drive(0.25)
 		d.killBroker()
@@ -312,7 +312,7 @@ func TestROSDrivingOwedStop(t *testing.T) {
 }
 
 func TestROSDrivingHoldOutlastsCrash(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		d := driveTwistBase(t, commandtest.WithInput)
 		d.base.change(func(s *baseState) { s.input = 0.25 })
 		d.base.awaitSpeed(0.25)
@@ -330,7 +330,7 @@ func TestROSDrivingHoldOutlastsCrash(t *testing.T) {
 }
 
 func TestROSHoldOutlastsAChangeOfTheRobotKey(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		d := driveTwistBase(t, commandtest.WithOutput)
 		d.command("hold", commandtest.Accepted)
 		d.Reload(strings.Replace(d.tables, "robot = \"r0\"\n", "", 1))
@@ -348,11 +348,11 @@ func TestROSHoldOutlastsAChangeOfTheRobotKey(t *testing.T) {
 }
 
 func TestROSDrivingThroughGateway(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		gateway := commandtest.NewReloadRig(t).Address()
 		rule := "[[rule]]\nname = \"slow\"\nwhen = \"laser.min > 0\"\nlimit = { speed = 0.25 }\n"
 		d := driveTwistBase(t, fmt.Sprintf("%s%s[gateway]\nlisten = %q\n", commandtest.WithOutput, rule, gateway))
-		program, err := rigtest.Of(t).Dial(t.Context(), gateway)
+		program, err := rig.Of(t).Dial(t.Context(), gateway)
 		d.Must(err)
 		defer program.Close()
 		send := func(subtype uint8, command any) {
@@ -380,7 +380,7 @@ func TestROSDrivingThroughGateway(t *testing.T) {
 
 func TestROSDrivingSimulatedTime(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		base := newLossyBase(t, roslivetest.Config{ROS2: true}, "TwistStamped")
 		d := driveROS(t, base, commandtest.WithOutput+"output_type = \"TwistStamped\"\n")
 		base.SetTime(int64(42 * time.Second))
@@ -390,7 +390,7 @@ func TestROSDrivingSimulatedTime(t *testing.T) {
 }
 
 func TestROSDrivingReloadStopsOldOutput(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		d := driveTwistBase(t, commandtest.WithOutput)
 		d.drive(0.25)
 		d.Reload(strings.Replace(d.tables, "cmd_vel_safe", "other", 1))

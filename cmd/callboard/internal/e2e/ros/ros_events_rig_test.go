@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/cmd/callboard/internal/testing/sdktest"
-	"callboard/player/roslive/roslivetest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/rig"
+	"callboard/internal/testing/systemtest"
 )
 
 var eventTopics = map[string]string{
@@ -80,10 +80,10 @@ type eventRobot struct {
 
 // onMockBridge runs a test in simulated time.
 func onMockBridge(t *testing.T, test func(*eventRobot)) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := &eventRobot{Reloadable: &commandtest.Reloadable{ReloadRig: commandtest.NewReloadRig(t)}}
 		obey := func(topic, _ string, twist []byte) { r.obey(topic, twist) }
-		r.encoder = roslivetest.New(rigtest.Of(t), roslivetest.Config{ROS2: true, SDK: true, Published: obey})
+		r.encoder = roslivetest.New(rig.Of(t), roslivetest.Config{ROS2: true, SDK: true, Published: obey})
 		r.bridge = mockEventBridge{r.encoder}
 		r.address = r.encoder.URL
 		for topic, messageType := range eventTopics {
@@ -149,7 +149,7 @@ func (r *eventRobot) driveUnless(condition, more string) {
 
 func (r *eventRobot) insistUntil(what string, done func() bool) {
 	r.Helper()
-	isDone := rigtest.Of(r.T).Eventually(func() bool {
+	isDone := rig.Of(r.T).Eventually(func() bool {
 		if time.Since(r.askedAt) > 100*time.Millisecond {
 			r.askedAt = time.Now()
 			r.commander.Send(`{"op":"command","id":"c%d","robot":"r0","name":"velocity","args":[0.5]}`, r.askedAt.UnixNano())

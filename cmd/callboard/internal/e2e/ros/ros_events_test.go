@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/player/roslive/roslivetest"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
 )
 
 const (

@@ -12,15 +12,15 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/roslive/roslivetest"
+	"callboard/internal/testing/rig"
 )
 
 func TestROSDrivingBaseClockStepsBack(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		const step = -3 * time.Second
 		base := newLossyBase(t, roslivetest.Config{ROS2: true}, "TwistStamped", "TwistStamped")
 		base.Advertise("/cmd_vel", "geometry_msgs/Twist")
@@ -39,7 +39,7 @@ func TestROSDrivingBaseClockStepsBack(t *testing.T) {
 }
 
 func TestROSDrivingReportsInputBehindAnUnconfirmedStop(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		d := driveTwistBase(t, commandtest.WithInput)
 		d.drive(0.25)
 		d.base.change(func(s *baseState) { s.odometry = "frozen" })
@@ -52,7 +52,7 @@ func TestROSDrivingReportsInputBehindAnUnconfirmedStop(t *testing.T) {
 
 func TestROSDrivingStopJudgesTheConfiguredBase(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		base := newLossyBase(t, roslivetest.Config{}, "Twist", "Twist")
 		base.change(func(s *baseState) { s.odometry = "late" }) // /odom is a camera that has lost track, and shows rest
 		repeatROS(t, base.Bridge, "/wheel/odom", "nav_msgs/Odometry", func(stamp int64) []byte {
@@ -91,7 +91,7 @@ func TestROSTakeoverWithAnEventTopicLosesNoScan(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			rigtest.Simulate(t, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
 				takeOverWithEventTopic(t, c)
 			})
 		})
@@ -104,7 +104,7 @@ func TestROSTakeoverWithAnEventTopicLosesNoScan(t *testing.T) {
 // takeOverWithEventTopic hangs the active side of a pair. A client must get each scan and each press once.
 func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 	r := commandtest.NewReloadRig(t)
-	ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{ReceiveSkew: 200 * time.Microsecond})
+	ros := roslivetest.New(rig.Of(t), roslivetest.Config{ReceiveSkew: 200 * time.Microsecond})
 	ros.Advertise("/estop", "std_msgs/Bool", "bool data")
 	released := []byte{0}
 	if c.latched {
@@ -156,7 +156,7 @@ func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 
 	var mu sync.Mutex
 	times := map[string][]float64{} // by subscription
-	client, err := rigtest.Of(t).Connect(t.Context(), callboard.Config{
+	client, err := rig.Of(t).Connect(t.Context(), callboard.Config{
 		Brokers: []string{"ws://" + listen[active], "ws://" + listen[1-active]},
 		Handle: func(e callboard.Event) {
 			mu.Lock()

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"callboard/bridge/rigtest"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/roslive/roslivetest"
+	"callboard/internal/testing/rig"
 )
 
 // sharedTopic is sensors that take turns on one topic. Only the frame "front" sees the wall.
@@ -38,7 +38,7 @@ func withSharedTopic(t *testing.T, test func(*testing.T, *sharedTopic)) {
 	t.Parallel()
 	for kind, messageType := range map[string]string{"sonar": "sensor_msgs/Range", "laser": "sensor_msgs/LaserScan"} {
 		t.Run(kind, func(t *testing.T) {
-			rigtest.Simulate(t, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
 				base := newLossyBase(t, roslivetest.Config{}, "Twist", "Twist")
 				base.Unadvertise("/scan")
 				s := &sharedTopic{kind: kind}
@@ -123,7 +123,7 @@ func TestROSSharedTopicForgetsOnlyALostFrame(t *testing.T) {
 
 func TestROSTooManyFramesBlindTheLimit(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		base := newLossyBase(t, roslivetest.Config{}, "Twist", "Twist")
 		var sonars atomic.Int32
 		sonars.Store(64)

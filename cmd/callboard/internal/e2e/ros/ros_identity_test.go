@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/roslive/roslivetest"
+	"callboard/internal/testing/rig"
 )
 
 // limitWhen returns a rule named guard that stops the robot.
@@ -29,7 +29,7 @@ func bridgeTable(ros *roslivetest.Bridge, keys string) string {
 
 func TestROSThrottledLinkBlindsTheRule(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		base := newLossyBase(t, roslivetest.Config{SDK: true}, "Twist", "Twist")
 		d := driveROS(t, base, commandtest.WithOutput+limitWhen("laser.min < 0.5"))
 		d.GuardIs("clear")
@@ -52,7 +52,7 @@ func TestROSSlowLink(t *testing.T) {
 	t.Parallel()
 	t.Run("usable", func(t *testing.T) {
 		t.Parallel()
-		rigtest.Simulate(t, func(t *testing.T) {
+		rig.Simulate(t, func(t *testing.T) {
 			base := newLossyBase(t, roslivetest.Config{PongDelay: 570 * time.Millisecond}, "Twist", "Twist")
 			d := driveROS(t, base, commandtest.WithOutput+limitWhen("laser.min < 0.5"))
 			d.GuardIs("clear")
@@ -62,7 +62,7 @@ func TestROSSlowLink(t *testing.T) {
 	})
 	t.Run("too slow", func(t *testing.T) {
 		t.Parallel()
-		rigtest.Simulate(t, func(t *testing.T) {
+		rig.Simulate(t, func(t *testing.T) {
 			base := newLossyBase(t, roslivetest.Config{PongDelay: 1200 * time.Millisecond}, "Twist", "Twist")
 			d := driveROS(t, base, limitWhen("laser.min < 0.5"))
 			d.GuardIsBlind("laser:0 is stale .*slow to answer.*raise the rule's timeout")
@@ -78,9 +78,9 @@ func TestROSSlowSimulationIsNotLate(t *testing.T) {
 	for _, relays := range []bool{false, true} {
 		t.Run(fmt.Sprint("relays=", relays), func(t *testing.T) {
 			t.Parallel()
-			rigtest.Simulate(t, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
 				r := commandtest.NewReloadRig(t)
-				ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{SDK: true})
+				ros := roslivetest.New(rig.Of(t), roslivetest.Config{SDK: true})
 				began := time.Now().UnixNano()
 				var scans atomic.Int32
 				repeatROS(t, ros, "/scan", "sensor_msgs/LaserScan", func(now int64) []byte {
@@ -105,7 +105,7 @@ func TestROSSlowSimulationIsNotLate(t *testing.T) {
 
 func TestROSCrashedScannerIsMissedUntilForget(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		base := newLossyBase(t, roslivetest.Config{}, "Twist", "Twist")
 		repeatROS(t, base.Bridge, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte {
 			return base.Scan(stamp+baseClock, "base_link", slices.Repeat([]float32{9}, 9)...)
@@ -140,9 +140,9 @@ func TestROSForgetDropsOnlyTheLostScanner(t *testing.T) {
 	for _, loss := range []string{"withdrawn", "reconnected", "unpublished"} {
 		t.Run(loss, func(t *testing.T) {
 			t.Parallel()
-			rigtest.Simulate(t, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
 				r := commandtest.NewReloadRig(t)
-				ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+				ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 				addROSRobot(t, ros, "", "base_link")
 				ros.Unadvertise("/scan")
 				repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
@@ -189,9 +189,9 @@ func TestROSForgetDropsOnlyTheLostScanner(t *testing.T) {
 
 func TestROSForgetWarnsOfRenumberingWhenNoSensorRemains(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "/r0", "base_link")
 		b := r.Serve("a", r.Address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen("laser.min < 0.5")))
 		b.GuardIs("clear")
@@ -215,7 +215,7 @@ type rosPair struct {
 }
 
 func newROSPair(t *testing.T) *rosPair {
-	ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+	ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 	addROSRobot(t, ros, "", "base_link")
 	repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
 	return startROSPair(t, [2]*roslivetest.Bridge{ros, ros})
@@ -254,7 +254,7 @@ func (p *rosPair) awaitStandby() *commandtest.Reloadable {
 // The standby has never seen the scanner, and learns of it only when it takes over.
 func TestROSCrashedScannerIsMissedAfterATakeover(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		p := newROSPair(t)
 		p.kill(1 - p.active)
 		p.ros.Unadvertise("/scan_rear")
@@ -270,7 +270,7 @@ func TestROSCrashedScannerIsMissedAfterATakeover(t *testing.T) {
 
 func TestROSForgottenScannerStaysForgottenAfterATakeover(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		p := newROSPair(t)
 		standby := p.awaitStandby()
 		active := p.sides[p.active]
@@ -290,9 +290,9 @@ func TestROSForgottenScannerStaysForgottenAfterATakeover(t *testing.T) {
 
 func TestROSTopicWithTwoTypesIsNotReadInPart(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "base_link")
 		ros.Advertise("/estop", "std_msgs/Bool", "bool data")
 		b := r.Serve("a", r.Address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
@@ -319,9 +319,9 @@ func TestROSTopicWithTwoTypesIsNotReadInPart(t *testing.T) {
 
 func TestROSTopicGainsATypeWithoutDefinition(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "base_link")
 		ros.Advertise("/estop", "std_msgs/Bool", "bool data")
 		b := r.Serve("a", r.Address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
@@ -341,9 +341,9 @@ func TestROSTopicGainsATypeWithoutDefinition(t *testing.T) {
 
 func TestROSFrozenScannerStaysStaleAfterAReconnect(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "base_link")
 		var frozenAt atomic.Int64
 		repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte {
@@ -365,9 +365,9 @@ func TestROSFrozenScannerStaysStaleAfterAReconnect(t *testing.T) {
 
 func TestROSMountAndPoseFrameOutlastAReconnect(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "laser")
 		repeatROS(t, ros, "/tf", "tf2_msgs/TFMessage", func(stamp int64) []byte {
 			return ros.Transform(stamp, "map", "odom", roslivetest.Pose{X: 5})
@@ -399,9 +399,9 @@ func TestROSMountAndPoseFrameOutlastAReconnect(t *testing.T) {
 
 func TestROSRobotNeverSwitchesItsNamespace(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "/robot1", "base_link")
 		addROSRobot(t, ros, "/robot2", "base_link")
 		tables := bridgeTable(ros, "robot = \"robot1\"\n"+limitWhen("laser.min < 0.5"))
@@ -426,9 +426,9 @@ func TestROSRobotNeverSwitchesItsNamespace(t *testing.T) {
 
 func TestROSFoundRobotOutlastsARestartWhileItsBridgeIsConfigured(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "/a", "base_link")
 		addROSRobot(t, ros, "/b", "base_link")
 		tables := bridgeTable(ros, limitWhen("laser.min < 0.5"))
@@ -450,9 +450,9 @@ func TestROSFoundRobotOutlastsARestartWhileItsBridgeIsConfigured(t *testing.T) {
 
 func TestROSPartThatStartsFirstIsNoRobot(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		ros.Advertise("/d435/imu", "sensor_msgs/Imu")
 		ros.SetNodes("/d435/imu", []string{"/d435"}, nil)
 		b := r.Serve("a", r.Address(), bridgeTable(ros, ""))
@@ -465,9 +465,9 @@ func TestROSPartThatStartsFirstIsNoRobot(t *testing.T) {
 
 func TestROSEventOutlastsANewSensor(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "base_link")
 		ros.Advertise("/estop", "std_msgs/Bool", "bool data")
 		b := r.Serve("a", r.Address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
@@ -482,9 +482,9 @@ func TestROSEventOutlastsANewSensor(t *testing.T) {
 
 func TestROSBlindCausesNameTheRemedy(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "laser")
 		ros.Advertise("/heat", "lab/Heat", "module lab { struct Heat { uint8 level; }; };")
 		b := r.Serve("a", r.Address(), bridgeTable(ros, limitWhen("laser.front < 1")))
@@ -499,10 +499,10 @@ func TestROSBlindCausesNameTheRemedy(t *testing.T) {
 }
 
 func TestROSInitWaitsForDiscovery(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		t.Chdir(r.Dir)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{SDK: true})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{SDK: true})
 		addROSRobot(t, ros, "/a", "base_link")
 		process, log := r.Start("init", "--ros", ros.URL)
 		commandtest.Until(t, "init has connected", func() bool { return ros.Subscribed("/a/scan") })
@@ -524,8 +524,8 @@ func TestROSInitWaitsForDiscovery(t *testing.T) {
 // Each side has its own link to the robot, and only the standby's has lost laser:1.
 func TestROSStandbyForgetsOnlyWhatTheActiveHas(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
-		bridges := [2]*roslivetest.Bridge{roslivetest.New(rigtest.Of(t), roslivetest.Config{}), roslivetest.New(rigtest.Of(t), roslivetest.Config{})}
+	rig.Simulate(t, func(t *testing.T) {
+		bridges := [2]*roslivetest.Bridge{roslivetest.New(rig.Of(t), roslivetest.Config{}), roslivetest.New(rig.Of(t), roslivetest.Config{})}
 		for _, topic := range []string{"/scan0", "/scan1", "/scan2"} {
 			bridges[1].Advertise(topic, "sensor_msgs/LaserScan")
 			repeatROS(t, bridges[0], topic, "sensor_msgs/LaserScan", func(stamp int64) []byte {

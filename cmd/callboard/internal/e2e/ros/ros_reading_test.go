@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/roslive/roslivetest"
+	"callboard/internal/testing/rig"
 
 	"github.com/gorilla/websocket"
 )
@@ -50,9 +50,9 @@ func addROSRobot(t *testing.T, b *roslivetest.Bridge, prefix, frame string) (wal
 
 func TestROSRobotsAppearAndReconnect(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{ROS2: true, TLS: true})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{ROS2: true, TLS: true})
 		r.WriteFile("ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ros.Server.Certificate().Raw})))
 		wall := addROSRobot(t, ros, "/a", "base_link")
 		ros.Advertise("/a/image", "sensor_msgs/Image")
@@ -95,9 +95,9 @@ func TestROSRobotsAppearAndReconnect(t *testing.T) {
 
 func TestROSTopicThatAppearsLater(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "base_link")
 		b := r.Serve("b", r.Address(), fmt.Sprintf("[[ros]]\naddress = %q\nrobot = \"r0\"\n", ros.URL))
 		b.Shows("/api/robots", `"state":"up"`, true)
@@ -125,9 +125,9 @@ func TestROSTopicThatAppearsLater(t *testing.T) {
 
 func TestROSScannerIsBlindUntilItsTransformIsFetched(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "laser")
 		ros.Advertise("/tf_static", "tf2_msgs/TFMessage")
 		table := fmt.Sprintf(`[[ros]]
@@ -156,9 +156,9 @@ limit = { forward = 0 }
 
 func TestROSPoseTopic(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "base_link")
 		b := r.Serve("b", r.Address(), fmt.Sprintf("[[ros]]\naddress = %q\nrobot = \"r0\"\n[robot.r0]\npose_topic = \"mocap\"\n", ros.URL))
 		c := b.Client("")
@@ -172,12 +172,12 @@ func TestROSPoseTopic(t *testing.T) {
 
 func TestROSBridgeThatCannotBeReadIsListed(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "/a", "base_link")
 		addROSRobot(t, ros, "/b", "base_link")
-		gone := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		gone := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		gone.Server.Close()
 		b := r.Serve("b", r.Address(), fmt.Sprintf("[[ros]]\naddress = %q\nrobot = \"r0\"\n[[ros]]\naddress = %q\n", ros.URL, gone.URL))
 		b.StatusShows(`(?s)warning .*several robots \(a, b\).*warning .*start foxglove_bridge`)
@@ -185,10 +185,10 @@ func TestROSBridgeThatCannotBeReadIsListed(t *testing.T) {
 }
 
 func TestROSInitAndRecord(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		t.Chdir(r.Dir)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{ROS2: true})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{ROS2: true})
 		addROSRobot(t, ros, "/a", "base_link")
 		r.Prints(`callboard.toml`, "init", "--ros", ros.URL)
 		text, err := os.ReadFile(filepath.Join(r.Dir, "callboard.toml"))
@@ -205,9 +205,9 @@ func TestROSInitAndRecord(t *testing.T) {
 
 func TestROSRobotSurvivesASwitchover(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "/a", "base_link")
 		listen := [2]string{r.Address(), r.Address()}
 		inner := [2]string{r.Address(), r.Address()}

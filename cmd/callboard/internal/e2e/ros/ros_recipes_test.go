@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
-	"callboard/player/roslive/roslivetest"
+	"callboard/internal/testing/rig"
 )
 
 func recipeString(s string) []byte {
@@ -32,7 +32,7 @@ func recipeHeader(stamp int64) []byte {
 }
 
 func TestROSRecipeDiagnosticsLimit(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		const rule = `[[rule]]
 name = "driver-error"
 when = 'any(topic("/diagnostics").components, .level >= 2)'
@@ -62,7 +62,7 @@ limit = { speed = 0 }
 
 // The motor's node has had its error all along, but the broker hears the healthy node first.
 func TestROSRecipeDiagnosticsAwaitAllNodes(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		const rule = `[[rule]]
 name = "driver-error"
 when = 'any(topic("/diagnostics").components, .level >= 2)'
@@ -89,9 +89,9 @@ func TestROSRecipeLatchedDiagnostics(t *testing.T) {
 	for name, when := range map[string]string{"own": anyError, "argument": `other("r0", ` + anyError + `)`} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			rigtest.Simulate(t, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
 				r := commandtest.NewReloadRig(t)
-				ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+				ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 				addROSRobot(t, ros, "", "base_link")
 				ros.Advertise("/diagnostics", "diagnostic_msgs/DiagnosticArray")
 				status := append([]byte{0}, recipeString("lidar")...)
@@ -104,7 +104,7 @@ func TestROSRecipeLatchedDiagnostics(t *testing.T) {
 }
 
 func TestROSRecipeLocalizerLimit(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		const rule = `[[rule]]
 name = "lost"
 when = 'topic("amcl_pose").pose.covariance[0] > 0.25'
@@ -135,9 +135,9 @@ limit = { speed = 0 }
 
 func TestROSRecipeTopicOfAnotherRobot(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		var speeds [2]atomic.Int32
 		for i, namespace := range []string{"/r1", "/r2"} {
 			addROSRobot(t, ros, namespace, "base_link")
@@ -204,9 +204,9 @@ func TestROSClipWithTopicOfAnotherRobot(t *testing.T) {
 	for topic, want := range map[string]int{"/r1/alarm": http.StatusOK, "/r2/alarm": http.StatusForbidden} {
 		t.Run(topic, func(t *testing.T) {
 			t.Parallel()
-			rigtest.Simulate(t, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
 				r := commandtest.NewReloadRig(t)
-				ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+				ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 				addROSRobot(t, ros, "/r1", "base_link")
 				addROSRobot(t, ros, "/r2", "base_link")
 				repeatROS(t, ros, topic, "std_msgs/Bool", func(int64) []byte { return []byte{1} })
@@ -232,9 +232,9 @@ func TestROSLateTopicOfAnotherRobot(t *testing.T) {
 	for _, ahead := range []time.Duration{0, 8 * time.Second, -8 * time.Second} {
 		t.Run(ahead.String(), func(t *testing.T) {
 			t.Parallel()
-			rigtest.Simulate(t, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
 				r := commandtest.NewReloadRig(t)
-				ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+				ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 				addROSRobot(t, ros, "/r1", "base_link")
 				addROSRobot(t, ros, "/r2", "base_link")
 				var delay, sent atomic.Int64
@@ -262,9 +262,9 @@ func TestROSLateTopicOfAnotherRobot(t *testing.T) {
 // Stamps that are over 60 s from the robot's clock would count as those of another clock.
 func TestROSFrozenTopicStaysStale(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "base_link")
 		var frozenAt, sent atomic.Int64
 		repeatROS(t, ros, "/speed", "geometry_msgs/TwistStamped", func(stamp int64) []byte {
@@ -287,9 +287,9 @@ func TestROSFrozenTopicStaysStale(t *testing.T) {
 
 func TestROSTopicWhoseClockStepsBackIsStaleUntilForget(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "base_link")
 		var step, sent atomic.Int64
 		repeatROS(t, ros, "/speed", "geometry_msgs/TwistStamped", func(stamp int64) []byte {
@@ -310,9 +310,9 @@ func TestROSTopicWhoseClockStepsBackIsStaleUntilForget(t *testing.T) {
 // Until r2 has a sensor, its namespace is no robot's, and r1 has the topic as its own.
 func TestROSTopicOfARobotThatStartsLater(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "/r1", "base_link")
 		ros.Advertise("/r2/busy", "std_msgs/Bool")
 		ros.Advertise("/r2/docked", "std_msgs/Bool")
@@ -353,9 +353,9 @@ func TestROSTopicOfARobotThatStartsLater(t *testing.T) {
 // Forgetting a scanner restarts the session. The motor's node has died after its error.
 func TestROSForgetKeepsAnErrorOfThePresentConnection(t *testing.T) {
 	t.Parallel()
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
-		ros := roslivetest.New(rigtest.Of(t), roslivetest.Config{})
+		ros := roslivetest.New(rig.Of(t), roslivetest.Config{})
 		addROSRobot(t, ros, "", "base_link")
 		repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
 		diagnostics := func(stamp int64, name string, level byte) []byte {

@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
 	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/cmd/callboard/internal/testing/sdktest"
-	"callboard/player/roslive/roslivetest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 const (

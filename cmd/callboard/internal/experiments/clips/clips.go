@@ -9,13 +9,13 @@ import (
 	"strings"
 	"sync"
 
-	"callboard/bridge/clip"
-	"callboard/bridge/clip/folder"
 	"callboard/bridge/config"
+	"callboard/bridge/extensions/rules/clip"
+	"callboard/bridge/extensions/rules/clip/folder"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player"
-	"callboard/player/run"
-	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
 
@@ -45,7 +45,7 @@ func Deleted(n int) string {
 // Writer writes the clips of a scenario's rules. It is safe for concurrent use.
 type Writer struct {
 	scenario *scenario.Scenario
-	files    *run.World
+	files    *recording.World
 	compares []bool // by rule
 	store    *folder.Store
 }
@@ -84,7 +84,7 @@ type Config struct {
 	Range    func(world string) (from, to float64) // s; readings outside are left out; nil: none are
 	Annotate func(*player.Device) *player.Device
 
-	Experiment string         // see run.Clip
+	Experiment string         // see recording.Clip
 	Parameters map[string]any // likewise
 }
 

@@ -1,6 +1,6 @@
 package experiment
 
-import "callboard/subscribe/query"
+import "callboard/bridge/recording/query"
 
 // timeSuffix ends the name of the column with the time at which an Eventually rule was met.
 const timeSuffix = ".time"

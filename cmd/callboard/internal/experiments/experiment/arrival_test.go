@@ -3,7 +3,7 @@ package experiment
 import (
 	"testing"
 
-	"callboard/subscribe/query"
+	"callboard/bridge/recording/query"
 )
 
 func TestArrivalMeanIsOverTheRunsThatArrived(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/internal/safetext"
 )
 
 // Cell is a value in a named column: a string, a Setting, a number, or a pointer to a number that

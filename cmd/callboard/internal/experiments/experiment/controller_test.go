@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
 )

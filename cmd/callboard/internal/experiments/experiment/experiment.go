@@ -9,17 +9,17 @@ import (
 	"io"
 	"time"
 
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/experiments/fault"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
-	"callboard/player/run"
 	"callboard/player/server"
 	"callboard/sim"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
 	"callboard/subscribe"
-	"callboard/subscribe/query"
 )
 
 // Config describes a sweep.
@@ -80,7 +80,7 @@ func (c *Config) hasRuleForAllRobots() bool {
 // Experiment is one combination of a sweep.
 type Experiment struct {
 	config   Config
-	files    *run.World // attached to recordings; nil without recordings and clips
+	files    *recording.World // attached to recordings; nil without recordings and clips
 	filesSum []byte
 	clips    *clips.Writer // nil unless a rule records
 	warnings []string

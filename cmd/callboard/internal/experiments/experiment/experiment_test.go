@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/sim"
 	"callboard/sim/worldfile"
-	"callboard/subscribe/query"
 	"callboard/worlds"
 
 	"github.com/google/go-cmp/cmp"

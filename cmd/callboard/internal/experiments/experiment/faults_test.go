@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/experiments/fault"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/run"
 )
 
 const facingWall = `include "rover.inc"
@@ -79,17 +79,17 @@ func TestFaultyRecordingHasArrivalTimes(t *testing.T) {
 	c.RecordFailures = t.TempDir()
 	c.RecordPasses = true
 	result, _ := runOne(t, c)
-	file, err := run.Open(result.Recording)
+	file, err := recording.Open(result.Recording)
 	must(err)
 	defer file.Close()
-	reader, err := file.Reader(run.Options{})
+	reader, err := file.Reader(recording.Options{})
 	must(err)
 	defer reader.Close()
 	var got []string
 	for record, err := reader.Next(); err != io.EOF; record, err = reader.Next() {
 		must(err)
 		h := record.Header
-		if record.Kind == run.Data && h.Interf == player.InterfaceRanger && h.Index == 0 && h.Subtype == iface.DataRangerRange {
+		if record.Kind == recording.Data && h.Interf == player.InterfaceRanger && h.Index == 0 && h.Subtype == iface.DataRangerRange {
 			got = append(got, fmt.Sprint(h.Timestamp, "@", record.Logged.UnixMilli()))
 		}
 	}

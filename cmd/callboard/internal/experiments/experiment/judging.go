@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording/query"
 	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/experiments/limiting"
 	"callboard/player"
 	"callboard/sim/simdriver"
-	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
 

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording/query"
 	"callboard/bridge/robots"
-	"callboard/player/input"
-	"callboard/subscribe/query"
+	"callboard/subscribe/input"
 )
 
 // orders are what a robot's core has decided. They take effect between steps.

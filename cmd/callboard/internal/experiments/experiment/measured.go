@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/bridge/recording/query"
+	"callboard/internal/phrase"
 	"callboard/subscribe"
-	"callboard/subscribe/query"
 )
 
 // Measured holds the measures of a run or a robot, by name.

@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"callboard/player/run"
+	"callboard/bridge/recording"
 	"callboard/sim"
 	"callboard/subscribe"
 )
@@ -46,10 +46,10 @@ func (o odometer) step(seconds float64) {
 }
 
 // motions returns what each robot has done, whether it is selected or not.
-func (o odometer) motions() []run.Motion {
-	all := make([]run.Motion, len(o))
+func (o odometer) motions() []recording.Motion {
+	all := make([]recording.Motion, len(o))
 	for i, r := range o {
-		all[i] = run.Motion{Robot: r.name, Distance: r.driven, Collisions: r.model.Position().Collisions()}
+		all[i] = recording.Motion{Robot: r.name, Distance: r.driven, Collisions: r.model.Position().Collisions()}
 	}
 	return all
 }

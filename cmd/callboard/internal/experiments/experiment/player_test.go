@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/internal/testing/systemtest"
 	"callboard/player/playercfg"
 	"callboard/player/playertest"
-	"callboard/player/systemtest"
 	"callboard/sim/simdriver"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/experiments/lockstep"
 	"callboard/player"
-	"callboard/player/run"
 	"callboard/subscribe"
 )
 
@@ -27,21 +27,21 @@ func (t *trial) deliverPublished() {
 		d := p.Device
 		if p.NewRobot {
 			t.published = append(t.published, d.Robot)
-			t.recordAt(arrival, d, run.Record{Kind: run.Up, Devices: []*player.Device{d}, Header: player.Header{Timestamp: now}})
+			t.recordAt(arrival, d, recording.Record{Kind: recording.Up, Devices: []*player.Device{d}, Header: player.Header{Timestamp: now}})
 		}
 		robot := t.indexOf(d.Robot)
 		if p.NewDevice && !p.NewRobot {
 			t.judge.changed(robot, d)
-			t.recordAt(arrival, d, run.Record{Kind: run.Known, Device: d, Header: player.Header{Timestamp: now}})
+			t.recordAt(arrival, d, recording.Record{Kind: recording.Known, Device: d, Header: player.Header{Timestamp: now}})
 		}
 		t.err = cmp.Or(t.err, t.digest.add(robot, p.Reading))
 		t.judge.arrive(robot, p.Reading, arrival)
 		h := player.Header{Addr: d.Addr, Type: player.Data, Subtype: p.Subtype, Timestamp: p.Time}
-		t.recordAt(arrival, d, run.Record{Kind: run.Data, Device: d, Header: h, Payload: p.Payload})
+		t.recordAt(arrival, d, recording.Record{Kind: recording.Data, Device: d, Header: h, Payload: p.Payload})
 	}
 	for _, d := range controller.EndOutdatedEvents() {
 		t.judge.changed(t.indexOf(d.Robot), d)
-		t.recordAt(arrival, d, run.Record{Kind: run.Known, Device: d, Header: player.Header{Timestamp: now}})
+		t.recordAt(arrival, d, recording.Record{Kind: recording.Known, Device: d, Header: player.Header{Timestamp: now}})
 	}
 }
 
@@ -60,7 +60,7 @@ func (t *trial) share(robot string, devices []*player.Device, clients *subscribe
 	return t.judge.robots[i].Core().Share(clients)
 }
 
-func (t *trial) recordAt(arrival int64, d *player.Device, record run.Record) {
+func (t *trial) recordAt(arrival int64, d *player.Device, record recording.Record) {
 	if t.recording != nil {
 		record.Logged = time.UnixMicro(arrival)
 		t.recording.write(d, record)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // The robot's nose is 0.35 m from a wall.

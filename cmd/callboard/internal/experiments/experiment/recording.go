@@ -11,33 +11,33 @@ import (
 	"path/filepath"
 	"strings"
 
+	"callboard/bridge/recording"
 	"callboard/player"
-	"callboard/player/run"
 )
 
-// recording is the MCAP file of a trial. It has a temporary name until it is kept.
-type recording struct {
+// trialRecording is the MCAP file of a trial. It has a temporary name until it is kept.
+type trialRecording struct {
 	path   string
-	trial  *run.Trial // set by end
+	trial  *recording.Trial // set by end
 	file   *os.File
-	writer *run.MCAPWriter
-	files  *run.World
+	writer *recording.MCAPWriter
+	files  *recording.World
 	err    error // the first
 }
 
-func newRecording(c *Config, files *run.World, seed uint64) (*recording, error) {
-	r := &recording{path: filepath.Join(c.RecordFailures, c.fileStem(seed)+".mcap"), files: files}
+func newRecording(c *Config, files *recording.World, seed uint64) (*trialRecording, error) {
+	r := &trialRecording{path: filepath.Join(c.RecordFailures, c.fileStem(seed)+".mcap"), files: files}
 	if r.file, r.err = os.Create(fmt.Sprintf("%s.%d.part", r.path, os.Getpid())); r.err != nil {
 		return nil, r.err
 	}
-	if r.writer, r.err = run.NewMCAPWriter(run.MCAPConfig{W: r.file, World: files, Plain: true}); r.err != nil {
+	if r.writer, r.err = recording.NewMCAPWriter(recording.MCAPConfig{W: r.file, World: files, Plain: true}); r.err != nil {
 		return nil, r.close(false)
 	}
 	return r, nil
 }
 
 // write adds a record about the robot of a device.
-func (r *recording) write(d *player.Device, record run.Record) {
+func (r *trialRecording) write(d *player.Device, record recording.Record) {
 	if r.err == nil {
 		record.Robot, record.World = d.Robot, d.World
 		r.err = r.writer.Write(&record)
@@ -46,7 +46,7 @@ func (r *recording) write(d *player.Device, record run.Record) {
 
 // end closes the recording of a result. A file that is kept describes the failure, if there is one.
 // A run that passes without the recording that was asked for is an error.
-func (r *recording) end(result *Result, trial *run.Trial, keep bool) {
+func (r *trialRecording) end(result *Result, trial *recording.Trial, keep bool) {
 	usualPath := r.path
 	r.trial = trial
 	if keep && r.err == nil {
@@ -56,7 +56,7 @@ func (r *recording) end(result *Result, trial *run.Trial, keep bool) {
 		r.err = r.writer.DescribeTrial(trial)
 	}
 	if keep && result.Outcome != Pass && r.err == nil {
-		r.err = r.writer.DescribeFailure(&run.Failure{
+		r.err = r.writer.DescribeFailure(&recording.Failure{
 			Seed: result.Seed, Rule: result.broken.Name, When: result.broken.When,
 			Robot: result.Robot, Time: *result.Time, Message: result.Message,
 		})
@@ -77,14 +77,14 @@ func (r *recording) end(result *Result, trial *run.Trial, keep bool) {
 
 // addDisplayMessages continues the recording in a copy that Foxglove can draw. A trial is
 // first recorded without those messages, because they are slow to write and most trials pass.
-func (r *recording) addDisplayMessages() error {
+func (r *trialRecording) addDisplayMessages() error {
 	plainFile := r.file
 	err := r.writer.Close()
 	r.writer = nil
 	if err != nil {
 		return err
 	}
-	plain, err := run.Open(plainFile.Name())
+	plain, err := recording.Open(plainFile.Name())
 	if err != nil {
 		return err
 	}
@@ -93,14 +93,14 @@ func (r *recording) addDisplayMessages() error {
 		return errors.Join(err, plain.Close())
 	}
 	r.file = drawnFile
-	if r.writer, err = run.NewMCAPWriter(run.MCAPConfig{W: drawnFile, World: r.files}); err == nil {
+	if r.writer, err = recording.NewMCAPWriter(recording.MCAPConfig{W: drawnFile, World: r.files}); err == nil {
 		err = copyRecords(r.writer, plain)
 	}
 	return cmp.Or(err, plain.Close(), plainFile.Close(), os.Remove(plainFile.Name()))
 }
 
-func copyRecords(to run.Writer, from *run.File) error {
-	records, err := from.Reader(run.Options{Bodies: true})
+func copyRecords(to recording.Writer, from *recording.File) error {
+	records, err := from.Reader(recording.Options{Bodies: true})
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func copyRecords(to run.Writer, from *run.File) error {
 	}
 }
 
-func (r *recording) close(keep bool) error {
+func (r *trialRecording) close(keep bool) error {
 	if r.writer != nil {
 		r.err = cmp.Or(r.err, r.writer.Close())
 	}
@@ -133,7 +133,7 @@ func (r *recording) close(keep bool) error {
 }
 
 // publish gives the file its name. If another experiment has that, the name gets a checksum.
-func (r *recording) publish() error {
+func (r *trialRecording) publish() error {
 	// An empty file claims the name, since other processes may record into the same folder.
 	claim, err := os.OpenFile(r.path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 	switch {
@@ -149,11 +149,11 @@ func (r *recording) publish() error {
 }
 
 // holdsOtherTrial reports whether a path has a file other than a recording of the same trial.
-func holdsOtherTrial(path string, trial *run.Trial) bool {
+func holdsOtherTrial(path string, trial *recording.Trial) bool {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return false // the rename reports it
 	}
-	file, err := run.Open(path)
+	file, err := recording.Open(path)
 	if err != nil {
 		return true
 	}
@@ -167,8 +167,8 @@ func holdsOtherTrial(path string, trial *run.Trial) bool {
 }
 
 // describe returns what a recording stores about its trial.
-func (e *Experiment) describe(r *Result, robots []run.Motion) *run.Trial {
-	return &run.Trial{World: r.World, Seed: r.Seed, Parameters: r.Parameters, Experiment: e.checksum(), Digest: r.Digest, Robots: robots}
+func (e *Experiment) describe(r *Result, robots []recording.Motion) *recording.Trial {
+	return &recording.Trial{World: r.World, Seed: r.Seed, Parameters: r.Parameters, Experiment: e.checksum(), Digest: r.Digest, Robots: robots}
 }
 
 // checksum identifies the settings that decide what a trial records, except for its seed.
@@ -185,7 +185,7 @@ func (e *Experiment) checksum() string {
 }
 
 // sumFiles returns a checksum of a world's files and scenario.
-func sumFiles(w *run.World) []byte {
+func sumFiles(w *recording.World) []byte {
 	sum := sha256.New()
 	for _, f := range w.Files {
 		fmt.Fprintf(sum, "%q %d\n", f.Name, len(f.Data))

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/player/mcap"
+	"callboard/internal/mcap"
 )
 
 func TestRecordingHasDisplayMessages(t *testing.T) {

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/experiments/limiting"
-	"callboard/cmd/callboard/internal/support/safetext"
-	"callboard/subscribe/query"
+	"callboard/internal/safetext"
 )
 
 // Outcome is how a trial ended.

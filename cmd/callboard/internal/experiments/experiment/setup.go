@@ -5,7 +5,7 @@ import (
 
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/setup"
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 // setupWarnings returns the warnings about a set-up that need no trial. robots is nil if the

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/recording/query"
 	callboard "callboard/clients/go"
-	"callboard/subscribe/query"
 )
 
 var _ = func() bool {

@@ -7,7 +7,7 @@ import (
 	"math"
 	"testing"
 
-	"callboard/subscribe/query"
+	"callboard/bridge/recording/query"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"

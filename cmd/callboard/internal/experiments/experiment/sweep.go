@@ -11,9 +11,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"callboard/bridge/clip/folder"
+	"callboard/bridge/extensions/rules/clip/folder"
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/experiments/clips"
-	"callboard/player/run"
 )
 
 // Sweep runs every combination of a Config on every seed. One pool of workers serves all
@@ -23,7 +23,7 @@ type Sweep struct {
 	axes         []Variable
 	combinations int
 	first        *Experiment // of the smallest team
-	files        *run.World
+	files        *recording.World
 	filesSum     []byte
 	clips        *clips.Writer
 	warnings     warnings

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/cmd/callboard/internal/support/cores"
+	"callboard/internal/cores"
 )
 
 // busyCores returns the CPU time that a function used, divided by its wall time.

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"time"
 
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/experiments/lockstep"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/cmd/callboard/internal/support/cores"
+	"callboard/internal/cores"
 	"callboard/player"
-	"callboard/player/run"
 	"callboard/sim"
 	"callboard/sim/simdriver"
 )
@@ -25,13 +25,13 @@ type trial struct {
 	judge      judging
 	settings   []func(*player.Device) *player.Device // by robot; see annotator
 	odometer   odometer
-	robots     []run.Motion // at the end
+	robots     []recording.Motion // at the end
 	digest     digest
 	log        simulatorLog
-	controller controller     // nil without one
-	recording  *recording     // nil without one
-	clips      *clips.Run     // nil without any
-	pace       *lockstep.Pace // nil without Realtime
+	controller controller      // nil without one
+	recording  *trialRecording // nil without one
+	clips      *clips.Run      // nil without any
+	pace       *lockstep.Pace  // nil without Realtime
 	steps      int64
 	err        error // the first within a step
 
@@ -124,7 +124,7 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 	}
 	for i := range t.stepper.Robots() {
 		devices := t.devices(i)
-		t.recording.write(devices[0], run.Record{Kind: run.Up, Devices: devices})
+		t.recording.write(devices[0], recording.Record{Kind: recording.Up, Devices: devices})
 	}
 	return nil
 }
@@ -203,7 +203,7 @@ func (t *trial) Changed(robot int, d *player.Device) {
 		t.controller.Changed(d)
 	}
 	if t.recording != nil {
-		t.recording.write(d, run.Record{Kind: run.Known, Device: d, Header: player.Header{Timestamp: t.world.Seconds()}})
+		t.recording.write(d, recording.Record{Kind: recording.Known, Device: d, Header: player.Header{Timestamp: t.world.Seconds()}})
 	}
 }
 
@@ -223,6 +223,6 @@ func (t *trial) Arrive(robot int, r player.Reading) {
 	}
 	if t.recording != nil {
 		h := player.Header{Addr: r.Device.Addr, Type: player.Data, Subtype: r.Subtype, Timestamp: r.Time}
-		t.recording.write(r.Device, run.Record{Kind: run.Data, Device: r.Device, Header: h, Payload: r.Payload, Logged: time.UnixMicro(arrival)})
+		t.recording.write(r.Device, recording.Record{Kind: recording.Data, Device: r.Device, Header: h, Payload: r.Payload, Logged: time.UnixMicro(arrival)})
 	}
 }

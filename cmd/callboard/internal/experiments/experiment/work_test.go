@@ -15,8 +15,8 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/systemtest"
 	"callboard/player/playercfg"
-	"callboard/player/systemtest"
 	"callboard/sim/simdriver"
 	"callboard/worlds"
 )

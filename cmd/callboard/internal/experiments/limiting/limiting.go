@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/subscribe/query"
+	"callboard/bridge/recording/query"
 )
 
 // Why a limit applies.

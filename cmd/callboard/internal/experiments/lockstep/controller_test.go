@@ -18,8 +18,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/systemtest"
 	"callboard/player"
-	"callboard/player/systemtest"
 	"callboard/sim"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"

@@ -6,7 +6,7 @@ import (
 	"net"
 	"sync/atomic"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/overlay"
 	"callboard/bridge/push"
 	"callboard/bridge/robots"
@@ -92,7 +92,7 @@ func (e *endpoint) input(conn uint64, in overlay.Input) error {
 	})
 }
 
-func (e *endpoint) Connect(out attach.Outbox, _ string) uint64 {
+func (e *endpoint) Connect(out clientapi.Outbox, _ string) uint64 {
 	conn := overlay.Conn(e.lastConn.Add(1))
 	_ = e.do(func() error { // after the end, later calls fail too
 		e.controller.clients[conn] = &client{conn: conn, out: out}
@@ -102,7 +102,7 @@ func (e *endpoint) Connect(out attach.Outbox, _ string) uint64 {
 }
 
 // Disconnect ends the client's session, because no notification is kept for a resume.
-func (e *endpoint) Disconnect(conn uint64, how attach.Ending) {
+func (e *endpoint) Disconnect(conn uint64, how clientapi.Ending) {
 	_ = e.with(conn, func(from *client) error {
 		e.controller.input(from, &overlay.Disconnected{Conn: from.conn, Closed: how.Closed, Goodbye: true})
 		e.controller.blind.Disconnect(conn)
@@ -112,7 +112,7 @@ func (e *endpoint) Disconnect(conn uint64, how attach.Ending) {
 	})
 }
 
-func (e *endpoint) Hello(ctx context.Context, conn uint64, m protocol.Hello, _ attach.Grant) error {
+func (e *endpoint) Hello(ctx context.Context, conn uint64, m protocol.Hello, _ clientapi.Grant) error {
 	return e.with(conn, func(from *client) error {
 		from.sender = robots.ConnectionOf(ctx)
 		e.controller.hello(from, m)
@@ -150,14 +150,14 @@ func (e *endpoint) Task(_ context.Context, conn uint64, m any) error {
 	return errUnsupported
 }
 
-func (e *endpoint) Command(ctx context.Context, _ attach.Grant, m protocol.Command) (any, error) {
+func (e *endpoint) Command(ctx context.Context, _ clientapi.Grant, m protocol.Command) (any, error) {
 	return e.ask(func() (any, error) {
 		e.controller.eventLoop.acted = true
 		return e.controller.motion.Command(robots.ConnectionOf(ctx), m)
 	})
 }
 
-func (e *endpoint) List(_ context.Context, what string, _ attach.Grant) (any, error) {
+func (e *endpoint) List(_ context.Context, what string, _ clientapi.Grant) (any, error) {
 	return e.ask(func() (any, error) { return e.controller.list(what), nil })
 }
 

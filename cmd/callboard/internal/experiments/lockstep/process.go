@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/cmd/callboard/internal/support/procgroup"
+	"callboard/internal/procgroup"
 )
 
 // process is a shell command and its descendants.

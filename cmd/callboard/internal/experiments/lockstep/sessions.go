@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"callboard/bridge/attach"
+	"callboard/bridge/clientapi"
 	"callboard/bridge/overlay"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -23,7 +23,7 @@ const (
 type client struct {
 	conn          overlay.Conn
 	sender        string // identifies it to the motion owners
-	out           attach.Outbox
+	out           clientapi.Outbox
 	subscriptions []*subscribe.Subscription
 	sequence      string // the source of its notifications, as subscribed has named it
 	seq           uint64 // of the last notification

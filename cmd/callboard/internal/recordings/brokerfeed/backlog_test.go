@@ -7,19 +7,20 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
+	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
-	"callboard/player/run"
+	"callboard/internal/testing/memnet"
+	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
 )
 
 // record records what a client gets, and returns the recorder's warning of missing readings, or "".
-func record(r *rigtest.Rig, client *callboard.Client, duration time.Duration) string {
+func record(r *rig.Rig, client *callboard.Client, duration time.Duration) string {
 	log := r.NewLog("recorder")
 	ctx, cancel := context.WithTimeout(context.Background(), duration)
 	defer cancel()
 	feed := NewFeed(client, Subscriptions("run.log", nil, nil), log.Logger())
-	_ = feed.Run(ctx, func(*run.Record) {}) // it ends with ctx
+	_ = feed.Run(ctx, func(*recording.Record) {}) // it ends with ctx
 	feed.Wait()
 	for line := range strings.Lines(log.String()) {
 		if strings.Contains(line, "see callboard status") {
@@ -31,11 +32,11 @@ func record(r *rigtest.Rig, client *callboard.Client, duration time.Duration) st
 
 func TestRecorderWarnsOfReadingsThatAreStillInFlight(t *testing.T) {
 	for kbit, want := range map[int]bool{20: true, 10_000: false} {
-		rigtest.Simulate(t, func(t *testing.T) {
-			r := rigtest.Of(t)
-			row := r.Row(r.Player(&rigtest.Robot{Lasers: 8}).Table("r0"), "")
+		rig.Simulate(t, func(t *testing.T) {
+			r := rig.Of(t)
+			row := r.Row(r.Player(&rig.Robot{Lasers: 8}).Table("r0"), "")
 			row[1].AwaitRobots(1)
-			row[0].Cable.SetPath(row[1].Cable, rigtest.Path{Kbit: kbit})
+			row[0].Cable.SetPath(row[1].Cable, memnet.Path{Kbit: kbit})
 			if warning := record(r, r.Client(row[1]), 20*time.Second); (warning != "") != want {
 				t.Errorf("at %d kbit/s, the warning is %q", kbit, warning)
 			}
@@ -54,15 +55,15 @@ func TestRecorderWarnsOfALinkThatStalls(t *testing.T) {
 		"before the first reading":  {true, 0, "brokers=b1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			rigtest.Simulate(t, func(t *testing.T) {
-				r := rigtest.Of(t)
+			rig.Simulate(t, func(t *testing.T) {
+				r := rig.Of(t)
 				near, count := "", 1
 				if tt.hasNearRobot {
-					near, count = r.Player(&rigtest.Robot{Lasers: 1}).Table("near"), 2
+					near, count = r.Player(&rig.Robot{Lasers: 1}).Table("near"), 2
 				}
-				row := r.Row(near, r.Player(&rigtest.Robot{Lasers: 8}).Table("far"))
+				row := r.Row(near, r.Player(&rig.Robot{Lasers: 8}).Table("far"))
 				row[0].AwaitRobots(count)
-				time.AfterFunc(tt.stallsAfter, func() { row[1].Cable.SetPath(row[0].Cable, rigtest.Path{Delay: time.Minute}) })
+				time.AfterFunc(tt.stallsAfter, func() { row[1].Cable.SetPath(row[0].Cable, memnet.Path{Delay: time.Minute}) })
 				if warning := record(r, r.Client(row[0]), 8*time.Second); !strings.Contains(warning, tt.missing) {
 					t.Errorf("the warning is %q, want %s", warning, tt.missing)
 				}
@@ -74,11 +75,11 @@ func TestRecorderWarnsOfALinkThatStalls(t *testing.T) {
 // The broker answers across a link of 35 kbit/s or more. A link of 3 kbit/s goes down.
 func TestRecorderWarnsOfALinkThatSlowsDown(t *testing.T) {
 	for kbit, want := range map[int]string{3: "brokers=b1", 35: "robot=far", 40: "robot=far"} {
-		rigtest.Simulate(t, func(t *testing.T) {
-			r := rigtest.Of(t)
-			row := r.Row(r.Player(&rigtest.Robot{Lasers: 8}).Table("near"), r.Player(&rigtest.Robot{Lasers: 1}).Table("far"))
+		rig.Simulate(t, func(t *testing.T) {
+			r := rig.Of(t)
+			row := r.Row(r.Player(&rig.Robot{Lasers: 8}).Table("near"), r.Player(&rig.Robot{Lasers: 1}).Table("far"))
 			row[0].AwaitRobots(2)
-			time.AfterFunc(3*time.Second, func() { row[1].Cable.SetPath(row[0].Cable, rigtest.Path{Kbit: kbit}) })
+			time.AfterFunc(3*time.Second, func() { row[1].Cable.SetPath(row[0].Cable, memnet.Path{Kbit: kbit}) })
 			if warning := record(r, r.Client(row[0]), 20*time.Second); !strings.Contains(warning, want) {
 				t.Errorf("at %d kbit/s, the warning is %q", kbit, warning)
 			}
@@ -87,12 +88,12 @@ func TestRecorderWarnsOfALinkThatSlowsDown(t *testing.T) {
 }
 
 func TestRecorderWarnsOfItsOwnSlowLink(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		r := rigtest.Of(t)
-		broker := r.Broker("b0", r.Player(&rigtest.Robot{Lasers: 8}).Table("r0"))
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		broker := r.Broker("b0", r.Player(&rig.Robot{Lasers: 8}).Table("r0"))
 		broker.AwaitRobots(1)
 		host := r.NewHost()
-		broker.Cable.SetPath(host.Cable, rigtest.Path{Kbit: 200})
+		broker.Cable.SetPath(host.Cable, memnet.Path{Kbit: 200})
 		client, err := host.Connect(t.Context(), callboard.Config{Brokers: []string{broker.URL}})
 		r.Must(err)
 		if warning := record(r, client, 20*time.Second); !strings.Contains(warning, "robot=r0") {
@@ -102,13 +103,13 @@ func TestRecorderWarnsOfItsOwnSlowLink(t *testing.T) {
 }
 
 func TestADepartedRobotIsNotMissing(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		r := rigtest.Of(t)
-		departing := r.Player(&rigtest.Robot{Lasers: 1})
-		row := r.Row("", departing.Table("gone")+r.Player(&rigtest.Robot{Lasers: 1}).Table("busy"))
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		departing := r.Player(&rig.Robot{Lasers: 1})
+		row := r.Row("", departing.Table("gone")+r.Player(&rig.Robot{Lasers: 1}).Table("busy"))
 		row[0].AwaitRobots(2)
 		time.AfterFunc(3*time.Second, departing.Stop)
-		time.AfterFunc(17*time.Second, func() { row[1].Cable.SetPath(row[0].Cable, rigtest.Path{Delay: time.Minute}) })
+		time.AfterFunc(17*time.Second, func() { row[1].Cable.SetPath(row[0].Cable, memnet.Path{Delay: time.Minute}) })
 		if warning := record(r, r.Client(row[0]), 20*time.Second); !strings.Contains(warning, "robot=busy missing_seconds=3") {
 			t.Errorf("the warning is %q", warning)
 		}
@@ -116,9 +117,9 @@ func TestADepartedRobotIsNotMissing(t *testing.T) {
 }
 
 func TestABrokerThatReturnsWithoutItsStoreGivesNoWarning(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		r := rigtest.Of(t)
-		row := r.Row("", r.Player(&rigtest.Robot{Lasers: 1}).Table("far"))
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		row := r.Row("", r.Player(&rig.Robot{Lasers: 1}).Table("far"))
 		row[0].AwaitRobots(1)
 		row[1].Stop()
 		r.Must(os.RemoveAll(row[1].DataDir()))
@@ -133,13 +134,13 @@ func TestABrokerThatReturnsWithoutItsStoreGivesNoWarning(t *testing.T) {
 func TestRecorderWarnsOfARobotThatReturnsAtTheEnd(t *testing.T) {
 	const detached, attached = "detached", "attached"
 	for _, states := range [][]string{{protocol.RobotAway}, {protocol.RobotAway, protocol.RobotUp}, {detached}, {detached, attached}} {
-		rigtest.Simulate(t, func(t *testing.T) {
-			r := rigtest.Of(t)
-			broker := r.Broker("b0", r.Player(&rigtest.Robot{Lasers: 8}).Table("r0"))
+		rig.Simulate(t, func(t *testing.T) {
+			r := rig.Of(t)
+			broker := r.Broker("b0", r.Player(&rig.Robot{Lasers: 8}).Table("r0"))
 			broker.AwaitRobots(1)
 			log := r.NewLog("recorder")
 			source := NewFeed(r.Client(broker), nil, log.Logger()).source
-			source.put = func(*run.Record) {}
+			source.put = func(*recording.Record) {}
 			source.startedAt = time.Now()
 			r.Must(source.list(t.Context()))
 			robot := source.robot("r0")
@@ -168,8 +169,8 @@ func TestRecorderWarnsOfARobotThatReturnsAtTheEnd(t *testing.T) {
 
 func TestAnEarlierOutageGivesNoWarningOfAnIdleRobot(t *testing.T) {
 	for _, isOwnLink := range []bool{true, false} {
-		rigtest.Simulate(t, func(t *testing.T) {
-			r := rigtest.Of(t)
+		rig.Simulate(t, func(t *testing.T) {
+			r := rig.Of(t)
 			row := r.Row("", "")
 			host := r.NewHost()
 			client, err := host.Connect(t.Context(), callboard.Config{Brokers: []string{row[0].URL}})
@@ -182,8 +183,8 @@ func TestAnEarlierOutageGivesNoWarningOfAnIdleRobot(t *testing.T) {
 			time.AfterFunc(3*time.Second, func() {
 				r.Must(publisher.Publish(t.Context(), callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}))
 			})
-			time.AfterFunc(5*time.Second, func() { peer.SetPath(row[0].Cable, rigtest.Path{Delay: 20 * time.Second}) })
-			time.AfterFunc(25*time.Second, func() { peer.SetPath(row[0].Cable, rigtest.Path{}) })
+			time.AfterFunc(5*time.Second, func() { peer.SetPath(row[0].Cable, memnet.Path{Delay: 20 * time.Second}) })
+			time.AfterFunc(25*time.Second, func() { peer.SetPath(row[0].Cable, memnet.Path{}) })
 			if warning := record(r, client, 2*time.Minute); warning != "" {
 				t.Errorf("with its own link stalled (%v), the warning is %q", isOwnLink, warning)
 			}
@@ -193,9 +194,9 @@ func TestAnEarlierOutageGivesNoWarningOfAnIdleRobot(t *testing.T) {
 
 // The last delayed packet arrives at 45 s, so the client reconnects just before the end.
 func TestAReadingAfterAnOutageEndsTheWarningOfAnIdleRobot(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		r := rigtest.Of(t)
-		broker := r.Broker("b0", r.Player(&rigtest.Robot{Lasers: 1}).Table("busy"))
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		broker := r.Broker("b0", r.Player(&rig.Robot{Lasers: 1}).Table("busy"))
 		broker.AwaitRobots(1)
 		host := r.NewHost()
 		client, err := host.Connect(t.Context(), callboard.Config{Brokers: []string{broker.URL}})
@@ -204,8 +205,8 @@ func TestAReadingAfterAnOutageEndsTheWarningOfAnIdleRobot(t *testing.T) {
 		time.AfterFunc(3*time.Second, func() {
 			r.Must(publisher.Publish(t.Context(), callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}))
 		})
-		time.AfterFunc(5*time.Second, func() { host.Cable.SetPath(broker.Cable, rigtest.Path{Delay: 20 * time.Second}) })
-		time.AfterFunc(25*time.Second, func() { host.Cable.SetPath(broker.Cable, rigtest.Path{}) })
+		time.AfterFunc(5*time.Second, func() { host.Cable.SetPath(broker.Cable, memnet.Path{Delay: 20 * time.Second}) })
+		time.AfterFunc(25*time.Second, func() { host.Cable.SetPath(broker.Cable, memnet.Path{}) })
 		if warning := record(r, client, 50*time.Second); warning != "" {
 			t.Errorf("the warning is %q", warning)
 		}
@@ -214,8 +215,8 @@ func TestAReadingAfterAnOutageEndsTheWarningOfAnIdleRobot(t *testing.T) {
 
 // A robot that sends rarely is silent, but its readings are not on their way.
 func TestAnIdleRobotGivesNoWarning(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		r := rigtest.Of(t)
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
 		row := r.Row("", "")
 		publisher := r.Client(row[0])
 		absent := r.Client(row[0])
@@ -236,8 +237,8 @@ func TestAnIdleRobotGivesNoWarning(t *testing.T) {
 
 // The readings of a slow simulator fall behind real time, and some always await their acknowledgement.
 func TestASlowSimulatorGivesNoWarning(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		r := rigtest.Of(t)
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
 		broker := r.Broker("b0", "")
 		publisher := r.Client(broker)
 		fields := map[string]any{}
@@ -265,13 +266,13 @@ func TestASlowSimulatorGivesNoWarning(t *testing.T) {
 }
 
 func TestRecorderPassesOnTheBrokersWarning(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		r := rigtest.Of(t)
-		broker := r.Broker("b0", r.Player(&rigtest.Robot{}).Table("r0"))
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		broker := r.Broker("b0", r.Player(&rig.Robot{}).Table("r0"))
 		log := r.NewLog("recorder")
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
-		_ = NewFeed(r.Client(broker), Subscriptions("run.mcap", []string{"typo"}, nil), log.Logger()).Run(ctx, func(*run.Record) {}) // it ends with ctx
+		_ = NewFeed(r.Client(broker), Subscriptions("run.mcap", []string{"typo"}, nil), log.Logger()).Run(ctx, func(*recording.Record) {}) // it ends with ctx
 		if strings.Count(log.String(), "no registered robot can match") != 1 {
 			t.Errorf("the log is %q", log)
 		}

@@ -4,16 +4,16 @@ import (
 	"context"
 	"reflect"
 
+	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
 	"callboard/player"
-	"callboard/player/run"
 )
 
 // update replaces a device, and records the change if its robot is up.
 func (b *brokerSource) update(r *brokerRobot, d *player.Device) {
 	r.devices[d.Addr.String()] = d
 	if r.up {
-		b.tell(r, run.Record{Kind: run.Known, Device: d})
+		b.tell(r, recording.Record{Kind: recording.Known, Device: d})
 	}
 }
 

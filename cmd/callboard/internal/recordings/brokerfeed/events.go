@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/run"
 )
 
 // customSubtype is that of every custom reading.
@@ -49,7 +49,7 @@ func (b *brokerSource) takeCurrentEvent(r *brokerRobot, n *callboard.Notificatio
 	}
 	r.heard[d.Addr.String()] = true
 	header := player.Header{Addr: d.Addr, Type: player.Data, Subtype: customSubtype, Timestamp: n.Time}
-	r.current = append(r.current, run.Record{Kind: run.Data, Device: d, Header: header, Payload: customData(fields)})
+	r.current = append(r.current, recording.Record{Kind: recording.Data, Device: d, Header: header, Payload: customData(fields)})
 	if r.player != "" { // its next message shows its clock
 		return
 	}

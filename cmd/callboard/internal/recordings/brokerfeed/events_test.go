@@ -9,16 +9,16 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/rigtest"
+	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 	"callboard/player/iface"
-	"callboard/player/run"
 
 	"github.com/google/go-cmp/cmp"
 )
 
 func TestRecordingBeginsWithCurrentEvents(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
 		must := func(err error) {
 			t.Helper()
 			if err != nil {
@@ -32,7 +32,7 @@ func TestRecordingBeginsWithCurrentEvents(t *testing.T) {
 		events := config.Device{Timing: config.Timing{Events: new(true)}}
 		c.Robots = map[string]config.Robot{"door": {Published: true, Devices: map[string]config.Device{"custom": events}}}
 		c.Complete()
-		broker, err := rigtest.Of(t).NewBridge(bridge.Config{Config: c})
+		broker, err := rig.Of(t).NewBridge(bridge.Config{Config: c})
 		must(err)
 		var running sync.WaitGroup
 		defer running.Wait()
@@ -40,7 +40,7 @@ func TestRecordingBeginsWithCurrentEvents(t *testing.T) {
 		defer cancel()
 		running.Go(func() { _ = broker.Run(ctx) })
 		connect := func() *callboard.Client {
-			client, err := rigtest.Of(t).Connect(ctx, callboard.Config{Brokers: []string{broker.WebSocketURL()}})
+			client, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{broker.WebSocketURL()}})
 			must(err)
 			return client
 		}
@@ -50,7 +50,7 @@ func TestRecordingBeginsWithCurrentEvents(t *testing.T) {
 		time.Sleep(time.Minute)
 
 		var got [][]iface.CustomField
-		recording, stop := context.WithTimeout(ctx, 3*time.Second)
+		limited, stop := context.WithTimeout(ctx, 3*time.Second)
 		defer stop()
 		source := NewFeed(connect(), Subscriptions("run.mcap", nil, nil), slog.New(slog.DiscardHandler)).Run
 		running.Go(func() {
@@ -59,7 +59,7 @@ func TestRecordingBeginsWithCurrentEvents(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		err = source(recording, func(r *run.Record) {
+		err = source(limited, func(r *recording.Record) {
 			if data, isCustom := r.Payload.(*iface.CustomData); isCustom {
 				got = append(got, data.Fields)
 				if age := float64(r.Logged.Unix()) - r.Header.Timestamp; age > 1 {

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
+	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
 	"callboard/player"
-	"callboard/player/run"
 )
 
 // Feed supplies a recorder with what a client of a broker receives.
@@ -28,7 +28,7 @@ func NewFeed(client *callboard.Client, asked []callboard.Subscription, log *slog
 
 // Run is a record.Config.Source. Its warnings of losses need the brokers, so they follow in the
 // background, while the recorder closes its file.
-func (f *Feed) Run(ctx context.Context, put func(*run.Record)) error {
+func (f *Feed) Run(ctx context.Context, put func(*recording.Record)) error {
 	b := f.source
 	b.put = put
 	b.startedAt = time.Now()

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/brokerapi"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/cmd/callboard/internal/support/brokerapi"
-	"callboard/player/run"
 )
 
 const (
@@ -29,7 +29,7 @@ const (
 // Files returns what to store with a recording of a broker: its scenario, and its floor
 // plans unless a world is given. The broker's zones override those of the given world.
 // The result is nil if there is nothing to store.
-func Files(ctx context.Context, client *callboard.Client, config callboard.Config, given *run.World, log *slog.Logger) (*run.World, error) {
+func Files(ctx context.Context, client *callboard.Client, config callboard.Config, given *recording.World, log *slog.Logger) (*recording.World, error) {
 	files, err := given, error(nil)
 	if given == nil {
 		if files, err = brokerPlans(ctx, client, config, log); err != nil {
@@ -45,7 +45,7 @@ func Files(ctx context.Context, client *callboard.Client, config callboard.Confi
 }
 
 // brokerScenario returns the broker's scenario with the zones of a world, which may be nil.
-func brokerScenario(ctx context.Context, c callboard.Config, world *run.World) ([]byte, error) {
+func brokerScenario(ctx context.Context, c callboard.Config, world *recording.World) ([]byte, error) {
 	text, err := get(ctx, c, "scenario", "")
 	if err != nil {
 		return nil, err
@@ -68,7 +68,7 @@ func brokerScenario(ctx context.Context, c callboard.Config, world *run.World) (
 
 // brokerPlans returns the floor plans that a broker has of its robots' worlds, to be
 // kept with what is recorded; nil: there are none.
-func brokerPlans(ctx context.Context, client *callboard.Client, config callboard.Config, log *slog.Logger) (*run.World, error) {
+func brokerPlans(ctx context.Context, client *callboard.Client, config callboard.Config, log *slog.Logger) (*recording.World, error) {
 	notice := time.AfterFunc(noticeAfter, func() {
 		log.Warn("the recording has not started yet; waiting for the broker's floor plans")
 	})
@@ -88,14 +88,14 @@ func brokerPlans(ctx context.Context, client *callboard.Client, config callboard
 		}
 	}
 	slices.Sort(worlds)
-	var kept run.World
+	var kept recording.World
 	for _, world := range slices.Compact(worlds) {
 		plan, err := get(ctx, config, "worlds/", world)
 		switch {
 		case err != nil:
 			log.Warn("the floor plan of a world is not recorded", "world", world, "err", err)
 		case plan != nil:
-			kept.Files = append(kept.Files, run.PlanFile(world, plan))
+			kept.Files = append(kept.Files, recording.PlanFile(world, plan))
 		}
 	}
 	if len(kept.Files) == 0 {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
-	"callboard/player/run"
 )
 
 func TestBrokerWithoutUsableScenario(t *testing.T) {
@@ -20,7 +20,7 @@ func TestBrokerWithoutUsableScenario(t *testing.T) {
 		broker := httptest.NewServer(handler)
 		defer broker.Close()
 		var log strings.Builder
-		given := &run.World{}
+		given := &recording.World{}
 		config := callboard.Config{Brokers: []string{"ws://" + broker.Listener.Addr().String() + "/ws"}}
 		got, err := Files(t.Context(), nil, config, given, slog.New(slog.NewTextHandler(&log, nil)))
 		if got != given || err != nil || !strings.Contains(log.String(), want) {

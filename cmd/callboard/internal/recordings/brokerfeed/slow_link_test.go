@@ -10,17 +10,17 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
+	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
-	"callboard/player/run"
+	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
 )
 
 // brokerOfWorlds starts a broker that reads one robot, WORLD-r0, in each world.
-func brokerOfWorlds(r *rigtest.Rig, worlds ...string) *callboard.Client {
+func brokerOfWorlds(r *rig.Rig, worlds ...string) *callboard.Client {
 	var tables string
 	for _, world := range worlds {
-		tables += r.Player(&rigtest.Robot{}).Table(world+"-r0") + fmt.Sprintf("world = %q\n", world)
+		tables += r.Player(&rig.Robot{}).Table(world+"-r0") + fmt.Sprintf("world = %q\n", world)
 	}
 	broker := r.Broker("b1", tables)
 	time.Sleep(5 * time.Second)
@@ -29,8 +29,8 @@ func brokerOfWorlds(r *rigtest.Rig, worlds ...string) *callboard.Client {
 
 func TestRecorderSaysThatItAwaitsFloorPlans(t *testing.T) {
 	for delay, want := range map[time.Duration]int{time.Second: 0, 5 * time.Second: 1} {
-		rigtest.Simulate(t, func(t *testing.T) {
-			r := rigtest.Of(t)
+		rig.Simulate(t, func(t *testing.T) {
+			r := rig.Of(t)
 			client := brokerOfWorlds(r, "a")
 			config := callboard.Config{Brokers: []string{"ws://127.0.0.1:1/ws"}}
 			config.Dial = func(context.Context, string, string) (net.Conn, error) {
@@ -49,14 +49,14 @@ func TestRecorderSaysThatItAwaitsFloorPlans(t *testing.T) {
 }
 
 func TestOneListServesRobotsThatCameUpTogether(t *testing.T) {
-	rigtest.Simulate(t, func(t *testing.T) {
-		r := rigtest.Of(t)
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
 		client := brokerOfWorlds(r, "a", "b", "c")
 		log := r.NewLog("recorder")
 		var up []string
 		source := NewFeed(client, nil, log.Logger()).source
-		source.put = func(record *run.Record) {
-			if record.Kind == run.Up && len(record.Devices) > 0 {
+		source.put = func(record *recording.Record) {
+			if record.Kind == recording.Up && len(record.Devices) > 0 {
 				up = append(up, record.Robot)
 			}
 		}

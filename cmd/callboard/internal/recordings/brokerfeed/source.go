@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"callboard/bridge/node"
+	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/run"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -36,7 +36,7 @@ type brokerSource struct {
 	client *callboard.Client
 	asked  []callboard.Subscription // the first asks for messages
 	log    *slog.Logger
-	put    func(*run.Record)
+	put    func(*recording.Record)
 	robots map[string]*brokerRobot
 	ports  uint32                    // given so far
 	told   map[player.Interface]bool // interfaces of which something was left out
@@ -54,8 +54,8 @@ type brokerRobot struct {
 	broker              string // that reads it
 	port                uint32 // in the recording: a broker does not tell the server's
 	devices             map[string]*player.Device
-	heard               map[string]bool // devices that have sent a reading
-	current             []run.Record    // events from before the recording, until they are stamped
+	heard               map[string]bool    // devices that have sent a reading
+	current             []recording.Record // events from before the recording, until they are stamped
 	up                  bool
 	isAway              bool   // nothing has been heard of it since it left
 	state               string // as listed last; "" if it has not been listed since it left
@@ -179,7 +179,7 @@ func (b *brokerSource) take(ctx context.Context, event callboard.Event) error {
 		b.log.Warn("the broker dropped readings", "source", e.Source, "why", e.Why)
 		for _, r := range b.robots {
 			if r.up {
-				b.tell(r, run.Record{Kind: run.Lost})
+				b.tell(r, recording.Record{Kind: recording.Lost})
 			}
 		}
 	case *callboard.Failure:
@@ -191,7 +191,7 @@ func (b *brokerSource) take(ctx context.Context, event callboard.Event) error {
 }
 
 // tell puts a record of a robot.
-func (b *brokerSource) tell(r *brokerRobot, rec run.Record) {
+func (b *brokerSource) tell(r *brokerRobot, rec recording.Record) {
 	rec.Robot, rec.World, rec.Player, rec.Logged = r.name, r.world, r.player, time.Now()
 	b.put(&rec)
 }
@@ -201,7 +201,7 @@ func (b *brokerSource) begin(r *brokerRobot) {
 	if r.state != protocol.RobotUp {
 		b.log.Warn("the broker did not list a robot as up; it may be recorded without its world and geometry", "robot", r.name)
 	}
-	up := run.Record{Kind: run.Up}
+	up := recording.Record{Kind: recording.Up}
 	for _, d := range r.devices {
 		up.Devices = append(up.Devices, d)
 	}
@@ -280,7 +280,7 @@ func (b *brokerSource) message(r *brokerRobot, m *player.Message, object []byte)
 			r.delay.take(h.Timestamp)
 		}
 		b.recordCurrentEvents(r, h.Timestamp)
-		b.tell(r, run.Record{Kind: run.Data, Device: d, Header: h, Payload: payload, Object: object})
+		b.tell(r, recording.Record{Kind: recording.Data, Device: d, Header: h, Payload: payload, Object: object})
 		return nil
 	}
 	next := *d
@@ -333,10 +333,10 @@ func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 		r.isAway = true
 		if r.up {
 			r.up = false
-			b.tell(r, run.Record{Kind: run.Down})
+			b.tell(r, recording.Record{Kind: recording.Down})
 		}
 	case protocol.RobotOverflow:
-		rec := run.Record{Kind: run.Lost}
+		rec := recording.Record{Kind: recording.Lost}
 		if e.Lost != nil {
 			rec.Count = *e.Lost
 		}

@@ -7,12 +7,12 @@ import (
 	"cmp"
 	"strconv"
 
+	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/recordings/scanmap"
 	"callboard/sim"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
 

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"testing"
 
+	"callboard/bridge/recording/query"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 )
 
 // The PNG has the size of its panels and the expected colours on white.

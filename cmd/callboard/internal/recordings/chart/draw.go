@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/font"

@@ -7,7 +7,7 @@ import (
 	"image/color"
 	"math"
 
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/palette"

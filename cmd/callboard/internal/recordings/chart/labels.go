@@ -5,7 +5,7 @@ package chart
 import (
 	"unicode/utf8"
 
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 )
 
 // Lengths of a robot's label, in characters.

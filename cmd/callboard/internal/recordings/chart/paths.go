@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/plotter"

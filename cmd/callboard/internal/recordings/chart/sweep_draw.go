@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/vg"

@@ -9,9 +9,9 @@ import (
 	"image/png"
 	"testing"
 
+	"callboard/bridge/recording/query"
 	"callboard/sim"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 
 	"github.com/google/go-cmp/cmp"
 )

@@ -10,10 +10,10 @@ import (
 	"math"
 	"slices"
 
-	"callboard/bridge/search"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/search"
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
-	"callboard/player/run"
 )
 
 // Run is recordings that belong on one timeline.
@@ -91,7 +91,7 @@ func (r Run) Recordings() []Run {
 func withParts(first *file, files []*file, taken map[*file]bool) (r Run) {
 	for next, n := first, 2; ; n++ {
 		r.Sources, r.files, taken[next] = append(r.Sources, next.Source), append(r.files, next), true
-		name := run.PartName(first.File.Name(), n)
+		name := recording.PartName(first.File.Name(), n)
 		i := slices.IndexFunc(files, func(f *file) bool { return f.continued && !taken[f] && f.File.Name() == name })
 		if i < 0 || overlap(append(slices.Clone(r.files), files[i])) {
 			return r
@@ -115,16 +115,16 @@ func scan(ctx context.Context, s search.Source) (*file, error) {
 		case errors.As(err, new(*problem.Problem)): // the search reports it
 		case err != nil:
 			return f, nil // likewise, after the results before it
-		case rec.Kind == run.Up:
+		case rec.Kind == recording.Up:
 			f.continued = f.continued || rec.Continued
-		case rec.Kind == run.Data:
+		case rec.Kind == recording.Data:
 			f.add(rec)
 		}
 	}
 	return nil, ctx.Err()
 }
 
-func (f *file) add(rec *run.Record) {
+func (f *file) add(rec *recording.Record) {
 	robot, d, t := rec.Robot, Device{rec.Header.Interf, rec.Header.Index}, rec.Header.Timestamp
 	if t != t {
 		return
@@ -144,7 +144,7 @@ func (f *file) add(rec *run.Record) {
 	f.addArrival(rec)
 }
 
-func (f *file) addArrival(rec *run.Record) {
+func (f *file) addArrival(rec *recording.Record) {
 	arrival := float64(rec.Logged.UnixMicro()) / 1e6
 	// MCAP has the timestamp in place of an unknown arrival time.
 	if rec.Logged.IsZero() || math.Abs(arrival-rec.Header.Timestamp) < 2e-6 {

@@ -3,10 +3,10 @@ package scanmap
 import (
 	"math"
 
-	"callboard/bridge/search"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/search"
 	"callboard/player"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
 

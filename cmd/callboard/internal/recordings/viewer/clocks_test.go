@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/recording/replay"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/player/replay"
 )
 
 func TestResultsOfALaterClockAreOnTheTimeline(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/recording"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/run"
 )
 
 // commandedValues maps the expressions of a measured velocity to the same part of a commanded one.
@@ -48,7 +48,7 @@ func (v *Viewer) commandedLines(expression string, names []string) (lines []*lin
 
 // commandedSteps returns the changes of a commanded value. It is NaN during other motions, such as goals.
 // Of the commands between two readings, the last one counts.
-func commandedSteps(commands []run.SentCommand, value func(iface.Pose2D) float64) (steps [][2]float64, err error) {
+func commandedSteps(commands []recording.SentCommand, value func(iface.Pose2D) float64) (steps [][2]float64, err error) {
 	form, _ := iface.Lookup(player.InterfacePosition2D, player.Command, iface.CmdPosition2DVel)
 	for _, c := range commands {
 		toBase := c.Interface == player.InterfacePosition2D.String()

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"callboard/player/replay"
+	"callboard/bridge/recording/replay"
 )
 
 // Failure is the event that a recording was kept for: the failure of a run, or the event of a clip.

@@ -3,10 +3,10 @@ package viewer
 import (
 	"context"
 
-	"callboard/bridge/search"
-	fileproblem "callboard/player/problem"
-	"callboard/player/run"
-	"callboard/subscribe/query"
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/search"
+	fileproblem "callboard/internal/problem"
 )
 
 // judging returns the query for the scenario's rules, or nil if it has none.
@@ -38,7 +38,7 @@ func (v *Viewer) Judge(ctx context.Context) (query.Verdict, error) {
 		return query.Verdict{}, err
 	}
 	damaged := false
-	noteDamage := func(p *fileproblem.Problem) { damaged = damaged || run.IsDamage(p) }
+	noteDamage := func(p *fileproblem.Problem) { damaged = damaged || recording.IsDamage(p) }
 	result, err := v.search(ctx, search.Config{Query: q, Problem: noteDamage})
 	if err == nil && damaged {
 		err = result.ApplyDamage(v.searchSources(), false, 0)

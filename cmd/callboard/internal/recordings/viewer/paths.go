@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"callboard/bridge/search"
-	"callboard/subscribe/query"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/search"
 	"callboard/subscribe/view"
 )
 

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/search"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/search"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
 

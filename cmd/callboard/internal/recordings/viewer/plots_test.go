@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/recording/replay"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/player/replay"
 
 	"github.com/google/go-cmp/cmp"
 )

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"callboard/bridge"
-	"callboard/bridge/search"
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/replay"
+	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player"
-	"callboard/player/replay"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/query"
 )
 
 // maxMarks bounds what a condition is said to have found in a run.

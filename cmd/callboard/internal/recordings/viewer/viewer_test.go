@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/replay"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playerlog"
-	"callboard/player/replay"
-	"callboard/player/run"
 	"callboard/subscribe/protocol"
 
 	"github.com/google/go-cmp/cmp"
@@ -41,7 +41,7 @@ func sawtooth(t *testing.T) replay.Source {
 	if err := os.WriteFile(name, out.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	f, err := run.Open(name)
+	f, err := recording.Open(name)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/cmd/callboard/internal/support/newfiles"
+	"callboard/internal/newfiles"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 )

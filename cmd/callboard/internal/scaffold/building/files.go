@@ -14,7 +14,7 @@ import (
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/cmd/callboard/internal/experiments/picture"
 	"callboard/cmd/callboard/internal/scenarios/stagecfg"
-	"callboard/cmd/callboard/internal/support/newfiles"
+	"callboard/internal/newfiles"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 	"callboard/worlds"

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/scaffold/netplan"
+	"callboard/internal/lexer"
+	"callboard/internal/problem"
 	"callboard/player/playercfg"
-	"callboard/player/problem"
-	"callboard/player/problem/lexer"
 )
 
 // pathOptions are the options that Player's drivers read relative to the configuration, by driver.

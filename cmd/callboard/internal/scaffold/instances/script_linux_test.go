@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // standIn is player and callboard. It reports its arguments on file descriptor 3, and keeps that open while it lives.

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"callboard/internal/problem"
 	"callboard/player/playercfg"
-	"callboard/player/problem"
 )
 
 // Source is a Player configuration that simulates a Stage world.

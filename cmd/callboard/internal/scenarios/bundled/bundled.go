@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/player/run"
+	"callboard/bridge/recording"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
 )
@@ -45,12 +45,12 @@ func WithZones(name string, zones map[string][][2]float64) map[string][][2]float
 }
 
 // Load returns a bundled world and the files that it consists of, the world file first.
-func Load(b worlds.Bundle) (*worldfile.World, []run.WorldFile, error) {
-	var files []run.WorldFile
+func Load(b worlds.Bundle) (*worldfile.World, []recording.WorldFile, error) {
+	var files []recording.WorldFile
 	world, problems := worldfile.Load(func(name string) ([]byte, error) {
 		data, err := worlds.Open(name)
-		if err == nil && !slices.ContainsFunc(files, func(f run.WorldFile) bool { return f.Name == name }) {
-			files = append(files, run.WorldFile{Name: name, Data: data})
+		if err == nil && !slices.ContainsFunc(files, func(f recording.WorldFile) bool { return f.Name == name }) {
+			files = append(files, recording.WorldFile{Name: name, Data: data})
 		}
 		return data, err
 	}, b.File)

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/stagecfg"
-	"callboard/cmd/callboard/internal/support/newfiles"
-	"callboard/player/run"
+	"callboard/internal/newfiles"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
 )
@@ -36,12 +36,12 @@ func Export(b worlds.Bundle, dir string) ([]string, error) {
 
 // exportedFiles returns a world and the files that Export writes. It generates the Player
 // configuration of a world that has none.
-func exportedFiles(b worlds.Bundle) (*worldfile.World, []run.WorldFile, error) {
+func exportedFiles(b worlds.Bundle) (*worldfile.World, []recording.WorldFile, error) {
 	world, files, err := Load(b)
 	if err != nil {
 		return nil, nil, err
 	}
-	cfg := run.WorldFile{Name: nameOf(b) + ".cfg"}
+	cfg := recording.WorldFile{Name: nameOf(b) + ".cfg"}
 	if cfg.Data, err = worlds.Open(cfg.Name); err != nil {
 		cfg.Data, err = stagecfg.Generate(world, b.File, stagecfg.DefaultPort)
 	}
@@ -50,10 +50,10 @@ func exportedFiles(b worlds.Bundle) (*worldfile.World, []run.WorldFile, error) {
 }
 
 // configurations returns a world's broker configuration, rules, configuration for real Stage and zones, if it has any.
-func configurations(b worlds.Bundle) (files []run.WorldFile) {
+func configurations(b worlds.Bundle) (files []recording.WorldFile) {
 	for _, name := range []string{nameOf(b) + ".toml", nameOf(b) + "-rules.toml", nameOf(b) + "-stage.cfg"} {
 		if data, err := worlds.Open(name); err == nil {
-			files = append(files, run.WorldFile{Name: name, Data: data})
+			files = append(files, recording.WorldFile{Name: name, Data: data})
 		}
 	}
 	if len(b.Zones) == 0 {
@@ -67,5 +67,5 @@ func configurations(b worlds.Bundle) (files []run.WorldFile) {
 		}
 		text = fmt.Appendf(text, "%s = [%s]\n", zone, strings.Join(corners, ", "))
 	}
-	return append(files, run.WorldFile{Name: nameOf(b) + "-zones.toml", Data: text})
+	return append(files, recording.WorldFile{Name: nameOf(b) + "-zones.toml", Data: text})
 }

@@ -6,9 +6,9 @@ import (
 	"io"
 	"slices"
 
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/problem"
-	"callboard/player/run"
+	"callboard/bridge/recording"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
 )
 
 const bagTypes = "expected LaserScan, MultiEchoLaserScan, Odometry, Range, Imu, NavSatFix or BatteryState messages"
@@ -16,17 +16,17 @@ const bagTypes = "expected LaserScan, MultiEchoLaserScan, Odometry, Range, Imu, 
 // JoinBags makes the ROS bags among some files share their transforms, as they
 // do in a query. It returns a function that closes them.
 func (k *Checker) JoinBags(names []string) (closeAll func()) {
-	k.bags = map[string]*run.File{}
-	var files []*run.File
+	k.bags = map[string]*recording.File{}
+	var files []*recording.File
 	for _, name := range names {
-		if k.bags[name] != nil || !run.IsBag(name) {
+		if k.bags[name] != nil || !recording.IsBag(name) {
 			continue
 		}
 		if f, err := k.openBag(name); err == nil { // File reports the error
 			k.bags[name], files = f, append(files, f)
 		}
 	}
-	run.Join(files...)
+	recording.Join(files...)
 	return func() {
 		for _, f := range files {
 			_ = f.Close()
@@ -34,8 +34,8 @@ func (k *Checker) JoinBags(names []string) (closeAll func()) {
 	}
 }
 
-func (k *Checker) openBag(name string) (*run.File, error) {
-	f, err := run.Open(name)
+func (k *Checker) openBag(name string) (*recording.File, error) {
+	f, err := recording.Open(name)
 	if err == nil && k.PrepareBag != nil {
 		k.PrepareBag(f)
 	}
@@ -61,7 +61,7 @@ func (k *Checker) bag(name string) {
 	}
 	s, err := k.bagReadings(f)
 	topics, fromTF := f.Topics()
-	hasValues := func(t run.Topic) bool { return t.Queryable && t.Messages > 0 }
+	hasValues := func(t recording.Topic) bool { return t.Queryable && t.Messages > 0 }
 	switch {
 	case err != nil:
 		k.fault(name, err)
@@ -87,8 +87,8 @@ func (k *Checker) bag(name string) {
 }
 
 // bagReadings counts the readings and reports the problems.
-func (k *Checker) bagReadings(f *run.File) (*runSurvey, error) {
-	r, err := f.Reader(run.Options{})
+func (k *Checker) bagReadings(f *recording.File) (*runSurvey, error) {
+	r, err := f.Reader(recording.Options{})
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +112,7 @@ func (k *Checker) bagReadings(f *run.File) (*runSurvey, error) {
 	}
 }
 
-func (k *Checker) topic(file string, t run.Topic) {
+func (k *Checker) topic(file string, t recording.Topic) {
 	use := map[string]string{
 		"readings": "mapped to " + t.Robot + " " + t.Device, "transforms": "mapped to mounts and pose",
 		"floor_plan": "mapped to the floor plan", "skipped": "skipped: " + t.Reason, "pose": "mapped to pose",

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"io"
 
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/problem"
-	"callboard/player/run"
+	"callboard/bridge/recording"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
 )
 
 const unknownFormat = "unknown format; expected a Player log, a CARMEN log, a ROS bag or an MCAP file"
@@ -19,7 +19,7 @@ func (k *Checker) byContent(name, ending string) bool {
 	case ".cfg", ".world", ".inc", ".toml":
 		return false
 	}
-	f, err := run.Open(name)
+	f, err := recording.Open(name)
 	if p, ok := errors.AsType[*problem.Problem](err); ok {
 		k.report(*p)
 		return true
@@ -31,7 +31,7 @@ func (k *Checker) byContent(name, ending string) bool {
 	}
 	defer func() { _ = f.Close() }()
 	switch {
-	case f.Format() == run.CARMEN:
+	case f.Format() == recording.CARMEN:
 		k.carmen(f)
 	case ending == ".log" && !f.Recognized():
 		if s, err := f.Survey(context.Background(), nil); err == nil && s.Messages == 0 && s.FirstProblem != nil {
@@ -47,9 +47,9 @@ func (k *Checker) byContent(name, ending string) bool {
 }
 
 // carmen checks a CARMEN log, and lists its mapped and skipped line types.
-func (k *Checker) carmen(f *run.File) {
+func (k *Checker) carmen(f *recording.File) {
 	name := f.Name()
-	r, err := f.Reader(run.Options{})
+	r, err := f.Reader(recording.Options{})
 	if err != nil {
 		k.wrong(name, err.Error())
 		return

@@ -11,11 +11,11 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/setup"
-	"callboard/player/problem"
-	"callboard/player/run"
+	"callboard/internal/problem"
 	"callboard/subscribe/condition"
 )
 
@@ -25,9 +25,9 @@ type Finding struct {
 	Condition string           // the text that Problem refers to, if it is in a condition
 
 	File, Note string
-	Detail     bool       // the note continues the previous one
-	Topic      *run.Topic // the ROS topic that the note describes, or nil
-	Field      *Field     // likewise, a field of one
+	Detail     bool             // the note continues the previous one
+	Topic      *recording.Topic // the ROS topic that the note describes, or nil
+	Field      *Field           // likewise, a field of one
 }
 
 // Checker checks inputs and counts their problems. Open and Report are required.
@@ -36,14 +36,14 @@ type Checker struct {
 	Report func(Finding)
 	Files  []string // all that are checked together; see Configuration
 
-	Topics     []string        // whose fields are listed, in place of each bag's topics
-	PrepareBag func(*run.File) // is called before a bag is read; may be nil
-	Cache      *scenario.Cache // of the configurations that the caller has read; may be nil
+	Topics     []string              // whose fields are listed, in place of each bag's topics
+	PrepareBag func(*recording.File) // is called before a bag is read; may be nil
+	Cache      *scenario.Cache       // of the configurations that the caller has read; may be nil
 
 	ownCache         scenario.Cache
 	errors, warnings int
-	setupWarnings    problem.List         // those that warnOfSetup has reported
-	bags             map[string]*run.File // see JoinBags
+	setupWarnings    problem.List               // those that warnOfSetup has reported
+	bags             map[string]*recording.File // see JoinBags
 }
 
 // ErrUnknownType means that neither the name nor the content of a file identifies its type.
@@ -61,7 +61,7 @@ func (k *Checker) File(name string) error {
 		k.world(name)
 		return nil
 	}
-	if run.IsBag(name) {
+	if recording.IsBag(name) {
 		k.bag(name)
 		return nil
 	}

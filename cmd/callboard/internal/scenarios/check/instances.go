@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
 	"callboard/player/playercfg"
 )
 

@@ -5,36 +5,36 @@ import (
 	"fmt"
 	"io"
 
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/bridge/recording"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
+	"callboard/internal/safefile"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playerlog"
-	"callboard/player/problem"
-	"callboard/player/regular"
-	"callboard/player/run"
 )
 
 // log checks a Player log line by line. A repeated problem is reported once, with a count.
 func (k *Checker) log(name string) {
-	file, err := regular.Open(name)
+	file, err := safefile.Open(name)
 	if err != nil {
 		k.wrong(name, problem.OfFile(err))
 		return
 	}
 	defer func() { _ = file.Close() }()
-	recording, err := run.Open(name)
+	opened, err := recording.Open(name)
 	if err == nil { // otherwise the log reader reports the cause with its place
-		defer func() { _ = recording.Close() }()
-		if recording.Format() == run.MCAP {
+		defer func() { _ = opened.Close() }()
+		if opened.Format() == recording.MCAP {
 			k.recordedRun(name)
 			return
 		}
-		defer k.recordedWorld(name, recording)
+		defer k.recordedWorld(name, opened)
 	}
 	refused := false
 	remark := func(text []byte) error {
-		err := run.CheckRemark(text)
-		refused = errors.Is(err, run.ErrVersion)
+		err := recording.CheckRemark(text)
+		refused = errors.Is(err, recording.ErrVersion)
 		return err
 	}
 	r, err := playerlog.NewReader(playerlog.ReaderConfig{R: file, Name: name, Remark: remark})
@@ -49,8 +49,8 @@ func (k *Checker) log(name string) {
 		switch {
 		case err == io.EOF:
 			s.end(name, r)
-			if s.scans && s.errors == 0 && recording != nil {
-				k.geometry(recording)
+			if s.scans && s.errors == 0 && opened != nil {
+				k.geometry(opened)
 			}
 			return
 		case errors.As(err, &wrong):
@@ -70,7 +70,7 @@ func (k *Checker) log(name string) {
 // survey summarizes the contents of a log.
 type survey struct {
 	k           *Checker
-	pauses      run.Pauses
+	pauses      recording.Pauses
 	errors      int
 	lines       int
 	scans       bool    // it has lines of a sonar or ranger

@@ -8,11 +8,11 @@ import (
 	"os"
 	"slices"
 
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/mcap"
-	"callboard/player/problem"
-	"callboard/player/regular"
-	"callboard/player/run"
+	"callboard/bridge/recording"
+	"callboard/internal/mcap"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
+	"callboard/internal/safefile"
 )
 
 // maxReported limits the reported problems per file. The rest are only counted.
@@ -20,7 +20,7 @@ const maxReported = 100
 
 // mcapFile checks the MCAP container, and then any messages written by callboard record.
 func (k *Checker) mcapFile(name string) {
-	file, err := regular.Open(name)
+	file, err := safefile.Open(name)
 	if err != nil {
 		k.wrong(name, problem.OfFile(err))
 		return
@@ -123,7 +123,7 @@ func (c *container) message(r *mcap.Reader, m *mcap.Message) {
 		if s := r.Schema(channel.SchemaID); s != nil {
 			n.schema = s.Name
 		}
-		c.recorded = c.recorded || n.schema == run.MessageSchema
+		c.recorded = c.recorded || n.schema == recording.MessageSchema
 		c.events = c.events || n.schema == "callboard.Event"
 		c.objects = c.objects || n.schema == "callboard.Reading"
 		c.channels[m.ChannelID] = n

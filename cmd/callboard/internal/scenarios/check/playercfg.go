@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"strings"
 
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
+	"callboard/internal/safefile"
 	"callboard/player/playercfg"
-	"callboard/player/problem"
-	"callboard/player/regular"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
 )
@@ -53,7 +53,7 @@ func (k *Checker) models(f *playercfg.File) {
 	if !ok {
 		return
 	}
-	if _, err := regular.Stat(file); err != nil {
+	if _, err := safefile.Stat(file); err != nil {
 		k.report(problem.Problem{Place: pos, Message: NoWorldfile(file, err)})
 		return
 	}

@@ -9,23 +9,23 @@ import (
 	"strings"
 	"time"
 
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/cmd/callboard/internal/support/safetext"
+	"callboard/bridge/recording"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
+	"callboard/internal/safetext"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/problem"
-	"callboard/player/run"
 )
 
 // recordedRun checks and summarizes the messages of a recording.
 func (k *Checker) recordedRun(name string) {
-	f, err := run.Open(name)
+	f, err := recording.Open(name)
 	if err != nil {
 		k.fault(name, err)
 		return
 	}
 	defer func() { _ = f.Close() }()
-	r, err := f.Reader(run.Options{})
+	r, err := f.Reader(recording.Options{})
 	if err != nil {
 		k.fault(name, err)
 		return
@@ -69,21 +69,21 @@ type runSurvey struct {
 	lost          uint64
 	first, last   float64
 	begin, ending time.Time
-	pauses        run.Pauses
+	pauses        recording.Pauses
 	isBinary      bool
 	bare          bool // a sonar or ranger message may lack its geometry
 }
 
-func (s *runSurvey) add(k *Checker, file string, rec *run.Record) {
+func (s *runSurvey) add(k *Checker, file string, rec *recording.Record) {
 	s.robots[rec.Robot] = true
 	if s.begin.IsZero() {
 		s.begin = rec.Logged
 	}
 	s.ending = rec.Logged
-	if rec.Kind == run.Lost {
+	if rec.Kind == recording.Lost {
 		s.lost += rec.Count
 	}
-	if rec.Kind != run.Data {
+	if rec.Kind != recording.Data {
 		return
 	}
 	h := rec.Header
@@ -126,7 +126,7 @@ func (s *runSurvey) summarize(k *Checker, name string) {
 }
 
 // clip reports the rule and the events of a clip.
-func (k *Checker) clip(name string, f *run.File) {
+func (k *Checker) clip(name string, f *recording.File) {
 	c, err := f.Clip()
 	if err != nil {
 		k.fault(name, err)
@@ -147,7 +147,7 @@ func (k *Checker) clip(name string, f *run.File) {
 }
 
 // recordedWorld reports the world that was recorded with the run.
-func (k *Checker) recordedWorld(name string, f *run.File) {
+func (k *Checker) recordedWorld(name string, f *recording.File) {
 	w, err := f.World()
 	switch {
 	case err != nil:
@@ -155,7 +155,7 @@ func (k *Checker) recordedWorld(name string, f *run.File) {
 	case w != nil:
 		var names []string
 		for _, file := range w.Files {
-			if file.Name != run.ScenarioFile {
+			if file.Name != recording.ScenarioFile {
 				names = append(names, file.Name)
 			}
 		}

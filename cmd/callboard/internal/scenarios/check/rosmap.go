@@ -1,16 +1,16 @@
 package check
 
 import (
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/problem/charset"
-	"callboard/player/regular"
+	"callboard/internal/charset"
+	"callboard/internal/phrase"
+	"callboard/internal/safefile"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 )
 
 // rosMap checks a file if it is a ROS map, and reports whether it is one.
 func (k *Checker) rosMap(name string) bool {
-	text, err := regular.Read(name, worldfile.MaxROSMap)
+	text, err := safefile.Read(name, worldfile.MaxROSMap)
 	if err != nil {
 		return false
 	}

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"callboard/player/problem/charset"
+	"callboard/internal/charset"
 )
 
 func TestMapInUTF16WithoutMark(t *testing.T) {

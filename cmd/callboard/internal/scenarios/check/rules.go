@@ -9,10 +9,10 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/player/problem"
-	"callboard/player/run"
+	"callboard/internal/problem"
 	"callboard/sim/worldfile"
 )
 
@@ -83,7 +83,7 @@ func (k *Checker) robots() (names []string) {
 			}
 		} else if info, err := os.Stat(name); err == nil && !info.IsDir() && !info.Mode().IsRegular() {
 			continue // a pipe can be read only once
-		} else if f, err := run.Open(name); err == nil {
+		} else if f, err := recording.Open(name); err == nil {
 			if f.Recognized() {
 				devices, _ := f.Begins() // File reports the error
 				for _, d := range devices {

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/player/problem"
-	"callboard/player/run"
+	"callboard/internal/problem"
 )
 
 // Scenario resolves the scenario for conditions from any number of configuration files,
@@ -45,11 +45,11 @@ func (k *Checker) Scenario(configFiles []string, files []string) (*scenario.Scen
 }
 
 // withScenario opens a file if it is a recording with a valid scenario, or returns nil.
-func withScenario(name string) *run.File {
-	if run.IsBag(name) {
+func withScenario(name string) *recording.File {
+	if recording.IsBag(name) {
 		return nil
 	}
-	f, err := run.Open(name)
+	f, err := recording.Open(name)
 	if err != nil {
 		return nil
 	}
@@ -64,7 +64,7 @@ func withScenario(name string) *run.File {
 }
 
 // storedScenario checks and lists the scenario of a recording.
-func (k *Checker) storedScenario(name string, w *run.World) {
+func (k *Checker) storedScenario(name string, w *recording.World) {
 	s, problems := scenario.Read(name, w)
 	if s != nil {
 		var parts []string

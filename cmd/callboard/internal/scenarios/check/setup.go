@@ -10,14 +10,14 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/setup"
+	"callboard/internal/problem"
+	"callboard/internal/safefile"
 	"callboard/player"
 	"callboard/player/playercfg"
-	"callboard/player/problem"
-	"callboard/player/regular"
-	"callboard/player/run"
 	"callboard/sim/worldfile"
 )
 
@@ -82,7 +82,7 @@ func (k *Checker) worldOf(name string) *worldfile.World {
 		}
 		name = file
 	case ending != ".world":
-		if text, err := regular.Read(name, worldfile.MaxROSMap); err != nil || !worldfile.IsROSMap(text) {
+		if text, err := safefile.Read(name, worldfile.MaxROSMap); err != nil || !worldfile.IsROSMap(text) {
 			return nil
 		}
 	}
@@ -97,11 +97,11 @@ func isRereadable(name string) bool {
 }
 
 // openRecording opens a file if it is a recording, or returns nil.
-func (k *Checker) openRecording(name string) *run.File {
+func (k *Checker) openRecording(name string) *recording.File {
 	if !isRereadable(name) {
 		return nil
 	}
-	f, err := run.Open(name)
+	f, err := recording.Open(name)
 	if err != nil {
 		return nil
 	}
@@ -109,7 +109,7 @@ func (k *Checker) openRecording(name string) *run.File {
 		f.Close()
 		return nil
 	}
-	if f.Format() == run.Bag && k.PrepareBag != nil {
+	if f.Format() == recording.Bag && k.PrepareBag != nil {
 		k.PrepareBag(f)
 	}
 	return f

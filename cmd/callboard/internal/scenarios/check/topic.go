@@ -6,11 +6,11 @@ import (
 	"io"
 	"slices"
 
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/bridge/recording"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
+	"callboard/internal/rosdef"
 	"callboard/player"
-	"callboard/player/problem"
-	"callboard/player/rosdef"
-	"callboard/player/run"
 )
 
 // Field is a field of a ROS topic that holds a number, bool or string, or an array of those.
@@ -21,7 +21,7 @@ type Field struct {
 }
 
 // topicFields lists the fields of a bag's topics with a name, and validates their messages.
-func (k *Checker) topicFields(f *run.File, name string) {
+func (k *Checker) topicFields(f *recording.File, name string) {
 	named := func(t *player.Topic) bool { return t.HasName(name) || t.HasName("/"+name) }
 	devices, err := f.TopicDevices(named)
 	if err != nil {
@@ -76,7 +76,7 @@ func (k *Checker) fields(file string, t *player.Topic) {
 }
 
 // validateTopics reports the messages of some topics that do not fit their definitions, and any damage.
-func (k *Checker) validateTopics(f *run.File, named func(*player.Topic) bool) error {
+func (k *Checker) validateTopics(f *recording.File, named func(*player.Topic) bool) error {
 	o := f.TimeOptions()
 	o.Topics = named
 	r, err := f.Reader(o)
@@ -89,7 +89,7 @@ func (k *Checker) validateTopics(f *run.File, named func(*player.Topic) bool) er
 		_, err := r.Next()
 		switch p, isProblem := errors.AsType[*problem.Problem](err); {
 		case isProblem:
-			if run.IsDamage(p) {
+			if recording.IsDamage(p) {
 				c.problem(*p)
 			}
 		case err == io.EOF:

@@ -1,14 +1,14 @@
 package check
 
 import (
+	"callboard/bridge/recording"
 	"callboard/player"
-	"callboard/player/run"
 )
 
 // bagTopics returns the topics of the ROS bags in Checker.Files, or nil if there is no readable bag.
 func (k *Checker) bagTopics() (topics []*player.Topic) {
 	for _, name := range k.Files {
-		if !run.IsBag(name) {
+		if !recording.IsBag(name) {
 			continue
 		}
 		f, err := k.openBag(name)

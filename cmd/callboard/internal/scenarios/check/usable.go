@@ -6,14 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 
-	"callboard/cmd/callboard/internal/support/phrase"
+	"callboard/bridge/recording"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
-	"callboard/player/run"
 )
 
 // NoMessages explains why a recording has no messages.
-func NoMessages(f *run.File, s *run.Survey) error {
+func NoMessages(f *recording.File, s *recording.Survey) error {
 	switch {
 	case !f.Recognized() && s.FirstProblem != nil && strings.Contains(filepath.Base(f.Name()), ".log"):
 		return fmt.Errorf("%s: %s\nas a Player log: %v", f.Name(), unknownFormat, s.FirstProblem)
@@ -21,9 +21,9 @@ func NoMessages(f *run.File, s *run.Survey) error {
 		return fmt.Errorf("%s: %s", f.Name(), unknownFormat)
 	case s.FirstProblem != nil:
 		return fmt.Errorf("%s contains no readable messages: %v", f.Name(), s.FirstProblem)
-	case f.Format() == run.Bag:
+	case f.Format() == recording.Bag:
 		return fmt.Errorf("%s contains no readings; %s, a pose_topic, or topic() in the condition (callboard check lists its topics)", f.Name(), bagTypes)
-	case f.Format() == run.MCAP:
+	case f.Format() == recording.MCAP:
 		return fmt.Errorf("%s contains no device messages; %s", f.Name(), keepPlayerTopics)
 	}
 	return fmt.Errorf("%s contains no messages", f.Name())
@@ -32,13 +32,13 @@ func NoMessages(f *run.File, s *run.Survey) error {
 const keepPlayerTopics = "query, replay and view need messages on the topics that end in /player"
 
 // MissingGeometry explains that a recording's scans cannot be interpreted.
-func MissingGeometry(f *run.File, s *run.Survey) string {
+func MissingGeometry(f *recording.File, s *recording.Survey) string {
 	var names []string
 	for _, d := range s.Undescribed {
 		names = append(names, fmt.Sprintf("%s %s", d.Robot, d.Addr))
 	}
 	keep := "its ## lines and its lines of type 004"
-	if f.Format() == run.MCAP {
+	if f.Format() == recording.MCAP {
 		keep = "all messages on /callboard/events"
 	}
 	return fmt.Sprintf("the scans of %s are unusable because the geometry or configuration is missing; when you cut this recording, keep %s", phrase.List(names), keep)
@@ -47,11 +47,11 @@ func MissingGeometry(f *run.File, s *run.Survey) string {
 // GeometryProblem reports scans without geometry, or returns nil. It is an error
 // for an MCAP file that has nothing else. For a log it is always a warning,
 // because Player writes and replays such logs.
-func GeometryProblem(f *run.File, s *run.Survey) *problem.Problem {
+func GeometryProblem(f *recording.File, s *recording.Survey) *problem.Problem {
 	if len(s.Undescribed) == 0 {
 		return nil
 	}
-	return &problem.Problem{Place: problem.Place{File: f.Name()}, Message: MissingGeometry(f, s), Warning: len(s.Usable) > 0 || f.Format() == run.Log}
+	return &problem.Problem{Place: problem.Place{File: f.Name()}, Message: MissingGeometry(f, s), Warning: len(s.Usable) > 0 || f.Format() == recording.Log}
 }
 
 func needsGeometry(i player.Interface) bool {
@@ -59,7 +59,7 @@ func needsGeometry(i player.Interface) bool {
 }
 
 // geometry reports the scans of a recording that cannot be interpreted.
-func (k *Checker) geometry(f *run.File) {
+func (k *Checker) geometry(f *recording.File) {
 	s, err := f.Survey(context.Background(), nil)
 	if err != nil {
 		k.fault(f.Name(), err)

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/scenarios/bundled"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/problem"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 )

@@ -7,7 +7,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/scenarios/bundled"
-	"callboard/player/problem"
+	"callboard/internal/problem"
 	"callboard/sim/worldfile"
 )
 

@@ -5,16 +5,16 @@ import (
 	"maps"
 	"slices"
 
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/setup"
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
-	"callboard/player/run"
 	"callboard/sim/worldfile"
 )
 
 // RecordedFloor returns the floor of a recording's world. It is empty unless one world file describes all robots.
-func RecordedFloor(f *run.File) setup.Floor {
-	if f.Format() == run.Bag { // it has no world file, and finding its map is slow
+func RecordedFloor(f *recording.File) setup.Floor {
+	if f.Format() == recording.Bag { // it has no world file, and finding its map is slow
 		return setup.Floor{}
 	}
 	recorded, err := f.World()
@@ -38,7 +38,7 @@ func RecordedWarnings(ctx context.Context, facts setup.Facts, recordings []Recor
 	if !facts.DependsOnRobots() {
 		return certain
 	}
-	readAll := func(f *run.File) (devices []*player.Device, err error) {
+	readAll := func(f *recording.File) (devices []*player.Device, err error) {
 		survey, err := f.Survey(ctx, nil)
 		if err != nil {
 			return nil, err
@@ -49,7 +49,7 @@ func RecordedWarnings(ctx context.Context, facts setup.Facts, recordings []Recor
 		return devices, nil
 	}
 	var warnings problem.List
-	for _, read := range []func(*run.File) ([]*player.Device, error){(*run.File).Begins, readAll} {
+	for _, read := range []func(*recording.File) ([]*player.Device, error){(*recording.File).Begins, readAll} {
 		all, err := withRecorded(facts, recordings, read)
 		if err != nil {
 			return certain // the command reports the error when it reads the file
@@ -63,7 +63,7 @@ func RecordedWarnings(ctx context.Context, facts setup.Facts, recordings []Recor
 }
 
 // withRecorded returns the facts with the robots and devices that read finds in each recording.
-func withRecorded(facts setup.Facts, recordings []Recording, read func(*run.File) ([]*player.Device, error)) (setup.Facts, error) {
+func withRecorded(facts setup.Facts, recordings []Recording, read func(*recording.File) ([]*player.Device, error)) (setup.Facts, error) {
 	recorded := map[string][]*player.Device{}
 	for _, r := range recordings {
 		devices, err := read(r.File)

@@ -12,11 +12,11 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/bundled"
+	"callboard/internal/problem"
+	"callboard/internal/safefile"
 	"callboard/player/playercfg"
-	"callboard/player/problem"
-	"callboard/player/regular"
-	"callboard/player/run"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
 )
@@ -25,7 +25,7 @@ import (
 const maxFile = 256 << 20
 
 // ReadFile reads a world, a Player configuration or a file that one of them names.
-func ReadFile(name string) ([]byte, error) { return regular.Read(name, maxFile) }
+func ReadFile(name string) ([]byte, error) { return safefile.Read(name, maxFile) }
 
 // WorldName returns the name of the world in a file, as conditions see it.
 func WorldName(file string) string {
@@ -33,7 +33,7 @@ func WorldName(file string) string {
 }
 
 // Stored returns what a recorder attaches: the world's files, then the scenario.
-func (s *Scenario) Stored() (*run.World, error) {
+func (s *Scenario) Stored() (*recording.World, error) {
 	file := s.worldFile
 	for _, p := range s.Config.Players {
 		file = cmp.Or(file, p.WorldFile)
@@ -50,16 +50,16 @@ func (s *Scenario) Stored() (*run.World, error) {
 }
 
 // Attach returns the files of w, which may be nil, with text as their only scenario.
-func Attach(w *run.World, text []byte) *run.World {
-	var files []run.WorldFile
+func Attach(w *recording.World, text []byte) *recording.World {
+	var files []recording.WorldFile
 	if w != nil {
-		files = slices.DeleteFunc(slices.Clone(w.Files), func(f run.WorldFile) bool { return f.Name == run.ScenarioFile })
+		files = slices.DeleteFunc(slices.Clone(w.Files), func(f recording.WorldFile) bool { return f.Name == recording.ScenarioFile })
 	}
-	return &run.World{Files: append(files, run.WorldFile{Name: run.ScenarioFile, Data: text})}
+	return &recording.World{Files: append(files, recording.WorldFile{Name: recording.ScenarioFile, Data: text})}
 }
 
 // IsEmpty reports whether w holds nothing but a scenario that sets no key.
-func IsEmpty(w *run.World) bool {
+func IsEmpty(w *recording.World) bool {
 	empty, _ := config.Scenario{}.Text()
 	return w == nil || len(w.Files) == 1 && bytes.Equal(w.Files[0].Data, empty)
 }
@@ -99,7 +99,7 @@ func (c *collected) open(name string) ([]byte, error) {
 
 // collectWorld reads a world, or those of Player configurations, with all
 // that belongs to them.
-func collectWorld(file string, cfgs []string) (*run.World, error) {
+func collectWorld(file string, cfgs []string) (*recording.World, error) {
 	if bundle, ok := bundled.Find(file); ok {
 		return collectBundled(bundle, cfgs)
 	}
@@ -138,7 +138,7 @@ func FilesOfPlayerConfig(cfg string) ([]string, error) {
 
 // collectBundled returns the files of a bundled world. Those of Player configurations
 // go in a subfolder, since their names may be the same.
-func collectBundled(bundle worlds.Bundle, cfgs []string) (*run.World, error) {
+func collectBundled(bundle worlds.Bundle, cfgs []string) (*recording.World, error) {
 	_, files, err := bundled.Load(bundle)
 	if err != nil {
 		return nil, err
@@ -150,10 +150,10 @@ func collectBundled(bundle worlds.Bundle, cfgs []string) (*run.World, error) {
 	configured, err := c.world(cfgs)
 	if configured != nil {
 		for _, f := range configured.Files {
-			files = append(files, run.WorldFile{Name: "player/" + f.Name, Data: f.Data})
+			files = append(files, recording.WorldFile{Name: "player/" + f.Name, Data: f.Data})
 		}
 	}
-	return &run.World{Files: files}, err
+	return &recording.World{Files: files}, err
 }
 
 // readConfigurations collects Player configurations, and returns the first world file that they name.
@@ -171,7 +171,7 @@ func (c *collected) readConfigurations(cfgs []string) (file string, err error) {
 }
 
 // world names the files relative to the folder that has all of them.
-func (c *collected) world(first []string) (*run.World, error) {
+func (c *collected) world(first []string) (*recording.World, error) {
 	if len(c.names) == 0 {
 		return nil, nil
 	}
@@ -196,7 +196,7 @@ func (c *collected) world(first []string) (*run.World, error) {
 			order = append(order, name)
 		}
 	}
-	w := &run.World{}
+	w := &recording.World{}
 	for _, name := range order {
 		data, ok := c.data[name]
 		relative, err := filepath.Rel(root, name)
@@ -206,7 +206,7 @@ func (c *collected) world(first []string) (*run.World, error) {
 		if len(w.Files) == 0 && worldfile.IsROSMap(data) { // World.File finds it by this extension
 			relative = strings.TrimSuffix(relative, filepath.Ext(relative)) + ".yaml"
 		}
-		w.Files = append(w.Files, run.WorldFile{Name: filepath.ToSlash(relative), Data: data})
+		w.Files = append(w.Files, recording.WorldFile{Name: filepath.ToSlash(relative), Data: data})
 	}
 	return w, nil
 }

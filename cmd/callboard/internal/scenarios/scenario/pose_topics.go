@@ -3,8 +3,8 @@ package scenario
 import (
 	"slices"
 
-	"callboard/player/problem"
-	"callboard/player/run"
+	"callboard/bridge/recording"
+	"callboard/internal/problem"
 )
 
 // unusedPoseTopics warns about a pose_topic whose robot is simulated, or in no ROS bag. The
@@ -19,6 +19,8 @@ func (s *Scenario) unusedPoseTopics(in Inputs) problem.List {
 }
 
 func (r Recording) mayBeBagOf(name string) bool {
-	hasName := func(robot run.Robot) bool { return robot.Name == name || r.Name != nil && r.Name(robot.Name) == name }
-	return r.File.Format() == run.Bag && (r.Robots == nil || slices.ContainsFunc(r.Robots, hasName))
+	hasName := func(robot recording.Robot) bool {
+		return robot.Name == name || r.Name != nil && r.Name(robot.Name) == name
+	}
+	return r.File.Format() == recording.Bag && (r.Robots == nil || slices.ContainsFunc(r.Robots, hasName))
 }

@@ -7,22 +7,22 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/player/problem"
-	"callboard/player/run"
+	"callboard/bridge/recording"
+	"callboard/internal/problem"
 	"callboard/sim/worldfile"
 )
 
 // Read returns the scenario among the files of a recording, or nil if there is none or
 // it is invalid. w may be nil. The memory limit is capped at this machine's default.
-func Read(recording string, w *run.World) (*config.Scenario, problem.List) {
+func Read(path string, w *recording.World) (*config.Scenario, problem.List) {
 	if w == nil {
 		return nil, nil
 	}
-	text, err := w.Open(run.ScenarioFile)
+	text, err := w.Open(recording.ScenarioFile)
 	if err != nil {
 		return nil, nil
 	}
-	name := recording + "(" + run.ScenarioFile + ")"
+	name := path + "(" + recording.ScenarioFile + ")"
 	stored, problems := config.ParseScenario(name, text)
 	if problems.Err() != nil {
 		return nil, problems
@@ -46,9 +46,9 @@ func (s *Scenario) addRecordings(recordings []Recording) (problems problem.List)
 	var sources []source
 	s.renamed = map[string]recordedRobot{}
 	for _, r := range recordings {
-		var w *run.World
+		var w *recording.World
 		var err error
-		if r.File.Format() != run.Bag { // it has no world file, and finding its map is slow
+		if r.File.Format() != recording.Bag { // it has no world file, and finding its map is slow
 			if w, err = r.File.World(); err != nil {
 				problems.Warnf(problem.Place{}, "%s: cannot read the recorded world and scenario, so their zones and settings do not apply: %v", r.File.Name(), err)
 			}
@@ -68,11 +68,13 @@ func (s *Scenario) addRecordings(recordings []Recording) (problems problem.List)
 
 // HasCommonWorld reports whether a recording has a world file that applies to all its
 // robots. A recording of different worlds has a floor plan for each instead.
-func HasCommonWorld(w *run.World) bool { return w != nil && w.File() != "" && len(w.Plans()) == 0 }
+func HasCommonWorld(w *recording.World) bool {
+	return w != nil && w.File() != "" && len(w.Plans()) == 0
+}
 
 // addWorld notes the start poses of a recording. A recorded world that does not load
 // has none, which is a warning.
-func (s *Scenario) addWorld(r Recording, w *run.World) (warnings problem.List) {
+func (s *Scenario) addWorld(r Recording, w *recording.World) (warnings problem.List) {
 	starts := s.starts
 	s.recordedFiles = cmp.Or(s.recordedFiles, w)
 	if starts == nil && HasCommonWorld(w) {

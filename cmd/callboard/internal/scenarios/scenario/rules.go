@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/player/problem"
-	"callboard/subscribe/query"
+	"callboard/bridge/recording/query"
+	"callboard/internal/problem"
 )
 
 // Rules returns the configuration's rules, at their own indexes, followed by those of flags.

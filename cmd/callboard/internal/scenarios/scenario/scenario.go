@@ -14,10 +14,10 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/bundled"
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
-	"callboard/player/run"
 	"callboard/sim/worldfile"
 	"callboard/subscribe"
 )
@@ -44,8 +44,8 @@ type Inputs struct {
 
 // Recording is an open recording.
 type Recording struct {
-	File   *run.File
-	Robots []run.Robot         // as recorded; required if Name is set
+	File   *recording.File
+	Robots []recording.Robot   // as recorded; required if Name is set
 	Name   func(string) string // returns a robot's new name; nil: not renamed
 }
 
@@ -58,10 +58,10 @@ type Scenario struct {
 
 	worldFile     string
 	playerConfigs []string
-	settings      config.Scenario // the keys that an input sets
-	starts        startPoses      // of Inputs.World; nil: each recording's world applies
-	recordedFiles *run.World      // of the recording that World comes from, or else the first
-	recorded      []startPoses    // one for each recording
+	settings      config.Scenario  // the keys that an input sets
+	starts        startPoses       // of Inputs.World; nil: each recording's world applies
+	recordedFiles *recording.World // of the recording that World comes from, or else the first
+	recorded      []startPoses     // one for each recording
 	renamed       map[string]recordedRobot
 	inherited     map[string]config.Robot // the recordings' settings, by the robots' new names
 	robots        sync.Map                // name → config.Robot

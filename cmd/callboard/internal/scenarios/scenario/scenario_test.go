@@ -8,15 +8,15 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording"
 	"callboard/player"
-	"callboard/player/run"
 )
 
 // mcapWith returns an MCAP file that has the given files and no messages.
-func mcapWith(t *testing.T, w *run.World) []byte {
+func mcapWith(t *testing.T, w *recording.World) []byte {
 	t.Helper()
 	var out bytes.Buffer
-	writer, err := run.NewMCAPWriter(run.MCAPConfig{W: &out, World: w})
+	writer, err := recording.NewMCAPWriter(recording.MCAPConfig{W: &out, World: w})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,14 +28,14 @@ func mcapWith(t *testing.T, w *run.World) []byte {
 
 func open(t *testing.T, name string, data []byte) Recording {
 	t.Helper()
-	f, err := run.New(run.Config{R: bytes.NewReader(data), Size: int64(len(data)), Name: name})
+	f, err := recording.New(recording.Config{R: bytes.NewReader(data), Size: int64(len(data)), Name: name})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return Recording{File: f}
 }
 
-func recording(t *testing.T, name, keys string) Recording {
+func newRecording(t *testing.T, name, keys string) Recording {
 	return open(t, name, mcapWith(t, Attach(nil, []byte("version = 1\n"+keys))))
 }
 
@@ -73,7 +73,7 @@ func TestPrecedence(t *testing.T) {
 		Flags:       func(c *config.Config) { c.Proximity.Stale = 9 },
 		ConfigFiles: Files{configFile(t, "limits.condition_length = 4096\nproximity.stale = 5\nrobot.r0.max_speed = 1\nzones.dock = "+otherTriangle)},
 		World:       "warehouse",
-		Recordings: []Recording{recording(t, "a", "limits = {condition_length = 9, memory = 20000000}\nproximity = {stale = 2, tick = 0.5}\n"+
+		Recordings: []Recording{newRecording(t, "a", "limits = {condition_length = 9, memory = 20000000}\nproximity = {stale = 2, tick = 0.5}\n"+
 			"robot.r0 = {max_speed = 2, max_turn_rate = 3}\n[zones]\ndock = "+triangle+"crossing = "+triangle+"own = "+triangle)},
 	})
 	m, r := s.Matching(), s.Robot("r0")
@@ -90,7 +90,7 @@ func TestStoredScenarioOpensWithoutFlags(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := open(t, "a", mcapWith(t, stored))
-	r.Robots, r.Name = []run.Robot{{Name: "r0"}}, func(string) string { return "new" }
+	r.Robots, r.Name = []recording.Robot{{Name: "r0"}}, func(string) string { return "new" }
 	s := resolve(t, Inputs{Recordings: []Recording{r}})
 	if s.Name != "warehouse" || s.Config.Zones["dock"] == nil || s.Robot("new").MaxSpeed != 2 {
 		t.Errorf("got world %q, zones %v, robot %+v", s.Name, s.Config.Zones, s.Robot("new"))
@@ -103,9 +103,9 @@ func TestStoredScenarioOpensWithoutFlags(t *testing.T) {
 
 func TestRecordingsThatDisagree(t *testing.T) {
 	in := Inputs{Recordings: []Recording{
-		recording(t, "a", "robot.r0.model = 'x'\nproximity.stale = 1\nzones.same = "+triangle+"zones.dock = "+triangle),
-		recording(t, "b", "robot.r0.model = 'y'\nproximity.tick = 2\nzones.same = "+triangle+"zones.dock = "+otherTriangle),
-		recording(t, "c", "zones.dock = "+triangle),
+		newRecording(t, "a", "robot.r0.model = 'x'\nproximity.stale = 1\nzones.same = "+triangle+"zones.dock = "+triangle),
+		newRecording(t, "b", "robot.r0.model = 'y'\nproximity.tick = 2\nzones.same = "+triangle+"zones.dock = "+otherTriangle),
+		newRecording(t, "c", "zones.dock = "+triangle),
 	}}
 	s := resolve(t, in, "proximity.tick: differs between a and b", "zones.dock: differs between a and b", "robot.r0: differs between a and b")
 	if len(s.Config.Zones) != 1 || s.Config.Zones["same"] == nil {
@@ -116,11 +116,11 @@ func TestRecordingsThatDisagree(t *testing.T) {
 }
 
 func TestUntrustedRecordings(t *testing.T) {
-	s := resolve(t, Inputs{Recordings: []Recording{recording(t, "a", "limits.memory = '1000TB'")}}, "limits.memory: is 1000000000000000 bytes")
+	s := resolve(t, Inputs{Recordings: []Recording{newRecording(t, "a", "limits.memory = '1000TB'")}}, "limits.memory: is 1000000000000000 bytes")
 	if s.Config.Limits.Memory != config.DefaultMemory() {
 		t.Errorf("the recording set the memory limit to %d", s.Config.Limits.Memory)
 	}
-	_, err := Resolve(Inputs{Recordings: []Recording{recording(t, "bad.mcap", "zones.dock = 1")}})
+	_, err := Resolve(Inputs{Recordings: []Recording{newRecording(t, "bad.mcap", "zones.dock = 1")}})
 	if err == nil || !strings.HasPrefix(err.Error(), "bad.mcap(callboard-scenario.toml):2:1: zones.dock") {
 		t.Errorf("got %v", err)
 	}
@@ -129,7 +129,7 @@ func TestUntrustedRecordings(t *testing.T) {
 }
 
 func TestCacheKeepsScenariosApart(t *testing.T) {
-	in := Inputs{Cache: &Cache{}, ConfigFiles: Files{configFile(t, "zones.given = "+triangle)}, Recordings: []Recording{recording(t, "a", "zones.own = "+triangle)}}
+	in := Inputs{Cache: &Cache{}, ConfigFiles: Files{configFile(t, "zones.given = "+triangle)}, Recordings: []Recording{newRecording(t, "a", "zones.own = "+triangle)}}
 	resolve(t, in)
 	if err := os.Remove(in.ConfigFiles[0]); err != nil {
 		t.Fatal(err)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/player/problem"
+	"callboard/internal/problem"
 	"callboard/sim/worldfile"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/problem"
-	"callboard/player/run"
+	"callboard/bridge/recording"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
 )
 
 // maxTableWarnings is how many unused [robot.NAME] tables get a warning of their own.
@@ -99,7 +99,7 @@ func (r Recording) robotNames(ctx context.Context, readsAll bool) (names []strin
 	return names, err
 }
 
-func namesOf(robots []run.Robot) (names []string) {
+func namesOf(robots []recording.Robot) (names []string) {
 	for _, robot := range robots {
 		names = append(names, robot.Name)
 	}

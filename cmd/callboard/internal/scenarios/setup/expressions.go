@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/support/phrase"
-	"callboard/player/problem"
+	"callboard/internal/phrase"
+	"callboard/internal/problem"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 )

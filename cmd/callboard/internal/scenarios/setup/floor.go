@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/player/problem"
+	"callboard/internal/problem"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
 )
 
 // maxListed bounds the warnings about start poses.

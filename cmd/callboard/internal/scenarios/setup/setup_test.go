@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
+	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/problem"
 )
 
 func parse(t *testing.T, text string) *config.Config {

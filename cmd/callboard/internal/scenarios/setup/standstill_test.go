@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/rigtest"
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/rig"
 )
 
 const (
@@ -105,9 +105,9 @@ func TestStandstillFormsOnARobot(t *testing.T) {
 		"in the manual, parked": {rule: withoutStalls, idle: 15 * time.Second, drives: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			rigtest.Simulate(t, func(t *testing.T) {
-				r := rigtest.Of(t)
-				robot := &rigtest.Robot{}
+			rig.Simulate(t, func(t *testing.T) {
+				r := rig.Of(t)
+				robot := &rig.Robot{}
 				broker := r.Broker("a", r.Player(robot).Table("r0")+c.rule)
 				client := r.Client(broker)
 				// drive asks for 0.5 m/s for 12 s, and returns the true distance.

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/player/run"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 )
@@ -81,7 +81,7 @@ func OfScenario(s *scenario.Scenario, logger *slog.Logger) (Plans, error) {
 
 // Stored returns what a recorder of Player servers attaches. If one world file does not
 // describe all of them, that includes the floor plan of each world.
-func Stored(s *scenario.Scenario, logger *slog.Logger) (*run.World, error) {
+func Stored(s *scenario.Scenario, logger *slog.Logger) (*recording.World, error) {
 	stored, err := s.Stored()
 	servers := s.Config.Players
 	mixed := slices.ContainsFunc(servers, func(p config.Player) bool {
@@ -93,7 +93,7 @@ func Stored(s *scenario.Scenario, logger *slog.Logger) (*run.World, error) {
 	plans, err := OfScenario(s, logger)
 	for _, world := range slices.Sorted(maps.Keys(plans)) {
 		if plan, ok := plans.Of(world); ok {
-			stored.Files = append(stored.Files, run.PlanFile(world, plan))
+			stored.Files = append(stored.Files, recording.PlanFile(world, plan))
 		}
 	}
 	return stored, err

@@ -9,12 +9,12 @@ import (
 	"log/slog"
 	"slices"
 
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/replay"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player"
 	"callboard/player/floorplan"
 	"callboard/player/iface"
-	"callboard/player/replay"
-	"callboard/player/run"
 	"callboard/player/server"
 	"callboard/sim"
 	"callboard/sim/worldfile"
@@ -65,7 +65,7 @@ func (m Maps) AddWorld(source replay.Source, file *worldfile.World, unnamed stri
 		return err
 	}
 	return m.Add(source, func(world string) (*floorplan.Driver, error) {
-		otherFrame := source.File.Format() == run.Bag && world != source.Survey.Robots[0].World
+		otherFrame := source.File.Format() == recording.Bag && world != source.Survey.Robots[0].World
 		if otherFrame || world == "" && NamesWorlds(source.Survey) {
 			return nil, nil
 		}
@@ -101,7 +101,7 @@ func (m Maps) addRecorded(source replay.Source) error {
 }
 
 // planMap makes a map of a world's recorded floor plan, or returns nil if there is none.
-func planMap(recorded *run.World, world string, survey *run.Survey) (*floorplan.Driver, error) {
+func planMap(recorded *recording.World, world string, survey *recording.Survey) (*floorplan.Driver, error) {
 	for _, data := range recorded.Plans() {
 		var drawn Plan
 		if err := json.Unmarshal(data, &drawn); err != nil {
@@ -123,8 +123,8 @@ func planMap(recorded *run.World, world string, survey *run.Survey) (*floorplan.
 }
 
 // NamesWorlds reports whether a recording names the world of any robot.
-func NamesWorlds(survey *run.Survey) bool {
-	return slices.ContainsFunc(survey.Robots, func(r run.Robot) bool { return r.World != "" })
+func NamesWorlds(survey *recording.Survey) bool {
+	return slices.ContainsFunc(survey.Robots, func(r recording.Robot) bool { return r.World != "" })
 }
 
 // RecordedPlans returns the floor plans that were recorded from brokers, by world, as
@@ -148,7 +148,7 @@ func RecordedPlans(sources []replay.Source) func(world string) ([]byte, bool) {
 
 // NameOf is the name that the recorded robots' world had, or else its
 // file's.
-func NameOf(file string, survey *run.Survey) string {
+func NameOf(file string, survey *recording.Survey) string {
 	for _, r := range survey.Robots {
 		if r.World != "" {
 			return r.World

@@ -19,17 +19,17 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/engine/enginetest"
-	"callboard/bridge/rigtest"
+	"callboard/bridge/extensions/nats/natstest"
+	"callboard/internal/testing/rig"
 
 	"github.com/gorilla/websocket"
 )
 
-func NATSFor(t *testing.T, servers int) enginetest.Servers {
+func NATSFor(t *testing.T, servers int) natstest.Servers {
 	if testing.Short() {
 		t.Skip("-short")
 	}
-	return enginetest.For(t, servers)
+	return natstest.For(t, servers)
 }
 
 // ReloadRig runs callboard commands on the rig, with their files in a temporary directory.
@@ -51,7 +51,7 @@ func (r *ReloadRig) WriteFile(name, text string) {
 	r.Must(os.WriteFile(filepath.Join(r.Dir, name), []byte(text), 0o600))
 }
 
-func (r *ReloadRig) Address() string { return rigtest.Of(r).FreeAddress() }
+func (r *ReloadRig) Address() string { return rig.Of(r).FreeAddress() }
 
 // Token writes a secret file and returns its table. The secret is the name.
 func (r *ReloadRig) Token(name string) string {
@@ -153,7 +153,7 @@ func (b *Reloadable) Reload(configuration string) {
 
 // Get returns the status and the body, for the token "admin".
 func (b *Reloadable) Get(path string) string {
-	transport := &http.Transport{DialContext: rigtest.Of(b.T).DialContext, DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	transport := &http.Transport{DialContext: rig.Of(b.T).DialContext, DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	response, err := (&http.Client{Transport: transport}).Get(strings.Replace(b.URL, "://", "://:admin@", 1) + path)
 	b.Must(err)
 	defer response.Body.Close()
@@ -185,7 +185,7 @@ type ReloadClient struct {
 
 func (b *Reloadable) Dial(path string, header http.Header) *ReloadClient {
 	b.Helper()
-	dialer := websocket.Dialer{NetDialContext: rigtest.Of(b.T).DialContext, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	dialer := websocket.Dialer{NetDialContext: rig.Of(b.T).DialContext, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	if !strings.HasPrefix(path, "/rosbridge") {
 		dialer.Subprotocols = []string{"callboard.v1", "foxglove.websocket.v1"}
 	}

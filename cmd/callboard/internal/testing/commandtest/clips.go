@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/recording"
 	"callboard/player/iface"
-	"callboard/player/run"
 )
 
 func RecordingRule(name, when, record string) string {
@@ -37,18 +37,18 @@ func (r *ReloadRig) Contains(text string, parts ...string) {
 }
 
 // ReadClip returns a clip's description, and a sorted line for each reading.
-func (r *ReloadRig) ReadClip(path string) (c *run.Clip, readings []string) {
+func (r *ReloadRig) ReadClip(path string) (c *recording.Clip, readings []string) {
 	r.Helper()
-	f, err := run.Open(path)
+	f, err := recording.Open(path)
 	r.Must(err)
 	defer f.Close()
 	c, err = f.Clip()
 	r.Must(err)
-	in, err := f.Reader(run.Options{Bodies: true})
+	in, err := f.Reader(recording.Options{Bodies: true})
 	r.Must(err)
 	defer in.Close()
 	for rec, err := in.Next(); err != io.EOF; rec, err = in.Next() {
-		if r.Must(err); rec.Kind == run.Data {
+		if r.Must(err); rec.Kind == recording.Data {
 			readings = append(readings, fmt.Sprintf("%s %s %012.6f %x", rec.Robot, rec.Device.Addr, rec.Header.Timestamp, rec.Payload.(*iface.Raw).Body))
 		}
 	}

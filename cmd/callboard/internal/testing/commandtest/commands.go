@@ -17,9 +17,9 @@ import (
 	"syscall"
 
 	"callboard/bridge"
-	"callboard/bridge/rigtest"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/program"
+	"callboard/internal/testing/rig"
 )
 
 // RunningCommand is a callboard command: a real process, or a simulated one.
@@ -81,12 +81,12 @@ func (r *ReloadRig) Succeed(args ...string) string {
 }
 
 func (r *ReloadRig) Spawn(data, input string, output io.Writer, args []string) RunningCommand {
-	rig := rigtest.Of(r)
-	if !rig.IsSimulated() {
+	network := rig.Of(r)
+	if !network.IsSimulated() {
 		return r.spawnReal(input, output, args)
 	}
 	args = r.resolveFiles(args)
-	return rig.Spawn(data, func(ctx context.Context, host *rigtest.Process) error {
+	return network.Spawn(data, func(ctx context.Context, host *rig.Process) error {
 		env := &cmdutil.Env{
 			Name:   "callboard",
 			Stdin:  strings.NewReader(input),
@@ -137,7 +137,7 @@ func (b *Reloadable) Signal(s syscall.Signal) {
 // Pause returns once all threads of the process have stopped. In simulated time, it stalls the network.
 func (b *Reloadable) Pause() (resume func()) {
 	b.Helper()
-	if simulated, ok := b.Process.(*rigtest.Process); ok {
+	if simulated, ok := b.Process.(*rig.Process); ok {
 		simulated.Cable.Stall()
 		return simulated.Cable.Resume
 	}
@@ -148,7 +148,7 @@ func (b *Reloadable) Pause() (resume func()) {
 }
 
 func (b *Reloadable) Standing() (now bridge.Standing) {
-	answer, err := rigtest.Of(b.T).HTTP().Get(b.URL + "/api/standby")
+	answer, err := rig.Of(b.T).HTTP().Get(b.URL + "/api/standby")
 	b.Must(err)
 	defer answer.Body.Close()
 	b.Must(json.NewDecoder(answer.Body).Decode(&now))
@@ -166,7 +166,7 @@ func (b *Reloadable) Request(method, path, token, origin string) (int, string, h
 	if origin != "" {
 		request.Header.Set("Origin", origin)
 	}
-	response, err := (&http.Transport{DialContext: rigtest.Of(b.T).DialContext, DisableKeepAlives: true}).RoundTrip(request)
+	response, err := (&http.Transport{DialContext: rig.Of(b.T).DialContext, DisableKeepAlives: true}).RoundTrip(request)
 	b.Must(err)
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)

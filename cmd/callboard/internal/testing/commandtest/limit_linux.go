@@ -3,7 +3,7 @@ package commandtest
 import (
 	"fmt"
 
-	processes "callboard/cmd/callboard/bench/network"
+	processes "callboard/cmd/callboard/internal/bench/network"
 
 	"golang.org/x/sys/unix"
 )

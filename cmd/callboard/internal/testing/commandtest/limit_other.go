@@ -5,7 +5,7 @@ package commandtest
 import (
 	"errors"
 
-	processes "callboard/cmd/callboard/bench/network"
+	processes "callboard/cmd/callboard/internal/bench/network"
 )
 
 // limitFiles is not possible here.

@@ -12,7 +12,7 @@ import (
 
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/program"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 
 	"github.com/rogpeppe/go-internal/testscript"
 	"github.com/urfave/cli/v2"

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	processes "callboard/cmd/callboard/bench/network"
+	processes "callboard/cmd/callboard/internal/bench/network"
 )
 
 // RelayProcess is a relay that can be killed and started again.

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"callboard/bridge/extensions/ros/roslive/roslivetest"
 	"callboard/player"
 	"callboard/player/iface"
-	"callboard/player/roslive/roslivetest"
 )
 
 // OrderedWorld simulates two robots whose names sort against their order in the file,

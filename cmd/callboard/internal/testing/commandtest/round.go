@@ -16,14 +16,14 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/rigtest"
+	"callboard/bridge/recording/replay"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/commands/recordingcmd"
 	"callboard/cmd/callboard/internal/program"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
-	"callboard/player/replay"
+	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
 )
 
@@ -42,7 +42,7 @@ func ReplayedFor(t *testing.T, name string, asked []protocol.Subscription, n int
 	if err != nil {
 		t.Fatal(err)
 	}
-	servers, err := recordingcmd.ReplayServers(rigtest.Of(t).Listen, r, worldmap.Recorded(sources, slog.New(slog.DiscardHandler)), "127.0.0.1:0", slog.New(slog.DiscardHandler))
+	servers, err := recordingcmd.ReplayServers(rig.Of(t).Listen, r, worldmap.Recorded(sources, slog.New(slog.DiscardHandler)), "127.0.0.1:0", slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -155,13 +155,13 @@ func GatedBroker(t *testing.T, running *background, players []config.Player) (*b
 		t.Fatal(err)
 	}
 	gate := make(chan struct{})
-	b, err := rigtest.Of(t).NewBridge(bridge.Config{Config: c, Dial: func(ctx context.Context, address string) (net.Conn, error) {
+	b, err := rig.Of(t).NewBridge(bridge.Config{Config: c, Dial: func(ctx context.Context, address string) (net.Conn, error) {
 		select {
 		case <-gate:
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
-		return rigtest.Of(t).Dial(ctx, address)
+		return rig.Of(t).Dial(ctx, address)
 	}})
 	if err != nil {
 		t.Fatal(err)
@@ -175,7 +175,7 @@ func SubscribedTo(t *testing.T, b *bridge.Bridge, asked []protocol.Subscription)
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), RoundPatience)
 	defer cancel()
-	c, err := rigtest.Of(t).Connect(ctx, callboard.Config{Brokers: []string{b.WebSocketURL()}})
+	c, err := rig.Of(t).Connect(ctx, callboard.Config{Brokers: []string{b.WebSocketURL()}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -213,5 +213,5 @@ func Notifications(t *testing.T, c *callboard.Client, n int) []string {
 
 func Until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	rigtest.Of(t).Until(what, ok)
+	rig.Of(t).Until(what, ok)
 }

@@ -21,8 +21,8 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
+	"callboard/internal/testing/systemtest"
 	"callboard/player/playertest"
-	"callboard/player/systemtest"
 	"callboard/subscribe/protocol"
 
 	"github.com/rogpeppe/go-internal/testscript"

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	processes "callboard/cmd/callboard/bench/network"
+	processes "callboard/cmd/callboard/internal/bench/network"
 )
 
 // Trouble is what happens to a network in a soak: one thing after another,

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // NewBroker starts a broker with simulated robots, and returns where it is.

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 //go:embed testdata/server.py

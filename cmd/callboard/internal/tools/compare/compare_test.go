@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // The ratio is the median of each round's ratio, so a slow round of both builds cancels.

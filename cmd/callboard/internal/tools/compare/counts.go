@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	loadPackage = "./cmd/callboard/internal/tools/stageload"
+	loadPackage = "./cmd/callboard/internal/bench/stageload"
 
 	// Two lengths of the load, in steps. Start-up and warm-up cancel in their difference.
 	shortRun = 40

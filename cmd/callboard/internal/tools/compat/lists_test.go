@@ -12,8 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/tooltest"
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 )
 
 // matches returns the first group of each match of a multi-line pattern.
@@ -42,7 +41,7 @@ func TestBinary(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("builds and runs the binary, on Linux")
 	}
-	binaries := map[string]string{root: tooltest.Callboard(t)}
+	binaries := map[string]string{root: systemtest.Callboard(t)}
 	if *release != "" {
 		binaries[*release] = filepath.Join(t.TempDir(), "callboard")
 		run(t, "go", "build", "-C", *release, "-ldflags=-s -w", "-o", binaries[*release], "./cmd/callboard")

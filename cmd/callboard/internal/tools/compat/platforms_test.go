@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"callboard/player/systemtest"
+	"callboard/internal/testing/systemtest"
 
 	"golang.org/x/tools/go/packages"
 )

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/engine/enginetest"
+	"callboard/bridge/extensions/nats/natstest"
 )
 
 // routes returns the lines of routes.txt, "DEPLOYMENT METHOD PATH", that a binary serves.
@@ -53,7 +53,7 @@ func start(t *testing.T, binary, deployment string) string {
 	case "view":
 		args = []string{"view", filepath.Join(root, "testdata/logs/alpha-ranger.log")}
 	case "store":
-		config += fmt.Sprintf("[store]\nnats = [%q]\n", enginetest.For(t, 1).URL())
+		config += fmt.Sprintf("[store]\nnats = [%q]\n", natstest.For(t, 1).URL())
 	case "pair":
 		peer := httptest.NewServer(http.NotFoundHandler())
 		t.Cleanup(peer.Close)

@@ -38,7 +38,7 @@ func TestShortIsAlwaysReported(t *testing.T) {
 	project := os.DirFS("../../../../..")
 	count := 0
 	err := fs.WalkDir(project, ".", func(path string, _ fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasPrefix(path, "player/systemtest/") || strings.HasPrefix(path, "build/") {
+		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasPrefix(path, "internal/testing/systemtest/") || strings.HasPrefix(path, "build/") {
 			return err
 		}
 		text, err := fs.ReadFile(project, path)

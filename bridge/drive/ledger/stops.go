@@ -1,0 +1,134 @@
+package ledger
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"callboard/bridge/drive/stopkeys"
+	"callboard/bridge/robots/layout"
+	"callboard/player"
+)
+
+// stopBook tracks which robot must send each owed stop. The ledger's lock guards it.
+type stopBook struct {
+	due    map[Robot][]stopkeys.Stop // has every robot that assignStops has seen
+	warned map[stopkeys.Stop]bool
+}
+
+func (b *stopBook) add(r Robot, stops ...stopkeys.Stop) {
+	for _, s := range stops {
+		if !slices.Contains(b.due[r], s) {
+			b.due[r] = append(b.due[r], s)
+		}
+	}
+}
+
+// settled returns the stops that may be cleared once a robot has stopped. If robots
+// share a stop, the last one clears it.
+func (b *stopBook) settled(r Robot) []stopkeys.Stop {
+	b.due[r] = slices.DeleteFunc(b.due[r], func(s stopkeys.Stop) bool {
+		for other, stops := range b.due {
+			if other != r && slices.Contains(stops, s) {
+				return true
+			}
+		}
+		return false
+	})
+	return slices.Clone(b.due[r])
+}
+
+// retire forgets ended robots, and returns the stops that they still owe.
+func (b *stopBook) retire(ended []Legacy) (left []stopkeys.Stop) {
+	for _, legacy := range ended {
+		if legacy.OwesStop {
+			left = append(left, b.due[legacy.Robot]...)
+		}
+		delete(b.due, legacy.Robot)
+	}
+	return left
+}
+
+// OweStops records a stop for each of the robot's devices that can move. listed are the devices
+// of its server; with none, the stop is owed to the robot as a whole.
+func (l *Ledger) OweStops(ctx context.Context, r Robot, listed []player.Addr) error {
+	stops := stopsOf(r, listed)
+	l.mu.Lock()
+	l.stops.add(r, stops...)
+	l.mu.Unlock()
+	return l.recordStops(ctx, r, stops, true)
+}
+
+// ClearStops records that a robot has stopped.
+func (l *Ledger) ClearStops(ctx context.Context, r Robot) error {
+	l.mu.Lock()
+	stops := l.stops.settled(r)
+	l.mu.Unlock()
+	if err := l.recordStops(ctx, r, stops, false); err != nil {
+		return err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.stops.due[r] = nil
+	return nil
+}
+
+func (l *Ledger) recordStops(ctx context.Context, r Robot, stops []stopkeys.Stop, set bool) error {
+	if l.config.Stops == nil {
+		return nil
+	}
+	return l.config.Stops.Record(ctx, r.name(), stops, set)
+}
+
+func stopsOf(r Robot, listed []player.Addr) (stops []stopkeys.Stop) {
+	for _, a := range listed {
+		if !layout.Movable(a.Interf) {
+			continue
+		}
+		if index, ok := r.Server.Layout.Stopper(a); ok && index == r.Index {
+			stops = append(stops, stopkeys.Stop{Robot: r.name(), Address: r.Server.Address, Device: a.String()})
+		}
+	}
+	if len(stops) == 0 {
+		return []stopkeys.Stop{{Robot: r.name(), Address: r.Server.Address}}
+	}
+	return stops
+}
+
+// assignStops gives the stored stops and those in left to the robots that are new, and
+// warns of each stop that may not reach its device. It requires l.mu.
+func (l *Ledger) assignStops(left []stopkeys.Stop) {
+	b := &l.stops
+	all := newHeirs()
+	fresh := map[Robot]bool{}
+	assigned := map[stopkeys.Stop]bool{}
+	for _, s := range l.servers {
+		all.add(s)
+		for _, r := range s.robots() {
+			stops, seen := b.due[r]
+			b.due[r] = stops
+			fresh[r] = !seen
+			for _, stop := range stops {
+				assigned[stop] = true
+			}
+		}
+	}
+	if l.config.Stops != nil {
+		left = append(left, l.config.Stops.Owed()...)
+	}
+	for _, stop := range left {
+		if assigned[stop] {
+			continue
+		}
+		robots, sure := all.ofStop(stop)
+		robots = slices.DeleteFunc(robots, func(r Robot) bool { return !fresh[r] })
+		for _, r := range robots {
+			b.add(r, stop)
+		}
+		if (!sure || len(robots) == 0) && !b.warned[stop] {
+			b.warned[stop] = true
+			l.config.Logger.Warn("a stop is owed to a device that this broker does not read; check that it is not moving, or configure it again to stop it",
+				"robot", stop.Robot, "player", cmp.Or(stop.Address, "unknown"), "device", cmp.Or(stop.Device, "unknown"))
+		}
+	}
+}

@@ -1,0 +1,28 @@
+package pilot
+
+import (
+	"context"
+	"time"
+
+	"callboard/bridge/drive/motion"
+	"callboard/bridge/drive/sender"
+	"callboard/subscribe/protocol"
+)
+
+// renew extends the sender's take or leased goal. It sends nothing to the robot.
+func (p *Pilot) renew(ctx context.Context) (any, error) {
+	if err := p.fence(ctx); err != nil {
+		return nil, fail(protocol.Unavailable, "%s: %v", p.name, err)
+	}
+	var r sender.Renewal
+	p.update(func(m *motion.Machine) {
+		from := sender.From(ctx)
+		if r.State = m.Renew(time.Now(), from); r.State == sender.Limited {
+			r.Reason = m.EndedBy(from.ID).Error()
+		}
+		if goal, rules := m.Paused(); goal != nil && goal.From.ID == from.ID {
+			r.PausedBy = rules
+		}
+	})
+	return r, nil
+}

@@ -1,2 +1,0 @@
-// Package support groups small tools that know nothing of robots. They import no other group.
-package support

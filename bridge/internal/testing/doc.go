@@ -1,3 +1,0 @@
-// Package testing groups the helpers of tests. They may import all of bridge and the Go client. Only tests
-// may import them.
-package testing

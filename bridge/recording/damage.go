@@ -1,0 +1,169 @@
+package recording
+
+import (
+	"cmp"
+	"errors"
+	"io"
+
+	"callboard/bridge/extensions/ros/rosbag"
+	"callboard/internal/problem"
+	"callboard/player"
+)
+
+// Damage is how much of a recording cannot be read.
+type Damage struct {
+	First   *problem.Problem // nil if the recording is intact
+	Missing float64          // share of the recording, from 0 to 1
+	AtEdges float64          // the part of Missing before the first or after the last readable message
+	Unknown bool             // an unknown amount is missing besides
+	Seconds float64          // duration of the recording, with the missing part
+}
+
+// Damage reads the whole recording and measures what it lacks for a reader with Options.Topics.
+// The cut last line of a text log is not damage.
+func (f *File) Damage(topics func(*player.Topic) bool) (Damage, error) {
+	if f.format == Bag {
+		return f.bag.damage(topics)
+	}
+	r, err := f.Reader(Options{})
+	if err != nil {
+		return Damage{}, err
+	}
+	defer r.Close()
+	if source, ok := r.source.(*mcapSource); ok {
+		return source.damage()
+	}
+	return f.textDamage(r.source)
+}
+
+// IsDamage reports whether a problem of a recording may mean that messages are missing.
+func IsDamage(p *problem.Problem) bool { return p.Ends || !p.Warning }
+
+// eachMessage passes on the readable messages of a source, and its damage.
+func eachMessage(s source, readable func(*Record), damaged func(*problem.Problem)) error {
+	for {
+		rec, err := s.next()
+		p, isProblem := errors.AsType[*problem.Problem](err)
+		switch {
+		case isProblem:
+			if IsDamage(p) {
+				damaged(p)
+			}
+		case err == io.EOF:
+			return nil
+		case err != nil:
+			return err
+		case rec.Kind != Data:
+		case rec.Payload == nil && rec.Odd != nil && IsDamage(rec.Odd):
+			damaged(rec.Odd)
+		default:
+			readable(rec)
+		}
+	}
+}
+
+func (f *File) textDamage(s source) (Damage, error) {
+	var lines lineTally
+	var cut *problem.Problem
+	err := eachMessage(s, lines.addReadable, func(p *problem.Problem) {
+		if p.Ends {
+			cut = p
+		} else {
+			lines.addUnreadable(p)
+		}
+	})
+	damage := lines.damage()
+	if cut != nil && f.zipped && !f.unpacksFully() {
+		damage.First = cut
+		damage.Unknown = true
+	}
+	if first := cmp.Or(damage.First, cut); first != nil && !f.zipped && f.zeroedAtEdge() {
+		damage.First = first
+		damage.Unknown = true
+	}
+	return damage, err
+}
+
+// zeroedAtEdge reports whether the file begins or ends with a block of zeros.
+func (f *File) zeroedAtEdge() bool {
+	var block, zeros [16]byte
+	for _, offset := range []int64{0, f.size - int64(len(block))} {
+		if n, _ := f.r.ReadAt(block[:], offset); n == len(block) && block == zeros {
+			return true
+		}
+	}
+	return false
+}
+
+func (f *File) unpacksFully() bool {
+	in, err := f.stream()
+	if err == nil {
+		_, err = io.Copy(io.Discard, in)
+	}
+	return err == nil
+}
+
+func (s *mcapSource) damage() (Damage, error) {
+	var tally timeTally
+	var cut *problem.Problem // is reported before the messages that are salvaged from the last chunk
+	err := eachMessage(s, func(rec *Record) { tally.addReadable(rec.Logged.UnixNano()) }, func(p *problem.Problem) {
+		if p.Ends {
+			cut = p
+		} else {
+			tally.addGap(p)
+		}
+	})
+	if err != nil {
+		return Damage{}, err
+	}
+	if cut != nil {
+		tally.addGap(cut)
+	}
+	summary, err := s.file.summary()
+	if summary != nil {
+		statistics := summary.Statistics
+		tally.stated = rosbag.Span{Start: int64(statistics.StartTime), End: int64(statistics.EndTime)}
+		for id, c := range s.channels {
+			if c.kind == kindMessage {
+				tally.statedCount += int64(statistics.ChannelMessages[id])
+			}
+		}
+	}
+	return tally.damage(), err
+}
+
+// damage tallies the bag's messages, not its readings, which wait for transforms and so are out
+// of order with the problems.
+func (b *bag) damage(topics func(*player.Topic) bool) (Damage, error) {
+	s, err := newBagSource(b, Options{Want: func(*player.Device, uint8) bool { return true }, Topics: topics}, nil)
+	if err != nil {
+		return Damage{}, err
+	}
+	defer s.close()
+	tally := timeTally{stated: s.in.StatedSpan()}
+	for topic := range s.topics {
+		tally.statedCount += topic.Count
+	}
+	for b.ctx.Err() == nil {
+		m, err := s.in.Next()
+		p, isProblem := errors.AsType[*problem.Problem](err)
+		switch {
+		case isProblem:
+			if IsDamage(p) {
+				tally.addGap(p)
+			}
+		case err == io.EOF:
+			return tally.damage(), nil
+		case err != nil:
+			return Damage{}, err
+		default:
+			s.readings, err = s.converter.Convert(s.readings[:0], s.topics[m.Topic], m.Time, m.Data)
+			if err == nil {
+				tally.addReadable(m.Time)
+			} else if tally.firstProblem == nil { // statedCount includes the message
+				tally.firstProblem = undecodable(s.in, m, err)
+			}
+		}
+	}
+	return Damage{}, b.ctx.Err()
+}

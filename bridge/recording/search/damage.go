@@ -1,0 +1,144 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"callboard/bridge/recording"
+	"callboard/bridge/recording/query"
+	"callboard/player"
+	"callboard/subscribe"
+	"callboard/subscribe/condition"
+)
+
+// toleratedDamage is the share of a file that may be missing without --allow-damaged.
+const toleratedDamage = 0.01
+
+// runDamage is what the files of a run lack together.
+type runDamage struct {
+	missing, atEdges float64  // shares of the run; see recording.Damage
+	edgeSeconds      float64  // the duration of atEdges
+	refusals         []string // describe the files that need --allow-damaged
+}
+
+// measuredDamage spares the copies of a Result from reading the files again.
+type measuredDamage struct {
+	sources []*recording.File
+	damage  runDamage
+}
+
+func (result *Result) damageOf(sources []Source) (runDamage, error) {
+	var files []*recording.File
+	for _, source := range sources {
+		files = append(files, source.File)
+	}
+	known := cmp.Or(result.damage, &measuredDamage{})
+	if slices.Equal(known.sources, files) {
+		return known.damage, nil
+	}
+	damage, err := measureDamage(sources, result.topics)
+	if err == nil {
+		*known = measuredDamage{sources: files, damage: damage}
+	}
+	return damage, err
+}
+
+// ApplyDamage corrects a verdict, which covers only the readable messages, for what the files lack.
+// It reads them again. Unless damage is allowed, too much of it makes an unbroken rule an error.
+func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage float64) error {
+	damage, err := result.damageOf(sources)
+	if err != nil {
+		return err
+	}
+	for i := range result.Verdict.Rules {
+		rule := &result.Verdict.Rules[i]
+		if rule.Outcome == query.Skip {
+			continue
+		}
+		damage.lowerShare(&rule.Coverage)
+		for _, robot := range result.Robots {
+			if subscribe.MatchesAny(rule.Rule.Robots, robot.Robot) {
+				damage.addCause(&rule.Coverage, robot.Robot)
+			}
+		}
+		switch {
+		case len(rule.Failures) > 0:
+		case len(damage.refusals) > 0 && !allowed:
+			if rule.Reason != "" {
+				rule.Reason += "; "
+			}
+			rule.Outcome = query.Error
+			rule.Reason += "the recording is damaged: " + strings.Join(damage.refusals, "; ") + "; use query --allow-damaged to judge the readable part"
+		case rule.Outcome == query.Pass && rule.Coverage.Share < minCoverage:
+			rule.Outcome = query.Error
+			rule.Reason = fmt.Sprintf("its coverage is %s, below %g %%: %s", rule.Coverage.Percent(), 100*minCoverage, rule.Coverage.Summary())
+		}
+	}
+	return nil
+}
+
+func measureDamage(sources []Source, topics func(*player.Topic) bool) (total runDamage, err error) {
+	var files []recording.Damage
+	fileSeconds := 0.0
+	for _, source := range sources {
+		d, err := source.File.Damage(topics)
+		if err != nil {
+			return total, fmt.Errorf("%s: %w", source.File.Name(), err)
+		}
+		if d.Unknown || d.Missing > toleratedDamage {
+			total.refusals = append(total.refusals, describeDamage(d))
+		}
+		d.Seconds = max(d.Seconds, 1e-9) // a file with one message has a weight too
+		fileSeconds += d.Seconds
+		files = append(files, d)
+	}
+	for _, d := range files {
+		weight := d.Seconds / fileSeconds
+		total.missing += d.Missing * weight
+		total.atEdges += d.AtEdges * weight
+		total.edgeSeconds += d.AtEdges * d.Seconds
+	}
+	return total, nil
+}
+
+func describeDamage(d recording.Damage) string {
+	cause := *d.First
+	cause.Warning = false
+	if d.Unknown {
+		return fmt.Sprintf("an unknown amount is missing (%v)", cause)
+	}
+	return fmt.Sprintf("%.3g %% is missing (%v)", 100*d.Missing, cause)
+}
+
+// lowerShare counts the missing part as untested. The judge may have counted a gap between
+// readable messages as silence already, but knows nothing of the time beyond them.
+func (d runDamage) lowerShare(c *query.Coverage) {
+	var blind, unreadable float64 // s
+	for _, b := range c.Blind {
+		blind += b.Seconds
+		if b.Code == condition.Unreadable {
+			unreadable += b.Seconds
+		}
+	}
+	ofReadable := c.Share
+	if unreadable > 0 {
+		ofReadable += (1 - c.Share) * unreadable / blind
+	}
+	share := min(ofReadable*(1-d.atEdges), 1-d.missing)
+	c.Share = min(c.Share, math.Round(share*1e9)/1e9)
+}
+
+// addCause lists the time beyond the readable messages among a robot's causes of blindness.
+func (d runDamage) addCause(c *query.Coverage, robot string) {
+	seconds := math.Round(d.edgeSeconds*1000) / 1000
+	i := slices.IndexFunc(c.Blind, func(b query.Blind) bool { return b.Robot == robot && b.Code == condition.Unreadable })
+	if i >= 0 {
+		c.Blind[i].Seconds = max(c.Blind[i].Seconds, seconds)
+	} else if seconds > 0 {
+		lack := condition.Lack{Cause: condition.Unreadable}
+		c.Blind = append(c.Blind, query.Blind{Robot: robot, Cause: lack.String(), Code: lack.Cause, Seconds: seconds})
+	}
+}

@@ -1,0 +1,31 @@
+package recording
+
+// Trial describes the simulated run that a file has recorded.
+type Trial struct {
+	World      string         `json:"world"`
+	Seed       uint64         `json:"seed"`
+	Parameters map[string]any `json:"parameters"` // of a sweep: a number for "team", and strings
+	Experiment string         `json:"experiment"` // a checksum of the settings, without the seed
+	Digest     string         `json:"digest"`     // a checksum of the readings
+	Robots     []Motion       `json:"robots"`
+}
+
+// Motion is what a robot did according to the simulator, whatever its sensors said.
+type Motion struct {
+	Robot      string  `json:"robot"`
+	Distance   float64 `json:"distance"` // m
+	Collisions int     `json:"collisions"`
+}
+
+// trialMetadata names the metadata record. Readers that do not know it skip it.
+const trialMetadata = "callboard.trial"
+
+// DescribeTrial stores a trial in the file. Call it at most once, before Close.
+func (w *MCAPWriter) DescribeTrial(t *Trial) error {
+	return w.writeDescription("trial", trialMetadata, t)
+}
+
+// Trial returns the stored trial. It returns nil if there is none, or the file has lost its index.
+func (f *File) Trial() (*Trial, error) {
+	return readMetadata[Trial](f, trialMetadata, "trial")
+}

@@ -1,5 +1,0 @@
-//go:build !quick
-
-package run_test
-
-import _ "modernc.org/sqlite" // for the public SQLite bag
