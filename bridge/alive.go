@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // alivePath names an empty file whose modification time says when the broker last ran.
@@ -25,7 +25,7 @@ func (b *Bridge) markerTime() (time.Time, error) {
 
 // lastAlive returns when the broker's previous process last ran, or 0 if that is unknown.
 // It must be called before the store is opened.
-func (b *Bridge) lastAlive() overlay.Instant {
+func (b *Bridge) lastAlive() api.Instant {
 	if c := b.config.Config; c.Standby.Side != "" || c.Store != nil {
 		return 0 // a process with another directory may have served since
 	}
@@ -36,7 +36,7 @@ func (b *Bridge) lastAlive() overlay.Instant {
 	if marked, err := b.markerTime(); err != nil || marked.After(info.ModTime()) {
 		return 0 // a process that does not touch the file has used the store since
 	}
-	return overlay.Instant(info.ModTime().UnixMicro())
+	return api.Instant(info.ModTime().UnixMicro())
 }
 
 // markAlive touches the file each heartbeat, and when ctx ends.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 )
 
@@ -34,7 +34,7 @@ func TestAliveCountsOnlyForTheLastProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	// An older release, or a side of a pair, uses the store and leaves the file alone.
-	store, err := store.Open(store.Config{Dir: c.Broker.Data, Broker: overlay.BrokerID(c.Broker.ID)})
+	store, err := store.Open(store.Config{Dir: c.Broker.Data, Broker: api.BrokerID(c.Broker.ID)})
 	if err != nil {
 		t.Fatal(err)
 	}

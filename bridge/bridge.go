@@ -23,6 +23,7 @@ import (
 	"callboard/bridge/extensions/standby/witness"
 	"callboard/bridge/node"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/push"
 	"callboard/bridge/store"
 	"callboard/internal/clock"
@@ -97,7 +98,7 @@ type Bridge struct {
 	clock    clock.Clock
 	listener net.Listener
 	store    *store.Store
-	stopped  overlay.Instant // when the previous process last ran; 0: unknown
+	stopped  api.Instant // when the previous process last ran; 0: unknown
 	metrics  *metric.Set
 	push     *push.Server
 	clips    clips
@@ -168,7 +169,7 @@ func (b *Bridge) build() error {
 		}
 	}
 	b.stopped = b.lastAlive()
-	storeConfig := store.Config{Dir: c.Broker.Data, Broker: overlay.BrokerID(c.Broker.ID), Logger: b.config.Logger, Stop: b.config.Stop}
+	storeConfig := store.Config{Dir: c.Broker.Data, Broker: api.BrokerID(c.Broker.ID), Logger: b.config.Logger, Stop: b.config.Stop}
 	if b.config.Host != nil {
 		storeConfig.BootID = simulatedBootID
 	}
@@ -406,14 +407,14 @@ func hosts(broker string) []string {
 	return nil
 }
 
-func duration(seconds float64) overlay.Duration {
-	return overlay.Duration(seconds * float64(overlay.Second))
+func duration(seconds float64) api.Duration {
+	return api.Duration(seconds * float64(api.Second))
 }
 
-func queues(all []config.Queue) []overlay.QueueConfig {
-	out := make([]overlay.QueueConfig, len(all))
+func queues(all []config.Queue) []api.QueueConfig {
+	out := make([]api.QueueConfig, len(all))
 	for i, q := range all {
-		out[i] = overlay.QueueConfig{Name: q.Name, Count: q.Count, Bytes: q.Bytes, Tries: q.Tries}
+		out[i] = api.QueueConfig{Name: q.Name, Count: q.Count, Bytes: q.Bytes, Tries: q.Tries}
 	}
 	return out
 }

@@ -11,7 +11,7 @@ import (
 
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/extensions/nats/natsstore"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 
 	"golang.org/x/sync/errgroup"
@@ -56,7 +56,7 @@ func (p *candidate) why() string {
 }
 
 // Replace implements natsstore.Follower.
-func (p *candidate) Replace(records []overlay.Record) (err error) {
+func (p *candidate) Replace(records []api.Record) (err error) {
 	if p.next, err = p.newLife(nil); err == nil {
 		p.Restore(records)
 	}
@@ -64,7 +64,7 @@ func (p *candidate) Replace(records []overlay.Record) (err error) {
 }
 
 // Restore implements natsstore.Follower.
-func (p *candidate) Restore(records []overlay.Record) { p.next.node.Restore(records) }
+func (p *candidate) Restore(records []api.Record) { p.next.node.Restore(records) }
 
 // Held implements natsstore.Follower.
 func (p *candidate) Held() {

@@ -2,7 +2,7 @@ package bridge
 
 import (
 	"callboard/bridge/link"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // SetNeighbours returns the broker links with the others, and with nobody else.
@@ -10,7 +10,7 @@ func (b *Bridge) SetNeighbours(others ...*Bridge) error {
 	var all []link.Neighbour
 	for _, o := range others {
 		c := o.config.Config.Broker
-		all = append(all, link.Neighbour{ID: overlay.BrokerID(c.ID), Address: c.Links})
+		all = append(all, link.Neighbour{ID: api.BrokerID(c.ID), Address: c.Links})
 	}
 	return b.life.Load().links.Set(all)
 }

@@ -18,7 +18,7 @@ import (
 	"callboard/bridge/link"
 	"callboard/bridge/link/adhoc"
 	"callboard/bridge/node"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/clock"
 	"callboard/internal/lograte"
 	"callboard/internal/metric"
@@ -83,9 +83,9 @@ func (b *life) newFinder(handler *node.Neighbours) (*finder, error) {
 		address = b.linkListener.Addr().String() // with the port that was free
 	}
 	machine, err := adhoc.New(adhoc.Config{
-		Network: c.Adhoc.Network, Key: c.Adhoc.Key, Self: overlay.BrokerID(c.Broker.ID), Boot: binary.BigEndian.Uint64(boot[:]),
+		Network: c.Adhoc.Network, Key: c.Adhoc.Key, Self: api.BrokerID(c.Broker.ID), Boot: binary.BigEndian.Uint64(boot[:]),
 		Address: address, Heartbeat: duration(c.Broker.Heartbeat),
-	}, overlay.Instant(b.clock.Micro()))
+	}, api.Instant(b.clock.Micro()))
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ func (f *finder) run(ctx context.Context) error {
 	}
 }
 
-func (f *finder) now() overlay.Instant { return overlay.Instant(f.clock.Micro()) }
+func (f *finder) now() api.Instant { return api.Instant(f.clock.Micro()) }
 
 // setFixed replaces the configured neighbours.
 func (f *finder) setFixed(fixed []link.Neighbour) error {
@@ -191,7 +191,7 @@ func (f *finder) carryOut(o adhoc.Output) error {
 
 // setCosts tells what links cost. Those that are configured have no cost.
 func (f *finder) setCosts(near []adhoc.Neighbour) {
-	costs := map[overlay.BrokerID]overlay.Cost{}
+	costs := map[api.BrokerID]api.Cost{}
 	for _, n := range near {
 		if !f.isFixed(n.ID) {
 			costs[n.ID] = n.Cost
@@ -211,7 +211,7 @@ func (f *finder) link(near []adhoc.Neighbour) error {
 	return f.links.Set(all)
 }
 
-func (f *finder) isFixed(id overlay.BrokerID) bool {
+func (f *finder) isFixed(id api.BrokerID) bool {
 	return slices.ContainsFunc(f.fixed, func(n link.Neighbour) bool { return n.ID == id })
 }
 
@@ -224,7 +224,7 @@ func (b *Bridge) Near() map[string]float64 {
 	}
 	all := map[string]float64{}
 	for _, n := range *l.finder.near.Load() {
-		all[string(n.ID)] = float64(n.Cost) / float64(overlay.CostOne)
+		all[string(n.ID)] = float64(n.Cost) / float64(api.CostOne)
 	}
 	return all
 }

@@ -14,7 +14,7 @@ import (
 	"callboard/bridge/link"
 	"callboard/bridge/link/multicast/socket"
 	"callboard/bridge/node"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/internal/deadline"
 	"callboard/internal/metric"
@@ -64,7 +64,7 @@ type life struct {
 
 // newLife makes a broker that has restored records. It can restore more before it
 // is built.
-func (b *Bridge) newLife(records []overlay.Record) (*life, error) {
+func (b *Bridge) newLife(records []api.Record) (*life, error) {
 	b.reloading.Lock()
 	defer b.reloading.Unlock()
 	matcher, err := b.newMatcher()
@@ -88,24 +88,24 @@ func (b *Bridge) newLife(records []overlay.Record) (*life, error) {
 	return l, nil
 }
 
-func (b *life) newNode(records []overlay.Record) (*node.Node, error) {
+func (b *life) newNode(records []api.Record) (*node.Node, error) {
 	c := b.settings.Load()
 	n := node.Config{
 		Clock:  b.clock,
 		Topics: b.config.Topics,
-		Overlay: overlay.Config{
-			ID:            overlay.BrokerID(c.Broker.ID),
+		Overlay: api.Config{
+			ID:            api.BrokerID(c.Broker.ID),
 			Heartbeat:     duration(c.Broker.Heartbeat),
 			Brokers:       []protocol.BrokerURL{{ID: c.Broker.ID, URL: b.WebSocketURL()}},
 			URL:           b.WebSocketURL(),
-			Mode:          overlay.Mode(c.Registry.Mode),
-			Registry:      overlay.BrokerID(c.Registry.Broker),
+			Mode:          api.Mode(c.Registry.Mode),
+			Registry:      api.BrokerID(c.Registry.Broker),
 			Subscriptions: c.Limits.ClientSubscriptions,
 			Clients:       c.Limits.Clients,
 			SetBytes:      c.Limits.SubscriptionBytes,
 			Memory:        c.Limits.Memory,
 			Disk:          c.Limits.Disk,
-			Inbox:         overlay.Limits{Count: c.Limits.Inbox.Count, Bytes: c.Limits.Inbox.Bytes, Keep: duration(c.Limits.Inbox.Seconds)},
+			Inbox:         api.Limits{Count: c.Limits.Inbox.Count, Bytes: c.Limits.Inbox.Bytes, Keep: duration(c.Limits.Inbox.Seconds)},
 			Queues:        queues(c.Queues),
 			Neighbours:    len(c.Neighbours) > 0 || c.Adhoc != nil,
 			Fleet:         c.Fleet != nil,

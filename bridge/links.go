@@ -10,7 +10,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/link"
 	"callboard/bridge/link/multicast/socket"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // newLinks makes the links. A broker without neighbours has them too, since a reload may add some.
@@ -20,10 +20,10 @@ func (b *life) newLinks() error {
 	b.node.SetStandalone(standalone)
 	handler := b.node.Neighbours()
 	l := link.Config{
-		Self:       overlay.BrokerID(c.Broker.ID),
+		Self:       api.BrokerID(c.Broker.ID),
 		Neighbours: neighbours(c.Neighbours),
 		Heartbeat:  time.Duration(c.Broker.Heartbeat * float64(time.Second)),
-		Registry:   overlay.Mode(c.Registry.Mode),
+		Registry:   api.Mode(c.Registry.Mode),
 		Transport:  currentTransport{bridge: b.Bridge},
 		Handler:    handler,
 		Served:     handler.Served,
@@ -32,7 +32,7 @@ func (b *life) newLinks() error {
 		Jitter:     b.config.host().Jitter,
 		Logger:     b.config.Logger,
 
-		RegistryBroker: overlay.BrokerID(c.Registry.Broker),
+		RegistryBroker: api.BrokerID(c.Registry.Broker),
 	}
 	if b.votes != nil {
 		l.Votes = b.votes
@@ -112,7 +112,7 @@ func (b *life) newSegments() ([]link.Segment, error) {
 func neighbours(all []config.Neighbour) []link.Neighbour {
 	out := make([]link.Neighbour, len(all))
 	for i, n := range all {
-		out[i] = link.Neighbour{ID: overlay.BrokerID(n.ID), Address: n.Address, Others: n.Others, Compress: n.Compress, Uncompressed: n.Uncompressed}
+		out[i] = link.Neighbour{ID: api.BrokerID(n.ID), Address: n.Address, Others: n.Others, Compress: n.Compress, Uncompressed: n.Uncompressed}
 	}
 	return out
 }

@@ -6,7 +6,7 @@ import (
 	"context"
 
 	"callboard/bridge/extensions/nats/pool"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 )
 
@@ -44,7 +44,7 @@ func (r shareReader) Add(shares []pool.Share) error {
 	defer r.reloading.Unlock()
 	var servers []robots.Server
 	for _, s := range shares {
-		one := share{s.Player, overlay.Turn(s.Turn)}
+		one := share{s.Player, api.Turn(s.Turn)}
 		r.shares[s.Player.Address] = one
 		if !r.settings.Load().lists(s.Player) {
 			servers = append(servers, r.sharedServer(one))

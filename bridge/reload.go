@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/poses"
 	"callboard/internal/clock"
 	"callboard/internal/metric"
@@ -112,7 +112,7 @@ func (b *life) reloadLinks(old, next *settings) error {
 		if slices.ContainsFunc(old.Neighbours, func(o config.Neighbour) bool {
 			return o.ID == n.ID && (o.Address != n.Address || o.Compress != n.Compress || o.Uncompressed != n.Uncompressed || !slices.Equal(o.Others, n.Others))
 		}) {
-			b.links.Reconnect(overlay.BrokerID(n.ID))
+			b.links.Reconnect(api.BrokerID(n.ID))
 		}
 	}
 	if next.linkTLS != nil && !next.linkTLS.Authorities.Equal(old.linkTLS.Authorities) {

@@ -4,7 +4,7 @@ import (
 	"reflect"
 
 	"callboard/bridge/config"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 )
 
@@ -28,7 +28,7 @@ func keptPlayers(old, next *settings) map[int]int {
 // share is a Player server that the broker reads for its fleet.
 type share struct {
 	player config.Player
-	turn   overlay.Turn
+	turn   api.Turn
 }
 
 func (b *life) sharedServer(s share) robots.Server {

@@ -8,7 +8,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/gateway"
 	"callboard/bridge/link"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/push"
 	"callboard/internal/certdates"
 	"callboard/internal/safefile"
@@ -21,7 +21,7 @@ type settings struct {
 	*config.Config
 	compiler    *condition.Compiler
 	access      *push.Access
-	queues      *overlay.Reconfigure
+	queues      *api.Reconfigure
 	ports       map[string]int // each robot's offset from the gateway's first port
 	certificate tls.Certificate
 	chain       certdates.Set // of tls.cert
@@ -43,7 +43,7 @@ func newSettings(c *config.Config, ports map[string]int) (s *settings, err error
 	if s.access, err = push.NewAccess(tokens(c.Tokens), c.Broker.Origins); err != nil {
 		return nil, err
 	}
-	if s.queues, err = overlay.NewReconfigure(queues(c.Queues), len(c.Neighbours) > 0 || c.Adhoc != nil); err != nil {
+	if s.queues, err = api.NewReconfigure(queues(c.Queues), len(c.Neighbours) > 0 || c.Adhoc != nil); err != nil {
 		return nil, err
 	}
 	if c.TLS.Cert != "" {

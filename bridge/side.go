@@ -14,7 +14,7 @@ import (
 	"callboard/bridge/extensions/standby"
 	"callboard/bridge/extensions/standby/pair"
 	"callboard/bridge/link"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 	"callboard/internal/metric"
 	"callboard/subscribe/protocol"
@@ -77,7 +77,7 @@ func (b *Bridge) newSide() error {
 		which = standby.B
 	}
 	p := pair.Config{
-		ID: overlay.BrokerID(b.config.Config.Broker.ID), Side: which, Dir: b.config.Config.Broker.Data, Store: b.store, Restored: restored,
+		ID: api.BrokerID(b.config.Config.Broker.ID), Side: which, Dir: b.config.Config.Broker.Data, Store: b.store, Restored: restored,
 		Inner: inner, OtherInner: c.Inner[1], OtherOuter: c.Outer, OuterTLS: b.tls, Heartbeat: seconds(c.Heartbeat), TakeOverAfter: seconds(c.TakeOverAfter),
 		Reference: c.Reference, Role: s, OnHolds: s.courier.deliver, Metrics: b.metrics, Clock: b.clock, Logger: b.config.Logger,
 	}
@@ -106,7 +106,7 @@ func (b *Bridge) newSide() error {
 // witness returns how the witness is called.
 func (s *side) witness(id string) (func(context.Context) (pair.Messages, error), error) {
 	c := s.config.Config
-	cfg := link.Config{Self: overlay.BrokerID(c.Broker.ID), Transport: currentTransport{bridge: s.Bridge}, Registry: overlay.Mode(c.Registry.Mode)}
+	cfg := link.Config{Self: api.BrokerID(c.Broker.ID), Transport: currentTransport{bridge: s.Bridge}, Registry: api.Mode(c.Registry.Mode)}
 	find := func() (link.Neighbour, error) { // a reload may change its address
 		all := s.settings.Load().Neighbours
 		i := slices.IndexFunc(all, func(n config.Neighbour) bool { return n.ID == id })

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/link"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // holderAnswerTime is how long the program on the links port gets to identify itself.
@@ -61,7 +61,7 @@ func (b *Bridge) isLinksPortOurs() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), holderAnswerTime)
 	defer cancel()
 	caller := link.Config{Self: "a standby's port check", Transport: currentTransport{bridge: b}}
-	holder := link.Neighbour{ID: overlay.BrokerID(c.Broker.ID), Address: c.Broker.Links}
+	holder := link.Neighbour{ID: api.BrokerID(c.Broker.ID), Address: c.Broker.Links}
 	call, err := link.Call(ctx, caller, holder, c.Standby.Side, 0)
 	if err == nil {
 		call.Close()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
@@ -18,7 +19,7 @@ func BenchmarkDevices(b *testing.B) {
 		config query.Config
 	}{
 		{"condition", query.Config{Subscriptions: []protocol.Subscription{{ID: "c", Condition: "laser.min < 0.5"}}, Coverage: true}},
-		{"never", query.Config{Rules: []query.Rule{{Name: "r", When: "laser.min < 0.2 && position.speed > 0.1"}}}},
+		{"never", query.Config{Rules: []judge.Rule{{Name: "r", When: "laser.min < 0.2 && position.speed > 0.1"}}}},
 	} {
 		q, err := query.New(c.config)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/subscribe"
@@ -58,15 +58,15 @@ const (
 )
 
 // Judged returns the part of the rule that the judge evaluates.
-func (r *Rule) Judged() query.Rule {
-	return query.Rule{
-		Name: r.Name, When: r.When, Expect: query.Expect(r.Expect), Robots: r.Robots, Devices: r.Devices, For: r.For,
+func (r *Rule) Judged() judge.Rule {
+	return judge.Rule{
+		Name: r.Name, When: r.When, Expect: judge.Expect(r.Expect), Robots: r.Robots, Devices: r.Devices, For: r.For,
 		Timeout: r.Timeout, Timeouts: r.Timeouts, Limits: r.Restricts(), Bounds: r.Limit.expressions(), Action: *r.action(),
 	}
 }
 
-func (r *Rule) action() *query.Action {
-	return &query.Action{
+func (r *Rule) action() *judge.Action {
+	return &judge.Action{
 		Limit: r.Limit.velocity(), Latch: r.Latch, IgnoresBlind: r.Blind == BlindIgnore, PausesGoals: r.Goals == GoalsPause, Passive: r.Passive,
 	}
 }
@@ -75,10 +75,10 @@ func (r *Rule) action() *query.Action {
 func (r *Rule) Restricts() bool { return r.Limit != nil || r.Latch }
 
 // StopsBlind reports whether the rule allows no motion in a state, because it latches and is blind.
-func (r *Rule) StopsBlind(s query.RuleState) bool { return r.action().StopsBlind(s) }
+func (r *Rule) StopsBlind(s judge.State) bool { return r.action().StopsBlind(s) }
 
 // Limits reports whether the rule limits the robot in a state.
-func (r *Rule) Limits(s query.RuleState) bool { return r.action().Limits(s) }
+func (r *Rule) Limits(s judge.State) bool { return r.action().Limits(s) }
 
 // LimitsDigest identifies the rules that have a limit or a latch, with the zones that they name, so that
 // brokers can compare theirs. It is "" if there are none.
@@ -186,7 +186,7 @@ func (k *checks) actions(key string, r Rule) {
 	if r.Expect == "" && !r.Restricts() && r.Record == nil {
 		k.say(key, "does nothing; expected at least one of expect, limit, latch and record")
 	}
-	if !slices.Contains([]query.Expect{"", query.Never, query.Eventually}, query.Expect(r.Expect)) {
+	if !slices.Contains([]judge.Expect{"", judge.Never, judge.Eventually}, judge.Expect(r.Expect)) {
 		k.say(key+".expect", fmt.Sprintf(`is %q; expected "never" or "eventually"`, problem.Short(r.Expect)))
 	}
 	k.restriction(key, r)

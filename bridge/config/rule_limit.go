@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/internal/problem"
 )
 
@@ -65,17 +65,17 @@ func (l *Limit) expressions() (all []string) {
 	return all
 }
 
-func (l *Limit) velocity() *query.Velocity {
+func (l *Limit) velocity() *judge.Velocity {
 	if l == nil {
 		return nil
 	}
-	quantity := func(value *float64, expression string) query.Quantity {
+	quantity := func(value *float64, expression string) judge.Quantity {
 		if value == nil {
-			return query.Quantity{Value: math.Inf(1), Expression: expression}
+			return judge.Quantity{Value: math.Inf(1), Expression: expression}
 		}
-		return query.Quantity{Value: *value, Expression: expression}
+		return judge.Quantity{Value: *value, Expression: expression}
 	}
-	return &query.Velocity{
+	return &judge.Velocity{
 		Forward:  quantity(l.Forward, l.Computed.Forward),
 		Backward: quantity(l.Backward, l.Computed.Backward),
 		Sideways: quantity(l.Sideways, l.Computed.Sideways),

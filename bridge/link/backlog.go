@@ -3,21 +3,21 @@ package link
 import (
 	"sync"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // expediter is a Handler that takes urgent messages ahead of the frames that wait for it.
 // Its two methods may be called during Frame.
 type expediter interface {
-	Delays(messages []overlay.Message) bool
-	Expedite(neighbour overlay.BrokerID, session uint64, messages []overlay.Message) (rest []overlay.Message)
+	Delays(messages []api.Message) bool
+	Expedite(neighbour api.BrokerID, session uint64, messages []api.Message) (rest []api.Message)
 }
 
 // backlog passes a session's frames to the handler. While an expediter is busy, the frames wait
 // here instead of in the socket, where they would hide the urgent messages after them.
 type backlog struct {
 	handler   Handler
-	neighbour overlay.BrokerID
+	neighbour api.BrokerID
 	session   uint64
 	limit     int // weight from which add blocks
 
@@ -29,18 +29,18 @@ type backlog struct {
 }
 
 type waitingFrame struct {
-	messages []overlay.Message
+	messages []api.Message
 	weight   int
 }
 
-func newBacklog(handler Handler, neighbour overlay.BrokerID, session uint64, limit int) *backlog {
+func newBacklog(handler Handler, neighbour api.BrokerID, session uint64, limit int) *backlog {
 	b := &backlog{handler: handler, neighbour: neighbour, session: session, limit: limit}
 	b.room.L = &b.mu
 	return b
 }
 
 // add takes the next frame. Only one goroutine may call it.
-func (b *backlog) add(messages []overlay.Message) {
+func (b *backlog) add(messages []api.Message) {
 	handler, expedites := b.handler.(expediter)
 	if !expedites || b.empty() && !handler.Delays(messages) {
 		b.handler.Frame(b.neighbour, b.session, messages)

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // arrivals counts what arrives.
@@ -19,16 +19,16 @@ type arrivals struct {
 	done chan struct{}
 }
 
-func (a *arrivals) Up(_ overlay.BrokerID, session uint64) { a.up <- session }
-func (a *arrivals) Down(overlay.BrokerID, uint64)         {}
-func (a *arrivals) Frame(_ overlay.BrokerID, _ uint64, m []overlay.Message) {
+func (a *arrivals) Up(_ api.BrokerID, session uint64) { a.up <- session }
+func (a *arrivals) Down(api.BrokerID, uint64)         {}
+func (a *arrivals) Frame(_ api.BrokerID, _ uint64, m []api.Message) {
 	if a.got.Add(int64(len(m))) == a.want {
 		close(a.done)
 	}
 }
 
 // varied is a scan whose ranges differ from reading to reading, as a laser's do.
-func varied(n int) *overlay.NotifyMessage {
+func varied(n int) *api.NotifyMessage {
 	m := reading(n)
 	var b bytes.Buffer
 	b.WriteString(`{"ranges":[`)
@@ -66,7 +66,7 @@ func BenchmarkLink(b *testing.B) {
 			l1, stop1 := start(Config{Self: "b1", Neighbours: []Neighbour{{ID: "b2", Address: listener.Addr().String()}}, Handler: one})
 			defer stop1()
 			session := <-one.up
-			var scans []*overlay.Frame
+			var scans []*api.Frame
 			for i := range 200 {
 				scans = append(scans, frameTo("b2", session, varied(i)))
 			}

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // fragile is a connection that ends after a number of bytes.
@@ -33,7 +33,7 @@ func (f *fragile) Write(b []byte) (int, error) {
 // chatty sends frames in every session, and checks what comes.
 type chatty struct {
 	t     *testing.T
-	id    overlay.BrokerID
+	id    api.BrokerID
 	links *Links
 	stop  chan struct{}
 	wg    sync.WaitGroup
@@ -48,7 +48,7 @@ type chatty struct {
 	frames   int
 }
 
-func (c *chatty) Up(n overlay.BrokerID, session uint64) {
+func (c *chatty) Up(n api.BrokerID, session uint64) {
 	if c.up != 0 || session <= c.last {
 		c.t.Errorf("%s: session %d begins while %d is up and %d was the last", c.id, session, c.up, c.last)
 	}
@@ -63,7 +63,7 @@ func (c *chatty) Up(n overlay.BrokerID, session uint64) {
 		for i := uint64(1); late > 0; i++ {
 			m := head(i)
 			m.Key.Client = fmt.Sprintf("%s-%d", c.id, session)
-			m.Key.Stamp = overlay.Stamp(rng.IntN(5))
+			m.Key.Stamp = api.Stamp(rng.IntN(5))
 			r := reading(int(i))
 			c.links.Send(frameTo(n, session, m, r))
 			select {
@@ -80,13 +80,13 @@ func (c *chatty) Up(n overlay.BrokerID, session uint64) {
 	})
 }
 
-func (c *chatty) Frame(n overlay.BrokerID, session uint64, messages []overlay.Message) {
+func (c *chatty) Frame(n api.BrokerID, session uint64, messages []api.Message) {
 	if session != c.up || len(messages) != 2 {
 		c.t.Errorf("%s: a frame with %d messages of session %d while %d is up", c.id, len(messages), session, c.up)
 		return
 	}
-	m := messages[0].(*overlay.HeadMessage)
-	r := messages[1].(*overlay.NotifyMessage)
+	m := messages[0].(*api.HeadMessage)
+	r := messages[1].(*api.NotifyMessage)
 	if c.theirs == "" {
 		c.theirs = m.Key.Client
 	}
@@ -97,7 +97,7 @@ func (c *chatty) Frame(n overlay.BrokerID, session uint64, messages []overlay.Me
 	c.frames++
 }
 
-func (c *chatty) Down(n overlay.BrokerID, session uint64) {
+func (c *chatty) Down(n api.BrokerID, session uint64) {
 	if session != c.up {
 		c.t.Errorf("%s: session %d ends while %d is up", c.id, session, c.up)
 	}
@@ -131,7 +131,7 @@ func breakOften(t *testing.T, seed uint64) (cut, sessions int) {
 		t.Fatal(err)
 	}
 	stop := make(chan struct{})
-	newChatty := func(id overlay.BrokerID) *chatty {
+	newChatty := func(id api.BrokerID) *chatty {
 		return &chatty{t: t, id: id, stop: stop, rng: rand.New(rand.NewPCG(seed, uint64(len(id))))}
 	}
 	one, two := newChatty("b1"), newChatty("b2")

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"callboard/bridge/link/sendqueue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/memnet"
 )
 
@@ -26,8 +26,8 @@ func (m memnetTransport) Dial(ctx context.Context, address string) (net.Conn, er
 	return m.host.Dial(ctx, address)
 }
 
-func routedTo(body overlay.RegistryMessage) overlay.Message {
-	return &overlay.RoutedMessage{From: "b1", To: "b2", Hops: 1, Body: body}
+func routedTo(body api.RegistryMessage) api.Message {
+	return &api.RoutedMessage{From: "b1", To: "b2", Hops: 1, Body: body}
 }
 
 func TestCallOvertakesLongMessages(t *testing.T) {
@@ -49,15 +49,15 @@ func TestCallOvertakesLongMessages(t *testing.T) {
 
 			body := make([]byte, 200_000)
 			rand.NewChaCha8([32]byte{}).Read(body)
-			longer := routedTo(&overlay.TaskRequest{Client: "a", Queue: "maps", Body: body})
-			shorter := routedTo(&overlay.TaskRequest{Client: "b", Queue: "maps", Body: body[:100_000]})
-			call := routedTo(&overlay.Call{Number: 1, Body: []byte("stop")})
+			longer := routedTo(&api.TaskRequest{Client: "a", Queue: "maps", Body: body})
+			shorter := routedTo(&api.TaskRequest{Client: "b", Queue: "maps", Body: body[:100_000]})
+			call := routedTo(&api.Call{Number: 1, Body: []byte("stop")})
 			sender.Send(frameTo("b2", session, longer), frameTo("b2", session, shorter))
 			synctest.Wait()
 			sender.Send(frameTo("b2", session, call))
 
-			for _, want := range []overlay.Message{call, shorter, longer} {
-				if diff := cmp.Diff([]overlay.Message{want}, receiver.expect(t, "frame").messages); diff != "" {
+			for _, want := range []api.Message{call, shorter, longer} {
+				if diff := cmp.Diff([]api.Message{want}, receiver.expect(t, "frame").messages); diff != "" {
 					t.Fatalf("(-want +got):\n%.1000s", diff)
 				}
 			}

@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"callboard/bridge/link/frame"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/deadline/deadlinetest"
 	"callboard/player/playertest"
 	"callboard/subscribe/protocol"
@@ -83,7 +83,7 @@ func piece(kind byte, content []byte) []byte {
 	return endPiece(append(beginPiece(nil, kind), content...), 0)
 }
 
-func framePiece(t *testing.T, all ...overlay.Message) []byte {
+func framePiece(t *testing.T, all ...api.Message) []byte {
 	data, err := frame.NewEncoder().Append(nil, all)
 	if err != nil {
 		t.Fatal(err)
@@ -432,30 +432,30 @@ func TestALongReplayIsCut(t *testing.T) {
 	for _, compress := range []bool{false, true} {
 		t.Run(fmt.Sprintf("compressed %v", compress), func(t *testing.T) {
 			b1, b2 := pair(t, networks(t)[0], func(c *Config) {
-				c.QueueBytes, c.MaxFrame = 100, 2*overlay.ReplayBytes
+				c.QueueBytes, c.MaxFrame = 100, 2*api.ReplayBytes
 				c.Compress = compress
 			})
 			session := b1.expect(t, "up").session
 			b2.expect(t, "up")
-			var sent []overlay.Message
+			var sent []api.Message
 			for n := range 40 { // 2 MB
-				m := &overlay.ReplayMessage{Key: head(0).Key}
+				m := &api.ReplayMessage{Key: head(0).Key}
 				for i := range 50 {
 					seq := uint64(50*n + i + 1)
 					r := reading(int(seq)).Reading
-					m.Items = append(m.Items, overlay.Item{Kind: overlay.ItemNotification, From: seq, To: seq, Reading: r, Names: []protocol.Matched{{ID: "near"}}})
+					m.Items = append(m.Items, api.Item{Kind: api.ItemNotification, From: seq, To: seq, Reading: r, Names: []protocol.Matched{{ID: "near"}}})
 				}
 				sent = append(sent, m)
 			}
 			sent = append(sent, head(1))
 			b1.Send(frameTo("b2", session, sent...))
-			var got []overlay.Message
+			var got []api.Message
 			frames := 0
 			for len(got) < len(sent) {
 				got = append(got, b2.expect(t, "frame").messages...)
 				frames++
 			}
-			if diff := cmp.Diff(sent, got, cmpopts.IgnoreUnexported(overlay.Reading{}, overlay.Subscription{}), cmp.Comparer(bytes.Equal)); diff != "" {
+			if diff := cmp.Diff(sent, got, cmpopts.IgnoreUnexported(api.Reading{}, api.Subscription{}), cmp.Comparer(bytes.Equal)); diff != "" {
 				t.Error(diff)
 			}
 			if frames < 20 || frames > 41 {
@@ -585,7 +585,7 @@ type blocking struct {
 	release chan struct{}
 }
 
-func (b *blocking) Frame(n overlay.BrokerID, s uint64, m []overlay.Message) { <-b.release }
+func (b *blocking) Frame(n api.BrokerID, s uint64, m []api.Message) { <-b.release }
 
 func begunWith(t *testing.T, h *blocking) (*broker, *stranger) {
 	b2, memory := accepting(t, func(c *Config) { c.Handler = h })

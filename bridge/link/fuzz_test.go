@@ -11,7 +11,7 @@ import (
 	"callboard/bridge/link/frame"
 	"callboard/bridge/link/multicast"
 	"callboard/bridge/link/sendqueue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // script is a connection that says what it was given, and then ends.
@@ -28,15 +28,15 @@ func (s *script) SetWriteDeadline(time.Time) error { return nil }
 // counting is a Handler that counts.
 type counting struct{ up, down, frames int }
 
-func (c *counting) Up(overlay.BrokerID, uint64)                       { c.up++ }
-func (c *counting) Down(overlay.BrokerID, uint64)                     { c.down++ }
-func (c *counting) Frame(overlay.BrokerID, uint64, []overlay.Message) { c.frames++ }
+func (c *counting) Up(api.BrokerID, uint64)                   { c.up++ }
+func (c *counting) Down(api.BrokerID, uint64)                 { c.down++ }
+func (c *counting) Frame(api.BrokerID, uint64, []api.Message) { c.frames++ }
 
 // FuzzAccept plays bytes from the network to a broker that waits for
 // connections: nothing panics or hangs, and each session that begins ends.
 func FuzzAccept(f *testing.F) {
 	hi := helloPiece(func(h *hello) { h.Compress = true })
-	one, _ := frame.NewEncoder().Append(nil, []overlay.Message{reading(1), head(1)})
+	one, _ := frame.NewEncoder().Append(nil, []api.Message{reading(1), head(1)})
 	d := newDeflater()
 	compressed := endPiece(d.piece(nil, one), 0)
 	session := bytes.Join([][]byte{hi, beginning, piece(pieceFrame, one), piece(pieceHeartbeat, nil), compressed, textPiece(pieceBye, "end")}, nil)

@@ -15,7 +15,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"callboard/bridge/link/frame"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // Protocol is the name of the link protocol.
@@ -41,7 +41,7 @@ type hello struct {
 	MaxFrame  uint64 `cbor:"max_frame"` // longest frame that the sender takes, bytes
 	Heartbeat uint64 `cbor:"heartbeat"` // longest silence of the sender, µs
 	Compress  bool   `cbor:"compress"`  // the sender asks for compression
-	Registry  string `cbor:"registry"`  // the sender's overlay.Mode, "one" if left out
+	Registry  string `cbor:"registry"`  // the sender's api.Mode, "one" if left out
 
 	// Both are required. Brokers before release 0.8 state the same version, but neither of these.
 	Fragments bool `cbor:"fragments,omitempty"` // the sender joins the fragments of long frames
@@ -85,7 +85,7 @@ func (r *refusal) Error() string { return r.reason }
 
 func refuse(format string, args ...any) error { return &refusal{reason: fmt.Sprintf(format, args...)} }
 
-func checkID(id overlay.BrokerID) error {
+func checkID(id api.BrokerID) error {
 	switch {
 	case id == "" || len(id) > maxID:
 		return fmt.Errorf("an id of %d bytes; expected 1 to %d", len(id), maxID)
@@ -130,8 +130,8 @@ func decodeHello(content []byte) (hello, error) {
 		return h, refuse("it speaks %.64q; expected %q", h.Protocol, Protocol)
 	case err != nil:
 		return h, refuse("%v", err)
-	case checkID(overlay.BrokerID(h.ID)) != nil:
-		return h, refuse("%v", checkID(overlay.BrokerID(h.ID)))
+	case checkID(api.BrokerID(h.ID)) != nil:
+		return h, refuse("%v", checkID(api.BrokerID(h.ID)))
 	case h.MaxFrame < minMaxFrame:
 		return h, refuse("it accepts frames of up to %d bytes; expected at least %d", h.MaxFrame, minMaxFrame)
 	case h.Heartbeat == 0 || h.Heartbeat > uint64(maxHeartbeat.Microseconds()):
@@ -235,7 +235,7 @@ func (o *opening) welcome(l *Links) (*peer, hello, error) {
 		o.answer(err)
 		return nil, h, err
 	}
-	p := l.neighbour(overlay.BrokerID(h.ID))
+	p := l.neighbour(api.BrokerID(h.ID))
 	var n Neighbour
 	if p != nil {
 		n = p.configured()
@@ -291,7 +291,7 @@ func (o *opening) checkPeer(l *Links, h hello, n Neighbour) error {
 	case h.To != string(l.cfg.Self):
 		return refuse("it wants broker %q; this is %q", h.To, l.cfg.Self)
 	}
-	if mode := cmp.Or(h.Registry, string(overlay.ModeOne)); mode != string(l.cfg.Registry) {
+	if mode := cmp.Or(h.Registry, string(api.ModeOne)); mode != string(l.cfg.Registry) {
 		return refuse("broker %q has registry.mode = %.64q, and broker %q has %q; expected one mode in a whole network", h.ID, mode, l.cfg.Self, l.cfg.Registry)
 	}
 	if err := l.cfg.Transport.Verify(o.conn, n); err != nil {

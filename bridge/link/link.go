@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/connlimit"
 	"callboard/internal/lograte"
 	"callboard/internal/wake"
@@ -26,41 +26,41 @@ import (
 // next session.
 type Handler interface {
 	// Up says that a session has begun. Send takes frames for it from now on.
-	Up(neighbour overlay.BrokerID, session uint64)
+	Up(neighbour api.BrokerID, session uint64)
 	// Frame hands over all that one step of the neighbour sent, unless that one has
 	// Config.Reorder. The messages are the handler's. A Frame that blocks holds the neighbour back, and Run
 	// waits for it.
-	Frame(neighbour overlay.BrokerID, session uint64, messages []overlay.Message)
+	Frame(neighbour api.BrokerID, session uint64, messages []api.Message)
 	// Down says that the session has ended; what it still carried is lost.
-	Down(neighbour overlay.BrokerID, session uint64)
+	Down(neighbour api.BrokerID, session uint64)
 }
 
 // Config says how to link a broker with its neighbours.
 type Config struct {
-	Self       overlay.BrokerID // this broker's id; required
-	Neighbours []Neighbour      // at first; see Set
-	Listener   net.Listener     // where neighbours with lower ids connect; nil: none can. Run closes it
-	Transport  Transport        // how they are reached; default TCP
-	Heartbeat  time.Duration    // longest silence on a link; default 1 s
-	Deadline   time.Duration    // silence or standstill that ends a session; default three heartbeats, of the slower side
-	DialMin    time.Duration    // back-off between attempts to dial, from; default 0.1 s
-	DialMax    time.Duration    // and up to; default 5 s
-	Handshake  time.Duration    // longest time of dialing with handshake; default 5 s
-	Registry   overlay.Mode     // of the network: a neighbour of another one is refused; default overlay.ModeOne
-	Moving     bool             // neighbours come and go: that one is out of reach, or does not know this broker yet, is no warning
-	Compress   bool             // ask for compression of all links; done if both sides ask
-	QueueBytes int              // what may wait to be sent to a neighbour; when more does, the session ends, or with Reorder backlogs are cut; default 64 MiB
-	MaxFrame   int              // longest frame taken from a neighbour, bytes; default 128 MiB
-	Segments   []Segment        // that the broker is on; default none
-	Handler    Handler          // required
-	Votes      Votes            // serves pairs of brokers as their witness; default: none is served
-	Logger     *slog.Logger     // default: discards
+	Self       api.BrokerID  // this broker's id; required
+	Neighbours []Neighbour   // at first; see Set
+	Listener   net.Listener  // where neighbours with lower ids connect; nil: none can. Run closes it
+	Transport  Transport     // how they are reached; default TCP
+	Heartbeat  time.Duration // longest silence on a link; default 1 s
+	Deadline   time.Duration // silence or standstill that ends a session; default three heartbeats, of the slower side
+	DialMin    time.Duration // back-off between attempts to dial, from; default 0.1 s
+	DialMax    time.Duration // and up to; default 5 s
+	Handshake  time.Duration // longest time of dialing with handshake; default 5 s
+	Registry   api.Mode      // of the network: a neighbour of another one is refused; default api.ModeOne
+	Moving     bool          // neighbours come and go: that one is out of reach, or does not know this broker yet, is no warning
+	Compress   bool          // ask for compression of all links; done if both sides ask
+	QueueBytes int           // what may wait to be sent to a neighbour; when more does, the session ends, or with Reorder backlogs are cut; default 64 MiB
+	MaxFrame   int           // longest frame taken from a neighbour, bytes; default 128 MiB
+	Segments   []Segment     // that the broker is on; default none
+	Handler    Handler       // required
+	Votes      Votes         // serves pairs of brokers as their witness; default: none is served
+	Logger     *slog.Logger  // default: discards
 	// Served is told before each Up the last term that the neighbour has had of this
 	// broker's id (Announce); 0: none. It may be nil.
-	Served func(neighbour overlay.BrokerID, term uint64)
+	Served func(neighbour api.BrokerID, term uint64)
 	// RegistryBroker holds the registry. A neighbour that names another is reported.
 	// Default: it is not compared.
-	RegistryBroker overlay.BrokerID
+	RegistryBroker api.BrokerID
 	// Reorder lets a congested link regroup its frames: it sends urgent messages first, serves
 	// clients in turn, and drops readings that a newer one replaces. Default: frames stay whole and in order.
 	Reorder bool
@@ -92,7 +92,7 @@ type Links struct {
 	mu      sync.Mutex
 	running context.Context // of Run; nil before
 	stopped bool
-	leaving map[overlay.BrokerID]<-chan struct{} // neighbours given up whose link has not ended yet
+	leaving map[api.BrokerID]<-chan struct{} // neighbours given up whose link has not ended yet
 }
 
 // New checks the configuration. Nothing is opened before Run.
@@ -100,7 +100,7 @@ func New(cfg Config) (*Links, error) {
 	if err := cfg.complete(); err != nil {
 		return nil, fmt.Errorf("links of broker %q: %w", cfg.Self, err)
 	}
-	l := &Links{cfg: cfg, log: lograte.New(cfg.Logger), limit: connlimit.New(connlimit.Limits{}), leaving: map[overlay.BrokerID]<-chan struct{}{}}
+	l := &Links{cfg: cfg, log: lograte.New(cfg.Logger), limit: connlimit.New(connlimit.Limits{}), leaving: map[api.BrokerID]<-chan struct{}{}}
 	for _, s := range cfg.Segments {
 		l.segments = append(l.segments, newSegment(l, s))
 	}
@@ -129,7 +129,7 @@ func (cfg *Config) complete() error {
 	if cfg.Jitter == nil {
 		cfg.Jitter = rand.Float64
 	}
-	cfg.Registry = cmp.Or(cfg.Registry, overlay.ModeOne)
+	cfg.Registry = cmp.Or(cfg.Registry, api.ModeOne)
 	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, time.Second)
 	cfg.Deadline = cmp.Or(cfg.Deadline, 3*cfg.Heartbeat)
 	cfg.DialMin = cmp.Or(cfg.DialMin, 100*time.Millisecond)
@@ -213,7 +213,7 @@ func (l *Links) Run(ctx context.Context) error {
 // Send hands the frames of whole steps to the sessions that they are for. It never
 // blocks. What is for a session that has ended is dropped and counted; a frame for
 // which there is no room ends the session.
-func (l *Links) Send(frames ...*overlay.Frame) {
+func (l *Links) Send(frames ...*api.Frame) {
 	if len(l.segments) > 0 { // what one step says to several is seen together
 		l.queueMu.Lock()
 		defer l.queueMu.Unlock()

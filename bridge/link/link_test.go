@@ -20,7 +20,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -29,9 +29,9 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // event is a call of a Handler.
 type event struct {
 	what      string // "up", "frame", "down"
-	neighbour overlay.BrokerID
+	neighbour api.BrokerID
 	session   uint64
-	messages  []overlay.Message
+	messages  []api.Message
 }
 
 // recorder is a Handler that hands its calls to the test.
@@ -50,9 +50,9 @@ func (r *recorder) add(e event) {
 	r.events <- e
 }
 
-func (r *recorder) Up(n overlay.BrokerID, s uint64)   { r.add(event{"up", n, s, nil}) }
-func (r *recorder) Down(n overlay.BrokerID, s uint64) { r.add(event{"down", n, s, nil}) }
-func (r *recorder) Frame(n overlay.BrokerID, s uint64, m []overlay.Message) {
+func (r *recorder) Up(n api.BrokerID, s uint64)   { r.add(event{"up", n, s, nil}) }
+func (r *recorder) Down(n api.BrokerID, s uint64) { r.add(event{"down", n, s, nil}) }
+func (r *recorder) Frame(n api.BrokerID, s uint64, m []api.Message) {
 	r.add(event{"frame", n, s, m})
 }
 
@@ -144,18 +144,18 @@ func start(t *testing.T, cfg Config) *broker {
 }
 
 // frameTo is a frame for one session.
-func frameTo(neighbour overlay.BrokerID, session uint64, messages ...overlay.Message) *overlay.Frame {
-	return &overlay.Frame{To: []overlay.Link{{Neighbour: neighbour, Session: session}}, Messages: messages}
+func frameTo(neighbour api.BrokerID, session uint64, messages ...api.Message) *api.Frame {
+	return &api.Frame{To: []api.Link{{Neighbour: neighbour, Session: session}}, Messages: messages}
 }
 
-func head(n uint64) *overlay.HeadMessage {
-	return &overlay.HeadMessage{Key: overlay.Key{Client: "c", Session: overlay.Session{Edge: "b1"}, Source: "b2", Stamp: 5}, Last: n}
+func head(n uint64) *api.HeadMessage {
+	return &api.HeadMessage{Key: api.Key{Client: "c", Session: api.Session{Edge: "b1"}, Source: "b2", Stamp: 5}, Last: n}
 }
 
-func reading(n int) *overlay.NotifyMessage {
-	return &overlay.NotifyMessage{
-		Reading: &overlay.Reading{Robot: "r0", Interface: "laser", Time: float64(n), JSON: []byte(fmt.Sprintf(`{"ranges":[%d%s]}`, n, bytes.Repeat([]byte(",1.5"), 180)))},
-		Hits:    []overlay.KeyHit{{Key: head(0).Key, Seq: uint64(n), Names: []protocol.Matched{{ID: "near"}}}},
+func reading(n int) *api.NotifyMessage {
+	return &api.NotifyMessage{
+		Reading: &api.Reading{Robot: "r0", Interface: "laser", Time: float64(n), JSON: []byte(fmt.Sprintf(`{"ranges":[%d%s]}`, n, bytes.Repeat([]byte(",1.5"), 180)))},
+		Hits:    []api.KeyHit{{Key: head(0).Key, Seq: uint64(n), Names: []protocol.Matched{{ID: "near"}}}},
 	}
 }
 

@@ -4,14 +4,14 @@ import (
 	"context"
 	"fmt"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/connlimit"
 )
 
 // Neighbour is another broker that this one has a link with. Of two
 // neighbours the one with the lower id dials.
 type Neighbour struct {
-	ID      overlay.BrokerID
+	ID      api.BrokerID
 	Address string   // host:port; needed where this broker dials
 	Others  []string // of further machines that are this neighbour at times
 	// Compress asks for compression of this link, as Config.Compress does for all.
@@ -25,7 +25,7 @@ func (n Neighbour) addresses() []string { return append([]string{n.Address}, n.O
 // neighbours are those of a moment: a snapshot that is not changed.
 type neighbours struct {
 	all  []*peer // as they were listed
-	byID map[overlay.BrokerID]*peer
+	byID map[api.BrokerID]*peer
 }
 
 // Set makes all the broker's neighbours. Links with those who are new begin;
@@ -41,7 +41,7 @@ func (l *Links) Set(all []Neighbour) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	old := l.neighbours.Load()
-	next := &neighbours{byID: make(map[overlay.BrokerID]*peer, len(all))}
+	next := &neighbours{byID: make(map[api.BrokerID]*peer, len(all))}
 	for _, n := range all {
 		p := old.byID[n.ID]
 		if p == nil {
@@ -98,10 +98,10 @@ func (l *Links) left(p *peer) {
 }
 
 // neighbour returns the peer of an id; nil if it is no neighbour's.
-func (l *Links) neighbour(id overlay.BrokerID) *peer { return l.neighbours.Load().byID[id] }
+func (l *Links) neighbour(id api.BrokerID) *peer { return l.neighbours.Load().byID[id] }
 
 func (cfg *Config) check(all []Neighbour) error {
-	seen := map[overlay.BrokerID]bool{}
+	seen := map[api.BrokerID]bool{}
 	for _, n := range all {
 		switch err := checkID(n.ID); {
 		case err != nil:

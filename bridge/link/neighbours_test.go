@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/systemtest"
 )
 
@@ -27,7 +27,7 @@ func (b *broker) set(t *testing.T, all ...Neighbour) {
 func TestNeighboursComeAndGo(t *testing.T) {
 	bubble(t, "", func(t *testing.T) {
 		var memory memoryNet
-		make := func(id overlay.BrokerID) *broker {
+		make := func(id api.BrokerID) *broker {
 			listener, err := memory.Listen(string(id))
 			if err != nil {
 				t.Fatal(err)
@@ -178,7 +178,7 @@ func TestSetBesideTheEnd(t *testing.T) {
 		var wg sync.WaitGroup
 		wg.Go(func() {
 			for i := range 20 {
-				b1.set(t, Neighbour{ID: overlay.BrokerID(fmt.Sprint("c", i)), Address: "there"})
+				b1.set(t, Neighbour{ID: api.BrokerID(fmt.Sprint("c", i)), Address: "there"})
 			}
 		})
 		b1.stop()
@@ -202,11 +202,11 @@ func TestSetBesideTheEnd(t *testing.T) {
 }
 
 // several dispatches to a chatty for each neighbour.
-type several map[overlay.BrokerID]*chatty
+type several map[api.BrokerID]*chatty
 
-func (s several) Up(n overlay.BrokerID, session uint64)   { s[n].Up(n, session) }
-func (s several) Down(n overlay.BrokerID, session uint64) { s[n].Down(n, session) }
-func (s several) Frame(n overlay.BrokerID, session uint64, m []overlay.Message) {
+func (s several) Up(n api.BrokerID, session uint64)   { s[n].Up(n, session) }
+func (s several) Down(n api.BrokerID, session uint64) { s[n].Down(n, session) }
+func (s several) Frame(n api.BrokerID, session uint64, m []api.Message) {
 	s[n].Frame(n, session, m)
 }
 
@@ -220,10 +220,10 @@ func TestWhateverIsSet(t *testing.T) {
 }
 
 func comeAndGo(t *testing.T, seed uint64) {
-	ids := []overlay.BrokerID{"b1", "b2", "b3"}
+	ids := []api.BrokerID{"b1", "b2", "b3"}
 	var memory memoryNet
-	brokers, handlers := map[overlay.BrokerID]*broker{}, map[overlay.BrokerID]several{}
-	others := map[overlay.BrokerID][]Neighbour{}
+	brokers, handlers := map[api.BrokerID]*broker{}, map[api.BrokerID]several{}
+	others := map[api.BrokerID][]Neighbour{}
 	quiet := make(chan struct{})
 	for _, id := range ids {
 		listener, err := memory.Listen(string(id))
@@ -321,7 +321,7 @@ func TestThereIsRoomForWhoCame(t *testing.T) {
 		b2, memory := accepting(t, nil)
 		var all []Neighbour
 		for i := range 50 {
-			all = append(all, Neighbour{ID: overlay.BrokerID(fmt.Sprint("a", i))})
+			all = append(all, Neighbour{ID: api.BrokerID(fmt.Sprint("a", i))})
 		}
 		b2.set(t, all...)
 		for _, n := range all {

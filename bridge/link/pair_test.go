@@ -3,13 +3,13 @@ package link
 import (
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // side starts a side of a pair in a term, and returns what its Served is told.
 func side(t *testing.T, cfg Config, term uint64) (*broker, chan uint64) {
 	served, all := make(chan uint64, 100), cfg.Neighbours
-	cfg.Served, cfg.Neighbours = func(_ overlay.BrokerID, term uint64) { served <- term }, nil
+	cfg.Served, cfg.Neighbours = func(_ api.BrokerID, term uint64) { served <- term }, nil
 	b := start(t, calm(cfg))
 	b.Announce(term)
 	b.set(t, all...)

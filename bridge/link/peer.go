@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/connlimit"
 	"callboard/internal/deadline"
 	"callboard/internal/unsent"
@@ -20,7 +20,7 @@ import (
 // peer is what is known of one neighbour. Its goroutine dials or waits to be
 // dialed, and sees one session after the other through.
 type peer struct {
-	id      overlay.BrokerID
+	id      api.BrokerID
 	links   *Links
 	log     *slog.Logger
 	offered chan *session           // handshake done, from those who accept

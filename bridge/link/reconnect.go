@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // Reconnect ends the session with a neighbour, so that settings changed by Set apply now.
-func (l *Links) Reconnect(id overlay.BrokerID) {
+func (l *Links) Reconnect(id api.BrokerID) {
 	if p := l.neighbour(id); p != nil {
 		if s := p.currentSession(); s != nil {
 			s.end(errors.New("the link's configuration has changed"))

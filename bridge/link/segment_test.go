@@ -18,7 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"callboard/bridge/link/multicast"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/systemtest"
 )
 
@@ -109,12 +109,12 @@ func (g *lossyGroup) Close() error {
 func onSegment(t *testing.T, n int, loss float64) *conversation {
 	c := &conversation{
 		net: newLossyNet(1, loss), memory: new(memoryNet),
-		want: map[overlay.BrokerID][]overlay.Message{}, rng: rand.New(rand.NewPCG(7, 7)),
+		want: map[api.BrokerID][]api.Message{}, rng: rand.New(rand.NewPCG(7, 7)),
 	}
 	middle := Config{Self: "b0"}
 	var listeners []net.Listener
 	for i := range n {
-		id := overlay.BrokerID(fmt.Sprintf("b%02d", i+1))
+		id := api.BrokerID(fmt.Sprintf("b%02d", i+1))
 		listener, err := c.memory.Listen(string(id))
 		if err != nil {
 			t.Fatal(err)
@@ -124,11 +124,11 @@ func onSegment(t *testing.T, n int, loss float64) *conversation {
 	}
 	c.middle = c.start(t, middle) // the first port
 	for i, listener := range listeners {
-		c.around = append(c.around, c.start(t, Config{Self: overlay.BrokerID(fmt.Sprintf("b%02d", i+1)), Neighbours: []Neighbour{{ID: "b0", Compress: i == 1}}, Listener: listener}))
+		c.around = append(c.around, c.start(t, Config{Self: api.BrokerID(fmt.Sprintf("b%02d", i+1)), Neighbours: []Neighbour{{ID: "b0", Compress: i == 1}}, Listener: listener}))
 	}
 	for range n {
 		up := c.middle.expect(t, "up")
-		c.to = append(c.to, overlay.Link{Neighbour: up.neighbour, Session: up.session})
+		c.to = append(c.to, api.Link{Neighbour: up.neighbour, Session: up.session})
 	}
 	for _, b := range c.around {
 		b.expect(t, "up")
@@ -181,8 +181,8 @@ type conversation struct {
 	memory *memoryNet
 	middle *broker
 	around []*broker
-	to     []overlay.Link
-	want   map[overlay.BrokerID][]overlay.Message
+	to     []api.Link
+	want   map[api.BrokerID][]api.Message
 	rng    *rand.Rand
 	said   int
 }
@@ -191,20 +191,20 @@ type conversation struct {
 func (c *conversation) say() {
 	c.said++
 	shared := reading(c.said)
-	var frames []*overlay.Frame
+	var frames []*api.Frame
 	for i, l := range c.to {
 		if c.rng.IntN(4) == 0 {
 			continue
 		}
-		m := []overlay.Message{&overlay.NotifyMessage{Reading: shared.Reading, Hits: []overlay.KeyHit{{Key: overlay.Key{Client: fmt.Sprint("c", i), Source: "b0"}, Seq: uint64(c.said)}}}}
+		m := []api.Message{&api.NotifyMessage{Reading: shared.Reading, Hits: []api.KeyHit{{Key: api.Key{Client: fmt.Sprint("c", i), Source: "b0"}, Seq: uint64(c.said)}}}}
 		switch c.rng.IntN(8) {
 		case 0:
-			m = []overlay.Message{head(uint64(c.said))} // nothing in common
+			m = []api.Message{head(uint64(c.said))} // nothing in common
 		case 1:
 			m = append(m, head(uint64(c.said)), reading(c.said))
 		}
 		c.want[l.Neighbour] = append(c.want[l.Neighbour], m...)
-		frames = append(frames, &overlay.Frame{To: []overlay.Link{l}, Messages: m})
+		frames = append(frames, &api.Frame{To: []api.Link{l}, Messages: m})
 	}
 	c.middle.Send(frames...)
 }
@@ -214,11 +214,11 @@ func (c *conversation) check(t *testing.T) {
 	t.Helper()
 	for _, b := range c.around {
 		want := c.want[b.cfg.Self]
-		var got []overlay.Message
+		var got []api.Message
 		for len(got) < len(want) {
 			got = append(got, b.expect(t, "frame").messages...)
 		}
-		if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(overlay.Reading{}, overlay.Subscription{}), cmp.Comparer(bytes.Equal)); diff != "" {
+		if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(api.Reading{}, api.Subscription{}), cmp.Comparer(bytes.Equal)); diff != "" {
 			t.Fatalf("%s: %.2000s", b.cfg.Self, diff)
 		}
 	}
@@ -261,11 +261,11 @@ func TestJoinedOnASegment(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := onSegment(t, 3, 0.01)
 		for round := range 2 { // over links, while they join; then by multicast
-			var frames []*overlay.Frame
+			var frames []*api.Frame
 			for n := range 1000 {
 				shared, first := reading(n).Reading, len(frames)
 				for i, l := range c.to {
-					var m overlay.Message = &overlay.NotifyMessage{Reading: shared, Hits: []overlay.KeyHit{{Key: overlay.Key{Client: fmt.Sprint("c", i)}, Seq: uint64(n)}}}
+					var m api.Message = &api.NotifyMessage{Reading: shared, Hits: []api.KeyHit{{Key: api.Key{Client: fmt.Sprint("c", i)}, Seq: uint64(n)}}}
 					switch c.rng.IntN(100) {
 					case 0:
 						continue
@@ -273,7 +273,7 @@ func TestJoinedOnASegment(t *testing.T) {
 						m = head(uint64(n))
 					}
 					c.want[l.Neighbour] = append(c.want[l.Neighbour], m)
-					frames = append(frames, &overlay.Frame{To: []overlay.Link{l}, Messages: []overlay.Message{m}, First: len(frames) == first})
+					frames = append(frames, &api.Frame{To: []api.Link{l}, Messages: []api.Message{m}, First: len(frames) == first})
 				}
 			}
 			before := c.middle.Status()[0].Sent.Frames
@@ -368,7 +368,7 @@ func TestGivenUpOnASegment(t *testing.T) {
 			t.Error("the stream goes on")
 		}
 		c.around = c.around[1:]
-		c.to = slices.DeleteFunc(c.to, func(l overlay.Link) bool { return l.Neighbour == "b01" })
+		c.to = slices.DeleteFunc(c.to, func(l api.Link) bool { return l.Neighbour == "b01" })
 		for range 50 {
 			c.say()
 		}
@@ -386,12 +386,12 @@ func TestBytesOfAScan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := onSegment(t, 5, 0)
 		c.middle.await(t, 5)
-		scan := func(i int) []*overlay.Frame {
-			r := &overlay.Reading{Robot: "r0", Interface: "ranger", Time: float64(i), JSON: bytes.Repeat([]byte("x"), 1127)}
-			var frames []*overlay.Frame
+		scan := func(i int) []*api.Frame {
+			r := &api.Reading{Robot: "r0", Interface: "ranger", Time: float64(i), JSON: bytes.Repeat([]byte("x"), 1127)}
+			var frames []*api.Frame
 			for n, l := range c.to {
-				frames = append(frames, &overlay.Frame{To: []overlay.Link{l}, Messages: []overlay.Message{
-					&overlay.NotifyMessage{Reading: r, Hits: []overlay.KeyHit{{Key: overlay.Key{Client: fmt.Sprint("client", n), Source: "b0"}, Seq: uint64(i)}}}}})
+				frames = append(frames, &api.Frame{To: []api.Link{l}, Messages: []api.Message{
+					&api.NotifyMessage{Reading: r, Hits: []api.KeyHit{{Key: api.Key{Client: fmt.Sprint("client", n), Source: "b0"}, Seq: uint64(i)}}}}})
 			}
 			return frames
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"callboard/bridge/link/multicast"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 const (
@@ -27,11 +27,11 @@ type seriesWriter struct {
 	bytes   int      // in put
 	buffers [][]byte // of put
 	plain   []byte   // readings and frames of a series
-	count   map[*overlay.Reading]int
-	shared  []*overlay.Reading
+	count   map[*api.Reading]int
+	shared  []*api.Reading
 	series  multicast.Series
 	members []member
-	joined  [][]overlay.Message // of join, for each session
+	joined  [][]api.Message // of join, for each session
 }
 
 // member is a frame that a series may take.
@@ -111,10 +111,10 @@ func (w *seriesWriter) join(step, rest []queued) []queued {
 // passesOn reports whether frames are for the sessions of a step, and each is a notification
 // of the same reading, one that is worth being shared.
 func passesOn(frames, step []queued) bool {
-	var reading *overlay.Reading
+	var reading *api.Reading
 	for i := range frames {
 		q := &frames[i]
-		n, is := q.messages[0].(*overlay.NotifyMessage)
+		n, is := q.messages[0].(*api.NotifyMessage)
 		if !is || len(q.messages) > 1 || q.session != step[i].session || i > 0 && n.Reading != reading {
 			return false
 		}
@@ -123,7 +123,7 @@ func passesOn(frames, step []queued) bool {
 	return worthSharing(reading)
 }
 
-func worthSharing(r *overlay.Reading) bool {
+func worthSharing(r *api.Reading) bool {
 	return r != nil && len(r.JSON)+len(r.Messages) >= minShared
 }
 
@@ -165,7 +165,7 @@ func (w *seriesWriter) choose(g *segment, all []queued) {
 		w.members = append(w.members, member{q, rank})
 	}
 	if w.count == nil {
-		w.count = map[*overlay.Reading]int{}
+		w.count = map[*api.Reading]int{}
 	}
 	clear(w.count)
 	for _, m := range w.members {
@@ -186,15 +186,15 @@ func (w *seriesWriter) choose(g *segment, all []queued) {
 	slices.SortFunc(w.members, func(a, b member) int { return cmp.Compare(a.rank, b.rank) })
 }
 
-func hasReplay(messages []overlay.Message) bool {
-	return slices.ContainsFunc(messages, func(m overlay.Message) bool { _, replay := m.(*overlay.ReplayMessage); return replay })
+func hasReplay(messages []api.Message) bool {
+	return slices.ContainsFunc(messages, func(m api.Message) bool { _, replay := m.(*api.ReplayMessage); return replay })
 }
 
 // readingsOf yields the readings of a frame that may be shared, each once.
-func readingsOf(messages []overlay.Message) func(func(*overlay.Reading) bool) {
-	return func(yield func(*overlay.Reading) bool) {
+func readingsOf(messages []api.Message) func(func(*api.Reading) bool) {
+	return func(yield func(*api.Reading) bool) {
 		for i, m := range messages {
-			n, ok := m.(*overlay.NotifyMessage)
+			n, ok := m.(*api.NotifyMessage)
 			if !ok || !worthSharing(n.Reading) || notifiedBefore(messages[:i], n.Reading) {
 				continue
 			}
@@ -205,9 +205,9 @@ func readingsOf(messages []overlay.Message) func(func(*overlay.Reading) bool) {
 	}
 }
 
-func notifiedBefore(messages []overlay.Message, r *overlay.Reading) bool {
-	return slices.ContainsFunc(messages, func(m overlay.Message) bool {
-		n, ok := m.(*overlay.NotifyMessage)
+func notifiedBefore(messages []api.Message, r *api.Reading) bool {
+	return slices.ContainsFunc(messages, func(m api.Message) bool {
+		n, ok := m.(*api.NotifyMessage)
 		return ok && n.Reading == r
 	})
 }
@@ -266,7 +266,7 @@ func (w *seriesWriter) append(g *segment) {
 func (g *segment) sendOverLink(q *queued) {
 	s := q.session
 	weight := q.weight
-	for part := range overlay.Parts(q.messages, overlay.ReplayBytes) {
+	for part := range api.Parts(q.messages, api.ReplayBytes) {
 		plain, err := s.encoder.Append(nil, part)
 		if err != nil {
 			s.end(err)

@@ -9,7 +9,7 @@ import (
 	"net"
 	"strings"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/safefile"
 )
 
@@ -85,7 +85,7 @@ func (t *TLS) Secure(ctx context.Context, raw net.Conn, dialed bool) (net.Conn, 
 // id, or a host that it is reached at.
 func (t *TLS) Verify(conn net.Conn, n Neighbour) error {
 	cert := conn.(*tls.Conn).ConnectionState().PeerCertificates[0]
-	if overlay.BrokerID(cert.Subject.CommonName) == n.ID || cert.VerifyHostname(string(n.ID)) == nil {
+	if api.BrokerID(cert.Subject.CommonName) == n.ID || cert.VerifyHostname(string(n.ID)) == nil {
 		return nil
 	}
 	var hosts []string

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/deadline/deadlinetest"
 	"callboard/internal/testing/systemtest"
 
@@ -120,13 +120,13 @@ func framesComeInOrder(t *testing.T, n network, compress bool) {
 	b1, b2 := pair(t, n, func(c *Config) { c.Compress = compress })
 	up1, up2 := b1.expect(t, "up"), b2.expect(t, "up")
 	const frames = 300
-	sent := make([][]overlay.Message, frames)
+	sent := make([][]api.Message, frames)
 	for i := range sent {
-		sent[i] = []overlay.Message{reading(i), head(uint64(i))}
+		sent[i] = []api.Message{reading(i), head(uint64(i))}
 	}
 	long := reading(0)
 	long.Reading.JSON = bytes.Repeat([]byte("long"), 1<<18)
-	sent[frames/2] = []overlay.Message{long}
+	sent[frames/2] = []api.Message{long}
 	for i := range sent {
 		b1.Send(frameTo("b2", up1.session, sent[i]...))
 		b2.Send(frameTo("b1", up2.session, sent[i]...))
@@ -134,7 +134,7 @@ func framesComeInOrder(t *testing.T, n network, compress bool) {
 	for _, to := range []*broker{b1, b2} {
 		for i := range sent {
 			got := to.expect(t, "frame")
-			if diff := cmp.Diff(sent[i], got.messages, cmpopts.IgnoreUnexported(overlay.Reading{}, overlay.Subscription{}), cmp.Comparer(bytes.Equal)); diff != "" {
+			if diff := cmp.Diff(sent[i], got.messages, cmpopts.IgnoreUnexported(api.Reading{}, api.Subscription{}), cmp.Comparer(bytes.Equal)); diff != "" {
 				t.Fatalf("frame %d: %s", i, diff)
 			}
 		}
@@ -270,7 +270,7 @@ func cutConnection(t *testing.T, n network) {
 			}
 			break
 		}
-		if diff := cmp.Diff([]overlay.Message{reading(came)}, e.messages, cmpopts.IgnoreUnexported(overlay.Reading{}, overlay.Subscription{})); diff != "" {
+		if diff := cmp.Diff([]api.Message{reading(came)}, e.messages, cmpopts.IgnoreUnexported(api.Reading{}, api.Subscription{})); diff != "" {
 			t.Fatalf("frame %d: %s", came, diff)
 		}
 		came++
@@ -280,7 +280,7 @@ func cutConnection(t *testing.T, n network) {
 	}
 	b1.Send(frameTo("b2", b1.expect(t, "up").session, head(7)))
 	b2.expect(t, "up")
-	if got := b2.expect(t, "frame").messages[0].(*overlay.HeadMessage); got.Last != 7 {
+	if got := b2.expect(t, "frame").messages[0].(*api.HeadMessage); got.Last != 7 {
 		t.Errorf("%+v in the next session", got)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"callboard/bridge/link/multicast"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/wiretest"
 )
 
@@ -69,7 +69,7 @@ func TestNeighbourOfALaterRelease(t *testing.T) {
 			}
 			known := framePiece(t, head(1))[pieceHead+1:]
 			s.write(piece(pieceFrame, slices.Concat([]byte("\x82"+wiretest.UnknownMessage), wiretest.WithField(known))))
-			if diff := cmp.Diff([]overlay.Message{head(1)}, b2.expect(t, "frame").messages); diff != "" {
+			if diff := cmp.Diff([]api.Message{head(1)}, b2.expect(t, "frame").messages); diff != "" {
 				t.Error(diff)
 			}
 			if log := b2.log.String(); strings.Count(log, "skipping unknown messages") != 1 {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/deadline"
 )
 
@@ -13,7 +13,7 @@ import (
 // package standby, as they are written.
 type Votes interface {
 	// Serve answers one side of a pair until its connection ends.
-	Serve(pair overlay.BrokerID, side string, takeOverAfter time.Duration, m *Vote)
+	Serve(pair api.BrokerID, side string, takeOverAfter time.Duration, m *Vote)
 }
 
 // maxVote is how long a message between a side and its witness may be, in bytes.
@@ -62,7 +62,7 @@ func (v *Vote) Close() error { return v.o.raw.Close() }
 func (l *Links) vote(ctx context.Context, o *opening, h hello) {
 	o.raw.SetDeadline(time.Time{})
 	defer context.AfterFunc(ctx, func() { o.raw.Close() })()
-	l.cfg.Votes.Serve(overlay.BrokerID(h.ID), h.Side, time.Duration(h.TakeOverAfter)*time.Microsecond, &Vote{o: o})
+	l.cfg.Votes.Serve(api.BrokerID(h.ID), h.Side, time.Duration(h.TakeOverAfter)*time.Microsecond, &Vote{o: o})
 }
 
 // Call connects one side of a pair with its witness. Of the configuration it takes
@@ -97,6 +97,6 @@ func Call(ctx context.Context, cfg Config, witness Neighbour, side string, takeO
 // nobody has no sessions.
 type nobody struct{}
 
-func (nobody) Up(overlay.BrokerID, uint64)                       {}
-func (nobody) Frame(overlay.BrokerID, uint64, []overlay.Message) {}
-func (nobody) Down(overlay.BrokerID, uint64)                     {}
+func (nobody) Up(api.BrokerID, uint64)                   {}
+func (nobody) Frame(api.BrokerID, uint64, []api.Message) {}
+func (nobody) Down(api.BrokerID, uint64)                 {}

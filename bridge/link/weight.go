@@ -4,33 +4,33 @@ import (
 	"reflect"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // weigh estimates what messages that wait hold in memory, in bytes. Of the
 // messages that are many it is told by hand, since it costs the broker's time;
 // of the others by deepSize.
-func weigh(messages []overlay.Message) int {
+func weigh(messages []api.Message) int {
 	const each = 256 // of a message with its place in the queue
 	n := each
 	for _, m := range messages {
 		n += each
 		switch m := m.(type) {
-		case *overlay.NotifyMessage:
+		case *api.NotifyMessage:
 			n += weighReading(m.Reading)
 			for i := range m.Hits {
 				n += 128 + weighNames(m.Hits[i].Names)
 			}
-		case *overlay.ReplayMessage:
+		case *api.ReplayMessage:
 			for i := range m.Items {
 				n += 128 + weighReading(m.Items[i].Reading) + weighNames(m.Items[i].Names)
 			}
-		case *overlay.SubscribeMessage:
+		case *api.SubscribeMessage:
 			if m.Set != nil {
 				n += deepSize(reflect.ValueOf(m.Set))
 			}
-		case *overlay.RoutedMessage:
+		case *api.RoutedMessage:
 			n += deepSize(reflect.ValueOf(m.Body))
 		}
 	}
@@ -39,7 +39,7 @@ func weigh(messages []overlay.Message) int {
 
 // weighIntake returns what a frame counts against QueueBytes until its writer takes it. A writer that
 // reorders cuts replays down to that limit itself, so they must not end the session before.
-func (l *Links) weighIntake(messages []overlay.Message) int {
+func (l *Links) weighIntake(messages []api.Message) int {
 	weight := weigh(messages)
 	if l.cfg.Reorder && len(l.segments) == 0 && slices.ContainsFunc(messages, isReplay) {
 		return min(weight, 2*maxRoundBytes) // it still counts as long
@@ -47,12 +47,12 @@ func (l *Links) weighIntake(messages []overlay.Message) int {
 	return weight
 }
 
-func isReplay(m overlay.Message) bool {
-	_, is := m.(*overlay.ReplayMessage)
+func isReplay(m api.Message) bool {
+	_, is := m.(*api.ReplayMessage)
 	return is
 }
 
-func weighReading(r *overlay.Reading) int {
+func weighReading(r *api.Reading) int {
 	if r == nil {
 		return 0
 	}
@@ -116,11 +116,11 @@ func isLong(o *outgoing) bool {
 }
 
 // wireSize estimates the bytes of a message on the link.
-func wireSize(message overlay.Message) int {
+func wireSize(message api.Message) int {
 	const each = 24 // of a message or hit, whose names are numbered
 	n := each
 	switch m := message.(type) {
-	case *overlay.NotifyMessage:
+	case *api.NotifyMessage:
 		n += weighReading(m.Reading)
 		for i := range m.Hits {
 			n += each
@@ -128,7 +128,7 @@ func wireSize(message overlay.Message) int {
 				n += len(name.Values)
 			}
 		}
-	case *overlay.RefreshMessage, *overlay.HeadMessage:
+	case *api.RefreshMessage, *api.HeadMessage:
 	default:
 		n += deepSize(reflect.ValueOf(m))
 	}

@@ -10,7 +10,7 @@ import (
 
 	"callboard/bridge/link/frame"
 	"callboard/bridge/link/sendqueue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/wake"
 )
 
@@ -158,8 +158,8 @@ func (w *writer) confirm(r *receipt) error {
 }
 
 // appendParts appends a frame, cut only where it has long replays.
-func (w *writer) appendParts(messages []overlay.Message) (err error) {
-	for part := range overlay.Parts(messages, overlay.ReplayBytes) {
+func (w *writer) appendParts(messages []api.Message) (err error) {
+	for part := range api.Parts(messages, api.ReplayBytes) {
 		if err != nil {
 			w.peer.dropped.Add(uint64(len(part)))
 			continue
@@ -170,7 +170,7 @@ func (w *writer) appendParts(messages []overlay.Message) (err error) {
 }
 
 // addToQueue fails if the queue is far over its limit, because it holds messages that it cannot drop.
-func (w *writer) addToQueue(messages []overlay.Message) error {
+func (w *writer) addToQueue(messages []api.Message) error {
 	wasEmpty := w.waitingMessages.IsEmpty()
 	w.waitingMessages.Add(messages, w.age())
 	bytes := w.waitingMessages.Bytes()
@@ -195,8 +195,8 @@ func (w *writer) appendRound() error {
 
 // encodeAlone encodes a long message without the session's tables of names, because
 // later frames reach the decoder before it.
-func (w *writer) encodeAlone(m overlay.Message) ([]byte, error) {
-	data, err := frame.NewEncoder().Append(nil, []overlay.Message{m})
+func (w *writer) encodeAlone(m api.Message) ([]byte, error) {
+	data, err := frame.NewEncoder().Append(nil, []api.Message{m})
 	if err != nil {
 		return nil, err
 	}
@@ -226,7 +226,7 @@ func (w *writer) appendEncoded(plain []byte) error {
 }
 
 // appendFrame appends a frame to what is to be written, and writes if that is enough.
-func (w *writer) appendFrame(messages []overlay.Message) error {
+func (w *writer) appendFrame(messages []api.Message) error {
 	start := len(w.out)
 	var err error
 	if w.deflate == nil {

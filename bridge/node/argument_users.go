@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"callboard/bridge/clientapi"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -31,7 +31,7 @@ type argumentUser struct {
 	id        string // "": it has none
 	token     string
 	presence  presence
-	broker    overlay.BrokerID // that has its session
+	broker    api.BrokerID // that has its session
 	arguments int
 }
 
@@ -92,11 +92,11 @@ func (n *Node) findArgumentUsers(ctx context.Context) ([]argumentUser, error) {
 }
 
 // argumentUserOf belongs to the broker's goroutine.
-func (n *Node) argumentUserOf(key overlay.Key, arguments int, sessions []overlay.ClientInfo) argumentUser {
-	token, id := overlay.ClientOf(key.Client)
+func (n *Node) argumentUserOf(key api.Key, arguments int, sessions []api.ClientInfo) argumentUser {
+	token, id := api.ClientOf(key.Client)
 	user := argumentUser{id: id, token: token, broker: n.peers.ID, arguments: arguments}
 	route, isRouted := n.broker.Route(key)
-	index := slices.IndexFunc(sessions, func(s overlay.ClientInfo) bool {
+	index := slices.IndexFunc(sessions, func(s api.ClientInfo) bool {
 		return s.Owner == token && s.Client == id && strings.HasSuffix(s.Session, key.Session.String()) && !s.Elsewhere
 	})
 	isHere := index >= 0

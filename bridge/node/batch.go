@@ -1,9 +1,11 @@
 package node
 
-import "callboard/bridge/overlay"
+import (
+	"callboard/bridge/overlay/api"
+)
 
 // batchTime ends a batch of expensive inputs early, so that heartbeats do not wait for all of them.
-const batchTime = overlay.Instant(overlay.Second / 100)
+const batchTime = api.Instant(api.Second / 100)
 
 // stepBatch steps the urgent inputs and the first items, and returns the other items.
 func (n *Node) stepBatch(items []item) []item {
@@ -14,7 +16,7 @@ func (n *Node) stepBatch(items []item) []item {
 		it := &items[0]
 		items = items[1:]
 		n.step(now, it)
-		if up, isLinkUp := it.in.(*overlay.LinkUp); isLinkUp {
+		if up, isLinkUp := it.in.(*api.LinkUp); isLinkUp {
 			n.urgent.release(linkSession{up.Neighbour, up.Session})
 			n.stepUrgent(now) // the session's other frames and its end may be in this batch
 		}
@@ -29,7 +31,7 @@ func (n *Node) stepBatch(items []item) []item {
 	return items
 }
 
-func (n *Node) stepUrgent(now overlay.Instant) {
+func (n *Node) stepUrgent(now api.Instant) {
 	for _, frame := range n.urgent.take() {
 		n.take(now, frame)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -19,29 +19,29 @@ func (n *Node) Connect(out clientapi.Outbox, remote string) uint64 {
 
 // Disconnect says that the connection has ended.
 func (n *Node) Disconnect(c uint64, how clientapi.Ending) {
-	queue.Must(n.queue, item{in: &overlay.Disconnected{Conn: overlay.Conn(c), Closed: how.Closed, Goodbye: how.Goodbye}})
-	if found := n.conns.find(overlay.Conn(c)); found != nil {
+	queue.Must(n.queue, item{in: &api.Disconnected{Conn: api.Conn(c), Closed: how.Closed, Goodbye: how.Goodbye}})
+	if found := n.conns.find(api.Conn(c)); found != nil {
 		n.hosting.Leave(found.out)
 		if found.feed != nil {
 			n.hosting.Close(found.feed)
 		}
 		n.blindness.Disconnect(&found.blind)
 	}
-	n.conns.remove(overlay.Conn(c))
+	n.conns.remove(api.Conn(c))
 }
 
 // Hello takes a client in, with all subscriptions that are to go on.
 func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant clientapi.Grant) error {
-	if found := n.conns.find(overlay.Conn(c)); found != nil {
+	if found := n.conns.find(api.Conn(c)); found != nil {
 		found.grant = grant
 		if grant.Publish {
 			n.hosting.Greet(found.out, grant.Token, grant.Allows, &m, func(ctx context.Context) string { return found.findSession(ctx, n) })
 		}
 	}
-	in := &overlay.Hello{
-		Conn: overlay.Conn(c), Client: m.Client, Owner: grant.Token, Allowed: seen(grant), Attachment: m.Attachment, Session: m.Session, Num: m.Num,
+	in := &api.Hello{
+		Conn: api.Conn(c), Client: m.Client, Owner: grant.Token, Allowed: seen(grant), Attachment: m.Attachment, Session: m.Session, Num: m.Num,
 		Window: m.Window, Away: m.Away, Seen: m.Seen, Belief: m.Belief, Tasks: m.Tasks,
-		Linger: overlay.Duration(min(m.Linger, math.MaxInt32)) * overlay.Second,
+		Linger: api.Duration(min(m.Linger, math.MaxInt32)) * api.Second,
 	}
 	if n.terms != nil {
 		in.Paired, in.Foreign = true, !n.terms.Served(m.Term)
@@ -92,7 +92,7 @@ func (n *Node) Subscribe(ctx context.Context, c uint64, m protocol.Subscribe) er
 	n.hosting.LearnFields(ctx, n.robots, program)
 	n.warner.LearnOdometry(ctx, program)
 	return queue.Post(n.queue, ctx, item{
-		in:       &overlay.Subscribe{Conn: overlay.Conn(c), Subscription: sub},
+		in:       &api.Subscribe{Conn: api.Conn(c), Subscription: sub},
 		compiled: []*subscribe.Subscription{program},
 	})
 }
@@ -100,9 +100,9 @@ func (n *Node) Subscribe(ctx context.Context, c uint64, m protocol.Subscribe) er
 // Update changes one. A connection's messages are handled one after the other,
 // so that what it merges with is what its earlier messages made.
 func (n *Node) Update(ctx context.Context, c uint64, m protocol.Update) error {
-	var old *overlay.Subscription
+	var old *api.Subscription
 	var found bool
-	if err := n.ask(ctx, func() { old, found = n.broker.Subscription(overlay.Conn(c), m.ID) }); err != nil {
+	if err := n.ask(ctx, func() { old, found = n.broker.Subscription(api.Conn(c), m.ID) }); err != nil {
 		return err
 	}
 	if !found {
@@ -118,30 +118,30 @@ func (n *Node) Update(ctx context.Context, c uint64, m protocol.Update) error {
 	n.hosting.LearnFields(ctx, n.robots, program)
 	n.warner.LearnOdometry(ctx, program)
 	return queue.Post(n.queue, ctx, item{
-		in:       &overlay.Update{Conn: overlay.Conn(c), Subscription: sub},
+		in:       &api.Update{Conn: api.Conn(c), Subscription: sub},
 		compiled: []*subscribe.Subscription{program},
 	})
 }
 
 // Unsubscribe ends a subscription.
 func (n *Node) Unsubscribe(ctx context.Context, c uint64, m protocol.Unsubscribe) error {
-	if found := n.conns.find(overlay.Conn(c)); found != nil {
+	if found := n.conns.find(api.Conn(c)); found != nil {
 		found.loads.drop(m.ID)
 	}
-	return queue.Post(n.queue, ctx, item{in: &overlay.Unsubscribe{Conn: overlay.Conn(c), ID: m.ID}})
+	return queue.Post(n.queue, ctx, item{in: &api.Unsubscribe{Conn: api.Conn(c), ID: m.ID}})
 }
 
 // Ack takes an acknowledgement.
 func (n *Node) Ack(ctx context.Context, c uint64, m protocol.Ack) error {
 	if m.Key != "" {
-		return queue.Post(n.queue, ctx, item{in: &overlay.AckTask{Conn: overlay.Conn(c), Key: m.Key}})
+		return queue.Post(n.queue, ctx, item{in: &api.AckTask{Conn: api.Conn(c), Key: m.Key}})
 	}
-	return queue.Post(n.queue, ctx, item{in: &overlay.Ack{Conn: overlay.Conn(c), Source: m.Source, Num: m.Num}})
+	return queue.Post(n.queue, ctx, item{in: &api.Ack{Conn: api.Conn(c), Source: m.Source, Num: m.Num}})
 }
 
 // compile checks a subscription and what its client may see. It runs in the
 // connection's goroutine, so that a costly condition delays nobody else.
-func (n *Node) compile(s protocol.Subscription, grant clientapi.Grant) (*overlay.Subscription, *subscribe.Subscription, *protocol.Problem) {
+func (n *Node) compile(s protocol.Subscription, grant clientapi.Grant) (*api.Subscription, *subscribe.Subscription, *protocol.Problem) {
 	if p := permitted(s, grant); p != nil {
 		return nil, nil, p
 	}
@@ -155,16 +155,16 @@ func (n *Node) compile(s protocol.Subscription, grant clientapi.Grant) (*overlay
 	if p := grant.MayCompare(program.UsesProximity()); p != nil {
 		return nil, nil, p
 	}
-	sub := &overlay.Subscription{Subscription: s, Allowed: grant.Robots, Needs: program.Needs(), Requires: requirements(program), Compares: program.UsesProximity()}
+	sub := &api.Subscription{Subscription: s, Allowed: grant.Robots, Needs: program.Needs(), Requires: requirements(program), Compares: program.UsesProximity()}
 	sub.Seal()
 	return sub, program, nil
 }
 
 // requirements words what must hold for the overlay.
-func requirements(program *subscribe.Subscription) []overlay.Requirement {
-	var all []overlay.Requirement
+func requirements(program *subscribe.Subscription) []api.Requirement {
+	var all []api.Requirement
 	for _, q := range program.Requires() {
-		all = append(all, overlay.Requirement{Name: q.Name, Lo: finite(q.Lo), Hi: finite(q.Hi), Texts: q.Texts})
+		all = append(all, api.Requirement{Name: q.Name, Lo: finite(q.Lo), Hi: finite(q.Hi), Texts: q.Texts})
 	}
 	return all
 }
@@ -216,15 +216,15 @@ func (n *Node) noteSent(c *conn, message any) {
 // processed an input.
 func (n *Node) noteWarnings(it *item) {
 	switch in := it.in.(type) {
-	case *overlay.Hello:
+	case *api.Hello:
 		for i, sub := range in.Subscriptions {
 			n.noteWarning(in.Conn, sub, it.compiled[i], it.repeat)
 		}
-	case *overlay.Subscribe:
+	case *api.Subscribe:
 		n.noteWarning(in.Conn, in.Subscription, it.compiled[0], false)
-	case *overlay.Update:
+	case *api.Update:
 		n.noteWarning(in.Conn, in.Subscription, it.compiled[0], false)
-	case *overlay.Unsubscribe:
+	case *api.Unsubscribe:
 		if c := n.conns.find(in.Conn); c != nil {
 			c.warnings.Remove(in.ID)
 			n.blindness.Untrack(&c.blind, in.ID)
@@ -232,7 +232,7 @@ func (n *Node) noteWarnings(it *item) {
 	}
 }
 
-func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program *subscribe.Subscription, repeat bool) {
+func (n *Node) noteWarning(from api.Conn, sub *api.Subscription, program *subscribe.Subscription, repeat bool) {
 	c := n.conns.find(from)
 	if current, ok := n.broker.Subscription(from, sub.ID); c == nil || !ok || current.Hash() != sub.Hash() {
 		return // refused
@@ -244,14 +244,14 @@ func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program
 }
 
 // subscriptionsOf lists the subscriptions that an input brings.
-func subscriptionsOf(in overlay.Input) []*overlay.Subscription {
+func subscriptionsOf(in api.Input) []*api.Subscription {
 	switch in := in.(type) {
-	case *overlay.Hello:
+	case *api.Hello:
 		return in.Subscriptions
-	case *overlay.Subscribe:
-		return []*overlay.Subscription{in.Subscription}
-	case *overlay.Update:
-		return []*overlay.Subscription{in.Subscription}
+	case *api.Subscribe:
+		return []*api.Subscription{in.Subscription}
+	case *api.Update:
+		return []*api.Subscription{in.Subscription}
 	}
 	return nil
 }

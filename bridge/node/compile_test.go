@@ -10,7 +10,7 @@ import (
 	"callboard/bridge/clientapi"
 	"callboard/bridge/link"
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/internal/smallmap"
 	"callboard/subscribe"
@@ -18,9 +18,9 @@ import (
 )
 
 // neighbour is a link on which another broker listens.
-type neighbour struct{ frames chan *overlay.Frame }
+type neighbour struct{ frames chan *api.Frame }
 
-func (l *neighbour) Send(all ...*overlay.Frame) {
+func (l *neighbour) Send(all ...*api.Frame) {
 	for _, f := range all {
 		l.frames <- f
 	}
@@ -35,7 +35,7 @@ func (l *neighbour) Status() []link.Status { return nil }
 func (l *neighbour) counted(clients int) (counts map[string]int) {
 	for f := range l.frames {
 		for _, m := range f.Messages {
-			if e, ok := m.(*overlay.EventMessage); ok && len(e.Counts) > 0 {
+			if e, ok := m.(*api.EventMessage); ok && len(e.Counts) > 0 {
 				counts = map[string]int{}
 				for _, c := range e.Counts {
 					counts[c.ID] = c.Robots
@@ -51,26 +51,26 @@ func (l *neighbour) counted(clients int) (counts map[string]int) {
 }
 
 // subscribeFrom has a client of the neighbour subscribe to conditions.
-func (b *bench) subscribeFrom(id overlay.BrokerID, revision uint64, conditions ...string) {
-	b.node.Neighbours().Frame(id, 1, []overlay.Message{b.subscription(id, "c", revision, conditions)})
+func (b *bench) subscribeFrom(id api.BrokerID, revision uint64, conditions ...string) {
+	b.node.Neighbours().Frame(id, 1, []api.Message{b.subscription(id, "c", revision, conditions)})
 }
 
 // subscription is what a neighbour sends for a client that has subscribed to
 // conditions.
-func (b *bench) subscription(from overlay.BrokerID, client string, revision uint64, conditions []string) *overlay.SubscribeMessage {
-	set := &overlay.SetChange{Whole: true}
+func (b *bench) subscription(from api.BrokerID, client string, revision uint64, conditions []string) *api.SubscribeMessage {
+	set := &api.SetChange{Whole: true}
 	for i, text := range conditions {
-		set.Put = append(set.Put, overlay.Member{Subscription: &overlay.Subscription{Subscription: protocol.Subscription{ID: fmt.Sprint("s", i), Condition: text}}})
+		set.Put = append(set.Put, api.Member{Subscription: &api.Subscription{Subscription: protocol.Subscription{ID: fmt.Sprint("s", i), Condition: text}}})
 	}
-	return &overlay.SubscribeMessage{
-		Key:   overlay.Key{Client: client, Source: "b1", Session: overlay.Session{Attachment: 1, Edge: from}, Stamp: b.node.broker.Stamp()},
-		Epoch: overlay.Epoch{Attachment: 1, Edge: from, Revision: revision}, Path: []overlay.BrokerID{"b1"}, Set: set,
+	return &api.SubscribeMessage{
+		Key:   api.Key{Client: client, Source: "b1", Session: api.Session{Attachment: 1, Edge: from}, Stamp: b.node.broker.Stamp()},
+		Epoch: api.Epoch{Attachment: 1, Edge: from, Revision: revision}, Path: []api.BrokerID{"b1"}, Set: set,
 	}
 }
 
 // beginLinked starts a node that has b2 as its neighbour.
 func beginLinked(t testing.TB) (*bench, *neighbour) {
-	b, links := begin(t, nil), &neighbour{make(chan *overlay.Frame, 64)}
+	b, links := begin(t, nil), &neighbour{make(chan *api.Frame, 64)}
 	b.node.stepping.Lock()
 	b.node.links = links
 	b.node.stepping.Unlock()
@@ -153,11 +153,11 @@ func TestInstallsBeside(t *testing.T) {
 func TestLargeSetsOneByOne(t *testing.T) {
 	b, _ := beginLinked(t)
 	n := b.node
-	conditions := make([]string, overlay.StepMembers)
+	conditions := make([]string, api.StepMembers)
 	for i := range conditions {
 		conditions[i] = "laser.min < 1"
 	}
-	frame := []overlay.Message{b.subscription("b2", "c", 1, conditions), b.subscription("b2", "d", 1, conditions)}
+	frame := []api.Message{b.subscription("b2", "c", 1, conditions), b.subscription("b2", "d", 1, conditions)}
 	n.stepping.Lock() // the broker's goroutine
 	taken := make(chan bool)
 	go func() {
@@ -251,7 +251,7 @@ func TestBeginsAnewAtOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	queue.Must(n.queue, item{in: &overlay.RobotState{Robot: "r0", State: protocol.RobotUp}}) // else its states are false
+	queue.Must(n.queue, item{in: &api.RobotState{Robot: "r0", State: protocol.RobotUp}}) // else its states are false
 	check(n.Hello(t.Context(), c, protocol.Hello{}, clientapi.Grant{Subscribe: true}))
 	check(n.Subscribe(t.Context(), c, near))
 	<-out.subscribed
@@ -286,7 +286,7 @@ func TestRefusedAreForgotten(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if kept := smallmap.Len(&n.conns.find(overlay.Conn(c)).loads.by); kept < 10_000 || kept > 11_000 {
+	if kept := smallmap.Len(&n.conns.find(api.Conn(c)).loads.by); kept < 10_000 || kept > 11_000 {
 		t.Errorf("%d subscriptions are counted; expected the 10,000 that there are, and at most 1,000 that were refused", kept)
 	}
 }
@@ -299,7 +299,7 @@ func TestStoppedWhileRestoring(t *testing.T) {
 		t.Fatal(err)
 	}
 	store := &disk{appended: make(chan struct{}, 1)}
-	n, err := New(Config{Overlay: overlay.Config{ID: "b1"}, Matcher: m, Store: store, Restore: make([]overlay.Record, 10*chunk)})
+	n, err := New(Config{Overlay: api.Config{ID: "b1"}, Matcher: m, Store: store, Restore: make([]api.Record, 10*chunk)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -333,7 +333,7 @@ func BenchmarkForeignConditions(bench *testing.B) {
 			n := b.node
 			var longest time.Duration
 			for round := range bench.N {
-				var frame []overlay.Message
+				var frame []api.Message
 				for client := range clients {
 					conditions := make([]string, 10_000)
 					for i := range conditions {

@@ -6,7 +6,7 @@ import (
 
 	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/link"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/clock"
 	"callboard/internal/metric"
 	"callboard/player"
@@ -21,7 +21,7 @@ type Store interface {
 	// returns its number, which is one more than that of the last. It waits for
 	// nothing. A batch of no records may be none of its own: then the number is
 	// that of the last. Givens are valid until it returns.
-	Append(records []overlay.Record) (batch uint64)
+	Append(records []api.Record) (batch uint64)
 	// Kept returns up to which batch all outlives a crash: what those steps put
 	// out may go. refused says why nothing that comes behind is ever kept (another
 	// one goes on in this broker's place): the broker ends.
@@ -42,7 +42,7 @@ type Terms interface {
 	Served(term uint64) bool
 	// AppendBeside is Append, with something for the standby that is not stored. It is
 	// a batch of its own also without records.
-	AppendBeside(records []overlay.Record, beside []byte) (batch uint64)
+	AppendBeside(records []api.Record, beside []byte) (batch uint64)
 	// Followed reports whether there is a standby that what is beside is for.
 	Followed() bool
 }
@@ -58,7 +58,7 @@ type Bounded interface {
 type Links interface {
 	// Send sends frames over the sessions that they name, all of a step at once; to
 	// those that have ended, nothing. It never blocks.
-	Send(all ...*overlay.Frame)
+	Send(all ...*api.Frame)
 	// Announce tells neighbours the term in which a side of a pair sends what follows.
 	Announce(term uint64)
 	// Status describes the links, for lists.
@@ -67,13 +67,13 @@ type Links interface {
 
 // Config is what a Node needs.
 type Config struct {
-	Overlay  overlay.Config
+	Overlay  api.Config
 	URL      string             // where clients reach this broker, for lists
 	Coverage *Coverage          // where clients can attach, for lists; nil: not reported
-	Restore  []overlay.Record   // of an earlier life
+	Restore  []api.Record       // of an earlier life
 	Lost     bool               // records may be missing at their end
 	GoOn     []string           // robots whose sessions go on from that life
-	Stopped  overlay.Instant    // when that life last ran; 0: unknown
+	Stopped  api.Instant        // when that life last ran; 0: unknown
 	Store    Store              // nil: nothing outlives the process
 	Matcher  *subscribe.Matcher // required
 	Topics   []*player.Topic    // of a recording, which subscriptions must fit; nil: any may appear

@@ -9,13 +9,13 @@ import (
 	"callboard/bridge/extensions/publishing/hosting"
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/warnings"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // conn is a client's connection.
 type conn struct {
-	id     overlay.Conn
+	id     api.Conn
 	out    clientapi.Outbox
 	remote string
 	grant  clientapi.Grant // set by Hello, in the connection's goroutine
@@ -31,11 +31,11 @@ type conn struct {
 // connections are the open connections, by number.
 type connections struct {
 	mu   sync.Mutex
-	byID map[overlay.Conn]*conn
-	last overlay.Conn
+	byID map[api.Conn]*conn
+	last api.Conn
 }
 
-func (cs *connections) add(out clientapi.Outbox, remote string) overlay.Conn {
+func (cs *connections) add(out clientapi.Outbox, remote string) api.Conn {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	cs.last++
@@ -43,7 +43,7 @@ func (cs *connections) add(out clientapi.Outbox, remote string) overlay.Conn {
 	return cs.last
 }
 
-func (cs *connections) remove(c overlay.Conn) {
+func (cs *connections) remove(c api.Conn) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	delete(cs.byID, c)
@@ -55,20 +55,20 @@ func (cs *connections) all() []*conn {
 	return slices.AppendSeq(make([]*conn, 0, len(cs.byID)), maps.Values(cs.byID))
 }
 
-func (cs *connections) find(c overlay.Conn) *conn {
+func (cs *connections) find(c api.Conn) *conn {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	return cs.byID[c]
 }
 
 func (cs *connections) grant(c uint64) clientapi.Grant {
-	if found := cs.find(overlay.Conn(c)); found != nil {
+	if found := cs.find(api.Conn(c)); found != nil {
 		return found.grant
 	}
 	return clientapi.Grant{}
 }
 
-func (cs *connections) remote(c overlay.ClientInfo) string {
+func (cs *connections) remote(c api.ClientInfo) string {
 	if found := cs.find(c.Conn); c.Attached && found != nil {
 		return found.remote
 	}
@@ -90,14 +90,14 @@ func (cs *connections) beat(m *protocol.Heartbeat) {
 	}
 }
 
-func (cs *connections) outbox(c overlay.Conn) clientapi.Outbox {
+func (cs *connections) outbox(c api.Conn) clientapi.Outbox {
 	if found := cs.find(c); found != nil {
 		return found.out
 	}
 	return nil
 }
 
-func (cs *connections) isOpen(c overlay.Conn) bool { return cs.find(c) != nil }
+func (cs *connections) isOpen(c api.Conn) bool { return cs.find(c) != nil }
 
 func (cs *connections) warned() (all []*warnings.Client) {
 	for _, c := range cs.all() {

@@ -8,7 +8,7 @@ import (
 	"callboard/bridge/drive/expiry"
 	"callboard/bridge/drive/sender"
 	"callboard/bridge/extensions/standby/shadow"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -64,7 +64,7 @@ func (n *Node) AnyIn(ctx context.Context, world string, grant clientapi.Grant) b
 // Addresses returns the WebSocket addresses of the network's brokers, as far as they
 // are known; those out of reach too.
 func (n *Node) Addresses(ctx context.Context) []string {
-	var states []overlay.LinkState
+	var states []api.LinkState
 	if err := n.ask(ctx, func() { states = n.broker.LinkStates() }); err != nil {
 		return nil
 	}

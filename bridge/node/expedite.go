@@ -6,14 +6,14 @@ import (
 
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // excuseHops bounds the route of an answer without a version.
 const excuseHops = 64
 
 // Delays reports whether a frame would wait for other work, or keep the next frame waiting.
-func (h *Neighbours) Delays(messages []overlay.Message) bool {
+func (h *Neighbours) Delays(messages []api.Message) bool {
 	n := h.node
 	if n.urgent.backlog.Load() || max(queue.Length(n.queue), n.sets.Backlog()) >= queue.Little {
 		n.urgent.busyAt.Store(int64(n.instant()))
@@ -25,7 +25,7 @@ func (h *Neighbours) Delays(messages []overlay.Message) bool {
 	if slices.ContainsFunc(messages, isRosterPoll) && n.busyWithin(3) {
 		return true
 	}
-	for step := range overlay.Steps(messages, overlay.StepMembers) {
+	for step := range api.Steps(messages, api.StepMembers) {
 		if len(step) < len(messages) {
 			return true
 		}
@@ -39,20 +39,20 @@ func (n *Node) busyWithin(heartbeats int64) bool {
 	return int64(n.instant())-n.urgent.busyAt.Load() < heartbeats*n.blindness.Heartbeat.Microseconds()
 }
 
-func isRosterPoll(m overlay.Message) bool {
-	routed, ok := m.(*overlay.RoutedMessage)
+func isRosterPoll(m api.Message) bool {
+	routed, ok := m.(*api.RoutedMessage)
 	if !ok {
 		return false
 	}
-	poll, ok := routed.Body.(*overlay.Watch)
+	poll, ok := routed.Body.(*api.Watch)
 	return ok && poll.Of == ""
 }
 
 // Expedite lets the polls of a delayed frame overtake all waiting work, so that a busy broker does
 // not appear dead. It returns the messages that are left for Frame, and never blocks.
-func (h *Neighbours) Expedite(neighbour overlay.BrokerID, session uint64, messages []overlay.Message) []overlay.Message {
+func (h *Neighbours) Expedite(neighbour api.BrokerID, session uint64, messages []api.Message) []api.Message {
 	urgent, rest := splitPolls(messages)
-	if len(urgent) == 0 || !h.node.urgent.offer(&overlay.FrameReceived{Neighbour: neighbour, Session: session, Messages: urgent}) {
+	if len(urgent) == 0 || !h.node.urgent.offer(&api.FrameReceived{Neighbour: neighbour, Session: session, Messages: urgent}) {
 		return messages
 	}
 	return rest
@@ -61,13 +61,13 @@ func (h *Neighbours) Expedite(neighbour overlay.BrokerID, session uint64, messag
 // splitPolls separates the messages that show whether a source is reachable. A roster must not
 // overtake the readings before it, so an answer without a version goes ahead in its place. A poll gets
 // such an answer at once, because on a long busy route even an urgent message may take several periods.
-func splitPolls(messages []overlay.Message) (urgent, rest []overlay.Message) {
+func splitPolls(messages []api.Message) (urgent, rest []api.Message) {
 	for _, m := range messages {
-		routed, isRouted := m.(*overlay.RoutedMessage)
+		routed, isRouted := m.(*api.RoutedMessage)
 		if isRosterPoll(m) {
-			urgent = append(urgent, &overlay.RoutedMessage{From: routed.To, To: routed.From, Hops: excuseHops, Body: &overlay.Robots{}})
+			urgent = append(urgent, &api.RoutedMessage{From: routed.To, To: routed.From, Hops: excuseHops, Body: &api.Robots{}})
 		}
-		_, isLinkState := m.(*overlay.LinkState)
+		_, isLinkState := m.(*api.LinkState)
 		if isLinkState || isUrgentCall(m) || isRouted && mayOvertake(routed.Body) {
 			urgent = append(urgent, m)
 			continue
@@ -76,9 +76,9 @@ func splitPolls(messages []overlay.Message) (urgent, rest []overlay.Message) {
 		if !isRouted {
 			continue
 		}
-		if roster, ok := routed.Body.(*overlay.Robots); ok && roster.Of == "" {
+		if roster, ok := routed.Body.(*api.Robots); ok && roster.Of == "" {
 			alive := *routed
-			alive.Body = &overlay.Robots{}
+			alive.Body = &api.Robots{}
 			urgent = append(urgent, &alive)
 		}
 	}
@@ -86,24 +86,24 @@ func splitPolls(messages []overlay.Message) (urgent, rest []overlay.Message) {
 }
 
 // mayOvertake reports whether a message is a poll or an answer that needs no order.
-func mayOvertake(body overlay.RegistryMessage) bool {
+func mayOvertake(body api.RegistryMessage) bool {
 	switch m := body.(type) {
-	case *overlay.Watch:
+	case *api.Watch:
 		return true
-	case *overlay.Robots:
+	case *api.Robots:
 		return m.Version == 0
-	case *overlay.Call:
+	case *api.Call:
 		return bytes.HasPrefix(m.Body, []byte(blindness.QuestionPrefix))
-	case *overlay.CallAnswer:
+	case *api.CallAnswer:
 		return bytes.HasPrefix(m.Body, []byte(blindness.AnswerPrefix))
 	}
 	return false
 }
 
 // linkStatesOf returns the link states among the messages.
-func linkStatesOf(messages []overlay.Message) (states []overlay.Message) {
+func linkStatesOf(messages []api.Message) (states []api.Message) {
 	for _, m := range messages {
-		if _, isLinkState := m.(*overlay.LinkState); isLinkState {
+		if _, isLinkState := m.(*api.LinkState); isLinkState {
 			states = append(states, m)
 		}
 	}

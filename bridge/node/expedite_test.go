@@ -9,23 +9,23 @@ import (
 
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/blind"
 	"callboard/subscribe/protocol"
 )
 
-func routedToB1(body overlay.RegistryMessage) overlay.Message {
-	return &overlay.RoutedMessage{From: "b2", To: "b1", Hops: 1, Body: body}
+func routedToB1(body api.RegistryMessage) api.Message {
+	return &api.RoutedMessage{From: "b2", To: "b1", Hops: 1, Body: body}
 }
 
 func TestPollIsAnsweredBeforeTheBacklog(t *testing.T) {
 	b, links := beginLinked(t)
 	n := b.node
-	n.Neighbours().Frame("b2", 1, []overlay.Message{&overlay.LinkState{Broker: "b2", Number: 1, Neighbours: []overlay.BrokerID{"b1"}}})
+	n.Neighbours().Frame("b2", 1, []api.Message{&api.LinkState{Broker: "b2", Number: 1, Neighbours: []api.BrokerID{"b1"}}})
 	b.rest()
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
-	poll := []overlay.Message{routedToB1(&overlay.Watch{Asked: 7})}
+	poll := []api.Message{routedToB1(&api.Watch{Asked: 7})}
 	answered := false
 	for range chunk {
 		queue.Must(n.queue, item{ask: func() {}})
@@ -33,8 +33,8 @@ func TestPollIsAnsweredBeforeTheBacklog(t *testing.T) {
 	queue.Must(n.queue, item{ask: func() {
 		for len(links.frames) > 0 {
 			messages := (<-links.frames).Messages
-			if routed, ok := messages[len(messages)-1].(*overlay.RoutedMessage); ok {
-				roster, ok := routed.Body.(*overlay.Robots)
+			if routed, ok := messages[len(messages)-1].(*api.RoutedMessage); ok {
+				roster, ok := routed.Body.(*api.Robots)
 				answered = answered || ok && roster.Asked == 7
 			}
 		}
@@ -57,30 +57,30 @@ func TestOnlyCallsForSuppliesOvertake(t *testing.T) {
 		}
 		return text
 	}
-	if !mayOvertake(&overlay.Call{Body: encode(blindness.NewQuestion(blind.Cursor{}))}) || !mayOvertake(&overlay.CallAnswer{Body: encode(blind.Changes{})}) {
+	if !mayOvertake(&api.Call{Body: encode(blindness.NewQuestion(blind.Cursor{}))}) || !mayOvertake(&api.CallAnswer{Body: encode(blind.Changes{})}) {
 		t.Error("a poll for supplies or its answer is not recognized")
 	}
-	if mayOvertake(&overlay.Call{Body: encode(map[string]any{"command": protocol.Command{}, "robots": nil})}) {
+	if mayOvertake(&api.Call{Body: encode(map[string]any{"command": protocol.Command{}, "robots": nil})}) {
 		t.Error("a command may overtake")
 	}
 }
 
 func TestRosterKeepsItsPlace(t *testing.T) {
-	frame := []overlay.Message{&overlay.HeadMessage{}, routedToB1(&overlay.Robots{Version: 5}), routedToB1(&overlay.Robots{Version: 5, Of: "b3"})}
+	frame := []api.Message{&api.HeadMessage{}, routedToB1(&api.Robots{Version: 5}), routedToB1(&api.Robots{Version: 5, Of: "b3"})}
 	urgent, rest := splitPolls(frame)
-	if diff := cmp.Diff(frame, rest) + cmp.Diff([]overlay.Message{routedToB1(&overlay.Robots{})}, urgent); diff != "" {
+	if diff := cmp.Diff(frame, rest) + cmp.Diff([]api.Message{routedToB1(&api.Robots{})}, urgent); diff != "" {
 		t.Error(diff)
 	}
 }
 
-func linkState(broker overlay.BrokerID, neighbours ...overlay.BrokerID) overlay.Message {
-	return &overlay.LinkState{Broker: broker, Number: 1, Neighbours: neighbours}
+func linkState(broker api.BrokerID, neighbours ...api.BrokerID) api.Message {
+	return &api.LinkState{Broker: broker, Number: 1, Neighbours: neighbours}
 }
 
 func TestUrgentMessagesFollowWhatTheyNeed(t *testing.T) {
-	states := []overlay.Message{linkState("b3", "b1", "b4"), linkState("b4", "b3")}
-	poll := []overlay.Message{&overlay.RoutedMessage{From: "b4", To: "b1", Hops: 1, Body: &overlay.Watch{Asked: 7}}}
-	expedite := func(h *Neighbours, session uint64, messages []overlay.Message) {
+	states := []api.Message{linkState("b3", "b1", "b4"), linkState("b4", "b3")}
+	poll := []api.Message{&api.RoutedMessage{From: "b4", To: "b1", Hops: 1, Body: &api.Watch{Asked: 7}}}
+	expedite := func(h *Neighbours, session uint64, messages []api.Message) {
 		if rest := h.Expedite("b3", session, messages); len(rest) > 0 {
 			h.Frame("b3", session, rest)
 		}

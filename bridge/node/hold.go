@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // heldOutputs is how many outputs may wait for the store before the broker takes
@@ -14,7 +14,7 @@ const heldOutputs = 65536
 // heldStep is what wants a batch to be kept before it goes out.
 type heldStep struct {
 	batch   uint64
-	outputs []overlay.Output
+	outputs []api.Output
 	kept    chan struct{} // to be closed then; nil: nobody waits
 }
 
@@ -34,7 +34,7 @@ func (n *Node) full() bool {
 // hold stores records and has outputs wait until they are kept, with all before
 // them; also outputs of a step without records, which others may have led to.
 // Changes of the matcher tell nobody anything, and do not wait.
-func (n *Node) hold(records []overlay.Record, outputs []overlay.Output) {
+func (n *Node) hold(records []api.Record, outputs []api.Output) {
 	beside := n.takeBeside()
 	if len(records)+len(outputs)+len(beside) == 0 {
 		return
@@ -47,7 +47,7 @@ func (n *Node) hold(records []overlay.Record, outputs []overlay.Output) {
 	}
 	for _, out := range outputs {
 		switch out.(type) {
-		case *overlay.Install, *overlay.Uninstall:
+		case *api.Install, *api.Uninstall:
 			n.do(out, false)
 		default:
 			if rest := n.doUnstored(out); rest != nil {

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // Neighbours is the node as the handler of its links.
@@ -14,29 +14,29 @@ type Neighbours struct {
 	node *Node
 
 	mu       sync.Mutex
-	costs    map[overlay.BrokerID]overlay.Cost // of neighbours that have been given one
-	sessions map[overlay.BrokerID]uint64       // that are up
-	foreign  map[overlay.BrokerID]bool         // see Served
+	costs    map[api.BrokerID]api.Cost // of neighbours that have been given one
+	sessions map[api.BrokerID]uint64   // that are up
+	foreign  map[api.BrokerID]bool     // see Served
 }
 
 // Neighbours returns the node as the handler of its links: one handler for all of them.
 func (n *Node) Neighbours() *Neighbours {
-	return &Neighbours{node: n, costs: map[overlay.BrokerID]overlay.Cost{}, sessions: map[overlay.BrokerID]uint64{}, foreign: map[overlay.BrokerID]bool{}}
+	return &Neighbours{node: n, costs: map[api.BrokerID]api.Cost{}, sessions: map[api.BrokerID]uint64{}, foreign: map[api.BrokerID]bool{}}
 }
 
 // Up says that a session with a neighbour has begun.
-func (h *Neighbours) Up(neighbour overlay.BrokerID, session uint64) {
+func (h *Neighbours) Up(neighbour api.BrokerID, session uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sessions[neighbour] = session
 	h.node.urgent.hold(linkSession{neighbour, session})
-	queue.Must(h.node.queue, item{in: &overlay.LinkUp{Neighbour: neighbour, Session: session, Cost: h.costs[neighbour], Foreign: h.foreign[neighbour]}})
+	queue.Must(h.node.queue, item{in: &api.LinkUp{Neighbour: neighbour, Session: session, Cost: h.costs[neighbour], Foreign: h.foreign[neighbour]}})
 	delete(h.foreign, neighbour)
 }
 
 // Served takes, before Up, the term in which a neighbour was last served. If that is not
 // in this side's history, the other side has told it what this one does not know (C7).
-func (h *Neighbours) Served(neighbour overlay.BrokerID, term uint64) {
+func (h *Neighbours) Served(neighbour api.BrokerID, term uint64) {
 	foreign := h.node.terms != nil && !h.node.terms.Served(term)
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -45,14 +45,14 @@ func (h *Neighbours) Served(neighbour overlay.BrokerID, term uint64) {
 
 // SetCosts says what links cost from now on, by neighbour, also while they are not up. It
 // replaces what was said before, and keeps the map.
-func (h *Neighbours) SetCosts(costs map[overlay.BrokerID]overlay.Cost) {
+func (h *Neighbours) SetCosts(costs map[api.BrokerID]api.Cost) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.costs = costs
-	var in overlay.LinkCosts
+	var in api.LinkCosts
 	for neighbour, cost := range costs {
 		if session, up := h.sessions[neighbour]; up {
-			in.Links = append(in.Links, overlay.LinkCost{Neighbour: neighbour, Session: session, Cost: cost})
+			in.Links = append(in.Links, api.LinkCost{Neighbour: neighbour, Session: session, Cost: cost})
 		}
 	}
 	queue.Must(h.node.queue, item{in: &in})
@@ -62,17 +62,17 @@ func (h *Neighbours) SetCosts(costs map[overlay.BrokerID]overlay.Cost) {
 // changes of the matcher, and so holds the neighbour back rather than lose
 // anything; a node that has ended drops it. Large sets are taken in one after the
 // other, and what others have posted meanwhile comes between.
-func (h *Neighbours) Frame(neighbour overlay.BrokerID, session uint64, messages []overlay.Message) {
+func (h *Neighbours) Frame(neighbour api.BrokerID, session uint64, messages []api.Message) {
 	if states := linkStatesOf(messages); len(states) > 0 {
-		forget := h.node.urgent.noteQueued(&overlay.FrameReceived{Neighbour: neighbour, Session: session, Messages: states})
+		forget := h.node.urgent.noteQueued(&api.FrameReceived{Neighbour: neighbour, Session: session, Messages: states})
 		defer h.node.later(h.node.orders.Wake)
 		defer h.node.later(forget)
 	}
 	seal(messages)
 	h.node.sets.AwaitRoom()
 	left := len(messages)
-	for step := range overlay.Steps(messages, overlay.StepMembers) {
-		_ = queue.Post(h.node.queue, context.Background(), item{in: &overlay.FrameReceived{Neighbour: neighbour, Session: session, Messages: step}})
+	for step := range api.Steps(messages, api.StepMembers) {
+		_ = queue.Post(h.node.queue, context.Background(), item{in: &api.FrameReceived{Neighbour: neighbour, Session: session, Messages: step}})
 		if left -= len(step); left > 0 {
 			h.awaitStep()
 		}
@@ -91,19 +91,19 @@ func (h *Neighbours) awaitStep() {
 }
 
 // Down says that the session has ended.
-func (h *Neighbours) Down(neighbour overlay.BrokerID, session uint64) {
+func (h *Neighbours) Down(neighbour api.BrokerID, session uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.sessions, neighbour)
-	queue.Must(h.node.queue, item{in: &overlay.LinkDown{Neighbour: neighbour, Session: session}})
+	queue.Must(h.node.queue, item{in: &api.LinkDown{Neighbour: neighbour, Session: session}})
 	h.node.later(h.node.orders.Wake)
 }
 
 // seal does beside the broker's goroutine what it need not do for each
 // subscription.
-func seal(messages []overlay.Message) {
+func seal(messages []api.Message) {
 	for _, m := range messages {
-		if m, ok := m.(*overlay.SubscribeMessage); ok && m.Set != nil {
+		if m, ok := m.(*api.SubscribeMessage); ok && m.Set != nil {
 			for _, member := range m.Set.Put {
 				if member.Subscription != nil {
 					runtime.Gosched() // the broker's goroutine must not wait for preemption

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/smallmap"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -21,8 +21,8 @@ type loads struct {
 // load is what one subscription takes. Until its newest form is known to be in
 // force it counts as the costliest that may be.
 type load struct {
-	newest overlay.Hash // the newest form
-	own    int          // what it takes
+	newest api.Hash // the newest form
+	own    int      // what it takes
 	counts int
 }
 
@@ -43,8 +43,8 @@ func (l *loads) drop(id string) {
 
 // admit refuses a subscription, or its new form, that would be too much
 // together with the client's others.
-func (n *Node) admit(ctx context.Context, c uint64, sub *overlay.Subscription, program *subscribe.Subscription) *protocol.Problem {
-	found := n.conns.find(overlay.Conn(c))
+func (n *Node) admit(ctx context.Context, c uint64, sub *api.Subscription, program *subscribe.Subscription) *protocol.Problem {
+	found := n.conns.find(api.Conn(c))
 	if found == nil {
 		return nil
 	}
@@ -67,7 +67,7 @@ func (n *Node) admit(ctx context.Context, c uint64, sub *overlay.Subscription, p
 
 // inUse reports whether the client has a subscription of that id.
 func (n *Node) inUse(ctx context.Context, c uint64, id string) bool {
-	found := n.conns.find(overlay.Conn(c))
+	found := n.conns.find(api.Conn(c))
 	if found == nil {
 		return false
 	}
@@ -80,10 +80,10 @@ func (n *Node) inUse(ctx context.Context, c uint64, id string) bool {
 // recount asks the state machine which of the subscriptions are in force, and
 // in which form.
 func (n *Node) recount(ctx context.Context, c uint64, l *loads, ids []string) {
-	inForce := make([]*overlay.Subscription, len(ids))
+	inForce := make([]*api.Subscription, len(ids))
 	err := n.ask(ctx, func() {
 		for i, id := range ids {
-			inForce[i], _ = n.broker.Subscription(overlay.Conn(c), id)
+			inForce[i], _ = n.broker.Subscription(api.Conn(c), id)
 		}
 	})
 	if err != nil {

@@ -7,56 +7,56 @@ import (
 	"time"
 
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/metric"
 )
 
 // figure is one of the state machine's own counts.
 type figure struct {
 	family *metric.Family
-	value  func(*overlay.Stats) float64
+	value  func(*api.Stats) float64
 }
 
-func counter(name, help string, value func(*overlay.Stats) uint64) figure {
-	return gauge(name+"_total", help, func(s *overlay.Stats) float64 { return float64(value(s)) })
+func counter(name, help string, value func(*api.Stats) uint64) figure {
+	return gauge(name+"_total", help, func(s *api.Stats) float64 { return float64(value(s)) })
 }
 
-func gauge(name, help string, value func(*overlay.Stats) float64) figure {
+func gauge(name, help string, value func(*api.Stats) float64) figure {
 	return figure{metric.NewFamily("callboard_overlay_"+name, help), value}
 }
 
 var (
 	overlayFigures = []figure{
-		counter("readings", "Readings that matched at least one subscription.", func(s *overlay.Stats) uint64 { return s.Readings }),
-		counter("notifications_given", "Sequence numbers assigned.", func(s *overlay.Stats) uint64 { return s.Given }),
-		counter("notifications_sent", "Notifications sent, including retransmissions.", func(s *overlay.Stats) uint64 { return s.Notified }),
-		counter("gaps", "Gaps reported to clients.", func(s *overlay.Stats) uint64 { return s.Gaps }),
-		counter("passed", "Notifications skipped intentionally.", func(s *overlay.Stats) uint64 { return s.Passed }),
-		counter("conflated", "Times that a newer reading replaced an older one for a subscription.", func(s *overlay.Stats) uint64 { return s.Conflated }),
-		counter("stray", "Matches whose subscriptions had ended.", func(s *overlay.Stats) uint64 { return s.Stray }),
-		counter("run_failures", "Conditions that failed during evaluation.", func(s *overlay.Stats) uint64 { return s.RunFailures }),
-		counter("sessions_forgotten", "Sessions that expired before their client reconnected.", func(s *overlay.Stats) uint64 { return s.Forgotten }),
-		counter("fetches", "Handovers started at this broker, one per key.", func(s *overlay.Stats) uint64 { return s.Fetches }),
-		counter("renewals", "Keys resubscribed at their source after a lost route or a persistent gap.", func(s *overlay.Stats) uint64 { return s.Renewals }),
-		counter("improved", "Keys moved to a better route because their upstream route was more expensive or unreliable.", func(s *overlay.Stats) uint64 { return s.Improved }),
-		counter("salvaged", "Notifications resent over another route because their link stalled.", func(s *overlay.Stats) uint64 { return s.Salvaged }),
-		counter("resent", "Notifications that this source broker sent again.", func(s *overlay.Stats) uint64 { return s.Resent }),
-		counter("expired", "Routes that expired without a refresh.", func(s *overlay.Stats) uint64 { return s.Expired }),
-		counter("uncounted", "Messages and records rejected for implausibly large numbers.", func(s *overlay.Stats) uint64 { return s.Uncounted }),
-		counter("stores_behind", "Keys ended because a peer had seen higher sequence numbers than this broker's store.", func(s *overlay.Stats) uint64 { return s.Behind }),
-		counter("subscribes", "Subscribe messages to neighbours.", func(s *overlay.Stats) uint64 { return s.Messages.Subscribe }),
-		counter("replays", "Replay messages to neighbours.", func(s *overlay.Stats) uint64 { return s.Messages.Replay }),
-		counter("fetch_messages", "Fetch messages to neighbours.", func(s *overlay.Stats) uint64 { return s.Messages.Fetch }),
-		counter("refreshes", "Refresh messages to neighbours.", func(s *overlay.Stats) uint64 { return s.Messages.Refresh }),
-		gauge("clients", "Sessions, those of absent clients included.", func(s *overlay.Stats) float64 { return float64(s.Clients) }),
-		gauge("clients_attached", "Sessions with a connection.", func(s *overlay.Stats) float64 { return float64(s.Attached) }),
-		gauge("subscriptions", "Subscriptions.", func(s *overlay.Stats) float64 { return float64(s.Subscriptions) }),
-		gauge("waiting", "Notifications that are not acknowledged.", func(s *overlay.Stats) float64 { return float64(s.Waiting) }),
-		gauge("held_bytes", "Bytes of readings in all inboxes.", func(s *overlay.Stats) float64 { return float64(s.HeldBytes) }),
-		gauge("memory_bytes", "Memory of inboxes, sessions, sets, connections and published robots (approximate).", func(s *overlay.Stats) float64 { return float64(s.Memory) }),
-		gauge("memory_limit_bytes", "Value of limits.memory.", func(s *overlay.Stats) float64 { return float64(s.MemoryLimit) }),
-		gauge("disk_bytes", "Bytes of client state in the store (approximate).", func(s *overlay.Stats) float64 { return float64(s.Disk) }),
-		gauge("disk_limit_bytes", "Value of limits.disk.", func(s *overlay.Stats) float64 { return float64(s.DiskLimit) }),
+		counter("readings", "Readings that matched at least one subscription.", func(s *api.Stats) uint64 { return s.Readings }),
+		counter("notifications_given", "Sequence numbers assigned.", func(s *api.Stats) uint64 { return s.Given }),
+		counter("notifications_sent", "Notifications sent, including retransmissions.", func(s *api.Stats) uint64 { return s.Notified }),
+		counter("gaps", "Gaps reported to clients.", func(s *api.Stats) uint64 { return s.Gaps }),
+		counter("passed", "Notifications skipped intentionally.", func(s *api.Stats) uint64 { return s.Passed }),
+		counter("conflated", "Times that a newer reading replaced an older one for a subscription.", func(s *api.Stats) uint64 { return s.Conflated }),
+		counter("stray", "Matches whose subscriptions had ended.", func(s *api.Stats) uint64 { return s.Stray }),
+		counter("run_failures", "Conditions that failed during evaluation.", func(s *api.Stats) uint64 { return s.RunFailures }),
+		counter("sessions_forgotten", "Sessions that expired before their client reconnected.", func(s *api.Stats) uint64 { return s.Forgotten }),
+		counter("fetches", "Handovers started at this broker, one per key.", func(s *api.Stats) uint64 { return s.Fetches }),
+		counter("renewals", "Keys resubscribed at their source after a lost route or a persistent gap.", func(s *api.Stats) uint64 { return s.Renewals }),
+		counter("improved", "Keys moved to a better route because their upstream route was more expensive or unreliable.", func(s *api.Stats) uint64 { return s.Improved }),
+		counter("salvaged", "Notifications resent over another route because their link stalled.", func(s *api.Stats) uint64 { return s.Salvaged }),
+		counter("resent", "Notifications that this source broker sent again.", func(s *api.Stats) uint64 { return s.Resent }),
+		counter("expired", "Routes that expired without a refresh.", func(s *api.Stats) uint64 { return s.Expired }),
+		counter("uncounted", "Messages and records rejected for implausibly large numbers.", func(s *api.Stats) uint64 { return s.Uncounted }),
+		counter("stores_behind", "Keys ended because a peer had seen higher sequence numbers than this broker's store.", func(s *api.Stats) uint64 { return s.Behind }),
+		counter("subscribes", "Subscribe messages to neighbours.", func(s *api.Stats) uint64 { return s.Messages.Subscribe }),
+		counter("replays", "Replay messages to neighbours.", func(s *api.Stats) uint64 { return s.Messages.Replay }),
+		counter("fetch_messages", "Fetch messages to neighbours.", func(s *api.Stats) uint64 { return s.Messages.Fetch }),
+		counter("refreshes", "Refresh messages to neighbours.", func(s *api.Stats) uint64 { return s.Messages.Refresh }),
+		gauge("clients", "Sessions, those of absent clients included.", func(s *api.Stats) float64 { return float64(s.Clients) }),
+		gauge("clients_attached", "Sessions with a connection.", func(s *api.Stats) float64 { return float64(s.Attached) }),
+		gauge("subscriptions", "Subscriptions.", func(s *api.Stats) float64 { return float64(s.Subscriptions) }),
+		gauge("waiting", "Notifications that are not acknowledged.", func(s *api.Stats) float64 { return float64(s.Waiting) }),
+		gauge("held_bytes", "Bytes of readings in all inboxes.", func(s *api.Stats) float64 { return float64(s.HeldBytes) }),
+		gauge("memory_bytes", "Memory of inboxes, sessions, sets, connections and published robots (approximate).", func(s *api.Stats) float64 { return float64(s.Memory) }),
+		gauge("memory_limit_bytes", "Value of limits.memory.", func(s *api.Stats) float64 { return float64(s.MemoryLimit) }),
+		gauge("disk_bytes", "Bytes of client state in the store (approximate).", func(s *api.Stats) float64 { return float64(s.Disk) }),
+		gauge("disk_limit_bytes", "Value of limits.disk.", func(s *api.Stats) float64 { return float64(s.DiskLimit) }),
 	}
 	overlayGaveWay = metric.NewFamily("callboard_overlay_gave_way_total", "Inboxes whose notifications were evicted, by the broker limit that was reached.", "limit")
 	overlayRefused = metric.NewFamily("callboard_overlay_refused_total", "Clients and subscriptions that were refused, by the limit of the broker that they would have exceeded.", "limit")
@@ -81,9 +81,9 @@ func (n *Node) measure(to *metric.Set) {
 func (n *Node) figures(to *metric.Scrape) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	var stats overlay.Stats
-	var tasks overlay.TaskInfo
-	var queues []overlay.QueueInfo
+	var stats api.Stats
+	var tasks api.TaskInfo
+	var queues []api.QueueInfo
 	if err := n.ask(ctx, func() { stats, tasks, queues = n.broker.Stats(), n.broker.Tasks(), n.broker.Queues() }); err != nil {
 		return
 	}

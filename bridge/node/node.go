@@ -29,6 +29,7 @@ import (
 	"callboard/bridge/node/internal/stored"
 	"callboard/bridge/node/internal/warnings"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/internal/clock"
 	"callboard/internal/metric"
@@ -51,13 +52,13 @@ const (
 
 // item is one thing for the broker's goroutine to do.
 type item struct {
-	in       overlay.Input
+	in       api.Input
 	compiled []*subscribe.Subscription // of the subscriptions in in, in their order
 	matched  *subscribe.Matched        // instead of in: a reading
 	together []*subscribe.Matched      // instead of matched: those of one message, perhaps none
 	piece    *shadow.Piece             // with together: what the session has done
 	robot    string                    // that they are of
-	decoded  overlay.Instant           // when it was decoded from Player's bytes
+	decoded  api.Instant               // when it was decoded from Player's bytes
 	repeat   bool                      // with a hello: see protocol.Hello.Blind
 	ask      func()                    // instead of in: a question to the state machine
 }
@@ -78,24 +79,24 @@ type Node struct {
 	// stepping is held by whoever has the state machine take something in or
 	// carries out what it says; all below is under it.
 	stepping sync.Mutex
-	spare    []item          // for the queue, from stepMeanwhile
-	matched  overlay.Matched // see reading
+	spare    []item      // for the queue, from stepMeanwhile
+	matched  api.Matched // see reading
 	broker   *overlay.Broker
-	compiled map[*overlay.Subscription]*subscribe.Subscription
-	kept     <-chan struct{}                 // nil: outputs wait for no store
-	terms    Terms                           // nil: the broker is of no pair
-	bounded  Bounded                         // nil: the store takes all that comes
-	term     uint64                          // that connections have been told of
-	held     held                            // outputs that wait for it
-	beside   []byte                          // for the standby, with the next batch
-	roster   uint64                          // the version of it that the standby was told
-	past     map[string]overlay.Availability // of a standby: the active's roster
-	started  bool                            // Run is on
-	stepped  bool                            // there are records and outputs to carry out
-	soon     []*conn                         // whose outboxes are to be flushed
-	frames   []*overlay.Frame                // scratch, of doAll
-	timer    *time.Timer                     // runs out at armed
-	armed    overlay.Instant
+	compiled map[*api.Subscription]*subscribe.Subscription
+	kept     <-chan struct{}             // nil: outputs wait for no store
+	terms    Terms                       // nil: the broker is of no pair
+	bounded  Bounded                     // nil: the store takes all that comes
+	term     uint64                      // that connections have been told of
+	held     held                        // outputs that wait for it
+	beside   []byte                      // for the standby, with the next batch
+	roster   uint64                      // the version of it that the standby was told
+	past     map[string]api.Availability // of a standby: the active's roster
+	started  bool                        // Run is on
+	stepped  bool                        // there are records and outputs to carry out
+	soon     []*conn                     // whose outboxes are to be flushed
+	frames   []*api.Frame                // scratch, of doAll
+	timer    *time.Timer                 // runs out at armed
+	armed    api.Instant
 
 	conns connections
 
@@ -147,8 +148,8 @@ func New(c Config) (*Node, error) {
 		log:       c.Logger,
 		queue:     queue.New[item](min(clientQueue, c.QueueLength), c.QueueLength),
 		broker:    broker,
-		compiled:  map[*overlay.Subscription]*subscribe.Subscription{},
-		conns:     connections{byID: map[overlay.Conn]*conn{}},
+		compiled:  map[*api.Subscription]*subscribe.Subscription{},
+		conns:     connections{byID: map[api.Conn]*conn{}},
 		lost:      map[string]uint64{},
 		urgent:    urgentInputs{ready: make(chan struct{}, 1)},
 	}
@@ -186,13 +187,13 @@ func (n *Node) store(s Store) {
 
 // Restore has a broker that is not run yet restore what another process of it has
 // stored.
-func (n *Node) Restore(records []overlay.Record) {
+func (n *Node) Restore(records []api.Record) {
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
 	n.stored.Restore(records)
 	n.hosting.Restore(records)
 	for some := range slices.Chunk(records, chunk) {
-		n.broker.Step(n.instant(), &overlay.Restore{Records: some})
+		n.broker.Step(n.instant(), &api.Restore{Records: some})
 	}
 }
 
@@ -206,7 +207,7 @@ func (n *Node) Begin(s Store, lost bool, goOn []string) {
 }
 
 // instant is the time that the state machine goes by.
-func (n *Node) instant() overlay.Instant { return overlay.Instant(n.config.Clock.Micro()) }
+func (n *Node) instant() api.Instant { return api.Instant(n.config.Clock.Micro()) }
 
 // Run restores the broker's state and serves until ctx ends; what was posted
 // before is still done.
@@ -315,7 +316,7 @@ func (n *Node) turn(due bool, spent []item) []item {
 	defer n.stepping.Unlock()
 	n.carryOut() // what a reading's step has left
 	if due {
-		n.take(n.instant(), &overlay.Tick{})
+		n.take(n.instant(), &api.Tick{})
 	}
 	taken := queue.Take(n.queue, spent)
 	n.work(taken)
@@ -410,16 +411,16 @@ func (n *Node) begin(ctx context.Context) bool {
 		if ctx.Err() != nil {
 			return false
 		}
-		n.take(now, &overlay.Restore{Records: some})
+		n.take(now, &api.Restore{Records: some})
 	}
 	n.stored.Restore(n.config.Restore)
 	n.hosting.Restore(n.config.Restore)
 	n.hosting.RestoreTurns()
 	n.config.Restore = nil
 	n.orders.Restore()
-	n.take(now, &overlay.Start{StoreLost: n.config.Lost, Stopped: n.config.Stopped, Robots: n.config.GoOn, Past: slices.Collect(maps.Values(n.past))})
+	n.take(now, &api.Start{StoreLost: n.config.Lost, Stopped: n.config.Stopped, Robots: n.config.GoOn, Past: slices.Collect(maps.Values(n.past))})
 	for _, r := range n.robots.List() {
-		n.take(now, &overlay.Advertise{Robot: r.Robot, World: r.World, Turn: n.turnOf(r.Robot)})
+		n.take(now, &api.Advertise{Robot: r.Robot, World: r.World, Turn: n.turnOf(r.Robot)})
 	}
 	n.carryOut()
 	if n.config.Lost {
@@ -445,16 +446,16 @@ func (n *Node) work(items []item) {
 func batchOf(items []item) (n int) {
 	for bytes := 0; n < min(chunk, len(items)) && bytes < chunkBytes; n++ {
 		switch in := items[n].in.(type) {
-		case *overlay.RequestTask:
+		case *api.RequestTask:
 			bytes += len(in.Body)
-		case *overlay.DoneTask:
+		case *api.DoneTask:
 			bytes += len(in.Body)
 		}
 	}
 	return n
 }
 
-func (n *Node) step(now overlay.Instant, it *item) {
+func (n *Node) step(now api.Instant, it *item) {
 	if it.ask != nil {
 		it.ask()
 		return
@@ -478,7 +479,7 @@ func (n *Node) step(now overlay.Instant, it *item) {
 }
 
 // take has the state machine take an input in.
-func (n *Node) take(now overlay.Instant, in overlay.Input) {
+func (n *Node) take(now api.Instant, in api.Input) {
 	n.broker.Step(now, in)
 	n.stepped = true
 }
@@ -505,13 +506,13 @@ func (n *Node) carryOutStep() {
 }
 
 // doAll carries outputs out, in order.
-func (n *Node) doAll(outputs []overlay.Output) {
+func (n *Node) doAll(outputs []api.Output) {
 	later := len(outputs) // up to it notifications are left to the connections' own goroutines
 	if queue.Length(n.queue) == 0 {
 		later -= writtenAtOnce
 	}
 	for i, out := range outputs {
-		if frame, ok := out.(*overlay.Frame); ok { // a step's stand together
+		if frame, ok := out.(*api.Frame); ok { // a step's stand together
 			n.frames = append(n.frames, frame)
 			continue
 		}
@@ -535,9 +536,9 @@ func (n *Node) sendFrames() {
 	n.frames = n.frames[:0]
 }
 
-func (n *Node) do(out overlay.Output, now bool) {
+func (n *Node) do(out api.Output, now bool) {
 	switch o := out.(type) {
-	case *overlay.Notify:
+	case *api.Notify:
 		c := n.conns.find(o.Conn)
 		switch {
 		case c == nil:
@@ -547,34 +548,34 @@ func (n *Node) do(out overlay.Output, now bool) {
 		default:
 			c.out.Notify(notification(o), n.arrived(o.Reading))
 		}
-	case *overlay.Send:
+	case *api.Send:
 		if c := n.conns.find(o.Conn); c != nil {
 			c.out.Send(n.warner.Add(&c.warnings, n.termed(o.Message)))
 			n.noteSent(c, o.Message)
 		}
-	case *overlay.Heartbeat:
+	case *api.Heartbeat:
 		o.Message.Term = n.term
 		n.conns.beat(&o.Message)
-	case *overlay.Close:
+	case *api.Close:
 		if c := n.conns.find(o.Conn); c != nil {
 			c.out.Close(o.Code, o.Reason)
 		}
-	case *overlay.RobotRefused:
+	case *api.RobotRefused:
 		n.peers.NoteRefusal(o)
 		n.supplies.Events.Add(1)
 		n.robots.Poses().Refuse(o.Robot, o.Refused)
-	case *overlay.QueueDoubled:
+	case *api.QueueDoubled:
 		n.log.Warn("another broker declares the same queue; remove it from one of the configurations", "queue", o.Queue, "broker", o.Rival, "tasks_go_to", o.Holder)
-	case *overlay.Asked:
+	case *api.Asked:
 		n.peers.Asked(o)
-	case *overlay.Answered:
+	case *api.Answered:
 		n.peers.Answered(o)
-	case *overlay.Install:
+	case *api.Install:
 		n.sets.Install(o, n.compiled, !n.started)
-	case *overlay.Uninstall:
+	case *api.Uninstall:
 		n.skips.Forget(o.Handle)
 		n.sets.Uninstall(o.Handle)
-	case *overlay.Execute:
+	case *api.Execute:
 		n.commands.Execute(o)
 	default:
 		panic(fmt.Sprintf("node: the overlay gave a %T", out))
@@ -582,14 +583,14 @@ func (n *Node) do(out overlay.Output, now bool) {
 }
 
 // arrived returns when a reading was decoded, zero if it is of an earlier life.
-func (n *Node) arrived(r *overlay.Reading) time.Time {
+func (n *Node) arrived(r *api.Reading) time.Time {
 	if r.Arrived == 0 {
 		return time.Time{}
 	}
 	return n.config.Clock.Time(int64(r.Arrived))
 }
 
-func notification(o *overlay.Notify) protocol.Notify {
+func notification(o *api.Notify) protocol.Notify {
 	m := protocol.Notify{
 		Op: protocol.OpNotify, Source: o.Source, Seq: o.Seq, Skipped: o.Skipped,
 		Robot: o.Reading.Robot, Interface: o.Reading.Interface, Index: o.Reading.Index, Time: o.Reading.Time,

@@ -9,7 +9,7 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/player/iface"
@@ -60,9 +60,9 @@ func (r *recorded) got() (times []float64, atOnce int) {
 // disk is a store that counts, and may be slow.
 type disk struct{ appended chan struct{} }
 
-func (d *disk) Append([]overlay.Record) uint64 { d.appended <- struct{}{}; return 0 }
-func (d *disk) Kept() (uint64, error)          { return 0, nil }
-func (d *disk) Changed() <-chan struct{}       { return nil }
+func (d *disk) Append([]api.Record) uint64 { d.appended <- struct{}{}; return 0 }
+func (d *disk) Kept() (uint64, error)      { return 0, nil }
+func (d *disk) Changed() <-chan struct{}   { return nil }
 
 // bench is a node with one robot's session.
 type bench struct {
@@ -93,7 +93,7 @@ func newBench(t testing.TB, store Store) *bench {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n, err := New(Config{Overlay: overlay.Config{ID: "b1", Heartbeat: 60 * overlay.Second}, Matcher: m, Store: store}) // no lease ends on a slow machine
+	n, err := New(Config{Overlay: api.Config{ID: "b1", Heartbeat: 60 * api.Second}, Matcher: m, Store: store}) // no lease ends on a slow machine
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/node/internal/standing"
 	"callboard/bridge/node/internal/warnings"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/poses"
 )
@@ -20,10 +21,10 @@ import (
 func newNetwork(n *Node) *peers.Network {
 	return &peers.Network{Config: peers.Config{
 		ID: n.config.Overlay.ID, Clock: n.config.Clock, Log: n.log, Running: &n.running,
-		Post: func(ctx context.Context, in overlay.Input, urgent bool) error {
+		Post: func(ctx context.Context, in api.Input, urgent bool) error {
 			return n.post(ctx, item{in: in}, urgent)
 		},
-		Enqueue: func(in overlay.Input) { queue.Must(n.queue, item{in: in}) },
+		Enqueue: func(in api.Input) { queue.Must(n.queue, item{in: in}) },
 		Inspect: func(ctx context.Context, read func(*overlay.Broker)) error {
 			return n.ask(ctx, func() { read(n.broker) })
 		},

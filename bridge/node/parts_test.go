@@ -8,14 +8,14 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers/peerstest"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 func TestCallsBeforeAttach(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		local, matcher := peerstest.Robots(t)
-		n, err := New(Config{Matcher: matcher, Overlay: overlay.Config{ID: "b1"}})
+		n, err := New(Config{Matcher: matcher, Overlay: api.Config{ID: "b1"}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -23,7 +24,7 @@ func (n *Node) Publish(ctx context.Context, conn uint64, m *protocol.Publish) er
 		n.NoteRefusedReading(ctx, conn, m)
 		return &protocol.Problem{Code: protocol.BadMessage, Message: err.Error()}
 	}
-	c := n.conns.find(overlay.Conn(conn))
+	c := n.conns.find(api.Conn(conn))
 	if c != nil && c.openFeed(ctx, n) { // or else the connection is closing; without an answer, the client resends
 		n.hosting.Publish(ctx, c.feed, c.grant.Token, m, reading)
 	}
@@ -32,7 +33,7 @@ func (n *Node) Publish(ctx context.Context, conn uint64, m *protocol.Publish) er
 
 // NoteRefusedReading outdates the connection's last event for the device of a refused message.
 func (n *Node) NoteRefusedReading(ctx context.Context, conn uint64, m *protocol.Publish) {
-	if c := n.conns.find(overlay.Conn(conn)); c != nil && c.openFeed(ctx, n) {
+	if c := n.conns.find(api.Conn(conn)); c != nil && c.openFeed(ctx, n) {
 		n.hosting.NoteInvalid(ctx, c.feed, m)
 	}
 }
@@ -63,7 +64,7 @@ func newHosting(n *Node) *hosting.Service {
 		Broker: &hostingBroker{node: n}, Network: hostingNetwork{n.peers, n}, ID: own.ID, Memory: own.Memory, Clock: n.config.Clock, Logger: n.log,
 		Heartbeat: time.Duration(heartbeat) * time.Microsecond, SessionTime: time.Duration(session) * time.Microsecond,
 	}
-	if own.Mode != overlay.ModeEvery && own.Registry != own.ID {
+	if own.Mode != api.ModeEvery && own.Registry != own.ID {
 		c.Registry = own.Registry
 	}
 	return hosting.New(c)
@@ -92,7 +93,7 @@ func (b *hostingBroker) Commit(c hosting.Change) {
 			n.broker.AnnounceRobots()
 		}
 		if c.Piece != nil || c.Announces {
-			n.take(n.instant(), &overlay.Tick{}) // a step sends it
+			n.take(n.instant(), &api.Tick{}) // a step sends it
 		}
 		for _, write := range c.Writes {
 			n.broker.StorePublishing(write.Key, write.Value)
@@ -167,7 +168,7 @@ func (h hostingNetwork) LearnWorlds(ctx context.Context) { h.node.warner.LearnPl
 
 func (h hostingNetwork) Date(t time.Time) expiry.Date { return h.node.commands.Clocks.Date(t) }
 
-func (h hostingNetwork) LocalTime(broker overlay.BrokerID, date expiry.Date) (time.Time, <-chan struct{}) {
+func (h hostingNetwork) LocalTime(broker api.BrokerID, date expiry.Date) (time.Time, <-chan struct{}) {
 	return h.node.commands.Clocks.LocalTime(broker, date)
 }
 
@@ -175,7 +176,7 @@ func (h hostingNetwork) Unreachable(ctx context.Context) (brokers []string, isWh
 	if !h.IsLinked() {
 		return nil, true
 	}
-	var states []overlay.LinkState
+	var states []api.LinkState
 	if h.Inspect(ctx, func(broker *overlay.Broker) { states = broker.LinkStates() }) != nil {
 		return nil, false
 	}
@@ -184,12 +185,12 @@ func (h hostingNetwork) Unreachable(ctx context.Context) (brokers []string, isWh
 		known = append(known, string(state.Broker))
 	}
 	reachable := append(h.Reachable(ctx), h.ID)
-	brokers = slices.DeleteFunc(known, func(id string) bool { return slices.Contains(reachable, overlay.BrokerID(id)) })
+	brokers = slices.DeleteFunc(known, func(id string) bool { return slices.Contains(reachable, api.BrokerID(id)) })
 	slices.Sort(brokers)
 	return slices.Compact(brokers), len(brokers) == 0
 }
 
-func (h hostingNetwork) Ask(ctx context.Context, to overlay.BrokerID, robot string, q *hosting.Question) (json.RawMessage, error) {
+func (h hostingNetwork) Ask(ctx context.Context, to api.BrokerID, robot string, q *hosting.Question) (json.RawMessage, error) {
 	return h.Network.Ask(ctx, to, robot, &publishingQuestion{Publishing: *q})
 }
 
@@ -202,7 +203,7 @@ func (h hostingNetwork) Claim(ctx context.Context, robot string) hosting.Claim {
 }
 
 // turnOf returns the turn of a published robot, or else 0.
-func (n *Node) turnOf(robot string) overlay.Turn {
+func (n *Node) turnOf(robot string) api.Turn {
 	if turn := n.hosting.TurnOf(robot); turn != 0 && n.robots.IsPublished(robot) {
 		return turn
 	}

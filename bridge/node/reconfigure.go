@@ -2,12 +2,12 @@ package node
 
 import (
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/wake"
 )
 
 // Reconfigure applies a change before any later client message. It may be called before Run.
-func (n *Node) Reconfigure(change *overlay.Reconfigure) {
+func (n *Node) Reconfigure(change *api.Reconfigure) {
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
 	if n.started {

@@ -9,7 +9,7 @@ import (
 
 	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/internal/wake"
 	"callboard/subscribe"
@@ -22,7 +22,7 @@ func (n *Node) Matched(robot string, m *subscribe.Matched, decoded time.Time) {
 	if n.rests.Load() {
 		return
 	}
-	it := item{matched: m, robot: robot, decoded: overlay.Instant(n.config.Clock.MicroAt(decoded))}
+	it := item{matched: m, robot: robot, decoded: api.Instant(n.config.Clock.MicroAt(decoded))}
 	if n.atOnce(&it) || queue.Offer(n.queue, it, weight(m)) {
 		return
 	}
@@ -40,7 +40,7 @@ func (n *Node) Matched(robot string, m *subscribe.Matched, decoded time.Time) {
 // nothing, and what its session has done up to there: both go in one step. What finds
 // no room is dropped, as with Matched.
 func (n *Node) Post(robot string, all []*subscribe.Matched, decoded time.Time, p *shadow.Piece) {
-	it := item{together: all, piece: p, robot: robot, decoded: overlay.Instant(n.config.Clock.MicroAt(decoded))}
+	it := item{together: all, piece: p, robot: robot, decoded: api.Instant(n.config.Clock.MicroAt(decoded))}
 	bytes := 0
 	for _, m := range all {
 		bytes += weight(m)
@@ -94,7 +94,7 @@ func (n *Node) Robot(e robots.Event) {
 		return
 	}
 	if e.Device == "" && (e.State == protocol.RobotUp || e.State == "") {
-		queue.Must(n.queue, item{in: &overlay.Advertise{Robot: e.Robot, World: e.World, Devices: e.Devices, Bounds: bounds(e.Bounds), Turn: cmp.Or(e.Turn, n.turnOf(e.Robot))}})
+		queue.Must(n.queue, item{in: &api.Advertise{Robot: e.Robot, World: e.World, Devices: e.Devices, Bounds: bounds(e.Bounds), Turn: cmp.Or(e.Turn, n.turnOf(e.Robot))}})
 	}
 	if e.State == "" {
 		return
@@ -108,19 +108,19 @@ func (n *Node) withdraw(robot string) {
 	n.lostMu.Lock()
 	delete(n.lost, robot)
 	n.lostMu.Unlock()
-	queue.Must(n.queue, item{in: &overlay.Withdraw{Robot: robot}})
+	queue.Must(n.queue, item{in: &api.Withdraw{Robot: robot}})
 }
 
-func bounds(all []robots.Bound) []overlay.Bound {
-	out := make([]overlay.Bound, len(all))
+func bounds(all []robots.Bound) []api.Bound {
+	out := make([]api.Bound, len(all))
 	for i, b := range all {
-		out[i] = overlay.Bound{Name: b.Name, Lo: finite(b.Lo), Hi: finite(b.Hi)}
+		out[i] = api.Bound{Name: b.Name, Lo: finite(b.Lo), Hi: finite(b.Hi)}
 	}
 	return out
 }
 
-func state(e robots.Event) *overlay.RobotState {
-	s := &overlay.RobotState{Robot: e.Robot, Device: e.Device, State: e.State, Since: overlay.Instant(e.Since * float64(overlay.Second))}
+func state(e robots.Event) *api.RobotState {
+	s := &api.RobotState{Robot: e.Robot, Device: e.Device, State: e.State, Since: api.Instant(e.Since * float64(api.Second))}
 	if e.Lost > 0 {
 		s.Lost = &e.Lost
 	}
@@ -132,8 +132,8 @@ func (n *Node) Failed(f subscribe.Failure) {
 	if n.rests.Load() { // the active has told it
 		return
 	}
-	queue.Must(n.queue, item{in: &overlay.RunFailed{
-		Handle: overlay.Handle(f.Key), ID: f.ID, Code: cmp.Or(f.Code, protocol.BadCondition), Message: f.Message,
+	queue.Must(n.queue, item{in: &api.RunFailed{
+		Handle: api.Handle(f.Key), ID: f.ID, Code: cmp.Or(f.Code, protocol.BadCondition), Message: f.Message,
 	}})
 }
 
@@ -146,30 +146,30 @@ func (n *Node) tellLost() {
 	}
 	for _, robot := range slices.Sorted(maps.Keys(n.lost)) {
 		lost := n.lost[robot]
-		n.take(n.instant(), &overlay.RobotState{Robot: robot, State: protocol.RobotOverflow, Lost: &lost, Since: n.instant()})
+		n.take(n.instant(), &api.RobotState{Robot: robot, State: protocol.RobotOverflow, Lost: &lost, Since: n.instant()})
 	}
 	clear(n.lost)
 }
 
 // reading turns a matched reading into the overlay's input, which is valid until the next.
-func (n *Node) reading(m *subscribe.Matched, it *item) *overlay.Matched {
+func (n *Node) reading(m *subscribe.Matched, it *item) *api.Matched {
 	in := &n.matched // the overlay keeps its reading and names only
 	clear(in.Hits)
 	in.Hits = in.Hits[:0]
-	in.Reading = &overlay.Reading{Robot: it.robot, Interface: m.Interface, Index: m.Index, Time: m.Time, JSON: m.Reading, Messages: m.Messages, Arrived: it.decoded}
+	in.Reading = &api.Reading{Robot: it.robot, Interface: m.Interface, Index: m.Index, Time: m.Time, JSON: m.Reading, Messages: m.Messages, Arrived: it.decoded}
 	count := 0
 	for _, k := range m.Matches {
 		count += len(k.Subscriptions)
 	}
 	names := make([]protocol.Matched, 0, count) // of all clients: one allocation
 	for _, k := range m.Matches {
-		h := overlay.Handle(k.Key)
+		h := api.Handle(k.Key)
 		if set, known := n.sets.SetOf(h, m.Version); known {
 			from := len(names)
 			for _, match := range k.Subscriptions {
 				names = append(names, protocol.Matched{ID: match.ID, State: match.State, Values: match.Values, Blind: match.Blind})
 			}
-			in.Hits = append(in.Hits, overlay.Hit{Handle: h, Set: set, Names: names[from:len(names):len(names)]})
+			in.Hits = append(in.Hits, api.Hit{Handle: h, Set: set, Names: names[from:len(names):len(names)]})
 		}
 	}
 	return in

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/blind"
 	"callboard/bridge/robots/fairness"
 	"callboard/subscribe"
@@ -18,7 +18,7 @@ func (n *Node) Skipping(e fairness.Event) {
 
 // reportSkip runs in the broker's goroutine.
 func (n *Node) reportSkip(e fairness.Event) {
-	handle := overlay.Handle(e.Key)
+	handle := api.Handle(e.Key)
 	key, known := n.broker.KeyOf(handle)
 	if !known {
 		return
@@ -26,7 +26,7 @@ func (n *Node) reportSkip(e fairness.Event) {
 	client := n.skips.Note(handle, e.State, func() (string, string) { return n.describeClient(key) })
 	switch e.State {
 	case fairness.Begun:
-		n.take(n.instant(), &overlay.TestsSkipped{Handle: handle, Robots: e.Robots})
+		n.take(n.instant(), &api.TestsSkipped{Handle: handle, Robots: e.Robots})
 		n.log.Warn("matching is behind, so the costliest client's tests are skipped; give it fewer or cheaper conditions, or fewer robots",
 			"client", client.Client, "for", e.Length, "again", e.Again)
 	case fairness.Cleared:
@@ -34,8 +34,8 @@ func (n *Node) reportSkip(e fairness.Event) {
 	}
 }
 
-func (n *Node) describeClient(key overlay.Key) (name, owner string) {
-	owner, id := overlay.ClientOf(key.Client)
+func (n *Node) describeClient(key api.Key) (name, owner string) {
+	owner, id := api.ClientOf(key.Client)
 	if id != "" {
 		return id, owner
 	}
@@ -58,7 +58,7 @@ func (n *Node) identifySkipped(all []blind.Robot) {
 	defer n.stepping.Unlock()
 	for i := range all {
 		blind.IdentifyClients(&all[i], func(k subscribe.Key) (string, bool) {
-			key, known := n.broker.KeyOf(overlay.Handle(k))
+			key, known := n.broker.KeyOf(api.Handle(k))
 			return key.Client, known
 		})
 	}

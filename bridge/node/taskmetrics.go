@@ -1,7 +1,7 @@
 package node
 
 import (
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/metric"
 )
 
@@ -23,11 +23,11 @@ var (
 var taskFamilies = []*metric.Family{queueWaiting, queueInHand, queueOldest, queueServers, queueAccepted, tasksEnded, tasksAgain, tasksBytes, tasksAwaiting}
 
 // giveTasks gives what there is of tasks.
-func giveTasks(to *metric.Scrape, tasks *overlay.TaskInfo, queues []overlay.QueueInfo) {
+func giveTasks(to *metric.Scrape, tasks *api.TaskInfo, queues []api.QueueInfo) {
 	for _, q := range queues[:min(len(queues), maxQueueLabels)] {
 		to.Give(queueWaiting, float64(q.Waiting), q.Name)
 		to.Give(queueInHand, float64(q.InHand), q.Name)
-		to.Give(queueOldest, float64(q.Oldest)/float64(overlay.Second), q.Name)
+		to.Give(queueOldest, float64(q.Oldest)/float64(api.Second), q.Name)
 		to.Give(queueServers, float64(q.Servers), q.Name)
 		to.Give(queueAccepted, float64(q.Accepted), q.Name)
 	}

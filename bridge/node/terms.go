@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/standby/shadow"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -79,7 +79,7 @@ func (n *Node) tellStandby() {
 // FollowRoster has a broker that is not run take what has become of the active's robots.
 func (n *Node) FollowRoster(x *shadow.Roster) {
 	if x.Whole || n.past == nil {
-		n.past = map[string]overlay.Availability{}
+		n.past = map[string]api.Availability{}
 	}
 	for _, a := range x.Robots {
 		n.past[a.Robot] = a

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -44,7 +44,7 @@ func TestForeignLink(t *testing.T) {
 	for _, term := range []uint64{2, 1} {
 		h.Served("b2", term)
 		h.Up("b2", term)
-		if up := queue.Take(n.queue, nil)[0].in.(*overlay.LinkUp); up.Foreign != (term != 1) {
+		if up := queue.Take(n.queue, nil)[0].in.(*api.LinkUp); up.Foreign != (term != 1) {
 			t.Errorf("served in term %d: %+v", term, up)
 		}
 	}
@@ -68,10 +68,10 @@ func TestNoTermBeforeWelcome(t *testing.T) {
 	n := newBench(t, nil).node
 	n.term = 18
 	out := &termsHeard{}
-	conn := overlay.Conn(n.Connect(out, "test"))
-	n.do(&overlay.Heartbeat{}, false)
-	n.do(&overlay.Send{Conn: conn, Message: &protocol.Welcome{}}, false)
-	n.do(&overlay.Heartbeat{}, false)
+	conn := api.Conn(n.Connect(out, "test"))
+	n.do(&api.Heartbeat{}, false)
+	n.do(&api.Send{Conn: conn, Message: &protocol.Welcome{}}, false)
+	n.do(&api.Heartbeat{}, false)
 	if want := []uint64{0, 18}; !slices.Equal(out.terms, want) {
 		t.Errorf("heartbeats name the terms %v, want %v", out.terms, want)
 	}

@@ -6,22 +6,22 @@ import (
 
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // No stop may wait for the store. What carries one therefore overtakes both the inputs and the
 // outputs that wait: the hello of an anonymous client, and the calls of brokers that are marked urgent.
 
-func isUrgentCall(m overlay.Message) bool {
-	routed, ok := m.(*overlay.RoutedMessage)
+func isUrgentCall(m api.Message) bool {
+	routed, ok := m.(*api.RoutedMessage)
 	if !ok {
 		return false
 	}
 	switch call := routed.Body.(type) {
-	case *overlay.Call:
+	case *api.Call:
 		return peers.IsUrgent(call.Body)
-	case *overlay.CallAnswer:
+	case *api.CallAnswer:
 		return peers.IsUrgent(call.Body)
 	}
 	return false
@@ -71,20 +71,20 @@ func (n *Node) turnUrgent() {
 
 // doUnstored carries out the part of an output that promises nothing about the store, and returns
 // the rest, or nil. A side of a pair has no such part, because its outputs show that it is active.
-func (n *Node) doUnstored(out overlay.Output) overlay.Output {
+func (n *Node) doUnstored(out api.Output) api.Output {
 	if n.terms != nil {
 		return out
 	}
 	var isUnstored bool
 	switch o := out.(type) {
-	case *overlay.Send:
+	case *api.Send:
 		welcome, isWelcome := o.Message.(*protocol.Welcome)
 		isUnstored = isWelcome && welcome.Client == ""
-	case *overlay.Asked:
+	case *api.Asked:
 		isUnstored = peers.IsUrgent(o.Body)
-	case *overlay.Answered:
+	case *api.Answered:
 		isUnstored = peers.IsUrgent(o.Body)
-	case *overlay.Frame:
+	case *api.Frame:
 		return n.sendUrgentCalls(o)
 	}
 	if !isUnstored {
@@ -94,12 +94,12 @@ func (n *Node) doUnstored(out overlay.Output) overlay.Output {
 	return nil
 }
 
-func (n *Node) sendUrgentCalls(frame *overlay.Frame) overlay.Output {
+func (n *Node) sendUrgentCalls(frame *api.Frame) api.Output {
 	if n.links == nil || !slices.ContainsFunc(frame.Messages, isUrgentCall) {
 		return frame
 	}
-	urgent := &overlay.Frame{To: frame.To, First: true}
-	rest := &overlay.Frame{To: frame.To, First: frame.First}
+	urgent := &api.Frame{To: frame.To, First: true}
+	rest := &api.Frame{To: frame.To, First: frame.First}
 	for _, m := range frame.Messages {
 		if isUrgentCall(m) {
 			urgent.Messages = append(urgent.Messages, m)

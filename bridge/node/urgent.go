@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/wake"
 )
 
@@ -13,7 +13,7 @@ import (
 const maxUrgent = 4096
 
 type linkSession struct {
-	neighbour overlay.BrokerID
+	neighbour api.BrokerID
 	number    uint64
 }
 
@@ -27,13 +27,13 @@ type urgentInputs struct {
 
 	mu           sync.Mutex
 	items        []item // that depend on nothing
-	inputs       []*overlay.FrameReceived
-	held         []linkSession            // whose LinkUp is still queued
-	queuedStates []*overlay.FrameReceived // copies of the link states in the queue
+	inputs       []*api.FrameReceived
+	held         []linkSession        // whose LinkUp is still queued
+	queuedStates []*api.FrameReceived // copies of the link states in the queue
 }
 
 // offer adds a frame after the queued link states, and reports whether there was room.
-func (u *urgentInputs) offer(frame *overlay.FrameReceived) bool {
+func (u *urgentInputs) offer(frame *api.FrameReceived) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if len(u.inputs) >= maxUrgent {
@@ -67,10 +67,10 @@ func (u *urgentInputs) takeItems() []item {
 }
 
 // take removes and returns the frames of all sessions that are not held.
-func (u *urgentInputs) take() (ready []*overlay.FrameReceived) {
+func (u *urgentInputs) take() (ready []*api.FrameReceived) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	var waiting []*overlay.FrameReceived
+	var waiting []*api.FrameReceived
 	for _, frame := range u.inputs {
 		if slices.Contains(u.held, linkSession{frame.Neighbour, frame.Session}) {
 			waiting = append(waiting, frame)
@@ -97,13 +97,13 @@ func (u *urgentInputs) release(session linkSession) {
 
 // noteQueued makes link states precede the next urgent frame, unless forget is called first.
 // The overlay ignores a link state that it already has.
-func (u *urgentInputs) noteQueued(states *overlay.FrameReceived) (forget func()) {
+func (u *urgentInputs) noteQueued(states *api.FrameReceived) (forget func()) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.queuedStates = append(u.queuedStates, states)
 	return func() {
 		u.mu.Lock()
 		defer u.mu.Unlock()
-		u.queuedStates = slices.DeleteFunc(u.queuedStates, func(queued *overlay.FrameReceived) bool { return queued == states })
+		u.queuedStates = slices.DeleteFunc(u.queuedStates, func(queued *api.FrameReceived) bool { return queued == states })
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // unreachableRemedy names the unreachable broker of a robot that the message of a blind reason
@@ -22,7 +23,7 @@ func unreachableRemedy(ctx context.Context, network *peers.Network, message stri
 	}
 	for cause := range strings.SplitSeq(message, ": ") {
 		robot, advice, _ := strings.Cut(cause, " cannot be placed")
-		var holder overlay.BrokerID
+		var holder api.BrokerID
 		if network.Inspect(ctx, func(broker *overlay.Broker) { holder, _, _, _ = broker.PublishedClaim(robot) }) != nil {
 			return ""
 		}

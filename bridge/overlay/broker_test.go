@@ -98,7 +98,7 @@ func (w *world) actions() map[string]func(*rapid.T) {
 			if c.conn != 0 {
 				w.marks["taken over"]++
 				if c.name == "" {
-					w.step(&Disconnected{Conn: c.conn})
+					w.step(&api.Disconnected{Conn: c.conn})
 				}
 			}
 			c.mayEndSome(t)
@@ -112,7 +112,7 @@ func (w *world) actions() map[string]func(*rapid.T) {
 			w.lastConn++
 			attachment := w.b.edge.sessions[c.name].epoch.Attachment
 			before := c.conn
-			w.step(&Hello{Conn: w.lastConn, Client: c.name, Attachment: &attachment})
+			w.step(&api.Hello{Conn: w.lastConn, Client: c.name, Attachment: &attachment})
 			if c.conn != before || w.b.edge.conns[w.lastConn] != nil {
 				t.Fatal("an old attachment was taken")
 			}
@@ -128,9 +128,9 @@ func (w *world) actions() map[string]func(*rapid.T) {
 				return
 			}
 			sub := c.version(id, rapid.IntRange(1, 3).Draw(t, "every"), keep(t))
-			c.awaits[id] = []*Subscription{sub}
+			c.awaits[id] = []*api.Subscription{sub}
 			c.told[id] = false
-			w.step(&Subscribe{Conn: c.conn, Subscription: sub})
+			w.step(&api.Subscribe{Conn: c.conn, Subscription: sub})
 		},
 		"update": func(t *rapid.T) {
 			c := attached(t)
@@ -143,7 +143,7 @@ func (w *world) actions() map[string]func(*rapid.T) {
 			}
 			sub := c.version(id, rapid.IntRange(1, 3).Draw(t, "every"), keep(t))
 			c.awaits[id] = append(c.awaits[id], sub)
-			w.step(&Update{Conn: c.conn, Subscription: sub})
+			w.step(&api.Update{Conn: c.conn, Subscription: sub})
 		},
 		"unsubscribe": func(t *rapid.T) {
 			c := attached(t)
@@ -154,7 +154,7 @@ func (w *world) actions() map[string]func(*rapid.T) {
 			if id == "" {
 				return
 			}
-			w.step(&Unsubscribe{Conn: c.conn, ID: id})
+			w.step(&api.Unsubscribe{Conn: c.conn, ID: id})
 			for replied := false; !replied; { // what was sent before the reply may name it
 				_, replied = c.queue[0].send.(*protocol.Reply)
 				c.process()
@@ -172,7 +172,7 @@ func (w *world) actions() map[string]func(*rapid.T) {
 			for _, word := range slices.Sorted(maps.Keys(c.nums)) {
 				if num := c.nums[word]; num > c.acked[word] {
 					c.acked[word] = rapid.Uint64Range(c.acked[word], num).Draw(t, "num")
-					w.step(&Ack{Conn: c.conn, Source: word, Num: c.acked[word]})
+					w.step(&api.Ack{Conn: c.conn, Source: word, Num: c.acked[word]})
 				}
 			}
 		},
@@ -183,7 +183,7 @@ func (w *world) actions() map[string]func(*rapid.T) {
 			}
 			conn, goodbye := c.conn, rapid.IntRange(0, 19).Draw(t, "goodbye") == 0
 			c.offline()
-			w.step(&Disconnected{Conn: conn, Goodbye: goodbye})
+			w.step(&api.Disconnected{Conn: conn, Goodbye: goodbye})
 			if goodbye && w.b.edge.sessions[c.name] != nil {
 				t.Fatalf("%q has said goodbye, and is there", c.name)
 			}
@@ -202,8 +202,8 @@ func (w *world) actions() map[string]func(*rapid.T) {
 		},
 		"settle": func(t *rapid.T) { w.settle() },
 		"wait": func(t *rapid.T) {
-			w.now += Instant(rapid.IntRange(1, 20).Draw(t, "s")) * Instant(Second)
-			w.step(&Tick{})
+			w.now += api.Instant(rapid.IntRange(1, 20).Draw(t, "s")) * api.Instant(api.Second)
+			w.step(&api.Tick{})
 		},
 		"crash": func(t *rapid.T) {
 			if rapid.IntRange(0, 2).Draw(t, "really") == 0 {
@@ -238,7 +238,7 @@ func (c *client) mayEndSome(t *rapid.T) {
 // crash begins another life from the records, all of them or without the last.
 func (w *world) crash(t *rapid.T, lost bool) {
 	w.marks["crash"]++
-	w.now += Instant(Second) // a store that is lost whole does not know its stamp: it takes the time
+	w.now += api.Instant(api.Second) // a store that is lost whole does not know its stamp: it takes the time
 	before, waits := w.fingerprint(w.b)
 	records := w.records
 	if lost {
@@ -264,8 +264,8 @@ func (w *world) crash(t *rapid.T, lost bool) {
 		cfg := w.cfg
 		cfg.Disk = 0 // nothing gives way that was there before
 		probe := newBroker(t, cfg)
-		probe.Step(w.now, &Restore{Records: copyRecords(records)})
-		probe.Step(w.now, &Start{})
+		probe.Step(w.now, &api.Restore{Records: copyRecords(records)})
+		probe.Step(w.now, &api.Start{})
 		after, found := w.fingerprint(probe)
 		if after != before {
 			t.Fatalf("restored:\n%s\nbefore:\n%s", after, before)
@@ -363,7 +363,7 @@ func (w *world) finale() {
 				if num > c.acked[word] {
 					busy = true
 					c.acked[word] = num
-					w.step(&Ack{Conn: c.conn, Source: word, Num: num})
+					w.step(&api.Ack{Conn: c.conn, Source: word, Num: num})
 				}
 			}
 		}
@@ -413,12 +413,12 @@ func runAgain(w *world, l life) uint64 {
 	again := life{hash: fnvStart}
 	for _, in := range l.inputs {
 		switch i := in.in.(type) {
-		case *Restore:
-			in.in = &Restore{Records: copyRecords(i.Records)}
-		case *Matched:
+		case *api.Restore:
+			in.in = &api.Restore{Records: copyRecords(i.Records)}
+		case *api.Matched:
 			r := *i.Reading
 			api.Disown(&r)
-			in.in = &Matched{Reading: &r, Hits: i.Hits}
+			in.in = &api.Matched{Reading: &r, Hits: i.Hits}
 		}
 		b.Step(in.at, in.in)
 		again.take(b.Outputs())

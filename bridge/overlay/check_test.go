@@ -14,7 +14,7 @@ func check(t interface {
 	Fatalf(string, ...any)
 }, b *Broker) {
 	t.Helper()
-	held := map[*Reading]bool{}
+	held := map[*api.Reading]bool{}
 	var bytes int64
 	if len(b.edge.order) != len(b.edge.sessions) {
 		t.Fatalf("%d sessions in order, %d in all", len(b.edge.order), len(b.edge.sessions))
@@ -23,7 +23,7 @@ func check(t interface {
 		if b.edge.sessions[s.client] != s || i > 0 && b.edge.order[i-1].client >= s.client {
 			t.Fatalf("session %q is out of order", s.client)
 		}
-		var hash Hash
+		var hash api.Hash
 		for _, sub := range s.sorted() {
 			hash = api.AddHash(hash, sub.Subscription.Hash())
 		}
@@ -185,7 +185,7 @@ func checkFlooded(t interface {
 			if places++; f.places[client] != p || p.edge != e || p.client != client {
 				t.Fatalf("client %s is at %s, and at another place", client, e.broker)
 			}
-			if owner, id := ClientOf(client); owner != "" {
+			if owner, id := api.ClientOf(client); owner != "" {
 				ids++
 				found := false
 				for at := f.ids[id]; at != nil; at = at.next {

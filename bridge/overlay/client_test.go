@@ -5,12 +5,13 @@ import (
 	"maps"
 	"slices"
 
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // version makes a subscription as a client would write it.
-func (c *client) version(id string, every int, keep string) *Subscription {
-	sub := &Subscription{Subscription: protocol.Subscription{ID: id, Condition: fmt.Sprint(every), Keep: keep}}
+func (c *client) version(id string, every int, keep string) *api.Subscription {
+	sub := &api.Subscription{Subscription: protocol.Subscription{ID: id, Condition: fmt.Sprint(every), Keep: keep}}
 	c.versions[id] = sub
 	o := c.subs[id]
 	if o == nil {
@@ -33,7 +34,7 @@ func (c *client) hello(resume bool, back bool, keepAttachment bool) {
 	w.lastConn++
 	c.conn = w.lastConn
 	w.byConn[c.conn] = c
-	h := &Hello{Conn: c.conn, Client: c.name, Session: c.session}
+	h := &api.Hello{Conn: c.conn, Client: c.name, Session: c.session}
 	if c.name != "" && !keepAttachment {
 		c.attachment++
 		attachment := c.attachment
@@ -51,7 +52,7 @@ func (c *client) hello(resume bool, back bool, keepAttachment bool) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.subs)) {
 		h.Subscriptions = append(h.Subscriptions, c.versions[id])
-		c.awaits[id] = []*Subscription{c.versions[id]}
+		c.awaits[id] = []*api.Subscription{c.versions[id]}
 	}
 	w.step(h)
 }
@@ -117,7 +118,7 @@ func (c *client) truth(word string) *truth {
 	return nil
 }
 
-func (c *client) notified(n *Notify) {
+func (c *client) notified(n *api.Notify) {
 	t := c.w.t
 	num := c.nums[n.Source]
 	if n.Seq != num+1+n.Skipped {

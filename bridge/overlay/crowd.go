@@ -1,6 +1,10 @@
 package overlay
 
-import "slices"
+import (
+	"slices"
+
+	"callboard/bridge/overlay/api"
+)
 
 // crowd is what is more than half full of what clients have not acknowledged.
 // Whoever reads robots that can wait (a replay as fast as possible) waits as
@@ -34,7 +38,7 @@ func (b *Broker) Crowded() int {
 func (b *Broker) CrowdedClients() []string {
 	var ids []string
 	for _, q := range b.crowd.sequences {
-		_, id := ClientOf(q.key.Client)
+		_, id := api.ClientOf(q.key.Client)
 		ids = append(ids, id)
 	}
 	slices.Sort(ids)

@@ -10,12 +10,12 @@ import (
 // An inbox is crowded from more than half of its limits until a quarter, and
 // no longer when it is gone.
 func TestCrowded(t *testing.T) {
-	b := &Broker{step: &step{cfg: Config{Inbox: Limits{Count: 8, Bytes: 1 << 20}}}}
+	b := &Broker{step: &step{cfg: api.Config{Inbox: api.Limits{Count: 8, Bytes: 1 << 20}}}}
 	q := &sequence{buf: buffer.New(&buffer.Usage{}, 0)}
 	push := func(n int) {
 		for range n {
 			seq := q.buf.Last + 1
-			q.buf.Push(seq, &Reading{}, &buffer.Content{}, 0)
+			q.buf.Push(seq, &api.Reading{}, &buffer.Content{}, 0)
 			b.note(q)
 		}
 	}
@@ -40,7 +40,7 @@ func TestCrowded(t *testing.T) {
 	q.buf.Free()
 	expect("it is gone", 0)
 	b.cfg.Inbox.Bytes = api.ItemOverhead
-	q.buf.Push(q.buf.Last+1, &Reading{}, &buffer.Content{}, 0)
+	q.buf.Push(q.buf.Last+1, &api.Reading{}, &buffer.Content{}, 0)
 	b.note(q)
 	expect("more than half of the bytes", 1)
 }

@@ -4,39 +4,40 @@ import (
 	"fmt"
 	"testing"
 
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // depart lets robots come to b00, lose their laser and leave.
-func (m *mesh) depart(count int, turn Turn) {
+func (m *mesh) depart(count int, turn api.Turn) {
 	for i := range count {
 		name := fmt.Sprint("visitor", i)
-		m.step("b00", &Advertise{Robot: name, Turn: turn})
-		m.step("b00", &RobotState{Robot: name, State: protocol.RobotUp, Since: m.now})
-		m.step("b00", &RobotState{Robot: name, Device: "laser:0", State: protocol.RobotAway, Since: m.now})
-		m.step("b00", &Withdraw{Robot: name})
+		m.step("b00", &api.Advertise{Robot: name, Turn: turn})
+		m.step("b00", &api.RobotState{Robot: name, State: protocol.RobotUp, Since: m.now})
+		m.step("b00", &api.RobotState{Robot: name, Device: "laser:0", State: protocol.RobotAway, Since: m.now})
+		m.step("b00", &api.Withdraw{Robot: name})
 		m.settle()
 	}
 	m.period()
 }
 
-func (m *mesh) greet(edge BrokerID, conn Conn) {
-	all := &Subscription{Subscription: protocol.Subscription{ID: "all", Condition: "true"}}
-	m.step(edge, &Hello{Conn: conn, Client: fmt.Sprint(edge, "-", conn), Subscriptions: []*Subscription{all}})
+func (m *mesh) greet(edge api.BrokerID, conn api.Conn) {
+	all := &api.Subscription{Subscription: protocol.Subscription{ID: "all", Condition: "true"}}
+	m.step(edge, &api.Hello{Conn: conn, Client: fmt.Sprint(edge, "-", conn), Subscriptions: []*api.Subscription{all}})
 	m.settle()
 }
 
 // programAllocations counts the allocations of all brokers for a program that comes and goes.
-func (m *mesh) programAllocations(edge BrokerID) float64 {
+func (m *mesh) programAllocations(edge api.BrokerID) float64 {
 	return testing.AllocsPerRun(5, func() {
 		m.greet(edge, 2)
-		m.step(edge, &Disconnected{Conn: 2, Closed: true, Goodbye: true})
+		m.step(edge, &api.Disconnected{Conn: 2, Closed: true, Goodbye: true})
 		m.settle()
 	})
 }
 
 // watchedMesh has the robot r0 at b00, and a lasting client at b01.
-func watchedMesh(t *testing.T, mode Mode) *mesh {
+func watchedMesh(t *testing.T, mode api.Mode) *mesh {
 	m := newMesh(t, 2, mode)
 	m.populate(1, 0, 0)
 	m.greet("b01", 1)
@@ -45,8 +46,8 @@ func watchedMesh(t *testing.T, mode Mode) *mesh {
 }
 
 func TestRemovedRobotsCostANewProgramNothing(t *testing.T) {
-	for _, mode := range []Mode{ModeOne, ModeEvery} {
-		for _, edge := range []BrokerID{"b00", "b01"} {
+	for _, mode := range []api.Mode{api.ModeOne, api.ModeEvery} {
+		for _, edge := range []api.BrokerID{"b00", "b01"} {
 			m := watchedMesh(t, mode)
 			before := m.programAllocations(edge)
 			m.depart(300, 0)
@@ -63,14 +64,14 @@ func TestRemovedRobotsCostANewProgramNothing(t *testing.T) {
 }
 
 func TestRostersForgetDepartedRobots(t *testing.T) {
-	for _, mode := range []Mode{ModeOne, ModeEvery} {
-		for _, turn := range []Turn{0, 1, PublishedTurn(1, 0)} {
+	for _, mode := range []api.Mode{api.ModeOne, api.ModeEvery} {
+		for _, turn := range []api.Turn{0, 1, PublishedTurn(1, 0)} {
 			m := watchedMesh(t, mode)
 			m.depart(100, turn)
 			expectEntries := func(seconds, want int) {
 				t.Helper()
 				for range seconds {
-					m.step("b01", &Subscribe{Conn: 1, Subscription: subscribeTo(0, "r0").Subscription}) // a sign of life
+					m.step("b01", &api.Subscribe{Conn: 1, Subscription: subscribeTo(0, "r0").Subscription}) // a sign of life
 					m.period()
 				}
 				for id, b := range m.brokers {
@@ -93,14 +94,14 @@ func TestRostersForgetDepartedRobots(t *testing.T) {
 
 // Forgetting sends the whole roster to every edge, so it must be rare.
 func TestSteadyDeparturesAreForgottenInBatches(t *testing.T) {
-	m := watchedMesh(t, ModeOne)
+	m := watchedMesh(t, api.ModeOne)
 	source := m.brokers["b00"].source
 	wholeVersions := map[uint64]bool{}
 	for i := range 1200 {
 		name := fmt.Sprint("visitor", i)
-		m.step("b00", &Advertise{Robot: name})
-		m.step("b00", &RobotState{Robot: name, State: protocol.RobotUp, Since: m.now})
-		m.step("b00", &Withdraw{Robot: name})
+		m.step("b00", &api.Advertise{Robot: name})
+		m.step("b00", &api.RobotState{Robot: name, State: protocol.RobotUp, Since: m.now})
+		m.step("b00", &api.Withdraw{Robot: name})
 		m.period()
 		wholeVersions[source.ownWhole] = true
 	}
@@ -111,28 +112,28 @@ func TestSteadyDeparturesAreForgottenInBatches(t *testing.T) {
 
 // A session seems newer than a removal if the source's clock is behind.
 func TestRobotIsAwayAfterItsReadingWhateverTheClocksSay(t *testing.T) {
-	m := newMesh(t, 1, ModeOne)
+	m := newMesh(t, 1, api.ModeOne)
 	m.populate(1, 0, 0)
 	b := m.brokers["b00"]
-	b.Step(m.now, &Hello{Conn: 1, Client: "c", Subscriptions: []*Subscription{subscribeTo(0, "r0").Subscription}})
-	var install *Install
+	b.Step(m.now, &api.Hello{Conn: 1, Client: "c", Subscriptions: []*api.Subscription{subscribeTo(0, "r0").Subscription}})
+	var install *api.Install
 	for _, out := range b.Outputs() {
-		if found, ok := out.(*Install); ok {
+		if found, ok := out.(*api.Install); ok {
 			install = found
 		}
 	}
-	hit := Hit{Handle: install.Handle, Set: install.Set, Names: []protocol.Matched{{ID: "s0"}}}
-	b.Step(m.now, &Matched{Reading: &Reading{Robot: "r0", Interface: "laser"}, Hits: []Hit{hit}})
-	b.Step(m.now, &Withdraw{Robot: "r0"})
-	b.source.own.robots["r0"].Gone -= uint64(Second)
-	b.source.own.lastRemoval -= uint64(Second)
-	b.Step(m.now, &Installed{Handle: install.Handle, Set: install.Set, Robots: map[string]int{"s0": 1}})
+	hit := api.Hit{Handle: install.Handle, Set: install.Set, Names: []protocol.Matched{{ID: "s0"}}}
+	b.Step(m.now, &api.Matched{Reading: &api.Reading{Robot: "r0", Interface: "laser"}, Hits: []api.Hit{hit}})
+	b.Step(m.now, &api.Withdraw{Robot: "r0"})
+	b.source.own.robots["r0"].Gone -= uint64(api.Second)
+	b.source.own.lastRemoval -= uint64(api.Second)
+	b.Step(m.now, &api.Installed{Handle: install.Handle, Set: install.Set, Robots: map[string]int{"s0": 1}})
 	var told []string
 	for _, out := range b.Outputs() {
 		switch out := out.(type) {
-		case *Notify:
+		case *api.Notify:
 			told = append(told, "reading")
-		case *Send:
+		case *api.Send:
 			if event, ok := out.Message.(*protocol.Robot); ok {
 				told = append(told, event.State)
 			}

@@ -10,21 +10,21 @@ import (
 )
 
 // describe writes an output on one line.
-func (s *script) describe(o Output) string {
+func (s *script) describe(o api.Output) string {
 	switch o := o.(type) {
-	case *Send:
+	case *api.Send:
 		return s.names[o.Conn] + " < " + describeMessage(o.Message)
-	case *Notify:
+	case *api.Notify:
 		text := fmt.Sprintf("%s < notify %s #%d", s.names[o.Conn], o.Source, o.Seq)
 		if o.Skipped > 0 {
 			text += fmt.Sprintf(" skipped=%d", o.Skipped)
 		}
 		return text + fmt.Sprintf(" %s/%s:%d [%s]", o.Reading.Robot, o.Reading.Interface, o.Reading.Index, ids(o.Subscriptions))
-	case *Close:
+	case *api.Close:
 		return fmt.Sprintf("%s < close %s", s.names[o.Conn], o.Code)
-	case *Heartbeat:
+	case *api.Heartbeat:
 		return fmt.Sprintf("all < heartbeat %v", o.Message.Time)
-	case *Install:
+	case *api.Install:
 		text := fmt.Sprintf("matcher: install %d set=%d", o.Handle, o.Set)
 		if o.Whole {
 			text += " whole"
@@ -39,9 +39,9 @@ func (s *script) describe(o Output) string {
 			text += " count=" + strings.Join(o.Count, ",")
 		}
 		return text
-	case *Execute:
+	case *api.Execute:
 		return fmt.Sprintf("robots: execute %d on %s for %s", o.Task, o.Robot, o.Body)
-	case *Uninstall:
+	case *api.Uninstall:
 		return fmt.Sprintf("matcher: uninstall %d", o.Handle)
 	}
 	return fmt.Sprintf("%#v", o)
@@ -101,30 +101,30 @@ func describeMessage(m any) string {
 	return fmt.Sprintf("%#v", m)
 }
 
-func describeRecord(r Record) string {
+func describeRecord(r api.Record) string {
 	if text := describeTaskRecord(r); text != "" {
 		return text
 	}
 	switch r := r.(type) {
-	case *GivenRecord:
+	case *api.GivenRecord:
 		var hits []string
 		for _, h := range r.Hits {
 			hits = append(hits, fmt.Sprintf("%d#%d[%s]", h.Handle, h.Seq, ids(h.Names)))
 		}
 		return fmt.Sprintf("given %s/%s %s", r.Reading.Robot, r.Reading.Interface, strings.Join(hits, " "))
-	case *SubscriptionRecord:
+	case *api.SubscriptionRecord:
 		return fmt.Sprintf("subscription %s %s", r.Client, r.Subscription.ID)
-	case *EntryRecord:
-		return fmt.Sprintf("entry %d %s next=%d num=%d ended=%t", r.Handle, SourceWord(r.Key.Source, r.Key.Stamp), r.Next, r.Num, r.Ended)
-	case *SessionRecord:
+	case *api.EntryRecord:
+		return fmt.Sprintf("entry %d %s next=%d num=%d ended=%t", r.Handle, api.SourceWord(r.Key.Source, r.Key.Stamp), r.Next, r.Num, r.Ended)
+	case *api.SessionRecord:
 		return fmt.Sprintf("session %s %s attachment=%d", r.Client, r.Session, r.Epoch.Attachment)
 	}
 	return strings.TrimPrefix(fmt.Sprintf("%+v", r), "&")
 }
 
 // keepRecord copies a record, which the broker will use again.
-func keepRecord(r Record) Record {
-	if g, ok := r.(*GivenRecord); ok {
+func keepRecord(r api.Record) api.Record {
+	if g, ok := r.(*api.GivenRecord); ok {
 		c := *g
 		c.Hits = slices.Clone(g.Hits)
 		reading := *g.Reading

@@ -16,43 +16,43 @@ type edge struct {
 	sessions map[string]*session
 	ids      map[string][]*session // by client id, of whichever tokens
 	order    []*session            // by client
-	conns    map[Conn]*conn
-	far      map[Handle]*inbox // of keys whose source is elsewhere
-	touched  []*session        // reconciled when the step ends
-	inReview []*inbox          // whose ways up are looked at when the step ends
+	conns    map[api.Conn]*conn
+	far      map[api.Handle]*inbox // of keys whose source is elsewhere
+	touched  []*session            // reconciled when the step ends
+	inReview []*inbox              // whose ways up are looked at when the step ends
 
-	rosters      map[BrokerID]*roster // this broker's own, which is the source's, among them
-	excusedSince map[BrokerID]Instant // see OnAlive
+	rosters      map[api.BrokerID]*roster     // this broker's own, which is the source's, among them
+	excusedSince map[api.BrokerID]api.Instant // see OnAlive
 }
 
 // Take takes what the source of a key, or its old edge, says to the edge of its
 // client.
-func (b *edge) Take(m Message) {
+func (b *edge) Take(m api.Message) {
 	switch m := m.(type) {
-	case *HeadMessage:
+	case *api.HeadMessage:
 		if in := b.inboxOf(m.Key); in != nil && in.far != nil {
 			in.far.head = max(in.far.head, m.Last)
 		}
-	case *ForkMessage:
+	case *api.ForkMessage:
 		if in := b.inboxOf(m.Key); in != nil && in.far != nil {
 			b.onFork(in, m)
 		}
-	case *EventMessage:
+	case *api.EventMessage:
 		if in := b.inboxOf(m.Key); in != nil {
 			b.event(in.session, m)
 		}
-	case *ReplayMessage:
+	case *api.ReplayMessage:
 		if in := b.inboxOf(m.Key); in != nil && in.far != nil {
 			for i := range m.Items {
 				b.arrive(in, m.Items[i])
 			}
 			b.pump(in)
 		}
-	case *GoneMessage:
+	case *api.GoneMessage:
 		if in := b.inboxOf(m.Key); in != nil {
 			b.endFar(in, m.Stamp)
 		}
-	case *BrokenMessage: // B1
+	case *api.BrokenMessage: // B1
 		b.stats.Orphaned++
 		if in := b.inboxOf(m.Key); in != nil && in.far != nil {
 			b.outdate(in)
@@ -62,7 +62,7 @@ func (b *edge) Take(m Message) {
 }
 
 // Notified takes a notification of another source broker.
-func (b *edge) Notified(r *Reading, h *KeyHit) {
+func (b *edge) Notified(r *api.Reading, h *api.KeyHit) {
 	if in := b.inboxOf(h.Key); in != nil && in.far != nil {
 		b.arrive(in, api.ItemOf(h, r))
 		b.renewIfLeftBehind(in)
@@ -72,7 +72,7 @@ func (b *edge) Notified(r *Reading, h *KeyHit) {
 
 // event takes what is not numbered: a subscription that failed, how many robots
 // match, or a skip.
-func (b *edge) event(s *session, m *EventMessage) {
+func (b *edge) event(s *session, m *api.EventMessage) {
 	if len(m.Skipped) > 0 {
 		b.tellSkipped(s, m.Key.Source, m.Skipped)
 		return

@@ -12,20 +12,20 @@ import (
 )
 
 type (
-	state      = reconcile.State[*Reading]
-	stateTable = reconcile.Table[*Reading]
+	state      = reconcile.State[*api.Reading]
+	stateTable = reconcile.Table[*api.Reading]
 )
 
 // beliefs is a session's part in reconciliation. Each hello replaces it, and nothing of
 // it is stored.
 type beliefs struct {
-	belief  reconcile.Belief[*Reading]
+	belief  reconcile.Belief[*api.Reading]
 	work    reconcile.Work
-	feeds   smallmap.Map[BrokerID, *reconcile.Feed]
-	watches []SourceBroker  // of believed robots, even if the session has no key there
-	since   uint64          // where a feed starts that the hello does not name
-	turns   map[string]Turn // by robot of a fleet: the latest that the client has readings of
-	helloAt Instant         // when the hello arrived
+	feeds   smallmap.Map[api.BrokerID, *reconcile.Feed]
+	watches []api.SourceBroker  // of believed robots, even if the session has no key there
+	since   uint64              // where a feed starts that the hello does not name
+	turns   map[string]api.Turn // by robot of a fleet: the latest that the client has readings of
+	helloAt api.Instant         // when the hello arrived
 
 	corrections corrections
 	replayEnds  smallmap.Map[string, uint64] // by source: the last number that an earlier connection may have delivered
@@ -77,7 +77,7 @@ func (b *edge) checkBelief(m *protocol.Belief) string {
 }
 
 // cursorOf returns a hello's position in a source.
-func cursorOf(h *Hello, word string) (c protocol.Cursor) {
+func cursorOf(h *api.Hello, word string) (c protocol.Cursor) {
 	if h.Belief != nil {
 		c = h.Belief.Cursors[word]
 	}
@@ -87,7 +87,7 @@ func cursorOf(h *Hello, word string) (c protocol.Cursor) {
 
 // takeBelief starts a connection with what its hello reports. Stayed says that the
 // client's previous connection was to this process.
-func (b *edge) takeBelief(s *session, h *Hello, nums []resumed, stayed bool) {
+func (b *edge) takeBelief(s *session, h *api.Hello, nums []resumed, stayed bool) {
 	old := s.beliefs
 	defer b.unwatch(old.watches)
 	s.beliefs = beliefs{reports: h.Belief != nil && !s.anonymous, versions: h.Seen != nil && !s.anonymous, touched: old.touched, helloAt: b.now}
@@ -104,7 +104,7 @@ func (b *edge) takeBelief(s *session, h *Hello, nums []resumed, stayed bool) {
 		}
 	}
 	for _, name := range base.SortedKeys(h.Seen) {
-		id := BrokerID(name)
+		id := api.BrokerID(name)
 		if b.rosters[id] != nil || b.network.Knows(id) || slices.ContainsFunc(nums, func(r resumed) bool { return r.source == id }) { // invented names would take memory
 			f := s.feed(id)
 			f.At, f.Hello, f.Skipped = h.Seen[name], h.Seen[name], readSkipped(h.Seen, id)
@@ -114,13 +114,13 @@ func (b *edge) takeBelief(s *session, h *Hello, nums []resumed, stayed bool) {
 	reconcile.Keep(&s.belief, s.wants)
 }
 
-func (b *edge) unwatch(sources []SourceBroker) {
+func (b *edge) unwatch(sources []api.SourceBroker) {
 	for _, source := range sources {
 		b.unuse(source.Broker)
 	}
 }
 
-func (b *edge) readBelief(s *session, h *Hello) {
+func (b *edge) readBelief(s *session, h *api.Hello) {
 	if h.Away != nil {
 		for _, name := range *h.Away {
 			reconcile.SetAway(&s.belief, name, true, false)
@@ -130,19 +130,19 @@ func (b *edge) readBelief(s *session, h *Hello) {
 		return
 	}
 	for _, robot := range base.SortedKeys(h.Belief.Robots) {
-		source, stamp, err := ParseSourceWord(h.Belief.Robots[robot])
+		source, stamp, err := api.ParseSourceWord(h.Belief.Robots[robot])
 		if err != nil || !s.wants(robot) {
 			continue
 		}
 		reconcile.SetSource(&s.belief, robot, source)
 		if source != b.cfg.ID && s.watched(source) == 0 && len(s.watches) < maxSources {
-			s.watches = append(s.watches, SourceBroker{Broker: source, Stamp: stamp})
+			s.watches = append(s.watches, api.SourceBroker{Broker: source, Stamp: stamp})
 			b.use(source)
 		}
 	}
 	for _, st := range h.Belief.States {
 		if s.subs[st.ID] != nil {
-			r := &Reading{Robot: st.Robot, Interface: st.Interface, Index: st.Index, Time: st.Time}
+			r := &api.Reading{Robot: st.Robot, Interface: st.Interface, Index: st.Index, Time: st.Time}
 			reconcile.Set(&s.belief, state{ID: st.ID, Robot: st.Robot, Value: st.State, Reading: r})
 		}
 	}
@@ -150,7 +150,7 @@ func (b *edge) readBelief(s *session, h *Hello) {
 
 // assumeBelief stands in for the report of a client that makes none. In doubt it errs
 // towards repeating.
-func (b *edge) assumeBelief(s *session, h *Hello, old *beliefs, stayed bool) {
+func (b *edge) assumeBelief(s *session, h *api.Hello, old *beliefs, stayed bool) {
 	_, corrected := h.Num[protocol.Corrections]
 	if corrected { // each earlier connection may have delivered a window beyond num
 		s.corrections.last += uint64(b.windowCount) * min(s.epoch.Attachment-s.birth.Attachment, 1<<16)
@@ -168,7 +168,7 @@ func (b *edge) assumeBelief(s *session, h *Hello, old *beliefs, stayed bool) {
 	}
 	switch {
 	case s.versions && b.cfg.Fleet && !stayed: // robots may have come from its previous edge
-		s.since = uint64(max(b.now-2*outPeriods*Instant(b.cfg.Heartbeat), 1))
+		s.since = uint64(max(b.now-2*outPeriods*api.Instant(b.cfg.Heartbeat), 1))
 	case s.versions:
 	case stayed:
 		s.since = old.since

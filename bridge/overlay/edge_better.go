@@ -1,6 +1,9 @@
 package overlay
 
-import "callboard/bridge/overlay/internal/network"
+import (
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/internal/network"
+)
 
 // dearPeriods is for how many periods a way up is to be dearer than the best path
 // before its key moves there.
@@ -57,7 +60,7 @@ func (b *edge) mendWay(in *inbox) {
 	case in.far.refused && in.far.renewed < b.period:
 		b.renew(in)
 	case b.network.Doubtful(r):
-		b.improve(in, Missing{From: in.buf.Last + 1, To: in.buf.Last + mayBeStuck})
+		b.improve(in, api.Missing{From: in.buf.Last + 1, To: in.buf.Last + mayBeStuck})
 	}
 }
 
@@ -65,13 +68,13 @@ func (b *edge) mendWay(in *inbox) {
 // missing is sent again: what still comes down the old way ends there with a fetch, which
 // this edge answers. If a link of the old way is lost meanwhile nobody says so, since it is
 // this key's no more: a gap that stays is renewed sooner.
-func (b *edge) improve(in *inbox, missing Missing) {
+func (b *edge) improve(in *inbox, missing api.Missing) {
 	s := in.session
 	b.stats.Improved++
 	b.nextRevision(s)
 	b.recordSession(s)
 	in.far.dear, in.far.moved = 0, true
-	m := &SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.Last, Known: in.known(), Cursor: in.cursor(), Hash: s.hash, Missing: &missing}
+	m := &api.SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.Last, Known: in.known(), Cursor: in.cursor(), Hash: s.hash, Missing: &missing}
 	if s.anyUnheard(in.key.Source) { // it may overtake the change that says so
 		m.Set = s.whole()
 	}
@@ -87,7 +90,7 @@ func (b *edge) renewIfLeftBehind(in *inbox) {
 		f.overtaken = 0
 	case f.overtaken == 0:
 		f.overtaken = b.now
-	case b.now-f.overtaken >= Instant(b.cfg.Heartbeat)/10:
+	case b.now-f.overtaken >= api.Instant(b.cfg.Heartbeat)/10:
 		f.overtaken = 0
 		b.renew(in)
 	}

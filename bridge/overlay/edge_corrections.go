@@ -34,7 +34,7 @@ func (b *edge) correct(s *session, st state) (sent bool) {
 	}
 	c.last++
 	b.stats.Notified++
-	b.put(&Notify{Conn: s.conn.id, Source: protocol.Corrections, Seq: c.last, Skipped: c.last - c.told - 1, Reading: r, Subscriptions: names})
+	b.put(&api.Notify{Conn: s.conn.id, Source: protocol.Corrections, Seq: c.last, Skipped: c.last - c.told - 1, Reading: r, Subscriptions: names})
 	c.told, c.flight, c.bytes = c.last, append(c.flight, size), c.bytes+size
 	reconcile.SetCorrected(&s.belief, st)
 	return true

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
@@ -34,7 +35,7 @@ func (b *edge) admit(in *inbox, incarnation uint64) bool {
 
 // onFork continues in the source's new incarnation, unless the histories have diverged.
 // A renewal then ends the key.
-func (b *edge) onFork(in *inbox, m *ForkMessage) {
+func (b *edge) onFork(in *inbox, m *api.ForkMessage) {
 	switch c := in.cursor(); {
 	case c.Incarnation != m.From.Incarnation:
 	case c.Seq > m.From.Seq:
@@ -88,7 +89,7 @@ func (b *edge) tellIncarnation(in *inbox) {
 // endRevived ends a session's key at this broker if its hello shows that a rollback has undone
 // the key's end (source_revived.go). Omitting the key does not: a program may resume from an older saved state.
 func (b *edge) endRevived(s *session, nums []resumed) {
-	q, epoch := b.source.home(Key{Client: s.client, Session: s.birth, Source: b.cfg.ID})
+	q, epoch := b.source.home(api.Key{Client: s.client, Session: s.birth, Source: b.cfg.ID})
 	if q == nil || q.inbox == nil && epoch.Compare(s.epoch) >= 0 { // S1
 		return
 	}

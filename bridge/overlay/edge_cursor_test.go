@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -28,20 +29,20 @@ func TestRevivedKey(t *testing.T) {
 	} {
 		for _, roamed := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, roamed %t", c.name, roamed), func(t *testing.T) {
-				b, now := newBroker(t, Config{ID: "b1"}), Instant(Second)
+				b, now := newBroker(t, api.Config{ID: "b1"}), api.Instant(api.Second)
 				var session string
 				var got []string
-				var step func(Input)
-				step = func(in Input) {
+				var step func(api.Input)
+				step = func(in api.Input) {
 					b.Step(now, in)
-					var answers []Input
+					var answers []api.Input
 					for _, out := range b.Outputs() {
 						switch o := out.(type) {
-						case *Install:
-							answers = append(answers, &Installed{Handle: o.Handle, Set: o.Set})
-						case *Notify:
+						case *api.Install:
+							answers = append(answers, &api.Installed{Handle: o.Handle, Set: o.Set})
+						case *api.Notify:
 							got = append(got, fmt.Sprintf("%s #%d", o.Source, o.Seq))
-						case *Send:
+						case *api.Send:
 							switch m := o.Message.(type) {
 							case *protocol.Welcome:
 								session = m.Session
@@ -60,32 +61,32 @@ func TestRevivedKey(t *testing.T) {
 				}
 				publish := func() {
 					for _, e := range b.source.entries {
-						step(&Matched{Reading: &Reading{Robot: "r", JSON: []byte("{}")}, Hits: []Hit{{Handle: e.handle, Set: e.set, Names: []protocol.Matched{{ID: "a"}}}}})
+						step(&api.Matched{Reading: &api.Reading{Robot: "r", JSON: []byte("{}")}, Hits: []api.Hit{{Handle: e.handle, Set: e.set, Names: []protocol.Matched{{ID: "a"}}}}})
 					}
 				}
-				subs := []*Subscription{{Subscription: protocol.Subscription{ID: "a", Condition: "true"}}}
-				step(&Start{})
-				step(&Advertise{Robot: "r"})
-				step(&RobotState{Robot: "r", State: protocol.RobotUp, Since: now})
-				step(&Hello{Conn: 1, Client: "c", Attachment: new(uint64(1)), Subscriptions: subs})
+				subs := []*api.Subscription{{Subscription: protocol.Subscription{ID: "a", Condition: "true"}}}
+				step(&api.Start{})
+				step(&api.Advertise{Robot: "r"})
+				step(&api.RobotState{Robot: "r", State: protocol.RobotUp, Since: now})
+				step(&api.Hello{Conn: 1, Client: "c", Attachment: new(uint64(1)), Subscriptions: subs})
 				publish()
 				publish()
-				step(&Ack{Conn: 1, Source: old, Num: 1})
-				step(&Disconnected{Conn: 1})
+				step(&api.Ack{Conn: 1, Source: old, Num: 1})
+				step(&api.Disconnected{Conn: 1})
 				if roamed {
 					in := b.edge.sessions["c"].local
-					m := &SubscribeMessage{Key: in.key, Epoch: Epoch{Attachment: 2, Edge: "b2"}, Num: 1, Hash: in.session.hash}
-					step(&LinkUp{Neighbour: "b2", Session: 1})
-					step(&FrameReceived{Neighbour: "b2", Session: 1, Messages: []Message{m}})
+					m := &api.SubscribeMessage{Key: in.key, Epoch: api.Epoch{Attachment: 2, Edge: "b2"}, Num: 1, Hash: in.session.hash}
+					step(&api.LinkUp{Neighbour: "b2", Session: 1})
+					step(&api.FrameReceived{Neighbour: "b2", Session: 1, Messages: []api.Message{m}})
 					if b.source.retained(m.Key) == nil {
 						t.Fatal("the key has not moved to b2")
 					}
 				}
 				if c.issued {
-					b.source.outlive(Key{Stamp: 2*Stamp(Second) - 1})
+					b.source.outlive(api.Key{Stamp: 2*api.Stamp(api.Second) - 1})
 				}
-				now, got = 3*Instant(Second), nil
-				step(&Hello{Conn: 2, Client: "c", Attachment: new(uint64(3)), Session: session, Num: c.num, Belief: c.belief, Subscriptions: subs})
+				now, got = 3*api.Instant(api.Second), nil
+				step(&api.Hello{Conn: 2, Client: "c", Attachment: new(uint64(3)), Session: session, Num: c.num, Belief: c.belief, Subscriptions: subs})
 				publish()
 				if diff := cmp.Diff(c.want, got); diff != "" {
 					t.Error(diff)

@@ -3,12 +3,13 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/internal/smallmap"
 )
 
 // Unsubscribed ends a key that a neighbour has ended.
-func (b *edge) Unsubscribed(k Key) {
+func (b *edge) Unsubscribed(k api.Key) {
 	in := b.inboxOf(k)
 	switch {
 	case in == nil:
@@ -26,7 +27,7 @@ func (s *session) isAttached() bool { return s.conn != nil && s.elsewhere == 0 }
 
 // pastTombstones returns the key that an attached client uses in place of k (U4). Asking the
 // source for a stamp could meet more tombstones on the route, so the edge counts up instead.
-func (b *edge) pastTombstones(s *session, k Key) Key {
+func (b *edge) pastTombstones(s *session, k api.Key) api.Key {
 	for s.isAttached() && b.network.IsDead(k) {
 		k.Stamp++
 	}
@@ -37,7 +38,7 @@ func (b *edge) pastTombstones(s *session, k Key) Key {
 // gets what is left of it, is told that it has ended, and another begins with
 // the source's stamp. Stamp 0: the client has ended it itself, and gets a
 // successor only if it is attached here, with a stamp that this edge picks (U4).
-func (b *edge) endFar(in *inbox, stamp Stamp) {
+func (b *edge) endFar(in *inbox, stamp api.Stamp) {
 	s := in.session
 	if stamp == 0 && s.isAttached() {
 		stamp = in.key.Stamp + 1
@@ -67,7 +68,7 @@ func (b *edge) follow(in *inbox) {
 }
 
 // hasEnded reports whether something is left here of a key that has ended.
-func (s *session) hasEnded(k Key) bool {
+func (s *session) hasEnded(k api.Key) bool {
 	return slices.ContainsFunc(s.inboxes, func(in *inbox) bool { return in.ended && in.key == k })
 }
 
@@ -80,7 +81,7 @@ func (b *edge) endHere(in *inbox) {
 
 // attachedElsewhere is L4: the client's connection here is closed, and its
 // other keys have one lease to be fetched.
-func (b *edge) attachedElsewhere(s *session, epoch Epoch) {
+func (b *edge) attachedElsewhere(s *session, epoch api.Epoch) {
 	if s.elsewhere == 0 {
 		s.elsewhere = max(b.now, 1)
 	}
@@ -94,7 +95,7 @@ func (b *edge) attachedElsewhere(s *session, epoch Epoch) {
 }
 
 // hasMoved reports whether a key's client has attached elsewhere since, which is L4.
-func (b *edge) hasMoved(in *inbox, epoch Epoch) bool {
+func (b *edge) hasMoved(in *inbox, epoch api.Epoch) bool {
 	if in.session.epoch.Compare(epoch) >= 0 {
 		return false
 	}
@@ -120,7 +121,7 @@ func (b *edge) forgetElsewhere(s *session) {
 
 // SetOf returns the set of a key's session here, and the highest number that is known;
 // nil without one.
-func (b *edge) SetOf(k Key) (*SetChange, uint64) {
+func (b *edge) SetOf(k api.Key) (*api.SetChange, uint64) {
 	if in := b.inboxOf(k); in != nil {
 		return in.members.whole(), in.known()
 	}
@@ -129,7 +130,7 @@ func (b *edge) SetOf(k Key) (*SetChange, uint64) {
 
 // HandOver takes the inbox of a key away, whose client has attached elsewhere,
 // and returns what comes after num. What the source broker retains it keeps.
-func (b *edge) HandOver(k Key, epoch Epoch, num uint64) []Item {
+func (b *edge) HandOver(k api.Key, epoch api.Epoch, num uint64) []api.Item {
 	if s := b.sessionOf(k); s != nil && s.epoch.Compare(epoch) < 0 {
 		b.attachedElsewhere(s, epoch)
 	}
@@ -145,9 +146,9 @@ func (b *edge) HandOver(k Key, epoch Epoch, num uint64) []Item {
 	}
 	items := b.itemsOf(in.sequence, num+1, in.buf.Last)
 	for _, h := range in.far.held {
-		if h.Kind == ItemNotification && !in.session.behind(h.Set) {
+		if h.Kind == api.ItemNotification && !in.session.behind(h.Set) {
 			if h.Names = in.members.liveThere(h.Names, h.Set); len(h.Names) == 0 {
-				h.Kind, h.Reading = ItemPassed, nil
+				h.Kind, h.Reading = api.ItemPassed, nil
 			}
 		}
 		if h.Incarnation = in.history.Current(); h.To > num {
@@ -165,13 +166,13 @@ func (b *edge) handTold(s *session) {
 		return
 	}
 	s.belief.MayDrop = s.mayDropReplays() // a later Told must say so too, when the inboxes are gone
-	m := &Told{Client: s.client, Session: s.birth, Attachment: s.epoch.Attachment, Blind: s.mayLackCorrection(), TakesReplays: !s.belief.MayDrop}
+	m := &api.Told{Client: s.client, Session: s.birth, Attachment: s.epoch.Attachment, Blind: s.mayLackCorrection(), TakesReplays: !s.belief.MayDrop}
 	for _, tested := range smallmap.All(&s.tested) { // order does not matter
 		m.Blind = m.Blind || !s.reports && s.anySub(func(sub *sub) bool { return toChanges(sub) && sub.unheard(tested) })
 	}
 	for _, in := range s.inboxes {
 		if !in.ended && !b.registry.remembersNamed() {
-			m.Named = append(m.Named, SourceBroker{Broker: in.key.Source, Stamp: in.key.Stamp})
+			m.Named = append(m.Named, api.SourceBroker{Broker: in.key.Source, Stamp: in.key.Stamp})
 		}
 	}
 	if m.Blind || len(m.Named) > 0 {
@@ -180,7 +181,7 @@ func (b *edge) handTold(s *session) {
 }
 
 // OnTold takes that from an earlier edge.
-func (b *edge) OnTold(m *Told) {
+func (b *edge) OnTold(m *api.Told) {
 	s := b.sessions[m.Client]
 	if s == nil || s.birth != m.Session || m.Attachment >= s.epoch.Attachment {
 		return

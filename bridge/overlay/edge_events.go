@@ -1,6 +1,7 @@
 package overlay
 
 import (
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/internal/smallmap"
 	"callboard/subscribe/protocol"
@@ -14,7 +15,7 @@ import (
 // yields. With more, it gets only each robot's last outage.
 const spareEvents = 1024
 
-func (s *session) feed(id BrokerID) *reconcile.Feed {
+func (s *session) feed(id api.BrokerID) *reconcile.Feed {
 	if !smallmap.Has(&s.feeds, id) {
 		smallmap.Put(&s.feeds, id, &reconcile.Feed{At: s.since})
 	}
@@ -22,7 +23,7 @@ func (s *session) feed(id BrokerID) *reconcile.Feed {
 }
 
 // appendEvents appends what has happened to a robot or device since old, or ever.
-func appendEvents(all []reconcile.Event, a, old *Availability) []reconcile.Event {
+func appendEvents(all []reconcile.Event, a, old *api.Availability) []reconcile.Event {
 	var after uint64
 	if old != nil {
 		after = old.Changed
@@ -52,7 +53,7 @@ func appendEvents(all []reconcile.Event, a, old *Availability) []reconcile.Event
 }
 
 // tellChange queues a change of a roster for the clients that select the robot.
-func (b *edge) tellChange(v *roster, a, old *Availability) { b.queue(v, appendEvents(nil, a, old)) }
+func (b *edge) tellChange(v *roster, a, old *api.Availability) { b.queue(v, appendEvents(nil, a, old)) }
 
 func (b *edge) queue(v *roster, events []reconcile.Event) {
 	reconcile.Sort(events)
@@ -72,8 +73,8 @@ func (b *edge) queue(v *roster, events []reconcile.Event) {
 
 // doubtRoute makes an event wait for a newer snapshot if its client has just moved. The route may
 // still lead to an earlier edge, so that readings from before the event have not come this way.
-func (b *edge) doubtRoute(s *session, source BrokerID) {
-	justMoved := s.came != 0 && b.now < s.helloAt+outPeriods*Instant(b.cfg.Heartbeat)
+func (b *edge) doubtRoute(s *session, source api.BrokerID) {
+	justMoved := s.came != 0 && b.now < s.helloAt+outPeriods*api.Instant(b.cfg.Heartbeat)
 	in := s.follower(source)
 	if !justMoved || in == nil || in.far == nil {
 		return
@@ -133,7 +134,7 @@ func (b *edge) catchUp(s *session, v *roster) bool {
 
 // precede sends the events before an inbox's next reading. It reports false if the reading
 // has overtaken them and must wait.
-func (b *edge) precede(in *inbox, r *Reading) bool {
+func (b *edge) precede(in *inbox, r *api.Reading) bool {
 	if r.Roster == in.roster && r.Roster != 0 {
 		return true
 	}
@@ -232,7 +233,7 @@ func (b *edge) tellEvent(s *session, v *roster, e reconcile.Event) *protocol.Rob
 }
 
 // tellSkipped sends a client an overflow for each of a source's robots that it selects.
-func (b *edge) tellSkipped(s *session, source BrokerID, robots []string) {
+func (b *edge) tellSkipped(s *session, source api.BrokerID, robots []string) {
 	v := b.rosters[source]
 	if s.conn == nil || v == nil {
 		return

@@ -12,14 +12,14 @@ import (
 // came before its turn, and what is known to be missing. The next number to
 // deliver is one more than the buffer's last.
 type far struct {
-	held      []Item // by number
-	bytes     int    // their size
-	head      uint64 // a number up to which the source has given some
-	open      uint64 // the number that was missing at the last period's end; 0: none
-	ends      int    // at how many periods' ends it was the same
-	renewed   Instant
+	held      []api.Item // by number
+	bytes     int        // their size
+	head      uint64     // a number up to which the source has given some
+	open      uint64     // the number that was missing at the last period's end; 0: none
+	ends      int        // at how many periods' ends it was the same
+	renewed   api.Instant
 	moved     bool           // it was improved since it was renewed: what the old way has lost nobody tells
-	overtaken Instant        // since when the new way brings what is not in turn; 0: it does not
+	overtaken api.Instant    // since when the new way brings what is not in turn; 0: it does not
 	dear      int            // at how many periods' ends it was dearer than the best path (H4)
 	refused   bool           // items of another incarnation have come since the last renewal
 	route     *network.Route // at the last refresh; finding it again would cost more than the refresh
@@ -27,7 +27,7 @@ type far struct {
 }
 
 // sessionOf returns the session of a key's client here.
-func (b *edge) sessionOf(k Key) *session {
+func (b *edge) sessionOf(k api.Key) *session {
 	if s := b.sessions[k.Client]; s != nil && s.birth == k.Session {
 		return s
 	}
@@ -35,12 +35,12 @@ func (b *edge) sessionOf(k Key) *session {
 }
 
 // inboxOf returns the inbox of a key here; nil if its sequence has ended.
-func (b *edge) inboxOf(k Key) *inbox {
+func (b *edge) inboxOf(k api.Key) *inbox {
 	s := b.sessionOf(k)
 	if s == nil {
 		return nil
 	}
-	at, found := slices.BinarySearchFunc(s.inboxes, k, func(in *inbox, k Key) int { return in.key.Compare(k) })
+	at, found := slices.BinarySearchFunc(s.inboxes, k, func(in *inbox, k api.Key) int { return in.key.Compare(k) })
 	if !found || s.inboxes[at].ended {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (b *edge) inboxOf(k Key) *inbox {
 }
 
 // newFar makes the inbox of a key whose source is elsewhere.
-func (b *edge) newFar(s *session, k Key, num uint64) *inbox {
+func (b *edge) newFar(s *session, k api.Key, num uint64) *inbox {
 	b.lastHandle++
 	in := b.emptyInbox(s, k, num)
 	in.handle, in.far = b.lastHandle, &far{}
@@ -61,7 +61,7 @@ func (b *edge) newFar(s *session, k Key, num uint64) *inbox {
 
 func (b *edge) recordFar(in *inbox) {
 	if in.stored() {
-		b.record(&EntryRecord{Handle: in.handle, Key: in.key, Epoch: in.session.epoch, Next: in.buf.Num + 1, Num: in.buf.Num})
+		b.record(&api.EntryRecord{Handle: in.handle, Key: in.key, Epoch: in.session.epoch, Next: in.buf.Num + 1, Num: in.buf.Num})
 	}
 }
 
@@ -78,7 +78,7 @@ func (b *edge) dropFar(in *inbox) {
 		delete(b.far, in.handle)
 		b.usage.keys--
 		if in.stored() {
-			b.record(&EntryEnded{Handle: in.handle})
+			b.record(&api.EntryEnded{Handle: in.handle})
 		}
 	}
 }
@@ -86,7 +86,7 @@ func (b *edge) dropFar(in *inbox) {
 // subscribeFar subscribes at a key's source, which is elsewhere. The change is that
 // of the set from the one that the session had before; missing, if it is not nil,
 // says that the source is to see the subscribe.
-func (b *edge) subscribeFar(s *session, k Key, at resumed, before Hash, change *SetChange, missing *Missing) {
+func (b *edge) subscribeFar(s *session, k api.Key, at resumed, before api.Hash, change *api.SetChange, missing *api.Missing) {
 	r := b.network.RouteOf(k)
 	if r != nil && r.Epoch.Compare(s.epoch) > 0 { // S1
 		b.attachedElsewhere(s, r.Epoch)
@@ -101,7 +101,7 @@ func (b *edge) subscribeFar(s *session, k Key, at resumed, before Hash, change *
 		in = b.newFar(s, k, at.num)
 		in.resumeAt(at.num, at.cursor)
 	}
-	m := &SubscribeMessage{Key: k, Epoch: s.epoch, Num: at.num, Known: in.known(), Cursor: in.cursor(), Hash: s.hash, Missing: missing}
+	m := &api.SubscribeMessage{Key: k, Epoch: s.epoch, Num: at.num, Known: in.known(), Cursor: in.cursor(), Hash: s.hash, Missing: missing}
 	switch {
 	case r != nil && b.local(r): // S3
 		in.far.open = 0
@@ -129,10 +129,10 @@ func (b *edge) subscribeFar(s *session, k Key, at resumed, before Hash, change *
 // the subscribe goes to the source, whoever has a route: what is given from
 // then on is of this set. So it does where links have costs: its way up is known
 // then.
-func (b *edge) beginFar(s *session, k Key) {
-	var missing *Missing
-	if b.network.Costly() || s.anySub(func(sub *sub) bool { return sub.since != Epoch{} }) {
-		missing = &Missing{}
+func (b *edge) beginFar(s *session, k api.Key) {
+	var missing *api.Missing
+	if b.network.Costly() || s.anySub(func(sub *sub) bool { return sub.since != api.Epoch{} }) {
+		missing = &api.Missing{}
 	}
 	b.subscribeFar(s, k, resumed{}, s.hash, nil, missing)
 	older := func(sub *sub) bool { return sub.updated || !s.awaitsSubscribed(sub.ID) || !s.conn.ready }
@@ -146,10 +146,10 @@ func (b *edge) beginFar(s *session, k Key) {
 // resumeFar is the subscribe of a hello. It goes all the way, with the whole set, if the
 // source may not have heard of a subscription that has begun here: a junction with an equal
 // set would keep that from it for ever.
-func (b *edge) resumeFar(s *session, k Key, at resumed, before Hash, change *SetChange) {
-	var missing *Missing
+func (b *edge) resumeFar(s *session, k api.Key, at resumed, before api.Hash, change *api.SetChange) {
+	var missing *api.Missing
 	if s.anyUnheard(k.Source) {
-		change, missing = s.whole(), &Missing{}
+		change, missing = s.whole(), &api.Missing{}
 	}
 	b.subscribeFar(s, k, at, before, change, missing)
 	if in := b.inboxOf(k); in != nil {
@@ -165,7 +165,7 @@ func (b *edge) renew(in *inbox) {
 		b.nextRevision(s)
 		b.recordSession(s)
 	}
-	missing := &Missing{From: in.buf.Last + 1}
+	missing := &api.Missing{From: in.buf.Last + 1}
 	if held := in.far.held; len(held) > 0 && in.far.head <= held[len(held)-1].To && !in.far.refused {
 		i := len(held) - 1
 		for i > 0 && held[i-1].To+1 >= held[i].From { // one renewal fills all holes
@@ -175,14 +175,14 @@ func (b *edge) renew(in *inbox) {
 	}
 	in.far.open, in.far.renewed, in.far.moved, in.far.refused = 0, b.period, false, false
 	b.outdate(in)
-	b.network.Subscribe(&SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.Last, Known: in.known(), Cursor: in.cursor(), Hash: s.hash, Set: s.whole(), Missing: missing})
+	b.network.Subscribe(&api.SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.Last, Known: in.known(), Cursor: in.cursor(), Hash: s.hash, Set: s.whole(), Missing: missing})
 }
 
 // arrive takes an item into the inbox: what is before its turn is held until
 // the replay has filled the gap before it.
-func (b *edge) arrive(in *inbox, it Item) {
+func (b *edge) arrive(in *inbox, it api.Item) {
 	want := in.buf.Last + 1
-	if in.ended || it.To < it.From || it.To < want || it.Kind < ItemNotification || it.Kind > ItemPassed || it.Kind == ItemNotification && it.Reading == nil {
+	if in.ended || it.To < it.From || it.To < want || it.Kind < api.ItemNotification || it.Kind > api.ItemPassed || it.Kind == api.ItemNotification && it.Reading == nil {
 		return
 	}
 	if !b.admit(in, it.Incarnation) {
@@ -193,10 +193,10 @@ func (b *edge) arrive(in *inbox, it Item) {
 	}
 	in.session.heardOf(in.key.Source, it.Set)
 	f := in.far
-	if it.Kind == ItemNotification {
+	if it.Kind == api.ItemNotification {
 		it.From = it.To
 		if size := api.ItemSize(it.Reading, it.Names); size > b.cfg.Inbox.Bytes {
-			it = Item{Kind: ItemGap, From: it.From, To: it.To, Why: WhyOverflow}
+			it = api.Item{Kind: api.ItemGap, From: it.From, To: it.To, Why: api.WhyOverflow}
 		} else if it.From > want && (len(f.held) >= b.cfg.Inbox.Count || f.bytes+size > b.cfg.Inbox.Bytes) {
 			f.head = max(f.head, it.To) // no room: renewal brings it
 			return
@@ -211,13 +211,13 @@ func (b *edge) arrive(in *inbox, it Item) {
 
 // hold puts an item among those held. Of two that begin alike a notification
 // stays; a range gives way to it.
-func (b *edge) hold(in *inbox, it Item) {
+func (b *edge) hold(in *inbox, it api.Item) {
 	f := in.far
 	at := sort.Search(len(f.held), func(i int) bool { return f.held[i].From >= it.From })
 	if at < len(f.held) && f.held[at].From == it.From {
 		old := f.held[at]
-		if it.Kind != ItemNotification {
-			if old.Kind == ItemNotification {
+		if it.Kind != api.ItemNotification {
+			if old.Kind == api.ItemNotification {
 				if it.From++; it.From <= it.To {
 					b.hold(in, it)
 				}
@@ -226,7 +226,7 @@ func (b *edge) hold(in *inbox, it Item) {
 			}
 			return
 		}
-		if old.Kind == ItemNotification {
+		if old.Kind == api.ItemNotification {
 			return
 		}
 		f.held = slices.Delete(f.held, at, at+1)
@@ -242,7 +242,7 @@ func (b *edge) hold(in *inbox, it Item) {
 	}
 }
 
-func (b *edge) unhold(in *inbox, it *Item) {
+func (b *edge) unhold(in *inbox, it *api.Item) {
 	if it.Reading != nil {
 		size := api.ItemSize(it.Reading, it.Names)
 		in.far.bytes -= size
@@ -253,7 +253,7 @@ func (b *edge) unhold(in *inbox, it *Item) {
 // behind reports whether a set is newer than the session's: of a later attachment, or the
 // store here has gone back. This edge cannot know which of its names have ended: what it has
 // tested is held for the next hello.
-func (s *session) behind(set Epoch) bool { return set.Compare(s.epoch) > 0 }
+func (s *session) behind(set api.Epoch) bool { return set.Compare(s.epoch) > 0 }
 
 // drain delivers what is held, as far as nothing is missing before it.
 func (b *edge) drain(in *inbox) {
@@ -267,9 +267,9 @@ func (b *edge) drain(in *inbox) {
 			continue
 		}
 		it.From = want
-		if it.Kind != ItemNotification {
+		if it.Kind != api.ItemNotification {
 			// What is held itself is not given up for a declared gap.
-			next := slices.IndexFunc(f.held, func(h Item) bool { return h.Kind == ItemNotification && h.From >= want })
+			next := slices.IndexFunc(f.held, func(h api.Item) bool { return h.Kind == api.ItemNotification && h.From >= want })
 			if next >= 0 && f.held[next].From <= it.To {
 				rest := it
 				if rest.From = f.held[next].From + 1; rest.From <= rest.To {
@@ -288,14 +288,14 @@ func (b *edge) drain(in *inbox) {
 }
 
 // deliver puts the item whose turn it is into the buffer.
-func (b *edge) deliver(in *inbox, it Item) {
+func (b *edge) deliver(in *inbox, it api.Item) {
 	buf := &in.buf
 	switch it.Kind {
-	case ItemGap:
+	case api.ItemGap:
 		b.stats.Declared++
 		buf.PushGap(it.From, it.To, it.Why, b.now)
 		b.missed(in, it.To)
-	case ItemPassed:
+	case api.ItemPassed:
 		buf.Last = it.To
 		if !it.IsReplaced {
 			b.missed(in, it.To)
@@ -353,9 +353,9 @@ func (b *edge) refreshKeys(s *session) {
 			continue
 		}
 		if b.tooDear(in, r) {
-			b.improve(in, Missing{})
+			b.improve(in, api.Missing{})
 			continue
 		}
-		b.network.Tell(r.Up, &RefreshMessage{Key: in.key, Epoch: r.Epoch, Num: in.buf.Num, Known: max(r.Known, in.known()), Cursor: in.cursor()})
+		b.network.Tell(r.Up, &api.RefreshMessage{Key: in.key, Epoch: r.Epoch, Num: in.buf.Num, Known: max(r.Known, in.known()), Cursor: in.cursor()})
 	}
 }

@@ -17,8 +17,8 @@ const maxAway = 100_000
 
 // resumed is what a hello says of a source.
 type resumed struct {
-	source  BrokerID
-	stamp   Stamp
+	source  api.BrokerID
+	stamp   api.Stamp
 	num     uint64
 	cursor  protocol.Cursor
 	foreign bool // it may have been given numbers of this broker's that this broker does not know
@@ -34,7 +34,7 @@ func (r *resumed) unproven(in *inbox) bool {
 
 // hello attaches a client: it resumes its session, or begins another one. A
 // hello with anything wrong in it changes nothing and is the connection's end.
-func (b *edge) hello(h *Hello) {
+func (b *edge) hello(h *api.Hello) {
 	if b.conns[h.Conn] != nil {
 		b.fail(h.Conn, "", protocol.BadMessage, "hello was already sent on this connection")
 		return
@@ -51,7 +51,7 @@ func (b *edge) hello(h *Hello) {
 	if refusal != nil {
 		refusal.Op = protocol.OpError
 		b.send(h.Conn, refusal)
-		b.put(&Close{Conn: h.Conn, Code: refusal.Code, Reason: refusal.Message})
+		b.put(&api.Close{Conn: h.Conn, Code: refusal.Code, Reason: refusal.Message})
 		return
 	}
 	s, stayed := b.attach(h, birth, newest)
@@ -80,7 +80,7 @@ func (b *edge) hello(h *Hello) {
 
 // newestAttachment returns the highest attachment of a client that is known
 // here: of its session, and of the routes of the keys that it names.
-func (b *edge) newestAttachment(client string, birth Session, nums []resumed) (newest uint64, known bool) {
+func (b *edge) newestAttachment(client string, birth api.Session, nums []resumed) (newest uint64, known bool) {
 	if s := b.sessions[client]; s != nil {
 		newest, known = max(s.epoch.Attachment, s.newest), true
 	}
@@ -88,7 +88,7 @@ func (b *edge) newestAttachment(client string, birth Session, nums []resumed) (n
 		newest, known = max(newest, elsewhere), true
 	}
 	for _, r := range nums {
-		if epoch, _, found := b.network.NewestEpoch(Key{Client: client, Session: birth, Source: r.source, Stamp: r.stamp}); found {
+		if epoch, _, found := b.network.NewestEpoch(api.Key{Client: client, Session: birth, Source: r.source, Stamp: r.stamp}); found {
 			newest, known = max(newest, epoch.Attachment), true
 		}
 	}
@@ -96,9 +96,9 @@ func (b *edge) newestAttachment(client string, birth Session, nums []resumed) (n
 }
 
 // readHello checks what a hello says by itself.
-func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *protocol.Error) {
-	bad := func(format string, args ...any) (Session, []resumed, *protocol.Error) {
-		return Session{}, nil, &protocol.Error{Code: protocol.BadMessage, Message: fmt.Sprintf(format, args...)}
+func (b *edge) readHello(h *api.Hello) (birth api.Session, nums []resumed, refusal *protocol.Error) {
+	bad := func(format string, args ...any) (api.Session, []resumed, *protocol.Error) {
+		return api.Session{}, nil, &protocol.Error{Code: protocol.BadMessage, Message: fmt.Sprintf(format, args...)}
 	}
 	if h.Client != "" {
 		if wrong := checkID("client", h.Client); wrong != "" {
@@ -118,7 +118,7 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 	}
 	if h.Session != "" {
 		var err error
-		if birth, err = ParseSession(h.Session); err != nil {
+		if birth, err = api.ParseSession(h.Session); err != nil {
 			return bad("%v", err)
 		}
 		if max(birth.Attachment, birth.Revision) > api.MaxCounter(b.now) {
@@ -141,7 +141,7 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 	}
 	for _, word := range base.SortedKeys(h.Num) {
 		num := h.Num[word]
-		source, stamp, err := ParseSourceWord(word)
+		source, stamp, err := api.ParseSourceWord(word)
 		if err == nil && (len(word) > api.MaxWord || uint64(stamp) > api.MaxCounter(b.now)) {
 			err = fmt.Errorf("source %q was not issued by a broker", api.Clip(word))
 		}
@@ -159,11 +159,11 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 		return cmp.Or(cmp.Compare(a.source, b.source), cmp.Compare(a.stamp, b.stamp))
 	})
 	if len(h.Subscriptions) > b.cfg.Subscriptions {
-		return Session{}, nil, &protocol.Error{Code: protocol.Overloaded,
+		return api.Session{}, nil, &protocol.Error{Code: protocol.Overloaded,
 			Message: fmt.Sprintf("hello lists %d subscriptions; the limit is %d", len(h.Subscriptions), b.cfg.Subscriptions)}
 	}
 	if refusal := b.setFits(int(setUsage(h.Subscriptions).texts)); refusal != nil {
-		return Session{}, nil, refusal
+		return api.Session{}, nil, refusal
 	}
 	seen := make(map[string]bool, len(h.Subscriptions))
 	for i, sub := range h.Subscriptions {
@@ -180,7 +180,7 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 
 // mayAttach refuses an attachment that is not above the newest known, and a
 // client for which the limits leave no room.
-func (b *edge) mayAttach(h *Hello, newest uint64, known bool) *protocol.Error {
+func (b *edge) mayAttach(h *api.Hello, newest uint64, known bool) *protocol.Error {
 	more := setUsage(h.Subscriptions)
 	more.sessions, more.keys = 1, 1
 	if s := b.sessions[api.ClientWord(h.Owner, h.Client)]; s != nil && h.Client != "" {
@@ -196,7 +196,7 @@ func (b *edge) mayAttach(h *Hello, newest uint64, known bool) *protocol.Error {
 		return nil
 	}
 	if b.sessions[api.ClientWord(h.Owner, h.Client)] == nil && len(b.sessions) >= b.cfg.Clients {
-		return b.tooMuch(LimitClients, fmt.Sprintf("this broker keeps %d clients, which is the limit; try again later, attach to another broker, or raise limits.clients", len(b.sessions)))
+		return b.tooMuch(api.LimitClients, fmt.Sprintf("this broker keeps %d clients, which is the limit; try again later, attach to another broker, or raise limits.clients", len(b.sessions)))
 	}
 	if known && h.Attachment != nil && *h.Attachment <= newest {
 		return &protocol.Error{Code: protocol.Conflict, Attachment: &newest,
@@ -208,14 +208,14 @@ func (b *edge) mayAttach(h *Hello, newest uint64, known bool) *protocol.Error {
 // attach returns the hello's session with the new connection in it. Another
 // connection of the client is closed; another session of it ends. It also reports whether
 // the client's previous connection was to this process.
-func (b *edge) attach(h *Hello, birth Session, newest uint64) (*session, bool) {
+func (b *edge) attach(h *api.Hello, birth api.Session, newest uint64) (*session, bool) {
 	id := h.Client
 	if id == "" {
 		id = api.OwnerEnd + strconv.FormatUint(uint64(h.Conn), 10) + "@" + string(b.cfg.ID)
 	}
 	client := api.ClientWord(h.Owner, id)
 	s := b.sessions[client]
-	epoch := Epoch{Attachment: max(uint64(max(b.now, 1)), newest+1), Edge: b.cfg.ID, Revision: uint64(max(b.now, 0))}
+	epoch := api.Epoch{Attachment: max(uint64(max(b.now, 1)), newest+1), Edge: b.cfg.ID, Revision: uint64(max(b.now, 0))}
 	if s != nil {
 		epoch.Revision = max(epoch.Revision, s.epoch.Revision+1)
 	}
@@ -232,7 +232,7 @@ func (b *edge) attach(h *Hello, birth Session, newest uint64) (*session, bool) {
 	stayed := true // it has been nowhere else
 	if s == nil {
 		if h.Session == "" {
-			birth = Session(epoch)
+			birth = api.Session(epoch)
 		} else {
 			stayed = !b.networked && birth.Edge == b.cfg.ID // else its first link is yet to come
 		}
@@ -274,16 +274,16 @@ func (b *edge) conflict(s *session, newest uint64) {
 	id := s.conn.id
 	b.detach(s)
 	b.send(id, &protocol.Error{Op: protocol.OpError, Code: protocol.Conflict, Message: why, Attachment: &newest})
-	b.put(&Close{Conn: id, Code: protocol.Conflict, Reason: why})
+	b.put(&api.Close{Conn: id, Code: protocol.Conflict, Reason: why})
 }
 
 // listed makes the session's set what hello lists. What it does not list has
 // ended; what has changed is an update. What it lists and
 // this edge does not know may have begun at another.
-func (b *edge) listed(s *session, list []*Subscription) (ended []string, put, tell []*sub) {
+func (b *edge) listed(s *session, list []*api.Subscription) (ended []string, put, tell []*sub) {
 	since := s.endedAt // before this hello, whose own ends say nothing of other edges
 	if s.came == s.epoch.Attachment {
-		since = Epoch{}
+		since = api.Epoch{}
 	}
 	goesOn := make(map[string]bool, len(list))
 	for _, subscription := range list {
@@ -314,7 +314,7 @@ func (b *edge) listed(s *session, list []*Subscription) (ended []string, put, te
 // resume takes the nums of hello: each key goes on after what the client has
 // processed. It reports whether it has made a key here, or taken one back. What
 // the hello changes in the set goes to the source brokers with it.
-func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange) bool {
+func (b *edge) resume(s *session, nums []resumed, before api.Hash, change *api.SetChange) bool {
 	b.endRevived(s, nums)
 	for _, in := range slices.Clone(s.inboxes) {
 		at := slices.IndexFunc(nums, func(r resumed) bool { return r.source == in.key.Source && r.stamp == in.key.Stamp })
@@ -342,7 +342,7 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 	}
 	again, back := false, false
 	for _, r := range nums {
-		key := Key{Client: s.client, Session: s.birth, Source: r.source, Stamp: r.stamp}
+		key := api.Key{Client: s.client, Session: s.birth, Source: r.source, Stamp: r.stamp}
 		if slices.ContainsFunc(s.inboxes, func(in *inbox) bool { return in.key == key }) {
 			continue
 		}
@@ -377,7 +377,7 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 		b.follow(in)
 	}
 	again = again || slices.ContainsFunc(s.inboxes, func(in *inbox) bool { return in.key.Source == b.cfg.ID })
-	q, _ := b.source.home(Key{Client: s.client, Session: s.birth, Source: b.cfg.ID}) // the client has not been told of it yet
+	q, _ := b.source.home(api.Key{Client: s.client, Session: s.birth, Source: b.cfg.ID}) // the client has not been told of it yet
 	if s.local != nil || !again && q == nil {
 		return back
 	}
@@ -386,13 +386,13 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 }
 
 // goOn is the subscribe of a key that the session has an inbox of here (S3).
-func (b *edge) goOn(s *session, in *inbox, before Hash, change *SetChange) {
+func (b *edge) goOn(s *session, in *inbox, before api.Hash, change *api.SetChange) {
 	if in.far != nil && !in.ended {
 		b.resumeFar(s, in.key, resumed{num: in.buf.Num}, before, change)
 	}
 }
 
-func (b *edge) emptyInbox(s *session, key Key, num uint64) *inbox {
+func (b *edge) emptyInbox(s *session, key api.Key, num uint64) *inbox {
 	in := &inbox{sequence: b.newSequence(key, s.set, num), session: s, told: num, resumed: num}
 	in.inbox, in.anonymous = in, s.anonymous
 	return in
@@ -400,7 +400,7 @@ func (b *edge) emptyInbox(s *session, key Key, num uint64) *inbox {
 
 // forgotten answers a key that is not in the local registry (S7, gone): its
 // sequence has ended after num, and one with another stamp follows.
-func (b *edge) forgotten(s *session, key Key, num uint64) {
+func (b *edge) forgotten(s *session, key api.Key, num uint64) {
 	b.source.outlive(key)
 	in := b.emptyInbox(s, key, num)
 	in.ended = true
@@ -408,11 +408,11 @@ func (b *edge) forgotten(s *session, key Key, num uint64) {
 }
 
 func (b *edge) welcome(s *session) {
-	owner, client := ClientOf(s.client)
+	owner, client := api.ClientOf(s.client)
 	s.conn.welcomed = true
 	b.send(s.conn.id, &protocol.Welcome{
 		Op: protocol.OpWelcome, Broker: string(b.cfg.ID), Client: client, Session: api.SessionWord(owner, s.birth), Attachment: s.epoch.Attachment,
-		Heartbeat: float64(b.cfg.Heartbeat) / float64(Second), Window: s.conn.window, Brokers: b.attachable(),
+		Heartbeat: float64(b.cfg.Heartbeat) / float64(api.Second), Window: s.conn.window, Brokers: b.attachable(),
 	})
 }
 

@@ -19,7 +19,7 @@ type inbox struct {
 	endTold bool            // that the sequence has ended it was told on this connection
 	leaving bool            // this edge unsubscribes the key
 	yields  bool            // the next item waits for its turn, a roster or a subscribed
-	next    Stamp           // of the key that follows one that has ended; 0: not known
+	next    api.Stamp       // of the key that follows one that has ended; 0: not known
 	far     *far            // of a key whose source is elsewhere
 	client  protocol.Cursor // the number in its hello, and the incarnation that it knows
 	roster  uint64          // events up to this version were sent
@@ -32,10 +32,10 @@ func (b *edge) addInbox(s *session, in *inbox) {
 		s.feed(in.key.Source).Unload()
 	}
 	b.review(s)
-	at, _ := slices.BinarySearchFunc(s.inboxes, in.key, func(in *inbox, k Key) int { return in.key.Compare(k) })
+	at, _ := slices.BinarySearchFunc(s.inboxes, in.key, func(in *inbox, k api.Key) int { return in.key.Compare(k) })
 	s.inboxes = slices.Insert(s.inboxes, at, in)
 	if in.far != nil {
-		s.heardOf(in.key.Source, Epoch{}) // of no set yet
+		s.heardOf(in.key.Source, api.Epoch{}) // of no set yet
 	}
 }
 
@@ -161,7 +161,7 @@ func (b *edge) sendWaiting(in *inbox) (all bool) {
 		latest := b.onlyLatest(in.sequence, it)
 		buf.Send(latest)
 		b.stats.Notified++
-		b.put(&Notify{Conn: s.conn.id, Source: in.word, Seq: it.From, Skipped: it.From - in.told - 1, Reading: it.Reading, Latest: latest, Subscriptions: names})
+		b.put(&api.Notify{Conn: s.conn.id, Source: in.word, Seq: it.From, Skipped: it.From - in.told - 1, Reading: it.Reading, Latest: latest, Subscriptions: names})
 		b.markTold(in, it.From)
 	}
 	return true
@@ -190,7 +190,7 @@ func (in *inbox) known() uint64 {
 }
 
 // KnownOf is the highest number of a key that an edge here knows of; 0 without.
-func (b *edge) KnownOf(k Key) uint64 {
+func (b *edge) KnownOf(k api.Key) uint64 {
 	if in := b.inboxOf(k); in != nil {
 		return in.known()
 	}
@@ -218,7 +218,7 @@ func (b *edge) mayTell(in *inbox) bool {
 	return !ok || in.buf.Items[i].Gap() || b.mayGo(in, i)
 }
 
-func (b *edge) tellGap(in *inbox, to uint64, why Why) {
+func (b *edge) tellGap(in *inbox, to uint64, why api.Why) {
 	if in.session.changes > 0 {
 		b.setUnsettled(in.session, true)
 		b.review(in.session)
@@ -240,7 +240,7 @@ func (b *edge) tellEnd(in *inbox) {
 	if !in.endTold {
 		in.endTold = true
 		b.stats.Gaps++
-		gap := &protocol.Gap{Op: protocol.OpGap, Source: in.word, From: in.told + 1, Why: WhyLost.String()}
+		gap := &protocol.Gap{Op: protocol.OpGap, Source: in.word, From: in.told + 1, Why: api.WhyLost.String()}
 		if next := in.session.follower(in.key.Source); next != nil {
 			gap.Next = next.word
 		} else { // the successor is unknown or has a tombstone, and the registry repeats no answer unasked
@@ -255,7 +255,7 @@ func (b *edge) tellEnd(in *inbox) {
 }
 
 // follower returns the live inbox of a source broker, nil if there is none.
-func (s *session) follower(source BrokerID) *inbox {
+func (s *session) follower(source api.BrokerID) *inbox {
 	for _, in := range s.inboxes {
 		if in.key.Source == source && !in.ended {
 			return in
@@ -265,7 +265,7 @@ func (s *session) follower(source BrokerID) *inbox {
 }
 
 // ack takes the client's acknowledgement of all up to a number.
-func (b *edge) ack(a *Ack) {
+func (b *edge) ack(a *api.Ack) {
 	s := b.attached(a.Conn, "")
 	if s == nil {
 		return
@@ -277,7 +277,7 @@ func (b *edge) ack(a *Ack) {
 	}
 	in := s.inboxOf(a.Source)
 	if in == nil {
-		if _, _, err := ParseSourceWord(a.Source); err != nil {
+		if _, _, err := api.ParseSourceWord(a.Source); err != nil {
 			b.fail(a.Conn, "", protocol.BadMessage, "ack: %v", err)
 		}
 		return // of a sequence that has ended

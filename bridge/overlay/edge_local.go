@@ -1,6 +1,10 @@
 package overlay
 
-import "slices"
+import (
+	"slices"
+
+	"callboard/bridge/overlay/api"
+)
 
 // A key whose source is here, too, has one sequence, which the source lends to the
 // session's inbox, and one set, which is the session's. What an edge says to its
@@ -10,7 +14,7 @@ import "slices"
 // enter subscribes a session at the source here (S7), with the whole set; the
 // matcher is asked how many robots match those of tell.
 func (b *edge) enter(s *session, tell []*sub) {
-	key := Key{Client: s.client, Session: s.birth, Source: b.cfg.ID, Stamp: b.source.present()}
+	key := api.Key{Client: s.client, Session: s.birth, Source: b.cfg.ID, Stamp: b.source.present()}
 	if b.network.IsDead(key) { // its session ended, and is said again
 		key.Stamp = b.source.outlive(key)
 	}
@@ -88,7 +92,7 @@ func (b *edge) rebirth(s *session, sub *sub, born uint64) {
 	}
 	sub.born = born
 	if !s.anonymous {
-		b.record(&SubscriptionRecord{Client: s.client, Born: born, Subscription: sub.Subscription})
+		b.record(&api.SubscriptionRecord{Client: s.client, Born: born, Subscription: sub.Subscription})
 	}
 }
 

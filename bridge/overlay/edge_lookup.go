@@ -1,6 +1,10 @@
 package overlay
 
-import "slices"
+import (
+	"slices"
+
+	"callboard/bridge/overlay/api"
+)
 
 // lookUp asks the registry which source brokers a client's set can match.
 func (b *edge) lookUp(s *session) {
@@ -49,7 +53,7 @@ const (
 
 // clientLookup says of a client what the registry of mode one is told: with the
 // set if it is asked for, or if that registry may not have it.
-func (b *edge) clientLookup(s *session, whole bool) ClientLookup {
+func (b *edge) clientLookup(s *session, whole bool) api.ClientLookup {
 	whole = whole || s.lookup != s.hash || !s.lookedUp && len(s.subs) <= repeatedSet
 	c := s.beginLookup()
 	c.Whole = whole
@@ -73,9 +77,9 @@ func (b *edge) clientLookup(s *session, whole bool) ClientLookup {
 }
 
 // beginLookup notes that the registry is asked about the present set, and returns the question without wants.
-func (s *session) beginLookup() ClientLookup {
+func (s *session) beginLookup() api.ClientLookup {
 	s.lookup = s.hash
-	return ClientLookup{Client: s.client, Session: s.birth, Attachment: s.epoch.Attachment, New: s.fresh && !s.settled, Claims: s.fresh || s.claims, Began: s.began, Hash: s.hash, Version: s.answer}
+	return api.ClientLookup{Client: s.client, Session: s.birth, Attachment: s.epoch.Attachment, New: s.fresh && !s.settled, Claims: s.fresh || s.claims, Began: s.began, Hash: s.hash, Version: s.answer}
 }
 
 // memberOf returns a test for membership in ids.
@@ -89,14 +93,14 @@ func memberOf(ids []string) func(string) bool {
 
 // onSources takes the registry's answer: the edge subscribes at the source
 // brokers that are new to it.
-func (b *edge) onSources(m *Sources) {
+func (b *edge) onSources(m *api.Sources) {
 	for i := range m.Clients {
 		c := &m.Clients[i]
 		s := b.sessions[c.Client]
 		if s == nil || s.elsewhere != 0 || s.unsure {
 			continue
 		}
-		if c.Newest != (Epoch{}) {
+		if c.Newest != (api.Epoch{}) {
 			b.attachedAt(c.Client, c.Newest)
 			continue
 		}
@@ -141,9 +145,9 @@ func (b *edge) onSources(m *Sources) {
 }
 
 // attachedAt takes the newest attachment that is known of a client (G2).
-func (b *edge) attachedAt(client string, newest Epoch) {
+func (b *edge) attachedAt(client string, newest api.Epoch) {
 	s := b.sessions[client]
-	if s != nil && !s.unsure && newest.Compare(Epoch{Attachment: s.epoch.Attachment, Edge: s.epoch.Edge}) > 0 {
+	if s != nil && !s.unsure && newest.Compare(api.Epoch{Attachment: s.epoch.Attachment, Edge: s.epoch.Edge}) > 0 {
 		b.attachedElsewhere(s, newest)
 	}
 }
@@ -188,7 +192,7 @@ func (s *session) lookAgain() {
 
 // appearedAt has those clients here subscribe at a source broker that can match a
 // robot of it, which is new or has changed (6).
-func (b *edge) appearedAt(source SourceBroker, r *robot) {
+func (b *edge) appearedAt(source api.SourceBroker, r *robot) {
 	b.selectors.NextEvent()
 	for _, s := range b.order {
 		if !s.looksUp() || !s.selects(&b.selectors, r.name) || !s.anySub(r.mayMatch) && !s.hasNeighbour(r) {
@@ -203,7 +207,7 @@ func (b *edge) appearedAt(source SourceBroker, r *robot) {
 // nameSource makes a key for a source broker that has no live one in this
 // session. It returns false if the registry has yet to learn what follows one that
 // has ended.
-func (b *edge) nameSource(s *session, source SourceBroker) bool {
+func (b *edge) nameSource(s *session, source api.SourceBroker) bool {
 	if s.follower(source.Broker) != nil {
 		return true
 	}
@@ -216,7 +220,7 @@ func (b *edge) nameSource(s *session, source SourceBroker) bool {
 	if slices.ContainsFunc(s.inboxes, func(in *inbox) bool { return in.key.Source == source.Broker && in.key.Stamp >= source.Stamp }) {
 		return false
 	}
-	k := b.pastTombstones(s, Key{Client: s.client, Session: s.birth, Source: source.Broker, Stamp: source.Stamp})
+	k := b.pastTombstones(s, api.Key{Client: s.client, Session: s.birth, Source: source.Broker, Stamp: source.Stamp})
 	if b.network.IsDead(k) {
 		return false
 	}

@@ -10,13 +10,13 @@ import (
 
 // owns puts a session at the id that it has.
 func (b *edge) owns(s *session) {
-	if _, id := ClientOf(s.client); id != "" {
+	if _, id := api.ClientOf(s.client); id != "" {
 		b.ids[id] = append(b.ids[id], s)
 	}
 }
 
 func (b *edge) disowns(s *session) {
-	_, id := ClientOf(s.client)
+	_, id := api.ClientOf(s.client)
 	if b.ids[id] = slices.DeleteFunc(b.ids[id], func(o *session) bool { return o == s }); len(b.ids[id]) == 0 {
 		delete(b.ids, id)
 	}
@@ -24,7 +24,7 @@ func (b *edge) disowns(s *session) {
 
 // belongs refuses a hello with another token's session, or with the id of its
 // client. The error tells nothing of that client.
-func (b *edge) belongs(h *Hello) *protocol.Error {
+func (b *edge) belongs(h *api.Hello) *protocol.Error {
 	if h.Client == "" || h.Owner == "" {
 		return nil
 	}
@@ -50,10 +50,10 @@ func (b *edge) belongs(h *Hello) *protocol.Error {
 // the registry has told.
 func (b *edge) expel(s *session) {
 	if s.conn != nil {
-		_, id := ClientOf(s.client)
+		_, id := api.ClientOf(s.client)
 		refusal := api.Forbidden(id)
 		b.send(s.conn.id, refusal)
-		b.put(&Close{Conn: s.conn.id, Code: refusal.Code, Reason: refusal.Message})
+		b.put(&api.Close{Conn: s.conn.id, Code: refusal.Code, Reason: refusal.Message})
 	}
 	b.endSession(s)
 }

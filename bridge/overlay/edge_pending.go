@@ -3,6 +3,7 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -13,17 +14,17 @@ const lookAhead = 16
 // pending is a subscribed that waits for the matcher.
 type pending struct {
 	id    string
-	set   Hash   // after the change
-	ask   uint64 // of the entry's installs: the one whose answer counts its robots
-	hello bool   // the connection is ready when there is no such one any more
-	fresh bool   // the client has no other subscription to the same robots
-	done  bool   // it was answered or has ended, and only awaits removal from the queue
+	set   api.Hash // after the change
+	ask   uint64   // of the entry's installs: the one whose answer counts its robots
+	hello bool     // the connection is ready when there is no such one any more
+	fresh bool     // the client has no other subscription to the same robots
+	done  bool     // it was answered or has ended, and only awaits removal from the queue
 
-	lookup  bool    // it waits for the registry
-	missing bool    // which knows no robot that it can match
-	away    bool    // or is unreachable
-	counts  bool    // it waits for the counts of other source brokers
-	since   Instant // it waits no longer than a period
+	lookup  bool        // it waits for the registry
+	missing bool        // which knows no robot that it can match
+	away    bool        // or is unreachable
+	counts  bool        // it waits for the counts of other source brokers
+	since   api.Instant // it waits no longer than a period
 }
 
 // unanswered holds a session's changes that await their subscribed. All lists are oldest first.
@@ -147,7 +148,7 @@ func (b *edge) settleLate(s *session) {
 		return
 	}
 	for _, p := range s.answerQueue {
-		if p.since+Instant(b.cfg.Heartbeat) <= b.now {
+		if p.since+api.Instant(b.cfg.Heartbeat) <= b.now {
 			p.away = p.away || p.lookup
 			p.lookup = false
 			p.counts = false

@@ -3,6 +3,7 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
@@ -202,7 +203,7 @@ func (b *edge) reconcileStates(s *session, v *roster, robot string, up bool) boo
 		return true
 	}
 	in, ids, done := s.follower(v.broker), reconcile.IDs(&s.belief, robot), true
-	t := reconcile.Truth[*Reading]{Up: up}
+	t := reconcile.Truth[*api.Reading]{Up: up}
 	if in != nil {
 		if up && !b.complete(in) {
 			return false
@@ -240,7 +241,7 @@ func (s *session) suspect(robot string, reported []string) (found bool) {
 	known := append(reconcile.IDs(&s.belief, robot), reported...)
 	for _, sub := range s.sorted() {
 		if toChanges(sub) && sub.selector.Matches(robot) && !slices.Contains(known, sub.ID) {
-			r := &Reading{Robot: robot, Interface: "position2d"}
+			r := &api.Reading{Robot: robot, Interface: "position2d"}
 			if len(sub.Needs) > 0 && len(sub.Needs[0]) > 0 {
 				r.Interface = sub.Needs[0][0]
 			}
@@ -254,7 +255,7 @@ func (s *session) suspect(robot string, reported []string) (found bool) {
 // endStates ends the states of a robot that the client believes true.
 func (b *edge) endStates(s *session, robot string) {
 	for _, id := range reconcile.IDs(&s.belief, robot) {
-		if st, due := reconcile.Correct(&s.belief, robot, id, reconcile.Truth[*Reading]{}); due && toChanges(s.subs[id]) {
+		if st, due := reconcile.Correct(&s.belief, robot, id, reconcile.Truth[*api.Reading]{}); due && toChanges(s.subs[id]) {
 			b.correct(s, st)
 		}
 	}
@@ -262,7 +263,7 @@ func (b *edge) endStates(s *session, robot string) {
 
 // news returns the names of an inbox's next notification, without the states that the
 // client believes already.
-func (b *edge) news(in *inbox, seq uint64, r *Reading, names []protocol.Matched) []protocol.Matched {
+func (b *edge) news(in *inbox, seq uint64, r *api.Reading, names []protocol.Matched) []protocol.Matched {
 	s := in.session
 	if !slices.ContainsFunc(names, hasState) {
 		return names

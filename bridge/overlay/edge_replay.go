@@ -3,6 +3,7 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/internal/smallmap"
 )
@@ -48,7 +49,7 @@ func (in *inbox) replayPending() bool { return !in.ended && in.mayReplay(in.sent
 
 // suspectRestarted is called when a robot goes away. A move can restart a subscription whose first
 // state the client has read. The source has then forgotten that state, and sends no false for it.
-func (b *edge) suspectRestarted(s *session, source BrokerID, robot string) {
+func (b *edge) suspectRestarted(s *session, source api.BrokerID, robot string) {
 	in := s.follower(source)
 	if !b.networked || in == nil || !in.mayReplay(1) {
 		return
@@ -60,7 +61,7 @@ func (b *edge) suspectRestarted(s *session, source BrokerID, robot string) {
 
 // mayLackOutage reports whether an earlier connection may have lost the corrections for a robot's
 // outage. A client without roster versions has no mark that would rule that out.
-func (s *session) mayLackOutage(a *Availability) bool {
+func (s *session) mayLackOutage(a *api.Availability) bool {
 	inDoubt := s.unsettled && s.belief.OfStates == reconcile.Unknown
 	if a == nil || !a.Up {
 		return inDoubt || !s.versions

@@ -1,10 +1,14 @@
 package overlay
 
-import "slices"
+import (
+	"slices"
+
+	"callboard/bridge/overlay/api"
+)
 
 // restoreFar brings back the inbox of a key whose source is elsewhere, without
 // what it held: the source sends that again.
-func (b *edge) restoreFar(r *EntryRecord) {
+func (b *edge) restoreFar(r *api.EntryRecord) {
 	s := b.sessionOf(r.Key)
 	if s == nil || b.far[r.Handle] != nil || b.inboxOf(r.Key) != nil {
 		return

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/base"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
@@ -18,7 +19,7 @@ import (
 const outPeriods = 3
 
 // roster returns a source broker's roster, a new one if need be.
-func (b *edge) roster(id BrokerID) *roster {
+func (b *edge) roster(id api.BrokerID) *roster {
 	if b.rosters[id] == nil {
 		b.rosters[id] = newRoster(id)
 	}
@@ -27,7 +28,7 @@ func (b *edge) roster(id BrokerID) *roster {
 
 // use counts an inbox of a key of a source broker, whose robots are watched
 // while there are such.
-func (b *edge) use(id BrokerID) {
+func (b *edge) use(id api.BrokerID) {
 	v := b.roster(id)
 	if v.users++; v.users == 1 {
 		v.missed, v.out, v.stale = 0, false, true
@@ -37,7 +38,7 @@ func (b *edge) use(id BrokerID) {
 	}
 }
 
-func (b *edge) unuse(id BrokerID) {
+func (b *edge) unuse(id api.BrokerID) {
 	if v := b.rosters[id]; v != nil {
 		v.users--
 	}
@@ -45,7 +46,7 @@ func (b *edge) unuse(id BrokerID) {
 
 func (b *edge) watch(v *roster) {
 	if b.network.Reaches(v.broker) {
-		m := &Watch{Version: v.version, Asked: v.asked}
+		m := &api.Watch{Version: v.version, Asked: v.asked}
 		if v.guessed {
 			m.Version = 0
 		}
@@ -73,7 +74,7 @@ func (b *edge) passRosters() {
 				b.guessRoster(v)
 			}
 			v.out, v.stale = true, false
-			v.heard = max(v.heard, b.now-Instant(v.missed+1)*Instant(b.cfg.Heartbeat))
+			v.heard = max(v.heard, b.now-api.Instant(v.missed+1)*api.Instant(b.cfg.Heartbeat))
 			b.tellReach(v)
 			b.registry.askOthers(id, v.version)
 		}
@@ -84,9 +85,9 @@ func (b *edge) passRosters() {
 
 // OnAskOther answers with what is known of another source broker's robots, if that is
 // newer than what whoever asks knows.
-func (b *edge) OnAskOther(from BrokerID, ask *Watch) {
+func (b *edge) OnAskOther(from api.BrokerID, ask *api.Watch) {
 	if v := b.rosters[ask.Of]; v != nil && !v.guessed && v.version > ask.Version && ask.Of != b.cfg.ID {
-		m := &Robots{Of: ask.Of, Version: v.version, Whole: true}
+		m := &api.Robots{Of: ask.Of, Version: v.version, Whole: true}
 		for _, name := range v.names {
 			m.Robots = append(m.Robots, *v.robots[name])
 		}
@@ -96,7 +97,7 @@ func (b *edge) OnAskOther(from BrokerID, ask *Watch) {
 
 // onOther takes what another broker knows of the robots of a source broker that does
 // not answer, if that is newer than what is known here.
-func (b *edge) onOther(m *Robots) {
+func (b *edge) onOther(m *api.Robots) {
 	v := b.rosterFor(m.Of, m)
 	switch {
 	case v == nil || m.Version <= v.version:
@@ -124,7 +125,7 @@ func (b *edge) watchAgain() {
 // was out of reach: then it has to say itself that it is back, since the bulletin may
 // be of an earlier life. It also has to say itself that its version has decreased, since
 // its answers can overtake its bulletin.
-func (b *edge) onKnown(id BrokerID, m *Robots) {
+func (b *edge) onKnown(id api.BrokerID, m *api.Robots) {
 	if v := b.rosters[id]; v != nil && v.heardOf() && m.Version >= v.version {
 		b.OnRobots(id, m)
 	} else if v != nil && v.out {
@@ -133,7 +134,7 @@ func (b *edge) onKnown(id BrokerID, m *Robots) {
 }
 
 // OnRobots takes what a source broker says of its robots.
-func (b *edge) OnRobots(from BrokerID, m *Robots) {
+func (b *edge) OnRobots(from api.BrokerID, m *api.Robots) {
 	if m.Of != "" {
 		b.onOther(m)
 		return
@@ -189,7 +190,7 @@ func (b *edge) hasVersion(v *roster, version uint64) bool {
 // if there is none and the word is not of all of them. What is heard is kept, whether
 // a client needs it now or not: this edge asked for a client that has left, or in an
 // earlier life, and another edge may ask for what this one has heard.
-func (b *edge) rosterFor(id BrokerID, m *Robots) *roster {
+func (b *edge) rosterFor(id api.BrokerID, m *api.Robots) *roster {
 	v := b.rosters[id]
 	if v == nil && (m.Whole || m.From == 0) && b.network.Knows(id) {
 		v = b.roster(id)
@@ -197,7 +198,7 @@ func (b *edge) rosterFor(id BrokerID, m *Robots) *roster {
 	return v
 }
 
-func (b *edge) updateRoster(v *roster, m *Robots) {
+func (b *edge) updateRoster(v *roster, m *api.Robots) {
 	v.version = m.Version
 	named := map[string]bool{}
 	var all []reconcile.Event
@@ -229,7 +230,7 @@ func (b *edge) removeUnnamed(v *roster, named map[string]bool) (events []reconci
 		robot, device := protocol.SplitAwayName(name)
 		isReported := old.Removed || old.Left || device != "" && !named[robot]
 		if !isReported {
-			events = appendEvents(events, &Availability{Robot: name, Since: b.now, Changed: v.version, Gone: v.version}, old)
+			events = appendEvents(events, &api.Availability{Robot: name, Since: b.now, Changed: v.version, Gone: v.version}, old)
 		}
 		return true
 	})
@@ -238,7 +239,7 @@ func (b *edge) removeUnnamed(v *roster, named map[string]bool) (events []reconci
 
 // beginRoster takes the first word of a source broker's robots since the roster
 // came into use.
-func (b *edge) beginRoster(v *roster, m *Robots) {
+func (b *edge) beginRoster(v *roster, m *api.Robots) {
 	v.stale = false
 	v.replace(m)
 	b.keepRoster(v, m)
@@ -263,17 +264,17 @@ func (b *edge) tellReach(v *roster) {
 }
 
 // follows reports whether a client is told of a broker's robots.
-func (s *session) follows(b *edge, id BrokerID) bool {
+func (s *session) follows(b *edge, id api.BrokerID) bool {
 	return id == b.cfg.ID || s.hasKeyAt(id) || s.watched(id) != 0
 }
 
-func (s *session) hasKeyAt(id BrokerID) bool {
+func (s *session) hasKeyAt(id api.BrokerID) bool {
 	return slices.ContainsFunc(s.inboxes, func(in *inbox) bool { return in.key.Source == id })
 }
 
 // watched returns the stamp with which a client's belief names a broker, or 0.
-func (s *session) watched(id BrokerID) Stamp {
-	if at := slices.IndexFunc(s.watches, func(w SourceBroker) bool { return w.Broker == id }); at >= 0 {
+func (s *session) watched(id api.BrokerID) api.Stamp {
+	if at := slices.IndexFunc(s.watches, func(w api.SourceBroker) bool { return w.Broker == id }); at >= 0 {
 		return s.watches[at].Stamp
 	}
 	return 0
@@ -300,11 +301,11 @@ func (b *edge) rostersOf(s *session) iter.Seq[*roster] {
 }
 
 // wordOf returns the word by which a client knows a source broker.
-func (b *edge) wordOf(s *session, id BrokerID) (word string) {
+func (b *edge) wordOf(s *session, id api.BrokerID) (word string) {
 	if id == b.cfg.ID {
-		word = SourceWord(id, b.source.present())
+		word = api.SourceWord(id, b.source.present())
 	} else if stamp := s.watched(id); stamp != 0 {
-		word = SourceWord(id, stamp)
+		word = api.SourceWord(id, stamp)
 	}
 	for _, in := range s.inboxes {
 		if in.key.Source == id && (word == "" || !in.ended) {
@@ -323,19 +324,19 @@ type keptRoster struct {
 
 // keepRoster stores what a message has changed. Robots of a fleet need none: another
 // broker tells of them.
-func (b *edge) keepRoster(v *roster, m *Robots) {
+func (b *edge) keepRoster(v *roster, m *api.Robots) {
 	if v.guessed = false; v.version < v.kept.version { // hearsay from before
 		return
 	}
 	for i := range m.Robots {
 		if robot, device := protocol.SplitAwayName(m.Robots[i].Robot); device == "" && m.Robots[i].Turn == 0 && !v.kept.robots[robot] {
-			b.keep(v, &ToldRecord{Source: v.broker, Robot: robot, Away: true})
+			b.keep(v, &api.ToldRecord{Source: v.broker, Robot: robot, Away: true})
 		}
 	}
 	if m.Whole {
 		for _, robot := range base.SortedKeys(v.kept.robots) {
 			if v.robots[robot] == nil {
-				b.keep(v, &ToldRecord{Source: v.broker, Robot: robot})
+				b.keep(v, &api.ToldRecord{Source: v.broker, Robot: robot})
 			}
 		}
 	}
@@ -344,22 +345,22 @@ func (b *edge) keepRoster(v *roster, m *Robots) {
 		version = 0
 	}
 	if version != v.kept.version {
-		b.keep(v, &ToldRecord{Source: v.broker, Version: version})
+		b.keep(v, &api.ToldRecord{Source: v.broker, Version: version})
 	}
 }
 
 // dropRoster forgets a roster, in the store too.
 func (b *edge) dropRoster(v *roster) {
 	delete(b.rosters, v.broker)
-	b.keepRoster(&roster{broker: v.broker, version: v.kept.version, kept: v.kept}, &Robots{Whole: true})
+	b.keepRoster(&roster{broker: v.broker, version: v.kept.version, kept: v.kept}, &api.Robots{Whole: true})
 }
 
-func (b *edge) keep(v *roster, r *ToldRecord) {
+func (b *edge) keep(v *roster, r *api.ToldRecord) {
 	v.kept.take(r)
 	b.record(r)
 }
 
-func (k *keptRoster) take(r *ToldRecord) {
+func (k *keptRoster) take(r *api.ToldRecord) {
 	switch {
 	case r.Robot == "":
 		k.version = r.Version
@@ -376,8 +377,8 @@ func (k *keptRoster) take(r *ToldRecord) {
 // only while its broker is out of reach.
 func (b *edge) guessRoster(v *roster) {
 	v.version, v.guessed = v.kept.version, true
-	v.heard = b.now - Instant(v.missed)*Instant(b.cfg.Heartbeat)
+	v.heard = b.now - api.Instant(v.missed)*api.Instant(b.cfg.Heartbeat)
 	for _, robot := range base.SortedKeys(v.kept.robots) {
-		v.put(&Availability{Robot: robot, Since: v.heard})
+		v.put(&api.Availability{Robot: robot, Since: v.heard})
 	}
 }

@@ -31,50 +31,50 @@ const maxSources = 4096
 
 // session is a client's life, at the broker that is its edge.
 type session struct {
-	client    string  // its word: see clientWord
-	anonymous bool    // without id: it ends with its connection, and is not stored
-	fresh     bool    // it began here, and the broker has not started again since
-	began     Instant // to be kept here
-	settled   bool    // the registry has let it in
-	claims    bool    // and knows its client as the one that has the id
-	lost      uint64  // numbers in the gaps that its client was sent
-	birth     Session
-	epoch     Epoch    // the newest attachment, and the revision of the set
-	conn      *conn    // nil: absent
-	seen      Instant  // when it was last here, while it is absent
-	linger    Duration // of its last hello; not stored, since the broker's own time bounds it
+	client    string      // its word: see clientWord
+	anonymous bool        // without id: it ends with its connection, and is not stored
+	fresh     bool        // it began here, and the broker has not started again since
+	began     api.Instant // to be kept here
+	settled   bool        // the registry has let it in
+	claims    bool        // and knows its client as the one that has the id
+	lost      uint64      // numbers in the gaps that its client was sent
+	birth     api.Session
+	epoch     api.Epoch    // the newest attachment, and the revision of the set
+	conn      *conn        // nil: absent
+	seen      api.Instant  // when it was last here, while it is absent
+	linger    api.Duration // of its last hello; not stored, since the broker's own time bounds it
 	*set
 	inboxes []*inbox // by key
 	local   *inbox   // of the live key at this source broker; nil if there is none
 	unanswered
 
-	unsure    bool    // a store that lost its end had it: its set may be an old one
-	endedAt   Epoch   // of the last end of a subscription here
-	elsewhere Instant // L4: since when the client is known to be attached elsewhere; 0: it is not
-	newest    uint64  // the newest attachment known then
-	lookup    Hash    // the set that the registry was last asked about
-	lookedUp  bool    // and it has answered
-	answer    uint64  // with this version
+	unsure    bool        // a store that lost its end had it: its set may be an old one
+	endedAt   api.Epoch   // of the last end of a subscription here
+	elsewhere api.Instant // L4: since when the client is known to be attached elsewhere; 0: it is not
+	newest    uint64      // the newest attachment known then
+	lookup    api.Hash    // the set that the registry was last asked about
+	lookedUp  bool        // and it has answered
+	answer    uint64      // with this version
 
-	newestEdge BrokerID // where the newest attachment is
-	came       uint64   // the attachment under which it came from another edge
-	greeted    bool     // it has said hello to this process
+	newestEdge api.BrokerID // where the newest attachment is
+	came       uint64       // the attachment under which it came from another edge
+	greeted    bool         // it has said hello to this process
 	beliefs
 
 	// tested is, by source broker, the newest set of which it has been heard that
 	// readings are tested by it, or by a later one.
-	tested smallmap.Map[BrokerID, Epoch]
+	tested smallmap.Map[api.BrokerID, api.Epoch]
 }
 
 // conn is a client's connection that has said hello.
 type conn struct {
-	id       Conn
+	id       api.Conn
 	session  *session
 	rights   *rights
-	welcomed bool    // it has had its welcome
-	window   int     // notifications of a source that go out unacknowledged
-	ready    bool    // all that hello listed has had its subscribed: notifications may go
-	heard    Instant // when it last said something
+	welcomed bool        // it has had its welcome
+	window   int         // notifications of a source that go out unacknowledged
+	ready    bool        // all that hello listed has had its subscribed: notifications may go
+	heard    api.Instant // when it last said something
 
 }
 
@@ -94,7 +94,7 @@ func checkID(what, id string) string {
 }
 
 // attached returns the session of a connection, or answers that there is none.
-func (b *edge) attached(c Conn, id string) *session {
+func (b *edge) attached(c api.Conn, id string) *session {
 	if conn := b.conns[c]; conn != nil {
 		conn.heard = b.now
 		return conn.session
@@ -104,7 +104,7 @@ func (b *edge) attached(c Conn, id string) *session {
 }
 
 // ClientOn returns who has said hello on a connection.
-func (b *edge) ClientOn(c Conn) (client string, attachment uint64, anonymous, ok bool) {
+func (b *edge) ClientOn(c api.Conn) (client string, attachment uint64, anonymous, ok bool) {
 	conn := b.conns[c]
 	if conn == nil {
 		return "", 0, false, false
@@ -113,7 +113,7 @@ func (b *edge) ClientOn(c Conn) (client string, attachment uint64, anonymous, ok
 }
 
 // Subscription returns a subscription of the client on conn, to merge an update with.
-func (b *Broker) Subscription(c Conn, id string) (*Subscription, bool) {
+func (b *Broker) Subscription(c api.Conn, id string) (*api.Subscription, bool) {
 	if conn := b.edge.conns[c]; conn != nil {
 		if sub := conn.session.subs[id]; sub != nil {
 			return sub.Subscription, true
@@ -123,7 +123,7 @@ func (b *Broker) Subscription(c Conn, id string) (*Subscription, bool) {
 }
 
 // disconnected leaves the session without its client, or ends it.
-func (b *edge) disconnected(in *Disconnected) {
+func (b *edge) disconnected(in *api.Disconnected) {
 	conn := b.conns[in.Conn]
 	if conn == nil {
 		return
@@ -177,7 +177,7 @@ func (b *edge) dropSession(s *session) {
 	at, _ := slices.BinarySearchFunc(b.order, s.client, bySession)
 	b.order = slices.Delete(b.order, at, at+1)
 	if !s.anonymous {
-		b.record(&SessionEnded{Client: s.client})
+		b.record(&api.SessionEnded{Client: s.client})
 	}
 }
 
@@ -185,12 +185,12 @@ func bySession(s *session, client string) int { return cmp.Compare(s.client, cli
 
 func (b *edge) recordSession(s *session) {
 	if !s.anonymous {
-		b.record(&SessionRecord{Client: s.client, Session: s.birth, Epoch: s.epoch, Unsure: s.unsure})
+		b.record(&api.SessionRecord{Client: s.client, Session: s.birth, Epoch: s.epoch, Unsure: s.unsure})
 	}
 }
 
 // newSession begins to keep a client.
-func (b *edge) newSession(client string, birth Session, epoch Epoch) *session {
+func (b *edge) newSession(client string, birth api.Session, epoch api.Epoch) *session {
 	s := &session{client: client, birth: birth, epoch: epoch, began: b.now, seen: b.now, set: newSet()}
 	b.sessions[client] = s
 	b.usage.sessions++
@@ -201,7 +201,7 @@ func (b *edge) newSession(client string, birth Session, epoch Epoch) *session {
 }
 
 // ClientAt returns the Key.Client of a connection's client, or "" if it has no session.
-func (b *Broker) ClientAt(c Conn) string {
+func (b *Broker) ClientAt(c api.Conn) string {
 	if conn := b.edge.conns[c]; conn != nil {
 		return conn.session.client
 	}

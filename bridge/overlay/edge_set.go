@@ -32,7 +32,7 @@ func (b *edge) reviseSet(s *session) uint64 {
 
 // addSub puts a subscription into the set, in the place of one of the same id
 // that it updates.
-func (b *edge) addSub(s *session, subscription *Subscription, hash Hash, revision uint64) *sub {
+func (b *edge) addSub(s *session, subscription *api.Subscription, hash api.Hash, revision uint64) *sub {
 	old := s.subs[subscription.ID]
 	added := b.putSub(s.set, subscription, hash, revision)
 	if old == nil {
@@ -42,7 +42,7 @@ func (b *edge) addSub(s *session, subscription *Subscription, hash Hash, revisio
 		reconcile.Repeat(&s.belief, old.ID)
 	}
 	if !s.anonymous {
-		b.record(&SubscriptionRecord{Client: s.client, Born: added.born, Subscription: subscription})
+		b.record(&api.SubscriptionRecord{Client: s.client, Born: added.born, Subscription: subscription})
 	}
 	return added
 }
@@ -58,11 +58,11 @@ func (b *edge) endSub(s *session, old *sub) {
 		s.removePending(s.pending[old.ID][0])
 	}
 	if !s.anonymous {
-		b.record(&SubscriptionEnded{Client: s.client, ID: old.ID})
+		b.record(&api.SubscriptionEnded{Client: s.client, ID: old.ID})
 	}
 }
 
-func (b *edge) subscribe(in *Subscribe) {
+func (b *edge) subscribe(in *api.Subscribe) {
 	id := in.Subscription.ID
 	s := b.attached(in.Conn, id)
 	if s == nil {
@@ -93,7 +93,7 @@ func (b *edge) subscribe(in *Subscribe) {
 
 // refused refuses a subscription for which the limits leave no room. It comes
 // in place of an old one, if that is not nil.
-func (b *edge) refused(s *session, c Conn, sub *Subscription, old *sub) bool {
+func (b *edge) refused(s *session, c api.Conn, sub *api.Subscription, old *sub) bool {
 	var more usage
 	more.count(sub, 1)
 	if old != nil {
@@ -111,7 +111,7 @@ func (b *edge) refused(s *session, c Conn, sub *Subscription, old *sub) bool {
 }
 
 // busy refuses a change while more than a set's worth of them waits for the matcher.
-func (b *edge) busy(s *session, c Conn, id string) bool {
+func (b *edge) busy(s *session, c api.Conn, id string) bool {
 	if s.pendingCount < b.cfg.Subscriptions+1000 {
 		return false
 	}
@@ -119,7 +119,7 @@ func (b *edge) busy(s *session, c Conn, id string) bool {
 	return true
 }
 
-func (b *edge) update(in *Update) {
+func (b *edge) update(in *api.Update) {
 	id := in.Subscription.ID
 	s := b.attached(in.Conn, id)
 	if s == nil {
@@ -148,7 +148,7 @@ func (b *edge) update(in *Update) {
 	b.changeSet(s, before, nil, []*sub{added}, []*sub{added}, false)
 }
 
-func (b *edge) unsubscribe(in *Unsubscribe) {
+func (b *edge) unsubscribe(in *api.Unsubscribe) {
 	s := b.attached(in.Conn, in.ID)
 	if s == nil {
 		return
@@ -171,7 +171,7 @@ func (b *edge) unsubscribe(in *Unsubscribe) {
 // changeSet brings a change of a session's set to the source brokers (S3, S7)
 // and sees that subscribed follows for those to be told. What hello changes
 // has gone to those elsewhere.
-func (b *edge) changeSet(s *session, before Hash, drop []string, put, tell []*sub, hello bool) {
+func (b *edge) changeSet(s *session, before api.Hash, drop []string, put, tell []*sub, hello bool) {
 	away := b.networked && b.registry.away()
 	for _, sub := range tell {
 		p := &pending{id: sub.ID, set: s.hash, hello: hello, fresh: !hello && (s.selectors.Uses(sub.selector) == 1 || sub.Compares), since: b.now}
@@ -198,11 +198,11 @@ func (b *edge) changeSet(s *session, before Hash, drop []string, put, tell []*su
 
 // changeElsewhere brings a change of the set to the other source brokers that
 // the session has keys to, and asks the registry for more.
-func (b *edge) changeElsewhere(s *session, before Hash, drop []string, put []*sub) {
-	var c *SetChange
-	var missing *Missing
-	if slices.ContainsFunc(put, func(sub *sub) bool { return sub.since != Epoch{} }) {
-		missing = &Missing{} // as in beginFar: an older edge may have brought an equal set
+func (b *edge) changeElsewhere(s *session, before api.Hash, drop []string, put []*sub) {
+	var c *api.SetChange
+	var missing *api.Missing
+	if slices.ContainsFunc(put, func(sub *sub) bool { return sub.since != api.Epoch{} }) {
+		missing = &api.Missing{} // as in beginFar: an older edge may have brought an equal set
 	}
 	for _, in := range slices.Clone(s.inboxes) {
 		if in.far != nil && !in.ended {
@@ -296,23 +296,23 @@ func (b *edge) tellFailed(s *session, sub *sub, message *protocol.Error) {
 }
 
 // heardOf takes note that a source broker tests readings by a set, or by a later one.
-func (s *session) heardOf(source BrokerID, set Epoch) {
+func (s *session) heardOf(source api.BrokerID, set api.Epoch) {
 	smallmap.Put(&s.tested, source, api.Later(smallmap.Get(&s.tested, source), set))
 }
 
 // unheard reports whether a source broker that tests by a set may not have heard that
 // the subscription is another one than before.
-func (s *sub) unheard(tested Epoch) bool { return s.began().Compare(tested) > 0 }
+func (s *sub) unheard(tested api.Epoch) bool { return s.began().Compare(tested) > 0 }
 
 // anyUnheard reports whether some subscription, of any trigger, may have begun after the
 // last set that a source broker has heard of.
-func (s *session) anyUnheard(source BrokerID) bool {
+func (s *session) anyUnheard(source api.BrokerID) bool {
 	tested := smallmap.Get(&s.tested, source)
 	return s.anySub(func(sub *sub) bool { return sub.since.Compare(tested) > 0 })
 }
 
 // unaware returns a source broker in use that may not have heard so; "" if there is none.
-func (s *session) unaware(sub *sub) BrokerID {
+func (s *session) unaware(sub *sub) api.BrokerID {
 	for _, in := range s.inboxes {
 		if in.far != nil && !in.ended && sub.unheard(smallmap.Get(&s.tested, in.key.Source)) {
 			return in.key.Source

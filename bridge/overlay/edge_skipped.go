@@ -19,7 +19,7 @@ const (
 )
 
 // seenAt returns what a client keeps of a source's events up to a version.
-func (s *session) seenAt(id BrokerID, version uint64) protocol.Versions {
+func (s *session) seenAt(id api.BrokerID, version uint64) protocol.Versions {
 	seen, f := protocol.Versions{string(id): version}, s.feed(id)
 	var now reconcile.Range
 	if in := s.follower(id); in != nil && in.sent() > in.told {
@@ -33,7 +33,7 @@ func (s *session) seenAt(id BrokerID, version uint64) protocol.Versions {
 }
 
 // readSkipped takes the range of a source from a hello.
-func readSkipped(seen protocol.Versions, id BrokerID) (r reconcile.Range) {
+func readSkipped(seen protocol.Versions, id api.BrokerID) (r reconcile.Range) {
 	if from, to := seen[skippedFrom+string(id)], seen[skippedTo+string(id)]; 0 < from && from < to {
 		r = reconcile.Range{From: from, To: to}
 	}

@@ -1,19 +1,22 @@
 package overlay
 
-import "callboard/bridge/overlay/internal/reconcile"
+import (
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/internal/reconcile"
+)
 
 // snapshot tracks whether an inbox of a remote source knows the source's states and its
 // last number. It stops knowing them when it resumes, renews or meets a gap, and asks
 // (Recall) once reconciling needs them.
 type snapshot struct {
 	stale  bool
-	empty  bool    // it became stale with no change subscription, so no state is missing
-	since  Epoch   // answers to older questions do not count
-	hole   uint64  // nor do those that end before this number
-	roster uint64  // nor those from before this version of the roster, which has overtaken them
-	after  uint64  // parts up to this number have arrived
-	last   uint64  // the source's last number, by its latest answer
-	asked  Instant // the period of the latest question
+	empty  bool        // it became stale with no change subscription, so no state is missing
+	since  api.Epoch   // answers to older questions do not count
+	hole   uint64      // nor do those that end before this number
+	roster uint64      // nor those from before this version of the roster, which has overtaken them
+	after  uint64      // parts up to this number have arrived
+	last   uint64      // the source's last number, by its latest answer
+	asked  api.Instant // the period of the latest question
 }
 
 // outdate notes that an inbox may have missed states.
@@ -50,13 +53,13 @@ func (b *edge) recall(in *inbox) bool {
 	p := &in.far.snapshot
 	if p.stale && p.asked < b.period && b.network.Reaches(in.key.Source) {
 		p.asked = b.period
-		b.network.Route(in.key.Source, &Recall{Key: in.key, Epoch: in.session.epoch, After: p.after})
+		b.network.Route(in.key.Source, &api.Recall{Key: in.key, Epoch: in.session.epoch, After: p.after})
 	}
 	return !p.stale
 }
 
 // OnRecalled takes a part of a snapshot.
-func (b *edge) OnRecalled(m *Recalled) {
+func (b *edge) OnRecalled(m *api.Recalled) {
 	in := b.inboxOf(m.Asked.Key)
 	if in == nil || in.far == nil {
 		return

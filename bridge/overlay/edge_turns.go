@@ -13,7 +13,7 @@ import (
 // sequences. They reach a client in the order of their turns.
 
 // later returns the entry with a robot's latest turn, if that is after t; else nil.
-func (b *edge) later(s *session, robot string, t Turn) (latest *Availability) {
+func (b *edge) later(s *session, robot string, t api.Turn) (latest *api.Availability) {
 	if t == 0 {
 		return nil
 	}
@@ -26,7 +26,7 @@ func (b *edge) later(s *session, robot string, t Turn) (latest *Availability) {
 }
 
 // hearFrom notes the broker that reads a robot. One that has moved there was away in between.
-func (b *edge) hearFrom(s *session, v *roster, robot string, t Turn) {
+func (b *edge) hearFrom(s *session, v *roster, robot string, t api.Turn) {
 	if before := reconcile.Source(&s.belief, robot); t != 0 && before != v.broker && before != "" {
 		old, since := v, b.now
 		if s.follows(b, before) {
@@ -41,7 +41,7 @@ func (b *edge) hearFrom(s *session, v *roster, robot string, t Turn) {
 	}
 	if reconcile.SetSource(&s.belief, robot, v.broker); t > s.turns[robot] {
 		if s.turns == nil {
-			s.turns = map[string]Turn{}
+			s.turns = map[string]api.Turn{}
 		}
 		s.turns[robot] = t
 	}
@@ -49,7 +49,7 @@ func (b *edge) hearFrom(s *session, v *roster, robot string, t Turn) {
 
 // inTurn decides on an inbox's next reading, which has a turn. It waits for readings of
 // earlier turns, and is late if the client has had a later one.
-func (b *edge) inTurn(in *inbox, r *Reading) (wait, late bool) {
+func (b *edge) inTurn(in *inbox, r *api.Reading) (wait, late bool) {
 	s := in.session
 	had, known := s.turns[r.Robot]
 	if believed := reconcile.Source(&s.belief, r.Robot); !known && believed != "" && believed != in.key.Source {
@@ -85,9 +85,9 @@ func (b *edge) inTurn(in *inbox, r *Reading) (wait, late bool) {
 
 // awaitsSources reports whether a source that a returning client has never heard of may hold an
 // earlier turn than r's. The registry or the client's previous edge names it soon, if at all.
-func (b *edge) awaitsSources(s *session, r *Reading) bool {
+func (b *edge) awaitsSources(s *session, r *api.Reading) bool {
 	believed := reconcile.Source(&s.belief, r.Robot)
-	if !b.networked || believed == "" || b.now >= s.helloAt+Instant(b.cfg.Heartbeat) {
+	if !b.networked || believed == "" || b.now >= s.helloAt+api.Instant(b.cfg.Heartbeat) {
 		return false
 	}
 	had := s.turns[r.Robot]
@@ -99,7 +99,7 @@ func (b *edge) awaitsSources(s *session, r *Reading) bool {
 
 // lastTurnAt returns the latest turn of which the client can have had readings from a source.
 // The robot may have left that source and returned while the client was absent.
-func (s *session) lastTurnAt(v *roster, a *Availability) Turn {
+func (s *session) lastTurnAt(v *roster, a *api.Availability) api.Turn {
 	if seen := s.feed(v.broker).Hello; seen != 0 && seen < a.Regained {
 		return a.Prior
 	}
@@ -107,7 +107,7 @@ func (s *session) lastTurnAt(v *roster, a *Availability) Turn {
 }
 
 // mayBringEarlier reports whether readings of a robot's turns before r's may be in flight to an inbox.
-func (b *edge) mayBringEarlier(in *inbox, r *Reading) bool {
+func (b *edge) mayBringEarlier(in *inbox, r *api.Reading) bool {
 	if !b.expects(in) || slices.ContainsFunc(in.buf.Items[in.buf.Next:], func(it buffer.Item) bool {
 		return it.Reading != nil && it.Reading.Robot == r.Robot && it.Reading.Turn > r.Turn
 	}) {
@@ -124,7 +124,7 @@ func (b *edge) mayBringEarlier(in *inbox, r *Reading) bool {
 // sendEarlier sends the readings of a robot's earlier turns from the session's other inboxes.
 // It reports whether that is done. Of an inbox that waits itself only the next item counts,
 // so no two wait for each other.
-func (b *edge) sendEarlier(in *inbox, r *Reading) bool {
+func (b *edge) sendEarlier(in *inbox, r *api.Reading) bool {
 	s := in.session
 	waits := func(other *inbox) bool {
 		if other != in && b.mayBringEarlier(other, r) {
@@ -153,7 +153,7 @@ func (b *edge) sendEarlier(in *inbox, r *Reading) bool {
 // reconciled anyway. For anything else the client gets a gap.
 func (b *edge) dropLate(in *inbox) {
 	if slices.ContainsFunc(in.buf.Items[in.buf.Next].Names, func(n protocol.Matched) bool { return !hasState(n) }) {
-		b.giveUp(in.sequence, WhyExpired)
+		b.giveUp(in.sequence, api.WhyExpired)
 	} else {
 		b.pass(in.sequence, in.buf.Next)
 	}

@@ -11,7 +11,7 @@ import (
 // therefore follows every broker that reads a position, and gets the events of all robots.
 
 // neighboursWant finds those brokers in the registry. No subscription has its empty id.
-var neighboursWant = Want{Needs: [][]string{{"position2d", "position3d"}}}
+var neighboursWant = api.Want{Needs: [][]string{{"position2d", "position3d"}}}
 
 // hasNeighbour reports whether a subscription of the set may count the robot as a neighbour.
 func (s *set) hasNeighbour(r *robot) bool {
@@ -20,10 +20,10 @@ func (s *set) hasNeighbour(r *robot) bool {
 
 // PoseSubscription returns the subscription by which a broker asks the others for the poses of
 // a world, from after a reading time in µs. It matches no reading.
-func PoseSubscription(broker BrokerID, world string, after int64) *Subscription {
-	s := &Subscription{
+func PoseSubscription(broker api.BrokerID, world string, after int64) *api.Subscription {
+	s := &api.Subscription{
 		Needs:    neighboursWant.Needs,
-		Requires: []Requirement{{Name: "world", Texts: []string{world}}},
+		Requires: []api.Requirement{{Name: "world", Texts: []string{world}}},
 		Poses:    &api.PoseRequest{Broker: broker, World: world, After: after},
 	}
 	s.ID, s.Condition = "poses", "false"
@@ -32,7 +32,7 @@ func PoseSubscription(broker BrokerID, world string, after int64) *Subscription 
 
 // ValueSubscription is PoseSubscription with the arguments of fleet functions. It also asks the
 // brokers whose robots have no position.
-func ValueSubscription(broker BrokerID, world string, after int64, arguments string) *Subscription {
+func ValueSubscription(broker api.BrokerID, world string, after int64, arguments string) *api.Subscription {
 	s := PoseSubscription(broker, world, after)
 	if arguments != "" {
 		s.Needs = nil

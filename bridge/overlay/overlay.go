@@ -30,14 +30,14 @@ type Broker struct {
 	network  *network.Network
 	registry brokersRegistry
 	tasks    *tasks.Tasks
-	strained Instant // until when nothing more can give way
+	strained api.Instant // until when nothing more can give way
 }
 
 // WindowBytes returns how many bytes may be unacknowledged at most, where an inbox holds so many.
 func WindowBytes(inbox int) int { return max(1, min(api.MaxWindowBytes, inbox/2)) }
 
 // New makes a broker that waits for Restore and Start.
-func New(cfg Config) (*Broker, error) {
+func New(cfg api.Config) (*Broker, error) {
 	if err := api.CompleteConfig(&cfg); err != nil {
 		return nil, err
 	}
@@ -50,28 +50,28 @@ func New(cfg Config) (*Broker, error) {
 			windowBytes:  min(cfg.WindowBytes, WindowBytes(cfg.Inbox.Bytes)),
 			sessions:     map[string]*session{},
 			ids:          map[string][]*session{},
-			conns:        map[Conn]*conn{},
-			far:          map[Handle]*inbox{},
-			rosters:      map[BrokerID]*roster{},
-			excusedSince: map[BrokerID]Instant{},
+			conns:        map[api.Conn]*conn{},
+			far:          map[api.Handle]*inbox{},
+			rosters:      map[api.BrokerID]*roster{},
+			excusedSince: map[api.BrokerID]api.Instant{},
 		},
 		source: &source{
 			step:      s,
-			entries:   map[Handle]*entry{},
-			keys:      map[Key]*entry{},
-			homes:     map[Key]*entry{},
+			entries:   map[api.Handle]*entry{},
+			keys:      map[api.Key]*entry{},
+			homes:     map[api.Key]*entry{},
 			robots:    robots{named: map[string]*robot{}, version: 1},
-			claimed:   map[string]Instant{},
+			claimed:   map[string]api.Instant{},
 			own:       *newRoster(cfg.ID),
-			watchers:  map[BrokerID]*watcher{},
-			histories: map[Handle]reconcile.History{},
-			foreign:   map[BrokerID]Stamp{},
+			watchers:  map[api.BrokerID]*watcher{},
+			histories: map[api.Handle]reconcile.History{},
+			foreign:   map[api.BrokerID]api.Stamp{},
 		},
 		network: network.New(s.env()),
 	}
 	b.source.own.users = 1 // for good
 	b.edge.rosters[cfg.ID] = &b.source.own
-	if cfg.Mode == ModeEvery {
+	if cfg.Mode == api.ModeEvery {
 		r := newFlooded(s)
 		r.edge, r.source, r.network = b.edge, b.source, b.network
 		b.registry = r
@@ -89,18 +89,18 @@ func New(cfg Config) (*Broker, error) {
 
 // Step takes in what happened at the time now. Before Start only Restore and
 // Reconfigure have an effect, after it Restore has none.
-func (b *Broker) Step(now Instant, in Input) {
+func (b *Broker) Step(now api.Instant, in api.Input) {
 	b.begin()
 	b.now = max(b.now, now)
 	switch in := in.(type) {
-	case *Restore:
+	case *api.Restore:
 		if !b.started {
 			b.restore(in.Records)
 		}
 		return
-	case *Reconfigure:
+	case *api.Reconfigure:
 		api.ApplyReconfigure(&b.cfg, in)
-	case *Start:
+	case *api.Start:
 		if !b.started {
 			b.start(in)
 			b.relieve()
@@ -126,47 +126,47 @@ func (b *Broker) Step(now Instant, in Input) {
 	b.network.Flush()
 }
 
-func (b *Broker) do(in Input) {
+func (b *Broker) do(in api.Input) {
 	switch in := in.(type) {
-	case *Matched:
+	case *api.Matched:
 		b.source.matched(in)
-	case *Ack:
+	case *api.Ack:
 		b.edge.ack(in)
-	case *Hello:
+	case *api.Hello:
 		b.edge.hello(in)
 		b.tasks.Do(in)
-	case *Subscribe:
+	case *api.Subscribe:
 		b.edge.subscribe(in)
-	case *Update:
+	case *api.Update:
 		b.edge.update(in)
-	case *Unsubscribe:
+	case *api.Unsubscribe:
 		b.edge.unsubscribe(in)
-	case *Disconnected:
+	case *api.Disconnected:
 		b.tasks.Do(in)
 		b.edge.disconnected(in)
-	case *Installed:
+	case *api.Installed:
 		b.source.installed(in)
-	case *Advertise:
+	case *api.Advertise:
 		b.source.advertise(in)
-	case *Withdraw:
+	case *api.Withdraw:
 		b.source.withdraw(in)
-	case *RobotState:
+	case *api.RobotState:
 		b.source.robotState(in)
-	case *RunFailed:
+	case *api.RunFailed:
 		b.source.runFailed(in)
-	case *TestsSkipped:
+	case *api.TestsSkipped:
 		b.source.testsSkipped(in)
-	case *FrameReceived:
+	case *api.FrameReceived:
 		b.network.FrameReceived(in)
-	case *Ask:
+	case *api.Ask:
 		b.network.Ask(in)
-	case *Answer:
-		b.network.Route(in.From, &CallAnswer{Number: in.Call, Body: in.Body, Code: in.Code, Message: in.Message})
-	case *LinkUp:
+	case *api.Answer:
+		b.network.Route(in.From, &api.CallAnswer{Number: in.Call, Body: in.Body, Code: in.Code, Message: in.Message})
+	case *api.LinkUp:
 		b.network.LinkUp(in)
-	case *LinkDown:
+	case *api.LinkDown:
 		b.network.LinkDown(in)
-	case *LinkCosts:
+	case *api.LinkCosts:
 		b.network.LinkCosts(in)
 	default:
 		b.tasks.Do(in)
@@ -176,17 +176,17 @@ func (b *Broker) do(in Input) {
 // Records returns what the steps since the last call of Outputs want stored, to
 // be written before their outputs are carried out. They are valid until the
 // next Step.
-func (b *Broker) Records() []Record { return b.records }
+func (b *Broker) Records() []api.Record { return b.records }
 
 // Outputs returns what the steps since the last call want done, in order. The
 // slice is valid until the next Step, what it points to for good.
-func (b *Broker) Outputs() []Output {
+func (b *Broker) Outputs() []api.Output {
 	b.taken = true
 	return b.out
 }
 
 // Deadline is when the next Tick is due.
-func (b *Broker) Deadline() Instant {
+func (b *Broker) Deadline() api.Instant {
 	return min(b.period, b.source.due(), b.registry.due(), b.tasks.Due())
 }
 
@@ -195,18 +195,18 @@ func (b *Broker) passTime() {
 	if b.now < b.period {
 		return
 	}
-	period := Instant(b.cfg.Heartbeat)
+	period := api.Instant(b.cfg.Heartbeat)
 	b.period += (1 + (b.now-b.period)/period) * period
 	if len(b.edge.conns) > 0 {
-		b.put(&Heartbeat{Message: protocol.Heartbeat{Op: protocol.OpHeartbeat, Broker: string(b.cfg.ID), Time: b.now.Seconds()}})
+		b.put(&api.Heartbeat{Message: protocol.Heartbeat{Op: protocol.OpHeartbeat, Broker: string(b.cfg.ID), Time: b.now.Seconds()}})
 	}
-	before := b.now - Instant(b.cfg.Inbox.Keep)
+	before := b.now - api.Instant(b.cfg.Inbox.Keep)
 	for _, s := range slices.Clone(b.edge.order) {
 		switch {
 		case s.elsewhere != 0 && s.elsewhere+api.LeasePeriods*period < b.now: // L4
 			b.edge.forgetElsewhere(s)
 			continue
-		case s.conn == nil && (s.seen < before || s.linger > 0 && s.elsewhere == 0 && s.seen+Instant(s.linger) < b.now):
+		case s.conn == nil && (s.seen < before || s.linger > 0 && s.elsewhere == 0 && s.seen+api.Instant(s.linger) < b.now):
 			b.edge.forget(s)
 			continue
 		}
@@ -230,7 +230,7 @@ func (b *Broker) passTime() {
 		b.edge.passRosters()
 		b.registry.pass()
 		b.network.ForgetBrokers()
-		maps.DeleteFunc(b.edge.excusedSince, func(id BrokerID, _ Instant) bool { return b.edge.rosters[id] == nil })
+		maps.DeleteFunc(b.edge.excusedSince, func(id api.BrokerID, _ api.Instant) bool { return b.edge.rosters[id] == nil })
 		b.network.Announce()
 		b.network.ForgetCalls()
 	} else {

@@ -15,50 +15,50 @@ import (
 type ownedBroker struct {
 	t       *testing.T
 	b       *Broker
-	now     Instant
-	records []Record
-	sent    []Output // since the last call of said
+	now     api.Instant
+	records []api.Record
+	sent    []api.Output // since the last call of said
 	reading int
 }
 
-func newOwned(t *testing.T, records []Record) *ownedBroker {
-	o := &ownedBroker{t: t, b: newBroker(t, Config{ID: "b1"}), now: 10 * Instant(Second)}
+func newOwned(t *testing.T, records []api.Record) *ownedBroker {
+	o := &ownedBroker{t: t, b: newBroker(t, api.Config{ID: "b1"}), now: 10 * api.Instant(api.Second)}
 	if records != nil {
-		o.now += 10 * Instant(Second)
-		o.step(&Restore{Records: records})
+		o.now += 10 * api.Instant(api.Second)
+		o.step(&api.Restore{Records: records})
 		o.records = slices.Clone(records)
 	}
-	o.step(&Start{})
+	o.step(&api.Start{})
 	for _, robot := range []string{"r1", "x1"} {
-		o.step(&Advertise{Robot: robot})
-		o.step(&RobotState{Robot: robot, State: protocol.RobotUp, Since: o.now})
+		o.step(&api.Advertise{Robot: robot})
+		o.step(&api.RobotState{Robot: robot, State: protocol.RobotUp, Since: o.now})
 	}
 	return o
 }
 
-func (o *ownedBroker) step(in Input) {
+func (o *ownedBroker) step(in api.Input) {
 	o.now += 1000
 	o.b.Step(o.now, in)
 	for _, r := range o.b.Records() {
 		o.records = append(o.records, keepRecord(r))
 	}
-	var installs []*Install
+	var installs []*api.Install
 	for _, out := range slices.Clone(o.b.Outputs()) {
-		if i, ok := out.(*Install); ok {
+		if i, ok := out.(*api.Install); ok {
 			installs = append(installs, i)
 		}
 		o.sent = append(o.sent, out)
 	}
 	for _, i := range installs {
-		o.step(&Installed{Handle: i.Handle, Set: i.Set})
+		o.step(&api.Installed{Handle: i.Handle, Set: i.Set})
 	}
 }
 
 // hello says hello for a client of a token that may see the robots.
-func (o *ownedBroker) hello(conn Conn, owner, client, session string, nums map[string]uint64, robots ...string) {
-	h := &Hello{Conn: conn, Client: client, Owner: owner, Session: session, Num: nums, Allowed: robots}
+func (o *ownedBroker) hello(conn api.Conn, owner, client, session string, nums map[string]uint64, robots ...string) {
+	h := &api.Hello{Conn: conn, Client: client, Owner: owner, Session: session, Num: nums, Allowed: robots}
 	if len(robots) > 0 {
-		h.Subscriptions = []*Subscription{{Subscription: protocol.Subscription{ID: "a", Condition: "true"}, Allowed: robots}}
+		h.Subscriptions = []*api.Subscription{{Subscription: protocol.Subscription{ID: "a", Condition: "true"}, Allowed: robots}}
 	}
 	o.step(h)
 }
@@ -66,26 +66,26 @@ func (o *ownedBroker) hello(conn Conn, owner, client, session string, nums map[s
 // read has a reading of a robot match all sets that name it.
 func (o *ownedBroker) read(robot string) {
 	o.reading++
-	m := &Matched{Reading: &Reading{Robot: robot, Interface: "laser", Time: float64(o.reading), JSON: []byte("{}")}}
+	m := &api.Matched{Reading: &api.Reading{Robot: robot, Interface: "laser", Time: float64(o.reading), JSON: []byte("{}")}}
 	for _, e := range o.b.source.entries {
-		m.Hits = append(m.Hits, Hit{Handle: e.handle, Set: e.set, Names: []protocol.Matched{{ID: "a"}}})
+		m.Hits = append(m.Hits, api.Hit{Handle: e.handle, Set: e.set, Names: []protocol.Matched{{ID: "a"}}})
 	}
 	o.step(m)
 }
 
 // said returns what a connection was told since the last call, in short.
-func (o *ownedBroker) said(conn Conn) (all []string) {
+func (o *ownedBroker) said(conn api.Conn) (all []string) {
 	for _, out := range o.sent {
 		switch m := out.(type) {
-		case *Notify:
+		case *api.Notify:
 			if m.Conn == conn {
 				all = append(all, fmt.Sprintf("#%d %s skipped %d", m.Seq, m.Reading.Robot, m.Skipped))
 			}
-		case *Close:
+		case *api.Close:
 			if m.Conn == conn {
 				all = append(all, "closed "+string(m.Code))
 			}
-		case *Send:
+		case *api.Send:
 			if m.Conn != conn {
 				continue
 			}
@@ -105,14 +105,14 @@ func (o *ownedBroker) said(conn Conn) (all []string) {
 	return all
 }
 
-func (o *ownedBroker) expect(conn Conn, want ...string) {
+func (o *ownedBroker) expect(conn api.Conn, want ...string) {
 	o.t.Helper()
 	if diff := cmp.Diff(want, o.said(conn)); diff != "" {
 		o.t.Errorf("connection %d (-want +got):\n%s", conn, diff)
 	}
 }
 
-func (o *ownedBroker) session(conn Conn) string {
+func (o *ownedBroker) session(conn api.Conn) string {
 	info, _ := o.b.Client(conn)
 	return info.Session
 }
@@ -127,14 +127,14 @@ func TestAnotherTokensClientID(t *testing.T) {
 	session, source := o.session(1), o.b.Source()
 	o.read("r1")
 	o.expect(1, "#1 r1 skipped 0")
-	intrude := func(conn Conn) {
+	intrude := func(conn api.Conn) {
 		t.Helper()
 		o.hello(conn, "driver", "c", "", nil)
 		o.hello(conn+1, "driver", "c", session, map[string]uint64{source: 0}, "x*")
 		_, birth := api.CutOwnerMark(session)
 		o.hello(conn+2, "driver", "c", birth, map[string]uint64{source: 0}, "*")
 		sent := o.sent
-		for i := range Conn(3) {
+		for i := range api.Conn(3) {
 			o.sent = sent
 			o.expect(conn+i, "error forbidden", "closed forbidden")
 		}
@@ -142,7 +142,7 @@ func TestAnotherTokensClientID(t *testing.T) {
 	intrude(2)
 	o.read("r1")
 	o.expect(1, "#2 r1 skipped 0")
-	o.step(&Disconnected{Conn: 1})
+	o.step(&api.Disconnected{Conn: 1})
 	intrude(5) // while its owner is away
 	o.read("r1")
 
@@ -170,27 +170,27 @@ func TestRightsAtDelivery(t *testing.T) {
 	o.hello(1, "lab", "c", "", nil, "*")
 	session, source := o.session(1), o.b.Source()
 	o.read("r1")
-	o.step(&Ack{Conn: 1, Source: source, Num: 1})
-	o.step(&Disconnected{Conn: 1})
+	o.step(&api.Ack{Conn: 1, Source: source, Num: 1})
+	o.step(&api.Disconnected{Conn: 1})
 	for _, robot := range []string{"r1", "x1", "r1", "r1", "x1", "r1"} {
 		o.read(robot)
-		o.step(&RobotState{Robot: robot, State: protocol.RobotAway, Since: o.now})
-		o.step(&RobotState{Robot: robot, State: protocol.RobotUp, Since: o.now})
+		o.step(&api.RobotState{Robot: robot, State: protocol.RobotAway, Since: o.now})
+		o.step(&api.RobotState{Robot: robot, State: protocol.RobotUp, Since: o.now})
 	}
 	o.sent = nil
 	o.hello(2, "lab", "c", session, map[string]uint64{source: 1}, "x*")
 	o.expect(2, "welcome c", "#3 x1 skipped 1", "#6 x1 skipped 2", "x1 away", "x1 up")
-	o.step(&RobotState{Robot: "r1", State: protocol.RobotAway, Since: o.now})
+	o.step(&api.RobotState{Robot: "r1", State: protocol.RobotAway, Since: o.now})
 	o.read("x1")
 	o.expect(2, "#8 x1 skipped 1")
-	o.step(&Disconnected{Conn: 2})
+	o.step(&api.Disconnected{Conn: 2})
 
 	o = newOwned(t, o.records)
 	o.sent = nil
 	o.hello(3, "lab", "c", session, map[string]uint64{source: 1}, "r*") // those that it had before
 	o.expect(3, "welcome c", "r1 away", "r1 up")
-	o.step(&Disconnected{Conn: 3})
-	o.step(&Hello{Conn: 4, Client: "c", Owner: "lab", Session: session, Num: map[string]uint64{source: 1}, Allowed: []string{}})
+	o.step(&api.Disconnected{Conn: 3})
+	o.step(&api.Hello{Conn: 4, Client: "c", Owner: "lab", Session: session, Num: map[string]uint64{source: 1}, Allowed: []string{}})
 	o.read("x1")
 	o.expect(4, "welcome c")
 }
@@ -203,7 +203,7 @@ func TestClientOf(t *testing.T) {
 		{api.ClientWord("", api.OwnerEnd+"7@b1"), "", ""},
 		{api.ClientWord("lab", api.OwnerEnd+"7@b1"), "lab", ""},
 	} {
-		if owner, id := ClientOf(tt.word); owner != tt.owner || id != tt.id {
+		if owner, id := api.ClientOf(tt.word); owner != tt.owner || id != tt.id {
 			t.Errorf("%q: %q, %q", tt.word, owner, id)
 		}
 	}
@@ -214,21 +214,21 @@ func TestClientOf(t *testing.T) {
 func TestIDsBeforeTheFirstLink(t *testing.T) {
 	o := newOwned(t, nil)
 	o.hello(1, "lab", "c", "", nil, "*")
-	o.step(&LinkUp{Neighbour: "b2", Session: 1})
+	o.step(&api.LinkUp{Neighbour: "b2", Session: 1})
 	o.sent = nil
-	asked := ClientLookup{Client: api.ClientWord("other", "c"), New: true, Claims: true, Began: o.now, Whole: true}
-	o.step(&FrameReceived{Neighbour: "b2", Session: 1, Messages: []Message{
-		&LinkState{Broker: "b2", Number: 1, Neighbours: []BrokerID{"b1"}},
-		&RoutedMessage{From: "b2", To: "b1", Hops: 1, Body: &Lookup{Clients: []ClientLookup{asked}}},
+	asked := api.ClientLookup{Client: api.ClientWord("other", "c"), New: true, Claims: true, Began: o.now, Whole: true}
+	o.step(&api.FrameReceived{Neighbour: "b2", Session: 1, Messages: []api.Message{
+		&api.LinkState{Broker: "b2", Number: 1, Neighbours: []api.BrokerID{"b1"}},
+		&api.RoutedMessage{From: "b2", To: "b1", Hops: 1, Body: &api.Lookup{Clients: []api.ClientLookup{asked}}},
 	}})
 	for _, out := range o.sent {
-		frame, is := out.(*Frame)
+		frame, is := out.(*api.Frame)
 		if !is {
 			continue
 		}
 		for _, m := range frame.Messages {
-			if routed, is := m.(*RoutedMessage); is {
-				if sources, is := routed.Body.(*Sources); is && sources.Clients[0].Forbidden {
+			if routed, is := m.(*api.RoutedMessage); is {
+				if sources, is := routed.Body.(*api.Sources); is && sources.Clients[0].Forbidden {
 					return
 				}
 			}

@@ -1,6 +1,7 @@
 package overlay
 
 import (
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/network"
 	"callboard/subscribe/protocol"
 )
@@ -16,15 +17,15 @@ import (
 type edgeToSource interface {
 	// Subscribe, and the fetch that comes with it: a key is made, is changed, or comes
 	// home.
-	home(Key) (*sequence, Epoch)
+	home(api.Key) (*sequence, api.Epoch)
 	revision(*sequence) uint64
-	subscribe(in *inbox, k Key, epoch Epoch, members *set, anonymous bool, tell []*sub)
-	update(q *sequence, epoch Epoch, drop []string, put, tell []*sub)
+	subscribe(in *inbox, k api.Key, epoch api.Epoch, members *set, anonymous bool, tell []*sub)
+	update(q *sequence, epoch api.Epoch, drop []string, put, tell []*sub)
 	takeHome(q *sequence, in *inbox, members *set, anonymous bool)
 	// Fetch: the client has attached elsewhere.
 	retain(*sequence)
-	retained(Key) *sequence
-	handOver(q *sequence, num uint64) []Item
+	retained(api.Key) *sequence
+	handOver(q *sequence, num uint64) []api.Item
 
 	refresh(*sequence)
 	unsubscribe(*sequence)
@@ -32,60 +33,60 @@ type edgeToSource interface {
 
 	// Lookup and Register, of the robots that are read here.
 	canMatch(*sub) bool
-	present() Stamp
+	present() api.Stamp
 	newStamp()
-	EndKey(k Key, epoch Epoch)
-	outlive(Key) Stamp
-	supersedes(stamp Stamp, known uint64, old Key) bool
+	EndKey(k api.Key, epoch api.Epoch)
+	outlive(api.Key) api.Stamp
+	supersedes(stamp api.Stamp, known uint64, old api.Key) bool
 }
 
 // sourceToEdge is what a source says to the edge here. What is not about a sequence
 // goes down the key's route, as to others.
 type sourceToEdge interface {
-	pump(*inbox)                                // Notify
-	announce(*inbox, []protocol.Matched) bool   // before a Notify
-	endLocal(*inbox)                            // Gone
-	dropKey(*inbox)                             // Gone, and nothing is left
-	release(*inbox)                             // Fetch
-	hasMoved(*inbox, Epoch) bool                // Sources, of a newer attachment
-	appeared(*robot)                            // Sources, of a new robot
-	tellChange(v *roster, a, old *Availability) // Robots
+	pump(*inbox)                                    // Notify
+	announce(*inbox, []protocol.Matched) bool       // before a Notify
+	endLocal(*inbox)                                // Gone
+	dropKey(*inbox)                                 // Gone, and nothing is left
+	release(*inbox)                                 // Fetch
+	hasMoved(*inbox, api.Epoch) bool                // Sources, of a newer attachment
+	appeared(*robot)                                // Sources, of a new robot
+	tellChange(v *roster, a, old *api.Availability) // Robots
 }
 
 // edgeToNetwork is what an edge asks of the network.
 type edgeToNetwork interface {
-	Subscribe(*SubscribeMessage)
-	UnsubscribeKey(from BrokerID, k Key, path []BrokerID)
-	Tell(BrokerID, Message)
-	Route(BrokerID, RegistryMessage)
+	Subscribe(*api.SubscribeMessage)
+	UnsubscribeKey(from api.BrokerID, k api.Key, path []api.BrokerID)
+	Tell(api.BrokerID, api.Message)
+	Route(api.BrokerID, api.RegistryMessage)
 
-	Begin(k Key, epoch Epoch, num uint64, hash Hash)
-	RouteOf(Key) *network.Route
-	DropRoute(Key)
-	NewestEpoch(Key) (epoch Epoch, num uint64, known bool)
-	IsDead(Key) bool
+	Begin(k api.Key, epoch api.Epoch, num uint64, hash api.Hash)
+	RouteOf(api.Key) *network.Route
+	DropRoute(api.Key)
+	NewestEpoch(api.Key) (epoch api.Epoch, num uint64, known bool)
+	IsDead(api.Key) bool
 
-	Path(BrokerID) []BrokerID
-	Reaches(BrokerID) bool
+	Path(api.BrokerID) []api.BrokerID
+	Reaches(api.BrokerID) bool
 	Costly() bool
 	Dearer(*network.Route) bool
 	Doubtful(*network.Route) bool
 	Untried(*network.Route) bool
-	Knows(BrokerID) bool
-	LinkStates() []LinkState
+	Knows(api.BrokerID) bool
+	LinkStates() []api.LinkState
 }
 
 // sourceToNetwork is what a source asks of the network.
 type sourceToNetwork interface {
-	Down(Key, Message)
-	Towards(k Key, items []Item, from BrokerID)
-	Replay(to BrokerID, k Key, items []Item)
-	Tell(BrokerID, Message)
-	Route(BrokerID, RegistryMessage)
+	Down(api.Key, api.Message)
+	Towards(k api.Key, items []api.Item, from api.BrokerID)
+	Replay(to api.BrokerID, k api.Key, items []api.Item)
+	Tell(api.BrokerID, api.Message)
+	Route(api.BrokerID, api.RegistryMessage)
 
-	RouteOf(Key) *network.Route
-	DropRoute(Key)
-	IsDead(Key) bool
+	RouteOf(api.Key) *network.Route
+	DropRoute(api.Key)
+	IsDead(api.Key) bool
 }
 
 // edgeToRegistry is what an edge tells the registry of its clients, and asks it. The
@@ -98,8 +99,8 @@ type edgeToRegistry interface {
 	lookUpAll([]*session)         // of all, once a period
 	attached(*session)            // Whereabouts
 	left(*session)                // the session has ended here
-	watch(id BrokerID, m *Watch, heardOf bool)
-	askOthers(of BrokerID, version uint64) // Watch, of one that is out of reach
+	watch(id api.BrokerID, m *api.Watch, heardOf bool)
+	askOthers(of api.BrokerID, version uint64) // Watch, of one that is out of reach
 
 	clientWith(id string) string
 	newestAttachment(client string) (newest uint64, known bool)
@@ -107,22 +108,22 @@ type edgeToRegistry interface {
 
 	// lacksTurn reports whether a session may have no key yet at a broker that read
 	// r's robot in a turn between had and r's.
-	lacksTurn(s *session, r *Reading, had Turn) bool
+	lacksTurn(s *session, r *api.Reading, had api.Turn) bool
 }
 
 // registryToEdge is what the registry answers, and tells it.
 type registryToEdge interface {
 	LookUpAll()
-	clientLookup(s *session, whole bool) ClientLookup
-	onSources(*Sources)
+	clientLookup(s *session, whole bool) api.ClientLookup
+	onSources(*api.Sources)
 
 	untested(*session) []*sub // that were not looked up yet
-	nameSource(*session, SourceBroker) (settled bool)
+	nameSource(*session, api.SourceBroker) (settled bool)
 	tested(s *session, settled bool, missing func(*sub) bool) // Sources, of those
-	appearedAt(SourceBroker, *robot)                          // Sources, of a new robot
-	attachedAt(client string, newest Epoch)                   // Sources, of a newer attachment
-	OnRobots(BrokerID, *Robots)
-	onKnown(BrokerID, *Robots) // Robots, as a bulletin has them
+	appearedAt(api.SourceBroker, *robot)                      // Sources, of a new robot
+	attachedAt(client string, newest api.Epoch)               // Sources, of a newer attachment
+	OnRobots(api.BrokerID, *api.Robots)
+	onKnown(api.BrokerID, *api.Robots) // Robots, as a bulletin has them
 
 	here(client string) *session // whose client is here as far as is known
 }
@@ -135,23 +136,23 @@ type sourceToRegistry interface {
 
 // registryToSource is what the registry tells of it, and is answered.
 type registryToSource interface {
-	registration(whole bool) *Register
-	robotsSince(version uint64) *Robots
-	present() Stamp
+	registration(whole bool) *api.Register
+	robotsSince(version uint64) *api.Robots
+	present() api.Stamp
 	tellWatchers()
 	hastenRegister()
-	onRefusals(*Refusals)
+	onRefusals(*api.Refusals)
 }
 
 // registryToNetwork is what it says to others.
 type registryToNetwork interface {
-	Route(BrokerID, RegistryMessage)
-	Tell(BrokerID, Message)
-	Neighbours() []BrokerID
+	Route(api.BrokerID, api.RegistryMessage)
+	Tell(api.BrokerID, api.Message)
+	Neighbours() []api.BrokerID
 
-	Path(BrokerID) []BrokerID
-	Reaches(BrokerID) bool
-	Reachable() []BrokerID
+	Path(api.BrokerID) []api.BrokerID
+	Reaches(api.BrokerID) bool
+	Reachable() []api.BrokerID
 }
 
 // brokersRegistry is the registry as a broker has it.
@@ -162,7 +163,7 @@ type brokersRegistry interface {
 
 	advertised() *directory
 
-	pass()        // a period has ended
-	endStep()     // what is new is told
-	due() Instant // when it is to be told, if not now
+	pass()            // a period has ended
+	endStep()         // what is new is told
+	due() api.Instant // when it is to be told, if not now
 }

@@ -11,30 +11,30 @@ import (
 
 // A frame is cut behind replays only, and nothing is left out or moved.
 func TestParts(t *testing.T) {
-	replay := func(bytes int, last bool) *ReplayMessage {
-		m := &ReplayMessage{Last: last}
+	replay := func(bytes int, last bool) *api.ReplayMessage {
+		m := &api.ReplayMessage{Last: last}
 		if bytes > 0 {
-			r := &Reading{JSON: make([]byte, bytes-api.ItemSize(&Reading{}, nil))}
-			m.Items = []Item{{Kind: ItemNotification, From: 1, To: 1, Reading: r}}
+			r := &api.Reading{JSON: make([]byte, bytes-api.ItemSize(&api.Reading{}, nil))}
+			m.Items = []api.Item{{Kind: api.ItemNotification, From: 1, To: 1, Reading: r}}
 		}
 		return m
 	}
-	others := []Message{&RefreshMessage{}, &UnsubscribeMessage{}, &NotifyMessage{Reading: &Reading{JSON: make([]byte, 5000)}}}
+	others := []api.Message{&api.RefreshMessage{}, &api.UnsubscribeMessage{}, &api.NotifyMessage{Reading: &api.Reading{JSON: make([]byte, 5000)}}}
 	for _, c := range []struct {
 		name     string
-		messages []Message
+		messages []api.Message
 		want     []int // messages of each part
 	}{
 		{"nothing but other messages", others, []int{3}},
-		{"replays that are short together", []Message{replay(2000, false), replay(2000, true), others[0]}, []int{3}},
-		{"the last is a replay", []Message{others[0], replay(10_000, false)}, []int{2}},
-		{"behind each that is long", []Message{others[0], replay(10_000, false), replay(10_000, false), replay(500, true), others[1]}, []int{2, 1, 2}},
-		{"behind several that are long together", []Message{replay(3000, true), others[0], replay(3000, true), replay(3000, true), replay(0, true)}, []int{3, 2}},
+		{"replays that are short together", []api.Message{replay(2000, false), replay(2000, true), others[0]}, []int{3}},
+		{"the last is a replay", []api.Message{others[0], replay(10_000, false)}, []int{2}},
+		{"behind each that is long", []api.Message{others[0], replay(10_000, false), replay(10_000, false), replay(500, true), others[1]}, []int{2, 1, 2}},
+		{"behind several that are long together", []api.Message{replay(3000, true), others[0], replay(3000, true), replay(3000, true), replay(0, true)}, []int{3, 2}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var got []int
-			var all []Message
-			for part := range Parts(c.messages, 10_000) {
+			var all []api.Message
+			for part := range api.Parts(c.messages, 10_000) {
 				got, all = append(got, len(part)), append(all, part...)
 			}
 			if diff := cmp.Diff(c.want, got); diff != "" {
@@ -45,7 +45,7 @@ func TestParts(t *testing.T) {
 			}
 		})
 	}
-	for range Parts([]Message{replay(10_000, false), others[0]}, 10_000) {
+	for range api.Parts([]api.Message{replay(10_000, false), others[0]}, 10_000) {
 		break // who stops is asked no more
 	}
 }
@@ -53,23 +53,25 @@ func TestParts(t *testing.T) {
 // A frame is taken in behind subscribes that bring much, and nothing is left out or
 // moved.
 func TestSteps(t *testing.T) {
-	brings := func(n int) *SubscribeMessage { return &SubscribeMessage{Set: &SetChange{Put: make([]Member, n)}} }
-	other := &RefreshMessage{}
+	brings := func(n int) *api.SubscribeMessage {
+		return &api.SubscribeMessage{Set: &api.SetChange{Put: make([]api.Member, n)}}
+	}
+	other := &api.RefreshMessage{}
 	for _, c := range []struct {
 		name     string
-		messages []Message
+		messages []api.Message
 		want     []int // messages of each step
 	}{
-		{"none", []Message{other, &SubscribeMessage{}, other}, []int{3}},
-		{"few together", []Message{brings(40), other, brings(50)}, []int{3}},
-		{"the last", []Message{other, brings(1000)}, []int{2}},
-		{"behind each that is large", []Message{brings(100), other, brings(150), other}, []int{1, 2, 1}},
-		{"behind several", []Message{brings(60), brings(60), brings(60), other}, []int{2, 2}},
+		{"none", []api.Message{other, &api.SubscribeMessage{}, other}, []int{3}},
+		{"few together", []api.Message{brings(40), other, brings(50)}, []int{3}},
+		{"the last", []api.Message{other, brings(1000)}, []int{2}},
+		{"behind each that is large", []api.Message{brings(100), other, brings(150), other}, []int{1, 2, 1}},
+		{"behind several", []api.Message{brings(60), brings(60), brings(60), other}, []int{2, 2}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var got []int
-			var all []Message
-			for step := range Steps(c.messages, 100) {
+			var all []api.Message
+			for step := range api.Steps(c.messages, 100) {
 				got, all = append(got, len(step)), append(all, step...)
 			}
 			if diff := cmp.Diff(c.want, got); diff != "" {
@@ -80,7 +82,7 @@ func TestSteps(t *testing.T) {
 			}
 		})
 	}
-	for range Steps([]Message{brings(100), other}, 100) {
+	for range api.Steps([]api.Message{brings(100), other}, 100) {
 		break // who stops is asked no more
 	}
 }

@@ -8,13 +8,13 @@ import (
 )
 
 // publishSource marks the ToldRecords that store the state of publishing. See stopsSource.
-const publishSource BrokerID = "\x01publish"
+const publishSource api.BrokerID = "\x01publish"
 
 // StorePublishing stores a value under a key, in one batch with the steps around the
 // call. The value 0 deletes the key. The Broker ignores these records.
 func (b *Broker) StorePublishing(key string, value uint64) {
 	b.begin()
-	b.record(&ToldRecord{Source: publishSource, Version: value, Robot: key})
+	b.record(&api.ToldRecord{Source: publishSource, Version: value, Robot: key})
 }
 
 // CountPublishing sets the bytes of memory that published robots take. They count toward
@@ -22,8 +22,8 @@ func (b *Broker) StorePublishing(key string, value uint64) {
 func (b *Broker) CountPublishing(bytes int64) { b.usage.published = bytes }
 
 // ParsePublishing reads a record of StorePublishing. ok is false for any other record.
-func ParsePublishing(r Record) (key string, value uint64, ok bool) {
-	if told, is := r.(*ToldRecord); is && told.Client == "" && told.Source == publishSource {
+func ParsePublishing(r api.Record) (key string, value uint64, ok bool) {
+	if told, is := r.(*api.ToldRecord); is && told.Client == "" && told.Source == publishSource {
 		return told.Robot, told.Version, true
 	}
 	return "", 0, false
@@ -31,7 +31,7 @@ func ParsePublishing(r Record) (key string, value uint64, ok bool) {
 
 // SessionName identifies the session on a connection throughout the network. It
 // returns "" if the connection has none.
-func (b *Broker) SessionName(c Conn) string {
+func (b *Broker) SessionName(c api.Conn) string {
 	if conn := b.edge.conns[c]; conn != nil {
 		return conn.session.name()
 	}
@@ -49,7 +49,7 @@ func (b *Broker) FindSession(name string) (attached, found bool) {
 }
 
 // SessionConn returns the connection of a named session, or 0.
-func (b *Broker) SessionConn(name string) Conn {
+func (b *Broker) SessionConn(name string) api.Conn {
 	if attached, _ := b.FindSession(name); !attached {
 		return 0
 	}
@@ -61,11 +61,13 @@ func (b *Broker) SessionConn(name string) Conn {
 func (b *Broker) AnnounceRobots() { b.source.newsAt, b.source.hastenAt = b.now, b.now }
 
 // Periods returns the heartbeat and how long an absent client's session is kept.
-func (b *Broker) Periods() (heartbeat, session Duration) { return b.cfg.Heartbeat, b.cfg.Inbox.Keep }
+func (b *Broker) Periods() (heartbeat, session api.Duration) {
+	return b.cfg.Heartbeat, b.cfg.Inbox.Keep
+}
 
 // PublishedClaim returns the latest known claim of any broker to a published robot's name. ok is
 // false if there is none, or if the name is that of another kind of robot. world may be unknown.
-func (b *Broker) PublishedClaim(robot string) (at BrokerID, turn Turn, world string, ok bool) {
+func (b *Broker) PublishedClaim(robot string) (at api.BrokerID, turn api.Turn, world string, ok bool) {
 	d := b.registry.advertised()
 	if r := d.robots[d.holders[robot]][robot]; r != nil {
 		return d.holders[robot], r.turn, r.world, api.IsPublishedTurn(r.turn)
@@ -81,6 +83,6 @@ func (b *Broker) PublishedClaim(robot string) (at BrokerID, turn Turn, world str
 }
 
 // PublishedTurn returns the turn with which a published robot takes its name from earlier claims.
-func PublishedTurn(now Instant, previous Turn) Turn {
-	return max(api.FirstPublishedTurn+Turn(max(now, 0)), previous+1)
+func PublishedTurn(now api.Instant, previous api.Turn) api.Turn {
+	return max(api.FirstPublishedTurn+api.Turn(max(now, 0)), previous+1)
 }

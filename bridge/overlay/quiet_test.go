@@ -8,31 +8,32 @@ import (
 
 	"pgregory.net/rapid"
 
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // mesh is a network in which each broker is every other's neighbour. What one
 // sends arrives at once, in order.
 type mesh struct {
-	ids     []BrokerID
-	brokers map[BrokerID]*Broker
-	now     Instant
-	spent   map[BrokerID]time.Duration // in Step
+	ids     []api.BrokerID
+	brokers map[api.BrokerID]*Broker
+	now     api.Instant
+	spent   map[api.BrokerID]time.Duration // in Step
 	queue   []sent
 	deaf    bool // the registry hears nothing for now
 }
 
 type sent struct {
-	from, to BrokerID
-	messages []Message
+	from, to api.BrokerID
+	messages []api.Message
 }
 
-func newMesh(tb interface{ Fatal(...any) }, n int, mode Mode) *mesh {
-	m := &mesh{brokers: map[BrokerID]*Broker{}, now: 1e6, spent: map[BrokerID]time.Duration{}}
+func newMesh(tb interface{ Fatal(...any) }, n int, mode api.Mode) *mesh {
+	m := &mesh{brokers: map[api.BrokerID]*Broker{}, now: 1e6, spent: map[api.BrokerID]time.Duration{}}
 	for i := range n {
-		id := BrokerID(fmt.Sprintf("b%02d", i))
-		cfg := Config{ID: id, Mode: mode}
-		if mode == ModeOne {
+		id := api.BrokerID(fmt.Sprintf("b%02d", i))
+		cfg := api.Config{ID: id, Mode: mode}
+		if mode == api.ModeOne {
 			cfg.Registry = "b00"
 		}
 		b, err := New(cfg)
@@ -40,12 +41,12 @@ func newMesh(tb interface{ Fatal(...any) }, n int, mode Mode) *mesh {
 			tb.Fatal(err)
 		}
 		m.ids, m.brokers[id] = append(m.ids, id), b
-		m.step(id, &Start{})
+		m.step(id, &api.Start{})
 	}
 	for _, id := range m.ids {
 		for _, other := range m.ids {
 			if other != id {
-				m.step(id, &LinkUp{Neighbour: other, Session: 1})
+				m.step(id, &api.LinkUp{Neighbour: other, Session: 1})
 			}
 		}
 	}
@@ -54,7 +55,7 @@ func newMesh(tb interface{ Fatal(...any) }, n int, mode Mode) *mesh {
 }
 
 // step has a broker take an input in: its sets are in force at once.
-func (m *mesh) step(id BrokerID, in Input) {
+func (m *mesh) step(id api.BrokerID, in api.Input) {
 	b := m.brokers[id]
 	if b == nil {
 		return // of a client that has not attached yet
@@ -63,19 +64,19 @@ func (m *mesh) step(id BrokerID, in Input) {
 	b.Step(m.now, in)
 	outputs := b.Outputs()
 	m.spent[id] += time.Since(begun)
-	var installed []Input
+	var installed []api.Input
 	for _, out := range outputs {
 		switch out := out.(type) {
-		case *Frame:
+		case *api.Frame:
 			for _, to := range out.To {
 				m.queue = append(m.queue, sent{id, to.Neighbour, out.Messages})
 			}
-		case *Install:
+		case *api.Install:
 			counts := map[string]int{}
 			for _, id := range out.Count {
 				counts[id] = 1
 			}
-			installed = append(installed, &Installed{Handle: out.Handle, Set: out.Set, Robots: counts})
+			installed = append(installed, &api.Installed{Handle: out.Handle, Set: out.Set, Robots: counts})
 		}
 	}
 	for _, in := range installed {
@@ -89,18 +90,18 @@ func (m *mesh) settle() {
 		s := m.queue[0]
 		m.queue = m.queue[1:]
 		if m.deaf && s.to == "b00" {
-			s.messages = slices.DeleteFunc(slices.Clone(s.messages), func(m Message) bool { _, routed := m.(*RoutedMessage); return routed })
+			s.messages = slices.DeleteFunc(slices.Clone(s.messages), func(m api.Message) bool { _, routed := m.(*api.RoutedMessage); return routed })
 		}
-		m.step(s.to, &FrameReceived{Neighbour: s.from, Session: 1, Messages: s.messages})
+		m.step(s.to, &api.FrameReceived{Neighbour: s.from, Session: 1, Messages: s.messages})
 	}
 	m.queue = nil
 }
 
 // period lets a period pass everywhere.
 func (m *mesh) period() {
-	m.now += Instant(Second)
+	m.now += api.Instant(api.Second)
 	for _, id := range m.ids {
-		m.step(id, &Tick{})
+		m.step(id, &api.Tick{})
 	}
 	m.settle()
 }
@@ -111,15 +112,15 @@ func (m *mesh) populate(robots, clients, subscriptions int) {
 	n := len(m.ids)
 	for i := range robots {
 		name := fmt.Sprint("r", i)
-		m.step(m.ids[i%n], &Advertise{Robot: name, Devices: []string{"position2d:0", "laser:0"}})
-		m.step(m.ids[i%n], &RobotState{Robot: name, State: protocol.RobotUp, Since: 1})
+		m.step(m.ids[i%n], &api.Advertise{Robot: name, Devices: []string{"position2d:0", "laser:0"}})
+		m.step(m.ids[i%n], &api.RobotState{Robot: name, State: protocol.RobotUp, Since: 1})
 	}
 	m.period()
 	for c := range clients {
-		var subs []*Subscription
+		var subs []*api.Subscription
 		for i := range subscriptions {
 			robot := (c + i%5 + i*n) % robots
-			subs = append(subs, &Subscription{
+			subs = append(subs, &api.Subscription{
 				Subscription: protocol.Subscription{ID: fmt.Sprint("s", i), Condition: "laser.min < 1", Robots: []string{fmt.Sprint("r", robot)}},
 				Needs:        [][]string{{"laser", "ranger"}},
 			})
@@ -128,7 +129,7 @@ func (m *mesh) populate(robots, clients, subscriptions int) {
 		if c%2 == 0 {
 			edge = m.ids[c/2%n]
 		}
-		m.step(edge, &Hello{Conn: Conn(c + 1), Client: fmt.Sprintf("c%06d", c), Subscriptions: subs})
+		m.step(edge, &api.Hello{Conn: api.Conn(c + 1), Client: fmt.Sprintf("c%06d", c), Subscriptions: subs})
 		m.settle()
 	}
 	for range 5 {
@@ -139,12 +140,12 @@ func (m *mesh) populate(robots, clients, subscriptions int) {
 // TestNaming: whatever brokers and clients do, the registry has named what
 // clients' sets can match, though it tests only what is new.
 func TestNaming(t *testing.T) {
-	for _, mode := range []Mode{ModeOne, ModeEvery} {
+	for _, mode := range []api.Mode{api.ModeOne, api.ModeEvery} {
 		t.Run(string(mode), func(t *testing.T) { testNaming(t, mode) })
 	}
 }
 
-func testNaming(t *testing.T, mode Mode) {
+func testNaming(t *testing.T, mode api.Mode) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newMesh(t, 3, mode)
 		robot := rapid.SampledFrom([]string{"r0", "r1", "r2", "s0"})
@@ -152,41 +153,41 @@ func testNaming(t *testing.T, mode Mode) {
 		patterns := rapid.SampledFrom([][]string{nil, {"r0"}, {"r1", "s0"}, {"r*"}, {"s0", "r2*"}})
 		needs := rapid.SampledFrom([][][]string{nil, {{"laser", "ranger"}}, {{"position2d"}}})
 		broker := rapid.SampledFrom(m.ids)
-		attached := map[string]Conn{}
-		last := Conn(0)
-		subscription := func() *Subscription {
-			s := &Subscription{Needs: needs.Draw(t, "needs")}
+		attached := map[string]api.Conn{}
+		last := api.Conn(0)
+		subscription := func() *api.Subscription {
+			s := &api.Subscription{Needs: needs.Draw(t, "needs")}
 			s.ID, s.Robots, s.Condition = rapid.SampledFrom([]string{"a", "b"}).Draw(t, "id"), patterns.Draw(t, "robots"), fmt.Sprint(s.Needs)
 			return s
 		}
-		edges := map[Conn]BrokerID{}
+		edges := map[api.Conn]api.BrokerID{}
 		for range 40 {
 			at := broker.Draw(t, "broker")
 			client := rapid.SampledFrom([]string{"c", "d"}).Draw(t, "client")
 			conn := attached[client]
-			m.deaf = mode == ModeOne && rapid.IntRange(0, 4).Draw(t, "lost") == 0
+			m.deaf = mode == api.ModeOne && rapid.IntRange(0, 4).Draw(t, "lost") == 0
 			switch rapid.SampledFrom([]string{"advertise", "advertise", "withdraw", "state", "hello", "subscribe", "update", "unsubscribe", "period", "forget"}).Draw(t, "what") {
 			case "advertise":
-				m.step(at, &Advertise{Robot: robot.Draw(t, "robot"), Devices: devices.Draw(t, "devices")})
+				m.step(at, &api.Advertise{Robot: robot.Draw(t, "robot"), Devices: devices.Draw(t, "devices")})
 			case "withdraw":
-				m.step(at, &Withdraw{Robot: robot.Draw(t, "robot")})
+				m.step(at, &api.Withdraw{Robot: robot.Draw(t, "robot")})
 			case "state":
-				m.step(at, &RobotState{Robot: robot.Draw(t, "robot"), State: rapid.SampledFrom([]string{protocol.RobotUp, protocol.RobotAway}).Draw(t, "state"), Since: m.now})
+				m.step(at, &api.RobotState{Robot: robot.Draw(t, "robot"), State: rapid.SampledFrom([]string{protocol.RobotUp, protocol.RobotAway}).Draw(t, "state"), Since: m.now})
 			case "hello":
 				last++
 				attached[client], edges[last] = last, at
-				m.step(at, &Hello{Conn: last, Client: client, Subscriptions: []*Subscription{subscription()}})
+				m.step(at, &api.Hello{Conn: last, Client: client, Subscriptions: []*api.Subscription{subscription()}})
 			case "subscribe":
-				m.step(edges[conn], &Subscribe{Conn: conn, Subscription: subscription()})
+				m.step(edges[conn], &api.Subscribe{Conn: conn, Subscription: subscription()})
 			case "update":
-				m.step(edges[conn], &Update{Conn: conn, Subscription: subscription()})
+				m.step(edges[conn], &api.Update{Conn: conn, Subscription: subscription()})
 			case "unsubscribe":
-				m.step(edges[conn], &Unsubscribe{Conn: conn, ID: "a"})
+				m.step(edges[conn], &api.Unsubscribe{Conn: conn, ID: "a"})
 			case "period":
 				m.period()
 			case "forget": // and come back: its link states are not news, but its robots are
-				m.now += 601 * Instant(Second)
-				m.step("b00", &Tick{})
+				m.now += 601 * api.Instant(api.Second)
+				m.step("b00", &api.Tick{})
 				check(t, m.brokers["b00"])
 				m.period()
 			}
@@ -246,7 +247,7 @@ func BenchmarkQuietPeriod(bench *testing.B) {
 		{50, 10_000, 10_000, 10},
 	} {
 		bench.Run(fmt.Sprintf("%dbrokers-%drobots-%dclients-%dsubscriptions", size.brokers, size.robots, size.clients, size.clients*size.subscriptions), func(bench *testing.B) {
-			m := newMesh(bench, size.brokers, ModeOne)
+			m := newMesh(bench, size.brokers, api.ModeOne)
 			m.populate(size.robots, size.clients, size.subscriptions)
 			clear(m.spent)
 			for bench.Loop() {

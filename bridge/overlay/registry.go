@@ -17,11 +17,11 @@ type registry struct {
 	network registryToNetwork
 	directory
 
-	brokers map[BrokerID]*registered
+	brokers map[api.BrokerID]*registered
 	clients map[string]*whereabouts
 	ids     map[string]*whereabouts // by client id, of whichever token
-	began   Instant                 // when the first broker registered
-	oldest  Instant                 // no client was last heard of before it
+	began   api.Instant             // when the first broker registered
+	oldest  api.Instant             // no client was last heard of before it
 }
 
 // clientWith returns the word of the client that has an id; "" if it is not known.
@@ -36,7 +36,7 @@ func newRegistry(s *step) *registry {
 	return &registry{
 		step:      s,
 		directory: newDirectory(),
-		brokers:   map[BrokerID]*registered{},
+		brokers:   map[api.BrokerID]*registered{},
 		clients:   map[string]*whereabouts{},
 		ids:       map[string]*whereabouts{},
 	}
@@ -44,28 +44,28 @@ func newRegistry(s *step) *registry {
 
 // registered is what a source broker has told.
 type registered struct {
-	stamp   Stamp
+	stamp   api.Stamp
 	version uint64
 	known   bool // the robots of that version are here
-	heard   Instant
+	heard   api.Instant
 
-	refused, rivals []Refusal // as it was told last
-	refusals        uint64    // with this version
+	refused, rivals []api.Refusal // as it was told last
+	refusals        uint64        // with this version
 
-	listed  []ClientLookup // its last Lookup that needed no answer
-	listing *listing       // what has become of that Lookup
+	listed  []api.ClientLookup // its last Lookup that needed no answer
+	listing *listing           // what has become of that Lookup
 }
 
 // listing stands for one Lookup of an edge. Each client in it points here, so one write
 // notes that all of them were heard of, and news of any has the next Lookup read.
 type listing struct {
-	heard Instant // when the Lookup came last
-	stale bool    // something is new of one of its clients
+	heard api.Instant // when the Lookup came last
+	stale bool        // something is new of one of its clients
 }
 
 // repeats reports whether a Lookup is one that needed no answer before, of clients of
 // which nothing is new.
-func (r *registered) repeats(m *Lookup) bool {
+func (r *registered) repeats(m *api.Lookup) bool {
 	if r.listing == nil || r.listing.stale || len(m.Clients) != len(r.listed) {
 		return false
 	}
@@ -81,14 +81,14 @@ func (r *registered) repeats(m *Lookup) bool {
 // whereabouts is what the edges have told of a client.
 type whereabouts struct {
 	client  string
-	session Session
-	epoch   Epoch // the newest attachment, its edge
-	hash    Hash  // of the set
-	known   bool  // the wants of that set are here
+	session api.Session
+	epoch   api.Epoch // the newest attachment, its edge
+	hash    api.Hash  // of the set
+	known   bool      // the wants of that set are here
 	wants   map[string]*sub
-	named   map[BrokerID]bool // source brokers once named stay named until the session ends
-	version uint64            // of the answer: changes when a source broker is named
-	began   Instant           // to be kept by an edge, for whoever has the client id
+	named   map[api.BrokerID]bool // source brokers once named stay named until the session ends
+	version uint64                // of the answer: changes when a source broker is named
+	began   api.Instant           // to be kept by an edge, for whoever has the client id
 	listing *listing
 }
 
@@ -101,7 +101,7 @@ func (w *whereabouts) stir() {
 
 // onRegister takes what a source broker says of itself: edges learn of sources
 // that appear (6).
-func (b *registry) onRegister(from BrokerID, m *Register) {
+func (b *registry) onRegister(from api.BrokerID, m *api.Register) {
 	r := b.brokers[from]
 	back := r == nil
 	if back {
@@ -126,7 +126,7 @@ func (b *registry) onRegister(from BrokerID, m *Register) {
 		b.claim(from, robots)
 	case r.version != m.Version || !r.known:
 		r.known = false
-		b.network.Route(from, &RegisterAgain{Version: m.Version})
+		b.network.Route(from, &api.RegisterAgain{Version: m.Version})
 	}
 	if m.Refusals != r.refusals {
 		b.tellRefusals(from)
@@ -142,7 +142,7 @@ func (b *registry) onRegister(from BrokerID, m *Register) {
 // tells their edges. Only robots that are new, have changed or have become
 // another broker's are tested: of the others it is known already. A broker that
 // is back was forgotten here, and answers meanwhile lacked it.
-func (b *registry) nameFresh(back BrokerID) {
+func (b *registry) nameFresh(back api.BrokerID) {
 	if len(b.fresh) == 0 && back == "" {
 		return
 	}
@@ -158,11 +158,11 @@ func (b *registry) nameFresh(back BrokerID) {
 		news = append(news, w)
 	}
 	slices.SortFunc(news, func(w, o *whereabouts) int { return cmp.Compare(w.client, o.client) })
-	answers := map[BrokerID]*Sources{}
+	answers := map[api.BrokerID]*api.Sources{}
 	for _, w := range news {
 		edge := w.epoch.Edge
 		if answers[edge] == nil {
-			answers[edge] = &Sources{}
+			answers[edge] = &api.Sources{}
 		}
 		answers[edge].Clients = append(answers[edge].Clients, b.sourcesOf(w))
 	}
@@ -176,7 +176,7 @@ func (b *registry) nameFresh(back BrokerID) {
 // the given robots (nil: all). It reports whether there is a new one.
 func (b *registry) nameFor(w *whereabouts, wants map[string]*sub, robots map[string]bool) (news bool) {
 	for _, want := range wants { // all are asked: order decides nothing
-		b.matching(want, robots, func(id BrokerID) bool { return w.named[id] }, func(id BrokerID) bool {
+		b.matching(want, robots, func(id api.BrokerID) bool { return w.named[id] }, func(id api.BrokerID) bool {
 			w.named[id], news = true, true
 			return true
 		})
@@ -194,11 +194,11 @@ func (b *registry) newAnswer(w *whereabouts) {
 }
 
 // sourcesOf tells an edge what is known of a client's set.
-func (b *registry) sourcesOf(w *whereabouts) ClientSources {
-	answer := ClientSources{Client: w.client, Session: w.session, Claims: b.hasID(w), Hash: w.hash, Version: w.version, Again: !w.known}
+func (b *registry) sourcesOf(w *whereabouts) api.ClientSources {
+	answer := api.ClientSources{Client: w.client, Session: w.session, Claims: b.hasID(w), Hash: w.hash, Version: w.version, Again: !w.known}
 	for _, id := range base.SortedKeys(w.named) {
 		if r := b.brokers[id]; r != nil {
-			answer.Sources = append(answer.Sources, SourceBroker{Broker: id, Stamp: r.stamp})
+			answer.Sources = append(answer.Sources, api.SourceBroker{Broker: id, Stamp: r.stamp})
 		}
 	}
 	return answer
@@ -206,8 +206,8 @@ func (b *registry) sourcesOf(w *whereabouts) ClientSources {
 
 // onLookup takes where an edge's clients are, and what they want: G1, G2. One that says
 // nothing new, as in most periods, touches no client.
-func (b *registry) onLookup(from BrokerID, m *Lookup) {
-	answer := &Sources{}
+func (b *registry) onLookup(from api.BrokerID, m *api.Lookup) {
+	answer := &api.Sources{}
 	r := b.brokers[from]
 	if r != nil && r.repeats(m) {
 		r.listing.heard = b.now
@@ -217,14 +217,14 @@ func (b *registry) onLookup(from BrokerID, m *Lookup) {
 	l := &listing{heard: b.now}
 	for i := range m.Clients {
 		c := &m.Clients[i]
-		epoch := Epoch{Attachment: c.Attachment, Edge: from}
+		epoch := api.Epoch{Attachment: c.Attachment, Edge: from}
 		w := b.clients[c.Client]
 		if w != nil && w.epoch.Compare(epoch) > 0 { // G2
-			answer.Clients = append(answer.Clients, ClientSources{Client: c.Client, Session: c.Session, Newest: w.epoch})
+			answer.Clients = append(answer.Clients, api.ClientSources{Client: c.Client, Session: c.Session, Newest: w.epoch})
 			continue
 		}
 		if (w == nil || w.session != c.Session) && !b.holds(c) {
-			answer.Clients = append(answer.Clients, ClientSources{Client: c.Client, Session: c.Session, Forbidden: true})
+			answer.Clients = append(answer.Clients, api.ClientSources{Client: c.Client, Session: c.Session, Forbidden: true})
 			continue
 		}
 		if w == nil && len(b.clients) >= api.MaxBrokers*b.cfg.Clients {
@@ -257,7 +257,7 @@ func (b *registry) onLookup(from BrokerID, m *Lookup) {
 
 // takeWants takes what a client wants, and names the source brokers that what
 // is new in it can match.
-func (b *registry) takeWants(w *whereabouts, c *ClientLookup) {
+func (b *registry) takeWants(w *whereabouts, c *api.ClientLookup) {
 	before := w.wants
 	w.hash, w.known, w.wants = c.Hash, true, make(map[string]*sub, len(c.Wants))
 	fresh := map[string]*sub{}
@@ -274,7 +274,7 @@ func (b *registry) takeWants(w *whereabouts, c *ClientLookup) {
 }
 
 // answerLookup adds what an edge asks for beside source brokers.
-func (b *registry) answerLookup(c *ClientLookup, w *whereabouts, one *ClientSources) {
+func (b *registry) answerLookup(c *api.ClientLookup, w *whereabouts, one *api.ClientSources) {
 	if !w.known {
 		return
 	}
@@ -285,8 +285,8 @@ func (b *registry) answerLookup(c *ClientLookup, w *whereabouts, one *ClientSour
 	}
 }
 
-func subOf(w *Want) *sub {
-	s := &Subscription{Allowed: w.Allowed, Needs: w.Needs, Requires: w.Requires}
+func subOf(w *api.Want) *sub {
+	s := &api.Subscription{Allowed: w.Allowed, Needs: w.Needs, Requires: w.Requires}
 	s.ID, s.Robots, s.Devices = w.ID, w.Robots, w.Devices
 	return &sub{Subscription: s, selector: selector.New(s)}
 }
@@ -294,15 +294,15 @@ func subOf(w *Want) *sub {
 // sameWant reports whether the registry's test of two wants is the same.
 func (s *sub) sameWant(o *sub) bool {
 	return slices.Equal(s.Robots, o.Robots) && slices.Equal(s.Allowed, o.Allowed) && slices.Equal(s.Devices, o.Devices) &&
-		slices.EqualFunc(s.Needs, o.Needs, slices.Equal) && slices.EqualFunc(s.Requires, o.Requires, func(p, q Requirement) bool {
+		slices.EqualFunc(s.Needs, o.Needs, slices.Equal) && slices.EqualFunc(s.Requires, o.Requires, func(p, q api.Requirement) bool {
 		return p.Name == q.Name && p.Lo == q.Lo && p.Hi == q.Hi && slices.Equal(p.Texts, q.Texts) && (p.Texts == nil) == (q.Texts == nil)
 	})
 }
 
 // forgetDirectory forgets who has not been heard of for the session time.
 func (b *registry) forgetDirectory() {
-	before := b.now - Instant(b.cfg.Inbox.Keep)
-	var gone []BrokerID
+	before := b.now - api.Instant(b.cfg.Inbox.Keep)
+	var gone []api.BrokerID
 	for id, r := range b.brokers {
 		if r.heard < before {
 			gone = append(gone, id)
@@ -328,16 +328,16 @@ func (b *registry) forgetDirectory() {
 
 // holds is the registry's test whether a client may have its id: not if it is new
 // and another token's client has had it before.
-func (b *registry) holds(c *ClientLookup) bool {
-	owner, id := ClientOf(c.Client)
+func (b *registry) holds(c *api.ClientLookup) bool {
+	owner, id := api.ClientOf(c.Client)
 	holder := b.ids[id]
 	return !c.New || owner == "" || holder == nil || holder.client == c.Client || c.Began <= holder.began
 }
 
 // keepClient puts a client into the directory.
-func (b *registry) keepClient(c *ClientLookup) *whereabouts {
-	w := &whereabouts{client: c.Client, session: c.Session, named: map[BrokerID]bool{}, began: c.Began}
-	_, id := ClientOf(c.Client)
+func (b *registry) keepClient(c *api.ClientLookup) *whereabouts {
+	w := &whereabouts{client: c.Client, session: c.Session, named: map[api.BrokerID]bool{}, began: c.Began}
+	_, id := api.ClientOf(c.Client)
 	switch old := b.ids[id]; {
 	case id == "":
 	case old == nil && c.Claims:
@@ -353,13 +353,13 @@ func (b *registry) keepClient(c *ClientLookup) *whereabouts {
 func (b *registry) forgetClient(w *whereabouts) {
 	w.stir()
 	delete(b.clients, w.client)
-	if _, id := ClientOf(w.client); b.ids[id] == w {
+	if _, id := api.ClientOf(w.client); b.ids[id] == w {
 		delete(b.ids, id)
 	}
 }
 
 // hasID reports whether the registry knows a client as the one that has its id.
 func (b *registry) hasID(w *whereabouts) bool {
-	_, id := ClientOf(w.client)
+	_, id := api.ClientOf(w.client)
 	return b.ids[id] == w
 }

@@ -13,13 +13,13 @@ type central struct {
 	source  registryToSource
 	network registryToNetwork
 
-	held   *registry           // which hears of nothing where another broker holds it
-	heard  Instant             // when it answered last
-	places map[string]BrokerID // where robots answered from
+	held   *registry               // which hears of nothing where another broker holds it
+	heard  api.Instant             // when it answered last
+	places map[string]api.BrokerID // where robots answered from
 }
 
 func newCentral(s *step) *central {
-	return &central{step: s, held: newRegistry(s), places: map[string]BrokerID{}}
+	return &central{step: s, held: newRegistry(s), places: map[string]api.BrokerID{}}
 }
 
 // isHere reports whether this broker holds the registry.
@@ -27,21 +27,21 @@ func (b *central) isHere() bool { return b.cfg.Registry == b.cfg.ID }
 
 // away reports whether the registry is out of reach (G3).
 func (b *central) away() bool {
-	return !b.isHere() && (b.heard+3*Instant(b.cfg.Heartbeat) <= b.now || !b.network.Reaches(b.cfg.Registry))
+	return !b.isHere() && (b.heard+3*api.Instant(b.cfg.Heartbeat) <= b.now || !b.network.Reaches(b.cfg.Registry))
 }
 
 // lookUp asks for one client, with what it wants (G1).
 func (b *central) lookUp(s *session) {
-	b.network.Route(b.cfg.Registry, &Lookup{Clients: []ClientLookup{b.edge.clientLookup(s, true)}})
+	b.network.Route(b.cfg.Registry, &api.Lookup{Clients: []api.ClientLookup{b.edge.clientLookup(s, true)}})
 }
 
-func (b *central) lacksTurn(s *session, _ *Reading, _ Turn) bool {
+func (b *central) lacksTurn(s *session, _ *api.Reading, _ api.Turn) bool {
 	return !s.lookedUp && b.network.Reaches(b.cfg.Registry)
 }
 
 // lookUpAll asks for all, once a period.
 func (b *central) lookUpAll(sessions []*session) {
-	m := &Lookup{Clients: make([]ClientLookup, 0, len(sessions))}
+	m := &api.Lookup{Clients: make([]api.ClientLookup, 0, len(sessions))}
 	for _, s := range sessions {
 		m.Clients = append(m.Clients, b.edge.clientLookup(s, false))
 	}
@@ -61,12 +61,12 @@ func (b *central) clientWith(id string) string { return b.held.clientWith(id) }
 func (b *central) remembersNamed() bool { return true }
 
 // watch asks the source broker itself.
-func (b *central) watch(id BrokerID, m *Watch, _ bool) { b.network.Route(id, m) }
+func (b *central) watch(id api.BrokerID, m *api.Watch, _ bool) { b.network.Route(id, m) }
 
 // askOthers asks all brokers in reach.
-func (b *central) askOthers(of BrokerID, version uint64) {
+func (b *central) askOthers(of api.BrokerID, version uint64) {
 	for _, id := range b.network.Reachable() {
-		b.network.Route(id, &Watch{Of: of, Version: version})
+		b.network.Route(id, &api.Watch{Of: of, Version: version})
 	}
 }
 
@@ -79,14 +79,14 @@ func (b *central) register() {
 func (b *central) tellStates() { b.source.tellWatchers() }
 
 // Take takes what is said to the registry, if it is here, and what it answers.
-func (b *central) Take(from BrokerID, body RegistryMessage) {
+func (b *central) Take(from api.BrokerID, body api.RegistryMessage) {
 	switch m := body.(type) {
-	case *Register:
+	case *api.Register:
 		if b.isHere() {
 			b.held.onRegister(from, m)
 		}
 		return
-	case *Lookup:
+	case *api.Lookup:
 		if b.isHere() {
 			b.held.onLookup(from, m)
 		}
@@ -96,24 +96,24 @@ func (b *central) Take(from BrokerID, body RegistryMessage) {
 		return
 	}
 	switch m := body.(type) {
-	case *Refusals:
+	case *api.Refusals:
 		b.source.onRefusals(m)
-	case *RegisterAgain:
+	case *api.RegisterAgain:
 		b.register()
-	case *Sources:
+	case *api.Sources:
 		b.heard = b.now
 		b.edge.onSources(m)
 	}
 }
 
 // Hear takes nothing: nothing is flooded.
-func (b *central) Hear(BrokerID, Message) {}
+func (b *central) Hear(api.BrokerID, api.Message) {}
 
-func (b *central) LinkUp(BrokerID) { b.source.hastenRegister() }
+func (b *central) LinkUp(api.BrokerID) { b.source.hastenRegister() }
 
 // WhereIs returns the broker that a question about a robot goes to: one that
 // answered such before, or the registry.
-func (b *central) WhereIs(robot string) (to BrokerID, passesOn bool) {
+func (b *central) WhereIs(robot string) (to api.BrokerID, passesOn bool) {
 	if at := b.places[robot]; at != "" && (b.network.Reaches(at) || !b.network.Reaches(b.cfg.Registry)) { // else it may have moved
 		return at, false
 	}
@@ -122,7 +122,7 @@ func (b *central) WhereIs(robot string) (to BrokerID, passesOn bool) {
 
 // AnsweredFrom takes note of where a robot is, or is not any more; it reports
 // whether another broker may read it now.
-func (b *central) AnsweredFrom(robot string, from BrokerID, found bool) (elsewhere bool) {
+func (b *central) AnsweredFrom(robot string, from api.BrokerID, found bool) (elsewhere bool) {
 	switch {
 	case !found && b.places[robot] == from:
 		delete(b.places, robot)
@@ -138,7 +138,7 @@ func (b *central) AnsweredFrom(robot string, from BrokerID, found bool) (elsewhe
 
 // ReaderOf returns the broker that has a robot's name, "" if none has; if the
 // registry is here.
-func (b *central) ReaderOf(robot string) (at BrokerID, known bool) {
+func (b *central) ReaderOf(robot string) (at api.BrokerID, known bool) {
 	return b.held.holders[robot], b.isHere()
 }
 
@@ -153,4 +153,4 @@ func (b *central) pass() {
 
 func (b *central) endStep() {}
 
-func (b *central) due() Instant { return api.Never }
+func (b *central) due() api.Instant { return api.Never }

@@ -1,12 +1,16 @@
 package overlay
 
+import (
+	"callboard/bridge/overlay/api"
+)
+
 // smallSet is the size up to which a set goes to the central registry whole. A difference would
 // save nothing.
 const smallSet = 2
 
 // setEdit is a client's change of its set. Looking it up takes no time for the rest of the set (G4).
 type setEdit struct {
-	before Hash
+	before api.Hash
 	drop   []string
 	put    []*sub
 }
@@ -29,7 +33,7 @@ func (b *central) lookUpEdit(s *session, edit setEdit) {
 	} else {
 		c.Drop = append(c.Drop, neighboursWant.ID)
 	}
-	b.network.Route(b.cfg.Registry, &Lookup{Clients: []ClientLookup{c}})
+	b.network.Route(b.cfg.Registry, &api.Lookup{Clients: []api.ClientLookup{c}})
 }
 
 func (b *flooded) lookUpEdit(s *session, edit setEdit) {
@@ -37,7 +41,7 @@ func (b *flooded) lookUpEdit(s *session, edit setEdit) {
 		b.lookUp(s)
 		return
 	}
-	found := map[BrokerID]bool{}
+	found := map[api.BrokerID]bool{}
 	for _, sub := range edit.put {
 		b.findSources(sub, found)
 		if sub.Compares {
@@ -47,10 +51,10 @@ func (b *flooded) lookUpEdit(s *session, edit setEdit) {
 	b.nameSources(s, found)
 }
 
-func isDifference(c *ClientLookup) bool { return c.From != Hash{} }
+func isDifference(c *api.ClientLookup) bool { return c.From != api.Hash{} }
 
 // editWants applies a difference, and names the source brokers that its wants can match.
-func (b *registry) editWants(w *whereabouts, c *ClientLookup) {
+func (b *registry) editWants(w *whereabouts, c *api.ClientLookup) {
 	w.hash = c.Hash
 	for _, id := range c.Drop {
 		delete(w.wants, id)

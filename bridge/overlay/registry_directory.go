@@ -4,19 +4,19 @@ import "callboard/bridge/overlay/api"
 
 // directory is what brokers advertise, and whose each robot's name is.
 type directory struct {
-	robots  map[BrokerID]map[string]*robot // by broker and name
-	holders map[string]BrokerID            // of robots' names
-	claims  map[string]int                 // how many brokers advertise a name
-	fresh   map[string]bool                // names of robots that a set may match now and could not before
+	robots  map[api.BrokerID]map[string]*robot // by broker and name
+	holders map[string]api.BrokerID            // of robots' names
+	claims  map[string]int                     // how many brokers advertise a name
+	fresh   map[string]bool                    // names of robots that a set may match now and could not before
 }
 
 func newDirectory() directory {
-	return directory{robots: map[BrokerID]map[string]*robot{}, holders: map[string]BrokerID{}, claims: map[string]int{}, fresh: map[string]bool{}}
+	return directory{robots: map[api.BrokerID]map[string]*robot{}, holders: map[string]api.BrokerID{}, claims: map[string]int{}, fresh: map[string]bool{}}
 }
 
 // advertise takes what a broker advertises of a robot. It returns what it did before;
 // nil: nothing.
-func (b *directory) advertise(id BrokerID, one *robot) (old *robot) {
+func (b *directory) advertise(id api.BrokerID, one *robot) (old *robot) {
 	all := b.robots[id]
 	if all == nil {
 		all = map[string]*robot{}
@@ -33,7 +33,7 @@ func (b *directory) advertise(id BrokerID, one *robot) (old *robot) {
 }
 
 // withdraw takes an advertisement back.
-func (b *directory) withdraw(id BrokerID, name string) {
+func (b *directory) withdraw(id api.BrokerID, name string) {
 	all := b.robots[id]
 	if all[name] == nil {
 		return
@@ -49,7 +49,7 @@ func (b *directory) withdraw(id BrokerID, name string) {
 // matching finds the brokers that have registered a robot that s can match, of
 // the given robots (nil: all), until found returns false. Those to be skipped
 // are not looked at.
-func (b *directory) matching(s *sub, robots map[string]bool, skip, found func(BrokerID) bool) {
+func (b *directory) matching(s *sub, robots map[string]bool, skip, found func(api.BrokerID) bool) {
 	test := func(name string) (goOn bool) {
 		id := b.holders[name]
 		return id == "" || skip(id) || !b.robots[id][name].mayMatch(s) || found(id)
@@ -78,12 +78,12 @@ func (b *directory) matching(s *sub, robots map[string]bool, skip, found func(Br
 
 // anyCanMatch reports whether a robot is registered that s can match.
 func (b *directory) anyCanMatch(s *sub) (can bool) {
-	b.matching(s, nil, func(BrokerID) bool { return false }, func(BrokerID) bool { can = true; return false })
+	b.matching(s, nil, func(api.BrokerID) bool { return false }, func(api.BrokerID) bool { can = true; return false })
 	return can
 }
 
 // canMatch reports whether a broker has registered a robot that s can match.
-func (b *directory) canMatch(id BrokerID, s *sub) bool {
+func (b *directory) canMatch(id api.BrokerID, s *sub) bool {
 	for _, robot := range b.robots[id] { // one is enough, whichever
 		if b.holders[robot.name] == id && robot.mayMatch(s) {
 			return true
@@ -93,7 +93,7 @@ func (b *directory) canMatch(id BrokerID, s *sub) bool {
 }
 
 // rival returns the lowest broker beside one that advertises a name.
-func (b *directory) rival(name string, but BrokerID) (lowest BrokerID) {
+func (b *directory) rival(name string, but api.BrokerID) (lowest api.BrokerID) {
 	for id, all := range b.robots { // the lowest: order decides nothing
 		if id != but && all[name] != nil && (lowest == "" || id < lowest) {
 			lowest = id

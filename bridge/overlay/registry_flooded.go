@@ -17,41 +17,41 @@ type flooded struct {
 	network registryToNetwork
 
 	directory
-	bulletins map[BrokerID]*bulletin
+	bulletins map[api.BrokerID]*bulletin
 	places    map[string]*place // of clients
 	ids       map[string]*place // by client id, of tokens' clients
 
 	own       *bulletin
-	refusals  Refusals        // that its source was told last
+	refusals  api.Refusals    // that its source was told last
 	robotNews bool            // robots may be others than those in its own bulletin
 	stateNews bool            // or what has become of them
 	moved     map[string]bool // clients that have attached here or left
-	movedAt   Instant         // when that is told, if clients are many
+	movedAt   api.Instant     // when that is told, if clients are many
 
-	watches map[BrokerID]uint64 // source brokers whose robots the edge asks for, since a version
+	watches map[api.BrokerID]uint64 // source brokers whose robots the edge asks for, since a version
 }
 
 func newFlooded(s *step) *flooded {
 	b := &flooded{
-		step: s, directory: newDirectory(), bulletins: map[BrokerID]*bulletin{}, places: map[string]*place{}, ids: map[string]*place{},
-		moved: map[string]bool{}, watches: map[BrokerID]uint64{},
+		step: s, directory: newDirectory(), bulletins: map[api.BrokerID]*bulletin{}, places: map[string]*place{}, ids: map[string]*place{},
+		moved: map[string]bool{}, watches: map[api.BrokerID]uint64{},
 	}
 	b.own = b.bulletinOf(s.cfg.ID)
 	return b
 }
 
 // Hear takes what is flooded.
-func (b *flooded) Hear(from BrokerID, m Message) {
+func (b *flooded) Hear(from api.BrokerID, m api.Message) {
 	switch m := m.(type) {
-	case *BulletinMessage:
+	case *api.BulletinMessage:
 		b.onBulletin(from, m)
-	case *KnownMessage:
+	case *api.KnownMessage:
 		b.onKnown(from, m)
 	}
 }
 
 // onBulletin takes a broker's bulletin or a change of it, and passes on what is news.
-func (b *flooded) onBulletin(from BrokerID, m *BulletinMessage) {
+func (b *flooded) onBulletin(from api.BrokerID, m *api.BulletinMessage) {
 	if m.Broker == b.cfg.ID {
 		b.outlive(m.Version)
 		return
@@ -79,7 +79,7 @@ func (b *flooded) onBulletin(from BrokerID, m *BulletinMessage) {
 	}
 }
 
-func (b *flooded) flood(m Message, but BrokerID) {
+func (b *flooded) flood(m api.Message, but api.BrokerID) {
 	for _, id := range b.network.Neighbours() {
 		if id != but {
 			b.network.Tell(id, m)
@@ -88,27 +88,27 @@ func (b *flooded) flood(m Message, but BrokerID) {
 }
 
 // LinkUp tells a neighbour what is known here: it sends what it has newer.
-func (b *flooded) LinkUp(neighbour BrokerID) {
-	m := &KnownMessage{All: true}
+func (b *flooded) LinkUp(neighbour api.BrokerID) {
+	m := &api.KnownMessage{All: true}
 	for _, id := range base.SortedKeys(b.bulletins) {
 		if e := b.bulletins[id]; e.version > 0 {
-			m.Brokers = append(m.Brokers, KnownBulletin{Broker: id, Version: e.version})
+			m.Brokers = append(m.Brokers, api.KnownBulletin{Broker: id, Version: e.version})
 		}
 	}
 	b.network.Tell(neighbour, m)
 }
 
 // ask asks a neighbour for the whole of a bulletin, once a period.
-func (b *flooded) ask(e *bulletin, neighbour BrokerID) {
+func (b *flooded) ask(e *bulletin, neighbour api.BrokerID) {
 	if !e.asked {
 		e.asked = true
-		b.network.Tell(neighbour, &KnownMessage{Brokers: []KnownBulletin{{Broker: e.broker, Version: e.version}}})
+		b.network.Tell(neighbour, &api.KnownMessage{Brokers: []api.KnownBulletin{{Broker: e.broker, Version: e.version}}})
 	}
 }
 
 // onKnown sends a neighbour what is newer here than what it knows.
-func (b *flooded) onKnown(from BrokerID, m *KnownMessage) {
-	knows := make(map[BrokerID]bool, len(m.Brokers))
+func (b *flooded) onKnown(from api.BrokerID, m *api.KnownMessage) {
+	knows := make(map[api.BrokerID]bool, len(m.Brokers))
 	for _, k := range m.Brokers {
 		knows[k.Broker] = true
 		if k.Broker == b.cfg.ID {
@@ -139,7 +139,7 @@ func (b *flooded) outlive(version uint64) {
 // pass does what a period asks for.
 func (b *flooded) pass() {
 	b.edge.LookUpAll()
-	before := b.now - Instant(b.cfg.Inbox.Keep)*5/4 // it says something in each quarter
+	before := b.now - api.Instant(b.cfg.Inbox.Keep)*5/4 // it says something in each quarter
 	for _, id := range base.SortedKeys(b.bulletins) {
 		e := b.bulletins[id]
 		e.asked = false
@@ -147,8 +147,8 @@ func (b *flooded) pass() {
 			b.forget(e)
 		}
 	}
-	if b.now-b.own.said >= Instant(b.cfg.Inbox.Keep)/4 {
-		b.publish(&BulletinMessage{})
+	if b.now-b.own.said >= api.Instant(b.cfg.Inbox.Keep)/4 {
+		b.publish(&api.BulletinMessage{})
 	}
 }
 
@@ -168,7 +168,7 @@ func (b *flooded) forget(e *bulletin) {
 
 // watch answers the edge at the end of the step. A source broker that was out of
 // reach is asked itself, and so is one whose bulletin a client waits for.
-func (b *flooded) watch(id BrokerID, m *Watch, heardOf bool) {
+func (b *flooded) watch(id api.BrokerID, m *api.Watch, heardOf bool) {
 	b.watches[id] = m.Version
 	if !heardOf {
 		b.network.Route(id, m)
@@ -177,7 +177,7 @@ func (b *flooded) watch(id BrokerID, m *Watch, heardOf bool) {
 
 // askOthers answers with what is known of the robots of a broker that is out of
 // reach.
-func (b *flooded) askOthers(of BrokerID, version uint64) {
+func (b *flooded) askOthers(of api.BrokerID, version uint64) {
 	if e := b.bulletins[of]; e != nil && e.statesVersion > version {
 		m := e.robotsSince(0)
 		m.Of, m.Whole = of, true
@@ -186,7 +186,7 @@ func (b *flooded) askOthers(of BrokerID, version uint64) {
 }
 
 // Take takes nothing: nobody holds the registry for others.
-func (b *flooded) Take(BrokerID, RegistryMessage) {}
+func (b *flooded) Take(api.BrokerID, api.RegistryMessage) {}
 
 // away reports that the registry is never out of reach.
 func (b *flooded) away() bool { return false }

@@ -3,18 +3,19 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/base"
 )
 
 // bulletin is what a broker says of itself.
 type bulletin struct {
-	broker  BrokerID
-	stamp   Stamp
-	version uint64  // 0: nothing is known yet
-	asked   bool    // a neighbour was asked for it in this period
-	said    Instant // when the broker said this version of it
+	broker  api.BrokerID
+	stamp   api.Stamp
+	version uint64      // 0: nothing is known yet
+	asked   bool        // a neighbour was asked for it in this period
+	said    api.Instant // when the broker said this version of it
 
-	states        map[string]*Availability // of its robots, by name
+	states        map[string]*api.Availability // of its robots, by name
 	statesVersion uint64
 	statesWhole   uint64 // versions before it are not told as differences
 
@@ -22,19 +23,19 @@ type bulletin struct {
 }
 
 // bulletinOf returns a broker's bulletin, an empty one if nothing is known of it.
-func (b *flooded) bulletinOf(id BrokerID) *bulletin {
+func (b *flooded) bulletinOf(id api.BrokerID) *bulletin {
 	e := b.bulletins[id]
 	if e == nil {
-		e = &bulletin{broker: id, states: map[string]*Availability{}, places: map[string]*place{}}
+		e = &bulletin{broker: id, states: map[string]*api.Availability{}, places: map[string]*place{}}
 		b.bulletins[id] = e
 	}
 	return e
 }
 
 // apply brings a bulletin up to date.
-func (b *flooded) apply(e *bulletin, m *BulletinMessage) {
+func (b *flooded) apply(e *bulletin, m *api.BulletinMessage) {
 	e.version, e.stamp, e.asked = m.Version, max(e.stamp, m.Stamp), false
-	e.said = max(e.said, b.now-Instant(max(0, m.Age)))
+	e.said = max(e.said, b.now-api.Instant(max(0, m.Age)))
 	if m.From == 0 {
 		m = b.difference(e, m)
 	}
@@ -61,7 +62,7 @@ func (b *flooded) apply(e *bulletin, m *BulletinMessage) {
 }
 
 // difference returns a whole bulletin as the difference from what is here.
-func (b *flooded) difference(e *bulletin, m *BulletinMessage) *BulletinMessage {
+func (b *flooded) difference(e *bulletin, m *api.BulletinMessage) *api.BulletinMessage {
 	d := *m
 	robots, states, clients := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for i := range m.Robots {
@@ -90,7 +91,7 @@ func without[T any](all map[string]T, others map[string]bool) (rest []string) {
 	return rest
 }
 
-func (b *flooded) applyStates(e *bulletin, m *BulletinMessage) {
+func (b *flooded) applyStates(e *bulletin, m *api.BulletinMessage) {
 	for i := range m.States {
 		e.states[m.States[i].Robot] = &m.States[i]
 	}
@@ -102,8 +103,8 @@ func (b *flooded) applyStates(e *bulletin, m *BulletinMessage) {
 }
 
 // robotsSince returns what has become of a broker's robots since a version.
-func (e *bulletin) robotsSince(version uint64) *Robots {
-	m := &Robots{From: version, Version: e.statesVersion, Whole: version < e.statesWhole || version > e.statesVersion}
+func (e *bulletin) robotsSince(version uint64) *api.Robots {
+	m := &api.Robots{From: version, Version: e.statesVersion, Whole: version < e.statesWhole || version > e.statesVersion}
 	if version == m.Version {
 		return m
 	}
@@ -116,8 +117,8 @@ func (e *bulletin) robotsSince(version uint64) *Robots {
 }
 
 // whole is a bulletin as it is told to those who lack it.
-func (b *flooded) whole(e *bulletin) *BulletinMessage {
-	m := &BulletinMessage{Broker: e.broker, Stamp: e.stamp, Version: e.version, Age: Duration(b.now - e.said), StatesVersion: e.statesVersion}
+func (b *flooded) whole(e *bulletin) *api.BulletinMessage {
+	m := &api.BulletinMessage{Broker: e.broker, Stamp: e.stamp, Version: e.version, Age: api.Duration(b.now - e.said), StatesVersion: e.statesVersion}
 	for _, name := range base.SortedKeys(b.robots[e.broker]) {
 		m.Robots = append(m.Robots, b.robots[e.broker][name].advertisement())
 	}
@@ -130,6 +131,6 @@ func (b *flooded) whole(e *bulletin) *BulletinMessage {
 	return m
 }
 
-func (r *robot) advertisement() Advertisement {
-	return Advertisement{Robot: r.name, World: r.world, Devices: r.devices, Bounds: r.bounds, Claimed: r.claimed, Turn: r.turn}
+func (r *robot) advertisement() api.Advertisement {
+	return api.Advertisement{Robot: r.name, World: r.world, Devices: r.devices, Bounds: r.bounds, Claimed: r.claimed, Turn: r.turn}
 }

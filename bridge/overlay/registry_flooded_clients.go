@@ -9,7 +9,7 @@ import (
 type place struct {
 	client     string
 	attachment uint64
-	began      Instant // to be kept by an edge, for whoever has the client id
+	began      api.Instant // to be kept by an edge, for whoever has the client id
 	edge       *bulletin
 	next       *place // of another token's client with the same id
 }
@@ -18,14 +18,14 @@ type place struct {
 // a quarter of a period's changes go together.
 const fewClients = 64
 
-func (p *place) told() ClientPlace {
-	return ClientPlace{Client: p.client, Attachment: p.attachment, Began: p.began}
+func (p *place) told() api.ClientPlace {
+	return api.ClientPlace{Client: p.client, Attachment: p.attachment, Began: p.began}
 }
 
 // lookUp finds the source brokers that a client's set can match among those that
 // have a bulletin (D2).
 func (b *flooded) lookUp(s *session) {
-	found := map[BrokerID]bool{}
+	found := map[api.BrokerID]bool{}
 	for _, sub := range b.edge.untested(s) {
 		b.findSources(sub, found)
 	}
@@ -33,24 +33,24 @@ func (b *flooded) lookUp(s *session) {
 }
 
 // findSources adds the brokers that a subscription can match to found.
-func (b *flooded) findSources(sub *sub, found map[BrokerID]bool) {
-	b.matching(sub, nil, func(id BrokerID) bool { return found[id] }, func(id BrokerID) bool {
+func (b *flooded) findSources(sub *sub, found map[api.BrokerID]bool) {
+	b.matching(sub, nil, func(id api.BrokerID) bool { return found[id] }, func(id api.BrokerID) bool {
 		found[id] = true
 		return true
 	})
 }
 
 // nameSources completes a lookup.
-func (b *flooded) nameSources(s *session, found map[BrokerID]bool) {
+func (b *flooded) nameSources(s *session, found map[api.BrokerID]bool) {
 	settled := true
 	for _, id := range base.SortedKeys(found) {
-		settled = b.edge.nameSource(s, SourceBroker{Broker: id, Stamp: b.bulletins[id].stamp}) && settled
+		settled = b.edge.nameSource(s, api.SourceBroker{Broker: id, Stamp: b.bulletins[id].stamp}) && settled
 	}
 	b.edge.tested(s, settled, func(sub *sub) bool { return !b.anyCanMatch(sub) })
 }
 
-func (b *flooded) lacksTurn(s *session, r *Reading, had Turn) bool {
-	between := func(t Turn) bool { return had < t && t < r.Turn }
+func (b *flooded) lacksTurn(s *session, r *api.Reading, had api.Turn) bool {
+	between := func(t api.Turn) bool { return had < t && t < r.Turn }
 	for id, e := range b.bulletins { // order does not matter
 		if a := e.states[r.Robot]; a != nil && (between(a.Turn) || between(a.Prior)) && id != b.cfg.ID && !s.hasKeyAt(id) && b.network.Reaches(id) {
 			return true
@@ -73,7 +73,7 @@ func (b *flooded) lookUpAll(sessions []*session) {
 func (b *flooded) nameFresh() {
 	for _, name := range base.SortedKeys(b.fresh) {
 		if id := b.holders[name]; id != "" {
-			b.edge.appearedAt(SourceBroker{Broker: id, Stamp: b.bulletins[id].stamp}, b.robots[id][name])
+			b.edge.appearedAt(api.SourceBroker{Broker: id, Stamp: b.bulletins[id].stamp}, b.robots[id][name])
 		}
 	}
 	clear(b.fresh)
@@ -93,10 +93,10 @@ func (b *flooded) left(s *session) { b.attached(s) }
 
 // changedPlaces brings the places of the own bulletin up to date. A client that has
 // gone to another edge is not in it any more, and no word of this edge is needed.
-func (b *flooded) changedPlaces(m *BulletinMessage) {
+func (b *flooded) changedPlaces(m *api.BulletinMessage) {
 	for _, client := range base.SortedKeys(b.moved) {
 		if s := b.edge.here(client); s != nil {
-			c := ClientPlace{Client: client, Attachment: s.epoch.Attachment, Began: s.began}
+			c := api.ClientPlace{Client: client, Attachment: s.epoch.Attachment, Began: s.began}
 			if p := b.places[client]; p != nil {
 				c.Began = min(c.Began, p.began)
 			}
@@ -113,8 +113,8 @@ func (b *flooded) changedPlaces(m *BulletinMessage) {
 
 // place takes where a client is, if it is not known to be attached elsewhere since.
 // An edge that still has it learns that (G2).
-func (b *flooded) place(e *bulletin, c *ClientPlace) bool {
-	epoch := Epoch{Attachment: c.Attachment, Edge: e.broker}
+func (b *flooded) place(e *bulletin, c *api.ClientPlace) bool {
+	epoch := api.Epoch{Attachment: c.Attachment, Edge: e.broker}
 	p := b.places[c.Client]
 	switch {
 	case p == nil && len(b.places) >= api.MaxBrokers*b.cfg.Clients:
@@ -124,7 +124,7 @@ func (b *flooded) place(e *bulletin, c *ClientPlace) bool {
 		b.places[c.Client] = p
 		p.attachment, p.edge, p.began = c.Attachment, e, c.Began
 		b.index(p)
-	case epoch.Compare(Epoch{Attachment: p.attachment, Edge: p.edge.broker}) < 0:
+	case epoch.Compare(api.Epoch{Attachment: p.attachment, Edge: p.edge.broker}) < 0:
 		return false
 	default:
 		delete(p.edge.places, c.Client)
@@ -141,7 +141,7 @@ func (b *flooded) place(e *bulletin, c *ClientPlace) bool {
 func (b *flooded) unplace(p *place) {
 	delete(p.edge.places, p.client)
 	delete(b.places, p.client)
-	owner, id := ClientOf(p.client)
+	owner, id := api.ClientOf(p.client)
 	if owner == "" {
 		return
 	}
@@ -159,7 +159,7 @@ func (b *flooded) unplace(p *place) {
 
 // index puts a token's client to those of its id.
 func (b *flooded) index(p *place) {
-	if owner, id := ClientOf(p.client); owner != "" {
+	if owner, id := api.ClientOf(p.client); owner != "" {
 		p.next = b.ids[id]
 		b.ids[id] = p
 	}

@@ -13,7 +13,7 @@ import (
 
 // holdAll gives names to brokers, and has clients and the source here hear of what
 // has changed. They are those of one broker's bulletin that have.
-func (b *flooded) holdAll(names map[string]bool, of BrokerID) {
+func (b *flooded) holdAll(names map[string]bool, of api.BrokerID) {
 	contested := false
 	for name := range names { // each by itself: order decides nothing
 		before := b.holders[name]
@@ -33,7 +33,7 @@ func (b *flooded) holdAll(names map[string]bool, of BrokerID) {
 
 // holderOf returns the broker that a name belongs to, "" if none advertises it: one
 // that may be the only one is named.
-func (b *flooded) holderOf(name string, only BrokerID) (holder BrokerID) {
+func (b *flooded) holderOf(name string, only api.BrokerID) (holder api.BrokerID) {
 	switch {
 	case b.claims[name] == 0:
 		return ""
@@ -52,13 +52,13 @@ func (b *flooded) holderOf(name string, only BrokerID) (holder BrokerID) {
 // refuse tells the source which of its robots are refused, and which others are for
 // the sake of one of its own: if that is news, or again.
 func (b *flooded) refuse(again bool) {
-	m := Refusals{}
+	m := api.Refusals{}
 	for _, name := range base.SortedKeys(b.robots[b.cfg.ID]) {
 		switch holder := b.holders[name]; {
 		case holder != b.cfg.ID:
-			m.Refused = append(m.Refused, Refusal{Robot: name, Broker: holder})
+			m.Refused = append(m.Refused, api.Refusal{Robot: name, Broker: holder})
 		case b.claims[name] > 1 && b.robots[b.cfg.ID][name].turn == 0:
-			m.Rivals = append(m.Rivals, Refusal{Robot: name, Broker: b.rival(name, b.cfg.ID)})
+			m.Rivals = append(m.Rivals, api.Refusal{Robot: name, Broker: b.rival(name, b.cfg.ID)})
 		}
 	}
 	if !again && slices.Equal(m.Refused, b.refusals.Refused) && slices.Equal(m.Rivals, b.refusals.Rivals) {
@@ -70,9 +70,11 @@ func (b *flooded) refuse(again bool) {
 }
 
 // WhereIs returns the broker that reads a robot (D6); "" if none is known to.
-func (b *flooded) WhereIs(robot string) (to BrokerID, passesOn bool) { return b.holders[robot], false }
+func (b *flooded) WhereIs(robot string) (to api.BrokerID, passesOn bool) {
+	return b.holders[robot], false
+}
 
 // AnsweredFrom learns nothing: the bulletins say where robots are.
-func (b *flooded) AnsweredFrom(string, BrokerID, bool) (elsewhere bool) { return false }
+func (b *flooded) AnsweredFrom(string, api.BrokerID, bool) (elsewhere bool) { return false }
 
-func (b *flooded) ReaderOf(robot string) (at BrokerID, known bool) { return b.holders[robot], true }
+func (b *flooded) ReaderOf(robot string) (at api.BrokerID, known bool) { return b.holders[robot], true }

@@ -28,7 +28,7 @@ func (b *flooded) endStep() {
 
 // tellNews has the own bulletin tell of what is new here.
 func (b *flooded) tellNews() {
-	m := &BulletinMessage{}
+	m := &api.BulletinMessage{}
 	if b.robotNews {
 		b.robotNews = false
 		b.changedRobots(m)
@@ -41,7 +41,7 @@ func (b *flooded) tellNews() {
 	if len(b.moved) > 0 && b.now >= b.movedAt {
 		b.changedPlaces(m)
 		if len(b.own.places) > fewClients {
-			b.movedAt = b.now + Instant(b.cfg.Heartbeat)/4
+			b.movedAt = b.now + api.Instant(b.cfg.Heartbeat)/4
 		}
 	}
 	if len(m.Robots)+len(m.Withdrawn)+len(m.States)+len(m.Forgotten)+len(m.Clients)+len(m.Left) > 0 || b.own.stamp != b.source.present() {
@@ -50,7 +50,7 @@ func (b *flooded) tellNews() {
 }
 
 // due is when clients' moves that wait are to be told.
-func (b *flooded) due() Instant {
+func (b *flooded) due() api.Instant {
 	if len(b.moved) > 0 {
 		return b.movedAt
 	}
@@ -58,7 +58,7 @@ func (b *flooded) due() Instant {
 }
 
 // publish floods a change of this broker's bulletin, or only another version.
-func (b *flooded) publish(m *BulletinMessage) {
+func (b *flooded) publish(m *api.BulletinMessage) {
 	e := b.own
 	e.stamp = b.source.present()
 	m.Broker, m.Stamp, m.From, m.StatesVersion = e.broker, e.stamp, e.version, e.statesVersion
@@ -68,7 +68,7 @@ func (b *flooded) publish(m *BulletinMessage) {
 }
 
 // changedRobots brings the robots of the own bulletin up to date.
-func (b *flooded) changedRobots(m *BulletinMessage) {
+func (b *flooded) changedRobots(m *api.BulletinMessage) {
 	touched, stays := map[string]bool{}, map[string]bool{}
 	all := b.source.registration(true).Robots
 	for _, a := range all {
@@ -86,13 +86,13 @@ func (b *flooded) changedRobots(m *BulletinMessage) {
 		touched[name] = true
 	}
 	b.holdAll(touched, b.cfg.ID)
-	if slices.ContainsFunc(all, func(a Advertisement) bool { return a.Refused != (b.holders[a.Robot] != b.cfg.ID) }) {
+	if slices.ContainsFunc(all, func(a api.Advertisement) bool { return a.Refused != (b.holders[a.Robot] != b.cfg.ID) }) {
 		b.refuse(true) // it was withdrawn meanwhile: to its source it is a new one
 	}
 }
 
 // changedStates brings what has become of them up to date.
-func (b *flooded) changedStates(m *BulletinMessage) {
+func (b *flooded) changedStates(m *api.BulletinMessage) {
 	news := b.source.robotsSince(b.own.statesVersion)
 	m.States, m.StatesVersion = news.Robots, news.Version
 	if news.Whole {

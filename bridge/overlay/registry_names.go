@@ -17,7 +17,7 @@ const gracePeriods = api.LeasePeriods
 
 // claim brings what a broker advertises up to date, and returns the names in it
 // to brokers.
-func (b *registry) claim(id BrokerID, robots []*robot) {
+func (b *registry) claim(id api.BrokerID, robots []*robot) {
 	stays := make(map[string]bool, len(robots))
 	touched := map[string]bool{}
 	for _, one := range robots {
@@ -37,8 +37,8 @@ func (b *registry) claim(id BrokerID, robots []*robot) {
 
 // holdAll gives names to brokers, and tells those whose refusals have changed,
 // one of which is named.
-func (b *registry) holdAll(names map[string]bool, also BrokerID) {
-	settled := b.began+gracePeriods*Instant(b.cfg.Heartbeat) <= b.now
+func (b *registry) holdAll(names map[string]bool, also api.BrokerID) {
+	settled := b.began+gracePeriods*api.Instant(b.cfg.Heartbeat) <= b.now
 	contested := false
 	for name := range names { // each by itself: order decides nothing
 		before := b.holders[name]
@@ -64,7 +64,7 @@ func (b *registry) hold(name string, settled bool) {
 	if one := b.robots[before][name]; one != nil && api.TurnRank(one.turn) == top {
 		return
 	}
-	var first, refused BrokerID
+	var first, refused api.BrokerID
 	for id, all := range b.robots { // the lowest: order decides nothing
 		switch one := all[name]; {
 		case one == nil || api.TurnRank(one.turn) < top:
@@ -101,16 +101,16 @@ func (b *registry) holdRefused() {
 
 // refuse tells a broker which of its robots are refused, and which others were
 // for the sake of one of its own, if that is news.
-func (b *registry) refuse(id BrokerID) {
+func (b *registry) refuse(id api.BrokerID) {
 	r := b.brokers[id]
-	var refused, rivals []Refusal
+	var refused, rivals []api.Refusal
 	for _, name := range base.SortedKeys(b.robots[id]) {
 		holder := b.holders[name]
 		switch {
 		case holder != id:
-			refused = append(refused, Refusal{Robot: name, Broker: holder})
+			refused = append(refused, api.Refusal{Robot: name, Broker: holder})
 		case b.claims[name] > 1 && b.robots[id][name].turn == 0:
-			rivals = append(rivals, Refusal{Robot: name, Broker: b.rival(name, id)})
+			rivals = append(rivals, api.Refusal{Robot: name, Broker: b.rival(name, id)})
 		}
 	}
 	if slices.Equal(refused, r.refused) && slices.Equal(rivals, r.rivals) {
@@ -121,7 +121,7 @@ func (b *registry) refuse(id BrokerID) {
 	b.tellRefusals(id)
 }
 
-func (b *registry) tellRefusals(id BrokerID) {
+func (b *registry) tellRefusals(id api.BrokerID) {
 	r := b.brokers[id]
-	b.network.Route(id, &Refusals{Version: r.refusals, Refused: r.refused, Rivals: r.rivals})
+	b.network.Route(id, &api.Refusals{Version: r.refusals, Refused: r.refused, Rivals: r.rivals})
 }

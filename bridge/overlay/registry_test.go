@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/base"
 )
 
@@ -16,33 +17,33 @@ type answers struct {
 	said []string
 }
 
-func (a *answers) Route(to BrokerID, m RegistryMessage) {
+func (a *answers) Route(to api.BrokerID, m api.RegistryMessage) {
 	a.said = append(a.said, fmt.Sprintf("to %s: %+v", to, m))
 }
 
 // TestRepeatedLookup: a registry that passes over a Lookup which is the one before says
 // the same, and keeps the same clients, as one that reads each.
 func TestRepeatedLookup(t *testing.T) {
-	const keep = 3 * Second
+	const keep = 3 * api.Second
 	repeated := 0
 	rapid.Check(t, func(t *rapid.T) {
-		s := &step{cfg: Config{Clients: 10, Inbox: Limits{Keep: keep}}, now: 1e9}
+		s := &step{cfg: api.Config{Clients: 10, Inbox: api.Limits{Keep: keep}}, now: 1e9}
 		passes, reads := newRegistry(s), newRegistry(s)
 		passes.network, reads.network = &answers{}, &answers{}
-		edge := rapid.SampledFrom([]BrokerID{"a", "b"})
-		lists := map[BrokerID][]ClientLookup{}
-		lookUp := func(from BrokerID, clients []ClientLookup) {
+		edge := rapid.SampledFrom([]api.BrokerID{"a", "b"})
+		lists := map[api.BrokerID][]api.ClientLookup{}
+		lookUp := func(from api.BrokerID, clients []api.ClientLookup) {
 			for _, r := range reads.brokers {
 				r.listing = nil
 			}
-			m := &Lookup{Clients: slices.Clone(clients)}
+			m := &api.Lookup{Clients: slices.Clone(clients)}
 			if r := passes.brokers[from]; r != nil && len(clients) > 0 && r.repeats(m) {
 				repeated++
 			}
 			passes.onLookup(from, m)
 			reads.onLookup(from, m)
 		}
-		register := func(from BrokerID, m *Register) {
+		register := func(from api.BrokerID, m *api.Register) {
 			passes.onRegister(from, m)
 			reads.onRegister(from, m)
 		}
@@ -50,7 +51,7 @@ func TestRepeatedLookup(t *testing.T) {
 			at := edge.Draw(t, "edge")
 			switch rapid.SampledFrom([]string{"period", "period", "period", "answered", "attach", "robots", "time"}).Draw(t, "what") {
 			case "period":
-				register(at, &Register{Stamp: 1})
+				register(at, &api.Register{Stamp: 1})
 				lookUp(at, lists[at])
 			case "answered":
 				for i, c := range lists[at] {
@@ -59,17 +60,17 @@ func TestRepeatedLookup(t *testing.T) {
 					}
 				}
 			case "attach":
-				c := ClientLookup{Client: rapid.SampledFrom([]string{"c", "d"}).Draw(t, "client"), Attachment: n, Session: Session{Attachment: rapid.Uint64Range(1, 2).Draw(t, "session")}}
-				lists[at] = append(slices.DeleteFunc(lists[at], func(old ClientLookup) bool { return old.Client == c.Client }), c)
+				c := api.ClientLookup{Client: rapid.SampledFrom([]string{"c", "d"}).Draw(t, "client"), Attachment: n, Session: api.Session{Attachment: rapid.Uint64Range(1, 2).Draw(t, "session")}}
+				lists[at] = append(slices.DeleteFunc(lists[at], func(old api.ClientLookup) bool { return old.Client == c.Client }), c)
 				if rapid.Bool().Draw(t, "heard") {
-					c.Whole, c.Wants = true, []Want{{ID: "s"}}
-					lookUp(at, []ClientLookup{c})
+					c.Whole, c.Wants = true, []api.Want{{ID: "s"}}
+					lookUp(at, []api.ClientLookup{c})
 				}
 			case "robots":
-				register(at, &Register{Stamp: 1, Whole: true, Robots: []Advertisement{{Robot: fmt.Sprint(at, n)}}})
+				register(at, &api.Register{Stamp: 1, Whole: true, Robots: []api.Advertisement{{Robot: fmt.Sprint(at, n)}}})
 			case "time":
-				s.now += Instant(Second) * Instant(rapid.IntRange(1, 4).Draw(t, "seconds"))
-				register(at, &Register{Stamp: 1})
+				s.now += api.Instant(api.Second) * api.Instant(rapid.IntRange(1, 4).Draw(t, "seconds"))
+				register(at, &api.Register{Stamp: 1})
 				reads.oldest = 0
 				passes.forgetDirectory()
 				reads.forgetDirectory()

@@ -1,11 +1,14 @@
 package overlay
 
-import "callboard/bridge/overlay/base"
+import (
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/base"
+)
 
 // UnreachableRobot is a robot whose broker cannot be reached.
 type UnreachableRobot struct {
 	Robot, World string
-	Broker       BrokerID
+	Broker       api.BrokerID
 }
 
 // UnreachableRobots lists the registered robots of unreachable brokers, by name. Only

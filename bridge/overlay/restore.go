@@ -11,69 +11,69 @@ import (
 
 // restore replays records. What does not fit together is left out: a store
 // that lost its end may lack anything.
-func (b *Broker) restore(records []Record) {
+func (b *Broker) restore(records []api.Record) {
 	for _, r := range records {
 		if !api.CountedRecord(r, b.now) {
 			b.stats.Uncounted++
 			continue
 		}
 		switch r := r.(type) {
-		case *StampRecord:
+		case *api.StampRecord:
 			b.source.stamp = max(b.source.stamp, r.Stamp)
-		case *ClaimRecord:
+		case *api.ClaimRecord:
 			b.source.restoreClaim(r)
-		case *SessionRecord:
+		case *api.SessionRecord:
 			s := b.edge.sessions[r.Client]
 			if s == nil {
 				s = b.edge.newSession(r.Client, r.Session, r.Epoch)
 			}
 			s.birth, s.epoch, s.unsure = r.Session, r.Epoch, r.Unsure
-		case *SessionEnded:
+		case *api.SessionEnded:
 			if s := b.edge.sessions[r.Client]; s != nil {
 				for _, in := range slices.Clone(s.inboxes) {
 					b.edge.leave(in)
 				}
 				b.edge.endSession(s)
 			}
-		case *SubscriptionRecord:
+		case *api.SubscriptionRecord:
 			if s := b.edge.sessions[r.Client]; s != nil && r.Subscription != nil {
 				added := b.edge.addSub(s, r.Subscription, r.Subscription.Hash(), r.Born)
-				added.born, added.begun, added.since = r.Born, r.Born, Epoch{}
+				added.born, added.begun, added.since = r.Born, r.Born, api.Epoch{}
 				s.epoch.Revision = max(s.epoch.Revision, r.Born)
 			}
-		case *SubscriptionEnded:
+		case *api.SubscriptionEnded:
 			if s := b.edge.sessions[r.Client]; s != nil && s.subs[r.ID] != nil {
 				b.edge.endSub(s, s.subs[r.ID])
 			}
-		case *EntryRecord:
+		case *api.EntryRecord:
 			b.restoreEntry(r)
-		case *EntryEnded:
+		case *api.EntryEnded:
 			if q := b.stored(r.Handle); q != nil {
 				b.drop(q)
 			}
-		case *EntrySubscription:
+		case *api.EntrySubscription:
 			if e := b.source.entries[r.Handle]; e != nil && e.inbox == nil && r.Subscription != nil {
 				b.putSub(e.members, r.Subscription, r.Subscription.Hash(), r.Born).born = r.Born
 			}
-		case *EntrySubscriptionEnded:
+		case *api.EntrySubscriptionEnded:
 			if e := b.source.entries[r.Handle]; e != nil && e.inbox == nil && e.members.subs[r.ID] != nil {
 				b.takeSub(e.members, e.members.subs[r.ID])
 				e.members.ends++
 			}
-		case *GivenRecord:
+		case *api.GivenRecord:
 			b.source.restoreGiven(r)
-		case *AckedRecord:
+		case *api.AckedRecord:
 			if q := b.stored(r.Handle); q != nil {
 				q.buf.Drop(r.Num)
 			}
 			if e := b.source.entries[r.Handle]; e != nil {
 				e.next = max(e.next, r.Num+1)
 			}
-		case *GapRecord:
+		case *api.GapRecord:
 			b.source.restoreGap(r)
-		case *PassedRecord:
+		case *api.PassedRecord:
 			b.source.restorePassed(r)
-		case *StateRecord:
+		case *api.StateRecord:
 			switch e := b.source.entries[r.Handle]; {
 			case e == nil || r.Reading == nil:
 			case r.Seq == 0:
@@ -81,7 +81,7 @@ func (b *Broker) restore(records []Record) {
 			default:
 				reconcile.PutState(&e.states, stateOf(r.Reading, protocol.Matched{ID: r.ID, State: new(true), Values: r.Values}, r.Seq))
 			}
-		case *StatesEnded:
+		case *api.StatesEnded:
 			switch e := b.source.entries[r.Handle]; {
 			case e == nil:
 			case r.ID == "":
@@ -89,7 +89,7 @@ func (b *Broker) restore(records []Record) {
 			default:
 				reconcile.ForgetInTable(&e.states, r.ID)
 			}
-		case *ToldRecord:
+		case *api.ToldRecord:
 			switch {
 			case r.Source == stopsSource, r.Source == publishSource:
 			case r.Source == sentSource:
@@ -99,7 +99,7 @@ func (b *Broker) restore(records []Record) {
 			case r.Client == "":
 				b.edge.roster(r.Source).kept.take(r)
 			}
-		case *TaskRecord, *TaskHeldRecord, *TaskAnsweredRecord, *TaskEndedRecord:
+		case *api.TaskRecord, *api.TaskHeldRecord, *api.TaskAnsweredRecord, *api.TaskEndedRecord:
 			b.tasks.Restore(r)
 		}
 	}
@@ -109,7 +109,7 @@ func (b *Broker) restore(records []Record) {
 }
 
 // stored returns what a handle in records names.
-func (b *Broker) stored(h Handle) *sequence {
+func (b *Broker) stored(h api.Handle) *sequence {
 	if e := b.source.entries[h]; e != nil {
 		return e.sequence
 	}
@@ -128,7 +128,7 @@ func (b *Broker) drop(q *sequence) {
 	}
 }
 
-func (b *Broker) restoreEntry(r *EntryRecord) {
+func (b *Broker) restoreEntry(r *api.EntryRecord) {
 	b.lastHandle = max(b.lastHandle, r.Handle)
 	if r.Key.Source != b.cfg.ID {
 		b.edge.restoreFar(r)
@@ -191,13 +191,13 @@ func (b *Broker) settle() {
 // waitedSince is when something began to wait that was restored, by the clock of
 // this life. That of the earlier one may have been set otherwise: the time is not
 // in the future, and half of what an inbox keeps things is left.
-func (b *step) waitedSince(at Instant) Instant {
-	return min(b.now, max(at, b.now-Instant(b.cfg.Inbox.Keep)/2))
+func (b *step) waitedSince(at api.Instant) api.Instant {
+	return min(b.now, max(at, b.now-api.Instant(b.cfg.Inbox.Keep)/2))
 }
 
 // start begins the broker's life: all clients are absent, and the sets that
 // are left go into the matcher.
-func (b *Broker) start(in *Start) {
+func (b *Broker) start(in *api.Start) {
 	lost := in.StoreLost
 	b.started = true
 	b.settle()
@@ -206,12 +206,12 @@ func (b *Broker) start(in *Start) {
 	b.source.inherit(in)
 	b.source.ownWhole = b.source.ownVersion()
 	b.source.startClaims(in.Stopped)
-	b.period = b.now + Instant(b.cfg.Heartbeat)
+	b.period = b.now + api.Instant(b.cfg.Heartbeat)
 	known := b.source.stamp
 	if known == 0 || lost {
 		b.source.newStamp()
 	} else {
-		b.record(&StampRecord{Stamp: b.source.stamp})
+		b.record(&api.StampRecord{Stamp: b.source.stamp})
 	}
 	for _, h := range base.SortedKeys(b.source.entries) {
 		e := b.source.entries[h]

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/selector"
 )
 
@@ -11,13 +12,13 @@ import (
 type robot struct {
 	name, world string
 	devices     []string // nil: not known
-	bounds      []Bound
-	now         *Availability // not in the view while it is refused
-	refused     bool          // the name is another broker's
-	holder      BrokerID      // whose
-	rival       BrokerID      // another broker that was refused it
-	claimed     Instant       // since when it is advertised
-	turn        Turn
+	bounds      []api.Bound
+	now         *api.Availability // not in the view while it is refused
+	refused     bool              // the name is another broker's
+	holder      api.BrokerID      // whose
+	rival       api.BrokerID      // another broker that was refused it
+	claimed     api.Instant       // since when it is advertised
+	turn        api.Turn
 }
 
 // matchesAs reports whether the registry's test of two advertisements of a
@@ -60,9 +61,9 @@ func (r *robot) mayMatch(sub *sub) bool {
 
 // canMeet reports whether what is known of the robot leaves room for a
 // requirement.
-func (r *robot) canMeet(q *Requirement) bool {
+func (r *robot) canMeet(q *api.Requirement) bool {
 	if q.Texts == nil {
-		at := slices.IndexFunc(r.bounds, func(b Bound) bool { return b.Name == q.Name })
+		at := slices.IndexFunc(r.bounds, func(b api.Bound) bool { return b.Name == q.Name })
 		return at < 0 || q.Lo <= r.bounds[at].Hi && r.bounds[at].Lo <= q.Hi
 	}
 	switch q.Name {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -11,14 +12,14 @@ import (
 // It stays when its users go, so that an edge that is cut off when a client comes
 // back knows which robots are away then.
 type roster struct {
-	broker  BrokerID
+	broker  api.BrokerID
 	version uint64 // 0: nothing is known yet
 	stale   bool   // it was not heard of since it came into use: nothing is told by it
-	robots  map[string]*Availability
+	robots  map[string]*api.Availability
 	names   []string // sorted
 	users   int      // inboxes here of its keys
 	missed  int      // periods' ends since it was heard of
-	heard   Instant
+	heard   api.Instant
 	out     bool // it is out of reach
 	kept    keptRoster
 	guessed bool // from that: only a whole one may follow
@@ -37,14 +38,16 @@ func (v *roster) known() bool { return v.version > 0 && !v.stale }
 
 // overtook reports whether the roster is newer than a whole one that took a slower route. A source whose
 // clock was set back has a lower version too, but tells it in answer to this roster's version.
-func (v *roster) overtook(m *Robots) bool {
+func (v *roster) overtook(m *api.Robots) bool {
 	return m.Whole && m.Version < v.version && m.From != v.version && !v.guessed
 }
 
-func newRoster(id BrokerID) *roster { return &roster{broker: id, robots: map[string]*Availability{}} }
+func newRoster(id api.BrokerID) *roster {
+	return &roster{broker: id, robots: map[string]*api.Availability{}}
+}
 
 // replace takes what is said of all robots, or of some.
-func (v *roster) replace(m *Robots) {
+func (v *roster) replace(m *api.Robots) {
 	v.version = m.Version
 	if m.Whole {
 		clear(v.robots)
@@ -56,7 +59,7 @@ func (v *roster) replace(m *Robots) {
 	}
 }
 
-func (v *roster) put(a *Availability) (old *Availability) {
+func (v *roster) put(a *api.Availability) (old *api.Availability) {
 	old = v.robots[a.Robot]
 	v.robots[a.Robot] = a
 	if a.Removed {
@@ -131,7 +134,7 @@ const fewRobots = 64
 
 // find returns what is known of a robot or a device; nil: nothing. A device that
 // was never away since its broker began is as its robot is.
-func (v *roster) find(name string) *Availability {
+func (v *roster) find(name string) *api.Availability {
 	if a := v.robots[name]; a != nil {
 		return a
 	}

@@ -4,28 +4,29 @@ import (
 	"fmt"
 	"testing"
 
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
-func subscribeTo(id int, robot string) *Subscribe {
+func subscribeTo(id int, robot string) *api.Subscribe {
 	spec := protocol.Subscription{ID: fmt.Sprint("s", id), Condition: "laser.min < 1", Robots: []string{robot}}
-	return &Subscribe{Conn: 1, Subscription: &Subscription{Subscription: spec}}
+	return &api.Subscribe{Conn: 1, Subscription: &api.Subscription{Subscription: spec}}
 }
 
 // meshWithClient has robot rN at broker b0N, and a client at b01.
-func meshWithClient(t *testing.T, mode Mode) (*mesh, *session) {
+func meshWithClient(t *testing.T, mode api.Mode) (*mesh, *session) {
 	m := newMesh(t, 3, mode)
 	m.populate(3, 0, 0)
-	m.step("b01", &Hello{Conn: 1, Client: "c"})
+	m.step("b01", &api.Hello{Conn: 1, Client: "c"})
 	m.settle()
 	return m, m.brokers["b01"].edge.order[0]
 }
 
-func (m *mesh) lookupsInFlight() (all []*ClientLookup) {
+func (m *mesh) lookupsInFlight() (all []*api.ClientLookup) {
 	for _, frame := range m.queue {
 		for _, message := range frame.messages {
-			if routed, ok := message.(*RoutedMessage); ok {
-				if lookup, ok := routed.Body.(*Lookup); ok {
+			if routed, ok := message.(*api.RoutedMessage); ok {
+				if lookup, ok := routed.Body.(*api.Lookup); ok {
 					all = append(all, &lookup.Clients[0])
 				}
 			}
@@ -39,13 +40,13 @@ func TestBurstOfSubscriptions(t *testing.T) {
 	const burst = 10 * lookAhead
 	for _, c := range []struct {
 		name  string
-		mode  Mode
-		fault func(*ClientLookup)
+		mode  api.Mode
+		fault func(*api.ClientLookup)
 	}{
-		{"flooded", ModeEvery, nil},
-		{"central", ModeOne, func(*ClientLookup) {}},
-		{"registry without G4", ModeOne, func(c *ClientLookup) { c.From = Hash{} }},
-		{"lost difference", ModeOne, func(c *ClientLookup) {
+		{"flooded", api.ModeEvery, nil},
+		{"central", api.ModeOne, func(*api.ClientLookup) {}},
+		{"registry without G4", api.ModeOne, func(c *api.ClientLookup) { c.From = api.Hash{} }},
+		{"lost difference", api.ModeOne, func(c *api.ClientLookup) {
 			if c.Wants[0].Robots[0] == "r2" {
 				c.Client = "another"
 			}
@@ -77,13 +78,13 @@ func TestBurstOfSubscriptions(t *testing.T) {
 }
 
 func TestUnansweredLookupIsRepeatedWithoutItsSet(t *testing.T) {
-	m, s := meshWithClient(t, ModeOne)
+	m, s := meshWithClient(t, api.ModeOne)
 	for i := range repeatedSet + 1 {
 		m.step("b01", subscribeTo(i, "r2"))
 	}
 	m.queue = nil
-	m.now += Instant(Second)
-	m.step("b01", &Tick{})
+	m.now += api.Instant(api.Second)
+	m.step("b01", &api.Tick{})
 	if wants := len(m.lookupsInFlight()[0].Wants); wants != 0 {
 		t.Errorf("%d wants were repeated", wants)
 	}
@@ -94,15 +95,15 @@ func TestUnansweredLookupIsRepeatedWithoutItsSet(t *testing.T) {
 }
 
 func TestAnswersWithoutVersionKeepASourceReachable(t *testing.T) {
-	m, _ := meshWithClient(t, ModeOne)
+	m, _ := meshWithClient(t, api.ModeOne)
 	m.step("b01", subscribeTo(0, "r2"))
 	m.settle()
 	source := m.brokers["b01"].edge.rosters["b02"]
-	alive := &RoutedMessage{From: "b02", To: "b01", Body: &Robots{}}
-	receiveEachPeriod := func(messages ...Message) {
+	alive := &api.RoutedMessage{From: "b02", To: "b01", Body: &api.Robots{}}
+	receiveEachPeriod := func(messages ...api.Message) {
 		for range outPeriods + 1 {
-			m.now += Instant(Second)
-			m.step("b01", &FrameReceived{Neighbour: "b02", Session: 1, Messages: messages})
+			m.now += api.Instant(api.Second)
+			m.step("b01", &api.FrameReceived{Neighbour: "b02", Session: 1, Messages: messages})
 		}
 	}
 	receiveEachPeriod(alive)

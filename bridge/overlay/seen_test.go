@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/base"
 	"callboard/subscribe/protocol"
 )
@@ -16,8 +17,8 @@ func TestSeen(t *testing.T) {
 	want := []string{"r3 overflow", "r2 away", "r2 up", "r1 overflow", "r3 away", "r3 up"}
 	for first := range len(want) { // messages of the first connection
 		for later := 1; later <= len(want); later++ {
-			c := seer{b: newBroker(t, Config{ID: "b1"}), now: Instant(Second), seen: protocol.Versions{}, away: map[string]bool{}}
-			c.step(&Start{})
+			c := seer{b: newBroker(t, api.Config{ID: "b1"}), now: api.Instant(api.Second), seen: protocol.Versions{}, away: map[string]bool{}}
+			c.step(&api.Start{})
 			c.happen("r1 up", "r2 up", "r3 up", "r2 overflow")
 			c.hello(first)
 			c.happen(want...)
@@ -34,8 +35,8 @@ func TestSeen(t *testing.T) {
 // seer is a client whose connections bring only so many messages about robots.
 type seer struct {
 	b       *Broker
-	now     Instant
-	conn    Conn
+	now     api.Instant
+	conn    api.Conn
 	left    int
 	session string
 	seen    protocol.Versions
@@ -46,26 +47,26 @@ type seer struct {
 func (c *seer) happen(events ...string) {
 	for _, event := range events {
 		robot, state := protocol.SplitAwayName(event)
-		c.step(&RobotState{Robot: robot, State: state, Since: c.now})
+		c.step(&api.RobotState{Robot: robot, State: state, Since: c.now})
 	}
 }
 
 func (c *seer) hello(brings int) {
-	c.step(&Disconnected{Conn: c.conn})
+	c.step(&api.Disconnected{Conn: c.conn})
 	c.conn, c.left = c.conn+1, brings
-	c.step(&Hello{Conn: c.conn, Client: "c", Session: c.session, Seen: maps.Clone(c.seen), Away: new(base.SortedKeys(c.away)),
-		Subscriptions: []*Subscription{{Subscription: protocol.Subscription{ID: "a", Condition: "x"}}}})
+	c.step(&api.Hello{Conn: c.conn, Client: "c", Session: c.session, Seen: maps.Clone(c.seen), Away: new(base.SortedKeys(c.away)),
+		Subscriptions: []*api.Subscription{{Subscription: protocol.Subscription{ID: "a", Condition: "x"}}}})
 }
 
-func (c *seer) step(in Input) {
+func (c *seer) step(in api.Input) {
 	c.now += 1000
 	c.b.Step(c.now, in)
-	var answers []Input
+	var answers []api.Input
 	for _, out := range c.b.Outputs() {
 		switch o := out.(type) {
-		case *Install:
-			answers = append(answers, &Installed{Handle: o.Handle, Set: o.Set})
-		case *Send:
+		case *api.Install:
+			answers = append(answers, &api.Installed{Handle: o.Handle, Set: o.Set})
+		case *api.Send:
 			c.take(o.Message)
 		}
 	}

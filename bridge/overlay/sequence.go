@@ -12,29 +12,29 @@ import (
 // an edge sends from it. Where both are one broker it is one: what waits for a
 // client is kept, bounded, conflated and stored once.
 type sequence struct {
-	key       Key
-	word      string    // the key's source, to the client
-	handle    Handle    // in records; 0: not stored
-	own       bool      // it is numbered here
-	anonymous bool      // its client has no id and is attached here: it is not stored
-	ended     bool      // no more comes: after what is here the client is told that the sequence has ended
-	limit     sentLimit // whether outside is stored
-	members   *set      // the session's if the edge is here, else the entry's
+	key       api.Key
+	word      string     // the key's source, to the client
+	handle    api.Handle // in records; 0: not stored
+	own       bool       // it is numbered here
+	anonymous bool       // its client has no id and is attached here: it is not stored
+	ended     bool       // no more comes: after what is here the client is told that the sequence has ended
+	limit     sentLimit  // whether outside is stored
+	members   *set       // the session's if the edge is here, else the entry's
 	buf       buffer.Buffer
 	history   reconcile.History
 	states    stateTable
-	points    setPoints // by which sets items were tested
-	outside   uint64    // of an own one: the highest number that anyone beside this broker can know of
-	ackedAt   Instant   // when the client last acknowledged a new number
-	inbox     *inbox    // that sends from it; nil: the edge is elsewhere
+	points    setPoints   // by which sets items were tested
+	outside   uint64      // of an own one: the highest number that anyone beside this broker can know of
+	ackedAt   api.Instant // when the client last acknowledged a new number
+	inbox     *inbox      // that sends from it; nil: the edge is elsewhere
 
 	asked    uint64 // changes of an own one's set that the matcher was told
 	answered uint64 // of them
 }
 
 // newSequence returns one of which all up to num is acknowledged.
-func (b *step) newSequence(k Key, members *set, num uint64) *sequence {
-	if word := SourceWord(k.Source, k.Stamp); word != b.lastWord {
+func (b *step) newSequence(k api.Key, members *set, num uint64) *sequence {
+	if word := api.SourceWord(k.Source, k.Stamp); word != b.lastWord {
 		b.lastWord = word
 	}
 	return &sequence{key: k, word: b.lastWord, members: members, buf: buffer.New(&b.usage.Usage, num)}
@@ -80,7 +80,7 @@ func (b *step) pass(q *sequence, i int) {
 	q.buf.Kill(i)
 	b.stats.Passed++
 	if q.stored() && q.own {
-		b.record(&PassedRecord{Handle: q.handle, From: it.From, To: it.To()})
+		b.record(&api.PassedRecord{Handle: q.handle, From: it.From, To: it.To()})
 	}
 }
 
@@ -100,7 +100,7 @@ func (b *step) bound(q *sequence) {
 	}
 	b.note(q)
 	for buf.Count > b.cfg.Inbox.Count || buf.Bytes > b.cfg.Inbox.Bytes {
-		if !b.giveUp(q, WhyOverflow) {
+		if !b.giveUp(q, api.WhyOverflow) {
 			return
 		}
 	}
@@ -108,7 +108,7 @@ func (b *step) bound(q *sequence) {
 
 // giveUp makes the oldest notification that waits part of a gap, or passes it
 // over if nobody wants it any more. It returns false if there is none.
-func (b *step) giveUp(q *sequence, why Why) bool {
+func (b *step) giveUp(q *sequence, why api.Why) bool {
 	i, ok := q.buf.OldestVictim()
 	if !ok {
 		return false
@@ -129,19 +129,19 @@ func (b *step) giveUp(q *sequence, why Why) bool {
 
 func (b *step) recordGap(q *sequence, g buffer.Item, fresh uint64) {
 	if q.stored() && q.own {
-		b.record(&GapRecord{Handle: q.handle, From: g.From, To: g.To(), New: fresh, Why: g.Why})
+		b.record(&api.GapRecord{Handle: q.handle, From: g.From, To: g.To(), New: fresh, Why: g.Why})
 	}
 }
 
 // expire gives up what has waited since before the given time, unless the client has made progress
 // since. A replay at full speed leaves a backlog that a slow client may need hours for.
-func (b *step) expire(q *sequence, before Instant) {
+func (b *step) expire(q *sequence, before api.Instant) {
 	if q.ackedAt >= before {
 		return
 	}
 	for {
 		i, ok := q.buf.OldestVictim()
-		if !ok || q.buf.Items[i].At() >= before || !b.giveUp(q, WhyExpired) {
+		if !ok || q.buf.Items[i].At() >= before || !b.giveUp(q, api.WhyExpired) {
 			return
 		}
 	}
@@ -208,7 +208,7 @@ func (b *step) conflateAll(q *sequence) {
 	}
 	buf.Trim()
 	for buf.Count > b.cfg.Inbox.Count || buf.Bytes > b.cfg.Inbox.Bytes {
-		if !b.giveUp(q, WhyOverflow) {
+		if !b.giveUp(q, api.WhyOverflow) {
 			return
 		}
 	}
@@ -223,7 +223,7 @@ func (b *step) retire(q *sequence, num uint64) {
 	q.ackedAt = b.now
 	b.markSent(q, num)
 	if q.stored() {
-		b.record(&AckedRecord{Handle: q.handle, Num: num})
+		b.record(&api.AckedRecord{Handle: q.handle, Num: num})
 	}
 }
 
@@ -258,22 +258,22 @@ func (q *sequence) liveNames(names []protocol.Matched, revision uint64) []protoc
 
 // itemsOf returns what a buffer has of the numbers from…to, in order: items,
 // gaps, and what was passed over between them.
-func (b *step) itemsOf(q *sequence, from, to uint64) []Item {
-	var items []Item
+func (b *step) itemsOf(q *sequence, from, to uint64) []api.Item {
+	var items []api.Item
 	passed := func(upTo uint64) {
 		if from > upTo {
 			return
 		}
-		if n := len(items); n > 0 && items[n-1].Kind == ItemPassed {
+		if n := len(items); n > 0 && items[n-1].Kind == api.ItemPassed {
 			items[n-1].To = upTo
 		} else {
-			items = append(items, Item{Kind: ItemPassed, From: from, To: upTo})
+			items = append(items, api.Item{Kind: api.ItemPassed, From: from, To: upTo})
 		}
 		from = upTo + 1
 	}
 	buf := &q.buf
 	if from <= min(buf.Num, to) { // A1: not retained any more
-		items = append(items, Item{Kind: ItemGap, From: from, To: min(buf.Num, to), Why: api.WhyAcknowledged})
+		items = append(items, api.Item{Kind: api.ItemGap, From: from, To: min(buf.Num, to), Why: api.WhyAcknowledged})
 		from = min(buf.Num, to) + 1
 	}
 	at, _ := buf.Find(from)
@@ -283,14 +283,14 @@ func (b *step) itemsOf(q *sequence, from, to uint64) []Item {
 		case it.Dead():
 		case it.Gap():
 			passed(it.From - 1)
-			items = append(items, Item{Kind: ItemGap, From: max(it.From, from), To: min(it.To(), to), Why: it.Why})
+			items = append(items, api.Item{Kind: api.ItemGap, From: max(it.From, from), To: min(it.To(), to), Why: it.Why})
 			from = min(it.To(), to) + 1
 		case q.liveNames(it.Names, it.Revision) == nil:
 			passed(it.From)
 		default:
 			passed(it.From - 1)
-			items = append(items, Item{
-				Kind: ItemNotification, From: it.From, To: it.From, Reading: it.Reading, Names: q.liveNames(it.Names, it.Revision), Set: q.points.at(it.From),
+			items = append(items, api.Item{
+				Kind: api.ItemNotification, From: it.From, To: it.From, Reading: it.Reading, Names: q.liveNames(it.Names, it.Revision), Set: q.points.at(it.From),
 			})
 			from = it.From + 1
 		}
@@ -303,7 +303,7 @@ func (b *step) itemsOf(q *sequence, from, to uint64) []Item {
 }
 
 // noteStates enters a notification's states into the sequence's table.
-func (q *sequence) noteStates(r *Reading, names []protocol.Matched, seq uint64) {
+func (q *sequence) noteStates(r *api.Reading, names []protocol.Matched, seq uint64) {
 	for i := range names {
 		if hasState(names[i]) {
 			reconcile.PutState(&q.states, stateOf(r, names[i], seq))
@@ -311,11 +311,11 @@ func (q *sequence) noteStates(r *Reading, names []protocol.Matched, seq uint64) 
 	}
 }
 
-func stateOf(r *Reading, n protocol.Matched, seq uint64) state {
+func stateOf(r *api.Reading, n protocol.Matched, seq uint64) state {
 	return state{ID: n.ID, Robot: r.Robot, Value: *n.State, Blind: n.Blind, Seq: seq, Reading: api.ReadingFor(r, []protocol.Matched{n}), Values: n.Values}
 }
 
 // copyOf returns a reading that is sent again.
-func copyOf(r *Reading) *Reading {
-	return &Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Messages: r.Messages, Turn: r.Turn, Roster: r.Roster}
+func copyOf(r *api.Reading) *api.Reading {
+	return &api.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Messages: r.Messages, Turn: r.Turn, Roster: r.Roster}
 }

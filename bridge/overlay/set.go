@@ -14,8 +14,8 @@ import (
 // key at a source broker. Where both are here they share one.
 type set struct {
 	subs      map[string]*sub
-	hash      Hash // of the set
-	bytes     int  // of its texts
+	hash      api.Hash // of the set
+	bytes     int      // of its texts
 	selectors selector.Set
 	latest    int    // subscriptions that keep the latest only
 	changes   int    // subscriptions with the trigger change
@@ -24,8 +24,8 @@ type set struct {
 }
 
 // whole returns a set as a message carries it.
-func (s *set) whole() *SetChange {
-	c := &SetChange{Whole: true}
+func (s *set) whole() *api.SetChange {
+	c := &api.SetChange{Whole: true}
 	for _, sub := range s.sorted() {
 		c.Put = append(c.Put, sub.member())
 	}
@@ -33,11 +33,11 @@ func (s *set) whole() *SetChange {
 }
 
 // member returns what a message says of a subscription.
-func (s *sub) member() Member { return Member{Subscription: s.Subscription, Since: s.began()} }
+func (s *sub) member() api.Member { return api.Member{Subscription: s.Subscription, Since: s.began()} }
 
 // want returns what the registry needs to know of a subscription.
-func (s *sub) want() Want {
-	return Want{ID: s.ID, Robots: s.Robots, Allowed: s.Allowed, Devices: s.Devices, Needs: s.Needs, Requires: s.Requires}
+func (s *sub) want() api.Want {
+	return api.Want{ID: s.ID, Robots: s.Robots, Allowed: s.Allowed, Devices: s.Devices, Needs: s.Needs, Requires: s.Requires}
 }
 
 // candidates returns the only robots that can match, or nil if the subscription does not name them.
@@ -52,9 +52,9 @@ func (s *sub) candidates() []string {
 
 // began returns since when the client of a subscription that is told at first what
 // holds is to be told it; zero if no other one may have had its id, and of others.
-func (s *sub) began() Epoch {
+func (s *sub) began() api.Epoch {
 	if !s.toldAtFirst() {
-		return Epoch{}
+		return api.Epoch{}
 	}
 	return s.since
 }
@@ -72,7 +72,7 @@ func (s *sub) robots() (n int) {
 	return n
 }
 
-func (s *sub) count(source BrokerID, robots int) {
+func (s *sub) count(source api.BrokerID, robots int) {
 	for i := range s.counted {
 		if s.counted[i].source == source {
 			s.counted[i].robots = robots
@@ -90,7 +90,7 @@ func (s *set) selects(r *selector.Pool, robot string) bool {
 
 // diff returns what a message changes in a set. What is alike and has begun after this
 // source broker has heard of it is another one.
-func (s *set) diff(c *SetChange) (drop []string, put []Member) {
+func (s *set) diff(c *api.SetChange) (drop []string, put []api.Member) {
 	if c == nil {
 		return nil, nil
 	}
@@ -126,12 +126,12 @@ func newSet() *set { return &set{subs: map[string]*sub{}} }
 
 // sub is a subscription F in a session's set.
 type sub struct {
-	*Subscription
-	born     uint64 // revision of its subscribe, as the source broker here counts: the same id may have named another one before
-	begun    uint64 // the same as this edge counts: towards what has come of other brokers
-	since    Epoch  // the same towards readings of other brokers: older sets may have had another of its id
-	heard    Epoch  // at a source broker: of the set with which it came
-	hash     Hash
+	*api.Subscription
+	born     uint64    // revision of its subscribe, as the source broker here counts: the same id may have named another one before
+	begun    uint64    // the same as this edge counts: towards what has come of other brokers
+	since    api.Epoch // the same towards readings of other brokers: older sets may have had another of its id
+	heard    api.Epoch // at a source broker: of the set with which it came
+	hash     api.Hash
 	selector *selector.Selector
 	counted  []sourceCount   // robots that matched when they were last counted
 	updated  bool            // so a pending subscribed does not show that it is new
@@ -141,16 +141,16 @@ type sub struct {
 
 // sourceCount is how many robots of a source broker match.
 type sourceCount struct {
-	source BrokerID
+	source api.BrokerID
 	robots int
 }
 
 // liveThere leaves out of what another broker names what has ended since, or
 // was not in the set by which it was tested.
-func (s *set) liveThere(names []protocol.Matched, at Epoch) []protocol.Matched {
+func (s *set) liveThere(names []protocol.Matched, at api.Epoch) []protocol.Matched {
 	live := func(id string) bool {
 		sub := s.subs[id]
-		return sub != nil && (at == Epoch{} || sub.since.Compare(at) <= 0)
+		return sub != nil && (at == api.Epoch{} || sub.since.Compare(at) <= 0)
 	}
 	for i := range names {
 		if live(names[i].ID) {
@@ -186,7 +186,7 @@ func (s *set) wants(name string) bool {
 	return s.comparing > 0 || s.selectors.Selects(name, (*selector.Selector).Matches)
 }
 
-func (b *step) putSub(s *set, subscription *Subscription, hash Hash, revision uint64) *sub {
+func (b *step) putSub(s *set, subscription *api.Subscription, hash api.Hash, revision uint64) *sub {
 	added := &sub{Subscription: subscription, born: revision, begun: revision, hash: hash, selector: b.selectors.Acquire(subscription)}
 	if old := s.subs[added.ID]; old != nil {
 		added.born, added.begun, added.since = old.born, old.begun, old.since
@@ -219,11 +219,11 @@ func (b *step) freeSet(s *set) {
 
 // change returns how a set differs from the one that a hash names; nil if it
 // does not.
-func change(from Hash, drop []string, put []*sub) *SetChange {
+func change(from api.Hash, drop []string, put []*sub) *api.SetChange {
 	if len(drop)+len(put) == 0 {
 		return nil
 	}
-	c := &SetChange{From: from, Drop: drop}
+	c := &api.SetChange{From: from, Drop: drop}
 	for _, sub := range put {
 		c.Put = append(c.Put, sub.member())
 	}

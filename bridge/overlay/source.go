@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
@@ -16,40 +17,40 @@ type source struct {
 	network  sourceToNetwork
 	registry sourceToRegistry
 
-	stamp   Stamp
-	entries map[Handle]*entry // the local registry
-	keys    map[Key]*entry    // the same, by key
-	homes   map[Key]*entry    // the newest of each session, by its key without stamp
+	stamp   api.Stamp
+	entries map[api.Handle]*entry // the local registry
+	keys    map[api.Key]*entry    // the same, by key
+	homes   map[api.Key]*entry    // the newest of each session, by its key without stamp
 
-	sentLimits map[Handle]uint64            // from the store, until startSent
-	histories  map[Handle]reconcile.History // likewise
+	sentLimits map[api.Handle]uint64            // from the store, until startSent
+	histories  map[api.Handle]reconcile.History // likewise
 
-	oldestOpen    Stamp             // new keys may have any stamp from this one to the present one
-	restoredStamp Stamp             // from a store with keys, until the stamp changes
+	oldestOpen    api.Stamp         // new keys may have any stamp from this one to the present one
+	restoredStamp api.Stamp         // from a store with keys, until the stamp changes
 	jumps         reconcile.History // see stampsHandle
 
 	robots   robots
-	claimed  map[string]Instant // since when this broker reads robots, over its restarts; negative: until when it did
-	began    Instant            // this life
-	refusals uint64             // version of the registry's word on this broker's robots
-	hasten   bool               // the registry is to be told at the end of this step
-	hastenAt Instant            // or of one after this, if robots are many
+	claimed  map[string]api.Instant // since when this broker reads robots, over its restarts; negative: until when it did
+	began    api.Instant            // this life
+	refusals uint64                 // version of the registry's word on this broker's robots
+	hasten   bool                   // the registry is to be told at the end of this step
+	hastenAt api.Instant            // or of one after this, if robots are many
 
-	own      roster  // of this broker's robots
-	ownWhole uint64  // versions before it are not told as differences
-	sweptAt  Instant // when departed robots were last looked for
-	news     bool    // those who watch this broker's robots are to be told at the end of this step
-	newTurn  bool    // it has begun to read a robot of a fleet, and no robot has come up since
-	newsAt   Instant // or of one after this, if robots are many
-	watchers map[BrokerID]*watcher
+	own      roster      // of this broker's robots
+	ownWhole uint64      // versions before it are not told as differences
+	sweptAt  api.Instant // when departed robots were last looked for
+	news     bool        // those who watch this broker's robots are to be told at the end of this step
+	newTurn  bool        // it has begun to read a robot of a fleet, and no robot has come up since
+	newsAt   api.Instant // or of one after this, if robots are many
+	watchers map[api.BrokerID]*watcher
 
-	goOn    map[string]*Availability // robots that are up from the beginning, in the place of another side's
-	foreign map[BrokerID]Stamp       // neighbours whose edges may know of numbers that another broker of this id gave: of keys with an older stamp
+	goOn    map[string]*api.Availability // robots that are up from the beginning, in the place of another side's
+	foreign map[api.BrokerID]api.Stamp   // neighbours whose edges may know of numbers that another broker of this id gave: of keys with an older stamp
 }
 
 // LinkForeign has the keys of this source broker end as edges behind a neighbour ask
 // for them.
-func (b *source) LinkForeign(neighbour BrokerID) {
+func (b *source) LinkForeign(neighbour api.BrokerID) {
 	b.newStamp()
 	b.foreign[neighbour] = b.stamp
 }
@@ -60,7 +61,7 @@ func (b *source) LinkForeign(neighbour BrokerID) {
 // numbers would name other readings. So it does if that cannot be known, or if
 // a cursor lies outside its history (A3). Whoever
 // is on its route is told, but from, who is answered.
-func (b *source) HearOf(from BrokerID, k Key, epoch Epoch, number uint64, c protocol.Cursor) (ended bool) {
+func (b *source) HearOf(from api.BrokerID, k api.Key, epoch api.Epoch, number uint64, c protocol.Cursor) (ended bool) {
 	e := b.keys[k]
 	if e == nil || e.ended || number <= e.outside && k.Stamp >= b.foreign[from] && !e.diverges(c) {
 		return false
@@ -71,27 +72,27 @@ func (b *source) HearOf(from BrokerID, k Key, epoch Epoch, number uint64, c prot
 }
 
 // EndKey ends a key that is live here. The client gets a final gap, and another key begins.
-func (b *source) EndKey(k Key, epoch Epoch) {
+func (b *source) EndKey(k api.Key, epoch api.Epoch) {
 	if e := b.keys[k]; e != nil && !e.ended {
 		b.endEntry("", e, epoch)
 	}
 }
 
 // endEntry ends a key, and tells its edge unless that lies in the direction from.
-func (b *source) endEntry(from BrokerID, e *entry, epoch Epoch) {
+func (b *source) endEntry(from api.BrokerID, e *entry, epoch api.Epoch) {
 	k := e.key
 	b.outlive(k)
 	switch in := e.inbox; {
 	case in == nil:
 		if r := b.network.RouteOf(k); r != nil && r.Down != from {
-			b.network.Tell(r.Down, &GoneMessage{Key: k, Stamp: b.stamp})
+			b.network.Tell(r.Down, &api.GoneMessage{Key: k, Stamp: b.stamp})
 		}
 		b.unsubscribe(e.sequence)
 	case b.edge.hasMoved(in, epoch):
 		b.edge.dropKey(in)
 	default: // the client is here, and another edge has what was given before
 		b.dropEarly(e)
-		b.put(&Uninstall{Handle: e.handle})
+		b.put(&api.Uninstall{Handle: e.handle})
 		e.ended = true
 		b.recordEntry(e)
 		b.edge.endLocal(in)
@@ -114,7 +115,7 @@ func (b *source) awayEntries(test func(*entry) bool) []*entry {
 // forgetKeys forgets the keys of other edges that nobody refreshed (L5), and what has
 // waited too long for others.
 func (b *source) forgetKeys() {
-	before := b.now - Instant(b.cfg.Inbox.Keep)
+	before := b.now - api.Instant(b.cfg.Inbox.Keep)
 	forgot := false
 	for _, e := range b.awayEntries(func(e *entry) bool { return e.seen < before || !e.buf.Empty() }) {
 		if e.seen < before { // L5
@@ -135,11 +136,11 @@ func (b *source) forgetKeys() {
 // readings are tested against, and the sequence of what matched.
 type entry struct {
 	*sequence
-	epoch     Epoch
+	epoch     api.Epoch
 	set       uint64 // the newest Install.Set: the revision of the set
 	installed uint64 // readings tested by sets up to this one may be numbered
 	next      uint64 // the seq to give next
-	seen      Instant
+	seen      api.Instant
 	sets      setPoints // by Install.Set, those that numbers are still given by
 	forked    bool      // this process has an incarnation in its history
 	quiet     bool      // nothing was sent since the last refresh (A2)
@@ -161,16 +162,16 @@ func (b *source) newStamp() {
 
 // advanceStamp takes the next stamp and leaves the earlier ones open.
 func (b *source) advanceStamp() {
-	b.stamp = max(Stamp(b.now), b.stamp+1)
+	b.stamp = max(api.Stamp(b.now), b.stamp+1)
 	b.recordJump()
-	b.record(&StampRecord{Stamp: b.stamp})
+	b.record(&api.StampRecord{Stamp: b.stamp})
 }
 
 // outlive sees that keys made from now on are others than one that has ended. It
 // returns their stamp. Call it before ending a live key: the successor then gets a stamp that
 // is lost by any rollback that undoes the end. So does the successor of a key with
 // a lost stamp, because its edge may just have ended the session's revived key.
-func (b *source) outlive(k Key) Stamp {
+func (b *source) outlive(k api.Key) api.Stamp {
 	if k.Stamp >= b.oldestOpen {
 		b.stamp = max(b.stamp, k.Stamp)
 		b.newStamp()
@@ -181,11 +182,11 @@ func (b *source) outlive(k Key) Stamp {
 }
 
 // isOpen reports whether a new key may have a stamp (S7).
-func (b *source) isOpen(stamp Stamp) bool { return stamp >= b.oldestOpen && !b.hasLost(stamp) }
+func (b *source) isOpen(stamp api.Stamp) bool { return stamp >= b.oldestOpen && !b.hasLost(stamp) }
 
 // live returns the key here of a key's session, whatever its stamp, that has not
 // ended; nil if there is none.
-func (b *source) live(k Key) *entry {
+func (b *source) live(k api.Key) *entry {
 	k.Stamp = 0
 	if e := b.homes[k]; e != nil && !e.ended {
 		return e
@@ -194,11 +195,11 @@ func (b *source) live(k Key) *entry {
 }
 
 // home returns its sequence, and the epoch of its set.
-func (b *source) home(k Key) (*sequence, Epoch) {
+func (b *source) home(k api.Key) (*sequence, api.Epoch) {
 	if e := b.live(k); e != nil {
 		return e.sequence, e.epoch
 	}
-	return nil, Epoch{}
+	return nil, api.Epoch{}
 }
 
 // revision returns that of a key's set, as it was installed last.
@@ -206,7 +207,7 @@ func (b *source) revision(q *sequence) uint64 { return b.entries[q.handle].set }
 
 // retained returns the sequence of a key here whose edge is elsewhere; nil if there is
 // none.
-func (b *source) retained(k Key) *sequence {
+func (b *source) retained(k api.Key) *sequence {
 	if e := b.keys[k]; e != nil && e.inbox == nil {
 		return e.sequence
 	}
@@ -214,15 +215,15 @@ func (b *source) retained(k Key) *sequence {
 }
 
 // EpochOf returns the epoch of a key's set, and what its client has acknowledged.
-func (b *source) EpochOf(k Key) (epoch Epoch, num uint64, known bool) {
+func (b *source) EpochOf(k api.Key) (epoch api.Epoch, num uint64, known bool) {
 	if e := b.keys[k]; e != nil {
 		return e.epoch, e.buf.Num, true
 	}
-	return Epoch{}, 0, false
+	return api.Epoch{}, 0, false
 }
 
 // present returns the stamp that new keys get.
-func (b *source) present() Stamp { return b.stamp }
+func (b *source) present() api.Stamp { return b.stamp }
 
 // canMatch reports whether a robot that this broker reads can match a subscription.
 func (b *source) canMatch(sub *sub) bool { return b.robots.anyCanMatch(sub) }
@@ -242,7 +243,7 @@ func (b *source) retain(q *sequence) {
 	e.inbox, e.anonymous = nil, false
 	b.recordEntry(e)
 	for _, old := range e.members.sorted() {
-		b.record(&EntrySubscription{Handle: e.handle, Born: old.born, Subscription: old.Subscription})
+		b.record(&api.EntrySubscription{Handle: e.handle, Born: old.born, Subscription: old.Subscription})
 	}
 	e.buf.Unsend()
 	b.conflateAll(q)
@@ -269,7 +270,7 @@ func (b *source) index(e *entry) {
 }
 
 // newEntry puts a key into the local registry.
-func (b *source) newEntry(key Key, members *set, epoch Epoch) *entry {
+func (b *source) newEntry(key api.Key, members *set, epoch api.Epoch) *entry {
 	b.lastHandle++
 	e := &entry{sequence: b.newSequence(key, members, 0), epoch: epoch, set: epoch.Revision, next: 1, seen: b.now}
 	e.handle, e.own = b.lastHandle, true
@@ -286,7 +287,7 @@ func (b *source) newSetOf(e *entry) {
 
 // update takes a change of a set whose edge is here (S7). The change is a point in
 // the sequence: see installed.
-func (b *source) update(q *sequence, epoch Epoch, drop []string, put, tell []*sub) {
+func (b *source) update(q *sequence, epoch api.Epoch, drop []string, put, tell []*sub) {
 	e := b.entries[q.handle]
 	e.epoch = epoch
 	if len(drop)+len(put) > 0 {
@@ -306,7 +307,7 @@ func (b *source) update(q *sequence, epoch Epoch, drop []string, put, tell []*su
 
 func (b *source) install(e *entry, whole bool, drop []string, put, tell []*sub) {
 	e.asked++
-	out := &Install{Handle: e.handle, Set: e.set, Whole: whole, Drop: drop}
+	out := &api.Install{Handle: e.handle, Set: e.set, Whole: whole, Drop: drop}
 	for _, sub := range put {
 		out.Put = append(out.Put, sub.Subscription)
 	}
@@ -318,7 +319,7 @@ func (b *source) install(e *entry, whole bool, drop []string, put, tell []*sub) 
 
 func (b *source) recordEntry(e *entry) {
 	if e.stored() {
-		b.record(&EntryRecord{
+		b.record(&api.EntryRecord{
 			Handle: e.handle, Key: e.key, Epoch: e.epoch, Set: e.set, Next: e.next, Num: e.buf.Num, Ended: e.ended, Own: e.inbox == nil,
 		})
 	}
@@ -326,7 +327,7 @@ func (b *source) recordEntry(e *entry) {
 
 // subscribe makes a key for a session here (S7), with its whole set; the matcher is
 // asked how many robots match those of tell.
-func (b *source) subscribe(in *inbox, key Key, epoch Epoch, members *set, anonymous bool, tell []*sub) {
+func (b *source) subscribe(in *inbox, key api.Key, epoch api.Epoch, members *set, anonymous bool, tell []*sub) {
 	e := b.newEntry(key, members, epoch)
 	b.lend(e, in, anonymous)
 	b.recordEntry(e)
@@ -359,17 +360,17 @@ func (b *source) drop(e *entry) {
 		b.freeSet(e.members)
 	}
 	if !e.ended {
-		b.put(&Uninstall{Handle: e.handle})
+		b.put(&api.Uninstall{Handle: e.handle})
 	}
 	if e.stored() {
 		b.dropForks(e.handle, e.history)
-		b.record(&EntryEnded{Handle: e.handle})
+		b.record(&api.EntryEnded{Handle: e.handle})
 	}
 	e.buf.Free()
 }
 
 // Unsubscribed ends a key whose edge is elsewhere (U1).
-func (b *source) Unsubscribed(k Key) {
+func (b *source) Unsubscribed(k api.Key) {
 	if q := b.retained(k); q != nil {
 		b.unsubscribe(q)
 	}

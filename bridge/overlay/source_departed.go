@@ -1,12 +1,15 @@
 package overlay
 
-import "callboard/subscribe/protocol"
+import (
+	"callboard/bridge/overlay/api"
+	"callboard/subscribe/protocol"
+)
 
 // forgetDeparted takes robots out of the roster that have departed more than the session time ago,
 // with their devices. A client that was absent then has returned by now, or has lost its session.
 // Edges get the whole roster afterwards, so this runs only four times in a session time.
 func (b *source) forgetDeparted() {
-	sessionTime := Instant(b.cfg.Inbox.Keep)
+	sessionTime := api.Instant(b.cfg.Inbox.Keep)
 	if b.now-b.sweptAt < sessionTime/4 {
 		return
 	}
@@ -18,7 +21,7 @@ func (b *source) forgetDeparted() {
 			return false
 		}
 		a := b.own.robots[robot]
-		return a == nil || Instant(a.Changed) <= b.now-sessionTime // versions are times
+		return a == nil || api.Instant(a.Changed) <= b.now-sessionTime // versions are times
 	})
 	if len(b.own.names) < count {
 		b.ownWhole = b.ownVersion()

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
@@ -46,7 +47,7 @@ func (b *source) forgetStates(e *entry, drop []string, put []*sub) {
 	for _, st := range former {
 		reconcile.PutState(&e.states, st)
 		if e.stored() {
-			b.record(&StateRecord{Handle: e.handle, ID: st.ID, Seq: st.Seq, Reading: copyOf(st.Reading), Values: st.Values})
+			b.record(&api.StateRecord{Handle: e.handle, ID: st.ID, Seq: st.Seq, Reading: copyOf(st.Reading), Values: st.Values})
 		}
 	}
 }
@@ -56,7 +57,7 @@ func (b *source) takeStates(e *entry, id string) (all []state) {
 	for _, name := range []string{id, formerID(id)} {
 		removed := reconcile.ForgetInTable(&e.states, name)
 		if len(removed) > 0 && e.stored() {
-			b.record(&StatesEnded{Handle: e.handle, ID: name})
+			b.record(&api.StatesEnded{Handle: e.handle, ID: name})
 		}
 		all = append(all, removed...)
 	}
@@ -64,7 +65,7 @@ func (b *source) takeStates(e *entry, id string) (all []state) {
 }
 
 // noteStates enters a notification's states into a key's table, in place of any former ones.
-func (b *source) noteStates(e *entry, r *Reading, names []protocol.Matched, seq uint64) {
+func (b *source) noteStates(e *entry, r *api.Reading, names []protocol.Matched, seq uint64) {
 	e.noteStates(r, names, seq)
 	for _, name := range names {
 		if !hasState(name) || reconcile.GetState(&e.states, r.Robot, formerID(name.ID)) == nil {
@@ -72,7 +73,7 @@ func (b *source) noteStates(e *entry, r *Reading, names []protocol.Matched, seq 
 		}
 		reconcile.DeleteState(&e.states, r.Robot, formerID(name.ID))
 		if e.stored() {
-			b.record(&StateRecord{Handle: e.handle, ID: formerID(name.ID), Reading: &Reading{Robot: r.Robot}})
+			b.record(&api.StateRecord{Handle: e.handle, ID: formerID(name.ID), Reading: &api.Reading{Robot: r.Robot}})
 		}
 	}
 }

@@ -5,24 +5,25 @@ import (
 	"fmt"
 	"slices"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/base"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
 
 // forkSource marks the ToldRecords that store histories, as sentSource does for limits.
-const forkSource BrokerID = "\x01fork"
+const forkSource api.BrokerID = "\x01fork"
 
 // maxForks bounds a history. A client that has missed more restarts gets a gap.
 const maxForks = 256
 
-func forkRecord(h Handle, f reconcile.Fork) *ToldRecord {
-	return &ToldRecord{Source: forkSource, Robot: fmt.Sprintf("%d %d", h, f.Incarnation), Version: f.First}
+func forkRecord(h api.Handle, f reconcile.Fork) *api.ToldRecord {
+	return &api.ToldRecord{Source: forkSource, Robot: fmt.Sprintf("%d %d", h, f.Incarnation), Version: f.First}
 }
 
 // restoreFork collects a fork. A condensed store may return it before its entry.
-func (b *source) restoreFork(r *ToldRecord) {
-	var h Handle
+func (b *source) restoreFork(r *api.ToldRecord) {
+	var h api.Handle
 	f := reconcile.Fork{First: r.Version}
 	if _, err := fmt.Sscan(r.Robot, &h, &f.Incarnation); err != nil {
 		return
@@ -55,7 +56,7 @@ func (b *source) startHistories() {
 	}
 }
 
-func (b *source) dropForks(h Handle, all reconcile.History) {
+func (b *source) dropForks(h api.Handle, all reconcile.History) {
 	for _, f := range all {
 		b.record(forkRecord(h, reconcile.Fork{Incarnation: f.Incarnation}))
 	}
@@ -82,9 +83,9 @@ func (b *source) extend(e *entry) {
 }
 
 // tellFork tells an edge where its incarnation ends, if it is not the current one.
-func (b *source) tellFork(to BrokerID, e *entry, incarnation uint64) {
+func (b *source) tellFork(to api.BrokerID, e *entry, incarnation uint64) {
 	if now := e.history.Current(); incarnation != 0 && incarnation != now {
 		from := protocol.Cursor{Incarnation: incarnation, Seq: e.history.Shared(incarnation, e.next-1)}
-		b.network.Tell(to, &ForkMessage{Key: e.key, From: from, Incarnation: now})
+		b.network.Tell(to, &api.ForkMessage{Key: e.key, From: from, Incarnation: now})
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"callboard/bridge/overlay/internal/reconcile"
 )
 
-func (b *source) restoreGiven(r *GivenRecord) {
+func (b *source) restoreGiven(r *api.GivenRecord) {
 	for _, hit := range r.Hits {
 		e := b.entries[hit.Handle]
 		if e == nil || r.Reading == nil {
@@ -32,7 +32,7 @@ func (b *source) restoreGiven(r *GivenRecord) {
 }
 
 // restoreGap puts a gap in the place of what is there of it.
-func (b *source) restoreGap(r *GapRecord) {
+func (b *source) restoreGap(r *api.GapRecord) {
 	e := b.entries[r.Handle]
 	if e == nil || r.To < r.From || r.To <= e.buf.Num {
 		return
@@ -41,7 +41,7 @@ func (b *source) restoreGap(r *GapRecord) {
 	e.next = max(e.next, r.To+1)
 }
 
-func (b *source) restorePassed(r *PassedRecord) {
+func (b *source) restorePassed(r *api.PassedRecord) {
 	e := b.entries[r.Handle]
 	if e == nil {
 		return

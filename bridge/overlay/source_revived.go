@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/reconcile"
 )
 
@@ -13,7 +14,7 @@ import (
 
 // stampsHandle belongs to no sequence. Its fork records store the jumps of the stamp across
 // restarts: First is the restored stamp and Incarnation is the next one. Older brokers delete them.
-const stampsHandle Handle = 0
+const stampsHandle api.Handle = 0
 
 // startJumps keeps the stored jumps that are newer than some restored key.
 func (b *source) startJumps(stored reconcile.History) {
@@ -40,19 +41,19 @@ func (b *source) recordJump() {
 }
 
 // hasLost reports whether a stamp can only come from a history that the store has lost.
-func (b *source) hasLost(stamp Stamp) bool {
+func (b *source) hasLost(stamp api.Stamp) bool {
 	skips := func(jump reconcile.Fork) bool { return jump.First < uint64(stamp) && uint64(stamp) < jump.Incarnation }
 	return stamp > b.stamp || slices.ContainsFunc(b.jumps, skips)
 }
 
 // supersedes reports whether a session's key with the given stamp, known up to a number, proves
 // that its key old has ended. A newer stamp alone does not: the client may never have heard of old.
-func (b *source) supersedes(stamp Stamp, known uint64, old Key) bool {
+func (b *source) supersedes(stamp api.Stamp, known uint64, old api.Key) bool {
 	return stamp > old.Stamp && (known > 0 || b.hasLost(stamp))
 }
 
 // endRevived ends a session's key if an edge asks for one that supersedes it.
-func (b *source) endRevived(m *SubscribeMessage) {
+func (b *source) endRevived(m *api.SubscribeMessage) {
 	if e := b.live(m.Key); e != nil && b.supersedes(m.Key.Stamp, m.Known, e.key) && e.epoch.Compare(m.Epoch) < 0 {
 		b.outlive(m.Key)
 		b.EndKey(e.key, m.Epoch)

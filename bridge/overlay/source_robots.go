@@ -11,7 +11,7 @@ import (
 // watcher is an edge that is told of changes of this broker's robots.
 type watcher struct {
 	version uint64 // that it was told
-	until   Instant
+	until   api.Instant
 }
 
 // ownVersion counts a change of this broker's robots.
@@ -22,10 +22,10 @@ func (b *source) ownVersion() uint64 {
 }
 
 // inherit takes the robots that go on in the place of another side's, with their past.
-func (b *source) inherit(in *Start) {
-	b.goOn = map[string]*Availability{}
+func (b *source) inherit(in *api.Start) {
+	b.goOn = map[string]*api.Availability{}
 	for _, name := range in.Robots {
-		b.goOn[name] = &Availability{Robot: name, Up: true, Since: b.now}
+		b.goOn[name] = &api.Availability{Robot: name, Up: true, Since: b.now}
 	}
 	for _, a := range in.Past {
 		b.own.version = max(b.own.version, a.Changed) // the other side's clock may be ahead
@@ -43,7 +43,7 @@ func (b *source) inherit(in *Start) {
 }
 
 // RosterSince returns what has changed of this broker's robots since a version; nil: nothing.
-func (b *Broker) RosterSince(version uint64) *Robots {
+func (b *Broker) RosterSince(version uint64) *api.Robots {
 	if version == b.source.own.version {
 		return nil
 	}
@@ -51,7 +51,7 @@ func (b *Broker) RosterSince(version uint64) *Robots {
 }
 
 // robotState takes what has become of a robot of this broker.
-func (b *source) robotState(in *RobotState) {
+func (b *source) robotState(in *api.RobotState) {
 	r := b.robot(in.Robot, 0)
 	if in.Device != "" {
 		if !r.refused {
@@ -92,8 +92,8 @@ func (b *source) robotState(in *RobotState) {
 
 // deviceState takes what has become of a device. A roster has those that have
 // been away.
-func (b *source) deviceState(in *RobotState) {
-	a := &Availability{Robot: protocol.AwayName(in.Robot, in.Device), Up: in.State == protocol.RobotUp, Since: in.Since}
+func (b *source) deviceState(in *api.RobotState) {
+	a := &api.Availability{Robot: protocol.AwayName(in.Robot, in.Device), Up: in.State == protocol.RobotUp, Since: in.Since}
 	old := b.own.robots[a.Robot]
 	if wasUp := old == nil || old.Up; wasUp == a.Up {
 		return
@@ -139,7 +139,7 @@ func (b *source) disappear(r *robot) {
 	}
 	b.endStates(r.name)
 	version := b.ownVersion()
-	gone := &Availability{Robot: r.name, Since: b.now, Before: old.Since, Changed: version, Gone: version, Turn: old.Turn, Left: old.Turn != 0}
+	gone := &api.Availability{Robot: r.name, Since: b.now, Before: old.Since, Changed: version, Gone: version, Turn: old.Turn, Left: old.Turn != 0}
 	gone.Left = gone.Left && (r.refused || !api.IsPublishedTurn(old.Turn)) // otherwise no broker has it next
 	gone.Prior, gone.Regained = old.Prior, old.Regained
 	gone.Removed = !gone.Left && b.robots.named[r.name] == nil
@@ -156,7 +156,7 @@ func (b *source) disappear(r *robot) {
 }
 
 // OnWatch answers an edge, which shows that this broker lives.
-func (b *source) OnWatch(from BrokerID, m *Watch) {
+func (b *source) OnWatch(from api.BrokerID, m *api.Watch) {
 	w := b.watchers[from]
 	if w == nil {
 		if from == b.cfg.ID || len(b.watchers) >= api.MaxBrokers {
@@ -172,8 +172,8 @@ func (b *source) OnWatch(from BrokerID, m *Watch) {
 }
 
 // robotsSince returns what has changed of this broker's robots since a version.
-func (b *source) robotsSince(version uint64) *Robots {
-	m := &Robots{From: version, Version: b.own.version, Whole: version < b.ownWhole || version > b.own.version}
+func (b *source) robotsSince(version uint64) *api.Robots {
+	m := &api.Robots{From: version, Version: b.own.version, Whole: version < b.ownWhole || version > b.own.version}
 	if version == m.Version {
 		return m
 	}
@@ -192,20 +192,20 @@ func (b *source) tellNews() {
 		b.news = false
 		b.registry.tellStates()
 		if len(b.robots.names) > fewRobots {
-			b.newsAt = b.now + Instant(b.cfg.Heartbeat)/4
+			b.newsAt = b.now + api.Instant(b.cfg.Heartbeat)/4
 		}
 	}
 	if b.hasten && b.now >= b.hastenAt {
 		b.hasten = false
 		b.registry.register()
 		if len(b.robots.names) > fewRobots {
-			b.hastenAt = b.now + Instant(b.cfg.Heartbeat)/4
+			b.hastenAt = b.now + api.Instant(b.cfg.Heartbeat)/4
 		}
 	}
 }
 
 // due is when it is to be told of what waits.
-func (b *source) due() Instant {
+func (b *source) due() api.Instant {
 	due := api.Never
 	if b.hasten {
 		due = b.hastenAt
@@ -238,12 +238,12 @@ func (b *source) ReadsRobot(name string) bool {
 
 // registration is what the registry is told of this broker's robots, or only
 // that it lives.
-func (b *source) registration(whole bool) *Register {
-	m := &Register{Stamp: b.stamp, Version: b.robots.changes, Whole: whole, Refusals: b.refusals}
+func (b *source) registration(whole bool) *api.Register {
+	m := &api.Register{Stamp: b.stamp, Version: b.robots.changes, Whole: whole, Refusals: b.refusals}
 	if whole {
 		for _, name := range b.robots.names {
 			r := b.robots.named[name]
-			m.Robots = append(m.Robots, Advertisement{Robot: r.name, World: r.world, Devices: r.devices, Bounds: r.bounds, Refused: r.refused, Claimed: b.claimed[name], Turn: r.turn})
+			m.Robots = append(m.Robots, api.Advertisement{Robot: r.name, World: r.world, Devices: r.devices, Bounds: r.bounds, Refused: r.refused, Claimed: b.claimed[name], Turn: r.turn})
 		}
 	}
 	return m
@@ -253,9 +253,9 @@ func (b *source) registration(whole bool) *Register {
 func (b *source) hastenRegister() { b.hasten = true }
 
 // onRefusals takes the registry's word on this broker's robots.
-func (b *source) onRefusals(m *Refusals) {
+func (b *source) onRefusals(m *api.Refusals) {
 	b.refusals = m.Version
-	holders, rivals := map[string]BrokerID{}, map[string]BrokerID{}
+	holders, rivals := map[string]api.BrokerID{}, map[string]api.BrokerID{}
 	for _, f := range m.Refused {
 		holders[f.Robot] = f.Broker
 	}
@@ -279,7 +279,7 @@ func (b *source) onRefusals(m *Refusals) {
 		} else if moved {
 			b.appear(r)
 		}
-		b.put(&RobotRefused{Robot: name, Refused: refused, Holder: holder, Rival: r.rival, Fleet: r.turn != 0})
+		b.put(&api.RobotRefused{Robot: name, Refused: refused, Holder: holder, Rival: r.rival, Fleet: r.turn != 0})
 	}
 }
 
@@ -294,7 +294,7 @@ func (b *source) isRefused(robot string) bool {
 
 // advertise registers a robot: sets that can match it come into the local
 // registry now (6).
-func (b *source) advertise(in *Advertise) {
+func (b *source) advertise(in *api.Advertise) {
 	r := b.robot(in.Robot, in.Turn)
 	r.world, r.devices, r.bounds = in.World, slices.Clone(in.Devices), slices.Clone(in.Bounds)
 	if in.Devices != nil && r.devices == nil {
@@ -306,10 +306,10 @@ func (b *source) advertise(in *Advertise) {
 }
 
 // robot returns the robot's registration, a new one if need be.
-func (b *source) robot(name string, turn Turn) *robot {
+func (b *source) robot(name string, turn api.Turn) *robot {
 	r := b.robots.named[name]
 	if r == nil {
-		r = &robot{name: name, turn: turn, claimed: b.now, now: &Availability{Robot: name, Since: b.now, Turn: turn}}
+		r = &robot{name: name, turn: turn, claimed: b.now, now: &api.Availability{Robot: name, Since: b.now, Turn: turn}}
 		if a := b.goOn[name]; a != nil {
 			r.now = a
 			delete(b.goOn, name)
@@ -334,7 +334,7 @@ func (b *source) advertised() {
 
 // withdraw takes an advertisement back. Keys stay: a source broker once named
 // stays named until the session ends (G1).
-func (b *source) withdraw(in *Withdraw) {
+func (b *source) withdraw(in *api.Withdraw) {
 	r := b.robots.named[in.Robot]
 	if r == nil {
 		return
@@ -345,7 +345,7 @@ func (b *source) withdraw(in *Withdraw) {
 	b.robots.version++
 	b.disclaim(in.Robot)
 	if r.turn != 0 && r.refused { // it may come back, as a new one
-		b.put(&RobotRefused{Robot: r.name, Fleet: true})
+		b.put(&api.RobotRefused{Robot: r.name, Fleet: true})
 	}
 	b.advertised()
 	b.disappear(r)

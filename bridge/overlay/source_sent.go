@@ -3,6 +3,7 @@ package overlay
 import (
 	"strconv"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/base"
 )
 
@@ -14,7 +15,7 @@ import (
 
 // sentSource marks the ToldRecords that store these limits, as stopsSource does for
 // stops. Robot is the sequence's handle and Version is the limit.
-const sentSource BrokerID = "\x01sent"
+const sentSource api.BrokerID = "\x01sent"
 
 // sentLimit is the storage state of sequence.outside.
 type sentLimit uint8
@@ -25,21 +26,21 @@ const (
 	limitStored                   // it has a record
 )
 
-func sentRecord(h Handle, limit uint64, keep bool) *ToldRecord {
-	return &ToldRecord{Source: sentSource, Robot: strconv.FormatUint(uint64(h), 10), Version: limit, Away: keep}
+func sentRecord(h api.Handle, limit uint64, keep bool) *api.ToldRecord {
+	return &api.ToldRecord{Source: sentSource, Robot: strconv.FormatUint(uint64(h), 10), Version: limit, Away: keep}
 }
 
 // restoreSent collects a limit. A condensed store may return it before its entry.
-func (b *source) restoreSent(r *ToldRecord) {
+func (b *source) restoreSent(r *api.ToldRecord) {
 	h, err := strconv.ParseUint(r.Robot, 10, 64)
 	switch {
 	case err != nil:
 	case !r.Away:
-		delete(b.sentLimits, Handle(h))
+		delete(b.sentLimits, api.Handle(h))
 	case b.sentLimits == nil:
-		b.sentLimits = map[Handle]uint64{Handle(h): r.Version}
+		b.sentLimits = map[api.Handle]uint64{api.Handle(h): r.Version}
 	default:
-		b.sentLimits[Handle(h)] = r.Version
+		b.sentLimits[api.Handle(h)] = r.Version
 	}
 }
 

@@ -3,13 +3,14 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/base"
 	"callboard/subscribe/protocol"
 )
 
 // TakeInFrom takes the set of a key whose edge is elsewhere into the local
 // registry (S7). It reports whether the key goes on.
-func (b *source) TakeInFrom(from BrokerID, m *SubscribeMessage) bool {
+func (b *source) TakeInFrom(from api.BrokerID, m *api.SubscribeMessage) bool {
 	b.openSuccessor(m.Key)
 	b.endRevived(m)
 	e := b.keys[m.Key]
@@ -33,11 +34,11 @@ func (b *source) TakeInFrom(from BrokerID, m *SubscribeMessage) bool {
 		if home != nil {
 			next = home.key.Stamp
 		}
-		b.network.Tell(from, &GoneMessage{Key: m.Key, Stamp: next})
+		b.network.Tell(from, &api.GoneMessage{Key: m.Key, Stamp: next})
 		return false
 	case unclear:
 		b.stats.Unclear++
-		b.network.Tell(from, &BrokenMessage{Key: m.Key})
+		b.network.Tell(from, &api.BrokenMessage{Key: m.Key})
 		return false
 	}
 	if e == nil {
@@ -65,7 +66,7 @@ func (b *source) TakeInFrom(from BrokerID, m *SubscribeMessage) bool {
 // openSuccessor opens the stamp of a key that follows a tombstone (U4). Otherwise that
 // stamp would count as lost, and the client would get a second gap. After a restart of the
 // source it still does, because a restored stamp jumps ahead.
-func (b *source) openSuccessor(k Key) {
+func (b *source) openSuccessor(k api.Key) {
 	k.Stamp--
 	if k.Stamp == b.stamp && b.network.IsDead(k) {
 		b.advanceStamp()
@@ -73,11 +74,11 @@ func (b *source) openSuccessor(k Key) {
 }
 
 // brings reports whether the message lets the source have the set that it names.
-func (b *source) brings(e *entry, m *SubscribeMessage) bool {
+func (b *source) brings(e *entry, m *api.SubscribeMessage) bool {
 	switch {
 	case m.Set == nil:
 		return e != nil && e.members.hash == m.Hash
-	case slices.ContainsFunc(m.Set.Put, func(m Member) bool { return m.Subscription == nil }):
+	case slices.ContainsFunc(m.Set.Put, func(m api.Member) bool { return m.Subscription == nil }):
 		return false
 	case m.Set.Whole:
 		return len(m.Set.Put) <= b.cfg.Subscriptions
@@ -86,7 +87,7 @@ func (b *source) brings(e *entry, m *SubscribeMessage) bool {
 }
 
 // changeMembers changes the set of an entry whose edge is elsewhere.
-func (b *source) changeMembers(e *entry, drop []string, put []Member, whole bool) {
+func (b *source) changeMembers(e *entry, drop []string, put []api.Member, whole bool) {
 	if whole {
 		e.sets = nil
 	}
@@ -95,14 +96,14 @@ func (b *source) changeMembers(e *entry, drop []string, put []Member, whole bool
 		if old := e.members.subs[id]; old != nil {
 			b.takeSub(e.members, old)
 			e.members.ends++
-			b.record(&EntrySubscriptionEnded{Handle: e.handle, ID: id})
+			b.record(&api.EntrySubscriptionEnded{Handle: e.handle, ID: id})
 		}
 	}
 	var added []*sub
 	for _, m := range put {
 		s := b.putSub(e.members, m.Subscription, m.Subscription.Hash(), e.set)
 		s.heard = e.epoch
-		b.record(&EntrySubscription{Handle: e.handle, Born: s.born, Subscription: m.Subscription})
+		b.record(&api.EntrySubscription{Handle: e.handle, Born: s.born, Subscription: m.Subscription})
 		added = append(added, s)
 	}
 	b.recordEntry(e)
@@ -113,17 +114,17 @@ func (b *source) changeMembers(e *entry, drop []string, put []Member, whole bool
 // installed says that the matcher tests by a set: this is the point in the
 // sequence where it takes over. Its subscribed goes out before the first
 // notification that it matched.
-func (b *source) installed(in *Installed) {
+func (b *source) installed(in *api.Installed) {
 	e := b.entries[in.Handle]
 	if e == nil || in.Set > e.set {
 		return
 	}
 	e.installed = max(e.installed, in.Set)
 	e.answered++
-	m := &EventMessage{Key: e.key, Set: e.epoch}
+	m := &api.EventMessage{Key: e.key, Set: e.epoch}
 	for _, id := range base.SortedKeys(in.Robots) {
 		if e.members.subs[id] != nil {
-			m.Counts = append(m.Counts, RobotCount{ID: id, Robots: in.Robots[id]})
+			m.Counts = append(m.Counts, api.RobotCount{ID: id, Robots: in.Robots[id]})
 		}
 	}
 	if e.inbox != nil || len(m.Counts) > 0 {
@@ -133,7 +134,7 @@ func (b *source) installed(in *Installed) {
 }
 
 // runFailed informs a subscription's owner once that it failed while it ran.
-func (b *source) runFailed(in *RunFailed) {
+func (b *source) runFailed(in *api.RunFailed) {
 	b.stats.RunFailures++
 	e := b.entries[in.Handle]
 	if e == nil {
@@ -148,6 +149,6 @@ func (b *source) runFailed(in *RunFailed) {
 		code = protocol.BadCondition
 	}
 	message := &protocol.Error{Op: protocol.OpError, ID: in.ID, Code: code, Message: in.Message, Position: in.Position}
-	b.network.Down(e.key, &EventMessage{Key: e.key, Error: message})
+	b.network.Down(e.key, &api.EventMessage{Key: e.key, Error: message})
 	sub.failed = true
 }

@@ -11,7 +11,7 @@ import (
 
 // falses lists a robot's true states by device and by what their subscriptions get of a
 // reading, each list by subscription: what one notification can say of them.
-func (e *entry) falses(robot string) (all [][]protocol.Matched, readings []*Reading) {
+func (e *entry) falses(robot string) (all [][]protocol.Matched, readings []*api.Reading) {
 	type device struct {
 		interf            string
 		index             int
@@ -72,7 +72,7 @@ func (b *source) endStatesOf(e *entry, robot string) {
 
 // giveFalses gives the end of states ahead of the event that causes it, unless results of
 // a set that is not yet in force must come first.
-func (b *source) giveFalses(e *entry, r *Reading, names []protocol.Matched) {
+func (b *source) giveFalses(e *entry, r *api.Reading, names []protocol.Matched) {
 	if len(e.early) > 0 || e.earlyLost > 0 {
 		b.holdEarly(e, r, names, e.set)
 	} else {
@@ -82,20 +82,20 @@ func (b *source) giveFalses(e *entry, r *Reading, names []protocol.Matched) {
 
 // OnRecall answers with a key's states, oldest first, about ReplayBytes at a time. The
 // states of one number go together.
-func (b *source) OnRecall(from BrokerID, ask *Recall) {
+func (b *source) OnRecall(from api.BrokerID, ask *api.Recall) {
 	e := b.keys[ask.Key]
 	if e == nil || e.ended || e.set > e.installed || b.awaitsCheck(e) {
 		return
 	}
-	m := &Recalled{Asked: *ask, Hash: e.members.hash, Last: e.next - 1, Incarnation: e.history.Current(), Roster: e.buf.Roster, Version: b.own.version}
+	m := &api.Recalled{Asked: *ask, Hash: e.members.hash, Last: e.next - 1, Incarnation: e.history.Current(), Roster: e.buf.Roster, Version: b.own.version}
 	b.markSent(e.sequence, m.Last)
 	size := 0
 	for i, st := range slices.DeleteFunc(reconcile.StatesAfter(&e.states, ask.After), isFormer) {
-		if m.More = size >= ReplayBytes && st.Seq > m.States[i-1].Seq; m.More {
+		if m.More = size >= api.ReplayBytes && st.Seq > m.States[i-1].Seq; m.More {
 			break
 		}
 		size += api.ItemOverhead + api.ReadingSize(st.Reading) + len(st.Values)
-		m.States = append(m.States, HeldState{ID: st.ID, Seq: st.Seq, Reading: st.Reading, Values: st.Values, False: !st.Value, Blind: st.Blind})
+		m.States = append(m.States, api.HeldState{ID: st.ID, Seq: st.Seq, Reading: st.Reading, Values: st.Values, False: !st.Value, Blind: st.Blind})
 	}
 	b.network.Route(from, m)
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // Stats returns the counts as they are now.
-func (b *Broker) Stats() Stats {
+func (b *Broker) Stats() api.Stats {
 	s := b.stats
 	s.Clients, s.Attached, s.Keys, s.HeldBytes = len(b.edge.sessions), len(b.edge.conns), len(b.source.entries), b.usage.Readings+b.usage.early
 	s.Memory, s.MemoryLimit, s.Disk, s.DiskLimit = b.usage.memory(), b.cfg.Memory, b.usage.disk(), b.cfg.Disk
@@ -21,8 +21,8 @@ func (b *Broker) Stats() Stats {
 }
 
 // Clients describes all sessions, by client; a runtime's lists are made of it.
-func (b *Broker) Clients() []ClientInfo {
-	all := make([]ClientInfo, 0, len(b.edge.order))
+func (b *Broker) Clients() []api.ClientInfo {
+	all := make([]api.ClientInfo, 0, len(b.edge.order))
 	for _, s := range b.edge.order {
 		all = append(all, infoOf(s))
 	}
@@ -30,27 +30,27 @@ func (b *Broker) Clients() []ClientInfo {
 }
 
 // Client describes the session on a connection.
-func (b *Broker) Client(c Conn) (ClientInfo, bool) {
+func (b *Broker) Client(c api.Conn) (api.ClientInfo, bool) {
 	conn := b.edge.conns[c]
 	if conn == nil {
-		return ClientInfo{}, false
+		return api.ClientInfo{}, false
 	}
 	return infoOf(conn.session), true
 }
 
-func infoOf(s *session) ClientInfo {
-	owner, id := ClientOf(s.client)
-	info := ClientInfo{Client: id, Owner: owner, Session: api.SessionWord(owner, s.birth), Attachment: s.epoch.Attachment, Attached: s.conn != nil, Elsewhere: s.elsewhere != 0, Seen: s.seen}
+func infoOf(s *session) api.ClientInfo {
+	owner, id := api.ClientOf(s.client)
+	info := api.ClientInfo{Client: id, Owner: owner, Session: api.SessionWord(owner, s.birth), Attachment: s.epoch.Attachment, Attached: s.conn != nil, Elsewhere: s.elsewhere != 0, Seen: s.seen}
 	if s.conn != nil {
 		info.Conn, info.Seen = s.conn.id, 0
 	}
 	for _, sub := range s.sorted() {
-		info.Subscriptions = append(info.Subscriptions, SubscriptionInfo{Subscription: sub.Subscription, Robots: sub.robots(), Failed: sub.failed})
+		info.Subscriptions = append(info.Subscriptions, api.SubscriptionInfo{Subscription: sub.Subscription, Robots: sub.robots(), Failed: sub.failed})
 	}
 	info.Lost = s.lost
 	for _, in := range s.inboxes {
 		info.Lost += in.unannounced()
-		info.Sources = append(info.Sources, SourceInfo{
+		info.Sources = append(info.Sources, api.SourceInfo{
 			Source: in.word, Num: in.buf.Num, Last: in.buf.Last, Ended: in.ended, Bytes: in.buf.Bytes,
 			Sent: in.buf.Flight.Count, Waiting: in.buf.Count - in.buf.Flight.Count,
 		})
@@ -69,37 +69,39 @@ func (in *inbox) unannounced() uint64 {
 }
 
 // Stamp returns the stamp that new keys get.
-func (b *Broker) Stamp() Stamp { return b.source.stamp }
+func (b *Broker) Stamp() api.Stamp { return b.source.stamp }
 
 // Source returns the word that new keys' notifications carry.
-func (b *Broker) Source() string { return SourceWord(b.cfg.ID, b.source.stamp) }
+func (b *Broker) Source() string { return api.SourceWord(b.cfg.ID, b.source.stamp) }
 
 // Keys describes the local registry, by key.
-func (b *Broker) Keys() []KeyInfo {
-	all := make([]KeyInfo, 0, len(b.source.entries))
+func (b *Broker) Keys() []api.KeyInfo {
+	all := make([]api.KeyInfo, 0, len(b.source.entries))
 	for _, e := range b.source.entries {
 		all = append(all, e.info())
 	}
-	slices.SortFunc(all, func(k, l KeyInfo) int { return k.Key.Compare(l.Key) })
+	slices.SortFunc(all, func(k, l api.KeyInfo) int { return k.Key.Compare(l.Key) })
 	return all
 }
 
 // Key describes a key of the local registry, if it is there.
-func (b *Broker) Key(k Key) (KeyInfo, bool) {
+func (b *Broker) Key(k api.Key) (api.KeyInfo, bool) {
 	e := b.source.keys[k]
 	if e == nil {
-		return KeyInfo{}, false
+		return api.KeyInfo{}, false
 	}
 	return e.info(), true
 }
 
-func (e *entry) info() KeyInfo {
-	return KeyInfo{Handle: e.handle, Key: e.key, Last: e.next - 1, Num: e.buf.Num, Retained: e.buf.Count, Hash: e.members.hash}
+func (e *entry) info() api.KeyInfo {
+	return api.KeyInfo{Handle: e.handle, Key: e.key, Last: e.next - 1, Num: e.buf.Num, Retained: e.buf.Count, Hash: e.members.hash}
 }
 
 // Reader returns the broker whose a robot's name is, "" if it is nobody's, and
 // whether this broker knows.
-func (b *Broker) Reader(robot string) (at BrokerID, known bool) { return b.registry.ReaderOf(robot) }
+func (b *Broker) Reader(robot string) (at api.BrokerID, known bool) {
+	return b.registry.ReaderOf(robot)
+}
 
 // Left counts what a network leaves at a broker beside routes and keys.
 func (b *Broker) Left() (fetches, tombstones, inboxes int) {
@@ -108,22 +110,22 @@ func (b *Broker) Left() (fetches, tombstones, inboxes int) {
 }
 
 // Reachable lists the other brokers that a path leads to, by id.
-func (b *Broker) Reachable() []BrokerID { return b.network.Reachable() }
+func (b *Broker) Reachable() []api.BrokerID { return b.network.Reachable() }
 
 // LinkStates returns the network as this broker knows it, by broker.
-func (b *Broker) LinkStates() []LinkState { return b.network.LinkStates() }
+func (b *Broker) LinkStates() []api.LinkState { return b.network.LinkStates() }
 
 // Routes describes all routes, by key.
-func (b *Broker) Routes() []RouteInfo { return b.network.DescribeRoutes() }
+func (b *Broker) Routes() []api.RouteInfo { return b.network.DescribeRoutes() }
 
 // Route describes a key's route, if there is one.
-func (b *Broker) Route(k Key) (RouteInfo, bool) { return b.network.DescribeRoute(k) }
+func (b *Broker) Route(k api.Key) (api.RouteInfo, bool) { return b.network.DescribeRoute(k) }
 
 // RouteCount returns how many there are.
 func (b *Broker) RouteCount() int { return b.network.RouteCount() }
 
 // Queues lists the queues that live at this broker, by name.
-func (b *Broker) Queues() []QueueInfo { return b.tasks.Queues() }
+func (b *Broker) Queues() []api.QueueInfo { return b.tasks.Queues() }
 
 // Tasks returns what this broker has of tasks.
-func (b *Broker) Tasks() TaskInfo { return b.tasks.Info() }
+func (b *Broker) Tasks() api.TaskInfo { return b.tasks.Info() }

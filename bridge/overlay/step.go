@@ -13,24 +13,24 @@ import (
 // step is what the parts of a broker have in common: the configuration, the time,
 // and what the present step gives out.
 type step struct {
-	cfg       Config
-	now       Instant
+	cfg       api.Config
+	now       api.Instant
 	started   bool
-	networked bool    // it has or had a neighbour
-	period    Instant // when the next one begins
+	networked bool        // it has or had a neighbour
+	period    api.Instant // when the next one begins
 
-	lastHandle Handle
+	lastHandle api.Handle
 	lastWord   string // of the newest sequence; the next shares its bytes if it can
 	selectors  selector.Pool
 	usage      usage
-	stats      Stats
+	stats      api.Stats
 	crowd      crowd
 
-	out     []Output
-	records []Record
-	givens  []*GivenRecord // to be used again
-	given   int            // of givens, in records now
-	taken   bool           // out and records have been taken
+	out     []api.Output
+	records []api.Record
+	givens  []*api.GivenRecord // to be used again
+	given   int                // of givens, in records now
+	taken   bool               // out and records have been taken
 }
 
 // env returns the view of the step for parts in other packages.
@@ -48,21 +48,21 @@ func (b *step) begin() {
 	b.out, b.records = b.out[:0], b.records[:0]
 	for _, g := range b.givens[:b.given] {
 		clear(g.Hits)
-		*g = GivenRecord{Hits: g.Hits[:0]}
+		*g = api.GivenRecord{Hits: g.Hits[:0]}
 	}
 	b.given = 0
 }
 
-func (b *step) put(o Output) { b.out = append(b.out, o) }
+func (b *step) put(o api.Output) { b.out = append(b.out, o) }
 
-func (b *step) record(r Record) { b.records = append(b.records, r) }
+func (b *step) record(r api.Record) { b.records = append(b.records, r) }
 
-func (b *step) send(c Conn, m any) { b.put(&Send{Conn: c, Message: m}) }
+func (b *step) send(c api.Conn, m any) { b.put(&api.Send{Conn: c, Message: m}) }
 
 // newGiven returns a record for a reading, which is appended when it has hits.
-func (b *step) newGiven(r *Reading) *GivenRecord {
+func (b *step) newGiven(r *api.Reading) *api.GivenRecord {
 	if b.given == len(b.givens) {
-		b.givens = append(b.givens, &GivenRecord{})
+		b.givens = append(b.givens, &api.GivenRecord{})
 	}
 	g := b.givens[b.given]
 	g.Reading, g.At = r, b.now
@@ -72,11 +72,11 @@ func (b *step) newGiven(r *Reading) *GivenRecord {
 }
 
 // fail answers what a client may not do.
-func (b *step) fail(c Conn, id string, code protocol.Code, format string, args ...any) {
+func (b *step) fail(c api.Conn, id string, code protocol.Code, format string, args ...any) {
 	b.send(c, &protocol.Error{Op: protocol.OpError, ID: id, Code: code, Message: fmt.Sprintf(format, args...)})
 }
 
-func (b *step) lease() Instant { return b.now + api.LeasePeriods*Instant(b.cfg.Heartbeat) }
+func (b *step) lease() api.Instant { return b.now + api.LeasePeriods*api.Instant(b.cfg.Heartbeat) }
 
 // local reports whether the client's edge is here.
 func (b *step) local(r *network.Route) bool { return r.Down == b.cfg.ID }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -20,22 +21,22 @@ func BenchmarkTask(b *testing.B) {
 }
 
 func benchmarkTask(b *testing.B, declared bool, servers int) {
-	cfg := Config{ID: "b1"}
+	cfg := api.Config{ID: "b1"}
 	if declared {
-		cfg.Queues = []QueueConfig{{Name: "docks", Count: 1 << 20, Bytes: 1 << 30}}
+		cfg.Queues = []api.QueueConfig{{Name: "docks", Count: 1 << 20, Bytes: 1 << 30}}
 	}
 	broker := newBroker(b, cfg)
-	now := Instant(Second)
-	broker.Step(now, &Start{})
-	hello := func(c Conn, id string) {
+	now := api.Instant(api.Second)
+	broker.Step(now, &api.Start{})
+	hello := func(c api.Conn, id string) {
 		attachment := uint64(1)
-		broker.Step(now, &Hello{Conn: c, Client: id, Attachment: &attachment})
+		broker.Step(now, &api.Hello{Conn: c, Client: id, Attachment: &attachment})
 	}
 	hello(1, "asker")
 	for i := range servers {
-		c := Conn(2 + i)
+		c := api.Conn(2 + i)
 		hello(c, fmt.Sprintf("server%d", i))
-		broker.Step(now, &Serve{Conn: c, ID: "s", Queue: "docks", AtOnce: 1000})
+		broker.Step(now, &api.Serve{Conn: c, ID: "s", Queue: "docks", AtOnce: 1000})
 	}
 	body := []byte(strings.Repeat("x", 256))
 	b.ReportAllocs()
@@ -44,21 +45,21 @@ func benchmarkTask(b *testing.B, declared bool, servers int) {
 		n++
 		now += 50
 		key := fmt.Sprintf("k%d", n)
-		broker.Step(now, &RequestTask{Conn: 1, ID: "r", Queue: "docks", Key: key, Body: body, TTL: 60 * Second})
-		var at Conn
+		broker.Step(now, &api.RequestTask{Conn: 1, ID: "r", Queue: "docks", Key: key, Body: body, TTL: 60 * api.Second})
+		var at api.Conn
 		word := ""
 		for _, o := range broker.Outputs() {
-			if s, is := o.(*Send); is {
+			if s, is := o.(*api.Send); is {
 				if t, is := s.Message.(*protocol.Task); is {
 					at, word = s.Conn, t.Task
 				}
 			}
 		}
-		broker.Step(now, &DoneTask{Conn: at, Task: word, Body: body})
-		broker.Step(now, &AckTask{Conn: 1, Key: key})
+		broker.Step(now, &api.DoneTask{Conn: at, Task: word, Body: body})
+		broker.Step(now, &api.AckTask{Conn: 1, Key: key})
 		if n%20_000 == 0 {
-			now += Instant(Second)
-			broker.Step(now, &Tick{})
+			now += api.Instant(api.Second)
+			broker.Step(now, &api.Tick{})
 		}
 	}
 }

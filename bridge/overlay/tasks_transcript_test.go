@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -17,7 +18,7 @@ import (
 //	request c key queue=docks [ttl=60] | command c key robot=r0 [ttl=60] | cancel c key | answered c key
 //	progress c WORD | done c WORD [error=why]
 //	executed NUMBER                                  the runtime has carried a command out
-func (s *script) taskInputs(d *datadriven.TestData) []Input {
+func (s *script) taskInputs(d *datadriven.TestData) []api.Input {
 	word := func(i int) string {
 		if i < len(d.CmdArgs) {
 			return d.CmdArgs[i].Key
@@ -31,35 +32,35 @@ func (s *script) taskInputs(d *datadriven.TestData) []Input {
 	c, name := s.conn(word(0)), word(1)
 	switch d.Cmd {
 	case "serve":
-		return []Input{&Serve{Conn: c, ID: name, Queue: arg(d, "queue"), AtOnce: max(1, number("at_once"))}}
+		return []api.Input{&api.Serve{Conn: c, ID: name, Queue: arg(d, "queue"), AtOnce: max(1, number("at_once"))}}
 	case "unserve":
-		return []Input{&Unserve{Conn: c, ID: name}}
+		return []api.Input{&api.Unserve{Conn: c, ID: name}}
 	case "request", "command":
-		return []Input{&RequestTask{
-			Conn: c, ID: "r-" + name, Key: name, Queue: arg(d, "queue"), Robot: arg(d, "robot"), Body: []byte(strconv.Quote(name)), TTL: Duration(number("ttl")) * Second,
+		return []api.Input{&api.RequestTask{
+			Conn: c, ID: "r-" + name, Key: name, Queue: arg(d, "queue"), Robot: arg(d, "robot"), Body: []byte(strconv.Quote(name)), TTL: api.Duration(number("ttl")) * api.Second,
 		}}
 	case "cancel":
-		return []Input{&CancelTask{Conn: c, Key: name}}
+		return []api.Input{&api.CancelTask{Conn: c, Key: name}}
 	case "answered":
-		return []Input{&AckTask{Conn: c, Key: name}}
+		return []api.Input{&api.AckTask{Conn: c, Key: name}}
 	case "progress":
-		return []Input{&ProgressTask{Conn: c, Task: name, Body: []byte(`"half"`)}}
+		return []api.Input{&api.ProgressTask{Conn: c, Task: name, Body: []byte(`"half"`)}}
 	case "done":
 		why := arg(d, "error")
-		return []Input{&DoneTask{Conn: c, Task: name, Body: []byte(`"done"`), Failed: why != "", Message: why}}
+		return []api.Input{&api.DoneTask{Conn: c, Task: name, Body: []byte(`"done"`), Failed: why != "", Message: why}}
 	case "executed":
 		n, _ := strconv.ParseUint(word(0), 10, 64)
-		return []Input{&Executed{Task: n, Body: []byte(`"moved"`)}}
+		return []api.Input{&api.Executed{Task: n, Body: []byte(`"moved"`)}}
 	}
 	return nil
 }
 
 // queuesOf are the queues that a transcript's broker declares.
-func queuesOf(d *datadriven.TestData) (all []QueueConfig) {
+func queuesOf(d *datadriven.TestData) (all []api.QueueConfig) {
 	for _, name := range strings.FieldsFunc(arg(d, "queues"), func(r rune) bool { return r == ',' }) {
 		name, count, _ := strings.Cut(name, ":")
 		n, _ := strconv.Atoi(count)
-		all = append(all, QueueConfig{Name: name, Count: n})
+		all = append(all, api.QueueConfig{Name: name, Count: n})
 	}
 	return all
 }
@@ -92,15 +93,15 @@ func describeTask(m any) string {
 }
 
 // describeTaskRecord writes a record of a task; "" for another.
-func describeTaskRecord(r Record) string {
+func describeTaskRecord(r api.Record) string {
 	switch r := r.(type) {
-	case *TaskRecord:
+	case *api.TaskRecord:
 		return fmt.Sprintf("task %d of %s%s: %s of %q, until %v", r.Number, r.Queue, r.Robot, r.Key, r.Client, r.Until)
-	case *TaskHeldRecord:
+	case *api.TaskHeldRecord:
 		return fmt.Sprintf("task %d in the hands of %q, %d tries", r.Number, r.Server, r.Tries)
-	case *TaskAnsweredRecord:
+	case *api.TaskAnsweredRecord:
 		return fmt.Sprintf("task %d answered: %s%s %s", r.Number, r.Body, r.Code, r.Message)
-	case *TaskEndedRecord:
+	case *api.TaskEndedRecord:
 		return fmt.Sprintf("task %d ended", r.Number)
 	}
 	return ""

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -28,12 +29,12 @@ func TestTranscripts(t *testing.T) {
 type script struct {
 	t       *testing.T
 	b       *Broker
-	cfg     Config
-	now     Instant
-	conns   map[string]Conn
-	names   map[Conn]string
-	asked   []*Install // not answered yet
-	records []Record
+	cfg     api.Config
+	now     api.Instant
+	conns   map[string]api.Conn
+	names   map[api.Conn]string
+	asked   []*api.Install // not answered yet
+	records []api.Record
 	robots  int // that every subscription matches
 }
 
@@ -53,7 +54,7 @@ func (s *script) run(d *datadriven.TestData) string {
 	for !hold && len(s.asked) > 0 {
 		a := s.asked[0]
 		s.asked = s.asked[1:]
-		in := &Installed{Handle: a.Handle, Set: a.Set, Robots: map[string]int{}}
+		in := &api.Installed{Handle: a.Handle, Set: a.Set, Robots: map[string]int{}}
 		for _, id := range a.Count {
 			in.Robots[id] = s.robots
 		}
@@ -69,7 +70,7 @@ func (s *script) run(d *datadriven.TestData) string {
 }
 
 func (s *script) begin(d *datadriven.TestData) string {
-	s.cfg = Config{ID: "b1", Brokers: []protocol.BrokerURL{{ID: "b1", URL: "ws://b1/ws"}}}
+	s.cfg = api.Config{ID: "b1", Brokers: []protocol.BrokerURL{{ID: "b1", URL: "ws://b1/ws"}}}
 	number := func(name string, into *int) {
 		if d.HasArg(name) {
 			d.ScanArgs(s.t, name, into)
@@ -83,16 +84,16 @@ func (s *script) begin(d *datadriven.TestData) string {
 	number("clients", &s.cfg.Clients)
 	var keep int
 	number("keep", &keep)
-	s.cfg.Inbox.Keep = Duration(keep) * Second
+	s.cfg.Inbox.Keep = api.Duration(keep) * api.Second
 	s.cfg.Queues = queuesOf(d)
-	s.now, s.conns, s.names, s.asked, s.records, s.robots = 10*Instant(Second), map[string]Conn{}, map[Conn]string{}, nil, nil, 1
+	s.now, s.conns, s.names, s.asked, s.records, s.robots = 10*api.Instant(api.Second), map[string]api.Conn{}, map[api.Conn]string{}, nil, nil, 1
 	s.b = newBroker(s.t, s.cfg)
 	var out strings.Builder
-	s.step(&out, &Start{})
+	s.step(&out, &api.Start{})
 	return out.String()
 }
 
-func newBroker(t interface{ Fatal(...any) }, cfg Config) *Broker {
+func newBroker(t interface{ Fatal(...any) }, cfg api.Config) *Broker {
 	b, err := New(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -110,20 +111,20 @@ func arg(d *datadriven.TestData, name string) string {
 	return ""
 }
 
-func (s *script) conn(name string) Conn {
+func (s *script) conn(name string) api.Conn {
 	if s.conns[name] == 0 {
-		c := Conn(len(s.names) + 1)
+		c := api.Conn(len(s.names) + 1)
 		s.conns[name], s.names[c] = c, name
 	}
 	return s.conns[name]
 }
 
 // subs reads "a b:latest c@r1*": ids with keep and robot pattern.
-func subs(text string) (all []*Subscription) {
+func subs(text string) (all []*api.Subscription) {
 	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' }) {
 		word, robots, _ := strings.Cut(word, "@")
 		id, keep, _ := strings.Cut(word, ":")
-		sub := &Subscription{Subscription: protocol.Subscription{ID: id, Condition: "true", Keep: keep}}
+		sub := &api.Subscription{Subscription: protocol.Subscription{ID: id, Condition: "true", Keep: keep}}
 		if robots != "" {
 			sub.Robots = []string{robots}
 		}
@@ -132,7 +133,7 @@ func subs(text string) (all []*Subscription) {
 	return all
 }
 
-func (s *script) inputs(d *datadriven.TestData) []Input {
+func (s *script) inputs(d *datadriven.TestData) []api.Input {
 	first, second := "", ""
 	if len(d.CmdArgs) > 0 {
 		first = d.CmdArgs[0].Key
@@ -145,12 +146,12 @@ func (s *script) inputs(d *datadriven.TestData) []Input {
 	}
 	switch d.Cmd {
 	case "robot":
-		in := []Input{&Advertise{Robot: first}}
+		in := []api.Input{&api.Advertise{Robot: first}}
 		if devices := arg(d, "devices"); devices != "" {
-			in[0].(*Advertise).Devices = strings.Split(devices, ",")
+			in[0].(*api.Advertise).Devices = strings.Split(devices, ",")
 		}
 		if state := arg(d, "state"); state != "" {
-			r := &RobotState{Robot: first, State: state, Since: s.now}
+			r := &api.RobotState{Robot: first, State: state, Since: s.now}
 			if lost, err := strconv.ParseUint(arg(d, "lost"), 10, 64); err == nil {
 				r.Lost = &lost
 			}
@@ -158,31 +159,31 @@ func (s *script) inputs(d *datadriven.TestData) []Input {
 		}
 		return in
 	case "withdraw":
-		return []Input{&Withdraw{Robot: first}}
+		return []api.Input{&api.Withdraw{Robot: first}}
 	case "hello":
-		return []Input{s.hello(d, first)}
+		return []api.Input{s.hello(d, first)}
 	case "subscribe":
-		return []Input{&Subscribe{Conn: s.conn(first), Subscription: s.subscription(d, second)}}
+		return []api.Input{&api.Subscribe{Conn: s.conn(first), Subscription: s.subscription(d, second)}}
 	case "update":
-		return []Input{&Update{Conn: s.conn(first), Subscription: s.subscription(d, second)}}
+		return []api.Input{&api.Update{Conn: s.conn(first), Subscription: s.subscription(d, second)}}
 	case "unsubscribe":
-		return []Input{&Unsubscribe{Conn: s.conn(first), ID: second}}
+		return []api.Input{&api.Unsubscribe{Conn: s.conn(first), ID: second}}
 	case "ack":
 		num, _ := strconv.ParseUint(d.CmdArgs[2].Key, 10, 64)
-		return []Input{&Ack{Conn: s.conn(first), Source: second, Num: num}}
+		return []api.Input{&api.Ack{Conn: s.conn(first), Source: second, Num: num}}
 	case "drop":
-		return []Input{&Disconnected{Conn: s.conn(first), Goodbye: d.HasArg("goodbye"), Closed: d.HasArg("closed")}}
+		return []api.Input{&api.Disconnected{Conn: s.conn(first), Goodbye: d.HasArg("goodbye"), Closed: d.HasArg("closed")}}
 	case "reading":
 		return s.readings(d, first)
 	case "fails":
-		return []Input{&RunFailed{Handle: s.handle(first), ID: second, Message: "it failed", Position: &protocol.Position{Line: 1, Column: 2}}}
+		return []api.Input{&api.RunFailed{Handle: s.handle(first), ID: second, Message: "it failed", Position: &protocol.Position{Line: 1, Column: 2}}}
 	case "wait":
 		seconds, err := strconv.ParseFloat(first, 64)
 		if err != nil {
 			s.t.Fatal(err)
 		}
-		s.now += Instant(seconds * float64(Second))
-		return []Input{&Tick{}}
+		s.now += api.Instant(seconds * float64(api.Second))
+		return []api.Input{&api.Tick{}}
 	case "crash":
 		return s.crash(d.HasArg("lost"))
 	case "robots":
@@ -194,7 +195,7 @@ func (s *script) inputs(d *datadriven.TestData) []Input {
 	return nil
 }
 
-func (s *script) subscription(d *datadriven.TestData, id string) *Subscription {
+func (s *script) subscription(d *datadriven.TestData, id string) *api.Subscription {
 	sub := subs(id)[0]
 	if c := arg(d, "condition"); c != "" {
 		sub.Condition = c
@@ -208,8 +209,8 @@ func (s *script) subscription(d *datadriven.TestData, id string) *Subscription {
 	return sub
 }
 
-func (s *script) hello(d *datadriven.TestData, conn string) *Hello {
-	h := &Hello{Conn: s.conn(conn), Client: arg(d, "client"), Session: arg(d, "session"), Subscriptions: subs(arg(d, "subs")), Foreign: d.HasArg("foreign")}
+func (s *script) hello(d *datadriven.TestData, conn string) *api.Hello {
+	h := &api.Hello{Conn: s.conn(conn), Client: arg(d, "client"), Session: arg(d, "session"), Subscriptions: subs(arg(d, "subs")), Foreign: d.HasArg("foreign")}
 	if n, err := strconv.ParseUint(arg(d, "attachment"), 10, 64); err == nil {
 		h.Attachment = &n
 	}
@@ -230,7 +231,7 @@ func (s *script) hello(d *datadriven.TestData, conn string) *Hello {
 }
 
 // handle returns the live key of a client.
-func (s *script) handle(client string) Handle {
+func (s *script) handle(client string) api.Handle {
 	session := s.b.edge.sessions[client]
 	if session == nil {
 		if conn := s.b.edge.conns[s.conns[client]]; conn != nil {
@@ -245,7 +246,7 @@ func (s *script) handle(client string) Handle {
 
 // readings makes n readings (default 1) of a robot's device that match the
 // named subscriptions of each client: "x=(a,b)".
-func (s *script) readings(d *datadriven.TestData, robot string) (all []Input) {
+func (s *script) readings(d *datadriven.TestData, robot string) (all []api.Input) {
 	n, size, set := 1, 2, uint64(0)
 	interf := "laser"
 	for _, a := range d.CmdArgs {
@@ -261,12 +262,12 @@ func (s *script) readings(d *datadriven.TestData, robot string) (all []Input) {
 		}
 	}
 	for range n {
-		m := &Matched{Reading: &Reading{Robot: robot, Interface: interf, Time: float64(s.now) / 1e6, JSON: make([]byte, size)}}
+		m := &api.Matched{Reading: &api.Reading{Robot: robot, Interface: interf, Time: float64(s.now) / 1e6, JSON: make([]byte, size)}}
 		for _, a := range d.CmdArgs[1:] {
 			if slices.Contains([]string{"n", "size", "set", "of"}, a.Key) {
 				continue
 			}
-			hit := Hit{Handle: s.handle(a.Key), Set: set}
+			hit := api.Hit{Handle: s.handle(a.Key), Set: set}
 			if e := s.b.source.entries[hit.Handle]; e != nil && set == 0 {
 				hit.Set = e.set
 			}
@@ -281,30 +282,30 @@ func (s *script) readings(d *datadriven.TestData, robot string) (all []Input) {
 }
 
 // crash takes the broker away and makes another from what was stored.
-func (s *script) crash(lost bool) []Input {
+func (s *script) crash(lost bool) []api.Input {
 	s.b = newBroker(s.t, s.cfg)
-	s.conns, s.asked = map[string]Conn{}, nil
-	var records []Record
+	s.conns, s.asked = map[string]api.Conn{}, nil
+	var records []api.Record
 	for _, r := range s.records {
 		records = append(records, keepRecord(r))
 	}
 	s.records = nil
-	return []Input{&Restore{Records: records}, &Start{StoreLost: lost}}
+	return []api.Input{&api.Restore{Records: records}, &api.Start{StoreLost: lost}}
 }
 
-func (s *script) step(out *strings.Builder, in Input) {
-	if _, ok := in.(*Restore); ok {
-		s.records = append(s.records, in.(*Restore).Records...)
+func (s *script) step(out *strings.Builder, in api.Input) {
+	if _, ok := in.(*api.Restore); ok {
+		s.records = append(s.records, in.(*api.Restore).Records...)
 	}
 	s.b.Step(s.now, in)
 	for _, r := range s.b.Records() {
 		s.records = append(s.records, keepRecord(r))
 	}
 	for _, o := range s.b.Outputs() {
-		if in, ok := o.(*Install); ok {
+		if in, ok := o.(*api.Install); ok {
 			s.asked = append(s.asked, in)
 		}
-		if _, ok := o.(*Heartbeat); !ok || s.t.Name() == "TestTranscripts/heartbeat" {
+		if _, ok := o.(*api.Heartbeat); !ok || s.t.Name() == "TestTranscripts/heartbeat" {
 			fmt.Fprintln(out, s.describe(o))
 		}
 	}

@@ -43,17 +43,17 @@ const (
 )
 
 // listedNames is how many robots and devices a subscription lists.
-func listedNames(s *Subscription) int { return len(s.Robots) + len(s.Devices) }
+func listedNames(s *api.Subscription) int { return len(s.Robots) + len(s.Devices) }
 
 // count adds a subscription, or so many times it: -1 takes it out.
-func (u *usage) count(s *Subscription, times int64) {
+func (u *usage) count(s *api.Subscription, times int64) {
 	u.subs += times
 	u.texts += times * int64(api.SubscriptionSize(s))
 	u.names += times * int64(listedNames(s))
 }
 
 // setUsage is what the subscriptions of a set take.
-func setUsage(subscriptions []*Subscription) (u usage) {
+func setUsage(subscriptions []*api.Subscription) (u usage) {
 	for _, s := range subscriptions {
 		u.count(s, 1)
 	}
@@ -79,7 +79,7 @@ func (u *usage) disk() int64 {
 }
 
 // tooMuch counts a refusal and words it: what is too much, and what to do.
-func (b *step) tooMuch(l Limit, message string) *protocol.Error {
+func (b *step) tooMuch(l api.Limit, message string) *protocol.Error {
 	b.stats.Refused[l]++
 	return &protocol.Error{Code: protocol.Overloaded, Message: message}
 }
@@ -91,7 +91,7 @@ func (b *step) hasRoomFor(more usage) *protocol.Error {
 	if more.fixed() <= 0 || b.usage.fixed()+more.fixed() <= b.cfg.Memory/2 {
 		return nil
 	}
-	return b.tooMuch(LimitMemory, "this broker's memory for clients and subscriptions is used up; unsubscribe, try again later, attach to another broker, or raise limits.memory")
+	return b.tooMuch(api.LimitMemory, "this broker's memory for clients and subscriptions is used up; unsubscribe, try again later, attach to another broker, or raise limits.memory")
 }
 
 // setFits returns why a client's set cannot become so large, nil if it can.
@@ -99,17 +99,17 @@ func (b *step) setFits(size int) *protocol.Error {
 	if size <= b.cfg.SetBytes {
 		return nil
 	}
-	return b.tooMuch(LimitSubscriptionBytes, "the client's subscriptions would total "+strconv.Itoa(size)+" bytes, and the limit is "+strconv.Itoa(b.cfg.SetBytes)+"; select robots by pattern, unsubscribe, or raise limits.subscription_bytes")
+	return b.tooMuch(api.LimitSubscriptionBytes, "the client's subscriptions would total "+strconv.Itoa(size)+" bytes, and the limit is "+strconv.Itoa(b.cfg.SetBytes)+"; select robots by pattern, unsubscribe, or raise limits.subscription_bytes")
 }
 
 // over returns the limit that is exceeded by more than keeping so many bytes
 // free leaves.
-func (b *step) over(free int64) (Limit, bool) {
+func (b *step) over(free int64) (api.Limit, bool) {
 	switch {
 	case b.usage.memory() > b.cfg.Memory-free:
-		return LimitMemory, true
+		return api.LimitMemory, true
 	case b.usage.disk() > b.cfg.Disk-free:
-		return LimitDisk, true
+		return api.LimitDisk, true
 	}
 	return 0, false
 }
@@ -130,7 +130,7 @@ func (b *Broker) relieve() {
 	for _, q := range b.yielding() {
 		before := q.buf.Count
 		for {
-			if _, over = b.over(free); !over || !b.giveUp(q, WhyOverflow) {
+			if _, over = b.over(free); !over || !b.giveUp(q, api.WhyOverflow) {
 				break
 			}
 		}
@@ -145,7 +145,7 @@ func (b *Broker) relieve() {
 			return
 		}
 	}
-	b.strained = b.now + Instant(b.cfg.Heartbeat)/8 // what is on its way to clients, and what they are, stays
+	b.strained = b.now + api.Instant(b.cfg.Heartbeat)/8 // what is on its way to clients, and what they are, stays
 }
 
 // yielding lists the sequences that have something to give up, in the order in

@@ -7,13 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // said returns the errors of the last step.
 func said(b *Broker) (all []*protocol.Error) {
 	for _, out := range b.Outputs() {
-		if s, ok := out.(*Send); ok {
+		if s, ok := out.(*api.Send); ok {
 			if e, ok := s.Message.(*protocol.Error); ok {
 				all = append(all, e)
 			}
@@ -25,23 +26,23 @@ func said(b *Broker) (all []*protocol.Error) {
 // TestSetBytes: a client's whole set is bounded, whichever way it comes, and
 // what is refused changes nothing.
 func TestSetBytes(t *testing.T) {
-	b := newBroker(t, Config{ID: "b1", SetBytes: 1000})
-	b.Step(1, &Start{})
-	sub := func(id string, size int) *Subscription {
-		s := &Subscription{}
+	b := newBroker(t, api.Config{ID: "b1", SetBytes: 1000})
+	b.Step(1, &api.Start{})
+	sub := func(id string, size int) *api.Subscription {
+		s := &api.Subscription{}
 		s.ID, s.Condition = id, strings.Repeat(" ", size)
 		return s
 	}
-	b.Step(2, &Hello{Conn: 1, Client: "c", Subscriptions: []*Subscription{sub("a", 600), sub("b", 600)}})
+	b.Step(2, &api.Hello{Conn: 1, Client: "c", Subscriptions: []*api.Subscription{sub("a", 600), sub("b", 600)}})
 	if all := said(b); len(all) != 1 || all[0].Code != protocol.Overloaded || b.edge.sessions["c"] != nil {
 		t.Fatalf("hello: %v", all)
 	}
-	b.Step(3, &Hello{Conn: 2, Client: "c", Subscriptions: []*Subscription{sub("a", 600)}})
-	for i, in := range []Input{
-		&Subscribe{Conn: 2, Subscription: sub("b", 600)},
-		&Update{Conn: 2, Subscription: sub("a", 1000)},
-		&Subscribe{Conn: 2, Subscription: sub("b", 398)},
-		&Update{Conn: 2, Subscription: sub("a", 500)},
+	b.Step(3, &api.Hello{Conn: 2, Client: "c", Subscriptions: []*api.Subscription{sub("a", 600)}})
+	for i, in := range []api.Input{
+		&api.Subscribe{Conn: 2, Subscription: sub("b", 600)},
+		&api.Update{Conn: 2, Subscription: sub("a", 1000)},
+		&api.Subscribe{Conn: 2, Subscription: sub("b", 398)},
+		&api.Update{Conn: 2, Subscription: sub("a", 500)},
 	} {
 		b.Step(4, in)
 		if all, refused := said(b), i < 2; refused != (len(all) == 1 && all[0].Code == protocol.Overloaded && strings.Contains(all[0].Message, "limits.subscription_bytes")) {
@@ -57,19 +58,19 @@ func TestSetBytes(t *testing.T) {
 	}
 }
 
-func statsOf(b *Broker) *Stats { s := b.Stats(); return &s }
+func statsOf(b *Broker) *api.Stats { s := b.Stats(); return &s }
 
 // TestGivesWay: where memory ends the longest absent client gives way, told by a
 // gap, and clients that are here lose nothing.
 func TestGivesWay(t *testing.T) {
-	b, hits := busy(t, 3, "", Config{Memory: 2 << 20})
-	b.Step(10, &Disconnected{Conn: 1})
-	b.Step(20, &Disconnected{Conn: 2})
-	full := func() bool { return b.stats.Lost[WhyOverflow] > 0 }
+	b, hits := busy(t, 3, "", api.Config{Memory: 2 << 20})
+	b.Step(10, &api.Disconnected{Conn: 1})
+	b.Step(20, &api.Disconnected{Conn: 2})
+	full := func() bool { return b.stats.Lost[api.WhyOverflow] > 0 }
 	for i := range 10_000 {
-		b.Step(Instant(100+i), &Matched{Reading: &Reading{Robot: "r0", Interface: "laser", JSON: make([]byte, 1500)}, Hits: hits})
+		b.Step(api.Instant(100+i), &api.Matched{Reading: &api.Reading{Robot: "r0", Interface: "laser", JSON: make([]byte, 1500)}, Hits: hits})
 		b.Outputs()
-		b.Step(Instant(100+i), &Ack{Conn: 3, Source: b.Source(), Num: uint64(i + 1)})
+		b.Step(api.Instant(100+i), &api.Ack{Conn: 3, Source: b.Source(), Num: uint64(i + 1)})
 		b.Outputs()
 		check(t, b)
 		if full() {
@@ -80,7 +81,7 @@ func TestGivesWay(t *testing.T) {
 	if !full() || longest.Count >= other.Count || uint64(other.Count) != other.Last {
 		t.Errorf("the longest absent client has %d left, the other %d of %d", longest.Count, other.Count, other.Last)
 	}
-	if gap := longest.Items[longest.Head]; !gap.Gap() || gap.Why != WhyOverflow || gap.From != 1 {
+	if gap := longest.Items[longest.Head]; !gap.Gap() || gap.Why != api.WhyOverflow || gap.From != 1 {
 		t.Errorf("the longest absent client has no gap: %+v", gap)
 	}
 	if gaveWay, _ := statsOf(b).LimitCounts(); gaveWay["memory"] != 1 {
@@ -91,11 +92,11 @@ func TestGivesWay(t *testing.T) {
 // TestNoRoomForClients: sessions and sets take no more than half of the memory;
 // who would exceed that is refused and told what to do.
 func TestNoRoomForClients(t *testing.T) {
-	b := newBroker(t, Config{ID: "b1", Memory: 1 << 20})
-	b.Step(1, &Start{})
+	b := newBroker(t, api.Config{ID: "b1", Memory: 1 << 20})
+	b.Step(1, &api.Start{})
 	attached := 0
 	for i := range 100 {
-		b.Step(2, &Hello{Conn: Conn(i + 1), Client: fmt.Sprint("c", i)})
+		b.Step(2, &api.Hello{Conn: api.Conn(i + 1), Client: fmt.Sprint("c", i)})
 		all := said(b)
 		check(t, b)
 		if len(all) == 0 {
@@ -107,8 +108,8 @@ func TestNoRoomForClients(t *testing.T) {
 	if attached == 0 || attached == 100 || b.usage.memory() > 1<<20 {
 		t.Errorf("%d clients were taken; %d bytes are used", attached, b.usage.memory())
 	}
-	b.Step(3, &Disconnected{Conn: 1})
-	b.Step(4, &Hello{Conn: 1000, Client: "c0", Session: b.edge.sessions["c0"].birth.String()}) // it has its place
+	b.Step(3, &api.Disconnected{Conn: 1})
+	b.Step(4, &api.Hello{Conn: 1000, Client: "c0", Session: b.edge.sessions["c0"].birth.String()}) // it has its place
 	if all := said(b); len(all) > 0 {
 		t.Errorf("a client that comes back: %v", all[0])
 	}
@@ -117,8 +118,8 @@ func TestNoRoomForClients(t *testing.T) {
 // TestShortNames: a list of very short names takes much more memory than its
 // texts, and is counted so.
 func TestShortNames(t *testing.T) {
-	b := newBroker(t, Config{ID: "b1"})
-	b.Step(1, &Start{})
+	b := newBroker(t, api.Config{ID: "b1"})
+	b.Step(1, &api.Start{})
 	heap := func() int64 {
 		var m runtime.MemStats
 		runtime.GC()
@@ -127,12 +128,12 @@ func TestShortNames(t *testing.T) {
 	}
 	before := heap()
 	for i := range 20 {
-		sub := &Subscription{}
+		sub := &api.Subscription{}
 		sub.ID, sub.Condition = "s", "true"
 		for j := range 20_000 {
 			sub.Robots = append(sub.Robots, strconv.Itoa(j))
 		}
-		b.Step(2, &Hello{Conn: Conn(i), Client: strconv.Itoa(i), Subscriptions: []*Subscription{sub}})
+		b.Step(2, &api.Hello{Conn: api.Conn(i), Client: strconv.Itoa(i), Subscriptions: []*api.Subscription{sub}})
 		b.Outputs()
 	}
 	took, counted := heap()-before, b.usage.memory()

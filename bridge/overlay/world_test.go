@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -21,22 +22,22 @@ var trace = flag.Bool("steps", false, "log every input and output of a failing s
 // and an observer who knows every number that was given.
 type world struct {
 	t       *rapid.T
-	cfg     Config
+	cfg     api.Config
 	b       *Broker
-	now     Instant
-	records []Record
+	now     api.Instant
+	records []api.Record
 	lives   []life // of brokers: to be run again
 	robots  []string
 	reading int
 
-	installs []*Install // of the present life
-	views    []view     // of each robot
+	installs []*api.Install // of the present life
+	views    []view         // of each robot
 	answered int
 
 	clients  []*client
-	byConn   map[Conn]*client
-	lastConn Conn
-	keys     map[Handle]*truth
+	byConn   map[api.Conn]*client
+	lastConn api.Conn
+	keys     map[api.Handle]*truth
 	truths   []*truth // all there ever were
 	lost     bool     // a store was lost: what a client unsubscribed may come back until its hello
 	marks    map[string]int
@@ -49,7 +50,7 @@ type life struct {
 }
 
 // take adds outputs to the hash.
-func (l *life) take(outputs []Output) {
+func (l *life) take(outputs []api.Output) {
 	for _, o := range outputs {
 		h := fnv.New64a()
 		fmt.Fprintf(h, "%d %s", l.hash, (&script{}).describe(o))
@@ -58,19 +59,19 @@ func (l *life) take(outputs []Output) {
 }
 
 type timed struct {
-	at Instant
-	in Input
+	at api.Instant
+	in api.Input
 }
 
 // view is what a robot's session tests readings by.
 type view struct {
 	seen int // of installs
-	sets map[Handle]*viewed
+	sets map[api.Handle]*viewed
 }
 
 type viewed struct {
 	set  uint64
-	subs map[string]*Subscription
+	subs map[string]*api.Subscription
 }
 
 // truth is what the observer knows of a key.
@@ -90,7 +91,7 @@ type truth struct {
 type given struct {
 	reading int
 	robot   string
-	names   map[string]*Subscription // the versions that matched
+	names   map[string]*api.Subscription // the versions that matched
 	owners  map[string]*owned
 	set     uint64
 }
@@ -104,7 +105,7 @@ type owned struct {
 
 type message struct {
 	send   any
-	notify *Notify
+	notify *api.Notify
 }
 
 // client is a program that checks what it is told.
@@ -113,22 +114,22 @@ type client struct {
 	name        string // "" for one without id
 	session     string
 	attachment  uint64
-	conn        Conn
+	conn        api.Conn
 	welcomed    bool
 	queue       []message
 	subs        map[string]*owned
-	versions    map[string]*Subscription
-	owner       map[*Subscription]*owned
+	versions    map[string]*api.Subscription
+	owner       map[*api.Subscription]*owned
 	nums        map[string]uint64 // processed
 	acked       map[string]uint64
-	told        map[string]bool            // ids that have had their subscribed on this connection
-	awaits      map[string][]*Subscription // versions whose subscribed has not come
-	unsubscribe []string                   // replies to come
+	told        map[string]bool                // ids that have had their subscribed on this connection
+	awaits      map[string][]*api.Subscription // versions whose subscribed has not come
+	unsubscribe []string                       // replies to come
 	ending      map[string]*owned
 }
 
 func newWorld(t *rapid.T) *world {
-	cfg := Config{ID: "b1", Inbox: Limits{Keep: 30 * Second}}
+	cfg := api.Config{ID: "b1", Inbox: api.Limits{Keep: 30 * api.Second}}
 	if rapid.Bool().Draw(t, "small") {
 		cfg.Inbox.Count, cfg.Window = rapid.IntRange(1, 10).Draw(t, "count"), rapid.IntRange(1, 5).Draw(t, "window")
 	} else if rapid.Bool().Draw(t, "few bytes") {
@@ -136,7 +137,7 @@ func newWorld(t *rapid.T) *world {
 	} else if rapid.Bool().Draw(t, "little disk") {
 		cfg.Disk = rapid.Int64Range(2_000, 20_000).Draw(t, "disk")
 	}
-	w := &world{t: t, cfg: cfg, now: 10 * Instant(Second), robots: []string{"r0", "r1"}, byConn: map[Conn]*client{}, keys: map[Handle]*truth{}, marks: map[string]int{}}
+	w := &world{t: t, cfg: cfg, now: 10 * api.Instant(api.Second), robots: []string{"r0", "r1"}, byConn: map[api.Conn]*client{}, keys: map[api.Handle]*truth{}, marks: map[string]int{}}
 	for _, name := range []string{"x", "y", ""} {
 		w.clients = append(w.clients, &client{w: w, name: name})
 	}
@@ -155,7 +156,7 @@ func newWorld(t *rapid.T) *world {
 }
 
 func (c *client) reset() {
-	c.subs, c.versions, c.owner = map[string]*owned{}, map[string]*Subscription{}, map[*Subscription]*owned{}
+	c.subs, c.versions, c.owner = map[string]*owned{}, map[string]*api.Subscription{}, map[*api.Subscription]*owned{}
 	c.session, c.nums, c.acked, c.ending = "", map[string]uint64{}, map[string]uint64{}, map[string]*owned{}
 	c.offline()
 }
@@ -175,31 +176,31 @@ func (c *client) begin() {
 
 func (c *client) offline() {
 	delete(c.w.byConn, c.conn)
-	c.conn, c.welcomed, c.queue, c.told, c.awaits, c.unsubscribe = 0, false, nil, map[string]bool{}, map[string][]*Subscription{}, nil
+	c.conn, c.welcomed, c.queue, c.told, c.awaits, c.unsubscribe = 0, false, nil, map[string]bool{}, map[string][]*api.Subscription{}, nil
 }
 
-func (w *world) newLife(records []Record, lost bool) {
+func (w *world) newLife(records []api.Record, lost bool) {
 	w.b = newBroker(w.t, w.cfg)
 	w.installs, w.answered, w.views = nil, 0, nil
 	for range w.robots {
-		w.views = append(w.views, view{sets: map[Handle]*viewed{}})
+		w.views = append(w.views, view{sets: map[api.Handle]*viewed{}})
 	}
 	w.lives = append(w.lives, life{hash: fnvStart})
 	w.records = nil
 	if records != nil {
 		w.records = slices.Clone(records)
-		w.step(&Restore{Records: copyRecords(records)})
+		w.step(&api.Restore{Records: copyRecords(records)})
 	}
-	w.step(&Start{StoreLost: lost})
+	w.step(&api.Start{StoreLost: lost})
 	for _, r := range w.robots {
-		w.step(&Advertise{Robot: r})
-		w.step(&RobotState{Robot: r, State: protocol.RobotUp, Since: w.now})
+		w.step(&api.Advertise{Robot: r})
+		w.step(&api.RobotState{Robot: r, State: protocol.RobotUp, Since: w.now})
 	}
 }
 
 const fnvStart = 14695981039346656037
 
-func copyRecords(records []Record) (all []Record) {
+func copyRecords(records []api.Record) (all []api.Record) {
 	for _, r := range records {
 		all = append(all, keepRecord(r))
 	}
@@ -207,10 +208,10 @@ func copyRecords(records []Record) (all []Record) {
 }
 
 // step hands an input in and carries out what comes.
-func (w *world) step(in Input) {
+func (w *world) step(in api.Input) {
 	l := &w.lives[len(w.lives)-1]
 	l.inputs = append(l.inputs, timed{w.now, in})
-	early := map[Handle]bool{} // more has waited for its set than there was room for
+	early := map[api.Handle]bool{} // more has waited for its set than there was room for
 	for h, e := range w.b.source.entries {
 		early[h] = e.earlyLost > 0
 	}
@@ -230,17 +231,17 @@ func (w *world) step(in Input) {
 	l.take(outputs)
 	for _, o := range outputs {
 		switch o := o.(type) {
-		case *Install:
+		case *api.Install:
 			w.installs = append(w.installs, o)
-		case *Uninstall:
+		case *api.Uninstall:
 			for i := range w.views {
 				delete(w.views[i].sets, o.Handle)
 			}
-		case *Send:
+		case *api.Send:
 			w.deliver(o.Conn, message{send: o.Message})
-		case *Notify:
+		case *api.Notify:
 			w.deliver(o.Conn, message{notify: o})
-		case *Close:
+		case *api.Close:
 			if c := w.byConn[o.Conn]; c != nil {
 				for len(c.queue) > 0 {
 					c.process()
@@ -252,19 +253,19 @@ func (w *world) step(in Input) {
 	check(w.t, w.b)
 }
 
-func (w *world) deliver(conn Conn, m message) {
+func (w *world) deliver(conn api.Conn, m message) {
 	if c := w.byConn[conn]; c != nil {
 		c.queue = append(c.queue, m)
 	}
 }
 
 // observe learns the truth from a record. later are those that follow in its step.
-func (w *world) observe(r Record, early map[Handle]bool, later []Record) {
+func (w *world) observe(r api.Record, early map[api.Handle]bool, later []api.Record) {
 	switch r := r.(type) {
-	case *EntryRecord:
+	case *api.EntryRecord:
 		k := w.keys[r.Handle]
-		if k == nil || k.word != SourceWord(r.Key.Source, r.Key.Stamp) || k.session != r.Key.Session.String() { // handles of a lost store are given again
-			k = &truth{word: SourceWord(r.Key.Source, r.Key.Stamp), session: r.Key.Session.String(), given: map[uint64]*given{}, handed: map[int]*given{}, lost: map[uint64]bool{}, passed: map[uint64]bool{}}
+		if k == nil || k.word != api.SourceWord(r.Key.Source, r.Key.Stamp) || k.session != r.Key.Session.String() { // handles of a lost store are given again
+			k = &truth{word: api.SourceWord(r.Key.Source, r.Key.Stamp), session: r.Key.Session.String(), given: map[uint64]*given{}, handed: map[int]*given{}, lost: map[uint64]bool{}, passed: map[uint64]bool{}}
 			for _, c := range w.clients {
 				if c.name == r.Key.Client {
 					k.client = c
@@ -274,14 +275,14 @@ func (w *world) observe(r Record, early map[Handle]bool, later []Record) {
 			w.truths = append(w.truths, k)
 		}
 		k.ended = k.ended || r.Ended
-	case *EntryEnded:
+	case *api.EntryEnded:
 		w.keys[r.Handle].ended = true
-	case *GivenRecord:
+	case *api.GivenRecord:
 		n, _ := strconv.Atoi(string(r.Reading.JSON[:8]))
 		for _, hit := range r.Hits {
 			w.observeGiven(w.keys[hit.Handle], n, hit)
 		}
-	case *GapRecord:
+	case *api.GapRecord:
 		k := w.keys[r.Handle]
 		for seq := r.New; seq <= r.To; seq++ {
 			k.lost[seq] = true
@@ -290,16 +291,16 @@ func (w *world) observe(r Record, early map[Handle]bool, later []Record) {
 		in := w.b.source.entries[r.Handle]
 		waited := in.buf.Count // at the gap: later readings of the step may have replaced some
 		for _, l := range later {
-			if p, ok := l.(*PassedRecord); ok && p.Handle == r.Handle {
+			if p, ok := l.(*api.PassedRecord); ok && p.Handle == r.Handle {
 				waited += int(p.To - p.From + 1)
 			}
 		}
 		full := waited >= w.cfg.Inbox.Count-1 || in.buf.Bytes+400 > w.b.cfg.Inbox.Bytes || w.cfg.Disk > 0
-		if r.Why == WhyOverflow && !full && !early[r.Handle] {
+		if r.Why == api.WhyOverflow && !full && !early[r.Handle] {
 			w.t.Fatalf("a gap %d…%d although only %d (%d bytes) wait", r.From, r.To, in.buf.Count, in.buf.Bytes)
 		}
 		w.marks["gap "+r.Why.String()]++
-	case *PassedRecord:
+	case *api.PassedRecord:
 		for seq := r.From; seq <= r.To; seq++ {
 			w.keys[r.Handle].passed[seq] = true
 		}
@@ -307,7 +308,7 @@ func (w *world) observe(r Record, early map[Handle]bool, later []Record) {
 	}
 }
 
-func (w *world) observeGiven(k *truth, n int, hit GivenHit) {
+func (w *world) observeGiven(k *truth, n int, hit api.GivenHit) {
 	if hit.Seq != k.last+1 {
 		// Numbers between are lost ones, declared before or in the same step.
 		for seq := k.last + 1; seq < hit.Seq; seq++ {
@@ -340,7 +341,7 @@ func (w *world) see(robot int) {
 	}
 	s := v.sets[in.Handle]
 	if in.Whole || s == nil {
-		s = &viewed{subs: map[string]*Subscription{}}
+		s = &viewed{subs: map[string]*api.Subscription{}}
 		v.sets[in.Handle] = s
 	}
 	s.set = in.Set
@@ -362,7 +363,7 @@ func (w *world) answer() {
 		}
 		in := w.installs[w.answered]
 		w.answered++
-		a := &Installed{Handle: in.Handle, Set: in.Set, Robots: map[string]int{}}
+		a := &api.Installed{Handle: in.Handle, Set: in.Set, Robots: map[string]int{}}
 		for _, id := range in.Count {
 			a.Robots[id] = 1
 		}
@@ -384,16 +385,16 @@ func (w *world) settle() {
 // publish makes a reading of a robot and tests it by what its session sees.
 func (w *world) publish(robot int, size int) {
 	w.reading++
-	m := &Matched{Reading: &Reading{Robot: w.robots[robot], Interface: "laser", JSON: []byte(fmt.Sprintf("%08d%s", w.reading, strings.Repeat(" ", size)))}}
-	handles := make([]Handle, 0, len(w.views[robot].sets))
+	m := &api.Matched{Reading: &api.Reading{Robot: w.robots[robot], Interface: "laser", JSON: []byte(fmt.Sprintf("%08d%s", w.reading, strings.Repeat(" ", size)))}}
+	handles := make([]api.Handle, 0, len(w.views[robot].sets))
 	for h := range w.views[robot].sets {
 		handles = append(handles, h)
 	}
 	slices.Sort(handles)
 	for _, h := range handles {
 		s := w.views[robot].sets[h]
-		hit := Hit{Handle: h, Set: s.set}
-		g := &given{reading: w.reading, robot: w.robots[robot], names: map[string]*Subscription{}, owners: map[string]*owned{}, set: s.set}
+		hit := api.Hit{Handle: h, Set: s.set}
+		g := &given{reading: w.reading, robot: w.robots[robot], names: map[string]*api.Subscription{}, owners: map[string]*owned{}, set: s.set}
 		for _, id := range slices.Sorted(keysOf(s.subs)) {
 			sub := s.subs[id]
 			if every, _ := strconv.Atoi(sub.Condition); w.reading%every == 0 {

@@ -11,7 +11,8 @@ import (
 	"callboard/bridge/drive/pilot"
 	"callboard/bridge/extensions/rules/clip"
 	"callboard/bridge/extensions/rules/clip/clipwriter"
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/robots/blind"
 	"callboard/internal/lograte"
 	"callboard/internal/repeats"
@@ -28,7 +29,7 @@ const (
 // guard carries out what a robot's core decides. It is also the core's lock, which is free while
 // clients are tested, so that they delay neither a rule's deadline nor a list.
 type guard struct {
-	core   *query.Core
+	core   *core.Robot
 	robot  string
 	pilot  *pilot.Pilot
 	clips  *clipwriter.Recorder
@@ -42,7 +43,7 @@ type guard struct {
 	named    map[string][]string // see rulebook
 	onScans  []bool              // see rulebook
 	latches  []string            // the names of the robot's rules that have a latch
-	limits   []query.Limit
+	limits   []core.Limit
 	excesses *repeats.Log // by rule
 }
 
@@ -89,9 +90,9 @@ func (g *guard) restrict() {
 	g.pilot.Restrict(limits, g.latches)
 }
 
-func (g *guard) carryOut(ready *query.Ready) {
+func (g *guard) carryOut(ready *core.Ready) {
 	for _, event := range ready.Events {
-		if event.Kind == query.Latched { // before the limit of its blindness ends
+		if event.Kind == core.Latched { // before the limit of its blindness ends
 			g.latch(g.rules[event.Rule].Name)
 		}
 	}
@@ -113,20 +114,20 @@ func (g *guard) latch(rule string) {
 	}
 }
 
-func (g *guard) handle(rule *config.Rule, event query.Event) {
+func (g *guard) handle(rule *config.Rule, event core.Event) {
 	switch event.Kind {
-	case query.Changed:
+	case core.Changed:
 		g.clips.SetSilent(event.Rule, event.State.Lack.Cause == condition.Silent)
-	case query.Rose:
+	case core.Rose:
 		g.clips.Rose(event.Rule)
-		if query.Expect(rule.Expect) == query.Never {
+		if judge.Expect(rule.Expect) == judge.Never {
 			g.log.Warn("rule broken", "rule", rule.Name, "robot", g.robot, "when", rule.When)
 		}
-	case query.Exceeded:
+	case core.Exceeded:
 		g.excesses.Warn(rule.Name, "robot exceeds a rule's limit; another program may be driving it", "rule", rule.Name, "robot", g.robot, "limit", g.limitOf(rule).String())
-	case query.Blinded:
+	case core.Blinded:
 		g.log.Warn("rule is blind", "rule", rule.Name, "robot", g.robot, "cause", g.causeOf(rule, event.State.Lack), "limiting", rule.Limits(event.State))
-	case query.Sighted:
+	case core.Sighted:
 		g.log.Info("rule is no longer blind", "rule", rule.Name, "robot", g.robot)
 	}
 }
@@ -169,7 +170,7 @@ func (g *guard) describe(listed int) (all []RuleState) {
 	return all
 }
 
-func (g *guard) describeRule(rule *config.Rule, status query.RuleStatus, changes int) RuleState {
+func (g *guard) describeRule(rule *config.Rule, status core.Status, changes int) RuleState {
 	history := status.History[max(0, len(status.History)-changes):]
 	s := RuleState{
 		Name: rule.Name, When: rule.When, Expect: rule.Expect, Limit: rule.Limit, Record: rule.Record != nil, Latch: rule.Latch,

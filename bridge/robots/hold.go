@@ -5,7 +5,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/drive/motion"
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/core"
 )
 
 // Hold is a rule that limits a robot at present.
@@ -22,7 +22,7 @@ type Hold struct {
 var fullStop = config.Limit{Speed: new(0.0), Turn: new(0.0)}
 
 // HoldOf returns a limit of the robot core as a Hold.
-func HoldOf(l query.Limit) Hold {
+func HoldOf(l core.Limit) Hold {
 	bound := func(v float64) *float64 {
 		if math.IsInf(v, 1) {
 			return nil

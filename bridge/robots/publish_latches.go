@@ -3,7 +3,7 @@ package robots
 import (
 	"cmp"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/core"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -14,7 +14,7 @@ import (
 // awayRules tests a robot's rules on its published readings while its Player server is away. Only
 // latches take effect: every limit is blind meanwhile. It needs the testing lock.
 type awayRules struct {
-	core *query.Core
+	core *core.Robot
 	book *rulebook
 
 	arguments *subscribe.Session // evaluates those of fleet functions
@@ -23,14 +23,14 @@ type awayRules struct {
 
 func newAwayRules(r *robot, book *rulebook) *awayRules {
 	s := r.session
-	latch := func(ready *query.Ready) {
+	latch := func(ready *core.Ready) {
 		for _, event := range ready.Events {
-			if event.Kind == query.Latched {
+			if event.Kind == core.Latched {
 				r.guard.latch(book.rules[event.Rule].Name)
 			}
 		}
 	}
-	core := query.NewCore(query.CoreConfig{Name: r.name, Clock: s.now, Output: latch})
+	core := core.NewLive(core.Config{Name: r.name, Clock: s.now, Output: latch})
 	core.Follow(subscribe.SessionConfig{
 		Robot: r.name, World: s.server.World, Bare: true, Clock: s.now, Arrival: s.arrival,
 		Report: func(proximity.Report) {}, OnlyTicks: true,

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/extensions/rules/core"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/robots/annotate"
 	"callboard/bridge/robots/odometry"
@@ -55,9 +56,9 @@ func (k *reckoning) reviewUse(book *rulebook) {
 }
 
 // noteStates takes the core's output, under the guard's lock.
-func (k *reckoning) noteStates(ready *query.Ready) {
+func (k *reckoning) noteStates(ready *core.Ready) {
 	for _, event := range ready.Events {
-		if event.Kind == query.Changed {
+		if event.Kind == core.Changed {
 			k.limits.NoteState(k.robot.guard.rules[event.Rule].Name, event.State)
 		}
 	}

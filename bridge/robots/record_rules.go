@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"callboard/bridge/config"
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/core"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
 )
@@ -18,7 +18,7 @@ func (r *robot) saveRules() any {
 }
 
 func (r *robot) restoreRules(encoded []byte) error {
-	var memory query.RuleMemory
+	var memory core.RuleMemory
 	if err := json.Unmarshal(encoded, &memory); err != nil {
 		return err
 	}
@@ -47,16 +47,16 @@ func followsScans(rule *config.Rule, matcher *subscribe.Matcher) bool {
 }
 
 // carryOut acts on what the core has decided, and only then has it stored.
-func (r *robot) carryOut(ready *query.Ready) {
+func (r *robot) carryOut(ready *core.Ready) {
 	ready.Events = r.reckoning.limits.PostponeLatches(ready.Events, r.guard.rules)
 	r.guard.carryOut(ready)
 	r.reckoning.noteStates(ready)
 	for _, event := range ready.Events {
 		canAwaitReview := r.guard.onScans[event.Rule] && !event.State.Blind()
-		if event.Kind == query.Changed && r.guard.rules[event.Rule].Restricts() && !canAwaitReview {
+		if event.Kind == core.Changed && r.guard.rules[event.Rule].Restricts() && !canAwaitReview {
 			r.noteRecordChange()
 		}
-		if event.Kind == query.Rose && r.guard.rules[event.Rule].Restricts() {
+		if event.Kind == core.Rose && r.guard.rules[event.Rule].Restricts() {
 			owner := r.session.owner
 			now := owner.config.Clock.Micro()
 			r.limitRoseAt.Store(now)

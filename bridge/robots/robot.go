@@ -12,9 +12,9 @@ import (
 
 	"callboard/bridge/drive/pilot"
 	"callboard/bridge/extensions/rules/clip/clipwriter"
+	"callboard/bridge/extensions/rules/core"
 	"callboard/bridge/extensions/rules/explain"
 	"callboard/bridge/extensions/standby/shadow"
-	"callboard/bridge/recording/query"
 	"callboard/bridge/robots/memory"
 	"callboard/internal/smallmap"
 	"callboard/player"
@@ -27,7 +27,7 @@ type robot struct {
 	name     string
 	patterns []string // of its devices; none means all that conditions know
 	session  *session
-	core     *query.Core
+	core     *core.Robot
 	matching *subscribe.Session // of the clients
 	delayed  bool               // matching has a view of its own, which has followed an active broker
 	clips    *clipwriter.Recorder

@@ -19,10 +19,10 @@ import (
 	"callboard/bridge/drive/ledger"
 	"callboard/bridge/extensions/ros/roslive"
 	"callboard/bridge/extensions/rules/clip/clipwriter"
+	"callboard/bridge/extensions/rules/core"
 	"callboard/bridge/extensions/standby/shadow"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/recording"
-	"callboard/bridge/recording/query"
 	"callboard/bridge/robots/annotate"
 	"callboard/bridge/robots/fairness"
 	"callboard/bridge/robots/members"
@@ -46,7 +46,7 @@ type Server struct {
 	Robots  map[string][]string // several robots, each with the devices that are its own
 	World   string              // the world they are in, "" if not known
 	Devices []string            // which to open, with Robot; none or "*": all that conditions know
-	Turn    overlay.Turn        // in which it is read for a fleet; 0: it is this broker's own
+	Turn    api.Turn            // in which it is read for a fleet; 0: it is this broker's own
 	// Simulation is where the robots' simulation is, unless their own Player
 	// server has it; nil: that is not known.
 	Simulation *Simulation
@@ -163,13 +163,13 @@ type Event struct {
 	Robot   string
 	Device  string // "laser:0"; "": the robot
 	World   string
-	State   string       // protocol.RobotUp, RobotAway or RobotOverflow; "": as it was, but it is new here or more is known of it
-	Devices []string     // "laser:0" …, if it is up
-	Bounds  []Bound      // of values of its readings, if it is up
-	Lost    uint64       // readings lost; 0 is not known
-	Since   float64      // s, Unix
-	Turn    overlay.Turn // of its Server
-	Removed bool         // it is read here no more
+	State   string   // protocol.RobotUp, RobotAway or RobotOverflow; "": as it was, but it is new here or more is known of it
+	Devices []string // "laser:0" …, if it is up
+	Bounds  []Bound  // of values of its readings, if it is up
+	Lost    uint64   // readings lost; 0 is not known
+	Since   float64  // s, Unix
+	Turn    api.Turn // of its Server
+	Removed bool     // it is read here no more
 }
 
 // Robots supervises the Player sessions of one broker.
@@ -238,7 +238,7 @@ func New(c Config) (*Robots, error) {
 	r.ruled = make(chan struct{}, 1)
 	r.ruleLog = lograte.New(c.Logger)
 	r.clips = clipwriter.New(clipwriter.Config{Memory: c.ClipMemory, Files: c.ClipFiles, Logger: c.Logger, RuleLog: r.ruleLog})
-	r.rulebook.Store(&rulebook{compiled: new(query.Rulebook)})
+	r.rulebook.Store(&rulebook{compiled: new(core.Rulebook)})
 	all := &roster{byName: map[string]*robot{}}
 	if _, err := all.extend(r, c.Servers); err != nil {
 		return nil, err

@@ -5,7 +5,8 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/robots/odometry"
 	"callboard/internal/metric"
 	"callboard/internal/wake"
@@ -15,7 +16,7 @@ import (
 // rulebook is the rules in force. It is immutable.
 type rulebook struct {
 	rules    []config.Rule
-	compiled *query.Rulebook
+	compiled *core.Rulebook
 	onTicks  []bool              // by index in compiled: it compares robots
 	named    map[string][]string // by rule: the robots that its condition needs by name
 	onPoses  odometry.Rules
@@ -90,7 +91,7 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 	if r.config.RuleMatcher == nil {
 		return errors.New("robots: rules need Config.RuleMatcher")
 	}
-	judged := make([]query.Rule, len(rules))
+	judged := make([]judge.Rule, len(rules))
 	for i := range rules {
 		judged[i] = rules[i].Judged()
 	}
@@ -171,7 +172,7 @@ func (r *Robots) measureRules(to *metric.Set) {
 					to.Give(ruleExceeded, metric.Bool(s.Exceeded), s.Name, name)
 					to.Give(ruleLimiting, metric.Bool(s.Limiting), s.Name, name)
 				}
-				if query.Expect(s.Expect) == query.Never {
+				if judge.Expect(s.Expect) == judge.Never {
 					to.Give(ruleBroken, float64(s.Count), s.Name, name)
 				}
 			}

@@ -13,8 +13,8 @@ import (
 	"callboard/bridge/drive/planners"
 	"callboard/bridge/extensions/ros/roslive"
 	"callboard/bridge/extensions/rules/clip/clipwriter"
+	"callboard/bridge/extensions/rules/core"
 	"callboard/bridge/extensions/standby/shadow"
-	"callboard/bridge/recording/query"
 	"callboard/bridge/robots/annotate"
 	"callboard/bridge/robots/layout"
 	"callboard/bridge/robots/memory"
@@ -458,11 +458,11 @@ func (r *Robots) addCore(one *robot) {
 	s := one.session
 	one.delayed = one.shadow != nil
 	one.clips = r.clips.NewRecorder(clipwriter.Source{Robot: one.name, World: s.worldName, Now: r.config.Clock.Micro, Arrival: r.config.Proximity.Arrival})
-	config := query.CoreConfig{Name: one.name, Clock: s.now, Output: one.carryOut, Exclusion: &one.guard, Standby: one.delayed}
+	config := core.Config{Name: one.name, Clock: s.now, Output: one.carryOut, Exclusion: &one.guard, Standby: one.delayed}
 	if !one.delayed {
 		config.Clients = one.matching
 	}
-	one.core = query.NewCore(config)
+	one.core = core.NewLive(config)
 	one.guard = guard{core: one.core, robot: one.name, pilot: one.pilot, clips: one.clips, log: r.ruleLog, isAway: s.isAway}
 	one.guard.excesses = repeats.New(r.ruleLog, r.log)
 	one.guard.deadline.Store(math.Float64bits(math.Inf(1)))

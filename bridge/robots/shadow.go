@@ -5,7 +5,7 @@ import (
 
 	"callboard/bridge/extensions/rules/clip"
 	"callboard/bridge/extensions/standby/shadow"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/layout"
 	"callboard/player"
 	"callboard/subscribe"
@@ -160,8 +160,8 @@ func (r *robot) isUp() bool {
 	return r.state == protocol.RobotUp
 }
 
-func (r *robot) instant() overlay.Instant {
-	return overlay.Instant(r.session.owner.config.Clock.Micro())
+func (r *robot) instant() api.Instant {
+	return api.Instant(r.session.owner.config.Clock.Micro())
 }
 
 // What follows is for whoever leads a pair's side.
@@ -223,9 +223,9 @@ func (r *Robots) Follow(items []shadow.Item, by func(version uint64) *subscribe.
 }
 
 // Given tells a standby's robots of the readings in records, which the active has tested.
-func (r *Robots) Given(records []overlay.Record) {
+func (r *Robots) Given(records []api.Record) {
 	for _, record := range records {
-		given, is := record.(*overlay.GivenRecord)
+		given, is := record.(*api.GivenRecord)
 		if !is {
 			continue
 		}

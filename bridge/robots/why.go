@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/drive/pilot"
+	"callboard/bridge/extensions/rules/core"
 	"callboard/bridge/extensions/rules/explain"
 	"callboard/bridge/extensions/rules/why"
 	"callboard/bridge/recording/query"
@@ -131,10 +132,10 @@ func hideOtherRobots(facts *explain.Facts, states []RuleState) {
 }
 
 // wouldLimit returns the limits that apply, even if they are passive.
-func (g *guard) wouldLimit(states []RuleState) (limits []query.Limit) {
+func (g *guard) wouldLimit(states []RuleState) (limits []core.Limit) {
 	for _, s := range states {
 		if s.Limit != nil && (s.Limiting || s.Exceeded) {
-			limits = append(limits, query.Limit(Hold{Rule: s.Name, Limit: *s.Limit, Blind: s.Cause}.motionLimit()))
+			limits = append(limits, core.Limit(Hold{Rule: s.Name, Limit: *s.Limit, Blind: s.Cause}.motionLimit()))
 		}
 	}
 	return limits

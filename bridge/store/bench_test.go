@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -28,30 +28,30 @@ func BenchmarkAppend(b *testing.B) {
 			const keys = 10
 			s.Append(prelude())
 			for h := 2; h <= keys; h++ {
-				e := *prelude()[3].(*overlay.EntryRecord)
-				e.Handle = overlay.Handle(h)
-				s.Append([]overlay.Record{&e})
+				e := *prelude()[3].(*api.EntryRecord)
+				e.Handle = api.Handle(h)
+				s.Append([]api.Record{&e})
 			}
-			reading := &overlay.Reading{Robot: "r0", Interface: "laser", JSON: make([]byte, 1500)}
+			reading := &api.Reading{Robot: "r0", Interface: "laser", JSON: make([]byte, 1500)}
 			names := []protocol.Matched{{ID: "a"}}
-			g := &overlay.GivenRecord{Reading: reading, Hits: make([]overlay.GivenHit, keys)}
-			var acks []overlay.Record
+			g := &api.GivenRecord{Reading: reading, Hits: make([]api.GivenHit, keys)}
+			var acks []api.Record
 			for h := range keys {
-				acks = append(acks, &overlay.AckedRecord{Handle: overlay.Handle(h + 1)})
+				acks = append(acks, &api.AckedRecord{Handle: api.Handle(h + 1)})
 			}
 			records := 0
 			b.ReportAllocs()
 			b.ResetTimer()
 			for seq := uint64(1); seq <= uint64(b.N); seq++ {
 				for h := range g.Hits {
-					g.Hits[h] = overlay.GivenHit{Handle: overlay.Handle(h + 1), Seq: seq, Revision: 1, Names: names}
+					g.Hits[h] = api.GivenHit{Handle: api.Handle(h + 1), Seq: seq, Revision: 1, Names: names}
 					num := seq
 					if keep {
 						num = max(seq, 1000) - 1000
 					}
-					acks[h].(*overlay.AckedRecord).Num = num
+					acks[h].(*api.AckedRecord).Num = num
 				}
-				s.Append([]overlay.Record{g})
+				s.Append([]api.Record{g})
 				s.Append(acks)
 				records += 2 * keys
 			}
@@ -76,12 +76,12 @@ func BenchmarkRetained(b *testing.B) {
 	defer s.Close()
 	s.Append(prelude())
 	names := []protocol.Matched{{ID: "a"}}
-	g := &overlay.GivenRecord{Reading: &overlay.Reading{Robot: "r0", Interface: "laser", JSON: make([]byte, size)}, Hits: make([]overlay.GivenHit, keys)}
+	g := &api.GivenRecord{Reading: &api.Reading{Robot: "r0", Interface: "laser", JSON: make([]byte, size)}, Hits: make([]api.GivenHit, keys)}
 	for h := range keys {
-		e := *prelude()[3].(*overlay.EntryRecord)
-		e.Handle = overlay.Handle(h + 1)
-		s.Append([]overlay.Record{&e})
-		g.Hits[h] = overlay.GivenHit{Handle: e.Handle, Revision: uint64(1e15) + 1e6*uint64(h), Names: names}
+		e := *prelude()[3].(*api.EntryRecord)
+		e.Handle = api.Handle(h + 1)
+		s.Append([]api.Record{&e})
+		g.Hits[h] = api.GivenHit{Handle: e.Handle, Revision: uint64(1e15) + 1e6*uint64(h), Names: names}
 	}
 	if err := s.commit(); err != nil {
 		b.Fatal(err)
@@ -107,7 +107,7 @@ func BenchmarkRetained(b *testing.B) {
 		for h := range g.Hits {
 			g.Hits[h].Seq = uint64(readings)
 		}
-		s.Append([]overlay.Record{g})
+		s.Append([]api.Record{g})
 		if err := s.commit(); err != nil {
 			b.Fatal(err)
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // busyStore fills a store in dir: a database of several levels of pages, and a
@@ -18,14 +18,14 @@ func busyStore(t fataler, dir string) []string {
 	s := open(t, dir)
 	r := begin(t, s)
 	for i, client := range []string{"x", "y", "z"} {
-		r.Step(&overlay.Hello{Conn: overlay.Conn(i + 1), Client: client, Subscriptions: []*overlay.Subscription{sub("a", ""), sub("b", "latest")}})
+		r.Step(&api.Hello{Conn: api.Conn(i + 1), Client: client, Subscriptions: []*api.Subscription{sub("a", ""), sub("b", "latest")}})
 	}
-	entry := overlay.EntryRecord{Handle: 1000, Key: overlay.Key{Client: "absent", Session: overlay.Session{Attachment: 1, Edge: "b1"}, Source: "b1", Stamp: 1}, Own: true}
-	s.Append([]overlay.Record{&entry})
+	entry := api.EntryRecord{Handle: 1000, Key: api.Key{Client: "absent", Session: api.Session{Attachment: 1, Edge: "b1"}, Source: "b1", Stamp: 1}, Own: true}
+	s.Append([]api.Record{&entry})
 	for seq := range uint64(300) { // what fills inner pages
-		s.Append([]overlay.Record{&overlay.GivenRecord{
-			Reading: &overlay.Reading{Robot: "r0", Interface: "laser", Time: float64(seq), JSON: make([]byte, 200)},
-			Hits:    []overlay.GivenHit{{Handle: 1000, Seq: seq + 1}},
+		s.Append([]api.Record{&api.GivenRecord{
+			Reading: &api.Reading{Robot: "r0", Interface: "laser", Time: float64(seq), JSON: make([]byte, 200)},
+			Hits:    []api.GivenHit{{Handle: 1000, Seq: seq + 1}},
 		}})
 		if seq%100 == 99 {
 			if err := s.commit(); err != nil {

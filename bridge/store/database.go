@@ -19,7 +19,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -161,7 +161,7 @@ func (s *Store) check(tx *bbolt.Tx) error {
 }
 
 func (s *Store) checkBroker(broker []byte) error {
-	if overlay.BrokerID(broker) != s.cfg.Broker {
+	if api.BrokerID(broker) != s.cfg.Broker {
 		return fmt.Errorf("it is the store of broker %q, and this is %q; give this broker a directory of its own, or its old id", broker, s.cfg.Broker)
 	}
 	return nil
@@ -232,9 +232,9 @@ func (s *Store) load(tx *bbolt.Tx) error {
 	if s.terms, err = loadTerms(meta); err != nil {
 		return err
 	}
-	s.batch, s.planned, x.stamp = applied, applied, overlay.Stamp(stamp)
+	s.batch, s.planned, x.stamp = applied, applied, api.Stamp(stamp)
 	if x.stamp != 0 {
-		s.restore(&overlay.StampRecord{Stamp: x.stamp})
+		s.restore(&api.StampRecord{Stamp: x.stamp})
 	}
 	each := func(bucket []byte, what string, f func(k []byte, d *decoder) error) error {
 		return tx.Bucket(bucket).ForEach(func(k, v []byte) error {
@@ -255,7 +255,7 @@ func (s *Store) load(tx *bbolt.Tx) error {
 			return nil
 		})
 	}
-	records := func(bucket []byte, what string, record func() overlay.Record) error {
+	records := func(bucket []byte, what string, record func() api.Record) error {
 		return each(bucket, what, func(_ []byte, d *decoder) error {
 			r := record()
 			if d.fields(r); d.err == nil {
@@ -264,26 +264,26 @@ func (s *Store) load(tx *bbolt.Tx) error {
 			return d.err
 		})
 	}
-	left := map[overlay.Handle]*loading{}
+	left := map[api.Handle]*loading{}
 	return cmp.Or(
 		each(bucketSessions, "session", func(_ []byte, d *decoder) error {
-			r := &overlay.SessionRecord{}
+			r := &api.SessionRecord{}
 			d.fields(r)
 			r.Unsure = len(d.b) > 0 && d.byte() == kindUnsureSession
 			s.restore(r)
 			return d.err
 		}),
-		records(bucketSubs, "subscription", func() overlay.Record { return &overlay.SubscriptionRecord{} }),
-		records(bucketClaims, "claim", func() overlay.Record { return &overlay.ClaimRecord{} }),
-		records(bucketTasks, "task", func() overlay.Record { return &overlay.TaskRecord{} }),
-		records(bucketHeld, "task in hand", func() overlay.Record { return &overlay.TaskHeldRecord{} }),
-		records(bucketAnswers, "answer", func() overlay.Record { return &overlay.TaskAnsweredRecord{} }),
-		records(bucketTold, "what was told", func() overlay.Record { return &overlay.ToldRecord{} }),
+		records(bucketSubs, "subscription", func() api.Record { return &api.SubscriptionRecord{} }),
+		records(bucketClaims, "claim", func() api.Record { return &api.ClaimRecord{} }),
+		records(bucketTasks, "task", func() api.Record { return &api.TaskRecord{} }),
+		records(bucketHeld, "task in hand", func() api.Record { return &api.TaskHeldRecord{} }),
+		records(bucketAnswers, "answer", func() api.Record { return &api.TaskAnsweredRecord{} }),
+		records(bucketTold, "what was told", func() api.Record { return &api.ToldRecord{} }),
 		each(bucketEntries, "entry", func(_ []byte, d *decoder) error { return s.loadEntry(d, left) }),
-		records(bucketMembers, "member", func() overlay.Record { return &overlay.EntrySubscription{} }),
+		records(bucketMembers, "member", func() api.Record { return &api.EntrySubscription{} }),
 		each(bucketReadings, "reading", func(k []byte, d *decoder) error { return s.loadReading(readNumber(k), d, left) }),
 		s.loadEnd(left),
-		records(bucketStates, "state", func() overlay.Record { return &overlay.StateRecord{} }),
+		records(bucketStates, "state", func() api.Record { return &api.StateRecord{} }),
 		s.loaded(),
 	)
 }
@@ -320,7 +320,7 @@ func empty(tx *bbolt.Tx) error {
 	return tx.Bucket(bucketMeta).Delete(keyStamp)
 }
 
-func (s *Store) restore(r overlay.Record) {
+func (s *Store) restore(r api.Record) {
 	s.index.apply(r, nil)
 	s.restored.Records = append(s.restored.Records, r)
 }
@@ -334,8 +334,8 @@ type loading struct {
 	states   bool      // notifications say something of states
 }
 
-func (s *Store) loadEntry(d *decoder, left map[overlay.Handle]*loading) error {
-	r := &overlay.EntryRecord{}
+func (s *Store) loadEntry(d *decoder, left map[api.Handle]*loading) error {
+	r := &api.EntryRecord{}
 	d.fields(r)
 	l := &loading{next: r.Next}
 	since, uneven := d.uvarint(), uint64(0)
@@ -362,8 +362,8 @@ func (s *Store) loadEntry(d *decoder, left map[overlay.Handle]*loading) error {
 
 // loadReading brings a reading back to the keys that still retain it. Gaps
 // before it come first: a key's numbers are restored in order.
-func (s *Store) loadReading(id uint64, d *decoder, left map[overlay.Handle]*loading) error {
-	r, ok := d.record().(*overlay.GivenRecord)
+func (s *Store) loadReading(id uint64, d *decoder, left map[api.Handle]*loading) error {
+	r, ok := d.record().(*api.GivenRecord)
 	if d.err != nil || !ok {
 		return cmp.Or(d.err, errShort)
 	}
@@ -398,8 +398,8 @@ func (s *Store) loadReading(id uint64, d *decoder, left map[overlay.Handle]*load
 func (s *Store) loadGaps(l *loading, before uint64) {
 	for ; len(l.segments) > 0 && l.segments[0].to < before; l.segments = l.segments[1:] {
 		if g := l.segments[0]; g.why != 0 {
-			s.restored.Records = append(s.restored.Records, &overlay.GapRecord{Handle: l.record.Handle, From: g.from, To: g.to, New: g.from, Why: g.why})
-			s.index.gap(&overlay.GapRecord{Handle: l.record.Handle, From: g.from, To: g.to, Why: g.why})
+			s.restored.Records = append(s.restored.Records, &api.GapRecord{Handle: l.record.Handle, From: g.from, To: g.to, New: g.from, Why: g.why})
+			s.index.gap(&api.GapRecord{Handle: l.record.Handle, From: g.from, To: g.to, Why: g.why})
 		}
 	}
 }
@@ -407,7 +407,7 @@ func (s *Store) loadGaps(l *loading, before uint64) {
 // loadEnd restores the gaps that nothing follows, and sees that nothing is
 // missing. What the notifications that are left say of states is not all that
 // was said of them, so it does not count.
-func (s *Store) loadEnd(left map[overlay.Handle]*loading) error {
+func (s *Store) loadEnd(left map[api.Handle]*loading) error {
 	for _, h := range slices.Sorted(maps.Keys(left)) {
 		l := left[h]
 		s.loadGaps(l, math.MaxUint64)
@@ -415,7 +415,7 @@ func (s *Store) loadEnd(left map[overlay.Handle]*loading) error {
 			return &damagedError{fmt.Errorf("entry %d lacks %d notifications", h, l.missing)}
 		}
 		if l.states {
-			s.restored.Records = append(s.restored.Records, &overlay.StatesEnded{Handle: h})
+			s.restored.Records = append(s.restored.Records, &api.StatesEnded{Handle: h})
 		}
 	}
 	return nil

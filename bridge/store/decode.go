@@ -8,7 +8,7 @@ import (
 	"math"
 	"reflect"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -96,7 +96,7 @@ func (d *decoder) count() int {
 }
 
 // fields reads what appendFields wrote.
-func (d *decoder) fields(record overlay.Record) { d.structure(reflect.ValueOf(record).Elem()) }
+func (d *decoder) fields(record api.Record) { d.structure(reflect.ValueOf(record).Elem()) }
 
 func (d *decoder) structure(v reflect.Value) {
 	var bools []reflect.Value
@@ -132,7 +132,7 @@ func (d *decoder) structure(v reflect.Value) {
 }
 
 func (d *decoder) pointer(f reflect.Value) {
-	if f.Type() == reflect.TypeFor[*overlay.Reading]() {
+	if f.Type() == reflect.TypeFor[*api.Reading]() {
 		f.Set(reflect.ValueOf(d.reading()))
 		return
 	}
@@ -144,11 +144,11 @@ func (d *decoder) pointer(f reflect.Value) {
 	}
 }
 
-func (d *decoder) reading() *overlay.Reading {
-	r := &overlay.Reading{Robot: d.text(), Interface: d.text(), Index: int(d.uvarint()), Time: d.float(), JSON: d.bytes()}
+func (d *decoder) reading() *api.Reading {
+	r := &api.Reading{Robot: d.text(), Interface: d.text(), Index: int(d.uvarint()), Time: d.float(), JSON: d.bytes()}
 	if len(r.JSON) > 0 && r.JSON[0] == withTurn {
 		rest := &decoder{b: r.JSON[1:]}
-		r.Turn = overlay.Turn(rest.uvarint())
+		r.Turn = api.Turn(rest.uvarint())
 		if r.JSON = rest.b; r.Turn == 0 {
 			d.fail(errShort)
 		}
@@ -187,11 +187,11 @@ func (d *decoder) names() []protocol.Matched {
 	return names
 }
 
-func (d *decoder) given() *overlay.GivenRecord {
-	r := &overlay.GivenRecord{Reading: d.reading(), At: overlay.Instant(d.varint())}
-	before := overlay.GivenHit{}
+func (d *decoder) given() *api.GivenRecord {
+	r := &api.GivenRecord{Reading: d.reading(), At: api.Instant(d.varint())}
+	before := api.GivenHit{}
 	for range d.count() {
-		h := overlay.GivenHit{Handle: before.Handle + overlay.Handle(d.varint()), Seq: d.uvarint(), Revision: before.Revision + uint64(d.varint()), Names: before.Names}
+		h := api.GivenHit{Handle: before.Handle + api.Handle(d.varint()), Seq: d.uvarint(), Revision: before.Revision + uint64(d.varint()), Names: before.Names}
 		if d.byte() != 0 {
 			h.Names = d.names()
 		}
@@ -205,7 +205,7 @@ func (d *decoder) given() *overlay.GivenRecord {
 }
 
 // record reads the next record.
-func (d *decoder) record() overlay.Record {
+func (d *decoder) record() api.Record {
 	kind := d.byte()
 	switch {
 	case d.err != nil:
@@ -216,16 +216,16 @@ func (d *decoder) record() overlay.Record {
 	case kind == kindGiven:
 		return d.given()
 	}
-	r := reflect.New(records[kind]).Interface().(overlay.Record)
+	r := reflect.New(records[kind]).Interface().(api.Record)
 	d.fields(r)
-	if s, ok := r.(*overlay.SessionRecord); ok {
+	if s, ok := r.(*api.SessionRecord); ok {
 		s.Unsure = kind == kindUnsureSession
 	}
 	return r
 }
 
 // DecodeRecords reads records up to the end of b.
-func DecodeRecords(b []byte) (records []overlay.Record, err error) {
+func DecodeRecords(b []byte) (records []api.Record, err error) {
 	for d := (&decoder{b: b}); len(d.b) > 0; {
 		r := d.record()
 		if d.err != nil {

@@ -8,7 +8,7 @@ import (
 	"reflect"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -43,45 +43,45 @@ const (
 // records are the types of records, by kind. A session that is unsure has a kind
 // of its own.
 var records = [...]reflect.Type{
-	kindStamp:                  reflect.TypeFor[overlay.StampRecord](),
-	kindSession:                reflect.TypeFor[overlay.SessionRecord](),
-	kindSessionEnded:           reflect.TypeFor[overlay.SessionEnded](),
-	kindSubscription:           reflect.TypeFor[overlay.SubscriptionRecord](),
-	kindSubscriptionEnded:      reflect.TypeFor[overlay.SubscriptionEnded](),
-	kindEntry:                  reflect.TypeFor[overlay.EntryRecord](),
-	kindEntryEnded:             reflect.TypeFor[overlay.EntryEnded](),
-	kindGiven:                  reflect.TypeFor[overlay.GivenRecord](),
-	kindAcked:                  reflect.TypeFor[overlay.AckedRecord](),
-	kindGap:                    reflect.TypeFor[overlay.GapRecord](),
-	kindPassed:                 reflect.TypeFor[overlay.PassedRecord](),
-	kindEntrySubscription:      reflect.TypeFor[overlay.EntrySubscription](),
-	kindEntrySubscriptionEnded: reflect.TypeFor[overlay.EntrySubscriptionEnded](),
-	kindUnsureSession:          reflect.TypeFor[overlay.SessionRecord](),
-	kindTold:                   reflect.TypeFor[overlay.ToldRecord](),
-	kindState:                  reflect.TypeFor[overlay.StateRecord](),
-	kindStatesEnded:            reflect.TypeFor[overlay.StatesEnded](),
-	kindClaim:                  reflect.TypeFor[overlay.ClaimRecord](),
-	kindTask:                   reflect.TypeFor[overlay.TaskRecord](),
-	kindTaskHeld:               reflect.TypeFor[overlay.TaskHeldRecord](),
-	kindTaskAnswered:           reflect.TypeFor[overlay.TaskAnsweredRecord](),
-	kindTaskEnded:              reflect.TypeFor[overlay.TaskEndedRecord](),
+	kindStamp:                  reflect.TypeFor[api.StampRecord](),
+	kindSession:                reflect.TypeFor[api.SessionRecord](),
+	kindSessionEnded:           reflect.TypeFor[api.SessionEnded](),
+	kindSubscription:           reflect.TypeFor[api.SubscriptionRecord](),
+	kindSubscriptionEnded:      reflect.TypeFor[api.SubscriptionEnded](),
+	kindEntry:                  reflect.TypeFor[api.EntryRecord](),
+	kindEntryEnded:             reflect.TypeFor[api.EntryEnded](),
+	kindGiven:                  reflect.TypeFor[api.GivenRecord](),
+	kindAcked:                  reflect.TypeFor[api.AckedRecord](),
+	kindGap:                    reflect.TypeFor[api.GapRecord](),
+	kindPassed:                 reflect.TypeFor[api.PassedRecord](),
+	kindEntrySubscription:      reflect.TypeFor[api.EntrySubscription](),
+	kindEntrySubscriptionEnded: reflect.TypeFor[api.EntrySubscriptionEnded](),
+	kindUnsureSession:          reflect.TypeFor[api.SessionRecord](),
+	kindTold:                   reflect.TypeFor[api.ToldRecord](),
+	kindState:                  reflect.TypeFor[api.StateRecord](),
+	kindStatesEnded:            reflect.TypeFor[api.StatesEnded](),
+	kindClaim:                  reflect.TypeFor[api.ClaimRecord](),
+	kindTask:                   reflect.TypeFor[api.TaskRecord](),
+	kindTaskHeld:               reflect.TypeFor[api.TaskHeldRecord](),
+	kindTaskAnswered:           reflect.TypeFor[api.TaskAnsweredRecord](),
+	kindTaskEnded:              reflect.TypeFor[api.TaskEndedRecord](),
 }
 
 // AppendRecord appends a record: its kind, then its fields.
-func AppendRecord(b []byte, r overlay.Record) ([]byte, error) { return appendRecord(b, r, nil) }
+func AppendRecord(b []byte, r api.Record) ([]byte, error) { return appendRecord(b, r, nil) }
 
 // appendRecord is AppendRecord. If apart is not nil, long bodies are left out and noted
 // there.
-func appendRecord(b []byte, r overlay.Record, apart *[]bodyAt) ([]byte, error) {
+func appendRecord(b []byte, r api.Record, apart *[]bodyAt) ([]byte, error) {
 	switch r := r.(type) {
-	case *overlay.GivenRecord:
+	case *api.GivenRecord:
 		b = appendReading(append(b, kindGiven), r.Reading)
 		b = binary.AppendVarint(b, int64(r.At))
 		return appendHits(b, r.Hits), nil
-	case *overlay.AckedRecord: // as appendFields does it, which takes longer: there are as many as hits
+	case *api.AckedRecord: // as appendFields does it, which takes longer: there are as many as hits
 		b = binary.AppendUvarint(append(b, kindAcked), uint64(r.Handle))
 		return binary.AppendUvarint(b, r.Num), nil
-	case *overlay.SessionRecord:
+	case *api.SessionRecord:
 		if r.Unsure {
 			return appendFields(append(b, kindUnsureSession), r)
 		}
@@ -96,11 +96,11 @@ func appendRecord(b []byte, r overlay.Record, apart *[]bodyAt) ([]byte, error) {
 // appendFields appends the fields of a record in their order: whole numbers as
 // varints, texts and bytes behind their lengths, a subscription as its JSON. Those
 // that are true or false come last, as the bits of a byte.
-func appendFields(b []byte, record overlay.Record) ([]byte, error) {
+func appendFields(b []byte, record api.Record) ([]byte, error) {
 	return appendFieldsApart(b, record, nil)
 }
 
-func appendFieldsApart(b []byte, record overlay.Record, apart *[]bodyAt) ([]byte, error) {
+func appendFieldsApart(b []byte, record api.Record, apart *[]bodyAt) ([]byte, error) {
 	b, err := appendStruct(b, reflect.ValueOf(record).Elem(), apart)
 	if err != nil {
 		return nil, fmt.Errorf("spool: a %T cannot be stored: %w", record, err)
@@ -109,7 +109,7 @@ func appendFieldsApart(b []byte, record overlay.Record, apart *[]bodyAt) ([]byte
 }
 
 // unsure is the type whose bool is in its kind.
-var unsure = reflect.TypeFor[overlay.SessionRecord]()
+var unsure = reflect.TypeFor[api.SessionRecord]()
 
 func appendStruct(b []byte, v reflect.Value, apart *[]bodyAt) (_ []byte, err error) {
 	var flags, flag byte = 0, 1
@@ -153,7 +153,7 @@ func appendStruct(b []byte, v reflect.Value, apart *[]bodyAt) (_ []byte, err err
 }
 
 func appendPointer(b []byte, p any) ([]byte, error) {
-	if r, ok := p.(*overlay.Reading); ok {
+	if r, ok := p.(*api.Reading); ok {
 		return appendReading(b, r), nil
 	}
 	text, err := json.Marshal(p)
@@ -168,7 +168,7 @@ func appendBytes(b, value []byte) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(value))), value...)
 }
 
-func appendReading(b []byte, r *overlay.Reading) []byte {
+func appendReading(b []byte, r *api.Reading) []byte {
 	b = appendText(b, r.Robot)
 	b = appendText(b, r.Interface)
 	b = binary.AppendUvarint(b, uint64(r.Index))
@@ -192,9 +192,9 @@ const (
 
 // appendHits writes hits as differences, each from the one before: names of
 // subscriptions, which are often the same, only where they are others.
-func appendHits(b []byte, hits []overlay.GivenHit) []byte {
+func appendHits(b []byte, hits []api.GivenHit) []byte {
 	b = binary.AppendUvarint(b, uint64(len(hits)))
-	before := overlay.GivenHit{}
+	before := api.GivenHit{}
 	for i := range hits {
 		h := &hits[i]
 		b = binary.AppendVarint(b, int64(h.Handle-before.Handle))

@@ -10,56 +10,56 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // all has every kind of record.
-func all() []overlay.Record {
+func all() []api.Record {
 	yes, no := true, false
-	epoch := overlay.Epoch{Attachment: 1, Edge: "b1", Revision: 1 << 60}
-	return []overlay.Record{
-		&overlay.StampRecord{Stamp: 1 << 50},
-		&overlay.SessionRecord{Client: "ü", Session: overlay.Session(epoch), Epoch: epoch},
-		&overlay.SessionRecord{Client: "x", Session: overlay.Session(epoch), Epoch: epoch, Unsure: true},
-		&overlay.SessionEnded{Client: "x"},
-		&overlay.SubscriptionRecord{Client: "x", Born: 9, Subscription: sub("a", "latest")},
-		&overlay.SubscriptionEnded{Client: "x", ID: "a"},
-		&overlay.EntryRecord{Handle: 300, Key: overlay.Key{Client: "x", Session: overlay.Session(epoch), Source: "b1", Stamp: 5}, Epoch: epoch, Set: 3, Next: 4, Num: 2, Ended: true},
-		&overlay.EntryEnded{Handle: 1},
-		&overlay.GivenRecord{
-			Reading: &overlay.Reading{Robot: "r0", Interface: "laser", Index: 3, Time: -0.5, JSON: []byte(`{}`)}, At: -3,
-			Hits: []overlay.GivenHit{
+	epoch := api.Epoch{Attachment: 1, Edge: "b1", Revision: 1 << 60}
+	return []api.Record{
+		&api.StampRecord{Stamp: 1 << 50},
+		&api.SessionRecord{Client: "ü", Session: api.Session(epoch), Epoch: epoch},
+		&api.SessionRecord{Client: "x", Session: api.Session(epoch), Epoch: epoch, Unsure: true},
+		&api.SessionEnded{Client: "x"},
+		&api.SubscriptionRecord{Client: "x", Born: 9, Subscription: sub("a", "latest")},
+		&api.SubscriptionEnded{Client: "x", ID: "a"},
+		&api.EntryRecord{Handle: 300, Key: api.Key{Client: "x", Session: api.Session(epoch), Source: "b1", Stamp: 5}, Epoch: epoch, Set: 3, Next: 4, Num: 2, Ended: true},
+		&api.EntryEnded{Handle: 1},
+		&api.GivenRecord{
+			Reading: &api.Reading{Robot: "r0", Interface: "laser", Index: 3, Time: -0.5, JSON: []byte(`{}`)}, At: -3,
+			Hits: []api.GivenHit{
 				{Handle: 1, Seq: 2, Revision: 3, Names: []protocol.Matched{{ID: "a"}, {ID: "b", State: &yes}, {ID: "c", State: &no, Values: []byte(`{"v":1}`)}}},
 				{Handle: 2, Seq: 1 << 63},
 				{Handle: 1 << 40, Seq: 2, Revision: 1 << 62, Names: []protocol.Matched{{ID: "a"}, {ID: "b", State: &yes}}},
 				{Handle: 9, Seq: 3, Revision: 7, Names: []protocol.Matched{{ID: "a"}, {ID: "b", State: &yes}}},
 			},
 		},
-		&overlay.GivenRecord{
-			Reading: &overlay.Reading{Robot: "r0", Interface: "laser", JSON: []byte(`{}`), Messages: []byte("both")},
-			Hits:    []overlay.GivenHit{{Handle: 1, Seq: 3, Names: []protocol.Matched{{ID: "a", Values: protocol.NoValues}}}},
+		&api.GivenRecord{
+			Reading: &api.Reading{Robot: "r0", Interface: "laser", JSON: []byte(`{}`), Messages: []byte("both")},
+			Hits:    []api.GivenHit{{Handle: 1, Seq: 3, Names: []protocol.Matched{{ID: "a", Values: protocol.NoValues}}}},
 		},
-		&overlay.AckedRecord{Handle: 1, Num: 2},
-		&overlay.GapRecord{Handle: 1, From: 2, To: 3, New: 3, Why: overlay.WhyExpired},
-		&overlay.PassedRecord{Handle: 1, From: 2, To: 3},
-		&overlay.EntryRecord{Handle: 301, Key: overlay.Key{Client: "x", Session: overlay.Session(epoch), Source: "b1", Stamp: 5}, Epoch: epoch, Own: true},
-		&overlay.EntrySubscription{Handle: 301, Born: 9, Subscription: sub("b", "all")},
-		&overlay.EntrySubscriptionEnded{Handle: 301, ID: "b"},
-		&overlay.StateRecord{Handle: 301, ID: "b", Seq: 3, Reading: &overlay.Reading{Robot: "r0", Interface: "laser", JSON: []byte(`{}`)}, Values: []byte(`{"v":1}`)},
-		&overlay.StateRecord{Handle: 301, ID: "c", Reading: &overlay.Reading{Robot: "r0", JSON: []byte{}, Messages: []byte("alone")}, Values: protocol.NoValues},
-		&overlay.StatesEnded{Handle: 301, ID: "b"},
-		&overlay.ToldRecord{Client: "x", Source: "b2", Version: 1 << 40},
-		&overlay.ToldRecord{Client: "x", Source: "b2", Robot: "r0", Away: true},
-		&overlay.ClaimRecord{Robot: "r0", Since: 1 << 50},
-		&overlay.ClaimRecord{Robot: "r0"},
-		&overlay.TaskRecord{Number: 1 << 50, Queue: "docks", Client: "x", Key: "k", ID: "1", Edge: "b2", Attachment: 7, Until: 1 << 50, TTL: 9, Body: []byte(`{"x":1}`)},
-		&overlay.TaskRecord{Number: 2, Robot: "r0", Client: "x", Key: "c"},
-		&overlay.TaskHeldRecord{Number: 2, Server: "y", Tries: 2},
-		&overlay.TaskAnsweredRecord{Number: 2, Until: 1 << 50, Code: protocol.Unknown, Message: "it may have been"},
-		&overlay.TaskAnsweredRecord{Number: 3, Until: 1 << 50, Body: []byte(`1`)},
-		&overlay.TaskEndedRecord{Number: 2},
-		&overlay.StateRecord{Handle: 1, ID: "a", Reading: &overlay.Reading{Robot: "r0", Turn: 300, JSON: []byte(`{}`), Messages: []byte("m")}},
+		&api.AckedRecord{Handle: 1, Num: 2},
+		&api.GapRecord{Handle: 1, From: 2, To: 3, New: 3, Why: api.WhyExpired},
+		&api.PassedRecord{Handle: 1, From: 2, To: 3},
+		&api.EntryRecord{Handle: 301, Key: api.Key{Client: "x", Session: api.Session(epoch), Source: "b1", Stamp: 5}, Epoch: epoch, Own: true},
+		&api.EntrySubscription{Handle: 301, Born: 9, Subscription: sub("b", "all")},
+		&api.EntrySubscriptionEnded{Handle: 301, ID: "b"},
+		&api.StateRecord{Handle: 301, ID: "b", Seq: 3, Reading: &api.Reading{Robot: "r0", Interface: "laser", JSON: []byte(`{}`)}, Values: []byte(`{"v":1}`)},
+		&api.StateRecord{Handle: 301, ID: "c", Reading: &api.Reading{Robot: "r0", JSON: []byte{}, Messages: []byte("alone")}, Values: protocol.NoValues},
+		&api.StatesEnded{Handle: 301, ID: "b"},
+		&api.ToldRecord{Client: "x", Source: "b2", Version: 1 << 40},
+		&api.ToldRecord{Client: "x", Source: "b2", Robot: "r0", Away: true},
+		&api.ClaimRecord{Robot: "r0", Since: 1 << 50},
+		&api.ClaimRecord{Robot: "r0"},
+		&api.TaskRecord{Number: 1 << 50, Queue: "docks", Client: "x", Key: "k", ID: "1", Edge: "b2", Attachment: 7, Until: 1 << 50, TTL: 9, Body: []byte(`{"x":1}`)},
+		&api.TaskRecord{Number: 2, Robot: "r0", Client: "x", Key: "c"},
+		&api.TaskHeldRecord{Number: 2, Server: "y", Tries: 2},
+		&api.TaskAnsweredRecord{Number: 2, Until: 1 << 50, Code: protocol.Unknown, Message: "it may have been"},
+		&api.TaskAnsweredRecord{Number: 3, Until: 1 << 50, Body: []byte(`1`)},
+		&api.TaskEndedRecord{Number: 2},
+		&api.StateRecord{Handle: 1, ID: "a", Reading: &api.Reading{Robot: "r0", Turn: 300, JSON: []byte(`{}`), Messages: []byte("m")}},
 	}
 }
 
@@ -75,7 +75,7 @@ func TestEncode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(all(), got, cmpopts.IgnoreUnexported(overlay.Reading{}, overlay.Subscription{})); diff != "" {
+	if diff := cmp.Diff(all(), got, cmpopts.IgnoreUnexported(api.Reading{}, api.Subscription{})); diff != "" {
 		t.Fatal(diff)
 	}
 	for n := range b { // cut anywhere: an error, or the records before

@@ -1,23 +1,23 @@
 package store
 
 import (
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/smallmap"
 )
 
 // index is what the store's state is, without the bytes that the database
 // has, and what of it the database does not have yet.
 type index struct {
-	stamp      overlay.Stamp
+	stamp      api.Stamp
 	stampDirty bool
 	sessions   map[string]*sessionState
-	entries    map[overlay.Handle]*entryState
+	entries    map[api.Handle]*entryState
 	tasks      map[uint64]*taskState
 	lastID     uint64 // of readings
 	born       uint64 // tasks that have come
 
-	dirty        map[place]overlay.Record // what the database lacks; nil: it has what is gone
-	dirtyEntries map[overlay.Handle]bool
+	dirty        map[place]api.Record // what the database lacks; nil: it has what is gone
+	dirtyEntries map[api.Handle]bool
 	dirtyTasks   []*taskState
 	fresh        []*heldState // readings that the database does not have
 	hits         []byte       // theirs, in one piece
@@ -28,7 +28,7 @@ type index struct {
 type place struct{ bucket, key string }
 
 // put has a record be in its place, or (nil) nothing.
-func (x *index) put(bucket, key []byte, r overlay.Record) {
+func (x *index) put(bucket, key []byte, r api.Record) {
 	x.dirty[place{string(bucket), string(key)}] = r
 }
 
@@ -40,12 +40,12 @@ type sessionState struct {
 
 // toldOf and toldUpTo name what is kept of what a client was told: that a robot
 // is away, and up to where it was told of a source broker's robots.
-func toldOf(robot string) string              { return "r" + robot }
-func toldUpTo(source overlay.BrokerID) string { return "s" + string(source) }
+func toldOf(robot string) string          { return "r" + robot }
+func toldUpTo(source api.BrokerID) string { return "s" + string(source) }
 
 // entryState is a key of the local registry, with what is retained of it by number.
 type entryState struct {
-	record  overlay.EntryRecord
+	record  api.EntryRecord
 	members map[string]bool // its own set
 	trues   map[stateKey]bool
 	items   []itemState
@@ -56,30 +56,30 @@ type entryState struct {
 
 func newIndex() *index {
 	return &index{
-		sessions: map[string]*sessionState{}, entries: map[overlay.Handle]*entryState{}, tasks: map[uint64]*taskState{},
-		dirty: map[place]overlay.Record{}, dirtyEntries: map[overlay.Handle]bool{},
+		sessions: map[string]*sessionState{}, entries: map[api.Handle]*entryState{}, tasks: map[uint64]*taskState{},
+		dirty: map[place]api.Record{}, dirtyEntries: map[api.Handle]bool{},
 	}
 }
 
 // apply takes a record in, with what AppendRecord has made of it.
-func (x *index) apply(r overlay.Record, encoded []byte) {
+func (x *index) apply(r api.Record, encoded []byte) {
 	switch r := r.(type) {
-	case *overlay.StampRecord:
+	case *api.StampRecord:
 		x.stamp, x.stampDirty = r.Stamp, true
-	case *overlay.ClaimRecord:
-		var stands overlay.Record
+	case *api.ClaimRecord:
+		var stands api.Record
 		if r.Since != 0 {
 			stands = r
 		}
 		x.put(bucketClaims, []byte(r.Robot), stands)
-	case *overlay.TaskRecord, *overlay.TaskHeldRecord, *overlay.TaskAnsweredRecord, *overlay.TaskEndedRecord:
+	case *api.TaskRecord, *api.TaskHeldRecord, *api.TaskAnsweredRecord, *api.TaskEndedRecord:
 		x.task(r)
-	case *overlay.SessionRecord:
+	case *api.SessionRecord:
 		if x.sessions[r.Client] == nil {
 			x.sessions[r.Client] = &sessionState{}
 		}
 		x.put(bucketSessions, []byte(r.Client), r)
-	case *overlay.SessionEnded:
+	case *api.SessionEnded:
 		if s := x.sessions[r.Client]; s != nil {
 			for id := range smallmap.Keys(&s.subs) {
 				x.put(bucketSubs, subKey(r.Client, id), nil)
@@ -90,23 +90,23 @@ func (x *index) apply(r overlay.Record, encoded []byte) {
 			delete(x.sessions, r.Client)
 			x.put(bucketSessions, []byte(r.Client), nil)
 		}
-	case *overlay.SubscriptionRecord:
+	case *api.SubscriptionRecord:
 		if s := x.sessions[r.Client]; s != nil {
 			smallmap.Put(&s.subs, r.Subscription.ID, struct{}{})
 			x.put(bucketSubs, subKey(r.Client, r.Subscription.ID), r)
 		}
-	case *overlay.SubscriptionEnded:
+	case *api.SubscriptionEnded:
 		if s := x.sessions[r.Client]; s != nil && smallmap.Has(&s.subs, r.ID) {
 			smallmap.Delete(&s.subs, r.ID)
 			x.put(bucketSubs, subKey(r.Client, r.ID), nil)
 		}
-	case *overlay.ToldRecord:
+	case *api.ToldRecord:
 		if r.Client == "" {
 			x.rosterRecord(r)
 		} else if s := x.sessions[r.Client]; s != nil {
 			x.toldRecord(s, r)
 		}
-	case *overlay.EntryRecord:
+	case *api.EntryRecord:
 		e := x.entries[r.Handle]
 		if e == nil {
 			e = &entryState{since: x.lastID}
@@ -122,7 +122,7 @@ func (x *index) apply(r overlay.Record, encoded []byte) {
 			x.dropMembers(r.Handle, e)
 		}
 		x.dirtyEntries[r.Handle] = true
-	case *overlay.EntryEnded:
+	case *api.EntryEnded:
 		if e := x.entries[r.Handle]; e != nil {
 			for i := e.head; i < len(e.items); i++ {
 				x.drop(&e.items[i])
@@ -132,7 +132,7 @@ func (x *index) apply(r overlay.Record, encoded []byte) {
 			delete(x.entries, r.Handle)
 			x.dirtyEntries[r.Handle] = true
 		}
-	case *overlay.EntrySubscription:
+	case *api.EntrySubscription:
 		if e := x.entries[r.Handle]; e != nil {
 			if e.members == nil {
 				e.members = map[string]bool{}
@@ -140,44 +140,44 @@ func (x *index) apply(r overlay.Record, encoded []byte) {
 			e.members[r.Subscription.ID] = true
 			x.put(bucketMembers, memberKey(r.Handle, r.Subscription.ID), r)
 		}
-	case *overlay.EntrySubscriptionEnded:
+	case *api.EntrySubscriptionEnded:
 		if e := x.entries[r.Handle]; e != nil && e.members[r.ID] {
 			delete(e.members, r.ID)
 			x.put(bucketMembers, memberKey(r.Handle, r.ID), nil)
 		}
-	case *overlay.GivenRecord:
+	case *api.GivenRecord:
 		x.given(r, encoded)
 		x.states(r)
-	case *overlay.StateRecord:
+	case *api.StateRecord:
 		if e := x.entries[r.Handle]; e != nil {
 			x.isTrue(e, stateKey{r.Handle, r.ID, r.Reading.Robot}, r)
 		}
-	case *overlay.StatesEnded:
+	case *api.StatesEnded:
 		if e := x.entries[r.Handle]; e != nil {
 			x.endStates(e, r.ID)
 		}
-	case *overlay.AckedRecord:
+	case *api.AckedRecord:
 		x.acked(r.Handle, r.Num)
-	case *overlay.GapRecord:
+	case *api.GapRecord:
 		x.gap(r)
-	case *overlay.PassedRecord:
+	case *api.PassedRecord:
 		x.passed(r.Handle, r.From, r.To)
 	}
 }
 
 // toldRecord keeps of each robot that it is away, and of each source broker the
 // newest version.
-func (x *index) toldRecord(s *sessionState, r *overlay.ToldRecord) {
+func (x *index) toldRecord(s *sessionState, r *api.ToldRecord) {
 	if r.Version > 0 {
 		name := toldUpTo(r.Source)
 		smallmap.Put(&s.told, name, struct{}{})
-		x.put(bucketTold, subKey(r.Client, name), &overlay.ToldRecord{Client: r.Client, Source: r.Source, Version: r.Version})
+		x.put(bucketTold, subKey(r.Client, name), &api.ToldRecord{Client: r.Client, Source: r.Source, Version: r.Version})
 	}
 	switch name := toldOf(r.Robot); {
 	case r.Robot == "":
 	case r.Away:
 		smallmap.Put(&s.told, name, struct{}{})
-		x.put(bucketTold, subKey(r.Client, name), &overlay.ToldRecord{Client: r.Client, Source: r.Source, Robot: r.Robot, Away: true})
+		x.put(bucketTold, subKey(r.Client, name), &api.ToldRecord{Client: r.Client, Source: r.Source, Robot: r.Robot, Away: true})
 	case smallmap.Has(&s.told, name):
 		smallmap.Delete(&s.told, name)
 		x.put(bucketTold, subKey(r.Client, name), nil)
@@ -185,22 +185,22 @@ func (x *index) toldRecord(s *sessionState, r *overlay.ToldRecord) {
 }
 
 // rosterRecord keeps the names of another broker's robots, and their version.
-func (x *index) rosterRecord(r *overlay.ToldRecord) {
-	var stands overlay.Record
+func (x *index) rosterRecord(r *api.ToldRecord) {
+	var stands api.Record
 	if r.Away || r.Version > 0 {
 		stands = r
 	}
 	x.put(bucketTold, subKey("", string(r.Source)+"\x00"+r.Robot), stands)
 }
 
-func (x *index) dropMembers(h overlay.Handle, e *entryState) {
+func (x *index) dropMembers(h api.Handle, e *entryState) {
 	for id := range e.members {
 		x.put(bucketMembers, memberKey(h, id), nil)
 	}
 	e.members = nil
 }
 
-func (x *index) given(r *overlay.GivenRecord, encoded []byte) {
+func (x *index) given(r *api.GivenRecord, encoded []byte) {
 	reading := &heldState{id: x.lastID + 1}
 	for i := range r.Hits {
 		x.hit(r.Hits[i].Handle, r.Hits[i].Seq, reading)
@@ -215,7 +215,7 @@ func (x *index) given(r *overlay.GivenRecord, encoded []byte) {
 }
 
 // hit notes that a key was given a reading.
-func (x *index) hit(h overlay.Handle, seq uint64, reading *heldState) {
+func (x *index) hit(h api.Handle, seq uint64, reading *heldState) {
 	e := x.entries[h]
 	if e == nil || seq <= e.record.Num || len(e.items) > e.head && e.items[len(e.items)-1].to() >= seq {
 		return
@@ -225,7 +225,7 @@ func (x *index) hit(h overlay.Handle, seq uint64, reading *heldState) {
 	e.append(itemState{seq, reading})
 }
 
-func (x *index) acked(h overlay.Handle, num uint64) {
+func (x *index) acked(h api.Handle, num uint64) {
 	e := x.entries[h]
 	if e == nil || num <= e.record.Num {
 		return
@@ -245,7 +245,7 @@ func (x *index) acked(h overlay.Handle, num uint64) {
 	}
 }
 
-func (x *index) passed(h overlay.Handle, from, to uint64) {
+func (x *index) passed(h api.Handle, from, to uint64) {
 	e := x.entries[h]
 	if e == nil {
 		return
@@ -263,7 +263,7 @@ func (x *index) passed(h overlay.Handle, from, to uint64) {
 }
 
 // gap puts a gap in the place of what it covers.
-func (x *index) gap(r *overlay.GapRecord) {
+func (x *index) gap(r *api.GapRecord) {
 	e := x.entries[r.Handle]
 	if e == nil || r.To < r.From || r.To <= e.record.Num {
 		return

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"sort"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // itemState is a notification or a gap of a key: its first number and what it
@@ -17,14 +17,14 @@ type itemState struct {
 // heldState is a reading as it was given, which the items of all its keys
 // share; or a gap, which has an item of its own.
 type heldState struct {
-	id      uint64           // of the reading; 0: a gap
-	refs    int              // items that refer to the reading
-	reading *overlay.Reading // until the database has it
-	hits    []byte           // and to whom it was given, as encoded
-	stored  bool             // the database has it, or the plan
+	id      uint64       // of the reading; 0: a gap
+	refs    int          // items that refer to the reading
+	reading *api.Reading // until the database has it
+	hits    []byte       // and to whom it was given, as encoded
+	stored  bool         // the database has it, or the plan
 
 	last uint64 // number of the gap
-	why  overlay.Why
+	why  api.Why
 }
 
 func (i *itemState) gap() bool { return i.id == 0 }
@@ -76,7 +76,7 @@ func (x *index) drop(i *itemState) {
 // or a gap. Numbers that no segment covers were passed over.
 type segment struct {
 	from, to uint64
-	why      overlay.Why
+	why      api.Why
 }
 
 // segments returns what has become of the numbers after Num: where some are gaps
@@ -122,7 +122,7 @@ func (d *decoder) segments(after uint64) []segment {
 	all := []segment{}
 	for range d.count() {
 		s := segment{from: after + 1 + d.uvarint()}
-		s.to, s.why = s.from+d.uvarint(), overlay.Why(d.byte())
+		s.to, s.why = s.from+d.uvarint(), api.Why(d.byte())
 		if s.from <= after || s.to < s.from {
 			d.fail(errShort)
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store/storetest"
 	"callboard/subscribe/protocol"
 )
@@ -18,7 +18,7 @@ func TestSegments(t *testing.T) {
 		after := rapid.Uint64Range(0, 1<<40).Draw(t, "after")
 		want, at := []segment{}, after
 		for range rapid.IntRange(0, 5).Draw(t, "segments") {
-			s := segment{from: at + 1 + rapid.Uint64Range(0, 3).Draw(t, "passed"), why: overlay.Why(rapid.IntRange(0, 3).Draw(t, "why"))}
+			s := segment{from: at + 1 + rapid.Uint64Range(0, 3).Draw(t, "passed"), why: api.Why(rapid.IntRange(0, 3).Draw(t, "why"))}
 			s.to = s.from + rapid.Uint64Range(0, 1<<30).Draw(t, "length")
 			want, at = append(want, s), s.to
 		}
@@ -34,27 +34,27 @@ func TestSegments(t *testing.T) {
 func TestHandleAgain(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
-	entry := func(h overlay.Handle, client string) *overlay.EntryRecord {
-		return &overlay.EntryRecord{Handle: h, Key: overlay.Key{Client: client, Source: "b1", Stamp: 1}, Next: 1, Own: true}
+	entry := func(h api.Handle, client string) *api.EntryRecord {
+		return &api.EntryRecord{Handle: h, Key: api.Key{Client: client, Source: "b1", Stamp: 1}, Next: 1, Own: true}
 	}
-	given := &overlay.GivenRecord{Reading: &overlay.Reading{Robot: "r0", JSON: []byte("{}")}, Hits: []overlay.GivenHit{{Handle: 1, Seq: 1}, {Handle: 2, Seq: 1}}}
-	s.Append([]overlay.Record{&overlay.StampRecord{Stamp: 1}, entry(1, "a"), entry(2, "b"), given})
+	given := &api.GivenRecord{Reading: &api.Reading{Robot: "r0", JSON: []byte("{}")}, Hits: []api.GivenHit{{Handle: 1, Seq: 1}, {Handle: 2, Seq: 1}}}
+	s.Append([]api.Record{&api.StampRecord{Stamp: 1}, entry(1, "a"), entry(2, "b"), given})
 	if err := s.commit(); err != nil {
 		t.Fatal(err)
 	}
-	s.Append([]overlay.Record{&overlay.EntryEnded{Handle: 2}, entry(2, "c")})
+	s.Append([]api.Record{&api.EntryEnded{Handle: 2}, entry(2, "c")})
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 	s = open(t, dir)
 	defer s.Close()
-	var hits []overlay.GivenHit
+	var hits []api.GivenHit
 	for _, r := range s.Restored().Records {
-		if g, ok := r.(*overlay.GivenRecord); ok {
+		if g, ok := r.(*api.GivenRecord); ok {
 			hits = append(hits, g.Hits...)
 		}
 	}
-	if diff := cmp.Diff([]overlay.GivenHit{{Handle: 1, Seq: 1}}, hits); diff != "" {
+	if diff := cmp.Diff([]api.GivenHit{{Handle: 1, Seq: 1}}, hits); diff != "" {
 		t.Error(diff)
 	}
 	checkIndex(t, s)
@@ -65,11 +65,11 @@ func TestMissing(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
 	s.Append(prelude())
-	s.Append([]overlay.Record{&overlay.GivenRecord{Reading: &overlay.Reading{Robot: "r0", JSON: []byte("{}")}, Hits: []overlay.GivenHit{{Handle: 1, Seq: 1}}}})
+	s.Append([]api.Record{&api.GivenRecord{Reading: &api.Reading{Robot: "r0", JSON: []byte("{}")}, Hits: []api.GivenHit{{Handle: 1, Seq: 1}}}})
 	if err := s.commit(); err != nil {
 		t.Fatal(err)
 	}
-	s.Append([]overlay.Record{&overlay.AckedRecord{Handle: 1, Num: 0}, prelude()[3]}) // the entry is written with its numbers
+	s.Append([]api.Record{&api.AckedRecord{Handle: 1, Num: 0}, prelude()[3]}) // the entry is written with its numbers
 	s.index.deletedIDs = append(s.index.deletedIDs, 1)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -85,17 +85,17 @@ func TestMissing(t *testing.T) {
 // before, though the notification is there for the sake of another one, or was of
 // that one alone.
 func TestEnded(t *testing.T) {
-	given := func(seq uint64, ids ...string) overlay.Record {
-		hit := overlay.GivenHit{Handle: 1, Seq: seq, Revision: 1}
+	given := func(seq uint64, ids ...string) api.Record {
+		hit := api.GivenHit{Handle: 1, Seq: seq, Revision: 1}
 		for _, id := range ids {
 			hit.Names = append(hit.Names, protocol.Matched{ID: id})
 		}
-		return &overlay.GivenRecord{Reading: &overlay.Reading{Robot: "r0", Interface: "laser", JSON: []byte("{}")}, Hits: []overlay.GivenHit{hit}}
+		return &api.GivenRecord{Reading: &api.Reading{Robot: "r0", Interface: "laser", JSON: []byte("{}")}, Hits: []api.GivenHit{hit}}
 	}
 	dir := t.TempDir()
 	s := open(t, dir)
-	s.Append(append(prelude(), &overlay.SubscriptionRecord{Client: "x", Born: 1, Subscription: sub("b", "")},
-		given(1, "a", "b"), given(2, "b"), given(3, "a"), &overlay.SubscriptionEnded{Client: "x", ID: "b"}))
+	s.Append(append(prelude(), &api.SubscriptionRecord{Client: "x", Born: 1, Subscription: sub("b", "")},
+		given(1, "a", "b"), given(2, "b"), given(3, "a"), &api.SubscriptionEnded{Client: "x", ID: "b"}))
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -12,19 +12,19 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // owner is what a lock file tells of the process that holds it.
 type owner struct {
-	PID    int              `json:"pid"`
-	Broker overlay.BrokerID `json:"broker"`
-	Since  time.Time        `json:"since"`
+	PID    int          `json:"pid"`
+	Broker api.BrokerID `json:"broker"`
+	Since  time.Time    `json:"since"`
 }
 
 // lockDir takes the data directory for this process. The lock goes with the
 // process, however it ends.
-func lockDir(path string, broker overlay.BrokerID) (*os.File, error) {
+func lockDir(path string, broker api.BrokerID) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err

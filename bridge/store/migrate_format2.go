@@ -13,7 +13,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // Format 2 is that of release 590578f. Its values have no checksums, each notification
@@ -63,7 +63,7 @@ func (old *format2Store) readDatabase(s *Store) error {
 		}
 		old.At.Number = readNumber(meta.Get(keyApplied))
 		if stamp := readNumber(meta.Get(keyStamp)); stamp != 0 {
-			old.Records = append(old.Records, &overlay.StampRecord{Stamp: overlay.Stamp(stamp)})
+			old.Records = append(old.Records, &api.StampRecord{Stamp: api.Stamp(stamp)})
 		}
 		return cmp.Or(
 			old.readRecords(tx, bucketSessions, kindSession),
@@ -97,7 +97,7 @@ func (old *format2Store) readRecords(tx *bbolt.Tx, bucket []byte, kind byte) err
 	return eachFormat2(tx, bucket, func(_ []byte, d *decoder) {
 		d.b = append([]byte{kind}, d.b...)
 		r := d.record()
-		if session, ok := r.(*overlay.SessionRecord); ok {
+		if session, ok := r.(*api.SessionRecord); ok {
 			session.Unsure = len(d.b) > 0 && d.byte() == kindUnsureSession
 		}
 		old.Records = append(old.Records, r)
@@ -107,22 +107,22 @@ func (old *format2Store) readRecords(tx *bbolt.Tx, bucket []byte, kind byte) err
 // readItems groups notifications by reading, so that a shared reading is still stored
 // once. Reading IDs increase with the sequence numbers of every entry.
 func (old *format2Store) readItems(tx *bbolt.Tx) error {
-	given := map[uint64]*overlay.GivenRecord{}
-	var gaps []overlay.Record
-	reading := func(key []byte, d *decoder) { given[readNumber(key)] = &overlay.GivenRecord{Reading: d.reading()} }
+	given := map[uint64]*api.GivenRecord{}
+	var gaps []api.Record
+	reading := func(key []byte, d *decoder) { given[readNumber(key)] = &api.GivenRecord{Reading: d.reading()} }
 	item := func(key []byte, d *decoder) {
 		if len(key) != 16 {
 			d.fail(errors.New("its key is not 16 bytes long"))
 			return
 		}
-		handle, seq := overlay.Handle(readNumber(key[:8])), readNumber(key[8:])
+		handle, seq := api.Handle(readNumber(key[:8])), readNumber(key[8:])
 		switch kind, n := d.byte(), d.uvarint(); {
 		case kind == format2Gap && n >= seq:
-			gaps = append(gaps, &overlay.GapRecord{Handle: handle, From: seq, To: n, New: seq, Why: overlay.Why(d.byte())})
+			gaps = append(gaps, &api.GapRecord{Handle: handle, From: seq, To: n, New: seq, Why: api.Why(d.byte())})
 		case kind == format2Notification && given[n] != nil:
 			r := given[n]
-			r.At = overlay.Instant(d.varint())
-			r.Hits = append(r.Hits, overlay.GivenHit{Handle: handle, Seq: seq, Revision: d.uvarint(), Names: d.names()})
+			r.At = api.Instant(d.varint())
+			r.Hits = append(r.Hits, api.GivenHit{Handle: handle, Seq: seq, Revision: d.uvarint(), Names: d.names()})
 		default:
 			d.fail(errors.New("it is neither a gap nor a notification of a stored reading"))
 		}
@@ -190,14 +190,14 @@ func parseFormat2Tail(b []byte) (batches []batch, damage error) {
 }
 
 // format2Record reads the next record from a decoder that is not empty.
-func (d *decoder) format2Record() overlay.Record {
+func (d *decoder) format2Record() api.Record {
 	if d.b[0] != kindGiven {
 		return d.record()
 	}
 	d.byte()
-	r := &overlay.GivenRecord{Reading: d.reading(), At: overlay.Instant(d.varint())}
+	r := &api.GivenRecord{Reading: d.reading(), At: api.Instant(d.varint())}
 	for n := d.count(); n > 0 && d.err == nil; n-- {
-		r.Hits = append(r.Hits, overlay.GivenHit{Handle: overlay.Handle(d.uvarint()), Seq: d.uvarint(), Revision: d.uvarint(), Names: d.names()})
+		r.Hits = append(r.Hits, api.GivenHit{Handle: api.Handle(d.uvarint()), Seq: d.uvarint(), Revision: d.uvarint(), Names: d.names()})
 	}
 	return r
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/systemtest"
 )
 
@@ -61,7 +61,7 @@ func reopen(t *testing.T, c Config) (encoded []byte, last float64, lost string) 
 	for _, r := range restored.Records {
 		encoded, err = AppendRecord(encoded, r)
 		must(t, err)
-		if given, ok := r.(*overlay.GivenRecord); ok {
+		if given, ok := r.(*api.GivenRecord); ok {
 			last = given.Reading.Time
 		}
 	}

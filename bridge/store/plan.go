@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 
 	"go.etcd.io/bbolt"
 )
@@ -21,7 +21,7 @@ type plan struct {
 	waiting  int64
 	replaced bool   // all that the database has goes
 	terms    []byte // nil: as they were
-	stamp    overlay.Stamp
+	stamp    api.Stamp
 	changes  []change
 	entries  []plannedEntry
 	readings []plannedReading
@@ -32,18 +32,18 @@ type plan struct {
 // takes that out.
 type change struct {
 	bucket, key []byte
-	record      overlay.Record
+	record      api.Record
 }
 
 type plannedEntry struct {
-	record   overlay.EntryRecord
+	record   api.EntryRecord
 	since    uint64
 	segments []segment
 }
 
 type plannedReading struct {
 	id      uint64
-	reading *overlay.Reading
+	reading *api.Reading
 	hits    []byte
 }
 
@@ -81,11 +81,11 @@ func (s *Store) makePlan() {
 	}
 	p.tasks = x.planTasks()
 	x.stampDirty, x.fresh, x.hits, x.deletedIDs = false, nil, nil, nil
-	x.dirty, x.dirtyEntries = map[place]overlay.Record{}, map[overlay.Handle]bool{}
+	x.dirty, x.dirtyEntries = map[place]api.Record{}, map[api.Handle]bool{}
 	s.plan = p
 }
 
-func memberKey(h overlay.Handle, id string) []byte {
+func memberKey(h api.Handle, id string) []byte {
 	return append(number(uint64(h)), id...)
 }
 
@@ -248,7 +248,7 @@ func (c *change) apply(tx *bbolt.Tx) error {
 	if err != nil {
 		return nil // Append has told
 	}
-	if s, ok := c.record.(*overlay.SessionRecord); ok && s.Unsure {
+	if s, ok := c.record.(*api.SessionRecord); ok && s.Unsure {
 		value = append(value, kindUnsureSession)
 	}
 	return put(tx, c.bucket, c.key, value)

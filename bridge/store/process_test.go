@@ -19,7 +19,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/systemtest"
 	"callboard/subscribe/protocol"
 )
@@ -52,11 +52,11 @@ func child(t *testing.T, part, dir string) (*exec.Cmd, *bufio.Scanner) {
 	return cmd, bufio.NewScanner(out)
 }
 
-func giveOne(seq uint64, size int) []overlay.Record {
+func giveOne(seq uint64, size int) []api.Record {
 	json := fmt.Appendf(nil, `{"n":%d,"fill":"%s"}`, seq, strings.Repeat("x", size))
-	return []overlay.Record{&overlay.GivenRecord{
-		Reading: &overlay.Reading{Robot: "r0", Interface: "laser", JSON: json}, At: overlay.Instant(seq),
-		Hits: []overlay.GivenHit{{Handle: 1, Seq: seq, Revision: 1, Names: []protocol.Matched{{ID: "a"}}}},
+	return []api.Record{&api.GivenRecord{
+		Reading: &api.Reading{Robot: "r0", Interface: "laser", JSON: json}, At: api.Instant(seq),
+		Hits: []api.GivenHit{{Handle: 1, Seq: seq, Revision: 1, Names: []protocol.Matched{{ID: "a"}}}},
 	}}
 }
 
@@ -77,9 +77,9 @@ func childWrites(dir string) error {
 	}
 	for _, r := range restored.Records {
 		switch r := r.(type) {
-		case *overlay.GivenRecord:
+		case *api.GivenRecord:
 			next = r.Hits[0].Seq + 1
-		case *overlay.EntryRecord:
+		case *api.EntryRecord:
 			next = max(next, r.Next)
 		}
 	}
@@ -88,7 +88,7 @@ func childWrites(dir string) error {
 	for seq := next; ; seq++ {
 		s.Append(giveOne(seq, int(seq%3000)))
 		if seq%10 == 0 && seq > 20 {
-			s.Append([]overlay.Record{&overlay.AckedRecord{Handle: 1, Num: seq - 20}})
+			s.Append([]api.Record{&api.AckedRecord{Handle: 1, Num: seq - 20}})
 		}
 		fmt.Fprintln(out, seq)
 		out.Flush()
@@ -146,11 +146,11 @@ func checkRun(t *testing.T, restored Restored, last uint64) {
 	given := map[uint64]bool{}
 	for _, r := range restored.Records {
 		switch r := r.(type) {
-		case *overlay.EntryRecord:
+		case *api.EntryRecord:
 			num, next = max(num, r.Num), max(next, r.Next)
-		case *overlay.AckedRecord:
+		case *api.AckedRecord:
 			num = max(num, r.Num)
-		case *overlay.GivenRecord:
+		case *api.GivenRecord:
 			seq := r.Hits[0].Seq
 			if want := fmt.Sprintf(`{"n":%d,`, seq); !strings.HasPrefix(string(r.Reading.JSON), want) {
 				t.Fatalf("number %d is %.20s", seq, r.Reading.JSON)
@@ -269,7 +269,7 @@ func TestRun(t *testing.T) {
 	s.Append(prelude())
 	for seq := uint64(1); s.Stats().Commits < 4 && seq < 1e6; seq++ {
 		s.Append(giveOne(seq, 100))
-		s.Append([]overlay.Record{&overlay.AckedRecord{Handle: 1, Num: seq}})
+		s.Append([]api.Record{&api.AckedRecord{Handle: 1, Num: seq}})
 	}
 	cancel()
 	if err := <-done; err != nil {

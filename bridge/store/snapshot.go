@@ -4,14 +4,14 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // Snapshot is what a store has, as few records as lead to it.
 type Snapshot struct {
 	At      Position
 	Terms   []uint64 // that it leads through
-	Records []overlay.Record
+	Records []api.Record
 }
 
 // Snapshot brings what has been appended to the disk and returns what is there.

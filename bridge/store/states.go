@@ -1,11 +1,13 @@
 package store
 
-import "callboard/bridge/overlay"
+import (
+	"callboard/bridge/overlay/api"
+)
 
 // stateKey names a state of a subscription to changes and a robot that was given
 // as true.
 type stateKey struct {
-	handle    overlay.Handle
+	handle    api.Handle
 	id, robot string
 }
 
@@ -15,7 +17,7 @@ func (k stateKey) bytes() []byte {
 
 // states follows the states of subscriptions to changes. Those that are true are
 // kept, each with the reading that it was given with.
-func (x *index) states(r *overlay.GivenRecord) {
+func (x *index) states(r *api.GivenRecord) {
 	for i := range r.Hits {
 		h := &r.Hits[i]
 		e := x.entries[h.Handle]
@@ -27,7 +29,7 @@ func (x *index) states(r *overlay.GivenRecord) {
 			switch k := (stateKey{h.Handle, n.ID, r.Reading.Robot}); {
 			case n.State == nil:
 			case *n.State:
-				x.isTrue(e, k, &overlay.StateRecord{Handle: h.Handle, ID: n.ID, Seq: h.Seq, Reading: r.Reading, Values: n.Values})
+				x.isTrue(e, k, &api.StateRecord{Handle: h.Handle, ID: n.ID, Seq: h.Seq, Reading: r.Reading, Values: n.Values})
 			default:
 				x.isTrue(e, k, nil)
 			}
@@ -36,7 +38,7 @@ func (x *index) states(r *overlay.GivenRecord) {
 }
 
 // isTrue takes a state that is true, or (nil, or without a number) one that is not any more.
-func (x *index) isTrue(e *entryState, k stateKey, r *overlay.StateRecord) {
+func (x *index) isTrue(e *entryState, k stateKey, r *api.StateRecord) {
 	if r != nil && r.Seq == 0 {
 		r = nil
 	}

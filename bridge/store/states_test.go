@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store/storetest"
 	"callboard/subscribe/protocol"
 )
@@ -13,26 +13,26 @@ import (
 // the notifications that are left. A broker that starts gives one more, which says
 // false, exactly if the state was true.
 func TestStates(t *testing.T) {
-	given := func(seq uint64, state bool) overlay.Record {
-		return &overlay.GivenRecord{
-			Reading: &overlay.Reading{Robot: "r0", Interface: "laser", JSON: []byte("{}")},
-			Hits:    []overlay.GivenHit{{Handle: 1, Seq: seq, Revision: 1, Names: []protocol.Matched{{ID: "a", State: &state}}}},
+	given := func(seq uint64, state bool) api.Record {
+		return &api.GivenRecord{
+			Reading: &api.Reading{Robot: "r0", Interface: "laser", JSON: []byte("{}")},
+			Hits:    []api.GivenHit{{Handle: 1, Seq: seq, Revision: 1, Names: []protocol.Matched{{ID: "a", State: &state}}}},
 		}
 	}
 	for _, test := range []struct {
 		name    string
-		records []overlay.Record
+		records []api.Record
 		last    uint64 // number given once the broker has started
 	}{
-		{"true", []overlay.Record{given(1, true)}, 2},
-		{"true and acknowledged", []overlay.Record{given(1, true), &overlay.AckedRecord{Handle: 1, Num: 1}}, 2},
-		{"false since", []overlay.Record{given(1, true), given(2, false)}, 2},
-		{"false since, which is acknowledged", []overlay.Record{given(1, true), given(2, false), &overlay.AckedRecord{Handle: 1, Num: 2}}, 2},
-		{"false since, which is a gap", []overlay.Record{given(1, true), given(2, false), &overlay.GapRecord{Handle: 1, From: 2, To: 2, New: 2, Why: overlay.WhyOverflow}}, 2},
-		{"false since, which is passed over", []overlay.Record{given(1, true), given(2, false), &overlay.PassedRecord{Handle: 1, From: 2, To: 2}}, 2},
-		{"ended since", []overlay.Record{given(1, true), &overlay.StatesEnded{Handle: 1, ID: "a"}}, 1},
-		{"another ended since", []overlay.Record{given(1, true), &overlay.StatesEnded{Handle: 1, ID: "b"}}, 2},
-		{"ended and true again, which is a gap", []overlay.Record{given(1, true), &overlay.StatesEnded{Handle: 1, ID: "a"}, given(2, true), &overlay.GapRecord{Handle: 1, From: 2, To: 2, New: 2, Why: overlay.WhyOverflow}}, 3},
+		{"true", []api.Record{given(1, true)}, 2},
+		{"true and acknowledged", []api.Record{given(1, true), &api.AckedRecord{Handle: 1, Num: 1}}, 2},
+		{"false since", []api.Record{given(1, true), given(2, false)}, 2},
+		{"false since, which is acknowledged", []api.Record{given(1, true), given(2, false), &api.AckedRecord{Handle: 1, Num: 2}}, 2},
+		{"false since, which is a gap", []api.Record{given(1, true), given(2, false), &api.GapRecord{Handle: 1, From: 2, To: 2, New: 2, Why: api.WhyOverflow}}, 2},
+		{"false since, which is passed over", []api.Record{given(1, true), given(2, false), &api.PassedRecord{Handle: 1, From: 2, To: 2}}, 2},
+		{"ended since", []api.Record{given(1, true), &api.StatesEnded{Handle: 1, ID: "a"}}, 1},
+		{"another ended since", []api.Record{given(1, true), &api.StatesEnded{Handle: 1, ID: "b"}}, 2},
+		{"ended and true again, which is a gap", []api.Record{given(1, true), &api.StatesEnded{Handle: 1, ID: "a"}, given(2, true), &api.GapRecord{Handle: 1, From: 2, To: 2, New: 2, Why: api.WhyOverflow}}, 3},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -40,9 +40,9 @@ func TestStates(t *testing.T) {
 			defer s.Close()
 			records := append(prelude(), test.records...)
 			s.Append(records)
-			check := func(what string, records []overlay.Record) {
+			check := func(what string, records []api.Record) {
 				t.Helper()
-				r := storetest.Begin(t, now, records, false, func([]overlay.Record) {})
+				r := storetest.Begin(t, now, records, false, func([]api.Record) {})
 				if last := r.Broker.Clients()[0].Sources[0].Last; last != test.last {
 					t.Errorf("%s: the last number is %d, expected %d", what, last, test.last)
 				}
@@ -65,12 +65,12 @@ func TestStates(t *testing.T) {
 }
 
 // prelude makes a session with one key, number 1.
-func prelude() []overlay.Record {
-	key := overlay.Key{Client: "x", Session: overlay.Session{Attachment: 1, Edge: "b1", Revision: 1}, Source: "b1", Stamp: 7}
-	return []overlay.Record{
-		&overlay.StampRecord{Stamp: 7},
-		&overlay.SessionRecord{Client: "x", Session: key.Session, Epoch: overlay.Epoch(key.Session)},
-		&overlay.SubscriptionRecord{Client: "x", Born: 1, Subscription: sub("a", "")},
-		&overlay.EntryRecord{Handle: 1, Key: key, Epoch: overlay.Epoch(key.Session), Set: 1, Next: 1},
+func prelude() []api.Record {
+	key := api.Key{Client: "x", Session: api.Session{Attachment: 1, Edge: "b1", Revision: 1}, Source: "b1", Stamp: 7}
+	return []api.Record{
+		&api.StampRecord{Stamp: 7},
+		&api.SessionRecord{Client: "x", Session: key.Session, Epoch: api.Epoch(key.Session)},
+		&api.SubscriptionRecord{Client: "x", Born: 1, Subscription: sub("a", "")},
+		&api.EntryRecord{Handle: 1, Key: key, Epoch: api.Epoch(key.Session), Set: 1, Next: 1},
 	}
 }

@@ -18,17 +18,17 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/wake"
 )
 
 // Config says where a store is. Zero values are the defaults.
 type Config struct {
-	Dir      string           // the data directory; made if it is not there; required
-	Broker   overlay.BrokerID // whose store it is; required
-	Interval time.Duration    // from a record to its commit: what a power cut can lose; default 50 ms
-	Logger   *slog.Logger     // default: none
-	Stop     <-chan struct{}  // ends Open with ErrStopped, however much there is to read; nil: nothing does
+	Dir      string          // the data directory; made if it is not there; required
+	Broker   api.BrokerID    // whose store it is; required
+	Interval time.Duration   // from a record to its commit: what a power cut can lose; default 50 ms
+	Logger   *slog.Logger    // default: none
+	Stop     <-chan struct{} // ends Open with ErrStopped, however much there is to read; nil: nothing does
 
 	// BootID names the machine's present boot. Default: the system's name for it, if it has one.
 	BootID func() string
@@ -53,9 +53,9 @@ func (s *Store) stopped() error {
 
 // Restored is what an earlier life has left.
 type Restored struct {
-	Records []overlay.Record // to be replayed, in order
-	Lost    bool             // records may be missing at the end
-	Why     string           // of Lost, for the log
+	Records []api.Record // to be replayed, in order
+	Lost    bool         // records may be missing at the end
+	Why     string       // of Lost, for the log
 }
 
 // Stats counts what the store has done.
@@ -282,7 +282,7 @@ func (s *Store) Restored() Restored {
 // more; a power cut may, until the next commit. It waits for no disk. If it cannot
 // write, Err returns the error, and the records are brought to the disk once that
 // is possible.
-func (s *Store) Append(records []overlay.Record) (batch uint64) {
+func (s *Store) Append(records []api.Record) (batch uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(records) == 0 {
@@ -293,13 +293,13 @@ func (s *Store) Append(records []overlay.Record) (batch uint64) {
 
 // AppendIn is Append for one side of a pair: the batch is of a term, which is not
 // before that of the last one, and it is one of its own also without records.
-func (s *Store) AppendIn(term uint64, records []overlay.Record) (batch uint64) {
+func (s *Store) AppendIn(term uint64, records []api.Record) (batch uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.append(term, records)
 }
 
-func (s *Store) append(term uint64, records []overlay.Record) (batch uint64) {
+func (s *Store) append(term uint64, records []api.Record) (batch uint64) {
 	if !s.mirror {
 		if err := s.setOrigin(OriginLocal); err != nil {
 			s.lack(fmt.Errorf("spool: %w", err))

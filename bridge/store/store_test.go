@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.etcd.io/bbolt"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store/storetest"
 )
 
@@ -37,7 +37,7 @@ func copyDir(t fataler, from, to string) {
 
 // began is when brokers here begin, and now when others find out what they have left.
 const (
-	began = overlay.Instant(1_000_000)
+	began = api.Instant(1_000_000)
 	now   = 2 * began
 )
 
@@ -45,7 +45,7 @@ const (
 func begin(t fataler, s *Store) *storetest.Rig {
 	t.Helper()
 	restored := s.Restored()
-	return storetest.Begin(t, began, restored.Records, restored.Lost, func(records []overlay.Record) { s.Append(records) })
+	return storetest.Begin(t, began, restored.Records, restored.Lost, func(records []api.Record) { s.Append(records) })
 }
 
 var sub = storetest.Subscription
@@ -157,7 +157,7 @@ func TestVersion(t *testing.T) {
 func TestOlderVersion(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
-	s.Append([]overlay.Record{&overlay.StampRecord{Stamp: 7}, &overlay.ClaimRecord{Robot: "r0", Since: 5}})
+	s.Append([]api.Record{&api.StampRecord{Stamp: 7}, &api.ClaimRecord{Robot: "r0", Since: 5}})
 	s.Close()
 	db, err := bbolt.Open(filepath.Join(dir, "spool.db"), 0o600, nil)
 	if err != nil {
@@ -181,12 +181,12 @@ func TestOlderVersion(t *testing.T) {
 	if got := s.Restored(); got.Lost || len(got.Records) != 1 {
 		t.Fatalf("restored %+v, expected the stamp alone", got)
 	}
-	claim := &overlay.ClaimRecord{Robot: "r1", Since: 6}
-	s.Append([]overlay.Record{claim})
+	claim := &api.ClaimRecord{Robot: "r1", Since: 6}
+	s.Append([]api.Record{claim})
 	s.Close()
 	s = open(t, dir)
 	defer s.Close()
-	if diff := cmp.Diff([]overlay.Record{&overlay.StampRecord{Stamp: 7}, claim}, s.Restored().Records); diff != "" {
+	if diff := cmp.Diff([]api.Record{&api.StampRecord{Stamp: 7}, claim}, s.Restored().Records); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -195,28 +195,28 @@ func TestOlderVersion(t *testing.T) {
 // does one that has ended.
 func TestClaims(t *testing.T) {
 	dir := t.TempDir()
-	claims := func(s *Store) (all []overlay.Record) {
+	claims := func(s *Store) (all []api.Record) {
 		for _, r := range s.Restored().Records {
-			if _, is := r.(*overlay.ClaimRecord); is {
+			if _, is := r.(*api.ClaimRecord); is {
 				all = append(all, r)
 			}
 		}
 		return all
 	}
 	s := open(t, dir)
-	first, second := &overlay.ClaimRecord{Robot: "r0", Since: 5}, &overlay.ClaimRecord{Robot: "r1", Since: 6}
-	s.Append([]overlay.Record{first, second})
+	first, second := &api.ClaimRecord{Robot: "r0", Since: 5}, &api.ClaimRecord{Robot: "r1", Since: 6}
+	s.Append([]api.Record{first, second})
 	s.Close()
 	s = open(t, dir)
-	if diff := cmp.Diff([]overlay.Record{first, second}, claims(s)); diff != "" {
+	if diff := cmp.Diff([]api.Record{first, second}, claims(s)); diff != "" {
 		t.Error(diff)
 	}
-	ended := &overlay.ClaimRecord{Robot: "r1", Since: -7}
-	s.Append([]overlay.Record{&overlay.ClaimRecord{Robot: "r0"}, ended})
+	ended := &api.ClaimRecord{Robot: "r1", Since: -7}
+	s.Append([]api.Record{&api.ClaimRecord{Robot: "r0"}, ended})
 	s.Close()
 	s = open(t, dir)
 	defer s.Close()
-	if diff := cmp.Diff([]overlay.Record{ended}, claims(s)); diff != "" {
+	if diff := cmp.Diff([]api.Record{ended}, claims(s)); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -226,7 +226,7 @@ func TestClaims(t *testing.T) {
 func TestLost(t *testing.T) {
 	fill := func(t *testing.T, s *Store) {
 		r := begin(t, s)
-		r.Step(&overlay.Hello{Conn: 1, Client: "x", Subscriptions: []*overlay.Subscription{sub("a", "")}})
+		r.Step(&api.Hello{Conn: 1, Client: "x", Subscriptions: []*api.Subscription{sub("a", "")}})
 		for n := range 5 {
 			r.Publish(n, "a")
 		}
@@ -331,7 +331,7 @@ func freeRoot(b []byte) []byte {
 }
 
 // mustRecords reads what the database has.
-func (s *Store) mustRecords(t fataler) []overlay.Record {
+func (s *Store) mustRecords(t fataler) []api.Record {
 	probe := &Store{cfg: s.cfg, index: newIndex()}
 	if err := s.db.View(probe.load); err != nil {
 		t.Fatal(err)
@@ -344,18 +344,18 @@ func (s *Store) mustRecords(t fataler) []overlay.Record {
 func TestUnsure(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, filepath.Join(dir, "0"))
-	session := overlay.Session{Attachment: 1, Edge: "b1", Revision: 1}
-	sessions := []*overlay.SessionRecord{
-		{Client: "sure", Session: session, Epoch: overlay.Epoch(session)},
-		{Client: "unsure", Session: session, Epoch: overlay.Epoch(session), Unsure: true},
+	session := api.Session{Attachment: 1, Edge: "b1", Revision: 1}
+	sessions := []*api.SessionRecord{
+		{Client: "sure", Session: session, Epoch: api.Epoch(session)},
+		{Client: "unsure", Session: session, Epoch: api.Epoch(session), Unsure: true},
 	}
-	s.Append([]overlay.Record{sessions[0], sessions[1]})
-	read := func(to string) (got []*overlay.SessionRecord) {
+	s.Append([]api.Record{sessions[0], sessions[1]})
+	read := func(to string) (got []*api.SessionRecord) {
 		copyDir(t, s.cfg.Dir, filepath.Join(dir, to))
 		c := open(t, filepath.Join(dir, to))
 		defer c.Close()
 		for _, r := range c.Restored().Records {
-			if r, ok := r.(*overlay.SessionRecord); ok {
+			if r, ok := r.(*api.SessionRecord); ok {
 				got = append(got, r)
 			}
 		}

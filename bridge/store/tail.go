@@ -12,7 +12,7 @@ import (
 	"os"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // A batch in a tail file: length of the body (4 bytes), the batch's number (8),
@@ -127,7 +127,7 @@ type batch struct {
 	number  uint64
 	begins  bool // a term
 	term    uint64
-	records []overlay.Record
+	records []api.Record
 }
 
 // readTail reads the batches of a tail file, and returns where they end. A last batch

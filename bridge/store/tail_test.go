@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // killedFile is a file in memory. It calls killed wherever a kill could leave it: behind each
@@ -45,7 +45,7 @@ func TestTailKilled(t *testing.T) {
 				t.Fatal(damage)
 			}
 			return slices.EqualFunc(batches, want, func(b batch, body []byte) bool {
-				return bytes.Equal(b.records[0].(*overlay.TaskAnsweredRecord).Body, body)
+				return bytes.Equal(b.records[0].(*api.TaskAnsweredRecord).Body, body)
 			})
 		}
 		file.killed = func() {
@@ -67,7 +67,7 @@ func TestTailKilled(t *testing.T) {
 				after = append(slices.Clone(before), body)
 				var d draft
 				d.begin()
-				d.b, _ = appendRecord(d.b, &overlay.TaskAnsweredRecord{Number: number, Body: body}, &d.bodies)
+				d.b, _ = appendRecord(d.b, &api.TaskAnsweredRecord{Number: number, Body: body}, &d.bodies)
 				err = tail.write(&d, number)
 			}
 			if before = after; err != nil || !has(after) {

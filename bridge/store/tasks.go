@@ -7,7 +7,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // A task is up to three records, each in a bucket of its own, by the task's number.
@@ -33,39 +33,39 @@ type taskState struct {
 type taskChange struct {
 	number uint64
 	born   uint64 // counts the index's tasks
-	put    [taskParts]overlay.Record
+	put    [taskParts]api.Record
 	remove [taskParts]bool
 }
 
 // task follows what becomes of a task: whose hands it is in until it is answered, and
 // then its answer.
-func (x *index) task(r overlay.Record) {
+func (x *index) task(r api.Record) {
 	switch r := r.(type) {
-	case *overlay.TaskRecord:
+	case *api.TaskRecord:
 		if x.tasks[r.Number] == nil {
 			x.born++
 			t := &taskState{taskChange: taskChange{number: r.Number, born: x.born}}
 			x.tasks[r.Number] = t
 			x.touch(t).put[partTask] = r
 		}
-	case *overlay.TaskHeldRecord:
+	case *api.TaskHeldRecord:
 		if t := x.tasks[r.Number]; t != nil && !t.answered {
 			x.touch(t).put[partHeld] = r
 		}
-	case *overlay.TaskAnsweredRecord:
+	case *api.TaskAnsweredRecord:
 		if t := x.tasks[r.Number]; t != nil && !t.answered {
 			t.answered = true
 			x.touch(t).put[partAnswer], t.put[partHeld] = r, nil
-			if asked, waits := t.put[partTask].(*overlay.TaskRecord); waits && len(asked.Body) > 0 {
+			if asked, waits := t.put[partTask].(*api.TaskRecord); waits && len(asked.Body) > 0 {
 				bare := *asked
 				bare.Body = nil // nobody gets it any more
 				t.put[partTask] = &bare
 			}
 		}
-	case *overlay.TaskEndedRecord:
+	case *api.TaskEndedRecord:
 		if t := x.tasks[r.Number]; t != nil {
 			delete(x.tasks, r.Number)
-			x.touch(t).put, t.remove = [taskParts]overlay.Record{}, t.stored
+			x.touch(t).put, t.remove = [taskParts]api.Record{}, t.stored
 			if !t.stored[partTask] {
 				x.untouch(t)
 			}
@@ -98,7 +98,7 @@ func (x *index) planTasks() []taskChange {
 		for part, r := range t.put {
 			t.stored[part] = t.stored[part] || r != nil
 		}
-		t.put, t.place = [taskParts]overlay.Record{}, 0
+		t.put, t.place = [taskParts]api.Record{}, 0
 	}
 	x.dirtyTasks = nil
 	return all
@@ -129,12 +129,12 @@ func (p *plan) applyTasks(tx *bbolt.Tx) error {
 }
 
 // putTask puts one of a task's records in its bucket.
-func putTask(bucket *bbolt.Bucket, n uint64, r overlay.Record) error {
+func putTask(bucket *bbolt.Bucket, n uint64, r api.Record) error {
 	room := 128 // so that a large body is copied once
 	switch r := r.(type) {
-	case *overlay.TaskRecord:
+	case *api.TaskRecord:
 		room += len(r.Body)
-	case *overlay.TaskAnsweredRecord:
+	case *api.TaskAnsweredRecord:
 		room += len(r.Body)
 	}
 	b, err := appendFields(binary.BigEndian.AppendUint64(make([]byte, 0, room), n), r)

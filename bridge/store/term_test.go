@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store/storetest"
 )
 
@@ -18,7 +18,7 @@ type inTerms struct {
 	at   map[uint64]uint64 // terms, by batch
 }
 
-func (s *inTerms) Append(records []overlay.Record) uint64 {
+func (s *inTerms) Append(records []api.Record) uint64 {
 	if number := s.Position().Number; number%7 == 3 {
 		s.term += 1 + number%3
 	}
@@ -89,8 +89,8 @@ func TestSide(t *testing.T) {
 			storetest.Test(t, func(t storetest.TB) *storetest.Life {
 				return first(t).life(t, func(t storetest.TB, old *Store) *Store {
 					other := open(t, newDir())
-					r := storetest.Begin(t, began, nil, false, func(records []overlay.Record) { other.AppendIn(2, records) })
-					r.Step(&overlay.Hello{Conn: 1, Client: "z", Subscriptions: []*overlay.Subscription{sub("z", "")}})
+					r := storetest.Begin(t, began, nil, false, func(records []api.Record) { other.AppendIn(2, records) })
+					r.Step(&api.Hello{Conn: 1, Client: "z", Subscriptions: []*api.Subscription{sub("z", "")}})
 					for n := range 3 {
 						r.Publish(n, "z")
 						if n == 1 {

@@ -3,7 +3,7 @@ package standby
 import (
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // Position is where a store has come to: the index of its last batch, and its id.
@@ -19,7 +19,7 @@ type Position struct {
 // whose id is not that of the batch before begins its term.
 type Batch struct {
 	ID      Term
-	Records []overlay.Record
+	Records []api.Record
 	Beside  []byte // what the active has tested, for the standby's robots (R2): it is not stored
 	Bytes   int    // that it takes in a message, about
 }

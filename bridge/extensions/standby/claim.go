@@ -1,6 +1,8 @@
 package standby
 
-import "callboard/bridge/overlay"
+import (
+	"callboard/bridge/overlay/api"
+)
 
 // claim is what this side asks voices for.
 type claim struct {
@@ -10,7 +12,7 @@ type claim struct {
 	consent bool // the other side has given its voice
 	silence bool // TakeOverAfter has passed
 	refused bool // by the witness, because this side may lack data (W2)
-	at      overlay.Instant
+	at      api.Instant
 }
 
 // next returns the next number of this side above all that it knows, and others.
@@ -119,7 +121,7 @@ func (m *Machine) consider() {
 // yield ends a claim that got no vote within Patience, because the peer is active (T2). A returning
 // witness would otherwise grant it, and a replaced one would never learn of the pair (W4).
 func (m *Machine) yield() {
-	if m.claim != nil && m.cfg.Patience > 0 && m.now-m.claim.at >= overlay.Instant(m.cfg.Patience) {
+	if m.claim != nil && m.cfg.Patience > 0 && m.now-m.claim.at >= api.Instant(m.cfg.Patience) {
 		m.claim = nil
 	}
 }
@@ -160,7 +162,7 @@ func (m *Machine) agree() {
 // may yet come. Disks sync for each number in turn, and slow ones would never be done.
 func (m *Machine) keepsNumber() bool {
 	c := m.claim
-	return max(m.other.Floor, m.hint) <= c.number && m.now-c.at < overlay.Instant(m.cfg.Patience)
+	return max(m.other.Floor, m.hint) <= c.number && m.now-c.at < api.Instant(m.cfg.Patience)
 }
 
 // before decides between two sides that both have all: the one that is warm, then
@@ -177,7 +179,7 @@ func before(warm, otherWarm, was, otherWas, a bool) bool {
 
 // takeOver is what a side does that hears nothing of the other.
 func (m *Machine) takeOver() {
-	overdue := m.cfg.TakeOverAfter > 0 && m.now-max(m.quiet, m.lastHeard()) >= overlay.Instant(m.cfg.TakeOverAfter)
+	overdue := m.cfg.TakeOverAfter > 0 && m.now-max(m.quiet, m.lastHeard()) >= api.Instant(m.cfg.TakeOverAfter)
 	mine := m.complete() && !m.Given
 	switch {
 	case mine && m.cfg.Witness && m.claim == nil:
@@ -217,7 +219,7 @@ func (m *Machine) lose() {
 }
 
 // win begins a term of this side.
-func (m *Machine) win(n Term, kind Kind, asked overlay.Instant) {
+func (m *Machine) win(n Term, kind Kind, asked api.Instant) {
 	a := &m.active
 	m.claim = nil
 	lost := kind == LostStart
@@ -228,7 +230,7 @@ func (m *Machine) win(n Term, kind Kind, asked overlay.Instant) {
 	if kind == GoOn {
 		a.joining, a.since = 0, m.now
 	} else {
-		*a = active{on: true, since: m.now, released: m.Last().Index, lease: asked + overlay.Instant(m.cfg.TakeOverAfter)/2}
+		*a = active{on: true, since: m.now, released: m.Last().Index, lease: asked + api.Instant(m.cfg.TakeOverAfter)/2}
 		m.put(&Begin{Term: n, StoreLost: lost})
 	}
 	m.appendBatch(Batch{ID: n})
@@ -331,6 +333,6 @@ func (m *Machine) onLease(x *Lease) {
 	case x.Newest > m.Term && !x.Newest.Of(m.cfg.Side):
 		m.stop()
 	case m.active.on && (m.terms.has(x.Newest) || x.Newest.Of(m.cfg.Side)):
-		m.active.lease = max(m.active.lease, min(x.Sent, m.now)+overlay.Instant(m.cfg.TakeOverAfter)/2)
+		m.active.lease = max(m.active.lease, min(x.Sent, m.now)+api.Instant(m.cfg.TakeOverAfter)/2)
 	}
 }

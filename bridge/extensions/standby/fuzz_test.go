@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // FuzzMachine: whatever the other side and the witness send, a side does not panic,
@@ -16,14 +16,14 @@ func FuzzMachine(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r := &random{b}
-		m, err := New(Config{Side: Side(r.number() % 2), Life: 1 + r.number()%3, Witness: r.number()%2 == 0, TakeOverAfter: overlay.Duration(r.number() % 3 * 50_000), MaxBatches: 3},
+		m, err := New(Config{Side: Side(r.number() % 2), Life: 1 + r.number()%3, Witness: r.number()%2 == 0, TakeOverAfter: api.Duration(r.number() % 3 * 50_000), MaxBatches: 3},
 			Left{State: State{Term: Term(r.number()), Stands: Stands(r.number() % 4)}, Last: Position{Index: r.number() % 8}}, 1_000_000)
 		if err != nil {
 			t.Fatal(err)
 		}
-		now := overlay.Instant(1_000_000)
+		now := api.Instant(1_000_000)
 		for len(r.left) > 0 {
-			now += overlay.Instant(r.number() % 40_000)
+			now += api.Instant(r.number() % 40_000)
 			before := m.Last()
 			m.Step(now, r.input())
 			replaced := false
@@ -103,13 +103,13 @@ func (r *random) input() Input {
 	case 8:
 		return &FromOther{line, &Join{r.term(), r.position(), r.batches()}}
 	case 9:
-		return &FromOther{line, &Claim{Number: r.term(), Kind: Kind(r.number() % 5), Base: r.term(), History: r.terms(), Asked: overlay.Instant(r.number()), Shown: r.term()}}
+		return &FromOther{line, &Claim{Number: r.term(), Kind: Kind(r.number() % 5), Base: r.term(), History: r.terms(), Asked: api.Instant(r.number()), Shown: r.term()}}
 	case 10:
-		return &FromOther{line, &Voice{Number: r.term(), Given: r.number()%2 == 0, Newest: r.term(), Asked: overlay.Instant(1_000_000 + r.number())}}
+		return &FromOther{line, &Voice{Number: r.term(), Given: r.number()%2 == 0, Newest: r.term(), Asked: api.Instant(1_000_000 + r.number())}}
 	case 11:
-		return &FromWitness{&Voice{Number: r.term(), Given: r.number()%2 == 0, Newest: r.term(), Asked: overlay.Instant(1_000_000 + r.number())}}
+		return &FromWitness{&Voice{Number: r.term(), Given: r.number()%2 == 0, Newest: r.term(), Asked: api.Instant(1_000_000 + r.number())}}
 	case 12:
-		return &FromWitness{&Lease{overlay.Instant(r.number()), r.term()}}
+		return &FromWitness{&Lease{api.Instant(r.number()), r.term()}}
 	}
 	return &Tick{}
 }

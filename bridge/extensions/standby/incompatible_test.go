@@ -3,13 +3,13 @@ package standby
 import (
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 func TestIncompatibleSideIsNotSilent(t *testing.T) {
-	const second = overlay.Instant(overlay.Second)
+	const second = api.Instant(api.Second)
 	now := second
-	m, err := New(Config{Side: B, Life: 1, Heartbeat: overlay.Second / 100, Patience: overlay.Second, TakeOverAfter: overlay.Second}, Left{}, now)
+	m, err := New(Config{Side: B, Life: 1, Heartbeat: api.Second / 100, Patience: api.Second, TakeOverAfter: api.Second}, Left{}, now)
 	if err != nil {
 		t.Fatal(err)
 	}

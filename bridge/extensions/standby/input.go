@@ -1,6 +1,8 @@
 package standby
 
-import "callboard/bridge/overlay"
+import (
+	"callboard/bridge/overlay/api"
+)
 
 // Line is one of the two networks over which the sides speak.
 type Line uint8
@@ -44,7 +46,7 @@ type OuterLives struct{}
 // Append is what one step of the active's broker wants stored, perhaps nothing.
 // What the step puts out waits for the batch: Released.
 type Append struct {
-	Records []overlay.Record
+	Records []api.Record
 	Beside  []byte // see Batch
 	Bytes   int    // that both take in a message, about
 }
@@ -105,7 +107,7 @@ type Write struct {
 type Replace struct {
 	Last    Position
 	Terms   []Term
-	Records []overlay.Record
+	Records []api.Record
 }
 
 // Begin makes this side active: its broker starts, clients and links come.

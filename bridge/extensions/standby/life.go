@@ -1,23 +1,25 @@
 package standby
 
-import "callboard/bridge/overlay"
+import (
+	"callboard/bridge/overlay/api"
+)
 
 // recent is how many of its own beats a side remembers, for their echoes.
 const recent = 64
 
 // life is what a side knows of its own beats, and hears of the other's.
 type life struct {
-	heard   [lines]overlay.Instant // anything, from the other side
-	dead    bool                   // the other side's process is
-	asked   [lines]int             // how often since it was heard
-	beaten  overlay.Instant        // when its own beats were last due
-	renewed overlay.Instant        // when the witness was last told
-	outer   overlay.Instant        // when its outer line last was seen to live
+	heard   [lines]api.Instant // anything, from the other side
+	dead    bool               // the other side's process is
+	asked   [lines]int         // how often since it was heard
+	beaten  api.Instant        // when its own beats were last due
+	renewed api.Instant        // when the witness was last told
+	outer   api.Instant        // when its outer line last was seen to live
 
-	number uint64                  // of its last beat
-	sent   [recent]overlay.Instant // when its newest beats were, by number
-	echo   [lines]uint64           // its newest beat that came back, by the line that took it
-	echoed [lines]overlay.Instant  // when that was sent
+	number uint64              // of its last beat
+	sent   [recent]api.Instant // when its newest beats were, by number
+	echo   [lines]uint64       // its newest beat that came back, by the line that took it
+	echoed [lines]api.Instant  // when that was sent
 
 	fresh bool   // since it began, stood still or joined, a beat of its own has come back in step
 	from  uint64 // the first beat that counts for that
@@ -29,12 +31,12 @@ type other struct {
 	life   uint64 // 0: nothing was heard of it
 	number uint64
 	seen   [lines]uint64 // its newest beat, by line
-	at     overlay.Instant
+	at     api.Instant
 	echo   uint64 // this side's beat that it had heard when it said so
 }
 
-func (l *life) begin(now, period overlay.Instant) {
-	l.heard, l.echoed = [lines]overlay.Instant{now, now}, [lines]overlay.Instant{now, now}
+func (l *life) begin(now, period api.Instant) {
+	l.heard, l.echoed = [lines]api.Instant{now, now}, [lines]api.Instant{now, now}
 	l.outer, l.beaten, l.renewed, l.from = now, now-period, now-period, 1
 }
 
@@ -44,7 +46,7 @@ func (l *life) begin(now, period overlay.Instant) {
 func (m *Machine) look() {
 	if m.now-m.turn > m.quarters(3) {
 		m.stats.StoodStill++
-		m.heard, m.echoed = [lines]overlay.Instant{m.now, m.now}, [lines]overlay.Instant{m.now, m.now}
+		m.heard, m.echoed = [lines]api.Instant{m.now, m.now}, [lines]api.Instant{m.now, m.now}
 		m.dead, m.outer, m.other.at, m.quiet = false, m.now, m.now, m.now
 		m.fresh, m.from = false, m.number+1
 		if m.active.on && m.Stands == Alone {
@@ -108,7 +110,7 @@ func (m *Machine) silent(line Line) bool { return m.dead || m.now-m.heard[line] 
 func (m *Machine) gone() bool { return m.silent(Inner) && m.silent(Outer) }
 
 // lastHeard is when the other side was, on any line.
-func (m *Machine) lastHeard() overlay.Instant { return max(m.heard[Inner], m.heard[Outer]) }
+func (m *Machine) lastHeard() api.Instant { return max(m.heard[Inner], m.heard[Outer]) }
 
 // cutOff reports whether the other side's silence may be this side's own: the reference has
 // not answered since, either (N4).

@@ -1,6 +1,8 @@
 package standby
 
-import "callboard/bridge/overlay"
+import (
+	"callboard/bridge/overlay/api"
+)
 
 // Message is what the sides of a pair, and their witness, say to each other. The
 // types of this file are all there are.
@@ -58,7 +60,7 @@ type Snapshot struct {
 	Term    Term     // of the active
 	Last    Position // up to where it reaches
 	Terms   []Term   // that it leads through
-	Records []overlay.Record
+	Records []api.Record
 }
 
 // Join asks the standby whether it is in step from now on: it has, or can append,
@@ -71,12 +73,12 @@ type Join struct {
 
 // Claim asks for a voice.
 type Claim struct {
-	Number  Term            `wire:"1"` // the term that is to begin
-	Kind    Kind            `wire:"2"`
-	Base    Term            `wire:"3"` // the newest term that the claimant knows
-	History []Term          `wire:"4"` // that its store leads through, the newest of them
-	Asked   overlay.Instant `wire:"5"` // by the claimant's clock
-	Shown   Term            `wire:"6"` // the newest claim to which the other side has given its voice
+	Number  Term        `wire:"1"` // the term that is to begin
+	Kind    Kind        `wire:"2"`
+	Base    Term        `wire:"3"` // the newest term that the claimant knows
+	History []Term      `wire:"4"` // that its store leads through, the newest of them
+	Asked   api.Instant `wire:"5"` // by the claimant's clock
+	Shown   Term        `wire:"6"` // the newest claim to which the other side has given its voice
 }
 
 // Intent tells the witness of a claim that follows unless the other side is heard first.
@@ -114,26 +116,26 @@ func (k Kind) String() string {
 
 // Voice answers a claim. A side that refuses sends a Beat instead.
 type Voice struct {
-	Number Term            `wire:"1"`
-	Given  bool            `wire:"2"`
-	Newest Term            `wire:"3"` // that a witness knows
-	Asked  overlay.Instant `wire:"4"` // from the claim
+	Number Term        `wire:"1"`
+	Given  bool        `wire:"2"`
+	Newest Term        `wire:"3"` // that a witness knows
+	Asked  api.Instant `wire:"4"` // from the claim
 }
 
 // Renew tells the witness every T how a side stands.
 type Renew struct {
-	Term    Term            `wire:"1"` // 0 while it has an open claim
-	Stands  Stands          `wire:"2"`
-	Active  bool            `wire:"3"`
-	History []Term          `wire:"4"`
-	Shown   Term            `wire:"5"`
-	Sent    overlay.Instant `wire:"6"` // by the sender's clock
+	Term    Term        `wire:"1"` // 0 while it has an open claim
+	Stands  Stands      `wire:"2"`
+	Active  bool        `wire:"3"`
+	History []Term      `wire:"4"`
+	Shown   Term        `wire:"5"`
+	Sent    api.Instant `wire:"6"` // by the sender's clock
 }
 
 // Lease answers a Renew.
 type Lease struct {
-	Sent   overlay.Instant `wire:"1"` // from the Renew
-	Newest Term            `wire:"2"` // that the witness knows; 0: it does not know the pair
+	Sent   api.Instant `wire:"1"` // from the Renew
+	Newest Term        `wire:"2"` // that the witness knows; 0: it does not know the pair
 }
 
 func (*Beat) message() {}

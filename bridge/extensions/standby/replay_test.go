@@ -14,7 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // TestModel has sides do what those of an executable model of the same rules have
@@ -84,7 +84,7 @@ func replay(t *testing.T, text io.Reader) (schedules, cutShort, events int) {
 		switch f[0] {
 		case "schedule":
 			schedules++
-			r = &modelled{witness: NewWitness(Vote{Newest: 1, Base: 1}, overlay.Duration(number(f[6])), 0), name: line, sides: map[string]*Machine{}, ids: map[Position]Term{}, cfg: Config{Heartbeat: 64, Burst: 40, Witness: f[4] == "1", TakeOverAfter: overlay.Duration(number(f[6]))}}
+			r = &modelled{witness: NewWitness(Vote{Newest: 1, Base: 1}, api.Duration(number(f[6])), 0), name: line, sides: map[string]*Machine{}, ids: map[Position]Term{}, cfg: Config{Heartbeat: 64, Burst: 40, Witness: f[4] == "1", TakeOverAfter: api.Duration(number(f[6]))}}
 			continue
 		case ">":
 			if len(f) > 4 && f[2] == "renew" && r.claimed { // W4: the model never replaces its witness
@@ -106,7 +106,7 @@ func replay(t *testing.T, text io.Reader) (schedules, cutShort, events int) {
 			continue
 		}
 		r.past = append(r.past, line)
-		now := overlay.Instant(number(f[1]))
+		now := api.Instant(number(f[1]))
 		switch {
 		case f[0] == "W" && f[2] == "boot":
 			r.witness = NewWitness(r.witness.Vote(), r.cfg.TakeOverAfter, now)
@@ -148,7 +148,7 @@ func replay(t *testing.T, text io.Reader) (schedules, cutShort, events int) {
 }
 
 // askWitness returns the witness's answer and vote, as the model writes them.
-func (r *modelled) askWitness(now overlay.Instant, from Side, message Message) []string {
+func (r *modelled) askWitness(now api.Instant, from Side, message Message) []string {
 	answer := r.witness.Receive(now, from, message)
 	vote := r.witness.Vote()
 	if claim, is := message.(*Claim); is && claim.Kind == LostStart && claim.Number == vote.Newest {
@@ -160,7 +160,7 @@ func (r *modelled) askWitness(now overlay.Instant, from Side, message Message) [
 	return []string{describe(answer)[0], fmt.Sprintf("= %d %d", vote.Newest, vote.Base)}
 }
 
-func (r *modelled) boot(t *testing.T, f []string, now overlay.Instant) *Machine {
+func (r *modelled) boot(t *testing.T, f []string, now api.Instant) *Machine {
 	cfg := r.cfg
 	cfg.Side, cfg.Life = Side(f[0][0]-'A'), number(f[3])
 	m, err := New(cfg, Left{
@@ -229,13 +229,13 @@ func parse(f []string) Message {
 	case "join":
 		return &Join{Term: term(f[0]), Before: position(f[1], f[2]), Batches: batches(f[3])}
 	case "claim":
-		return &Claim{Number: term(f[0]), Kind: kindOf(f[1]), Base: term(f[2]), History: termsOf(f[3]), Asked: overlay.Instant(number(f[4])), Shown: term(f[5])}
+		return &Claim{Number: term(f[0]), Kind: kindOf(f[1]), Base: term(f[2]), History: termsOf(f[3]), Asked: api.Instant(number(f[4])), Shown: term(f[5])}
 	case "voice":
-		return &Voice{Number: term(f[0]), Given: f[1] == "1", Newest: term(f[2]), Asked: overlay.Instant(number(f[3]))}
+		return &Voice{Number: term(f[0]), Given: f[1] == "1", Newest: term(f[2]), Asked: api.Instant(number(f[3]))}
 	case "renew":
-		return &Renew{Term: term(f[0]), Stands: stands(f[1]), Active: f[2] == "1", History: termsOf(f[3]), Shown: term(f[4]), Sent: overlay.Instant(number(f[5]))}
+		return &Renew{Term: term(f[0]), Stands: stands(f[1]), Active: f[2] == "1", History: termsOf(f[3]), Shown: term(f[4]), Sent: api.Instant(number(f[5]))}
 	case "lease":
-		return &Lease{Sent: overlay.Instant(number(f[0])), Newest: term(f[1])}
+		return &Lease{Sent: api.Instant(number(f[0])), Newest: term(f[1])}
 	}
 	panic("what is " + kind)
 }

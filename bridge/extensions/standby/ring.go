@@ -3,14 +3,14 @@ package standby
 import (
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // A Ring keeps this many readings of a device, each for this long: whoever would
 // need more is not aligned (R10).
 const (
 	maxRing = 1000
-	maxKept = overlay.Instant(overlay.Second)
+	maxKept = api.Instant(api.Second)
 
 	maxHashes = 16 // that a mark has at most
 )
@@ -71,12 +71,12 @@ type kept[T any] struct {
 	run     int64
 	time    float64
 	hash    uint64
-	at      overlay.Instant
+	at      api.Instant
 	reading T
 }
 
 // Put keeps a reading that has arrived, and returns those that the marks have passed.
-func (r *Ring[T]) Put(now overlay.Instant, time float64, hash uint64, reading T) (passed []T) {
+func (r *Ring[T]) Put(now api.Instant, time float64, hash uint64, reading T) (passed []T) {
 	if r.begun && time < r.last {
 		r.run++
 	}

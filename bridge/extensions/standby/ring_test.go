@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // TestRingModel has rings do what those of an executable model have done, reading by
@@ -187,7 +187,7 @@ func TestRing(t *testing.T) {
 // TestRingIsBounded: a ring that has had to let go of readings does not say that it is
 // aligned.
 func TestRingIsBounded(t *testing.T) {
-	for name, step := range map[string]overlay.Instant{"many": 1, "old": maxKept / 10} {
+	for name, step := range map[string]api.Instant{"many": 1, "old": maxKept / 10} {
 		var r Ring[int]
 		var m Marker
 		r.Put(0, 0, 1, 0)
@@ -197,7 +197,7 @@ func TestRingIsBounded(t *testing.T) {
 			t.Fatalf("%s: passed %v", name, passed)
 		}
 		for i := range maxRing + 10 {
-			r.Put(overlay.Instant(i)*step, float64(i+1), uint64(i+2), i+1)
+			r.Put(api.Instant(i)*step, float64(i+1), uint64(i+2), i+1)
 		}
 		if all, aligned := r.Rest(); aligned || len(all) > maxRing {
 			t.Errorf("%s: %d are kept, aligned %t", name, len(all), aligned)

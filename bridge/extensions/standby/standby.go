@@ -10,24 +10,24 @@ import (
 	"errors"
 	"fmt"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // Config says how one side of a pair behaves. Zero values are the defaults.
 type Config struct {
 	Side          Side
-	Life          uint64           // of this process: greater than that of any before; required
-	Heartbeat     overlay.Duration // T; default 10 ms
-	Witness       bool             // there is one
-	Reference     bool             // somebody on the outer line is asked when the other side is silent there (N4)
-	TakeOverAfter overlay.Duration // how long a side that may lack something waits before it goes on all the same; default for ever
-	MaxBatches    int              // that may wait for the standby; default 10,000
-	MaxBytes      int              // of them; default 64 MiB
-	Burst         int              // batches that are sent again at a time; default 1,000
-	Again         overlay.Duration // after which they are sent again, if the standby has got no further; default 2 T
-	Rest          overlay.Duration // of a term alone before a join, which would hold outputs just when clients arrive; default none
-	Patience      overlay.Duration // for the voices to a number, while neither side is active; at least T
-	JoinEchoes    bool             // an accepted join counts as an echo (H5); otherwise a join right after an outage can end at once
+	Life          uint64       // of this process: greater than that of any before; required
+	Heartbeat     api.Duration // T; default 10 ms
+	Witness       bool         // there is one
+	Reference     bool         // somebody on the outer line is asked when the other side is silent there (N4)
+	TakeOverAfter api.Duration // how long a side that may lack something waits before it goes on all the same; default for ever
+	MaxBatches    int          // that may wait for the standby; default 10,000
+	MaxBytes      int          // of them; default 64 MiB
+	Burst         int          // batches that are sent again at a time; default 1,000
+	Again         api.Duration // after which they are sent again, if the standby has got no further; default 2 T
+	Rest          api.Duration // of a term alone before a join, which would hold outputs just when clients arrive; default none
+	Patience      api.Duration // for the voices to a number, while neither side is active; at least T
+	JoinEchoes    bool         // an accepted join counts as an echo (H5); otherwise a join right after an outage can end at once
 }
 
 // State is what a side stores at once, in a file of its own (S1). It is not lost
@@ -62,8 +62,8 @@ type Left struct {
 // Machine is one side of a pair. It belongs to one goroutine.
 type Machine struct {
 	cfg  Config
-	now  overlay.Instant
-	turn overlay.Instant // when it last had one
+	now  api.Instant
+	turn api.Instant // when it last had one
 	out  []Output
 	took bool // out has been taken
 	told Status
@@ -76,9 +76,9 @@ type Machine struct {
 	other  other
 	active active
 	claim  *claim
-	warm   bool            // its broker has restored all as it came
-	quiet  overlay.Instant // since when nobody is known to be active, at the most
-	hint   Term            // the newest that the witness has told of
+	warm   bool        // its broker has restored all as it came
+	quiet  api.Instant // since when nobody is known to be active, at the most
+	hint   Term        // the newest that the witness has told of
 
 	stats Stats
 }
@@ -86,23 +86,23 @@ type Machine struct {
 // active is the state of a side that is.
 type active struct {
 	on       bool
-	since    overlay.Instant // the present term
-	acked    uint64          // up to where the standby has everything
-	released uint64          // up to where outputs may go
-	lease    overlay.Instant // until when it may put out alone, with a witness and TakeOverAfter
-	hold     overlay.Instant // until when it does not, after it stood still
-	copies   bool            // it has sent a snapshot, and the standby has not joined since
-	leaves   bool            // it is to stop once all is acknowledged
+	since    api.Instant // the present term
+	acked    uint64      // up to where the standby has everything
+	released uint64      // up to where outputs may go
+	lease    api.Instant // until when it may put out alone, with a witness and TakeOverAfter
+	hold     api.Instant // until when it does not, after it stood still
+	copies   bool        // it has sent a snapshot, and the standby has not joined since
+	leaves   bool        // it is to stop once all is acknowledged
 
-	joining Term            // the term that the standby was asked to join; 0: none
-	joinAt  uint64          // the batch with which that begins
-	asked   overlay.Instant // when it first was
-	greeted uint64          // the first beat that echoes one of the standby in this term; 0: none yet
+	joining Term        // the term that the standby was asked to join; 0: none
+	joinAt  uint64      // the batch with which that begins
+	asked   api.Instant // when it first was
+	greeted uint64      // the first beat that echoes one of the standby in this term; 0: none yet
 
-	sent    uint64          // up to where batches were sent
-	sentAt  overlay.Instant // when that was, or the standby last got further
-	reached uint64          // up to where it had come then
-	pending int             // bytes of batches whose outputs wait
+	sent    uint64      // up to where batches were sent
+	sentAt  api.Instant // when that was, or the standby last got further
+	reached uint64      // up to where it had come then
+	pending int         // bytes of batches whose outputs wait
 }
 
 // Stats count what a side has done.
@@ -110,8 +110,8 @@ type Stats struct {
 	Asked      uint64
 	AskedAgain uint64 // of these, after T/2 more
 	StoodStill uint64
-	Silence    [lines]overlay.Instant // the longest that ended in step
-	BySilence  uint64                 // terms begun here without anybody's voice
+	Silence    [lines]api.Instant // the longest that ended in step
+	BySilence  uint64             // terms begun here without anybody's voice
 	Snapshots  uint64
 	Terms      [kinds]uint64 // begun here, by their ways
 	Given      uint64        // voices
@@ -120,7 +120,7 @@ type Stats struct {
 }
 
 // New makes a side that an earlier life has left so. It may have Outputs already.
-func New(cfg Config, left Left, now overlay.Instant) (*Machine, error) {
+func New(cfg Config, left Left, now api.Instant) (*Machine, error) {
 	switch {
 	case cfg.Side > B:
 		return nil, fmt.Errorf("standby: side %d; expected A or B", cfg.Side)
@@ -153,15 +153,15 @@ func New(cfg Config, left Left, now overlay.Instant) (*Machine, error) {
 }
 
 // periods is so many T.
-func (m *Machine) periods(n int) overlay.Instant { return overlay.Instant(n) * m.quarters(4) }
+func (m *Machine) periods(n int) api.Instant { return api.Instant(n) * m.quarters(4) }
 
 // quarters is so many T/4.
-func (m *Machine) quarters(n int) overlay.Instant {
-	return overlay.Instant(n) * overlay.Instant(m.cfg.Heartbeat) / 4
+func (m *Machine) quarters(n int) api.Instant {
+	return api.Instant(n) * api.Instant(m.cfg.Heartbeat) / 4
 }
 
 // Step takes in what happened at the time now.
-func (m *Machine) Step(now overlay.Instant, in Input) {
+func (m *Machine) Step(now api.Instant, in Input) {
 	if m.took {
 		clear(m.out)
 		m.out, m.took = m.out[:0], false
@@ -191,7 +191,7 @@ func (m *Machine) Step(now overlay.Instant, in Input) {
 	case *Dead:
 		m.dead = true
 	case *Incompatible:
-		m.quiet = m.now + overlay.Instant(m.cfg.Patience) // covers the pause between connection attempts
+		m.quiet = m.now + api.Instant(m.cfg.Patience) // covers the pause between connection attempts
 	case *OuterLives:
 		m.outer = m.now
 	case *Append:
@@ -296,10 +296,10 @@ func (m *Machine) WaitingBytes() int { return m.active.pending }
 func (m *Machine) OuterUp() bool { return m.status().Outer }
 
 // Heard returns from when the silence on a line counts.
-func (m *Machine) Heard(line Line) overlay.Instant { return m.heard[line] }
+func (m *Machine) Heard(line Line) api.Instant { return m.heard[line] }
 
 // Verdict returns when the other side is gone, unless it is heard before.
-func (m *Machine) Verdict() overlay.Instant {
+func (m *Machine) Verdict() api.Instant {
 	return m.lastHeard() + m.quarters(7)
 }
 

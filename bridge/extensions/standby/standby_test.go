@@ -4,12 +4,12 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // wired are two sides whose messages take no time.
 type wired struct {
-	now   overlay.Instant
+	now   api.Instant
 	sides [2]*Machine
 	drops func(Message) bool // nil: none
 	lives [2]bool            // a side's reference answers
@@ -105,7 +105,7 @@ func TestSlowSnapshot(t *testing.T) {
 // TestSlowWitness: a lost start, as which each pair begins, keeps its number while the witness
 // takes several T to store its voice.
 func TestSlowWitness(t *testing.T) {
-	w := newWired(t, Config{Witness: true, Patience: overlay.Second})
+	w := newWired(t, Config{Witness: true, Patience: api.Second})
 	w.run(5)
 	if w.step(A, &FromWitness{Message: &Voice{Number: 1, Given: true, Asked: w.now}}); !w.sides[A].Active() {
 		t.Errorf("it has gone on to claim %d", w.sides[A].Floor)

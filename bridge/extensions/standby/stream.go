@@ -1,6 +1,8 @@
 package standby
 
-import "callboard/bridge/overlay"
+import (
+	"callboard/bridge/overlay/api"
+)
 
 // joinBehind is how many batches the standby may lack when it is asked to join.
 const joinBehind = 20
@@ -132,7 +134,7 @@ func (m *Machine) run() {
 		} else if o.life != 0 {
 			m.askToJoin()
 		}
-	case m.now-a.since < overlay.Instant(m.cfg.Rest):
+	case m.now-a.since < api.Instant(m.cfg.Rest):
 	case o.life != 0 && m.now-m.heard[Inner] < m.periods(1) && !o.Active:
 		if o.Term == m.Term && o.Stands == Out && o.Last.Index > 0 && o.Last.Index+joinBehind >= m.Last().Index && m.window.has(o.Last) {
 			m.join()
@@ -156,7 +158,7 @@ func (m *Machine) sendAgain() {
 	if reached != a.reached {
 		a.reached, a.sentAt = reached, m.now
 	}
-	if reached < a.sent && m.now-a.sentAt < overlay.Instant(m.cfg.Again) {
+	if reached < a.sent && m.now-a.sentAt < api.Instant(m.cfg.Again) {
 		return
 	}
 	a.sentAt = m.now

@@ -3,7 +3,7 @@ package standby
 import (
 	"cmp"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // Vote is what a witness stores of a pair, on the disk before it answers (W1).
@@ -16,16 +16,16 @@ type Vote struct {
 // Witness votes for one pair, as a third one that both sides can reach. It belongs
 // to one goroutine.
 type Witness struct {
-	after   overlay.Instant // TakeOverAfter
-	began   overlay.Instant
+	after   api.Instant // TakeOverAfter
+	began   api.Instant
 	vote    Vote
-	ahead   Vote               // that an Intent would get; zero: none
-	renewed [2]overlay.Instant // by each side: when it last renewed as the active, or got a voice; 0: never
+	ahead   Vote           // that an Intent would get; zero: none
+	renewed [2]api.Instant // by each side: when it last renewed as the active, or got a voice; 0: never
 }
 
 // NewWitness makes the witness of a pair. takeOverAfter is that of both sides.
-func NewWitness(vote Vote, takeOverAfter overlay.Duration, now overlay.Instant) *Witness {
-	return &Witness{after: overlay.Instant(takeOverAfter), began: now, vote: vote}
+func NewWitness(vote Vote, takeOverAfter api.Duration, now api.Instant) *Witness {
+	return &Witness{after: api.Instant(takeOverAfter), began: now, vote: vote}
 }
 
 // Vote returns what is to be stored. If it has changed, that is done before the
@@ -34,7 +34,7 @@ func NewWitness(vote Vote, takeOverAfter overlay.Duration, now overlay.Instant) 
 func (w *Witness) Vote() Vote { return cmp.Or(w.ahead, w.vote) }
 
 // Receive answers a message of a side; nil: it has no answer.
-func (w *Witness) Receive(now overlay.Instant, from Side, message Message) Message {
+func (w *Witness) Receive(now api.Instant, from Side, message Message) Message {
 	if !sane(message) {
 		return nil
 	}
@@ -64,7 +64,7 @@ func (w *Witness) Receive(now overlay.Instant, from Side, message Message) Messa
 }
 
 // renew takes in how a side stands.
-func (w *Witness) renew(now overlay.Instant, from Side, x *Renew) {
+func (w *Witness) renew(now api.Instant, from Side, x *Renew) {
 	if w.vote.Newest == 0 {
 		if w.vote.Told[from] = x.Term; x.Stands != Both && x.Stands != In {
 			w.vote.Told[from] = 0
@@ -93,7 +93,7 @@ func (w *Witness) complete(from Side, terms []Term, shown Term) bool {
 }
 
 // grants decides a claim.
-func (w *Witness) grants(now overlay.Instant, from Side, x *Claim) bool {
+func (w *Witness) grants(now api.Instant, from Side, x *Claim) bool {
 	n := w.vote.Newest
 	switch {
 	case !x.Number.Of(from) || x.Number < n:

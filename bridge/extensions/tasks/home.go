@@ -34,12 +34,7 @@ type taskHome struct {
 	last  uint64 // number that was given
 	bytes int64  // of bodies and answers
 	disk  int64  // of those that are stored
-	count TaskCounts
-}
-
-// TaskCounts counts what has become of tasks that live at a broker.
-type TaskCounts struct {
-	Accepted, Refused, Answered, Failed, Expired, Cancelled, Unavailable, Unknown, Again uint64
+	count api.TaskCounts
 }
 
 // taskKey names a task as its client does.

@@ -12,7 +12,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 const (
@@ -29,19 +29,19 @@ const (
 
 // Config says how a broker finds its neighbours.
 type Config struct {
-	Network   string           // its name; required
-	Key       []byte           // that beacons are sealed with; required
-	Self      overlay.BrokerID // required
-	Boot      uint64           // of this life, drawn at random; required
-	Address   string           // host:port of this broker's links; an empty host: where beacons come from
-	Heartbeat overlay.Duration // the period; default 1 s
+	Network   string       // its name; required
+	Key       []byte       // that beacons are sealed with; required
+	Self      api.BrokerID // required
+	Boot      uint64       // of this life, drawn at random; required
+	Address   string       // host:port of this broker's links; an empty host: where beacons come from
+	Heartbeat api.Duration // the period; default 1 s
 }
 
 // Neighbour is a broker whose beacons are heard, and that hears this one's.
 type Neighbour struct {
-	ID      overlay.BrokerID
+	ID      api.BrokerID
 	Address string // host:port of its links
-	Cost    overlay.Cost
+	Cost    api.Cost
 }
 
 // Output is what the runtime is to do. The types of this file are all there are.
@@ -77,10 +77,10 @@ type Finder struct {
 	cfg    Config
 	seal   seal
 	own    cipher.AEAD
-	tick   overlay.Instant // how long one is
-	next   overlay.Instant // tick
-	number uint64          // of the last datagram
-	others []*other        // by boot
+	tick   api.Instant // how long one is
+	next   api.Instant // tick
+	number uint64      // of the last datagram
+	others []*other    // by boot
 	linked []Neighbour
 	stats  Stats
 	out    []Output
@@ -90,22 +90,22 @@ type Finder struct {
 type other struct {
 	boot    uint64
 	with    cipher.AEAD
-	id      overlay.BrokerID
+	id      api.BrokerID
 	address string
 	first   uint64 // number that was heard
 	beacon  uint64 // the last that was a beacon's
 	last    uint64
-	heard   uint64          // of the last ones: bit 0 is the last
-	at      overlay.Instant // when that was
-	there   uint8           // the share of this broker's datagrams that it hears, tenths; 0: it does not
+	heard   uint64      // of the last ones: bit 0 is the last
+	at      api.Instant // when that was
+	there   uint8       // the share of this broker's datagrams that it hears, tenths; 0: it does not
 	linked  bool
-	cost    overlay.Cost // as it was told
-	differs int          // for how many ticks it has been another
+	cost    api.Cost // as it was told
+	differs int      // for how many ticks it has been another
 }
 
 // New checks the configuration. The first beacon is due within a beat of now.
-func New(cfg Config, now overlay.Instant) (*Finder, error) {
-	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, overlay.Second)
+func New(cfg Config, now api.Instant) (*Finder, error) {
+	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, api.Second)
 	switch {
 	case cfg.Network == "":
 		return nil, errors.New("adhoc: a network needs a name")
@@ -118,14 +118,14 @@ func New(cfg Config, now overlay.Instant) (*Finder, error) {
 	case cfg.Heartbeat < beatsInPeriod*ticksInBeat:
 		return nil, fmt.Errorf("adhoc: a heartbeat of %d µs", cfg.Heartbeat)
 	}
-	f := &Finder{cfg: cfg, seal: newSeal(cfg.Network, cfg.Key), tick: overlay.Instant(cfg.Heartbeat / beatsInPeriod / ticksInBeat), number: ticksInBeat - 1}
+	f := &Finder{cfg: cfg, seal: newSeal(cfg.Network, cfg.Key), tick: api.Instant(cfg.Heartbeat / beatsInPeriod / ticksInBeat), number: ticksInBeat - 1}
 	f.own = f.seal.of(cfg.Boot)
-	f.next = now + overlay.Instant(cfg.Boot%uint64(ticksInBeat*f.tick)) // brokers that begin together do not beat together
+	f.next = now + api.Instant(cfg.Boot%uint64(ticksInBeat*f.tick)) // brokers that begin together do not beat together
 	return f, nil
 }
 
 // Deadline is when the next Tick is due.
-func (f *Finder) Deadline() overlay.Instant { return f.next }
+func (f *Finder) Deadline() api.Instant { return f.next }
 
 // Outputs returns what is to be done since the last call, in order.
 func (f *Finder) Outputs() []Output {
@@ -141,7 +141,7 @@ func (f *Finder) Stats() Stats { return f.stats }
 func (f *Finder) Neighbours() []Neighbour { return f.linked }
 
 // Tick passes time: at each tick a beacon or a keepalive goes out, and links and costs are looked at.
-func (f *Finder) Tick(now overlay.Instant) {
+func (f *Finder) Tick(now api.Instant) {
 	if now < f.next {
 		return
 	}
@@ -160,7 +160,7 @@ func (f *Finder) Tick(now overlay.Instant) {
 
 // Hear takes a datagram that has come from a host. An error says why it is not taken;
 // that has been counted.
-func (f *Finder) Hear(now overlay.Instant, data []byte, host string) error {
+func (f *Finder) Hear(now api.Instant, data []byte, host string) error {
 	err := f.hear(now, data, host)
 	switch {
 	case err == nil:
@@ -175,7 +175,7 @@ func (f *Finder) Hear(now overlay.Instant, data []byte, host string) error {
 	return err
 }
 
-func (f *Finder) hear(now overlay.Instant, data []byte, host string) error {
+func (f *Finder) hear(now api.Instant, data []byte, host string) error {
 	boot, number, err := f.seal.head(data)
 	if err != nil {
 		return err
@@ -223,7 +223,7 @@ func (f *Finder) hear(now overlay.Instant, data []byte, host string) error {
 
 // keepAlive takes a keepalive (H7). It does not say whom its sender hears, so it stands in
 // for beacons only for a while.
-func (f *Finder) keepAlive(o *other, number uint64, now overlay.Instant) {
+func (f *Finder) keepAlive(o *other, number uint64, now api.Instant) {
 	o.take(number, now)
 	if number-o.beacon > recent*ticksInBeat {
 		o.there = 0
@@ -231,7 +231,7 @@ func (f *Finder) keepAlive(o *other, number uint64, now overlay.Instant) {
 }
 
 // take notes that a datagram was heard.
-func (o *other) take(number uint64, now overlay.Instant) {
+func (o *other) take(number uint64, now api.Instant) {
 	o.heard = o.heard<<(number-o.last) | 1
 	o.last, o.at = number, now
 }
@@ -248,17 +248,17 @@ func (f *Finder) share(c *content) uint8 {
 }
 
 // missed returns how many of another's datagrams should have come since its last.
-func (f *Finder) missed(o *other, now overlay.Instant) int {
+func (f *Finder) missed(o *other, now api.Instant) int {
 	return int((now - o.at + f.tick/2) / f.tick)
 }
 
 // gone reports whether so many have not come that its link ends (H3).
-func (f *Finder) gone(o *other, now overlay.Instant) bool {
+func (f *Finder) gone(o *other, now api.Instant) bool {
 	return f.missed(o, now) > silent*ticksInBeat
 }
 
 // back returns the share of another's last datagrams that have been heard, tenths.
-func (f *Finder) back(o *other, now overlay.Instant) uint8 {
+func (f *Finder) back(o *other, now api.Instant) uint8 {
 	const most = recent * ticksInBeat
 	missed := max(0, f.missed(o, now)-1)
 	expected := min(most, int(min(o.last-o.first, most))+1+missed)
@@ -267,7 +267,7 @@ func (f *Finder) back(o *other, now overlay.Instant) uint8 {
 }
 
 // list names whom this broker has heard lately, neighbours first.
-func (f *Finder) list(now overlay.Instant) []heard {
+func (f *Finder) list(now api.Instant) []heard {
 	all := make([]heard, 0, len(f.others))
 	for _, linked := range []bool{true, false} {
 		for _, o := range f.others {
@@ -281,22 +281,22 @@ func (f *Finder) list(now overlay.Instant) []heard {
 
 // overdue reports whether so many of another's datagrams in a row have not come that its link
 // may be gone (H6). The last has a quarter of a tick to be late.
-func (f *Finder) overdue(o *other, now overlay.Instant) bool {
+func (f *Finder) overdue(o *other, now api.Instant) bool {
 	return now-o.at >= doubtful*f.tick+f.tick/4
 }
 
 // costOf is H2: how many sendings a message takes, there and back. A link that is overdue
 // costs the most (H6).
-func (f *Finder) costOf(o *other, now overlay.Instant) overlay.Cost {
+func (f *Finder) costOf(o *other, now api.Instant) api.Cost {
 	if f.overdue(o, now) {
-		return overlay.MaxCost
+		return api.MaxCost
 	}
 	product := int(o.there) * int(f.back(o, now))
-	return overlay.Cost((int(overlay.CostOne)*whole*whole + product/2) / product)
+	return api.Cost((int(api.CostOne)*whole*whole + product/2) / product)
 }
 
 // judge looks which links are to be.
-func (f *Finder) judge(now overlay.Instant) {
+func (f *Finder) judge(now api.Instant) {
 	changed, linked := false, 0
 	for _, o := range f.others {
 		if o.linked && (f.gone(o, now) || o.there == 0) {
@@ -320,7 +320,7 @@ func (f *Finder) judge(now overlay.Instant) {
 
 // weigh tells the costs if one has been another for some beats (H2), or at once if that link
 // is overdue (H6).
-func (f *Finder) weigh(now overlay.Instant) {
+func (f *Finder) weigh(now api.Instant) {
 	due := false
 	for _, o := range f.others {
 		if !o.linked || f.costOf(o, now) == o.cost {

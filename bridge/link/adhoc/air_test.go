@@ -6,13 +6,13 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // air is finders in reach of each other, on one clock.
 type air struct {
 	t       *testing.T
-	now     overlay.Instant
+	now     api.Instant
 	finders []*Finder
 	heard   func(from, to int) bool // whether a beacon arrives
 	sent    [][]byte                // all beacons
@@ -29,7 +29,7 @@ func newAir(t *testing.T, n int) *air {
 	return a
 }
 
-func id(i int) overlay.BrokerID { return overlay.BrokerID(fmt.Sprintf("b%d", i)) }
+func id(i int) api.BrokerID { return api.BrokerID(fmt.Sprintf("b%d", i)) }
 
 func (a *air) add(cfg Config) *Finder {
 	cfg.Address = ":8801"
@@ -43,7 +43,7 @@ func (a *air) add(cfg Config) *Finder {
 
 // run lets some beats pass.
 func (a *air) run(beats int) {
-	until := a.now + overlay.Instant(beats)*200_000
+	until := a.now + api.Instant(beats)*200_000
 	for {
 		next := -1
 		for i, f := range a.finders {
@@ -78,14 +78,14 @@ func (a *air) carry(from int) {
 }
 
 // linked names a finder's neighbours.
-func (a *air) linked(i int) (ids []overlay.BrokerID) {
+func (a *air) linked(i int) (ids []api.BrokerID) {
 	for _, n := range a.finders[i].Neighbours() {
 		ids = append(ids, n.ID)
 	}
 	return ids
 }
 
-func (a *air) expect(i int, want ...overlay.BrokerID) {
+func (a *air) expect(i int, want ...api.BrokerID) {
 	a.t.Helper()
 	if got := a.linked(i); !slices.Equal(got, want) {
 		a.t.Errorf("b%d has links with %v; expected %v", i, got, want)
@@ -99,7 +99,7 @@ func TestLinksBegin(t *testing.T) {
 	a.expect(0, "b1", "b2")
 	a.expect(1, "b0", "b2")
 	a.expect(2, "b0", "b1")
-	if n := a.finders[0].Neighbours()[0]; n.Cost != overlay.CostOne || n.Address != "10.0.0.1:8801" {
+	if n := a.finders[0].Neighbours()[0]; n.Cost != api.CostOne || n.Address != "10.0.0.1:8801" {
 		t.Errorf("%+v", n)
 	}
 }
@@ -150,7 +150,7 @@ func TestCost(t *testing.T) {
 			a.run(1)
 			if len(a.finders[0].Neighbours()) > 0 {
 				if f := a.finders[0]; !f.overdue(f.others[0], a.now) {
-					sum += float64(f.costOf(f.others[0], a.now)) / float64(overlay.CostOne)
+					sum += float64(f.costOf(f.others[0], a.now)) / float64(api.CostOne)
 					n++
 				}
 			}
@@ -175,12 +175,12 @@ func TestOverdue(t *testing.T) {
 	if f.overdue(o, last+doubtful*f.tick) {
 		t.Error("the third is only just due")
 	}
-	var costs []overlay.Cost
-	for i := range overlay.Instant(4) {
+	var costs []api.Cost
+	for i := range api.Instant(4) {
 		f.weigh(last + (i+1)*f.tick - f.tick/2)
 		costs = append(costs, f.Neighbours()[0].Cost)
 	}
-	if want := []overlay.Cost{4, 4, 4, overlay.MaxCost}; !slices.Equal(costs, want) {
+	if want := []api.Cost{4, 4, 4, api.MaxCost}; !slices.Equal(costs, want) {
 		t.Errorf("costs of %v; expected %v", costs, want)
 	}
 	if share := f.list(last + 13*f.tick)[0].Share; share != 7 {
@@ -193,7 +193,7 @@ func TestHostile(t *testing.T) {
 	a := newAir(t, 2)
 	a.run(10)
 	own := a.finders[0]
-	stranger := func(network string, key []byte, self overlay.BrokerID, boot uint64) [][]byte {
+	stranger := func(network string, key []byte, self api.BrokerID, boot uint64) [][]byte {
 		b := newAir(t, 0)
 		f := b.add(Config{Network: network, Key: key, Self: self, Boot: boot})
 		for range 3 {

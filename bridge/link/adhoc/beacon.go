@@ -14,7 +14,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // MaxDatagram is the longest datagram of a beacon, in bytes.
@@ -165,4 +165,4 @@ func checkID(id string) error {
 }
 
 // brokerID is the word that the overlay has for it.
-func (c *content) brokerID() overlay.BrokerID { return overlay.BrokerID(c.ID) }
+func (c *content) brokerID() api.BrokerID { return api.BrokerID(c.ID) }

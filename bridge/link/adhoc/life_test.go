@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // TestNextLife: a broker that begins again is a neighbour once its earlier life has been
@@ -47,7 +47,7 @@ func TestKeyOfLife(t *testing.T) {
 func TestCostFlickers(t *testing.T) {
 	a := newAir(t, 1)
 	f := a.finders[0]
-	o := &other{id: "b1", first: 1, last: 100, heard: 1<<64 - 1, at: a.now, linked: true, cost: overlay.CostOne}
+	o := &other{id: "b1", first: 1, last: 100, heard: 1<<64 - 1, at: a.now, linked: true, cost: api.CostOne}
 	f.others = append(f.others, o)
 	beat := func(there uint8) {
 		o.there = there

@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // TestAnyMoves: whoever moves how, a link is with somebody who has been heard lately;
@@ -15,7 +15,7 @@ func TestAnyMoves(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		n := rapid.IntRange(2, 6).Draw(r, "brokers")
 		a := newAir(t, n)
-		last := map[[2]int]overlay.Instant{}
+		last := map[[2]int]api.Instant{}
 		near := make([][]int, n) // how many of 4 datagrams arrive
 		for i := range near {
 			near[i] = make([]int, n)
@@ -43,7 +43,7 @@ func TestAnyMoves(t *testing.T) {
 						if since := a.now - last[[2]int{i, j}]; since > (silent+2)*200_000 {
 							r.Fatalf("b%d has a link with %s, which it has not heard for %d µs", i, l.ID, since)
 						}
-						if l.Cost < overlay.CostOne || l.Cost > overlay.MaxCost || l.Address == "" {
+						if l.Cost < api.CostOne || l.Cost > api.MaxCost || l.Address == "" {
 							r.Fatalf("%+v", l)
 						}
 					}
@@ -59,7 +59,7 @@ func TestAnyMoves(t *testing.T) {
 		}
 		a.run(20)
 		for i := range a.finders {
-			var want []overlay.BrokerID
+			var want []api.BrokerID
 			for j := range a.finders {
 				if i != j && near[i][j] == 4 && near[j][i] == 4 {
 					want = append(want, id(j))

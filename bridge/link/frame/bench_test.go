@@ -7,16 +7,16 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // keys are those of n clients at one source broker, as brokers make them.
-func keys(n int) []overlay.Key {
-	all := make([]overlay.Key, n)
+func keys(n int) []api.Key {
+	all := make([]api.Key, n)
 	for i := range all {
-		all[i] = overlay.Key{
-			Client: fmt.Sprintf("client-%d", i), Session: overlay.Session{Attachment: 1_764_460_000_000_000, Edge: "b1", Revision: 1_764_460_000_000_000 + uint64(i)},
+		all[i] = api.Key{
+			Client: fmt.Sprintf("client-%d", i), Session: api.Session{Attachment: 1_764_460_000_000_000, Edge: "b1", Revision: 1_764_460_000_000_000 + uint64(i)},
 			Source: "b4", Stamp: 1_764_450_000_000_000,
 		}
 	}
@@ -24,8 +24,8 @@ func keys(n int) []overlay.Key {
 }
 
 // notify is a scan's notification for n keys.
-func notify(n int, seq uint64) *overlay.NotifyMessage {
-	m := &overlay.NotifyMessage{Reading: &overlay.Reading{
+func notify(n int, seq uint64) *api.NotifyMessage {
+	m := &api.NotifyMessage{Reading: &api.Reading{
 		Robot: "r17", Interface: "ranger", Time: 1234.5678, Arrived: 1_764_460_012_345_678,
 		JSON: []byte(`{"ranges":[` + string(bytes.Repeat([]byte("1.234,"), 179)) + `8]}`),
 	}}
@@ -36,39 +36,39 @@ func notify(n int, seq uint64) *overlay.NotifyMessage {
 }
 
 // hit is what one client gets.
-func hit(k overlay.Key, seq uint64) overlay.KeyHit {
-	return overlay.KeyHit{Key: k, Seq: seq, Names: []protocol.Matched{{ID: "near"}}}
+func hit(k api.Key, seq uint64) api.KeyHit {
+	return api.KeyHit{Key: k, Seq: seq, Names: []protocol.Matched{{ID: "near"}}}
 }
 
 // move is what a client's attachment elsewhere sends: one subscribe for each
 // of n source brokers, five hops away.
-func move(n int) []overlay.Message {
-	var all []overlay.Message
+func move(n int) []api.Message {
+	var all []api.Message
 	for i := range n {
-		source := overlay.BrokerID(fmt.Sprintf("source-broker-%d", i))
-		k := overlay.Key{
-			Client: "dispatcher", Session: overlay.Session{Attachment: 1_764_460_000_000_000, Edge: "b1", Revision: 1_764_460_000_000_000},
-			Source: source, Stamp: 1_764_450_000_000_000 + overlay.Stamp(i),
+		source := api.BrokerID(fmt.Sprintf("source-broker-%d", i))
+		k := api.Key{
+			Client: "dispatcher", Session: api.Session{Attachment: 1_764_460_000_000_000, Edge: "b1", Revision: 1_764_460_000_000_000},
+			Source: source, Stamp: 1_764_450_000_000_000 + api.Stamp(i),
 		}
-		all = append(all, &overlay.SubscribeMessage{
-			Key: k, Epoch: overlay.Epoch{Attachment: 1_764_460_000_000_001, Edge: "b2", Revision: 1_764_460_100_000_000},
-			Num: 123_456 + uint64(i), Hash: overlay.Hash{Hi: 1 << 63, Lo: 1 << 62},
-			Path: []overlay.BrokerID{"b3", "b4", "b5", "b6", source},
+		all = append(all, &api.SubscribeMessage{
+			Key: k, Epoch: api.Epoch{Attachment: 1_764_460_000_000_001, Edge: "b2", Revision: 1_764_460_100_000_000},
+			Num: 123_456 + uint64(i), Hash: api.Hash{Hi: 1 << 63, Lo: 1 << 62},
+			Path: []api.BrokerID{"b3", "b4", "b5", "b6", source},
 		})
 	}
 	return all
 }
 
-func cases() map[string][]overlay.Message {
-	refreshes := func(n int) []overlay.Message {
-		var all []overlay.Message
+func cases() map[string][]api.Message {
+	refreshes := func(n int) []api.Message {
+		var all []api.Message
 		for _, m := range move(n) {
-			m := m.(*overlay.SubscribeMessage)
-			all = append(all, &overlay.RefreshMessage{Key: m.Key, Epoch: m.Epoch, Num: m.Num})
+			m := m.(*api.SubscribeMessage)
+			all = append(all, &api.RefreshMessage{Key: m.Key, Epoch: m.Epoch, Num: m.Num})
 		}
 		return all
 	}
-	return map[string][]overlay.Message{
+	return map[string][]api.Message{
 		"notify/keys=1":   {notify(1, 1000)},
 		"notify/keys=100": {notify(100, 1000)},
 		"move/keys=50":    move(50),

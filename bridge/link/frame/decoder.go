@@ -6,7 +6,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/cborhead"
 )
 
@@ -21,8 +21,8 @@ const (
 // Decoder is the receiving end. It belongs to one goroutine.
 type Decoder struct {
 	texts   names[string]
-	epochs  names[overlay.Epoch]
-	keys    names[overlay.Key]
+	epochs  names[api.Epoch]
+	keys    names[api.Key]
 	states  states
 	plain   [2]string // the last names that were written out: a shared reading has two
 	skipped int
@@ -32,8 +32,8 @@ type Decoder struct {
 	input
 	budget   int      // bytes of memory that may still be taken
 	shared   [][]byte // readings beside the frame: the first of readings, once they are referred to
-	readings []*overlay.Reading
-	paths    [][]overlay.BrokerID
+	readings []*api.Reading
+	paths    [][]api.BrokerID
 	spare    []oneHit
 	depth    int  // of the unknown data being skipped
 	unknown  bool // the current message, or its body, has an unknown type
@@ -42,7 +42,7 @@ type Decoder struct {
 // NewDecoder begins a session.
 func NewDecoder() *Decoder {
 	return &Decoder{
-		texts: names[string]{limit: MaxNames}, epochs: names[overlay.Epoch]{limit: MaxNames}, keys: names[overlay.Key]{limit: MaxNames},
+		texts: names[string]{limit: MaxNames}, epochs: names[api.Epoch]{limit: MaxNames}, keys: names[api.Key]{limit: MaxNames},
 		states: states{},
 	}
 }
@@ -50,7 +50,7 @@ func NewDecoder() *Decoder {
 // Decode reads a frame, which may refer to the shared readings beside it. The
 // messages do not refer to data. After an error the session cannot go on.
 // Unknown fields and messages are skipped.
-func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]overlay.Message, error) {
+func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]api.Message, error) {
 	d.input = input{data: data}
 	d.budget = memoryBase + memoryFactor*len(data)
 	clear(d.readings)
@@ -61,7 +61,7 @@ func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]overlay.Message, erro
 	}
 	clear(d.paths)
 	d.paths, d.skipped = d.paths[:0], 0
-	all := make([]overlay.Message, d.length(messages.least, 16))
+	all := make([]api.Message, d.length(messages.least, 16))
 	for i := range all {
 		if n := d.notify(len(all) - i); n != nil {
 			all[i] = n
@@ -93,7 +93,7 @@ func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]overlay.Message, erro
 		return nil, fmt.Errorf("frame of %d bytes: %w", len(data), d.err)
 	}
 	if d.skipped > 0 {
-		all = slices.DeleteFunc(all, func(m overlay.Message) bool { return m == nil })
+		all = slices.DeleteFunc(all, func(m api.Message) bool { return m == nil })
 	}
 	return all, nil
 }
@@ -187,7 +187,7 @@ func (d *Decoder) plainName() string {
 	return name
 }
 
-func (d *Decoder) key(k *overlay.Key) {
+func (d *Decoder) key(k *api.Key) {
 	if d.peek()&0xe0 == cborhead.Uint {
 		n := d.head(cborhead.Uint, "the number of a key")
 		known, ok := d.keys.get(n)
@@ -201,15 +201,15 @@ func (d *Decoder) key(k *overlay.Key) {
 	d.array(5, "a key")
 	n := d.head(cborhead.Uint, "the number of a key")
 	k.Client = d.name()
-	k.Session = overlay.Session(d.epoch())
-	k.Source = overlay.BrokerID(d.name())
-	k.Stamp = overlay.Stamp(d.int(64))
+	k.Session = api.Session(d.epoch())
+	k.Source = api.BrokerID(d.name())
+	k.Stamp = api.Stamp(d.int(64))
 	if d.err == nil && !d.keys.put(n, *k) {
 		d.fail("a key gets the number %d; expected up to %d", n, min(len(d.keys.known), d.keys.limit-1))
 	}
 }
 
-func (d *Decoder) epoch() overlay.Epoch {
+func (d *Decoder) epoch() api.Epoch {
 	if d.peek()&0xe0 == cborhead.Uint {
 		n := d.head(cborhead.Uint, "the number of an epoch")
 		known, ok := d.epochs.get(n)
@@ -221,8 +221,8 @@ func (d *Decoder) epoch() overlay.Epoch {
 	d.tag(tagEpoch, "an epoch")
 	d.array(4, "an epoch")
 	n := d.head(cborhead.Uint, "the number of an epoch")
-	epoch := overlay.Epoch{Attachment: d.head(cborhead.Uint, "an attachment")}
-	epoch.Edge = overlay.BrokerID(d.name())
+	epoch := api.Epoch{Attachment: d.head(cborhead.Uint, "an attachment")}
+	epoch.Edge = api.BrokerID(d.name())
 	epoch.Revision = d.head(cborhead.Uint, "a revision")
 	if d.err == nil && !d.epochs.put(n, epoch) {
 		d.fail("an epoch gets the number %d; expected up to %d", n, min(len(d.epochs.known), d.epochs.limit-1))
@@ -230,7 +230,7 @@ func (d *Decoder) epoch() overlay.Epoch {
 	return epoch
 }
 
-func (d *Decoder) path(p *[]overlay.BrokerID) {
+func (d *Decoder) path(p *[]api.BrokerID) {
 	if d.null() {
 		return
 	}
@@ -243,14 +243,14 @@ func (d *Decoder) path(p *[]overlay.BrokerID) {
 		known := d.paths[n]
 		d.charge(len(known) * 16)
 		if d.err == nil {
-			*p = append(make([]overlay.BrokerID, 0, len(known)), known...) // each message's own
+			*p = append(make([]api.BrokerID, 0, len(known)), known...) // each message's own
 		}
 		return
 	}
 	d.tag(tagPath, "a path")
-	path := make([]overlay.BrokerID, d.length(1, 16))
+	path := make([]api.BrokerID, d.length(1, 16))
 	for i := range path {
-		path[i] = overlay.BrokerID(d.name())
+		path[i] = api.BrokerID(d.name())
 	}
 	if d.err == nil {
 		d.paths = append(d.paths, path)
@@ -258,7 +258,7 @@ func (d *Decoder) path(p *[]overlay.BrokerID) {
 	}
 }
 
-func (d *Decoder) reading() *overlay.Reading {
+func (d *Decoder) reading() *api.Reading {
 	if d.null() {
 		return nil
 	}
@@ -280,7 +280,7 @@ func (d *Decoder) reading() *overlay.Reading {
 }
 
 // sharedReading reads a reading from beside the frame; nil after an error.
-func (d *Decoder) sharedReading(data []byte) *overlay.Reading {
+func (d *Decoder) sharedReading(data []byte) *api.Reading {
 	frame := d.input
 	d.input = input{data: data}
 	r := d.readingFields()

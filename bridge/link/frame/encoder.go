@@ -9,40 +9,40 @@ import (
 	"reflect"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/cborhead"
 )
 
 // Encoder is the sending end. It belongs to one goroutine.
 type Encoder struct {
 	texts  *numbers[string]
-	epochs *numbers[overlay.Epoch]
-	keys   *numbers[overlay.Key]
+	epochs *numbers[api.Epoch]
+	keys   *numbers[api.Key]
 	states states
 
 	// of the present frame
 	b        []byte
 	err      error
 	plain    bool // names are written out
-	readings map[*overlay.Reading]int
-	paths    [][]overlay.BrokerID
+	readings map[*api.Reading]int
+	paths    [][]api.BrokerID
 }
 
 // NewEncoder begins a session.
 func NewEncoder() *Encoder {
 	return &Encoder{
 		texts:    newNumbers[string](MaxNames),
-		keys:     newNumbers[overlay.Key](MaxNames),
-		epochs:   newNumbers[overlay.Epoch](MaxNames),
+		keys:     newNumbers[api.Key](MaxNames),
+		epochs:   newNumbers[api.Epoch](MaxNames),
 		states:   states{},
-		readings: map[*overlay.Reading]int{},
+		readings: map[*api.Reading]int{},
 	}
 }
 
 // Append appends the frame of the messages to b. After an error, which only a
 // message that the overlay has no type for can cause, the session cannot go on.
 // The receiver has the shared readings already: they go by their position.
-func (e *Encoder) Append(b []byte, all []overlay.Message, shared ...*overlay.Reading) ([]byte, error) {
+func (e *Encoder) Append(b []byte, all []api.Message, shared ...*api.Reading) ([]byte, error) {
 	e.b, e.err = b, nil
 	clear(e.readings)
 	for i, r := range shared {
@@ -52,9 +52,9 @@ func (e *Encoder) Append(b []byte, all []overlay.Message, shared ...*overlay.Rea
 	e.paths = e.paths[:0]
 	e.b = cborhead.AppendHead(e.b, cborhead.Array, uint64(len(all)))
 	for i := range all {
-		if n, is := all[i].(*overlay.NotifyMessage); is && n != nil {
+		if n, is := all[i].(*api.NotifyMessage); is && n != nil {
 			e.notify(n)
-		} else if r, is := all[i].(*overlay.RefreshMessage); is && r != nil {
+		} else if r, is := all[i].(*api.RefreshMessage); is && r != nil {
 			e.refresh(r)
 		} else if !e.costs(all[i]) {
 			messages.encode(e, reflect.ValueOf(&all[i]).Elem())
@@ -70,7 +70,7 @@ func (e *Encoder) Append(b []byte, all []overlay.Message, shared ...*overlay.Rea
 
 // AppendReading appends a reading that several receivers share: without any
 // session's numbers.
-func (e *Encoder) AppendReading(b []byte, r *overlay.Reading) []byte {
+func (e *Encoder) AppendReading(b []byte, r *api.Reading) []byte {
 	e.b, e.plain = b, true
 	e.readingFields(r)
 	b, e.b, e.plain = e.b, nil, false
@@ -100,7 +100,7 @@ func (e *Encoder) name(s string) {
 }
 
 // key writes a key's number, or number and key.
-func (e *Encoder) key(k *overlay.Key) {
+func (e *Encoder) key(k *api.Key) {
 	n, known := e.keys.number(*k)
 	if known {
 		e.b = cborhead.AppendHead(e.b, cborhead.Uint, uint64(n))
@@ -108,13 +108,13 @@ func (e *Encoder) key(k *overlay.Key) {
 	}
 	e.b = cborhead.AppendHead(append(e.b, tagKey, cborhead.Array|5), cborhead.Uint, uint64(n))
 	e.name(k.Client)
-	e.epoch(overlay.Epoch(k.Session))
+	e.epoch(api.Epoch(k.Session))
 	e.name(string(k.Source))
 	e.b = appendInt(e.b, int64(k.Stamp))
 }
 
 // epoch writes an epoch's number, or number and epoch.
-func (e *Encoder) epoch(epoch overlay.Epoch) {
+func (e *Encoder) epoch(epoch api.Epoch) {
 	n, known := e.epochs.number(epoch)
 	if known {
 		e.b = cborhead.AppendHead(e.b, cborhead.Uint, uint64(n))
@@ -130,7 +130,7 @@ func (e *Encoder) epoch(epoch overlay.Epoch) {
 const pathsCompared = 32
 
 // path writes a path once a frame.
-func (e *Encoder) path(p *[]overlay.BrokerID) {
+func (e *Encoder) path(p *[]api.BrokerID) {
 	path := *p
 	if path == nil {
 		e.b = append(e.b, cborhead.Null)
@@ -150,7 +150,7 @@ func (e *Encoder) path(p *[]overlay.BrokerID) {
 }
 
 // reading writes a reading once a frame.
-func (e *Encoder) reading(r *overlay.Reading) {
+func (e *Encoder) reading(r *api.Reading) {
 	if r == nil {
 		e.b = append(e.b, cborhead.Null)
 		return

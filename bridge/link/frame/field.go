@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/cborhead"
 )
 
@@ -100,7 +100,7 @@ func (p *plans) fields(t reflect.Type, at []int) (all []field) {
 
 // isEpoch reports whether three consecutive fields share a tag and have the types of an epoch's.
 func isEpoch(t reflect.Type, at int) bool {
-	epoch := reflect.TypeFor[overlay.Epoch]()
+	epoch := reflect.TypeFor[api.Epoch]()
 	if at+epoch.NumField() > t.NumField() {
 		return false
 	}
@@ -116,8 +116,8 @@ func isEpoch(t reflect.Type, at int) bool {
 func epochFields(at int) *plan {
 	return &plan{
 		encode: func(e *Encoder, v reflect.Value) {
-			e.epoch(overlay.Epoch{
-				Attachment: v.Field(at).Uint(), Edge: overlay.BrokerID(v.Field(at + 1).String()), Revision: v.Field(at + 2).Uint(),
+			e.epoch(api.Epoch{
+				Attachment: v.Field(at).Uint(), Edge: api.BrokerID(v.Field(at + 1).String()), Revision: v.Field(at + 2).Uint(),
 			})
 		},
 		decode: func(d *Decoder, v reflect.Value) {

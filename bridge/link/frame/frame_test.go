@@ -16,14 +16,14 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // exact compares messages to the last bit: nil is not empty, and NaNs are
 // equal if their bits are.
-var exact = cmp.Options{cmpopts.IgnoreUnexported(overlay.Reading{}, overlay.Subscription{}), cmp.Comparer(sameFloat)}
+var exact = cmp.Options{cmpopts.IgnoreUnexported(api.Reading{}, api.Subscription{}), cmp.Comparer(sameFloat)}
 
-func roundTrip(t *rapid.T, e *Encoder, d *Decoder, sent []overlay.Message) []byte {
+func roundTrip(t *rapid.T, e *Encoder, d *Decoder, sent []api.Message) []byte {
 	data, err := e.Append(nil, sent)
 	if err != nil {
 		t.Fatalf("%v", err)
@@ -53,7 +53,7 @@ func TestEveryMessageComesAsItWent(t *testing.T) {
 		e.keys.limit, d.keys.limit = 3, 3
 		for range rapid.IntRange(1, 4).Draw(t, "frames") {
 			g.readings = g.readings[:0]
-			sent := make([]overlay.Message, rapid.IntRange(0, 5).Draw(t, "messages"))
+			sent := make([]api.Message, rapid.IntRange(0, 5).Draw(t, "messages"))
 			for i := range sent {
 				sent[i] = g.message()
 			}
@@ -112,9 +112,9 @@ func TestAllMessagesHaveANumber(t *testing.T) {
 
 func TestWhatWasNamedGoesByNumber(t *testing.T) {
 	e, d := NewEncoder(), NewDecoder()
-	key := overlay.Key{Client: "dispatcher-with-a-long-name", Session: overlay.Session{Attachment: 1, Edge: "edge-broker", Revision: 1e15}, Source: "source-broker", Stamp: 1e15}
+	key := api.Key{Client: "dispatcher-with-a-long-name", Session: api.Session{Attachment: 1, Edge: "edge-broker", Revision: 1e15}, Source: "source-broker", Stamp: 1e15}
 	size := func() int {
-		data, err := e.Append(nil, []overlay.Message{&overlay.HeadMessage{Key: key, Last: 7}})
+		data, err := e.Append(nil, []api.Message{&api.HeadMessage{Key: key, Last: 7}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -122,7 +122,7 @@ func TestWhatWasNamedGoesByNumber(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := got[0].(*overlay.HeadMessage).Key; got != key {
+		if got := got[0].(*api.HeadMessage).Key; got != key {
 			t.Errorf("%+v arrived as %+v", key, got)
 		}
 		return len(data)
@@ -134,7 +134,7 @@ func TestWhatWasNamedGoesByNumber(t *testing.T) {
 	notification := func() int {
 		m := notify(1, 1)
 		m.Reading.JSON = nil
-		data, err := e.Append(nil, []overlay.Message{m})
+		data, err := e.Append(nil, []api.Message{m})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -148,11 +148,11 @@ func TestWhatWasNamedGoesByNumber(t *testing.T) {
 // An epoch is written as one, also where its fields stand by themselves.
 func TestEpochsByTheirFields(t *testing.T) {
 	type flat struct {
-		Before     bool             `wire:"1"`
-		Attachment uint64           `wire:"2,epoch"`
-		Edge       overlay.BrokerID `wire:"2,epoch"`
-		Revision   uint64           `wire:"2,epoch"`
-		After      bool             `wire:"3"`
+		Before     bool         `wire:"1"`
+		Attachment uint64       `wire:"2,epoch"`
+		Edge       api.BrokerID `wire:"2,epoch"`
+		Revision   uint64       `wire:"2,epoch"`
+		After      bool         `wire:"3"`
 	}
 	p := newPlans().of(reflect.TypeFor[flat]())
 	if got := strings.Join(p.schema(), ","); got != "1 bool Before,2 epoch Attachment,3 bool After" {
@@ -176,10 +176,10 @@ func TestEpochsByTheirFields(t *testing.T) {
 }
 
 func TestAReadingCrossesOnceAFrame(t *testing.T) {
-	r := &overlay.Reading{Robot: "r0", Interface: "laser", JSON: bytes.Repeat([]byte("x"), 5000)}
-	sent := []overlay.Message{
-		&overlay.NotifyMessage{Reading: r, Hits: []overlay.KeyHit{{Seq: 1}, {Seq: 2}}},
-		&overlay.ReplayMessage{Items: []overlay.Item{{Kind: overlay.ItemNotification, Reading: r}, {Kind: overlay.ItemNotification, Reading: r}}},
+	r := &api.Reading{Robot: "r0", Interface: "laser", JSON: bytes.Repeat([]byte("x"), 5000)}
+	sent := []api.Message{
+		&api.NotifyMessage{Reading: r, Hits: []api.KeyHit{{Seq: 1}, {Seq: 2}}},
+		&api.ReplayMessage{Items: []api.Item{{Kind: api.ItemNotification, Reading: r}, {Kind: api.ItemNotification, Reading: r}}},
 	}
 	data, err := NewEncoder().Append(nil, sent)
 	if err != nil {
@@ -192,7 +192,7 @@ func TestAReadingCrossesOnceAFrame(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if items := got[1].(*overlay.ReplayMessage).Items; items[0].Reading != items[1].Reading || items[0].Reading != got[0].(*overlay.NotifyMessage).Reading {
+	if items := got[1].(*api.ReplayMessage).Items; items[0].Reading != items[1].Reading || items[0].Reading != got[0].(*api.NotifyMessage).Reading {
 		t.Error("the same reading arrived as several")
 	}
 }
@@ -205,11 +205,11 @@ func TestSharedReadings(t *testing.T) {
 		e, d := NewEncoder(), NewDecoder()
 		for range 2 {
 			g.readings = g.readings[:0]
-			var sent []overlay.Message
+			var sent []api.Message
 			for range rapid.IntRange(1, 5).Draw(t, "messages") {
 				sent = append(sent, g.message())
 			}
-			var shared []*overlay.Reading
+			var shared []*api.Reading
 			var beside [][]byte
 			for _, r := range g.readings {
 				if rapid.Bool().Draw(t, "shared") && !slices.Contains(shared, r) {
@@ -233,7 +233,7 @@ func TestSharedReadings(t *testing.T) {
 	r := notify(1, 5).Reading
 	e := NewEncoder()
 	beside := e.AppendReading(nil, r)
-	data, err := e.Append(nil, []overlay.Message{&overlay.NotifyMessage{Reading: r}}, r)
+	data, err := e.Append(nil, []api.Message{&api.NotifyMessage{Reading: r}}, r)
 	if err != nil || bytes.Contains(data, r.JSON) {
 		t.Errorf("%v, % x", err, data)
 	}
@@ -294,14 +294,14 @@ func TestNumbersAreUsedAgain(t *testing.T) {
 }
 
 func TestWrongFrames(t *testing.T) {
-	good := func(all ...overlay.Message) []byte {
+	good := func(all ...api.Message) []byte {
 		data, err := NewEncoder().Append(nil, all)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return data
 	}
-	head := good(&overlay.HeadMessage{Key: overlay.Key{Client: "c", Session: overlay.Session{Edge: "e"}, Source: "s"}, Last: 1})
+	head := good(&api.HeadMessage{Key: api.Key{Client: "c", Session: api.Session{Edge: "e"}, Source: "s"}, Last: 1})
 	for _, tt := range []struct {
 		name string
 		data []byte
@@ -322,11 +322,11 @@ func TestWrongFrames(t *testing.T) {
 		{"a key's number far off", []byte{0x81, 0x82, 0x02, 0x82, tagKey, 0x85, 0x05, 0x60, tagEpoch, 0x84, 0, 0, 0x60, 0, 0x60, 0, 0x01}, "a key gets the number 5; expected up to 0"},
 		{"an unknown epoch", []byte{0x81, 0x82, 0x02, 0x82, tagKey, 0x85, 0, 0x60, 0x07, 0x60, 0, 0x01}, "epoch number 7 was not defined"},
 		{"an epoch's number far off", []byte{0x81, 0x82, 0x02, 0x82, tagKey, 0x85, 0, 0x60, tagEpoch, 0x84, 3, 0, 0x60, 0, 0x60, 0, 0x01}, "an epoch gets the number 3; expected up to 0"},
-		{"no reading", good(&overlay.NotifyMessage{}), "a notification without a reading"},
+		{"no reading", good(&api.NotifyMessage{}), "a notification without a reading"},
 		{"no subscription", noSubscription(good), "a Subscription is missing"},
-		{"an item of no kind", good(&overlay.ReplayMessage{Items: []overlay.Item{{}}}), "an item of kind 0"},
-		{"an item backwards", good(&overlay.ReplayMessage{Items: []overlay.Item{{Kind: overlay.ItemGap, From: 2, To: 1}}}), "an item from 2 to 1"},
-		{"an item without reading", good(&overlay.ReplayMessage{Items: []overlay.Item{{Kind: overlay.ItemNotification}}}), "a notification without a reading"},
+		{"an item of no kind", good(&api.ReplayMessage{Items: []api.Item{{}}}), "an item of kind 0"},
+		{"an item backwards", good(&api.ReplayMessage{Items: []api.Item{{Kind: api.ItemGap, From: 2, To: 1}}}), "an item from 2 to 1"},
+		{"an item without reading", good(&api.ReplayMessage{Items: []api.Item{{Kind: api.ItemNotification}}}), "a notification without a reading"},
 		{"not UTF-8", bytes.Replace(head, []byte("ac"), []byte("a\xff"), 1), "not UTF-8"},
 	} {
 		_, err := NewDecoder().Decode(tt.data)
@@ -337,15 +337,15 @@ func TestWrongFrames(t *testing.T) {
 }
 
 // noSubscription is a set with a member that has none.
-func noSubscription(frame func(...overlay.Message) []byte) []byte {
-	set := &overlay.SetChange{}
+func noSubscription(frame func(...api.Message) []byte) []byte {
+	set := &api.SetChange{}
 	put := reflect.ValueOf(set).Elem().FieldByName("Put")
 	put.Set(reflect.MakeSlice(put.Type(), 1, 1))
-	return frame(&overlay.SubscribeMessage{Set: set})
+	return frame(&api.SubscribeMessage{Set: set})
 }
 
 func TestWhatHasNoFormat(t *testing.T) {
-	for _, all := range [][]overlay.Message{{nil}, {(*overlay.HeadMessage)(nil)}, {&overlay.RoutedMessage{}}} {
+	for _, all := range [][]api.Message{{nil}, {(*api.HeadMessage)(nil)}, {&api.RoutedMessage{}}} {
 		if _, err := NewEncoder().Append(nil, all); err == nil {
 			t.Errorf("%v was written", all)
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // FuzzDecode takes two frames of one session from the network: nothing
@@ -18,16 +18,16 @@ func FuzzDecode(f *testing.F) {
 	f.Add([]byte("\x81\x82\x18\xc8\x81\xc6\x82\x00\x61a"), []byte("\x81\x82\x02\x83\xf7\x01\xca\x81\x00"))
 	short := notify(2, 5)
 	short.Reading.JSON = []byte("{}")
-	for _, all := range [][]overlay.Message{{short}, move(2)} {
+	for _, all := range [][]api.Message{{short}, move(2)} {
 		e := NewEncoder()
 		first, _ := e.Append(nil, all)
 		second, _ := e.Append(nil, all)
 		f.Add(first, second)
 	}
 	for seed := range 10 {
-		all := rapid.Custom(func(t *rapid.T) []overlay.Message {
+		all := rapid.Custom(func(t *rapid.T) []api.Message {
 			g := newGenerator(t)
-			return []overlay.Message{g.message(), g.message(), g.message()}
+			return []api.Message{g.message(), g.message(), g.message()}
 		}).Example(seed)
 		e := NewEncoder()
 		first, _ := e.Append(nil, all)
@@ -77,7 +77,7 @@ func FuzzSharedReading(f *testing.F) {
 	n := notify(1, 5)
 	e := NewEncoder()
 	beside := e.AppendReading(nil, n.Reading)
-	data, _ := e.Append(nil, []overlay.Message{n}, n.Reading)
+	data, _ := e.Append(nil, []api.Message{n}, n.Reading)
 	f.Add(data, beside)
 	f.Add(data, beside[:len(beside)/2])
 	f.Fuzz(func(t *testing.T, data, beside []byte) {

@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 func sameFloat(a, b float64) bool { return math.Float64bits(a) == math.Float64bits(b) }
@@ -16,14 +16,14 @@ func sameFloat(a, b float64) bool { return math.Float64bits(a) == math.Float64bi
 type generator struct {
 	t        *rapid.T
 	texts    []string
-	keys     []overlay.Key
-	readings []*overlay.Reading
+	keys     []api.Key
+	readings []*api.Reading
 }
 
 func newGenerator(t *rapid.T) *generator {
 	g := &generator{t: t, texts: []string{"", "b1", "b2", "r0", "laser", "ä", "x\x00y", string(make([]byte, 256)), string(make([]byte, 257))}}
 	for range 4 {
-		var k overlay.Key
+		var k api.Key
 		g.structure(reflect.ValueOf(&k).Elem())
 		g.keys = append(g.keys, k)
 	}
@@ -32,38 +32,38 @@ func newGenerator(t *rapid.T) *generator {
 
 func (g *generator) pick(n int, what string) int { return rapid.IntRange(0, n-1).Draw(g.t, what) }
 
-func (g *generator) message() overlay.Message {
+func (g *generator) message() api.Message {
 	v := reflect.New(inOrder(messageTypes)[g.pick(len(messageTypes), "type")])
 	g.structure(v.Elem())
-	m := v.Interface().(overlay.Message)
+	m := v.Interface().(api.Message)
 	g.mend(m)
 	return m
 }
 
 // mend puts in what check asks for.
-func (g *generator) mend(m overlay.Message) {
-	reading := func(r **overlay.Reading) {
+func (g *generator) mend(m api.Message) {
+	reading := func(r **api.Reading) {
 		if *r == nil {
-			*r = new(overlay.Reading)
+			*r = new(api.Reading)
 		}
 	}
-	item := func(it *overlay.Item) {
-		it.Kind = overlay.ItemKind(1 + g.pick(3, "kind"))
+	item := func(it *api.Item) {
+		it.Kind = api.ItemKind(1 + g.pick(3, "kind"))
 		it.To = max(it.From, it.To)
-		if it.Kind == overlay.ItemNotification {
+		if it.Kind == api.ItemNotification {
 			it.To = it.From
 			reading(&it.Reading)
 		}
 	}
 	switch m := m.(type) {
-	case *overlay.NotifyMessage:
+	case *api.NotifyMessage:
 		reading(&m.Reading)
-	case *overlay.ReplayMessage:
+	case *api.ReplayMessage:
 		for i := range m.Items {
 			item(&m.Items[i])
 		}
-	case *overlay.RoutedMessage:
-		if s, is := m.Body.(*overlay.Salvaged); is {
+	case *api.RoutedMessage:
+		if s, is := m.Body.(*api.Salvaged); is {
 			item(&s.Item)
 		}
 	}
@@ -79,15 +79,15 @@ func (g *generator) structure(v reflect.Value) {
 
 func (g *generator) value(v reflect.Value) {
 	switch v.Type() {
-	case reflect.TypeFor[overlay.Key]():
+	case reflect.TypeFor[api.Key]():
 		v.Set(reflect.ValueOf(g.keys[g.pick(len(g.keys), "key")]))
 		return
-	case reflect.TypeFor[overlay.RegistryMessage]():
+	case reflect.TypeFor[api.RegistryMessage]():
 		body := reflect.New(inOrder(registryTypes)[g.pick(len(registryTypes), "body")])
 		g.structure(body.Elem())
 		v.Set(body)
 		return
-	case reflect.TypeFor[*overlay.Reading]():
+	case reflect.TypeFor[*api.Reading]():
 		if n := g.pick(len(g.readings)+1, "reading"); n < len(g.readings) {
 			v.Set(reflect.ValueOf(g.readings[n])) // once more
 			return
@@ -124,7 +124,7 @@ func (g *generator) value(v reflect.Value) {
 			v.Set(reflect.ValueOf(m))
 		}
 	case reflect.Pointer:
-		if v.Type() != reflect.TypeFor[*overlay.Subscription]() && g.pick(3, "pointer") == 0 {
+		if v.Type() != reflect.TypeFor[*api.Subscription]() && g.pick(3, "pointer") == 0 {
 			return
 		}
 		v.Set(reflect.New(v.Type().Elem()))
@@ -133,7 +133,7 @@ func (g *generator) value(v reflect.Value) {
 		} else {
 			g.value(v.Elem())
 		}
-		if r, ok := v.Interface().(*overlay.Reading); ok {
+		if r, ok := v.Interface().(*api.Reading); ok {
 			g.readings = append(g.readings, r)
 		}
 	case reflect.Struct:

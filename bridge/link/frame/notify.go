@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"unsafe"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/cborhead"
 	"callboard/subscribe/protocol"
 )
@@ -18,8 +18,8 @@ const notifyHead = "\x82\x05"
 
 // oneHit is a notification for one key, as most are.
 type oneHit struct {
-	overlay.NotifyMessage
-	hit [1]overlay.KeyHit
+	api.NotifyMessage
+	hit [1]api.KeyHit
 }
 
 // spareHits is how many of a frame's are allocated together. Nobody keeps them for long.
@@ -27,33 +27,33 @@ const spareHits = 32
 
 // notify reads the next of the messages that are left if it is a notification; else it
 // returns nil.
-func (d *Decoder) notify(left int) *overlay.NotifyMessage {
+func (d *Decoder) notify(left int) *api.NotifyMessage {
 	if d.rest() < len(notifyHead) || string(d.data[d.at:][:len(notifyHead)]) != notifyHead {
 		return nil
 	}
 	d.at += len(notifyHead)
-	d.charge(int(unsafe.Sizeof(overlay.NotifyMessage{})))
+	d.charge(int(unsafe.Sizeof(api.NotifyMessage{})))
 	fields := d.head(cborhead.Array, "NotifyMessage")
-	var reading *overlay.Reading
+	var reading *api.Reading
 	if d.has(&fields) {
 		reading = d.reading()
 	}
-	var m *overlay.NotifyMessage
+	var m *api.NotifyMessage
 	if d.has(&fields) {
 		m = d.withHits(reading, left)
 	} else {
-		m = &overlay.NotifyMessage{Reading: reading}
+		m = &api.NotifyMessage{Reading: reading}
 	}
 	d.skip(fields)
 	return m
 }
 
 // withHits reads a notification's hits and allocates the message with them.
-func (d *Decoder) withHits(reading *overlay.Reading, left int) *overlay.NotifyMessage {
+func (d *Decoder) withHits(reading *api.Reading, left int) *api.NotifyMessage {
 	if d.peek() != cborhead.Array|1 {
-		return &overlay.NotifyMessage{Reading: reading, Hits: list(d, (*Decoder).hit)}
+		return &api.NotifyMessage{Reading: reading, Hits: list(d, (*Decoder).hit)}
 	}
-	d.length(1, int(unsafe.Sizeof(overlay.KeyHit{})))
+	d.length(1, int(unsafe.Sizeof(api.KeyHit{})))
 	if len(d.spare) == 0 {
 		d.spare = make([]oneHit, min(left, spareHits))
 	}
@@ -76,7 +76,7 @@ func list[T any](d *Decoder, item func(*Decoder, *T)) (all []T) {
 	return all
 }
 
-func (d *Decoder) hit(h *overlay.KeyHit) {
+func (d *Decoder) hit(h *api.KeyHit) {
 	left := d.head(cborhead.Array, "KeyHit")
 	if d.has(&left) {
 		d.key(&h.Key)
@@ -117,9 +117,9 @@ func (d *Decoder) matched(m *protocol.Matched) {
 	d.skip(left)
 }
 
-func (d *Decoder) readingFields() *overlay.Reading {
-	d.charge(int(unsafe.Sizeof(overlay.Reading{})))
-	r, left := new(overlay.Reading), d.head(cborhead.Array, "Reading")
+func (d *Decoder) readingFields() *api.Reading {
+	d.charge(int(unsafe.Sizeof(api.Reading{})))
+	r, left := new(api.Reading), d.head(cborhead.Array, "Reading")
 	if d.has(&left) {
 		r.Robot = d.name()
 	}
@@ -139,10 +139,10 @@ func (d *Decoder) readingFields() *overlay.Reading {
 		r.Messages = d.bytes()
 	}
 	if d.has(&left) {
-		r.Arrived = overlay.Instant(d.int(64))
+		r.Arrived = api.Instant(d.int(64))
 	}
 	if d.has(&left) {
-		r.Turn = overlay.Turn(d.uint(math.MaxUint64))
+		r.Turn = api.Turn(d.uint(math.MaxUint64))
 	}
 	if d.has(&left) {
 		r.Roster = d.uint(math.MaxUint64)
@@ -151,7 +151,7 @@ func (d *Decoder) readingFields() *overlay.Reading {
 	return r
 }
 
-func (e *Encoder) notify(m *overlay.NotifyMessage) {
+func (e *Encoder) notify(m *api.NotifyMessage) {
 	e.b = append(append(e.b, notifyHead...), cborhead.Array|2)
 	e.reading(m.Reading)
 	putList(e, m.Hits, (*Encoder).hit)
@@ -169,7 +169,7 @@ func putList[T any](e *Encoder, all []T, item func(*Encoder, *T)) {
 	}
 }
 
-func (e *Encoder) hit(h *overlay.KeyHit) {
+func (e *Encoder) hit(h *api.KeyHit) {
 	head := len(e.b)
 	e.b = append(e.b, cborhead.Array|5)
 	e.key(&h.Key)
@@ -198,7 +198,7 @@ func (e *Encoder) matched(m *protocol.Matched) {
 	}
 }
 
-func (e *Encoder) readingFields(r *overlay.Reading) {
+func (e *Encoder) readingFields(r *api.Reading) {
 	e.b = append(e.b, cborhead.Array|9)
 	e.name(r.Robot)
 	e.name(r.Interface)

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/cborhead"
 )
 
@@ -53,22 +53,22 @@ func namePlan() *plan {
 // newPlans returns plans that use a link session's tables.
 func newPlans() *plans {
 	p := &plans{made: map[reflect.Type]*plan{}, session: true}
-	p.made[reflect.TypeFor[overlay.BrokerID]()] = namePlan()
-	p.made[reflect.TypeFor[overlay.Epoch]()] = &plan{
+	p.made[reflect.TypeFor[api.BrokerID]()] = namePlan()
+	p.made[reflect.TypeFor[api.Epoch]()] = &plan{
 		encode: func(e *Encoder, v reflect.Value) { e.epoch(epochOf(v)) },
 		decode: func(d *Decoder, v reflect.Value) { setEpoch(v, d.epoch()) },
 		least:  1, shape: "epoch",
 	}
-	p.made[reflect.TypeFor[overlay.Session]()] = p.made[reflect.TypeFor[overlay.Epoch]()]
-	p.made[reflect.TypeFor[overlay.Key]()] = special((*Encoder).key, (*Decoder).key, "key")
-	p.made[reflect.TypeFor[[]overlay.BrokerID]()] = special((*Encoder).path, (*Decoder).path, "path")
-	inner := p.structure(reflect.TypeFor[overlay.Reading]())
-	p.made[reflect.TypeFor[*overlay.Reading]()] = &plan{
-		encode: func(e *Encoder, v reflect.Value) { e.reading(v.Interface().(*overlay.Reading)) },
+	p.made[reflect.TypeFor[api.Session]()] = p.made[reflect.TypeFor[api.Epoch]()]
+	p.made[reflect.TypeFor[api.Key]()] = special((*Encoder).key, (*Decoder).key, "key")
+	p.made[reflect.TypeFor[[]api.BrokerID]()] = special((*Encoder).path, (*Decoder).path, "path")
+	inner := p.structure(reflect.TypeFor[api.Reading]())
+	p.made[reflect.TypeFor[*api.Reading]()] = &plan{
+		encode: func(e *Encoder, v reflect.Value) { e.reading(v.Interface().(*api.Reading)) },
 		decode: func(d *Decoder, v reflect.Value) { v.Set(reflect.ValueOf(d.reading())) },
 		least:  1, shape: "reading", parts: inner.parts,
 	}
-	p.made[reflect.TypeFor[overlay.RegistryMessage]()] = p.union("registry", registryTypes)
+	p.made[reflect.TypeFor[api.RegistryMessage]()] = p.union("registry", registryTypes)
 	return p
 }
 
@@ -175,7 +175,7 @@ func (p *plans) slice(t reflect.Type) *plan {
 // pointer is the plan of what may be missing; subscriptions never are.
 func (p *plans) pointer(t reflect.Type) *plan {
 	inner := p.of(t.Elem())
-	required := t == reflect.TypeFor[*overlay.Subscription]()
+	required := t == reflect.TypeFor[*api.Subscription]()
 	return &plan{
 		encode: func(e *Encoder, v reflect.Value) {
 			if v.IsNil() {
@@ -260,19 +260,19 @@ func (p *plans) union(name string, types Types) *plan {
 	}
 }
 
-// An overlay.Session is named by an epoch, and written as one.
-func epochOf(v reflect.Value) overlay.Epoch {
-	if epoch, ok := v.Addr().Interface().(*overlay.Epoch); ok {
+// An api.Session is named by an epoch, and written as one.
+func epochOf(v reflect.Value) api.Epoch {
+	if epoch, ok := v.Addr().Interface().(*api.Epoch); ok {
 		return *epoch
 	}
-	return overlay.Epoch(*v.Addr().Interface().(*overlay.Session))
+	return api.Epoch(*v.Addr().Interface().(*api.Session))
 }
 
-func setEpoch(v reflect.Value, epoch overlay.Epoch) {
+func setEpoch(v reflect.Value, epoch api.Epoch) {
 	switch at := v.Addr().Interface().(type) {
-	case *overlay.Epoch:
+	case *api.Epoch:
 		*at = epoch
-	case *overlay.Session:
-		*at = overlay.Session(epoch)
+	case *api.Session:
+		*at = api.Session(epoch)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"math"
 	"unsafe"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/cborhead"
 	"callboard/subscribe/protocol"
 )
@@ -14,7 +14,7 @@ import (
 // refreshHead begins a refresh that has exactly the fields of this release. Others follow their plan.
 const refreshHead = "\x82\x01\x85"
 
-func (e *Encoder) refresh(m *overlay.RefreshMessage) {
+func (e *Encoder) refresh(m *api.RefreshMessage) {
 	e.b = append(e.b, refreshHead...)
 	e.key(&m.Key)
 	e.epoch(m.Epoch)
@@ -26,13 +26,13 @@ func (e *Encoder) refresh(m *overlay.RefreshMessage) {
 }
 
 // refresh reads the next message if it begins with refreshHead, and returns nil otherwise.
-func (d *Decoder) refresh() *overlay.RefreshMessage {
+func (d *Decoder) refresh() *api.RefreshMessage {
 	if d.rest() < len(refreshHead) || string(d.data[d.at:][:len(refreshHead)]) != refreshHead {
 		return nil
 	}
 	d.at += len(refreshHead) - 1
-	d.charge(int(unsafe.Sizeof(overlay.RefreshMessage{})))
-	m := &overlay.RefreshMessage{}
+	d.charge(int(unsafe.Sizeof(api.RefreshMessage{})))
+	m := &api.RefreshMessage{}
 	left := d.head(cborhead.Array, "RefreshMessage")
 	if d.has(&left) {
 		d.key(&m.Key)

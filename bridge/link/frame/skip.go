@@ -1,7 +1,7 @@
 package frame
 
 import (
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/cborhead"
 )
 
@@ -62,9 +62,9 @@ func (d *Decoder) skipItem() {
 	case tagEpoch:
 		d.epoch()
 	case tagKey:
-		d.key(new(overlay.Key))
+		d.key(new(api.Key))
 	case tagPath:
-		d.path(new([]overlay.BrokerID))
+		d.path(new([]api.BrokerID))
 	case tagReading:
 		d.reading()
 	case cborhead.False, cborhead.True, cborhead.Null, absent:

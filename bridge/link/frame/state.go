@@ -5,7 +5,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/cborhead"
 )
 
@@ -20,25 +20,25 @@ const (
 )
 
 // states are the last link states of a session, by broker. Both ends keep them alike.
-type states map[overlay.BrokerID]overlay.LinkState
+type states map[api.BrokerID]api.LinkState
 
 // keep remembers a message if it is a link state, and there is room for it.
-func (all states) keep(m overlay.Message) {
-	s, is := m.(*overlay.LinkState)
+func (all states) keep(m api.Message) {
+	s, is := m.(*api.LinkState)
 	if !is || s == nil || len(s.Neighbours) == 0 || len(s.Neighbours) > maxNeighbours || len(s.URL) > maxName || tooLong(s.Broker) || slices.ContainsFunc(s.Neighbours, tooLong) {
 		return
 	}
 	if _, known := all[s.Broker]; known || len(all) < maxStates {
-		all[s.Broker] = overlay.LinkState{Number: s.Number, Neighbours: s.Neighbours, URL: s.URL}
+		all[s.Broker] = api.LinkState{Number: s.Number, Neighbours: s.Neighbours, URL: s.URL}
 	}
 }
 
-func tooLong(id overlay.BrokerID) bool { return len(id) > maxName }
+func tooLong(id api.BrokerID) bool { return len(id) > maxName }
 
 // costs writes a message if it is a link state that is like its broker's last but for the costs.
 // It reports whether it has.
-func (e *Encoder) costs(m overlay.Message) bool {
-	s, is := m.(*overlay.LinkState)
+func (e *Encoder) costs(m api.Message) bool {
+	s, is := m.(*api.LinkState)
 	if !is || s == nil {
 		return false
 	}
@@ -49,17 +49,17 @@ func (e *Encoder) costs(m overlay.Message) bool {
 	e.b = append(e.b, cborhead.Array|3)
 	e.name(string(s.Broker))
 	e.b = cborhead.AppendHead(e.b, cborhead.Uint, s.Number-last.Number)
-	putList(e, s.Costs, func(e *Encoder, c *overlay.Cost) { e.b = cborhead.AppendHead(e.b, cborhead.Uint, uint64(*c)) })
+	putList(e, s.Costs, func(e *Encoder, c *api.Cost) { e.b = cborhead.AppendHead(e.b, cborhead.Uint, uint64(*c)) })
 	return true
 }
 
 // costs reads the next message if it is such a link state; else it returns nil.
-func (d *Decoder) costs() *overlay.LinkState {
+func (d *Decoder) costs() *api.LinkState {
 	if d.rest() == 0 || d.peek() != cborhead.Array|3 {
 		return nil
 	}
 	d.at++
-	broker := overlay.BrokerID(d.name())
+	broker := api.BrokerID(d.name())
 	s, known := d.states[broker]
 	if !known {
 		d.fail("link costs of %.200q, which were not defined", broker)
@@ -67,10 +67,10 @@ func (d *Decoder) costs() *overlay.LinkState {
 	d.charge(int(unsafe.Sizeof(s)) + len(s.Neighbours)*int(unsafe.Sizeof(broker)))
 	s.Broker, s.Number = broker, s.Number+d.uint(math.MaxUint64-s.Number)
 	if !d.null() {
-		s.Costs = make([]overlay.Cost, d.length(1, int(unsafe.Sizeof(overlay.Cost(0)))))
+		s.Costs = make([]api.Cost, d.length(1, int(unsafe.Sizeof(api.Cost(0)))))
 	}
 	for i := range s.Costs {
-		s.Costs[i] = overlay.Cost(d.uint(math.MaxUint64))
+		s.Costs[i] = api.Cost(d.uint(math.MaxUint64))
 	}
 	return &s
 }

@@ -7,28 +7,28 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // TestCostsOnly: a link state that is like its broker's last but for the costs is short, and each
 // arrives as it was.
 func TestCostsOnly(t *testing.T) {
-	near, other := []overlay.BrokerID{"b2", "b3"}, []overlay.BrokerID{"b2"}
+	near, other := []api.BrokerID{"b2", "b3"}, []api.BrokerID{"b2"}
 	e, d := NewEncoder(), NewDecoder()
 	for i, tt := range []struct {
-		overlay.LinkState
+		api.LinkState
 		short bool
 	}{
-		{overlay.LinkState{Broker: "b1", Number: 1e15, Neighbours: near, URL: "ws://b1"}, false},
-		{overlay.LinkState{Broker: "b1", Number: 1e15 + 1, Neighbours: near, URL: "ws://b1", Costs: []overlay.Cost{4, 400}}, true},
-		{overlay.LinkState{Broker: "b4", Number: 1e15 + 2, Neighbours: near, URL: "ws://b1"}, false},
-		{overlay.LinkState{Broker: "b1", Number: 1e15 + 3, Neighbours: near, URL: "ws://b1"}, true},
-		{overlay.LinkState{Broker: "b1", Number: 1e15 + 2, Neighbours: near, URL: "ws://b1"}, false},
-		{overlay.LinkState{Broker: "b1", Number: 1e15 + 4, Neighbours: near, URL: "ws://b9"}, false},
-		{overlay.LinkState{Broker: "b1", Number: 1e15 + 5, Neighbours: other, URL: "ws://b9"}, false},
-		{overlay.LinkState{Broker: "b1", Number: 1e15 + 6, Neighbours: other, URL: "ws://b9", Costs: []overlay.Cost{8}}, true},
+		{api.LinkState{Broker: "b1", Number: 1e15, Neighbours: near, URL: "ws://b1"}, false},
+		{api.LinkState{Broker: "b1", Number: 1e15 + 1, Neighbours: near, URL: "ws://b1", Costs: []api.Cost{4, 400}}, true},
+		{api.LinkState{Broker: "b4", Number: 1e15 + 2, Neighbours: near, URL: "ws://b1"}, false},
+		{api.LinkState{Broker: "b1", Number: 1e15 + 3, Neighbours: near, URL: "ws://b1"}, true},
+		{api.LinkState{Broker: "b1", Number: 1e15 + 2, Neighbours: near, URL: "ws://b1"}, false},
+		{api.LinkState{Broker: "b1", Number: 1e15 + 4, Neighbours: near, URL: "ws://b9"}, false},
+		{api.LinkState{Broker: "b1", Number: 1e15 + 5, Neighbours: other, URL: "ws://b9"}, false},
+		{api.LinkState{Broker: "b1", Number: 1e15 + 6, Neighbours: other, URL: "ws://b9", Costs: []api.Cost{8}}, true},
 	} {
-		want := []overlay.Message{&tt.LinkState}
+		want := []api.Message{&tt.LinkState}
 		b, err := e.Append(nil, want)
 		if err != nil || len(b) < 12 != tt.short {
 			t.Errorf("state %d takes %d bytes (%v)", i, len(b), err)
@@ -47,7 +47,7 @@ func TestCostsOnly(t *testing.T) {
 func TestStatesAreBounded(t *testing.T) {
 	all := states{}
 	for i := range 2 * maxStates {
-		all.keep(&overlay.LinkState{Broker: overlay.BrokerID(fmt.Sprint(i)), Neighbours: []overlay.BrokerID{"b1"}})
+		all.keep(&api.LinkState{Broker: api.BrokerID(fmt.Sprint(i)), Neighbours: []api.BrokerID{"b1"}})
 	}
 	if len(all) != maxStates {
 		t.Errorf("%d are kept", len(all))

@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/wiretest"
 	"callboard/subscribe/protocol"
 )
@@ -43,7 +43,7 @@ func fill(v reflect.Value, path string) {
 		v.Set(reflect.New(v.Type().Elem()))
 		fill(v.Elem(), path)
 	case reflect.Interface:
-		v.Set(reflect.ValueOf(&overlay.RegisterAgain{}))
+		v.Set(reflect.ValueOf(&api.RegisterAgain{}))
 	case reflect.Struct:
 		for i := range v.NumField() {
 			f := v.Type().Field(i)
@@ -57,8 +57,8 @@ func fill(v reflect.Value, path string) {
 				fill(v.Field(i), path+"."+tag)
 			}
 		}
-		if item, is := v.Addr().Interface().(*overlay.Item); is {
-			item.Kind, item.To = overlay.ItemNotification, item.From
+		if item, is := v.Addr().Interface().(*api.Item); is {
+			item.Kind, item.To = api.ItemNotification, item.From
 		}
 	}
 }
@@ -69,11 +69,11 @@ func TestWireIsPinned(t *testing.T) {
 	for _, typ := range slices.Concat(inOrder(messageTypes), inOrder(registryTypes)) {
 		v := reflect.New(typ)
 		fill(v.Elem(), "")
-		m, is := v.Interface().(overlay.Message)
+		m, is := v.Interface().(api.Message)
 		if !is {
-			m = &overlay.RoutedMessage{Body: v.Interface().(overlay.RegistryMessage)}
+			m = &api.RoutedMessage{Body: v.Interface().(api.RegistryMessage)}
 		}
-		sent := []overlay.Message{m, m} // the second refers to the first's definitions
+		sent := []api.Message{m, m} // the second refers to the first's definitions
 		data, err := NewEncoder().Append(nil, sent)
 		if err != nil {
 			t.Fatal(err)
@@ -98,50 +98,50 @@ func inOrder(types Types) (all []reflect.Type) {
 type (
 	laterMatched struct {
 		protocol.Matched
-		More overlay.BrokerID `wire:"20"`
+		More api.BrokerID `wire:"20"`
 	}
 	laterHit struct {
 		Names   []laterMatched `wire:"4"`
-		Key     overlay.Key    `wire:"1"`
+		Key     api.Key        `wire:"1"`
 		Renamed uint64         `wire:"2"` // and 3 is retired
-		More    overlay.Epoch  `wire:"20"`
+		More    api.Epoch      `wire:"20"`
 	}
 	laterNotify struct {
-		Reading *overlay.Reading `wire:"1"`
-		Hits    []laterHit       `wire:"2"`
-		More    overlay.Message  `wire:"20"`
+		Reading *api.Reading `wire:"1"`
+		Hits    []laterHit   `wire:"2"`
+		More    api.Message  `wire:"20"`
 	}
 	laterHead struct {
-		overlay.HeadMessage
-		More overlay.Message `wire:"20"`
+		api.HeadMessage
+		More api.Message `wire:"20"`
 	}
 	laterMessage struct {
-		More overlay.Message `wire:"1"`
+		More api.Message `wire:"1"`
 	}
 )
 
 // Skipped data defines names, keys, epochs, paths and readings that known messages then use.
 func TestLaterRelease(t *testing.T) {
 	p := newPlans()
-	p.made[reflect.TypeFor[overlay.Message]()] = messages
+	p.made[reflect.TypeFor[api.Message]()] = messages
 	later := p.union("message", Types{2: reflect.TypeFor[laterHead](), 5: reflect.TypeFor[laterNotify](), 200: reflect.TypeFor[laterMessage]()})
 	rapid.Check(t, func(t *rapid.T) {
 		g, e, d := newGenerator(t), NewEncoder(), NewDecoder()
-		key, r, matched := g.keys[0], &overlay.Reading{Robot: "r0"}, protocol.Matched{ID: "near"}
-		head := overlay.HeadMessage{Key: key, Last: 7}
-		hidden := []overlay.Message{g.message(), g.message(), g.message()}
+		key, r, matched := g.keys[0], &api.Reading{Robot: "r0"}, protocol.Matched{ID: "near"}
+		head := api.HeadMessage{Key: key, Last: 7}
+		hidden := []api.Message{g.message(), g.message(), g.message()}
 		e.b = []byte{0x86}
 		for _, m := range []any{
 			&laterMessage{hidden[0]}, &laterHead{head, hidden[1]},
-			&laterNotify{r, []laterHit{{[]laterMatched{{matched, "b2"}}, key, 9, overlay.Epoch(g.keys[1].Session)}}, hidden[2]},
+			&laterNotify{r, []laterHit{{[]laterMatched{{matched, "b2"}}, key, 9, api.Epoch(g.keys[1].Session)}}, hidden[2]},
 		} {
 			later.encode(e, reflect.ValueOf(&m).Elem())
 		}
 		for _, m := range hidden {
 			messages.encode(e, reflect.ValueOf(&m).Elem())
 		}
-		hits := []overlay.KeyHit{{Key: key, Seq: 9, Names: []protocol.Matched{matched}}}
-		want := append([]overlay.Message{&head, &overlay.NotifyMessage{Reading: r, Hits: hits}}, hidden...)
+		hits := []api.KeyHit{{Key: key, Seq: 9, Names: []protocol.Matched{matched}}}
+		want := append([]api.Message{&head, &api.NotifyMessage{Reading: r, Hits: hits}}, hidden...)
 		got, err := d.Decode(e.b)
 		if diff := cmp.Diff(want, got, exact); diff != "" || d.Skipped() != 1 {
 			t.Fatalf("%v, %d skipped\n%s", err, d.Skipped(), diff)
@@ -151,7 +151,7 @@ func TestLaterRelease(t *testing.T) {
 
 	// The later release reads this one: it skips the retired field, and its new one is zero.
 	e, d := NewEncoder(), NewDecoder()
-	sent := overlay.KeyHit{Key: keys(1)[0], Seq: 3, Edge: "b9", Names: []protocol.Matched{{ID: "b9"}}}
+	sent := api.KeyHit{Key: keys(1)[0], Seq: 3, Edge: "b9", Names: []protocol.Matched{{ID: "b9"}}}
 	e.hit(&sent)
 	var got laterHit
 	d.input, d.budget = input{data: e.b}, memoryBase
@@ -164,7 +164,7 @@ func TestLaterRelease(t *testing.T) {
 func TestUnknownRoutedBody(t *testing.T) {
 	d := NewDecoder()
 	got, err := d.Decode([]byte("\x82\x82\x0b\x84\x61a\x61b\x01" + wiretest.UnknownMessage + "\x82\x02\x82\xf7\x07"))
-	if diff := cmp.Diff([]overlay.Message{&overlay.HeadMessage{Last: 7}}, got); diff != "" || d.Skipped() != 1 {
+	if diff := cmp.Diff([]api.Message{&api.HeadMessage{Last: 7}}, got); diff != "" || d.Skipped() != 1 {
 		t.Errorf("%v, %d skipped\n%s", err, d.Skipped(), diff)
 	}
 }
@@ -174,9 +174,9 @@ func TestLaterSharedReading(t *testing.T) {
 	e, m := NewEncoder(), notify(1, 1)
 	shared := append(e.AppendReading(nil, m.Reading), "\x63new"...)
 	shared[0]++
-	data, _ := e.Append(nil, []overlay.Message{m}, m.Reading)
+	data, _ := e.Append(nil, []api.Message{m}, m.Reading)
 	got, err := NewDecoder().Decode(data, shared)
-	if diff := cmp.Diff([]overlay.Message{m}, got, exact); diff != "" {
+	if diff := cmp.Diff([]api.Message{m}, got, exact); diff != "" {
 		t.Errorf("%v\n%s", err, diff)
 	}
 	newPlans().of(reflect.TypeOf(m.Reading)).walk("", func(_ string, f field) {
@@ -188,9 +188,9 @@ func TestLaterSharedReading(t *testing.T) {
 
 // The hand-written notification encoder must agree with the wire tags.
 func TestNotifyFollowsItsTags(t *testing.T) {
-	var m overlay.Message = new(overlay.NotifyMessage)
+	var m api.Message = new(api.NotifyMessage)
 	fill(reflect.ValueOf(m).Elem(), "")
-	n, fast, tagged := m.(*overlay.NotifyMessage), NewEncoder(), NewEncoder()
+	n, fast, tagged := m.(*api.NotifyMessage), NewEncoder(), NewEncoder()
 	n.Hits[0].Names[0].Blind = true // the fast encoder leaves out false
 	fast.notify(n)
 	fast.readingFields(n.Reading)

@@ -1,6 +1,8 @@
 package sendqueue
 
-import "callboard/bridge/overlay"
+import (
+	"callboard/bridge/overlay/api"
+)
 
 // PosesRobot is the robot of the readings that carry poses and values to another broker's rules.
 const PosesRobot = "*"
@@ -12,7 +14,7 @@ const UrgentMark = ' '
 type laneID struct {
 	kind   laneKind
 	client string
-	broker overlay.BrokerID
+	broker api.BrokerID
 }
 
 type laneKind uint8
@@ -40,62 +42,62 @@ func (id laneID) isUrgent() bool {
 	return false
 }
 
-func isPoses(r *overlay.Reading) bool { return r != nil && r.Robot == PosesRobot }
+func isPoses(r *api.Reading) bool { return r != nil && r.Robot == PosesRobot }
 
-func sequenceLane(k overlay.Key) laneID {
+func sequenceLane(k api.Key) laneID {
 	return laneID{kind: sequence, client: k.Client, broker: k.Source}
 }
 
-func laneOf(message overlay.Message, size int) laneID {
+func laneOf(message api.Message, size int) laneID {
 	switch m := message.(type) {
-	case *overlay.SubscribeMessage:
+	case *api.SubscribeMessage:
 		return sequenceLane(m.Key)
-	case *overlay.RefreshMessage:
+	case *api.RefreshMessage:
 		return sequenceLane(m.Key)
-	case *overlay.HeadMessage:
+	case *api.HeadMessage:
 		return sequenceLane(m.Key)
-	case *overlay.ForkMessage:
+	case *api.ForkMessage:
 		return sequenceLane(m.Key)
-	case *overlay.UnsubscribeMessage:
+	case *api.UnsubscribeMessage:
 		return sequenceLane(m.Key)
-	case *overlay.GoneMessage:
+	case *api.GoneMessage:
 		return sequenceLane(m.Key)
-	case *overlay.FetchMessage:
+	case *api.FetchMessage:
 		return sequenceLane(m.Key)
-	case *overlay.EventMessage:
+	case *api.EventMessage:
 		return sequenceLane(m.Key)
-	case *overlay.BrokenMessage:
+	case *api.BrokenMessage:
 		return sequenceLane(m.Key)
-	case *overlay.BulletinMessage:
+	case *api.BulletinMessage:
 		return laneID{kind: rosters, broker: m.Broker}
-	case *overlay.RoutedMessage:
+	case *api.RoutedMessage:
 		return routedLane(m, size)
 	}
 	return laneID{kind: registry}
 }
 
-func routedLane(routed *overlay.RoutedMessage, size int) laneID {
+func routedLane(routed *api.RoutedMessage, size int) laneID {
 	switch m := routed.Body.(type) {
-	case *overlay.Call:
+	case *api.Call:
 		return callLane(laneID{kind: longCalls, broker: routed.From}, m.Body, size)
-	case *overlay.CallAnswer:
+	case *api.CallAnswer:
 		return callLane(laneID{kind: longAnswers, broker: routed.From}, m.Body, size)
-	case *overlay.Watch:
+	case *api.Watch:
 		return laneID{kind: calls}
-	case *overlay.Robots:
+	case *api.Robots:
 		if m.Version == 0 { // it only shows that the source is reachable
 			return laneID{kind: calls}
 		}
 		return laneID{kind: rosters, broker: routed.From}
-	case *overlay.Salvaged:
+	case *api.Salvaged:
 		return sequenceLane(m.Key)
-	case *overlay.Recalled:
+	case *api.Recalled:
 		return laneID{kind: snapshots, client: m.Asked.Key.Client, broker: routed.From}
-	case *overlay.TaskRequest:
+	case *api.TaskRequest:
 		if m.Robot != "" {
 			return laneID{kind: commands, client: m.Client}
 		}
-	case *overlay.TaskServing:
+	case *api.TaskServing:
 		if !m.Away && !m.Closed { // those must follow the server's answers
 			return laneID{kind: serving}
 		}
@@ -120,35 +122,35 @@ func callLane(long laneID, body []byte, size int) laneID {
 }
 
 // taskClient returns the client that sends or receives a message about a task.
-func taskClient(body overlay.RegistryMessage) (client string, isTask bool) {
+func taskClient(body api.RegistryMessage) (client string, isTask bool) {
 	switch m := body.(type) {
-	case *overlay.TaskRequest:
+	case *api.TaskRequest:
 		return m.Client, true
-	case *overlay.TaskRenew:
+	case *api.TaskRenew:
 		return m.Client, true
-	case *overlay.TaskAccepted:
+	case *api.TaskAccepted:
 		return m.Client, true
-	case *overlay.TaskAnswer:
+	case *api.TaskAnswer:
 		return m.Client, true
-	case *overlay.TaskPoll:
+	case *api.TaskPoll:
 		return m.Client, true
-	case *overlay.TaskPolled:
+	case *api.TaskPolled:
 		return m.Client, true
-	case *overlay.TaskCancel:
+	case *api.TaskCancel:
 		return m.Client, true
-	case *overlay.TaskAck:
+	case *api.TaskAck:
 		return m.Client, true
-	case *overlay.TaskServing:
+	case *api.TaskServing:
 		return m.Client, true
-	case *overlay.TaskGive:
+	case *api.TaskGive:
 		return m.Client, true
-	case *overlay.TaskStop:
+	case *api.TaskStop:
 		return m.Client, true
-	case *overlay.TaskDone:
+	case *api.TaskDone:
 		return m.Client, true
-	case *overlay.TaskTaken:
+	case *api.TaskTaken:
 		return m.Client, true
-	case *overlay.TaskProgress:
+	case *api.TaskProgress:
 		if m.Asker != "" {
 			return m.Asker, true
 		}

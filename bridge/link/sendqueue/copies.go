@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // Brokers repeat what has not been answered within a period. A link that needs longer than
@@ -18,7 +18,7 @@ type number struct {
 
 // waitingNumbers returns which of a replay's numbers wait in the lane, which may be nil.
 // Those before a change of the route do not count, because they may go elsewhere.
-func (l *lane) waitingNumbers(m *overlay.ReplayMessage) map[number]bool {
+func (l *lane) waitingNumbers(m *api.ReplayMessage) map[number]bool {
 	if l == nil || len(m.Items) == 0 {
 		return nil
 	}
@@ -30,23 +30,23 @@ func (l *lane) waitingNumbers(m *overlay.ReplayMessage) map[number]bool {
 			break
 		}
 		isInRange := first <= e.item.To && e.item.To <= last
-		if isInRange && e.item.Kind == overlay.ItemNotification && e.key == m.Key {
+		if isInRange && e.item.Kind == api.ItemNotification && e.key == m.Key {
 			waiting[number{e.item.Incarnation, e.item.To}] = true
 		}
 	}
 	return waiting
 }
 
-func changesRoute(m overlay.Message) bool {
+func changesRoute(m api.Message) bool {
 	switch m.(type) {
-	case nil, *overlay.HeadMessage, *overlay.EventMessage, *overlay.RefreshMessage:
+	case nil, *api.HeadMessage, *api.EventMessage, *api.RefreshMessage:
 		return false
 	}
 	return true
 }
 
 // holdsCopyOf reports whether an earlier copy of a message waits in the lane.
-func (l *lane) holdsCopyOf(m overlay.Message) bool {
+func (l *lane) holdsCopyOf(m api.Message) bool {
 	identity := identityOf(m)
 	if identity == nil {
 		return false
@@ -58,25 +58,25 @@ func (l *lane) holdsCopyOf(m overlay.Message) bool {
 
 // identityOf returns a message without the fields that differ between its copies. It returns
 // nil for one that brokers do not repeat.
-func identityOf(message overlay.Message) *overlay.RoutedMessage {
-	routed, isRouted := message.(*overlay.RoutedMessage)
+func identityOf(message api.Message) *api.RoutedMessage {
+	routed, isRouted := message.(*api.RoutedMessage)
 	if !isRouted {
 		return nil
 	}
-	identity := &overlay.RoutedMessage{From: routed.From, To: routed.To}
+	identity := &api.RoutedMessage{From: routed.From, To: routed.To}
 	switch m := routed.Body.(type) {
-	case *overlay.TaskRequest:
+	case *api.TaskRequest:
 		request := *m
 		request.Left = 0
 		request.Age = 0
 		identity.Body = &request
-	case *overlay.TaskGive:
+	case *api.TaskGive:
 		give := *m
 		give.Left = 0
 		identity.Body = &give
-	case *overlay.Recalled:
-		identity.Body = &overlay.Recalled{Asked: m.Asked, Hash: m.Hash, Incarnation: m.Incarnation}
-	case *overlay.TaskDone, *overlay.TaskAnswer, *overlay.Robots, *overlay.Register:
+	case *api.Recalled:
+		identity.Body = &api.Recalled{Asked: m.Asked, Hash: m.Hash, Incarnation: m.Incarnation}
+	case *api.TaskDone, *api.TaskAnswer, *api.Robots, *api.Register:
 		identity.Body = m
 	default:
 		return nil

@@ -3,7 +3,7 @@ package sendqueue
 import (
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // BarrierMark starts the body of a call, and of its answer, that must follow the advertisements and
@@ -23,9 +23,9 @@ func (q *Queue) barrierEntries() (entries []*entry) {
 	return entries
 }
 
-func changesSubscriptions(m overlay.Message) bool {
+func changesSubscriptions(m api.Message) bool {
 	switch m.(type) {
-	case *overlay.SubscribeMessage, *overlay.BulletinMessage:
+	case *api.SubscribeMessage, *api.BulletinMessage:
 		return true
 	}
 	return false

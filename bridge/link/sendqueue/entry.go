@@ -3,7 +3,7 @@ package sendqueue
 import (
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -18,14 +18,14 @@ const (
 
 // entry is a message, or one key's part of a notification or replay.
 type entry struct {
-	message overlay.Message // nil: it is an item of key
-	key     overlay.Key
-	item    overlay.Item
-	hit     *overlay.KeyHit // the item as it came; nil if it came in a replay
-	shared  *sharedReading  // the item's reading
-	size    int             // estimated bytes on the wire
-	addedAt time.Duration   // of a message
-	follows []*entry        // in other lanes
+	message api.Message // nil: it is an item of key
+	key     api.Key
+	item    api.Item
+	hit     *api.KeyHit    // the item as it came; nil if it came in a replay
+	shared  *sharedReading // the item's reading
+	size    int            // estimated bytes on the wire
+	addedAt time.Duration  // of a message
+	follows []*entry       // in other lanes
 
 	lane     *lane     // nil once it has left
 	slot     *slot     // if a newer reading may replace it
@@ -34,20 +34,20 @@ type entry struct {
 
 // sharedReading is a reading that crosses the link once for all keys that are ready for it.
 type sharedReading struct {
-	*overlay.Reading
+	*api.Reading
 	hits  []*entry
 	users int // entries that hold it in memory
 }
 
-func newHitEntry(hit *overlay.KeyHit, shared *sharedReading) *entry {
-	item := overlay.Item{Kind: overlay.ItemNotification, From: hit.Seq, To: hit.Seq, Names: hit.Names, Incarnation: hit.Incarnation}
+func newHitEntry(hit *api.KeyHit, shared *sharedReading) *entry {
+	item := api.Item{Kind: api.ItemNotification, From: hit.Seq, To: hit.Seq, Names: hit.Names, Incarnation: hit.Incarnation}
 	e := &entry{key: hit.Key, item: item, hit: hit, shared: shared}
 	e.size = headerBytes + valueBytes(hit.Names) + partsFor(hit.Names).bytesOf(shared.Reading)
 	shared.hits = append(shared.hits, e)
 	return e
 }
 
-func newItemEntry(key overlay.Key, item overlay.Item) *entry {
+func newItemEntry(key api.Key, item api.Item) *entry {
 	e := &entry{key: key, item: item, size: headerBytes + valueBytes(item.Names)}
 	if item.Reading != nil {
 		e.shared = &sharedReading{Reading: item.Reading}
@@ -79,7 +79,7 @@ func (p parts) covers(other parts) bool {
 	return (p.hasJSON || !other.hasJSON) && (p.hasMessages || !other.hasMessages)
 }
 
-func (p parts) bytesOf(r *overlay.Reading) (bytes int) {
+func (p parts) bytesOf(r *api.Reading) (bytes int) {
 	if p.hasJSON {
 		bytes += len(r.JSON)
 	}
@@ -91,11 +91,11 @@ func (p parts) bytesOf(r *overlay.Reading) (bytes int) {
 
 // of returns a reading without its other parts. It copies field by field, because the broker
 // keeps changing the private ones.
-func (p parts) of(r *overlay.Reading) *overlay.Reading {
+func (p parts) of(r *api.Reading) *api.Reading {
 	if p.bytesOf(r) == allParts.bytesOf(r) {
 		return r
 	}
-	stripped := &overlay.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, Arrived: r.Arrived, Turn: r.Turn, Roster: r.Roster}
+	stripped := &api.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, Arrived: r.Arrived, Turn: r.Turn, Roster: r.Roster}
 	if p.hasJSON {
 		stripped.JSON = r.JSON
 	}

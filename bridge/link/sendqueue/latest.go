@@ -3,7 +3,7 @@ package sendqueue
 import (
 	"strings"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // A reading for subscriptions that keep only the latest is outdated once a newer one waits.
@@ -13,8 +13,8 @@ import (
 
 // slotID names the readings that replace each other.
 type slotID struct {
-	key           overlay.Key
-	set           overlay.Epoch
+	key           api.Key
+	set           api.Epoch
 	subscriptions string
 	robot         string
 	interf        string
@@ -89,7 +89,7 @@ func (l *lane) replace(e *entry) {
 	e.slot = nil
 	e.hit = nil
 	e.shared = nil
-	e.item = overlay.Item{Kind: overlay.ItemPassed, From: e.item.From, To: e.item.To, Incarnation: e.item.Incarnation, IsReplaced: true}
+	e.item = api.Item{Kind: api.ItemPassed, From: e.item.From, To: e.item.To, Incarnation: e.item.Incarnation, IsReplaced: true}
 	e.size = 0
 	l.usage.add(e)
 }

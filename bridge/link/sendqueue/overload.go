@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // maxCallWait is how long a long call or answer may wait. Whoever asked has given up by then,
@@ -17,15 +17,15 @@ func (l *lane) dropExpired(now time.Duration) {
 }
 
 // dropSnapshots removes a lane's waiting snapshots of a key, which a newer one outdates.
-func (l *lane) dropSnapshots(key overlay.Key) {
+func (l *lane) dropSnapshots(key api.Key) {
 	l.dropWaiting(func(e *entry) bool {
 		return e.size > longBytes && snapshotOf(e.message).Asked.Key == key
 	})
 }
 
 // snapshotOf returns the body of a message in a lane of snapshots.
-func snapshotOf(m overlay.Message) *overlay.Recalled {
-	return m.(*overlay.RoutedMessage).Body.(*overlay.Recalled)
+func snapshotOf(m api.Message) *api.Recalled {
+	return m.(*api.RoutedMessage).Body.(*api.Recalled)
 }
 
 // dropWaiting removes the entries that pass a test, unless they are being sent.
@@ -89,7 +89,7 @@ func (l *lane) dropLaterHalf() bool {
 // lengthThroughLastGone returns the number of entries up to the last GoneMessage, or 0.
 func (l *lane) lengthThroughLastGone() int {
 	for i, e := range slices.Backward(l.entries) {
-		if _, isGone := e.message.(*overlay.GoneMessage); isGone {
+		if _, isGone := e.message.(*api.GoneMessage); isGone {
 			return i + 1
 		}
 	}

@@ -5,7 +5,7 @@ package sendqueue
 import (
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 const (
@@ -17,10 +17,10 @@ const (
 // Config is what a Queue needs to know of the link.
 type Config struct {
 	// Size estimates the bytes of a message other than a notification or replay.
-	Size func(overlay.Message) int
+	Size func(api.Message) int
 	// Encode turns a long message into bytes, which are sent in fragments. If it is nil, long
 	// messages are sent whole.
-	Encode func(overlay.Message) ([]byte, error)
+	Encode func(api.Message) ([]byte, error)
 	// MaxBytes is the memory above which backlogs of notifications are cut. 0 means no limit.
 	MaxBytes int
 }
@@ -28,7 +28,7 @@ type Config struct {
 // Queue holds the messages that wait for one link.
 type Queue struct {
 	config     Config
-	linkStates []overlay.Message
+	linkStates []api.Message
 	lanes      map[laneID]*lane
 	urgent     tier
 	regular    tier
@@ -52,14 +52,14 @@ func (q *Queue) Bytes() int { return q.usage.bytes }
 func (q *Queue) Len() int { return q.usage.entries + len(q.linkStates) }
 
 // Add takes the messages of a frame at a time on any steady clock. It does not change them.
-func (q *Queue) Add(messages []overlay.Message, now time.Duration) {
+func (q *Queue) Add(messages []api.Message, now time.Duration) {
 	for _, message := range messages {
 		switch m := message.(type) {
-		case *overlay.LinkState:
+		case *api.LinkState:
 			q.linkStates = append(q.linkStates, m)
-		case *overlay.NotifyMessage:
+		case *api.NotifyMessage:
 			q.addNotify(m)
-		case *overlay.ReplayMessage:
+		case *api.ReplayMessage:
 			q.addReplay(m)
 		default:
 			q.addMessage(m, now)
@@ -68,7 +68,7 @@ func (q *Queue) Add(messages []overlay.Message, now time.Duration) {
 	q.shed() // only now, since a GoneMessage follows the replay that it protects
 }
 
-func (q *Queue) addNotify(m *overlay.NotifyMessage) {
+func (q *Queue) addNotify(m *api.NotifyMessage) {
 	shared := &sharedReading{Reading: m.Reading}
 	for i := range m.Hits {
 		hit := &m.Hits[i]
@@ -83,22 +83,22 @@ func (q *Queue) addNotify(m *overlay.NotifyMessage) {
 
 // addReplay leaves out the notifications that are still waiting. An edge asks again for
 // all that it lacks whenever its sequence stalls, which would multiply a backlog.
-func (q *Queue) addReplay(m *overlay.ReplayMessage) {
+func (q *Queue) addReplay(m *api.ReplayMessage) {
 	id := sequenceLane(m.Key)
 	waiting := q.lanes[id].waitingNumbers(m)
 	for _, item := range m.Items {
-		isWaiting := item.Kind == overlay.ItemNotification && waiting[number{item.Incarnation, item.To}]
+		isWaiting := item.Kind == api.ItemNotification && waiting[number{item.Incarnation, item.To}]
 		if !isWaiting {
 			q.laneFor(id, isPoses(item.Reading)).push(newItemEntry(m.Key, item))
 		}
 	}
 	if m.Last {
-		end := &overlay.ReplayMessage{Key: m.Key, Last: true, ID: m.ID}
+		end := &api.ReplayMessage{Key: m.Key, Last: true, ID: m.ID}
 		q.laneFor(id, false).push(&entry{message: end, size: headerBytes})
 	}
 }
 
-func (q *Queue) addMessage(m overlay.Message, now time.Duration) {
+func (q *Queue) addMessage(m api.Message, now time.Duration) {
 	size := q.config.Size(m)
 	id := laneOf(m, size)
 	e := &entry{message: m, size: size, addedAt: now}

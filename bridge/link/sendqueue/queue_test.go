@@ -11,52 +11,52 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
-func keyOf(client string) overlay.Key { return overlay.Key{Client: client, Source: "b1"} }
+func keyOf(client string) api.Key { return api.Key{Client: client, Source: "b1"} }
 
-func sizeOf(m overlay.Message) int {
-	if routed, isRouted := m.(*overlay.RoutedMessage); isRouted {
-		if request, isRequest := routed.Body.(*overlay.TaskRequest); isRequest {
+func sizeOf(m api.Message) int {
+	if routed, isRouted := m.(*api.RoutedMessage); isRouted {
+		if request, isRequest := routed.Body.(*api.TaskRequest); isRequest {
 			return headerBytes + len(request.Body)
 		}
 	}
 	return headerBytes
 }
 
-func routed(body overlay.RegistryMessage) overlay.Message {
-	return &overlay.RoutedMessage{From: "b1", To: "b2", Body: body}
+func routed(body api.RegistryMessage) api.Message {
+	return &api.RoutedMessage{From: "b1", To: "b2", Body: body}
 }
 
 // scan returns a notification of 2 kB for some clients. Those named "viewer…" keep the latest.
-func scan(robot string, seq uint64, clients ...string) *overlay.NotifyMessage {
-	m := &overlay.NotifyMessage{Reading: &overlay.Reading{Robot: robot, JSON: make([]byte, 1900)}}
+func scan(robot string, seq uint64, clients ...string) *api.NotifyMessage {
+	m := &api.NotifyMessage{Reading: &api.Reading{Robot: robot, JSON: make([]byte, 1900)}}
 	for _, client := range clients {
 		isLatest := strings.HasPrefix(client, "viewer")
-		m.Hits = append(m.Hits, overlay.KeyHit{Key: keyOf(client), Seq: seq, Names: []protocol.Matched{{ID: "a"}}, IsReplaceable: isLatest})
+		m.Hits = append(m.Hits, api.KeyHit{Key: keyOf(client), Seq: seq, Names: []protocol.Matched{{ID: "a"}}, IsReplaceable: isLatest})
 	}
 	return m
 }
 
-func replay(client string, from, to uint64) *overlay.ReplayMessage {
-	m := &overlay.ReplayMessage{Key: keyOf(client)}
+func replay(client string, from, to uint64) *api.ReplayMessage {
+	m := &api.ReplayMessage{Key: keyOf(client)}
 	for seq := from; seq <= to; seq++ {
-		m.Items = append(m.Items, overlay.Item{Kind: overlay.ItemNotification, From: seq, To: seq, Reading: scan("r0", seq).Reading})
+		m.Items = append(m.Items, api.Item{Kind: api.ItemNotification, From: seq, To: seq, Reading: scan("r0", seq).Reading})
 	}
 	return m
 }
 
-func describe(message overlay.Message) (words []string) {
+func describe(message api.Message) (words []string) {
 	switch m := message.(type) {
-	case *overlay.NotifyMessage:
+	case *api.NotifyMessage:
 		var hits []string
 		for _, hit := range m.Hits {
 			hits = append(hits, fmt.Sprint(hit.Key.Client, "#", hit.Seq))
 		}
 		return []string{strings.Join(hits, "+")}
-	case *overlay.ReplayMessage:
+	case *api.ReplayMessage:
 		for _, item := range m.Items {
 			if item.IsReplaced {
 				words = append(words, fmt.Sprintf("%s skips %d-%d", m.Key.Client, item.From, item.To))
@@ -65,9 +65,9 @@ func describe(message overlay.Message) (words []string) {
 			}
 		}
 		return words
-	case *overlay.HeadMessage:
+	case *api.HeadMessage:
 		return []string{fmt.Sprint(m.Key.Client, " expects ", m.Last)}
-	case *overlay.RoutedMessage:
+	case *api.RoutedMessage:
 		return []string{reflect.TypeOf(m.Body).Elem().Name()}
 	}
 	return []string{reflect.TypeOf(message).Elem().Name()}
@@ -83,42 +83,42 @@ func take(t *testing.T, q *Queue, bytes int) Round {
 }
 
 func TestOrder(t *testing.T) {
-	away := routed(&overlay.Robots{Version: 2, Robots: []overlay.Availability{{Robot: "r0"}}})
-	task := func(left overlay.Duration) overlay.Message {
-		return routed(&overlay.TaskRequest{Client: "a", Key: "k", Left: left, Body: make([]byte, 50_000)})
+	away := routed(&api.Robots{Version: 2, Robots: []api.Availability{{Robot: "r0"}}})
+	task := func(left api.Duration) api.Message {
+		return routed(&api.TaskRequest{Client: "a", Key: "k", Left: left, Body: make([]byte, 50_000)})
 	}
-	twoSessions := func(seq uint64) overlay.Message {
+	twoSessions := func(seq uint64) api.Message {
 		m := scan("r0", seq, "a", "viewer", "viewer")
 		m.Hits[2].Key.Session.Revision = 2
 		return m
 	}
 	for name, c := range map[string]struct {
-		added []overlay.Message
+		added []api.Message
 		want  string
 	}{
-		"clients take turns": {[]overlay.Message{replay("a", 1, 3), replay("b", 1, 2), scan("r0", 1, "c")}, "a#1, b#1, c#1, a#2, b#2, a#3"},
+		"clients take turns": {[]api.Message{replay("a", 1, 3), replay("b", 1, 2), scan("r0", 1, "c")}, "a#1, b#1, c#1, a#2, b#2, a#3"},
 		"calls and poses go first": {
-			[]overlay.Message{replay("a", 1, 2), routed(&overlay.Call{}), scan(PosesRobot, 1, "rules"), scan(PosesRobot, 2, "rules"), &overlay.LinkState{}},
+			[]api.Message{replay("a", 1, 2), routed(&api.Call{}), scan(PosesRobot, 1, "rules"), scan(PosesRobot, 2, "rules"), &api.LinkState{}},
 			"LinkState, Call, rules#1, rules#2, a#1, a#2",
 		},
-		"a reading crosses once": {[]overlay.Message{scan("r0", 1, "a", "b"), scan("r0", 2, "a", "b")}, "a#1+b#1, b#2+a#2"},
+		"a reading crosses once": {[]api.Message{scan("r0", 1, "a", "b"), scan("r0", 2, "a", "b")}, "a#1+b#1, b#2+a#2"},
 		"the latest replaces others": {
-			[]overlay.Message{scan("r0", 1, "viewer"), scan("r0", 2, "viewer"), scan("r0", 3, "viewer")}, "viewer skips 1-2, viewer#3",
+			[]api.Message{scan("r0", 1, "viewer"), scan("r0", 2, "viewer"), scan("r0", 3, "viewer")}, "viewer skips 1-2, viewer#3",
 		},
-		"a replay repeats nothing that waits": {[]overlay.Message{replay("a", 2, 3), replay("a", 1, 4)}, "a#2, a#3, a#1, a#4"},
+		"a replay repeats nothing that waits": {[]api.Message{replay("a", 2, 3), replay("a", 1, 4)}, "a#2, a#3, a#1, a#4"},
 		"unless the route has changed": {
-			[]overlay.Message{replay("a", 1, 1), &overlay.FetchMessage{Key: keyOf("a")}, replay("a", 1, 1)}, "a#1, FetchMessage, a#1",
+			[]api.Message{replay("a", 1, 1), &api.FetchMessage{Key: keyOf("a")}, replay("a", 1, 1)}, "a#1, FetchMessage, a#1",
 		},
-		"a roster announces what it overtakes": {[]overlay.Message{replay("a", 1, 2), away, away}, "a expects 2, Robots, Robots, a#1, a#2"},
-		"two sessions of one client":           {[]overlay.Message{twoSessions(1), twoSessions(2)}, "a#1+viewer#1, viewer#1, a#2+viewer#2, viewer#2"},
+		"a roster announces what it overtakes": {[]api.Message{replay("a", 1, 2), away, away}, "a expects 2, Robots, Robots, a#1, a#2"},
+		"two sessions of one client":           {[]api.Message{twoSessions(1), twoSessions(2)}, "a#1+viewer#1, viewer#1, a#2+viewer#2, viewer#2"},
 		"a barrier follows subscriptions, but no backlog": {
-			[]overlay.Message{
-				routed(&overlay.CallAnswer{Body: []byte{BarrierMark}}), replay("a", 1, 4), replay("b", 1, 2), &overlay.SubscribeMessage{Key: keyOf("b")},
-				routed(&overlay.Call{Body: []byte{BarrierMark}}),
+			[]api.Message{
+				routed(&api.CallAnswer{Body: []byte{BarrierMark}}), replay("a", 1, 4), replay("b", 1, 2), &api.SubscribeMessage{Key: keyOf("b")},
+				routed(&api.Call{Body: []byte{BarrierMark}}),
 			},
 			"CallAnswer, b#1, a#1, b#2, SubscribeMessage, Call, a#2, a#3, a#4",
 		},
-		"a long task waits once": {[]overlay.Message{task(2), task(1)}, "TaskRequest"},
+		"a long task waits once": {[]api.Message{task(2), task(1)}, "TaskRequest"},
 	} {
 		q := New(Config{Size: sizeOf})
 		q.Add(c.added, 0)
@@ -137,9 +137,9 @@ func TestOrder(t *testing.T) {
 func TestPosesStarveNoClient(t *testing.T) {
 	q := New(Config{Size: sizeOf})
 	for seq := range uint64(1000) {
-		q.Add([]overlay.Message{scan(PosesRobot, seq+1, "rules")}, 0)
+		q.Add([]api.Message{scan(PosesRobot, seq+1, "rules")}, 0)
 	}
-	q.Add([]overlay.Message{scan("r0", 1, "a")}, 0)
+	q.Add([]api.Message{scan("r0", 1, "a")}, 0)
 	for range 6 {
 		if slices.Contains(describe(take(t, q, 1).Messages[0]), "a#1") {
 			return
@@ -149,7 +149,7 @@ func TestPosesStarveNoClient(t *testing.T) {
 }
 
 func TestStrippingKeepsTheOtherFields(t *testing.T) {
-	whole := &overlay.Reading{}
+	whole := &api.Reading{}
 	for field, value := range reflect.ValueOf(whole).Elem().Fields() {
 		switch {
 		case !field.IsExported():
@@ -177,13 +177,13 @@ type receiver struct {
 	replaced map[string]bool // the client's last number
 }
 
-func (r *receiver) take(message overlay.Message) {
+func (r *receiver) take(message api.Message) {
 	switch m := message.(type) {
-	case *overlay.NotifyMessage:
+	case *api.NotifyMessage:
 		for _, hit := range m.Hits {
 			r.takeNumbers(hit.Key.Client, hit.Seq, hit.Seq, false)
 		}
-	case *overlay.ReplayMessage:
+	case *api.ReplayMessage:
 		for _, item := range m.Items {
 			r.takeNumbers(m.Key.Client, item.From, item.To, item.IsReplaced)
 		}
@@ -201,8 +201,8 @@ func (r *receiver) takeNumbers(client string, from, to uint64, isReplaced bool) 
 func TestRandomTrafficKeepsEachSequence(t *testing.T) {
 	for seed := range uint64(200) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		var long []overlay.Message // by transfer
-		encode := func(m overlay.Message) ([]byte, error) {
+		var long []api.Message // by transfer
+		encode := func(m api.Message) ([]byte, error) {
 			long = append(long, m)
 			return make([]byte, 5000), nil
 		}
@@ -211,7 +211,7 @@ func TestRandomTrafficKeepsEachSequence(t *testing.T) {
 		given := map[string]uint64{}
 		for step := 0; step < 200 || !q.IsEmpty(); step++ {
 			if step < 200 && random.IntN(3) > 0 {
-				q.Add([]overlay.Message{randomScan(random, given)}, 0)
+				q.Add([]api.Message{randomScan(random, given)}, 0)
 			}
 			if q.IsEmpty() || random.IntN(2) == 0 {
 				continue
@@ -235,7 +235,7 @@ func TestRandomTrafficKeepsEachSequence(t *testing.T) {
 	}
 }
 
-func randomScan(random *rand.Rand, given map[string]uint64) overlay.Message {
+func randomScan(random *rand.Rand, given map[string]uint64) api.Message {
 	clients := []string{"a", "b", "viewer1", "viewer2"}
 	random.Shuffle(len(clients), reflect.Swapper(clients))
 	m := scan(fmt.Sprint("r", random.IntN(3)), 0, clients[random.IntN(len(clients)):]...)
@@ -249,9 +249,9 @@ func randomScan(random *rand.Rand, given map[string]uint64) overlay.Message {
 }
 
 func TestAbandonedAnswersDoNotPileUp(t *testing.T) {
-	q := New(Config{Size: func(overlay.Message) int { return 50_000 }})
+	q := New(Config{Size: func(api.Message) int { return 50_000 }})
 	for second := range time.Duration(100) {
-		q.Add([]overlay.Message{routed(&overlay.CallAnswer{})}, second*time.Second)
+		q.Add([]api.Message{routed(&api.CallAnswer{})}, second*time.Second)
 	}
 	if q.Len() != 31 {
 		t.Errorf("%d answers wait, want those of the last 30 s", q.Len())
@@ -262,11 +262,11 @@ func TestGoneProtectsOnlyTheNotificationsBeforeIt(t *testing.T) {
 	const maxBytes = 300_000
 	for _, flooded := range []string{"ended", "other"} {
 		q := New(Config{Size: sizeOf, MaxBytes: maxBytes})
-		q.Add([]overlay.Message{replay("ended", 1, 100), &overlay.GoneMessage{Key: keyOf("ended")}}, 0)
+		q.Add([]api.Message{replay("ended", 1, 100), &api.GoneMessage{Key: keyOf("ended")}}, 0)
 		for seq := range uint64(500) {
 			m := scan("r0", seq+1, flooded)
 			m.Hits[0].Key.Stamp++
-			q.Add([]overlay.Message{m}, 0)
+			q.Add([]api.Message{m}, 0)
 		}
 		if q.Bytes() > maxBytes {
 			t.Errorf("%s: %d bytes wait, want at most %d", flooded, q.Bytes(), maxBytes)
@@ -288,7 +288,7 @@ func TestGoneProtectsOnlyTheNotificationsBeforeIt(t *testing.T) {
 
 func TestLastReplayOfAKeyIsNotCut(t *testing.T) {
 	q := New(Config{Size: sizeOf, MaxBytes: 100_000})
-	q.Add([]overlay.Message{replay("ended", 1, 100), &overlay.GoneMessage{Key: keyOf("ended")}}, 0)
+	q.Add([]api.Message{replay("ended", 1, 100), &api.GoneMessage{Key: keyOf("ended")}}, 0)
 	if q.Len() != 101 {
 		t.Errorf("%d entries wait, want the whole replay and its end", q.Len())
 	}

@@ -1,17 +1,19 @@
 package sendqueue
 
-import "callboard/bridge/overlay"
+import (
+	"callboard/bridge/overlay/api"
+)
 
 // minFragmentBytes keeps the headers of fragments from outweighing them.
 const minFragmentBytes = 256
 
 // Round is what a link sends in one write: some messages, and then perhaps a fragment.
 type Round struct {
-	Messages []overlay.Message
+	Messages []api.Message
 	Fragment *Fragment
 
 	bytes  int
-	replay *overlay.ReplayMessage // the last that the round has made
+	replay *api.ReplayMessage // the last that the round has made
 }
 
 // Fragment is the next part of a long message. The message counts as sent with its last fragment.
@@ -83,15 +85,15 @@ func (r *Round) gatherSharers(e *entry) (lanes []*lane) {
 }
 
 // messageOf returns the message that carries the first entry of each lane.
-func messageOf(lanes []*lane) overlay.Message {
+func messageOf(lanes []*lane) api.Message {
 	first := lanes[0].entries[0]
 	if first.message != nil {
 		return first.message
 	}
 	if first.hit == nil {
-		return &overlay.ReplayMessage{Key: first.key, Items: []overlay.Item{first.item}}
+		return &api.ReplayMessage{Key: first.key, Items: []api.Item{first.item}}
 	}
-	notify := &overlay.NotifyMessage{Reading: partsFor(first.hit.Names).of(first.shared.Reading)}
+	notify := &api.NotifyMessage{Reading: partsFor(first.hit.Names).of(first.shared.Reading)}
 	for _, l := range lanes {
 		notify.Hits = append(notify.Hits, *l.entries[0].hit)
 	}
@@ -104,7 +106,7 @@ func popFirst(lanes []*lane) {
 	}
 }
 
-func (q *Queue) beginTransfer(m overlay.Message, lanes []*lane) (*transfer, error) {
+func (q *Queue) beginTransfer(m api.Message, lanes []*lane) (*transfer, error) {
 	data, err := q.config.Encode(m)
 	if err != nil {
 		return nil, err
@@ -135,7 +137,7 @@ func (r *Round) addItem(e *entry) {
 	r.bytes += e.size
 	continuesReplay := r.replay != nil && r.Messages[len(r.Messages)-1] == r.replay && r.replay.Key == e.key
 	if !continuesReplay {
-		r.replay = &overlay.ReplayMessage{Key: e.key, Items: []overlay.Item{e.item}}
+		r.replay = &api.ReplayMessage{Key: e.key, Items: []api.Item{e.item}}
 		r.Messages = append(r.Messages, r.replay)
 		return
 	}

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -17,18 +17,18 @@ type belief struct {
 	outdated bool // it has changed since the last hello, which is not welcome yet
 	ahead    bool // numbers have come in that time
 
-	updates  map[string]int               // by subscription; each may repeat a state once
-	repeats  map[[2]string]int            // by subscription and robot
-	void     map[*overlay.Notify][]string // subscriptions that ended while it was in flight
-	outages  map[string]uint64            // by robot: the roster version of its last away
-	replaced map[[2]string]bool           // by subscription and robot: the latest state is of an earlier subscription with that id
-	gaps     bool                         // the client has had one
+	updates  map[string]int           // by subscription; each may repeat a state once
+	repeats  map[[2]string]int        // by subscription and robot
+	void     map[*api.Notify][]string // subscriptions that ended while it was in flight
+	outages  map[string]uint64        // by robot: the roster version of its last away
+	replaced map[[2]string]bool       // by subscription and robot: the latest state is of an earlier subscription with that id
+	gaps     bool                     // the client has had one
 }
 
 func newBelief() belief {
 	return belief{
 		states: map[string]map[string]protocol.BelievedState{}, sources: map[string]string{}, incarnations: map[string]uint64{},
-		outages: map[string]uint64{}, updates: map[string]int{}, repeats: map[[2]string]int{}, void: map[*overlay.Notify][]string{},
+		outages: map[string]uint64{}, updates: map[string]int{}, repeats: map[[2]string]int{}, void: map[*api.Notify][]string{},
 		replaced: map[[2]string]bool{},
 	}
 }
@@ -66,14 +66,14 @@ func (p *client) forgetStates(id string) {
 }
 
 func (p *client) voidFor(m any, id string) {
-	if n, is := m.(*overlay.Notify); is {
+	if n, is := m.(*api.Notify); is {
 		p.belief.void[n] = append(p.belief.void[n], id)
 	}
 }
 
 // believe takes a notification that is new to the client. States must alternate.
 // Replaced lists the ids whose states are of a subscription that a newer one has replaced.
-func (p *client) believe(m *overlay.Notify, replaced ...string) {
+func (p *client) believe(m *api.Notify, replaced ...string) {
 	b, r := &p.belief, m.Reading
 	p.inOrder(m)
 	changed := m.Source == protocol.Corrections || m.Skipped > 0 && p.hasChanges()
@@ -117,7 +117,7 @@ func (p *client) replacedIn(g given) (ids []string) {
 
 // inOrder checks that no correction revives a state from before an outage, and that no event
 // overtakes a reading that takes the same links.
-func (p *client) inOrder(m *overlay.Notify) {
+func (p *client) inOrder(m *api.Notify) {
 	r := m.Reading
 	switch early := r.Roster != 0 && r.Roster < p.belief.outages[r.Robot] && r.Robot != twin && !p.c.cfg.Fleet; {
 	case !early:
@@ -157,7 +157,7 @@ func (p *client) takeIncarnations(all map[string]uint64) {
 
 // dropStates repeats the hello if a duplicate names a state. The old connection delivered that
 // number without it, but the new broker counts it as received.
-func (p *client) dropStates(m *overlay.Notify) {
+func (p *client) dropStates(m *api.Notify) {
 	hasState := slices.ContainsFunc(m.Subscriptions, func(n protocol.Matched) bool { return n.State != nil })
 	if hasState && p.reports && p.next == nil {
 		p.c.marks["hello after a duplicate"]++
@@ -167,7 +167,7 @@ func (p *client) dropStates(m *overlay.Notify) {
 }
 
 // corrected takes a notification of the edge's own.
-func (p *client) corrected(m *overlay.Notify) {
+func (p *client) corrected(m *api.Notify) {
 	if m.Seq <= p.nums[m.Source] {
 		failf("%s: correction #%d has a number that was used before", p.name, m.Seq)
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -35,7 +35,7 @@ func (s *schedule) prime() {
 			continue
 		}
 		s.reading = s.last[i]
-		s.match(i, func(set *testedSet, sub *overlay.Subscription, reading int) (protocol.Matched, bool) {
+		s.match(i, func(set *testedSet, sub *api.Subscription, reading int) (protocol.Matched, bool) {
 			if _, tested := set.states[sub.ID]; tested || sub.Trigger != protocol.TriggerChange {
 				return protocol.Matched{}, false
 			}

@@ -3,13 +3,13 @@ package overlaytest
 import (
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // test tests a reading by a subscription: one to changes is told its state at
 // first and when it changes.
-func (s *testedSet) test(sub *overlay.Subscription, reading int) (named protocol.Matched, matches bool) {
+func (s *testedSet) test(sub *api.Subscription, reading int) (named protocol.Matched, matches bool) {
 	holds := reading%len(sub.Condition) == 0
 	if sub.Trigger != protocol.TriggerChange {
 		return protocol.Matched{ID: sub.ID}, holds
@@ -24,7 +24,7 @@ func (s *testedSet) test(sub *overlay.Subscription, reading int) (named protocol
 
 // ends reports whether a subscription was told last that it is true: that ends
 // with the robot's session.
-func (s *testedSet) ends(sub *overlay.Subscription, _ int) (named protocol.Matched, was bool) {
+func (s *testedSet) ends(sub *api.Subscription, _ int) (named protocol.Matched, was bool) {
 	if !s.states[sub.ID] {
 		return named, false
 	}
@@ -67,7 +67,7 @@ func (p *client) changed() string {
 // source never heard that the one before it with that id has ended.
 func (p *client) countsAsUpdate(source int, id string) bool {
 	a := p.subs[id]
-	isPredecessor := func(sub *overlay.Subscription) bool { return sub.ID == id && !slices.Contains(a.versions, sub) }
+	isPredecessor := func(sub *api.Subscription) bool { return sub.ID == id && !slices.Contains(a.versions, sub) }
 	x := p.c.brokers[source]
 	for _, k := range x.b.Keys() {
 		if at, found := x.set(k.Handle); found && k.Key.Client == p.name {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -143,7 +143,7 @@ func (s *schedule) complete(p *client) string {
 		if !attached {
 			continue
 		}
-		var hash overlay.Hash
+		var hash api.Hash
 		for _, a := range p.subs {
 			h := a.sub.Hash()
 			carry := uint64(0)
@@ -199,7 +199,7 @@ func (s *schedule) finale() {
 		s.up(l)
 	}
 	for _, d := range s.doubles {
-		s.step(d.at, &overlay.Disconnected{Conn: d.conn})
+		s.step(d.at, &api.Disconnected{Conn: d.conn})
 	}
 	for _, p := range s.clients {
 		p.lazy = false
@@ -258,7 +258,7 @@ func (s *schedule) finale() {
 		p.detach()
 	}
 	for range 3 {
-		s.now += overlay.Instant(s.cfg.Inbox.Keep)
+		s.now += api.Instant(s.cfg.Inbox.Keep)
 		for range 3 {
 			s.period()
 			s.settle()
@@ -297,7 +297,7 @@ func (s *schedule) loseEdge() {
 
 // nothingStray looks whether more is left than is in use.
 func (s *schedule) nothingStray() {
-	used := map[overlay.Key][]int{}
+	used := map[api.Key][]int{}
 	for _, p := range s.clients {
 		for _, r := range s.brokers[p.at].b.Routes() { // the client may not have been told of all
 			if r.Key.Client == p.name && r.Key.Session == p.birth() && r.Down == s.brokers[p.at].name {
@@ -313,7 +313,7 @@ func (s *schedule) nothingStray() {
 		far := 0
 		for _, r := range x.b.Routes() {
 			chain := used[r.Key]
-			if owner, _ := overlay.ClientOf(r.Key.Client); owner != otherToken && !slices.Contains(chain, i) {
+			if owner, _ := api.ClientOf(r.Key.Client); owner != otherToken && !slices.Contains(chain, i) {
 				failf("%s has a stray route %s", x.name, describeKey(r.Key))
 			}
 			if r.Down == x.name && r.Key.Source != x.name {
@@ -334,9 +334,9 @@ func (s *schedule) nothingStray() {
 // anyPassable reports whether what is retained are numbers that were passed over
 // towards the client. It cannot acknowledge them: what came over a connection
 // before counts once the connection in use has gone that far.
-func (s *schedule) anyPassable(k overlay.KeyInfo) bool {
+func (s *schedule) anyPassable(k api.KeyInfo) bool {
 	p := s.clients[slices.IndexFunc(s.clients, func(p *client) bool { return p.name == k.Key.Client })]
-	word := overlay.SourceWord(k.Key.Source, k.Key.Stamp)
+	word := api.SourceWord(k.Key.Source, k.Key.Stamp)
 	done := min(p.wire[word], p.nums[word])
 	for seq := done + 1; seq <= k.Last; seq++ {
 		if !s.passable(p, s.truth[k.Key], seq) {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -19,7 +19,7 @@ type client struct {
 	session    string
 	attachment uint64
 	at         int // its edge, the last one
-	conn       overlay.Conn
+	conn       api.Conn
 	connAs     uint64            // its attachment
 	queue      []any             // what the edge has pushed
 	wire       map[string]uint64 // by source, the last number that came over the connection, or was told in its hello
@@ -29,19 +29,19 @@ type client struct {
 	doubtful   bool              // that one was lost, which may have had a welcome: before anything is changed hello is said again
 	again      bool              // and at once, for there were answers
 	subs       map[string]*asked
-	hasEnded   bool                    // it has unsubscribed something, or subscribed at an edge that cannot know
-	moved      bool                    // it has said hello at several edges
-	edges      []int                   // at which it has been
-	nums       map[string]uint64       // by source, the last number that was processed
-	lives      map[string]notified     // by source, the last notification that was processed
-	lazy       bool                    // it acknowledges late
-	silent     bool                    // and this one never by itself
-	told       func(*overlay.Notify)   // is told each that is processed; nil: nobody
-	forgets    bool                    // what is processed is forgotten by the observer, too
-	heard      []string                // warnings and robots' states, for scripts
-	owed       map[overlay.Conn][]owed // answers, in the order in which they were asked for
-	doubted    bool                    // another process with its id has had a set of its own in force
-	anonymous  bool                    // it has no id: each connection is another session
+	hasEnded   bool                // it has unsubscribed something, or subscribed at an edge that cannot know
+	moved      bool                // it has said hello at several edges
+	edges      []int               // at which it has been
+	nums       map[string]uint64   // by source, the last number that was processed
+	lives      map[string]notified // by source, the last notification that was processed
+	lazy       bool                // it acknowledges late
+	silent     bool                // and this one never by itself
+	told       func(*api.Notify)   // is told each that is processed; nil: nobody
+	forgets    bool                // what is processed is forgotten by the observer, too
+	heard      []string            // warnings and robots' states, for scripts
+	owed       map[api.Conn][]owed // answers, in the order in which they were asked for
+	doubted    bool                // another process with its id has had a set of its own in force
+	anonymous  bool                // it has no id: each connection is another session
 	belief     belief
 	reports    bool                    // its hello has that, as in current libraries
 	lists      bool                    // its hello tells which robots it was told are away
@@ -49,8 +49,8 @@ type client struct {
 	processed  states                  // of robots, as it has processed them
 	written    states                  // as they were written to its connections
 	knew       map[*protocol.Robot]int // departures of which all brokers had heard when it was written
-	since      overlay.Instant         // when it last said hello
-	keys       map[string]overlay.Key  // of source words, of this name and session:
+	since      api.Instant             // when it last said hello
+	keys       map[string]api.Key      // of source words, of this name and session:
 	keysOf     [2]string
 	had        map[string]int // robots whose readings it gets, with the departures before the first
 }
@@ -69,7 +69,7 @@ type notified struct {
 
 // attempt is a connection that is to replace the one in use.
 type attempt struct {
-	conn  overlay.Conn
+	conn  api.Conn
 	at    int
 	queue []any
 	wire  map[string]uint64
@@ -78,20 +78,20 @@ type attempt struct {
 
 // asked is a subscription as the client has it.
 type asked struct {
-	sub      *overlay.Subscription
-	versions []*overlay.Subscription // all, since its subscribe
+	sub      *api.Subscription
+	versions []*api.Subscription // all, since its subscribe
 
 	// since is when it began behind a hello that was made without it; zero if
 	// there was none. What the connection in use began has ended with that hello,
 	// and what goes on is what begins behind it. Until then no set is so new.
-	since overlay.Epoch
+	since api.Epoch
 
 	beganOffline bool // so only a hello has named it
 }
 
 // isFor reports whether a notification is for the subscription: one of its
 // versions has matched, in a set that was not older than its begin.
-func (a *asked) isFor(g given, s *overlay.Subscription) bool {
+func (a *asked) isFor(g given, s *api.Subscription) bool {
 	return slices.Contains(a.versions, s) && g.set.Compare(a.since) >= 0
 }
 
@@ -99,9 +99,9 @@ func (a *asked) isFor(g given, s *overlay.Subscription) bool {
 const otherToken = "other"
 
 // observe learns the truth from what a broker stores.
-func (c *cluster) observe(i int, r overlay.Record) {
+func (c *cluster) observe(i int, r api.Record) {
 	keys := c.keyOf[i]
-	of := func(h overlay.Handle) *truth {
+	of := func(h api.Handle) *truth {
 		k, known := keys[h]
 		if !known || k.Source != brokerName(i) {
 			return nil
@@ -114,16 +114,16 @@ func (c *cluster) observe(i int, r overlay.Record) {
 		return t
 	}
 	switch r := r.(type) {
-	case *overlay.ClaimRecord:
+	case *api.ClaimRecord:
 		c.claim(i, r)
-	case *overlay.EntryRecord:
+	case *api.EntryRecord:
 		keys[r.Handle] = r.Key
 		if r.Key.Source == brokerName(i) {
 			if t := c.truth[r.Key]; t != nil && t.over && r.Next == 1 { // a late subscribe begins it once more, for nobody
-				*t, c.epochs[r.Key] = truth{}, overlay.Epoch{}
+				*t, c.epochs[r.Key] = truth{}, api.Epoch{}
 			}
 			// An intruder resumes sessions that it has ended itself, with attachments at random.
-			owner, _ := overlay.ClientOf(r.Key.Client)
+			owner, _ := api.ClientOf(r.Key.Client)
 			last := c.epochs[r.Key]
 			if last.Compare(r.Epoch) > 0 && !c.lost[r.Key.Source] && owner != otherToken {
 				failf("%s: an older set comes back to %s: %s after %s", brokerName(i), describeKey(r.Key), describeEpoch(r.Epoch), describeEpoch(last))
@@ -139,13 +139,13 @@ func (c *cluster) observe(i int, r overlay.Record) {
 			c.epochs[r.Key] = r.Epoch
 		}
 		of(r.Handle)
-	case *overlay.EntryEnded:
+	case *api.EntryEnded:
 		k := keys[r.Handle]
 		goesOn := func(p *client) bool { return p.name == k.Client && (!p.anonymous || p.connected()) }
 		if t := c.truth[k]; t != nil && k.Source == brokerName(i) && !slices.ContainsFunc(c.clients, goesOn) {
 			t.over = true
 		}
-	case *overlay.GivenRecord:
+	case *api.GivenRecord:
 		for _, h := range r.Hits {
 			t := of(h.Handle)
 			if t == nil || h.Seq != t.last+1 {
@@ -160,16 +160,16 @@ func (c *cluster) observe(i int, r overlay.Record) {
 			}
 			t.give(h.Seq, g)
 		}
-	case *overlay.GapRecord:
+	case *api.GapRecord:
 		if t := of(r.Handle); t != nil {
 			t.lose(r.New, r.To)
 			c.marks["retained too much"]++
 		}
-	case *overlay.SubscriptionRecord:
+	case *api.SubscriptionRecord:
 		if a := c.behind[r.Subscription]; a != nil && a.since.Edge == brokerName(i) && a.since.Revision == math.MaxUint64 {
 			a.since.Revision = r.Born
 		}
-	case *overlay.PassedRecord:
+	case *api.PassedRecord:
 		if t := of(r.Handle); t != nil {
 			t.passOver(r.From, r.To)
 		}
@@ -177,29 +177,29 @@ func (c *cluster) observe(i int, r overlay.Record) {
 }
 
 // birth names the client's session; none has the zero one.
-func (p *client) birth() overlay.Session {
-	birth, _ := overlay.ParseSession(p.session)
+func (p *client) birth() api.Session {
+	birth, _ := api.ParseSession(p.session)
 	return birth
 }
 
 // key returns the key of one of the client's sources.
-func (p *client) key(word string) overlay.Key {
+func (p *client) key(word string) api.Key {
 	if of := [2]string{p.name, p.session}; p.keysOf != of {
-		p.keysOf, p.keys = of, map[string]overlay.Key{}
+		p.keysOf, p.keys = of, map[string]api.Key{}
 	}
 	k, known := p.keys[word]
 	if known {
 		return k
 	}
-	source, stamp, err := overlay.ParseSourceWord(word)
+	source, stamp, err := api.ParseSourceWord(word)
 	if err != nil {
 		failf("%s: %v", p.name, err)
 	}
-	session, err := overlay.ParseSession(p.session)
+	session, err := api.ParseSession(p.session)
 	if err != nil {
 		failf("%s: %v", p.name, err)
 	}
-	k = overlay.Key{Client: p.name, Session: session, Source: source, Stamp: stamp}
+	k = api.Key{Client: p.name, Session: session, Source: source, Stamp: stamp}
 	p.keys[word] = k
 	return k
 }
@@ -255,7 +255,7 @@ func (p *client) giveUp() {
 	p.next = nil
 	if p.c.conns[next.conn] == p {
 		delete(p.c.conns, next.conn)
-		p.c.step(next.at, &overlay.Disconnected{Conn: next.conn})
+		p.c.step(next.at, &api.Disconnected{Conn: next.conn})
 	}
 }
 
@@ -278,14 +278,14 @@ func (p *client) replace(welcome any) {
 	p.takeSeen()
 }
 
-func (p *client) newConn() overlay.Conn {
+func (p *client) newConn() api.Conn {
 	p.c.conn++
 	p.c.conns[p.c.conn] = p
 	return p.c.conn
 }
 
 // push takes what a broker sends on a connection.
-func (p *client) push(conn overlay.Conn, m any) {
+func (p *client) push(conn api.Conn, m any) {
 	p.writtenState(conn, m)
 	p.answered(conn, m)
 	for _, o := range p.owed[conn] {
@@ -293,7 +293,7 @@ func (p *client) push(conn overlay.Conn, m any) {
 			p.voidFor(m, o.id)
 		}
 	}
-	if n, is := m.(*overlay.Notify); is && n.Source == protocol.Corrections || isGap(m) {
+	if n, is := m.(*api.Notify); is && n.Source == protocol.Corrections || isGap(m) {
 		p.c.corrects[p] = true
 	}
 	_, state := m.(*protocol.Robot)
@@ -308,7 +308,7 @@ func (p *client) push(conn overlay.Conn, m any) {
 }
 
 // closed: a broker has closed a connection.
-func (p *client) closed(conn overlay.Conn) {
+func (p *client) closed(conn api.Conn) {
 	switch {
 	case p.next != nil && p.next.conn == conn:
 		refused := len(p.next.queue) > 0 && isConflict(p.next.queue[0])
@@ -344,15 +344,15 @@ func (p *client) beginAnew() {
 	for _, id := range sortedKeys(p.subs) {
 		if a := p.subs[id]; p.doubted {
 			again := *a.sub
-			a.sub, a.versions = &again, []*overlay.Subscription{&again}
+			a.sub, a.versions = &again, []*api.Subscription{&again}
 		}
 	}
 	p.doubted, p.belief.outdated, p.belief.ahead = false, false, false
 }
 
-func (p *client) message(conn overlay.Conn, attachment uint64) *overlay.Hello {
-	h := &overlay.Hello{Conn: conn, Attachment: &attachment, Session: p.session, Away: p.awayList(), Belief: p.report()}
-	h.Owner, h.Client = overlay.ClientOf(p.name)
+func (p *client) message(conn api.Conn, attachment uint64) *api.Hello {
+	h := &api.Hello{Conn: conn, Attachment: &attachment, Session: p.session, Away: p.awayList(), Belief: p.report()}
+	h.Owner, h.Client = api.ClientOf(p.name)
 	if p.anonymous {
 		h.Attachment = nil
 	} else if p.lists {
@@ -383,7 +383,7 @@ func (p *client) detach() {
 	delete(p.c.conns, conn)
 	delete(p.owed, conn)
 	p.conn, p.queue = 0, nil
-	p.c.step(p.at, &overlay.Disconnected{Conn: conn})
+	p.c.step(p.at, &api.Disconnected{Conn: conn})
 }
 
 func (p *client) connected() bool { return p.conn != 0 }
@@ -391,12 +391,12 @@ func (p *client) connected() bool { return p.conn != 0 }
 // unstored reports whether the observer, who learns from what is stored, knows
 // nothing of what a source broker gives the client: it has no id, and is
 // attached there.
-func (p *client) unstored(source overlay.BrokerID) bool {
+func (p *client) unstored(source api.BrokerID) bool {
 	return p.anonymous && source == brokerName(p.at)
 }
 
-func (p *client) subscription(id string, every int, keep string) *overlay.Subscription {
-	s := &overlay.Subscription{}
+func (p *client) subscription(id string, every int, keep string) *api.Subscription {
+	s := &api.Subscription{}
 	s.ID, s.Condition, s.Keep = id, strings.Repeat("x", every), keep
 	s.Messages = every%2 == 0
 	return s
@@ -408,15 +408,15 @@ func (p *client) subscribe(id string, every int, keep, trigger string) {
 	p.subscribes(s)
 }
 
-func (p *client) subscribes(s *overlay.Subscription) {
+func (p *client) subscribes(s *api.Subscription) {
 	p.hasEnded = p.hasEnded || slices.ContainsFunc(p.edges, func(y int) bool { return y != p.at })
-	a := &asked{sub: s, versions: []*overlay.Subscription{s}, beganOffline: p.conn == 0 && p.next == nil}
+	a := &asked{sub: s, versions: []*api.Subscription{s}, beganOffline: p.conn == 0 && p.next == nil}
 	if p.next != nil {
-		a.since = overlay.Epoch{Attachment: p.attachment, Edge: brokerName(p.next.at), Revision: math.MaxUint64}
+		a.since = api.Epoch{Attachment: p.attachment, Edge: brokerName(p.next.at), Revision: math.MaxUint64}
 		p.c.behind[s] = a
 	}
 	p.subs[s.ID] = a
-	p.ask(func(c overlay.Conn) overlay.Input { return &overlay.Subscribe{Conn: c, Subscription: s} })
+	p.ask(func(c api.Conn) api.Input { return &api.Subscribe{Conn: c, Subscription: s} })
 }
 
 func (p *client) update(id string, every int) {
@@ -424,7 +424,7 @@ func (p *client) update(id string, every int) {
 	s.Trigger = p.subs[id].sub.Trigger
 	p.belief.updates[id]++
 	p.subs[id].sub, p.subs[id].versions = s, append(p.subs[id].versions, s)
-	p.ask(func(c overlay.Conn) overlay.Input { return &overlay.Update{Conn: c, Subscription: s} })
+	p.ask(func(c api.Conn) api.Input { return &api.Update{Conn: c, Subscription: s} })
 }
 
 func (p *client) unsubscribe(id string) {
@@ -441,11 +441,11 @@ func (p *client) unsubscribe(id string) {
 			p.next.queue = slices.DeleteFunc(p.next.queue, isState)
 		}
 	}
-	p.ask(func(c overlay.Conn) overlay.Input { return &overlay.Unsubscribe{Conn: c, ID: id} })
+	p.ask(func(c api.Conn) api.Input { return &api.Unsubscribe{Conn: c, ID: id} })
 }
 
 // ask asks for a change of the set; behind a hello that was made without it again.
-func (p *client) ask(in func(overlay.Conn) overlay.Input) {
+func (p *client) ask(in func(api.Conn) api.Input) {
 	if p.doubtful && p.conn != 0 && p.next == nil {
 		p.c.marks["changed in doubt"]++
 		p.detach()
@@ -461,13 +461,13 @@ func (p *client) ask(in func(overlay.Conn) overlay.Input) {
 }
 
 // say asks an edge for a change over a connection.
-func (p *client) say(at int, in overlay.Input, conn overlay.Conn) {
+func (p *client) say(at int, in api.Input, conn api.Conn) {
 	switch in := in.(type) {
-	case *overlay.Subscribe:
+	case *api.Subscribe:
 		p.owes(conn, in.Subscription.ID, false)
-	case *overlay.Update:
+	case *api.Update:
 		p.owes(conn, in.Subscription.ID, false)
-	case *overlay.Unsubscribe:
+	case *api.Unsubscribe:
 		p.owes(conn, in.ID, true)
 	}
 	p.c.step(at, in)
@@ -482,20 +482,20 @@ type owed struct {
 
 // ignoresRobots reports whether the client waits for the reply that ends its last subscription.
 // Events before that reply concern robots that it has forgotten.
-func (p *client) ignoresRobots(conn overlay.Conn) bool {
+func (p *client) ignoresRobots(conn api.Conn) bool {
 	return slices.ContainsFunc(p.owed[conn], func(o owed) bool { return o.last })
 }
 
-func (p *client) owes(conn overlay.Conn, id string, end bool) {
+func (p *client) owes(conn api.Conn, id string, end bool) {
 	if p.owed == nil {
-		p.owed = map[overlay.Conn][]owed{}
+		p.owed = map[api.Conn][]owed{}
 	}
 	p.owed[conn] = append(p.owed[conn], owed{id: id, end: end, last: end && len(p.subs) == 0})
 }
 
 // answered takes note of an answer. Those of one id come in the order in which
 // they were asked for.
-func (p *client) answered(conn overlay.Conn, m any) {
+func (p *client) answered(conn api.Conn, m any) {
 	id, end := "", false
 	switch m := m.(type) {
 	case *protocol.Subscribed:
@@ -578,7 +578,7 @@ func (p *client) take(m any) {
 			p.toldState(&p.processed, m)
 		}
 		p.heard = append(p.heard, fmt.Sprintf("%s of %s is %s", m.Name(), p.key(m.Source).Source, m.State))
-	case *overlay.Notify:
+	case *api.Notify:
 		p.notified(m)
 	case *protocol.Gap:
 		p.gap(m)
@@ -592,7 +592,7 @@ func (p *client) take(m any) {
 // overflowed reports whether an inbox at an edge has given anything up.
 func (c *cluster) overflowed() bool {
 	for _, x := range c.brokers {
-		if s := added(x.before, x.b.Stats()); s.Lost[overlay.WhyOverflow]+s.Lost[overlay.WhyExpired] > 0 {
+		if s := added(x.before, x.b.Stats()); s.Lost[api.WhyOverflow]+s.Lost[api.WhyExpired] > 0 {
 			return true
 		}
 	}

@@ -3,11 +3,11 @@ package overlaytest
 import (
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
-func (p *client) notified(m *overlay.Notify) {
+func (p *client) notified(m *api.Notify) {
 	wire, num := p.wire[m.Source], p.nums[m.Source]
 	if m.Seq <= wire {
 		failf("%s: %s #%d comes again, the last one was %d", p.name, m.Source, m.Seq, wire)
@@ -93,7 +93,7 @@ func (p *client) acknowledgeOne(word string) {
 func (p *client) ack(word string) {
 	if num := min(p.wire[word], p.nums[word]); p.conn != 0 && p.next == nil && num > p.acked[word] {
 		p.acked[word] = num
-		p.c.step(p.at, &overlay.Ack{Conn: p.conn, Source: word, Num: num})
+		p.c.step(p.at, &api.Ack{Conn: p.conn, Source: word, Num: num})
 	}
 }
 
@@ -107,7 +107,7 @@ func (p *client) acknowledge() {
 // lifeOf returns the life of its store that a notification is from. Each restart ends the true
 // states with their readings, so several lives can have one reading under one number. Then it is the
 // newest that has given the same names, and all that the client had before.
-func (p *client) lifeOf(t *truth, m *overlay.Notify) (life int, found bool) {
+func (p *client) lifeOf(t *truth, m *api.Notify) (life int, found bool) {
 	reading := numberOf(m.Reading)
 	before := p.lives[m.Source]
 	for life = len(t.past); life >= 0; life-- {
@@ -184,7 +184,7 @@ func (p *client) gap(m *protocol.Gap) {
 // the session time. One that has not begun may be followed by another if somebody
 // named numbers that the source does not know: it takes a new stamp. An intruder does,
 // and the subscribe of a key that has ended, if it comes later than its tombstone stands.
-func (p *client) ended(m *protocol.Gap, k overlay.Key) {
+func (p *client) ended(m *protocol.Gap, k api.Key) {
 	x := p.c.brokers[p.c.index(k.Source)]
 	st := added(x.before, x.b.Stats())
 	unbegun := p.nums[m.Source] == 0 && (len(p.c.intruders) > 0 || p.c.truth[k] == nil && p.c.anyOver(k.Source))

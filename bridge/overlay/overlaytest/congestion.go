@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"callboard/bridge/link/sendqueue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // congestion makes a way send what the queue of a slow link chooses.
@@ -15,7 +15,7 @@ type congestion struct {
 }
 
 func (g *congestion) reset() {
-	g.waiting = sendqueue.New(sendqueue.Config{Size: func(overlay.Message) int { return g.messageBytes }})
+	g.waiting = sendqueue.New(sendqueue.Config{Size: func(api.Message) int { return g.messageBytes }})
 }
 
 // congest makes a way slow, also for the frames that are on it.
@@ -51,19 +51,19 @@ func (w *way) takeRound() frame {
 	return f
 }
 
-func replacesReadings(m overlay.Message) bool {
-	replay, isReplay := m.(*overlay.ReplayMessage)
-	return isReplay && slices.ContainsFunc(replay.Items, func(it overlay.Item) bool { return it.IsReplaced })
+func replacesReadings(m api.Message) bool {
+	replay, isReplay := m.(*api.ReplayMessage)
+	return isReplay && slices.ContainsFunc(replay.Items, func(it api.Item) bool { return it.IsReplaced })
 }
 
 // noteRound notes which readings a congested way has replaced or split.
-func (c *cluster) noteRound(messages []overlay.Message) {
+func (c *cluster) noteRound(messages []api.Message) {
 	if slices.ContainsFunc(messages, replacesReadings) {
 		c.marks["replaced on a link"]++
 	}
 	seen := map[float64]bool{}
 	for _, m := range messages {
-		notify, isNotify := m.(*overlay.NotifyMessage)
+		notify, isNotify := m.(*api.NotifyMessage)
 		if !isNotify {
 			continue
 		}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -39,7 +39,7 @@ func (s *schedule) runCrowded() {
 	maxDelay := hops * (len(heavy) + otherLanes)
 	slot := 0
 	alarmSlots := map[int]int{} // of the alarms that are still to arrive, by reading
-	light.told = func(m *overlay.Notify) {
+	light.told = func(m *api.Notify) {
 		delete(alarmSlots, int(m.Reading.Time))
 		if slot > crowdedSlots/2 && hops > 0 {
 			s.marks["alarms beside a backlog"]++
@@ -75,7 +75,7 @@ func (s *schedule) addHeavyClients() (heavy []*client) {
 		p := newClient(s.cluster, fmt.Sprintf("lab\x00heavy%d", i))
 		p.lists = true
 		p.reports = true
-		p.told = func(m *overlay.Notify) {
+		p.told = func(m *api.Notify) {
 			if p.processed.away[m.Reading.Robot] {
 				failf("%s: %s #%d comes while its robot is away", p.name, m.Source, m.Seq)
 			}

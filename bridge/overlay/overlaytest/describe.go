@@ -5,26 +5,26 @@ import (
 	"reflect"
 	"strings"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // shown writes a client's word: lab:c is a token's.
 func shown(word string) string { return strings.Replace(word, "\x00", ":", 1) }
 
-func describeKey(k overlay.Key) string {
+func describeKey(k api.Key) string {
 	return fmt.Sprintf("%s/%d→%s.%d", shown(k.Client), k.Session.Attachment, k.Source, int64(k.Stamp)%100_000_000_000)
 }
 
-func describeEpoch(e overlay.Epoch) string {
+func describeEpoch(e api.Epoch) string {
 	return fmt.Sprintf("%d@%s.%d", e.Attachment, e.Edge, e.Revision%100_000_000_000)
 }
 
-func describeInput(in overlay.Input) string {
+func describeInput(in api.Input) string {
 	switch in := in.(type) {
-	case *overlay.FrameReceived:
+	case *api.FrameReceived:
 		return fmt.Sprintf("from %s: %s", in.Neighbour, describeAll(in.Messages))
-	case *overlay.Hello:
+	case *api.Hello:
 		var nums, subs []string
 		for _, word := range sortedKeys(in.Num) {
 			nums = append(nums, fmt.Sprintf("%s=%d", word, in.Num[word]))
@@ -41,9 +41,9 @@ func describeInput(in overlay.Input) string {
 			text += fmt.Sprintf(" away %v belief %v", *in.Away, in.Belief)
 		}
 		return text
-	case *overlay.RobotState:
+	case *api.RobotState:
 		return fmt.Sprintf("robot %s is %s", in.Robot, in.State)
-	case *overlay.Matched:
+	case *api.Matched:
 		text := fmt.Sprintf("matched %s", numberOf(in.Reading))
 		for _, h := range in.Hits {
 			text += fmt.Sprintf(" %d by %d", h.Handle, h.Set)
@@ -54,41 +54,41 @@ func describeInput(in overlay.Input) string {
 			}
 		}
 		return text
-	case *overlay.Ack:
+	case *api.Ack:
 		return fmt.Sprintf("ack %s %d", in.Source, in.Num)
-	case *overlay.LinkUp:
+	case *api.LinkUp:
 		return fmt.Sprintf("link up %s", in.Neighbour)
-	case *overlay.LinkCosts:
+	case *api.LinkCosts:
 		var all []string
 		for _, l := range in.Links {
 			all = append(all, fmt.Sprintf("link with %s costs %d", l.Neighbour, l.Cost))
 		}
 		return strings.Join(all, ", ")
-	case *overlay.LinkDown:
+	case *api.LinkDown:
 		return fmt.Sprintf("link down %s", in.Neighbour)
-	case *overlay.Subscribe:
+	case *api.Subscribe:
 		return fmt.Sprintf("subscribe %s %s", in.Subscription.ID, in.Subscription.Condition)
-	case *overlay.Update:
+	case *api.Update:
 		return fmt.Sprintf("update %s %s", in.Subscription.ID, in.Subscription.Condition)
-	case *overlay.Unsubscribe:
+	case *api.Unsubscribe:
 		return fmt.Sprintf("unsubscribe %s", in.ID)
-	case *overlay.Installed:
+	case *api.Installed:
 		return fmt.Sprintf("installed %d %d", in.Handle, in.Set)
-	case *overlay.RequestTask, *overlay.Serve, *overlay.Unserve, *overlay.DoneTask, *overlay.CancelTask, *overlay.AckTask, *overlay.Executed, *overlay.Disconnected:
+	case *api.RequestTask, *api.Serve, *api.Unserve, *api.DoneTask, *api.CancelTask, *api.AckTask, *api.Executed, *api.Disconnected:
 		return fieldsOf(in)
-	case *overlay.Restore:
+	case *api.Restore:
 		return fmt.Sprintf("restore %d records", len(in.Records))
 	}
 	return strings.TrimPrefix(fmt.Sprintf("%T", in), "*api.")
 }
 
-func describeOutput(out overlay.Output) string {
+func describeOutput(out api.Output) string {
 	switch o := out.(type) {
-	case *overlay.Frame:
+	case *api.Frame:
 		return fmt.Sprintf("to %v: %s", o.To, describeAll(o.Messages))
-	case *overlay.Notify:
+	case *api.Notify:
 		return fmt.Sprintf("notify %s #%d skipped %d reading %s %v", o.Source, o.Seq, o.Skipped, numberOf(o.Reading), ids(o.Subscriptions))
-	case *overlay.Send:
+	case *api.Send:
 		switch m := o.Message.(type) {
 		case *protocol.Gap:
 			to := "end, next " + m.Next
@@ -106,7 +106,7 @@ func describeOutput(out overlay.Output) string {
 			return fmt.Sprintf("error %s %s", m.Code, m.Message)
 		}
 		return fmt.Sprintf("%T", o.Message)
-	case *overlay.Install:
+	case *api.Install:
 		return fmt.Sprintf("install %d set %d", o.Handle, o.Set)
 	}
 	return strings.TrimPrefix(fmt.Sprintf("%T", out), "*api.")
@@ -123,7 +123,7 @@ func ids(names []protocol.Matched) (all []string) {
 	return all
 }
 
-func describeAll(messages []overlay.Message) string {
+func describeAll(messages []api.Message) string {
 	var all []string
 	for _, m := range messages {
 		all = append(all, Describe(m))
@@ -133,7 +133,7 @@ func describeAll(messages []overlay.Message) string {
 
 // describeBulletin lists what has changed: "r1" a robot that is new or has changed,
 // "-r1" one that is withdrawn; "r1:up" and "r1:away" what has become of one.
-func describeBulletin(m *overlay.BulletinMessage) string {
+func describeBulletin(m *api.BulletinMessage) string {
 	text := fmt.Sprintf("bulletin of %s ", m.Broker)
 	if m.From > 0 {
 		text += fmt.Sprintf("%d to ", m.From%100_000_000_000)
@@ -171,11 +171,11 @@ func fieldsOf(v any) string {
 }
 
 // Describe writes a message between brokers as a line.
-func Describe(m overlay.Message) string {
+func Describe(m api.Message) string {
 	switch m := m.(type) {
-	case *overlay.QueuesMessage:
+	case *api.QueuesMessage:
 		return fieldsOf(m)
-	case *overlay.SubscribeMessage:
+	case *api.SubscribeMessage:
 		text := fmt.Sprintf("subscribe %s %s num %d path %v", describeKey(m.Key), describeEpoch(m.Epoch), m.Num, m.Path)
 		if m.Set != nil {
 			text += " with set"
@@ -187,31 +187,31 @@ func Describe(m overlay.Message) string {
 			text += fmt.Sprintf(" missing %d…%d", m.Missing.From, m.Missing.To)
 		}
 		return text
-	case *overlay.RefreshMessage:
+	case *api.RefreshMessage:
 		return fmt.Sprintf("refresh %s %s num %d", describeKey(m.Key), describeEpoch(m.Epoch), m.Num)
-	case *overlay.ForkMessage:
+	case *api.ForkMessage:
 		return fmt.Sprintf("fork %s after %d", describeKey(m.Key), m.From.Seq)
-	case *overlay.HeadMessage:
+	case *api.HeadMessage:
 		return fmt.Sprintf("head %s %d", describeKey(m.Key), m.Last)
-	case *overlay.UnsubscribeMessage:
+	case *api.UnsubscribeMessage:
 		return fmt.Sprintf("unsubscribe %s path %v", describeKey(m.Key), m.Path)
-	case *overlay.GoneMessage:
+	case *api.GoneMessage:
 		return fmt.Sprintf("gone %s stamp %d", describeKey(m.Key), int64(m.Stamp)%100_000_000_000)
-	case *overlay.NotifyMessage:
+	case *api.NotifyMessage:
 		var hits []string
 		for _, h := range m.Hits {
 			hits = append(hits, fmt.Sprintf("%s #%d %v", describeKey(h.Key), h.Seq, ids(h.Names)))
 		}
 		return fmt.Sprintf("notify reading %s: %s", numberOf(m.Reading), strings.Join(hits, ", "))
-	case *overlay.FetchMessage:
+	case *api.FetchMessage:
 		return fmt.Sprintf("fetch %s %s num %d", describeKey(m.Key), describeEpoch(m.Epoch), m.Num)
-	case *overlay.ReplayMessage:
+	case *api.ReplayMessage:
 		var items []string
 		for _, it := range m.Items {
 			switch it.Kind {
-			case overlay.ItemNotification:
+			case api.ItemNotification:
 				items = append(items, fmt.Sprintf("#%d", it.From))
-			case overlay.ItemGap:
+			case api.ItemGap:
 				items = append(items, fmt.Sprintf("gap %d…%d", it.From, it.To))
 			default:
 				items = append(items, fmt.Sprintf("passed %d…%d", it.From, it.To))
@@ -222,18 +222,18 @@ func Describe(m overlay.Message) string {
 			text += " last"
 		}
 		return text
-	case *overlay.EventMessage:
+	case *api.EventMessage:
 		return "event " + describeKey(m.Key)
-	case *overlay.BrokenMessage:
+	case *api.BrokenMessage:
 		return "broken " + describeKey(m.Key)
-	case *overlay.LinkState:
+	case *api.LinkState:
 		if len(m.Costs) > 0 {
 			return fmt.Sprintf("state of %s %v, which cost %v", m.Broker, m.Neighbours, m.Costs)
 		}
 		return fmt.Sprintf("state of %s %v", m.Broker, m.Neighbours)
-	case *overlay.BulletinMessage:
+	case *api.BulletinMessage:
 		return describeBulletin(m)
-	case *overlay.KnownMessage:
+	case *api.KnownMessage:
 		text := "knows"
 		if m.All {
 			text += " only"
@@ -242,14 +242,14 @@ func Describe(m overlay.Message) string {
 			text += fmt.Sprintf(" %s.%d", k.Broker, k.Version%100_000_000_000)
 		}
 		return text
-	case *overlay.RoutedMessage:
+	case *api.RoutedMessage:
 		switch body := m.Body.(type) {
-		case *overlay.Watch:
+		case *api.Watch:
 			if body.Of != "" {
 				return fmt.Sprintf("watch to %s of %s", m.To, body.Of)
 			}
 			return fmt.Sprintf("watch to %s from version %d", m.To, body.Version)
-		case *overlay.Robots:
+		case *api.Robots:
 			text := fmt.Sprintf("robots to %s, version %d to %d", m.To, body.From, body.Version)
 			if body.Of != "" {
 				text = fmt.Sprintf("robots of %s to %s, version %d", body.Of, m.To, body.Version)
@@ -258,9 +258,9 @@ func Describe(m overlay.Message) string {
 				text += fmt.Sprintf(" %s up=%v gone=%d", a.Robot, a.Up, a.Gone)
 			}
 			return text
-		case *overlay.Salvaged:
+		case *api.Salvaged:
 			return fmt.Sprintf("salvaged to %s: %s %d…%d", m.To, describeKey(body.Key), body.Item.From, body.Item.To)
-		case *overlay.Told:
+		case *api.Told:
 			return fmt.Sprintf("told to %s of %s under %d: blind=%v named %v", m.To, body.Client, body.Attachment, body.Blind, body.Named)
 		}
 		if name := fmt.Sprintf("%T", m.Body); strings.HasPrefix(name, "*api.Task") {

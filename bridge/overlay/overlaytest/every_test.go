@@ -3,7 +3,7 @@ package overlaytest
 import (
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -188,8 +188,8 @@ func (s *schedule) ownersAreOldest() {
 	if !s.every() {
 		return
 	}
-	var want overlay.BrokerID
-	oldest := overlay.Instant(0)
+	var want api.BrokerID
+	oldest := api.Instant(0)
 	for i := range s.brokers { // by id
 		if since := s.claims[i][twin]; s.twins[i] && (want == "" || since < oldest) {
 			want, oldest = brokerName(i), since

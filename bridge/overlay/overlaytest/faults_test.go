@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 func (s *schedule) fault() {
@@ -91,7 +91,7 @@ func (s *schedule) kill(x int) {
 		s.between[[2]int{y, x}].lose()
 		session := s.brokers[y].sessions[x]
 		delete(s.brokers[y].sessions, x)
-		s.step(y, &overlay.LinkDown{Neighbour: brokerName(x), Session: session})
+		s.step(y, &api.LinkDown{Neighbour: brokerName(x), Session: session})
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"callboard/bridge/link/adhoc"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -16,17 +16,17 @@ import (
 // each other by beacons; links come and go.
 type Field struct {
 	Brokers  int
-	Degree   float64          // brokers in range of one, on average, about
-	Life     overlay.Duration // of a link, on average, about
-	Period   overlay.Duration // the brokers' heartbeat
-	Wants    int              // robots that each program subscribes to
-	Interval overlay.Duration // between two readings of a robot
-	Reading  int              // bytes of one, with what carries it
-	Hop      overlay.Duration // of one sending over a link; a frame takes as many as the link costs
-	Until    uint64           // ends after so many notifications
+	Degree   float64      // brokers in range of one, on average, about
+	Life     api.Duration // of a link, on average, about
+	Period   api.Duration // the brokers' heartbeat
+	Wants    int          // robots that each program subscribes to
+	Interval api.Duration // between two readings of a robot
+	Reading  int          // bytes of one, with what carries it
+	Hop      api.Duration // of one sending over a link; a frame takes as many as the link costs
+	Until    uint64       // ends after so many notifications
 	Seed     uint64
-	Size     func() func([]overlay.Message) int // makes what returns the bytes of a session's frames
-	Stop     func() bool                        // asked now and then whether to end early; nil: no
+	Size     func() func([]api.Message) int // makes what returns the bytes of a session's frames
+	Stop     func() bool                    // asked now and then whether to end early; nil: no
 }
 
 // Wandered is what came of it. Anything lost, doubled or out of order is an error of
@@ -40,8 +40,8 @@ type Wandered struct {
 	Reach         float64 // share of pairs with a path
 	Links         int     // that began
 
-	Live, LiveBest     []overlay.Duration // of readings while a path of links has existed for two periods, and at best
-	Steady, SteadyBest []overlay.Duration // likewise, while the best path has been the same for two periods
+	Live, LiveBest     []api.Duration // of readings while a path of links has existed for two periods, and at best
+	Steady, SteadyBest []api.Duration // likewise, while the best path has been the same for two periods
 
 	Stretch       float64 // cost of routes in use against the best paths, on average
 	SteadyStretch float64 // of those whose best path has been the same for two periods
@@ -66,39 +66,39 @@ type field struct {
 	*cluster
 	Field
 	result  Wandered
-	period  overlay.Instant
+	period  api.Instant
 	side    float64
 	speed   float64 // a second
 	places  [][2]float64
 	goals   [][2]float64
-	near    [][]overlay.Instant // since when two are in range; 0: they are not
+	near    [][]api.Instant // since when two are in range; 0: they are not
 	shares  [][]float64
 	finders []*adhoc.Finder
 	want    [][]bool // links, as each end says
 	events  events
 	busy    map[*way]bool // that have an event
-	sizes   map[*way]func([]overlay.Message) int
+	sizes   map[*way]func([]api.Message) int
 	wanted  [][]int // by source: clients
 	oracle  oracle
 	pubs    map[int]*published
 	ended   bool
 	lives   []float64
-	pairs   [3]float64      // looked at, in range, with a path
-	routes  [4]float64      // sums of stretches and how many, all and steady
-	began   overlay.Instant // when all knew each other
+	pairs   [3]float64  // looked at, in range, with a path
+	routes  [4]float64  // sums of stretches and how many, all and steady
+	began   api.Instant // when all knew each other
 }
 
 // published is a reading on its way.
 type published struct {
-	at     overlay.Instant
+	at     api.Instant
 	left   int
-	best   []overlay.Duration // by client, at best
-	path   []bool             // a path of links has existed for two periods
-	steady []bool             // the best path has been the same
+	best   []api.Duration // by client, at best
+	path   []bool         // a path of links has existed for two periods
+	steady []bool         // the best path has been the same
 }
 
 type event struct {
-	at   overlay.Instant
+	at   api.Instant
 	seq  int
 	kind int
 	who  int
@@ -131,7 +131,7 @@ func (e *events) Pop() any {
 	return last
 }
 
-func (e *events) add(at overlay.Instant, kind, who int, w *way) {
+func (e *events) add(at api.Instant, kind, who int, w *way) {
 	e.seq++
 	heap.Push(e, event{at, e.seq, kind, who, w})
 }
@@ -149,17 +149,17 @@ func Wander(w Field) (result Wandered, err error) {
 func newField(w Field) *field {
 	n := w.Brokers
 	f := &field{
-		Field: w, period: overlay.Instant(w.Period), side: math.Sqrt(math.Pi * float64(n) / w.Degree), speed: math.Pi * math.Pi / 8 / (float64(w.Life) / float64(second)),
-		places: make([][2]float64, n), goals: make([][2]float64, n), busy: map[*way]bool{}, sizes: map[*way]func([]overlay.Message) int{},
+		Field: w, period: api.Instant(w.Period), side: math.Sqrt(math.Pi * float64(n) / w.Degree), speed: math.Pi * math.Pi / 8 / (float64(w.Life) / float64(second)),
+		places: make([][2]float64, n), goals: make([][2]float64, n), busy: map[*way]bool{}, sizes: map[*way]func([]api.Message) int{},
 		wanted: make([][]int, n), pubs: map[int]*published{},
 	}
-	f.cluster = newCluster(Seed(w.Seed), n, nil, overlay.Config{Mode: overlay.ModeEvery, Heartbeat: w.Period}, 0, nil)
+	f.cluster = newCluster(Seed(w.Seed), n, nil, api.Config{Mode: api.ModeEvery, Heartbeat: w.Period}, 0, nil)
 	f.forgetful = true
 	f.sent = func(w *way) { f.frameSent(w) }
-	f.cluster.ends = func(i int, l link) overlay.Cost { return f.costOfEnd(i, l.a+l.b-i) }
+	f.cluster.ends = func(i int, l link) api.Cost { return f.costOfEnd(i, l.a+l.b-i) }
 	for i := range n {
 		f.places[i], f.goals[i] = f.anywhere(), f.anywhere()
-		f.near, f.shares, f.want = append(f.near, make([]overlay.Instant, n)), append(f.shares, make([]float64, n)), append(f.want, make([]bool, n))
+		f.near, f.shares, f.want = append(f.near, make([]api.Instant, n)), append(f.shares, make([]float64, n)), append(f.want, make([]bool, n))
 		for j := range i {
 			f.cut[linkOf(i, j)] = true
 			f.addWays(linkOf(i, j))
@@ -173,12 +173,12 @@ func newField(w Field) *field {
 		f.advertise(i)
 		f.events.add(finder.Deadline(), eventBeacon, i, nil)
 		f.events.add(f.now+f.some(f.period), eventTick, i, nil)
-		f.events.add(f.now+f.some(overlay.Instant(w.Interval)), eventRead, i, nil)
+		f.events.add(f.now+f.some(api.Instant(w.Interval)), eventRead, i, nil)
 	}
 	for i := range n {
 		p := newClient(f.cluster, fmt.Sprintf("c%d", i+1))
 		p.forgets = true
-		p.told = func(m *overlay.Notify) { f.arrived(i, m) }
+		p.told = func(m *api.Notify) { f.arrived(i, m) }
 		f.clients = append(f.clients, p)
 		p.attach(i)
 		sub := p.subscription("near", 1, protocol.KeepAll)
@@ -198,8 +198,8 @@ func newField(w Field) *field {
 	return f
 }
 
-func (f *field) some(most overlay.Instant) overlay.Instant {
-	return overlay.Instant(f.choice.Intn(int(most))) + 1
+func (f *field) some(most api.Instant) api.Instant {
+	return api.Instant(f.choice.Intn(int(most))) + 1
 }
 
 func (f *field) anywhere() [2]float64 {
@@ -233,14 +233,14 @@ func (f *field) next() {
 		f.find(e.who)
 		f.events.add(f.finders[e.who].Deadline(), eventBeacon, e.who, nil)
 	case eventTick:
-		f.step(e.who, &overlay.Tick{})
+		f.step(e.who, &api.Tick{})
 		f.attend(e.who)
 		f.events.add(f.now+f.period/4, eventTick, e.who, nil)
 	case eventRead:
 		if !f.ended {
 			f.read(e.who)
 		}
-		f.events.add(f.now+overlay.Instant(f.Interval), eventRead, e.who, nil)
+		f.events.add(f.now+api.Instant(f.Interval), eventRead, e.who, nil)
 	case eventLook:
 		if f.Stop != nil && f.Stop() {
 			failf("it was stopped")
@@ -269,9 +269,9 @@ func (f *field) find(i int) {
 		case *adhoc.Linked:
 			f.link(i, out.Neighbours)
 		case *adhoc.Costs:
-			var in overlay.LinkCosts
+			var in api.LinkCosts
 			for _, n := range out.Neighbours {
-				in.Links = append(in.Links, overlay.LinkCost{Neighbour: n.ID, Session: f.brokers[i].sessions[f.index(n.ID)], Cost: n.Cost})
+				in.Links = append(in.Links, api.LinkCost{Neighbour: n.ID, Session: f.brokers[i].sessions[f.index(n.ID)], Cost: n.Cost})
 			}
 			f.step(i, &in)
 		}
@@ -304,19 +304,19 @@ func (f *field) link(i int, neighbours []adhoc.Neighbour) {
 	}
 }
 
-func (f *field) costOfEnd(i, j int) overlay.Cost {
+func (f *field) costOfEnd(i, j int) api.Cost {
 	for _, n := range f.finders[i].Neighbours() {
 		if n.ID == brokerName(j) {
 			return n.Cost
 		}
 	}
-	return overlay.CostOne
+	return api.CostOne
 }
 
 // takes is how long a frame takes over a link.
-func (f *field) takes(w *way) overlay.Instant {
+func (f *field) takes(w *way) api.Instant {
 	share := max(f.shares[w.from][w.to], worstShare)
-	return overlay.Instant(float64(f.Hop) / share / share)
+	return api.Instant(float64(f.Hop) / share / share)
 }
 
 func (f *field) frameSent(w *way) {
@@ -331,9 +331,9 @@ func (f *field) frameSent(w *way) {
 
 // weigh counts the bytes of the frame that was put last.
 func (f *field) weigh(w *way) {
-	var control []overlay.Message
+	var control []api.Message
 	for _, m := range w.queue[len(w.queue)-1].messages {
-		switch replay, is := m.(*overlay.ReplayMessage); {
+		switch replay, is := m.(*api.ReplayMessage); {
 		case is:
 			f.result.Data += uint64(f.Reading * len(replay.Items))
 		case carriesReadings(m):
@@ -369,7 +369,7 @@ func (f *field) carry(w *way) {
 	}
 }
 
-func (f *field) again(w *way, at overlay.Instant) {
+func (f *field) again(w *way, at api.Instant) {
 	if !f.busy[w] {
 		f.busy[w] = true
 		f.events.add(at, eventFrame, 0, w)
@@ -381,7 +381,7 @@ func (f *field) read(i int) {
 	p := &published{at: f.now, left: len(f.wanted[i])}
 	for _, to := range f.wanted[i] {
 		best := f.oracle.costs[i][to]
-		p.best = append(p.best, overlay.Duration(best*float64(f.Hop)))
+		p.best = append(p.best, api.Duration(best*float64(f.Hop)))
 		p.path = append(p.path, f.oracle.islands[i] == f.oracle.islands[to] && f.now-f.began >= 2*f.period)
 		p.steady = append(p.steady, !math.IsInf(best, 1) && f.now-max(f.oracle.since[i][to], f.began) >= 2*f.period)
 	}
@@ -391,7 +391,7 @@ func (f *field) read(i int) {
 	f.attend(i)
 }
 
-func (f *field) arrived(to int, m *overlay.Notify) {
+func (f *field) arrived(to int, m *api.Notify) {
 	f.result.Notifications++
 	p := f.pubs[int(m.Reading.Time)]
 	if p == nil || f.ended {
@@ -399,8 +399,8 @@ func (f *field) arrived(to int, m *overlay.Notify) {
 	}
 	i := slices.IndexFunc(f.brokers, func(x *broker) bool { return robotName(x.id) == m.Reading.Robot })
 	at := slices.Index(f.wanted[i], to)
-	took := overlay.Duration(f.now - p.at)
-	if f.oracle.parted(i, to, p.at, p.at+overlay.Instant(p.best[at])) { // the oracle would not have brought it either
+	took := api.Duration(f.now - p.at)
+	if f.oracle.parted(i, to, p.at, p.at+api.Instant(p.best[at])) { // the oracle would not have brought it either
 		p.path[at], p.steady[at] = false, false
 	}
 	if p.path[at] {

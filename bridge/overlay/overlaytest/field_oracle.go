@@ -4,29 +4,29 @@ import (
 	"math"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // oracle knows all links at any time.
 type oracle struct {
-	costs   [][]float64                  // of the best paths; Inf: there is none
-	before  [][]int                      // on them
-	since   [][]overlay.Instant          // since when the best path is the same
-	islands []int                        // of links that have existed for two periods
-	parts   map[[2]int][]overlay.Instant // when two came to be on different ones
-	flood   []int                        // how often a reading of each crosses a link if it is flooded
+	costs   [][]float64              // of the best paths; Inf: there is none
+	before  [][]int                  // on them
+	since   [][]api.Instant          // since when the best path is the same
+	islands []int                    // of links that have existed for two periods
+	parts   map[[2]int][]api.Instant // when two came to be on different ones
+	flood   []int                    // how often a reading of each crosses a link if it is flooded
 }
 
 func newOracle(n int) (o oracle) {
 	for range n {
-		o.costs, o.before, o.since = append(o.costs, make([]float64, n)), append(o.before, make([]int, n)), append(o.since, make([]overlay.Instant, n))
+		o.costs, o.before, o.since = append(o.costs, make([]float64, n)), append(o.before, make([]int, n)), append(o.since, make([]api.Instant, n))
 	}
-	o.islands, o.flood, o.parts = make([]int, n), make([]int, n), map[[2]int][]overlay.Instant{}
+	o.islands, o.flood, o.parts = make([]int, n), make([]int, n), map[[2]int][]api.Instant{}
 	return o
 }
 
 // parted reports whether two brokers came to be on different islands within a time.
-func (o *oracle) parted(i, j int, from, to overlay.Instant) bool {
+func (o *oracle) parted(i, j int, from, to api.Instant) bool {
 	all := o.parts[[2]int{max(i, j), min(i, j)}]
 	at, _ := slices.BinarySearch(all, from)
 	return at < len(all) && all[at] <= to

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // TestField: of robots that wander with their brokers nothing is lost, doubled or out of
@@ -14,11 +14,11 @@ func TestField(t *testing.T) {
 		t.Skip("-short")
 	}
 	for _, w := range []Field{
-		{Brokers: 8, Degree: 2, Life: 10 * overlay.Second, Seed: 1},
-		{Brokers: 20, Degree: 4, Life: 30 * overlay.Second, Seed: 2},
-		{Brokers: 20, Degree: 8, Life: 3 * overlay.Second, Seed: 3},
+		{Brokers: 8, Degree: 2, Life: 10 * api.Second, Seed: 1},
+		{Brokers: 20, Degree: 4, Life: 30 * api.Second, Seed: 2},
+		{Brokers: 20, Degree: 8, Life: 3 * api.Second, Seed: 3},
 	} {
-		w.Period, w.Wants, w.Interval, w.Reading, w.Hop, w.Until = overlay.Second, 3, overlay.Second/5, 1167, 5*overlay.Duration(1000), 2000
+		w.Period, w.Wants, w.Interval, w.Reading, w.Hop, w.Until = api.Second, 3, api.Second/5, 1167, 5*api.Duration(1000), 2000
 		r, err := Wander(w)
 		if err != nil {
 			t.Errorf("%+v: %v", w, err)
@@ -41,7 +41,7 @@ func TestFieldIsTimely(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short")
 	}
-	r, err := Wander(Field{Brokers: 20, Degree: 4, Life: 15 * overlay.Second, Period: overlay.Second * 3 / 5, Seed: 1, Wants: 4, Interval: overlay.Second / 10, Hop: 5000, Until: 30_000})
+	r, err := Wander(Field{Brokers: 20, Degree: 4, Life: 15 * api.Second, Period: api.Second * 3 / 5, Seed: 1, Wants: 4, Interval: api.Second / 10, Hop: 5000, Until: 30_000})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestFieldIsTimely(t *testing.T) {
 // TestFieldCrossesOnce: an edge that renews a key for a notification does not part that from
 // the same reading's other keys, which it passes on.
 func TestFieldCrossesOnce(t *testing.T) {
-	w := Field{Brokers: 10, Degree: 4, Life: 2 * overlay.Second, Period: overlay.Second / 5, Seed: 40, Wants: 9, Interval: overlay.Second / 100, Hop: 5000, Until: 30_000}
+	w := Field{Brokers: 10, Degree: 4, Life: 2 * api.Second, Period: api.Second / 5, Seed: 40, Wants: 9, Interval: api.Second / 100, Hop: 5000, Until: 30_000}
 	if _, err := Wander(w); err != nil {
 		t.Error(err)
 	}
@@ -63,7 +63,7 @@ func TestFieldCrossesOnce(t *testing.T) {
 
 // TestFieldStops: it ends when it is told to, whether notifications come or not.
 func TestFieldStops(t *testing.T) {
-	w := Field{Brokers: 4, Degree: 2, Life: overlay.Second, Period: overlay.Second, Wants: 1, Interval: overlay.Second, Hop: 1000, Until: 10, Stop: func() bool { return true }}
+	w := Field{Brokers: 4, Degree: 2, Life: api.Second, Period: api.Second, Wants: 1, Interval: api.Second, Hop: 1000, Until: 10, Stop: func() bool { return true }}
 	if _, err := Wander(w); err == nil {
 		t.Error("it ran to its end")
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/soaktest"
 )
 
@@ -30,7 +30,7 @@ func (f *fleet) backlog(route []int, roams, first bool) {
 	at := f.p.at
 	f.p.detach()
 	var got, want []float64
-	f.p.told = func(m *overlay.Notify) {
+	f.p.told = func(m *api.Notify) {
 		if *m.Subscriptions[0].State {
 			got = append(got, m.Reading.Time)
 		}
@@ -47,7 +47,7 @@ func (f *fleet) backlog(route []int, roams, first bool) {
 		pulse()
 	}
 	for _, to := range route {
-		f.step(f.reader, &overlay.Withdraw{Robot: rover})
+		f.step(f.reader, &api.Withdraw{Robot: rover})
 		f.give(to)
 		f.rest(1)
 		pulse()

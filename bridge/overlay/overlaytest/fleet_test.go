@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/soaktest"
 	"callboard/subscribe/protocol"
 )
@@ -22,14 +22,14 @@ type fleet struct {
 	*schedule
 	p      *client
 	reader int
-	turn   overlay.Turn
+	turn   api.Turn
 	dead   int    // a broker that stands still and is cut off; 0: none
 	holds  bool   // the condition, of the last reading
 	states []bool // that the client was told
 }
 
 func newFleet(choice Choice, log func(string, ...any)) *fleet {
-	n, oc := 4+choice.Intn(2), overlay.Config{Fleet: true, Mode: pick(choice, []overlay.Mode{overlay.ModeOne, overlay.ModeEvery}), Window: pick(choice, []int{2, 1024})}
+	n, oc := 4+choice.Intn(2), api.Config{Fleet: true, Mode: pick(choice, []api.Mode{api.ModeOne, api.ModeEvery}), Window: pick(choice, []int{2, 1024})}
 	var links []link
 	for a := range n {
 		for b := range a {
@@ -39,7 +39,7 @@ func newFleet(choice Choice, log func(string, ...any)) *fleet {
 	f := &fleet{schedule: &schedule{cluster: newCluster(choice, n, links, oc, 0, log), kind: Faults, faults: true}}
 	f.p = newClient(f.cluster, "c1")
 	f.p.lists, f.p.reports, f.clients = true, true, []*client{f.p}
-	f.p.told = func(m *overlay.Notify) { f.states = append(f.states, *m.Subscriptions[0].State) }
+	f.p.told = func(m *api.Notify) { f.states = append(f.states, *m.Subscriptions[0].State) }
 	f.tasksOf = f.refuses
 	f.settle()
 	f.give(1)
@@ -50,12 +50,12 @@ func newFleet(choice Choice, log func(string, ...any)) *fleet {
 }
 
 // refuses has a broker answer that it does not read the robot, as its runtime would.
-func (f *fleet) refuses(x *broker, out overlay.Output) bool {
-	asked, is := out.(*overlay.Asked)
+func (f *fleet) refuses(x *broker, out api.Output) bool {
+	asked, is := out.(*api.Asked)
 	if !is || x.id == f.reader {
 		return false
 	}
-	f.step(x.id, &overlay.Answer{From: asked.From, Call: asked.Call, Code: protocol.NotFound})
+	f.step(x.id, &api.Answer{From: asked.From, Call: asked.Call, Code: protocol.NotFound})
 	return true
 }
 
@@ -65,19 +65,19 @@ func (f *fleet) give(to int) {
 	for _, set := range f.brokers[to].sets {
 		clear(set.states)
 	}
-	f.step(to, &overlay.Advertise{Robot: rover, Devices: []string{"laser:0"}, Turn: f.turn})
-	f.step(to, &overlay.RobotState{Robot: rover, State: protocol.RobotUp, Since: f.now})
+	f.step(to, &api.Advertise{Robot: rover, Devices: []string{"laser:0"}, Turn: f.turn})
+	f.step(to, &api.RobotState{Robot: rover, State: protocol.RobotUp, Since: f.now})
 }
 
 // read has the robot give a reading.
 func (f *fleet) read(holds bool) {
 	f.holds = holds
 	f.reading++
-	m := &overlay.Matched{Reading: &overlay.Reading{Robot: rover, Interface: "laser", Time: float64(f.reading), JSON: []byte(strconv.Itoa(f.reading))}}
+	m := &api.Matched{Reading: &api.Reading{Robot: rover, Interface: "laser", Time: float64(f.reading), JSON: []byte(strconv.Itoa(f.reading))}}
 	for _, set := range f.brokers[f.reader].sets {
 		if was, told := set.states["a"]; !told || was != holds {
 			set.states["a"] = holds
-			m.Hits = append(m.Hits, overlay.Hit{Handle: set.handle, Set: set.set, Names: []protocol.Matched{{ID: "a", State: &holds}}})
+			m.Hits = append(m.Hits, api.Hit{Handle: set.handle, Set: set.set, Names: []protocol.Matched{{ID: "a", State: &holds}}})
 		}
 	}
 	f.step(f.reader, m)
@@ -138,7 +138,7 @@ func (f *fleet) moveRobot() {
 	if killed {
 		f.kill()
 	} else {
-		f.step(f.reader, &overlay.Withdraw{Robot: rover})
+		f.step(f.reader, &api.Withdraw{Robot: rover})
 	}
 	f.give(f.living(0, f.reader))
 	f.read(f.choice.Intn(2) == 0)
@@ -166,7 +166,7 @@ func (f *fleet) moveUnseen() {
 	for _, holds := range want[:3] {
 		f.read(holds)
 	}
-	f.step(f.reader, &overlay.Withdraw{Robot: rover})
+	f.step(f.reader, &api.Withdraw{Robot: rover})
 	f.give(f.living(0, f.reader))
 	f.rest(1)
 	f.p.attach(f.p.at)
@@ -212,7 +212,7 @@ func (f *fleet) run() {
 			failf("the condition is %v; the client was told %v last, and of the robot %q", f.holds, last, f.p.heard)
 		}
 		f.said = nil
-		f.step(0, &overlay.Ask{Call: 1, Robot: rover, Body: []byte("it"), Until: f.now + second})
+		f.step(0, &api.Ask{Call: 1, Robot: rover, Body: []byte("it"), Until: f.now + second})
 		if f.settle(); !slices.Equal(f.said, []string{fmt.Sprintf("b1: call 1: %s reads it", brokerName(f.reader))}) {
 			failf("%s reads the robot, but %q", brokerName(f.reader), f.said)
 		}
@@ -259,11 +259,11 @@ func TestFleetCommand(t *testing.T) {
 	for seed := range uint64(50) {
 		err := holds(func() {
 			f, done, answers := newFleet(Seed(seed), nil), 0, []protocol.Code{}
-			f.tasksOf = func(_ *broker, out overlay.Output) bool {
-				if _, is := out.(*overlay.Execute); is {
+			f.tasksOf = func(_ *broker, out api.Output) bool {
+				if _, is := out.(*api.Execute); is {
 					done++
 				}
-				sent, _ := out.(*overlay.Send)
+				sent, _ := out.(*api.Send)
 				if sent == nil {
 					return false
 				}
@@ -274,7 +274,7 @@ func TestFleetCommand(t *testing.T) {
 				return is
 			}
 			ask := func() {
-				f.step(f.p.at, &overlay.RequestTask{Conn: f.p.conn, ID: "1", Key: "once", Robot: rover, Body: []byte("{}")})
+				f.step(f.p.at, &api.RequestTask{Conn: f.p.conn, ID: "1", Key: "once", Robot: rover, Body: []byte("{}")})
 			}
 			for ask(); done == 0 && f.move(); {
 			}

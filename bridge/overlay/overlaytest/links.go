@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // addWays makes both directions of a link.
@@ -24,7 +24,7 @@ func (c *cluster) up(l link) {
 		c.brokers[e[0]].sessions[e[1]] = c.session
 	}
 	for _, e := range [][2]int{{l.a, l.b}, {l.b, l.a}} {
-		c.step(e[0], &overlay.LinkUp{Neighbour: brokerName(e[1]), Session: c.session, Cost: c.costAt(e[0], l)})
+		c.step(e[0], &api.LinkUp{Neighbour: brokerName(e[1]), Session: c.session, Cost: c.costAt(e[0], l)})
 	}
 }
 
@@ -42,12 +42,12 @@ func (c *cluster) down(l link) {
 	for _, e := range [][2]int{{l.a, l.b}, {l.b, l.a}} {
 		session := c.brokers[e[0]].sessions[e[1]]
 		delete(c.brokers[e[0]].sessions, e[1])
-		c.step(e[0], &overlay.LinkDown{Neighbour: brokerName(e[1]), Session: session})
+		c.step(e[0], &api.LinkDown{Neighbour: brokerName(e[1]), Session: session})
 	}
 }
 
 // send puts a frame onto a link, if the session that it is for is the present one.
-func (c *cluster) send(x *broker, link overlay.Link, messages []overlay.Message) {
+func (c *cluster) send(x *broker, link api.Link, messages []api.Message) {
 	at := slices.IndexFunc(x.out, func(w *way) bool { return c.brokers[w.to].name == link.Neighbour })
 	if at < 0 || x.sessions[x.out[at].to] != link.Session || link.Session == 0 {
 		return
@@ -56,8 +56,8 @@ func (c *cluster) send(x *broker, link overlay.Link, messages []overlay.Message)
 	c.floodsOnce(x.out[at], messages)
 	c.countSnapshots(messages)
 	parts := 0
-	for part := range overlay.Parts(messages, cmp.Or(c.cfg.ReplayBytes, overlay.ReplayBytes)) {
-		for step := range overlay.Steps(part, cmp.Or(c.stepMembers, overlay.StepMembers)) {
+	for part := range api.Parts(messages, cmp.Or(c.cfg.ReplayBytes, api.ReplayBytes)) {
+		for step := range api.Steps(part, cmp.Or(c.stepMembers, api.StepMembers)) {
 			c.frames++
 			x.out[at].put(frame{link.Session, c.now, c.began(), c.frames, step})
 			if c.sent != nil {
@@ -72,11 +72,11 @@ func (c *cluster) send(x *broker, link overlay.Link, messages []overlay.Message)
 }
 
 // countSnapshots counts the hops of questions for a source's states, and of their answers.
-func (c *cluster) countSnapshots(messages []overlay.Message) {
+func (c *cluster) countSnapshots(messages []api.Message) {
 	for _, m := range messages {
-		if routed, is := m.(*overlay.RoutedMessage); is {
+		if routed, is := m.(*api.RoutedMessage); is {
 			switch routed.Body.(type) {
-			case *overlay.Recall, *overlay.Recalled:
+			case *api.Recall, *api.Recalled:
 				c.marks["snapshot hops"]++
 			}
 		}
@@ -85,14 +85,14 @@ func (c *cluster) countSnapshots(messages []overlay.Message) {
 
 // crossesOnce fails if a reading is in a frame twice: it names all keys that
 // go on over the link.
-func (c *cluster) crossesOnce(to overlay.BrokerID, messages []overlay.Message) {
+func (c *cluster) crossesOnce(to api.BrokerID, messages []api.Message) {
 	for i, m := range messages {
-		n, ok := m.(*overlay.NotifyMessage)
+		n, ok := m.(*api.NotifyMessage)
 		if !ok || c.splitReadings[n.Reading.Time] || n.Hits[0].Names[0].State != nil { // a state may be told with a reading that went before
 			continue
 		}
 		for _, other := range messages[:i] {
-			if o, ok := other.(*overlay.NotifyMessage); ok && o.Reading.Time == n.Reading.Time && o.Reading.Robot == n.Reading.Robot {
+			if o, ok := other.(*api.NotifyMessage); ok && o.Reading.Time == n.Reading.Time && o.Reading.Robot == n.Reading.Robot {
 				failf("reading %v of %s crosses the link to %s twice", n.Reading.Time, n.Reading.Robot, to)
 			}
 		}
@@ -113,29 +113,29 @@ func (c *cluster) deliver(w *way) {
 	c.cause = f.cause
 	in := &c.received
 	if _, still := c.held[w.to]; still || c.steps != nil { // it is kept
-		in = &overlay.FrameReceived{}
+		in = &api.FrameReceived{}
 	}
-	*in = overlay.FrameReceived{Neighbour: c.brokers[w.from].name, Session: f.session, Messages: messages}
+	*in = api.FrameReceived{Neighbour: c.brokers[w.from].name, Session: f.session, Messages: messages}
 	c.step(w.to, in)
 	c.cause = 0
 }
 
 // ofRegistry reports whether a message is to or from the registry, or asks it for
 // the way: what brokers tell each other of robots does without.
-func ofRegistry(m overlay.Message) bool {
-	r, routed := m.(*overlay.RoutedMessage)
+func ofRegistry(m api.Message) bool {
+	r, routed := m.(*api.RoutedMessage)
 	if !routed {
 		return false
 	}
 	switch r.Body.(type) {
-	case *overlay.Watch, *overlay.Robots, *overlay.Told, *overlay.Recall, *overlay.Recalled, *overlay.Salvaged:
+	case *api.Watch, *api.Robots, *api.Told, *api.Recall, *api.Recalled, *api.Salvaged:
 		return false
 	}
 	return true
 }
 
 // began tells when that began of which what happens now is an effect.
-func (c *cluster) began() overlay.Instant {
+func (c *cluster) began() api.Instant {
 	if c.cause == 0 {
 		return c.now
 	}
@@ -144,7 +144,7 @@ func (c *cluster) began() overlay.Instant {
 
 // oldest tells when that began whose effects still are on their way; now if
 // there are none.
-func (c *cluster) oldest() overlay.Instant {
+func (c *cluster) oldest() api.Instant {
 	oldest := c.now
 	for _, w := range c.busy() {
 		for i := range w.queue[w.first:] {

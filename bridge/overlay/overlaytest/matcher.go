@@ -5,25 +5,25 @@ import (
 	"slices"
 	"strconv"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // testedSet is what the matcher tests readings of a key by.
 type testedSet struct {
-	handle overlay.Handle
+	handle api.Handle
 	set    uint64
-	subs   []*overlay.Subscription // by id
-	states map[string]bool         // of subscriptions to changes, as they were told
+	subs   []*api.Subscription // by id
+	states map[string]bool     // of subscriptions to changes, as they were told
 }
 
 func (s *testedSet) drop(id string) {
-	s.subs = slices.DeleteFunc(s.subs, func(sub *overlay.Subscription) bool { return sub.ID == id })
+	s.subs = slices.DeleteFunc(s.subs, func(sub *api.Subscription) bool { return sub.ID == id })
 	delete(s.states, id)
 }
 
-func (s *testedSet) put(sub *overlay.Subscription) {
-	at, found := slices.BinarySearchFunc(s.subs, sub.ID, func(s *overlay.Subscription, id string) int { return cmp.Compare(s.ID, id) })
+func (s *testedSet) put(sub *api.Subscription) {
+	at, found := slices.BinarySearchFunc(s.subs, sub.ID, func(s *api.Subscription, id string) int { return cmp.Compare(s.ID, id) })
 	if found {
 		s.subs[at] = sub
 	} else {
@@ -34,13 +34,13 @@ func (s *testedSet) put(sub *overlay.Subscription) {
 
 // tested is a subscription of a key that a reading has matched.
 type tested struct {
-	handle overlay.Handle
-	sub    *overlay.Subscription
+	handle api.Handle
+	sub    *api.Subscription
 }
 
 // set returns a key's set, and where it is or belongs.
-func (x *broker) set(h overlay.Handle) (at int, found bool) {
-	return slices.BinarySearchFunc(x.sets, h, func(s *testedSet, h overlay.Handle) int { return cmp.Compare(s.handle, h) })
+func (x *broker) set(h api.Handle) (at int, found bool) {
+	return slices.BinarySearchFunc(x.sets, h, func(s *testedSet, h api.Handle) int { return cmp.Compare(s.handle, h) })
 }
 
 // see lets a broker's matcher take the next change in.
@@ -65,7 +65,7 @@ func (c *cluster) see(x *broker) bool {
 	for _, sub := range in.Put {
 		s.put(sub)
 	}
-	answer := &overlay.Installed{Handle: in.Handle, Set: in.Set, Robots: map[string]int{}}
+	answer := &api.Installed{Handle: in.Handle, Set: in.Set, Robots: map[string]int{}}
 	for _, id := range in.Count {
 		answer.Robots[id] = 1
 	}
@@ -96,18 +96,18 @@ func (c *cluster) publish(i int) {
 }
 
 // match hands the present reading over with what it has matched.
-func (c *cluster) match(i int, test func(*testedSet, *overlay.Subscription, int) (protocol.Matched, bool)) {
-	var hits []overlay.Hit
+func (c *cluster) match(i int, test func(*testedSet, *api.Subscription, int) (protocol.Matched, bool)) {
+	var hits []api.Hit
 	var tests []tested
 	var number []byte
-	var reading *overlay.Reading
+	var reading *api.Reading
 	for _, s := range c.brokers[i].sets {
-		hit := overlay.Hit{Handle: s.handle, Set: s.set}
+		hit := api.Hit{Handle: s.handle, Set: s.set}
 		for _, sub := range s.subs {
 			if named, matches := test(s, sub, c.reading); matches {
 				if reading == nil {
 					number = strconv.AppendInt(nil, int64(c.reading), 10)
-					reading = &overlay.Reading{Robot: robotName(i), Interface: "laser", Time: float64(c.reading)}
+					reading = &api.Reading{Robot: robotName(i), Interface: "laser", Time: float64(c.reading)}
 				}
 				if sub.Messages {
 					named.Values, reading.Messages = protocol.NoValues, number
@@ -124,7 +124,7 @@ func (c *cluster) match(i int, test func(*testedSet, *overlay.Subscription, int)
 	}
 	if len(hits) > 0 {
 		c.tested[c.reading] = tests
-		c.step(i, &overlay.Matched{Hits: hits, Reading: reading})
+		c.step(i, &api.Matched{Hits: hits, Reading: reading})
 	}
 	if !c.slow && !c.late {
 		delete(c.tested, c.reading)

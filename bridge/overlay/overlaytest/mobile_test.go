@@ -3,7 +3,7 @@ package overlaytest
 import (
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // What schedules do and look at where brokers move: links come and go, and cost more
@@ -13,10 +13,10 @@ import (
 func (s *schedule) changeCost(l link) {
 	s.marks["costs changed"]++
 	if s.overdue && s.choice.Intn(2) == 0 {
-		s.cost(l, overlay.MaxCost)
+		s.cost(l, api.MaxCost)
 		return
 	}
-	s.cost(l, []overlay.Cost{4, 5, 6, 8, 12, 16}[s.choice.Intn(6)])
+	s.cost(l, []api.Cost{4, 5, 6, 8, 12, 16}[s.choice.Intn(6)])
 }
 
 // moveBrokers has a link come or go, cost more or less, or islands part and meet.

@@ -1,7 +1,7 @@
 package overlaytest
 
 import (
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -10,17 +10,17 @@ const twin = "twin"
 
 // bulletin is a version of a broker's.
 type bulletin struct {
-	broker  overlay.BrokerID
+	broker  api.BrokerID
 	version uint64
 }
 
 // floodsOnce fails if a change of a bulletin crosses a link twice in one direction.
-func (c *cluster) floodsOnce(w *way, messages []overlay.Message) {
+func (c *cluster) floodsOnce(w *way, messages []api.Message) {
 	if c.carried == nil {
 		return
 	}
 	for _, m := range messages {
-		b, is := m.(*overlay.BulletinMessage)
+		b, is := m.(*api.BulletinMessage)
 		if !is {
 			continue
 		}
@@ -38,9 +38,9 @@ func (c *cluster) floodsOnce(w *way, messages []overlay.Message) {
 }
 
 // claim takes note of a claim that a broker has stored.
-func (c *cluster) claim(i int, r *overlay.ClaimRecord) {
+func (c *cluster) claim(i int, r *api.ClaimRecord) {
 	if c.claims[i] == nil {
-		c.claims[i] = map[string]overlay.Instant{}
+		c.claims[i] = map[string]api.Instant{}
 	}
 	if c.claims[i][r.Robot] = r.Since; r.Since <= 0 {
 		delete(c.claims[i], r.Robot)
@@ -48,18 +48,18 @@ func (c *cluster) claim(i int, r *overlay.ClaimRecord) {
 }
 
 // restoreClaims takes note of those that a store has.
-func (c *cluster) restoreClaims(i int, records []overlay.Record) {
+func (c *cluster) restoreClaims(i int, records []api.Record) {
 	delete(c.claims, i)
 	for _, r := range records {
-		if claim, is := r.(*overlay.ClaimRecord); is {
+		if claim, is := r.(*api.ClaimRecord); is {
 			c.claim(i, claim)
 		}
 	}
 }
 
 func (c *cluster) advertiseTwin(i int) {
-	c.step(i, &overlay.Advertise{Robot: twin, Devices: []string{"laser:0"}})
-	c.step(i, &overlay.RobotState{Robot: twin, State: protocol.RobotUp, Since: c.now})
+	c.step(i, &api.Advertise{Robot: twin, Devices: []string{"laser:0"}})
+	c.step(i, &api.RobotState{Robot: twin, State: protocol.RobotUp, Since: c.now})
 }
 
 // toggleTwin has a broker read a robot of the twins' name, or no more.
@@ -68,7 +68,7 @@ func (c *cluster) toggleTwin(i int) {
 		c.marks["twins"]++
 		c.advertiseTwin(i)
 	} else {
-		c.step(i, &overlay.Withdraw{Robot: twin})
+		c.step(i, &api.Withdraw{Robot: twin})
 		delete(c.refused[i], twin)
 	}
 }
@@ -80,10 +80,10 @@ func (c *cluster) readTwin(i int) {
 		return
 	}
 	before := x.b.Stats().Given
-	m := &overlay.Matched{Reading: &overlay.Reading{Robot: twin, Interface: "laser", Time: 1, JSON: []byte("1")}}
+	m := &api.Matched{Reading: &api.Reading{Robot: twin, Interface: "laser", Time: 1, JSON: []byte("1")}}
 	for _, set := range x.sets {
 		for _, sub := range set.subs {
-			m.Hits = append(m.Hits, overlay.Hit{Handle: set.handle, Set: set.set, Names: []protocol.Matched{{ID: sub.ID}}})
+			m.Hits = append(m.Hits, api.Hit{Handle: set.handle, Set: set.set, Names: []protocol.Matched{{ID: sub.ID}}})
 			break
 		}
 	}

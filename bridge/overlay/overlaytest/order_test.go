@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -16,7 +16,7 @@ func (s *schedule) runDetours() {
 	p := s.clients[0]
 	source := pick(s.choice, s.sources)
 	home := s.choice.Intn(len(s.brokers))
-	p.told = func(m *overlay.Notify) {
+	p.told = func(m *api.Notify) {
 		// Corrections are not ordered with events, but only a gap or a move gives a reason for one.
 		mayFollow := m.Source == protocol.Corrections && (s.limited || p.attachment > 1)
 		if p.processed.away[m.Reading.Robot] && !mayFollow {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -67,13 +67,13 @@ func TestUpdateInOutage(t *testing.T) {
 			t.Fatalf("period %d: the state is %v, and the robot is not away", i, believes())
 		}
 		s.play(t, "wait 1000, update c a "+[]string{"2", "3"}[i%2])
-		s.step(1, &overlay.Tick{})
+		s.step(1, &api.Tick{})
 		s.play(t, "settle")
 	}
 	if believes() {
 		t.Error("the state is true while the robot is away")
 	}
-	s.step(0, &overlay.RobotState{Robot: "rb1", State: protocol.RobotAway, Since: s.now})
+	s.step(0, &api.RobotState{Robot: "rb1", State: protocol.RobotAway, Since: s.now})
 	s.play(t, "robot b1 rb1 up, heal b1 b2, settle, period, period, period")
 	if believes() || p.processed.away["rb1"] {
 		t.Errorf("after the outage the state is %v and away is %v", believes(), p.processed.away["rb1"])

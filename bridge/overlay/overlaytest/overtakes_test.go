@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -43,12 +43,12 @@ func (c *cluster) checkRosterGrows(edge, source int) {
 	allHops := 0 // a message with fewer left has come back through a routing loop
 	c.sent = func(w *way) {
 		for _, m := range w.queue[len(w.queue)-1].messages {
-			routed, is := m.(*overlay.RoutedMessage)
+			routed, is := m.(*api.RoutedMessage)
 			if !is || w.from != edge || routed.From != brokerName(edge) || routed.To != brokerName(source) {
 				continue
 			}
 			allHops = max(allHops, routed.Hops)
-			if watch, is := routed.Body.(*overlay.Watch); is && watch.Of == "" && routed.Hops == allHops {
+			if watch, is := routed.Body.(*api.Watch); is && watch.Of == "" && routed.Hops == allHops {
 				if watch.Version < newest {
 					failf("%s returns from version %d of a roster to %d", routed.From, newest, watch.Version)
 				}
@@ -87,7 +87,7 @@ func TestOvertakenRosterIsIgnored(t *testing.T) {
 	s.checkRosterGrows(2, 0)
 	s.play(t, "hear c, kill b1, heal b1 b2, robot b1 rb1 up, publish b1 1, wait 1000")
 	s.settleBehind(slow)
-	s.step(2, &overlay.Tick{})
+	s.step(2, &api.Tick{})
 	s.settleBehind(slow)
 	s.play(t, "kill b1, robot b1 rb1 away, heal b1 b3")
 	s.settleBehind(slow)
@@ -103,7 +103,7 @@ func TestOvertakenBulletinIsIgnored(t *testing.T) {
 		s.play(t, fmt.Sprintf("robot b1 r%d up", i))
 	}
 	s.play(t, "period, period, hear c, wait 900, robot b1 r0 away, robot b1 rb1 away, settle, roam d b2, settle, wait 100")
-	s.step(1, &overlay.Tick{})
+	s.step(1, &api.Tick{})
 	s.play(t, "settle, period")
 	s.wantOneOutage(t)
 }

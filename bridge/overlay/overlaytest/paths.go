@@ -3,11 +3,11 @@ package overlaytest
 import (
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // added adds up what two lives of a broker have counted.
-func added(a, b overlay.Stats) overlay.Stats {
+func added(a, b api.Stats) api.Stats {
 	for i := range a.Lost {
 		b.Lost[i] += a.Lost[i]
 	}
@@ -41,7 +41,7 @@ func added(a, b overlay.Stats) overlay.Stats {
 }
 
 // stats adds up what all brokers have counted.
-func (c *cluster) stats() (all overlay.Stats) {
+func (c *cluster) stats() (all api.Stats) {
 	for _, x := range c.brokers {
 		all = added(all, added(x.before, x.b.Stats()))
 	}
@@ -49,7 +49,7 @@ func (c *cluster) stats() (all overlay.Stats) {
 }
 
 // chain returns the brokers that a notification of a key passes now.
-func (c *cluster) chain(k overlay.Key) []int {
+func (c *cluster) chain(k api.Key) []int {
 	var chain []int
 	x := c.index(k.Source)
 	for x >= 0 && !slices.Contains(chain, x) {
@@ -66,7 +66,7 @@ func (c *cluster) chain(k overlay.Key) []int {
 	return chain
 }
 
-func (c *cluster) index(id overlay.BrokerID) int {
+func (c *cluster) index(id api.BrokerID) int {
 	return slices.IndexFunc(c.brokers, func(x *broker) bool { return x.name == id })
 }
 

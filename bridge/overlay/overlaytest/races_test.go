@@ -3,7 +3,7 @@ package overlaytest
 import (
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -69,10 +69,10 @@ func (s *schedule) publishAfterRecall(source int) {
 	s.publish(source)
 }
 
-func isSnapshot(m overlay.Message) bool {
-	routed, is := m.(*overlay.RoutedMessage)
+func isSnapshot(m api.Message) bool {
+	routed, is := m.(*api.RoutedMessage)
 	if is {
-		_, is = routed.Body.(*overlay.Recalled)
+		_, is = routed.Body.(*api.Recalled)
 	}
 	return is
 }

@@ -4,24 +4,24 @@ import (
 	"slices"
 	"strconv"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // numberOf returns a reading's number: its time tells it, whatever it carries.
-func numberOf(r *overlay.Reading) string { return strconv.Itoa(int(r.Time)) }
+func numberOf(r *api.Reading) string { return strconv.Itoa(int(r.Time)) }
 
 // copied returns a reading as another broker, or a store, has it.
-func copied(r *overlay.Reading) *overlay.Reading {
-	return &overlay.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Messages: r.Messages, Turn: r.Turn}
+func copied(r *api.Reading) *api.Reading {
+	return &api.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Messages: r.Messages, Turn: r.Turn}
 }
 
 // clone returns a frame as the link's other end reads it: readings of its own.
-func clone(messages []overlay.Message) []overlay.Message {
+func clone(messages []api.Message) []api.Message {
 	if !slices.ContainsFunc(messages, carriesReadings) {
 		return messages
 	}
-	readings := map[*overlay.Reading]*overlay.Reading{}
-	own := func(r *overlay.Reading) *overlay.Reading {
+	readings := map[*api.Reading]*api.Reading{}
+	own := func(r *api.Reading) *api.Reading {
 		if r == nil {
 			return nil
 		}
@@ -31,21 +31,21 @@ func clone(messages []overlay.Message) []overlay.Message {
 		}
 		return readings[r]
 	}
-	all := make([]overlay.Message, 0, len(messages))
+	all := make([]api.Message, 0, len(messages))
 	for _, m := range messages {
 		switch m := m.(type) {
-		case *overlay.NotifyMessage:
-			all = append(all, &overlay.NotifyMessage{Reading: own(m.Reading), Hits: slices.Clone(m.Hits)})
-		case *overlay.ReplayMessage:
+		case *api.NotifyMessage:
+			all = append(all, &api.NotifyMessage{Reading: own(m.Reading), Hits: slices.Clone(m.Hits)})
+		case *api.ReplayMessage:
 			again := *m
 			again.Items = slices.Clone(m.Items)
 			for i := range again.Items {
 				again.Items[i].Reading = own(again.Items[i].Reading)
 			}
 			all = append(all, &again)
-		case *overlay.RoutedMessage:
+		case *api.RoutedMessage:
 			again := *m
-			if s, is := m.Body.(*overlay.Salvaged); is {
+			if s, is := m.Body.(*api.Salvaged); is {
 				body := *s
 				body.Item.Reading = own(s.Item.Reading)
 				again.Body = &body
@@ -58,12 +58,12 @@ func clone(messages []overlay.Message) []overlay.Message {
 	return all
 }
 
-func carriesReadings(m overlay.Message) bool {
+func carriesReadings(m api.Message) bool {
 	switch m := m.(type) {
-	case *overlay.NotifyMessage, *overlay.ReplayMessage:
+	case *api.NotifyMessage, *api.ReplayMessage:
 		return true
-	case *overlay.RoutedMessage:
-		_, is := m.Body.(*overlay.Salvaged)
+	case *api.RoutedMessage:
+		_, is := m.Body.(*api.Salvaged)
 		return is
 	}
 	return false

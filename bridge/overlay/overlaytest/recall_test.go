@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -23,9 +23,9 @@ func TestRecallInParts(t *testing.T) {
 	for i := range states {
 		run(fmt.Sprintf("changes c near%d 1, settle", i))
 		s.reading++
-		s.match(1, func(set *testedSet, sub *overlay.Subscription, reading int) (protocol.Matched, bool) {
+		s.match(1, func(set *testedSet, sub *api.Subscription, reading int) (protocol.Matched, bool) {
 			named, matches := set.test(sub, reading)
-			named.Values = make([]byte, overlay.ReplayBytes/2)
+			named.Values = make([]byte, api.ReplayBytes/2)
 			return named, matches
 		})
 	}

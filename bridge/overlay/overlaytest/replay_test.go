@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 const untilUnreachable = "settle, period, period, period, period, period"
@@ -61,7 +61,7 @@ func TestReplayOfSuspectedState(t *testing.T) {
 	s.play(t, "attach c b2, changes c a 3, settle, publish b1 1, settle, kill b2, attach c b2, settle")
 	for i := 0; i < convergePeriods && !p.processed.away["rb1"]; i++ {
 		s.play(t, "wait 1000, update c a "+[]string{"2", "1"}[i%2])
-		s.step(1, &overlay.Tick{})
+		s.step(1, &api.Tick{})
 		s.play(t, "settle")
 	}
 	s.play(t, "heal b1 b2, settle, changes c other 1, carry b2 b1 1, publish b1 1, settle, period, period")

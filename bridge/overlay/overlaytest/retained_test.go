@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -32,8 +32,8 @@ func (s *schedule) runRetained() {
 
 // settleUntilSubscribe runs for up to two periods, until a subscribe at a source is in flight.
 func (s *schedule) settleUntilSubscribe(source int) {
-	subscribes := func(m overlay.Message) bool {
-		sub, is := m.(*overlay.SubscribeMessage)
+	subscribes := func(m api.Message) bool {
+		sub, is := m.(*api.SubscribeMessage)
 		return is && sub.Key.Source == brokerName(source)
 	}
 	sent := false

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -14,15 +14,15 @@ import (
 type Roaming struct {
 	Brokers  int
 	Clients  int
-	Share    float64          // of the clients that move within a period (1 s)
-	Distance int              // hops of each move; 0: any
-	Away     overlay.Duration // between the old broker and the new one; 0: the old connection goes on until the new one is welcome
-	Hop      overlay.Duration // that a frame takes over a link
-	Interval overlay.Duration // between two readings
-	Until    uint64           // ends after so many notifications
+	Share    float64      // of the clients that move within a period (1 s)
+	Distance int          // hops of each move; 0: any
+	Away     api.Duration // between the old broker and the new one; 0: the old connection goes on until the new one is welcome
+	Hop      api.Duration // that a frame takes over a link
+	Interval api.Duration // between two readings
+	Until    uint64       // ends after so many notifications
 	Seed     uint64
-	Size     func([]overlay.Message) int // bytes of a frame; nil: not counted
-	Stop     func() bool                 // asked now and then whether to end early; nil: no
+	Size     func([]api.Message) int // bytes of a frame; nil: not counted
+	Stop     func() bool             // asked now and then whether to end early; nil: no
 }
 
 // Cost counts what a change makes brokers tell each other: each message is one hop.
@@ -40,17 +40,17 @@ type Roamed struct {
 	Cost, Optimum Cost
 	Renewals      uint64
 	Resent        uint64
-	ControlBytes  int                // of frames with nothing but subscribes, fetches and replays of moves
-	ReplayBytes   int                // part of them: of frames with replayed items
-	HighWater     int                // notifications that waited at one broker
-	Silent        []overlay.Duration // of each move: from the last at the old broker to the first at the new
-	Complete      []overlay.Duration // from the hello to the first reading that was given after it
-	Trips         []float64          // Complete in round trips of the path: to the old broker by way of the junction, or to the source if that is longer
+	ControlBytes  int            // of frames with nothing but subscribes, fetches and replays of moves
+	ReplayBytes   int            // part of them: of frames with replayed items
+	HighWater     int            // notifications that waited at one broker
+	Silent        []api.Duration // of each move: from the last at the old broker to the first at the new
+	Complete      []api.Duration // from the hello to the first reading that was given after it
+	Trips         []float64      // Complete in round trips of the path: to the old broker by way of the junction, or to the source if that is longer
 }
 
 // handOver is a move that is under way.
 type handOver struct {
-	began, last overlay.Instant
+	began, last api.Instant
 	first       bool
 	reading     int // the last that was given before
 	hops        int
@@ -63,12 +63,12 @@ type roaming struct {
 	result  Roamed
 	moves   map[*client]*handOver
 	back    map[*client]comeback
-	lastGot map[*client]overlay.Instant
-	next    overlay.Instant // reading
+	lastGot map[*client]api.Instant
+	next    api.Instant // reading
 }
 
 type comeback struct {
-	at overlay.Instant
+	at api.Instant
 	to int
 }
 
@@ -85,8 +85,8 @@ func newRoaming(w Roaming) *roaming {
 	for i := 1; i < w.Brokers; i++ {
 		links = append(links, linkOf(i-1, i))
 	}
-	r := &roaming{Roaming: w, moves: map[*client]*handOver{}, back: map[*client]comeback{}, lastGot: map[*client]overlay.Instant{}}
-	r.cluster = newCluster(Seed(w.Seed), w.Brokers, links, overlay.Config{}, 0, nil)
+	r := &roaming{Roaming: w, moves: map[*client]*handOver{}, back: map[*client]comeback{}, lastGot: map[*client]api.Instant{}}
+	r.cluster = newCluster(Seed(w.Seed), w.Brokers, links, api.Config{}, 0, nil)
 	r.forgetful = true
 	r.appeared[0] = true
 	r.advertise(0)
@@ -94,7 +94,7 @@ func newRoaming(w Roaming) *roaming {
 	for i := range w.Clients {
 		p := newClient(r.cluster, fmt.Sprintf("c%d", i+1))
 		p.forgets = true
-		p.told = func(m *overlay.Notify) { r.arrived(p, m) }
+		p.told = func(m *api.Notify) { r.arrived(p, m) }
 		r.clients = append(r.clients, p)
 		p.attach(r.choice.Intn(w.Brokers))
 		p.subscribe("near", 1, protocol.KeepAll, protocol.TriggerEvery)
@@ -138,7 +138,7 @@ func (r *roaming) rest() {
 
 func (r *roaming) run() {
 	ticks, moves := r.now+second, r.now+r.pause()
-	r.next = r.now + overlay.Instant(r.Interval)
+	r.next = r.now + api.Instant(r.Interval)
 	before := r.stats()
 	for r.result.Notifications < r.Until {
 		var soonest *way
@@ -149,7 +149,7 @@ func (r *roaming) run() {
 		}
 		now := min(r.next, ticks, moves)
 		if soonest != nil {
-			now = min(now, soonest.next().born+overlay.Instant(r.Hop))
+			now = min(now, soonest.next().born+api.Instant(r.Hop))
 		}
 		for _, p := range r.clients {
 			if b, away := r.back[p]; away {
@@ -158,20 +158,20 @@ func (r *roaming) run() {
 		}
 		r.now = max(r.now, now)
 		switch {
-		case soonest != nil && soonest.next().born+overlay.Instant(r.Hop) <= r.now:
+		case soonest != nil && soonest.next().born+api.Instant(r.Hop) <= r.now:
 			r.weigh(soonest.next().messages)
 			r.deliver(soonest)
 		case ticks <= r.now:
 			ticks += second
 			for i := range r.brokers {
-				r.step(i, &overlay.Tick{})
+				r.step(i, &api.Tick{})
 			}
 		case r.comeBack():
 		case moves <= r.now:
 			moves += r.pause()
 			r.move(r.clients[r.choice.Intn(len(r.clients))])
 		default:
-			r.next += overlay.Instant(r.Interval)
+			r.next += api.Instant(r.Interval)
 			r.publish(0)
 			r.measure()
 		}
@@ -182,9 +182,9 @@ func (r *roaming) run() {
 
 // pause is the time to the next move: on average such that the share of the
 // clients moves in each period.
-func (r *roaming) pause() overlay.Instant {
+func (r *roaming) pause() api.Instant {
 	mean := float64(second) / (r.Share * float64(r.Clients))
-	return overlay.Instant(mean/2) + overlay.Instant(r.choice.Intn(int(mean)+1))
+	return api.Instant(mean/2) + api.Instant(r.choice.Intn(int(mean)+1))
 }
 
 // move has a client go to another broker.
@@ -204,7 +204,7 @@ func (r *roaming) move(p *client) {
 	}
 	if r.Away > 0 {
 		p.detach()
-		r.back[p] = comeback{r.now + overlay.Instant(r.Away), to}
+		r.back[p] = comeback{r.now + api.Instant(r.Away), to}
 		return
 	}
 	r.hello(p, to)
@@ -232,7 +232,7 @@ func (r *roaming) hello(p *client, to int) {
 		r.result.Optimum.Fetch += uint64(toOld)
 		r.result.Optimum.Replay += uint64(toOld)
 		// What was given before the junction has turned goes to the old broker.
-		turned := r.now + overlay.Instant(toNew-slices.Index(chain, junction))*overlay.Instant(r.Hop)
+		turned := r.now + api.Instant(toNew-slices.Index(chain, junction))*api.Instant(r.Hop)
 		if r.truth[k].last > p.nums[word] || r.next <= turned {
 			r.result.Optimum.Replay += uint64(toNew)
 		}
@@ -247,7 +247,7 @@ func (r *roaming) hello(p *client, to int) {
 }
 
 // arrived looks whether a notification ends a hand-over.
-func (r *roaming) arrived(p *client, m *overlay.Notify) {
+func (r *roaming) arrived(p *client, m *api.Notify) {
 	r.result.Notifications++
 	if r.Stop != nil && r.result.Notifications%10_000 == 0 && r.Stop() {
 		r.Until = 0
@@ -259,28 +259,28 @@ func (r *roaming) arrived(p *client, m *overlay.Notify) {
 	}
 	if !h.first {
 		h.first = true
-		r.result.Silent = append(r.result.Silent, overlay.Duration(r.now-h.last))
+		r.result.Silent = append(r.result.Silent, api.Duration(r.now-h.last))
 	}
 	if int(m.Reading.Time) > h.reading {
-		took := overlay.Duration(r.now - h.began)
+		took := api.Duration(r.now - h.began)
 		r.result.Complete = append(r.result.Complete, took)
 		if h.hops > 0 && r.Hop > 0 {
-			r.result.Trips = append(r.result.Trips, float64(took)/float64(2*overlay.Duration(h.hops)*r.Hop))
+			r.result.Trips = append(r.result.Trips, float64(took)/float64(2*api.Duration(h.hops)*r.Hop))
 		}
 		delete(r.moves, p)
 	}
 }
 
 // weigh counts the bytes of frames that moves cause.
-func (r *roaming) weigh(messages []overlay.Message) {
+func (r *roaming) weigh(messages []api.Message) {
 	if r.Size == nil {
 		return
 	}
 	control, items := true, false
 	for _, m := range messages {
 		switch m := m.(type) {
-		case *overlay.SubscribeMessage, *overlay.FetchMessage:
-		case *overlay.ReplayMessage:
+		case *api.SubscribeMessage, *api.FetchMessage:
+		case *api.ReplayMessage:
 			items = items || len(m.Items) > 0
 		default:
 			control = false
@@ -304,7 +304,7 @@ func (r *roaming) measure() {
 }
 
 // end lets all come to rest and counts.
-func (r *roaming) end(before overlay.Stats) {
+func (r *roaming) end(before api.Stats) {
 	for _, p := range r.clients {
 		if b, away := r.back[p]; away {
 			delete(r.back, p)

@@ -3,19 +3,19 @@ package overlaytest
 import (
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // TestRoaming: whatever share of the clients moves, and however far, nothing is
 // lost, the source is never asked again, the messages are the least there can
 // be, and a hand-over takes hardly more than one round trip.
 func TestRoaming(t *testing.T) {
-	const hop = 10 * overlay.Second / 1000
+	const hop = 10 * api.Second / 1000
 	for name, w := range map[string]Roaming{
 		"few":    {Share: 0.1, Hop: hop, Interval: hop},
 		"many":   {Share: 1, Hop: hop, Interval: hop / 2},
 		"far":    {Share: 0.5, Distance: 5, Hop: hop, Interval: hop},
-		"absent": {Share: 0.2, Away: 3 * overlay.Second, Hop: hop, Interval: hop},
+		"absent": {Share: 0.2, Away: 3 * api.Second, Hop: hop, Interval: hop},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w.Brokers, w.Clients, w.Until, w.Seed = 6, 8, 20_000, 1

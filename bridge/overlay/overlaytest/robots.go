@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -31,7 +31,7 @@ var robotNames = [...]string{"rb1", "rb2", "rb3", "rb4", "rb5", "rb6", "rb7", "r
 
 // knows takes note of what a broker is told of its robot: one that is new to it
 // is away at first.
-func (c *cluster) knows(i int, in overlay.Input) {
+func (c *cluster) knows(i int, in api.Input) {
 	r := c.robots[i]
 	if r == nil {
 		r = &robot{}
@@ -39,15 +39,15 @@ func (c *cluster) knows(i int, in overlay.Input) {
 	}
 	known, up := r.known, r.up
 	switch in := in.(type) {
-	case *overlay.Start:
+	case *api.Start:
 		known, up = false, false
-	case *overlay.Withdraw:
+	case *api.Withdraw:
 		if in.Robot == robotName(i) {
 			known, up = false, false
 		}
-	case *overlay.Advertise:
+	case *api.Advertise:
 		known = known || in.Robot == robotName(i)
-	case *overlay.RobotState:
+	case *api.RobotState:
 		if in.Robot == robotName(i) && in.Device == "" && in.State != protocol.RobotOverflow {
 			known, up = true, in.State == protocol.RobotUp
 		}
@@ -202,7 +202,7 @@ func (p *client) takeSeen() {
 
 // writtenState takes what a broker writes to a connection. Two connections have no common
 // order: once the newer one has reported a robot, the one that it replaces says nothing more.
-func (p *client) writtenState(conn overlay.Conn, m any) {
+func (p *client) writtenState(conn api.Conn, m any) {
 	r, is := m.(*protocol.Robot)
 	if !is {
 		return
@@ -227,7 +227,7 @@ func (p *client) writtenState(conn overlay.Conn, m any) {
 // hasHad notes that the client gets a robot's readings. An edge that it leaves
 // before two periods may never have heard of the robot: then no edge knows up to
 // when the client was told.
-func (p *client) hasHad(n *overlay.Notify) {
+func (p *client) hasHad(n *api.Notify) {
 	if p.c.now < p.since+2*second || len(p.subs) == 0 { // or it was under way when the last ended
 		return
 	}
@@ -239,15 +239,15 @@ func (p *client) hasHad(n *overlay.Notify) {
 // hearRobots notes of which source brokers' robots a broker is told: first of all of
 // them, then of what has changed since. A change from a version that it has known in
 // an earlier life says nothing to it.
-func (c *cluster) hearRobots(i int, messages []overlay.Message) {
+func (c *cluster) hearRobots(i int, messages []api.Message) {
 	for _, m := range messages {
-		var of overlay.BrokerID
+		var of api.BrokerID
 		all := false
 		switch m := m.(type) {
-		case *overlay.BulletinMessage:
+		case *api.BulletinMessage:
 			of, all = m.Broker, m.From == 0
-		case *overlay.RoutedMessage:
-			if robots, are := m.Body.(*overlay.Robots); are && m.To == brokerName(i) {
+		case *api.RoutedMessage:
+			if robots, are := m.Body.(*api.Robots); are && m.To == brokerName(i) {
 				of, all = cmp.Or(robots.Of, m.From), robots.Whole || robots.From == 0
 			}
 		}
@@ -255,7 +255,7 @@ func (c *cluster) hearRobots(i int, messages []overlay.Message) {
 			continue
 		}
 		if c.heard[i] == nil {
-			c.heard[i] = map[overlay.BrokerID]overlay.Instant{}
+			c.heard[i] = map[api.BrokerID]api.Instant{}
 		}
 		c.heard[i][of] = c.now
 	}
@@ -267,7 +267,7 @@ func (c *cluster) heardBy(brokers map[int]bool, source int) bool {
 	for i := range brokers {
 		reader, _ := c.brokers[i].b.Reader(robotName(source))
 		heard, ever := c.heard[i][brokerName(source)]
-		if ever && heard+overlay.Instant(c.cfg.Inbox.Keep) > c.now && (!c.every() || reader != "") {
+		if ever && heard+api.Instant(c.cfg.Inbox.Keep) > c.now && (!c.every() || reader != "") {
 			return true
 		}
 	}

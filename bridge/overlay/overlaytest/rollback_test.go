@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // backupScript is a script with two more commands: backup copies b1's store, and restore restarts b1 from the copy.
@@ -82,8 +82,8 @@ func TestRollbackIsNotHiddenBySnapshot(t *testing.T) {
 
 // recallFirst gives b1 a Recall from b2 ahead of the frames in flight, as a faster path would.
 func (s *backupScript) recallFirst(p *client) {
-	recall := &overlay.RoutedMessage{From: "b2", To: "b1", Body: &overlay.Recall{Key: p.key(p.words()[0])}}
-	s.step(0, &overlay.FrameReceived{Neighbour: "b2", Session: s.session, Messages: []overlay.Message{recall}})
+	recall := &api.RoutedMessage{From: "b2", To: "b1", Body: &api.Recall{Key: p.key(p.words()[0])}}
+	s.step(0, &api.FrameReceived{Neighbour: "b2", Session: s.session, Messages: []api.Message{recall}})
 }
 
 // The snapshot of a sequence without numbers takes a shortcut, and arrives after the first notification.

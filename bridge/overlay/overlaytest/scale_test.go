@@ -9,6 +9,7 @@ import (
 
 	codec "callboard/bridge/link/frame"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -16,8 +17,8 @@ import (
 // the others say is made here, and comes over links as it would.
 type large struct {
 	*overlay.Broker
-	now      overlay.Instant
-	ids      []overlay.BrokerID
+	now      api.Instant
+	ids      []api.BrokerID
 	encoder  *codec.Encoder
 	decoder  *codec.Decoder
 	versions []uint64 // of the brokers' bulletins and link states
@@ -29,58 +30,58 @@ type large struct {
 func newLarge(tb testing.TB, brokers, robots, clients int) *large {
 	l := &large{now: 1_800_000_000_000_000, encoder: codec.NewEncoder(), decoder: codec.NewDecoder()}
 	for i := range brokers {
-		l.ids = append(l.ids, overlay.BrokerID(fmt.Sprintf("broker-%04d", i)))
+		l.ids = append(l.ids, api.BrokerID(fmt.Sprintf("broker-%04d", i)))
 	}
 	var err error
-	if l.Broker, err = overlay.New(overlay.Config{ID: l.ids[0], Mode: overlay.ModeEvery}); err != nil {
+	if l.Broker, err = overlay.New(api.Config{ID: l.ids[0], Mode: api.ModeEvery}); err != nil {
 		tb.Fatal(err)
 	}
-	l.step(&overlay.Start{})
+	l.step(&api.Start{})
 	for _, id := range l.near(0) {
-		l.step(&overlay.LinkUp{Neighbour: id, Session: 1})
+		l.step(&api.LinkUp{Neighbour: id, Session: 1})
 	}
 	l.versions = slices.Repeat([]uint64{uint64(l.now)}, brokers)
 	robot := func(i, n int) string { return fmt.Sprintf("robot-%05d", i*robots/brokers+n) }
 	for i := range brokers {
-		m := &overlay.BulletinMessage{Broker: l.ids[i], Stamp: overlay.Stamp(l.now), Version: l.versions[i], StatesVersion: uint64(l.now)}
+		m := &api.BulletinMessage{Broker: l.ids[i], Stamp: api.Stamp(l.now), Version: l.versions[i], StatesVersion: uint64(l.now)}
 		for n := range robots / brokers {
 			name := robot(i, n)
 			if i == 0 {
-				l.step(&overlay.Advertise{Robot: name, World: "warehouse", Devices: []string{"position2d:0", "laser:0", "sonar:0"}})
-				l.step(&overlay.RobotState{Robot: name, State: protocol.RobotUp, Since: l.now})
+				l.step(&api.Advertise{Robot: name, World: "warehouse", Devices: []string{"position2d:0", "laser:0", "sonar:0"}})
+				l.step(&api.RobotState{Robot: name, State: protocol.RobotUp, Since: l.now})
 				continue
 			}
-			m.Robots = append(m.Robots, overlay.Advertisement{
+			m.Robots = append(m.Robots, api.Advertisement{
 				Robot: name, World: "warehouse", Devices: []string{"position2d:0", "laser:0", "sonar:0"}, Claimed: l.now,
-				Bounds: []overlay.Bound{{Name: "laser.min", Hi: 8}, {Name: "sonar.min", Hi: 5}},
+				Bounds: []api.Bound{{Name: "laser.min", Hi: 8}, {Name: "sonar.min", Hi: 5}},
 			})
-			m.States = append(m.States, overlay.Availability{Robot: name, Up: true, Since: l.now, Before: l.now, Changed: uint64(l.now)})
+			m.States = append(m.States, api.Availability{Robot: name, Up: true, Since: l.now, Before: l.now, Changed: uint64(l.now)})
 		}
 		for n := range clients / brokers {
 			name := fmt.Sprintf("lab\x00client-%06d", i*clients/brokers+n)
 			if i > 0 {
-				m.Clients = append(m.Clients, overlay.ClientPlace{Client: name, Attachment: 1, Began: l.now})
+				m.Clients = append(m.Clients, api.ClientPlace{Client: name, Attachment: 1, Began: l.now})
 			}
 		}
 		if i > 0 {
-			l.hear(&overlay.LinkState{Broker: l.ids[i], Number: l.versions[i], Neighbours: l.near(i), URL: "ws://" + string(l.ids[i]) + ":8800/ws"}, m)
+			l.hear(&api.LinkState{Broker: l.ids[i], Number: l.versions[i], Neighbours: l.near(i), URL: "ws://" + string(l.ids[i]) + ":8800/ws"}, m)
 		}
 	}
 	for n := range clients / brokers {
-		var subs []*overlay.Subscription
+		var subs []*api.Subscription
 		for k := range 5 {
-			s := &overlay.Subscription{Subscription: protocol.Subscription{ID: fmt.Sprint("s", k), Condition: "laser.min < 1", Robots: []string{robot((n*5+k)*7%brokers, 0)}}}
+			s := &api.Subscription{Subscription: protocol.Subscription{ID: fmt.Sprint("s", k), Condition: "laser.min < 1", Robots: []string{robot((n*5+k)*7%brokers, 0)}}}
 			s.Needs = [][]string{{"laser", "ranger"}}
 			subs = append(subs, s)
 		}
-		l.step(&overlay.Hello{Conn: overlay.Conn(n + 1), Client: fmt.Sprintf("client-%06d", n), Owner: "lab", Subscriptions: subs})
+		l.step(&api.Hello{Conn: api.Conn(n + 1), Client: fmt.Sprintf("client-%06d", n), Owner: "lab", Subscriptions: subs})
 	}
 	return l
 }
 
 // near returns the neighbours of a broker: the network is a ring with chords.
-func (l *large) near(i int) []overlay.BrokerID {
-	var all []overlay.BrokerID
+func (l *large) near(i int) []api.BrokerID {
+	var all []api.BrokerID
 	for _, by := range []int{1, 31, len(l.ids) - 1, len(l.ids) - 31} {
 		all = append(all, l.ids[(i+by)%len(l.ids)])
 	}
@@ -89,7 +90,7 @@ func (l *large) near(i int) []overlay.BrokerID {
 }
 
 // hear has messages come over a link, as they are read there.
-func (l *large) hear(messages ...overlay.Message) {
+func (l *large) hear(messages ...api.Message) {
 	text, err := l.encoder.Append(nil, messages)
 	if err != nil {
 		panic(err)
@@ -98,16 +99,16 @@ func (l *large) hear(messages ...overlay.Message) {
 	if err != nil {
 		panic(err)
 	}
-	l.step(&overlay.FrameReceived{Neighbour: l.near(0)[0], Session: 1, Messages: read})
+	l.step(&api.FrameReceived{Neighbour: l.near(0)[0], Session: 1, Messages: read})
 }
 
 // step has the broker take an input in; its sets are in force at once.
-func (l *large) step(in overlay.Input) {
+func (l *large) step(in api.Input) {
 	l.Step(l.now, in)
-	var installed []overlay.Input
+	var installed []api.Input
 	for _, out := range l.Outputs() {
-		if o, is := out.(*overlay.Install); is {
-			installed = append(installed, &overlay.Installed{Handle: o.Handle, Set: o.Set, Robots: map[string]int{}})
+		if o, is := out.(*api.Install); is {
+			installed = append(installed, &api.Installed{Handle: o.Handle, Set: o.Set, Robots: map[string]int{}})
 		}
 	}
 	for _, in := range installed {
@@ -124,10 +125,10 @@ func (l *large) period() {
 		i := l.said
 		before := l.versions[i]
 		l.versions[i] = uint64(l.now)
-		l.hear(&overlay.LinkState{Broker: l.ids[i], Number: l.versions[i], Neighbours: l.near(i), URL: "ws://" + string(l.ids[i]) + ":8800/ws"},
-			&overlay.BulletinMessage{Broker: l.ids[i], Stamp: overlay.Stamp(before), From: before, Version: l.versions[i], StatesVersion: uint64(1_800_000_000_000_000)})
+		l.hear(&api.LinkState{Broker: l.ids[i], Number: l.versions[i], Neighbours: l.near(i), URL: "ws://" + string(l.ids[i]) + ":8800/ws"},
+			&api.BulletinMessage{Broker: l.ids[i], Stamp: api.Stamp(before), From: before, Version: l.versions[i], StatesVersion: uint64(1_800_000_000_000_000)})
 	}
-	l.step(&overlay.Tick{})
+	l.step(&api.Tick{})
 }
 
 // loseLink has a link far away end, or be there again: all paths are found anew.
@@ -135,10 +136,10 @@ func (l *large) loseLink(up bool) {
 	for _, e := range [][2]int{{500, 501}, {501, 500}} {
 		i, near := e[0], l.near(e[0])
 		if !up {
-			near = slices.DeleteFunc(near, func(id overlay.BrokerID) bool { return id == l.ids[e[1]] })
+			near = slices.DeleteFunc(near, func(id api.BrokerID) bool { return id == l.ids[e[1]] })
 		}
 		l.versions[i]++
-		l.hear(&overlay.LinkState{Broker: l.ids[i], Number: uint64(l.now) + l.versions[i]%1000, Neighbours: near})
+		l.hear(&api.LinkState{Broker: l.ids[i], Number: uint64(l.now) + l.versions[i]%1000, Neighbours: near})
 	}
 }
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -59,7 +59,7 @@ type Config struct {
 type Result struct {
 	Hash  uint64 // of its trace
 	Marks map[string]int
-	Stats overlay.Stats // of all brokers, added up
+	Stats api.Stats // of all brokers, added up
 }
 
 // schedule is one random network and what happens in it.
@@ -85,7 +85,7 @@ type schedule struct {
 
 // double is a second connection with a client's id.
 type double struct {
-	conn overlay.Conn
+	conn api.Conn
 	at   int
 }
 
@@ -184,12 +184,12 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		links = shuffledRing(choice, n)
 	}
 	s := &schedule{kind: kind, absent: cfg.Kind == Absent, anew: cfg.Kind == Anew, flaps: cfg.Kind == Flapping, mobile: cfg.Kind == Mobile, overdue: cfg.Overdue, faults: kind != NoFaults}
-	oc := overlay.Config{Mode: overlay.ModeOne, Inbox: overlay.Limits{Keep: 100_000 * overlay.Second}}
+	oc := api.Config{Mode: api.ModeOne, Inbox: api.Limits{Keep: 100_000 * api.Second}}
 	if cfg.Every || s.mobile {
-		oc.Mode = overlay.ModeEvery
+		oc.Mode = api.ModeEvery
 	}
 	if kind == Amnesia {
-		oc.Inbox.Keep = []overlay.Duration{5 * overlay.Second, 12 * overlay.Second}[choice.Intn(2)]
+		oc.Inbox.Keep = []api.Duration{5 * api.Second, 12 * api.Second}[choice.Intn(2)]
 	}
 	if cfg.Kind == Crowded {
 		oc.Inbox.Count = crowdedSlots * readingsPerSlot
@@ -268,7 +268,7 @@ func (s *schedule) appear(i int) {
 	if s.appeared[i] {
 		s.leave(i)
 		s.appeared[i] = false
-		s.step(i, &overlay.Withdraw{Robot: robotName(i)})
+		s.step(i, &api.Withdraw{Robot: robotName(i)})
 	} else {
 		s.appeared[i] = true
 		s.advertise(i)
@@ -281,7 +281,7 @@ func (s *schedule) robotState(i int, state string) {
 		if state == protocol.RobotAway {
 			s.leave(i)
 		}
-		s.step(i, &overlay.RobotState{Robot: robotName(i), State: state, Since: s.now})
+		s.step(i, &api.RobotState{Robot: robotName(i), State: state, Since: s.now})
 	}
 }
 
@@ -383,7 +383,7 @@ func (s *schedule) tickAll() {
 	s.breakStill()
 	for len(left) > 0 {
 		at := s.choice.Intn(len(left))
-		s.step(left[at], &overlay.Tick{})
+		s.step(left[at], &api.Tick{})
 		left = slices.Delete(left, at, at+1)
 	}
 }

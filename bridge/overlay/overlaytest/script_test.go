@@ -10,7 +10,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -20,7 +20,7 @@ type script struct {
 	out   strings.Builder
 	saved map[string]uint64 // a client's numbers
 
-	counted overlay.MessageCounts // when that was asked last
+	counted api.MessageCounts // when that was asked last
 }
 
 // TestTranscripts runs the scripts in testdata.
@@ -152,7 +152,7 @@ func (s *script) do(t *testing.T, d *datadriven.TestData, f []string) {
 		for _, word := range p.words() {
 			s.lost[p.key(word).Source] = true
 		}
-		s.step(p.at, &overlay.Disconnected{Conn: p.conn, Goodbye: true})
+		s.step(p.at, &api.Disconnected{Conn: p.conn, Goodbye: true})
 		p.detach()
 	case "save":
 		s.saved = maps.Clone(s.client(f[1]).nums)
@@ -163,7 +163,7 @@ func (s *script) do(t *testing.T, d *datadriven.TestData, f []string) {
 	case "knows":
 		p := s.client(f[1])
 		for word := range p.nums {
-			if p.key(word).Source == overlay.BrokerID(f[2]) {
+			if p.key(word).Source == api.BrokerID(f[2]) {
 				p.nums[word] = uint64(number(3))
 				s.lost[p.key(word).Source] = true
 			}
@@ -178,7 +178,7 @@ func (s *script) do(t *testing.T, d *datadriven.TestData, f []string) {
 		s.client(f[1]).silent = true
 	case "hear":
 		p := s.client(f[1])
-		p.told = func(m *overlay.Notify) {
+		p.told = func(m *api.Notify) {
 			p.heard = append(p.heard, fmt.Sprintf("%s #%d, reading %s, of%s", p.key(m.Source).Source, m.Seq, numberOf(m.Reading), ofNames(m.Subscriptions)))
 		}
 	case "hold":
@@ -223,7 +223,7 @@ func (s *script) do(t *testing.T, d *datadriven.TestData, f []string) {
 	case "tick":
 		s.tick()
 	case "wait":
-		s.now += overlay.Instant(number(1)) * second / 1000
+		s.now += api.Instant(number(1)) * second / 1000
 	case "period":
 		s.tick()
 		s.settle(1 << 30)
@@ -232,13 +232,13 @@ func (s *script) do(t *testing.T, d *datadriven.TestData, f []string) {
 	case "heal":
 		s.up(linkOf(s.broker(f[1]), s.broker(f[2])))
 	case "cost":
-		s.cost(linkOf(s.broker(f[1]), s.broker(f[2])), overlay.Cost(number(3)))
+		s.cost(linkOf(s.broker(f[1]), s.broker(f[2])), api.Cost(number(3)))
 	case "registry":
 		s.registryUp = f[1] == "up"
 	case "robot":
 		i := s.broker(f[1])
-		s.step(i, &overlay.Advertise{Robot: f[2], Devices: []string{"laser:0"}})
-		in := &overlay.RobotState{Robot: f[2], State: protocol.RobotUp, Since: s.now}
+		s.step(i, &api.Advertise{Robot: f[2], Devices: []string{"laser:0"}})
+		in := &api.RobotState{Robot: f[2], State: protocol.RobotUp, Since: s.now}
 		if f[3] == "away" {
 			in.State = protocol.RobotAway
 		}
@@ -247,14 +247,14 @@ func (s *script) do(t *testing.T, d *datadriven.TestData, f []string) {
 		}
 		s.step(i, in)
 	case "withdraw":
-		s.step(s.broker(f[1]), &overlay.Withdraw{Robot: f[2]})
+		s.step(s.broker(f[1]), &api.Withdraw{Robot: f[2]})
 	case "read":
 		x := s.brokers[s.broker(f[1])]
 		before := x.b.Stats().Given
 		s.reading++
-		m := &overlay.Matched{Reading: &overlay.Reading{Robot: f[2], Interface: "laser", Time: float64(s.reading), JSON: fmt.Appendf(nil, "%d", s.reading)}}
+		m := &api.Matched{Reading: &api.Reading{Robot: f[2], Interface: "laser", Time: float64(s.reading), JSON: fmt.Appendf(nil, "%d", s.reading)}}
 		for _, set := range x.sets { // one at most in these scripts
-			hit := overlay.Hit{Handle: set.handle, Set: set.set}
+			hit := api.Hit{Handle: set.handle, Set: set.set}
 			for _, sub := range set.subs {
 				hit.Names = append(hit.Names, protocol.Matched{ID: sub.ID})
 			}
@@ -264,7 +264,7 @@ func (s *script) do(t *testing.T, d *datadriven.TestData, f []string) {
 		fmt.Fprintf(&s.out, "%d given\n", x.b.Stats().Given-before)
 	case "ask":
 		s.asked++
-		s.step(s.broker(f[1]), &overlay.Ask{Call: uint64(s.asked), Robot: f[2], Body: []byte(f[2]), Until: s.now + 5*second})
+		s.step(s.broker(f[1]), &api.Ask{Call: uint64(s.asked), Robot: f[2], Body: []byte(f[2]), Until: s.now + 5*second})
 	case "said":
 		for _, text := range s.said {
 			fmt.Fprintln(&s.out, text)
@@ -330,7 +330,7 @@ func (s *script) network(n int, sources []string) {
 	for i := 1; i < n; i++ {
 		links = append(links, linkOf(i-1, i))
 	}
-	var cfg overlay.Config
+	var cfg api.Config
 	var robots []string
 	registry := 0
 	for _, word := range sources {
@@ -341,11 +341,11 @@ func (s *script) network(n int, sources []string) {
 			cfg.Inbox.Count, _ = strconv.Atoi(limit)
 		} else if seconds, ok := strings.CutPrefix(word, "keep="); ok {
 			n, _ := strconv.Atoi(seconds)
-			cfg.Inbox.Keep = overlay.Duration(n) * overlay.Second
+			cfg.Inbox.Keep = api.Duration(n) * api.Second
 		} else if bytes, ok := strings.CutPrefix(word, "replay="); ok {
 			cfg.ReplayBytes, _ = strconv.Atoi(bytes)
 		} else if word == "every" {
-			cfg.Mode = overlay.ModeEvery
+			cfg.Mode = api.ModeEvery
 		} else if name, ok := strings.CutPrefix(word, "registry="); ok {
 			registry = s.broker(name)
 		} else {
@@ -385,7 +385,7 @@ func (s *script) count() {
 func (s *script) tick() {
 	s.now += second
 	for i := range s.brokers {
-		s.step(i, &overlay.Tick{})
+		s.step(i, &api.Tick{})
 	}
 }
 
@@ -405,7 +405,7 @@ func (s *script) kill(i int, how []string) {
 			s.between[[2]int{y, i}].lose()
 			session := s.brokers[y].sessions[i]
 			delete(s.brokers[y].sessions, i)
-			s.step(y, &overlay.LinkDown{Neighbour: brokerName(i), Session: session})
+			s.step(y, &api.LinkDown{Neighbour: brokerName(i), Session: session})
 		}
 	}
 	s.now += 1000
@@ -453,7 +453,7 @@ func (s *script) settle(steps int) {
 func (s *script) say(w *way) {
 	for _, m := range w.next().messages {
 		switch m.(type) {
-		case *overlay.LinkState, *overlay.RoutedMessage, *overlay.EventMessage:
+		case *api.LinkState, *api.RoutedMessage, *api.EventMessage:
 			if !carriesReadings(m) {
 				continue
 			}

@@ -5,15 +5,15 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // step hands an input to a broker and carries out what it says.
-func (c *cluster) step(i int, in overlay.Input) {
+func (c *cluster) step(i int, in api.Input) {
 	x := c.brokers[i]
 	if waiting, still := c.held[i]; still {
-		if _, tick := in.(*overlay.Tick); !tick {
+		if _, tick := in.(*api.Tick); !tick {
 			c.held[i] = append(waiting, in)
 		}
 		return
@@ -31,7 +31,7 @@ func (c *cluster) step(i int, in overlay.Input) {
 	} else {
 		x.b.Step(c.now, in)
 	}
-	if _, tick := in.(*overlay.Tick); tick && x.b.Deadline() <= c.now {
+	if _, tick := in.(*api.Tick); tick && x.b.Deadline() <= c.now {
 		failf("%s has done what was due, and is due since %v: it would spin", x.name, x.b.Deadline())
 	}
 	records, outputs := c.delay(x, x.b.Records(), x.b.Outputs())
@@ -40,7 +40,7 @@ func (c *cluster) step(i int, in overlay.Input) {
 }
 
 // store has a broker's store keep the records of a step.
-func (c *cluster) store(x *broker, records []overlay.Record) {
+func (c *cluster) store(x *broker, records []api.Record) {
 	for _, r := range records {
 		if c.traced {
 			c.trace.all(r)
@@ -58,9 +58,9 @@ func (c *cluster) store(x *broker, records []overlay.Record) {
 	}
 }
 
-func (c *cluster) carryAllOut(x *broker, outputs []overlay.Output) {
+func (c *cluster) carryAllOut(x *broker, outputs []api.Output) {
 	for _, out := range outputs {
-		if _, beat := out.(*overlay.Heartbeat); !beat && c.log != nil {
+		if _, beat := out.(*api.Heartbeat); !beat && c.log != nil {
 			c.tell("%s > %s", x.name, describeOutput(out))
 		}
 		if c.traced {
@@ -92,30 +92,30 @@ func (c *cluster) tell(format string, args ...any) {
 	c.log("%6.1f %s", float64(c.now-1000*second)/float64(second), fmt.Sprintf(format, args...))
 }
 
-func (c *cluster) carryOut(x *broker, out overlay.Output) {
+func (c *cluster) carryOut(x *broker, out api.Output) {
 	if c.tasksOf != nil && c.tasksOf(x, out) {
 		return
 	}
 	switch o := out.(type) {
-	case *overlay.Frame:
+	case *api.Frame:
 		for _, link := range o.To {
 			c.send(x, link, o.Messages)
 		}
-	case *overlay.Send:
+	case *api.Send:
 		if c.intruders[o.Conn] {
 			c.said = append(c.said, fmt.Sprintf("%s tells the intruder: %s", x.name, saidToIntruder(o.Message)))
 		}
 		if p := c.conns[o.Conn]; p != nil {
 			p.push(o.Conn, o.Message)
 		}
-	case *overlay.Notify:
+	case *api.Notify:
 		if c.intruders[o.Conn] {
 			failf("%s gives #%d of %s to another token's program", x.name, o.Seq, o.Source)
 		}
 		if p := c.conns[o.Conn]; p != nil {
 			p.push(o.Conn, o)
 		}
-	case *overlay.Close:
+	case *api.Close:
 		if p := c.conns[o.Conn]; p != nil {
 			if o.Code == protocol.Forbidden {
 				failf("%s closes %s's connection: %s", x.name, p.name, o.Reason)
@@ -124,17 +124,17 @@ func (c *cluster) carryOut(x *broker, out overlay.Output) {
 			delete(c.conns, o.Conn)
 			p.closed(o.Conn)
 		}
-	case *overlay.Install:
+	case *api.Install:
 		x.installs = append(x.installs, o)
-	case *overlay.Asked:
-		c.step(x.id, &overlay.Answer{From: o.From, Call: o.Call, Body: append([]byte(string(x.name)+" reads "), o.Body...)})
-	case *overlay.Answered:
+	case *api.Asked:
+		c.step(x.id, &api.Answer{From: o.From, Call: o.Call, Body: append([]byte(string(x.name)+" reads "), o.Body...)})
+	case *api.Answered:
 		if o.Code != "" {
 			c.said = append(c.said, fmt.Sprintf("%s: call %d: %s (%s)", x.name, o.Call, o.Message, o.Code))
 		} else {
 			c.said = append(c.said, fmt.Sprintf("%s: call %d: %s", x.name, o.Call, o.Body))
 		}
-	case *overlay.RobotRefused:
+	case *api.RobotRefused:
 		if c.refused[x.id] == nil {
 			c.refused[x.id] = map[string]bool{}
 		}
@@ -147,7 +147,7 @@ func (c *cluster) carryOut(x *broker, out overlay.Output) {
 		default:
 			c.said = append(c.said, fmt.Sprintf("%s: %s is in force", x.name, o.Robot))
 		}
-	case *overlay.Uninstall:
+	case *api.Uninstall:
 		if at, found := x.set(o.Handle); found {
 			x.sets = slices.Delete(x.sets, at, at+1)
 		}

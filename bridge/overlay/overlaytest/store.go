@@ -1,24 +1,26 @@
 package overlaytest
 
-import "callboard/bridge/overlay"
+import (
+	"callboard/bridge/overlay/api"
+)
 
 // batch is a step of a broker whose store says later that it has the records: the outputs
 // wait for that, as in bridge/node.
 type batch struct {
-	records []overlay.Record
-	outputs []overlay.Output
+	records []api.Record
+	outputs []api.Output
 }
 
 // delay has a step wait for the store, if that is late. It returns what does not wait.
-func (c *cluster) delay(x *broker, records []overlay.Record, outputs []overlay.Output) ([]overlay.Record, []overlay.Output) {
+func (c *cluster) delay(x *broker, records []api.Record, outputs []api.Output) ([]api.Record, []api.Output) {
 	if !c.late || len(records)+len(x.unkept) == 0 {
 		return records, outputs
 	}
 	waits := batch{records: KeepAll(records)}
-	var now []overlay.Output
+	var now []api.Output
 	for _, out := range outputs {
 		switch out.(type) {
-		case *overlay.Install, *overlay.Uninstall, *overlay.RobotRefused: // the last is for the log
+		case *api.Install, *api.Uninstall, *api.RobotRefused: // the last is for the log
 			now = append(now, out)
 		default:
 			waits.outputs = append(waits.outputs, out)

@@ -3,7 +3,7 @@ package overlaytest
 import (
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // A client never hears of its first key, and learns a newer stamp at another edge. Its first edge
@@ -19,7 +19,7 @@ func TestSuccessorWithTombstone(t *testing.T) {
 				s.play(t, "period")
 			}
 			received := 0
-			s.client("c").told = func(*overlay.Notify) { received++ }
+			s.client("c").told = func(*api.Notify) { received++ }
 			s.play(t, "publish b1 1, settle")
 			if received != 1 {
 				t.Errorf("the client got %d notifications, want 1\n%s", received, &s.out)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -24,20 +24,20 @@ func (w *taskWorld) startRivalQueues() {
 	queue := fmt.Sprintf("rival%d", w.marks["rival queues"])
 	for _, p := range workers[:2] {
 		p.serves[id] = queue
-		w.step(p.at, &overlay.Serve{Conn: p.conn, ID: id, Queue: queue, AtOnce: 1})
+		w.step(p.at, &api.Serve{Conn: p.conn, ID: id, Queue: queue, AtOnce: 1})
 	}
 	requester.detach(false)
 	requester.attach(workers[0].at)
 	for range 1 + w.choice.Intn(3) {
 		if requester.conn != 0 {
-			requester.ask(queue, "", 80_000*overlay.Second)
+			requester.ask(queue, "", 80_000*api.Second)
 		}
 	}
 	requester.detach(false)
 	requester.attach(workers[1].at)
 	if p := pick(w.choice, workers); p.serves[id] != "" && p.conn != 0 {
 		delete(p.serves, id)
-		w.step(p.at, &overlay.Unserve{Conn: p.conn, ID: id})
+		w.step(p.at, &api.Unserve{Conn: p.conn, ID: id})
 	}
 }
 
@@ -96,7 +96,7 @@ func (w *taskWorld) finishTasks() {
 				body := string(p.hands[word].Body)
 				delete(p.hands, word)
 				w.did[body]++
-				w.step(p.at, &overlay.DoneTask{Conn: p.conn, Task: word, Body: []byte("done " + body)})
+				w.step(p.at, &api.DoneTask{Conn: p.conn, Task: word, Body: []byte("done " + body)})
 			}
 		}
 	}
@@ -107,7 +107,7 @@ func (w *taskWorld) finishTasks() {
 // serve attaches the program to a broker, and serves a queue there.
 func (p *program) serve(at int, queue string) {
 	p.attach(at)
-	p.w.step(at, &overlay.Serve{Conn: p.conn, ID: "s", Queue: queue, AtOnce: 1})
+	p.w.step(at, &api.Serve{Conn: p.conn, ID: "s", Queue: queue, AtOnce: 1})
 }
 
 // A queue starts at two brokers at once, and a moving client repeats a request, so both have it.
@@ -121,11 +121,11 @@ func TestCopyOfAFailedTaskDoesNotRun(t *testing.T) {
 				w.programs[1].serve(0, "p")
 				w.programs[2].serve(1, "p")
 				requester.attach(0)
-				requester.ask("p", "", 60*overlay.Second) // this one occupies the workers
-				requester.ask("p", "", 60*overlay.Second)
+				requester.ask("p", "", 60*api.Second) // this one occupies the workers
+				requester.ask("p", "", 60*api.Second)
 				requester.detach(false)
 				requester.attach(1)
-				w.step(1, &overlay.Unserve{Conn: w.programs[2].conn, ID: "s"})
+				w.step(1, &api.Unserve{Conn: w.programs[2].conn, ID: "s"})
 				for known && len(w.busy()) > 0 {
 					w.deliver(w.busy()[0])
 				}
@@ -145,16 +145,16 @@ func refuseRepeat(w *taskWorld) (requester *program) {
 	other := w.programs[1]
 	other.attach(1)
 	for range 3 {
-		other.ask(declaredQueue, "", 60*overlay.Second)
+		other.ask(declaredQueue, "", 60*api.Second)
 	}
 	requester.attach(0)
-	requester.ask(declaredQueue, "", 60*overlay.Second)
+	requester.ask(declaredQueue, "", 60*api.Second)
 	requester.detach(false)
 	requester.attach(1)
 	requester.readAll()
 	requester.wantReply("k4", protocol.Overloaded)
 	other.asks["k1"].cancelled = true
-	w.step(1, &overlay.CancelTask{Conn: other.conn, Key: "k1"})
+	w.step(1, &api.CancelTask{Conn: other.conn, Key: "k1"})
 	return requester
 }
 
@@ -184,11 +184,11 @@ func TestCopyOfACancelledTaskDoesNotRun(t *testing.T) {
 	withTwoBrokers(t, func(w *taskWorld) {
 		requester := w.programs[0]
 		requester.attach(1)
-		requester.ask(declaredQueue, "", 60*overlay.Second)
+		requester.ask(declaredQueue, "", 60*api.Second)
 		requester.detach(false)
 		requester.attach(0)
 		requester.asks["k1"].cancelled = true
-		w.step(0, &overlay.CancelTask{Conn: requester.conn, Key: "k1"})
+		w.step(0, &api.CancelTask{Conn: requester.conn, Key: "k1"})
 		requester.readAll()
 		w.wait(2)
 		requester.wantReply("k1", protocol.Cancelled)

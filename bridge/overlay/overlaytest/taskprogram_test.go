@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -15,7 +15,7 @@ func (p *program) attach(y int) {
 	p.attachment++
 	p.conn, p.at, p.inbox = w.conn, y, nil
 	w.byConn[p.conn] = p
-	h := &overlay.Hello{Conn: p.conn, Client: p.name, Session: p.session}
+	h := &api.Hello{Conn: p.conn, Client: p.name, Session: p.session}
 	if p.anonymous {
 		h.Session = ""
 	} else {
@@ -43,7 +43,7 @@ func (p *program) attach(y int) {
 	}
 	for _, id := range sortedKeys(p.serves) {
 		if p.conn != 0 {
-			w.step(y, &overlay.Serve{Conn: p.conn, ID: id, Queue: p.serves[id], AtOnce: 1 + len(id)%2})
+			w.step(y, &api.Serve{Conn: p.conn, ID: id, Queue: p.serves[id], AtOnce: 1 + len(id)%2})
 		}
 	}
 	for _, key := range sortedKeys(p.asks) {
@@ -66,7 +66,7 @@ func (p *program) detach(closed bool) {
 		clear(p.hands)
 		p.dones = nil
 	}
-	p.w.step(at, &overlay.Disconnected{Conn: c, Closed: closed})
+	p.w.step(at, &api.Disconnected{Conn: c, Closed: closed})
 }
 
 // gone says that its connection is gone: what it had not read is lost.
@@ -86,7 +86,7 @@ func (p *program) gone() {
 }
 
 // ask asks for a task, or has a robot do something.
-func (p *program) ask(queue, robot string, ttl overlay.Duration) {
+func (p *program) ask(queue, robot string, ttl api.Duration) {
 	p.w.next++
 	a := &asking{key: fmt.Sprintf("k%d", p.w.next), queue: queue, robot: robot, ttl: ttl, since: p.w.now}
 	p.asks[a.key] = a
@@ -95,13 +95,13 @@ func (p *program) ask(queue, robot string, ttl overlay.Duration) {
 
 func (p *program) say(a *asking) {
 	body := p.name + "/" + a.key
-	left := a.ttl - overlay.Duration(p.w.now-a.since)
+	left := a.ttl - api.Duration(p.w.now-a.since)
 	if left <= 0 { // nobody can say any more whether it was done
 		a.reply = &protocol.Reply{Key: a.key}
 		p.w.marks["given up"]++
 		return
 	}
-	p.w.step(p.at, &overlay.RequestTask{Conn: p.conn, ID: "r" + a.key, Queue: a.queue, Robot: a.robot, Key: a.key, Body: []byte(body), TTL: left})
+	p.w.step(p.at, &api.RequestTask{Conn: p.conn, ID: "r" + a.key, Queue: a.queue, Robot: a.robot, Key: a.key, Body: []byte(body), TTL: left})
 }
 
 // process takes the next message in.
@@ -159,7 +159,7 @@ func (p *program) replied(m *protocol.Reply) {
 	p.w.marks["reply "+string(codeOf(m))]++
 	if p.conn != 0 && p.w.choice.Intn(5) > 0 {
 		p.w.acknowledged[name] = p.w.now
-		p.w.step(p.at, &overlay.AckTask{Conn: p.conn, Key: m.Key})
+		p.w.step(p.at, &api.AckTask{Conn: p.conn, Key: m.Key})
 	} else if a.repeated && a.queue != declaredQueue && codeOf(m) == protocol.Unavailable {
 		p.w.left[a.queue]++ // only the acknowledgement cancels a copy at another home
 	}
@@ -176,9 +176,9 @@ func codeOf(m *protocol.Reply) protocol.Code {
 func (p *program) mayEnd(a *asking, m *protocol.Reply) {
 	e := m.Error
 	switch {
-	case e.Code == protocol.Cancelled && !a.cancelled, e.Code == protocol.Expired && a.ttl > 1000*overlay.Second:
+	case e.Code == protocol.Cancelled && !a.cancelled, e.Code == protocol.Expired && a.ttl > 1000*api.Second:
 		failf("%s ends by %s: %s", a.key, e.Code, e.Message)
-	case e.Code == protocol.Unavailable && a.accepted && (a.queue == declaredQueue && !p.w.stray || a.robot != "") && a.ttl > 1000*overlay.Second:
+	case e.Code == protocol.Unavailable && a.accepted && (a.queue == declaredQueue && !p.w.stray || a.robot != "") && a.ttl > 1000*api.Second:
 		failf("%s of %s%s ends by %s: %s", a.key, a.queue, a.robot, e.Code, e.Message)
 	}
 }
@@ -192,7 +192,7 @@ func (p *program) work() {
 	t := p.hands[word]
 	switch p.w.choice.Intn(10) { // 0 must finish the task: an exhausted fuzz input chooses it for ever
 	case 2:
-		p.w.step(p.at, &overlay.ProgressTask{Conn: p.conn, Task: word, Body: []byte("half")})
+		p.w.step(p.at, &api.ProgressTask{Conn: p.conn, Task: word, Body: []byte("half")})
 		return
 	case 1:
 		p.w.marks["held on"]++
@@ -206,7 +206,7 @@ func (p *program) work() {
 			p.w.marks["done twice, untold"]++
 		}
 	}
-	d := &overlay.DoneTask{Conn: p.conn, Task: word, Body: []byte("done " + string(t.Body))}
+	d := &api.DoneTask{Conn: p.conn, Task: word, Body: []byte("done " + string(t.Body))}
 	p.dones = append(p.dones, d)
 	if len(p.dones) > 4 {
 		p.dones = p.dones[1:]

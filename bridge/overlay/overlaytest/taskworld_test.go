@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -32,7 +32,7 @@ type program struct {
 	name       string
 	anonymous  bool
 	attachment uint64
-	conn       overlay.Conn // 0: none
+	conn       api.Conn // 0: none
 	at         int
 	session    string
 	inbox      []any // what the present connection has brought
@@ -40,17 +40,17 @@ type program struct {
 	asks   map[string]*asking
 	serves map[string]string // id → queue
 	hands  map[string]*protocol.Task
-	dones  []*overlay.DoneTask // said lately: said again on another connection
-	lost   bool                // its hands are forgotten: the process was started again
+	dones  []*api.DoneTask // said lately: said again on another connection
+	lost   bool            // its hands are forgotten: the process was started again
 }
 
 // asking is a task that a program has asked for.
 type asking struct {
 	key, queue, robot string
-	ttl               overlay.Duration
+	ttl               api.Duration
 	accepted          bool
 	repeated          bool // over another connection, so two homes may have it
-	since             overlay.Instant
+	since             api.Instant
 	reply             *protocol.Reply
 	cancelled         bool
 }
@@ -64,7 +64,7 @@ type storedTask struct {
 // execution is a command that is being carried out.
 type execution struct {
 	at   int
-	out  *overlay.Execute
+	out  *api.Execute
 	life int
 }
 
@@ -74,19 +74,19 @@ type taskWorld struct {
 	cfg      TaskConfig
 	home     int // of the declared queue
 	programs []*program
-	byConn   map[overlay.Conn]*program
+	byConn   map[api.Conn]*program
 	next     int            // task
 	did      map[string]int // by client and key: how often a server has answered
 	executed map[string]int // commands that robots were given
 	running  []execution
 	lives    map[int]int
-	stored   map[overlay.BrokerID]map[uint64]*storedTask
+	stored   map[api.BrokerID]map[uint64]*storedTask
 	firsts   map[string]uint64 // by queue: the number that was given last, of those that had not come back
 	stray    bool              // the declared queue's name was another broker's passing queue, since its own was out of reach
 	left     map[string]int    // by queue: tasks that nobody waits for: of programs without an id that have gone, and copies
 	unsure   map[string]bool   // commands whose broker was killed meanwhile
 
-	acknowledged map[string]overlay.Instant // by client and key: when the requester acknowledged the answer
+	acknowledged map[string]api.Instant // by client and key: when the requester acknowledged the answer
 }
 
 // RunTasks runs one schedule of tasks.
@@ -112,20 +112,20 @@ func newTaskWorld(choice Choice, cfg TaskConfig) *taskWorld {
 	for range choice.Intn(3) {
 		add(linkOf(choice.Intn(n), choice.Intn(n)))
 	}
-	oc := overlay.Config{Neighbours: n > 1, Mode: overlay.ModeOne, Inbox: overlay.Limits{Keep: 60 * overlay.Second}}
+	oc := api.Config{Neighbours: n > 1, Mode: api.ModeOne, Inbox: api.Limits{Keep: 60 * api.Second}}
 	if cfg.Every {
-		oc.Mode = overlay.ModeEvery
+		oc.Mode = api.ModeEvery
 	}
 	w := &taskWorld{
-		cfg: cfg, home: choice.Intn(n), byConn: map[overlay.Conn]*program{}, did: map[string]int{}, executed: map[string]int{}, lives: map[int]int{},
-		stored: map[overlay.BrokerID]map[uint64]*storedTask{}, firsts: map[string]uint64{}, left: map[string]int{}, unsure: map[string]bool{},
-		acknowledged: map[string]overlay.Instant{},
+		cfg: cfg, home: choice.Intn(n), byConn: map[api.Conn]*program{}, did: map[string]int{}, executed: map[string]int{}, lives: map[int]int{},
+		stored: map[api.BrokerID]map[uint64]*storedTask{}, firsts: map[string]uint64{}, left: map[string]int{}, unsure: map[string]bool{},
+		acknowledged: map[string]api.Instant{},
 	}
-	limit := overlay.QueueConfig{Name: declaredQueue, Tries: 50}
+	limit := api.QueueConfig{Name: declaredQueue, Tries: 50}
 	if choice.Intn(4) == 0 {
 		limit.Count = 3
 	}
-	w.cluster = newClusterOf(choice, n, links, oc, choice.Intn(n), cfg.Log, map[int][]overlay.QueueConfig{w.home: {limit}})
+	w.cluster = newClusterOf(choice, n, links, oc, choice.Intn(n), cfg.Log, map[int][]api.QueueConfig{w.home: {limit}})
 	w.traced = !cfg.Once
 	if cfg.Congested {
 		w.congestAtRandom()
@@ -151,9 +151,9 @@ func newProgram(w *taskWorld, name string) *program {
 }
 
 // take takes what brokers put out of tasks.
-func (w *taskWorld) take(x *broker, out overlay.Output) bool {
+func (w *taskWorld) take(x *broker, out api.Output) bool {
 	switch o := out.(type) {
-	case *overlay.Send:
+	case *api.Send:
 		if p := w.byConn[o.Conn]; p != nil {
 			if a, is := o.Message.(*protocol.Accepted); is {
 				w.mustBeStored(p, a.Key)
@@ -161,14 +161,14 @@ func (w *taskWorld) take(x *broker, out overlay.Output) bool {
 			p.inbox = append(p.inbox, o.Message)
 		}
 		return true
-	case *overlay.Close:
+	case *api.Close:
 		if p := w.byConn[o.Conn]; p != nil {
 			delete(w.byConn, o.Conn)
 			p.gone()
-			w.step(x.id, &overlay.Disconnected{Conn: o.Conn})
+			w.step(x.id, &api.Disconnected{Conn: o.Conn})
 		}
 		return true
-	case *overlay.Execute:
+	case *api.Execute:
 		name := o.Client + " " + string(o.Body)
 		if w.executed[name]++; w.executed[name] > 1 {
 			failf("%s is carried out twice", name)
@@ -180,7 +180,7 @@ func (w *taskWorld) take(x *broker, out overlay.Output) bool {
 }
 
 // stepped has a broker take an input in.
-func (w *taskWorld) stepped(x *broker, in overlay.Input) {
+func (w *taskWorld) stepped(x *broker, in api.Input) {
 	x.b.Step(w.now, in)
 	for _, q := range x.b.Queues() {
 		if q.Name == declaredQueue && !q.Declared && !w.stray {
@@ -194,16 +194,16 @@ func (w *taskWorld) stepped(x *broker, in overlay.Input) {
 }
 
 // store follows what brokers store of tasks: it is what they know.
-func (w *taskWorld) store(x *broker, r overlay.Record) {
+func (w *taskWorld) store(x *broker, r api.Record) {
 	all := w.stored[x.name]
 	if all == nil {
 		all = map[uint64]*storedTask{}
 		w.stored[x.name] = all
 	}
 	switch r := r.(type) {
-	case *overlay.TaskRecord:
+	case *api.TaskRecord:
 		all[r.Number] = &storedTask{queue: r.Queue, robot: r.Robot, client: r.Client, key: r.Key}
-	case *overlay.TaskHeldRecord:
+	case *api.TaskHeldRecord:
 		t := all[r.Number]
 		switch {
 		case t == nil || t.answered:
@@ -221,13 +221,13 @@ func (w *taskWorld) store(x *broker, r overlay.Record) {
 				w.firsts[string(x.name)+t.queue] = r.Number
 			}
 		}
-	case *overlay.TaskAnsweredRecord:
+	case *api.TaskAnsweredRecord:
 		if t := all[r.Number]; t == nil || t.answered {
 			failf("%s stores two answers to task %d", x.name, r.Number)
 		} else {
 			t.answered = true
 		}
-	case *overlay.TaskEndedRecord:
+	case *api.TaskEndedRecord:
 		if t := all[r.Number]; t == nil || !t.answered {
 			failf("%s forgets task %d, which has no answer", x.name, r.Number)
 		}
@@ -258,7 +258,7 @@ func (w *taskWorld) execute() {
 	w.running = slices.Delete(w.running, at, at+1)
 	if e.life == w.lives[e.at] {
 		w.did[string(e.out.Body)]++
-		w.step(e.at, &overlay.Executed{Task: e.out.Task, Body: []byte("done " + string(e.out.Body))})
+		w.step(e.at, &api.Executed{Task: e.out.Task, Body: []byte("done " + string(e.out.Body))})
 	}
 }
 
@@ -288,7 +288,7 @@ func (w *taskWorld) crash(x int) {
 		w.between[[2]int{y, x}].lose()
 		session := w.brokers[y].sessions[x]
 		delete(w.brokers[y].sessions, x)
-		w.step(y, &overlay.LinkDown{Neighbour: brokerName(x), Session: session})
+		w.step(y, &api.LinkDown{Neighbour: brokerName(x), Session: session})
 	}
 	w.start(x, w.brokers[x].records, false)
 	for _, l := range w.links {
@@ -357,7 +357,7 @@ func (w *taskWorld) period() {
 	}
 	for len(left) > 0 {
 		at := w.choice.Intn(len(left))
-		w.step(left[at], &overlay.Tick{})
+		w.step(left[at], &api.Tick{})
 		left = slices.Delete(left, at, at+1)
 	}
 }
@@ -373,20 +373,20 @@ func (w *taskWorld) act(p *program) {
 		c, at := p.conn, p.at
 		delete(w.byConn, c)
 		p.attach(w.choice.Intn(len(w.brokers)))
-		w.step(at, &overlay.Disconnected{Conn: c})
+		w.step(at, &api.Disconnected{Conn: c})
 	case u < 35:
 		id := []string{"s", "ss"}[w.choice.Intn(2)]
 		if p.serves[id] == "" {
 			p.serves[id] = pick(w.choice, taskQueues)
-			w.step(p.at, &overlay.Serve{Conn: p.conn, ID: id, Queue: p.serves[id], AtOnce: 1 + len(id)%2})
+			w.step(p.at, &api.Serve{Conn: p.conn, ID: id, Queue: p.serves[id], AtOnce: 1 + len(id)%2})
 		} else if w.choice.Intn(2) == 0 {
 			delete(p.serves, id)
-			w.step(p.at, &overlay.Unserve{Conn: p.conn, ID: id})
+			w.step(p.at, &api.Unserve{Conn: p.conn, ID: id})
 		}
 	case u < 60:
-		ttl := overlay.Duration(80_000 * overlay.Second)
+		ttl := api.Duration(80_000 * api.Second)
 		if w.choice.Intn(5) == 0 {
-			ttl = 5 * overlay.Second
+			ttl = 5 * api.Second
 		}
 		if w.choice.Intn(5) == 0 && !p.anonymous {
 			p.ask("", robotName(w.choice.Intn(len(w.brokers))), ttl)
@@ -397,7 +397,7 @@ func (w *taskWorld) act(p *program) {
 		if open := p.open(); len(open) > 0 {
 			key := pick(w.choice, open)
 			p.asks[key].cancelled = true
-			w.step(p.at, &overlay.CancelTask{Conn: p.conn, Key: key})
+			w.step(p.at, &api.CancelTask{Conn: p.conn, Key: key})
 		}
 	default:
 		p.work()
@@ -464,7 +464,7 @@ func (w *taskWorld) finale() {
 	w.programs = append(w.programs, server)
 	server.attach(w.choice.Intn(len(w.brokers)))
 	server.serves["all"] = declaredQueue
-	w.step(server.at, &overlay.Serve{Conn: server.conn, ID: "all", Queue: declaredQueue, AtOnce: 1000})
+	w.step(server.at, &api.Serve{Conn: server.conn, ID: "all", Queue: declaredQueue, AtOnce: 1000})
 	for range 160 {
 		w.settle()
 		w.period()
@@ -497,7 +497,7 @@ func (w *taskWorld) finale() {
 
 // empty sees that nothing of what has ended is left in queues and hands.
 func (w *taskWorld) empty() {
-	homes := map[string]overlay.BrokerID{}
+	homes := map[string]api.BrokerID{}
 	for _, x := range w.brokers {
 		for _, q := range x.b.Queues() {
 			if other := homes[q.Name]; other != "" {

@@ -3,7 +3,7 @@ package overlaytest
 import (
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -13,8 +13,8 @@ type truth struct {
 	life        // the present one
 	past []life // those that the source's store has gone back from
 
-	newest  overlay.Epoch // that the source had when its store went back
-	inForce overlay.Epoch // of a set that has tested a number, the newest
+	newest  api.Epoch // that the source had when its store went back
+	inForce api.Epoch // of a set that has tested a number, the newest
 
 	over bool // it has ended, with its session
 
@@ -35,10 +35,10 @@ type life struct {
 type given struct {
 	reading string // "": nothing
 	names   []protocol.Matched
-	by      []*overlay.Subscription // the versions that matched
-	set     overlay.Epoch           // of the source's set, when it was given
-	lost    bool                    // given up by the source
-	passed  bool                    // passed over by the source
+	by      []*api.Subscription // the versions that matched
+	set     api.Epoch           // of the source's set, when it was given
+	lost    bool                // given up by the source
+	passed  bool                // passed over by the source
 }
 
 // is reports whether the number was given.
@@ -131,23 +131,23 @@ func (t *truth) goBack(last uint64) {
 
 // lasts returns the last number of each key of a source broker as a store has
 // it, by what the store's records say.
-func lasts(records []overlay.Record, source overlay.BrokerID) (last map[overlay.Key]uint64, keys map[overlay.Handle]overlay.Key) {
-	last, keys = map[overlay.Key]uint64{}, map[overlay.Handle]overlay.Key{}
-	reach := func(h overlay.Handle, seq uint64) {
+func lasts(records []api.Record, source api.BrokerID) (last map[api.Key]uint64, keys map[api.Handle]api.Key) {
+	last, keys = map[api.Key]uint64{}, map[api.Handle]api.Key{}
+	reach := func(h api.Handle, seq uint64) {
 		if k, known := keys[h]; known && k.Source == source {
 			last[k] = max(last[k], seq)
 		}
 	}
 	for _, r := range records {
 		switch r := r.(type) {
-		case *overlay.EntryRecord:
+		case *api.EntryRecord:
 			keys[r.Handle] = r.Key
 			reach(r.Handle, r.Next-1)
-		case *overlay.GivenRecord:
+		case *api.GivenRecord:
 			for _, h := range r.Hits {
 				reach(h.Handle, h.Seq)
 			}
-		case *overlay.GapRecord:
+		case *api.GapRecord:
 			reach(r.Handle, r.To)
 		}
 	}
@@ -155,7 +155,7 @@ func lasts(records []overlay.Record, source overlay.BrokerID) (last map[overlay.
 }
 
 // anyOver reports whether a key of a source broker has ended with its session.
-func (c *cluster) anyOver(source overlay.BrokerID) bool {
+func (c *cluster) anyOver(source api.BrokerID) bool {
 	for k, t := range c.truth { // one is enough, whichever
 		if k.Source == source && t.over {
 			return true
@@ -167,14 +167,14 @@ func (c *cluster) anyOver(source overlay.BrokerID) bool {
 // leftBehind reports whether an edge that a key's client has left, or is about
 // to attach to, has a route for it, or a hello that it has not taken yet. Such an edge may get what a source that has
 // gone back gives anew before anybody who knows has told it.
-func (c *cluster) leftBehind(k overlay.Key) bool {
+func (c *cluster) leftBehind(k api.Key) bool {
 	for _, p := range c.clients {
 		for i, x := range c.brokers {
 			if p.name != k.Client || i == p.at {
 				continue
 			}
-			_, id := overlay.ClientOf(p.name)
-			says := func(in overlay.Input) bool { h, hello := in.(*overlay.Hello); return hello && h.Client == id }
+			_, id := api.ClientOf(p.name)
+			says := func(in api.Input) bool { h, hello := in.(*api.Hello); return hello && h.Client == id }
 			if slices.ContainsFunc(c.held[i], says) {
 				return true
 			}
@@ -188,8 +188,8 @@ func (c *cluster) leftBehind(k overlay.Key) bool {
 
 // handsOver reports whether the answer to a fetch of a key is under way: it may have numbers
 // that no broker between the new edge and the source knows of.
-func (c *cluster) handsOver(k overlay.Key) bool {
-	ends := func(m overlay.Message) bool { r, is := m.(*overlay.ReplayMessage); return is && r.Key == k && r.Last }
+func (c *cluster) handsOver(k api.Key) bool {
+	ends := func(m api.Message) bool { r, is := m.(*api.ReplayMessage); return is && r.Key == k && r.Last }
 	return slices.ContainsFunc(c.ways, func(w *way) bool {
 		return slices.ContainsFunc(w.queue[w.first:], func(f frame) bool { return slices.ContainsFunc(f.messages, ends) })
 	})
@@ -214,14 +214,14 @@ func (c *cluster) cutOff(p *client, y int) {
 // servedLate takes note of a source that has gone back and takes a subscribe which is older
 // than one that it had, or than the attachment under which the client got its numbers. That
 // knows too few of them, and they are given anew.
-func (c *cluster) servedLate(k overlay.Key, epoch overlay.Epoch) {
+func (c *cluster) servedLate(k api.Key, epoch api.Epoch) {
 	t := c.truth[k]
 	if t == nil || len(t.past) == 0 || c.cause == 0 {
 		return
 	}
 	t.unknown = t.unknown || epoch.Compare(t.newest) < 0 || c.overtaken(k, t)
 	for _, p := range c.clients {
-		if had := p.lives[overlay.SourceWord(k.Source, k.Stamp)]; p.name == k.Client && had.life < len(t.past) && epoch.Attachment < had.attachment {
+		if had := p.lives[api.SourceWord(k.Source, k.Stamp)]; p.name == k.Client && had.life < len(t.past) && epoch.Attachment < had.attachment {
 			t.unknown = true
 		}
 	}
@@ -229,8 +229,8 @@ func (c *cluster) servedLate(k overlay.Key, epoch overlay.Epoch) {
 
 // overtaken reports whether numbers that a source has gone back from are still under way
 // beside the key's route: no broker that its subscribe has passed knows of them.
-func (c *cluster) overtaken(k overlay.Key, t *truth) bool {
-	down := map[overlay.BrokerID]overlay.BrokerID{}
+func (c *cluster) overtaken(k api.Key, t *truth) bool {
+	down := map[api.BrokerID]api.BrokerID{}
 	for at := k.Source; down[at] == ""; at = down[at] {
 		x := c.brokers[slices.IndexFunc(c.brokers, func(x *broker) bool { return x.name == at })]
 		r, found := x.b.Route(k)
@@ -239,9 +239,9 @@ func (c *cluster) overtaken(k overlay.Key, t *truth) bool {
 		}
 		down[at] = r.Down
 	}
-	old := func(m overlay.Message) bool {
-		n, is := m.(*overlay.NotifyMessage)
-		return is && slices.ContainsFunc(n.Hits, func(h overlay.KeyHit) bool {
+	old := func(m api.Message) bool {
+		n, is := m.(*api.NotifyMessage)
+		return is && slices.ContainsFunc(n.Hits, func(h api.KeyHit) bool {
 			life, given := t.lifeOf(h.Seq, numberOf(n.Reading))
 			return h.Key == k && given && life < len(t.past)
 		})
@@ -254,8 +254,8 @@ func (c *cluster) overtaken(k overlay.Key, t *truth) bool {
 
 // testedBy returns the epoch of the set that has tested a number; an older one if the matcher
 // has not seen the newest yet.
-func (c *cluster) testedBy(x *broker, h overlay.GivenHit, t *truth) overlay.Epoch {
-	if !slices.ContainsFunc(x.installs, func(in *overlay.Install) bool { return in.Handle == h.Handle && in.Set > h.Revision }) {
+func (c *cluster) testedBy(x *broker, h api.GivenHit, t *truth) api.Epoch {
+	if !slices.ContainsFunc(x.installs, func(in *api.Install) bool { return in.Handle == h.Handle && in.Set > h.Revision }) {
 		t.inForce = c.epochs[c.keyOf[x.id][h.Handle]]
 	}
 	return t.inForce

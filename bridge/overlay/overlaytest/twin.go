@@ -4,15 +4,16 @@ import (
 	"slices"
 
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // keep copies a record that is valid until the next step only.
-func keep(r overlay.Record) overlay.Record {
-	g, ok := r.(*overlay.GivenRecord)
+func keep(r api.Record) api.Record {
+	g, ok := r.(*api.GivenRecord)
 	if !ok {
 		return r
 	}
-	return &overlay.GivenRecord{
+	return &api.GivenRecord{
 		Reading: copied(g.Reading),
 		At:      g.At, Hits: slices.Clone(g.Hits),
 	}
@@ -20,8 +21,8 @@ func keep(r overlay.Record) overlay.Record {
 
 // KeepAll copies records that are valid until the next step only, or that belong to
 // another broker.
-func KeepAll(records []overlay.Record) []overlay.Record {
-	own := make([]overlay.Record, 0, len(records))
+func KeepAll(records []api.Record) []api.Record {
+	own := make([]api.Record, 0, len(records))
 	for _, r := range records {
 		own = append(own, keep(r))
 	}
@@ -29,12 +30,12 @@ func KeepAll(records []overlay.Record) []overlay.Record {
 }
 
 // Own returns an input for a second broker: what it points to belongs to the first.
-func Own(in overlay.Input) overlay.Input {
+func Own(in api.Input) api.Input {
 	switch in := in.(type) {
-	case *overlay.Matched:
-		return &overlay.Matched{Hits: in.Hits, Reading: copied(in.Reading)}
-	case *overlay.FrameReceived:
-		return &overlay.FrameReceived{Neighbour: in.Neighbour, Session: in.Session, Messages: clone(in.Messages)}
+	case *api.Matched:
+		return &api.Matched{Hits: in.Hits, Reading: copied(in.Reading)}
+	case *api.FrameReceived:
+		return &api.FrameReceived{Neighbour: in.Neighbour, Session: in.Session, Messages: clone(in.Messages)}
 	}
 	return in
 }

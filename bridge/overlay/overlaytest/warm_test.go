@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/soaktest"
 )
 
@@ -34,7 +35,7 @@ type warmth struct{ standby, twin *overlay.Broker }
 // followAll gives each broker a standby.
 func (c *cluster) followAll() {
 	beside := map[*broker]*warmth{}
-	c.starts = func(x *broker, records []overlay.Record) {
+	c.starts = func(x *broker, records []api.Record) {
 		w := &warmth{standby: c.follower(x, records)}
 		if len(records) == len(x.records) { // else its store has lost something
 			w.twin = beside[x].standby
@@ -42,14 +43,14 @@ func (c *cluster) followAll() {
 		}
 		beside[x] = w
 	}
-	c.steps = func(x *broker, in overlay.Input) {
+	c.steps = func(x *broker, in api.Input) {
 		w := beside[x]
 		if again := Own(in); w.twin != nil {
 			w.twin.Step(c.now, again)
 		}
 		x.b.Step(c.now, in)
 		for _, r := range x.b.Records() {
-			w.standby.Step(c.now, &overlay.Restore{Records: []overlay.Record{keep(r)}})
+			w.standby.Step(c.now, &api.Restore{Records: []api.Record{keep(r)}})
 		}
 		if w.twin != nil && !Same(x.b, w.twin) {
 			failf("at %s %s does:%s\nand its twin, which was restored record by record:%s", describeInput(in), x.name, does(x.b), does(w.twin))
@@ -60,14 +61,14 @@ func (c *cluster) followAll() {
 	}
 }
 
-func (c *cluster) follower(x *broker, records []overlay.Record) *overlay.Broker {
+func (c *cluster) follower(x *broker, records []api.Record) *overlay.Broker {
 	cfg := c.cfg
 	cfg.ID, cfg.Registry, cfg.URL = x.name, c.registryOf(), "ws://"+string(x.name)
 	b, err := overlay.New(cfg)
 	if err != nil {
 		failf("%v", err)
 	}
-	b.Step(c.now, &overlay.Restore{Records: KeepAll(records)})
+	b.Step(c.now, &api.Restore{Records: KeepAll(records)})
 	return b
 }
 

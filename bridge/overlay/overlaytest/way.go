@@ -1,7 +1,7 @@
 package overlaytest
 
 import (
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // link is an undirected link, the lower id first.
@@ -12,10 +12,10 @@ func linkOf(a, b int) link { return link{min(a, b), max(a, b)} }
 // frame is in flight on a link.
 type frame struct {
 	session  uint64
-	born     overlay.Instant // when it was sent
-	cause    overlay.Instant // when that began of which it is an effect
-	number   int             // counts all frames
-	messages []overlay.Message
+	born     api.Instant // when it was sent
+	cause    api.Instant // when that began of which it is an effect
+	number   int         // counts all frames
+	messages []api.Message
 }
 
 // way is one direction of a link.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
@@ -38,12 +39,12 @@ func TestMeasuresSkipWhatRulesCannotSee(t *testing.T) {
 		for name, fault := range faults {
 			t.Run(name+" "+expression, func(t *testing.T) {
 				var m monitored
-				measure := query.Measure{Name: "m", Expression: expression, Sample: func(_ string, at, value float64) {
+				measure := judge.Measure{Name: "m", Expression: expression, Sample: func(_ string, at, value float64) {
 					if state, _ := m.Monitor().State(0); state.Blind() != math.IsNaN(value) {
 						t.Errorf("at %.1f s the value is %v, but the rule has the state %+v", at, value, state)
 					}
 				}}
-				q, err := query.New(query.Config{Measures: []query.Measure{measure}, Rules: []query.Rule{{Name: "r", When: rule}}})
+				q, err := query.New(query.Config{Measures: []judge.Measure{measure}, Rules: []judge.Rule{{Name: "r", When: rule}}})
 				if err != nil {
 					t.Fatal(err)
 				}

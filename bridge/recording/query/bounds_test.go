@@ -3,13 +3,14 @@ package query_test
 import (
 	"testing"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 )
 
 func TestBoundOnSeveralDevices(t *testing.T) {
 	const expression = "laser.min / 2"
-	q, err := query.New(query.Config{Rules: []query.Rule{{Name: "a", When: "position.x >= 0", Limits: true, Bounds: []string{expression, expression}}}})
+	q, err := query.New(query.Config{Rules: []judge.Rule{{Name: "a", When: "position.x >= 0", Limits: true, Bounds: []string{expression, expression}}}})
 	if err != nil {
 		t.Fatal(err)
 	}

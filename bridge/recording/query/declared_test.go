@@ -3,6 +3,7 @@ package query_test
 import (
 	"testing"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
@@ -14,15 +15,15 @@ func TestRecordedTopicAndItsDeclarations(t *testing.T) {
 	events := player.Declaration{Events: true}
 	for name, c := range map[string]struct {
 		declared      player.Declaration
-		rule          query.Rule
+		rule          judge.Rule
 		until, behind float64
 		want          condition.Cause
 		guess         string
 	}{
 		"dies":                {until: 2, want: condition.Silent, guess: "topic.lift.period = 0.15"},
 		"rests":               {until: 2, declared: events},
-		"a timeout for all":   {until: 2, declared: events, rule: query.Rule{Timeout: 1}},
-		"its own timeout":     {until: 2, declared: events, rule: query.Rule{Timeouts: map[string]float64{"lift": 1}}, want: condition.Silent},
+		"a timeout for all":   {until: 2, declared: events, rule: judge.Rule{Timeout: 1}},
+		"its own timeout":     {until: 2, declared: events, rule: judge.Rule{Timeouts: map[string]float64{"lift": 1}}, want: condition.Silent},
 		"dies at once":        {declared: player.Declaration{Period: 0.1}, want: condition.Silent},
 		"behind by its clock": {until: 10, behind: 2, declared: player.Declaration{Period: 0.1, Clock: player.OwnClock}},
 		"behind its server":   {until: 10, behind: 2, declared: player.Declaration{Period: 0.1, Clock: player.ServerClock}, want: condition.Stale},
@@ -30,7 +31,7 @@ func TestRecordedTopicAndItsDeclarations(t *testing.T) {
 		c.rule.Name = "raised"
 		c.rule.When = `topic("lift").data > 1`
 		c.rule.Limits = true
-		q, err := query.New(query.Config{Rules: []query.Rule{c.rule}, Coverage: true})
+		q, err := query.New(query.Config{Rules: []judge.Rule{c.rule}, Coverage: true})
 		if err != nil {
 			t.Fatal(err)
 		}

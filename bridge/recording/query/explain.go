@@ -4,18 +4,19 @@ import (
 	"errors"
 
 	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
 )
 
 // ExplainRule explains a rule of a live robot. It reports false if no rule selects the robot.
 // It must not overlap a reading. See subscribe.Session.Explain.
-func ExplainRule(c *Core, x *subscribe.Explainer, isOverdue func() bool) (subscribe.Explanation, bool) {
+func ExplainRule(c *core.Robot, x *subscribe.Explainer, isOverdue func() bool) (subscribe.Explanation, bool) {
 	return core.Explain(c, x, isOverdue)
 }
 
 // RuleGuesses returns the guesses that a robot's limits and latches rest on.
-func RuleGuesses(c *Core) []subscribe.Guess { return core.Guesses(c) }
+func RuleGuesses(c *core.Robot) []subscribe.Guess { return core.Guesses(c) }
 
 // Guesses is RuleGuesses at the end of the search.
 func (r *Robot) Guesses() []subscribe.Guess {
@@ -79,7 +80,7 @@ func (r *Robot) explain(index int) (subscribe.Explanation, error) {
 }
 
 // stateOf returns the judge's state for an index in Query.all. That of a subscription needs Config.Coverage.
-func (r *Robot) stateOf(index int) RuleState {
+func (r *Robot) stateOf(index int) judge.State {
 	watch := index - len(r.query.subs)
 	if watch < 0 {
 		watch = len(r.query.config.Rules) + index

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
@@ -19,7 +20,7 @@ func TestLateEventLatchesButClearsNothing(t *testing.T) {
 		`fleet_max(topic("stop").data, "r1") > 5`,
 	} {
 		t.Run(when, func(t *testing.T) {
-			h := newHall(t, []query.Rule{latchOn(when)}, true)
+			h := newHall(t, []judge.Rule{latchOn(when)}, true)
 			stop := numberTopic("r1", "stop", 0)
 			queued := *stop
 			queued.Annotation.Unreported = player.UnreportedQueued
@@ -43,7 +44,7 @@ func TestLateEventLatchesButClearsNothing(t *testing.T) {
 
 func TestOnlyPoseOfADeclaredStreamExpires(t *testing.T) {
 	for _, isPublished := range []bool{false, true} {
-		h := newHall(t, []query.Rule{latchOn("nearest.distance < 1")}, true)
+		h := newHall(t, []judge.Rule{latchOn("nearest.distance < 1")}, true)
 		h.x[1] = 5
 		tracker := *base
 		tracker.Annotation = player.Annotation{Published: isPublished, Declared: player.Declaration{Period: 0.1}}

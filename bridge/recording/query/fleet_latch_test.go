@@ -3,7 +3,7 @@ package query_test
 import (
 	"testing"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -26,11 +26,11 @@ func (h *hall) wantLatches(t *testing.T, want int) {
 	}
 }
 
-func patientLatch(when string, lasting float64) []query.Rule {
+func patientLatch(when string, lasting float64) []judge.Rule {
 	rule := latchOn(when)
 	rule.Timeout = 60
 	rule.For = lasting
-	return []query.Rule{rule}
+	return []judge.Rule{rule}
 }
 
 const onLevel = `other("button", custom.level) > 5`
@@ -164,7 +164,7 @@ func TestSecondPressBesideATermWithoutValue(t *testing.T) {
 
 func TestLatchOfAbsentRobotAllocatesNothingPerRule(t *testing.T) {
 	allocations := func(latch bool) float64 {
-		var rules []query.Rule
+		var rules []judge.Rule
 		for _, name := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
 			rule := patientLatch(onButton, 0)[0]
 			rule.Name = name

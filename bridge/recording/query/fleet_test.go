@@ -7,6 +7,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
@@ -27,13 +29,13 @@ type hall struct {
 }
 
 // forRunAndQuery calls test with a hall that is stepped as a simulation, and with one that is read as a recording.
-func forRunAndQuery(t *testing.T, rules []query.Rule, test func(*testing.T, *hall)) {
+func forRunAndQuery(t *testing.T, rules []judge.Rule, test func(*testing.T, *hall)) {
 	for name, stepped := range map[string]bool{"run": true, "query": false} {
 		t.Run(name, func(t *testing.T) { test(t, newHall(t, rules, stepped)) })
 	}
 }
 
-func newHall(t *testing.T, rules []query.Rule, stepped bool) *hall {
+func newHall(t *testing.T, rules []judge.Rule, stepped bool) *hall {
 	q, err := query.New(query.Config{Rules: rules, Stepped: stepped})
 	if err != nil {
 		t.Fatal(err)
@@ -49,13 +51,13 @@ func newHall(t *testing.T, rules []query.Rule, stepped bool) *hall {
 	return h
 }
 
-func (h *hall) takeEvents(ready *query.Ready) {
+func (h *hall) takeEvents(ready *core.Ready) {
 	for _, e := range ready.Events {
 		switch {
 		case e.Rule != 0:
-		case e.Kind == query.Latched:
+		case e.Kind == core.Latched:
 			h.latches++
-		case e.Kind == query.Changed && e.At >= 0.5:
+		case e.Kind == core.Changed && e.At >= 0.5:
 			h.states = append(h.states, fmt.Sprintf("%.1f %t %s", e.At, e.State.Holds, e.State.Lack))
 		}
 	}
@@ -91,8 +93,8 @@ func (h *hall) wantStates(t *testing.T, want ...string) {
 	}
 }
 
-func latchOn(when string) query.Rule {
-	return query.Rule{Name: "stop", When: when, Robots: []string{"r*"}, Limits: true, Action: query.Action{Latch: true}}
+func latchOn(when string) judge.Rule {
+	return judge.Rule{Name: "stop", When: when, Robots: []string{"r*"}, Limits: true, Action: judge.Action{Latch: true}}
 }
 
 const onButton = `other("button", custom.pressed)`
@@ -105,9 +107,9 @@ func TestTimeoutAppliesToArguments(t *testing.T) {
 	patient := latchOn(onButton) // the same text must not share a result
 	patient.Name = "patient"
 	patient.Timeout = 60
-	for _, rule := range []query.Rule{plain, byInput} {
+	for _, rule := range []judge.Rule{plain, byInput} {
 		for _, gaps := range [][]int{{1, 9, 2, 7, 1, 3, 7}, append(slices.Repeat([]int{1}, 21), 9)} {
-			forRunAndQuery(t, []query.Rule{rule, patient}, func(t *testing.T, h *hall) {
+			forRunAndQuery(t, []judge.Rule{rule, patient}, func(t *testing.T, h *hall) {
 				for _, gap := range gaps {
 					h.publish(0.05, 0)
 					h.pass(gap)
@@ -123,7 +125,7 @@ func TestTimeoutAppliesToArguments(t *testing.T) {
 func TestPressBetweenTicks(t *testing.T) {
 	rule := latchOn(onButton)
 	rule.Timeout = 60
-	forRunAndQuery(t, []query.Rule{rule}, func(t *testing.T, h *hall) {
+	forRunAndQuery(t, []judge.Rule{rule}, func(t *testing.T, h *hall) {
 		h.publish(0.05, 0)
 		h.pass(10)
 		h.publish(0.02, 1)
@@ -159,7 +161,7 @@ func TestLatchOfAbsentRobot(t *testing.T) {
 			rule := latchOn(c.when)
 			rule.Timeout = 60
 			rule.For = c.lasting
-			forRunAndQuery(t, []query.Rule{rule}, func(t *testing.T, h *hall) {
+			forRunAndQuery(t, []judge.Rule{rule}, func(t *testing.T, h *hall) {
 				h.publish(0.05, 0)
 				h.pass(10)
 				h.robots[0].Down()
@@ -200,7 +202,7 @@ func TestKnownRobotsDecideAggregate(t *testing.T) {
 		`other("r1", pose.x) > 1`:                       away,
 	} {
 		t.Run(when, func(t *testing.T) {
-			h := newHall(t, []query.Rule{{Name: "it", When: when}}, true)
+			h := newHall(t, []judge.Rule{{Name: "it", When: when}}, true)
 			h.pass(10)
 			h.robots[1].Down()
 			h.pass(5)
@@ -214,9 +216,9 @@ func TestKnownRobotsDecideAggregate(t *testing.T) {
 }
 
 func TestFirstRobotStaysFirstAcrossReconnect(t *testing.T) {
-	waits := query.Rule{Name: "lane", When: `pose.x > 1 && fleet_first(pose.x > 1, "r*") != robot`, Robots: []string{"r*"}}
+	waits := judge.Rule{Name: "lane", When: `pose.x > 1 && fleet_first(pose.x > 1, "r*") != robot`, Robots: []string{"r*"}}
 	for xAtReturn, stillWaits := range map[float64]bool{2: true, 0: false} {
-		forRunAndQuery(t, []query.Rule{waits}, func(t *testing.T, h *hall) {
+		forRunAndQuery(t, []judge.Rule{waits}, func(t *testing.T, h *hall) {
 			h.x[1] = 2
 			h.pass(10)
 			h.x[0] = 2

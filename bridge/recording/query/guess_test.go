@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
@@ -23,8 +24,8 @@ func TestRestingDoorInRecording(t *testing.T) {
 		"timeout":            {timeout: 1, isBlind: true},
 		"its program exited": {dies: true, isBlind: true},
 	} {
-		rule := query.Rule{Name: "door", When: "custom.closed", Limits: true, Timeout: c.timeout}
-		q, err := query.New(query.Config{Rules: []query.Rule{rule}})
+		rule := judge.Rule{Name: "door", When: "custom.closed", Limits: true, Timeout: c.timeout}
+		q, err := query.New(query.Config{Rules: []judge.Rule{rule}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
@@ -66,7 +67,7 @@ func TestJitterChangesNoResult(t *testing.T) {
 		}})
 		q, err := query.New(query.Config{
 			Subscriptions: append(timed(), protocol.Subscription{ID: "alone", Condition: "nearest.distance > 1 && position.x > 1", For: 1}),
-			Spans:         true, Rules: query.Rule{For: 3}.Rules([]string{"position.x > 1"}, nil),
+			Spans:         true, Rules: judge.Rule{For: 3}.Rules([]string{"position.x > 1"}, nil),
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -156,8 +157,8 @@ func TestResetEndsSpanAndWarns(t *testing.T) {
 
 func TestMissingMessagesLowerCoverage(t *testing.T) {
 	from, to := 2.0, 5.0
-	for before, want := range map[int]query.Outcome{1: query.Pass, 2: query.Error, 4: query.Error, 6: query.Error, 7: query.Pass} {
-		q, err := query.New(query.Config{Rules: query.Rule{}.Rules([]string{"position.x > 1"}, nil), MinCoverage: 1, From: &from, To: &to})
+	for before, want := range map[int]judge.Outcome{1: judge.Pass, 2: judge.Error, 4: judge.Error, 6: judge.Error, 7: judge.Pass} {
+		q, err := query.New(query.Config{Rules: judge.Rule{}.Rules([]string{"position.x > 1"}, nil), MinCoverage: 1, From: &from, To: &to})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -171,7 +172,7 @@ func TestMissingMessagesLowerCoverage(t *testing.T) {
 		}
 		r.End()
 		got := q.Verdict([]*query.Robot{r}, to).Rules[0]
-		if got.Outcome != want || want == query.Error && got.Coverage.Blind[0].Code != condition.Lost {
+		if got.Outcome != want || want == judge.Error && got.Coverage.Blind[0].Code != condition.Lost {
 			t.Errorf("loss before %d s: %+v, expected %s", before, got, want)
 		}
 	}

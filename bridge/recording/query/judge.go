@@ -1,74 +1,26 @@
 package query
 
-import "callboard/bridge/extensions/rules/judge"
-
-// The judge's inputs and results.
-type (
-	// Rule is a requirement on a run.
-	Rule = judge.Rule
-	// Expect is what a rule requires of its condition.
-	Expect = judge.Expect
-	// RuleState is what a rule says about a robot at present.
-	RuleState = judge.State
-	// Criteria are compiled rules. The zero value has none.
-	Criteria = judge.Criteria
-	// Monitor follows the present state of each rule on one robot.
-	Monitor = judge.Monitor
-	// MonitorConfig configures a Monitor.
-	MonitorConfig = judge.MonitorConfig
-	// Odometry is the measured velocity of a robot's base.
-	Odometry = judge.Odometry
-	// Measure is a named expression whose values are summarised.
-	Measure = judge.Measure
-	// RuleProblem is a rule or measure that does not compile.
-	RuleProblem = judge.Problem
-	// Verdict is the judgement of a run.
-	Verdict = judge.Verdict
-	// RobotVerdict is one robot's part of a Verdict.
-	RobotVerdict = judge.RobotVerdict
-	// MeasureSummary is the result of a measure.
-	MeasureSummary = judge.Summary
-	// Result is the outcome of one rule.
-	Result = judge.Result
-	// Failure is a robot that broke a rule.
-	Failure = judge.Failure
-	// Outcome is pass, fail or error.
-	Outcome = judge.Outcome
-	// Coverage says how much of the time a condition was not blind.
-	Coverage = judge.Coverage
-	// Blind is a cause for which a condition had no result for a robot.
-	Blind = judge.Blind
-	// Statistics summarises the values of a measure.
-	Statistics = judge.Statistics
-)
-
-// What a rule can require, and its outcomes.
-const (
-	Never      = judge.Never
-	Eventually = judge.Eventually
-
-	Pass  = judge.Pass
-	Fail  = judge.Fail
-	Error = judge.Error
-	Skip  = judge.Skip
+import (
+	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/extensions/rules/judge"
 )
 
 // Monitor returns the present states of Config.Rules on the robot.
-func (r *Robot) Monitor() *Monitor { return r.judged.Monitor() }
+func (r *Robot) Monitor() *judge.Monitor { return r.judged.Monitor() }
 
 // RuleWarnings lists the likely mistakes in Config.Rules.
 func (q *Query) RuleWarnings() []string { return q.criteria.Warnings() }
 
 // Verdict judges the robots of a run by Config.Rules and Config.Measures. Call it after
 // Robot.End, with the time in s at which the run ended.
-func (q *Query) Verdict(robots []*Robot, end float64) Verdict {
+func (q *Query) Verdict(robots []*Robot, end float64) judge.Verdict {
 	verdict := q.criteria.Verdict(judgedRobots(robots), end)
 	q.withdrawPasses(verdict.Rules, robots)
 	return verdict
 }
 
 // WorldVerdicts is Verdict for each world of the run, by name.
-func (q *Query) WorldVerdicts(robots []*Robot, end float64) map[string]Verdict {
+func (q *Query) WorldVerdicts(robots []*Robot, end float64) map[string]judge.Verdict {
 	verdicts := judge.WorldVerdicts(q.criteria, judgedRobots(robots), end)
 	byWorld := map[string][]*Robot{}
 	for _, r := range robots {
@@ -88,3 +40,6 @@ func judgedRobots(robots []*Robot) []*judge.Robot {
 	}
 	return judged
 }
+
+// Core returns the state machine that the robot drives. Give it no readings of your own.
+func (r *Robot) Core() *core.Robot { return r.core }

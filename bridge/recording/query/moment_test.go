@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
@@ -53,7 +54,7 @@ func randomRecording(random *rand.Rand) (all []recordedMessage) {
 }
 
 type stateChange struct {
-	state query.RuleState
+	state judge.State
 	at    float64
 }
 
@@ -63,13 +64,13 @@ type searched struct {
 	matches []float64
 	spans   [][2]float64
 	changes []stateChange
-	result  query.Result
+	result  judge.Result
 }
 
 func searchMessages(t *testing.T, messages []recordedMessage, when string, config query.Config) (s searched) {
 	t.Helper()
 	config.Subscriptions = []protocol.Subscription{{ID: "a", Condition: when}}
-	config.Rules = []query.Rule{{Name: "a", When: when, Expect: query.Never, Limits: true}}
+	config.Rules = []judge.Rule{{Name: "a", When: when, Expect: judge.Never, Limits: true}}
 	config.Spans = true
 	config.Bare = true
 	q, err := query.New(config)
@@ -79,7 +80,7 @@ func searchMessages(t *testing.T, messages []recordedMessage, when string, confi
 	s.robot = q.NewRun().NewRobot("r0", query.Sink{
 		Notify: func(n *protocol.Notify) { s.matches = append(s.matches, n.Time) },
 		Span:   func(_ int, from, to float64) { s.spans = append(s.spans, [2]float64{from, to}) },
-		Rule:   func(_ int, state query.RuleState, at float64) { s.changes = append(s.changes, stateChange{state, at}) },
+		Rule:   func(_ int, state judge.State, at float64) { s.changes = append(s.changes, stateChange{state, at}) },
 	})
 	s.robot.Up("", []*player.Device{base, frontLaser, rearLaser}, false)
 	for _, m := range messages {
@@ -92,7 +93,7 @@ func searchMessages(t *testing.T, messages []recordedMessage, when string, confi
 	return s
 }
 
-func (s searched) stateAt(time float64) (state query.RuleState) {
+func (s searched) stateAt(time float64) (state judge.State) {
 	for _, change := range s.changes {
 		if change.at <= time {
 			state = change.state
@@ -139,8 +140,8 @@ func checkCutSearch(t *testing.T, whole, cut searched, at float64) {
 	if !slices.Equal(cut.matches, want) {
 		t.Errorf("to %v: got %d matches, want the whole search's %d", at, len(cut.matches), len(want))
 	}
-	isBroken := whole.result.Outcome == query.Fail && whole.result.Failures[0].Time <= last
-	if (cut.result.Outcome == query.Fail) != isBroken {
+	isBroken := whole.result.Outcome == judge.Fail && whole.result.Failures[0].Time <= last
+	if (cut.result.Outcome == judge.Fail) != isBroken {
 		t.Errorf("to %v: %s, but the whole search has the failures %v", at, cut.result.Outcome, whole.result.Failures)
 	}
 	if len(cut.changes) > len(whole.changes) || !slices.Equal(cut.changes, whole.changes[:len(cut.changes)]) {
@@ -192,9 +193,9 @@ func TestMomentOfARepeatedClock(t *testing.T) {
 
 func TestMomentBetweenEvents(t *testing.T) {
 	button := device(player.InterfaceBumper)
-	rule := query.Rule{Name: "a", When: "bumper.any", For: 2, Timeout: 100, Limits: true}
+	rule := judge.Rule{Name: "a", When: "bumper.any", For: 2, Timeout: 100, Limits: true}
 	for to, want := range map[float64]bool{111: false, 115: true} {
-		q, err := query.New(query.Config{Rules: []query.Rule{rule}, To: &to, Explains: true})
+		q, err := query.New(query.Config{Rules: []judge.Rule{rule}, To: &to, Explains: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -204,7 +205,7 @@ func TestMomentBetweenEvents(t *testing.T) {
 			r.Arrive(player.Reading{Device: button, Subtype: iface.DataBumperState, Time: time, Payload: &iface.BumperData{Bumpers: []uint8{uint8(i % 2)}}})
 		}
 		r.End()
-		if state := r.Core().Statuses()[0].State; state != (query.RuleState{Holds: want}) {
+		if state := r.Core().Statuses()[0].State; state != (judge.State{Holds: want}) {
 			t.Errorf("at %v: got %+v, want it to hold: %v", to, state, want)
 		}
 	}

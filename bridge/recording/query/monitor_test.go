@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
@@ -47,51 +48,51 @@ func TestRuleStates(t *testing.T) {
 	const near = "laser.min < 1"
 	one, two := []*player.Device{base, frontLaser}, []*player.Device{base, frontLaser, rearLaser}
 	for name, c := range map[string]struct {
-		rule    query.Rule
+		rule    judge.Rule
 		devices []*player.Device
 		run     func(*monitored)
 		want    []string
 	}{
-		"true and false": {query.Rule{When: near, For: 0.2}, one, func(m *monitored) {
+		"true and false": {judge.Rule{When: near, For: 0.2}, one, func(m *monitored) {
 			m.drive(0, 1, 5, frontLaser)
 			m.drive(1, 2, 0.5, frontLaser)
 			m.drive(2, 3, 5, frontLaser)
 		}, []string{"0.0 false no reading of laser", "0.0 false", "1.2 true", "2.0 false"}},
-		"no device": {query.Rule{When: near}, []*player.Device{base}, func(m *monitored) { m.drive(0, 2, 5) },
+		"no device": {judge.Rule{When: near}, []*player.Device{base}, func(m *monitored) { m.drive(0, 2, 5) },
 			[]string{"0.0 false no laser"}},
-		"silent after half a second": {query.Rule{When: near}, one, func(m *monitored) {
+		"silent after half a second": {judge.Rule{When: near}, one, func(m *monitored) {
 			m.drive(0, 1, 5, frontLaser)
 			m.drive(1, 3, 5)
 			m.drive(3, 4, 5, frontLaser)
 		}, []string{"0.0 false no reading of laser", "0.0 false", "1.4 false laser:0 is silent", "3.0 false"}},
-		"timeout": {query.Rule{When: near, Timeout: 1.5}, one, func(m *monitored) {
+		"timeout": {judge.Rule{When: near, Timeout: 1.5}, one, func(m *monitored) {
 			m.drive(0, 1, 5, frontLaser)
 			m.drive(1, 3, 5)
 		}, []string{"0.0 false no reading of laser", "0.0 false", "2.4 false laser:0 is silent"}},
-		"the whole robot is silent": {query.Rule{When: near}, one, func(m *monitored) {
+		"the whole robot is silent": {judge.Rule{When: near}, one, func(m *monitored) {
 			m.drive(0, 1, 5, frontLaser)
 			m.drive(5, 6, 5, frontLaser)
 		}, []string{"0.0 false no reading of laser", "0.0 false", "1.4 false laser:0 is silent", "5.0 false"}},
-		"one of two lasers never sends": {query.Rule{When: near}, two, func(m *monitored) { m.drive(0, 2, 5, rearLaser) },
+		"one of two lasers never sends": {judge.Rule{When: near}, two, func(m *monitored) { m.drive(0, 2, 5, rearLaser) },
 			[]string{"0.0 false no reading of laser", "0.0 false no reading of laser:0"}},
-		"one of two lasers falls silent": {query.Rule{When: near}, two, func(m *monitored) {
+		"one of two lasers falls silent": {judge.Rule{When: near}, two, func(m *monitored) {
 			m.drive(0, 1, 5, frontLaser, rearLaser)
 			m.drive(1, 2, 5, rearLaser)
 		}, []string{"0.0 false no reading of laser", "0.0 false no reading of laser:1", "0.0 false", "1.4 false laser:0 is silent"}},
-		"a laser that is not selected": {query.Rule{When: near, Devices: []string{"laser:1"}}, two, func(m *monitored) { m.drive(0, 2, 5, rearLaser) },
+		"a laser that is not selected": {judge.Rule{When: near, Devices: []string{"laser:1"}}, two, func(m *monitored) { m.drive(0, 2, 5, rearLaser) },
 			[]string{"0.0 false no reading of laser", "0.0 false"}},
-		"a device that is reported silent does not end the state": {query.Rule{When: near, Timeout: 60}, one, func(m *monitored) {
+		"a device that is reported silent does not end the state": {judge.Rule{When: near, Timeout: 60}, one, func(m *monitored) {
 			m.drive(0, 1, 0.5, frontLaser)
 			m.Known(&player.Device{Addr: frontLaser.Addr, Annotation: player.Annotation{Silent: true}})
 			m.drive(1, 2, 5)
 		}, []string{"0.0 false no reading of laser", "0.0 true", "0.9 false laser:0 is silent"}},
-		"away and back": {query.Rule{When: near}, one, func(m *monitored) {
+		"away and back": {judge.Rule{When: near}, one, func(m *monitored) {
 			m.drive(0, 1, 0.5, frontLaser)
 			m.Down()
 			m.Up("", one, false)
 			m.drive(2, 3, 5, frontLaser)
 		}, []string{"0.0 false no reading of laser", "0.0 true", "0.9 false the robot is away", "2.0 false no reading of laser", "2.0 false"}},
-		"a limit outlasts a reconnect and its for": {query.Rule{When: near, For: 0.3, Limits: true}, one, func(m *monitored) {
+		"a limit outlasts a reconnect and its for": {judge.Rule{When: near, For: 0.3, Limits: true}, one, func(m *monitored) {
 			m.drive(0, 1, 5, frontLaser)
 			m.drive(1, 2, 0.5, frontLaser)
 			m.Down()
@@ -99,19 +100,19 @@ func TestRuleStates(t *testing.T) {
 			m.drive(3, 4, 0.5, frontLaser)
 			m.drive(4, 5, 5, frontLaser)
 		}, []string{"0.0 false no reading of laser", "0.0 false", "1.3 true", "1.9 true the robot is away", "3.0 true no reading of laser", "3.0 true", "4.0 false"}},
-		"a start grants a limit no for": {query.Rule{When: near, For: 0.3, Limits: true}, one, func(m *monitored) { m.drive(0, 1, 0.5, frontLaser) },
+		"a start grants a limit no for": {judge.Rule{When: near, For: 0.3, Limits: true}, one, func(m *monitored) { m.drive(0, 1, 0.5, frontLaser) },
 			[]string{"0.0 false no reading of laser", "0.0 false the window of for is still filling", "0.3 true"}},
-		"a recorded pause blinds a limit": {query.Rule{When: near, Limits: true}, one, pause,
+		"a recorded pause blinds a limit": {judge.Rule{When: near, Limits: true}, one, pause,
 			[]string{"0.0 false no reading of laser", "0.0 false", "1.4 false laser:0 is silent", "3.0 false"}},
-		"and nothing else": {query.Rule{When: near}, one, pause, []string{"0.0 false no reading of laser", "0.0 false"}},
-		"silence after a clock reset": {query.Rule{When: near}, one, func(m *monitored) {
+		"and nothing else": {judge.Rule{When: near}, one, pause, []string{"0.0 false no reading of laser", "0.0 false"}},
+		"silence after a clock reset": {judge.Rule{When: near}, one, func(m *monitored) {
 			m.drive(100, 101, 5, frontLaser)
 			m.drive(0, 1, 5, frontLaser)
 			m.drive(1, 2, 5)
 		}, []string{"100.0 false no reading of laser", "100.0 false", "1.4 false laser:0 is silent"}},
-		"a window fills": {query.Rule{When: "max_over(laser.min, 1) < 1"}, one, func(m *monitored) { m.drive(0, 2, 5, frontLaser) },
+		"a window fills": {judge.Rule{When: "max_over(laser.min, 1) < 1"}, one, func(m *monitored) { m.drive(0, 2, 5, frontLaser) },
 			[]string{"0.0 false no reading of laser", "0.0 false the window of max_over is still filling", "1.0 false"}},
-		"the name decides": {query.Rule{When: `robot == "other" && laser.min < 1`}, []*player.Device{base}, func(m *monitored) { m.drive(0, 2, 5) },
+		"the name decides": {judge.Rule{When: `robot == "other" && laser.min < 1`}, []*player.Device{base}, func(m *monitored) { m.drive(0, 2, 5) },
 			[]string{"0.0 false"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -122,14 +123,14 @@ func TestRuleStates(t *testing.T) {
 	}
 }
 
-func ruleStates(t *testing.T, rule query.Rule, devices []*player.Device, run func(*monitored)) []string {
+func ruleStates(t *testing.T, rule judge.Rule, devices []*player.Device, run func(*monitored)) []string {
 	rule.Name = "r"
-	q, err := query.New(query.Config{Rules: []query.Rule{rule}})
+	q, err := query.New(query.Config{Rules: []judge.Rule{rule}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	m := &monitored{}
-	m.Robot = q.NewRun().NewRobot("r0", query.Sink{Rule: func(_ int, s query.RuleState, at float64) {
+	m.Robot = q.NewRun().NewRobot("r0", query.Sink{Rule: func(_ int, s judge.State, at float64) {
 		text := fmt.Sprintf("%.1f %v", at, s.Holds)
 		if s.Blind() {
 			text += " " + s.Lack.String()
@@ -142,7 +143,7 @@ func ruleStates(t *testing.T, rule query.Rule, devices []*player.Device, run fun
 }
 
 func TestFailingRuleIsBlind(t *testing.T) {
-	got := ruleStates(t, query.Rule{When: "laser.ranges[int(laser.min)] < 1"}, []*player.Device{base, frontLaser}, func(m *monitored) {
+	got := ruleStates(t, judge.Rule{When: "laser.ranges[int(laser.min)] < 1"}, []*player.Device{base, frontLaser}, func(m *monitored) {
 		m.drive(0, 1, 5, frontLaser)
 		m.drive(1, 3, 2, frontLaser)
 	})

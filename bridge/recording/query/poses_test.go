@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -32,7 +32,7 @@ func TestRuleNeedsConfiguredPose(t *testing.T) {
 		"silent in motion":   {0.2, found, nil, 1, true},
 		"NaN odometry":       {0, found, found, math.NaN(), true},
 	} {
-		states := ruleStates(t, query.Rule{When: "pose.x > 100"}, []*player.Device{&localized, amcl}, func(m *monitored) {
+		states := ruleStates(t, judge.Rule{When: "pose.x > 100"}, []*player.Device{&localized, amcl}, func(m *monitored) {
 			for i := range 40 {
 				at := float64(i) / 10
 				x := c.step * float64(min(i, 20))

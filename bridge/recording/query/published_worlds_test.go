@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
@@ -19,7 +20,7 @@ func TestDeclaredButtonAgesInRecordedTime(t *testing.T) {
 	rule.Timeouts = map[string]float64{"custom": 1}
 	for _, world := range []string{"hall", "elsewhere"} {
 		published := proximity.NewPublished(map[string]bool{"button": false})
-		q, err := query.New(query.Config{Rules: []query.Rule{rule}, Proximity: proximity.Config{Published: published}})
+		q, err := query.New(query.Config{Rules: []judge.Rule{rule}, Proximity: proximity.Config{Published: published}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -35,8 +35,8 @@ type Config struct {
 	ConditionLength int                     // characters that a condition may have; default 4096
 	HistoryMemory   int64                   // see subscribe.Config
 	Proximity       proximity.Config        // Lateness has no effect
-	Rules           []Rule                  // for Query.Verdict; default none
-	Measures        []Measure               // likewise
+	Rules           []judge.Rule            // for Query.Verdict; default none
+	Measures        []judge.Measure         // likewise
 	// MinCoverage is the share of time, from 0 to 1, for which a rule must be tested to pass.
 	MinCoverage float64
 	// Coverage asks for the coverage of the Subscriptions, too.

@@ -39,9 +39,9 @@ type Sink struct {
 	Failed func(subscribe.Failure)
 	// Rule takes each new state of one of Config.Rules, by index, and the reading time in s at
 	// which it began. Before the first, the rule is blind.
-	Rule func(rule int, s RuleState, at float64)
+	Rule func(rule int, s judge.State, at float64)
 	// Decided takes those changes too, with the limits, latches and rises that follow from them.
-	Decided func(*Ready)
+	Decided func(*core.Ready)
 	// End takes the robot's last time in s, after everything else, if it had a message.
 	End func(at float64)
 }
@@ -356,9 +356,9 @@ func (r *Robot) End() {
 }
 
 // decided passes on the output of the robot's core.
-func (r *Robot) decided(ready *Ready) {
+func (r *Robot) decided(ready *core.Ready) {
 	for _, event := range ready.Events {
-		if event.Kind == Changed && r.sink.Rule != nil {
+		if event.Kind == core.Changed && r.sink.Rule != nil {
 			r.sink.Rule(event.Rule, event.State, event.At)
 		}
 	}

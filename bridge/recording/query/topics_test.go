@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
@@ -22,7 +23,7 @@ func numberTopic(robot, name string, index uint16) *player.Device {
 
 // playTopics plays 10 s of one robot at 10 Hz. The topic "speed" counts the seconds and ends
 // after 5 s. The topic "event" has the values 1, NaN and 3, at 1, 2 and 7 s.
-func playTopics(t *testing.T, c query.Config) (notified []string, verdict query.Verdict) {
+func playTopics(t *testing.T, c query.Config) (notified []string, verdict judge.Verdict) {
 	t.Helper()
 	q, err := query.New(c)
 	if err != nil {
@@ -102,7 +103,7 @@ func TestRulesOnTopicsAreBlind(t *testing.T) {
 		{`topic("/r2/speed").data > 99`, nil, []string{`no topic("/r2/speed") (` + remedy.ForeignTopic + ")"}},
 		{`topic("speed").dat > 99`, map[string]float64{"topic": 60}, []string{"the evaluation failed: `topic(\"speed\")` (std_msgs/Float64) has no `dat`: did you mean `data`?"}},
 	} {
-		_, verdict := playTopics(t, query.Config{Rules: []query.Rule{{Name: "r", When: c.when, Expect: query.Never, Timeouts: c.timeouts}}})
+		_, verdict := playTopics(t, query.Config{Rules: []judge.Rule{{Name: "r", When: c.when, Expect: judge.Never, Timeouts: c.timeouts}}})
 		var got []string
 		for _, blind := range verdict.Rules[0].Coverage.Blind {
 			if blind.Seconds > 0.2 {
@@ -119,8 +120,8 @@ func TestRulesOnTopicsAreBlind(t *testing.T) {
 func TestTopicsOfAQuery(t *testing.T) {
 	c := query.Config{
 		Subscriptions: []protocol.Subscription{{ID: "c", Condition: `fleet_max(topic("a").data) > 1`, Select: map[string]string{"v": `topic("b")`}}},
-		Rules:         []query.Rule{{Name: "r", When: `age(topic("c")) > 1`, Limits: true, Bounds: []string{`topic("d").data`}}},
-		Measures:      []query.Measure{{Name: "m", Expression: `topic("event").data`}},
+		Rules:         []judge.Rule{{Name: "r", When: `age(topic("c")) > 1`, Limits: true, Bounds: []string{`topic("d").data`}}},
+		Measures:      []judge.Measure{{Name: "m", Expression: `topic("event").data`}},
 	}
 	q, _ := query.New(c)
 	names := []string{"a", "b", "c", "d", "event"}
@@ -166,8 +167,8 @@ func TestTopicsBeforeTheRange(t *testing.T) {
 			t.Errorf("%s from %v: got %v, want %v", c.condition, c.from, got, c.want)
 		}
 	}
-	rule := query.Rule{Name: "r", When: `topic("event").data > 99`, Expect: query.Never, Timeouts: map[string]float64{"event": 2}}
-	_, verdict := playTopics(t, query.Config{Rules: []query.Rule{rule}, From: new(8.0)})
+	rule := judge.Rule{Name: "r", When: `topic("event").data > 99`, Expect: judge.Never, Timeouts: map[string]float64{"event": 2}}
+	_, verdict := playTopics(t, query.Config{Rules: []judge.Rule{rule}, From: new(8.0)})
 	if blind := verdict.Rules[0].Coverage.Blind; len(blind) != 1 || math.Abs(blind[0].Seconds-1.1) > 0.01 {
 		t.Errorf("the rule is blind for %+v, want from 9 s, because its timeout counts from the message at 7 s", blind)
 	}

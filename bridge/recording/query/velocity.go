@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
@@ -204,13 +205,13 @@ func (q *Query) VelocityWarnings(robots []*Robot) (all []string) {
 }
 
 // withdrawPasses makes an error of each rule that has passed on such a velocity.
-func (q *Query) withdrawPasses(rules []Result, robots []*Robot) {
+func (q *Query) withdrawPasses(rules []judge.Result, robots []*Robot) {
 	for i, use := range q.velocityUses {
-		if use.rule == noRule || rules[use.rule].Outcome != Pass {
+		if use.rule == noRule || rules[use.rule].Outcome != judge.Pass {
 			continue
 		}
 		if reason := q.unfilledReason(i, robots); reason != "" {
-			rules[use.rule].Outcome = Error
+			rules[use.rule].Outcome = judge.Error
 			rules[use.rule].Reason = reason
 		}
 	}

@@ -3,6 +3,7 @@ package query_test
 import (
 	"testing"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 )
@@ -14,7 +15,7 @@ func TestCoverageOfSeveralWorlds(t *testing.T) {
 		readings int
 		blind    bool
 	}{{"slow", 100, false}, {"slow", 50, true}, {"fast", 100, true}} {
-		q, err := query.New(query.Config{Rules: query.Rule{}.Rules([]string{"position.x > 1"}, nil)})
+		q, err := query.New(query.Config{Rules: judge.Rule{}.Rules([]string{"position.x > 1"}, nil)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
-	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -55,7 +55,7 @@ func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage fl
 	}
 	for i := range result.Verdict.Rules {
 		rule := &result.Verdict.Rules[i]
-		if rule.Outcome == query.Skip {
+		if rule.Outcome == judge.Skip {
 			continue
 		}
 		damage.lowerShare(&rule.Coverage)
@@ -70,10 +70,10 @@ func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage fl
 			if rule.Reason != "" {
 				rule.Reason += "; "
 			}
-			rule.Outcome = query.Error
+			rule.Outcome = judge.Error
 			rule.Reason += "the recording is damaged: " + strings.Join(damage.refusals, "; ") + "; use query --allow-damaged to judge the readable part"
-		case rule.Outcome == query.Pass && rule.Coverage.Share < minCoverage:
-			rule.Outcome = query.Error
+		case rule.Outcome == judge.Pass && rule.Coverage.Share < minCoverage:
+			rule.Outcome = judge.Error
 			rule.Reason = fmt.Sprintf("its coverage is %s, below %g %%: %s", rule.Coverage.Percent(), 100*minCoverage, rule.Coverage.Summary())
 		}
 	}
@@ -115,7 +115,7 @@ func describeDamage(d recording.Damage) string {
 
 // lowerShare counts the missing part as untested. The judge may have counted a gap between
 // readable messages as silence already, but knows nothing of the time beyond them.
-func (d runDamage) lowerShare(c *query.Coverage) {
+func (d runDamage) lowerShare(c *judge.Coverage) {
 	var blind, unreadable float64 // s
 	for _, b := range c.Blind {
 		blind += b.Seconds
@@ -132,13 +132,13 @@ func (d runDamage) lowerShare(c *query.Coverage) {
 }
 
 // addCause lists the time beyond the readable messages among a robot's causes of blindness.
-func (d runDamage) addCause(c *query.Coverage, robot string) {
+func (d runDamage) addCause(c *judge.Coverage, robot string) {
 	seconds := math.Round(d.edgeSeconds*1000) / 1000
-	i := slices.IndexFunc(c.Blind, func(b query.Blind) bool { return b.Robot == robot && b.Code == condition.Unreadable })
+	i := slices.IndexFunc(c.Blind, func(b judge.Blind) bool { return b.Robot == robot && b.Code == condition.Unreadable })
 	if i >= 0 {
 		c.Blind[i].Seconds = max(c.Blind[i].Seconds, seconds)
 	} else if seconds > 0 {
 		lack := condition.Lack{Cause: condition.Unreadable}
-		c.Blind = append(c.Blind, query.Blind{Robot: robot, Cause: lack.String(), Code: lack.Cause, Seconds: seconds})
+		c.Blind = append(c.Blind, judge.Blind{Robot: robot, Cause: lack.String(), Code: lack.Cause, Seconds: seconds})
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
@@ -36,7 +37,7 @@ func TestLostMessagesLowerCoverage(t *testing.T) {
 		if err := w.Close(); err != nil {
 			t.Fatal(err)
 		}
-		q, err := query.New(query.Config{Rules: query.Rule{}.Rules([]string{"position.stall"}, nil), MinCoverage: 1})
+		q, err := query.New(query.Config{Rules: judge.Rule{}.Rules([]string{"position.stall"}, nil), MinCoverage: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -49,7 +50,7 @@ func TestLostMessagesLowerCoverage(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := result.Verdict.Rules[0]
-		if (r.Outcome == query.Pass) == lost || lost && r.Coverage.Blind[0].Code != condition.Lost {
+		if (r.Outcome == judge.Pass) == lost || lost && r.Coverage.Blind[0].Code != condition.Lost {
 			t.Errorf("lost %t: %+v", lost, r)
 		}
 	}

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"callboard/bridge/extensions/rules/core"
 	"callboard/bridge/extensions/rules/explain"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/extensions/rules/why"
 	"callboard/bridge/recording/query"
 	"callboard/subscribe/condition"
@@ -16,9 +18,9 @@ import (
 // question's condition, if any, as its first subscription. It should have Explains.
 type Moment struct {
 	Question why.Question
-	Rules    []query.Rule
+	Rules    []judge.Rule
 
-	limits  []query.Limit
+	limits  []core.Limit
 	latches []string
 	time    float64  // s, of the robot's last message
 	start   *float64 // s, of its first reading
@@ -29,12 +31,12 @@ func (m *Moment) Sink(robot string) query.Sink {
 	if robot != m.Question.Robot {
 		return query.Sink{}
 	}
-	decided := func(ready *query.Ready) {
+	decided := func(ready *core.Ready) {
 		if ready.LimitsChanged {
 			m.limits = ready.Limits
 		}
 		for _, event := range ready.Events {
-			if event.Kind == query.Latched && !slices.Contains(m.latches, m.Rules[event.Rule].Name) {
+			if event.Kind == core.Latched && !slices.Contains(m.latches, m.Rules[event.Rule].Name) {
 				m.latches = append(m.latches, m.Rules[event.Rule].Name)
 			}
 		}
@@ -112,5 +114,5 @@ func (m *Moment) explainMotion(robot *query.Robot, facts explain.Facts) (why.Ans
 }
 
 func (m *Moment) indexOf(rule string) int {
-	return slices.IndexFunc(m.Rules, func(r query.Rule) bool { return r.Name == rule })
+	return slices.IndexFunc(m.Rules, func(r judge.Rule) bool { return r.Name == rule })
 }

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
 	"callboard/internal/problem"
@@ -85,7 +86,7 @@ type Result struct {
 	Lost          uint64        // messages that recorders reported as missed
 	Lacking       bool          // a recorder missed an unknown number of messages
 	Caveats       []string      // see query.Run.Warnings and query.Query.ResetWarnings
-	Verdict       query.Verdict // on the query's rules and measures
+	Verdict       judge.Verdict // on the query's rules and measures
 
 	topics func(*player.Topic) bool // that were read
 	damage *measuredDamage          // shared by copies

@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/extensions/rules/clip"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/robots/blind"
 	"callboard/player"
@@ -101,15 +102,15 @@ func (f inputFault) messages() (devices []*player.Device, all []message) {
 }
 
 // live returns what a limit and a subscriber see in a broker.
-func (f inputFault) live(t *testing.T, rule query.Rule) (limit, subscriber blindness, stoppedAt float64) {
+func (f inputFault) live(t *testing.T, rule judge.Rule) (limit, subscriber blindness, stoppedAt float64) {
 	matcher, _ := subscribe.New(subscribe.Config{})
-	criteria, err := new(query.Criteria).Revise(matcher, []query.Rule{rule})
+	criteria, err := new(judge.Criteria).Revise(matcher, []judge.Rule{rule})
 	if err != nil {
 		t.Fatal(err)
 	}
 	criteria.Apply(matcher)
 	now := 0.0
-	monitor := criteria.NewMonitor("r0", query.MonitorConfig{Clock: func() float64 { return now }, Changed: func(_ int, s query.RuleState, at float64) {
+	monitor := criteria.NewMonitor("r0", judge.MonitorConfig{Clock: func() float64 { return now }, Changed: func(_ int, s judge.State, at float64) {
 		if at > f.settling() {
 			limit.note(s.Lack.Cause, at)
 		}
@@ -145,8 +146,8 @@ func (f inputFault) live(t *testing.T, rule query.Rule) (limit, subscriber blind
 }
 
 // recorded returns a limit's blindness, each rule's result and the clips in a query.
-func (f inputFault) recorded(t *testing.T, rule query.Rule) (limit blindness, results []query.Result, clips []*clip.Clip) {
-	q, err := query.New(query.Config{Rules: []query.Rule{rule, {Name: "never", When: rule.When, Expect: query.Never}}})
+func (f inputFault) recorded(t *testing.T, rule judge.Rule) (limit blindness, results []judge.Result, clips []*clip.Clip) {
+	q, err := query.New(query.Config{Rules: []judge.Rule{rule, {Name: "never", When: rule.When, Expect: judge.Never}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +157,7 @@ func (f inputFault) recorded(t *testing.T, rule query.Rule) (limit blindness, re
 	})
 	r := q.NewRun().NewRobot("r0", query.Sink{
 		Observe: func(a *view.Arrival, _ func(int) bool) { cutter.Observe(a) },
-		Rule: func(rule int, s query.RuleState, at float64) {
+		Rule: func(rule int, s judge.State, at float64) {
 			if rule == 0 {
 				limit.note(s.Lack.Cause, at-firstStamp-f.ahead)
 			} else if s.Holds {
@@ -215,12 +216,12 @@ func TestReadersAgreeOnInputFaults(t *testing.T) {
 		"scans of NaN":          {change: from(5, ranges(nan, nan, nan)), want: blindness{condition.Unseen, 5.1, 10}},
 	} {
 		for on, when := range map[string]string{"readings": "laser.min < 0.5", "ticks": "laser.min < 0.5 || nearest.distance < 0.5"} {
-			t.Run(name+" on "+on, func(t *testing.T) { f.check(t, query.Rule{Name: "limit", When: when, Limits: true}) })
+			t.Run(name+" on "+on, func(t *testing.T) { f.check(t, judge.Rule{Name: "limit", When: when, Limits: true}) })
 		}
 	}
 }
 
-func (f inputFault) check(t *testing.T, rule query.Rule) {
+func (f inputFault) check(t *testing.T, rule judge.Rule) {
 	const step = 0.125
 	agrees := func(reader string, got blindness, wait float64) {
 		t.Helper()

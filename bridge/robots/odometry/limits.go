@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/internal/problem"
 	"callboard/subscribe/condition"
 )
@@ -47,7 +48,7 @@ func (l *Limits) SetRules(rules Rules) {
 }
 
 // NoteState takes a new state of any rule.
-func (l *Limits) NoteState(name string, state query.RuleState) {
+func (l *Limits) NoteState(name string, state judge.State) {
 	for _, rule := range l.rules {
 		switch {
 		case rule.Name != name:
@@ -75,7 +76,7 @@ func (l *Limits) Keep(other string, event Event) {
 		hasApplied := rule.Limit != nil && (state == wasActive || state == wasBlind && other == "")
 		readsOwnPose := rule.readsPlace || event == Unknown // moved needs a pose too
 		readsThatPose := other == "" && readsOwnPose || rule.Compares
-		isBlinded := other == "" && rule.Compares && rule.Limits(query.RuleState{Lack: condition.Lack{Cause: condition.NoPose}})
+		isBlinded := other == "" && rule.Compares && rule.Limits(judge.State{Lack: condition.Lack{Cause: condition.NoPose}})
 		if readsThatPose && (hasApplied || isBlinded || event == Unknown) {
 			l.Kept = slices.DeleteFunc(l.Kept, func(k Kept) bool { return k.Rule == rule.ID && k.Other == other })
 			l.Kept = append(l.Kept, Kept{Rule: rule.ID, Other: other})
@@ -168,24 +169,24 @@ func (l *Limits) Restore(stored Limits, wasWrong bool) {
 
 // PostponeLatches withholds the latches that a standby has concluded from a wrong pose. Such a rule
 // latches if it is true when it can see again.
-func (l *Limits) PostponeLatches(events []query.Event, rules []config.Rule) (passed []query.Event) {
+func (l *Limits) PostponeLatches(events []core.Event, rules []config.Rule) (passed []core.Event) {
 	if len(l.doubted) == 0 {
 		return events
 	}
 	for _, event := range events {
 		rule := &rules[event.Rule]
 		isPostponed, isDoubted := l.doubted[rule.Name]
-		if isDoubted && event.Kind == query.Latched && l.keeps(rule.Name) {
+		if isDoubted && event.Kind == core.Latched && l.keeps(rule.Name) {
 			l.doubted[rule.Name] = true
 			continue
 		}
 		passed = append(passed, event)
-		if event.Kind != query.Changed || event.State.Blind() {
+		if event.Kind != core.Changed || event.State.Blind() {
 			continue
 		}
 		delete(l.doubted, rule.Name)
 		if isPostponed && rule.Latch && event.State.Holds {
-			event.Kind = query.Latched
+			event.Kind = core.Latched
 			passed = append(passed, event)
 		}
 	}

@@ -4,12 +4,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // history is what a broker gave to its store over its lives.
 type history struct {
 	t       TB
-	records []overlay.Record
+	records []api.Record
 	ends    []end           // of the batches of this life, in front the one before
 	warm    *overlay.Broker // restores each record as it comes
 }
@@ -21,7 +22,7 @@ type end struct {
 }
 
 // begin starts a broker with what the store has.
-func (h *history) begin(life *Life, now overlay.Instant) *Rig {
+func (h *history) begin(life *Life, now api.Instant) *Rig {
 	kept, err := life.Kept()
 	if err != nil {
 		h.t.Fatalf("a store that begins refuses: %v", err)
@@ -29,16 +30,16 @@ func (h *history) begin(life *Life, now overlay.Instant) *Rig {
 	h.ends = []end{{kept, len(h.records)}}
 	h.warm = newBroker(h.t)
 	for _, r := range h.records {
-		h.warm.Step(now, &overlay.Restore{Records: Clone([]overlay.Record{r})})
+		h.warm.Step(now, &api.Restore{Records: Clone([]api.Record{r})})
 	}
-	return Begin(h.t, now, life.Records, false, func(records []overlay.Record) {
+	return Begin(h.t, now, life.Records, false, func(records []api.Record) {
 		before := h.ends[len(h.ends)-1]
 		batch := life.Append(records)
 		if batch != before.batch+1 && (batch != before.batch || len(records) > 0) {
 			h.t.Fatalf("batch %d of %d records follows batch %d", batch, len(records), before.batch)
 		}
 		for _, r := range Clone(records) {
-			h.warm.Step(now, &overlay.Restore{Records: Clone([]overlay.Record{r})})
+			h.warm.Step(now, &api.Restore{Records: Clone([]api.Record{r})})
 			h.records = append(h.records, r)
 		}
 		h.ends = append(h.ends, end{batch, len(h.records)})
@@ -58,7 +59,7 @@ func (h *history) crash(life *Life, r *Rig) (*Life, *Rig) {
 		h.t.Fatalf("it says that records may be lost")
 	}
 	got := Finds(h.t, r.now, life.Records, false)
-	if diff := cmp.Diff(Finds(h.t, r.now, h.records, false), finds(start(h.warm, r.now, false, func([]overlay.Record) {}))); diff != "" {
+	if diff := cmp.Diff(Finds(h.t, r.now, h.records, false), finds(start(h.warm, r.now, false, func([]api.Record) {}))); diff != "" {
 		h.t.Fatalf("a broker that has followed differs (-restored at once +followed):\n%s", diff)
 	}
 	for i := len(h.ends) - 1; ; i-- {

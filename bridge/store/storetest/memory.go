@@ -3,27 +3,27 @@ package storetest
 import (
 	"sync"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // Memory is a store that keeps batches in memory, and none before it is told to:
 // as a standby or a stream does, whose word comes later.
 type Memory struct {
 	mu      sync.Mutex
-	batches [][]overlay.Record
+	batches [][]api.Record
 	kept    uint64
 	refused error
 	changed chan struct{}
 }
 
 // NewMemory returns a store that has kept some batches.
-func NewMemory(batches [][]overlay.Record) *Memory {
+func NewMemory(batches [][]api.Record) *Memory {
 	return &Memory{batches: batches, kept: uint64(len(batches)), changed: make(chan struct{}, 1)}
 }
 
 // Append takes a batch, an empty one too: the outputs of its step wait for those
 // before.
-func (m *Memory) Append(records []overlay.Record) (batch uint64) {
+func (m *Memory) Append(records []api.Record) (batch uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.batches = append(m.batches, Clone(records))
@@ -67,7 +67,7 @@ func (m *Memory) tell() {
 
 // Survive returns the batches that are kept, and some of those behind them, of
 // which nobody has been told.
-func (m *Memory) Survive(more int) [][]overlay.Record {
+func (m *Memory) Survive(more int) [][]api.Record {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	end := m.kept

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // TestMemory holds the store of other tests against what every store does. How
@@ -16,7 +16,7 @@ func TestMemory(t *testing.T) {
 }
 
 func live(m *Memory, survives int) *Life {
-	var records []overlay.Record
+	var records []api.Record
 	for _, b := range m.batches {
 		records = append(records, b...)
 	}

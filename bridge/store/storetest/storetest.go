@@ -10,13 +10,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // Store is what a broker uses; node.Store says what its methods promise.
 type Store interface {
-	Append(records []overlay.Record) (batch uint64)
+	Append(records []api.Record) (batch uint64)
 	Kept() (batch uint64, refused error)
 	Changed() <-chan struct{}
 }
@@ -31,7 +31,7 @@ type TB interface {
 // Life is a store from its opening to a crash.
 type Life struct {
 	Store
-	Records []overlay.Record       // what earlier lives have left
+	Records []api.Record           // what earlier lives have left
 	Lost    bool                   // some may be missing at the end
 	Crash   func(t TB) *Life       // ends it as a killed process does, and opens it again
 	Close   func()                 // ends it for good
@@ -54,8 +54,8 @@ func restored(t *rapid.T, life *Life) {
 	defer func() { life.Close() }()
 	h := &history{t: t}
 	r := h.begin(life, 1_000_000)
-	conns := map[string]overlay.Conn{}
-	last := overlay.Conn(0)
+	conns := map[string]api.Conn{}
+	last := api.Conn(0)
 	for n := range rapid.IntRange(1, 60).Draw(t, "steps") {
 		client := rapid.SampledFrom([]string{"x", "y"}).Draw(t, "client")
 		id := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "id")
@@ -63,32 +63,32 @@ func restored(t *rapid.T, life *Life) {
 		switch rapid.SampledFrom([]string{"hello", "drop", "subscribe", "unsubscribe", "update", "ack", "publish", "publish", "publish", "rest", "keep", "crash"}).Draw(t, "do") {
 		case "hello":
 			last++
-			hello := &overlay.Hello{Conn: last, Client: client}
+			hello := &api.Hello{Conn: last, Client: client}
 			if c := conns[client]; c != 0 && rapid.Bool().Draw(t, "resume") {
 				if info, ok := r.Broker.Client(c); ok {
 					hello.Session = info.Session
 				}
 			}
-			hello.Subscriptions = []*overlay.Subscription{Subscription(id, keep)}
+			hello.Subscriptions = []*api.Subscription{Subscription(id, keep)}
 			conns[client] = last
 			r.Step(hello)
 		case "drop":
-			r.Step(&overlay.Disconnected{Conn: conns[client]})
+			r.Step(&api.Disconnected{Conn: conns[client]})
 		case "subscribe":
-			r.Step(&overlay.Subscribe{Conn: conns[client], Subscription: Subscription(id, keep)})
+			r.Step(&api.Subscribe{Conn: conns[client], Subscription: Subscription(id, keep)})
 		case "unsubscribe":
-			r.Step(&overlay.Unsubscribe{Conn: conns[client], ID: id})
+			r.Step(&api.Unsubscribe{Conn: conns[client], ID: id})
 		case "update":
 			changed := Subscription(id, keep)
 			changed.Condition = fmt.Sprint("laser.min < ", n)
 			if id == "a" { // Publish gives it states
 				changed.Trigger = protocol.TriggerChange
 			}
-			r.Step(&overlay.Update{Conn: conns[client], Subscription: changed})
+			r.Step(&api.Update{Conn: conns[client], Subscription: changed})
 		case "ack":
 			if info, ok := r.Broker.Client(conns[client]); ok && len(info.Sources) > 0 {
 				src := info.Sources[len(info.Sources)-1]
-				r.Step(&overlay.Ack{Conn: conns[client], Source: src.Source, Num: rapid.Uint64Range(src.Num, src.Last).Draw(t, "num")})
+				r.Step(&api.Ack{Conn: conns[client], Source: src.Source, Num: rapid.Uint64Range(src.Num, src.Last).Draw(t, "num")})
 			}
 		case "publish":
 			for i := range rapid.IntRange(1, 5).Draw(t, "readings") {
@@ -121,7 +121,7 @@ func refused(t *testing.T, life *Life) {
 	r := h.begin(life, 1_000_000)
 	life.Keep(t, 1000)
 	before := len(h.records)
-	r.Step(&overlay.Hello{Conn: 1, Client: "x", Subscriptions: []*overlay.Subscription{Subscription("a", "")}})
+	r.Step(&api.Hello{Conn: 1, Client: "x", Subscriptions: []*api.Subscription{Subscription("a", "")}})
 	for len(life.Changed()) > 0 {
 		<-life.Changed()
 	}

@@ -18,6 +18,7 @@ import (
 	"callboard/bridge/extensions/nats/natstest"
 	"callboard/bridge/extensions/nats/pool"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 	callboard "callboard/clients/go"
 	"callboard/internal/testing/rig"
@@ -142,7 +143,7 @@ func (s *Succession) KeepOnlyNameInStore() {
 	s.Must(err)
 	for _, r := range store.Restored().Records {
 		if key, _, ok := overlay.ParseStopRecord(r); ok && key != "r0" {
-			store.Append([]overlay.Record{overlay.NewStopRecord(key, false)})
+			store.Append([]api.Record{overlay.NewStopRecord(key, false)})
 		}
 	}
 	s.Must(store.Close())

@@ -215,7 +215,7 @@ func hunt(t *testing.T, dir string, m Mutant, schedules string, tests []Tests) (
 // write writes the mutant's file into a directory, and returns the list of files
 // that replace others of the package in dir, as the go command's -overlay has it.
 func (m *Mutant) write(t *testing.T, dir, into string) string {
-	place := mutable(t, dir, []Mutant{m})[m.In]
+	place := mutable(t, dir, []Mutant{*m})[m.In]
 	original, err := filepath.Abs(place.file)
 	if err != nil {
 		t.Fatal(err)

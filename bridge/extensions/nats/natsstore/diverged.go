@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 )
 
@@ -19,7 +19,7 @@ var ErrDiverged = errors.New("the data directory has diverged from the stream")
 const idKey = "callboard.id"
 
 // claimCache makes the data directory a cache of the stream, which starts with incoming.
-func (s *Stream) claimCache(incoming []overlay.Record) error {
+func (s *Stream) claimCache(incoming []api.Record) error {
 	cache := s.config.Cache
 	if !s.cached && (cache.Origin() != s.origin || s.lost) {
 		if err := s.protectCache(incoming); err != nil {
@@ -30,7 +30,7 @@ func (s *Stream) claimCache(incoming []overlay.Record) error {
 }
 
 // protectCache returns nil once the directory's content can be replaced without loss.
-func (s *Stream) protectCache(incoming []overlay.Record) error {
+func (s *Stream) protectCache(incoming []api.Record) error {
 	cache := s.config.Cache
 	all, err := cache.Snapshot()
 	if err != nil {
@@ -60,20 +60,20 @@ func (s *Stream) protectCache(incoming []overlay.Record) error {
 // summary counts the records that clients would miss.
 type summary struct {
 	sessions, inboxes, tasks int
-	stamps                   []overlay.Stamp
-	stamp                    overlay.Stamp // the latest
+	stamps                   []api.Stamp
+	stamp                    api.Stamp // the latest
 }
 
-func summarize(records []overlay.Record) (s summary) {
+func summarize(records []api.Record) (s summary) {
 	for _, r := range records {
 		switch r := r.(type) {
-		case *overlay.StampRecord:
+		case *api.StampRecord:
 			s.stamps, s.stamp = append(s.stamps, r.Stamp), r.Stamp
-		case *overlay.SessionRecord:
+		case *api.SessionRecord:
 			s.sessions++
-		case *overlay.EntryRecord:
+		case *api.EntryRecord:
 			s.inboxes++
-		case *overlay.TaskRecord:
+		case *api.TaskRecord:
 			s.tasks++
 		}
 	}
@@ -81,8 +81,8 @@ func summarize(records []overlay.Record) (s summary) {
 }
 
 // startsWith reports whether seed is a prefix of records.
-func startsWith(records, seed []overlay.Record) bool {
-	return len(records) >= len(seed) && slices.EqualFunc(records[:len(seed)], seed, func(a, b overlay.Record) bool {
+func startsWith(records, seed []api.Record) bool {
+	return len(records) >= len(seed) && slices.EqualFunc(records[:len(seed)], seed, func(a, b api.Record) bool {
 		x, errA := store.AppendRecord(nil, a)
 		y, errB := store.AppendRecord(nil, b)
 		return errA == nil && errB == nil && bytes.Equal(x, y)

@@ -8,14 +8,14 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 )
 
-func stampOf(n overlay.Stamp) overlay.Record { return &overlay.StampRecord{Stamp: n} }
-func taskOf(n uint64) overlay.Record         { return &overlay.TaskRecord{Number: n, Queue: "q"} }
+func stampOf(n api.Stamp) api.Record { return &api.StampRecord{Stamp: n} }
+func taskOf(n uint64) api.Record     { return &api.TaskRecord{Number: n, Queue: "q"} }
 
-func (p *process) write(t *testing.T, records ...overlay.Record) *process {
+func (p *process) write(t *testing.T, records ...api.Record) *process {
 	t.Helper()
 	p.w.Append(records)
 	check(t, p.writing(p.w.flush))
@@ -24,7 +24,7 @@ func (p *process) write(t *testing.T, records ...overlay.Record) *process {
 
 // restart starts a new process on p's directory, after a broker without a stream has
 // appended local to it.
-func (p *process) restart(t *testing.T, local ...overlay.Record) *process {
+func (p *process) restart(t *testing.T, local ...api.Record) *process {
 	p.kill()
 	c, dir := p.config, store.Config{Dir: p.config.Cache.Dir(), Broker: "b1"}
 	cache, err := store.Open(dir)
@@ -65,7 +65,7 @@ func TestDivergedDirectory(t *testing.T) {
 			return s.process(t).takeOver(t).write(t, stampOf(1), taskOf(1)).restart(t, taskOf(2)), 2
 		},
 		"task completed locally": func(t *testing.T, s *site) (*process, int) {
-			return s.process(t).takeOver(t).write(t, stampOf(1), taskOf(1)).restart(t, &overlay.TaskEndedRecord{Number: 1}), 0
+			return s.process(t).takeOver(t).write(t, stampOf(1), taskOf(1)).restart(t, &api.TaskEndedRecord{Number: 1}), 0
 		},
 		"stream recreated by an empty spare": func(t *testing.T, s *site) (*process, int) {
 			p := s.process(t).takeOver(t).write(t, stampOf(1), taskOf(1))
@@ -98,7 +98,7 @@ func TestDivergedDirectory(t *testing.T) {
 func TestCacheIsReplaced(t *testing.T) {
 	s := newSite(t)
 	stale := s.process(t).takeOver(t).write(t, stampOf(1), taskOf(1))
-	s.process(t).takeOver(t).write(t, &overlay.TaskEndedRecord{Number: 1}, taskOf(2), taskOf(3)).compact(t)
+	s.process(t).takeOver(t).write(t, &api.TaskEndedRecord{Number: 1}, taskOf(2), taskOf(3)).compact(t)
 	stale = stale.restart(t).takeOver(t)
 	hasTasks(t, stale.config.Cache, 2)
 	if copies, _ := filepath.Glob(filepath.Join(stale.config.Cache.Dir(), "replaced*")); len(copies) > 0 {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/nats/natsconn"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -20,9 +20,9 @@ const followEach = 100 * time.Millisecond
 // Follower is a broker that has not begun, and is kept warm.
 type Follower interface {
 	// Replace has it forget all, and restore records.
-	Replace(records []overlay.Record) error
+	Replace(records []api.Record) error
 	// Restore has it restore the next batch.
-	Restore(records []overlay.Record)
+	Restore(records []api.Record)
 	// Held says that another process has just shown itself to be the broker.
 	Held()
 }
@@ -144,7 +144,7 @@ func (s *Stream) catchUp(ctx context.Context, f Follower) error {
 // begin takes the lease, and ends all terms before by beginning one behind the last
 // message that was read.
 func (s *Stream) begin(ctx context.Context) (*Term, error) {
-	var seed []overlay.Record
+	var seed []api.Record
 	if !s.cached { // a stream without a batch begins with what the data directory has
 		all, err := s.config.Cache.Snapshot()
 		if err != nil {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/nats/natstest"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/systemtest"
 )
 
@@ -28,7 +28,7 @@ func limitedSite(t *testing.T, limits string) *site {
 func (p *process) burst(remain uint64) {
 	body := make([]byte, 100_000)
 	for n := uint64(1000); n < 1250; n++ {
-		p.w.Append([]overlay.Record{&overlay.TaskRecord{Number: n, Queue: "q", Body: body}, &overlay.TaskEndedRecord{Number: n - remain}})
+		p.w.Append([]api.Record{&api.TaskRecord{Number: n, Queue: "q", Body: body}, &api.TaskEndedRecord{Number: n - remain}})
 	}
 }
 
@@ -50,7 +50,7 @@ func (s *site) survivesBurst(t *testing.T) {
 	check(t, <-ended)
 	next := s.process(t).takeOver(t)
 	hasTasks(t, next.config.Cache, 10)
-	if last := next.records[len(next.records)-1].(*overlay.TaskRecord); last.Number != 1249 {
+	if last := next.records[len(next.records)-1].(*api.TaskRecord); last.Number != 1249 {
 		t.Errorf("the last task is %d", last.Number)
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/extensions/nats/natsconn"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 	"callboard/internal/deadline"
 	"callboard/internal/metric"
@@ -290,7 +290,7 @@ func (s *Stream) applyBatch(batch []byte, end position) error {
 }
 
 // replaceCache has the cache begin anew with records.
-func (s *Stream) replaceCache(records []overlay.Record) error {
+func (s *Stream) replaceCache(records []api.Record) error {
 	if err := s.claimCache(records); err != nil {
 		return err
 	}

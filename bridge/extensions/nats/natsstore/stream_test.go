@@ -13,7 +13,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/extensions/nats/natstest"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 	"callboard/bridge/store/storetest"
 	"callboard/internal/deadline"
@@ -40,13 +40,13 @@ func newSite(t *testing.T) *site {
 type process struct {
 	*Stream
 	ctx     context.Context
-	records []overlay.Record // that it has got as a follower
-	w       *writer          // of its term
+	records []api.Record // that it has got as a follower
+	w       *writer      // of its term
 }
 
-func (p *process) Replace(records []overlay.Record) error { p.records = records; return nil }
-func (p *process) Restore(records []overlay.Record)       { p.records = append(p.records, records...) }
-func (p *process) Held()                                  {}
+func (p *process) Replace(records []api.Record) error { p.records = records; return nil }
+func (p *process) Restore(records []api.Record)       { p.records = append(p.records, records...) }
+func (p *process) Held()                              {}
 
 func check(t storetest.TB, err error) {
 	t.Helper()
@@ -124,8 +124,8 @@ func (p *process) compact(t storetest.TB) {
 	})
 }
 
-func claimOf(robot string) []overlay.Record {
-	return []overlay.Record{&overlay.ClaimRecord{Robot: robot, Since: 1}}
+func claimOf(robot string) []api.Record {
+	return []api.Record{&api.ClaimRecord{Robot: robot, Since: 1}}
 }
 
 // keep has a record kept for each of robots.
@@ -140,7 +140,7 @@ func (p *process) keep(t storetest.TB, robots ...string) {
 // has fails unless the process has got the records of these robots.
 func (p *process) has(t *testing.T, robots ...string) {
 	t.Helper()
-	var want []overlay.Record
+	var want []api.Record
 	for _, robot := range robots {
 		want = append(want, claimOf(robot)...)
 	}
@@ -229,8 +229,8 @@ func TestUnanswered(t *testing.T) {
 // purged by itself when it has grown, and one snapshot is left.
 func TestLargeBatch(t *testing.T) {
 	s := newSite(t)
-	large := func(n uint64) []overlay.Record {
-		return []overlay.Record{&overlay.TaskRecord{Number: n, Queue: "q", Body: bytes.Repeat([]byte{byte(n)}, maxWaiting/2)}}
+	large := func(n uint64) []api.Record {
+		return []api.Record{&api.TaskRecord{Number: n, Queue: "q", Body: bytes.Repeat([]byte{byte(n)}, maxWaiting/2)}}
 	}
 	torn := s.process(t).takeOver(t)
 	torn.keep(t, "a")

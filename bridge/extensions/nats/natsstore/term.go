@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 	"callboard/internal/deadline"
 	"callboard/internal/wake"
@@ -68,7 +68,7 @@ type Term struct {
 
 // newTerm returns a term that has begun with a message. Its first batch has seed before
 // the broker's own records. Nobody knows whether a seed is the newest state, so it is Lost.
-func newTerm(s *Stream, first header, seed []overlay.Record) *Term {
+func newTerm(s *Stream, first header, seed []api.Record) *Term {
 	t := &Term{Lost: s.lost || len(seed) > 0, stream: s, first: first, changed: make(chan struct{}, 1), wake: make(chan struct{}, 1)}
 	t.crowded, t.allowed = make(chan struct{}, 1), s.quota.ceiling-int64(s.Status().Bytes)
 	t.lapsed, t.renewed = make(chan struct{}, 1), s.lease.written
@@ -77,7 +77,7 @@ func newTerm(s *Stream, first header, seed []overlay.Record) *Term {
 }
 
 // Append implements node.Store.
-func (t *Term) Append(records []overlay.Record) (batch uint64) {
+func (t *Term) Append(records []api.Record) (batch uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(records) > 0 {
@@ -89,7 +89,7 @@ func (t *Term) Append(records []overlay.Record) (batch uint64) {
 	return t.appended
 }
 
-func (t *Term) encode(records []overlay.Record) {
+func (t *Term) encode(records []api.Record) {
 	for _, r := range records {
 		more, err := store.AppendRecord(t.open, r)
 		if err != nil {

@@ -34,7 +34,7 @@ type player struct {
 // claim says which broker reads a Player server.
 type claim struct {
 	Broker string `json:"broker,omitempty"` // "": it was given up
-	Turn   uint64 `json:"turn"`             // higher with each broker: see overlay.Turn
+	Turn   uint64 `json:"turn"`             // higher with each broker: see api.Turn
 	// Configured says that the broker's own configuration lists the server. It is not the
 	// fleet's then, whether that broker lives or not (E5).
 	Configured bool `json:"configured,omitempty"`

@@ -10,6 +10,7 @@ import (
 	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -44,7 +45,7 @@ func (s *Service) accept(ctx context.Context, p *parcel, previous *Claim) (outco
 			}
 		}
 		if isNew && s.network.IsLinked() {
-			s.turns.Store(p.Robot, overlay.PublishedTurn(overlay.Instant(s.config.Clock.Micro()), previous.Turn))
+			s.turns.Store(p.Robot, overlay.PublishedTurn(api.Instant(s.config.Clock.Micro()), previous.Turn))
 		}
 		if err := s.robots.PlacePublished(p.Robot, world); err != nil {
 			return nil, err

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"callboard/bridge/drive/expiry"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
-func (s *Service) isRemoteDate(edge overlay.BrokerID, date expiry.Date) bool {
+func (s *Service) isRemoteDate(edge api.BrokerID, date expiry.Date) bool {
 	return edge != s.config.ID && date != (expiry.Date{})
 }
 

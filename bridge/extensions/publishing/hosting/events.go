@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/publishing/published"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // refreshEach is how often the stored arrival time of a repeated event is updated.
@@ -118,7 +118,7 @@ func (s *Service) settleDoubts(ctx context.Context, all sightings) {
 	_, isWhole := s.network.Unreachable(ctx)
 	brokers := s.network.Reachable(ctx)
 	isWhole = isWhole && ctx.Err() == nil
-	answers := Poll[map[string]bool](ctx, brokers, func(overlay.BrokerID) *Question { return &q }, s.network.Ask)
+	answers := Poll[map[string]bool](ctx, brokers, func(api.BrokerID) *Question { return &q }, s.network.Ask)
 	for _, check := range doubted {
 		edge := check.query.Edge
 		hasEdge := edge == s.config.ID || slices.Contains(brokers, edge)

@@ -9,7 +9,7 @@ import (
 
 	"callboard/bridge/drive/expiry"
 	"callboard/bridge/extensions/publishing/published"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -52,7 +52,7 @@ func (q *queued) isInvalid() bool { return q.stream == 0 }
 type parcel struct {
 	Robot    string               `json:"robot"`
 	Session  string               `json:"session"`
-	Edge     overlay.BrokerID     `json:"edge"`
+	Edge     api.BrokerID         `json:"edge"`
 	Stream   uint64               `json:"stream"` // the scope of the readings' ids
 	Readings []*published.Reading `json:"readings"`
 	Date     expiry.Date          `json:"date,omitzero"` // up to which the readings' delays count

@@ -15,7 +15,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/drive/expiry"
 	"callboard/bridge/extensions/publishing/published"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/internal/clock"
 	"callboard/subscribe"
@@ -55,14 +55,14 @@ func (s *site) Commit(c Change) {
 	}
 }
 
-func (s *site) Reachable(context.Context) []overlay.BrokerID {
+func (s *site) Reachable(context.Context) []api.BrokerID {
 	if s.hasStalledPeer.Load() {
-		return []overlay.BrokerID{"peer"}
+		return []api.BrokerID{"peer"}
 	}
 	return nil
 }
 
-func (*site) Ask(ctx context.Context, _ overlay.BrokerID, _ string, _ *Question) (json.RawMessage, error) {
+func (*site) Ask(ctx context.Context, _ api.BrokerID, _ string, _ *Question) (json.RawMessage, error) {
 	<-ctx.Done()
 	return nil, ctx.Err()
 }
@@ -77,7 +77,7 @@ func (s *site) FindSessions(_ context.Context, sessions []string, found func(str
 }
 
 // LocalTime takes a date to count from the start of synctest's clock.
-func (*site) LocalTime(_ overlay.BrokerID, date expiry.Date) (time.Time, <-chan struct{}) {
+func (*site) LocalTime(_ api.BrokerID, date expiry.Date) (time.Time, <-chan struct{}) {
 	return time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC).Add(date.Time), nil
 }
 
@@ -86,7 +86,7 @@ func (*site) AwaitRoom(context.Context)                     {}
 func (*site) AwaitInstalled(context.Context)                {}
 func (*site) IsLinked() bool                                { return false }
 func (*site) Unreachable(context.Context) ([]string, bool)  { return nil, true }
-func (*site) Contest(string) *overlay.RobotRefused          { return nil }
+func (*site) Contest(string) *api.RobotRefused              { return nil }
 func (*site) LearnWorlds(context.Context)                   {}
 func (*site) Date(time.Time) expiry.Date                    { return expiry.Date{} }
 func (*site) Send(any)                                      {}

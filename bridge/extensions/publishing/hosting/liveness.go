@@ -8,7 +8,7 @@ import (
 
 	"callboard/bridge/drive/expiry"
 	"callboard/bridge/extensions/publishing/published"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/deadline"
 	"callboard/internal/wake"
 	"callboard/player"
@@ -23,17 +23,17 @@ const (
 
 // publisher is a session that has published for a robot.
 type publisher struct {
-	edge        overlay.BrokerID // where it was last found; "" after a restart
-	attachedAt  time.Time        // when it was; zero after a restart
-	graceEnd    time.Time        // after a restart
-	timelySince time.Time        // zero unless it answers pings in time
-	checkedAt   time.Time        // when the latest search for it began
-	date        expiry.Date      // of its latest parcel, if that came from edge
+	edge        api.BrokerID // where it was last found; "" after a restart
+	attachedAt  time.Time    // when it was; zero after a restart
+	graceEnd    time.Time    // after a restart
+	timelySince time.Time    // zero unless it answers pings in time
+	checkedAt   time.Time    // when the latest search for it began
+	date        expiry.Date  // of its latest parcel, if that came from edge
 	isLate      bool
 	devices     []string
 }
 
-func (p *publisher) noteAttached(edge overlay.BrokerID, isLate bool) {
+func (p *publisher) noteAttached(edge api.BrokerID, isLate bool) {
 	p.edge = edge
 	p.attachedAt = time.Now()
 	p.graceEnd = time.Time{}
@@ -116,7 +116,7 @@ func (s *Service) checkSoon() {
 // sighting is what is known of a publisher's session.
 type sighting struct {
 	isWatched bool
-	edge      overlay.BrokerID
+	edge      api.BrokerID
 	attached  bool
 	exists    bool            // some broker has it
 	answered  bool            // its edge answered, or is unknown
@@ -148,7 +148,7 @@ func (all sightings) question(isChosen func(*sighting) bool) *Question {
 	return &q
 }
 
-func (all sightings) note(from overlay.BrokerID, answer map[string]bool) {
+func (all sightings) note(from api.BrokerID, answer map[string]bool) {
 	for session, one := range all {
 		attached, exists := answer[session]
 		one.exists = one.exists || exists
@@ -187,7 +187,7 @@ func (s *Service) locateElsewhere(ctx context.Context, all sightings) {
 	}
 	for _, atEdge := range []bool{true, false} {
 		within, cancel := context.WithTimeout(ctx, patience)
-		answers := poll[map[string]bool](within, s.network, func(id overlay.BrokerID) *Question {
+		answers := poll[map[string]bool](within, s.network, func(id api.BrokerID) *Question {
 			return all.question(func(one *sighting) bool { return (one.edge == id) == atEdge })
 		})
 		cancel()
@@ -287,7 +287,7 @@ func (s *Service) watchCompared(ctx context.Context, positions map[string]publis
 	ctx, cancel := context.WithTimeout(ctx, published.MaxLag)
 	defer cancel()
 	q := &Question{Poses: slices.Collect(maps.Keys(positions))}
-	for _, compared := range poll[[]string](ctx, s.network, func(overlay.BrokerID) *Question { return q }) {
+	for _, compared := range poll[[]string](ctx, s.network, func(api.BrokerID) *Question { return q }) {
 		for _, robot := range compared {
 			if device, wasAsked := positions[robot]; wasAsked {
 				s.robots.Publishers().Watch(robot, device, false)

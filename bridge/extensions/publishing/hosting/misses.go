@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/publishing/published"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 const (
@@ -27,10 +27,10 @@ type miss struct {
 
 // eventQuery asks a broker whether it has missed a reading after an event.
 type eventQuery struct {
-	Session string           `json:"session"`
-	Device  string           `json:"device"` // a publisherKey
-	Edge    overlay.BrokerID `json:"edge"`   // that delivered the event
-	Age     time.Duration    `json:"age"`    // not a time, because clocks differ
+	Session string        `json:"session"`
+	Device  string        `json:"device"` // a publisherKey
+	Edge    api.BrokerID  `json:"edge"`   // that delivered the event
+	Age     time.Duration `json:"age"`    // not a time, because clocks differ
 
 	Robot   string           `json:"robot"`
 	Address published.Device `json:"address"`

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -67,11 +67,11 @@ const pollTime = 2 * time.Second
 
 // Poll puts to each broker the question that it has for it, unless that is nil. It returns the
 // answers that arrive in time.
-func Poll[T, Q any](ctx context.Context, brokers []overlay.BrokerID, questionFor func(overlay.BrokerID) *Q,
-	ask func(context.Context, overlay.BrokerID, string, *Q) (json.RawMessage, error)) map[overlay.BrokerID]T {
+func Poll[T, Q any](ctx context.Context, brokers []api.BrokerID, questionFor func(api.BrokerID) *Q,
+	ask func(context.Context, api.BrokerID, string, *Q) (json.RawMessage, error)) map[api.BrokerID]T {
 	ctx, cancel := context.WithTimeout(ctx, pollTime)
 	defer cancel()
-	answers := map[overlay.BrokerID]T{}
+	answers := map[api.BrokerID]T{}
 	var asking sync.WaitGroup
 	var mu sync.Mutex
 	for _, id := range brokers {
@@ -90,20 +90,20 @@ func Poll[T, Q any](ctx context.Context, brokers []overlay.BrokerID, questionFor
 	return answers
 }
 
-func poll[T any](ctx context.Context, network Network, questionFor func(overlay.BrokerID) *Question) map[overlay.BrokerID]T {
+func poll[T any](ctx context.Context, network Network, questionFor func(api.BrokerID) *Question) map[api.BrokerID]T {
 	return Poll[T](ctx, network.Reachable(ctx), questionFor, network.Ask)
 }
 
 // flushLinks makes a round trip to each broker, which has then acted on what was sent before.
 func (s *Service) flushLinks(ctx context.Context) {
-	poll[struct{}](ctx, s.network, func(overlay.BrokerID) *Question { return &Question{IsBarrier: true} })
+	poll[struct{}](ctx, s.network, func(api.BrokerID) *Question { return &Question{IsBarrier: true} })
 }
 
 // findReader returns the broker that reads a robot from Player, or "". The registry may not
 // have heard of it yet, and a published robot must not take its name.
-func (s *Service) findReader(ctx context.Context, robot string) overlay.BrokerID {
+func (s *Service) findReader(ctx context.Context, robot string) api.BrokerID {
 	q := &Question{Reads: robot}
-	for id, reads := range poll[bool](ctx, s.network, func(overlay.BrokerID) *Question { return q }) {
+	for id, reads := range poll[bool](ctx, s.network, func(api.BrokerID) *Question { return q }) {
 		if reads {
 			return id
 		}
@@ -127,7 +127,7 @@ func (s *Service) LearnFields(ctx context.Context, local *robots.Robots, program
 	ctx, cancel := context.WithTimeout(ctx, pollTime/4) // the subscription waits
 	defer cancel()
 	q := &Question{Fields: unknown}
-	for _, unknownThere := range poll[[]string](ctx, s.network, func(overlay.BrokerID) *Question { return q }) {
+	for _, unknownThere := range poll[[]string](ctx, s.network, func(api.BrokerID) *Question { return q }) {
 		for _, name := range unknown {
 			if !slices.Contains(unknownThere, name) {
 				local.NoteField(name)

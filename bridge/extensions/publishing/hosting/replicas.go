@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/deadline"
 )
 
@@ -19,9 +20,9 @@ const (
 // replica lets another broker take a published robot over, with its lasting events.
 type replica struct {
 	storedRobot
-	Host   overlay.BrokerID `json:"host"`
-	At     int64            `json:"at"` // µs, by the host's clock
-	Events []event          `json:"events,omitempty"`
+	Host   api.BrokerID `json:"host"`
+	At     int64        `json:"at"` // µs, by the host's clock
+	Events []event      `json:"events,omitempty"`
 
 	receivedAt  time.Time
 	reachableAt time.Time // when its host last was
@@ -72,7 +73,7 @@ func (s *Service) share(ctx context.Context, robots ...string) {
 		}
 		if q.Replicas != nil {
 			within, cancel := context.WithTimeout(ctx, probeEach)
-			poll[struct{}](within, s.network, func(overlay.BrokerID) *Question { return q })
+			poll[struct{}](within, s.network, func(api.BrokerID) *Question { return q })
 			cancel()
 		}
 	}
@@ -222,7 +223,7 @@ func (s *Service) adopt(r *replica, e *event) error {
 		return err
 	}
 	if !s.robots.Reads(r.Robot) {
-		s.turns.Store(r.Robot, overlay.PublishedTurn(overlay.Instant(s.config.Clock.Micro()), r.Turn))
+		s.turns.Store(r.Robot, overlay.PublishedTurn(api.Instant(s.config.Clock.Micro()), r.Turn))
 		if err := s.robots.PlacePublished(r.Robot, r.World); err != nil {
 			return err
 		}

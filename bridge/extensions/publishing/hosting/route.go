@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/deadline"
 	"callboard/subscribe/protocol"
 )
@@ -103,7 +103,7 @@ func (s *Service) isStranded(ctx context.Context, robot string, claim Claim) boo
 }
 
 // forward sends a parcel to a broker, by default the one that the registry names.
-func (s *Service) forward(ctx context.Context, to overlay.BrokerID, p *parcel) (results outcomes, err error) {
+func (s *Service) forward(ctx context.Context, to api.BrokerID, p *parcel) (results outcomes, err error) {
 	ctx, cancel := context.WithTimeout(ctx, retryTime/2)
 	defer cancel()
 	body, err := s.network.Ask(ctx, to, p.Robot, &Question{Parcel: p})

@@ -12,7 +12,7 @@ import (
 	"callboard/bridge/drive/expiry"
 	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/extensions/standby/shadow"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/internal/clock"
 	"callboard/subscribe"
@@ -36,22 +36,22 @@ type Broker interface {
 type Network interface {
 	// IsLinked reports whether the broker has neighbours.
 	IsLinked() bool
-	Reachable(context.Context) []overlay.BrokerID
+	Reachable(context.Context) []api.BrokerID
 	// Unreachable returns the known brokers that are unreachable. isWhole says that there surely is none.
 	Unreachable(context.Context) (brokers []string, isWhole bool)
 	// Ask puts a question to a broker, by default the one that the registry names for a robot.
-	Ask(ctx context.Context, to overlay.BrokerID, robot string, q *Question) (json.RawMessage, error)
+	Ask(ctx context.Context, to api.BrokerID, robot string, q *Question) (json.RawMessage, error)
 	// Claim returns who is known to have a robot's name.
 	Claim(ctx context.Context, robot string) Claim
 	// Contest returns nil unless another broker also has the name of a local robot.
-	Contest(robot string) *overlay.RobotRefused
+	Contest(robot string) *api.RobotRefused
 	// LearnWorlds lets the local robots know the worlds of the others.
 	LearnWorlds(context.Context)
 	// Date returns a local time as other brokers can compare it.
 	Date(time.Time) expiry.Date
 	// LocalTime returns a local time no later than another broker's date, and keeps the sample of
 	// that clock fresh. If pending is not nil, a closer result may be known once it is closed.
-	LocalTime(overlay.BrokerID, expiry.Date) (at time.Time, pending <-chan struct{})
+	LocalTime(api.BrokerID, expiry.Date) (at time.Time, pending <-chan struct{})
 }
 
 // Client is a publisher's connection.
@@ -88,8 +88,8 @@ func (c *Change) write(key string, value uint64) {
 
 // Claim is a broker's claim to a robot's name. Broker is "" if none is known.
 type Claim struct {
-	Broker      overlay.BrokerID
-	Turn        overlay.Turn
+	Broker      api.BrokerID
+	Turn        api.Turn
 	World       string
 	IsPublished bool
 }
@@ -98,8 +98,8 @@ type Claim struct {
 type Config struct {
 	Broker      Broker
 	Network     Network
-	ID          overlay.BrokerID
-	Registry    overlay.BrokerID // "" unless another broker holds the only registry
+	ID          api.BrokerID
+	Registry    api.BrokerID // "" unless another broker holds the only registry
 	Heartbeat   time.Duration
 	SessionTime time.Duration // for which a detached session is kept
 	Memory      int64         // limits.memory; 0: no limit
@@ -120,7 +120,7 @@ type Service struct {
 	ctx     context.Context   // of the workers; valid once ready
 	workers sync.WaitGroup
 	check   chan struct{} // holds one: a publisher has disconnected, or a device is newly watched
-	turns   sync.Map      // robot → overlay.Turn
+	turns   sync.Map      // robot → api.Turn
 
 	mu      sync.Mutex // taken last
 	ledger  published.Ledger
@@ -158,9 +158,9 @@ func (s *Service) AwaitReady(ctx context.Context) error {
 }
 
 // TurnOf returns the turn with which to advertise a published robot.
-func (s *Service) TurnOf(robot string) overlay.Turn {
+func (s *Service) TurnOf(robot string) api.Turn {
 	stored, _ := s.turns.Load(robot)
-	turn, _ := stored.(overlay.Turn)
+	turn, _ := stored.(api.Turn)
 	return turn
 }
 

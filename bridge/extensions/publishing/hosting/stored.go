@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/subscribe/proximity"
 )
@@ -31,7 +32,7 @@ const (
 type storedRobot struct {
 	Robot   string             `json:"robot"`
 	World   string             `json:"world,omitempty"`
-	Turn    overlay.Turn       `json:"turn,omitempty"`
+	Turn    api.Turn           `json:"turn,omitempty"`
 	Members []published.Device `json:"members,omitempty"`
 	Spells  []proximity.Spell  `json:"spells,omitempty"`
 }
@@ -39,7 +40,7 @@ type storedRobot struct {
 // event is the latest reading of a device. Its JSON is stored if it is lasting and confirmed.
 type event struct {
 	Session   string             `json:"session"`
-	Edge      overlay.BrokerID   `json:"edge"`             // that delivered it
+	Edge      api.BrokerID       `json:"edge"`             // that delivered it
 	Stream    uint64             `json:"stream,omitempty"` // the scope of the reading's id
 	ArrivedAt int64              `json:"arrived_at"`       // µs, Unix
 	Reading   *published.Reading `json:"reading"`
@@ -100,7 +101,7 @@ func (s *Service) deleteReceipts(all []*published.Receipt) {
 }
 
 // Restore takes records of an earlier incarnation.
-func (s *Service) Restore(records []overlay.Record) {
+func (s *Service) Restore(records []api.Record) {
 	for _, r := range records {
 		key, value, ok := overlay.ParsePublishing(r)
 		if ok && value == 0 {

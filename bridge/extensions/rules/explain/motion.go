@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"callboard/bridge/drive/motion"
+	"callboard/bridge/extensions/rules/core"
 	"callboard/bridge/extensions/rules/why"
-	"callboard/bridge/recording/query"
 	"callboard/internal/problem"
 	"callboard/subscribe/view"
 )
@@ -30,8 +30,8 @@ type Facts struct {
 	Wanders     bool           // its simulator is known to drive it between commands
 	Base        *view.Position // the current reading of its base; nil: there is none
 	Rules       []Rule
-	Limits      []query.Limit // in force
-	Latches     []string      // rules that hold it
+	Limits      []core.Limit // in force
+	Latches     []string     // rules that hold it
 
 	// Live is nil for a robot whose commands are not known, as in a recording.
 	Live *Live

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/wiretest"
 	"callboard/subscribe/protocol"
 )
@@ -24,9 +24,9 @@ var golden = []standby.Message{
 		Term: 5, Stands: standby.Both, Active: true, Last: standby.Position{Index: 12, ID: 5}, Floor: 6, Warm: true, Outer: true,
 	}},
 	&standby.Ask{Life: 3},
-	&standby.Batches{Term: 3, Before: standby.Position{Index: 4, ID: 1}, Batches: []standby.Batch{{ID: 1}, {ID: 3, Records: []overlay.Record{&overlay.AckedRecord{Handle: 9, Num: 2}}, Beside: []byte{7, 8}, Bytes: 5}}},
+	&standby.Batches{Term: 3, Before: standby.Position{Index: 4, ID: 1}, Batches: []standby.Batch{{ID: 1}, {ID: 3, Records: []api.Record{&api.AckedRecord{Handle: 9, Num: 2}}, Beside: []byte{7, 8}, Bytes: 5}}},
 	&standby.Acked{Term: 3, Last: standby.Position{Index: 6, ID: 3}, Stands: standby.In},
-	&standby.Snapshot{Term: 3, Last: standby.Position{Index: 6, ID: 3}, Terms: []standby.Term{1, 3}, Records: []overlay.Record{&overlay.StampRecord{Stamp: 7}}},
+	&standby.Snapshot{Term: 3, Last: standby.Position{Index: 6, ID: 3}, Terms: []standby.Term{1, 3}, Records: []api.Record{&api.StampRecord{Stamp: 7}}},
 	&standby.Join{Term: 5, Before: standby.Position{Index: 6, ID: 3}, Batches: []standby.Batch{{ID: 5}}},
 	&standby.Claim{Number: 6, Kind: standby.TakeOver, Base: 5, History: []standby.Term{3, 5}, Asked: 1000, Shown: 4},
 	&standby.Voice{Number: 6, Given: true, Newest: 5, Asked: 1000},
@@ -88,7 +88,7 @@ func TestRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%+v: %v", message, err)
 		}
-		if diff := cmp.Diff(message, got, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(standby.Batch{}, "Bytes"), cmpopts.IgnoreUnexported(overlay.Reading{})); diff != "" {
+		if diff := cmp.Diff(message, got, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(standby.Batch{}, "Bytes"), cmpopts.IgnoreUnexported(api.Reading{})); diff != "" {
 			t.Fatalf("(-written +read)\n%s", diff)
 		}
 	})
@@ -117,7 +117,7 @@ func fill(t *rapid.T, v reflect.Value) {
 			v.Set(reflect.Append(v, reflect.ValueOf(standby.Batch{ID: term, Records: records(t)})))
 		}
 		return
-	case []overlay.Record:
+	case []api.Record:
 		v.Set(reflect.ValueOf(records(t)))
 		return
 	}
@@ -137,11 +137,11 @@ func fill(t *rapid.T, v reflect.Value) {
 	}
 }
 
-func records(t *rapid.T) []overlay.Record {
-	return rapid.SliceOfN(rapid.SampledFrom([]overlay.Record{
-		&overlay.AckedRecord{Handle: 3, Num: 8},
-		&overlay.SessionRecord{Client: "c", Session: overlay.Session{Attachment: 1, Edge: "b"}, Epoch: overlay.Epoch{Attachment: 2, Edge: "b"}},
-		&overlay.GivenRecord{Reading: &overlay.Reading{Robot: "r", Interface: "laser", Time: 2, JSON: []byte("{}")}, At: 5, Hits: []overlay.GivenHit{{Handle: 3, Seq: 4, Names: []protocol.Matched{{ID: "a"}}}}},
+func records(t *rapid.T) []api.Record {
+	return rapid.SliceOfN(rapid.SampledFrom([]api.Record{
+		&api.AckedRecord{Handle: 3, Num: 8},
+		&api.SessionRecord{Client: "c", Session: api.Session{Attachment: 1, Edge: "b"}, Epoch: api.Epoch{Attachment: 2, Edge: "b"}},
+		&api.GivenRecord{Reading: &api.Reading{Robot: "r", Interface: "laser", Time: 2, JSON: []byte("{}")}, At: 5, Hits: []api.GivenHit{{Handle: 3, Seq: 4, Names: []protocol.Matched{{ID: "a"}}}}},
 	}), 0, 3).Draw(t, "records")
 }
 

@@ -2,7 +2,7 @@ package format
 
 import (
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 )
 
@@ -83,7 +83,7 @@ func unpackBatches(packed []batch) (all []standby.Batch, err error) {
 	return all, nil
 }
 
-func packRecords(all []overlay.Record) (b []byte, err error) {
+func packRecords(all []api.Record) (b []byte, err error) {
 	for _, r := range all {
 		if b, err = store.AppendRecord(b, r); err != nil {
 			return nil, err

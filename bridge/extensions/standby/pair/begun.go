@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/wake"
 )
 
@@ -44,18 +44,18 @@ func newBegun(p *Pair, o *standby.Begin) *Begun {
 }
 
 // Append implements node.Store: the batch is written here and sent to the standby.
-func (b *Begun) Append(records []overlay.Record) (batch uint64) { return b.AppendBeside(records, nil) }
+func (b *Begun) Append(records []api.Record) (batch uint64) { return b.AppendBeside(records, nil) }
 
 // AppendBeside implements node.Terms.
-func (b *Begun) AppendBeside(records []overlay.Record, beside []byte) (batch uint64) {
+func (b *Begun) AppendBeside(records []api.Record, beside []byte) (batch uint64) {
 	p := b.pair
-	own := make([]overlay.Record, len(records))
+	own := make([]api.Record, len(records))
 	bytes := recordBytes + len(beside)
 	for i, r := range records {
 		own[i] = r
 		bytes += recordBytes
-		if g, is := r.(*overlay.GivenRecord); is { // valid until this returns
-			own[i] = &overlay.GivenRecord{Reading: g.Reading, At: g.At, Hits: slices.Clone(g.Hits)}
+		if g, is := r.(*api.GivenRecord); is { // valid until this returns
+			own[i] = &api.GivenRecord{Reading: g.Reading, At: g.At, Hits: slices.Clone(g.Hits)}
 			bytes += len(g.Reading.JSON) + len(g.Reading.Messages) + hitBytes*len(g.Hits)
 		}
 	}
@@ -64,7 +64,7 @@ func (b *Begun) AppendBeside(records []overlay.Record, beside []byte) (batch uin
 	return b.appendLocked(own, beside, bytes)
 }
 
-func (b *Begun) appendLocked(own []overlay.Record, beside []byte, bytes int) uint64 {
+func (b *Begun) appendLocked(own []api.Record, beside []byte, bytes int) uint64 {
 	p := b.pair
 	if b.ended || p.stops() {
 		return p.m.Last().Index + 1 // which is never kept here

@@ -13,7 +13,7 @@ import (
 
 	"callboard/bridge/extensions/standby"
 	"callboard/bridge/extensions/standby/format"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 )
 
@@ -28,9 +28,9 @@ type line struct {
 	sealing, checking *seals     // nil on the inner line
 	order             sync.Mutex // frames go in that of their seals
 
-	pieces  []overlay.Record // of a snapshot that is coming
-	version uint64           // of the protocol, as negotiated
-	skipped sync.Once        // logs the first unknown message
+	pieces  []api.Record // of a snapshot that is coming
+	version uint64       // of the protocol, as negotiated
+	skipped sync.Once    // logs the first unknown message
 }
 
 // Times of connections, in T, and at least.

@@ -2,7 +2,7 @@ package pair
 
 import (
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/metric"
 )
 
@@ -62,23 +62,23 @@ func (p *Pair) measure(to *metric.Set) {
 	}, f.term, f.stands, f.active, f.lag, f.lagBytes, f.silence, f.asked, f.stoodStill, f.terms, f.voices, f.snapshots, f.other, f.outer, f.witness)
 }
 
-func seconds(length overlay.Instant) float64 { return float64(length) / float64(overlay.Second) }
+func seconds(length api.Instant) float64 { return float64(length) / float64(api.Second) }
 
 // stopwatch times batches, one at a time.
 type stopwatch struct {
 	took  *metric.Histogram
 	batch uint64 // 0: none is timed
-	since overlay.Instant
+	since api.Instant
 }
 
-func (w *stopwatch) start(batch uint64, now overlay.Instant) {
+func (w *stopwatch) start(batch uint64, now api.Instant) {
 	if w.batch == 0 {
 		w.batch, w.since = batch, now
 	}
 }
 
 // reached says that all batches up to one have come as far as is timed.
-func (w *stopwatch) reached(batch uint64, now overlay.Instant) {
+func (w *stopwatch) reached(batch uint64, now api.Instant) {
 	if w.batch != 0 && batch >= w.batch {
 		w.batch = 0
 		w.took.Update(seconds(now - w.since))

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 	"callboard/internal/clock"
 	"callboard/internal/metric"
@@ -27,7 +27,7 @@ import (
 
 // Config is what one side is made of.
 type Config struct {
-	ID            overlay.BrokerID // of both sides; required
+	ID            api.BrokerID // of both sides; required
 	Side          standby.Side
 	Dir           string         // of the side's small files; required
 	Store         *store.Store   // required
@@ -163,9 +163,9 @@ func New(c Config) (*Pair, error) {
 	}
 	if err == nil {
 		p.m, err = standby.New(standby.Config{
-			Side: c.Side, Life: life, Heartbeat: overlay.Duration(c.Heartbeat.Microseconds()),
-			Rest: overlay.Duration(restAlone.Microseconds()), Patience: overlay.Second, JoinEchoes: true,
-			Witness: c.Witness != nil, Reference: c.Reference != "", TakeOverAfter: overlay.Duration(c.TakeOverAfter.Microseconds()),
+			Side: c.Side, Life: life, Heartbeat: api.Duration(c.Heartbeat.Microseconds()),
+			Rest: api.Duration(restAlone.Microseconds()), Patience: api.Second, JoinEchoes: true,
+			Witness: c.Witness != nil, Reference: c.Reference != "", TakeOverAfter: api.Duration(c.TakeOverAfter.Microseconds()),
 		}, p.left(), p.now())
 	}
 	if err != nil {
@@ -190,7 +190,7 @@ func (p *Pair) left() standby.Left {
 	return left
 }
 
-func (p *Pair) now() overlay.Instant { return overlay.Instant(p.cfg.Clock.Micro()) }
+func (p *Pair) now() api.Instant { return api.Instant(p.cfg.Clock.Micro()) }
 
 // Run runs the side until ctx ends. An error says that it cannot store how it
 // stands any more, or take connections: then it has stopped.

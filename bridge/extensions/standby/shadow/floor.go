@@ -1,7 +1,7 @@
 package shadow
 
 import (
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/player"
 )
 
@@ -10,7 +10,7 @@ import (
 // passes over what is not above them: programs may have had it.
 type floors struct {
 	of    map[deviceName]*floor
-	until overlay.Instant // nothing is passed over from then on; 0: it has not begun anew
+	until api.Instant // nothing is passed over from then on; 0: it has not begun anew
 }
 
 // deviceName is a device as records have it.
@@ -60,7 +60,7 @@ func (f *floors) below(d deviceName, time float64) bool {
 }
 
 // stand reports whether anything may still be passed over.
-func (f *floors) stand(now overlay.Instant) bool {
+func (f *floors) stand(now api.Instant) bool {
 	for _, one := range f.of {
 		if one.stands {
 			return now < f.until

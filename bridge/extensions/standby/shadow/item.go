@@ -11,7 +11,7 @@ import (
 
 	"callboard/bridge/extensions/standby"
 	"callboard/bridge/link/frame"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -30,18 +30,18 @@ type Sets struct {
 	Changes []SetChange `wire:"4"`
 }
 
-// SetChange is a change of a key's set, as overlay.Install and Uninstall have it.
+// SetChange is a change of a key's set, as api.Install and Uninstall have it.
 type SetChange struct {
-	Handle overlay.Handle          `wire:"1"`
-	Ends   bool                    `wire:"2"`
-	Whole  bool                    `wire:"3"`
-	Drop   []string                `wire:"4"`
-	Put    []*overlay.Subscription `wire:"5"`
+	Handle api.Handle          `wire:"1"`
+	Ends   bool                `wire:"2"`
+	Whole  bool                `wire:"3"`
+	Drop   []string            `wire:"4"`
+	Put    []*api.Subscription `wire:"5"`
 }
 
 // Roster is what has changed of the active's roster, which is not stored: when robots were away,
 // and when readings were lost.
-type Roster overlay.Robots
+type Roster api.Robots
 
 // Tested says up to which message of a device the active has tested those of a
 // robot, by a version of the matcher.

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/wiretest"
 	"callboard/player"
 	"callboard/subscribe"
@@ -15,13 +15,13 @@ import (
 
 func TestWireIsPinned(t *testing.T) {
 	addr := player.Addr{Interf: player.InterfaceLaser, Index: 3}
-	put := []*overlay.Subscription{{Subscription: protocol.Subscription{ID: "b", Condition: "true"}}}
+	put := []*api.Subscription{{Subscription: protocol.Subscription{ID: "b", Condition: "true"}}}
 	all := []Item{
 		&Sets{Version: 7, Whole: true, Changes: []SetChange{{Handle: 4, Drop: []string{"a"}, Put: put}}},
 		&Tested{Robot: "r\xff", Version: 300, Device: addr, Mark: mark3},
 		&Flushed{"r"}, &Anew{"r", true}, &Primed{"r", 3},
 		&State{Robot: "r", Version: 9, Devices: []DeviceState{{Addr: addr, Mark: mark3, Messages: []Message{{1, 2.5, []byte{1}}}}}, Policies: []subscribe.Policy{{Key: 1, ID: "b", At: 2}}},
-		&Roster{From: 1, Version: 2, Robots: []overlay.Availability{{Robot: "r", Up: true, Since: 5}}},
+		&Roster{From: 1, Version: 2, Robots: []api.Availability{{Robot: "r", Up: true, Since: 5}}},
 		&Frame{Number: 2, Time: 100, Poses: []proximity.Pose{{Robot: "r", X: 1, Epoch: 1}}, Dropped: []string{"s"}},
 		&Ticked{Robot: "r", Version: 9, Number: 2, Epoch: 1},
 		&Limits{"0a1b"},

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"
@@ -26,15 +26,15 @@ type Robot struct {
 	alone   bool              // it has told what is behind the marks
 	done    bool              // it has gone on, and messages need not come here any more
 	up      bool
-	since   overlay.Instant // the session's beginning
+	since   api.Instant // the session's beginning
 	groups  []*group
 	floors  floors
 	ticked  *Ticked // the active's latest
 	arrived uint64  // messages so far
 
-	now          overlay.Instant // of the latest message or item
-	skippedTopic bool            // the active has tested a topic that was not open here
-	lacksEvent   bool            // State is needed for a topic's message that only the active got (R12)
+	now          api.Instant // of the latest message or item
+	skippedTopic bool        // the active has tested a topic that was not open here
+	lacksEvent   bool        // State is needed for a topic's message that only the active got (R12)
 }
 
 type device struct {
@@ -45,11 +45,11 @@ type device struct {
 	// Up to where State has told of the device, if this side had read nothing of it by
 	// then. What it reads of that later, being late, counts no more.
 	told  standby.Mark
-	until overlay.Instant // it is looked for
+	until api.Instant // it is looked for
 }
 
 // late reports whether a message is one that State has told of.
-func (d *device) late(now overlay.Instant, m *Message) bool {
+func (d *device) late(now api.Instant, m *Message) bool {
 	if now >= d.until {
 		return false
 	}
@@ -99,8 +99,8 @@ type mark struct {
 // Bounds: what needs more is not sound.
 const (
 	maxGroups = 1000
-	settled   = overlay.Instant(overlay.Second) // of a session: marks that are made then count (R6)
-	maxLate   = 60 * settled                    // of a session that has read nothing yet
+	settled   = api.Instant(api.Second) // of a session: marks that are made then count (R6)
+	maxLate   = 60 * settled            // of a session that has read nothing yet
 )
 
 // NewRobot makes one whose session tells nobody anything.
@@ -110,7 +110,7 @@ func NewRobot(session *subscribe.Session, trail *Trail) *Robot {
 }
 
 // Up begins a session of this side.
-func (r *Robot) Up(now overlay.Instant, devices []*player.Device) {
+func (r *Robot) Up(now api.Instant, devices []*player.Device) {
 	r.lose()
 	r.up, r.since = true, now
 	for a, d := range r.devices {
@@ -128,7 +128,7 @@ func (r *Robot) Up(now overlay.Instant, devices []*player.Device) {
 
 // Overflow says that this side's session has missed readings. That is as if it began
 // anew: the active may die before it has tested them.
-func (r *Robot) Overflow(now overlay.Instant) { r.Up(now, r.all()) }
+func (r *Robot) Overflow(now api.Instant) { r.Up(now, r.all()) }
 
 // Changed takes what was learned of a device.
 func (r *Robot) Changed(k *player.Device) {
@@ -178,7 +178,7 @@ func (r *Robot) lose() {
 }
 
 // Message takes a message of this side's session.
-func (r *Robot) Message(now overlay.Instant, k *player.Device, m Message) {
+func (r *Robot) Message(now api.Instant, k *player.Device, m Message) {
 	r.now = now
 	d, below := r.know(k), r.floors.below(nameOf(k.Addr), m.Time)
 	if r.floors.until != 0 { // it has begun anew
@@ -209,7 +209,7 @@ func (r *Robot) Message(now overlay.Instant, k *player.Device, m Message) {
 
 // Follow takes what the active has done. by is the change of that version. Behind
 // those that came together comes an Advance.
-func (r *Robot) Follow(now overlay.Instant, x Item, by *subscribe.Change) {
+func (r *Robot) Follow(now api.Instant, x Item, by *subscribe.Change) {
 	r.now = now
 	if s, is := x.(*State); is && (!r.sound || r.lacksEvent) {
 		r.take(now, s, by)
@@ -401,13 +401,13 @@ func (d *device) decode(m *Message) (payload any, err error) {
 }
 
 // Wants reports whether the robot could follow if it had the active's State.
-func (r *Robot) Wants(now overlay.Instant) bool {
+func (r *Robot) Wants(now api.Instant) bool {
 	return (!r.sound || r.lacksEvent) && !r.passing && r.up && now-r.since > settled
 }
 
 // take goes on from what the active's session has come to, if it is known where
 // that stands among what is kept here (R8).
-func (r *Robot) take(now overlay.Instant, s *State, by *subscribe.Change) {
+func (r *Robot) take(now api.Instant, s *State, by *subscribe.Change) {
 	if !r.up || by == nil {
 		return
 	}
@@ -478,7 +478,7 @@ func (r *Robot) GoOn() bool {
 
 // Anew begins all anew in the active's place (R7). told: nobody has ended the states
 // that clients know.
-func (r *Robot) Anew(now overlay.Instant, told bool) {
+func (r *Robot) Anew(now api.Instant, told bool) {
 	r.session.Shadow(nil)
 	if told {
 		r.session.Alone()
@@ -496,13 +496,13 @@ func (r *Robot) Anew(now overlay.Instant, told bool) {
 }
 
 // passOver has one that has begun anew pass over readings as long as floors stand.
-func (r *Robot) passOver(now overlay.Instant) {
+func (r *Robot) passOver(now api.Instant) {
 	r.passing = r.up && r.floors.stand(now)
 	r.done = !r.passing
 }
 
 // Given takes a reading that the active has given to a program, while no marks come.
-func (r *Robot) Given(x *overlay.Reading) { r.floors.raise(deviceName{x.Interface, x.Index}, x.Time) }
+func (r *Robot) Given(x *api.Reading) { r.floors.raise(deviceName{x.Interface, x.Index}, x.Time) }
 
 // Done reports whether the session goes by itself now.
 func (r *Robot) Done() bool { return r.done }

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"
@@ -41,7 +41,7 @@ type pairOf struct {
 	trail    *Trail
 	robot    *Robot
 	devices  []*player.Device
-	now      overlay.Instant
+	now      api.Instant
 
 	stream   []step // of the active, not at the standby yet
 	shipped  []told // what is in the steps that are
@@ -136,9 +136,9 @@ func (p *pairOf) install() {
 func (p *pairOf) send() {
 	p.numbered++
 	if rapid.IntRange(0, 2).Draw(p.t, "time goes on") > 0 || p.numbered%8 == 0 { // a mark knows few readings of one time
-		p.now += overlay.Instant(overlay.Second)
+		p.now += api.Instant(api.Second)
 	}
-	time := float64(p.now / overlay.Instant(overlay.Second))
+	time := float64(p.now / api.Instant(api.Second))
 	d := data{number: p.numbered, device: rapid.IntRange(0, 1).Draw(p.t, "device")}
 	if d.device == 0 {
 		d.pay = &iface.Position2DData{Pos: iface.Pose2D{Px: float64(rapid.IntRange(0, 9).Draw(p.t, "x")), Py: float64(p.numbered)}}
@@ -291,7 +291,7 @@ func TestFollow(t *testing.T) {
 		policies, version := p.sessions[0].Policies()
 		p.post(&State{Version: version, Held: p.sessions[0].Holding(), Policies: policies})
 		busy := func() {
-			p.now += rapid.SampledFrom([]overlay.Instant{settled / 10, settled / 2, 2 * settled}).Draw(t, "busy")
+			p.now += rapid.SampledFrom([]api.Instant{settled / 10, settled / 2, 2 * settled}).Draw(t, "busy")
 		}
 		acts := []func(){p.send, p.send, p.hear, p.hear, p.ship, p.ship, p.install, busy}
 		counts := 1
@@ -334,7 +334,7 @@ func TestFollow(t *testing.T) {
 func TestItems(t *testing.T) {
 	addr := player.Addr{Interf: player.InterfaceLaser, Index: 3}
 	all := []Item{
-		&Sets{Version: 7, Whole: true, More: true, Changes: []SetChange{{Handle: 4, Drop: []string{"a"}, Put: []*overlay.Subscription{{Subscription: protocol.Subscription{ID: "b", Condition: "true"}, Allowed: []string{"r*"}}}}}},
+		&Sets{Version: 7, Whole: true, More: true, Changes: []SetChange{{Handle: 4, Drop: []string{"a"}, Put: []*api.Subscription{{Subscription: protocol.Subscription{ID: "b", Condition: "true"}, Allowed: []string{"r*"}}}}}},
 		&Tested{Robot: "r", Version: 300, Device: addr, Mark: mark3},
 		&Flushed{"r"}, &Anew{"r", true},
 		&State{Robot: "r", Version: 9, Held: true, Devices: []DeviceState{{Addr: addr, Mark: mark3, Messages: []Message{{1, 2.5, []byte{1, 2}}}}}, Policies: []subscribe.Policy{{Key: 1, ID: "b", At: 2}}},

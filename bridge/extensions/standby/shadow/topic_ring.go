@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 const (
@@ -18,7 +18,7 @@ const (
 // buffer keeps a device's messages until the active's marks pass them. See standby.Ring.
 type buffer interface {
 	Begin()
-	Put(now overlay.Instant, time float64, hash uint64, m *message) (passed []*message)
+	Put(now api.Instant, time float64, hash uint64, m *message) (passed []*message)
 	Pass(standby.Mark) (passed []*message)
 	Agree(standby.Mark)
 	Aligned() bool
@@ -31,17 +31,17 @@ type buffer interface {
 // a stamp, and the next message may be hours away. So it needs no alignment: a mark stands for the
 // message with the same content and the nearest time.
 type topicRing struct {
-	now *overlay.Instant // the Robot's
+	now *api.Instant // the Robot's
 
 	kept     []topicMessage
 	bytes    int
-	lost     bool            // a message was evicted, and no mark has been matched since
-	firstAt  overlay.Instant // arrival of the first message
+	lost     bool        // a message was evicted, and no mark has been matched since
+	firstAt  api.Instant // arrival of the first message
 	begun    bool
 	lastTime float64 // of the newest message
 
 	mark     standby.Mark
-	markedAt overlay.Instant
+	markedAt api.Instant
 	awaited  []uint64     // the mark's hashes that are not matched yet
 	matched  topicMessage // the latest one that a mark stood for
 	covered  bool         // State has brought the messages up to the mark
@@ -52,12 +52,12 @@ type topicMessage struct {
 	hash uint64
 	// latched says that the bridge may have sent it because this side subscribed, long after the active got it.
 	latched   bool
-	arrivedAt overlay.Instant
+	arrivedAt api.Instant
 }
 
 func (t *topicRing) Begin() {}
 
-func (t *topicRing) Put(now overlay.Instant, time float64, hash uint64, m *message) []*message {
+func (t *topicRing) Put(now api.Instant, time float64, hash uint64, m *message) []*message {
 	if !t.begun {
 		t.begun = true
 		t.firstAt = now

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"
@@ -33,7 +33,7 @@ func TestTopicRingKeepsWhatTheActiveHasNotTested(t *testing.T) {
 		"clock runs backwards":     {"own a 5, mark a 5, mark b 6, own c 1", []float64{1}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var now overlay.Instant
+			var now api.Instant
 			var marker standby.Marker
 			ring := &topicRing{now: &now}
 			for line := range strings.SplitSeq(c.script, ",") {
@@ -42,7 +42,7 @@ func TestTopicRingKeepsWhatTheActiveHasNotTested(t *testing.T) {
 				if _, err := fmt.Sscan(line, &step, &content, &time); err != nil {
 					t.Fatal(err)
 				}
-				now = max(now, overlay.Instant(time*float64(overlay.Second)))
+				now = max(now, api.Instant(time*float64(api.Second)))
 				hash := Hash(1, []byte(content))
 				if step == "own" {
 					ring.Put(now, time, hash, &message{Message: Message{Time: time}})
@@ -68,7 +68,7 @@ func TestTopicRingKeepsWhatTheActiveHasNotTested(t *testing.T) {
 
 func TestTopicRingIsBounded(t *testing.T) {
 	for _, size := range []int{1, maxTopicBytes / 2} {
-		ring := &topicRing{now: new(overlay.Instant)}
+		ring := &topicRing{now: new(api.Instant)}
 		body := make([]byte, size)
 		for range maxTopicMessages + 1 {
 			ring.Put(0, 0, 1, &message{Message: Message{Body: body}})
@@ -80,7 +80,7 @@ func TestTopicRingIsBounded(t *testing.T) {
 }
 
 func TestTopicRingExpiresUnmarkedLiveMessages(t *testing.T) {
-	var now overlay.Instant
+	var now api.Instant
 	ring := &topicRing{now: &now}
 	for range 3 {
 		now += 2 * settled

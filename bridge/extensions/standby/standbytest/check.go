@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // check is what must hold, and what is known for it.
@@ -22,10 +22,10 @@ type check struct {
 	hold       *holdPromise // nil: the robot may be held or not
 	holdOrders int          // holds, takes and releases that any side has applied
 
-	lateArrival overlay.Instant // of the last message between the sides that was late
+	lateArrival api.Instant // of the last message between the sides that was late
 
 	powerCuts int
-	resumed   [2]overlay.Instant // when each side last stood still
+	resumed   [2]api.Instant // when each side last stood still
 }
 
 func newCheck() check {
@@ -242,7 +242,7 @@ func (c *client) complete() bool {
 	}
 	goesOn := map[string]bool{}
 	for _, k := range c.keys() {
-		word := overlay.SourceWord(k.Key.Source, k.Key.Stamp)
+		word := api.SourceWord(k.Key.Source, k.Key.Stamp)
 		if goesOn[word] = true; k.Last != c.nums[word] || k.Num != k.Last {
 			return false
 		}
@@ -255,9 +255,9 @@ func (c *client) complete() bool {
 	return true
 }
 
-func (c *client) keys() (all []overlay.KeyInfo) {
+func (c *client) keys() (all []api.KeyInfo) {
 	for _, k := range c.w.active().b.Keys() {
-		if _, id := overlay.ClientOf(k.Key.Client); id == c.name {
+		if _, id := api.ClientOf(k.Key.Client); id == c.name {
 			all = append(all, k)
 		}
 	}
@@ -267,19 +267,19 @@ func (c *client) keys() (all []overlay.KeyInfo) {
 // hasHad: of a sequence that goes on the client has had all that is in the history,
 // and nothing else; of one that has ended the beginning.
 func (c *client) hasHad(log []stored) {
-	session, _ := overlay.ParseSession(c.session)
-	keys := map[overlay.Handle]overlay.Key{}
+	session, _ := api.ParseSession(c.session)
+	keys := map[api.Handle]api.Key{}
 	history := map[string][]given{}
 	for _, b := range log {
 		for _, r := range b.records {
 			switch r := r.(type) {
-			case *overlay.EntryRecord:
+			case *api.EntryRecord:
 				keys[r.Handle] = r.Key
-			case *overlay.GivenRecord:
+			case *api.GivenRecord:
 				for _, h := range r.Hits {
 					k := keys[h.Handle]
-					if _, id := overlay.ClientOf(k.Client); id == c.name && k.Session == session {
-						word := overlay.SourceWord(k.Source, k.Stamp)
+					if _, id := api.ClientOf(k.Client); id == c.name && k.Session == session {
+						word := api.SourceWord(k.Source, k.Stamp)
 						history[word] = append(history[word], given{h.Seq, int(r.Reading.Time)})
 					}
 				}

@@ -6,21 +6,21 @@ import (
 	"strings"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
 // ofClient is what a client says on a connection.
 type ofClient struct {
 	client *client
-	conn   overlay.Conn
+	conn   api.Conn
 	seen   standby.Term // of a hello
-	in     overlay.Input
+	in     api.Input
 }
 
 // toClient is what a side says on a connection.
 type toClient struct {
-	conn    overlay.Conn
+	conn    api.Conn
 	term    standby.Term // 0: it does not say
 	message any          // nil: only the term
 	refused bool
@@ -28,7 +28,7 @@ type toClient struct {
 }
 
 // connOf returns the connection that a message is on; 0: on none that can break.
-func connOf(message any) overlay.Conn {
+func connOf(message any) api.Conn {
 	switch m := message.(type) {
 	case *ofClient:
 		return m.conn
@@ -45,13 +45,13 @@ type client struct {
 	at   place
 	name string
 
-	conn       overlay.Conn
+	conn       api.Conn
 	with       *side
 	seen       standby.Term
 	attachment uint64
 	session    string
 	nums       map[string]uint64
-	last       overlay.Instant // when it last heard something
+	last       api.Instant // when it last heard something
 	welcomed   bool
 	newest     int // reading
 
@@ -74,11 +74,11 @@ func newClient(w *world, i int) *client {
 	return &client{w: w, at: firstClient + place(i), name: fmt.Sprintf("c%d", i), nums: map[string]uint64{}, every: 1 + w.choice.Intn(3), revision: 1, got: map[string][]given{}, ended: map[string]bool{}}
 }
 
-func (c *client) subscription() *overlay.Subscription {
-	return &overlay.Subscription{Subscription: protocol.Subscription{ID: "s", Condition: strings.Repeat("c", c.every)}}
+func (c *client) subscription() *api.Subscription {
+	return &api.Subscription{Subscription: protocol.Subscription{ID: "s", Condition: strings.Repeat("c", c.every)}}
 }
 
-func (c *client) say(in overlay.Input, seen standby.Term) {
+func (c *client) say(in api.Input, seen standby.Term) {
 	c.w.send(way{c.at, c.with.at, standby.Outer}, &ofClient{c, c.conn, seen, in}, nil)
 }
 
@@ -89,7 +89,7 @@ func (c *client) attach(s *side) {
 	c.conn, c.with, c.last, c.welcomed = c.w.conn, s, c.w.now, false
 	c.asked = []int{c.revision}
 	attachment := c.attachment
-	h := &overlay.Hello{Conn: c.conn, Client: c.name, Attachment: &attachment, Session: c.session, Subscriptions: []*overlay.Subscription{c.subscription()}}
+	h := &api.Hello{Conn: c.conn, Client: c.name, Attachment: &attachment, Session: c.session, Subscriptions: []*api.Subscription{c.subscription()}}
 	if c.session != "" {
 		h.Num = maps.Clone(c.nums)
 	}
@@ -118,7 +118,7 @@ func (c *client) change() {
 	c.every = 1 + c.w.choice.Intn(3)
 	if c.welcomed {
 		c.asked = append(c.asked, c.revision)
-		c.say(&overlay.Update{Conn: c.conn, Subscription: c.subscription()}, 0)
+		c.say(&api.Update{Conn: c.conn, Subscription: c.subscription()}, 0)
 	}
 }
 
@@ -154,18 +154,18 @@ func (c *client) receive(from *side, message any) {
 			failf("%s: a subscribed that nobody asked for", c.name)
 		}
 		c.confirmed, c.asked = c.asked[0], c.asked[1:]
-	case *overlay.Notify:
+	case *api.Notify:
 		c.notified(m)
 	case *protocol.Gap:
 		c.gap(m)
 	case *protocol.Error:
 		failf("%s: %s: %s", c.name, m.Code, m.Message)
-	case *overlay.Close:
+	case *api.Close:
 		c.last = c.w.now - 4*period
 	}
 }
 
-func (c *client) notified(m *overlay.Notify) {
+func (c *client) notified(m *api.Notify) {
 	num := c.nums[m.Source]
 	if c.ended[m.Source] {
 		failf("%s: #%d of %s, which has ended", c.name, m.Seq, m.Source)
@@ -180,7 +180,7 @@ func (c *client) notified(m *overlay.Notify) {
 	c.newest, c.nums[m.Source] = n, m.Seq
 	c.got[m.Source] = append(c.got[m.Source], given{m.Seq, n})
 	c.w.marks["notifications"]++
-	c.say(&overlay.Ack{Conn: c.conn, Source: m.Source, Num: m.Seq}, 0)
+	c.say(&api.Ack{Conn: c.conn, Source: m.Source, Num: m.Seq}, 0)
 }
 
 func (c *client) gap(m *protocol.Gap) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 func describe(x any) string {
@@ -47,7 +47,7 @@ func describeOutput(o standby.Output) string {
 }
 
 func describeToClient(x *toClient) string {
-	if notify, is := x.message.(*overlay.Notify); is {
+	if notify, is := x.message.(*api.Notify); is {
 		return fmt.Sprintf("#%d of %s, reading %v", notify.Seq, notify.Source, notify.Reading.Time)
 	}
 	return fmt.Sprintf("refused %v, active %v, %s", x.refused, x.active, describe(x.message))

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // electionFault causes a fault that starts or disturbs an election. Orders, replaced witnesses and
@@ -40,7 +40,7 @@ func (w *world) awaitClaim() {
 	if w.until(w.now+8*period, w.claimIsOpen) {
 		w.marks["faults during claims"]++
 	}
-	w.until(w.now+overlay.Instant(w.choice.Intn(8))*eighth, nil)
+	w.until(w.now+api.Instant(w.choice.Intn(8))*eighth, nil)
 }
 
 // replaceWitness starts a witness that has lost its data.
@@ -57,7 +57,7 @@ func (w *world) outlive(dead *side) {
 	w.endFaults()
 	survivor := dead.other()
 	w.begin(survivor)
-	w.until(w.now+overlay.Instant(w.after)+24*period, nil)
+	w.until(w.now+api.Instant(w.after)+24*period, nil)
 	if w.after == 0 || w.Witness && w.witness.w.Vote().Newest == 0 {
 		return
 	}

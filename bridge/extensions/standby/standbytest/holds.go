@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/drive/stopkeys"
 	"callboard/bridge/extensions/standby"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/player"
 )
 
@@ -70,7 +71,7 @@ func (w *world) command() {
 			})
 		}
 	}
-	w.in(pick(w.choice, []overlay.Instant{2, 12, 24, 40})*eighth, w.command)
+	w.in(pick(w.choice, []api.Instant{2, 12, 24, 40})*eighth, w.command)
 }
 
 func (p *pilot) receiveCommand() {
@@ -125,7 +126,7 @@ func (p *pilot) afterFence(apply func()) {
 }
 
 // store appends a batch. Once it is released, it calls done and runs the machine.
-func (p *pilot) store(records []overlay.Record, done func(index uint64)) {
+func (p *pilot) store(records []api.Record, done func(index uint64)) {
 	p.step(&standby.Append{Records: records, Bytes: 100 * len(records)})
 	if !p.active() {
 		return
@@ -150,7 +151,7 @@ func (p *pilot) keep(list holds.List) {
 		p.records = append(p.records, stopkeys.Hold{Robot: "r", By: hold.By, Since: hold.Since})
 	}
 	changes := stopkeys.HoldChanges(p.records, outdated)
-	var records []overlay.Record
+	var records []api.Record
 	for _, key := range slices.Sorted(maps.Keys(changes)) {
 		records = append(records, overlay.NewHoldRecord(key, changes[key]))
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/overlaytest"
 )
 
@@ -49,7 +49,7 @@ func (w *world) run() {
 		case Single:
 			pause = 112
 		}
-		w.until(w.now+overlay.Instant(pause)*eighth, nil)
+		w.until(w.now+api.Instant(pause)*eighth, nil)
 		if w.Faults == Single {
 			if kind != "" && w.Witness && !w.until(w.now+1, w.served) && !w.until(w.now+12*period, w.served) {
 				failf("one fault, and no service: %s: %v; %v", kind, w.sides, w.clients)
@@ -102,7 +102,7 @@ func (w *world) revive() {
 }
 
 // part cuts ways for a time.
-func (w *world) part(ways []way, length overlay.Instant) {
+func (w *world) part(ways []way, length api.Instant) {
 	w.marks["cuts"]++
 	w.tell("cut %v for %d", ways, length/eighth)
 	for _, x := range ways {
@@ -135,7 +135,7 @@ func (w *world) kill(s *side, power bool) {
 		w.marks["kills"]++
 		w.send(way{s.at, s.other().at, standby.Inner}, &reset{s.life}, nil)
 	}
-	dead := pick(w.choice, []overlay.Instant{1, 3, 8, 24, 64, 240})
+	dead := pick(w.choice, []api.Instant{1, 3, 8, 24, 64, 240})
 	if w.Faults != Single {
 		dead = min(dead, 64)
 	}
@@ -144,7 +144,7 @@ func (w *world) kill(s *side, power bool) {
 
 // stop has a process stand still: between two turns, or in one, so that what it
 // sends is half sent.
-func (w *world) stop(s *side, length overlay.Instant) {
+func (w *world) stop(s *side, length api.Instant) {
 	if !s.up || s.still > 0 {
 		return
 	}
@@ -191,10 +191,10 @@ func (w *world) fault() string {
 	c := w.choice
 	u := c.Intn(100)
 	s := w.sides[c.Intn(2)]
-	long := pick(c, []overlay.Instant{4, 8, 16, 32, 64}) * eighth
+	long := pick(c, []api.Instant{4, 8, 16, 32, 64}) * eighth
 	if w.Faults == Calm {
 		if u < 80 {
-			w.stop(s, overlay.Instant(1+c.Intn(3))*eighth)
+			w.stop(s, api.Instant(1+c.Intn(3))*eighth)
 		}
 		return ""
 	}
@@ -254,7 +254,7 @@ func (w *world) fault() string {
 		w.kill(s, c.Intn(2) == 0)
 		w.kill(s.other(), c.Intn(2) == 0)
 	case u < 94:
-		w.stop(s, pick(c, []overlay.Instant{2, 3, 8, 16, 32, 64})*eighth)
+		w.stop(s, pick(c, []api.Instant{2, 3, 8, 16, 32, 64})*eighth)
 		return "stop"
 	case u < 96 && w.Witness && w.sound() && c.Intn(2) == 0: // its disk is replaced
 		w.replaceWitness()

@@ -8,17 +8,18 @@ import (
 
 	"callboard/bridge/extensions/standby"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/overlaytest"
 	"callboard/subscribe/protocol"
 )
 
 // beats is the period of the brokers' heartbeats.
-const beats = overlay.Duration(2 * period)
+const beats = api.Duration(2 * period)
 
 // stored is a batch in a store.
 type stored struct {
 	at      standby.Position
-	records []overlay.Record
+	records []api.Record
 }
 
 // side is one machine of the pair: a process, or none, and what it has stored.
@@ -34,21 +35,21 @@ type side struct {
 	killed uint64 // the life that was killed last
 
 	up    bool
-	still overlay.Instant // until when it stands still; 0: it runs
+	still api.Instant // until when it stands still; 0: it runs
 	m     *standby.Machine
 	b     *overlay.Broker
 	twin  *overlay.Broker // of an active that was warm: one that was not
 	on    bool            // the broker is started
-	since overlay.Instant // when that was
-	conns map[overlay.Conn]*client
+	since api.Instant     // when that was
+	conns map[api.Conn]*client
 	held  []held
 	sets  []*tested
-	news  []*overlay.Install
+	news  []*api.Install
 	sent  int // batches up to which all was released
 	most  int // that its standby may lack
 
-	pilot    *pilot                // of the latest start
-	welcomed map[overlay.Conn]bool // connections that learn of terms
+	pilot    *pilot            // of the latest start
+	welcomed map[api.Conn]bool // connections that learn of terms
 }
 
 // syncd is how much of the store a power cut leaves.
@@ -60,16 +61,16 @@ type syncd struct {
 // held are outputs that wait for a batch.
 type held struct {
 	index uint64
-	outs  []overlay.Output
+	outs  []api.Output
 	term  standby.Term // instead: what connections are told
 	then  func()       // runs after the release; may be nil
 }
 
 // tested is a set of subscriptions in the matcher.
 type tested struct {
-	handle overlay.Handle
+	handle api.Handle
 	set    uint64
-	subs   []*overlay.Subscription
+	subs   []*api.Subscription
 }
 
 // boot starts the process.
@@ -104,24 +105,24 @@ func (s *side) position() standby.Position {
 
 // rest has a broker that is not started restore what is stored.
 func (s *side) rest() {
-	s.on, s.twin, s.conns, s.held, s.sets, s.news = false, nil, map[overlay.Conn]*client{}, nil, nil, nil
-	s.welcomed = map[overlay.Conn]bool{}
+	s.on, s.twin, s.conns, s.held, s.sets, s.news = false, nil, map[api.Conn]*client{}, nil, nil, nil
+	s.welcomed = map[api.Conn]bool{}
 	s.b = s.restored(s.log)
 }
 
 func (s *side) restored(log []stored) *overlay.Broker {
-	b, err := overlay.New(overlay.Config{ID: "b", Heartbeat: beats})
+	b, err := overlay.New(api.Config{ID: "b", Heartbeat: beats})
 	if err != nil {
 		failf("%v", err)
 	}
 	for _, x := range log {
-		b.Step(s.w.now, &overlay.Restore{Records: overlaytest.KeepAll(x.records)})
+		b.Step(s.w.now, &api.Restore{Records: overlaytest.KeepAll(x.records)})
 	}
 	return b
 }
 
 // in has something happen in the process's present life, when it does not stand still.
-func (s *side) in(delay overlay.Instant, do func()) {
+func (s *side) in(delay api.Instant, do func()) {
 	s.w.put(&event{at: s.w.now + delay, of: s, life: s.life, do: do})
 }
 
@@ -139,7 +140,7 @@ func (s *side) obey(in standby.Input) {
 func (s *side) turn() {
 	s.step(&standby.Tick{})
 	if s.on && s.w.now >= s.b.Deadline() && !s.full() {
-		s.take(&overlay.Tick{})
+		s.take(&api.Tick{})
 	}
 	for len(s.news) > 0 && !s.full() && chance(s.w.choice, 7000) {
 		s.install()
@@ -251,7 +252,7 @@ func (s *side) do(o standby.Output, log []stored) {
 			s.lost = false // the store has its end, such as it is
 			s.log = append(s.log, stored{standby.Position{Index: uint64(len(s.log)) + 1, ID: b.ID}, b.Records})
 			if o.Restore {
-				s.b.Step(s.w.now, &overlay.Restore{Records: overlaytest.KeepAll(b.Records)})
+				s.b.Step(s.w.now, &api.Restore{Records: overlaytest.KeepAll(b.Records)})
 			}
 		}
 		if s.m.Last().Index < uint64(len(s.log)) {
@@ -291,9 +292,9 @@ func (s *side) start(o *standby.Begin) {
 		s.twin = s.restored(s.log)
 		s.w.marks["twins"]++
 	}
-	s.take(&overlay.Start{StoreLost: o.StoreLost})
-	s.take(&overlay.Advertise{Robot: "r", Devices: []string{"laser:0"}})
-	s.take(&overlay.RobotState{Robot: "r", State: protocol.RobotUp, Since: s.w.now})
+	s.take(&api.Start{StoreLost: o.StoreLost})
+	s.take(&api.Advertise{Robot: "r", Devices: []string{"laser:0"}})
+	s.take(&api.RobotState{Robot: "r", State: protocol.RobotUp, Since: s.w.now})
 	for len(s.news) > 0 {
 		s.install()
 	}
@@ -306,7 +307,7 @@ func (s *side) start(o *standby.Begin) {
 }
 
 // take has the broker take an input in, and its outputs wait for the batch.
-func (s *side) take(in overlay.Input) {
+func (s *side) take(in api.Input) {
 	w := s.w
 	if s.twin != nil {
 		s.twin.Step(w.now, overlaytest.Own(in))
@@ -319,14 +320,14 @@ func (s *side) take(in overlay.Input) {
 	if len(records)+len(outs) == 0 {
 		return
 	}
-	var waits []overlay.Output
+	var waits []api.Output
 	for _, o := range outs {
 		switch o := o.(type) {
-		case *overlay.Install:
+		case *api.Install:
 			s.news = append(s.news, o)
-		case *overlay.Uninstall:
+		case *api.Uninstall:
 			s.sets = slices.DeleteFunc(s.sets, func(t *tested) bool { return t.handle == o.Handle })
-			s.news = slices.DeleteFunc(s.news, func(i *overlay.Install) bool { return i.Handle == o.Handle })
+			s.news = slices.DeleteFunc(s.news, func(i *api.Install) bool { return i.Handle == o.Handle })
 		default:
 			waits = append(waits, o)
 		}
@@ -366,32 +367,32 @@ func (s *side) release() {
 	}
 }
 
-func (s *side) order() []overlay.Conn {
+func (s *side) order() []api.Conn {
 	return slices.Sorted(maps.Keys(s.conns))
 }
 
-func (s *side) putOut(o overlay.Output) {
+func (s *side) putOut(o api.Output) {
 	switch o := o.(type) {
-	case *overlay.Heartbeat:
+	case *api.Heartbeat:
 		for _, conn := range s.order() {
 			s.tellClient(conn, &toClient{conn: conn, term: s.m.Term, message: o})
 		}
-	case *overlay.Send:
+	case *api.Send:
 		x := &toClient{conn: o.Conn, message: o.Message}
 		if _, is := o.Message.(*protocol.Welcome); is {
 			x.term = s.m.Term
 			s.welcomed[o.Conn] = true
 		}
 		s.tellClient(o.Conn, x)
-	case *overlay.Notify:
+	case *api.Notify:
 		s.tellClient(o.Conn, &toClient{conn: o.Conn, message: o})
-	case *overlay.Close:
+	case *api.Close:
 		s.tellClient(o.Conn, &toClient{conn: o.Conn, message: o})
 		delete(s.conns, o.Conn)
 	}
 }
 
-func (s *side) tellClient(conn overlay.Conn, x *toClient) {
+func (s *side) tellClient(conn api.Conn, x *toClient) {
 	if !s.welcomed[conn] {
 		x.term = 0
 	}
@@ -402,7 +403,7 @@ func (s *side) tellClient(conn overlay.Conn, x *toClient) {
 
 func (s *side) fromClient(x *ofClient) {
 	c := x.client
-	hello, is := x.in.(*overlay.Hello)
+	hello, is := x.in.(*api.Hello)
 	switch {
 	case is && (!s.on || x.seen > s.m.Term): // a client's word stops nobody
 		s.w.send(way{s.at, c.at, standby.Outer}, &toClient{conn: x.conn, refused: true}, s)
@@ -414,7 +415,7 @@ func (s *side) fromClient(x *ofClient) {
 		for _, conn := range s.order() { // the client's kernel has closed it
 			if s.conns[conn] == c {
 				delete(s.conns, conn)
-				s.take(&overlay.Disconnected{Conn: conn})
+				s.take(&api.Disconnected{Conn: conn})
 			}
 		}
 		if s.on {
@@ -436,17 +437,17 @@ func (s *side) full() bool {
 }
 
 // reads takes a reading of the robot's session, which began when the broker did.
-func (s *side) reads(n int, sent overlay.Instant) {
+func (s *side) reads(n int, sent api.Instant) {
 	if !s.on || sent < s.since || s.full() {
 		return
 	}
 	for len(s.news) > 0 && !s.full() && chance(s.w.choice, 5000) {
 		s.install()
 	}
-	reading := &overlay.Reading{Robot: "r", Interface: "laser", Time: float64(n), JSON: strconv.AppendInt(nil, int64(n), 10)}
-	in := &overlay.Matched{Reading: reading}
+	reading := &api.Reading{Robot: "r", Interface: "laser", Time: float64(n), JSON: strconv.AppendInt(nil, int64(n), 10)}
+	in := &api.Matched{Reading: reading}
 	for _, t := range s.sets {
-		hit := overlay.Hit{Handle: t.handle, Set: t.set}
+		hit := api.Hit{Handle: t.handle, Set: t.set}
 		for _, sub := range t.subs {
 			if n%len(sub.Condition) == 0 {
 				hit.Names = append(hit.Names, protocol.Matched{ID: sub.ID})
@@ -475,11 +476,11 @@ func (s *side) install() {
 	if in.Whole {
 		t.subs = nil
 	}
-	t.subs = slices.DeleteFunc(t.subs, func(sub *overlay.Subscription) bool {
-		return slices.Contains(in.Drop, sub.ID) || slices.ContainsFunc(in.Put, func(p *overlay.Subscription) bool { return p.ID == sub.ID })
+	t.subs = slices.DeleteFunc(t.subs, func(sub *api.Subscription) bool {
+		return slices.Contains(in.Drop, sub.ID) || slices.ContainsFunc(in.Put, func(p *api.Subscription) bool { return p.ID == sub.ID })
 	})
 	t.subs = append(t.subs, in.Put...)
-	answer := &overlay.Installed{Handle: in.Handle, Set: in.Set, Robots: map[string]int{}}
+	answer := &api.Installed{Handle: in.Handle, Set: in.Set, Robots: map[string]int{}}
 	for _, id := range in.Count {
 		answer.Robots[id] = 1
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // situations are sequences of faults that independent choices rarely produce. Each starts with a pair in sync.
@@ -25,7 +25,7 @@ func (w *world) situation() {
 }
 
 // separate cuts both lines between the sides for a time.
-func (w *world) separate(length overlay.Instant) {
+func (w *world) separate(length api.Instant) {
 	w.part(slices.Concat(both(sideA, sideB, standby.Inner), both(sideA, sideB, standby.Outer)), length)
 }
 
@@ -41,7 +41,7 @@ func (w *world) crashDuringOrder(loser, peer *side) {
 	}
 	w.kill(loser.other(), false)
 	w.force(loser)
-	w.until(w.now+overlay.Instant(w.choice.Intn(4))*eighth, nil)
+	w.until(w.now+api.Instant(w.choice.Intn(4))*eighth, nil)
 	w.kill(loser, false)
 	w.until(w.now+6*period, nil)
 }

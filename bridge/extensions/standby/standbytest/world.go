@@ -9,7 +9,7 @@ import (
 	"fmt"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/overlaytest"
 )
 
@@ -68,7 +68,7 @@ type way struct {
 
 // event is something that happens at a time; those of one time in their order.
 type event struct {
-	at    overlay.Instant
+	at    api.Instant
 	order int
 	do    func()
 
@@ -82,7 +82,7 @@ type event struct {
 type sent struct {
 	way
 	message any
-	at      overlay.Instant
+	at      api.Instant
 }
 
 type queue []*event
@@ -112,22 +112,22 @@ func (q *queue) Pop() any {
 type world struct {
 	Config
 	choice overlaytest.Choice
-	after  overlay.Duration // TakeOverAfter
-	now    overlay.Instant
+	after  api.Duration // TakeOverAfter
+	now    api.Instant
 	events queue
 	order  int
 
 	sides   [2]*side
 	witness *witness
 	clients []*client
-	conn    overlay.Conn
+	conn    api.Conn
 	reading int
 
 	cut    map[way]int
-	last   map[way]overlay.Instant // when what was sent last arrives
-	broken map[overlay.Conn]bool   // connections that have lost something: nothing more comes
-	bad    [2]overlay.Instant      // when a message between the sides last was lost or late, by line
-	drop   int                     // of 10,000
+	last   map[way]api.Instant // when what was sent last arrives
+	broken map[api.Conn]bool   // connections that have lost something: nothing more comes
+	bad    [2]api.Instant      // when a message between the sides last was lost or late, by line
+	drop   int                 // of 10,000
 	even   bool
 	tears  bool // see side.carryOut
 	slow   int  // likewise
@@ -143,13 +143,13 @@ type witness struct {
 
 func newWorld(choice overlaytest.Choice, cfg Config) *world {
 	w := &world{
-		Config: cfg, choice: choice, now: 1_000_000_000, cut: map[way]int{}, last: map[way]overlay.Instant{}, broken: map[overlay.Conn]bool{},
+		Config: cfg, choice: choice, now: 1_000_000_000, cut: map[way]int{}, last: map[way]api.Instant{}, broken: map[api.Conn]bool{},
 		check: newCheck(),
 	}
 	if cfg.Faults == Single || cfg.Faults >= Many {
-		w.after = pick(choice, []overlay.Duration{0, 0, 5 * period})
+		w.after = pick(choice, []api.Duration{0, 0, 5 * period})
 	}
-	w.bad = [2]overlay.Instant{w.now - 100*period, w.now - 100*period}
+	w.bad = [2]api.Instant{w.now - 100*period, w.now - 100*period}
 	w.witness = &witness{standby.NewWitness(standby.Vote{}, w.after, w.now), cfg.Witness}
 	for i := range w.sides {
 		w.sides[i] = &side{w: w, at: place(i), name: standby.Side(i).String(), most: pick(choice, []int{12, 10_000})}
@@ -159,12 +159,12 @@ func newWorld(choice overlaytest.Choice, cfg Config) *world {
 		w.clients = append(w.clients, newClient(w, i))
 	}
 	for _, s := range w.sides {
-		s.in(overlay.Instant(choice.Intn(period/4)), s.turn)
+		s.in(api.Instant(choice.Intn(period/4)), s.turn)
 	}
 	for _, c := range w.clients {
 		w.in(eighth, c.turns)
 	}
-	w.in(overlay.Instant(choice.Intn(4))*eighth, w.read)
+	w.in(api.Instant(choice.Intn(4))*eighth, w.read)
 	w.in(2*period, w.sync)
 	if cfg.Holds {
 		w.in(period, w.command)
@@ -190,15 +190,15 @@ func (w *world) put(e *event) {
 }
 
 // after_ has something happen after a time.
-func (w *world) in(delay overlay.Instant, do func()) { w.put(&event{at: w.now + delay, do: do}) }
+func (w *world) in(delay api.Instant, do func()) { w.put(&event{at: w.now + delay, do: do}) }
 
 // heal has a fault end after a time, or when all is mended.
-func (w *world) heal(delay overlay.Instant, do func()) {
+func (w *world) heal(delay api.Instant, do func()) {
 	w.put(&event{at: w.now + delay, do: do, heals: true})
 }
 
 // until goes on until a time, or until done. It reports whether that was.
-func (w *world) until(end overlay.Instant, done func() bool) bool {
+func (w *world) until(end api.Instant, done func() bool) bool {
 	for n := 1; len(w.events) > 0; n++ {
 		if w.events[0].at >= end {
 			break
@@ -256,10 +256,10 @@ func (w *world) send(on way, message any, from *side) {
 	if w.even {
 		most = 1
 	}
-	delay := overlay.Instant(1+w.choice.Intn(most)) * eighth
+	delay := api.Instant(1+w.choice.Intn(most)) * eighth
 	late := w.slow > 0 && chance(w.choice, w.slow)
 	if late {
-		delay += overlay.Instant(4+w.choice.Intn(21)) * eighth
+		delay += api.Instant(4+w.choice.Intn(21)) * eighth
 	}
 	if from != nil && from.still > w.now {
 		delay += from.still - w.now
@@ -277,7 +277,7 @@ func (w *world) send(on way, message any, from *side) {
 }
 
 // delay holds back the messages on a way between the sides until a time.
-func (w *world) delay(on way, until overlay.Instant) {
+func (w *world) delay(on way, until api.Instant) {
 	w.last[on] = max(w.last[on], until)
 	w.bad[on.line] = max(w.bad[on.line], until)
 	w.lateArrival = max(w.lateArrival, until)
@@ -317,16 +317,16 @@ func (w *world) read() {
 		if !s.up {
 			continue
 		}
-		delay := overlay.Instant(eighth)
+		delay := api.Instant(eighth)
 		if w.Faults != Calm {
-			delay = overlay.Instant(1+w.choice.Intn(4)) * eighth
+			delay = api.Instant(1+w.choice.Intn(4)) * eighth
 		}
 		on := way{-1, s.at, standby.Outer}
 		at := max(w.now+delay, w.last[on])
 		w.last[on] = at
 		w.put(&event{at: at, of: s, life: s.life, do: func() { s.reads(n, sent) }})
 	}
-	w.in(pick(w.choice, []overlay.Instant{2, 3, 8, 20})*eighth, w.read)
+	w.in(pick(w.choice, []api.Instant{2, 3, 8, 20})*eighth, w.read)
 }
 
 // sync brings what is stored to the disk.

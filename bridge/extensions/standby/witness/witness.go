@@ -16,7 +16,7 @@ import (
 	"callboard/bridge/extensions/standby"
 	"callboard/bridge/extensions/standby/format"
 	"callboard/bridge/link"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/clock"
 )
 
@@ -32,7 +32,7 @@ type Votes struct {
 	cfg Config
 
 	mu    sync.Mutex
-	pairs map[overlay.BrokerID]*voter
+	pairs map[api.BrokerID]*voter
 }
 
 // voter is the witness of one pair.
@@ -55,19 +55,19 @@ func New(c Config) (*Votes, error) {
 	if !c.Clock.Started() {
 		c.Clock = clock.New()
 	}
-	return &Votes{cfg: c, pairs: map[overlay.BrokerID]*voter{}}, nil
+	return &Votes{cfg: c, pairs: map[api.BrokerID]*voter{}}, nil
 }
 
-func (v *Votes) now() overlay.Instant { return overlay.Instant(v.cfg.Clock.Micro()) }
+func (v *Votes) now() api.Instant { return api.Instant(v.cfg.Clock.Micro()) }
 
 // Serve answers one side of a pair until its connection ends (link.Votes).
-func (v *Votes) Serve(pair overlay.BrokerID, side string, takeOverAfter time.Duration, m *link.Vote) {
+func (v *Votes) Serve(pair api.BrokerID, side string, takeOverAfter time.Duration, m *link.Vote) {
 	log := v.cfg.Logger.With("pair", string(pair), "side", side)
 	err := v.serve(pair, side, takeOverAfter, m)
 	log.Info("a side of a pair has disconnected from its witness", "error", err)
 }
 
-func (v *Votes) serve(pair overlay.BrokerID, side string, takeOverAfter time.Duration, m *link.Vote) error {
+func (v *Votes) serve(pair api.BrokerID, side string, takeOverAfter time.Duration, m *link.Vote) error {
 	from := standby.A
 	switch side {
 	case standby.A.String():
@@ -111,7 +111,7 @@ func (v *Votes) serve(pair overlay.BrokerID, side string, takeOverAfter time.Dur
 }
 
 // of returns the witness of a pair.
-func (v *Votes) of(pair overlay.BrokerID, after time.Duration) (*voter, error) {
+func (v *Votes) of(pair api.BrokerID, after time.Duration) (*voter, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	w := v.pairs[pair]
@@ -126,7 +126,7 @@ func (v *Votes) of(pair overlay.BrokerID, after time.Duration) (*voter, error) {
 	defer w.mu.Unlock()
 	if w.witness == nil || after > w.after { // the longer one counts, from now
 		w.after = max(after, w.after)
-		w.witness = standby.NewWitness(w.stored, overlay.Duration(w.after.Microseconds()), v.now())
+		w.witness = standby.NewWitness(w.stored, api.Duration(w.after.Microseconds()), v.now())
 	}
 	return w, nil
 }
@@ -153,7 +153,7 @@ func open(path string) (*voter, error) {
 }
 
 // answer answers a message, once what it leads to is on the disk.
-func (w *voter) answer(now overlay.Instant, from standby.Side, m standby.Message) (standby.Message, error) {
+func (w *voter) answer(now api.Instant, from standby.Side, m standby.Message) (standby.Message, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	answer := w.witness.Receive(now, from, m)
@@ -177,6 +177,6 @@ func (v *Votes) Close() error {
 	for _, w := range v.pairs {
 		errs = append(errs, w.file.Close())
 	}
-	v.pairs = map[overlay.BrokerID]*voter{}
+	v.pairs = map[api.BrokerID]*voter{}
 	return errors.Join(errs...)
 }

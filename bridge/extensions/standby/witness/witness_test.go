@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // inStep is what a side renews with while the pair is.
@@ -21,7 +21,7 @@ func inStep(term standby.Term, side standby.Side) standby.Message {
 
 func answerOf(t *testing.T, v *Votes, pair string, from standby.Side, m standby.Message) standby.Message {
 	t.Helper()
-	w, err := v.of(overlay.BrokerID(pair), 0)
+	w, err := v.of(api.BrokerID(pair), 0)
 	if err != nil {
 		t.Fatal(err)
 	}

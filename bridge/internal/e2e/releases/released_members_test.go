@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/members"
 	"callboard/internal/testing/rig"
 )
@@ -75,7 +76,7 @@ func TestReleasedMembers(t *testing.T) {
 // robot whose address has changed. It checks that each record is read without loss.
 func (d *deployment) loadMembers(addresses *strings.Replacer) {
 	var keys string
-	d.loadEdited(func(records []overlay.Record) {
+	d.loadEdited(func(records []api.Record) {
 		for _, record := range records {
 			key, _, _ := overlay.ParsePublishing(record)
 			if !strings.HasPrefix(key, "#member ") {
@@ -85,7 +86,7 @@ func (d *deployment) loadMembers(addresses *strings.Replacer) {
 				d.t.Errorf("%s was read as %s", key, parsed.Key())
 			}
 			keys += key + "\n"
-			record.(*overlay.ToldRecord).Robot = addresses.Replace(key)
+			record.(*api.ToldRecord).Robot = addresses.Replace(key)
 		}
 	})
 	for _, kind := range []string{"member", "route", "sensor", "ros", "forgotten"} {

@@ -14,6 +14,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/memory"
 	"callboard/bridge/store"
 	"callboard/internal/testing/rig"
@@ -171,10 +172,10 @@ func (d *deployment) loadRecords(current recordAddresses) {
 
 // loadReplaced loads the store, and replaces the addresses in its keys.
 func (d *deployment) loadReplaced(addresses *strings.Replacer) {
-	d.loadEdited(func(records []overlay.Record) {
+	d.loadEdited(func(records []api.Record) {
 		for _, record := range records {
 			if key, _, ok := overlay.ParsePublishing(record); ok {
-				record.(*overlay.ToldRecord).Robot = addresses.Replace(key)
+				record.(*api.ToldRecord).Robot = addresses.Replace(key)
 			}
 		}
 	})

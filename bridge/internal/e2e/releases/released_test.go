@@ -23,7 +23,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/extensions/nats/natstest"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 	"callboard/internal/testing/brokertest"
 	"callboard/internal/testing/rig"
@@ -153,7 +153,7 @@ func (d *deployment) checkInboxes() {
 }
 
 // loadEdited is loadStream with an edit of the records in the stream's messages and the data directories.
-func (d *deployment) loadEdited(edit func([]overlay.Record)) {
+func (d *deployment) loadEdited(edit func([]api.Record)) {
 	d.loadStream(func(message []byte) []byte {
 		const header = 18
 		records, err := store.DecodeRecords(message[header:])
@@ -195,13 +195,13 @@ func (d *deployment) checkTasks() {
 }
 
 // renewTasks moves the stored deadlines, which have long passed, into the future.
-func renewTasks(records []overlay.Record) {
-	until := overlay.Instant(time.Now().Add(time.Hour).UnixMicro())
+func renewTasks(records []api.Record) {
+	until := api.Instant(time.Now().Add(time.Hour).UnixMicro())
 	for _, r := range records {
 		switch r := r.(type) {
-		case *overlay.TaskRecord:
+		case *api.TaskRecord:
 			r.Until = until
-		case *overlay.TaskAnsweredRecord:
+		case *api.TaskAnsweredRecord:
 			r.Until = until
 		}
 	}

@@ -12,7 +12,8 @@ import (
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/sender"
 	"callboard/bridge/extensions/rules/clip"
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/robots/layout"
 	"callboard/player"
 	"callboard/subscribe"
@@ -31,7 +32,7 @@ type broker struct {
 	link         *link // nil while it is disconnected
 	asking       bool
 	ruleMatcher  *subscribe.Matcher
-	book         *query.Rulebook
+	book         *core.Rulebook
 	rules        []config.Rule
 	matcher      *subscribe.Matcher
 	subscription *subscribe.Subscription // with the obstacle rule's condition
@@ -42,7 +43,7 @@ type broker struct {
 
 // robot is what a broker has of a robot.
 type robot struct {
-	core    *query.Core
+	core    *core.Robot
 	clients *subscribe.Session
 	ownView bool // its clients do not share the core's, because it began on a standby
 	base    player.Addr
@@ -50,9 +51,9 @@ type robot struct {
 	devices []*player.Device
 
 	cutter        *clip.Cutter
-	rises, events int             // of the obstacle rule, and in its clips
-	state         query.RuleState // of the obstacle rule
-	crashState    query.RuleState
+	rises, events int         // of the obstacle rule, and in its clips
+	state         judge.State // of the obstacle rule
+	crashState    judge.State
 	poses         int // with different stamps, on this connection
 	poseStamp     float64
 	firstScanAt   float64 // when it read one of this world
@@ -68,7 +69,7 @@ func must[T any](value T, err error) T {
 }
 
 func newBroker(w *world, standby bool) *broker {
-	b := &broker{world: w, standby: standby, book: new(query.Rulebook)}
+	b := &broker{world: w, standby: standby, book: new(core.Rulebook)}
 	b.matcher = must(subscribe.New(subscribe.Config{}))
 	b.ruleMatcher = must(subscribe.New(subscribe.Config{}))
 	b.layout = layout.New(w.server.configured())
@@ -91,11 +92,11 @@ func (b *broker) newRobot(index int, name string) *robot {
 		Sight: func(view.Sight) {},
 		Emit:  func(m *subscribe.Matched) { r.notified = *m.Matches[0].Subscriptions[0].State },
 	})
-	config := query.CoreConfig{Name: name, Clock: clock, Standby: b.standby, Output: func(ready *query.Ready) { b.apply(index, r, ready) }}
+	config := core.Config{Name: name, Clock: clock, Standby: b.standby, Output: func(ready *core.Ready) { b.apply(index, r, ready) }}
 	if !r.ownView {
 		config.Clients = r.clients
 	}
-	r.core = query.NewCore(config)
+	r.core = core.NewLive(config)
 	r.cutter = clip.New(clip.Config{Robot: name, Pool: &clip.Pool{Bytes: 1 << 24}, Cut: func(c *clip.Clip) { r.events += len(c.Events) }})
 	r.core.Follow(subscribe.SessionConfig{
 		Robot: name, Bare: true, OnlyTicks: true, Report: func(proximity.Report) {}, Observe: r.cutter.Observe, Retested: r.cutter.Observe,
@@ -103,17 +104,17 @@ func (b *broker) newRobot(index int, name string) *robot {
 	return r
 }
 
-func (b *broker) apply(index int, r *robot, ready *query.Ready) {
+func (b *broker) apply(index int, r *robot, ready *core.Ready) {
 	for _, e := range ready.Events {
 		b.world.log("r%d: event %d of %s: %+v", index, e.Kind, b.rules[e.Rule].Name, e.State)
 		switch {
-		case e.Kind == query.Latched:
+		case e.Kind == core.Latched:
 			r.machine.Hold(holds.Hold{Rule: b.rules[e.Rule].Name})
-		case e.Kind == query.Changed && e.Rule == obstacleRule:
+		case e.Kind == core.Changed && e.Rule == obstacleRule:
 			r.state = e.State
-		case e.Kind == query.Changed && e.Rule == crashRule:
+		case e.Kind == core.Changed && e.Rule == crashRule:
 			r.crashState = e.State
-		case e.Kind == query.Rose && e.Rule == obstacleRule:
+		case e.Kind == core.Rose && e.Rule == obstacleRule:
 			r.rises++
 			r.cutter.Rose(e.Rule)
 		}
@@ -129,7 +130,7 @@ func (b *broker) apply(index int, r *robot, ready *query.Ready) {
 }
 
 func (b *broker) setRules(rules []config.Rule) {
-	var judged []query.Rule
+	var judged []judge.Rule
 	for i := range rules {
 		judged = append(judged, rules[i].Judged())
 	}

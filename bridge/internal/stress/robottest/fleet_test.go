@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"
@@ -32,7 +33,7 @@ var fleetRules = []config.Rule{
 // fleetMember is a robot or the button, as a broker has it.
 type fleetMember struct {
 	name    string
-	core    *query.Core
+	core    *core.Robot
 	clients *subscribe.Session
 	device  *player.Device
 
@@ -41,7 +42,7 @@ type fleetMember struct {
 	enteredAt int     // the step from which it is in the lane
 	offset    float64 // s, of its clock
 	latchedAt int
-	limits    []query.Limit
+	limits    []core.Limit
 }
 
 // fleetWorld is one broker's stage, with robots that queue for a lane and a published emergency button.
@@ -61,14 +62,14 @@ func newFleetWorld(seed uint64) *fleetWorld {
 	w := &fleetWorld{random: rand.New(rand.NewPCG(seed, 4)), stage: proximity.NewStage(proximity.Config{})}
 	matcher := must(subscribe.New(subscribe.Config{}))
 	ruleMatcher := must(subscribe.New(subscribe.Config{}))
-	book := must(new(query.Rulebook).Revise(ruleMatcher, []query.Rule{fleetRules[0].Judged(), fleetRules[1].Judged()}))
+	book := must(new(core.Rulebook).Revise(ruleMatcher, []judge.Rule{fleetRules[0].Judged(), fleetRules[1].Judged()}))
 	matcher.ShareValues(append(book.Subscriptions()[0].Arguments(), book.Subscriptions()[1].Arguments()...))
 	add := func(name string, device *player.Device) *fleetMember {
 		m := &fleetMember{name: name, device: device}
 		m.clients = matcher.NewSession(subscribe.SessionConfig{
 			Robot: name, Bare: true, Live: true, Clock: w.now, Arrival: w.now, Sight: func(view.Sight) {}, Report: w.report,
 		})
-		m.core = query.NewCore(query.CoreConfig{Name: name, Clock: w.now, Clients: m.clients, Output: func(r *query.Ready) { m.apply(r, w.step) }})
+		m.core = core.NewLive(core.Config{Name: name, Clock: w.now, Clients: m.clients, Output: func(r *core.Ready) { m.apply(r, w.step) }})
 		m.core.Follow(subscribe.SessionConfig{Robot: name, Bare: true, OnlyTicks: true, Report: func(proximity.Report) {}}, ruleMatcher.NewSession)
 		m.core.SetRules(book, func() {})
 		m.connect()
@@ -98,9 +99,9 @@ func (m *fleetMember) connect() {
 	m.core.Up([]*player.Device{m.device}, input.RealServer)
 }
 
-func (m *fleetMember) apply(ready *query.Ready, step int) {
+func (m *fleetMember) apply(ready *core.Ready, step int) {
 	for _, e := range ready.Events {
-		if e.Kind == query.Latched {
+		if e.Kind == core.Latched {
 			m.latchedAt = step
 		}
 	}
@@ -109,7 +110,7 @@ func (m *fleetMember) apply(ready *query.Ready, step int) {
 	}
 }
 
-func (m *fleetMember) limitOf(rule string) (limit query.Limit, applies bool) {
+func (m *fleetMember) limitOf(rule string) (limit core.Limit, applies bool) {
 	for _, limit := range m.limits {
 		if limit.Rule == rule {
 			return limit, true

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"callboard/bridge/extensions/rules/clip"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
@@ -24,8 +25,8 @@ const (
 	latchDelay    = 0.8 // beyond the rule's for: the robot's time may first have to be found silent
 )
 
-// judge is what the checks remember of one robot.
-type judge struct {
+// robotJudge is what the checks remember of one robot.
+type robotJudge struct {
 	held      bool    // by the operator
 	pressedAt float64 // when a press reached the broker that still has it; 0: none has
 	isDown    bool    // the button, by the last message that reached any broker
@@ -112,7 +113,7 @@ func (w *world) checkSafety(robot int) {
 // robot happens to be near it.
 func (w *world) checkEvidence(robot int) {
 	r := w.active.robots[robot]
-	if r.state != (query.RuleState{}) {
+	if r.state != (judge.State{}) {
 		return
 	}
 	justStarted := w.now < r.firstScanAt+quickRecovery/min(1, w.pace) // one scan cannot show that it is frozen
@@ -284,7 +285,7 @@ func (w *world) checkSubscriber(robot int) {
 	if r.state.Proven() {
 		j.provenTime += step
 	}
-	for i, state := range []query.RuleState{r.state, r.crashState} {
+	for i, state := range []judge.State{r.state, r.crashState} {
 		if state.Lack != j.untold[i].lack {
 			j.untold[i] = untold{state.Lack, w.now}
 		}
@@ -336,7 +337,7 @@ func (w *world) hasJustStepped() bool {
 	})
 }
 
-func isUnreported(state query.RuleState) bool {
+func isUnreported(state judge.State) bool {
 	return state.Lack.Cause == condition.Filling || state.Lack.Cause == condition.Away
 }
 
@@ -346,7 +347,7 @@ func (w *world) mayDiffer() bool {
 }
 
 // checkTold: a subscriber soon hears of a fault that makes a condition blind.
-func (w *world) checkTold(u *untold, state query.RuleState, told condition.Lack) {
+func (w *world) checkTold(u *untold, state judge.State, told condition.Lack) {
 	if !state.Blind() || told.Cause != "" || isUnreported(state) || w.mayDiffer() {
 		*u = untold{state.Lack, w.now}
 	}
@@ -380,8 +381,8 @@ func (w *world) checkRecording() {
 	rule := w.rules[obstacleRule].Judged()
 	q := must(query.New(query.Config{
 		Subscriptions: []protocol.Subscription{rule.Subscription()}, Spans: true, Coverage: true,
-		Rules:    []query.Rule{rule},
-		Measures: []query.Measure{{Name: "clearance", Expression: "laser.min", Sample: w.checkSample}},
+		Rules:    []judge.Rule{rule},
+		Measures: []judge.Measure{{Name: "clearance", Expression: "laser.min", Sample: w.checkSample}},
 	}))
 	var robots []*query.Robot
 	seenTrue := make([]float64, w.robots) // s in episodes, less their blind time

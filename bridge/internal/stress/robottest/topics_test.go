@@ -8,7 +8,8 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/internal/testing/soaktest"
 	"callboard/player"
 	"callboard/player/iface"
@@ -49,10 +50,10 @@ func (t *comingTopic) seemsSteady() bool {
 type topicWorld struct {
 	random      *rand.Rand
 	now         float64
-	core        *query.Core
+	core        *core.Robot
 	matcher     *subscribe.Matcher
-	book        *query.Rulebook
-	rules       []query.Rule
+	book        *core.Rulebook
+	rules       []judge.Rule
 	base        *player.Device
 	topics      []*comingTopic
 	isUp        bool
@@ -65,19 +66,19 @@ func newTopicWorld(seed uint64, marks map[string]int) *topicWorld {
 	w.base = &player.Device{Addr: player.Addr{Interf: player.InterfacePosition2D}, Robot: "r0"}
 	w.topics = []*comingTopic{{name: "estop", isOffered: true}, {name: "heat", steady: true, isOffered: true}}
 	for _, t := range w.topics {
-		w.rules = append(w.rules, query.Rule{Name: t.name, When: fmt.Sprintf("topic(%q).data > 0", t.name), Limits: true})
+		w.rules = append(w.rules, judge.Rule{Name: t.name, When: fmt.Sprintf("topic(%q).data > 0", t.name), Limits: true})
 	}
 	w.rules[1].Timeout = input.MinTimeout // a topic needs some messages to show its rate
-	w.book = new(query.Rulebook)
+	w.book = new(core.Rulebook)
 	w.matcher = must(subscribe.New(subscribe.Config{}))
 	clock := func() float64 { return epoch + w.now }
-	w.core = query.NewCore(query.CoreConfig{Name: "r0", Clock: clock, Output: func(*query.Ready) {}})
+	w.core = core.NewLive(core.Config{Name: "r0", Clock: clock, Output: func(*core.Ready) {}})
 	w.core.Follow(subscribe.SessionConfig{Robot: "r0", Bare: true, OnlyTicks: true, Clock: clock, Arrival: clock, Report: func(proximity.Report) {}}, w.matcher.NewSession)
 	w.setRules(w.rules)
 	return w
 }
 
-func (w *topicWorld) setRules(rules []query.Rule) {
+func (w *topicWorld) setRules(rules []judge.Rule) {
 	w.book = must(w.book.Revise(w.matcher, rules))
 	w.core.SetRules(w.book, func() {})
 }
@@ -107,7 +108,7 @@ func (w *topicWorld) open(t *comingTopic, index int) {
 
 // close removes a topic's rule, for which a broker closes the topic, and adds the rule again.
 func (w *topicWorld) close(t *comingTopic) {
-	w.setRules(slices.DeleteFunc(slices.Clone(w.rules), func(r query.Rule) bool { return r.Name == t.name }))
+	w.setRules(slices.DeleteFunc(slices.Clone(w.rules), func(r judge.Rule) bool { return r.Name == t.name }))
 	defer w.setRules(w.rules)
 	closed := *t.device
 	closed.Annotation.Topic = nil
@@ -178,7 +179,7 @@ func (w *topicWorld) check() error {
 			rule = 1
 		}
 		state := w.core.Statuses()[rule].State
-		isClear := state == query.RuleState{}
+		isClear := state == judge.State{}
 		isCurrent := t.device != nil && (!t.steady || w.now-t.heardAt <= oldestScan)
 		switch {
 		case isClear && (!isCurrent || t.heard != 0):

@@ -6,8 +6,8 @@ import (
 
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/extensions/rules/explain"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/extensions/rules/why"
-	"callboard/bridge/recording/query"
 	"callboard/subscribe/view"
 )
 
@@ -60,7 +60,7 @@ func (w *world) isTrue(robot int, reason why.Reason) bool {
 	hasHappened := func(kinds ...faultKind) bool {
 		return slices.ContainsFunc(w.faults, func(f fault) bool { return f.from <= w.now && (kinds == nil || slices.Contains(kinds, f.kind)) })
 	}
-	var state query.RuleState
+	var state judge.State
 	for _, status := range r.core.Statuses() {
 		if w.active.rules[status.Rule].Name == reason.Rule {
 			state = status.State

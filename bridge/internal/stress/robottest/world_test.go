@@ -21,7 +21,7 @@ type world struct {
 	active, standby *broker // nil while there is none
 	store           []stored
 	controllers     []controller
-	judges          []judge
+	judges          []robotJudge
 	recording       []recorded
 
 	marks map[string]int
@@ -63,7 +63,7 @@ func newWorldOf(s *schedule, logf func(string, ...any)) *world {
 	w.server = newServer(s, w.random)
 	w.store = make([]stored, s.robots)
 	w.controllers = make([]controller, s.robots)
-	w.judges = make([]judge, s.robots)
+	w.judges = make([]robotJudge, s.robots)
 	w.active = newBroker(w, false)
 	if w.draws(takeover) {
 		w.standby = newBroker(w, true)

@@ -10,7 +10,7 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/blind"
 	"callboard/internal/deadline"
 	"callboard/internal/metric"
@@ -30,8 +30,8 @@ type Config struct {
 	Matcher            *subscribe.Matcher
 	Heartbeat, Session time.Duration // the overlay's periods
 
-	Outbox     func(overlay.Conn) clientapi.Outbox // nil if the connection has ended
-	BusyWithin func(heartbeats int64) bool         // the broker had a backlog
+	Outbox     func(api.Conn) clientapi.Outbox // nil if the connection has ended
+	BusyWithin func(heartbeats int64) bool     // the broker had a backlog
 }
 
 // Reporter reports to clients for which robots their subscriptions lack an input. The broker's
@@ -62,7 +62,7 @@ type blindEdit struct {
 
 // Client is a connection's state in a Reporter.
 type Client struct {
-	Conn overlay.Conn
+	Conn api.Conn
 
 	accepted smallmap.Map[string, blindEdit] // subscriptions that await their subscribed; of the broker's goroutine
 	gone     bool                            // it has ended; under Reporter.editsMu
@@ -199,7 +199,7 @@ func (b *Reporter) reportBlindness(now time.Duration, incomplete bool) {
 	var due []uint64
 	b.locked(func() { due = b.tracker.Due() })
 	for _, id := range due {
-		out := b.Outbox(overlay.Conn(id))
+		out := b.Outbox(api.Conn(id))
 		if out == nil {
 			continue
 		}
@@ -215,7 +215,7 @@ func (b *Reporter) reportBlindness(now time.Duration, incomplete bool) {
 }
 
 // Summary returns a subscription's blindness for lists, or nil.
-func (b *Reporter) Summary(c overlay.ClientInfo, id string) (s *blind.Summary) {
+func (b *Reporter) Summary(c api.ClientInfo, id string) (s *blind.Summary) {
 	if c.Attached {
 		b.locked(func() { s = b.tracker.Summary(uint64(c.Conn), id) })
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/node/internal/peers"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/blind"
 	"callboard/bridge/robots/poses"
 	"callboard/internal/deadline"
@@ -131,7 +131,7 @@ func NewQuestion(c blind.Cursor) *Question {
 }
 
 // AskSupplies polls a broker once, and returns how long to wait before the next time.
-func AskSupplies(ctx context.Context, network *peers.Network, id overlay.BrokerID, c blind.Cursor) (changes blind.Changes, wait time.Duration, err error) {
+func AskSupplies(ctx context.Context, network *peers.Network, id api.BrokerID, c blind.Cursor) (changes blind.Changes, wait time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, supplyWait+peers.ListTime)
 	defer cancel()
 	body, err := network.Ask(ctx, id, "", NewQuestion(c))

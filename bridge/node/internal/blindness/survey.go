@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/blind"
 	"callboard/bridge/robots/poses"
 	"callboard/internal/deadline"
@@ -17,7 +18,7 @@ import (
 type network struct {
 	own         blind.Copy
 	published   []string // declared robots, which every world sees
-	peers       map[overlay.BrokerID]*peer
+	peers       map[api.BrokerID]*peer
 	unreachable []overlay.UnreachableRobot
 	askedAt     time.Time // when the overlay was asked for the brokers
 }
@@ -96,13 +97,13 @@ func (b *Reporter) findPeers(ctx context.Context, w *network) bool {
 	if !b.Network.IsLinked() || time.Since(w.askedAt) < SupplyRetry {
 		return false
 	}
-	var reachable []overlay.BrokerID
+	var reachable []api.BrokerID
 	var unreachable []overlay.UnreachableRobot
 	if b.Network.Inspect(ctx, func(broker *overlay.Broker) { reachable, unreachable = broker.Reachable(), broker.UnreachableRobots() }) != nil {
 		return false
 	}
 	if w.askedAt = time.Now(); w.peers == nil {
-		w.peers = map[overlay.BrokerID]*peer{}
+		w.peers = map[api.BrokerID]*peer{}
 	}
 	for _, id := range reachable {
 		if w.peers[id] == nil {
@@ -119,7 +120,7 @@ func (b *Reporter) findPeers(ctx context.Context, w *network) bool {
 }
 
 // poll follows a broker's robots until ctx ends.
-func (b *Reporter) poll(ctx context.Context, id overlay.BrokerID, p *peer) {
+func (b *Reporter) poll(ctx context.Context, id api.BrokerID, p *peer) {
 	for cursor := (blind.Cursor{}); ; {
 		changes, wait, err := AskSupplies(ctx, b.Network, id, cursor)
 		p.mu.Lock()

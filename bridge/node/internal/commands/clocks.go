@@ -11,7 +11,7 @@ import (
 
 	"callboard/bridge/drive/expiry"
 	"callboard/bridge/node/internal/peers"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 const (
@@ -25,8 +25,8 @@ const (
 
 // clockID names the clock of one incarnation of a broker.
 type clockID struct {
-	Broker      overlay.BrokerID `json:"broker"`
-	Incarnation string           `json:"incarnation"`
+	Broker      api.BrokerID `json:"broker"`
+	Incarnation string       `json:"incarnation"`
 }
 
 type clockQuestion struct {
@@ -113,7 +113,7 @@ func (c *Clocks) Date(t time.Time) expiry.Date {
 // LocalTime returns a local time no later than another broker's date, and never waits. Until that
 // broker's clock has been sampled, the time is long ago. If pending is not nil, the first sample
 // is in flight: call LocalTime again once it is closed.
-func (c *Clocks) LocalTime(broker overlay.BrokerID, date expiry.Date) (at time.Time, pending <-chan struct{}) {
+func (c *Clocks) LocalTime(broker api.BrokerID, date expiry.Date) (at time.Time, pending <-chan struct{}) {
 	id := clockID{broker, date.Incarnation}
 	now := time.Now()
 	r, refresh := c.get(id, c.clockAt(now))

@@ -10,7 +10,7 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -31,7 +31,7 @@ type patternParts struct {
 }
 
 // add records a broker's part, or with an error that it has none.
-func (p *patternParts) add(broker overlay.BrokerID, part patternPart, err error) {
+func (p *patternParts) add(broker api.BrokerID, part patternPart, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.answered[string(broker)] = err == nil
@@ -159,7 +159,7 @@ func (rt *Router) addUnconfirmed(ctx context.Context, grant clientapi.Grant, m p
 }
 
 // forwardPattern returns another broker's part.
-func (rt *Router) forwardPattern(ctx context.Context, to overlay.BrokerID, grant clientapi.Grant, e *envelope) (part patternPart, err error) {
+func (rt *Router) forwardPattern(ctx context.Context, to api.BrokerID, grant clientapi.Grant, e *envelope) (part patternPart, err error) {
 	ctx, cancel := context.WithTimeout(ctx, e.patternTime()+peers.ListTime)
 	defer cancel()
 	body, err := rt.Network.AskUrgently(ctx, to, "", &question{Command: *e, Scope: peers.Scope{Robots: grant.Robots, Token: grant.Token}})

@@ -14,7 +14,7 @@ import (
 	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/standing"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -121,11 +121,11 @@ func (rt *Router) EncodeTask(ctx context.Context, m protocol.Command) (body []by
 }
 
 // Execute carries out a command with a key, beside the broker's goroutine.
-func (rt *Router) Execute(o *overlay.Execute) {
+func (rt *Router) Execute(o *api.Execute) {
 	rt.Network.Running.Go(func() {
 		ctx, cancel := context.WithTimeout(rt.Network.Lifetime, time.Duration(o.Left)*time.Microsecond)
 		defer cancel()
-		done := &overlay.Executed{Task: o.Task}
+		done := &api.Executed{Task: o.Task}
 		var e envelope
 		err := json.Unmarshal(o.Body, &e)
 		if err == nil {

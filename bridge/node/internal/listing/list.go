@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/backlog"
 	"callboard/bridge/robots/blind"
@@ -217,8 +218,8 @@ func whole[T any](ctx context.Context, l *Lists, what string, grant clientapi.Gr
 	if err != nil {
 		return nil, err
 	}
-	var silent []overlay.BrokerID
-	noteSilence := func(id overlay.BrokerID, _ error) { silent = append(silent, id) }
+	var silent []api.BrokerID
+	noteSilence := func(id api.BrokerID, _ error) { silent = append(silent, id) }
 	others, err := Elsewhere[json.RawMessage](ctx, l.Network, what, grant, noteSilence)
 	if err != nil {
 		return nil, err
@@ -305,7 +306,7 @@ func (l *Lists) listBrokers(ctx context.Context, grant clientapi.Grant) (any, er
 	}
 	own.Here = true
 	failed := map[string]string{}
-	others, err := Elsewhere[Broker](ctx, l.Network, "brokers", grant, func(id overlay.BrokerID, err error) {
+	others, err := Elsewhere[Broker](ctx, l.Network, "brokers", grant, func(id api.BrokerID, err error) {
 		failed[string(id)] = "it does not answer"
 		if !errors.Is(err, context.DeadlineExceeded) {
 			failed[string(id)] = err.Error()
@@ -331,7 +332,7 @@ func (l *Lists) listBrokers(ctx context.Context, grant clientapi.Grant) (any, er
 	return all, nil
 }
 
-func links(s overlay.LinkState) []string {
+func links(s api.LinkState) []string {
 	all := []string{}
 	for _, neighbour := range s.Neighbours {
 		all = append(all, string(neighbour))
@@ -340,20 +341,20 @@ func links(s overlay.LinkState) []string {
 }
 
 // listBroker describes this broker.
-func (l *Lists) listBroker(ctx context.Context, grant clientapi.Grant) (Broker, []overlay.LinkState, error) {
-	var stats overlay.Stats
-	var states []overlay.LinkState
-	var clients []overlay.ClientInfo
-	var routes []overlay.RouteInfo
+func (l *Lists) listBroker(ctx context.Context, grant clientapi.Grant) (Broker, []api.LinkState, error) {
+	var stats api.Stats
+	var states []api.LinkState
+	var clients []api.ClientInfo
+	var routes []api.RouteInfo
 	b := Broker{
 		ID: string(l.Network.ID), URL: l.URL, Links: []string{},
-		RegistryMode: string(cmp.Or(l.Overlay.Mode, overlay.ModeOne)), Registry: string(l.Overlay.Registry),
+		RegistryMode: string(cmp.Or(l.Overlay.Mode, api.ModeOne)), Registry: string(l.Overlay.Registry),
 		Neighbours: l.neighbours(), Coverage: l.Coverage, Sessions: []Session{}, Routes: []Route{},
 	}
 	b.Standing = l.Standing(grant)
 	b.Skipped = l.Skips.list(grant)
 	b.Behind = backlog.StatusOf(l.Robots)
-	if b.RegistryMode == string(overlay.ModeOne) {
+	if b.RegistryMode == string(api.ModeOne) {
 		b.Registry = cmp.Or(b.Registry, b.ID)
 	}
 	if err := l.Network.Inspect(ctx, func(broker *overlay.Broker) {
@@ -369,9 +370,9 @@ func (l *Lists) listBroker(ctx context.Context, grant clientapi.Grant) (Broker, 
 			b.setCosts(s)
 		}
 	}
-	clients = slices.DeleteFunc(clients, func(c overlay.ClientInfo) bool { return !peers.MaySee(grant, c.Owner) })
-	routes = slices.DeleteFunc(routes, func(r overlay.RouteInfo) bool {
-		owner, _ := overlay.ClientOf(r.Key.Client)
+	clients = slices.DeleteFunc(clients, func(c api.ClientInfo) bool { return !peers.MaySee(grant, c.Owner) })
+	routes = slices.DeleteFunc(routes, func(r api.RouteInfo) bool {
+		owner, _ := api.ClientOf(r.Key.Client)
 		return !peers.MaySee(grant, owner)
 	})
 	for _, r := range l.Robots.List() {
@@ -413,9 +414,9 @@ func (l *Lists) listBroker(ctx context.Context, grant clientapi.Grant) (Broker, 
 		})
 	}
 	for _, r := range routes[:min(len(routes), maxListed)] {
-		_, client := overlay.ClientOf(r.Key.Client)
+		_, client := api.ClientOf(r.Key.Client)
 		b.Routes = append(b.Routes, Route{
-			Client: client, Source: overlay.SourceWord(r.Key.Source, r.Key.Stamp), From: string(r.Key.Source),
+			Client: client, Source: api.SourceWord(r.Key.Source, r.Key.Stamp), From: string(r.Key.Source),
 			Down: string(r.Down), Up: string(r.Up), Num: r.Num,
 		})
 	}
@@ -423,17 +424,17 @@ func (l *Lists) listBroker(ctx context.Context, grant clientapi.Grant) (Broker, 
 }
 
 // setCosts takes what links cost.
-func (b *Broker) setCosts(s overlay.LinkState) {
+func (b *Broker) setCosts(s api.LinkState) {
 	for i := range b.Neighbours {
 		one := &b.Neighbours[i]
-		if at, up := slices.BinarySearch(s.Neighbours, overlay.BrokerID(one.ID)); up && one.Up && len(s.Costs) > 0 {
-			one.Cost = float64(s.Costs[at]) / float64(overlay.CostOne)
+		if at, up := slices.BinarySearch(s.Neighbours, api.BrokerID(one.ID)); up && one.Up && len(s.Costs) > 0 {
+			one.Cost = float64(s.Costs[at]) / float64(api.CostOne)
 		}
 	}
 }
 
 // count adds up what there is of some clients.
-func (b *Broker) count(clients []overlay.ClientInfo) {
+func (b *Broker) count(clients []api.ClientInfo) {
 	b.Clients = len(clients)
 	for _, c := range clients {
 		if c.Attached {
@@ -472,7 +473,7 @@ func (l *Lists) neighbours() []Neighbour {
 // listSubscriptions shows a token's holder the subscriptions made under the same
 // token, and all of them if it is for all robots.
 func (l *Lists) listSubscriptions(ctx context.Context, grant clientapi.Grant) ([]Subscription, error) {
-	var clients []overlay.ClientInfo
+	var clients []api.ClientInfo
 	if err := l.Network.Inspect(ctx, func(broker *overlay.Broker) { clients = broker.Clients() }); err != nil {
 		return nil, err
 	}
@@ -492,7 +493,7 @@ func (l *Lists) listSubscriptions(ctx context.Context, grant clientapi.Grant) ([
 	return out, nil
 }
 
-func sequences(sources []overlay.SourceInfo) []Sequence {
+func sequences(sources []api.SourceInfo) []Sequence {
 	out := make([]Sequence, len(sources))
 	for i, s := range sources {
 		out[i] = Sequence{Source: s.Source, Num: s.Num, Last: s.Last, Sent: s.Sent, Waiting: s.Waiting, Bytes: s.Bytes}
@@ -518,13 +519,13 @@ type Queue struct {
 	Rate     float64 `json:"rate"`     // 1/s at which they have ended, over the last 10 s
 }
 
-func queues(all []overlay.QueueInfo, allows func(string) bool) []Queue {
+func queues(all []api.QueueInfo, allows func(string) bool) []Queue {
 	out := []Queue{}
 	for _, q := range all {
 		if allows(q.Name) {
 			out = append(out, Queue{
 				Name: q.Name, Declared: q.Declared, Since: q.Since.Seconds(), Waiting: q.Waiting, Bytes: q.Bytes, Count: q.Limits.Count, Limit: q.Limits.Bytes,
-				Oldest: float64(q.Oldest) / float64(overlay.Second), InHand: q.InHand, Servers: q.Servers, Away: q.Away, Accepted: q.Accepted, Ended: q.Ended, Rate: q.Rate,
+				Oldest: float64(q.Oldest) / float64(api.Second), InHand: q.InHand, Servers: q.Servers, Away: q.Away, Accepted: q.Accepted, Ended: q.Ended, Rate: q.Rate,
 			})
 		}
 	}

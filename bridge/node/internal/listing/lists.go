@@ -10,6 +10,7 @@ import (
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/blind"
 	"callboard/bridge/robots/poses"
@@ -26,12 +27,12 @@ type Config struct {
 
 	URL      string
 	Coverage *Coverage
-	Overlay  *overlay.Config
+	Overlay  *api.Config
 
 	Plan     func(world string) ([]byte, bool) // a configured floor plan; nil: none
 	Standing func(clientapi.Grant) []protocol.HoldEntry
-	Remote   func(overlay.ClientInfo) string // a client's network address
-	Blind    func(c overlay.ClientInfo, subscription string) *blind.Summary
+	Remote   func(api.ClientInfo) string // a client's network address
+	Blind    func(c api.ClientInfo, subscription string) *blind.Summary
 }
 
 // LocalRobots are the robots of this broker.
@@ -69,18 +70,18 @@ func (l *Lists) AllRobots(ctx context.Context, grant clientapi.Grant) (all []Rob
 
 // Elsewhere asks all brokers in reach for a list of theirs. Of those that
 // do not answer failed tells.
-func Elsewhere[T any](ctx context.Context, network *peers.Network, what string, grant clientapi.Grant, failed func(overlay.BrokerID, error)) ([]T, error) {
+func Elsewhere[T any](ctx context.Context, network *peers.Network, what string, grant clientapi.Grant, failed func(api.BrokerID, error)) ([]T, error) {
 	if !network.IsLinked() {
 		return nil, nil
 	}
-	var others []overlay.BrokerID
+	var others []api.BrokerID
 	if err := network.Inspect(ctx, func(broker *overlay.Broker) { others = broker.Reachable() }); err != nil {
 		return nil, err
 	}
 	within, cancel := context.WithTimeout(ctx, peers.ListTime)
 	defer cancel()
 	type answer struct {
-		from overlay.BrokerID
+		from api.BrokerID
 		list []T
 		err  error
 	}

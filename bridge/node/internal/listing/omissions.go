@@ -4,28 +4,28 @@ import (
 	"slices"
 	"sync"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // omissions remembers whose parts the latest list of each kind lacked. A list of robots or
 // subscriptions is a plain array, so only the list of brokers can report that.
 type omissions struct {
 	mu     sync.Mutex
-	byList map[string][]overlay.BrokerID
+	byList map[string][]api.BrokerID
 }
 
 // record takes the brokers that did not answer for a list.
-func (o *omissions) record(what string, silent []overlay.BrokerID) {
+func (o *omissions) record(what string, silent []api.BrokerID) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.byList == nil {
-		o.byList = map[string][]overlay.BrokerID{}
+		o.byList = map[string][]api.BrokerID{}
 	}
 	o.byList[what] = silent
 }
 
 // listsWithout returns the sorted names of the lists that lack a broker's part.
-func (o *omissions) listsWithout(id overlay.BrokerID) (lists []string) {
+func (o *omissions) listsWithout(id api.BrokerID) (lists []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for what, silent := range o.byList {

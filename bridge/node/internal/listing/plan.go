@@ -7,7 +7,7 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -29,9 +29,9 @@ func (l *Lists) RemotePlan(ctx context.Context, world string, grant clientapi.Gr
 	if err != nil {
 		return nil, false
 	}
-	asked := map[overlay.BrokerID]bool{l.Network.ID: true}
+	asked := map[api.BrokerID]bool{l.Network.ID: true}
 	for _, robot := range robots {
-		broker := overlay.BrokerID(robot.value.Broker)
+		broker := api.BrokerID(robot.value.Broker)
 		if robot.value.World != world || robot.value.Unreachable || asked[broker] {
 			continue
 		}

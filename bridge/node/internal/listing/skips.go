@@ -8,7 +8,7 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/fairness"
 	"callboard/internal/metric"
 )
@@ -26,11 +26,11 @@ type SkippedClient struct {
 // Skips holds the clients that have been skipped, until their keys end.
 type Skips struct {
 	mu      sync.Mutex
-	clients map[overlay.Handle]SkippedClient
+	clients map[api.Handle]SkippedClient
 }
 
 // Note updates a client, and returns it.
-func (s *Skips) Note(h overlay.Handle, state fairness.State, describe func() (name, owner string)) SkippedClient {
+func (s *Skips) Note(h api.Handle, state fairness.State, describe func() (name, owner string)) SkippedClient {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	client, known := s.clients[h]
@@ -42,14 +42,14 @@ func (s *Skips) Note(h overlay.Handle, state fairness.State, describe func() (na
 		client.Skips++
 	}
 	if s.clients == nil {
-		s.clients = map[overlay.Handle]SkippedClient{}
+		s.clients = map[api.Handle]SkippedClient{}
 	}
 	s.clients[h] = client
 	return client
 }
 
 // Forget drops the client of a key that has ended.
-func (s *Skips) Forget(h overlay.Handle) {
+func (s *Skips) Forget(h api.Handle) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.clients, h)

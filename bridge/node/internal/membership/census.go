@@ -7,7 +7,7 @@ import (
 
 	"callboard/bridge/extensions/publishing/hosting"
 	"callboard/bridge/node/internal/peers"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/members"
 	"callboard/bridge/robots/poses"
 	"callboard/internal/deadline"
@@ -93,10 +93,10 @@ func (r *Roll) reviewAbsent(ctx context.Context, network members.Network) {
 	if len(inquiries) == 0 || len(r.Stages()) == 0 { // an idle network stays quiet
 		return
 	}
-	ask := func(ctx context.Context, to overlay.BrokerID, robot string, q *question) (json.RawMessage, error) {
+	ask := func(ctx context.Context, to api.BrokerID, robot string, q *question) (json.RawMessage, error) {
 		return r.Network.Ask(ctx, to, robot, q)
 	}
-	answers := hosting.Poll[members.Census](ctx, r.Network.Reachable(ctx), func(id overlay.BrokerID) *question {
+	answers := hosting.Poll[members.Census](ctx, r.Network.Reachable(ctx), func(id api.BrokerID) *question {
 		var robots []string
 		for _, i := range inquiries[string(id)] {
 			robots = append(robots, i.member.Robot)

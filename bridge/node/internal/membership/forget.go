@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -92,7 +93,7 @@ func (r *Roll) Forget(ctx context.Context, grant clientapi.Grant, m protocol.Com
 	if err := checkForget(grant, m); err != nil {
 		return nil, err
 	}
-	var others []overlay.BrokerID
+	var others []api.BrokerID
 	if err := r.Network.Inspect(ctx, func(broker *overlay.Broker) { others = broker.Reachable() }); err != nil {
 		return nil, err
 	}
@@ -109,7 +110,7 @@ func (r *Roll) Forget(ctx context.Context, grant clientapi.Grant, m protocol.Com
 	return f.result(m.Robot)
 }
 
-func (r *Roll) askToForget(ctx context.Context, others []overlay.BrokerID, q forgetQuestion, f *forgetting) {
+func (r *Roll) askToForget(ctx context.Context, others []api.BrokerID, q forgetQuestion, f *forgetting) {
 	ctx, cancel := context.WithTimeout(ctx, peers.ListTime)
 	defer cancel()
 	var asking sync.WaitGroup

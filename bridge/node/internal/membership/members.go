@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/members"
 	"callboard/bridge/robots/memory"
 	"callboard/bridge/robots/poses"
@@ -155,7 +156,7 @@ func (r *Roll) viewNetwork(ctx context.Context) (members.Network, error) {
 	return network, nil
 }
 
-func brokerNames(ids []overlay.BrokerID) (names []string) {
+func brokerNames(ids []api.BrokerID) (names []string) {
 	for _, id := range ids {
 		names = append(names, string(id))
 	}

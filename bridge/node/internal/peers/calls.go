@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/link/sendqueue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -33,16 +33,16 @@ func markBarrier(body []byte) []byte { return append([]byte{sendqueue.BarrierMar
 
 // Ask has another broker answer a question, the one that reads the robot if none is named, and
 // waits for it.
-func (n *Network) Ask(ctx context.Context, to overlay.BrokerID, robot string, q any) (json.RawMessage, error) {
+func (n *Network) Ask(ctx context.Context, to api.BrokerID, robot string, q any) (json.RawMessage, error) {
 	return n.call(ctx, to, robot, q, false)
 }
 
 // AskUrgently is Ask for a question that a stop may depend on. It overtakes all but other such questions.
-func (n *Network) AskUrgently(ctx context.Context, to overlay.BrokerID, robot string, q any) (json.RawMessage, error) {
+func (n *Network) AskUrgently(ctx context.Context, to api.BrokerID, robot string, q any) (json.RawMessage, error) {
 	return n.call(ctx, to, robot, q, true)
 }
 
-func (n *Network) call(ctx context.Context, to overlay.BrokerID, robot string, q any, urgent bool) (json.RawMessage, error) {
+func (n *Network) call(ctx context.Context, to api.BrokerID, robot string, q any, urgent bool) (json.RawMessage, error) {
 	body, err := json.Marshal(q)
 	if err != nil {
 		return nil, fmt.Errorf("encoding a request to another broker: %w", err)
@@ -52,15 +52,15 @@ func (n *Network) call(ctx context.Context, to overlay.BrokerID, robot string, q
 	} else if b, mayBe := q.(barrier); mayBe && b.IsBarrier() {
 		body = markBarrier(body)
 	}
-	until := n.Now() + overlay.Instant(AnswerTime/time.Microsecond)
+	until := n.Now() + api.Instant(AnswerTime/time.Microsecond)
 	if deadline, ok := ctx.Deadline(); ok {
-		until = overlay.Instant(n.Clock.MicroAt(deadline))
+		until = api.Instant(n.Clock.MicroAt(deadline))
 	}
 	number := n.lastCall.Add(1)
-	answered := make(chan *overlay.Answered, 1)
+	answered := make(chan *api.Answered, 1)
 	n.calls.Store(number, answered)
 	defer n.calls.Delete(number)
-	if err := n.Post(ctx, &overlay.Ask{Call: number, To: to, Robot: robot, Body: body, Until: until}, IsUrgent(body)); err != nil {
+	if err := n.Post(ctx, &api.Ask{Call: number, To: to, Robot: robot, Body: body, Until: until}, IsUrgent(body)); err != nil {
 		return nil, err
 	}
 	select {
@@ -75,24 +75,24 @@ func (n *Network) call(ctx context.Context, to overlay.BrokerID, robot string, q
 }
 
 // Answered hands an answer to who waits for it.
-func (n *Network) Answered(a *overlay.Answered) {
+func (n *Network) Answered(a *api.Answered) {
 	if waiting, ok := n.calls.LoadAndDelete(a.Call); ok {
-		waiting.(chan *overlay.Answered) <- a // holds one, and gets one
+		waiting.(chan *api.Answered) <- a // holds one, and gets one
 	}
 }
 
 // Asked answers a question of another broker, beside the broker's goroutine.
-func (n *Network) Asked(a *overlay.Asked) {
+func (n *Network) Asked(a *api.Asked) {
 	if !admits(int(n.answering.Add(1)), a.Body) {
 		n.answering.Add(-1)
-		n.Enqueue(&overlay.Answer{From: a.From, Call: a.Call, Code: protocol.Overloaded, Message: "broker " + string(n.ID) + " has too many pending requests"})
+		n.Enqueue(&api.Answer{From: a.From, Call: a.Call, Code: protocol.Overloaded, Message: "broker " + string(n.ID) + " has too many pending requests"})
 		return
 	}
 	n.Running.Go(func() {
 		defer n.answering.Add(-1)
 		ctx, cancel := context.WithTimeout(n.Lifetime, time.Duration(a.Left)*time.Microsecond)
 		defer cancel()
-		answer := &overlay.Answer{From: a.From, Call: a.Call}
+		answer := &api.Answer{From: a.From, Call: a.Call}
 		var err error
 		if answer.Body, err = n.Answer(ctx, a.Body); err != nil {
 			problem := protocol.ProblemOf(err)

@@ -1,9 +1,11 @@
 package peers
 
-import "callboard/bridge/overlay"
+import (
+	"callboard/bridge/overlay/api"
+)
 
 // NoteRefusal takes what has become of a robot's name in the network.
-func (n *Network) NoteRefusal(r *overlay.RobotRefused) {
+func (n *Network) NoteRefusal(r *api.RobotRefused) {
 	n.names.Store(r.Robot, r)
 	switch {
 	case r.Fleet: // the fleet tells of what moves
@@ -21,9 +23,9 @@ func (n *Network) NoteRefusal(r *overlay.RobotRefused) {
 }
 
 // Contest returns what has become of a robot's name; nil if no other broker has it.
-func (n *Network) Contest(robot string) *overlay.RobotRefused {
+func (n *Network) Contest(robot string) *api.RobotRefused {
 	if r, ok := n.names.Load(robot); ok {
-		return r.(*overlay.RobotRefused)
+		return r.(*api.RobotRefused)
 	}
 	return nil
 }

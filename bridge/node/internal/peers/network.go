@@ -12,18 +12,19 @@ import (
 
 	"callboard/bridge/link"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/clock"
 )
 
 // Config is what a Network needs of the broker.
 type Config struct {
-	ID      overlay.BrokerID
+	ID      api.BrokerID
 	Clock   clock.Clock
 	Log     *slog.Logger
 	Running *sync.WaitGroup // goroutines that the broker waits for when it ends
 
-	Post    func(ctx context.Context, in overlay.Input, urgent bool) error // waits for room
-	Enqueue func(overlay.Input)                                            // never waits
+	Post    func(ctx context.Context, in api.Input, urgent bool) error // waits for room
+	Enqueue func(api.Input)                                            // never waits
 	// Inspect reads the state machine after the queued inputs; InspectUrgently, ahead of them.
 	Inspect, InspectUrgently func(context.Context, func(*overlay.Broker)) error
 }
@@ -39,16 +40,16 @@ type Network struct {
 	Links      Links           // nil: none
 	IsLocal    func(robot string) bool
 
-	names sync.Map // robot → *overlay.RobotRefused: names that another broker has too
+	names sync.Map // robot → *api.RobotRefused: names that another broker has too
 
 	handlers  []handler
-	calls     sync.Map // number → chan *overlay.Answered
+	calls     sync.Map // number → chan *api.Answered
 	lastCall  atomic.Uint64
 	answering atomic.Int64 // questions of other brokers
 }
 
 // Now returns the state machine's time.
-func (n *Network) Now() overlay.Instant { return overlay.Instant(n.Clock.Micro()) }
+func (n *Network) Now() api.Instant { return api.Instant(n.Clock.Micro()) }
 
 // IsLinked reports whether the broker has neighbours.
 func (n *Network) IsLinked() bool { return n.Links != nil && !n.Standalone.Load() }
@@ -70,8 +71,8 @@ func (n *Network) NeighbourIDs() (all []string) {
 }
 
 // Reachable returns the other brokers that have a route, or nil if ctx ends first.
-func (n *Network) Reachable(ctx context.Context) []overlay.BrokerID {
-	var others []overlay.BrokerID
+func (n *Network) Reachable(ctx context.Context) []api.BrokerID {
+	var others []api.BrokerID
 	if !n.IsLinked() || n.Inspect(ctx, func(broker *overlay.Broker) { others = broker.Reachable() }) != nil {
 		return nil
 	}
@@ -79,11 +80,11 @@ func (n *Network) Reachable(ctx context.Context) []overlay.BrokerID {
 }
 
 // ReachableUrgently returns the other brokers that have a route, without waiting for the store or a backlog.
-func (n *Network) ReachableUrgently(ctx context.Context) (others []overlay.BrokerID, err error) {
+func (n *Network) ReachableUrgently(ctx context.Context) (others []api.BrokerID, err error) {
 	if !n.IsLinked() {
 		return nil, nil
 	}
-	var found []overlay.BrokerID
+	var found []api.BrokerID
 	if err := n.InspectUrgently(ctx, func(broker *overlay.Broker) { found = broker.Reachable() }); err != nil {
 		return nil, err
 	}

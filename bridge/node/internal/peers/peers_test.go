@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/clock"
 	"callboard/subscribe/protocol"
 )
@@ -33,12 +33,12 @@ func TestHandlerIsChosenByKey(t *testing.T) {
 
 func TestUrgentQuestionIsMarked(t *testing.T) {
 	network := &Network{Config: Config{Clock: clock.New()}}
-	network.Post = func(_ context.Context, in overlay.Input, urgent bool) error {
-		ask := in.(*overlay.Ask)
+	network.Post = func(_ context.Context, in api.Input, urgent bool) error {
+		ask := in.(*api.Ask)
 		if !urgent || string(ask.Body) != ` {"robots":null}` {
 			t.Errorf("posted %q, urgent %v", ask.Body, urgent)
 		}
-		network.Answered(&overlay.Answered{Call: ask.Call, Body: []byte(" 1")})
+		network.Answered(&api.Answered{Call: ask.Call, Body: []byte(" 1")})
 		return nil
 	}
 	if answer, err := network.AskUrgently(t.Context(), "b2", "", Scope{}); string(answer) != "1" {

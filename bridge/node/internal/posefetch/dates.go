@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"callboard/bridge/drive/expiry"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/poses"
 )
 
@@ -50,7 +50,7 @@ func (f *fetcher) release(broker string, held *heldReports) {
 	var collected time.Time
 	var pending <-chan struct{}
 	if held.date != (expiry.Date{}) {
-		collected, pending = f.clients.LocalTime(overlay.BrokerID(broker), held.date)
+		collected, pending = f.clients.LocalTime(api.BrokerID(broker), held.date)
 	}
 	if pending != nil {
 		held.isSampling = true

@@ -11,7 +11,7 @@ import (
 	"callboard/bridge/clientapi"
 	"callboard/bridge/drive/expiry"
 	"callboard/bridge/node/internal/peers"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/poses"
 	"callboard/subscribe/protocol"
 )
@@ -23,15 +23,15 @@ type Clients struct {
 
 	Connect    func(out clientapi.Outbox, remote string) uint64
 	Disconnect func(conn uint64, how clientapi.Ending)
-	Later      func(func())                         // runs it in the broker's goroutine; never waits
-	Step       func(overlay.Instant, overlay.Input) // only within Later
+	Later      func(func())                 // runs it in the broker's goroutine; never waits
+	Step       func(api.Instant, api.Input) // only within Later
 
-	LocalTime func(overlay.BrokerID, expiry.Date) (at time.Time, pending <-chan struct{}) // see commands.Clocks
+	LocalTime func(api.BrokerID, expiry.Date) (at time.Time, pending <-chan struct{}) // see commands.Clocks
 }
 
 const (
 	// fetcherLinger outlasts a takeover, so that other brokers keep their journals meanwhile.
-	fetcherLinger = 10 * overlay.Second
+	fetcherLinger = 10 * api.Second
 	fetcherRetry  = time.Second
 )
 
@@ -93,17 +93,17 @@ func (c *Clients) newFetcher(ctx context.Context, stage *poses.Stage, arguments 
 	f.held = map[string]*heldReports{}
 	f.restart(arguments)
 	f.conn = c.Connect(f, "internal")
-	conn := overlay.Conn(f.conn)
+	conn := api.Conn(f.conn)
 	c.Later(func() {
 		now := c.Network.Now()
-		c.Step(now, &overlay.Hello{Conn: conn, Client: fmt.Sprintf("proximity-%s-%x-%d", id, now, conn), Linger: fetcherLinger})
-		c.Step(now, &overlay.Subscribe{Conn: conn, Subscription: f.subscription()})
+		c.Step(now, &api.Hello{Conn: conn, Client: fmt.Sprintf("proximity-%s-%x-%d", id, now, conn), Linger: fetcherLinger})
+		c.Step(now, &api.Subscribe{Conn: conn, Subscription: f.subscription()})
 	})
 	return f
 }
 
 func brokerOf(source string) string {
-	id, _, _ := overlay.ParseSourceWord(source) // the overlay has formatted it
+	id, _, _ := api.ParseSourceWord(source) // the overlay has formatted it
 	return string(id)
 }
 
@@ -161,7 +161,7 @@ func (f *fetcher) Close(code protocol.Code, reason string) {
 }
 
 func (f *fetcher) ack(source string, seq uint64) {
-	f.clients.Network.Enqueue(&overlay.Ack{Conn: overlay.Conn(f.conn), Source: source, Num: seq})
+	f.clients.Network.Enqueue(&api.Ack{Conn: api.Conn(f.conn), Source: source, Num: seq})
 }
 
 func (f *fetcher) openIfComplete() {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/poses"
 	"callboard/subscribe/protocol"
 )
@@ -36,7 +37,7 @@ func (f *fetcher) restart(arguments poses.Arguments) {
 	f.unsettled++
 }
 
-func (f *fetcher) subscription() *overlay.Subscription {
+func (f *fetcher) subscription() *api.Subscription {
 	s := overlay.ValueSubscription(f.clients.Network.ID, f.stage.World, f.stage.After, string(f.arguments))
 	if f.published != "" {
 		s.Requires = nil // they may be in any world
@@ -61,7 +62,7 @@ func (f *fetcher) askFor(arguments poses.Arguments) {
 			return
 		}
 		f.restart(arguments)
-		c.Step(c.Network.Now(), &overlay.Update{Conn: overlay.Conn(f.conn), Subscription: f.subscription()})
+		c.Step(c.Network.Now(), &api.Update{Conn: api.Conn(f.conn), Subscription: f.subscription()})
 	})
 }
 

@@ -4,14 +4,14 @@ import (
 	"context"
 
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/condition"
 )
 
 // CountArguments returns how many different arguments of fleet functions each installed key has, if any.
 // Safe for concurrent use.
-func (ss *Sets) CountArguments(ctx context.Context, stopped <-chan struct{}) (map[overlay.Handle]int, error) {
-	in := &install{Install: &overlay.Install{}, marker: make(chan struct{}), arguments: map[overlay.Handle]int{}}
+func (ss *Sets) CountArguments(ctx context.Context, stopped <-chan struct{}) (map[api.Handle]int, error) {
+	in := &install{Install: &api.Install{}, marker: make(chan struct{}), arguments: map[api.Handle]int{}}
 	queue.Must(ss.installs, in)
 	select {
 	case <-in.marker:
@@ -23,7 +23,7 @@ func (ss *Sets) CountArguments(ctx context.Context, stopped <-chan struct{}) (ma
 	}
 }
 
-func (d *demand) countArguments(counts map[overlay.Handle]int) {
+func (d *demand) countArguments(counts map[api.Handle]int) {
 	for h, subs := range d.comparing {
 		different := map[condition.Argument]bool{}
 		for _, sub := range subs {

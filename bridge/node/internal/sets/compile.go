@@ -5,7 +5,7 @@ import (
 	"runtime"
 
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // waiting are the changes of one key's set, in order, that wait until their
@@ -19,7 +19,7 @@ type waiting struct {
 type job struct {
 	key      *waiting
 	install  *install
-	failures []overlay.Input
+	failures []api.Input
 }
 
 // compileLater has a change's conditions compiled beside the broker's
@@ -67,7 +67,7 @@ func (ss *Sets) compileJob(ctx context.Context, j *job) bool {
 		giveWay()
 		program, problem := ss.Matcher.CompileFor(sub.Subscription, sub.Allowed)
 		if problem != nil {
-			j.failures = append(j.failures, &overlay.RunFailed{
+			j.failures = append(j.failures, &api.RunFailed{
 				Handle: j.install.Handle, ID: sub.ID, Code: problem.Code, Message: problem.Message, Position: problem.Position,
 			})
 			continue
@@ -105,7 +105,7 @@ func (ss *Sets) compiledJob(j *job) {
 }
 
 // endWaiting lets go of what waits for a key's conditions: the key has ended.
-func (ss *Sets) endWaiting(h overlay.Handle) {
+func (ss *Sets) endWaiting(h api.Handle) {
 	w := ss.waiting[h]
 	if w == nil {
 		return

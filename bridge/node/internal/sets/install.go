@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/internal/smallmap"
 	"callboard/subscribe"
@@ -16,7 +16,7 @@ import (
 // brought (they come from another broker, or from an earlier life) and for those
 // that do not compile any more.
 type install struct {
-	*overlay.Install
+	*api.Install
 	programs []*subscribe.Subscription
 	ends     bool // the key has ended
 	tells    bool // instead: all sets are told to the standby
@@ -24,7 +24,7 @@ type install struct {
 
 	marker chan struct{} // instead: closed once the changes before it are visible
 
-	arguments map[overlay.Handle]int // with marker: gets the result of CountArguments; nil: not wanted
+	arguments map[api.Handle]int // with marker: gets the result of CountArguments; nil: not wanted
 }
 
 // missing counts the subscriptions that have no compiled form yet.
@@ -51,7 +51,7 @@ func initialPrograms(changes []*install) (initial []*subscribe.Subscription) {
 
 // Install has a change carried out beside the broker's goroutine, once its
 // conditions are compiled. compiled has those that already are. A restored change is of an earlier incarnation.
-func (ss *Sets) Install(o *overlay.Install, compiled map[*overlay.Subscription]*subscribe.Subscription, restored bool) {
+func (ss *Sets) Install(o *api.Install, compiled map[*api.Subscription]*subscribe.Subscription, restored bool) {
 	if _, known := ss.tested[o.Handle]; !known {
 		ss.tested[o.Handle] = tested{}
 	}
@@ -73,10 +73,10 @@ func (ss *Sets) Install(o *overlay.Install, compiled map[*overlay.Subscription]*
 }
 
 // Uninstall ends a key. A reading that names it from now on is of nobody.
-func (ss *Sets) Uninstall(h overlay.Handle) {
+func (ss *Sets) Uninstall(h api.Handle) {
 	ss.endWaiting(h)
 	delete(ss.tested, h)
-	queue.Must(ss.installs, &install{Install: &overlay.Install{Handle: h}, ends: true})
+	queue.Must(ss.installs, &install{Install: &api.Install{Handle: h}, ends: true})
 }
 
 // maxTogether is how many changes are carried out as one: so many keys the
@@ -88,7 +88,7 @@ const maxTogether = 1024
 type installer struct {
 	shared *Sets
 	robots *robots.Robots
-	sets   map[overlay.Handle]*set
+	sets   map[api.Handle]*set
 	demand demand
 }
 
@@ -162,7 +162,7 @@ func (i *installer) install(ctx context.Context, some []*install) bool {
 				}
 			}
 		}
-		i.shared.Network.Enqueue(&overlay.Installed{Handle: in.Handle, Set: in.Set, Robots: counts})
+		i.shared.Network.Enqueue(&api.Installed{Handle: in.Handle, Set: in.Set, Robots: counts})
 	}
 	return true
 }
@@ -170,7 +170,7 @@ func (i *installer) install(ctx context.Context, some []*install) bool {
 // change changes the sets and returns the last change of each, in the order of
 // their first.
 func (i *installer) change(some []*install) (newest []*install, edits matcherEdits) {
-	place := map[overlay.Handle]int{} // in newest
+	place := map[api.Handle]int{} // in newest
 	edits = matcherEdits{}
 	for _, in := range some {
 		if !edits.apply(i.sets, in) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"callboard/bridge/link/sendqueue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/poses"
 	"callboard/internal/smallmap"
 	"callboard/subscribe"
@@ -16,9 +16,9 @@ import (
 
 // demand tracks the installed subscriptions that need poses. It belongs to the installer.
 type demand struct {
-	comparing map[overlay.Handle][]*subscribe.Subscription
-	listeners map[overlay.Handle]*poses.Listener      // of other brokers
-	asked     map[overlay.Handle][]condition.Argument // by those
+	comparing map[api.Handle][]*subscribe.Subscription
+	listeners map[api.Handle]*poses.Listener      // of other brokers
+	asked     map[api.Handle][]condition.Argument // by those
 }
 
 // updateDemand starts and stops stages and listeners after sets have changed.
@@ -27,8 +27,8 @@ func (i *installer) updateDemand(changes []*install) {
 	ss := i.shared
 	changed := false
 	if d.comparing == nil {
-		d.comparing, d.listeners = map[overlay.Handle][]*subscribe.Subscription{}, map[overlay.Handle]*poses.Listener{}
-		d.asked = map[overlay.Handle][]condition.Argument{}
+		d.comparing, d.listeners = map[api.Handle][]*subscribe.Subscription{}, map[api.Handle]*poses.Listener{}
+		d.asked = map[api.Handle][]condition.Argument{}
 	}
 	var requests []*install
 	for _, in := range changes {
@@ -70,7 +70,7 @@ func (i *installer) updateDemand(changes []*install) {
 }
 
 // sharePoses turns a listener's batches into notifications of the subscription that asked for them.
-func (ss *Sets) sharePoses(to *overlay.Install, l *poses.Listener) {
+func (ss *Sets) sharePoses(to *api.Install, l *poses.Listener) {
 	for _, batch := range l.Take() {
 		if !batch.Backlog {
 			batch.Dates.Sender = ss.Date(batch.Dates.Local)
@@ -80,9 +80,9 @@ func (ss *Sets) sharePoses(to *overlay.Install, l *poses.Listener) {
 			ss.Network.Log.Error("cannot encode poses for another broker", "error", err)
 			continue
 		}
-		ss.Step(ss.Network.Now(), &overlay.Matched{
-			Reading: &overlay.Reading{Robot: sendqueue.PosesRobot, Interface: "proximity", Messages: data},
-			Hits:    []overlay.Hit{{Handle: to.Handle, Set: to.Set, Names: []protocol.Matched{{ID: to.Put[0].ID, Values: protocol.NoValues}}}},
+		ss.Step(ss.Network.Now(), &api.Matched{
+			Reading: &api.Reading{Robot: sendqueue.PosesRobot, Interface: "proximity", Messages: data},
+			Hits:    []api.Hit{{Handle: to.Handle, Set: to.Set, Names: []protocol.Matched{{ID: to.Put[0].ID, Values: protocol.NoValues}}}},
 		})
 	}
 }

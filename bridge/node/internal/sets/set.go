@@ -1,7 +1,7 @@
 package sets
 
 import (
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/smallmap"
 	"callboard/subscribe"
 )
@@ -17,7 +17,7 @@ type matcherEdits map[subscribe.Key]subscribe.Edit
 
 // apply changes a key's set, and reports whether there was anything to do. What did
 // not compile is left out.
-func (edits matcherEdits) apply(sets map[overlay.Handle]*set, in *install) bool {
+func (edits matcherEdits) apply(sets map[api.Handle]*set, in *install) bool {
 	key := subscribe.Key(in.Handle)
 	s, edit := sets[in.Handle], edits[key]
 	switch {

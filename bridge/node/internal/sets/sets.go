@@ -10,7 +10,7 @@ import (
 	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/subscribe"
 )
@@ -23,10 +23,10 @@ type Config struct {
 
 	Date func(time.Time) expiry.Date // of poses for other brokers
 
-	Later      func(func())                         // runs it in the broker's goroutine; never waits
-	Step       func(overlay.Instant, overlay.Input) // only within Later
-	AddBeside  func(shadow.Item)                    // for the standby, with the next batch; only within Later
-	SendBeside func(shadow.Item)                    // for the standby, as a batch of its own
+	Later      func(func())                 // runs it in the broker's goroutine; never waits
+	Step       func(api.Instant, api.Input) // only within Later
+	AddBeside  func(shadow.Item)            // for the standby, with the next batch; only within Later
+	SendBeside func(shadow.Item)            // for the standby, as a batch of its own
 }
 
 // Sets keeps the matcher in sync with the overlay's keys. Its queues are safe for concurrent use;
@@ -36,10 +36,10 @@ type Sets struct {
 	jobs     *queue.Queue[*job]     // conditions to compile
 	installs *queue.Queue[*install] // changes of the matcher to carry out
 
-	tested    map[overlay.Handle]tested   // of the keys that are installed, or will be
-	waiting   map[overlay.Handle]*waiting // changes whose conditions are being compiled
-	restoring int                         // changes of an earlier incarnation that are not visible yet
-	followed  followed                    // of a standby
+	tested    map[api.Handle]tested   // of the keys that are installed, or will be
+	waiting   map[api.Handle]*waiting // changes whose conditions are being compiled
+	restoring int                     // changes of an earlier incarnation that are not visible yet
+	followed  followed                // of a standby
 }
 
 // New returns Sets without keys.
@@ -48,9 +48,9 @@ func New(c Config) *Sets {
 		Config:   c,
 		jobs:     queue.New[*job](1, 1), // only Must adds to these
 		installs: queue.New[*install](1, 1),
-		tested:   map[overlay.Handle]tested{},
-		waiting:  map[overlay.Handle]*waiting{},
-		followed: followed{keys: map[overlay.Handle]*set{}, hashes: map[overlay.Handle]map[string]overlay.Hash{}},
+		tested:   map[api.Handle]tested{},
+		waiting:  map[api.Handle]*waiting{},
+		followed: followed{keys: map[api.Handle]*set{}, hashes: map[api.Handle]map[string]api.Hash{}},
 	}
 }
 
@@ -81,7 +81,7 @@ func (ss *Sets) AwaitRoom() {
 
 // Mark closes done once the changes so far are visible.
 func (ss *Sets) Mark(done chan struct{}) {
-	queue.Must(ss.jobs, &job{install: &install{Install: &overlay.Install{}, marker: done}})
+	queue.Must(ss.jobs, &job{install: &install{Install: &api.Install{}, marker: done}})
 }
 
 // Keys counts the keys that are installed, or will be.
@@ -94,7 +94,7 @@ func (ss *Sets) Compiling() int { return len(ss.waiting) }
 func (ss *Sets) IsRestored() bool { return ss.restoring == 0 }
 
 // SetOf returns the set of a key that a version of the matcher has tested, unless the key has ended.
-func (ss *Sets) SetOf(h overlay.Handle, version uint64) (set uint64, known bool) {
+func (ss *Sets) SetOf(h api.Handle, version uint64) (set uint64, known bool) {
 	t, known := ss.tested[h]
 	return t.by(version), known
 }

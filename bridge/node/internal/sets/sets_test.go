@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"callboard/bridge/node/internal/peers/peerstest"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -23,18 +23,18 @@ func TestSetAt(t *testing.T) {
 func TestRestoredSetIsCompiledAndInstalled(t *testing.T) {
 	local, matcher := peerstest.Robots(t)
 	network := peerstest.Alone(t)
-	inputs := make(chan overlay.Input, 1)
-	network.Enqueue = func(in overlay.Input) { inputs <- in }
+	inputs := make(chan api.Input, 1)
+	network.Enqueue = func(in api.Input) { inputs <- in }
 	work := make(chan func(), 1)
 	all := New(Config{Network: network, Matcher: matcher, Later: func(f func()) { work <- f }})
-	near := &overlay.Subscription{Subscription: protocol.Subscription{ID: "near", Condition: "laser.min < 1"}}
-	all.Install(&overlay.Install{Handle: 1, Set: 5, Put: []*overlay.Subscription{near}}, nil, true)
+	near := &api.Subscription{Subscription: protocol.Subscription{ID: "near", Condition: "laser.min < 1"}}
+	all.Install(&api.Install{Handle: 1, Set: 5, Put: []*api.Subscription{near}}, nil, true)
 	all.Start(t.Context(), local)
 	for !all.IsRestored() {
 		next := <-work
 		next()
 	}
-	if _, isInstalled := (<-inputs).(*overlay.Installed); !isInstalled {
+	if _, isInstalled := (<-inputs).(*api.Installed); !isInstalled {
 		t.Error("the overlay was not notified")
 	}
 	if set, _ := all.SetOf(1, matcher.Version()); set != 5 || matcher.Size() != 1 {

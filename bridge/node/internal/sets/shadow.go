@@ -6,7 +6,7 @@ import (
 
 	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/node/internal/queue"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/smallmap"
 	"callboard/subscribe"
 )
@@ -40,10 +40,10 @@ func (ss *Sets) tellSets(change *subscribe.Change, all []*install) {
 }
 
 // bare are subscriptions without what the matcher does not need.
-func bare(all []*overlay.Subscription) []*overlay.Subscription {
-	out := make([]*overlay.Subscription, len(all))
+func bare(all []*api.Subscription) []*api.Subscription {
+	out := make([]*api.Subscription, len(all))
 	for i, s := range all {
-		out[i] = &overlay.Subscription{Subscription: s.Subscription, Allowed: s.Allowed}
+		out[i] = &api.Subscription{Subscription: s.Subscription, Allowed: s.Allowed}
 	}
 	return out
 }
@@ -65,7 +65,7 @@ func (i *installer) tell() {
 	for h, s := range i.sets { // each by itself: order decides nothing
 		c := shadow.SetChange{Handle: h, Whole: true}
 		for _, sub := range smallmap.All(&s.members) {
-			c.Put = append(c.Put, &overlay.Subscription{Subscription: sub.Spec, Allowed: sub.Allowed})
+			c.Put = append(c.Put, &api.Subscription{Subscription: sub.Spec, Allowed: sub.Allowed})
 		}
 		changes = append(changes, c)
 		if count += 1 + len(c.Put); count >= maxTold {
@@ -82,8 +82,8 @@ func (i *installer) tell() {
 // followed are the sets of the active's matcher, at the standby. It belongs to the
 // goroutine that the active's items are followed in, until Run.
 type followed struct {
-	keys     map[overlay.Handle]*set
-	hashes   map[overlay.Handle]map[string]overlay.Hash
+	keys     map[api.Handle]*set
+	hashes   map[api.Handle]map[string]api.Hash
 	versions []followedVersion
 	whole    []shadow.SetChange // of what is coming
 	complete bool
@@ -129,9 +129,9 @@ func (f *followed) change(m *subscribe.Matcher, changes []shadow.SetChange) matc
 	edits := matcherEdits{}
 	for _, c := range changes {
 		if f.keys[c.Handle] == nil || c.Whole {
-			f.hashes[c.Handle] = map[string]overlay.Hash{}
+			f.hashes[c.Handle] = map[string]api.Hash{}
 		}
-		in := &install{Install: &overlay.Install{Handle: c.Handle, Whole: c.Whole, Drop: c.Drop, Put: c.Put}, ends: c.Ends}
+		in := &install{Install: &api.Install{Handle: c.Handle, Whole: c.Whole, Drop: c.Drop, Put: c.Put}, ends: c.Ends}
 		for _, sub := range c.Put {
 			program, problem := m.CompileFor(sub.Subscription, sub.Allowed)
 			if problem != nil { // so it did at the active, which has told it
@@ -172,8 +172,8 @@ func (ss *Sets) By(version uint64) *subscribe.Change {
 
 // program returns the compiled form of a subscription that the active had installed
 // for a key, as it is: so its policies go on (R4).
-func (f *followed) program(h overlay.Handle, sub *overlay.Subscription) *subscribe.Subscription {
-	if f.keys[h] == nil || f.hashes[h][sub.ID] != bare([]*overlay.Subscription{sub})[0].Hash() {
+func (f *followed) program(h api.Handle, sub *api.Subscription) *subscribe.Subscription {
+	if f.keys[h] == nil || f.hashes[h][sub.ID] != bare([]*api.Subscription{sub})[0].Hash() {
 		return nil
 	}
 	return smallmap.Get(&f.keys[h].members, sub.ID)

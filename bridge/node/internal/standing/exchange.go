@@ -12,7 +12,7 @@ import (
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/link"
 	"callboard/bridge/node/internal/peers"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/deadline"
 	"callboard/internal/wake"
 )
@@ -42,7 +42,7 @@ type exchange struct {
 	hasAsked atomic.Bool   // the neighbours have answered since the start, or are unreachable
 
 	mu       sync.Mutex
-	partners map[overlay.BrokerID]*partner
+	partners map[api.BrokerID]*partner
 	progress chan struct{} // closed when a partner has changed; nil: nobody waits
 }
 
@@ -118,7 +118,7 @@ func (o *Orders) exchangeOrders(ctx context.Context) {
 			return
 		}
 		x.update(func() {
-			maps.DeleteFunc(x.partners, func(id overlay.BrokerID, _ *partner) bool { return !slices.Contains(reachable, id) })
+			maps.DeleteFunc(x.partners, func(id api.BrokerID, _ *partner) bool { return !slices.Contains(reachable, id) })
 			for _, id := range reachable {
 				o.exchangeIfBehind(ctx, id, version)
 			}
@@ -135,7 +135,7 @@ func (o *Orders) exchangeOrders(ctx context.Context) {
 }
 
 // exchangeIfBehind starts an exchange with a broker that lacks a version. It requires exchange.mu.
-func (o *Orders) exchangeIfBehind(ctx context.Context, id overlay.BrokerID, version holds.Version) {
+func (o *Orders) exchangeIfBehind(ctx context.Context, id api.BrokerID, version holds.Version) {
 	x := &o.exchange
 	if x.partners[id] == nil {
 		x.partners[id] = new(partner)
@@ -191,7 +191,7 @@ func (o *Orders) newsFor(p partner, version holds.Version, asksAgain bool) (news
 }
 
 // sendOrders sends news to a broker, and merges its answer.
-func (o *Orders) sendOrders(ctx context.Context, to overlay.BrokerID, news *orderNews) (answer orderNews, err error) {
+func (o *Orders) sendOrders(ctx context.Context, to api.BrokerID, news *orderNews) (answer orderNews, err error) {
 	ctx, cancel := context.WithTimeout(ctx, peers.ListTime)
 	defer cancel()
 	body, err := o.Network.AskUrgently(ctx, to, "", &question{Orders: *news})

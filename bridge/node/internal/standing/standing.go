@@ -11,7 +11,7 @@ import (
 	"callboard/bridge/drive/sender"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/stored"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -34,7 +34,7 @@ type Orders struct {
 
 // New registers the question "orders".
 func New(c Config) *Orders {
-	o := &Orders{Config: c, exchange: exchange{review: make(chan struct{}, 1), partners: map[overlay.BrokerID]*partner{}}}
+	o := &Orders{Config: c, exchange: exchange{review: make(chan struct{}, 1), partners: map[api.BrokerID]*partner{}}}
 	peers.Handle(c.Network, "orders", o.answerOrders)
 	return o
 }

@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/drive/stopkeys"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // StoredHolds returns the holds in the store.
@@ -21,15 +22,15 @@ func (m *Mirror) StoredHolds() []stopkeys.Hold {
 // StoreHolds adds and removes holds in one batch, and waits until it would survive a
 // takeover or a power cut. After an error it may still be stored.
 func (m *Mirror) StoreHolds(ctx context.Context, add, remove []stopkeys.Hold) error {
-	var records []overlay.Record
+	var records []api.Record
 	for key, held := range stopkeys.HoldChanges(add, remove) {
 		records = append(records, overlay.NewHoldRecord(key, held))
 	}
-	return m.storeKeys(ctx, func() []overlay.Record { return records })
+	return m.storeKeys(ctx, func() []api.Record { return records })
 }
 
 // storeKeys stores the records that changes returns between two steps, as StoreHolds does.
-func (m *Mirror) storeKeys(ctx context.Context, changes func() []overlay.Record) error {
+func (m *Mirror) storeKeys(ctx context.Context, changes func() []api.Record) error {
 	err := m.awaitStored(ctx, func() uint64 {
 		records := changes()
 		m.Restore(records)
@@ -53,7 +54,7 @@ func (m *Mirror) storeKeys(ctx context.Context, changes func() []overlay.Record)
 }
 
 // mirrorHold applies a record, if it is that of a hold or an order. The caller holds the lock.
-func (m *Mirror) mirrorHold(r overlay.Record) {
+func (m *Mirror) mirrorHold(r api.Record) {
 	key, value, _ := overlay.ParsePublishing(r)
 	_, isHold := stopkeys.ParseHold(key)
 	switch {
@@ -70,7 +71,7 @@ func (m *Mirror) mirrorHold(r overlay.Record) {
 }
 
 // OrderChanges returns the records that the store lacks of the book.
-func (m *Mirror) OrderChanges(book *holds.Book) (records []overlay.Record) {
+func (m *Mirror) OrderChanges(book *holds.Book) (records []api.Record) {
 	wanted := book.State().Keys()
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -100,5 +101,5 @@ func (m *Mirror) RestoreOrders() (state holds.State, unread []string) {
 
 // StoreOrders stores the changes of the book, as StoreHolds does.
 func (m *Mirror) StoreOrders(ctx context.Context, book *holds.Book) error {
-	return m.storeKeys(ctx, func() []overlay.Record { return m.OrderChanges(book) })
+	return m.storeKeys(ctx, func() []api.Record { return m.OrderChanges(book) })
 }

@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/drive/stopkeys"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // disk is a store that may report a batch as kept without having written it.
@@ -21,7 +22,7 @@ type disk interface {
 
 // Mirror mirrors the store's records of stops and holds.
 type Mirror struct {
-	Store       interface{ Append([]overlay.Record) uint64 } // nil: nothing outlives the process
+	Store       interface{ Append([]api.Record) uint64 } // nil: nothing outlives the process
 	awaitStored func(context.Context, func() uint64) error
 
 	mu     sync.Mutex
@@ -97,7 +98,7 @@ func (m *Mirror) storeOwed(change func(stopkeys.Keys) stopkeys.Keys) (batch uint
 	if m.Store == nil || len(changes) == 0 {
 		return 0
 	}
-	var records []overlay.Record
+	var records []api.Record
 	for key, in := range changes {
 		records = append(records, overlay.NewStopRecord(key, in))
 	}
@@ -105,7 +106,7 @@ func (m *Mirror) storeOwed(change func(stopkeys.Keys) stopkeys.Keys) (batch uint
 }
 
 // Restore applies records that are in the store.
-func (m *Mirror) Restore(records []overlay.Record) {
+func (m *Mirror) Restore(records []api.Record) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, r := range records {

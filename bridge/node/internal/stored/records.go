@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // Records keeps the robots' records in the broker's store.
@@ -20,7 +21,7 @@ func (s *Records) Write(ctx context.Context, changes map[string]bool) error {
 	if s.Mirror.Store == nil {
 		return nil
 	}
-	var records []overlay.Record
+	var records []api.Record
 	for key, isAdded := range changes {
 		records = append(records, overlay.NewHoldRecord(key, isAdded))
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"callboard/bridge/drive/stopkeys"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 func storeAtOnce(_ context.Context, store func() uint64) error {
@@ -13,9 +13,9 @@ func storeAtOnce(_ context.Context, store func() uint64) error {
 	return nil
 }
 
-type journal struct{ records []overlay.Record }
+type journal struct{ records []api.Record }
 
-func (j *journal) Append(records []overlay.Record) uint64 {
+func (j *journal) Append(records []api.Record) uint64 {
 	j.records = append(j.records, records...)
 	return 0
 }

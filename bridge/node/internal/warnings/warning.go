@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"callboard/bridge/node/internal/peers"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/internal/wake"
 	"callboard/subscribe"
@@ -27,8 +27,8 @@ type Config struct {
 
 	// These are called in that goroutine.
 	Clients      func() []*Client
-	IsOpen       func(overlay.Conn) bool
-	Subscription func(c overlay.Conn, id string) (*overlay.Subscription, bool)
+	IsOpen       func(api.Conn) bool
+	Subscription func(c api.Conn, id string) (*api.Subscription, bool)
 }
 
 // Warner warns the clients of one broker.
@@ -45,7 +45,7 @@ func New(c Config) *Warner { return &Warner{Config: c, recheck: make(chan struct
 // belongs to the broker's goroutine. Warnings are not stored or replicated,
 // because a client lists its subscriptions again in every hello.
 type Client struct {
-	Conn     overlay.Conn
+	Conn     api.Conn
 	Out      interface{ Send(message any) }
 	warnings map[string]*warned
 }

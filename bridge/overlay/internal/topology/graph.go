@@ -17,7 +17,7 @@ const (
 	MaxCost Cost = 100 * CostOne
 )
 
-// State is a broker's announcement of its links. It converts to overlay.LinkState.
+// State is a broker's announcement of its links. It converts to api.LinkState.
 type State struct {
 	Broker     base.BrokerID
 	Number     uint64

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
@@ -93,7 +94,7 @@ func (a *answer) sink(robot string) query.Sink {
 			isTrue := n.Subscriptions[0].State == nil || *n.Subscriptions[0].State
 			a.notifications = append(a.notifications, notification{robot, millis(n.Time), sensor{n.Interface, uint16(n.Index)}, isTrue})
 		},
-		Rule: func(rule int, s query.RuleState, at float64) {
+		Rule: func(rule int, s judge.State, at float64) {
 			if rule > 0 {
 				return
 			}
@@ -146,9 +147,9 @@ func (r reading) message(d *player.Device) player.Reading {
 // ask searches a trace. A robot has the devices that report in it.
 func ask(t failer, q question, readings trace) answer {
 	t.Helper()
-	rules := []query.Rule{{Name: "limit", When: q.condition, For: q.wait, Devices: q.devices, Limits: true}}
+	rules := []judge.Rule{{Name: "limit", When: q.condition, For: q.wait, Devices: q.devices, Limits: true}}
 	if q.otherRule != "" {
-		rules = append(rules, query.Rule{Name: "other", When: q.otherRule})
+		rules = append(rules, judge.Rule{Name: "other", When: q.otherRule})
 	}
 	search, err := query.New(query.Config{
 		Zones:         zones,

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/overlaytest"
 )
 
@@ -71,10 +71,10 @@ func runAdhoc(ctx context.Context, v Values, report func(Result)) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		c.Wants, c.Interval, c.Reading = v.Int("wants"), overlay.Duration(float64(overlay.Second)/v.Float("rate")), v.Int("bytes")
+		c.Wants, c.Interval, c.Reading = v.Int("wants"), api.Duration(float64(api.Second)/v.Float("rate")), v.Int("bytes")
 		c.Hop, c.Until, c.Seed = micros(v.Duration("delay")), uint64(max(1, v.Int("notifications")/len(cases))), uint64(v.Int("seed"))
 		c.Size, c.Stop = frameSize, func() bool { return ctx.Err() != nil }
-		name := fmt.Sprintf("%d brokers, degree %.3g, links live %.3g s, heartbeat %.3g s", c.Brokers, c.Degree, float64(c.Life)/float64(overlay.Second), float64(c.Period)/float64(overlay.Second))
+		name := fmt.Sprintf("%d brokers, degree %.3g, links live %.3g s, heartbeat %.3g s", c.Brokers, c.Degree, float64(c.Life)/float64(api.Second), float64(c.Period)/float64(api.Second))
 		r, err := overlaytest.Wander(c)
 		if err != nil {
 			return cmp.Or(ctx.Err(), fmt.Errorf("%s: %w", name, err))
@@ -118,7 +118,7 @@ func reportAdhoc(name string, r *overlaytest.Wandered, report func(Result)) {
 	}
 	for _, d := range []struct {
 		name       string
-		took, best []overlay.Duration
+		took, best []api.Duration
 	}{{"live", r.Live, r.LiveBest}, {"steady", r.Steady, r.SteadyBest}} {
 		slices.Sort(d.took)
 		slices.Sort(d.best)

@@ -13,7 +13,7 @@ import (
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
 	"callboard/bridge/extensions/nats/pool"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/internal/bench/network"
 	"callboard/subscribe/protocol"
@@ -26,8 +26,8 @@ const fleetBrokers = 5
 // whereabouts is which broker reads each robot, as a program learns it.
 type whereabouts struct {
 	mu     sync.Mutex
-	from   map[string]overlay.BrokerID // its last reading
-	up     map[string]overlay.BrokerID // by what the program was told; a robot that is away has none
+	from   map[string]api.BrokerID // its last reading
+	up     map[string]api.BrokerID // by what the program was told; a robot that is away has none
 	moves  int
 	ups    int
 	lastUp time.Time
@@ -38,7 +38,7 @@ func (w *whereabouts) take(event client.Event, at time.Time) {
 	defer w.mu.Unlock()
 	switch e := event.(type) {
 	case *client.Notification:
-		source, _, _ := overlay.ParseSourceWord(e.Source)
+		source, _, _ := api.ParseSourceWord(e.Source)
 		if before, known := w.from[e.Robot]; !known {
 			w.up[e.Robot] = source
 		} else if before != source {
@@ -50,7 +50,7 @@ func (w *whereabouts) take(event client.Event, at time.Time) {
 		case protocol.RobotAway:
 			delete(w.up, e.Name())
 		case protocol.RobotUp:
-			w.up[e.Name()], _, _ = overlay.ParseSourceWord(e.Source)
+			w.up[e.Name()], _, _ = api.ParseSourceWord(e.Source)
 			w.ups, w.lastUp = w.ups+1, at
 		}
 	}
@@ -59,7 +59,7 @@ func (w *whereabouts) take(event client.Event, at time.Time) {
 // await waits until readings of all robots come from so many brokers, whose shares differ
 // by one at most, and the program has been told so. It returns when it was told last.
 func (w *whereabouts) await(ctx context.Context, robots, brokers int) (told time.Time, err error) {
-	shares := map[overlay.BrokerID]int{}
+	shares := map[api.BrokerID]int{}
 	err = benchtest.Until(ctx, fmt.Sprintf("%d brokers have even shares", brokers), func() (bool, error) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -125,7 +125,7 @@ func (e *engineRun) fleet(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w := &whereabouts{from: map[string]overlay.BrokerID{}, up: map[string]overlay.BrokerID{}}
+	w := &whereabouts{from: map[string]api.BrokerID{}, up: map[string]api.BrokerID{}}
 	p, err := e.attach(ctx, n, "p", w.take)
 	if err != nil {
 		return err

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"callboard/bridge/link/frame"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/overlaytest"
 )
 
@@ -18,7 +18,7 @@ func simulateRoam(ctx context.Context, v Values, report func(Result)) error {
 		}
 		r, err := overlaytest.Roam(overlaytest.Roaming{
 			Brokers: v.Int("brokers"), Clients: v.Int("programs"), Share: c.share, Distance: c.distance,
-			Away: micros(c.away), Hop: micros(v.Duration("delay")), Interval: overlay.Duration(float64(overlay.Second) / v.Float("rate")),
+			Away: micros(c.away), Hop: micros(v.Duration("delay")), Interval: api.Duration(float64(api.Second) / v.Float("rate")),
 			Until: uint64(max(1, v.Int("simulated")/len(cases))), Seed: uint64(v.Int("seed")), Size: frameSize(), Stop: func() bool { return ctx.Err() != nil },
 		})
 		if err != nil {
@@ -29,9 +29,9 @@ func simulateRoam(ctx context.Context, v Values, report func(Result)) error {
 	return nil
 }
 
-func micros(d time.Duration) overlay.Duration { return overlay.Duration(d.Microseconds()) }
+func micros(d time.Duration) api.Duration { return api.Duration(d.Microseconds()) }
 
-func durations(all []overlay.Duration) []time.Duration {
+func durations(all []api.Duration) []time.Duration {
 	out := make([]time.Duration, len(all))
 	for i, d := range all {
 		out[i] = time.Duration(d) * time.Microsecond
@@ -41,10 +41,10 @@ func durations(all []overlay.Duration) []time.Duration {
 
 // frameSize returns the size of the frames of a session that is not compressed. Names
 // that it has told before are short.
-func frameSize() func([]overlay.Message) int {
+func frameSize() func([]api.Message) int {
 	encoder := frame.NewEncoder()
 	var b []byte
-	return func(messages []overlay.Message) int {
+	return func(messages []api.Message) int {
 		var err error
 		if b, err = encoder.Append(b[:0], messages); err != nil {
 			encoder = frame.NewEncoder()

@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/internal/clock"
 	"callboard/subscribe"
@@ -20,7 +21,7 @@ import (
 // Alone returns the network of a broker b1 without neighbours. The test waits for its goroutines.
 func Alone(t *testing.T) *peers.Network {
 	t.Helper()
-	broker, err := overlay.New(overlay.Config{ID: "b1"})
+	broker, err := overlay.New(api.Config{ID: "b1"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/link"
 	"callboard/bridge/link/multicast/socket"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 )
 
 // senderID is the highest, so that members dial.
@@ -20,7 +20,7 @@ const senderID = "sender"
 // clients' windows do.
 const maxWaiting = 1 << 20
 
-func memberID(number int) overlay.BrokerID { return overlay.BrokerID(fmt.Sprint("member", number)) }
+func memberID(number int) api.BrokerID { return api.BrokerID(fmt.Sprint("member", number)) }
 
 // openLinks runs a broker's links on a segment, without the broker.
 func (p *peer) openLinks() sendFunc {
@@ -49,15 +49,15 @@ func (p *peer) openLinks() sendFunc {
 // behind each of them wants.
 func notifier(links *link.Links) sendFunc {
 	const lookEvery = 64 << 10 // bytes
-	var frame overlay.Frame
+	var frame api.Frame
 	for _, s := range links.Status() {
-		frame.To = append(frame.To, overlay.Link{Neighbour: s.Neighbour.ID, Session: s.Session})
+		frame.To = append(frame.To, api.Link{Neighbour: s.Neighbour.ID, Session: s.Session})
 	}
-	hit, sent := overlay.KeyHit{Key: overlay.Key{Client: "client", Source: senderID}}, 0
+	hit, sent := api.KeyHit{Key: api.Key{Client: "client", Source: senderID}}, 0
 	return func(message []byte, more bool) {
 		hit.Seq++
-		reading := &overlay.Reading{Robot: "r0", Interface: "laser", JSON: bytes.Clone(message)}
-		frame.Messages = []overlay.Message{&overlay.NotifyMessage{Reading: reading, Hits: []overlay.KeyHit{hit}}}
+		reading := &api.Reading{Robot: "r0", Interface: "laser", JSON: bytes.Clone(message)}
+		frame.Messages = []api.Message{&api.NotifyMessage{Reading: reading, Hits: []api.KeyHit{hit}}}
 		links.Send(&frame)
 		if sent += len(message); more && sent >= lookEvery {
 			sent = 0
@@ -67,14 +67,14 @@ func notifier(links *link.Links) sendFunc {
 }
 
 // Frame implements link.Handler.
-func (p *peer) Frame(_ overlay.BrokerID, _ uint64, messages []overlay.Message) {
+func (p *peer) Frame(_ api.BrokerID, _ uint64, messages []api.Message) {
 	for _, m := range messages {
-		p.deliver(m.(*overlay.NotifyMessage).Reading.JSON)
+		p.deliver(m.(*api.NotifyMessage).Reading.JSON)
 	}
 }
 
 // Up implements link.Handler.
-func (*peer) Up(overlay.BrokerID, uint64) {}
+func (*peer) Up(api.BrokerID, uint64) {}
 
 // Down implements link.Handler. What the session had not brought counts as lost.
-func (*peer) Down(overlay.BrokerID, uint64) {}
+func (*peer) Down(api.BrokerID, uint64) {}

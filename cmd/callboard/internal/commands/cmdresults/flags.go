@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
@@ -19,13 +20,13 @@ import (
 )
 
 // MeasureFlags returns the measures of --measure.
-func MeasureFlags(c *cli.Context) (all []query.Measure, err error) {
+func MeasureFlags(c *cli.Context) (all []judge.Measure, err error) {
 	for _, text := range cmdutil.TextsOf(c, "measure") {
 		name, expression := cmdclient.Selection(text)
-		if slices.ContainsFunc(all, func(m query.Measure) bool { return m.Name == name }) {
+		if slices.ContainsFunc(all, func(m judge.Measure) bool { return m.Name == name }) {
 			return nil, cmdutil.Usagef("two measures are named %q, expected different names", name)
 		}
-		all = append(all, query.Measure{Name: name, Expression: expression, Robots: cmdutil.TextsOf(c, "robot")})
+		all = append(all, judge.Measure{Name: name, Expression: expression, Robots: cmdutil.TextsOf(c, "robot")})
 	}
 	return all, nil
 }
@@ -73,6 +74,6 @@ func MinCoverageFlag(value *cmdutil.FlagValue[float64]) cli.Flag {
 }
 
 // WrongRule shows where a rule or measure is wrong.
-func WrongRule(bad *query.RuleProblem) error {
+func WrongRule(bad *judge.Problem) error {
 	return cmdutil.Usagef("--%s: %v", bad.Of, cmdclient.ExplainCondition(protocol.Subscription{Condition: bad.Text}, cmdclient.ClientError(&query.Problem{Problem: bad.Problem})))
 }

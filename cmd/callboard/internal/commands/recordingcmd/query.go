@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/replay"
@@ -34,7 +35,7 @@ type querier struct {
 	robots, devices              []string // patterns
 
 	judges      bool // rules or measures take the place of conditions
-	flagRules   []query.Rule
+	flagRules   []judge.Rule
 	misfit      error // why the flags do not fit the rules of --config, if it has any
 	minCoverage float64
 	asked       []protocol.Subscription
@@ -298,7 +299,7 @@ func (q *querier) compile(ctx context.Context) (err error) {
 
 // wrong shows where a condition is wrong.
 func (q *querier) wrong(err error) error {
-	if bad, ok := errors.AsType[*query.RuleProblem](err); ok {
+	if bad, ok := errors.AsType[*judge.Problem](err); ok {
 		return cmdresults.WrongRule(bad)
 	}
 	var problem *query.Problem

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
@@ -30,7 +31,7 @@ func (s *ruleStates) sink(robot string) query.Sink {
 }
 
 // limitsOf returns what has followed the limits of some robots.
-func (s *ruleStates) limitsOf(robots []query.RobotVerdict) (limits []*limiting.Robot) {
+func (s *ruleStates) limitsOf(robots []judge.RobotVerdict) (limits []*limiting.Robot) {
 	for _, robot := range robots {
 		if r := s.limits[robot.Name]; r != nil {
 			limits = append(limits, r)

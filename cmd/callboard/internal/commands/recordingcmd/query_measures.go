@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
@@ -22,9 +22,9 @@ import (
 // queryMeasures is the state of --measure and --per-robot. The rows wait for the last file, since
 // each recording may add parameters to the columns.
 type queryMeasures struct {
-	asked    []query.Measure
+	asked    []judge.Measure
 	perRobot bool
-	rules    []query.Rule
+	rules    []judge.Rule
 	motions  reportedMotions // of the run that is being searched
 	rows     []measuredRow
 	verdicts []string // a line for each rule and run
@@ -43,7 +43,7 @@ type recordedRun struct {
 	World      string         `json:"world"`
 	Parameters map[string]any `json:"parameters"`
 	Seed       *uint64        `json:"seed"` // nil unless run made the recording
-	Outcome    query.Outcome  `json:"outcome"`
+	Outcome    judge.Outcome  `json:"outcome"`
 	Source     string         `json:"source"` // of distance and collisions
 
 	namesRobotsWorld bool // World is empty, or only names the file that several worlds were made from
@@ -70,9 +70,9 @@ func (q *querier) askMeasures(c *cli.Context) error {
 
 // compiled returns the measures for the query. It reads only the robots that something is asked of,
 // so without a measure it gets one that no row shows.
-func (m *queryMeasures) compiled(robots []string) []query.Measure {
+func (m *queryMeasures) compiled(robots []string) []judge.Measure {
 	if len(m.asked) == 0 {
-		return []query.Measure{{Expression: "true", Robots: robots}}
+		return []judge.Measure{{Expression: "true", Robots: robots}}
 	}
 	return m.asked
 }
@@ -102,7 +102,7 @@ func (q *querier) addMeasured(ctx context.Context, whole *search.Result, parts [
 func (q *querier) addRows(ctx context.Context, part judgedPart, identity recordedRun, motions map[string]reportedMotion, states *ruleStates) error {
 	m := q.measures
 	v := &part.Verdict
-	var measured []query.RobotVerdict
+	var measured []judge.RobotVerdict
 	worlds := map[string]string{} // by robot
 	total := experiment.RobotResult{Measured: experiment.NewMeasured(v.Measures[:len(m.asked)])}
 	var robots []experiment.RobotResult
@@ -159,16 +159,16 @@ func (r recordedRun) inWorld(world string) recordedRun {
 }
 
 // outcomeOf returns the outcome of a row.
-func (q *querier) outcomeOf(v *query.Verdict) query.Outcome {
+func (q *querier) outcomeOf(v *judge.Verdict) judge.Outcome {
 	if decisive := v.Decisive(); decisive != nil {
 		q.broken = true
 		return decisive.Outcome
 	}
-	isJudged := slices.ContainsFunc(v.Rules, func(r query.Result) bool { return r.Rule.Expect != "" && r.Outcome != query.Skip })
+	isJudged := slices.ContainsFunc(v.Rules, func(r judge.Result) bool { return r.Rule.Expect != "" && r.Outcome != judge.Skip })
 	if (q.perFile || q.perWorld) && !isJudged { // pass would be taken for the trial's own outcome
-		return query.Skip
+		return judge.Skip
 	}
-	return query.Pass
+	return judge.Pass
 }
 
 // identifyRun returns what the rows of the current run share, and the motion of each robot that has
@@ -212,7 +212,7 @@ func (q *querier) noteRules(part judgedPart) {
 	for i := range v.Rules {
 		rule := &v.Rules[i]
 		m.rules = append(m.rules, rule.Rule)
-		if rule.Outcome == query.Pass && (q.json || q.csv) {
+		if rule.Outcome == judge.Pass && (q.json || q.csv) {
 			continue
 		}
 		for _, row := range q.ruleRowsIn(part.world, rule) {
@@ -221,7 +221,7 @@ func (q *querier) noteRules(part judgedPart) {
 	}
 }
 
-func (q *querier) warnOfMeasures(v *query.Verdict) {
+func (q *querier) warnOfMeasures(v *judge.Verdict) {
 	for _, warning := range experiment.MeasureWarnings(v.Measures) {
 		q.warn(warning)
 	}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
@@ -48,7 +48,7 @@ func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 			q.misfit = cmdutil.Usagef("--%s does not apply to the rules of --config; set %s in each rule", flag.name, flag.key)
 		}
 	}
-	q.flagRules = query.Rule{Robots: q.robots, Devices: q.devices, For: hold.Seconds()}.Rules(cmdutil.TextsOf(c, "never"), cmdutil.TextsOf(c, "eventually"))
+	q.flagRules = judge.Rule{Robots: q.robots, Devices: q.devices, For: hold.Seconds()}.Rules(cmdutil.TextsOf(c, "never"), cmdutil.TextsOf(c, "eventually"))
 	for _, rule := range q.flagRules {
 		if _, err := cmdclient.Subscription(c, rule.When, 0, hold); err != nil {
 			return err
@@ -58,7 +58,7 @@ func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 }
 
 // rules returns the rules that the current run is judged by.
-func (q *querier) rules() ([]query.Rule, error) {
+func (q *querier) rules() ([]judge.Rule, error) {
 	configured := len(q.scenario.Config.Rules)
 	switch {
 	case configured == 0 && q.judges && q.flagRules == nil && q.measures == nil:
@@ -84,7 +84,7 @@ func (q *querier) rules() ([]query.Rule, error) {
 // RuleRow is a rule that passed or was not tested, or one robot's failure.
 type RuleRow struct {
 	Rule     string        `json:"rule"`
-	Outcome  query.Outcome `json:"outcome"`
+	Outcome  judge.Outcome `json:"outcome"`
 	Robot    string        `json:"robot,omitempty"`
 	Time     *float64      `json:"time,omitempty"`
 	Message  string        `json:"message,omitempty"` // of an error
@@ -101,7 +101,7 @@ type RuleRow struct {
 }
 
 // line returns the row as text.
-func (row RuleRow) line(coverage query.Coverage) string {
+func (row RuleRow) line(coverage judge.Coverage) string {
 	line := fmt.Sprintf("%-6s %s", row.Outcome, row.Rule)
 	if row.text != "" {
 		line += ": " + row.text
@@ -116,7 +116,7 @@ func (row RuleRow) line(coverage query.Coverage) string {
 }
 
 // ruleRowsIn is ruleRows for a world of --per-world, or "".
-func (q *querier) ruleRowsIn(world string, r *query.Result) []RuleRow {
+func (q *querier) ruleRowsIn(world string, r *judge.Result) []RuleRow {
 	rows := q.ruleRows(r)
 	for i := range rows {
 		rows[i].World = world
@@ -124,7 +124,7 @@ func (q *querier) ruleRowsIn(world string, r *query.Result) []RuleRow {
 	return rows
 }
 
-func (q *querier) ruleRows(r *query.Result) (rows []RuleRow) {
+func (q *querier) ruleRows(r *judge.Result) (rows []RuleRow) {
 	row := RuleRow{Rule: r.Rule.String(), Outcome: r.Outcome, Message: r.Reason, File: q.label(), Name: r.Rule.Name, Coverage: r.Coverage.Share, text: r.Reason}
 	for _, f := range r.Failures {
 		row.Robot, row.Time, row.File, row.text = f.Robot, &f.Time, q.fileOf(f.Robot, f.Time), r.Explain(f, fmt.Sprintf("%.3f", f.Time))
@@ -173,7 +173,7 @@ func (q *querier) printVerdict(ctx context.Context, part judgedPart, states *rul
 	if slices.ContainsFunc(all, func(r experiment.RuleResult) bool { return r.Limit != nil }) {
 		more = limitColumns
 	}
-	hasGoal := slices.ContainsFunc(v.Rules, func(r query.Result) bool { return r.Rule.Expect == query.Eventually })
+	hasGoal := slices.ContainsFunc(v.Rules, func(r judge.Result) bool { return r.Rule.Expect == judge.Eventually })
 	if q.csv && !q.hasRuleHeader {
 		q.hasRuleHeader = true
 		header := append(q.withFile(q.several, "file", "rule", "outcome", "robot", "time", "coverage"), more...)
@@ -213,7 +213,7 @@ func (q *querier) printVerdict(ctx context.Context, part judgedPart, states *rul
 
 // ruleResults returns the outcomes of the current run's rules. Each robot's time to a goal counts
 // from the start of its own world.
-func (q *querier) ruleResults(ctx context.Context, v query.Verdict, states *ruleStates) ([]experiment.RuleResult, error) {
+func (q *querier) ruleResults(ctx context.Context, v judge.Verdict, states *ruleStates) ([]experiment.RuleResult, error) {
 	v.Robots = slices.Clone(v.Robots)
 	isSimulated := q.isSimulated()
 	for i, robot := range v.Robots {

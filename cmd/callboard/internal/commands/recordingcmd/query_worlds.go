@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
 	"callboard/internal/phrase"
@@ -50,8 +51,8 @@ func (q *querier) judgedParts(s *search.Search, whole *search.Result) (parts []j
 }
 
 // onlyWorld returns the world that all the robots are in, or "".
-func onlyWorld(robots []query.RobotVerdict) string {
-	if len(robots) == 0 || slices.ContainsFunc(robots, func(r query.RobotVerdict) bool { return r.World != robots[0].World }) {
+func onlyWorld(robots []judge.RobotVerdict) string {
+	if len(robots) == 0 || slices.ContainsFunc(robots, func(r judge.RobotVerdict) bool { return r.World != robots[0].World }) {
 		return ""
 	}
 	return robots[0].World

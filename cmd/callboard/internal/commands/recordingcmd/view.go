@@ -9,7 +9,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/replay"
 	"callboard/bridge/store"
 	"callboard/clients/web"
@@ -124,7 +124,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			if err != nil {
 				return errors.Join(err, servers.Close())
 			}
-			if bad, ok := errors.AsType[*query.RuleProblem](page.CheckRules()); ok {
+			if bad, ok := errors.AsType[*judge.Problem](page.CheckRules()); ok {
 				return errors.Join(cmdresults.WrongRule(bad), servers.Close())
 			}
 			b, err := bridge.New(bridge.Config{

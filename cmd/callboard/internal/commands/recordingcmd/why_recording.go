@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/extensions/rules/why"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/replay"
@@ -111,7 +112,7 @@ func (q *querier) answerAtEnd(ctx context.Context, file string, m *search.Moment
 		return nil, cmdutil.Usagef("%s has no robot %q up to that time; callboard check lists its robots", file, m.Question.Robot)
 	}
 	judged := result.Verdict.Robots
-	world := judged[slices.IndexFunc(judged, func(r query.RobotVerdict) bool { return r.Name == m.Question.Robot })].World
+	world := judged[slices.IndexFunc(judged, func(r judge.RobotVerdict) bool { return r.Name == m.Question.Robot })].World
 	_, timestamp := q.query.Range(world)
 	recorded := worldSpan{result.First, result.Last}
 	if err := checkMoment(file, q.to, timestamp, recorded); err != nil {
@@ -129,7 +130,7 @@ func (q *querier) answerAtEnd(ctx context.Context, file string, m *search.Moment
 
 func (q *querier) compileQuestion(ctx context.Context, m *search.Moment) (err error) {
 	question := m.Question
-	isRule := slices.ContainsFunc(m.Rules, func(r query.Rule) bool { return r.Name == question.Condition })
+	isRule := slices.ContainsFunc(m.Rules, func(r judge.Rule) bool { return r.Name == question.Condition })
 	asked := protocol.Subscription{ID: queryID, Condition: question.Condition, Robots: []string{question.Robot}, Devices: question.Devices}
 	if isRule {
 		asked.Condition = "position.time < 0" // so that the robot is read

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
@@ -122,7 +122,7 @@ that repeats it.`,
 				Controller: c.String("controller"), Timeout: timeout.Value, MinCoverage: coverage.Value, Realtime: c.Bool("realtime"),
 				Robots: cmdutil.TextsOf(c, "robot"), RecordFailures: c.String("record") + c.String("record-failures"), RecordPasses: c.IsSet("record"),
 			}
-			plan.Rules = query.Rule{Robots: plan.Robots}.Rules(cmdutil.TextsOf(c, "never"), cmdutil.TextsOf(c, "eventually"))
+			plan.Rules = judge.Rule{Robots: plan.Robots}.Rules(cmdutil.TextsOf(c, "never"), cmdutil.TextsOf(c, "eventually"))
 			if plan.Measures, err = cmdresults.MeasureFlags(c); err != nil {
 				return err
 			}
@@ -175,7 +175,7 @@ func runExperiment(ctx context.Context, env *cmdutil.Env, c *cli.Context, plan e
 		})
 	}
 	e, err := experiment.New(plan)
-	if bad, ok := errors.AsType[*query.RuleProblem](err); ok {
+	if bad, ok := errors.AsType[*judge.Problem](err); ok {
 		return cmdresults.WrongRule(bad)
 	} else if err != nil {
 		return err

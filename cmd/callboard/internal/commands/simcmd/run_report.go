@@ -6,7 +6,7 @@ import (
 	"io"
 	"slices"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
@@ -20,7 +20,7 @@ type runReport struct {
 	env   *cmdutil.Env
 	flags *cli.Context
 	plan  *experiment.Config
-	rules []query.Rule // those of --config, then those of flags
+	rules []judge.Rule // those of --config, then those of flags
 	goals []string     // the names of the Eventually rules
 	rows  *cmdresults.ResultRows
 
@@ -40,7 +40,7 @@ type runReport struct {
 // ruleTotal sums up a rule over the runs that reached their end.
 type ruleTotal struct {
 	runs, passed int
-	lowest       query.Coverage
+	lowest       judge.Coverage
 	limit        *limiting.Report // nil for a rule without a limit
 }
 
@@ -106,12 +106,12 @@ func (o *runReport) count(r *experiment.Result) {
 func (o *runReport) countRules(r *experiment.Result) {
 	for i, rule := range r.Rules {
 		if i == len(o.ruleTotals) {
-			o.ruleTotals = append(o.ruleTotals, ruleTotal{lowest: query.Coverage{Share: 1}})
+			o.ruleTotals = append(o.ruleTotals, ruleTotal{lowest: judge.Coverage{Share: 1}})
 		}
 		total := &o.ruleTotals[i]
 		total.runs++
 		total.lowest.Share = min(total.lowest.Share, rule.Coverage)
-		if rule.Outcome == query.Pass {
+		if rule.Outcome == judge.Pass {
 			total.passed++
 		}
 		if rule.Limit != nil {
@@ -246,7 +246,7 @@ func (o *runReport) printRuleTotals() {
 	fmt.Fprintln(o.env.Stdout)
 	t.Print(o.env.Stdout, cmdutil.Style{On: o.env.Colours(o.env.Stdout)}, 0)
 	o.env.Say(o.env.Stdout, "\nPASSED counts the runs in which that rule passed. Runs that ended early are left out.")
-	if slices.ContainsFunc(o.rules, func(rule query.Rule) bool { return rule.Expect == "" }) {
+	if slices.ContainsFunc(o.rules, func(rule judge.Rule) bool { return rule.Expect == "" }) {
 		o.env.Say(o.env.Stdout, "To make a run fail when a rule's condition is true, add expect = \"never\" to that rule.")
 	}
 }

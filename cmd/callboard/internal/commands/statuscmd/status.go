@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/node"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
@@ -350,7 +350,7 @@ type sums struct {
 }
 
 // everyBroker is said where each broker holds the registry.
-const everyBroker = string(overlay.ModeEvery)
+const everyBroker = string(api.ModeEvery)
 
 func sumUp(n network, clients map[clientName]*clientTotals) sums {
 	s := sums{brokers: len(n.brokers), robots: len(n.robots), clients: len(clients), subscriptions: len(n.subscriptions)}
@@ -360,7 +360,7 @@ func sumUp(n network, clients map[clientName]*clientTotals) sums {
 		}
 		switch {
 		case s.registry != "":
-		case b.RegistryMode == string(overlay.ModeEvery):
+		case b.RegistryMode == string(api.ModeEvery):
 			s.registry = everyBroker
 		default:
 			s.registry = b.Registry

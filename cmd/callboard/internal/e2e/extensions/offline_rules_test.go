@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/cmd/callboard/internal/commands/recordingcmd"
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/cmd/callboard/internal/testing/commandtest"
@@ -99,7 +99,7 @@ func TestRunEnforcesLimits(t *testing.T) {
 
 func TestViewOnlyShowsRules(t *testing.T) {
 	rules := []config.Rule{{Name: "a", Limit: &config.Limit{Speed: new(0.0)}, Record: &config.Record{}}}
-	holding := func(int) query.RuleState { return query.RuleState{Holds: true} }
+	holding := func(int) judge.State { return judge.State{Holds: true} }
 	if shown := recordingcmd.ShownRules(rules); !shown[0].Judged().Action.Passive || shown[0].Record != nil || !shown[0].Limits(holding(0)) || rules[0].Judged().Action.Passive {
 		t.Errorf("view runs %+v for %+v", shown, rules)
 	}

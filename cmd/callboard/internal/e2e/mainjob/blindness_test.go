@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/player"
 	"callboard/player/iface"
@@ -69,7 +70,7 @@ func recordTape(t *testing.T, seed uint64, steps int) *tape {
 }
 
 // judge queries the tape as if it had been recorded with a handicap.
-func (tp *tape) judge(t *testing.T, rules []query.Rule, h handicap, end float64) []query.Result {
+func (tp *tape) judge(t *testing.T, rules []judge.Rule, h handicap, end float64) []judge.Result {
 	q, err := query.New(query.Config{Rules: rules})
 	if err != nil {
 		t.Fatal(err)
@@ -104,7 +105,7 @@ func (tp *tape) judge(t *testing.T, rules []query.Rule, h handicap, end float64)
 }
 
 // answer is a rule's outcome with the robots that broke it.
-func answer(r query.Result) string {
+func answer(r judge.Result) string {
 	var robots []string
 	for _, f := range r.Failures {
 		robots = append(robots, f.Robot)
@@ -124,7 +125,7 @@ func TestBlindOrRight(t *testing.T) {
 		for range 16 {
 			conditions = append(conditions, randomCondition(random, 2))
 		}
-		rules := query.Rule{}.Rules(conditions[:8], conditions[8:])
+		rules := judge.Rule{}.Rules(conditions[:8], conditions[8:])
 		complete := tp.judge(t, rules, handicap{robot: -1}, seconds)
 		for i := range 24 {
 			h, kind := handicap{robot: random.IntN(len(tp.devices)), device: random.IntN(len(tp.devices[0]))}, ""

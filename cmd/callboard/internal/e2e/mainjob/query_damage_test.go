@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/cmd/callboard/internal/commands/recordingcmd"
 	"callboard/cmd/callboard/internal/testing/commandtest"
 )
@@ -105,28 +105,28 @@ func TestDamagedRecordings(t *testing.T) {
 			if !c.inFolder {
 				path = filepath.Join(path, "data")
 			}
-			judge := func(want query.Outcome, args ...string) (row recordingcmd.RuleRow) {
+			judgeFiles := func(want judge.Outcome, args ...string) (row recordingcmd.RuleRow) {
 				t.Helper()
 				code, stdout, stderr := commandtest.RunProgram(t.Context(), append([]string{"query", path, "--json", "--never"}, args...)...)
 				err := json.NewDecoder(strings.NewReader(stdout)).Decode(&row)
-				if err != nil || row.Outcome != want || (code == 0) != (want == query.Pass) {
+				if err != nil || row.Outcome != want || (code == 0) != (want == judge.Pass) {
 					t.Fatalf("%q: want %s, got status %d:\n%s%s", args, want, code, stdout, stderr)
 				}
 				return row
 			}
 			const unbroken = "position.speed > 9"
 			if c.refusal == "" {
-				judge(query.Pass, unbroken)
-			} else if message := judge(query.Error, unbroken).Message; !strings.Contains(message, c.refusal) || !strings.Contains(message, "--allow-damaged") {
+				judgeFiles(judge.Pass, unbroken)
+			} else if message := judgeFiles(judge.Error, unbroken).Message; !strings.Contains(message, c.refusal) || !strings.Contains(message, "--allow-damaged") {
 				t.Errorf("got %q, want %q and the flag", message, c.refusal)
 			}
-			if got := judge(query.Pass, unbroken, "--allow-damaged").Coverage; math.Abs(got-c.coverage) > 0.01+c.tolerance {
+			if got := judgeFiles(judge.Pass, unbroken, "--allow-damaged").Coverage; math.Abs(got-c.coverage) > 0.01+c.tolerance {
 				t.Errorf("the coverage is %v, want %v", got, c.coverage)
 			}
 			if c.coverage < 0.9 {
-				judge(query.Error, unbroken, "--allow-damaged", "--min-coverage", "0.9")
+				judgeFiles(judge.Error, unbroken, "--allow-damaged", "--min-coverage", "0.9")
 			}
-			judge(query.Fail, "position.speed < 9")
+			judgeFiles(judge.Fail, "position.speed < 9")
 		})
 	}
 }

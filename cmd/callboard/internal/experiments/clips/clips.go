@@ -12,6 +12,8 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/extensions/rules/clip"
 	"callboard/bridge/extensions/rules/clip/folder"
+	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
@@ -65,7 +67,7 @@ func New(s *scenario.Scenario, store *folder.Store) (*Writer, error) {
 		if err := folder.Prepare(r.Record.Dir); err != nil {
 			return nil, fmt.Errorf("rule %s cannot write clips: %w", r.Name, err)
 		}
-		q, err := query.New(query.Config{Rules: []query.Rule{r.Judged()}, Zones: m.Zones, ConditionLength: m.ConditionLength})
+		q, err := query.New(query.Config{Rules: []judge.Rule{r.Judged()}, Zones: m.Zones, ConditionLength: m.ConditionLength})
 		if err != nil {
 			return nil, err
 		}
@@ -158,9 +160,9 @@ type Robot struct {
 // Sink adds the robot's callbacks to a sink.
 func (r *Robot) Sink(sink query.Sink) query.Sink {
 	next := sink
-	sink.Decided = func(ready *query.Ready) {
+	sink.Decided = func(ready *core.Ready) {
 		for _, event := range ready.Events {
-			if event.Kind == query.Rose {
+			if event.Kind == core.Rose {
 				r.cutter.Rose(event.Rule)
 			}
 		}

@@ -1,14 +1,16 @@
 package experiment
 
-import "callboard/bridge/recording/query"
+import (
+	"callboard/bridge/extensions/rules/judge"
+)
 
 // timeSuffix ends the name of the column with the time at which an Eventually rule was met.
 const timeSuffix = ".time"
 
 // Goals returns the names of the Eventually rules.
-func Goals(rules []query.Rule) (names []string) {
+func Goals(rules []judge.Rule) (names []string) {
 	for _, rule := range rules {
-		if rule.Expect == query.Eventually {
+		if rule.Expect == judge.Eventually {
 			names = append(names, rule.Name)
 		}
 	}
@@ -17,8 +19,8 @@ func Goals(rules []query.Rule) (names []string) {
 
 // arrivalTime returns the time in s at which the last robot met an Eventually rule. It returns
 // nil for any other rule, and for one that did not pass.
-func arrivalTime(v query.Verdict, result query.Result) (latest *float64) {
-	if result.Outcome != query.Pass {
+func arrivalTime(v judge.Verdict, result judge.Result) (latest *float64) {
+	if result.Outcome != judge.Pass {
 		return nil
 	}
 	for _, robot := range v.Robots {
@@ -68,7 +70,7 @@ func (t *arrivalTally) add(results []RuleResult) {
 	switch result := findRule(results, t.goal); {
 	case result.Time != nil:
 		t.times = append(t.times, *result.Time)
-	case result.Outcome == query.Fail && result.Coverage >= t.minCoverage: // with less, an arrival would not count either
+	case result.Outcome == judge.Fail && result.Coverage >= t.minCoverage: // with less, an arrival would not count either
 		t.never++
 	}
 }

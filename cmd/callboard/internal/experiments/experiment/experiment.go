@@ -9,8 +9,8 @@ import (
 	"io"
 	"time"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
-	"callboard/bridge/recording/query"
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/experiments/fault"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
@@ -43,7 +43,7 @@ type Config struct {
 	// Hint takes advice about a controller that seems stuck. Trials call it concurrently. Default: nobody does.
 	Hint func(text string)
 
-	Rules       []query.Rule // beside those of the scenario
+	Rules       []judge.Rule // beside those of the scenario
 	MinCoverage float64      // of a rule that is to pass
 	Measures    []Measure
 	WarmUp      time.Duration // simulated time before which Measures take no samples
@@ -60,7 +60,7 @@ type Config struct {
 }
 
 // Measure is a named expression whose values are summarised.
-type Measure = query.Measure
+type Measure = judge.Measure
 
 func (c *Config) matching() subscribe.Config {
 	m := c.Scenario.Matching()

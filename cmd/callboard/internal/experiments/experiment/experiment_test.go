@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player"
 	"callboard/player/iface"
@@ -68,7 +68,7 @@ func collect(t testing.TB, s *Sweep) (results []Result, err error) {
 
 func TestSameResultsAtAnyJobs(t *testing.T) {
 	c := Config{Scenario: in(testWorld(t, "cave.world")), Seeds: []uint64{1, 2, 3, 4}, Duration: 10 * time.Second, Wander: true, Scatter: true,
-		Rules: query.Rule{}.Rules([]string{"nearest.distance < 3"}, nil), Measures: []Measure{{Name: "clearance", Expression: "laser.min"}}}
+		Rules: judge.Rule{}.Rules([]string{"nearest.distance < 3"}, nil), Measures: []Measure{{Name: "clearance", Expression: "laser.min"}}}
 	want, warnings := runAll(t, c)
 	if want[0].Digest == want[1].Digest || warnings != "" {
 		t.Fatalf("results %v, warnings %q", want, warnings)
@@ -103,7 +103,7 @@ func TestVerdicts(t *testing.T) {
 		{"laser.min<9", "", "b", "error  1"},
 	} {
 		got, warnings := runAll(t, Config{Scenario: in(testWorld(t, parked)), Seeds: []uint64{1, 2}, Duration: time.Second,
-			Rules: query.Rule{Robots: strings.Fields(c.robot)}.Rules(strings.Fields(c.never), strings.Fields(c.eventually)), Robots: strings.Fields(c.robot)})
+			Rules: judge.Rule{Robots: strings.Fields(c.robot)}.Rules(strings.Fields(c.never), strings.Fields(c.eventually)), Robots: strings.Fields(c.robot)})
 		r := got[0]
 		if string(r.Outcome)+" "+r.Robot+" "+r.Moment() != c.want || strings.Contains(warnings, "no difference") == (r.Outcome == Error) {
 			t.Errorf("%v: got %+v, warnings %q", c, r, warnings)
@@ -112,7 +112,7 @@ func TestVerdicts(t *testing.T) {
 }
 
 func TestMeasureStatistics(t *testing.T) {
-	for text, want := range map[string]*query.Statistics{
+	for text, want := range map[string]*judge.Statistics{
 		"pose.x":                        {Min: 1, Mean: 2.5, Max: 4, Last: 2.5, Count: 20},
 		"pose.x > 3":                    {Min: 0, Mean: 0.5, Max: 1, Last: 0.5, Count: 20},
 		"time":                          {Min: 0.1, Mean: 0.55, Max: 1, Last: 1, Count: 20},
@@ -166,7 +166,7 @@ func TestDigestCoversEveryBeam(t *testing.T) {
 
 func TestReportsKeepTextAsText(t *testing.T) {
 	measures := []Measure{{Name: "-x", Expression: "-x"}}
-	results := []Result{{Outcome: Fail, Robot: "=1+1", Message: `a < "b", ]]> &`, Stderr: "\x1b[1m</failure>\x00", Measured: Measured{Measures: map[string]*query.Statistics{"-x": {Min: -2}}}}}
+	results := []Result{{Outcome: Fail, Robot: "=1+1", Message: `a < "b", ]]> &`, Stderr: "\x1b[1m</failure>\x00", Measured: Measured{Measures: map[string]*judge.Statistics{"-x": {Min: -2}}}}}
 	var b bytes.Buffer
 	NewCSV(&b).Write(results[0].Cells(&Config{Scenario: in(nil), Measures: measures}))
 	rows, err := csv.NewReader(&b).ReadAll()
@@ -201,7 +201,7 @@ func FuzzParseSeeds(f *testing.F) {
 func BenchmarkWander(b *testing.B) {
 	plain := Config{Scenario: in(testWorld(b, "warehouse.world")), Seeds: []uint64{1}, Duration: 20 * time.Second, Wander: true}
 	judged := plain
-	judged.Rules, judged.Measures = query.Rule{}.Rules([]string{"nearest.distance < 0.3"}, nil), []Measure{{Name: "clearance", Expression: "laser.min"}}
+	judged.Rules, judged.Measures = judge.Rule{}.Rules([]string{"nearest.distance < 0.3"}, nil), []Measure{{Name: "clearance", Expression: "laser.min"}}
 	b.Run("plain", func(b *testing.B) { compareWithBare(b, plain) })
 	b.Run("judged", func(b *testing.B) { compareWithBare(b, judged) })
 }

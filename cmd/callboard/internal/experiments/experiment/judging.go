@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
+	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/experiments/clips"
@@ -38,7 +40,7 @@ func compile(c *Config) (*query.Query, error) {
 		return nil, err
 	}
 	var odometry []view.Kind
-	if slices.ContainsFunc(rules, func(r query.Rule) bool { return r.Limits }) {
+	if slices.ContainsFunc(rules, func(r judge.Rule) bool { return r.Limits }) {
 		odometry = []view.Kind{view.KindPosition}
 	}
 	var measureFrom func(world string) float64
@@ -112,7 +114,7 @@ func (j *judging) sink(robot string) query.Sink {
 	due := &orders{rules: j.rules}
 	j.limits = append(j.limits, report)
 	j.orders = append(j.orders, due)
-	return query.Sink{Decided: func(ready *query.Ready) {
+	return query.Sink{Decided: func(ready *core.Ready) {
 		report.Take(ready)
 		due.take(ready)
 	}}
@@ -165,9 +167,9 @@ func (j *judging) settle(now float64) {
 }
 
 // verdict judges a trial that ended at a time in s.
-func (j *judging) verdict(end float64) query.Verdict {
+func (j *judging) verdict(end float64) judge.Verdict {
 	if j.query == nil {
-		return query.Verdict{}
+		return judge.Verdict{}
 	}
 	for _, r := range j.robots {
 		r.End()
@@ -179,13 +181,13 @@ func (j *judging) verdict(end float64) query.Verdict {
 }
 
 // measured adds the measures of a verdict to a result.
-func (r *Result) measured(v query.Verdict) {
+func (r *Result) measured(v judge.Verdict) {
 	r.Measured = NewMeasured(v.Measures)
 	r.Warnings = append(r.Warnings, MeasureWarnings(v.Measures)...)
 }
 
 // decide sets the outcome of a trial that ran to its end, at a time in s.
-func (r *Result) decide(j *judging, v query.Verdict, end float64) {
+func (r *Result) decide(j *judging, v judge.Verdict, end float64) {
 	r.Rules = RuleResults(v, j.rules, j.limits)
 	for i, rule := range v.Rules {
 		if limit := r.Rules[i].Limit; limit != nil {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/core"
 	"callboard/bridge/robots"
 	"callboard/subscribe/input"
 )
@@ -19,7 +19,7 @@ type orders struct {
 	latched bool     // any has
 }
 
-func (o *orders) take(ready *query.Ready) {
+func (o *orders) take(ready *core.Ready) {
 	if ready.LimitsChanged {
 		o.changed = true
 		o.holds = nil
@@ -28,7 +28,7 @@ func (o *orders) take(ready *query.Ready) {
 		}
 	}
 	for _, event := range ready.Events {
-		if event.Kind == query.Latched {
+		if event.Kind == core.Latched {
 			o.latches = append(o.latches, o.rules[event.Rule].Name)
 			o.latched = true
 		}

@@ -4,20 +4,20 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/internal/phrase"
 	"callboard/subscribe"
 )
 
 // Measured holds the measures of a run or a robot, by name.
 type Measured struct {
-	Measures map[string]*query.Statistics `json:"measures"` // nil for a measure without values
+	Measures map[string]*judge.Statistics `json:"measures"` // nil for a measure without values
 	Samples  map[string]int64             `json:"-"`        // those that were skipped included
 }
 
 // NewMeasured returns the measures of a verdict.
-func NewMeasured(summaries []query.MeasureSummary) Measured {
-	m := Measured{Measures: map[string]*query.Statistics{}, Samples: map[string]int64{}}
+func NewMeasured(summaries []judge.Summary) Measured {
+	m := Measured{Measures: map[string]*judge.Statistics{}, Samples: map[string]int64{}}
 	for _, s := range summaries {
 		m.Measures[s.Name] = s.Statistics
 		m.Samples[s.Name] = s.Samples
@@ -57,7 +57,7 @@ func (m *Measured) SkippedCells(measures []Measure) (cells []Cell) {
 }
 
 // MeasureWarnings lists the measures that were blind, or could not always be evaluated.
-func MeasureWarnings(summaries []query.MeasureSummary) (all []string) {
+func MeasureWarnings(summaries []judge.Summary) (all []string) {
 	for _, s := range summaries {
 		if s.Failure != "" {
 			all = append(all, fmt.Sprintf("measure %q skipped values that could not be evaluated: %s", s.Name, s.Failure))
@@ -88,10 +88,10 @@ type RobotResult struct {
 }
 
 // NewRobotResult returns a robot's part of a verdict on rules, without its distance and collisions.
-func NewRobotResult(v query.RobotVerdict, rules []query.Result) RobotResult {
+func NewRobotResult(v judge.RobotVerdict, rules []judge.Result) RobotResult {
 	r := RobotResult{Robot: v.Name, Measured: NewMeasured(v.Measures), Eventually: map[string]*float64{}}
 	for _, result := range rules {
-		if result.Rule.Expect != query.Eventually {
+		if result.Rule.Expect != judge.Eventually {
 			continue
 		}
 		r.Eventually[result.Rule.Name] = nil
@@ -108,11 +108,11 @@ func SortRobots(all []RobotResult) {
 }
 
 // Cells returns the robot's columns for the measures and rules of its run.
-func (r *RobotResult) Cells(measures []Measure, rules []query.Rule) []Cell {
+func (r *RobotResult) Cells(measures []Measure, rules []judge.Rule) []Cell {
 	cells := []Cell{{"robot", r.Robot}, {"distance", r.Distance}, {"collisions", r.Collisions}}
 	cells = slices.Concat(cells, r.ValueCells(measures), r.SkippedCells(measures))
 	for _, rule := range rules {
-		if rule.Expect == query.Eventually {
+		if rule.Expect == judge.Eventually {
 			cells = append(cells, Cell{rule.Name + timeSuffix, r.Eventually[rule.Name]})
 		}
 	}
@@ -120,8 +120,8 @@ func (r *RobotResult) Cells(measures []Measure, rules []query.Rule) []Cell {
 }
 
 // robotResults returns the results of the selected robots of a trial that has ended.
-func (t *trial) robotResults(v query.Verdict) (all []RobotResult) {
-	judged := map[string]query.RobotVerdict{}
+func (t *trial) robotResults(v judge.Verdict) (all []RobotResult) {
+	judged := map[string]judge.RobotVerdict{}
 	for _, robot := range v.Robots {
 		judged[robot.Name] = robot
 	}

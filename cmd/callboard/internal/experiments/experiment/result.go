@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/experiments/limiting"
 	"callboard/internal/safetext"
@@ -58,7 +58,7 @@ type Result struct {
 
 	Took time.Duration `json:"-"` // wall time
 
-	broken query.Rule // that decided the outcome, if any
+	broken judge.Rule // that decided the outcome, if any
 }
 
 func (r *Result) identify(c *Config) {
@@ -82,9 +82,9 @@ func (r *Result) Judged() bool { return r.Outcome == Pass || r.Outcome == Fail }
 type RuleResult struct {
 	Name     string           `json:"name"`
 	Rule     string           `json:"rule"`
-	Outcome  query.Outcome    `json:"outcome"`
+	Outcome  judge.Outcome    `json:"outcome"`
 	Coverage float64          `json:"coverage"` // from 0 to 1
-	Blind    []query.Blind    `json:"blind"`
+	Blind    []judge.Blind    `json:"blind"`
 	Latch    bool             `json:"latch,omitempty"`
 	Limit    *limiting.Report `json:"limit,omitempty"` // nil for a rule without a limit or a latch
 	// Time is the time in s by which an Eventually rule had held for each robot; nil unless such a rule passed.
@@ -93,10 +93,10 @@ type RuleResult struct {
 
 // RuleResults returns the outcomes as run and query print them. The verdict's first rules are
 // the configured ones, whose limits the robots have followed.
-func RuleResults(v query.Verdict, configured []config.Rule, robots []*limiting.Robot) []RuleResult {
+func RuleResults(v judge.Verdict, configured []config.Rule, robots []*limiting.Robot) []RuleResult {
 	all := make([]RuleResult, len(v.Rules))
 	for i, r := range v.Rules {
-		all[i] = RuleResult{Name: r.Rule.Name, Rule: r.Rule.String(), Outcome: r.Outcome, Coverage: r.Coverage.Share, Blind: append([]query.Blind{}, r.Coverage.Blind...)}
+		all[i] = RuleResult{Name: r.Rule.Name, Rule: r.Rule.String(), Outcome: r.Outcome, Coverage: r.Coverage.Share, Blind: append([]judge.Blind{}, r.Coverage.Blind...)}
 		all[i].Time = arrivalTime(v, r)
 		if i < len(configured) && configured[i].Restricts() {
 			all[i].Limit = limiting.NewReport(i, robots)
@@ -107,10 +107,10 @@ func RuleResults(v query.Verdict, configured []config.Rule, robots []*limiting.R
 }
 
 // Coverage returns the lowest coverage of the rules. It reports false if there are none.
-func (r *Result) Coverage() (lowest query.Coverage, ok bool) {
+func (r *Result) Coverage() (lowest judge.Coverage, ok bool) {
 	lowest.Share = 1
 	for _, rule := range r.Rules {
-		if rule.Outcome != query.Skip {
+		if rule.Outcome != judge.Skip {
 			lowest.Share, ok = min(lowest.Share, rule.Coverage), true
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	callboard "callboard/clients/go"
 )
 
@@ -43,7 +43,7 @@ func TestControllerSharesTheViewOfRules(t *testing.T) {
 	for _, never := range [][]string{nil, {"laser.min < 0"}} {
 		c := atWall(t, "lag:laser@2 lag:position2d@2 lag:sonar@2")
 		c.Controller = playerProgram("listen")
-		c.Rules = query.Rule{}.Rules(never, nil)
+		c.Rules = judge.Rule{}.Rules(never, nil)
 		var output strings.Builder
 		c.Output = &output
 		runOne(t, c)

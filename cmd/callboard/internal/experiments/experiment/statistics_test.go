@@ -7,7 +7,7 @@ import (
 	"math"
 	"testing"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -70,14 +70,14 @@ func TestEstimateClaimsOnlyWhatIsKnown(t *testing.T) {
 }
 
 func TestSummaryCountsErrorsApart(t *testing.T) {
-	result := func(outcome Outcome, collisions int, v *query.Statistics) *Result {
-		return &Result{Outcome: outcome, Collisions: collisions, Measured: NewMeasured([]query.MeasureSummary{{Name: "v", Statistics: v, Samples: 10}})}
+	result := func(outcome Outcome, collisions int, v *judge.Statistics) *Result {
+		return &Result{Outcome: outcome, Collisions: collisions, Measured: NewMeasured([]judge.Summary{{Name: "v", Statistics: v, Samples: 10}})}
 	}
 	tally := NewTally(&Result{}, []Measure{{Name: "v"}}, nil, 0)
-	tally.Add(result(Pass, 0, &query.Statistics{Mean: 1, Count: 10}))
-	tally.Add(result(Fail, 6, &query.Statistics{Mean: 2, Count: 5}))
+	tally.Add(result(Pass, 0, &judge.Statistics{Mean: 1, Count: 10}))
+	tally.Add(result(Fail, 6, &judge.Statistics{Mean: 2, Count: 5}))
 	tally.Add(result(Fail, 3, nil))
-	tally.Add(result(Error, 100, &query.Statistics{Mean: 100, Count: 10}))
+	tally.Add(result(Error, 100, &judge.Statistics{Mean: 100, Count: 10}))
 	tally.Add(result(Timeout, 100, nil))
 	got := tally.Summary()
 	want := Summary{

@@ -41,7 +41,7 @@ type stepCounter struct {
 // Add counts steps.
 func (c stepCounter) Add(steps int64) { c.total.Add(steps * c.weight) }
 
-// New validates c. The error for a bad rule or measure is a *query.RuleProblem.
+// New validates c. The error for a bad rule or measure is a *judge.Problem.
 func New(c Config) (*Sweep, error) {
 	if c.Duration <= 0 || len(c.Seeds) == 0 {
 		return nil, errors.New("an experiment needs a duration and a seed")

@@ -7,7 +7,8 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/extensions/rules/judge"
 )
 
 // Why a limit applies.
@@ -56,23 +57,23 @@ func NewRobot(name string, rules []config.Rule) *Robot {
 }
 
 // Take is a query.Sink.Decided. It ignores rules that follow the robot's own.
-func (r *Robot) Take(ready *query.Ready) {
+func (r *Robot) Take(ready *core.Ready) {
 	for _, event := range ready.Events {
 		if event.Rule >= len(r.rules) {
 			continue
 		}
 		switch t := &r.tracks[event.Rule]; event.Kind {
-		case query.Changed:
+		case core.Changed:
 			r.change(event.Rule, event.State, event.At)
-		case query.Latched:
+		case core.Latched:
 			t.latches = append(t.latches, Latch{Robot: r.name, Time: round(event.At)})
-		case query.Exceeded:
+		case core.Exceeded:
 			t.exceeded = r.Enforced
 		}
 	}
 }
 
-func (r *Robot) change(rule int, s query.RuleState, at float64) {
+func (r *Robot) change(rule int, s judge.State, at float64) {
 	next := Interval{Robot: r.name, From: round(at)}
 	switch {
 	case !r.rules[rule].Limits(s):

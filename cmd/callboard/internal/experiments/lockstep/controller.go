@@ -24,6 +24,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/node"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/sim/simdriver"
@@ -115,7 +116,7 @@ type Controller struct {
 
 	lastReadings lastReadings
 
-	clients  map[overlay.Conn]*client
+	clients  map[api.Conn]*client
 	keys     map[subscribe.Key]*client
 	welcomed bool             // a client has said hello
 	stepper  *client          // the client that sent the first step
@@ -153,7 +154,7 @@ func open(cfg Config) (*Controller, error) {
 	}
 	c := &Controller{
 		config: cfg, matcher: matcher, offline: matcher.NewOffline(), blind: node.NewLocalBlindness(matcher),
-		byName: map[string]*robot{}, clients: map[overlay.Conn]*client{}, keys: map[subscribe.Key]*client{},
+		byName: map[string]*robot{}, clients: map[api.Conn]*client{}, keys: map[subscribe.Key]*client{},
 	}
 	c.offline.CompleteFirst = true // at a broker, robots have readings before a client subscribes
 	c.motion.Settings = cfg.Settings
@@ -275,7 +276,7 @@ func (c *Controller) Stepped(now float64, last bool) {
 	if c.stepper != nil { // a paced world may have started earlier, but the first step is number 1
 		c.stepped.Step++
 	}
-	c.blind.Send(c.now, func(conn uint64, m *protocol.Blind) { c.clients[overlay.Conn(conn)].out.Send(m) })
+	c.blind.Send(c.now, func(conn uint64, m *protocol.Blind) { c.clients[api.Conn(conn)].out.Send(m) })
 	if c.stepping { // a paced world also advances unasked
 		c.sendStepped()
 		c.stepping = false

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"callboard/bridge/clientapi"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/push"
 	"callboard/bridge/robots"
 	"callboard/subscribe/protocol"
@@ -81,11 +81,11 @@ func (e *endpoint) do(run func() error) error {
 
 // with runs f for a connection.
 func (e *endpoint) with(conn uint64, f func(*client) error) error {
-	return e.do(func() error { return f(e.controller.clients[overlay.Conn(conn)]) })
+	return e.do(func() error { return f(e.controller.clients[api.Conn(conn)]) })
 }
 
 // input passes a connection's message to the overlay, which answers it.
-func (e *endpoint) input(conn uint64, in overlay.Input) error {
+func (e *endpoint) input(conn uint64, in api.Input) error {
 	return e.with(conn, func(from *client) error {
 		e.controller.input(from, in)
 		return nil
@@ -93,7 +93,7 @@ func (e *endpoint) input(conn uint64, in overlay.Input) error {
 }
 
 func (e *endpoint) Connect(out clientapi.Outbox, _ string) uint64 {
-	conn := overlay.Conn(e.lastConn.Add(1))
+	conn := api.Conn(e.lastConn.Add(1))
 	_ = e.do(func() error { // after the end, later calls fail too
 		e.controller.clients[conn] = &client{conn: conn, out: out}
 		return nil
@@ -104,7 +104,7 @@ func (e *endpoint) Connect(out clientapi.Outbox, _ string) uint64 {
 // Disconnect ends the client's session, because no notification is kept for a resume.
 func (e *endpoint) Disconnect(conn uint64, how clientapi.Ending) {
 	_ = e.with(conn, func(from *client) error {
-		e.controller.input(from, &overlay.Disconnected{Conn: from.conn, Closed: how.Closed, Goodbye: true})
+		e.controller.input(from, &api.Disconnected{Conn: from.conn, Closed: how.Closed, Goodbye: true})
 		e.controller.blind.Disconnect(conn)
 		e.controller.release(from)
 		delete(e.controller.clients, from.conn)
@@ -131,7 +131,7 @@ func (e *endpoint) Update(_ context.Context, conn uint64, m protocol.Update) err
 func (e *endpoint) Unsubscribe(_ context.Context, conn uint64, m protocol.Unsubscribe) error {
 	return e.with(conn, func(from *client) error {
 		e.controller.blind.Remove(conn, m.ID)
-		e.controller.input(from, &overlay.Unsubscribe{Conn: from.conn, ID: m.ID})
+		e.controller.input(from, &api.Unsubscribe{Conn: from.conn, ID: m.ID})
 		return nil
 	})
 }
@@ -143,9 +143,9 @@ func (e *endpoint) Ack(_ context.Context, conn uint64, m protocol.Ack) error {
 func (e *endpoint) Task(_ context.Context, conn uint64, m any) error {
 	switch m := m.(type) {
 	case *protocol.Command:
-		return e.input(conn, keyed(overlay.Conn(conn), m))
+		return e.input(conn, keyed(api.Conn(conn), m))
 	case *protocol.Cancel:
-		return e.input(conn, &overlay.CancelTask{Conn: overlay.Conn(conn), Key: m.Key})
+		return e.input(conn, &api.CancelTask{Conn: api.Conn(conn), Key: m.Key})
 	}
 	return errUnsupported
 }

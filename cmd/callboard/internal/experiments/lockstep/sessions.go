@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -14,14 +15,14 @@ import (
 // Notifications bypass it, so that they never wait for an acknowledgement.
 
 const (
-	source    = "run"                 // the id of the broker
-	window    = 1 << 30               // announced in welcome
-	heartbeat = 3600 * overlay.Second // the longest that clients accept; none is sent
+	source    = "run"             // the id of the broker
+	window    = 1 << 30           // announced in welcome
+	heartbeat = 3600 * api.Second // the longest that clients accept; none is sent
 )
 
 // client is one connection of the controller.
 type client struct {
-	conn          overlay.Conn
+	conn          api.Conn
 	sender        string // identifies it to the motion owners
 	out           clientapi.Outbox
 	subscriptions []*subscribe.Subscription
@@ -33,9 +34,9 @@ type client struct {
 func (c *Controller) ack(from *client, m protocol.Ack) error {
 	switch {
 	case m.Key != "":
-		c.input(from, &overlay.AckTask{Conn: from.conn, Key: m.Key})
+		c.input(from, &api.AckTask{Conn: from.conn, Key: m.Key})
 	case m.Source != from.sequence:
-		c.input(from, &overlay.Ack{Conn: from.conn, Source: m.Source, Num: m.Num})
+		c.input(from, &api.Ack{Conn: from.conn, Source: m.Source, Num: m.Num})
 	case m.Num > from.seq:
 		return problem(protocol.BadMessage, fmt.Sprintf("ack: num is %d, but the last of source %s is %d", m.Num, m.Source, from.seq))
 	}
@@ -45,14 +46,14 @@ func (c *Controller) ack(from *client, m protocol.Ack) error {
 // startOverlay starts the overlay with all robots up.
 func (c *Controller) startOverlay() (err error) {
 	limits := c.config.Limits
-	c.overlay, err = overlay.New(overlay.Config{
+	c.overlay, err = overlay.New(api.Config{
 		ID: source, Heartbeat: heartbeat, Brokers: []protocol.BrokerURL{},
 		Subscriptions: limits.ClientSubscriptions, Clients: limits.Clients, SetBytes: limits.SubscriptionBytes, Memory: limits.Memory,
 	})
 	if err != nil {
 		return err
 	}
-	c.input(nil, &overlay.Start{})
+	c.input(nil, &api.Start{})
 	for _, r := range c.robots {
 		c.advertise(r)
 	}
@@ -61,31 +62,31 @@ func (c *Controller) startOverlay() (err error) {
 
 // advertise reports a robot that is up, and its devices, to the overlay.
 func (c *Controller) advertise(r *robot) {
-	in := &overlay.Advertise{Robot: r.name, World: r.world}
+	in := &api.Advertise{Robot: r.name, World: r.world}
 	for _, d := range r.devices {
 		in.Devices = append(in.Devices, d.Addr.String())
 	}
 	c.input(nil, in)
-	c.input(nil, &overlay.RobotState{Robot: r.name, State: protocol.RobotUp})
+	c.input(nil, &api.RobotState{Robot: r.name, State: protocol.RobotUp})
 }
 
 // input steps the overlay until it has no more work. from is the client that caused in, if any.
-func (c *Controller) input(from *client, in overlay.Input) {
+func (c *Controller) input(from *client, in api.Input) {
 	installed := false
-	for queue := []overlay.Input{in}; len(queue) > 0; queue = queue[1:] {
-		c.overlay.Step(overlay.Instant(c.now.Microseconds()), queue[0])
+	for queue := []api.Input{in}; len(queue) > 0; queue = queue[1:] {
+		c.overlay.Step(api.Instant(c.now.Microseconds()), queue[0])
 		for _, out := range c.overlay.Outputs() {
 			switch out := out.(type) {
-			case *overlay.Send:
+			case *api.Send:
 				c.send(c.clients[out.Conn], out.Message)
-			case *overlay.Close:
+			case *api.Close:
 				c.clients[out.Conn].out.Close(out.Code, out.Reason)
-			case *overlay.Install:
+			case *api.Install:
 				queue, installed = append(queue, c.install(from, out)), installed || len(out.Put) > 0
-			case *overlay.Uninstall:
+			case *api.Uninstall:
 				c.matcher.Remove(subscribe.Key(out.Handle))
 				delete(c.keys, subscribe.Key(out.Handle))
-			case *overlay.Execute:
+			case *api.Execute:
 				queue = append(queue, c.execute(from, out))
 			}
 		}
@@ -114,7 +115,7 @@ func (c *Controller) send(to *client, message any) {
 }
 
 func (c *Controller) hello(from *client, m protocol.Hello) {
-	in := &overlay.Hello{
+	in := &api.Hello{
 		Conn: from.conn, Client: m.Client, Attachment: m.Attachment, Session: m.Session, Num: m.Num,
 		Window: m.Window, Away: m.Away, Seen: m.Seen, Belief: m.Belief, Tasks: m.Tasks,
 	}
@@ -131,13 +132,13 @@ func (c *Controller) hello(from *client, m protocol.Hello) {
 }
 
 // keyed returns the task of a command with a key.
-func keyed(conn overlay.Conn, m *protocol.Command) overlay.Input {
-	ttl := overlay.Duration(min(m.TTL, protocol.MaxTTL) * float64(overlay.Second))
-	return &overlay.RequestTask{Conn: conn, ID: m.ID, Robot: m.Robot, Key: m.Key, Body: protocol.AppendJSON(nil, m), TTL: ttl}
+func keyed(conn api.Conn, m *protocol.Command) api.Input {
+	ttl := api.Duration(min(m.TTL, protocol.MaxTTL) * float64(api.Second))
+	return &api.RequestTask{Conn: conn, ID: m.ID, Robot: m.Robot, Key: m.Key, Body: protocol.AppendJSON(nil, m), TTL: ttl}
 }
 
 // execute carries out the task of a command with a key.
-func (c *Controller) execute(from *client, task *overlay.Execute) *overlay.Executed {
+func (c *Controller) execute(from *client, task *api.Execute) *api.Executed {
 	c.eventLoop.acted = true
 	var m protocol.Command
 	var result any
@@ -147,7 +148,7 @@ func (c *Controller) execute(from *client, task *overlay.Execute) *overlay.Execu
 	}
 	if err != nil {
 		p := protocol.ProblemOf(err)
-		return &overlay.Executed{Task: task.Task, Code: p.Code, Message: p.Message}
+		return &api.Executed{Task: task.Task, Code: p.Code, Message: p.Message}
 	}
-	return &overlay.Executed{Task: task.Task, Body: protocol.AppendJSON(nil, result)}
+	return &api.Executed{Task: task.Task, Body: protocol.AppendJSON(nil, result)}
 }

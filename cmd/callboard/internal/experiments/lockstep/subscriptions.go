@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -45,7 +45,7 @@ func (c *client) warning(m *protocol.Subscribed) string {
 }
 
 // admit checks a subscription of a client whose others have a load, and returns its own load.
-func (c *Controller) admit(spec protocol.Subscription, load int) (*overlay.Subscription, int, *protocol.Problem) {
+func (c *Controller) admit(spec protocol.Subscription, load int) (*api.Subscription, int, *protocol.Problem) {
 	s, refused := c.matcher.Compile(spec)
 	if refused == nil {
 		refused = c.matcher.Admit(load, s)
@@ -53,7 +53,7 @@ func (c *Controller) admit(spec protocol.Subscription, load int) (*overlay.Subsc
 	if refused != nil {
 		return nil, 0, refused
 	}
-	return &overlay.Subscription{Subscription: spec, Needs: s.Needs(), Compares: s.UsesProximity()}, s.Load(), nil
+	return &api.Subscription{Subscription: spec, Needs: s.Needs(), Compares: s.UsesProximity()}, s.Load(), nil
 }
 
 func (c *Controller) subscribe(from *client, spec protocol.Subscription) error {
@@ -61,7 +61,7 @@ func (c *Controller) subscribe(from *client, spec protocol.Subscription) error {
 	if refused != nil {
 		return refused
 	}
-	c.input(from, &overlay.Subscribe{Conn: from.conn, Subscription: s})
+	c.input(from, &api.Subscribe{Conn: from.conn, Subscription: s})
 	return nil
 }
 
@@ -74,7 +74,7 @@ func (c *Controller) update(from *client, m protocol.Update) error {
 	if refused != nil {
 		return refused
 	}
-	c.input(from, &overlay.Update{Conn: from.conn, Subscription: s})
+	c.input(from, &api.Update{Conn: from.conn, Subscription: s})
 	return nil
 }
 
@@ -89,11 +89,11 @@ func (c *Controller) track(of *client, id string) {
 
 // owner returns the client of a change that no client has caused, or nil. The overlay installs
 // a client's subscriptions only once a robot can match one, which may be a published one.
-func (c *Controller) owner(in *overlay.Install) *client {
+func (c *Controller) owner(in *api.Install) *client {
 	if known := c.keys[subscribe.Key(in.Handle)]; known != nil {
 		return known
 	}
-	isPut := func(s overlay.SubscriptionInfo) bool { return slices.Contains(in.Put, s.Subscription) }
+	isPut := func(s api.SubscriptionInfo) bool { return slices.Contains(in.Put, s.Subscription) }
 	for _, session := range c.overlay.Clients() {
 		if found := c.clients[session.Conn]; found != nil && slices.ContainsFunc(session.Subscriptions, isPut) {
 			found.sequence = c.overlay.Source()
@@ -104,12 +104,12 @@ func (c *Controller) owner(in *overlay.Install) *client {
 }
 
 // install applies a change that the overlay has accepted from a client.
-func (c *Controller) install(from *client, in *overlay.Install) *overlay.Installed {
+func (c *Controller) install(from *client, in *api.Install) *api.Installed {
 	if from == nil {
 		from = c.owner(in)
 	}
 	if from == nil { // it has disconnected
-		return &overlay.Installed{Handle: in.Handle, Set: in.Set}
+		return &api.Installed{Handle: in.Handle, Set: in.Set}
 	}
 	key := subscribe.Key(in.Handle)
 	if before := c.keys[key]; in.Whole {
@@ -142,7 +142,7 @@ func (c *Controller) install(from *client, in *overlay.Install) *overlay.Install
 			}
 		}
 	}
-	return &overlay.Installed{Handle: in.Handle, Set: in.Set, Robots: covered}
+	return &api.Installed{Handle: in.Handle, Set: in.Set, Robots: covered}
 }
 
 // canMatch decides by the robot's devices, as there are no readings before the first step.

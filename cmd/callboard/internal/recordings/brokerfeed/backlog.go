@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/node"
-	"callboard/bridge/overlay"
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -81,7 +81,7 @@ func (b *brokerSource) noteAttachment() {
 
 // brokerOf returns the ID of a source's broker, which outlasts the loss of its store.
 func brokerOf(source string) string {
-	id, _, _ := overlay.ParseSourceWord(source)
+	id, _, _ := api.ParseSourceWord(source)
 	return string(id)
 }
 

@@ -3,6 +3,7 @@ package viewer
 import (
 	"context"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
@@ -32,10 +33,10 @@ func (v *Viewer) CheckRules() error {
 }
 
 // Judge judges the whole run by the scenario's rules, if it has any.
-func (v *Viewer) Judge(ctx context.Context) (query.Verdict, error) {
+func (v *Viewer) Judge(ctx context.Context) (judge.Verdict, error) {
 	q, err := v.judging()
 	if q == nil {
-		return query.Verdict{}, err
+		return judge.Verdict{}, err
 	}
 	damaged := false
 	noteDamage := func(p *fileproblem.Problem) { damaged = damaged || recording.IsDamage(p) }
@@ -44,7 +45,7 @@ func (v *Viewer) Judge(ctx context.Context) (query.Verdict, error) {
 		err = result.ApplyDamage(v.searchSources(), false, 0)
 	}
 	if err != nil {
-		return query.Verdict{}, err
+		return judge.Verdict{}, err
 	}
 	return result.Verdict, nil
 }
@@ -80,7 +81,7 @@ func (v *Viewer) searched() float64 {
 }
 
 // measuring returns a query for measures under the scenario's settings.
-func (v *Viewer) measuring(measures ...query.Measure) (*query.Query, error) {
+func (v *Viewer) measuring(measures ...judge.Measure) (*query.Query, error) {
 	m := v.scenario.Matching()
 	return query.New(query.Config{
 		Measures: measures, Bare: true, Annotate: v.scenario.Annotate,

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
 	"callboard/subscribe/view"
@@ -52,7 +53,7 @@ func (v *Viewer) paths(ctx context.Context, _ []byte) (any, error) {
 	if v.traced != nil {
 		return v.traced, nil
 	}
-	q, err := v.measuring(query.Measure{Name: "x", Expression: "pose.x"}) // makes the query read positions
+	q, err := v.measuring(judge.Measure{Name: "x", Expression: "pose.x"}) // makes the query read positions
 	if err != nil {
 		return nil, err
 	}

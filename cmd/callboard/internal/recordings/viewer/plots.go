@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
 	"callboard/subscribe"
@@ -82,7 +83,7 @@ func (v *Viewer) plots(ctx context.Context, body []byte) (any, error) {
 	}
 	names, matching := v.choose(asked.Robots, asked.Prefer)
 	answer := &plotAnswer{Matching: matching}
-	var measures []query.Measure
+	var measures []judge.Measure
 	var measured []*plot
 	offsets := v.clockOffsets()
 	for i, expression := range asked.Expressions {
@@ -94,7 +95,7 @@ func (v *Viewer) plots(ctx context.Context, body []byte) (any, error) {
 			p.Lines = append(p.Lines, &line{Robot: name, kept: blank})
 		}
 		measured = append(measured, p)
-		measures = append(measures, query.Measure{Name: fmt.Sprint(i), Expression: expression, Robots: literal(names), Sample: func(robot string, time, value float64) {
+		measures = append(measures, judge.Measure{Name: fmt.Sprint(i), Expression: expression, Robots: literal(names), Sample: func(robot string, time, value float64) {
 			if i := slices.Index(names, robot); i >= 0 {
 				p.Lines[i].add(time-offsets[robot], value)
 			}
@@ -121,7 +122,7 @@ func (v *Viewer) plots(ctx context.Context, body []byte) (any, error) {
 }
 
 // sample runs measures over the whole recording. It also returns the inputs that each named robot had.
-func (v *Viewer) sample(ctx context.Context, measures []query.Measure, names []string) (*search.Result, []view.Kinds, error) {
+func (v *Viewer) sample(ctx context.Context, measures []judge.Measure, names []string) (*search.Result, []view.Kinds, error) {
 	q, err := v.measuring(measures...)
 	if err != nil {
 		return nil, nil, err
@@ -145,11 +146,11 @@ func (v *Viewer) sample(ctx context.Context, measures []query.Measure, names []s
 // newPlot compiles an expression alone, so that a bad one does not affect the others.
 func (v *Viewer) newPlot(expression string) *plot {
 	p := &plot{Lines: []*line{}}
-	q, err := v.measuring(query.Measure{Name: expression, Expression: expression})
+	q, err := v.measuring(judge.Measure{Name: expression, Expression: expression})
 	if err == nil {
 		err = q.CheckTopics(v.topics)
 	}
-	if bad, ok := errors.AsType[*query.RuleProblem](err); ok {
+	if bad, ok := errors.AsType[*judge.Problem](err); ok {
 		p.Problem = &problem{bad.Problem.Message, bad.Problem.Position}
 		return p
 	}

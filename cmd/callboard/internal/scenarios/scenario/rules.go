@@ -5,16 +5,16 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/recording/query"
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/internal/problem"
 )
 
 // Rules returns the configuration's rules, at their own indexes, followed by those of flags.
-func (s *Scenario) Rules(flags []query.Rule) ([]query.Rule, error) {
-	var all []query.Rule
+func (s *Scenario) Rules(flags []judge.Rule) ([]judge.Rule, error) {
+	var all []judge.Rule
 	for i := range s.Config.Rules {
 		rule := s.Config.Rules[i].Judged()
-		if n := slices.IndexFunc(flags, func(f query.Rule) bool { return f.Name == rule.Name }); n >= 0 {
+		if n := slices.IndexFunc(flags, func(f judge.Rule) bool { return f.Name == rule.Name }); n >= 0 {
 			return nil, fmt.Errorf("two rules are named %q: one in --config, and --%s; rename the one in the file", rule.Name, flags[n])
 		}
 		rule.Named = true
