@@ -18,6 +18,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/internal/heaptune"
 )
 
 // serving names, to a program of tests that is started anew, the configuration of
@@ -46,7 +47,7 @@ func serve(path string, what bridge.Config) error {
 		return err
 	}
 	what.Config = c
-	bridge.TuneCollector(c.Limits.Memory)
+	heaptune.TuneCollector(c.Limits.Memory)
 	if os.Getenv("CALLBOARD_TEST_LOG") != "" && what.Logger == nil {
 		what.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}

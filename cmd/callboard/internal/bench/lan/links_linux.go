@@ -7,10 +7,10 @@ import (
 	"net"
 	"time"
 
-	"callboard/bridge"
 	"callboard/bridge/link"
 	"callboard/bridge/link/multicast/socket"
 	"callboard/bridge/overlay/api"
+	"callboard/internal/heaptune"
 )
 
 // senderID is the highest, so that members dial.
@@ -24,7 +24,7 @@ func memberID(number int) api.BrokerID { return api.BrokerID(fmt.Sprint("member"
 
 // openLinks runs a broker's links on a segment, without the broker.
 func (p *peer) openLinks() sendFunc {
-	bridge.TuneCollector(1 << 30)
+	heaptune.TuneCollector(1 << 30)
 	cfg := link.Config{
 		Self: memberID(p.number), Neighbours: []link.Neighbour{{ID: senderID, Address: p.senderAddress()}}, Handler: p,
 		Heartbeat: 5 * time.Second, // a session outlasts a stall

@@ -20,6 +20,7 @@ import (
 	"callboard/cmd/callboard/internal/recordings/viewer"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
+	"callboard/internal/heaptune"
 	"callboard/internal/safetext"
 	"callboard/internal/tempdir"
 
@@ -117,7 +118,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 				return errors.Join(err, servers.Close())
 			}
 			settings.Rules = ShownRules(resolved.Config.Rules)
-			bridge.TuneCollector(settings.Limits.Memory)
+			heaptune.TuneCollector(settings.Limits.Memory)
 			page := viewer.New(r, sources, resolved)
 			page.Failure = failure
 			topics, err := page.LoadTopics()

@@ -16,6 +16,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdports"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
+	"callboard/internal/heaptune"
 	"callboard/internal/problem"
 	"callboard/internal/rosdef"
 
@@ -76,7 +77,7 @@ SIGHUP reloads the configuration.`,
 			r := &reloader{env: env, flags: c, logger: logger}
 			r.plans.Store(plans)
 			if env.Host == nil { // simulated brokers share a heap
-				bridge.TuneCollector(settings.Limits.Memory)
+				heaptune.TuneCollector(settings.Limits.Memory)
 			}
 			var b *bridge.Bridge
 			b, err = bridge.New(bridge.Config{

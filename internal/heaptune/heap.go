@@ -1,4 +1,5 @@
-package bridge
+// Package heaptune sets the garbage collector and the huge pages of a long-running process.
+package heaptune
 
 import (
 	"os"

@@ -1,5 +1,5 @@
 //go:build !linux
 
-package bridge
+package heaptune
 
 func useHugePages(int) {}
