@@ -16,10 +16,11 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/standby/pair"
+	"callboard/bridge/extensions"
 	"callboard/bridge/extensions/standby/witness"
 	"callboard/bridge/node"
 	"callboard/bridge/overlay"
@@ -103,19 +104,9 @@ type Bridge struct {
 	push     *push.Server
 	clips    clips
 	tls      bool
-	life     atomic.Pointer[life]  // nil: another process is the broker, or none
-	role     role                  // nil: this process is the broker as long as it runs
-	gate     *gate                 // of one with a role
-	extra    map[string]func() any // objects at /api
-	side     *side                 // nil: of no pair
-	votes    *witness.Votes        // nil: one with a role is no witness
-}
-
-// role is what a process does that is the broker only at times: it is a side of a pair,
-// or a candidate for a lease.
-type role interface {
-	run(ctx context.Context) error
-	close() error
+	life     atomic.Pointer[life] // nil: another process is the broker, or none
+	role     extensions.Role      // nil: this process is the broker as long as it runs
+	votes    *witness.Votes       // nil: one with a role is no witness
 }
 
 // ListenError reports that New cannot listen for clients on broker.listen.
@@ -145,9 +136,8 @@ func New(c Config) (*Bridge, error) {
 	if c.Dial == nil {
 		c.Dial = c.host().Dial
 	}
-	b := &Bridge{config: c, clock: clock.New(), metrics: metric.New(), tls: c.Config.TLS.Cert != "", extra: map[string]func() any{}}
+	b := &Bridge{config: c, clock: clock.New(), metrics: metric.New(), tls: c.Config.TLS.Cert != ""}
 	b.listener, b.clips.bridge = c.Listener, b
-	maps.Copy(b.extra, c.Extra)
 	if err := b.build(); err != nil {
 		return nil, errors.Join(err, b.Close())
 	}
@@ -183,17 +173,17 @@ func (b *Bridge) build() error {
 		}
 		return nil
 	})
-	if c.Standby.Side != "" {
-		return b.newSide()
+	if b.role, err = b.newRole(); err != nil {
+		return err
 	}
-	if c.Store != nil {
-		return b.newCandidate()
+	if b.role != nil {
+		return b.newPush(b.role.Gate())
 	}
 	if b.votes, err = witness.New(witness.Config{Dir: c.Broker.Data, Clock: b.clock, Logger: b.config.Logger}); err != nil {
 		return err
 	}
 	restored := b.store.Restored()
-	l, err := b.newLife(restored.Records)
+	l, err := b.newLife(restored.Records, extensions.Hooks{})
 	if err != nil {
 		return err
 	}
@@ -207,11 +197,6 @@ func (b *Bridge) build() error {
 
 // Action does what a request asks for; see push.Config.
 type Action = func(ctx context.Context, body []byte) (any, error)
-
-// action is something that needs no more than to be asked for.
-func action(do func() error) Action {
-	return func(context.Context, []byte) (any, error) { return nil, do() }
-}
 
 // words are what conditions may name here: the language's, and this broker's zones and topics.
 func (b *Bridge) words() any {
@@ -243,18 +228,14 @@ func (b *Bridge) newPush(broker clientapi.Broker) error {
 	schema := func(expression string) map[string]any { return b.settings.Load().compiler.JSONSchema(expression) }
 	p := push.Config{
 		Broker: broker, ID: c.Broker.ID, Listener: b.listener, Tokens: tokens(c.Tokens),
-		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Scenario: b.scenario, Schema: schema, UsesProximity: usesProximity, LookBack: b.lookBack, Why: b.why, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
+		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Scenario: b.scenario, Schema: schema, UsesProximity: usesProximity, LookBack: b.lookBack, Why: b.why, Peers: b.peers, Extra: map[string]func() any{}, Actions: map[string]Action{}, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
 		MaxSessions: c.Limits.Connections, MaxSubscriptions: c.Limits.ClientSubscriptions, Memory: c.Limits.Memory, Hosts: hosts(c.Broker.URL), Origins: c.Broker.Origins,
 		RequirePongs: c.Broker.RequirePongs, Clips: &b.clips, WindowBytes: overlay.WindowBytes(c.Limits.Inbox.Bytes),
 	}
-	if b.side != nil {
-		p.Pair, p.PairPath = b.side.pair, pair.Path
-		p.OtherSide = b.side.otherOrigin()
-		p.Actions = maps.Clone(p.Actions)
-		if p.Actions == nil {
-			p.Actions = map[string]Action{}
-		}
-		p.Actions["standby/switch"], p.Actions["standby/take-over"] = action(b.side.switchOver), action(b.side.pair.Lose)
+	maps.Copy(p.Extra, b.config.Extra)
+	maps.Copy(p.Actions, b.config.Actions)
+	if b.role != nil {
+		b.role.AddRoutes(&p)
 	}
 	if b.tls {
 		p.TLS = &tls.Config{
@@ -328,11 +309,11 @@ func (b *Bridge) Run(ctx context.Context) error {
 	}
 	var err error
 	if b.role != nil {
-		err = b.role.run(ctx)
+		err = b.role.Run(ctx, b.push.Run)
 	} else {
 		defer b.markStopped()
 		stores.Go(func() error { b.markAlive(storing); return nil })
-		err = b.life.Load().run(ctx, b.push.Run)
+		err = b.life.Load().run(ctx, extensions.Parts{Clients: b.push.Run})
 	}
 	stopStore()
 	return errors.Join(err, stores.Wait(), b.Close())
@@ -340,13 +321,13 @@ func (b *Bridge) Run(ctx context.Context) error {
 
 // ready reports why the broker is not ready to serve.
 func (b *Bridge) ready() error {
-	if b.gate != nil && !b.gate.isOpen() {
-		return errors.New(b.gate.why())
+	if b.role == nil {
+		return b.store.Err()
 	}
-	if b.side != nil {
-		return errors.Join(b.store.Err(), b.side.addressReady())
+	if gate := b.role.Gate(); !gate.IsOpen() {
+		return errors.New(gate.Why())
 	}
-	return b.store.Err()
+	return errors.Join(b.store.Err(), b.role.Ready())
 }
 
 // Close lets go of the address and the data directory. Run does it by itself.
@@ -362,7 +343,7 @@ func (b *Bridge) Close() error {
 		errs = append(errs, closed(l))
 	}
 	if b.role != nil {
-		errs = append(errs, b.role.close())
+		errs = append(errs, b.role.Close())
 	}
 	if b.votes != nil {
 		errs = append(errs, b.votes.Close())
@@ -406,6 +387,8 @@ func hosts(broker string) []string {
 	}
 	return nil
 }
+
+func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
 func duration(seconds float64) api.Duration {
 	return api.Duration(seconds * float64(api.Second))

@@ -5,18 +5,11 @@ import (
 	"errors"
 	"time"
 
+	"callboard/bridge/extensions"
 	"callboard/bridge/robots"
 	"callboard/internal/deadline"
+	"callboard/subscribe/protocol"
 )
-
-// tenure is a right to command robots that another process can take over: being a
-// pair's active side, holding a store's lease, or holding a fleet's claim.
-type tenure interface {
-	// Confirm waits until the right is known to hold. It fails if the right has ended.
-	Confirm(ctx context.Context) error
-	// Deposed reports whether a successor is known to have the right.
-	Deposed() bool
-}
 
 // A tenure gets confirmTries × confirmWait to confirm itself. Counting tries lets a
 // process that was suspended meanwhile hear of its successor first.
@@ -31,7 +24,7 @@ func (b *life) fence(ctx context.Context, robot string) error {
 	if err := b.checkActive(); err != nil {
 		return err
 	}
-	var all []tenure
+	var all []extensions.Tenure
 	if b.tenure != nil {
 		select {
 		case <-b.node.Restored():
@@ -49,14 +42,14 @@ func (b *life) fence(ctx context.Context, robot string) error {
 	return permit(ctx, all, confirmTries, confirmWait)
 }
 
-// watchClaims keeps testing the claims of a fleet. While they are in doubt, a stop need not test that again.
+// watchClaims keeps testing the claims of a pool. While they are in doubt, a stop need not test that again.
 func (b *life) watchClaims(ctx context.Context) error {
 	for deadline.Pause(ctx, confirmWait) {
-		claims := b.allClaims()
+		claims := b.pool.Claims()
 		if len(claims) == 0 {
 			continue
 		}
-		if errors.Is(permit(ctx, []tenure{claims[0]}, confirmTries, confirmWait), robots.ErrInDoubt) {
+		if errors.Is(permit(ctx, []extensions.Tenure{claims[0]}, confirmTries, confirmWait), robots.ErrInDoubt) {
 			b.doubtedAt.Store(new(time.Now()))
 		} else {
 			b.doubtedAt.Store(nil)
@@ -81,7 +74,7 @@ func (b *life) checkActive() error {
 
 // permit requires all tenures to be confirmed. If they are merely in doubt, it still
 // permits stops, because there may be no successor to send them.
-func permit(ctx context.Context, all []tenure, tries int, wait time.Duration) error {
+func permit(ctx context.Context, all []extensions.Tenure, tries int, wait time.Duration) error {
 	if len(all) == 0 {
 		return nil
 	}
@@ -100,7 +93,7 @@ func permit(ctx context.Context, all []tenure, tries int, wait time.Duration) er
 	return nil
 }
 
-func confirm(ctx context.Context, all []tenure, wait time.Duration) error {
+func confirm(ctx context.Context, all []extensions.Tenure, wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for _, t := range all {
@@ -109,4 +102,8 @@ func confirm(ctx context.Context, all []tenure, wait time.Duration) error {
 		}
 	}
 	return nil
+}
+
+func unavailable(why string) error {
+	return &protocol.Problem{Code: protocol.Unavailable, Message: why}
 }

@@ -18,10 +18,7 @@ func (b *life) newGateway() error {
 	cfg := gateway.Config{
 		Listen: c.Gateway.Listen, Players: c.gatewayPlayers(), Offsets: c.ports, Broker: b.node, Owner: gatewayOwner{b},
 		Limits: connlimit.Limits{Connections: c.Limits.Connections}, Metrics: b.metrics, Logger: b.config.Logger,
-		Layouts: iface.Version(c.Gateway.PlayerVersion), Bind: b.config.host().Listen,
-	}
-	if b.side != nil {
-		cfg.Shut = func() bool { return !b.gate.isOpen() }
+		Layouts: iface.Version(c.Gateway.PlayerVersion), Bind: b.config.host().Listen, Shut: b.hooks.IsGatewayShut,
 	}
 	var err error
 	b.gateway, err = gateway.New(cfg)

@@ -15,8 +15,8 @@ func (b holdStore) Record(ctx context.Context, robot string, add, remove []robot
 		return err
 	}
 	claim := b.claim(robot)
-	if claim == nil && b.side != nil {
-		return b.side.courier.store(ctx, b.life, add, remove)
+	if claim == nil && b.hooks.StoreHolds != nil {
+		return b.hooks.StoreHolds(ctx, incarnation{b.life}, add, remove)
 	}
 	if claim == nil {
 		return b.node.StoreHolds(ctx, add, remove)
@@ -29,7 +29,7 @@ func (b holdStore) Record(ctx context.Context, robot string, add, remove []robot
 	if err := claim.StoreHolds(ctx, add, remove); err != nil {
 		return err
 	}
-	// A record from before the robot joined the fleet would outlast a release at another broker.
+	// A record from before the robot joined the pool would outlast a release at another broker.
 	changed := slices.Concat(add, remove)
 	if slices.ContainsFunc(b.node.StoredHolds(), func(h robots.StoredHold) bool { return slices.Contains(changed, h) }) {
 		return b.node.StoreHolds(ctx, nil, changed)
@@ -39,8 +39,8 @@ func (b holdStore) Record(ctx context.Context, robot string, add, remove []robot
 
 func (b holdStore) Holds() []robots.StoredHold {
 	holds := b.node.StoredHolds()
-	if b.allClaims != nil {
-		for _, claim := range b.allClaims() {
+	if b.pool != nil {
+		for _, claim := range b.pool.Claims() {
 			holds = append(holds, claim.StoredHolds()...)
 		}
 	}
@@ -48,8 +48,8 @@ func (b holdStore) Holds() []robots.StoredHold {
 }
 
 func (b holdStore) Caveat(string) string {
-	if b.side == nil || b.checkActive() != nil {
+	if b.hooks.HoldCaveat == nil || b.checkActive() != nil {
 		return ""
 	}
-	return b.side.pair.HoldCaveat()
+	return b.hooks.HoldCaveat()
 }

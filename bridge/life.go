@@ -9,7 +9,7 @@ import (
 
 	"callboard/bridge/beacon"
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/extensions"
 	"callboard/bridge/gateway"
 	"callboard/bridge/link"
 	"callboard/bridge/link/multicast/socket"
@@ -34,37 +34,24 @@ type life struct {
 	ruleMatcher *subscribe.Matcher
 	node        *node.Node
 	robots      *robots.Robots
-	recorder    *shadow.Recorder // of a side of a pair: what is tested; nil: of none
-	sound       []string         // robots with which it goes on in the active's place
-	missed      bool             // of others it has missed readings
-	reads       func() error     // ends the reading of the robots that has begun before; nil: run begins it
+	hooks       extensions.Hooks
+	tenure      extensions.Tenure // nil without a role
 
 	gateway      *gateway.Gateway // nil: none
-	stopGateway  func()           // ends the gateway that read has started
 	linkListener net.Listener     // nil: no broker connects here
 	links        *link.Links      // nil until it is built
-	linksRest    time.Duration    // before they begin
 	finder       *finder          // nil: its neighbours are configured
 	segments     []*socket.Segment
-	beacon       *beacon.Sender              // nil: it is not announced
-	member       func(context.Context) error // has it read its share of a fleet; nil: of none
-	shares       map[string]share            // by address; guarded by reloading
-	setOwn       func([]config.Player)       // reports the configured servers to the fleet; nil without one
+	beacon       *beacon.Sender // nil: it is not announced
 
-	tenure   tenure                        // of a pair's side or a store's process; otherwise nil
-	stranded func() bool                   // likewise; see robots.Config
-	claims   func(robot string) fleetClaim // nil without a fleet
-
-	isSideStranded atomic.Bool // see side.grantTenure
-
-	fleetRobots func() []string           // nil without a fleet
-	allClaims   func() []fleetClaim       // those that claims returns; nil without a fleet
-	doubtedAt   atomic.Pointer[time.Time] // see watchClaims
+	pool      extensions.Pool           // nil: it is in none
+	shares    map[string]share          // of the pool, by address; guarded by reloading
+	doubtedAt atomic.Pointer[time.Time] // see watchClaims
 }
 
 // newLife makes a broker that has restored records. It can restore more before it
 // is built.
-func (b *Bridge) newLife(records []api.Record) (*life, error) {
+func (b *Bridge) newLife(records []api.Record, hooks extensions.Hooks) (*life, error) {
 	b.reloading.Lock()
 	defer b.reloading.Unlock()
 	matcher, err := b.newMatcher()
@@ -75,11 +62,9 @@ func (b *Bridge) newLife(records []api.Record) (*life, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &life{Bridge: b, metrics: metric.New(), matcher: matcher, ruleMatcher: ruleMatcher, shares: map[string]share{}}
-	if b.side != nil {
-		l.stranded = l.isSideStranded.Load
-		l.recorder = shadow.NewRecorder()
-		l.recorder.SetLimits(b.settings.Load().limits)
+	l := &life{Bridge: b, metrics: metric.New(), matcher: matcher, ruleMatcher: ruleMatcher, hooks: hooks, shares: map[string]share{}}
+	if hooks.Recorder != nil {
+		hooks.Recorder.SetLimits(b.settings.Load().limits)
 	}
 	if l.node, err = l.newNode(records); err != nil {
 		return nil, err
@@ -121,12 +106,13 @@ func (b *life) newNode(records []api.Record) (*node.Node, error) {
 	}
 	n.FindsRobots = func() bool { return b.settings.Load().FindsRobots() }
 	n.FindsNeighbours = c.Adhoc != nil
-	if b.side != nil {
-		n.Sides = b.side.sides
-		n.Recorder, n.RecordEach = b.recorder, seconds(c.Standby.Heartbeat)
+	n.Sides = b.hooks.Sides
+	if b.hooks.Recorder != nil {
+		n.Recorder = b.hooks.Recorder
+		n.RecordEach = seconds(c.Standby.Heartbeat)
 	}
 	if c.Fleet != nil {
-		n.FleetRobots = func() []string { return b.fleetRobots() } // the member is created later
+		n.FleetRobots = func() []string { return b.pool.Robots() } // the pool is created later
 	}
 	return node.New(n)
 }
@@ -151,7 +137,7 @@ func (b *life) build(links net.Listener) error {
 	b.node.Attach(b.robots, b.links)
 	if b.config.Config.Fleet != nil {
 		var err error
-		if b.member, err = b.newMember(); err != nil {
+		if b.pool, err = b.joinPool(); err != nil {
 			return err
 		}
 	}
@@ -166,8 +152,8 @@ func (b *life) newRobots() error {
 	}
 	c := robots.Config{
 		Servers: b.servers(), Matcher: b.matcher, Sink: b.node, Room: b.node.Room, Metrics: b.metrics, Logger: b.config.Logger, Clock: b.clock,
-		Recorder: b.recorder, Post: b.node.Post, Shadow: b.side != nil, Recorded: b.config.Recorded,
-		Stops: stopStore{b}, Holds: holdStore{b}, Fence: b.fence, Stranded: b.stranded, Proximity: b.config.Config.Proximity.StageFor(b.settings.Load().Robots),
+		Recorder: b.hooks.Recorder, Post: b.node.Post, Shadow: b.hooks.Recorder != nil, Recorded: b.config.Recorded,
+		Stops: stopStore{b}, Holds: holdStore{b}, Fence: b.fence, Stranded: b.hooks.IsStranded, Proximity: b.config.Config.Proximity.StageFor(b.settings.Load().Robots),
 		Rules: b.settings.Load().Rules, RuleMatcher: b.ruleMatcher,
 		ClipMemory: b.config.Config.Limits.Clips(), ClipFiles: b.clipFiles, ROSBridges: b.rosBridges, ClaimOf: b.claimRecords,
 		IsPooled: b.isPooled, Wanders: b.config.Wanders,
@@ -184,32 +170,12 @@ func (b *life) newRobots() error {
 	return err
 }
 
-// read reads the robots of a side of a pair before it is active: when it becomes
-// so, its sessions with them stand. Its gateway relays to nobody meanwhile.
-func (b *life) read(ctx context.Context) error {
-	b.reloading.Lock()
-	defer b.reloading.Unlock()
-	if err := b.newRobots(); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	var parts errgroup.Group
-	parts.Go(func() error { return b.robots.Run(ctx) })
-	relaying, stopGateway := context.WithCancel(ctx)
-	b.stopGateway = stopGateway
-	if b.gateway != nil {
-		parts.Go(func() error { return b.gateway.Run(relaying) })
-	}
-	b.reads = func() error { cancel(); return parts.Wait() }
-	return nil
-}
-
 // run serves until ctx ends, beside clients.
 //
 // Parts end in the order in which they depend on each other: clients first, so
 // that nothing more is asked, then the robots, then the node, which does what
 // was posted before and so leaves the store complete.
-func (b *life) run(ctx context.Context, clients func(context.Context) error) error {
+func (b *life) run(ctx context.Context, given extensions.Parts) error {
 	if b.config.Serves != nil {
 		b.config.Serves()
 	}
@@ -222,31 +188,24 @@ func (b *life) run(ctx context.Context, clients func(context.Context) error) err
 	part := func(run func(context.Context) error) {
 		parts.Go(func() error { defer stop(); return run(serving) })
 	}
-	part(clients)
-	part(func(ctx context.Context) error {
-		if b.reads != nil {
-			select {
-			case <-b.node.Restored():
-				b.robots.GoOn(b.sound, b.missed)
-			case <-ctx.Done():
-			}
-			<-ctx.Done()
-			return b.reads()
-		}
-		return b.onceRestored(ctx, b.robots.Run)
-	})
-	if b.member != nil {
-		part(func(ctx context.Context) error { return b.onceRestored(ctx, b.member) })
+	part(given.Clients)
+	if given.Robots != nil {
+		part(given.Robots)
+	} else {
+		part(func(ctx context.Context) error { return b.onceRestored(ctx, b.robots.Run) })
+	}
+	if b.pool != nil {
+		part(func(ctx context.Context) error { return b.onceRestored(ctx, b.pool.Run) })
 		part(b.watchClaims)
 	}
 	part(func(ctx context.Context) error {
-		deadline.Pause(ctx, b.linksRest) // if ctx has ended, so does Run
+		deadline.Pause(ctx, given.LinksDelay) // if ctx has ended, so does Run
 		return b.links.Run(ctx)
 	})
 	if b.finder != nil {
 		part(b.finder.run)
 	}
-	if b.gateway != nil && b.reads == nil {
+	if b.gateway != nil && given.Robots == nil {
 		part(b.gateway.Run)
 	}
 	if b.beacon != nil {

@@ -4,26 +4,16 @@ import (
 	"context"
 	"slices"
 
+	"callboard/bridge/extensions"
 	"callboard/bridge/robots"
 )
 
-// fleetClaim is the claim under which a broker reads a robot of its fleet. It stores
-// the robot's owed stop and hold, since the next broker cannot read this one's store.
-type fleetClaim interface {
-	tenure
-	OweStops(ctx context.Context, stops []robots.OwedStop, owed bool) error
-	OwedStops() []robots.OwedStop
-	StoreHolds(ctx context.Context, add, remove []robots.StoredHold) error
-	StoredHolds() []robots.StoredHold
-	Records() robots.RecordStore
-}
-
 // claim returns a robot's claim, or nil if the robot is the broker's own.
-func (b *life) claim(robot string) fleetClaim {
-	if b.claims == nil {
+func (b *life) claim(robot string) extensions.Claim {
+	if b.pool == nil {
 		return nil
 	}
-	return b.claims(robot)
+	return b.pool.Claim(robot)
 }
 
 // claimRecords implements robots.Config.ClaimOf.
@@ -51,7 +41,7 @@ func (b stopStore) Record(ctx context.Context, robot string, stops []robots.Owed
 		}
 	}
 	among := func(s robots.OwedStop) bool { return slices.Contains(stops, s) }
-	if !owed && slices.ContainsFunc(b.node.OwedStops(), among) { // from before the robot joined the fleet
+	if !owed && slices.ContainsFunc(b.node.OwedStops(), among) { // from before the robot joined the pool
 		if err := b.node.OweStops(ctx, stops, false); err != nil {
 			return err
 		}
@@ -61,8 +51,8 @@ func (b stopStore) Record(ctx context.Context, robot string, stops []robots.Owed
 
 func (b stopStore) Owed() []robots.OwedStop {
 	stops := b.node.OwedStops()
-	if b.allClaims != nil {
-		for _, claim := range b.allClaims() {
+	if b.pool != nil {
+		for _, claim := range b.pool.Claims() {
 			stops = append(stops, claim.OwedStops()...)
 		}
 	}
@@ -71,5 +61,5 @@ func (b stopStore) Owed() []robots.OwedStop {
 
 // isPooled implements robots.Config.IsPooled.
 func (b *life) isPooled(robot string) bool {
-	return b.fleetRobots != nil && slices.Contains(b.fleetRobots(), robot)
+	return b.pool != nil && slices.Contains(b.pool.Robots(), robot)
 }

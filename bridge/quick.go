@@ -3,16 +3,17 @@
 package bridge
 
 import (
-	"context"
 	"errors"
+
+	"callboard/bridge/extensions"
 )
 
 // The quick build of make demo links nothing of NATS.
 
-func (b *Bridge) newCandidate() error {
-	return errors.New("[store] is not in the quick build of make demo; run make build for the full binary")
+func newSpare(extensions.Environment) (extensions.Role, error) {
+	return nil, errors.New("[store] is not in the quick build of make demo; run make build for the full binary")
 }
 
-func (b *life) newMember() (func(context.Context) error, error) {
+func (b *life) joinPool() (extensions.Pool, error) {
 	return nil, errors.New("[pool] is not in the quick build of make demo; run make build for the full binary")
 }

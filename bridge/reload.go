@@ -84,8 +84,8 @@ func (b *Bridge) warnOfPorts(s *settings) {
 
 // reloadRules precedes reloadRobots, so that a new robot is never without its rules.
 func (b *life) reloadRules(next *settings) error {
-	if b.recorder != nil {
-		b.recorder.SetLimits(next.limits)
+	if b.hooks.Recorder != nil {
+		b.hooks.Recorder.SetLimits(next.limits)
 	}
 	if err := b.ruleMatcher.SetZones(next.Zones); err != nil || b.robots == nil {
 		return err

@@ -25,7 +25,7 @@ func keptPlayers(old, next *settings) map[int]int {
 	return kept
 }
 
-// share is a Player server that the broker reads for its fleet.
+// share is a Player server that the broker reads for its pool.
 type share struct {
 	player config.Player
 	turn   api.Turn
@@ -42,8 +42,8 @@ func (b *life) reloadRobots(old, next *settings, kept map[int]int) error {
 	if b.robots == nil {
 		return nil
 	}
-	if b.setOwn != nil {
-		b.setOwn(next.Players)
+	if b.pool != nil {
+		b.pool.SetOwn(next.Players)
 	}
 	var ended []string
 	var added []robots.Server

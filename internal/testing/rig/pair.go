@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"callboard/bridge"
+	"callboard/bridge/extensions/standby/side"
 )
 
 // PairConfig describes a pair of brokers.
@@ -51,10 +51,10 @@ func (r *Rig) Pair(c PairConfig) *Pair {
 }
 
 // Standing returns a side's state, or the zero value if the side does not answer.
-func (p *Pair) Standing(side int) bridge.Standing {
-	var s bridge.Standing
-	if p.rig.GetJSON(p.Sides[side].URL+"/api/standby", &s) != nil {
-		return bridge.Standing{}
+func (p *Pair) Standing(index int) side.Standing {
+	var s side.Standing
+	if p.rig.GetJSON(p.Sides[index].URL+"/api/standby", &s) != nil {
+		return side.Standing{}
 	}
 	return s
 }
@@ -62,7 +62,7 @@ func (p *Pair) Standing(side int) bridge.Standing {
 // AwaitSync waits until the sides are in sync, and returns the index of the active one.
 func (p *Pair) AwaitSync() (active int) {
 	p.rig.Helper()
-	var a, b bridge.Standing
+	var a, b side.Standing
 	inSync := p.rig.Eventually(func() bool {
 		a = p.Standing(0)
 		b = p.Standing(1)

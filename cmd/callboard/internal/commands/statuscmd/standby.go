@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge"
+	"callboard/bridge/extensions/standby/side"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
@@ -78,7 +78,7 @@ func sideCall(ctx context.Context, config callboard.Config, broker, method, path
 	return text, err
 }
 
-func standing(ctx context.Context, config callboard.Config, broker string) (s bridge.Standing, err error) {
+func standing(ctx context.Context, config callboard.Config, broker string) (s side.Standing, err error) {
 	text, err := sideCall(ctx, config, broker, http.MethodGet, "")
 	if err == nil {
 		err = json.Unmarshal(text, &s)
@@ -112,7 +112,7 @@ func standbyStatus(ctx context.Context, env *cmdutil.Env, c *cli.Context, config
 }
 
 // describeSide words how a side stands.
-func describeSide(broker string, s bridge.Standing) string {
+func describeSide(broker string, s side.Standing) string {
 	text := fmt.Sprintf("side %s  %s  ", s.Side, broker)
 	switch {
 	case s.Active && s.InStep:
@@ -161,7 +161,7 @@ func standbySwitch(ctx context.Context, env *cmdutil.Env, _ *cli.Context, config
 			}
 		}
 		// A side that has stepped down keeps the standing "both" until the other one answers.
-		isAnswered := func(s bridge.Standing) bool { return !s.Active && s.Stands != "both" }
+		isAnswered := func(s side.Standing) bool { return !s.Active && s.Stands != "both" }
 		return awaitStanding(ctx, env, config, broker, "side "+s.Side+" has not confirmed the handover; check both sides with `callboard standby status`", isAnswered)
 	}
 	return cmp.Or(failed, errors.New("none of the brokers is active; expected the active side among --broker"))
@@ -177,11 +177,11 @@ func standbyTakeOver(ctx context.Context, env *cmdutil.Env, c *cli.Context, conf
 	if _, err := sideCall(ctx, config, config.Brokers[0], http.MethodPost, "/take-over"); err != nil {
 		return err
 	}
-	return awaitStanding(ctx, env, config, config.Brokers[0], "the side did not become active; if there is a witness, its vote is required", func(s bridge.Standing) bool { return s.Active })
+	return awaitStanding(ctx, env, config, config.Brokers[0], "the side did not become active; if there is a witness, its vote is required", func(s side.Standing) bool { return s.Active })
 }
 
 // awaitStanding waits until a side stands so.
-func awaitStanding(ctx context.Context, env *cmdutil.Env, config callboard.Config, broker, otherwise string, done func(bridge.Standing) bool) error {
+func awaitStanding(ctx context.Context, env *cmdutil.Env, config callboard.Config, broker, otherwise string, done func(side.Standing) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, switchTime)
 	defer cancel()
 	again := time.NewTicker(20 * time.Millisecond)

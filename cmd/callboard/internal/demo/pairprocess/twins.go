@@ -18,9 +18,9 @@ import (
 	"syscall"
 	"time"
 
-	"callboard/bridge"
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
+	"callboard/bridge/extensions/standby/side"
 	"callboard/internal/procgroup"
 )
 
@@ -258,7 +258,7 @@ func (s *Side) HTTP() string { return "http://" + s.place.Listen }
 func (s *Side) URL() string { return "ws://" + s.place.Listen + "/ws" }
 
 // Standing asks how the side stands.
-func (s *Side) Standing(ctx context.Context) (x bridge.Standing, err error) {
+func (s *Side) Standing(ctx context.Context) (x side.Standing, err error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.HTTP()+"/api/standby", nil)
 	if err != nil {
 		return x, err
@@ -296,7 +296,7 @@ func (s *Side) Switch() error {
 // would vote. It returns which side is active.
 func (t *Twins) Whole(ctx context.Context) (active int, err error) {
 	err = benchtest.Until(ctx, "the pair is in sync", func() (bool, error) {
-		var all [2]bridge.Standing
+		var all [2]side.Standing
 		for i := range all {
 			var err error
 			if all[i], err = t.Sides[i].Standing(ctx); err != nil {

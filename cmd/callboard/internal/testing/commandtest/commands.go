@@ -16,7 +16,7 @@ import (
 	"strings"
 	"syscall"
 
-	"callboard/bridge"
+	"callboard/bridge/extensions/standby/side"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/program"
 	"callboard/internal/testing/rig"
@@ -147,7 +147,7 @@ func (b *Reloadable) Pause() (resume func()) {
 	return func() { b.Signal(syscall.SIGCONT) }
 }
 
-func (b *Reloadable) Standing() (now bridge.Standing) {
+func (b *Reloadable) Standing() (now side.Standing) {
 	answer, err := rig.Of(b.T).HTTP().Get(b.URL + "/api/standby")
 	b.Must(err)
 	defer answer.Body.Close()

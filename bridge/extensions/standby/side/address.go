@@ -1,4 +1,4 @@
-package bridge
+package side
 
 import (
 	"context"
@@ -14,17 +14,17 @@ import (
 
 // virtualAddress returns standby.address, and whether it is set.
 func (s *side) virtualAddress() (virtualip.Config, bool) {
-	c := s.config.Config.Standby
+	c := s.env.Config.Standby
 	address, err := netip.ParsePrefix(c.Address) // validated with the configuration
 	return virtualip.Config{Address: address, Interface: c.Interface}, err == nil
 }
 
 // monitorAddress adds the address metric, and logs a problem before a takeover depends on it.
 func (s *side) monitorAddress() {
-	if c := s.config.Config.Standby; c.Address == "" && len(c.OnActive) == 0 {
+	if c := s.env.Config.Standby; c.Address == "" && len(c.OnActive) == 0 {
 		return
 	}
-	s.metrics.Func("callboard_standby_address_ok", "0 if this side cannot hold the virtual address, or standby.on_active failed.",
+	s.env.Metrics.Func("callboard_standby_address_ok", "0 if this side cannot hold the virtual address, or standby.on_active failed.",
 		func() float64 { return metric.Bool(s.addressProblem() == "") })
 	if problem := s.addressProblem(); problem != "" {
 		s.log.Error("this side cannot hold the virtual address", "error", problem)
@@ -33,7 +33,7 @@ func (s *side) monitorAddress() {
 
 // move holds the virtual address until ctx ends, and runs standby.on_active.
 func (s *side) move(ctx context.Context) {
-	c := s.config.Config.Standby
+	c := s.env.Config.Standby
 	if address, ok := s.virtualAddress(); ok {
 		t := seconds(c.Heartbeat)
 		s.moving.Go(func() { virtualip.Keep(ctx, address, s.recordAddress, t, 10*t) })
@@ -60,8 +60,8 @@ func (s *side) recordAddress(err error) {
 	}
 }
 
-// addressReady reports why the active side does not hold its virtual address.
-func (s *side) addressReady() error {
+// Ready reports why the active side does not hold its virtual address.
+func (s *side) Ready() error {
 	if _, ok := s.virtualAddress(); !ok {
 		return nil
 	}

@@ -3,37 +3,47 @@
 package bridge
 
 import (
-	"context"
+	"sync/atomic"
 
+	"callboard/bridge/extensions"
 	"callboard/bridge/extensions/nats/pool"
+	"callboard/bridge/extensions/nats/spare"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 )
 
-// newMember returns what has the broker read its share of a fleet.
-func (b *life) newMember() (func(context.Context) error, error) {
+func newSpare(env extensions.Environment) (extensions.Role, error) { return spare.New(env), nil }
+
+// joinPool returns the broker's membership of its pool.
+func (b *life) joinPool() (extensions.Pool, error) {
 	c := b.settings.Load()
 	member := pool.New(pool.Config{
 		Fleet: *c.Fleet, Broker: c.Broker.ID, Own: c.Players, Reader: shareReader{b}, Clock: b.clock, Metrics: b.metrics, Logger: b.config.Logger,
 		Limits: func() string { return b.settings.Load().limits },
 	})
-	b.setOwn = member.SetOwn
-	b.fleetRobots = member.Robots
-	b.claims = func(robot string) fleetClaim {
-		if h := member.Holding(robot); h != nil && !b.settings.Load().lists(h.Player) {
-			return h
-		}
-		return nil
+	return poolMember{Member: member, settings: &b.settings}, nil
+}
+
+// poolMember implements extensions.Pool. A server that the configuration lists needs no claim.
+type poolMember struct {
+	*pool.Member
+	settings *atomic.Pointer[settings]
+}
+
+func (m poolMember) Claim(robot string) extensions.Claim {
+	if h := m.Holding(robot); h != nil && !m.settings.Load().lists(h.Player) {
+		return h
 	}
-	b.allClaims = func() (all []fleetClaim) {
-		for _, h := range member.Holdings() {
-			if !b.settings.Load().lists(h.Player) {
-				all = append(all, h)
-			}
+	return nil
+}
+
+func (m poolMember) Claims() (all []extensions.Claim) {
+	for _, h := range m.Holdings() {
+		if !m.settings.Load().lists(h.Player) {
+			all = append(all, h)
 		}
-		return all
 	}
-	return member.Run, nil
+	return all
 }
 
 // shareReader implements pool.Reader.

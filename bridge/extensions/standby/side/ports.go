@@ -1,4 +1,4 @@
-package bridge
+package side
 
 import (
 	"context"
@@ -19,7 +19,7 @@ const holderAnswerTime = 2 * time.Second
 // checkTakeoverPorts tries the ports that only the active side opens, and fails if one is taken.
 // It only warns of a missing address or interface, which may appear before the takeover.
 func (s *side) checkTakeoverPorts() error {
-	for _, err := range []error{s.probeLinksPort(), s.probeSegments()} {
+	for _, err := range []error{s.probeLinksPort(), s.env.Process.ProbeSegments()} {
 		if errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, syscall.EACCES) {
 			return fmt.Errorf("this side could not take over: %w", err)
 		}
@@ -31,17 +31,17 @@ func (s *side) checkTakeoverPorts() error {
 }
 
 // probeLinksPort does not keep the port, because two sides on one host may share it.
-func (b *Bridge) probeLinksPort() error {
-	c := b.config.Config
+func (s *side) probeLinksPort() error {
+	c := s.env.Config
 	if c.Broker.Links == "" {
 		return nil
 	}
-	socket, err := b.listenForLinks()
+	socket, err := s.env.Process.ListenForLinks()
 	if errors.Is(err, syscall.EADDRINUSE) {
-		if b.isLinksPortOurs() {
+		if s.isLinksPortOurs() {
 			return nil
 		}
-		socket, err = b.listenForLinks() // the other side may have stopped meanwhile
+		socket, err = s.env.Process.ListenForLinks() // the other side may have stopped meanwhile
 	}
 	if err == nil {
 		return socket.Close()
@@ -56,11 +56,11 @@ func (b *Bridge) probeLinksPort() error {
 
 // isLinksPortOurs reports whether another process of this broker holds the links port.
 // A broker names itself when it refuses a caller that is not its neighbour.
-func (b *Bridge) isLinksPortOurs() bool {
-	c := b.config.Config
+func (s *side) isLinksPortOurs() bool {
+	c := s.env.Config
 	ctx, cancel := context.WithTimeout(context.Background(), holderAnswerTime)
 	defer cancel()
-	caller := link.Config{Self: "a standby's port check", Transport: currentTransport{bridge: b}}
+	caller := link.Config{Self: "a standby's port check", Transport: s.env.Transport}
 	holder := link.Neighbour{ID: api.BrokerID(c.Broker.ID), Address: c.Broker.Links}
 	call, err := link.Call(ctx, caller, holder, c.Standby.Side, 0)
 	if err == nil {
@@ -70,29 +70,20 @@ func (b *Bridge) isLinksPortOurs() bool {
 	return strings.Contains(err.Error(), fmt.Sprintf("is not a neighbour of broker %q", c.Broker.ID))
 }
 
-func (b *Bridge) probeSegments() error {
-	trial := &life{Bridge: b}
-	if trial.isStandalone() {
-		return nil
-	}
-	_, err := trial.newSegments()
-	return errors.Join(err, trial.close())
-}
-
 // openLinksPort returns the links port of a side that takes over, or nil if it has none.
 // The robots need the side even while the port is unavailable, so that is not an error.
 func (s *side) openLinksPort() net.Listener {
-	address := s.config.Config.Broker.Links
+	address := s.env.Config.Broker.Links
 	if address == "" {
 		return nil
 	}
-	socket, err := s.listenForLinks()
+	socket, err := s.env.Process.ListenForLinks()
 	if err == nil {
 		return socket
 	}
 	s.log.Warn("this side is active, but neighbours cannot connect to it; retrying", "error", err)
 	return &pendingListener{address: pendingAddress(address), open: func() (net.Listener, error) {
-		socket, err := s.listenForLinks()
+		socket, err := s.env.Process.ListenForLinks()
 		if err == nil {
 			s.log.Info("this side now listens for links", "address", address)
 		}

@@ -1,4 +1,4 @@
-package bridge
+package side
 
 import (
 	"context"
@@ -43,7 +43,7 @@ func (s *side) warn(ctx context.Context) {
 		if inStep(now) {
 			stepped, toldStep = time.Now(), false
 		}
-		if now.Witness || s.config.Config.Standby.Witness == "" {
+		if now.Witness || s.env.Config.Standby.Witness == "" {
 			answered, toldWitness = time.Now(), false
 		}
 		if time.Since(stepped) > warnAfter && !toldStep {
@@ -52,7 +52,7 @@ func (s *side) warn(ctx context.Context) {
 		}
 		if time.Since(answered) > warnAfter && !toldWitness {
 			toldWitness = true
-			s.log.Warn("the witness does not answer: if one side fails now, the other cannot continue", "witness", s.config.Config.Standby.Witness)
+			s.log.Warn("the witness does not answer: if one side fails now, the other cannot continue", "witness", s.env.Config.Standby.Witness)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package bridge
+package side
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 )
 
 // What a standby makes of what the active tells beside its records: which readings it
-// has tested, and by which sets (bridge/extensions/standby/shadow).
+// has tested, and by which sets (package shadow).
 
 // What is lacking is looked for so often, and asked for again after so long.
 const (
@@ -23,12 +23,12 @@ func (s *side) follow(b standby.Batch) {
 	if b.ID != s.term {
 		s.term, s.told = b.ID, map[string]time.Time{}
 		s.activeLimits.Store(nil)
-		l.node.ForgetSets()
-		l.robots.Forget()
+		l.Node().ForgetSets()
+		l.Robots().Forget()
 		s.lookBehind()
 	}
 	if len(b.Beside) == 0 {
-		l.robots.Given(b.Records)
+		l.Robots().Given(b.Records)
 		return
 	}
 	items, err := shadow.Parse(b.Beside)
@@ -41,22 +41,22 @@ func (s *side) follow(b standby.Batch) {
 		case *shadow.Limits:
 			s.activeLimits.Store(&x.Digest)
 		case *shadow.Arguments:
-			l.robots.FollowArguments(x.List)
+			l.Robots().FollowArguments(x.List)
 		case *shadow.Roster:
-			l.node.FollowRoster(x)
+			l.Node().FollowRoster(x)
 		case *shadow.Sets:
-			l.robots.Follow(items[from:i], l.node.By)
-			l.node.FollowSets(x)
+			l.Robots().Follow(items[from:i], l.Node().By)
+			l.Node().FollowSets(x)
 			from = i + 1
 		}
 	}
-	l.robots.Follow(items[from:], l.node.By)
+	l.Robots().Follow(items[from:], l.Node().By)
 }
 
 // limitsDiffer reports whether this standby would enforce other limits than the active does.
 func (s *side) limitsDiffer() bool {
 	active := s.activeLimits.Load()
-	return active != nil && *active != s.settings.Load().limits
+	return active != nil && *active != s.env.Process.LimitsDigest()
 }
 
 // askAgain asks the active for what is lacking.
@@ -66,11 +66,11 @@ func (s *side) askAgain(context.Context) error {
 	if s.next == nil || s.term == 0 {
 		return nil
 	}
-	if !s.next.node.HasSets() {
+	if !s.next.Node().HasSets() {
 		s.want("")
 		return nil
 	}
-	for _, name := range s.next.robots.Wants() {
+	for _, name := range s.next.Robots().Wants() {
 		s.want(name)
 	}
 	return nil
@@ -80,7 +80,7 @@ func (s *side) askAgain(context.Context) error {
 func (s *side) lookBehind() {
 	n := 0
 	if s.next != nil {
-		n = s.next.robots.Behind()
+		n = s.next.Robots().Behind()
 	}
 	s.behind.Store(int64(n))
 }

@@ -1,4 +1,4 @@
-package bridge
+package side
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package bridge
+package side
 
 // Standing is how a side of a pair stands, at /api/standby.
 type Standing struct {
@@ -28,9 +28,9 @@ func (s *side) standing() any {
 	now, _ := s.pair.Status()
 	return &Standing{
 		Side: now.Side.String(), Active: now.Active, Term: uint64(now.Term), Stands: now.Stands.String(),
-		InStep: inStep(now) && s.cold.Load() == 0, Other: s.otherURL(), Heard: now.Other, Index: now.Last.Index, Waiting: now.Waiting,
+		InStep: inStep(now) && s.cold.Load() == 0, Other: s.OtherURL(), Heard: now.Other, Index: now.Last.Index, Waiting: now.Waiting,
 		Behind: int(s.behind.Load()), Given: now.Given, Claims: now.Claims,
-		Witness: s.config.Config.Standby.Witness, Answers: now.Witness, AddressError: s.addressProblem(),
+		Witness: s.env.Config.Standby.Witness, Answers: now.Witness, AddressError: s.addressProblem(),
 		LimitsDiffer: s.limitsDiffer(),
 	}
 }

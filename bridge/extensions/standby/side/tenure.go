@@ -1,4 +1,4 @@
-package bridge
+package side
 
 import (
 	"sync/atomic"
@@ -12,22 +12,18 @@ type sideTenure struct {
 	isStranded *atomic.Bool
 }
 
-// Deposed implements tenure. A side whose successor never came must still send stops.
+// Deposed implements extensions.Tenure. A side whose successor never came must still send stops.
 func (t sideTenure) Deposed() bool { return !t.isStranded.Load() && t.Begun.Deposed() }
 
-// grantTenure lets a life command its robots. Before the life disconnects from them, it
-// finds out whether any side can still stop them.
-func (s *side) grantTenure(l *life, begun *pair.Begun) {
-	l.tenure = sideTenure{Begun: begun, isStranded: &l.isSideStranded}
-	disconnect := l.reads
-	l.reads = func() error {
-		l.stopGateway() // its programs should look for the other side at once
-		if s.lacksSuccessor(begun) {
-			l.isSideStranded.Store(true)
-			s.log.Error("this side has stepped down and knows of no active side, so it stops the robots that it was driving", "remedy", s.strandedRemedy())
-		}
-		return disconnect()
+// leaveRobots disconnects a broker that has served from its robots. It first finds out whether
+// any side can still stop them.
+func (s *side) leaveRobots(l *incarnation, begun *pair.Begun) error {
+	l.stopGateway() // its programs should look for the other side at once
+	if s.lacksSuccessor(begun) {
+		l.isStranded.Store(true)
+		s.log.Error("this side has stepped down and knows of no active side, so it stops the robots that it was driving", "remedy", s.strandedRemedy())
 	}
+	return l.stopReading()
 }
 
 // lacksSuccessor reports whether this side has stepped down, and no side is known to follow it.
@@ -50,7 +46,7 @@ func (s *side) strandedRemedy() string {
 	if s.isLeaving.Load() {
 		return "start this side again, and start or reconnect the other side"
 	}
-	if s.config.Config.Standby.Witness != "" {
+	if s.env.Config.Standby.Witness != "" {
 		return "start or reconnect the other side or the witness"
 	}
 	return "start or reconnect the other side; if it is shut down for good, run `callboard standby take-over --lose` with this side as --broker"

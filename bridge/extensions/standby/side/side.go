@@ -1,20 +1,24 @@
-package bridge
+// Package side is the role of a process in a standby pair. It follows the active side, and starts
+// and stops its broker as the pair decides.
+package side
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/clientapi/gate"
 	"callboard/bridge/config"
+	"callboard/bridge/extensions"
 	"callboard/bridge/extensions/standby"
 	"callboard/bridge/extensions/standby/pair"
 	"callboard/bridge/link"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/push"
 	"callboard/bridge/store"
 	"callboard/internal/metric"
 	"callboard/subscribe/protocol"
@@ -25,7 +29,8 @@ import (
 // side is a broker that is one side of a pair. It is the pair's Role: what the
 // pair tells it, it does in its own goroutine, one after the other.
 type side struct {
-	*Bridge
+	env  extensions.Environment
+	gate *gate.Gate
 	log  *slog.Logger
 	pair *pair.Pair
 	todo *orders
@@ -33,7 +38,7 @@ type side struct {
 	courier *holdCourier
 
 	// Of its goroutine:
-	next *life // restores, and is to be started
+	next *incarnation // restores, and is to be started
 	at   uint64
 	term standby.Term         // in which what the active tells beside counts
 	asks *time.Timer          // has the active asked for what it is to tell beside
@@ -52,14 +57,19 @@ type side struct {
 	commandResult atomic.Pointer[error] // of standby.on_active; nil unless it failed since becoming active
 }
 
-// newSide makes one side of a pair: not active, with what its store has.
-func (b *Bridge) newSide() error {
-	c := b.config.Config.Standby
-	s := &side{Bridge: b, log: b.config.Logger, todo: newOrders()}
-	b.side, b.role = s, s
-	b.gate = newGate(func() string { return "this side of the pair is not active; the other is at " + s.otherURL() })
-	b.gate.side = s
-	b.extra["standby"] = s.standing
+// New returns one side of a pair: not active, with what its store has.
+func New(env extensions.Environment) (extensions.Role, error) {
+	s := &side{env: env, log: env.Logger, todo: newOrders()}
+	why := func() string { return "this side of the pair is not active; the other is at " + s.OtherURL() }
+	s.gate = gate.New(gate.Config{Why: why, Pair: s})
+	if err := s.build(); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+func (s *side) build() error {
+	c := s.env.Config.Standby
 	if err := s.checkTakeoverPorts(); err != nil {
 		return err
 	}
@@ -67,8 +77,8 @@ func (b *Bridge) newSide() error {
 	if s.courier, err = newHoldCourier(s); err != nil {
 		return err
 	}
-	restored := b.store.Restored()
-	inner, err := b.config.host().Listen(c.Inner[0])
+	restored := s.env.Store.Restored()
+	inner, err := s.env.Listen(c.Inner[0])
 	if err != nil {
 		return fmt.Errorf("cannot listen on %s for the other side: %w", c.Inner[0], err)
 	}
@@ -77,12 +87,9 @@ func (b *Bridge) newSide() error {
 		which = standby.B
 	}
 	p := pair.Config{
-		ID: api.BrokerID(b.config.Config.Broker.ID), Side: which, Dir: b.config.Config.Broker.Data, Store: b.store, Restored: restored,
-		Inner: inner, OtherInner: c.Inner[1], OtherOuter: c.Outer, OuterTLS: b.tls, Heartbeat: seconds(c.Heartbeat), TakeOverAfter: seconds(c.TakeOverAfter),
-		Reference: c.Reference, Role: s, OnHolds: s.courier.deliver, Metrics: b.metrics, Clock: b.clock, Logger: b.config.Logger,
-	}
-	if host := b.config.Host; host != nil {
-		p.Dial = host.Dial
+		ID: api.BrokerID(s.env.Config.Broker.ID), Side: which, Dir: s.env.Config.Broker.Data, Store: s.env.Store, Restored: restored,
+		Inner: inner, OtherInner: c.Inner[1], OtherOuter: c.Outer, OuterTLS: s.hasTLS(), Heartbeat: seconds(c.Heartbeat), TakeOverAfter: seconds(c.TakeOverAfter),
+		Dial: s.env.Dial, Reference: c.Reference, Role: s, OnHolds: s.courier.deliver, Metrics: s.env.Metrics, Clock: s.env.Clock, Logger: s.log,
 	}
 	if c.Witness != "" {
 		if p.Witness, err = s.witness(c.Witness); err != nil {
@@ -92,28 +99,56 @@ func (b *Bridge) newSide() error {
 	if s.pair, err = pair.New(p); err != nil {
 		return errors.Join(err, inner.Close())
 	}
-	if s.next, err = b.newLife(nil); err != nil {
+	if s.next, err = s.newIncarnation(); err != nil {
 		return err
 	}
-	s.next.node.Restore(restored.Records)
-	s.at = b.store.Position().Number
-	b.metrics.Func("callboard_standby_limits_differ", "1 if this standby's rules set other limits than the active side's.", func() float64 { return metric.Bool(s.limitsDiffer()) })
-	b.metrics.Func("callboard_standby_robots_unaligned", "Robots whose state would be reset if this standby took over now.", func() float64 { return float64(s.behind.Load()) })
+	s.next.Node().Restore(restored.Records)
+	s.at = s.env.Store.Position().Number
+	s.env.Metrics.Func("callboard_standby_limits_differ", "1 if this standby's rules set other limits than the active side's.", func() float64 { return metric.Bool(s.limitsDiffer()) })
+	s.env.Metrics.Func("callboard_standby_robots_unaligned", "Robots whose state would be reset if this standby took over now.", func() float64 { return float64(s.behind.Load()) })
 	s.monitorAddress()
-	return b.newPush(s.gate)
+	return nil
+}
+
+// Gate implements extensions.Role.
+func (s *side) Gate() *gate.Gate { return s.gate }
+
+// AddRoutes implements extensions.Role.
+func (s *side) AddRoutes(server *push.Config) {
+	server.Pair = s.pair
+	server.PairPath = pair.Path
+	server.OtherSide = s.otherOrigin()
+	server.Extra["standby"] = s.standing
+	server.Actions["standby/switch"] = func(context.Context, []byte) (any, error) { return nil, s.switchOver() }
+	server.Actions["standby/take-over"] = func(context.Context, []byte) (any, error) { return nil, s.pair.Lose() }
+}
+
+// ClientArrived implements gate.Pair.
+func (s *side) ClientArrived() { s.pair.OuterLives() }
+
+// reportTerms passes new terms to the gate, until ctx ends.
+func (s *side) reportTerms(ctx context.Context) {
+	for {
+		now, changed := s.pair.Status()
+		s.gate.SetTerm(uint64(now.Term))
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // witness returns how the witness is called.
 func (s *side) witness(id string) (func(context.Context) (pair.Messages, error), error) {
-	c := s.config.Config
-	cfg := link.Config{Self: api.BrokerID(c.Broker.ID), Transport: currentTransport{bridge: s.Bridge}, Registry: api.Mode(c.Registry.Mode)}
+	c := s.env.Config
+	cfg := link.Config{Self: api.BrokerID(c.Broker.ID), Transport: s.env.Transport, Registry: api.Mode(c.Registry.Mode)}
 	find := func() (link.Neighbour, error) { // a reload may change its address
-		all := s.settings.Load().Neighbours
-		i := slices.IndexFunc(all, func(n config.Neighbour) bool { return n.ID == id })
-		if i < 0 {
+		witness, found := s.env.Process.Neighbour(id)
+		if !found {
 			return link.Neighbour{}, fmt.Errorf("the witness %q is not a neighbour", id)
 		}
-		return neighbours(all)[i], nil
+		return witness, nil
 	}
 	if _, err := find(); err != nil {
 		return nil, err
@@ -140,13 +175,13 @@ func (s *side) Restore(number uint64, batch standby.Batch) {
 
 // Wanted implements pair.Role.
 func (s *side) Wanted(what string) {
-	l := s.life.Load()
+	l := s.env.Process.Active()
 	switch {
 	case l == nil:
 	case what == "":
-		l.node.TellAll()
+		l.Node().TellAll()
 	default:
-		l.robots.Tell(what)
+		l.Robots().Tell(what)
 	}
 }
 
@@ -177,17 +212,17 @@ func (s *side) rebuild(do func(context.Context) error) {
 
 // Hangs implements pair.Role.
 func (s *side) Hangs() bool {
-	l := s.life.Load()
-	return l != nil && l.node.Busy() > max(time.Second, seconds(s.config.Config.Broker.Heartbeat))
+	l := s.env.Process.Active()
+	return l != nil && l.Node().Busy() > max(time.Second, seconds(s.env.Config.Broker.Heartbeat))
 }
 
 func (s *side) shutGate() {
-	s.gate.shut("this side of the pair is no longer active; the other is at " + s.otherURL())
+	s.gate.Shut("this side of the pair is no longer active; the other is at " + s.OtherURL())
 }
 
-// run runs the side until ctx ends. One that is active then leaves first, if the
+// Run runs the side until ctx ends. One that is active then leaves first, if the
 // other side is in step.
-func (s *side) run(ctx context.Context) error {
+func (s *side) Run(ctx context.Context, serveClients func(context.Context) error) error {
 	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
 	defer context.AfterFunc(ctx, func() {
@@ -195,9 +230,9 @@ func (s *side) run(ctx context.Context) error {
 		stop()
 	})()
 	all, running := errgroup.WithContext(serving)
-	all.Go(func() error { return s.push.Run(running) })
+	all.Go(func() error { return serveClients(running) })
 	all.Go(func() error { return s.pair.Run(running) })
-	all.Go(func() error { s.gate.follow(running); return nil })
+	all.Go(func() error { s.reportTerms(running); return nil })
 	all.Go(func() error { s.warn(running); return nil })
 	all.Go(func() error { s.courier.run(running); return nil })
 	all.Go(func() error { return s.work(running) })
@@ -234,10 +269,10 @@ func (s *side) work(ctx context.Context) error {
 
 // drop lets go of a broker that has only restored.
 func (s *side) drop() error {
-	if s.next == nil || s.next.reads == nil {
+	if s.next == nil || s.next.stopReading == nil {
 		return nil
 	}
-	return s.next.reads()
+	return s.next.stopReading()
 }
 
 // restore hands on a batch that what was restored at first does not have.
@@ -246,17 +281,17 @@ func (s *side) restore(number uint64, b standby.Batch) {
 		return
 	}
 	s.at = number
-	s.next.node.Restore(b.Records)
+	s.next.Node().Restore(b.Records)
 	s.follow(b)
 }
 
 // renew puts a broker that has restored a snapshot in the place of the one there was.
 func (s *side) renew(ctx context.Context, with *store.Snapshot) error {
-	l, err := s.newLife(nil)
+	l, err := s.newIncarnation()
 	if err := errors.Join(err, s.drop()); err != nil {
 		return err
 	}
-	l.node.Restore(with.Records)
+	l.Node().Restore(with.Records)
 	s.next, s.at, s.term = l, with.At.Number, 0
 	if err := l.read(context.WithoutCancel(ctx)); err != nil {
 		return err
@@ -275,28 +310,36 @@ func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 	s.next = nil
 	s.behind.Store(0)
 	s.activeLimits.Store(nil)
+	var sound []string // the robots with which it resumes in the active side's place
 	if !b.StoreLost {
-		l.sound = l.robots.Sound()
+		sound = l.Robots().Sound()
 	}
-	l.missed = s.term != 0
-	s.grantTenure(l, b)
-	l.node.Begin(b, b.StoreLost, l.sound)
-	if err := l.build(s.openLinksPort()); err != nil {
-		return errors.Join(fmt.Errorf("this side has become active and cannot serve: %w", err), l.close())
+	hasMissed := s.term != 0 // readings of the other robots
+	l.Node().Begin(b, b.StoreLost, sound)
+	if err := l.Build(sideTenure{Begun: b, isStranded: &l.isStranded}, s.openLinksPort()); err != nil {
+		return errors.Join(fmt.Errorf("this side has become active and cannot serve: %w", err), l.Close())
 	}
 	s.courier.resume(l)
-	s.life.Store(l)
-	if s.gate.listened() {
-		l.linksRest = clientsFirst
+	s.env.Process.SetActive(l.Broker)
+	parts := extensions.Parts{
+		Clients: func(ctx context.Context) error {
+			<-ctx.Done()
+			return nil
+		},
+		Robots: func(ctx context.Context) error {
+			l.resumeRobots(ctx, sound, hasMissed)
+			<-ctx.Done()
+			return s.leaveRobots(l, b)
+		},
 	}
-	s.gate.open(l.node, b) // hellos wait in the node's queue
+	if s.gate.HasListeners() {
+		parts.LinksDelay = clientsFirst
+	}
+	s.gate.OpenSide(l.Node(), b.First, b.Newer) // hellos wait in the node's queue
 	living, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	ended := make(chan error, 1)
 	go func() {
-		err := l.run(living, func(ctx context.Context) error {
-			<-ctx.Done()
-			return nil
-		})
+		err := l.Run(living, parts)
 		if errors.Is(err, pair.ErrStopped) {
 			err = nil
 		}
@@ -312,9 +355,9 @@ func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 		s.commandResult.Store(nil)
 		err := <-ended
 		s.shutGate()
-		s.life.Store(nil)
+		s.env.Process.SetActive(nil)
 		s.courier.collect(l)
-		return errors.Join(err, l.close())
+		return errors.Join(err, l.Close())
 	}
 	s.move(living)
 	return nil
@@ -333,8 +376,8 @@ func (s *side) end(ctx context.Context) error {
 		return errLeft
 	}
 	// The other side may wait for this one's voice, and that for the disk.
-	s.await(seconds(s.config.Config.Standby.Heartbeat), func(now pair.Status) bool { return now.Serves })
-	stored, err := s.store.Snapshot()
+	s.await(seconds(s.env.Config.Standby.Heartbeat), func(now pair.Status) bool { return now.Serves })
+	stored, err := s.env.Store.Snapshot()
 	if err != nil {
 		return err
 	}
@@ -345,33 +388,37 @@ func (s *side) end(ctx context.Context) error {
 func (s *side) sides() []protocol.SideURL {
 	own := s.pair.Outer()
 	if own == "" {
-		own = s.listener.Addr().String()
+		own = s.env.Address
 	}
-	all := []protocol.SideURL{{URL: s.wsURL(own)}, {URL: s.otherURL()}}
-	if s.config.Config.Standby.Side == config.SideB {
+	all := []protocol.SideURL{{URL: s.wsURL(own)}, {URL: s.OtherURL()}}
+	if s.env.Config.Standby.Side == config.SideB {
 		all[0], all[1] = all[1], all[0]
 	}
 	return all
 }
 
-func (s *side) otherURL() string { return s.wsURL(s.config.Config.Standby.Outer) }
+// OtherURL implements gate.Pair.
+func (s *side) OtherURL() string { return s.wsURL(s.env.Config.Standby.Outer) }
 
 // otherOrigin returns the origin of the other side's web UI.
 func (s *side) otherOrigin() string {
-	if s.tls {
-		return "https://" + s.config.Config.Standby.Outer
+	if s.hasTLS() {
+		return "https://" + s.env.Config.Standby.Outer
 	}
-	return "http://" + s.config.Config.Standby.Outer
+	return "http://" + s.env.Config.Standby.Outer
 }
 
+func (s *side) hasTLS() bool { return s.env.Config.TLS.Cert != "" }
+
 func (s *side) wsURL(host string) string {
-	if s.tls {
+	if s.hasTLS() {
 		return "wss://" + host + "/ws"
 	}
 	return "ws://" + host + "/ws"
 }
 
-func (s *side) close() error {
+// Close implements extensions.Role.
+func (s *side) Close() error {
 	if s.pair == nil {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package bridge
+package side
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/drive/holds"
+	"callboard/bridge/extensions"
 	"callboard/bridge/extensions/standby"
 	"callboard/bridge/robots"
 )
@@ -24,33 +25,33 @@ type holdCourier struct {
 	inbox    chan []byte
 
 	// These belong to run.
-	adopter *life
+	adopter extensions.Broker
 	adopted map[robotHold]func() bool // by adopter, so that a repeated offer undoes no release
 	logged  map[robotHold]bool
 }
 
 func newHoldCourier(s *side) (*holdCourier, error) {
-	unshared, err := openUnsharedHolds(s.config.Config.Broker.Data, s.log)
+	unshared, err := openUnsharedHolds(s.env.Config.Broker.Data, s.log)
 	return &holdCourier{side: s, unshared: unshared, inbox: make(chan []byte, 4), logged: map[robotHold]bool{}}, err
 }
 
 // standingOrders can be offered at any time, because a book that knows of their end ignores them.
-func standingOrders(l *life) []holds.Order {
-	orders := holds.Open(l.robots.Orders()).State().Orders
+func standingOrders(l extensions.Broker) []holds.Order {
+	orders := holds.Open(l.Robots().Orders()).State().Orders
 	return slices.DeleteFunc(orders, func(o holds.Order) bool { return o.Ended })
 }
 
 // store stores holds and releases, and notes the new holds unless the standby has acknowledged them.
-func (c *holdCourier) store(ctx context.Context, l *life, add, remove []robots.StoredHold) error {
-	made := holdSetOf(add).without(holdSetOf(l.node.StoredHolds()))
+func (c *holdCourier) store(ctx context.Context, l extensions.Broker, add, remove []robots.StoredHold) error {
+	made := holdSetOf(add).without(holdSetOf(l.Node().StoredHolds()))
 	released := holdSetOf(remove).without(holdSetOf(add))
-	err := l.node.StoreHolds(ctx, add, remove)
+	err := l.Node().StoreHolds(ctx, add, remove)
 	if err == nil && c.isReplicating() {
 		c.unshared.change(holdSet{}, released.with(holdSetOf(add)))
 		return nil
 	}
 	made.Orders = standingOrders(l)
-	released.Orders = holds.Open(l.robots.Orders()).State().Orders
+	released.Orders = holds.Open(l.Robots().Orders()).State().Orders
 	c.unshared.change(made, released)
 	return err
 }
@@ -61,16 +62,16 @@ func (c *holdCourier) isReplicating() bool {
 }
 
 // collect notes the holds that an ended life could not store.
-func (c *holdCourier) collect(l *life) {
-	left := holdSetOf(l.robots.UnstoredHolds()).without(holdSetOf(l.node.StoredHolds()))
+func (c *holdCourier) collect(l extensions.Broker) {
+	left := holdSetOf(l.Robots().UnstoredHolds()).without(holdSetOf(l.Node().StoredHolds()))
 	left.Orders = standingOrders(l)
 	c.unshared.change(left, holdSet{})
 }
 
 // resume gives a life, before it moves a robot, the holds that the other side has not taken.
-func (c *holdCourier) resume(l *life) {
+func (c *holdCourier) resume(l extensions.Broker) {
 	for _, hold := range c.unshared.current().Holds {
-		if _, err := l.robots.AdoptHold(hold.record()); err != nil {
+		if _, err := l.Robots().AdoptHold(hold.record()); err != nil {
 			c.side.log.Warn("could not restore a hold that only this side has; check the robot's holds", "robot", hold.Robot, "error", err)
 		}
 	}
@@ -109,13 +110,13 @@ func (c *holdCourier) run(ctx context.Context) {
 }
 
 // activeLife returns nil unless this side is active and has read its store.
-func (c *holdCourier) activeLife() *life {
-	l := c.side.life.Load()
+func (c *holdCourier) activeLife() extensions.Broker {
+	l := c.side.env.Process.Active()
 	if now, _ := c.side.pair.Status(); l == nil || !now.Active {
 		return nil
 	}
 	select {
-	case <-l.node.Restored():
+	case <-l.Node().Restored():
 		return l
 	default:
 		return nil
@@ -128,14 +129,14 @@ func (c *holdCourier) forgetReplicated(ctx context.Context, unshared holdSet) {
 	if l == nil {
 		return
 	}
-	holds.Open(l.robots.Orders()).Merge(holds.State{Orders: unshared.Orders})
+	holds.Open(l.Robots().Orders()).Merge(holds.State{Orders: unshared.Orders})
 	if !c.isReplicating() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, switchWait)
 	defer cancel()
-	unstored := holdSet{Holds: unshared.Holds}.without(holdSetOf(l.node.StoredHolds()))
-	err := l.node.StoreHolds(ctx, nil, nil) // waits for all earlier batches
+	unstored := holdSet{Holds: unshared.Holds}.without(holdSetOf(l.Node().StoredHolds()))
+	err := l.Node().StoreHolds(ctx, nil, nil) // waits for all earlier batches
 	if err == nil && c.isReplicating() {
 		c.unshared.change(holdSet{}, unshared.without(unstored))
 	}
@@ -177,15 +178,15 @@ func (c *holdCourier) receive(encoded []byte) {
 }
 
 // adopt enforces the offered holds, and returns those that the other side may forget.
-func (c *holdCourier) adopt(l *life, offered holdSet) (stored holdSet) {
+func (c *holdCourier) adopt(l extensions.Broker, offered holdSet) (stored holdSet) {
 	if c.adopter != l {
 		c.adopter = l
 		c.adopted = map[robotHold]func() bool{}
 	}
-	holds.Open(l.robots.Orders()).Merge(holds.State{Orders: offered.Orders})
+	holds.Open(l.Robots().Orders()).Merge(holds.State{Orders: offered.Orders})
 	for _, hold := range offered.Holds {
 		if c.adopted[hold] == nil {
-			isStored, err := l.robots.AdoptHold(hold.record())
+			isStored, err := l.Robots().AdoptHold(hold.record())
 			if err != nil {
 				c.warnOnce(hold, "cannot enforce a hold that the other side made while it was active", "error", err)
 				continue

@@ -1,4 +1,4 @@
-package bridge
+package side
 
 import (
 	"context"
@@ -75,14 +75,14 @@ func (s *side) switchOver() error {
 // need a broker. New commands are refused until resume is called.
 func (s *side) drain() (resume func()) {
 	now, _ := s.pair.Status()
-	l := s.life.Load()
+	l := s.env.Process.Active()
 	if l == nil || now.Stands != standby.Both {
 		return func() {}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), switchWait)
 	defer cancel()
-	resumeCommands := l.node.Drain(ctx)
-	resumeMotions := l.robots.BeginHandover()
+	resumeCommands := l.Node().Drain(ctx)
+	resumeMotions := l.Robots().BeginHandover()
 	return func() {
 		resumeMotions()
 		resumeCommands()
@@ -91,7 +91,7 @@ func (s *side) drain() (resume func()) {
 
 // await checks the pair's status at each change and heartbeat until holds reports true, or the time is over.
 func (s *side) await(most time.Duration, holds func(pair.Status) bool) {
-	looks := time.NewTicker(seconds(s.config.Config.Standby.Heartbeat))
+	looks := time.NewTicker(seconds(s.env.Config.Standby.Heartbeat))
 	defer looks.Stop()
 	late := time.After(most)
 	for {
