@@ -7,7 +7,7 @@ import (
 	"errors"
 
 	"callboard/bridge/clientapi"
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 	"callboard/subscribe/protocol"
 )
 

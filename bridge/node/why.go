@@ -7,8 +7,8 @@ import (
 	"fmt"
 
 	"callboard/bridge/clientapi"
-	"callboard/bridge/extensions/rules/why"
 	"callboard/bridge/node/internal/peers"
+	"callboard/bridge/robots/why"
 	"callboard/subscribe/protocol"
 )
 

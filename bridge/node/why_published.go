@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"callboard/bridge/extensions/publishing/hosting"
-	"callboard/bridge/extensions/rules/why"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/why"
 	"callboard/internal/problem"
 	"callboard/subscribe/protocol"
 )

@@ -8,8 +8,8 @@ import (
 	"callboard/bridge/extensions/rules/core"
 	"callboard/bridge/extensions/rules/explain"
 	"callboard/bridge/extensions/rules/judge"
-	"callboard/bridge/extensions/rules/why"
 	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/why"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/view"
 )

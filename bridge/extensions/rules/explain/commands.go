@@ -6,7 +6,7 @@ import (
 
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/sender"
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 	"callboard/internal/problem"
 )
 

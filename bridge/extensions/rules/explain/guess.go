@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 	"callboard/subscribe"
 )
 

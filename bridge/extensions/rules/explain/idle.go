@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"callboard/bridge/drive/motion"
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 )
 
 var (

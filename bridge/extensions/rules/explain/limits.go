@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"callboard/bridge/drive/motion"
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 )
 
 // limitReason describes a limit in force. verb is "limits", or another form of it.

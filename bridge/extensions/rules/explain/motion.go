@@ -9,7 +9,7 @@ import (
 
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/extensions/rules/core"
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 	"callboard/internal/problem"
 	"callboard/subscribe/view"
 )

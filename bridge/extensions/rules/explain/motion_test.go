@@ -9,7 +9,7 @@ import (
 
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/sender"
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 	"callboard/player"
 	"callboard/subscribe/view"
 )

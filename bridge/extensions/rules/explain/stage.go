@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 )
 
 // SilentStage is the cause of a robot whose Stage has stopped answering.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 	"callboard/subscribe"
 )
 

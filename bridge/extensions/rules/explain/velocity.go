@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"callboard/bridge/drive/motion"
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 )
 
 // visibleRate is the least velocity, in m/s or rad/s, that stands out from the noise of odometry.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/ros/roslive/roslivetest"
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 	callboard "callboard/clients/go"
 	"callboard/internal/testing/rig"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 	"callboard/internal/testing/rig"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 	"callboard/internal/testing/systemtest"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 	callboard "callboard/clients/go"
 	"callboard/internal/testing/rig"
 )

@@ -7,7 +7,7 @@ import (
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/extensions/rules/explain"
 	"callboard/bridge/extensions/rules/judge"
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 	"callboard/subscribe/view"
 )
 

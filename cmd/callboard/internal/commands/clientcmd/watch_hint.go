@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/bridge/extensions/rules/why"
 	"callboard/bridge/node"
+	"callboard/bridge/robots/why"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/internal/phrase"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/rules/why"
 	"callboard/bridge/node"
+	"callboard/bridge/robots/why"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/internal/safetext"

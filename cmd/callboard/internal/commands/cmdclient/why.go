@@ -12,7 +12,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 	callboard "callboard/clients/go"
 	"callboard/internal/safetext"
 	"callboard/subscribe/protocol"

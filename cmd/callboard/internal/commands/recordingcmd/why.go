@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/rules/judge"
-	"callboard/bridge/extensions/rules/why"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/replay"
 	"callboard/bridge/recording/search"
+	"callboard/bridge/robots/why"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"

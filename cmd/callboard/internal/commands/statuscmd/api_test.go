@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/extensions/rules/why"
+	"callboard/bridge/robots/why"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 )
