@@ -33,7 +33,7 @@ var layers = map[string][]string{
 }
 
 // extensionImports counts the imports of bridge/extensions by the rest of bridge. It may only fall.
-const extensionImports = 36
+const extensionImports = 35
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
 var pure = []string{"cmd/callboard/internal/scenarios/setup", "internal/problem", "internal/charset", "internal/lexer", "bridge/link/adhoc", "bridge/extensions/rules/clip", "internal/smallmap", "bridge/robots/backlog", "bridge/robots/blind", "bridge/extensions/rules/explain", "bridge/robots/fairness", "bridge/robots/layout", "bridge/drive/motion", "bridge/link/sendqueue", "bridge/link/multicast", "bridge/overlay", "bridge/extensions/standby", "bridge/robots/why", "subscribe", "sim", "player", "player/xdr", "subscribe/input", "player/iface", "bridge/extensions/ros/messages",

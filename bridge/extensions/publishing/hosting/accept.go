@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/node/poll"
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/subscribe"
@@ -151,7 +152,7 @@ func (s *Service) awaitRoom(ctx context.Context, robot string) {
 func (s *Service) awaitSubscriptions(ctx context.Context) {
 	if s.network.IsLinked() {
 		s.broker.Commit(Change{Announces: true})
-		within, cancel := context.WithTimeout(ctx, pollTime)
+		within, cancel := context.WithTimeout(ctx, poll.Timeout)
 		if s.config.Registry != "" {
 			// An unreachable registry cannot name new sources, so there is nothing to wait for.
 			_, _ = s.network.Ask(within, s.config.Registry, "", &Question{Flush: true, IsBarrier: true})

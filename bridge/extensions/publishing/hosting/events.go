@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/publishing/published"
+	"callboard/bridge/node/poll"
 	"callboard/bridge/overlay/api"
 )
 
@@ -118,7 +119,7 @@ func (s *Service) settleDoubts(ctx context.Context, all sightings) {
 	_, isWhole := s.network.Unreachable(ctx)
 	brokers := s.network.Reachable(ctx)
 	isWhole = isWhole && ctx.Err() == nil
-	answers := Poll[map[string]bool](ctx, brokers, func(api.BrokerID) *Question { return &q }, s.network.Ask)
+	answers := poll.Ask[map[string]bool](ctx, brokers, func(api.BrokerID) *Question { return &q }, s.network.Ask)
 	for _, check := range doubted {
 		edge := check.query.Edge
 		hasEdge := edge == s.config.ID || slices.Contains(brokers, edge)

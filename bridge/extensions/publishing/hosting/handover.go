@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"callboard/bridge/extensions/publishing/presses"
+	"callboard/bridge/node/poll"
 	"callboard/internal/deadline"
 )
 
@@ -61,7 +62,7 @@ func (s *Service) offerHandovers(ctx context.Context) {
 
 // sendHandover reports whether another broker has stored the spells.
 func (s *Service) sendHandover(ctx context.Context, one *handover) bool {
-	ctx, cancel := context.WithTimeout(ctx, pollTime)
+	ctx, cancel := context.WithTimeout(ctx, poll.Timeout)
 	defer cancel()
 	answer, err := s.network.Ask(ctx, "", one.Robot, &Question{Handover: one})
 	return err == nil && string(answer) == "true"

@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/drive/expiry"
 	"callboard/bridge/extensions/publishing/published"
+	"callboard/bridge/node/poll"
 	"callboard/bridge/overlay/api"
 	"callboard/internal/deadline"
 	"callboard/internal/wake"
@@ -179,7 +180,7 @@ func (s *Service) locateHere(ctx context.Context, all sightings) error {
 
 // locateElsewhere looks for the remaining sessions at their edges, and then at all other brokers.
 func (s *Service) locateElsewhere(ctx context.Context, all sightings) {
-	patience := pollTime
+	patience := poll.Timeout
 	for _, one := range all {
 		if one.isWatched {
 			patience = published.MaxLag
@@ -187,7 +188,7 @@ func (s *Service) locateElsewhere(ctx context.Context, all sightings) {
 	}
 	for _, atEdge := range []bool{true, false} {
 		within, cancel := context.WithTimeout(ctx, patience)
-		answers := poll[map[string]bool](within, s.network, func(id api.BrokerID) *Question {
+		answers := pollAll[map[string]bool](within, s.network, func(id api.BrokerID) *Question {
 			return all.question(func(one *sighting) bool { return (one.edge == id) == atEdge })
 		})
 		cancel()
@@ -287,7 +288,7 @@ func (s *Service) watchCompared(ctx context.Context, positions map[string]publis
 	ctx, cancel := context.WithTimeout(ctx, published.MaxLag)
 	defer cancel()
 	q := &Question{Poses: slices.Collect(maps.Keys(positions))}
-	for _, compared := range poll[[]string](ctx, s.network, func(api.BrokerID) *Question { return q }) {
+	for _, compared := range pollAll[[]string](ctx, s.network, func(api.BrokerID) *Question { return q }) {
 		for _, robot := range compared {
 			if device, wasAsked := positions[robot]; wasAsked {
 				s.robots.Publishers().Watch(robot, device, false)

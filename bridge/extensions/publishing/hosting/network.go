@@ -2,11 +2,9 @@ package hosting
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
-	"sync"
-	"time"
 
+	"callboard/bridge/node/poll"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/subscribe"
@@ -62,48 +60,20 @@ func (s *Service) Answer(ctx context.Context, q *Question) (any, error) {
 	return s.robots.UnknownFields(q.Fields), nil
 }
 
-// pollTime is how long other brokers have to answer.
-const pollTime = 2 * time.Second
-
-// Poll puts to each broker the question that it has for it, unless that is nil. It returns the
-// answers that arrive in time.
-func Poll[T, Q any](ctx context.Context, brokers []api.BrokerID, questionFor func(api.BrokerID) *Q,
-	ask func(context.Context, api.BrokerID, string, *Q) (json.RawMessage, error)) map[api.BrokerID]T {
-	ctx, cancel := context.WithTimeout(ctx, pollTime)
-	defer cancel()
-	answers := map[api.BrokerID]T{}
-	var asking sync.WaitGroup
-	var mu sync.Mutex
-	for _, id := range brokers {
-		if q := questionFor(id); q != nil {
-			asking.Go(func() {
-				var answer T
-				if body, err := ask(ctx, id, "", q); err == nil && json.Unmarshal(body, &answer) == nil {
-					mu.Lock()
-					defer mu.Unlock()
-					answers[id] = answer
-				}
-			})
-		}
-	}
-	asking.Wait()
-	return answers
-}
-
-func poll[T any](ctx context.Context, network Network, questionFor func(api.BrokerID) *Question) map[api.BrokerID]T {
-	return Poll[T](ctx, network.Reachable(ctx), questionFor, network.Ask)
+func pollAll[T any](ctx context.Context, network Network, questionFor func(api.BrokerID) *Question) map[api.BrokerID]T {
+	return poll.Ask[T](ctx, network.Reachable(ctx), questionFor, network.Ask)
 }
 
 // flushLinks makes a round trip to each broker, which has then acted on what was sent before.
 func (s *Service) flushLinks(ctx context.Context) {
-	poll[struct{}](ctx, s.network, func(api.BrokerID) *Question { return &Question{IsBarrier: true} })
+	pollAll[struct{}](ctx, s.network, func(api.BrokerID) *Question { return &Question{IsBarrier: true} })
 }
 
 // findReader returns the broker that reads a robot from Player, or "". The registry may not
 // have heard of it yet, and a published robot must not take its name.
 func (s *Service) findReader(ctx context.Context, robot string) api.BrokerID {
 	q := &Question{Reads: robot}
-	for id, reads := range poll[bool](ctx, s.network, func(api.BrokerID) *Question { return q }) {
+	for id, reads := range pollAll[bool](ctx, s.network, func(api.BrokerID) *Question { return q }) {
 		if reads {
 			return id
 		}
@@ -124,10 +94,10 @@ func (s *Service) LearnFields(ctx context.Context, local *robots.Robots, program
 	slices.Sort(unknown)
 	unknown = slices.Compact(unknown)
 	unknown = unknown[:min(len(unknown), maxAsked)]
-	ctx, cancel := context.WithTimeout(ctx, pollTime/4) // the subscription waits
+	ctx, cancel := context.WithTimeout(ctx, poll.Timeout/4) // the subscription waits
 	defer cancel()
 	q := &Question{Fields: unknown}
-	for _, unknownThere := range poll[[]string](ctx, s.network, func(api.BrokerID) *Question { return q }) {
+	for _, unknownThere := range pollAll[[]string](ctx, s.network, func(api.BrokerID) *Question { return q }) {
 		for _, name := range unknown {
 			if !slices.Contains(unknownThere, name) {
 				local.NoteField(name)

@@ -73,7 +73,7 @@ func (s *Service) share(ctx context.Context, robots ...string) {
 		}
 		if q.Replicas != nil {
 			within, cancel := context.WithTimeout(ctx, probeEach)
-			poll[struct{}](within, s.network, func(api.BrokerID) *Question { return q })
+			pollAll[struct{}](within, s.network, func(api.BrokerID) *Question { return q })
 			cancel()
 		}
 	}

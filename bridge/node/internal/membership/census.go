@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"time"
 
-	"callboard/bridge/extensions/publishing/hosting"
 	"callboard/bridge/node/internal/peers"
+	"callboard/bridge/node/poll"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/members"
 	"callboard/bridge/robots/poses"
@@ -96,7 +96,7 @@ func (r *Roll) reviewAbsent(ctx context.Context, network members.Network) {
 	ask := func(ctx context.Context, to api.BrokerID, robot string, q *question) (json.RawMessage, error) {
 		return r.Network.Ask(ctx, to, robot, q)
 	}
-	answers := hosting.Poll[members.Census](ctx, r.Network.Reachable(ctx), func(id api.BrokerID) *question {
+	answers := poll.Ask[members.Census](ctx, r.Network.Reachable(ctx), func(id api.BrokerID) *question {
 		var robots []string
 		for _, i := range inquiries[string(id)] {
 			robots = append(robots, i.member.Robot)
