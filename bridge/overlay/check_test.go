@@ -1,7 +1,6 @@
 package overlay
 
 import (
-	"maps"
 	"slices"
 
 	"callboard/bridge/overlay/api"
@@ -124,86 +123,14 @@ func checkLimits(t interface {
 	}
 }
 
-// checkDirectory: names belong to brokers that advertise them, and the source
-// brokers that a client's set can match have been named.
+// checkDirectory checks the invariants of the registry.
 func checkDirectory(t interface {
 	Helper()
 	Fatalf(string, ...any)
 }, b *Broker) {
 	t.Helper()
-	if f, ok := b.registry.(*flooded); ok {
-		checkFlooded(t, f)
-		return
-	}
-	d := b.registry.(*central).held
-	for name, id := range d.holders {
-		if d.robots[id][name] == nil {
-			t.Fatalf("robot %s is %s's, which does not advertise it", name, id)
-		}
-	}
-	if len(d.fresh) > 0 {
-		t.Fatalf("robots %v have not been tested", d.fresh)
-	}
-	for _, w := range d.clients {
-		for id := range d.robots {
-			for _, want := range w.wants {
-				if w.known && !w.named[id] && d.canMatch(id, want) {
-					t.Fatalf("client %s: %s is not named, though it has what %s can match", w.client, id, want.ID)
-				}
-			}
-		}
-	}
-}
-
-// checkFlooded: names belong to the oldest claims, and clients are where they are once.
-func checkFlooded(t interface {
-	Helper()
-	Fatalf(string, ...any)
-}, f *flooded) {
-	t.Helper()
-	claims := map[string]int{}
-	for id, all := range f.robots {
-		if f.bulletins[id] == nil {
-			t.Fatalf("%s advertises, but has no bulletin", id)
-		}
-		for name := range all {
-			claims[name]++
-			if holder := f.holderOf(name, ""); holder != f.holders[name] {
-				t.Fatalf("robot %s is %q's; the oldest claim is %q's", name, f.holders[name], holder)
-			}
-		}
-	}
-	if !maps.Equal(claims, f.claims) || len(f.holders) != len(claims) {
-		t.Fatalf("claims are %v, counted are %v, %d names have a holder", claims, f.claims, len(f.holders))
-	}
-	if len(f.fresh) > 0 {
-		t.Fatalf("robots %v have not been tested", f.fresh)
-	}
-	places, ids := 0, 0
-	for _, e := range f.bulletins {
-		for client, p := range e.places {
-			if places++; f.places[client] != p || p.edge != e || p.client != client {
-				t.Fatalf("client %s is at %s, and at another place", client, e.broker)
-			}
-			if owner, id := api.ClientOf(client); owner != "" {
-				ids++
-				found := false
-				for at := f.ids[id]; at != nil; at = at.next {
-					found = found || at == p
-				}
-				if !found {
-					t.Fatalf("client %s is not found by its id", client)
-				}
-			}
-		}
-	}
-	for _, at := range f.ids {
-		for ; at != nil; at = at.next {
-			ids--
-		}
-	}
-	if places != len(f.places) || ids != 0 {
-		t.Fatalf("%d clients are in bulletins, %d are known; %d too few by id", places, len(f.places), ids)
+	if err := b.registry.(interface{ Check() error }).Check(); err != nil {
+		t.Fatalf("%v", err)
 	}
 }
 

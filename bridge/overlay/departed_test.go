@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/internal/registry"
 	"callboard/subscribe/protocol"
 )
 
@@ -78,8 +79,8 @@ func TestRostersForgetDepartedRobots(t *testing.T) {
 					if got := len(b.edge.rosters["b00"].names); got != want {
 						t.Errorf("mode %v, turn %d: the roster at %s has %d entries, want %d", mode, turn, id, got, want)
 					}
-					if f, ok := b.registry.(*flooded); ok && len(f.bulletins["b00"].states) != want {
-						t.Errorf("turn %d: the bulletin at %s has %d entries, want %d", turn, id, len(f.bulletins["b00"].states), want)
+					if f, ok := b.registry.(*registry.Flooded); ok && f.StateCount("b00") != want {
+						t.Errorf("turn %d: the bulletin at %s has %d entries, want %d", turn, id, f.StateCount("b00"), want)
 					}
 				}
 			}

@@ -171,7 +171,7 @@ func (b *edge) handTold(s *session) {
 		m.Blind = m.Blind || !s.reports && s.anySub(func(sub *sub) bool { return toChanges(sub) && sub.unheard(tested) })
 	}
 	for _, in := range s.inboxes {
-		if !in.ended && !b.registry.remembersNamed() {
+		if !in.ended && !b.registry.RemembersNamed() {
 			m.Named = append(m.Named, api.SourceBroker{Broker: in.key.Source, Stamp: in.key.Stamp})
 		}
 	}

@@ -84,7 +84,7 @@ func (b *edge) newestAttachment(client string, birth api.Session, nums []resumed
 	if s := b.sessions[client]; s != nil {
 		newest, known = max(s.epoch.Attachment, s.newest), true
 	}
-	if elsewhere, found := b.registry.newestAttachment(client); found {
+	if elsewhere, found := b.registry.NewestAttachment(client); found {
 		newest, known = max(newest, elsewhere), true
 	}
 	for _, r := range nums {
@@ -362,7 +362,7 @@ func (b *edge) resume(s *session, nums []resumed, before api.Hash, change *api.S
 			b.adopt(q, s, r.num, nil)
 			q.inbox.resumeAt(r.num, r.cursor)
 			back = true
-		case r.foreign || r.cursor.Seq > 0 || r.stamp != b.source.present() || s.local != nil || displaced:
+		case r.foreign || r.cursor.Seq > 0 || r.stamp != b.source.Present() || s.local != nil || displaced:
 			if q != nil && (r.foreign || r.num > q.outside) { // numbers were given that the store has lost
 				b.source.outlive(key)
 				b.source.unsubscribe(q)

@@ -14,7 +14,7 @@ import (
 // enter subscribes a session at the source here (S7), with the whole set; the
 // matcher is asked how many robots match those of tell.
 func (b *edge) enter(s *session, tell []*sub) {
-	key := api.Key{Client: s.client, Session: s.birth, Source: b.cfg.ID, Stamp: b.source.present()}
+	key := api.Key{Client: s.client, Session: s.birth, Source: b.cfg.ID, Stamp: b.source.Present()}
 	if b.network.IsDead(key) { // its session ended, and is said again
 		key.Stamp = b.source.outlive(key)
 	}

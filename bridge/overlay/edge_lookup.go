@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/internal/selector"
 )
 
 // lookUp asks the registry which source brokers a client's set can match.
@@ -12,6 +13,13 @@ func (b *edge) lookUp(s *session) {
 		s.lookedUp = false
 		b.registry.lookUp(s)
 	}
+}
+
+// setEdit is a client's change of its set. Looking it up takes no time for the rest of the set (G4).
+type setEdit struct {
+	before api.Hash
+	drop   []string
+	put    []*sub
 }
 
 // lookUpEdit is lookUp after a change of the set.
@@ -91,9 +99,9 @@ func memberOf(ids []string) func(string) bool {
 	return func(id string) bool { return members[id] }
 }
 
-// onSources takes the registry's answer: the edge subscribes at the source
+// OnSources takes the registry's answer: the edge subscribes at the source
 // brokers that are new to it.
-func (b *edge) onSources(m *api.Sources) {
+func (b *edge) OnSources(m *api.Sources) {
 	for i := range m.Clients {
 		c := &m.Clients[i]
 		s := b.sessions[c.Client]
@@ -101,7 +109,7 @@ func (b *edge) onSources(m *api.Sources) {
 			continue
 		}
 		if c.Newest != (api.Epoch{}) {
-			b.attachedAt(c.Client, c.Newest)
+			b.AttachedAt(c.Client, c.Newest)
 			continue
 		}
 		if s.birth != c.Session {
@@ -144,34 +152,34 @@ func (b *edge) onSources(m *api.Sources) {
 	}
 }
 
-// attachedAt takes the newest attachment that is known of a client (G2).
-func (b *edge) attachedAt(client string, newest api.Epoch) {
+// AttachedAt takes the newest attachment that is known of a client (G2).
+func (b *edge) AttachedAt(client string, newest api.Epoch) {
 	s := b.sessions[client]
 	if s != nil && !s.unsure && newest.Compare(api.Epoch{Attachment: s.epoch.Attachment, Edge: s.epoch.Edge}) > 0 {
 		b.attachedElsewhere(s, newest)
 	}
 }
 
-// here returns the session of a client that is here as far as is known; nil if it
-// has none.
-func (b *edge) here(client string) *session {
-	if s := b.sessions[client]; s != nil && s.looksUp() {
-		return s
+// PlaceOf returns the attachment of a client that is here as far as is known.
+func (b *edge) PlaceOf(client string) (place api.ClientPlace, isHere bool) {
+	s := b.sessions[client]
+	if s == nil || !s.looksUp() {
+		return api.ClientPlace{}, false
 	}
-	return nil
+	return api.ClientPlace{Client: client, Attachment: s.epoch.Attachment, Began: s.began}, true
 }
 
-// untested returns the subscriptions of a session unless the directory of robots was
+// untested returns the filters of a session unless the directory of robots was
 // searched for its present set.
-func (b *edge) untested(s *session) (all []*sub) {
+func (b *edge) untested(s *session) (all []selector.Filter) {
 	if s.lookedUp && s.lookup == s.hash {
 		return nil
 	}
 	for _, sub := range s.subs { // all are tested: order decides nothing
-		all = append(all, sub)
+		all = append(all, sub.filter())
 	}
 	if len(all) > 0 && s.comparing > 0 {
-		all = append(all, subOf(&neighboursWant))
+		all = append(all, selector.FilterOf(&neighboursWant))
 	}
 	return all
 }
@@ -190,12 +198,13 @@ func (s *session) lookAgain() {
 	s.lookedUp = false
 }
 
-// appearedAt has those clients here subscribe at a source broker that can match a
+// AppearedAt has those clients here subscribe at a source broker that can match a
 // robot of it, which is new or has changed (6).
-func (b *edge) appearedAt(source api.SourceBroker, r *robot) {
+func (b *edge) AppearedAt(source api.SourceBroker, r api.Advertisement) {
+	mayMatch := func(sub *sub) bool { return sub.filter().MayMatch(&r) }
 	b.selectors.NextEvent()
 	for _, s := range b.order {
-		if !s.looksUp() || !s.selects(&b.selectors, r.name) || !s.anySub(r.mayMatch) && !s.hasNeighbour(r) {
+		if !s.looksUp() || !s.selects(&b.selectors, r.Robot) || !s.anySub(mayMatch) && !s.hasNeighbour(&r) {
 			continue
 		}
 		if !b.nameSource(s, source) {

@@ -35,7 +35,7 @@ func (b *edge) belongs(h *api.Hello) *protocol.Error {
 		return nil
 	}
 	word := api.ClientWord(h.Owner, h.Client)
-	if holder := b.registry.clientWith(h.Client); holder != "" && holder != word {
+	if holder := b.registry.ClientWith(h.Client); holder != "" && holder != word {
 		return api.Forbidden(h.Client)
 	}
 	for _, s := range b.ids[h.Client] {

@@ -50,7 +50,7 @@ func (b *edge) watch(v *roster) {
 		if v.guessed {
 			m.Version = 0
 		}
-		b.registry.watch(v.broker, m, v.heardOf() && v.asked == v.answered)
+		b.registry.Watch(v.broker, m, v.heardOf() && v.asked == v.answered)
 	}
 }
 
@@ -67,7 +67,7 @@ func (b *edge) passRosters() {
 			}
 			continue
 		case v.out && v.version == 0:
-			b.registry.askOthers(id, 0)
+			b.registry.AskOthers(id, 0)
 		case v.missed < outPeriods || v.out:
 		default:
 			if v.version < v.kept.version {
@@ -76,7 +76,7 @@ func (b *edge) passRosters() {
 			v.out, v.stale = true, false
 			v.heard = max(v.heard, b.now-api.Instant(v.missed+1)*api.Instant(b.cfg.Heartbeat))
 			b.tellReach(v)
-			b.registry.askOthers(id, v.version)
+			b.registry.AskOthers(id, v.version)
 		}
 		v.missed++
 		b.watch(v)
@@ -121,15 +121,15 @@ func (b *edge) watchAgain() {
 	}
 }
 
-// onKnown takes what a bulletin says of a source broker's robots, unless that broker
+// OnKnown takes what a bulletin says of a source broker's robots, unless that broker
 // was out of reach: then it has to say itself that it is back, since the bulletin may
 // be of an earlier life. It also has to say itself that its version has decreased, since
 // its answers can overtake its bulletin.
-func (b *edge) onKnown(id api.BrokerID, m *api.Robots) {
+func (b *edge) OnKnown(id api.BrokerID, m *api.Robots) {
 	if v := b.rosters[id]; v != nil && v.heardOf() && m.Version >= v.version {
 		b.OnRobots(id, m)
 	} else if v != nil && v.out {
-		b.registry.askOthers(id, v.version) // it may name more robots that are away
+		b.registry.AskOthers(id, v.version) // it may name more robots that are away
 	}
 }
 
@@ -303,7 +303,7 @@ func (b *edge) rostersOf(s *session) iter.Seq[*roster] {
 // wordOf returns the word by which a client knows a source broker.
 func (b *edge) wordOf(s *session, id api.BrokerID) (word string) {
 	if id == b.cfg.ID {
-		word = api.SourceWord(id, b.source.present())
+		word = api.SourceWord(id, b.source.Present())
 	} else if stamp := s.watched(id); stamp != 0 {
 		word = api.SourceWord(id, stamp)
 	}

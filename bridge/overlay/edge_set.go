@@ -172,7 +172,7 @@ func (b *edge) unsubscribe(in *api.Unsubscribe) {
 // and sees that subscribed follows for those to be told. What hello changes
 // has gone to those elsewhere.
 func (b *edge) changeSet(s *session, before api.Hash, drop []string, put, tell []*sub, hello bool) {
-	away := b.networked && b.registry.away()
+	away := b.networked && b.registry.Away()
 	for _, sub := range tell {
 		p := &pending{id: sub.ID, set: s.hash, hello: hello, fresh: !hello && (s.selectors.Uses(sub.selector) == 1 || sub.Compares), since: b.now}
 		p.away, p.lookup, p.counts = away, b.networked && !away && !hello && s.hash != before, !hello

@@ -13,7 +13,7 @@ import (
 // the interfaces of parts.go only.
 func TestFiles(t *testing.T) {
 	parts := map[string]string{ // to the files of which part the type's methods belong
-		"edge": "edge", "source": "source", "registry": "registry", "directory": "registry", "central": "registry", "flooded": "registry",
+		"edge": "edge", "source": "source", "registry.Central": "registry", "registry.Flooded": "registry",
 	}
 	names, err := filepath.Glob("*.go")
 	if err != nil {
@@ -60,6 +60,9 @@ func TestFiles(t *testing.T) {
 func typeName(e ast.Expr) string {
 	if pointer, ok := e.(*ast.StarExpr); ok {
 		e = pointer.X
+	}
+	if qualified, ok := e.(*ast.SelectorExpr); ok {
+		return typeName(qualified.X) + "." + qualified.Sel.Name
 	}
 	if name, ok := e.(*ast.Ident); ok {
 		return name.Name

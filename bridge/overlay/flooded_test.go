@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/internal/registry"
 	"callboard/subscribe/protocol"
 )
 
@@ -88,7 +89,7 @@ func TestManyChangesTogether(t *testing.T) {
 	f.start("b1")
 	f.start("b2")
 	f.link()
-	for i := range 2 * fewClients {
+	for i := range 2 * registry.FewClients {
 		f.step("b1", &api.Hello{Conn: api.Conn(i + 1), Client: string(rune('a'+i%26)) + string(rune('a'+i/26))})
 		f.step("b1", &api.Advertise{Robot: "r" + string(rune('a'+i%26)) + string(rune('a'+i/26))})
 	}

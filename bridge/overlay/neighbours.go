@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/internal/selector"
 )
 
 // A subscription that compares robots depends on robots that it does not select. Its client
@@ -14,8 +15,8 @@ import (
 var neighboursWant = api.Want{Needs: [][]string{{"position2d", "position3d"}}}
 
 // hasNeighbour reports whether a subscription of the set may count the robot as a neighbour.
-func (s *set) hasNeighbour(r *robot) bool {
-	return s.comparing > 0 && r.mayMatch(subOf(&neighboursWant))
+func (s *set) hasNeighbour(r *api.Advertisement) bool {
+	return s.comparing > 0 && selector.FilterOf(&neighboursWant).MayMatch(r)
 }
 
 // PoseSubscription returns the subscription by which a broker asks the others for the poses of

@@ -18,6 +18,7 @@ import (
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/network"
 	"callboard/bridge/overlay/internal/reconcile"
+	"callboard/bridge/overlay/internal/registry"
 	"callboard/subscribe/protocol"
 )
 
@@ -72,15 +73,15 @@ func New(cfg api.Config) (*Broker, error) {
 	b.source.own.users = 1 // for good
 	b.edge.rosters[cfg.ID] = &b.source.own
 	if cfg.Mode == api.ModeEvery {
-		r := newFlooded(s)
-		r.edge, r.source, r.network = b.edge, b.source, b.network
+		r := registry.NewFlooded(s.env(), b.edge, b.source, b.network)
 		b.registry = r
+		b.edge.registry = &floodedLookup{r, b.edge}
 	} else {
-		r := newCentral(s)
-		r.edge, r.source, r.network, r.held.network = b.edge, b.source, b.network, b.network
+		r := registry.NewCentral(s.env(), b.edge, b.source, b.network)
 		b.registry = r
+		b.edge.registry = &centralLookup{r, b.edge}
 	}
-	b.edge.source, b.edge.network, b.edge.registry = b.source, b.network, b.registry
+	b.edge.source, b.edge.network = b.source, b.network
 	b.source.edge, b.source.network, b.source.registry = b.edge, b.network, b.registry
 	b.tasks = tasks.New(s.env(), b.edge, b.source, b.network, b.registry)
 	b.network.Connect(b.edge, b.source, b.registry, b.tasks)
@@ -119,7 +120,7 @@ func (b *Broker) Step(now api.Instant, in api.Input) {
 		b.edge.watchAgain()
 	}
 	b.source.tellNews()
-	b.registry.endStep()
+	b.registry.EndStep()
 	b.tasks.EndStep()
 	b.edge.mendWays()
 	b.edge.reconcileAll()
@@ -187,7 +188,7 @@ func (b *Broker) Outputs() []api.Output {
 
 // Deadline is when the next Tick is due.
 func (b *Broker) Deadline() api.Instant {
-	return min(b.period, b.source.due(), b.registry.due(), b.tasks.Due())
+	return min(b.period, b.source.due(), b.registry.Due(), b.tasks.Due())
 }
 
 // passTime does what a period asks for, once in each.
@@ -228,7 +229,7 @@ func (b *Broker) passTime() {
 		b.network.PassTrails()
 		b.source.forgetKeys()
 		b.edge.passRosters()
-		b.registry.pass()
+		b.registry.Pass()
 		b.network.ForgetBrokers()
 		maps.DeleteFunc(b.edge.excusedSince, func(id api.BrokerID, _ api.Instant) bool { return b.edge.rosters[id] == nil })
 		b.network.Announce()

@@ -33,7 +33,7 @@ type edgeToSource interface {
 
 	// Lookup and Register, of the robots that are read here.
 	canMatch(*sub) bool
-	present() api.Stamp
+	Present() api.Stamp
 	newStamp()
 	EndKey(k api.Key, epoch api.Epoch)
 	outlive(api.Key) api.Stamp
@@ -90,80 +90,42 @@ type sourceToNetwork interface {
 }
 
 // edgeToRegistry is what an edge tells the registry of its clients, and asks it. The
-// registry is one of two: that of mode one (central), which another broker may hold,
-// or this broker's part of that of mode every (flooded).
+// methods that take a session are those of centralLookup (mode one) or floodedLookup
+// (mode every), so that package registry sees no session.
 type edgeToRegistry interface {
-	away() bool                   // nobody can be asked (G3)
+	Away() bool                   // nobody can be asked (G3)
 	lookUp(*session)              // Lookup, of a client with its set
 	lookUpEdit(*session, setEdit) // of a change since the last one
 	lookUpAll([]*session)         // of all, once a period
 	attached(*session)            // Whereabouts
 	left(*session)                // the session has ended here
-	watch(id api.BrokerID, m *api.Watch, heardOf bool)
-	askOthers(of api.BrokerID, version uint64) // Watch, of one that is out of reach
+	Watch(id api.BrokerID, m *api.Watch, heardOf bool)
+	AskOthers(of api.BrokerID, version uint64) // Watch, of one that is out of reach
 
-	clientWith(id string) string
-	newestAttachment(client string) (newest uint64, known bool)
-	remembersNamed() bool // source brokers, wherever the client goes (G1)
+	ClientWith(id string) string
+	NewestAttachment(client string) (newest uint64, known bool)
+	RemembersNamed() bool // source brokers, wherever the client goes (G1)
 
 	// lacksTurn reports whether a session may have no key yet at a broker that read
 	// r's robot in a turn between had and r's.
 	lacksTurn(s *session, r *api.Reading, had api.Turn) bool
 }
 
-// registryToEdge is what the registry answers, and tells it.
-type registryToEdge interface {
-	LookUpAll()
-	clientLookup(s *session, whole bool) api.ClientLookup
-	onSources(*api.Sources)
-
-	untested(*session) []*sub // that were not looked up yet
-	nameSource(*session, api.SourceBroker) (settled bool)
-	tested(s *session, settled bool, missing func(*sub) bool) // Sources, of those
-	appearedAt(api.SourceBroker, *robot)                      // Sources, of a new robot
-	attachedAt(client string, newest api.Epoch)               // Sources, of a newer attachment
-	OnRobots(api.BrokerID, *api.Robots)
-	onKnown(api.BrokerID, *api.Robots) // Robots, as a bulletin has them
-
-	here(client string) *session // whose client is here as far as is known
-}
-
 // sourceToRegistry says that something is new: at the end of a step.
 type sourceToRegistry interface {
-	register()   // of what is read here
-	tellStates() // of what has become of it
-}
-
-// registryToSource is what the registry tells of it, and is answered.
-type registryToSource interface {
-	registration(whole bool) *api.Register
-	robotsSince(version uint64) *api.Robots
-	present() api.Stamp
-	tellWatchers()
-	hastenRegister()
-	onRefusals(*api.Refusals)
-}
-
-// registryToNetwork is what it says to others.
-type registryToNetwork interface {
-	Route(api.BrokerID, api.RegistryMessage)
-	Tell(api.BrokerID, api.Message)
-	Neighbours() []api.BrokerID
-
-	Path(api.BrokerID) []api.BrokerID
-	Reaches(api.BrokerID) bool
-	Reachable() []api.BrokerID
+	Register()   // of what is read here
+	TellStates() // of what has become of it
 }
 
 // brokersRegistry is the registry as a broker has it.
 type brokersRegistry interface {
-	edgeToRegistry
 	sourceToRegistry
 	network.Registry
 
-	advertised() *directory
+	Advertised(robot string) (at api.BrokerID, a api.Advertisement, found bool)
+	RobotNames() []string
 
-	pass()            // a period has ended
-	endStep()         // what is new is told
-	due() api.Instant // when it is to be told, if not now
+	Pass()            // a period has ended
+	EndStep()         // what is new is told
+	Due() api.Instant // when it is to be told, if not now
 }

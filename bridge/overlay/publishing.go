@@ -68,9 +68,8 @@ func (b *Broker) Periods() (heartbeat, session api.Duration) {
 // PublishedClaim returns the latest known claim of any broker to a published robot's name. ok is
 // false if there is none, or if the name is that of another kind of robot. world may be unknown.
 func (b *Broker) PublishedClaim(robot string) (at api.BrokerID, turn api.Turn, world string, ok bool) {
-	d := b.registry.advertised()
-	if r := d.robots[d.holders[robot]][robot]; r != nil {
-		return d.holders[robot], r.turn, r.world, api.IsPublishedTurn(r.turn)
+	if holder, r, found := b.registry.Advertised(robot); found {
+		return holder, r.Turn, r.World, api.IsPublishedTurn(r.Turn)
 	}
 	for _, id := range base.SortedKeys(b.edge.rosters) { // the registry is at another broker
 		a := b.edge.rosters[id].robots[robot]

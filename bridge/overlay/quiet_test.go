@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/internal/registry"
 	"callboard/subscribe/protocol"
 )
 
@@ -203,33 +204,27 @@ func testNaming(t *testing.T, mode api.Mode) {
 // checkNaming: what the registry has named for the clients of an edge is what
 // their sets can match, as far as the registry knows the sets.
 func (m *mesh) checkNaming(t *rapid.T, edge *Broker) {
-	if f, ok := edge.registry.(*flooded); ok {
-		f.checkNaming(t, edge)
+	if f, ok := edge.registry.(*registry.Flooded); ok {
+		checkFloodedNaming(t, f, edge)
 		return
 	}
-	d := m.brokers["b00"].registry.(*central).held
+	central := m.brokers["b00"].registry.(*registry.Central)
 	for _, s := range edge.edge.order {
-		w := d.clients[s.client]
-		if w == nil || w.session != s.birth || w.hash != s.hash || !w.known {
-			continue
-		}
-		for id := range d.robots {
-			for _, sub := range s.subs {
-				if !w.named[id] && d.canMatch(id, sub) {
-					t.Fatalf("client %s: %s is not named, though it has what %s can match", s.client, id, sub.ID)
-				}
+		for _, sub := range s.subs {
+			for _, id := range central.UnnamedSources(s.client, s.birth, s.hash, sub.filter()) {
+				t.Fatalf("client %s: %s is not named, though it has what %s can match", s.client, id, sub.ID)
 			}
 		}
 	}
 }
 
-// checkNaming: a client has a key at each broker that has a bulletin with a robot
+// checkFloodedNaming: a client has a key at each broker that has a bulletin with a robot
 // which its set can match.
-func (b *flooded) checkNaming(t *rapid.T, at *Broker) {
+func checkFloodedNaming(t *rapid.T, f *registry.Flooded, at *Broker) {
 	for _, s := range at.edge.order {
-		for id := range b.robots {
-			for _, sub := range s.subs {
-				if s.looksUp() && s.follower(id) == nil && b.canMatch(id, sub) {
+		for _, sub := range s.subs {
+			for _, id := range f.ScanSources(sub.filter()) {
+				if s.looksUp() && s.follower(id) == nil {
 					t.Fatalf("client %s has no key at %s, though it has what %s can match", s.client, id, sub.ID)
 				}
 			}

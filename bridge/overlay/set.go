@@ -40,15 +40,8 @@ func (s *sub) want() api.Want {
 	return api.Want{ID: s.ID, Robots: s.Robots, Allowed: s.Allowed, Devices: s.Devices, Needs: s.Needs, Requires: s.Requires}
 }
 
-// candidates returns the only robots that can match, or nil if the subscription does not name them.
-func (s *sub) candidates() []string {
-	for _, required := range s.Requires {
-		if required.Name == "robot" && required.Texts != nil {
-			return required.Texts
-		}
-	}
-	return s.selector.Names()
-}
+// filter returns the subscription's test of advertisements.
+func (s *sub) filter() selector.Filter { return selector.NewFilter(s.Subscription, s.selector) }
 
 // began returns since when the client of a subscription that is told at first what
 // holds is to be told it; zero if no other one may have had its id, and of others.

@@ -222,8 +222,8 @@ func (b *source) EpochOf(k api.Key) (epoch api.Epoch, num uint64, known bool) {
 	return api.Epoch{}, 0, false
 }
 
-// present returns the stamp that new keys get.
-func (b *source) present() api.Stamp { return b.stamp }
+// Present returns the stamp that new keys get.
+func (b *source) Present() api.Stamp { return b.stamp }
 
 // canMatch reports whether a robot that this broker reads can match a subscription.
 func (b *source) canMatch(sub *sub) bool { return b.robots.anyCanMatch(sub) }

@@ -47,7 +47,7 @@ func (b *Broker) RosterSince(version uint64) *api.Robots {
 	if version == b.source.own.version {
 		return nil
 	}
-	return b.source.robotsSince(version)
+	return b.source.RobotsSince(version)
 }
 
 // robotState takes what has become of a robot of this broker.
@@ -166,13 +166,13 @@ func (b *source) OnWatch(from api.BrokerID, m *api.Watch) {
 		b.watchers[from] = w
 	}
 	w.until, w.version = b.lease(), b.own.version
-	answer := b.robotsSince(m.Version)
+	answer := b.RobotsSince(m.Version)
 	answer.Asked = m.Asked
 	b.network.Route(from, answer)
 }
 
-// robotsSince returns what has changed of this broker's robots since a version.
-func (b *source) robotsSince(version uint64) *api.Robots {
+// RobotsSince returns what has changed of this broker's robots since a version.
+func (b *source) RobotsSince(version uint64) *api.Robots {
 	m := &api.Robots{From: version, Version: b.own.version, Whole: version < b.ownWhole || version > b.own.version}
 	if version == m.Version {
 		return m
@@ -190,14 +190,14 @@ func (b *source) robotsSince(version uint64) *api.Robots {
 func (b *source) tellNews() {
 	if b.news && b.now >= b.newsAt {
 		b.news = false
-		b.registry.tellStates()
+		b.registry.TellStates()
 		if len(b.robots.names) > fewRobots {
 			b.newsAt = b.now + api.Instant(b.cfg.Heartbeat)/4
 		}
 	}
 	if b.hasten && b.now >= b.hastenAt {
 		b.hasten = false
-		b.registry.register()
+		b.registry.Register()
 		if len(b.robots.names) > fewRobots {
 			b.hastenAt = b.now + api.Instant(b.cfg.Heartbeat)/4
 		}
@@ -216,15 +216,15 @@ func (b *source) due() api.Instant {
 	return due
 }
 
-// tellWatchers tells edges of what is new, at a step's end.
-func (b *source) tellWatchers() {
+// TellWatchers tells edges of what is new, at a step's end.
+func (b *source) TellWatchers() {
 	for _, id := range base.SortedKeys(b.watchers) {
 		w := b.watchers[id]
 		switch {
 		case w.until < b.now:
 			delete(b.watchers, id)
 		case w.version < b.own.version:
-			b.network.Route(id, b.robotsSince(w.version))
+			b.network.Route(id, b.RobotsSince(w.version))
 			w.version = b.own.version
 		}
 	}
@@ -236,9 +236,9 @@ func (b *source) ReadsRobot(name string) bool {
 	return r != nil && !r.refused
 }
 
-// registration is what the registry is told of this broker's robots, or only
+// Registration is what the registry is told of this broker's robots, or only
 // that it lives.
-func (b *source) registration(whole bool) *api.Register {
+func (b *source) Registration(whole bool) *api.Register {
 	m := &api.Register{Stamp: b.stamp, Version: b.robots.changes, Whole: whole, Refusals: b.refusals}
 	if whole {
 		for _, name := range b.robots.names {
@@ -249,11 +249,11 @@ func (b *source) registration(whole bool) *api.Register {
 	return m
 }
 
-// hastenRegister has what is new told to the registry at the end of the step.
-func (b *source) hastenRegister() { b.hasten = true }
+// HastenRegister has what is new told to the registry at the end of the step.
+func (b *source) HastenRegister() { b.hasten = true }
 
-// onRefusals takes the registry's word on this broker's robots.
-func (b *source) onRefusals(m *api.Refusals) {
+// OnRefusals takes the registry's word on this broker's robots.
+func (b *source) OnRefusals(m *api.Refusals) {
 	b.refusals = m.Version
 	holders, rivals := map[string]api.BrokerID{}, map[string]api.BrokerID{}
 	for _, f := range m.Refused {
@@ -329,7 +329,7 @@ func (b *source) robot(name string, turn api.Turn) *robot {
 // advertised has what has changed told to the registry.
 func (b *source) advertised() {
 	b.robots.changes = max(b.robots.changes+1, uint64(max(b.now, 0)))
-	b.hastenRegister()
+	b.HastenRegister()
 }
 
 // withdraw takes an advertisement back. Keys stay: a source broker once named

@@ -1,4 +1,4 @@
-// Package env gives the network and task packages access to the broker's current step.
+// Package env gives the network, registry and task packages access to the broker's current step.
 package env
 
 import (

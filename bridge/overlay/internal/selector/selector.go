@@ -1,4 +1,4 @@
-// Package selector matches robot names against subscriptions, and caches the results.
+// Package selector matches robots against subscriptions: by name, with cached results, and by advertisement.
 package selector
 
 import (

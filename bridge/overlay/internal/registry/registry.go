@@ -1,4 +1,4 @@
-package overlay
+package registry
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/base"
+	"callboard/bridge/overlay/env"
 	"callboard/bridge/overlay/internal/selector"
 )
 
@@ -13,8 +14,8 @@ import (
 // names: advertisements, and where clients are. All of it comes again each period
 // or when it is asked for, so it survives nothing.
 type registry struct {
-	*step
-	network registryToNetwork
+	env.Env
+	network Network
 	directory
 
 	brokers map[api.BrokerID]*registered
@@ -32,9 +33,10 @@ func (b *registry) clientWith(id string) string {
 	return ""
 }
 
-func newRegistry(s *step) *registry {
+func newRegistry(s env.Env, network Network) *registry {
 	return &registry{
-		step:      s,
+		Env:       s,
+		network:   network,
 		directory: newDirectory(),
 		brokers:   map[api.BrokerID]*registered{},
 		clients:   map[string]*whereabouts{},
@@ -85,7 +87,7 @@ type whereabouts struct {
 	epoch   api.Epoch // the newest attachment, its edge
 	hash    api.Hash  // of the set
 	known   bool      // the wants of that set are here
-	wants   map[string]*sub
+	wants   map[string]selector.Filter
 	named   map[api.BrokerID]bool // source brokers once named stay named until the session ends
 	version uint64                // of the answer: changes when a source broker is named
 	began   api.Instant           // to be kept by an edge, for whoever has the client id
@@ -111,19 +113,15 @@ func (b *registry) onRegister(from api.BrokerID, m *api.Register) {
 		r = &registered{}
 		b.brokers[from] = r
 		if b.began == 0 {
-			b.began = b.now
+			b.began = b.Now()
 		}
 	}
-	r.heard = b.now
+	r.heard = b.Now()
 	r.stamp = max(r.stamp, m.Stamp)
 	switch {
 	case m.Whole:
 		r.version, r.known = m.Version, true
-		robots := make([]*robot, 0, len(m.Robots))
-		for _, a := range m.Robots {
-			robots = append(robots, &robot{name: a.Robot, world: a.World, devices: a.Devices, bounds: a.Bounds, refused: a.Refused, turn: a.Turn})
-		}
-		b.claim(from, robots)
+		b.claim(from, m.Robots)
 	case r.version != m.Version || !r.known:
 		r.known = false
 		b.network.Route(from, &api.RegisterAgain{Version: m.Version})
@@ -174,7 +172,7 @@ func (b *registry) nameFresh(back api.BrokerID) {
 
 // nameFor names the source brokers that some wants of a client can match, of
 // the given robots (nil: all). It reports whether there is a new one.
-func (b *registry) nameFor(w *whereabouts, wants map[string]*sub, robots map[string]bool) (news bool) {
+func (b *registry) nameFor(w *whereabouts, wants map[string]selector.Filter, robots map[string]bool) (news bool) {
 	for _, want := range wants { // all are asked: order decides nothing
 		b.matching(want, robots, func(id api.BrokerID) bool { return w.named[id] }, func(id api.BrokerID) bool {
 			w.named[id], news = true, true
@@ -190,7 +188,7 @@ func (b *registry) nameFor(w *whereabouts, wants map[string]*sub, robots map[str
 // newAnswer counts a change of the answer.
 func (b *registry) newAnswer(w *whereabouts) {
 	w.stir()
-	w.version = max(w.version+1, uint64(max(b.now, 0)))
+	w.version = max(w.version+1, uint64(max(b.Now(), 0)))
 }
 
 // sourcesOf tells an edge what is known of a client's set.
@@ -210,11 +208,11 @@ func (b *registry) onLookup(from api.BrokerID, m *api.Lookup) {
 	answer := &api.Sources{}
 	r := b.brokers[from]
 	if r != nil && r.repeats(m) {
-		r.listing.heard = b.now
+		r.listing.heard = b.Now()
 		b.network.Route(from, answer)
 		return
 	}
-	l := &listing{heard: b.now}
+	l := &listing{heard: b.Now()}
 	for i := range m.Clients {
 		c := &m.Clients[i]
 		epoch := api.Epoch{Attachment: c.Attachment, Edge: from}
@@ -227,7 +225,7 @@ func (b *registry) onLookup(from api.BrokerID, m *api.Lookup) {
 			answer.Clients = append(answer.Clients, api.ClientSources{Client: c.Client, Session: c.Session, Forbidden: true})
 			continue
 		}
-		if w == nil && len(b.clients) >= api.MaxBrokers*b.cfg.Clients {
+		if w == nil && len(b.clients) >= api.MaxBrokers*b.Config.Clients {
 			l.stale = true // there may be room next time
 			continue
 		}
@@ -259,16 +257,17 @@ func (b *registry) onLookup(from api.BrokerID, m *api.Lookup) {
 // is new in it can match.
 func (b *registry) takeWants(w *whereabouts, c *api.ClientLookup) {
 	before := w.wants
-	w.hash, w.known, w.wants = c.Hash, true, make(map[string]*sub, len(c.Wants))
-	fresh := map[string]*sub{}
+	w.hash, w.known, w.wants = c.Hash, true, make(map[string]selector.Filter, len(c.Wants))
+	fresh := map[string]selector.Filter{}
 	for i := range c.Wants {
-		want := subOf(&c.Wants[i])
-		if old := before[want.ID]; old != nil && old.sameWant(want) {
+		id := c.Wants[i].ID
+		want := selector.FilterOf(&c.Wants[i])
+		if old, found := before[id]; found && old.Equal(want) {
 			want = old
 		} else {
-			fresh[want.ID] = want
+			fresh[id] = want
 		}
-		w.wants[want.ID] = want
+		w.wants[id] = want
 	}
 	b.nameFor(w, fresh, nil)
 }
@@ -279,29 +278,15 @@ func (b *registry) answerLookup(c *api.ClientLookup, w *whereabouts, one *api.Cl
 		return
 	}
 	for _, id := range c.Ask {
-		if want := w.wants[id]; want != nil && !b.anyCanMatch(want) {
+		if want, found := w.wants[id]; found && !b.AnyCanMatch(want) {
 			one.Missing = append(one.Missing, id)
 		}
 	}
 }
 
-func subOf(w *api.Want) *sub {
-	s := &api.Subscription{Allowed: w.Allowed, Needs: w.Needs, Requires: w.Requires}
-	s.ID, s.Robots, s.Devices = w.ID, w.Robots, w.Devices
-	return &sub{Subscription: s, selector: selector.New(s)}
-}
-
-// sameWant reports whether the registry's test of two wants is the same.
-func (s *sub) sameWant(o *sub) bool {
-	return slices.Equal(s.Robots, o.Robots) && slices.Equal(s.Allowed, o.Allowed) && slices.Equal(s.Devices, o.Devices) &&
-		slices.EqualFunc(s.Needs, o.Needs, slices.Equal) && slices.EqualFunc(s.Requires, o.Requires, func(p, q api.Requirement) bool {
-		return p.Name == q.Name && p.Lo == q.Lo && p.Hi == q.Hi && slices.Equal(p.Texts, q.Texts) && (p.Texts == nil) == (q.Texts == nil)
-	})
-}
-
 // forgetDirectory forgets who has not been heard of for the session time.
 func (b *registry) forgetDirectory() {
-	before := b.now - api.Instant(b.cfg.Inbox.Keep)
+	before := b.Now() - api.Instant(b.Config.Inbox.Keep)
 	var gone []api.BrokerID
 	for id, r := range b.brokers {
 		if r.heard < before {
@@ -316,7 +301,7 @@ func (b *registry) forgetDirectory() {
 	if b.oldest >= before {
 		return
 	}
-	b.oldest = b.now
+	b.oldest = b.Now()
 	for _, w := range b.clients { // each by itself: order decides nothing
 		if w.listing.heard < before {
 			b.forgetClient(w)

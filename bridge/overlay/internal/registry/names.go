@@ -1,4 +1,4 @@
-package overlay
+package registry
 
 import (
 	"slices"
@@ -17,13 +17,13 @@ const gracePeriods = api.LeasePeriods
 
 // claim brings what a broker advertises up to date, and returns the names in it
 // to brokers.
-func (b *registry) claim(id api.BrokerID, robots []*robot) {
+func (b *registry) claim(id api.BrokerID, robots []api.Advertisement) {
 	stays := make(map[string]bool, len(robots))
 	touched := map[string]bool{}
 	for _, one := range robots {
-		stays[one.name] = true
-		if old := b.advertise(id, one); old == nil || old.refused != one.refused || old.turn != one.turn {
-			touched[one.name] = true
+		stays[one.Robot] = true
+		if old := b.advertise(id, one); old == nil || old.Refused != one.Refused || old.Turn != one.Turn {
+			touched[one.Robot] = true
 		}
 	}
 	for name := range b.robots[id] { // order decides nothing
@@ -38,7 +38,7 @@ func (b *registry) claim(id api.BrokerID, robots []*robot) {
 // holdAll gives names to brokers, and tells those whose refusals have changed,
 // one of which is named.
 func (b *registry) holdAll(names map[string]bool, also api.BrokerID) {
-	settled := b.began+gracePeriods*api.Instant(b.cfg.Heartbeat) <= b.now
+	settled := b.began+gracePeriods*api.Instant(b.Config.Heartbeat) <= b.Now()
 	contested := false
 	for name := range names { // each by itself: order decides nothing
 		before := b.holders[name]
@@ -61,16 +61,16 @@ func (b *registry) holdAll(names map[string]bool, also api.BrokerID) {
 // advertises it; else the lowest that was not refused it; else, after a while, the lowest.
 func (b *registry) hold(name string, settled bool) {
 	before, top := b.holders[name], b.topRank(name)
-	if one := b.robots[before][name]; one != nil && api.TurnRank(one.turn) == top {
+	if one := b.robots[before][name]; one != nil && api.TurnRank(one.Turn) == top {
 		return
 	}
 	var first, refused api.BrokerID
 	for id, all := range b.robots { // the lowest: order decides nothing
 		switch one := all[name]; {
-		case one == nil || api.TurnRank(one.turn) < top:
-		case one.refused && (refused == "" || id < refused):
+		case one == nil || api.TurnRank(one.Turn) < top:
+		case one.Refused && (refused == "" || id < refused):
 			refused = id
-		case !one.refused && (first == "" || id < first):
+		case !one.Refused && (first == "" || id < first):
 			first = id
 		}
 	}
@@ -109,7 +109,7 @@ func (b *registry) refuse(id api.BrokerID) {
 		switch {
 		case holder != id:
 			refused = append(refused, api.Refusal{Robot: name, Broker: holder})
-		case b.claims[name] > 1 && b.robots[id][name].turn == 0:
+		case b.claims[name] > 1 && b.robots[id][name].Turn == 0:
 			rivals = append(rivals, api.Refusal{Robot: name, Broker: b.rival(name, id)})
 		}
 	}
@@ -117,7 +117,7 @@ func (b *registry) refuse(id api.BrokerID) {
 		return
 	}
 	r.refused, r.rivals = refused, rivals
-	r.refusals = max(r.refusals+1, uint64(max(b.now, 0)))
+	r.refusals = max(r.refusals+1, uint64(max(b.Now(), 0)))
 	b.tellRefusals(id)
 }
 

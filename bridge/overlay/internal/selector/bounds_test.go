@@ -1,4 +1,4 @@
-package overlay
+package selector
 
 import (
 	"math"
@@ -10,8 +10,8 @@ import (
 // TestCanMeet: a requirement is out of the question only where that is certain.
 func TestCanMeet(t *testing.T) {
 	inf := math.Inf(1)
-	r := &robot{name: "r1", world: "cave", devices: []string{"ranger:0", "position2d:0"}, bounds: []api.Bound{{Name: "laser.min", Lo: -inf, Hi: 8}, {Name: "index", Lo: 0, Hi: 0}}}
-	unknown := &robot{name: "r2"}
+	r := &api.Advertisement{Robot: "r1", World: "cave", Devices: []string{"ranger:0", "position2d:0"}, Bounds: []api.Bound{{Name: "laser.min", Lo: -inf, Hi: 8}, {Name: "index", Lo: 0, Hi: 0}}}
+	unknown := &api.Advertisement{Robot: "r2"}
 	for _, c := range []struct {
 		q             api.Requirement
 		met, unknowns bool
@@ -30,10 +30,10 @@ func TestCanMeet(t *testing.T) {
 		{api.Requirement{Name: "interface", Texts: []string{"sonar", "ranger"}}, true, true},
 		{api.Requirement{Name: "weather", Texts: []string{"fine"}}, true, true},
 	} {
-		if r.canMeet(&c.q) != c.met {
+		if canMeet(r, &c.q) != c.met {
 			t.Errorf("%+v: %v", c.q, !c.met)
 		}
-		if unknown.canMeet(&c.q) != c.unknowns {
+		if canMeet(unknown, &c.q) != c.unknowns {
 			t.Errorf("%+v of a robot of which nothing is known: %v", c.q, !c.unknowns)
 		}
 	}

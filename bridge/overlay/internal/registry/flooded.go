@@ -1,20 +1,21 @@
-package overlay
+package registry
 
 import (
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/base"
+	"callboard/bridge/overlay/env"
 )
 
-// flooded is the registry of mode every: each broker has what all brokers say of
+// Flooded is the registry of mode every: each broker has what all brokers say of
 // themselves, and finds in it what it needs. What a broker says is its bulletin: its
 // advertisement (D1) and whereabouts (D3). It is flooded as link states are, a
 // change as the difference from the version before. Who lacks that version asks the
 // neighbour that it heard of it from for the whole.
-type flooded struct {
-	*step
-	edge    registryToEdge
-	source  registryToSource
-	network registryToNetwork
+type Flooded struct {
+	env.Env
+	edge    Edge
+	source  Source
+	network Network
 
 	directory
 	bulletins map[api.BrokerID]*bulletin
@@ -31,17 +32,19 @@ type flooded struct {
 	watches map[api.BrokerID]uint64 // source brokers whose robots the edge asks for, since a version
 }
 
-func newFlooded(s *step) *flooded {
-	b := &flooded{
-		step: s, directory: newDirectory(), bulletins: map[api.BrokerID]*bulletin{}, places: map[string]*place{}, ids: map[string]*place{},
+// NewFlooded returns a broker's part of the registry of mode every.
+func NewFlooded(s env.Env, edge Edge, source Source, network Network) *Flooded {
+	b := &Flooded{
+		Env: s, edge: edge, source: source, network: network,
+		directory: newDirectory(), bulletins: map[api.BrokerID]*bulletin{}, places: map[string]*place{}, ids: map[string]*place{},
 		moved: map[string]bool{}, watches: map[api.BrokerID]uint64{},
 	}
-	b.own = b.bulletinOf(s.cfg.ID)
+	b.own = b.bulletinOf(s.Config.ID)
 	return b
 }
 
 // Hear takes what is flooded.
-func (b *flooded) Hear(from api.BrokerID, m api.Message) {
+func (b *Flooded) Hear(from api.BrokerID, m api.Message) {
 	switch m := m.(type) {
 	case *api.BulletinMessage:
 		b.onBulletin(from, m)
@@ -51,8 +54,8 @@ func (b *flooded) Hear(from api.BrokerID, m api.Message) {
 }
 
 // onBulletin takes a broker's bulletin or a change of it, and passes on what is news.
-func (b *flooded) onBulletin(from api.BrokerID, m *api.BulletinMessage) {
-	if m.Broker == b.cfg.ID {
+func (b *Flooded) onBulletin(from api.BrokerID, m *api.BulletinMessage) {
+	if m.Broker == b.Config.ID {
 		b.outlive(m.Version)
 		return
 	}
@@ -73,13 +76,13 @@ func (b *flooded) onBulletin(from api.BrokerID, m *api.BulletinMessage) {
 	switch {
 	case e.statesVersion == before:
 	case b.network.Reaches(e.broker):
-		b.edge.onKnown(e.broker, e.robotsSince(before))
+		b.edge.OnKnown(e.broker, e.robotsSince(before))
 	default:
-		b.askOthers(e.broker, before)
+		b.AskOthers(e.broker, before)
 	}
 }
 
-func (b *flooded) flood(m api.Message, but api.BrokerID) {
+func (b *Flooded) flood(m api.Message, but api.BrokerID) {
 	for _, id := range b.network.Neighbours() {
 		if id != but {
 			b.network.Tell(id, m)
@@ -88,7 +91,7 @@ func (b *flooded) flood(m api.Message, but api.BrokerID) {
 }
 
 // LinkUp tells a neighbour what is known here: it sends what it has newer.
-func (b *flooded) LinkUp(neighbour api.BrokerID) {
+func (b *Flooded) LinkUp(neighbour api.BrokerID) {
 	m := &api.KnownMessage{All: true}
 	for _, id := range base.SortedKeys(b.bulletins) {
 		if e := b.bulletins[id]; e.version > 0 {
@@ -99,7 +102,7 @@ func (b *flooded) LinkUp(neighbour api.BrokerID) {
 }
 
 // ask asks a neighbour for the whole of a bulletin, once a period.
-func (b *flooded) ask(e *bulletin, neighbour api.BrokerID) {
+func (b *Flooded) ask(e *bulletin, neighbour api.BrokerID) {
 	if !e.asked {
 		e.asked = true
 		b.network.Tell(neighbour, &api.KnownMessage{Brokers: []api.KnownBulletin{{Broker: e.broker, Version: e.version}}})
@@ -107,11 +110,11 @@ func (b *flooded) ask(e *bulletin, neighbour api.BrokerID) {
 }
 
 // onKnown sends a neighbour what is newer here than what it knows.
-func (b *flooded) onKnown(from api.BrokerID, m *api.KnownMessage) {
+func (b *Flooded) onKnown(from api.BrokerID, m *api.KnownMessage) {
 	knows := make(map[api.BrokerID]bool, len(m.Brokers))
 	for _, k := range m.Brokers {
 		knows[k.Broker] = true
-		if k.Broker == b.cfg.ID {
+		if k.Broker == b.Config.ID {
 			b.outlive(k.Version)
 		}
 		if e := b.bulletins[k.Broker]; e != nil && e.version > k.Version {
@@ -129,17 +132,17 @@ func (b *flooded) onKnown(from api.BrokerID, m *api.KnownMessage) {
 }
 
 // outlive sees that this broker's bulletin is newer than one of an earlier life.
-func (b *flooded) outlive(version uint64) {
+func (b *Flooded) outlive(version uint64) {
 	if version > b.own.version {
-		b.own.version, b.own.said = version+1, b.now
+		b.own.version, b.own.said = version+1, b.Now()
 		b.flood(b.whole(b.own), "")
 	}
 }
 
-// pass does what a period asks for.
-func (b *flooded) pass() {
+// Pass does what a period asks for.
+func (b *Flooded) Pass() {
 	b.edge.LookUpAll()
-	before := b.now - api.Instant(b.cfg.Inbox.Keep)*5/4 // it says something in each quarter
+	before := b.Now() - api.Instant(b.Config.Inbox.Keep)*5/4 // it says something in each quarter
 	for _, id := range base.SortedKeys(b.bulletins) {
 		e := b.bulletins[id]
 		e.asked = false
@@ -147,13 +150,13 @@ func (b *flooded) pass() {
 			b.forget(e)
 		}
 	}
-	if b.now-b.own.said >= api.Instant(b.cfg.Inbox.Keep)/4 {
+	if b.Now()-b.own.said >= api.Instant(b.Config.Inbox.Keep)/4 {
 		b.publish(&api.BulletinMessage{})
 	}
 }
 
 // forget forgets a broker that has been out of reach for the session time.
-func (b *flooded) forget(e *bulletin) {
+func (b *Flooded) forget(e *bulletin) {
 	touched := map[string]bool{}
 	for name := range b.robots[e.broker] { // each by itself: order decides nothing
 		b.withdraw(e.broker, name)
@@ -166,27 +169,27 @@ func (b *flooded) forget(e *bulletin) {
 	b.holdAll(touched, e.broker)
 }
 
-// watch answers the edge at the end of the step. A source broker that was out of
+// Watch answers the edge at the end of the step. A source broker that was out of
 // reach is asked itself, and so is one whose bulletin a client waits for.
-func (b *flooded) watch(id api.BrokerID, m *api.Watch, heardOf bool) {
+func (b *Flooded) Watch(id api.BrokerID, m *api.Watch, heardOf bool) {
 	b.watches[id] = m.Version
 	if !heardOf {
 		b.network.Route(id, m)
 	}
 }
 
-// askOthers answers with what is known of the robots of a broker that is out of
+// AskOthers answers with what is known of the robots of a broker that is out of
 // reach.
-func (b *flooded) askOthers(of api.BrokerID, version uint64) {
+func (b *Flooded) AskOthers(of api.BrokerID, version uint64) {
 	if e := b.bulletins[of]; e != nil && e.statesVersion > version {
 		m := e.robotsSince(0)
 		m.Of, m.Whole = of, true
-		b.edge.OnRobots(b.cfg.ID, m)
+		b.edge.OnRobots(b.Config.ID, m)
 	}
 }
 
 // Take takes nothing: nobody holds the registry for others.
-func (b *flooded) Take(api.BrokerID, api.RegistryMessage) {}
+func (b *Flooded) Take(api.BrokerID, api.RegistryMessage) {}
 
-// away reports that the registry is never out of reach.
-func (b *flooded) away() bool { return false }
+// Away reports that the registry is never out of reach.
+func (b *Flooded) Away() bool { return false }

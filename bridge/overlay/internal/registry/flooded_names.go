@@ -1,4 +1,4 @@
-package overlay
+package registry
 
 import (
 	"slices"
@@ -13,7 +13,7 @@ import (
 
 // holdAll gives names to brokers, and has clients and the source here hear of what
 // has changed. They are those of one broker's bulletin that have.
-func (b *flooded) holdAll(names map[string]bool, of api.BrokerID) {
+func (b *Flooded) holdAll(names map[string]bool, of api.BrokerID) {
 	contested := false
 	for name := range names { // each by itself: order decides nothing
 		before := b.holders[name]
@@ -23,7 +23,7 @@ func (b *flooded) holdAll(names map[string]bool, of api.BrokerID) {
 				delete(b.holders, name)
 			}
 		}
-		contested = contested || b.robots[b.cfg.ID][name] != nil
+		contested = contested || b.robots[b.Config.ID][name] != nil
 	}
 	if contested {
 		b.refuse(false)
@@ -33,7 +33,7 @@ func (b *flooded) holdAll(names map[string]bool, of api.BrokerID) {
 
 // holderOf returns the broker that a name belongs to, "" if none advertises it: one
 // that may be the only one is named.
-func (b *flooded) holderOf(name string, only api.BrokerID) (holder api.BrokerID) {
+func (b *Flooded) holderOf(name string, only api.BrokerID) (holder api.BrokerID) {
 	switch {
 	case b.claims[name] == 0:
 		return ""
@@ -42,8 +42,8 @@ func (b *flooded) holderOf(name string, only api.BrokerID) (holder api.BrokerID)
 	}
 	oldest, top := api.Never, b.topRank(name)
 	for id, all := range b.robots { // the oldest, then the lowest: order decides nothing
-		if one := all[name]; one != nil && api.TurnRank(one.turn) == top && (one.claimed < oldest || one.claimed == oldest && id < holder) {
-			holder, oldest = id, one.claimed
+		if one := all[name]; one != nil && api.TurnRank(one.Turn) == top && (one.Claimed < oldest || one.Claimed == oldest && id < holder) {
+			holder, oldest = id, one.Claimed
 		}
 	}
 	return holder
@@ -51,30 +51,31 @@ func (b *flooded) holderOf(name string, only api.BrokerID) (holder api.BrokerID)
 
 // refuse tells the source which of its robots are refused, and which others are for
 // the sake of one of its own: if that is news, or again.
-func (b *flooded) refuse(again bool) {
+func (b *Flooded) refuse(again bool) {
 	m := api.Refusals{}
-	for _, name := range base.SortedKeys(b.robots[b.cfg.ID]) {
+	for _, name := range base.SortedKeys(b.robots[b.Config.ID]) {
 		switch holder := b.holders[name]; {
-		case holder != b.cfg.ID:
+		case holder != b.Config.ID:
 			m.Refused = append(m.Refused, api.Refusal{Robot: name, Broker: holder})
-		case b.claims[name] > 1 && b.robots[b.cfg.ID][name].turn == 0:
-			m.Rivals = append(m.Rivals, api.Refusal{Robot: name, Broker: b.rival(name, b.cfg.ID)})
+		case b.claims[name] > 1 && b.robots[b.Config.ID][name].Turn == 0:
+			m.Rivals = append(m.Rivals, api.Refusal{Robot: name, Broker: b.rival(name, b.Config.ID)})
 		}
 	}
 	if !again && slices.Equal(m.Refused, b.refusals.Refused) && slices.Equal(m.Rivals, b.refusals.Rivals) {
 		return
 	}
-	m.Version = max(b.refusals.Version+1, uint64(max(b.now, 1)))
+	m.Version = max(b.refusals.Version+1, uint64(max(b.Now(), 1)))
 	b.refusals = m
-	b.source.onRefusals(&m)
+	b.source.OnRefusals(&m)
 }
 
 // WhereIs returns the broker that reads a robot (D6); "" if none is known to.
-func (b *flooded) WhereIs(robot string) (to api.BrokerID, passesOn bool) {
+func (b *Flooded) WhereIs(robot string) (to api.BrokerID, passesOn bool) {
 	return b.holders[robot], false
 }
 
 // AnsweredFrom learns nothing: the bulletins say where robots are.
-func (b *flooded) AnsweredFrom(string, api.BrokerID, bool) (elsewhere bool) { return false }
+func (b *Flooded) AnsweredFrom(string, api.BrokerID, bool) (elsewhere bool) { return false }
 
-func (b *flooded) ReaderOf(robot string) (at api.BrokerID, known bool) { return b.holders[robot], true }
+// ReaderOf returns the broker that has a robot's name, "" if none has.
+func (b *Flooded) ReaderOf(robot string) (at api.BrokerID, known bool) { return b.holders[robot], true }

@@ -1,4 +1,4 @@
-package overlay
+package registry
 
 import (
 	"slices"
@@ -23,7 +23,7 @@ type bulletin struct {
 }
 
 // bulletinOf returns a broker's bulletin, an empty one if nothing is known of it.
-func (b *flooded) bulletinOf(id api.BrokerID) *bulletin {
+func (b *Flooded) bulletinOf(id api.BrokerID) *bulletin {
 	e := b.bulletins[id]
 	if e == nil {
 		e = &bulletin{broker: id, states: map[string]*api.Availability{}, places: map[string]*place{}}
@@ -33,16 +33,16 @@ func (b *flooded) bulletinOf(id api.BrokerID) *bulletin {
 }
 
 // apply brings a bulletin up to date.
-func (b *flooded) apply(e *bulletin, m *api.BulletinMessage) {
+func (b *Flooded) apply(e *bulletin, m *api.BulletinMessage) {
 	e.version, e.stamp, e.asked = m.Version, max(e.stamp, m.Stamp), false
-	e.said = max(e.said, b.now-api.Instant(max(0, m.Age)))
+	e.said = max(e.said, b.Now()-api.Instant(max(0, m.Age)))
 	if m.From == 0 {
 		m = b.difference(e, m)
 	}
 	touched := map[string]bool{}
-	for i := range m.Robots {
-		a := &m.Robots[i]
-		b.advertise(e.broker, &robot{name: a.Robot, world: a.World, devices: a.Devices, bounds: a.Bounds, claimed: a.Claimed, turn: a.Turn})
+	for _, a := range m.Robots {
+		a.Refused = false // each broker works that out (D4)
+		b.advertise(e.broker, a)
 		touched[a.Robot] = true
 	}
 	for _, name := range m.Withdrawn {
@@ -62,7 +62,7 @@ func (b *flooded) apply(e *bulletin, m *api.BulletinMessage) {
 }
 
 // difference returns a whole bulletin as the difference from what is here.
-func (b *flooded) difference(e *bulletin, m *api.BulletinMessage) *api.BulletinMessage {
+func (b *Flooded) difference(e *bulletin, m *api.BulletinMessage) *api.BulletinMessage {
 	d := *m
 	robots, states, clients := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for i := range m.Robots {
@@ -91,7 +91,7 @@ func without[T any](all map[string]T, others map[string]bool) (rest []string) {
 	return rest
 }
 
-func (b *flooded) applyStates(e *bulletin, m *api.BulletinMessage) {
+func (b *Flooded) applyStates(e *bulletin, m *api.BulletinMessage) {
 	for i := range m.States {
 		e.states[m.States[i].Robot] = &m.States[i]
 	}
@@ -117,10 +117,10 @@ func (e *bulletin) robotsSince(version uint64) *api.Robots {
 }
 
 // whole is a bulletin as it is told to those who lack it.
-func (b *flooded) whole(e *bulletin) *api.BulletinMessage {
-	m := &api.BulletinMessage{Broker: e.broker, Stamp: e.stamp, Version: e.version, Age: api.Duration(b.now - e.said), StatesVersion: e.statesVersion}
+func (b *Flooded) whole(e *bulletin) *api.BulletinMessage {
+	m := &api.BulletinMessage{Broker: e.broker, Stamp: e.stamp, Version: e.version, Age: api.Duration(b.Now() - e.said), StatesVersion: e.statesVersion}
 	for _, name := range base.SortedKeys(b.robots[e.broker]) {
-		m.Robots = append(m.Robots, b.robots[e.broker][name].advertisement())
+		m.Robots = append(m.Robots, *b.robots[e.broker][name])
 	}
 	for _, name := range base.SortedKeys(e.states) {
 		m.States = append(m.States, *e.states[name])
@@ -129,8 +129,4 @@ func (b *flooded) whole(e *bulletin) *api.BulletinMessage {
 		m.Clients = append(m.Clients, e.places[client].told())
 	}
 	return m
-}
-
-func (r *robot) advertisement() api.Advertisement {
-	return api.Advertisement{Robot: r.name, World: r.world, Devices: r.devices, Bounds: r.bounds, Claimed: r.claimed, Turn: r.turn}
 }

@@ -1,4 +1,4 @@
-package overlay
+package registry
 
 import (
 	"fmt"
@@ -9,11 +9,12 @@ import (
 
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/base"
+	"callboard/bridge/overlay/env"
 )
 
 // answers is the network of a registry by itself: it keeps what that says.
 type answers struct {
-	registryToNetwork
+	Network
 	said []string
 }
 
@@ -27,9 +28,9 @@ func TestRepeatedLookup(t *testing.T) {
 	const keep = 3 * api.Second
 	repeated := 0
 	rapid.Check(t, func(t *rapid.T) {
-		s := &step{cfg: api.Config{Clients: 10, Inbox: api.Limits{Keep: keep}}, now: 1e9}
-		passes, reads := newRegistry(s), newRegistry(s)
-		passes.network, reads.network = &answers{}, &answers{}
+		now := api.Instant(1e9)
+		s := env.New(&api.Config{Clients: 10, Inbox: api.Limits{Keep: keep}}, nil, &now, nil, nil, nil)
+		passes, reads := newRegistry(s, &answers{}), newRegistry(s, &answers{})
 		edge := rapid.SampledFrom([]api.BrokerID{"a", "b"})
 		lists := map[api.BrokerID][]api.ClientLookup{}
 		lookUp := func(from api.BrokerID, clients []api.ClientLookup) {
@@ -69,7 +70,7 @@ func TestRepeatedLookup(t *testing.T) {
 			case "robots":
 				register(at, &api.Register{Stamp: 1, Whole: true, Robots: []api.Advertisement{{Robot: fmt.Sprint(at, n)}}})
 			case "time":
-				s.now += api.Instant(api.Second) * api.Instant(rapid.IntRange(1, 4).Draw(t, "seconds"))
+				now += api.Instant(api.Second) * api.Instant(rapid.IntRange(1, 4).Draw(t, "seconds"))
 				register(at, &api.Register{Stamp: 1})
 				reads.oldest = 0
 				passes.forgetDirectory()

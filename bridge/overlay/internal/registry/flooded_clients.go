@@ -1,8 +1,9 @@
-package overlay
+package registry
 
 import (
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/base"
+	"callboard/bridge/overlay/internal/selector"
 )
 
 // place is where a client is attached, or was last.
@@ -14,89 +15,61 @@ type place struct {
 	next       *place // of another token's client with the same id
 }
 
-// fewClients is how many clients an edge has whose changes it tells at once; of more
+// FewClients is how many clients an edge has whose changes it tells at once; of more
 // a quarter of a period's changes go together.
-const fewClients = 64
+const FewClients = 64
 
 func (p *place) told() api.ClientPlace {
 	return api.ClientPlace{Client: p.client, Attachment: p.attachment, Began: p.began}
 }
 
-// lookUp finds the source brokers that a client's set can match among those that
-// have a bulletin (D2).
-func (b *flooded) lookUp(s *session) {
-	found := map[api.BrokerID]bool{}
-	for _, sub := range b.edge.untested(s) {
-		b.findSources(sub, found)
-	}
-	b.nameSources(s, found)
-}
-
-// findSources adds the brokers that a subscription can match to found.
-func (b *flooded) findSources(sub *sub, found map[api.BrokerID]bool) {
+// FindSources adds the brokers that a subscription can match to found.
+func (b *Flooded) FindSources(sub selector.Filter, found map[api.BrokerID]bool) {
 	b.matching(sub, nil, func(id api.BrokerID) bool { return found[id] }, func(id api.BrokerID) bool {
 		found[id] = true
 		return true
 	})
 }
 
-// nameSources completes a lookup.
-func (b *flooded) nameSources(s *session, found map[api.BrokerID]bool) {
-	settled := true
-	for _, id := range base.SortedKeys(found) {
-		settled = b.edge.nameSource(s, api.SourceBroker{Broker: id, Stamp: b.bulletins[id].stamp}) && settled
-	}
-	b.edge.tested(s, settled, func(sub *sub) bool { return !b.anyCanMatch(sub) })
+// SourceBroker returns the stamp of a broker that FindSources has found.
+func (b *Flooded) SourceBroker(id api.BrokerID) api.SourceBroker {
+	return api.SourceBroker{Broker: id, Stamp: b.bulletins[id].stamp}
 }
 
-func (b *flooded) lacksTurn(s *session, r *api.Reading, had api.Turn) bool {
-	between := func(t api.Turn) bool { return had < t && t < r.Turn }
+// HasTurnBetween reports whether another reachable broker has read a robot in a turn between
+// two others. It ignores the brokers for which skip returns true.
+func (b *Flooded) HasTurnBetween(robot string, after, before api.Turn, skip func(api.BrokerID) bool) bool {
+	between := func(t api.Turn) bool { return after < t && t < before }
 	for id, e := range b.bulletins { // order does not matter
-		if a := e.states[r.Robot]; a != nil && (between(a.Turn) || between(a.Prior)) && id != b.cfg.ID && !s.hasKeyAt(id) && b.network.Reaches(id) {
+		if a := e.states[robot]; a != nil && (between(a.Turn) || between(a.Prior)) && id != b.Config.ID && !skip(id) && b.network.Reaches(id) {
 			return true
 		}
 	}
 	return false
 }
 
-// lookUpAll looks up those again that are not settled.
-func (b *flooded) lookUpAll(sessions []*session) {
-	for _, s := range sessions {
-		if len(b.edge.untested(s)) > 0 {
-			b.lookUp(s)
-		}
-	}
-}
-
 // nameFresh has clients here subscribe at source brokers whose robots are new to
 // this broker, have changed, or have become another broker's.
-func (b *flooded) nameFresh() {
+func (b *Flooded) nameFresh() {
 	for _, name := range base.SortedKeys(b.fresh) {
 		if id := b.holders[name]; id != "" {
-			b.edge.appearedAt(api.SourceBroker{Broker: id, Stamp: b.bulletins[id].stamp}, b.robots[id][name])
+			b.edge.AppearedAt(b.SourceBroker(id), *b.robots[id][name])
 		}
 	}
 	clear(b.fresh)
 }
 
-// remembersNamed reports that only the edge does that has the keys.
-func (b *flooded) remembersNamed() bool { return false }
+// RemembersNamed reports that only the edge does that has the keys.
+func (b *Flooded) RemembersNamed() bool { return false }
 
-// attached and left have the own bulletin tell of a client (D3).
-func (b *flooded) attached(s *session) {
-	if !s.anonymous {
-		b.moved[s.client] = true
-	}
-}
-
-func (b *flooded) left(s *session) { b.attached(s) }
+// ClientMoved has the own bulletin report that a client has attached here or left (D3).
+func (b *Flooded) ClientMoved(client string) { b.moved[client] = true }
 
 // changedPlaces brings the places of the own bulletin up to date. A client that has
 // gone to another edge is not in it any more, and no word of this edge is needed.
-func (b *flooded) changedPlaces(m *api.BulletinMessage) {
+func (b *Flooded) changedPlaces(m *api.BulletinMessage) {
 	for _, client := range base.SortedKeys(b.moved) {
-		if s := b.edge.here(client); s != nil {
-			c := api.ClientPlace{Client: client, Attachment: s.epoch.Attachment, Began: s.began}
+		if c, isHere := b.edge.PlaceOf(client); isHere {
 			if p := b.places[client]; p != nil {
 				c.Began = min(c.Began, p.began)
 			}
@@ -113,11 +86,11 @@ func (b *flooded) changedPlaces(m *api.BulletinMessage) {
 
 // place takes where a client is, if it is not known to be attached elsewhere since.
 // An edge that still has it learns that (G2).
-func (b *flooded) place(e *bulletin, c *api.ClientPlace) bool {
+func (b *Flooded) place(e *bulletin, c *api.ClientPlace) bool {
 	epoch := api.Epoch{Attachment: c.Attachment, Edge: e.broker}
 	p := b.places[c.Client]
 	switch {
-	case p == nil && len(b.places) >= api.MaxBrokers*b.cfg.Clients:
+	case p == nil && len(b.places) >= api.MaxBrokers*b.Config.Clients:
 		return false
 	case p == nil:
 		p = &place{client: c.Client}
@@ -132,13 +105,13 @@ func (b *flooded) place(e *bulletin, c *api.ClientPlace) bool {
 	}
 	e.places[c.Client] = p
 	if e != b.own {
-		b.edge.attachedAt(c.Client, epoch)
+		b.edge.AttachedAt(c.Client, epoch)
 	}
 	return true
 }
 
 // unplace forgets where a client is: its session has ended.
-func (b *flooded) unplace(p *place) {
+func (b *Flooded) unplace(p *place) {
 	delete(p.edge.places, p.client)
 	delete(b.places, p.client)
 	owner, id := api.ClientOf(p.client)
@@ -158,16 +131,16 @@ func (b *flooded) unplace(p *place) {
 }
 
 // index puts a token's client to those of its id.
-func (b *flooded) index(p *place) {
+func (b *Flooded) index(p *place) {
 	if owner, id := api.ClientOf(p.client); owner != "" {
 		p.next = b.ids[id]
 		b.ids[id] = p
 	}
 }
 
-// clientWith returns the word of the client that has an id: of those of several
+// ClientWith returns the word of the client that has an id: of those of several
 // tokens the one that was kept first.
-func (b *flooded) clientWith(id string) string {
+func (b *Flooded) ClientWith(id string) string {
 	first := b.ids[id]
 	if first == nil {
 		return ""
@@ -180,8 +153,8 @@ func (b *flooded) clientWith(id string) string {
 	return first.client
 }
 
-// newestAttachment returns a client's newest attachment, as far as it is known.
-func (b *flooded) newestAttachment(client string) (newest uint64, known bool) {
+// NewestAttachment returns a client's newest attachment, as far as it is known.
+func (b *Flooded) NewestAttachment(client string) (newest uint64, known bool) {
 	if p := b.places[client]; p != nil {
 		return p.attachment, true
 	}
