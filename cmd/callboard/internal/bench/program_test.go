@@ -20,7 +20,7 @@ func TestFindProgram(t *testing.T) {
 	t.Setenv("PATH", bin)
 	for name, want := range map[string]string{
 		"both": bin + "/both", "./both": here + "/both", "local": here + "/local", bin + "/both": bin + "/both",
-		"../../" + filepath.Base(bin) + "/both": bin + "/both",
+		"../" + filepath.Base(bin) + "/both": bin + "/both",
 	} {
 		found, err := findProgram("stage", name)
 		if got, _ := filepath.Abs(found); got != want || err != nil {
