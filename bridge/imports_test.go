@@ -21,7 +21,7 @@ import (
 // listed folder above it. Tests and their helpers may import anything.
 var layers = map[string][]string{
 	"cmd":       {"bridge", "clients", "sim", "worlds", "subscribe", "player", "internal"},
-	"bridge":    {"clients", "subscribe", "player", "internal"},
+	"bridge":    {"subscribe", "player", "internal"},
 	"clients":   {"subscribe", "internal"},
 	"sim":       {"worlds", "player", "internal"},
 	"subscribe": {"player", "internal"},
@@ -31,6 +31,12 @@ var layers = map[string][]string{
 
 	"internal/testing": {},
 }
+
+// clientUsers are the packages of bridge that may import the Go client.
+var clientUsers = []string{"bridge/extensions/nats/relay", "bridge/extensions/tasks/taskbody"}
+
+// libraryImports are all that the Go client and its protocol may import, because users' programs compile them.
+var libraryImports = []string{"subscribe/protocol", "internal/cborhead", "internal/deadline", "internal/decimal", "internal/problem"}
 
 // extensionImports counts the imports of bridge/extensions by the rest of bridge. It may only fall.
 const extensionImports = 35
@@ -101,6 +107,13 @@ func TestImportsRunOneWay(t *testing.T) {
 			imported, isOurs := strings.CutPrefix(full, "callboard/")
 			if !isOurs {
 				continue
+			}
+			if imported == "clients/go" && slices.Contains(clientUsers, importer) {
+				continue
+			}
+			isLibrary := importer == "clients/go" || slices.Contains(libraryImports, importer)
+			if isLibrary && !slices.Contains(libraryImports, imported) {
+				t.Errorf("%s imports %s, but the Go client may depend only on %v", importer, imported, libraryImports)
 			}
 			if other := layerOf(imported); other != layer && !slices.Contains(layers[layer], other) {
 				t.Errorf("%s imports %s, but %s may import only %v", importer, imported, layer, layers[layer])

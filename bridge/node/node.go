@@ -63,7 +63,7 @@ type item struct {
 	ask      func()                    // instead of in: a question to the state machine
 }
 
-// Node is the runtime of one broker. It is a attach.Broker and a robots.Sink.
+// Node is the runtime of one broker. It is a clientapi.Broker and a robots.Sink.
 type Node struct {
 	busySince atomic.Int64 // see Busy; 0: it is not
 

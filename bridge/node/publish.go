@@ -17,7 +17,7 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// Publish implements attach.PublishBroker.
+// Publish implements clientapi.PublishBroker.
 func (n *Node) Publish(ctx context.Context, conn uint64, m *protocol.Publish) error {
 	reading, err := published.Parse(m)
 	if err != nil {

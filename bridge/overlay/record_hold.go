@@ -4,7 +4,7 @@ import (
 	"callboard/bridge/overlay/api"
 )
 
-// NewHoldRecord returns the record that adds or removes the key of a hold; see package owed.
+// NewHoldRecord returns the record that adds or removes the key of a hold; see package stopkeys.
 // It has the form of StorePublishing, whose unknown keys release 20cc19f6 preserves and
 // ignores. ParsePublishing reads it.
 func NewHoldRecord(key string, held bool) api.Record {

@@ -10,7 +10,7 @@ import (
 const stopsSource api.BrokerID = "\x01stops"
 
 // NewStopRecord returns the record that stores whether a robot is owed a stop.
-// A store keeps the last one for each robot, which may be any key of package owed. The Broker ignores them.
+// A store keeps the last one for each robot, which may be any key of package stopkeys. The Broker ignores them.
 func NewStopRecord(robot string, owed bool) api.Record {
 	return &api.ToldRecord{Source: stopsSource, Version: 1, Robot: robot, Away: owed}
 }

@@ -5,7 +5,7 @@ import "slices"
 // longMessage is the size in bytes from which a message is announced.
 const longMessage = 8 << 10
 
-// announcingSpeaker is an attach.Speaker whose clients may be unable to see part of a message.
+// announcingSpeaker is a clientapi.Speaker whose clients may be unable to see part of a message.
 type announcingSpeaker interface {
 	// AppendAnnouncement appends a message of at most 125 bytes that announces a long one.
 	// It appends nothing if the client has not asked for that.

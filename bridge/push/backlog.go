@@ -10,7 +10,7 @@ import (
 // A client that keeps up gets all messages in the order in which they were queued.
 const overtakeAfter = 100 * time.Millisecond
 
-// overtakingSpeaker is an attach.Speaker whose answers need not wait for notifications.
+// overtakingSpeaker is a clientapi.Speaker whose answers need not wait for notifications.
 type overtakingSpeaker interface {
 	// MayOvertake reports whether a message is such an answer. Answers keep their own order.
 	MayOvertake(message any) bool

@@ -54,7 +54,7 @@ func (l *liveness) pong(payload string) (at int64, ok bool) {
 	return at, true
 }
 
-// motionSpeaker is an attach.Speaker whose motion messages have no issue time, and are
+// motionSpeaker is a clientapi.Speaker whose motion messages have no issue time, and are
 // tied to the connection.
 type motionSpeaker interface{ TiesMotion() }
 

@@ -77,7 +77,7 @@ func (q *queue) release() {
 	queues.Put(q)
 }
 
-// scratch is what is to be written. It is the attach.Messages of who writes.
+// scratch is what is to be written. It is the clientapi.Messages of who writes.
 type scratch struct {
 	frames  []byte
 	payload []byte    // of the message that is to be compressed
@@ -96,7 +96,7 @@ func (s *scratch) begin(c *rawConn, d *deflater) {
 	}
 }
 
-// Begin implements attach.Messages.
+// Begin implements clientapi.Messages.
 func (s *scratch) Begin(binary bool) []byte {
 	s.join()
 	s.binary, s.from = binary, len(s.frames)
@@ -115,7 +115,7 @@ func (s *scratch) op() byte {
 	return opText
 }
 
-// End implements attach.Messages.
+// End implements clientapi.Messages.
 func (s *scratch) End(payload []byte) {
 	first := s.op()
 	switch {
@@ -130,7 +130,7 @@ func (s *scratch) End(payload []byte) {
 	s.frames = endFrame(s.frames, s.from, first)
 }
 
-// EndWith implements attach.Messages.
+// EndWith implements clientapi.Messages.
 func (s *scratch) EndWith(payload, shared, tail []byte) {
 	if len(shared) < flushAt || s.deflate != nil {
 		s.End(append(append(payload, shared...), tail...))

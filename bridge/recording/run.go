@@ -3,9 +3,9 @@
 // in the order in which they came: sessions with robots that begin and end,
 // what is known of their devices, and their messages.
 //
-//	f, err := run.Open("lab.mcap")
+//	f, err := recording.Open("lab.mcap")
 //	…
-//	r, err := f.Reader(run.Options{})
+//	r, err := f.Reader(recording.Options{})
 //	…
 //	defer r.Close()
 //	for {

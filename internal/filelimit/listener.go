@@ -13,7 +13,7 @@ const (
 	retryPause = 10 * time.Millisecond
 )
 
-// Listener logs that the limit keeps connections out. It belongs beneath a listener.Limit,
+// Listener logs that the limit keeps connections out. It belongs beneath a connlimit.Limit,
 // which evicts the oldest silent connection at that error. Calls of Accept must not overlap.
 type Listener struct {
 	net.Listener

@@ -1,8 +1,5 @@
 // Package api declares the values that the overlay's parts share: keys, inputs, outputs,
 // messages, records and the configuration.
-//
-// Package overlay exports these types as aliases, so their exported fields and methods
-// are public. Operations that only the overlay needs are therefore functions.
 package api
 
 import (

@@ -1,5 +1,5 @@
 // Package recorder writes what Player servers send, or another source hands over,
-// into files that package run reads: Player logs or MCAP.
+// into files that package recording reads: Player logs or MCAP.
 package recorder
 
 import (

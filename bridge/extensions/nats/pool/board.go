@@ -38,7 +38,7 @@ type claim struct {
 	// Configured says that the broker's own configuration lists the server. It is not the
 	// fleet's then, whether that broker lives or not (E5).
 	Configured bool `json:"configured,omitempty"`
-	// Owed lists the keys of the stops that are owed and of the holds; see package owed. Each new claim inherits it.
+	// Owed lists the keys of the stops that are owed and of the holds; see package stopkeys. Each new claim inherits it.
 	Owed []string `json:"owed,omitempty"`
 
 	revision uint64 // 0: there was never one

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// pinged is an attach.Conn that knows from pings how old its client's messages can be.
+// pinged is a clientapi.Conn that knows from pings how old its client's messages can be.
 type pinged interface {
 	SentAfter() time.Time
 	CheckAge(what string, sentAfter time.Time) error

@@ -19,19 +19,16 @@ const rowHeight = 32;
 const clipSlots = 8; // so that links do not overlap on a phone
 const natural = new Intl.Collator("en", { numeric: true }).compare;
 
-/** @param {Member} member @returns {[number, string][]} */
-function historyOf({ rule }) { return rule.history; }
-
 /** Returns the time until which a rule was last active or blind. @param {Member} member */
 function lastEvent(member) {
-  const history = historyOf(member);
+  const history = member.rule.history;
   if (member.rule.state !== "clear") return Number.MAX_VALUE;
   return history.at(-2)?.[1] === "active" || history.length > 2 ? member.rule.since : 0; // every rule starts blind
 }
 
 /** Returns the range from the members' oldest known state until a time. @param {Member[]} members @param {number} to @returns {Range} */
 export function knownRange(members, to) {
-  const oldest = members.reduce((time, member) => Math.min(time, historyOf(member)[0]?.[0] ?? to), to - minSpan);
+  const oldest = members.reduce((time, member) => Math.min(time, member.rule.history[0]?.[0] ?? to), to - minSpan);
   return { from: Math.max(oldest, to - maxSpan), to };
 }
 
@@ -39,7 +36,7 @@ export function knownRange(members, to) {
 export function tally(members, { from, to }, columns = minColumns) {
   const counts = Object.fromEntries(["clear", "active", "blind"].map((state) => [state, new Uint32Array(columns)]));
   const columnAt = (/** @type {number} */ time) => Math.min(columns - 1, Math.floor(((time - from) / (to - from)) * columns));
-  for (const history of members.map(historyOf)) {
+  for (const history of members.map((member) => member.rule.history)) {
     /** @type {Record<string, number>} */
     const uncounted = { clear: 0, active: 0, blind: 0 }; // the first such column
     history.forEach(([time, state], i) => {

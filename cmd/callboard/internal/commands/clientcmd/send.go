@@ -1,6 +1,7 @@
 package clientcmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -113,10 +114,10 @@ func sendCommand(ctx context.Context, env *cmdutil.Env, config callboard.Config,
 		return cmdclient.ExplainCommand(err)
 	}
 	if command.HasPattern() {
-		return printPatternResult(env, result, asJSON)
+		return cmp.Or(printPatternResult(env, result, asJSON), checkLockOut(command, result))
 	}
-	if command.Reason != "" && !protocol.IsLockedOut(result) {
-		return errors.New("the broker did not confirm the lock-out, so any release may end the hold")
+	if err := checkLockOut(command, result); err != nil {
+		return err
 	}
 	if command.Name == protocol.CommandForget && !asJSON {
 		return printForgotten(env, command.Robot, result)
@@ -124,6 +125,14 @@ func sendCommand(ctx context.Context, env *cmdutil.Env, config callboard.Config,
 	printCommandResult(env, result, asJSON)
 	if protocol.PausedBy(result) != nil {
 		return awaitResume(ctx, env, goal)
+	}
+	return nil
+}
+
+// checkLockOut returns an error if a hold has a reason that its result does not confirm.
+func checkLockOut(command callboard.Command, result json.RawMessage) error {
+	if command.Reason != "" && !protocol.IsLockedOut(result) {
+		return errors.New("the broker did not confirm the lock-out, so any release may end the hold")
 	}
 	return nil
 }

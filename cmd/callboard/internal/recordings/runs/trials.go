@@ -46,7 +46,7 @@ func (g fileGroups) joinNear(times []presence, gap float64) {
 	}
 }
 
-// partNumber matches what run.PartName adds to the name of a recording.
+// partNumber matches what recording.PartName adds to the name of a recording.
 var partNumber = regexp.MustCompile(`-[0-9]+(\.[^./]*(?:\.gz)?)$`)
 
 // joinParts joins the parts of each rotated recording, even if some are missing.
