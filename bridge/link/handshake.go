@@ -22,7 +22,7 @@ import (
 const Protocol = "callboard.link"
 
 // spoken is the range of protocol versions of this release. frame/DESIGN.md says when it changes.
-var spoken = frame.Versions{Oldest: 3, Newest: 3}
+var spoken = frame.Versions{Oldest: 3, Newest: 4}
 
 const (
 	maxID        = 256
@@ -46,6 +46,8 @@ type hello struct {
 	// Both are required. Brokers before release 0.8 state the same version, but neither of these.
 	Fragments bool `cbor:"fragments,omitempty"` // the sender joins the fragments of long frames
 	Receipts  bool `cbor:"receipts,omitempty"`  // the sender answers marks
+
+	KeptBytes uint64 `cbor:"kept_bytes,omitempty"` // of readings that the sender keeps on request; see sendqueue.Receiver
 
 	RegistryBroker string `cbor:"registry_broker,omitempty"` // that holds the sender's registry; "": all do, or not stated
 
@@ -101,6 +103,7 @@ func (l *Links) hello(to Neighbour, conn net.Conn, attempt, served uint64) []byt
 		MaxFrame: uint64(l.cfg.MaxFrame), Heartbeat: uint64(l.cfg.Heartbeat.Microseconds()), Compress: l.compresses(to, conn),
 		Registry: string(l.cfg.Registry), Groups: l.groups(), Side: l.side, TakeOverAfter: uint64(l.takeOverAfter.Microseconds()),
 		Term: l.term.Load(), Served: served, RegistryBroker: string(l.cfg.RegistryBroker), Fragments: true, Receipts: true,
+		KeptBytes: uint64(l.cfg.QueueBytes),
 	})
 	if err != nil {
 		panic(err) // a flat struct of texts and numbers

@@ -36,7 +36,7 @@ func newWriter(s *session) *writer {
 	if s.compress {
 		w.deflate = newDeflater()
 	}
-	w.waitingMessages = sendqueue.New(sendqueue.Config{Size: wireSize, MaxBytes: s.peer.links.cfg.QueueBytes, Encode: w.encodeAlone})
+	w.waitingMessages = sendqueue.New(sendqueue.Config{Size: wireSize, MaxBytes: s.peer.links.cfg.QueueBytes, KeptBytes: s.keptBytes, Encode: w.encodeAlone})
 	if s.peer.links.cfg.Reorder && s.segment == nil {
 		w.window = sendqueue.NewWindow()
 	}

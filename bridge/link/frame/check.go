@@ -15,6 +15,10 @@ func (d *Decoder) check(m api.Message) {
 		for i := range m.Items {
 			d.checkItem(&m.Items[i])
 		}
+	case *api.KeptMessage:
+		if m.Replay != nil && !isOneNotification(m.Replay.Items) {
+			d.fail("a kept reading for a replay that is not one notification")
+		}
 	case *api.RoutedMessage:
 		if s, is := m.Body.(*api.Salvaged); is {
 			d.checkItem(&s.Item)
@@ -33,4 +37,8 @@ func (d *Decoder) checkItem(item *api.Item) {
 	case item.Kind == api.ItemNotification && item.From != item.To:
 		d.fail("a notification for the numbers %d to %d", item.From, item.To)
 	}
+}
+
+func isOneNotification(items []api.Item) bool {
+	return len(items) == 1 && items[0].Kind == api.ItemNotification && items[0].From == items[0].To
 }

@@ -325,6 +325,7 @@ func TestWrongFrames(t *testing.T) {
 		{"no reading", good(&api.NotifyMessage{}), "a notification without a reading"},
 		{"no subscription", noSubscription(good), "a Subscription is missing"},
 		{"an item of no kind", good(&api.ReplayMessage{Items: []api.Item{{}}}), "an item of kind 0"},
+		{"a kept reading without an item", good(&api.KeptMessage{Replay: &api.ReplayMessage{}}), "not one notification"},
 		{"an item backwards", good(&api.ReplayMessage{Items: []api.Item{{Kind: api.ItemGap, From: 2, To: 1}}}), "an item from 2 to 1"},
 		{"an item without reading", good(&api.ReplayMessage{Items: []api.Item{{Kind: api.ItemNotification}}}), "a notification without a reading"},
 		{"not UTF-8", bytes.Replace(head, []byte("ac"), []byte("a\xff"), 1), "not UTF-8"},

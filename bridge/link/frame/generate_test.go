@@ -62,6 +62,10 @@ func (g *generator) mend(m api.Message) {
 		for i := range m.Items {
 			item(&m.Items[i])
 		}
+	case *api.KeptMessage:
+		if m.Replay != nil {
+			m.Replay.Items = []api.Item{{Kind: api.ItemNotification, From: m.Number, To: m.Number}}
+		}
 	case *api.RoutedMessage:
 		if s, is := m.Body.(*api.Salvaged); is {
 			item(&s.Item)

@@ -26,6 +26,8 @@ var messageTypes = Types{
 	13: reflect.TypeFor[api.KnownMessage](),
 	14: reflect.TypeFor[api.QueuesMessage](),
 	15: reflect.TypeFor[api.ForkMessage](),
+	16: reflect.TypeFor[api.KeptMessage](),
+	17: reflect.TypeFor[api.ReleaseMessage](),
 }
 
 // registryTypes are the bodies of a RoutedMessage.

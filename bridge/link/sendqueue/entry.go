@@ -32,11 +32,12 @@ type entry struct {
 	transfer *transfer // if its first fragment was sent
 }
 
-// sharedReading is a reading that crosses the link once for all keys that are ready for it.
+// sharedReading is a reading that crosses the link once for all entries that wait with it.
 type sharedReading struct {
 	*api.Reading
-	hits  []*entry
-	users int // entries that hold it in memory
+	hits   []*entry
+	users  int         // entries that hold it in memory
+	copies []*keptCopy // at the receiver
 }
 
 func newHitEntry(hit *api.KeyHit, shared *sharedReading) *entry {
@@ -47,13 +48,30 @@ func newHitEntry(hit *api.KeyHit, shared *sharedReading) *entry {
 	return e
 }
 
-func newItemEntry(key api.Key, item api.Item) *entry {
+func (u *usage) newItemEntry(key api.Key, item api.Item) *entry {
 	e := &entry{key: key, item: item, size: headerBytes + valueBytes(item.Names)}
 	if item.Reading != nil {
-		e.shared = &sharedReading{Reading: item.Reading}
+		e.shared = u.share(item.Reading)
 		e.size += allParts.bytesOf(item.Reading)
 	}
 	return e
+}
+
+// parts returns the parts that the entry's reading has and its subscriptions get.
+func (e *entry) parts() parts {
+	wanted := allParts
+	if e.hit != nil {
+		wanted = partsFor(e.hit.Names)
+	}
+	return parts{hasJSON: wanted.hasJSON && len(e.shared.JSON) > 0, hasMessages: wanted.hasMessages && len(e.shared.Messages) > 0}
+}
+
+// readingBytes returns how much of the entry's size is its reading.
+func (e *entry) readingBytes() int {
+	if e.shared == nil {
+		return 0
+	}
+	return e.parts().bytesOf(e.shared.Reading)
 }
 
 func valueBytes(names []protocol.Matched) (bytes int) {
@@ -107,8 +125,18 @@ func (p parts) of(r *api.Reading) *api.Reading {
 
 // usage counts the waiting entries and their memory.
 type usage struct {
-	entries int
-	bytes   int
+	entries  int
+	bytes    int
+	readings map[*api.Reading]*sharedReading // of those entries
+	keeper   keeper
+}
+
+// share returns the shared form of a reading, for an entry that is about to be added.
+func (u *usage) share(r *api.Reading) *sharedReading {
+	if u.readings[r] == nil {
+		u.readings[r] = &sharedReading{Reading: r}
+	}
+	return u.readings[r]
 }
 
 func (u *usage) add(e *entry) {
@@ -132,6 +160,8 @@ func (u *usage) remove(e *entry) {
 	e.shared.users--
 	if e.shared.users == 0 {
 		u.bytes -= allParts.bytesOf(e.shared.Reading)
+		u.keeper.released = append(u.keeper.released, e.shared.copies...)
+		delete(u.readings, e.shared.Reading)
 	}
 }
 

@@ -23,6 +23,9 @@ type Config struct {
 	Encode func(api.Message) ([]byte, error)
 	// MaxBytes is the memory above which backlogs of notifications are cut. 0 means no limit.
 	MaxBytes int
+	// KeptBytes is the limit of the Receiver at the other end. With 0, lanes that are out of
+	// sync each send their own copy of a reading.
+	KeptBytes int
 }
 
 // Queue holds the messages that wait for one link.
@@ -39,11 +42,14 @@ type Queue struct {
 
 // New returns an empty queue.
 func New(config Config) *Queue {
-	return &Queue{config: config, lanes: map[laneID]*lane{}, credit: maxCredit}
+	empty := usage{readings: map[*api.Reading]*sharedReading{}, keeper: keeper{room: config.KeptBytes}}
+	return &Queue{config: config, lanes: map[laneID]*lane{}, credit: maxCredit, usage: empty}
 }
 
 // IsEmpty reports whether nothing waits.
-func (q *Queue) IsEmpty() bool { return q.usage.entries == 0 && len(q.linkStates) == 0 }
+func (q *Queue) IsEmpty() bool {
+	return q.usage.entries == 0 && len(q.linkStates) == 0 && len(q.usage.keeper.released) == 0
+}
 
 // Bytes estimates the memory that the waiting messages hold.
 func (q *Queue) Bytes() int { return q.usage.bytes }
@@ -69,10 +75,9 @@ func (q *Queue) Add(messages []api.Message, now time.Duration) {
 }
 
 func (q *Queue) addNotify(m *api.NotifyMessage) {
-	shared := &sharedReading{Reading: m.Reading}
 	for i := range m.Hits {
 		hit := &m.Hits[i]
-		e := newHitEntry(hit, shared)
+		e := newHitEntry(hit, q.usage.share(m.Reading))
 		l := q.laneFor(sequenceLane(hit.Key), isPoses(m.Reading))
 		l.push(e)
 		if hit.IsReplaceable {
@@ -89,7 +94,7 @@ func (q *Queue) addReplay(m *api.ReplayMessage) {
 	for _, item := range m.Items {
 		isWaiting := item.Kind == api.ItemNotification && waiting[number{item.Incarnation, item.To}]
 		if !isWaiting {
-			q.laneFor(id, isPoses(item.Reading)).push(newItemEntry(m.Key, item))
+			q.laneFor(id, isPoses(item.Reading)).push(q.usage.newItemEntry(m.Key, item))
 		}
 	}
 	if m.Last {
@@ -146,7 +151,7 @@ func (q *Queue) tierOf(isUrgent bool) *tier {
 
 // Take removes what is to be sent next: about so many bytes, and at least one message or fragment.
 func (q *Queue) Take(bytes int) (Round, error) {
-	round := Round{Messages: q.linkStates}
+	round := Round{Messages: q.usage.keeper.appendRelease(q.linkStates)}
 	q.linkStates = nil
 	for round.bytes < bytes && round.Fragment == nil && q.usage.entries > 0 {
 		l := q.nextLane()

@@ -38,25 +38,43 @@ func (q *Queue) takeFrom(l *lane, round *Round, bytes int) error {
 		round.addFragment(e.transfer, bytes)
 		return nil
 	}
-	isLong := e.size > max(longBytes, bytes) && q.config.Encode != nil
-	if e.message == nil && e.hit == nil && !isLong {
-		round.addItem(l.pop())
+	kept := e.usableCopy()
+	if kept != nil && kept.isInFlight() {
+		round.addFragment(kept.transfer, bytes)
 		return nil
 	}
 	lanes := []*lane{l}
 	if e.hit != nil {
 		lanes = append(lanes, round.gatherSharers(e)...)
 	}
+	size := e.size
+	isFirst := kept == nil
+	if isFirst {
+		kept = q.usage.keeper.keep(e, len(lanes))
+	} else {
+		size -= e.readingBytes()
+	}
+	isLong := size > max(longBytes, bytes) && q.config.Encode != nil
+	if e.message == nil && e.hit == nil && kept == nil && !isLong {
+		round.addItem(l.pop())
+		return nil
+	}
 	message := messageOf(lanes)
+	if kept != nil {
+		message = keptMessage(message, kept, isFirst)
+	}
 	if !isLong {
 		round.Messages = append(round.Messages, message)
-		round.bytes += e.size
+		round.bytes += size
 		popFirst(lanes)
 		return nil
 	}
 	t, err := q.beginTransfer(message, lanes)
 	if err != nil {
 		return err
+	}
+	if kept != nil && isFirst {
+		kept.transfer = t
 	}
 	round.addFragment(t, bytes)
 	return nil
