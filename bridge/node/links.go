@@ -65,7 +65,7 @@ func (h *Neighbours) SetCosts(costs map[api.BrokerID]api.Cost) {
 func (h *Neighbours) Frame(neighbour api.BrokerID, session uint64, messages []api.Message) {
 	if states := linkStatesOf(messages); len(states) > 0 {
 		forget := h.node.urgent.noteQueued(&api.FrameReceived{Neighbour: neighbour, Session: session, Messages: states})
-		defer h.node.later(h.node.orders.Wake)
+		defer h.node.later(h.node.reviewReachable)
 		defer h.node.later(forget)
 	}
 	seal(messages)
@@ -96,7 +96,13 @@ func (h *Neighbours) Down(neighbour api.BrokerID, session uint64) {
 	defer h.mu.Unlock()
 	delete(h.sessions, neighbour)
 	queue.Must(h.node.queue, item{in: &api.LinkDown{Neighbour: neighbour, Session: session}})
-	h.node.later(h.node.orders.Wake)
+	h.node.later(h.node.reviewReachable)
+}
+
+// reviewReachable wakes the parts that contact each broker as it becomes reachable.
+func (n *Node) reviewReachable() {
+	n.orders.Wake()
+	n.commands.Clocks.Wake()
 }
 
 // seal does beside the broker's goroutine what it need not do for each

@@ -243,6 +243,7 @@ func (n *Node) Run(ctx context.Context) error {
 	n.running.Go(func() { n.warner.Run(beside) })
 	n.running.Go(func() { n.hosting.Run(beside, n.restored) })
 	n.running.Go(func() { n.blindness.Run(beside, n.supplies) })
+	n.running.Go(func() { n.commands.Clocks.Run(beside) })
 	n.orders.Start(beside)
 	defer stop()
 	var record <-chan time.Time

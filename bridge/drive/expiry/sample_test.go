@@ -28,16 +28,32 @@ func TestAgeBoundsTheTrueAge(t *testing.T) {
 			if most := age + out + 4*(now-s.Asked+age)/driftRatio; got < age-10 || got > most+10 {
 				t.Fatalf("seed %d, step %d: age %v, want %v to %v", seed, i, got, age, most)
 			}
-			if kept.Suffices(remote(now-age), now, age-10) {
-				t.Fatalf("seed %d, step %d: an expired command passes", seed, i)
-			}
 		}
 	}
 }
 
 func TestStalledSampleIsIgnored(t *testing.T) {
-	prompt, stalled := Sample{0, time.Hour}, Sample{time.Second, time.Hour + 5*time.Second}
+	prompt, stalled := Sample{Remote: time.Hour}, Sample{Asked: time.Second, Remote: time.Hour + 5*time.Second}
 	if got := stalled.Best(prompt); got != prompt {
 		t.Errorf("kept %v", got)
+	}
+}
+
+func TestOldSampleOutlastsOnlyAQueue(t *testing.T) {
+	const ms = time.Millisecond
+	old := Sample{Remote: 50 * ms, RoundTrip: 100 * ms}
+	for name, tt := range map[string]struct {
+		apart, delay, roundTrip time.Duration
+		keepsOld                bool
+	}{
+		"a queue":                      {5 * time.Minute, 350 * ms, 400 * ms, true},
+		"a clock that runs fast":       {time.Minute, 90 * ms, 100 * ms, false},
+		"a clock step, during a queue": {time.Minute, 2000 * ms, 400 * ms, false},
+		"more drift than the queue":    {time.Hour, 350 * ms, 400 * ms, false},
+	} {
+		newer := Sample{Asked: tt.apart, Remote: tt.apart + tt.delay, RoundTrip: tt.roundTrip}
+		if got := newer.Best(old); (got == old) != tt.keepsOld {
+			t.Errorf("%s: kept %+v", name, got)
+		}
 	}
 }

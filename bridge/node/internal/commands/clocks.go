@@ -6,18 +6,21 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"callboard/bridge/drive/expiry"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay/api"
+	"callboard/internal/wake"
 )
 
 const (
 	sampleTime    = 5 * time.Second        // for another broker to report its clock
 	sampleRetry   = 100 * time.Millisecond // while it is unreachable
 	sampleRefresh = time.Second            // while its commands, poses or readings keep arriving
+	sampleIdle    = 30 * time.Second       // otherwise
 
 	firstSampleWait = time.Second    // for which dated reports wait; a longer round trip makes them late anyway
 	unknownAge      = 24 * time.Hour // of a date on a clock without a sample; it exceeds any useful timeout
@@ -44,6 +47,7 @@ type clockAnswer struct {
 type Clocks struct {
 	network *peers.Network
 	own     clockID
+	review  chan struct{} // holds one
 
 	mu     sync.Mutex
 	others map[clockID]remoteClock
@@ -51,7 +55,7 @@ type Clocks struct {
 
 // NewClocks registers the question "clock".
 func NewClocks(network *peers.Network) *Clocks {
-	c := &Clocks{network: network, own: clockID{network.ID, rand.Text()}, others: map[clockID]remoteClock{}}
+	c := &Clocks{network: network, own: clockID{network.ID, rand.Text()}, review: make(chan struct{}, 1), others: map[clockID]remoteClock{}}
 	peers.Handle(network, "clock", func(_ context.Context, q *clockQuestion) ([]byte, error) {
 		return json.Marshal(clockAnswer{Nonce: q.Nonce, Clock: c.own, Time: c.clockAt(time.Now())})
 	})
@@ -74,7 +78,7 @@ func (c *Clocks) get(id clockID, now time.Duration) (r remoteClock, refresh bool
 	defer c.mu.Unlock()
 	r, wasAsked := c.others[id]
 	if !wasAsked {
-		maps.DeleteFunc(c.others, func(_ clockID, r remoteClock) bool { return now-r.asked > longestTTL })
+		c.forgetUnused(now)
 		r.firstWait, r.endFirstWait = context.WithTimeout(c.network.Lifetime, firstSampleWait)
 	}
 	r.isAwaited = !r.hasSample && r.firstWait.Err() == nil
@@ -90,7 +94,10 @@ func (c *Clocks) add(id clockID, s expiry.Sample) expiry.Sample {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := s.Asked
-	r := c.others[id]
+	r, isKnown := c.others[id]
+	if !isKnown {
+		c.forgetUnused(now)
+	}
 	if r.hasSample {
 		s = s.Best(r.sample)
 	}
@@ -99,6 +106,41 @@ func (c *Clocks) add(id clockID, s expiry.Sample) expiry.Sample {
 	}
 	c.others[id] = remoteClock{sample: s, hasSample: true, asked: max(now, r.asked)}
 	return s
+}
+
+// forgetUnused requires c.mu.
+func (c *Clocks) forgetUnused(now time.Duration) {
+	maps.DeleteFunc(c.others, func(_ clockID, r remoteClock) bool { return now-r.asked > longestTTL })
+}
+
+// Wake reviews the reachable brokers. It never waits.
+func (c *Clocks) Wake() { wake.Signal(c.review) }
+
+// Run samples the clock of each broker as it becomes reachable, and then now and again, until ctx ends.
+// By the time of its first command, the requests may wait in a queue.
+func (c *Clocks) Run(ctx context.Context) {
+	ticker := time.NewTicker(sampleIdle)
+	defer ticker.Stop()
+	var sampled []api.BrokerID
+	for {
+		reachable, err := c.network.ReachableUrgently(ctx)
+		if err != nil {
+			return
+		}
+		for _, broker := range reachable {
+			if !slices.Contains(sampled, broker) {
+				c.sampleSoon(clockID{Broker: broker})
+			}
+		}
+		sampled = reachable
+		select {
+		case <-c.review:
+		case <-ticker.C:
+			sampled = nil
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 func (c *Clocks) clockAt(t time.Time) time.Duration {
@@ -147,7 +189,7 @@ func (c *Clocks) localTime(ctx context.Context, id clockID, issued, lifetime tim
 	}
 	r, refresh := c.get(id, c.clockAt(now))
 	s := r.sample
-	if !r.hasSample || !s.Suffices(issued, c.clockAt(now), lifetime) {
+	if !r.hasSample || s.Age(issued, c.clockAt(now)) >= lifetime {
 		if fresh, err := c.sample(ctx, id); err == nil {
 			s = fresh
 		} else if !r.hasSample {
@@ -160,7 +202,7 @@ func (c *Clocks) localTime(ctx context.Context, id clockID, issued, lifetime tim
 	return now.Add(-s.Age(issued, c.clockAt(now))), nil
 }
 
-// sample reads another broker's clock.
+// sample reads another broker's clock. An id without an incarnation stands for the present one.
 func (c *Clocks) sample(ctx context.Context, id clockID) (expiry.Sample, error) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTime)
 	defer cancel()
@@ -169,10 +211,10 @@ func (c *Clocks) sample(ctx context.Context, id clockID) (expiry.Sample, error) 
 		body, err := c.network.AskUrgently(ctx, id.Broker, "", clockQuestion{Nonce: nonce})
 		var a clockAnswer
 		if err == nil && json.Unmarshal(body, &a) == nil && a.Nonce == nonce {
-			if a.Clock != id {
+			if a.Clock.Broker != id.Broker || id.Incarnation != "" && a.Clock != id {
 				return expiry.Sample{}, errRestarted(id)
 			}
-			return c.add(id, expiry.Sample{Asked: asked, Remote: a.Time}), nil
+			return c.add(a.Clock, expiry.Sample{Asked: asked, Remote: a.Time, RoundTrip: c.clockAt(time.Now()) - asked}), nil
 		}
 		select {
 		case <-time.After(sampleRetry):
