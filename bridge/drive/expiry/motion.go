@@ -10,7 +10,7 @@ import (
 // StopPatience is how long a stop or hold waits for the earlier commands that it may overtake.
 const StopPatience = 100 * time.Millisecond
 
-// Motion describes a velocity or a stop. The zero value stands for any other command.
+// Motion describes a velocity, its extension or a stop. The zero value stands for any other command.
 type Motion struct {
 	kind   motionKind
 	sender string
@@ -25,6 +25,7 @@ const (
 	velocity
 	zeroVelocity
 	stop
+	extension
 )
 
 // noIndex is the base for a velocity, and all devices for a stop.
@@ -46,6 +47,8 @@ func MotionOf(from sender.Sender, m protocol.Command) Motion {
 		motion.kind = zeroVelocity
 	case m.Name == "velocity":
 		motion.kind = velocity
+	case m.Name == "extend":
+		motion.kind = extension
 	default:
 		return Motion{}
 	}
@@ -63,7 +66,7 @@ func isZero(args []any) bool {
 }
 
 // IsOther reports whether the command is neither a velocity nor a stop.
-func (m Motion) IsOther() bool { return m.kind == otherCommand }
+func (m Motion) IsOther() bool { return m.kind == otherCommand || m.kind == extension }
 
 // Halts reports whether the command is a stop or a velocity of 0.
 func (m Motion) Halts() bool { return m.kind == stop || m.kind == zeroVelocity }
@@ -76,17 +79,40 @@ func (m Motion) IsReplaceable() bool {
 // Replaces reports whether an earlier command to the same robot may be dropped in favour of m.
 // Another velocity may be refused, so it does not replace a velocity of 0.
 func (m Motion) Replaces(earlier Motion) bool {
-	if m.IsOther() || !earlier.IsReplaceable() || m.sender != earlier.sender {
+	if m.IsOther() || !earlier.IsReplaceable() {
 		return false
 	}
 	if earlier.Halts() && !m.Halts() {
 		return false
 	}
-	return m.index == earlier.index || m.kind == stop && m.index == noIndex
+	return m.covers(earlier)
+}
+
+// covers reports whether m is of the same sender as an earlier command, and acts on its device.
+func (m Motion) covers(earlier Motion) bool {
+	isForAllDevices := m.kind == stop && m.index == noIndex
+	return m.sender == earlier.sender && (m.index == earlier.index || isForAllDevices)
+}
+
+// isStreamed reports whether the command is a velocity or an extension without a key.
+func (m Motion) isStreamed() bool { return m.IsReplaceable() || m.kind == extension && !m.hasKey }
+
+// Continues reports whether m and an earlier command are of one stream of velocities and extensions,
+// and so may be in flight together.
+func (m Motion) Continues(earlier Motion) bool {
+	return m.isStreamed() && earlier.isStreamed() && m.covers(earlier)
+}
+
+// MayOvertake reports whether no harm is done if m arrives first, so that an earlier command is dropped.
+func (m Motion) MayOvertake(earlier Motion) bool {
+	return m.Replaces(earlier) || earlier.kind == extension
 }
 
 // Preempts reports whether m need not wait for the answer to an earlier command to the same robot.
-// A stream of zero velocities does wait, or it could fill a slow link.
+// A stream of zero velocities does not preempt, or it could fill a slow link.
 func (m Motion) Preempts(earlier Motion) bool {
+	if earlier.kind == extension {
+		return m.Halts() && earlier.isStreamed() && m.covers(earlier)
+	}
 	return m.Replaces(earlier) && (m.kind == stop || m.Halts() && !earlier.Halts())
 }

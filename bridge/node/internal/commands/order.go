@@ -18,6 +18,7 @@ const longestTTL = time.Hour
 var (
 	errExpired     = errors.New("it expired before it could be sent")
 	errOvertaken   = errors.New("a later command of the same client arrived first")
+	errReplaced    = errors.New("a later command of the same client replaced it")
 	errInterrupted = errors.New("a hold of the same client interrupted it; it may have been executed")
 	errPreempted   = errors.New("a stop of the same client interrupted it; it may have been executed")
 )
@@ -32,13 +33,15 @@ type order struct {
 type turn struct {
 	used time.Time // guarded by order.mu
 
-	mu        sync.Mutex
-	last      expiry.Position // the latest command that has started
-	unheld    expiry.Position // the latest release or take that has succeeded
-	running   bool
-	motion    expiry.Motion           // of the running command
-	interrupt context.CancelCauseFunc // of the running command; nil for a hold
-	changed   chan struct{}           // closed when that ends; nil if nobody waits
+	mu           sync.Mutex
+	last         expiry.Position // the latest command that has started
+	unheld       expiry.Position // the latest release or take that has succeeded
+	newest       expiry.Position // the latest command that has arrived
+	newestMotion expiry.Motion
+	running      bool
+	motion       expiry.Motion           // of the running command
+	interrupt    context.CancelCauseFunc // of the running command; nil for a hold
+	changed      chan struct{}           // closed when that ends; nil if nobody waits
 }
 
 // run calls command after the stream's earlier commands for the robot.
@@ -70,6 +73,10 @@ func (t *turn) enter(ctx context.Context, e *envelope, interrupt context.CancelC
 	overdue := false
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if !position.Precedes(t.newest) {
+		t.newest = position
+		t.newestMotion = motion
+	}
 	for t.running || !overdue && !t.hasStarted(position, predecessor) {
 		if holds && overdue && t.interrupt != nil && !position.Precedes(t.unheld) {
 			t.interrupt(errInterrupted)
@@ -95,6 +102,11 @@ func (t *turn) enter(ctx context.Context, e *envelope, interrupt context.CancelC
 		if ctx.Err() != nil {
 			return errExpired
 		}
+	}
+	// A robot that is slower than a stream of velocities skips to the newest.
+	isReplaced := position.Precedes(t.newest) && t.newestMotion.Replaces(motion) && !t.newestMotion.Halts()
+	if isReplaced && patience != nil {
+		return errReplaced
 	}
 	if !position.Precedes(t.last) {
 		t.last = position

@@ -194,7 +194,7 @@ export class Drive extends Emitter {
       answer.classList.remove("bad");
       setText(answer, result?.limited_by ? text.drive.reduced(done, result.limited_by) : done);
     } catch (error) {
-      if (error.code === "unavailable" && /replaced it/.test(error.message)) return; // the later command has its own reply
+      if (error.code === "unavailable" && /a later command of the same client/.test(error.message)) return; // the later command has its own reply
       this.#reduced([]);
       answer.classList.add("bad");
       setText(answer, error.code === "forbidden" ? text.drive.forbidden : error.message);
