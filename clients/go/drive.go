@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -21,9 +22,14 @@ const (
 	extendBelow     = 0.4  // left
 	longestVelocity = 3600 // that a broker accepts
 	driveInFlight   = 32   // commands; a broker accepts 64 from one client
-	haltTTL         = 1
-	warnEvery       = 10 // for each robot
-	tooSlow         = "the loop did not renew it within 0.5 s"
+	// A velocity or extension delays the robot's next command by at most streamInterval. Of those
+	// that are then still unanswered, there are at most maxLaneOverlap for a robot and maxOverlap in all.
+	streamInterval = 0.08
+	maxLaneOverlap = 12
+	maxOverlap     = 24
+	haltTTL        = 1
+	warnEvery      = 10 // for each robot
+	tooSlow        = "the loop did not renew it within 0.5 s"
 )
 
 // drive sends the commands of live steps. A velocity is bounded, and extended while the
@@ -39,6 +45,7 @@ type drive struct {
 	lanes       map[string]*lane
 	deferred    []deferredCommand // a pattern waits for all lanes, and they wait for it
 	pattern     *lane             // of the latest pattern
+	overlap     int               // sum over the lanes
 	refusal     error             // the first
 	limitedBy   map[string][]string
 	interrupted map[string]string
@@ -49,11 +56,13 @@ type deferredCommand struct {
 	issued  float64
 }
 
-// lane holds one robot's commands, which are sent one at a time.
+// lane holds one robot's commands, which are sent in order.
 type lane struct {
 	robot   string
-	jobs    []job
+	jobs    []*job
+	latest  *job // to be queued
 	working bool
+	overlap int // unanswered jobs that the worker no longer waits for
 	running *velocity
 	goal    bool // one may be running
 	warned  float64
@@ -61,7 +70,7 @@ type lane struct {
 
 type velocity struct {
 	index *int    // of its device
-	until float64 // the broker's deadline
+	until float64 // the broker's deadline, if all extensions succeed
 	end   float64 // of the duration that the controller gave
 	why   string  // it is no longer extended
 }
@@ -100,7 +109,8 @@ func (d *drive) turn(batch []StepCommand, silent map[string]string) {
 	for _, l := range d.lanes {
 		if v := l.running; v != nil && !l.working && v.until < min(v.end, now+extendBelow) {
 			if v.why = cmp.Or(v.why, silent[l.robot]); v.why == "" {
-				d.queue(l, job{Command{Robot: l.robot, Index: v.index, Name: "extend"}, v, min(v.end, now+velocityBound)})
+				v.until = min(v.end, now+velocityBound)
+				d.queue(l, &job{command: Command{Robot: l.robot, Index: v.index, Name: "extend"}, velocity: v, until: v.until})
 			}
 		}
 	}
@@ -123,7 +133,7 @@ func (d *drive) startDeferred() {
 
 func (d *drive) isSending() bool {
 	for _, l := range d.lanes {
-		if l.working {
+		if l.working || l.overlap > 0 {
 			return true
 		}
 	}
@@ -170,7 +180,7 @@ func (d *drive) start(c Command, now float64) {
 		l = &lane{robot: c.Robot, warned: math.Inf(-1)}
 		d.lanes[c.Robot] = l
 	}
-	j := job{command: c}
+	j := &job{command: c}
 	if speeds, lasts := splitVelocity(c); lasts > 0 {
 		v := &velocity{index: c.Index, until: now + min(lasts, velocityBound), end: now + lasts}
 		j.command.Args, j.command.Untimed, j.velocity, j.until = speeds, math.IsInf(lasts, 1), v, v.until
@@ -207,7 +217,8 @@ func splitVelocity(c Command) (speeds []any, lasts float64) {
 	return args[:3], lasts
 }
 
-func (d *drive) queue(l *lane, j job) {
+func (d *drive) queue(l *lane, j *job) {
+	l.latest = j
 	l.jobs = append(l.jobs, j)
 	if !l.working {
 		l.working = true
@@ -222,14 +233,12 @@ func (d *drive) work(l *lane) {
 		j := l.jobs[0]
 		l.jobs = l.jobs[1:]
 		d.mu.Unlock()
-		result, err := d.send(j)
+		answered := d.send(l, j)
+		if !d.overlaps(l, j, answered) {
+			<-answered
+		}
 		<-d.room
 		d.mu.Lock()
-		if err == nil {
-			d.succeeded(l, j, result)
-		} else {
-			d.failed(l, j, err)
-		}
 		more = len(l.jobs) > 0
 		l.working = more
 		d.startDeferred()
@@ -237,7 +246,59 @@ func (d *drive) work(l *lane) {
 	}
 }
 
-func (d *drive) send(j job) (json.RawMessage, error) {
+// overlaps reports whether the lane continues without a job's answer, because that is slow.
+func (d *drive) overlaps(l *lane, j *job, answered <-chan struct{}) bool {
+	if j.velocity == nil || j.command.HasPattern() {
+		return false
+	}
+	select {
+	case <-answered:
+		return false
+	case <-time.After(time.Duration(streamInterval * float64(time.Second))):
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if l.overlap == maxLaneOverlap || d.overlap == maxOverlap {
+		return false
+	}
+	l.overlap++
+	d.overlap++
+	d.workers.Go(func() {
+		<-answered
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		l.overlap--
+		d.overlap--
+		d.startDeferred()
+	})
+	return true
+}
+
+// send sends a job. The channel is closed once its outcome is recorded.
+func (d *drive) send(l *lane, j *job) <-chan struct{} {
+	answered := make(chan struct{})
+	r, err := d.request(j)
+	d.workers.Go(func() {
+		defer close(answered)
+		var result json.RawMessage
+		if err == nil {
+			result, err = d.client.awaitReply(context.Background(), r)
+		}
+		if err == nil && j.command.HasPattern() {
+			_, err = requireConfirmed(result)
+		}
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		if err == nil {
+			d.succeeded(l, j, result)
+		} else {
+			d.failed(l, j, err)
+		}
+	})
+	return answered
+}
+
+func (d *drive) request(j *job) (*request, error) {
 	if j.velocity != nil {
 		left := j.until - d.now()
 		if left <= 0 {
@@ -245,18 +306,14 @@ func (d *drive) send(j job) (json.RawMessage, error) {
 		}
 		j.command.Args = append(j.command.Args, left)
 	}
-	result, err := d.client.Command(context.Background(), j.command)
-	if err == nil && j.command.HasPattern() {
-		_, err = requireConfirmed(result)
+	if err := checkCommand(j.command); err != nil {
+		return nil, err
 	}
-	return result, err
+	return d.client.startRequest(commandMessage(j.command))
 }
 
-func (d *drive) succeeded(l *lane, j job, result json.RawMessage) {
-	if j.velocity != nil {
-		j.velocity.until = j.until
-	}
-	if c := j.command; (c.Name == "velocity" || c.Name == "stop") && c.Index == nil && len(l.jobs) == 0 {
+func (d *drive) succeeded(l *lane, j *job, result json.RawMessage) {
+	if c := j.command; (c.Name == "velocity" || c.Name == "stop") && c.Index == nil && l.latest == j {
 		l.goal = false
 	}
 	if rules := LimitedBy(result); rules != nil {
@@ -267,10 +324,11 @@ func (d *drive) succeeded(l *lane, j job, result json.RawMessage) {
 	}
 }
 
-func (d *drive) failed(l *lane, j job, err error) {
+func (d *drive) failed(l *lane, j *job, err error) {
 	e := &Error{Message: err.Error()}
 	errors.As(err, &e)
 	switch v := j.velocity; {
+	case v != nil && l.latest != j && isSuperseded(e): // the later command has its own answer
 	case v != nil && j.command.Name == "extend":
 		v.why = "the broker did not extend it: " + e.Message
 		if e.Code == protocol.Conflict && l.running == v {
@@ -290,6 +348,11 @@ func (d *drive) failed(l *lane, j job, err error) {
 		d.log.Warn("a step's command failed", "error", err) // the loop may have been left
 		d.refusal = cmp.Or(d.refusal, err)
 	}
+}
+
+// isSuperseded reports whether a broker dropped a command in favour of a later one.
+func isSuperseded(e *Error) bool {
+	return e.Code == protocol.Unavailable && strings.Contains(e.Message, "a later command of the same client")
 }
 
 func (d *drive) interrupt(l *lane, why string) {

@@ -37,10 +37,15 @@ func (c *Client) Command(ctx context.Context, command Command) (json.RawMessage,
 	if command.Key != "" {
 		return c.commandOnce(ctx, command)
 	}
-	return c.request(ctx, func(id string) any {
+	return c.request(ctx, commandMessage(command))
+}
+
+func commandMessage(command Command) func(id string) any {
+	return func(id string) any {
+		command.Op = protocol.OpCommand
 		command.ID = id
 		return command
-	})
+	}
 }
 
 // LimitedBy returns the rules that reduced a velocity, given the result of its Command.
@@ -63,12 +68,22 @@ func (c *Client) List(ctx context.Context, what string) (json.RawMessage, error)
 
 // request sends a message once attached and waits for its reply.
 func (c *Client) request(ctx context.Context, message func(id string) any) (json.RawMessage, error) {
+	r, err := c.startRequest(message)
+	if err != nil {
+		return nil, err
+	}
+	return c.awaitReply(ctx, r)
+}
+
+// startRequest gives a message its place in the client's order.
+func (c *Client) startRequest(message func(id string) any) (*request, error) {
 	r := &request{number: c.lastID.Add(1), issued: time.Now(), answer: make(chan answer, 1)}
 	r.id = requestPrefix + strconv.FormatUint(r.number, 10)
 	r.message = message(r.id)
-	if err := c.addRequest(r); err != nil {
-		return nil, err
-	}
+	return r, c.addRequest(r)
+}
+
+func (c *Client) awaitReply(ctx context.Context, r *request) (json.RawMessage, error) {
 	var expires <-chan time.Time
 	if lifetime, limited := r.lifetime(); limited {
 		expires = time.After(lifetime)

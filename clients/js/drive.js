@@ -5,6 +5,11 @@ const bound = 0.5; // s that a velocity outlasts the step that sent or extended 
 const extendBelow = 0.4; // s left
 const longest = 3600; // s, of a duration that a broker accepts
 const inFlight = 32; // commands; a broker accepts 64 from one client
+// A velocity or extension delays the robot's next command by at most streamInterval. Of those
+// that are then still unanswered, there are at most maxLaneOverlap for a robot and maxOverlap in all.
+const streamInterval = 0.08; // s
+const maxLaneOverlap = 12;
+const maxOverlap = 24;
 const stopTTL = 1; // s
 const warnEvery = 10; // s, for each robot
 const tooSlow = `the loop did not renew it within ${bound} s`;
@@ -13,7 +18,7 @@ const tooSlow = `the loop did not renew it within ${bound} s`;
 /**
  * @typedef {object} Velocity
  * @property {number | undefined} index of its device
- * @property {number} until the broker's deadline
+ * @property {number} until the broker's deadline, if all extensions succeed
  * @property {number} end of the duration that the controller gave
  * @property {string} why it is no longer extended
  */
@@ -22,8 +27,16 @@ const tooSlow = `the loop did not renew it within ${bound} s`;
  * @typedef {{command: Command, velocity?: Velocity, until: number}} Job
  */
 /**
- * One robot's commands, which are sent one at a time. `goal` says that one may be running.
- * @typedef {{robot: string, jobs: Job[], worker: Promise<void> | null, running: Velocity | null, goal: boolean, warned: number}} Lane
+ * One robot's commands, which are sent in order.
+ * @typedef {object} Lane
+ * @property {string} robot
+ * @property {Job[]} jobs
+ * @property {Job} [latest] to be queued
+ * @property {Promise<void> | null} worker
+ * @property {Set<Promise<void>>} overlap unanswered jobs that the worker no longer waits for
+ * @property {Velocity | null} running
+ * @property {boolean} goal one may be running
+ * @property {number} warned
  */
 
 /** @returns {number} local time in s */
@@ -71,7 +84,9 @@ export class Drive {
       const v = lane.running;
       if (!v || lane.worker || v.until >= Math.min(v.end, time + extendBelow)) continue;
       v.why ||= silent.get(lane.robot) ?? "";
-      if (!v.why) this.#queue(lane, { command: { robot: lane.robot, index: v.index, name: "extend" }, velocity: v, until: Math.min(v.end, time + bound) });
+      if (v.why) continue;
+      v.until = Math.min(v.end, time + bound);
+      this.#queue(lane, { command: { robot: lane.robot, index: v.index, name: "extend" }, velocity: v, until: v.until });
     }
   }
 
@@ -87,7 +102,7 @@ export class Drive {
     this.#deferred.splice(0, started);
   }
 
-  #workers() { return [...this.#lanes.values()].map((lane) => lane.worker).filter(Boolean); }
+  #workers() { return [...this.#lanes.values()].flatMap((lane) => [lane.worker, ...lane.overlap]).filter(Boolean); }
 
   /** Returns the reductions and interruptions since the last call. */
   report() {
@@ -103,7 +118,7 @@ export class Drive {
     const time = now();
     const lanes = [...this.#lanes.values()];
     for (const { robot, goal, running } of lanes) if (goal || (running && time < running.until)) this.#start({ robot, name: "stop", ttl: stopTTL }, time);
-    await Promise.all(lanes.map((lane) => lane.worker));
+    while (this.#workers().length > 0) await Promise.all(this.#workers());
   }
 
   /**
@@ -112,7 +127,7 @@ export class Drive {
    */
   #start(command, time) {
     const { robot, name, index, args = [] } = command;
-    const lane = this.#lanes.get(robot) ?? { robot, jobs: [], worker: null, running: null, goal: false, warned: -Infinity };
+    const lane = this.#lanes.get(robot) ?? { robot, jobs: [], worker: null, overlap: new Set(), running: null, goal: false, warned: -Infinity };
     this.#lanes.set(robot, lane);
     const lasts = name === "velocity" ? duration(args) : 0;
     if (lasts) {
@@ -136,6 +151,7 @@ export class Drive {
    * @param {Job} job
    */
   #queue(lane, job) {
+    lane.latest = job;
     lane.jobs.push(job);
     lane.worker ??= this.#work(lane);
   }
@@ -145,7 +161,8 @@ export class Drive {
     while (lane.jobs.length > 0) {
       await (this.#room-- > 0 ? null : new Promise((resolve) => { this.#waiting.push(resolve); }));
       const job = /** @type {Job} */ (lane.jobs.shift());
-      await this.#do(lane, job).catch((error) => this.#failed(lane, job, error));
+      const answer = this.#do(lane, job).catch((error) => this.#failed(lane, job, error));
+      if (!await this.#overlaps(lane, job, answer)) await answer;
       this.#room++;
       this.#waiting.shift()?.();
     }
@@ -156,14 +173,32 @@ export class Drive {
   /**
    * @param {Lane} lane
    * @param {Job} job
+   * @param {Promise<void>} answer
+   * @returns {Promise<boolean>} whether the lane continues without the job's answer, because that is slow
    */
-  async #do(lane, { command, velocity, until }) {
+  async #overlaps(lane, job, answer) {
+    if (!job.velocity || hasPattern(job.command) || await endsWithin(answer, streamInterval)) return false;
+    const total = [...this.#lanes.values()].reduce((sum, other) => sum + other.overlap.size, 0);
+    if (lane.overlap.size === maxLaneOverlap || total === maxOverlap) return false;
+    const forgotten = answer.then(() => {
+      lane.overlap.delete(forgotten);
+      this.#startDeferred();
+    });
+    lane.overlap.add(forgotten);
+    return true;
+  }
+
+  /**
+   * @param {Lane} lane
+   * @param {Job} job
+   */
+  async #do(lane, job) {
+    const { command, velocity, until } = job;
     const left = until - now();
     if (velocity && left <= 0) throw unavailable("the velocity expired behind earlier commands");
     const result = await this.#send(velocity ? { ...command, args: [...command.args ?? [], left] } : command);
     if (hasPattern(command)) requireConfirmed(result);
-    if (velocity) velocity.until = until;
-    if (["velocity", "stop"].includes(command.name) && command.index === undefined && lane.jobs.length === 0) lane.goal = false;
+    if (["velocity", "stop"].includes(command.name) && command.index === undefined && lane.latest === job) lane.goal = false;
     if (result?.limited_by) this.#limitedBy.set(lane.robot, result.limited_by);
   }
 
@@ -172,7 +207,10 @@ export class Drive {
    * @param {Job} job
    * @param {CallboardError} error
    */
-  #failed(lane, { command: { name }, velocity: v }, { code, message }) {
+  #failed(lane, job, { code, message }) {
+    const { command: { name }, velocity: v } = job;
+    const isSuperseded = code === "unavailable" && message.includes("a later command of the same client");
+    if (v && lane.latest !== job && isSuperseded) return; // the later command has its own answer
     if (v && name === "extend") {
       v.why = `the broker did not extend it: ${message}`;
       if (code !== "conflict" || lane.running !== v) return;
@@ -201,6 +239,21 @@ export class Drive {
     lane.warned = now();
     console.warn(`callboard: the velocity of robot "${lane.robot}" was interrupted: ${why}`);
   }
+}
+
+/**
+ * @param {Promise<void>} promise
+ * @param {number} seconds
+ * @returns {Promise<boolean>}
+ */
+function endsWithin(promise, seconds) {
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => resolve(false), seconds * 1000);
+    void promise.then(() => {
+      clearTimeout(timer);
+      resolve(true);
+    });
+  });
 }
 
 /**

@@ -19,6 +19,11 @@ BOUND = 0.5  # s that a velocity outlasts the step that sent or extended it
 EXTEND_BELOW = 0.4  # s left
 LONGEST = 3600  # s, of a duration that a broker accepts
 IN_FLIGHT = 32  # commands; a broker accepts 64 from one client
+# A velocity or extension delays the robot's next command by at most STREAM_INTERVAL. Of those
+# that are then still unanswered, there are at most MAX_LANE_OVERLAP for a robot and MAX_OVERLAP in all.
+STREAM_INTERVAL = 0.08  # s
+MAX_LANE_OVERLAP = 12
+MAX_OVERLAP = 24
 STOP_TTL = 1.0  # s
 WARN_EVERY = 10.0  # s, for each robot
 TOO_SLOW = f"the loop did not renew it within {BOUND} s"
@@ -31,7 +36,7 @@ _log = logging.getLogger("callboard")
 @dataclass(slots=True)
 class _Velocity:
     device: Message  # the fields of a command that name it
-    until: float  # the broker's deadline
+    until: float  # the broker's deadline, if all extensions succeed
     end: float  # of the duration that the controller gave
     why: str = ""  # it is no longer extended
 
@@ -45,11 +50,13 @@ class _Job:
 
 @dataclass(slots=True)
 class _Lane:
-    """One robot's commands, which are sent one at a time."""
+    """One robot's commands, which are sent in order."""
 
     robot: str
     jobs: deque[_Job] = field(default_factory=deque)
     worker: asyncio.Task[None] | None = None
+    latest: _Job | None = None  # to be queued
+    overlap: set[asyncio.Task[None]] = field(default_factory=set)  # unanswered jobs that the worker no longer waits for
     running: _Velocity | None = None
     goal: bool = False  # one may be running
     warned: float = -math.inf
@@ -82,7 +89,8 @@ class Drive:
             if (v := lane.running) and not lane.worker and v.until < min(v.end, now + EXTEND_BELOW):
                 v.why = v.why or silent.get(lane.robot, "")
                 if not v.why:
-                    self._queue(lane, _Job({**v.device, "name": "extend", "args": []}, v, min(v.end, now + BOUND)))
+                    v.until = min(v.end, now + BOUND)
+                    self._queue(lane, _Job({**v.device, "name": "extend", "args": []}, v, v.until))
 
     def _start_deferred(self) -> None:
         """Starts commands up to the first that must wait."""
@@ -96,7 +104,7 @@ class Drive:
                 self._pattern = self._lanes[command["robot"]]
 
     def _workers(self) -> list[asyncio.Task[None]]:
-        return [lane.worker for lane in self._lanes.values() if lane.worker and not lane.worker.done()]
+        return [task for lane in self._lanes.values() for task in (lane.worker, *lane.overlap) if task and not task.done()]
 
     def report(self) -> tuple[dict[str, list[str]], dict[str, str]]:
         """Returns the reductions and interruptions since the last call."""
@@ -112,7 +120,7 @@ class Drive:
         for lane in self._lanes.values():
             if lane.goal or (lane.running and now < lane.running.until):
                 self._start({"robot": lane.robot, "name": "stop", "ttl": STOP_TTL}, now)
-        if workers := self._workers():
+        while workers := self._workers():
             await asyncio.wait(workers)
 
     def _start(self, command: Message, now: float) -> None:
@@ -134,6 +142,7 @@ class Drive:
         self._queue(lane, job)
 
     def _queue(self, lane: _Lane, job: _Job) -> None:
+        lane.latest = job
         lane.jobs.append(job)
         lane.worker = lane.worker or asyncio.create_task(self._work(lane))
 
@@ -141,11 +150,30 @@ class Drive:
         while lane.jobs:
             async with self._room:
                 job = lane.jobs.popleft()
-                try:
-                    await self._do(lane, job)
-                except CallboardError as error:
-                    self._failed(lane, job, error)
+                answer = asyncio.create_task(self._attempt(lane, job))
+                if not await self._overlaps(lane, job, answer):
+                    await answer
         lane.worker = None
+        self._start_deferred()
+
+    async def _overlaps(self, lane: _Lane, job: _Job, answer: asyncio.Task[None]) -> bool:
+        """Reports whether the lane continues without a job's answer, because that is slow."""
+        if not job.velocity or has_pattern(job.command):
+            return False
+        await asyncio.wait([answer], timeout=STREAM_INTERVAL)
+        if answer.done() or len(lane.overlap) == MAX_LANE_OVERLAP:
+            return False
+        if sum(len(other.overlap) for other in self._lanes.values()) == MAX_OVERLAP:
+            return False
+        lane.overlap.add(answer)
+        return True
+
+    async def _attempt(self, lane: _Lane, job: _Job) -> None:
+        try:
+            await self._do(lane, job)
+        except CallboardError as error:
+            self._failed(lane, job, error)
+        lane.overlap -= {asyncio.current_task()}
         self._start_deferred()
 
     async def _do(self, lane: _Lane, job: _Job) -> None:
@@ -157,15 +185,15 @@ class Drive:
         result = await self._send(command)
         if has_pattern(command):
             require_confirmed(result)
-        if job.velocity:
-            job.velocity.until = job.until
-        if command["name"] in ("velocity", "stop") and "index" not in command and not lane.jobs:
+        if command["name"] in ("velocity", "stop") and "index" not in command and lane.latest is job:
             lane.goal = False
         if isinstance(result, dict) and result.get("limited_by"):
             self._limited_by[lane.robot] = result["limited_by"]
 
     def _failed(self, lane: _Lane, job: _Job, error: CallboardError) -> None:
         v, name = job.velocity, job.command["name"]
+        if v and lane.latest is not job and _is_superseded(error):  # the later command has its own answer
+            return
         if v and name == "extend":
             v.why = f"the broker did not extend it: {error.message}"
             if error.code == "conflict" and lane.running is v:
@@ -190,6 +218,11 @@ class Drive:
         if (now := time.monotonic()) - lane.warned >= WARN_EVERY:
             lane.warned = now
             _log.warning("callboard: the velocity of robot %r was interrupted: %s", lane.robot, why)
+
+
+def _is_superseded(error: CallboardError) -> bool:
+    """Reports whether a broker dropped a command in favour of a later one."""
+    return error.code == "unavailable" and "a later command of the same client" in error.message
 
 
 def _duration(args: list[Any]) -> float:
