@@ -20,6 +20,9 @@ const (
 	keepPeak      = 5 * time.Second
 )
 
+// hugePageSettings is where Linux shows its settings for transparent huge pages.
+const hugePageSettings = "/sys/kernel/mm/transparent_hugepage"
+
 // TuneCollector sets the garbage collector of a process that is a broker, unless GOGC
 // and GOMEMLIMIT do. The collector works harder where the process takes more than
 // limit, which is limits.memory. What is beyond that is for messages and readings under
@@ -29,7 +32,7 @@ func TuneCollector(limit int64) {
 		debug.SetMemoryLimit(limit + limit/8 + 32<<20)
 	}
 	if os.Getenv("GOGC") == "" {
-		useHugePages(minGrowth)
+		useHugePages(hugePageSettings, minGrowth)
 		(&heapPacer{live: []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}}).pace()
 	}
 }

@@ -3,6 +3,7 @@ package heaptune
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"time"
@@ -13,10 +14,23 @@ import (
 
 const hugePage = 2 << 20
 
+// allowsHugePages reports whether the settings in a folder allow huge pages. The kernel does not
+// apply them to MADV_COLLAPSE. Settings that cannot be read allow none.
+func allowsHugePages(settings string) bool {
+	choice, err := os.ReadFile(filepath.Join(settings, "hugepages-2048kB", "enabled")) // since Linux 6.8
+	if err != nil || strings.Contains(string(choice), "[inherit]") {
+		choice, err = os.ReadFile(filepath.Join(settings, "enabled"))
+	}
+	return err == nil && !strings.Contains(string(choice), "[never]")
+}
+
 // useHugePages asks for huge pages for a young heap and its next bytes, which a working
 // broker fills anyway. Otherwise every reading causes page faults until the heap is full,
 // and misses in the TLB after that. The advice changes no contents, and may fail.
-func useHugePages(next int) {
+func useHugePages(settings string, next int) {
+	if !allowsHugePages(settings) {
+		return
+	}
 	var before runtime.MemStats
 	runtime.ReadMemStats(&before)
 	block := make([]byte, next) // shows where the heap ends

@@ -2,4 +2,4 @@
 
 package heaptune
 
-func useHugePages(int) {}
+func useHugePages(string, int) {}
