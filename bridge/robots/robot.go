@@ -18,6 +18,7 @@ import (
 	"callboard/bridge/robots/memory"
 	"callboard/internal/smallmap"
 	"callboard/player"
+	"callboard/player/client"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -180,6 +181,8 @@ func (r *robot) away(err error) {
 	case errors.Is(err, context.Canceled): // this broker stops
 	case changed:
 		comings.Info("robot away", "robot", r.name, "player", player, "error", err)
+	case news && errors.Is(err, client.ErrTooManyDevices):
+		comings.Warn("robot refused", "robot", r.name, "player", player, "error", err)
 	case news:
 		comings.Warn("robot unreachable", "robot", r.name, "player", player, "error", err)
 	}

@@ -123,9 +123,15 @@ func (s *session) list(a answer) error {
 	if err := a.failed(); err != nil {
 		return fmt.Errorf("ask for the devices: %w", err)
 	}
+	if err := checkListLength(a.body); err != nil {
+		return err
+	}
 	var list iface.DeviceDevlist
 	if err := iface.Decode(a.body, &list); err != nil {
 		return fmt.Errorf("device list: %w", err)
+	}
+	if err := s.checkRobotSizes(list.Devices); err != nil {
+		return err
 	}
 	if s.client.hadSlowBanner && !strings.HasSuffix(s.version, ours) {
 		return s.takeDevicesAfterStep(list.Devices, list.Devices)
