@@ -102,16 +102,23 @@ func tooManyArguments() *protocol.Problem {
 		"fleet functions may have at most %d different arguments in all subscriptions together", MaxArguments)}
 }
 
-// admitArguments refuses a subscription whose new arguments exceed the limit.
-func (m *Matcher) admitArguments(next *Subscription) *protocol.Problem {
+// AdmitArguments refuses a subscription whose new arguments exceed the limit. pending are the
+// arguments that were admitted and may not be installed yet. Safe for concurrent use.
+func (m *Matcher) AdmitArguments(next *Subscription, pending []condition.Argument) *protocol.Problem {
 	if len(next.arguments) == 0 {
 		return nil
 	}
+	var taken []*argument
 	if d := m.snapshot.Load().demand; d != nil {
-		installed := d.arguments.values()
-		if all := mergeArguments(installed, next.arguments); len(all) > max(MaxArguments, len(installed)) {
-			return tooManyArguments()
+		taken = slices.Clip(d.arguments.values())
+	}
+	for _, a := range pending {
+		if !hasArgument(taken, a) {
+			taken = append(taken, &argument{Argument: a})
 		}
+	}
+	if all := mergeArguments(taken, next.arguments); len(all) > max(MaxArguments, len(taken)) {
+		return tooManyArguments()
 	}
 	return nil
 }

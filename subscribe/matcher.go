@@ -92,7 +92,7 @@ const defaultClientLoad = 1_000_000
 // concurrent use.
 func (m *Matcher) Admit(load int, next *Subscription) *protocol.Problem {
 	if load+next.Load() <= m.load {
-		return m.admitArguments(next)
+		return m.AdmitArguments(next, nil)
 	}
 	return &protocol.Problem{Code: protocol.TooCostly, Message: fmt.Sprintf(
 		"the client's conditions cost too much together: this one takes %d steps a reading, the others %d, the limit is %d", next.Load(), load, m.load)}

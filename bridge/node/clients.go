@@ -61,6 +61,7 @@ func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant clie
 		in.Subscriptions = append(in.Subscriptions, sub)
 		compiled = append(compiled, program)
 	}
+	defer n.releaseArguments(compiled...)
 	n.hosting.LearnFields(ctx, n.robots, compiled...)
 	if m.Session == "" { // a resuming client has been warned, and should not wait
 		n.warner.LearnOdometry(ctx, compiled...)
@@ -88,6 +89,7 @@ func (n *Node) Subscribe(ctx context.Context, c uint64, m protocol.Subscribe) er
 		if err := n.admit(ctx, c, sub, program); err != nil {
 			return err
 		}
+		defer n.releaseArguments(program)
 	}
 	n.hosting.LearnFields(ctx, n.robots, program)
 	n.warner.LearnOdometry(ctx, program)
@@ -115,6 +117,7 @@ func (n *Node) Update(ctx context.Context, c uint64, m protocol.Update) error {
 	if err := n.admit(ctx, c, sub, program); err != nil {
 		return err
 	}
+	defer n.releaseArguments(program)
 	n.hosting.LearnFields(ctx, n.robots, program)
 	n.warner.LearnOdometry(ctx, program)
 	return queue.Post(n.queue, ctx, item{

@@ -42,11 +42,11 @@ func (l *loads) drop(id string) {
 }
 
 // admit refuses a subscription, or its new form, that would be too much
-// together with the client's others.
+// together with the client's others. After a success, the caller must call releaseArguments.
 func (n *Node) admit(ctx context.Context, c uint64, sub *api.Subscription, program *subscribe.Subscription) *protocol.Problem {
 	found := n.conns.find(api.Conn(c))
 	if found == nil {
-		return nil
+		return n.claimArguments(ctx, program)
 	}
 	l := &found.loads
 	if smallmap.Len(&l.by) >= max(n.config.Overlay.Subscriptions, 10_000)+maxSpare {
@@ -56,6 +56,9 @@ func (n *Node) admit(ctx context.Context, c uint64, sub *api.Subscription, progr
 	if p != nil && smallmap.Len(&l.by) > 0 {
 		n.recount(ctx, c, l, slices.Collect(smallmap.Keys(&l.by)))
 		p = n.config.Matcher.Admit(l.sum-smallmap.Get(&l.by, sub.ID).counts, program)
+	}
+	if p == nil {
+		p = n.claimArguments(ctx, program)
 	}
 	if p != nil {
 		return n.explainArguments(ctx, p, program, found.grant)

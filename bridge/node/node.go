@@ -119,6 +119,7 @@ type Node struct {
 	hosting      *hosting.Service
 	members      *membership.Roll
 	commands     *commands.Router
+	arguments    argumentClaims
 	backpressure backpressure
 	dropped      *metric.Counter // readings for which the queue had no room
 }

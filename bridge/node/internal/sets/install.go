@@ -25,6 +25,7 @@ type install struct {
 	marker chan struct{} // instead: closed once the changes before it are visible
 
 	arguments map[api.Handle]int // with marker: gets the result of CountArguments; nil: not wanted
+	then      func()             // with marker: runs before it is closed; may be nil
 }
 
 // missing counts the subscriptions that have no compiled form yet.
@@ -127,6 +128,9 @@ func (i *installer) run(ctx context.Context) {
 func (i *installer) reachMarker(in *install) {
 	if in.arguments != nil {
 		i.demand.countArguments(in.arguments)
+	}
+	if in.then != nil {
+		in.then()
 	}
 	close(in.marker)
 }

@@ -84,6 +84,11 @@ func (ss *Sets) Mark(done chan struct{}) {
 	queue.Must(ss.jobs, &job{install: &install{Install: &api.Install{}, marker: done}})
 }
 
+// WhenVisible calls f in the installer's goroutine once the changes so far are visible.
+func (ss *Sets) WhenVisible(f func()) {
+	queue.Must(ss.jobs, &job{install: &install{Install: &api.Install{}, marker: make(chan struct{}), then: f}})
+}
+
 // Keys counts the keys that are installed, or will be.
 func (ss *Sets) Keys() int { return len(ss.tested) }
 
