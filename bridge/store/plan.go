@@ -129,7 +129,6 @@ func (s *Store) bringToDisk() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err != nil {
-		s.stats.Failures++
 		err = fmt.Errorf("spool: commit: %w", err)
 		if s.unusable != nil {
 			s.lack(err)
@@ -187,8 +186,7 @@ func (s *Store) complete(p *plan) error {
 		}
 		s.incomplete = false
 	}
-	if s.err != nil && !s.incomplete {
-		s.cfg.Logger.Info("the store can write again", "directory", s.cfg.Dir)
+	if !s.incomplete {
 		s.err = nil
 	}
 	return nil

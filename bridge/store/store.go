@@ -61,7 +61,7 @@ type Restored struct {
 // Stats counts what the store has done.
 type Stats struct {
 	Batches, Records, Bytes uint64        // appended
-	Commits, Failures       uint64        // to the disk
+	Commits, Failures       uint64        // to the disk; failures are of any write
 	Slowest                 time.Duration // commit
 	Waiting                 int64         // bytes appended and not on the disk yet
 }
@@ -89,6 +89,7 @@ type Store struct {
 	failures   uint64 // of writing to tails
 	appended   bool   // since it was opened
 	err        error
+	outage     outage
 	draft      draft
 	stats      Stats
 	restored   Restored
@@ -352,9 +353,7 @@ func (s *Store) Changed() <-chan struct{} { return nil }
 
 // fail says that the disk does not take what it should.
 func (s *Store) fail(err error) {
-	if s.err == nil {
-		s.cfg.Logger.Error("the store cannot write; delivery continues", "directory", s.cfg.Dir, "error", err)
-	}
+	s.noteFailure(err)
 	s.err = err
 }
 
@@ -372,7 +371,8 @@ func (s *Store) lack(err error) {
 	}
 }
 
-// Err returns why what was appended is not safe, nil if it is.
+// Err returns why what was appended is not safe, nil if it is. On a full disk that changes
+// with each write; Outage is the steady form.
 func (s *Store) Err() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -392,9 +392,12 @@ func (s *Store) Run(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for failed := false; ; {
+		nextReview := s.reviewOutage()
 		select {
 		case <-ctx.Done():
 			return s.commit()
+		case <-nextReview:
+			continue
 		case <-s.wake:
 		}
 		timer.Reset(s.pause(failed))
