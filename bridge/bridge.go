@@ -288,7 +288,7 @@ func (b *Bridge) measureStore(metrics *metric.Set) {
 	add("records_total", "Records appended.", func(s store.Stats) float64 { return float64(s.Records) })
 	add("bytes_total", "Bytes appended.", func(s store.Stats) float64 { return float64(s.Bytes) })
 	add("commits_total", "Commits to the disk.", func(s store.Stats) float64 { return float64(s.Commits) })
-	add("failures_total", "Commits that failed.", func(s store.Stats) float64 { return float64(s.Failures) })
+	add("failures_total", "Writes to the data directory that failed.", func(s store.Stats) float64 { return float64(s.Failures) })
 	add("waiting_bytes", "Bytes appended and not on the disk yet.", func(s store.Stats) float64 { return float64(s.Waiting) })
 }
 
@@ -322,12 +322,12 @@ func (b *Bridge) Run(ctx context.Context) error {
 // ready reports why the broker is not ready to serve.
 func (b *Bridge) ready() error {
 	if b.role == nil {
-		return b.store.Err()
+		return b.store.Outage()
 	}
 	if gate := b.role.Gate(); !gate.IsOpen() {
 		return errors.New(gate.Why())
 	}
-	return errors.Join(b.store.Err(), b.role.Ready())
+	return errors.Join(b.store.Outage(), b.role.Ready())
 }
 
 // Close lets go of the address and the data directory. Run does it by itself.

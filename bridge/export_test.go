@@ -2,6 +2,7 @@ package bridge
 
 import (
 	"callboard/bridge/link"
+	"callboard/bridge/node"
 	"callboard/bridge/overlay/api"
 )
 
@@ -14,3 +15,6 @@ func (b *Bridge) SetNeighbours(others ...*Bridge) error {
 	}
 	return b.life.Load().links.Set(all)
 }
+
+// Node returns the running broker's node.
+func (b *Bridge) Node() *node.Node { return b.life.Load().node }

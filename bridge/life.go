@@ -105,6 +105,7 @@ func (b *life) newNode(records []api.Record) (*node.Node, error) {
 		Logger:   b.config.Logger,
 	}
 	n.FindsRobots = func() bool { return b.settings.Load().FindsRobots() }
+	n.DiskOutage = b.store.Outage
 	n.FindsNeighbours = c.Adhoc != nil
 	n.Sides = b.hooks.Sides
 	if b.hooks.Recorder != nil {
@@ -131,6 +132,7 @@ func (b *life) build(links net.Listener) error {
 	if err := b.newLinks(); err != nil {
 		return err
 	}
+	b.measureBacklog(b.metrics)
 	b.measureLinks(b.metrics)
 	b.measureSegments(b.metrics)
 	b.measureFinder(b.metrics)
@@ -156,7 +158,7 @@ func (b *life) newRobots() error {
 		Stops: stopStore{b}, Holds: holdStore{b}, Fence: b.fence, Stranded: b.hooks.IsStranded, Proximity: b.config.Config.Proximity.StageFor(b.settings.Load().Robots),
 		Rules: b.settings.Load().Rules, RuleMatcher: b.ruleMatcher,
 		ClipMemory: b.config.Config.Limits.Clips(), ClipFiles: b.clipFiles, ROSBridges: b.rosBridges, ClaimOf: b.claimRecords,
-		IsPooled: b.isPooled, Wanders: b.config.Wanders,
+		SinkDelay: b.node.Delay, IsPooled: b.isPooled, Wanders: b.config.Wanders,
 		Settings: func(robot string) config.Robot { return b.settings.Load().Robots[robot] },
 	}
 	if !b.config.Recorded {

@@ -2,6 +2,7 @@ package bridge
 
 import (
 	"callboard/bridge/link"
+	"callboard/bridge/robots/backlog"
 	"callboard/internal/metric"
 )
 
@@ -50,6 +51,16 @@ var (
 )
 
 var linkBacklog = metric.NewFamily("callboard_link_backlog_bytes", "Memory of the messages that wait for a link (approximate).", "neighbour")
+
+// measureBacklog adds how far the broker is behind. It needs nothing of the event loop.
+func (b *life) measureBacklog(to *metric.Set) {
+	to.Func("callboard_node_behind_seconds", "Time that readings or other inputs wait for a broker that is behind, or 0.", func() float64 {
+		if status := backlog.StatusOf(b.robots); status != nil {
+			return status.Seconds
+		}
+		return 0
+	})
+}
 
 // measureLinks adds the backlog of each link.
 func (b *life) measureLinks(to *metric.Set) {

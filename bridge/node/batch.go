@@ -1,6 +1,8 @@
 package node
 
 import (
+	"time"
+
 	"callboard/bridge/overlay/api"
 )
 
@@ -38,4 +40,14 @@ func (n *Node) stepUrgent(now api.Instant) {
 	for _, it := range n.urgent.takeItems() {
 		n.step(now, &it)
 	}
+}
+
+// Delay returns how long the oldest input has waited for the broker's goroutine at least. Unlike
+// Busy, it also grows during a long series of quick batches. It takes no lock.
+func (n *Node) Delay() time.Duration {
+	since := n.turnSince.Load()
+	if since == 0 {
+		return n.Busy()
+	}
+	return time.Duration(int64(n.instant())-since) * time.Microsecond
 }

@@ -80,6 +80,8 @@ type Config struct {
 
 	// Plan returns the floor plan of a world that is configured here, for other brokers; nil: none.
 	Plan func(world string) ([]byte, bool)
+	// DiskOutage returns why the broker cannot write to its data directory, for lists; nil: it has none.
+	DiskOutage func() error
 	// Sides returns where the sides of the pair are that this broker is one of; nil:
 	// of none.
 	Sides func() []protocol.SideURL

@@ -66,6 +66,7 @@ type item struct {
 // Node is the runtime of one broker. It is a clientapi.Broker and a robots.Sink.
 type Node struct {
 	busySince atomic.Int64 // see Busy; 0: it is not
+	turnSince atomic.Int64 // see Delay; 0: no turn runs
 
 	config    Config
 	log       *slog.Logger
@@ -314,6 +315,8 @@ func (n *Node) end() {
 
 // turn does all that waits, and what is due.
 func (n *Node) turn(due bool, spent []item) []item {
+	n.turnSince.Store(int64(n.instant()))
+	defer n.turnSince.Store(0)
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
 	n.carryOut() // what a reading's step has left

@@ -48,7 +48,7 @@ func (n *Node) addRobotParts() {
 	n.orders = standing.New(standing.Config{Network: n.peers, Store: n.stored, FleetRobots: c.FleetRobots, FindsNeighbours: c.FindsNeighbours})
 	n.lists = listing.New(listing.Config{
 		Network: n.peers, Matcher: c.Matcher, Skips: &n.skips, URL: c.URL, Coverage: c.Coverage, Overlay: &c.Overlay,
-		Plan: c.Plan, Standing: n.orders.List, Remote: n.conns.remote, Blind: n.blindness.Summary,
+		DiskOutage: c.DiskOutage, Plan: c.Plan, Standing: n.orders.List, Remote: n.conns.remote, Blind: n.blindness.Summary,
 	})
 	n.members = membership.New(membership.Config{
 		Network: n.peers, Local: n.hosting, ReplaceKeys: n.replaceKeys, FindsRobots: c.FindsRobots, FindsNeighbours: c.FindsNeighbours,

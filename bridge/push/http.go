@@ -17,6 +17,9 @@ import (
 // maxAction is how many bytes a request for an action may have.
 const maxAction = 64 << 10
 
+// unlistedHeader names the brokers whose part a list lacks. The body stays a plain array.
+const unlistedHeader = "Callboard-Unlisted"
+
 // lists are what can be listed: at /api too.
 var lists = []string{"robots", "brokers", "subscriptions"}
 
@@ -293,7 +296,12 @@ func (s *Server) list(what string) http.Handler {
 			refuse(w, http.StatusServiceUnavailable, p.Code, p.Message)
 			return
 		}
-		answerJSON(w, http.StatusOK, append(protocol.AppendJSON(nil, result), '\n'))
+		items, unlisted := clientapi.SplitList(result)
+		if len(unlisted) > 0 {
+			w.Header().Set(unlistedHeader, strings.Join(unlisted, ", "))
+			w.Header().Add("Access-Control-Expose-Headers", unlistedHeader)
+		}
+		answerJSON(w, http.StatusOK, append(protocol.AppendJSON(nil, items), '\n'))
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 
+	"callboard/bridge/clientapi"
 	"callboard/bridge/robots"
 	"callboard/subscribe/protocol"
 )
@@ -25,6 +26,7 @@ func (s *session) listLockstepRobots(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	list, _ = clientapi.SplitList(list) // a step drives only this broker's robots
 	s.patterns = &lockstepPatterns{}
 	if entries := reflect.ValueOf(list); entries.Kind() == reflect.Slice {
 		for _, entry := range entries.Seq2() {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -196,9 +197,13 @@ func (s *session) followsGoal(t *tie) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	list, unlisted := clientapi.SplitList(list)
 	type entry struct{ Driver struct{ Command string } }
 	var entries []entry
 	err = json.Unmarshal(protocol.AppendJSON(nil, list), &entries)
+	if len(entries) == 0 && len(unlisted) > 0 {
+		return false, fmt.Errorf("brokers %v did not list their robots in time", unlisted)
+	}
 	return slices.ContainsFunc(entries, func(e entry) bool { return isGoal(protocol.Command{Name: e.Driver.Command}) }), err
 }
 

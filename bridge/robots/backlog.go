@@ -2,6 +2,7 @@ package robots
 
 import (
 	"context"
+	"log/slog"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -84,27 +85,30 @@ func (r *Robots) watchBacklogs(ctx context.Context) {
 		}
 		now := r.fairness.now()
 		var longest time.Duration
-		var latestServer string
+		if r.config.SinkDelay != nil {
+			longest = r.config.SinkDelay()
+		}
+		place := slog.String("queue", "event loop")
 		for _, s := range r.now().sessions {
 			wait := s.sampleBacklog(now, stall)
 			s.turn.isLate.Store(wait >= backlog.Period)
 			if wait > longest {
 				longest = wait
-				latestServer = s.server.Address
+				place = slog.String("player", s.server.Address)
 			}
 		}
-		r.reportBacklog(now, longest, latestServer)
+		r.reportBacklog(now, longest, place)
 	}
 }
 
-func (r *Robots) reportBacklog(now, wait time.Duration, server string) {
+func (r *Robots) reportBacklog(now, wait time.Duration, place slog.Attr) {
 	r.backlogs.mu.Lock()
 	change := r.backlogs.meter.Take(now, wait)
 	status := r.backlogs.meter.Status(now)
 	r.backlogs.mu.Unlock()
 	switch change {
 	case backlog.FellBehind:
-		r.log.Warn("the broker is behind, so matches are late; give it more CPU time or fewer robots", "seconds", status.Seconds, "player", server)
+		r.log.Warn("the broker is behind, so matches are late; give it more CPU time or fewer robots", "seconds", status.Seconds, place)
 	case backlog.CaughtUp:
 		if status != nil {
 			r.log.Info("the broker has caught up", "worst_seconds", status.Worst)

@@ -141,6 +141,9 @@ type Config struct {
 	ClipMemory int64
 	// ClipFiles returns what to attach to a clip in a world. Default: nothing.
 	ClipFiles func(world string) (*recording.World, error)
+
+	// SinkDelay returns how long inputs have waited in Sink, which counts as being behind. It must not block. Default: 0.
+	SinkDelay func() time.Duration
 }
 
 // Sink takes what comes from the robots. Its methods are called from the

@@ -17,6 +17,8 @@ const requestPrefix = "~"
 
 // request is a command or list that waits for its reply.
 type request struct {
+	unlisted []string // of its reply
+
 	id      string
 	number  uint64
 	issued  time.Time
@@ -55,14 +57,23 @@ func LimitedBy(result json.RawMessage) []string { return protocol.LimitedBy(resu
 // List asks for "robots", "brokers" or "subscriptions": JSON, as GET
 // /api/robots and its kin give it.
 func (c *Client) List(ctx context.Context, what string) (json.RawMessage, error) {
+	list, _, err := c.ListPartial(ctx, what)
+	return list, err
+}
+
+// ListPartial is List, and also returns the brokers whose part is missing because they did not answer in time.
+func (c *Client) ListPartial(ctx context.Context, what string) (list json.RawMessage, unlisted []string, err error) {
 	for {
-		result, err := c.request(ctx, func(id string) any {
+		r := c.newRequest(func(id string) any {
 			return protocol.List{Op: protocol.OpList, ID: id, What: what}
 		})
-		if errors.Is(err, ErrLost) {
-			continue // asking twice does no harm
+		list, err = c.awaitReply(ctx, r)
+		if err == nil {
+			return list, r.unlisted, nil
 		}
-		return result, err
+		if !errors.Is(err, ErrLost) { // else ask again, which does no harm
+			return nil, nil, err
+		}
 	}
 }
 
@@ -157,6 +168,8 @@ type reply struct {
 	OK     *bool               `json:"ok"`
 	Result json.RawMessage     `json:"result"`
 	Error  *protocol.ErrorInfo `json:"error"`
+
+	Unlisted []string `json:"unlisted"`
 }
 
 // takeReply answers an unsubscribe, command or list.
@@ -168,7 +181,7 @@ func (c *Client) takeReply(conn *connection, text []byte) error {
 	if r.Key != "" {
 		return c.takeAnswer(conn, &r)
 	}
-	a := answer{result: r.Result}
+	a := answer{result: r.Result, unlisted: r.Unlisted}
 	if !*r.OK {
 		a.err = r.problem()
 	}
@@ -197,6 +210,7 @@ func (c *Client) finishRequest(id string, a answer) bool {
 		return false
 	}
 	delete(c.requests, id)
+	r.unlisted = a.unlisted
 	r.answer <- a
 	if r.conn == nil {
 		return true

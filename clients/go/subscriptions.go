@@ -14,6 +14,7 @@ const maxHeld = 1 << 16
 
 // answer is what a call waits for.
 type answer struct {
+	unlisted   []string // of a list
 	subscribed Subscribed
 	result     []byte
 	err        error

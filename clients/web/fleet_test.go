@@ -99,6 +99,7 @@ func testWhoIsBehind(t *testing.T, chromium context.Context) {
 		{"client": "slow", "attached": true, "attachment": 1, "subscriptions": 1, "sequences": stalled},
 		{"client": "", "remote": "10.0.0.7:5555", "attached": true, "attachment": 1, "subscriptions": 1, "sequences": stalled},
 	}
+	brokers[0]["disk_error"] = "no space left on device"
 	brokers[1]["behind"] = object{"seconds": 2.5, "worst": 4, "caught_up": 0}
 	brokers[2]["behind"] = object{"seconds": 0, "worst": 1.5, "caught_up": 20}
 	brokers[2]["unlisted"] = []string{"robots"}
@@ -111,8 +112,10 @@ func testWhoIsBehind(t *testing.T, chromium context.Context) {
 			{"client": "", "id": "near", "condition": "position.x > 2", "broker": "b1", "attached": true, "remote": "10.0.0.8:5555"},
 		}
 	})
+	p.says("#trouble", "b1 cannot write to its disk, b2 is behind, …")
 	p.click("#tab-fleet")
-	p.says("#fleet-behind", "b2 is behind: readings wait at least 2.5 s for it (highest so far: 4.0 s). b3 was at least 1.5 s behind, and caught up 20 s ago. "+
+	p.says("#fleet-behind", "b1 cannot write to its data directory: no space left on device. "+
+		"b2 is behind: readings wait at least 2.5 s for it (highest so far: 4.0 s). b3 was at least 1.5 s behind, and caught up 20 s ago. "+
 		"b3 did not list its robots in time. Open its own web UI to see them.")
 	got := value[map[string]string](p, `Object.fromEntries([...document.querySelectorAll("#fleet-subscriptions tr.client")].map((r) => [r.cells[0].textContent, r.cells[4].textContent.split(",")[0]]))`)
 	want := map[string]string{"closed": "", tab + " (this tab)": "", "slow": "5", "anonymous, 10.0.0.7:5555": "", "anonymous, 10.0.0.7:5556": "", "anonymous, 10.0.0.8:5555": "5"}

@@ -26,6 +26,11 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "A rule lacks an input and holds a robot back. Run callboard status."}
+      - alert: CallboardBehind
+        expr: max_over_time(callboard_node_behind_seconds[1m]) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations: {summary: "The broker is behind, so matches are late."}
       - alert: CallboardReadingsDropped
         expr: increase(callboard_node_readings_dropped_total[5m]) > 0
         labels: {severity: warning}

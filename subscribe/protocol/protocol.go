@@ -401,6 +401,8 @@ type Reply struct {
 	OK     bool       `json:"ok"`
 	Result any        `json:"result,omitempty"`
 	Error  *ErrorInfo `json:"error,omitempty"`
+
+	Unlisted []string `json:"unlisted,omitempty"` // of a list: the brokers whose part Result lacks
 }
 
 // ErrorInfo is the error of a Reply.

@@ -193,7 +193,8 @@ func (c *client) refusedWithKey(ctx context.Context, id, key string, err error) 
 // replyTo replies to a command or a list.
 func (c *client) replyTo(id, key string) clientapi.Answer {
 	return func(result any, err error) {
-		r := &protocol.Reply{ID: id, Key: key, OK: err == nil, Result: result}
+		r := &protocol.Reply{ID: id, Key: key, OK: err == nil}
+		r.Result, r.Unlisted = clientapi.SplitList(result)
 		if err != nil {
 			p := protocol.ProblemOf(err)
 			r.Error = &protocol.ErrorInfo{Code: p.Code, Message: p.Message, Position: p.Position}

@@ -88,7 +88,7 @@ type Meter struct {
 	reported time.Duration // the wait at the last FellBehind; 0 while it is not behind
 }
 
-// Take takes the longest wait of all sockets.
+// Take takes the longest wait of all sockets and the event loop.
 func (m *Meter) Take(now, wait time.Duration) Change {
 	isBehind := m.reported > 0
 	if !isBehind && wait < threshold {

@@ -214,6 +214,7 @@ func (g *Graph) list(ctx context.Context) ([]robots.Robot, error) {
 	if err != nil {
 		return nil, err
 	}
+	answer, _ = clientapi.SplitList(answer)
 	list, plain := ownRobots(answer)
 	if !plain {
 		if err := json.Unmarshal(protocol.AppendJSON(nil, answer), &list); err != nil {

@@ -2,6 +2,7 @@ package mainjob
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,6 +22,9 @@ func TestBrokersNameAListThatCameTooLate(t *testing.T) {
 			t.Helper()
 			var listed []node.Robot
 			r.Must(r.GetJSON(edge.URL+"/api/robots", &listed))
+			for _, what := range []string{"robots", "subscriptions"} {
+				expectLateBrokers(t, edge, what, robots == 0)
+			}
 			source.Cable.SetPath(edge.Cable, memnet.Path{})
 			time.Sleep(5 * time.Second)
 			var brokers []node.Broker
@@ -31,7 +35,28 @@ func TestBrokersNameAListThatCameTooLate(t *testing.T) {
 		}
 		expect(1)
 		source.Cable.SetPath(edge.Cable, memnet.Path{Delay: 1200 * time.Millisecond})
-		expect(0, "robots")
+		expect(0, "robots", "subscriptions")
 		expect(1)
 	})
+}
+
+// expectLateBrokers checks that both forms of a list name b1 if it is late, and no broker otherwise.
+func expectLateBrokers(t *testing.T, edge *rig.Broker, what string, isLate bool) {
+	t.Helper()
+	r := rig.Of(t)
+	want := ""
+	if isLate {
+		want = "b1"
+	}
+	answer, err := r.HTTP().Get(edge.URL + "/api/" + what)
+	r.Must(err)
+	r.Must(answer.Body.Close())
+	if got := answer.Header.Get("Callboard-Unlisted"); got != want {
+		t.Errorf("the header of /api/%s is %q, expected %q", what, got, want)
+	}
+	list, unlisted, err := r.Client(edge).ListPartial(t.Context(), what)
+	r.Must(err)
+	if strings.Join(unlisted, ",") != want || list[0] != '[' {
+		t.Errorf("the list of %s is %s without %v, expected an array without %q", what, list, unlisted, want)
+	}
 }

@@ -15,7 +15,6 @@ import (
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
-	"callboard/bridge/robots/backlog"
 	"callboard/bridge/robots/blind"
 	"callboard/bridge/robots/poses"
 	"callboard/subscribe/condition"
@@ -77,18 +76,21 @@ type Broker struct {
 	Proximity *poses.Stats `json:"proximity,omitempty"` // once a tick has closed; needs a token for all robots
 
 	Skipped []SkippedClient `json:"skipped,omitempty"` // clients whose tests it has skipped, wherever they are connected
-	Behind  *backlog.Status `json:"behind,omitempty"`  // while readings wait for it, and for a while after
+	Trouble
 
 	Unlisted []string `json:"unlisted,omitempty"` // "robots" or "subscriptions", if the latest such list lacked its part
 }
 
-// OtherBroker is another broker of the network that did not tell of itself.
+// OtherBroker is a broker of the network that did not tell of itself.
 type OtherBroker struct {
 	ID    string   `json:"id"`
 	URL   string   `json:"url"`
 	Links []string `json:"links"`
 	Here  bool     `json:"here"`
 	Error string   `json:"error"` // why no more is known of it
+	Trouble
+
+	Unlisted []string `json:"unlisted,omitempty"` // as in Broker
 }
 
 // Coverage is the part of a world in which programs hang on a broker.
@@ -173,8 +175,8 @@ type Sequence struct {
 func (l *Lists) List(ctx context.Context, what string, grant clientapi.Grant) (any, error) {
 	switch what {
 	case "robots":
-		list, err := l.wholeRobots(ctx, grant)
-		return told(withAwaited(list, poses.PublishedOf(l.Robots.Poses()).Names(), grant), err)
+		list, unlisted, err := l.wholeRobots(ctx, grant)
+		return told(withAwaited(list, poses.PublishedOf(l.Robots.Poses()).Names(), grant), unlisted, err)
 	case "brokers":
 		return l.listBrokers(ctx, grant)
 	case "subscriptions":
@@ -212,53 +214,59 @@ type listed[T any] struct {
 	text  json.RawMessage // as another broker wrote it; nil: it is of this one
 }
 
-// whole puts a list of this broker and those of the others together.
-func whole[T any](ctx context.Context, l *Lists, what string, grant clientapi.Grant, here func(context.Context, clientapi.Grant) ([]T, error), compare func(a, b T) int) ([]listed[T], error) {
+// whole puts a list of this broker and those of the others together. silent are those that did not answer.
+func whole[T any](ctx context.Context, l *Lists, what string, grant clientapi.Grant, here func(context.Context, clientapi.Grant) ([]T, error), compare func(a, b T) int) (list []listed[T], silent []api.BrokerID, err error) {
 	own, err := here(ctx, grant)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	var silent []api.BrokerID
 	noteSilence := func(id api.BrokerID, _ error) { silent = append(silent, id) }
 	others, err := Elsewhere[json.RawMessage](ctx, l.Network, what, grant, noteSilence)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	l.omissions.record(what, silent)
-	list := make([]listed[T], 0, len(own)+len(others))
+	list = make([]listed[T], 0, len(own)+len(others))
 	for _, one := range own {
 		list = append(list, listed[T]{value: one})
 	}
 	for _, text := range others {
 		one := listed[T]{text: text}
 		if err := json.Unmarshal(text, &one.value); err != nil {
-			return nil, fmt.Errorf("the list of %s of another broker: %w", what, err)
+			return nil, nil, fmt.Errorf("the list of %s of another broker: %w", what, err)
 		}
 		list = append(list, one)
 	}
 	if l.Network.IsLinked() {
 		slices.SortStableFunc(list, func(a, b listed[T]) int { return compare(a.value, b.value) })
 	}
-	return list, nil
+	return list, silent, nil
 }
 
 // told returns what a list's reply carries.
-func told[T any](list []listed[T], err error) (any, error) {
+func told[T any](list []listed[T], silent []api.BrokerID, err error) (any, error) {
 	all := make([]any, len(list))
 	for i, one := range list {
 		if all[i] = one.value; one.text != nil {
 			all[i] = one.text // numbers that are not finite stay what they are
 		}
 	}
-	return all, err
+	if len(silent) == 0 {
+		return all, err
+	}
+	partial := clientapi.PartialList{Items: all}
+	for _, id := range silent {
+		partial.Unlisted = append(partial.Unlisted, string(id))
+	}
+	return partial, err
 }
 
-// wholeRobots lists the robots of the network.
-func (l *Lists) wholeRobots(ctx context.Context, grant clientapi.Grant) ([]listed[Robot], error) {
-	list, err := whole(ctx, l, "robots", grant, l.listRobots, func(a, b Robot) int {
+// wholeRobots lists the robots of the network, and the brokers that did not answer.
+func (l *Lists) wholeRobots(ctx context.Context, grant clientapi.Grant) ([]listed[Robot], []api.BrokerID, error) {
+	list, silent, err := whole(ctx, l, "robots", grant, l.listRobots, func(a, b Robot) int {
 		return cmp.Or(strings.Compare(a.Robot.Robot, b.Robot.Robot), strings.Compare(a.Broker, b.Broker))
 	})
-	return dropRedundant(list), err
+	return dropRedundant(list), silent, err
 }
 
 func (l *Lists) listRobots(ctx context.Context, grant clientapi.Grant) ([]Robot, error) {
@@ -300,7 +308,12 @@ func (l *Lists) listRobots(ctx context.Context, grant clientapi.Grant) ([]Robot,
 // listBrokers lists this broker first, then of the others by id: of those
 // that do not answer what their links' states tell.
 func (l *Lists) listBrokers(ctx context.Context, grant clientapi.Grant) (any, error) {
-	own, states, err := l.listBroker(ctx, grant)
+	within, cancel := l.untilBehind(ctx)
+	defer cancel()
+	own, states, err := l.listBroker(within, grant)
+	if err != nil && errors.Is(context.Cause(within), errBehind) {
+		return l.listWithoutLoop(), nil
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -327,7 +340,7 @@ func (l *Lists) listBrokers(ctx context.Context, grant clientapi.Grant) (any, er
 			all = append(all, others[at])
 			continue
 		}
-		all = append(all, OtherBroker{ID: id, URL: s.URL, Links: links(s), Error: cmp.Or(failed[id], "out of reach")})
+		all = append(all, OtherBroker{ID: id, URL: s.URL, Links: links(s), Error: cmp.Or(failed[id], "out of reach"), Unlisted: l.omissions.listsWithout(s.Broker)})
 	}
 	return all, nil
 }
@@ -353,7 +366,6 @@ func (l *Lists) listBroker(ctx context.Context, grant clientapi.Grant) (Broker, 
 	}
 	b.Standing = l.Standing(grant)
 	b.Skipped = l.Skips.list(grant)
-	b.Behind = backlog.StatusOf(l.Robots)
 	if b.RegistryMode == string(api.ModeOne) {
 		b.Registry = cmp.Or(b.Registry, b.ID)
 	}
@@ -362,8 +374,9 @@ func (l *Lists) listBroker(ctx context.Context, grant clientapi.Grant) (Broker, 
 		clients, routes = broker.Clients(), broker.Routes()
 		b.Queues = queues(broker.Queues(), grant.AllowsQueue)
 	}); err != nil {
-		return b, nil, err
+		return Broker{}, nil, err // the event loop may still write to b
 	}
+	b.Trouble = l.trouble()
 	for _, s := range states {
 		if string(s.Broker) == b.ID {
 			b.Links = links(s)

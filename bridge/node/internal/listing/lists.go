@@ -29,6 +29,8 @@ type Config struct {
 	Coverage *Coverage
 	Overlay  *api.Config
 
+	DiskOutage func() error // nil: the broker has no disk
+
 	Plan     func(world string) ([]byte, bool) // a configured floor plan; nil: none
 	Standing func(clientapi.Grant) []protocol.HoldEntry
 	Remote   func(api.ClientInfo) string // a client's network address
@@ -61,7 +63,7 @@ func New(c Config) *Lists {
 
 // AllRobots returns the robots of the network that a grant covers.
 func (l *Lists) AllRobots(ctx context.Context, grant clientapi.Grant) (all []Robot, err error) {
-	list, err := l.wholeRobots(ctx, grant)
+	list, _, err := l.wholeRobots(ctx, grant)
 	for _, robot := range list {
 		all = append(all, robot.value)
 	}

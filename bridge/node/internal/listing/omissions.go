@@ -7,8 +7,7 @@ import (
 	"callboard/bridge/overlay/api"
 )
 
-// omissions remembers whose parts the latest list of each kind lacked. A list of robots or
-// subscriptions is a plain array, so only the list of brokers can report that.
+// omissions remembers whose parts the latest list of each kind lacked, for the list of brokers.
 type omissions struct {
 	mu     sync.Mutex
 	byList map[string][]api.BrokerID

@@ -25,7 +25,7 @@ func (l *Lists) RemotePlan(ctx context.Context, world string, grant clientapi.Gr
 	if !l.Network.IsLinked() || world == "" {
 		return nil, false
 	}
-	robots, err := l.wholeRobots(ctx, grant)
+	robots, _, err := l.wholeRobots(ctx, grant)
 	if err != nil {
 		return nil, false
 	}

@@ -3,6 +3,7 @@ import { api } from "./api.js";
 import { Connections } from "./connections.js";
 import { Lag } from "./lag.js";
 import { showLag } from "./lagnotice.js";
+import { showTroubles } from "./troublenotice.js";
 import { endOnLeave } from "./leave.js";
 import { throttled } from "./dom.js";
 import { besidePage, openStore, watchStore } from "./identity.js";
@@ -109,6 +110,7 @@ async function start() {
   new Simulation({ client, robots, map });
   new Link({ client, viewer, robots });
   showLag(() => [mapLag, watches.lag, ...floods.lags]);
+  showTroubles(network);
   endOnLeave({ connections, drive, watches });
   views.on("show", () => drive.release());
   new Fleet({ client: viewer, connections, network, robots, views });

@@ -98,19 +98,21 @@ export class Fleet {
   }
 
   /**
-   * Names the brokers for which readings wait, or recently did, and those whose lists are missing.
-   * @param {{id: string, unlisted?: string[], behind?: {seconds: number, worst: number, caught_up: number}}[]} brokers
+   * Names the brokers for which readings wait, or recently did, and those with a failing disk or missing lists.
+   * @param {{id: string, disk_error?: string, unlisted?: string[], behind?: {seconds: number, worst: number, caught_up: number}}[]} brokers
    */
   #showBehind(brokers) {
     const slow = brokers.filter((b) => b.behind);
     const unlisted = brokers.filter((b) => b.unlisted);
+    const unwritable = brokers.filter((b) => b.disk_error);
     const sentences = [
+      ...unwritable.map((b) => text.fleet.brokerDisk(b.id, b.disk_error)),
       ...slow.map((b) => text.fleet.brokerBehind(b.id, b.behind)),
       ...unlisted.map((b) => text.fleet.brokerUnlisted(b.id, b.unlisted)),
     ];
     const note = byId("fleet-behind");
     setText(note, sentences.join(" "));
-    note.classList.toggle("bad", unlisted.length > 0 || slow.some((b) => b.behind.seconds > 0));
+    note.classList.toggle("bad", unwritable.length > 0 || unlisted.length > 0 || slow.some((b) => b.behind.seconds > 0));
     note.hidden = sentences.length === 0;
   }
 

@@ -348,6 +348,8 @@ export const text = {
     brokerBehind: (id, { seconds, worst, caught_up: caughtUp }) => (seconds > 0
       ? `${id} is behind: readings wait at least ${fixed(seconds, 1)} s for it (highest so far: ${fixed(worst, 1)} s).`
       : `${id} was at least ${fixed(worst, 1)} s behind, and caught up ${since(caughtUp)} ago.`),
+    brokerDisk: (id, error) => `${id} cannot write to its data directory: ${error}.`,
+    troubles: { disk: "cannot write to its disk", behind: "is behind", robots: "has not listed its robots" },
     brokerUnlisted: (id, lists) => `${id} did not list its ${lists.join(" and ")} in time. Open its own web UI to see them.`,
     nameless: (remote) => `anonymous${remote ? `, ${remote}` : ""}`,
     unnamed: "anonymous",

@@ -5,17 +5,21 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/subscribe"
 )
 
-// ListRobots returns the robots of the network that the client's token allows.
+// ListRobots returns the robots of the network that the client's token allows. A partial list is an error.
 func ListRobots(ctx context.Context, client *callboard.Client) (robots []node.Robot, err error) {
 	ctx, cancel := context.WithTimeout(ctx, AnswerTime)
 	defer cancel()
-	list, err := client.List(ctx, "robots")
+	list, unlisted, err := client.ListPartial(ctx, "robots")
+	if len(unlisted) > 0 {
+		err = fmt.Errorf("%s did not answer in time", strings.Join(unlisted, ", "))
+	}
 	if err == nil {
 		err = json.Unmarshal(list, &robots)
 	}

@@ -73,15 +73,19 @@ On a terminal, it shows the problems first, and the first rows of each table.`,
 				}
 				return printStatus(env, l, shown{robots: pattern != "", routes: c.Bool("routes"), all: c.Bool("all")})
 			}
+			stopExplaining := explainDelay(ctx, env.Stderr, config)
+			defer stopExplaining()
 			client, err := dialToAsk(ctx, config)
 			if err != nil {
 				return err
 			}
 			defer client.Close()
 			if c.Bool("watch") {
+				stopExplaining()
 				return watchBroker(ctx, env, client, period.Or(refreshPeriod), 0, c.Bool("json"), print)
 			}
 			l, err := ask(ctx, client)
+			stopExplaining()
 			if err != nil {
 				return err
 			}

@@ -40,6 +40,9 @@ func warningTable(brokers []node.Broker, robots []node.Robot) cmdutil.Table {
 		if b.Behind != nil {
 			t.Add(b.ID, describeBacklog(b))
 		}
+		if b.DiskError != "" {
+			t.Add(b.ID, diskProblem+": "+b.DiskError)
+		}
 		if len(b.Unlisted) > 0 {
 			t.Add(b.ID, describeUnlisted(b))
 		}
@@ -64,6 +67,8 @@ func warningTable(brokers []node.Broker, robots []node.Robot) cmdutil.Table {
 	}
 	return t
 }
+
+const diskProblem = "the broker cannot write to its data directory"
 
 func describeUnlisted(b node.Broker) string {
 	lists := strings.Join(b.Unlisted, " and ")

@@ -60,8 +60,11 @@ func problemTable(n network) cmdutil.Table {
 		if b.Source == "" {
 			add(b.ID, "the broker does not answer")
 		}
-		if b.Behind != nil && b.Behind.Seconds > 0 {
+		if b.IsBehind() {
 			add(b.ID, "the broker is behind")
+		}
+		if b.DiskError != "" {
+			add(b.ID, diskProblem)
 		}
 		for _, neighbour := range b.Neighbours {
 			if !neighbour.Up {

@@ -103,6 +103,16 @@ tests:
             exp_annotations: {summary: "Over 90% of limits.disk is in use."}
   - interval: 1m
     input_series:
+      - {series: 'callboard_node_behind_seconds{job="callboard",instance="bad"}', values: '3+0x20'}
+      - {series: 'callboard_node_behind_seconds{job="callboard",instance="good"}', values: '0+0x18 2 0'}
+    alert_rule_test:
+      - alertname: CallboardBehind
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {job: callboard, instance: bad, severity: warning}
+            exp_annotations: {summary: "The broker is behind, so matches are late."}
+  - interval: 1m
+    input_series:
       - {series: 'callboard_spool_failures_total{job="callboard",instance="bad"}', values: '0+1x20'}
       - {series: 'callboard_spool_failures_total{job="callboard",instance="good"}', values: '7+0x20'}
     alert_rule_test:
