@@ -64,10 +64,12 @@ func (c *Client) List(ctx context.Context, what string) (json.RawMessage, error)
 // ListPartial is List, and also returns the brokers whose part is missing because they did not answer in time.
 func (c *Client) ListPartial(ctx context.Context, what string) (list json.RawMessage, unlisted []string, err error) {
 	for {
-		r := c.newRequest(func(id string) any {
+		r, err := c.startRequest(func(id string) any {
 			return protocol.List{Op: protocol.OpList, ID: id, What: what}
 		})
-		list, err = c.awaitReply(ctx, r)
+		if err == nil {
+			list, err = c.awaitReply(ctx, r)
+		}
 		if err == nil {
 			return list, r.unlisted, nil
 		}

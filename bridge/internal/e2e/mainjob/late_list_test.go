@@ -40,13 +40,13 @@ func TestBrokersNameAListThatCameTooLate(t *testing.T) {
 	})
 }
 
-// expectLateBrokers checks that both forms of a list name b1 if it is late, and no broker otherwise.
+// expectLateBrokers checks that both forms of a list name b0 if it is late, and no broker otherwise.
 func expectLateBrokers(t *testing.T, edge *rig.Broker, what string, isLate bool) {
 	t.Helper()
 	r := rig.Of(t)
 	want := ""
 	if isLate {
-		want = "b1"
+		want = "b0"
 	}
 	answer, err := r.HTTP().Get(edge.URL + "/api/" + what)
 	r.Must(err)
