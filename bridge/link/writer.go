@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"time"
 
 	"callboard/bridge/link/frame"
@@ -65,7 +66,7 @@ func (w *writer) run() error {
 			return err
 		}
 		if !w.waitingMessages.IsEmpty() {
-			pause = min(pause, w.windowWait())
+			pause = min(pause, max(w.windowWait(), w.waitingMessages.Wait(w.age())))
 		}
 		if pause == 0 {
 			wake.Signal(w.wake)
@@ -101,15 +102,18 @@ func (w *writer) send(frames []outgoing) error {
 	if err := w.accept(frames); err != nil {
 		return err
 	}
-	if w.waitingMessages.IsEmpty() {
+	if w.waitingMessages.IsEmpty() || w.waitingMessages.Wait(w.age()) > 0 {
 		return w.flush()
 	}
 	if w.windowWait() > 0 {
 		w.pace.noteFullWindow(time.Now())
+		if err := w.appendCall(); err != nil {
+			return err
+		}
 		return w.flush()
 	}
 	w.pace.noteRoom(time.Now())
-	if err := w.appendRound(); err != nil {
+	if err := w.appendRound(w.roundBytes()); err != nil {
 		return err
 	}
 	if err := w.flush(); err != nil {
@@ -128,6 +132,9 @@ func (w *writer) accept(frames []outgoing) (err error) {
 	fitsRound := isSporadic || totalWeight(frames) <= w.pace.roundBytes
 	for i := range frames {
 		o := &frames[i]
+		if w.window != nil && slices.ContainsFunc(o.messages, sendqueue.IsCommand) {
+			w.window.NoteCommand(w.age())
+		}
 		switch {
 		case err != nil:
 			w.peer.dropped.Add(uint64(len(o.messages) + o.count))
@@ -181,8 +188,24 @@ func (w *writer) addToQueue(messages []api.Message) error {
 	return nil
 }
 
-func (w *writer) appendRound() error {
-	round, err := w.waitingMessages.Take(w.pace.roundBytes)
+func (w *writer) roundBytes() int {
+	if w.window == nil {
+		return w.pace.roundBytes
+	}
+	return w.window.RoundBytes(w.pace.roundBytes)
+}
+
+// appendCall appends one message, if a call waits that the full window still admits.
+func (w *writer) appendCall() error {
+	if !w.waitingMessages.HasCall() || !w.window.AdmitsCall() {
+		return nil
+	}
+	wake.Signal(w.wake) // for the next one
+	return w.appendRound(1)
+}
+
+func (w *writer) appendRound(bytes int) error {
+	round, err := w.waitingMessages.Take(bytes)
 	if err == nil && len(round.Messages) > 0 {
 		err = w.appendFrame(round.Messages)
 	}

@@ -1,6 +1,8 @@
 package sendqueue
 
 import (
+	"bytes"
+
 	"callboard/bridge/overlay/api"
 )
 
@@ -9,6 +11,26 @@ const PosesRobot = "*"
 
 // UrgentMark starts the body of an urgent call, such as a hold, and of its answer. Any JSON reader skips it.
 const UrgentMark = ' '
+
+// CommandMark starts the body of an urgent call that carries a command to a robot, and of its answer.
+const CommandMark = string(UrgentMark) + "\t"
+
+// IsCommand reports whether a message carries a command to a robot, or its answer.
+func IsCommand(message api.Message) bool {
+	routed, isRouted := message.(*api.RoutedMessage)
+	if !isRouted {
+		return false
+	}
+	switch m := routed.Body.(type) {
+	case *api.Call:
+		return bytes.HasPrefix(m.Body, []byte(CommandMark))
+	case *api.CallAnswer:
+		return bytes.HasPrefix(m.Body, []byte(CommandMark))
+	case *api.TaskRequest:
+		return m.Robot != ""
+	}
+	return false
+}
 
 // laneID names messages that keep their order. Different lanes may overtake each other.
 type laneID struct {

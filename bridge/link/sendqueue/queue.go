@@ -37,6 +37,7 @@ type Queue struct {
 	regular    tier
 	credit     int // bytes that urgent lanes may send before another lane has a turn
 	usage      usage
+	pause      pause
 	transfers  uint32 // begun so far
 }
 
@@ -49,6 +50,12 @@ func New(config Config) *Queue {
 // IsEmpty reports whether nothing waits.
 func (q *Queue) IsEmpty() bool {
 	return q.usage.entries == 0 && len(q.linkStates) == 0 && len(q.usage.keeper.released) == 0
+}
+
+// HasCall reports whether a short call or answer waits.
+func (q *Queue) HasCall() bool {
+	l := q.lanes[laneID{kind: calls}]
+	return l != nil && !l.isEmpty()
 }
 
 // Bytes estimates the memory that the waiting messages hold.
@@ -104,6 +111,7 @@ func (q *Queue) addReplay(m *api.ReplayMessage) {
 }
 
 func (q *Queue) addMessage(m api.Message, now time.Duration) {
+	q.pause.note(m, now)
 	size := q.config.Size(m)
 	id := laneOf(m, size)
 	e := &entry{message: m, size: size, addedAt: now}
@@ -149,12 +157,16 @@ func (q *Queue) tierOf(isUrgent bool) *tier {
 	return &q.regular
 }
 
-// Take removes what is to be sent next: about so many bytes, and at least one message or fragment.
+// Take removes what is to be sent next: about so many bytes, and at least one message or fragment
+// unless the queue is paused.
 func (q *Queue) Take(bytes int) (Round, error) {
 	round := Round{Messages: q.usage.keeper.appendRelease(q.linkStates)}
 	q.linkStates = nil
 	for round.bytes < bytes && round.Fragment == nil && q.usage.entries > 0 {
 		l := q.nextLane()
+		if l == nil {
+			break
+		}
 		before := round.bytes
 		if err := q.takeFrom(q.laneToServe(l), &round, bytes); err != nil {
 			return Round{}, err
@@ -167,11 +179,14 @@ func (q *Queue) Take(bytes int) (Round, error) {
 	return round, nil
 }
 
-// nextLane returns the lane whose turn it is. Some lane must have an entry.
+// nextLane returns the lane whose turn it is, or nil if none may send.
 func (q *Queue) nextLane() *lane {
 	urgent := q.urgent.next(q.lanes)
-	if urgent != nil && q.credit > 0 {
+	if urgent != nil && (q.credit > 0 || q.pause.isOn()) {
 		return urgent
+	}
+	if q.pause.isOn() {
+		return q.regular.nextLight()
 	}
 	regular := q.regular.next(q.lanes)
 	if regular == nil {
@@ -194,4 +209,5 @@ func (q *Queue) reset() {
 	q.urgent = tier{}
 	q.regular = tier{}
 	q.credit = maxCredit
+	q.pause = pause{}
 }

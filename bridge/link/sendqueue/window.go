@@ -28,11 +28,14 @@ const (
 // puts marks into its stream, and the receiver reports when each has arrived. Times count from
 // the start of the session, on the clock of the side that takes them.
 type Window struct {
-	limit     int64 // bytes
-	written   int64
-	confirmed int64
-	writtenAt time.Duration
-	knowsRate bool // the limit was fitted to the present path
+	limit           int64 // bytes
+	written         int64
+	confirmed       int64
+	writtenWithRoom int64 // written, after the latest write that found room
+	writtenAt       time.Duration
+	knowsRate       bool // the limit was fitted to the present path
+
+	forCommands commandLimit
 
 	marks    []mark // in flight
 	lastMark mark
@@ -46,8 +49,11 @@ type Window struct {
 type mark struct {
 	offset   int64 // bytes before it
 	inFlight int64 // of those
+	limit    int64 // of those
 	sentAt   time.Duration
 	isValve  bool // the window was full before its write
+	// followsNoBacklog says that its write was short, and only those of a full window were in flight.
+	followsNoBacklog bool
 }
 
 // lateRun describes consecutive marks that were late. All but the last field are of the first.
@@ -59,7 +65,9 @@ type lateRun struct {
 }
 
 // NewWindow returns the window of a new session.
-func NewWindow() *Window { return &Window{limit: firstWindow} }
+func NewWindow() *Window {
+	return &Window{limit: firstWindow, forCommands: commandLimit{bytes: minWindow}}
+}
 
 // IsFull reports whether as many bytes are in flight as the link can carry in time.
 func (w *Window) IsFull() bool { return w.Room() <= 0 }
@@ -69,7 +77,14 @@ func (w *Window) Room() int64 {
 	if w.fits >= maxFits {
 		return 0
 	}
-	return w.limit - (w.written - w.confirmed)
+	return w.presentLimit() - (w.written - w.confirmed)
+}
+
+func (w *Window) presentLimit() int64 {
+	if w.forCommands.isOn {
+		return min(w.limit, w.forCommands.bytes)
+	}
+	return w.limit
 }
 
 // Wait returns how long the next round must wait, unless a receipt comes first.
@@ -83,7 +98,11 @@ func (w *Window) Wait(now time.Duration) time.Duration {
 // NoteWrite takes the size of a write with messages, and reports whether a mark must end it.
 func (w *Window) NoteWrite(bytes int, now time.Duration) (needsMark bool) {
 	isValve := w.IsFull()
+	followsNoBacklog := w.confirmed >= w.writtenWithRoom && bytes < 2*markBytes
 	w.written += int64(bytes)
+	if !isValve {
+		w.writtenWithRoom = w.written
+	}
 	w.writtenAt = now
 	unmarked := w.written - w.lastMark.offset
 	isDue := unmarked >= w.limit/4 || now-w.lastMark.sentAt >= markInterval
@@ -91,6 +110,8 @@ func (w *Window) NoteWrite(bytes int, now time.Duration) (needsMark bool) {
 		return false
 	}
 	w.lastMark = mark{offset: w.written, inFlight: w.written - w.confirmed, sentAt: now, isValve: isValve}
+	w.lastMark.limit = w.presentLimit()
+	w.lastMark.followsNoBacklog = followsNoBacklog
 	w.marks = append(w.marks, w.lastMark)
 	return true
 }
@@ -106,6 +127,7 @@ func (w *Window) Confirm(arrivedAt, now time.Duration) (isExpected bool) {
 
 	roundTrip := max(now-m.sentAt, time.Microsecond)
 	queued := w.queueingDelay(arrivedAt-m.sentAt, roundTrip)
+	w.forCommands.confirm(m, roundTrip, queued, now)
 	wantedTrip := roundTrip - queued + targetDelay
 	if queued <= targetDelay {
 		growth := min(maxGrowth, wantedTrip.Seconds()/roundTrip.Seconds())

@@ -7,10 +7,11 @@ import (
 
 // path is a link with an endless queue, whose sender always has more to send.
 type path struct {
-	rate      func(now time.Duration) float64       // bytes/s
-	delay     func(now time.Duration) time.Duration // each way
-	readEvery time.Duration                         // the receiver sleeps in between
-	drift     float64                               // of its clock
+	rate            func(now time.Duration) float64       // bytes/s
+	delay           func(now time.Duration) time.Duration // each way
+	readEvery       time.Duration                         // the receiver sleeps in between
+	drift           float64                               // of its clock
+	carriesCommands bool
 }
 
 func constant[T any](value T) func(time.Duration) T { return func(time.Duration) T { return value } }
@@ -36,6 +37,9 @@ func (p path) run(length time.Duration) (share float64, longestWait time.Duratio
 		for len(receipts) > 0 && receipts[0].dueAt <= now {
 			w.Confirm(receipts[0].arrivedAt, now)
 			receipts = receipts[1:]
+		}
+		if p.carriesCommands {
+			w.NoteCommand(now)
 		}
 		for w.Wait(now) == 0 {
 			sending := time.Duration(roundBytes / p.rate(now) * float64(time.Second))
@@ -82,6 +86,27 @@ func TestWindowFillsTheLinkButNotItsQueue(t *testing.T) {
 		share, longestWait := p.run(5 * time.Minute)
 		t.Logf("%s: %.2f of the rate, %v in the queue", name, share, longestWait)
 		if share < 0.85 || longestWait > time.Second+p.readEvery {
+			t.Errorf("%s: the link carries %.2f of its rate, and data waits for %v", name, share, longestWait)
+		}
+	}
+}
+
+func TestCommandsShortenTheQueue(t *testing.T) {
+	const slow, fast = 25e3, 1e6 // bytes/s
+	const near, far = 5 * time.Millisecond, 100 * time.Millisecond
+	for name, p := range map[string]path{
+		"slow":            {rate: constant(slow), delay: constant(near)},
+		"slow and far":    {rate: constant(slow), delay: constant(far)},
+		"fast and far":    {rate: constant(fast), delay: constant(far)},
+		"becomes fast":    {rate: switched(slow, fast), delay: constant(far)},
+		"becomes slow":    {rate: switched(fast, slow), delay: constant(near)},
+		"becomes far":     {rate: constant(fast), delay: switched(near, time.Second)},
+		"grows by 150 ms": {rate: constant(fast), delay: switched(near, 155*time.Millisecond)},
+	} {
+		p.carriesCommands = true
+		share, longestWait := p.run(5 * time.Minute)
+		t.Logf("%s: %.2f of the rate, %v in the queue", name, share, longestWait)
+		if share < 0.85 || longestWait > 250*time.Millisecond {
 			t.Errorf("%s: the link carries %.2f of its rate, and data waits for %v", name, share, longestWait)
 		}
 	}

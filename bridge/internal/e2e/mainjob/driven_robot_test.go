@@ -247,3 +247,87 @@ func TestROSClientDrivesBesideAViewer(t *testing.T) {
 		}
 	})
 }
+
+// The brokers compare their clocks only after the links have filled.
+func TestDrivingFromABrokerThatJoinsACongestedRoute(t *testing.T) {
+	run := func(hasViewer bool) (j journey) {
+		rig.Simulate(t, func(t *testing.T) {
+			s := &radioSite{Rig: rig.Of(t)}
+			c, row := drivenSite{brokers: 4, path: congestedSite.path}.start(t)
+			c.client.Close()
+			row[3].Stop()
+			if hasViewer {
+				s.watch(s.Client(row[2]), latestScans)
+			}
+			time.Sleep(5 * time.Second)
+			row[3].Start()
+			row[3].AwaitRobots(2)
+			time.Sleep(3 * time.Second)
+			c.client = s.Client(row[3])
+			j = c.drive(t.Context(), 8*time.Second)
+		})
+		return j
+	}
+	run(true).expectLike(t, run(false))
+}
+
+func TestKeyedVelocitiesBesideAViewer(t *testing.T) {
+	run := func(site drivenSite) (distance float64) {
+		rig.Simulate(t, func(t *testing.T) {
+			c, _ := site.start(t)
+			time.Sleep(10 * time.Second) // a broker that has just started asks for each task twice
+			for i := range 5 {
+				velocity := callboard.Command{Robot: c.name, Name: "velocity", Args: []any{cruiseSpeed, 0, 0, 0.5}, Key: fmt.Sprint("k", i)}
+				_, err := c.client.Command(t.Context(), velocity)
+				rig.Of(t).Must(err)
+				time.Sleep(time.Second)
+			}
+			distance = c.robot.X()
+		})
+		return distance
+	}
+	beside := run(congestedSite)
+	alone := run(drivenSite{brokers: 2, path: congestedSite.path})
+	if beside < 0.9*alone {
+		t.Errorf("the robot covered %.2f m, against %.2f m without the viewer", beside, alone)
+	}
+}
+
+// The commands share their direction with the scans. The first ones may wait behind the data in flight.
+func TestDrivingBesideAViewerAtTheRobotsBroker(t *testing.T) {
+	const duration = 10 * time.Second
+	run := func(t *testing.T, path memnet.Path, viewerStart time.Duration) {
+		s := &radioSite{Rig: rig.Of(t), robot: &rig.Robot{}}
+		scanners := ""
+		for i := range 1 + path.Kbit/300 {
+			scanners += s.Player(&wideScanner{Robot: rig.Robot{Lasers: 1}}).Table(fmt.Sprint("s", i))
+		}
+		row := s.Row(s.Player(s.robot).Table("r0"), scanners)
+		row[0].Cable.SetPath(row[1].Cable, path)
+		row[0].AwaitRobots(2)
+		c := controller{client: s.Client(row[1]), name: "r0", robot: s.robot}
+		done := make(chan journey)
+		time.AfterFunc(3*time.Second, func() { done <- c.drive(t.Context(), duration) })
+		time.Sleep(viewerStart)
+		viewer := s.watch(s.Client(row[0]), latestScans)
+		j := <-done
+		scans, _ := viewer.take()
+		t.Logf("%.2f m, %d stops, %d interruptions, %d scans", j.distance, j.stops, len(j.interruptions), len(scans))
+		if j.err != nil || j.stops > 0 || j.distance < cruiseSpeed*(duration-time.Second).Seconds() {
+			t.Errorf("the robot was disturbed: %v", j.err)
+		}
+		if len(scans) < path.Kbit/10 {
+			t.Error("the viewer was starved")
+		}
+	}
+	for _, kbit := range []int{200, 2000} {
+		for _, isDeep := range []bool{false, true} {
+			for _, viewerStart := range []time.Duration{0, 6 * time.Second} {
+				path := memnet.Path{Kbit: kbit, Delay: radioDelay, HasDeepQueue: isDeep}
+				t.Run(fmt.Sprintf("%+v from %v", path, viewerStart), func(t *testing.T) {
+					rig.Simulate(t, func(t *testing.T) { run(t, path, viewerStart) })
+				})
+			}
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"callboard/internal/testing/memnet"
 	"callboard/internal/testing/rig"
 	"callboard/internal/testing/soaktest"
+	"callboard/subscribe/protocol"
 )
 
 // These tests check the laws of docs/reference/brokers.md#congested-links on whole brokers.
@@ -197,4 +198,58 @@ func runLinkSchedule(t *testing.T, random *rand.Rand) {
 	took := s.awaitCurrent(readers, 2*needed+10*time.Second)
 	t.Logf("%d readers at a load of %.2f caught up after %v; the backlog alone needs up to %v", len(readers), load, took, needed)
 	s.expectToStayCurrent(readers)
+}
+
+func TestDriverSchedules(t *testing.T) {
+	first := soaktest.FirstSeed(t)
+	for seed := first; seed < first+soaktest.Count(t, 20); seed++ {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) { runDriverSchedule(t, rand.New(rand.NewPCG(seed, 1))) })
+		})
+	}
+}
+
+// runDriverSchedule drives a robot across a link, while other clients fill that link in both
+// directions, move across it, and subscribe to many states.
+func runDriverSchedule(t *testing.T, random *rand.Rand) {
+	const duration = 15 * time.Second
+	s := &radioSite{Rig: rig.Of(t), robot: &rig.Robot{}}
+	path := memnet.Path{Kbit: 200 << random.IntN(3), Delay: time.Duration(5+random.IntN(46)) * time.Millisecond, HasDeepQueue: random.IntN(2) == 0}
+	texts := []string{s.Player(s.robot).Table("r0"), ""}
+	scanners := 1 + path.Kbit/300
+	for i := range 2 * scanners {
+		texts[i%2] += s.Player(&wideScanner{Robot: rig.Robot{Lasers: 1}}).Table(fmt.Sprint("s", i))
+	}
+	row := s.Row(texts...)
+	row[0].Cable.SetPath(row[1].Cable, path)
+	row[1].AwaitRobots(1 + 2*scanners)
+	time.Sleep(time.Second)
+
+	c := controller{client: s.Client(row[1]), name: "r0", robot: s.robot, sendsOnce: random.IntN(4) == 0}
+	done := make(chan journey)
+	go func() { done <- c.drive(t.Context(), duration) }()
+	var others []*callboard.Client
+	for end := time.Now().Add(duration - 3*time.Second); time.Now().Before(end); {
+		time.Sleep(time.Duration(1000+random.IntN(2000)) * time.Millisecond)
+		broker := row[random.IntN(2)]
+		action := random.IntN(4)
+		if action == 0 && len(others) > 0 {
+			s.Must(others[random.IntN(len(others))].Move(t.Context(), broker.WebSocketURL()))
+			continue
+		}
+		other := s.Client(broker)
+		others = append(others, other)
+		if action > 1 {
+			s.watch(other, []callboard.Subscription{latestScans, allScans}[random.IntN(2)])
+			continue
+		}
+		s.watch(other, callboard.Subscription{Condition: "laser.min < 1.02", Trigger: protocol.TriggerChange})
+		for i := range 50 {
+			go other.Subscribe(t.Context(), callboard.Subscription{ID: fmt.Sprint(i), Condition: fmt.Sprint("laser.min < ", 1+float64(i)/1000), Trigger: protocol.TriggerChange})
+		}
+	}
+	j := <-done
+	if j.err != nil || j.stops > 0 || j.distance < cruiseSpeed*(duration-time.Second).Seconds() {
+		t.Errorf("on %+v, the robot was disturbed: %+v", path, j)
+	}
 }

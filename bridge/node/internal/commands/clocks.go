@@ -20,7 +20,7 @@ const (
 	sampleTime    = 5 * time.Second        // for another broker to report its clock
 	sampleRetry   = 100 * time.Millisecond // while it is unreachable
 	sampleRefresh = time.Second            // while its commands, poses or readings keep arriving
-	sampleIdle    = 30 * time.Second       // otherwise
+	sampleClear   = 2 * time.Minute        // on a route whose backlogs pause for it
 
 	firstSampleWait = time.Second    // for which dated reports wait; a longer round trip makes them late anyway
 	unknownAge      = 24 * time.Hour // of a date on a clock without a sample; it exceeds any useful timeout
@@ -119,7 +119,7 @@ func (c *Clocks) Wake() { wake.Signal(c.review) }
 // Run samples the clock of each broker as it becomes reachable, and then now and again, until ctx ends.
 // By the time of its first command, the requests may wait in a queue.
 func (c *Clocks) Run(ctx context.Context) {
-	ticker := time.NewTicker(sampleIdle)
+	ticker := time.NewTicker(sampleClear)
 	defer ticker.Stop()
 	var sampled []api.BrokerID
 	for {
@@ -129,7 +129,7 @@ func (c *Clocks) Run(ctx context.Context) {
 		}
 		for _, broker := range reachable {
 			if !slices.Contains(sampled, broker) {
-				c.sampleSoon(clockID{Broker: broker})
+				c.network.Running.Go(func() { c.sampleOnClearRoute(ctx, broker) })
 			}
 		}
 		sampled = reachable
@@ -171,9 +171,22 @@ func (c *Clocks) LocalTime(broker api.BrokerID, date expiry.Date) (at time.Time,
 	return now.Add(-unknownAge), pending
 }
 
+// sampleOnClearRoute takes a sample that has waited in no link's queue. On failure, the old sample stays valid.
+func (c *Clocks) sampleOnClearRoute(ctx context.Context, broker api.BrokerID) {
+	ctx, cancel := context.WithTimeout(ctx, sampleTime)
+	defer cancel()
+	_, _ = c.network.ClearRoute(ctx, broker, clockQuestion{}) // the pause must end in any case
+	_, _ = c.sample(ctx, clockID{Broker: broker}, c.network.AskOnClearRoute)
+}
+
+// askUrgently is the usual way to ask for a sample.
+func (c *Clocks) askUrgently(ctx context.Context, broker api.BrokerID, question any) (json.RawMessage, error) {
+	return c.network.AskUrgently(ctx, broker, "", question)
+}
+
 // sampleSoon samples a clock in the background. On failure, the old sample stays valid.
 func (c *Clocks) sampleSoon(id clockID) {
-	c.network.Running.Go(func() { _, _ = c.sample(c.network.Lifetime, id) })
+	c.network.Running.Go(func() { _, _ = c.sample(c.network.Lifetime, id, c.askUrgently) })
 }
 
 // localTime returns a local time no later than when a clock showed issued.
@@ -190,7 +203,7 @@ func (c *Clocks) localTime(ctx context.Context, id clockID, issued, lifetime tim
 	r, refresh := c.get(id, c.clockAt(now))
 	s := r.sample
 	if !r.hasSample || s.Age(issued, c.clockAt(now)) >= lifetime {
-		if fresh, err := c.sample(ctx, id); err == nil {
+		if fresh, err := c.sample(ctx, id, c.askUrgently); err == nil {
 			s = fresh
 		} else if !r.hasSample {
 			return now, err
@@ -203,12 +216,12 @@ func (c *Clocks) localTime(ctx context.Context, id clockID, issued, lifetime tim
 }
 
 // sample reads another broker's clock. An id without an incarnation stands for the present one.
-func (c *Clocks) sample(ctx context.Context, id clockID) (expiry.Sample, error) {
+func (c *Clocks) sample(ctx context.Context, id clockID, ask func(context.Context, api.BrokerID, any) (json.RawMessage, error)) (expiry.Sample, error) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTime)
 	defer cancel()
 	for {
 		nonce, asked := rand.Text(), c.clockAt(time.Now())
-		body, err := c.network.AskUrgently(ctx, id.Broker, "", clockQuestion{Nonce: nonce})
+		body, err := ask(ctx, id.Broker, clockQuestion{Nonce: nonce})
 		var a clockAnswer
 		if err == nil && json.Unmarshal(body, &a) == nil && a.Nonce == nonce {
 			if a.Clock.Broker != id.Broker || id.Incarnation != "" && a.Clock != id {

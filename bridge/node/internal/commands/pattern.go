@@ -162,7 +162,7 @@ func (rt *Router) addUnconfirmed(ctx context.Context, grant clientapi.Grant, m p
 func (rt *Router) forwardPattern(ctx context.Context, to api.BrokerID, grant clientapi.Grant, e *envelope) (part patternPart, err error) {
 	ctx, cancel := context.WithTimeout(ctx, e.patternTime()+peers.ListTime)
 	defer cancel()
-	body, err := rt.Network.AskUrgently(ctx, to, "", &question{Command: *e, Scope: peers.Scope{Robots: grant.Robots, Token: grant.Token}})
+	body, err := rt.Network.SendCommand(ctx, to, "", &question{Command: *e, Scope: peers.Scope{Robots: grant.Robots, Token: grant.Token}})
 	if err == nil {
 		err = json.Unmarshal(body, &part)
 	}

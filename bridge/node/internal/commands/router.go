@@ -99,7 +99,7 @@ func (rt *Router) forwardCommand(ctx context.Context, grant clientapi.Grant, e *
 	wait := e.answerTime()
 	within, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	body, err := rt.Network.AskUrgently(within, "", m.Robot, &question{Command: *e, Scope: peers.Scope{Robots: grant.Robots, Token: grant.Token}})
+	body, err := rt.Network.SendCommand(within, "", m.Robot, &question{Command: *e, Scope: peers.Scope{Robots: grant.Robots, Token: grant.Token}})
 	switch {
 	case err == nil && len(body) > 0 && string(body) != "null":
 		if !json.Valid(protocol.JSON(body)) {

@@ -25,6 +25,14 @@ func IsUrgent(body []byte) bool { return len(body) > 0 && body[0] == sendqueue.U
 
 func markUrgent(body []byte) []byte { return append([]byte{sendqueue.UrgentMark}, body...) }
 
+// trimMark returns an answer without the mark that made it urgent.
+func trimMark(body []byte) []byte {
+	if rest, isCommand := bytes.CutPrefix(body, []byte(sendqueue.CommandMark)); isCommand {
+		return rest
+	}
+	return bytes.TrimPrefix(body, []byte{sendqueue.UrgentMark})
+}
+
 // barrier is a question that may have to follow the advertisements and subscriptions that were sent
 // before it, even on a congested link. Its answer then does too.
 type barrier interface{ IsBarrier() bool }
@@ -34,24 +42,43 @@ func markBarrier(body []byte) []byte { return append([]byte{sendqueue.BarrierMar
 // Ask has another broker answer a question, the one that reads the robot if none is named, and
 // waits for it.
 func (n *Network) Ask(ctx context.Context, to api.BrokerID, robot string, q any) (json.RawMessage, error) {
-	return n.call(ctx, to, robot, q, false)
+	return n.call(ctx, to, robot, q, markOf(q))
 }
 
 // AskUrgently is Ask for a question that a stop may depend on. It overtakes all but other such questions.
 func (n *Network) AskUrgently(ctx context.Context, to api.BrokerID, robot string, q any) (json.RawMessage, error) {
-	return n.call(ctx, to, robot, q, true)
+	return n.call(ctx, to, robot, q, string(sendqueue.UrgentMark))
 }
 
-func (n *Network) call(ctx context.Context, to api.BrokerID, robot string, q any, urgent bool) (json.RawMessage, error) {
+// SendCommand is AskUrgently for a command to a robot. The links on its route keep their queues short for a while.
+func (n *Network) SendCommand(ctx context.Context, to api.BrokerID, robot string, q any) (json.RawMessage, error) {
+	return n.call(ctx, to, robot, q, sendqueue.CommandMark)
+}
+
+// ClearRoute is AskUrgently, and pauses the backlogs of the links on the route until AskOnClearRoute.
+func (n *Network) ClearRoute(ctx context.Context, to api.BrokerID, q any) (json.RawMessage, error) {
+	return n.call(ctx, to, "", q, sendqueue.PauseMark)
+}
+
+// AskOnClearRoute is AskUrgently, and ends the pause of ClearRoute.
+func (n *Network) AskOnClearRoute(ctx context.Context, to api.BrokerID, q any) (json.RawMessage, error) {
+	return n.call(ctx, to, "", q, sendqueue.ResumeMark)
+}
+
+// markOf returns what precedes a question that is not urgent.
+func markOf(q any) string {
+	if b, mayBe := q.(barrier); mayBe && b.IsBarrier() {
+		return string(sendqueue.BarrierMark)
+	}
+	return ""
+}
+
+func (n *Network) call(ctx context.Context, to api.BrokerID, robot string, q any, mark string) (json.RawMessage, error) {
 	body, err := json.Marshal(q)
 	if err != nil {
 		return nil, fmt.Errorf("encoding a request to another broker: %w", err)
 	}
-	if urgent {
-		body = markUrgent(body)
-	} else if b, mayBe := q.(barrier); mayBe && b.IsBarrier() {
-		body = markBarrier(body)
-	}
+	body = append([]byte(mark), body...)
 	until := n.Now() + api.Instant(AnswerTime/time.Microsecond)
 	if deadline, ok := ctx.Deadline(); ok {
 		until = api.Instant(n.Clock.MicroAt(deadline))
@@ -68,7 +95,7 @@ func (n *Network) call(ctx context.Context, to api.BrokerID, robot string, q any
 		if a.Code != "" {
 			return nil, &protocol.Problem{Code: a.Code, Message: a.Message}
 		}
-		return bytes.TrimPrefix(a.Body, []byte{sendqueue.UrgentMark}), nil
+		return trimMark(a.Body), nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -100,7 +127,9 @@ func (n *Network) Asked(a *api.Asked) {
 			answer.Code = problem.Code
 			answer.Message = problem.Message
 		}
-		if IsUrgent(a.Body) {
+		if bytes.HasPrefix(a.Body, []byte(sendqueue.CommandMark)) {
+			answer.Body = append([]byte(sendqueue.CommandMark), answer.Body...)
+		} else if IsUrgent(a.Body) {
 			answer.Body = markUrgent(answer.Body)
 		} else if bytes.HasPrefix(a.Body, []byte{sendqueue.BarrierMark}) {
 			answer.Body = markBarrier(answer.Body)
