@@ -19,7 +19,8 @@ type edge struct {
 	conns    map[api.Conn]*conn
 	far      map[api.Handle]*inbox // of keys whose source is elsewhere
 	touched  []*session            // reconciled when the step ends
-	inReview []*inbox              // whose ways up are looked at when the step ends
+	pace     pace
+	inReview []*inbox // whose ways up are looked at when the step ends
 
 	rosters      map[api.BrokerID]*roster     // this broker's own, which is the source's, among them
 	excusedSince map[api.BrokerID]api.Instant // see OnAlive

@@ -14,6 +14,7 @@ type corrections struct {
 	last, told uint64
 	flight     []int // sizes of the unacknowledged ones, up to last
 	bytes      int
+	isFull     bool // a correction has found no room since the last acknowledgement
 }
 
 // correct sends a state, if the window has room.
@@ -30,6 +31,7 @@ func (b *edge) correct(s *session, st state) (sent bool) {
 	size := api.ItemSize(r, names)
 	b.setUnsettled(s, true)
 	if len(c.flight) >= s.conn.window || len(c.flight) > 0 && c.bytes+size > b.windowBytes {
+		c.isFull = true
 		return false
 	}
 	c.last++
@@ -42,6 +44,7 @@ func (b *edge) correct(s *session, st state) (sent bool) {
 
 // ack frees the window up to a number.
 func (c *corrections) ack(num uint64) {
+	c.isFull = false
 	for uint64(len(c.flight)) > c.last-min(num, c.last) {
 		c.bytes, c.flight = c.bytes-c.flight[0], c.flight[1:]
 	}

@@ -134,7 +134,7 @@ func (b *edge) sendWaiting(in *inbox) (all bool) {
 			b.pass(in.sequence, buf.Next)
 			continue
 		case s.skips && in.wasSkipped(it):
-			s.work.Mark(it.Reading.Robot)
+			s.markStates(it.Reading.Robot, it.Names)
 			b.touch(s)
 			b.pass(in.sequence, buf.Next)
 			continue

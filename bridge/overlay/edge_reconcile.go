@@ -39,6 +39,7 @@ func (b *edge) retry(s *session) {
 
 // reconcileAll ends a step.
 func (b *edge) reconcileAll() {
+	b.resumeQueued()
 	for i := 0; i < len(b.touched); i++ {
 		s := b.touched[i]
 		if s.touched = false; s.conn != nil && s.conn.ready {
@@ -71,10 +72,15 @@ func (b *edge) reconcile(s *session) {
 		s.review = false
 		b.markAll(s)
 	}
-	s.work.Do(func(robot string) bool { return b.reconcileRobot(s, robot) })
+	s.work.Do(b.settlerOf(s))
+	b.resumePaused(s)
 	if s.waits = !done || !s.work.Done(); !s.waits && !s.touched {
 		b.setUnsettled(s, false)
 	}
+}
+
+func (b *edge) settlerOf(s *session) reconcile.Settle {
+	return func(robot string, pass *reconcile.Pass) bool { return b.reconcileRobot(s, robot, pass) }
 }
 
 // markAll marks every robot but those that are up, believed so, and without states.
@@ -99,7 +105,7 @@ func (b *edge) markAll(s *session) {
 }
 
 // reconcileRobot sends what differs for one robot, and reports whether that is done.
-func (b *edge) reconcileRobot(s *session, robot string) bool {
+func (b *edge) reconcileRobot(s *session, robot string, pass *reconcile.Pass) bool {
 	if !s.wants(robot) || !s.conn.rights.allow(robot) {
 		return true
 	}
@@ -107,7 +113,7 @@ func (b *edge) reconcileRobot(s *session, robot string) bool {
 	if v == nil && sure && s.lacksSource(robot) {
 		v, sure = b.guessSource(s)
 		if v == nil && sure {
-			return b.reconcileStates(s, b.rosters[b.cfg.ID], robot, false)
+			return b.reconcileStates(s, b.rosters[b.cfg.ID], robot, false, pass)
 		}
 	}
 	if v == nil || !sure {
@@ -131,7 +137,7 @@ func (b *edge) reconcileRobot(s *session, robot string) bool {
 	if up {
 		b.reconcileDevices(s, v, robot)
 	}
-	done := b.reconcileStates(s, v, robot, up)
+	done := b.reconcileStates(s, v, robot, up, pass)
 	if done && up && a.Turn == 0 {
 		reconcile.Trim(&s.belief, robot)
 	}
@@ -197,70 +203,6 @@ func (b *edge) reconcileDevices(s *session, v *roster, robot string) {
 	}
 }
 
-// reconcileStates corrects a robot's states, and reports whether that is done.
-func (b *edge) reconcileStates(s *session, v *roster, robot string, up bool) bool {
-	if s.changes == 0 {
-		return true
-	}
-	in, ids, done := s.follower(v.broker), reconcile.IDs(&s.belief, robot), true
-	t := reconcile.Truth[*api.Reading]{Up: up}
-	if in != nil {
-		if up && !b.complete(in) {
-			return false
-		}
-		if v.out && in.replayPending() {
-			s.suspect(robot, nil)
-		} else if s.mayLackOutage(v.robots[robot]) {
-			b.suspectRestarted(s, v.broker, robot)
-		}
-		ids = reconcile.IDs(&s.belief, robot)
-		ids, t.Sent, t.Resumed = append(ids, reconcile.TableIDs(&in.states, robot)...), in.sent(), in.resumed
-	}
-	for _, id := range ids {
-		if sub := s.subs[id]; sub == nil || !toChanges(sub) || !sub.selector.Matches(robot) {
-			continue
-		}
-		if in != nil {
-			t.State = reconcile.GetState(&in.states, robot, id)
-		}
-		if st := t.State; up && st != nil && st.Value && st.Reading.Roster != 0 && st.Reading.Roster < v.robots[robot].Gone {
-			t.State = nil // it ended with an outage, and its false has not arrived
-		}
-		if st, due := reconcile.Correct(&s.belief, robot, id, t); due {
-			early := up && t.State == nil && b.behind(s, v) // its false may be in the backlog
-			waits := s.awaitsSubscribed(id) && (up || !reconcile.Outlived(&s.belief, robot, id))
-			done = !early && !waits && b.correct(s, st) && done
-		}
-	}
-	return done
-}
-
-// suspect notes that a robot's unknown states may be true: neither its source nor the client has
-// reported them. Reported lists the subscriptions of which the source has.
-func (s *session) suspect(robot string, reported []string) (found bool) {
-	known := append(reconcile.IDs(&s.belief, robot), reported...)
-	for _, sub := range s.sorted() {
-		if toChanges(sub) && sub.selector.Matches(robot) && !slices.Contains(known, sub.ID) {
-			r := &api.Reading{Robot: robot, Interface: "position2d"}
-			if len(sub.Needs) > 0 && len(sub.Needs[0]) > 0 {
-				r.Interface = sub.Needs[0][0]
-			}
-			reconcile.Suspect(&s.belief, state{ID: sub.ID, Robot: robot, Reading: r})
-			found = true
-		}
-	}
-	return found
-}
-
-// endStates ends the states of a robot that the client believes true.
-func (b *edge) endStates(s *session, robot string) {
-	for _, id := range reconcile.IDs(&s.belief, robot) {
-		if st, due := reconcile.Correct(&s.belief, robot, id, reconcile.Truth[*api.Reading]{}); due && toChanges(s.subs[id]) {
-			b.correct(s, st)
-		}
-	}
-}
-
 // news returns the names of an inbox's next notification, without the states that the
 // client believes already.
 func (b *edge) news(in *inbox, seq uint64, r *api.Reading, names []protocol.Matched) []protocol.Matched {
@@ -268,7 +210,10 @@ func (b *edge) news(in *inbox, seq uint64, r *api.Reading, names []protocol.Matc
 	if !slices.ContainsFunc(names, hasState) {
 		return names
 	}
-	s.work.Mark(r.Robot)
+	if reconcile.Source(&s.belief, r.Robot) != in.key.Source { // another table may speak for the robot now
+		s.work.Mark(r.Robot)
+	}
+	s.markStates(r.Robot, names)
 	if b.touch(s); seq <= in.client.Seq { // its belief includes these
 		return names
 	}
@@ -279,6 +224,15 @@ func (b *edge) news(in *inbox, seq uint64, r *api.Reading, names []protocol.Matc
 		reconcile.SetSource(&s.belief, r.Robot, in.key.Source)
 	}
 	return names
+}
+
+// markStates has the states that a notification names compared.
+func (s *session) markStates(robot string, names []protocol.Matched) {
+	for _, name := range names {
+		if hasState(name) {
+			s.work.MarkState(robot, name.ID)
+		}
+	}
 }
 
 func hasState(n protocol.Matched) bool { return n.State != nil }

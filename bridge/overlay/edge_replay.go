@@ -54,7 +54,7 @@ func (b *edge) suspectRestarted(s *session, source api.BrokerID, robot string) {
 	if !b.networked || in == nil || !in.mayReplay(1) {
 		return
 	}
-	if s.suspect(robot, reconcile.TableIDs(&in.states, robot)) {
+	if b.suspect(s, robot, &in.states) {
 		b.setUnsettled(s, true) // ahead of the event, which the next connection would not repeat
 	}
 }

@@ -59,6 +59,7 @@ type session struct {
 	newestEdge api.BrokerID // where the newest attachment is
 	came       uint64       // the attachment under which it came from another edge
 	greeted    bool         // it has said hello to this process
+	isQueued   bool         // it is in the queue of edge.pace
 	beliefs
 
 	// tested is, by source broker, the newest set of which it has been heard that

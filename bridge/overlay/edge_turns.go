@@ -152,7 +152,10 @@ func (b *edge) sendEarlier(in *inbox, r *api.Reading) bool {
 // dropLate disposes of an inbox's next notification, whose turn is over. States are
 // reconciled anyway. For anything else the client gets a gap.
 func (b *edge) dropLate(in *inbox) {
-	if slices.ContainsFunc(in.buf.Items[in.buf.Next].Names, func(n protocol.Matched) bool { return !hasState(n) }) {
+	it := &in.buf.Items[in.buf.Next]
+	in.session.markStates(it.Reading.Robot, it.Names)
+	b.touch(in.session)
+	if slices.ContainsFunc(it.Names, func(n protocol.Matched) bool { return !hasState(n) }) {
 		b.giveUp(in.sequence, api.WhyExpired)
 	} else {
 		b.pass(in.sequence, in.buf.Next)

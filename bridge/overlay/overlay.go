@@ -111,6 +111,7 @@ func (b *Broker) Step(now api.Instant, in api.Input) {
 	if !b.started {
 		return
 	}
+	b.edge.renewAllowance()
 	b.passTime()
 	b.do(in)
 	b.relieve()
@@ -188,7 +189,7 @@ func (b *Broker) Outputs() []api.Output {
 
 // Deadline is when the next Tick is due.
 func (b *Broker) Deadline() api.Instant {
-	return min(b.period, b.source.due(), b.registry.Due(), b.tasks.Due())
+	return min(b.period, b.edge.due(), b.source.due(), b.registry.Due(), b.tasks.Due())
 }
 
 // passTime does what a period asks for, once in each.

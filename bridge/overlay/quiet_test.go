@@ -16,6 +16,7 @@ import (
 // mesh is a network in which each broker is every other's neighbour. What one
 // sends arrives at once, in order.
 type mesh struct {
+	observe func(outputs []api.Output, took time.Duration) // of each step; may be nil
 	ids     []api.BrokerID
 	brokers map[api.BrokerID]*Broker
 	now     api.Instant
@@ -64,7 +65,11 @@ func (m *mesh) step(id api.BrokerID, in api.Input) {
 	begun := time.Now()
 	b.Step(m.now, in)
 	outputs := b.Outputs()
-	m.spent[id] += time.Since(begun)
+	took := time.Since(begun)
+	m.spent[id] += took
+	if m.observe != nil {
+		m.observe(outputs, took)
+	}
 	var installed []api.Input
 	for _, out := range outputs {
 		switch out := out.(type) {

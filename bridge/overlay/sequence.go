@@ -1,6 +1,8 @@
 package overlay
 
 import (
+	"slices"
+
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/buffer"
 	"callboard/bridge/overlay/internal/reconcile"
@@ -155,6 +157,7 @@ func (b *step) conflate(q *sequence, i int) {
 	if it.Dead() || it.Gap() {
 		return
 	}
+	older := make([]uint64, 0, 8) // on the stack
 	for n := range it.Names {
 		sub := q.live(it.Names[n].ID, it.Revision)
 		if sub == nil || !api.KeepsLatest(sub.Subscription) {
@@ -166,26 +169,30 @@ func (b *step) conflate(q *sequence, i int) {
 			buf.Newest = map[buffer.Kept]uint64{}
 		}
 		buf.Newest[d] = it.From
-		if !known || old == it.From {
-			continue
+		if known && old != it.From && (len(older) == 0 || older[len(older)-1] != old) {
+			older = append(older, old)
 		}
+	}
+	slices.Sort(older)
+	for _, old := range slices.Compact(older) {
 		if j, found := buf.Find(old); found && j >= buf.Next && !buf.Items[j].Gap() {
-			b.takeName(q, j, sub.ID)
+			b.takeNames(q, j, it.From)
 		}
 	}
 }
 
-// takeName takes a name out of the item at index i, which is shared with what
-// has been sent: the others are copied.
-func (b *step) takeName(q *sequence, i int, id string) {
+// takeNames takes the names whose newest item has the number newest out of the item at
+// index i. That is shared with what has been sent, so the others are copied.
+func (b *step) takeNames(q *sequence, i int, newest uint64) {
 	it := &q.buf.Items[i]
 	var kept []protocol.Matched
-	for n := range it.Names {
-		if it.Names[n].ID != id && q.live(it.Names[n].ID, it.Revision) != nil {
-			kept = append(kept, it.Names[n])
+	for _, name := range it.Names {
+		if q.buf.Newest[buffer.Kept{ID: name.ID, Device: buffer.DeviceOf(it.Reading)}] == newest {
+			b.stats.Conflated++
+		} else if q.live(name.ID, it.Revision) != nil {
+			kept = append(kept, name)
 		}
 	}
-	b.stats.Conflated++
 	if len(kept) == 0 {
 		b.pass(q, i)
 		return

@@ -45,7 +45,7 @@ func (e *entry) falses(robot string) (all [][]protocol.Matched, readings []*api.
 func (b *source) endStates(robot string) {
 	var with []*entry
 	for _, e := range b.entries {
-		if len(reconcile.TableIDs(&e.states, robot)) > 0 && !e.ended {
+		if reconcile.HasStates(&e.states, robot) && !e.ended {
 			with = append(with, e)
 		}
 	}
@@ -90,12 +90,21 @@ func (b *source) OnRecall(from api.BrokerID, ask *api.Recall) {
 	m := &api.Recalled{Asked: *ask, Hash: e.members.hash, Last: e.next - 1, Incarnation: e.history.Current(), Roster: e.buf.Roster, Version: b.own.version}
 	b.markSent(e.sequence, m.Last)
 	size := 0
-	for i, st := range slices.DeleteFunc(reconcile.StatesAfter(&e.states, ask.After), isFormer) {
-		if m.More = size >= api.ReplayBytes && st.Seq > m.States[i-1].Seq; m.More {
+	var previous api.HeldState
+	for st := range reconcile.StatesAfter(&e.states, ask.After) {
+		if isFormer(*st) {
+			continue
+		}
+		m.More = size >= api.ReplayBytes && st.Seq > previous.Seq
+		if m.More {
 			break
 		}
-		size += api.ItemOverhead + api.ReadingSize(st.Reading) + len(st.Values)
-		m.States = append(m.States, api.HeldState{ID: st.ID, Seq: st.Seq, Reading: st.Reading, Values: st.Values, False: !st.Value, Blind: st.Blind})
+		size += api.ItemOverhead + len(st.Values)
+		if st.Reading != previous.Reading { // a frame carries a reading once
+			size += api.ReadingSize(st.Reading)
+		}
+		previous = api.HeldState{ID: st.ID, Seq: st.Seq, Reading: st.Reading, Values: st.Values, False: !st.Value, Blind: st.Blind}
+		m.States = append(m.States, previous)
 	}
 	b.network.Route(from, m)
 }

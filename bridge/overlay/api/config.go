@@ -31,6 +31,7 @@ type Config struct {
 	// Fleet says that robots come to this broker and go on to others, in turns.
 	Fleet       bool
 	ReplayBytes int // of notifications that a replay message carries, about; default ReplayBytes
+	Comparisons int // of states with beliefs that an edge makes in 5 ms, about; default 5,000
 }
 
 // Mode says where the registry of a network is. It is one for the whole network.
@@ -75,6 +76,7 @@ func CompleteConfig(c *Config) error {
 		{&c.Inbox.Count, "Inbox.Count", 10_000},
 		{&c.Inbox.Bytes, "Inbox.Bytes", 16 << 20},
 		{&c.ReplayBytes, "ReplayBytes", ReplayBytes},
+		{&c.Comparisons, "Comparisons", 5000},
 		{&c.SetBytes, "SetBytes", 1 << 20},
 	} {
 		if *d.value < 0 {

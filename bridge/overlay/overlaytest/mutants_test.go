@@ -32,7 +32,7 @@ var mutants = []mutanttest.Mutant{
 		From: " || !s.fresh", To: ""},
 	{Rule: "replay: it does not undo a correction", In: "reconcile.Accept",
 		From: "replay && corrected", To: "replay && corrected && b == nil"},
-	{Rule: "replay: a suspected state is not believed", In: "session.suspect",
+	{Rule: "replay: a suspected state is not believed", In: "edge.suspect",
 		From: "Suspect(&s.belief, state{", To: "Set(&s.belief, state{Value: true, "},
 	{Rule: "replay: an outage ends a restarted state", In: "edge.suspectRestarted",
 		From: "!b.networked ||", To: "true ||"},

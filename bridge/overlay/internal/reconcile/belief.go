@@ -5,6 +5,8 @@
 package reconcile
 
 import (
+	"slices"
+
 	"callboard/bridge/overlay/base"
 	"callboard/subscribe/protocol"
 )
@@ -75,6 +77,34 @@ func Robots[R any](b *Belief[R]) []string { return keys(b.robots) }
 
 // IDs lists the subscriptions that have a state for a robot, sorted.
 func IDs[R any](b *Belief[R], robot string) []string { return keys(viewRobot(b, robot).states) }
+
+// Believes reports whether a state has an entry.
+func Believes[R any](b *Belief[R], robot, id string) bool {
+	return viewRobot(b, robot).states[id] != nil
+}
+
+// MaybeTrueIDs lists the subscriptions whose state for a robot the client may believe true, sorted.
+func MaybeTrueIDs[R any](b *Belief[R], robot string) (ids []string) {
+	for id, s := range viewRobot(b, robot).states { // sorted below
+		if s.Value || s.origin == fromEither {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// UnbelievedIDs lists the subscriptions that have a state for a robot in a table, but not in a belief, sorted.
+func UnbelievedIDs[R any](b *Belief[R], t *Table[R], robot string) (ids []string) {
+	believed := viewRobot(b, robot).states
+	for id := range t.robots[robot] { // sorted below
+		if believed[id] == nil {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
 
 // Names lists the entries for a robot's availability and that of its devices, sorted.
 func Names[R any](b *Belief[R], robot string) []string { return keys(viewRobot(b, robot).away) }

@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 )
@@ -18,32 +19,80 @@ type State[R any] struct {
 
 // Table holds the newest states of a sequence, delivered or not. The zero value is empty.
 type Table[R any] struct {
-	robots map[string]map[string]*State[R]
-	counts map[string]int // of states by subscription, so that Forget need not search for a new one
+	robots   map[string]map[string]*row[R]
+	counts   map[string]int     // of states by subscription, so that Forget need not search for a new one
+	numbered map[uint64]*row[R] // the first row of each number, so that a part of a snapshot costs only its own states
+	highest  uint64             // no state has a higher number
+}
+
+// row is a state in the list of those that have its number.
+type row[R any] struct {
+	State[R]
+	previous, next *row[R]
+}
+
+func linkRow[R any](t *Table[R], r *row[R]) {
+	r.previous = nil
+	r.next = t.numbered[r.Seq]
+	if r.next != nil {
+		r.next.previous = r
+	}
+	put(&t.numbered, r.Seq, r)
+	t.highest = max(t.highest, r.Seq)
+}
+
+func unlinkRow[R any](t *Table[R], r *row[R]) {
+	if r.next != nil {
+		r.next.previous = r.previous
+	}
+	switch {
+	case r.previous != nil:
+		r.previous.next = r.next
+	case r.next != nil:
+		t.numbered[r.Seq] = r.next
+	default:
+		delete(t.numbered, r.Seq)
+	}
 }
 
 // PutState adds a state, unless a newer one is there.
 func PutState[R any](t *Table[R], s State[R]) {
-	switch old := GetState(t, s.Robot, s.ID); {
-	case old == nil:
+	r := t.robots[s.Robot][s.ID]
+	switch {
+	case r == nil:
 		if t.robots[s.Robot] == nil {
-			put(&t.robots, s.Robot, map[string]*State[R]{})
+			put(&t.robots, s.Robot, map[string]*row[R]{})
 		}
-		t.robots[s.Robot][s.ID] = new(s)
+		r = &row[R]{}
+		t.robots[s.Robot][s.ID] = r
 		put(&t.counts, s.ID, t.counts[s.ID]+1)
-	case old.Seq <= s.Seq:
-		*old = s
+	case r.Seq <= s.Seq:
+		unlinkRow(t, r)
+	default:
+		return
 	}
+	r.State = s
+	linkRow(t, r)
 }
 
-// GetState returns a state, or nil.
-func GetState[R any](t *Table[R], robot, id string) *State[R] { return t.robots[robot][id] }
+// GetState returns a state, which must not be changed, or nil.
+func GetState[R any](t *Table[R], robot, id string) *State[R] {
+	if r := t.robots[robot][id]; r != nil {
+		return &r.State
+	}
+	return nil
+}
+
+// HasStates reports whether a robot has a state.
+func HasStates[R any](t *Table[R], robot string) bool { return len(t.robots[robot]) > 0 }
 
 // DeleteState removes a state.
 func DeleteState[R any](t *Table[R], robot, id string) {
-	if GetState(t, robot, id) == nil {
+	r := t.robots[robot][id]
+	if r == nil {
 		return
 	}
+	unlinkRow(t, r)
 	t.counts[id]--
 	if t.counts[id] == 0 {
 		delete(t.counts, id)
@@ -61,7 +110,7 @@ func ForgetInTable[R any](t *Table[R], id string) (removed []State[R]) {
 			break
 		}
 		if s := states[id]; s != nil {
-			removed = append(removed, *s)
+			removed = append(removed, s.State)
 			DeleteState(t, robot, id)
 		}
 	}
@@ -75,28 +124,55 @@ func TableRobots[R any](t *Table[R]) []string { return keys(t.robots) }
 // TableIDs lists the subscriptions that have a state for a robot, sorted.
 func TableIDs[R any](t *Table[R], robot string) []string { return keys(t.robots[robot]) }
 
-// StatesAfter returns the states numbered above seq, in sequence.
-func StatesAfter[R any](t *Table[R], seq uint64) (all []State[R]) {
-	for _, states := range t.robots { // sorted below
-		for _, s := range states {
-			if s.Seq > seq {
-				all = append(all, *s)
+// numbersBetween yields the numbers from after+1 to last that have states, in order. It counts
+// up for as long as that is cheaper than visiting all numbers of the table.
+func numbersBetween[R any](t *Table[R], after, last uint64) iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		seq := after
+		end := min(last, t.highest)
+		for tries := len(t.numbered); tries > 0 && seq < end; tries-- {
+			seq++
+			if t.numbered[seq] != nil && !yield(seq) {
+				return
+			}
+		}
+		if seq >= end {
+			return
+		}
+		for _, number := range slices.Sorted(maps.Keys(t.numbered)) {
+			if seq < number && number <= end && !yield(number) {
+				return
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b State[R]) int {
-		return cmp.Or(cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.Robot, b.Robot), cmp.Compare(a.ID, b.ID))
-	})
-	return all
+}
+
+// StatesAfter yields the states numbered above seq, in sequence.
+func StatesAfter[R any](t *Table[R], seq uint64) iter.Seq[*State[R]] {
+	return func(yield func(*State[R]) bool) {
+		var states []*State[R]
+		for number := range numbersBetween(t, seq, t.highest) {
+			states = states[:0]
+			for r := t.numbered[number]; r != nil; r = r.next {
+				states = append(states, &r.State)
+			}
+			slices.SortFunc(states, func(a, b *State[R]) int {
+				return cmp.Or(cmp.Compare(a.Robot, b.Robot), cmp.Compare(a.ID, b.ID))
+			})
+			for _, s := range states {
+				if !yield(s) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // ReplaceStates substitutes part of a snapshot for the states numbered after+1 to last.
 func ReplaceStates[R any](t *Table[R], after, last uint64, part []State[R]) {
-	for _, states := range t.robots { // order does not matter
-		for _, s := range states {
-			if after < s.Seq && s.Seq <= last {
-				DeleteState(t, s.Robot, s.ID)
-			}
+	for number := range numbersBetween(t, after, last) {
+		for r := t.numbered[number]; r != nil; r = t.numbered[number] {
+			DeleteState(t, r.Robot, r.ID)
 		}
 	}
 	for _, s := range part {
@@ -104,9 +180,9 @@ func ReplaceStates[R any](t *Table[R], after, last uint64, part []State[R]) {
 	}
 }
 
-func put[V any](m *map[string]V, key string, value V) {
+func put[K comparable, V any](m *map[K]V, key K, value V) {
 	if *m == nil {
-		*m = map[string]V{}
+		*m = map[K]V{}
 	}
 	(*m)[key] = value
 }
