@@ -22,7 +22,7 @@ func (n *Node) stepBatch(items []item) []item {
 			n.urgent.release(linkSession{up.Neighbour, up.Session})
 			n.stepUrgent(now) // the session's other frames and its end may be in this batch
 		}
-		if it.matched == nil && n.instant()-now >= batchTime {
+		if it.mayTakeLong() && n.instant()-now >= batchTime {
 			break
 		}
 	}
@@ -50,4 +50,19 @@ func (n *Node) Delay() time.Duration {
 		return n.Busy()
 	}
 	return time.Duration(int64(n.instant())-since) * time.Microsecond
+}
+
+// manyMatches is how many matches make the step of a reading worth a look at the clock.
+const manyMatches = 256
+
+// mayTakeLong reports whether an item is other than a reading with few matches.
+func (it *item) mayTakeLong() bool {
+	if it.matched == nil {
+		return true
+	}
+	count := 0
+	for _, key := range it.matched.Matches {
+		count += len(key.Subscriptions)
+	}
+	return count >= manyMatches
 }

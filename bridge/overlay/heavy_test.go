@@ -2,6 +2,7 @@ package overlay
 
 import (
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
@@ -24,7 +25,9 @@ type crowdedSite struct {
 	truth    map[robotState]bool
 	gaps     int
 
-	longestStep time.Duration
+	longestStep  time.Duration
+	compared     int // states, in all steps
+	mostCompared int // in one step
 }
 
 type robotState struct{ robot, id string }
@@ -69,7 +72,9 @@ func (c *crowdedSite) attach(edge api.BrokerID) {
 	c.settle()
 }
 
-func (c *crowdedSite) noteStep(outputs []api.Output, took time.Duration) {
+func (c *crowdedSite) noteStep(outputs []api.Output, took time.Duration, compared int) {
+	c.compared += compared
+	c.mostCompared = max(c.mostCompared, compared)
 	c.longestStep = max(c.longestStep, took)
 	for _, output := range outputs {
 		switch output := output.(type) {
@@ -155,20 +160,105 @@ func (c *crowdedSite) wrongStates() (count int) {
 	return count
 }
 
+// settledSite returns a site whose client has all its states, and no comparisons counted.
+func settledSite(tb testing.TB, edge api.BrokerID, robots, subscriptions int) *crowdedSite {
+	c := newCrowdedSite(tb, edge, robots, subscriptions)
+	c.change(c.subscriptions, false)
+	c.catchUp()
+	c.compared = 0
+	c.mostCompared = 0
+	return c
+}
+
+func TestReadingComparesOnlyItsStates(t *testing.T) {
+	const robots, changed = 10, 3
+	for _, edge := range []api.BrokerID{"b00", "b01"} {
+		for _, subscriptions := range []int{50, 500} {
+			c := settledSite(t, edge, robots, subscriptions)
+			c.change(c.subscriptions[:changed], true)
+			c.catchUp()
+			if c.compared != robots*changed || c.wrongStates() > 0 {
+				t.Errorf("at %s with %d subscriptions: %d comparisons and %d wrong states; expected %d and 0", edge, subscriptions, c.compared, c.wrongStates(), robots*changed)
+			}
+		}
+	}
+}
+
+// No step compares much more than its allowance, and all steps together compare each state only a few times.
+func TestManyStatesAreComparedInPortions(t *testing.T) {
+	const robots, subscriptions, allowance = 40, 200, 300
+	for name, fault := range map[string]func(c *crowdedSite){
+		"gap":       (*crowdedSite).overflow,
+		"reconnect": func(c *crowdedSite) { c.attach(c.edge) },
+		"move": func(c *crowdedSite) {
+			c.change(c.subscriptions, true)
+			c.attach("b02")
+		},
+	} {
+		for _, edge := range []api.BrokerID{"b00", "b01"} {
+			t.Run(name+" at "+string(edge), func(t *testing.T) {
+				c := settledSite(t, edge, robots, subscriptions)
+				for _, b := range c.brokers {
+					b.cfg.Comparisons = allowance
+					b.cfg.Inbox.Count = 2 * robots
+					b.edge.windowCount = 10
+					for _, conn := range b.edge.conns {
+						conn.window = 10
+					}
+				}
+				c.period()
+				fault(c)
+				c.catchUp()
+				if wrong := c.wrongStates(); wrong > 0 || name == "gap" && c.gaps == 0 {
+					t.Errorf("%d wrong states after %d gaps", wrong, c.gaps)
+				}
+				if limit := allowance + 2*subscriptions; c.mostCompared > limit {
+					t.Errorf("one step made %d comparisons; expected up to %d", c.mostCompared, limit)
+				}
+				if limit := 10 * robots * subscriptions; c.compared > limit {
+					t.Errorf("%d comparisons; expected up to %d", c.compared, limit)
+				}
+			})
+		}
+	}
+}
+
+func TestLightClientIsCorrectedBeforeAHeavyOneIsDone(t *testing.T) {
+	c := settledSite(t, "b00", 40, 200)
+	edge := c.brokers["b00"].edge
+	edge.cfg.Comparisons = 300
+	c.period()
+	c.attach("b00")
+	c.observe = nil
+	c.step("b00", &api.Hello{Conn: 100, Client: "light", Subscriptions: []*api.Subscription{changeSubscription("a")}})
+	heavy := edge.conns[c.conn].session
+	light := edge.conns[100].session
+	hit := api.Hit{Handle: light.local.handle, Set: light.epoch.Revision, Names: []protocol.Matched{{ID: "a", State: new(true)}}}
+	c.step("b00", &api.Matched{Reading: &api.Reading{Robot: "r0", Interface: "laser"}, Hits: []api.Hit{hit}})
+	if light.work.Done() {
+		t.Fatal("the light client has nothing to wait for")
+	}
+	for range 2 {
+		c.now = c.brokers["b00"].Deadline()
+		c.step("b00", &api.Tick{})
+	}
+	if !light.work.Done() || heavy.work.Done() {
+		t.Errorf("after two intervals, the light client is done: %v, and the heavy one: %v", light.work.Done(), heavy.work.Done())
+	}
+}
+
 // BenchmarkManyStates has a client with 10,000 change subscriptions for 100 robots. An operation of
 // "reading" changes ten states of each robot. The other parts report their longest step.
 func BenchmarkManyStates(bench *testing.B) {
 	for _, edge := range []api.BrokerID{"b00", "b01"} {
+		site := sync.OnceValue(func() *crowdedSite { return settledSite(bench, edge, 100, 10_000) })
 		var c *crowdedSite
 		measure := func(name string, run func()) {
 			bench.Run(string(edge)+"/"+name, func(bench *testing.B) {
-				if c == nil {
-					c = newCrowdedSite(bench, edge, 100, 10_000)
-					c.change(c.subscriptions, false)
-					c.catchUp()
-				}
+				c = site()
 				c.longestStep = 0
-				for bench.Loop() {
+				bench.ResetTimer()
+				for range bench.N {
 					run()
 				}
 				bench.ReportMetric(c.longestStep.Seconds()*1000, "ms/longest-step")
@@ -186,7 +276,21 @@ func BenchmarkManyStates(bench *testing.B) {
 			c.catchUp()
 		})
 		measure("move", func() {
-			c.attach(map[api.BrokerID]api.BrokerID{"b00": "b02", "b01": "b02", "b02": edge}[c.edge])
+			if c.edge == edge {
+				c.attach("b02")
+			} else {
+				c.attach(edge)
+			}
+			c.catchUp()
+		})
+		measure("outage", func() {
+			for _, state := range []string{protocol.RobotAway, protocol.RobotUp} {
+				for robot := range c.robots {
+					c.step("b00", &api.RobotState{Robot: fmt.Sprint("r", robot), State: state, Since: c.now})
+				}
+				c.catchUp()
+			}
+			c.change(c.subscriptions, true)
 			c.catchUp()
 		})
 	}

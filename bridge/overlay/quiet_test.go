@@ -16,7 +16,7 @@ import (
 // mesh is a network in which each broker is every other's neighbour. What one
 // sends arrives at once, in order.
 type mesh struct {
-	observe func(outputs []api.Output, took time.Duration) // of each step; may be nil
+	observe func(outputs []api.Output, took time.Duration, compared int) // of each step; may be nil
 	ids     []api.BrokerID
 	brokers map[api.BrokerID]*Broker
 	now     api.Instant
@@ -62,13 +62,17 @@ func (m *mesh) step(id api.BrokerID, in api.Input) {
 	if b == nil {
 		return // of a client that has not attached yet
 	}
+	allowance := b.edge.pace.allowance
+	if m.now >= b.edge.pace.renewAt {
+		allowance = b.cfg.Comparisons
+	}
 	begun := time.Now()
 	b.Step(m.now, in)
 	outputs := b.Outputs()
 	took := time.Since(begun)
 	m.spent[id] += took
 	if m.observe != nil {
-		m.observe(outputs, took)
+		m.observe(outputs, took, allowance-b.edge.pace.allowance)
 	}
 	var installed []api.Input
 	for _, out := range outputs {

@@ -87,6 +87,8 @@ var kinds = []struct {
 	{"congested, flapping, every", Config{Kind: Flapping, Congested: true, Every: true}, []string{"robot up", "robot away", "robot overflow"}},
 	{"congested, handover", Config{Kind: Handover, Congested: true}, []string{"changes", "corrected"}},
 	{"congested, detours", Config{Kind: Detours, Congested: true}, []string{"changes", "robot away"}},
+	{"paced, faults", Config{Kind: Faults, Paced: true}, []string{"notified", "crashes"}},
+	{"paced, handover", Config{Kind: Handover, Paced: true}, []string{"changes", "corrected"}},
 	{"mobile, overdue", Config{Kind: Mobile, Overdue: true}, []string{"notified", "gaps", "cuts", "crashes", "costs changed", "improved", "salvaged"}},
 }
 
@@ -240,6 +242,9 @@ func failed(seed uint64, cfg Config, err error) string {
 	if cfg.Congested {
 		every += "CALLBOARD_CONGESTED=1 "
 	}
+	if cfg.Paced {
+		every += "CALLBOARD_PACED=1 "
+	}
 	return fmt.Sprintf("seed %d: %v\n(%sCALLBOARD_KIND=%d CALLBOARD_SEED=%d go test -run TestSeed shows its steps)", seed, err, every, cfg.Kind, seed)
 }
 
@@ -354,6 +359,7 @@ func TestSeed(t *testing.T) {
 	kind, _ := strconv.Atoi(os.Getenv("CALLBOARD_KIND"))
 	cfg := Config{Kind: Kind(kind), Every: os.Getenv("CALLBOARD_EVERY") != "", Overdue: os.Getenv("CALLBOARD_OVERDUE") != "", Log: t.Logf}
 	cfg.Congested = os.Getenv("CALLBOARD_CONGESTED") != ""
+	cfg.Paced = os.Getenv("CALLBOARD_PACED") != ""
 	if _, err := Run(Seed(seed), cfg); err != nil {
 		t.Fatal(err)
 	}

@@ -48,6 +48,8 @@ type Config struct {
 
 	Congested bool // links reorder their messages as slow ones do
 
+	Paced bool // edges may compare so few states at once that they often pause
+
 	Once bool // it runs once: its trace is not hashed
 
 	// Warm holds each broker that starts again against one that has followed
@@ -208,6 +210,9 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 	} else if choice.Intn(2) == 0 {
 		oc.ReplayBytes = 1 // each item alone
 	}
+	if cfg.Paced {
+		oc.Comparisons = pacedComparisons
+	}
 	s.cluster = newCluster(choice, n, links, oc, choice.Intn(n), cfg.Log)
 	s.traced, s.late = !cfg.Once, cfg.Kind == Late
 	if cfg.Congested {
@@ -358,11 +363,31 @@ func (s *schedule) move() bool {
 
 func (s *schedule) settle() {
 	for range 200_000 {
-		if !s.move() {
+		if !s.move() && !s.resumePaused() {
 			return
 		}
 	}
 	failf("it does not settle")
+}
+
+const pacedComparisons = 2
+
+// resumePaused lets time pass for a broker whose edge awaits an allowance, and reports whether there is one.
+func (s *schedule) resumePaused() bool {
+	if s.cfg.Comparisons != pacedComparisons {
+		return false
+	}
+	for i, x := range s.brokers {
+		if _, isStalled := s.held[i]; isStalled || x.b == nil {
+			continue
+		}
+		if due := x.b.Deadline(); due <= s.now+second/200 {
+			s.now = max(s.now, due)
+			s.step(i, &api.Tick{})
+			return true
+		}
+	}
+	return false
 }
 
 // period lets time go on: without faults only when what was sent in the period

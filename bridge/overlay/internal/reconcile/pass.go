@@ -49,8 +49,13 @@ func (p *Pass) SetAll(ids []string) {
 
 // HasNext reports whether something can be compared now.
 func (p *Pass) HasNext() bool {
-	if len(p.queue) > 0 || p.needsAll {
-		return true
+	return p.needsAll || len(p.queue) > 0 || len(p.marked) > 0 || p.HasPostponed() && p.waitingSince != p.retries
+}
+
+// Next returns the state to compare. It stays the same until Advance or Postpone.
+func (p *Pass) Next() string {
+	if len(p.queue) > 0 {
+		return p.queue[0]
 	}
 	if p.waitingSince != p.retries {
 		for id := range p.waiting { // order does not matter
@@ -60,11 +65,8 @@ func (p *Pass) HasNext() bool {
 	}
 	p.queue = keys(p.marked)
 	p.marked = nil
-	return len(p.queue) > 0
+	return p.queue[0]
 }
-
-// Next returns the state to compare. It stays the same until Advance or Postpone.
-func (p *Pass) Next() string { return p.queue[0] }
 
 // Advance notes that the next state is settled.
 func (p *Pass) Advance() {
