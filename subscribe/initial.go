@@ -26,7 +26,7 @@ func (s *Session) primeEntries(first uint64, wanted func(*entry) bool) {
 	for k := range s.index.byKind {
 		for _, r := range s.index.byKind[k] {
 			immutable.Each(r.states, first, func(n uint64, e *entry) {
-				if wanted(e) {
+				if wanted(e) && !s.load.skips(e) {
 					fresh[n] = e
 				}
 			})

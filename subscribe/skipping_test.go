@@ -275,3 +275,23 @@ func TestServeSeveralKeys(t *testing.T) {
 		t.Error("a skipped key counts")
 	}
 }
+
+// A change subscription that begins during a skip has yet to report its first state.
+func TestASkippedKeyIsNotWatched(t *testing.T) {
+	m := newMatcher(t)
+	r := newRobot(m, "r")
+	r.Skip([]Key{1})
+	install(t, m, 1, protocol.Subscription{Condition: "position.x > 1", Trigger: "change"})
+	meter := meterOf(r)
+	for at := range 3 {
+		r.at(float64(at), 0)
+	}
+	if meter.laps[1] != 0 {
+		t.Errorf("the skipped key had %d laps", meter.laps[1])
+	}
+	r.Skip(nil)
+	r.at(3, 0)
+	if told := r.take(); len(told) != 1 {
+		t.Errorf("after the skip, the key got %q; want its first state", told)
+	}
+}

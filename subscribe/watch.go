@@ -104,8 +104,12 @@ func (s *Session) watchers(k int, a *view.Arrival) {
 	left := list[:0]
 	for _, w := range list {
 		st := w.state
+		if s.load.skips(w.entry) { // resume watches it again
+			st.watched &^= 1 << k
+			continue
+		}
 		if !s.index.over(w.entry) {
-			if st.reading != s.reading && !s.load.skips(w.entry) && s.tests(w.entry.sub, a) {
+			if st.reading != s.reading && s.tests(w.entry.sub, a) {
 				s.step(w.entry, st, a, s.eval.verdict(w.entry).truth)
 			}
 			s.load.lapEntry(w.entry)
