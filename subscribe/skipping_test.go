@@ -282,12 +282,9 @@ func TestASkippedKeyIsNotWatched(t *testing.T) {
 	r := newRobot(m, "r")
 	r.Skip([]Key{1})
 	install(t, m, 1, protocol.Subscription{Condition: "position.x > 1", Trigger: "change"})
-	meter := meterOf(r)
-	for at := range 3 {
-		r.at(float64(at), 0)
-	}
-	if meter.laps[1] != 0 {
-		t.Errorf("the skipped key had %d laps", meter.laps[1])
+	r.at(1, 0)
+	if watched := len(r.policies.watching[view.KindPosition]); watched != 0 {
+		t.Errorf("readings visit %d entries of the skipped key", watched)
 	}
 	r.Skip(nil)
 	r.at(3, 0)
