@@ -560,7 +560,7 @@ func TestMutants(t *testing.T) {
 	mutanttest.Hunt(t, "..", mutants,
 		mutanttest.Tests{Package: "../internal/reconcile"},
 		mutanttest.Tests{Package: "../internal/registry"},
-		mutanttest.Tests{Package: "..", Run: "^TestTrailIsBounded$|^TestRenewalIsStored$|^TestRevivedKey$|^TestRobotIsAwayAfter"},
+		mutanttest.Tests{Package: "..", Run: "^TestTrailIsBounded$|^TestRenewalIsStored$|^TestRevivedKey$|^TestRobotIsAwayAfter|^TestReadingComparesOnlyItsStates$"},
 		mutanttest.Tests{Run: "^TestAvailability|^TestReplay|^TestRestartedState|^TestStateWithoutSource$"},
 		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet|^TestSuccessor|^TestRollback|^TestEmptySnapshot"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldIsTimely$"})
 }
