@@ -19,7 +19,7 @@ import (
 // Times are in seconds.
 const (
 	velocityBound   = 0.5  // that a velocity outlasts the step that sent or extended it
-	extendBelow     = 0.4  // left
+	extendBelow     = 0.45 // left
 	longestVelocity = 3600 // that a broker accepts
 	driveInFlight   = 32   // commands; a broker accepts 64 from one client
 	// A velocity or extension delays the robot's next command by at most streamInterval. Of those

@@ -2,7 +2,7 @@ import { CallboardError, unavailable } from "./errors.js";
 import { hasPattern, refusedByHold, requireConfirmed } from "./hold.js";
 
 const bound = 0.5; // s that a velocity outlasts the step that sent or extended it
-const extendBelow = 0.4; // s left
+const extendBelow = 0.45; // s left
 const longest = 3600; // s, of a duration that a broker accepts
 const inFlight = 32; // commands; a broker accepts 64 from one client
 // A velocity or extension delays the robot's next command by at most streamInterval. Of those

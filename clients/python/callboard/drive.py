@@ -16,7 +16,7 @@ from .hold import has_pattern, refused_by_hold, require_confirmed
 from .messages import Message
 
 BOUND = 0.5  # s that a velocity outlasts the step that sent or extended it
-EXTEND_BELOW = 0.4  # s left
+EXTEND_BELOW = 0.45  # s left
 LONGEST = 3600  # s, of a duration that a broker accepts
 IN_FLIGHT = 32  # commands; a broker accepts 64 from one client
 # A velocity or extension delays the robot's next command by at most STREAM_INTERVAL. Of those
