@@ -12,7 +12,7 @@ const BarrierMark = '\t'
 
 // barrierEntries returns the last entry of each lane that a barrier must follow.
 func (q *Queue) barrierEntries() (entries []*entry) {
-	for _, l := range slices.Concat(q.urgent.ring, q.regular.ring) {
+	for _, l := range slices.Concat(q.urgent.ring, q.regularLanes()) {
 		for _, e := range slices.Backward(l.entries) {
 			if l.id.kind == registry || changesSubscriptions(e.message) {
 				entries = append(entries, e)

@@ -52,7 +52,7 @@ func (q *Queue) shed() {
 
 // shortenBacklog cuts the longest sequence that can be cut, and reports whether that has helped.
 func (q *Queue) shortenBacklog() bool {
-	lanes := slices.Clone(q.regular.ring)
+	lanes := q.regularLanes()
 	slices.SortStableFunc(lanes, func(a, b *lane) int { return len(b.entries) - len(a.entries) })
 	for _, l := range lanes {
 		if l.id.kind != sequence {

@@ -31,12 +31,37 @@ func TestPause(t *testing.T) {
 			t.Errorf("at %v: got %q, want %q", now, got, want)
 		}
 	}
-	expect(0, "Call, Call, a#1", replay("a", 1, 3), call(PauseMark, "b2"), call(PauseMark, "b3"))
-	expect(time.Second, "alarm#1", scan("r0", 1, "alarm"))
-	expect(time.Second, "Call", call(ResumeMark, "b2"))
-	expect(time.Second, "Call, a#2, a#3", call(ResumeMark, "b3"))
+	q.Add([]api.Message{replay("a", 1, 2)}, 0)
+	expect(time.Second, "Call, Call", call(PauseMark, "b2"), call(PauseMark, "b3"))
+	expect(time.Second, "alarm#1, alarm#2, alarm#3", replay("alarm", 1, 3))
+	expect(2*time.Second, "Call", call(ResumeMark, "b2"))
+	expect(2*time.Second, "Call, a#1, a#2", call(ResumeMark, "b3"))
 
-	expect(10*time.Second, "Call, a#4", replay("a", 4, 5), call(PauseMark, "b2"))
+	q.Add([]api.Message{replay("a", 3, 3)}, 9*time.Second)
+	expect(10*time.Second, "Call", call(PauseMark, "b2"))
 	expect(11*time.Second, "Call", call(PauseMark, "b3"))
-	expect(10*time.Second+maxPause, "a#5")
+	expect(10*time.Second+maxPause, "a#3")
+
+	expect(20*time.Second, "Call", replay("a", 4, 4), call(PauseMark, "b2"))
+	expect(20*time.Second, "Call, a#4", call(CommandMark, "b2"))
+	expect(21*time.Second, "Call, a#5", replay("a", 5, 5), call(PauseMark, "b2"))
+}
+
+func TestPausesTakeATenthOfTheTime(t *testing.T) {
+	const tick = 100 * time.Millisecond
+	const length = 10 * time.Minute
+	q := New(Config{Size: sizeOf})
+	q.Add([]api.Message{replay("a", 1, 1)}, 0)
+	var paused time.Duration
+	for now := time.Second; now < length; now += tick {
+		q.Add([]api.Message{routed(&api.Call{Body: []byte(PauseMark)})}, now)
+		take(t, q, 1)
+		if q.Wait(now) > 0 {
+			paused += tick
+		}
+		q.credit = maxCredit // the reading stays
+	}
+	if paused == 0 || paused > (length+maxPauseDebt)/pauseCost+maxPause {
+		t.Errorf("the link was paused for %v of %v", paused, length)
+	}
 }

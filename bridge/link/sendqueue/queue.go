@@ -3,6 +3,7 @@
 package sendqueue
 
 import (
+	"slices"
 	"time"
 
 	"callboard/bridge/overlay/api"
@@ -111,7 +112,7 @@ func (q *Queue) addReplay(m *api.ReplayMessage) {
 }
 
 func (q *Queue) addMessage(m api.Message, now time.Duration) {
-	q.pause.note(m, now)
+	q.notePause(m, now)
 	size := q.config.Size(m)
 	id := laneOf(m, size)
 	e := &entry{message: m, size: size, addedAt: now}
@@ -143,12 +144,18 @@ func (q *Queue) laneFor(id laneID, isUrgent bool) *lane {
 	}
 	if isUrgent && !l.isUrgent {
 		q.regular.remove(l)
+		q.pause.lanes.remove(l)
 		q.urgent.add(l)
 		l.isUrgent = true
 	}
-	q.tierOf(l.isUrgent).hasten(l)
+	if !slices.Contains(q.pause.lanes.ring, l) {
+		q.tierOf(l.isUrgent).hasten(l)
+	}
 	return l
 }
+
+// regularLanes returns a copy of the lanes that are not urgent, with those that a pause holds.
+func (q *Queue) regularLanes() []*lane { return slices.Concat(q.regular.ring, q.pause.lanes.ring) }
 
 func (q *Queue) tierOf(isUrgent bool) *tier {
 	if isUrgent {
@@ -182,11 +189,8 @@ func (q *Queue) Take(bytes int) (Round, error) {
 // nextLane returns the lane whose turn it is, or nil if none may send.
 func (q *Queue) nextLane() *lane {
 	urgent := q.urgent.next(q.lanes)
-	if urgent != nil && (q.credit > 0 || q.pause.isOn()) {
+	if urgent != nil && q.credit > 0 {
 		return urgent
-	}
-	if q.pause.isOn() {
-		return q.regular.nextLight()
 	}
 	regular := q.regular.next(q.lanes)
 	if regular == nil {
@@ -209,5 +213,5 @@ func (q *Queue) reset() {
 	q.urgent = tier{}
 	q.regular = tier{}
 	q.credit = maxCredit
-	q.pause = pause{}
+	q.pause.clear()
 }

@@ -66,7 +66,7 @@ func reportsEvents(message api.Message) bool {
 // headsOf returns the last waiting number of each of a source's sequences. An edge holds
 // events back until that number has arrived.
 func (q *Queue) headsOf(source api.BrokerID) (heads []api.HeadMessage) {
-	for _, l := range slices.Concat(q.urgent.ring, q.regular.ring) {
+	for _, l := range slices.Concat(q.urgent.ring, q.regularLanes()) {
 		if l.id.kind == sequence && l.id.broker == source {
 			heads = append(heads, headsOfEntries(l.entries)...)
 		}

@@ -30,22 +30,14 @@ func (t *tier) remove(l *lane) {
 	t.light = slices.DeleteFunc(t.light, isSame)
 }
 
-// nextLight returns a lane that need not wait for its turn, or nil.
-func (t *tier) nextLight() *lane {
+// next returns the lane whose turn it is, or nil. It deletes the lanes that have become idle from open.
+func (t *tier) next(open map[laneID]*lane) *lane {
 	for len(t.light) > 0 {
 		l := t.light[0]
 		if l.deficit > 0 && !l.isEmpty() {
 			return l
 		}
 		t.light = t.light[1:]
-	}
-	return nil
-}
-
-// next returns the lane whose turn it is, or nil. It deletes the lanes that have become idle from open.
-func (t *tier) next(open map[laneID]*lane) *lane {
-	if l := t.nextLight(); l != nil {
-		return l
 	}
 	for len(t.ring) > 0 {
 		l := t.ring[0]

@@ -254,6 +254,7 @@ func TestDrivingFromABrokerThatJoinsACongestedRoute(t *testing.T) {
 		rig.Simulate(t, func(t *testing.T) {
 			s := &radioSite{Rig: rig.Of(t)}
 			c, row := drivenSite{brokers: 4, path: congestedSite.path}.start(t)
+			row[2].Cable.SetPath(row[3].Cable, memnet.Path{})
 			c.client.Close()
 			row[3].Stop()
 			if hasViewer {
@@ -330,4 +331,19 @@ func TestDrivingBesideAViewerAtTheRobotsBroker(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The brokers compare their clocks again after two minutes, and one of them answers slowly.
+func TestDrivingWhileALinkPauses(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		c, row := drivenSite{brokers: 3, path: congestedSite.path}.start(t)
+		row[1].Cable.SetPath(row[2].Cable, memnet.Path{Delay: 900 * time.Millisecond})
+		time.Sleep(105 * time.Second)
+		(&radioSite{Rig: r}).watch(r.Client(row[1]), latestScans)
+		c.client = r.Client(row[1])
+		if j := c.drive(t.Context(), 20*time.Second); j.err != nil || j.stops > 0 || j.distance < 19*cruiseSpeed {
+			t.Errorf("the robot was disturbed: %+v", j)
+		}
+	})
 }

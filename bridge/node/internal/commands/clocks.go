@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/drive/expiry"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay/api"
+	"callboard/internal/deadline"
 	"callboard/internal/wake"
 )
 
@@ -122,6 +123,7 @@ func (c *Clocks) Run(ctx context.Context) {
 	ticker := time.NewTicker(sampleClear)
 	defer ticker.Stop()
 	var sampled []api.BrokerID
+	isDue := false
 	for {
 		reachable, err := c.network.ReachableUrgently(ctx)
 		if err != nil {
@@ -129,14 +131,17 @@ func (c *Clocks) Run(ctx context.Context) {
 		}
 		for _, broker := range reachable {
 			if !slices.Contains(sampled, broker) {
+				c.network.Running.Go(func() { c.sampleNewBroker(ctx, broker) })
+			} else if isDue {
 				c.network.Running.Go(func() { c.sampleOnClearRoute(ctx, broker) })
 			}
 		}
 		sampled = reachable
 		select {
 		case <-c.review:
+			isDue = false
 		case <-ticker.C:
-			sampled = nil
+			isDue = true
 		case <-ctx.Done():
 			return
 		}
@@ -171,11 +176,19 @@ func (c *Clocks) LocalTime(broker api.BrokerID, date expiry.Date) (at time.Time,
 	return now.Add(-unknownAge), pending
 }
 
+// sampleNewBroker samples twice, because the first sample competes with the urgent messages that a new broker gets.
+func (c *Clocks) sampleNewBroker(ctx context.Context, broker api.BrokerID) {
+	c.sampleOnClearRoute(ctx, broker)
+	if deadline.Pause(ctx, sampleRefresh) {
+		c.sampleOnClearRoute(ctx, broker)
+	}
+}
+
 // sampleOnClearRoute takes a sample that has waited in no link's queue. On failure, the old sample stays valid.
 func (c *Clocks) sampleOnClearRoute(ctx context.Context, broker api.BrokerID) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTime)
 	defer cancel()
-	_, _ = c.network.ClearRoute(ctx, broker, clockQuestion{}) // the pause must end in any case
+	_, _ = c.network.ClearRoute(ctx, broker, clockQuestion{Nonce: rand.Text()}) // the pause must end in any case
 	_, _ = c.sample(ctx, clockID{Broker: broker}, c.network.AskOnClearRoute)
 }
 
