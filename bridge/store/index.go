@@ -45,13 +45,14 @@ func toldUpTo(source api.BrokerID) string { return "s" + string(source) }
 
 // entryState is a key of the local registry, with what is retained of it by number.
 type entryState struct {
-	record  api.EntryRecord
-	members map[string]bool // its own set
-	trues   map[stateKey]bool
-	items   []itemState
-	head    int
-	since   uint64 // the newest reading when the entry came: those up to it are not its, though their hits may name its handle
-	uneven  uint64 // up to here numbers may be gaps or passed over; after it all are notifications
+	record   api.EntryRecord
+	members  map[string]bool // its own set
+	trues    map[stateKey]bool
+	items    []itemState
+	head     int
+	removals int    // since items was last closed up
+	since    uint64 // the newest reading when the entry came: those up to it are not its, though their hits may name its handle
+	uneven   uint64 // up to here numbers may be gaps or passed over; after it all are notifications
 }
 
 func newIndex() *index {
@@ -269,6 +270,9 @@ func (x *index) gap(r *api.GapRecord) {
 		return
 	}
 	i := e.find(r.From)
+	if k := e.find(r.New - 1); k < len(e.items) && e.items[k].gap() && e.items[k].from == r.From {
+		i = k // the gap that grows: all places before it are free
+	}
 	j := i
 	for j < len(e.items) && e.items[j].from <= r.To {
 		x.drop(&e.items[j])

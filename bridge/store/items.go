@@ -2,6 +2,7 @@ package store
 
 import (
 	"encoding/binary"
+	"slices"
 	"sort"
 
 	"callboard/bridge/overlay/api"
@@ -27,7 +28,10 @@ type heldState struct {
 	why  api.Why
 }
 
-func (i *itemState) gap() bool { return i.id == 0 }
+// removed reports whether the item is only a free place. Its from is the last number that it had.
+func (i *itemState) removed() bool { return i.heldState == nil }
+
+func (i *itemState) gap() bool { return !i.removed() && i.id == 0 }
 
 func (i *itemState) to() uint64 {
 	if i.gap() {
@@ -50,21 +54,29 @@ func (e *entryState) find(seq uint64) int {
 	return e.head + sort.Search(len(e.items)-e.head, func(i int) bool { return e.items[e.head+i].to() >= seq })
 }
 
-// remove takes the items at indexes i to j out.
+// remove frees the places at indexes i to j. It closes up only when half of all places are free,
+// since a full inbox removes an item from its middle for each reading.
 func (e *entryState) remove(i, j int) {
-	if i == e.head { // the usual case: the oldest
-		clear(e.items[i:j])
-		e.head = j
-		return
+	for ; i < j; i++ {
+		if it := &e.items[i]; !it.removed() {
+			*it = itemState{from: it.to()}
+			e.removals++
+		}
 	}
-	e.items = append(e.items[:i], e.items[j:]...)
-	clear(e.items[len(e.items) : len(e.items)+j-i])
+	for e.head < len(e.items) && e.items[e.head].removed() {
+		e.head++
+	}
+	if e.removals > len(e.items)/2 {
+		e.items = slices.DeleteFunc(e.items, func(it itemState) bool { return it.removed() })
+		e.head = 0
+		e.removals = 0
+	}
 }
 
 // drop lets go of an item: a reading that nothing refers to any more leaves the
 // database.
 func (x *index) drop(i *itemState) {
-	if i.gap() {
+	if i.removed() || i.gap() {
 		return
 	}
 	if i.refs--; i.refs == 0 && i.stored {
@@ -90,6 +102,9 @@ func (e *entryState) segments() (all []segment) {
 	all = []segment{}
 	for i := e.head; i < len(e.items) && e.items[i].from <= e.uneven; i++ {
 		it := &e.items[i]
+		if it.removed() {
+			continue
+		}
 		s := segment{max(it.from, from), it.to(), 0}
 		if it.gap() {
 			s.why = it.why

@@ -93,7 +93,7 @@ func checkIndex(t fataler, s *Store) {
 	readings := map[*heldState]int{}
 	for _, e := range s.index.entries {
 		for _, i := range e.items[e.head:] {
-			if !i.gap() {
+			if !i.removed() && !i.gap() {
 				readings[i.heldState]++
 			}
 		}
