@@ -92,8 +92,8 @@ func (q *sequence) stored() bool {
 	return q.handle != 0 && !q.anonymous
 }
 
-// bound lets the newest item conflate what waits before it, and gives up the
-// oldest that wait as far as the limits ask for it.
+// bound lets the newest item conflate what waits before it, and evicts
+// as far as the limits ask for it.
 func (b *step) bound(q *sequence) {
 	buf := &q.buf
 	if q.members.latest > 0 {
@@ -101,32 +101,7 @@ func (b *step) bound(q *sequence) {
 		buf.Trim()
 	}
 	b.note(q)
-	for buf.Count > b.cfg.Inbox.Count || buf.Bytes > b.cfg.Inbox.Bytes {
-		if !b.giveUp(q, api.WhyOverflow) {
-			return
-		}
-	}
-}
-
-// giveUp makes the oldest notification that waits part of a gap, or passes it
-// over if nobody wants it any more. It returns false if there is none.
-func (b *step) giveUp(q *sequence, why api.Why) bool {
-	i, ok := q.buf.OldestVictim()
-	if !ok {
-		return false
-	}
-	if !q.buf.Items[i].Gap() && !b.alive(q, i) {
-		b.pass(q, i)
-		q.buf.Trim()
-		return true
-	}
-	before := q.buf.Count
-	g, fresh, ok := q.buf.GapOldest(why)
-	if ok {
-		b.stats.Lost[why] += uint64(before - q.buf.Count)
-		b.recordGap(q, g, fresh)
-	}
-	return ok
+	b.fitLimits(q)
 }
 
 func (b *step) recordGap(q *sequence, g buffer.Item, fresh uint64) {
@@ -194,7 +169,7 @@ func (b *step) takeNames(q *sequence, i int, newest uint64) {
 		}
 	}
 	if len(kept) == 0 {
-		b.pass(q, i)
+		b.passWaiting(q, i)
 		return
 	}
 	if it.Own == 0 {
@@ -214,11 +189,7 @@ func (b *step) conflateAll(q *sequence) {
 		}
 	}
 	buf.Trim()
-	for buf.Count > b.cfg.Inbox.Count || buf.Bytes > b.cfg.Inbox.Bytes {
-		if !b.giveUp(q, api.WhyOverflow) {
-			return
-		}
-	}
+	b.fitLimits(q)
 }
 
 // retire drops all up to num: A1.
@@ -284,7 +255,7 @@ func (b *step) itemsOf(q *sequence, from, to uint64) []api.Item {
 		from = min(buf.Num, to) + 1
 	}
 	at, _ := buf.Find(from)
-	for i := at; i < len(buf.Items) && buf.Items[i].From <= to; i++ {
+	for i := at; i < len(buf.Items) && (buf.Items[i].Dead() || buf.Items[i].From <= to); i++ { // a gap lies after the dead items that it covers
 		it := &buf.Items[i]
 		switch {
 		case it.Dead():

@@ -58,14 +58,17 @@ func infoOf(s *session) api.ClientInfo {
 	return info
 }
 
-// unannounced counts the numbers of the gaps that are next in line and were never sent.
-func (in *inbox) unannounced() uint64 {
-	from := max(in.told, in.lostTo)
-	to := from
-	for i, ok := in.buf.Waits(in.buf.Next); ok && in.buf.Items[i].Gap(); i, ok = in.buf.Waits(i + 1) {
-		to = max(to, in.buf.Items[i].To())
+// unannounced counts the numbers of the gaps that wait and were never sent.
+func (in *inbox) unannounced() (lost uint64) {
+	counted := max(in.told, in.lostTo)
+	for i, ok := in.buf.Waits(in.buf.Next); ok && counted < in.buf.GapsTo; i, ok = in.buf.Waits(i + 1) {
+		it := &in.buf.Items[i]
+		if it.Gap() && it.To() > counted {
+			lost += it.To() - counted
+		}
+		counted = max(counted, it.To())
 	}
-	return to - from
+	return lost
 }
 
 // Stamp returns the stamp that new keys get.

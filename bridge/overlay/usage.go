@@ -117,39 +117,53 @@ func (b *step) over(free int64) (api.Limit, bool) {
 // maxRelief bounds how much is given up at once, in bytes.
 const maxRelief = 4 << 20
 
-// relieve has inboxes give way while the broker keeps more than it may: that of
-// the longest absent client first, then what is kept for clients of other brokers
-// and for attached ones, the fullest first. What is given up is a gap, as where an inbox
-// overflows.
+// backlogShare divides the room for one inbox. An every subscription that holds more than that part has a backlog.
+const backlogShare = 16
+
+// relieve evicts notifications while the broker keeps more than it may (E3). Each round takes the sequences in
+// the order of yielding. What is given up is a gap, as where an inbox overflows.
 func (b *Broker) relieve() {
 	limit, over := b.over(0)
 	if !over || b.now < b.strained {
 		return
 	}
 	free := min(maxRelief, min(b.cfg.Memory, b.cfg.Disk)/32)
-	for _, q := range b.yielding() {
-		before := q.buf.Count
-		for {
-			if _, over = b.over(free); !over || !b.giveUp(q, api.WhyOverflow) {
-				break
+	backlog := int(min(int64(b.cfg.Inbox.Bytes), b.cfg.Memory, b.cfg.Disk) / backlogShare)
+	rounds := []func(*sequence) bool{
+		func(q *sequence) bool { return b.evictEvery(q, backlog) },
+		func(q *sequence) bool { return q.isAbsent() && b.evictEvery(q, 0) },
+		b.evict,
+	}
+	sequences := b.yielding()
+	evicted := make([]bool, len(sequences))
+	for _, evictOne := range rounds {
+		for i, q := range sequences {
+			for over && evictOne(q) {
+				evicted[i] = true
+				_, over = b.over(free)
 			}
-		}
-		if q.buf.Count < before {
-			b.stats.GaveWay[limit]++
-			q.buf.Trim()
-			if q.inbox != nil {
-				b.edge.pump(q.inbox)
-			}
-		}
-		if !over {
-			return
 		}
 	}
-	b.strained = b.now + api.Instant(b.cfg.Heartbeat)/8 // what is on its way to clients, and what they are, stays
+	for i, q := range sequences {
+		if !evicted[i] {
+			continue
+		}
+		b.stats.GaveWay[limit]++
+		if q.inbox != nil {
+			b.edge.pump(q.inbox)
+		}
+	}
+	if over {
+		b.strained = b.now + api.Instant(b.cfg.Heartbeat)/8 // what is on its way to clients, and what they are, stays
+	}
 }
 
+// isAbsent reports whether the sequence's client belongs to this edge and has no connection.
+func (q *sequence) isAbsent() bool { return q.inbox != nil && q.inbox.session.conn == nil }
+
 // yielding lists the sequences that have something to give up, in the order in
-// which they give way.
+// which they give way: that of the longest absent client first, then those of clients
+// of other brokers and of attached ones, the fullest first.
 func (b *Broker) yielding() []*sequence {
 	var all []*sequence
 	for _, s := range b.edge.order {
@@ -162,7 +176,7 @@ func (b *Broker) yielding() []*sequence {
 	for _, e := range b.source.awayEntries(func(e *entry) bool { return e.buf.Count > 0 }) {
 		all = append(all, e.sequence)
 	}
-	absent := func(q *sequence) bool { return q.inbox != nil && q.inbox.session.conn == nil }
+	absent := (*sequence).isAbsent
 	slices.SortStableFunc(all, func(p, q *sequence) int {
 		switch {
 		case absent(p) != absent(q) && absent(p):

@@ -213,7 +213,7 @@ func (w *world) step(in api.Input) {
 	l.inputs = append(l.inputs, timed{w.now, in})
 	early := map[api.Handle]bool{} // more has waited for its set than there was room for
 	for h, e := range w.b.source.entries {
-		early[h] = e.earlyLost > 0
+		early[h] = hasLostEarly(e)
 	}
 	w.b.Step(w.now, in)
 	if *trace {
@@ -253,6 +253,11 @@ func (w *world) step(in api.Input) {
 	check(w.t, w.b)
 }
 
+// hasLostEarly reports whether a key has evicted matches that have no numbers yet.
+func hasLostEarly(e *entry) bool {
+	return e.earlyLost > 0 || slices.ContainsFunc(e.early, func(w early) bool { return w.lostAfter > 0 })
+}
+
 func (w *world) deliver(conn api.Conn, m message) {
 	if c := w.byConn[conn]; c != nil {
 		c.queue = append(c.queue, m)
@@ -284,10 +289,15 @@ func (w *world) observe(r api.Record, early map[api.Handle]bool, later []api.Rec
 		}
 	case *api.GapRecord:
 		k := w.keys[r.Handle]
+		isLoss := false
 		for seq := r.New; seq <= r.To; seq++ {
+			isLoss = isLoss || !k.lost[seq] && !k.passed[seq]
 			k.lost[seq] = true
 		}
 		k.last = max(k.last, r.To)
+		if !isLoss { // two gaps were joined (E2)
+			return
+		}
 		in := w.b.source.entries[r.Handle]
 		waited := in.buf.Count // at the gap: later readings of the step may have replaced some
 		for _, l := range later {

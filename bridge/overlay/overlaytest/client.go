@@ -162,6 +162,7 @@ func (c *cluster) observe(i int, r api.Record) {
 		}
 	case *api.GapRecord:
 		if t := of(r.Handle); t != nil {
+			t.checkEviction(r)
 			t.lose(r.New, r.To)
 			c.marks["retained too much"]++
 		}

@@ -550,6 +550,18 @@ var mutants = []mutanttest.Mutant{
 		From: "set.Compare(s.epoch) > 0", To: "false"},
 	{Rule: "an old store: nor those of a set that it has forgotten", In: "session.behind",
 		From: "set.Compare(s.epoch) > 0", To: "set.Attachment > s.epoch.Attachment"},
+	{Rule: "E1: matches of every are evicted first", In: "step.evict",
+		From: "b.evictEvery(q, 0) || ", To: ""},
+	{Rule: "E1: the subscription that holds the most loses", In: "buffer.shares.Less",
+		From: "s.weight(s.holders[i]) > ", To: "s.weight(s.holders[i]) < "},
+	{Rule: "E1: a shared match counts for the subscription that holds the least", In: "buffer.shares.index",
+		From: "h.expected < s.weight", To: "h.expected > s.weight"},
+	{Rule: "E2: gaps around a skipped number are joined", In: "step.takeNames",
+		From: "b.passWaiting(q, i)", To: "b.pass(q, i)"},
+	{Rule: "E3: backlogs are evicted first", In: "Broker.relieve",
+		From: "/ backlogShare", To: "* backlogShare"},
+	{Rule: "E3: absent clients lose matches of every before other notifications", In: "Broker.relieve",
+		From: "q.isAbsent() && ", To: "false && "},
 }
 
 // TestMutantsFit: each mutant changes one place of the overlay as it is now.
@@ -560,7 +572,7 @@ func TestMutants(t *testing.T) {
 	mutanttest.Hunt(t, "..", mutants,
 		mutanttest.Tests{Package: "../internal/reconcile"},
 		mutanttest.Tests{Package: "../internal/registry"},
-		mutanttest.Tests{Package: "..", Run: "^TestTrailIsBounded$|^TestRenewalIsStored$|^TestRevivedKey$|^TestRobotIsAwayAfter|^TestReadingComparesOnlyItsStates$"},
+		mutanttest.Tests{Package: "..", Run: "^TestTrailIsBounded$|^TestRenewalIsStored$|^TestRevivedKey$|^TestRobotIsAwayAfter|^TestReadingComparesOnlyItsStates$|^TestEviction"},
 		mutanttest.Tests{Run: "^TestAvailability|^TestReplay|^TestRestartedState|^TestStateWithoutSource$"},
 		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet|^TestSuccessor|^TestRollback|^TestEmptySnapshot"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldIsTimely$"})
 }

@@ -82,6 +82,28 @@ func (g *given) alike(other given) bool {
 	})
 }
 
+// isRetained reports whether the source has given the number, and has not let go of it.
+func (g *given) isRetained() bool { return g.is() && !g.lost && !g.passed }
+
+// checkEviction is E1: an overflow takes no state while a later match of every subscriptions waits.
+func (t *truth) checkEviction(r *api.GapRecord) {
+	if r.Why != api.WhyOverflow {
+		return
+	}
+	isChange := func(s *api.Subscription) bool { return s.Trigger == protocol.TriggerChange }
+	isMatch := func(n protocol.Matched) bool { return n.State == nil }
+	for seq := r.New; seq <= r.To; seq++ {
+		if g := t.given(seq); !g.isRetained() || slices.ContainsFunc(g.names, isMatch) {
+			continue
+		}
+		for later := r.To + 1; later <= t.last; later++ {
+			if g := t.given(later); g.isRetained() && len(g.by) > 0 && !slices.ContainsFunc(g.by, isChange) {
+				failf("the state with number %d is evicted before the match with number %d", seq, later)
+			}
+		}
+	}
+}
+
 func (t *truth) lose(from, to uint64) {
 	for seq := max(from, t.forgotten+1); seq <= to; seq++ {
 		t.number(seq).lost = true

@@ -11,7 +11,7 @@ import (
 // Numbers up to Last that neither an item nor Num covers were passed over on
 // purpose. Items before Next have been sent on the present connection: they
 // are in the client's hands and stay as they are. The others wait; of them
-// the oldest become a gap when the limits are reached, and latest conflates.
+// some become gaps when the limits are reached, and latest conflates.
 type Buffer struct {
 	Items  []Item // by number; those before head are free
 	Head   int
@@ -19,6 +19,7 @@ type Buffer struct {
 	Num    uint64                     // acknowledged up to here
 	Roster uint64                     // the roster version of the newest reading that was acknowledged
 	Last   uint64                     // the highest number that came in
+	GapsTo uint64                     // no gap has a higher number
 	Dead   int                        // dead items from head on
 	Count  int                        // notifications
 	Bytes  int                        // their size
@@ -27,7 +28,8 @@ type Buffer struct {
 	out    map[device]uint64          // of what was sent and only latest names: number of the newest item
 	recent [2]*Content                // of the newest notifications
 
-	usage *Usage
+	shares *shares // nil until it is full
+	usage  *Usage
 }
 
 // Usage is the total that a broker's buffers hold.
@@ -111,6 +113,9 @@ func (b *Buffer) release(i *Item) {
 	if i.Reading == nil {
 		return
 	}
+	if b.shares != nil {
+		b.shares.remove(i)
+	}
 	if api.Release(i.Reading) {
 		b.usage.Readings -= int64(api.ReadingSize(i.Reading))
 	}
@@ -143,6 +148,7 @@ func (b *Buffer) append(i Item) {
 // PushGap appends a gap, or lengthens one that waits at the end; it returns the gap.
 func (b *Buffer) PushGap(from, to uint64, why api.Why, at api.Instant) Item {
 	b.Last = to
+	b.GapsTo = to
 	if end := b.lastLive(); end >= b.Next && b.Items[end].Gap() {
 		b.Items[end].last, b.Items[end].Why = to, why
 		return b.Items[end]
@@ -173,7 +179,7 @@ func (b *Buffer) Find(seq uint64) (int, bool) {
 func (b *Buffer) Kill(i int) {
 	it := &b.Items[i]
 	b.release(it)
-	*it = Item{From: it.From}
+	*it = Item{From: it.To()} // keeps the order that Find needs
 	b.Dead++
 }
 
@@ -219,6 +225,9 @@ func (b *Buffer) Drop(num uint64) {
 // Send takes note that the item at next goes out.
 func (b *Buffer) Send(onlyLatest bool) {
 	it := &b.Items[b.Next]
+	if b.shares != nil {
+		b.shares.remove(it)
+	}
 	b.Flight.Count++
 	b.Flight.Bytes += it.Size()
 	if onlyLatest {
@@ -241,6 +250,7 @@ func (b *Buffer) compact() {
 			b.Items = nil
 		}
 		b.Items, b.Head, b.Next, b.Dead = b.Items[:0], 0, 0, 0
+		b.shares = nil
 		return
 	}
 	if free := b.Head + b.Dead; free >= 32 && free >= len(b.Items)/2 {
@@ -285,10 +295,12 @@ func (b *Buffer) Unsend() {
 	b.Next = b.Head
 	b.Flight.Count, b.Flight.Bytes = 0, 0
 	b.Newest, b.out = nil, nil
+	b.shares = nil
 }
 
 // Free lets go of all it holds.
 func (b *Buffer) Free() {
+	b.shares = nil
 	for i := b.Head; i < len(b.Items); i++ {
 		if !b.Items[i].Dead() {
 			b.release(&b.Items[i])
@@ -299,35 +311,6 @@ func (b *Buffer) Free() {
 
 // Empty reports whether nothing is unacknowledged.
 func (b *Buffer) Empty() bool { return len(b.Items)-b.Head == b.Dead }
-
-// GapOldest turns the oldest item that waits into a gap, or lengthens the gap
-// that stands there by the item after it. It returns the gap and the first
-// number that is new in it; false if nothing waits that could be given up.
-func (b *Buffer) GapOldest(why api.Why) (g Item, fresh uint64, ok bool) {
-	i, ok := b.Waits(b.Next)
-	if !ok {
-		return Item{}, 0, false
-	}
-	it := &b.Items[i]
-	if !it.Gap() {
-		b.release(it)
-		*it = gapItem(it.From, it.From, why, it.At())
-		return *it, it.From, true
-	}
-	j, ok := b.Waits(i + 1)
-	if !ok {
-		return Item{}, 0, false
-	}
-	g, fresh = *it, it.To()+1
-	g.last, g.Why = b.Items[j].To(), why // a gap's content is its own
-	b.Kill(i)
-	if !b.Items[j].Gap() {
-		b.release(&b.Items[j])
-	}
-	b.Items[j] = g
-	b.Trim()
-	return g, fresh, true
-}
 
 // MergeSent makes one of the gap at next, which has just been sent, and a gap
 // that was sent before it.
@@ -354,13 +337,4 @@ func (b *Buffer) Trim() {
 		b.Next++
 	}
 	b.compact()
-}
-
-// OldestVictim returns the index of the oldest notification that waits.
-func (b *Buffer) OldestVictim() (int, bool) {
-	i, ok := b.Waits(b.Next)
-	if ok && b.Items[i].Gap() {
-		i, ok = b.Waits(i + 1)
-	}
-	return i, ok
 }

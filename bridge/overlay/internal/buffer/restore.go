@@ -10,6 +10,9 @@ import (
 func (b *Buffer) RestoreGap(r *api.GapRecord, now api.Instant) {
 	gap := gapItem(max(r.From, b.Num+1), r.To, r.Why, now)
 	at, _ := b.Find(gap.From)
+	if i, found := b.Find(r.New - 1); found && b.Items[i].Gap() && b.Items[i].From == gap.From {
+		at = i // the gap that grows: all before it is dead
+	}
 	last := -1
 	for i := at; i < len(b.Items) && b.Items[i].From <= r.To; i++ {
 		if !b.Items[i].Dead() {
@@ -26,6 +29,7 @@ func (b *Buffer) RestoreGap(r *api.GapRecord, now api.Instant) {
 	b.Next = b.Head
 	b.Trim()
 	b.Last = max(b.Last, r.To)
+	b.GapsTo = max(b.GapsTo, r.To)
 }
 
 // Retime converts the times of restored notifications to the current clock. Gaps start now.
