@@ -17,6 +17,9 @@ func (b *step) fitLimits(q *sequence) {
 
 // evict gives up one waiting notification (E1). It returns false if there is none.
 func (b *step) evict(q *sequence) bool {
+	if len(q.members.subs) == 1 && q.members.ends == 0 { // all are of one subscription, so no index is needed
+		return b.giveUp(q, api.WhyOverflow)
+	}
 	return b.evictEvery(q, 0) || b.giveUp(q, api.WhyOverflow)
 }
 

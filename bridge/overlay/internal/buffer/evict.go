@@ -187,8 +187,11 @@ func (b *Buffer) HeaviestVictim(limits api.Limits, classify Classifier) (i, shar
 		b.shares = &shares{slot: limits.Bytes / limits.Count, byID: map[string]*holder{}, byItem: map[uint64]*holder{}}
 	}
 	s := b.shares
-	first, _ := b.Find(s.indexed + 1)
-	s.index(b.Items[max(first, b.Next):], classify)
+	first := len(b.Items)
+	for first > b.Next && b.Items[first-1].To() > s.indexed {
+		first--
+	}
+	s.index(b.Items[first:], classify)
 	s.indexed = b.Last
 	if len(s.holders) == 0 {
 		return 0, 0
