@@ -30,7 +30,8 @@ type Config struct {
 	Stream   string // made if missing
 	Replicas int    // of what is made
 	Subject  *Template
-	Prefix   string // of the subjects of commands and requests; "": none are taken
+	Prefix   string // of the subjects of commands and requests, which the stream may not capture; "": none
+	Commands bool   // accept commands and requests at Prefix
 
 	Note   func(format string, words ...any) // tells people; at once, of little
 	Logger *slog.Logger
@@ -93,7 +94,7 @@ func (r *relay) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.Prefix != "" {
+	if r.Commands {
 		stop, err := serve(r.ctx, r, c)
 		if err != nil {
 			return err

@@ -52,7 +52,7 @@ func openStream(ctx context.Context, js jetstream.JetStream, c Config) (*stream,
 	}
 	for _, subject := range config.Subjects {
 		if captured := Captured(subject, c.Prefix); captured != "" {
-			return nil, fmt.Errorf("stream %s has the subject %s, which overlaps %s, where the relay accepts requests; use another --prefix, or --no-commands", name, subject, captured)
+			return nil, fmt.Errorf("stream %s has the subject %s, which overlaps %s, which is reserved for commands and tasks; use another --prefix, or --no-commands", name, subject, captured)
 		}
 	}
 	s.maxBytes = config.MaxBytes

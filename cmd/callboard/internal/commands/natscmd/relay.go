@@ -22,7 +22,7 @@ import (
 func Relay(env *cmdutil.Env) cmdutil.Command {
 	minInterval, hold := cmdutil.Seconds(), cmdutil.Seconds()
 	return cmdutil.Command{
-		Name: "relay", Summary: "publish notifications to NATS and accept commands from it", Args: "[ID=]CONDITION…",
+		Name: "relay", Summary: "publish notifications to NATS, and optionally accept commands", Args: "[ID=]CONDITION…",
 		About: `Subscribes to conditions and publishes the notifications to a NATS JetStream stream,
 once each and in order, even if the broker, NATS or the relay is killed. During an
 outage, the broker queues notifications in the inbox of the durable --client ID.
@@ -32,9 +32,10 @@ outage, the broker queues notifications in the inbox of the durable --client ID.
 are Callboard-Source, -Seq, -Robot, -Time and -Subscription. Messages with
 Callboard-Kind gap report losses, and those with robot report a robot's state.
 
-The relay forwards requests on callboard.command.ROBOT as commands
+With --commands, the relay forwards requests on callboard.command.ROBOT as commands
 ('velocity 0.5 0 0' or a protocol command object), and requests on
-callboard.request.QUEUE as tasks. The permissions of the relay's token apply.
+callboard.request.QUEUE as tasks. Any NATS client that can publish there then has
+the permissions of the relay's token.
 
 The relay creates the stream if necessary. Only one relay may write to a stream.`,
 		Examples: []string{
@@ -51,7 +52,8 @@ The relay creates the stream if necessary. Only one relay may write to a stream.
 			&cli.IntFlag{Name: "replicas", Usage: "create a new stream with `N` replicas, 1 to 5", Value: 1},
 			&cli.StringFlag{Name: "max-bytes", Usage: "limit a new stream to `SIZE`, dropping the oldest messages (default 1GiB, or less if NATS has little storage)"},
 			&cli.StringFlag{Name: "prefix", Usage: "subject `PREFIX` for commands and requests", Value: "callboard"},
-			&cli.BoolFlag{Name: "no-commands", Usage: "do not accept commands or requests"},
+			&cli.BoolFlag{Name: "commands", Usage: "accept commands and tasks from NATS clients"},
+			&cli.BoolFlag{Name: "no-commands", Usage: "accept none, as by default, and let the stream use their subjects"},
 		}, natsFlags(), cmdutil.LogFlags("warn")),
 		Run: func(ctx context.Context, c *cli.Context) error {
 			args, client, err := cmdclient.Attaching(env, c, 1, -1, "CONDITION")
@@ -63,7 +65,7 @@ The relay creates the stream if necessary. Only one relay may write to a stream.
 			}
 			relayed := relay.Config{
 				Client: client, Stream: c.String("stream"), Replicas: c.Int("replicas"),
-				Prefix: c.String("prefix"), Logger: client.Logger,
+				Prefix: c.String("prefix"), Commands: c.Bool("commands"), Logger: client.Logger,
 				Note: func(format string, words ...any) { fmt.Fprintf(env.Stderr, "callboard relay: "+format+"\n", words...) },
 			}
 			for _, text := range args {
@@ -109,13 +111,17 @@ func relayFlags(c *cli.Context, config *relay.Config) (err error) {
 	}
 	prefix, err := relay.ParseTemplate(config.Prefix)
 	switch {
+	case c.Bool("commands") && c.Bool("no-commands"):
+		return cmdutil.Usagef("--commands cannot be combined with --no-commands")
 	case c.Bool("no-commands"):
 		config.Prefix = ""
 	case err != nil || prefix.Filter() != config.Prefix:
 		return cmdutil.Usagef("--prefix %q, expected one subject token, such as callboard", config.Prefix)
+	case c.IsSet("prefix") && !config.Commands:
+		config.Note("no commands or tasks are accepted at --prefix %s without --commands", config.Prefix)
 	}
 	if captured := relay.Captured(config.Subject.Filter(), config.Prefix); captured != "" {
-		return cmdutil.Usagef("--subject %q overlaps %s, where the relay accepts requests; use another --subject or --prefix, or --no-commands", c.String("subject"), captured)
+		return cmdutil.Usagef("--subject %q overlaps %s, which is reserved for commands and tasks; use another --subject or --prefix, or --no-commands", c.String("subject"), captured)
 	}
 	return natsOf(c, &config.NATS)
 }

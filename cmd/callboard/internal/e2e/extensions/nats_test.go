@@ -242,6 +242,7 @@ func TestRelayRefusals(t *testing.T) {
 		good + " --subject callboard.{id}.{robot}":            "overlaps callboard.command.*",
 		good + " --subject a.request.x --prefix a":            "overlaps a.request.*",
 		good + " --subject big --max-bytes 9000TB":            "lower max_bytes",
+		good + " --commands --no-commands":                    "cannot be combined",
 		good + " --max-bytes 5":                               "at least 1MB",
 		good + " --nats-domain a.b":                           "not a valid JetStream domain",
 		good + " --nats-cert a.pem":                           "must be used together",

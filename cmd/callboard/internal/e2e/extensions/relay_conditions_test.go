@@ -1,12 +1,15 @@
 package extensions
 
 import (
+	"errors"
 	"regexp"
 	"testing"
 
 	"callboard/bridge/config"
 	"callboard/bridge/extensions/nats/natsconn"
 	"callboard/cmd/callboard/internal/testing/commandtest"
+
+	"github.com/nats-io/nats.go"
 )
 
 // TestRelayConditions finds temporal, proximity and published matches under their subjects.
@@ -33,4 +36,22 @@ func TestRelayConditions(t *testing.T) {
 	expect("alarms.near.r0.proximity", `"nearest":\{[^}]*"robot":"r[12]"`)
 	s.check(s.command("publish oven heat=41" + broker).Run())
 	expect("alarms.hot.oven.custom", `"heat":41`)
+}
+
+// Without --commands, NATS reports that nobody takes a command or task.
+func TestRelayTakesNoCommandsByDefault(t *testing.T) {
+	s := newNATSSite(t)
+	address := s.server("").URL()
+	s.start("relay true --min-interval 1 --client alarms --nats " + address + " --broker " + s.demo())
+	js := s.jetStream(config.NATS{Servers: []string{address}})
+	commandtest.WaitFor(s.ctx, t, "the relay publishes", func() bool {
+		stream, err := natsconn.Look(s.ctx, js, "callboard-relay-alarms")
+		return err == nil && stream.CachedInfo().State.Msgs > 0
+	})
+	for _, subject := range []string{"callboard.command.r0", "callboard.request.docks"} {
+		reply, err := js.Conn().RequestWithContext(s.ctx, subject, []byte("velocity 0 0 0.5"))
+		if !errors.Is(err, nats.ErrNoResponders) {
+			t.Fatalf("%s: got %v, %v; want no responders", subject, reply, err)
+		}
+	}
 }

@@ -289,7 +289,7 @@ func TestRelayAnswers(t *testing.T) {
 	}
 	broker := strings.Replace(strings.TrimSpace(address), "http://", "ws://", 1)
 	work := exec.CommandContext(ctx, "callboard", "work", "echo", "--broker", broker, "--", "tr", "a-z", "A-Z")
-	relay := &commandtest.RelayProcess{Arguments: []string{"relay", "position.speed > 100", "--client", "alarms", "--nats", server.URL(), "--broker", broker}}
+	relay := &commandtest.RelayProcess{Arguments: []string{"relay", "position.speed > 100", "--commands", "--client", "alarms", "--nats", server.URL(), "--broker", broker}}
 	if err := errors.Join(work.Start(), relay.Start()); err != nil {
 		t.Fatal(err)
 	}

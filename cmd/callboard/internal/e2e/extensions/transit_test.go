@@ -72,7 +72,7 @@ func TestTransitOrderThroughTheRelay(t *testing.T) {
 	t.Parallel()
 	s := newTransitSite(t, 2)
 	url := s.server("").URL()
-	s.start("relay position.speed>100 --client relay --nats " + url + " --broker ws://" + s.brokers[0] + "/ws")
+	s.start("relay position.speed>100 --commands --client relay --nats " + url + " --broker ws://" + s.brokers[0] + "/ws")
 	conn, err := nats.Connect(url)
 	s.check(err)
 	defer conn.Close()

@@ -49,7 +49,7 @@ func TestSendAndRelayNameTheRule(t *testing.T) {
 	}
 
 	server := natstest.For(t, 1)
-	relay := &commandtest.RelayProcess{Arguments: []string{"relay", "position.speed > 100", "--client", "alarms", "--nats", server.URL(), "--broker", b.WebSocketURL()}}
+	relay := &commandtest.RelayProcess{Arguments: []string{"relay", "position.speed > 100", "--commands", "--client", "alarms", "--nats", server.URL(), "--broker", b.WebSocketURL()}}
 	must(relay.Start())
 	defer func() { must(relay.End()) }()
 	conn, err := nats.Connect(server.URL())
