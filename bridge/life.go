@@ -94,6 +94,8 @@ func (b *life) newNode(records []api.Record) (*node.Node, error) {
 			Queues:        queues(c.Queues),
 			Neighbours:    len(c.Neighbours) > 0 || c.Adhoc != nil,
 			Fleet:         c.Fleet != nil,
+
+			ElectsRegistry: c.Registry.IsElected(),
 		},
 		URL:      b.WebSocketURL(),
 		Coverage: b.config.Coverage,

@@ -27,6 +27,7 @@ func (b *life) newLinks() error {
 		Transport:  currentTransport{bridge: b.Bridge},
 		Handler:    handler,
 		Served:     handler.Served,
+		Names:      handler.Names,
 		Knock:      true,
 		Reorder:    true,
 		Jitter:     b.config.host().Jitter,

@@ -24,9 +24,6 @@ func (c *Config) Complete() {
 	if c.Registry.Mode == "" {
 		c.Registry.Mode = RegistryOne
 	}
-	if c.Registry.Broker == "" && c.Registry.Mode == RegistryOne {
-		c.Registry.Broker = c.Broker.ID
-	}
 	if c.Store != nil && c.Store.Stream == "" {
 		c.Store.Stream = defaultStream(c.Broker.ID)
 	}

@@ -124,8 +124,11 @@ type Neighbour struct {
 // Registry is the table [registry].
 type Registry struct {
 	Mode   string // RegistryOne or RegistryEvery, the same in a whole network; default RegistryOne
-	Broker string // the broker that holds it; default: this one. With RegistryEvery ""
+	Broker string // the broker that holds it; default: the brokers elect one. With RegistryEvery ""
 }
+
+// IsElected reports whether the brokers choose the one that holds the registry.
+func (r Registry) IsElected() bool { return r.Mode != RegistryEvery && r.Broker == "" }
 
 // Modes of the registry.
 const (

@@ -203,7 +203,7 @@ secret_file = "lab.token"
 	}
 	want := Default()
 	want.Limits.Memory = machineMemory() / 2
-	want.Broker.ID, want.Broker.Data, want.Registry = "b9", "/state/callboard/b9", Registry{Mode: RegistryOne, Broker: "b9"}
+	want.Broker.ID, want.Broker.Data, want.Registry = "b9", "/state/callboard/b9", Registry{Mode: RegistryOne}
 	for _, p := range [][2]string{{"localhost:6665", "port-6665"}, {"[::1]:7000", "port-7000"}, {"lab:6665", "lab:6665"}} {
 		want.Players = append(want.Players, Player{Address: p[0], Robot: p[1], Devices: []string{"*"}})
 	}

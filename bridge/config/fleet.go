@@ -57,7 +57,7 @@ func (k *checks) fleet() {
 	if k.c.Gateway.Listen != "" {
 		k.warn(key, "its robots have no port at the gateway, since they move; expected [[player]] for robots that Player programs use")
 	}
-	if len(k.c.Neighbours) > 0 && k.c.Registry.Mode == RegistryOne {
+	if len(k.c.Neighbours) > 0 && k.c.Registry.Broker != "" {
 		k.warn(key, fmt.Sprintf("programs do not find robots that move while broker %s is down; expected registry.mode = %q", k.c.Registry.Broker, RegistryEvery))
 	}
 }

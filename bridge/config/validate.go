@@ -233,7 +233,7 @@ func (k *checks) registry() {
 	case mode == RegistryEvery && registry != "":
 		k.say("registry.broker", fmt.Sprintf("conflicts with registry.mode = %q, with which each broker holds the registry; expected only one of them", RegistryEvery))
 		return
-	case mode == RegistryEvery, registry == own:
+	case registry == "", registry == own:
 		return
 	}
 	if what := idProblem(registry); what != "" {

@@ -49,7 +49,7 @@ type hello struct {
 
 	KeptBytes uint64 `cbor:"kept_bytes,omitempty"` // of readings that the sender keeps on request; see sendqueue.Receiver
 
-	RegistryBroker string `cbor:"registry_broker,omitempty"` // that holds the sender's registry; "": all do, or not stated
+	RegistryBroker string `cbor:"registry_broker,omitempty"` // that holds the sender's registry; "": all do, or it is elected
 
 	Groups []string `cbor:"groups,omitempty"` // of segments that the sender is on
 

@@ -58,6 +58,8 @@ type Config struct {
 	// Served is told before each Up the last term that the neighbour has had of this
 	// broker's id (Announce); 0: none. It may be nil.
 	Served func(neighbour api.BrokerID, term uint64)
+	// Names is told before each Up the RegistryBroker of the neighbour. It may be nil.
+	Names func(neighbour, registry api.BrokerID)
 	// RegistryBroker holds the registry. A neighbour that names another is reported.
 	// Default: it is not compared.
 	RegistryBroker api.BrokerID

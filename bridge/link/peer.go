@@ -199,6 +199,9 @@ func (p *peer) carry(ctx context.Context, s *session) (next *session) {
 	if served := p.links.cfg.Served; served != nil {
 		served(p.id, s.served)
 	}
+	if names := p.links.cfg.Names; names != nil {
+		names(p.id, s.registry)
+	}
 	handler.Up(p.id, s.number)
 	p.noteTry()
 	s.run(func() error {

@@ -14,14 +14,15 @@ type Neighbours struct {
 	node *Node
 
 	mu       sync.Mutex
-	costs    map[api.BrokerID]api.Cost // of neighbours that have been given one
-	sessions map[api.BrokerID]uint64   // that are up
-	foreign  map[api.BrokerID]bool     // see Served
+	costs    map[api.BrokerID]api.Cost     // of neighbours that have been given one
+	sessions map[api.BrokerID]uint64       // that are up
+	foreign  map[api.BrokerID]bool         // see Served
+	named    map[api.BrokerID]api.BrokerID // see Names
 }
 
 // Neighbours returns the node as the handler of its links: one handler for all of them.
 func (n *Node) Neighbours() *Neighbours {
-	return &Neighbours{node: n, costs: map[api.BrokerID]api.Cost{}, sessions: map[api.BrokerID]uint64{}, foreign: map[api.BrokerID]bool{}}
+	return &Neighbours{node: n, costs: map[api.BrokerID]api.Cost{}, sessions: map[api.BrokerID]uint64{}, foreign: map[api.BrokerID]bool{}, named: map[api.BrokerID]api.BrokerID{}}
 }
 
 // Up says that a session with a neighbour has begun.
@@ -30,7 +31,8 @@ func (h *Neighbours) Up(neighbour api.BrokerID, session uint64) {
 	defer h.mu.Unlock()
 	h.sessions[neighbour] = session
 	h.node.urgent.hold(linkSession{neighbour, session})
-	queue.Must(h.node.queue, item{in: &api.LinkUp{Neighbour: neighbour, Session: session, Cost: h.costs[neighbour], Foreign: h.foreign[neighbour]}})
+	queue.Must(h.node.queue, item{in: &api.LinkUp{Neighbour: neighbour, Session: session, Cost: h.costs[neighbour], Foreign: h.foreign[neighbour], Registry: h.named[neighbour]}})
+	delete(h.named, neighbour)
 	delete(h.foreign, neighbour)
 }
 
@@ -41,6 +43,13 @@ func (h *Neighbours) Served(neighbour api.BrokerID, term uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.foreign[neighbour] = foreign
+}
+
+// Names takes, before Up, the registry that a neighbour is configured with.
+func (h *Neighbours) Names(neighbour, registry api.BrokerID) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.named[neighbour] = registry
 }
 
 // SetCosts says what links cost from now on, by neighbour, also while they are not up. It

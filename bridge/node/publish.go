@@ -64,9 +64,6 @@ func newHosting(n *Node) *hosting.Service {
 		Broker: &hostingBroker{node: n}, Network: hostingNetwork{n.peers, n}, ID: own.ID, Memory: own.Memory, Clock: n.config.Clock, Logger: n.log,
 		Heartbeat: time.Duration(heartbeat) * time.Microsecond, SessionTime: time.Duration(session) * time.Microsecond,
 	}
-	if own.Mode != api.ModeEvery && own.Registry != own.ID {
-		c.Registry = own.Registry
-	}
 	return hosting.New(c)
 }
 
@@ -192,6 +189,14 @@ func (h hostingNetwork) Unreachable(ctx context.Context) (brokers []string, isWh
 
 func (h hostingNetwork) Ask(ctx context.Context, to api.BrokerID, robot string, q *hosting.Question) (json.RawMessage, error) {
 	return h.Network.Ask(ctx, to, robot, &publishingQuestion{Publishing: *q})
+}
+
+func (h hostingNetwork) Registry(ctx context.Context) api.BrokerID {
+	var holder api.BrokerID
+	if h.Inspect(ctx, func(broker *overlay.Broker) { holder = broker.Registry() }) != nil {
+		return ""
+	}
+	return holder
 }
 
 func (h hostingNetwork) Claim(ctx context.Context, robot string) hosting.Claim {

@@ -51,7 +51,7 @@ func (b *centralLookup) lookUpAll(sessions []*session) {
 }
 
 func (b *centralLookup) lacksTurn(s *session, _ *api.Reading, _ api.Turn) bool {
-	return !s.lookedUp && b.edge.network.Reaches(b.edge.cfg.Registry)
+	return !s.lookedUp && b.edge.network.Reaches(b.Holder())
 }
 
 // attached and left tell nobody: each period's Lookup does (G2).

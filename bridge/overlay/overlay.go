@@ -116,6 +116,7 @@ func (b *Broker) Step(now api.Instant, in api.Input) {
 	b.do(in)
 	b.relieve()
 	if b.network.TakeRerouted() {
+		b.registry.Rerouted()
 		b.tasks.Rerouted()
 		b.network.FailCalls()
 		b.edge.watchAgain()

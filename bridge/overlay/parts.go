@@ -124,7 +124,9 @@ type brokersRegistry interface {
 
 	Advertised(robot string) (at api.BrokerID, a api.Advertisement, found bool)
 	RobotNames() []string
+	Holder() api.BrokerID
 
+	Rerouted()        // link states have changed
 	Pass()            // a period has ended
 	EndStep()         // what is new is told
 	Due() api.Instant // when it is to be told, if not now

@@ -106,6 +106,9 @@ func (b *Broker) Reader(robot string) (at api.BrokerID, known bool) {
 	return b.registry.ReaderOf(robot)
 }
 
+// Registry returns the broker that holds the registry now, or "" in mode every.
+func (b *Broker) Registry() api.BrokerID { return b.registry.Holder() }
+
 // Left counts what a network leaves at a broker beside routes and keys.
 func (b *Broker) Left() (fetches, tombstones, inboxes int) {
 	fetches, tombstones = b.network.Pending()

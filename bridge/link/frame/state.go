@@ -25,11 +25,11 @@ type states map[api.BrokerID]api.LinkState
 // keep remembers a message if it is a link state, and there is room for it.
 func (all states) keep(m api.Message) {
 	s, is := m.(*api.LinkState)
-	if !is || s == nil || len(s.Neighbours) == 0 || len(s.Neighbours) > maxNeighbours || len(s.URL) > maxName || tooLong(s.Broker) || slices.ContainsFunc(s.Neighbours, tooLong) {
+	if !is || s == nil || len(s.Neighbours) == 0 || len(s.Neighbours) > maxNeighbours || len(s.URL) > maxName || tooLong(s.Broker) || tooLong(s.Named) || slices.ContainsFunc(s.Neighbours, tooLong) {
 		return
 	}
 	if _, known := all[s.Broker]; known || len(all) < maxStates {
-		all[s.Broker] = api.LinkState{Number: s.Number, Neighbours: s.Neighbours, URL: s.URL}
+		all[s.Broker] = api.LinkState{Number: s.Number, Neighbours: s.Neighbours, URL: s.URL, Elects: s.Elects, Named: s.Named}
 	}
 }
 
@@ -43,7 +43,7 @@ func (e *Encoder) costs(m api.Message) bool {
 		return false
 	}
 	last, known := e.states[s.Broker]
-	if !known || s.Number < last.Number || s.URL != last.URL || !slices.Equal(s.Neighbours, last.Neighbours) {
+	if !known || s.Number < last.Number || s.URL != last.URL || s.Elects != last.Elects || s.Named != last.Named || !slices.Equal(s.Neighbours, last.Neighbours) {
 		return false
 	}
 	e.b = append(e.b, cborhead.Array|3)

@@ -28,6 +28,8 @@ type Config struct {
 	Disk          int64                // bytes of what of it is stored, about; default 8 GB
 	Queues        []QueueConfig        // that live here, with or without servers
 	Neighbours    bool                 // it is to have some: no queue begins here before they have had the time to say which there are
+	// ElectsRegistry says that, in ModeOne, the configuration names no broker, so the brokers choose one (G5).
+	ElectsRegistry bool
 	// Fleet says that robots come to this broker and go on to others, in turns.
 	Fleet       bool
 	ReplayBytes int // of notifications that a replay message carries, about; default ReplayBytes

@@ -175,9 +175,10 @@ type TestsSkipped struct {
 // ends must see it; a session that goes on at one end only is none.
 type LinkUp struct {
 	Neighbour BrokerID
-	Session   uint64 // the runtime's number, never one twice in a process
-	Cost      Cost   // of the link as this end has it; 0: CostOne, and it stays so
-	Foreign   bool   // a broker with this one's id has been the neighbour's, and this one does not know all that it gave: what is numbered here ends by gone, for edges behind the neighbour
+	Session   uint64   // the runtime's number, never one twice in a process
+	Cost      Cost     // of the link as this end has it; 0: CostOne, and it stays so
+	Foreign   bool     // a broker with this one's id has been the neighbour's, and this one does not know all that it gave: what is numbered here ends by gone, for edges behind the neighbour
+	Registry  BrokerID // that the neighbour is configured with; "": none
 }
 
 // LinkCosts says that links cost something else from now on. Each such input is flooded,

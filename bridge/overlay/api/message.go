@@ -203,6 +203,8 @@ type LinkState struct {
 	Neighbours []BrokerID `wire:"3"` // whose links are up, sorted
 	URL        string     `wire:"4"` // where clients reach the broker; "": not told
 	Costs      []Cost     `wire:"5"` // of the links, in the order of Neighbours; none: each is CostOne
+	Elects     bool       `wire:"6"` // the broker has Config.ElectsRegistry. A broker of 0.8 forwards neither this nor Named
+	Named      BrokerID   `wire:"7"` // with Elects: the registry that its neighbours are configured with; "": none
 }
 
 // Cost is what a link costs: how many sendings a message takes over it (H2), in

@@ -153,9 +153,9 @@ func (s *Service) awaitSubscriptions(ctx context.Context) {
 	if s.network.IsLinked() {
 		s.broker.Commit(Change{Announces: true})
 		within, cancel := context.WithTimeout(ctx, poll.Timeout)
-		if s.config.Registry != "" {
+		if registry := s.network.Registry(within); registry != "" && registry != s.config.ID {
 			// An unreachable registry cannot name new sources, so there is nothing to wait for.
-			_, _ = s.network.Ask(within, s.config.Registry, "", &Question{Flush: true, IsBarrier: true})
+			_, _ = s.network.Ask(within, registry, "", &Question{Flush: true, IsBarrier: true})
 		}
 		s.flushLinks(within)
 		cancel()

@@ -84,6 +84,7 @@ func (*site) LocalTime(_ api.BrokerID, date expiry.Date) (time.Time, <-chan stru
 func (*site) AwaitStored(context.Context) error             { return nil }
 func (*site) AwaitRoom(context.Context)                     {}
 func (*site) AwaitInstalled(context.Context)                {}
+func (*site) Registry(context.Context) api.BrokerID         { return "" }
 func (*site) IsLinked() bool                                { return false }
 func (*site) Unreachable(context.Context) ([]string, bool)  { return nil, true }
 func (*site) Contest(string) *api.RobotRefused              { return nil }

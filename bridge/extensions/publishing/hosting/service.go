@@ -41,6 +41,8 @@ type Network interface {
 	Unreachable(context.Context) (brokers []string, isWhole bool)
 	// Ask puts a question to a broker, by default the one that the registry names for a robot.
 	Ask(ctx context.Context, to api.BrokerID, robot string, q *Question) (json.RawMessage, error)
+	// Registry returns the broker that holds the only registry, or "".
+	Registry(context.Context) api.BrokerID
 	// Claim returns who is known to have a robot's name.
 	Claim(ctx context.Context, robot string) Claim
 	// Contest returns nil unless another broker also has the name of a local robot.
@@ -99,7 +101,6 @@ type Config struct {
 	Broker      Broker
 	Network     Network
 	ID          api.BrokerID
-	Registry    api.BrokerID // "" unless another broker holds the only registry
 	Heartbeat   time.Duration
 	SessionTime time.Duration // for which a detached session is kept
 	Memory      int64         // limits.memory; 0: no limit

@@ -85,6 +85,35 @@ func TestBesideReleaseLink(t *testing.T) {
 	})
 }
 
+// A broker without [registry] shares its robots with one of the release, whether that has no table or names it.
+func TestBesideReleaseDefaultRegistry(t *testing.T) {
+	const named = "[registry]\nbroker = \"b2\"\n"
+	for name, tables := range map[string][2]string{"no table": {}, "b1 names b2": {named, ""}, "b2 names itself": {"", named}} {
+		t.Run(name, func(t *testing.T) {
+			eachOrder(t, func(t *testing.T, start func(int, string) func()) {
+				d := newDeployment(t, "", "link")
+				ids, robots := []string{"b1", "b2"}, []string{"r0", "r1"}
+				outer := []string{rig.Of(t).FreeAddress(), rig.Of(t).FreeAddress()}
+				links := []string{rig.Of(t).FreeAddress(), rig.Of(t).FreeAddress()}
+				for i, id := range ids {
+					_, player := d.runaway(robots[i])
+					network := fmt.Sprintf("links = %q\n[[neighbour]]\nid = %q\naddress = %q\n", links[i], ids[1-i], links[1-i])
+					start(i, d.configure(id, outer[i], network+tables[i]+player))
+				}
+				for i, address := range outer {
+					d.until("both robots are up", func() bool { return benchtest.Up(d.ctx, "http://"+address, 2) == nil })
+					d.address = address
+					c := d.hello(wireObject{})
+					c.send("subscribe", wireObject{"id": "a", "condition": "position.x == 0", "robots": []string{robots[1-i]}})
+					if m := c.next("notify"); m["robot"] != robots[1-i] {
+						t.Fatalf("got %v; expected a match of %s", m, robots[1-i])
+					}
+				}
+			})
+		})
+	}
+}
+
 // Fleet functions get values from robots of both versions.
 func TestBesideReleaseFleetFunctions(t *testing.T) {
 	eachOrder(t, func(t *testing.T, start func(int, string) func()) {

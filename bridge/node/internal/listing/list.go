@@ -361,17 +361,15 @@ func (l *Lists) listBroker(ctx context.Context, grant clientapi.Grant) (Broker, 
 	var routes []api.RouteInfo
 	b := Broker{
 		ID: string(l.Network.ID), URL: l.URL, Links: []string{},
-		RegistryMode: string(cmp.Or(l.Overlay.Mode, api.ModeOne)), Registry: string(l.Overlay.Registry),
-		Neighbours: l.neighbours(), Coverage: l.Coverage, Sessions: []Session{}, Routes: []Route{},
+		RegistryMode: string(cmp.Or(l.Overlay.Mode, api.ModeOne)),
+		Neighbours:   l.neighbours(), Coverage: l.Coverage, Sessions: []Session{}, Routes: []Route{},
 	}
 	b.Standing = l.Standing(grant)
 	b.Skipped = l.Skips.list(grant)
-	if b.RegistryMode == string(api.ModeOne) {
-		b.Registry = cmp.Or(b.Registry, b.ID)
-	}
 	if err := l.Network.Inspect(ctx, func(broker *overlay.Broker) {
 		stats, b.Source, states, b.RouteCount = broker.Stats(), broker.Source(), broker.LinkStates(), broker.RouteCount()
 		clients, routes = broker.Clients(), broker.Routes()
+		b.Registry = string(broker.Registry())
 		b.Queues = queues(broker.Queues(), grant.AllowsQueue)
 	}); err != nil {
 		return Broker{}, nil, err // the event loop may still write to b

@@ -21,6 +21,8 @@ type Network struct {
 	linksChanged bool        // since the edge last reviewed its routes
 	announced    api.Instant // when this broker last flooded its link state
 
+	named map[api.BrokerID]api.BrokerID // by neighbour, also while it is down: the registry that it is configured with
+
 	firstExpiry api.Instant // no route expires before it
 	routes      map[api.Key]*Route
 	fetches     map[api.Key][]*fetch
@@ -38,6 +40,7 @@ func New(s env.Env) *Network {
 	return &Network{
 		Env:      s,
 		topology: topology.New(s.Config.ID),
+		named:    map[api.BrokerID]api.BrokerID{},
 		routes:   map[api.Key]*Route{},
 		fetches:  map[api.Key][]*fetch{},
 		trails:   map[api.BrokerID]*trail{},

@@ -21,6 +21,7 @@ func (b *Network) LinkUp(in *api.LinkUp) {
 	first := !b.Networked()
 	b.SetNetworked()
 	b.topology.SetLink(in.Neighbour, in.Session, in.Cost)
+	b.noteNamed(in.Neighbour, in.Registry)
 	if first { // whose the clients' ids are, before anybody else claims them
 		b.edge.LookUpAll()
 	}
@@ -96,6 +97,8 @@ func (b *Network) ownState() {
 func (b *Network) numberOwnState(number uint64) {
 	b.announced = b.Now()
 	own := api.LinkState{Broker: b.Config.ID, Number: number, URL: b.Config.URL, Neighbours: slices.Clone(b.topology.Neighbours()), Costs: b.topology.OwnCosts()}
+	own.Elects = b.Config.ElectsRegistry
+	own.Named = b.namedRegistry()
 	b.keepState(&own)
 	b.flood(&own, "")
 }
@@ -126,6 +129,7 @@ func (b *Network) learn(s *api.LinkState, from api.BrokerID) {
 			b.numberOwnState(s.Number + 1)
 		}
 		return
+	case old != nil && old.Number == s.Number && s.Elects && !old.Elects: // the first copy came through a broker of 0.8
 	case old != nil && old.Number >= s.Number:
 		if old.Number == s.Number {
 			b.topology.Refresh(s.Broker, b.Now())
@@ -178,6 +182,7 @@ func (b *Network) Others() []api.BrokerID {
 func (b *Network) ForgetBrokers() {
 	before := b.Now() - api.Instant(b.Config.Inbox.Keep)
 	b.topology.Expire(b.Now(), before)
+	b.forgetNamed()
 }
 
 // Neighbours returns those whose link is up, sorted.

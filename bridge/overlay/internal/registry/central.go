@@ -1,6 +1,8 @@
 package registry
 
 import (
+	"slices"
+
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/env"
 	"callboard/bridge/overlay/internal/network"
@@ -14,26 +16,33 @@ type Central struct {
 	source  Source
 	network Network
 
-	held   *registry               // which hears of nothing where another broker holds it
+	holder api.BrokerID   // configured or elected
+	spares []api.BrokerID // the other reachable brokers that elect, which may become the holder
+
+	held   *registry               // which hears of nothing at a broker that is neither holder nor spare
 	heard  api.Instant             // when it answered last
 	places map[string]api.BrokerID // where robots answered from
 }
 
 // NewCentral returns a broker's part of the registry of mode one.
 func NewCentral(s env.Env, edge Edge, source Source, network Network) *Central {
-	return &Central{Env: s, edge: edge, source: source, network: network, held: newRegistry(s, network), places: map[string]api.BrokerID{}}
+	return &Central{Env: s, edge: edge, source: source, network: network, holder: s.Config.Registry, held: newRegistry(s, network), places: map[string]api.BrokerID{}}
 }
 
 // isHere reports whether this broker holds the registry.
-func (b *Central) isHere() bool { return b.Config.Registry == b.Config.ID }
+func (b *Central) isHere() bool { return b.holder == b.Config.ID }
+
+// serves reports whether this broker accepts registrations and lookups. One that elects always does,
+// because others may name it, or learn of an election first.
+func (b *Central) serves() bool { return b.isHere() || b.Config.ElectsRegistry }
 
 // Away reports whether the registry is out of reach (G3).
 func (b *Central) Away() bool {
-	return !b.isHere() && (b.heard+3*api.Instant(b.Config.Heartbeat) <= b.Now() || !b.network.Reaches(b.Config.Registry))
+	return !b.isHere() && (b.heard+3*api.Instant(b.Config.Heartbeat) <= b.Now() || !b.network.Reaches(b.holder))
 }
 
 // SendLookup sends an edge's question to the registry (G1).
-func (b *Central) SendLookup(m *api.Lookup) { b.network.Route(b.Config.Registry, m) }
+func (b *Central) SendLookup(m *api.Lookup) { b.network.Route(b.holder, m) }
 
 // NewestAttachment knows none: the registry reports them in its answers (G2).
 func (b *Central) NewestAttachment(string) (uint64, bool) { return 0, false }
@@ -57,7 +66,15 @@ func (b *Central) AskOthers(of api.BrokerID, version uint64) {
 // Register sends the source's advertisements to the registry.
 func (b *Central) Register() {
 	if b.Networked() {
-		b.network.Route(b.Config.Registry, b.source.Registration(true))
+		b.sendRegistration(b.source.Registration(true))
+	}
+}
+
+// sendRegistration also informs the spares, so that the next holder knows the robots of a failed broker.
+func (b *Central) sendRegistration(m *api.Register) {
+	b.network.Route(b.holder, m)
+	for _, id := range b.spares {
+		b.network.Route(id, m)
 	}
 }
 
@@ -68,24 +85,27 @@ func (b *Central) TellStates() { b.source.TellWatchers() }
 func (b *Central) Take(from api.BrokerID, body api.RegistryMessage) {
 	switch m := body.(type) {
 	case *api.Register:
-		if b.isHere() {
+		if b.serves() {
 			b.held.onRegister(from, m)
 		}
 		return
 	case *api.Lookup:
-		if b.isHere() {
+		if b.serves() {
 			b.held.onLookup(from, m)
 		}
 		return
+	case *api.RegisterAgain:
+		if from == b.holder || slices.Contains(b.spares, from) {
+			b.network.Route(from, b.source.Registration(true))
+		}
+		return
 	}
-	if from != b.Config.Registry {
+	if from != b.holder {
 		return
 	}
 	switch m := body.(type) {
 	case *api.Refusals:
 		b.source.OnRefusals(m)
-	case *api.RegisterAgain:
-		b.Register()
 	case *api.Sources:
 		b.heard = b.Now()
 		b.edge.OnSources(m)
@@ -101,10 +121,10 @@ func (b *Central) LinkUp(api.BrokerID) { b.source.HastenRegister() }
 // WhereIs returns the broker that a question about a robot goes to: one that
 // answered such before, or the registry.
 func (b *Central) WhereIs(robot string) (to api.BrokerID, passesOn bool) {
-	if at := b.places[robot]; at != "" && (b.network.Reaches(at) || !b.network.Reaches(b.Config.Registry)) { // else it may have moved
+	if at := b.places[robot]; at != "" && (b.network.Reaches(at) || !b.network.Reaches(b.holder)) { // else it may have moved
 		return at, false
 	}
-	return b.Config.Registry, true
+	return b.holder, true
 }
 
 // AnsweredFrom takes note of where a robot is, or is not any more; it reports
@@ -124,14 +144,15 @@ func (b *Central) AnsweredFrom(robot string, from api.BrokerID, found bool) (els
 }
 
 // ReaderOf returns the broker that has a robot's name, "" if none has; if the
-// registry is here.
+// registry is here, or this broker is a spare that knows the robot.
 func (b *Central) ReaderOf(robot string) (at api.BrokerID, known bool) {
-	return b.held.holders[robot], b.isHere()
+	at = b.held.holders[robot]
+	return at, b.isHere() || b.serves() && at != ""
 }
 
 // Pass does what a period asks for.
 func (b *Central) Pass() {
-	b.network.Route(b.Config.Registry, b.source.Registration(false))
+	b.sendRegistration(b.source.Registration(false))
 	b.edge.LookUpAll()
 	b.held.forgetDirectory()
 	b.held.holdRefused()
@@ -144,8 +165,8 @@ func (b *Central) EndStep() {}
 // Due returns Never: no message is deferred.
 func (b *Central) Due() api.Instant { return api.Never }
 
-// Advertised returns the broker that has a robot's name, and its advertisement. Only the broker
-// that holds the registry knows any.
+// Advertised returns the broker that has a robot's name, and its advertisement. Only the holder
+// and the spares know any.
 func (b *Central) Advertised(robot string) (at api.BrokerID, a api.Advertisement, found bool) {
 	return b.held.Advertised(robot)
 }

@@ -135,3 +135,21 @@ func (b *directory) Advertised(robot string) (at api.BrokerID, a api.Advertiseme
 
 // RobotNames returns the names that belong to a broker, in order.
 func (b *directory) RobotNames() []string { return base.SortedKeys(b.holders) }
+
+// holderOf returns the broker that a name belongs to, "" if none advertises it: one
+// that may be the only one is named.
+func (b *directory) holderOf(name string, only api.BrokerID) (holder api.BrokerID) {
+	switch {
+	case b.claims[name] == 0:
+		return ""
+	case b.claims[name] == 1 && b.robots[only][name] != nil:
+		return only
+	}
+	oldest, top := api.Never, b.topRank(name)
+	for id, all := range b.robots { // the oldest, then the lowest: order decides nothing
+		if one := all[name]; one != nil && api.TurnRank(one.Turn) == top && (one.Claimed < oldest || one.Claimed == oldest && id < holder) {
+			holder, oldest = id, one.Claimed
+		}
+	}
+	return holder
+}

@@ -31,24 +31,6 @@ func (b *Flooded) holdAll(names map[string]bool, of api.BrokerID) {
 	b.nameFresh()
 }
 
-// holderOf returns the broker that a name belongs to, "" if none advertises it: one
-// that may be the only one is named.
-func (b *Flooded) holderOf(name string, only api.BrokerID) (holder api.BrokerID) {
-	switch {
-	case b.claims[name] == 0:
-		return ""
-	case b.claims[name] == 1 && b.robots[only][name] != nil:
-		return only
-	}
-	oldest, top := api.Never, b.topRank(name)
-	for id, all := range b.robots { // the oldest, then the lowest: order decides nothing
-		if one := all[name]; one != nil && api.TurnRank(one.Turn) == top && (one.Claimed < oldest || one.Claimed == oldest && id < holder) {
-			holder, oldest = id, one.Claimed
-		}
-	}
-	return holder
-}
-
 // refuse tells the source which of its robots are refused, and which others are for
 // the sake of one of its own: if that is news, or again.
 func (b *Flooded) refuse(again bool) {

@@ -22,7 +22,7 @@ func (b *registry) claim(id api.BrokerID, robots []api.Advertisement) {
 	touched := map[string]bool{}
 	for _, one := range robots {
 		stays[one.Robot] = true
-		if old := b.advertise(id, one); old == nil || old.Refused != one.Refused || old.Turn != one.Turn {
+		if old := b.advertise(id, one); old == nil || old.Refused != one.Refused || old.Turn != one.Turn || old.Claimed != one.Claimed && b.Config.ElectsRegistry {
 			touched[one.Robot] = true
 		}
 	}
@@ -60,6 +60,10 @@ func (b *registry) holdAll(names map[string]bool, also api.BrokerID) {
 // hold gives a name to a broker of the top rank: the one that has it, as long as it
 // advertises it; else the lowest that was not refused it; else, after a while, the lowest.
 func (b *registry) hold(name string, settled bool) {
+	if b.Config.ElectsRegistry && b.claims[name] > 0 { // holder and spares must agree, so the oldest claim wins (D4)
+		b.holders[name] = b.holderOf(name, b.holders[name])
+		return
+	}
 	before, top := b.holders[name], b.topRank(name)
 	if one := b.robots[before][name]; one != nil && api.TurnRank(one.Turn) == top {
 		return

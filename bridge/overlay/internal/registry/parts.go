@@ -34,4 +34,5 @@ type Network interface {
 
 	Reaches(api.BrokerID) bool
 	Reachable() []api.BrokerID
+	LinkStates() []api.LinkState
 }

@@ -24,6 +24,8 @@ type State struct {
 	Neighbours []base.BrokerID // sorted
 	URL        string
 	Costs      []Cost // one for each neighbour, or empty if all are CostOne
+	Elects     bool
+	Named      base.BrokerID
 }
 
 type heardState struct {
@@ -53,12 +55,12 @@ func New(self base.BrokerID) Graph {
 }
 
 // Put replaces a broker's state. It reports whether the broker's links or their
-// costs changed, and whether the links themselves did.
+// costs changed, and whether the links themselves did. Its part in the election counts as a link.
 func (t *Graph) Put(s *State, now base.Instant) (changed, relinked bool) {
 	old := t.states[s.Broker]
 	t.states[s.Broker] = &heardState{State: *s, heard: now}
 	t.weighted = t.weighted || len(s.Costs) > 0
-	alike := old != nil && slices.Equal(old.Neighbours, s.Neighbours)
+	alike := old != nil && slices.Equal(old.Neighbours, s.Neighbours) && old.Elects == s.Elects && old.Named == s.Named
 	if alike && slices.Equal(old.Costs, s.Costs) {
 		return false, false
 	}

@@ -2,6 +2,7 @@ package clientcmd
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"sync"
 	"time"
@@ -62,7 +63,15 @@ func (t *robotTotal) report(ctx context.Context, client *callboard.Client, repor
 			continue // the watch reports a lost connection itself
 		}
 		if total, isNews := t.update(robots, reported); isNews {
-			note("watching %s in total", phrase.Plural(total, "robot"))
+			isSplit, err := hasSplitRegistry(ctx, client)
+			if err != nil {
+				continue
+			}
+			if isSplit {
+				note("the brokers use different registries, so some of their robots cannot match; see callboard status")
+			} else {
+				note("watching %s in total", phrase.Plural(total, "robot"))
+			}
 			reported = total
 		}
 		select {
@@ -70,6 +79,30 @@ func (t *robotTotal) report(ctx context.Context, client *callboard.Client, repor
 		case <-ctx.Done():
 		}
 	}
+}
+
+// hasSplitRegistry reports whether the brokers of a network use several registries. The list of robots
+// then includes some that no subscription finds.
+func hasSplitRegistry(ctx context.Context, client *callboard.Client) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, cmdclient.AnswerTime)
+	defer cancel()
+	list, _, err := client.ListPartial(ctx, "brokers")
+	if err != nil {
+		return false, err
+	}
+	var brokers []struct {
+		Registry string `json:"registry"`
+	}
+	if err := json.Unmarshal(list, &brokers); err != nil {
+		return false, err
+	}
+	holders := map[string]bool{}
+	for _, b := range brokers {
+		if b.Registry != "" {
+			holders[b.Registry] = true
+		}
+	}
+	return len(holders) > 1, nil
 }
 
 // update counts a list of robots. The total is no news if only robots without a device are missing from reported.

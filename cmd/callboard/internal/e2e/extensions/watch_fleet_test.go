@@ -3,7 +3,9 @@
 package extensions
 
 import (
+	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"callboard/cmd/callboard/internal/testing/commandtest"
@@ -40,4 +42,27 @@ func TestWatchCountsRobotsThatAppearLater(t *testing.T) {
 		publish("oven2")
 		out.Await(1, "watching 2 robots in total")
 	})
+}
+
+func TestWatchCountsOnlySharedRobots(t *testing.T) {
+	for name, test := range map[string]struct{ registry, want, unwanted string }{
+		"no table":       {"", "watching 2 robots", "different registries"},
+		"two registries": {"[registry]\nbroker = \"ID\"\n", "different registries", "watching 2 robots"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
+				r, site := commandtest.NewReloadRig(t), rig.Of(t)
+				ids, links := []string{"b1", "b2"}, []string{site.FreeAddress(), site.FreeAddress()}
+				var b *rig.Broker
+				for i, id := range ids {
+					text := fmt.Sprintf("links = %q\n[[neighbour]]\nid = %q\naddress = %q\n", links[i], ids[1-i], links[1-i])
+					b = site.Broker(id, text+strings.ReplaceAll(test.registry, "ID", id)+site.Player(&rig.Robot{}).Table("of-"+id))
+				}
+				b.AwaitRobots(2)
+				_, out := r.Start("watch", "position.x == 0", "--broker", b.WebSocketURL())
+				out.Await(1, test.want)
+				out.Lacks(test.unwanted)
+			})
+		})
+	}
 }
