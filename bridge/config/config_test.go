@@ -420,6 +420,9 @@ id = "b6"`, `3:1: neighbour[0].id: "b5" is this broker itself; expected another 
 2:112: broker.origins[6]: "ws://h" is not a web origin; expected https://HOST, https://HOST:PORT or file://
 2:122: broker.origins[7]: "https://" is not a web origin; expected https://HOST, https://HOST:PORT or file://`},
 		{"registry", "[broker]\nid = \"b5\"\n[registry]\nbroker = \"b1\"", `4:1: registry.broker: "b1" is unknown: this broker has no neighbour to reach it by; expected "b5" or a [[neighbour]]`},
+		{"proxy without tokens", "[broker]\nurl = \"wss://robots.example.org/ws\"", `2:1: broker.url: "robots.example.org" can be reached from other machines, and without tokens everyone has full access; expected a [[token]], or insecure = true`},
+		{"insecure proxy", "[broker]\nurl = \"wss://robots.example.org/ws\"\ninsecure = true", ``},
+		{"local proxy", "[broker]\nurl = \"wss://localhost/ws\"", ``},
 		{"registry at every broker", "[registry]\nmode = \"every\"", ``},
 		{"registry at every broker and at one", "[registry]\nmode = \"every\"\nbroker = \"b1\"", `3:1: registry.broker: conflicts with registry.mode = "every", with which each broker holds the registry; expected only one of them`},
 		{"mode", "[registry]\nmode = \"all\"", `2:1: registry.mode: "all" is not a mode of the registry; expected "one" (one broker holds it) or "every" (each broker does)`},

@@ -106,6 +106,7 @@ const (
 
 // companions has the lines that a key needs after it, by key or else by table.
 var companions = map[string]string{
+	"broker.url":          "insecure = true",
 	"player.prefix":       "cfg = 'cave.cfg'",
 	"ros.input":           "output = 'safe'",
 	"ros.output_type":     "output = 'safe'",

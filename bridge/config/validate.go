@@ -67,6 +67,20 @@ func (k *checks) warn(key, text string) {
 	k.problems = append(k.problems, p)
 }
 
+// proxiedWithoutTokens refuses a public URL for a broker on loopback that gives everyone full access.
+func (k *checks) proxiedWithoutTokens() {
+	b := k.c.Broker
+	listenHost, _, _ := net.SplitHostPort(b.Listen)
+	public, err := url.Parse(b.URL)
+	if err != nil || !isLoopback(listenHost) || len(k.c.Tokens) > 0 || b.Insecure {
+		return
+	}
+	isWebSocket := public.Scheme == "ws" || public.Scheme == "wss"
+	if host := public.Hostname(); isWebSocket && host != "" && !isLoopback(host) && !strings.HasSuffix(host, ".localhost") {
+		k.say("broker.url", fmt.Sprintf("%q can be reached from other machines, and without tokens everyone has full access; expected a [[token]], or insecure = true", host))
+	}
+}
+
 func (k *checks) broker() {
 	b := k.c.Broker
 	k.say("broker.id", idProblem(b.ID))
@@ -77,6 +91,7 @@ func (k *checks) broker() {
 	}
 	if b.URL != "" {
 		k.url(b.URL)
+		k.proxiedWithoutTokens()
 	}
 	if b.Links != "" {
 		if what := addressProblem(b.Links, true); what != "" {
