@@ -3,6 +3,7 @@
 package releases
 
 import (
+	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
@@ -99,6 +100,14 @@ func TestBesideReleaseDefaultRegistry(t *testing.T) {
 					_, player := d.runaway(robots[i])
 					network := fmt.Sprintf("links = %q\n[[neighbour]]\nid = %q\naddress = %q\n", links[i], ids[1-i], links[1-i])
 					start(i, d.configure(id, outer[i], network+tables[i]+player))
+				}
+				if strings.HasSuffix(t.Name(), "itself/release_first") { // the release names itself too, and neither can follow
+					d.until("the conflict is reported", func() bool {
+						var brokers json.RawMessage
+						err := rig.Of(t).GetJSON("http://"+outer[1]+"/api/brokers", &brokers)
+						return err == nil && strings.Contains(string(brokers), "neither sees the other's robots")
+					})
+					return
 				}
 				for i, address := range outer {
 					d.until("both robots are up", func() bool { return benchtest.Up(d.ctx, "http://"+address, 2) == nil })
