@@ -206,7 +206,7 @@ func (c *Client) replace(conn *connection) (moved bool) {
 		return false
 	}
 	if c.retired != nil {
-		c.retired.socket.Close()
+		c.retired.retire()
 	}
 	c.retired = old
 	if old.requests == 0 {

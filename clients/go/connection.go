@@ -244,6 +244,12 @@ func (n *connection) take(now bool) (outbox []outgoing, waits, closing bool, rea
 // finish lets the writer write what waits, close the connection and end.
 func (n *connection) finish() { n.close("") }
 
+// retire is finish, but closes the socket soon even if the writer is stuck.
+func (n *connection) retire() {
+	n.finish()
+	time.AfterFunc(lingering, func() { n.socket.Close() })
+}
+
 // close is finish with a reason for the broker.
 func (n *connection) close(reason string) {
 	n.mu.Lock()
@@ -253,14 +259,16 @@ func (n *connection) close(reason string) {
 }
 
 // write writes the outbox and acknowledgements until finish or an error; then
-// it closes the socket, which ends the reader too, except after a goodbye. acks
+// it closes the socket, which ends the reader too, except after a close frame. acks
 // returns the acknowledgements that are due: at once, or how long they may wait.
 func (n *connection) write(acks func(n *connection, now bool) (due []protocol.Ack, wait bool), delay time.Duration) {
-	// After a goodbye, the reader or farewell closes the socket. An earlier close can fail the
-	// broker's next write, and the broker then drops the goodbye unread.
-	isGoodbyeSent := false
+	// After a close frame, the reader closes the socket when the broker answers. An earlier close
+	// can reset the connection and lose the frame, and the broker then ends plain velocities.
+	isCloseSent := false
 	defer func() {
-		if !isGoodbyeSent {
+		if isCloseSent {
+			n.retire()
+		} else {
 			n.socket.Close()
 		}
 	}()
@@ -287,7 +295,7 @@ func (n *connection) write(acks func(n *connection, now bool) (due []protocol.Ac
 		if closing {
 			last := websocket.FormatCloseMessage(websocket.CloseNormalClosure, reason)
 			err := n.socket.WriteControl(websocket.CloseMessage, last, time.Now().Add(time.Second))
-			isGoodbyeSent = err == nil && reason == protocol.Goodbye
+			isCloseSent = err == nil
 			return
 		}
 		if (wait || waits) && !armed {

@@ -357,7 +357,7 @@ func (r *roamer) stop() {
 	conn, retired := c.conn, c.retired
 	c.mu.Unlock()
 	if retired != nil {
-		retired.socket.Close()
+		retired.retire()
 	}
 	if r.attempt != nil {
 		r.attempt.cancel()
