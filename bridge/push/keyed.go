@@ -41,12 +41,16 @@ func (s *session) keyedCommand(ctx context.Context, lane string, m protocol.Comm
 	}
 	from := s.sender(ctx)
 	ticket := s.ticket(ctx, from, m)
+	s.noteCommand(m, ticket.Position.Number)
 	send := func(ctx context.Context) error {
 		ticket.Cancelled = s.keyed.leaveLane(m.Key)
-		s.keyed.add(m, from, ticket)
+		if isTracked := s.keyed.add(m, from, ticket); !isTracked {
+			s.velocities.noteAnswer(ticket.Position.Number, nil)
+		}
 		err := s.server.config.Broker.Task(expiry.With(sender.With(ctx, from), ticket), s.conn, &m)
 		if err != nil {
 			s.keyed.answered(m.Key)
+			s.velocities.noteAnswer(ticket.Position.Number, err)
 		}
 		return err
 	}
@@ -62,6 +66,7 @@ func (s *session) keyedCommand(ctx context.Context, lane string, m protocol.Comm
 	err := s.enqueue(ctx, lane, commandJob(from, m, &ticket), onlyErrors, func(ctx context.Context) (any, error) { return nil, send(ctx) })
 	if err != nil {
 		s.keyed.leaveLane(m.Key)
+		s.velocities.noteAnswer(ticket.Position.Number, err)
 	}
 	return err
 }
@@ -92,17 +97,18 @@ func (k *keyed) cancel(key string) {
 	}
 }
 
-func (k *keyed) add(m protocol.Command, from sender.Sender, ticket expiry.Ticket) {
+func (k *keyed) add(m protocol.Command, from sender.Sender, ticket expiry.Ticket) (isTracked bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if _, again := k.sent[m.Key]; again || len(k.sent) >= maxKeyed {
-		return
+		return false
 	}
 	if k.sent == nil {
 		k.sent = map[string]keyedCommand{}
 	}
 	ttl, _ := protocol.Command{Key: m.Key, TTL: m.TTL}.Lifetime() // of the task, whatever the command
 	k.sent[m.Key] = keyedCommand{m.Robot, m.Name, from, ticket, time.Now().Add(ttl), make(chan struct{})}
+	return true
 }
 
 func (k *keyed) answered(key string) (c keyedCommand, found bool) {
@@ -127,9 +133,14 @@ func (k *keyed) addPredecessors(robots string, before *expiry.Predecessors) {
 // noteKeyedReply notes the reply to a command with a key. It does not block.
 func (s *session) noteKeyedReply(reply *protocol.Reply) {
 	c, found := s.keyed.answered(reply.Key)
-	if !found || s.server.lockstep != nil || reply.Error != nil {
+	if !found || s.server.lockstep != nil {
 		return
 	}
+	if reply.Error != nil {
+		s.velocities.noteAnswer(c.ticket.Position.Number, &protocol.Problem{Code: reply.Error.Code})
+		return
+	}
+	s.velocities.noteAnswer(c.ticket.Position.Number, nil)
 	m := protocol.Command{Robot: c.robot, Name: c.name}
 	s.finishTied(s.beginTied(c.from, s.credential.Load().grant, m), m, reply.Result, nil)
 }

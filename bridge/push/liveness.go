@@ -36,6 +36,9 @@ func (l *liveness) now() int64 { return int64(time.Since(l.began)) }
 
 func (l *liveness) time(at int64) time.Time { return l.began.Add(time.Duration(at)) }
 
+// isOverdue reports whether the last answered ping is too old to keep a motion.
+func (l *liveness) isOverdue() bool { return time.Since(l.time(l.answered.Load())) > maxMotionSilence }
+
 // appendPing appends a ping frame. Only the writer calls it.
 func (l *liveness) appendPing(frames []byte) []byte {
 	now := l.now()
@@ -73,9 +76,13 @@ func (s *session) pingInterval() time.Duration {
 func (s *session) skipsPing() bool {
 	ordinary := s.server.config.PingInterval
 	now := s.liveness.now()
-	neverReads := s.liveness.answered.Load() == 0 && now > int64(ordinary)
 	pingedRecently := now-s.liveness.pinged.Load() < int64(ordinary)
-	return neverReads && pingedRecently && s.pingInterval() < ordinary
+	return s.neverReads() && pingedRecently && s.pingInterval() < ordinary
+}
+
+// neverReads reports whether the client has answered no ping, although it has had time to.
+func (s *session) neverReads() bool {
+	return s.liveness.answered.Load() == 0 && s.liveness.now() > int64(s.server.config.PingInterval)
 }
 
 // exemptFromPings reports whether an overdue client may drive because it has never
@@ -110,7 +117,7 @@ func (s *session) CheckAge(what string, sentAfter time.Time) error {
 
 // isSilent reports whether the client has missed too many pings to keep a motion or a take.
 func (s *session) isSilent() bool {
-	return time.Since(s.liveness.time(s.liveness.answered.Load())) > maxMotionSilence && !s.exemptFromPings()
+	return s.liveness.isOverdue() && !s.exemptFromPings()
 }
 
 // CheckAlive returns an error if the client's motion of a robot must end.

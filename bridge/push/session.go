@@ -51,6 +51,7 @@ type session struct {
 
 	unanswered unanswered
 	ties       ties
+	velocities velocities
 	patterns   *lockstepPatterns // nil until a controller needs them
 
 	place      *connlimit.Conn  // kept once hello was said
@@ -66,6 +67,7 @@ type session struct {
 	taken      int64            // what the client had taken when nothing else was heard of it in time
 	doubted    bool             // that is known: it was not heard of since
 	goodbye    bool             // the client has said that it does not come back
+	sentClose  bool             // the client has sent a close frame, perhaps in answer to ours
 	lastLarge  uint8            // its last large message had less than 2 to the power of so many bytes
 	owed       owed
 	liveness   liveness
@@ -100,7 +102,10 @@ func (s *session) serve(ctx context.Context, dialect clientapi.Dialect) {
 		}
 		return s.afterControl()
 	})
-	s.ws.SetCloseHandler(func(int, string) error { return nil })
+	s.ws.SetCloseHandler(func(int, string) error {
+		s.sentClose = true
+		return nil
+	})
 	s.raw.late, s.raw.renew = s.late, s.renew
 	s.helloBy = time.Now().Add(s.server.config.HelloTimeout)
 	s.readBy(s.helloBy)
@@ -183,6 +188,9 @@ func (s *session) end() {
 	case <-s.ctx.Done():
 	}
 	s.outbox.finish(ending{reason: "lost"}) // if it had not ended: it was cut off
+	if s.isLost() {
+		s.abandonVelocities(s.outbox.ended().reason)
+	}
 	s.raw.Close()
 	<-s.outbox.done
 	s.pings.Stop()

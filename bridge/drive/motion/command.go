@@ -33,6 +33,7 @@ const (
 // Command is a message for the robot. Its times are on the clock passed to Next.
 type Command struct {
 	From     sender.Sender
+	Number   uint64 // among the commands of its sender
 	Kind     Kind
 	Device   player.Addr
 	Scope    Scope     // of a Stop
@@ -54,6 +55,7 @@ type Command struct {
 	Arm     *ArmMotion // with MovesArm, what there is to stop afterwards; nil: nothing
 
 	started  bool
+	plain    bool // it is a velocity to which its sender gave no duration
 	guided   bool // it is a goal for a guide
 	released bool // its sender left while it was queued
 	resumed  bool // it is the copy of a paused goal

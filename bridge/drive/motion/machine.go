@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/drive/sender"
 	"callboard/player"
 )
 
@@ -76,7 +77,8 @@ type Machine struct {
 	repetition
 	arms      arms
 	diary     diary
-	preempted []string // senders whose leased goals were replaced, oldest first
+	preempted []string        // senders whose leased goals were replaced, oldest first
+	abandoned []sender.Sender // the releases of lost senders, oldest first
 
 	connected, inherited, ending bool
 	recording, confirming        bool
@@ -141,9 +143,19 @@ func (d *device) doubt(why Reason) {
 
 // Submit queues a command. Each command gets exactly one Reply.
 func (m *Machine) Submit(now time.Time, c *Command) {
+	if c.From.Abandons > 0 {
+		m.abandon(c.From)
+		m.reply(c, nil) // the stop stays due while the robot is away
+		return
+	}
 	if c.From.Release {
 		m.Release(c.From.ID, Disconnect)
 		m.awaitStops(c)
+		return
+	}
+	c.plain = c.Kind == Velocity && c.Until.IsZero()
+	if m.isAbandoned(c) {
+		m.reply(c, ErrAbandoned)
 		return
 	}
 	m.expireTake(now)

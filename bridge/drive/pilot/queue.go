@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"callboard/bridge/drive/expiry"
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/sender"
 	"callboard/player"
@@ -45,6 +46,7 @@ func (p *Pilot) Do(ctx context.Context, m protocol.Command) (any, error) {
 		return p.changeHold(ctx, o, m)
 	}
 	c, known := &call{order: o, ctx: ctx}, o.known
+	c.Number = expiry.From(ctx).Position.Number
 	c.Route = func() (bool, error) { return p.route(c) }
 	c.Expires, _ = ctx.Deadline()
 	t := &task{body: c.body, subtype: c.subtype, deadline: c.Expires, send: func(body any) error {
