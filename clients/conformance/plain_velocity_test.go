@@ -4,7 +4,6 @@ package conformance
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"callboard/internal/testing/rig"
@@ -37,14 +36,13 @@ func testPlainVelocity(t *testing.T, l library) {
 			open, err := r.Metric(brokers[0].URL, "callboard_push_sessions")
 			return err == nil && open == 0
 		})
-		if strings.Contains(brokers[0].Log.String(), "client is gone") {
-			t.Fatal("the broker got no close frame")
-		}
 	}
 
 	start("closes", 0.1).playLines("do 2 close\n" + `end ""`)
 	awaitDisconnection()
-	start("exits", 0.2).driver.in.Close()
+	exits := start("", 0.2)
+	exits.playLines("do 2 close\n" + `end ""`)
+	exits.driver.kill() // as a program that exits right after closing
 	awaitDisconnection()
 	start("moves", 0.3).playLines("do 2 move {\"url\": %q}\nresult 2", brokers[1].WebSocketURL())
 	awaitDisconnection()

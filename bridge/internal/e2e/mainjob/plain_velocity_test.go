@@ -138,6 +138,11 @@ func TestPlainVelocityOutlastsAnOrderlyEnd(t *testing.T) {
 		s.program.Close()
 		s.wantSpeedsAfter(time.Minute, 0.5)
 	})
+	atEitherBroker(t, "move on the same broker", func(s *driveSite) {
+		s.drive(s.program, "", 0.5)
+		s.Must(s.program.Move(s.Context(), s.edge.WebSocketURL()+"?again"))
+		s.wantSpeedsAfter(time.Minute, 0.5)
+	})
 	atEitherBroker(t, "shutdown", func(s *driveSite) {
 		s.drive(s.program, "", 0.5)
 		s.host.Cable.Stall() // so that no close frame answers the broker's
