@@ -77,9 +77,19 @@ func (c *Client) attach(ctx context.Context, conn *connection, a *attempt, welco
 	}
 	c.end(conn, err)
 	conn.finish()
+	if taken && isReplacement(err) {
+		conn.drain()
+	}
 	conn.socket.Close()
 	writer.Wait()
 	return taken, err
+}
+
+// isReplacement reports whether a connection has ended in favour of another. In a move, the
+// broker can say so before the welcome on the next connection arrives.
+func isReplacement(err error) bool {
+	var refusal *Error
+	return errors.Is(err, errReplaced) || errors.As(err, &refusal) && refusal.Code == protocol.Conflict
 }
 
 // begin says hello over conn: first what is in force, then what waits for an

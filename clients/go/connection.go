@@ -250,6 +250,16 @@ func (n *connection) retire() {
 	time.AfterFunc(lingering, func() { n.socket.Close() })
 }
 
+// drain lets the closing handshake complete, in place of a reader that has returned.
+func (n *connection) drain() {
+	n.retire()
+	for {
+		if _, _, err := n.socket.NextReader(); err != nil {
+			return
+		}
+	}
+}
+
 // close is finish with a reason for the broker.
 func (n *connection) close(reason string) {
 	n.mu.Lock()
