@@ -69,6 +69,8 @@ func describeMessage(m any) string {
 			text += " warning: " + m.Warning
 		}
 		return text
+	case *protocol.Discarded:
+		return "discarded"
 	case *protocol.Gap:
 		if m.To == nil {
 			return fmt.Sprintf("gap %s %d… %s next=%s", m.Source, m.From, m.Why, m.Next)

@@ -160,7 +160,8 @@ func (b *edge) HandOver(k api.Key, epoch api.Epoch, num uint64) []api.Item {
 }
 
 // handTold sends a client's new edge the sources that only this one may know of (G1), and
-// whether a client that reports no belief may lack a correction or a first state.
+// whether a client that reports no belief may lack a correction or a first state. If the client has
+// begun another session there, that edge learns whether notifications were waiting.
 func (b *edge) handTold(s *session) {
 	if s.anonymous || s.newestEdge == "" || s.newestEdge == b.cfg.ID {
 		return
@@ -175,7 +176,8 @@ func (b *edge) handTold(s *session) {
 			m.Named = append(m.Named, api.SourceBroker{Broker: in.key.Source, Stamp: in.key.Stamp})
 		}
 	}
-	if m.Blind || len(m.Named) > 0 {
+	m.Drained = !b.mayHaveWaiting(s)
+	if m.Blind || len(m.Named) > 0 || !m.Drained {
 		b.network.Route(s.newestEdge, m)
 	}
 }
@@ -183,7 +185,11 @@ func (b *edge) handTold(s *session) {
 // OnTold takes that from an earlier edge.
 func (b *edge) OnTold(m *api.Told) {
 	s := b.sessions[m.Client]
-	if s == nil || s.birth != m.Session || m.Attachment >= s.epoch.Attachment {
+	if s == nil || m.Attachment >= s.epoch.Attachment {
+		return
+	}
+	if s.birth != m.Session {
+		b.settlePredecessor(s, !m.Drained)
 		return
 	}
 	if s.looksUp() {

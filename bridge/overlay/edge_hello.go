@@ -65,6 +65,7 @@ func (b *edge) hello(h *api.Hello) {
 		tell = nil
 	} else {
 		b.welcome(s)
+		b.reportDiscarded(s)
 		for i := range h.Refused {
 			refused := h.Refused[i]
 			refused.Op = protocol.OpError
@@ -222,6 +223,10 @@ func (b *edge) attach(h *api.Hello, birth api.Session, newest uint64) (*session,
 	if h.Attachment != nil {
 		epoch.Attachment = *h.Attachment
 	}
+	var replaced predecessor
+	if h.Client != "" && h.Session == "" {
+		replaced = b.predecessorOf(client)
+	}
 	if s != nil && s.conn != nil {
 		b.conflict(s, epoch.Attachment)
 	}
@@ -238,6 +243,7 @@ func (b *edge) attach(h *api.Hello, birth api.Session, newest uint64) (*session,
 		}
 		s = b.newSession(client, birth, epoch)
 		s.anonymous, s.fresh = h.Client == "", !api.Resumes(h)
+		s.predecessor = replaced
 	} else {
 		if h.Attachment == nil {
 			stayed = newest == s.epoch.Attachment

@@ -42,6 +42,7 @@ func (b *edge) LookUpAll() {
 	}
 	var all []*session
 	for _, s := range b.order {
+		b.watchPredecessor(s)
 		if s.looksUp() {
 			all = append(all, s)
 		}
@@ -120,6 +121,9 @@ func (b *edge) OnSources(m *api.Sources) {
 				b.expel(s)
 			}
 			continue
+		}
+		if s.fresh && !s.settled {
+			s.predecessor.edge = c.PreviousEdge
 		}
 		s.settled, s.claims = true, c.Claims
 		if c.Again {

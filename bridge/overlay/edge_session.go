@@ -56,10 +56,11 @@ type session struct {
 	lookedUp  bool        // and it has answered
 	answer    uint64      // with this version
 
-	newestEdge api.BrokerID // where the newest attachment is
-	came       uint64       // the attachment under which it came from another edge
-	greeted    bool         // it has said hello to this process
-	isQueued   bool         // it is in the queue of edge.pace
+	newestEdge  api.BrokerID // where the newest attachment is
+	came        uint64       // the attachment under which it came from another edge
+	greeted     bool         // it has said hello to this process
+	isQueued    bool         // it is in the queue of edge.pace
+	predecessor predecessor
 	beliefs
 
 	// tested is, by source broker, the newest set of which it has been heard that

@@ -104,7 +104,8 @@ type edgeToRegistry interface {
 
 	ClientWith(id string) string
 	NewestAttachment(client string) (newest uint64, known bool)
-	RemembersNamed() bool // source brokers, wherever the client goes (G1)
+	EdgeOf(client string) api.BrokerID // "" if it is not known here
+	RemembersNamed() bool              // source brokers, wherever the client goes (G1)
 
 	// lacksTurn reports whether a session may have no key yet at a broker that read
 	// r's robot in a turn between had and r's.

@@ -104,6 +104,16 @@ func drive() {
 			d.print(map[string]any{"result": c.Tag})
 		case "close":
 			cancel()
+		case "command":
+			ctx, cancel := context.WithCancel(context.Background())
+			begun := make(chan struct{})
+			awaited := awaitedContext{ctx, sync.OnceFunc(func() { close(begun) })}
+			d.locked(func() { d.asked[c.Tag] = asking{awaited, cancel} })
+			calls.Go(func() {
+				defer awaited.onAwait()
+				d.call(c)
+			})
+			<-begun // commands keep the script's order
 		default:
 			if c.Do == "request" { // so that what cancels it finds it
 				ctx, cancel := context.WithCancel(context.Background())
@@ -112,6 +122,17 @@ func drive() {
 			calls.Go(func() { d.call(c) })
 		}
 	}
+}
+
+// awaitedContext shows when a call has taken its place in the client's order, and waits.
+type awaitedContext struct {
+	context.Context
+	onAwait func()
+}
+
+func (c awaitedContext) Done() <-chan struct{} {
+	c.onAwait()
+	return c.Context.Done()
 }
 
 // call is what a driver is told to do.
@@ -140,6 +161,7 @@ func (d *goDriver) call(c call) {
 		m := args[callboard.Command](c)
 		v, err = d.client.LockOut(ctx, m.Robot, m.Reason)
 	case "command":
+		d.locked(func() { ctx = d.asked[c.Tag].ctx })
 		v, err = d.client.Command(ctx, args[callboard.Command](c))
 	case "publish":
 		err = d.publish(ctx, c)

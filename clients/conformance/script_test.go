@@ -36,16 +36,34 @@ func readScript(t *testing.T, file string) []step {
 		if text == "" || text[0] == '#' {
 			continue
 		}
-		who, rest, _ := strings.Cut(text, " ")
-		s := step{line: n, who: who}
-		s.verb, s.rest, _ = strings.Cut(strings.TrimSpace(rest), " ")
-		s.rest = strings.TrimSpace(s.rest)
-		steps = append(steps, s)
+		for _, line := range expandEach(text) {
+			who, rest, _ := strings.Cut(line, " ")
+			s := step{line: n, who: who}
+			s.verb, s.rest, _ = strings.Cut(strings.TrimSpace(rest), " ")
+			s.rest = strings.TrimSpace(s.rest)
+			steps = append(steps, s)
+		}
 	}
 	if err := lines.Err(); err != nil {
 		t.Fatal(err)
 	}
 	return steps
+}
+
+var eachLine = regexp.MustCompile(`^each (\d+)\.\.(\d+) (.+)$`)
+
+// expandEach returns the lines for which a line of a script stands.
+func expandEach(text string) (lines []string) {
+	m := eachLine.FindStringSubmatch(text)
+	if m == nil {
+		return []string{text}
+	}
+	from, _ := strconv.Atoi(m[1])
+	to, _ := strconv.Atoi(m[2])
+	for n := from; n <= to; n++ {
+		lines = append(lines, strings.Split(strings.ReplaceAll(m[3], "$n", strconv.Itoa(n)), " ; ")...)
+	}
+	return lines
 }
 
 type object = map[string]any

@@ -196,6 +196,7 @@ func (c *Client) giveUp(conn *connection) {
 	for _, take := range held {
 		take()
 	}
+	c.drain()
 	if c.conn != nil {
 		signal(c.conn.wake)
 	}

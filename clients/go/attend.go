@@ -116,7 +116,7 @@ func (c *Client) welcome(conn *connection, op string, text []byte, tried uint64)
 		c.forgetSources()
 	}
 	if conn.failed == nil { // otherwise commands wait for the next hello
-		c.sendWaiting(conn)
+		c.sendWaiting()
 		c.publications.resend(conn)
 	}
 	c.session, c.fresh, c.brokers = w.Session, false, w.Brokers
@@ -163,6 +163,19 @@ func (c *Client) forgetSources() {
 	c.robots.forget(func(string) bool { return true })
 }
 
+// takeDiscarded reports the loss of the previous session's notifications. A random ID had no
+// predecessor, only an unanswered hello.
+func (c *Client) takeDiscarded(text []byte) error {
+	var d protocol.Discarded
+	if err := decode(text, &d, func(*protocol.Discarded) error { return nil }); err != nil || c.random {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.queue.force(item{event: &Gap{protocol.Gap{Op: protocol.OpGap, Source: PreviousSession, From: 1, Why: d.Why}}})
+	return nil
+}
+
 // refused takes an error in place of welcome.
 func (c *Client) refused(conn *connection, e protocol.Error, tried uint64) error {
 	err := fmt.Errorf("broker %s: %w", conn.url, brokerError(e))
@@ -193,6 +206,8 @@ func (c *Client) take(conn *connection, op string, text []byte) (err error) {
 		err = c.takeNotify(conn, text)
 	case protocol.OpGap:
 		err = c.takeGap(conn, text)
+	case protocol.OpDiscarded:
+		err = c.takeDiscarded(text)
 	case protocol.OpRobot:
 		var r protocol.Robot
 		if err = decode(text, &r, checkRobot); err == nil {
@@ -461,6 +476,7 @@ func (c *Client) takeError(conn *connection, e protocol.Error) error {
 	err := brokerError(e)
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.noteAnswer(conn, e.ID, "")
 	if (e.ID != "" && c.finishRequest(e.ID, answer{err: err})) || c.conn != conn {
 		return c.current(conn)
 	}

@@ -1,6 +1,7 @@
 package callboard
 
 import (
+	"container/list"
 	"context"
 	"errors"
 	"log/slog"
@@ -51,6 +52,7 @@ type Client struct {
 	belief     *belief              // nil: unknown, or the client is anonymous
 	entries    map[string]*entry    // subscriptions by id
 	requests   map[string]*request  // commands and lists by id
+	calls      list.List            // of *call: the queue of commands and lists
 	asked      map[string]*asked    // tasks and commands by key
 	askedByID  map[string]*asked    // those whose key the program has chosen
 	keyPrefix  string               // of the other keys: random
@@ -484,6 +486,7 @@ func (c *Client) failPending() {
 		}
 	}
 	for _, r := range c.requests {
+		c.withdraw(&r.call)
 		r.answer <- answer{err: err}
 	}
 	clear(c.requests)

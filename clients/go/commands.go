@@ -1,12 +1,8 @@
 package callboard
 
 import (
-	"cmp"
 	"math"
-	"slices"
 	"time"
-
-	"callboard/subscribe/protocol"
 )
 
 const (
@@ -39,45 +35,4 @@ func (b *brokerClock) date(command Command, issued time.Time) Command {
 		command.Issued = b.at(issued)
 	}
 	return command
-}
-
-func errExpired(id string) error {
-	return &Error{ID: id, Code: protocol.Unavailable, Message: "the command expired while waiting for a broker and was dropped"}
-}
-
-// sendCommand sends a command with a key, once the welcome has brought the clock.
-// Client.mu is held.
-func (a *asked) sendCommand(conn *connection) {
-	if !conn.ready {
-		conn.deferred = append(conn.deferred, a)
-		return
-	}
-	command := *a.command
-	command.ID, command.TTL = a.id, a.deadline.Sub(a.issued).Seconds()
-	_ = conn.send(conn.clock.date(command, a.issued)) // check has encoded it before
-}
-
-// sendWaiting sends the commands and lists that waited for a welcome, in the order
-// issued. mu is held.
-func (c *Client) sendWaiting(conn *connection) {
-	type waiting struct {
-		number uint64
-		send   func()
-	}
-	var all []waiting
-	for _, a := range conn.deferred {
-		if c.asked[a.key] == a {
-			all = append(all, waiting{a.number, func() { a.sendCommand(conn) }})
-		}
-	}
-	for _, r := range c.requests {
-		if r.conn == nil {
-			all = append(all, waiting{r.number, func() { c.sendRequest(r, time.Since(r.issued)) }})
-		}
-	}
-	conn.ready, conn.deferred = true, nil
-	slices.SortFunc(all, func(a, b waiting) int { return cmp.Compare(a.number, b.number) })
-	for _, w := range all {
-		w.send()
-	}
 }

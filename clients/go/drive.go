@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -21,12 +20,10 @@ const (
 	velocityBound   = 0.5  // that a velocity outlasts the step that sent or extended it
 	extendBelow     = 0.45 // left
 	longestVelocity = 3600 // that a broker accepts
-	driveInFlight   = 32   // commands; a broker accepts 64 from one client
 	// A velocity or extension delays the robot's next command by at most streamInterval. Of those
-	// that are then still unanswered, there are at most maxLaneOverlap for a robot and maxOverlap in all.
+	// that are then still unanswered, there are at most maxLaneOverlap for a robot.
 	streamInterval = 0.08
 	maxLaneOverlap = 12
-	maxOverlap     = 24
 	haltTTL        = 1
 	warnEvery      = 10 // for each robot
 	tooSlow        = "the loop did not renew it within 0.5 s"
@@ -38,14 +35,12 @@ type drive struct {
 	client  *Client
 	log     *slog.Logger
 	epoch   time.Time
-	room    chan struct{} // holds one for each command in flight
 	workers sync.WaitGroup
 
 	mu          sync.Mutex
 	lanes       map[string]*lane
 	deferred    []deferredCommand // a pattern waits for all lanes, and they wait for it
 	pattern     *lane             // of the latest pattern
-	overlap     int               // sum over the lanes
 	refusal     error             // the first
 	limitedBy   map[string][]string
 	interrupted map[string]string
@@ -82,7 +77,7 @@ type job struct {
 }
 
 func newDrive(c *Client) *drive {
-	return &drive{client: c, log: visibleLogger(c.log), epoch: time.Now(), room: make(chan struct{}, driveInFlight), lanes: map[string]*lane{}}
+	return &drive{client: c, log: visibleLogger(c.log), epoch: time.Now(), lanes: map[string]*lane{}}
 }
 
 func (d *drive) now() float64 { return time.Since(d.epoch).Seconds() }
@@ -184,7 +179,7 @@ func (d *drive) start(c Command, now float64) {
 	if speeds, lasts := splitVelocity(c); lasts > 0 {
 		v := &velocity{index: c.Index, until: now + min(lasts, velocityBound), end: now + lasts}
 		j.command.Args, j.command.Untimed, j.velocity, j.until = speeds, math.IsInf(lasts, 1), v, v.until
-		if l.running = nil; slices.ContainsFunc(speeds, func(s any) bool { return s != 0.0 }) {
+		if l.running = nil; moves(speeds) {
 			l.running = v
 		}
 		if n := len(l.jobs) - 1; n >= 0 && l.jobs[n].velocity != nil && sameIndex(l.jobs[n].velocity.index, c.Index) {
@@ -228,7 +223,6 @@ func (d *drive) queue(l *lane, j *job) {
 
 func (d *drive) work(l *lane) {
 	for more := true; more; {
-		d.room <- struct{}{}
 		d.mu.Lock()
 		j := l.jobs[0]
 		l.jobs = l.jobs[1:]
@@ -237,7 +231,6 @@ func (d *drive) work(l *lane) {
 		if !d.overlaps(l, j, answered) {
 			<-answered
 		}
-		<-d.room
 		d.mu.Lock()
 		more = len(l.jobs) > 0
 		l.working = more
@@ -256,19 +249,20 @@ func (d *drive) overlaps(l *lane, j *job, answered <-chan struct{}) bool {
 		return false
 	case <-time.After(time.Duration(streamInterval * float64(time.Second))):
 	}
+	if d.client.isBacklogged() { // in the lane, the next velocity can still be replaced
+		return false
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if l.overlap == maxLaneOverlap || d.overlap == maxOverlap {
+	if l.overlap == maxLaneOverlap {
 		return false
 	}
 	l.overlap++
-	d.overlap++
 	d.workers.Go(func() {
 		<-answered
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		l.overlap--
-		d.overlap--
 		d.startDeferred()
 	})
 	return true
@@ -335,7 +329,7 @@ func (d *drive) failed(l *lane, j *job, err error) {
 			l.running = nil
 			d.interrupt(l, v.why)
 		}
-	case refusedByHold(e.Code, e.Message):
+	case refusedByHold(e.Code, e.Message), e.Code == protocol.Cancelled:
 		if l.running == v {
 			l.running = nil
 		}

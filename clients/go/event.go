@@ -33,6 +33,9 @@ type Notification struct {
 // protocol.Gap. Without To the source's sequence has ended.
 type Gap struct{ protocol.Gap }
 
+// PreviousSession is the Source of the Gap after a restart without Config.Resume.
+const PreviousSession = protocol.PreviousSession
+
 // Robot reports that a robot came, went, or lost readings.
 type Robot struct{ protocol.Robot }
 

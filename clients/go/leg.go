@@ -27,8 +27,7 @@ type leg struct {
 	cursors map[string]protocol.Cursor // of the belief in its hello; nil if that had none
 
 	clock    brokerClock
-	ready    bool     // for commands
-	deferred []*asked // commands with a key, until then
+	inFlight map[string]string // keys by ID of the calls that the broker counts, also abandoned ones
 
 	began  time.Time        // when the hand-over to it began
 	from   string           // URL of the broker before

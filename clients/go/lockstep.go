@@ -204,6 +204,9 @@ func (c *Client) stepFailure(event Event) error {
 	case *Fault:
 		return e
 	case *Gap:
+		if e.Source == PreviousSession {
+			return nil
+		}
 		return fmt.Errorf("callboard: notifications from %s are missing: %s", e.Source, e.Why)
 	case *Detached:
 		return fmt.Errorf("%w: %w", ErrLost, e.Err)

@@ -17,18 +17,15 @@ const requestPrefix = "~"
 
 // request is a command or list that waits for its reply.
 type request struct {
-	unlisted []string // of its reply
-
-	id      string
-	number  uint64
-	issued  time.Time
-	message any
-	conn    *connection // nil: it waits for a broker
-	answer  chan answer // cap 1
+	call
+	unlisted []string    // of its reply
+	answer   chan answer // cap 1
 }
 
 // Command sends a command to a robot and returns the result (JSON, may be
-// empty). It waits for a broker until its TTL ends. A connection that is lost before the answer
+// empty). It waits for a broker, and behind earlier commands, until its TTL ends. A stop, a hold
+// or a velocity of 0 goes at once, and cancels the waiting motions of its robots.
+// A connection that is lost before the answer
 // is ErrLost, since a command is never sent twice; unless it has a Key: then it is
 // carried out once, over as many connections as it takes.
 func (c *Client) Command(ctx context.Context, command Command) (json.RawMessage, error) {
@@ -90,47 +87,30 @@ func (c *Client) request(ctx context.Context, message func(id string) any) (json
 
 // startRequest gives a message its place in the client's order.
 func (c *Client) startRequest(message func(id string) any) (*request, error) {
-	r := &request{number: c.lastID.Add(1), issued: time.Now(), answer: make(chan answer, 1)}
-	r.id = requestPrefix + strconv.FormatUint(r.number, 10)
+	r := &request{answer: make(chan answer, 1)}
+	r.id = requestPrefix + strconv.FormatUint(c.lastID.Add(1), 10)
+	r.issued = time.Now()
+	r.fail = func(err error) { c.finishRequest(r.id, answer{err: err}) }
 	r.message = message(r.id)
 	return r, c.addRequest(r)
 }
 
 func (c *Client) awaitReply(ctx context.Context, r *request) (json.RawMessage, error) {
-	var expires <-chan time.Time
-	if lifetime, limited := r.lifetime(); limited {
-		expires = time.After(lifetime)
-	}
-	for {
-		select {
-		case a := <-r.answer:
-			return a.result, a.err
-		case <-expires:
-			c.mu.Lock()
-			if r.conn == nil {
-				c.finishRequest(r.id, answer{err: errExpired(r.id)})
-			}
-			c.mu.Unlock()
-		case <-ctx.Done():
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			c.finishRequest(r.id, answer{err: ctx.Err()})
-			if r.conn == nil {
-				return nil, fmt.Errorf("callboard: waiting for a broker: %w", ctx.Err())
-			}
-			return nil, fmt.Errorf("callboard: waiting for the broker's reply: %w", ctx.Err())
+	select {
+	case a := <-r.answer:
+		return a.result, a.err
+	case <-ctx.Done():
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.finishRequest(r.id, answer{err: ctx.Err()})
+		if r.conn == nil {
+			return nil, fmt.Errorf("callboard: waiting for a broker: %w", ctx.Err())
 		}
+		return nil, fmt.Errorf("callboard: waiting for the broker's reply: %w", ctx.Err())
 	}
 }
 
-func (r *request) lifetime() (lifetime time.Duration, limited bool) {
-	if command, is := r.message.(Command); is {
-		return command.Lifetime()
-	}
-	return 0, false
-}
-
-// addRequest sends a request, or leaves it for sendWaiting.
+// addRequest sends a request, or queues it.
 func (c *Client) addRequest(r *request) error {
 	if err := checkSize(r.message); err != nil {
 		return err
@@ -140,27 +120,9 @@ func (c *Client) addRequest(r *request) error {
 	if c.ended {
 		return c.closedError()
 	}
-	if c.requests[r.id] = r; c.conn != nil && c.conn.failed == nil {
-		c.sendRequest(r, 0)
-	}
+	c.requests[r.id] = r
+	c.addCall(&r.call)
 	return nil
-}
-
-// sendRequest sends a request after its wait for a broker. mu is held.
-func (c *Client) sendRequest(r *request, wait time.Duration) {
-	if lifetime, limited := r.lifetime(); limited && wait > lifetime {
-		c.finishRequest(r.id, answer{err: errExpired(r.id)})
-		return
-	}
-	m := r.message
-	if command, is := m.(Command); is {
-		m = c.conn.clock.date(command, r.issued)
-	}
-	r.conn = c.conn
-	c.conn.requests++
-	if err := c.conn.send(m); err != nil {
-		c.finishRequest(r.id, answer{err: err})
-	}
 }
 
 // reply is protocol.Reply, whose result is the program's.
@@ -189,6 +151,7 @@ func (c *Client) takeReply(conn *connection, text []byte) error {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.noteAnswer(conn, r.ID, "")
 	if c.finishRequest(r.ID, a) || c.conn != conn {
 		return c.current(conn)
 	}
@@ -212,6 +175,7 @@ func (c *Client) finishRequest(id string, a answer) bool {
 		return false
 	}
 	delete(c.requests, id)
+	c.withdraw(&r.call)
 	r.unlisted = a.unlisted
 	r.answer <- a
 	if r.conn == nil {

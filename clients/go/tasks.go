@@ -51,6 +51,7 @@ type asked struct {
 	accepted bool
 	queue    string
 	command  *Command    // instead of queue and body
+	call     *call       // of the command
 	answer   chan answer // cap 1
 
 	onAccepted func(ahead int)
@@ -87,8 +88,7 @@ func (a *asked) check() error {
 func (a *asked) sendOn(conn *connection) {
 	switch {
 	case conn == nil:
-	case a.command != nil:
-		a.sendCommand(conn)
+	case a.command != nil: // see sendWaiting
 	default:
 		a.mu.Lock()
 		a.queued++
@@ -180,11 +180,28 @@ func (c *Client) begins(a *asked, ttl time.Duration) error {
 		delete(c.cancels, a.key)
 	}
 	c.watchOverdue(a.deadline.Add(graceTTL))
+	if a.command != nil {
+		c.addKeyed(a)
+		return nil
+	}
 	a.sendOn(c.conn)
 	if !c.config.Anonymous { // else it is another client over another connection, which would ask a second time
 		a.sendOn(c.next)
 	}
 	return nil
+}
+
+// addKeyed sends or queues a command with a key. mu is held.
+func (c *Client) addKeyed(a *asked) {
+	command := *a.command
+	command.ID = a.id
+	command.TTL = a.deadline.Sub(a.issued).Seconds()
+	a.call = &call{id: a.id, issued: a.issued, message: command}
+	a.call.fail = func(err error) {
+		c.forgetAsked(a)
+		a.answer <- answer{err: err}
+	}
+	c.addCall(a.call)
 }
 
 // askedOf returns what was asked for under an id; nil if nothing waits. mu is held.
@@ -242,6 +259,9 @@ const taskPrefix = "~t"
 
 // forgetAsked ends the waiting for a task. mu is held.
 func (c *Client) forgetAsked(a *asked) {
+	if a.call != nil {
+		c.withdraw(a.call)
+	}
 	if c.asked[a.key] == a {
 		delete(c.asked, a.key)
 	}
@@ -261,6 +281,9 @@ func (c *Client) giveUpTask(a *asked) {
 		return
 	}
 	c.forgetAsked(a)
+	if a.call != nil && a.call.conn == nil {
+		return
+	}
 	if !c.config.Anonymous && len(c.cancels) < maxCancels {
 		c.cancels[a.key] = a.deadline
 	}
@@ -277,6 +300,7 @@ func (c *Client) takeAnswer(conn *connection, r *reply) error {
 	defer c.mu.Unlock()
 	conn.enqueueLater(protocol.AppendMessage(make([]byte, 0, len(r.Key)+24), &protocol.Ack{Key: r.Key}), len(r.Result))
 	delete(c.cancels, r.Key)
+	c.noteAnswer(conn, r.ID, r.Key)
 	a := c.asked[r.Key]
 	if a == nil {
 		return c.current(conn)
@@ -292,6 +316,7 @@ func (c *Client) takeAnswer(conn *connection, r *reply) error {
 
 func (c *Client) takeAccepted(conn *connection, m protocol.Accepted) error {
 	c.mu.Lock()
+	c.noteAnswer(conn, "", m.Key)
 	a := c.asked[m.Key]
 	fresh := a != nil && !a.accepted
 	if fresh {

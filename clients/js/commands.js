@@ -1,9 +1,27 @@
+import { CallboardError, unavailable } from "./errors.js";
+import { cancels, isHalt } from "./halts.js";
+import { after } from "./tasks.js";
+
+const maxInFlight = 56; // a broker accepts 64, but may still count some that it has just answered
+const maxQueued = 65536;
 const defaultTTL = 2; // s, of a command without a key
 const drift = 200e-6; // the assumed limit on how much clock rates differ
 const keepClock = 30; // s that a reading is preferred to newer ones
 
-/** @typedef {{op: string, name?: string, args?: unknown[], ttl?: number, issued?: number}} Message */
-/** @typedef {{number: number, issued: number}} Ticket */
+/**
+ * @typedef {{op: string, id: string, key?: string, robot?: string, name?: string, interface?: string, index?: number,
+ *   args?: unknown[], ttl?: number, issued?: number}} Message
+ */
+/**
+ * A command or list.
+ * @typedef {object} Call
+ * @property {Message} message
+ * @property {(error: CallboardError) => void} fail
+ * @property {number} number
+ * @property {number} issued
+ * @property {boolean} wasSent on any connection
+ * @property {ReturnType<typeof setTimeout>} [timer] of its expiry in the queue
+ */
 
 /** @returns {number} local time in s */
 function now() { return performance.now() / 1000; }
@@ -18,43 +36,94 @@ function duration(m) {
 }
 
 /**
- * @param {Message} m
- * @param {Ticket} ticket
+ * @param {Call} call
  * @returns {number} for how many more s it may start
  */
-export function remaining(m, ticket) {
+function remaining({ message: m, issued }) {
   if (m.op !== "command" || ((m.name === "stop" || m.name === "hold") && !m.ttl)) return Infinity;
-  return Math.min(m.ttl || defaultTTL, duration(m)) - (now() - ticket.issued);
+  return Math.min(m.ttl || defaultTTL, duration(m)) - (now() - issued);
 }
 
-/** Sends commands in the order issued, each with its issue time in the connection's clock. */
+/** Sends commands and lists in the order issued, and queues those that the broker would refuse. */
 export class Commands {
   #send;
   #counter = 0;
   /** @type {{seconds: number, received: number} | null} */
   #clock = null;
-  /** @type {[Message, Ticket][] | null} */
-  #waited = null;
+  #isAttached = false;
+  #isPaused = false;
+  /** @type {Set<Call>} */
+  #queue = new Set();
+  /** @type {Map<string, string | undefined>} keys by ID, also of calls that were aborted */
+  #inFlight = new Map();
 
   /** @param {(message: Message) => void} send */
   constructor(send) { this.#send = send; }
 
-  /** @returns {Ticket} for a command that is issued now */
-  ticket() { return { number: ++this.#counter, issued: now() }; }
+  get isBacklogged() { return this.#queue.size > 0; }
 
   /**
-   * Starts a connection.
-   * @param {unknown} clock of the welcome
-   * @param {() => void} sendWaiting calls send for the commands that waited, in any order
+   * Sends a message, or queues it.
+   * @param {Message} message
+   * @param {Call["fail"]} fail is called if it is never sent
+   * @returns {Call}
+   * @throws if the queue is full
    */
-  attached(clock, sendWaiting) {
+  add(message, fail) {
+    /** @type {Call} */
+    const call = { message, fail, number: ++this.#counter, issued: now(), wasSent: false };
+    const halts = isHalt(message);
+    if (halts) this.#cancelMotions(message);
+    const isNext = this.#queue.size === 0 && this.#inFlight.size < maxInFlight;
+    if (this.#isAttached && (halts || isNext)) {
+      this.#transmit(call);
+      return call;
+    }
+    if (this.#queue.size >= maxQueued) throw new CallboardError({ code: "overloaded", message: `${maxQueued} commands and lists are already queued` });
+    if (message.args) call.message = { ...message, args: [...message.args] }; // the program may reuse its array
+    this.#queue.add(call);
+    const left = remaining(call);
+    if (left < Infinity) call.timer = after(Math.max(left, 0), () => this.#expire(call));
+    return call;
+  }
+
+  /** @param {Call} call was sent before, and is queued for the next connection */
+  repeat(call) { this.#queue.add(call); }
+
+  /** @param {Call} call */
+  withdraw(call) {
+    this.#queue.delete(call);
+    clearTimeout(call.timer);
+  }
+
+  /** @param {{id?: string, key?: string}} answer a reply, an error or an accepted, which may make room */
+  answered({ id, key }) {
+    this.#inFlight.delete(id ?? "");
+    for (const [other, itsKey] of key ? this.#inFlight : []) if (itsKey === key) this.#inFlight.delete(other);
+    this.#drain();
+  }
+
+  /** Keeps the queue off a connection that is about to be replaced. */
+  pause() { this.#isPaused = true; }
+
+  resume() {
+    this.#isPaused = false;
+    this.#drain();
+  }
+
+  /** @param {unknown} clock of the welcome */
+  attached(clock) {
     this.#clock = null;
     this.observe(clock);
-    this.#waited = [];
-    sendWaiting();
-    const waited = this.#waited.sort((a, b) => a[1].number - b[1].number);
-    this.#waited = null;
-    for (const [m, ticket] of waited) this.send(m, ticket);
+    this.#isAttached = true;
+    this.#queue = new Set([...this.#queue].sort((a, b) => a.number - b.number));
+    this.resume();
+    for (const call of this.#queue) if (isHalt(call.message)) this.#dequeue(call);
+  }
+
+  detached() {
+    this.#isAttached = false;
+    this.#inFlight.clear();
   }
 
   /**
@@ -68,13 +137,41 @@ export class Commands {
     if (!old || received - old.received > keepClock || seconds > clockAt(old, received)) this.#clock = { seconds, received };
   }
 
-  /**
-   * @param {Message} m
-   * @param {Ticket} ticket
-   */
-  send(m, ticket) {
-    if (this.#waited) this.#waited.push([m, ticket]);
-    else this.#send(this.#clock && m.op === "command" ? { ...m, issued: clockAt(this.#clock, ticket.issued) } : m);
+  /** @param {Message} halt */
+  #cancelMotions(halt) {
+    for (const call of this.#queue) {
+      if (call.wasSent || !cancels(halt, call.message)) continue;
+      this.withdraw(call);
+      call.fail(new CallboardError({ code: "cancelled", message: `the command was not sent, because a later "${halt.name}" for "${halt.robot}" cancelled it` }));
+    }
+  }
+
+  /** @param {Call} call */
+  #expire(call) {
+    this.withdraw(call);
+    call.fail(unavailable(`the command expired while waiting ${this.#isAttached ? "behind earlier commands" : "for a broker"} and was dropped`));
+  }
+
+  #drain() {
+    for (const call of this.#queue) {
+      if (!this.#isAttached || this.#isPaused || this.#inFlight.size >= maxInFlight) return;
+      this.#dequeue(call);
+    }
+  }
+
+  /** @param {Call} call */
+  #dequeue(call) {
+    this.withdraw(call);
+    if (!call.wasSent && remaining(call) <= 0) this.#expire(call);
+    else this.#transmit(call);
+  }
+
+  /** @param {Call} call */
+  #transmit(call) {
+    const m = call.message;
+    call.wasSent = true;
+    this.#inFlight.set(m.id, m.key);
+    this.#send(this.#clock && m.op === "command" ? { ...m, issued: clockAt(this.#clock, call.issued) } : m);
   }
 }
 

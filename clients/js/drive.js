@@ -4,12 +4,10 @@ import { hasPattern, refusedByHold, requireConfirmed } from "./hold.js";
 const bound = 0.5; // s that a velocity outlasts the step that sent or extended it
 const extendBelow = 0.45; // s left
 const longest = 3600; // s, of a duration that a broker accepts
-const inFlight = 32; // commands; a broker accepts 64 from one client
 // A velocity or extension delays the robot's next command by at most streamInterval. Of those
-// that are then still unanswered, there are at most maxLaneOverlap for a robot and maxOverlap in all.
+// that are then still unanswered, there are at most maxLaneOverlap for a robot.
 const streamInterval = 0.08; // s
 const maxLaneOverlap = 12;
-const maxOverlap = 24;
 const stopTTL = 1; // s
 const warnEvery = 10; // s, for each robot
 const tooSlow = `the loop did not renew it within ${bound} s`;
@@ -53,16 +51,20 @@ export class Drive {
   #deferred = [];
   /** @type {Lane | undefined} of the latest pattern */
   #pattern;
-  #room = inFlight;
-  /** @type {((value?: unknown) => void)[]} */
-  #waiting = [];
+  #isBacklogged;
   /** @type {Map<string, string[]>} */
   #limitedBy = new Map();
   /** @type {Map<string, string>} */
   #interrupted = new Map();
 
-  /** @param {(command: Command) => Promise<any>} send */
-  constructor(send) { this.#send = send; }
+  /**
+   * @param {(command: Command) => Promise<any>} send
+   * @param {() => boolean} isBacklogged
+   */
+  constructor(send, isBacklogged) {
+    this.#send = send;
+    this.#isBacklogged = isBacklogged;
+  }
 
   /**
    * Starts a step's commands, and extends the velocities that they leave running.
@@ -159,12 +161,10 @@ export class Drive {
   /** @param {Lane} lane */
   async #work(lane) {
     while (lane.jobs.length > 0) {
-      await (this.#room-- > 0 ? null : new Promise((resolve) => { this.#waiting.push(resolve); }));
+      await null; // the step's later commands may still replace the job
       const job = /** @type {Job} */ (lane.jobs.shift());
       const answer = this.#do(lane, job).catch((error) => this.#failed(lane, job, error));
       if (!await this.#overlaps(lane, job, answer)) await answer;
-      this.#room++;
-      this.#waiting.shift()?.();
     }
     lane.worker = null;
     this.#startDeferred();
@@ -178,8 +178,8 @@ export class Drive {
    */
   async #overlaps(lane, job, answer) {
     if (!job.velocity || hasPattern(job.command) || await endsWithin(answer, streamInterval)) return false;
-    const total = [...this.#lanes.values()].reduce((sum, other) => sum + other.overlap.size, 0);
-    if (lane.overlap.size === maxLaneOverlap || total === maxOverlap) return false;
+    if (lane.overlap.size === maxLaneOverlap) return false;
+    if (this.#isBacklogged()) return false; // in the lane, the next velocity can still be replaced
     const forgotten = answer.then(() => {
       lane.overlap.delete(forgotten);
       this.#startDeferred();
@@ -216,7 +216,7 @@ export class Drive {
       if (code !== "conflict" || lane.running !== v) return;
       lane.running = null;
       this.#interrupt(lane, v.why);
-    } else if (refusedByHold({ code, message })) {
+    } else if (refusedByHold({ code, message }) || code === "cancelled") {
       if (lane.running === v) lane.running = null;
       this.#interrupt(lane, message);
     } else if (v && ["unavailable", "overloaded", "lost"].includes(code)) {

@@ -1,5 +1,6 @@
 import { Drive, now } from "./drive.js";
 import { CallboardError } from "./errors.js";
+import { previousSession } from "./messages.js";
 import { notListening } from "./unread.js";
 
 /** @typedef {import("./callboard.js").Notification} Notification */
@@ -30,7 +31,7 @@ export class Live {
    */
   constructor(session, first) {
     this.#session = session;
-    this.#drive = new Drive(async (command) => session.request({ op: "command", ...command }));
+    this.#drive = new Drive(async (command) => session.request({ op: "command", ...command }), () => session.isBacklogged);
     for (const n of first) this.#add(n);
   }
 
@@ -103,7 +104,7 @@ export class Live {
   async #read(events) {
     try {
       for await (const event of events) {
-        if (event.type === "gap" && this.#skipUnread(event)) continue;
+        if (event.type === "gap" && (event.source === previousSession || this.#skipUnread(event))) continue;
         switch (event.type) {
           case "notification":
             this.#add(event);

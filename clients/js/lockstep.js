@@ -1,7 +1,7 @@
 import { CallboardError } from "./errors.js";
 import { refusedByHold } from "./hold.js";
 import { Live } from "./live.js";
-import { checkSize } from "./messages.js";
+import { checkSize, previousSession } from "./messages.js";
 import { checked, shapes } from "./options.js";
 
 /** @typedef {import("./callboard.js").Step} Step */
@@ -94,6 +94,7 @@ export class Lockstep {
     for (;;) {
       const { value: event, done } = await events.next();
       if (done) throw new CallboardError({ code: "closed", message: "the client is closed" });
+      if (event.type === "gap" && event.source === previousSession) continue;
       switch (event.type) {
         case "notification":
           notifications.push(event);

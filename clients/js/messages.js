@@ -6,6 +6,8 @@
 import { decode, encode } from "./cbor.js";
 import { CallboardError } from "./errors.js";
 
+export const previousSession = "~previous"; // the source of the gap after a restart without resume
+
 const maxHeartbeat = 3600; // s
 const maxMessage = 1 << 20; // bytes
 

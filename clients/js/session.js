@@ -2,7 +2,7 @@ import { Acknowledger } from "./acks.js";
 import { Belief, apply, retract, withinLimits } from "./belief.js";
 import { Commands } from "./commands.js";
 import { CallboardError, unavailable } from "./errors.js";
-import { checkSize, isBelief, isState, read } from "./messages.js";
+import { checkSize, isBelief, isState, previousSession, read } from "./messages.js";
 import { Publisher } from "./publish.js";
 import { Requests, requestPrefix } from "./requests.js";
 import { Robots } from "./robots.js";
@@ -187,6 +187,7 @@ export class Session {
     this.#connection = null;
     this.greeted = this.attached = false;
     this.save();
+    this.#commands.detached();
     this.#requests.detached();
     this.publisher.detached();
     this.tasks.detached();
@@ -237,6 +238,9 @@ export class Session {
     this.save();
   }
 
+  /** Whether commands wait in the queue. */
+  get isBacklogged() { return this.#commands.isBacklogged; }
+
   /** Sends a command or list once attached, and resolves with its reply. */
   request(message, signal) {
     checkSize(message);
@@ -256,10 +260,13 @@ export class Session {
       return ["heartbeat", "active", "standby"].includes(m.op) ? undefined : broken(`${m.op} before welcome`);
     }
     const size = data.byteLength ?? data.length;
+    if (m.op === "reply" || m.op === "error" || m.op === "accepted") this.#commands.answered(m);
     switch (m.op) {
       case "notify": return this.#notified(m, size);
       case "subscribed": return this.#subscribed(m, size);
       case "gap": return this.#gapped(m, size);
+      case "discarded": // a random ID had no predecessor, only an unanswered hello
+        return this.#random ? undefined : this.#tell({ type: "gap", source: previousSession, from: 1, why: m.why ?? "" });
       case "robot": return this.#robot(m, size);
       case "blind": return this.#blind(m, size);
       case "goal": return this.#push({ event: { type: "goal", robot: m.robot, state: m.state, paused_by: m.paused_by ?? [], reason: m.reason ?? "" }, size });
@@ -296,10 +303,8 @@ export class Session {
     this.welcome = m;
     this.attached = true;
     for (const s of [...this.subscriptions.values()]) s.welcomed();
-    this.#commands.attached(m.clock, () => {
-      this.#requests.attached();
-      this.tasks.attached();
-    });
+    this.tasks.attached();
+    this.#commands.attached(m.clock);
     this.publisher.attached(this.#connection);
     this.#tell({ type: "attached", url: this.#connection.url, broker: m.broker, session: m.session, attachment: m.attachment, resumed });
     if (this.#identity.client) this.#acks.flush(false);

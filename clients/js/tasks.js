@@ -12,7 +12,6 @@ const maxTimer = 2 ** 31 - 1; // ms
 export class Tasks {
   #send;
   #commands;
-  #attached = false; // commands wait for the welcome, which has the clock
   #lasting; // the client has an id; without one it is another client on each connection
   #open = false; // hello was said; without an id: and answered
   #asked = new Map(); // key → {id, key, message, deadline, known, accepted, progress, resolve, reject}
@@ -32,8 +31,8 @@ export class Tasks {
     if (this.#asked.has(key)) throw new CallboardError({ code: "conflict", message: `already waiting for the result of task "${key}"` });
     const id = prefix + ++this.#counter;
     const a = { id, key, message: { ...message, id, key, ttl }, deadline: performance.now() + ttl * 1000, known: false, accepted, progress };
-    if (message.op === "command") a.ticket = this.#commands.ticket();
     checkSize(a.message);
+    if (message.op === "command") a.call = this.#commands.add(a.message, (error) => this.#giveUp(a, error));
     const answer = new Promise((resolve, reject) => Object.assign(a, { resolve, reject }));
     const late = after(ttl + grace, () => this.#giveUp(a, unavailable("no broker replied in time; the task may have run")));
     const abort = () => this.#giveUp(a, signal.reason);
@@ -51,18 +50,18 @@ export class Tasks {
 
   #say(a) {
     const left = (a.deadline - performance.now()) / 1000;
-    if (!(left > 0)) return;
-    if (!a.ticket) this.#send({ ...a.message, ttl: left });
-    else if (this.#attached) this.#commands.send(a.message, a.ticket);
+    if (left > 0 && !a.call) this.#send({ ...a.message, ttl: left });
   }
 
   /** Nobody waits for the answer any more. A connection may be lost before the broker has heard of it. */
   #giveUp(a, error) {
     if (this.#asked.get(a.key) !== a) return;
     this.#asked.delete(a.key);
+    a.reject(error);
+    if (a.call) this.#commands.withdraw(a.call);
+    if (a.call && !a.call.wasSent) return;
     if (this.#lasting && this.#cancelled.size < maxCancelled) this.#cancelled.set(a.key, a.deadline);
     this.#send({ op: "cancel", key: a.key });
-    a.reject(error);
   }
 
   /** What a hello says: the keys whose answers are awaited. */
@@ -75,8 +74,7 @@ export class Tasks {
 
   attached() {
     if (!this.#lasting) this.#begin();
-    this.#attached = true;
-    for (const a of this.#asked.values()) if (a.ticket && !a.known) this.#say(a);
+    for (const a of this.#asked.values()) if (a.call?.wasSent && !a.known && performance.now() < a.deadline) this.#commands.repeat(a.call);
   }
 
   #begin() {
@@ -90,12 +88,15 @@ export class Tasks {
 
   detached() {
     if (!this.#lasting && this.#open) this.end(new CallboardError({ code: "lost", message: "the connection was lost before the reply arrived" }));
-    this.#open = this.#attached = false;
+    this.#open = false;
   }
 
   /** Answers all that wait. */
   end(error) {
-    for (const a of this.#asked.values()) a.reject(error);
+    for (const a of this.#asked.values()) {
+      if (a.call) this.#commands.withdraw(a.call);
+      a.reject(error);
+    }
     this.#asked.clear();
   }
 
@@ -118,6 +119,7 @@ export class Tasks {
     const a = this.#asked.get(key);
     if (!a) return;
     this.#asked.delete(key);
+    if (a.call) this.#commands.withdraw(a.call);
     if (ok) a.resolve(result ?? null);
     else a.reject(new CallboardError({ message: "the broker gave no reason", ...error, id: a.id }));
   }

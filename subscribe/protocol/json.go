@@ -35,6 +35,8 @@ func Operation(m any) string {
 		return OpSubscribed
 	case *Gap:
 		return OpGap
+	case *Discarded:
+		return OpDiscarded
 	case *Robot:
 		return OpRobot
 	case *Blind:

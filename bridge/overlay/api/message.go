@@ -402,6 +402,8 @@ type ClientSources struct {
 	Newest    Epoch          `wire:"8"`  // the newest attachment and edge known, if it is another (G2)
 	Sources   []SourceBroker `wire:"9"`  // all that were ever named in this session
 	Missing   []string       `wire:"10"` // of those that were asked for: no registered robot can match them
+
+	PreviousEdge BrokerID `wire:"11"` // of the session that this one has replaced
 }
 
 // SourceBroker is a source broker with its stamp.
@@ -459,6 +461,8 @@ type Told struct {
 	Named      []SourceBroker `wire:"10"` // that the session has keys at, if the registry does not know
 	// TakesReplays limits Blind: the client has had no correction and no unacknowledged number there.
 	TakesReplays bool `wire:"13"`
+	// Drained says that no notification waits for the session. A broker of 0.8 never says so.
+	Drained bool `wire:"14"`
 }
 
 // HeldState is the current state of a change subscription for one robot, in a Recalled.

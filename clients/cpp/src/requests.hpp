@@ -2,7 +2,7 @@
 
 #include <list>
 
-#include "holds.hpp"
+#include "halts.hpp"
 #include "link.hpp"
 
 namespace callboard::detail {
@@ -29,21 +29,33 @@ class BrokerClock {
 };
 
 // Requests sends commands and lists in the order of their calls, and answers each call once.
+// It queues those that the broker would refuse.
 class Requests {
  public:
   Requests(Link& link, bool anonymous) : link_(link), anonymous_(anonymous) {}
 
   bool empty() const { return requests_.empty(); }
+  bool awaits_replies() const {
+    return std::any_of(requests_.begin(), requests_.end(), [](const Request& request) { return request.sent; });
+  }
+
+  // Keeps the queue off a connection that is about to be replaced.
+  void set_paused(bool paused) { paused_ = paused; }
+
   void observe_clock(const Json& message) { clock_.observe(number_field(message, "clock"), link_.now); }
 
   Reply ask(Json message) {
     const std::string key = string_field(message, "key");
     if (find("key", key) != requests_.end()) throw Error("conflict", "already waiting for the result of key \"" + key + "\"");
-    if (requests_.size() >= max_requests) throw Error("overloaded", "too many commands are waiting for an answer");
+    const bool halts = is_halt(message);
+    if (halts) cancel_motions(message);
+    const bool is_next = std::none_of(requests_.begin(), requests_.end(), [](const Request& request) { return request.is_queued(); }) && in_flight() < max_in_flight;
+    const bool goes_now = link_.attached && (halts || is_next);
+    if (!goes_now && requests_.size() >= max_requests) throw Error("overloaded", "too many commands are waiting for an answer");
     counter_++;
     message["id"] = "~" + std::to_string(counter_);
     requests_.push_back({std::move(message), link_.now});
-    if (link_.attached) send(requests_.back());
+    if (goes_now) send(requests_.back());
     return requests_.back().answer.reply();
   }
 
@@ -58,14 +70,16 @@ class Requests {
   void attach(const Json& welcome) {
     clock_ = {};
     observe_clock(welcome);
+    paused_ = false;
     tick();
     for (Request& request : requests_) {
-      if (!request.accepted) send(request);
+      if (request.is_queued() && is_halt(request.message)) send(request);
     }
   }
 
   void detach() {
     requests_.remove_if([this](Request& request) {
+      request.in_flight = false;
       const bool repeatable = request.is_list() || (request.has_key() && !anonymous_);
       if (!request.sent || repeatable) return false;
       request.answer.reject({"lost", "the connection was lost before the reply arrived; the command may have run"});
@@ -75,6 +89,7 @@ class Requests {
 
   void tick() {
     requests_.remove_if([this](Request& request) { return expire(request); });
+    drain();
   }
 
   void end(const Error& error) {
@@ -84,7 +99,9 @@ class Requests {
 
   void receive_accepted(const Json& message) {
     const auto request = find("key", string_field(message, "key"));
-    if (request != requests_.end()) request->accepted = true;
+    if (request == requests_.end()) return;
+    request->accepted = true;
+    request->in_flight = false;
   }
 
   // Takes a reply or an error, and reports whether it was for a request.
@@ -102,15 +119,18 @@ class Requests {
 
  private:
   static constexpr std::size_t max_requests = 65536;
+  static constexpr std::ptrdiff_t max_in_flight = 56;  // a broker accepts 64, but may still count some that it has just answered
   static constexpr double reply_grace = 10;  // s beyond the ttl of a command with a key
 
   struct Request {
     Json message;
     double issued;
     bool sent = false;  // on any connection
+    bool in_flight = false;  // on this connection, and not accepted
     bool accepted = false;
     Answer answer{};
 
+    bool is_queued() const { return !in_flight && !accepted; }
     bool is_list() const { return field(message, "op") == "list"; }
     bool has_key() const { return message.contains("key"); }
 
@@ -134,18 +154,44 @@ class Requests {
     return std::find_if(requests_.begin(), requests_.end(), [&](const Request& request) { return string_field(request.message, name) == value; });
   }
 
+  std::ptrdiff_t in_flight() const {
+    return std::count_if(requests_.begin(), requests_.end(), [](const Request& request) { return request.in_flight; });
+  }
+
+  void drain() {
+    if (!link_.attached || paused_) return;
+    std::ptrdiff_t room = max_in_flight - in_flight();
+    for (Request& request : requests_) {
+      if (room <= 0) return;
+      if (!request.is_queued()) continue;
+      send(request);
+      room--;
+    }
+  }
+
+  void cancel_motions(const Json& halt) {
+    requests_.remove_if([&](Request& request) {
+      if (request.sent || !cancels(halt, request.message)) return false;
+      const std::string later = "\"" + string_field(halt, "name") + "\" for \"" + string_field(halt, "robot") + "\"";
+      request.answer.reject({"cancelled", "the command was not sent, because a later " + later + " cancelled it"});
+      return true;
+    });
+  }
+
   void send(Request& request) {
     Json message = request.message;
     if (clock_.known() && !request.is_list()) message["issued"] = clock_.at(request.issued);
     link_.send(message);
     request.sent = true;
+    request.in_flight = true;
   }
 
   // Answers a call that has waited too long, and reports whether its request is over.
   bool expire(Request& request) {
     const double waited = link_.now - request.issued;
     if (!request.sent && waited >= std::min(request.ttl(), request.duration())) {
-      request.answer.reject(link_.unreachable("the command expired and was dropped"));
+      if (link_.attached) request.answer.reject({"unavailable", "the command expired while waiting behind earlier commands and was dropped"});
+      else request.answer.reject(link_.unreachable("the command expired and was dropped"));
       return true;
     }
     if (request.has_key() && waited > request.ttl() + reply_grace) {
@@ -167,6 +213,7 @@ class Requests {
 
   Link& link_;
   bool anonymous_;
+  bool paused_ = false;
   BrokerClock clock_;
   std::list<Request> requests_;
   std::uint64_t counter_ = 0;

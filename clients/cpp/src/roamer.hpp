@@ -30,6 +30,8 @@ class Roamer {
     if (!moving && !greeting()) follow_standby();
     if (!attempt_ && !current_.socket && may_search()) attempt_ = Attempt{session_.roster.order(last_is_gone_)};
     if (attempt_ && !greeting()) advance_attempt();
+    const auto is_open = [](const Connection& candidate) { return candidate.socket->opened; };
+    session_.requests.set_paused(std::any_of(candidates_.begin(), candidates_.end(), is_open));
     session_.tick();
     flush();
   }
@@ -175,7 +177,7 @@ class Roamer {
       return true;
     });
     for (Connection& candidate : candidates_) {
-      const bool awaits_replies = link_.attached && !attempt_->is_takeover && !session_.requests.empty() && link_.now < candidate.since + reply_wait;
+      const bool awaits_replies = link_.attached && !attempt_->is_takeover && session_.requests.awaits_replies() && link_.now < candidate.since + reply_wait;
       if (candidate.socket->opened && !awaits_replies) return greet(candidate);
     }
     auto& untried = attempt_->untried;

@@ -158,6 +158,9 @@ class Session {
     const Json& fields = message->fields;
     if (op == "notify") return inbox.receive_notification(message, subscriptions.keep_only_latest(message->matches));
     if (op == "gap") return inbox.receive_gap(message);
+    if (op == "discarded" && !identity_.temporary()) {  // a random ID had no predecessor, only an unanswered hello
+      return inbox.report(make_event("gap", {{"source", "~previous"}, {"from", 1}, {"why", string_field(fields, "why")}}));
+    }
     if (op == "seen") return inbox.receive_seen(fields);
     if (op == "robot" || op == "goal") return inbox.report_within_bound(message);
     if (op == "subscribed") return subscriptions.receive_subscribed(message);

@@ -124,7 +124,10 @@ const actions = {
   },
   change_hold: ({ name, robot }) => client[name](robot),
   lock_out: ({ robot, reason }) => client.hold(robot, { reason }),
-  command: (a) => client.command(a),
+  command: (a, tag) => {
+    asked.set(tag, new AbortController());
+    return client.command(a, { signal: asked.get(tag).signal });
+  },
   publish: ({ confirm, ranges, ...r }) => client.publish(ranges ? { ...r, reading: { ranges: Float32Array.from(ranges) } } : r, { confirm }),
   stream: async ({ count, confirm = true, ...r }) => {
     const results = [];

@@ -1,23 +1,40 @@
-"""Sends commands in the order issued, each with its issue time in the connection's clock."""
+"""Sends commands and lists in the order issued, and queues those that the broker would refuse."""
 
 from __future__ import annotations
 
+import asyncio
 import math
 import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
-from typing import NamedTuple
+from collections import OrderedDict
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any, NamedTuple
 
+from .errors import CallboardError, unavailable
+from .halts import cancels, is_halt
 from .messages import Message
 
+MAX_IN_FLIGHT = 56  # a broker accepts 64, but may still count some that it has just answered
+MAX_QUEUED = 65536
 DEFAULT_TTL = 2.0  # s, of a command without a key
 DRIFT = 200e-6  # the assumed limit on how much clock rates differ
 KEEP_CLOCK = 30.0  # s that a reading is preferred to newer ones
 
 
-class Ticket(NamedTuple):
+@dataclass(slots=True, eq=False)
+class Call:
+    """A command or list."""
+
+    message: Message
+    answer: asyncio.Future[Any]
     number: int
     issued: float  # time.monotonic()
+    was_sent: bool = False  # on any connection
+    timer: asyncio.TimerHandle | None = None  # of its expiry in the queue
+
+    def fail(self, error: CallboardError) -> None:
+        if not self.answer.done():
+            self.answer.set_exception(error)
 
 
 class Reading(NamedTuple):
@@ -35,22 +52,68 @@ class Commands:
         self._send = send
         self._counter = 0
         self._clock: Reading | None = None
-        self._waited: dict[Ticket, Message] | None = None
+        self._is_attached = False
+        self._is_paused = False
+        self._queue: OrderedDict[Call, None] = OrderedDict()
+        self._in_flight: dict[str, str | None] = {}  # keys by ID, also of calls that were cancelled
 
-    def ticket(self) -> Ticket:
-        """Returns the ticket of a command that is issued now."""
+    def is_backlogged(self) -> bool:
+        return bool(self._queue)
+
+    def add(self, message: Message, answer: asyncio.Future[Any]) -> Call:
+        """Sends a message, or queues it. answer fails if it is never sent."""
         self._counter += 1
-        return Ticket(self._counter, time.monotonic())
+        call = Call(message, answer, self._counter, time.monotonic())
+        halts = is_halt(message)
+        if halts:
+            self._cancel_motions(message)
+        is_next = not self._queue and len(self._in_flight) < MAX_IN_FLIGHT
+        if self._is_attached and (halts or is_next):
+            self._transmit(call)
+        elif len(self._queue) >= MAX_QUEUED:
+            call.fail(CallboardError("overloaded", f"{MAX_QUEUED} commands and lists are already queued"))
+        else:
+            self._queue[call] = None
+            if (left := remaining(call)) < math.inf:
+                call.timer = asyncio.get_running_loop().call_later(left, self._expire, call)
+        return call
 
-    @contextmanager
-    def attaching(self, clock: object) -> Iterator[None]:
-        """Starts a connection. The body calls send for the commands that waited, in any order."""
-        self._clock, self._waited = None, {}
+    def repeat(self, call: Call) -> None:
+        """Queues a call that was sent before, for the next connection."""
+        self._queue[call] = None
+
+    def withdraw(self, call: Call) -> None:
+        self._queue.pop(call, None)
+        if call.timer:
+            call.timer.cancel()
+
+    def answered(self, m: Message) -> None:
+        """Takes a reply, an error or an accepted, which may make room."""
+        self._in_flight.pop(m.get("id") or "", None)
+        if key := m.get("key"):
+            self._in_flight = {id: other for id, other in self._in_flight.items() if other != key}
+        self._drain()
+
+    def pause(self) -> None:
+        """Keeps the queue off a connection that is about to be replaced."""
+        self._is_paused = True
+
+    def resume(self) -> None:
+        self._is_paused = False
+        self._drain()
+
+    def attached(self, clock: object) -> None:
+        self._clock = None
         self.observe(clock)
-        yield
-        waited, self._waited = self._waited, None
-        for ticket, m in sorted(waited.items()):
-            self.send(m, ticket)
+        self._is_attached = True
+        self._queue = OrderedDict.fromkeys(sorted(self._queue, key=lambda call: call.number))
+        self.resume()
+        for call in [call for call in self._queue if is_halt(call.message)]:
+            self._dequeue(call)
+
+    def detached(self) -> None:
+        self._is_attached = False
+        self._in_flight.clear()
 
     def observe(self, seconds: object) -> None:
         """Takes a reading of the clock, unless a recent one was delayed less."""
@@ -59,20 +122,40 @@ class Commands:
             if not old or now - old.received > KEEP_CLOCK or seconds > old.at(now):
                 self._clock = Reading(seconds, now)
 
-    def send(self, m: Message, ticket: Ticket) -> None:
-        if self._waited is not None:
-            self._waited[ticket] = m
-        elif self._clock and m["op"] == "command":
-            self._send({**m, "issued": self._clock.at(ticket.issued)})
-        else:
-            self._send(m)
+    def _cancel_motions(self, halt: Message) -> None:
+        for call in [call for call in self._queue if not call.was_sent and cancels(halt, call.message)]:
+            self.withdraw(call)
+            call.fail(CallboardError("cancelled", f'the command was not sent, because a later "{halt["name"]}" for "{halt["robot"]}" cancelled it'))
+
+    def _expire(self, call: Call) -> None:
+        self.withdraw(call)
+        awaited = "behind earlier commands" if self._is_attached else "for a broker"
+        call.fail(unavailable(f"the command expired while waiting {awaited} and was dropped"))
+
+    def _drain(self) -> None:
+        while self._is_attached and not self._is_paused and self._queue and len(self._in_flight) < MAX_IN_FLIGHT:
+            self._dequeue(next(iter(self._queue)))
+
+    def _dequeue(self, call: Call) -> None:
+        self.withdraw(call)
+        if not call.was_sent and remaining(call) <= 0:
+            self._expire(call)
+        elif not call.answer.done():
+            self._transmit(call)
+
+    def _transmit(self, call: Call) -> None:
+        m = call.message
+        call.was_sent = True
+        self._in_flight[m["id"]] = m.get("key")
+        self._send({**m, "issued": self._clock.at(call.issued)} if self._clock and m["op"] == "command" else m)
 
 
-def remaining(m: Message, ticket: Ticket) -> float:
+def remaining(call: Call) -> float:
     """Returns for how many more seconds a command may start."""
+    m = call.message
     if m["op"] != "command" or (m["name"] in ("stop", "hold") and not m.get("ttl")):
         return math.inf
-    return min(float(m.get("ttl") or DEFAULT_TTL), _duration(m)) - (time.monotonic() - ticket.issued)
+    return min(float(m.get("ttl") or DEFAULT_TTL), _duration(m)) - (time.monotonic() - call.issued)
 
 
 def _duration(m: Message) -> float:

@@ -18,12 +18,10 @@ from .messages import Message
 BOUND = 0.5  # s that a velocity outlasts the step that sent or extended it
 EXTEND_BELOW = 0.45  # s left
 LONGEST = 3600  # s, of a duration that a broker accepts
-IN_FLIGHT = 32  # commands; a broker accepts 64 from one client
 # A velocity or extension delays the robot's next command by at most STREAM_INTERVAL. Of those
-# that are then still unanswered, there are at most MAX_LANE_OVERLAP for a robot and MAX_OVERLAP in all.
+# that are then still unanswered, there are at most MAX_LANE_OVERLAP for a robot.
 STREAM_INTERVAL = 0.08  # s
 MAX_LANE_OVERLAP = 12
-MAX_OVERLAP = 24
 STOP_TTL = 1.0  # s
 WARN_EVERY = 10.0  # s, for each robot
 TOO_SLOW = f"the loop did not renew it within {BOUND} s"
@@ -63,13 +61,13 @@ class _Lane:
 
 
 class Drive:
-    def __init__(self, send: Send) -> None:
+    def __init__(self, send: Send, is_backlogged: Callable[[], bool]) -> None:
         self.refusal: CallboardError | None = None  # the first
         self._send = send
         self._lanes: dict[str, _Lane] = {}
         self._deferred: deque[tuple[Message, float]] = deque()  # a pattern waits for all lanes, and they wait for it
         self._pattern: _Lane | None = None  # of the latest pattern
-        self._room = asyncio.Semaphore(IN_FLIGHT)
+        self._is_backlogged = is_backlogged
         self._limited_by: dict[str, list[str]] = {}
         self._interrupted: dict[str, str] = {}
 
@@ -148,11 +146,10 @@ class Drive:
 
     async def _work(self, lane: _Lane) -> None:
         while lane.jobs:
-            async with self._room:
-                job = lane.jobs.popleft()
-                answer = asyncio.create_task(self._attempt(lane, job))
-                if not await self._overlaps(lane, job, answer):
-                    await answer
+            job = lane.jobs.popleft()
+            answer = asyncio.create_task(self._attempt(lane, job))
+            if not await self._overlaps(lane, job, answer):
+                await answer
         lane.worker = None
         self._start_deferred()
 
@@ -163,7 +160,7 @@ class Drive:
         await asyncio.wait([answer], timeout=STREAM_INTERVAL)
         if answer.done() or len(lane.overlap) == MAX_LANE_OVERLAP:
             return False
-        if sum(len(other.overlap) for other in self._lanes.values()) == MAX_OVERLAP:
+        if self._is_backlogged():  # in the lane, the next velocity can still be replaced
             return False
         lane.overlap.add(answer)
         return True
@@ -200,7 +197,7 @@ class Drive:
                 lane.running = None
                 self._interrupt(lane, v.why)
             return
-        if refused_by_hold(error):
+        if refused_by_hold(error) or error.code == "cancelled":
             if lane.running is v:
                 lane.running = None
             self._interrupt(lane, error.message)

@@ -59,6 +59,9 @@ class Notification:
         return next((m.values for m in self.subscriptions if m.id == id and m.values is not None), {})
 
 
+PREVIOUS_SESSION = "~previous"  # the source of the Gap after a restart without resume
+
+
 @dataclass(slots=True)
 class Gap:
     """Notifications first to last of a source could not be kept. Without last its sequence has ended, and next follows."""

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 
 from .drive import Drive, Send
 from .errors import CallboardError, closed
-from .events import Failure, Fault, Gap, Notification, Robot
+from .events import PREVIOUS_SESSION, Failure, Fault, Gap, Notification, Robot
 from .messages import Message
 from .session import Session
 
@@ -19,7 +19,7 @@ QUIET = 0.01  # s without a notification that complete a step
 class Live:
     def __init__(self, session: Session, next_event: Callable[[], Awaitable[object]], send: Send, first: list[Notification]) -> None:
         self.started = time.monotonic()
-        self.drive = Drive(send)
+        self.drive = Drive(send, session.is_backlogged)
         self._session, self._next_event = session, next_event
         self._reader: asyncio.Task[None] | None = None
         self._pending: dict[object, Notification] = {}
@@ -75,6 +75,8 @@ class Live:
                         self._skipped += event.lost or 0
                     case Failure():
                         raise event.error
+                    case Gap() if event.source == PREVIOUS_SESSION:
+                        pass
                     case Gap() | Fault():
                         raise CallboardError("lost", f"notifications from {event.source} are missing or out of sequence")
         except StopAsyncIteration:

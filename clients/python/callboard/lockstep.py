@@ -10,7 +10,7 @@ from typing import Any
 from .connection import Connection
 from .drive import Send
 from .errors import CallboardError, closed
-from .events import Attached, Detached, Failure, Fault, Gap, Notification, Stepped
+from .events import PREVIOUS_SESSION, Attached, Detached, Failure, Fault, Gap, Notification, Stepped
 from .hold import refused_by_hold
 from .live import Live
 from .messages import Message, check_size
@@ -126,6 +126,8 @@ class Steps:
                     raise _lost() from event.error
                 case Attached() if self._session.connection not in (None, self._connection):
                     raise _lost()
+                case Gap() if event.source == PREVIOUS_SESSION:
+                    pass
                 case Gap() | Fault():
                     raise CallboardError("lost", f"notifications from {event.source} are missing or out of sequence")
 

@@ -12,7 +12,7 @@ from .belief import HANDLED, RECEIVED, Belief, apply, within_limits
 from .commands import Commands
 from .connection import Connection
 from .errors import CallboardError, unavailable
-from .events import Attached, Blind, BlindCause, Event, Failure, Fault, Gap, Goal, Match, Notification, Resubscribed, Robot, State, Stepped, Subscribed
+from .events import PREVIOUS_SESSION, Attached, Blind, BlindCause, Event, Failure, Fault, Gap, Goal, Match, Notification, Resubscribed, Robot, State, Stepped, Subscribed
 from .identity import Identity
 from .logs import report
 from .messages import Message, check_size, malformed, read
@@ -156,6 +156,7 @@ class Session:
         self._acks.stop()
         self._connection = None
         self.greeted = self.attached = False
+        self._commands.detached()
         self._requests.detached()
         self.publisher.detached()
         self.tasks.detached()
@@ -244,6 +245,10 @@ class Session:
         if not self.subscriptions:
             self._robots.forget()  # the broker tells of no robots any more
 
+    def is_backlogged(self) -> bool:
+        """Reports whether commands wait in the queue."""
+        return self._commands.is_backlogged()
+
     async def request(self, message: Message) -> Any:
         """Sends a command or list once attached, and returns its reply's result."""
         check_size(message)
@@ -272,6 +277,7 @@ class Session:
             takes: dict[str, Callable[[Message, int], None]] = {
                 "subscribed": self._subscribed,
                 "gap": self._gapped,
+                "discarded": self._discarded,
                 "robot": self._robot,
                 "blind": self._blind,
                 "goal": self._goal,
@@ -279,7 +285,7 @@ class Session:
                 "reply": self._replied,
                 "error": self._failed,
                 "welcome": self._again,
-                "accepted": lambda m, _: self.tasks.accepted(m),
+                "accepted": self._accepted,
                 "progress": lambda m, _: self.tasks.progressed(m),
                 "task": lambda m, _: self.servers.task(m),
                 "cancelled": lambda m, _: self.servers.cancelled(m),
@@ -318,9 +324,8 @@ class Session:
             if s.ending and s.change and not s.change.sent:  # hello did not list it
                 self._forget(s)
         self._tell(Attached(self._connection.url, m["broker"], m["session"], int(m["attachment"]), resumed))
-        with self._commands.attaching(m.get("clock")):
-            self._requests.attached()
-            self.tasks.attached()
+        self.tasks.attached()
+        self._commands.attached(m.get("clock"))
         self.publisher.attached(self._connection)
         if self.client:
             self._acks.flush(False)
@@ -457,7 +462,16 @@ class Session:
         if self.attached and self.client:  # what was written to an anonymous client's socket counts as acknowledged
             self._acks.soon(source, s)
 
+    def _accepted(self, m: Message, size: int) -> None:
+        self._commands.answered(m)
+        self.tasks.accepted(m)
+
+    def _discarded(self, m: Message, size: int) -> None:
+        if not self._random:  # it had no predecessor, only an unanswered hello
+            self._tell(Gap(PREVIOUS_SESSION, 1, None, m.get("why") or ""))
+
     def _replied(self, m: Message, size: int) -> None:
+        self._commands.answered(m)
         if m.get("key"):
             self.tasks.replied(m)
         elif not self._requests.replied(m) and not self.publisher.replied(m):
@@ -466,6 +480,7 @@ class Session:
                 self._forget(s)
 
     def _failed(self, m: Message, size: int) -> None:
+        self._commands.answered(m)
         error = CallboardError.of(m)
         if self._requests.failed(error) or self.publisher.failed(error) or self.tasks.failed(error) or self.servers.failed(error):
             return

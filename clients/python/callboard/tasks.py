@@ -7,7 +7,7 @@ import secrets
 from dataclasses import dataclass
 from typing import Any, Callable
 
-from .commands import Commands, Ticket
+from .commands import Call, Commands
 from .errors import CallboardError, unavailable
 from .logs import report
 from .messages import Message, check_size
@@ -29,7 +29,7 @@ class Asked:
     accepted: Callable[[int], Any] | None
     progress: Callable[[Any], Any] | None
     known: bool = False  # it was accepted
-    ticket: Ticket | None = None  # of a command
+    call: Call | None = None  # of a command
 
     @property
     def key(self) -> str:
@@ -42,7 +42,6 @@ class Tasks:
     def __init__(self, send: Callable[[Message], None], lasting: bool, commands: Commands, is_cbor: bool = False) -> None:
         self._is_cbor = is_cbor
         self._commands = commands
-        self._attached = False  # commands wait for the welcome, which has the clock
         self._send = send
         self._lasting = lasting  # the client has an id; without one it is another client on each connection
         self._open = False  # hello was said; without an id: and answered
@@ -63,30 +62,32 @@ class Tasks:
         message = json_copy({**message, "id": f"{PREFIX}{self._counter}", "key": key, "ttl": ttl})
         check_size(message, self._is_cbor)
         a = self._asked[key] = Asked(message, loop.time() + ttl, loop.create_future(), accepted, progress)
-        if message["op"] == "command":
-            a.ticket = self._commands.ticket()
         self._cancelled.pop(key, None)
-        if self._open:
+        if message["op"] == "command":
+            a.call = self._commands.add(message, a.answer)
+        elif self._open:
             self._say(a)
         timer = loop.call_later(ttl + GRACE, _refuse, a, unavailable("no broker replied in time; the task may have run"))
         try:
             return await a.answer
         finally:
             timer.cancel()
+            if a.call:
+                self._commands.withdraw(a.call)
             self._give_up(a)
 
     def _say(self, a: Asked) -> None:
         left = a.deadline - asyncio.get_running_loop().time()
-        if left > 0 and not a.ticket:
+        if left > 0 and not a.call:
             self._send({**a.message, "ttl": left})
-        elif left > 0 and a.ticket and self._attached:
-            self._commands.send(a.message, a.ticket)
 
     def _give_up(self, a: Asked) -> None:
         """Nobody waits for the answer any more. A connection may be lost before the broker has heard of it."""
         if self._asked.get(a.key) is not a:
             return
         del self._asked[a.key]
+        if a.call and not a.call.was_sent:
+            return
         if self._lasting and len(self._cancelled) < MAX_CANCELLED:
             self._cancelled[a.key] = a.deadline
         self._send({"op": "cancel", "key": a.key})
@@ -103,10 +104,10 @@ class Tasks:
     def attached(self) -> None:
         if not self._lasting:
             self._begin()
-        self._attached = True
+        now = asyncio.get_running_loop().time()
         for a in self._asked.values():
-            if a.ticket and not a.known:
-                self._say(a)
+            if a.call and a.call.was_sent and not a.known and now < a.deadline:
+                self._commands.repeat(a.call)
 
     def _begin(self) -> None:
         self._open = True
@@ -121,7 +122,7 @@ class Tasks:
     def detached(self) -> None:
         if not self._lasting and self._open:
             self.end(CallboardError("lost", "the connection was lost before the reply arrived"))
-        self._open = self._attached = False
+        self._open = False
 
     def end(self, error: CallboardError) -> None:
         """Answers all that wait."""

@@ -173,7 +173,11 @@ async def main() -> None:
         if name == "lock_out":
             return await client.hold(a["robot"], reason=a["reason"])
         if name == "command":
-            return await client.command(a.pop("robot"), a.pop("name"), *a.pop("args", []), **a)
+            asked[tag] = asyncio.ensure_future(client.command(a.pop("robot"), a.pop("name"), *a.pop("args", []), **a))
+            try:
+                return await asked[tag]
+            except asyncio.CancelledError:
+                raise callboard.CallboardError("aborted", "a test") from None
         if name == "publish":
             if "ranges" in a:
                 a["reading"] = {"ranges": [float(text) for text in a.pop("ranges")]}

@@ -47,6 +47,9 @@ func (b *Central) SendLookup(m *api.Lookup) { b.network.Route(b.holder, m) }
 // NewestAttachment knows none: the registry reports them in its answers (G2).
 func (b *Central) NewestAttachment(string) (uint64, bool) { return 0, false }
 
+// EdgeOf returns "": the answer to a lookup names the previous edge.
+func (b *Central) EdgeOf(string) api.BrokerID { return "" }
+
 // ClientWith returns the client that has an id, or "" if this broker knows of none.
 func (b *Central) ClientWith(id string) string { return b.held.clientWith(id) }
 

@@ -153,6 +153,14 @@ func (b *Flooded) ClientWith(id string) string {
 	return first.client
 }
 
+// EdgeOf returns the broker that has a client's session, or "".
+func (b *Flooded) EdgeOf(client string) api.BrokerID {
+	if p := b.places[client]; p != nil {
+		return p.edge.broker
+	}
+	return ""
+}
+
 // NewestAttachment returns a client's newest attachment, as far as it is known.
 func (b *Flooded) NewestAttachment(client string) (newest uint64, known bool) {
 	if p := b.places[client]; p != nil {

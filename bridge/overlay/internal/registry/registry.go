@@ -92,6 +92,8 @@ type whereabouts struct {
 	version uint64                // of the answer: changes when a source broker is named
 	began   api.Instant           // to be kept by an edge, for whoever has the client id
 	listing *listing
+
+	previousEdge api.BrokerID // of the session that this one has replaced
 }
 
 // stir says that something is new of a client: its edge's next Lookup is read.
@@ -193,7 +195,7 @@ func (b *registry) newAnswer(w *whereabouts) {
 
 // sourcesOf tells an edge what is known of a client's set.
 func (b *registry) sourcesOf(w *whereabouts) api.ClientSources {
-	answer := api.ClientSources{Client: w.client, Session: w.session, Claims: b.hasID(w), Hash: w.hash, Version: w.version, Again: !w.known}
+	answer := api.ClientSources{Client: w.client, Session: w.session, Claims: b.hasID(w), Hash: w.hash, Version: w.version, Again: !w.known, PreviousEdge: w.previousEdge}
 	for _, id := range base.SortedKeys(w.named) {
 		if r := b.brokers[id]; r != nil {
 			answer.Sources = append(answer.Sources, api.SourceBroker{Broker: id, Stamp: r.stamp})
@@ -231,7 +233,11 @@ func (b *registry) onLookup(from api.BrokerID, m *api.Lookup) {
 		}
 		w.stir()
 		if w == nil || w.session != c.Session {
+			previous := w
 			w = b.keepClient(c)
+			if previous != nil {
+				w.previousEdge = previous.epoch.Edge
+			}
 		}
 		w.epoch, w.listing = epoch, l
 		if c.Whole {

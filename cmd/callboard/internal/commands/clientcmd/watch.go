@@ -362,6 +362,10 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 			w.countPrinted(end)
 		}
 	case *callboard.Gap:
+		if e.Source == callboard.PreviousSession {
+			w.note("%s; use --resume FILE to get them", e.Why)
+			return
+		}
 		if e.To == nil {
 			w.note("the sequence of source %s ended: %s", e.Source, e.Why)
 			if w.resumed && !w.expired {

@@ -1,0 +1,69 @@
+package overlay
+
+import (
+	"slices"
+
+	"callboard/bridge/overlay/api"
+	"callboard/subscribe/protocol"
+)
+
+// predecessorWait is for how many periods a new session watches the edge of the one before it.
+// By then that edge has sent its Told, or is known to be unreachable.
+const predecessorWait = 8
+
+// predecessor is what a session knows of the one that it has replaced. It is not stored.
+type predecessor struct {
+	edge       api.BrokerID // that has yet to say whether notifications were waiting
+	isLost     bool         // they were, or may have been
+	isReported bool
+}
+
+// mayHaveWaiting reports whether ending a session could lose notifications.
+func (b *edge) mayHaveWaiting(s *session) bool {
+	if len(s.subs) == 0 {
+		return false
+	}
+	return s.unsure || slices.ContainsFunc(s.inboxes, func(in *inbox) bool {
+		if !in.buf.Empty() || in.ended && !in.endTold {
+			return true
+		}
+		return in.far != nil && (in.known() > in.buf.Last || !b.network.Reaches(in.key.Source))
+	})
+}
+
+// predecessorOf judges the session that a hello replaces. Call it before that session ends.
+func (b *edge) predecessorOf(client string) predecessor {
+	if s := b.sessions[client]; s != nil && s.elsewhere == 0 {
+		return predecessor{isLost: b.mayHaveWaiting(s)}
+	}
+	return predecessor{edge: b.registry.EdgeOf(client)}
+}
+
+// watchPredecessor assumes a loss if the previous session's edge cannot be asked. Call it each period.
+func (b *edge) watchPredecessor(s *session) {
+	p := &s.predecessor
+	switch {
+	case p.edge == "":
+	case p.edge == b.cfg.ID || api.Duration(b.now-s.began) > predecessorWait*b.cfg.Heartbeat:
+		p.edge = ""
+	case !b.network.Reaches(p.edge):
+		b.settlePredecessor(s, true)
+	}
+}
+
+func (b *edge) settlePredecessor(s *session, isLost bool) {
+	s.predecessor.edge = ""
+	s.predecessor.isLost = s.predecessor.isLost || isLost
+	b.reportDiscarded(s)
+}
+
+// reportDiscarded reports a loss once, as soon as the client is connected.
+func (b *edge) reportDiscarded(s *session) {
+	p := &s.predecessor
+	if !p.isLost || p.isReported || s.conn == nil {
+		return
+	}
+	p.isReported = true
+	const why = "the client started without resuming its previous session, so any notifications that waited there were discarded"
+	b.send(s.conn.id, &protocol.Discarded{Op: protocol.OpDiscarded, Why: why})
+}

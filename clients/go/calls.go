@@ -1,0 +1,183 @@
+package callboard
+
+import (
+	"cmp"
+	"container/list"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"callboard/subscribe/protocol"
+)
+
+const (
+	maxInFlight = 56 // a broker accepts 64, but may still count some that it has just answered
+	maxQueued   = 65536
+)
+
+// call is a command or list. Calls are sent in order, and wait in Client.calls while the
+// broker would refuse them. Client.mu guards all that this file touches.
+type call struct {
+	id      string
+	issued  time.Time
+	message any
+	fail    func(error)   // answers a call that is not sent
+	conn    *connection   // that sent it last; nil: none has
+	place   *list.Element // in Client.calls
+	timer   *time.Timer   // of its expiry there
+}
+
+// command returns the zero Command for a list.
+func (k *call) command() Command {
+	command, _ := k.message.(Command)
+	return command
+}
+
+// remaining returns for how much longer it may start.
+func (k *call) remaining() (left time.Duration, limited bool) {
+	command, is := k.message.(Command)
+	if !is {
+		return 0, false
+	}
+	lifetime, limited := command.Lifetime()
+	return lifetime - time.Since(k.issued), limited
+}
+
+// addCall sends a call, or queues it.
+func (c *Client) addCall(k *call) {
+	halts := isHalt(k.command())
+	if halts {
+		c.cancelMotions(k.command())
+	}
+	if c.canSend() && (halts || c.calls.Len() == 0 && len(c.conn.inFlight) < maxInFlight) {
+		c.transmit(k)
+		return
+	}
+	if c.calls.Len() >= maxQueued {
+		k.fail(&Error{ID: k.id, Code: protocol.Overloaded, Message: fmt.Sprintf("%d commands and lists are already queued", maxQueued)})
+		return
+	}
+	k.place = c.calls.PushBack(k)
+	if left, limited := k.remaining(); limited {
+		k.timer = time.AfterFunc(left, func() {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			if k.place != nil && k.conn == nil {
+				c.expire(k)
+			}
+		})
+	}
+}
+
+func (c *Client) canSend() bool { return c.conn != nil && c.conn.failed == nil }
+
+// isBacklogged reports whether calls wait in the queue. It locks mu.
+func (c *Client) isBacklogged() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.calls.Len() > 0
+}
+
+// queuedCalls returns a copy of the queue.
+func (c *Client) queuedCalls() (all []*call) {
+	for e := c.calls.Front(); e != nil; e = e.Next() {
+		all = append(all, e.Value.(*call))
+	}
+	return all
+}
+
+func (c *Client) withdraw(k *call) {
+	if k.place != nil {
+		c.calls.Remove(k.place)
+		k.place = nil
+	}
+	if k.timer != nil {
+		k.timer.Stop()
+	}
+}
+
+func (c *Client) cancelMotions(halt Command) {
+	for _, k := range c.queuedCalls() {
+		if k.conn == nil && cancels(halt, k.command()) {
+			c.withdraw(k)
+			why := fmt.Sprintf("the command was not sent, because a later %q for %q cancelled it", halt.Name, halt.Robot)
+			k.fail(&Error{ID: k.id, Code: protocol.Cancelled, Message: why})
+		}
+	}
+}
+
+func (c *Client) expire(k *call) {
+	c.withdraw(k)
+	awaited := "for a broker"
+	if c.canSend() {
+		awaited = "behind earlier commands"
+	}
+	k.fail(&Error{ID: k.id, Code: protocol.Unavailable, Message: "the command expired while waiting " + awaited + " and was dropped"})
+}
+
+// noteAnswer takes a reply, an error or an accepted, which may make room.
+func (c *Client) noteAnswer(conn *connection, id, key string) {
+	delete(conn.inFlight, id)
+	if key != "" {
+		maps.DeleteFunc(conn.inFlight, func(_, other string) bool { return other == key })
+	}
+	c.drain()
+}
+
+// drain sends queued calls while there is room. During a move, they wait for the next connection.
+func (c *Client) drain() {
+	for c.calls.Len() > 0 && c.canSend() && c.next == nil && !c.leaving && len(c.conn.inFlight) < maxInFlight {
+		c.dequeue(c.calls.Front().Value.(*call))
+	}
+}
+
+func (c *Client) dequeue(k *call) {
+	c.withdraw(k)
+	if left, limited := k.remaining(); limited && left <= 0 && k.conn == nil {
+		c.expire(k)
+		return
+	}
+	c.transmit(k)
+}
+
+func (c *Client) transmit(k *call) {
+	m := k.message
+	if command, is := m.(Command); is {
+		m = c.conn.clock.date(command, k.issued)
+	}
+	if err := c.conn.send(m); err != nil {
+		k.fail(err)
+		return
+	}
+	k.conn = c.conn
+	if k.conn.inFlight == nil {
+		k.conn.inFlight = map[string]string{}
+	}
+	key := k.command().Key
+	k.conn.inFlight[k.id] = key
+	if key == "" {
+		k.conn.requests++
+	}
+}
+
+// sendWaiting starts a connection. Commands with a key that no broker has accepted go first,
+// because they are older than the queue.
+func (c *Client) sendWaiting() {
+	var repeated []*asked
+	for _, a := range c.asked {
+		if a.call != nil && a.call.conn != nil && !a.accepted && time.Now().Before(a.deadline) {
+			repeated = append(repeated, a)
+		}
+	}
+	slices.SortFunc(repeated, func(a, b *asked) int { return cmp.Compare(a.number, b.number) })
+	for _, a := range repeated {
+		c.transmit(a.call)
+	}
+	c.drain()
+	for _, k := range c.queuedCalls() {
+		if isHalt(k.command()) {
+			c.dequeue(k)
+		}
+	}
+}
