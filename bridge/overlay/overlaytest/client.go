@@ -583,6 +583,8 @@ func (p *client) take(m any) {
 		p.notified(m)
 	case *protocol.Gap:
 		p.gap(m)
+	case *protocol.Discarded:
+		p.heard = append(p.heard, "discarded")
 	case *protocol.Error:
 		if m.Code != protocol.Conflict {
 			failf("%s was told: %+v", p.name, *m)
