@@ -90,6 +90,7 @@ func (c *client) process() {
 				c.nums[word] = 0
 			}
 		}
+	case *protocol.Discarded: // the model forgets a replaced session
 	case *protocol.Gap:
 		c.gap(m)
 	case *protocol.Error:

@@ -95,7 +95,7 @@ func TestSchemaFields(t *testing.T) {
 			t.Errorf("%s (-protocol +schema):\n%s", part, diff)
 		}
 	}
-	for kind, parts := range map[string]int{"client": 14, "broker": 19} {
+	for kind, parts := range map[string]int{"client": 14, "broker": 20} {
 		if n := len(defs[kind].(object)["oneOf"].([]any)); n != parts {
 			t.Errorf("%s has %d messages, want %d", kind, n, parts)
 		}
@@ -215,6 +215,7 @@ func TestSchemaFrames(t *testing.T) {
 			}
 		}
 	}
+	delete(seen, "broker discarded") // only if the takeover found unacknowledged notifications
 	want := []string{
 		"broker blind", "broker error", "broker gap", "broker heartbeat", "broker notify", "broker reply", "broker robot", "broker seen", "broker subscribed", "broker welcome",
 		"client ack", "client command", "client hello", "client list", "client subscribe", "client unsubscribe", "client update",
