@@ -58,7 +58,7 @@ func (c *Client) addCall(k *call) {
 		k.fail(&Error{ID: k.id, Code: protocol.Overloaded, Message: fmt.Sprintf("%d commands and lists are already queued", maxQueued)})
 		return
 	}
-	k.place = c.calls.PushBack(k)
+	c.enqueueCall(k)
 	if left, limited := k.remaining(); limited {
 		k.timer = time.AfterFunc(left, func() {
 			c.mu.Lock()
@@ -68,6 +68,27 @@ func (c *Client) addCall(k *call) {
 			}
 		})
 	}
+}
+
+// enqueueCall lets a Steps loop's velocity take the place of its last one, which would be stale
+// when its turn came.
+func (c *Client) enqueueCall(k *call) {
+	command := k.command()
+	isStreamed := func(m Command) bool { return m.Untimed && m.Key == "" && sameIndex(m.Index, command.Index) }
+	for e := c.calls.Back(); e != nil && isStreamed(command); e = e.Prev() {
+		last := e.Value.(*call)
+		if last.command().Robot != command.Robot {
+			continue
+		}
+		if !isStreamed(last.command()) || isHalt(last.command()) {
+			break
+		}
+		k.place = c.calls.InsertAfter(k, e)
+		c.withdraw(last)
+		last.fail(&Error{ID: last.id, Code: protocol.Unavailable, Message: "the velocity was dropped because a later command of the same client replaced it"})
+		return
+	}
+	k.place = c.calls.PushBack(k)
 }
 
 func (c *Client) canSend() bool { return c.conn != nil && c.conn.failed == nil }

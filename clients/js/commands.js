@@ -10,7 +10,7 @@ const keepClock = 30; // s that a reading is preferred to newer ones
 
 /**
  * @typedef {{op: string, id: string, key?: string, robot?: string, name?: string, interface?: string, index?: number,
- *   args?: unknown[], ttl?: number, issued?: number}} Message
+ *   args?: unknown[], ttl?: number, issued?: number, untimed?: boolean}} Message
  */
 /**
  * A command or list.
@@ -81,7 +81,7 @@ export class Commands {
     }
     if (this.#queue.size >= maxQueued) throw new CallboardError({ code: "overloaded", message: `${maxQueued} commands and lists are already queued` });
     if (message.args) call.message = { ...message, args: [...message.args] }; // the program may reuse its array
-    this.#queue.add(call);
+    this.#enqueue(call);
     const left = remaining(call);
     if (left < Infinity) call.timer = after(Math.max(left, 0), () => this.#expire(call));
     return call;
@@ -135,6 +135,23 @@ export class Commands {
     const received = now();
     const old = this.#clock;
     if (!old || received - old.received > keepClock || seconds > clockAt(old, received)) this.#clock = { seconds, received };
+  }
+
+  /**
+   * A steps loop's velocity takes the place of its last one, which would be stale when its turn came.
+   * @param {Call} call
+   */
+  #enqueue(call) {
+    const m = call.message;
+    const last = m.untimed ? [...this.#queue].filter((other) => other.message.robot === m.robot).at(-1) : undefined;
+    if (!last?.message.untimed || last.message.index !== m.index || isHalt(last.message)) {
+      this.#queue.add(call);
+      return;
+    }
+    call.number = last.number;
+    this.#queue = new Set([...this.#queue].map((other) => (other === last ? call : other)));
+    this.withdraw(last);
+    last.fail(unavailable("the velocity was dropped because a later command of the same client replaced it"));
   }
 
   /** @param {Message} halt */

@@ -179,7 +179,7 @@ export class Drive {
   async #overlaps(lane, job, answer) {
     if (!job.velocity || hasPattern(job.command) || await endsWithin(answer, streamInterval)) return false;
     if (lane.overlap.size === maxLaneOverlap) return false;
-    if (this.#isBacklogged()) return false; // in the lane, the next velocity can still be replaced
+    if (this.#isBacklogged() && !job.command.untimed) return false; // the queue replaces no others
     const forgotten = answer.then(() => {
       lane.overlap.delete(forgotten);
       this.#startDeferred();

@@ -73,7 +73,7 @@ class Commands:
         elif len(self._queue) >= MAX_QUEUED:
             call.fail(CallboardError("overloaded", f"{MAX_QUEUED} commands and lists are already queued"))
         else:
-            self._queue[call] = None
+            self._enqueue(call)
             if (left := remaining(call)) < math.inf:
                 call.timer = asyncio.get_running_loop().call_later(left, self._expire, call)
         return call
@@ -121,6 +121,18 @@ class Commands:
             now, old = time.monotonic(), self._clock
             if not old or now - old.received > KEEP_CLOCK or seconds > old.at(now):
                 self._clock = Reading(seconds, now)
+
+    def _enqueue(self, call: Call) -> None:
+        """A steps loop's velocity takes the place of its last one, which would be stale when its turn came."""
+        m = call.message
+        last = next((c for c in reversed(self._queue) if c.message.get("robot") == m["robot"]), None) if m.get("untimed") else None
+        if not last or not last.message.get("untimed") or last.message.get("index") != m.get("index") or is_halt(last.message):
+            self._queue[call] = None
+            return
+        call.number = last.number
+        self._queue = OrderedDict.fromkeys(call if c is last else c for c in self._queue)
+        self.withdraw(last)
+        last.fail(unavailable("the velocity was dropped because a later command of the same client replaced it"))
 
     def _cancel_motions(self, halt: Message) -> None:
         for call in [call for call in self._queue if not call.was_sent and cancels(halt, call.message)]:

@@ -160,7 +160,7 @@ class Drive:
         await asyncio.wait([answer], timeout=STREAM_INTERVAL)
         if answer.done() or len(lane.overlap) == MAX_LANE_OVERLAP:
             return False
-        if self._is_backlogged():  # in the lane, the next velocity can still be replaced
+        if self._is_backlogged() and not job.command.get("untimed"):  # the queue replaces no others
             return False
         lane.overlap.add(answer)
         return True
