@@ -58,6 +58,7 @@ func (t *tickets) withClock(message any) any {
 	case *protocol.Welcome:
 		own := *m
 		own.Clock = float64(t.clock.Micro()) / 1e6
+		own.Streams = true
 		return &own
 	case *protocol.Heartbeat:
 		own := *m

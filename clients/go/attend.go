@@ -109,6 +109,7 @@ func (c *Client) welcome(conn *connection, op string, text []byte, tried uint64)
 		c.sayUnaccepted(conn)
 	}
 	conn.clock.observe(w.Clock, time.Now())
+	conn.streams = w.Streams
 	if attached.Resumed {
 		attached.Handover = c.takeOver(conn, moved, conn.attended)
 	} else {

@@ -93,11 +93,15 @@ func (c *Client) enqueueCall(k *call) {
 
 func (c *Client) canSend() bool { return c.conn != nil && c.conn.failed == nil }
 
-// isBacklogged reports whether calls wait in the queue. It locks mu.
-func (c *Client) isBacklogged() bool {
+// mayOverlap reports whether a loop may send further commands before the reply to a velocity or
+// extension. The queue replaces only untimed ones. It locks mu.
+func (c *Client) mayOverlap(command Command) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.calls.Len() > 0
+	if command.Name == "extend" && (c.conn == nil || !c.conn.streams) {
+		return false
+	}
+	return command.Untimed || c.calls.Len() == 0
 }
 
 // queuedCalls returns a copy of the queue.

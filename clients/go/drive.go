@@ -249,7 +249,7 @@ func (d *drive) overlaps(l *lane, j *job, answered <-chan struct{}) bool {
 		return false
 	case <-time.After(time.Duration(streamInterval * float64(time.Second))):
 	}
-	if d.client.isBacklogged() && !j.command.Untimed { // the queue replaces no others
+	if !d.client.mayOverlap(j.command) {
 		return false
 	}
 	d.mu.Lock()

@@ -51,7 +51,7 @@ export class Drive {
   #deferred = [];
   /** @type {Lane | undefined} of the latest pattern */
   #pattern;
-  #isBacklogged;
+  #mayOverlap;
   /** @type {Map<string, string[]>} */
   #limitedBy = new Map();
   /** @type {Map<string, string>} */
@@ -59,11 +59,11 @@ export class Drive {
 
   /**
    * @param {(command: Command) => Promise<any>} send
-   * @param {() => boolean} isBacklogged
+   * @param {(command: Command) => boolean} mayOverlap
    */
-  constructor(send, isBacklogged) {
+  constructor(send, mayOverlap) {
     this.#send = send;
-    this.#isBacklogged = isBacklogged;
+    this.#mayOverlap = mayOverlap;
   }
 
   /**
@@ -179,7 +179,7 @@ export class Drive {
   async #overlaps(lane, job, answer) {
     if (!job.velocity || hasPattern(job.command) || await endsWithin(answer, streamInterval)) return false;
     if (lane.overlap.size === maxLaneOverlap) return false;
-    if (this.#isBacklogged() && !job.command.untimed) return false; // the queue replaces no others
+    if (!this.#mayOverlap(job.command)) return false;
     const forgotten = answer.then(() => {
       lane.overlap.delete(forgotten);
       this.#startDeferred();

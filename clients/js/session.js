@@ -238,8 +238,14 @@ export class Session {
     this.save();
   }
 
-  /** Whether commands wait in the queue. */
-  get isBacklogged() { return this.#commands.isBacklogged; }
+  /**
+   * Whether a loop may send further commands before the reply to a velocity or extension. The queue replaces only untimed ones.
+   * @param {{name: string, untimed?: boolean}} command
+   */
+  mayOverlap(command) {
+    if (command.name === "extend" && !this.welcome?.streams) return false;
+    return command.untimed || !this.#commands.isBacklogged;
+  }
 
   /** Sends a command or list once attached, and resolves with its reply. */
   request(message, signal) {

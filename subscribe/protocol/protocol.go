@@ -250,6 +250,8 @@ type Welcome struct {
 	Sides []SideURL `json:"sides,omitempty"`
 	// Clock is the connection's clock in s, if Hello asked for it.
 	Clock float64 `json:"clock,omitempty"`
+	// Streams says that extensions may be sent without waiting for their replies. It comes with Clock.
+	Streams bool `json:"streams,omitempty"`
 }
 
 // SideURL is where one side of a pair of brokers serves clients.

@@ -65,8 +65,11 @@ func isZero(args []any) bool {
 	return len(args) > 0
 }
 
-// IsOther reports whether the command is neither a velocity nor a stop.
+// IsOther reports whether the command is neither a velocity nor a stop. An extension counts as other.
 func (m Motion) IsOther() bool { return m.kind == otherCommand || m.kind == extension }
+
+// IsExtension reports whether the command extends a velocity.
+func (m Motion) IsExtension() bool { return m.kind == extension }
 
 // Halts reports whether the command is a stop or a velocity of 0.
 func (m Motion) Halts() bool { return m.kind == stop || m.kind == zeroVelocity }

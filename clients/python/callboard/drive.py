@@ -61,13 +61,13 @@ class _Lane:
 
 
 class Drive:
-    def __init__(self, send: Send, is_backlogged: Callable[[], bool]) -> None:
+    def __init__(self, send: Send, may_overlap: Callable[[Message], bool]) -> None:
         self.refusal: CallboardError | None = None  # the first
         self._send = send
         self._lanes: dict[str, _Lane] = {}
         self._deferred: deque[tuple[Message, float]] = deque()  # a pattern waits for all lanes, and they wait for it
         self._pattern: _Lane | None = None  # of the latest pattern
-        self._is_backlogged = is_backlogged
+        self._may_overlap = may_overlap
         self._limited_by: dict[str, list[str]] = {}
         self._interrupted: dict[str, str] = {}
 
@@ -160,7 +160,7 @@ class Drive:
         await asyncio.wait([answer], timeout=STREAM_INTERVAL)
         if answer.done() or len(lane.overlap) == MAX_LANE_OVERLAP:
             return False
-        if self._is_backlogged() and not job.command.get("untimed"):  # the queue replaces no others
+        if not self._may_overlap(job.command):
             return False
         lane.overlap.add(answer)
         return True

@@ -245,9 +245,11 @@ class Session:
         if not self.subscriptions:
             self._robots.forget()  # the broker tells of no robots any more
 
-    def is_backlogged(self) -> bool:
-        """Reports whether commands wait in the queue."""
-        return self._commands.is_backlogged()
+    def may_overlap(self, command: Message) -> bool:
+        """Reports whether a loop may send further commands before the reply to a velocity or extension."""
+        if command["name"] == "extend" and not self.welcome.get("streams"):
+            return False
+        return bool(command.get("untimed")) or not self._commands.is_backlogged()  # the queue replaces no others
 
     async def request(self, message: Message) -> Any:
         """Sends a command or list once attached, and returns its reply's result."""

@@ -347,3 +347,21 @@ func TestDrivingWhileALinkPauses(t *testing.T) {
 		}
 	})
 }
+
+func TestStopDoesNotWaitForExtensions(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		c, _ := drivenSite{brokers: 2, path: memnet.Path{Delay: 75 * time.Millisecond}}.start(t)
+		r.Must(rig.Drive(c.client, c.name, cruiseSpeed, 3*time.Second))
+		for range 60 {
+			go c.client.Command(t.Context(), callboard.Command{Robot: c.name, Name: "extend", Args: []any{3.0}})
+			time.Sleep(50 * time.Millisecond)
+		}
+		began := time.Now()
+		_, err := c.client.Command(t.Context(), callboard.Command{Robot: c.name, Name: "stop"})
+		r.Must(err)
+		if took := time.Since(began); took > 400*time.Millisecond || !c.robot.IsStopped() {
+			t.Errorf("the stop took %v, and the robot's speed is %v", took, c.robot.Speed())
+		}
+	})
+}

@@ -32,7 +32,7 @@ func (w *watcher) explainSilence(ctx context.Context, client *callboard.Client) 
 	ctx, cancel := context.WithTimeout(ctx, cmdclient.AnswerTime)
 	defer cancel()
 	robots, err := cmdclient.ListRobots(ctx, client)
-	if err != nil {
+	if err != nil && len(robots) == 0 { // one robot of a partial list is enough
 		return
 	}
 	answer, ok := w.explain(ctx, robots)

@@ -12,19 +12,19 @@ import (
 	"callboard/subscribe"
 )
 
-// ListRobots returns the robots of the network that the client's token allows. A partial list is an error.
+// ListRobots returns the robots of the network that the client's token allows. A partial list comes with an error.
 func ListRobots(ctx context.Context, client *callboard.Client) (robots []node.Robot, err error) {
 	ctx, cancel := context.WithTimeout(ctx, AnswerTime)
 	defer cancel()
 	list, unlisted, err := client.ListPartial(ctx, "robots")
-	if len(unlisted) > 0 {
-		err = fmt.Errorf("%s did not answer in time", strings.Join(unlisted, ", "))
-	}
 	if err == nil {
 		err = json.Unmarshal(list, &robots)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("asking for the list of robots: %w", err)
+	}
+	if len(unlisted) > 0 {
+		return robots, fmt.Errorf("asking for the list of robots: %s did not answer in time", strings.Join(unlisted, ", "))
 	}
 	return robots, nil
 }
