@@ -57,7 +57,8 @@ func (v *velocities) noteAnswer(number uint64, err error) {
 	defer v.mu.Unlock()
 	robot, found := v.unanswered[number]
 	delete(v.unanswered, number)
-	if found && mayHaveRun(err) {
+	isRefused := err != nil && protocol.ProblemOf(err).Code == protocol.Overloaded
+	if found && mayHaveRun(err) && !isRefused {
 		v.answered[robot] = max(v.answered[robot], number)
 	}
 }
@@ -87,6 +88,7 @@ func (v *velocities) takeAll() map[string]uint64 {
 // report a lost network.
 func (s *session) watchVelocities() {
 	began := time.Now()
+	lastTick := began
 	ticker := time.NewTicker(motionPingInterval)
 	defer ticker.Stop()
 	for {
@@ -98,6 +100,10 @@ func (s *session) watchVelocities() {
 		if s.outbox.ended() != nil {
 			return
 		}
+		if time.Since(lastTick) > 2*motionPingInterval { // the broker has stalled, and sent no pings
+			began = time.Now()
+		}
+		lastTick = time.Now()
 		if !s.neverReads() {
 			s.outbox.ping()
 		}

@@ -4,7 +4,7 @@ import "time"
 
 const (
 	// commandDelay replaces targetDelay for commandSpan after a command, whose age includes that wait.
-	commandDelay = 80 * time.Millisecond
+	commandDelay = 50 * time.Millisecond
 	commandSpan  = 3 * time.Second
 )
 
@@ -27,9 +27,11 @@ func (c *commandLimit) confirm(m mark, roundTrip, queued, now time.Duration) {
 		c.otherDelay = queued
 	}
 	ownDelay := queued - c.otherDelay
-	wantedTrip := roundTrip - ownDelay + commandDelay
+	emptyTrip := roundTrip - ownDelay
+	wantedDelay := max(commandDelay, emptyTrip/10) // or a long path would take minutes to fill
+	wantedTrip := emptyTrip + wantedDelay
 	factor := min(maxGrowth, wantedTrip.Seconds()/roundTrip.Seconds())
-	if ownDelay > commandDelay {
+	if ownDelay > wantedDelay {
 		fitted := int64(factor * float64(min(m.inFlight, m.limit))) // the last write may exceed the limit
 		c.bytes = max(min(c.bytes, fitted), markBytes)
 		c.growsFrom = now + roundTrip
