@@ -14,6 +14,7 @@ const predecessorWait = 8
 // predecessor is what a session knows of the one that it has replaced. It is not stored.
 type predecessor struct {
 	edge       api.BrokerID // that has yet to say whether notifications were waiting
+	isRemote   bool         // if there was one, it was at another edge
 	isLost     bool         // they were, or may have been
 	isReported bool
 }
@@ -36,7 +37,16 @@ func (b *edge) predecessorOf(client string) predecessor {
 	if s := b.sessions[client]; s != nil && s.elsewhere == 0 {
 		return predecessor{isLost: b.mayHaveWaiting(s)}
 	}
-	return predecessor{edge: b.registry.EdgeOf(client)}
+	return predecessor{edge: b.registry.EdgeOf(client), isRemote: true}
+}
+
+// locatePredecessor takes the previous session's edge from the registry's first answer. If that
+// names none, it assumes a loss while the registry may lack clients.
+func (b *edge) locatePredecessor(s *session, edge api.BrokerID) {
+	s.predecessor.edge = edge
+	if edge == "" && s.predecessor.isRemote && b.registry.MayLackClients() {
+		b.settlePredecessor(s, true)
+	}
 }
 
 // watchPredecessor assumes a loss if the previous session's edge cannot be asked. Call it each period.

@@ -123,7 +123,7 @@ func (b *edge) OnSources(m *api.Sources) {
 			continue
 		}
 		if s.fresh && !s.settled {
-			s.predecessor.edge = c.PreviousEdge
+			b.locatePredecessor(s, c.PreviousEdge)
 		}
 		s.settled, s.claims = true, c.Claims
 		if c.Again {

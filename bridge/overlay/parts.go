@@ -105,6 +105,7 @@ type edgeToRegistry interface {
 	ClientWith(id string) string
 	NewestAttachment(client string) (newest uint64, known bool)
 	EdgeOf(client string) api.BrokerID // "" if it is not known here
+	MayLackClients() bool              // a former holder is unreachable (G5)
 	RemembersNamed() bool              // source brokers, wherever the client goes (G1)
 
 	// lacksTurn reports whether a session may have no key yet at a broker that read

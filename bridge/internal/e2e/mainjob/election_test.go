@@ -165,3 +165,48 @@ func TestElectionKeepsAContestedName(t *testing.T) {
 		}
 	})
 }
+
+// A client that restarts without its session learns of a possible loss, although the registry
+// that knew its broker has failed with that broker.
+func TestElectionReportsASessionLostWithTheHolder(t *testing.T) {
+	for _, pause := range []time.Duration{0, 20 * time.Second} {
+		rig.Simulate(t, func(t *testing.T) {
+			e := newElectorate(t, 2)
+			e.start(0, "r0", "", 1)
+			e.start(1, "r1", "", 0)
+			e.wantMatches(e.watch(1), "r0 r1")
+			e.wantPreviousGaps(0, "worker", 0)
+			e.wantPreviousGaps(1, "newcomer", 0)
+			e.brokers[0].Kill()
+			time.Sleep(pause)
+			e.wantPreviousGaps(1, "worker", 1)
+			e.brokers[0].Start()
+			e.wantMatches(e.watch(1), "r0 r1")
+			e.wantPreviousGaps(1, "latecomer", 0)
+		})
+	}
+}
+
+// wantPreviousGaps runs a client with an ID at broker i for some seconds, and counts its gaps of the source ~previous.
+func (e *electorate) wantPreviousGaps(i int, id string, want int) {
+	e.Helper()
+	c, err := e.Connect(e.Context(), callboard.Config{Brokers: []string{e.brokers[i].URL}, Client: id})
+	e.Must(err)
+	defer c.Close()
+	_, err = c.Subscribe(e.Context(), callboard.Subscription{ID: "all", Condition: "position.x < 1e9"})
+	e.Must(err)
+	got := 0
+	for end := time.After(10 * time.Second); end != nil; {
+		select {
+		case event := <-c.Events():
+			if gap, ok := event.(*callboard.Gap); ok && gap.Source == "~previous" {
+				got++
+			}
+		case <-end:
+			end = nil
+		}
+	}
+	if got != want {
+		e.Fatalf("%s got %d gaps of ~previous; want %d", id, got, want)
+	}
+}

@@ -19,6 +19,8 @@ type Central struct {
 	holder api.BrokerID   // configured or elected
 	spares []api.BrokerID // the other reachable brokers that elect, which may become the holder
 
+	lostHolders map[api.BrokerID]api.Instant // former holders that are unreachable, and when each answered last
+
 	held   *registry               // which hears of nothing at a broker that is neither holder nor spare
 	heard  api.Instant             // when it answered last
 	places map[string]api.BrokerID // where robots answered from
@@ -26,7 +28,16 @@ type Central struct {
 
 // NewCentral returns a broker's part of the registry of mode one.
 func NewCentral(s env.Env, edge Edge, source Source, network Network) *Central {
-	return &Central{Env: s, edge: edge, source: source, network: network, holder: s.Config.Registry, held: newRegistry(s, network), places: map[string]api.BrokerID{}}
+	return &Central{
+		Env:         s,
+		edge:        edge,
+		source:      source,
+		network:     network,
+		holder:      s.Config.Registry,
+		lostHolders: map[api.BrokerID]api.Instant{},
+		held:        newRegistry(s, network),
+		places:      map[string]api.BrokerID{},
+	}
 }
 
 // isHere reports whether this broker holds the registry.

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"callboard/bridge/overlay/api"
@@ -28,11 +29,33 @@ func (b *Central) Rerouted() {
 		b.source.HastenRegister()
 	}
 	if holder != b.holder {
+		b.lostHolders[b.holder] = b.heard
+	}
+	maps.DeleteFunc(b.lostHolders, func(id api.BrokerID, _ api.Instant) bool { return !b.isLost(id) })
+	if holder != b.holder {
 		b.holder = holder
 		b.heard = b.Now()
 		b.edge.LookUpAll()
 	}
 }
+
+// isLost reports whether a former holder is unreachable, and a session that it knew could still exist.
+func (b *Central) isLost(id api.BrokerID) bool {
+	return id != b.Config.ID && !b.network.Reaches(id) && api.Duration(b.Now()-b.lostHolders[id]) < b.Config.Inbox.Keep
+}
+
+// MayLackClients reports whether the registry may not know of a session because its previous holder has failed.
+func (b *Central) MayLackClients() bool {
+	for id := range b.lostHolders { // any one: order decides nothing
+		if b.isLost(id) {
+			return true
+		}
+	}
+	return false
+}
+
+// MayLackClients returns false: each broker knows of all sessions.
+func (b *Flooded) MayLackClients() bool { return false }
 
 // elect returns the registry of broker self. states are those of the reachable brokers that elect, sorted by id.
 // A configured registry wins, because the brokers that name it cannot follow another.
