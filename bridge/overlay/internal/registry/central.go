@@ -17,7 +17,7 @@ type Central struct {
 	network Network
 
 	holder api.BrokerID   // configured or elected
-	spares []api.BrokerID // the other reachable brokers that elect, which may become the holder
+	spares []api.BrokerID // the next candidates for holder
 
 	lostHolders map[api.BrokerID]api.Instant // former holders that are unreachable, and when each answered last
 
@@ -168,6 +168,7 @@ func (b *Central) ReaderOf(robot string) (at api.BrokerID, known bool) {
 func (b *Central) Pass() {
 	b.sendRegistration(b.source.Registration(false))
 	b.edge.LookUpAll()
+	b.forgetIfRetired()
 	b.held.forgetDirectory()
 	b.held.holdRefused()
 	b.held.nameFresh("")

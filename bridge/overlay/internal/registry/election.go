@@ -6,7 +6,11 @@ import (
 	"slices"
 
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/base"
 )
+
+// maxSpares is how many of the next candidates for the registry keep a copy of its robots.
+const maxSpares = 2
 
 // Rerouted elects the registry again, now that link states have changed (G5). To the edge and
 // the source, a new holder is like one that has restarted.
@@ -18,24 +22,52 @@ func (b *Central) Rerouted() {
 		return !s.Elects || !b.network.Reaches(s.Broker)
 	})
 	holder := elect(b.Config.ID, states)
-	var spares []api.BrokerID
-	for _, s := range states {
-		if s.Broker != holder {
-			spares = append(spares, s.Broker)
-		}
-	}
-	if holder != b.holder || !slices.Equal(spares, b.spares) {
-		b.spares = spares
-		b.source.HastenRegister()
-	}
-	if holder != b.holder {
+	informed := b.keepers()
+	hasChanged := holder != b.holder
+	if hasChanged {
 		b.lostHolders[b.holder] = b.heard
-	}
-	maps.DeleteFunc(b.lostHolders, func(id api.BrokerID, _ api.Instant) bool { return !b.isLost(id) })
-	if holder != b.holder {
 		b.holder = holder
 		b.heard = b.Now()
+	}
+	maps.DeleteFunc(b.lostHolders, func(id api.BrokerID, _ api.Instant) bool { return !b.isLost(id) })
+	b.assignRoles(states)
+	for _, id := range b.keepers() {
+		isNew := !slices.Contains(informed, id) || id == holder && hasChanged
+		if isNew && b.Networked() {
+			b.network.Route(id, b.source.Registration(true))
+		}
+	}
+	if hasChanged {
 		b.edge.LookUpAll()
+	}
+}
+
+// assignRoles chooses the spares, and notes which brokers take their refusals from another holder.
+func (b *Central) assignRoles(electors []api.LinkState) {
+	b.spares = nil
+	clear(b.held.servedElsewhere)
+	for _, s := range electors {
+		if s.Broker != b.holder && len(b.spares) < maxSpares {
+			b.spares = append(b.spares, s.Broker)
+		}
+		if !b.isHere() {
+			b.held.servedElsewhere[s.Broker] = true
+		}
+	}
+}
+
+// keepers returns the brokers that this one registers with: the holder and the spares.
+func (b *Central) keepers() []api.BrokerID { return append([]api.BrokerID{b.holder}, b.spares...) }
+
+// forgetIfRetired drops the registrations that a former holder or spare no longer receives, since they would go stale.
+func (b *Central) forgetIfRetired() {
+	if slices.Contains(b.spares, b.Config.ID) {
+		return
+	}
+	for _, id := range base.SortedKeys(b.held.brokers) {
+		if b.held.servedElsewhere[id] {
+			b.held.forgetBroker(id)
+		}
 	}
 }
 

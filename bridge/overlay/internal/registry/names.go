@@ -126,6 +126,9 @@ func (b *registry) refuse(id api.BrokerID) {
 }
 
 func (b *registry) tellRefusals(id api.BrokerID) {
+	if b.servedElsewhere[id] {
+		return
+	}
 	r := b.brokers[id]
 	b.network.Route(id, &api.Refusals{Version: r.refusals, Refused: r.refused, Rivals: r.rivals})
 }

@@ -23,6 +23,8 @@ type registry struct {
 	ids     map[string]*whereabouts // by client id, of whichever token
 	began   api.Instant             // when the first broker registered
 	oldest  api.Instant             // no client was last heard of before it
+
+	servedElsewhere map[api.BrokerID]bool // brokers that have elected another holder, and ignore this one's refusals
 }
 
 // clientWith returns the word of the client that has an id; "" if it is not known.
@@ -41,6 +43,8 @@ func newRegistry(s env.Env, network Network) *registry {
 		brokers:   map[api.BrokerID]*registered{},
 		clients:   map[string]*whereabouts{},
 		ids:       map[string]*whereabouts{},
+
+		servedElsewhere: map[api.BrokerID]bool{},
 	}
 }
 
@@ -301,8 +305,7 @@ func (b *registry) forgetDirectory() {
 	}
 	slices.Sort(gone)
 	for _, id := range gone {
-		b.claim(id, nil)
-		delete(b.brokers, id)
+		b.forgetBroker(id)
 	}
 	if b.oldest >= before {
 		return
@@ -315,6 +318,12 @@ func (b *registry) forgetDirectory() {
 			b.oldest = min(b.oldest, w.listing.heard)
 		}
 	}
+}
+
+// forgetBroker removes a broker and its robots.
+func (b *registry) forgetBroker(id api.BrokerID) {
+	b.claim(id, nil)
+	delete(b.brokers, id)
 }
 
 // holds is the registry's test whether a client may have its id: not if it is new
