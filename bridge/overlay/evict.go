@@ -17,7 +17,7 @@ func (b *step) fitLimits(q *sequence) {
 
 // evict gives up one waiting notification (E1). It returns false if there is none.
 func (b *step) evict(q *sequence) bool {
-	if len(q.members.subs) == 1 && q.members.ends == 0 { // all are of one subscription, so no index is needed
+	if q.hasOneSubscription() {
 		return b.giveUp(q, api.WhyOverflow)
 	}
 	return b.evictEvery(q, 0) || b.giveUp(q, api.WhyOverflow)
@@ -26,6 +26,12 @@ func (b *step) evict(q *sequence) bool {
 // evictEvery gives up the oldest match of the every subscription that holds the most, provided that it holds
 // more than floor bytes.
 func (b *step) evictEvery(q *sequence, floor int) bool {
+	if q.buf.WaitingShare(b.cfg.Inbox) <= floor {
+		return false
+	}
+	if q.hasOneSubscription() {
+		return q.hasEverySubscription() && b.giveUp(q, api.WhyOverflow)
+	}
 	i, share := q.buf.HeaviestVictim(b.cfg.Inbox, q.kindOf)
 	if share <= floor {
 		return false
@@ -34,13 +40,28 @@ func (b *step) evictEvery(q *sequence, floor int) bool {
 	return true
 }
 
+// hasOneSubscription reports whether all notifications are of one subscription, so that eviction needs no index.
+func (q *sequence) hasOneSubscription() bool { return len(q.members.subs) == 1 && q.members.ends == 0 }
+
+// hasEverySubscription reports whether a subscription has the trigger every.
+func (q *sequence) hasEverySubscription() bool {
+	for _, s := range q.members.subs { // any one: order decides nothing
+		if triggersOnEvery(s) {
+			return true
+		}
+	}
+	return false
+}
+
+func triggersOnEvery(s *sub) bool { return s.Trigger == "" || s.Trigger == protocol.TriggerEvery }
+
 // kindOf is the sequence's buffer.Classifier.
 func (q *sequence) kindOf(name *protocol.Matched, revision uint64) buffer.Kind {
 	sub := q.live(name.ID, revision)
 	switch {
 	case sub == nil:
 		return buffer.Ended
-	case hasState(*name) || sub.Trigger != "" && sub.Trigger != protocol.TriggerEvery:
+	case hasState(*name) || !triggersOnEvery(sub):
 		return buffer.Event
 	case api.KeepsLatest(sub.Subscription):
 		return buffer.Latest

@@ -158,3 +158,39 @@ func BenchmarkEviction(bench *testing.B) {
 		})
 	}
 }
+
+// Under memory pressure each inbox is visited, so one whose outcome is obvious must not be indexed.
+func TestEvictionSkipsTheIndex(t *testing.T) {
+	const matches = 1000
+	crowded := newCrowdedInboxes(t, 2, api.Config{})
+	b, _ := busy(t, 2, "", api.Config{})
+	var single []crowdedInbox
+	for i, s := range b.edge.order {
+		b.Step(b.now, &api.Disconnected{Conn: api.Conn(i + 1)})
+		single = append(single, crowdedInbox{s.local.sequence, b})
+	}
+	for _, tt := range []struct {
+		name, id string
+		inboxes  []crowdedInbox
+		floor    int
+		want     int
+	}{
+		{"below the floor", "scans", crowded, 1 << 30, matches},
+		{"one subscription", "a", single, 0, matches - 1},
+	} {
+		for _, in := range tt.inboxes {
+			for range matches {
+				in.match(10, tt.id)
+			}
+		}
+		next := 0
+		allocations := testing.AllocsPerRun(1, func() { // the first call is not measured
+			in := tt.inboxes[next]
+			next++
+			in.b.evictEvery(in.sequence, tt.floor)
+		})
+		if kept := tt.inboxes[1].count(tt.id); allocations > 10 || kept != tt.want {
+			t.Errorf("%s: %v allocations, and %d matches are kept; expected up to 10, and %d", tt.name, allocations, kept, tt.want)
+		}
+	}
+}

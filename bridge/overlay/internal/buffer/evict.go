@@ -204,6 +204,12 @@ func (b *Buffer) HeaviestVictim(limits api.Limits, classify Classifier) (i, shar
 	return i, s.weight(h)
 }
 
+// WaitingShare returns the share of the limits that all waiting notifications have, scaled to bytes.
+// No subscription's share is larger.
+func (b *Buffer) WaitingShare(limits api.Limits) int {
+	return max(b.Bytes-b.Flight.Bytes, (b.Count-b.Flight.Count)*(limits.Bytes/limits.Count))
+}
+
 // OldestVictim returns the index of the oldest notification that waits.
 func (b *Buffer) OldestVictim() (int, bool) {
 	i, ok := b.Waits(b.Next)
