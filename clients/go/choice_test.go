@@ -122,7 +122,11 @@ func TestChoose(t *testing.T) {
 		})
 		go func() {
 			for a.socket.WriteMessage(1, []byte(`{"op":"heartbeat"}`)) == nil {
-				<-time.After(time.Second)
+				select {
+				case <-time.After(time.Second):
+				case <-t.Context().Done():
+					return
+				}
 			}
 		}()
 		report := <-reports
