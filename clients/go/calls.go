@@ -14,6 +14,7 @@ import (
 const (
 	maxInFlight = 56 // a broker accepts 64, but may still count some that it has just answered
 	maxQueued   = 65536
+	maxYield    = time.Second
 )
 
 // call is a command or list. Calls are sent in order, and wait in Client.calls while the
@@ -26,6 +27,9 @@ type call struct {
 	conn    *connection   // that sent it last; nil: none has
 	place   *list.Element // in Client.calls
 	timer   *time.Timer   // of its expiry there
+
+	isStreamed bool      // a Steps loop's velocity
+	queuedAt   time.Time // of the first of the calls that it has replaced
 }
 
 // command returns the zero Command for a list.
@@ -50,7 +54,9 @@ func (c *Client) addCall(k *call) {
 	if halts {
 		c.cancelMotions(k.command())
 	}
-	if c.canSend() && (halts || c.calls.Len() == 0 && len(c.conn.inFlight) < maxInFlight) {
+	isUrgent := halts && !c.repeatsZero(k)
+	c.noteParking(k)
+	if c.canSend() && (isUrgent || c.calls.Len() == 0 && len(c.conn.inFlight) < maxInFlight) {
 		c.transmit(k)
 		return
 	}
@@ -70,38 +76,77 @@ func (c *Client) addCall(k *call) {
 	}
 }
 
+// repeatsZero reports whether a halt only renews a Steps loop's velocity of 0 that still lasts.
+// If those bypassed the queue, parked robots could take all the room.
+func (c *Client) repeatsZero(halt *call) bool {
+	last := c.parked[halt.command().Robot]
+	if last == nil || !halt.isStreamed || !sameIndex(last.command().Index, halt.command().Index) {
+		return false
+	}
+	left, _ := last.remaining()
+	return left > 0
+}
+
+func (c *Client) noteParking(k *call) {
+	switch command := k.command(); {
+	case command.HasPattern():
+		clear(c.parked)
+	case k.isStreamed && isHalt(command):
+		if c.parked == nil {
+			c.parked = map[string]*call{}
+		}
+		c.parked[command.Robot] = k
+	default:
+		delete(c.parked, command.Robot)
+	}
+}
+
 // enqueueCall lets a Steps loop's velocity take the place of its last one, which would be stale
-// when its turn came.
+// when its turn came. Only a velocity of 0 replaces one of 0, and for maxYield it lets other calls go first.
 func (c *Client) enqueueCall(k *call) {
+	k.queuedAt = k.issued
+	k.place = c.calls.PushBack(k)
+	last := k.replaceable()
+	if last == nil {
+		return
+	}
+	k.queuedAt = last.queuedAt
+	yields := isHalt(k.command()) && time.Since(k.queuedAt) < maxYield
+	if !yields {
+		c.calls.MoveAfter(k.place, last.place)
+	}
+	c.withdraw(last)
+	last.fail(&Error{ID: last.id, Code: protocol.Unavailable, Message: "the velocity was dropped because a later command of the same client replaced it"})
+}
+
+// replaceable returns the call that a queued one replaces, or nil.
+func (k *call) replaceable() *call {
 	command := k.command()
-	isStreamed := func(m Command) bool { return m.Untimed && m.Key == "" && sameIndex(m.Index, command.Index) }
-	for e := c.calls.Back(); e != nil && isStreamed(command); e = e.Prev() {
+	for e := k.place.Prev(); e != nil && k.isStreamed; e = e.Prev() {
 		last := e.Value.(*call)
 		if last.command().Robot != command.Robot {
 			continue
 		}
-		if !isStreamed(last.command()) || isHalt(last.command()) {
-			break
+		isSameStream := last.isStreamed && sameIndex(last.command().Index, command.Index)
+		if isSameStream && (isHalt(command) || !isHalt(last.command())) {
+			return last
 		}
-		k.place = c.calls.InsertAfter(k, e)
-		c.withdraw(last)
-		last.fail(&Error{ID: last.id, Code: protocol.Unavailable, Message: "the velocity was dropped because a later command of the same client replaced it"})
-		return
+		break
 	}
-	k.place = c.calls.PushBack(k)
+	return nil
 }
 
 func (c *Client) canSend() bool { return c.conn != nil && c.conn.failed == nil }
 
 // mayOverlap reports whether a loop may send further commands before the reply to a velocity or
-// extension. The queue replaces only untimed ones. It locks mu.
+// extension. The queue replaces only velocities. It locks mu.
 func (c *Client) mayOverlap(command Command) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if command.Name == "extend" && (c.conn == nil || !c.conn.streams) {
 		return false
 	}
-	return command.Untimed || c.calls.Len() == 0
+	return command.Name == "velocity" || c.calls.Len() == 0
 }
 
 // queuedCalls returns a copy of the queue.

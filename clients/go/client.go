@@ -53,6 +53,7 @@ type Client struct {
 	entries    map[string]*entry    // subscriptions by id
 	requests   map[string]*request  // commands and lists by id
 	calls      list.List            // of *call: the queue of commands and lists
+	parked     map[string]*call     // by robot: its latest command, if that is a Steps loop's velocity of 0
 	asked      map[string]*asked    // tasks and commands by key
 	askedByID  map[string]*asked    // those whose key the program has chosen
 	keyPrefix  string               // of the other keys: random

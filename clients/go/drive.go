@@ -303,7 +303,9 @@ func (d *drive) request(j *job) (*request, error) {
 	if err := checkCommand(j.command); err != nil {
 		return nil, err
 	}
-	return d.client.startRequest(commandMessage(j.command))
+	r := d.client.newRequest(commandMessage(j.command))
+	r.isStreamed = j.velocity != nil && j.command.Name == "velocity"
+	return r, d.client.addRequest(r)
 }
 
 func (d *drive) succeeded(l *lane, j *job, result json.RawMessage) {

@@ -87,12 +87,17 @@ func (c *Client) request(ctx context.Context, message func(id string) any) (json
 
 // startRequest gives a message its place in the client's order.
 func (c *Client) startRequest(message func(id string) any) (*request, error) {
+	r := c.newRequest(message)
+	return r, c.addRequest(r)
+}
+
+func (c *Client) newRequest(message func(id string) any) *request {
 	r := &request{answer: make(chan answer, 1)}
 	r.id = requestPrefix + strconv.FormatUint(c.lastID.Add(1), 10)
 	r.issued = time.Now()
 	r.fail = func(err error) { c.finishRequest(r.id, answer{err: err}) }
 	r.message = message(r.id)
-	return r, c.addRequest(r)
+	return r
 }
 
 func (c *Client) awaitReply(ctx context.Context, r *request) (json.RawMessage, error) {

@@ -1,9 +1,11 @@
 import { CallboardError, unavailable } from "./errors.js";
 import { cancels, isHalt } from "./halts.js";
+import { hasPattern } from "./hold.js";
 import { after } from "./tasks.js";
 
 const maxInFlight = 56; // a broker accepts 64, but may still count some that it has just answered
 const maxQueued = 65536;
+const maxYield = 1; // s
 const defaultTTL = 2; // s, of a command without a key
 const drift = 200e-6; // the assumed limit on how much clock rates differ
 const keepClock = 30; // s that a reading is preferred to newer ones
@@ -19,6 +21,8 @@ const keepClock = 30; // s that a reading is preferred to newer ones
  * @property {(error: CallboardError) => void} fail
  * @property {number} number
  * @property {number} issued
+ * @property {boolean} isStreamed a steps loop's velocity
+ * @property {number} queuedAt of the first of the calls that it has replaced
  * @property {boolean} wasSent on any connection
  * @property {ReturnType<typeof setTimeout>} [timer] of its expiry in the queue
  */
@@ -56,6 +60,8 @@ export class Commands {
   #queue = new Set();
   /** @type {Map<string, string | undefined>} keys by ID, also of calls that were aborted */
   #inFlight = new Map();
+  /** @type {Map<string | undefined, Call>} by robot: its latest command, if that is a steps loop's velocity of 0 */
+  #parked = new Map();
 
   /** @param {(message: Message) => void} send */
   constructor(send) { this.#send = send; }
@@ -64,18 +70,21 @@ export class Commands {
 
   /**
    * Sends a message, or queues it.
-   * @param {Message} message
+   * @param {Message & {streamed?: boolean}} request streamed is not sent
    * @param {Call["fail"]} fail is called if it is never sent
    * @returns {Call}
    * @throws if the queue is full
    */
-  add(message, fail) {
+  add({ streamed = false, ...message }, fail) {
+    const issued = now();
     /** @type {Call} */
-    const call = { message, fail, number: ++this.#counter, issued: now(), wasSent: false };
+    const call = { message, fail, number: ++this.#counter, issued, isStreamed: streamed, queuedAt: issued, wasSent: false };
     const halts = isHalt(message);
     if (halts) this.#cancelMotions(message);
+    const isUrgent = halts && !this.#repeatsZero(call);
+    this.#noteParking(call);
     const isNext = this.#queue.size === 0 && this.#inFlight.size < maxInFlight;
-    if (this.#isAttached && (halts || isNext)) {
+    if (this.#isAttached && (isUrgent || isNext)) {
       this.#transmit(call);
       return call;
     }
@@ -138,18 +147,43 @@ export class Commands {
   }
 
   /**
+   * Reports whether a halt only renews a steps loop's velocity of 0 that still lasts.
+   * If those bypassed the queue, parked robots could take all the room.
+   * @param {Call} halt
+   */
+  #repeatsZero(halt) {
+    const last = halt.isStreamed ? this.#parked.get(halt.message.robot) : undefined;
+    return last !== undefined && last.message.index === halt.message.index && remaining(last) > 0;
+  }
+
+  /** @param {Call} call */
+  #noteParking(call) {
+    const m = call.message;
+    if (m.op !== "command") return;
+    if (hasPattern({ robot: m.robot ?? "", name: m.name ?? "" })) this.#parked.clear();
+    else if (call.isStreamed && isHalt(m)) this.#parked.set(m.robot, call);
+    else this.#parked.delete(m.robot);
+  }
+
+  /**
    * A steps loop's velocity takes the place of its last one, which would be stale when its turn came.
+   * Only a velocity of 0 replaces one of 0, and for maxYield it lets other calls go first.
    * @param {Call} call
    */
   #enqueue(call) {
     const m = call.message;
-    const last = m.untimed ? [...this.#queue].filter((other) => other.message.robot === m.robot).at(-1) : undefined;
-    if (!last?.message.untimed || last.message.index !== m.index || isHalt(last.message)) {
+    const last = call.isStreamed ? [...this.#queue].filter((other) => other.message.robot === m.robot).at(-1) : undefined;
+    if (!last?.isStreamed || last.message.index !== m.index || (isHalt(last.message) && !isHalt(m))) {
       this.#queue.add(call);
       return;
     }
-    call.number = last.number;
-    this.#queue = new Set([...this.#queue].map((other) => (other === last ? call : other)));
+    call.queuedAt = last.queuedAt;
+    if (isHalt(m) && call.issued - call.queuedAt < maxYield) {
+      this.#queue.add(call);
+    } else {
+      call.number = last.number;
+      this.#queue = new Set([...this.#queue].map((other) => (other === last ? call : other)));
+    }
     this.withdraw(last);
     last.fail(unavailable("the velocity was dropped because a later command of the same client replaced it"));
   }

@@ -12,7 +12,7 @@ const stopTTL = 1; // s
 const warnEvery = 10; // s, for each robot
 const tooSlow = `the loop did not renew it within ${bound} s`;
 
-/** @typedef {import("./callboard.js").Command & {untimed?: boolean}} Command */
+/** @typedef {import("./callboard.js").Command & {untimed?: boolean, streamed?: boolean}} Command */
 /**
  * @typedef {object} Velocity
  * @property {number | undefined} index of its device
@@ -138,7 +138,7 @@ export class Drive {
       lane.running = speeds.some(Boolean) ? velocity : null;
       const last = lane.jobs.at(-1)?.velocity;
       if (last && last.index === index) lane.jobs.pop(); // it would be replaced at once
-      this.#queue(lane, { command: { ...command, args: speeds, ...lasts === Infinity && { untimed: true } }, velocity, until: velocity.until });
+      this.#queue(lane, { command: { ...command, args: speeds, streamed: true, ...lasts === Infinity && { untimed: true } }, velocity, until: velocity.until });
       return;
     }
     if (["stop", "goto", "goal"].includes(name)) {

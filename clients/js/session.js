@@ -239,12 +239,12 @@ export class Session {
   }
 
   /**
-   * Whether a loop may send further commands before the reply to a velocity or extension. The queue replaces only untimed ones.
-   * @param {{name: string, untimed?: boolean}} command
+   * Whether a loop may send further commands before the reply to a velocity or extension. The queue replaces only velocities.
+   * @param {{name: string}} command
    */
   mayOverlap(command) {
     if (command.name === "extend" && !this.welcome?.streams) return false;
-    return command.untimed || !this.#commands.isBacklogged;
+    return command.name === "velocity" || !this.#commands.isBacklogged;
   }
 
   /** Sends a command or list once attached, and resolves with its reply. */

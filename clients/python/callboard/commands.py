@@ -12,10 +12,12 @@ from typing import Any, NamedTuple
 
 from .errors import CallboardError, unavailable
 from .halts import cancels, is_halt
+from .hold import has_pattern
 from .messages import Message
 
 MAX_IN_FLIGHT = 56  # a broker accepts 64, but may still count some that it has just answered
 MAX_QUEUED = 65536
+MAX_YIELD = 1.0  # s
 DEFAULT_TTL = 2.0  # s, of a command without a key
 DRIFT = 200e-6  # the assumed limit on how much clock rates differ
 KEEP_CLOCK = 30.0  # s that a reading is preferred to newer ones
@@ -29,6 +31,8 @@ class Call:
     answer: asyncio.Future[Any]
     number: int
     issued: float  # time.monotonic()
+    is_streamed: bool  # a steps loop's velocity
+    queued_at: float = 0  # of the first of the calls that it has replaced
     was_sent: bool = False  # on any connection
     timer: asyncio.TimerHandle | None = None  # of its expiry in the queue
 
@@ -56,19 +60,23 @@ class Commands:
         self._is_paused = False
         self._queue: OrderedDict[Call, None] = OrderedDict()
         self._in_flight: dict[str, str | None] = {}  # keys by ID, also of calls that were cancelled
+        self._parked: dict[str, Call] = {}  # by robot: its latest command, if that is a steps loop's velocity of 0
 
     def is_backlogged(self) -> bool:
         return bool(self._queue)
 
     def add(self, message: Message, answer: asyncio.Future[Any]) -> Call:
-        """Sends a message, or queues it. answer fails if it is never sent."""
+        """Sends a message, or queues it. answer fails if it is never sent. The field "streamed" is removed."""
+        is_streamed = bool(message.pop("streamed", False))
         self._counter += 1
-        call = Call(message, answer, self._counter, time.monotonic())
+        call = Call(message, answer, self._counter, time.monotonic(), is_streamed)
         halts = is_halt(message)
         if halts:
             self._cancel_motions(message)
+        is_urgent = halts and not self._repeats_zero(call)
+        self._note_parking(call)
         is_next = not self._queue and len(self._in_flight) < MAX_IN_FLIGHT
-        if self._is_attached and (halts or is_next):
+        if self._is_attached and (is_urgent or is_next):
             self._transmit(call)
         elif len(self._queue) >= MAX_QUEUED:
             call.fail(CallboardError("overloaded", f"{MAX_QUEUED} commands and lists are already queued"))
@@ -122,15 +130,42 @@ class Commands:
             if not old or now - old.received > KEEP_CLOCK or seconds > old.at(now):
                 self._clock = Reading(seconds, now)
 
-    def _enqueue(self, call: Call) -> None:
-        """A steps loop's velocity takes the place of its last one, which would be stale when its turn came."""
+    def _repeats_zero(self, halt: Call) -> bool:
+        """Reports whether a halt only renews a steps loop's velocity of 0 that still lasts.
+
+        If those bypassed the queue, parked robots could take all the room.
+        """
+        last = self._parked.get(halt.message["robot"]) if halt.is_streamed else None
+        return last is not None and last.message.get("index") == halt.message.get("index") and remaining(last) > 0
+
+    def _note_parking(self, call: Call) -> None:
         m = call.message
-        last = next((c for c in reversed(self._queue) if c.message.get("robot") == m["robot"]), None) if m.get("untimed") else None
-        if not last or not last.message.get("untimed") or last.message.get("index") != m.get("index") or is_halt(last.message):
+        if m["op"] != "command":
+            return
+        if has_pattern(m):
+            self._parked.clear()
+        elif call.is_streamed and is_halt(m):
+            self._parked[m["robot"]] = call
+        else:
+            self._parked.pop(m["robot"], None)
+
+    def _enqueue(self, call: Call) -> None:
+        """A steps loop's velocity takes the place of its last one, which would be stale when its turn came.
+
+        Only a velocity of 0 replaces one of 0, and for MAX_YIELD it lets other calls go first.
+        """
+        m = call.message
+        call.queued_at = call.issued
+        last = next((c for c in reversed(self._queue) if c.message.get("robot") == m["robot"]), None) if call.is_streamed else None
+        if not last or not last.is_streamed or last.message.get("index") != m.get("index") or (is_halt(last.message) and not is_halt(m)):
             self._queue[call] = None
             return
-        call.number = last.number
-        self._queue = OrderedDict.fromkeys(call if c is last else c for c in self._queue)
+        call.queued_at = last.queued_at
+        if is_halt(m) and call.issued - call.queued_at < MAX_YIELD:
+            self._queue[call] = None
+        else:
+            call.number = last.number
+            self._queue = OrderedDict.fromkeys(call if c is last else c for c in self._queue)
         self.withdraw(last)
         last.fail(unavailable("the velocity was dropped because a later command of the same client replaced it"))
 

@@ -129,7 +129,7 @@ class Drive:
             speeds = [*args, 0, 0][:3]
             device = {k: v for k, v in command.items() if k not in ("name", "args")}
             v = _Velocity(device, now + min(duration, BOUND), now + duration)
-            job = _Job({**command, "args": speeds}, v, v.until)
+            job = _Job({**command, "args": speeds, "streamed": True}, v, v.until)
             if duration == math.inf:
                 job.command["untimed"] = True
             lane.running = v if any(speeds) else None

@@ -249,7 +249,7 @@ class Session:
         """Reports whether a loop may send further commands before the reply to a velocity or extension."""
         if command["name"] == "extend" and not self.welcome.get("streams"):
             return False
-        return bool(command.get("untimed")) or not self._commands.is_backlogged()  # the queue replaces no others
+        return command["name"] == "velocity" or not self._commands.is_backlogged()  # the queue replaces no others
 
     async def request(self, message: Message) -> Any:
         """Sends a command or list once attached, and returns its reply's result."""
