@@ -166,6 +166,11 @@ func (b *edge) readHello(h *api.Hello) (birth api.Session, nums []resumed, refus
 	if refusal := b.setFits(int(setUsage(h.Subscriptions).texts)); refusal != nil {
 		return api.Session{}, nil, refusal
 	}
+	if h.Session == "" { // a session keeps its subscriptions, even if the fleet has grown
+		if refusal := b.statesFit(newSet(), h.Subscriptions, nil); refusal != nil {
+			return api.Session{}, nil, refusal
+		}
+	}
 	seen := make(map[string]bool, len(h.Subscriptions))
 	for i, sub := range h.Subscriptions {
 		if wrong := checkID("id", sub.ID); wrong != "" {

@@ -104,6 +104,9 @@ func (b *edge) refused(s *session, c api.Conn, sub *api.Subscription, old *sub) 
 		refusal = b.hasRoomFor(more)
 	}
 	if refusal == nil {
+		refusal = b.statesFit(s.set, []*api.Subscription{sub}, old)
+	}
+	if refusal == nil {
 		return false
 	}
 	b.fail(c, sub.ID, refusal.Code, "%s", refusal.Message)

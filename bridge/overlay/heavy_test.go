@@ -2,6 +2,7 @@ package overlay
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -24,6 +25,7 @@ type crowdedSite struct {
 	believed map[robotState]bool
 	truth    map[robotState]bool
 	gaps     int
+	refusals []protocol.Error
 
 	longestStep  time.Duration
 	compared     int // states, in all steps
@@ -90,6 +92,10 @@ func (c *crowdedSite) noteStep(outputs []api.Output, took time.Duration, compare
 			case *protocol.Gap:
 				c.received[message.Source] = *message.To
 				c.gaps++
+			case *protocol.Error:
+				if message.Code != protocol.Conflict { // a hello has replaced the connection
+					c.refusals = append(c.refusals, *message)
+				}
 			}
 		}
 	}
@@ -247,11 +253,56 @@ func TestLightClientIsCorrectedBeforeAHeavyOneIsDone(t *testing.T) {
 	}
 }
 
-// BenchmarkManyStates has a client with 10,000 change subscriptions for 100 robots. An operation of
+func TestStatesAreLimited(t *testing.T) {
+	const robots, fitting = 1000, 300
+	for _, edge := range []api.BrokerID{"b00", "b01"} {
+		c := newCrowdedSite(t, edge, robots, fitting)
+		expect := func(what string, in api.Input, isRefused bool) {
+			t.Helper()
+			c.step(c.edge, in)
+			c.settle()
+			wasRefused := len(c.refusals) == 1 && c.refusals[0].Code == protocol.Overloaded && strings.Contains(c.refusals[0].Message, "300000 states")
+			if wasRefused != isRefused || !isRefused && len(c.refusals) > 0 {
+				t.Errorf("at %s, %s: errors %v; expected a refusal: %v", edge, what, c.refusals, isRefused)
+			}
+			c.refusals = nil
+		}
+		forRobots := func(id string, robots ...string) *api.Subscription {
+			subscription := changeSubscription(id)
+			subscription.Robots = robots
+			return subscription
+		}
+		rising := changeSubscription("rising")
+		rising.Trigger = protocol.TriggerRising
+		expect("a rising alarm at the limit", &api.Subscribe{Conn: c.conn, Subscription: rising}, false)
+		expect("one more state", &api.Subscribe{Conn: c.conn, Subscription: forRobots("a", "r1")}, true)
+		expect("an update to change", &api.Update{Conn: c.conn, Subscription: changeSubscription("rising")}, true)
+		expect("an update to 10 robots", &api.Update{Conn: c.conn, Subscription: forRobots("s0", "r?")}, false)
+		expect("990 more states", &api.Subscribe{Conn: c.conn, Subscription: forRobots("a", "r??", "r???")}, false)
+		expect("one more state again", &api.Subscribe{Conn: c.conn, Subscription: forRobots("b", "r1")}, true)
+		expect("an unsubscribe", &api.Unsubscribe{Conn: c.conn, ID: "s1"}, false)
+		expect("its replacement", &api.Subscribe{Conn: c.conn, Subscription: changeSubscription("b")}, false)
+
+		c.step("b00", &api.Advertise{Robot: "late"})
+		c.step("b00", &api.RobotState{Robot: "late", State: protocol.RobotUp, Since: 1})
+		c.period()
+		changed := changeSubscription("b")
+		changed.Condition = "laser.min < 2"
+		expect("an update after the fleet has grown", &api.Update{Conn: c.conn, Subscription: changed}, false)
+		var all []*api.Subscription
+		for _, id := range c.subscriptions {
+			all = append(all, changeSubscription(id))
+		}
+		expect("a new session", &api.Hello{Conn: 100, Client: "new", Subscriptions: all}, true)
+		expect("a resumed session", &api.Hello{Conn: 101, Client: "heavy", Session: c.session, Num: c.received, Subscriptions: all}, false)
+	}
+}
+
+// BenchmarkManyStates has a client at the limit of states, with 3,000 change subscriptions for 100 robots. An operation of
 // "reading" changes ten states of each robot. The other parts report their longest step.
 func BenchmarkManyStates(bench *testing.B) {
 	for _, edge := range []api.BrokerID{"b00", "b01"} {
-		site := sync.OnceValue(func() *crowdedSite { return settledSite(bench, edge, 100, 10_000) })
+		site := sync.OnceValue(func() *crowdedSite { return settledSite(bench, edge, 100, 3000) })
 		var c *crowdedSite
 		measure := func(name string, run func()) {
 			bench.Run(string(edge)+"/"+name, func(bench *testing.B) {

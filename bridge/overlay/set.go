@@ -21,6 +21,8 @@ type set struct {
 	changes   int    // subscriptions with the trigger change
 	comparing int    // subscriptions that compare robots
 	ends      uint64 // how many subscriptions have ended: names in items are looked through again
+
+	changeSelectors selector.Set // of the subscriptions with the trigger change
 }
 
 // whole returns a set as a message carries it.
@@ -195,6 +197,7 @@ func (b *step) putSub(s *set, subscription *api.Subscription, hash api.Hash, rev
 	}
 	if toChanges(added) {
 		s.changes++
+		s.changeSelectors.Add(added.selector, 1)
 	}
 	if added.Compares {
 		s.comparing++
@@ -235,6 +238,7 @@ func (b *step) takeSub(s *set, old *sub) {
 	}
 	if toChanges(old) {
 		s.changes--
+		s.changeSelectors.Add(old.selector, -1)
 	}
 	if old.Compares {
 		s.comparing--
