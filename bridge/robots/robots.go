@@ -288,6 +288,9 @@ func (r *Robots) Count(sub *subscribe.Subscription) int {
 	return n
 }
 
+// Len returns the number of robots.
+func (r *Robots) Len() int { return len(r.now().names) }
+
 // Reads reports whether a robot is one of these.
 func (r *Robots) Reads(robot string) bool { return r.find(robot) != nil }
 

@@ -84,6 +84,26 @@ func (ss *Sets) Uninstall(h api.Handle) {
 // broker's goroutine goes through when they become visible.
 const maxTogether = 1024
 
+// maxInitialReadings is how many notifications the latest readings may cause at once. The next changes
+// wait until the broker's goroutine has taken those, so that live readings come in between.
+const maxInitialReadings = 500
+
+// primedTogether returns how many of the first changes stay within maxInitialReadings, and at least one.
+// Each key gets a robot's reading once, however many of its subscriptions match.
+func primedTogether(changes []*install, robots int) int {
+	keys := map[api.Handle]bool{}
+	for n, in := range changes {
+		if keys[in.Handle] || len(initialPrograms(changes[n:n+1])) == 0 {
+			continue
+		}
+		keys[in.Handle] = true
+		if len(keys) > 1 && len(keys)*robots > maxInitialReadings {
+			return n
+		}
+	}
+	return len(changes)
+}
+
 // installer carries changes of keys' sets into the matcher, in order. All work
 // that grows with the sets is done in its goroutine, beside the broker's.
 type installer struct {
@@ -116,6 +136,7 @@ func (i *installer) run(ctx context.Context) {
 			} else if at > 0 {
 				some = some[:at]
 			}
+			some = some[:primedTogether(some, i.robots.Len())]
 			if !i.install(ctx, some) {
 				return
 			}

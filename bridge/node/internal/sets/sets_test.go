@@ -5,6 +5,7 @@ import (
 
 	"callboard/bridge/node/internal/peers/peerstest"
 	"callboard/bridge/overlay/api"
+	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
 
@@ -39,5 +40,32 @@ func TestRestoredSetIsCompiledAndInstalled(t *testing.T) {
 	}
 	if set, _ := all.SetOf(1, matcher.Version()); set != 5 || matcher.Size() != 1 {
 		t.Errorf("set %d has %d conditions, want set 5 with one", set, matcher.Size())
+	}
+}
+
+func TestFewClientsArePrimedTogether(t *testing.T) {
+	_, matcher := peerstest.Robots(t)
+	changesOf := func(trigger string, keys ...api.Handle) (changes []*install) {
+		program, problem := matcher.Compile(protocol.Subscription{ID: "near", Condition: "laser.min < 1", Trigger: trigger})
+		if problem != nil {
+			t.Fatal(problem)
+		}
+		for _, key := range keys {
+			changes = append(changes, &install{Install: &api.Install{Handle: key}, programs: []*subscribe.Subscription{program}})
+		}
+		return changes
+	}
+	for name, c := range map[string]struct {
+		changes      []*install
+		robots, want int
+	}{
+		"a small fleet":         {changesOf(protocol.TriggerChange, 1, 2, 3, 4), 10, 4},
+		"a large fleet":         {changesOf(protocol.TriggerChange, 1, 2, 1, 3, 4), 200, 3},
+		"one key always fits":   {changesOf(protocol.TriggerChange, 1, 1, 2), 5000, 2},
+		"without initial tests": {changesOf(protocol.TriggerEvery, 1, 2, 3, 4), 5000, 4},
+	} {
+		if got := primedTogether(c.changes, c.robots); got != c.want {
+			t.Errorf("%s: %d changes go together, want %d", name, got, c.want)
+		}
 	}
 }
