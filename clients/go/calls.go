@@ -3,6 +3,7 @@ package callboard
 import (
 	"cmp"
 	"container/list"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -37,6 +38,9 @@ func (k *call) command() Command {
 	command, _ := k.message.(Command)
 	return command
 }
+
+// parks reports whether it is a Steps loop's velocity of 0.
+func (k *call) parks() bool { return k.isStreamed && isHalt(k.command()) }
 
 // remaining returns for how much longer it may start.
 func (k *call) remaining() (left time.Duration, limited bool) {
@@ -91,13 +95,28 @@ func (c *Client) noteParking(k *call) {
 	switch command := k.command(); {
 	case command.HasPattern():
 		clear(c.parked)
-	case k.isStreamed && isHalt(command):
+	case k.parks():
 		if c.parked == nil {
 			c.parked = map[string]*call{}
 		}
 		c.parked[command.Robot] = k
 	default:
 		delete(c.parked, command.Robot)
+	}
+}
+
+// noteFailure ends a robot's parking if a Steps loop's velocity of 0 has failed, because the robot
+// may still move. A repetition that is queued goes at once.
+func (c *Client) noteFailure(k *call, err error) {
+	if refusal, is := errors.AsType[*Error](err); !k.parks() || is && isSuperseded(refusal) {
+		return
+	}
+	robot := k.command().Robot
+	delete(c.parked, robot)
+	for _, queued := range c.queuedCalls() {
+		if queued.place != nil && queued.parks() && queued.command().Robot == robot && c.canSend() {
+			c.dequeue(queued)
+		}
 	}
 }
 
@@ -147,6 +166,13 @@ func (c *Client) mayOverlap(command Command) bool {
 		return false
 	}
 	return command.Name == "velocity" || c.calls.Len() == 0
+}
+
+// isBacklogged reports whether calls are queued. It locks mu.
+func (c *Client) isBacklogged() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.calls.Len() > 0
 }
 
 // queuedCalls returns a copy of the queue.
@@ -234,6 +260,7 @@ func (c *Client) transmit(k *call) {
 // sendWaiting starts a connection. Commands with a key that no broker has accepted go first,
 // because they are older than the queue.
 func (c *Client) sendWaiting() {
+	clear(c.parked)
 	var repeated []*asked
 	for _, a := range c.asked {
 		if a.call != nil && a.call.conn != nil && !a.accepted && time.Now().Before(a.deadline) {

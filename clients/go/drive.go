@@ -27,6 +27,7 @@ const (
 	haltTTL        = 1
 	warnEvery      = 10 // for each robot
 	tooSlow        = "the loop did not renew it within 0.5 s"
+	renewedLate     = "it was renewed too late, because the loop sends more commands than the connection carries"
 )
 
 // drive sends the commands of live steps. A velocity is bounded, and extended while the
@@ -61,6 +62,8 @@ type lane struct {
 	running *velocity
 	goal    bool // one may be running
 	warned  float64
+
+	confirmedUntil float64 // the latest deadline that the broker has confirmed since the robot started; 0: none
 }
 
 type velocity struct {
@@ -179,6 +182,9 @@ func (d *drive) start(c Command, now float64) {
 	if speeds, lasts := splitVelocity(c); lasts > 0 {
 		v := &velocity{index: c.Index, until: now + min(lasts, velocityBound), end: now + lasts}
 		j.command.Args, j.command.Untimed, j.velocity, j.until = speeds, math.IsInf(lasts, 1), v, v.until
+		if l.running == nil {
+			l.confirmedUntil = 0
+		}
 		if l.running = nil; moves(speeds) {
 			l.running = v
 		}
@@ -312,12 +318,25 @@ func (d *drive) succeeded(l *lane, j *job, result json.RawMessage) {
 	if c := j.command; (c.Name == "velocity" || c.Name == "stop") && c.Index == nil && l.latest == j {
 		l.goal = false
 	}
+	if j.velocity != nil && l.running != nil {
+		d.confirm(l, j)
+	}
 	if rules := LimitedBy(result); rules != nil {
 		if d.limitedBy == nil {
 			d.limitedBy = map[string][]string{}
 		}
 		d.limitedBy[l.robot] = rules
 	}
+}
+
+// confirm reports a velocity that the queue has delayed beyond the end of the one before. Without a
+// backlog, only the reply may be late. The broker itself refuses a late extension. It requires d.mu.
+func (d *drive) confirm(l *lane, j *job) {
+	isLate := l.confirmedUntil > 0 && d.now() > l.confirmedUntil
+	if isLate && j.command.Name == "velocity" && d.client.isBacklogged() {
+		d.interrupt(l, renewedLate)
+	}
+	l.confirmedUntil = max(l.confirmedUntil, j.until)
 }
 
 func (d *drive) failed(l *lane, j *job, err error) {

@@ -183,6 +183,9 @@ func (c *Client) finishRequest(id string, a answer) bool {
 	c.withdraw(&r.call)
 	r.unlisted = a.unlisted
 	r.answer <- a
+	if a.err != nil {
+		c.noteFailure(&r.call, a.err)
+	}
 	if r.conn == nil {
 		return true
 	}

@@ -48,6 +48,18 @@ function remaining({ message: m, issued }) {
   return Math.min(m.ttl || defaultTTL, duration(m)) - (now() - issued);
 }
 
+/**
+ * @param {Call} call
+ * @returns {boolean} whether it is a steps loop's velocity of 0
+ */
+function parks(call) { return call.isStreamed && isHalt(call.message); }
+
+/**
+ * @param {{code: string, message: string}} error
+ * @returns {boolean} whether a command was dropped in favour of a later one
+ */
+export function isSuperseded({ code, message }) { return code === "unavailable" && message.includes("a later command of the same client"); }
+
 /** Sends commands and lists in the order issued, and queues those that the broker would refuse. */
 export class Commands {
   #send;
@@ -112,6 +124,19 @@ export class Commands {
     this.#drain();
   }
 
+  /**
+   * Ends a robot's parking if a steps loop's velocity of 0 has failed, because the robot may still move.
+   * A repetition that is queued goes at once.
+   * @param {Call} call
+   * @param {unknown} error
+   */
+  failed(call, error) {
+    if (!parks(call) || (error instanceof CallboardError && isSuperseded(error))) return;
+    const { robot } = call.message;
+    this.#parked.delete(robot);
+    for (const queued of this.#queue) if (this.#isAttached && parks(queued) && queued.message.robot === robot) this.#dequeue(queued);
+  }
+
   /** Keeps the queue off a connection that is about to be replaced. */
   pause() { this.#isPaused = true; }
 
@@ -125,6 +150,7 @@ export class Commands {
     this.#clock = null;
     this.observe(clock);
     this.#isAttached = true;
+    this.#parked.clear();
     this.#queue = new Set([...this.#queue].sort((a, b) => a.number - b.number));
     this.resume();
     for (const call of this.#queue) if (isHalt(call.message)) this.#dequeue(call);
@@ -161,7 +187,7 @@ export class Commands {
     const m = call.message;
     if (m.op !== "command") return;
     if (hasPattern({ robot: m.robot ?? "", name: m.name ?? "" })) this.#parked.clear();
-    else if (call.isStreamed && isHalt(m)) this.#parked.set(m.robot, call);
+    else if (parks(call)) this.#parked.set(m.robot, call);
     else this.#parked.delete(m.robot);
   }
 

@@ -1,3 +1,4 @@
+import { isSuperseded } from "./commands.js";
 import { CallboardError, unavailable } from "./errors.js";
 import { hasPattern, refusedByHold, requireConfirmed } from "./hold.js";
 
@@ -11,6 +12,7 @@ const maxLaneOverlap = 12;
 const stopTTL = 1; // s
 const warnEvery = 10; // s, for each robot
 const tooSlow = `the loop did not renew it within ${bound} s`;
+const renewedLate = "it was renewed too late, because the loop sends more commands than the connection carries";
 
 /** @typedef {import("./callboard.js").Command & {untimed?: boolean, streamed?: boolean}} Command */
 /**
@@ -35,6 +37,7 @@ const tooSlow = `the loop did not renew it within ${bound} s`;
  * @property {Velocity | null} running
  * @property {boolean} goal one may be running
  * @property {number} warned
+ * @property {number} confirmedUntil the latest deadline that the broker has confirmed since the robot started; 0: none
  */
 
 /** @returns {number} local time in s */
@@ -52,6 +55,7 @@ export class Drive {
   /** @type {Lane | undefined} of the latest pattern */
   #pattern;
   #mayOverlap;
+  #isBacklogged;
   /** @type {Map<string, string[]>} */
   #limitedBy = new Map();
   /** @type {Map<string, string>} */
@@ -60,10 +64,12 @@ export class Drive {
   /**
    * @param {(command: Command) => Promise<any>} send
    * @param {(command: Command) => boolean} mayOverlap
+   * @param {() => boolean} isBacklogged
    */
-  constructor(send, mayOverlap) {
+  constructor(send, mayOverlap, isBacklogged) {
     this.#send = send;
     this.#mayOverlap = mayOverlap;
+    this.#isBacklogged = isBacklogged;
   }
 
   /**
@@ -129,12 +135,13 @@ export class Drive {
    */
   #start(command, time) {
     const { robot, name, index, args = [] } = command;
-    const lane = this.#lanes.get(robot) ?? { robot, jobs: [], worker: null, overlap: new Set(), running: null, goal: false, warned: -Infinity };
+    const lane = this.#lanes.get(robot) ?? { robot, jobs: [], worker: null, overlap: new Set(), running: null, goal: false, warned: -Infinity, confirmedUntil: 0 };
     this.#lanes.set(robot, lane);
     const lasts = name === "velocity" ? duration(args) : 0;
     if (lasts) {
       const speeds = [...args, 0, 0].slice(0, 3);
       const velocity = { index, until: time + Math.min(lasts, bound), end: time + lasts, why: "" };
+      if (!lane.running) lane.confirmedUntil = 0;
       lane.running = speeds.some(Boolean) ? velocity : null;
       const last = lane.jobs.at(-1)?.velocity;
       if (last && last.index === index) lane.jobs.pop(); // it would be replaced at once
@@ -200,6 +207,19 @@ export class Drive {
     if (hasPattern(command)) requireConfirmed(result);
     if (["velocity", "stop"].includes(command.name) && command.index === undefined && lane.latest === job) lane.goal = false;
     if (result?.limited_by) this.#limitedBy.set(lane.robot, result.limited_by);
+    if (velocity && lane.running) this.#confirm(lane, job);
+  }
+
+  /**
+   * Reports a velocity that the queue has delayed beyond the end of the one before.
+   * Without a backlog, only the reply may be late. The broker itself refuses a late extension.
+   * @param {Lane} lane
+   * @param {Job} job
+   */
+  #confirm(lane, { command, until }) {
+    const isLate = lane.confirmedUntil > 0 && now() > lane.confirmedUntil;
+    if (isLate && command.name === "velocity" && this.#isBacklogged()) this.#interrupt(lane, renewedLate);
+    lane.confirmedUntil = Math.max(lane.confirmedUntil, until);
   }
 
   /**
@@ -209,8 +229,7 @@ export class Drive {
    */
   #failed(lane, job, { code, message }) {
     const { command: { name }, velocity: v } = job;
-    const isSuperseded = code === "unavailable" && message.includes("a later command of the same client");
-    if (v && lane.latest !== job && isSuperseded) return; // the later command has its own answer
+    if (v && lane.latest !== job && isSuperseded({ code, message })) return; // the later command has its own answer
     if (v && name === "extend") {
       v.why = `the broker did not extend it: ${message}`;
       if (code !== "conflict" || lane.running !== v) return;

@@ -31,7 +31,7 @@ export class Live {
    */
   constructor(session, first) {
     this.#session = session;
-    this.#drive = new Drive(async (command) => session.request({ op: "command", ...command }), (command) => session.mayOverlap(command));
+    this.#drive = new Drive(async (command) => session.request({ op: "command", ...command }), (command) => session.mayOverlap(command), () => session.isBacklogged);
     for (const n of first) this.#add(n);
   }
 

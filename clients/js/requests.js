@@ -37,15 +37,18 @@ export class Requests {
 
   /** Takes a reply; false if it answers none of these. */
   replied({ id, ok, result, error }) {
-    return this.#answer(id, (r) => {
-      if (ok) r.resolve(result ?? null);
-      else r.reject(new CallboardError({ message: "the broker gave no reason", ...error, id }));
-    });
+    if (!ok) return this.#fail(id, new CallboardError({ message: "the broker gave no reason", ...error, id }));
+    return this.#answer(id, (r) => r.resolve(result ?? null));
   }
 
   failed(error) { return this.#fail(error.id, error); }
 
-  #fail(id, error) { return this.#answer(id, (r) => r.reject(error)); }
+  #fail(id, error) {
+    return this.#answer(id, (r) => {
+      r.reject(error);
+      this.#commands.failed(r.call, error);
+    });
+  }
 
   #answer(id, how) {
     const r = this.#pending.get(id);

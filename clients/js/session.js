@@ -247,6 +247,8 @@ export class Session {
     return command.name === "velocity" || !this.#commands.isBacklogged;
   }
 
+  get isBacklogged() { return this.#commands.isBacklogged; }
+
   /** Sends a command or list once attached, and resolves with its reply. */
   request(message, signal) {
     checkSize(message);

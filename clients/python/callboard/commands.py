@@ -36,6 +36,11 @@ class Call:
     was_sent: bool = False  # on any connection
     timer: asyncio.TimerHandle | None = None  # of its expiry in the queue
 
+    @property
+    def parks(self) -> bool:
+        """Whether it is a steps loop's velocity of 0."""
+        return self.is_streamed and is_halt(self.message)
+
     def fail(self, error: CallboardError) -> None:
         if not self.answer.done():
             self.answer.set_exception(error)
@@ -75,6 +80,8 @@ class Commands:
             self._cancel_motions(message)
         is_urgent = halts and not self._repeats_zero(call)
         self._note_parking(call)
+        if call.parks:
+            answer.add_done_callback(lambda _: self._note_outcome(call))
         is_next = not self._queue and len(self._in_flight) < MAX_IN_FLIGHT
         if self._is_attached and (is_urgent or is_next):
             self._transmit(call)
@@ -114,6 +121,7 @@ class Commands:
         self._clock = None
         self.observe(clock)
         self._is_attached = True
+        self._parked.clear()
         self._queue = OrderedDict.fromkeys(sorted(self._queue, key=lambda call: call.number))
         self.resume()
         for call in [call for call in self._queue if is_halt(call.message)]:
@@ -144,10 +152,25 @@ class Commands:
             return
         if has_pattern(m):
             self._parked.clear()
-        elif call.is_streamed and is_halt(m):
+        elif call.parks:
             self._parked[m["robot"]] = call
         else:
             self._parked.pop(m["robot"], None)
+
+    def _note_outcome(self, zero: Call) -> None:
+        """Ends a robot's parking if its velocity of 0 has failed, because the robot may still move.
+
+        A repetition that is queued goes at once.
+        """
+        if not zero.answer.cancelled():
+            error = zero.answer.exception()
+            if error is None or (isinstance(error, CallboardError) and is_superseded(error)):
+                return
+        robot = zero.message["robot"]
+        self._parked.pop(robot, None)
+        if self._is_attached:
+            for call in [call for call in self._queue if call.parks and call.message["robot"] == robot]:
+                self._dequeue(call)
 
     def _enqueue(self, call: Call) -> None:
         """A steps loop's velocity takes the place of its last one, which would be stale when its turn came.
@@ -195,6 +218,11 @@ class Commands:
         call.was_sent = True
         self._in_flight[m["id"]] = m.get("key")
         self._send({**m, "issued": self._clock.at(call.issued)} if self._clock and m["op"] == "command" else m)
+
+
+def is_superseded(error: CallboardError) -> bool:
+    """Reports whether a command was dropped in favour of a later one."""
+    return error.code == "unavailable" and "a later command of the same client" in error.message
 
 
 def remaining(call: Call) -> float:

@@ -11,6 +11,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import Any
 
+from .commands import is_superseded
 from .errors import CallboardError, unavailable
 from .hold import has_pattern, refused_by_hold, require_confirmed
 from .messages import Message
@@ -25,6 +26,7 @@ MAX_LANE_OVERLAP = 12
 STOP_TTL = 1.0  # s
 WARN_EVERY = 10.0  # s, for each robot
 TOO_SLOW = f"the loop did not renew it within {BOUND} s"
+RENEWED_LATE = "it was renewed too late, because the loop sends more commands than the connection carries"
 
 Send = Callable[[Message], Awaitable[Any]]
 
@@ -58,16 +60,18 @@ class _Lane:
     running: _Velocity | None = None
     goal: bool = False  # one may be running
     warned: float = -math.inf
+    confirmed_until: float = 0  # the latest deadline that the broker has confirmed since the robot started; 0: none
 
 
 class Drive:
-    def __init__(self, send: Send, may_overlap: Callable[[Message], bool]) -> None:
+    def __init__(self, send: Send, may_overlap: Callable[[Message], bool], is_backlogged: Callable[[], bool]) -> None:
         self.refusal: CallboardError | None = None  # the first
         self._send = send
         self._lanes: dict[str, _Lane] = {}
         self._deferred: deque[tuple[Message, float]] = deque()  # a pattern waits for all lanes, and they wait for it
         self._pattern: _Lane | None = None  # of the latest pattern
         self._may_overlap = may_overlap
+        self._is_backlogged = is_backlogged
         self._limited_by: dict[str, list[str]] = {}
         self._interrupted: dict[str, str] = {}
 
@@ -132,6 +136,8 @@ class Drive:
             job = _Job({**command, "args": speeds, "streamed": True}, v, v.until)
             if duration == math.inf:
                 job.command["untimed"] = True
+            if not lane.running:
+                lane.confirmed_until = 0
             lane.running = v if any(speeds) else None
             if lane.jobs and (last := lane.jobs[-1].velocity) and last.device == device:
                 lane.jobs.pop()  # it would be replaced at once
@@ -186,10 +192,22 @@ class Drive:
             lane.goal = False
         if isinstance(result, dict) and result.get("limited_by"):
             self._limited_by[lane.robot] = result["limited_by"]
+        if job.velocity and lane.running:
+            self._confirm(lane, job)
+
+    def _confirm(self, lane: _Lane, job: _Job) -> None:
+        """Reports a velocity that the queue has delayed beyond the end of the one before.
+
+        Without a backlog, only the reply may be late. The broker itself refuses a late extension.
+        """
+        is_late = 0 < lane.confirmed_until < time.monotonic()
+        if is_late and job.command["name"] == "velocity" and self._is_backlogged():
+            self._interrupt(lane, RENEWED_LATE)
+        lane.confirmed_until = max(lane.confirmed_until, job.until)
 
     def _failed(self, lane: _Lane, job: _Job, error: CallboardError) -> None:
         v, name = job.velocity, job.command["name"]
-        if v and lane.latest is not job and _is_superseded(error):  # the later command has its own answer
+        if v and lane.latest is not job and is_superseded(error):  # the later command has its own answer
             return
         if v and name == "extend":
             v.why = f"the broker did not extend it: {error.message}"
@@ -215,11 +233,6 @@ class Drive:
         if (now := time.monotonic()) - lane.warned >= WARN_EVERY:
             lane.warned = now
             _log.warning("callboard: the velocity of robot %r was interrupted: %s", lane.robot, why)
-
-
-def _is_superseded(error: CallboardError) -> bool:
-    """Reports whether a broker dropped a command in favour of a later one."""
-    return error.code == "unavailable" and "a later command of the same client" in error.message
 
 
 def _duration(args: list[Any]) -> float:

@@ -19,7 +19,7 @@ QUIET = 0.01  # s without a notification that complete a step
 class Live:
     def __init__(self, session: Session, next_event: Callable[[], Awaitable[object]], send: Send, first: list[Notification]) -> None:
         self.started = time.monotonic()
-        self.drive = Drive(send, session.may_overlap)
+        self.drive = Drive(send, session.may_overlap, session.is_backlogged)
         self._session, self._next_event = session, next_event
         self._reader: asyncio.Task[None] | None = None
         self._pending: dict[object, Notification] = {}

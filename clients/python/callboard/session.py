@@ -251,6 +251,9 @@ class Session:
             return False
         return command["name"] == "velocity" or not self._commands.is_backlogged()  # the queue replaces no others
 
+    def is_backlogged(self) -> bool:
+        return self._commands.is_backlogged()
+
     async def request(self, message: Message) -> Any:
         """Sends a command or list once attached, and returns its reply's result."""
         check_size(message)

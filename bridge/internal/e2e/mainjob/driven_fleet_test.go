@@ -110,6 +110,20 @@ func TestDrivingAFleetOnAFastLink(t *testing.T) {
 	})
 }
 
+func TestStutteringFleetIsReported(t *testing.T) {
+	for _, roundTrip := range []time.Duration{100 * time.Millisecond, 150 * time.Millisecond, 300 * time.Millisecond} {
+		t.Run(roundTrip.String(), func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
+				j := drivenFleet{roundTrip: roundTrip}.drive(t)
+				// The last stops of each robot are not yet reported.
+				if reported := len(j.interruptions); reported < j.stops*3/4 || reported > j.stops {
+					t.Errorf("%d stops were reported as %d interruptions", j.stops, reported)
+				}
+			})
+		})
+	}
+}
+
 func TestFirstZerosOfAFleetBypassTheQueue(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		f := drivenFleet{parked: 60, roundTrip: 150 * time.Millisecond}
