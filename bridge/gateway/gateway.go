@@ -136,7 +136,7 @@ func New(c Config) (*Gateway, error) {
 // newPort makes the Player server for a group of robots.
 func (g *Gateway) newPort(on *lease, offset int, group []*robot) (_ *port, err error) {
 	c := &g.config
-	var socket net.Listener = &filelimit.Listener{Listener: on, Log: g.log}
+	var socket net.Listener = hostWatch{&filelimit.Listener{Listener: on, Log: g.log}, g.log}
 	if c.Shut != nil {
 		socket = door{socket, c.Shut}
 	}

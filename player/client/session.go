@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/internal/peerhost"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -301,7 +302,7 @@ func (s *session) watch(now time.Time) error {
 		s.due(s.lastRead.Add(idle))
 		return nil
 	}
-	if s.stage.hasKeepAlive && !isHostSilent(s.conn, s.cfg.Idle+s.cfg.RequestTimeout) {
+	if s.stage.hasKeepAlive && !peerhost.IsSilent(s.conn, s.cfg.Idle+s.cfg.RequestTimeout) {
 		s.watchStage(now, silent)
 		return s.askSignOfLife(now)
 	}

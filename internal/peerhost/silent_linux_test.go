@@ -1,4 +1,4 @@
-package client
+package peerhost
 
 import (
 	"net"
@@ -10,7 +10,7 @@ import (
 	"callboard/internal/testing/systemtest"
 )
 
-func TestIsHostSilent(t *testing.T) {
+func TestIsSilent(t *testing.T) {
 	systemtest.Require(t)
 	must := func(err error) {
 		t.Helper()
@@ -30,24 +30,26 @@ func TestIsHostSilent(t *testing.T) {
 
 	_, err = near.Write([]byte("never read"))
 	must(err)
-	if isHostSilent(near, 0) {
+	if IsSilent(near, 0) {
 		t.Fatal("a peer that does not read counts as a dead host")
 	}
 
 	dropAll := &unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
-	must(socketOf(far).Control(func(fd uintptr) {
+	raw, err := far.(*net.TCPConn).SyscallConn()
+	must(err)
+	must(raw.Control(func(fd uintptr) {
 		err = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, dropAll)
 	}))
 	must(err)
 	_, err = near.Write([]byte("never acknowledged"))
 	must(err)
 	giveUp := time.Now().Add(time.Minute)
-	for ticks := time.Tick(20 * time.Millisecond); !isHostSilent(near, 100*time.Millisecond); <-ticks {
+	for ticks := time.Tick(20 * time.Millisecond); !IsSilent(near, 100*time.Millisecond); <-ticks {
 		if time.Now().After(giveUp) {
 			t.Fatal("a host that acknowledges nothing counts as alive")
 		}
 	}
-	if isHostSilent(near, time.Hour) {
+	if IsSilent(near, time.Hour) {
 		t.Error("the host counts as dead before the limit")
 	}
 }
