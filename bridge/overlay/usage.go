@@ -162,7 +162,7 @@ func (b *Broker) relieve() {
 func (q *sequence) isAbsent() bool { return q.inbox != nil && q.inbox.session.conn == nil }
 
 // yielding lists the sequences that have something to give up, in the order in
-// which they give way: that of the longest absent client first, then those of clients
+// which they are evicted: that of the longest absent client first, then those of clients
 // of other brokers and of attached ones, the fullest first.
 func (b *Broker) yielding() []*sequence {
 	var all []*sequence

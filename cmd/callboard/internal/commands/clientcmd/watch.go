@@ -363,7 +363,7 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 		}
 	case *callboard.Gap:
 		if e.Source == callboard.PreviousSession {
-			w.note("%s; use --resume FILE to get them", e.Why)
+			w.note("warning: %s; --resume FILE continues a session", e.Why)
 			return
 		}
 		if e.To == nil {

@@ -16,7 +16,6 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/commands/sessionfile"
-	"callboard/internal/phrase"
 	"callboard/internal/problem"
 	"callboard/subscribe/protocol"
 )
@@ -144,13 +143,12 @@ func (w *watcher) awaitRead(ctx context.Context, end context.CancelCauseFunc) bo
 	return err == nil
 }
 
-// dialOnce connects, and warns if the client's earlier session has expired or is replaced.
+// dialOnce connects, and warns if a resumed session has expired.
 func (w *watcher) dialOnce(ctx context.Context, config callboard.Config) (*callboard.Client, error) {
-	if w.resumed {
-		config.Resume = new(w.session.State())
-	} else if config.Client == "" {
+	if !w.resumed {
 		return callboard.Dial(ctx, config)
 	}
+	config.Resume = new(w.session.State())
 	probe, probeErr := callboard.Dial(ctx, callboard.Config{
 		Anonymous: true, Brokers: config.Brokers, Token: config.Token, TLS: config.TLS, ConnectTimeout: config.ConnectTimeout,
 		Dial: config.Dial, Jitter: config.Jitter,
@@ -158,25 +156,17 @@ func (w *watcher) dialOnce(ctx context.Context, config callboard.Config) (*callb
 	if cmdclient.OutOfReach(probeErr) && !isOverloaded(probeErr) {
 		return nil, probeErr
 	}
-	id := config.Client
-	if w.resumed {
-		id = config.Resume.Client
-	}
 	var earlier *node.Subscription
 	if probeErr == nil {
-		earlier, probeErr = findSubscription(ctx, probe, id)
+		earlier, probeErr = findSubscription(ctx, probe, config.Resume.Client)
 		probe.Close()
 	}
-	w.expired = w.resumed && probeErr == nil && earlier == nil
+	w.expired = probeErr == nil && earlier == nil
 	client, err := callboard.Dial(ctx, config)
 	if err != nil {
 		return nil, err
 	}
-	if w.resumed {
-		w.warnOfExpiry(config.Resume, probeErr)
-	} else {
-		w.warnOfReplacement(id, earlier, probeErr)
-	}
+	w.warnOfExpiry(config.Resume, probeErr)
 	return client, nil
 }
 
@@ -196,19 +186,6 @@ func (w *watcher) warnOfExpiry(state *callboard.State, probeErr error) {
 		w.note(mayHaveExpired)
 	} else if probeErr != nil && !knowsSource(state) {
 		w.note("notifications may be missing: cannot check whether the session has expired: %v", probeErr)
-	}
-}
-
-func (w *watcher) warnOfReplacement(id string, earlier *node.Subscription, probeErr error) {
-	const advice = "--resume FILE continues a session"
-	if probeErr != nil {
-		w.note("warning: discarding any notifications that wait for client %q (cannot count them: %v); %s", id, probeErr, advice)
-	} else if earlier != nil {
-		waiting := 0
-		for _, sequence := range earlier.Sequence {
-			waiting += sequence.Sent + sequence.Waiting
-		}
-		w.note("warning: replacing the session of client %q at %s, and discarding %s; %s", id, earlier.Broker, phrase.Plural(waiting, "waiting notification"), advice)
 	}
 }
 

@@ -209,7 +209,8 @@ func TestWatchWarnsOfDiscardedNotifications(t *testing.T) {
 		a.out.Lacks("warning")
 		a.publish("oven", 5)
 		_, out := b.Start("watch", commandtest.AnyNumber, "--client", "me", "--broker", b.ws)
-		out.Await(1, `warning: .*"me" at b0, and discarding 5 waiting notifications; --resume`)
+		out.Await(1, `warning: .*; --resume FILE continues a session`)
+		out.Lacks("replacing")
 	})
 }
 
