@@ -169,6 +169,10 @@ func (d *goDriver) call(c call) {
 		err = d.stream(ctx, c)
 	case "list":
 		v, err = d.client.List(ctx, args[struct{ What string }](c).What)
+	case "list_partial":
+		items, unlisted, listErr := d.client.ListPartial(ctx, args[struct{ What string }](c).What)
+		v = object{"items": items, "unlisted": append([]string{}, unlisted...)}
+		err = listErr
 	case "move":
 		err = d.client.Move(ctx, args[struct{ URL string }](c).URL)
 	case "take":

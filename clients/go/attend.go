@@ -455,7 +455,9 @@ func (c *Client) deliverNumbered(conn *connection, source string, s *sequence, b
 	}
 	it.incarnation = s.incarnation[stageReceived]
 	if c.queue.unattended.Load() && !c.queue.keepsBacklog {
-		c.unread.add(c.queue, it, before.given+1)
+		it.first = before.given + 1
+		it.group = c.groupOf(it.event)
+		c.unread.add(c.queue, it)
 		c.acknowledgeSoon(conn, s, conn.wire[source], 0)
 	} else {
 		if err := c.push(it); err != nil {

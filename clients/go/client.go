@@ -399,16 +399,15 @@ func (c *Client) handled(it item) {
 	if gap, is := it.event.(*Gap); is && gap.To == nil {
 		delete(c.ending, gap.Source)
 	}
-	it.revision.apply(stageHandled)
-	if it.sequence == nil {
-		return
-	}
 	if it.missed != nil {
-		it.seq = it.missed.last
-		it.incarnation = it.missed.incarnation
+		it = it.missed.summarize(it)
 		if it.missed.hadState && c.conn != nil {
 			c.conn.leave(errMissedState) // the broker corrects states after a hello
 		}
+	}
+	it.revision.apply(stageHandled)
+	if it.sequence == nil {
+		return
 	}
 	it.sequence.incarnation[stageHandled] = it.incarnation
 	if c.conn == nil {

@@ -27,7 +27,7 @@ const (
 	haltTTL        = 1
 	warnEvery      = 10 // for each robot
 	tooSlow        = "the loop did not renew it within 0.5 s"
-	renewedLate     = "it was renewed too late, because the loop sends more commands than the connection carries"
+	renewedLate    = "it was renewed too late, because the loop sends more commands than the connection carries"
 )
 
 // drive sends the commands of live steps. A velocity is bounded, and extended while the

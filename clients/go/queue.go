@@ -18,6 +18,10 @@ type item struct {
 	incarnation uint64 // of seq
 	revision    revision
 	missed      *missed // replaces seq and incarnation in a gap of dropped notifications
+
+	// Only unread items have these.
+	first uint64 // the first number that it accounts for
+	group string // see Client.groupOf
 }
 
 // queue holds events between the reader and the program. push never blocks:
@@ -64,7 +68,8 @@ func (q *queue) fits(bytes int) bool {
 	case q.lockstep.Load():
 		return true
 	case q.unattended.Load():
-		return count-reserveCount < q.maxCount && q.bytes-reserveBytes < q.maxBytes
+		// A gap may follow each unread notification.
+		return (count-reserveCount)/2 < q.maxCount && q.bytes-reserveBytes < q.maxBytes
 	}
 	return count < q.maxCount && (count == 0 || q.bytes+bytes <= q.maxBytes)
 }
@@ -81,6 +86,18 @@ func (q *queue) add(it item) {
 	q.items = append(q.items, it)
 	q.bytes += it.bytes
 	signal(q.ready)
+}
+
+// rewrite replaces the waiting items.
+func (q *queue) rewrite(edit func([]item) []item) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.items = edit(q.items[q.head:])
+	q.head = 0
+	q.bytes = 0
+	for i := range q.items {
+		q.bytes += q.items[i].bytes
+	}
 }
 
 // take waits for items and returns those that are there, no more than most, in into's

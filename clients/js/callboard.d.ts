@@ -498,6 +498,8 @@ export class Client {
    */
   serve(queue: string, handler: (task: Task) => unknown, options?: { atOnce?: number }): Server;
   list(what: "robots" | "brokers" | "subscriptions", options?: { signal?: AbortSignal }): Promise<any>;
+  /** Like `list`. `unlisted` has the brokers whose part is missing because they did not answer in time. */
+  listPartial(what: "robots" | "brokers" | "subscriptions", options?: { signal?: AbortSignal }): Promise<{ items: any; unlisted: string[] }>;
   /** Hands over to another broker, and resolves when that has taken the client. Another move replaces it (overtaken). */
   move(url: string): Promise<void>;
 }

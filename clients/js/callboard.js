@@ -181,7 +181,8 @@ export class Client extends Emitter {
 
   serve(queue, handler, options = {}, ...surplus) { return this.#session.servers.serve(queue, handler, checked(shapes.serve, options, surplus)); }
 
-  async list(what, options = {}, ...surplus) { return this.#session.request({ op: "list", what }, checked(shapes.list, options, surplus).signal); }
+  async list(what, options = {}, ...surplus) { return (await this.listPartial(what, options, ...surplus)).items; }
+  async listPartial(what, options = {}, ...surplus) { return this.#session.request({ op: "list", what }, checked(shapes.list, options, surplus).signal); }
   move(url) { return this.#roamer.move(url); }
 
   #freeId() {

@@ -98,6 +98,7 @@ const fields = {
     ["id", "a string when key is absent", (v, m) => string(v) && (text(v) || text(m.key))],
     ["key", "a string", string],
     ["ok", "true or false", (v) => typeof v === "boolean"],
+    ["unlisted", "a list of strings", (v) => list(v, text)],
     ["error", "an object with code and message", failure],
   ],
   accepted: [

@@ -36,9 +36,9 @@ export class Requests {
   }
 
   /** Takes a reply; false if it answers none of these. */
-  replied({ id, ok, result, error }) {
+  replied({ id, ok, result, error, unlisted }) {
     if (!ok) return this.#fail(id, new CallboardError({ message: "the broker gave no reason", ...error, id }));
-    return this.#answer(id, (r) => r.resolve(result ?? null));
+    return this.#answer(id, (r) => r.resolve(r.call.message.op === "list" ? { items: result ?? null, unlisted: unlisted ?? [] } : result ?? null));
   }
 
   failed(error) { return this.#fail(error.id, error); }

@@ -148,6 +148,9 @@ export class Sequence {
     kept.waits = true;
   }
 
+  /** Counts two waiting items as one, because they have become one gap. */
+  merge() { this.#waiting--; }
+
   /** Counts an item that the listeners are done with. Those that wait come in order. */
   finish(item) {
     this.#pass(item);

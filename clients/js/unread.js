@@ -13,6 +13,8 @@
  * @property {boolean} [offered] the handlers of its subscriptions, or of gaps, have had it
  * @property {boolean} [waits] its sequence counts it as waiting
  * @property {number} [arrival] its place among the items that were kept
+ * @property {string} [group] the subscriptions of an unread notification that may be evicted
+ * @property {boolean} [isDropped] it is a gap that stands for dropped notifications
  * @property {boolean} [threw] a handler has failed on it
  * @property {Map<string, import("./belief.js").Revision>} [missedStates] of a gap: the last dropped change by subscription and robot
  */
@@ -49,6 +51,12 @@ export class Items {
     return item;
   }
 
+  /** @param {(items: Item[]) => Item[]} edit returns the items that replace the waiting ones */
+  rewrite(edit) {
+    this.#items = edit(/** @type {Item[]} */ (this.#items.slice(this.#head)));
+    this.#head = 0;
+  }
+
   /** @param {(item: Item) => boolean} wanted selects the item to remove, which is the oldest such */
   extract(wanted) {
     const index = this.#items.findIndex((item) => item && wanted(item));
@@ -65,8 +73,14 @@ class Room {
   /** @param {{count: number, bytes: number}} limits */
   constructor(limits) { this.#limits = limits; }
 
-  /** @param {Item} item */
-  fits(item) { return this.count === 0 || (this.count < this.#limits.count && this.#bytes + item.size <= this.#limits.bytes); }
+  /** The part of the bound that is taken. */
+  get share() { return Math.max(this.count / this.#limits.count, this.#bytes / this.#limits.bytes); }
+
+  /**
+   * @param {Item} item
+   * @param {{count: number, bytes: number}} [limits]
+   */
+  fits(item, limits = this.#limits) { return this.count === 0 || (this.count < limits.count && this.#bytes + item.size <= limits.bytes); }
 
   /** @param {Item} item */
   add(item) {
@@ -81,20 +95,55 @@ class Room {
   }
 }
 
-/** Events that wait for a listener. Beyond the bound, the newest notifications become one gap per source. */
+/**
+ * @param {Item} item
+ * @returns {string} the subscriptions of a notification if all have the trigger every. Other events have none, and are never evicted.
+ */
+function groupOf({ event, matched = [] }) {
+  const isEvery = matched.every((s, i) => s && (s.spec.trigger || "every") === "every" && typeof event.subscriptions[i].state !== "boolean");
+  return isEvery ? matched.map((s) => s?.id).join("\n") : "";
+}
+
+/**
+ * @param {Item[]} items
+ * @param {{count: number, bytes: number}} limits
+ * @returns {Item[]} in the order of eviction: always the oldest of the group that then holds the largest share of the bound
+ */
+function victims(items, limits) {
+  /** @type {Map<string, Room>} */
+  const held = new Map();
+  const ranked = []; // with the share of an item and the later ones of its group
+  for (const item of [...items].reverse()) {
+    if (!item.group) continue;
+    const room = held.get(item.group) ?? new Room(limits);
+    held.set(item.group, room);
+    room.add(item);
+    ranked.push({ item, share: room.share });
+  }
+  return ranked.reverse().sort((a, b) => b.share - a.share).map(({ item }) => item);
+}
+
+/** Events that wait for a listener. Beyond the bound, it evicts matches of every subscriptions first, and then drops the newest notifications. */
 export class Unread {
   #items = new Items();
   #arrivals = 0;
+  #limits;
   #numbered;
+  #dropped = new Room({ count: Infinity, bytes: Infinity }); // one gap may follow each notification
   #others = new Room({ count: reserveCount, bytes: reserveBytes });
-  #overflowing = false; // a notification was dropped, and none has been taken since
+  // Taking a numbered item resets these two.
+  #crowded = false; // eviction makes no more room, so matches of every subscriptions are dropped
+  #overflowing = false; // another item was dropped, so all later ones are
   /** @type {Map<Item["sequence"], Item>} the gaps that can still grow */
   #gaps = new Map();
 
   /** @param {{count: number, bytes: number}} limits */
-  constructor(limits) { this.#numbered = new Room(limits); }
+  constructor(limits) {
+    this.#limits = limits;
+    this.#numbered = new Room(limits);
+  }
 
-  get hasNumbered() { return this.#numbered.count > 0; }
+  get hasNumbered() { return this.#numbered.count + this.#dropped.count > 0; }
 
   /**
    * @param {Item} item
@@ -103,7 +152,11 @@ export class Unread {
    */
   add(item, isUnacknowledged) {
     if (!item.sequence) return this.#others.fits(item) ? this.#push(item) : undefined;
-    this.#overflowing ||= !isUnacknowledged && !this.#numbered.fits(item);
+    item.group = groupOf(item);
+    const fits = () => isUnacknowledged || this.#numbered.fits(item);
+    if (!this.#crowded && !fits()) this.#items.rewrite((items) => this.#evict(items, item));
+    if (this.#crowded && item.group) return this.#drop(item);
+    this.#overflowing ||= !fits();
     if (this.#overflowing) return this.#drop(item);
     this.#gaps.delete(item.sequence);
     return this.#push(item);
@@ -114,7 +167,10 @@ export class Unread {
     const item = wanted ? this.#items.extract(wanted) : this.#items.shift();
     if (!item) return item;
     this.#roomOf(item).remove(item);
-    if (item.sequence) this.#overflowing = false;
+    if (item.sequence) {
+      this.#crowded = false;
+      this.#overflowing = false;
+    }
     if (this.#gaps.get(item.sequence) === item) this.#gaps.delete(item.sequence);
     return item;
   }
@@ -133,7 +189,10 @@ export class Unread {
   }
 
   /** @param {Item} item */
-  #roomOf(item) { return item.sequence ? this.#numbered : this.#others; }
+  #roomOf(item) {
+    if (item.isDropped) return this.#dropped;
+    return item.sequence ? this.#numbered : this.#others;
+  }
 
   /** @param {Item} item */
   #push(item) {
@@ -144,14 +203,55 @@ export class Unread {
     return item;
   }
 
+  /**
+   * Replaces victims with gaps. It frees an eighth of the bound besides room for the new item, so that this pass is rare.
+   * @param {Item[]} items
+   * @param {Item} arriving
+   */
+  #evict(items, arriving) {
+    const { count, bytes } = this.#limits;
+    const target = { count: Math.ceil(count * 7 / 8), bytes: Math.ceil(bytes * 7 / 8) };
+    const evicted = new Set();
+    for (const item of victims(items, this.#limits)) {
+      if (this.#numbered.fits(arriving, target)) break;
+      evicted.add(item);
+      this.#numbered.remove(item);
+    }
+    this.#crowded = !this.#numbered.fits(arriving, target);
+    this.#gaps.clear();
+    return items.flatMap((item) => {
+      if (!evicted.has(item)) return this.#mergeGap(item);
+      const gap = { ...gapFor(item), revision: item.revision, waits: item.waits };
+      this.#dropped.add(gap);
+      return this.#mergeGap(gap);
+    });
+  }
+
+  /**
+   * Takes the items in order.
+   * @param {Item} item
+   * @returns {Item[]} nothing if it has become part of the gap before it
+   */
+  #mergeGap(item) {
+    const before = this.#gaps.get(item.sequence);
+    if (before && item.isDropped && !item.missedStates) {
+      extend(before, item);
+      if (item.revision) before.revision = [...before.revision ?? [], ...item.revision];
+      this.#dropped.remove(item);
+      item.sequence?.merge();
+      return [];
+    }
+    if (item.isDropped) this.#gaps.set(item.sequence, item);
+    else this.#gaps.delete(item.sequence);
+    return [item];
+  }
+
   /** @param {Item} item */
-  #drop({ event, source, sequence, first, seq, incarnation, revision }) {
-    const gap = this.#gaps.get(sequence) ??
-      this.#push({ event: { op: "gap", type: "gap", source, from: first, why: notListening }, size: 0, source, sequence });
+  #drop(item) {
+    const { event, sequence, revision } = item;
+    const gap = this.#gaps.get(sequence) ?? this.#push(gapFor(item));
     this.#gaps.set(sequence, gap);
-    gap.event.to = seq;
-    gap.seq = seq;
-    gap.incarnation = incarnation;
+    extend(gap, item);
     for (const match of event.subscriptions ?? []) {
       if (typeof match.state !== "boolean") continue;
       gap.missedStates ??= new Map();
@@ -159,4 +259,22 @@ export class Unread {
     }
     return gap;
   }
+}
+
+/**
+ * @param {Item} item
+ * @returns {Item} a gap that stands for it
+ */
+function gapFor({ source, sequence, first, seq, incarnation }) {
+  return { event: { op: "gap", type: "gap", source, from: first, to: seq, why: notListening }, size: 0, source, sequence, seq, incarnation, isDropped: true };
+}
+
+/**
+ * @param {Item} gap
+ * @param {Item} item the next of its source
+ */
+function extend(gap, { seq, incarnation }) {
+  gap.event.to = seq;
+  gap.seq = seq;
+  gap.incarnation = incarnation;
 }

@@ -119,7 +119,9 @@ Reply Client::start_publish(const std::string& robot, const Json& reading, const
   }
 }
 
-Json Client::list(const std::string& what) {
+Json Client::list(const std::string& what) { return list_partial(what)["items"]; }
+
+Json Client::list_partial(const std::string& what) {
   const Json message = {{"op", "list"}, {"what", what}};
   detail::encode_checked(message);
   return engine_->start([&](Session& session) { return session.requests.ask(message); }).get();

@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "belief.hpp"
+#include "eviction.hpp"
 #include "link.hpp"
 
 namespace callboard::detail {
@@ -28,6 +29,7 @@ class Inbox {
   // While a call waits, its caller cannot take events. They may then use the reserve.
   void note_waiting_call(bool waits) { call_waits_ = waits; }
 
+  bool may_drop() const { return !listening_ && !keeps_backlog_; }
   bool empty() const { return items_.empty(); }
   bool half_full() const { return listening_ && (count_ * 2 > config_.queue_count || bytes_ * 2 > config_.queue_bytes); }
   // Reports whether only a new hello can recover the states that were dropped.
@@ -91,12 +93,13 @@ class Inbox {
   }
 
   // An urgent notification is acknowledged alone, because the broker waits for that.
-  void receive_notification(const MessagePtr& event, bool urgent) {
+  // One with a group may be evicted.
+  void receive_notification(const MessagePtr& event, bool urgent, std::string group) {
     const auto& sequence = sequence_of(event->source);
     const bool in_order = check_order(*sequence, event->seq - event->skipped);
     if (in_order && event->seq > sequence->seq[received]) event->skipped = event->seq - sequence->seq[received] - 1;
     event->type = "notification";
-    receive_numbered({event, sequence, urgent});
+    receive_numbered({event, sequence, urgent, std::move(group)});
   }
 
   void receive_gap(const MessagePtr& event) {
@@ -208,7 +211,7 @@ class Inbox {
     std::uint64_t acked = 0;
     std::size_t bytes = 0;  // of the next batch
     bool urgent = false;
-    MessagePtr overflow;  // the queued gap that stands for dropped notifications
+    MessagePtr overflow;  // the gap of dropped notifications that ends its queued items, and can still grow
 
     std::uint64_t acknowledgeable() const { return std::max(seq[handled], released); }
   };
@@ -217,6 +220,9 @@ class Inbox {
     MessagePtr event;
     std::shared_ptr<Sequence> sequence = nullptr;
     bool urgent = false;
+    std::string group{};  // see Subscriptions::group_of
+    bool dropped = false;  // it is a gap that stands for dropped notifications
+    std::uint64_t first = 0;  // the first number that it accounts for
     std::uint64_t incarnation = 0;
     std::uint64_t serial = 0;
   };
@@ -261,10 +267,10 @@ class Inbox {
     if (may_drop()) sequence.bytes += item.event->text.size();
     item.incarnation = sequence.incarnation[received];
     if (seq > sequence.seq[received]) {
-      const bool dropping = !listening_ && sequence.overflow;
-      if ((fits(*item.event) || has_reserve()) && !dropping) append(std::move(item));
-      else if (!may_drop()) throw queue_full();
-      else drop(std::move(item));
+      item.first = sequence.seq[received] + 1;
+      if (may_drop()) admit_unread(std::move(item));
+      else if (fits(*item.event) || has_reserve()) append(std::move(item));
+      else throw queue_full();
       sequence.seq[received] = seq;
     }
     sequence.wire = std::max(sequence.wire, seq);
@@ -273,17 +279,56 @@ class Inbox {
     acknowledge_batch(sequence);
   }
 
-  void drop(Item item) {
+  // A full queue evicts matches of every subscriptions first, and then drops the newest notifications.
+  void admit_unread(Item item) {
+    if (!crowded_ && !fits(*item.event)) evict(*item.event);
+    const bool shed = crowded_ && !item.group.empty();
+    overflowing_ |= !shed && !fits(*item.event);
+    if (!shed && !overflowing_) {
+      item.sequence->overflow = nullptr;
+      append(std::move(item));
+    } else if (drop(item)) {
+      append(std::move(item));
+    }
+  }
+
+  // Replaces victims with gaps. It frees an eighth of the bound besides room for the new event, so that this pass is rare.
+  void evict(const Message& arriving) {
+    const Load bound{config_.queue_count, config_.queue_bytes};
+    const Load target{bound.count - bound.count / 8, bound.bytes - bound.bytes / 8};
+    for (const std::size_t index : victims(items_, bound)) {
+      if (fits(arriving, target)) break;
+      items_[index].dropped = true;
+      count_--;
+      bytes_ -= items_[index].event->text.size();
+    }
+    crowded_ = !fits(arriving, target);
+    for (const Item& item : items_) {
+      if (item.sequence) item.sequence->overflow = nullptr;
+    }
+    std::deque<Item> remaining;
+    for (Item& item : items_) {
+      if (item.sequence && !item.dropped) item.sequence->overflow = nullptr;
+      if (!item.dropped || drop(item)) remaining.push_back(std::move(item));
+    }
+    items_ = std::move(remaining);
+  }
+
+  // Extends the gap of an item's source. Reports whether the item has become a new gap, to be queued.
+  bool drop(Item& item) {
     Sequence& sequence = *item.sequence;
     const std::uint64_t seq = item.event->seq;
     for (const Match& match : item.event->matches) states_dropped_ |= match.state.has_value();
-    if (!sequence.overflow) {
-      sequence.overflow = make_event("gap", {{"source", sequence.source}, {"from", sequence.seq[received] + 1}, {"why", "the program took no notifications, and its queue was full"}});
+    const bool is_new = !sequence.overflow;
+    if (is_new) {
+      sequence.overflow = make_event("gap", {{"source", sequence.source}, {"from", item.first}, {"why", "the program took no notifications, and its queue was full"}});
       item.event = sequence.overflow;
-      append(std::move(item));
+      item.group.clear();
+      item.dropped = true;
     }
     sequence.overflow->seq = seq;
     sequence.overflow->fields["to"] = seq;
+    return is_new;
   }
 
   // Until the program listens, reports have a bound of their own. One fault marks its overflow.
@@ -297,22 +342,22 @@ class Inbox {
     return false;
   }
 
-  bool may_drop() const { return !listening_ && !keeps_backlog_; }
-
   // Reports whether the queue may exceed its bound, because the program cannot take events yet.
   bool has_reserve() const {
     const bool is_needed = listening_ ? call_waits_ : keeps_backlog_;
     return is_needed && count_ < config_.queue_count + reserve_count && bytes_ < config_.queue_bytes + reserve_bytes;
   }
 
-  bool fits(const Message& event) const {
-    return count_ == 0 || (count_ < config_.queue_count && bytes_ + event.text.size() <= config_.queue_bytes);
+  bool fits(const Message& event) const { return fits(event, {config_.queue_count, config_.queue_bytes}); }
+
+  bool fits(const Message& event, Load bound) const {
+    return count_ == 0 || (count_ < bound.count && bytes_ + event.text.size() <= bound.bytes);
   }
 
   void append(Item item) {
     item.serial = serial_++;
     beliefs_[received].record(*item.event, item.serial);
-    if (listening_ || item.sequence) {
+    if (listening_ || (item.sequence && !item.dropped)) {
       count_++;
       bytes_ += item.event->text.size();
     }
@@ -360,6 +405,8 @@ class Inbox {
   bool listening_ = false;
   bool keeps_backlog_ = false;
   bool call_waits_ = false;
+  bool crowded_ = false;      // eviction makes no more room, so matches of every subscriptions are dropped
+  bool overflowing_ = false;  // another unread item was dropped, so all later ones are
   std::uint64_t serial_ = 0;        // of the next item
   std::uint64_t counted_from_ = 0;  // the first item in count_ and bytes_
   std::size_t count_ = 0;

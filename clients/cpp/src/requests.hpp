@@ -111,7 +111,7 @@ class Requests {
     if (!key.empty()) link_.send({{"op", "ack"}, {"key", key}});
     const auto request = key.empty() ? find("id", string_field(message, "id")) : find("key", key);
     if (request == requests_.end()) return false;
-    if (is_reply && field(message, "ok") == true) resolve(*request, field(message, "result"));
+    if (is_reply && field(message, "ok") == true) resolve(*request, request->is_list() ? partial_list(message) : field(message, "result"));
     else request->answer.reject(broker_error(is_reply ? field(message, "error") : message));
     requests_.erase(request);
     return true;
@@ -201,6 +201,11 @@ class Requests {
     if (request.ttl() < forever || !link_.timed_out(request.issued)) return false;
     request.answer.reject(link_.unreachable(request.is_list() ? "nothing was listed" : "the command will be sent if this client reconnects"));
     return request.is_list();
+  }
+
+  static Json partial_list(const Json& reply) {
+    const Json& unlisted = field(reply, "unlisted");
+    return {{"items", field(reply, "result")}, {"unlisted", unlisted.is_null() ? Json::array() : unlisted}};
   }
 
   static void resolve(Request& request, const Json& result) {

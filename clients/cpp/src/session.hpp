@@ -156,7 +156,10 @@ class Session {
   void dispatch(const MessagePtr& message) {
     const std::string_view op = message->type;
     const Json& fields = message->fields;
-    if (op == "notify") return inbox.receive_notification(message, subscriptions.keep_only_latest(message->matches));
+    if (op == "notify") {
+      std::string group = inbox.may_drop() ? subscriptions.group_of(message->matches) : "";
+      return inbox.receive_notification(message, subscriptions.keep_only_latest(message->matches), std::move(group));
+    }
     if (op == "gap") return inbox.receive_gap(message);
     if (op == "discarded" && !identity_.temporary()) {  // a random ID had no predecessor, only an unanswered hello
       return inbox.report(make_event("gap", {{"source", "~previous"}, {"from", 1}, {"why", string_field(fields, "why")}}));

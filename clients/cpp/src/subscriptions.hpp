@@ -67,6 +67,19 @@ class Subscriptions {
     });
   }
 
+  // Names the subscriptions of a notification if all have the trigger every. Otherwise it is never evicted.
+  std::string group_of(const std::vector<Match>& matches) {
+    std::string group;
+    for (const Match& match : matches) {
+      const Entry* entry = find(match.id);
+      if (!entry || match.state.has_value()) return "";
+      const std::string trigger = string_field(entry->confirmed, "trigger");
+      if (!trigger.empty() && trigger != "every") return "";
+      group += match.id + "\n";
+    }
+    return group;
+  }
+
   void greet() {
     for (auto& [id, entry] : entries_) {
       entry.listed = entry.resumable();

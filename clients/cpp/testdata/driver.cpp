@@ -132,6 +132,7 @@ class Driver {
     if (action == "subscribe") return describe(client_.subscribe(args["condition"], args));
     if (action == "update") return describe(client_.update(args["id"], args));
     if (action == "list") return client_.list(args["what"]);
+    if (action == "list_partial") return client_.list_partial(args["what"]);
     if (action == "poll") return client_.next(Seconds(args["timeout"].get<double>())).has_value();
     if (action == "fork") return is_refused_in_child();
     if (action == "request") throw Error("bad_message", "the C++ library has no tasks");

@@ -138,6 +138,7 @@ const actions = {
     await Promise.all(results);
   },
   list: ({ what }) => client.list(what),
+  list_partial: ({ what }) => client.listPartial(what),
   move: ({ url }) => client.move(url),
   state: async () => client.state(),
   hold: async () => {

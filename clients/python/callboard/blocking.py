@@ -283,6 +283,9 @@ class Client:
     def list(self, what: str, *, timeout: float | None = None) -> Any:
         return self._ask(self._client.list(what), timeout)
 
+    def list_partial(self, what: str, *, timeout: float | None = None) -> tuple[Any, tuple[str, ...]]:
+        return self._ask(self._client.list_partial(what), timeout)
+
     def move(self, url: str, *, timeout: float | None = None) -> None:
         self._ask(self._client.move(url), timeout)
 

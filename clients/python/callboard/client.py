@@ -441,8 +441,14 @@ class Client:
 
     async def list(self, what: str) -> Any:
         """Returns what the broker knows of "robots", "brokers" or "subscriptions"."""
+        items, _ = await self.list_partial(what)
+        return items
+
+    async def list_partial(self, what: str) -> tuple[Any, tuple[str, ...]]:
+        """Like list, and also returns the brokers whose part is missing because they did not answer in time."""
         self._open()
-        return await self._session.request({"op": "list", "what": what})
+        items, unlisted = await self._session.request({"op": "list", "what": what})
+        return items, unlisted
 
     async def move(self, url: str) -> None:
         """Hands over to another broker, and returns when that has taken the client. Another move replaces it (overtaken)."""

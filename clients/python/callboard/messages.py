@@ -166,6 +166,7 @@ _FIELDS: dict[str, list[tuple[str, str, Check]]] = {
         ("id", "a string", _string),
         ("key", "a string", _string),
         ("ok", "true or false", lambda v: isinstance(v, bool)),
+        ("unlisted", "a list of strings", lambda v: _list(v, _text)),
         ("error", "an object with code and message", _failure),
     ],
     "accepted": [

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
+from collections.abc import Callable
 from dataclasses import dataclass
 
 from .belief import Revision
@@ -25,13 +26,17 @@ class Item:
     incarnation: int = 0  # of seq
     revision: Revision | None = None
     missed_state: bool = False  # a gap that stands for a dropped change of state
+    # Only unread items have these.
+    first: int = 0  # the first number that it accounts for
+    group: tuple[str, ...] = ()  # see eviction.group_of
+    is_dropped: bool = False  # a gap that stands for dropped notifications
 
 
 class Queue:
     """Holds events between the connection and the program. What it has no room for is refused."""
 
     def __init__(self, count: int, size: int) -> None:
-        self._max_count, self._max_size = count, size
+        self.max_count, self.max_size = count, size
         self._items: deque[Item] = deque()
         self._size = 0
         self.lockstep = False  # lifts the limits, because a step must arrive whole
@@ -43,10 +48,11 @@ class Queue:
 
     def has_room(self, count: int, size: int) -> bool:
         """Reports whether an item may follow count others, if all together have that size."""
-        return self.lockstep or (count < self._max_count and (count == 0 or size <= self._max_size))
+        return self.lockstep or (count < self.max_count and (count == 0 or size <= self.max_size))
 
     def _has_reserve(self) -> bool:
-        return not self.listening and len(self._items) < self._max_count + RESERVE_COUNT and self._size < self._max_size + RESERVE_SIZE
+        # A gap may follow each unread notification.
+        return not self.listening and len(self._items) < 2 * self.max_count + RESERVE_COUNT and self._size < self.max_size + RESERVE_SIZE
 
     def push(self, item: Item) -> bool:
         if not self.has_room(len(self._items), self._size + item.size) and not self._has_reserve():
@@ -59,6 +65,11 @@ class Queue:
         self._items.append(item)
         self._size += item.size
         self._ready.set()
+
+    def rewrite(self, edit: Callable[[list[Item]], list[Item]]) -> None:
+        """Replaces the waiting items."""
+        self._items = deque(edit(list(self._items)))
+        self._size = sum(item.size for item in self._items)
 
     async def take(self) -> Item | None:
         """Waits for an item; None when the queue is closed and empty."""
@@ -81,6 +92,6 @@ class Queue:
         """Waits until at most half of the room is taken, unless nobody listens and the reserve has room."""
         if self._has_reserve():
             return
-        while len(self._items) * 2 > self._max_count or self._size * 2 > self._max_size:
+        while len(self._items) * 2 > self.max_count or self._size * 2 > self.max_size:
             self._drained.clear()
             await self._drained.wait()

@@ -19,7 +19,7 @@ class Requests:
         self._counter = 0
 
     async def ask(self, message: Message) -> Any:
-        """Sends a message in its turn, and returns its reply's result."""
+        """Sends a message in its turn, and returns its reply's result. That of a list comes with the unlisted brokers."""
         self._counter += 1
         id = f"{REQUEST_PREFIX}{self._counter}"
         call = self._commands.add({**message, "id": id}, asyncio.get_running_loop().create_future())
@@ -46,7 +46,8 @@ class Requests:
         """Takes a reply; False if it answers none of these."""
         r = self._calls.pop(m["id"], None)
         if r and m["ok"] and not r.answer.done():
-            r.answer.set_result(m.get("result"))
+            result = m.get("result")
+            r.answer.set_result((result, tuple(m.get("unlisted") or ())) if r.message["op"] == "list" else result)
         elif r:
             r.fail(CallboardError.of(m.get("error") or {}, m["id"]))
         return r is not None

@@ -13,6 +13,7 @@ from .commands import Commands
 from .connection import Connection
 from .errors import CallboardError, unavailable
 from .events import PREVIOUS_SESSION, Attached, Blind, BlindCause, Event, Failure, Fault, Gap, Goal, Match, Notification, Resubscribed, Robot, State, Stepped, Subscribed
+from .eviction import group_of
 from .identity import Identity
 from .logs import report
 from .messages import Message, check_size, malformed, read
@@ -433,7 +434,9 @@ class Session:
             if fresh and (self._queue.listening or self._queue.keeps_backlog):
                 self._push(item)
             elif fresh:
-                queued = self._unread.add(item, s, given + 1)
+                item.first = given + 1
+                item.group = group_of(item.event, self.subscriptions)
+                queued = self._unread.add(item, s)
         except CallboardError:
             s.given = given
             raise

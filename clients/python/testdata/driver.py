@@ -186,6 +186,9 @@ async def main() -> None:
             return await stream(**a)
         if name == "list":
             return await client.list(a["what"])
+        if name == "list_partial":
+            items, unlisted = await client.list_partial(a["what"])
+            return {"items": items, "unlisted": unlisted}
         if name == "move":
             return await client.move(a["url"])
         if name == "state":

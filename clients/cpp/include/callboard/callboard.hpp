@@ -156,6 +156,8 @@ class Client {
 
   // Lists "robots", "brokers" or "subscriptions".
   Json list(const std::string& what);
+  // Returns an object with the list as "items", and in "unlisted" the brokers that did not answer in time.
+  Json list_partial(const std::string& what);
   // Hands the session over to another broker.
   void move(const std::string& url);
   // Returns the value for Config::resume. It covers only the handled events.
