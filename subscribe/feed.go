@@ -225,6 +225,11 @@ func (s *Session) Changed(d *player.Device) {
 	f.begin()
 	defer f.end()
 	old := f.robot.Device(d.Addr)
+	if old != nil && (old.Geometry != d.Geometry || d.Annotation.Silent) { // it may lose its reading
+		for _, s := range f.sessions {
+			s.emitPostponed(func(m postponedMatch) bool { return m.device == d.Addr })
+		}
+	}
 	f.robot.Changed(d)
 	if old == nil || old.Geometry != d.Geometry || d.Annotation.Silent {
 		f.reviewDevice(d)

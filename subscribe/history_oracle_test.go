@@ -167,6 +167,7 @@ func TestTemporalAgreesWithNaive(t *testing.T) {
 				all = append(all, s)
 				r.atXY(float64(now)/1000, s.x, s.y)
 			}
+			r.EmitPostponed() // a scan may wait for a position with its stamp
 			wanted := naiveValues(all, now, a, b)
 			for name := range selected {
 				want := max(-888, min(888, wanted[name]))

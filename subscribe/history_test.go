@@ -38,6 +38,7 @@ func TestTemporalSamplesWhateverSurroundsIt(t *testing.T) {
 				r.sees(laser0, i, 5)
 			}
 			r.sees(laser0, 4, 0.5)
+			r.Down() // the position of that step does not come
 			expect(t, r, "laser:0@4 1[a]")
 		})
 	}

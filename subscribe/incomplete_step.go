@@ -8,8 +8,8 @@ import (
 // endSteps precedes a message, or with nil the end of a connection. If that shows that an awaited reading will not come, the tests that have
 // waited for it are made with the previous one. Otherwise a short dropout would lose a brief alarm.
 func (f *feed) endSteps(next *player.Reading) {
-	if f.robot.Holding() { // the held scan may complete the step
-		return
+	if next != nil && f.robot.Holding() { // the held scan may complete the step
+		f.robot.ReleaseBefore(*next)
 	}
 	for _, device := range f.health.Stamps.EndSteps(next) {
 		for _, s := range f.sessions {
@@ -31,6 +31,9 @@ func (s *Session) testWaiting(a *view.Arrival) {
 	if s.blind {
 		return
 	}
+	tested := *a
+	s.emitPostponed(func(m postponedMatch) bool { return m.device == tested.Device.Addr })
+	*a = tested
 	s.findMatches(a)
 	if len(s.found) > 0 {
 		s.emit(a)
@@ -53,6 +56,9 @@ func (t *ticker) evaluateWaiting(a *view.Arrival, epoch uint32) {
 
 // mayHaveWaited reports whether testWaiting concerns a subscription.
 func (v *evaluator) mayHaveWaited(sub *Subscription) bool {
+	if sub.testsSteps {
+		return v.dueOfAnyDevice(sub.stepKinds()) != 0
+	}
 	return sub.stateful() && v.predicted(sub, sub.stepKinds()) != 0
 }
 
@@ -60,7 +66,7 @@ func (v *evaluator) mayHaveWaited(sub *Subscription) bool {
 func (h *history) sampleHasWaited(operator int) bool {
 	eval := h.eval
 	o := &h.operators[operator]
-	if o.Aged != 0 || eval.predicted(h.entry.sub, h.entry.sub.sampledKinds(o)) == 0 {
+	if o.Aged != 0 || eval.predicted(h.entry.sub, h.track.sampledKinds(o)) == 0 {
 		return false
 	}
 	s := h.presentSeries(operator)

@@ -69,7 +69,7 @@ func (s *Session) prime(e *entry, devices []*player.Device, due map[*player.Devi
 	for _, d := range devices {
 		a, truth := s.retest(e, s.eval.robot.Last(d.Addr))
 		switch {
-		case a == nil:
+		case a == nil, s.mixesSteps(e.sub):
 		case !e.sub.stateful():
 			report(a, truth)
 		case truth:
@@ -82,6 +82,12 @@ func (s *Session) prime(e *entry, devices []*player.Device, due map[*player.Devi
 	if decisive != nil {
 		report(s.retest(e, s.eval.robot.Last(decisive.Addr)))
 	}
+}
+
+// mixesSteps reports whether the tested reading stands beside one of the next step, and is about to be replaced.
+func (s *Session) mixesSteps(sub *Subscription) bool {
+	tested := s.eval.testedDevice()
+	return tested != nil && s.feed.health.Stamps.IsOvertaken(tested, sub.stepKinds()&^tested.Kind.Set())
 }
 
 // retest evaluates an entry on a device's latest reading. It returns nil if that

@@ -52,6 +52,15 @@ func (s *Session) emitBlind(a *view.Arrival) {
 }
 
 func (s *Session) emitFound(a *view.Arrival, inputLost bool) {
+	if s.index.snapshot.stepUsers > 0 && a.Kind != view.KindNearest {
+		s.emitOrPostpone(a, inputLost)
+	} else {
+		s.handOver(a, inputLost)
+	}
+}
+
+// handOver passes found to SessionConfig.Emit.
+func (s *Session) handOver(a *view.Arrival, inputLost bool) {
 	if s.eval.mute {
 		return
 	}

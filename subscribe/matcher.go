@@ -121,6 +121,7 @@ func (m *Matcher) change(put, gone []*entry) *snapshot {
 	for _, e := range gone {
 		m.place(&s, e, false)
 		s.countBased(e.sub, -1)
+		s.countSteps(e.sub, -1)
 		s.countTopics(e, -1)
 		if len(e.sub.arguments) > 0 {
 			s.fleet = immutable.Without(s.fleet, e.number)
@@ -139,6 +140,7 @@ func (m *Matcher) change(put, gone []*entry) *snapshot {
 		}
 		m.place(&s, e, true)
 		s.countBased(e.sub, 1)
+		s.countSteps(e.sub, 1)
 		s.countTopics(e, 1)
 		if len(e.sub.arguments) > 0 {
 			s.fleet = immutable.With(s.fleet, s.version, e.number, e)

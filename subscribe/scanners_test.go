@@ -125,8 +125,10 @@ func TestSelectionsShareNoSectors(t *testing.T) {
 	p.send(devices[0], 1, evenScan(3))
 	p.send(devices[1], 1, evenScan(1))
 	p.send(devices[2], 1, odometry(0, 0, 0))
+	p.expect("a ranger:0 1", "a ranger:1 1", "c ranger:1 1", "a position2d:0 1", "c position2d:0 1", "d position2d:0 1")
+	p.send(devices[2], 2, odometry(0, 0, 0))
 	p.send(devices[0], 2, evenScan(3))
-	p.expect("a position2d:0 1", "c position2d:0 1", "d position2d:0 1", "a ranger:0 2")
+	p.expect("a ranger:0 2")
 }
 
 func TestWindowsFollowTheScannerThatSees(t *testing.T) {

@@ -225,10 +225,13 @@ func TestBase(t *testing.T) {
 	p.send(base, 1, odometry(3, 4, 0))
 	p.send(compass, 1, odometry(0, 0, 1))
 	p.send(laser, 1, halfCircle(0.4))
-	p.expect("b position2d:0 1 false", "e position2d:1 1 3 4", "c laser:1 1", "d laser:1 1")
+	p.expect("b position2d:0 1 false", "e position2d:1 1 3 4", "d position2d:0 1", "c position2d:1 1", "c laser:1 1", "d laser:1 1")
 
 	p.send(annotated(compass, player.Annotation{Base: true}), 2, odometry(0.1, 0, 0))
-	p.expect("a position2d:1 2", "b position2d:1 2 true", "c position2d:1 2")
+	p.expect("a position2d:1 2", "b position2d:1 2 true")
+	p.send(laser, 2, halfCircle(0.3))
+	p.send(base, 2, odometry(3, 4, 0))
+	p.expect("c position2d:1 2", "c laser:1 2")
 }
 
 func TestWorldFrame(t *testing.T) {
@@ -275,4 +278,38 @@ func TestLocalizer(t *testing.T) {
 			t.Errorf("the source is %v, want %v", source, tt.source)
 		}
 	}
+}
+
+func TestOnlyMatchesThatNeedADueReadingWait(t *testing.T) {
+	base, laser, sonar := sensor(player.InterfacePosition2D, 0), sensor(player.InterfaceLaser, 0), sensor(player.InterfaceSonar, 0)
+	p := newProbe(t, []*player.Device{base, laser, sonar},
+		selecting("position.x == 2", "position.x"),
+		when("position.x == 2 || laser.min < 0"),
+		when("position.x == 2 && laser.min < 1"),
+		selecting("position.x == 2", "laser.min"),
+		selecting("position.x == 2", "sonar.min"))
+	for _, time := range []float64{1, 1.1} {
+		p.send(base, time, odometry(0, 0, 0))
+		p.send(laser, time, halfCircle(0.25))
+	}
+	p.send(base, 1.2, odometry(2, 0, 0))
+	p.expect("a position2d:0 1.2 2", "b position2d:0 1.2", "e position2d:0 1.2")
+	p.send(laser, 1.2, halfCircle(0.5))
+	p.expect("d position2d:0 1.2 0.5", "c position2d:0 1.2", "b laser:0 1.2", "c laser:0 1.2")
+}
+
+func TestSubscriptionThatBeginsWithinAStepWaitsForIt(t *testing.T) {
+	base, laser := sensor(player.InterfacePosition2D, 0), sensor(player.InterfaceLaser, 0)
+	p := newProbe(t, []*player.Device{base, laser})
+	for _, time := range []float64{1, 1.1} {
+		p.send(base, time, odometry(0, 0, 0))
+		p.send(laser, time, halfCircle(0.25))
+	}
+	p.send(base, 1.2, odometry(2, 0, 0))
+	const condition = "laser.min < position.x"
+	p.install(protocol.Subscription{Condition: condition, Initial: true}, protocol.Subscription{Condition: condition, Trigger: "change"})
+	p.Prime()
+	p.expect()
+	p.send(laser, 1.2, halfCircle(3))
+	p.expect("b laser:0 1.2 false")
 }

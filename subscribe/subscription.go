@@ -25,6 +25,9 @@ type Subscription struct {
 	tracks   []*track    // of its temporal expressions
 	probe    *Probe      // for the trigger "change"; see Match.Blind
 
+	testsSteps   bool       // see testsEachReadingOfSteps
+	awaitedKinds view.Kinds // see findAwaitedKinds
+
 	arguments  []*argument // of its fleet functions
 	isArgument bool        // it is the probe of such an argument, and has no owner
 }

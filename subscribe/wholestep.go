@@ -2,13 +2,13 @@ package subscribe
 
 import (
 	"callboard/subscribe/condition"
-	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
 
 // A simulator gives the readings of one step the same stamp, but sends them one by one. States and
-// windows leave the decision to the last of them, so that they do not combine two steps. Nothing is
-// queued, and no timer runs: see incomplete_step.go for a due reading that does not come.
+// windows leave the decision to the last of them, so that they do not combine two steps. The trigger
+// "every" and selections follow in step_readings.go and step_selections.go. No reading is queued, and
+// no timer runs: see incomplete_step.go for a due reading that does not come.
 
 // due returns those of some kinds whose reading of the tested step is still to come, and will test a
 // subscription. The caller must wait for them.
@@ -54,21 +54,22 @@ func (v *evaluator) predicted(sub *Subscription, kinds view.Kinds) (due view.Kin
 }
 
 // sampledKinds returns the kinds for which an operator waits.
-func (s *Subscription) sampledKinds(o *condition.Operator) view.Kinds {
-	if s.samplesAges(o) {
-		return o.Kinds | s.agedKinds()
+func (t *track) sampledKinds(o *condition.Operator) view.Kinds {
+	if t.samplesAges(o) {
+		return o.Kinds | agedKindsOf(t.program)
 	}
 	return o.Kinds
 }
 
 // samplesAges reports whether an operator may read an age. It then samples on the readings of all kinds.
-func (s *Subscription) samplesAges(o *condition.Operator) bool { return o.Every && s.agedKinds() != 0 }
+func (t *track) samplesAges(o *condition.Operator) bool {
+	return o.Every && agedKindsOf(t.program) != 0
+}
 
 // repeatsStep reports whether a sample of ages only repeats that of its step, on a reading that it does not depend on.
 func (h *history) repeatsStep(operator int, x, y float64) bool {
-	sub := h.entry.sub
 	o := &h.operators[operator]
-	if !sub.samplesAges(o) || sub.sampledKinds(o).Has(h.eval.tested.Kind.Set()) {
+	if !h.track.samplesAges(o) || h.track.sampledKinds(o).Has(h.eval.tested.Kind.Set()) {
 		return false
 	}
 	s := h.presentSeries(operator)
@@ -76,39 +77,40 @@ func (h *history) repeatsStep(operator int, x, y float64) bool {
 }
 
 // stepKinds returns the kinds whose readings can change the condition's result.
-func (s *Subscription) stepKinds() view.Kinds {
-	if kinds := s.Kinds(); kinds != 0 {
+func (s *Subscription) stepKinds() view.Kinds { return stepKindsOf(s.program) }
+
+func stepKindsOf(p *condition.Program) view.Kinds {
+	if kinds := p.Named(); kinds != 0 {
 		return kinds
 	}
-	return s.program.Mentioned() | s.agedKinds()
+	return p.Mentioned() | agedKindsOf(p)
 }
 
 // agedKinds returns the kinds whose age the condition reads.
-func (s *Subscription) agedKinds() (kinds view.Kinds) {
-	for _, o := range s.program.Operators() {
+func (s *Subscription) agedKinds() view.Kinds { return agedKindsOf(s.program) }
+
+func agedKindsOf(p *condition.Program) (kinds view.Kinds) {
+	for _, o := range p.Operators() {
 		kinds |= o.Aged
 	}
 	return kinds
 }
 
 // awaitsStep reports whether a test leaves a state as it is, because the rest of its step will decide.
-func (v *evaluator) awaitsStep(e *entry, st *state, truth bool) bool {
+func (v *evaluator) awaitsStep(e *entry, truth bool) bool {
+	due := v.due(e.sub, e.sub.stepKinds())
+	return due != 0 && !(truth && v.holdsWithoutDue(e, due))
+}
+
+// holdsWithoutDue reports whether a condition that is true on the latest readings stays so, whatever
+// the due readings of some kinds will be.
+func (v *evaluator) holdsWithoutDue(e *entry, due view.Kinds) bool {
 	sub := e.sub
-	repeats := truth && st.lasted && trigger(&sub.Spec) == protocol.TriggerEvery // it then tests each reading
-	if repeats {
-		return v.isStepOver
-	}
-	due := v.due(sub, sub.stepKinds())
-	switch {
-	case due == 0:
+	if due&sub.agedKinds() != 0 { // an age is about to restart, which hiding a reading cannot show
 		return false
-	case !truth:
-		return true
-	case due&sub.agedKinds() != 0: // an age is about to restart, which hiding a reading cannot show
-		return true
 	}
 	missing := v.outdated(sub, sub.program.Inputs())
 	missing.kinds |= due
 	v.recall(e, sub.program)
-	return !v.holdsWithout(sub, missing)
+	return v.holdsWithout(sub, missing)
 }

@@ -100,6 +100,13 @@ func (r *Robot) releaseBefore(v *device, m player.Reading) {
 	}
 }
 
+// ReleaseBefore hands over the held scans that Arrive would, before it takes a message.
+func (r *Robot) ReleaseBefore(m player.Reading) {
+	if v := r.devices.get(m.Device.Addr); v != nil {
+		r.releaseBefore(v, m)
+	}
+}
+
 // staysHeld reports whether holder's scan waits on after a message of sender. It does not
 // if the message shows that it will never be completed, or if the order of the two changes
 // the robot's clock: Pass holds no scan, and must leave the same clock.

@@ -337,6 +337,7 @@ func (r *Robot) End() {
 	r.run.end()
 	if r.up {
 		r.session.Flush()
+		r.session.EmitPostponed()
 		r.noteWarnings()
 	}
 	r.noteUnfilledVelocities()

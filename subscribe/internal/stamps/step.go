@@ -25,6 +25,30 @@ func (l *Log) Await(tested *Device, due, read view.Kinds) {
 	l.steps[i].read |= read | tested.Kind.Set()
 }
 
+// DueWith returns those of some kinds that have a device whose next reading will have the stamp of
+// another's latest one.
+func (l *Log) DueWith(tested *Device, kinds view.Kinds) (due view.Kinds) {
+	for i := range l.Devices {
+		if d := &l.Devices[i]; kinds.Has(d.Kind.Set()) && d.IsDueWith(tested) {
+			due |= d.Kind.Set()
+		}
+	}
+	return due
+}
+
+// IsOvertaken reports whether a device of some kinds has reported the step for which another's reading is due.
+func (l *Log) IsOvertaken(d *Device, kinds view.Kinds) bool {
+	for i := range l.Devices {
+		if other := &l.Devices[i]; kinds.Has(other.Kind.Set()) && d.IsDueWith(other) {
+			return true
+		}
+	}
+	return false
+}
+
+// SharesStampWith reports whether the latest readings of two devices are of one step.
+func (d *Device) SharesStampWith(other *Device) bool { return isSame(d.stamp, other.stamp) }
+
 // IsAwaiting reports whether EndSteps has work to do.
 func (l *Log) IsAwaiting() bool { return len(l.steps) > 0 }
 

@@ -34,6 +34,7 @@ type question struct {
 	trigger   string
 	wait      float64 // s, the option `for`
 	devices   []string
+	selected  string // an expression; default none
 	hasEvents bool   // bumpers are declared as event inputs
 	endsAway  bool   // the robots disconnect after their last readings
 	otherRule string // a condition that is tested too
@@ -44,7 +45,8 @@ type notification struct {
 	robot string
 	time  int
 	sensor
-	state bool
+	state  bool
+	values string // as JSON
 }
 
 // state is what a limit says.
@@ -92,7 +94,7 @@ func (a *answer) sink(robot string) query.Sink {
 	return query.Sink{
 		Notify: func(n *protocol.Notify) {
 			isTrue := n.Subscriptions[0].State == nil || *n.Subscriptions[0].State
-			a.notifications = append(a.notifications, notification{robot, millis(n.Time), sensor{n.Interface, uint16(n.Index)}, isTrue})
+			a.notifications = append(a.notifications, notification{robot, millis(n.Time), sensor{n.Interface, uint16(n.Index)}, isTrue, string(n.Subscriptions[0].Values)})
 		},
 		Rule: func(rule int, s judge.State, at float64) {
 			if rule > 0 {
@@ -107,6 +109,13 @@ func (a *answer) sink(robot string) query.Sink {
 			a.changes[robot] = append(a.changes[robot], c)
 		},
 	}
+}
+
+func (q question) selection() map[string]string {
+	if q.selected == "" {
+		return nil
+	}
+	return map[string]string{"v": q.selected}
 }
 
 func (q question) device(s sensor) *player.Device {
@@ -154,7 +163,7 @@ func ask(t failer, q question, readings trace) answer {
 	search, err := query.New(query.Config{
 		Zones:         zones,
 		Bare:          true,
-		Subscriptions: []protocol.Subscription{{ID: "asked", Condition: q.condition, Trigger: q.trigger, For: q.wait, Devices: q.devices}},
+		Subscriptions: []protocol.Subscription{{ID: "asked", Condition: q.condition, Trigger: q.trigger, For: q.wait, Devices: q.devices, Select: q.selection()}},
 		Rules:         rules,
 	})
 	if err != nil {

@@ -74,8 +74,8 @@ func TestAlarmsAreThoseOfWholeSteps(t *testing.T) {
 
 func TestEveryTestsEachReading(t *testing.T) {
 	readings := joined(steady("r0", base, 1000, 1300, step, driving), steady("r0", laser, 1000, 1300, step, scan(0.5)))
-	expectTimes(t, question{condition: "laser.front < 2 * position.vx"}, readings, 1000, 1100, 1100, 1200, 1200)
-	expectTimes(t, question{condition: "laser.front < 2 * position.vx && laser.time == position.time"}, readings, 1000, 1100, 1200)
+	expectTimes(t, question{condition: "laser.front < 2 * position.vx"}, readings, 1000, 1000, 1100, 1100, 1200, 1200)
+	expectTimes(t, question{condition: "laser.front < 2 * position.vx", devices: []string{"laser"}}, readings, 1000, 1100, 1200)
 }
 
 func TestBriefAlarmSurvivesAStepWithoutItsScan(t *testing.T) {
@@ -246,7 +246,7 @@ func TestStepAfterADropoutIsWhole(t *testing.T) {
 
 func TestForRepeatsOnceForEachReading(t *testing.T) {
 	readings := joined(steady("r0", base, 1000, 1700, step, driving), steady("r0", laser, 1000, 1500, step, scan(0.5)))
-	expectTimes(t, question{condition: "laser.front < 2 * position.vx", wait: 0.3}, readings, 1300, 1400, 1400, 1500, 1600)
+	expectTimes(t, question{condition: "laser.front < 2 * position.vx", wait: 0.3, endsAway: true}, readings, 1300, 1300, 1400, 1400, 1500, 1600)
 }
 
 func TestDeadLaserIsUnknown(t *testing.T) {

@@ -108,7 +108,7 @@ func expectNoFalseMatch(x example, whole trace, got answer) {
 	want := x.ask(whole)
 	for _, n := range got.notifications {
 		isSame := func(w notification) bool { return w.robot == n.robot && w.time == n.time }
-		if mayMixSteps := n.time%1000 == 0; !mayMixSteps && !slices.ContainsFunc(want.notifications, isSame) {
+		if !slices.ContainsFunc(want.notifications, isSame) {
 			x.Fatalf("%s: false match %v", x.condition, n)
 		}
 	}
