@@ -56,7 +56,8 @@ func (b *edge) hello(h *api.Hello) {
 	}
 	s, stayed := b.attach(h, birth, newest)
 	before := s.hash
-	ended, put, tell := b.listed(s, h.Subscriptions)
+	fitting, excess := b.limitStates(h.Subscriptions)
+	ended, put, tell := b.listed(s, fitting)
 	b.takeBelief(s, h, nums, stayed)
 	if b.resume(s, nums, before, change(before, ended, put)) { // the matcher gets the whole set
 		ended, put = nil, nil
@@ -66,8 +67,7 @@ func (b *edge) hello(h *api.Hello) {
 	} else {
 		b.welcome(s)
 		b.reportDiscarded(s)
-		for i := range h.Refused {
-			refused := h.Refused[i]
+		for _, refused := range slices.Concat(h.Refused, excess) {
 			refused.Op = protocol.OpError
 			b.send(h.Conn, &refused)
 		}
@@ -165,11 +165,6 @@ func (b *edge) readHello(h *api.Hello) (birth api.Session, nums []resumed, refus
 	}
 	if refusal := b.setFits(int(setUsage(h.Subscriptions).texts)); refusal != nil {
 		return api.Session{}, nil, refusal
-	}
-	if h.Session == "" { // a session keeps its subscriptions, even if the fleet has grown
-		if refusal := b.statesFit(newSet(), h.Subscriptions, nil); refusal != nil {
-			return api.Session{}, nil, refusal
-		}
 	}
 	seen := make(map[string]bool, len(h.Subscriptions))
 	for i, sub := range h.Subscriptions {

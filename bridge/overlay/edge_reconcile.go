@@ -51,6 +51,9 @@ func (b *edge) reconcileAll() {
 }
 
 func (b *edge) reconcile(s *session) {
+	if s.woken && s.changes > 0 {
+		b.closeIfOutgrown(s)
+	}
 	done := !s.waits
 	if s.woken {
 		s.woken, done = false, true

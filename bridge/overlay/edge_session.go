@@ -78,6 +78,8 @@ type conn struct {
 	ready    bool        // all that hello listed has had its subscribed: notifications may go
 	heard    api.Instant // when it last said something
 
+	countedFleet int // the number of robots at which closeIfOutgrown last counted
+
 }
 
 // checkID returns what is wrong with an id that a client chose, "" if nothing.

@@ -104,7 +104,7 @@ func (b *edge) refused(s *session, c api.Conn, sub *api.Subscription, old *sub) 
 		refusal = b.hasRoomFor(more)
 	}
 	if refusal == nil {
-		refusal = b.statesFit(s.set, []*api.Subscription{sub}, old)
+		refusal = b.statesFit(s.set, sub, old)
 	}
 	if refusal == nil {
 		return false

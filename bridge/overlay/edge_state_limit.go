@@ -30,34 +30,78 @@ func (b *edge) knownRobots() selector.Fleet {
 		}
 	}}
 	for _, v := range b.rosters {
-		fleet.Version += v.version
-		fleet.MaxSize += len(v.present)
+		fleet.Size += len(v.present)
 	}
 	return fleet
 }
 
-// statesFit returns why a set has no room for the states of more subscriptions, or nil. They replace
-// old, unless that is nil. A change that adds no states is never refused.
-func (b *edge) statesFit(s *set, added []*api.Subscription, old *sub) *protocol.Error {
+func (b *edge) tooManyStates() *protocol.Error {
+	return &protocol.Error{Op: protocol.OpError, Code: protocol.Overloaded, Message: fmt.Sprintf(
+		"the client would have more than %d states, one for each change subscription and robot; select fewer robots, use the trigger rising, "+
+			"or restart the broker with a higher limits.client_subscriptions (%d states each)", b.stateLimit(), statesPerSubscription)}
+}
+
+// statesFit returns why a set has no room for the states of a subscription, or nil. It replaces old,
+// unless that is nil. A change that adds no states is never refused.
+func (b *edge) statesFit(s *set, added *api.Subscription, old *sub) *protocol.Error {
 	fleet := b.knownRobots()
-	if (s.changes+len(added))*fleet.MaxSize <= b.stateLimit() {
+	if added.Trigger != protocol.TriggerChange || (s.changes+1)*fleet.Size <= b.stateLimit() {
 		return nil
 	}
-	before := s.changeSelectors.Count(fleet)
-	after := before
+	sel := b.selectors.Acquire(added)
+	defer b.selectors.Release(sel)
+	more := sel.Count(fleet)
 	if old != nil && toChanges(old) {
-		after -= old.selector.Count(fleet)
+		more -= old.selector.Count(fleet)
 	}
-	for _, subscription := range added {
-		if subscription.Trigger != protocol.TriggerChange {
+	if more <= 0 || s.changeSelectors.Count(fleet)+more <= b.stateLimit() {
+		return nil
+	}
+	return b.tooManyStates()
+}
+
+// limitStates returns the first subscriptions of a hello whose states fit, and refusals of the others.
+func (b *edge) limitStates(listed []*api.Subscription) (fitting []*api.Subscription, refused []protocol.Error) {
+	fleet := b.knownRobots()
+	if len(listed)*fleet.Size <= b.stateLimit() {
+		return listed, nil
+	}
+	var acquired []*selector.Selector // equal ones share their count
+	states := 0
+	for _, subscription := range listed {
+		more := 0
+		if subscription.Trigger == protocol.TriggerChange {
+			sel := b.selectors.Acquire(subscription)
+			acquired = append(acquired, sel)
+			more = sel.Count(fleet)
+		}
+		if states+more > b.stateLimit() {
+			refusal := b.tooManyStates()
+			refusal.ID = subscription.ID
+			refused = append(refused, *refusal)
 			continue
 		}
-		after += selector.New(subscription).Count(fleet)
-		if after > max(before, b.stateLimit()) {
-			return &protocol.Error{Code: protocol.Overloaded, Message: fmt.Sprintf(
-				"the client would have more than %d states, one for each change subscription and robot; "+
-					"select fewer robots, use the trigger rising, or raise limits.client_subscriptions", b.stateLimit())}
-		}
+		states += more
+		fitting = append(fitting, subscription)
 	}
-	return nil
+	for _, sel := range acquired {
+		b.selectors.Release(sel)
+	}
+	return fitting, refused
+}
+
+// closeIfOutgrown closes a connection if new robots have taken its client past the limit. The client's
+// next hello then loses the excess: only there can a broker end a subscription.
+// A count can take long, so it is repeated only after the fleet has grown by an eighth.
+func (b *edge) closeIfOutgrown(s *session) {
+	fleet := b.knownRobots()
+	if s.changes*fleet.Size <= b.stateLimit() || fleet.Size <= s.conn.countedFleet+s.conn.countedFleet/8 {
+		return
+	}
+	s.conn.countedFleet = fleet.Size
+	if s.changeSelectors.Count(fleet) > b.stateLimit() {
+		refusal := b.tooManyStates()
+		b.send(s.conn.id, refusal)
+		b.put(&api.Close{Conn: s.conn.id, Code: refusal.Code, Reason: refusal.Message})
+	}
 }

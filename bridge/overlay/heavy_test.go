@@ -25,6 +25,7 @@ type crowdedSite struct {
 	believed map[robotState]bool
 	truth    map[robotState]bool
 	gaps     int
+	closes   int
 	refusals []protocol.Error
 
 	longestStep  time.Duration
@@ -85,6 +86,8 @@ func (c *crowdedSite) noteStep(outputs []api.Output, took time.Duration, compare
 			for _, name := range output.Subscriptions {
 				c.believed[robotState{output.Reading.Robot, name.ID}] = *name.State
 			}
+		case *api.Close:
+			c.closes++
 		case *api.Send:
 			switch message := output.Message.(type) {
 			case *protocol.Welcome:
@@ -283,18 +286,28 @@ func TestStatesAreLimited(t *testing.T) {
 		expect("an unsubscribe", &api.Unsubscribe{Conn: c.conn, ID: "s1"}, false)
 		expect("its replacement", &api.Subscribe{Conn: c.conn, Subscription: changeSubscription("b")}, false)
 
-		c.step("b00", &api.Advertise{Robot: "late"})
-		c.step("b00", &api.RobotState{Robot: "late", State: protocol.RobotUp, Since: 1})
-		c.period()
-		changed := changeSubscription("b")
-		changed.Condition = "laser.min < 2"
-		expect("an update after the fleet has grown", &api.Update{Conn: c.conn, Subscription: changed}, false)
-		var all []*api.Subscription
-		for _, id := range c.subscriptions {
-			all = append(all, changeSubscription(id))
+	}
+}
+
+func TestFleetThatGrowsEndsTheExcessStates(t *testing.T) {
+	const subscriptions, robots = 3100, 100
+	for _, edge := range []api.BrokerID{"b00", "b01"} {
+		c := newCrowdedSite(t, edge, 1, subscriptions)
+		for robot := 1; robot < robots; robot++ {
+			c.step("b00", &api.Advertise{Robot: fmt.Sprint("r", robot)})
+			c.step("b00", &api.RobotState{Robot: fmt.Sprint("r", robot), State: protocol.RobotUp, Since: 1})
 		}
-		expect("a new session", &api.Hello{Conn: 100, Client: "new", Subscriptions: all}, true)
-		expect("a resumed session", &api.Hello{Conn: 101, Client: "heavy", Session: c.session, Num: c.received, Subscriptions: all}, false)
+		c.period()
+		if len(c.refusals) != 1 || c.refusals[0].ID != "" || c.closes != 1 {
+			t.Fatalf("at %s: errors %v; expected one that closes the connection", edge, c.refusals)
+		}
+		c.refusals = nil
+		c.attach(edge)
+		c.period()
+		conn := c.brokers[edge].edge.conns[c.conn]
+		if conn == nil || conn.session.changes != 3000 || len(c.refusals) != 100 || c.refusals[0].ID != "s3000" {
+			t.Errorf("at %s: the hello got %d errors; expected a connection without the last 100 subscriptions", edge, len(c.refusals))
+		}
 	}
 }
 

@@ -8,21 +8,20 @@ import (
 
 // Fleet is the robots that selectors are counted against.
 type Fleet struct {
-	Names   iter.Seq[string]
-	Version uint64 // changes when the names do
-	MaxSize int    // there are no more names than this
+	Names iter.Seq[string]
+	Size  int // at least the number of names
 }
 
 // Count returns how many robots of a fleet match. Names in a plain list count without a look at the
-// fleet. Other results are cached until the fleet changes.
+// fleet. Other results are cached until the fleet's size changes.
 func (s *Selector) Count(fleet Fleet) int {
 	if s.names != nil {
-		return min(len(s.names), fleet.MaxSize)
+		return min(len(s.names), fleet.Size)
 	}
-	if s.countedVersion == fleet.Version {
+	if s.countedSize == fleet.Size {
 		return s.count
 	}
-	s.countedVersion = fleet.Version
+	s.countedSize = fleet.Size
 	s.count = 0
 	for name := range fleet.Names {
 		if s.Matches(name) {

@@ -22,8 +22,8 @@ type Selector struct {
 	version         uint64 // of the robots, when some was found out
 	some            bool   // it matches some robot's name
 
-	countedVersion uint64 // of the Fleet that count is of
-	count          int
+	countedSize int // of the Fleet that count is of
+	count       int
 }
 
 // Pool shares equal selectors among a broker's sets. The zero value is ready to use.
