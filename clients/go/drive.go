@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -247,22 +248,18 @@ func (d *drive) work(l *lane) {
 
 // overlaps reports whether the lane continues without a job's answer, because that is slow.
 func (d *drive) overlaps(l *lane, j *job, answered <-chan struct{}) bool {
-	if j.velocity == nil || j.command.HasPattern() {
+	if j.command.HasPattern() {
 		return false
 	}
-	select {
-	case <-answered:
-		return false
-	case <-time.After(time.Duration(streamInterval * float64(time.Second))):
-	}
-	if !d.client.mayOverlap(j.command) {
-		return false
+	for mayPass := false; !mayPass; mayPass = d.mayPass(l, j) {
+		select {
+		case <-answered:
+			return false
+		case <-time.After(time.Duration(streamInterval * float64(time.Second))):
+		}
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if l.overlap == maxLaneOverlap {
-		return false
-	}
 	l.overlap++
 	d.workers.Go(func() {
 		<-answered
@@ -272,6 +269,18 @@ func (d *drive) overlaps(l *lane, j *job, answered <-chan struct{}) bool {
 		d.startDeferred()
 	})
 	return true
+}
+
+// mayPass reports whether a lane's next job may go before the answer to j. A stop passes any job
+// that may still be queued, and cancels it if it is a motion.
+func (d *drive) mayPass(l *lane, j *job) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delaysHalt := slices.ContainsFunc(l.jobs, func(later *job) bool { return isHalt(later.command) })
+	if delaysHalt && d.client.isBacklogged() {
+		return true
+	}
+	return j.velocity != nil && l.overlap < maxLaneOverlap && d.client.mayOverlap(j.command)
 }
 
 // send sends a job. The channel is closed once its outcome is recorded.

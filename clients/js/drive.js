@@ -1,5 +1,6 @@
 import { isSuperseded } from "./commands.js";
 import { CallboardError, unavailable } from "./errors.js";
+import { isHalt } from "./halts.js";
 import { hasPattern, refusedByHold, requireConfirmed } from "./hold.js";
 
 const bound = 0.5; // s that a velocity outlasts the step that sent or extended it
@@ -184,15 +185,27 @@ export class Drive {
    * @returns {Promise<boolean>} whether the lane continues without the job's answer, because that is slow
    */
   async #overlaps(lane, job, answer) {
-    if (!job.velocity || hasPattern(job.command) || await endsWithin(answer, streamInterval)) return false;
-    if (lane.overlap.size === maxLaneOverlap) return false;
-    if (!this.#mayOverlap(job.command)) return false;
+    if (hasPattern(job.command)) return false;
+    do {
+      if (await endsWithin(answer, streamInterval)) return false;
+    } while (!this.#mayPass(lane, job));
     const forgotten = answer.then(() => {
       lane.overlap.delete(forgotten);
       this.#startDeferred();
     });
     lane.overlap.add(forgotten);
     return true;
+  }
+
+  /**
+   * A stop passes any job that may still be queued, and cancels it if it is a motion.
+   * @param {Lane} lane
+   * @param {Job} job
+   * @returns {boolean} whether the lane's next job may go before this one's answer
+   */
+  #mayPass(lane, job) {
+    if (this.#isBacklogged() && lane.jobs.some((next) => isHalt(next.command))) return true;
+    return job.velocity !== undefined && lane.overlap.size < maxLaneOverlap && this.#mayOverlap(job.command);
   }
 
   /**

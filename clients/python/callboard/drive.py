@@ -13,6 +13,7 @@ from typing import Any
 
 from .commands import is_superseded
 from .errors import CallboardError, unavailable
+from .halts import is_halt
 from .hold import has_pattern, refused_by_hold, require_confirmed
 from .messages import Message
 
@@ -161,15 +162,24 @@ class Drive:
 
     async def _overlaps(self, lane: _Lane, job: _Job, answer: asyncio.Task[None]) -> bool:
         """Reports whether the lane continues without a job's answer, because that is slow."""
-        if not job.velocity or has_pattern(job.command):
+        if has_pattern(job.command):
             return False
-        await asyncio.wait([answer], timeout=STREAM_INTERVAL)
-        if answer.done() or len(lane.overlap) == MAX_LANE_OVERLAP:
-            return False
-        if not self._may_overlap(job.command):
-            return False
-        lane.overlap.add(answer)
-        return True
+        while True:
+            await asyncio.wait([answer], timeout=STREAM_INTERVAL)
+            if answer.done():
+                return False
+            if self._may_pass(lane, job):
+                lane.overlap.add(answer)
+                return True
+
+    def _may_pass(self, lane: _Lane, job: _Job) -> bool:
+        """Reports whether the lane's next job may go before this one's answer.
+
+        A stop passes any job that may still be queued, and cancels it if it is a motion.
+        """
+        if self._is_backlogged() and any(is_halt(later.command) for later in lane.jobs):
+            return True
+        return job.velocity is not None and len(lane.overlap) < MAX_LANE_OVERLAP and self._may_overlap(job.command)
 
     async def _attempt(self, lane: _Lane, job: _Job) -> None:
         try:
