@@ -70,6 +70,9 @@ func PurposeOf(a condition.Argument) (restricts, latches bool) {
 	return policy.Limits, policy.Latches
 }
 
+// isOfLimit reports whether the argument is of a limit or latch.
+func (a *argument) isOfLimit() bool { return a.policy != nil && a.policy.Limits }
+
 // readsEvents reports whether the argument reads a kind that may report only changes.
 func (a *argument) readsEvents() bool {
 	return a.probe != nil && a.probe.program.Inputs()&^(eventtime.StreamingKinds|view.KindPose.Set()) != 0

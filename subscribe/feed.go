@@ -17,11 +17,13 @@ type feed struct {
 	parking  posereport.Parking
 	health   health.Inputs
 
+	earlierOutages map[historyID]*outage // see takeOutages
+
 	recalling bool // see Session.Recall
 }
 
 func newFeed(s *Session) *feed {
-	f := &feed{sessions: []*Session{s}}
+	f := &feed{sessions: []*Session{s}, earlierOutages: map[historyID]*outage{}}
 	f.robot = view.NewRobot(f.test)
 	f.health.Robot = f.robot
 	f.health.Events.Robot = f.robot
@@ -37,14 +39,19 @@ func (s *Session) Precede(next *Session) {
 	s.eval.robot = next.feed.robot
 	s.eval.inputs = &s.feed.health
 	s.eval.parking = &s.feed.parking
+	s.eval.earlierOutages = s.feed.earlierOutages
 	s.retester.events = &s.feed.health.Events
 	s.feed.health.IsSupplied = s.feed.health.IsSupplied || s.config.Sight != nil
 	s.feed.sessions = slices.Insert(s.feed.sessions, 0, s)
 	s.Prime()
 }
 
-// Succeed makes a new session of a robot remember the faults that an ended one knew of.
-func (s *Session) Succeed(ended *Session) { s.feed.robot.Succeed(ended.feed.robot) }
+// Succeed makes a new session of a robot remember the faults that an ended one knew of, and what
+// histories keep across a reconnect.
+func (s *Session) Succeed(ended *Session) {
+	s.feed.robot.Succeed(ended.feed.robot)
+	s.feed.takeOutages(ended.feed)
+}
 
 // Close ends a session that precedes another, and frees its history. It reports no states.
 func (s *Session) Close() {

@@ -18,7 +18,7 @@ import (
 )
 
 const everyFleetFunction = `[fleet_count(pose.x > 4), fleet_sum(pose.x * laser.min), fleet_avg(pose.x > 4, "[a-d]"), fleet_min(pose.x), ` +
-	`fleet_max(max(laser.ranges)), other("b", count_over(pose.x > 4, 99)), other(nearest.robot, pose.x)]`
+	`fleet_max(max(laser.ranges)), other("b", count_over(pose.x > 4, 1)), other(nearest.robot, pose.x)]`
 
 // naiveFleet evaluates everyFleetFunction for each robot and tick.
 func naiveFleet(runs [][]timedPose) (want []string) {
@@ -38,7 +38,7 @@ func naiveFleet(runs [][]timedPose) (want []string) {
 			lowest = min(lowest, p.x)
 			highest = max(highest, p.scan)
 			if i == 1 {
-				highCount = float64(len(slices.DeleteFunc(past, func(p timedPose) bool { return p.x <= 4 })))
+				highCount = float64(len(slices.DeleteFunc(past, func(p timedPose) bool { return p.x <= 4 || p.ms < latest[i].ms-1000 })))
 			}
 		}
 		for i, own := range latest {
@@ -47,6 +47,10 @@ func naiveFleet(runs [][]timedPose) (want []string) {
 				if j != i && (p.x-own.x)*(p.x-own.x) < (nearest-own.x)*(nearest-own.x) {
 					nearest = p.x
 				}
+			}
+			if isFilling := latest[1].ms < 1000; isFilling {
+				want = append(want, fmt.Sprintf(`%c %v{"v":null}`, 'a'+i, float64(ms)/1000))
+				continue
 			}
 			want = append(want, fmt.Sprintf(`%c %v{"v":[%v,%v,%v,%v,%v,%v,%v]}`, 'a'+i, float64(ms)/1000, count, sum, share, lowest, highest, highCount, nearest))
 		}

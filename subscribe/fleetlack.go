@@ -11,7 +11,9 @@ func noteFleetLacks(lacks *health.Conditions, d *demand, t *ticker) {
 		return
 	}
 	for _, call := range d.calls {
-		if lack := call.value.Lack(t.frames.Now); lack.Cause == condition.OtherRobot { // a window that is filling is not reported
+		lack := call.value.Lack(t.frames.Now)
+		hasGap := lack.Cause == condition.Filling && !lack.IsFilling()
+		if lack.Cause == condition.OtherRobot || hasGap {
 			health.NoteFault(&lacks.Fleet, call.id, lack)
 		}
 	}

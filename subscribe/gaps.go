@@ -105,10 +105,15 @@ func (h *history) noteGap(operator int, s *series, t, x, y float64) {
 	if s.isHeld && readsBase && h.eval.tested.Kind == view.KindPosition { // the base may not have been parked after all
 		since = s.sampledAt
 	}
-	// The first sample may bear the stamp of a device that lags, so the time after it is no gap.
 	hasRun := s.Span(s.Latest()) > 0
-	if hasRun && t-since > temporal.Micros(input.MinTimeout) {
+	switch {
+	case s.pause != notPaused:
+		s.endPause(w, t)
+	case !s.Started() || t-since <= temporal.Micros(input.MinTimeout):
+	case hasRun:
 		h.followSilence(operator, s, since, t)
+	case h.waitsForWindows():
+		h.followFirstSilence(operator, s, since, t)
 	}
 	beginsLate := s.lacksLatest && !hasRun
 	if beginsLate && w.Function == temporal.Historically && !isUnbounded(w) { // one sample would make it true
@@ -118,8 +123,9 @@ func (h *history) noteGap(operator int, s *series, t, x, y float64) {
 	decidesSince := x == 0 || y != 0 && w.Near == 0
 	if w.Function == temporal.Since && decidesSince {
 		s.EndInterruption()
+		s.isRefilling = false
 	}
-	if w.Function == temporal.Elapsed && x != 0 {
+	if w.Function == temporal.Elapsed && x != 0 || w.Function == temporal.Age && y != temporal.Unread {
 		s.lapse = temporal.Lapse{}
 		s.EndInterruption()
 	}
@@ -141,15 +147,28 @@ func (h *history) followSilence(operator int, s *series, from, to float64) {
 	}
 }
 
+// followFirstSilence is followSilence for the time after the first sample. That may bear the stamp of
+// a device that lags, so the time is no gap. But it does not fill a window either.
+func (h *history) followFirstSilence(operator int, s *series, from, to float64) {
+	eval := h.eval
+	o := &h.operators[operator]
+	isLong := to-from > temporal.Micros(eval.toleratedSilence(h.entry.sub, eval.testedDevice()))
+	if isLong && !temporal.Tolerates(o.Window.Far-o.Window.Near, to-from) && !eval.hasRested(h.entry.sub, o.Kinds, (to-from)/1e6) {
+		s.refill(&o.Window, to)
+	}
+}
+
 // presentSeries returns the series that an operator uses for the Env's readings. It returns nil at the memory limit.
 func (h *history) presentSeries(operator int) *series {
 	var room [4]deviceID
 	return h.open(operator, h.devices(room[:0], operator, &h.eval.env))
 }
 
-// omitSample takes the place of add for a sample that is unknown.
-func (h *history) omitSample(operator int) {
-	if s := h.presentSeries(operator); s != nil {
+// omitSample takes the place of add for a sample that is unknown, for a reason of package temporal.
+func (s *series) omitSample(reason error) {
+	if reason == temporal.ErrFilling {
+		s.pause = awaitsArgument
+	} else {
 		s.lacksLatest = true
 	}
 }
@@ -171,8 +190,14 @@ func (h *history) postponeSample(operator int) {
 	}
 }
 
-// doubtedUntil returns the time in µs up to which a bias or a lapse leaves the window open, or -Inf.
-func (s *series) doubtedUntil() float64 { return max(s.bias.Until(), s.lapse.Until()) }
+// doubtedUntil returns the time in µs up to which a bias, a lapse or a refill leaves the window open, or -Inf.
+func (s *series) doubtedUntil() float64 {
+	until := max(s.bias.Until(), s.lapse.Until())
+	if s.isRefilling {
+		return max(until, s.refilledAt-1)
+	}
+	return until
+}
 
 // addBiased is add for a sample that a missing robot could lower, or else raise.
 func (h *history) addBiased(operator int, x float64, isTooHigh bool) {
@@ -187,21 +212,31 @@ func (h *history) addBiased(operator int, x float64, isTooHigh bool) {
 }
 
 // Gap tells a condition whether an operator's window lacks samples, and returns the bounds of its value.
-// A window that is still filling has no value, except as the sample of another.
 func (h *history) Gap(operator int, e *condition.Env, isSampling bool) (bounds temporal.Bounds, found bool) {
 	var room [4]deviceID
 	devices := h.devices(room[:0], operator, e)
 	w := &h.operators[operator].Window
 	s := h.find(operator, devices)
 	t := h.time(devices, e)
-	mustFill := w.Function <= temporal.Moved && !isSampling
-	switch {
-	case mustFill && (s == nil || !s.Filled(w, t)):
-		return temporal.Unbounded(), true
-	case s == nil:
-		return temporal.BoundsOf(w), h.isRecovering && w.Function != temporal.Age
+	if s == nil {
+		s = new(series)
+		s.lacksLatest = h.isRecovering && w.Function != temporal.Age
 	}
-	hasGap := s.lacksLatest || s.IsInterrupted(t)
+	bounds, found = s.gapBounds(w, t)
+	if h.waitsForWindows() {
+		bounds, found = s.withFilling(w, t, bounds, found)
+	}
+	if w.Function <= temporal.Moved && !isSampling && !s.Filled(w, t) { // an outer window samples it as NaN
+		withoutValue := temporal.Unbounded()
+		withoutValue.IsFilling = bounds.IsFilling
+		return withoutValue, true
+	}
+	return bounds, found
+}
+
+// gapBounds is Gap without regard to filling, at a time in µs.
+func (s *series) gapBounds(w *temporal.Window, t float64) (temporal.Bounds, bool) {
+	hasGap := s.lacksLatest || s.pause == afterOutage || s.IsInterrupted(t)
 	if lapsed, hasLapsed := s.lapse.At(t); hasLapsed && !hasGap {
 		return lapsed, true
 	}

@@ -89,12 +89,15 @@ func (c *seriesClock) follow(present seriesClock, latest float64) (step float64)
 
 func (s *series) shift(w temporal.Window, step float64) {
 	s.Shift(&w, step)
-	s.clock.beganAt += step
+	if s.clock != nil {
+		s.clock.beganAt += step
+	}
 	if s.sampled != nil {
 		w.Function = temporal.Once
 		s.sampled.Shift(&w, step)
 	}
 	s.sampledAt += step
+	s.refilledAt += step
 	s.lapse.Shift(step)
 	if s.bias != nil {
 		s.bias.Shift(step)

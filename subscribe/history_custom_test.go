@@ -23,7 +23,7 @@ func TestHistoryOfCustomFields(t *testing.T) {
 		"let h = custom.heat; max_over(h, 0.2) == 30": "1.2 1.3 ",
 		"once(custom.open, 0.1)":                      "1.1 1.2 ",
 		"let o = custom.open; elapsed(o) == 0.2":      "1.3 ",
-		`count_over(custom.heat == "off", 9) == 1`:    "1.3 ",
+		`count_over(custom.heat == "off", 0.3) == 1`:  "1.3 ",
 		"historically(custom.heat != 0)":              "1 ",
 		"since(custom.heat > 0, custom.open)":         "1.1 1.2 ",
 	} {
@@ -48,7 +48,7 @@ func TestHistoryOfCustomFields(t *testing.T) {
 func TestReadingsBeforeTheFirstPoseAreSampled(t *testing.T) {
 	custom := &player.Device{Addr: player.Addr{Interf: player.InterfaceCustom}}
 	m, matches := newMatcher(t), 0
-	m.Install(1, []*Subscription{compile(t, m, protocol.Subscription{ID: "a", Condition: "count_over(custom.heat > 0, 60) == 200 && neighbours(1) == 0"})})
+	m.Install(1, []*Subscription{compile(t, m, protocol.Subscription{ID: "a", Condition: "count_over(custom.heat > 0, 60) >= 200 && neighbours(1) == 0"})})
 	o := m.NewOffline()
 	r := robot{Session: o.NewSession(SessionConfig{Robot: "r0", Emit: func(*Matched) { matches++ }})}
 	r.Up([]*player.Device{position0, custom})

@@ -44,7 +44,22 @@ func oracleText(formula any) string {
 	return fmt.Sprintf("%s(%s, %v * 0.1, %v * 0.1)", f[0], args, f[1], far)
 }
 
-// temporal.json holds verdicts on which Reelay and RTAMT agree.
+// oracleReach returns the number of samples after which all windows of a formula have filled.
+func oracleReach(formula any) (samples int) {
+	f := formula.([]any)
+	for _, part := range f[1:] {
+		if _, isFormula := part.([]any); isFormula {
+			samples = max(samples, oracleReach(part))
+		}
+	}
+	if near, isTemporal := f[1].(float64); isTemporal {
+		far, _ := f[2].(float64)
+		samples += int(max(near, far))
+	}
+	return samples
+}
+
+// temporal.json holds verdicts on which Reelay and RTAMT agree. They answer from the first sample, as a limit does.
 func TestTemporalOracle(t *testing.T) {
 	data, err := os.ReadFile("testdata/temporal.json")
 	if err != nil {
@@ -63,14 +78,28 @@ func TestTemporalOracle(t *testing.T) {
 	for _, c := range oracle.Cases {
 		for _, prefix := range []string{"", "let unused = 1; "} { // closures, then expr's machine
 			for _, start := range []float64{0, 1.8e9} {
-				text, got := prefix+oracleText(c.Formula), ""
-				r := watching(t, protocol.Subscription{Condition: text})
-				for i := range oracle.X {
-					r.atXY(start+float64(i)*0.1, oracle.X[i], oracle.Y[i])
-					got += strconv.Itoa(len(r.take()))
+				text := prefix + oracleText(c.Formula)
+				verdicts := func(isLimit bool) (got string) {
+					m := newMatcher(t)
+					probe, _ := m.NewProbe(compile(t, m, protocol.Subscription{ID: "a", Condition: text}))
+					probe.MarkLimit(isLimit)
+					m.Install(1, []*Subscription{probe.Subscription})
+					r := newRobot(m, "r0")
+					for i := range oracle.X {
+						r.atXY(start+float64(i)*0.1, oracle.X[i], oracle.Y[i])
+						got += strconv.Itoa(len(r.take()))
+					}
+					return got
 				}
-				if got != c.Verdicts {
-					t.Errorf("%s from %g:\n got %s\nwant %s", text, start, got, c.Verdicts)
+				if got := verdicts(true); got != c.Verdicts {
+					t.Errorf("%s from %g, as a limit:\n got %s\nwant %s", text, start, got, c.Verdicts)
+				}
+				got := verdicts(false)
+				for i := range got {
+					if mayBeUnknown := i < oracleReach(c.Formula) && got[i] == '0'; got[i] != c.Verdicts[i] && !mayBeUnknown {
+						t.Errorf("%s from %g:\n got %s\nwant %s", text, start, got, c.Verdicts)
+						break
+					}
 				}
 			}
 		}

@@ -21,10 +21,10 @@ func watching(t *testing.T, s protocol.Subscription) *robot {
 
 func TestTemporalSamplesWhateverSurroundsIt(t *testing.T) {
 	for _, text := range []string{
-		"laser.min < 1 && count_over(position.x > 0, 9) == 3",
-		"laser.min < 1 ? 2 < count_over(position.x > 0, 9) < 4 : false",
+		"laser.min < 1 && count_over(position.x > 0, 3) == 3",
+		"laser.min < 1 ? 2 < count_over(position.x > 0, 3) < 4 : false",
 		"let d = laser.min; let x = position.x; let y = x * 2; d < 1 && avg_over(y, 3) == 4",
-		"let n = count_over(position.x > 0, 9); laser.min < 1 && once(n == 2) && n == 3",
+		"let n = count_over(position.x > 0, 1); laser.min < 1 && once(n == 2) && n == 1",
 		"any(laser.ranges, # < min_over(position.x, 3))",
 		"let once = 2; let age = 1; laser.min < age && delta(position.x, 3) == once",
 		"min_over(laser.ranges[0], 1) < 1",
@@ -91,7 +91,7 @@ func TestHistoryAge(t *testing.T) {
 	r.sees(laser0, 14, 1)
 	r.at(16, 0)
 	r.at(17, 0)
-	expect(t, r, "position2d:0@10 1[a=true]", "position2d:0@13 1[a=false]", "laser:0@14 1[a=true]", "position2d:0@17 1[a=false]")
+	expect(t, r, "position2d:0@10 1[a=false]", "laser:0@14 1[a=true]", "position2d:0@17 1[a=false]")
 }
 
 func TestHistoryLifetime(t *testing.T) {
@@ -116,7 +116,7 @@ func TestHistoryLifetime(t *testing.T) {
 	}
 	r.Up([]*player.Device{position0})
 	r.at(6, 0)
-	expect(t, r, "position2d:0@5 2[a]")
+	expect(t, r, "position2d:0@5 2[a]", "position2d:0@6 2[a]")
 }
 
 func TestHistoryBeginsWithInitialReading(t *testing.T) {
@@ -125,7 +125,7 @@ func TestHistoryBeginsWithInitialReading(t *testing.T) {
 	r.config.Initial = true
 	r.sees(laser0, 1, 1)
 	r.at(9, 2)
-	m.Install(1, []*Subscription{compile(t, m, protocol.Subscription{ID: "a", Trigger: "change", Condition: "count_over(position.x > 1, 5) == 1 && age(sonar) < 0.001"})})
+	m.Install(1, []*Subscription{compile(t, m, protocol.Subscription{ID: "a", Trigger: "change", Condition: "count_over(position.x > 1, 5) >= 1 && age(position) < 0.001"})})
 	r.Prime()
 	expect(t, r, "position2d:0@9 1[a=true]")
 }

@@ -28,7 +28,10 @@ func (h *history) hold(operator int, s *series, until float64) {
 		return
 	}
 	w := h.operators[operator].Window
-	s.isHeld = true
+	s.isHeld = s.pause != afterOutage
+	if s.pause != notPaused { // its latest sample has not lasted
+		return
+	}
 	s.Hold(&w, t)
 	if s.doubt != nil {
 		s.doubt.hold(step)
@@ -51,9 +54,9 @@ func (h *history) resample() {
 			continue
 		}
 		x, y, err := o.Sample(&eval.machine, &eval.env)
-		if err == temporal.ErrUnknown {
-			s.lacksLatest = true
-		} else if s.lacksLatest || s.latest != sampleBits(x, y) {
+		if err == temporal.ErrUnknown || err == temporal.ErrFilling {
+			s.omitSample(err)
+		} else if s.lacksLatest || s.pause != notPaused || s.latest != sampleBits(x, y) {
 			h.add(i, x, y)
 		}
 	}

@@ -205,7 +205,7 @@ func TestElapsedBeforeItsArgumentHolds(t *testing.T) {
 		{when: "elapsed(laser.min < 1) > 2", rule: true, holds: true},
 		{when: "let e = elapsed(laser.min < 1); 2 < e", rule: true, holds: true},
 		{when: "elapsed(laser.min < 1) > 2", blind: true},
-		{when: "elapsed(laser.min < 1) < 2"},
+		{when: "elapsed(laser.min < 1) <= 2"},
 		{when: "sin(elapsed(laser.min < 1)) > 0", rule: true, blind: true},
 	} {
 		far := halfScan(laser0, 3)
@@ -214,7 +214,11 @@ func TestElapsedBeforeItsArgumentHolds(t *testing.T) {
 			r.probe.MarkRule()
 		}
 		r.repeat(21, far)
-		if r.holds || r.lack.Cause != condition.NoValue {
+		wantCause := condition.Filling // time alone ends it
+		if c.blind {
+			wantCause = condition.NoValue
+		}
+		if r.holds || r.lack.Cause != wantCause {
 			t.Errorf("%+v after 2 s: holds %t, lacks %q", c, r.holds, r.lack)
 		}
 		r.repeat(1, far)

@@ -37,7 +37,7 @@ func TestASkipOfTicks(t *testing.T) {
 	for _, at := range []float64{0.4, 0.5, 0.6, 0.7} {
 		w.step(at, 1)
 	}
-	w.expect("a 0 true", "a 0.1 false", "a 0.6 true")
+	w.expect("a 0 false", "a 0.6 true")
 }
 
 // argumentLaps counts the laps of the robots that no subscription selects, which only arguments cause.

@@ -18,8 +18,8 @@ func TestTicksTestEveryDevice(t *testing.T) {
 		"change":  {protocol.Subscription{Condition: obstacle, Trigger: protocol.TriggerChange}, []string{"a 0 false", "a 0.1 true", "a 0.4 false"}},
 		"for":     {protocol.Subscription{Condition: obstacle, For: 0.2}, []string{"a 0.3"}},
 		"devices": {protocol.Subscription{Condition: obstacle, Devices: []string{"laser:0"}}, []string{"a 0.2", "a 0.3"}},
-		"window":  {protocol.Subscription{Condition: "count_over(" + obstacle + ", 9) == 2"}, []string{"a 0.2", "a 0.3", "a 0.4"}},
-		"sampled": {protocol.Subscription{Condition: "count_over(nearest.distance > 1, 9) == 2 && laser.min > 0"}, []string{"a 0.1"}},
+		"window":  {protocol.Subscription{Condition: "count_over(" + obstacle + ", 0.2) == 2"}, []string{"a 0.2", "a 0.3", "a 0.4"}},
+		"sampled": {protocol.Subscription{Condition: "count_over(nearest.distance > 1, 0.3) == 4 && laser.min > 0"}, []string{"a 0.3", "a 0.4"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, offline := range []bool{false, true} {

@@ -117,7 +117,7 @@ func (c *FleetCall) lackOf(m proximity.Missing) Lack {
 	case proximity.Blind:
 		inner := Lack{Cause: Cause(m.Value.Cause), Of: m.Value.Of, Why: m.Value.Why}
 		if inner.Cause == Filling || inner.Cause == NoSample {
-			return Lack{Cause: inner.Cause, Of: inner.Of + " on " + m.Robot}
+			return Lack{Cause: inner.Cause, Of: inner.Of + " on " + m.Robot, Why: inner.Why}
 		}
 		l.Why = inner.String()
 		if inner.Cause == NoDevice {

@@ -168,7 +168,8 @@ the base: the one with the lowest index, unless configured or selected.
 Functions over time, such as avg_over and once, take one sample whenever their
 argument would be tested as a condition. Their bounds are constants, in seconds
 of reading time. History is kept for each robot and device from the start of the
-subscription. It resets when the clock resets or the robot goes away.
+subscription. A window is unknown until it has filled or a sample decides it.
+It fills again after a reconnect or a clock reset.
 
 Numbers take no unit. Lengths are in metres, angles in radians and times in
 seconds, unless stated otherwise. Write deg(30) for 30 degrees, except in sector,

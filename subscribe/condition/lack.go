@@ -33,6 +33,10 @@ type Lack struct {
 	Why   string `json:",omitempty"` // with OtherRobot: why a fleet function has no value of that robot; else the remedy
 }
 
+// IsFilling reports whether the lack is no fault, but only a window that needs more time. A window
+// with a gap has the same Cause, and a Why.
+func (l Lack) IsFilling() bool { return l.Cause == Filling && l.Why == "" }
+
 // deviceNames has the interfaces whose names alone would suggest another fault, as "no power" does.
 var deviceNames = map[string]string{
 	"power": "battery (power device)", "custom": "custom device", "health": "health device", "speech": "speech device",

@@ -29,7 +29,7 @@ func temporalFunctions() []Function {
 		{"historically", "p, a, b", "true if p held at every sample between a and b seconds ago, or there is none. Bounds as in once", onlyArguments, checkPast(temporal.Historically, 1), asLookup},
 		{"since", "p, q, a, b", "true if q held at some sample between a and b seconds ago, and p at every later one. Bounds as in once", onlyArguments, checkPast(temporal.Since, 2), asLookup},
 		{"elapsed", "p", "the seconds since p last held; 0 while it holds, NaN if it never has", onlyArguments, checkElapsed, asLookup},
-		{"age", "laser", "the seconds since the latest reading of an interface or topic, or since history began. Every reading of the robot tests it", onlyArguments, checkAge, asLookup},
+		{"age", "laser", "the seconds since the latest reading of an interface or topic; before the first, at least the time since history began. Every reading of the robot tests it", onlyArguments, checkAge, asLookup},
 	}
 }
 

@@ -25,7 +25,7 @@ type Value struct {
 	// Ticket is a real robot's place among those on which the condition of a limit or latch holds.
 	// The lowest is first. Unlike Since, it depends on no robot's clock. 0: it has none.
 	Ticket int64 `wire:"10"`
-	// Why explains why Of, a ROS topic, is silent or stale.
+	// Why explains why Of, a ROS topic, is silent or stale, or that a window has a gap.
 	Why string `wire:"11"`
 	// Late is set if it is an event from a backlog. It can make a rule latch, but cannot make it false.
 	Late bool `wire:"15"`

@@ -8,8 +8,13 @@ type Bounds struct {
 	Extreme float64
 	// Neutral is the value without any samples. It is NaN if the samples tell nothing.
 	Neutral float64
-	// IsTight says that Extreme is close enough for a comparison that agrees with it to be decided.
+	// IsTight says that the true value lies between Neutral and Extreme, or the present one. A comparison
+	// that agrees on all three is decided.
 	IsTight bool
+	// IsFilling says that the samples are missing only because history is young.
+	IsFilling bool
+	// IsUsable says that the present value counts where a number is needed, because no sample may ever make it exact.
+	IsUsable bool
 }
 
 // Unbounded is the Bounds of a window whose samples tell nothing.
@@ -32,6 +37,17 @@ func BoundsOf(w *Window) Bounds {
 		return Bounds{Neutral: 1, Extreme: 0}
 	}
 	return Unbounded()
+}
+
+// FillingBounds returns those of a window that lacks only the samples before its first.
+func FillingBounds(w *Window) Bounds {
+	switch {
+	case w.Function <= Moved: // they have no value yet
+		return Unbounded()
+	case w.Function == Since: // earlier samples can only make it true
+		return BoundsOf(&Window{Function: Once})
+	}
+	return BoundsOf(w)
 }
 
 // Bias records the samples of Avg, Min or Max that a missing robot could lower or raise.

@@ -15,6 +15,7 @@ const minCoverage = 0.5
 // These mark a sample that missing robots or samples could change. See Bias for the last two.
 var (
 	ErrUnknown = errors.New("the sample is unknown")
+	ErrFilling = errors.New("a window in the sample is still filling")
 	ErrTooHigh = errors.New("the sample may be too high")
 	ErrTooLow  = errors.New("the sample may be too low")
 )
@@ -53,7 +54,7 @@ func (s *Series) noteCoverage(w *Window, t, timeout float64) {
 	}
 }
 
-// Lapse is the latest gap in the samples of Elapsed, during which its argument may have held. The zero value is none.
+// Lapse is the latest gap in the samples of Elapsed or Age, during which the awaited event may have happened. The zero value is none.
 type Lapse struct {
 	isOpen bool
 	end    float64
@@ -69,7 +70,7 @@ func (l *Lapse) Take(from, to float64) {
 	*l = Lapse{isOpen: true, end: to, until: until}
 }
 
-// At returns the bounds of Elapsed at time t. It reports false if the value counts as exact.
+// At returns the bounds of Elapsed or Age at time t. It reports false if the value counts as exact.
 func (l *Lapse) At(t float64) (Bounds, bool) {
 	sinceGap := max(0, t-l.end) / 1e6
 	return Bounds{Neutral: sinceGap, Extreme: sinceGap, IsTight: true}, l.isOpen && t < l.until

@@ -5,7 +5,10 @@
 // and lets a bound be infinite.
 package temporal
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // Function identifies what an operator computes.
 type Function uint8
@@ -59,7 +62,7 @@ type Series struct {
 
 	// Avg, Min and Max: x aggregates the items after the folded ones.
 	// Delta and Moved: the latest sample.
-	// Since: y is the latest p.
+	// Since: y is the latest p. x is 1 once p has been false.
 	// Elapsed: x is the latest sample, y the time of the latest true one.
 	// Age: x is the gap before the latest reading. y is Unread while the input has had no reading.
 	x, y float64
@@ -109,6 +112,7 @@ func (s *Series) Add(w *Window, t, x, y float64, b Budget) bool {
 		s.y = x
 		if x == 0 {
 			s.drop(s.n)
+			s.x = 1
 		}
 		return s.witness(w, t, y != 0, b)
 	case Elapsed:
@@ -293,6 +297,28 @@ func (s *Series) Filled(w *Window, t float64) bool {
 		return s.started
 	}
 	return s.started && s.first <= max(t, s.last)-w.Near && s.last >= t-w.Far
+}
+
+// IsFilling reports whether a sample before the first one could change the window's value at time t.
+// A function without a bound describes only the time since then.
+func (s *Series) IsFilling(w *Window, t float64) bool {
+	switch {
+	case !s.started:
+		return true
+	case w.Function >= Elapsed, w.Function == Since && s.x != 0:
+		return false
+	}
+	return max(t, s.last)-s.first < w.Reach()
+}
+
+// IsUnread reports whether a series of Age has had no reading.
+func (s *Series) IsUnread() bool { return !s.started || s.y == Unread }
+
+// Clone returns a copy with samples of its own. It returns false if the budget refuses.
+func (s *Series) Clone(b Budget) (Series, bool) {
+	clone := *s
+	clone.items = slices.Clone(s.items)
+	return clone, b.Reserve(len(s.items) * itemBytes)
 }
 
 // Span returns the seconds from the first sample to time t, or NaN if there is none.

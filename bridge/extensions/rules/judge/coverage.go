@@ -15,12 +15,16 @@ type Blind struct {
 	Cause   string          `json:"cause"` // such as "no bumper"
 	Code    condition.Cause `json:"code"`
 	Seconds float64         `json:"seconds"`
+	// IsFilling says that the cause is no fault, but a window that needed more time.
+	IsFilling bool `json:"filling,omitempty"`
 }
 
 // Coverage says how much of the selected robots' time a condition was not blind.
 type Coverage struct {
 	Share float64 // from 0 to 1
-	Blind []Blind // by robot, then longest first
+	// Filling is the further share in which only a window was filling. The rest is that of faults.
+	Filling float64
+	Blind   []Blind // by robot, then longest first
 }
 
 // lastStep is the most time, in s, for which a robot's last reading stands.
@@ -127,7 +131,7 @@ func (w *watch) miss(causes []condition.Cause, from, seconds float64) {
 // coverage sums up a condition over the robots that it selects.
 func (c *Criteria) coverage(i int, robots []*Robot, lengths lengths) Coverage {
 	var out Coverage
-	var seen, all float64
+	var seen, filling, all float64
 	for _, r := range robots {
 		if r.monitor.watches[i].probe == nil {
 			continue
@@ -138,12 +142,16 @@ func (c *Criteria) coverage(i int, robots []*Robot, lengths lengths) Coverage {
 			return cmp.Or(cmp.Compare(blind[b], blind[a]), cmp.Compare(a.String(), b.String()))
 		}) {
 			left -= blind[l]
-			out.Blind = append(out.Blind, Blind{r.name, l.String(), l.Cause, round(min(blind[l], total))})
+			out.Blind = append(out.Blind, Blind{r.name, l.String(), l.Cause, round(min(blind[l], total)), l.IsFilling()})
+			if l.IsFilling() {
+				filling += blind[l]
+			}
 		}
 		seen, all = seen+max(round(left), 0), all+round(total)
 	}
 	if all > 0 {
 		out.Share = min(seen/all, 1)
+		out.Filling = min(round(filling)/all, 1-out.Share)
 	}
 	return out
 }

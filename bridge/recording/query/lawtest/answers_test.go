@@ -39,6 +39,9 @@ type question struct {
 	endsAway  bool   // the robots disconnect after their last readings
 	otherRule string // a condition that is tested too
 	facesBack sensor // a laser; default none
+
+	outage      outage
+	onlyWatches bool // the rule is no limit
 }
 
 type notification struct {
@@ -156,7 +159,7 @@ func (r reading) message(d *player.Device) player.Reading {
 // ask searches a trace. A robot has the devices that report in it.
 func ask(t failer, q question, readings trace) answer {
 	t.Helper()
-	rules := []judge.Rule{{Name: "limit", When: q.condition, For: q.wait, Devices: q.devices, Limits: true}}
+	rules := []judge.Rule{{Name: "limit", When: q.condition, For: q.wait, Devices: q.devices, Limits: !q.onlyWatches}}
 	if q.otherRule != "" {
 		rules = append(rules, judge.Rule{Name: "other", When: q.otherRule})
 	}
@@ -186,7 +189,19 @@ func ask(t failer, q question, readings trace) answer {
 		robots[name] = run.NewRobot(name, found.sink(name))
 		robots[name].Up("", slices.Collect(maps.Values(devices[name])), false)
 	}
+	isAway := false
 	for _, r := range readings {
+		if r.robot == "r0" && q.outage.covers(r) != isAway {
+			isAway = !isAway
+			if isAway {
+				robots["r0"].Down()
+			} else {
+				robots["r0"].Up("", slices.Collect(maps.Values(devices["r0"])), false)
+			}
+		}
+		if q.outage.covers(r) {
+			continue
+		}
 		robots[r.robot].Arrive(r.message(devices[r.robot][r.sensor]))
 	}
 	for _, name := range names {

@@ -513,7 +513,7 @@ func TestMeanNeedsHalfOfItsWindow(t *testing.T) {
 func TestFillingWindowIsUnknown(t *testing.T) {
 	readings := steady("r0", base, 1000, 9000, step, standing)
 	expectTimes(t, rising("!(moved(5) > 0.1)"), readings, 6000)
-	expectTimes(t, rising("historically(position.speed == 0, 5)"), readings, 1000)
+	expectTimes(t, rising("historically(position.speed == 0, 5)"), readings, 6000)
 }
 
 func TestSecondBumperCountsAsTheFirst(t *testing.T) {
