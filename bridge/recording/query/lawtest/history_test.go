@@ -111,7 +111,7 @@ func TestBoundedWindowFillsAtTheStartAndAfterAnOutage(t *testing.T) {
 		q := rising(condition)
 		q.outage = outage{8000, 10_000}
 		expectTimes(t, q, readings, 6000, 15_000)
-		expectTimes(t, rising(condition), slices.Concat(readings[:70], readings[:70]), 6000, 6000) // a clock reset
+		expectTimes(t, rising(condition), slices.Concat(readings[:40], readings), 6000) // a clock reset after 4 s
 	}
 }
 
