@@ -25,7 +25,7 @@ import (
 )
 
 var fleetValues = protocol.Subscription{ID: "values", Condition: "neighbours(1) >= 0 && time < 4.05", Select: map[string]string{
-	"v": `[fleet_count(pose.x > 4), fleet_sum(pose.x), fleet_avg(pose.x, "r[01]"), fleet_min(pose.x), fleet_max(count_over(pose.x > 4, 99)), other("r3", pose.x)]`,
+	"v": `[fleet_count(pose.x > 4), fleet_sum(pose.x), fleet_avg(pose.x, "r[01]"), fleet_min(pose.x), fleet_max(count_over(pose.x > 4, 1)), other("r3", pose.x)]`,
 }}
 
 // valuesByTick holds the values of fleetValues by robot and time.
@@ -47,7 +47,9 @@ func (v valuesByTick) add(t *testing.T, text []byte) {
 func driveAtRandom(servers []*brokertest.Puppets, random *rand.Rand) (want valuesByTick, messages uint64) {
 	want = valuesByTick{}
 	xs := make([]float64, 6)
+	const window = 10 // steps
 	highs := make([]float64, len(xs))
+	wasHigh := map[[2]int]bool{} // by robot and step
 	for step := 1; step <= 42; step++ {
 		at := float64(step) / 10
 		var count, sum float64
@@ -60,10 +62,17 @@ func driveAtRandom(servers []*brokertest.Puppets, random *rand.Rand) (want value
 			if xs[i] > 4 {
 				count++
 				highs[i]++
+				wasHigh[[2]int{i, step}] = true
+			}
+			if wasHigh[[2]int{i, step - window - 1}] {
+				highs[i]--
 			}
 		}
 		for i := 0; i < len(xs) && step <= 40; i++ {
 			want[fmt.Sprint("r", i, " ", at)] = []float64{count, sum, (xs[0] + xs[1]) / 2, slices.Min(xs), slices.Max(highs), xs[3]}
+			if step <= window { // count_over is filling
+				want[fmt.Sprint("r", i, " ", at)] = nil
+			}
 		}
 	}
 	return want, messages

@@ -95,13 +95,14 @@ func TestPublishTakeover(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		brokertest.Subscribe(t, s, protocol.Subscription{ID: "n", Condition: "count_over(custom.heat > 0, 1000) == custom.heat", Select: map[string]string{"before": "prev.custom.heat"}})
+		brokertest.Subscribe(t, s, protocol.Subscription{ID: "n", Condition: "count_over(custom.heat > 0, 1000) >= custom.heat",
+			Select: map[string]string{"before": "prev.custom.heat", "extra": "count_over(custom.heat > 0, 1000) - custom.heat"}})
 		p := brokertest.PlainHello(t, url(active), `"client":"sensor"`)
 		for i, before := range []string{"null", "1", "2"} {
 			for _, robot := range []string{"oven", "r0"} {
 				p.Heat(robot, max(i, 1)) // a resend
 				p.Heat(robot, i+1)
-				if n := brokertest.Next(t, s); n.Robot != robot || string(n.Subscriptions[0].Values) != `{"before":`+before+`}` {
+				if n := brokertest.Next(t, s); n.Robot != robot || string(n.Subscriptions[0].Values) != `{"before":`+before+`,"extra":0}` {
 					t.Fatalf("reading %d of %s: got %s of %s", i+1, robot, n.Subscriptions[0].Values, n.Robot)
 				}
 			}
