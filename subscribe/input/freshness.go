@@ -208,6 +208,9 @@ func (r *Record) Expiry(in *Input, need Need) Expiry {
 	if in.repeats.seconds > need.timeout(in.running.period.seconds) {
 		return Expiry{Fault: Stale}
 	}
+	if r.withheld > need.timeout(in.running.period.seconds) && !in.Published {
+		return Expiry{Fault: r.withheldFault(in)}
+	}
 	expiry := in.running.expiry(r.now.running, r.delayOf(in, need), r.periodForDelay(in, &in.running), need)
 	expiry.Left -= in.refetchedAge.running
 	if r.Live && !r.Unpaced && !r.leftBehind(in, need) {

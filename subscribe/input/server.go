@@ -30,6 +30,7 @@ type link struct {
 	quickest      float64 // the shortest
 	backlog       float64 // of the latest round trip over that, less the delay that stamps show
 	gained        float64 // by a simulator on real time
+	withheld      float64 // the lead of a fast simulator's latest reply over all readings, less a step
 	standing      bool    // the clocks were the same in the last two replies
 	standingSince float64 // arrival time of the first such reply
 	stoodAt       float64 // arrival time of the latest
@@ -139,6 +140,14 @@ func (r *Record) unconfirmed(need Need) float64 {
 		usual += r.quickest
 	}
 	return r.now.arrival - r.askedAt - usual
+}
+
+// withheldFault returns why an input is behind its simulator's clock.
+func (r *Record) withheldFault(in *Input) Fault {
+	if r.now.arrival-in.arrival.arrived < MinTimeout {
+		return Stale
+	}
+	return Silent
 }
 
 // Paused reports whether the server is a simulator or replay that still answers, and whose clock stands.

@@ -206,7 +206,7 @@ func (r *Record) WantsRoundTrip() bool {
 		return true
 	}
 	isDue := r.mayOutrunBacklog() && r.now.arrival-r.askedAt > MinTimeout/2
-	inDoubt := !r.compared || r.standing || r.backlog > suspectDelay || r.HasSlowLink() || isDue || r.isComparing
+	inDoubt := !r.compared || r.standing || max(r.backlog, r.withheld) > suspectDelay || r.HasSlowLink() || isDue || r.isComparing
 	return ok && (inDoubt || r.isOverdue(newest) || r.declarationWantsReply())
 }
 
@@ -238,6 +238,7 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 	}
 	r.askedAt = sent
 	r.gainedSinceReply = 0
+	r.withheld = 0
 	isComparable := r.isComparable(newest)
 	if isComparable {
 		r.compareClocks(newest, serverClock)
@@ -256,6 +257,9 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 		unsent = max(unsent, serverClock-newest.clock+r.clockLead)
 	} else if !r.sharesClock && onlyServerRan {
 		return
+	}
+	if r.gained > MinTimeout && !r.Echoing && !r.Unpaced {
+		r.withheld = unsent - newest.step
 	}
 	if lost := sent - newest.taken - unsent; lost > r.lost && !r.Unpaced {
 		r.excuseLoss(lost-r.lost, newest.lastQueued(unsent))
