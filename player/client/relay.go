@@ -245,6 +245,7 @@ func (s *session) closeDevice(now time.Time, d *device, forGood bool) error {
 				return fmt.Errorf("%w: closing %s was answered for %s", errLostStep, d.Addr, got.Addr)
 			}
 			d.state = closed
+			s.holdAfterClose(d)
 			if d.byName {
 				d.slots = nil
 				s.topicClosed(d)

@@ -359,7 +359,7 @@ func (s *session) own(now time.Time, addr player.Addr, subtype uint8, req any, f
 
 // handle takes one message.
 func (s *session) handle(h player.Header, body []byte) error {
-	if s.stage.hasKeepAlive {
+	if s.stage.isStage.Load() {
 		s.noteStageClock(h)
 	}
 	switch h.Type {

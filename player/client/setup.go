@@ -30,6 +30,7 @@ type device struct {
 	askedAt  time.Time // when the request to open it was last sent
 	starting bool      // Client.Opening lists it
 	hasEarly bool      // some of its readings came before Up
+	hold     openHold  // after the session has closed it
 }
 
 // awaits reports whether the session still needs the device's answer to a request.
@@ -133,7 +134,8 @@ func (s *session) list(a answer) error {
 	if err := s.checkRobotSizes(list.Devices); err != nil {
 		return err
 	}
-	if s.client.hadSlowBanner && !strings.HasSuffix(s.version, ours) {
+	mayBeStage := s.client.hadSlowBanner || isSimulatedTime(a.header.Timestamp)
+	if mayBeStage && !strings.HasSuffix(s.version, ours) {
 		return s.takeDevicesAfterStep(list.Devices, list.Devices)
 	}
 	return s.takeDevices(list.Devices)
@@ -224,6 +226,10 @@ func (s *session) advance(now time.Time) error {
 		case t.sent, s.stage.mayBePaused():
 		case t.due.After(now):
 			s.due(t.due)
+		case s.isHeld(t):
+			if err := s.pollStageClock(now); err != nil {
+				return err
+			}
 		case s.setup.inAir >= maxInAir: // the next answer calls advance again
 		case s.pending.crowded(id(t.addr), t.subtype):
 			t.tried = true

@@ -33,6 +33,10 @@ type stageWatch struct {
 	silentSince  atomic.Pointer[time.Time] // when it stopped answering; nil once its clock has moved
 	hasKeepAlive bool                      // TCP ends the connection if the host dies
 	clock        float64                   // s, simulated
+
+	hold     openHold // of all devices
+	isPolled bool     // see pollStageClock
+	nextPoll time.Time
 }
 
 func (w *stageWatch) mayBePaused() bool { return w.silentSince.Load() != nil }
@@ -158,13 +162,15 @@ func (w *stageWatch) mayBeScheduled(d *device) bool {
 	return w.hasKeepAlive && w.clock-d.stamp < 3*max(d.rhythm.step, stageInterval)
 }
 
-// takeDevicesAfterStep is takeDevices for a server that was slow to accept the connection. If
-// that is Stage, it may only now have closed the devices of a client that left during a pause.
+// takeDevicesAfterStep is takeDevices for a server that may be Stage. It asks for the drivers first,
+// because Stage may just have closed the devices of another connection. If it was slow to accept
+// this one, it may also be paused.
 func (s *session) takeDevicesAfterStep(devices, unasked []player.Addr) error {
-	if s.stage.hasKeepAlive {
+	if s.stage.hasKeepAlive && s.client.hadSlowBanner {
 		s.stage.silentSince.Store(new(s.lastRead))
 	}
 	if s.stage.isStage.Load() || len(unasked) == 0 {
+		s.stage.hold = s.stage.newHold(0)
 		return s.takeDevices(devices)
 	}
 	self := player.Addr{Interf: player.InterfacePlayer}
