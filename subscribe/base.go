@@ -64,6 +64,15 @@ func (s *Session) findWithSelection(pass int, a *view.Arrival) {
 		kept := slices.DeleteFunc(s.sure[before:], func(e *entry) bool { return !s.tests(e.sub, a) })
 		s.sure = s.sure[:before+len(kept)]
 	}
+	if len(s.sure) > before && a.Kind.HasBeams() {
+		kept := slices.DeleteFunc(s.sure[before:], s.eval.restsOnUnseen)
+		s.sure = s.sure[:before+len(kept)]
+	}
+}
+
+// restsOnUnseen reports whether only invalid beams have made the index find an entry.
+func (v *evaluator) restsOnUnseen(e *entry) bool {
+	return e.program.program.ReadsUnseen(&v.env) && !v.evaluate(e.program).truth
 }
 
 // tests reports whether the current pass tests a subscription on a reading. A

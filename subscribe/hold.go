@@ -53,7 +53,7 @@ func (h *history) resample() {
 		if s == nil || !s.isHeld || !o.Ready(&eval.env) {
 			continue
 		}
-		x, y, err := o.Sample(&eval.machine, &eval.env)
+		x, y, err := h.evaluateSample(o)
 		if err == temporal.ErrUnknown || err == temporal.ErrFilling {
 			s.omitSample(err)
 		} else if s.lacksLatest || s.pause != notPaused || s.latest != sampleBits(x, y) {

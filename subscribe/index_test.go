@@ -91,7 +91,22 @@ func mayBeCovered(text string, a *view.Arrival) bool {
 	return strings.Contains(text, "laser.ranges, ") && (isNear(&a.Now) || isNear(&a.Prev))
 }
 
+// mayReadUnseen reports whether a sector of a condition has too few valid beams. Plain expr cannot judge that either.
+func mayReadUnseen(p *condition.Program, a *view.Arrival) bool {
+	return slices.ContainsFunc(p.Needs(), func(n condition.Need) bool {
+		kind := n.Kind.Set()
+		return n.IsScan() && (a.Have.Has(kind) && n.IsUnseen(&a.Now) || a.HavePrev.Has(kind) && n.IsUnseen(&a.Prev))
+	})
+}
+
 func (n *naive) holds(p *plainSubscription, a *view.Arrival) bool {
+	if mayReadUnseen(p.sub.program, a) {
+		e := &condition.Env{Robot: n.robot, World: "cave"}
+		e.Take(a)
+		if holds, _ := p.sub.program.Test(&condition.Machine{}, e, nil); !holds {
+			return false
+		}
+	}
 	if mayBeCovered(p.sub.Spec.Condition, a) {
 		e := &condition.Env{Robot: n.robot, World: "cave"}
 		e.Take(a)

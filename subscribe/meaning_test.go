@@ -178,7 +178,7 @@ func TestWindowsOverInvalidScans(t *testing.T) {
 		"once(laser.min < 1, 1)":         {true, true, false},
 		"once(laser.min < 4, 1)":         {false, false, false},
 		"once(laser.min < 1)":            {true, false, false},
-		"once(laser.min > 5)":            {true, true, true},
+		"once(laser.min > 5)":            {true, false, false},
 		"historically(laser.min < 4, 1)": {true, true, false},
 	} {
 		healthy := halfScan(laser0, 3)

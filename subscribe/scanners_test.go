@@ -65,7 +65,8 @@ func TestFrontAndRearScanner(t *testing.T) {
 		{when("laser.front < 1 && " + behind + " < 1"), []string{"a ranger:0 1", "a ranger:1 2", "a ranger:0 2"}},
 		{when("laser.front < 1 && "+behind+" < 1", "laser"), []string{"a ranger:0 1", "a ranger:1 2", "a ranger:0 2"}},
 		{when("laser.front < 1 && "+behind+" < 1", "ranger:0"), nil},
-		{when("laser.front > 2", "ranger:1"), []string{"a ranger:1 1", "a ranger:1 2"}},
+		{when("laser.front > 2", "ranger:1"), nil},
+		{when("laser.front < 1", "ranger:1"), nil},
 		{selecting("prev.laser.front < 1", behind+", sector(prev.laser, 150, -150), min_over("+behind+", 1)"), []string{"a ranger:0 2 0.7 0.7 0.7"}},
 	} {
 		t.Run(c.spec.Condition, func(t *testing.T) {
@@ -262,7 +263,7 @@ func TestMirrorFacesAsItsRangerDoes(t *testing.T) {
 	laser.Geometry = &player.Geometry{}
 	ranger := scanner(0, 0, 180)
 	ranger.Geometry.Elements[0].Yaw = math.Pi
-	p := newProbe(t, []*player.Device{laser, ranger}, when(behind+" < 1 && laser.front > 2"))
+	p := newProbe(t, []*player.Device{laser, ranger}, when(behind+" < 1"), when("laser.front < 1"))
 	p.send(laser, 1, &iface.LaserData{MinAngle: -1, MaxAngle: 1, Resolution: 1, MaxRange: 8, Ranges: []float32{0.5, 0.5, 0.5}})
 	p.Flush()
 	if len(p.got) != 1 {

@@ -61,7 +61,7 @@ func (n *termNode) witnessed(m *Machine, e *Env, operators []Operator) bool {
 		if !need.IsScan() || need.LacksDirection(e.stateOf(need)) {
 			return false
 		}
-		blank.stateOf(need).ClearReturns(need.Kind)
+		blank.assume(need, view.NoReturns)
 	}
 	if doubts, ok := e.History.(Doubts); ok {
 		values := make(fixedHistory, len(operators))
@@ -77,7 +77,7 @@ func (n *termNode) witnessed(m *Machine, e *Env, operators []Operator) bool {
 	}
 	with, err := p.Test(m, e, nil)
 	without, blankErr := p.Test(m, &blank, nil)
-	return err == nil && blankErr == nil && with != without
+	return err == nil && blankErr == nil && with != without && !p.dependsOnUnseen(m, e, with)
 }
 
 // fixedHistory is the values of a program's operators.

@@ -65,12 +65,17 @@ func (c *checker) findNeeds(root node) (all []Need) {
 	sampled := map[node]bool{}
 	anyType := map[node]bool{} // custom fields that are compared with each other
 	nanTest := map[node]bool{} // the operands of x != x
+	counted := map[node]bool{} // the argument of len
 	element := map[node]int{}  // the constant index of a list
 	c.visitTerm(root, func(n node) {
 		switch n := n.(type) {
 		case *ast.MemberNode:
 			if index, ok := fixedInt(n.Property); ok {
 				element[n.Node] = index
+			}
+		case *ast.BuiltinNode:
+			if n.Name == "len" && len(n.Arguments) == 1 {
+				counted[n.Arguments[0]] = true
 			}
 		case *ast.CallNode:
 			if callAt(c.calls, n.Callee.Location().From) >= 0 {
@@ -92,6 +97,9 @@ func (c *checker) findNeeds(root node) (all []Need) {
 		for _, one := range needs {
 			if index, ok := element[n]; ok {
 				one.Narrow(index)
+			}
+			if counted[n] && one.IsScan() { // invalid beams count too
+				one, _ = view.FieldNeed(one.Kind, "count")
 			}
 			need := Need{one, prev, sampled[n], c.custom.optional[n]}
 			if !slices.Contains(all, need) && (!nanTest[n] || one.IsScan()) {

@@ -171,23 +171,3 @@ func (b beams) portable() *beams {
 	b.Invalid = slices.Clone(b.Invalid)
 	return &b
 }
-
-// ClearReturns replaces a state's laser, sonar or IR reading by a copy with nothing in range.
-func (s *State) ClearReturns(k Kind) {
-	switch k {
-	case KindLaser:
-		s.Laser = new(*s.Laser)
-		s.Laser.Ranges = slices.Repeat([]float64{s.Laser.MaxRange}, s.Laser.Count)
-		s.Laser.group = s.Laser.group.cleared()
-		s.Laser.derive()
-	case KindSonar:
-		s.Sonar = new(*s.Sonar)
-		s.Sonar.Ranges = slices.Repeat([]float64{s.Sonar.maxRange}, s.Sonar.Count)
-		s.Sonar.group = s.Sonar.group.cleared()
-		s.Sonar.derive()
-	case KindIR:
-		s.IR = new(*s.IR)
-		s.IR.Ranges = slices.Repeat([]float64{math.Inf(1)}, s.IR.Count)
-		s.IR.Nearest, s.IR.Min, s.IR.Max = extremes(s.IR.Ranges, math.Inf(1))
-	}
-}

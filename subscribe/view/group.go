@@ -37,19 +37,8 @@ type group struct {
 	isGathered bool
 	tested     scanner // whose reading the other fields describe; a member if it is selected
 	isSelected bool
-	isCleared  bool   // see State.ClearReturns
+	assumed    Assumption
 	invalid    string // the member that made the latest check fail
-}
-
-// cleared returns a copy of a group, which may be nil, with nothing in range.
-func (g *group) cleared() *group {
-	if g == nil {
-		return nil
-	}
-	g.members() // the copy shares them
-	blank := *g
-	blank.isCleared = true
-	return &blank
 }
 
 // answersAlone reports whether the tested scanner covers a whole sector, so that others which do
@@ -106,12 +95,15 @@ func (g *group) nearest(look sector, returnOf func(ranging) float64) float64 {
 			partReach = max(partReach, s.reading.reach())
 		}
 		nearest = min(nearest, returnOf(s.reading))
+		if g.assumed == BlockedBeams && s.isBlinded(look) {
+			nearest = 0
+		}
 	}
 	hasReturn := !math.IsInf(nearest, 1)
 	switch {
 	case isMissed && wholeReach == 0 && (isDue || !hasReturn):
 		return math.NaN()
-	case hasReturn && !g.isCleared:
+	case hasReturn && g.assumed != NoReturns:
 		return nearest
 	case wholeReach > 0:
 		return wholeReach
