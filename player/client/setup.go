@@ -226,11 +226,11 @@ func (s *session) advance(now time.Time) error {
 		case t.sent, s.stage.mayBePaused():
 		case t.due.After(now):
 			s.due(t.due)
+		case s.setup.inAir >= maxInAir: // the next answer calls advance again
 		case s.isHeld(t):
 			if err := s.pollStageClock(now); err != nil {
 				return err
 			}
-		case s.setup.inAir >= maxInAir: // the next answer calls advance again
 		case s.pending.crowded(id(t.addr), t.subtype):
 			t.tried = true
 			t.due = now.Add(t.pause.next())
