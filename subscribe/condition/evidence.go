@@ -67,7 +67,7 @@ func (n *termNode) witnessed(m *Machine, e *Env, operators []Operator) bool {
 		values := make(fixedHistory, len(operators))
 		for _, i := range n.operators {
 			values[i] = e.History.Value(i, e)
-			if l, misled := doubts.Doubt(i, e); misled {
+			if l, misled := doubts.Doubt(i, e); misled || l.Cause == Unseen && math.IsNaN(values[i]) {
 				return false
 			} else if l.Cause != "" {
 				values[i] = operators[i].Window.Neutral()

@@ -132,5 +132,6 @@ func drawEnv(t *rapid.T, text string) *Env {
 	conditiontest.Fill(t, &e.State, text)
 	conditiontest.Fill(t, &e.Prev, text)
 	e.Have, e.HavePrev = ^view.Kinds(0), ^view.Kinds(0)
+	e.TrustsBeams = true // as plain expr does
 	return e
 }

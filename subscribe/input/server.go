@@ -142,6 +142,14 @@ func (r *Record) unconfirmed(need Need) float64 {
 	return r.now.arrival - r.askedAt - usual
 }
 
+// noteWithheld takes the seconds by which a reply is ahead of all readings. Only a fast simulator
+// needs that, because its running time follows the readings.
+func (r *Record) noteWithheld(seconds float64) {
+	if r.gained > MinTimeout && !r.Echoing && !r.Unpaced {
+		r.withheld = seconds
+	}
+}
+
 // withheldFault returns why an input is behind its simulator's clock.
 func (r *Record) withheldFault(in *Input) Fault {
 	if r.now.arrival-in.arrival.arrived < MinTimeout {

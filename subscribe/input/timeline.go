@@ -258,9 +258,7 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 	} else if !r.sharesClock && onlyServerRan {
 		return
 	}
-	if r.gained > MinTimeout && !r.Echoing && !r.Unpaced {
-		r.withheld = unsent - newest.step
-	}
+	r.noteWithheld(unsent - newest.step)
 	if lost := sent - newest.taken - unsent; lost > r.lost && !r.Unpaced {
 		r.excuseLoss(lost-r.lost, newest.lastQueued(unsent))
 	}
