@@ -4,6 +4,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"callboard/player"
 	"callboard/subscribe/condition"
@@ -30,6 +31,8 @@ type Subscription struct {
 
 	arguments  []*argument // of its fleet functions
 	isArgument bool        // it is the probe of such an argument, and has no owner
+
+	limits *atomic.Bool // see Probe.MarkLimit; nil unless it is of a rule
 }
 
 // selection is a selected expression.

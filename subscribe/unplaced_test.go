@@ -33,7 +33,7 @@ func TestNeighbourAtRest(t *testing.T) {
 		"told to stop":          {false, commandAt(3, false), never},
 		"commanded":             {false, commandAt(3, true), 4},
 		"commanded and stopped": {false, commandAt(3, true, false), 4},
-		"published":             {true, commandAt(never), 2},
+		"published":             {true, commandAt(never), 1.1}, // it is not parked, so its next pose is due
 		"frozen":                {false, func(w *tickWorld, _ float64) { w.send(1, 0, 1, 5) }, 2},
 		"lagging":               {false, func(w *tickWorld, now float64) { w.send(1, 0, (1+now)/2, 5) }, 3.2},
 		"NaN":                   {false, func(w *tickWorld, now float64) { w.send(1, 0, now, math.NaN()) }, 1.1},

@@ -42,6 +42,11 @@ func (r *Robots) Poses() *poses.Hub { return r.comparing.hub }
 // robots. It is safe for concurrent use. The caller must not change the result.
 func (r *Robots) Unplaced(world string) []string { return r.comparing.hub.Unplaced(world) }
 
+// Late returns the robots whose poses have missed a tick of a world within the given time.
+func (r *Robots) Late(world string, within time.Duration) []string {
+	return r.comparing.hub.Late(world, within)
+}
+
 // Compare takes all installed subscriptions that use proximity, whether another broker needs
 // poses, and the arguments of fleet functions that other brokers need. When it returns, the hub
 // has the pose of every robot that is needed.

@@ -100,6 +100,9 @@ func (c *FleetCall) LateLack(n *view.Nearest) Lack {
 	return c.lackOf(proximity.Missing{Reason: proximity.Blind, Robot: cmp.Or(c.robots, n.Robot), Value: v})
 }
 
+// LateValue is the Why of a Lack if a robot's value has missed its tick.
+const LateValue = "its readings arrive later than proximity.lateness allows"
+
 func (c *FleetCall) lackOf(m proximity.Missing) Lack {
 	l := Lack{Cause: OtherRobot, Of: m.Robot}
 	switch m.Reason {
@@ -115,6 +118,10 @@ func (c *FleetCall) lackOf(m proximity.Missing) Lack {
 		l.Of = "broker " + m.Robot
 		l.Why = "its robots are not known yet"
 	case proximity.Blind:
+		if m.Value.Cause == proximity.LateCause {
+			l.Why = LateValue
+			break
+		}
 		inner := Lack{Cause: Cause(m.Value.Cause), Of: m.Value.Of, Why: m.Value.Why}
 		if inner.Cause == Filling || inner.Cause == NoSample {
 			return Lack{Cause: inner.Cause, Of: inner.Of + " on " + m.Robot, Why: inner.Why}

@@ -47,6 +47,10 @@ type alignment struct {
 	doubted bool
 	live    bool
 
+	isDelayed bool // see Report.Delayed
+	// isMisaligned is set if clocks were shifted during that delay, so that its old poses pass for new ones.
+	isMisaligned bool
+
 	doubtedAt    time.Duration
 	doubtedSince int64 // arrival time
 
@@ -145,6 +149,7 @@ func (s *Stage) observe(m *member, r *Report, now time.Duration) {
 	if !recorded && arrived == 0 {
 		return
 	}
+	m.isDelayed = r.Delayed
 	first := !m.timed
 	closed := m.observe(r.Time, arrived)
 	switch {
@@ -199,6 +204,9 @@ func (s *Stage) review(m *member) {
 	}
 	ref := a.reference
 	agrees := ref != nil && ref.current(m.arrived) && abs(m.stageLag()-ref.stageLag()) <= a.tolerance
+	if agrees && !m.isDelayed {
+		m.isMisaligned = false
+	}
 	if agrees && len(a.doubted) == 0 {
 		return
 	}
@@ -210,6 +218,9 @@ func (s *Stage) review(m *member) {
 	}
 	if !m.doubted && m.overlap(&ref.clock) >= proofRunning && abs(m.stageLag()-ref.stageLag()) > a.tolerance {
 		a.decide(m, a.shiftTo(ref, m))
+		for _, o := range s.members {
+			o.isMisaligned = o.isMisaligned || o.isDelayed
+		}
 	}
 	check := []*member{m}
 	if m == ref {

@@ -16,6 +16,8 @@ type Member struct {
 	Offset int64   `wire:"3"` // µs from the robot's clock to the frame's
 	// Declared is set if it is in Config.Published.
 	Declared bool `wire:"4"`
+	// Late lists the arguments for which a newer value was due. See Frame.Punctual.
+	Late []uint64 `wire:"5"`
 }
 
 // Fleet holds the values of all robots of a world at one tick, also of those without a pose.

@@ -16,6 +16,8 @@ type Pose struct {
 	Epoch   uint32  `wire:"5"` // of its Report
 	Passive bool    `wire:"6"` // only a neighbour: the robot is now tested on another timeline
 	Shift   int64   `wire:"7"` // µs; the robot's own clock shows the frame's time minus this
+	// IsLate is set if a newer pose was due, and has missed Config.Lateness. See Frame.Punctual.
+	IsLate bool `wire:"8"`
 }
 
 // Frame is a world at one tick. It is immutable and safe for concurrent use.
@@ -37,6 +39,8 @@ type Frame struct {
 	counts atomic.Pointer[zoneCount]
 	groups atomic.Pointer[group]
 	alone  atomic.Pointer[Frame]
+
+	punctual atomic.Pointer[Frame]
 }
 
 // NewFrame indexes poses, which must be finite. It keeps the slices.

@@ -79,6 +79,8 @@ type Report struct {
 	Doubt   string `wire:"16"` // with an X of NaN: why the pose is withheld, and the remedy
 
 	Period float64 `wire:"17"` // s, declared for the robot's poses; 0: it is measured
+
+	Delayed bool `wire:"18"` // the pose took over Lateness longer to arrive than the robot's earlier ones
 }
 
 // maxTime bounds times in µs, so that their sums cannot overflow.

@@ -18,6 +18,8 @@ type Stage struct {
 	isReplayed  bool // the latest pose came from a replay
 	isResuming  bool // it continues the ticks of another stage, and has closed none yet
 
+	poseLateness time.Duration // that of a live stage, also offline
+
 	members map[string]*member
 	sorted  []*member // by name; nil after a change
 	scratch []string
@@ -63,6 +65,7 @@ func NewStage(c Config) *Stage {
 		robots: map[string]*track{}, expected: map[string]bool{}, deadline: noDeadline,
 		events: map[string]*eventLog{}, guests: guests{byName: map[string]*guest{}, recorded: Never},
 	}
+	s.poseLateness = c.Lateness
 	s.SetPublished(published)
 	return s
 }
@@ -75,9 +78,12 @@ func NewOfflineStage(c Config, gather time.Duration) *Stage {
 	return s
 }
 
-// Tolerate sets how far clocks may differ without being aligned to what a live stage with
-// this lateness allows.
-func (s *Stage) Tolerate(lateness time.Duration) { s.aligner.tolerance = tolerance(lateness) }
+// Tolerate sets how far clocks may differ without being aligned, and how late a pose may be, to
+// what a live stage with this lateness allows.
+func (s *Stage) Tolerate(lateness time.Duration) {
+	s.aligner.tolerance = tolerance(lateness)
+	s.poseLateness = lateness
+}
 
 func (s *Stage) ceil(t int64) int64 { return s.config.Floor(t + s.tick - 1) }
 
@@ -205,7 +211,13 @@ func (s *Stage) add(t *track, r *Report, shift int64, now time.Duration) {
 	t.declaredPeriod = r.Period
 	t.valid = s.validity(&t.period, r.Period)
 	parked := r.Parked && s.config.Adaptive && !frozen && !t.behind // an old reading does not show that it is still at rest
-	t.push(sample{time: r.Time, x: r.X, y: r.Y, yaw: r.Yaw, shift: shift, valid: t.valid, epoch: r.Epoch, parked: parked}, &s.config)
+	due := poseDue(r.Time, &t.period, r.Period, s.poseLateness)
+	if r.Parked && !frozen && !t.behind {
+		due = Forever
+	} else if t.member.isMisaligned {
+		due = Never
+	}
+	t.push(sample{time: r.Time, x: r.X, y: r.Y, yaw: r.Yaw, shift: shift, valid: t.valid, due: due, epoch: r.Epoch, parked: parked}, &s.config)
 	if r.Kind == Standing {
 		l.preview = min(l.preview, now+s.gather)
 		return

@@ -17,6 +17,7 @@ type sample struct {
 	x, y, yaw float64
 	shift     int64 // included in time
 	valid     int64 // µs for which it is fresh
+	due       int64 // when its successor is; Never if it is late itself
 	epoch     uint32
 	parked    bool // it holds beyond that while the robot is up
 	passive   bool // see Pose

@@ -29,6 +29,8 @@ type Value struct {
 	Why string `wire:"11"`
 	// Late is set if it is an event from a backlog. It can make a rule latch, but cannot make it false.
 	Late bool `wire:"15"`
+	// Due is when the next reading of a stream that it reads is due. 0: none is.
+	Due int64 `wire:"16"`
 }
 
 // Forever is the Until of a value whose inputs do not expire.
@@ -225,6 +227,7 @@ func (l *timeline) fleet(f *Frame) *Fleet {
 	fleet := s.fleet(f, func(c *contributor) valueSample { return l.sampleAt(c, f.Time, f.Preview) })
 	if !f.Preview {
 		s.showEvents(fleet.Members, f.Time, f.Time)
+		l.markLateValues(fleet.Members, f.Time)
 	}
 	return fleet
 }

@@ -122,6 +122,9 @@ func (s *Stage) withhold(broker string, delay time.Duration) {
 	if delay > s.hub.config.Stage.Stale {
 		s.withholdPoses(broker, why)
 	}
+	if delay > s.hub.config.Stage.Lateness {
+		s.markLate(broker)
+	}
 	f := s.frame
 	if f.Fleet == nil {
 		return

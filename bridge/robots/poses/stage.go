@@ -38,8 +38,9 @@ type Stage struct {
 	due      time.Duration    // when Run looks at it next
 	reached  int64            // µs: the last frame, or else the first pose
 	received uint64
-	receipts map[string]receipt // by broker, of those that date their batches
-	withheld []string           // robots whose delayed poses the latest frame leaves out
+	receipts map[string]receipt       // by broker, of those that date their batches
+	lateAt   map[string]time.Duration // by robot: when a frame last had a late pose of it
+	withheld []string                 // robots whose delayed poses the latest frame leaves out
 
 	arguments Arguments // that all brokers have answered, except unheard
 	unheard   string
@@ -53,6 +54,7 @@ func (h *Hub) newStage(name string, w *world) *Stage {
 	s := &Stage{World: name, After: Present, hub: h, stage: proximity.NewStage(h.config.Stage), owners: map[string]string{}, reached: Present}
 	s.paces = h.pacesOf(name)
 	s.members = w.members
+	s.lateAt = map[string]time.Duration{}
 	s.locals = map[string]bool{}
 	s.receipts = map[string]receipt{}
 	if after, ok := h.resume[name]; ok && now < h.resumed+resumeTimeout {
@@ -214,6 +216,7 @@ func (s *Stage) take() (f *proximity.Frame, due time.Duration) {
 	s.due = s.advance(now)
 	if f, s.frame = s.frame, nil; f != nil {
 		s.reached, s.resuming = f.Time, false
+		s.noteLatePoses(f, now)
 		s.warn(now)
 	}
 	return f, s.due

@@ -20,6 +20,7 @@ type fault[F comparable] struct {
 	present  F // in this review
 	reported F
 
+	isUrgent bool // see NoteBriefFault
 	isActive bool // in the last review
 	episodes int
 	began    float64 // the first episode
@@ -40,6 +41,12 @@ func NoteFault[K comparable, F comparable](l *lasting[K, F], key K, present F) {
 	f.present = present
 }
 
+// NoteBriefFault takes a fault that is reported from the next review on, however short it was.
+func NoteBriefFault[K comparable, F comparable](l *lasting[K, F], key K, present F) {
+	NoteFault(l, key, present)
+	l.faults[key].isUrgent = true
+}
+
 // settleFaults ends a review at a time in s, and reports whether a reported fault has changed.
 func settleFaults[K comparable, F comparable](l *lasting[K, F], now float64) (changed bool) {
 	if len(l.faults) == 0 { // the usual case, and even a loop over an empty map takes time
@@ -54,7 +61,7 @@ func settleFaults[K comparable, F comparable](l *lasting[K, F], now float64) (ch
 		case now-f.lastSeen >= calmAfter:
 			f.reported = none
 			delete(l.faults, key)
-		case f.episodes < recurrences:
+		case f.episodes < recurrences && !f.isUrgent:
 			f.reported = none
 		}
 		f.isActive = f.present != none
@@ -78,7 +85,7 @@ func persistFault[F comparable](f *fault[F], now float64) {
 	if f.episodes >= recurrences && f.reported == none {
 		from = f.began
 	}
-	if f.present == f.reported || now-from >= reportAfter-slack {
+	if f.present == f.reported || f.isUrgent && f.reported == none || now-from >= reportAfter-slack {
 		f.reported = f.present
 		f.since = now
 	}

@@ -39,7 +39,7 @@ type Sequencer struct {
 
 	Now, Before *view.Nearest // of the last two ticks; they point into views
 	Preview     bool          // a preview is being tested
-	Unplaced    []string      // of the latest frame
+	Unplaced    []string      // of the latest frame, with the robots whose poses are late
 	Absent      bool          // that frame has no pose of the robot's present connection
 	Ticked      uint64        // entries up to this number have seen a tick
 	Primed      uint64        // entries up to this number have seen a tick or a preview
@@ -115,7 +115,7 @@ func (s *Sequencer) MomentOf(f *proximity.Frame) view.Moment {
 // TakeFrame tests a frame whose epochs count up to frameEpoch, and reports whether it leaves out
 // a robot that was placed.
 func (s *Sequencer) TakeFrame(f *proximity.Frame, frameEpoch, epoch uint32) (isDropped bool) {
-	s.Unplaced = f.Unplaced
+	s.Unplaced = f.Punctual().Unplaced
 	s.Absent = true
 	if i, ok := f.Find(s.Poses.Name, s.index); ok {
 		p := f.Poses[i]

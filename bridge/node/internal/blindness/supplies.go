@@ -24,11 +24,15 @@ const (
 	busyHeartbeats = 30 // for which a backlog excuses failed polls of a broker that is still linked
 )
 
+// lateLinger is how long a late pose stays on the board, so that the polls of all brokers see it.
+const lateLinger = time.Second
+
 // LocalRobots are the robots of this broker.
 type LocalRobots interface {
 	Supplies() []blind.Robot
 	SupplyChanges() uint64
 	Unplaced(world string) []string
+	Late(world string, within time.Duration) []string
 	Poses() *poses.Hub
 }
 
@@ -50,10 +54,10 @@ type Supplies struct {
 func (s *Supplies) suppliesSince(c blind.Cursor) blind.Changes {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if time.Since(s.at) >= blindEvery/2 {
+	if unobserved := time.Since(s.at); unobserved >= blindEvery/2 {
 		s.at = time.Now()
 		s.refreshRobots()
-		s.refreshUnplaced()
+		s.refreshUnplaced(unobserved)
 	}
 	return s.board.Since(c)
 }
@@ -77,8 +81,11 @@ func (s *Supplies) refreshRobots() {
 }
 
 // refreshUnplaced takes the robots that are unplaced twice in a row, because a new stage does
-// not have all poses at once.
-func (s *Supplies) refreshUnplaced() {
+// not have all poses at once. A late pose always counts, even between two refreshes.
+func (s *Supplies) refreshUnplaced(unobserved time.Duration) {
+	if unobserved > 2*blind.Allowance { // nobody was subscribed
+		unobserved = 0
+	}
 	lasting := map[string][]string{}
 	for world, before := range s.unplaced {
 		s.unplaced[world] = s.Robots.Unplaced(world)
@@ -86,6 +93,9 @@ func (s *Supplies) refreshUnplaced() {
 			if _, twice := slices.BinarySearch(before, name); twice {
 				lasting[world] = append(lasting[world], name)
 			}
+		}
+		if late := s.Robots.Late(world, unobserved+lateLinger); late != nil {
+			lasting[world] = slices.Compact(slices.Sorted(slices.Values(append(late, lasting[world]...))))
 		}
 	}
 	s.board.SetUnplaced(lasting)
