@@ -160,7 +160,7 @@ func (b *life) newRobots() error {
 		Stops: stopStore{b}, Holds: holdStore{b}, Fence: b.fence, Stranded: b.hooks.IsStranded, Proximity: b.config.Config.Proximity.StageFor(b.settings.Load().Robots),
 		Rules: b.settings.Load().Rules, RuleMatcher: b.ruleMatcher,
 		ClipMemory: b.config.Config.Limits.Clips(), ClipFiles: b.clipFiles, ROSBridges: b.rosBridges, ClaimOf: b.claimRecords,
-		SinkDelay: b.node.Delay, IsPooled: b.isPooled, Wanders: b.config.Wanders,
+		SinkDelay: b.node.Delay, IsPooled: b.isPooled, Wanders: b.config.Wanders, HasOtherBrokers: b.hasOtherBrokers,
 		Settings: func(robot string) config.Robot { return b.settings.Load().Robots[robot] },
 	}
 	if !b.config.Recorded {

@@ -61,6 +61,12 @@ func (b *life) newLinks() error {
 	return err
 }
 
+// hasOtherBrokers reports whether the configuration lets other brokers add robots to this one's worlds.
+func (b *life) hasOtherBrokers() bool {
+	c := b.settings.Load()
+	return len(c.Neighbours) > 0 || c.Adhoc != nil || c.Broker.Links != "" || c.Fleet != nil
+}
+
 func (b *life) isStandalone() bool {
 	c := b.settings.Load()
 	return len(c.Neighbours) == 0 && c.Adhoc == nil && c.Broker.Links == "" && b.linkListener == nil

@@ -101,6 +101,9 @@ func (b *life) reloadLinks(old, next *settings) error {
 	if len(next.Neighbours) > 0 {
 		b.node.SetStandalone(false)
 	}
+	if len(next.Neighbours) > 0 && len(old.Neighbours) == 0 {
+		b.robots.ReviewWorlds()
+	}
 	set := b.links.Set
 	if b.finder != nil {
 		set = b.finder.setFixed

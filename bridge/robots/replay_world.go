@@ -6,11 +6,14 @@ import (
 	"callboard/internal/wake"
 )
 
-// A server without a configured world takes the one that a replay names. A session's world is
-// fixed, so the session is replaced as in a reload, before it has opened any device.
+// A server without a configured world takes the one that a replay names, or that of its simulation.
+// A session's world is fixed, so the session is replaced as in a reload, before it has opened any device.
 
 // acceptWorld implements client.Config.AcceptWorld.
 func (s *session) acceptWorld(recorded string) bool {
+	if recorded == "" && s.server.configuredWorld() == "" {
+		recorded = s.owner.atlas.World(s.server.Address)
+	}
 	if recorded == s.server.World || len(s.robots) == 0 {
 		return true
 	}
@@ -27,7 +30,7 @@ func (s *session) acceptWorld(recorded string) bool {
 }
 
 func (s *Server) configuredWorld() string {
-	if s.hasRecordedWorld {
+	if s.hasLearnedWorld {
 		return ""
 	}
 	return s.World
@@ -39,7 +42,7 @@ func (r *Robots) followWorlds(ctx context.Context) {
 		select {
 		case <-r.worldChanged:
 			if err := r.changeWorlds(); err != nil {
-				r.log.Error("cannot put replayed robots into their world", "error", err)
+				r.log.Error("cannot put robots into their world", "error", err)
 			}
 		case <-ctx.Done():
 			return
@@ -56,7 +59,8 @@ func (r *Robots) changeWorlds() error {
 		if world := s.nextWorld.Load(); world != nil {
 			server := s.server
 			server.World = *world
-			server.hasRecordedWorld = true
+			server.hasLearnedWorld = true
+			server.isReplay = *world != r.atlas.World(server.Address)
 			servers = append(servers, server)
 			moved[s] = true
 		}

@@ -34,6 +34,7 @@ import (
 	"callboard/internal/metric"
 	"callboard/player"
 	"callboard/player/client"
+	"callboard/player/simulations"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
@@ -76,7 +77,8 @@ type Server struct {
 	// Gateway.
 	GatewayIndex func(robot string, device player.Addr) (index int, ok bool)
 
-	hasRecordedWorld bool // World is not configured, but comes from a replay
+	hasLearnedWorld bool // World is not configured, but comes from a replay or the atlas
+	isReplay        bool // of those, a replay
 }
 
 // Simulation is the simulation device of a Player server, which has poses of
@@ -124,6 +126,8 @@ type Config struct {
 	// Stranded reports whether the broker ends because it has lost its store. No client could stop the robots
 	// afterwards, so they all stop. Default: false.
 	Stranded func() bool
+	// HasOtherBrokers reports whether other brokers may read ports of the same simulations. Default: false.
+	HasOtherBrokers func() bool
 	// Recorded says that the servers replay a recording, so Command only pauses and resumes it.
 	Recorded bool
 	// Wanders reports whether a simulator drives a robot between commands, so that why can say so.
@@ -189,6 +193,7 @@ type Robots struct {
 	active  gate         // open unless this is a standby
 
 	stageWarning sync.Once
+	atlas        *simulations.Atlas
 
 	worldChanged  chan struct{} // holds one: a session has a nextWorld
 	supplyChanges atomic.Uint64
@@ -232,6 +237,7 @@ func New(c Config) (*Robots, error) {
 	r.fairness = newFairness(r)
 	r.records = newRecordKeeper(c.ClaimOf)
 	r.worldChanged = make(chan struct{}, 1)
+	r.atlas = simulations.New(simulations.Config{Servers: r.serversWithoutWorld, IsShared: c.HasOtherBrokers, Changed: r.followAtlas, Logger: c.Logger})
 	r.explaining = make(chan struct{}, 1)
 	r.ledger = ledger.New(ledger.Config{Stops: c.Stops, Holds: c.Holds, Logger: c.Logger})
 	r.comparing.hub = poses.New(poses.Config{Stage: c.Proximity, Standby: c.Shadow, Deliver: r.deliver, Room: c.Room, Logger: c.Logger, Clock: c.Clock, IsPooled: c.IsPooled})

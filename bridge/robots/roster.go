@@ -40,7 +40,7 @@ func (all *roster) clone() *roster {
 
 // add adds a session with a server, unless the name of one of its robots is taken.
 func (all *roster) add(owner *Robots, server Server) error {
-	s, err := newSession(owner, server)
+	s, err := newSession(owner, owner.withKnownWorld(server))
 	if err != nil {
 		return err
 	}
@@ -93,6 +93,7 @@ func (r *Robots) Run(ctx context.Context) error {
 	r.turns.grants = make(chan struct{})
 	polling.Go(func() { r.turns.run(ctx) })
 	polling.Go(func() { r.followWorlds(ctx) })
+	polling.Go(func() { r.atlas.Run(ctx) })
 	polling.Go(func() { r.keepRecords(ctx) })
 	r.changing.Lock()
 	r.running = true

@@ -75,6 +75,9 @@ type Config struct {
 	// AcceptWorld is called on each connection, before any device is opened, with the world that our
 	// replay names, or else "". If it returns false, the connection stays idle. Default: nothing is asked.
 	AcceptWorld func(world string) bool
+	// Locate is called before AcceptWorld if the server may be a simulator: it is no replay, and its
+	// clock is not Unix time. An error ends the connection. Default: nothing is called.
+	Locate func(address string) error
 
 	// Holding, asked after Handler.Message, reports whether that waits for a Round
 	// now. Of a server that pushes no Round is told else: a timer for each

@@ -14,6 +14,9 @@ import (
 // replayDriver is the driver name of a replay's devices.
 const replayDriver = "readlog"
 
+// earliestUnixTime, in s, is later than the clock of any simulator.
+const earliestUnixTime = 1e8
+
 // ReplayPaused reports whether the server is our replay, and waits for a command to play.
 // It needs Config.Room.
 func (c *Client) ReplayPaused() bool {
@@ -24,8 +27,18 @@ func (c *Client) ReplayPaused() bool {
 // checkWorld takes the device list, and passes it on once Config.AcceptWorld has agreed.
 func (s *session) checkWorld(devices answer) error {
 	var list iface.DeviceDevlist
-	if s.cfg.AcceptWorld == nil || devices.failed() != nil || iface.Decode(devices.body, &list) != nil {
+	if devices.failed() != nil || checkListLength(devices.body) != nil || iface.Decode(devices.body, &list) != nil {
 		return s.list(devices) // it reports the errors
+	}
+	hasLog := slices.ContainsFunc(list.Devices, func(a player.Addr) bool { return a.Interf == player.InterfaceLog })
+	isReplay := hasLog && strings.HasSuffix(s.version, ours)
+	if s.cfg.Locate != nil && devices.header.Timestamp < earliestUnixTime && !isReplay {
+		if err := s.cfg.Locate(s.cfg.Address); err != nil {
+			return err
+		}
+	}
+	if s.cfg.AcceptWorld == nil {
+		return s.list(devices)
 	}
 	devices.body = slices.Clone(devices.body)
 	return s.askWorld(list.Devices, func(world string) error {

@@ -110,7 +110,11 @@ func (c *conn) driverinfo(h player.Header, req iface.DeviceDriverinfo) {
 	if req.DriverName == iface.WantAnnotations {
 		c.sendAnnotation(dev)
 	}
-	c.reply(h, player.Ack, &iface.DeviceDriverinfo{Addr: dev.addr, DriverName: iface.CString(dev.driverName())})
+	name := dev.driverName()
+	if id := c.server.cfg.SimulationID; id != "" && req.DriverName == iface.WantSimulationID {
+		name = iface.SimulationIDPrefix + id
+	}
+	c.reply(h, player.Ack, &iface.DeviceDriverinfo{Addr: dev.addr, DriverName: iface.CString(name)})
 }
 
 // datamode switches between PUSH and PULL; other modes change nothing.

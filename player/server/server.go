@@ -39,6 +39,8 @@ type Config struct {
 	// Probe forwards a broker's probe to a relay's own server; see DESIGN.md. It gets the driver of each
 	// device that the broker has open, and must not block. Default: Clock answers at once.
 	Probe func(opened []Driver, answer func(clock float64, isEcho bool)) (cancel func())
+	// SimulationID is the same for all servers of one simulation; see iface.WantSimulationID. Default: none.
+	SimulationID string
 	// Version stands behind "Player v." in the banner, at most 21 bytes.
 	// Default "3.1.1-callboard", or "3.0.2-callboard" with those Layouts.
 	Version string

@@ -4,6 +4,7 @@ package simdriver
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"log/slog"
 	"math"
@@ -48,6 +49,7 @@ const slack = time.Second
 // be handed to any number of servers.
 type Simulation struct {
 	cfg   Config
+	id    string
 	log   *slog.Logger
 	mail  mailbox
 	clock atomic.Int64 // µs, the world's
@@ -94,6 +96,7 @@ func New(cfg Config) (*Simulation, error) {
 	}
 	s := &Simulation{
 		cfg: cfg, log: cfg.Logger, world: cfg.World,
+		id:        rand.Text(),
 		ended:     make(chan struct{}),
 		robots:    map[string]*sim.Model{},
 		models:    map[*worldfile.Model]*sim.Model{},
@@ -133,6 +136,9 @@ func New(cfg Config) (*Simulation, error) {
 	}
 	return s, nil
 }
+
+// ID identifies the simulation; for server.Config.SimulationID.
+func (s *Simulation) ID() string { return s.id }
 
 // Robots returns the names of the robots, in file order: the position models that
 // sit on no other.

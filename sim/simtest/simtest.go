@@ -63,7 +63,7 @@ func serve(t testing.TB, open worldfile.Open, name string, how simdriver.Config,
 			t.Fatal(err)
 		}
 		listener := playertest.Listen(t)
-		player, err := server.New(server.Config{Listener: listener, Drivers: append(drivers, simulation.World()), Clock: simulation.Clock})
+		player, err := server.New(server.Config{Listener: listener, Drivers: append(drivers, simulation.World()), Clock: simulation.Clock, SimulationID: simulation.ID()})
 		if err != nil {
 			t.Fatal(err)
 		}

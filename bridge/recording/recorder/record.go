@@ -20,6 +20,7 @@ import (
 	"callboard/bridge/robots/annotate"
 	"callboard/bridge/robots/redial"
 	"callboard/player"
+	"callboard/player/simulations"
 )
 
 // Config says what to record and where to.
@@ -93,6 +94,7 @@ type Recorder struct {
 	answering sync.Once
 
 	stageWarning sync.Once
+	atlas        *simulations.Atlas
 
 	mu       sync.Mutex
 	writer   recording.Writer
@@ -152,6 +154,7 @@ func New(c Config) (*Recorder, error) {
 	r := &Recorder{
 		config: c, log: c.Logger, disk: newDisk(c.Closed), answered: make(chan struct{}), sessions: map[string]*session{}, told: map[player.Interface]bool{},
 	}
+	r.atlas = simulations.New(simulations.Config{Servers: r.serversWithoutWorld, Logger: c.Logger})
 	for _, s := range c.Servers {
 		one, err := newSource(r, s)
 		if err != nil {
@@ -214,6 +217,10 @@ func (r *Recorder) Run(ctx context.Context) error {
 			return err
 		})
 	}
+	group.Go(func() error {
+		r.atlas.Run(running)
+		return nil
+	})
 	group.Go(func() error { return r.keepTime(running) })
 	group.Go(func() error { return r.awaitAnswer(running) })
 	err := group.Wait()

@@ -41,6 +41,7 @@ type Server struct {
 type source struct {
 	recorder  *Recorder
 	server    Server
+	world     string // of its robots
 	annotator *annotate.Annotator
 	redial    *redial.Server
 	devices   map[player.Addr]*player.Device // by interface and index
@@ -56,7 +57,7 @@ func newSource(r *Recorder, s Server) (*source, error) {
 	connection := client.Config{
 		Address: s.Address, Dial: s.Dial, Handler: o, Logger: r.log.With("player", s.Address),
 		Open: func(a player.Addr) bool { return o.owner(a) != "" }, Twin: o.named, Group: o.owner, OpenTimeout: s.OpenTimeout,
-		Wait: o.redial.Wait,
+		Wait: o.redial.Wait, Locate: r.atlas.Locate,
 	}
 	var err error
 	o.annotator, err = annotate.New(annotate.Config{Client: connection, Robots: s.Settings, Simulation: o.simulationDevice, Budget: &r.polls})
@@ -105,7 +106,7 @@ func matches(patterns []string, a player.Addr) bool {
 func key(a player.Addr) player.Addr { return player.Addr{Interf: a.Interf, Index: a.Index} }
 
 func (o *source) put(rec recording.Record) {
-	rec.World, rec.Player, rec.Logged = o.server.World, o.server.Address, now()
+	rec.World, rec.Player, rec.Logged = o.world, o.server.Address, now()
 	o.recorder.Put(&rec)
 }
 
@@ -117,7 +118,7 @@ func (o *source) describe(d client.Device) *player.Device {
 		robot = o.owner(d.Addr)
 	}
 	return &player.Device{
-		Addr: d.Addr, Robot: robot, World: o.server.World, Driver: d.Driver, Geometry: d.Geometry, Config: d.Config, Annotation: d.Annotation,
+		Addr: d.Addr, Robot: robot, World: o.world, Driver: d.Driver, Geometry: d.Geometry, Config: d.Config, Annotation: d.Annotation,
 	}
 }
 
@@ -129,6 +130,7 @@ func (o *source) Up(devices []client.Device) {
 		return
 	}
 	o.warnOfStage()
+	o.world = o.presentWorld()
 	o.recorder.answering.Do(func() { close(o.recorder.answered) })
 	o.devices = make(map[player.Addr]*player.Device, len(devices))
 	byRobot := map[string][]*player.Device{}
@@ -183,6 +185,7 @@ func (o *source) Changed(d client.Device) {
 
 // Message takes a reading.
 func (o *source) Message(h player.Header, payload any) {
+	o.followWorld()
 	if d := o.devices[key(h.Addr)]; d != nil {
 		o.put(recording.Record{Kind: recording.Data, Robot: d.Robot, Device: d, Header: h, Payload: payload})
 	}

@@ -147,7 +147,7 @@ func readOf(all []server.DeviceInfo) []string {
 
 // serve makes the Player server of a port.
 func (s *Simulation) serve(c SimulationConfig, socket net.Listener, drivers []server.Driver, port cmdports.RobotPort) error {
-	made, err := server.New(server.Config{Listener: socket, Drivers: drivers, Clock: s.driver.Clock, Limit: s.limit, Logger: c.Logger, Layouts: c.layouts})
+	made, err := server.New(server.Config{Listener: socket, Drivers: drivers, Clock: s.driver.Clock, SimulationID: s.driver.ID(), Limit: s.limit, Logger: c.Logger, Layouts: c.layouts})
 	if err != nil {
 		return err
 	}
