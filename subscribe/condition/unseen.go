@@ -44,21 +44,25 @@ func (p *Program) hasUnseenNeed(e *Env) bool {
 	for i := 0; i < len(needs) && !isUnseen; i++ {
 		isUnseen = e.isUnseen(&needs[i])
 	}
-	isUnseen = isUnseen && !p.countsInvalid()
 	e.unseenCheck = unseenCheck{p.reads, e.stamp, isUnseen}
 	return isUnseen
 }
 
 func (e *Env) isUnseen(n *Need) bool { return isBeamNeed(*n) && n.IsUnseen(e.stateOf(n)) }
 
-// countsInvalid reports whether the program reads laser.invalid, and so accounts for those beams itself.
-func (p *Program) countsInvalid() bool {
-	return slices.ContainsFunc(p.Needs(), func(n Need) bool { return n.Kind == view.KindLaser && n.Field == "invalid" })
+// overlooksUnseen reports whether a single term or number reads an unseen sector without accounting for
+// its beams. One that reads laser.invalid accounts for those of the laser.
+func (p *Program) overlooksUnseen(e *Env) bool {
+	if !p.hasUnseenNeed(e) {
+		return false
+	}
+	countsInvalid := slices.ContainsFunc(p.Needs(), func(n Need) bool { return n.Kind == view.KindLaser && n.Field == "invalid" })
+	return !countsInvalid || slices.ContainsFunc(p.Needs(), func(n Need) bool { return n.Kind != view.KindLaser && e.isUnseen(&n) })
 }
 
 // dependsOnUnseen reports whether invalid beams leave a term undecided. holds is its result.
 func (p *Program) dependsOnUnseen(m *Machine, e *Env, holds bool) bool {
-	if !p.hasUnseenNeed(e) {
+	if !p.overlooksUnseen(e) {
 		return false
 	}
 	x := 0.0
