@@ -302,6 +302,12 @@ func TestFleetThatGrowsEndsTheExcessStates(t *testing.T) {
 			t.Fatalf("at %s: errors %v; expected one that closes the connection", edge, c.refusals)
 		}
 		c.refusals = nil
+		changed := changeSubscription("s0")
+		changed.Condition = "laser.min < 2"
+		c.step(edge, &api.Update{Conn: c.conn, Subscription: changed})
+		if len(c.refusals) > 0 {
+			t.Errorf("at %s, an update that adds no states got %v", edge, c.refusals)
+		}
 		c.attach(edge)
 		c.period()
 		conn := c.brokers[edge].edge.conns[c.conn]

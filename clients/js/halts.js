@@ -6,7 +6,7 @@ import { hasPattern } from "./hold.js";
 const motions = ["velocity", "extend", "goto", "goal"];
 
 /**
- * @param {Message} m
+ * @param {{name?: string, args?: readonly unknown[], interface?: string}} m
  * @returns {boolean} whether it is a stop, a hold or a velocity of 0
  */
 export function isHalt(m) {

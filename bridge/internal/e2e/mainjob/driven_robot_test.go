@@ -317,7 +317,9 @@ func TestDrivingBesideAViewerAtTheRobotsBroker(t *testing.T) {
 		if j.err != nil || j.stops > 0 || j.distance < cruiseSpeed*(duration-time.Second).Seconds() {
 			t.Errorf("the robot was disturbed: %v", j.err)
 		}
-		if len(scans) < path.Kbit/10 {
+		viewed := 3*time.Second + duration - viewerStart
+		carried := viewed.Seconds() * float64(path.Kbit) / 32 // scans of 4 kB
+		if float64(len(scans)) < carried/4 {
 			t.Error("the viewer was starved")
 		}
 	}

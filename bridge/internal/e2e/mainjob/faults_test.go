@@ -67,7 +67,7 @@ func TestNotFinite(t *testing.T) {
 		b := startWith(t, bridge.Config{}, config.Player{Address: rig.Of(t).Player(l).Address, Robot: "r0"})
 		c := brokertest.Attach(t, b)
 		brokertest.Until(t, "r0 is up", func() bool { return brokertest.RobotsNow(t, b)["r0"].State == protocol.RobotUp })
-		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "(laser.min >= 2 or laser.min < 0.03) and laser.max == 8"})
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "a", Condition: "(laser.min >= 2 or laser.min < 0.03) and laser.max == 8 or laser.invalid == laser.count"})
 		nan, inf := float32(math.NaN()), float32(math.Inf(1))
 		l.Scan(1, 1, 2, 3)
 		l.Scan(2, nan, 2, inf, -inf, 9)

@@ -147,7 +147,11 @@ func searchQuery(ctx context.Context, name, condition string) (uint64, error) {
 		return 0, err
 	}
 	defer f.Close()
-	q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{{ID: "query", Condition: condition}}})
+	sub := protocol.Subscription{ID: "query", Condition: condition}
+	if strings.Contains(condition, "laser.") { // one test a step, as in the plain loop
+		sub.Devices = []string{"laser"}
+	}
+	q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{sub}})
 	if err != nil {
 		return 0, err
 	}

@@ -98,7 +98,7 @@ func (r *plainReadings) take(interf string, values []float64, laser, position bo
 		}
 	case "position2d":
 		r.Position = &plainPosition{X: values[0], Y: values[1], Yaw: values[2], Speed: math.Hypot(values[3], values[4])}
-		if !position {
+		if !position || laser { // the scan ends a step
 			return false
 		}
 	default:

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -61,30 +63,58 @@ func (f *fleet) step() (matching int, err error) {
 	return matching, nil
 }
 
-// tap is a listener that can write to its newest connection. Readings bypass the server's
-// queues, so that one thread writes them all, as in Stage, and they cost the sender little.
+// tap is a listener that can write to its oldest open connection; a broker also makes short ones, to find out which
+// simulation it is. Readings bypass the server's queues, so that one thread writes them all, as in Stage, and they
+// cost the sender little.
 type tap struct {
 	net.Listener
-	newest atomic.Pointer[net.Conn]
+
+	mu   sync.Mutex
+	open []*tappedConn
+}
+
+type tappedConn struct {
+	net.Conn
+	tap *tap
 }
 
 func (t *tap) Accept() (net.Conn, error) {
 	conn, err := t.Listener.Accept()
-	if err == nil {
-		t.newest.Store(&conn)
+	if err != nil {
+		return nil, err
 	}
-	return conn, err
+	tapped := &tappedConn{Conn: conn, tap: t}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.open = append(t.open, tapped)
+	return tapped, nil
+}
+
+func (c *tappedConn) Close() error {
+	c.tap.mu.Lock()
+	c.tap.open = slices.DeleteFunc(c.tap.open, func(other *tappedConn) bool { return other == c })
+	c.tap.mu.Unlock()
+	return c.Conn.Close()
+}
+
+func (t *tap) oldest() net.Conn {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.open) == 0 {
+		return nil
+	}
+	return t.open[0]
 }
 
 func (t *tap) write(messages []byte) error {
-	conn := t.newest.Load()
+	conn := t.oldest()
 	if conn == nil {
 		return errors.New("the broker has not connected to a robot")
 	}
 	// The server leaves the deadline of its last reply in place.
-	if err := (*conn).SetWriteDeadline(time.Time{}); err != nil {
+	if err := conn.SetWriteDeadline(time.Time{}); err != nil {
 		return err
 	}
-	_, err := (*conn).Write(messages)
+	_, err := conn.Write(messages)
 	return err
 }
