@@ -54,11 +54,11 @@ func (s *Session) findWithSelection(pass int, a *view.Arrival) {
 		for _, r := range s.index.byKind[k] {
 			s.look(r, a)
 		}
-		if len(s.policies.watching[k]) > 0 && s.steps.arrived == 0 {
+		if len(s.policies.watching[k]) > 0 {
 			s.watchers(k, a)
 		}
 	}
-	if s.steps.arrived != 0 { // these have one kind
+	if s.eval.arrivedKind != 0 { // these have one kind
 		s.sure = s.sure[:before]
 	} else if pass != onlyPass || s.unplaced || a.Kind == view.KindTopic || a.HasSeveralScanners() || s.otherEvent() != nil || s.eval.isStepOver {
 		kept := slices.DeleteFunc(s.sure[before:], func(e *entry) bool { return !s.tests(e.sub, a) })
@@ -81,7 +81,9 @@ func (s *Session) tests(sub *Subscription, a *view.Arrival) bool {
 	switch {
 	case sub.OnTicks():
 		return s.eval.testsAtTick(sub, a)
-	case s.eval.isStepOver && !s.eval.mayHaveWaited(sub), s.skipsEarlierReading(sub):
+	case s.eval.isStepOver && !s.eval.mayHaveWaited(sub):
+		return false
+	case s.eval.arrivedKind != 0 && !s.eval.repeatsFor(sub, sub.stepKinds()):
 		return false
 	case sub.ignoresTopic(a), !sub.wantsArrival(a), s.unplaced && sub.UsesWorldFrame() && !sub.program.Partial():
 		return false

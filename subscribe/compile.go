@@ -66,8 +66,8 @@ func (m *Matcher) compileTexts(s protocol.Subscription, freshness string, rewrit
 			return nil, problem
 		}
 	}
-	sub.testsSteps = sub.testsEachReadingOfSteps()
 	sub.awaitedKinds = sub.findAwaitedKinds()
+	sub.stepUse = sub.findStepUse()
 	if sub.tellsFalse() {
 		if sub.probe, problem = m.sharedProbe(sub); problem != nil {
 			return nil, problem

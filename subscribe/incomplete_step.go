@@ -56,10 +56,7 @@ func (t *ticker) evaluateWaiting(a *view.Arrival, epoch uint32) {
 
 // mayHaveWaited reports whether testWaiting concerns a subscription.
 func (v *evaluator) mayHaveWaited(sub *Subscription) bool {
-	if sub.testsSteps {
-		return v.dueOfAnyDevice(sub.stepKinds()) != 0
-	}
-	return sub.stateful() && v.predicted(sub, sub.stepKinds()) != 0
+	return (sub.stateful() || sub.stepUse != neverRepeated) && v.predicted(sub, sub.stepKinds()) != 0
 }
 
 // sampleHasWaited reports whether testWaiting concerns an operator.
@@ -69,6 +66,11 @@ func (h *history) sampleHasWaited(operator int) bool {
 	if o.Aged != 0 || eval.predicted(h.entry.sub, h.track.sampledKinds(o)) == 0 {
 		return false
 	}
+	return h.lacksPresentSample(operator)
+}
+
+// lacksPresentSample reports whether an operator has a series for the Env's devices, but no sample of its step.
+func (h *history) lacksPresentSample(operator int) bool {
 	s := h.presentSeries(operator)
-	return s != nil && (!s.Started() || s.Latest() < h.time(s.devices, &eval.env))
+	return s != nil && (!s.Started() || s.Latest() < h.time(s.devices, &h.eval.env))
 }

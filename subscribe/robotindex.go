@@ -61,7 +61,9 @@ func (x *robotIndex) eachBucket(do func(bucket)) {
 }
 
 // over reports that an entry is not in the snapshot any more.
-func (x *robotIndex) over(e *entry) bool {
+func (x *robotIndex) over(e *entry) bool { return e.hasEndedBy(x.snapshot.version) }
+
+func (e *entry) hasEndedBy(version uint64) bool {
 	v := e.ended.Load()
-	return v != 0 && v <= x.snapshot.version
+	return v != 0 && v <= version
 }

@@ -313,3 +313,18 @@ func TestSubscriptionThatBeginsWithinAStepWaitsForIt(t *testing.T) {
 	p.send(laser, 1.2, halfCircle(3))
 	p.expect("b laser:0 1.2 false")
 }
+
+func TestUpdateKeepsAnAlarmThatWaitsForItsSelection(t *testing.T) {
+	base, laser := sensor(player.InterfacePosition2D, 0), sensor(player.InterfaceLaser, 0)
+	spec := selecting("position.x == 2", "laser.min")
+	p := newProbe(t, []*player.Device{base, laser}, spec)
+	for _, time := range []float64{1, 1.1} {
+		p.send(base, time, odometry(0, 0, 0))
+		p.send(laser, time, halfCircle(0.25))
+	}
+	p.send(base, 1.2, odometry(2, 0, 0))
+	spec.MinInterval = 1
+	p.install(spec)
+	p.send(laser, 1.2, halfCircle(0.5))
+	p.expect("a position2d:0 1.2 0.25")
+}

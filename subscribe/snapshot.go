@@ -35,9 +35,9 @@ type snapshot struct {
 	keys       int                    // that have entries
 	// useBase counts the entries that use a robot's base, selectBase those of them that select devices.
 	useBase, selectBase int
-	// stepUsers counts the entries whose matches can wait for a step, stepTests those of them whose tests do.
-	stepUsers, stepTests int
-	seed                 maphash.Seed
+	// These count the entries whose matches can wait for a step on any robot, and those of each stepUse.
+	stepUsers, alwaysRepeated, repeatedForSeveral int
+	seed                                          maphash.Seed
 }
 
 // namedBucket is what is installed for one robot by its name.

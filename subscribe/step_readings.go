@@ -9,22 +9,36 @@ import (
 	"callboard/subscribe/view"
 )
 
-// With the trigger "every", each reading of a true step notifies. A reading that comes early is
-// therefore tested again when another of its step arrives, until it has matched once.
+// A reading that comes early is tested again when another of its step arrives, unless that one's own test
+// stands for it. It does not if each reading notifies, if `devices` leaves it out, or beside several devices of a kind.
 
-// stepReadings is the state of those tests on one robot.
-type stepReadings struct {
-	arrived view.Kinds                    // whose reading causes the present tests; 0 outside them
-	matched map[stamps.ID]map[*entry]bool // by the latest reading of each device
+// stepUse says when a subscription's tests are repeated.
+type stepUse uint8
+
+const (
+	neverRepeated stepUse = iota
+	repeatedForSeveral
+	alwaysRepeated
+)
+
+// findStepUse returns when a reading's tests of the subscription are repeated within its step.
+func (s *Subscription) findStepUse() stepUse {
+	samplesOthers := s.temporal() && s.awaitedKinds != 0
+	switch {
+	case s.OnTicks() || !s.isTestedBesideOthers(s.stepKinds()) && !samplesOthers:
+		return neverRepeated
+	case s.notifiesEachReading() || len(s.Spec.Devices) > 0:
+		return alwaysRepeated
+	}
+	return repeatedForSeveral
 }
 
-// testsEachReadingOfSteps reports whether the trigger is "every", and a reading of one kind can test
-// the condition beside a reading of another.
-func (s *Subscription) testsEachReadingOfSteps() bool {
-	if trigger(&s.Spec) != protocol.TriggerEvery || s.OnTicks() {
-		return false
-	}
-	return s.isTestedBesideOthers(s.stepKinds())
+func (s *Subscription) notifiesEachReading() bool { return trigger(&s.Spec) == protocol.TriggerEvery }
+
+// hasStepWork reports whether any match or test can wait for the rest of its step, beyond what states always do.
+func (s *Session) hasStepWork() bool {
+	snap := s.index.snapshot
+	return snap.stepUsers > 0 || snap.repeatedForSeveral > 0 && s.eval.robot.Several() != 0
 }
 
 // isTestedBesideOthers reports whether a reading that tests the condition can lack one of some kinds.
@@ -36,10 +50,10 @@ func (s *Subscription) isTestedBesideOthers(kinds view.Kinds) bool {
 
 // continueStep precedes the test of a reading, and does what has waited for it.
 func (s *Session) continueStep(a *view.Arrival) {
-	clear(s.steps.matched[stamps.IDOf(a)])
+	clear(s.matchedReadings[stamps.IDOf(a)])
 	tested := *a // the robot has one arrival for all devices
 	s.emitPostponed(s.hasSelectedReadings)
-	if s.index.snapshot.stepTests > 0 {
+	if snap := s.index.snapshot; snap.alwaysRepeated > 0 || snap.repeatedForSeveral > 0 && s.eval.robot.Several() != 0 {
 		s.testEarlierReadings(&tested)
 	}
 	*a = tested
@@ -52,8 +66,8 @@ func (s *Session) testEarlierReadings(a *view.Arrival) {
 	if arrived == nil || a.Kind == view.KindTopic || log.DueWith(arrived, a.Kind.Set()) != 0 {
 		return
 	}
-	s.steps.arrived = a.Kind.Set()
-	defer func() { s.steps.arrived = 0 }()
+	s.eval.arrivedKind = a.Kind.Set()
+	defer func() { s.eval.arrivedKind = 0 }()
 	for i := range log.Devices {
 		d := &log.Devices[i]
 		if d.Kind == a.Kind || d.Kind == view.KindTopic || !d.SharesStampWith(arrived) {
@@ -64,25 +78,35 @@ func (s *Session) testEarlierReadings(a *view.Arrival) {
 		if earlier == nil || earlier.Kind != d.Kind || !s.eval.robot.Reports(address) {
 			continue
 		}
+		s.eval.sample(&s.load, earlier)
 		s.findMatches(earlier)
 		if len(s.found) > 0 {
 			s.emit(earlier)
 		}
+		if s.config.Retested != nil {
+			s.config.Retested(earlier)
+		}
 	}
 }
 
-// skipsEarlierReading reports whether the present test is one of testEarlierReadings that does not
-// concern a subscription.
-func (s *Session) skipsEarlierReading(sub *Subscription) bool {
-	return s.steps.arrived != 0 && !(sub.testsSteps && sub.stepKinds().Has(s.steps.arrived))
+// repeatsFor reports whether testEarlierReadings concerns an expression of a subscription that reads some kinds.
+func (v *evaluator) repeatsFor(sub *Subscription, kinds view.Kinds) bool {
+	isNeeded := sub.stepUse == alwaysRepeated || sub.stepUse == repeatedForSeveral && v.robot.Several()&kinds != 0
+	return isNeeded && kinds.Has(v.arrivedKind)
+}
+
+// repeatsSample reports whether testEarlierReadings concerns an operator.
+func (h *history) repeatsSample(operator int) bool {
+	o := &h.operators[operator]
+	return o.Aged == 0 && h.eval.repeatsFor(h.entry.sub, h.track.sampledKinds(o)) && h.lacksPresentSample(operator)
 }
 
 // admitsMatch reports whether a condition that is true on the latest readings matches the tested one
 // now. It does not if a reading that is due could change that, or if it has matched already.
 func (s *Session) admitsMatch(e *entry) bool {
 	device := s.eval.tested
-	isRepeated := s.steps.arrived != 0 || s.eval.isStepOver
-	if isRepeated && s.steps.matched[device][e] {
+	isRepeated := s.eval.arrivedKind != 0 || s.eval.isStepOver
+	if isRepeated && s.matchedReadings[device][e] {
 		return false
 	}
 	kinds := e.sub.stepKinds()
@@ -90,18 +114,17 @@ func (s *Session) admitsMatch(e *entry) bool {
 		s.feed.health.Stamps.Await(s.eval.testedDevice(), due, kinds)
 		return false
 	}
-	if s.steps.matched == nil {
-		s.steps.matched = map[stamps.ID]map[*entry]bool{}
+	if s.matchedReadings == nil {
+		s.matchedReadings = map[stamps.ID]map[*entry]bool{}
 	}
-	if s.steps.matched[device] == nil {
-		s.steps.matched[device] = map[*entry]bool{}
+	if s.matchedReadings[device] == nil {
+		s.matchedReadings[device] = map[*entry]bool{}
 	}
-	s.steps.matched[device][e] = true
+	s.matchedReadings[device][e] = true
 	return true
 }
 
 // dueOfAnyDevice returns those of some kinds of which a reading of the tested step is still to come.
-// Unlike predicted, it includes devices whose own reading would not test the same combination.
 func (v *evaluator) dueOfAnyDevice(kinds view.Kinds) view.Kinds {
 	others := kinds &^ v.tested.Kind.Set() &^ view.KindTopic.Set()
 	if others == 0 || v.tested.Kind == view.KindTopic {
@@ -116,10 +139,13 @@ func (v *evaluator) dueOfAnyDevice(kinds view.Kinds) view.Kinds {
 
 // countSteps adds n to the snapshot's counts of the subscriptions that can wait for a step.
 func (s *snapshot) countSteps(sub *Subscription, n int) {
-	if sub.testsSteps {
-		s.stepTests += n
+	switch sub.stepUse {
+	case alwaysRepeated:
+		s.alwaysRepeated += n
+	case repeatedForSeveral:
+		s.repeatedForSeveral += n
 	}
-	if sub.testsSteps || sub.awaitedKinds != 0 {
+	if sub.stepUse == alwaysRepeated || sub.awaitedKinds != 0 {
 		s.stepUsers += n
 	}
 }

@@ -83,6 +83,10 @@ func (s *Session) hasSelectedReadings(m postponedMatch) bool {
 	return s.eval.dueOfAnyDevice(m.entry.sub.awaitedKinds) == 0
 }
 
+// HasPostponed reports whether matches wait for their selections. Prime hands over those whose
+// subscriptions have ended or changed.
+func (s *Session) HasPostponed() bool { return len(s.postponed) > 0 }
+
 // EmitPostponed hands over the matches that wait for their selections, because no more readings will come.
 func (s *Session) EmitPostponed() {
 	s.emitPostponed(func(postponedMatch) bool { return true })

@@ -26,7 +26,7 @@ type Subscription struct {
 	tracks   []*track    // of its temporal expressions
 	probe    *Probe      // for the trigger "change"; see Match.Blind
 
-	testsSteps   bool       // see testsEachReadingOfSteps
+	stepUse      stepUse
 	awaitedKinds view.Kinds // see findAwaitedKinds
 
 	arguments  []*argument // of its fleet functions

@@ -6,8 +6,8 @@ import (
 )
 
 // A simulator gives the readings of one step the same stamp, but sends them one by one. States and
-// windows leave the decision to the last of them, so that they do not combine two steps. The trigger
-// "every" and selections follow in step_readings.go and step_selections.go. No reading is queued, and
+// windows leave the decision to the last of them, so that they do not combine two steps. See
+// step_readings.go for tests that are repeated, and step_selections.go for selections. No reading is queued, and
 // no timer runs: see incomplete_step.go for a due reading that does not come.
 
 // due returns those of some kinds whose reading of the tested step is still to come, and will test a
@@ -25,6 +25,10 @@ func (v *evaluator) due(sub *Subscription, kinds view.Kinds) view.Kinds {
 
 // predicted is due, whether or not the step is over.
 func (v *evaluator) predicted(sub *Subscription, kinds view.Kinds) (due view.Kinds) {
+	if sub.stepUse != neverRepeated && v.ahead == nil {
+		return v.dueOfAnyDevice(kinds)
+	}
+	// Ticks and fleet functions repeat no test, so they wait only for a reading that makes the same one.
 	others := kinds &^ v.tested.Kind.Set() &^ view.KindTopic.Set()
 	if others == 0 || v.tested.Kind == view.KindTopic {
 		return 0

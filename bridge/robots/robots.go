@@ -278,7 +278,11 @@ func (r *Robots) TellAgain() {
 func (r *Robots) Barrier() {
 	for _, s := range r.now().sessions {
 		s.testing.Lock()
-		//lint:ignore SA2001 waiting for the holder is all that is wanted
+		for _, one := range s.robots {
+			if one.matching.HasPostponed() && !one.behind() {
+				one.prime()
+			}
+		}
 		s.testing.Unlock()
 	}
 }

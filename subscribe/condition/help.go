@@ -156,6 +156,7 @@ const helpHead = `A condition is an expression that is true or false. It is test
 of an interface that it names, or on every reading if it names none. Each device
 is tested separately. Any other interface in the condition refers to the latest
 reading of the robot's device with the same index, or else the lowest index.
+The readings of one simulation step are tested together.
 A term is unknown until its interfaces have readings. true || unknown is true, false && unknown is
 false, and the rest is unknown. Only true notifies.
 prev holds the previous readings, as in prev.position.x. For triggers, a robot's

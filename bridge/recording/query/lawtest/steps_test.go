@@ -118,3 +118,46 @@ func TestSelectingAMissingReadingLosesNoNotification(t *testing.T) {
 		}
 	})
 }
+
+// The second scanner repeats the first, so that only the order of the base and the scans matters.
+func TestStatesAndWindowsWaitForEachScannerAndForUnselectedDevices(t *testing.T) {
+	const near = "laser.min < 2 * position.vx"
+	for seed := range uint64(16) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		readings := randomTrace(random, 1, []sensor{base, laser}, stepped)
+		second := readings.without(func(r reading) bool { return r.sensor != laser }).changed(func(r *reading) { r.sensor = laser1 })
+		q := question{
+			condition: oneOf(random, near, near, "once("+near+", 0.3)", "historically("+near+", 0.3)"),
+			trigger:   oneOf(random, protocol.TriggerRising, protocol.TriggerChange),
+			wait:      oneOf(random, 0, 0.3),
+		}
+		want := ask(t, q, readings).byStep()
+		for _, devices := range [][]string{nil, {"laser"}, {"position2d"}, {"laser:1"}} {
+			q.devices = devices
+			all := readings
+			if devices == nil || devices[0] == "laser:1" {
+				all = joined(readings, second)
+			}
+			if devices == nil && q.wait > 0 { // `for` can end between the tests of the two scanners
+				continue
+			}
+			got := ask(t, q, all.shuffled(random)).byStep()
+			expectNoSurplus(t, fmt.Sprint(q), want, got, settled)
+			expectNoSurplus(t, fmt.Sprint(q), got, want, settled)
+			expectNone(t, fmt.Sprint(q), difference(want, got, settled, 0, areUnequal))
+		}
+	}
+}
+
+func TestOnlyItsOwnTermAccountsForInvalidBeams(t *testing.T) {
+	readings := joined(steady("r0", laser, 1000, 1300, step, deadScan), steady("r0", sonar, 1000, 1300, step, deadScan))
+	for _, condition := range []string{
+		"laser.min > 3 || laser.invalid > 100",
+		"laser.invalid < 100 && laser.min > 3",
+		"once(laser.front > 3 && laser.invalid < 100)",
+		"sonar.min > laser.invalid - 5",
+	} {
+		expectTimes(t, question{condition: condition}, readings)
+	}
+	expectTimes(t, question{condition: "laser.min > 3 || laser.invalid == laser.count"}, readings, 1000, 1100, 1200)
+}
