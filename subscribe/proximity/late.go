@@ -30,7 +30,7 @@ func poseDue(stamp int64, measured *input.Period, declared float64, lateness tim
 }
 
 // isLate reports whether a tick that the track has advanced to lacks a pose that was due. A successor
-// more than Lateness after the tick does not count, because a live tick would have closed without it.
+// more than Lateness after the first such tick does not count, because that would have closed without it.
 func (t *track) isLate(tick int64) bool {
 	if tick < t.current.due {
 		return false
@@ -39,7 +39,8 @@ func (t *track) isLate(tick int64) bool {
 		return true
 	}
 	successor := &t.queue[0]
-	return successor.due == Never || successor.time > tick+t.line.stage.poseLateness.Microseconds()
+	stage := t.line.stage
+	return successor.due == Never || successor.time > stage.ceil(t.current.due)+stage.poseLateness.Microseconds()
 }
 
 // markLateValues sets Member.Late at a closed tick.
