@@ -28,16 +28,17 @@ func (w *tickWorld) step(at, x float64) {
 func TestASkipOfTicks(t *testing.T) {
 	w := newTickWorld(t, 2, proximity.Config{}, false)
 	w.install(protocol.Subscription{Condition: "historically(nearest.distance < 2, 0.2)", Robots: []string{"a"}, Trigger: "change"})
-	w.step(0, 1)
-	w.step(0.1, 1)
-	w.skip(1)
-	w.step(0.2, 5)
-	w.step(0.3, 5)
-	w.skip()
-	for _, at := range []float64{0.4, 0.5, 0.6, 0.7} {
+	for _, at := range []float64{0, 0.1, 0.2, 0.3} {
 		w.step(at, 1)
 	}
-	w.expect("a 0 false", "a 0.6 true")
+	w.skip(1)
+	w.step(0.4, 5)
+	w.step(0.5, 5)
+	w.skip()
+	for _, at := range []float64{0.6, 0.7, 0.8, 0.9} {
+		w.step(at, 1)
+	}
+	w.expect("a 0 false", "a 0.2 true", "a 0.3 false", "a 0.8 true")
 }
 
 // argumentLaps counts the laps of the robots that no subscription selects, which only arguments cause.
