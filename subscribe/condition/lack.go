@@ -19,7 +19,7 @@ const (
 	Away       Cause = "away"        // the robot is not connected
 	NoPose     Cause = "no_pose"     // the robot's own pose is not known
 	OtherRobot Cause = "other_robot" // a robot that is named or compared cannot be placed, or has no value (name or pattern)
-	Filling    Cause = "filling"     // a window is still filling (function)
+	Filling    Cause = "filling"     // a window is still filling, or has a gap (function)
 	NoSample   Cause = "no_sample"   // a past-time interval holds no sample (function)
 	Failed     Cause = "failed"      // the evaluation failed (message)
 	Lost       Cause = "lost"        // the recorder missed messages; only for rules on recordings
@@ -46,6 +46,9 @@ var deviceNames = map[string]string{
 func (l Lack) String() string {
 	if l == Unmounted(l.Of) {
 		return "the mount of " + l.Of + " is unknown (" + l.Why + ")"
+	}
+	if l.Cause == Filling && !l.IsFilling() {
+		return "the history of " + l.Of + " has a gap (" + l.Why + ")"
 	}
 	if l.Why != "" && l.Cause != OtherRobot {
 		return Lack{Cause: l.Cause, Of: l.Of}.String() + " (" + l.Why + ")"

@@ -88,10 +88,23 @@ func (c *class) lack(f *fleet, name string) (l condition.Lack, unsettled bool) {
 	if r == nil || !r.Starting || l == skippedTests || l == skippedWindow {
 		return l, r == nil || l.Cause == condition.OtherRobot && f.robots[l.Of] == nil
 	}
-	if before := f.before[name]; before != nil {
-		return c.lackOf(f, before), true
+	before := f.before[name]
+	switch {
+	case before == nil:
+		return condition.Lack{}, true
+	case followsReadings(l): // the earlier cause has ended
+		return l, false
 	}
-	return condition.Lack{}, true
+	return c.lackOf(f, before), true
+}
+
+// followsReadings reports whether only a robot's readings can have shown a lack.
+func followsReadings(l condition.Lack) bool {
+	switch l.Cause {
+	case condition.Filling, condition.NoSample, condition.NoValue, condition.Unseen, condition.Failed:
+		return true
+	}
+	return false
 }
 
 func (c *class) lackOf(f *fleet, r *Robot) condition.Lack {

@@ -140,6 +140,23 @@ func TestStartUp(t *testing.T) {
 	r.expect("a [r0] no reading of laser")
 }
 
+func TestReconnectedRobotIsNotAwayAgain(t *testing.T) {
+	const text = "elapsed(laser.min < 1) > 6"
+	r := newRig(t)
+	r.set(&Robot{Name: "r0", Away: true})
+	r.put("a", text)
+	r.now += Allowance
+	r.expect("a [r0] the robot is away")
+	back := robot("r0", "laser")
+	back.Starting = true
+	r.set(back)
+	r.expect("a")
+	withGap := *back
+	withGap.Windows = map[uint64]condition.Lack{r.compile("a", text).Digest(): {Cause: condition.Filling, Of: "elapsed", Why: "an outage"}}
+	r.set(&withGap)
+	r.expect("a [r0] the history of elapsed has a gap (an outage)")
+}
+
 func TestResumeWaitsForRobots(t *testing.T) {
 	r := newRig(t)
 	r.Put(0, 1, r.compile("a", "laser.min < 1"), true)
