@@ -15,8 +15,9 @@ import (
 // outage is what a history keeps from its last reading before a reconnect or a clock reset until its
 // next one. It does not count as history's memory, because the robot may never return.
 type outage struct {
-	start  readingTime
-	series [][]series // by operator
+	start   readingTime
+	series  [][]series // by operator
+	matcher *Matcher   // that has its subscription
 }
 
 // readingTime is when a history had a reading, in s.
@@ -44,7 +45,7 @@ func (h *history) keptForOutage() *outage {
 			continue
 		}
 		if kept == nil {
-			kept = &outage{start: h.latestReading, series: make([][]series, len(h.operators))}
+			kept = &outage{start: h.latestReading, series: make([][]series, len(h.operators)), matcher: h.eval.matcher}
 		}
 		kept.series[operator] = list
 	}
@@ -130,4 +131,19 @@ func (f *feed) takeOutages(ended *feed) {
 			}
 		}
 	}
+}
+
+// pruneOutages drops the earlier outages of the evaluator's subscriptions that have ended. Those of
+// fleet arguments, which have no origin, end with their contributions.
+func (v *evaluator) pruneOutages() {
+	if len(v.earlierOutages) == 0 {
+		return
+	}
+	isPresent := make(map[historyID]bool, len(v.histories))
+	for _, h := range v.histories {
+		isPresent[h.id()] = true
+	}
+	maps.DeleteFunc(v.earlierOutages, func(id historyID, kept *outage) bool {
+		return kept.matcher == v.matcher && id.origin != 0 && !isPresent[id]
+	})
 }

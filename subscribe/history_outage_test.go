@@ -52,6 +52,23 @@ func TestAlarmOnElapsedOutlastsAnOutage(t *testing.T) {
 	}
 }
 
+func TestOutageEndsWithItsSubscription(t *testing.T) {
+	m := newMatcher(t)
+	for key := range Key(2) {
+		install(t, m, key+1, protocol.Subscription{Condition: "elapsed(position.x < 1) > 6"})
+	}
+	r := newRobot(m, "r0")
+	r.drive(10, 20, 0)
+	r = replaceSession(m, r)
+	for key := range Key(2) {
+		m.Remove(key + 1)
+		r.Prime()
+		if got, want := len(r.feed.earlierOutages), 1-int(key); got != want {
+			t.Errorf("%d outages are kept; want %d", got, want)
+		}
+	}
+}
+
 func replaceSession(m *Matcher, r *robot) *robot {
 	r.Down()
 	next := newRobot(m, "r0")
