@@ -63,8 +63,7 @@ func (b *life) newLinks() error {
 
 // hasOtherBrokers reports whether the configuration lets other brokers add robots to this one's worlds.
 func (b *life) hasOtherBrokers() bool {
-	c := b.settings.Load()
-	return len(c.Neighbours) > 0 || c.Adhoc != nil || c.Broker.Links != "" || c.Fleet != nil
+	return !b.isStandalone() || b.settings.Load().Fleet != nil
 }
 
 func (b *life) isStandalone() bool {

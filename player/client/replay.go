@@ -14,9 +14,6 @@ import (
 // replayDriver is the driver name of a replay's devices.
 const replayDriver = "readlog"
 
-// earliestUnixTime, in s, is later than the clock of any simulator.
-const earliestUnixTime = 1e8
-
 // ReplayPaused reports whether the server is our replay, and waits for a command to play.
 // It needs Config.Room.
 func (c *Client) ReplayPaused() bool {
@@ -32,7 +29,7 @@ func (s *session) checkWorld(devices answer) error {
 	}
 	hasLog := slices.ContainsFunc(list.Devices, func(a player.Addr) bool { return a.Interf == player.InterfaceLog })
 	isReplay := hasLog && strings.HasSuffix(s.version, ours)
-	if s.cfg.Locate != nil && devices.header.Timestamp < earliestUnixTime && !isReplay {
+	if s.cfg.Locate != nil && devices.header.Timestamp < leastWallClock && !isReplay {
 		if err := s.cfg.Locate(s.cfg.Address); err != nil {
 			return err
 		}
