@@ -205,3 +205,20 @@ func TestTimeSinceNothingIsNeverShort(t *testing.T) {
 	expectTimes(t, silent, readings, 4000, 10_100)
 	expectTimes(t, silent, joined(poses, steady("r0", laser, 1050, 20_000, step, scan(5))))
 }
+
+// r0's value is unknown after its outage. Another robot's can still decide a comparison of the maximum.
+func TestFleetFunctionHasNoValueFromAGap(t *testing.T) {
+	readings := joined(steady("r0", base, 1000, 15_000, step, driving), steady("r1", base, 1000, 15_000, step, driving)).
+		changed(func(r *reading) { r.isOn = r.time <= 2000 })
+	for condition, want := range map[string][]int{
+		`fleet_max(elapsed(position.stall), "r0") > 6`: nil,
+		"fleet_min(elapsed(position.stall)) > 6":       nil,
+		"fleet_max(elapsed(position.stall)) > 6":       {8100},
+	} {
+		q := rising(condition)
+		q.outage = outage{4000, 6000}
+		if got := ask(t, q, readings).times("r0"); !slices.Equal(got, want) {
+			t.Errorf("%s matches at %v; want %v", condition, got, want)
+		}
+	}
+}
