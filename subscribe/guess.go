@@ -18,7 +18,7 @@ func FleetGuesses(s *Session, sub *Subscription, yield func(robot, setting strin
 		return
 	}
 	var env condition.Env
-	s.ticker.frames.Lend(&env)
+	s.ticker.frames.Lend(&env, sub.isLimit())
 	if env.Nearest == nil {
 		return
 	}

@@ -189,7 +189,7 @@ func (v *evaluator) values(load *workload, t *ticker, e *entry, a *view.Arrival)
 		}
 		v.recall(e, sel.program)
 		if sel.program.UsesProximity() && t != nil {
-			t.frames.Lend(&v.env)
+			t.frames.Lend(&v.env, e.sub.isLimit())
 		}
 		var err error
 		if b, err = sel.program.AppendValue(b, &v.machine, &v.env); err != nil {

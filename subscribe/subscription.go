@@ -32,7 +32,7 @@ type Subscription struct {
 	arguments  []*argument // of its fleet functions
 	isArgument bool        // it is the probe of such an argument, and has no owner
 
-	limits *atomic.Bool // see Probe.MarkLimit; nil unless it is of a rule
+	limitMark *atomic.Bool // see Probe.MarkLimit; a pointer, because subscriptions are copied
 }
 
 // selection is a selected expression.

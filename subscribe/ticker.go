@@ -22,7 +22,6 @@ type ticker struct {
 	poses       posereport.Reporter
 	contributor contributor
 	frames      ticks.Sequencer
-	punctual    view.Nearest // of the latest tick that had late poses or values
 
 	tickDevices
 }
@@ -147,8 +146,8 @@ func (t *ticker) review(epoch uint32) {
 }
 
 // arrival returns the latest tick as entries with a device selection see it.
-func (t *ticker) arrival(at view.Moment, now *view.Nearest, patterns []string) *view.Arrival {
-	a := t.robot.TickArrival(t.device, now, t.frames.Before)
+func (t *ticker) arrival(at view.Moment, now, before *view.Nearest, patterns []string) *view.Arrival {
+	a := t.robot.TickArrival(t.device, now, before)
 	t.alternatives = t.alternatives[:0]
 	clear(t.matchedWith)
 	if t.frames.Delay != nil {

@@ -2,11 +2,9 @@ package subscribe
 
 import (
 	"slices"
-	"sync/atomic"
 
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/health"
-	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
 )
 
@@ -19,40 +17,32 @@ const (
 	exceptLimits
 )
 
-// markLimit makes the subscription one of a rule. Its first call must precede the installation.
-func (s *Subscription) markLimit(limits bool) {
-	if s.limits == nil {
-		s.limits = new(atomic.Bool)
-	}
-	s.limits.Store(limits)
-}
-
-func (s *Subscription) isOfRule() bool { return s.limits != nil }
+// isLimit reports whether the subscription is of a limit or latch.
+func (s *Subscription) isLimit() bool { return s.limitMark != nil && s.limitMark.Load() }
 
 // isInTickPass reports whether the present pass over a tick tests a subscription.
 func (v *evaluator) isInTickPass(sub *Subscription) bool {
-	if v.tickAudience != everyone {
-		isLimit := sub.isOfRule() && sub.limits.Load()
-		if isLimit != (v.tickAudience == onlyLimits) {
-			return false
-		}
+	if v.tickAudience != everyone && sub.isLimit() != (v.tickAudience == onlyLimits) {
+		return false
 	}
 	return slices.Equal(sub.Spec.Devices, v.tickPatterns)
 }
 
-// testLateTick tests a tick that has late poses or values. Limits and latches use those until they
-// expire, because blindness would stop robots at each hiccup. All other entries see the punctual frame.
-func (s *Session) testLateTick(at view.Moment, punctual *proximity.Frame) {
-	t := s.ticker
+// testLateTick tests a tick that has late poses or values, or follows one. Limits and latches use those until
+// they expire, because blindness would stop robots at each hiccup. All other entries see the given views.
+func (s *Session) testLateTick(at view.Moment, now, before *view.Nearest) {
+	frames := &s.ticker.frames
 	s.eval.tickAudience = onlyLimits
-	s.testSelections(at, t.frames.Now)
+	s.testSelections(at, frames.Now, frames.Before)
 	s.eval.tickAudience = exceptLimits
-	if self, isPlaced := punctual.Find(s.config.Robot, -1); isPlaced {
-		t.punctual = view.NewNearest(punctual, self)
-		s.testSelections(at, &t.punctual)
-		s.noteLateValues(&t.punctual)
-	} else { // a rule would take the end of its state for clear
-		s.endTickStatesOf(func(e *entry) bool { return !e.sub.isOfRule() })
+	if now != nil {
+		s.testSelections(at, now, before)
+		s.noteLateValues(now)
+	} else {
+		s.endTickStatesOf(func(e *entry) bool { return !e.sub.isLimit() })
+		if s.config.Unplaced != nil {
+			s.config.Unplaced(at, true)
+		}
 	}
 	s.eval.tickAudience = everyone
 }

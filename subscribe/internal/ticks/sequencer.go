@@ -37,7 +37,7 @@ type Sequencer struct {
 	Kinds    view.Kinds  // that those read
 	Delay    *view.Delay // of those kinds; nil for none
 
-	Now, Before *view.Nearest // of the last two ticks; they point into views
+	Now, Before *view.Nearest // of the last two ticks, with late poses; they point into views
 	Preview     bool          // a preview is being tested
 	Unplaced    []string      // of the latest frame, with the robots whose poses are late
 	Absent      bool          // that frame has no pose of the robot's present connection
@@ -47,6 +47,7 @@ type Sequencer struct {
 	tested  view.Moment // the latest tick
 	dropped bool        // its pose has gone stale since
 	views   [2]view.Nearest
+	onTime  view.Nearest  // Now without late poses and values, if it has any
 	index   int           // in the latest frame
 	epoch   uint32        // of the pose there
 	shift   int64         // µs, of that pose
@@ -167,6 +168,10 @@ func (s *Sequencer) testFrame(f *proximity.Frame, at view.Moment) {
 		}
 	}
 	*s.Now = view.NewNearest(f, s.index)
+	if punctual := f.Punctual(); punctual != f && !f.Poses[s.index].IsLate {
+		self, _ := punctual.Find(s.Poses.Name, s.index)
+		s.onTime = view.NewNearest(punctual, self)
+	}
 	s.Preview = f.Preview
 	s.dropped = false
 	s.Primed = s.Tester.Test(at)
@@ -202,15 +207,47 @@ func (s *Sequencer) EndConnection(epoch uint32) {
 	}
 }
 
-// Lend lets an expression that is selected on a reading see the latest tick.
-func (s *Sequencer) Lend(e *condition.Env) {
+// Views returns the last two ticks; either may be nil. Only limits and latches use late poses and
+// values. For all others, a late robot has no view, and a tick with a late pose is no previous tick,
+// because prev cannot show that a robot was missing.
+func (s *Sequencer) Views(isLimit bool) (now, before *view.Nearest) {
+	if isLimit || s.Now == nil {
+		return s.Now, s.Before
+	}
+	if s.Before != nil && !hasLatePose(s.Before) {
+		before = s.Before
+	}
+	switch f, self := s.Now.Frame(); {
+	case f.Poses[self].IsLate:
+		return nil, nil
+	case f.Punctual() != f:
+		return &s.onTime, before
+	}
+	return s.Now, before
+}
+
+func hasLatePose(tick *view.Nearest) bool {
+	f, _ := tick.Frame()
+	return len(f.Punctual().Poses) < len(f.Poses)
+}
+
+// Lend lets an expression that is evaluated on a reading see the Views. It reports false if the
+// latest tick has left the robot out.
+func (s *Sequencer) Lend(e *condition.Env, isLimit bool) (isPlaced bool) {
 	if s.Now == nil || s.dropped {
-		return
+		return !s.dropped
 	}
-	e.Nearest = s.Now
-	e.Have |= view.KindNearest.Set()
-	if s.Before != nil {
-		e.Prev.Nearest = s.Before
-		e.HavePrev |= view.KindNearest.Set()
+	now, before := s.Views(isLimit)
+	nearest := view.KindNearest.Set()
+	e.Nearest = now
+	e.Prev.Nearest = before
+	e.Have &^= nearest
+	e.HavePrev &^= nearest
+	if now != nil {
+		e.Have |= nearest
 	}
+	if before != nil {
+		e.HavePrev |= nearest
+	}
+	return now != nil
 }

@@ -144,7 +144,7 @@ func (r *Robot) guard(c subscribe.SessionConfig) subscribe.SessionConfig {
 	}
 	c.Retested = func(a *view.Arrival) { r.step(func() { next.Retested(a) }) }
 	c.Sight = func(s view.Sight) { r.step(func() { next.Sight(s) }) }
-	c.Unplaced = func(at view.Moment) { r.step(func() { next.Unplaced(at) }) }
+	c.Unplaced = func(at view.Moment, isOnlyLate bool) { r.step(func() { next.Unplaced(at, isOnlyLate) }) }
 	return c
 }
 

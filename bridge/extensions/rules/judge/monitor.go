@@ -136,10 +136,10 @@ func (m *Monitor) Follow(config subscribe.SessionConfig, open func(subscribe.Ses
 			next.Sight(s)
 		}
 	}
-	config.Unplaced = func(at view.Moment) {
-		m.losePose(at)
+	config.Unplaced = func(at view.Moment, isOnlyLate bool) {
+		m.losePose(at, isOnlyLate)
 		if next.Unplaced != nil {
-			next.Unplaced(at)
+			next.Unplaced(at, isOnlyLate)
 		}
 	}
 	m.session = open(config)

@@ -137,11 +137,14 @@ func (m *Monitor) observeTick(a *view.Arrival) {
 	}
 }
 
-// losePose takes a tick that has left the robot out.
-func (m *Monitor) losePose(tick view.Moment) {
+// losePose takes a tick that has left the robot out. Limits and latches use a pose that is only late.
+func (m *Monitor) losePose(tick view.Moment, isOnlyLate bool) {
 	at := m.reachTick(tick)
 	m.applyMatches()
 	for _, w := range m.ordered {
+		if isOnlyLate && (w.limits() || w.bound != nil) {
+			continue
+		}
 		if w.probe != nil && w.probe.OnTicks() {
 			w.test.lack = condition.Lack{Cause: condition.NoPose}
 			m.report(w, at)
