@@ -52,6 +52,7 @@ type Blocks struct {
 	mcap   *mcapSource
 	at     atomic.Int64 // of an MCAP file: byte that was read up to
 	err    error        // see Err
+	trial  *trialFilter // nil: all records are given
 }
 
 // Block is a part of a run. What Records returns of it is valid until it is
@@ -70,6 +71,10 @@ func (f *File) Blocks(o BlockOptions) (*Blocks, error) {
 		o.Choose = func(player.Interface) Choice { return Whole }
 	}
 	b := &Blocks{choose: o.Choose, line: 1, read: readCounter{r: f.raw()}}
+	if f.trial != nil { // each message may show a restart
+		b.trial = f.trial.clone()
+		b.choose = func(i player.Interface) Choice { return min(o.Choose(i), HeaderOnly) }
+	}
 	var err error
 	if f.format == Bag {
 		b.bag, err = f.bag.blockSource(o)
@@ -179,6 +184,9 @@ func (k *Block) Size() int {
 // but for what it points to, or a Problem. Blocks must come in the order in
 // which Next filled them.
 func (b *Blocks) Records(k *Block, give func(*Record, *problem.Problem)) {
+	if b.trial != nil {
+		give = b.trial.filtering(give)
+	}
 	if k.bag != nil {
 		k.bag.each(give)
 		return

@@ -20,11 +20,31 @@ type Damage struct {
 }
 
 // Damage reads the whole recording and measures what it lacks for a reader with Options.Topics.
-// The cut last line of a text log is not damage.
+// The cut last line of a text log is not damage, unless the log is sealed. The damage of
+// one trial is that of its whole file.
 func (f *File) Damage(topics func(*player.Topic) bool) (Damage, error) {
 	if f.format == Bag {
 		return f.bag.damage(topics)
 	}
+	damage, err := f.Whole().damageWithin()
+	if missing := f.missingPart(); missing != nil {
+		damage.First = missing
+		damage.Unknown = true
+	}
+	return damage, err
+}
+
+// Incomplete returns a warning if a part of the file's recording is missing, or if the file is a log
+// that has changed since it was sealed. Reading shows neither. Otherwise it returns nil.
+func (f *File) Incomplete() *problem.Problem {
+	if f.format != Log && f.format != MCAP {
+		return nil
+	}
+	return cmp.Or(f.missingPart(), f.seal().problem)
+}
+
+// damageWithin measures the damage of the file itself.
+func (f *File) damageWithin() (Damage, error) {
 	r, err := f.Reader(Options{})
 	if err != nil {
 		return Damage{}, err
@@ -33,7 +53,8 @@ func (f *File) Damage(topics func(*player.Topic) bool) (Damage, error) {
 	if source, ok := r.source.(*mcapSource); ok {
 		return source.damage()
 	}
-	return f.textDamage(r.source)
+	damage, err := f.textDamage(r.source)
+	return f.seal().correct(damage), err
 }
 
 // IsDamage reports whether a problem of a recording may mean that messages are missing.

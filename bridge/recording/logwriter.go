@@ -27,6 +27,7 @@ type LogWriter struct {
 	time    float64           // of the message that was written last
 
 	described map[player.Addr]player.Device // as of the latest event
+	next      string                        // see Part.Next
 }
 
 // pendingLine is a geometry or configuration to be written.
@@ -40,6 +41,7 @@ type lineBuffer struct {
 	w       io.Writer
 	buf     []byte
 	written int64
+	sum     *lineSum // since the seal began; nil without a seal
 }
 
 // enough is how many bytes are written with one call.
@@ -48,6 +50,9 @@ const enough = 64 << 10
 // Write takes whole lines.
 func (l *lineBuffer) Write(b []byte) (int, error) {
 	l.buf = append(l.buf, b...)
+	if l.sum != nil {
+		l.sum.add(b)
+	}
 	if len(l.buf) < enough {
 		return len(b), nil
 	}
@@ -200,6 +205,9 @@ func (l *LogWriter) Size() int64 { return l.out.written + int64(len(l.out.buf)) 
 // Close completes the log.
 func (l *LogWriter) Close() error {
 	if err := l.flushPending(l.time); err != nil {
+		return err
+	}
+	if err := l.endSeal(); err != nil {
 		return err
 	}
 	return l.Flush()

@@ -50,6 +50,7 @@ type MCAPWriter struct {
 	json     []byte
 
 	descriptions map[place][]byte // the latest of each device
+	part         Part
 }
 
 // stream is a channel and the number of its next message.
@@ -228,4 +229,11 @@ func (w *MCAPWriter) Flush() error { return w.out.Flush() }
 func (w *MCAPWriter) Size() int64 { return int64(w.out.Expected()) }
 
 // Close completes the file with its index.
-func (w *MCAPWriter) Close() error { return w.out.Close() }
+func (w *MCAPWriter) Close() error {
+	if w.part != (Part{}) {
+		if err := w.writeDescription("part", partMetadata, w.part); err != nil {
+			return err
+		}
+	}
+	return w.out.Close()
+}

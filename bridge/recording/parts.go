@@ -24,3 +24,41 @@ var numbered = regexp.MustCompile(`^(.*)-[0-9]+(\.[^./]*(?:\.gz)?)$`)
 // unnumbered is the name of the first file of the recording that name may be a
 // part of.
 func unnumbered(name string) string { return numbered.ReplaceAllString(name, "$1$2") }
+
+// Part names the neighbours of a file in a rotated recording, without their folder.
+type Part struct {
+	Previous string `json:"previous,omitempty"`
+	Next     string `json:"next,omitempty"` // if that name was taken, the next part has a higher number
+}
+
+// partMetadata names the metadata record of an MCAP file.
+const partMetadata = "callboard.part"
+
+// PartWriter is a Writer whose file shows whether it is the whole recording.
+type PartWriter interface {
+	Writer
+	// BeginPart precedes Write. It takes the name of the previous part, or "".
+	BeginPart(previous string) error
+	// ContinueIn precedes Close, unless this is the last part.
+	ContinueIn(next string)
+}
+
+// BeginPart implements PartWriter.
+func (w *MCAPWriter) BeginPart(previous string) error {
+	_, w.part.Previous = filepath.Split(previous)
+	return nil
+}
+
+// ContinueIn implements PartWriter.
+func (w *MCAPWriter) ContinueIn(next string) { w.part.Next = filepath.Base(next) }
+
+// BeginPart implements PartWriter. It also seals the log.
+func (l *LogWriter) BeginPart(previous string) error {
+	_, name := filepath.Split(previous)
+	err := l.writeSeal(sealBegin, sealRemark{Part: Part{Previous: name}})
+	l.out.sum = &lineSum{}
+	return err
+}
+
+// ContinueIn implements PartWriter.
+func (l *LogWriter) ContinueIn(next string) { l.next = filepath.Base(next) }

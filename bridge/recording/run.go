@@ -21,6 +21,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 
 	"callboard/bridge/recording/carmen"
 	"callboard/internal/safefile"
@@ -53,6 +54,10 @@ type File struct {
 	close  func() error
 
 	bag *bag // only for Bag
+
+	seal     func() sealState // only for Log
+	rotation *rotation        // nil until JoinParts
+	trial    *trialFilter     // nil: all records are read
 
 	layout  func() (*carmen.Layout, error) // only for CARMEN
 	bzipped bool                           // zipped with bzip2 instead of gzip
@@ -99,6 +104,7 @@ func New(c Config) (*File, error) {
 		c.Name = "run"
 	}
 	f := &File{name: c.Name, r: c.R, size: c.Size, format: Log, close: func() error { return nil }}
+	f.seal = sync.OnceValue(f.readSeal)
 	if err := f.detect(); err != nil {
 		return nil, err
 	}
@@ -195,6 +201,9 @@ func (f *File) Reader(o Options) (*Reader, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if f.trial != nil {
+		s = &trialSource{source: s, filter: f.trial.clone()}
 	}
 	return &Reader{s}, nil
 }

@@ -155,6 +155,10 @@ func (b *Block) Parse(choose func(player.Interface) Choice) {
 		b.parser.text, b.whole = text{in: trimEnd(line)}, choice == Whole
 		b.messages = append(b.messages, Line{})
 		message, err := b.parse(&b.messages[len(b.messages)-1])
+		if message && !complete && endsInToken(trimEnd(line)) {
+			message = false
+			err = b.cutValue()
+		}
 		if !message {
 			b.messages = b.messages[:len(b.messages)-1]
 		}

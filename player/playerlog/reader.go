@@ -106,6 +106,9 @@ func (r *Reader) Next() (*Line, error) {
 		r.text = textOf(text)
 		r.line = Line{}
 		message, err := r.parse(&r.line)
+		if message && !whole && endsInToken(text) {
+			err = r.cutValue()
+		}
 		if p, ok := err.(*problem.Problem); ok && !whole {
 			tear(p)
 		}
@@ -168,6 +171,14 @@ func (r *Reader) end() error {
 	r.torn = 2
 	r.text = text{}
 	return r.tornHere()
+}
+
+// endsInToken reports whether more characters would have belonged to a line's last token.
+func endsInToken(line []byte) bool { return line[len(line)-1] > ' ' }
+
+// cutValue is the problem of a message without a line end. Its last value may be 9 for 9613.
+func (r *parser) cutValue() *problem.Problem {
+	return r.problem(len(r.text.in), false, "the line is skipped, because its last value may be incomplete; expected a line end")
 }
 
 // tear makes a problem that of a line that the log ends within.

@@ -158,7 +158,7 @@ func TestResetEndsSpanAndWarns(t *testing.T) {
 func TestMissingMessagesLowerCoverage(t *testing.T) {
 	from, to := 2.0, 5.0
 	for before, want := range map[int]judge.Outcome{1: judge.Pass, 2: judge.Error, 4: judge.Error, 6: judge.Error, 7: judge.Pass} {
-		q, err := query.New(query.Config{Rules: judge.Rule{}.Rules([]string{"position.x > 1"}, nil), MinCoverage: 1, From: &from, To: &to})
+		q, err := query.New(query.Config{Rules: judge.Rule{}.Rules([]string{"position.x > 1"}, nil), MinCoverage: new(1.0), From: &from, To: &to})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -37,8 +37,8 @@ type Config struct {
 	Proximity       proximity.Config        // Lateness has no effect
 	Rules           []judge.Rule            // for Query.Verdict; default none
 	Measures        []judge.Measure         // likewise
-	// MinCoverage is the share of time, from 0 to 1, for which a rule must be tested to pass.
-	MinCoverage float64
+	// MinCoverage is the share of time for which a rule must be tested; see judge.Result.RequireCoverage.
+	MinCoverage *float64
 	// Coverage asks for the coverage of the Subscriptions, too.
 	Coverage bool
 	// Stepped says that the caller calls Run.Settle after each step of a simulation, so

@@ -75,6 +75,9 @@ func (r *Robot) SetTrial(trial int) {
 	}
 }
 
+// SetAbsence precedes Query.Verdict, and gives the time that the robot's world lacks of the run.
+func (r *Robot) SetAbsence(a judge.Absence) { judge.SetAbsence(r.judged, a) }
+
 // Wait lets the time pass without a reading, up to an arrival time in s. A simulation calls it
 // after each step, so that rules notice a robot that sends nothing.
 func (r *Robot) Wait(arrival float64) { r.core.Advance(arrival) }

@@ -15,13 +15,16 @@ func (r *Recorder) begin() error {
 		return err
 	}
 	p := &part{disk: r.disk, name: name, file: file}
-	var w recording.Writer
+	var w recording.PartWriter
 	if r.isMCAP() {
 		w, err = recording.NewMCAPWriter(recording.MCAPConfig{W: p, World: r.config.World, Plain: r.config.Plain})
 	} else {
 		w, err = recording.NewLogWriter(p)
 	}
 	if err != nil {
+		return err
+	}
+	if err := w.BeginPart(r.name); err != nil {
 		return err
 	}
 	r.writer, r.part, r.name = w, p, name
@@ -74,6 +77,7 @@ func (r *Recorder) rotate() error {
 	if r.part.messages.Load() == 0 {
 		return nil // nothing would be in the old one
 	}
+	r.writer.ContinueIn(recording.PartName(r.config.Output, r.parts+1))
 	if err := r.end(); err != nil {
 		return err
 	}

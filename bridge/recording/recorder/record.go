@@ -97,7 +97,7 @@ type Recorder struct {
 	atlas        *simulations.Atlas
 
 	mu       sync.Mutex
-	writer   recording.Writer
+	writer   recording.PartWriter
 	part     *part  // nil once the recording has ended
 	name     string // of the newest file
 	parts    int    // files so far

@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
+	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -46,9 +47,21 @@ func (result *Result) damageOf(sources []Source) (runDamage, error) {
 	return damage, err
 }
 
+// Incomplete returns what the sources lack although their records may all be readable: see
+// recording.File.Incomplete. If there is any, the verdict needs ApplyDamage.
+func Incomplete(sources []Source) (all []*problem.Problem) {
+	for _, source := range sources {
+		p := source.File.Incomplete()
+		if p != nil && !slices.ContainsFunc(all, func(other *problem.Problem) bool { return *other == *p }) {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
 // ApplyDamage corrects a verdict, which covers only the readable messages, for what the files lack.
 // It reads them again. Unless damage is allowed, too much of it makes an unbroken rule an error.
-func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage float64) error {
+func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage *float64) error {
 	damage, err := result.damageOf(sources)
 	if err != nil {
 		return err
@@ -58,7 +71,9 @@ func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage fl
 		if rule.Outcome == judge.Skip {
 			continue
 		}
+		ofReadable := rule.Coverage.Share
 		damage.lowerShare(&rule.Coverage)
+		rule.Weakest.Share = max(0, rule.Weakest.Share-(ofReadable-rule.Coverage.Share))
 		for _, robot := range result.Robots {
 			if subscribe.MatchesAny(rule.Rule.Robots, robot.Robot) {
 				damage.addCause(&rule.Coverage, robot.Robot)
@@ -72,9 +87,8 @@ func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage fl
 			}
 			rule.Outcome = judge.Error
 			rule.Reason += "the recording is damaged: " + strings.Join(damage.refusals, "; ") + "; use query --allow-damaged to judge the readable part"
-		case rule.Outcome == judge.Pass && rule.Coverage.Share < minCoverage:
-			rule.Outcome = judge.Error
-			rule.Reason = fmt.Sprintf("its coverage is %s, below %g %%: %s", rule.Coverage.Percent(), 100*minCoverage, rule.Coverage.Summary())
+		default:
+			rule.RequireCoverage(minCoverage)
 		}
 	}
 	return nil
@@ -88,7 +102,7 @@ func measureDamage(sources []Source, topics func(*player.Topic) bool) (total run
 		if err != nil {
 			return total, fmt.Errorf("%s: %w", source.File.Name(), err)
 		}
-		if d.Unknown || d.Missing > toleratedDamage {
+		if (d.Unknown || d.Missing > toleratedDamage) && !slices.Contains(total.refusals, describeDamage(d)) {
 			total.refusals = append(total.refusals, describeDamage(d))
 		}
 		d.Seconds = max(d.Seconds, 1e-9) // a file with one message has a weight too

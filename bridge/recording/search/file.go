@@ -20,6 +20,7 @@ import (
 type file struct {
 	source    Source
 	run       *recording.File
+	previous  *file   // the part of its recording that must end before it begins; nil: none
 	begins    float64 // s, its first message
 	asleep    bool
 	arrives   float64 // s, when its first message was recorded; 0: unknown

@@ -37,7 +37,7 @@ func TestLostMessagesLowerCoverage(t *testing.T) {
 		if err := w.Close(); err != nil {
 			t.Fatal(err)
 		}
-		q, err := query.New(query.Config{Rules: judge.Rule{}.Rules([]string{"position.stall"}, nil), MinCoverage: 1})
+		q, err := query.New(query.Config{Rules: judge.Rule{}.Rules([]string{"position.stall"}, nil), MinCoverage: new(1.0)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -106,6 +106,7 @@ type Search struct {
 	at     []*findings // by lane: where its notifications go
 	order  []*robot    // as they came
 	unread bool        // a record was unreadable
+	worlds interleaving
 
 	mu       sync.Mutex
 	failures []subscribe.Failure
@@ -124,6 +125,11 @@ func New(c Config) (*Search, error) {
 	s.result.damage = &measuredDamage{}
 	for _, source := range c.Sources {
 		s.files = append(s.files, &file{source: source, run: source.File})
+	}
+	for _, f := range s.files {
+		if i := slices.IndexFunc(s.files, func(other *file) bool { return f.run.Follows(other.run) }); i >= 0 {
+			f.previous = s.files[i]
+		}
 	}
 	return s, nil
 }
@@ -196,6 +202,7 @@ func (s *Search) Run(ctx context.Context) (*Result, error) {
 // finish sums up.
 func (s *Search) finish() *Result {
 	var robots []*query.Robot
+	s.setAbsences()
 	for _, r := range s.order {
 		s.result.Robots, robots = append(s.result.Robots, r.Tally()), append(robots, r.Robot)
 	}
@@ -213,8 +220,9 @@ func (s *Search) finish() *Result {
 // robot is a robot, and who tests it.
 type robot struct {
 	*query.Robot
-	lane int
-	tap  Tap // nil: none
+	lane     int
+	tap      Tap           // nil: none
+	progress robotProgress // belongs to the goroutine of sequence
 }
 
 // robot returns a robot by name.

@@ -160,6 +160,7 @@ func (s *Search) sequence(ctx context.Context, readers *errgroup.Group) error {
 			break
 		}
 		b.records = append(b.records, f.records[f.next])
+		s.worlds.take(&f.records[f.next])
 		if f.next++; f.next < len(f.records) {
 			continue
 		}
@@ -208,15 +209,15 @@ func (s *Search) earliest(ctx context.Context, readers *errgroup.Group) (*file, 
 	for {
 		var best *file
 		for _, f := range s.files {
-			if f.ended {
-				continue
-			}
-			if !f.asleep && f.next == len(f.records) {
-				if more, err := s.load(ctx, f); err != nil {
+			if !f.ended && !f.asleep && f.next == len(f.records) {
+				if _, err := s.load(ctx, f); err != nil {
 					return nil, err
-				} else if !more {
-					continue
 				}
+			}
+		}
+		for _, f := range s.files {
+			if f.ended || f.previous != nil && !f.previous.ended {
+				continue
 			}
 			if best == nil || f.when() < best.when() {
 				best = f

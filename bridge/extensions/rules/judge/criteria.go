@@ -35,7 +35,7 @@ type Criteria struct {
 	probes      []*subscribe.Probe        // of the rules, then of Config.Conditions, then of the measures
 	conditions  int                       // the number of Config.Conditions
 	bounds      []bound
-	minCoverage float64
+	minCoverage *float64
 	tick        float64 // s
 	lateTicks   bool
 	measures    []compiledMeasure
@@ -47,7 +47,7 @@ type Config struct {
 	Measures []Measure
 	// Conditions are installed subscriptions whose coverage is wanted, too.
 	Conditions  []*subscribe.Subscription
-	MinCoverage float64       // of a rule that is to pass; default: more than 0
+	MinCoverage *float64      // see Result.RequireCoverage
 	Tick        time.Duration // of the matcher's proximity settings; required
 	LateTicks   bool          // ticks may be tested long after their readings
 }

@@ -10,7 +10,8 @@ type presence struct {
 	stay     // the present one
 	earlier  []stay
 	hasTrial bool
-	cutoff   *cutoff // nil: judged to the end of the run
+	cutoff   *cutoff  // nil: judged to the end of the run
+	absence  *Absence // nil: unknown
 }
 
 // place is a world in one trial.
@@ -73,6 +74,16 @@ func (r *Robot) NoteArrival(time float64) {
 	r.presence.lastArrival = max(r.presence.lastArrival, time)
 }
 
+// Absence is the time that a world lacks of its run, if its arrival times cannot show that.
+type Absence struct {
+	Seconds float64 // on the world's clock
+	// IsUpperBound says that some of that time may be outside the judged part of the run.
+	IsUpperBound bool
+}
+
+// SetAbsence notes the absence of a robot's world.
+func SetAbsence(r *Robot, a Absence) { r.presence.absence = &a }
+
 // length is the longest time for which any of some robots sent, in s on two clocks.
 type length struct{ reading, arrival float64 }
 
@@ -99,12 +110,16 @@ func (l lengths) of(r *Robot) (seconds float64) {
 }
 
 // runLengths measures the trials of a run. Simulations run at different speeds, so a world
-// lacks only the time that its arrival times lack too, if it has any.
+// lacks only its Absence, or else the time that its arrival times lack too, if it has any.
 func runLengths(robots []*Robot) lengths {
 	limit := math.Inf(1)
 	byTrial := map[int]length{}
 	byPlace := map[place]length{}
+	absences := map[string]*Absence{} // by world
 	for _, r := range robots {
+		if a := r.presence.absence; a != nil {
+			absences[r.presence.world] = a
+		}
 		if c := r.presence.cutoff; c != nil {
 			limit = c.length
 		}
@@ -118,7 +133,13 @@ func runLengths(robots []*Robot) lengths {
 		whole := byTrial[p.trial]
 		all.longest = max(all.longest, whole.reading)
 		all.byPlace[p] = whole.reading
-		if own.arrival > 0 && own.reading > 0 {
+		switch absence := absences[p.world]; {
+		case own.reading == 0:
+		case absence != nil && absence.IsUpperBound:
+			all.byPlace[p] = min(whole.reading, own.reading+absence.Seconds)
+		case absence != nil:
+			all.byPlace[p] = own.reading + absence.Seconds
+		case own.arrival > 0:
 			all.byPlace[p] = max(own.reading, min(limit, own.reading+(whole.arrival-own.arrival)))
 		}
 	}

@@ -2,7 +2,6 @@ package judge
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 
@@ -33,6 +32,7 @@ type Result struct {
 	Failures []Failure // by time, then robot; none if the rule passed or was never tested
 	Reason   string    // of an Error or a Skip
 	Coverage Coverage
+	Weakest  RobotCoverage // of the selected robot that was tested least
 }
 
 // Verdict is the judgement of a run.
@@ -97,6 +97,7 @@ func (c *Criteria) robotVerdict(r *Robot) RobotVerdict {
 
 func (c *Criteria) result(i int, robots []*Robot, lengths lengths, end float64) Result {
 	r := Result{Rule: c.rules[i], Outcome: Pass, Coverage: c.coverage(i, robots, lengths)}
+	r.Weakest = c.weakestRobot(i, robots, lengths)
 	var failed *Failure
 	selected := false
 	for _, robot := range robots {
@@ -128,9 +129,8 @@ func (c *Criteria) result(i int, robots []*Robot, lengths lengths, end float64) 
 	case len(r.Failures) > 0:
 		r.Outcome = Fail
 		slices.SortStableFunc(r.Failures, func(a, b Failure) int { return cmp.Compare(a.Time, b.Time) })
-	case r.Coverage.Share < c.minCoverage:
-		r.Outcome, r.Reason = Error, fmt.Sprintf("its coverage is %s, below %g %%: %s", r.Coverage.Percent(), 100*c.minCoverage, r.Coverage.Summary())
 	}
+	r.RequireCoverage(c.minCoverage)
 	return r
 }
 

@@ -70,7 +70,15 @@ func Fraction() *cmdutil.FlagValue[float64] {
 
 // MinCoverageFlag returns the flag --min-coverage.
 func MinCoverageFlag(value *cmdutil.FlagValue[float64]) cli.Flag {
-	return &cli.GenericFlag{Name: "min-coverage", Value: value, Usage: "a rule is an error if it was tested for less than this `SHARE` of the time, from 0 to 1\n(default: only if it was never tested)"}
+	return &cli.GenericFlag{Name: "min-coverage", Value: value, Usage: "a rule is an error if it was tested for less than this `SHARE` of any robot's time, from 0 to 1\n(default 0.9 for --never, otherwise none)"}
+}
+
+// MinCoverage returns the value of --min-coverage, or nil for the default.
+func MinCoverage(value *cmdutil.FlagValue[float64]) *float64 {
+	if !value.Given {
+		return nil
+	}
+	return &value.Value
 }
 
 // WrongRule shows where a rule or measure is wrong.

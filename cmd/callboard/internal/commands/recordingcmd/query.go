@@ -37,12 +37,13 @@ type querier struct {
 	judges      bool // rules or measures take the place of conditions
 	flagRules   []judge.Rule
 	misfit      error // why the flags do not fit the rules of --config, if it has any
-	minCoverage float64
+	minCoverage *float64
 	asked       []protocol.Subscription
 	names       []string // that are selected, in order
 	files       []scenario.Recording
 	several     bool // results name their file
 	apart       bool // the files are separate runs
+	hasTrials   bool // results name their trial
 
 	allowDamaged bool
 	noTotal      bool
@@ -72,7 +73,7 @@ type querier struct {
 
 // label returns the name of the run's file, if there are several runs.
 func (q *querier) label() string {
-	if q.apart {
+	if q.apart && q.several {
 		return q.current.Name()
 	}
 	return ""
@@ -104,11 +105,14 @@ func (q *querier) run(ctx context.Context, files []string) error {
 		return err
 	}
 	q.several = len(q.files) > 1 || q.perFile
-	q.apart = len(all) > 1 || q.perFile
 	q.noteGrouping(all)
+	if all, err = q.divideTrials(ctx, all); err != nil {
+		return err
+	}
+	q.apart = len(all) > 1 || q.perFile || q.hasTrials
 	for q.number, q.current = range all {
 		if err := q.search(ctx); err != nil && q.apart {
-			return fmt.Errorf("%s: %w", q.label(), err)
+			return fmt.Errorf("%s: %w", q.title(), err)
 		} else if err != nil {
 			return err
 		}
@@ -151,7 +155,13 @@ func (q *querier) search(ctx context.Context) error {
 	damaged := false
 	report := func(p *problem.Problem) {
 		damaged = damaged || recording.IsDamage(p)
-		q.faults.add(q.env, p)
+		if !q.current.RepeatsFiles {
+			q.faults.add(q.env, p)
+		}
+	}
+	for _, p := range search.Incomplete(q.current.Sources) {
+		report(p)
+		damaged = true
 	}
 	c := search.Config{Sources: q.current.Sources, Query: q.query, Problem: report, Format: q.out.format, Write: q.out.write}
 	c.OnlyQuery = drawn == nil && q.measures == nil

@@ -34,7 +34,8 @@ reported on stderr, and the search continues.
 Multiple files are merged by timestamp. If two cover the same time of one robot, each
 is searched by itself, and results name the file; --per-file does that for any files.
 NAME=FILE renames the robot in a file, or adds the prefix NAME- if the file has several
-robots. Data before --from is still read.
+robots. Each trial, such as a restart of Stage, has its own verdicts and rows.
+Data before --from is still read.
 
 Without --select, --csv prints the latest values of each interface in the condition.
 With --select, CONDITION is optional: each reading of the selected interfaces matches.
@@ -76,7 +77,7 @@ Run callboard help conditions for the condition language.`,
 			cmdresults.WarmUpFlag(warmUp),
 			&cli.BoolFlag{Name: "per-file", Usage: "treat each recording as a run of its own, instead of merging them"},
 			&cli.BoolFlag{Name: "per-world", Usage: "give each world, such as an instance of Stage, its own row and verdict"},
-			&cli.BoolFlag{Name: "allow-damaged", Usage: "let rules pass on a recording that lacks over 1 %, or an unknown amount"},
+			&cli.BoolFlag{Name: "allow-damaged", Usage: "let rules pass on a recording that lacks over 1 %, or an unknown amount;\nimplies --min-coverage 0"},
 		}, cmdclient.OptionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "accepted for compatibility with watch (all or latest); has no effect"},
 			&cli.GenericFlag{Name: "from", Value: from, Usage: "start at this `TIME` into the recording, or at timestamp @T"},
@@ -104,7 +105,7 @@ Run callboard help conditions for the condition language.`,
 			q := &querier{
 				env: env, json: c.Bool("json"), csv: c.Bool("csv"), summary: c.Bool("summary"), episodes: c.Bool("episodes"), plot: c.String("plot"),
 				inputs: scenario.Inputs{ConfigFiles: cmdconfig.ConfigFiles(c), World: c.String("world"), OtherRobots: true},
-				from:   from.Value, to: to.Value, minCoverage: coverage.Value, robots: cmdutil.TextsOf(c, "robot"), devices: cmdutil.TextsOf(c, "device"),
+				from:   from.Value, to: to.Value, minCoverage: cmdresults.MinCoverage(coverage), robots: cmdutil.TextsOf(c, "robot"), devices: cmdutil.TextsOf(c, "device"),
 			}
 			for _, flag := range []string{"summary", "plot", "trigger", "min-interval"} {
 				if q.episodes && c.IsSet(flag) {
@@ -138,6 +139,9 @@ Run callboard help conditions for the condition language.`,
 			q.allowDamaged = c.Bool("allow-damaged")
 			if q.allowDamaged && !judges {
 				return cmdutil.Usagef("--allow-damaged needs a rule, such as --never CONDITION")
+			}
+			if q.allowDamaged && q.minCoverage == nil { // the readable part may be small
+				q.minCoverage = new(0.0)
 			}
 			if c.Bool("clips") {
 				if !judges || len(cmdconfig.ConfigFiles(c)) == 0 {

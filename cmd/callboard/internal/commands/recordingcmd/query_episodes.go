@@ -20,6 +20,7 @@ type episodeRow struct {
 	Ongoing  bool                    `json:"ongoing,omitempty"`
 	Values   map[string]*query.Range `json:"values,omitempty"` // null without a finite value
 	File     string                  `json:"file,omitempty"`
+	Trial    int                     `json:"trial,omitempty"` // from 1, if there are several
 }
 
 // episodes collects the episodes of a run from several goroutines.
@@ -42,7 +43,7 @@ func (q *querier) addEpisodes(all []query.Episode) {
 		return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(a.Robot, b.Robot), cmp.Compare(a.Condition, b.Condition))
 	})
 	for _, e := range all {
-		row := episodeRow{q.asked[e.Condition].ID, e.Robot, e.Start, e.End, e.Duration(), e.Blind, e.Ongoing, map[string]*query.Range{}, q.fileOf(e.Robot, e.Start)}
+		row := episodeRow{q.asked[e.Condition].ID, e.Robot, e.Start, e.End, e.Duration(), e.Blind, e.Ongoing, map[string]*query.Range{}, q.fileOf(e.Robot, e.Start), q.trialNumber()}
 		for _, name := range q.names {
 			if row.Values[name] = nil; e.Values != nil {
 				if r, ok := e.Values[name]; ok {
@@ -67,7 +68,7 @@ func (q *querier) printEpisodes() (err error) {
 	if showsBlind { // last, because scripts may count the columns
 		columns = append(columns, "blind")
 	}
-	out := q.newRows("episode", columns, 2, len(headings))
+	out := q.newRows("episode", q.withTrial(columns, trialColumn), 2, len(headings))
 	out.table.Right[len(columns)-1] = showsBlind || !q.several
 	for _, row := range q.episodeRows {
 		cells := []any{row.ID, row.Robot, &row.Start, &row.End, &row.Duration}
@@ -83,6 +84,9 @@ func (q *querier) printEpisodes() (err error) {
 		}
 		if showsBlind {
 			cells = append(cells, &row.Blind)
+		}
+		if q.hasTrials {
+			cells = append(cells, row.Trial)
 		}
 		err = cmp.Or(err, out.add(row, cells...))
 	}

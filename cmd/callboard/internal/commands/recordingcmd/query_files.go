@@ -36,6 +36,9 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 		q.files = append(q.files, scenario.Recording{File: f})
 		names, byName[name] = append(names, name), append(byName[name], f)
 	}
+	for _, files := range byName {
+		recording.JoinParts(files...)
+	}
 	if !q.perFile { // separate trials must not share their mounts
 		for _, files := range byName {
 			recording.Join(files...)
@@ -45,6 +48,9 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 	for i, name := range names {
 		file := &q.files[i]
 		f := file.File
+		if f.IsEmptyLastPart() {
+			continue
+		}
 		if name != "" {
 			survey, err := surveyFile(ctx, q.env, f)
 			if err != nil {
@@ -72,8 +78,9 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 func (q *querier) noteGrouping(all []runs.Run) {
 	switch recordings := len(all[0].Recordings()); {
 	case q.perFile:
-	case q.apart:
+	case len(all) > 1:
 		q.env.Say(q.env.Stderr, "callboard query: the files cover the same time of a robot, so they are searched as %d separate runs", len(all))
+	case all[0].Trials() > 1 && q.reportsByTrial():
 	case recordings > 1 && q.measures != nil:
 		q.env.Say(q.env.Stderr, "callboard query: the %d recordings are pooled as one run; add --per-file to measure each by itself", recordings)
 	case all[0].Trials() > 1:
@@ -100,7 +107,7 @@ func (q *querier) close() {
 func (q *querier) begin(ctx context.Context) (first float64, err error) {
 	in := q.inputs
 	for i, s := range q.current.Sources {
-		in.Recordings = append(in.Recordings, q.files[slices.IndexFunc(q.files, func(f scenario.Recording) bool { return f.File == s.File })])
+		in.Recordings = append(in.Recordings, q.files[slices.IndexFunc(q.files, func(f scenario.Recording) bool { return f.File == s.File.Whole() })])
 		t, found, err := search.First(ctx, s.File)
 		switch {
 		case err != nil:

@@ -57,6 +57,9 @@ func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool, world
 		if world != "" {
 			total += " in world " + safetext.Line(world)
 		}
+		if q.hasTrials {
+			total += " in trial " + q.trialCell()
+		}
 		totals = append(totals, total)
 		for _, i := range rule.Limit.Events() {
 			file, state := q.fileOf(i.Robot, i.From), i.State
@@ -66,7 +69,7 @@ func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool, world
 				if hasGoal {
 					cells = append(cells, "")
 				}
-				q.csvRow(q.withWorld(cells, world)...)
+				q.csvRow(q.withTrial(q.withWorld(cells, world), q.trialCell())...)
 				continue
 			}
 			if state == limiting.Held { // for people, only a hold or a latch holds a robot

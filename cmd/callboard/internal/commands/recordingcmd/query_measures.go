@@ -40,6 +40,7 @@ type measuredRow struct {
 // recordedRun identifies a run in a row.
 type recordedRun struct {
 	File       string         `json:"file"`
+	Trial      int            `json:"trial,omitempty"` // from 1, if there are several
 	World      string         `json:"world"`
 	Parameters map[string]any `json:"parameters"`
 	Seed       *uint64        `json:"seed"` // nil unless run made the recording
@@ -165,7 +166,7 @@ func (q *querier) outcomeOf(v *judge.Verdict) judge.Outcome {
 		return decisive.Outcome
 	}
 	isJudged := slices.ContainsFunc(v.Rules, func(r judge.Result) bool { return r.Rule.Expect != "" && r.Outcome != judge.Skip })
-	if (q.perFile || q.perWorld) && !isJudged { // pass would be taken for the trial's own outcome
+	if (q.perFile || q.perWorld || q.hasTrials) && !isJudged { // pass would be taken for the trial's own outcome
 		return judge.Skip
 	}
 	return judge.Pass
@@ -174,7 +175,7 @@ func (q *querier) outcomeOf(v *judge.Verdict) judge.Outcome {
 // identifyRun returns what the rows of the current run share, and the motion of each robot that has
 // one. The simulator's counts apply only to the whole recording.
 func (q *querier) identifyRun() (recordedRun, map[string]reportedMotion) {
-	identity := recordedRun{File: q.current.Name(), World: q.scenario.Name, Parameters: map[string]any{}, Source: fromReadings}
+	identity := recordedRun{File: q.current.Name(), Trial: q.trialNumber(), World: q.scenario.Name, Parameters: map[string]any{}, Source: fromReadings}
 	trial, err := recordedTrial(q.current)
 	if err != nil {
 		q.warn(fmt.Sprintf("the seed and parameters are unknown: %v", err))
@@ -235,7 +236,7 @@ func (q *querier) warnOfMeasures(v *judge.Verdict) {
 // warn prints a warning about the current run.
 func (q *querier) warn(text string) {
 	if q.apart {
-		text = q.label() + ": " + text
+		text = q.title() + ": " + text
 	}
 	q.env.Say(q.env.Stderr, "callboard query: warning: %s", safetext.Line(text))
 }
@@ -243,7 +244,7 @@ func (q *querier) warn(text string) {
 // note prints a remark about the current run.
 func (q *querier) note(text string) {
 	if q.apart {
-		text = q.label() + ": " + text
+		text = q.title() + ": " + text
 	}
 	q.env.Say(q.env.Stderr, "callboard query: %s", safetext.Line(text))
 }
@@ -254,12 +255,18 @@ func (q *querier) printMeasured() error {
 	out := cmdresults.NewResultRows(q.env, q.json, q.csv)
 	parameters := m.parameterNames()
 	for _, row := range m.rows {
-		cells := row.identityCells(parameters, out.IsTable(), q.apart, q.perWorld)
+		cells := row.identityCells(parameters, out.IsTable(), q.apart && q.several, q.perWorld)
+		if q.hasTrials && out.IsTable() {
+			cells = slices.Insert(cells, 0, cmdresults.Heading(trialColumn, row.Trial))
+		}
 		if m.perRobot {
 			cells = append(cells, row.Cells(m.asked, m.rules)...)
 		} else {
 			cells = append(cells, row.Cells(m.asked, nil)[1:]...) // without the robot
 			cells = append(cells, experiment.ArrivalCells(experiment.Goals(m.rules), row.rules)...)
+		}
+		if q.hasTrials && !out.IsTable() { // last, because scripts may count the columns
+			cells = append(cells, experiment.Cell{Name: trialColumn, Value: row.Trial})
 		}
 		if err := out.Add(row.record(m.perRobot), cells); err != nil {
 			return err

@@ -20,7 +20,7 @@ type plottedRun = chart.Trial
 
 // addPlot keeps the chart of the current run.
 func (q *querier) addPlot(drawn *chart.Chart, result *search.Result) {
-	plotted := plottedRun{File: q.label(), Chart: drawn, Start: q.worlds.first, First: result.First, Last: result.Last}
+	plotted := plottedRun{File: q.title(), Chart: drawn, Start: q.worlds.first, First: result.First, Last: result.Last}
 	if q.apart {
 		if from := momentOf(q.from, plotted.Start); from != nil {
 			plotted.First = max(plotted.First, *from)

@@ -90,6 +90,7 @@ type RuleRow struct {
 	Message  string        `json:"message,omitempty"` // of an error
 	File     string        `json:"file,omitempty"`    // if there are several
 	World    string        `json:"world,omitempty"`   // with --per-world
+	Trial    int           `json:"trial,omitempty"`   // from 1, if there are several
 	Name     string        `json:"name"`
 	Coverage float64       `json:"coverage"`
 	// Rules has all rules of a run, in the run's last row. A row of its own would not be one
@@ -112,6 +113,9 @@ func (row RuleRow) line(coverage judge.Coverage) string {
 	if row.World != "" {
 		line += ", world " + row.World
 	}
+	if row.Trial > 0 {
+		line += fmt.Sprintf(", trial %d", row.Trial)
+	}
 	return line + ")"
 }
 
@@ -125,7 +129,7 @@ func (q *querier) ruleRowsIn(world string, r *judge.Result) []RuleRow {
 }
 
 func (q *querier) ruleRows(r *judge.Result) (rows []RuleRow) {
-	row := RuleRow{Rule: r.Rule.String(), Outcome: r.Outcome, Message: r.Reason, File: q.label(), Name: r.Rule.Name, Coverage: r.Coverage.Share, text: r.Reason}
+	row := RuleRow{Rule: r.Rule.String(), Outcome: r.Outcome, Message: r.Reason, File: q.label(), Trial: q.trialNumber(), Name: r.Rule.Name, Coverage: r.Coverage.Share, text: r.Reason}
 	for _, f := range r.Failures {
 		row.Robot, row.Time, row.File, row.text = f.Robot, &f.Time, q.fileOf(f.Robot, f.Time), r.Explain(f, fmt.Sprintf("%.3f", f.Time))
 		rows = append(rows, row)
@@ -180,7 +184,7 @@ func (q *querier) printVerdict(ctx context.Context, part judgedPart, states *rul
 		if hasGoal {
 			header = append(header, "arrival")
 		}
-		q.csvRow(q.withWorld(header, "world")...)
+		q.csvRow(q.withTrial(q.withWorld(header, "world"), trialColumn)...)
 	}
 	q.broken = q.broken || v.Decisive() != nil
 	for i := range v.Rules {
@@ -198,7 +202,7 @@ func (q *querier) printVerdict(ctx context.Context, part judgedPart, states *rul
 				if hasGoal {
 					cells = append(cells, numberCell(all[i].Time))
 				}
-				q.csvRow(q.withWorld(cells, part.world)...)
+				q.csvRow(q.withTrial(q.withWorld(cells, part.world), q.trialCell())...)
 			default:
 				fmt.Fprintln(q.env.Stdout, safetext.Line(row.line(v.Rules[i].Coverage)))
 			}

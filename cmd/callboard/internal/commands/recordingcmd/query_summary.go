@@ -29,7 +29,8 @@ type summaryRow struct {
 	Held        float64  `json:"held"`  // s, in all
 	Longest     float64  `json:"longest"`
 	LongestFrom *float64 `json:"longest_from"`
-	File        string   `json:"file,omitempty"` // if there are several runs
+	File        string   `json:"file,omitempty"`  // if there are several runs
+	Trial       int      `json:"trial,omitempty"` // from 1, if there are several
 }
 
 func newSummaryRow(id, robot string, c *query.Count) summaryRow {
@@ -51,6 +52,7 @@ func (q *querier) addSummary(r *search.Result) {
 	add := func(id, robot string, c *query.Count) {
 		row := newSummaryRow(id, robot, c)
 		row.File = q.label()
+		row.Trial = q.trialNumber()
 		q.summaryRows = append(q.summaryRows, row)
 	}
 	for i, s := range q.asked {
@@ -76,12 +78,17 @@ func (q *querier) printSummary() (err error) {
 	if q.csv {
 		from = "longest_from"
 	}
-	out := q.newRows("summary", q.withFile(q.apart, "file", "condition", "robot", "count", "first", "last", "spans", "held", "longest", from), 2, 9)
+	showsFile := q.apart && q.several
+	columns := q.withFile(showsFile, "file", "condition", "robot", "count", "first", "last", "spans", "held", "longest", from)
+	out := q.newRows("summary", q.withTrial(columns, trialColumn), 2, 9)
 	out.table.Spare = []int{8, 7, 4, 3}
 	for _, row := range q.summaryRows {
 		cells := []any{row.ID, row.Robot, row.Count, row.First, row.Last, row.Spans, &row.Held, &row.Longest, row.LongestFrom}
-		if q.apart {
+		if showsFile {
 			cells = append(cells, row.File)
+		}
+		if q.hasTrials {
+			cells = append(cells, row.Trial)
 		}
 		err = cmp.Or(err, out.add(row, cells...))
 	}
@@ -93,7 +100,7 @@ func (q *querier) printSummary() (err error) {
 func (q *querier) tell(r *search.Result) {
 	note := func(format string, values ...any) {
 		if q.apart {
-			format, values = "%s: "+format, append([]any{q.label()}, values...)
+			format, values = "%s: "+format, append([]any{q.title()}, values...)
 		}
 		fmt.Fprintf(q.env.Stderr, "callboard query: "+format+"\n", values...)
 	}

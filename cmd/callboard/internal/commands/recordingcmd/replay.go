@@ -144,7 +144,14 @@ func OpenRuns(ctx context.Context, env *cmdutil.Env, args []string, bags cmdconf
 	}
 	for _, files := range byName {
 		recording.Join(files...)
+		recording.JoinParts(files...)
 	}
+	sources = slices.DeleteFunc(sources, func(s replay.Source) bool {
+		if s.File.IsEmptyLastPart() {
+			s.File.Close()
+		}
+		return s.File.IsEmptyLastPart()
+	})
 	for i, s := range sources {
 		file := s.File
 		survey, err := surveyFile(ctx, env, file)

@@ -119,7 +119,7 @@ that repeats it.`,
 			}
 			plan := experiment.Config{
 				Seeds: seeds.Or([]uint64{1}), Jobs: jobs.Or(runtime.GOMAXPROCS(0)), Wander: c.Bool("wander"), Scatter: c.Bool("scatter"),
-				Controller: c.String("controller"), Timeout: timeout.Value, MinCoverage: coverage.Value, Realtime: c.Bool("realtime"),
+				Controller: c.String("controller"), Timeout: timeout.Value, MinCoverage: cmdresults.MinCoverage(coverage), Realtime: c.Bool("realtime"),
 				Robots: cmdutil.TextsOf(c, "robot"), RecordFailures: c.String("record") + c.String("record-failures"), RecordPasses: c.IsSet("record"),
 			}
 			plan.Rules = judge.Rule{Robots: plan.Robots}.Rules(cmdutil.TextsOf(c, "never"), cmdutil.TextsOf(c, "eventually"))

@@ -51,8 +51,8 @@ func addCommands(env *cmdutil.Env, c *cli.Context, plan experiment.Config, r *ex
 	if plan.WarmUp > 0 {
 		r.Repeat += cmdutil.ShellFlag("warm-up", plan.WarmUp.String())
 	}
-	if plan.MinCoverage > 0 {
-		r.Repeat += cmdutil.ShellFlag("min-coverage", fmt.Sprint(plan.MinCoverage))
+	if plan.MinCoverage != nil {
+		r.Repeat += cmdutil.ShellFlag("min-coverage", fmt.Sprint(*plan.MinCoverage))
 	}
 	r.Repeat += cmdutil.ShellFlag("record", c.String("record")) + cmdutil.ShellFlag("record-failures", c.String("record-failures"))
 	if r.Recording != "" {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/extensions/rules/judge"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
@@ -63,7 +64,7 @@ func (o *runReport) summarise(r *experiment.Result) error {
 		if err := o.endCombination(); err != nil {
 			return err
 		}
-		o.tally = experiment.NewTally(r, o.plan.Measures, o.goals, o.plan.MinCoverage)
+		o.tally = experiment.NewTally(r, o.plan.Measures, o.goals, judge.RequiredCoverage(judge.Eventually, o.plan.MinCoverage))
 	}
 	o.tally.Add(r)
 	return nil

@@ -44,7 +44,7 @@ type Config struct {
 	Hint func(text string)
 
 	Rules       []judge.Rule // beside those of the scenario
-	MinCoverage float64      // of a rule that is to pass
+	MinCoverage *float64     // see judge.RequiredCoverage
 	Measures    []Measure
 	WarmUp      time.Duration // simulated time before which Measures take no samples
 	Robots      []string      // the patterns of --robot, each of which must match a robot

@@ -20,6 +20,10 @@ import (
 type Run struct {
 	Sources []search.Source
 	files   []*file // nil for a single source, which is not scanned
+
+	// These are set by Divide.
+	Trial        int  // from 1
+	RepeatsFiles bool // an earlier trial has read the same files
 }
 
 // file is what a source holds.
@@ -77,11 +81,9 @@ func (r Run) Recordings() []Run {
 	}
 	var all []Run
 	taken := map[*file]bool{}
-	for _, later := range []bool{false, true} { // a part that is left over begins a run too
-		for _, f := range files {
-			if f.continued == later && !taken[f] {
-				all = append(all, withParts(f, files, taken))
-			}
+	for _, f := range files {
+		if !slices.ContainsFunc(files, func(other *file) bool { return f.File.Follows(other.File) }) {
+			all = append(all, withParts(f, files, taken))
 		}
 	}
 	return all
@@ -89,11 +91,10 @@ func (r Run) Recordings() []Run {
 
 // withParts returns the run of a file and the parts that follow it.
 func withParts(first *file, files []*file, taken map[*file]bool) (r Run) {
-	for next, n := first, 2; ; n++ {
+	for next := first; ; {
 		r.Sources, r.files, taken[next] = append(r.Sources, next.Source), append(r.files, next), true
-		name := recording.PartName(first.File.Name(), n)
-		i := slices.IndexFunc(files, func(f *file) bool { return f.continued && !taken[f] && f.File.Name() == name })
-		if i < 0 || overlap(append(slices.Clone(r.files), files[i])) {
+		i := slices.IndexFunc(files, func(f *file) bool { return !taken[f] && f.File.Follows(next.File) })
+		if i < 0 {
 			return r
 		}
 		next = files[i]

@@ -38,11 +38,11 @@ func (v *Viewer) Judge(ctx context.Context) (judge.Verdict, error) {
 	if q == nil {
 		return judge.Verdict{}, err
 	}
-	damaged := false
+	damaged := len(search.Incomplete(v.searchSources())) > 0
 	noteDamage := func(p *fileproblem.Problem) { damaged = damaged || recording.IsDamage(p) }
 	result, err := v.search(ctx, search.Config{Query: q, Problem: noteDamage})
 	if err == nil && damaged {
-		err = result.ApplyDamage(v.searchSources(), false, 0)
+		err = result.ApplyDamage(v.searchSources(), false, nil)
 	}
 	if err != nil {
 		return judge.Verdict{}, err

@@ -69,6 +69,9 @@ func (k *Checker) File(name string) error {
 	if lower := strings.ToLower(name); strings.HasSuffix(lower, ".log.gz") || strings.HasSuffix(lower, ".mcap.gz") {
 		ending = ".log" // that check reads both formats as a stream
 	}
+	if (ending == ".log" || ending == ".mcap") && k.skipsEmptyLastPart(name) {
+		return nil
+	}
 	if k.byContent(name, ending) {
 		return nil
 	}

@@ -30,6 +30,9 @@ func (k *Checker) log(name string) {
 			return
 		}
 		defer k.recordedWorld(name, opened)
+		if p := opened.Incomplete(); p != nil {
+			k.report(*p)
+		}
 	}
 	refused := false
 	remark := func(text []byte) error {

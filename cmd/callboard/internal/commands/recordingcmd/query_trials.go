@@ -1,0 +1,103 @@
+package recordingcmd
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"callboard/cmd/callboard/internal/recordings/runs"
+	"callboard/subscribe"
+)
+
+// trialColumn names the column that numbers the trials of a run.
+const trialColumn = "trial"
+
+// reportsByTrial reports whether the output sums up runs. Notifications remain one stream, as they were live.
+func (q *querier) reportsByTrial() bool { return q.judges || q.summary || q.episodes }
+
+// divideTrials replaces each run by those of its trials that the query selects.
+func (q *querier) divideTrials(ctx context.Context, all []runs.Run) ([]runs.Run, error) {
+	if !q.reportsByTrial() {
+		return all, nil
+	}
+	defer q.env.Progress("scanning", true, func(time.Duration) string { return "for trials" })()
+	var divided []runs.Run
+	for _, run := range all {
+		trials, err := run.Divide(ctx)
+		if err == nil && len(trials) > 1 {
+			q.hasTrials = true
+			trials, err = q.selectTrials(ctx, trials)
+		}
+		if err != nil {
+			return nil, err
+		}
+		divided = append(divided, trials...)
+	}
+	return divided, nil
+}
+
+// selectTrials leaves out the trials that --robot or the timestamps of --from and --to exclude, unless that is all of them.
+func (q *querier) selectTrials(ctx context.Context, trials []runs.Run) ([]runs.Run, error) {
+	from := math.Inf(-1)
+	if q.from.Set && q.from.Absolute {
+		from = q.from.Seconds - printRounding
+	}
+	to := math.Inf(1)
+	if q.to.Set && q.to.Absolute {
+		to = q.to.Seconds + printRounding
+	}
+	var selected []runs.Run
+	var skipped []string
+	for _, trial := range trials {
+		isSelected := !trial.LacksRobots(func(robot string) bool { return subscribe.MatchesAny(q.robots, robot) })
+		if isSelected && (!math.IsInf(from, -1) || !math.IsInf(to, 1)) {
+			var err error
+			if isSelected, err = trial.Overlaps(ctx, from, to); err != nil {
+				return nil, err
+			}
+		}
+		if isSelected {
+			selected = append(selected, trial)
+		} else {
+			skipped = append(skipped, strconv.Itoa(trial.Trial))
+		}
+	}
+	if selected == nil {
+		return trials, nil
+	}
+	if skipped != nil {
+		q.env.Say(q.env.Stderr, "callboard query: --robot, --from or --to leaves out these trials: %s", strings.Join(skipped, ", "))
+		selected[0].RepeatsFiles = false
+	}
+	return selected, nil
+}
+
+// trialNumber returns the number of the current trial, or 0 if results do not name it.
+func (q *querier) trialNumber() int {
+	if !q.hasTrials {
+		return 0
+	}
+	return q.current.Trial
+}
+
+func (q *querier) trialCell() string { return strconv.Itoa(q.current.Trial) }
+
+// withTrial appends a cell for the trial, if results name it.
+func (q *querier) withTrial(cells []string, trial string) []string {
+	if q.hasTrials {
+		return append(slices.Clone(cells), trial)
+	}
+	return cells
+}
+
+// title names the current run for people, if there are several.
+func (q *querier) title() string {
+	if q.hasTrials {
+		return fmt.Sprintf("%s, trial %d", q.current.Name(), q.current.Trial)
+	}
+	return q.label()
+}

@@ -1,0 +1,142 @@
+package runs
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"callboard/bridge/recording"
+)
+
+// Divide returns a run for each trial of r, in the order of time. Files are in separate trials if
+// numberTrials says so, and recording.SplitTrials finds the trials within them.
+func (r Run) Divide(ctx context.Context) ([]Run, error) {
+	var all []Run
+	for _, group := range r.fileTrials() {
+		trials, err := group.splitRestarts(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, trials...)
+	}
+	for i := range all {
+		all[i].Trial = i + 1
+	}
+	return all, nil
+}
+
+// fileTrials returns a run for each Trial of the sources.
+func (r Run) fileTrials() []Run {
+	if r.Trials() == 1 {
+		return []Run{r}
+	}
+	var all []Run
+	for _, f := range slices.SortedStableFunc(slices.Values(r.files), compareStarts) {
+		i := slices.IndexFunc(all, func(trial Run) bool { return trial.Sources[0].Trial == f.Trial })
+		if i < 0 {
+			i = len(all)
+			all = append(all, Run{})
+		}
+		all[i].Sources = append(all[i].Sources, f.Source)
+		all[i].files = append(all[i].files, f)
+	}
+	return all
+}
+
+func compareStarts(a, b *file) int {
+	if a.arrivals != nil && b.arrivals != nil {
+		return cmp.Compare(a.arrivals.first, b.arrivals.first)
+	}
+	return cmp.Compare(a.firstStamp(), b.firstStamp())
+}
+
+func (f *file) firstStamp() float64 {
+	first := math.Inf(1)
+	for _, devices := range f.spans {
+		for _, s := range devices {
+			first = min(first, s.first)
+		}
+	}
+	return first
+}
+
+// splitRestarts divides recordings that were made side by side. Trial n has the n-th trial of each.
+func (r Run) splitRestarts(ctx context.Context) ([]Run, error) {
+	var all []Run
+	for _, one := range r.Recordings() {
+		var parts []*recording.File
+		for _, source := range one.Sources {
+			parts = append(parts, source.File)
+		}
+		trials, err := recording.SplitTrials(ctx, parts)
+		if err != nil {
+			return nil, err
+		}
+		for n, views := range trials {
+			if n == len(all) {
+				all = append(all, Run{RepeatsFiles: n > 0})
+			}
+			for _, view := range views {
+				source := one.Sources[slices.Index(parts, view.Whole())]
+				source.File = view
+				all[n].Sources = append(all[n].Sources, source)
+				all[n].RepeatsFiles = all[n].RepeatsFiles && slices.ContainsFunc(trials[0], func(f *recording.File) bool { return f.Whole() == view.Whole() })
+			}
+		}
+	}
+	if len(all) == 1 {
+		return []Run{r}, nil
+	}
+	for i := range all {
+		if err := all[i].scanSources(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// scanSources finds what each source holds, if there are several.
+func (r *Run) scanSources(ctx context.Context) error {
+	if len(r.Sources) == 1 {
+		return nil
+	}
+	for _, source := range r.Sources {
+		f, err := scan(ctx, source)
+		if err != nil {
+			return err
+		}
+		r.files = append(r.files, f)
+	}
+	return nil
+}
+
+// Overlaps reports whether a run has stamps between two times, in s.
+func (r Run) Overlaps(ctx context.Context, from, to float64) (bool, error) {
+	for _, source := range r.Sources {
+		f, err := scan(ctx, source)
+		if err != nil {
+			return false, err
+		}
+		for _, devices := range f.spans {
+			for _, s := range devices {
+				if s.first <= to && s.last >= from {
+					return true, nil
+				}
+			}
+		}
+	}
+	return false, nil
+}
+
+// LacksRobots reports whether the scanned files of a run have readings of no robot that is wanted.
+func (r Run) LacksRobots(isWanted func(robot string) bool) bool {
+	for _, f := range r.files {
+		for robot := range f.spans {
+			if isWanted(robot) {
+				return false
+			}
+		}
+	}
+	return r.files != nil
+}
