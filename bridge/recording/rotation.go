@@ -175,11 +175,12 @@ func (r *rotation) findMissing() *problem.Problem {
 		return r.file.warning("the recording begins before this part; add " + r.pathOf(r.Previous) + " and any earlier parts")
 	}
 	last := r
-	for last.next != nil {
-		last = last.next
-	}
-	if last != r && !last.head.hasMessage && !last.isIntactAndEmpty() {
-		return last.file.warning("the readings of this part are lost")
+	for part := r; part != nil; part = part.next {
+		last = part
+		isLinked := part.previous != nil || part.next != nil
+		if isLinked && !part.head.hasMessage && !part.isIntactAndEmpty() {
+			return part.file.warning("the readings of this part are lost")
+		}
 	}
 	if next := last.pathOf(last.nextName()); last.continuesIn(next) {
 		return last.file.warning("the recording continues in " + next + "; add that and any later parts")

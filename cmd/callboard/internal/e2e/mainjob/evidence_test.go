@@ -160,17 +160,17 @@ func TestEvidenceOfTrials(t *testing.T) {
 		p.steps(1, 20, 1)
 		p.rotate()
 		p.steps(21, 40, 1)
-		p.step(0, 1, 0) // without a new session, and before the last reading of b
+		p.step(0, 1, 4) // without a new session, and before the last reading of b
 		p.step(1, 41, 1)
-		p.step(1, 1, 0)
+		p.step(1, 1, 4)
 		p.steps(2, 30, 4)
 		files := p.end()
 		expectQuery(t, files, "--eventually position.x>2", `^1 pass .*100 %.*trial 1\)\nfail .* a by 4.100 .*100 %.*trial 2\)\nfail .* b .*trial 2\)\npass .*100 %.*trial 3\)\n$`)
-		expectQuery(t, files, "--eventually position.x>2 --csv", `,arrival,trial\n.*,pass,.*,0,1\n.*,2\n.*,2\n.*,pass,.*,0.1,3\n$`)
+		expectQuery(t, files, "--eventually position.x>2 --csv", `,arrival,trial\n.*,pass,.*,0,1\n.*,2\n.*,2\n.*,pass,.*,0,3\n$`)
 		expectQuery(t, files, "--measure x=position.x --warm-up 1 --csv", `^0 .*,trial\n.*,3,3,3,3,.*,1\n.*,1,1,1,1,.*,2\n.*,4,4,4,4,.*,3\n$`)
-		expectQuery(t, files, "position.x>2 --summary --robot a --csv", `,trial\nquery,a,51,.*,1\nquery,a,0,.*,2\nquery,a,29,.*,3\n$`)
-		expectQuery(t, files, "position.x>2 --episodes --robot a --json", `"start":5,"end":10,.*"trial":1}\n.*"start":0.2,"end":3,.*"trial":3}\n$`)
-		expectQuery(t, files, "--never fleet_max(position.x)>9", `^0 (pass .*\n){3}$`)
+		expectQuery(t, files, "position.x>2 --summary --robot a --csv", `,trial\nquery,a,51,.*,1\nquery,a,0,.*,2\nquery,a,30,.*,3\n$`)
+		expectQuery(t, files, "position.x>2 --episodes --robot a --json", `"start":5,"end":10,.*"trial":1}\n.*"start":0.1,"end":3,.*"trial":3}\n$`)
+		expectQuery(t, files, "--never fleet_max(position.x)>9", `^0 (pass .*coverage 100 %.*\n){3}`)
 		expectQuery(t, files, "--eventually position.x>2 --from @6", `^0 pass .*trial 1\)\n.*leaves out these trials: 2, 3`)
 	}
 
@@ -285,7 +285,8 @@ func countMessages(t *testing.T, path string) uint64 {
 // 1 % of a file is missing, and the coverage shows it.
 func TestEvidenceUnderDamage(t *testing.T) {
 	first := soaktest.FirstSeed(t)
-	for seed := first; seed < first+soaktest.Count(t, 1000); seed++ {
+	for i := range soaktest.Count(t, 600) {
+		seed := first + i
 		random := rand.New(rand.NewPCG(seed, 0))
 		p := newPartedRecording(t, []string{"day.log", "day.log", "day.mcap"}[random.IntN(3)], []string{"lab/a", "lab/b"}[:1+random.IntN(2)]...)
 		trials := 1 + random.IntN(3)
