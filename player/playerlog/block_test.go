@@ -257,7 +257,7 @@ func TestRaysAsParseFloat(t *testing.T) {
 			v, _ := strconv.ParseFloat(w, 64)
 			want = append(want, fmt.Sprint(float32(v), intensity))
 		}
-		line += rapid.SampledFrom([]string{"\n", " \n", " \r\n", ""}).Draw(t, "end")
+		line += rapid.SampledFrom([]string{"\n", " \n", " \r\n", " "}).Draw(t, "end")
 		blocks(t, strings.NewReader(line), nil, func(b *playerlog.Block) {
 			got := []string{}
 			ranges, intensities := rays(b.Messages()[0].Payload)

@@ -84,7 +84,9 @@ func TestLines(t *testing.T) {
 		{"cut off", p2d + "1 2 3 4 5 6 1\n" + p2d + "1 2", []string{
 			"1: DATA 1 of position2d:0 at 12.5 &{Pos:{Px:1 Py:2 Pa:3} Vel:{Px:4 Py:5 Pa:6} Stall:1}",
 			"x.log:2:33: warning: the line ends; expected a number as value 3, in a DATA 1 of position2d:0; the log ends within this line (the writer may have been interrupted)"}},
-		{"no end of line", "1 0 6665 sonar 0 1 1 1 2.5", []string{"1: DATA 1 of sonar:0 at 1 &{Ranges:[2.5]}"}},
+		{"no end of the last value", "1 0 6665 sonar 0 1 1 1 2.5", []string{"x.log:1:27: warning: the line is skipped, because its last value may be " +
+			"incomplete; expected a line end; the log ends within this line (the writer may have been interrupted)"}},
+		{"no end of line", "1 0 6665 sonar 0 1 1 1 2.5 ", []string{"1: DATA 1 of sonar:0 at 1 &{Ranges:[2.5]}"}},
 		{"time", "inf 0 6665 sonar 0 1 1 1 2.5\n", []string{"x.log:1:1: time +Inf; expected seconds" + prefixed}},
 		{"gps of 14", "1 0 1 gps 0 1 1 1234567890.654 47.3712345 -8.5123456 -12.3450000 465123.250 5246789.500 1.300 2.700 1.750 2.250 2 9 1.25 2.5\n",
 			[]string{"1: DATA 1 of gps:0 at 1 &{TimeSec:1234567890 TimeUsec:654000 Latitude:473712345 Longitude:-85123456 Altitude:-12345 Speed:1.25 Course:2.5 UTME:465123.25 UTMN:5.2467895e+06 Quality:2 NumSats:9 HDOP:13 VDOP:27 ErrHorz:1.75 ErrVert:2.25}"}},
