@@ -9,6 +9,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/internal/problem"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
 
@@ -30,13 +31,12 @@ func BundledWorld(env *cmdutil.Env, n int) (*worldfile.World, error) {
 	return LoadWorld(env, open, file)
 }
 
-// NamedWorld loads a world file, or else the bundled world of that name.
+// NamedWorld loads the world that a command-line argument names.
 func NamedWorld(env *cmdutil.Env, name string) (*worldfile.World, error) {
 	if err := checkWorldName(name); err != nil {
 		return nil, err
 	}
-	open, file := bundled.Resolve(scenario.ReadFile, name)
-	return LoadWorld(env, open, file)
+	return loadReporting(env, func() (*worldfile.World, problem.List) { return scenario.LoadNamedWorld(name) })
 }
 
 // checkWorldName rejects a plain word that names neither a file nor a bundled world.
@@ -72,9 +72,13 @@ func InstanceCount(c *cli.Context) int { return c.Generic("instances").(*cmdutil
 
 // LoadWorld reads a world; warnings are told, errors are the error.
 func LoadWorld(env *cmdutil.Env, open worldfile.Open, name string) (*worldfile.World, error) {
+	return loadReporting(env, func() (*worldfile.World, problem.List) { return worldfile.Load(open, name) })
+}
+
+func loadReporting(env *cmdutil.Env, load func() (*worldfile.World, problem.List)) (*worldfile.World, error) {
 	env.Reading.Store(true)
 	defer env.Reading.Store(false)
-	world, problems := worldfile.Load(open, name)
+	world, problems := load()
 	if err := env.Problems(env.Fresh(problems)); err != nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func initFromWorld(env *cmdutil.Env, c *cli.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	worldPath, err := pathFromFile(file, name)
+	worldPath, err := pathFromFile(file, world.File)
 	if err != nil {
 		return err
 	}

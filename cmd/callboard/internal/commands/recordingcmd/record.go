@@ -52,7 +52,7 @@ message, record reports the reason and exits with status 1.`,
 			cmdutil.Repeated("config", "configuration `FILE` with Player servers to record, zones and settings (repeatable)"),
 		}, recordBrokerFlags(), []cli.Flag{
 			cmdutil.Repeated("device", "`PATTERN` of devices to record, such as laser or ranger:0 (repeatable; default all that send data)"),
-			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, to save with the recording (default that of --player-cfg)"},
+			&cli.StringFlag{Name: "world", Usage: "world, .cfg or ROS map `FILE`, or bundled world, to save with the recording (default that of --player-cfg)"},
 			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "exit with status 1 if no Player server answers within this `TIME`"},
 			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "exit after this `TIME`"},
 			&cli.GenericFlag{Name: "rotate-size", Value: rotateSize, Usage: "start a new file after this `SIZE`, such as 100MB"},

@@ -1,7 +1,6 @@
 package simcmd
 
 import (
-	"path/filepath"
 	"strings"
 
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
@@ -46,7 +45,7 @@ func programFlags(c *cli.Context, port int, plan *experiment.Config) error {
 // runWorld gives plan the scenario of a world or of a Player configuration.
 func runWorld(env *cmdutil.Env, name string, settings scenario.Files, plan *experiment.Config) (err error) {
 	in := scenario.Inputs{ConfigFiles: settings, World: name, OtherRobots: true}
-	if strings.EqualFold(filepath.Ext(name), ".cfg") {
+	if scenario.IsPlayerConfig(name) {
 		world, served, err := loadPlayerPlan(env, name, "")
 		if err != nil {
 			return err

@@ -10,7 +10,6 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdports"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
-	"callboard/cmd/callboard/internal/scenarios/check"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/internal/safefile"
 	"callboard/player"
@@ -39,7 +38,7 @@ func loadPlayerPlan(env *cmdutil.Env, name, listen string) (*worldfile.World, *p
 		return nil, nil, fmt.Errorf("%s simulates nothing; expected a driver \"stage\" with a worldfile", name)
 	}
 	if _, err := safefile.Stat(file); err != nil {
-		return nil, nil, fmt.Errorf("%s: %s", pos, check.NoWorldfile(file, err))
+		return nil, nil, fmt.Errorf("%s: %s", pos, scenario.NoWorldfile(file, err))
 	}
 	world, err := cmdconfig.LoadWorld(env, scenario.ReadFile, file)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/internal/phrase"
 	"callboard/internal/problem"
 	"callboard/internal/safefile"
@@ -39,11 +40,6 @@ func (k *Checker) playerConfiguration(name string) {
 	}
 }
 
-// NoWorldfile returns the message for a Player configuration whose world is missing.
-func NoWorldfile(file string, err error) string {
-	return problem.Expecting("cannot find worldfile "+file+problem.Suggestion(err), "the name of a world, relative to the configuration")
-}
-
 // maxListed is the number of robots or devices that a summary lists.
 const maxListed = 20
 
@@ -54,7 +50,7 @@ func (k *Checker) models(f *playercfg.File) {
 		return
 	}
 	if _, err := safefile.Stat(file); err != nil {
-		k.report(problem.Problem{Place: pos, Message: NoWorldfile(file, err)})
+		k.report(problem.Problem{Place: pos, Message: scenario.NoWorldfile(file, err)})
 		return
 	}
 	w, problems := worldfile.Load(k.Open, file)

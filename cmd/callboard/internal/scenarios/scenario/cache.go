@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/internal/problem"
 	"callboard/sim/worldfile"
 )
@@ -19,7 +18,7 @@ type Cache struct {
 
 func (c *Cache) world(name string) (*worldfile.World, problem.List) {
 	return once(&c.worlds, name, func() (*worldfile.World, problem.List) {
-		return worldfile.Load(bundled.Resolve(ReadFile, name))
+		return LoadNamedWorld(name)
 	})
 }
 

@@ -32,7 +32,7 @@ func (f Files) String() string { return strings.Join(f, " + ") }
 type Inputs struct {
 	ConfigFiles   Files
 	Flags         func(*config.Config) // changes the configuration before it is validated
-	World         string               // a world file, a ROS map or the name of a bundled world
+	World         string               // see LoadNamedWorld
 	Loaded        *worldfile.World     // World, if the caller has loaded it
 	PlayerConfigs []string             // Player configuration files to store with the world
 	Recordings    []Recording
@@ -87,7 +87,10 @@ func Resolve(in Inputs) (*Scenario, error) {
 		if s.World = in.Loaded; s.World == nil {
 			s.World, problems = cache.world(in.World)
 		}
-		s.Name, s.starts = WorldName(in.World), startPosesOf(s.World)
+		if s.World != nil && IsPlayerConfig(in.World) {
+			s.worldFile = s.World.File
+		}
+		s.Name, s.starts = WorldName(s.worldFile), startPosesOf(s.World)
 	}
 	settings, more := cache.configuration(in.ConfigFiles, s.flags(in.Flags))
 	if len(in.ConfigFiles) > 0 || in.Flags != nil { // the defaults can fail only on a broker's keys
