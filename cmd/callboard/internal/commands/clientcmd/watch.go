@@ -74,6 +74,7 @@ Run callboard help conditions for the condition language.`,
 			&cli.StringFlag{Name: "keep", Usage: "queueing `MODE` while this client is slow or disconnected: all, or latest (per robot and device) (default all)"},
 			&cli.BoolFlag{Name: "json", Usage: "print the notify objects of the protocol"},
 			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
+			cmdclient.WideFlag(),
 			&cli.StringFlag{Name: "exec", Usage: "run the shell `COMMAND` for each notification"},
 			&cli.GenericFlag{Name: "count", Value: most, Usage: "exit after `N` notifications"},
 			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "exit after `TIME`, with status 1 if --count was not reached or no broker answered"},
@@ -100,6 +101,9 @@ Run callboard help conditions for the condition language.`,
 			if timeout.Given {
 				w.timeout = timeout.Value
 			}
+			if err := cmdclient.CheckWide(c); err != nil {
+				return err
+			}
 			if c.Bool("csv") {
 				if w.table, err = newWatchTable(env, c, &w.subscription); err != nil {
 					return err
@@ -116,7 +120,7 @@ Run callboard help conditions for the condition language.`,
 				}
 				defer w.session.Close()
 			}
-			return errors.Join(w.run(ctx), w.exec.err())
+			return errors.Join(w.run(ctx), w.exec.err(), w.table.end())
 		},
 	}
 }

@@ -2,6 +2,7 @@ package clientcmd
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"math"
 	"strconv"
@@ -24,6 +25,7 @@ type watchTable struct {
 	out    io.Writer
 	format cmdclient.NotificationTable
 	rows   uint64
+	wide   *wideWatch // nil without --wide
 	// printHeader prints at most once. The first notification may overtake the broker's
 	// confirmation, so both call it.
 	printHeader func() error
@@ -50,6 +52,10 @@ func newWatchTable(env *cmdutil.Env, c *cli.Context, s *callboard.Subscription) 
 		out:    safetext.Raw(env.Stdout), // the cells are already escaped
 		format: cmdclient.NotificationTable{Columns: columns, HasReadings: len(columns) == 0},
 	}
+	if c.Bool("wide") {
+		t.widen(env, c.IsSet("resume"))
+		return t, nil
+	}
 	t.printHeader = sync.OnceValue(func() error {
 		_, err := t.out.Write(t.format.AppendHeader(nil))
 		return err
@@ -57,14 +63,46 @@ func newWatchTable(env *cmdutil.Env, c *cli.Context, s *callboard.Subscription) 
 	return t, nil
 }
 
-// print writes a notification's row at once. Rows are numbered from 1, because the
+// widen applies --wide. With --resume no row waits, because the session counts it as printed.
+func (t *watchTable) widen(env *cmdutil.Env, resumes bool) {
+	t.format.DefersValues = true
+	t.printHeader = sync.OnceValue(func() error { // the header itself depends on the rows
+		t.wide.isSubscribed = true
+		return nil
+	})
+	t.wide = &wideWatch{out: t.out, format: t.format, table: cmdclient.NewWideTable(t.format.Columns), warned: map[string]bool{}}
+	if !resumes {
+		t.wide.maxWaiting = maxWaitingRows
+	}
+	t.wide.warn = func(name string) {
+		env.Say(env.Stderr, "warning: %s has more elements than columns, so its last column holds the rest as a JSON list; "+
+			"watch robots of one kind with --robot, or record them and use query --wide", name)
+	}
+}
+
+// end prints the header of --wide and its rows, if they still wait. t may be nil.
+func (t *watchTable) end() error {
+	if t == nil || t.wide == nil || !t.wide.isSubscribed || t.wide.hasHeader {
+		return nil
+	}
+	if err := t.wide.flush(); err != nil {
+		return fmt.Errorf("writing to stdout: %w", err)
+	}
+	return nil
+}
+
+// print writes a notification's row. Rows are numbered from 1, because the
 // sequence numbers of several source brokers would repeat.
 func (t *watchTable) print(n *callboard.Notification) error {
 	if err := t.printHeader(); err != nil {
 		return err
 	}
 	t.rows++
-	_, err := t.out.Write(t.format.AppendRows(strconv.AppendUint(nil, t.rows, 10), &n.Notify))
+	row := t.format.AppendRows(strconv.AppendUint(nil, t.rows, 10), &n.Notify)
+	if t.wide != nil {
+		return t.wide.print(row)
+	}
+	_, err := t.out.Write(row)
 	return err
 }
 

@@ -19,6 +19,8 @@ type NotificationTable struct {
 	Columns     []string // the names of the selected values
 	HasReadings bool     // a column holds the whole reading as JSON
 	File        string   // the value of a last column, "file"; "": no such column
+
+	DefersValues bool // rows keep the selected values as JSON, for a WideTable
 }
 
 // AppendHeader appends the header row.
@@ -50,7 +52,11 @@ func (t NotificationTable) AppendRows(dst []byte, n *protocol.Notify) []byte {
 		if s.State != nil {
 			dst = strconv.AppendBool(dst, *s.State)
 		}
-		if len(t.Columns) > 0 {
+		if t.DefersValues {
+			dst = append(dst, valuesMark...)
+			dst = append(dst, s.Values...)
+			dst = append(dst, valuesMark...)
+		} else if len(t.Columns) > 0 {
 			values := map[string][]byte{}
 			for name, value := range Members(s.Values) {
 				values[name] = value

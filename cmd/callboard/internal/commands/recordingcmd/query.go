@@ -47,6 +47,7 @@ type querier struct {
 
 	allowDamaged bool
 	noTotal      bool
+	wide         bool
 	perFile      bool
 	perWorld     bool
 	onlySelects  bool // there is no CONDITION, but --select
@@ -287,7 +288,7 @@ func (q *querier) compile(ctx context.Context) (err error) {
 		}
 	}
 	if q.number == 0 {
-		q.out = &queryOutput{env: q.env, kind: kind, several: len(q.asked) > 1, columns: q.names}
+		q.out = &queryOutput{env: q.env, kind: kind, several: len(q.asked) > 1, columns: q.names, isWide: q.wide}
 		warnings := q.query.RuleWarnings()
 		for i := range q.asked {
 			warnings = append(warnings, q.query.Warnings(i)...)

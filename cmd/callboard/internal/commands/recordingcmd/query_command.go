@@ -1,6 +1,7 @@
 package recordingcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -65,6 +66,7 @@ Run callboard help conditions for the condition language.`,
 			"callboard query trial-*.bag --measure speed=position.speed --per-file --warm-up 5",
 			"callboard query run.mcap --never position.stall --per-world",
 			"callboard query run.log --select position.x --csv",
+			"callboard query run.log --select laser.ranges --csv --wide",
 			"callboard query run.mcap --config rules.toml --clips",
 		},
 		Flags: slices.Concat([]cli.Flag{
@@ -84,6 +86,7 @@ Run callboard help conditions for the condition language.`,
 			&cli.GenericFlag{Name: "to", Value: to, Usage: "stop at this `TIME` into the recording, or at timestamp @T"},
 			&cli.BoolFlag{Name: "json", Usage: "print the notify objects of the protocol; with --summary, --episodes\nor rules, one JSON object per line"},
 			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
+			cmdclient.WideFlag(),
 			&cli.BoolFlag{Name: "summary", Usage: "print how often and how long each condition was true, by robot"},
 			&cli.BoolFlag{Name: "no-total", Usage: "leave the row for all robots, *, out of --summary"},
 			&cli.BoolFlag{Name: "episodes", Usage: "print each interval in which a condition was true, by robot"},
@@ -155,6 +158,13 @@ Run callboard help conditions for the condition language.`,
 			if q.json && q.csv {
 				return cmdutil.Usagef("--json and --csv cannot be combined")
 			}
+			q.wide = c.Bool("wide")
+			if q.wide && (judges || measures || q.summary || q.episodes) {
+				return cmdutil.Usagef("--wide cannot be combined with rules, measures, --summary or --episodes, which print no lists")
+			}
+			if err := cmdclient.CheckWide(c); err != nil {
+				return err
+			}
 			var err error
 			q.judges = judges || measures
 			switch {
@@ -173,7 +183,8 @@ Run callboard help conditions for the condition language.`,
 				return err
 			}
 			defer q.close()
-			return q.run(ctx, args)
+			err = q.run(ctx, args)
+			return cmp.Or(err, q.out.printWide(ctx))
 		},
 	}
 }

@@ -2,6 +2,7 @@ package recordingcmd
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -42,6 +43,9 @@ type queryOutput struct {
 	head    []byte // of a notify object
 	printer *cmdclient.NotificationPrinter
 	live    bool // to a terminal: each line at once
+
+	isWide   bool      // --wide
+	wideRows *wideRows // nil without --wide
 }
 
 // begin prints what stands before everything.
@@ -59,6 +63,11 @@ func (o *queryOutput) begin() error {
 	o.head = append(o.head, `,"seq":`...)
 	o.printer = cmdclient.NewNotificationPrinter(o.env, false)
 	o.printer.IDs = o.several
+	if o.isWide {
+		var err error
+		o.wideRows, err = newWideRows(o.columns)
+		return err
+	}
 	if o.kind == printCSV {
 		_, err := o.out.Write(o.table().AppendHeader(nil))
 		return err
@@ -100,6 +109,12 @@ func (o *queryOutput) write(seq uint64, text []byte) error {
 			o.out.Write(protocol.AppendText([]byte(`,"file":`), o.file))
 		}
 		o.out.Write(text)
+	case o.isWide:
+		for row := range bytes.Lines(text) {
+			if err := o.wideRows.add(append(strconv.AppendUint(nil, seq, 10), row...)); err != nil {
+				return err
+			}
+		}
 	case o.kind == printCSV:
 		number := strconv.AppendUint(nil, seq, 10)
 		for line := range strings.Lines(string(text)) {
@@ -133,7 +148,7 @@ func (o *queryOutput) end() error {
 }
 
 func (o *queryOutput) table() cmdclient.NotificationTable {
-	return cmdclient.NotificationTable{Columns: o.columns, HasReadings: o.readings, File: o.file}
+	return cmdclient.NotificationTable{Columns: o.columns, HasReadings: o.readings, File: o.file, DefersValues: o.isWide}
 }
 
 // rows makes a table's row for each condition that a reading matched, without
