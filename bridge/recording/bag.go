@@ -80,6 +80,9 @@ func bagFileSize(name string) int64 {
 	if err != nil || !rosbag.Detect(head[:n]) && !(bytes.HasPrefix(head, mcapMagic) && hasROSChannels(in, info.Size())) {
 		return 0
 	}
+	if isZstdOfOtherFile(name, head[:n], io.NewSectionReader(in, 0, info.Size())) {
+		return 0
+	}
 	return info.Size()
 }
 

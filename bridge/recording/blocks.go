@@ -4,6 +4,7 @@ import (
 	"io"
 	"sync/atomic"
 
+	"callboard/internal/filekind"
 	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/player/playerlog"
@@ -94,7 +95,7 @@ func (f *File) Blocks(o BlockOptions) (*Blocks, error) {
 	b.lines.remark = b.source.remark
 	b.source.lines = &b.lines
 	var in io.Reader = &b.read
-	if f.bzipped { // the cutter unpacks only gzip
+	if f.compression != filekind.Gzip { // the cutter unpacks only gzip
 		if in, err = f.unpack(in); err != nil {
 			return nil, err
 		}

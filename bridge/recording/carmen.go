@@ -14,7 +14,7 @@ import (
 	"callboard/player/iface"
 )
 
-// CARMEN is a log of the CARMEN toolkit: plain, gzip or bzip2.
+// CARMEN is a log of the CARMEN toolkit: plain or compressed.
 const CARMEN Format = "carmen"
 
 // The only robot of a CARMEN log.

@@ -15,23 +15,28 @@ import (
 	"callboard/bridge/extensions/ros/rosbag"
 	"callboard/bridge/recording/carmen"
 	"callboard/internal/charset"
+	"callboard/internal/filekind"
+	"callboard/internal/mcap"
 	"callboard/internal/problem"
+
+	"github.com/klauspost/compress/zstd"
 )
 
 // headSize is how many unpacked bytes decide a file's format.
 const headSize = 32 << 10
 
-var (
-	bzip2Magic = regexp.MustCompile(`^BZh[1-9]`)
-	// playerLine matches a Player log's banner, or the header fields of a message.
-	playerLine = regexp.MustCompile(`(?m)^[ \t]*(## (Player|File version|callboard)|[-+\d][\d.,]*[ \t]+\S+[ \t]+\d+[ \t]+[a-z]\w*[ \t]+\d)`)
-)
+// maxZstdWindow bounds the memory for a zstd stream. It is the default limit of zstd -d.
+const maxZstdWindow = 128 << 20
+
+// playerLine matches a Player log's banner, or the header fields of a message.
+var playerLine = regexp.MustCompile(`(?m)^[ \t]*(## (Player|File version|callboard)|[-+\d][\d.,]*[ \t]+\S+[ \t]+\d+[ \t]+[a-z]\w*[ \t]+\d)`)
 
 // detect finds the compression and the format from the file's content.
 func (f *File) detect() error {
 	head, err := io.ReadAll(io.LimitReader(f.raw(), headSize))
-	f.bzipped = bzip2Magic.Match(head)
-	if f.zipped = f.bzipped || bytes.HasPrefix(head, []byte("\x1f\x8b")); f.zipped {
+	f.compression = filekind.CompressionOf(head)
+	f.zipped = f.compression == filekind.Gzip || f.compression == filekind.Bzip2 || f.compression == filekind.Zstd
+	if f.zipped {
 		var in io.Reader
 		if in, err = f.stream(); err != nil {
 			return err
@@ -40,10 +45,17 @@ func (f *File) detect() error {
 	}
 	switch {
 	case len(head) >= len(mcapMagic): // readers report later damage with its place
-	case err == io.ErrUnexpectedEOF && f.bzipped:
-		return fmt.Errorf("run: %s is truncated at byte %d, inside its first bzip2 block", f.name, f.size)
+	case err == io.ErrUnexpectedEOF && f.compression != filekind.Gzip:
+		return fmt.Errorf("run: %s is truncated at byte %d, inside its first %s block", f.name, f.size, f.compression)
 	case err != nil && err != io.ErrUnexpectedEOF:
 		return fmt.Errorf("run: reading %s: %w", f.name, err)
+	}
+	if cause := filekind.Explain(head); cause != "" { // first, since an archive can hold lines of a log as they are
+		subject := "the file "
+		if f.zipped {
+			subject = "the decompressed file "
+		}
+		return &problem.Problem{Place: problem.Place{File: f.name}, Message: subject + cause}
 	}
 	text := charset.Convert(head) // the head may end inside a character
 	switch {
@@ -66,7 +78,7 @@ func (f *File) notBag(head []byte) error {
 	var cause string
 	switch ending := strings.ToLower(filepath.Ext(f.name)); {
 	case f.zipped && rosbag.Detect(head):
-		cause = "the ROS bag is compressed with gzip or bzip2; decompress it first"
+		cause = fmt.Sprintf("the ROS bag is compressed with %s; decompress it first", f.compression)
 	case ending != ".bag" && ending != ".db3", rosbag.Detect(head):
 		return nil
 	case len(head) == 0:
@@ -87,12 +99,53 @@ func (f *File) unpack(raw io.Reader) (io.Reader, error) {
 		return raw, nil
 	}
 	in := bufio.NewReaderSize(raw, 64<<10)
-	if f.bzipped {
+	switch f.compression {
+	case filekind.Bzip2:
 		return bzip2.NewReader(in), nil
+	case filekind.Zstd:
+		return unpackZstd(in)
 	}
 	z, err := gzip.NewReader(in)
 	if err != nil {
 		return nil, fmt.Errorf("run: reading %s: %w", f.name, err)
 	}
 	return z, nil
+}
+
+// unpackZstd starts no goroutine, so its reader need not be closed.
+func unpackZstd(in io.Reader) (io.Reader, error) {
+	return zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxZstdWindow))
+}
+
+// isZstdOfOtherFile reports whether a file is compressed with zstd, and holds something other than a ROS bag.
+func isZstdOfOtherFile(name string, head []byte, file io.Reader) bool {
+	if filekind.CompressionOf(head) != filekind.Zstd {
+		return false
+	}
+	in, err := unpackZstd(file)
+	if err != nil {
+		return false
+	}
+	content, err := io.ReadAll(io.LimitReader(in, 4096))
+	if len(content) == 0 && err != nil { // only the name can decide which reader explains the damage
+		return strings.EqualFold(filepath.Ext(TrimCompression(name)), ".log")
+	}
+	if rosbag.Detect(content) {
+		return false
+	}
+	// A bag in MCAP need not declare a ROS profile, so only the header of Callboard's own files rules one out.
+	header := content[:min(len(content), 64)]
+	return !bytes.HasPrefix(header, mcapMagic) || bytes.Contains(header, []byte(mcap.DefaultLibrary))
+}
+
+// Content returns a new stream of the file's bytes, decompressed. It is not for a Bag.
+func (f *File) Content() (io.Reader, error) { return f.stream() }
+
+// TrimCompression returns a file name without an ending such as .gz.
+func TrimCompression(name string) string {
+	switch ending := filepath.Ext(name); strings.ToLower(ending) {
+	case ".gz", ".bz2", ".zst", ".zstd":
+		return strings.TrimSuffix(name, ending)
+	}
+	return name
 }

@@ -19,7 +19,7 @@ func PartName(name string, n int) string {
 	return fmt.Sprintf("%s-%d%s", strings.TrimSuffix(name, ending), n, ending)
 }
 
-var numbered = regexp.MustCompile(`^(.*)-[0-9]+(\.[^./]*(?:\.gz)?)$`)
+var numbered = regexp.MustCompile(`^(.*)-[0-9]+(\.[^./]*(?:\.gz|\.bz2|\.zstd?)?)$`)
 
 // unnumbered is the name of the first file of the recording that name may be a
 // part of.

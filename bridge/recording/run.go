@@ -1,4 +1,4 @@
-// Package recording reads recorded runs: Player logs (also gzipped) and MCAP files
+// Package recording reads recorded runs: Player logs (also compressed) and MCAP files
 // that callboard recorded. Whatever the format, a run is one stream of Records
 // in the order in which they came: sessions with robots that begin and end,
 // what is known of their devices, and their messages.
@@ -24,6 +24,7 @@ import (
 	"sync"
 
 	"callboard/bridge/recording/carmen"
+	"callboard/internal/filekind"
 	"callboard/internal/safefile"
 	"callboard/player"
 )
@@ -33,8 +34,8 @@ type Format string
 
 // Formats.
 const (
-	Log  Format = "log"  // a Player log, perhaps gzipped
-	MCAP Format = "mcap" // perhaps gzipped: then without its index
+	Log  Format = "log"  // a Player log, perhaps compressed
+	MCAP Format = "mcap" // perhaps compressed: then without its index
 )
 
 // Config says what to read.
@@ -59,9 +60,9 @@ type File struct {
 	rotation *rotation        // nil until JoinParts
 	trial    *trialFilter     // nil: all records are read
 
-	layout  func() (*carmen.Layout, error) // only for CARMEN
-	bzipped bool                           // zipped with bzip2 instead of gzip
-	unknown bool                           // see Recognized
+	layout      func() (*carmen.Layout, error) // only for CARMEN
+	compression filekind.Compression           // of a zipped file
+	unknown     bool                           // see Recognized
 }
 
 // mcapMagic begins every MCAP file.

@@ -131,10 +131,7 @@ func (w *World) WriteZip(to io.Writer, at time.Time) error {
 // WorldName is the name of the archive with the world of a log: lab.world.zip
 // for lab.log, and for lab-2.log of a recording that was begun as lab.log.
 func WorldName(log string) string {
-	name := log
-	if ending := path.Ext(log); strings.EqualFold(ending, ".gz") {
-		name = strings.TrimSuffix(log, ending)
-	}
+	name := TrimCompression(log)
 	return strings.TrimSuffix(name, path.Ext(name)) + ".world.zip"
 }
 

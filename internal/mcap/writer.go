@@ -11,6 +11,9 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
+// DefaultLibrary names Callboard in the header of a file.
+const DefaultLibrary = "callboard"
+
 // groups is the number of Channel.Group.
 const groups = 16
 
@@ -57,7 +60,7 @@ func NewWriter(c WriterConfig) (*Writer, error) {
 		return nil, errors.New("mcap: nowhere to write, expected WriterConfig.W")
 	}
 	if c.Library == "" {
-		c.Library = "callboard"
+		c.Library = DefaultLibrary
 	}
 	if c.ChunkSize == 0 {
 		c.ChunkSize = 1 << 20

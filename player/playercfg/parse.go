@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"callboard/internal/charset"
+	"callboard/internal/filekind"
 	"callboard/internal/lexer"
 	"callboard/internal/problem"
 )
@@ -70,6 +71,10 @@ func (p *parser) include(name string, s *Section, pos problem.Place, depth int) 
 		return
 	}
 	p.files = append(p.files, name)
+	if cause := filekind.Explain(text); cause != "" {
+		p.errorf(problem.Place{File: name}, "the file %s", cause)
+		return
+	}
 	l := lexer.Player(name, string(text))
 	if encoding := l.Encoding(); encoding != "" {
 		p.errorf(problem.Place{File: name, Line: 1, Column: 1}, "the file is in %s, which Player cannot read; expected UTF-8 without a byte order mark", encoding)

@@ -7,8 +7,12 @@ type File struct {
 	Name string
 	// World holds the properties and the entities of the top level.
 	World Entity
+	// FoundOnPath maps the missing path of an include to the file that the include path has for it.
+	FoundOnPath map[string]string
 
-	files []string // in the order in which they were opened
+	files    []string // in the order in which they were opened
+	isBlank  bool
+	builtIns problem.List // see World.BuiltInIncludes
 }
 
 // Entity is an entity of a File: what stands before the bracket and in it.

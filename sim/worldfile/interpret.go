@@ -87,6 +87,17 @@ func (in *interpreter) settings(e *Entity) {
 	}
 }
 
+// noteShowData reads a window's show_data as Stage does. It reports no problems, since the simulator has no window.
+func (in *interpreter) noteShowData(window *Entity) {
+	p := window.Get("show_data")
+	if p == nil || len(p.Values) == 0 {
+		return
+	}
+	if value, _ := lexer.Float(p.Values[0]); math.Trunc(value) != 0 {
+		in.world.ShowData = &p.Pos
+	}
+}
+
 // quitTime is the simulated time after which Stage ends. Nothing, what is below
 // 0 and what a Duration cannot hold never comes.
 func (in *interpreter) quitTime(e *Entity) time.Duration {

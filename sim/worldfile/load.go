@@ -15,7 +15,9 @@ type Open func(name string) ([]byte, error)
 // put right or left out.
 //
 // The file may also be a ROS map (see IsROSMap), which loads as a world without robots.
-func Load(open Open, name string) (*World, problem.List) {
+//
+// An include that is missing is sought in the folders of includePath, which stands for STAGEPATH.
+func Load(open Open, name string, includePath ...string) (*World, problem.List) {
 	text, err := open(name)
 	if err == nil && IsROSMap(text) {
 		w, problems := loadROSMap(open, name, text)
@@ -34,13 +36,16 @@ func Load(open Open, name string) (*World, problem.List) {
 			return text, err
 		}
 		return open(file)
-	}, name)
+	}, name, includePath)
 }
 
-func loadStage(open Open, name string) (*World, problem.List) {
-	f, problems := Parse(open, name)
+func loadStage(open Open, name string, includePath []string) (*World, problem.List) {
+	f, problems := Parse(open, name, includePath...)
 	if f == nil {
 		return nil, problems
+	}
+	if f.isBlank {
+		problems.Warnf(problem.Place{File: name}, "the file is empty, so the world has no walls or robots")
 	}
 	w, more := interpret(f, open)
 	problems = append(problems, more...)
@@ -49,5 +54,6 @@ func loadStage(open Open, name string) (*World, problem.List) {
 		return nil, problems
 	}
 	w.Warnings = slices.Clone(problems)
+	w.BuiltInIncludes = f.builtIns
 	return w, problems
 }

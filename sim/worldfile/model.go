@@ -70,6 +70,7 @@ func (in *interpreter) topLevel(entities []*Entity, counts map[string]int) {
 		case "window", "gui", "environment":
 			// Models in a window are made like any others; the rest of it is
 			// for the eye only.
+			in.noteShowData(e)
 			var models []*Entity
 			for _, c := range e.Children {
 				if _, ok := modelTypes[c.Type]; ok {

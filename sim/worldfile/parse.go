@@ -1,12 +1,13 @@
 package worldfile
 
 import (
+	"bytes"
 	"fmt"
-	"path"
 	"strings"
 	"unicode/utf8"
 
 	"callboard/internal/charset"
+	"callboard/internal/filekind"
 	"callboard/internal/lexer"
 	"callboard/internal/problem"
 )
@@ -24,8 +25,9 @@ const (
 
 // Parse reads a world file's syntax: it splices in what is included and applies
 // the macros. The File is nil if there is an error; parsing ends at the first.
-func Parse(open Open, name string) (*File, problem.List) {
-	p := &parser{open: open, top: name, macros: map[string]*macro{}, texts: map[string]string{}}
+// The include path is as for Load.
+func Parse(open Open, name string, includePath ...string) (*File, problem.List) {
+	p := &parser{open: open, top: name, macros: map[string]*macro{}, texts: map[string]string{}, includePath: includePath, foundOnPath: map[string]string{}}
 	f := &File{Name: name}
 	text, err := open(name)
 	if err != nil {
@@ -39,6 +41,9 @@ func Parse(open Open, name string) (*File, problem.List) {
 		p.Warnf(m.fault.Place, "%s; Stage does not see it, as nothing uses %q", m.fault.Message, problem.Short(m.name))
 	}
 	f.files = p.files
+	f.isBlank = len(bytes.TrimSpace(text)) == 0
+	f.FoundOnPath = p.foundOnPath
+	f.builtIns = p.builtIns
 	return f, p.List
 }
 
@@ -57,6 +62,11 @@ type parser struct {
 	entities int // after macros
 	problem.List
 	broken bool // the text cannot be cut into tokens, or a file is missing
+
+	includePath []string
+	stageFolder string            // the folder of includePath that last had an include
+	foundOnPath map[string]string // see File
+	builtIns    problem.List      // see World.BuiltInIncludes
 }
 
 // macro is what define gives a name to.
@@ -319,6 +329,9 @@ func (r *reader) include(word lexer.Token) (file, text string, ok bool) {
 	if err != nil {
 		return "", "", r.fail(t.Pos, "cannot include %q: %v", t.Text, err)
 	}
+	if cause := filekind.Explain([]byte(text)); cause != "" {
+		return "", "", r.fail(t.Pos, "cannot include %q: %s %s", t.Text, file, cause)
+	}
 	for _, s := range r.stack {
 		if s == file {
 			return "", "", r.fail(t.Pos, "%q includes itself", t.Text)
@@ -365,30 +378,4 @@ func (r *reader) includeInto(word lexer.Token, e *raw, depth int) bool {
 		}
 		return r.fail(t.Pos, "%s is not allowed in a file that is included within %q; expected properties and children", t, problem.Short(e.word))
 	})
-}
-
-// find reads an included file: as named, relative to the world file's folder,
-// by its base name there, or from the built-in library.
-func (p *parser) find(name string, at problem.Place) (file, text string, err error) {
-	file, err = locate(p.top, name, at, &p.List, func(try string) error {
-		if _, ok := p.texts[try]; ok {
-			return nil
-		}
-		data, err := p.open(try)
-		if err == nil {
-			p.texts[try], p.files = string(data), append(p.files, try)
-		}
-		return err
-	})
-	if err == nil {
-		return file, p.texts[file], nil
-	}
-	if text, ok := library(path.Base(strings.ReplaceAll(name, `\`, "/"))); ok {
-		file = "(built in) " + path.Base(name)
-		if p.texts[file] == "" {
-			p.texts[file], p.files = text, append(p.files, file)
-		}
-		return file, text, nil
-	}
-	return "", "", err
 }

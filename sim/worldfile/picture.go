@@ -2,6 +2,7 @@ package worldfile
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"image"
 	"image/color"
@@ -10,6 +11,7 @@ import (
 	_ "image/png"  // likewise
 	"strings"
 
+	"callboard/internal/filekind"
 	"callboard/internal/problem"
 
 	_ "golang.org/x/image/bmp" // likewise
@@ -137,6 +139,9 @@ func decodeMask(data []byte) (*mask, error) {
 func decodeImage(data []byte) (image.Image, error) {
 	cfg, format, err := image.DecodeConfig(bytes.NewReader(data))
 	if err != nil {
+		if cause := filekind.Explain(data); cause != "" {
+			return nil, errors.New(cause)
+		}
 		return nil, fmt.Errorf("is not a picture of a known format; expected PNG, JPEG, GIF, BMP or PNM")
 	}
 	if cfg.Width <= 0 || cfg.Height <= 0 || cfg.Width > maxPixels/cfg.Height {

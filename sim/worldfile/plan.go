@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"callboard/internal/charset"
+	"callboard/internal/filekind"
 	"callboard/internal/problem"
 )
 
@@ -117,6 +118,10 @@ func decodeLevels(data []byte, level func(grey float64, alpha uint8) uint8) (*im
 // was given as a world.
 func refuseOtherFile(name string, data []byte) (problems problem.List) {
 	at := problem.Place{File: name}
+	if cause := filekind.Explain(data); cause != "" {
+		problems.Errorf(at, "the file %s", cause)
+		return problems
+	}
 	if isPicture(data) {
 		problems.Errorf(at, "this is a picture, not a world; to make a world from it, use callboard init DIR --plan FILE --scale METRES_PER_PIXEL")
 		return problems

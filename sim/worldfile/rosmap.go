@@ -54,7 +54,7 @@ func loadROSMap(open Open, name string, text []byte) (*World, problem.List) {
 			return cells.pbm(), nil
 		}
 		return []byte(world), nil
-	}, name)
+	}, name, nil)
 	for _, p := range more {
 		p.Place = problem.Place{File: name} // lines of the generated text mean nothing to the user
 		problems = append(problems, p)

@@ -81,6 +81,10 @@ type World struct {
 	// MissingObstacles has an error for each obstacle, such as a floor plan, whose bitmap
 	// could not be read or has no solid pixel. The world loads without them, and Warnings lists them too.
 	MissingObstacles problem.List
+	// BuiltInIncludes has the warnings for includes that a built-in file replaced. Warnings lists them too.
+	BuiltInIncludes problem.List
+	// ShowData is where the world turns on show_data for Stage's window, or nil.
+	ShowData *problem.Place
 }
 
 // All returns all models depth first, parents before children, in file order.

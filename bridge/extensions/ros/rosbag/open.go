@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 
+	"callboard/internal/filekind"
 	"callboard/internal/mcap"
 	"callboard/internal/safefile"
 )
@@ -79,6 +80,9 @@ func (r *Reader) loadFile(s source) error {
 func notBag(name string, head []byte) error {
 	if len(head) == 0 {
 		return inFile(name, "the file is empty")
+	}
+	if cause := filekind.Explain(head); cause != "" {
+		return inFile(name, "the file "+cause)
 	}
 	return atByte(name, 0, fmt.Sprintf("the content begins with %.16q, expected a ROS 1 bag, an MCAP file or an SQLite database", head))
 }

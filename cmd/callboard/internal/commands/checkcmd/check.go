@@ -27,7 +27,7 @@ import (
 func Check(env *cmdutil.Env) cmdutil.Command {
 	return cmdutil.Command{
 		Name: "check", Summary: "validate files and conditions", Args: "FILE|WORLD…",
-		About: `Validates worlds (.world), Player configurations (.cfg) and logs (.log, .log.gz),
+		About: `Validates worlds (.world), Player configurations (.cfg) and logs (.log, also compressed),
 recordings (MCAP, ROS bags, CARMEN logs), ROS maps (.yaml), bundled worlds,
 Callboard configurations (.toml) and conditions. Prints each
 problem with its file:line:column. Mistakes that Player and Stage tolerate or

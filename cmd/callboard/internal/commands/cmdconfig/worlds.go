@@ -72,7 +72,7 @@ func InstanceCount(c *cli.Context) int { return c.Generic("instances").(*cmdutil
 
 // LoadWorld reads a world; warnings are told, errors are the error.
 func LoadWorld(env *cmdutil.Env, open worldfile.Open, name string) (*worldfile.World, error) {
-	return loadReporting(env, func() (*worldfile.World, problem.List) { return worldfile.Load(open, name) })
+	return loadReporting(env, func() (*worldfile.World, problem.List) { return scenario.LoadWorld(open, name) })
 }
 
 func loadReporting(env *cmdutil.Env, load func() (*worldfile.World, problem.List)) (*worldfile.World, error) {

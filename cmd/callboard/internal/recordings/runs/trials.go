@@ -47,7 +47,7 @@ func (g fileGroups) joinNear(times []presence, gap float64) {
 }
 
 // partNumber matches what recording.PartName adds to the name of a recording.
-var partNumber = regexp.MustCompile(`-[0-9]+(\.[^./]*(?:\.gz)?)$`)
+var partNumber = regexp.MustCompile(`-[0-9]+(\.[^./]*(?:\.gz|\.bz2|\.zstd?)?)$`)
 
 // joinParts joins the parts of each rotated recording, even if some are missing.
 func (g fileGroups) joinParts(files []*file) {

@@ -24,10 +24,11 @@ func (k *Checker) byContent(name, ending string) bool {
 		k.report(*p)
 		return true
 	} else if err != nil {
-		if ending == ".bz2" {
+		isCompressed := recording.TrimCompression(name) != name
+		if isCompressed {
 			k.wrong(name, problem.OfFile(err))
 		}
-		return ending == ".bz2"
+		return isCompressed
 	}
 	defer func() { _ = f.Close() }()
 	switch {

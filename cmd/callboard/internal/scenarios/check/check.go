@@ -66,7 +66,8 @@ func (k *Checker) File(name string) error {
 		return nil
 	}
 	ending := strings.ToLower(filepath.Ext(name))
-	if lower := strings.ToLower(name); strings.HasSuffix(lower, ".log.gz") || strings.HasSuffix(lower, ".mcap.gz") {
+	plain := recording.TrimCompression(name)
+	if inner := strings.ToLower(filepath.Ext(plain)); plain != name && (inner == ".log" || inner == ".mcap") {
 		ending = ".log" // that check reads both formats as a stream
 	}
 	if (ending == ".log" || ending == ".mcap") && k.skipsEmptyLastPart(name) {

@@ -22,6 +22,7 @@ func (k *Checker) log(name string) {
 		return
 	}
 	defer func() { _ = file.Close() }()
+	var text io.Reader = file
 	opened, err := recording.Open(name)
 	if err == nil { // otherwise the log reader reports the cause with its place
 		defer func() { _ = opened.Close() }()
@@ -33,6 +34,10 @@ func (k *Checker) log(name string) {
 		if p := opened.Incomplete(); p != nil {
 			k.report(*p)
 		}
+		if text, err = opened.Content(); err != nil {
+			k.fault(name, err)
+			return
+		}
 	}
 	refused := false
 	remark := func(text []byte) error {
@@ -40,7 +45,7 @@ func (k *Checker) log(name string) {
 		refused = errors.Is(err, recording.ErrVersion)
 		return err
 	}
-	r, err := playerlog.NewReader(playerlog.ReaderConfig{R: file, Name: name, Remark: remark})
+	r, err := playerlog.NewReader(playerlog.ReaderConfig{R: text, Name: name, Remark: remark})
 	if err != nil {
 		k.report(problem.Problem{Place: problem.Place{File: name, Line: 1, Column: 1}, Message: fmt.Sprintf("cannot read the file: %v; expected a Player log, as text or gzip", err)})
 		return

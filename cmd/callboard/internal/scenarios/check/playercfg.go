@@ -10,7 +10,6 @@ import (
 	"callboard/internal/safefile"
 	"callboard/player/playercfg"
 	"callboard/sim/simdriver"
-	"callboard/sim/worldfile"
 )
 
 // playerConfiguration checks a Player configuration, and that its world has
@@ -53,7 +52,7 @@ func (k *Checker) models(f *playercfg.File) {
 		k.report(problem.Problem{Place: pos, Message: scenario.NoWorldfile(file, err)})
 		return
 	}
-	w, problems := worldfile.Load(k.Open, file)
+	w, problems := scenario.LoadWorld(k.Open, file)
 	if w == nil {
 		k.report(problem.Problem{Place: pos, Message: fmt.Sprintf("the worldfile has errors, starting with %v; expected a world that loads", problems.First())})
 		return
@@ -61,7 +60,7 @@ func (k *Checker) models(f *playercfg.File) {
 	k.report(problems...)
 	_, planned := simdriver.NewPlan(f, w)
 	k.report(planned...)
-	k.warnOfEmptyRangers(w)
+	k.warnOfStageCrashes(w)
 	k.warnOfStarts(w)
 	k.odometry(f.Name, w)
 }

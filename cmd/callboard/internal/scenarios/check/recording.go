@@ -10,11 +10,13 @@ import (
 	"time"
 
 	"callboard/bridge/recording"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/internal/phrase"
 	"callboard/internal/problem"
 	"callboard/internal/safetext"
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/sim/worldfile"
 )
 
 // recordedRun checks and summarizes the messages of a recording.
@@ -161,6 +163,10 @@ func (k *Checker) recordedWorld(name string, f *recording.File) {
 		}
 		if names != nil {
 			k.more(name, "with its world: %s", strings.Join(names, ", "))
+		}
+		if scenario.HasCommonWorld(w) {
+			loaded, _ := worldfile.Load(w.Open, w.File()) // the commands that need the world report its errors
+			k.report(scenario.BuiltInWarnings(name, loaded)...)
 		}
 		k.storedScenario(name, w)
 	}

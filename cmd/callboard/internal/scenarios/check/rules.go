@@ -13,7 +13,6 @@ import (
 	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/internal/problem"
-	"callboard/sim/worldfile"
 )
 
 // Configuration checks a Callboard configuration. Its rules can use the zones of the worlds
@@ -49,9 +48,9 @@ func (k *Checker) reportWorldWarnings(c *config.Config) {
 			continue
 		}
 		reported[p.WorldFile] = true
-		if w, _ := worldfile.Load(scenario.ReadFile, p.WorldFile); w != nil {
+		if w, _ := scenario.LoadWorld(scenario.ReadFile, p.WorldFile); w != nil {
 			k.report(w.Warnings...)
-			k.warnOfEmptyRangers(w)
+			k.warnOfStageCrashes(w)
 			k.warnOfStarts(w)
 		}
 	}
@@ -74,7 +73,7 @@ func (k *Checker) rules(c *config.Config) {
 func (k *Checker) robots() (names []string) {
 	for _, name := range k.Files {
 		if _, ok := bundled.Find(name); ok || strings.EqualFold(filepath.Ext(name), ".world") {
-			if w, _ := worldfile.Load(bundled.Resolve(k.Open, name)); w != nil {
+			if w, _ := scenario.LoadWorld(bundled.Resolve(k.Open, name)); w != nil {
 				for _, m := range w.All() {
 					if m.Position != nil {
 						names = append(names, m.Name)

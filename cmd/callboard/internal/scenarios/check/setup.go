@@ -86,7 +86,7 @@ func (k *Checker) worldOf(name string) *worldfile.World {
 			return nil
 		}
 	}
-	world, _ := worldfile.Load(bundled.Resolve(k.Open, name))
+	world, _ := scenario.LoadWorld(bundled.Resolve(k.Open, name))
 	return world
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/scenarios/bundled"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/internal/phrase"
 	"callboard/internal/problem"
 	"callboard/sim"
@@ -53,12 +54,22 @@ func (k *Checker) warnOfMirroredOdometry(models []*worldfile.Model) {
 	k.report(problem.Problem{Place: omni[0].Pos, Warning: true, Message: names + advice})
 }
 
-// warnOfEmptyRangers warns of the rangers that have no sensors. The world's reader warns
-// of those whose sensors only Stage 4 ignores.
-func (k *Checker) warnOfEmptyRangers(w *worldfile.World) {
+// warnOfStageCrashes warns of what the simulator tolerates, but real Stage does not. w may be nil.
+func (k *Checker) warnOfStageCrashes(w *worldfile.World) {
 	if w == nil {
 		return
 	}
+	k.warnOfEmptyRangers(w)
+	hasRanger := slices.ContainsFunc(w.All(), func(m *worldfile.Model) bool { return m.Ranger != nil })
+	if w.ShowData != nil && hasRanger {
+		const message = "show_data 1 can crash Stage 4.3 when a client opens a ranger, because Stage draws the scan before it exists; use show_data 0"
+		k.report(problem.Problem{Place: *w.ShowData, Warning: true, Message: message})
+	}
+}
+
+// warnOfEmptyRangers warns of the rangers that have no sensors. The world's reader warns
+// of those whose sensors only Stage 4 ignores.
+func (k *Checker) warnOfEmptyRangers(w *worldfile.World) {
 	var empty []*worldfile.Model
 	for _, m := range w.All() {
 		if m.Ranger != nil && len(m.Ranger.Sensors) == 0 {
@@ -106,10 +117,10 @@ func (k *Checker) describeWorld(name string, file *worldfile.World) {
 
 // world checks a world file or a bundled world.
 func (k *Checker) world(name string) {
-	w, problems := worldfile.Load(bundled.Resolve(k.Open, name))
+	w, problems := scenario.LoadWorld(bundled.Resolve(k.Open, name))
 	k.report(problems...)
 	k.describeWorld(name, w)
-	k.warnOfEmptyRangers(w)
+	k.warnOfStageCrashes(w)
 	k.warnOfStarts(w)
 	k.odometry(name, w)
 }

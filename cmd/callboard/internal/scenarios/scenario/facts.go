@@ -74,7 +74,7 @@ func ServerFloors(c *config.Config, given *worldfile.World) (floors []setup.Floo
 			isComplete = isComplete && isInGiven(p.World)
 		case !seen[p.WorldFile]:
 			seen[p.WorldFile] = true
-			if world, _ := worldfile.Load(ReadFile, p.WorldFile); world != nil { // Resolve reports the problems
+			if world, _ := LoadWorld(ReadFile, p.WorldFile); world != nil { // Resolve reports the problems
 				floors = append(floors, Floor(world))
 			} else {
 				isComplete = false

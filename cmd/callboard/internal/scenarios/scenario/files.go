@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -68,20 +67,27 @@ func IsEmpty(w *recording.World) bool {
 type collected struct {
 	names []string          // absolute where there is a disk, in the order of reading
 	data  map[string][]byte // by name
+
+	foundOnPath map[string]string // see worldfile.File
 }
 
-// open reads a file and keeps it. What is not there may be bundled.
+// loadWorld collects the files of a world. An include from STAGEPATH is kept under the name that
+// the world uses, so that the recording opens on any machine.
+func (c *collected) loadWorld(file string) problem.List {
+	if parsed, _ := worldfile.Parse(ReadFile, file, stagePath()...); parsed != nil {
+		c.foundOnPath = parsed.FoundOnPath
+	}
+	_, problems := worldfile.Load(c.open, file)
+	return problems
+}
+
+// open reads a file and keeps it.
 func (c *collected) open(name string) ([]byte, error) {
-	data, err := ReadFile(name)
+	data, err := ReadFile(cmp.Or(c.foundOnPath[name], name))
 	if misnamed, ok := errors.AsType[*problem.MisnamedError](err); ok {
 		// Store it under the name that the world uses, where a replay looks for it.
 		data, err = ReadFile(misnamed.Actual)
 		name = strings.ReplaceAll(name, `\`, "/")
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		if builtIn, missing := worlds.Open(name); missing == nil {
-			data, err = builtIn, nil
-		}
 	}
 	if err != nil {
 		return nil, err
@@ -110,8 +116,7 @@ func collectWorld(file string, cfgs []string) (*recording.World, error) {
 	}
 	first := slices.Clone(cfgs) // the world file, then the configurations
 	if file = cmp.Or(file, configured); file != "" {
-		_, problems := worldfile.Load(c.open, file)
-		if err := problems.First(); err != nil {
+		if err := c.loadWorld(file).First(); err != nil {
 			return nil, err
 		}
 		first = slices.Insert(first, 0, file)
@@ -120,7 +125,7 @@ func collectWorld(file string, cfgs []string) (*recording.World, error) {
 }
 
 // FilesOfPlayerConfig returns the absolute paths of a Player configuration and of the files that
-// a broker reads with it. It leaves out those that are missing or only bundled.
+// a broker reads with it. It leaves out those that are missing or only on STAGEPATH.
 func FilesOfPlayerConfig(cfg string) ([]string, error) {
 	c := &collected{data: map[string][]byte{}}
 	world, err := c.readConfigurations([]string{cfg})
@@ -128,7 +133,7 @@ func FilesOfPlayerConfig(cfg string) ([]string, error) {
 		return nil, err
 	}
 	if world != "" {
-		worldfile.Load(c.open, world) // a broker runs even if its world has problems
+		c.loadWorld(world) // a broker runs even if its world has problems
 	}
 	return slices.DeleteFunc(c.names, func(name string) bool {
 		_, err := os.Stat(name)

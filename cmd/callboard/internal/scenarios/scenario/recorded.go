@@ -83,6 +83,7 @@ func (s *Scenario) addWorld(r Recording, w *recording.World) (warnings problem.L
 		if loaded != nil && len(loaded.MissingObstacles) > 0 {
 			warnings.Warnf(problem.Place{}, "%s: the recorded world is incomplete: %v", r.File.Name(), loaded.MissingObstacles.First())
 		}
+		warnings = append(warnings, BuiltInWarnings(r.File.Name(), loaded)...)
 		if starts = startPosesOf(loaded); s.World == nil && loaded != nil {
 			s.World, s.Name, s.recordedFiles = loaded, WorldName(w.File()), w
 		}

@@ -52,7 +52,7 @@ func (s *Scenario) addStartPoses() (warnings problem.List) {
 	for i := range s.Config.Players {
 		p := &s.Config.Players[i]
 		if _, done := loaded[p.WorldFile]; !done && p.WorldFile != "" {
-			w, problems := worldfile.Load(ReadFile, p.WorldFile)
+			w, problems := LoadWorld(ReadFile, p.WorldFile)
 			warnings = append(warnings, unloaded(p.WorldFile, problems)...)
 			if w != nil {
 				warnings = append(warnings, w.Warnings...)

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,17 +16,26 @@ import (
 // IsPlayerConfig reports whether a file name ends in .cfg.
 func IsPlayerConfig(name string) bool { return strings.EqualFold(filepath.Ext(name), ".cfg") }
 
+// stagePath returns the folders in which Stage looks for missing includes.
+func stagePath() []string { return filepath.SplitList(os.Getenv("STAGEPATH")) }
+
+// LoadWorld is worldfile.Load with the folders of STAGEPATH. A recorded world has all its
+// includes, and does not need it.
+func LoadWorld(open worldfile.Open, name string) (*worldfile.World, problem.List) {
+	return worldfile.Load(open, name, stagePath()...)
+}
+
 // LoadNamedWorld loads the world that a value of --world names: a world file, a ROS map,
 // a bundled world, or the world of a Player configuration.
 func LoadNamedWorld(name string) (*worldfile.World, problem.List) {
 	if !IsPlayerConfig(name) {
-		return worldfile.Load(bundled.Resolve(ReadFile, name))
+		return LoadWorld(bundled.Resolve(ReadFile, name))
 	}
 	file, problems := configuredWorld(name)
 	if file == "" {
 		return nil, problems
 	}
-	return worldfile.Load(ReadFile, file)
+	return LoadWorld(ReadFile, file)
 }
 
 // configuredWorld returns the world file of a Player configuration, or else errors.
@@ -44,6 +54,17 @@ func configuredWorld(name string) (file string, problems problem.List) {
 		return "", problems
 	}
 	return file, nil
+}
+
+// BuiltInWarnings returns a warning for each built-in include in the world of a recording. w may be nil.
+func BuiltInWarnings(recording string, w *worldfile.World) (warnings problem.List) {
+	if w == nil {
+		return nil
+	}
+	for _, p := range w.BuiltInIncludes {
+		warnings.Warnf(problem.Place{File: recording}, "in the recorded world, %s: %s", p.Place, p.Message)
+	}
+	return warnings
 }
 
 // NoWorldfile returns the message for a Player configuration whose world is missing.

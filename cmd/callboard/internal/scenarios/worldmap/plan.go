@@ -106,7 +106,7 @@ func (f Plans) Read(players []config.Player, logger *slog.Logger) {
 		if _, known := f[one.World]; known || one.WorldFile == "" {
 			continue
 		}
-		file, problems := worldfile.Load(scenario.ReadFile, one.WorldFile)
+		file, problems := scenario.LoadWorld(scenario.ReadFile, one.WorldFile)
 		err := problems.First()
 		if err == nil {
 			err = f.Add(one.World, file)
