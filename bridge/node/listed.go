@@ -16,6 +16,7 @@ type (
 	Session       = listing.Session       // a client at its edge broker
 	Subscription  = listing.Subscription  // a subscription of one client
 	Sequence      = listing.Sequence      // the progress of one client's notifications from one source
+	Numbering     = listing.Numbering     // the last numbers of one client's sequences at one source broker
 	SkippedClient = listing.SkippedClient // a client whose tests were skipped because matching fell behind
 )
 

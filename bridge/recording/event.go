@@ -16,14 +16,15 @@ import (
 // end, what is known of devices, losses. In a Player log it stands in a line
 // "## callboard {…}", in an MCAP file in a message of its own topic.
 type event struct {
-	Event  string   `json:"event"` // Kind: up, known, lost, down
-	Robot  string   `json:"robot"`
-	World  string   `json:"world,omitempty"`
-	Player string   `json:"player,omitempty"` // host:port of its server
-	Logged string   `json:"logged,omitempty"` // RFC 3339; of a log only
-	Lost   uint64   `json:"lost,omitempty"`
-	Goes   bool     `json:"continued,omitempty"` // of up: Record.Continued
-	Device []device `json:"devices,omitempty"`
+	Event  string    `json:"event"` // Kind: up, known, lost, down
+	Robot  string    `json:"robot"`
+	World  string    `json:"world,omitempty"`
+	Player string    `json:"player,omitempty"` // host:port of its server
+	Logged string    `json:"logged,omitempty"` // RFC 3339; of a log only
+	Lost   uint64    `json:"lost,omitempty"`
+	Cause  LossCause `json:"cause,omitempty"`     // of lost
+	Goes   bool      `json:"continued,omitempty"` // of up: Record.Continued
+	Device []device  `json:"devices,omitempty"`
 
 	Version int `json:"version"` // see formatVersion
 }
@@ -184,7 +185,7 @@ func addressOf(name string) (player.Addr, error) {
 
 // eventOf makes the event of a record that is not Data.
 func eventOf(r *Record) event {
-	e := event{Event: r.Kind.String(), Robot: r.Robot, World: r.World, Player: r.Player, Lost: r.Count, Goes: r.Continued, Version: formatVersion}
+	e := event{Event: r.Kind.String(), Robot: r.Robot, World: r.World, Player: r.Player, Lost: r.Count, Cause: r.Cause, Goes: r.Continued, Version: formatVersion}
 	for _, d := range r.Devices {
 		e.Device = append(e.Device, describe(d))
 	}
@@ -215,7 +216,7 @@ func parseEvent(text []byte) (*Record, error) {
 	if err := json.Unmarshal(text, &e); err != nil {
 		return nil, err
 	}
-	r := &Record{Robot: e.Robot, World: e.World, Player: e.Player, Count: e.Lost, Continued: e.Goes}
+	r := &Record{Robot: e.Robot, World: e.World, Player: e.Player, Count: e.Lost, Cause: e.Cause, Continued: e.Goes}
 	if e.Robot == "" {
 		return nil, fmt.Errorf("an event without robot")
 	}

@@ -102,9 +102,12 @@ func parseRemark(text []byte) (*Record, error) {
 }
 
 // CheckRemark returns what is wrong with a log's line of metadata, given what
-// stands behind the ##, if callboard wrote it.
-func CheckRemark(text []byte) error {
-	_, err := parseRemark(text)
+// stands behind the ##, if callboard wrote it. It adds the line's event to losses.
+func CheckRemark(text []byte, losses *Losses) error {
+	rec, err := parseRemark(text)
+	if rec != nil {
+		losses.Add(rec)
+	}
 	return err
 }
 

@@ -98,7 +98,7 @@ func NewMCAPWriter(c MCAPConfig) (*MCAPWriter, error) {
 // eventJSONSchema describes an event.
 const eventJSONSchema = `{"type":"object","title":"callboard.Event","description":"a session with a robot that begins or ends, what is known of its devices, messages that were lost","properties":{` +
 	`"event":{"type":"string","enum":["up","known","lost","down"]},"robot":{"type":"string"},"world":{"type":"string"},"player":{"type":"string"},` +
-	`"continued":{"type":"boolean"},"version":{"type":"integer"},"lost":{"type":"integer"},"devices":{"type":"array","items":{"type":"object"}}}}`
+	`"continued":{"type":"boolean"},"version":{"type":"integer"},"lost":{"type":"integer"},"cause":{"type":"string"},"devices":{"type":"array","items":{"type":"object"}}}}`
 
 func (w *MCAPWriter) stream(c mcap.Channel) (*stream, error) {
 	id, err := w.out.AddChannel(c)

@@ -67,7 +67,8 @@ type Record struct {
 	// Object is the reading as a broker told it, JSON, when one is recorded: an
 	// MCAP file keeps it beside the message. Readers do not give it.
 	Object []byte
-	Count  uint64 // Lost: how many messages; 0 is not known
+	Count  uint64    // Lost: how many messages; 0 is not known
+	Cause  LossCause // Lost
 
 	Line   int              // in a Player log, from 1
 	Offset int64            // byte at which it begins in the file, unpacked

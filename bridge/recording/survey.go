@@ -165,6 +165,9 @@ func (s *surveyor) add(rec *Record) {
 		s.message(rec)
 		return
 	}
+	if rec.Cause == NoAnswer { // the run has nothing of the robot
+		return
+	}
 	r := s.robot(rec)
 	for _, d := range rec.Devices {
 		s.noteDevice(r, d)

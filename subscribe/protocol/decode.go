@@ -152,7 +152,9 @@ func check(m any) *Invalid {
 	case *List:
 		i := firstInvalid(validID(m.ID), required("what", m.What))
 		if i == nil {
-			i = validChoice("what", m.What, "robots", "brokers", "subscriptions")
+			if _, isOfSequences := SequencesClient(m.What); !isOfSequences {
+				i = validChoice("what", m.What, "robots", "brokers", "subscriptions")
+			}
 		}
 		if i != nil {
 			i.Code = BadMessage

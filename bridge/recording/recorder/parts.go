@@ -63,6 +63,9 @@ func (r *Recorder) create() (string, File, error) {
 
 // end completes the file.
 func (r *Recorder) end() error {
+	if err := r.markMissing(); err != nil {
+		return err
+	}
 	if err := r.writer.Close(); err != nil {
 		return err
 	}

@@ -21,6 +21,10 @@ func (r *Recorder) Put(rec *recording.Record) {
 	if r.err != nil || r.part == nil {
 		return
 	}
+	if rec.Cause == recording.NoAnswer { // the robot has no session
+		r.err = r.write(rec)
+		return
+	}
 	s := r.note(rec)
 	if rec.Kind == recording.Data && r.disk.waiting() > r.config.QueueBytes {
 		if s.dropped == 0 {
@@ -30,12 +34,8 @@ func (r *Recorder) Put(rec *recording.Record) {
 		r.status.Dropped++
 		return
 	}
-	if s.dropped > 0 {
-		lost := recording.Record{Kind: recording.Lost, Robot: rec.Robot, World: rec.World, Player: rec.Player, Logged: rec.Logged, Count: s.dropped}
-		s.dropped = 0
-		if r.err = r.write(&lost); r.err != nil {
-			return
-		}
+	if r.err = r.markDropped(rec.Robot); r.err != nil {
+		return
 	}
 	r.err = r.write(rec)
 	if r.err == nil && r.config.RotateSize > 0 && r.writer.Size() >= r.config.RotateSize {
@@ -59,7 +59,7 @@ func (r *Recorder) note(rec *recording.Record) *session {
 		s.up = false
 	case recording.Lost:
 		r.status.Lost += rec.Count
-		if rec.Count == 0 && !s.lacking {
+		if rec.Count == 0 && rec.Cause == recording.Dropped && !s.lacking {
 			s.lacking = true
 			r.log.Warn("an unknown number of messages were lost before they reached the recorder", "robot", rec.Robot)
 		}
@@ -76,6 +76,7 @@ func (r *Recorder) note(rec *recording.Record) *session {
 
 // write writes a record; what the format cannot hold is counted.
 func (r *Recorder) write(rec *recording.Record) error {
+	r.losses.Add(rec)
 	err := r.writer.Write(rec)
 	var not *recording.Unwritable
 	switch {

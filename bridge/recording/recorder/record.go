@@ -31,7 +31,7 @@ type Config struct {
 	Output  string
 	Servers []Server // Player servers to record
 	// Source hands over records of its own, from one goroutine at a time, until ctx
-	// ends or it has no more; nil: none.
+	// ends or it has no more. It may then finish what is in flight. nil: none.
 	Source func(ctx context.Context, put func(*recording.Record)) error
 	World  *recording.World // recorded with the run; nil: none
 	Plain  bool             // MCAP: without what is only there to be drawn
@@ -103,6 +103,7 @@ type Recorder struct {
 	parts    int    // files so far
 	before   int64
 	status   Status
+	losses   recording.Losses
 	sessions map[string]*session // by robot
 	order    []string            // of the robots, as they came up
 	clock    clock
@@ -208,9 +209,14 @@ func (r *Recorder) Run(ctx context.Context) error {
 	for _, s := range r.sources {
 		group.Go(func() error { return s.annotator.Run(running) })
 	}
+	writing := running
 	if source := r.config.Source; source != nil {
+		var stopWriting context.CancelFunc
+		writing, stopWriting = context.WithCancel(context.WithoutCancel(ctx))
+		defer stopWriting()
 		group.Go(func() error {
 			err := source(running, r.Put)
+			context.AfterFunc(running, stopWriting)
 			if err == nil && len(r.config.Servers) == 0 {
 				err = errEnough
 			}
@@ -221,7 +227,7 @@ func (r *Recorder) Run(ctx context.Context) error {
 		r.atlas.Run(running)
 		return nil
 	})
-	group.Go(func() error { return r.keepTime(running) })
+	group.Go(func() error { return r.keepTime(writing) })
 	group.Go(func() error { return r.awaitAnswer(running) })
 	err := group.Wait()
 	if errors.Is(err, errEnough) || ctx.Err() != nil && errors.Is(err, ctx.Err()) {
@@ -246,7 +252,8 @@ func (r *Recorder) Run(ctx context.Context) error {
 // ErrNoAnswer ends a recording in which no Player server ever answered.
 var ErrNoAnswer = errors.New("no Player server answered")
 
-// awaitAnswer ends the recording if none answers in time.
+// awaitAnswer ends the recording if no server answers in time. Otherwise it marks those that
+// have not, so that a file which a crash cuts short names them too.
 func (r *Recorder) awaitAnswer(ctx context.Context) error {
 	if r.config.Answer <= 0 || len(r.sources) == 0 {
 		return nil
@@ -255,9 +262,11 @@ func (r *Recorder) awaitAnswer(ctx context.Context) error {
 	defer patience.Stop()
 	select {
 	case <-ctx.Done():
-	case <-r.answered:
 	case <-patience.C:
-		return ErrNoAnswer
+		if !r.hasAnswer() {
+			return ErrNoAnswer
+		}
+		r.locked(r.markUnanswered)
 	}
 	return nil
 }
@@ -315,7 +324,7 @@ func (r *Recorder) keepTime(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
-			return ctx.Err()
+			return nil
 		case <-r.disk.failed:
 			return r.disk.failure()
 		case <-flush.C:

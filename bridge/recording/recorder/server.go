@@ -7,6 +7,7 @@ import (
 	"net"
 	"path"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"callboard/bridge/config"
@@ -50,6 +51,8 @@ type source struct {
 
 	simulation     *client.Client // of server.Simulation; nil: none
 	simulationOnly bool           // nothing of this server is recorded
+
+	hasAnswered atomic.Bool
 }
 
 func newSource(r *Recorder, s Server) (*source, error) {
@@ -125,6 +128,7 @@ func (o *source) describe(d client.Device) *player.Device {
 // Up takes the devices of a session that begins.
 func (o *source) Up(devices []client.Device) {
 	o.redial.Connected()
+	o.hasAnswered.Store(true)
 	o.told = false
 	if o.simulationOnly {
 		return

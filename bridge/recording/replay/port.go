@@ -26,7 +26,7 @@ var logAddr = player.Addr{Interf: player.InterfaceLog}
 // Port is one Player server of the recording: a server.Driver that serves the
 // devices that it had, and log:0. All Ports of a Replay have one time line.
 type Port struct {
-	// Recorded is the TCP port that it had.
+	// Recorded is the TCP port at which it was dialed, or else the one in its messages.
 	Recorded uint32
 	// Robots are those behind it, in the order of the recording.
 	Robots []string
@@ -35,6 +35,9 @@ type Port struct {
 	Source int
 	// World is the recorded world of its robots; "" if the recording names none.
 	World string
+
+	wasDialed   bool   // Recorded is from the address of a Player server
+	addressedAs uint32 // the port in its first robot's messages
 
 	replay   *Replay
 	infos    []server.DeviceInfo
@@ -109,6 +112,7 @@ func (r *Replay) arrange() error {
 	if len(r.ports) == 0 {
 		return fmt.Errorf("replay: %s holds no messages of devices", r.cfg.Sources[0].File.Name())
 	}
+	r.numberPorts()
 	for _, p := range r.ports {
 		p.infos = append(p.infos, server.DeviceInfo{Interf: logAddr.Interf, Index: logAddr.Index, Driver: driverName})
 	}
@@ -160,7 +164,7 @@ func (a *arrangement) add(source int, robot recording.Robot) error {
 		if !slices.ContainsFunc(robot.Devices, func(d *player.Device) bool { return !d.Annotation.Published }) {
 			dialed = "publisher of " + name // it had no server to share
 		}
-		known = &served{port: a.port(source, robot.Devices[0].Addr, dialed, robot.World)}
+		known = &served{port: a.port(source, robot.Devices, dialed, robot.World)}
 		known.port.Robots = append(known.port.Robots, name)
 		a.robots[name] = known
 	}
@@ -195,20 +199,28 @@ func (a *arrangement) add(source int, robot recording.Robot) error {
 // overlap reports whether two runs have a time in common.
 func overlap(a, b *recording.Survey) bool { return a.First < b.Last && b.First < a.Last }
 
-// port returns the port that stands for the Player server of a device; a server
-// of another source or world is another one.
-func (a *arrangement) port(source int, addr player.Addr, dialed, world string) *Port {
+// port returns the port that stands for the Player server of a robot's devices; a server
+// of another source or world is another one. The dialed port takes precedence, because
+// broker recordings of 0.8 have invented ports in their messages.
+func (a *arrangement) port(source int, devices []*player.Device, dialed, world string) *Port {
+	addr := devices[0].Addr
+	number, wasDialed := recording.ServerPort(dialed)
+	if !wasDialed {
+		number = addr.Robot
+	}
 	host := addr.Host
 	if host == 0 {
 		host = localhost
 	}
-	recorded := recordedServer{host, addr.Robot, dialed, world}
+	recorded := recordedServer{host, number, dialed, world}
 	for _, p := range a.ports[recorded] {
-		if a.ofSource(p, source) {
+		hasDevice := func(d *player.Device) bool { return p.byKey[key{d.Interf, d.Index}] != nil }
+		isNamesake := p.addressedAs != addr.Robot && slices.ContainsFunc(devices, hasDevice) // on another broker's machine
+		if a.ofSource(p, source) && !isNamesake {
 			return p
 		}
 	}
-	p := &Port{Source: source, World: world, Recorded: addr.Robot, replay: a.replay, byKey: map[key]*device{}, of: map[string][]string{}}
+	p := &Port{Source: source, World: world, Recorded: number, wasDialed: wasDialed, addressedAs: addr.Robot, replay: a.replay, byKey: map[key]*device{}, of: map[string][]string{}}
 	a.replay.ports = append(a.replay.ports, p)
 	a.ports[recorded] = append(a.ports[recorded], p)
 	return p

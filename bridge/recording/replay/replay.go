@@ -163,7 +163,7 @@ func (r *Replay) measure() error {
 	return nil
 }
 
-// Ports lists the Player servers, in the order of their robots in the sources.
+// Ports lists the Player servers, by source; see sortPorts.
 func (r *Replay) Ports() []*Port { return r.ports }
 
 // Progress is how far a replay is.

@@ -83,10 +83,9 @@ type Result struct {
 	First, Last   float64 // s, least and greatest time of them; NaN is none
 	Problems      uint64
 	Warnings      uint64
-	Lost          uint64        // messages that recorders reported as missed
-	Lacking       bool          // a recorder missed an unknown number of messages
-	Caveats       []string      // see query.Run.Warnings and query.Query.ResetWarnings
-	Verdict       judge.Verdict // on the query's rules and measures
+	Losses        []recording.Loss // that recorders reported; see RefuseLosses
+	Caveats       []string         // see query.Run.Warnings and query.Query.ResetWarnings
+	Verdict       judge.Verdict    // on the query's rules and measures
 
 	topics func(*player.Topic) bool // that were read
 	damage *measuredDamage          // shared by copies
@@ -107,6 +106,7 @@ type Search struct {
 	order  []*robot    // as they came
 	unread bool        // a record was unreadable
 	worlds interleaving
+	losses map[int]*trialLosses
 
 	mu       sync.Mutex
 	failures []subscribe.Failure
@@ -123,6 +123,7 @@ func New(c Config) (*Search, error) {
 	s := &Search{config: c, robots: map[string]*robot{}, run: c.Query.NewRun(), at: make([]*findings, c.Processors)}
 	s.result.topics = NamedTopics(c.Query)
 	s.result.damage = &measuredDamage{}
+	s.losses = map[int]*trialLosses{}
 	for _, source := range c.Sources {
 		s.files = append(s.files, &file{source: source, run: source.File})
 	}
@@ -210,6 +211,7 @@ func (s *Search) finish() *Result {
 	query.Sort(s.result.Robots)
 	slices.SortFunc(s.failures, func(a, b subscribe.Failure) int { return cmp.Compare(a.ID, b.ID) })
 	s.result.Failures = s.failures
+	s.result.Losses = s.allLosses()
 	s.result.Caveats = append(s.run.Warnings(), s.config.Query.ResetWarnings(robots)...)
 	s.result.Caveats = append(s.result.Caveats, s.config.Query.JumpWarnings(robots)...)
 	s.result.Caveats = append(s.result.Caveats, s.config.Query.VelocityWarnings(robots)...)

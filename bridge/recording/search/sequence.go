@@ -85,6 +85,10 @@ func (s *Search) take(f *file, rec *recording.Record, p *problem.Problem) {
 	if f.source.Name != nil {
 		name = f.source.Name(name)
 	}
+	s.noteLoss(f.source.Trial, name, rec)
+	if rec.Cause == recording.NoAnswer { // there is nothing to test
+		return
+	}
 	out := record{robot: s.robot(name), device: rec.Device}
 	switch rec.Kind {
 	case recording.Up:
@@ -94,8 +98,6 @@ func (s *Search) take(f *file, rec *recording.Record, p *problem.Problem) {
 	case recording.Down:
 		out.kind = down
 	case recording.Lost:
-		s.result.Lost += rec.Count
-		s.result.Lacking = s.result.Lacking || rec.Count == 0
 		out.kind, out.count = lost, rec.Count
 	default:
 		out.time, out.subtype, out.payload = rec.Header.Timestamp, rec.Header.Subtype, rec.Payload

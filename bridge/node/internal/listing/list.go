@@ -184,6 +184,9 @@ func (l *Lists) List(ctx context.Context, what string, grant clientapi.Grant) (a
 			return cmp.Or(strings.Compare(a.Client, b.Client), strings.Compare(a.ID, b.ID), strings.Compare(a.Broker, b.Broker))
 		}))
 	}
+	if client, found := protocol.SequencesClient(what); found {
+		return l.listSequences(ctx, client, grant)
+	}
 	return nil, unknownList(what)
 }
 
@@ -201,6 +204,9 @@ func (l *Lists) listHere(ctx context.Context, what string, grant clientapi.Grant
 		return []Broker{own}, err
 	case "subscriptions":
 		return l.listSubscriptions(ctx, grant)
+	}
+	if client, found := protocol.SequencesClient(what); found {
+		return l.numberingHere(ctx, client, grant)
 	}
 	return nil, unknownList(what)
 }

@@ -37,6 +37,7 @@ func Execute() int {
 			}
 		}
 		cancel()
+		env.AwaitDrain(signals)
 		stopped(env, signals)
 		os.Exit(cmdutil.ExitFailed)
 	}()

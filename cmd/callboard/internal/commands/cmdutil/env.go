@@ -27,6 +27,7 @@ type Env struct {
 
 	Reading atomic.Bool // it only reads: it may end at once
 	Reloads atomic.Bool // the command handles SIGHUP itself
+	drain   atomic.Pointer[drain]
 
 	Scenarios scenario.Cache
 	warned    sync.Map // of the warnings that Fresh has returned

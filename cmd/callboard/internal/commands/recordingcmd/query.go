@@ -209,6 +209,9 @@ func (q *querier) search(ctx context.Context) error {
 			return err
 		}
 	}
+	if !q.allowDamaged {
+		refuseLosses(result, parts)
+	}
 	q.tell(result)
 	if err := q.answerable(ctx, result); err != nil {
 		return err

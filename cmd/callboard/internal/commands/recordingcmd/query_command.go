@@ -79,7 +79,7 @@ Run callboard help conditions for the condition language.`,
 			cmdresults.WarmUpFlag(warmUp),
 			&cli.BoolFlag{Name: "per-file", Usage: "treat each recording as a run of its own, instead of merging them"},
 			&cli.BoolFlag{Name: "per-world", Usage: "give each world, such as an instance of Stage, its own row and verdict"},
-			&cli.BoolFlag{Name: "allow-damaged", Usage: "let rules pass on a recording that lacks over 1 %, or an unknown amount;\nimplies --min-coverage 0"},
+			&cli.BoolFlag{Name: "allow-damaged", Usage: "let rules pass on a recording that lacks a robot or messages, or is over 1 % unreadable;\nimplies --min-coverage 0"},
 		}, cmdclient.OptionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "accepted for compatibility with watch (all or latest); has no effect"},
 			&cli.GenericFlag{Name: "from", Value: from, Usage: "start at this `TIME` into the recording, or at timestamp @T"},

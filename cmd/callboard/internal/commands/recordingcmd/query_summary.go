@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
@@ -120,11 +121,8 @@ func (q *querier) tell(r *search.Result) {
 	for _, caveat := range r.Caveats {
 		note("warning: %s", caveat)
 	}
-	switch {
-	case r.Lost > 0:
-		note("the recorder missed %s", phrase.Plural(int(r.Lost), "message"))
-	case r.Lacking:
-		note("the recorder missed some messages")
+	for _, loss := range recording.DescribeLosses(r.Losses) {
+		note("warning: %s", loss)
 	}
 	tested := uint64(0)
 	for _, robot := range r.Robots {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/recording"
 	"callboard/bridge/recording/recorder"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
@@ -37,7 +38,11 @@ inside an MCAP file, or as lab.world.zip next to lab.log.
 With --rotate-size or --rotate-time, recording continues in lab-2.log, lab-3.log and
 so on. Each file is self-contained. A crash loses at most the last 0.25 s. The command
 prints a line for each completed file. If a recording of a broker ends without any
-message, record reports the reason and exits with status 1.`,
+message, record reports the reason and exits with status 1.
+
+The file names the robots that never answered, and those whose messages were lost. At
+its end, a recording of a broker waits for the readings that are in flight. After 10 s
+without one, or a second Ctrl-C, it marks them as lost.`,
 		Examples: []string{
 			"callboard record -o lab.log --player r0=localhost:6665",
 			"callboard worlds export cave && callboard record -o lab.mcap --player-cfg cave.cfg --duration 10m",
@@ -82,13 +87,10 @@ message, record reports the reason and exits with status 1.`,
 			if err != nil {
 				return err
 			}
-			awaitWarnings := func() {}
 			if c.IsSet("broker") {
-				feed, err := recordBroker(ctx, env, c, &r, devices)
-				if err != nil {
+				if err := recordBroker(ctx, env, c, &r, devices); err != nil {
 					return err
 				}
-				awaitWarnings = feed.Wait
 			}
 			disconnect, err := recordBridges(ctx, env, settings, &r, devices)
 			defer disconnect()
@@ -105,11 +107,10 @@ message, record reports the reason and exits with status 1.`,
 			stop := showProgress(env, running)
 			err = running.Run(ctx)
 			stop()
-			awaitWarnings()
 			if errors.Is(err, recorder.ErrNoAnswer) {
 				return fmt.Errorf("%w at %s; is one running there? (callboard sim, or player FILE.cfg)", err, addresses(r.Servers))
 			}
-			sumUpRecording(env, running.Status())
+			sumUpRecording(env, running.Status(), running.Losses())
 			if err == nil && c.IsSet("broker") && running.Status().Messages == 0 {
 				return explainEmptyRecording(ctx, env, c, logger, running.Status())
 			}
@@ -191,18 +192,20 @@ func printPart(env *cmdutil.Env, part recorder.Part) {
 }
 
 // sumUpRecording prints what is missing in the recording.
-func sumUpRecording(env *cmdutil.Env, s recorder.Status) {
+func sumUpRecording(env *cmdutil.Env, s recorder.Status, losses []recording.Loss) {
 	for _, missing := range []struct {
 		n    uint64
 		what string
 	}{
 		{s.Dropped, "were dropped: the disk was too slow"},
 		{s.Unwritable, "were skipped: a Player log cannot hold them (an .mcap file can)"},
-		{s.Lost, "were lost before they reached the recorder"},
 	} {
 		if missing.n > 0 {
 			fmt.Fprintf(env.Stderr, "callboard record: %s %s\n", phrase.Plural(int(missing.n), "message"), missing.what)
 		}
+	}
+	for _, loss := range recording.DescribeLosses(losses) {
+		fmt.Fprintf(env.Stderr, "callboard record: warning: %s\n", loss)
 	}
 }
 

@@ -24,30 +24,34 @@ func recordBrokerFlags() []cli.Flag {
 }
 
 // recordBroker makes a broker what the recording comes from.
-func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *recorder.Config, devices []string) (*brokerfeed.Feed, error) {
+func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *recorder.Config, devices []string) error {
 	config, err := cmdclient.Connection(env, c, r.Logger)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	var given *recording.World
 	if name := c.String("world"); name != "" {
 		s, err := cmdconfig.Resolve(env, scenario.Inputs{World: name})
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if given, err = s.Stored(); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	client, err := cmdclient.Dial(ctx, config)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if r.World, err = brokerfeed.Files(ctx, client, config, given, r.Logger); err != nil {
 		client.Close()
-		return nil, err
+		return err
 	}
 	feed := brokerfeed.NewFeed(client, brokerfeed.Subscriptions(r.Output, cmdutil.TextsOf(c, "robot"), devices), r.Logger)
-	r.Source = feed.Run
-	return feed, nil
+	r.Source = func(ctx context.Context, put func(*recording.Record)) error {
+		drain, end := env.AllowDrain()
+		defer end()
+		return feed.RunUntil(ctx, drain, put)
+	}
+	return nil
 }

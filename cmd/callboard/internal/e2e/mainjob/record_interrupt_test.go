@@ -13,8 +13,7 @@ import (
 	"callboard/internal/testing/rig"
 )
 
-// A process has 5 s after Ctrl-C, and a broker that is down must not use them up.
-func TestRecordClosesItsFileBeforeItAwaitsTheBroker(t *testing.T) {
+func TestRecordMarksItsEndIfTheBrokerIsDown(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		r := commandtest.NewReloadRig(t)
 		b := &execRig{Reloadable: r.Serve("b", r.Address(), r.Players()[0])}
@@ -26,14 +25,14 @@ func TestRecordClosesItsFileBeforeItAwaitsTheBroker(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		r.Must(b.watch.Signal(os.Interrupt))
 		interruptedAt := time.Now()
-		b.out.Await(1, `run\.mcap`)
-		if took := time.Since(interruptedAt); took > time.Second {
-			t.Errorf("the file was closed after %v", took)
-		}
+		b.out.Await(1, "waiting for the last readings")
 		b.exits(0)
-		if took := time.Since(interruptedAt); took > 4*time.Second {
+		if took := time.Since(interruptedAt); took > 11*time.Second {
 			t.Errorf("record exited after %v", took)
 		}
-		b.out.Await(1, "may lack")
+		const loss = "the last readings of r0 may be missing"
+		b.out.Await(1, loss)
+		r.Contains(r.Succeed("check", output), loss)
+		r.Contains(string(r.Finish("query", output, "--never", "position.x > 1000")), "incomplete: "+loss)
 	})
 }

@@ -30,7 +30,7 @@ func (b *brokerSource) annotate(r *brokerRobot, d *player.Device, a player.Annot
 // listed takes a device from the broker's list. The list has neither a ranger's
 // configuration nor the correction, which come with the readings.
 func (b *brokerSource) listed(r *brokerRobot, d *player.Device) {
-	old := r.device(d.Interf, int(d.Index))
+	old := b.device(r, d.Interf, int(d.Index))
 	d.Addr, d.Robot, d.World, d.Config = old.Addr, r.name, r.world, old.Config
 	if a, was := &d.Annotation, old.Annotation; r.up && (was.Pending || was.Correction != player.Transform{}) {
 		a.Source, a.Pending, a.Correction = was.Source, was.Pending, was.Correction

@@ -38,7 +38,7 @@ func (b *brokerSource) askForCurrentEvents(ctx context.Context) error {
 
 // takeCurrentEvent records a custom reading from before the recording, unless a newer one has come.
 func (b *brokerSource) takeCurrentEvent(r *brokerRobot, n *callboard.Notification) {
-	d := r.device(player.InterfaceCustom, n.Index)
+	d := b.device(r, player.InterfaceCustom, n.Index)
 	if !hasCurrentEvent(d) || r.heard[d.Addr.String()] {
 		return
 	}

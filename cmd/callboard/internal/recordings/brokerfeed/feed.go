@@ -3,8 +3,6 @@ package brokerfeed
 import (
 	"context"
 	"log/slog"
-	"sync"
-	"time"
 
 	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
@@ -14,35 +12,34 @@ import (
 // Feed supplies a recorder with what a client of a broker receives.
 type Feed struct {
 	source *brokerSource
-	ending sync.WaitGroup
 }
 
 // NewFeed returns a feed, which closes the client after its run.
 func NewFeed(client *callboard.Client, asked []callboard.Subscription, log *slog.Logger) *Feed {
 	return &Feed{source: &brokerSource{
 		client: client, asked: asked, log: log,
-		robots: map[string]*brokerRobot{}, told: map[player.Interface]bool{},
-		unheard: map[string]bool{}, returnedAt: map[string]time.Time{},
+		robots: map[string]*brokerRobot{}, told: map[player.Interface]bool{}, received: map[string]uint64{},
 	}}
 }
 
-// Run is a record.Config.Source. Its warnings of losses need the brokers, so they follow in the
-// background, while the recorder closes its file.
+// Run is a recorder.Config.Source. When ctx ends, it waits for the readings that are in flight,
+// and records which robots' data is missing.
 func (f *Feed) Run(ctx context.Context, put func(*recording.Record)) error {
-	b := f.source
-	b.put = put
-	b.startedAt = time.Now()
-	err := b.run(ctx)
-	wasStopped := ctx.Err() != nil
-	f.ending.Go(func() {
-		defer b.client.Close()
-		if wasStopped {
-			b.warnOfUnmatchedPatterns()
-			b.warnOfLosses(ctx)
-		}
-	})
-	return err
+	return f.RunUntil(ctx, context.WithoutCancel(ctx), put)
 }
 
-// Wait follows Run. It returns once the warnings have been logged, and the client is closed.
-func (f *Feed) Wait() { f.ending.Wait() }
+// RunUntil is Run, but stops waiting when drain ends.
+func (f *Feed) RunUntil(ctx, drain context.Context, put func(*recording.Record)) error {
+	b := f.source
+	defer b.client.Close()
+	b.put = put
+	err := b.run(ctx)
+	if ctx.Err() != nil {
+		b.awaitEnd(drain)
+		b.warnOfUnmatchedPatterns()
+	} else {
+		b.markLoss(recording.UnconfirmedEnd, b.recordedRobots())
+	}
+	b.markUnanswered()
+	return err
+}

@@ -11,7 +11,7 @@ import (
 func (b *brokerSource) warnOfUnmatchedPatterns() {
 	var recorded []string
 	for name, r := range b.robots {
-		if !r.delay.began.IsZero() {
+		if r.isRecorded {
 			recorded = append(recorded, name)
 		}
 	}

@@ -30,7 +30,6 @@ func TestRecorderWarnsOfAMistypedRobotBesideOthers(t *testing.T) {
 			defer cancel()
 			feed := NewFeed(r.Client(row[0]), Subscriptions("run.log", []string{"n*", "typo", "far", "door"}, nil), log.Logger())
 			_ = feed.Run(ctx, func(*recording.Record) {}) // it ends with ctx
-			feed.Wait()
 			if got := log.String(); strings.Count(got, "pattern=") != 1 || !strings.Contains(got, "pattern=typo") {
 				t.Errorf("with a delay of %v, the log is %q, want one warning of typo", linkDelay, got)
 			}

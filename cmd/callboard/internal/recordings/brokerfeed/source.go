@@ -38,29 +38,24 @@ type brokerSource struct {
 	log    *slog.Logger
 	put    func(*recording.Record)
 	robots map[string]*brokerRobot
-	ports  uint32                    // given so far
 	told   map[player.Interface]bool // interfaces of which something was left out
 
-	startedAt     time.Time
-	unheard       map[string]bool      // brokers of the selected robots that have neither listed a robot nor sent a reading
-	returnedAt    map[string]time.Time // of brokers that have sent no reading since an outage ended
-	isDetached    bool                 // the client has lost its connection
-	notifications int                  // so far
+	servers  servers
+	received map[string]uint64 // the last number of each source that a broker has named
 }
 
 // brokerRobot is a robot whose readings come.
 type brokerRobot struct {
 	name, world, player string
-	broker              string // that reads it
-	port                uint32 // in the recording: a broker does not tell the server's
+	brokers             map[string]bool // that read it, or did
+	server              player.Addr     // its host and port in the recording; zero until it has a device
 	devices             map[string]*player.Device
 	heard               map[string]bool    // devices that have sent a reading
 	current             []recording.Record // events from before the recording, until they are stamped
 	up                  bool
-	isAway              bool   // nothing has been heard of it since it left
+	isRecorded          bool   // it has been up
 	state               string // as listed last; "" if it has not been listed since it left
 	since               float64
-	delay               delay
 }
 
 func (b *brokerSource) run(ctx context.Context) error {
@@ -77,6 +72,7 @@ func (b *brokerSource) run(ctx context.Context) error {
 			b.begin(r)
 		}
 	}
+	b.markUnanswered() // in case of a crash; an Up withdraws it
 	if err := b.askForCurrentEvents(ctx); err != nil {
 		return err
 	}
@@ -105,7 +101,7 @@ func (b *brokerSource) subscribe(ctx context.Context) error {
 			b.log.Warn("the recording may lack robots", "why", subscribed.Warning)
 		}
 		for _, source := range subscribed.Sources {
-			b.unheard[brokerOf(source)] = true
+			b.noteSource(source)
 		}
 	}
 	return nil
@@ -122,12 +118,18 @@ func (b *brokerSource) list(ctx context.Context) error {
 		return fmt.Errorf("the list of robots: %w", err)
 	}
 	for _, one := range list {
-		r := b.robot(one.Robot.Robot)
-		r.broker = one.Broker
-		if !one.Unreachable {
-			delete(b.unheard, one.Broker)
+		b.servers.notePort(one.Player)
+	}
+	for _, one := range list {
+		if one.Refused { // its name is another broker's
+			continue
 		}
+		r := b.robot(one.Robot.Robot)
+		r.brokers[one.Broker] = true
 		r.world, r.player, r.state, r.since = one.World, one.Player, one.State, one.Since
+		if r.server.Robot == 0 && r.player != "" {
+			r.server = b.servers.assign(r.name, one.Broker, r.player)
+		}
 		for _, d := range one.Devices {
 			if known := d.Device(); known != nil {
 				b.listed(r, known)
@@ -140,16 +142,18 @@ func (b *brokerSource) list(ctx context.Context) error {
 func (b *brokerSource) robot(name string) *brokerRobot {
 	r := b.robots[name]
 	if r == nil {
-		r = &brokerRobot{name: name, port: player.DefaultPort + b.ports, devices: map[string]*player.Device{}, heard: map[string]bool{}}
-		b.ports++
+		r = &brokerRobot{name: name, brokers: map[string]bool{}, devices: map[string]*player.Device{}, heard: map[string]bool{}}
 		b.robots[name] = r
 	}
 	return r
 }
 
 // device returns a device that is known, or notes it.
-func (r *brokerRobot) device(i player.Interface, index int) *player.Device {
-	addr := player.Addr{Host: 0x0100007f, Robot: r.port, Interf: i, Index: uint16(index)}
+func (b *brokerSource) device(r *brokerRobot, i player.Interface, index int) *player.Device {
+	if r.server.Robot == 0 {
+		r.server = b.servers.assign(r.name, "", "")
+	}
+	addr := player.Addr{Host: r.server.Host, Robot: r.server.Robot, Interf: i, Index: uint16(index)}
 	d := r.devices[addr.String()]
 	if d == nil {
 		d = &player.Device{Addr: addr, Robot: r.name, World: r.world}
@@ -162,25 +166,20 @@ func (r *brokerRobot) device(i player.Interface, index int) *player.Device {
 func (b *brokerSource) take(ctx context.Context, event callboard.Event) error {
 	switch e := event.(type) {
 	case *callboard.Notification:
-		b.notifications++
-		delete(b.unheard, brokerOf(e.Source))
-		delete(b.returnedAt, brokerOf(e.Source))
+		b.noteReceived(e.Source, e.Seq)
 		if err := b.listLateDevice(ctx, e); err != nil && ctx.Err() == nil {
 			b.log.Warn("a device may be recorded without its geometry", "robot", e.Robot, "err", err)
 		}
 		return b.notification(e)
 	case *callboard.Robot:
 		return b.state(ctx, e)
-	case *callboard.Detached:
-		b.isDetached = true
-	case *callboard.Attached:
-		b.noteAttachment()
 	case *callboard.Gap:
 		b.log.Warn("the broker dropped readings", "source", e.Source, "why", e.Why)
-		for _, r := range b.robots {
-			if r.up {
-				b.tell(r, recording.Record{Kind: recording.Lost})
-			}
+		b.markLoss(recording.Dropped, b.robotsAffectedBy(brokerOf(e.Source)))
+		if e.To == nil {
+			b.noteReceived(e.Source, endOfSequence)
+		} else {
+			b.noteReceived(e.Source, *e.To)
 		}
 	case *callboard.Failure:
 		if e.Ended {
@@ -188,6 +187,16 @@ func (b *brokerSource) take(ctx context.Context, event callboard.Event) error {
 		}
 	}
 	return nil
+}
+
+// noteSource notes a source of which nothing may have arrived yet.
+func (b *brokerSource) noteSource(source string) { b.noteReceived(source, 0) }
+
+// noteReceived notes how far a source's sequence has arrived. Sources that begin with ~ are no brokers.
+func (b *brokerSource) noteReceived(source string, seq uint64) {
+	if !strings.HasPrefix(source, "~") {
+		b.received[source] = max(b.received[source], seq)
+	}
 }
 
 // tell puts a record of a robot.
@@ -209,9 +218,8 @@ func (b *brokerSource) begin(r *brokerRobot) {
 		return int(a.Interf)<<16 + int(a.Index) - int(b.Interf)<<16 - int(b.Index)
 	})
 	r.up = true
-	r.isAway = false
+	r.isRecorded = true
 	r.current = nil
-	b.beginDelay(r, r.since)
 	clear(r.heard)
 	b.tell(r, up)
 }
@@ -219,7 +227,7 @@ func (b *brokerSource) begin(r *brokerRobot) {
 // notification takes the messages that a reading came of.
 func (b *brokerSource) notification(n *callboard.Notification) error {
 	r := b.robot(n.Robot)
-	r.broker = brokerOf(n.Source)
+	r.brokers[brokerOf(n.Source)] = true
 	if !r.up {
 		b.begin(r)
 	}
@@ -235,7 +243,7 @@ func (b *brokerSource) notification(n *callboard.Notification) error {
 	object := []byte(n.Reading)
 	if len(messages) > 0 && !slices.ContainsFunc(messages, func(m player.Message) bool { return iface.IsAnnotation(m.Header) }) {
 		// The broker omits the annotation when the correction is the identity.
-		d := r.device(messages[0].Interf, int(messages[0].Index))
+		d := b.device(r, messages[0].Interf, int(messages[0].Index))
 		a := d.Annotation
 		a.Silent, a.Pending, a.Correction = false, false, player.Transform{}
 		a.Carried = false
@@ -258,7 +266,7 @@ func (b *brokerSource) notification(n *callboard.Notification) error {
 
 // message takes a message of a device, its annotation, or an answer that told its configuration.
 func (b *brokerSource) message(r *brokerRobot, m *player.Message, object []byte) error {
-	d := r.device(m.Interf, int(m.Index))
+	d := b.device(r, m.Interf, int(m.Index))
 	if iface.IsAnnotation(m.Header) {
 		a, err := iface.ParseAnnotation(m.Body)
 		if err == nil {
@@ -276,9 +284,6 @@ func (b *brokerSource) message(r *brokerRobot, m *player.Message, object []byte)
 	if m.Type == player.Data {
 		h := m.Header
 		h.Addr = d.Addr
-		if h.Interf != player.InterfaceTopic { // a latched message may be of any age
-			r.delay.take(h.Timestamp)
-		}
 		b.recordCurrentEvents(r, h.Timestamp)
 		b.tell(r, recording.Record{Kind: recording.Data, Device: d, Header: h, Payload: payload, Object: object})
 		return nil
@@ -301,6 +306,7 @@ func (b *brokerSource) warn(i player.Interface, message string, about ...any) {
 // state takes what became of a robot.
 func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 	r := b.robot(e.Robot.Robot)
+	r.brokers[brokerOf(e.Source)] = true
 	if e.Device != "" { // the robot goes on
 		if d := r.devices[e.Device]; d != nil {
 			a := d.Annotation
@@ -315,12 +321,6 @@ func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 		if r.up && isListed {
 			return nil
 		}
-		r.broker = brokerOf(e.Source)
-		if r.isAway && r.delay.isOf(e.Since) {
-			b.returnedAt[r.broker] = time.Now()
-		}
-		r.isAway = false
-		b.beginDelay(r, e.Since)
 		// A list can take seconds, so one serves all robots that came up together.
 		if !isListed || r.state != protocol.RobotUp {
 			if err := b.list(ctx); err != nil {
@@ -330,7 +330,6 @@ func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
 		b.begin(r)
 	case protocol.RobotAway:
 		r.state = ""
-		r.isAway = true
 		if r.up {
 			r.up = false
 			b.tell(r, recording.Record{Kind: recording.Down})

@@ -47,6 +47,7 @@ func (v *Viewer) Judge(ctx context.Context) (judge.Verdict, error) {
 	if err != nil {
 		return judge.Verdict{}, err
 	}
+	search.RefuseLosses(&result.Verdict, result.Losses)
 	return result.Verdict, nil
 }
 

@@ -115,7 +115,7 @@ func (v *Viewer) plots(ctx context.Context, body []byte) (any, error) {
 		}
 		p.Lines = append(p.Lines, v.commandedLines(measures[i].Expression, names)...)
 	}
-	if answer.Warnings = result.Caveats; result.Problems > 0 || result.Lost > 0 || result.Lacking {
+	if answer.Warnings = result.Caveats; result.Problems > 0 || len(result.Losses) > 0 {
 		answer.Warnings = append(answer.Warnings, "the recording has lost or unreadable messages; see callboard check")
 	}
 	return answer, nil

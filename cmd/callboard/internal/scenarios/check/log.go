@@ -40,8 +40,9 @@ func (k *Checker) log(name string) {
 		}
 	}
 	refused := false
+	var losses recording.Losses
 	remark := func(text []byte) error {
-		err := recording.CheckRemark(text)
+		err := recording.CheckRemark(text, &losses)
 		refused = errors.Is(err, recording.ErrVersion)
 		return err
 	}
@@ -57,6 +58,7 @@ func (k *Checker) log(name string) {
 		switch {
 		case err == io.EOF:
 			s.end(name, r)
+			k.reportLosses(name, &losses)
 			if s.scans && s.errors == 0 && opened != nil {
 				k.geometry(opened)
 			}

@@ -45,6 +45,7 @@ func (k *Checker) recordedRun(name string) {
 			}
 			k.recordedWorld(name, f)
 			k.clip(name, f)
+			k.reportLosses(name, &s.losses)
 			for _, topic := range f.Objects() {
 				k.report(problem.Problem{Place: problem.Place{File: name}, Binary: true, Warning: true, Message: ObjectsOnly(topic)})
 			}
@@ -68,7 +69,7 @@ type runSurvey struct {
 	robots        map[string]bool
 	devices       map[string]*logged
 	messages      int
-	lost          uint64
+	losses        recording.Losses
 	first, last   float64
 	begin, ending time.Time
 	pauses        recording.Pauses
@@ -77,14 +78,14 @@ type runSurvey struct {
 }
 
 func (s *runSurvey) add(k *Checker, file string, rec *recording.Record) {
-	s.robots[rec.Robot] = true
+	s.losses.Add(rec)
+	if rec.Cause != recording.NoAnswer {
+		s.robots[rec.Robot] = true
+	}
 	if s.begin.IsZero() {
 		s.begin = rec.Logged
 	}
 	s.ending = rec.Logged
-	if rec.Kind == recording.Lost {
-		s.lost += rec.Count
-	}
 	if rec.Kind != recording.Data {
 		return
 	}
@@ -121,10 +122,14 @@ func (s *runSurvey) summarize(k *Checker, name string) {
 		recorded = fmt.Sprintf(", recorded %s to %s", s.begin.Local().Format(layout), s.ending.Local().Format(layout))
 	}
 	k.note(name, "%s of %s, %.3f to %.3f s%s", phrase.Plural(s.messages, "message"), phrase.Plural(len(s.robots), "robot"), s.first, s.last, recorded)
-	if s.lost > 0 {
-		k.more(name, "%s lost while it was recorded", phrase.Plural(int(s.lost), "message"))
-	}
 	k.devices(name, s.devices)
+}
+
+// reportLosses warns of what the recorder has missed.
+func (k *Checker) reportLosses(name string, losses *recording.Losses) {
+	for _, loss := range recording.DescribeLosses(losses.All()) {
+		k.report(problem.Problem{Place: problem.Place{File: name}, Binary: true, Warning: true, Message: loss})
+	}
 }
 
 // clip reports the rule and the events of a clip.

@@ -1,0 +1,67 @@
+package search
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/recording"
+	"callboard/subscribe"
+)
+
+// trialLosses are the losses of the files of one trial.
+type trialLosses struct {
+	recording.Losses
+	names map[string]string // of robots in the search, by their recorded name
+}
+
+// nameOf returns the name of a loss's robot in the search. If a file's only robot has been
+// renamed, that name does not stand for those that never answered.
+func (t *trialLosses) nameOf(loss recording.Loss) string {
+	name := t.names[loss.Robot]
+	for recorded, other := range t.names {
+		if loss.NeverAnswered && other == name && recorded != loss.Robot {
+			return loss.Robot
+		}
+	}
+	return name
+}
+
+// noteLoss takes a record of the robot that the search calls name.
+func (s *Search) noteLoss(trial int, name string, rec *recording.Record) {
+	if rec.Kind != recording.Up && rec.Kind != recording.Lost {
+		return
+	}
+	if s.losses[trial] == nil {
+		s.losses[trial] = &trialLosses{names: map[string]string{}}
+	}
+	s.losses[trial].Add(rec)
+	s.losses[trial].names[rec.Robot] = name
+}
+
+func (s *Search) allLosses() (all []recording.Loss) {
+	for _, trial := range slices.Sorted(maps.Keys(s.losses)) {
+		for _, loss := range s.losses[trial].All() {
+			loss.Robot = s.losses[trial].nameOf(loss)
+			all = append(all, loss)
+		}
+	}
+	return all
+}
+
+// RefuseLosses makes an unbroken rule an error if it selects a robot of one of the losses.
+func RefuseLosses(verdict *judge.Verdict, losses []recording.Loss) {
+	for i := range verdict.Rules {
+		rule := &verdict.Rules[i]
+		selected := slices.DeleteFunc(slices.Clone(losses), func(loss recording.Loss) bool { return !subscribe.MatchesAny(rule.Rule.Robots, loss.Robot) })
+		if len(selected) == 0 || len(rule.Failures) > 0 || rule.Outcome == judge.Skip {
+			continue
+		}
+		if rule.Reason != "" {
+			rule.Reason += "; "
+		}
+		rule.Outcome = judge.Error
+		rule.Reason += "the recording is incomplete: " + strings.Join(recording.DescribeLosses(selected), "; ") + "; use query --allow-damaged to judge the recorded part"
+	}
+}
