@@ -63,14 +63,24 @@ func (b *brokerSource) awaitEnd(ctx context.Context) {
 		deadline: time.Now().Add(patience), giveUp: time.AfterFunc(patience, cancel),
 	}
 	defer e.giveUp.Stop()
-	for source := range b.client.State().Num {
+	state := b.client.State()
+	for source := range state.Num {
 		b.noteSource(source)
+	}
+	for _, s := range state.Subscriptions {
+		asking.Go(func() { stopMatching(ctx, b.client, s.ID) })
 	}
 	replies := make(chan lastNumbers)
 	asking.Go(func() { askForLastNumbers(ctx, b.client, replies) })
 	e.wait(ctx, replies)
 	e.releaseHeld(ctx)
 	e.report()
+}
+
+// stopMatching keeps further readings from evicting the awaited ones from a full inbox.
+// Unsubscribing would discard those too.
+func stopMatching(ctx context.Context, client *callboard.Client, id string) {
+	_, _ = client.Update(ctx, callboard.Update{ID: id, Condition: new("false")}) // without it, a gap reports any eviction
 }
 
 // askForLastNumbers asks until ctx ends, since a broker that is unreachable may return.

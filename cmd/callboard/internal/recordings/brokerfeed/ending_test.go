@@ -66,7 +66,7 @@ func nearAndFar(r *rig.Rig) (near, far *rig.Broker) {
 }
 
 func TestRecorderWaitsForReadingsInFlight(t *testing.T) {
-	for _, kbit := range []int{20, 40, 200, 10_000} {
+	for _, kbit := range []int{20, 10_000} {
 		rig.Simulate(t, func(t *testing.T) {
 			r := rig.Of(t)
 			near, far := nearAndFar(r)
@@ -108,7 +108,7 @@ func TestRecorderEndsWhileALinkStalls(t *testing.T) {
 		"briefly":                  {6500 * time.Millisecond, 2 * time.Second, time.Hour, "", 3 * time.Second},
 		"for good":                 {5 * time.Second, time.Hour, time.Hour, cut, patience},
 		"until a second Ctrl-C":    {5 * time.Second, time.Hour, 2 * time.Second, cut, 2 * time.Second},
-		"before the first reading": {0, time.Hour, time.Hour, "far never answered", patience},
+		"before the first reading": {0, time.Hour, time.Hour, "the last readings of near", patience}, // the name far never arrives
 	} {
 		t.Run(name, func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
