@@ -36,8 +36,8 @@ type Port struct {
 	// World is the recorded world of its robots; "" if the recording names none.
 	World string
 
-	wasDialed   bool   // Recorded is from the address of a Player server
-	addressedAs uint32 // the port in its first robot's messages
+	wasDialed   bool        // Recorded is from the address of a Player server
+	addressedAs player.Addr // the host and port in its first robot's messages
 
 	replay   *Replay
 	infos    []server.DeviceInfo
@@ -204,23 +204,20 @@ func overlap(a, b *recording.Survey) bool { return a.First < b.Last && b.First <
 // broker recordings of 0.8 have invented ports in their messages.
 func (a *arrangement) port(source int, devices []*player.Device, dialed, world string) *Port {
 	addr := devices[0].Addr
+	addressedAs := player.Addr{Host: cmp.Or(addr.Host, localhost), Robot: addr.Robot}
+	recorded := recordedServer{addressedAs.Host, addressedAs.Robot, dialed, world}
 	number, wasDialed := recording.ServerPort(dialed)
-	if !wasDialed {
-		number = addr.Robot
+	if wasDialed {
+		recorded = recordedServer{port: number, dialed: dialed, world: world}
 	}
-	host := addr.Host
-	if host == 0 {
-		host = localhost
-	}
-	recorded := recordedServer{host, number, dialed, world}
 	for _, p := range a.ports[recorded] {
 		hasDevice := func(d *player.Device) bool { return p.byKey[key{d.Interf, d.Index}] != nil }
-		isNamesake := p.addressedAs != addr.Robot && slices.ContainsFunc(devices, hasDevice) // on another broker's machine
+		isNamesake := p.addressedAs != addressedAs && slices.ContainsFunc(devices, hasDevice) // such as another broker's localhost
 		if a.ofSource(p, source) && !isNamesake {
 			return p
 		}
 	}
-	p := &Port{Source: source, World: world, Recorded: number, wasDialed: wasDialed, addressedAs: addr.Robot, replay: a.replay, byKey: map[key]*device{}, of: map[string][]string{}}
+	p := &Port{Source: source, World: world, Recorded: recorded.port, wasDialed: wasDialed, addressedAs: addressedAs, replay: a.replay, byKey: map[key]*device{}, of: map[string][]string{}}
 	a.replay.ports = append(a.replay.ports, p)
 	a.ports[recorded] = append(a.ports[recorded], p)
 	return p

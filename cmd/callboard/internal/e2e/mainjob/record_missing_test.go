@@ -58,3 +58,16 @@ func TestABrokersRobotsKeepTheirPortsInAReplay(t *testing.T) {
 		})
 	}
 }
+
+func TestRobotsOfOneServerShareTheirPortInAReplay(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		r := commandtest.NewReloadRig(t)
+		server := rig.Of(t).Player(&rig.Robot{Lasers: 2})
+		table := fmt.Sprintf("[[player]]\naddress = %q\nrobots = { left = [\"laser:0\"], right = [\"laser:1\"] }\n", server.Address)
+		output := filepath.Join(t.TempDir(), "run.log")
+		r.Succeed("record", "-o", output, "--broker", r.Serve("b", r.Address(), table).URL, "--duration", "3")
+		server.Stop()
+		_, log := r.Start("replay", output)
+		log.Await(1, server.Address[strings.LastIndex(server.Address, ":"):]+`\b.*left.*right`)
+	})
+}

@@ -7,18 +7,15 @@ import (
 	"callboard/player"
 )
 
-// loopback is 127.0.0.1 in network byte order.
+// loopback is 127.0.0.1 as a number.
 const loopback = 0x7f000001
 
-// server identifies a Player server. Brokers on different machines may each have a localhost:6665.
-type server struct{ broker, address string }
-
-// servers assigns the hosts and ports of Player messages. A server keeps its port, and the second
-// one with that port becomes 127.0.0.2, because a Player log tells devices apart by their address.
+// servers assigns the hosts and ports of Player messages. A robot keeps the port of its server. The
+// second robot with a port gets the host 127.0.0.2, because a Player log tells devices apart by
+// their address, and brokers on different machines may each have a localhost:6665.
 type servers struct {
-	assigned map[server]player.Addr
-	hosts    map[uint32]uint32 // how many have each port
-	highest  uint32            // port that is known
+	robots  map[uint32]uint32 // how many have each port
+	highest uint32            // port that is known
 }
 
 // notePort keeps the port of a server from robots that have none.
@@ -28,22 +25,17 @@ func (s *servers) notePort(address string) {
 	}
 }
 
-// assign returns the host and port for a robot of a broker, whose Player server has an address.
-func (s *servers) assign(robot, broker, address string) player.Addr {
-	if s.assigned == nil {
-		s.assigned = map[server]player.Addr{}
-		s.hosts = map[uint32]uint32{}
+// assign returns the host and port for a further robot, given the address of its Player server or "".
+func (s *servers) assign(address string) player.Addr {
+	if s.robots == nil {
+		s.robots = map[uint32]uint32{}
 	}
 	port, hasPort := recording.ServerPort(address)
-	id := server{broker, address}
 	if !hasPort {
-		id = server{address: robot}
 		port = max(s.highest+1, player.DefaultPort)
 	}
-	if _, isAssigned := s.assigned[id]; !isAssigned {
-		s.assigned[id] = player.Addr{Host: bits.ReverseBytes32(loopback + s.hosts[port]), Robot: port}
-		s.hosts[port]++
-		s.highest = max(s.highest, port)
-	}
-	return s.assigned[id]
+	host := bits.ReverseBytes32(loopback + s.robots[port])
+	s.robots[port]++
+	s.highest = max(s.highest, port)
+	return player.Addr{Host: host, Robot: port}
 }

@@ -128,7 +128,7 @@ func (b *brokerSource) list(ctx context.Context) error {
 		r.brokers[one.Broker] = true
 		r.world, r.player, r.state, r.since = one.World, one.Player, one.State, one.Since
 		if r.server.Robot == 0 && r.player != "" {
-			r.server = b.servers.assign(r.name, one.Broker, r.player)
+			r.server = b.servers.assign(r.player)
 		}
 		for _, d := range one.Devices {
 			if known := d.Device(); known != nil {
@@ -151,7 +151,7 @@ func (b *brokerSource) robot(name string) *brokerRobot {
 // device returns a device that is known, or notes it.
 func (b *brokerSource) device(r *brokerRobot, i player.Interface, index int) *player.Device {
 	if r.server.Robot == 0 {
-		r.server = b.servers.assign(r.name, "", "")
+		r.server = b.servers.assign("")
 	}
 	addr := player.Addr{Host: r.server.Host, Robot: r.server.Robot, Interf: i, Index: uint16(index)}
 	d := r.devices[addr.String()]
