@@ -58,10 +58,11 @@ type Scenario struct {
 
 	worldFile     string
 	playerConfigs []string
-	settings      config.Scenario  // the keys that an input sets
-	starts        startPoses       // of Inputs.World; nil: each recording's world applies
-	recordedFiles *recording.World // of the recording that World comes from, or else the first
-	recorded      []startPoses     // one for each recording
+	settings      config.Scenario          // the keys that an input sets
+	starts        startPoses               // of Inputs.World; nil: each recording's world applies
+	recordedFiles *recording.World         // of the recording that World comes from, or else the first
+	recorded      []startPoses             // one for each recording
+	logStarts     map[string]*config.Start // see addLogStarts; by the robots' new names
 	renamed       map[string]recordedRobot
 	inherited     map[string]config.Robot // the recordings' settings, by the robots' new names
 	robots        sync.Map                // name → config.Robot
@@ -109,7 +110,7 @@ func Resolve(in Inputs) (*Scenario, error) {
 	if problems = slices.Concat(problems, s.addRecordings(in.Recordings), s.Config.CheckConditions()); problems.Err() != nil {
 		return nil, &Error{problems}
 	}
-	s.Warnings = slices.Concat(problems, s.unusedPoseTopics(in))
+	s.Warnings = slices.Concat(problems, s.addLogStarts(in), s.unusedPoseTopics(in))
 	return s, nil
 }
 
@@ -157,6 +158,12 @@ func (s *Scenario) Robot(name string) config.Robot {
 	if known, ok := s.robots.Load(name); ok {
 		return known.(config.Robot)
 	}
+	r := s.resolveRobot(name)
+	s.robots.Store(name, r)
+	return r
+}
+
+func (s *Scenario) resolveRobot(name string) config.Robot {
 	r, was := s.Config.Robot(name), s.renamed[name]
 	if reflect.ValueOf(r).IsZero() {
 		r = s.Config.Robot(was.name)
@@ -167,7 +174,9 @@ func (s *Scenario) Robot(name string) config.Robot {
 		start = cmp.Or(start, world[cmp.Or(r.Model, name)])
 	}
 	r.Start = cmp.Or(start, r.Start, s.starts[cmp.Or(r.Model, name)])
-	s.robots.Store(name, r)
+	if r.Model == "" {
+		r.Start = cmp.Or(r.Start, s.logStarts[name])
+	}
 	return r
 }
 
