@@ -104,6 +104,16 @@ func (m *Matcher) Version() uint64 { return m.snapshot.Load().version }
 // Size counts what is installed. Safe for concurrent use.
 func (m *Matcher) Size() (conditions int) { return immutable.Len(m.snapshot.Load().texts) }
 
+// Reads reports whether an installed subscription selects a robot, or may compare another with
+// it, here or at another broker. Safe for concurrent use.
+func (m *Matcher) Reads(robot string) bool {
+	s := m.snapshot.Load()
+	if _, isNamed := s.robot(robot); isNamed || s.demand != nil || m.sharing.Load() != nil {
+		return true
+	}
+	return !immutable.All(s.scopes, func(in scoped) bool { return !in.scope.has(robot) })
+}
+
 // Keys counts the keys that have subscriptions. Safe for concurrent use.
 func (m *Matcher) Keys() int { return m.snapshot.Load().keys }
 

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// readPatience is how long a program that takes no match can hold up a replay. The server
+	// readPatience is how long a program that takes no match or reading can hold up a replay. The server
 	// waits as long for a blocked socket.
 	readPatience = time.Minute
 	// maxUnread is how many matches are kept for such a program.

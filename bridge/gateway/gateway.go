@@ -154,7 +154,7 @@ func (g *Gateway) newPort(on *lease, offset int, group []*robot) (_ *port, err e
 		}
 		drivers = append(drivers, newBoard(c.Broker, robots, g.log))
 	}
-	p.server, err = server.New(server.Config{Listener: socket, Drivers: drivers, Clock: p.now, Probe: p.forwardProbe, Limit: g.limit, Logger: g.log, Layouts: g.config.Layouts})
+	p.server, err = server.New(server.Config{Listener: socket, Drivers: drivers, Clock: p.now, Probe: p.forwardProbe, Limit: g.limit, Logger: g.log, Layouts: g.config.Layouts, ReadPatience: readPatience})
 	if err != nil {
 		return nil, fmt.Errorf("gateway: %w", err)
 	}

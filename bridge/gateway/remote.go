@@ -23,6 +23,7 @@ type remote struct {
 	client  atomic.Pointer[client.Client]
 	robots  []*robot
 	probes
+	isWaitingReplay atomic.Bool // see SetPace
 
 	owners  map[device][]int // in robots, of the listed devices
 	routes  map[device][]route
@@ -150,6 +151,7 @@ func (r *remote) Burst() {
 // Another broker thus drops their last events, because newer ones may be lost.
 func (r *remote) Down() {
 	r.Burst()
+	r.SetPace(false, false)
 	for dev, annotation := range r.annotations {
 		annotation.Disconnected = true
 		for _, to := range r.routes[dev] {

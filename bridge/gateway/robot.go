@@ -184,6 +184,10 @@ func (r *robot) Handle(c *server.Call) {
 }
 
 func (r *robot) ask(c *server.Call, h player.Header) {
+	if r.remote.needsOwnConnection(h) {
+		r.askAside(c, h)
+		return
+	}
 	err := r.pass(c, h, func(h player.Header, body []byte, err error) {
 		if err != nil {
 			r.counters.failed(&r.counters.requests, err)

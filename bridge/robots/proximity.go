@@ -170,8 +170,13 @@ func (s *session) report(r proximity.Report) {
 	}
 }
 
-// room holds a replay back while clients or the world's ticks are behind.
+// room holds a replay back while clients, gateway programs or the world's ticks are behind.
 func (s *session) room() <-chan struct{} {
+	if relay, ok := s.server.Relay.(pacedRelay); ok {
+		if wait := relay.Room(); wait != nil {
+			return wait
+		}
+	}
 	if wait := s.owner.comparing.hub.Room(s.server.World, s.poseTime.Load()); wait != nil || s.owner.config.Room == nil {
 		return wait
 	}
@@ -180,6 +185,9 @@ func (s *session) room() <-chan struct{} {
 
 // takePace takes the pace that a replay has announced.
 func (s *session) takePace(waits, streaming bool) {
+	if relay, ok := s.server.Relay.(pacedRelay); ok {
+		relay.SetPace(waits, streaming)
+	}
 	s.testing.Lock()
 	defer s.testing.Unlock()
 	switch {

@@ -257,6 +257,7 @@ func (r *robot) describe(listed int) Robot {
 	out.ClockWarning = r.clockWarning.String()
 	out.Paused = r.session.now() < math.Float64frombits(r.pausedUntil.Load())
 	out.ReplayPaused = r.session.client != nil && r.session.client.ReplayPaused()
+	out.ReplayWaiting = out.ReplayPaused && r.session.client.ReplayAwaitsConsumer()
 	out.Paused = out.Paused || out.ReplayPaused
 	out.WorldFromMap = out.World != r.session.server.World
 	for i, d := range r.devices {

@@ -421,6 +421,8 @@ type Robot struct {
 
 	// ReplayPaused reports that Paused is due to a replay, which the command pause off resumes.
 	ReplayPaused bool `json:"replay_paused,omitempty"`
+	// ReplayWaiting reports that this replay also starts with the first subscription, rule or gateway program.
+	ReplayWaiting bool `json:"replay_waiting,omitempty"`
 
 	// WorldFromMap reports that no world is configured, and World is the name of the robot's map.
 	WorldFromMap bool `json:"world_from_map,omitempty"`

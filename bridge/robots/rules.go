@@ -118,6 +118,7 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 	}
 	r.compareFor(compiled.Subscriptions())
 	endRemovedQueues(old, next, r.now())
+	r.ReviewConsumers()
 	return nil
 }
 

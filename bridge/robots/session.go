@@ -157,6 +157,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		StillHolding: func() bool { return s.holders.Load() > 0 },
 		OpenTimeout:  server.OpenTimeout,
 		AcceptWorld:  s.acceptWorld,
+		HasConsumer:  s.hasConsumer,
 		Locate:       owner.atlas.Locate,
 	}
 	if server.ROS != nil { // its source does the backing off

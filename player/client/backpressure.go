@@ -66,7 +66,7 @@ func (s *session) askCheckpoint(log player.Addr, first bool) error {
 func (s *session) setPace(pace checkpoint.Pace) {
 	s.awaitsClients = pace&checkpoint.Waits != 0
 	s.streaming = pace&checkpoint.Streaming != 0
-	s.replayPaused.Store(pace&checkpoint.Paused != 0)
+	s.pace.Store(uint32(pace))
 	if s.cfg.Pace != nil {
 		s.cfg.Pace(s.awaitsClients, s.streaming)
 	}

@@ -72,6 +72,9 @@ type Config struct {
 	// whether the replay waits for Room, and whether it is also playing, so that more readings
 	// follow however long they take. It needs Room. Default: nobody wants it.
 	Pace func(waits, streaming bool)
+	// HasConsumer reports whether somebody takes the handler's readings. Until then, or until Open,
+	// our replay does not start; see ReviewConsumers. It needs AcceptWorld. Default: true.
+	HasConsumer func() bool
 	// AcceptWorld is called on each connection, before any device is opened, with the world that our
 	// replay names, or else "". If it returns false, the connection stays idle. Default: nothing is asked.
 	AcceptWorld func(world string) bool

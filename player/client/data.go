@@ -65,7 +65,7 @@ func (s *session) deliver(h player.Header, body []byte) error {
 		s.cfg.Relay.Data(h, body)
 		if !d.wanted {
 			s.count.readings.Add(1)
-			return nil
+			return s.hold()
 		}
 	}
 	if err := s.hold(); err != nil {

@@ -207,6 +207,9 @@ func (s *session) reconcile(now time.Time) error {
 	if s.upAt.IsZero() { // up looks by itself
 		return nil
 	}
+	if err := s.reportConsumer(now); err != nil {
+		return err
+	}
 	for _, d := range s.devices {
 		wish := s.isNeeded(d) || s.client.demanded(d.Addr)
 		switch {

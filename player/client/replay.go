@@ -16,9 +16,11 @@ const replayDriver = "readlog"
 
 // ReplayPaused reports whether the server is our replay, and waits for a command to play.
 // It needs Config.Room.
-func (c *Client) ReplayPaused() bool {
+func (c *Client) ReplayPaused() bool { return c.hasPace(checkpoint.Paused) }
+
+func (c *Client) hasPace(flag checkpoint.Pace) bool {
 	s, err := c.current()
-	return err == nil && s.replayPaused.Load()
+	return err == nil && checkpoint.Pace(s.pace.Load())&flag != 0
 }
 
 // checkWorld takes the device list, and passes it on once Config.AcceptWorld has agreed.
@@ -60,6 +62,9 @@ func (s *session) askWorld(listed []player.Addr, take func(world string) error) 
 		var property iface.StrpropReq
 		if a.failed() != nil || iface.Decode(a.body, &property) != nil {
 			return take("")
+		}
+		if err := s.reportNoConsumer(listed[i]); err != nil {
+			return err
 		}
 		return take(iface.GoString(property.Value))
 	}

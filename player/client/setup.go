@@ -426,7 +426,7 @@ func (s *session) up(now time.Time) error {
 	s.log.Debug("up", "devices", len(list))
 	s.unlisted = true
 	s.tellList()
-	s.mail.Store(s.cfg.Relay != nil || s.cfg.Passive || s.cfg.Topic != nil) // what is to be open may have changed since
+	s.mail.Store(s.cfg.Relay != nil || s.cfg.Passive || s.cfg.Topic != nil || s.cfg.HasConsumer != nil) // what is to be open may have changed since
 	s.cfg.Handler.Up(list)
 	for s.earlyAt < len(s.early) {
 		h, err := player.ParseHeader(s.early[s.earlyAt:])

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"callboard/player"
@@ -26,6 +27,29 @@ func Visit(ctx context.Context, cfg Config, ask func(*Client) error) error {
 		return err
 	}
 	return ask(c)
+}
+
+// Reply is a server's ACK or NACK.
+type Reply struct {
+	Header player.Header
+	Body   []byte
+}
+
+// PassAside is Pass for a request, over a connection of its own, and waits for the reply. On the
+// session's connection, that would queue after readings that wait for Config.Room.
+func (c *Client) PassAside(ctx context.Context, h player.Header, body []byte) (reply Reply, err error) {
+	err = Visit(ctx, Config{Address: c.cfg.Address, Dial: c.cfg.Dial}, func(aside *Client) error {
+		answered := make(chan error, 1)
+		err := aside.Pass(h, body, func(h player.Header, body []byte, err error) {
+			reply = Reply{Header: h, Body: slices.Clone(body)}
+			answered <- err
+		})
+		if err != nil {
+			return err
+		}
+		return <-answered // the end of ctx ends the connection
+	})
+	return reply, err
 }
 
 // firstOutcome is a Handler that receives nil when the client connects, or its error.

@@ -41,13 +41,7 @@ func (b *backpressure) set(c *conn, crowded bool) {
 // a queue (Config.QueueLength, QueueBytes) is published between two calls. With
 // a Publisher that is not a Server's it does not wait.
 func WaitRoom(ctx context.Context, pub Publisher) error {
-	if HasRoom(pub) {
-		return nil
-	}
-	p := pub.(publisher)
-	p.s.backpressure.mu.Lock()
-	free := p.s.backpressure.free
-	p.s.backpressure.mu.Unlock()
+	free := Room(pub)
 	if free == nil {
 		return nil
 	}
@@ -57,6 +51,17 @@ func WaitRoom(ctx context.Context, pub Publisher) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+}
+
+// Room returns nil if WaitRoom would not wait, or else the channel on which it would.
+func Room(pub Publisher) <-chan struct{} {
+	if HasRoom(pub) {
+		return nil
+	}
+	b := &pub.(publisher).s.backpressure
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.free
 }
 
 // HasRoom reports whether WaitRoom would not wait.
@@ -87,11 +92,12 @@ func (c *conn) measure() {
 	if c.crowded {
 		parts = 4
 	}
-	crowded := !c.over && (c.q.live+len(c.held) > c.q.limit/parts || c.q.bytes > c.q.maxBytes/parts)
+	crowded := !c.over && !c.isStalled() && (c.q.live+len(c.held) > c.q.limit/parts || c.q.bytes > c.q.maxBytes/parts)
 	if crowded == c.crowded {
 		return
 	}
 	c.crowded = crowded
+	c.watchProgress()
 	if crowded {
 		c.server.crowded.Add(1)
 	} else {

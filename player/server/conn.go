@@ -9,6 +9,7 @@ import (
 
 	"callboard/internal/connlimit"
 	"callboard/player"
+	"callboard/player/checkpoint"
 	"callboard/player/iface"
 )
 
@@ -51,6 +52,9 @@ type conn struct {
 	pacing   bool       // the pacer will call signal
 	over     bool       // nothing more is written
 	gone     bool       // over, but what has arrived is still read
+
+	progressTimer *time.Timer // see watchProgress
+	stalledAt     *uint64     // queue.taken when that gave up; nil: it never has
 }
 
 func newConn(s *Server, nc *connlimit.Conn) *conn {
@@ -136,6 +140,7 @@ func (c *conn) finish() {
 func (c *conn) deliver(sub *subscription, m *message) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.q.isStreaming = m.pace&checkpoint.Streaming != 0
 	switch {
 	case sub.opens == 0 || c.over:
 		c.server.counters.closed.Add(1)

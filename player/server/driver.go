@@ -51,6 +51,12 @@ type Runner interface {
 	Run(ctx context.Context) error
 }
 
+// Joiner is a Driver that wants to know of each client that opens a device. Joined is called
+// before the client's acknowledgement, and after Open if it is the first. It must not block.
+type Joiner interface {
+	Joined(dev player.Addr, client Client)
+}
+
 // Leaver is a Driver that wants to know of each client that has closed a device, or
 // whose connection has ended with the device open: Left is called then, before
 // Close if it was the last. It must not block.

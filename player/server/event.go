@@ -145,7 +145,7 @@ func (q *queue) eventDue() bool {
 	}
 	// A round would never end while readings arrive faster than the client takes them.
 	endlessRound := q.taken-q.roundStart > 2*uint64(q.limit)
-	return q.live == 0 || endlessRound && q.replies == 0
+	return !q.hasReadingsForRound() || endlessRound && q.replies == 0
 }
 
 // roundEnding reports whether the round has reached its events. No reading follows them.
@@ -161,9 +161,13 @@ func (q *queue) roundCouldEnd() bool {
 // overtakes reports whether m is a reply that must not bring the waiting readings with it.
 // They would go into libplayerc's queue, where they could push out the last round's events.
 // And libplayerc asks for no round while that queue has readings, so waiting events would starve.
+// It would also merge the steps of a replay into one round.
 func (q *queue) overtakes(m *message) bool {
 	if !m.sig.isReply() || m.isAnnotation {
 		return false
+	}
+	if q.nextStep() != nil {
+		return q.waitingReplies() == 0
 	}
 	hasEvents := q.events.inRound > 0 || len(q.events.waiting) > 0
 	readingsWait := q.pull && !q.requested || q.roundEnding()

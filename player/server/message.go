@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"callboard/player"
+	"callboard/player/checkpoint"
 )
 
 // signature identifies what a replace rule calls the same message. Host and
@@ -31,6 +32,8 @@ type message struct {
 	raw  []byte // header and body
 	sig  signature
 	refs atomic.Int32
+	pace checkpoint.Pace // of a reading's driver
+	time float64         // s, of the header
 
 	annotation   *annotation // applies to this message; may be nil
 	isAnnotation bool        // raw is that annotation
@@ -54,6 +57,8 @@ func newMessage(h player.Header) *message {
 
 func (m *message) begin(h player.Header) *message {
 	m.sig = signatureOf(h)
+	m.pace = 0
+	m.time = h.Timestamp
 	m.raw = h.Append(m.raw[:0])
 	m.annotation, m.isAnnotation = nil, false
 	m.refs.Store(1)

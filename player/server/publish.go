@@ -4,6 +4,7 @@ import (
 	"log/slog"
 
 	"callboard/player"
+	"callboard/player/checkpoint"
 	"callboard/player/iface"
 )
 
@@ -34,7 +35,7 @@ func (p publisher) Publish(dev player.Addr, subtype uint8, time float64, payload
 		p.s.badPayload(h, err)
 		return
 	}
-	p.s.deliver(subs, m)
+	p.deliver(subs, m)
 }
 
 func (p publisher) PublishBody(dev player.Addr, subtype uint8, time float64, body []byte) {
@@ -53,7 +54,13 @@ func (p publisher) PublishBody(dev player.Addr, subtype uint8, time float64, bod
 		p.s.badPayload(h, err)
 		return
 	}
-	p.s.deliver(subs, bodyMessage(h, body))
+	p.deliver(subs, bodyMessage(h, body))
+}
+
+// deliver is Server.deliver at the driver's pace.
+func (p publisher) deliver(subs []*subscription, m *message) {
+	m.pace = checkpoint.Pace(p.s.paces[p.driver].Load())
+	p.s.deliver(subs, m)
 }
 
 // deliver puts m into the queues of all that have its device open.

@@ -31,6 +31,9 @@ type queue struct {
 
 	pull, requested, delivered bool
 
+	roundTime   float64 // s, of the latest reading that was sent
+	isStreaming bool    // more readings follow the newest at once; see SetPace
+
 	dropped uint32 // readings since the last SYNCH
 
 	annotations sentAnnotations
@@ -211,7 +214,7 @@ func (q *queue) due() bool {
 }
 
 func (q *queue) synchDue() bool {
-	return q.pull && q.requested && q.delivered && q.live == 0 && len(q.front) == 0
+	return q.pull && q.requested && q.delivered && q.live == 0 && len(q.front) == 0 && !q.awaitsRestOfStep()
 }
 
 // take moves what is due to dst, up to max bytes but at least one message. A
@@ -241,13 +244,18 @@ func (q *queue) peek() *message {
 		return q.front[len(q.front)-1]
 	case q.eventDue():
 		return q.events.waiting[0].message
-	case q.live > 0 && !q.roundEnding():
-		for q.items[q.head] == nil {
-			q.head++
-		}
-		return q.items[q.head]
+	case q.hasReadingsForRound() && !q.roundEnding():
+		return q.oldest()
 	}
 	return synch(q.dropped)
+}
+
+// oldest returns the first of the items, of which there must be one.
+func (q *queue) oldest() *message {
+	for q.items[q.head] == nil {
+		q.head++
+	}
+	return q.items[q.head]
 }
 
 func (q *queue) pop(m *message) {
@@ -260,7 +268,7 @@ func (q *queue) pop(m *message) {
 		q.events.pop()
 		q.delivered = q.requested
 		return
-	case q.live > 0 && !q.roundEnding():
+	case q.hasReadingsForRound() && !q.roundEnding():
 		q.taken++
 		q.items[q.head] = nil
 		q.head++
@@ -270,6 +278,7 @@ func (q *queue) pop(m *message) {
 			q.replyBytes -= len(m.raw)
 		} else if q.requested {
 			q.delivered = true
+			q.roundTime = m.time
 		}
 		q.shift()
 	default:

@@ -205,6 +205,8 @@ func (c *conn) open(dev *device, h player.Header, answer *iface.DeviceReq, annot
 	}
 	if err != nil {
 		dev.remove(sub)
+	} else if joiner, ok := dev.driver.(Joiner); ok {
+		joiner.Joined(dev.addr, Client{c})
 	}
 
 	c.mu.Lock()

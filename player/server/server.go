@@ -66,6 +66,8 @@ type Config struct {
 	// WriteTimeout is how long a client may take no byte of what is written to
 	// it before it is disconnected. Default 60 s.
 	WriteTimeout time.Duration
+	// ReadPatience is how long a client that takes no reading can hold back WaitRoom. Default: for ever.
+	ReadPatience time.Duration
 	// Logger takes what happens to connections. Default: discarded.
 	Logger *slog.Logger
 }
@@ -89,6 +91,8 @@ type Server struct {
 	pacer        pacer
 	crowded      atomic.Int32 // connections that have little room
 	backpressure backpressure // which
+
+	paces []atomic.Uint32 // by driver; see SetPace
 
 	providing sync.Mutex
 	provided  [][]DeviceInfo // by driver
@@ -119,6 +123,7 @@ func New(cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("server: MaxBody is %d, expected at most %d", cfg.MaxBody, player.MaxBody)
 	}
 	s := &Server{cfg: cfg, log: cfg.Logger, host: cfg.Host, port: cfg.Port, conns: map[*conn]struct{}{}}
+	s.paces = make([]atomic.Uint32, len(cfg.Drivers))
 	copy(s.banner[:], bannerPrefix+cfg.Version)
 	if err := s.collect(cfg.Drivers); err != nil {
 		return nil, err

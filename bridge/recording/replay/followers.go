@@ -60,6 +60,17 @@ func (f *followers) remove(client server.Client) {
 	delete(f.all, client)
 }
 
+// announce passes the pace of the next messages to the ports and the followers. It belongs to Run.
+func (r *Replay) announce(pace checkpoint.Pace) {
+	if pace != r.servedPace {
+		r.servedPace = pace
+		for _, port := range r.ports {
+			server.SetPace(port.pub, pace)
+		}
+	}
+	r.followers.announce(pace)
+}
+
 // announce sends a new pace to each follower as soon as it has a request outstanding.
 func (f *followers) announce(pace checkpoint.Pace) {
 	f.mu.Lock()

@@ -38,8 +38,10 @@ func (r *Replay) control(c *server.Call, world string) {
 			c.Nack(nil)
 			return
 		}
-		r.change(func() { r.playing = want.State != 0 })
+		r.change(func() { r.setPlaying(want.State != 0) })
 		c.Ack(nil)
+	case checkpoint.NoConsumer, checkpoint.NewConsumer:
+		r.takeReport(c)
 	case iface.ReqLogSetReadRewind:
 		r.change(func() { r.state.rewind = true })
 		c.Ack(nil)
@@ -94,7 +96,7 @@ func (r *Replay) change(f func()) {
 func (r *Replay) playState() uint8 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.playing {
+	if r.playing && !r.awaitsConsumer() {
 		return 1
 	}
 	return 0

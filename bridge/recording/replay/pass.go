@@ -65,7 +65,7 @@ func (p *pass) end() {
 func (p *pass) play() {
 	some := p.fetch()
 	p.learnAhead()
-	if !p.begin() {
+	if !p.begin() || !p.awaitConsumer() {
 		return
 	}
 	p.pacer.set(time.Now(), true, p.replay.speedNow())

@@ -303,7 +303,7 @@ func (p *Port) Close(a player.Addr) {
 // Disconnected implements server.Disconnecter: the replay stops waiting for the client.
 func (p *Port) Disconnected(c server.Client) {
 	p.replay.followers.remove(c)
-	p.replay.changed()
+	p.replay.change(func() { delete(p.replay.consumers.idleBrokers, c) })
 }
 
 // Handle answers from the recording. A recorded robot obeys no command.

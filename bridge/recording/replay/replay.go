@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/recording"
+	"callboard/player/checkpoint"
 	"callboard/player/server"
 )
 
@@ -28,12 +29,16 @@ type Config struct {
 	// Paused waits before the first message until Play is called or a client resumes
 	// playback. It does so again whenever all clients have left.
 	Paused bool
+	// AwaitsConsumer waits before the first message while only brokers without a subscription,
+	// rule or gateway program have devices open. Play ends that wait.
+	AwaitsConsumer bool
 	// Gap is the time in which nothing was recorded, beyond which the replay goes
 	// on at once: a clock was set, or a recorder stood still. Default 1 h.
 	Gap time.Duration
 	// Settle is how long the beginning waits, after the latest device was opened,
 	// for those of the other Player servers. Default 1 s; a tenth of it
-	// without anything being opened is enough once all have been.
+	// without anything being opened is enough once all have been. It also waits
+	// that long after a new consumer.
 	Settle time.Duration
 	// Logger takes what happens. Default: discarded.
 	Logger *slog.Logger
@@ -79,7 +84,8 @@ type Replay struct {
 	devices map[place]*device
 
 	followers      followers
-	reportedUnread []string // belongs to Run
+	reportedUnread []string        // belongs to Run
+	servedPace     checkpoint.Pace // of the ports; belongs to Run
 
 	mu      sync.Mutex
 	wake    chan struct{} // holds one: what follows has changed
@@ -87,6 +93,8 @@ type Replay struct {
 	speed   float64
 	playing bool // what the log interface calls state
 	ran     bool
+
+	consumers consumers
 
 	openTopics map[string]int // devices, by the name of a topic that is read on demand
 	readTopics map[string]int // openTopics when the current feed began
@@ -129,6 +137,7 @@ func New(cfg Config) (*Replay, error) {
 		cfg.Settle = time.Second
 	}
 	r := &Replay{cfg: cfg, log: cfg.Logger, wake: make(chan struct{}, 1), speed: cfg.Speed, playing: !cfg.Paused, openTopics: map[string]int{}}
+	r.consumers.idleBrokers = map[server.Client]bool{}
 	r.followers.all = map[server.Client]*follower{}
 	r.followers.pace = paceOf(r.playing, r.speed)
 	if err := r.arrange(); err != nil {
@@ -175,22 +184,26 @@ type Progress struct {
 	Started  bool          // a device has been opened
 	Playing  bool          // neither paused nor at the end
 	Ended    bool
+
+	AwaitsConsumer bool // see Config; false while it is paused
 }
 
 // Progress returns how far it is. Any goroutine may call it.
 func (r *Replay) Progress() Progress {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	isWaiting := r.playing && r.awaitsConsumer()
 	return Progress{
-		At: seconds(r.at), Length: seconds(r.length), Speed: r.speed, Messages: r.played,
-		Started: r.state.started, Playing: r.state.started && r.playing && !r.state.ended, Ended: r.state.ended,
+		AwaitsConsumer: isWaiting,
+		At:             seconds(r.at), Length: seconds(r.length), Speed: r.speed, Messages: r.played,
+		Started: r.state.started, Playing: r.state.started && r.playing && !r.state.ended && !isWaiting, Ended: r.state.ended,
 	}
 }
 
 // Play lets the replay go on, or pauses it, as a client of log:0 does. At the end of
 // the recording only Seek goes on.
 func (r *Replay) Play(on bool) {
-	r.change(func() { r.playing = on })
+	r.change(func() { r.setPlaying(on) })
 }
 
 // SetSpeed changes the multiple of the speed at which it was recorded; 0 is as fast as

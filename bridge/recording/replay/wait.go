@@ -73,6 +73,7 @@ func (r *Replay) due(cued bool) (time.Time, bool) {
 // leave notes that all devices are closed: what follows is as at first. r.mu
 // is held.
 func (r *Replay) leave() {
+	r.consumers.firstAt = time.Time{}
 	if !r.state.started {
 		return
 	}
@@ -110,7 +111,7 @@ func (p *pass) wait(line float64) bool {
 		p.pacer.set(now, playing, speed)
 		// A pause within a moment would have a broker test its readings without the rest.
 		playing = playing || speed == 0 && line == p.line
-		p.replay.followers.announce(paceOf(playing, speed))
+		p.replay.announce(paceOf(playing, speed))
 		if p.feed.cued && line <= p.sought+cueRounding {
 			if p.room() {
 				return true
@@ -215,7 +216,7 @@ func (p *pass) drain() bool {
 	for left := confirmingCheckpoints; p.ctx.Err() == nil; {
 		speed := p.replay.speedNow()
 		if left == 0 || speed != 0 {
-			p.replay.followers.announce(paceOf(false, speed) &^ checkpoint.Paused)
+			p.replay.announce(paceOf(false, speed) &^ checkpoint.Paused)
 			return true
 		}
 		if p.tryCheckpoint() {

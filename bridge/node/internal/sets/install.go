@@ -189,6 +189,9 @@ func (i *installer) install(ctx context.Context, some []*install) bool {
 		}
 		i.shared.Network.Enqueue(&api.Installed{Handle: in.Handle, Set: in.Set, Robots: counts})
 	}
+	if slices.ContainsFunc(some, func(in *install) bool { return len(in.Put) > 0 }) {
+		i.robots.ReviewConsumers()
+	}
 	return true
 }
 

@@ -38,8 +38,9 @@ func Replay(env *cmdutil.Env) cmdutil.Command {
 Player's readlog driver. Each recorded server keeps its geometry and, unless --listen
 is set, its port. The command prints a line for each port when it is ready.
 
-Playback starts when a client, such as a broker, opens the first device. With --paused
-it waits for "callboard send ROBOT pause off", so that subscribers can start first.
+Playback starts when a Player program opens a device. Under a broker, it starts with the
+first subscription, rule, recorder, or gateway or ROS program, or at once with --loop.
+"callboard send ROBOT pause off" ends that wait. With --paused, nothing else does.
 At the end, the command names the robots that nobody read, and the servers stay up.
 Playback restarts when all devices are closed and one is reopened. Player clients can
 play, pause and rewind through the device log:0 on any port.
@@ -69,6 +70,7 @@ starting late in a large file takes longer.`,
 			if play.bags, err = cmdconfig.ReadBagSettings(env, c); err != nil {
 				return err
 			}
+			play.awaitsConsumer = !c.Bool("loop")
 			r, sources, err := OpenReplay(ctx, env, args, play, c.Bool("loop"), logger)
 			defer CloseRuns(sources)
 			if err != nil {
@@ -98,6 +100,8 @@ type playback struct {
 	bags     cmdconfig.BagSettings
 	paused   *bool
 	tempDir  string // for the temporary files of bags; "": the system's
+
+	awaitsConsumer bool // see replay.Config
 }
 
 // NewPlayback returns the defaults of the playback flags.
@@ -123,7 +127,7 @@ func OpenReplay(ctx context.Context, env *cmdutil.Env, files []string, b playbac
 	for i := range sources {
 		sources[i].SharesTopics = true
 	}
-	r, err := replay.New(replay.Config{Sources: sources, Speed: b.pace.Or(1), From: b.from.Value, To: b.to.Value, Loop: loop, Paused: *b.paused, Logger: logger})
+	r, err := replay.New(replay.Config{Sources: sources, Speed: b.pace.Or(1), From: b.from.Value, To: b.to.Value, Loop: loop, Paused: *b.paused, AwaitsConsumer: b.awaitsConsumer, Logger: logger})
 	return r, sources, err
 }
 
@@ -300,6 +304,8 @@ func replayLine(at replay.Progress, pace float64, clients int) string {
 	switch {
 	case at.Ended:
 		how = "finished"
+	case at.AwaitsConsumer:
+		how = "waiting for a subscription"
 	case at.Started && !at.Playing:
 		how = "paused"
 	case at.Started:
