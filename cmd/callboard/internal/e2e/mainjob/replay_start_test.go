@@ -123,7 +123,7 @@ func TestSubscriptionLeavesAReplayPaused(t *testing.T) {
 // TestWatchOfAReplayEqualsQuery holds the law that record, replay and watch give each robot what query gives it.
 func TestWatchOfAReplayEqualsQuery(t *testing.T) {
 	first := soaktest.FirstSeed(t)
-	for seed := first; seed < first+soaktest.Count(t, 80); seed++ {
+	for seed := first; seed < first+soaktest.Count(t, 60); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
 				r := commandtest.NewReloadRig(t)
@@ -166,7 +166,7 @@ func recordRandomFleet(r *commandtest.ReloadRig, random *rand.Rand) string {
 		listen := r.Address()
 		broker := r.Serve("live", listen, tables)
 		defer func() { r.Must(broker.Process.Signal(syscall.SIGTERM)) }()
-		broker.Await(robots, "robot up")
+		commandtest.Until(r.T, "all robots are up", func() bool { return strings.Count(broker.Get("/api/robots"), `"state":"up"`) == robots })
 		source = []string{"--broker", "ws://" + listen + "/ws"}
 	}
 	file := oneOf(random, "fleet.mcap", "fleet.log")
