@@ -18,8 +18,6 @@ type feed struct {
 	health   health.Inputs
 
 	earlierOutages map[historyID]*outage // see takeOutages
-
-	recalling bool // see Session.Recall
 }
 
 func newFeed(s *Session) *feed {
@@ -64,10 +62,6 @@ func (s *Session) Close() {
 func (f *feed) test(a *view.Arrival) {
 	for _, s := range f.sessions {
 		s.eval.updateFlaws(a)
-	}
-	if f.recalling {
-		f.health.Take(a)
-		return
 	}
 	isReset := a.Back
 	f.followClocks(isReset)

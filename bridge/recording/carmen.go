@@ -46,6 +46,15 @@ func (f *File) readLayout() (*carmen.Layout, error) {
 	return carmen.ReadLayout(charset.NewReader(in)), nil
 }
 
+// IsUntimed reports whether the file has no usable timestamps, so that its reader invents them.
+func (f *File) IsUntimed() bool {
+	if f.layout == nil {
+		return false
+	}
+	layout, err := f.layout()
+	return err == nil && layout.Untimed // a Reader reports the error
+}
+
 func newCARMENSource(f *File, raw io.Reader, o Options) (*carmenSource, error) {
 	layout, err := f.layout()
 	if err != nil {

@@ -23,7 +23,7 @@ type cutoff struct {
 	isEmpty  bool        // no message of the range came before that
 	passedBy player.Addr // the device whose message showed that
 	beyond   int         // messages stamped after the range since then
-	hidden   uint64      // readings that were tested in the overrun
+	hidden   uint64      // readings that were tested outside the range
 	stamps   map[player.Addr]*input.Stamps
 	deferred []func() // disconnects and reconnects after the range; they matter only if the clock returns
 }
@@ -31,7 +31,7 @@ type cutoff struct {
 // admits reports whether the session takes a message.
 func (r *Robot) admits(d *player.Device, stamp float64) bool {
 	if r.session == nil || math.IsInf(r.searched.to, 1) {
-		return r.up && r.searched.contains(stamp)
+		return r.up
 	}
 	c := &r.cutoff
 	isBeyond := stamp > r.searched.last
@@ -52,7 +52,7 @@ func (r *Robot) admits(d *player.Device, stamp float64) bool {
 		c.beyond++
 		return isNear && r.run.offline == nil // a tick has no stamp by which it could be hidden
 	}
-	return r.searched.contains(stamp)
+	return !isBeyond
 }
 
 // takeStamp follows a device's clock, unless that has always been far after the range.
@@ -124,5 +124,8 @@ func (r *Robot) reenterRange() {
 	}
 }
 
-// hides reports whether a result with a stamp comes from the overrun.
-func (r *Robot) hides(stamp float64) bool { return stamp > r.searched.last && r.run.offline == nil }
+// isOverrun reports whether a result with a stamp comes from after the range.
+func (r *Robot) isOverrun(stamp float64) bool { return stamp > r.searched.last && r.run.offline == nil }
+
+// hides reports whether a result with a stamp is outside the range.
+func (r *Robot) hides(stamp float64) bool { return stamp < r.searched.first || r.isOverrun(stamp) }

@@ -14,7 +14,7 @@ func (r *Robot) emit(m *subscribe.Matched) {
 	for i := range m.Matches {
 		switch k := &m.Matches[i]; k.Key {
 		case asked:
-			if !r.hides(m.Time) {
+			if !r.isOverrun(m.Time) {
 				r.found(m, k.Subscriptions)
 			}
 		case spans:
@@ -36,7 +36,7 @@ func (r *Robot) found(m *subscribe.Matched, matches []subscribe.Match) {
 	whole := false
 	for i := range matches {
 		s := &matches[i]
-		if r.repeats(s) {
+		if r.repeats(s) || r.hides(m.Time) {
 			continue
 		}
 		r.matched = append(r.matched, protocol.Matched{ID: s.ID, State: s.State, Values: protocol.JSON(s.Values), Blind: s.Blind})

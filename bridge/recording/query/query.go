@@ -44,9 +44,8 @@ type Config struct {
 	// Stepped says that the caller calls Run.Settle after each step of a simulation, so
 	// ticks need not be looked for after each reading.
 	Stepped bool
-	// From and To bound the readings' times, in s; nil: no bound. Readings before From are
-	// as if they had not been recorded, except that a topic's last earlier message is still current.
-	// The results up to To are those of a search without it. A bound in whole milliseconds
+	// From and To bound the readings' times, in s; nil: no bound. The results are those of a search
+	// without bounds, cut to the range. Sink.Rule and Sink.Decided also get what precedes it. A bound in whole milliseconds
 	// includes the times that round to it.
 	From, To *float64
 	// RelativeFrom and RelativeTo are like From and To, but count from the start of each world.
@@ -101,7 +100,6 @@ type Query struct {
 	ids      map[string]int
 	choices  map[player.Interface]Choice
 
-	readsTopics  bool
 	velocityUses []velocityUse
 }
 
@@ -192,8 +190,7 @@ func (q *Query) choose() {
 			q.choices[code] = Whole
 		}
 	}
-	q.readsTopics = len(q.Topics()) > 0
-	if q.readsTopics {
+	if len(q.Topics()) > 0 {
 		q.choices[player.InterfaceTopic] = Whole
 	}
 	if q.choices[player.InterfacePosition2D] == Whole { // a position's pose may come from the localizer

@@ -41,6 +41,20 @@ func newTimeRange(origin float64, from, to *float64) timeRange {
 // contains reports whether a time is in the range. NaN is.
 func (r timeRange) contains(time float64) bool { return !(time < r.first) && !(time > r.last) }
 
+// cutStart removes the part of an episode that precedes the range, and reports whether any is left.
+func (r timeRange) cutStart(e *Episode) bool {
+	if e.Start >= r.first {
+		return true
+	}
+	endsAtStart := e.End <= r.from+(r.from-r.first)
+	if e.End < r.first || endsAtStart && !e.Ongoing {
+		return false
+	}
+	e.Start = min(r.from, e.End)
+	e.Blind = min(e.Blind, e.Duration())
+	return true
+}
+
 // Range returns the bounds of the reading times that are searched in a world, in s. They may be infinite.
 func (q *Query) Range(world string) (from, to float64) {
 	c := &q.config
@@ -58,6 +72,7 @@ func (r *Robot) setRange(world string) {
 	}
 	r.hasRange = true
 	r.searched = rangeBetween(r.query.Range(world))
+	r.judged.SkipBefore(r.searched.from, r.searched.first)
 	if r.run.offline == nil {
 		r.judged.SkipAfter(r.searched.last)
 	}

@@ -69,8 +69,7 @@ type Robot struct {
 	beginsTrial bool    // its next session continues no earlier one
 
 	searched timeRange
-	hasRange bool  // searched is that of its world
-	phase    phase // see recall
+	hasRange bool // searched is that of its world
 	cutoff   cutoff
 	moment   *moment
 
@@ -178,7 +177,7 @@ func (r *Robot) config(world string) subscribe.SessionConfig {
 	}
 	if r.sink.Failed != nil {
 		c.Failed = func(f subscribe.Failure) {
-			if !r.hides(f.Time) {
+			if !r.isOverrun(f.Time) { // one before the range is not reported again
 				r.sink.Failed(f)
 			}
 		}
@@ -186,8 +185,9 @@ func (r *Robot) config(world string) subscribe.SessionConfig {
 	if r.query.config.Explains {
 		c.Retested = func(a *view.Arrival) { r.moment.observe(r, a) }
 	}
+	isBounded := !math.IsInf(r.searched.from, -1) || !math.IsInf(r.searched.to, 1)
 	readsVelocity := len(r.query.velocityUses) > 0
-	if r.sink.Observe != nil || r.run.offline != nil || readsVelocity || r.query.config.Spans || !math.IsInf(r.searched.to, 1) {
+	if r.sink.Observe != nil || r.run.offline != nil || readsVelocity || r.query.config.Spans || isBounded {
 		holds := func(condition int) bool { return r.held[condition].open }
 		c.Observe = func(a *view.Arrival) {
 			if r.query.config.Spans {
@@ -200,14 +200,13 @@ func (r *Robot) config(world string) subscribe.SessionConfig {
 			if readsVelocity && a.Kind == view.KindPosition {
 				r.velocities.take(a)
 			}
-			if r.hides(a.Time) {
-				r.cutoff.hidden++
-				return
-			}
+			isHidden := r.hides(a.Time)
 			if a.Kind == view.KindNearest {
 				r.ticks.set(a.Time)
+			} else if isHidden {
+				r.cutoff.hidden++
 			}
-			if r.sink.Observe != nil {
+			if r.sink.Observe != nil && !isHidden {
 				r.sink.Observe(a, holds)
 			}
 		}
@@ -250,9 +249,6 @@ func (r *Robot) annotateRangersAgain() {
 
 // Arrive takes a message of the robot's data.
 func (r *Robot) Arrive(m player.Reading) {
-	if r.recall(&m) {
-		return
-	}
 	r.resume(m.Time)
 	if r.admits(m.Device, m.Time) {
 		r.stamp = m.Time
@@ -265,9 +261,6 @@ func (r *Robot) Arrive(m player.Reading) {
 
 // Pass takes a message of which only the time is needed, see Query.Choose.
 func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) {
-	if r.recall(&player.Reading{Device: d, Subtype: subtype, Time: time}) {
-		return
-	}
 	r.resume(time)
 	if r.admits(d, time) {
 		r.stamp = time

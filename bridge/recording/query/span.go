@@ -61,9 +61,6 @@ func (r *Robot) present(condition int) float64 {
 
 // reset takes a reset of the robot's clock.
 func (r *Robot) reset(how view.Reset) {
-	if r.session.Recalling() {
-		return
-	}
 	if r.resets++; r.resets == 1 {
 		r.firstReset = how
 	}
@@ -93,7 +90,7 @@ func (r *Robot) cut() {
 func (r *Robot) changed(condition int, m *subscribe.Matched, holds bool) {
 	s := &r.held[condition]
 	time := m.Time + m.Slip
-	s.isFinal = s.isFinal || r.hides(time)
+	s.isFinal = s.isFinal || r.isOverrun(time)
 	if s.isFinal {
 		return
 	}
@@ -205,6 +202,9 @@ func (r *Robot) endSpans(condition int) {
 
 // report counts an episode and passes it to the sink.
 func (r *Robot) report(condition int, e Episode) {
+	if !r.searched.cutStart(&e) {
+		return
+	}
 	e.Robot = r.name
 	e.Condition = condition
 	r.tally.held(condition, e.Start, e.End)

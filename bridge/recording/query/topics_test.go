@@ -153,18 +153,31 @@ func TestTopicsBeforeTheRange(t *testing.T) {
 		from      float64
 		want      []string
 	}{
-		{`topic("event").data == 3`, 8, []string{`{"t":8}`}},
-		{`topic("event").data == 1`, 1.55, []string{`{"t":1.55}`}},
-		{`topic("event").data == 1`, 8, nil},
-		{`topic("event").data == 3 && position.speed == 0`, 8, []string{`{"t":8}`}},
+		{`topic("event").data == 3`, 8, nil}, // it rose before
+		{`topic("event").data == 3 && position.time > 8.05`, 8, []string{`{"t":8.1}`}},
 		{`age(topic("event")) > 1.45`, 8, []string{`{"t":8.5}`}},
 		{`age(topic("event")) < 0.5`, 8, nil},
-		{`topic("speed").data > 1`, 3.05, []string{`{"t":3.1}`}},
-		{`topic("speed").data > 1`, 8, nil},
 	} {
 		spec := protocol.Subscription{ID: "c", Condition: c.condition, Trigger: "rising", Select: map[string]string{"t": "time"}}
 		if got, _ := playTopics(t, query.Config{Subscriptions: []protocol.Subscription{spec}, From: &c.from}); !slices.Equal(got, c.want) {
 			t.Errorf("%s from %v: got %v, want %v", c.condition, c.from, got, c.want)
+		}
+	}
+	for _, c := range []struct {
+		condition string
+		from      float64
+		holds     bool
+	}{
+		{`topic("event").data == 3`, 8, true},
+		{`topic("event").data == 1`, 1.55, true},
+		{`topic("event").data == 1`, 8, false},
+		{`topic("speed").data > 1`, 3.05, true},
+		{`topic("speed").data > 1`, 8, false},
+	} {
+		_, verdict := playTopics(t, query.Config{Rules: judge.Rule{}.Rules([]string{c.condition}, nil), From: &c.from})
+		failures := verdict.Rules[0].Failures
+		if c.holds != (len(failures) > 0) || c.holds && failures[0].Time != c.from {
+			t.Errorf("--never %s from %v: the failures are %v", c.condition, c.from, failures)
 		}
 	}
 	rule := judge.Rule{Name: "r", When: `topic("event").data > 99`, Expect: judge.Never, Timeouts: map[string]float64{"event": 2}}

@@ -30,6 +30,9 @@ func (r *Replay) Cue(timestamp float64) error {
 	return nil
 }
 
+// First returns the lowest timestamp, in s.
+func (r *Replay) First() float64 { return r.first }
+
 // soughtLine returns the place on the time line that a pass starts at. A cue is
 // a timestamp, and the first message may not have the lowest one.
 func (f *feed) soughtLine() float64 {

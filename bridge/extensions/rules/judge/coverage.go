@@ -35,13 +35,15 @@ const minMissed = 0.001
 
 // ledger sums up the states of a watch on a recording. Its times are in s.
 type ledger struct {
-	blind        map[condition.Lack]float64
-	since        float64 // elapsed; the time before is accounted for
-	stalled      float64 // the part of blind that the stamps do not show
-	heldInSight  bool    // it has held at a moment that was not blind
-	firstHeldAt  float64 // s, the reading time of the first such moment
-	ticked       bool
-	previousLack condition.Lack // of the state before the latest
+	leadIn        *leadIn // the monitor's
+	blind         map[condition.Lack]float64
+	since         float64 // elapsed; the time before is accounted for
+	stalled       float64 // the part of blind that the stamps do not show
+	heldInSight   bool    // it has held at a moment that was not blind
+	firstHeldAt   float64 // s, the reading time of the first such moment
+	isProvenEarly bool    // it has been proven since before the range
+	ticked        bool
+	previousLack  condition.Lack // of the state before the latest
 
 	episodeStart float64 // elapsed
 	episodeBlind float64 // the part of blind after episodeStart
@@ -59,7 +61,7 @@ func (l *ledger) add(lack condition.Lack, seconds float64) {
 
 // account counts the present state up to an elapsed time.
 func (w *watch) account(until float64) {
-	w.add(w.state.Lack, until-w.since)
+	w.add(w.state.Lack, w.leadIn.counted(w.since, until))
 	w.episodeBlind = w.episodeBlindUntil(until)
 	w.since = max(w.since, until)
 }
@@ -69,7 +71,7 @@ func (w *watch) episodeBlindUntil(until float64) float64 {
 	if !w.state.Blind() {
 		return w.episodeBlind
 	}
-	return w.episodeBlind + max(0, until-max(w.since, w.episodeStart))
+	return w.episodeBlind + max(0, w.leadIn.counted(max(w.since, w.episodeStart), until))
 }
 
 // StartEpisode makes EpisodeBlind count from the present, for one of Config.Conditions. late
@@ -167,14 +169,20 @@ func (r *Robot) blindness(i int, longest float64) (map[condition.Lack]float64, f
 		w.state = w.derive()
 	}
 	last := min(cmp.Or(m.step, lastStep), lastStep)
-	total := max(r.duration()+last, w.since)
-	w.miss(m.missed, total-last, last)
+	skipped := m.leadIn.length()
+	end := max(r.duration()+skipped+last, w.since)
+	total := end - skipped
+	w.miss(m.missed, end-last, last)
 	if !m.up && w.reported { // its last reading stands, as if it had stayed
-		w.add(w.previousLack, total-w.since)
+		w.add(w.previousLack, m.leadIn.counted(w.since, end))
 	} else {
-		w.account(total)
+		w.account(end)
 	}
-	if missing := longest - r.duration(); missing > r.allowance(&w) || math.IsNaN(m.now.shown) && missing > 0 {
+	isOutside := math.IsNaN(m.now.shown) || skipped > 0 && r.duration() == 0 && m.leadIn.isOpen
+	if isOutside && m.leadIn.isOpen { // its last reading is before the range, and does not stand in it
+		w.add(condition.Lack{Cause: condition.Silent}, total)
+	}
+	if missing := longest - r.duration(); missing > r.allowance(&w) || isOutside && missing > 0 {
 		absent := condition.Lack{Cause: condition.Silent}
 		if !m.up {
 			absent.Cause = condition.Away
@@ -192,7 +200,7 @@ func (r *Robot) blindness(i int, longest float64) (map[condition.Lack]float64, f
 func (r *Robot) allowance(w *watch) float64 {
 	seconds := max(1, r.lastExpiry)
 	if !math.IsInf(w.due, 1) {
-		seconds = max(seconds, w.due-r.duration())
+		seconds = max(seconds, w.due-r.duration()-r.monitor.leadIn.length())
 	}
 	return seconds
 }

@@ -38,6 +38,7 @@ type Monitor struct {
 	connection int // counts the calls of Up
 
 	isSuspended bool // see Robot.Suspend
+	leadIn      leadIn
 
 	hasInterrupted bool                // the countdown of some watch may be interrupted
 	earlyLatches   []earlyLatch        // until TakeEarlyLatches
@@ -56,6 +57,7 @@ type Monitor struct {
 func (c *Criteria) NewMonitor(name string, config MonitorConfig) *Monitor {
 	m := &Monitor{config: config, name: name}
 	m.now.shown = math.NaN()
+	m.leadIn.first = math.Inf(-1)
 	m.ticks.Live = true
 	m.tick.Published = true
 	m.Adopt(c)
@@ -88,6 +90,7 @@ func (m *Monitor) Adopt(c *Criteria) {
 			w.state = w.derive()
 		}
 		w.index = i
+		w.leadIn = &m.leadIn
 		if i < len(c.rules) {
 			w.rule = &c.rules[i]
 		}
@@ -345,10 +348,7 @@ func (m *Monitor) report(w *watch, at instant) {
 	w.state = state
 	w.reported = true
 	m.interruptIfBlind(w, state.Lack)
-	if state.Proven() && !w.heldInSight {
-		w.heldInSight = true
-		w.firstHeldAt = at.shown
-	}
+	w.noteProven(state, at.shown)
 	m.notify(w, state, at.shown)
 }
 

@@ -93,6 +93,7 @@ func (r *Robot) End() float64 {
 		m.applyBacklog(&m.watches[i], math.Inf(1))
 		m.checkCountdown(&m.watches[i], m.now)
 	}
+	m.endLeadIn()
 	return m.now.shown
 }
 
@@ -107,8 +108,10 @@ func (r *Robot) noteLastExpiry() {
 	}
 }
 
-// duration returns the seconds from the robot's first message to its last.
-func (r *Robot) duration() float64 { return max(r.monitor.now.elapsed, r.unwatched.elapsed) }
+// duration returns the seconds from the robot's first message to its last, without those before the range.
+func (r *Robot) duration() float64 {
+	return max(r.monitor.now.elapsed-r.monitor.leadIn.length(), r.unwatched.elapsed)
+}
 
 // Follow creates the robot's session with open, and judges the readings that it gets. The
 // callbacks of config do not see the judge's failures, and must ignore its matches.
@@ -116,7 +119,7 @@ func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.Sessi
 	next, measures := config, r.criteria.Measures(r.name)
 	r.env.Robot, r.env.World = config.Robot, config.World
 	config.Observe = func(a *view.Arrival) {
-		if measures && !(a.Time > r.lastStamp) {
+		if measures && !(a.Time > r.lastStamp) && !r.monitor.leadIn.covers(a.Time) {
 			r.measure(a)
 		}
 		if next.Observe != nil {
@@ -144,7 +147,7 @@ func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.Sessi
 
 func (r *Robot) matched(m *subscribe.Matched) {
 	for _, key := range m.Matches {
-		if key.Key != ruleKey || m.Time > r.lastStamp {
+		if key.Key != ruleKey || m.Time > r.lastStamp || r.monitor.leadIn.covers(m.Time) {
 			continue
 		}
 		for _, match := range key.Subscriptions {

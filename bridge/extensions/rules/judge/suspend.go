@@ -17,6 +17,7 @@ func (r *Robot) SkipAfter(stamp float64) { r.lastStamp = stamp }
 func (r *Robot) Suspend(at float64) (passed float64) {
 	m := r.monitor
 	if seconds := at - m.now.shown; seconds > simultaneous && (m.running || m.wasAway) {
+		m.leadIn.follow(m.now.elapsed, m.now.after(seconds))
 		if m.running {
 			step := m.step
 			m.pass(seconds, seconds)

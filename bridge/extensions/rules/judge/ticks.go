@@ -129,9 +129,9 @@ func (m *Monitor) observeTick(a *view.Arrival) {
 			w.reported = false
 		}
 		w.ticked = true
-		heldBefore := w.heldInSight
+		mayBeFirst := !w.heldInSight && !w.isProvenEarly
 		m.report(w, at)
-		if w.heldInSight && !heldBefore {
+		if w.heldInSight && mayBeFirst {
 			w.firstHeldAt = a.Time // a simulation tests a tick only after its step
 		}
 	}

@@ -60,7 +60,7 @@ func FinishUp(m *Monitor) { m.running = false }
 // advance moves to the present of the robot's record.
 func (m *Monitor) advance() {
 	m.round++
-	if !m.up || m.session == nil || m.session.Recalling() || m.isSuspended {
+	if !m.up || m.session == nil || m.isSuspended {
 		return
 	}
 	record := m.session.Inputs()
@@ -76,12 +76,16 @@ func (m *Monitor) advance() {
 		return
 	}
 	shown := now + record.Origin()
-	if !m.running {
+	wasRunning := m.running
+	if !wasRunning {
 		m.resume(now, shown)
-	} else if m.start+now > m.now.elapsed || record.Arrival() > m.arrival {
-		m.pass(m.start+now-m.now.elapsed, record.Arrival()-m.arrival)
 	}
-	m.now = instant{m.start + now, shown}
+	next := instant{m.start + now, shown}
+	m.leadIn.follow(m.now.elapsed, next)
+	if wasRunning && (next.elapsed > m.now.elapsed || record.Arrival() > m.arrival) {
+		m.pass(next.elapsed-m.now.elapsed, record.Arrival()-m.arrival)
+	}
+	m.now = next
 	m.tickTime = m.now.elapsed
 	m.arrival = record.Arrival()
 }
@@ -98,7 +102,9 @@ func (m *Monitor) resume(now, shown float64) {
 
 // pass accounts for the seconds that follow the present, which took longer or shorter to arrive.
 func (m *Monitor) pass(seconds, arrivalSeconds float64) {
-	m.lost += arrivalSeconds - seconds
+	if !m.leadIn.isOpen {
+		m.lost += arrivalSeconds - seconds
+	}
 	if seconds > input.LongPause {
 		m.pauseEnd = m.now.elapsed + seconds + input.MaxLag // each input needs time for its next reading
 	}
@@ -136,8 +142,10 @@ func (m *Monitor) applyStall(w *watch, c supplyChange) {
 	if w.state.Blind() || w.excluded {
 		return
 	}
-	w.add(c.stalled, c.stall)
-	w.stalled += c.stall
+	if !m.leadIn.covers(c.at.shown) {
+		w.add(c.stalled, c.stall)
+		w.stalled += c.stall
+	}
 	m.notify(w, State{Holds: w.state.Holds, Lack: c.stalled}, c.at.shown)
 	m.notify(w, w.state, c.at.shown+c.stall)
 }

@@ -109,9 +109,9 @@ func (c *Criteria) result(i int, robots []*Robot, lengths lengths, end float64) 
 		if f.failed != nil && (failed == nil || f.failed.Time < failed.Time) {
 			failed, r.Reason = &Failure{robot.name, f.failed.Time}, f.failed.Message
 		}
-		switch {
-		case r.Rule.Expect == Never && f.held != nil:
-			r.Failures = append(r.Failures, Failure{robot.name, *f.held})
+		switch held := robot.heldAt(i); {
+		case r.Rule.Expect == Never && held != nil:
+			r.Failures = append(r.Failures, Failure{robot.name, *held})
 		case r.Rule.Expect == Eventually && !robot.monitor.watches[i].heldInSight:
 			r.Failures = append(r.Failures, Failure{robot.name, robot.endOf(end)})
 		}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/recording/replay"
 
 	"github.com/urfave/cli/v2"
 )
@@ -110,25 +109,6 @@ func Index() *FlagValue[*int] {
 
 // ByteCount is a flag's number of bytes: "100MB", "1GiB", "4096".
 func ByteCount() *FlagValue[int64] { return &FlagValue[int64]{Parse: config.ParseSize} }
-
-// Point is a flag's moment of a run: a time since its beginning, or @T, what
-// its clock showed.
-func Point() *FlagValue[replay.Point] {
-	return &FlagValue[replay.Point]{Parse: func(text string) (replay.Point, error) {
-		if clock, found := strings.CutPrefix(text, "@"); found {
-			t, err := strconv.ParseFloat(clock, 64)
-			if err != nil || math.IsNaN(t) || math.IsInf(t, 0) {
-				return replay.Point{}, errors.New("expected a timestamp in seconds after @ (@1795985319.161)")
-			}
-			return replay.Point{Set: true, Absolute: true, Seconds: t}, nil
-		}
-		d, err := parseSeconds(text)
-		if err != nil {
-			return replay.Point{}, fmt.Errorf("%w, or a timestamp (@1795985319.161)", err)
-		}
-		return replay.Point{Set: true, Seconds: d.Seconds()}, nil
-	}}
-}
 
 // Repeated makes a flag that may be repeated; TextsOf reads it. Its values stay as
 // they were given: urfave/cli's own trims them and splits them at commas.

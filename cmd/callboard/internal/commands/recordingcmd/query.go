@@ -18,6 +18,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/limiting"
 	"callboard/cmd/callboard/internal/recordings/runs"
+	"callboard/cmd/callboard/internal/recordings/timepoint"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/internal/problem"
 	"callboard/subscribe/protocol"
@@ -31,7 +32,7 @@ type querier struct {
 	plot                         string
 	inputs                       scenario.Inputs // without the recordings
 	bags                         cmdconfig.BagSettings
-	from, to                     replay.Point
+	askedFrom, askedTo           timepoint.Bound
 	robots, devices              []string // patterns
 
 	judges      bool // rules or measures take the place of conditions
@@ -57,6 +58,7 @@ type querier struct {
 	// These belong to the run that is being searched.
 	number   int
 	current  runs.Run
+	from, to replay.Point
 	worlds   *worldTimes
 	scenario *scenario.Scenario
 	query    *query.Query
@@ -107,11 +109,14 @@ func (q *querier) run(ctx context.Context, files []string) error {
 	}
 	q.several = len(q.files) > 1 || q.perFile
 	q.noteGrouping(all)
-	if all, err = q.divideTrials(ctx, all); err != nil {
+	ranged, err := q.resolveRanges(ctx, all)
+	if err != nil {
 		return err
 	}
-	q.apart = len(all) > 1 || q.perFile || q.hasTrials
-	for q.number, q.current = range all {
+	q.apart = len(ranged) > 1 || q.perFile || q.hasTrials
+	for i, r := range ranged {
+		q.number = i
+		q.enter(r)
 		if err := q.search(ctx); err != nil && q.apart {
 			return fmt.Errorf("%s: %w", q.title(), err)
 		} else if err != nil {
@@ -143,7 +148,7 @@ func (q *querier) search(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	q.worlds = &worldTimes{sources: q.current.Sources, first: first}
+	q.worlds = &worldTimes{files: filesOf(q.current), first: first}
 	if err := q.compile(ctx); err != nil {
 		return err
 	}
@@ -202,7 +207,7 @@ func (q *querier) search(ctx context.Context) error {
 	if err := q.checkWarmUp(result.Last); err != nil {
 		return err
 	}
-	q.noteRange(result.Last)
+	states.cutToRange(result.Verdict.Robots, q.query)
 	parts := q.judgedParts(s, result)
 	if damaged && q.judges {
 		if err := q.applyDamage(result, parts); err != nil {

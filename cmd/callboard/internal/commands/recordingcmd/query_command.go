@@ -12,6 +12,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/recordings/timepoint"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/subscribe/protocol"
 
@@ -23,7 +24,7 @@ const queryID = "query"
 
 // Query returns the query command.
 func Query(env *cmdutil.Env) cmdutil.Command {
-	minInterval, hold, from, to, coverage := cmdutil.Seconds(), cmdutil.Seconds(), cmdutil.Point(), cmdutil.Point(), cmdresults.Fraction()
+	minInterval, hold, from, to, coverage := cmdutil.Seconds(), cmdutil.Seconds(), timepoint.Flag(), timepoint.Flag(), cmdresults.Fraction()
 	warmUp := cmdutil.Seconds()
 	return cmdutil.Command{
 		Name: "query", Summary: "search recordings with a condition", Args: "FILE… CONDITION",
@@ -36,7 +37,7 @@ Multiple files are merged by timestamp. If two cover the same time of one robot,
 is searched by itself, and results name the file; --per-file does that for any files.
 NAME=FILE renames the robot in a file, or adds the prefix NAME- if the file has several
 robots. Each trial, such as a restart of Stage, has its own verdicts and rows.
-Data before --from is still read.
+--from and --to only limit what is reported.
 
 Without --select, --csv prints the latest values of each interface in the condition.
 With --select, CONDITION is optional: each reading of the selected interfaces matches.
@@ -82,8 +83,8 @@ Run callboard help conditions for the condition language.`,
 			&cli.BoolFlag{Name: "allow-damaged", Usage: "let rules pass on a recording that lacks a robot or messages, or is over 1 % unreadable;\nimplies --min-coverage 0"},
 		}, cmdclient.OptionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "accepted for compatibility with watch (all or latest); has no effect"},
-			&cli.GenericFlag{Name: "from", Value: from, Usage: "start at this `TIME` into the recording, or at timestamp @T"},
-			&cli.GenericFlag{Name: "to", Value: to, Usage: "stop at this `TIME` into the recording, or at timestamp @T"},
+			&cli.GenericFlag{Name: "from", Value: from, Usage: "start at `TIME`: " + timepoint.Usage},
+			&cli.GenericFlag{Name: "to", Value: to, Usage: "stop at `TIME`, which is read as for --from"},
 			&cli.BoolFlag{Name: "json", Usage: "print the notify objects of the protocol; with --summary, --episodes\nor rules, one JSON object per line"},
 			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
 			cmdclient.WideFlag(),
@@ -107,8 +108,9 @@ Run callboard help conditions for the condition language.`,
 			}
 			q := &querier{
 				env: env, json: c.Bool("json"), csv: c.Bool("csv"), summary: c.Bool("summary"), episodes: c.Bool("episodes"), plot: c.String("plot"),
-				inputs: scenario.Inputs{ConfigFiles: cmdconfig.ConfigFiles(c), World: c.String("world"), OtherRobots: true},
-				from:   from.Value, to: to.Value, minCoverage: cmdresults.MinCoverage(coverage), robots: cmdutil.TextsOf(c, "robot"), devices: cmdutil.TextsOf(c, "device"),
+				inputs:    scenario.Inputs{ConfigFiles: cmdconfig.ConfigFiles(c), World: c.String("world"), OtherRobots: true},
+				askedFrom: timepoint.Bound{Flag: "from", Value: from.Value}, askedTo: timepoint.Bound{Flag: "to", Value: to.Value},
+				minCoverage: cmdresults.MinCoverage(coverage), robots: cmdutil.TextsOf(c, "robot"), devices: cmdutil.TextsOf(c, "device"),
 			}
 			for _, flag := range []string{"summary", "plot", "trigger", "min-interval"} {
 				if q.episodes && c.IsSet(flag) {

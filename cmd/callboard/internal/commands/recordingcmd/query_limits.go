@@ -30,6 +30,16 @@ func (s *ruleStates) sink(robot string) query.Sink {
 	return query.Sink{Decided: r.Take, End: r.End}
 }
 
+// cutToRange drops what the limits did before the searched range of each robot's world.
+func (s *ruleStates) cutToRange(robots []judge.RobotVerdict, q *query.Query) {
+	for _, robot := range robots {
+		if r := s.limits[robot.Name]; r != nil {
+			from, _ := q.Range(robot.World)
+			r.DropBefore(from)
+		}
+	}
+}
+
 // limitsOf returns what has followed the limits of some robots.
 func (s *ruleStates) limitsOf(robots []judge.RobotVerdict) (limits []*limiting.Robot) {
 	for _, robot := range robots {

@@ -198,8 +198,8 @@ func (q *querier) identifyRun() (recordedRun, map[string]reportedMotion) {
 		if reported.started {
 			motions[robot] = *reported
 		}
-		if reported.jumps > 0 {
-			q.warn(fmt.Sprintf("the distance of %s leaves out %s of its odometry", robot, phrase.Plural(reported.jumps, "jump")))
+		if jumps := reported.odometer.Jumps(); jumps > 0 {
+			q.warn(fmt.Sprintf("the distance of %s leaves out %s of its odometry", robot, phrase.Plural(jumps, "jump")))
 		}
 	}
 	return identity, motions

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/recordings/runs"
+	"callboard/cmd/callboard/internal/recordings/timepoint"
 	"callboard/subscribe"
 )
 
@@ -19,36 +20,29 @@ const trialColumn = "trial"
 // reportsByTrial reports whether the output sums up runs. Notifications remain one stream, as they were live.
 func (q *querier) reportsByTrial() bool { return q.judges || q.summary || q.episodes }
 
-// divideTrials replaces each run by those of its trials that the query selects.
-func (q *querier) divideTrials(ctx context.Context, all []runs.Run) ([]runs.Run, error) {
+// divideTrials returns those trials of the current run that the query selects.
+func (q *querier) divideTrials(ctx context.Context) ([]runs.Run, error) {
 	if !q.reportsByTrial() {
-		return all, nil
+		return []runs.Run{q.current}, nil
 	}
 	defer q.env.Progress("scanning", true, func(time.Duration) string { return "for trials" })()
-	var divided []runs.Run
-	for _, run := range all {
-		trials, err := run.Divide(ctx)
-		if err == nil && len(trials) > 1 {
-			q.hasTrials = true
-			trials, err = q.selectTrials(ctx, trials)
-		}
-		if err != nil {
-			return nil, err
-		}
-		divided = append(divided, trials...)
+	trials, err := q.current.Divide(ctx)
+	if err != nil || len(trials) < 2 {
+		return trials, err
 	}
-	return divided, nil
+	q.hasTrials = true
+	return q.selectTrials(ctx, trials)
 }
 
 // selectTrials leaves out the trials that --robot or the timestamps of --from and --to exclude, unless that is all of them.
 func (q *querier) selectTrials(ctx context.Context, trials []runs.Run) ([]runs.Run, error) {
 	from := math.Inf(-1)
 	if q.from.Set && q.from.Absolute {
-		from = q.from.Seconds - printRounding
+		from = q.from.Seconds - timepoint.Rounding
 	}
 	to := math.Inf(1)
 	if q.to.Set && q.to.Absolute {
-		to = q.to.Seconds + printRounding
+		to = q.to.Seconds + timepoint.Rounding
 	}
 	var selected []runs.Run
 	var skipped []string

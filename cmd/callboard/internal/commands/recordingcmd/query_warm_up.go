@@ -44,11 +44,11 @@ func (q *querier) checkWarmUp(last float64) error {
 	isSimulated := q.isSimulated()
 	longest := 0.0
 	for _, span := range q.worlds.searchedSpans(last) {
-		end := span.last
-		if to := momentOf(q.to, span.first); to != nil {
+		end := span.Last
+		if to := momentOf(q.to, span.First); to != nil {
 			end = min(end, *to)
 		}
-		longest = max(longest, end-q.warmUpStart(span.first, isSimulated))
+		longest = max(longest, end-q.warmUpStart(span.First, isSimulated))
 	}
 	longest = math.Round(longest*1e6) / 1e6 // reading times are compared in microseconds
 	if q.warmUp.Seconds() >= longest {

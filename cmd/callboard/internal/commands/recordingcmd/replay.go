@@ -19,6 +19,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdports"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/recordings/timepoint"
 	"callboard/cmd/callboard/internal/scenarios/check"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
 	"callboard/internal/connlimit"
@@ -96,7 +97,7 @@ starting late in a large file takes longer.`,
 // playback is the part of a run that is played, and how fast.
 type playback struct {
 	pace     *cmdutil.FlagValue[float64]
-	from, to *cmdutil.FlagValue[replay.Point]
+	from, to *cmdutil.FlagValue[timepoint.Value]
 	bags     cmdconfig.BagSettings
 	paused   *bool
 	tempDir  string // for the temporary files of bags; "": the system's
@@ -106,14 +107,14 @@ type playback struct {
 
 // NewPlayback returns the defaults of the playback flags.
 func NewPlayback() playback {
-	return playback{pace: cmdutil.Speed(), from: cmdutil.Point(), to: cmdutil.Point(), paused: new(bool)}
+	return playback{pace: cmdutil.Speed(), from: timepoint.Flag(), to: timepoint.Flag(), paused: new(bool)}
 }
 
 func (b playback) flags() []cli.Flag {
 	return []cli.Flag{
 		&cli.GenericFlag{Name: "speed", Value: b.pace, Usage: "play at `X` times the recorded speed, or max to match the slowest client (default 1)"},
-		&cli.GenericFlag{Name: "from", Value: b.from, Usage: "start at this `TIME` into the recording, or at timestamp @T"},
-		&cli.GenericFlag{Name: "to", Value: b.to, Usage: "stop at this `TIME` into the recording, or at timestamp @T"},
+		&cli.GenericFlag{Name: "from", Value: b.from, Usage: "start at `TIME`: " + timepoint.Usage},
+		&cli.GenericFlag{Name: "to", Value: b.to, Usage: "stop at `TIME`, which is read as for --from"},
 		&cli.BoolFlag{Name: "paused", Destination: b.paused, Usage: "wait at the start; resume with: callboard send ROBOT pause off"},
 	}
 }
@@ -127,7 +128,11 @@ func OpenReplay(ctx context.Context, env *cmdutil.Env, files []string, b playbac
 	for i := range sources {
 		sources[i].SharesTopics = true
 	}
-	r, err := replay.New(replay.Config{Sources: sources, Speed: b.pace.Or(1), From: b.from.Value, To: b.to.Value, Loop: loop, Paused: *b.paused, AwaitsConsumer: b.awaitsConsumer, Logger: logger})
+	bounds, err := resolvePlayed(ctx, env, sources, timepoint.Bound{Flag: "from", Value: b.from.Value}, timepoint.Bound{Flag: "to", Value: b.to.Value})
+	if err != nil {
+		return nil, sources, err
+	}
+	r, err := replay.New(replay.Config{Sources: sources, Speed: b.pace.Or(1), From: bounds[0], To: bounds[1], Loop: loop, Paused: *b.paused, AwaitsConsumer: b.awaitsConsumer, Logger: logger})
 	return r, sources, err
 }
 

@@ -17,6 +17,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdports"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/recordings/timepoint"
 	"callboard/cmd/callboard/internal/recordings/viewer"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
@@ -30,7 +31,7 @@ import (
 
 // View returns the view command.
 func View(env *cmdutil.Env) cmdutil.Command {
-	play, at := NewPlayback(), timestamp()
+	play, at := NewPlayback(), timepoint.Flag()
 	return cmdutil.Command{
 		Name: "view", Summary: "view recordings in the web UI", Args: "FILE…",
 		About: `Replays recordings (Player, CARMEN, ROS bag or MCAP) into a temporary broker and
@@ -53,7 +54,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "listen", Value: cmdconfig.DefaultListen, Usage: "`HOST:PORT` for clients and the web UI; port 0 picks a free one"},
 		}, play.flags(), []cli.Flag{
-			&cli.GenericFlag{Name: "at", Value: at, Usage: "open paused at the reading time `T`, in seconds as query and run print it"},
+			&cli.GenericFlag{Name: "at", Value: at, Usage: "open paused at `TIME`, which is read as for --from"},
 			&cli.StringFlag{Name: "world", Usage: "world, .cfg or ROS map `FILE`, or bundled world, for the floor plan (default the recorded world, or the scans)"},
 			&cli.BoolFlag{Name: "once", Usage: "play once instead of looping"},
 			cmdutil.Repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
@@ -83,8 +84,8 @@ recording are printed on stderr. They never command the replay or write clips.`,
 				env.Say(env.Stderr, "warning: cannot show the recorded failure: %v", err)
 			}
 			if at.Value.Set {
-				if err := r.Cue(at.Value.Seconds); err != nil {
-					return cmdutil.Usagef("--at %.3f: %v", at.Value.Seconds, err)
+				if err := cueAt(ctx, env, r, sources, at.Value); err != nil {
+					return err
 				}
 			} else if failure != nil && failure.Clip && !*play.paused && !c.IsSet("from") && !c.IsSet("to") {
 				if err := r.Cue(failure.Times[0]); err != nil {
@@ -151,15 +152,17 @@ recording are printed on stderr. They never command the replay or write clips.`,
 	}
 }
 
-// timestamp is the value of a flag that takes a reading time, with or without @.
-func timestamp() *cmdutil.FlagValue[replay.Point] {
-	return &cmdutil.FlagValue[replay.Point]{Parse: func(text string) (replay.Point, error) {
-		at, err := cmdutil.Point().Parse("@" + strings.TrimPrefix(text, "@"))
-		if err != nil {
-			return at, errors.New("expected a reading time in seconds (12.3)")
-		}
-		return at, nil
-	}}
+// cueAt pauses a replay at the value of --at.
+func cueAt(ctx context.Context, env *cmdutil.Env, r *replay.Replay, sources []replay.Source, at timepoint.Value) error {
+	points, err := resolvePlayed(ctx, env, sources, timepoint.Bound{Flag: "at", Value: at})
+	if err != nil {
+		return err
+	}
+	timestamp := *momentOf(points[0], r.First())
+	if err := r.Cue(timestamp); err != nil {
+		return cmdutil.Usagef("--at is @%.3f: %v", timestamp, err)
+	}
+	return nil
 }
 
 // viewScenario resolves the scenario of view, and warns about the broker keys in --config

@@ -12,6 +12,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/recordings/timepoint"
 	"callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 
@@ -20,7 +21,7 @@ import (
 
 // Why returns the why command.
 func Why(env *cmdutil.Env) cmdutil.Command {
-	at := cmdutil.Point()
+	at := timepoint.Flag()
 	return cmdutil.Command{
 		Name: "why", Summary: "explain why a robot stands, or a condition is false", Args: "ROBOT [CONDITION|RULE]",
 		About: `Says why a robot is not moving, or is slower than it was told: the cause, a remedy,
@@ -38,7 +39,7 @@ With --file, it explains a moment of a recording.`,
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object"},
 			cmdutil.Repeated("device", "test the condition only on devices that match `PATTERN` (repeatable)"),
 			&cli.StringFlag{Name: "file", Usage: "explain a `RECORDING` instead of asking a broker"},
-			&cli.GenericFlag{Name: "at", Value: at, Usage: "with --file: this `TIME` into the recording, or timestamp @T"},
+			&cli.GenericFlag{Name: "at", Value: at, Usage: "with --file: the `TIME` to explain: " + timepoint.Usage},
 			cmdutil.Repeated("config", "with --file: configuration `FILE` with rules, zones and robot settings (repeatable)"),
 			cmdconfig.MsgPathFlag(),
 		}, cmdclient.Flags(), cmdutil.LogFlags("error")),

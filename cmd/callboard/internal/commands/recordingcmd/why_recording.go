@@ -16,6 +16,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/recordings/timepoint"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/internal/problem"
 	"callboard/subscribe/protocol"
@@ -33,12 +34,12 @@ type recordedAnswer struct {
 }
 
 // explainRecording reads a recording up to a time, and prints the answer to a question about that moment.
-func explainRecording(ctx context.Context, env *cmdutil.Env, c *cli.Context, question why.Question, at replay.Point) error {
+func explainRecording(ctx context.Context, env *cmdutil.Env, c *cli.Context, question why.Question, at timepoint.Value) error {
 	bags, err := cmdconfig.ReadBagSettings(env, c)
 	if err != nil {
 		return err
 	}
-	q := &querier{env: env, bags: bags, to: at, inputs: scenario.Inputs{ConfigFiles: cmdconfig.ConfigFiles(c), OtherRobots: true}}
+	q := &querier{env: env, bags: bags, askedTo: timepoint.Bound{Flag: "at", Value: at}, inputs: scenario.Inputs{ConfigFiles: cmdconfig.ConfigFiles(c), OtherRobots: true}}
 	defer q.close()
 	answer, err := q.answerAtEnd(ctx, c.String("file"), &search.Moment{Question: question})
 	if err != nil {
@@ -55,21 +56,21 @@ func explainRecording(ctx context.Context, env *cmdutil.Env, c *cli.Context, que
 }
 
 // captionOf names the timestamp, in s, that --at stands for.
-func captionOf(at replay.Point, timestamp float64, recorded worldSpan) string {
+func captionOf(at replay.Point, timestamp float64) string {
 	if at.Absolute {
 		return fmt.Sprintf("At timestamp @%.3f.", timestamp)
 	}
-	return fmt.Sprintf("At timestamp @%.3f, %.3f s into the recording%s.", timestamp, at.Seconds, timestampHint("at", at, recorded))
+	return fmt.Sprintf("At timestamp @%.3f, %.3f s into the recording.", timestamp, at.Seconds)
 }
 
 // checkMoment fails if the timestamp that --at stands for, in s, is outside a file.
-func checkMoment(file string, at replay.Point, timestamp float64, recorded worldSpan) error {
+func checkMoment(file string, timestamp float64, recorded timepoint.Span) error {
 	const longestPause = 1 // s between a recording's messages and a moment in it
-	if late := timestamp - recorded.last; late > longestPause {
-		return cmdutil.Usagef("--at is %.1f s beyond %s: its last message before that time is at @%.3f%s", late, file, recorded.last, timestampHint("at", at, recorded))
+	if late := timestamp - recorded.Last; late > longestPause {
+		return cmdutil.Usagef("--at is %.1f s beyond %s: its last message before that time is at @%.3f", late, file, recorded.Last)
 	}
-	if early := recorded.first - timestamp; early > longestPause {
-		return cmdutil.Usagef("--at is %.1f s before %s: its first message is at @%.3f; without @, a time counts from there", early, file, recorded.first)
+	if early := recorded.First - timestamp; early > longestPause {
+		return cmdutil.Usagef("--at is %.1f s before %s: its first message is at @%.3f; for an offset from there, use + instead of @", early, file, recorded.First)
 	}
 	return nil
 }
@@ -80,12 +81,19 @@ func (q *querier) answerAtEnd(ctx context.Context, file string, m *search.Moment
 	if err != nil {
 		return nil, err
 	}
-	q.current = all[0]
+	points, note, err := resolveTimes(ctx, q.env, filesOf(all[0]), q.askedTo)
+	if err != nil {
+		return nil, err
+	}
+	if note != "" {
+		q.env.Say(q.env.Stderr, "callboard why: %s", note)
+	}
+	q.enter(rangedRun{Run: all[0], to: points[0]})
 	first, err := q.begin(ctx)
 	if err != nil {
 		return nil, err
 	}
-	q.worlds = &worldTimes{sources: q.current.Sources, first: first}
+	q.worlds = &worldTimes{files: filesOf(q.current), first: first}
 	if m.Rules, err = q.scenario.Rules(nil); err != nil {
 		return nil, err
 	}
@@ -114,8 +122,8 @@ func (q *querier) answerAtEnd(ctx context.Context, file string, m *search.Moment
 	judged := result.Verdict.Robots
 	world := judged[slices.IndexFunc(judged, func(r judge.RobotVerdict) bool { return r.Name == m.Question.Robot })].World
 	_, timestamp := q.query.Range(world)
-	recorded := worldSpan{result.First, result.Last}
-	if err := checkMoment(file, q.to, timestamp, recorded); err != nil {
+	recorded := timepoint.Span{First: result.First, Last: result.Last}
+	if err := checkMoment(file, timestamp, recorded); err != nil {
 		return nil, err
 	}
 	for _, warning := range q.query.VelocityWarnings([]*query.Robot{robot}) {
@@ -125,7 +133,7 @@ func (q *querier) answerAtEnd(ctx context.Context, file string, m *search.Moment
 		q.env.Say(q.env.Stderr, "callboard why: warning: the clock runs back later; this is the first time that it shows @%.3f", timestamp)
 	}
 	answer, err := m.Explain(robot)
-	return &recordedAnswer{Answer: answer, Time: math.Round(timestamp*1e6) / 1e6, caption: captionOf(q.to, timestamp, recorded)}, err
+	return &recordedAnswer{Answer: answer, Time: math.Round(timestamp*1e6) / 1e6, caption: captionOf(q.to, timestamp)}, err
 }
 
 func (q *querier) compileQuestion(ctx context.Context, m *search.Moment) (err error) {

@@ -162,7 +162,7 @@ func (r *Robot) Sink(sink query.Sink) query.Sink {
 	next := sink
 	sink.Decided = func(ready *core.Ready) {
 		for _, event := range ready.Events {
-			if event.Kind == core.Rose {
+			if event.Kind == core.Rose && (r.excludes == nil || !r.excludes(event.At)) {
 				r.cutter.Rose(event.Rule)
 			}
 		}

@@ -105,6 +105,19 @@ func (r *Robot) End(at float64) {
 	}
 }
 
+// DropBefore removes what precedes a time in s. Call it after End.
+func (r *Robot) DropBefore(from float64) {
+	from = round(from)
+	for i := range r.tracks {
+		t := &r.tracks[i]
+		t.latches = slices.DeleteFunc(t.latches, func(l Latch) bool { return l.Time < from })
+		t.past = slices.DeleteFunc(t.past, func(past Interval) bool { return past.From < from && past.To <= from })
+		for k := range t.past {
+			t.past[k].From = max(t.past[k].From, from)
+		}
+	}
+}
+
 // Latch is a rise of a latching rule.
 type Latch struct {
 	Robot string  `json:"robot"`

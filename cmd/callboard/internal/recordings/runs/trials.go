@@ -2,7 +2,6 @@ package runs
 
 import (
 	"cmp"
-	"maps"
 	"regexp"
 	"slices"
 )
@@ -103,25 +102,4 @@ func (r Run) Trials() int {
 		trials[source.Trial] = true
 	}
 	return len(trials)
-}
-
-// TrialFinder returns a function that gives the Trial of a reading of one robot, by its device and its time in s.
-func (r Run) TrialFinder(robot string) func(Device, float64) int {
-	timesByDevice := map[Device][]presence{}
-	for i, f := range r.files {
-		for d, s := range f.spans[robot] {
-			timesByDevice[d] = append(timesByDevice[d], presence{s, i})
-		}
-	}
-	for times := range maps.Values(timesByDevice) {
-		slices.SortFunc(times, func(a, b presence) int { return cmp.Compare(a.first, b.first) })
-	}
-	return func(d Device, time float64) int {
-		times := timesByDevice[d]
-		i, _ := slices.BinarySearchFunc(times, time, func(p presence, time float64) int { return cmp.Compare(p.last, time) })
-		if i == len(times) {
-			return 0
-		}
-		return r.files[times[i].file].Trial
-	}
 }

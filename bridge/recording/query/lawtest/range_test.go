@@ -1,0 +1,123 @@
+package lawtest
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"testing"
+
+	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/recording/query"
+	"callboard/player"
+	"callboard/subscribe/protocol"
+)
+
+// findings is what a query reports of r0. Times are in ms.
+type findings struct {
+	notifications []notification
+	episodes      [][2]int
+	never         judge.Result
+	eventually    map[string]float64
+}
+
+func seconds(ms int) *float64 { return new(float64(ms) / 1000) }
+
+// searchRange searches a trace between two times in s, which may be nil.
+func searchRange(t failer, q question, readings trace, from, to *float64) (found findings) {
+	t.Helper()
+	only := []string{"r0"}
+	search, err := query.New(query.Config{
+		Zones: zones, Bare: true, Spans: true, Coverage: true, From: from, To: to,
+		Subscriptions: []protocol.Subscription{{ID: "asked", Condition: q.condition, Trigger: q.trigger, For: q.wait, Robots: only}},
+		Rules:         judge.Rule{For: q.wait, Robots: only}.Rules([]string{q.condition}, []string{q.condition}),
+	})
+	if err != nil {
+		t.Fatalf("%s: %v", q.condition, err)
+	}
+	devices := map[string]map[sensor]*player.Device{}
+	for _, r := range readings {
+		if devices[r.robot] == nil {
+			devices[r.robot] = map[sensor]*player.Device{}
+		}
+		devices[r.robot][r.sensor] = q.device(r.sensor)
+	}
+	var notified answer
+	sink := query.Sink{Notify: notified.sink("r0").Notify, Span: func(_ int, start, end float64) {
+		found.episodes = append(found.episodes, [2]int{millis(start), millis(end)})
+	}}
+	run := search.NewRun()
+	robots := map[string]*query.Robot{}
+	var all []*query.Robot
+	for _, name := range slices.Sorted(maps.Keys(devices)) {
+		robots[name] = run.NewRobot(name, sink)
+		robots[name].Up("", slices.Collect(maps.Values(devices[name])), false)
+		all = append(all, robots[name])
+	}
+	for _, r := range readings {
+		robots[r.robot].Arrive(r.message(devices[r.robot][r.sensor]))
+	}
+	for _, r := range all {
+		r.End()
+	}
+	verdict := search.Verdict(all, search.End(*seconds(end)))
+	found.notifications = notified.notifications
+	found.never = verdict.Rules[0]
+	found.eventually = verdict.Robots[0].FirstHeld
+	return found
+}
+
+func blindSeconds(r judge.Result) (sum float64) {
+	for _, b := range r.Coverage.Blind {
+		sum += b.Seconds
+	}
+	return sum
+}
+
+func TestRangeIsTheWholeQueryCut(t *testing.T) {
+	for name, features := range map[string]features{"one robot": everything &^ (proximate | fleet), "several robots": everything} {
+		t.Run(name, func(t *testing.T) { setting{streams, stepped, features, shortSpans, nil}.check(t, checkRange) })
+	}
+}
+
+func checkRange(x example) {
+	q := question{condition: x.condition.String(), trigger: oneOf(x.random, triggers...), wait: oneOf(x.random, 0, 0, 0.3)}
+	readings := x.readings.without(func(r reading) bool { return inGap(r, laser) })
+	from := start + 50*x.random.IntN(200)
+	to := from + 50*(2+x.random.IntN(70))
+	whole := searchRange(x, q, readings, nil, nil)
+	got := searchRange(x, q, readings, seconds(from), seconds(to))
+	asked := fmt.Sprintf("%+v from %d to %d", q, from, to)
+
+	want := slices.DeleteFunc(whole.notifications, func(n notification) bool { return n.time < from || n.time > to })
+	if !slices.Equal(want, got.notifications) {
+		x.Fatalf("%s: notifications %v, want %v", asked, got.notifications, want)
+	}
+	var episodes [][2]int
+	for _, e := range whole.episodes {
+		if e[0] <= to && (e[1] > from || e[0] >= from) {
+			episodes = append(episodes, [2]int{max(e[0], from), min(e[1], to)})
+		}
+	}
+	isClose := func(a, b [2]int) bool { // one that is open ends at the last tick
+		return a == b || x.condition.comparesRobots() && a[0] == b[0] && a[1] == to && b[1] > to-step
+	}
+	if !slices.EqualFunc(episodes, got.episodes, isClose) {
+		x.Fatalf("%s: episodes %v, want %v", asked, got.episodes, episodes)
+	}
+	failures := got.never.Failures
+	isExact := len(episodes) > 0 && len(failures) > 0 && millis(failures[0].Time) == episodes[0][0] || len(episodes)+len(failures) == 0
+	mayStartBlind := len(episodes) > 0 && episodes[0][0] == from && blindSeconds(got.never) > 0 // an episode outlasts its input
+	if !isExact && !mayStartBlind {
+		x.Fatalf("%s: the failures are %v of %v, and the episodes %v of %v", asked, failures, whole.never.Failures, episodes, whole.episodes)
+	}
+	for _, time := range got.eventually {
+		if len(episodes) == 0 || millis(time) < episodes[0][0] {
+			x.Fatalf("%s: it has held at %g, and the episodes are %v", asked, time, episodes)
+		}
+	}
+	upTo := func(time int) float64 { return blindSeconds(searchRange(x, q, readings, nil, seconds(time)).never) }
+	if want := upTo(to) - upTo(from); math.Abs(blindSeconds(got.never)-want) > 0.201 { // each end of a range counts a step
+		x.Fatalf("%s: blind for %v, want %g s", asked, got.never.Coverage.Blind, want)
+	}
+}
