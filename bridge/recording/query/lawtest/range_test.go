@@ -19,6 +19,20 @@ type findings struct {
 	episodes      [][2]int
 	never         judge.Result
 	eventually    map[string]float64
+	changes       []change // of the rules; only isHeld is proven
+}
+
+// firstProven returns the first time between two others at which the rules are proven, as a list.
+func (f findings) firstProven(from, to int) []int {
+	if (answer{changes: map[string][]change{"r0": f.changes}}).stateAt("r0", from) == isHeld {
+		return []int{from}
+	}
+	for _, c := range f.changes {
+		if c.state == isHeld && from <= c.time && c.time <= to {
+			return []int{c.time}
+		}
+	}
+	return nil
 }
 
 func seconds(ms int) *float64 { return new(float64(ms) / 1000) }
@@ -42,10 +56,11 @@ func searchRange(t failer, q question, readings trace, from, to *float64) (found
 		}
 		devices[r.robot][r.sensor] = q.device(r.sensor)
 	}
-	var notified answer
-	sink := query.Sink{Notify: notified.sink("r0").Notify, Span: func(_ int, start, end float64) {
+	notified := answer{changes: map[string][]change{}}
+	sink := notified.sink("r0")
+	sink.Span = func(_ int, start, end float64) {
 		found.episodes = append(found.episodes, [2]int{millis(start), millis(end)})
-	}}
+	}
 	run := search.NewRun()
 	robots := map[string]*query.Robot{}
 	var all []*query.Robot
@@ -62,6 +77,7 @@ func searchRange(t failer, q question, readings trace, from, to *float64) (found
 	}
 	verdict := search.Verdict(all, search.End(*seconds(end)))
 	found.notifications = notified.notifications
+	found.changes = notified.changes["r0"]
 	found.never = verdict.Rules[0]
 	found.eventually = verdict.Robots[0].FirstHeld
 	return found
@@ -105,16 +121,18 @@ func checkRange(x example) {
 	if !slices.EqualFunc(episodes, got.episodes, isClose) {
 		x.Fatalf("%s: episodes %v, want %v", asked, got.episodes, episodes)
 	}
-	failures := got.never.Failures
-	isExact := len(episodes) > 0 && len(failures) > 0 && millis(failures[0].Time) == episodes[0][0] || len(episodes)+len(failures) == 0
-	mayStartBlind := len(episodes) > 0 && episodes[0][0] == from && blindSeconds(got.never) > 0 // an episode outlasts its input
-	if !isExact && !mayStartBlind {
-		x.Fatalf("%s: the failures are %v of %v, and the episodes %v of %v", asked, failures, whole.never.Failures, episodes, whole.episodes)
+	var failedAt, heldAt []int
+	for _, f := range got.never.Failures {
+		failedAt = append(failedAt, millis(f.Time))
 	}
 	for _, time := range got.eventually {
-		if len(episodes) == 0 || millis(time) < episodes[0][0] {
-			x.Fatalf("%s: it has held at %g, and the episodes are %v", asked, time, episodes)
-		}
+		heldAt = append(heldAt, millis(time))
+	}
+	provenAt := whole.firstProven(from, to)
+	isBrokenInTime := provenAt == nil || failedAt != nil && failedAt[0] <= provenAt[0] // a blind rule can be broken too
+	isBrokenRightly := failedAt == nil || slices.Equal(failedAt, provenAt) || blindSeconds(got.never) > 0
+	if !isBrokenInTime || !isBrokenRightly || !slices.Equal(heldAt, provenAt) {
+		x.Fatalf("%s: never is broken at %v and eventually met at %v, want %v", asked, failedAt, heldAt, provenAt)
 	}
 	upTo := func(time int) float64 { return blindSeconds(searchRange(x, q, readings, nil, seconds(time)).never) }
 	if want := upTo(to) - upTo(from); math.Abs(blindSeconds(got.never)-want) > 0.201 { // each end of a range counts a step
