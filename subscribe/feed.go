@@ -226,7 +226,7 @@ func (s *Session) Changed(d *player.Device) {
 	f.begin()
 	defer f.end()
 	old := f.robot.Device(d.Addr)
-	if old != nil && (old.Geometry != d.Geometry || d.Annotation.Silent) { // it may lose its reading
+	if old != nil && d.Annotation.Silent { // a withdrawn device loses its reading
 		for _, s := range f.sessions {
 			s.emitPostponed(func(m postponedMatch) bool { return m.device == d.Addr })
 		}

@@ -33,6 +33,10 @@ func (s *Subscription) findStepUse() stepUse {
 	return repeatedForSeveral
 }
 
+// mayRepeatTests excludes limits and latches. Waiting for a second scanner that skips a step would
+// let them begin or end later.
+func (s *Subscription) mayRepeatTests() bool { return s.stepUse != neverRepeated && !s.isLimit() }
+
 func (s *Subscription) notifiesEachReading() bool { return trigger(&s.Spec) == protocol.TriggerEvery }
 
 // hasStepWork reports whether any match or test can wait for the rest of its step, beyond what states always do.
@@ -92,7 +96,7 @@ func (s *Session) testEarlierReadings(a *view.Arrival) {
 // repeatsFor reports whether testEarlierReadings concerns an expression of a subscription that reads some kinds.
 func (v *evaluator) repeatsFor(sub *Subscription, kinds view.Kinds) bool {
 	isNeeded := sub.stepUse == alwaysRepeated || sub.stepUse == repeatedForSeveral && v.robot.Several()&kinds != 0
-	return isNeeded && kinds.Has(v.arrivedKind)
+	return isNeeded && kinds.Has(v.arrivedKind) && sub.mayRepeatTests()
 }
 
 // repeatsSample reports whether testEarlierReadings concerns an operator.

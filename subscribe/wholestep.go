@@ -25,10 +25,10 @@ func (v *evaluator) due(sub *Subscription, kinds view.Kinds) view.Kinds {
 
 // predicted is due, whether or not the step is over.
 func (v *evaluator) predicted(sub *Subscription, kinds view.Kinds) (due view.Kinds) {
-	if sub.stepUse != neverRepeated && v.ahead == nil {
+	if sub.mayRepeatTests() && v.ahead == nil {
 		return v.dueOfAnyDevice(kinds)
 	}
-	// Ticks and fleet functions repeat no test, so they wait only for a reading that makes the same one.
+	// Limits, ticks and fleet functions repeat no test, so they wait only for a reading that makes the same one.
 	others := kinds &^ v.tested.Kind.Set() &^ view.KindTopic.Set()
 	if others == 0 || v.tested.Kind == view.KindTopic {
 		return 0

@@ -131,6 +131,7 @@ func TestStatesAndWindowsWaitForEachScannerAndForUnselectedDevices(t *testing.T)
 			trigger:   oneOf(random, protocol.TriggerRising, protocol.TriggerChange),
 			wait:      oneOf(random, 0, 0.3),
 		}
+		q.onlyWatches = true
 		want := ask(t, q, readings).byStep()
 		for _, devices := range [][]string{nil, {"laser"}, {"position2d"}, {"laser:1"}} {
 			q.devices = devices
@@ -160,4 +161,17 @@ func TestOnlyItsOwnTermAccountsForInvalidBeams(t *testing.T) {
 		expectTimes(t, question{condition: condition}, readings)
 	}
 	expectTimes(t, question{condition: "laser.min > 3 || laser.invalid == laser.count"}, readings, 1000, 1100, 1200)
+}
+
+func TestLimitDoesNotWaitForAScannerThatSkipsSteps(t *testing.T) {
+	readings := joined(
+		steady("r0", laser, 1000, 3000, step, scan(5)),
+		steady("r0", laser1, 1000, 3000, step, scan(5)).without(func(r reading) bool { return r.time == 2200 }),
+		steady("r0", base, 1000, 3000, step, driving).changed(func(r *reading) {
+			if r.time == 2100 {
+				r.speed = 1
+			}
+		}),
+	)
+	expectStates(t, question{condition: "laser.min < 1 || position.vx > 0.8"}, readings, 2000, change{2000, isClear}, change{2100, isHeld}, change{2200, isClear})
 }
