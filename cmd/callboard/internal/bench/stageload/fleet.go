@@ -22,6 +22,7 @@ type fleet struct {
 	robots  []*robot
 	servers errgroup.Group
 	steps   atomic.Int64
+	hasSent atomic.Bool
 }
 
 // start serves the robots until ctx ends.
@@ -36,7 +37,7 @@ func (f *fleet) start(ctx context.Context, c Config, listen func() (net.Listener
 			return err
 		}
 		r := &robot{scans: scans, y: 2 * float64(i), listener: &tap{Listener: listener}}
-		s, err := server.New(server.Config{Listener: r.listener, Drivers: []server.Driver{r}, Clock: f.now, Version: "3.1.1"})
+		s, err := server.New(server.Config{Listener: r.listener, Drivers: []server.Driver{r}, Clock: f.replyClock, Version: "3.1.1"})
 		if err != nil {
 			return errors.Join(err, listener.Close())
 		}
@@ -48,8 +49,18 @@ func (f *fleet) start(ctx context.Context, c Config, listen func() (net.Listener
 
 func (f *fleet) now() float64 { return float64(f.steps.Load()+1) * stepLength.Seconds() }
 
+// replyClock lets each reply take a step until readings are sent, because a broker opens Stage's devices
+// only after its clock has moved.
+func (f *fleet) replyClock() float64 {
+	if !f.hasSent.Load() {
+		f.steps.Add(1)
+	}
+	return f.now()
+}
+
 // step sends the readings of all robots, and returns the number of scans that match.
 func (f *fleet) step() (matching int, err error) {
+	f.hasSent.Store(true)
 	step := int(f.steps.Add(1))
 	for i, r := range f.robots {
 		isNear := (i+step)%Cycle == 0
