@@ -3,7 +3,6 @@ package recordingcmd
 import (
 	"context"
 	"fmt"
-	"math"
 	"sync"
 
 	"callboard/bridge/recording"
@@ -37,7 +36,7 @@ func (q *querier) resolveRanges(ctx context.Context, all []runs.Run) (ranged []r
 		if len(all) > 1 {
 			label = run.Name() + ": "
 		}
-		points, note, err := resolveTimes(ctx, q.env, filesOf(run), q.askedFrom, q.askedTo)
+		points, note, err := resolveTimes(ctx, q.env, run, q.askedFrom, q.askedTo)
 		if err != nil {
 			return nil, fmt.Errorf("%s%w", label, err)
 		}
@@ -87,11 +86,11 @@ func (w *worldTimes) start(ctx context.Context, world string) float64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.spans == nil {
-		w.spans, w.err = readWorldSpans(ctx, w.files, math.Inf(-1))
+		w.spans, w.err = readWorldSpans(ctx, w.files, false)
 	}
 	if _, known := w.spans[world]; !w.complete && (!known || len(w.spans) > 1) {
 		w.complete = true
-		w.spans, w.err = readWorldSpans(ctx, w.files, math.Inf(1))
+		w.spans, w.err = readWorldSpans(ctx, w.files, true)
 	}
 	if span, known := w.spans[world]; known {
 		return span.First

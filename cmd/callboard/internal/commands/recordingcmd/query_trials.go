@@ -1,9 +1,9 @@
 package recordingcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,8 +17,12 @@ import (
 // trialColumn names the column that numbers the trials of a run.
 const trialColumn = "trial"
 
-// reportsByTrial reports whether the output sums up runs. Notifications remain one stream, as they were live.
-func (q *querier) reportsByTrial() bool { return q.judges || q.summary || q.episodes }
+// reportsByTrial reports whether the output sums up runs. Notifications remain one stream, as they were
+// live, unless an offset must count from the start of each trial.
+func (q *querier) reportsByTrial() bool {
+	hasOffset := q.from.Set && !q.from.Absolute || q.to.Set && !q.to.Absolute
+	return q.judges || q.summary || q.episodes || hasOffset
+}
 
 // divideTrials returns those trials of the current run that the query selects.
 func (q *querier) divideTrials(ctx context.Context) ([]runs.Run, error) {
@@ -34,23 +38,15 @@ func (q *querier) divideTrials(ctx context.Context) ([]runs.Run, error) {
 	return q.selectTrials(ctx, trials)
 }
 
-// selectTrials leaves out the trials that --robot or the timestamps of --from and --to exclude, unless that is all of them.
+// selectTrials leaves out the trials that --robot, --from or --to exclude, unless that is all of them.
 func (q *querier) selectTrials(ctx context.Context, trials []runs.Run) ([]runs.Run, error) {
-	from := math.Inf(-1)
-	if q.from.Set && q.from.Absolute {
-		from = q.from.Seconds - timepoint.Rounding
-	}
-	to := math.Inf(1)
-	if q.to.Set && q.to.Absolute {
-		to = q.to.Seconds + timepoint.Rounding
-	}
 	var selected []runs.Run
 	var skipped []string
 	for _, trial := range trials {
 		isSelected := !trial.LacksRobots(func(robot string) bool { return subscribe.MatchesAny(q.robots, robot) })
-		if isSelected && (!math.IsInf(from, -1) || !math.IsInf(to, 1)) {
+		if isSelected && (q.from.Set || q.to.Set) {
 			var err error
-			if isSelected, err = trial.Overlaps(ctx, from, to); err != nil {
+			if isSelected, err = q.isInRange(ctx, trial); err != nil {
 				return nil, err
 			}
 		}
@@ -68,6 +64,19 @@ func (q *querier) selectTrials(ctx context.Context, trials []runs.Run) ([]runs.R
 		selected[0].RepeatsFiles = false
 	}
 	return selected, nil
+}
+
+// isInRange reports whether some world of a trial has readings between --from and --to.
+func (q *querier) isInRange(ctx context.Context, trial runs.Run) (bool, error) {
+	spans, err := readWorldSpans(ctx, filesOf(trial), true)
+	for _, span := range spans {
+		from := cmp.Or(momentOf(q.from, span.First), &span.First)
+		to := cmp.Or(momentOf(q.to, span.First), &span.Last)
+		if *from <= span.Last+timepoint.Rounding && *to >= span.First-timepoint.Rounding {
+			return true, err
+		}
+	}
+	return len(spans) == 0, err // without readings, it must not be left out silently
 }
 
 // trialNumber returns the number of the current trial, or 0 if results do not name it.

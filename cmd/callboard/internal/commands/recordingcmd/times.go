@@ -12,7 +12,9 @@ import (
 
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/replay"
+	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/cmd/callboard/internal/recordings/timepoint"
 	"callboard/internal/problem"
 	"callboard/player"
@@ -21,12 +23,11 @@ import (
 // worldSpans has the timestamps of each world of some recordings.
 type worldSpans map[string]timepoint.Span
 
-// readWorldSpans reads each file until it ends, or has passed a number of seconds both as a timestamp and
-// as an offset. With -Inf, it reads only the first message.
-func readWorldSpans(ctx context.Context, files []*recording.File, until float64) (worldSpans, error) {
+// readWorldSpans reads whole files, or only the first message of each.
+func readWorldSpans(ctx context.Context, files []*recording.File, isWhole bool) (worldSpans, error) {
 	all := worldSpans{}
 	for _, file := range files {
-		spans, err := readFileSpans(ctx, file, until)
+		spans, err := readFileSpans(ctx, file, isWhole)
 		if err != nil {
 			return all, fmt.Errorf("reading %s: %w", file.Name(), err)
 		}
@@ -40,7 +41,7 @@ func readWorldSpans(ctx context.Context, files []*recording.File, until float64)
 	return all, nil
 }
 
-func readFileSpans(ctx context.Context, file *recording.File, until float64) (worldSpans, error) {
+func readFileSpans(ctx context.Context, file *recording.File, isWhole bool) (worldSpans, error) {
 	reader, err := file.Reader(file.TimeOptions())
 	if err != nil {
 		return nil, err
@@ -71,47 +72,81 @@ func readFileSpans(ctx context.Context, file *recording.File, until float64) (wo
 		}
 		span.Last = max(span.Last, stamp)
 		spans[rec.World] = span
-		if len(spans) == 1 && stamp > max(span.First, 0)+until {
+		if !isWhole {
 			break
 		}
 	}
 	return spans, ctx.Err()
 }
 
-// resolveTimes decides what the bare numbers among some bounds mean in some files. It returns a point for
+// resolveTimes decides what the bare numbers among some bounds mean in a run. It returns a point for
 // each bound, and a note as timepoint.Resolve does.
-func resolveTimes(ctx context.Context, env *cmdutil.Env, files []*recording.File, bounds ...timepoint.Bound) ([]replay.Point, string, error) {
-	highest := math.Inf(-1)
-	for _, b := range bounds {
-		if b.IsBare {
-			highest = max(highest, b.Seconds)
-		}
-	}
-	if math.IsInf(highest, -1) {
+func resolveTimes(ctx context.Context, env *cmdutil.Env, run runs.Run, bounds ...timepoint.Bound) ([]replay.Point, string, error) {
+	if !slices.ContainsFunc(bounds, func(b timepoint.Bound) bool { return b.IsBare }) {
 		return timepoint.Resolve(nil, bounds...)
 	}
 	done := env.Progress("reading", true, func(time.Duration) string { return "the timestamps" })
-	spans, err := readWorldSpans(ctx, files, highest)
+	spans, err := readTrialSpans(ctx, run)
 	done()
 	if err != nil {
 		return nil, "", err
 	}
-	var worlds []timepoint.Span
-	for _, world := range slices.Sorted(maps.Keys(spans)) {
-		worlds = append(worlds, spans[world])
+	return timepoint.Resolve(spans, bounds...)
+}
+
+// readTrialSpans returns the timestamps of each world in each trial of a run.
+func readTrialSpans(ctx context.Context, run runs.Run) (all []timepoint.Span, err error) {
+	trials, err := run.Divide(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return timepoint.Resolve(worlds, bounds...)
+	for _, trial := range trials {
+		spans, err := readWorldSpans(ctx, filesOf(trial), true)
+		if err != nil {
+			return nil, err
+		}
+		for _, world := range slices.Sorted(maps.Keys(spans)) {
+			all = append(all, spans[world])
+		}
+	}
+	return all, nil
 }
 
 // resolvePlayed is resolveTimes for the sources of a replay. It prints the note.
 func resolvePlayed(ctx context.Context, env *cmdutil.Env, sources []replay.Source, bounds ...timepoint.Bound) ([]replay.Point, error) {
-	var files []*recording.File
+	var run runs.Run
 	for _, s := range sources {
-		files = append(files, s.File)
+		run.Sources = append(run.Sources, search.Source{File: s.File})
 	}
-	points, note, err := resolveTimes(ctx, env, files, bounds...)
+	points, note, err := resolveTimes(ctx, env, run, bounds...)
 	if note != "" {
 		env.Say(env.Stderr, "note: %s", note)
 	}
-	return points, err
+	if err != nil {
+		return nil, err
+	}
+	return points, checkFirstTrial(ctx, run, points)
+}
+
+// checkFirstTrial refuses a timestamp that only a later trial has. A replay joins the trials into one
+// timeline, on which that time would be another moment.
+func checkFirstTrial(ctx context.Context, run runs.Run, points []replay.Point) error {
+	if !slices.ContainsFunc(points, func(p replay.Point) bool { return p.Absolute }) {
+		return nil
+	}
+	trials, err := run.Divide(ctx)
+	if err != nil || len(trials) < 2 {
+		return err
+	}
+	first, err := readWorldSpans(ctx, filesOf(trials[0]), true)
+	if err != nil {
+		return err
+	}
+	for _, p := range points {
+		hasIt := func(s timepoint.Span) bool { return s.Contains(p.Seconds) }
+		if p.Absolute && !slices.ContainsFunc(slices.Collect(maps.Values(first)), hasIt) {
+			return cmdutil.Usagef("@%.3f is not in the first of the %d trials, and playback finds timestamps only there; use query or why for a later trial", p.Seconds, len(trials))
+		}
+	}
+	return nil
 }

@@ -81,7 +81,7 @@ func (q *querier) answerAtEnd(ctx context.Context, file string, m *search.Moment
 	if err != nil {
 		return nil, err
 	}
-	points, note, err := resolveTimes(ctx, q.env, filesOf(all[0]), q.askedTo)
+	points, note, err := resolveTimes(ctx, q.env, all[0], q.askedTo)
 	if err != nil {
 		return nil, err
 	}

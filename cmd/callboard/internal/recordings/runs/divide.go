@@ -111,24 +111,6 @@ func (r *Run) scanSources(ctx context.Context) error {
 	return nil
 }
 
-// Overlaps reports whether a run has stamps between two times, in s.
-func (r Run) Overlaps(ctx context.Context, from, to float64) (bool, error) {
-	for _, source := range r.Sources {
-		f, err := scan(ctx, source)
-		if err != nil {
-			return false, err
-		}
-		for _, devices := range f.spans {
-			for _, s := range devices {
-				if s.first <= to && s.last >= from {
-					return true, nil
-				}
-			}
-		}
-	}
-	return false, nil
-}
-
 // LacksRobots reports whether the scanned files of a run have readings of no robot that is wanted.
 func (r Run) LacksRobots(isWanted func(robot string) bool) bool {
 	for _, f := range r.files {

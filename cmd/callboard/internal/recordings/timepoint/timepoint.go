@@ -58,7 +58,8 @@ type Span struct {
 // Rounding is the rounding error of a printed time, in s.
 const Rounding = 0.0005
 
-func (s Span) contains(time float64) bool {
+// Contains reports whether a printed time is within the span.
+func (s Span) Contains(time float64) bool {
 	return time >= s.First-Rounding && time <= s.Last+Rounding
 }
 
@@ -89,7 +90,7 @@ func Resolve(worlds []Span, bounds ...Bound) (points []replay.Point, note string
 func interpret(worlds []Span, bare []Bound) (areTimestamps bool, note string, err error) {
 	low := min(bare[0].Seconds, bare[len(bare)-1].Seconds)
 	high := max(bare[0].Seconds, bare[len(bare)-1].Seconds)
-	overlapped := slices.IndexFunc(worlds, func(s Span) bool { return s.contains(max(low, min(high, s.First))) })
+	overlapped := slices.IndexFunc(worlds, func(s Span) bool { return s.Contains(max(low, min(high, s.First))) })
 	if overlapped < 0 {
 		return false, "", nil
 	}
@@ -97,14 +98,14 @@ func interpret(worlds []Span, bare []Bound) (areTimestamps bool, note string, er
 		return true, "", nil
 	}
 	isRecorded := func(time float64) bool {
-		return slices.ContainsFunc(worlds, func(s Span) bool { return s.contains(time) })
+		return slices.ContainsFunc(worlds, func(s Span) bool { return s.Contains(time) })
 	}
 	if !isRecorded(low) || !isRecorded(high) {
 		s := worlds[overlapped]
 		return false, "", cmdutil.Usagef("%s lies only partly within the timestamps, %.3f to %.3f; give timestamps as %s, or offsets from the start as %s",
 			written(bare, ""), s.First, s.Last, written(bare, "@"), written(bare, "+"))
 	}
-	if slices.ContainsFunc(worlds, func(s Span) bool { return s.contains(s.First + low) }) {
+	if slices.ContainsFunc(worlds, func(s Span) bool { return s.Contains(s.First + low) }) {
 		note = fmt.Sprintf("took %s as %s, by the timestamps; to count from the start instead, use %s", written(bare, ""), written(bare, "@"), written(bare, "+"))
 	}
 	return true, note, nil
