@@ -65,19 +65,19 @@ func TestQueryRangeOfWorldClocks(t *testing.T) {
 	apart := recordClockedWorlds(t, clockedWorld{"b", 2, 1}, clockedWorld{"a", 12, 1})
 	speeds := recordClockedWorlds(t, clockedWorld{"b", 50, 1}, clockedWorld{"a", 2, 4})
 	for _, c := range []struct{ file, flags, want string }{
-		{apart, `--to 3 --never world=="a"&&position.x>1`, `^fail`},
-		{apart, `--to 3 --never position.x>3 --min-coverage 1`, `^pass`},
-		{apart, `--from 2 --never position.x<2 --min-coverage 1`, `^pass`},
-		{apart, `--to 3 --eventually world=="b"&&position.x>1`, `15\.0`},
+		{apart, `--to +3 --never world=="a"&&position.x>1`, `^fail`},
+		{apart, `--to +3 --never position.x>3 --min-coverage 1`, `^pass`},
+		{apart, `--from +2 --never position.x<2 --min-coverage 1`, `^pass`},
+		{apart, `--to +3 --eventually world=="b"&&position.x>1`, `15\.0`},
 		{apart, `--eventually position.x>=1 --json`, `"time":1\}`},
-		{apart, `--from 1 --eventually position.x>=3 --json`, `"time":2\}`},
+		{apart, `--from +1 --eventually position.x>=3 --json`, `"time":2\}`},
 		{speeds, `--eventually position.x>=2 --measure position.x --csv`, `,2\n`},
 		{apart, `--to @5 --never position.x>9`, `coverage (49|50)`},
 		{apart, `--to @13 --never position.x>9`, `coverage 6\d`},
-		{apart, `--from 5 position.x>0`, `past the end.* 4\.000 s`},
-		{speeds, `--to 3 --never position.x>3 --min-coverage 1`, `^pass`},
-		{speeds, `--from 2 --never position.x<2 --min-coverage 1`, `^pass`},
-		{speeds, `--from 10 --never position.x<10`, `coverage (49|50)`},
+		{apart, `--from +5 position.x>0`, `past the end.* 4\.000 s`},
+		{speeds, `--to +3 --never position.x>3 --min-coverage 1`, `^pass`},
+		{speeds, `--from +2 --never position.x<2 --min-coverage 1`, `^pass`},
+		{speeds, `--from +10 --never position.x<10`, `coverage (49|50)`},
 	} {
 		_, stdout, stderr := commandtest.RunProgram(t.Context(), append([]string{"query", c.file}, strings.Fields(c.flags)...)...)
 		if !regexp.MustCompile(c.want).MatchString(stdout + stderr) {

@@ -14,18 +14,13 @@ const (
 	resetSpeed    = 20.0 // m/s, added to it
 )
 
-// A step is a placement if it exceeds by a margin what twice the reported speed explains.
+// A step is a placement if it exceeds by a margin what twice the reported speed explains, and the speed
+// explains the steps before and after it. Otherwise the velocities are wrong, or were never filled in.
 const (
 	trueMargin     = 0.02 // m
 	odometryMargin = 0.25 // m; the stamps of a real robot come in bunches
 	// longestInterval is the time, in s, beyond which the speeds at its ends say nothing of a step.
 	longestInterval = 1.0
-)
-
-// A base reports no velocity if it has none in so many consecutive steps of some length.
-const (
-	unexplainedSteps = 3
-	leastStep        = 0.001 // m
 )
 
 // sample is a reading of the base with a finite position.
@@ -47,15 +42,16 @@ type Odometer struct {
 	wasStalled  bool
 	collisions  int
 
-	// Whether the velocities can be believed shows only later, so both results are kept.
-	bySpeed, withoutSpeed tally
-	hasSpeed              bool
-	stepsWithoutSpeed     int // consecutive, until there are unexplainedSteps
+	distance       float64 // m
+	jumps          int     // of the odometry
+	wasUnexplained bool    // the latest step was longer than its speed allows
+	placement      placement
 }
 
-type tally struct {
+// placement is what the latest step has left out, if it looked like one.
+type placement struct {
 	distance float64 // m
-	jumps    int     // of the odometry
+	jumps    int
 }
 
 // Take takes a reading of the base, in the order of the timestamps.
@@ -93,46 +89,34 @@ func (o *Odometer) addStep(before, now sample) {
 		return
 	}
 	seconds := max(0, now.time-before.time)
-	speed := max(before.speed, now.speed)
-	o.noteSpeed(speed, step)
+	excess := step - 2*max(before.speed, now.speed)*seconds
 	isReset := !o.IsUntimed && step > resetDistance+resetSpeed*seconds
-	isPlaced := !o.IsUntimed && seconds <= longestInterval && step > margin+2*speed*seconds
-	driven := 0.0 // beside a jump
+	isUnexplained := !o.IsUntimed && !isReset && seconds <= longestInterval && excess > trueMargin
+	if isUnexplained {
+		o.distance += o.placement.distance
+		o.jumps -= o.placement.jumps
+	}
+	o.placement = placement{}
+	isPlaced := isUnexplained && !o.wasUnexplained && excess > margin
+	o.wasUnexplained = isUnexplained
+	if !isReset && !isPlaced {
+		o.distance += step
+		return
+	}
+	var left placement
+	driven := 0.0
 	if now.speed > 0 && !now.isStalled && seconds <= longestInterval {
 		driven = min(step, now.speed*seconds)
 	}
-	o.withoutSpeed.add(step, 0, isReset, isTrue)
-	o.bySpeed.add(step, driven, isReset || isPlaced, isTrue)
-}
-
-func (t *tally) add(step, driven float64, isJump, isTrue bool) {
-	if !isJump {
-		t.distance += step
-		return
-	}
-	t.distance += driven
+	left.distance = step - driven
 	if !isTrue {
-		t.jumps++
+		left.jumps = 1
 	}
-}
-
-func (o *Odometer) noteSpeed(speed, step float64) {
-	switch {
-	case speed > 0:
-		o.hasSpeed = true
-	case o.stepsWithoutSpeed == unexplainedSteps:
-	case step > leastStep:
-		o.stepsWithoutSpeed++
-	default:
-		o.stepsWithoutSpeed = 0
+	o.distance += driven
+	o.jumps += left.jumps
+	if isPlaced {
+		o.placement = left
 	}
-}
-
-func (o *Odometer) result() tally {
-	if !o.hasSpeed && o.stepsWithoutSpeed == unexplainedSteps {
-		return o.withoutSpeed
-	}
-	return o.bySpeed
 }
 
 func distanceBetween(a, b player.Transform) float64 { return math.Hypot(a.X-b.X, a.Y-b.Y) }
@@ -141,10 +125,10 @@ func distanceBetween(a, b player.Transform) float64 { return math.Hypot(a.X-b.X,
 func (o *Odometer) HasPosition() bool { return o.hasPosition }
 
 // Distance returns the metres driven, by the true pose where the readings have one.
-func (o *Odometer) Distance() float64 { return o.result().distance }
+func (o *Odometer) Distance() float64 { return o.distance }
 
 // Jumps returns the number of steps of the odometry that Distance leaves out. A jump of the true pose is a placement.
-func (o *Odometer) Jumps() int { return o.result().jumps }
+func (o *Odometer) Jumps() int { return o.jumps }
 
 // Collisions returns the number of stalls that have begun.
 func (o *Odometer) Collisions() int { return o.collisions }
