@@ -35,6 +35,7 @@ func SplitTrials(ctx context.Context, parts []*File) ([][]*File, error) {
 	}
 	state := newRestarts()
 	refuted := map[epochOf]bool{}
+	gaps := newTrialGaps()
 	starts := make([]restarts, len(parts))
 	epochs := make([]map[epochOf]bool, len(parts)) // that have messages
 	for i, f := range parts {
@@ -44,6 +45,7 @@ func SplitTrials(ctx context.Context, parts []*File) ([][]*File, error) {
 		err := f.eachRecord(ctx, func(rec *Record) {
 			number, isRefuted := state.take(rec)
 			epoch := epochOf{rec.World, number}
+			gaps.take(rec, epoch)
 			if isRefuted {
 				refuted[epoch] = true
 			}
@@ -70,6 +72,8 @@ func SplitTrials(ctx context.Context, parts []*File) ([][]*File, error) {
 			if hasTrial[trial] {
 				view := *f
 				view.trial = &trialFilter{whole: f, table: table, trial: trial, restarts: starts[i]}
+				view.trial.margins = gaps.marginsIn(table, trial)
+				view.trial.unanswered = gaps.unansweredIn(table, trial)
 				trials[trial] = append(trials[trial], &view)
 			}
 		}
@@ -121,17 +125,15 @@ func (f *File) Whole() *File {
 	return f.trial.whole
 }
 
-// HasRestarts reports whether f is one trial of a recording that has several in a world.
-func (f *File) HasRestarts(world string) bool {
-	return f.trial != nil && slices.Contains(f.trial.table[world], 1)
-}
-
 // trialFilter selects the records of one trial. A reader works on a clone.
 type trialFilter struct {
 	whole    *File
 	table    trialTable
 	trial    int
 	restarts restarts
+
+	margins    map[string]Margins // by world
+	unanswered []Record           // given before the first record
 
 	sessions []*filteredSession // in the order of their first Up
 	byRobot  map[string]*filteredSession
@@ -147,7 +149,7 @@ type filteredSession struct {
 
 func (t *trialFilter) clone() *trialFilter {
 	return &trialFilter{
-		table: t.table, trial: t.trial, restarts: t.restarts.clone(),
+		table: t.table, trial: t.trial, restarts: t.restarts.clone(), unanswered: t.unanswered,
 		byRobot: map[string]*filteredSession{}, began: map[string]bool{},
 	}
 }
@@ -166,6 +168,10 @@ func (t *trialFilter) filtering(give func(*Record, *problem.Problem)) func(*Reco
 
 // take follows a record, and gives those that it yields in the trial.
 func (t *trialFilter) take(rec *Record, give func(*Record)) {
+	for _, noAnswer := range t.unanswered {
+		give(&noAnswer)
+	}
+	t.unanswered = nil
 	epoch, _ := t.restarts.take(rec)
 	isInTrial := t.table.trialOf(rec.World, epoch) == t.trial
 	session := t.follow(rec)

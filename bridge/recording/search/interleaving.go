@@ -4,92 +4,73 @@ import (
 	"math"
 
 	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/recording"
 )
 
-// interleaving follows the order of the worlds' messages, in place of arrival times.
+// interleaving follows the order of the worlds' messages, unless they have arrival times.
 type interleaving struct {
-	elapsed     float64 // s, by the fastest clock of each moment
-	worlds      map[string]*worldProgress
+	recording.Interleaving
 	hasArrivals bool
 }
-
-// worldProgress is a world's part of an interleaving. Its times are in s.
-type worldProgress struct {
-	name        string
-	elapsed     float64 // by its own clock
-	first, last float64 // interleaving.elapsed at its messages; first is NaN before them
-}
-
-// robotProgress is a robot's part of an interleaving.
-type robotProgress struct {
-	world   *worldProgress
-	devices map[uint32]*deviceProgress // by interface and index
-}
-
-// deviceProgress has the times, in s, of a device's latest message.
-type deviceProgress struct{ stamp, inWorld, inRun float64 }
 
 func (v *interleaving) take(r *record) {
 	switch {
 	case r.kind == up:
-		r.robot.progress = robotProgress{world: v.worldNamed(r.up.world), devices: map[uint32]*deviceProgress{}}
+		r.robot.progress = v.BeginSession(r.up.world)
 	case r.kind != data && r.kind != pass:
 	case r.arrival != 0:
 		v.hasArrivals = true
-	case r.robot.progress.world != nil && !math.IsNaN(r.time) && !math.IsInf(r.time, 0):
-		v.advance(&r.robot.progress, r)
+	case r.robot.progress.World != nil:
+		v.Advance(r.robot.progress, r.device.Addr, r.time)
 	}
 }
 
-func (v *interleaving) worldNamed(name string) *worldProgress {
-	if v.worlds == nil {
-		v.worlds = map[string]*worldProgress{}
-	}
-	if v.worlds[name] == nil {
-		v.worlds[name] = &worldProgress{name: name, first: math.NaN()}
-	}
-	return v.worlds[name]
-}
-
-// advance takes a message. At least the step of its stamp has passed since the device's previous one.
-func (v *interleaving) advance(robot *robotProgress, r *record) {
-	world := robot.world
-	key := uint32(r.device.Interf)<<16 | uint32(r.device.Index)
-	device := robot.devices[key]
-	if device == nil {
-		device = &deviceProgress{stamp: r.time}
-		robot.devices[key] = device
-	}
-	step := max(0, r.time-device.stamp)
-	world.elapsed = max(world.elapsed, device.inWorld+step)
-	v.elapsed = max(v.elapsed, device.inRun+step)
-	*device = deviceProgress{stamp: r.time, inWorld: world.elapsed, inRun: v.elapsed}
-	if math.IsNaN(world.first) {
-		world.first = v.elapsed
-	}
-	world.last = v.elapsed
-}
-
-// setAbsences gives the judge the time that each world lacks, where arrival times cannot.
+// setAbsences gives the judge the time that each world lacks, where the searched arrival times cannot.
 func (s *Search) setAbsences() {
+	for _, r := range s.order {
+		if world := r.progress.World; world != nil {
+			if absence, isKnown := s.absenceOf(world); isKnown {
+				r.SetAbsence(absence)
+			}
+		}
+	}
+}
+
+func (s *Search) absenceOf(world *recording.WorldProgress) (judge.Absence, bool) {
+	searched, isKnown := s.searchedAbsence(world)
+	for _, f := range s.files {
+		margins, isTrial := f.run.Margins(world.Name)
+		if !isTrial {
+			continue
+		}
+		from, to := s.config.Query.Range(world.Name)
+		recorded := judge.Absence{Seconds: margins.After, IsUpperBound: !math.IsInf(to, 1)}
+		if math.IsInf(from, -1) {
+			recorded.Seconds += margins.Before
+		}
+		// The searched messages would count a world's other trials as absence.
+		if margins.HasRestarts || recorded.Seconds > searched.Seconds {
+			return recorded, true
+		}
+	}
+	return searched, isKnown
+}
+
+// searchedAbsence returns the time that a world lacks by the order of the searched messages.
+func (s *Search) searchedAbsence(world *recording.WorldProgress) (judge.Absence, bool) {
+	hasDuration := world.Last > world.First
+	if len(s.worlds.Worlds) < 2 || s.worlds.hasArrivals || !hasDuration {
+		return judge.Absence{}, false
+	}
 	recordings := 0
 	for _, f := range s.files {
 		if f.previous == nil {
 			recordings++
 		}
 	}
-	for _, r := range s.order {
-		world := r.progress.world
-		switch {
-		case world == nil || len(s.worlds.worlds) < 2:
-		case s.files[0].run.HasRestarts(world.name): // the rest of its time is in other trials
-			r.SetAbsence(judge.Absence{})
-		case !s.worlds.hasArrivals && world.last > world.first:
-			present := world.last - world.first
-			speed := world.elapsed / present
-			from, to := s.config.Query.Range(world.name)
-			isWhole := math.IsInf(from, -1) && math.IsInf(to, 1)
-			r.SetAbsence(judge.Absence{Seconds: (s.worlds.elapsed - present) * speed, IsUpperBound: !isWhole || recordings > 1})
-		}
-	}
+	present := world.Last - world.First
+	speed := world.Elapsed / present
+	from, to := s.config.Query.Range(world.Name)
+	isWhole := math.IsInf(from, -1) && math.IsInf(to, 1)
+	return judge.Absence{Seconds: (s.worlds.Elapsed - present) * speed, IsUpperBound: !isWhole || recordings > 1}, true
 }

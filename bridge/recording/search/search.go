@@ -223,8 +223,8 @@ func (s *Search) finish() *Result {
 type robot struct {
 	*query.Robot
 	lane     int
-	tap      Tap           // nil: none
-	progress robotProgress // belongs to the goroutine of sequence
+	tap      Tap                       // nil: none
+	progress recording.SessionProgress // belongs to the goroutine of sequence
 }
 
 // robot returns a robot by name.

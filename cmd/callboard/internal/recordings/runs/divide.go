@@ -3,6 +3,7 @@ package runs
 import (
 	"cmp"
 	"context"
+	"maps"
 	"math"
 	"slices"
 
@@ -111,10 +112,10 @@ func (r *Run) scanSources(ctx context.Context) error {
 	return nil
 }
 
-// LacksRobots reports whether the scanned files of a run have readings of no robot that is wanted.
+// LacksRobots reports whether the scanned files of a run neither have nor miss readings of a robot that is wanted.
 func (r Run) LacksRobots(isWanted func(robot string) bool) bool {
 	for _, f := range r.files {
-		for robot := range f.spans {
+		for _, robot := range slices.AppendSeq(slices.Collect(maps.Keys(f.spans)), maps.Keys(f.expected)) {
 			if isWanted(robot) {
 				return false
 			}

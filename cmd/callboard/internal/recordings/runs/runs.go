@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"math"
 	"slices"
 
 	"callboard/bridge/recording"
@@ -32,6 +31,7 @@ type file struct {
 	spans     map[string]map[Device]span // by robot
 	arrivals  *span                      // nil if it has no arrival times
 	worlds    map[string]string          // by robot
+	expected  map[string]bool            // the robots with an Up or a Lost record
 	continued bool                       // it is a later part of a rotated recording
 }
 
@@ -107,7 +107,7 @@ func scan(ctx context.Context, s search.Source) (*file, error) {
 		return nil, err
 	}
 	defer r.Close()
-	f := &file{Source: s, spans: map[string]map[Device]span{}, worlds: map[string]string{}}
+	f := &file{Source: s, spans: map[string]map[Device]span{}, worlds: map[string]string{}, expected: map[string]bool{}}
 	for ctx.Err() == nil {
 		rec, err := r.Next()
 		switch {
@@ -116,13 +116,24 @@ func scan(ctx context.Context, s search.Source) (*file, error) {
 		case errors.As(err, new(*problem.Problem)): // the search reports it
 		case err != nil:
 			return f, nil // likewise, after the results before it
-		case rec.Kind == recording.Up:
+		case rec.Kind == recording.Up, rec.Kind == recording.Lost:
+			f.expect(rec)
 			f.continued = f.continued || rec.Continued
 		case rec.Kind == recording.Data:
 			f.add(rec)
 		}
 	}
 	return nil, ctx.Err()
+}
+
+// expect notes a robot that the file should have readings of.
+func (f *file) expect(rec *recording.Record) {
+	if f.Name != nil {
+		f.expected[f.Name(rec.Robot)] = true
+	}
+	if f.Name == nil || rec.Cause == recording.NoAnswer { // a new name may be meant for another robot
+		f.expected[rec.Robot] = true
+	}
 }
 
 func (f *file) add(rec *recording.Record) {
@@ -146,9 +157,8 @@ func (f *file) add(rec *recording.Record) {
 }
 
 func (f *file) addArrival(rec *recording.Record) {
-	arrival := float64(rec.Logged.UnixMicro()) / 1e6
-	// MCAP has the timestamp in place of an unknown arrival time.
-	if rec.Logged.IsZero() || math.Abs(arrival-rec.Header.Timestamp) < 2e-6 {
+	arrival, isKnown := rec.Arrival()
+	if !isKnown {
 		return
 	}
 	if f.arrivals == nil {
