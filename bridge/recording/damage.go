@@ -27,7 +27,7 @@ func (f *File) Damage(topics func(*player.Topic) bool) (Damage, error) {
 		return f.bag.damage(topics)
 	}
 	damage, err := f.Whole().damageWithin()
-	if missing := f.missingPart(); missing != nil {
+	if missing := f.MissingPart(); missing != nil {
 		damage.First = missing
 		damage.Unknown = true
 	}
@@ -40,7 +40,7 @@ func (f *File) Incomplete() *problem.Problem {
 	if f.format != Log && f.format != MCAP {
 		return nil
 	}
-	return cmp.Or(f.missingPart(), f.seal().problem)
+	return cmp.Or(f.MissingPart(), f.seal().problem)
 }
 
 // damageWithin measures the damage of the file itself.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 )
 
@@ -19,11 +20,18 @@ func PartName(name string, n int) string {
 	return fmt.Sprintf("%s-%d%s", strings.TrimSuffix(name, ending), n, ending)
 }
 
-var numbered = regexp.MustCompile(`^(.*)-[0-9]+(\.[^./]*(?:\.gz|\.bz2|\.zstd?)?)$`)
+var numbered = regexp.MustCompile(`^(.*)-([0-9]+)(\.[^./\\]*)?$`)
 
-// unnumbered is the name of the first file of the recording that name may be a
-// part of.
-func unnumbered(name string) string { return numbered.ReplaceAllString(name, "$1$2") }
+// ParsePartName reverses PartName, and drops an ending such as .gz. A name without a number is part 1.
+func ParsePartName(path string) (first string, n int) {
+	path = TrimCompression(path)
+	match := numbered.FindStringSubmatch(path)
+	if match == nil {
+		return path, 1
+	}
+	n, _ = strconv.Atoi(match[2]) // too large a number names no file
+	return match[1] + match[3], n
+}
 
 // Part names the neighbours of a file in a rotated recording, without their folder.
 type Part struct {

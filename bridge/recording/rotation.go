@@ -1,16 +1,15 @@
 package recording
 
 import (
-	"cmp"
+	"encoding/json"
 	"errors"
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
+	"callboard/internal/mcap"
 	"callboard/internal/problem"
 	"callboard/player"
 )
@@ -19,6 +18,7 @@ import (
 type rotation struct {
 	Part
 	head           partHead
+	isLast         bool // its recorder has closed it without a next part
 	file           *File
 	previous, next *rotation // nil if there is none among them
 	missing        *problem.Problem
@@ -77,45 +77,70 @@ func (f *File) EndsRotation() bool {
 	return r.Previous != "" && r.isIntactAndEmpty() && r.Next == ""
 }
 
-func (f *File) missingPart() *problem.Problem {
+// MissingPart returns a warning if JoinParts has found a part of the file's recording to be missing.
+func (f *File) MissingPart() *problem.Problem {
 	if f.rotation == nil {
 		return nil
 	}
 	return f.rotation.missing
 }
 
-var (
-	compressedEnding = regexp.MustCompile(`\.(gz|bz2|zst)$`)
-	partNumber       = regexp.MustCompile(`^(.*)-([0-9]+)(\.[^.]*)?$`)
-)
-
-// recordedName returns the name that the recorder gave a file, without its folder.
-func recordedName(path string) string {
-	return compressedEnding.ReplaceAllString(filepath.Base(path), "")
-}
+// recordedName returns the name of a file without its folder and compression.
+func recordedName(path string) string { return TrimCompression(filepath.Base(path)) }
 
 func (f *File) readRotation() *rotation {
 	r := &rotation{file: f, head: f.readPartHead()}
-	if stored, _ := readMetadata[Part](f, partMetadata, "part"); stored != nil { // reading reports a damaged index
+	if stored := f.readStoredPart(); stored != nil {
 		r.Part = *stored
+		r.isLast = r.Next == ""
 	} else if seal := f.seal(); seal.isSealed {
 		r.Part = seal.part
+		r.isLast = r.Next == "" && !seal.isCut
 	} else if r.head.isContinued {
-		r.Previous, _ = neighbourNames(f.name, true)
+		if first, n := ParsePartName(filepath.Base(f.name)); n > 1 {
+			r.Previous = PartName(first, n-1)
+		}
 	}
 	return r
 }
 
-// neighbourNames derives the names of the parts around a file that does not store them.
-func neighbourNames(path string, isContinued bool) (previous, next string) {
-	name := recordedName(path)
-	match := partNumber.FindStringSubmatch(name)
-	if !isContinued || match == nil {
-		return "", PartName(name, 2)
+// readStoredPart returns the Part of an MCAP file, or nil. Without an index, it reads the
+// whole file. Later readers report any damage.
+func (f *File) readStoredPart() (part *Part) {
+	if f.format != MCAP {
+		return nil
 	}
-	number, _ := strconv.Atoi(match[2]) // too large a number names no file
-	first := match[1] + match[3]
-	return PartName(first, number-1), PartName(first, number+1)
+	if index, _ := f.summary(); index != nil {
+		part, _ = readMetadata[Part](f, partMetadata, "part")
+		return part
+	}
+	in, err := f.stream()
+	if err != nil {
+		return nil
+	}
+	r, err := mcap.NewReader(mcap.ReaderConfig{R: in, Name: f.name, Metadata: func(m *mcap.Metadata) error {
+		var stored Part
+		if m.Name == partMetadata && json.Unmarshal([]byte(m.Metadata[clipKey]), &stored) == nil {
+			part = &stored
+		}
+		return nil
+	}})
+	if err != nil {
+		return nil
+	}
+	defer r.Close()
+	for err == nil || errors.As(err, new(*problem.Problem)) {
+		_, err = r.Next()
+	}
+	return part
+}
+
+// position returns the present name of the recording's first part, and the number of this one.
+func (r *rotation) position() (first string, n int) {
+	if r.Previous == "" {
+		return recordedName(r.file.name), 1
+	}
+	return ParsePartName(filepath.Base(r.file.name))
 }
 
 func (f *File) readPartHead() (head partHead) {
@@ -142,20 +167,51 @@ func (f *File) readPartHead() (head partHead) {
 	return head
 }
 
-// nextName returns the name that the following part would have.
-func (r *rotation) nextName() string {
-	_, derived := neighbourNames(r.file.name, r.Previous != "")
-	return cmp.Or(r.Next, derived)
+// nextPath returns the path of the following part: the first likely one that exists, or else the stored name.
+func (r *rotation) nextPath() string {
+	first, n := r.position()
+	names := []string{PartName(first, n+1)}
+	if r.Next != "" {
+		_, stored := ParsePartName(r.Next)
+		names = []string{r.Next, PartName(first, max(stored, n+1))}
+	}
+	compression := strings.TrimPrefix(filepath.Base(r.file.name), recordedName(r.file.name))
+	for _, name := range names {
+		for _, path := range []string{r.pathOf(name) + compression, r.pathOf(name)} {
+			if _, err := os.Stat(path); err == nil {
+				return path
+			}
+		}
+	}
+	return r.pathOf(names[0])
 }
 
 func (r *rotation) precedes(later *rotation) bool {
-	if filepath.Dir(r.file.name) != filepath.Dir(later.file.name) {
-		return false
+	return !r.isLast && r.isNamedBefore(later) && inSameFolder(r.file.name, later.file.name)
+}
+
+func (r *rotation) isNamedBefore(later *rotation) bool {
+	if later.Previous == "" { // it may have lost its beginning
+		return !later.head.hasMessage && r.Next == recordedName(later.file.name)
 	}
-	if later.Previous != "" {
-		return later.Previous == recordedName(r.file.name)
+	return later.Previous == recordedName(r.file.name) || r.isRenamedWith(later)
+}
+
+// isRenamedWith reports whether two parts name each other, and have got one new name with their old numbers.
+func (r *rotation) isRenamedWith(later *rotation) bool {
+	first, n := r.position()
+	laterFirst, laterN := later.position()
+	storedFirst, _ := ParsePartName(r.Next)
+	return r.Next != "" && first == laterFirst && n < laterN && later.Previous == PartName(storedFirst, n)
+}
+
+func inSameFolder(a, b string) bool {
+	if filepath.Dir(a) == filepath.Dir(b) {
+		return true
 	}
-	return !later.head.hasMessage && r.nextName() == recordedName(later.file.name)
+	folderA, errA := os.Stat(filepath.Dir(a))
+	folderB, errB := os.Stat(filepath.Dir(b))
+	return errA == nil && errB == nil && os.SameFile(folderA, folderB)
 }
 
 func (r *rotation) leadsTo(other *rotation) bool {
@@ -182,7 +238,7 @@ func (r *rotation) findMissing() *problem.Problem {
 			return part.file.warning("the readings of this part are lost")
 		}
 	}
-	if next := last.pathOf(last.nextName()); last.continuesIn(next) {
+	if next := last.nextPath(); last.continuesIn(next) {
 		return last.file.warning("the recording continues in " + next + "; add that and any later parts")
 	}
 	return nil
@@ -191,10 +247,6 @@ func (r *rotation) findMissing() *problem.Problem {
 // continuesIn reports whether there are readings after this part, given the path of the next one.
 // Release 0.8 does not store that, so only the next file can show it.
 func (r *rotation) continuesIn(path string) bool {
-	compression := strings.TrimPrefix(filepath.Base(r.file.name), recordedName(r.file.name))
-	if _, err := os.Stat(path); err != nil {
-		path += compression
-	}
 	f, err := Open(path)
 	if err != nil {
 		return r.Next != ""

@@ -143,7 +143,8 @@ func (f *File) World() (*World, error) {
 	if f.format == MCAP {
 		return f.attachedWorld()
 	}
-	for _, name := range []string{WorldName(f.name), WorldName(unnumbered(f.name))} {
+	firstPart, _ := ParsePartName(f.name)
+	for _, name := range []string{WorldName(f.name), WorldName(firstPart)} {
 		w, err := zippedWorld(name)
 		switch {
 		case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrInvalid):

@@ -2,8 +2,10 @@ package runs
 
 import (
 	"cmp"
-	"regexp"
+	"path/filepath"
 	"slices"
+
+	"callboard/bridge/recording"
 )
 
 // maxPartGap is the longest time, in s, between two files that continue each other.
@@ -45,16 +47,18 @@ func (g fileGroups) joinNear(times []presence, gap float64) {
 	}
 }
 
-// partNumber matches what recording.PartName adds to the name of a recording.
-var partNumber = regexp.MustCompile(`-[0-9]+(\.[^./]*(?:\.gz|\.bz2|\.zstd?)?)$`)
-
 // joinParts joins the parts of each rotated recording, even if some are missing.
 func (g fileGroups) joinParts(files []*file) {
 	byRecording := map[string]int{}
 	for i, f := range files {
 		name := f.File.Name()
 		if f.continued {
-			name = partNumber.ReplaceAllString(name, "$1")
+			name, _ = recording.ParsePartName(name)
+		} else {
+			name = recording.TrimCompression(name)
+		}
+		if absolute, err := filepath.Abs(name); err == nil {
+			name = absolute
 		}
 		if other, isKnown := byRecording[name]; isKnown {
 			g.join(other, i)

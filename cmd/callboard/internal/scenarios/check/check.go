@@ -42,8 +42,9 @@ type Checker struct {
 
 	ownCache         scenario.Cache
 	errors, warnings int
-	setupWarnings    problem.List               // those that warnOfSetup has reported
-	bags             map[string]*recording.File // see JoinBags
+	setupWarnings    problem.List                // those that warnOfSetup has reported
+	bags             map[string]*recording.File  // see JoinBags
+	missingParts     map[string]*problem.Problem // by file; nil until reportMissingPart
 }
 
 // ErrUnknownType means that neither the name nor the content of a file identifies its type.
@@ -72,6 +73,9 @@ func (k *Checker) File(name string) error {
 	}
 	if (ending == ".log" || ending == ".mcap") && k.skipsEmptyLastPart(name) {
 		return nil
+	}
+	if ending == ".log" || ending == ".mcap" {
+		defer k.reportMissingPart(name)
 	}
 	if k.byContent(name, ending) {
 		return nil
