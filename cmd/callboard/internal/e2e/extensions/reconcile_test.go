@@ -264,7 +264,7 @@ func TestOutageOrderInRecording(t *testing.T) {
 	o.must(err)
 	defer c.Close()
 	var disk sync.Mutex // locked while it stalls
-	source := brokerfeed.NewFeed(c, brokerfeed.Subscriptions("run.log", nil, nil), slog.New(slog.DiscardHandler)).Run
+	source := commandtest.SourceOf(brokerfeed.NewFeed(c, brokerfeed.Subscriptions("run.log", nil, nil), slog.New(slog.DiscardHandler)))
 	go source(o.ctx, func(r *recording.Record) {
 		disk.Lock()
 		defer disk.Unlock()

@@ -32,7 +32,7 @@ func TestSameAnswersOfPublishedReadings(t *testing.T) {
 					}
 				}
 				publish("oven", "custom", 0, nil)
-				r, err := recorder.New(recorder.Config{Output: output, Source: brokerfeed.NewFeed(commandtest.SubscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)).Run})
+				r, err := recorder.New(recorder.Config{Output: output, Source: commandtest.SourceOf(brokerfeed.NewFeed(commandtest.SubscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)))})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -74,7 +74,7 @@ func TestRecordOfBriefPublishers(t *testing.T) {
 			}
 		}
 		publish(events, "probe", 0)
-		r, err := recorder.New(recorder.Config{Output: output, Source: brokerfeed.NewFeed(commandtest.SubscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)).Run})
+		r, err := recorder.New(recorder.Config{Output: output, Source: commandtest.SourceOf(brokerfeed.NewFeed(commandtest.SubscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)))})
 		if err != nil {
 			t.Fatal(err)
 		}

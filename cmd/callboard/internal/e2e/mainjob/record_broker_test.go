@@ -42,7 +42,7 @@ func TestRecordAnnotationsOfABroker(t *testing.T) {
 			t.Fatal(err)
 		}
 		output := filepath.Join(t.TempDir(), "broker.log")
-		r, err := recorder.New(recorder.Config{Output: output, Source: brokerfeed.NewFeed(client, brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)).Run})
+		r, err := recorder.New(recorder.Config{Output: output, Source: commandtest.SourceOf(brokerfeed.NewFeed(client, brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler)))})
 		if err != nil {
 			t.Fatal(err)
 		}

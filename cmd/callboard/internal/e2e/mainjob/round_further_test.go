@@ -62,7 +62,7 @@ func TestRecordOfARobotThatIsUp(t *testing.T) {
 		output := filepath.Join(t.TempDir(), "broker.mcap")
 		r, err := recorder.New(recorder.Config{
 			Output: output,
-			Source: brokerfeed.NewFeed(client, brokerfeed.Subscriptions(output, []string{"r*"}, nil), slog.New(slog.DiscardHandler)).Run,
+			Source: commandtest.SourceOf(brokerfeed.NewFeed(client, brokerfeed.Subscriptions(output, []string{"r*"}, nil), slog.New(slog.DiscardHandler))),
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -106,7 +106,7 @@ func TestSameAnswersOfEveryInterface(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				config.Source = brokerfeed.NewFeed(client, brokerfeed.Subscriptions(name, nil, nil), slog.New(slog.DiscardHandler)).Run
+				config.Source = commandtest.SourceOf(brokerfeed.NewFeed(client, brokerfeed.Subscriptions(name, nil, nil), slog.New(slog.DiscardHandler)))
 			}
 			r, err := recorder.New(config)
 			if err != nil {

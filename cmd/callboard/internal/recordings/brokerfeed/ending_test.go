@@ -284,7 +284,7 @@ func TestRecorderPassesOnTheBrokersWarning(t *testing.T) {
 		log := r.NewLog("recorder")
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
-		_ = NewFeed(r.Client(broker), Subscriptions("run.mcap", []string{"typo"}, nil), log.Logger()).Run(ctx, func(*recording.Record) {}) // it ends with ctx
+		_ = NewFeed(r.Client(broker), Subscriptions("run.mcap", []string{"typo"}, nil), log.Logger()).RunUntil(ctx, context.WithoutCancel(ctx), func(*recording.Record) {}) // it ends with ctx
 		if strings.Count(log.String(), "no registered robot can match") != 1 {
 			t.Errorf("the log is %q", log)
 		}

@@ -22,13 +22,8 @@ func NewFeed(client *callboard.Client, asked []callboard.Subscription, log *slog
 	}}
 }
 
-// Run is a recorder.Config.Source. When ctx ends, it waits for the readings that are in flight,
-// and records which robots' data is missing.
-func (f *Feed) Run(ctx context.Context, put func(*recording.Record)) error {
-	return f.RunUntil(ctx, context.WithoutCancel(ctx), put)
-}
-
-// RunUntil is Run, but stops waiting when drain ends.
+// RunUntil supplies records until ctx ends. It then waits for the readings that are in flight,
+// at most until drain ends, and records which robots' data is missing.
 func (f *Feed) RunUntil(ctx, drain context.Context, put func(*recording.Record)) error {
 	b := f.source
 	defer b.client.Close()

@@ -29,7 +29,7 @@ func TestRecorderWarnsOfAMistypedRobotBesideOthers(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
 			defer cancel()
 			feed := NewFeed(r.Client(row[0]), Subscriptions("run.log", []string{"n*", "typo", "far", "door"}, nil), log.Logger())
-			_ = feed.Run(ctx, func(*recording.Record) {}) // it ends with ctx
+			_ = feed.RunUntil(ctx, context.WithoutCancel(ctx), func(*recording.Record) {}) // it ends with ctx
 			if got := log.String(); strings.Count(got, "pattern=") != 1 || !strings.Contains(got, "pattern=typo") {
 				t.Errorf("with a delay of %v, the log is %q, want one warning of typo", linkDelay, got)
 			}
