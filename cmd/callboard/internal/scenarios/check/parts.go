@@ -37,7 +37,7 @@ func (k *Checker) reportMissingPart(name string) {
 
 func (k *Checker) reportPart(missing *problem.Problem) {
 	if missing != nil {
-		k.report(problem.Problem{Place: missing.Place, Binary: true, Warning: true, Message: missing.Message})
+		k.report(*missing)
 	}
 }
 
