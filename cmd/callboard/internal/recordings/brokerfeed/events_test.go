@@ -52,7 +52,10 @@ func TestRecordingBeginsWithCurrentEvents(t *testing.T) {
 		var got [][]iface.CustomField
 		limited, stop := context.WithTimeout(ctx, 3*time.Second)
 		defer stop()
-		source := NewFeed(connect(), Subscriptions("run.mcap", nil, nil), slog.New(slog.DiscardHandler)).Run
+		feed := NewFeed(connect(), Subscriptions("run.mcap", nil, nil), slog.New(slog.DiscardHandler))
+		source := func(ctx context.Context, put func(*recording.Record)) error {
+			return feed.RunUntil(ctx, context.WithoutCancel(ctx), put)
+		}
 		running.Go(func() {
 			time.Sleep(time.Second)
 			if err := door.Publish(ctx, callboard.Reading{Robot: "door", Fields: map[string]any{"open": false}}); err != nil {
