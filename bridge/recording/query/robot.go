@@ -339,7 +339,8 @@ func (r *Robot) End() {
 	}
 	if r.session != nil && r.wanted {
 		r.tally.stats(r.session.Stats())
-		r.tally.Readings -= min(r.cutoff.hidden, r.tally.Readings)
+		r.tally.OutOfRange = min(r.cutoff.hidden, r.tally.Readings)
+		r.tally.Readings -= r.tally.OutOfRange
 		if r.tally.Skipped[view.BadPayload.String()] > 0 {
 			r.judged.Miss(condition.Unreadable)
 		}

@@ -11,6 +11,7 @@ type Tally struct {
 	Robot      string
 	Conditions []Count // by condition, in the order of Config.Subscriptions
 	Readings   uint64  // that were tested
+	OutOfRange uint64  // other readings, which were tested only for the state that they leave
 	Failures   uint64  // expressions that failed while they ran
 	Skipped    map[string]uint64
 }

@@ -201,7 +201,7 @@ func (q *querier) search(ctx context.Context) error {
 	if q.faults = (faults{}); err != nil {
 		return err
 	}
-	if err := q.worlds.check(q.from, result.Last); err != nil {
+	if err := q.worlds.check(ctx, q.from, result.Last); err != nil {
 		return err
 	}
 	if err := q.checkWarmUp(result.Last); err != nil {

@@ -108,16 +108,37 @@ func (w *worldTimes) searchedSpans(last float64) worldSpans {
 
 // check follows a search whose highest time was last. It fails if a file could not
 // be read, or if from is past the end of every world.
-func (w *worldTimes) check(from replay.Point, last float64) error {
+func (w *worldTimes) check(ctx context.Context, from replay.Point, last float64) error {
+	if from.Set && w.spans == nil && from.Seconds > last { // a timestamp has needed no world so far
+		w.spans, w.err = readWorldSpans(ctx, w.files, true)
+	}
 	if w.err != nil || !from.Set {
 		return w.err
 	}
 	length := 0.0
 	for _, span := range w.searchedSpans(last) {
-		if !(*momentOf(from, span.First) > span.Last) {
+		if !(*momentOf(from, span.First) > span.Last+w.longestMissingEnd()) {
 			return nil
 		}
 		length = max(length, span.Last-span.First)
 	}
 	return fmt.Errorf("--from is past the end of the recording, which lasts %.3f s and ends at @%.3f", length, last)
+}
+
+// longestMissingEnd returns the greatest missingEnd of the worlds that the search has met.
+func (w *worldTimes) longestMissingEnd() (seconds float64) {
+	for world := range w.spans {
+		seconds = max(seconds, missingEnd(w.files, world))
+	}
+	return seconds
+}
+
+// missingEnd returns the seconds for which a trial's recording went on after the last message of a world.
+// They belong to the trial, which has no evidence for them.
+func missingEnd(files []*recording.File, world string) (seconds float64) {
+	for _, file := range files {
+		margins, _ := file.Margins(world)
+		seconds = max(seconds, margins.After)
+	}
+	return seconds
 }

@@ -124,9 +124,10 @@ func (q *querier) tell(r *search.Result) {
 	for _, loss := range recording.DescribeLosses(r.Losses) {
 		note("warning: %s", loss)
 	}
-	tested := uint64(0)
+	var tested, outOfRange uint64
 	for _, robot := range r.Robots {
 		tested += robot.Readings
+		outOfRange += robot.OutOfRange
 		for _, why := range slices.Sorted(maps.Keys(robot.Skipped)) {
 			if why == "no_geometry" || why == "no_configuration" {
 				note("%s: %s produced no reading: the device's %s had not been recorded yet", robot.Robot, phrase.Plural(int(robot.Skipped[why]), "message"), strings.TrimPrefix(why, "no_"))
@@ -143,7 +144,7 @@ func (q *querier) tell(r *search.Result) {
 	if unmatched := q.unmatchedRobots(r); unmatched > 0 && unmatched == len(q.robots) { // the warnings have the cause
 		return
 	}
-	if tested == 0 {
+	if tested+outOfRange == 0 {
 		note("the condition was never evaluated; it needs %s of %s; %s", strings.Join(q.reads(), ", "), q.robotsAsked(), q.there())
 	} else if patterns := q.devices; r.Notifications == 0 && !q.anyDevice(patterns) {
 		note("--device %s matches no device; %s", strings.Join(patterns, ", "), q.there())

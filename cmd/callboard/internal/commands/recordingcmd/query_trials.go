@@ -69,7 +69,8 @@ func (q *querier) selectTrials(ctx context.Context, trials []runs.Run) ([]runs.R
 // isInRange reports whether some world of a trial has readings between --from and --to.
 func (q *querier) isInRange(ctx context.Context, trial runs.Run) (bool, error) {
 	spans, err := readWorldSpans(ctx, filesOf(trial), true)
-	for _, span := range spans {
+	for world, span := range spans {
+		span.Last += missingEnd(filesOf(trial), world)
 		from := cmp.Or(momentOf(q.from, span.First), &span.First)
 		to := cmp.Or(momentOf(q.to, span.First), &span.Last)
 		if *from <= span.Last+timepoint.Rounding && *to >= span.First-timepoint.Rounding {

@@ -34,6 +34,7 @@ func TestEvidenceOfWorldThatDies(t *testing.T) {
 		files := p.end()
 		expectQuery(t, files, neverStalls, `^1 error .* for b, .*trial 1\)\npass .*trial 2\)`)
 		expectQuery(t, files, neverStalls+" --from 1s", `^1 error .* for b, .*trial 1\)\npass .*trial 2\)`)
+		expectQuery(t, files, neverStalls+" --from @10", `^1 error .*trial 1\)\npass .*trial 2\)`)
 
 		p = newPartedRecording(t, name, "one/a", "other/b")
 		p.steps(1, 50, 0)
