@@ -1,6 +1,11 @@
 package judge
 
-import "math"
+import (
+	"math"
+
+	"callboard/subscribe"
+	"callboard/subscribe/view"
+)
 
 // leadIn is the part of a recording before the range that is judged. Its readings are tested as
 // usual, so that states and windows are those of the whole recording. Only its time and its
@@ -93,6 +98,43 @@ func (m *Monitor) endLeadIn() {
 	for i := range m.watches {
 		if w := &m.watches[i]; w.isProvenEarly && !m.leadIn.covers(m.now.shown) {
 			w.noteProven(State{}, math.Inf(1))
+		}
+	}
+}
+
+// earlySample is a measure's value at the last message of a topic before the range.
+type earlySample struct {
+	topic string // the absolute name; "": there is no sample
+	value float64
+}
+
+// keepEarlySamples takes a reading or tick before the range.
+func (r *Robot) keepEarlySamples(a *view.Arrival) {
+	for i := range r.criteria.measures {
+		m := &r.criteria.measures[i]
+		if !samples(m.program, a) || !subscribe.MatchesAny(m.Robots, r.name) {
+			continue
+		}
+		r.meters[i].early = earlySample{}
+		if a.Kind == view.KindTopic {
+			r.see(a)
+			r.meters[i].early = earlySample{a.Device.Annotation.Topic.Name, r.evaluate(i)}
+		}
+	}
+}
+
+// countEarlySamples counts the values of event topics at the start of the range, where they still stand.
+func (r *Robot) countEarlySamples() {
+	from := r.monitor.leadIn.from
+	for i := range r.meters {
+		early := r.meters[i].early
+		if early.topic == "" {
+			continue
+		}
+		r.meters[i].early = earlySample{}
+		in := r.session.Inputs().Find(view.TopicInput(early.topic))
+		if in != nil && !in.IsStream() && r.isWarm(i, from) {
+			r.countSample(i, from, early.value)
 		}
 	}
 }

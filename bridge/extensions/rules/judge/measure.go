@@ -121,6 +121,7 @@ type meter struct {
 	count               int64 // of finite values
 	samples             int64
 	isWarm              bool // the warm-up has ended, even if the clock is reset later
+	early               earlySample
 	failure             string
 	machine             condition.Machine
 	text                []byte
@@ -160,20 +161,38 @@ func (r *Robot) measure(a *view.Arrival) {
 		if subscribe.FacesElsewhere(m.program, a, &r.env.State) {
 			continue
 		}
-		if !r.meters[i].isWarm && round(a.Time) < r.measureFrom {
-			continue
+		if r.isWarm(i, a.Time) {
+			r.countSample(i, a.Time, r.evaluate(i))
 		}
-		r.meters[i].isWarm = true
-		r.env.History = nil
-		isBlind := false
-		if m.probe != nil {
-			r.env.History = r.session.History(measureKey, m.probe.Spec.Condition)
-			isBlind = r.meters[i].isBlinded(r.monitor.watches[m.watch].lack().Cause)
-		}
-		v := r.meters[i].sample(m.program, &r.env, isBlind)
-		if m.Sample != nil {
-			m.Sample(r.name, a.Time, v)
-		}
+	}
+}
+
+// isWarm reports whether a measure's warm-up has ended at a reading time in s.
+func (r *Robot) isWarm(measure int, time float64) bool {
+	return r.meters[measure].isWarm || !(round(time) < r.measureFrom)
+}
+
+// evaluate returns a measure's value for the reading that it sees, or NaN.
+func (r *Robot) evaluate(measure int) float64 {
+	m := &r.criteria.measures[measure]
+	r.env.History = nil
+	if m.probe != nil {
+		r.env.History = r.session.History(measureKey, m.probe.Spec.Condition)
+	}
+	return r.meters[measure].evaluate(m.program, &r.env)
+}
+
+// countSample counts a measure's value at a reading time in s. It is skipped if the measure is blind now.
+func (r *Robot) countSample(measure int, time, value float64) {
+	m := &r.criteria.measures[measure]
+	meter := &r.meters[measure]
+	if m.probe != nil && meter.isBlinded(r.monitor.watches[m.watch].lack().Cause) {
+		value = math.NaN()
+	}
+	meter.isWarm = true
+	meter.add(value)
+	if m.Sample != nil {
+		m.Sample(r.name, time, value)
 	}
 }
 
@@ -189,9 +208,8 @@ func (r *Robot) see(a *view.Arrival) {
 	r.scanners.Combine(a, &r.env.State, &r.env.Prev, nil)
 }
 
-// sample returns the value that it has counted, or NaN.
-func (m *meter) sample(p *condition.Program, env *condition.Env, isBlind bool) float64 {
-	m.samples++
+// evaluate returns a finite value, or NaN.
+func (m *meter) evaluate(p *condition.Program, env *condition.Env) float64 {
 	var err error
 	if m.text, err = p.AppendValue(m.text[:0], &m.machine, env); err != nil {
 		m.fail(err.Error())
@@ -201,14 +219,22 @@ func (m *meter) sample(p *condition.Program, env *condition.Env, isBlind bool) f
 	if !ok && p.Topics() != nil && strings.ContainsAny(string(m.text[:1]), `"[{`) {
 		m.fail("the field is not a number; to get the seconds of a time, add 0 to it")
 	}
-	if !ok || isBlind {
+	if !ok {
 		return math.NaN()
+	}
+	return v
+}
+
+// add counts a sample. NaN is one that is skipped.
+func (m *meter) add(v float64) {
+	m.samples++
+	if math.IsNaN(v) {
+		return
 	}
 	if m.count++; m.count == 1 {
 		m.min, m.max = v, v
 	}
 	m.min, m.sum, m.max, m.last = min(m.min, v), m.sum+v, max(m.max, v), v
-	return v
 }
 
 // Number returns a JSON value as a finite number, if it is one. True is 1 and false is 0.

@@ -119,7 +119,10 @@ func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.Sessi
 	next, measures := config, r.criteria.Measures(r.name)
 	r.env.Robot, r.env.World = config.Robot, config.World
 	config.Observe = func(a *view.Arrival) {
-		if measures && !(a.Time > r.lastStamp) && !r.monitor.leadIn.covers(a.Time) {
+		if measures && r.monitor.leadIn.covers(a.Time) {
+			r.keepEarlySamples(a)
+		} else if measures && !(a.Time > r.lastStamp) {
+			r.countEarlySamples()
 			r.measure(a)
 		}
 		if next.Observe != nil {
