@@ -241,14 +241,6 @@ func (q *querier) warn(text string) {
 	q.env.Say(q.env.Stderr, "callboard query: warning: %s", safetext.Line(text))
 }
 
-// note prints a remark about the current run.
-func (q *querier) note(text string) {
-	if q.apart {
-		text = q.title() + ": " + text
-	}
-	q.env.Say(q.env.Stderr, "callboard query: %s", safetext.Line(text))
-}
-
 // printMeasured prints the rows of all runs, and then the outcomes of rules.
 func (q *querier) printMeasured() error {
 	m := q.measures
