@@ -164,7 +164,7 @@ var wallClock = map[string]string{
 	"bridge/recording/replay/annotation.go":                  "recorded arrival times, beside the stamps",
 	"bridge/recording/search/sequence.go":                    "recorded arrival times, for ticks",
 	"bridge/robots/odometry/memory.go":                       "from one process to another",
-	"cmd/callboard/internal/recordings/runs/runs.go":         "recorded arrival times, to find trials",
+	"bridge/recording/trial_gaps.go":                         "recorded arrival times, to find trials",
 	"cmd/callboard/internal/recordings/brokerfeed/events.go": "the stamp of a recorded event",
 	"bridge/store/database.go":                               "a file's name",
 	"player/client/request.go":                               "the time that requests tell",
