@@ -17,7 +17,8 @@ func TestWorldSettings(t *testing.T) {
 		resolution     float64
 		warning        bool
 	}{
-		{"", 1, 0, 100 * ms, 0.02, false},
+		{"", 1, 0, 100 * ms, 0.02, true}, // the file is empty
+		{"show_clock 1", 1, 0, 100 * ms, 0.02, false},
 		{"speedup 3", 3, 0, 100 * ms, 0.02, false},
 		{"speedup 0.25", 0.25, 0, 100 * ms, 0.02, false},
 		{"speedup 0\nquit_time 3600", 1, 3600 * s, 100 * ms, 0.02, true},
