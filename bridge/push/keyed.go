@@ -145,13 +145,13 @@ func (s *session) noteKeyedReply(reply *protocol.Reply) {
 	s.finishTied(s.beginTied(c.from, s.credential.Load().grant, m), m, reply.Result, nil)
 }
 
-// await waits until the commands sent to m's robot are answered or have expired, or
-// until m itself has expired.
-func (k *keyed) await(ctx context.Context, m protocol.Command, issued time.Time) {
+// await waits until the earlier commands sent to m's robot are answered or have expired, or
+// until m itself has expired. A later stop can be sent first, and waits for m.
+func (k *keyed) await(ctx context.Context, m protocol.Command, ticket expiry.Ticket) {
 	var earlier []keyedCommand
 	k.mu.Lock()
 	for _, c := range k.sent {
-		if c.robot == m.Robot {
+		if c.robot == m.Robot && c.ticket.Position.Number < ticket.Position.Number {
 			earlier = append(earlier, c)
 		}
 	}
@@ -160,7 +160,7 @@ func (k *keyed) await(ctx context.Context, m protocol.Command, issued time.Time)
 	for _, c := range earlier {
 		wait := time.Until(c.expires)
 		if limited {
-			wait = min(wait, lifetime-time.Since(issued))
+			wait = min(wait, lifetime-time.Since(ticket.Issued))
 		}
 		select {
 		case <-c.answered:
