@@ -47,6 +47,8 @@ func (f *File) detect() error {
 	case len(head) >= len(mcapMagic): // readers report later damage with its place
 	case err == io.ErrUnexpectedEOF && f.compression != filekind.Gzip:
 		return fmt.Errorf("run: %s is truncated at byte %d, inside its first %s block", f.name, f.size, f.compression)
+	case err != nil && err != io.ErrUnexpectedEOF && f.zipped:
+		return f.damagedStart(err)
 	case err != nil && err != io.ErrUnexpectedEOF:
 		return fmt.Errorf("run: reading %s: %w", f.name, err)
 	}
@@ -107,9 +109,15 @@ func (f *File) unpack(raw io.Reader) (io.Reader, error) {
 	}
 	z, err := gzip.NewReader(in)
 	if err != nil {
-		return nil, fmt.Errorf("run: reading %s: %w", f.name, err)
+		return nil, f.damagedStart(err)
 	}
 	return z, nil
+}
+
+// damagedStart returns the problem of a compressed file whose beginning cannot be decompressed.
+func (f *File) damagedStart(err error) error {
+	message := fmt.Sprintf("byte 0: the start of the %s stream cannot be read: %v", f.compression, err)
+	return &problem.Problem{Place: problem.Place{File: f.name}, Message: message}
 }
 
 // unpackZstd starts no goroutine, so its reader need not be closed.

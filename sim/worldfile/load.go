@@ -45,7 +45,7 @@ func loadStage(open Open, name string, includePath []string) (*World, problem.Li
 		return nil, problems
 	}
 	if f.isBlank {
-		problems.Warnf(problem.Place{File: name}, "the file is empty, so the world has no walls or robots")
+		problems.Warnf(problem.Place{File: name, Line: 1, Column: 1}, "the file is empty, so the world has no walls or robots")
 	}
 	w, more := interpret(f, open)
 	problems = append(problems, more...)
