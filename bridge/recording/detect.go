@@ -5,6 +5,8 @@ import (
 	"bytes"
 	"compress/bzip2"
 	"compress/gzip"
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -114,8 +116,12 @@ func (f *File) unpack(raw io.Reader) (io.Reader, error) {
 	return z, nil
 }
 
-// damagedStart returns the problem of a compressed file whose beginning cannot be decompressed.
+// damagedStart returns the problem of a compressed file whose beginning cannot be decompressed,
+// unless the reading was interrupted.
 func (f *File) damagedStart(err error) error {
+	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
+		return err
+	}
 	message := fmt.Sprintf("byte 0: the start of the %s stream cannot be read: %v", f.compression, err)
 	return &problem.Problem{Place: problem.Place{File: f.name}, Message: message}
 }
