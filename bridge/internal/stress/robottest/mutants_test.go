@@ -94,7 +94,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a fleet latch holds an absent robot", In: "Session.FollowTick", From: "f.Fleet != nil", To: "false"},
 		{Rule: "a fleet's order outlasts a reconnect", In: "contribution.reset", From: "c.claim.Interrupt()", To: "c.claim.Forget()"},
 		{Rule: "a fleet's order outlasts a reboot", In: "queue.streak.take", From: "s.since += s.clockStep(at, takenAt, server)", To: ""},
-		{Rule: "a measure skips blind samples", In: "judge.meter.sample", From: "!ok || isBlind", To: "!ok"},
+		{Rule: "a measure skips blind samples", In: "judge.Robot.countSample", From: "value = math.NaN()", To: ""},
 	},
 }
 
