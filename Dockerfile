@@ -5,7 +5,7 @@
 #	docker run -p 8800:8800 -v /etc/callboard:/etc/callboard:ro callboard serve --config /etc/callboard/callboard.toml
 #
 # Without --network host the configuration listens on 0.0.0.0:8800, and has tokens.
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

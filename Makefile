@@ -12,7 +12,7 @@ SOAK_TIME ?= 60m
 SEEDS_FOR ?= 60s
 SEED     ?= 1
 BIN     := build/callboard
-SOURCES := Makefile go.mod go.sum bridge clients cmd internal player sim subscribe worlds
+SOURCES := Makefile go.mod go.sum bridge clients cmd docs internal player sim subscribe worlds
 
 .DEFAULT_GOAL := help
 PLATFORMS := linux/amd64 linux/arm64 linux/arm windows/amd64 darwin/arm64 darwin/amd64
@@ -78,7 +78,7 @@ test: build ## units, and the main job end to end; needs only Go, and installs n
 test-system: setup build lint ## all other tests, the linters and make race; installs their tools
 	@# Build nats-server now, or each package that needs it would compile it at the same time.
 	GOGC=400 $(GO) tool -n nats-server >/dev/null
-	@[ -f $(COMPLETE) ] && [ -z "$$(find $(SOURCES) docs testdata *.md -type f -newer $(COMPLETE) -print -quit)" ] || rm -f $(COMPLETE)
+	@[ -f $(COMPLETE) ] && [ -z "$$(find $(SOURCES) testdata *.md -type f -newer $(COMPLETE) -print -quit)" ] || rm -f $(COMPLETE)
 	tests=$$(.ci/system-tests $(COMPLETE) $(SLOWEST_SYSTEM) $(EXTENSIONS)) && CALLBOARD_BINARY='$(abspath $(BIN))' CALLBOARD_SEEDS_FOR=$(SEEDS_FOR) \
 		$(GO_TEST) $$tests
 	@$(MAKE) --no-print-directory race
@@ -92,15 +92,13 @@ CONCURRENT := player/client bridge/recording/replay bridge/extensions/ros/rosliv
 	bridge/robots/poses internal/testing/rig bridge/link bridge/node bridge/node/internal/... bridge/extensions/standby/pair bridge/push bridge/extensions/ros/rosgraph \
 	bridge/recording/recorder bridge/robots bridge/link/multicast/socket cmd/callboard/internal/experiments/lockstep
 
-# In Go 1.26, the timers of a synctest bubble share one context of the detector, which crashes
-# if two threads use it at once. -cpu 1 prevents that; the detector needs no parallelism.
 race: ## the concurrent packages with the race detector (needs a C compiler)
-	CGO_ENABLED=1 $(GO_TEST) -race -cpu 1 -parallel 3 -skip TestUsedByAnotherModule $(addprefix ./,$(CONCURRENT))
+	CGO_ENABLED=1 $(GO_TEST) -race -parallel 3 -skip TestUsedByAnotherModule $(addprefix ./,$(CONCURRENT))
 
 setup: ## list the tools that make test-system lacks, and install them
-	@.ci/setup gcc libc6-dev git chromium nodejs npm python3 python3-venv lintian iproute2 nginx promtool bzip2 fish zsh \
-		groff-base g++ cmake clang-tidy libboost-dev libssl-dev nlohmann-json3-dev \
-		pinned:python pinned:python-oldest pinned:node pinned:staticcheck pinned:actionlint
+	@.ci/setup gcc libc6-dev git chromium lintian iproute2 nginx promtool bzip2 fish zsh \
+		groff-base clang-tidy-22 libboost-dev libssl-dev nlohmann-json3-dev \
+		pinned:python pinned:node pinned:staticcheck pinned:actionlint pinned:golicenses
 
 lint: ## gofmt and go vet; staticcheck, ruff, mypy, ESLint, tsc and clang-tidy on new files; actionlint
 	@out=$$(gofmt -l .); if [ -n "$$out" ]; then echo "not formatted (run gofmt -w):"; echo "$$out"; exit 1; fi
@@ -111,7 +109,7 @@ build/nats-server: go.mod
 	$(GO) build -o $@ github.com/nats-io/nats-server/v2
 
 bench: build build/nats-server ## Go benchmarks, then callboard bench
-	@.ci/setup mosquitto g++ libnorm-dev cmake libboost-dev libssl-dev nlohmann-json3-dev
+	@.ci/setup mosquitto libnorm-dev libboost-dev libssl-dev nlohmann-json3-dev
 	$(GO) test -run '^$$' -bench . -benchmem $$($(GO) list ./... | grep -v /scaletest)
 	$(GO) test -run '^$$' -bench . -benchtime 1x -timeout 1h ./bridge/internal/stress/scaletest
 	$(BIN) bench match
