@@ -31,6 +31,11 @@ type Annotation struct {
 	Topic *Topic
 	// Declared is what the robot's settings say about the timing of the readings.
 	Declared Declaration
+	// Trial counts the resets of the device's world: the first one begins trial 1.
+	// A reading whose Trial differs from that of the one before it begins a trial.
+	Trial uint32
+	// Resetting says that a reset is placing the world's models. The readings belong to no trial.
+	Resetting bool
 
 	// The remaining fields apply to position devices.
 	Base       bool       // the device is its robot's base, even if another has a lower index

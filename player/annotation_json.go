@@ -21,6 +21,9 @@ type annotationJSON struct {
 	Ordinal    uint32    `json:"ordinal,omitempty"`
 	Lag        *float64  `json:"lag,omitempty"`
 
+	Trial     uint32 `json:"trial,omitempty"`
+	Resetting bool   `json:"resetting,omitempty"`
+
 	InvalidFree bool `json:"invalid_free,omitempty"`
 	Distinct    bool `json:"distinct,omitempty"`
 	Carried     bool `json:"carried,omitempty"`
@@ -39,6 +42,8 @@ type annotationJSON struct {
 func (a Annotation) MarshalJSON() ([]byte, error) {
 	j := annotationJSON{Simulated: a.Simulated, Silent: a.Silent, Published: a.Published, Base: a.Base, Pinned: a.Pinned, Pending: a.Pending, Ordinal: a.Ordinal}
 	j.InvalidFree = a.InvalidFree
+	j.Trial = a.Trial
+	j.Resetting = a.Resetting
 	j.Distinct = a.Distinct
 	j.Carried = a.Carried
 	j.Disconnected = a.Disconnected
@@ -89,6 +94,8 @@ func (a *Annotation) UnmarshalJSON(text []byte) error {
 	}
 	*a = Annotation{Simulated: j.Simulated, Silent: j.Silent, Published: j.Published, Base: j.Base, Source: source, Pinned: j.Pinned, Pending: j.Pending, Ordinal: j.Ordinal}
 	a.InvalidFree = j.InvalidFree
+	a.Trial = j.Trial
+	a.Resetting = j.Resetting
 	a.Distinct = j.Distinct
 	a.Carried = j.Carried
 	a.Disconnected = j.Disconnected

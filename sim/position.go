@@ -245,3 +245,6 @@ func finite(v float64) float64 {
 	}
 	return v
 }
+
+// ClearStall ends a stall, which otherwise lasts until the next move.
+func (p *Position) ClearStall() { p.stall = false }

@@ -66,6 +66,7 @@ func TestROSMap(t *testing.T) {
 		"\x00" + wideHead:                            "maps/m:1:1: found a NUL byte",
 		"\xff\xfe" + wideHead:                        "maps/m:5:20: found an invalid UTF-16 character",
 		"image: m.pgm":                               "resolution is missing",
+		"image: a\nimage: b":                         "line 2: expected keys such as image",
 		rosMapHead + "mode: odd":                     "maps/m:4:7: invalid mode",
 		strings.Replace(rosMapHead, "0.5", "0,5", 1): "maps/m:2:13: invalid resolution",
 		strings.Replace(rosMapHead, "m.pgm", "x", 1): `maps/m:1:8: image "x"`,

@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"callboard/sim/worldfile"
@@ -222,8 +223,32 @@ func (w *World) Updated() []*Model { return w.updated }
 func (w *World) Find(name string) *Model { return w.byName[name] }
 
 // Reset puts all models back to where and how the file has them; time goes on.
-func (w *World) Reset() {
-	for _, m := range w.models {
+func (w *World) Reset() { w.resetModels(w.models) }
+
+// ResetRobot is Reset for one model, its parts and whatever it carries.
+func (w *World) ResetRobot(robot *Model) {
+	w.resetModels(slices.DeleteFunc(slices.Clone(w.models), func(m *Model) bool { return !m.isOn(robot) }))
+}
+
+// ResetObjects is Reset for the models that neither are nor sit on a robot.
+func (w *World) ResetObjects() {
+	w.resetModels(slices.DeleteFunc(slices.Clone(w.models), func(m *Model) bool { return m.isOnRobot() }))
+}
+
+// isOn reports whether m is another model, or is attached to it.
+func (m *Model) isOn(other *Model) bool {
+	for ; m != nil; m = m.parent {
+		if m == other {
+			return true
+		}
+	}
+	return false
+}
+
+func (m *Model) isOnRobot() bool { return m != nil && (m.position != nil || m.parent.isOnRobot()) }
+
+func (w *World) resetModels(models []*Model) {
+	for _, m := range models {
 		m.paint()
 		m.SetFiducialReturn(m.spec.FiducialReturn)
 		if m.gripper != nil {
@@ -240,7 +265,7 @@ func (w *World) Reset() {
 			m.put(m.spec.Pose)
 		}
 	}
-	for _, m := range w.models {
+	for _, m := range models {
 		if m.position != nil {
 			m.position.reset()
 		}

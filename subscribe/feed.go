@@ -64,6 +64,10 @@ func (f *feed) test(a *view.Arrival) {
 		s.eval.updateFlaws(a)
 	}
 	isReset := a.Back
+	beginsTrial := a.BeginsTrial
+	if beginsTrial {
+		f.endTrial()
+	}
 	f.followClocks(isReset)
 	if isReset {
 		f.health.Restart()
@@ -76,6 +80,7 @@ func (f *feed) test(a *view.Arrival) {
 	}
 	for _, s := range f.sessions {
 		a.Back = isReset // a session that looks at the reading again gets it without
+		a.BeginsTrial = beginsTrial
 		s.test(a)
 	}
 	if isReset {
@@ -231,6 +236,10 @@ func (s *Session) Changed(d *player.Device) {
 			s.emitPostponed(func(m postponedMatch) bool { return m.device == d.Addr })
 		}
 	}
+	if old != nil && isOfOtherTrial(old, d) { // a held scan belongs to the earlier one
+		f.robot.Flush()
+		f.endSteps(nil)
+	}
 	f.robot.Changed(d)
 	if old == nil || old.Geometry != d.Geometry || d.Annotation.Silent {
 		f.reviewDevice(d)
@@ -291,7 +300,11 @@ func (s *Session) Pass(d *player.Device, subtype uint8, time float64) {
 	f.begin()
 	defer f.end()
 	f.setArrival(s.config.Arrival)
+	trial := f.robot.Trial()
 	isReset := f.robot.Pass(d, subtype, time)
+	if isReset && f.robot.Trial() != trial {
+		f.endTrial()
+	}
 	if isReset {
 		f.health.Restart()
 	} else if f.health.Events.Kinds != 0 {

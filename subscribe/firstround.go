@@ -66,7 +66,7 @@ func (s *Session) completeValues(device player.Addr, all []incompleteMatch) {
 		if a := s.eval.robot.Last(device); a != nil {
 			s.load.startLap()
 			s.eval.see(a)
-			incomplete.match.Values = s.eval.values(&s.load, s.ticker, incomplete.entry, a)
+			incomplete.match.Values = s.selectedValues(incomplete.entry, a)
 		}
 	}
 }

@@ -56,6 +56,11 @@ func (h *history) keptForOutage() *outage {
 func (h *history) restart() {
 	h.inherited = h.traces()
 	h.outage = h.keptForOutage()
+	if h.isOfEndedTrial {
+		h.inherited = nil
+		h.outage = nil
+		h.isOfEndedTrial = false
+	}
 	h.release()
 	h.exceeded = ""
 	h.recoveryStart = math.NaN()

@@ -9,6 +9,9 @@ import (
 	"callboard/subscribe/view"
 )
 
+// Trial returns the robot's player.Annotation.Trial, as of its latest reading.
+func (s *Session) Trial() uint32 { return s.feed.robot.Trial() }
+
 // Inputs returns the record of the robot's inputs.
 func (s *Session) Inputs() *input.Record {
 	return s.feed.robot.Inputs()

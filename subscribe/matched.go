@@ -16,7 +16,8 @@ type Matched struct {
 	Index     int
 	Time      float64 // s, the reading's
 	Slip      float64 // s; see view.Arrival
-	// Reading is the reading as an object (protocol.Seal), encoded once for all; nil if every
+	Trial     uint32  // see player.Annotation
+	// Reading is the reading as an object (protocol.Seal or Packer), encoded once for all; nil if every
 	// matching subscription selects or asks for messages, or nobody wants it.
 	Reading []byte
 	// Messages are those that the reading came of, as Player sends them; nil if
@@ -43,7 +44,12 @@ type Match struct {
 }
 
 // emit hands over what was found for a reading.
-func (s *Session) emit(a *view.Arrival) { s.emitFound(a, false) }
+func (s *Session) emit(a *view.Arrival) {
+	if a.Device.Annotation.Resetting && !s.keepLimits() {
+		return
+	}
+	s.emitFound(a, false)
+}
 
 // emitBlind hands over states that have ended because an input is gone, with an earlier reading.
 func (s *Session) emitBlind(a *view.Arrival) {
@@ -79,11 +85,12 @@ func (s *Session) handOver(a *view.Arrival, inputLost bool) {
 		match [1]Match
 	})
 	m, matches := &one.Matched, slices.Grow(one.match[:0], len(s.found))
-	*m = Matched{Device: a.Device, Interface: a.Interface, Index: int(a.Device.Index), Time: a.Time, Slip: a.Slip, Version: s.index.snapshot.version}
+	*m = Matched{Device: a.Device, Interface: a.Interface, Index: int(a.Device.Index), Time: a.Time, Slip: a.Slip, Trial: a.Device.Annotation.Trial, Version: s.index.snapshot.version}
 	keys, whole, messages := 0, false, false
 	for i, f := range s.found {
 		if i == 0 || f.key != s.found[i-1].key {
 			keys++
+			s.eval.packedNumbers = 0
 		}
 		whole = whole || f.entry.sub.whole()
 		messages = messages || f.entry.sub.Spec.Messages
@@ -104,8 +111,8 @@ func (s *Session) handOver(a *view.Arrival, inputLost bool) {
 		m.Matches = append(m.Matches, KeyMatches{s.found[i].key, matches[i:end:end]})
 		i = end
 	}
-	if whole && !s.config.Bare {
-		m.Reading = s.encoder.encode(a)
+	if whole && !s.config.Bare && (s.config.WantsReading == nil || s.config.WantsReading(a.Time)) {
+		m.Reading = s.encodeReading(a)
 	}
 	if messages && !s.config.Bare {
 		m.Messages = slices.Clone(a.Messages)
@@ -116,6 +123,15 @@ func (s *Session) handOver(a *view.Arrival, inputLost bool) {
 		s.config.Emit(m)
 	}
 	s.load.startLap()
+}
+
+func (s *Session) encodeReading(a *view.Arrival) []byte {
+	scan, isScan := a.View.(*view.Laser)
+	if !isScan || !s.config.Pack || a.Kind == view.KindNearest {
+		return s.encoder.encode(a)
+	}
+	s.eval.buffer = view.AppendPacking(s.eval.buffer[:0], scan, &s.eval.packer)
+	return s.eval.packer.Seal(s.eval.buffer)
 }
 
 // readingEncoder encodes one robot's readings.
@@ -160,13 +176,27 @@ func (s *Session) content(f found, a *view.Arrival, inputLost bool) Match {
 	case spec.Messages:
 		m.Values = protocol.NoValues
 	case len(f.entry.sub.selected) > 0:
-		m.Values = s.eval.values(&s.load, s.ticker, f.entry, a)
+		m.Values = s.selectedValues(f.entry, a)
 	}
 	return m
 }
 
+// maxPackedValues is the count of numbers after which a key's selected values for one reading stay in JSON.
+// An inbox limits a notification by its bytes, and the JSON of packed runs could exceed what libraries accept.
+const maxPackedValues = protocol.MaxPackedNumbers / 2
+
+func (s *Session) selectedValues(e *entry, a *view.Arrival) []byte {
+	var packer *protocol.Packer
+	if s.config.Pack && s.eval.packedNumbers < maxPackedValues {
+		packer = &s.eval.packer
+	}
+	values := s.eval.values(&s.load, s.ticker, e, a, packer)
+	s.eval.packedNumbers += protocol.CountPacked(values)
+	return values
+}
+
 // values evaluates what a subscription selects.
-func (v *evaluator) values(load *workload, t *ticker, e *entry, a *view.Arrival) []byte {
+func (v *evaluator) values(load *workload, t *ticker, e *entry, a *view.Arrival, packer *protocol.Packer) []byte {
 	v.seeAs(e.sub, a)
 	if v.ahead != nil && t.matchedWith[e] != nil {
 		v.see(t.matchedWith[e])
@@ -192,7 +222,7 @@ func (v *evaluator) values(load *workload, t *ticker, e *entry, a *view.Arrival)
 			t.frames.Lend(&v.env, e.sub.isLimit())
 		}
 		var err error
-		if b, err = sel.program.AppendValue(b, &v.machine, &v.env); err != nil {
+		if b, err = sel.program.AppendMember(b, &v.machine, &v.env, sel.name, packer); err != nil {
 			v.counts.failures++
 			v.failed(e, "select "+sel.name+": "+err.Error())
 		}
@@ -202,5 +232,5 @@ func (v *evaluator) values(load *workload, t *ticker, e *entry, a *view.Arrival)
 		load.lapEntry(e)
 	}
 	v.buffer = append(b, '}')
-	return slices.Clone(protocol.Seal(v.buffer))
+	return packer.Seal(v.buffer)
 }

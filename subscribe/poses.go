@@ -159,6 +159,7 @@ func newTicker(s *Session) *ticker {
 		load:   &s.load,
 		robot:  s.feed.robot,
 		device: &player.Device{Robot: c.Robot, World: c.World},
+		trial:  s.feed.robot.Trial(),
 		poses:  posereport.Reporter{Name: c.Robot, Send: c.Report, Clock: c.Clock, Config: &s.matcher.proximity, Parking: &s.feed.parking},
 		contributor: contributor{
 			robot:      s.feed.robot,
@@ -172,7 +173,7 @@ func newTicker(s *Session) *ticker {
 		},
 	}
 	endStates := func() { s.endTickStatesOf(func(*entry) bool { return true }) }
-	tester := ticks.Tester{Replay: t.replay, Test: s.testTicks, EndStates: endStates, Restart: s.restart}
+	tester := ticks.Tester{Replay: t.replay, Test: s.testTicks, EndStates: endStates, Restart: s.restartTicks}
 	t.frames = ticks.Sequencer{Tester: tester, Robot: t.robot, Poses: &t.poses, Offline: s.offline}
 	return t
 }

@@ -29,6 +29,7 @@ type Supply struct {
 // Supply returns what the robot supplies. SessionConfig.Sight is called when it changes.
 func (s *Session) Supply() Supply {
 	out := Supply{Sight: s.Sight(), Fleet: health.ReportedFaults(&s.eval.lacks.Fleet), Failures: s.eval.lacks.Failures(digest)}
+	out.Unplaced = out.Unplaced && !s.feed.robot.IsResetting() // no condition is tested then
 	out.Validity, out.Fields = s.feed.health.Describe(&out.Sight)
 	if windows := health.ReportedFaults(&s.eval.lacks.Windows); len(windows) > 0 {
 		out.Windows = windows

@@ -22,6 +22,8 @@ type ticker struct {
 	poses       posereport.Reporter
 	contributor contributor
 	frames      ticks.Sequencer
+	trial       uint32 // of the latest reading
+	trialEpoch  uint32 // in which that began
 
 	tickDevices
 }
@@ -62,6 +64,10 @@ func (t *ticker) devicesThrough(epoch uint32) int64 {
 
 // take keeps a reading for later ticks and reports it to the stage.
 func (t *ticker) take(a *view.Arrival, epoch uint32) {
+	if trial := t.robot.Trial(); trial != t.trial {
+		t.trial = trial
+		t.trialEpoch = epoch
+	}
 	time, ok := t.poses.TimeOf(a.Steady() - t.robot.Lead(a.Device.Addr))
 	if !t.poses.Announced && a.IsBase() {
 		t.poses.ReportExpected()
@@ -145,8 +151,17 @@ func (t *ticker) review(epoch uint32) {
 	}
 }
 
+// followTrial gives the ticks of an epoch the trial of its readings. Matches may still refer to the old device.
+func (t *ticker) followTrial(epoch uint32) {
+	if t.device.Annotation.Trial != t.trial && epoch >= t.trialEpoch {
+		t.device = new(*t.device)
+		t.device.Annotation.Trial = t.trial
+	}
+}
+
 // arrival returns the latest tick as entries with a device selection see it.
 func (t *ticker) arrival(at view.Moment, now, before *view.Nearest, patterns []string) *view.Arrival {
+	t.followTrial(at.Epoch)
 	a := t.robot.TickArrival(t.device, now, before)
 	t.alternatives = t.alternatives[:0]
 	clear(t.matchedWith)
@@ -162,6 +177,7 @@ func (t *ticker) arrival(at view.Moment, now, before *view.Nearest, patterns []s
 func (t *ticker) enterTick() {
 	t.eval.ahead = t.eval.robot
 	if t.frames.Delay != nil {
+		t.eval.delay = t.frames.Delay
 		t.eval.robot = t.frames.Delay.Robot()
 	}
 }
@@ -169,6 +185,7 @@ func (t *ticker) enterTick() {
 func (t *ticker) leaveTick() {
 	t.eval.robot = t.eval.ahead
 	t.eval.ahead = nil
+	t.eval.delay = nil
 }
 
 // replay takes the delayed readings up to a moment into the histories of ticks.

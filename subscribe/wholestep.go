@@ -47,10 +47,8 @@ func (v *evaluator) predicted(sub *Subscription, kinds view.Kinds) (due view.Kin
 		if !others.Has(d.Kind.Set()) || !d.IsDueWith(tested) || !sub.wantsOfKind(d.Kind, d.Interface, d.Input.Name) {
 			continue
 		}
-		if v.ahead != nil { // the robot is ahead of its ticks, and knows whether the reading has come
-			if present := v.inputs.Stamps.Find(d.ID); present != nil && present.Lacks(tested) {
-				continue
-			}
+		if v.delay != nil && !d.IsDelayedWith(tested, v.delay) { // the robot is ahead of its ticks, so it never came
+			continue
 		}
 		due |= d.Kind.Set()
 	}

@@ -23,6 +23,7 @@ const WantAnnotations = "callboard:annotations\x00"
 // and then the lag of a replayed reading as a double. With annotationExtended, both are present,
 // and are followed by the tilt as 6 doubles, the unreported fields and the string of unopened devices.
 // With annotationTopic, the strings of topicFields follow those.
+// With annotationTrial, the trial follows the declared period as a 32-bit integer.
 const (
 	annotationVersion = 1
 	annotationHead    = 3 * 4
@@ -32,14 +33,15 @@ const (
 	annotationExtended = 1 << 16 // among the flags
 	annotationTopic    = 1 << 17
 	annotationForeign  = 1 << 18 // Topic.Foreign
+	annotationTrial    = 1 << 24
 	extensionStart     = annotationSize + 4 + 8
 	extensionSize      = 6*8 + 4 + 4 // without the bytes of the string
 )
 
 // annotationFields returns the flags, lowest bit first, and the numbers in wire order.
-func annotationFields(a *player.Annotation) ([14]*bool, [annotationNumbers]*float64) {
+func annotationFields(a *player.Annotation) ([15]*bool, [annotationNumbers]*float64) {
 	m, c := &a.Mount, &a.Correction
-	return [...]*bool{&a.Simulated, &a.Silent, &a.HasMinRange, &a.HasMount, &a.Base, &a.Pinned, &a.Pending, &a.Published, &a.Replayed, &a.InvalidFree, &a.HasTilt, &a.Distinct, &a.Disconnected, &a.Carried},
+	return [...]*bool{&a.Simulated, &a.Silent, &a.HasMinRange, &a.HasMount, &a.Base, &a.Pinned, &a.Pending, &a.Published, &a.Replayed, &a.InvalidFree, &a.HasTilt, &a.Distinct, &a.Disconnected, &a.Carried, &a.Resetting},
 		[...]*float64{&a.MinRange, &m.X, &m.Y, &m.Z, &m.Roll, &m.Pitch, &m.Yaw, &c.X, &c.Y, &c.Yaw}
 }
 
@@ -54,7 +56,7 @@ func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 	h.Type, h.Subtype, h.Size = player.Ack, SubtypeAnnotation, annotationSize
 	bits := declarationFlags(a.Declared)
 	hasPeriod := bits&declaresPeriod != 0
-	extended := a.HasTilt || a.Unreported != 0 || a.Unopened != "" || a.Topic != nil || hasPeriod
+	extended := a.HasTilt || a.Unreported != 0 || a.Unopened != "" || a.Topic != nil || hasPeriod || a.Trial != 0
 	if extended {
 		bits |= annotationExtended
 		h.Size = uint32(extendedSize(&a))
@@ -68,6 +70,10 @@ func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 	}
 	if hasPeriod {
 		h.Size += 8
+	}
+	if a.Trial != 0 {
+		bits |= annotationTrial
+		h.Size += 4
 	}
 	if a.Topic != nil && a.Topic.Foreign {
 		bits |= annotationForeign
@@ -95,6 +101,9 @@ func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 	}
 	if hasPeriod {
 		dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(a.Declared.Period))
+	}
+	if a.Trial != 0 {
+		dst = binary.BigEndian.AppendUint32(dst, a.Trial)
 	}
 	return dst
 }
@@ -141,11 +150,21 @@ func ParseAnnotation(body []byte) (player.Annotation, error) {
 	if a.Topic != nil {
 		a.Topic.Foreign = bits&annotationForeign != 0
 	}
-	declared, err := parseDeclaration(bits, body[min(extendedSize(&a), len(body)):])
+	rest := body[min(extendedSize(&a), len(body)):]
+	declared, err := parseDeclaration(bits, rest)
 	if err != nil {
 		return player.Annotation{}, err
 	}
 	a.Declared = declared
+	if bits&declaresPeriod != 0 {
+		rest = rest[8:]
+	}
+	if bits&annotationTrial != 0 {
+		if len(rest) < 4 {
+			return player.Annotation{}, errors.New("annotation ends before its trial")
+		}
+		a.Trial = binary.BigEndian.Uint32(rest)
+	}
 	return a, nil
 }
 

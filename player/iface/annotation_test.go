@@ -38,6 +38,23 @@ func TestAnnotationRoundTrip(t *testing.T) {
 	}
 }
 
+func TestAnnotationHasItsTrial(t *testing.T) {
+	for _, want := range []player.Annotation{{Trial: 1}, {Trial: 70000, Unopened: "ir:0", Declared: player.Declaration{Period: 0.5}}} {
+		body := annotationBody(want)
+		if got, err := iface.ParseAnnotation(body); got != want || err != nil {
+			t.Errorf("wire: got %+v, %v, want %+v", got, err, want)
+		}
+		if _, err := iface.ParseAnnotation(body[:len(body)-1]); err == nil {
+			t.Error("a cut trial was accepted")
+		}
+		var got player.Annotation
+		text, _ := json.Marshal(want)
+		if err := json.Unmarshal(text, &got); got != want || err != nil {
+			t.Errorf("%s: got %+v, %v, want %+v", text, got, err, want)
+		}
+	}
+}
+
 var topicAnnotation = player.Annotation{Unopened: "ir:0", Topic: &player.Topic{
 	Name: "/r1/lift", Namespace: "/r1", Type: "cart_msgs/msg/Lift", Encoding: "cdr", Definition: "float64 height\n", Problem: "none",
 }}

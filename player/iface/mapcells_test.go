@@ -84,6 +84,8 @@ func signed(raw []byte) []int8 {
 func TestCells(t *testing.T) {
 	six := []int8{-1, 0, 1, 1, 0, -1}
 	sixBytes := []byte{255, 0, 1, 1, 0, 255}
+	wrongSum := deflated(sixBytes)
+	wrongSum[len(wrongSum)-1]++
 	for _, test := range []struct {
 		name          string
 		width, height uint32
@@ -98,7 +100,7 @@ func TestCells(t *testing.T) {
 		{"too large", 1 << 31, 1 << 31, deflated(sixBytes), "expected at most 8388608 cells"},
 		{"raw, too few", 3, 3, six, "neither a zlib stream"},
 		{"broken", 3, 2, deflated(sixBytes)[:7], "inflating a map tile of 3 × 2 cells"},
-		{"wrong sum", 3, 2, append(deflated(sixBytes)[:12:12], 1, 2, 3, 4), "inflating"},
+		{"wrong sum", 3, 2, wrongSum, "inflating"},
 	} {
 		d := &iface.MapData{Width: test.width, Height: test.height, Data: test.data}
 		got, err := d.Cells(make([]int8, 100))

@@ -80,7 +80,23 @@ func (p *parser) include(name string, s *Section, pos problem.Place, depth int) 
 		p.errorf(problem.Place{File: name, Line: 1, Column: 1}, "the file is in %s, which Player cannot read; expected UTF-8 without a byte order mark", encoding)
 		return
 	}
-	p.body(&l, s, depth, true)
+	if p.checkPlaceholders(name, string(text)) {
+		p.body(&l, s, depth, true)
+	}
+}
+
+// checkPlaceholders reports each ${NAME} that Player would refuse, and warns of those that it would take as text.
+func (p *parser) checkPlaceholders(file, text string) (ok bool) {
+	ok = true
+	for _, placeholder := range lexer.Placeholders(file, text) {
+		if placeholder.InString {
+			p.warnf(placeholder.Pos, "%s", placeholder.Unset())
+		} else {
+			p.errorf(placeholder.Pos, "%s", placeholder.Unset())
+			ok = false
+		}
+	}
+	return ok
 }
 
 // spend counts an item against the limit.

@@ -149,23 +149,22 @@ func (b *Block) Parse(choose func(player.Interface) Choice) {
 			continue
 		}
 		choice := chosen.of(line)
-		if choice == Nothing && zeroedAt(line) < 0 {
+		if choice == Nothing && complete && zeroedAt(line) < 0 {
 			continue
 		}
 		b.parser.text, b.whole = text{in: trimEnd(line)}, choice == Whole
 		b.messages = append(b.messages, Line{})
-		message, err := b.parse(&b.messages[len(b.messages)-1])
-		if message && !complete && endsInToken(trimEnd(line)) {
-			message = false
-			err = b.cutValue()
+		var message bool
+		var err error
+		if parsed := &b.messages[len(b.messages)-1]; complete {
+			message, err = b.parse(parsed)
+		} else {
+			message, err = b.parseUnended(parsed)
 		}
-		if !message {
+		if !message || choice == Nothing {
 			b.messages = b.messages[:len(b.messages)-1]
 		}
 		if p, ok := err.(*problem.Problem); ok {
-			if !complete {
-				tear(p)
-			}
 			b.problems = append(b.problems, p)
 		}
 	}

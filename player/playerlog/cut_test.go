@@ -1,10 +1,15 @@
 package playerlog_test
 
 import (
+	"errors"
+	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"callboard/internal/problem"
 	"callboard/player/playerlog"
 )
 
@@ -33,6 +38,38 @@ func TestCutNumberIsNoReading(t *testing.T) {
 		block.Parse(nil)
 		if messages := block.Messages(); (len(messages) > 0 && messages[0].Payload != nil) != hasReading {
 			t.Errorf("%q: a block gives %+v", line[:length], messages)
+		}
+	}
+}
+
+// Wherever a line of real Player is cut, the result is the whole message or the end of the log.
+func TestCutLineIsWholeOrDamage(t *testing.T) {
+	files, err := filepath.Glob(logs + "/*.log")
+	if err != nil || len(files) == 0 {
+		t.Fatal(files, err)
+	}
+	seen := map[string]bool{}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for line := range strings.Lines(string(text)) {
+			whole, err := reader(t, file, strings.NewReader(line)).Next()
+			if err != nil || whole.Odd != nil || seen[whole.Header.String()] {
+				continue
+			}
+			seen[whole.Header.String()] = true
+			want := fmt.Sprintf("%+v", whole.Payload)
+			for length := max(1, len(line)-300); length < len(line); length++ {
+				read, err := reader(t, file, strings.NewReader(line[:length])).Next()
+				if p, ok := errors.AsType[*problem.Problem](err); ok && p.Ends {
+					continue
+				}
+				if err != nil || fmt.Sprintf("%+v", read.Payload) != want {
+					t.Errorf("%q gives %+v and %v", line[:length], read, err)
+				}
+			}
 		}
 	}
 }

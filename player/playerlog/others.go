@@ -68,7 +68,7 @@ func dioValues(l *text, p *iface.DIOData) {
 	}
 	for i := range n {
 		bit := p.Bits >> i & 1
-		integer(l, &bit, d)
+		onOff(l, &bit)
 		if bit != 0 {
 			p.Bits |= 1 << i
 		}

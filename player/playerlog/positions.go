@@ -35,7 +35,7 @@ func position2DState(l *text, p *iface.Position2DData) {
 	l.float(&p.Pos.Py, s73)
 	l.float(&p.Pos.Pa, s43)
 	pose2(l, &p.Vel, s73)
-	integer(l, &p.Stall, d)
+	onOff(l, &p.Stall)
 }
 
 func position2DGeom(l *text, p *iface.Position2DGeom) {
@@ -49,7 +49,7 @@ func position2DGeom(l *text, p *iface.Position2DGeom) {
 func position3DState(l *text, p *iface.Position3DData) {
 	pose3(l, &p.Pos, s4)
 	pose3(l, &p.Vel, s4)
-	integer(l, &p.Stall, d)
+	onOff(l, &p.Stall)
 }
 
 func position3DGeom(l *text, p *iface.Position3DGeom) {

@@ -135,6 +135,9 @@ func rangerIntnsstamped(l *text, p *iface.RangerDataIntnsstamped) {
 // stamp is only read: Player's writer leaves out whether there is a
 // configuration, and Player's reader cannot read what it writes.
 func stamp(l *text, haveGeom *uint8, g *iface.RangerGeom, haveConfig *uint8, c *iface.RangerConfig) {
+	if l.writing {
+		return
+	}
 	integer(l, haveGeom, d)
 	if *haveGeom != 0 {
 		rangerGeom(l, g)
@@ -200,7 +203,7 @@ func irPoses(l *text, p *iface.IRPoses) { poses(l, &p.Poses) }
 
 func bumperState(l *text, p *iface.BumperData) {
 	for i := range elements(l, &p.Bumpers, 1, d) {
-		integer(l, &p.Bumpers[i], d)
+		onOff(l, &p.Bumpers[i])
 	}
 	l.blank()
 }

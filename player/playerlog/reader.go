@@ -105,12 +105,11 @@ func (r *Reader) Next() (*Line, error) {
 		}
 		r.text = textOf(text)
 		r.line = Line{}
-		message, err := r.parse(&r.line)
-		if message && !whole && endsInToken(text) {
-			err = r.cutValue()
-		}
-		if p, ok := err.(*problem.Problem); ok && !whole {
-			tear(p)
+		var message bool
+		if whole {
+			message, err = r.parse(&r.line)
+		} else {
+			message, err = r.parseUnended(&r.line)
 		}
 		switch {
 		case err != nil:
@@ -171,21 +170,6 @@ func (r *Reader) end() error {
 	r.torn = 2
 	r.text = text{}
 	return r.tornHere()
-}
-
-// endsInToken reports whether more characters would have belonged to a line's last token.
-func endsInToken(line []byte) bool { return line[len(line)-1] > ' ' }
-
-// cutValue is the problem of a message without a line end. Its last value may be 9 for 9613.
-func (r *parser) cutValue() *problem.Problem {
-	return r.problem(len(r.text.in), false, "the line is skipped, because its last value may be incomplete; expected a line end")
-}
-
-// tear makes a problem that of a line that the log ends within.
-func tear(p *problem.Problem) {
-	p.Ends = p.Message == zeroedMessage // more than this line may be lost
-	p.Warning = true
-	p.Message += "; the log ends within this line (the writer may have been interrupted)"
 }
 
 // tornHere is the problem of a compressed log whose end is missing.

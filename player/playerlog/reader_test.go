@@ -84,7 +84,7 @@ func TestLines(t *testing.T) {
 		{"cut off", p2d + "1 2 3 4 5 6 1\n" + p2d + "1 2", []string{
 			"1: DATA 1 of position2d:0 at 12.5 &{Pos:{Px:1 Py:2 Pa:3} Vel:{Px:4 Py:5 Pa:6} Stall:1}",
 			"x.log:2:33: warning: the line ends; expected a number as value 3, in a DATA 1 of position2d:0; the log ends within this line (the writer may have been interrupted)"}},
-		{"no end of the last value", "1 0 6665 sonar 0 1 1 1 2.5", []string{"x.log:1:27: warning: the line is skipped, because its last value may be " +
+		{"no end of the last value", "1 0 6665 sonar 0 1 1 1 2.5", []string{"x.log:1:27: warning: the line is skipped, because it may be " +
 			"incomplete; expected a line end; the log ends within this line (the writer may have been interrupted)"}},
 		{"no end of line", "1 0 6665 sonar 0 1 1 1 2.5 ", []string{"1: DATA 1 of sonar:0 at 1 &{Ranges:[2.5]}"}},
 		{"time", "inf 0 6665 sonar 0 1 1 1 2.5\n", []string{"x.log:1:1: time +Inf; expected seconds" + prefixed}},

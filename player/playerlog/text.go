@@ -24,6 +24,8 @@ type text struct {
 
 	out  []byte // writing: the line
 	made int    // values written
+	// closedAt is the length of out after the latest value that no further digit can follow.
+	closedAt int
 }
 
 // fail keeps the first fault.
@@ -114,6 +116,9 @@ func (l *text) float(v *float64, f form) {
 	if l.writing {
 		l.out = append(l.out, ' ')
 		l.out = appendFloat(l.out, *v, f)
+		if f.prec > 0 {
+			l.closedAt = len(l.out)
+		}
 		l.made++
 		return
 	}
@@ -184,6 +189,9 @@ func integer[T number](l *text, v *T, f form) {
 	if l.writing {
 		l.out = append(l.out, ' ')
 		l.out = appendInt(l.out, int64(*v), f)
+		if *v == 0 {
+			l.closedAt = len(l.out)
+		}
 		l.made++
 		return
 	}
@@ -204,6 +212,14 @@ func integer[T number](l *text, v *T, f form) {
 		l.notWhole(token, n, at, "a whole number")
 	}
 	*v = T(x)
+}
+
+// onOff is a flag: 0 or 1.
+func onOff[T number](l *text, v *T) {
+	integer(l, v, d)
+	if l.writing && *v == 1 {
+		l.closedAt = len(l.out)
+	}
 }
 
 // signed is a number without sign that Player's writer prints with one.

@@ -22,10 +22,7 @@ func (e *simulationEndpoint) handle(c *server.Call) {
 		case iface.CmdSimulationPause:
 			s.pause(!s.paused)
 		case iface.CmdSimulationReset:
-			s.world.Reset()
-			for _, g := range s.guides {
-				g.forget()
-			}
+			s.resetWorld()
 		}
 		return
 	}
@@ -63,7 +60,7 @@ func (s *Simulation) pose2D(subtype uint8, req *iface.SimulationPose2DReq) (any,
 	}
 	p := m.Pose()
 	p.X, p.Y, p.A = req.Pose.Px, req.Pose.Py, req.Pose.Pa
-	return nil, m.SetPose(p)
+	return nil, place(m, p)
 }
 
 // pose3D is pose2D with heights; its answer tells the simulated time in µs.
@@ -78,7 +75,7 @@ func (s *Simulation) pose3D(subtype uint8, req *iface.SimulationPose3DReq) (any,
 		req.Simtime = float64(s.world.Microseconds())
 		return req, true
 	}
-	return nil, m.SetPose(sim.Pose{X: req.Pose.Px, Y: req.Pose.Py, Z: req.Pose.Pz, A: req.Pose.Pyaw})
+	return nil, place(m, sim.Pose{X: req.Pose.Px, Y: req.Pose.Py, Z: req.Pose.Pz, A: req.Pose.Pyaw})
 }
 
 // Sizes of the properties in bytes. Values are memory of a little-endian machine.
@@ -102,6 +99,8 @@ func (s *Simulation) property(subtype uint8, req *iface.SimulationPropertyReq) (
 			return nil, false
 		}
 		return color(m, get, req)
+	case prop == iface.PropertyStart || prop == iface.PropertyStartObjects || prop == iface.PropertyStartWorld:
+		return s.startProperty(prop, get, req)
 	case prop == "time" && get:
 		req.Value = binary.LittleEndian.AppendUint64(make([]byte, 0, timeSize), uint64(s.world.Microseconds()))
 		return req, true

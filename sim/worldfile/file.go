@@ -10,9 +10,14 @@ type File struct {
 	// FoundOnPath maps the missing path of an include to the file that the include path has for it.
 	FoundOnPath map[string]string
 
-	files    []string // in the order in which they were opened
-	isBlank  bool
-	builtIns problem.List // see World.BuiltInIncludes
+	// Includes has the file of each include, by the place of its name. Built-in includes have none.
+	Includes map[problem.Place]string
+
+	parameters  map[string]string // see World.Parameters
+	stageFolder string            // see parser
+	files       []string          // in the order in which they were opened
+	isBlank     bool
+	builtIns    problem.List // see World.BuiltInIncludes
 }
 
 // Entity is an entity of a File: what stands before the bracket and in it.

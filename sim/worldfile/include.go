@@ -7,6 +7,9 @@ import (
 	"callboard/internal/problem"
 )
 
+// builtInPrefix starts the name of a built-in include in messages.
+const builtInPrefix = "(built in) "
+
 // find reads an included file. It tries Stage's places first: the name relative to the world
 // file's folder, and then the include path. Any other file that stands in adds a warning.
 func (p *parser) find(name string, at problem.Place) (file, text string, err error) {
@@ -36,7 +39,7 @@ func (p *parser) find(name string, at problem.Place) (file, text string, err err
 	}
 	p.Warnf(at, "%s; using Callboard's built-in %s, whose models may differ; correct the name, or add the file's folder to STAGEPATH", unread, strings.ToLower(base))
 	p.builtIns = append(p.builtIns, p.List[len(p.List)-1])
-	file = "(built in) " + base
+	file = builtInPrefix + base
 	if p.texts[file] == "" {
 		p.texts[file] = text
 		p.files = append(p.files, file)

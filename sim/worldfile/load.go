@@ -55,5 +55,6 @@ func loadStage(open Open, name string, includePath []string) (*World, problem.Li
 	}
 	w.Warnings = slices.Clone(problems)
 	w.BuiltInIncludes = f.builtIns
+	w.Parameters = f.parameters
 	return w, problems
 }

@@ -37,6 +37,21 @@ func locate(top, name string, at problem.Place, problems *problem.List, read fun
 	return "", failures[0]
 }
 
+// LocateBitmap returns the file that Load reads for a bitmap, or else the one that Stage tries.
+func (f *File) LocateBitmap(open Open, name string) string {
+	file, err := locate(f.Name, name, problem.Place{}, &problem.List{}, func(file string) error {
+		_, err := open(file)
+		return err
+	})
+	switch {
+	case err == nil:
+		return file
+	case f.stageFolder != "" && !path.IsAbs(name):
+		return path.Join(f.stageFolder, name)
+	}
+	return candidates(f.Name, name)[0]
+}
+
 // candidates returns the paths to try: the name as written, relative to the world
 // file's folder, and then its base name in that folder.
 func candidates(top, name string) []string {

@@ -222,13 +222,13 @@ func (in *interpreter) common(m *Model, e *Entity, typ modelType) {
 	}
 	m.AlwaysOn = in.flag(e, "alwayson", false)
 	if p := e.Get("ctrl"); p != nil {
-		in.warnOfControllers(p)
+		m.Plugins = in.plugins(p)
 	}
 	m.Body = in.body(m, e, typ.body)
 }
 
-// warnOfControllers warns once for each plug-in that a ctrl property names.
-func (in *interpreter) warnOfControllers(p *Property) {
+// plugins returns the plug-ins that a ctrl property names, and warns once of each.
+func (in *interpreter) plugins(p *Property) (all []Plugin) {
 	for _, value := range p.Values {
 		plugin, _, _ := strings.Cut(strings.TrimSpace(value), " ") // arguments may follow
 		if plugin == "" {
@@ -239,7 +239,9 @@ func (in *interpreter) warnOfControllers(p *Property) {
 			advice = "; in sim and run, --wander drives the robots instead"
 		}
 		in.once("ctrl "+plugin, p.Pos, "ctrl %q names a plug-in of Stage, which Callboard's simulator does not run%s", problem.Short(plugin), advice)
+		all = append(all, Plugin{Name: plugin, Pos: p.Pos})
 	}
+	return all
 }
 
 // rangerReturn returns the reflectance; an old laser_return stands for it unless

@@ -8,3 +8,14 @@ func (m *Model) OdometryOrigin() Pose {
 	}
 	return m.Global()
 }
+
+// StartOdometry returns the pose that a position model reports at the start.
+func (m *Model) StartOdometry() Pose {
+	switch {
+	case !m.Position.Odometry:
+		return m.Global()
+	case m.Position.Origin == nil:
+		return Pose{}
+	}
+	return m.Position.Origin.Sub(m.Global())
+}

@@ -27,14 +27,14 @@ const (
 // the macros. The File is nil if there is an error; parsing ends at the first.
 // The include path is as for Load.
 func Parse(open Open, name string, includePath ...string) (*File, problem.List) {
-	p := &parser{open: open, top: name, macros: map[string]*macro{}, texts: map[string]string{}, includePath: includePath, foundOnPath: map[string]string{}}
+	p := &parser{open: open, top: name, macros: map[string]*macro{}, texts: map[string]string{}, includePath: includePath, foundOnPath: map[string]string{}, included: map[problem.Place]string{}}
 	f := &File{Name: name}
 	text, err := open(name)
 	if err != nil {
 		return nil, problem.List{{Place: problem.Place{File: name}, Message: problem.OfFile(err)}}
 	}
 	p.bytes, p.files = len(text), []string{name}
-	if !p.splice(name, string(text), &f.World) {
+	if !p.checkPlaceholders(name, string(text)) || !p.splice(name, string(text), &f.World) {
 		return nil, p.List
 	}
 	for _, m := range p.faulty {
@@ -43,6 +43,9 @@ func Parse(open Open, name string, includePath ...string) (*File, problem.List) 
 	f.files = p.files
 	f.isBlank = len(bytes.TrimSpace(text)) == 0
 	f.FoundOnPath = p.foundOnPath
+	f.Includes = p.included
+	f.stageFolder = p.stageFolder
+	f.parameters = p.readParameters(text)
 	f.builtIns = p.builtIns
 	return f, p.List
 }
@@ -64,9 +67,10 @@ type parser struct {
 	broken bool // the text cannot be cut into tokens, or a file is missing
 
 	includePath []string
-	stageFolder string            // the folder of includePath that last had an include
-	foundOnPath map[string]string // see File
-	builtIns    problem.List      // see World.BuiltInIncludes
+	stageFolder string                   // the folder of includePath that last had an include
+	foundOnPath map[string]string        // see File
+	included    map[problem.Place]string // see File.Includes
+	builtIns    problem.List             // see World.BuiltInIncludes
 }
 
 // macro is what define gives a name to.
@@ -89,6 +93,20 @@ type raw struct {
 func (p *parser) fail(at problem.Place, format string, args ...any) bool {
 	p.Errorf(at, format, args...)
 	return false
+}
+
+// checkPlaceholders reports the first ${NAME} that Stage would refuse, and warns of the first that it would take as text.
+func (p *parser) checkPlaceholders(file, text string) bool {
+	all := lexer.Placeholders(file, text)
+	for _, placeholder := range all {
+		if !placeholder.InString {
+			return p.fail(placeholder.Pos, "%s", placeholder.Unset())
+		}
+	}
+	if len(all) > 0 {
+		p.Warnf(all[0].Pos, "%s", all[0].Unset())
+	}
+	return true
 }
 
 // reader reads the tokens of one file.
@@ -329,8 +347,14 @@ func (r *reader) include(word lexer.Token) (file, text string, ok bool) {
 	if err != nil {
 		return "", "", r.fail(t.Pos, "cannot include %q: %v", t.Text, err)
 	}
+	if !strings.HasPrefix(file, builtInPrefix) {
+		r.included[t.Pos] = file
+	}
 	if cause := filekind.Explain([]byte(text)); cause != "" {
 		return "", "", r.fail(t.Pos, "cannot include %q: %s %s", t.Text, file, cause)
+	}
+	if !r.checkPlaceholders(file, text) {
+		return "", "", false
 	}
 	for _, s := range r.stack {
 		if s == file {

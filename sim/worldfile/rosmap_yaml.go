@@ -1,6 +1,8 @@
 package worldfile
 
 import (
+	"errors"
+	"fmt"
 	"math"
 	"regexp"
 	"strconv"
@@ -9,7 +11,7 @@ import (
 	"callboard/internal/charset"
 	"callboard/internal/problem"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // MaxROSMap is the maximum size of a ROS map's YAML file, in bytes.
@@ -46,7 +48,11 @@ func parseROSMap(name string, data []byte) (m rosMap, problems problem.List) {
 	}
 	var keys map[string]yaml.Node
 	if err := yaml.Unmarshal(yamlVersion.ReplaceAll(text, []byte("#")), &keys); err != nil {
-		problems.Errorf(problem.Place{File: name}, "invalid ROS map: %s", strings.Join(strings.Fields(err.Error()), " "))
+		cause := strings.Join(strings.Fields(err.Error()), " ")
+		if wrong, ok := errors.AsType[*yaml.LoadErrors](err); ok {
+			cause = fmt.Sprintf("line %d: expected keys such as image, resolution and origin, each once", wrong.Errors[0].Mark.Line)
+		}
+		problems.Errorf(problem.Place{File: name}, "invalid ROS map: %s", cause)
 		return m, problems
 	}
 	for _, key := range []string{"image", "resolution", "origin"} {

@@ -83,6 +83,8 @@ type World struct {
 	MissingObstacles problem.List
 	// BuiltInIncludes has the warnings for includes that a built-in file replaced. Warnings lists them too.
 	BuiltInIncludes problem.List
+	// Parameters are the values that a generated world was made with, by name. See AppendParameters.
+	Parameters map[string]string
 	// ShowData is where the world turns on show_data for Stage's window, or nil.
 	ShowData *problem.Place
 }
@@ -141,6 +143,7 @@ type Model struct {
 	MapResolution  float64
 	Interval       time.Duration // between updates
 	AlwaysOn       bool
+	Plugins        []Plugin // that Stage runs for it
 
 	Position   *Position   // type position
 	Ranger     *Ranger     // type ranger (and laser of old files)
@@ -151,6 +154,12 @@ type Model struct {
 	Actuator   *Actuator   // type actuator
 
 	bitmap *bitmapSource // nil unless the body comes from a picture
+}
+
+// Plugin is a controller library of Stage, as a ctrl property names it.
+type Plugin struct {
+	Name string // without its arguments
+	Pos  problem.Place
 }
 
 // Pack is a power pack.

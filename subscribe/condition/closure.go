@@ -23,6 +23,8 @@ type builder struct {
 	mayFail bool // a closure that it has built may call Env.fail
 	inLoop  bool // closures are not metered, so those in a predicate must take constant time
 
+	inTypedLoop bool // see typedLoop: closures may read #index and an integer #, but may call no unit
+
 	// Operands of the condition's tests.
 	values   []*Value
 	texts    []string
@@ -314,6 +316,8 @@ func (b *builder) directInt(n node) intFunc {
 	case *ast.IntegerNode:
 		v := n.Value
 		return func(*Env) int { return v }
+	case *ast.PointerNode:
+		return b.integerPointer(n)
 	case *ast.IdentifierNode:
 		if v := findVariable(n.Value); v != nil {
 			return v.int
@@ -440,7 +444,7 @@ func (b *builder) directAppender(n node) func([]byte, *Env) []byte {
 		}
 	case t == Floats:
 		if x := b.list(n); x != nil {
-			return func(dst []byte, e *Env) []byte { return view.AppendFloats(dst, x(e)) }
+			return func(dst []byte, e *Env) []byte { return e.member.appendList(dst, x(e)) }
 		}
 	case t.base == baseView:
 		if x := b.view(n); x != nil {

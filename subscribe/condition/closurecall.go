@@ -107,37 +107,15 @@ func (b *builder) quantifier(n *ast.BuiltinNode) boolFunc {
 	}
 	switch n.Name {
 	case "any":
-		return func(e *Env) bool { return first(e, l(e), test, true) }
+		return func(e *Env) bool { return hasResult(e, l(e), test, true) }
 	case "none":
-		return func(e *Env) bool { return !first(e, l(e), test, true) }
+		return func(e *Env) bool { return !hasResult(e, l(e), test, true) }
 	case "all":
-		return func(e *Env) bool { return !first(e, l(e), test, false) }
+		return func(e *Env) bool { return !hasResult(e, l(e), test, false) }
 	case "one":
-		return func(e *Env) bool { return howMany(e, l(e), test) == 1 }
+		return func(e *Env) bool { return countMatches(e, l(e), test) == 1 }
 	}
 	return nil
-}
-
-// first reports whether some element's test returns want.
-func first(e *Env, list []float64, test boolFunc, want bool) bool {
-	for _, v := range list {
-		e.element = v
-		if test(e) == want {
-			return true
-		}
-	}
-	return false
-}
-
-func howMany(e *Env, list []float64, test boolFunc) int {
-	n := 0
-	for _, v := range list {
-		e.element = v
-		if test(e) {
-			n++
-		}
-	}
-	return n
 }
 
 func (b *builder) count(n *ast.BuiltinNode) intFunc {
@@ -145,5 +123,5 @@ func (b *builder) count(n *ast.BuiltinNode) intFunc {
 	if l == nil {
 		return nil
 	}
-	return func(e *Env) int { return howMany(e, l(e), test) }
+	return func(e *Env) int { return countMatches(e, l(e), test) }
 }

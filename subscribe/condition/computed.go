@@ -9,6 +9,9 @@ import (
 // computed returns a closure that has expr's machine evaluate a node. It returns nil if the node is
 // open, so that a larger expression around it must run there.
 func computed[T any](b *builder, n node, convert func(any) (T, error)) func(*Env) T {
+	if b.inTypedLoop {
+		return nil
+	}
 	u := b.unitOf(n)
 	if u == nil {
 		return nil
@@ -73,6 +76,9 @@ func (b *builder) appender(n node) func([]byte, *Env) []byte {
 		if !e.machine.mayEncode(v) {
 			e.fail(failure{other: errTooManySteps})
 			return dst
+		}
+		if numbers, isList := v.([]float64); isList {
+			return e.member.appendList(dst, numbers)
 		}
 		return appendAny(dst, v)
 	}

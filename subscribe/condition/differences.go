@@ -10,6 +10,8 @@ type difference struct{ subject, inExpr, here string }
 
 var differences = []difference{
 	{"now, date, duration, timezone, $env", "available", "refused; use time, and numbers of seconds"},
+	{"log2, merge", "available", "refused"},
+	{"a?.[i:j] if a is nil", "nil", "a failure"},
 	{"mean, median of an empty list", "0", "NaN if filter has emptied a list with a valid element; otherwise unknown"},
 	{"min, max of an empty list", "nil", "inf and -inf if filter has emptied it; otherwise unknown"},
 	{"a loop drops every range as too near", "as for an empty list", "unknown, because the sensor may be covered"},

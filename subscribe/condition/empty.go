@@ -80,6 +80,9 @@ func aggregate(name string, ofEmptied float64) implementation {
 			m.chargeCopying(args...)
 			args = []any{withoutNaN(args)}
 		}
+		if list, isFloats := args[0].([]float64); isExtreme && isFloats && len(args) == 1 {
+			return extremeOf(list, name == "max")
+		}
 		return call(m, args)
 	}}
 }

@@ -77,7 +77,38 @@ func (n *termNode) witnessed(m *Machine, e *Env, operators []Operator) bool {
 	}
 	with, err := p.Test(m, e, nil)
 	without, blankErr := p.Test(m, &blank, nil)
-	return err == nil && blankErr == nil && with != without && !p.dependsOnUnseen(m, e, with)
+	if err != nil || blankErr != nil || with == without {
+		return false
+	}
+	return !p.dependsOnUnseen(m, e, with) && !n.dependsOnUnseenSamples(m, e, operators, with)
+}
+
+// dependsOnUnseenSamples reports whether a term's result, holds, would change if the invalid beams
+// in the window of an extreme had hit something at a distance of 0.
+func (n *termNode) dependsOnUnseenSamples(m *Machine, e *Env, operators []Operator, holds bool) bool {
+	doubts, ok := e.History.(Doubts)
+	if !ok {
+		return false
+	}
+	values := make(fixedHistory, len(operators))
+	hasUnseen := false
+	for _, i := range n.operators {
+		values[i] = e.History.Value(i, e)
+		if l, _ := doubts.Doubt(i, e); l.Cause == Unseen {
+			values[i] = operators[i].valueIfBlocked(m, e, values[i])
+			hasUnseen = true
+		}
+	}
+	if !hasUnseen {
+		return false
+	}
+	blocked := *e
+	blocked.stamp = 0
+	blocked.lists = nil
+	blocked.kept = nil
+	blocked.History = values
+	ifBlocked, err := n.program.Test(m, &blocked, nil)
+	return err != nil || ifBlocked != holds
 }
 
 // fixedHistory is the values of a program's operators.

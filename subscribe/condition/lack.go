@@ -22,6 +22,7 @@ const (
 	Filling    Cause = "filling"     // a window is still filling, or has a gap (function)
 	NoSample   Cause = "no_sample"   // a past-time interval holds no sample (function)
 	Failed     Cause = "failed"      // the evaluation failed (message)
+	Resetting  Cause = "resetting"   // a reset of the world takes long; only for subscribers
 	Lost       Cause = "lost"        // the recorder missed messages; only for rules on recordings
 	Unreadable Cause = "unreadable"  // records could not be read; likewise
 )
@@ -85,6 +86,8 @@ func (l Lack) String() string {
 		return "the window of " + l.Of + " is still filling"
 	case NoSample:
 		return "the interval of " + l.Of + " holds no sample"
+	case Resetting:
+		return "a reset of its world has not finished"
 	case Lost:
 		return "the recorder missed messages"
 	case Unreadable:

@@ -239,7 +239,7 @@ func TestLanguageDefinition(t *testing.T) {
 	}
 	var table strings.Builder
 	writeDifferences(&table)
-	listed := regexp.MustCompile(`\b(now|date|duration|timezone|keys|values|toPairs|fromPairs)\(|\$env`)
+	listed := regexp.MustCompile(`\b(now|date|duration|timezone|log2|merge|keys|values|toPairs|fromPairs)\(|\$env`)
 	compared := 0
 	for _, block := range regexp.MustCompile("(?s)```expr\n(.*?)```").FindAllStringSubmatch(string(definition), -1) {
 		examples := strings.Split(strings.TrimSpace(block[1]), "\n")

@@ -116,7 +116,7 @@ func builtinCall(name string) operation {
 		case f.Fast != nil:
 			result = f.Fast(args[0])
 		case f.Safe != nil:
-			result, _, err = f.Safe(args...)
+			result, _, err = f.Safe(math.MaxUint, args...) // the machine has its own budget
 		default:
 			result, err = f.Func(args...)
 		}

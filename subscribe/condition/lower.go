@@ -36,7 +36,7 @@ func (b *builder) unitOf(n node) *unit {
 	var u *unit
 	if s := b.signatureOf(n); !s.isOpen {
 		u = &unit{key: identify(string(s.key)), isPrivate: s.isPrivate}
-		l := lowering{builder: b}
+		l := lowering{builder: b, root: n}
 		tree := &parser.Tree{Node: l.unit(n)}
 		u.program = must(compiler.Compile(tree, &conf.Config{Functions: operationCaller, ShortCircuit: true}))
 	}
@@ -49,6 +49,7 @@ func (b *builder) unitOf(n node) *unit {
 // not used: the types are checked already, and its optimizer would merge loops after they are metered.
 type lowering struct {
 	*builder
+	root     node                          // of the unit
 	loops    int                           // that enclose the current node
 	prologue []*ast.VariableDeclaratorNode // the attributes that loops read
 	names    int                           // of locals that it has made
@@ -64,7 +65,13 @@ func (l *lowering) unit(root node) node {
 }
 
 // lower returns the tree of a node inside the unit.
-func (l *lowering) lower(n node) node {
+func (l *lowering) lower(n node) node { return l.lowerAs(n, boxedValue) }
+
+// lowerList is lower for an operand whose use cannot distinguish []float64 from []any.
+func (l *lowering) lowerList(n node) node { return l.lowerAs(n, unboxedValue) }
+
+// lowerAs applies convert to the value of a node that is a unit of its own.
+func (l *lowering) lowerAs(n node, convert func(any) any) node {
 	if !l.isWorthSharing(n) {
 		return l.rewrite(n)
 	}
@@ -74,7 +81,7 @@ func (l *lowering) lower(n node) node {
 	}
 	return invoke(func(m *machine, _ []any) any {
 		result := m.compute(u)
-		return must(result.value, result.err)
+		return convert(must(result.value, result.err))
 	})
 }
 
@@ -273,7 +280,7 @@ func (l *lowering) takesConstantTime(n *ast.BinaryNode) bool {
 
 func (l *lowering) member(n *ast.MemberNode) node {
 	if l.types[n.Node].base == baseList && !n.Optional {
-		return plainly(&ast.MemberNode{Node: l.lower(n.Node), Property: l.integer(n.Property)})
+		return plainly(&ast.MemberNode{Node: l.lowerList(n.Node), Property: l.integer(n.Property)})
 	}
 	return invoke(memberOperation(n.Optional), l.lower(n.Node), l.lower(n.Property))
 }
@@ -300,7 +307,9 @@ func (l *lowering) call(n node) node {
 	case isTruncatedIndex(n):
 		return invoke(runTruncatedIndex, l.lower(args[0]))
 	case f.run.isLoop:
-		return l.loop(f.Name, args)
+		return l.loop(f.Name, args, l.typedLoop(n))
+	case f.Name == "sort" && l.mayUnbox(n):
+		return invoke(runFloatSort, l.arguments(f, args)...)
 	case f.run.call == nil:
 		return plainly(&ast.BuiltinNode{Name: f.Name, Arguments: l.arguments(f, args)})
 	}
@@ -315,6 +324,8 @@ func (l *lowering) arguments(f *Function, args []node) (lowered []node) {
 			lowered = append(lowered, l.integer(argument))
 		case f.Name == "get" && i == 1: // a long key takes time to look up
 			lowered = append(lowered, l.weighed(argument, runRead))
+		case i == 0 && slices.Contains(readersOfFloats, f.Name):
+			lowered = append(lowered, l.lowerList(argument))
 		default:
 			lowered = append(lowered, l.lower(argument))
 		}
@@ -323,8 +334,9 @@ func (l *lowering) arguments(f *Function, args []node) (lowered []node) {
 }
 
 // loop lowers a function with a predicate. All its elements are charged before the first is tested.
-func (l *lowering) loop(name string, args []node) node {
-	let, list := l.newLocal(l.lower(args[0]))
+// typed, which may be nil, is tried first.
+func (l *lowering) loop(name string, args []node, typed operation) node {
+	let, list := l.newLocal(l.lowerList(args[0]))
 	steps := 1
 	loop := &ast.BuiltinNode{Name: name, Arguments: []node{nil}}
 	if len(args) > 1 {
@@ -354,6 +366,11 @@ func (l *lowering) loop(name string, args []node) node {
 		let.Expr = lastMatch(loop, &ast.PointerNode{Name: "index"})
 	default:
 		let.Expr = loop
+	}
+	if typed != nil {
+		chargedList := loop.Arguments[0]
+		loop.Arguments[0] = list
+		let.Expr = plainly(&ast.BinaryNode{Operator: "??", Left: invoke(typed, chargedList), Right: let.Expr})
 	}
 	return plainly(outermost)
 }

@@ -84,7 +84,7 @@ func (e *Env) compute(u *unit) (any, bool) {
 	if result.err != nil {
 		e.fail(failure{other: result.err})
 	}
-	return result.value, result.err == nil
+	return boxedValue(result.value), result.err == nil
 }
 
 func (m *machine) reset(e *Env) {

@@ -122,6 +122,8 @@ func sizeOf(v any, depth, limit int) (size int) {
 		return len(v) / bytesPerStep
 	case []float64:
 		return depth * len(v)
+	case *floatList:
+		return depth * len(v.values)
 	case []int:
 		return depth * len(v)
 	case []any:

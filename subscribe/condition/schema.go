@@ -106,4 +106,6 @@ var refused = map[string]string{
 	"date":     "use `time`, the timestamp of the reading",
 	"duration": "times are numbers, in seconds",
 	"timezone": "times are numbers, in seconds",
+	"log2":     "use `log(a) / log(2)`",
+	"merge":    "write the map as one literal",
 }

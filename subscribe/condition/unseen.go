@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"math"
 	"slices"
 
 	"callboard/subscribe/internal/temporal"
@@ -91,14 +92,40 @@ func (o *Operator) checkUnseenNumber(p *Program, m *Machine, e *Env, x float64) 
 	return temporal.ErrUnknown
 }
 
+// valueIfBlocked returns what an extreme would be with one more sample, in which all ranges are 0.
+// If the present readings cannot give that sample, the extreme is infinite. Other operators keep their value.
+func (o *Operator) valueIfBlocked(m *Machine, e *Env, value float64) float64 {
+	switch o.Window.Function {
+	case temporal.Min:
+		return min(value, o.blockedSample(m, e, math.Inf(-1)))
+	case temporal.Max:
+		return max(value, o.blockedSample(m, e, math.Inf(1)))
+	}
+	return value
+}
+
+func (o *Operator) blockedSample(m *Machine, e *Env, fallback float64) float64 {
+	p := o.args[0]
+	isNested := slices.ContainsFunc(p.Needs(), func(n Need) bool { return n.sampled })
+	if isNested || !o.Ready(e) {
+		return fallback
+	}
+	x, err := p.sampleAssuming(m, e, view.AllBlocked)
+	if err != nil || math.IsNaN(x) {
+		return fallback
+	}
+	return x
+}
+
 // sampleAssuming evaluates the program with assumed ranges in each scan that has an unseen sector.
+// AllBlocked applies to every scan.
 func (p *Program) sampleAssuming(m *Machine, e *Env, a view.Assumption) (float64, error) {
 	now := e.State
 	prev := e.Prev
 	stamp := e.stamp
 	needs := p.Needs()
 	for i := range needs {
-		if e.isUnseen(&needs[i]) {
+		if e.isUnseen(&needs[i]) || a == view.AllBlocked && isBeamNeed(needs[i]) {
 			e.assume(&needs[i], a)
 		}
 	}

@@ -6,13 +6,10 @@ import (
 )
 
 // showsLostTime takes a reply, and reports whether it can show that the server's clock is slow or stands.
-// An echo never does for a real robot. For a simulator it does while all main sensors slow down together.
+// A simulator's echo does while all main sensors slow down together. For a real robot, see repliesLackClock.
 func (r *Record) showsLostTime() bool {
 	if !r.Echoing {
 		return true
-	}
-	if r.Server == RealServer {
-		return false
 	}
 	if r.doubtsEchoes() {
 		r.doubtedAt = r.now.arrival

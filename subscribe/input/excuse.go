@@ -16,6 +16,9 @@ type excuse struct {
 
 // excuseLoss takes lost seconds out of the running time. The newest reading was taken at a running time.
 func (r *Record) excuseLoss(seconds, taken float64) {
+	if seconds > MinTimeout && r.serverClock > 0 {
+		r.noteMissedFreeze()
+	}
 	r.lost += seconds
 	r.now.running = r.now.arrival - r.lost
 	if r.Server != RealServer {
@@ -23,6 +26,7 @@ func (r *Record) excuseLoss(seconds, taken float64) {
 	}
 	if last := len(r.excuses) - 1; last >= 0 && r.excuses[last].after >= taken {
 		r.excuses[last].seconds += seconds
+		r.excuses[last].after = min(r.excuses[last].after, max(taken, r.now.running)) // running time may have gone back past it
 		return
 	}
 	if len(r.excuses) == maxExcuses {
@@ -39,8 +43,9 @@ func (r *Record) withdrawExcuse(in *Input, stamp float64) float64 {
 		return 0
 	}
 	early := in.usualLag - (r.now.running - stamp)
+	hasOtherClock := in.lacksFreeze && !r.mayShareClock(in)
 	for _, step := range r.pending(in) {
-		if step.seconds < 0 && early > -step.seconds/2 { // its stamp shows the step
+		if !hasOtherClock && step.seconds < 0 && early > -step.seconds/2 { // its stamp shows the step
 			early += step.seconds
 		}
 	}
@@ -53,7 +58,11 @@ func (r *Record) withdrawExcuse(in *Input, stamp float64) float64 {
 	}
 	if early >= leastStep || r.mayBeCatchingUp(stamp) {
 		lostAtLastReading := in.arrival.advanced - in.running.advanced
-		early = min(early, r.lost-lostAtLastReading)
+		withdrawable := r.lost - lostAtLastReading
+		if unshown := r.unshownLoss(in); early < unshown+minStepForward { // it has recovered
+			withdrawable = max(withdrawable, unshown)
+		}
+		early = min(early, withdrawable)
 	}
 	seconds := r.shortenExcuses(early)
 	showsSpeed := !in.Sparse || r.allSparse()
@@ -64,38 +73,6 @@ func (r *Record) withdrawExcuse(in *Input, stamp float64) float64 {
 	r.lost -= seconds
 	r.now.running += seconds
 	return seconds
-}
-
-// withdrawPassedExcuse gives back excused running time that a late input's stamps pass, if it has another
-// clock. That clock has not lost the time, so the input has not caught up. It returns the seconds.
-func (r *Record) withdrawPassedExcuse(in *Input, stamp float64) float64 {
-	if in.excused <= MinTimeout || in.Sparse || !(stamp > in.stamp) || len(r.pending(in)) > 0 {
-		return 0
-	}
-	excused := r.excusedSince(in.stamp+in.usualLag, true)
-	if excused-r.excusedSince(stamp+in.usualLag, true) <= MinTimeout {
-		return 0
-	}
-	isReplyRecent := r.now.arrival-r.askedAt < MinTimeout
-	in.hasOtherClock = in.hasOtherClock || in.ranWhileFrozen && isReplyRecent
-	if !in.hasOtherClock {
-		return 0
-	}
-	seconds := r.shortenExcuses(excused)
-	r.lost -= seconds
-	r.now.running += seconds
-	return seconds
-}
-
-// noteFrozenServer takes the server's clock in a reply, before the record does.
-func (r *Record) noteFrozenServer(serverClock float64) {
-	isFrozen := r.replied && serverClock == r.serverClock
-	for _, in := range r.inputs {
-		in.ranWhileFrozen = isFrozen && in.arrival.advanced > r.repliedAt
-		if !isFrozen && math.Abs(serverClock-in.stamp) <= minStepForward { // a slow input has dated the freeze too early
-			in.hasOtherClock = false
-		}
-	}
 }
 
 // agreesWithDevice reports whether a stamp is close to that of an input for which time is excused.
@@ -130,6 +107,9 @@ func (r *Record) shortenExcuses(seconds float64) (taken float64) {
 	}
 	return taken
 }
+
+// isLate reports whether the input's latest reading is too late to show a small step.
+func (in *Input) isLate() bool { return in.delay > minStepForward || in.excused > 2*MinTimeout }
 
 // excusedSince returns the time that a real robot's clock has lost since a reading was taken.
 // The robot has moved meanwhile, so the reading is that much older than its stamp shows.

@@ -61,9 +61,8 @@ type freshness struct {
 	inBurst  bool
 	repeats  repeats
 
-	inherited      bool // its usual lag is from before a reconnect or step, and no reading has confirmed it
-	ranWhileFrozen bool // its stamps advanced between the last two replies, which had the same clock
-	hasOtherClock  bool // its stamps have passed the time at which its server's clock stood
+	inherited bool // its usual lag is from before a reconnect or step, and no reading has confirmed it
+	ownFreeze
 	ownSteps
 	comparison
 
@@ -96,7 +95,7 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 		in.stamp = math.Inf(-1)
 		in.passed = r.stepCount
 	}
-	if restarted && stamp < in.stamp {
+	if restarted && stamp < in.stamp && !r.repeatsFrozenStamp(in, stamp) {
 		r.takeReset(in)
 	} else if stamp <= in.stamp {
 		in.noticeShortStep(stamp, at.running, byStamps)
@@ -106,23 +105,24 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 	previousDelay := in.delay
 	previousLag := in.lastLag
 	previousExcused := in.excused
+	wasLate := in.isLate()
 	followsStep := in.wentBack
 	advances := stamp > in.stamp && finite(stamp)
 	if advances {
 		in.noteRefetch(at)
+		in.notePace(stamp, at.arrival)
 		in.stamp = stamp
-		undated := r.undated(in, at)
+		undated := max(r.undated(in, at), r.frozenAge(in, at))
 		in.hasLower = false
 		in.repeats = repeats{}
 		r.measureAcrossSteps(in, at.running, byStamps)
-		wasLate := previousDelay > minStepForward || previousExcused > 2*MinTimeout
-		in.excused = r.excusedSince(at.running-in.delay, wasLate)
+		in.excused = max(r.excusedSince(at.running-in.delay, wasLate), r.unshownLoss(in))
 		in.backlog = r.backlog + undated
 		in.inherited = in.inherited && in.delay > MinTimeout
 		// A steady delay shrinks too, by the allowance for drift and with a clock that runs fast.
 		drift := maxDrift * math.Abs(at.running-in.running.advanced)
 		isCatchingUp := in.delay < previousDelay && in.lastLag < previousLag-drift-rounding
-		in.inBurst = isCatchingUp || previousDelay < MinTimeout
+		in.inBurst = isCatchingUp || previousDelay+previousExcused < MinTimeout
 	} else if in.delay < MinTimeout { // it is frozen, not late
 		in.inBurst = false
 	}
@@ -176,7 +176,8 @@ func (r *Record) shareDelay(in *Input) {
 	}
 	for _, other := range r.inputs {
 		isSameStep := math.Abs(other.stamp-in.stamp) <= suspectDelay+rounding
-		if isSameStep && other.lagCount > 0 && !r.precedesRestart(other) && !other.Sparse && other.Period().Seconds() <= maxQuickPeriod {
+		isOvertaken := in.lagCount > 1 && r.now.running-other.running.arrived > MinTimeout // any slower clock reaches a silent input's stamp
+		if isSameStep && !isOvertaken && other.lagCount > 0 && !r.precedesRestart(other) && !other.Sparse && other.Period().Seconds() <= maxQuickPeriod {
 			in.usualLag = min(in.usualLag, other.usualLag+suspectDelay)
 		}
 	}

@@ -18,6 +18,7 @@ func (r *Record) Clear() {
 		next.now = r.now
 		next.lost = r.lost
 		next.excuses = r.excuses
+		next.freeze = r.freeze
 	}
 	*r = next
 }
@@ -82,7 +83,7 @@ func (r *Record) forgetSimulation() {
 // LateSinceRestart reports whether the input has been late ever since a restart, a reconnect or a step of the clock.
 // Its driver may have restarted on another clock, which looks the same.
 func (in *Input) LateSinceRestart() bool {
-	if in.isLateWithServer && in.delay > MinTimeout/2 {
+	if in.isLateWithServer && in.delay > MinTimeout/2 || in.isLateByFreeze() {
 		return true
 	}
 	// A topic has no delay until its stamps have passed those from before the step.

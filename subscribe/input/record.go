@@ -45,6 +45,7 @@ type Record struct {
 
 	timeline
 	link
+	freeze
 	clockSteps
 }
 
@@ -144,9 +145,9 @@ func (r *Record) Take(in *Input, stamp, arrival float64) (steady float64, reset 
 	if !in.heard && r.former != nil {
 		r.resume(in, stamp)
 	}
+	in.lacksFreeze = in.lacksFreeze && !r.showsFreeze(in, stamp, at)
 	if !reset && (!restarted || in.inherited) {
 		at.running += r.keepUp(in, stamp)
-		at.running += r.withdrawPassedExcuse(in, stamp)
 		at.running += r.withdrawExcuse(in, stamp)
 	}
 	if r.begun {

@@ -21,6 +21,7 @@ type clockStep struct {
 	seconds float64
 	at      float64 // the running time at which it was first seen
 	fromLag float64 // the usual lag, before it, of the input that showed it
+	byReply bool    // no input has, so the robot's latency may precede it
 }
 
 // clockSteps are the latest steps, oldest first.
@@ -40,6 +41,9 @@ type ownSteps struct {
 
 	followsStep bool // it has shown a listed step, and has been catching up since
 
+	mayHideStep    bool // its stamps have paused, leapt or gone back since it was last on time
+	awaitsStepBack bool // it is late, and only its peer's stamps have gone back, so their distance proves nothing
+
 	isLateWithServer bool    // see Record.compareStragglers
 	lateSince        float64 // see Record.noteStartOfDelay
 
@@ -50,7 +54,7 @@ type ownSteps struct {
 
 	peer     *Input  // another device of the robot
 	peerName string  // which outlasts a reconnect
-	overPeer float64 // its usual lag minus that one's, when both were last on time
+	overPeer float64 // its usual lag minus that one's, when both were last on time or equally late
 }
 
 func (s *clockSteps) addStep(step clockStep) {
@@ -129,7 +133,10 @@ func (in *Input) confirmShortStep(stamp, now float64, byStamps bool) {
 func (r *Record) measureAcrossSteps(in *Input, now float64, byStamps bool) {
 	lag := now - in.stamp
 	previousDelay := in.delay
-	wasBacklogged := r.Server == RealServer && in.delay > suspectDelay && r.frontDelay() > suspectDelay
+	if r.missedLoss(in) { // if its clock has lost nothing, it seems to skip as much of a backlog
+		previousDelay = max(previousDelay, r.frontDelay())
+	}
+	wasBacklogged := r.Server == RealServer && previousDelay > suspectDelay && r.frontDelay() > suspectDelay
 	r.noteStartOfDelay(in, now)
 	r.takeSteps(in, lag, now)
 	in.wentBack = false
@@ -218,7 +225,7 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 		}
 		isCertain := in.wentBack && shown == 0 && step.seconds > 0
 		lagBeforeStep := in.usualLag + sum - step.seconds
-		wasUnseen := in.running.advanced-in.delay-step.latency(lagBeforeStep) < step.at+minStepForward
+		wasUnseen := step.mayFollow(in.running.advanced - in.delay - step.latency(lagBeforeStep))
 		isAssumed := sum < shownSeconds && wasUnseen && step.leftBehind(lagBeforeStep) && r.mayHide(in, grown-sum, now)
 		if isCertain || isAssumed || math.Abs(grown-sum) < math.Abs(grown-shownSeconds) {
 			shown = i + 1
@@ -226,7 +233,9 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 			isUnconfirmed = isAssumed
 		}
 	}
-	in.inherited = in.inherited || isUnconfirmed
+	fitsRecovery := math.Abs(grown-shownSeconds) > minStepForward || math.Abs(lag-in.usualLag) < minStepForward || in.inBurst
+	mayHaveRecovered := shownSeconds < 0 && in.delay > MinTimeout && fitsRecovery && r.Server == RealServer
+	in.inherited = in.inherited || isUnconfirmed || mayHaveRecovered
 	in.shift(shownSeconds)
 	pending = pending[shown:]
 	taken := now - (lag - in.usualLag)
@@ -235,6 +244,14 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 	}
 	in.passed = r.stepCount - len(pending)
 	return shown > 0
+}
+
+// mayFollow reports whether the step can have come after a reading that was taken at a running time.
+func (s clockStep) mayFollow(taken float64) bool {
+	if s.byReply {
+		return taken < s.at+minStepForward
+	}
+	return taken < s.at+suspectDelay/2
 }
 
 // leftBehind reports whether it is a step forward of a clock that agreed with an input's usual lag.
@@ -289,7 +306,7 @@ func (r *Record) followServer(newest front, serverClock, sent float64) {
 	wentBack := serverClock < r.serverClock-minStepForward // a slow input's stamps may never show it
 	isMissed := newest.isBacklogged() || !isEcho && (wentBack || r.mayMiss(newest, lost))
 	if r.Server == RealServer && isStep && isNew && isMissed {
-		r.addStep(clockStep{seconds: lost, at: r.now.running, fromLag: newest.input.usualLag})
+		r.addStep(clockStep{seconds: lost, at: r.now.running, fromLag: newest.input.usualLag, byReply: true})
 	}
 }
 
@@ -302,6 +319,8 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 		return
 	}
 	peer := in.peer
+	peerWentBack := r.Server == RealServer && peer.usualLag+in.overPeer-in.usualLag > MinTimeout
+	in.awaitsStepBack = in.awaitsStepBack || peerWentBack && !in.mayHideStep
 	pending := r.pending(in)
 	// It has that distance too if it is as late as a step back that it has yet to reach.
 	mayPrecedeStep := len(pending) > 0 && now-(lag-in.usualLag) < pending[0].at+minStepForward
@@ -317,24 +336,41 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 	hasUsualDistance := math.Abs(behindPeer) < suspectDelay/2 && !mayPrecedeStep
 	isFallingBehind := in.delay > MinTimeout && lag-in.lastLag > suspectDelay/2
 	switch {
-	case peer.lagCount == 0, peer.delay > 2*suspectDelay, peer.passed != r.stepCount, r.precedesRestart(in):
+	case peer.lagCount == 0, peer.passed != r.stepCount, r.precedesRestart(in):
+	case peer.delay > 2*suspectDelay:
+		sharesBacklog := math.Abs(lag-in.usualLag-peer.delay) < suspectDelay/2
+		if sharesBacklog && len(pending) == 0 && r.Server == RealServer {
+			in.overPeer = in.usualLag - peer.usualLag
+		}
 	case (leapt || isCatchingUp && in.followsStep) && isDistanceADelay && r.Server == RealServer: // it may be a step that a backlog hid in the peer
 		if leapt && now-peer.running.advanced > MinTimeout { // a silent peer cannot rule out a step
 			in.shift(lag - in.lastLag)
 		}
-		in.usualLag = min(in.usualLag, lag-behindPeer-peer.delay)
+		usualLagByPeer := lag - behindPeer - peer.delay
+		in.inherited = in.inherited || usualLagByPeer < in.usualLag-minStepForward // or only the peer's clock has stepped
+		in.usualLag = min(in.usualLag, usualLagByPeer)
 	case lag-in.usualLag <= suspectDelay:
 		if len(pending) == 0 && !in.isAhead(lag) {
 			in.overPeer = in.usualLag - peer.usualLag
 		}
 	case lag-in.usualLag-peer.delay < suspectDelay/2: // they fall behind together
-	case hasUsualDistance && r.isLateByOtherClock(in, lag):
+	case hasUsualDistance && (in.awaitsStepBack || r.isLateByOtherClock(in, lag)):
 		in.inherited = true
 	case isFallingBehind && r.Server == RealServer: // its delay only passes the size of another clock's step
 	case hasUsualDistance || r.hasSameStamp(in, peer, now):
 		in.usualLag = lag - peer.delay
 		in.passed = r.stepCount
 	}
+}
+
+// notePace precedes a reading with a new stamp.
+func (in *Input) notePace(stamp, arrival float64) {
+	gap := arrival - in.arrival.advanced
+	wentBack := in.wentBack || in.hasLower
+	keepsPace := !wentBack && math.Abs(gap-(stamp-in.stamp)) <= minStepForward
+	isEven := keepsPace && gap <= MinTimeout
+	in.mayHideStep = !isEven || in.mayHideStep && in.delay > suspectDelay
+	in.awaitsStepBack = in.awaitsStepBack && keepsPace && in.delay > MinTimeout
 }
 
 // isLateByOtherClock reports whether a third device has an input's clock, and shows it to be late.

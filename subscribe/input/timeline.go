@@ -218,7 +218,7 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 	if !ok {
 		return
 	}
-	r.noteFrozenServer(serverClock)
+	r.noteFreeze(serverClock)
 	r.compareWithServer(serverClock)
 	r.dateByReply(sent, serverClock)
 	upToDate := false // a replay or gateway answers with the stamp of its last message, of any device

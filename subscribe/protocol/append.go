@@ -19,14 +19,14 @@ func AppendNotify(dst []byte, n *Notify) []byte {
 // AppendNotifyHead appends it up to its reading, which comes last: what remains
 // to be appended is that, in JSON, and a closing brace.
 func AppendNotifyHead(dst []byte, n *Notify) []byte {
-	dst = appendNotifyParts(appendNotifyNumbers(dst, n), n, false)
+	dst = appendNotifyParts(appendNotifyNumbers(dst, n), n, formJSON)
 	return append(dst, `,"reading":`...)
 }
 
 // AppendNotifyTail appends what follows the numbers of a notification: all
 // that is known before they are given.
 func AppendNotifyTail(dst []byte, n *Notify) []byte {
-	dst = appendNotifyParts(dst, n, false)
+	dst = appendNotifyParts(dst, n, formJSON)
 	if n.Reading != nil {
 		dst = appendObject(append(dst, `,"reading":`...), n.Reading, false)
 	}
@@ -35,7 +35,7 @@ func AppendNotifyTail(dst []byte, n *Notify) []byte {
 
 // AppendNotifyCBOR appends a notification in CBOR. It uses the room of text.
 func AppendNotifyCBOR(dst []byte, n *Notify, text []byte) (_, used []byte) {
-	text = append(appendNotifyParts(appendNotifyNumbers(text[:0], n), n, true), '}')
+	text = append(appendNotifyParts(appendNotifyNumbers(text[:0], n), n, formWords), '}')
 	dst = AppendCBOR(dst, text)
 	if n.Reading != nil {
 		dst = cborhead.AppendText(dst[:len(dst)-1], "reading") // before the end of the map
@@ -56,9 +56,8 @@ func appendNotifyNumbers(dst []byte, n *Notify) []byte {
 	return dst
 }
 
-// appendNotifyParts appends what stands between the numbers and the reading: as
-// JSON, or as text for Seal.
-func appendNotifyParts(dst []byte, n *Notify, words bool) []byte {
+// appendNotifyParts appends what stands between the numbers and the reading.
+func appendNotifyParts(dst []byte, n *Notify, f form) []byte {
 	dst = append(dst, `,"robot":`...)
 	dst = AppendText(dst, n.Robot)
 	dst = append(dst, `,"interface":`...)
@@ -66,10 +65,13 @@ func appendNotifyParts(dst []byte, n *Notify, words bool) []byte {
 	dst = append(dst, `,"index":`...)
 	dst = strconv.AppendInt(dst, int64(n.Index), 10)
 	dst = append(dst, `,"time":`...)
-	if words {
+	if f == formWords {
 		dst = AppendWord(dst, n.Time, 64)
 	} else {
 		dst = AppendFloat(dst, n.Time)
+	}
+	if n.Trial != 0 {
+		dst = strconv.AppendUint(append(dst, `,"trial":`...), uint64(n.Trial), 10)
 	}
 	dst = append(dst, `,"subscriptions":[`...)
 	for i := range n.Subscriptions {
@@ -84,7 +86,7 @@ func appendNotifyParts(dst []byte, n *Notify, words bool) []byte {
 			dst = strconv.AppendBool(dst, *m.State)
 		}
 		if m.Values != nil {
-			dst = appendObject(append(dst, `,"values":`...), m.Values, words)
+			dst = appendInForm(append(dst, `,"values":`...), m.Values, f)
 		}
 		if m.Blind {
 			dst = append(dst, `,"blind":true`...)

@@ -13,8 +13,8 @@ type Blind struct {
 
 // BlindCause is one missing input and the robots that lack it. A robot has one cause at a time.
 type BlindCause struct {
-	// Cause is no_device, no_reading, silent, stale, unseen, no_value, away, no_pose, other_robot
-	// or failed. A newer broker may have more.
+	// Cause is no_device, no_reading, silent, stale, unseen, no_value, away, no_pose, other_robot,
+	// resetting or failed. A newer broker may have more.
 	Cause   string   `json:"cause"`
 	Of      string   `json:"of,omitempty"` // the interface, device, field, other robot or error
 	Message string   `json:"message"`      // for people, such as "no bumper"

@@ -138,7 +138,7 @@ func TestDecodeErrors(t *testing.T) {
 	tests := []struct{ text, want string }{
 		{``, "not JSON: it ends too early"},
 		{`{"op":"ack"`, "not JSON: it ends too early"},
-		{`{op}`, "not JSON: invalid character 'o', at byte 1"},
+		{`{op}`, "not JSON: invalid character 'o' looking for beginning of value, at byte 2"},
 		{`[]`, "expected an object"},
 		{`"subscribe"`, "expected an object"},
 		{"{\"op\":\"\xff\"}", "the message is not UTF-8"},

@@ -48,6 +48,8 @@ func (c Command) ttl() time.Duration {
 	switch {
 	case c.TTL > 0:
 		return secondsToDuration(c.TTL)
+	case c.Name == CommandReset:
+		return resetTTL
 	case c.Key != "":
 		return keyedTTL
 	}

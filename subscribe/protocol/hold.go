@@ -109,7 +109,7 @@ type Paused struct {
 	PausedBy []string `json:"paused_by"` // names of rules
 }
 
-// PatternResult is the result of a stop, hold or release for a pattern of names.
+// PatternResult is the result of a command for a pattern of names.
 type PatternResult struct {
 	Robots      []RobotResult `json:"robots"`                // by name
 	Unreachable []string      `json:"unreachable,omitempty"` // brokers that may have further matching robots
@@ -125,6 +125,8 @@ type RobotResult struct {
 	Error    *ErrorInfo  `json:"error,omitempty"`
 	Warnings []string    `json:"warnings,omitempty"`
 	Released []HoldEntry `json:"released,omitempty"` // see HoldResult
+
+	LimitedBy []string `json:"limited_by,omitempty"` // the rules that reduced a velocity
 }
 
 // IsLockedOut reports whether the result of a hold, decoded or not, confirms its reason.

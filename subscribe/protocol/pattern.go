@@ -10,9 +10,13 @@ import (
 // IsPattern reports whether a string has characters of a pattern, which no robot's name has.
 func IsPattern(robot string) bool { return strings.ContainsAny(robot, `*?[\`) }
 
-// HasPattern reports whether the command is a stop, hold or release for a pattern of names.
+// HasPattern reports whether the command is a velocity, stop, hold, release or reset for a pattern of names.
 func (c Command) HasPattern() bool {
-	return (c.Name == "stop" || c.Name == CommandHold || c.Name == CommandRelease) && IsPattern(c.Robot)
+	switch c.Name {
+	case "velocity", "stop", CommandHold, CommandRelease, CommandReset:
+		return IsPattern(c.Robot)
+	}
+	return false
 }
 
 // Matches reports whether the command's name or pattern selects a robot.
@@ -29,7 +33,7 @@ func (c Command) CheckPattern() error {
 		why = fmt.Sprintf("%.64q is not a valid pattern; expected a name, or one with *, ? or [a-z]", c.Robot)
 	case len(c.Robot) > MaxID:
 		why = fmt.Sprintf("the pattern has %d bytes; the limit is %d", len(c.Robot), MaxID)
-	case len(c.Args) > 0:
+	case len(c.Args) > 0 && c.Name != "velocity":
 		why = fmt.Sprintf("command %s got %d arguments; expected no arguments", c.Name, len(c.Args))
 	case c.Key != "":
 		why = "a command for a pattern cannot have a key; send it without one"
@@ -44,14 +48,14 @@ func NoMatch(pattern string) error {
 	return &Problem{Code: NotFound, Message: fmt.Sprintf("no robot that takes commands matches %.64q", pattern)}
 }
 
-// NewRobotResult converts the outcome of one robot's stop, hold or release.
+// NewRobotResult converts the outcome of one robot's part of a command for a pattern.
 func NewRobotResult(robot string, result any, err error) RobotResult {
 	if err != nil {
 		problem := ProblemOf(err)
 		return RobotResult{Robot: robot, Error: &ErrorInfo{Code: problem.Code, Message: problem.Message}}
 	}
 	held := resultAs[HoldResult](result)
-	outcome := RobotResult{Robot: robot, OK: true, Released: held.Released}
+	outcome := RobotResult{Robot: robot, OK: true, Released: held.Released, LimitedBy: LimitedBy(result)}
 	if len(held.Warnings) > 0 {
 		outcome.Warnings = held.Warnings
 	}

@@ -14,6 +14,8 @@ import (
 const (
 	Subprotocol     = "callboard.v1"      // JSON text
 	SubprotocolCBOR = "callboard.v1.cbor" // the same objects in CBOR
+	// SubprotocolPacked is Subprotocol, in which a binary frame is a notification with packed lists.
+	SubprotocolPacked = "callboard.v1.packed"
 )
 
 // Limits of one message, in bytes: of a client whose token is not known yet, of a
@@ -313,7 +315,8 @@ type Notify struct {
 	Robot         string    `json:"robot"`
 	Interface     string    `json:"interface"`
 	Index         int       `json:"index"`
-	Time          float64   `json:"time"` // s, as Player gives it
+	Time          float64   `json:"time"`            // s, as Player gives it
+	Trial         uint32    `json:"trial,omitempty"` // of the robot's world; it counts the resets
 	Subscriptions []Matched `json:"subscriptions"`
 	// Messages are those that the reading came of, as Player sends them, one
 	// behind the other: header and body. Before a ranger's stands the answer

@@ -3,6 +3,8 @@ package protocol
 import (
 	"encoding/binary"
 	"math/bits"
+	"slices"
+	"unicode/utf8"
 )
 
 // maxDepth is how deep JSON may be, as encoding/json has it.
@@ -24,6 +26,17 @@ func members(text []byte, found func(name, value []byte)) bool {
 	}
 	end, ok := validMembers(text, skipBlanks(text, i+1), 1, found)
 	return ok && skipBlanks(text, end) == len(text)
+}
+
+// Members reports whether text is a JSON object. It calls found for each member, in order, up to
+// the first fault. Names are decoded as encoding/json does it. Values are parts of text.
+func Members(text []byte, found func(name string, value []byte)) bool {
+	return members(text, func(name, value []byte) {
+		if !utf8.Valid(name) {
+			name = []byte(string([]rune(string(name)))) // each invalid byte becomes U+FFFD
+		}
+		found(string(name), slices.Clip(value))
+	})
 }
 
 // validValue returns where the value ends that begins at i, if it is one.
@@ -188,10 +201,26 @@ func validNumber(text []byte, i int) (end int, ok bool) {
 // digits returns the end of one or more digits.
 func digits(text []byte, i int) (end int, ok bool) {
 	from := i
+	for ; i+8 <= len(text); i += 8 {
+		if found := nonDigits(text[i:]); found != 0 {
+			i += bits.TrailingZeros64(found) / 8
+			return i, i > from
+		}
+	}
 	for i < len(text) && isDigit(text[i]) {
 		i++
 	}
 	return i, i > from
+}
+
+// nonDigits returns 0 if the first eight bytes are digits. Otherwise its lowest bit is in the
+// first byte that is not.
+func nonDigits(b []byte) uint64 {
+	w := binary.LittleEndian.Uint64(b)
+	const ones = 0x0101010101010101
+	belowZero := w - ones*'0'
+	aboveNine := w + ones*(0x7f-'9')
+	return (belowZero | aboveNine) & (ones * 0x80)
 }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }

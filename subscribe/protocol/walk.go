@@ -3,7 +3,6 @@ package protocol
 import (
 	"bytes"
 	"encoding/json"
-	"strings"
 )
 
 // The functions of this file walk over JSON that Valid has accepted, in
@@ -33,6 +32,9 @@ func skipBlanks(text []byte, i int) int {
 	return i
 }
 
+// endsScalar has the characters that can follow a number, true, false or null.
+var endsScalar = [256]bool{' ': true, '\t': true, '\n': true, '\r': true, ',': true, ':': true, ']': true, '}': true}
+
 // skipValue returns the end of the value that begins at i.
 func skipValue(text []byte, i int) int {
 	depth := 0
@@ -51,7 +53,7 @@ func skipValue(text []byte, i int) int {
 			i++
 			continue
 		default:
-			for i < len(text) && strings.IndexByte(" \t\n\r,:]}", text[i]) < 0 {
+			for i < len(text) && !endsScalar[text[i]] {
 				i++
 			}
 		}

@@ -9,7 +9,7 @@ type draft struct {
 }
 
 func newDraft(f *Frame) *draft {
-	next := &Frame{Time: f.Time, Poses: f.Poses, Dropped: f.Dropped, Preview: f.Preview, Unplaced: f.Unplaced, Doubts: f.Doubts, grid: f.grid}
+	next := &Frame{Time: f.Time, Poses: f.Poses, Dropped: f.Dropped, Preview: f.Preview, Unplaced: f.Unplaced, Doubts: f.Doubts, IsResetting: f.IsResetting, grid: f.grid}
 	if f.Fleet != nil {
 		next.Fleet = &Fleet{Members: slices.Clone(f.Fleet.Members)}
 	}

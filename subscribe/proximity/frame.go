@@ -18,6 +18,8 @@ type Pose struct {
 	Shift   int64   `wire:"7"` // µs; the robot's own clock shows the frame's time minus this
 	// IsLate is set if a newer pose was due, and has missed Config.Lateness. See Frame.Punctual.
 	IsLate bool `wire:"8"`
+	// IsResetting is set if the pose is from between two trials.
+	IsResetting bool `wire:"9"`
 }
 
 // Frame is a world at one tick. It is immutable and safe for concurrent use.
@@ -34,6 +36,8 @@ type Frame struct {
 	Doubts map[string]string
 	// Fleet has the values for fleet functions; nil if no robot has sent any.
 	Fleet *Fleet
+	// IsResetting is set if it is for any pose. Some robots may then have been placed, and others not.
+	IsResetting bool
 
 	grid   grid
 	counts atomic.Pointer[zoneCount]
@@ -45,7 +49,8 @@ type Frame struct {
 
 // NewFrame indexes poses, which must be finite. It keeps the slices.
 func NewFrame(time int64, poses []Pose, dropped []string, preview bool) *Frame {
-	return &Frame{Time: time, Poses: poses, Dropped: dropped, Preview: preview, grid: newGrid(poses)}
+	isResetting := slices.ContainsFunc(poses, func(p Pose) bool { return p.IsResetting })
+	return &Frame{Time: time, Poses: poses, Dropped: dropped, Preview: preview, IsResetting: isResetting, grid: newGrid(poses)}
 }
 
 // Alone returns a frame with the same time and Fleet, and one nameless pose. The frame remembers the result.

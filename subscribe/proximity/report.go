@@ -81,6 +81,8 @@ type Report struct {
 	Period float64 `wire:"17"` // s, declared for the robot's poses; 0: it is measured
 
 	Delayed bool `wire:"18"` // the pose took over Lateness longer to arrive than the robot's earlier ones
+
+	Resetting bool `wire:"19"` // the pose is from between two trials
 }
 
 // maxTime bounds times in µs, so that their sums cannot overflow.

@@ -217,7 +217,7 @@ func (s *Stage) add(t *track, r *Report, shift int64, now time.Duration) {
 	} else if t.member.isMisaligned {
 		due = Never
 	}
-	t.push(sample{time: r.Time, x: r.X, y: r.Y, yaw: r.Yaw, shift: shift, valid: t.valid, due: due, epoch: r.Epoch, parked: parked}, &s.config)
+	t.push(sample{time: r.Time, x: r.X, y: r.Y, yaw: r.Yaw, shift: shift, valid: t.valid, due: due, epoch: r.Epoch, parked: parked, resetting: r.Resetting}, &s.config)
 	if r.Kind == Standing {
 		l.preview = min(l.preview, now+s.gather)
 		return

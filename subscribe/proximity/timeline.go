@@ -201,7 +201,7 @@ func (l *timeline) close() *Frame {
 		c := &t.current
 		shown := t.holds(c, tick)
 		if shown {
-			poses = append(poses, Pose{t.robot, c.x, c.y, c.yaw, c.epoch, t.passive || c.passive, c.shift, t.isLate(tick)})
+			poses = append(poses, Pose{t.robot, c.x, c.y, c.yaw, c.epoch, t.passive || c.passive, c.shift, t.isLate(tick), c.resetting})
 			t.member.fresh = false
 			if !t.member.removed {
 				present++
@@ -241,7 +241,7 @@ func (l *timeline) glance() *Frame {
 	var poses []Pose
 	for _, t := range l.tracks {
 		if c := t.newest(); !t.left && t.holds(c, newest) {
-			poses, t.shown = append(poses, Pose{t.robot, c.x, c.y, c.yaw, c.epoch, false, c.shift, false}), true
+			poses, t.shown = append(poses, Pose{t.robot, c.x, c.y, c.yaw, c.epoch, false, c.shift, false, c.resetting}), true
 		}
 	}
 	f := NewFrame(l.stage.ceil(newest), poses, nil, true)

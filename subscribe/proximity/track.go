@@ -21,6 +21,7 @@ type sample struct {
 	epoch     uint32
 	parked    bool // it holds beyond that while the robot is up
 	passive   bool // see Pose
+	resetting bool // likewise
 }
 
 // placed reports whether squared distances to the sample are finite.

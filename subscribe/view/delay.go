@@ -27,6 +27,8 @@ func (m Moment) Compare(o Moment) int {
 	return cmp.Or(cmp.Compare(m.Epoch, o.Epoch), cmp.Compare(m.Time, o.Time))
 }
 
+func (m Moment) seconds() float64 { return float64(m.Time) / 1e6 }
+
 // delayQueue holds the waiting readings of one device.
 type delayQueue struct {
 	waiting []delayed
@@ -121,6 +123,20 @@ func (d *Delay) Push(r *Robot, a *Arrival, at Moment, limit int) (oldest Moment,
 	return q.waiting[0].at, len(q.waiting) > limit
 }
 
+// Holds reports whether a reading of a device waits that will be replayed with a stamp, within some seconds.
+func (d *Delay) Holds(isDevice func(player.Addr) bool, stamp, tolerance float64) bool {
+	for _, q := range d.queues {
+		if !isDevice(q.dev.Addr) {
+			continue
+		}
+		i := slices.IndexFunc(q.waiting, func(w delayed) bool { return w.at.seconds() > stamp-tolerance })
+		if i >= 0 && q.waiting[i].at.seconds() < stamp+tolerance {
+			return true
+		}
+	}
+	return false
+}
+
 // pop makes the oldest waiting reading the latest.
 func (q *delayQueue) pop() {
 	const short = 8
@@ -131,7 +147,7 @@ func (q *delayQueue) pop() {
 	if next.at.Epoch != q.at.Epoch {
 		q.latest = nil
 	}
-	q.previous, q.latest, q.at, q.time = q.latest, next.view, next.at, float64(next.at.Time)/1e6
+	q.previous, q.latest, q.at, q.time = q.latest, next.view, next.at, next.at.seconds()
 	if len(q.waiting) > short {
 		q.waiting[0], q.waiting = delayed{}, q.waiting[1:]
 	} else {

@@ -39,6 +39,9 @@ type device struct {
 	time   float64 // s, of its latest reading
 	slip   float64 // s; see Arrival.Slip
 
+	trial           uint32 // of its latest reading
+	isBetweenTrials bool   // likewise
+
 	input   *input.Input // nil in a Delay
 	arrived float64      // s, of the reading in the spare view
 
@@ -180,7 +183,8 @@ func (v *device) keep(m player.Reading, first bool) {
 			v.messages, _ = iface.AppendMessage(v.messages, header(player.Ack, a.Subtype), a.Payload)
 		}
 		isDeclared := v.dev.Annotation.Declared != player.Declaration{}
-		if p, ok := v.spare.(*Position); ok && (p.corrected || p.pending || v.dev.Annotation.Tilt != player.Tilt{}) || v.dev.Annotation.Published || v.kind == KindTopic || isDeclared {
+		isMarked := v.dev.Annotation.Trial != 0 || v.dev.Annotation.Resetting
+		if p, ok := v.spare.(*Position); ok && (p.corrected || p.pending || v.dev.Annotation.Tilt != player.Tilt{}) || v.dev.Annotation.Published || v.kind == KindTopic || isDeclared || isMarked {
 			v.messages = iface.AppendAnnotation(v.messages, header(player.Ack, iface.SubtypeAnnotation), *v.annotation())
 		}
 	}

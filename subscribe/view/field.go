@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"strconv"
 	"unsafe"
+
+	"callboard/subscribe/protocol"
 )
 
 // Field is a value of a view: what conditions name, and JSON has.
@@ -27,7 +29,8 @@ type field struct {
 	Field
 	key    string // with quotes and colon
 	append func(dst []byte, view unsafe.Pointer) []byte
-	when   func(view unsafe.Pointer) bool // JSON has it only then; nil: always
+	list   func(view unsafe.Pointer) []float64 // nil unless it is a list of numbers that may be packed
+	when   func(view unsafe.Pointer) bool      // JSON has it only then; nil: always
 }
 
 // fieldsOf returns the fields of a struct that a state has where at finds it. Its
@@ -42,6 +45,7 @@ func fieldsOf(t reflect.Type, at func(*State) unsafe.Pointer) (all []field) {
 			inner := fieldsOf(f.Type, func(s *State) unsafe.Pointer { return unsafe.Add(at(s), f.Offset) })
 			for _, one := range inner {
 				in := one.append
+				one.list = nil
 				one.append = func(dst []byte, view unsafe.Pointer) []byte { return in(dst, unsafe.Add(view, f.Offset)) }
 				all = append(all, one)
 			}
@@ -64,6 +68,7 @@ func fieldsOf(t reflect.Type, at func(*State) unsafe.Pointer) (all []field) {
 			out.Text, out.append = reader[string](at, f.Offset), appender(f.Offset, AppendString)
 		case reflect.TypeFor[[]float64]():
 			out.Floats, out.append = reader[[]float64](at, f.Offset), appender(f.Offset, AppendFloats)
+			out.list = func(view unsafe.Pointer) []float64 { return *(*[]float64)(unsafe.Add(view, f.Offset)) }
 		case reflect.TypeFor[[]string]():
 			out.Texts, out.append = reader[[]string](at, f.Offset), appender(f.Offset, appendStrings)
 		default:
@@ -106,7 +111,10 @@ func appendInt(dst []byte, n int) []byte { return strconv.AppendInt(dst, int64(n
 
 // AppendText appends a view as a JSON object; numbers that are not finite are
 // words for protocol.Seal.
-func AppendText(dst []byte, v View) []byte {
+func AppendText(dst []byte, v View) []byte { return AppendPacking(dst, v, nil) }
+
+// AppendPacking is AppendText that gives the view's long lists to a packer.
+func AppendPacking(dst []byte, v View, packer *protocol.Packer) []byte {
 	if l, ok := v.(*Laser); ok {
 		l.complete()
 	}
@@ -123,13 +131,18 @@ func AppendText(dst []byte, v View) []byte {
 		if len(dst) > before {
 			dst = append(dst, ',')
 		}
-		dst = f.append(append(dst, f.key...), view)
+		dst = append(dst, f.key...)
+		if f.list != nil {
+			dst = AppendList(dst, f.Name, f.list(view), packer)
+		} else {
+			dst = f.append(dst, view)
+		}
 	}
 	if p, ok := v.(*Position); ok {
 		dst = p.appendPose(dst)
 	}
 	if l, ok := v.(*Laser); ok && len(l.angles) > 0 && len(l.angles) == len(l.Ranges) {
-		dst = AppendFloats(append(dst, `,"bearings":`...), l.angles)
+		dst = AppendList(append(dst, `,"bearings":`...), "bearings", l.angles, packer)
 	}
 	if t, ok := v.(*Topic); ok {
 		dst = t.appendFields(dst)

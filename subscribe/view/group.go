@@ -95,7 +95,7 @@ func (g *group) nearest(look sector, returnOf func(ranging) float64) float64 {
 			partReach = max(partReach, s.reading.reach())
 		}
 		nearest = min(nearest, returnOf(s.reading))
-		if g.assumed == BlockedBeams && s.isBlinded(look) {
+		if g.assumed == AllBlocked || g.assumed == BlockedBeams && s.isBlinded(look) {
 			nearest = 0
 		}
 	}

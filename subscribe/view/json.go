@@ -48,6 +48,14 @@ func AppendFloats(dst []byte, fs []float64) []byte {
 	return append(dst, ']')
 }
 
+// AppendList appends the list of an object's member, unless the packer takes it.
+func AppendList(dst []byte, name string, numbers []float64, packer *protocol.Packer) []byte {
+	if dst, ok := packer.AppendList(dst, name, numbers); ok {
+		return dst
+	}
+	return AppendFloats(dst, numbers)
+}
+
 // AppendString appends a text as JSON.
 func AppendString(dst []byte, s string) []byte {
 	const hex = "0123456789abcdef"

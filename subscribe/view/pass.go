@@ -19,7 +19,8 @@ func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) (back bool) 
 	if !v.usable || !givesReading(d.Interf, subtype) {
 		return false
 	}
-	return r.note(v, time, r.arrived)
+	beginsTrial := v.trial != v.dev.Annotation.Trial && r.followTrial(v)
+	return r.note(v, time, r.arrived) || beginsTrial
 }
 
 // givesReading reports whether messages of a subtype are readings: not those

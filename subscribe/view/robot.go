@@ -27,8 +27,10 @@ type Arrival struct {
 	Prev State
 	// Have and HavePrev are the kinds in Now and Prev.
 	Have, HavePrev Kinds
-	// Back: the device's clock was reset; see Stamps.
+	// Back: conditions start afresh, because the device's clock was reset (see Stamps) or a trial begins.
 	Back bool
+	// BeginsTrial: it is the robot's first reading of a new trial; see player.Annotation.Trial.
+	BeginsTrial bool
 	// Messages are those that the reading came of, as Player sends them, header
 	// and body, if the Robot keeps them. Before those of a ranger stands the
 	// answer that told its configuration; before a corrected position, its annotation.
@@ -67,6 +69,7 @@ type Robot struct {
 	inputs  input.Record
 	arrived float64 // s; see SetArrival
 	changes uint64  // see Changes
+	trial   uint32  // the latest that a device has changed to
 
 	// The large parts are last, so that a reading finds the rest in few cache lines.
 	byKind  [AllKinds][]*device // those that give readings, by index, then interface
@@ -289,14 +292,17 @@ func noReading(payload any) bool {
 
 // give makes the view that was filled the device's latest and hands it over.
 func (r *Robot) give(v *device) {
+	beginsTrial := v.trial != v.dev.Annotation.Trial && r.followTrial(v)
 	v.commit()
+	v.isBetweenTrials = v.dev.Annotation.Resetting
 	r.noteSight(v)
 	v.noteValue()
 	back := r.note(v, v.scan.time, v.arrived)
 	r.ageComponents(v)
 	r.have |= v.kind.Set()
 	a := r.arrive(v)
-	a.Back = back
+	a.Back = back || beginsTrial
+	a.BeginsTrial = beginsTrial
 	r.out(a)
 }
 

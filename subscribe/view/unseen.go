@@ -47,6 +47,7 @@ const (
 	AsMeasured   Assumption = iota
 	NoReturns               // nothing is in range
 	BlockedBeams            // the invalid beams have hit something at a distance of 0
+	AllBlocked              // so have the valid ones
 )
 
 // Assumed holds copies of a state's laser, sonar and IR readings. The zero value is ready.
@@ -91,7 +92,7 @@ func (a Assumption) appendRanges(dst, measured []float64, reach float64, invalid
 		switch {
 		case a == NoReturns:
 			distance = reach
-		case a == BlockedBeams && invalid.has(i):
+		case a == AllBlocked, a == BlockedBeams && invalid.has(i):
 			distance = 0
 		}
 		dst = append(dst, distance)

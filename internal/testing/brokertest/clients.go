@@ -41,12 +41,14 @@ func AwaitBlind(t *testing.T, c *callboard.Client, id string, want ...string) {
 // KeepScanning calls scan every 50 ms, because a laser that stops is silent.
 func KeepScanning(t *testing.T, scan func(at float64)) {
 	rig.Of(t).Go(func(ctx context.Context) error {
-		for began, ticks := time.Now(), time.Tick(50*time.Millisecond); ctx.Err() == nil; <-ticks {
+		for began, ticks := time.Now(), time.Tick(scanPeriod); ctx.Err() == nil; <-ticks {
 			scan(time.Since(began).Seconds())
 		}
 		return nil
 	})
 }
+
+const scanPeriod = 50 * time.Millisecond // of KeepScanning
 
 const (
 	Slowdown = systemtest.Slowdown

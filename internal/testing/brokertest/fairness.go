@@ -2,29 +2,77 @@ package brokertest
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	callboard "callboard/clients/go"
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/subscribe"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/view"
 )
 
-// OverloadBeams is the length of a scan on which subscribeCostly's conditions take far too long.
-const OverloadBeams = 10_000
+const (
+	costlyCount = 100 // subscriptions that SubscribeCostly makes
+
+	// overloadTime is their work per scan in an overload. A broker is behind from 0.8 periods on.
+	overloadTime = 3 * scanPeriod
+)
+
+// costlyCondition spends its time in math.Pow, so that a moderate scan is enough for an overload.
+func costlyCondition(i int) string {
+	return fmt.Sprintf("mean(filter(laser.ranges, # ** 1.7 + # ** 0.7 < %d)) < 0.01", 10+i)
+}
+
+// OverloadBeams returns the length of a scan on which the conditions of SubscribeCostly take
+// overloadTime. It measures them, because their cost depends on the machine and on the evaluator.
+func OverloadBeams(t *testing.T) int {
+	t.Helper()
+	const (
+		sampleBeams = 2000
+		evaluations = 5 // per sample: longer than a clock's resolution, shorter than a time slice
+	)
+	matcher, err := subscribe.New(subscribe.Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	program, problem := matcher.Expression(costlyCondition(0))
+	if problem != nil {
+		t.Fatal(problem)
+	}
+	laser := &view.Laser{Ranges: slices.Repeat([]float64{2}, sampleBeams), Count: sampleBeams, MaxRange: 8}
+	var machine condition.Machine
+	// Other load only lengthens a sample, so the fastest one is closest to the CPU time.
+	fastest := time.Duration(math.MaxInt64)
+	for range 50 {
+		began := time.Now()
+		for range evaluations {
+			env := &condition.Env{State: view.State{Laser: laser}, Have: view.KindLaser.Set()}
+			if _, err := program.AppendValue(nil, &machine, env); err != nil {
+				t.Fatal(err)
+			}
+		}
+		fastest = min(fastest, time.Since(began)/evaluations)
+	}
+	beams := int(sampleBeams * overloadTime / (costlyCount * fastest))
+	t.Logf("a condition takes %v on %d beams, so an overload needs %d", fastest, sampleBeams, beams)
+	return beams
+}
 
 func ScanOf(beams int) *iface.LaserData {
 	return &iface.LaserData{MinAngle: -1, MaxAngle: 1, Resolution: 2 / float32(beams-1), MaxRange: 8, Ranges: slices.Repeat([]float32{2}, beams)}
 }
 
 // SubscribeCostly makes subscriptions that share no work, and never match.
-func SubscribeCostly(t *testing.T, c *callboard.Client, count int) {
+func SubscribeCostly(t *testing.T, c *callboard.Client) {
 	t.Helper()
-	for i := range count {
-		condition := fmt.Sprintf("mean(filter(laser.ranges, sqrt(#) * # < %d)) < 0.01", 10+i)
-		Subscribe(t, c, protocol.Subscription{ID: fmt.Sprint("costly", i), Condition: condition})
+	for i := range costlyCount {
+		Subscribe(t, c, protocol.Subscription{ID: fmt.Sprint("costly", i), Condition: costlyCondition(i)})
 	}
 }
 

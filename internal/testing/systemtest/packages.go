@@ -20,12 +20,6 @@ func Python(t testing.TB) string {
 	return filepath.Join(install(t, "python3", "python"), "bin", "python3")
 }
 
-// OldestPython is like Python, but has only the oldest websockets that the library supports.
-func OldestPython(t testing.TB) string {
-	t.Helper()
-	return filepath.Join(install(t, "python3", "python-oldest"), "bin", "python3")
-}
-
 // Node returns a command that runs node without the user's options and global packages.
 func Node(t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()

@@ -43,6 +43,8 @@ func (p *Reporter) Take(robot *view.Robot, a *view.Arrival, at view.Moment, devi
 	}
 	p.Pose = proximity.Report{Robot: p.Name, Time: at.Time, X: world.X, Y: world.Y, Yaw: world.Yaw, Epoch: at.Epoch}
 	p.Pose.Parked = p.Parking.IsParked(robot, a.Now.Position, a.Device.Annotation.Published)
+	p.Pose.Resetting = a.Device.Annotation.Resetting
+	p.Pose.Parked = p.Pose.Parked && !p.Pose.Resetting
 	p.Pose.Period = a.Device.Annotation.Declared.Period
 	if base := robot.BaseInput(); base != nil {
 		delay, _ := base.Delay()

@@ -104,15 +104,7 @@ func (l *Log) appendReported(dst []player.Addr, s step) []player.Addr {
 	return dst
 }
 
-// Lacks reports whether a device has had no reading with the latest stamp of a delayed one. It
-// reports false if that is too long ago to know.
-func (d *Device) Lacks(delayed *Device) bool {
-	stamp := d.stamp
-	for _, interval := range d.intervals {
-		if stamp < delayed.stamp+sameStamp {
-			break
-		}
-		stamp -= interval
-	}
-	return stamp < delayed.stamp-sameStamp
+// IsDelayedWith reports whether a reading of the device waits for a tick, and has the latest stamp of another.
+func (d *Device) IsDelayedWith(other *Device, delay *view.Delay) bool {
+	return delay.Holds(d.Is, other.stamp, sameStamp)
 }

@@ -23,7 +23,7 @@ type Tester struct {
 	Replay    func(to view.Moment)        // takes the delayed readings up to a moment into the histories
 	Test      func(at view.Moment) uint64 // tests the latest tick, and returns the number of the newest entry
 	EndStates func()                      // makes the states of a robot that is left out false
-	Restart   func()                      // resets the policies and histories
+	Restart   func(ended uint32)          // resets the policies and histories, after the ticks of an epoch; 0: there were none
 }
 
 // Sequencer decides which frames are ticks of one robot. Its owner sets the first four fields, and only reads the others.
@@ -188,10 +188,11 @@ func (s *Sequencer) testFrame(f *proximity.Frame, at view.Moment) {
 
 // restart resets the trigger state and history of the entries that ticks test.
 func (s *Sequencer) restart() {
+	ended := s.tested.Epoch
 	s.forgetTicks()
 	s.Ticked = 0
 	s.Primed = 0
-	s.Tester.Restart()
+	s.Tester.Restart(ended)
 }
 
 // EndConnection ends the robot's states. Offline and in a replayed outage, its open

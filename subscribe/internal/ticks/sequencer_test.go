@@ -22,7 +22,7 @@ func TestFramesBecomeTicks(t *testing.T) {
 				return 0
 			},
 			EndStates: func() { calls = append(calls, "end") },
-			Restart:   func() { calls = append(calls, "restart") },
+			Restart:   func(uint32) { calls = append(calls, "restart") },
 		},
 	}
 	takePose := func(seconds int64) {

@@ -1,0 +1,58 @@
+package subscribe
+
+import (
+	"fmt"
+	"testing"
+
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/subscribe/protocol"
+)
+
+// A recording lacks the readings between trials, and a live run has them. Both must give the same matches.
+func TestConditionsStartAfreshWithATrial(t *testing.T) {
+	readings := []struct {
+		x           float64
+		trial       uint32
+		isResetting bool
+	}{
+		{5, 0, false}, {5, 0, false},
+		{9, 0, true}, {1, 0, true},
+		{1, 2, false}, {1, 2, false},
+		{1, 0, false}, // the broker has restarted
+		{1, 5, false},
+	}
+	for condition, want := range map[string]string{
+		"position.x > 0":                "1 1.4 1.7 ",
+		"position.x > 8":                "",
+		"position.x != prev.position.x": "",
+		"once(position.x == 5, 60)":     "1 ",
+		"once(position.x == 5)":         "1 ",
+	} {
+		for _, suffix := range []string{"", " && neighbours(1) == 0"} {
+			for _, isLive := range []bool{false, true} {
+				m := newMatcher(t)
+				m.Install(1, []*Subscription{compile(t, m, protocol.Subscription{ID: "a", Condition: condition + suffix, Trigger: protocol.TriggerRising})})
+				got := ""
+				o := m.NewOffline()
+				s := o.NewSession(SessionConfig{Robot: "r0", Emit: func(m *Matched) { got += fmt.Sprintf("%g ", m.Time) }})
+				s.Up([]*player.Device{position0})
+				for i, r := range readings {
+					if r.isResetting && !isLive {
+						continue
+					}
+					d := *position0
+					d.Annotation.Trial = r.trial
+					d.Annotation.Resetting = r.isResetting
+					s.Changed(&d)
+					state := &iface.Position2DData{Pos: iface.Pose2D{Px: r.x}}
+					s.Arrive(player.Reading{Device: &d, Subtype: iface.DataPosition2DState, Time: float64(10+i) / 10, Payload: state})
+				}
+				o.Settle()
+				if got != want {
+					t.Errorf("%s%s, live %v, matched at %q; want %q", condition, suffix, isLive, got, want)
+				}
+			}
+		}
+	}
+}
